@@ -462,7 +462,11 @@ const struct apus_ctl_graph_counters *apus_ctl_graph_counters(const struct apus_
 
 /** True for a durability service. */
 bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participant);
+/** The digits behind a store's APUS_STORE_FILE_KEY; NULL for a store of 0.3, and for no store. */
+const char *apus_ctl_store_file(const struct apus_ctl_participant *participant);
+/** A hash of those digits, or else of the participant. Never 0. */
+uint32_t apus_ctl_store_id(const struct apus_ctl_participant *participant);
 /** True for a user endpoint of Apus that has one of APUS_TRAITS_FOR_PEERS. */
-bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *endpoint, uint8_t trait);
+bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *endpoint, uint16_t trait);
 
 #endif

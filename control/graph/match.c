@@ -14,6 +14,7 @@
 #include "wire/rtps/quirks.h"
 
 #include <apus/observe.h>
+#include <apus/store.h>
 
 #include <string.h>
 
@@ -253,7 +254,30 @@ bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participan
 	return strncmp(participant->record.name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
 }
 
-bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *e, uint8_t trait)
+#define FILE_DIGITS 16
+
+const char *apus_ctl_store_file(const struct apus_ctl_participant *participant)
+{
+	const struct apus_bytes data = apus_wire_participant_record_data(&participant->record);
+	const char *key = data.bytes > FILE_DIGITS && apus_ctl_participant_is_store(participant)
+				  ? memmem(data.data, data.bytes - FILE_DIGITS, APUS_STORE_FILE_KEY,
+					   strlen(APUS_STORE_FILE_KEY))
+				  : NULL;
+
+	return key ? key + strlen(APUS_STORE_FILE_KEY) : NULL;
+}
+
+uint32_t apus_ctl_store_id(const struct apus_ctl_participant *participant)
+{
+	struct apus_guid name = apus_guid_make(&participant->record.prefix, (struct apus_eid){0});
+	const char *digits = apus_ctl_store_file(participant);
+
+	if (digits)
+		memcpy(&name, digits, FILE_DIGITS);
+	return (uint32_t)apus_guid_hash(&name) | 1;
+}
+
+bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *e, uint16_t trait)
 {
 	return !e->is_builtin && e->record->traits & trait &&
 	       e->participant->record.vendor == APUS_WIRE_VENDOR;
@@ -378,9 +402,12 @@ static bool admits(const struct apus_ctl_endpoint *endpoint, const struct apus_c
 	if (apus_ctl_endpoint_has_trait(endpoint, APUS_TRAIT_FEED)) {
 		const struct apus_bytes reader =
 			apus_wire_endpoint_record_data(endpoint->record).group_data;
+		const bool is_store = apus_ctl_endpoint_has_trait(other, APUS_TRAIT_STORES) &&
+				      apus_ctl_endpoint_is_reliable(other);
 
 		return reader.bytes != sizeof(other->guid) ||
-		       memcmp(reader.data, &other->guid, reader.bytes) == 0;
+		       memcmp(reader.data, &other->guid,
+			      is_store ? sizeof(struct apus_prefix) : reader.bytes) == 0;
 	}
 	return !sole || apus_guid_equal(sole, &(struct apus_guid){{0}}) ||
 	       apus_guid_equal(sole, &other->guid);

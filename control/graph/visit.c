@@ -7,6 +7,7 @@
 #include "wire/discovery/form.h"
 
 #include <apus/store.h>
+#include <apus/stream.h>
 #include <string.h>
 
 #define LOCATOR_TEXT_BYTES   80
@@ -73,6 +74,15 @@ struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_inf
 bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info)
 {
 	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_TAKES_IDENTITIES;
+}
+
+struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info)
+{
+	const struct shown_endpoint *shown = (const void *)info;
+
+	if (!info)
+		return (struct apus_guid){{0}};
+	return apus_guid_is_stream(&shown->record->stream) ? shown->record->stream : info->guid;
 }
 
 const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,

@@ -580,6 +580,9 @@ static void control_round(struct apus_participant *p)
 	alive = apus_ctl_refilter_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
+	alive = apus_ctl_answer_poll(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	if (!p->settle_due.ns && p->filters_due.ns && p->filters_due.ns < next.ns)
 		next = p->filters_due;
 	for (uint32_t i = 0; i < p->worker_count; i++) {

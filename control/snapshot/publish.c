@@ -20,6 +20,7 @@
 #include "control/policy/dscp.h"
 
 #include <stdio.h>
+#include <apus/stream.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -300,6 +301,20 @@ static bool may_index(const struct apus_ctl_publisher *p, const struct apus_ctl_
 		apus_wire_type_hash_equal(complete, &writer->record->types.complete));
 }
 
+/* A reader that merges a stream could not tell a filtered number from a hole. */
+static bool needs_all_numbers(const struct apus_ctl_endpoint *writer,
+			      const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_bytes data = apus_wire_endpoint_record_data(reader->record).group_data;
+
+	if (apus_ctl_endpoint_has_trait(writer, APUS_TRAIT_FEED))
+		return data.bytes >= sizeof(APUS_WIRE_REPAIR_MARK) &&
+		       memcmp(data.data, APUS_WIRE_REPAIR_MARK, sizeof(APUS_WIRE_REPAIR_MARK)) == 0;
+	return apus_guid_is_stream(&writer->record->stream) &&
+	       writer->record->qos.history == APUS_KEEP_ALL &&
+	       reader->participant->record.vendor == APUS_WIRE_VENDOR;
+}
+
 /* Counts a match with a filter against its writer's limit, once; false: never filter for it. */
 static bool within_limit(struct apus_ctl_publisher *p, struct match_filter *f, uint32_t writer)
 {
@@ -369,7 +384,7 @@ static struct apus_ctl_shared_filter *filter_of(struct apus_ctl_publisher *p,
 	f->match_id = match->id;
 	f->generation = reader->generation;
 	f->filter = NULL;
-	if (may_filter(p, writer, reader)) {
+	if (may_filter(p, writer, reader) && !needs_all_numbers(writer, reader)) {
 		apus_wire_endpoint_record_signature(
 			reader->record, apus_ctl_graph_topic(p->graph, reader), f->signature);
 		if (within_limit(p, f, match->writer))
@@ -378,7 +393,7 @@ static struct apus_ctl_shared_filter *filter_of(struct apus_ctl_publisher *p,
 							     writer->own->local.context, replaces);
 		if (!f->filter)
 			refuse_filter(p, writer, reader, f->never);
-	} else if (may_index(p, writer, reader)) {
+	} else if (may_index(p, writer, reader) && !needs_all_numbers(writer, reader)) {
 		f->filter = apus_ctl_filter_pool_get_local(&p->pool, writer->own->local.type,
 							   reader->record);
 	}
@@ -575,6 +590,14 @@ static struct apus_dp_addr unicast_of(const struct apus_ctl_publisher *p,
 	return marked(p, local->is_writer ? local : remote, addr);
 }
 
+static bool never_blocks(const struct apus_ctl_endpoint *writer,
+			 const struct apus_ctl_endpoint *reader)
+{
+	return apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_NEVER_BLOCKS) ||
+	       (apus_ctl_endpoint_has_trait(writer, APUS_TRAIT_STORES_ONLY) &&
+		!apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES));
+}
+
 /* False: the match has no route yet. */
 static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 			const struct apus_ctl_match *match, struct generation *g,
@@ -600,7 +623,10 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 			    apus_ctl_endpoint_is_reliable(writer),
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
-		.is_store = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES),
+		.is_recorder = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_RECORDS),
+		.store_id = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES)
+				    ? apus_ctl_store_id(reader->participant)
+				    : 0,
 		.form = form_of(writer, reader),
 		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
 		.unicast = unicast_of(p, writer, reader),
@@ -608,8 +634,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.metatraffic = reader->participant->metatraffic,
 		.shm = shm,
 	};
-	out->never_blocks = !reader->is_builtin && apus_wire_peer_is_apus(&out->peer) &&
-			    reader->record->traits & APUS_TRAIT_NEVER_BLOCKS;
+	out->never_blocks = never_blocks(writer, reader);
 	out->is_unrouted = route == APUS_CTL_ROUTE_OVERDUE;
 	if (out->is_unrouted)
 		out->unicast = out->multicast = (struct apus_dp_addr){0};
@@ -666,7 +691,10 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));
 		out->translated = translation_of(reader, writer, writer) != 0;
-		out->never_blocks = reader->record->traits & APUS_TRAIT_NEVER_BLOCKS;
+		out->never_blocks = never_blocks(writer, reader);
+		out->is_stored = writer->record->qos.durability >= APUS_TRANSIENT;
+		if (apus_wire_peer_is_apus(&out->peer))
+			out->stream = writer->record->stream;
 		out->publisher = writer->record->group;
 		out->strength = writer->record->qos.strength;
 		if (writer->record->qos.history == APUS_KEEP_LAST)

@@ -34,7 +34,8 @@ struct apus_condition;
  */
 struct apus_dp_listening {
 	struct apus_dp_watch own, inherited;
-	struct apus_listener listener; /* its own; zero = none */
+	struct apus_listener listener;                                /* its own; zero = none */
+	void (*on_historical_data)(struct apus_reader *, void *user); /* part of `listener` */
 	struct apus_observer seen;
 	struct apus_dp_listening *next, **link; /* of the participant; under the listeners' lock */
 	bool is_writer;
@@ -90,6 +91,7 @@ struct apus_writer {
 	struct apus_dp_listening *listening; /* NULL: nobody listens; under the listeners' lock */
 	struct apus_condition *conditions;   /* under control's lock */
 	const char *topic;                   /* of the graph, as long as `endpoint` */
+	struct apus_ctl_answers *answers;    /* NULL unless it has a stream; under control's lock */
 	uint64_t introduced;                 /* so many matches know it; under control's lock */
 	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
 };
@@ -123,9 +125,10 @@ struct apus_reader {
 	struct apus_dp_idle_matches idle;
 	struct apus_subscriber *subscriber; /* NULL: a group of its own */
 	struct apus_reader *next, **link;
-	struct apus_ctl_watch_list *watch; /* NULL: it has none */
-	struct apus_dp_addr group;         /* that its worker has joined for it; family 0: none */
-	struct apus_dp_board board;        /* as in struct apus_writer */
+	struct apus_ctl_watch_list *watch;      /* NULL: it has none */
+	struct apus_ctl_historical *historical; /* NULL: not asked for; under control's lock */
+	struct apus_dp_addr group;  /* that its worker has joined for it; family 0: none */
+	struct apus_dp_board board; /* as in struct apus_writer */
 	struct apus_dp_listening *listening;
 	struct apus_condition *conditions;
 	const char *topic;

@@ -28,6 +28,7 @@ static const struct kind {
 	{APUS_STATUS_LIVELINESS_CHANGED, APUS_DP_AT_ALIVE, 3, "liveliness_changed"},
 	{APUS_STATUS_PUBLICATION_MATCHED, APUS_DP_AT_CURRENT, 3, "publication_matched"},
 	{APUS_STATUS_SUBSCRIPTION_MATCHED, APUS_DP_AT_CURRENT, 3, "subscription_matched"},
+	{APUS_STATUS_HISTORICAL_DATA, APUS_DP_AT_HISTORICAL, 1, "historical_data"},
 };
 
 /* What control knows; needs no turn. */
@@ -435,6 +436,7 @@ void apus_dp_reader_totals(struct apus_reader *reader, uint32_t mask,
 	totals_out[APUS_DP_AT_REJECTED] = r->inbox.counters.rejected;
 	totals_out[APUS_DP_AT_AVAILABLE] = r->inbox.counters.available;
 	totals_out[APUS_DP_AT_NEWS] = r->news;
+	totals_out[APUS_DP_AT_HISTORICAL] = r->durable.completions;
 	apus_dp_worker_end_turn(reader->worker);
 }
 
@@ -444,7 +446,7 @@ int apus_reader_status_changes(struct apus_reader *reader, const struct apus_obs
 	uint64_t totals[APUS_DP_PLACES];
 
 	CHECK(reader, observer);
-	if (mask & ~(uint32_t)APUS_STATUS_READER_MASK)
+	if (mask & ~(uint32_t)(APUS_STATUS_READER_MASK | APUS_STATUS_HISTORICAL_DATA))
 		return APUS_EINVAL;
 	if (mask == 0)
 		mask = APUS_STATUS_READER_MASK;

@@ -563,6 +563,11 @@ int apus_write(struct apus_writer *writer, const void *sample)
 static APUS_NOINLINE int write_any(struct apus_writer *w, struct source src,
 				   const struct apus_dp_write *change)
 {
+	if (change->marks && apus_guid_is_stream(&w->dp->config.stream))
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": a stream's sample cannot have a related identity; put that into the sample",
+			w->topic);
 	return write_change(w, src, *change);
 }
 

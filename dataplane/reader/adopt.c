@@ -49,6 +49,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	struct apus_dp_reader *r = s->reader;
 
 	apus_dp_shm_set_ring(s, NULL, now);
+	apus_dp_resume_unmatch(s, now);
 	if (!s->reliable && s->window.started && !s->is_deleted && apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
 	apus_dp_reader_count_outstanding(s);
@@ -123,12 +124,12 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->xtypes_keys = m->xtypes_keys;
 	s->dialect = m->dialect;
 	apus_dp_tally_expect(s, m->sends_tallies && !m->shm, m->transient_local);
+	apus_dp_durable_match(s, m, now);
 	if (r->config.sink)
 		return false;
 	peer = &r->inbox.peers.peers[s->slot];
 	is_changed = !s->mark && peer->strength != m->strength;
-	peer->is_durable = s->durable.is_on = m->is_durable;
-	s->durable.is_feed = m->is_feed;
+	peer->is_durable = s->durable.is_on;
 	peer->converts = m->translated; /* before the match is planned */
 	apus_dp_inbox_match(&r->inbox, s->slot, &s->guid, m->strength,
 			    is_immortal ? APUS_INFINITE_NS : m->lease_ns, m->lifespan_ns, now);
@@ -248,6 +249,7 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	if (has_new_filter)
 		apus_dp_inbox_unwatch(&reader->inbox, now);
 	has_new_strength = merge(reader, snap, now);
+	apus_dp_durable_adopt(reader, now);
 	reader->adopted_generation = snap->generation;
 	has_new_local = tell_writers(reader, now);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);

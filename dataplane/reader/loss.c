@@ -16,8 +16,8 @@ void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
 
 void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
 {
-	/* A reader that resumes gets them from a store, or counts them when the store skips them. */
-	if (!r->durable.resume)
+	/* Another writer or a store may have them. */
+	if (!r->durable.counts_holes)
 		apus_dp_reader_count_lost(r, count);
 }
 

@@ -95,8 +95,12 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		apus_dp_book_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
 		return APUS_DP_REFUSED;
 	}
-	if (s->reader->defers_acks)
+	if (s->reader->defers_acks) {
 		apus_dp_deferred_note(s, a->seq);
+		s->durable.asserted_at = batch->now;
+	} else if (s->durable.is_on) {
+		apus_dp_durable_sunk(s, a, batch->now);
+	}
 	c->sink(c->sink_user, &sample, batch->now);
 	return APUS_DP_STORED;
 }
@@ -344,7 +348,7 @@ bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t
 	const struct apus_dp_inbox *inbox = &reader->inbox;
 
 	return inbox->filter && inbox->filter_generation == filter_generation && !inbox->sets &&
-	       !inbox->options.last_value && !reader->durable.resume &&
+	       !inbox->options.last_value && !reader->durable.resumes &&
 	       reader->config.payload_bytes_max >= payload_bytes_max &&
 	       apus_dp_reader_find_match(reader, match_id);
 }

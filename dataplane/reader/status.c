@@ -198,6 +198,8 @@ void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mo
 {
 	struct apus_dp_reader *r = s->reader;
 
+	if (r->defers_acks)
+		s->durable.asserted_at = now;
 	if (r->config.sink)
 		return;
 	apus_dp_reader_expire(r, now);

@@ -7,6 +7,8 @@
 #ifndef APUS_DATAPLANE_RHC_STEPS_H
 #define APUS_DATAPLANE_RHC_STEPS_H
 
+#include <apus/stream.h>
+
 #include "dataplane/rhc/admit.h"
 
 /** The steps that only apus_dp_admit() prepares. */
@@ -47,7 +49,8 @@ static inline uint64_t apus_dp_arrival_identity(const struct apus_dp_arrival *a)
 
 	return (uint64_t)(is_original ? apus_wire_original_seq(a->marks->related_seq) : a->seq)
 		       << 16 ^
-	       a->match_slot;
+	       (is_original && apus_guid_is_stream(&a->marks->related_writer) ? UINT16_MAX
+									      : a->match_slot);
 }
 
 /** The time-based filter has suppressed a sample. With late delivery the sample waits. */

@@ -57,10 +57,11 @@ struct apus_dp_reader_match {
 	bool never_blocks;    /**< the writer drops its samples rather than wait for it */
 	bool is_unrouted;     /**< it has yet to accept or refuse its ring */
 	bool inline_qos;      /**< it expects inline QoS */
-	bool local;       /**< same participant: delivered directly where the worker is the same */
-	bool is_store;    /**< it acknowledges what it has stored */
-	uint16_t form;    /**< enum apus_wire_form: how stored payloads are changed for it */
-	bool filter_info; /**< samples say what became of the filter, under `filter_signature` */
+	bool local;        /**< same participant: delivered directly where the worker is the same */
+	bool is_recorder;  /**< it wants the replies to all clients */
+	uint32_t store_id; /**< names the file of a store that acknowledges; 0: it is no store */
+	uint16_t form;     /**< enum apus_wire_form: how stored payloads are changed for it */
+	bool filter_info;  /**< samples say what became of the filter, under `filter_signature` */
 	struct apus_dp_addr
 		unicast; /**< where its samples go: the reader's locator, else its participant's */
 	struct apus_dp_addr multicast;   /**< family 0 = none */
@@ -101,8 +102,10 @@ struct apus_dp_writer_match {
 	 *  one of a volatile reader for samples from before its match, where others answer by GAP. A reader
 	 *  of such a writer must not ask below the first number it hears. */
 	bool past_unwanted;
-	bool is_durable;  /**< a store may have its samples, and the reader wants those */
-	bool is_feed;     /**< of a store; see <apus/store.h> */
+	bool is_durable;         /**< a store may have its samples, and the reader wants those */
+	bool is_feed;            /**< of a store; see <apus/store.h> */
+	bool is_stored;          /**< TRANSIENT or PERSISTENT */
+	struct apus_guid stream; /**< see <apus/stream.h>; all 0: none */
 	bool xtypes_keys; /**< its key-only payloads are as XTypes has them, not by member id */
 	uint8_t dialect;  /**< enum apus_wire_dialect of its key hashes and samples */
 	bool translated;  /**< that dialect changes its samples */

@@ -165,7 +165,7 @@ void apus_dp_worker_apply_pulse(struct apus_dp_worker *worker, const struct apus
 	for (uint32_t i = 0; i < worker->readers.count; i++) {
 		struct apus_dp_reader *r = worker->readers.at[i].endpoint;
 
-		if (r->inbox.peers.leased)
+		if (r->inbox.peers.leased || r->defers_acks)
 			apus_dp_reader_pulse(r, &pulse->prefix, pulse->liveliness, pulse->at);
 	}
 	if (!pulse->readers_only && pulse->liveliness == APUS_MANUAL_BY_PARTICIPANT &&

@@ -46,7 +46,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (died && s->reliable && !s->awaited && !s->local)
+	if (died && s->reliable && !s->awaited && !s->local && !w->config.waits_for_stores_only)
 		count_death(w, apus_dp_writer_acked_by(w, s));
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
@@ -131,6 +131,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		begin_route(w, s, m);
 	s->is_unrouted = m->is_unrouted;
 	s->never_blocks = m->never_blocks;
+	s->is_recorder = m->is_recorder;
+	s->store_id = m->store_id;
 	s->peer = m->peer;
 	s->addr = m->unicast;
 	s->multicast = m->multicast;
@@ -171,7 +173,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 	uint32_t old = 0, n = 0;
 
 	w->dead_readers = snap->dead_readers;
-	w->has_store = false;
+	w->has_recorder = false;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
@@ -200,7 +202,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 		if (is_new)
 			s->behind = (s->local || s->shm) && s->cursor < w->sent;
 		w->order_new[n++] = s->idx;
-		w->has_store |= m->is_store && s->reliable && w->config.is_stored;
+		w->has_recorder |= m->is_recorder;
 	}
 	while (old < w->match_count)
 		end_state(w, w->order[old++], died);

@@ -7,7 +7,7 @@
  * reader is sent nothing but a HEARTBEAT each period, until it answers and requests what it lacks.
  *
  * Its samples stay in the history. A write that finds the history full drops the oldest of them only if
- * the writer may give up on the reader; see may_give_up_on().
+ * the writer may give up on the reader; see apus_dp_writer_may_give_up_on().
  */
 #include "dataplane/writer/send/sender.h"
 
@@ -82,7 +82,8 @@ bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
 
 /* KEEP_ALL drops nothing for a matched reader unless the user has chosen so. A reader that has never
  * answered does not count as matched. */
-static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+bool apus_dp_writer_may_give_up_on(const struct apus_dp_writer *w,
+				   const struct apus_dp_writer_state *s)
 {
 	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
 					    : !w->worker->config.keeps_for_demoted;
@@ -116,7 +117,7 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 
 		if (s->acked >= c->entries[slot].seq)
 			continue;
-		if (!may_give_up_on(w, s))
+		if (!apus_dp_writer_may_give_up_on(w, s))
 			return false;
 		is_owed = true;
 		is_demoted |= s->demoted;

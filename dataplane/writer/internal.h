@@ -238,6 +238,9 @@ bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w);
 bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now);
 /** Makes room in a full history at the cost of demoted readers; true if something was removed. */
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx);
+/** True if a full history may drop samples that this reader lacks. */
+bool apus_dp_writer_may_give_up_on(const struct apus_dp_writer *w,
+				   const struct apus_dp_writer_state *s);
 
 /** send/heartbeat.c: a HEARTBEAT with the liveliness flag to every destination. */
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now);

@@ -67,6 +67,19 @@ static const struct apus_dp_writer_state *reader_at(const struct apus_dp_writer 
 	return &w->states[w->order[at]];
 }
 
+/* The first recorder from `*at` on in `order`, or NULL. Moves `*at` behind it. */
+static const struct apus_dp_writer_state *next_recorder(const struct apus_dp_writer *w,
+							uint32_t *at)
+{
+	while (w->has_recorder && *at < w->match_count) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[(*at)++]];
+
+		if (s->is_recorder)
+			return s;
+	}
+	return NULL;
+}
+
 bool apus_dp_replies_can_reach(const struct apus_dp_writer *w, const struct apus_guid *related)
 {
 	const struct address a = address_of(related);
@@ -78,7 +91,7 @@ bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_wr
 {
 	const struct address a = address_in(apus_dp_cache_marks(e));
 
-	return memcmp(&s->guid, &a.guid, a.bytes) == 0;
+	return s->is_recorder || memcmp(&s->guid, &a.guid, a.bytes) == 0;
 }
 
 static void note_parked(struct apus_dp_writer *w, apus_seq seq)
@@ -100,6 +113,10 @@ void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fr
 			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
 						  from);
 	}
+	for (uint32_t at = 0; (s = next_recorder(w, &at));)
+		if (s->destination != UINT32_MAX)
+			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
+						  from);
 	if (!e->passed)
 		note_parked(w, e->seq);
 }
@@ -124,7 +141,31 @@ apus_seq apus_dp_replies_first_for(const struct apus_dp_writer *w, const struct 
 			    oldest_in(w, find_share(w, participant_of(reader))));
 }
 
-/* A ring holds its own reference to a sample. `passed` is false while the reply is parked. */
+/* A ring holds its own reference to a sample. */
+static bool lacks(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		  apus_seq seq)
+{
+	return s->local || s->shm ? s->behind && s->cursor < seq
+				  : apus_dp_writer_acked_by(w, s) < seq;
+}
+
+/* Recorders may use half of the limits. Beyond that they lose replies, so that no client waits. */
+static bool is_kept_for_recorder(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const struct apus_dp_writer_state *s;
+
+	if (c->instances[e->instance_idx].count > c->limits.max_samples_per_instance / 2 ||
+	    c->count > c->limits.max_samples / 2 || c->count > c->limits.max_instances / 2 ||
+	    (uint64_t)c->count * w->largest_bytes > SHARE_BYTES / 2)
+		return false;
+	for (uint32_t at = 0; (s = next_recorder(w, &at));)
+		if (lacks(w, s, e->seq))
+			return true;
+	return false;
+}
+
+/* `passed` is false while the reply is parked. */
 static bool is_needed(struct apus_dp_writer *w, struct apus_dp_entry *e, int64_t idle_ns)
 {
 	const struct address a = address_in(apus_dp_cache_marks(e));
@@ -134,12 +175,11 @@ static bool is_needed(struct apus_dp_writer *w, struct apus_dp_entry *e, int64_t
 		return true;
 	for (uint32_t at = first_reader(w, &a); (s = reader_at(w, &a, at)); at++) {
 		e->passed = true;
-		if (s->local || s->shm ? s->behind && s->cursor < e->seq
-				       : apus_dp_writer_acked_by(w, s) < e->seq)
+		if (lacks(w, s, e->seq))
 			return true;
 	}
 	if (e->passed || idle_ns >= w->service.parking_ns)
-		return false;
+		return w->has_recorder && is_kept_for_recorder(w, e);
 	note_parked(w, e->seq);
 	return true;
 }
@@ -156,7 +196,7 @@ static void release(struct apus_dp_writer *w, uint32_t share, struct apus_mono n
 	inst = &c->instances[share];
 	idle_ns = now.ns - inst->moved.ns;
 	while (inst->count && !is_needed(w, &c->entries[inst->oldest], idle_ns)) {
-		apus_dp_cache_remove(c, inst->oldest);
+		apus_dp_writer_drop(w, inst->oldest);
 		inst->moved = now;
 	}
 	if (inst->count)

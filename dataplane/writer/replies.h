@@ -8,6 +8,7 @@
  *
  * Each address is an instance of the history: the client's *share*. A share is released by its own
  * readers' acknowledgements alone. A reply is *parked* while none of its readers is matched.
+ * A recorder gets every reply too.
  * All calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_WRITER_REPLIES_H

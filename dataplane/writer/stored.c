@@ -8,10 +8,67 @@
 #define KEPT_SAMPLES 262144
 #define KEPT_BYTES   ((uint64_t)64 << 20)
 
-static bool may_go(const struct apus_dp_writer *w, uint32_t slot)
+uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id)
 {
-	return w->has_store && !w->cache.limits.depth && slot != APUS_SHM_NO_SLOT &&
-	       w->cache.entries[slot].seq <= w->min_acked;
+	for (uint32_t i = 0; i < set->count; i++)
+		if (set->ids[i] == id)
+			return set->count;
+	if (set->count < APUS_STORES_MAX)
+		set->ids[set->count++] = id;
+	return set->count;
+}
+
+/* A late store acknowledges the dropped samples without having them. Those lie below w->stored. */
+static bool is_stored(struct apus_dp_writer *w, apus_seq seq)
+{
+	struct apus_dp_stores stores = {0};
+	apus_seq lowest = w->sent;
+
+	for (uint32_t i = 0; seq > w->stored && i < w->match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		if (!s->store_id || !s->reliable || apus_dp_writer_acked_by(w, s) < seq)
+			continue;
+		lowest = apus_seq_min(lowest, apus_dp_writer_acked_by(w, s));
+		if (apus_dp_stores_add(&stores, s->store_id) >= w->config.stores)
+			w->stored = lowest;
+	}
+	return seq <= w->stored;
+}
+
+/* A silent store catches up from the other stores later. */
+static bool may_go(struct apus_dp_writer *w, uint32_t slot)
+{
+	const apus_seq seq = slot == APUS_SHM_NO_SLOT ? 0 : w->cache.entries[slot].seq;
+
+	if (!seq || !w->config.is_stored || w->cache.limits.depth || !is_stored(w, seq))
+		return false;
+	if (seq <= w->min_acked || w->config.waits_for_stores_only)
+		return true;
+	for (uint32_t i = 0; i < w->owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		if (s->acked < seq && !(s->store_id && s->demoted) &&
+		    !apus_dp_writer_may_give_up_on(w, s))
+			return false;
+	}
+	return true;
+}
+
+static void drop(struct apus_dp_writer *w, uint32_t slot)
+{
+	bool is_demoted = false;
+
+	for (uint32_t i = 0; w->demoted_count && i < w->owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		if (!s->demoted || s->store_id || s->acked >= w->cache.entries[slot].seq)
+			continue;
+		is_demoted = !w->config.waits_for_stores_only;
+		w->has_given_up |= !s->never_blocks && !s->awaited;
+	}
+	apus_counter_add(&w->counters.demoted_lost, is_demoted);
+	apus_dp_writer_drop(w, slot);
 }
 
 void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e)
@@ -24,10 +81,11 @@ void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_e
 	if (!(c->limits.grows & APUS_GROWS_SAMPLES))
 		return;
 	/* Two for one, so that the history shrinks again after a store's outage. */
-	for (int n = 0; n < 2 && instance->count > 1 && may_go(w, instance->oldest); n++)
-		if (c->count > KEPT_SAMPLES ||
-		    w->written_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES)
-			apus_dp_writer_drop(w, instance->oldest);
+	for (int n = 0; n < 2 && instance->count > 1; n++)
+		if ((c->count > KEPT_SAMPLES ||
+		     w->written_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES) &&
+		    may_go(w, instance->oldest))
+			drop(w, instance->oldest);
 }
 
 bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
@@ -45,6 +103,6 @@ bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = instance->oldest;
 	if (!may_go(w, slot))
 		return false;
-	apus_dp_writer_drop(w, slot);
+	drop(w, slot);
 	return true;
 }

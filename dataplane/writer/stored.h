@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The history of a TRANSIENT or PERSISTENT writer. With KEEP_ALL it would fill for good, so it gives up
- * the old samples that a store and all other readers have acknowledged. Each instance keeps its last
- * sample. The calls need the worker lock.
+ * the old samples that enough stores have, unless it must wait for a reader that lacks them. Each instance
+ * keeps its last sample. The calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_WRITER_STORED_H
 #define APUS_DATAPLANE_WRITER_STORED_H
 
+#include <apus/options.h>
+
 #include "dataplane/writer/writer.h"
 
+/** A set of stores. A store that restarts has the same id as its dead process. All zero: empty. */
+struct apus_dp_stores {
+	uint32_t count, ids[APUS_STORES_MAX];
+};
+
+/** Adds a store, and returns the size of the set. */
+uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id);
 /** Notes a sample that is about to enter the history. */
 void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e);
 /** Drops one sample of a full history, for a write to that instance. Returns false if none may go. */

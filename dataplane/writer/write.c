@@ -442,6 +442,12 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 				const struct apus_dp_marks *marks, const struct apus_prefix *to,
 				struct apus_mono now)
 {
+	struct apus_dp_marks numbered;
+
+	if (apus_guid_is_stream(&w->config.stream)) {
+		numbered = apus_dp_marks_original(&w->config.stream, ++w->number, APUS_FEED_NEXT);
+		marks = &numbered;
+	}
 	if (marks || w->config.publisher) {
 		struct apus_dp_marks all = marks ? *marks : (struct apus_dp_marks){0};
 

@@ -19,6 +19,9 @@
 #ifndef APUS_DATAPLANE_WRITER_H
 #define APUS_DATAPLANE_WRITER_H
 
+#include <apus/store.h>
+#include <apus/stream.h>
+
 #include "dataplane/core/alarm.h"
 #include "dataplane/writer/attach.h"
 #include "dataplane/flow/path.h"
@@ -43,6 +46,9 @@ struct apus_dp_writer_config {
 	struct apus_guid guid;
 	bool reliable;
 	bool is_stored; /* TRANSIENT or PERSISTENT; see stored.h */
+	bool waits_for_stores_only;
+	uint8_t stores;          /* that must have a sample; at least 1 with is_stored */
+	struct apus_guid stream; /* see <apus/stream.h>; all 0: none */
 	bool transient_local;
 	bool directed; /* each sample is for some readers only: apus_dp_write.to, or replies.h */
 	uint8_t role;  /* enum apus_dp_writer_role */
@@ -217,6 +223,8 @@ struct apus_dp_writer_state {
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	bool never_blocks, is_unrouted; /* as in its match */
+	bool is_recorder;               /* likewise */
+	uint32_t store_id;              /* likewise */
 	uint32_t asked;                 /* HEARTBEATs that ask for an answer, since it was heard */
 	struct apus_mono asked_at;      /* the first of them */
 	struct apus_mono asked_last;    /* the latest */
@@ -448,7 +456,9 @@ struct apus_dp_writer {
 	/* Losses that apus_writer_wait_acked() has yet to report. */
 	uint32_t lost_reader_count;
 	bool has_given_up;
-	bool has_store;           /* a reliable reader of a store is matched */
+	bool has_recorder;        /* among its readers */
+	apus_seq stored;          /* enough stores have acknowledged up to here */
+	int64_t number;           /* in config.stream: one below that of the next change */
 	uint32_t unchecked_bytes; /* of the largest sample since apus_writer_wait_stored() ended */
 	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
 

@@ -9,6 +9,7 @@
 #include <apus/filter.h>
 #include <apus/filter_class.h>
 #include <apus/group.h>
+#include <apus/historical.h>
 #include <apus/host.h>
 #include <apus/identity.h>
 #include <apus/log.h>
@@ -26,6 +27,7 @@
 #include <apus/stats.h>
 #include <apus/status.h>
 #include <apus/store.h>
+#include <apus/stream.h>
 #include <apus/type.h>
 #include <apus/user_data.h>
 #include <apus/waitset.h>

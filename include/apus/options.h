@@ -17,6 +17,9 @@
 extern "C" {
 #endif
 
+/** The most stores that a writer can wait for. */
+#define APUS_STORES_MAX 16
+
 /** How to create a writer. */
 struct apus_writer_options {
 	size_t size;                  /**< sizeof this struct */
@@ -30,6 +33,15 @@ struct apus_writer_options {
 	uint32_t loans; /**< how many samples apus_loan() lends at a time, up to 65,536 */
 	/** The writer sends to this reader only. Other readers discover the writer but get nothing. */
 	const struct apus_guid *sole_reader;
+
+	/** A sample counts as stored when so many stores have synced it; 0: one. The history keeps it
+	 *  until then. This and the next option need a reliable TRANSIENT or PERSISTENT writer. */
+	uint32_t stores;
+	/** No reader holds the writer up. A reader that falls behind gets the samples from a store if it
+	 *  resumes or reads a stream. Any other reader counts them as lost. */
+	bool waits_for_stores_only;
+	/** The name that redundant writers share; see <apus/stream.h>. It excludes coherent access. */
+	const char *stream;
 };
 
 /** The first keys of a watch list (<apus/watch.h>). An empty list passes nothing. */
@@ -69,6 +81,9 @@ struct apus_reader_options {
 	const struct apus_watch_list *watch;
 	/** The reader resumes from a store at this place; <apus/resume.h> names the QoS for that. */
 	const struct apus_start *resume;
+	/** Not 0: a raw reader gets the replies to all clients, each number of a stream once, and stored
+	 *  changes with their original identities. See apus_raw_sample_origin(). */
+	size_t is_recorder;
 };
 
 /**

@@ -37,6 +37,8 @@ enum apus_status_kind {
 	APUS_STATUS_LIVELINESS_CHANGED = 1 << 12,
 	APUS_STATUS_PUBLICATION_MATCHED = 1 << 13,
 	APUS_STATUS_SUBSCRIPTION_MATCHED = 1 << 14,
+	/** See <apus/historical.h>. It is not in APUS_STATUS_READER_MASK, so a mask must name it. */
+	APUS_STATUS_HISTORICAL_DATA = 1 << 24,
 };
 
 /** Every kind that a writer, or a reader, has. */

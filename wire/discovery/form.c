@@ -43,7 +43,7 @@ uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *typ
 	return APUS_FORM_FAST_SAMPLES;
 }
 
-uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits)
+uint16_t apus_wire_sample_form(uint32_t quirks, uint16_t traits)
 {
 	return (traits & traits_that_matter(quirks) & APUS_TRAITS_FOR_XCDR2 ? APUS_FORM_XCDR2 : 0) |
 	       (quirks & (APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_HASH_ONLY) ? 0

@@ -29,12 +29,17 @@ enum apus_wire_trait {
 	APUS_TRAIT_STORES = 1 << 6,           /**< a reader that acknowledges after a commit */
 	/** Readers: writers drop its samples rather than wait. */
 	APUS_TRAIT_NEVER_BLOCKS = 1 << 7,
+	APUS_TRAIT_RECORDS = 1 << 8,     /**< a reader that wants the replies to all clients */
+	APUS_TRAIT_STORES_ONLY = 1 << 9, /**< a writer that only stores can hold up */
 };
 
 /** The traits that Apus peers read. */
 #define APUS_TRAITS_FOR_PEERS                                                \
 	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES | \
-	 APUS_TRAIT_NEVER_BLOCKS)
+	 APUS_TRAIT_NEVER_BLOCKS | APUS_TRAIT_RECORDS | APUS_TRAIT_STORES_ONLY)
+
+/** Begins the GROUP_DATA of a reader that asks the stores for the holes of its streams. */
+#define APUS_WIRE_REPAIR_MARK "apus.repair=1;"
 
 /** The traits for which some peer gets XCDR2. */
 #define APUS_TRAITS_FOR_XCDR2 (APUS_TRAIT_EXTENSIBLE | APUS_TRAIT_NESTED_APPENDABLE)
@@ -68,7 +73,7 @@ uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *typ
 				    int representation);
 
 /** The form of a user writer with these traits for a peer with these quirks. */
-uint16_t apus_wire_sample_form(uint32_t quirks, uint8_t traits);
+uint16_t apus_wire_sample_form(uint32_t quirks, uint16_t traits);
 
 /** The form of an SEDP writer for a peer with these quirks. */
 uint16_t apus_wire_record_form(uint32_t quirks);

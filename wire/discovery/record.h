@@ -171,11 +171,12 @@ struct apus_wire_endpoint_record {
 	struct apus_guid guid;
 	bool is_writer;
 	bool expects_inline_qos; /**< readers */
-	uint8_t traits;          /**< enum apus_wire_trait; of peers only APUS_TRAITS_FOR_PEERS */
+	uint16_t traits;         /**< enum apus_wire_trait; of peers only APUS_TRAITS_FOR_PEERS */
 	struct apus_eid group;   /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
 	struct apus_wire_type_information types; /**< PID_TYPE_INFORMATION; all 0 if absent */
 	uint8_t builtin_type;                    /**< APUS_PID_BUILTIN_TYPE, 0 if absent */
 	uint32_t max_sample_bytes;               /**< PID_TYPE_MAX_SIZE_SERIALIZED, 0 if absent */
+	struct apus_guid stream;                 /**< APUS_PID_STREAM, all 0 if absent */
 	struct apus_qos qos;                     /**< without partitions, see the head */
 	struct apus_wire_text topic;
 	struct apus_wire_text type;
@@ -211,7 +212,8 @@ struct apus_wire_endpoint_source {
 	const struct apus_qos *qos;      /**< checked by apus_qos_check() before; with partitions */
 	const uint8_t *type_information; /**< XTypes TypeInformation, CDR2_LE body; NULL = none */
 	uint32_t type_information_bytes;
-	uint8_t traits;
+	uint16_t traits;
+	struct apus_guid stream;
 	uint8_t builtin_type;
 	struct apus_endpoint_data data;
 	/* Content filter; filter_name NULL = none. */

@@ -226,6 +226,7 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 	record_out->qos.partitions = NULL;
 	record_out->qos.partition_count = 0;
 	record_out->traits = source->traits;
+	record_out->stream = source->stream;
 	record_out->builtin_type = source->builtin_type;
 	resolve_representations(&record_out->qos, source->is_writer);
 	record_out->type = store(record_out, source->type);
@@ -592,6 +593,8 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 		put_u32_param(&w, APUS_PID_BUILTIN_TYPE, record->builtin_type);
 	if (!record->is_writer && record->max_sample_bytes && record->traits)
 		put_u32_param(&w, APUS_PID_TYPE_MAX_SIZE_SERIALIZED, record->max_sample_bytes);
+	if (record->stream.bytes[15])
+		put_guid_param(&w, APUS_PID_STREAM, &record->stream);
 	if (record->traits)
 		put_u32_param(&w, APUS_PID_TRAITS, record->traits);
 	return apus_wire_plist_finish(&w);

@@ -372,6 +372,12 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 	case APUS_PID_TYPE_MAX_SIZE_SERIALIZED:
 		record->max_sample_bytes = apus_wire_value_u32(value);
 		return APUS_WIRE_ACCEPT;
+	case APUS_PID_STREAM: {
+		struct apus_wire_value copy = *value; /* as below */
+
+		apus_wire_record_guid(&copy, &record->stream);
+		return APUS_WIRE_ACCEPT;
+	}
 	case APUS_PID_TRAITS:
 	case APUS_PID_BUILTIN_TYPE: {
 		/* A copy: another vendor may use this id for a value of any length. */

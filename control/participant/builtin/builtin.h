@@ -77,6 +77,14 @@ struct apus_ctl_builtins {
 	bool store_warned;
 
 	struct apus_ctl_rendezvous *rendezvous; /* only with DDS Security and Discovery Servers */
+
+	/* question.c and historical.c */
+	struct apus_ctl_question *questions; /* that have come and are not handled yet */
+	uint32_t question_count, question_capacity;
+	apus_store_answer_fn *answer; /* NULL unless this is a store */
+	void *answer_user;
+	struct apus_ctl_historical *historicals;
+
 	struct apus_ctl_alive alive;
 	struct {
 		struct apus_mono since; /* acknowledgements are held; 0: they are not */

@@ -20,6 +20,9 @@
  * store, and it takes seconds for that. */
 #define SERVER_PATIENCE_NS (6 * APUS_NS_PER_SEC)
 
+/* How often a waiting writer of a stream asks for conflicts. */
+#define CONFLICT_NS (100 * APUS_NS_PER_MS)
+
 static bool needs_store(const struct apus_writer *w)
 {
 	return w->endpoint->record->qos.durability >= APUS_TRANSIENT &&
@@ -83,14 +86,155 @@ static struct apus_mono search_limit(struct apus_participant *p, struct apus_mon
 	return apus_mono_before(end, deadline) ? end : deadline;
 }
 
+/* ---- streams ---- */
+
+static void ask_each_store(const struct apus_writer *w, enum apus_store_question kind)
+{
+	struct apus_participant *p = w->participant;
+
+	for (const struct apus_ctl_participant *peer = NULL;
+	     (peer = apus_ctl_graph_next_participant(p->graph, peer));)
+		if (apus_ctl_store_file(peer))
+			apus_ctl_question_send(p, &(struct apus_ctl_question){
+							  w->endpoint->guid, apus_ctl_guid_of(peer),
+							  kind, APUS_CTL_ASKS, w->answers->call});
+}
+
+void apus_ctl_durability_answered(struct apus_writer *w, const struct apus_ctl_question *q)
+{
+	const struct apus_prefix prefix = apus_guid_prefix(&q->asked);
+	const struct apus_ctl_participant *store =
+		apus_ctl_graph_participant(w->participant->graph, &prefix);
+	struct apus_ctl_answers *a = w->answers;
+
+	if (!a || !store || !apus_ctl_store_file(store))
+		return;
+	if (q->kind == APUS_STORE_CONFLICT && !a->conflict)
+		a->conflict = q->value;
+	if (q->kind == APUS_STORE_LAST_NUMBER && q->detail == a->call) {
+		apus_dp_stores_add(&a->stores, apus_ctl_store_id(store));
+		a->number = apus_seq_max(a->number, q->value);
+	}
+}
+
+static int check_stream(const struct apus_writer *w)
+{
+	if (!apus_dp_alive(w->fork_count))
+		return APUS_ECLOSED;
+	return w->answers ? 0
+			  : apus_fail(APUS_EINVAL,
+				      "writer \"%s\" has no stream; name one in its options",
+				      w->topic);
+}
+
+int apus_writer_set_next_number(struct apus_writer *writer, int64_t number)
+{
+	int64_t next;
+	int rc;
+
+	if (!writer)
+		return apus_dp_fail_no_writer();
+	rc = check_stream(writer);
+	if (rc == 0 && (number < 1 || number > APUS_STREAM_NUMBER_MAX))
+		rc = apus_fail(APUS_EINVAL,
+			       "writer \"%s\": %lld is no number of a stream; count from 1",
+			       writer->topic, (long long)number);
+	if (rc == 0 && writer->ring)
+		rc = apus_dp_dequeue_all(writer,
+					 apus_mono_add(apus_mono_now(), writer->max_blocking_ns));
+	if (rc != 0)
+		return rc;
+	apus_dp_writer_turn(writer);
+	next = writer->dp->number + 1;
+	writer->dp->number = apus_seq_max(next, number) - 1;
+	apus_dp_worker_end_turn(writer->worker);
+	if (number >= next)
+		return 0;
+	return apus_fail(
+		APUS_EEXIST,
+		"writer \"%s\" has passed number %lld of its stream; go on from %lld, or take a new stream name",
+		writer->topic, (long long)number, (long long)next);
+}
+
+static int64_t await_number(struct apus_writer *w, uint32_t stores, struct apus_mono deadline)
+{
+	struct apus_mono since = apus_mono_now(), due = since;
+	struct apus_dp_wait wait = {.worker = w->worker};
+	struct apus_ctl_answers *a = w->answers, copy;
+
+	pthread_mutex_lock(&w->participant->lock);
+	*a = (struct apus_ctl_answers){a->conflict, a->conflict_due, a->call + 1};
+	while (a->stores.count < stores && apus_mono_before(apus_mono_now(), deadline)) {
+		if (!apus_mono_before(apus_mono_now(), due)) {
+			ask_each_store(w, APUS_STORE_LAST_NUMBER);
+			due = apus_ctl_question_due(since, apus_mono_now());
+		}
+		pthread_mutex_unlock(&w->participant->lock);
+		apus_dp_wait(&wait, apus_mono_before(due, deadline) ? due : deadline);
+		pthread_mutex_lock(&w->participant->lock);
+	}
+	copy = *a;
+	pthread_mutex_unlock(&w->participant->lock);
+	if (copy.stores.count >= stores)
+		return copy.number;
+	return apus_fail(
+		APUS_ETIMEDOUT,
+		"writer \"%s\": %u of %u stores have said where the stream stands; start the others",
+		w->topic, copy.stores.count, stores);
+}
+
+int64_t apus_writer_stored_number(struct apus_writer *writer, uint32_t stores, int64_t timeout_ns)
+{
+	int rc;
+
+	if (!writer)
+		return apus_dp_fail_no_writer();
+	rc = check_stream(writer);
+	if (rc != 0)
+		return rc;
+	if (!writer->dp->config.is_stored || !writer->dp->config.reliable || stores < 1 ||
+	    stores > APUS_STORES_MAX)
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": only a reliable TRANSIENT or PERSISTENT writer can ask stores, from 1 to %d of them",
+			writer->topic, APUS_STORES_MAX);
+	if (apus_dp_worker_thread)
+		return apus_fail(APUS_EDEADLK, "writer \"%s\": the worker's own thread cannot wait",
+				 writer->topic);
+	return await_number(writer, stores, apus_mono_add(apus_mono_now(), timeout_ns));
+}
+
+/* A store does not acknowledge a conflicting sample, so a writer that waits long asks for the cause. */
+static int check_conflict(struct apus_writer *w, int rc)
+{
+	struct apus_ctl_answers *a = w->answers;
+
+	if (rc == 0) {
+		a->conflict_due.ns = 0;
+	} else if (!apus_mono_before(apus_mono_now(), a->conflict_due)) {
+		if (a->conflict_due.ns)
+			ask_each_store(w, APUS_STORE_CONFLICT);
+		a->conflict_due = apus_mono_add(apus_mono_now(), CONFLICT_NS);
+	}
+	if (!a->conflict)
+		return rc;
+	return apus_fail(
+		APUS_EEXIST,
+		"writer \"%s\": a store has another sample under number %lld of the stream, and takes no more from this writer; give a new run a new stream name",
+		w->topic, (long long)a->conflict);
+}
+
+/* ---- waiting for the stores ---- */
+
 /* One call of apus_writer_wait_stored(). */
 struct inquiry {
 	apus_seq target;
-	uint32_t largest_bytes; /* of the samples up to there */
-	uint32_t limit_bytes;   /* of a store that has skipped that sample */
+	uint32_t largest_bytes;       /* of the samples up to there */
+	uint32_t limit_bytes;         /* of a store that has skipped that sample */
+	struct apus_dp_stores stores; /* that have them all */
 };
 
-/* Returns 0 if a store has all samples, APUS_ELIMIT if each store has skipped one, APUS_ETIMEDOUT if a
+/* Returns 0 if enough stores have all samples, APUS_ELIMIT if the others have skipped one, APUS_ETIMEDOUT if a
  * store may yet acknowledge, and APUS_ELOST without a store. Under both locks. */
 static int ask_stores(const struct apus_writer *w, struct inquiry *q)
 {
@@ -109,7 +253,10 @@ static int ask_stores(const struct apus_writer *w, struct inquiry *q)
 		} else if (!s || apus_dp_writer_acked_by(w->dp, s) < q->target) {
 			rc = APUS_ETIMEDOUT;
 		} else if (limit_bytes == 0 || q->largest_bytes <= limit_bytes) {
-			return 0;
+			if (apus_dp_stores_add(&q->stores, apus_ctl_store_id(e->participant)) >=
+			    w->dp->config.stores)
+				return 0;
+			rc = rc == APUS_ELOST ? APUS_EAGAIN : rc;
 		} else if (rc != APUS_ETIMEDOUT) {
 			q->limit_bytes = limit_bytes;
 			rc = APUS_ELIMIT;
@@ -141,17 +288,18 @@ static int inquire(struct apus_writer *w, struct inquiry *q)
 	if ((rc == 0 || rc == APUS_ELIMIT) && q->target == w->dp->last)
 		w->dp->unchecked_bytes = 0;
 	apus_dp_worker_end_turn(w->worker);
+	if (w->answers)
+		rc = check_conflict(w, rc);
 	pthread_mutex_unlock(&p->lock);
 	return rc;
 }
 
 static int explain(const struct apus_writer *w, int rc)
 {
-	const char *cause = "the store has yet to acknowledge all samples";
+	const char *cause =
+		"its store has left or died, and may lack samples; start it and write them again";
 
-	if (rc == APUS_ELOST)
-		cause = "its store has left or died, and may lack samples; start it and write them again";
-	else if (rc == APUS_ENOENT && !w->dp->config.reliable)
+	if (rc == APUS_ENOENT && !w->dp->config.reliable)
 		cause = "a store cannot confirm best-effort samples; make the writer reliable";
 	else if (rc == APUS_ENOENT)
 		cause = "no store keeps this topic; run `apus store --db FILE` in this domain";
@@ -183,9 +331,13 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 	wait = apus_dp_writer_wait(writer);
 	while (is_needed) {
 		const int rc = inquire(writer, &q);
+		const struct apus_mono until = {
+			writer->answers
+				? apus_seq_min(deadline.ns, apus_mono_now().ns + CONFLICT_NS)
+				: deadline.ns};
 
-		if (rc == 0)
-			break;
+		if (rc == 0 || rc == APUS_EEXIST)
+			return rc;
 		if (rc == APUS_ELIMIT)
 			return apus_fail(
 				rc,
@@ -194,9 +346,12 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 		if (rc != APUS_ETIMEDOUT && rc != APUS_EAGAIN)
 			return explain(writer, rc);
 		if (!apus_mono_before(apus_mono_now(), deadline))
-			return explain(writer, APUS_ETIMEDOUT);
-		apus_dp_wait(&wait, rc == APUS_EAGAIN ? search_limit(writer->participant, deadline)
-						      : deadline);
+			return apus_fail(
+				APUS_ETIMEDOUT,
+				"writer \"%s\": %u of %u stores have acknowledged all samples",
+				writer->topic, q.stores.count, writer->dp->config.stores);
+		apus_dp_wait(&wait,
+			     rc == APUS_EAGAIN ? search_limit(writer->participant, until) : until);
 	}
 	return 0;
 }

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'alive.c',
+  'answer.c',
   'builtin.c',
   'durability.c',
+  'historical.c',
   'introduction.c',
   'lookup.c',
+  'question.c',
   'refilter.c',
   'rendezvous.c',
   'security.c',

@@ -167,6 +167,17 @@ struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_
 	return apus_mono_add(now, pause_ns);
 }
 
+bool apus_ctl_refilter_owes(const struct apus_participant *p, const struct apus_guid *writer,
+			    const struct apus_guid *reader)
+{
+	for (const struct apus_ctl_repeat_job *job = p->builtin->refilter.jobs; job;
+	     job = job->next)
+		if (apus_guid_equal(&job->writer, writer) &&
+		    apus_guid_equal(&job->repeat.reader, reader))
+			return true;
+	return false;
+}
+
 void apus_ctl_refilter_close(struct apus_participant *p)
 {
 	while (p->builtin->refilter.jobs)

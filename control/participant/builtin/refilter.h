@@ -21,5 +21,8 @@ struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_
 /** Returns 0 if all writers and stores have the current filter, else APUS_ETIMEDOUT. The caller holds no lock. */
 int apus_ctl_refilter_poll(const struct apus_reader *r);
 void apus_ctl_refilter_close(struct apus_participant *p);
+/** True while a writer has yet to write current values for a reader. Under the control lock. */
+bool apus_ctl_refilter_owes(const struct apus_participant *p, const struct apus_guid *writer,
+			    const struct apus_guid *reader);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "control/types/assign.h"
 #include "control/participant/builtin/builtin.h"
+#include "control/participant/builtin/question.h"
 #include "control/types/traits.h"
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
@@ -79,33 +80,8 @@ void apus_ctl_domain_close_types(struct apus_participant *p)
 	apus_fresh_free(p->builtin->type_credit, p->builtin->type_credit_capacity,
 			sizeof(*p->builtin->type_credit));
 	free(p->builtin->type_reply);
+	free(p->builtin->questions);
 	free(p->builtin->type_verdicts);
-}
-
-/* --- sending ------------------------------------------------------------------------------------- */
-
-/* Writes a message for one participant. Under lock and control turn. */
-static int send_one(struct apus_dp_writer *w, const struct apus_prefix *to, const uint8_t *payload,
-		    int payload_bytes)
-{
-	struct apus_dp_write change = {
-		.kind = APUS_ALIVE,
-		.source = apus_wall_now(),
-		.payload_bytes = (uint32_t)payload_bytes,
-		.to = to,
-	};
-	uint32_t slot;
-	int rc;
-
-	if (payload_bytes < 0)
-		return payload_bytes;
-	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes);
-	if (slot == APUS_SHM_NO_SLOT)
-		return APUS_ELIMIT;
-	rc = apus_dp_writer_write(w, slot, &change, apus_mono_now());
-	if (rc != 0)
-		apus_dp_cache_abandon(&w->cache, slot);
-	return rc;
 }
 
 /* --- answering ----------------------------------------------------------------------------------- */
@@ -206,8 +182,9 @@ static void answer(struct apus_participant *p, const struct apus_wire_type_reque
 		return;
 	}
 	bytes = r->dependencies ? encode_dependencies(p, r) : encode_types(p, r);
-	if (bytes > credit->bytes || send_one(p->builtin->pairs[APUS_CTL_TYPE_REPLY].writer, source,
-					      p->builtin->type_reply, bytes) != 0) {
+	if (bytes > credit->bytes ||
+	    apus_ctl_send_directed(p->builtin->pairs[APUS_CTL_TYPE_REPLY].writer, source,
+				   p->builtin->type_reply, bytes) != 0) {
 		apus_counter_add(&p->builtin->type_counters.withheld, 1);
 		return;
 	}
@@ -264,7 +241,7 @@ void apus_ctl_domain_on_type_reply(void *user, const struct apus_dp_sink_sample 
 	const uint8_t *object;
 	size_t object_bytes;
 
-	if (s->change || !s->payload)
+	if (s->change || !s->payload || apus_ctl_question_take(p, s))
 		return;
 	verdict = apus_wire_type_reply_decode(s->payload, s->payload_bytes, &pairs);
 	if (verdict == APUS_WIRE_ACCEPT) {
@@ -409,7 +386,7 @@ int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type 
 void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
 				struct apus_wire_endpoint_record *record)
 {
-	uint8_t wanted = record->traits;
+	uint16_t wanted = record->traits;
 
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_AUTO)
 		wanted |= APUS_TRAIT_OLD_OBJECTS | APUS_TRAIT_NEW_OBJECTS;
@@ -449,7 +426,7 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 
 		if (!apus_ctl_graph_participant(p->graph, &from))
 			apus_ctl_types_forget_source(p->builtin->types, &from);
-		else if (send_one(w, &from, payload, bytes) == 0)
+		else if (apus_ctl_send_directed(w, &from, payload, bytes) == 0)
 			apus_counter_add(&p->builtin->type_counters.asked, 1);
 	}
 	return due;

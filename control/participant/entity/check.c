@@ -3,6 +3,8 @@
 #include "control/participant/entity/check.h"
 
 #include "base/error.h"
+#include "control/participant/entity/writer_limits.h"
+#include "dataplane/writer/stored.h"
 
 #include <apus/filter_class.h>
 #include <string.h>
@@ -179,4 +181,27 @@ bool apus_ctl_type_is_final(const struct apus_type *type)
 		if (!apus_ctl_type_is_final(type->members[i].type))
 			return false;
 	return type->extensibility == APUS_FINAL;
+}
+
+int apus_ctl_check_purpose(const char *topic, const struct apus_qos *qos,
+			   const struct apus_ctl_writer_purpose *purpose)
+{
+	if (purpose->stores > APUS_STORES_MAX)
+		return apus_fail(APUS_EINVAL, "writer \"%s\" can wait for %d stores at most", topic,
+				 APUS_STORES_MAX);
+	if ((purpose->stores || purpose->waits_for_stores_only) &&
+	    (qos->durability < APUS_TRANSIENT || qos->reliability != APUS_RELIABLE))
+		return apus_fail(
+			APUS_EQOS,
+			"writer \"%s\": to wait for stores, it must be reliable, and TRANSIENT or PERSISTENT",
+			topic);
+	if (purpose->stream && !*purpose->stream)
+		return apus_fail(APUS_EINVAL, "writer \"%s\": the name of its stream is empty",
+				 topic);
+	if (purpose->stream && qos->coherent_access)
+		return apus_fail(
+			APUS_EQOS,
+			"writer \"%s\": a coherent set cannot come from several writers; use a stream or coherent access",
+			topic);
+	return 0;
 }

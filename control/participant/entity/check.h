@@ -6,6 +6,8 @@
 
 #include "control/participant/core/participant.h"
 
+struct apus_ctl_writer_purpose;
+
 /** Checks the options other than QoS and filter expression. Returns 0 or APUS_EINVAL. */
 int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			   bool is_writer);
@@ -33,5 +35,8 @@ int apus_ctl_check_filter_name(const struct apus_participant *p,
 /** True if no later version of the type can have longer samples: every struct and union in it is
  *  final. For a type with a bounded size. */
 bool apus_ctl_type_is_final(const struct apus_type *type);
+/** Checks a writer's options for stores and streams against its complete QoS. Returns 0, APUS_EINVAL or APUS_EQOS. */
+int apus_ctl_check_purpose(const char *topic, const struct apus_qos *qos,
+			   const struct apus_ctl_writer_purpose *purpose);
 
 #endif

@@ -47,7 +47,11 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 						     .worker_idx = o.worker_idx,
 						     .publisher = o.publisher,
 						     .loans = o.loans};
-	const struct apus_ctl_writer_purpose purpose = {.sole_reader = o.sole_reader};
+	const struct apus_ctl_writer_purpose purpose = {.sole_reader = o.sole_reader,
+							.waits_for_stores_only =
+								o.waits_for_stores_only,
+							.stores = o.stores,
+							.stream = o.stream};
 
 	return rc ? rc : apus_ctl_writer_create(participant, &common, o.data, purpose, writer_out);
 }
@@ -79,6 +83,7 @@ static int read_reader_options(const struct apus_reader_options *given,
 						  .keeps_last_values = o.last_value,
 						  .ignores_own = o.ignores_own,
 						  .never_blocks = o.never_blocks,
+						  .is_recorder = o.is_recorder != 0,
 						  .defers_acks = o.defers_acks};
 	return rc;
 }
@@ -90,9 +95,9 @@ int apus_reader_new(struct apus_participant *participant, const struct apus_read
 	struct apus_ctl_reader_kind kind;
 	const int rc = read_reader_options(options, &common, &kind);
 
-	if (kind.defers_acks)
-		return apus_fail(APUS_EINVAL,
-				 "defers_acks needs a raw reader; call apus_raw_reader_new()");
+	if (kind.defers_acks || kind.is_recorder)
+		return apus_fail(APUS_EINVAL, "%s needs a raw reader; call apus_raw_reader_new()",
+				 kind.defers_acks ? "defers_acks" : "is_recorder");
 	return rc ? rc : apus_ctl_reader_create_watching(participant, &common, kind, reader_out);
 }
 

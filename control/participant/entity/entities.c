@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creating, changing and deleting writers and readers: graph, discovery and data plane in one step. */
 #include "control/participant/builtin/durability.h"
+#include "control/participant/builtin/historical.h"
+#include "control/participant/entity/resume.h"
 #include "control/participant/entity/entities.h"
 #include "control/participant/net/net.h"
 #include "control/participant/status/status.h"
@@ -38,6 +40,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #define KEY_BYTES_MAX 1024
 /* Endpoints made in a row: the first are published each by itself, the others together after this delay. A
@@ -330,14 +335,35 @@ static bool needs_write_ring(const struct apus_participant *p, const struct apus
 	       !(group && (group->coherent_access || group->ordered_access));
 }
 
+/* Stores and saved positions depend on this hash. */
+static struct apus_guid stream_guid(const char *topic, const char *name)
+{
+	XXH128_canonical_t hash;
+	struct apus_guid guid;
+
+	XXH128_canonicalFromHash(&hash, XXH3_128bits_withSeed(name, strlen(name),
+							      XXH3_64bits(topic, strlen(topic))));
+	memcpy(&guid, &hash, sizeof(guid));
+	guid.bytes[15] = APUS_STREAM_KIND;
+	return guid;
+}
+
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_endpoint_options *o, const struct apus_qos *qos,
 			  struct apus_ctl_writer_purpose purpose)
 {
 	struct apus_dp_writer_config c = {.role = (uint8_t)purpose.role,
-					  .reply_depth = purpose.reply_depth};
+					  .reply_depth = purpose.reply_depth,
+					  .stores = (uint8_t)(purpose.stores ? purpose.stores : 1),
+					  .waits_for_stores_only = purpose.waits_for_stores_only};
 	int rc;
 
+	if (purpose.stream) {
+		c.stream = stream_guid(o->topic, purpose.stream);
+		w->answers = calloc(1, sizeof(*w->answers));
+		if (!w->answers)
+			return APUS_ENOMEM;
+	}
 	w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
 	configure_writer(p, w, o, qos, &c);
 	rc = apus_ctl_check_writer_fits(w->worker, o->topic, &c);
@@ -374,7 +400,9 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 		.is_writer = true,
 		.data = *(data ? data : &no_data),
 		.traits = (qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2) |
-			  (w->is_feed ? APUS_TRAIT_FEED : 0),
+			  (w->is_feed ? APUS_TRAIT_FEED : 0) |
+			  (w->dp->config.waits_for_stores_only ? APUS_TRAIT_STORES_ONLY : 0),
+		.stream = w->dp->config.stream,
 		.group = w->publisher ? w->publisher->dp.eid : (struct apus_eid){0},
 		.max_sample_bytes = w->dp->config.cache.payload_bytes_max,
 		.topic = o->topic,
@@ -417,6 +445,7 @@ static void free_writer(struct apus_writer *w)
 	apus_dp_writer_destroy(w->dp);
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
+	free(w->answers);
 	free(w);
 }
 
@@ -446,6 +475,8 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 			APUS_ENOTSUP,
 			"writer \"%s\": loans need a type with a sequence, or one whose memory layout is its wire format",
 			options->topic);
+	if (rc == 0)
+		rc = apus_ctl_check_purpose(options->topic, &qos, &purpose);
 	if (rc == 0)
 		rc = check_room(participant, options, &qos, true);
 	if (rc != 0)
@@ -519,7 +550,9 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 			writer->topic);
 	apus_dp_write_ring_destroy(writer);
 	apus_ctl_durability_await(p, writer);
-	apus_dp_linger(writer, linger_until);
+	/* A store that does not linger repeats an unfinished feed, so that is worth no warning. */
+	if (!writer->is_feed || p->config.linger_ns)
+		apus_dp_linger(writer, linger_until);
 	if (writer->publisher || writer->dp->last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, linger_until);
 	pthread_mutex_lock(&p->lock);
@@ -712,6 +745,8 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 	if (r->dp->defers_acks) {
 		source.traits = APUS_TRAIT_STORES;
 		source.max_sample_bytes = r->dp->config.payload_bytes_max;
+	} else if (r->dp->durable.is_recorder) {
+		source.traits = APUS_TRAIT_RECORDS | APUS_TRAIT_TAKES_IDENTITIES;
 	} else if (r->dp->config.transient_local && !r->dp->config.sink) {
 		source.traits = APUS_TRAIT_TAKES_IDENTITIES;
 	}
@@ -815,10 +850,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 	r->dp->defers_acks = kind.defers_acks;
 	r->dp->inbox.watch_list = kind.watch_list;
 	r->dp->inbox.history.instances.keeps_idle = kind.watch_list && r->dp->plan->leaf_count == 1;
-	if (kind.resume) {
-		apus_dp_resume_attach(r->dp, *kind.resume);
-		*kind.resume = NULL;
-	}
+	apus_ctl_resume_set_up(r, &kind);
 	return register_reader(p, r, o, qos, &kind, predicate);
 }
 
@@ -939,6 +971,7 @@ void apus_reader_destroy(struct apus_reader *reader)
 	*reader->link = reader->next;
 	if (reader->next)
 		reader->next->link = reader->link;
+	apus_ctl_historical_forget(reader);
 	unregister_reader(reader);
 	withdraw(p, reader->endpoint);
 	apus_ctl_membership_leave(reader);

@@ -132,6 +132,7 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 		.type_information = (const uint8_t *)old->text + old->information_offset,
 		.type_information_bytes = old->information_bytes,
 		.traits = old->traits,
+		.stream = old->stream,
 		.builtin_type = old->builtin_type,
 		.data = data ? *data : apus_wire_endpoint_record_data(old),
 	};
@@ -367,7 +368,7 @@ int apus_reader_set_never_block(struct apus_reader *reader, bool never_block)
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_graph_record(p->graph, reader->endpoint, p->scratch);
 	apus_ctl_domain_add_locators(p, reader->worker, reader, p->scratch);
-	p->scratch->traits &= (uint8_t)~APUS_TRAIT_NEVER_BLOCKS;
+	p->scratch->traits &= (uint16_t)~APUS_TRAIT_NEVER_BLOCKS;
 	p->scratch->traits |= never_block ? APUS_TRAIT_NEVER_BLOCKS : 0;
 	rc = announce_record(p, reader->endpoint);
 	if (rc == 0)

@@ -62,10 +62,25 @@ struct apus_raw_reader {
 	int64_t received_wall_ns;
 };
 
+/* A callback gets the first member. */
+struct shown_sample {
+	struct apus_raw_sample sample;
+	const struct apus_dp_sink_sample *whole;
+};
+
 static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus_mono received)
 {
 	struct apus_raw_reader *r = user;
 	bool has_data = s->payload && !s->key_only;
+	struct shown_sample shown = {{.writer = s->writer,
+				      .seq = s->seq,
+				      .source_time_ns = s->source.ns,
+				      .payload = s->payload,
+				      .payload_bytes = s->payload_bytes,
+				      .kind = s->change,
+				      .key_only = s->key_only,
+				      .key_hash = s->key_hash},
+				     s};
 
 	if (!has_data && s->change == APUS_ALIVE)
 		return; /* the end marker of a coherent set */
@@ -76,16 +91,24 @@ static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus
 		r->received = received;
 		r->received_wall_ns = received.ns + (apus_wall_now().ns - apus_mono_now().ns);
 	}
-	r->handler.on_sample(r->handler.user,
-			     &(struct apus_raw_sample){.writer = s->writer,
-						       .seq = s->seq,
-						       .reception_time_ns = r->received_wall_ns,
-						       .source_time_ns = s->source.ns,
-						       .payload = s->payload,
-						       .payload_bytes = s->payload_bytes,
-						       .kind = s->change,
-						       .key_only = s->key_only,
-						       .key_hash = s->key_hash});
+	shown.sample.reception_time_ns = r->received_wall_ns;
+	r->handler.on_sample(r->handler.user, &shown.sample);
+}
+
+unsigned apus_raw_sample_origin(const struct apus_raw_sample *sample,
+				struct apus_sample_identity *identity_out)
+{
+	const struct apus_dp_sink_sample *s;
+
+	if (!sample || !identity_out)
+		return 0;
+	s = ((const struct shown_sample *)sample)->whole;
+	*identity_out = (struct apus_sample_identity){s->writer, s->seq};
+	if (!apus_wire_is_original(s->related_seq))
+		return 0;
+	*identity_out = (struct apus_sample_identity){s->related_writer,
+						      apus_wire_original_seq(s->related_seq)};
+	return apus_wire_original_tag(s->related_seq);
 }
 
 static bool accept_change(void *user, uint32_t payload_bytes)
@@ -174,6 +197,38 @@ void apus_raw_reader_acknowledge(struct apus_raw_reader *reader)
 	apus_dp_worker_end_turn(r->worker);
 }
 
+void apus_raw_reader_reject(struct apus_raw_reader *reader, const struct apus_guid *writer)
+{
+	struct apus_dp_reader *r = writer ? lock(reader) : NULL;
+	struct apus_dp_reader_state *s =
+		r && r->defers_acks ? apus_dp_durable_match_of(r, writer) : NULL;
+
+	if (s)
+		s->durable.is_rejected = true;
+	if (r)
+		apus_dp_worker_end_turn(r->worker);
+}
+
+int apus_raw_reader_lease_left(struct apus_raw_reader *reader, const struct apus_guid *writer,
+			       int64_t *left_ns_out)
+{
+	const struct apus_dp_reader_state *s;
+	struct apus_dp_reader *r;
+
+	if (!reader || !writer || !left_ns_out)
+		return apus_fail_argument();
+	r = lock(reader);
+	if (!r)
+		return APUS_ECLOSED;
+	s = r->defers_acks ? apus_dp_durable_match_of(r, writer) : NULL;
+	*left_ns_out = APUS_INFINITE_NS;
+	if (s && apus_dp_is_finite(s->durable.lease_ns))
+		*left_ns_out = apus_mono_add(s->durable.asserted_at, s->durable.lease_ns).ns -
+			       apus_mono_now().ns;
+	apus_dp_worker_end_turn(r->worker);
+	return 0;
+}
+
 static void note_too_large(const struct apus_stat *stat, void *user)
 {
 	if (strcmp(stat->name, "reader.too_large") == 0)
@@ -250,7 +305,10 @@ int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *samp
 	marks = apus_dp_marks_original(&sample->writer, sample->seq, tag);
 	note.source_time_ns = sample->source_time_ns;
 	return write_raw(feed,
-			 tag <= APUS_FEED_CAUGHT_UP || tag == APUS_FEED_REPEATS ? &note : sample,
+			 tag <= APUS_FEED_CAUGHT_UP ||
+					 (tag >= APUS_FEED_REPEATS && tag < APUS_FEED_VALUE)
+				 ? &note
+				 : sample,
 			 &marks);
 }
 

@@ -22,7 +22,7 @@ struct apus_ctl_reader_kind {
 	const struct apus_endpoint_data *data;
 	const struct apus_watch_list *watch;
 	const struct apus_start *start;
-	bool keeps_last_values, ignores_own, never_blocks, defers_acks;
+	bool keeps_last_values, ignores_own, never_blocks, defers_acks, is_recorder;
 	bool is_of_service; /* it joins no multicast group */
 	/* The steps set these. */
 	const struct apus_ctl_sink *sink;

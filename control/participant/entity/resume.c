@@ -5,13 +5,16 @@
  * A position is "apus-position-1 TOPIC SINCE GUID:SEQ:TIME ... end", where TOPIC is a hash of the name.
  * A request is GROUP_DATA: 16 bytes that mark it, its number, 1 if it is open, SINCE, and a GUID and a
  * sequence number for each recent writer. Its numbers have 8 bytes, little-endian.
+ * An ordinary reader asks for the holes of its streams in the same form, under a mark that 0.3 ignores.
  */
 #include "control/participant/entity/entities.h"
 #include "control/participant/entity/resume.h"
 
 #include "base/error.h"
 #include "control/participant/entity/reader_kind.h"
+#include "control/participant/builtin/question.h"
 #include "dataplane/reader/durable/resume.h"
+#include "wire/discovery/form.h"
 
 #include <ctype.h>
 #include <endian.h>
@@ -31,7 +34,7 @@ _Static_assert(APUS_DP_RESUME_WRITERS * 75 + WORD_BYTES < APUS_POSITION_BYTES_MA
 
 /* ---- requests ---- */
 
-static const char request_mark[16] = "apus.resume=1;";
+static const char request_mark[16] = "apus.resume=1;", repair_mark[16] = APUS_WIRE_REPAIR_MARK;
 
 struct request {
 	char mark[sizeof(request_mark)];
@@ -42,16 +45,17 @@ struct request {
 	} last[APUS_FEED_REQUEST_WRITERS];
 };
 
-static struct apus_bytes encode_request(const struct apus_dp_resume *p, struct request *out)
+static struct apus_bytes encode_request(const struct apus_dp_resume *p, bool resumes,
+					struct request *out)
 {
 	uint32_t count = 0;
 
-	memcpy(out->mark, request_mark, sizeof(request_mark));
+	memcpy(out->mark, resumes ? request_mark : repair_mark, sizeof(request_mark));
 	out->number = htole64(p->request);
 	out->is_open = htole64(p->is_open);
-	out->since_ns = htole64((uint64_t)p->since_ns);
+	out->since_ns = htole64((uint64_t)(resumes ? p->since_ns : INT64_MAX));
 	for (uint32_t i = p->count; p->is_open && i > 0 && count < APUS_FEED_REQUEST_WRITERS; i--) {
-		if (p->writers[i - 1].last == 0)
+		if (p->writers[i - 1].last == 0 && (resumes || !p->writers[i - 1].wanted))
 			continue;
 		out->last[count].guid = p->writers[i - 1].guid;
 		out->last[count++].seq = htole64((uint64_t)p->writers[i - 1].last);
@@ -65,7 +69,8 @@ bool apus_feed_request_read(struct apus_bytes data, struct apus_feed_request *re
 	struct request in;
 
 	if (!request_out || data.bytes < head_bytes || data.bytes > sizeof(in) ||
-	    memcmp(data.data, request_mark, sizeof(request_mark)) != 0)
+	    (memcmp(data.data, request_mark, sizeof(request_mark)) != 0 &&
+	     memcmp(data.data, repair_mark, sizeof(repair_mark)) != 0))
 		return false;
 	memcpy(&in, data.data, data.bytes);
 	request_out->number = (uint32_t)le64toh(in.number);
@@ -87,18 +92,57 @@ static void on_request(void *user)
 	apus_dp_worker_wake(p->control);
 }
 
+void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_reader_kind *kind)
+{
+	struct apus_dp_reader *r = reader->dp;
+
+	r->durable.announce = on_request;
+	r->durable.user = reader->participant;
+	r->durable.is_recorder = kind->is_recorder;
+	r->durable.resumes = r->durable.counts_holes = kind->resume != NULL;
+	r->durable.may_request = kind->resume || (r->config.reliable &&
+						  !(kind->data && kind->data->group_data.bytes));
+	r->durable.awaits_owner = kind->watch && !kind->resume && !kind->keeps_last_values &&
+				  r->config.inbox.exclusive && r->config.reliable &&
+				  r->config.transient_local && !r->config.inbox.coherent;
+	if (!kind->resume)
+		return;
+	apus_dp_resume_attach(r, *kind->resume);
+	*kind->resume = NULL;
+}
+
+/* True if the application has set the GROUP_DATA since it created the reader. */
+static bool has_own_group_data(const struct apus_reader *r)
+{
+	const struct apus_bytes data =
+		apus_wire_endpoint_record_data(r->endpoint->record).group_data;
+	struct apus_feed_request request;
+
+	return !r->resumes && data.bytes && !apus_feed_request_read(data, &request);
+}
+
 static bool announce(struct apus_reader *r)
 {
+	struct apus_sample_identity conflict = {0};
 	struct request request;
 	struct apus_bytes data = {0};
 	struct apus_dp_resume *p;
 
 	apus_dp_worker_take_turn(r->worker);
 	p = r->dp->durable.resume;
-	if (!p->is_announced)
-		data = encode_request(p, &request);
-	p->is_announced = true;
+	if (p) {
+		if (!p->is_announced && !has_own_group_data(r))
+			data = encode_request(p, r->resumes, &request);
+		p->is_announced = true;
+		conflict = p->conflict;
+		p->conflict.seq = 0;
+	}
 	apus_dp_worker_end_turn(r->worker);
+	if (conflict.seq)
+		apus_ctl_question_send(r->participant,
+				       &(struct apus_ctl_question){r->endpoint->guid, conflict.guid,
+								   APUS_CTL_HAS_CONFLICT,
+								   .value = conflict.seq});
 	if (!data.bytes || apus_ctl_reader_set_group_data(r, data) == 0)
 		return true;
 	apus_dp_worker_take_turn(r->worker);
@@ -114,7 +158,7 @@ struct apus_mono apus_ctl_resume_poll(struct apus_participant *p, struct apus_mo
 	/* Acquire: pairs with the release in on_request(). */
 	if (atomic_exchange_explicit(&p->entities->has_new_request, false, memory_order_acquire))
 		for (struct apus_reader *r = p->readers; r; r = r->next)
-			is_done &= !r->resumes || announce(r);
+			is_done &= announce(r);
 	if (is_done)
 		return (struct apus_mono){INT64_MAX};
 	/* Relaxed: for this thread's next call. */
@@ -246,23 +290,21 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 			APUS_EQOS,
 			"reader \"%s\": to resume, it must be reliable, KEEP_ALL, TRANSIENT or PERSISTENT, in order of reception, and without coherent access or a subscriber",
 			options->topic);
-	p = calloc(1, sizeof(*p));
+	p = apus_dp_resume_new(APUS_DP_RESUME_WRITERS);
 	if (!p)
 		return APUS_ENOMEM;
-	p->announce = on_request;
-	p->user = participant;
 	p->request = 1;
-	p->is_open = p->is_announced = true;
+	p->is_open = true;
 	p->since_ns = start->time_ns ? start->time_ns : INT64_MIN;
 	if (start->position && *start->position)
 		rc = parse_position(start->position, options->topic, p);
 	p->starts_anywhere = p->since_ns == INT64_MIN;
-	all.group_data = encode_request(p, &request);
+	all.group_data = encode_request(p, true, &request);
 	kind.data = &all;
 	kind.resume = &p;
 	if (rc == 0)
 		rc = apus_ctl_reader_create(participant, options, kind, reader_out);
-	free(p);
+	apus_dp_resume_free(p);
 	return rc;
 }
 

@@ -12,6 +12,7 @@
 #include "control/participant/entity/reader_kind.h"
 #include "base/thread.h"
 #include "control/filter/keys.h"
+#include "control/participant/builtin/historical.h"
 #include "control/participant/builtin/refilter.h"
 #include "wire/cdr/access.h"
 #include "wire/cdr/cdr.h"
@@ -372,7 +373,7 @@ static void expect_values(struct apus_reader *r, struct keys given)
 		if (!contains(r->watch->keys, &given.at[i]))
 			removed_ns =
 				apus_seq_max(removed_ns, removal_of(r->watch, &given.at[i])->ns);
-	r->watch->additions++;
+	apus_ctl_historical_expect(r, ++r->watch->additions);
 	apus_dp_worker_take_turn(r->worker);
 	since->ns = apus_seq_max(since->ns, removed_ns + 1);
 	apus_dp_worker_end_turn(r->worker);
@@ -409,6 +410,8 @@ static int apply(struct apus_reader *r, struct keys given, enum edit edit)
 		expect_values(r, given);
 	if (added || next.count != list->keys.count)
 		result = install_keys(r, next);
+	if (added && list->wants_values && result < 0)
+		apus_ctl_historical_expect(r, --list->additions);
 	if (result < 0) {
 		free(next.at);
 		return (int)result;
@@ -547,6 +550,12 @@ static int create(struct apus_participant *p, struct apus_endpoint_options o,
 	kind.watch_list = list->by_key;
 	if (rc == 0)
 		rc = apus_ctl_reader_create_resuming(p, &o, kind, reader_out);
+	if (rc == 0 && (*reader_out)->dp->durable.awaits_owner &&
+	    apus_ctl_historical_follow(*reader_out) < 0) {
+		apus_reader_destroy(*reader_out);
+		*reader_out = NULL;
+		rc = APUS_ENOMEM;
+	}
 	if (rc == 0)
 		(*reader_out)->watch = list;
 	else if (rc == APUS_EFILTER)

@@ -11,6 +11,9 @@ struct apus_ctl_writer_purpose {
 	enum apus_dp_writer_role role;
 	uint32_t reply_depth;
 	bool is_feed;
+	bool waits_for_stores_only; /* these three as in struct apus_writer_options */
+	uint32_t stores;
+	const char *stream;
 };
 
 /** apus_writer_create_with_data() for a purpose. */

@@ -11,6 +11,7 @@
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
+#include "control/participant/builtin/historical.h"
 #include "dataplane/api/observe.h"
 
 #include <stdlib.h>
@@ -200,7 +201,8 @@ static void begin_watch(struct apus_dp_listening *l, struct apus_dp_watch *w,
 /* Brings both watches in line with the listeners. Under the listeners' lock. */
 static void apply(struct apus_participant *p, struct apus_dp_listening *l)
 {
-	uint32_t own = mask_of(&l->listener, l->is_writer);
+	uint32_t own = mask_of(&l->listener, l->is_writer) |
+		       (l->on_historical_data ? APUS_STATUS_HISTORICAL_DATA : 0);
 	uint32_t inherited = mask_of(&p->status->listener, l->is_writer) & ~own;
 
 	end_watch(l, &l->own);
@@ -272,6 +274,7 @@ static void replace_listener(struct apus_participant *p, struct apus_dp_listenin
 			     const struct apus_listener *listener)
 {
 	l->listener = listener ? *listener : (struct apus_listener){0};
+	l->on_historical_data = NULL;
 	apply(p, l);
 }
 
@@ -311,6 +314,24 @@ int apus_reader_set_listener(struct apus_reader *reader, const struct apus_liste
 		replace_listener(p, l, listener);
 	unlock(p);
 	return listener && !l ? APUS_ENOMEM : 0;
+}
+
+int apus_reader_on_historical_data(struct apus_reader *reader,
+				   void (*callback)(struct apus_reader *, void *user))
+{
+	const int rc = apus_ctl_historical_follow(reader);
+	struct apus_dp_listening *l;
+
+	if (rc < 0)
+		return rc;
+	pthread_mutex_lock(&reader->participant->status->listen_lock);
+	l = join_reader(reader);
+	if (l) {
+		l->on_historical_data = callback;
+		apply(reader->participant, l);
+	}
+	unlock(reader->participant);
+	return l ? 0 : APUS_ENOMEM;
 }
 
 int apus_participant_set_listener(struct apus_participant *participant,
@@ -439,6 +460,11 @@ static void call_reader(struct apus_participant *p, struct apus_dp_listening *l,
 	     apus_reader_rejected_status(r, o, &rejected), r, &rejected);
 	CALL(on_data_available, APUS_STATUS_DATA_AVAILABLE,
 	     apus_reader_available_status(r, o, &available), r);
+	if (mask & APUS_STATUS_HISTORICAL_DATA && l->on_historical_data &&
+	    apus_reader_historical_status(r, o, &(struct apus_historical_status){0}) > 0) {
+		l->on_historical_data(r, l->listener.user);
+		(*calls)++;
+	}
 }
 
 /* Calls what the ready watches of a target stand for. Under the listeners' lock. */

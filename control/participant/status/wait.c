@@ -10,6 +10,7 @@
 #include "control/participant/status/status.h"
 
 #include "base/error.h"
+#include "control/participant/builtin/historical.h"
 #include "dataplane/api/observe.h"
 
 #include "control/filter/filter.h"
@@ -142,9 +143,13 @@ int apus_reader_status_condition(struct apus_reader *reader, uint32_t mask,
 				 const struct apus_observer *observer,
 				 struct apus_condition **condition_out)
 {
+	const int rc = mask & APUS_STATUS_HISTORICAL_DATA ? apus_ctl_historical_follow(reader) : 0;
 	struct apus_condition *c;
 
-	if (!reader || !observer || !condition_out || !mask || mask & ~APUS_STATUS_READER_MASK)
+	if (rc < 0)
+		return rc;
+	if (!reader || !observer || !condition_out || !mask ||
+	    mask & ~(APUS_STATUS_READER_MASK | APUS_STATUS_HISTORICAL_DATA))
 		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;

@@ -53,7 +53,7 @@ void apus_dp_deferred_acknowledge(struct apus_dp_reader *r, struct apus_mono now
 	for (uint32_t i = 0; i < r->match_count; i++) {
 		struct apus_dp_reader_state *s = r->matches[i];
 
-		if (!s->durable.marked)
+		if (!s->durable.marked || s->durable.is_rejected)
 			continue;
 		s->durable.marked = 0;
 		if (s->shm)

@@ -3,39 +3,80 @@
 #include "dataplane/reader/durable/durable.h"
 
 #include "dataplane/reader/durable/resume.h"
+#include "dataplane/reader/internal.h"
 
-#include <stdlib.h>
+/* ---- matches -------------------------------------------------------------------------------- */
 
-struct apus_dp_reader_state *apus_dp_durable_match_of(const struct apus_dp_reader *r,
-						      const struct apus_guid *writer)
+void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_writer_match *m,
+			   struct apus_mono now)
 {
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_durable_match *d = &s->durable;
+
+	if (r->defers_acks) {
+		d->lease_ns = m->lease_ns;
+		d->asserted_at = d->asserted_at.ns ? d->asserted_at : now;
+	}
+	if (d->is_on || r->defers_acks || (r->config.sink && !r->durable.is_recorder))
+		return;
+	d->is_stored = m->is_stored;
+	d->has_values = m->is_durable;
+	d->is_feed = m->is_feed;
+	d->is_log = m->is_feed && r->durable.resumes;
+	d->is_stream = !m->is_feed && apus_guid_is_stream(&m->stream);
+	d->owes_values = r->durable.awaits_owner && !m->is_feed;
+	d->is_on = d->has_values || d->is_feed || d->is_stream || d->owes_values;
+	if (!m->is_feed)
+		d->source.offered.guid = d->is_stream ? m->stream : s->guid;
+	if (d->is_stream || r->durable.resumes)
+		apus_dp_resume_match(s, now);
+}
+
+/* The writers of a stream are one owner, with the strength of the strongest. */
+static void share_strength(struct apus_dp_reader *r, const struct apus_dp_reader_state *s)
+{
+	struct apus_dp_peer *peers = r->inbox.peers.peers;
+
 	for (uint32_t i = 0; i < r->match_count; i++)
-		if (r->matches[i]->match_id && apus_guid_equal(&r->matches[i]->guid, writer))
-			return r->matches[i];
-	return NULL;
+		if (apus_dp_writes_origin(r->matches[i], &s->durable.source.offered.guid) &&
+		    peers[r->matches[i]->slot].strength < peers[s->slot].strength)
+			peers[r->matches[i]->slot].strength = peers[s->slot].strength;
 }
 
-enum apus_dp_admit_result apus_dp_durable_drop(struct apus_dp_reader *r)
+void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
 {
-	apus_counter_add(&r->counters.duplicates, 1);
-	return APUS_DP_IGNORED;
+	if (!r->durable.resume)
+		return;
+	r->durable.counts_holes = true;
+	for (uint32_t i = 0; i < r->match_count; i++) {
+		const struct apus_dp_reader_state *s = r->matches[i];
+
+		r->durable.counts_holes &= r->durable.resumes || s->durable.is_feed ||
+					   (s->durable.is_stream && !s->replaces);
+		if (s->durable.is_stream && !r->config.sink && r->inbox.options.exclusive)
+			share_strength(r, s);
+	}
+	apus_dp_resume_retry_at(r->durable.resume, now);
 }
 
-enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
-						 const struct apus_dp_arrival *a,
-						 struct apus_mono now)
-{
-	const uint32_t tag = apus_dp_feed_tag(s, a);
+/* ---- changes -------------------------------------------------------------------------------- */
 
-	if (s->reader->durable.resume)
-		return apus_dp_resume_screen(s, a, now);
-	if (tag == 0 || tag & APUS_FEED_VALUE)
-		return APUS_DP_STORED;
-	s->durable.repeats |= tag == APUS_FEED_REPEATS;
-	if (tag - APUS_FEED_HEARD < APUS_FEED_HEARD_MAX)
-		apus_dp_latest_note_heard(s, tag - APUS_FEED_HEARD,
-					  apus_dp_identity_of(&s->guid, a->seq, a->marks));
-	return APUS_DP_IGNORED;
+/* True if resume.c decides on a change. latest.c decides on the others, for each instance. */
+static bool is_merged(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const uint32_t tag = apus_dp_tag_of(a);
+
+	if (s->reader->durable.resumes || s->durable.is_log)
+		return true;
+	if (s->durable.is_feed)
+		return tag & APUS_FEED_VALUE && tag & APUS_FEED_FLAG_EVENT && !s->durable.repeats &&
+		       apus_guid_is_stream(&a->marks->related_writer);
+	return s->durable.is_stream && tag && (!s->replaces || s->reader->config.sink);
+}
+
+static bool is_of_log(uint32_t tag)
+{
+	return tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS;
 }
 
 /* Completes the key of a sample that the filter has rejected, or of a change with only a key hash.
@@ -65,21 +106,48 @@ static struct apus_dp_instance *find_instance(struct apus_dp_reader *r, struct a
 	return apus_dp_inbox_current(&r->inbox, apus_dp_instances_find(t, a->key, a->key_bytes));
 }
 
-/* A stored change counts for its original writer while that is matched. A feed never keeps an instance
- * from another feed. */
-static void stand_in(struct apus_dp_reader *r, struct apus_dp_arrival *a,
-		     struct apus_dp_instance *i)
+/* A stored change counts for its original writer while that is matched. */
+static void stand_in(struct apus_dp_reader *r, struct apus_dp_arrival *a)
 {
 	const struct apus_dp_reader_state *original =
 		apus_dp_durable_match_of(r, &a->marks->related_writer);
 
 	if (original && !r->inbox.sets)
 		a->match_slot = original->slot;
-	if (i && i->owner < r->states_used && r->states[i->owner]->durable.is_feed)
-		i->owner = APUS_DP_NONE;
 }
 
-/* A live writer whose value came from a store keeps the instance alive when the feed has gone. */
+/* True if the owner of an instance must not reject a change. A store has judged the ownership in its log. */
+static bool owner_yields(const struct apus_dp_reader_state *owner,
+			 const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+
+	return s->durable.is_log || (s->durable.is_feed && owner->durable.is_feed) ||
+	       (owner->durable.is_stream && apus_dp_writes_origin(owner, &id.guid));
+}
+
+/* True if a stronger writer may yet send the value of a key on the watch list. */
+static bool awaits_owner(const struct apus_dp_reader *r, const struct apus_dp_arrival *a,
+			 const struct apus_dp_instance *i)
+{
+	const struct apus_dp_peer *peers = r->inbox.peers.peers;
+
+	if (!r->durable.awaits_owner || a->filter_word == APUS_DP_FILTER_REJECTED ||
+	    (i && i->owner != APUS_DP_NONE))
+		return false;
+	for (uint32_t k = 0; k < r->match_count; k++) {
+		const struct apus_dp_reader_state *other = r->matches[k];
+
+		if (other->match_id && other->durable.owes_values &&
+		    apus_dp_match_is_alive(other) &&
+		    !(a->marks && apus_dp_writes_origin(other, &a->marks->related_writer)) &&
+		    apus_dp_peer_stronger(&peers[other->slot], &peers[a->match_slot]))
+			return true;
+	}
+	return false;
+}
+
+/* A live writer whose value came from elsewhere keeps the instance alive when that sender has gone. */
 static void register_writer(struct apus_dp_reader_state *s, struct apus_dp_instance *i)
 {
 	struct apus_dp_instances *t = &s->reader->inbox.history.instances;
@@ -87,6 +155,72 @@ static void register_writer(struct apus_dp_reader_state *s, struct apus_dp_insta
 	if (i && i->ever_stored && i->state == APUS_STATE_ALIVE &&
 	    apus_dp_instances_register(t, i, s->slot))
 		apus_dp_instances_settle(t, i);
+}
+
+/* A stream's second copy of a sample shows that its writer is alive, and writes the instance. */
+static void note_copy(struct apus_dp_reader_state *s, struct apus_dp_arrival a,
+		      struct apus_mono now)
+{
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+
+	apus_dp_reader_assert_writer(s, now);
+	if (a.has_data)
+		register_writer(s, find_instance(s->reader, &a, key));
+}
+
+/* An unregister of a stream ends the registrations of all its writers. */
+static void unregister_stream(struct apus_dp_reader *r, struct apus_dp_arrival a,
+			      struct apus_mono now, struct apus_dp_admission *out)
+{
+	const uint32_t own = a.match_slot;
+
+	a.change = APUS_DP_UNREGISTER;
+	a.has_data = false;
+	for (uint32_t k = 0; k < r->match_count; k++) {
+		struct apus_dp_admission more;
+
+		a.match_slot = r->matches[k]->slot;
+		if (a.match_slot == own ||
+		    !apus_dp_writes_origin(r->matches[k], &a.marks->related_writer))
+			continue;
+		apus_dp_admit(&r->inbox, &a, now, &more);
+		out->available |= more.available;
+	}
+}
+
+enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
+						 const struct apus_dp_arrival *a,
+						 struct apus_mono now)
+{
+	const uint32_t tag = apus_dp_feed_tag(s, a);
+
+	if (is_of_log(tag) && !s->durable.is_log) {
+		s->durable.is_log = true;
+		s->durable.source = (struct apus_dp_merge_source){0};
+	}
+	if (s->durable.is_stream && apus_dp_tag_of(a))
+		apus_dp_resume_compare(s, a);
+	if (is_merged(s, a)) {
+		const enum apus_dp_admit_result result = apus_dp_resume_screen(s, a, now);
+
+		if (result == APUS_DP_IGNORED && s->durable.is_stream && !s->reader->config.sink)
+			note_copy(s, *a, now);
+		return result;
+	}
+	if (tag == 0 || tag & APUS_FEED_VALUE)
+		return APUS_DP_STORED;
+	s->durable.repeats |= tag == APUS_FEED_REPEATS;
+	if (tag - APUS_FEED_HEARD < APUS_FEED_HEARD_MAX)
+		apus_dp_latest_note_heard(s, tag - APUS_FEED_HEARD,
+					  apus_dp_identity_of(&s->guid, a->seq, a->marks));
+	return APUS_DP_IGNORED;
+}
+
+void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			  struct apus_mono now)
+{
+	if (is_merged(s, a))
+		apus_dp_resume_admitted(s, a, now, &(struct apus_dp_admission){APUS_DP_STORED});
 }
 
 static bool is_overruled(enum apus_dp_admit_result result)
@@ -106,28 +240,42 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_instance *i = find_instance(r, &keyed, key);
 	struct apus_dp_latest *latest = NULL;
 
-	if (!r->durable.resume && (a->has_data || a->change & APUS_DP_DISPOSE) &&
+	if (is_stored)
+		stand_in(r, a);
+	if (awaits_owner(r, a, i)) {
+		*out = (struct apus_dp_admission){.result = APUS_DP_REFUSED};
+		return out->result;
+	}
+	/* A KEEP_ALL stream needs the table only to be compared with stored values. */
+	if (!r->durable.resumes &&
+	    (s->durable.has_values || (s->durable.is_stream && !is_merged(s, a))) &&
+	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
-	if (latest && !apus_dp_latest_wants(latest, s, a, i)) {
+	if (latest && !is_merged(s, a) && !apus_dp_latest_wants(latest, s, a, i)) {
 		apus_dp_latest_note(latest, s, a, false);
-		if (!is_stored && !a->change)
+		if (s->durable.is_stream)
+			note_copy(s, keyed, now);
+		else if (!is_stored && !a->change)
 			register_writer(s, i);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
-	if (is_stored)
-		stand_in(r, a, i);
+	if (i && i->owner < r->states_used && (a->has_data || a->change & APUS_DP_DISPOSE) &&
+	    a->filter_word != APUS_DP_FILTER_REJECTED && owner_yields(r->states[i->owner], s, a))
+		i->owner = APUS_DP_NONE;
 	apus_dp_admit(&r->inbox, a, now, out);
-	if (r->durable.resume)
-		apus_dp_resume_admitted(s, a, now, out);
-	else if (latest && !is_overruled(out->result))
+	if (a->change & APUS_DP_UNREGISTER && apus_dp_tag_of(a) && out->result != APUS_DP_REFUSED)
+		unregister_stream(r, *a, now, out);
+	if (latest && !is_overruled(out->result))
 		apus_dp_latest_note(latest, s, a, true);
+	if (is_merged(s, a))
+		apus_dp_resume_admitted(s, a, now, out);
 	return out->result;
 }
 
 void apus_dp_durable_fini(struct apus_dp_reader *r)
 {
 	apus_dp_latest_fini(r);
-	free(r->durable.resume);
+	apus_dp_resume_free(r->durable.resume);
 }

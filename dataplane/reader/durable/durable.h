@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A reader's part in TRANSIENT and PERSISTENT topics (docs/guides/durability.md).
+ * A reader's part in streams, and in TRANSIENT and PERSISTENT topics (docs/guides/durability.md).
  *
  *     latest.c    chooses between the values of stores and of live writers, for each instance
- *     resume.c    merges both into one stream for each writer, for a reader that resumes
+ *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     deferred.c  holds back the acknowledgements of a store's own readers
  *
  * Only the matches with such writers come here. All calls but init and fini need the worker lock.
@@ -11,15 +11,23 @@
 #ifndef APUS_DATAPLANE_READER_DURABLE_H
 #define APUS_DATAPLANE_READER_DURABLE_H
 
+#include <apus/stream.h>
+
 #include "dataplane/reader/reader.h"
 
-/** The enum apus_feed_tag of a change; 0 unless a feed has sent it. */
+/** The enum apus_feed_tag of a change, or 0. */
+static inline uint32_t apus_dp_tag_of(const struct apus_dp_arrival *a)
+{
+	return a->marks && apus_wire_is_original(a->marks->related_seq)
+		       ? apus_wire_original_tag(a->marks->related_seq)
+		       : 0;
+}
+
+/** The same; 0 unless a feed has sent the change. */
 static inline uint32_t apus_dp_feed_tag(const struct apus_dp_reader_state *s,
 					const struct apus_dp_arrival *a)
 {
-	return s->durable.is_feed && a->marks && apus_wire_is_original(a->marks->related_seq)
-		       ? apus_wire_original_tag(a->marks->related_seq)
-		       : 0;
+	return s->durable.is_feed ? apus_dp_tag_of(a) : 0;
 }
 
 /** The identity that the application sees. */
@@ -34,7 +42,12 @@ apus_dp_identity_of(const struct apus_guid *sender, apus_seq seq, const struct a
 
 /* ---- durable.c ---- */
 
-/** Takes a feed's notes, and the changes that are not next for a resuming reader. Returns
+/** Sets up or refreshes a match. */
+void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_writer_match *m,
+			   struct apus_mono now);
+/** Follows the last such call of a snapshot. */
+void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now);
+/** Takes a feed's notes, and the changes that are not next in their origin. Returns
  *  APUS_DP_STORED if the change goes on. */
 enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 						 const struct apus_dp_arrival *a,
@@ -43,17 +56,46 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 						struct apus_dp_arrival *a, struct apus_mono now,
 						struct apus_dp_admission *out);
+/** A sink has taken a change that passed the screen. */
+void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			  struct apus_mono now);
 void apus_dp_durable_fini(struct apus_dp_reader *r);
 
-/** The match with a writer, or NULL. */
-struct apus_dp_reader_state *apus_dp_durable_match_of(const struct apus_dp_reader *r,
-						      const struct apus_guid *writer);
+/** True for the match with that writer, or with a writer of that stream. */
+static inline bool apus_dp_writes_origin(const struct apus_dp_reader_state *s,
+					 const struct apus_guid *origin)
+{
+	return s->match_id &&
+	       (apus_guid_equal(&s->guid, origin) ||
+		(s->durable.is_stream && apus_guid_equal(&s->durable.source.offered.guid, origin)));
+}
+
+/** The first such match, or NULL. */
+static inline struct apus_dp_reader_state *apus_dp_durable_match_of(const struct apus_dp_reader *r,
+								    const struct apus_guid *origin)
+{
+	for (uint32_t i = 0; i < r->match_count; i++)
+		if (apus_dp_writes_origin(r->matches[i], origin))
+			return r->matches[i];
+	return NULL;
+}
+
+/** False once a writer's liveliness lease has ended. */
+static inline bool apus_dp_match_is_alive(const struct apus_dp_reader_state *s)
+{
+	return s->reader->config.sink || s->reader->inbox.peers.peers[s->slot].lease.alive;
+}
+
 /** Counts a change that the reader has had, or that a later one replaces. Returns its result. */
-enum apus_dp_admit_result apus_dp_durable_drop(struct apus_dp_reader *r);
+static inline enum apus_dp_admit_result apus_dp_durable_drop(struct apus_dp_reader *r)
+{
+	apus_counter_add(&r->counters.duplicates, 1);
+	return APUS_DP_IGNORED;
+}
 
 /* ---- latest.c ---- */
 
-/** Allocates the table of a durable reader whose instances are declared. Returns 0 or APUS_ENOMEM. */
+/** Allocates the table for declared instances, if the reader needs one. Returns 0 or APUS_ENOMEM. */
 int apus_dp_latest_init(struct apus_dp_reader *r);
 void apus_dp_latest_fini(struct apus_dp_reader *r);
 void apus_dp_latest_note_heard(struct apus_dp_reader_state *feed, uint32_t idx,

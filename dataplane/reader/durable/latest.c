@@ -95,7 +95,8 @@ int apus_dp_latest_init(struct apus_dp_reader *r)
 {
 	uint32_t capacity = 2;
 
-	if (!r->config.transient_local || r->config.sink || grows(r))
+	if (!(r->config.transient_local || r->durable.resume) || r->config.sink || grows(r) ||
+	    r->durable.latest)
 		return 0;
 	while (capacity / 2 < r->config.inbox.history.instances.capacity)
 		capacity *= 2;
@@ -170,7 +171,7 @@ static void note_replaced(struct apus_dp_latest *l, struct apus_dp_version v)
 
 static uint32_t heard_count(uint32_t tag)
 {
-	const uint32_t count = tag % APUS_FEED_FLAG_EVENT;
+	const uint32_t count = tag & APUS_FEED_VALUE ? tag % APUS_FEED_FLAG_EVENT : 0;
 
 	return count < APUS_FEED_HEARD_MAX ? count : APUS_FEED_HEARD_MAX;
 }
@@ -204,9 +205,14 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 
 static bool is_matched(const struct apus_dp_reader *r, uint64_t writer)
 {
-	for (uint32_t i = 0; i < r->match_count; i++)
-		if (hash_of(r, r->matches[i]->guid.bytes, sizeof(struct apus_guid)) == writer)
+	for (uint32_t i = 0; i < r->match_count; i++) {
+		const struct apus_dp_reader_state *s = r->matches[i];
+		const struct apus_guid *origin =
+			s->durable.is_stream ? &s->durable.source.offered.guid : &s->guid;
+
+		if (hash_of(r, origin->bytes, sizeof(*origin)) == writer)
 			return true;
+	}
 	return false;
 }
 
@@ -214,7 +220,7 @@ static bool is_matched(const struct apus_dp_reader *r, uint64_t writer)
 static bool has_unstored_writer(const struct apus_dp_reader *r, const struct apus_dp_instance *i)
 {
 	for (uint32_t k = 0; i && k < r->match_count; k++)
-		if (!r->matches[k]->durable.is_on &&
+		if (!r->matches[k]->durable.is_stored &&
 		    apus_dp_instances_is_registered(&r->inbox.history.instances, i,
 						    r->matches[k]->slot))
 			return true;
@@ -264,7 +270,11 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 {
 	const struct apus_dp_version v =
 		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+	const struct apus_dp_version *known = covering(l->versions, VERSIONS, v);
 
+	/* A repeat for a watch list has no tag. Admission knows whether the reader still has it. */
+	if (s->durable.is_stream)
+		return !known || (known->seq == v.seq && !apus_dp_tag_of(a));
 	if (apus_dp_feed_tag(s, a))
 		return wants_stored(l, s, a, v) && !has_unstored_writer(s->reader, instance);
 	/* A coherent set needs all its members. */

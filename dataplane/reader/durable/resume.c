@@ -1,64 +1,65 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A reader that resumes; see resume.h. */
+/* Which change of an origin is next; see resume.h. */
 #include "dataplane/reader/durable/resume.h"
 
 #include "base/log.h"
 #include "dataplane/reader/internal.h"
 
-/* The longest that live changes are refused: half of a writer's default max_blocking. */
+/* The longest that live changes wait for a feed: half of a writer's default max_blocking. */
 #define GAP_NS (50 * APUS_NS_PER_MS)
-/* How long a feed that lacks changes waits for the feed of another store. */
-#define HOLE_NS (3 * APUS_NS_PER_SEC)
-/* A request stays open for this long after it was needed, because each change costs an announcement. */
-#define CALM_NS APUS_NS_PER_SEC
+/* An ordinary reader begins with room for so many streams. */
+#define FIRST_STREAMS 16
 
-/* ---- writers -------------------------------------------------------------------------------- */
+/* ---- sources -------------------------------------------------------------------------------- */
 
-static struct apus_dp_resume_writer *find(struct apus_dp_resume *p, const struct apus_guid *guid)
+/* NULL without memory. */
+static struct apus_dp_resume *table_of(struct apus_dp_reader *r)
 {
-	/* The writers that were added last are the likeliest. */
-	for (uint32_t i = p->count; i > 0; i--)
-		if (apus_guid_equal(&p->writers[i - 1].guid, guid))
-			return &p->writers[i - 1];
-	return NULL;
+	struct apus_dp_resume *p = r->durable.resume;
+
+	if (!p && (p = apus_dp_resume_new(FIRST_STREAMS)))
+		apus_dp_resume_attach(r, p);
+	return p;
 }
 
-static void forget_oldest(struct apus_dp_resume *p)
+void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	struct apus_dp_resume_writer *oldest = p->writers;
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_resume *p = table_of(r);
 
-	for (uint32_t i = 1; i < p->count; i++)
-		if (p->writers[i].time_ns < oldest->time_ns)
-			oldest = &p->writers[i];
-	if (oldest->last && oldest->time_ns >= p->since_ns && oldest->time_ns < INT64_MAX)
-		p->since_ns = oldest->time_ns + 1;
-	p->count--;
-	memmove(oldest, oldest + 1, (size_t)(p->writers + p->count - oldest) * sizeof(*oldest));
+	if (!p || (s->replaces && apus_dp_latest_init(r) != 0))
+		apus_warn("reader \"%s\" has no memory to merge the writers of a stream", r->topic);
+	if (!p)
+		return;
+	p->changed_at = now;
+	/* A new writer may succeed one whose last changes only a store has. A new store may have more. */
+	if (r->durable.resumes || (s->durable.is_stored && !s->replaces &&
+				   apus_dp_resume_find(p, &s->durable.source.offered.guid)))
+		apus_dp_resume_ask(p, now);
 }
 
-static struct apus_dp_resume_writer *find_or_add(struct apus_dp_resume *p,
-						 const struct apus_guid *guid)
+void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	struct apus_dp_resume_writer *w = find(p, guid);
+	struct apus_dp_resume *p = s->reader->durable.resume;
+	const struct apus_dp_merge_source *o = &s->durable.source;
+	struct apus_dp_resume_writer *w;
 
-	if (w)
-		return w;
-	if (p->count == APUS_DP_RESUME_WRITERS)
-		forget_oldest(p);
-	w = &p->writers[p->count++];
-	*w = (struct apus_dp_resume_writer){.guid = *guid, .time_ns = INT64_MIN};
-	return w;
+	if (!p || !(s->reader->durable.resumes || (s->durable.is_stream && !s->replaces)))
+		return;
+	p->changed_at = now;
+	if (s->durable.is_feed)
+		return;
+	w = apus_dp_resume_find(p, &o->offered.guid);
+	/* A stream's numbers advance with the sequence numbers that its writer has announced. */
+	if (w && o->offered.seq && s->durable.is_stream && s->window.highest >= s->window.next)
+		w->wanted = apus_seq_max(
+			w->wanted, o->offered.seq + apus_seq_min(s->window.highest - o->offered_seq,
+								 INT32_MAX));
+	if (w && s->durable.is_stored)
+		apus_dp_resume_ask(p, now);
 }
 
-/* True if changes are due of any writer but `except`. */
-static bool lacks_changes(const struct apus_dp_resume *p,
-			  const struct apus_dp_resume_writer *except)
-{
-	for (const struct apus_dp_resume_writer *w = p->writers; w < p->writers + p->count; w++)
-		if (w != except && w->wanted > w->last)
-			return true;
-	return false;
-}
+/* ---- progress ------------------------------------------------------------------------------- */
 
 static bool is_before_start(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
 			    const struct apus_dp_arrival *a)
@@ -67,197 +68,250 @@ static bool is_before_start(const struct apus_dp_resume *p, const struct apus_dp
 	       a->source_time.ns != APUS_WALL_NONE.ns;
 }
 
-static void advance(struct apus_dp_resume_writer *w, apus_seq seq, const struct apus_dp_arrival *a)
+/* A source whose change no longer lies behind a hole offers it again at once. */
+static void unblock(struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
+		    struct apus_mono now)
 {
-	w->last = seq;
-	if (a->source_time.ns > w->time_ns)
-		w->time_ns = a->source_time.ns;
-}
+	p->has_blocked = false;
+	for (uint32_t i = 0; i < p->reader->match_count; i++) {
+		const struct apus_dp_durable_match *d = &p->reader->matches[i]->durable;
 
-void apus_dp_resume_find_taken(struct apus_dp_resume *p)
-{
-	const struct apus_dp_history *h = &p->reader->inbox.history;
-
-	for (uint32_t i = 0; i < p->count; i++)
-		p->writers[i].taken = p->writers[i].last;
-	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next) {
-		const struct apus_dp_sample *e = &h->entries[idx];
-		const struct apus_sample_identity id = apus_dp_identity_of(
-			&e->record.writer, e->record.seq, &apus_dp_history_extra(h, e)->marks);
-		struct apus_dp_resume_writer *w = find(p, &id.guid);
-
-		if (w && id.seq > 0 && id.seq <= w->taken)
-			w->taken = id.seq - 1;
+		if ((d->is_feed && !d->is_log) || !d->source.is_blocked)
+			continue;
+		if (apus_guid_equal(&d->source.offered.guid, &w->guid) &&
+		    d->source.offered.seq <= w->last + 1)
+			apus_dp_resume_retry_at(p, now);
+		else
+			p->has_blocked = true;
 	}
 }
 
-/* ---- the request ---------------------------------------------------------------------------- */
-
-static uint32_t count_feeds(const struct apus_dp_reader *r)
+static void advance(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
+		    const struct apus_dp_arrival *a, struct apus_mono now)
 {
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < r->match_count; i++)
-		count += r->matches[i]->match_id && r->matches[i]->durable.is_feed;
-	return count;
+	w->last = seq;
+	w->hole_since.ns = 0;
+	if (a->source_time.ns > w->time_ns)
+		w->time_ns = a->source_time.ns;
+	if (p->has_blocked)
+		unblock(p, w, now);
 }
 
-enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p)
+/* ---- the notes of a feed -------------------------------------------------------------------- */
+
+static void catch_up(struct apus_dp_resume *p, struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	if (p->is_caught_up && !lacks_changes(p, NULL))
-		return APUS_RESUME_LIVE;
-	return count_feeds(p->reader) ? APUS_RESUME_REPLAYING : APUS_RESUME_WAITING;
-}
-
-static void set_request(struct apus_dp_resume *p, bool is_open)
-{
-	if (p->is_open == is_open)
-		return;
-	p->request += is_open;
-	p->is_open = is_open;
-	p->is_announced = false;
-	p->announce(p->user);
-}
-
-static void want(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
-		 struct apus_mono now)
-{
-	w->wanted = apus_seq_max(w->wanted, seq);
-	p->needed_at = now;
-	set_request(p, true);
-}
-
-static void retry_at(struct apus_dp_resume *p, struct apus_mono due)
-{
-	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->timer, due);
-}
-
-/* True until `patience_ns` after the first call. The timer has a refused change offered again. */
-static bool waits(struct apus_dp_resume *p, struct apus_mono *since, int64_t patience_ns,
-		  struct apus_mono now)
-{
-	if (since->ns == 0)
-		*since = now;
-	if (now.ns - since->ns >= patience_ns)
-		return false;
-	retry_at(p, apus_mono_add(now, GAP_NS / 4));
-	return true;
-}
-
-static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_resume *p = (void *)((char *)timer - offsetof(struct apus_dp_resume, timer));
-
-	apus_dp_reader_ask_again(p->reader, false, now);
-	if (!p->is_open || !p->is_caught_up)
-		return;
-	if (now.ns - p->needed_at.ns >= CALM_NS && !lacks_changes(p, NULL))
-		set_request(p, false);
-	else
-		retry_at(p, apus_mono_add(now, CALM_NS));
-}
-
-void apus_dp_resume_attach(struct apus_dp_reader *r, struct apus_dp_resume *resume)
-{
-	resume->reader = r;
-	resume->timer.fn = on_timer;
-	r->durable.resume = resume;
-}
-
-/* ---- changes -------------------------------------------------------------------------------- */
-
-/* What a departed writer has not given to the store will never come. */
-static void catch_up(struct apus_dp_resume *p, struct apus_mono now)
-{
-	for (struct apus_dp_resume_writer *w = p->writers; w < p->writers + p->count; w++)
-		if (w->wanted > w->last && !apus_dp_durable_match_of(p->reader, &w->guid))
-			w->wanted = 0;
+	s->durable.source.answered = p->request;
 	if (!p->is_caught_up)
 		p->gap_since.ns = 0;
 	p->is_caught_up = true;
 	p->starts_anywhere = false;
-	retry_at(p, now);
+	apus_dp_resume_retry_at(p, now);
 }
+
+/* The size of such a gap is not known, so it counts as one sample. */
+static void report_gap(struct apus_dp_resume *p, struct apus_sample_identity id, const char *cause)
+{
+	if (id.seq == p->doubted.seq && apus_guid_equal(&id.guid, &p->doubted.guid))
+		return;
+	p->doubted = id;
+	apus_dp_reader_count_lost(p->reader, 1);
+	apus_warn("reader \"%s\" may have lost samples: %s; start a store that has them",
+		  p->reader->topic, cause);
+}
+
+/* Stores that lack the reader's newest sample may lack what followed it. */
+static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
+		      const struct apus_dp_resume_writer *w, struct apus_sample_identity id)
+{
+	uint32_t lacking = 0;
+
+	for (uint32_t i = 0; i < p->count; i++)
+		if (p->writers[i].time_ns > w->time_ns)
+			return;
+	s->durable.source.lacks_position = true;
+	for (uint32_t i = 0; i < s->reader->match_count; i++)
+		lacking += s->reader->matches[i]->durable.is_log &&
+			   s->reader->matches[i]->durable.source.lacks_position;
+	if (lacking >= apus_dp_resume_feeds(p))
+		report_gap(p, id, "its position lies beyond the end of the store");
+}
+
+/* Returns false if the tag stands for changes. */
+static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, uint32_t tag,
+		      struct apus_sample_identity id, struct apus_mono now)
+{
+	const struct apus_dp_resume_writer *w = apus_dp_resume_find(p, &id.guid);
+
+	if (tag == APUS_FEED_CAUGHT_UP && id.seq == p->request)
+		catch_up(p, s, now);
+	if (tag == APUS_FEED_LACKS && w && w->last == id.seq && !p->is_caught_up)
+		note_lack(p, s, w, id);
+	if (tag == APUS_FEED_RESTORED && id.seq > (w ? w->last : 0) && !p->is_caught_up)
+		report_gap(p, id, "the store was restored from a backup");
+	return tag != APUS_FEED_REMOVED && tag != APUS_FEED_PROGRESS && tag != APUS_FEED_NEXT &&
+	       tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY && tag != APUS_FEED_STANDBY_LATER;
+}
+
+/* ---- changes -------------------------------------------------------------------------------- */
 
 static void age_out(struct apus_dp_resume *p, apus_seq lost)
 {
 	p->has_aged_out = true;
-	set_request(p, false);
+	apus_dp_resume_close(p);
 	apus_dp_reader_count_lost(p->reader, (uint64_t)lost);
 	apus_warn("reader \"%s\" cannot resume: its position has aged out of the store",
 		  p->reader->topic);
 }
 
-static enum apus_dp_admit_result screen_stored(struct apus_dp_resume *p,
-					       struct apus_dp_resume_writer *w, apus_seq seq,
-					       uint32_t tag, const struct apus_dp_arrival *a,
+/* True if the reader is owed the numbers that a feed leaves out. */
+static bool is_loss(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
+		    uint32_t tag)
+{
+	if (!p->reader->durable.resumes)
+		return w->last != 0;
+	if (tag == APUS_FEED_REMOVED)
+		return !p->starts_anywhere;
+	return p->since_ns <= INT64_MIN + 1 || w->time_ns >= p->since_ns;
+}
+
+static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
+					       struct apus_dp_resume_writer *w, uint32_t tag,
+					       const struct apus_dp_arrival *a,
 					       struct apus_mono now)
 {
-	const bool skips = tag == APUS_FEED_NEXT && seq > w->last + 1 && w->last;
+	struct apus_dp_resume *p = s->reader->durable.resume;
+	struct apus_dp_merge_source *o = &s->durable.source;
+	const apus_seq seq = o->offered.seq;
 
 	if (tag == APUS_FEED_PROGRESS) {
-		want(p, w, seq, now);
+		apus_dp_resume_want(p, w, seq, now);
 		return APUS_DP_IGNORED;
 	}
 	p->needed_at = now;
-	if (tag == APUS_FEED_REMOVED && p->starts_anywhere) {
-		advance(w, seq, a);
-		return APUS_DP_IGNORED;
+	o->answered = 0;
+	o->offered.seq += tag == APUS_FEED_REMOVED;
+	if (tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY_LATER &&
+	    o->offered.seq > w->last + 1) {
+		if (apus_dp_resume_waits(s, w, is_loss(p, w, tag), now))
+			return APUS_DP_REFUSED;
+		if (tag == APUS_FEED_REMOVED && is_loss(p, w, tag) && s->reader->durable.resumes) {
+			age_out(p, seq - w->last);
+			return APUS_DP_IGNORED;
+		}
+		if (is_loss(p, w, tag))
+			apus_dp_resume_lose(p, w, o->offered.seq - 1);
 	}
-	if ((skips || tag == APUS_FEED_REMOVED) && count_feeds(p->reader) > 1 &&
-	    waits(p, &p->hole_since, HOLE_NS, now))
-		return APUS_DP_REFUSED;
-	if (tag == APUS_FEED_REMOVED) {
-		age_out(p, seq - w->last);
-		return APUS_DP_IGNORED;
-	}
-	if (skips && w->time_ns >= p->since_ns)
-		apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - w->last - 1));
+	p->starts_anywhere &= tag == APUS_FEED_REMOVED;
 	w->last = seq - 1;
-	p->hole_since.ns = 0;
-	p->starts_anywhere = false;
+	if (tag == APUS_FEED_NEXT || tag == APUS_FEED_LATER)
+		return APUS_DP_STORED;
+	advance(p, w, seq, a, now);
+	return APUS_DP_IGNORED;
+}
+
+/* A live change at a reader that resumes. Only a feed can make this reader skip numbers. */
+static enum apus_dp_admit_result screen_resuming(struct apus_dp_reader_state *s,
+						 struct apus_dp_resume_writer *w, apus_seq seq,
+						 struct apus_mono now)
+{
+	struct apus_dp_resume *p = s->reader->durable.resume;
+
+	w->is_replaced = s->replaces;
+	if (seq == w->last + 1 && seq > 1 &&
+	    (p->is_caught_up || s->durable.is_stream || w->hole_since.ns))
+		return APUS_DP_STORED;
+	if (seq == 1 && p->is_caught_up && !apus_dp_resume_lacks(p, w))
+		return apus_dp_resume_awaits_stores(s, now) ? APUS_DP_REFUSED : APUS_DP_STORED;
+	if (p->is_caught_up && !apus_dp_resume_lacks(p, NULL))
+		p->gap_since.ns = 0;
+	apus_dp_resume_want(p, w, seq, now);
+	/* Without a store, a standby that is ahead has the only copy of its samples. */
+	if (s->durable.is_stream && w->last && !apus_dp_resume_feeds(p) &&
+	    apus_dp_resume_may_fill(s, w, now) && apus_dp_resume_waits(s, w, true, now))
+		return APUS_DP_REFUSED;
+	p->gap_since = p->gap_since.ns ? p->gap_since : now;
+	if (p->is_caught_up && now.ns - p->gap_since.ns < GAP_NS) {
+		apus_dp_resume_retry_at(p, apus_mono_add(now, GAP_NS / 4));
+		return APUS_DP_REFUSED;
+	}
+	/* The stores may have answered already, and have nothing more to send. */
+	if (p->is_caught_up)
+		apus_dp_resume_ask(p, now);
+	p->is_caught_up = false;
+	return apus_dp_durable_drop(p->reader);
+}
+
+/* A change of a stream at an ordinary reader, from a live writer or among a store's values. */
+static enum apus_dp_admit_result screen_ordinary(struct apus_dp_reader_state *s,
+						 struct apus_dp_resume_writer *w, apus_seq seq,
+						 struct apus_mono now)
+{
+	const struct apus_dp_reader *r = s->reader;
+	struct apus_dp_resume *p = r->durable.resume;
+
+	if (seq == w->last + 1 || s->replaces || (!w->last && !r->config.transient_local) ||
+	    (s->durable.is_feed && !r->durable.may_request))
+		return APUS_DP_STORED;
+	if (s->durable.is_stored)
+		apus_dp_resume_want(p, w, seq, now);
+	w->wanted = apus_seq_max(w->wanted, seq);
+	if (s->durable.is_feed)
+		return APUS_DP_IGNORED;
+	if (s->reliable && apus_dp_resume_waits(s, w, w->last != 0, now))
+		return APUS_DP_REFUSED;
+	if (w->last)
+		apus_dp_resume_lose(p, w, seq - 1);
+	w->last = seq - 1;
 	return APUS_DP_STORED;
 }
 
-static enum apus_dp_admit_result screen_live(struct apus_dp_resume *p,
-					     struct apus_dp_resume_writer *w, apus_seq seq,
-					     struct apus_mono now)
+static void note_offer(struct apus_dp_reader_state *s, struct apus_sample_identity id,
+		       struct apus_mono now)
 {
-	/* A new writer may succeed one whose last changes are still due. */
-	if (p->is_caught_up && seq == w->last + 1 && (seq > 1 || !lacks_changes(p, w)))
-		return APUS_DP_STORED;
-	if (p->is_caught_up && !lacks_changes(p, NULL))
-		p->gap_since.ns = 0;
-	want(p, w, seq, now);
-	if (p->is_caught_up && waits(p, &p->gap_since, GAP_NS, now))
-		return APUS_DP_REFUSED;
-	p->is_caught_up = false;
-	return apus_dp_durable_drop(p->reader);
+	struct apus_dp_merge_source *o = &s->durable.source;
+
+	if (s->durable.is_feed && !s->durable.is_log)
+		return;
+	if (s->durable.is_log)
+		o->offered.guid = id.guid;
+	o->offered.seq = id.seq;
+	o->heard_at = now;
+	o->is_blocked = o->is_silent = false;
 }
 
 enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 						const struct apus_dp_arrival *a,
 						struct apus_mono now)
 {
-	struct apus_dp_resume *p = s->reader->durable.resume;
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_resume *p = table_of(r);
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 	const uint32_t tag = apus_dp_feed_tag(s, a);
-	struct apus_dp_resume_writer *w = find(p, &id.guid);
+	struct apus_dp_resume_writer *w;
 	enum apus_dp_admit_result result;
 
-	if (tag == APUS_FEED_CAUGHT_UP && id.seq == p->request)
-		catch_up(p, now);
-	if (p->has_aged_out || tag == APUS_FEED_CAUGHT_UP ||
-	    (s->durable.is_feed && (tag < APUS_FEED_REMOVED || tag > APUS_FEED_LATER)))
+	if (!p)
+		return APUS_DP_REFUSED;
+	note_offer(s, id, now);
+	if (p->has_aged_out || (s->durable.is_log && take_note(p, s, tag, id, now)))
 		return APUS_DP_IGNORED;
+	w = apus_dp_resume_find(p, &id.guid);
 	if (id.seq <= (w ? w->last : 0))
-		return apus_dp_durable_drop(s->reader);
+		return apus_dp_durable_drop(r);
 	if (is_before_start(p, w, a))
 		return APUS_DP_IGNORED;
-	w = find_or_add(p, &id.guid);
-	result = tag ? screen_stored(p, w, id.seq, tag, a, now) : screen_live(p, w, id.seq, now);
-	if (result == APUS_DP_STORED && !a->has_data && !a->change)
-		advance(w, id.seq, a); /* the end of a coherent set */
+	w = w ? w : apus_dp_resume_find_or_add(p, &id.guid);
+	if (s->durable.is_log)
+		result = screen_stored(s, w, tag, a, now);
+	else if (r->durable.resumes)
+		result = screen_resuming(s, w, id.seq, now);
+	else
+		result = screen_ordinary(s, w, id.seq, now);
+	/* The end of a coherent set and a sample that is too large never reach admission. */
+	if (result == APUS_DP_STORED &&
+	    ((!a->has_data && !a->change) || a->payload_bytes > r->config.payload_bytes_max))
+		advance(p, w, id.seq, a, now);
 	return result;
 }
 
@@ -266,17 +320,20 @@ void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_d
 {
 	struct apus_dp_resume *p = s->reader->durable.resume;
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	struct apus_dp_resume_writer *w = find_or_add(p, &id.guid);
+	struct apus_dp_resume_writer *w = apus_dp_resume_find_or_add(p, &id.guid);
 
-	if (out->result != APUS_DP_REFUSED) {
-		advance(w, id.seq, a);
+	if (out->result != APUS_DP_REFUSED || !s->reliable) {
+		advance(p, w, id.seq, a, now);
 		return;
 	}
 	/* Without a store the writer has to wait, as for any reliable reader. */
-	if (!count_feeds(s->reader))
+	if (!s->reader->durable.resumes || !apus_dp_resume_feeds(p)) {
+		if (!s->durable.is_feed)
+			s->durable.source.is_blocked = true;
 		return;
+	}
 	p->is_caught_up = false;
-	want(p, w, id.seq, now);
+	apus_dp_resume_want(p, w, id.seq, now);
 	if (!s->durable.is_feed)
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(s->reader)};
 }

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A reader that resumes (<apus/resume.h>). It keeps the last sequence number that it has of each original
- * writer, and admits only what follows, from whichever feed or writer brings that first.
+ * Merges writers and stores by identity. An *origin* is a writer or a stream (<apus/stream.h>). The reader
+ * keeps the last number that it has of each origin, and admits only what follows, from whichever source
+ * brings that first. A reader that resumes (<apus/resume.h>) does so for all origins, others for streams.
  *
- * While it is behind, the reader acknowledges and drops the live changes, so that no writer waits. Once a
- * feed has caught up, the live stream is still one commit ahead. The reader then refuses live changes
+ *     resume.c   decides on each change
+ *     holes.c    asks the stores, and decides how long a change waits behind a hole
+ *     origins.c  has the table, and compares the copies of a stream's changes
+ *
+ * A change waits in its sender's history: the reader refuses it, and has it offered again later.
+ *
+ * While a reader that resumes is behind, it acknowledges and drops the live changes, so that no writer waits.
+ * Once a feed has caught up, the live stream is still one commit ahead. The reader then refuses live changes
  * for a moment, until the feed has closed that gap.
  *
- * The control plane announces the reader's request to the stores. The reader does not announce its
- * filter, so a live writer skips no sequence number for it.
+ * No sender filters for a merging reader, so a missing number is always a hole.
  */
 #ifndef APUS_DATAPLANE_READER_RESUME_H
 #define APUS_DATAPLANE_READER_RESUME_H
@@ -17,45 +23,103 @@
 
 #include "dataplane/reader/durable/durable.h"
 
-/** A further writer replaces the one with the oldest sample, and `since_ns` moves behind that sample. */
+/** A further origin replaces the one with the oldest sample, and `since_ns` moves behind that sample. */
 #define APUS_DP_RESUME_WRITERS 4096
 
+/** An origin. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;
-	apus_seq last;   /* the reader has had all that it will get up to here */
-	int64_t time_ns; /* the latest source time among those; INT64_MIN: none */
-	apus_seq wanted; /* the highest that is known to exist */
-	apus_seq taken;  /* see apus_dp_resume_find_taken() */
+	apus_seq last;     /* the reader has had all that it will get up to here */
+	int64_t time_ns;   /* the latest source time among those; INT64_MIN: none */
+	apus_seq wanted;   /* the highest that is known to exist */
+	apus_seq reported; /* those above `last` and up to here have been counted as lost */
+	apus_seq taken;    /* see apus_dp_resume_find_taken() */
+	struct apus_mono hole_since; /* a change waits behind a hole; 0: none does */
+	bool is_replaced;            /* it has KEEP_LAST, so a store may leave numbers out */
+	/* Of the changes that a stream's live writers have offered: */
+	apus_seq first, highest;
+	uint32_t first_hash;
 };
 
-/** Allocated zeroed by the control plane, which fills in the position. The reader frees it. */
+/** The reader frees it. */
 struct apus_dp_resume {
 	struct apus_dp_reader *reader;
-	void (*announce)(void *user); /* the request has changed; runs under the worker lock */
-	void *user;
 	uint32_t request;
 	bool is_open;      /* the request */
 	bool is_announced; /* the control plane's */
 	bool is_caught_up;
 	bool starts_anywhere; /* what retention has removed so far is no loss */
 	bool has_aged_out;
+	bool has_blocked;            /* some source may be blocked */
+	bool has_warned;             /* of a hole */
 	struct apus_mono gap_since;  /* live changes are refused; 0: they are not */
-	struct apus_mono hole_since; /* a feed waits for another feed; 0: none does */
+	struct apus_mono opened_at;  /* of the request */
+	struct apus_mono asked_at;   /* when the request got its number */
 	struct apus_mono needed_at;  /* when the reader last needed a store */
+	struct apus_mono changed_at; /* when a source last came or went */
 	struct apus_dp_timer timer;
-	int64_t since_ns; /* each writer starts with its first change from this source time on */
-	uint32_t count;
-	struct apus_dp_resume_writer writers[APUS_DP_RESUME_WRITERS];
+	int64_t since_ns; /* each origin starts with its first change from this source time on */
+	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
+	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
+	uint64_t *recent;                     /* origins.c */
+	uint32_t count, capacity;
+	struct apus_dp_resume_writer *writers;
 };
 
 /** True if the room in the reader's history is to limit what this writer sends. */
 static inline bool apus_dp_room_limits(const struct apus_dp_reader_state *s)
 {
-	return !s->reader->config.sink && (!s->reader->durable.resume || s->durable.is_feed);
+	return !s->reader->config.sink && (!s->reader->durable.resumes || s->durable.is_feed);
 }
 
-/** Makes a reader resume that is not registered yet. */
+/* ---- origins.c ---- */
+
+/** An empty table with room for so many origins, or NULL. */
+struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity);
+void apus_dp_resume_free(struct apus_dp_resume *p);
+struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
+						  const struct apus_guid *guid);
+/** May move the other origins. */
+struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *p,
+							 const struct apus_guid *guid);
+/** True if changes are due of any origin but `except`, which may be NULL. */
+bool apus_dp_resume_lacks(const struct apus_dp_resume *p,
+			  const struct apus_dp_resume_writer *except);
+/** Sets each origin's `taken`: the number in front of its first change in the history. */
+void apus_dp_resume_find_taken(struct apus_dp_resume *p);
+/** Reports a stream's writer whose change differs from an earlier one with that number. */
+void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+
+/* ---- holes.c ---- */
+
+/** Gives a reader its table. */
 void apus_dp_resume_attach(struct apus_dp_reader *r, struct apus_dp_resume *resume);
+/** Opens a new request, which each store answers from what it has by then. */
+void apus_dp_resume_ask(struct apus_dp_resume *p, struct apus_mono now);
+/** Notes that a change exists, and opens a request unless one is open. */
+void apus_dp_resume_want(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
+			 struct apus_mono now);
+void apus_dp_resume_close(struct apus_dp_resume *p);
+/** Has the refused changes offered again. */
+void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due);
+uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p);
+/** True if another source may yet fill the hole in front of what `s` has offered. */
+bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
+			     const struct apus_dp_resume_writer *w, struct apus_mono now);
+/** True while that change is to wait. is_loss: the hole would count as one. */
+bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
+			  bool is_loss, struct apus_mono now);
+/** True while the first change of a live origin waits for what the stores have of its predecessors. */
+bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mono now);
+/** Counts the numbers above w->last and up to `seq` as lost. */
+void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq);
+enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p);
+
+/* ---- resume.c ---- */
+
+/** A source has matched, or is about to go. */
+void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now);
+void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now);
 /** As apus_dp_durable_screen(). */
 enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 						const struct apus_dp_arrival *a,
@@ -63,8 +127,5 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 /** Follows the admission of such a change, and may turn its refusal into a drop. */
 void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			     struct apus_mono now, struct apus_dp_admission *out);
-/** Sets each writer's `taken`: the sequence number in front of its first change in the history. */
-void apus_dp_resume_find_taken(struct apus_dp_resume *p);
-enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p);
 
 #endif

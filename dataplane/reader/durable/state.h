@@ -5,6 +5,9 @@
 
 #include <apus/store.h>
 
+#include "base/clock.h"
+#include "wire/rtps/message.h"
+
 /** A writer's changes up to a sequence number. */
 struct apus_dp_version {
 	uint64_t writer; /* a hash of its GUID */
@@ -13,16 +16,37 @@ struct apus_dp_version {
 	uint64_t is_received : 1; /* the reader has had the change `seq` itself */
 };
 
+/** A writer or feed whose changes are merged; see resume.h. */
+struct apus_dp_merge_source {
+	/* Its latest change. A live writer has its origin here from the match on. */
+	struct apus_sample_identity offered;
+	apus_seq offered_seq; /* the sender's own sequence number of that change */
+	struct apus_mono heard_at;
+	uint32_t answered; /* the request for which a feed has sent all that it has; 0: none */
+	bool is_blocked;   /* the reader refuses `offered` until earlier changes have come */
+	bool is_silent;    /* the reader has waited for this writer in vain */
+	bool lacks_position, has_warned;
+};
+
 struct apus_dp_durable_match {
-	bool is_on; /* its changes go through durable.h */
+	bool is_on;      /* its changes go through durable.h */
+	bool is_stored;  /* the writer is TRANSIENT or PERSISTENT */
+	bool has_values; /* and the reader wants the values of stores */
 	bool is_feed;
-	bool repeats; /* see APUS_FEED_REPEATS */
+	bool is_log;      /* a feed that answers requests */
+	bool is_stream;   /* a live writer of a stream */
+	bool repeats;     /* see APUS_FEED_REPEATS */
+	bool owes_values; /* of the keys on the reader's watch list */
 	union {
-		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed */
+		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
+		struct apus_dp_merge_source source;
 		/* deferred.c: the first marked change and the first later one; 0: none. They are
 		 * sequence numbers, or ring positions plus 1. */
 		struct {
 			uint64_t marked, unmarked;
+			struct apus_mono asserted_at;
+			int64_t lease_ns;
+			bool is_rejected;
 		};
 	};
 };
@@ -30,7 +54,15 @@ struct apus_dp_durable_match {
 struct apus_dp_durable {
 	struct apus_dp_latest *latest; /* a hash table of `capacity` instances; latest.c */
 	uint32_t capacity, count;
-	struct apus_dp_resume *resume; /* NULL: the reader does not resume */
+	struct apus_dp_resume *resume; /* NULL: the reader does not resume, and has met no stream */
+	void (*announce)(void *user);  /* `resume` has news; runs under the worker lock */
+	void *user;
+	uint32_t completions; /* see <apus/historical.h> */
+	bool resumes;
+	bool may_request; /* Apus may use the reader's GROUP_DATA */
+	bool is_recorder;
+	bool counts_holes; /* the merge counts the losses, and not the routes */
+	bool awaits_owner; /* a new instance waits for the stronger writers that owe values */
 };
 
 #endif

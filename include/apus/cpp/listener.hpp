@@ -113,7 +113,7 @@ template <class T> class ReaderListener : public detail::Listener<ReaderListener
 {
 	using Self = ReaderListener;
 	using detail::Listener<Self>::native_;
-	std::function<void(ReaderView<T>)> data_;
+	std::function<void(ReaderView<T>)> data_, historical_;
 	detail::Callback<apus_matched_status> matched_;
 	detail::Callback<apus_incompatible_status> incompatible_;
 	detail::Callback<apus_deadline_status> deadline_;
@@ -125,6 +125,10 @@ template <class T> class ReaderListener : public detail::Listener<ReaderListener
 	{
 		Self::hold(user)->data_(ReaderView<T>(reader));
 	}
+	static void historical_data(apus_reader *reader, void *user) noexcept
+	{
+		Self::hold(user)->historical_(ReaderView<T>(reader));
+	}
 
 public:
 	/** The callback receives a view of the reader, so the Reader object can be moved
@@ -135,6 +139,14 @@ public:
 		data_ = std::move(callback);
 		return *this;
 	}
+	/** The reader has got the current state; see <apus/historical.h>. */
+	Self &on_historical_data(std::function<void(ReaderView<T>)> callback)
+	{
+		historical_ = std::move(callback);
+		return *this;
+	}
+	/** The C callback for that, or nullptr. */
+	auto native_historical() const noexcept { return historical_ ? historical_data : nullptr; }
 	Self &on_matched(detail::Callback<apus_matched_status> callback)
 	{
 		return this->template bind<&Self::matched_>(native_.on_subscription_matched,

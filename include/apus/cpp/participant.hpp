@@ -250,6 +250,9 @@ struct WriterOptions {
 	const char *type_name = nullptr;
 	const Publisher *publisher = nullptr;
 	const apus_endpoint_data *data = nullptr;
+	uint32_t stores = 0;
+	bool waits_for_stores_only = false;
+	const char *stream = nullptr;
 };
 
 struct ReaderOptions {
@@ -280,6 +283,9 @@ struct DomainFactory {
 		apus_writer_options options = apus_writer_options_of(common);
 
 		options.data = more.data;
+		options.stores = more.stores;
+		options.waits_for_stores_only = more.waits_for_stores_only;
+		options.stream = more.stream;
 		return apus_writer_new(participant, &options, writer_out);
 	}
 	static int create_reader(apus_participant *participant, const apus_endpoint_options *common,

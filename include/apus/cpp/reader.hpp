@@ -6,6 +6,7 @@
 #include <apus/cpp/filter.hpp>
 #include <apus/cpp/listener.hpp>
 #include <apus/cpp/participant.hpp>
+#include <apus/historical.h>
 #include <apus/resume.h>
 #include <apus/watch.h>
 
@@ -252,6 +253,10 @@ public:
 	{
 		return detail::status_of(apus_reader_lost_status, reader_, observer);
 	}
+	Result<apus_historical_status> historical_status(apus_observer *observer = nullptr) const
+	{
+		return detail::status_of(apus_reader_historical_status, reader_, observer);
+	}
 	Result<apus_rejected_status> rejected_status(apus_observer *observer = nullptr) const
 	{
 		return detail::status_of(apus_reader_rejected_status, reader_, observer);
@@ -281,6 +286,11 @@ public:
 		if (generation < 0)
 			return call.error_of(static_cast<int>(generation));
 		return generation;
+	}
+	/** Waits until the reader has the current state; see <apus/historical.h>. */
+	[[nodiscard]] Status wait_for_historical_data(Duration timeout) const noexcept
+	{
+		return Status(apus_reader_wait_for_historical_data(reader_, timeout.ns()));
 	}
 	/** Waits until all matched Apus writers apply the current filter or watch list. */
 	[[nodiscard]] Status wait_filter(Duration timeout) const noexcept
@@ -408,7 +418,14 @@ public:
 	/** Replaces the listener; an empty one removes it. One thread at a time. */
 	Result<> listen(Listener listener)
 	{
-		return this->replace_listener(std::move(listener), apus_reader_set_listener);
+		const auto historical = listener.native_historical();
+		Result<> result =
+			this->replace_listener(std::move(listener), apus_reader_set_listener);
+
+		if (!result || !historical)
+			return result;
+		return detail::result_of(
+			apus_reader_on_historical_data(this->native(), historical));
 	}
 };
 

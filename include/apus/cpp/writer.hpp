@@ -6,6 +6,7 @@
 #include <apus/cpp/listener.hpp>
 #include <apus/cpp/participant.hpp>
 #include <apus/observe.h>
+#include <apus/stream.h>
 
 namespace apus
 {
@@ -126,6 +127,20 @@ public:
 	Status wait_stored(Duration timeout) const noexcept
 	{
 		return Status(apus_writer_wait_stored(writer_, timeout.ns()));
+	}
+	/** For a writer with WriterOptions::stream; see <apus/stream.h>. */
+	[[nodiscard]] Status set_next_number(int64_t number) const noexcept
+	{
+		return Status(apus_writer_set_next_number(writer_, number));
+	}
+	/** As apus_writer_stored_number(). */
+	Result<int64_t> stored_number(uint32_t stores, Duration timeout) const
+	{
+		const int64_t number = apus_writer_stored_number(writer_, stores, timeout.ns());
+
+		if (number < 0)
+			return Error(static_cast<int>(number));
+		return number;
 	}
 
 	/* The changes in a status count from the last call with the same `observer`. */

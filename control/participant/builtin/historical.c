@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether a reader has the current state; see historical.h. */
+#include "control/participant/builtin/historical.h"
+
+#include "base/error.h"
+#include "control/participant/builtin/refilter.h"
+#include "dataplane/api/observe.h"
+#include "dataplane/reader/durable/resume.h"
+
+#include <stdlib.h>
+
+/* A matched writer, or a store. */
+struct source {
+	struct source *next;
+	struct apus_guid guid;
+	uint64_t match_id; /* 0 for a store */
+	int64_t value;     /* of its latest answer; -1: none has come */
+	bool is_done, is_listed;
+};
+
+struct apus_ctl_historical {
+	struct apus_ctl_historical *next;
+	struct apus_reader *reader;
+	struct source *sources;
+	uint64_t additions, transitions; /* of the reader, at the last survey */
+	struct apus_mono since, due;     /* of the questions */
+	enum apus_historical_state state;
+	bool has_news, has_had_source;
+};
+
+/* One pass over the sources. */
+struct survey {
+	struct apus_ctl_historical *h;
+	bool asks, is_pending, has_store;
+};
+
+/* NULL without memory. */
+static struct source *list_source(struct apus_ctl_historical *h, struct apus_guid guid,
+				  uint64_t match_id)
+{
+	struct source *s = h->sources;
+
+	while (s && (s->match_id != match_id || !apus_guid_equal(&s->guid, &guid)))
+		s = s->next;
+	if (!s && (s = malloc(sizeof(*s)))) {
+		*s = (struct source){h->sources, guid, match_id, -1};
+		h->sources = s;
+	}
+	if (s)
+		s->is_listed = true;
+	return s;
+}
+
+/* Frees the sources that have not been listed since the last call. */
+static void sweep_sources(struct apus_ctl_historical *h)
+{
+	for (struct source **link = &h->sources, *s; (s = *link);) {
+		if (s->is_listed) {
+			s->is_listed = false;
+			link = &s->next;
+		} else {
+			*link = s->next;
+			free(s);
+		}
+	}
+}
+
+static void ask(struct survey *v, const struct source *s, uint32_t kind)
+{
+	const struct apus_reader *r = v->h->reader;
+
+	v->is_pending = true;
+	if (s && v->asks)
+		apus_ctl_question_send(r->participant,
+				       &(struct apus_ctl_question){r->endpoint->guid, s->guid, kind,
+								   APUS_CTL_ASKS, v->h->additions,
+								   s->value});
+}
+
+/* For a writer that takes no questions. */
+static bool has_reached_heartbeat(const struct apus_dp_reader_state *match, struct source *s)
+{
+	if (s->value < 0 && match->window.heartbeat_seen)
+		s->value = apus_seq_max(match->window.highest, 0);
+	return match->shm || (s->value >= 0 && match->window.next > s->value);
+}
+
+static void survey_writer(struct survey *v, const struct apus_ctl_endpoint *writer,
+			  uint64_t match_id)
+{
+	struct apus_reader *r = v->h->reader;
+	const bool answers = apus_ctl_takes_questions(writer->participant);
+	struct source *s = list_source(v->h, writer->guid, match_id);
+	struct apus_dp_reader_state *match;
+
+	v->h->has_had_source = true;
+	apus_dp_reader_turn(r);
+	apus_dp_reader_expire(r->dp, apus_mono_now());
+	match = apus_dp_durable_match_of(r->dp, &writer->guid);
+	if (s && match) {
+		s->is_done |= !apus_dp_match_is_alive(match) ||
+			      (!answers && has_reached_heartbeat(match, s));
+		match->durable.owes_values &= !s->is_done;
+	}
+	apus_dp_worker_end_turn(r->worker);
+	if (!s || !s->is_done || !match)
+		ask(v, answers && s && !s->is_done ? s : NULL, APUS_CTL_HAS_DELIVERED);
+}
+
+static void survey_store(struct survey *v, const struct apus_ctl_participant *store)
+{
+	const struct source *s = list_source(v->h, apus_ctl_guid_of(store), 0);
+
+	if (s && s->is_done)
+		v->has_store |= s->value > 0;
+	else
+		ask(v, s, APUS_STORE_HAS_SERVED);
+}
+
+static void survey_sources(struct survey *v)
+{
+	const struct apus_reader *r = v->h->reader;
+	const struct apus_ctl_graph *g = r->participant->graph;
+
+	for (const struct apus_ctl_match *m = NULL;
+	     (m = apus_ctl_graph_next_match(g, r->endpoint, m));) {
+		const struct apus_ctl_endpoint *writer = apus_ctl_graph_endpoint_at(g, m->writer);
+
+		/* A store of 0.3 takes no questions. It deletes a feed of values when that is done. */
+		if (!apus_ctl_participant_is_store(writer->participant)) {
+			survey_writer(v, writer, m->id);
+		} else if (!apus_ctl_store_file(writer->participant)) {
+			v->has_store = true;
+			v->is_pending |= !r->resumes;
+		}
+	}
+	for (const struct apus_ctl_participant *peer = NULL;
+	     (peer = apus_ctl_graph_next_participant(g, peer));)
+		if (!peer->local && apus_ctl_store_file(peer))
+			survey_store(v, peer);
+	sweep_sources(v->h);
+}
+
+/* A merging reader may have acknowledged changes that it has yet to get from a store. */
+static void conclude(struct survey *v, struct apus_mono now)
+{
+	struct apus_ctl_historical *h = v->h;
+	struct apus_dp_reader *r = h->reader->dp;
+	const enum apus_historical_state before = h->state;
+	const struct apus_dp_resume *merge;
+
+	apus_dp_reader_turn(h->reader);
+	merge = r->durable.resume;
+	if (r->durable.awaits_owner && (h->has_news || v->asks))
+		apus_dp_reader_ask_again(r, false, now);
+	if (merge && (before != APUS_HISTORICAL_COMPLETE || v->is_pending))
+		v->is_pending |= apus_dp_resume_lacks(merge, NULL) ||
+				 (r->durable.resumes && v->has_store && !merge->is_caught_up);
+	h->has_had_source |= v->has_store;
+	h->state = h->has_had_source ? APUS_HISTORICAL_COMPLETE : APUS_HISTORICAL_NO_SOURCE;
+	if (v->is_pending)
+		h->state = APUS_HISTORICAL_PENDING;
+	if (h->state == APUS_HISTORICAL_COMPLETE && before != h->state) {
+		r->durable.completions++;
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_HISTORICAL_DATA);
+	}
+	apus_dp_worker_end_turn(r->worker);
+}
+
+static void update(struct apus_ctl_historical *h, struct apus_mono now)
+{
+	const uint64_t transitions = h->reader->endpoint->own->transitions;
+	struct survey v = {h};
+
+	if (h->state != APUS_HISTORICAL_PENDING || h->transitions != transitions)
+		h->since = h->due = now;
+	h->transitions = transitions;
+	v.asks = !apus_mono_before(now, h->due);
+	survey_sources(&v);
+	conclude(&v, now);
+	h->has_news = false;
+	if (h->state != APUS_HISTORICAL_PENDING)
+		h->due.ns = INT64_MAX;
+	else if (v.asks)
+		h->due = apus_ctl_question_due(h->since, now);
+}
+
+struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_mono next = {INT64_MAX};
+
+	for (struct apus_ctl_historical *h = p->builtin->historicals; h; h = h->next) {
+		if (h->has_news || !apus_mono_before(now, h->due) ||
+		    h->transitions != h->reader->endpoint->own->transitions)
+			update(h, now);
+		next.ns = apus_seq_min(next.ns, h->due.ns);
+	}
+	return next;
+}
+
+void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_question *q)
+{
+	struct apus_ctl_historical *h = r->historical;
+
+	for (struct source *s = h && q->detail == h->additions ? h->sources : NULL; s;
+	     s = s->next) {
+		if (s->is_done || !apus_guid_equal(&s->guid, &q->asked))
+			continue;
+		s->value = q->value;
+		s->is_done = q->step == APUS_CTL_ANSWERS;
+		h->has_news |= s->is_done;
+	}
+}
+
+void apus_ctl_historical_expect(struct apus_reader *r, uint64_t additions)
+{
+	struct apus_ctl_historical *h;
+
+	pthread_mutex_lock(&r->participant->lock);
+	h = r->historical;
+	if (h) {
+		sweep_sources(h);
+		h->additions = additions;
+		h->state = APUS_HISTORICAL_PENDING;
+		h->since = apus_mono_now();
+		h->due = apus_ctl_question_due(h->since, h->since);
+		apus_dp_reader_turn(r);
+		for (uint32_t i = 0; r->dp->durable.awaits_owner && i < r->dp->match_count; i++)
+			r->dp->matches[i]->durable.owes_values =
+				!r->dp->matches[i]->durable.is_feed;
+		apus_dp_worker_end_turn(r->worker);
+		apus_dp_worker_wake(r->participant->control);
+	}
+	pthread_mutex_unlock(&r->participant->lock);
+}
+
+/* Returns the state, which counts the sources that are known by now. */
+static int follow(struct apus_reader *r)
+{
+	struct apus_ctl_builtins *b = r->participant->builtin;
+	struct apus_ctl_historical *h = r->historical;
+
+	if (!h) {
+		h = malloc(sizeof(*h));
+		if (!h)
+			return APUS_ENOMEM;
+		*h = (struct apus_ctl_historical){
+			b->historicals, r, .additions = apus_ctl_refilter_additions(r->endpoint)};
+		b->historicals = r->historical = h;
+	}
+	if (h->state == APUS_HISTORICAL_PENDING)
+		return h->state;
+	update(h, apus_mono_now());
+	if (h->state == APUS_HISTORICAL_PENDING)
+		apus_dp_worker_wake(r->participant->control);
+	return h->state;
+}
+
+int apus_ctl_historical_follow(struct apus_reader *r)
+{
+	int state;
+
+	if (!r)
+		return apus_fail_argument();
+	if (!apus_dp_alive(r->fork_count))
+		return APUS_ECLOSED;
+	if (!r->dp->config.reliable || !r->dp->config.transient_local)
+		return apus_fail(
+			APUS_EINVAL,
+			"reader \"%s\" cannot know when it has the historical data; make it reliable, and TRANSIENT_LOCAL or more",
+			r->topic);
+	pthread_mutex_lock(&r->participant->lock);
+	state = follow(r);
+	pthread_mutex_unlock(&r->participant->lock);
+	return state;
+}
+
+void apus_ctl_historical_forget(struct apus_reader *r)
+{
+	struct apus_ctl_historical **link = &r->participant->builtin->historicals;
+
+	if (!r->historical)
+		return;
+	while (*link != r->historical)
+		link = &(*link)->next;
+	*link = r->historical->next;
+	sweep_sources(r->historical);
+	free(r->historical);
+	r->historical = NULL;
+}
+
+/* ---- the public calls ---- */
+
+int apus_reader_wait_for_historical_data(struct apus_reader *reader, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
+	struct apus_dp_wait wait = {.worker = reader ? reader->worker : NULL};
+	int state;
+
+	if (!reader)
+		return apus_fail_argument();
+	while ((state = apus_ctl_historical_follow(reader)) >= 0 &&
+	       state != APUS_HISTORICAL_COMPLETE) {
+		if (!apus_mono_before(apus_mono_now(), deadline))
+			break;
+		if (apus_dp_worker_thread)
+			return apus_fail(APUS_EDEADLK,
+					 "reader \"%s\": the worker's own thread cannot wait",
+					 reader->topic);
+		apus_dp_wait(&wait, deadline);
+	}
+	if (state == APUS_HISTORICAL_NO_SOURCE)
+		return apus_fail(
+			APUS_ENOENT,
+			"reader \"%s\": no durable writer has matched, and no store has the topic",
+			reader->topic);
+	if (state == APUS_HISTORICAL_PENDING)
+		return apus_fail(
+			APUS_ETIMEDOUT,
+			"reader \"%s\": a writer or store has yet to deliver its history; wait longer, and take samples if the reader is full",
+			reader->topic);
+	return state < 0 ? state : 0;
+}
+
+int apus_reader_historical_status(struct apus_reader *reader, struct apus_observer *observer,
+				  struct apus_historical_status *status_out)
+{
+	const int rc = apus_ctl_historical_follow(reader);
+
+	if (rc < 0)
+		return rc;
+	if (!reader || !status_out)
+		return apus_fail_argument();
+	/* conclude() holds this lock too. */
+	pthread_mutex_lock(&reader->participant->lock);
+	status_out->state = reader->historical->state;
+	status_out->total = reader->dp->durable.completions;
+	pthread_mutex_unlock(&reader->participant->lock);
+	status_out->change =
+		status_out->total - (observer ? observer->seen[APUS_DP_AT_HISTORICAL] : 0);
+	if (observer)
+		observer->seen[APUS_DP_AT_HISTORICAL] = status_out->total;
+	return status_out->change != 0;
+}

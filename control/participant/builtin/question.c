@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Carries questions and answers between participants; see question.h. */
+#include "control/participant/builtin/question.h"
+
+#include <stdlib.h>
+
+/* Messages beyond this many in one poll are dropped, and their questions are asked again. */
+#define QUEUED_MAX   4096
+#define PAUSE_MIN_NS APUS_NS_PER_MS
+#define PAUSE_MAX_NS (250 * APUS_NS_PER_MS)
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ && sizeof(struct apus_ctl_question) == 56,
+	       "the struct is the wire format");
+
+/* An encapsulation header, and a text where a TypeLookup reply has the GUID of its request. */
+static const char mark[20] = "\0\1\0\0apus.question=1";
+
+int apus_ctl_send_directed(struct apus_dp_writer *w, const struct apus_prefix *to,
+			   const uint8_t *payload, int payload_bytes)
+{
+	const struct apus_dp_write change = {
+		.kind = APUS_ALIVE,
+		.source = apus_wall_now(),
+		.payload_bytes = (uint32_t)payload_bytes,
+		.to = to,
+	};
+	uint32_t slot;
+	int rc;
+
+	if (payload_bytes < 0)
+		return payload_bytes;
+	slot = apus_dp_cache_keep(&w->cache, payload, (uint32_t)payload_bytes);
+	if (slot == APUS_SHM_NO_SLOT)
+		return APUS_ELIMIT;
+	rc = apus_dp_writer_write(w, slot, &change, apus_mono_now());
+	if (rc != 0)
+		apus_dp_cache_abandon(&w->cache, slot);
+	return rc;
+}
+
+bool apus_ctl_takes_questions(const struct apus_ctl_participant *peer)
+{
+	return peer->local || (peer->record.vendor == APUS_WIRE_VENDOR &&
+			       peer->record.features & APUS_WIRE_FEATURE_QUESTIONS);
+}
+
+static void queue(struct apus_ctl_builtins *b, const struct apus_ctl_question *q)
+{
+	if (b->question_count == b->question_capacity) {
+		const uint32_t capacity = b->question_capacity ? 2 * b->question_capacity : 8;
+		struct apus_ctl_question *more =
+			capacity <= QUEUED_MAX ? reallocarray(b->questions, capacity, sizeof(*q))
+					       : NULL;
+
+		if (!more)
+			return;
+		b->questions = more;
+		b->question_capacity = capacity;
+	}
+	b->questions[b->question_count++] = *q;
+}
+
+void apus_ctl_question_send(struct apus_participant *p, const struct apus_ctl_question *q)
+{
+	const struct apus_prefix to =
+		apus_guid_prefix(q->step == APUS_CTL_ASKS ? &q->asked : &q->asker);
+	struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, &to);
+	uint8_t payload[sizeof(mark) + sizeof(*q)];
+
+	if (apus_prefix_equal(&to, &p->prefix)) {
+		queue(p->builtin, q);
+		apus_dp_worker_wake(p->control);
+		return;
+	}
+	if (!peer || !apus_ctl_takes_questions(peer) ||
+	    !apus_ctl_discovery_proved(p->discovery, peer))
+		return;
+	memcpy(payload, mark, sizeof(mark));
+	memcpy(payload + sizeof(mark), q, sizeof(*q));
+	apus_dp_worker_take_turn(p->control);
+	(void)apus_ctl_send_directed(p->builtin->pairs[APUS_CTL_TYPE_REPLY].writer, &to, payload,
+				     sizeof(payload));
+	apus_dp_worker_end_turn(p->control);
+}
+
+bool apus_ctl_question_take(struct apus_participant *p, const struct apus_dp_sink_sample *sample)
+{
+	struct apus_ctl_question q;
+
+	if (sample->payload_bytes < sizeof(mark) + sizeof(q) ||
+	    memcmp(sample->payload, mark, sizeof(mark)) != 0)
+		return false;
+	memcpy(&q, sample->payload + sizeof(mark), sizeof(q));
+	/* A participant speaks only for its own endpoints. */
+	if (memcmp(q.step == APUS_CTL_ASKS ? &q.asker : &q.asked, &sample->writer,
+		   sizeof(struct apus_prefix)) == 0)
+		queue(p->builtin, &q);
+	else
+		apus_counter_add(&p->builtin->malformed_records, 1);
+	return true;
+}
+
+struct apus_mono apus_ctl_question_due(struct apus_mono since, struct apus_mono now)
+{
+	return apus_mono_add(now,
+			     apus_seq_min(PAUSE_MIN_NS + (now.ns - since.ns) / 2, PAUSE_MAX_NS));
+}

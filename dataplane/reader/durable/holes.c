@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The request to the stores, and how long a reader waits for missing changes; see resume.h. */
+#include "base/log.h"
+#include "dataplane/reader/durable/resume.h"
+#include "dataplane/reader/internal.h"
+
+/* The time in which a running writer or store turns up. A store serves a second after its start. */
+#define DISCOVERY_NS (2 * APUS_NS_PER_SEC)
+/* The same where a wrong guess only moves the start of a late joiner. */
+#define START_NS (250 * APUS_NS_PER_MS)
+/* How long a reader waits for a writer that offers nothing. It waits for a store until its lease ends. */
+#define SILENCE_NS (3 * APUS_NS_PER_SEC)
+/* A request stays open for this long after it was needed, because each change costs an announcement. */
+#define CALM_NS APUS_NS_PER_SEC
+/* Each retry makes the sender repeat a window, so only time-outs rely on this period. */
+#define RETRY_NS (125 * APUS_NS_PER_MS)
+
+/* ---- the request ---------------------------------------------------------------------------- */
+
+static void announce(struct apus_dp_resume *p, bool is_open)
+{
+	const struct apus_dp_durable *d = &p->reader->durable;
+
+	p->is_open = is_open;
+	p->is_announced = false;
+	d->announce(d->user);
+}
+
+void apus_dp_resume_ask(struct apus_dp_resume *p, struct apus_mono now)
+{
+	if (!p->reader->durable.may_request || p->has_aged_out)
+		return;
+	p->request++;
+	p->opened_at = p->is_open ? p->opened_at : now;
+	p->asked_at = p->needed_at = now;
+	announce(p, true);
+}
+
+void apus_dp_resume_want(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
+			 struct apus_mono now)
+{
+	/* The request of an ordinary reader covers only the streams that it names. */
+	const bool is_new = !p->reader->durable.resumes && !w->wanted;
+
+	w->wanted = apus_seq_max(w->wanted, seq);
+	p->needed_at = now;
+	if (!p->is_open || is_new)
+		apus_dp_resume_ask(p, now);
+}
+
+void apus_dp_resume_close(struct apus_dp_resume *p)
+{
+	if (p->is_open)
+		announce(p, false);
+}
+
+void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due)
+{
+	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->timer, due);
+}
+
+static uint32_t count_feeds(const struct apus_dp_resume *p, bool only_answered)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < p->reader->match_count; i++) {
+		const struct apus_dp_reader_state *s = p->reader->matches[i];
+
+		count += s->match_id && s->durable.is_log &&
+			 (!only_answered || s->durable.source.answered == p->request);
+	}
+	return count;
+}
+
+uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p)
+{
+	return count_feeds(p, false);
+}
+
+enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p)
+{
+	if (p->is_caught_up && !apus_dp_resume_lacks(p, NULL))
+		return APUS_RESUME_LIVE;
+	return apus_dp_resume_feeds(p) ? APUS_RESUME_REPLAYING : APUS_RESUME_WAITING;
+}
+
+/* ---- waiting -------------------------------------------------------------------------------- */
+
+static bool can_fill(const struct apus_dp_reader_state *other,
+		     const struct apus_dp_resume_writer *w, apus_seq end, struct apus_mono now)
+{
+	const struct apus_dp_merge_source *o = &other->durable.source;
+
+	if (other->durable.is_log && !o->is_blocked)
+		return o->answered != other->reader->durable.resume->request;
+	/* Two feeds may wait for each other, at the holes of different origins. */
+	if (other->durable.is_log)
+		return apus_guid_equal(&o->offered.guid, &w->guid)
+			       ? o->offered.seq < end
+			       : now.ns - w->hole_since.ns < SILENCE_NS;
+	return apus_dp_writes_origin(other, &w->guid) && !o->is_silent &&
+	       apus_dp_match_is_alive(other) &&
+	       (o->is_blocked ? o->offered.seq < end : o->offered.seq <= w->last) &&
+	       now.ns - apus_seq_max(o->heard_at.ns, w->hole_since.ns) < SILENCE_NS;
+}
+
+bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
+			     const struct apus_dp_resume_writer *w, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < s->reader->match_count; i++) {
+		const struct apus_dp_reader_state *other = s->reader->matches[i];
+
+		if (other != s && other->match_id &&
+		    can_fill(other, w, s->durable.source.offered.seq, now))
+			return true;
+	}
+	return false;
+}
+
+static bool block(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_resume *p = s->reader->durable.resume;
+
+	s->durable.source.is_blocked = p->has_blocked = true;
+	apus_dp_resume_retry_at(p, apus_mono_add(now, RETRY_NS));
+	return true;
+}
+
+bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
+			  bool is_loss, struct apus_mono now)
+{
+	struct apus_dp_resume *p = s->reader->durable.resume;
+	const uint32_t feeds = apus_dp_resume_feeds(p);
+
+	/* An earlier answer of a store may be older than the missing changes. */
+	if (!w->hole_since.ns && s->durable.is_stored && (!p->is_open || count_feeds(p, true)))
+		apus_dp_resume_ask(p, now);
+	w->hole_since = w->hole_since.ns ? w->hole_since : now;
+	if (apus_dp_resume_may_fill(s, w, now) ||
+	    now.ns - p->changed_at.ns < (is_loss ? DISCOVERY_NS : START_NS) ||
+	    (p->is_open && now.ns - p->opened_at.ns < (feeds ? START_NS : DISCOVERY_NS)))
+		return block(s, now);
+	for (uint32_t i = 0; i < s->reader->match_count; i++) {
+		struct apus_dp_reader_state *other = s->reader->matches[i];
+
+		if (other != s && !other->durable.is_feed && apus_dp_writes_origin(other, &w->guid))
+			other->durable.source.is_silent = now.ns - w->hole_since.ns >= SILENCE_NS ||
+							  other->durable.source.is_silent;
+	}
+	return false;
+}
+
+bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	const struct apus_dp_resume *p = s->reader->durable.resume;
+	const uint32_t feeds = count_feeds(p, false), answered = count_feeds(p, true);
+
+	if (feeds == 0)
+		return now.ns - p->changed_at.ns < DISCOVERY_NS && block(s, now);
+	return answered < feeds && (!answered || now.ns - p->asked_at.ns < SILENCE_NS) &&
+	       block(s, now);
+}
+
+/* ---- giving up ------------------------------------------------------------------------------ */
+
+void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq)
+{
+	const apus_seq after = apus_seq_max(w->last, w->reported);
+
+	if (seq <= after)
+		return;
+	w->reported = seq;
+	apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - after));
+	if (p->reader->config.reliable)
+		apus_warn_once(&p->has_warned,
+			       "reader \"%s\": samples %lld to %lld of " APUS_GUID_FORMAT
+			       " are lost, because no reachable writer or store has them",
+			       p->reader->topic, (long long)after + 1, (long long)seq,
+			       APUS_GUID_ARGS(w->guid));
+}
+
+/* What a departed writer has given to no store will never come. */
+static void lose_ends(struct apus_dp_resume *p)
+{
+	for (struct apus_dp_resume_writer *w = p->writers; w < p->writers + p->count; w++) {
+		if (w->wanted <= w->last || apus_dp_durable_match_of(p->reader, &w->guid))
+			continue;
+		if (!w->is_replaced)
+			apus_dp_resume_lose(p, w, w->wanted);
+		w->wanted = w->last;
+	}
+}
+
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_resume *p = (void *)((char *)timer - offsetof(struct apus_dp_resume, timer));
+	uint32_t feeds;
+
+	apus_dp_reader_ask_again(p->reader, false, now);
+	feeds = count_feeds(p, false);
+	/* An answer or a snapshot starts the timer again. */
+	if (count_feeds(p, true) < feeds || (!feeds && p->reader->durable.resumes))
+		return;
+	if (now.ns - p->changed_at.ns >= DISCOVERY_NS)
+		lose_ends(p);
+	if (apus_dp_resume_lacks(p, NULL) || now.ns - p->needed_at.ns < CALM_NS)
+		apus_dp_resume_retry_at(p, apus_mono_add(now, CALM_NS));
+	else if (feeds && p->is_caught_up)
+		apus_dp_resume_close(p);
+}
+
+void apus_dp_resume_attach(struct apus_dp_reader *r, struct apus_dp_resume *resume)
+{
+	resume->reader = r;
+	resume->timer.fn = on_timer;
+	r->durable.resume = resume;
+}

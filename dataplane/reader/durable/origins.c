@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The origins that a reader knows, and the recent changes of its streams; see resume.h. */
+#include "base/log.h"
+#include "dataplane/reader/durable/resume.h"
+#include "dataplane/reader/internal.h"
+
+#include <stdlib.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+/* The changes that a reader can compare. Each entry has a hash of the identity and one of the content. */
+#define RECENT 4096
+
+struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity)
+{
+	struct apus_dp_resume *p = calloc(1, sizeof(*p));
+
+	if (!p)
+		return NULL;
+	p->capacity = capacity;
+	p->since_ns = INT64_MIN;
+	p->is_announced = true;
+	p->writers = calloc(capacity, sizeof(*p->writers));
+	p->recent = calloc(RECENT, sizeof(*p->recent));
+	if (p->writers && p->recent)
+		return p;
+	apus_dp_resume_free(p);
+	return NULL;
+}
+
+void apus_dp_resume_free(struct apus_dp_resume *p)
+{
+	if (!p)
+		return;
+	free(p->writers);
+	free(p->recent);
+	free(p);
+}
+
+struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
+						  const struct apus_guid *guid)
+{
+	/* The origins that were added last are the likeliest. */
+	for (uint32_t i = p->count; i > 0; i--)
+		if (apus_guid_equal(&p->writers[i - 1].guid, guid))
+			return &p->writers[i - 1];
+	return NULL;
+}
+
+static bool grow(struct apus_dp_resume *p)
+{
+	struct apus_dp_resume_writer *more =
+		p->capacity < APUS_DP_RESUME_WRITERS
+			? reallocarray(p->writers, 2 * (size_t)p->capacity, sizeof(*more))
+			: NULL;
+
+	if (!more)
+		return false;
+	p->writers = more;
+	p->capacity *= 2;
+	return true;
+}
+
+static void forget_oldest(struct apus_dp_resume *p)
+{
+	struct apus_dp_resume_writer *oldest = p->writers;
+
+	for (uint32_t i = 1; i < p->count; i++)
+		if (p->writers[i].time_ns < oldest->time_ns)
+			oldest = &p->writers[i];
+	if (oldest->last && oldest->time_ns >= p->since_ns && oldest->time_ns < INT64_MAX)
+		p->since_ns = oldest->time_ns + 1;
+	p->count--;
+	memmove(oldest, oldest + 1, (size_t)(p->writers + p->count - oldest) * sizeof(*oldest));
+}
+
+struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *p,
+							 const struct apus_guid *guid)
+{
+	struct apus_dp_resume_writer *w = apus_dp_resume_find(p, guid);
+
+	if (w)
+		return w;
+	if (p->count == p->capacity && !grow(p))
+		forget_oldest(p);
+	w = &p->writers[p->count++];
+	*w = (struct apus_dp_resume_writer){.guid = *guid, .time_ns = INT64_MIN};
+	return w;
+}
+
+bool apus_dp_resume_lacks(const struct apus_dp_resume *p,
+			  const struct apus_dp_resume_writer *except)
+{
+	for (const struct apus_dp_resume_writer *w = p->writers; w < p->writers + p->count; w++)
+		if (w != except && w->wanted > w->last)
+			return true;
+	return false;
+}
+
+void apus_dp_resume_find_taken(struct apus_dp_resume *p)
+{
+	const struct apus_dp_history *h = &p->reader->inbox.history;
+
+	for (uint32_t i = 0; i < p->count; i++)
+		p->writers[i].taken = p->writers[i].last;
+	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next) {
+		const struct apus_dp_sample *e = &h->entries[idx];
+		const struct apus_sample_identity id = apus_dp_identity_of(
+			&e->record.writer, e->record.seq, &apus_dp_history_extra(h, e)->marks);
+		struct apus_dp_resume_writer *w = apus_dp_resume_find(p, &id.guid);
+
+		if (w && id.seq > 0 && id.seq <= w->taken)
+			w->taken = id.seq - 1;
+	}
+}
+
+/* ---- copies --------------------------------------------------------------------------------- */
+
+/* Routes differ in their padding, which the encapsulation header counts. */
+static uint32_t content_hash(const struct apus_dp_arrival *a)
+{
+	size_t bytes = a->payload ? a->payload_bytes : 0;
+
+	while (bytes > APUS_WIRE_ENCAP_BYTES && a->payload[bytes - 1] == 0)
+		bytes--;
+	if (bytes <= APUS_WIRE_ENCAP_BYTES)
+		return a->change;
+	return (uint32_t)XXH3_64bits(a->payload + APUS_WIRE_ENCAP_BYTES,
+				     bytes - APUS_WIRE_ENCAP_BYTES) +
+	       a->change;
+}
+
+static void report_conflict(struct apus_dp_resume *p, struct apus_dp_reader_state *s, apus_seq seq)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	apus_dp_reader_count_lost(r, 1);
+	if (s->durable.source.has_warned)
+		return;
+	s->durable.source.has_warned = true;
+	apus_warn(
+		"reader \"%s\": writer " APUS_GUID_FORMAT
+		" reuses number %lld of its stream for another sample, which is dropped; give a new run a new stream name",
+		r->topic, APUS_GUID_ARGS(s->guid), (long long)seq);
+	p->conflict = (struct apus_sample_identity){s->guid, seq};
+	if (r->durable.announce)
+		r->durable.announce(r->durable.user);
+}
+
+void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+	struct apus_dp_resume *p = s->reader->durable.resume;
+	const uint64_t place = apus_guid_hash(&id.guid) + (uint64_t)id.seq;
+	const uint64_t name = (place / RECENT << 1 | 1) & UINT32_MAX;
+	struct apus_dp_resume_writer *w;
+	uint64_t *recent;
+	uint32_t hash;
+
+	/* A refused change comes again. */
+	if (!p || a->seq <= s->durable.source.offered_seq ||
+	    a->payload_bytes > s->reader->config.payload_bytes_max)
+		return;
+	s->durable.source.offered_seq = a->seq;
+	w = apus_dp_resume_find_or_add(p, &id.guid);
+	recent = &p->recent[place % RECENT];
+	hash = content_hash(a);
+	if (*recent >> 32 == name || id.seq == w->first) {
+		if (hash != (id.seq == w->first ? w->first_hash : (uint32_t)*recent))
+			report_conflict(p, s, id.seq);
+		return;
+	}
+	/* A lagging writer's copies are younger than the originals, but rarely younger than the newest. */
+	if (a->seq == 1 && id.seq <= apus_seq_max(w->last, w->highest - RECENT) &&
+	    a->source_time.ns > w->time_ns)
+		apus_warn(
+			"reader \"%s\": writer " APUS_GUID_FORMAT
+			" begins at number %lld, which is too old to compare and is dropped; if its samples are new, give them a new stream name",
+			s->reader->topic, APUS_GUID_ARGS(s->guid), (long long)id.seq);
+	if (id.seq > w->highest - RECENT)
+		*recent = name << 32 | hash;
+	w->highest = apus_seq_max(w->highest, id.seq);
+	w->first_hash = w->first ? w->first_hash : hash;
+	w->first = w->first ? w->first : id.seq;
+}
