@@ -6,7 +6,7 @@ test('record_raw', executable('test_raw', 'test_raw.c', dependencies: [apus_dep,
 test('record_order', executable('test_order', 'test_order.c', '../../tools/record/sequencer.c',
   '../../tools/record/steady.c', include_directories: root, dependencies: cmocka), suite: 'unit')
 # The commands, each test with a DDS domain of its own.
-foreach name : ['bags', 'observe', 'oracles', 'recording', 'resume', 'store', 'store_model']
+foreach name : ['bags', 'failover', 'observe', 'oracles', 'recording', 'resume', 'store', 'store_model']
   test('record_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit',
     timeout: 180)
 endforeach

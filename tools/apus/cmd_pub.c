@@ -14,6 +14,8 @@
 
 #include <apus/log.h>
 #include <apus/observe.h>
+#include <apus/options.h>
+#include <apus/stream.h>
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
@@ -39,7 +41,9 @@
 struct values {
 	struct session_options session;
 	struct type_choice type;
-	const char *qos, *increment;
+	const char *qos, *increment, *stream, *number;
+	int64_t stores;
+	bool stores_only;
 	int64_t period_ns, rate_limit, count, wait_matched, linger_ns, timeout_ns;
 	struct option_list msg_paths, partitions, endings;
 };
@@ -63,6 +67,14 @@ static const struct option options[] = {
 	       0, count, 0, INT64_MAX),
 	OPTION("increment", "FIELD", "add 1 to this integer with each repetition", OPTION_TEXT, 0,
 	       increment, 0, 0),
+	OPTION("stream", "NAME", "be one of the redundant writers of this stream", OPTION_TEXT, 0,
+	       stream, 0, 0),
+	OPTION("number", "FIELD", "the integer that numbers the stream (default: count from 1)",
+	       OPTION_TEXT, 0, number, 0, 0),
+	OPTION("stores", "N", "fail unless N stores confirm the samples", OPTION_NUMBER, 0, stores,
+	       1, APUS_STORES_MAX),
+	OPTION("stores-only", NULL, "wait for the stores, and for no reader", OPTION_FLAG, 0,
+	       stores_only, 0, 0),
 	OPTION("wait-matched", "N", "start once N readers are matched", OPTION_NUMBER, 0,
 	       wait_matched, 0, UINT32_MAX),
 	OPTION("dispose", "JSON", "at the end, dispose the instance with this key", OPTION_LIST,
@@ -81,8 +93,8 @@ static const struct option options[] = {
 struct publisher {
 	const struct values *values;
 	const struct apus_type *type;
-	const struct apus_member *increment; /* NULL = none */
-	char **samples;                      /* JSON texts of the command line */
+	const struct apus_member *increment, *number; /* NULL = none */
+	char **samples;                               /* JSON texts of the command line */
 	int sample_count;
 	struct session session;
 	struct apus_writer *writer;
@@ -90,6 +102,7 @@ struct publisher {
 	struct buffer arena;
 
 	int64_t written;
+	uint64_t last_number;
 	int64_t next_ns; /* when the next sample is due */
 };
 
@@ -139,34 +152,36 @@ static void add(struct publisher *p, uint64_t rounds)
 	memcpy(place, &value, bytes);
 }
 
-static int check_increment(struct publisher *p)
+/* Finds the member that an option names, if it is given. */
+static int find_integer(const struct publisher *p, const char *option, const char *name,
+			const struct apus_member **member_out)
 {
-	const char *name = p->values->increment;
-
 	if (!name)
 		return EXIT_DONE;
-	if (p->sample_count == 0)
-		return complain("--increment %s: only samples on the command line are repeated",
-				name);
 	for (uint32_t i = 0; i < p->type->member_count; i++) {
 		const struct apus_member *member = &p->type->members[i];
 
 		if (strcmp(member->name, name) != 0)
 			continue;
 		if (!integer_bytes(member->type) || member->optional || member->external)
-			return complain("--increment %s: not an integer", name);
-		p->increment = member;
+			return complain("--%s %s: not an integer", option, name);
+		*member_out = member;
 		return EXIT_DONE;
 	}
-	return complain("--increment %s: %s has no such field", name, p->type->name);
+	return complain("--%s %s: %s has no such field", option, name, p->type->name);
 }
 
 /* Everything the command line holds, before anything is sent. */
 static int check_words(struct publisher *p)
 {
 	const struct option_list *endings = &p->values->endings;
-	int rc = check_increment(p);
+	int rc = find_integer(p, "increment", p->values->increment, &p->increment);
 
+	if (p->values->increment && p->sample_count == 0 && rc == EXIT_DONE)
+		return complain("--increment %s: only samples on the command line are repeated",
+				p->values->increment);
+	if (rc == EXIT_DONE)
+		rc = find_integer(p, "number", p->values->number, &p->number);
 	for (int i = 0; i < p->sample_count && rc == EXIT_DONE; i++)
 		rc = parse(p, "sample", i + 1, p->samples[i], false);
 	if (rc == EXIT_DONE && endings->count && !apus_type_is_keyed(p->type))
@@ -209,6 +224,9 @@ static int write_change(struct publisher *p, enum apus_change kind)
 			return stopped(p);
 		if (rc != APUS_ETIMEDOUT && rc != APUS_EAGAIN)
 			return complain_write(p, rc);
+		/* A store that has found a conflict acknowledges nothing more. */
+		if (p->values->stream && apus_writer_wait_stored(p->writer, 0) == APUS_EEXIST)
+			return complain_write(p, APUS_EEXIST);
 		if (session_now_ns() >= deadline)
 			break;
 		/* A best-effort writer does not wait by itself. */
@@ -235,10 +253,31 @@ static int keep_rate(struct publisher *p)
 	return EXIT_DONE;
 }
 
+static int set_number(struct publisher *p)
+{
+	const struct apus_type *type = p->number->type;
+	const bool is_signed = type->kind == APUS_KIND_INT8 || type->kind == APUS_KIND_INT16 ||
+			       type->kind == APUS_KIND_INT32;
+	const uint64_t sign = (uint64_t)is_signed << (8 * type->size_bytes - 1);
+	uint64_t value = 0;
+	int rc;
+
+	memcpy(&value, (const char *)p->sample + p->number->offset_bytes, type->size_bytes);
+	value = (value ^ sign) - sign;
+	/* The writer counts by itself, and the call would wait for a sending thread. */
+	rc = p->written && value == p->last_number + 1
+		     ? 0
+		     : apus_writer_set_next_number(p->writer, (int64_t)value);
+	p->last_number = value;
+	return rc == 0 ? EXIT_DONE : complain_write(p, rc);
+}
+
 static int write_sample(struct publisher *p)
 {
 	int rc = keep_rate(p);
 
+	if (rc == EXIT_DONE && p->number)
+		rc = set_number(p);
 	if (rc == EXIT_DONE)
 		rc = write_change(p, APUS_ALIVE);
 	if (rc == EXIT_DONE)
@@ -317,13 +356,13 @@ static int wait_acked(struct publisher *p, uint32_t count)
 	return apus_writer_wait_acked(p->writer, SLICE_NS);
 }
 
-/* A writer that never had a store logs a warning, and does not fail. */
+/* A writer that never had a store logs a warning, and fails only if the options ask for stores. */
 static int wait_stored(struct publisher *p, uint32_t count)
 {
 	int rc = apus_writer_wait_stored(p->writer, SLICE_NS);
 
 	(void)count;
-	return rc == APUS_ENOENT ? 0 : rc;
+	return rc == APUS_ENOENT && !p->values->stores && !p->values->stores_only ? 0 : rc;
 }
 
 /* Repeats a wait of the library in slices, so that signals are seen; complains when time is over. */
@@ -382,7 +421,7 @@ static int publish(struct publisher *p, const struct apus_qos *qos)
 		rc = write_endings(p);
 	if (rc == EXIT_DONE)
 		rc = wait_for(p, wait_stored, 0, unfinished);
-	if (rc == EXIT_DONE && reliable)
+	if (rc == EXIT_DONE && reliable && !p->values->stores_only)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
 	if (losses_check_writer(p->writer) != EXIT_DONE && rc == EXIT_DONE)
 		rc = EXIT_FAILED;
@@ -420,7 +459,12 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 	if (rc != EXIT_DONE)
 		return rc;
 	if (!p->session.node) {
-		rc = apus_writer_create(p->session.participant, &endpoint, &p->writer);
+		struct apus_writer_options o = apus_writer_options_of(&endpoint);
+
+		o.stream = p->values->stream;
+		o.stores = (uint32_t)p->values->stores;
+		o.waits_for_stores_only = p->values->stores_only;
+		rc = apus_writer_new(p->session.participant, &o, &p->writer);
 	} else if (apus_ros_publisher_create(p->session.node, &endpoint, &p->writer) != 0) {
 		session_close(&p->session);
 		return complain("cannot create the publisher: %s", apus_ros_error());
@@ -475,6 +519,10 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (values.session.ros ? values.type.idl != NULL : values.msg_paths.count > 0)
 		return complain("--ros takes its types from --msg-path, and others from --idl");
+	if (values.number && !values.stream)
+		return complain("--number %s: there is no --stream", values.number);
+	if (values.session.ros && (values.stream || values.stores || values.stores_only))
+		return complain("--ros does not go with --stream, --stores or --stores-only");
 	if (word_count == 0)
 		return complain("a topic is wanted: apus pub %s", command->words);
 	/* A volatile ROS message that is written before discovery reaches nobody. */

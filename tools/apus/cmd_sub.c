@@ -106,6 +106,7 @@ struct subscriber {
 	struct watch_file list;
 	bool is_behind; /* the last drain() ended before the history was empty */
 	int64_t printed;
+	uint32_t unsaved; /* lines since note_position() */
 	const struct qos_words *words;
 	bool given_up; /* on finding the type out */
 	/* Why the filter does not fit the guessed type; while there is no reader. */
@@ -165,6 +166,14 @@ static int64_t wake_time(const struct subscriber *s, int64_t deadline)
 	return s->values->rate && due < deadline ? due : deadline;
 }
 
+/* A kill repeats only the lines since the last such call. */
+static int note_position(struct subscriber *s)
+{
+	s->unsaved = 0;
+	return fflush(stdout) != 0 || ferror(stdout) ? complain_output()
+						     : bookmark_note(&s->bookmark, s->reader);
+}
+
 /* Prints what is there, until the clock reads until_ns. One by one is in order of reception; a batch
  * comes instance by instance. */
 static int drain(struct subscriber *s, int64_t until_ns)
@@ -184,6 +193,8 @@ static int drain(struct subscriber *s, int64_t until_ns)
 		else
 			s->printed += printer_print(&s->printer, &sample);
 		apus_return(s->reader, &sample, 1);
+		if (s->values->resume && ++s->unsaved == BURST && note_position(s) != EXIT_DONE)
+			return EXIT_FAILED;
 		if (taken % BURST == 0 &&
 		    (session_stopped(&s->session) || session_now_ns() >= until_ns))
 			break;

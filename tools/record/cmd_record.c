@@ -143,7 +143,8 @@ static void on_end(void *user, struct source *source, const struct apus_graph_ev
 	struct recorder *r = user;
 
 	(void)event;
-	if (source->stream.qos.ownership != APUS_EXCLUSIVE || !source->first_seq || has_enough(r))
+	if (source->stream.qos.ownership != APUS_EXCLUSIVE || !source->first_seq ||
+	    source->has_stream || has_enough(r))
 		return;
 	push(r, source,
 	     (struct apus_raw_sample){.seq = source->last_seq,

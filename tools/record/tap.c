@@ -11,12 +11,15 @@
 #include <unistd.h>
 
 #include <apus/log.h>
+#include <apus/options.h>
 #include <apus/store.h>
+#include <apus/stream.h>
 #include <apus/user_data.h>
 
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/record/origins.h"
 #include "tools/record/ros.h"
 
 #define NAME_BYTES 256
@@ -58,6 +61,7 @@ struct tap {
 	struct source *sources, *recent;
 	struct source *fresh, **fresh_end; /* not yet seen by the polling thread */
 	void *by_guid;                     /* a tsearch() tree of each writer's newest source */
+	void *origins;                     /* see origins.h */
 	bool stopped, short_of_memory;
 	bool holding; /* a sequencer may hold changes */
 };
@@ -181,15 +185,39 @@ static void free_source(struct source *s)
 	free(s);
 }
 
-static void deliver(void *user, const struct apus_raw_sample *sample)
+static void pass_on(struct source *s, const struct apus_raw_sample *sample)
 {
-	struct source *s = user;
 	const struct tap_handler *handler = s->home->tap->handler;
 
 	if (s->first_seq == 0 || sample->seq < s->first_seq)
 		s->first_seq = sample->seq;
-	s->last_seq = s->sequencer.last_seq;
+	if (sample->seq > s->last_seq)
+		s->last_seq = sample->seq;
 	handler->on_sample(handler->user, s, sample);
+}
+
+/* False if a store has brought this change of a live writer. */
+static bool is_new(struct tap *t, struct source *s, int64_t seq)
+{
+	struct recorded_origin *o = s->recorded =
+		s->recorded ? s->recorded : origins_find(&t->origins, &s->guid);
+
+	if (!o || seq <= o->last_seq)
+		return !o || origin_fill(o, seq);
+	origin_advance(o, seq,
+		       o->sender && o->sender != s && !t->options->filter &&
+			       s->stream.qos.history == APUS_KEEP_ALL);
+	o->sender = o->channel = s;
+	return true;
+}
+
+static void deliver(void *user, const struct apus_raw_sample *sample)
+{
+	struct source *s = user;
+	struct tap *t = s->home->tap;
+
+	if (t->handler->on_original || is_new(t, s, sample->seq))
+		pass_on(s, sample);
 }
 
 static struct source *make_source(const struct apus_graph_event *event)
@@ -205,6 +233,9 @@ static struct source *make_source(const struct apus_graph_event *event)
 		return NULL;
 	}
 	s->guid = e->guid;
+	s->origin = apus_endpoint_info_origin(e);
+	s->is_of_store =
+		strncmp(event->participant->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
 	s->sequencer = (struct sequencer){deliver, s};
 	ros_find_hash(data.user_data.data, s->ros_hash);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
@@ -244,7 +275,8 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 	}
 	s->sequencer.awaited = awaited_kinds(t, s);
 	end_source(t, former, event);
-	if (former) {
+	/* A store drops duplicates by itself, and must see the history of a writer that returns. */
+	if (former && !(t->handler->on_original && event->change == APUS_GRAPH_APPEARED)) {
 		s->first_seq = s->last_seq = s->sequencer.last_seq = former->last_seq;
 		s->former_home = former->home;
 	}
@@ -302,6 +334,54 @@ static void release_held(struct tap *t, int64_t now_ns)
 	}
 }
 
+/* A stream is recorded as one writer. A stored change of a plain writer keeps the identity of its feed. */
+static void merge_original(struct tap *t, struct source *s, const struct apus_raw_sample *sample,
+			   const struct apus_raw_sample *original, unsigned tag)
+{
+	struct recorded_origin *o;
+
+	if (tag & APUS_FEED_VALUE && tag & APUS_FEED_FLAG_LIVE)
+		return;
+	o = origins_find(&t->origins, &original->writer);
+	if (o && original->seq <= o->last_seq &&
+	    !(tag & APUS_FEED_FLAG_EVENT && origin_fill(o, original->seq)))
+		return;
+	if (o && original->seq > o->last_seq) {
+		origin_advance(o, original->seq, false);
+		o->sender = s;
+	}
+	if (o && apus_guid_is_stream(&o->guid)) {
+		s = o->channel = o->channel ? o->channel : s;
+		s->has_stream = true;
+		sample = original;
+	} else {
+		s->first_seq = 1; /* the feed's earlier changes were notes or duplicates */
+	}
+	pass_on(s, sample);
+}
+
+/* Returns false for a plain change. A repeat that a stream's writer makes for a watch list has no tag. */
+static bool take_original(struct subscription *sub, struct source *s,
+			  const struct apus_raw_sample *sample)
+{
+	const struct tap_handler *handler = sub->tap->handler;
+	struct apus_raw_sample original = *sample;
+	struct apus_sample_identity id;
+	const unsigned tag = apus_raw_sample_origin(sample, &id);
+
+	if (tag == 0 || id.seq < 1)
+		return tag || !s->is_of_store;
+	original.writer = id.guid;
+	original.seq = id.seq;
+	if (sub->stream.qos.reliability != s->stream.qos.reliability)
+		return true;
+	if (!handler->on_original)
+		merge_original(sub->tap, s, sample, &original, tag);
+	else if (!s->is_of_store || sub == s->home)
+		handler->on_original(handler->user, s, &original, tag);
+	return true;
+}
+
 static void on_sample(void *user, const struct apus_raw_sample *sample)
 {
 	struct subscription *sub = user;
@@ -310,7 +390,9 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 
 	tap_lock(t);
 	s = tap_find(t, &sample->writer);
-	if (s && (sub == s->former_home || filters_alike(t, sub, s))) {
+	if (s && (sub == s->former_home || filters_alike(t, sub, s)) &&
+	    !((s->is_of_store || apus_guid_is_stream(&s->origin)) &&
+	      take_original(sub, s, sample))) {
 		const bool was_holding = s->sequencer.held != NULL;
 
 		sequencer_add(&s->sequencer, sample, kind_of(sub),
@@ -402,15 +484,21 @@ static void end_introduction(struct subscription *sub)
 
 static void subscribe(struct tap *t, const struct source *s)
 {
-	static char names[QOS_PARTITIONS_MAX][NAME_BYTES];
+	char names[QOS_PARTITIONS_MAX][NAME_BYTES];
 	struct subscription *sub = s->home;
 	const struct apus_qos *offered = &sub->stream.qos;
 	const char *partitions[QOS_PARTITIONS_MAX];
 	struct apus_endpoint_data data = {0};
 	char ros_data[ROS_USER_DATA_BYTES];
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {sub->stream.topic, apus_type_opaque(sub->stream.keyed),
-					  sub->stream.type_name, &qos};
+	struct apus_reader_options o = {sizeof(o),
+					sub->stream.topic,
+					apus_type_opaque(sub->stream.keyed),
+					sub->stream.type_name,
+					&qos,
+					&data,
+					.defers_acks = t->options->defers_acks,
+					.is_recorder = !t->handler->on_original};
 	int rc;
 
 	if (sub->tried)
@@ -435,10 +523,9 @@ static void subscribe(struct tap *t, const struct source *s)
 	}
 	if (*s->ros_hash || ros_owns_topic(o.topic))
 		data.user_data = ros_user_data(s->ros_hash, ros_data);
-	rc = (t->options->defers_acks ? apus_raw_reader_create_deferred
-				      : apus_raw_reader_create_with_data)(
-		t->participant, &o, &data, &(struct apus_raw_handler){on_sample, has_room, sub},
-		&sub->reader);
+	rc = apus_raw_reader_new(t->participant, &o,
+				 &(struct apus_raw_handler){on_sample, has_room, sub},
+				 &sub->reader);
 	sub->losses.unsubscribed = rc != 0;
 	if (rc != 0)
 		complain("cannot subscribe to %s: %s", shown(o.topic), apus_last_error(rc));
@@ -583,9 +670,37 @@ void tap_acknowledge(struct tap *t)
 	}
 }
 
+void tap_reject(struct tap *t, const struct source *s)
+{
+	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next)
+		apus_raw_reader_reject(sub->reader, &s->guid);
+}
+
+int64_t tap_lease_left(const struct source *s)
+{
+	int64_t left_ns = APUS_INFINITE_NS;
+
+	(void)apus_raw_reader_lease_left(s->home->reader, &s->guid, &left_ns);
+	return left_ns;
+}
+
+/* No reader counts what a writer has dropped between two matches. */
+static uint64_t count_unmatched(struct tap *t, const char *topic)
+{
+	uint64_t missed = 0;
+
+	tap_lock(t);
+	for (const struct source *s = t->sources; s; s = s->next)
+		if (s->recorded && s->recorded->channel == s &&
+		    (!topic || strcmp(topic, s->stream.topic) == 0))
+			missed += s->recorded->missed;
+	tap_unlock(t);
+	return missed;
+}
+
 struct tap_losses tap_losses(struct tap *t, const char *topic)
 {
-	struct tap_losses sum = {0};
+	struct tap_losses sum = {.reader.lost = count_unmatched(t, topic)};
 
 	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next) {
 		if (topic && strcmp(topic, sub->stream.topic) != 0)
@@ -677,6 +792,7 @@ void tap_destroy(struct tap *t)
 		stream_fini(&sub->stream);
 		free(sub);
 	}
+	origins_free(t->origins);
 	if (t->event_fd >= 0)
 		close(t->event_fd);
 	pthread_cond_destroy(&t->resolved);

@@ -25,6 +25,9 @@ struct tap;
 /** A writer with one QoS. When the QoS changes, this source ends and another begins. */
 struct source {
 	struct apus_guid guid;
+	struct apus_guid origin; /**< of its stream, or else its own GUID */
+	bool is_of_store;
+	bool has_stream; /**< a stream is recorded under it, also after it has ended */
 	struct stream stream;
 	struct policy_data data;            /**< as first announced */
 	char ros_hash[APUS_ROS_HASH_BYTES]; /**< in its USER_DATA; "" if there is none */
@@ -39,6 +42,7 @@ struct source {
 	struct source *next; /**< all sources, the newest first */
 	/* Private. */
 	struct sequencer sequencer;
+	struct recorded_origin *recorded;
 	int64_t release_ns; /* monotonic: when the changes that the sequencer holds stop waiting */
 	struct source *next_pending;
 	struct subscription *home, *former_home;
@@ -58,6 +62,10 @@ struct tap_handler {
 	/** Called by tap_poll() without the lock, once a source has its reader and its type. */
 	void (*on_source)(void *user, struct source *source);
 	void *user;
+	/** Gets the changes of streams and stores under their original identities, with their enum
+	 *  apus_feed_tag and with duplicates. NULL: on_sample gets each of them once. */
+	void (*on_original)(void *user, struct source *source, const struct apus_raw_sample *sample,
+			    unsigned tag);
 };
 
 struct tap_options {
@@ -96,10 +104,14 @@ void tap_poll(struct tap *tap);
 /** Asks all writers for what has_room refused. The thread of tap_poll() only. */
 void tap_resume(struct tap *tap);
 /** With defers_acks: marks the changes so far. tap_fd() becomes readable at the next one. The thread
- *  of tap_poll() only, as for the next call. */
+ *  of tap_poll() only, as for the next three calls. */
 void tap_mark(struct tap *tap);
 /** Acknowledges the marked changes. */
 void tap_acknowledge(struct tap *tap);
+/** Acknowledges no further change of a source. */
+void tap_reject(struct tap *tap, const struct source *source);
+/** As apus_raw_reader_lease_left(). */
+int64_t tap_lease_left(const struct source *source);
 /** Waits until the type of a source is settled. Any other thread, without the lock. */
 void tap_await_type(struct tap *tap, const struct source *source);
 

@@ -54,6 +54,7 @@ bool added_take(struct client *c)
 		return true;
 	tap_lock(c->store->tap);
 	c->keys = c->added;
+	c->served = c->keys ? -1 : c->served;
 	c->added = NULL;
 	c->added_bytes = 0;
 	tap_unlock(c->store->tap);

@@ -3,6 +3,7 @@
 #include "tools/store/bookmark.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "tools/common/terminal.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
+#define PAGE_BYTES 4096
 /* 1973. A smaller number is more likely a count of seconds. */
 #define NANOSECONDS_MIN INT64_C(100000000000000000)
 
@@ -42,20 +44,28 @@ static int read_since(const char *text, int64_t *time_ns_out)
 		text);
 }
 
+/* Writes the saved position as a line. Spaces cover the rest of a longer one. */
+static bool write_line(struct bookmark *b)
+{
+	const int bytes = snprintf(present, sizeof(present), "%-*s\n",
+				   b->file_bytes ? (int)b->file_bytes - 1 : 0, saved);
+
+	b->file_bytes = (size_t)bytes;
+	errno = ENOSPC; /* the cause of a short write */
+	return pwrite(b->fd, present, b->file_bytes, 0) == bytes;
+}
+
 /* The new text is synced before it takes the name, so a crash leaves one whole position. */
-static int replace_file(const char *path, const char *text)
+static bool replace_file(struct bookmark *b)
 {
 	char draft[PATH_MAX + 8];
-	FILE *file;
-	bool good;
 
-	snprintf(draft, sizeof(draft), "%s.new", path);
-	file = fopen(draft, "we");
-	good = file && fprintf(file, "%s\n", text) > 0 && fflush(file) == 0 &&
-	       fsync(fileno(file)) == 0;
-	if (file && fclose(file) == 0 && good && rename(draft, path) == 0)
-		return EXIT_DONE;
-	return complain_failed("cannot save the position in %s: %s", path, strerror(errno));
+	snprintf(draft, sizeof(draft), "%s.new", b->path);
+	if (b->fd >= 0)
+		close(b->fd);
+	b->fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	b->file_bytes = 0;
+	return b->fd >= 0 && write_line(b) && fsync(b->fd) == 0 && rename(draft, b->path) == 0;
 }
 
 static int read_file(const char *path)
@@ -81,20 +91,34 @@ int bookmark_open(struct bookmark *b, const char *path, const char *since)
 {
 	int rc;
 
-	*b = (struct bookmark){path, {saved}};
+	*b = (struct bookmark){path, {saved}, .fd = -1};
 	rc = since ? read_since(since, &b->start.time_ns) : EXIT_DONE;
 	return rc == EXIT_DONE && path ? read_file(path) : rc;
 }
 
-int bookmark_save(struct bookmark *b, struct apus_reader *reader)
+/* A write within one page, that keeps the file's size, is whole after a kill. */
+static int save(struct bookmark *b, struct apus_reader *reader, bool syncs)
 {
 	const int length = apus_reader_position(reader, present, sizeof(present));
 
-	b->due_ns = session_deadline(BOOKMARK_NS);
 	if (length < 0)
 		return complain_failed("%s", apus_last_error(length));
-	if (!b->path || strcmp(present, saved) == 0)
+	if (!b->path || (strcmp(present, saved) == 0 && (b->is_synced || !syncs)))
 		return EXIT_DONE;
 	memcpy(saved, present, (size_t)length + 1);
-	return replace_file(b->path, saved);
+	b->is_synced = syncs || (size_t)length >= b->file_bytes || b->file_bytes > PAGE_BYTES;
+	if (b->is_synced ? replace_file(b) : write_line(b))
+		return EXIT_DONE;
+	return complain_failed("cannot save the position in %s: %s", b->path, strerror(errno));
+}
+
+int bookmark_save(struct bookmark *b, struct apus_reader *reader)
+{
+	b->due_ns = session_deadline(BOOKMARK_NS);
+	return save(b, reader, true);
+}
+
+int bookmark_note(struct bookmark *b, struct apus_reader *reader)
+{
+	return b->path ? save(b, reader, false) : EXIT_DONE;
 }

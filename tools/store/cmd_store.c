@@ -12,13 +12,9 @@
 #include "tools/record/words.h"
 #include "tools/store/store.h"
 
-/* After a start, the store first finds out which writers of its samples are still alive. */
-#define DISCOVERY_NS (1000 * NS_PER_MS)
-#define DISPOSED_NS  (86400000 * NS_PER_MS)
+#define DISPOSED_NS (86400000 * NS_PER_MS)
 /* With its indices, a file needs some room before it holds any sample. */
 #define SIZE_MIN (UINT64_C(1) << 20)
-/* Less than the 2 s for which a new writer waits for the store to match it. */
-#define TYPE_WAIT_NS (1500 * NS_PER_MS)
 
 struct values {
 	struct session_options session;
@@ -53,99 +49,52 @@ static const struct option options[] = {
 };
 
 struct service {
-	struct store store; /* first, so that the tap's `user` serves both */
+	struct store store;
 	struct values values;
 	struct session session;
-	const char *const *patterns;
-	size_t pattern_count;
 };
 
-static bool on_event(void *user, const struct apus_graph_event *event)
-{
-	const struct apus_endpoint_info *e = event->endpoint;
-	struct service *s = user;
-
-	/* Stores do not feed each other: each has the samples from their writers. */
-	if (!e ||
-	    strncmp(event->participant->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0 ||
-	    !topic_selected(s->patterns, s->pattern_count, e->topic))
-		return false;
-	if (!e->is_writer && e->qos->durability >= APUS_TRANSIENT_LOCAL)
-		courier_on_reader(&s->store, event);
-	return e->qos->durability >= APUS_TRANSIENT;
-}
-
-static void on_source(void *user, struct source *source)
-{
-	keeper_begin(user, source);
-	if (((struct service *)user)->values.session.verbose)
-		fprintf(stderr, "keeping %s (%s)\n", shown(source->stream.topic),
-			shown(source->stream.type_name));
-}
-
-static int serve(struct service *s)
+static int serve(struct service *s, uint32_t max_sample_bytes)
 {
 	struct store *store = &s->store;
-	int64_t until_ns = 0;
-
-	while (!store->database.failed && !s->session.stopped) {
-		int64_t due_ns;
-
-		session_wait(&s->session, tap_fd(store->tap), until_ns);
-		tap_poll(store->tap);
-		until_ns = intake_poll(store);
-		due_ns = store->database.failed ? 0 : courier_poll(store);
-		until_ns = due_ns < until_ns ? due_ns : until_ns;
-	}
-	return store->database.failed
-		       ? complain_failed("the store stops; its file holds what it has acknowledged")
-		       : EXIT_DONE;
-}
-
-static int follow_and_serve(struct service *s, uint32_t max_sample_bytes)
-{
-	const struct tap_options tap_options = {.catalog = &s->values.catalog,
-						.max_sample_bytes = max_sample_bytes,
-						.max_durability = APUS_TRANSIENT,
-						.type_wait_ns = TYPE_WAIT_NS,
-						.has_servers = s->session.has_servers,
-						.types_first = true,
-						.defers_acks = true};
-	const struct tap_handler handler = {on_event,        intake_on_end, intake_on_sample,
-					    intake_has_room, on_source,     s};
-	struct store *store = &s->store;
-	int64_t count = database_count(&store->database);
+	const int64_t count = database_count(&store->database);
 	int rc;
 
 	store->database.retention = s->values.retention;
-	store->maintained_id = store->database.last_id;
 	if (s->values.no_sync)
 		database_skip_syncs(&store->database);
-	store->started_wall_ns = wall_now_ns();
-	store->discovered_ns = store->database.shelves ? session_deadline(DISCOVERY_NS) : 0;
 	store->participant = s->session.participant;
 	store->catalog = &s->values.catalog;
 	store->depth = (uint32_t)s->values.depth;
-	rc = tap_create(store->participant, &tap_options, &handler, &store->tap);
+	store->is_verbose = s->values.session.verbose;
+	rc = store_start(store, max_sample_bytes, s->session.has_servers);
 	if (rc != EXIT_DONE)
 		return rc;
 	session_report(&s->session, &s->values.session);
 	fprintf(stderr, "serving %s with %" PRId64 " sample%s\n", s->values.path, count,
 		count == 1 ? "" : "s");
-	rc = serve(s);
-	tap_stop(store->tap);
-	intake_poll(store);
-	courier_fini(store);
+	while (!store->database.failed && !s->session.stopped)
+		session_wait(&s->session, tap_fd(store->tap), store_poll(store));
 	if (store->database.failed)
-		rc = EXIT_FAILED;
-	if (tap_report_losses(store->tap) != EXIT_DONE)
-		rc = EXIT_FAILED;
-	for (struct source *source = tap_sources(store->tap); source; source = source->next)
-		free(source->user);
-	tap_destroy(store->tap);
-	free(store->incoming.buffer.data);
-	free(store->group.buffer.data);
-	return rc;
+		complain("the store stops; its file holds what it has acknowledged");
+	return store_stop(store);
+}
+
+/* The name of the file follows the USER_DATA that the settings give. */
+static int join(struct service *s)
+{
+	static char setting[APUS_PARTICIPANT_DATA_BYTES_MAX + 64] = "participant.user_data=";
+	struct option_list *settings = &s->values.session.settings;
+
+	if (settings->count + 2 > OPTION_LIST_MAX)
+		return complain("--set: too many settings; put them into a file for --config");
+	apus_config_get(s->store.config, "participant.user_data", strchr(setting, 0),
+			APUS_PARTICIPANT_DATA_BYTES_MAX + 1);
+	store_file_tag(&s->store, strchr(setting, 0));
+	settings->items[settings->count++] = setting;
+	/* The deletion of one reader's feed must not delay the commits. */
+	settings->items[settings->count++] = "writer.linger=0ns";
+	return session_open(&s->session, &s->values.session, APUS_STORE_NAME);
 }
 
 /* Writers and other stores know a store by its participant's name, whatever a settings file says. */
@@ -191,8 +140,8 @@ static int run(const struct command *command, int argc, char **argv)
 		rc = fix_name(&s.values.session.settings);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
-	s.patterns = (const char *const *)argv;
-	s.pattern_count = (size_t)word_count;
+	s.store.patterns = (const char *const *)argv;
+	s.store.pattern_count = (size_t)word_count;
 	signal(SIGXFSZ, SIG_IGN);
 	if (s.values.backup)
 		return database_back_up(s.values.path, s.values.backup);
@@ -200,11 +149,10 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = session_configure(&s.values.session, NULL, &s.store.config);
 	if (rc != EXIT_DONE)
 		return rc;
-	rc = database_open(&s.store.database, s.values.path, &s.values.catalog)
-		     ? session_open(&s.session, &s.values.session, APUS_STORE_NAME)
-		     : EXIT_FAILED;
+	rc = database_open(&s.store.database, s.values.path, &s.values.catalog) ? join(&s)
+										: EXIT_FAILED;
 	if (rc == EXIT_DONE) {
-		rc = follow_and_serve(&s, max_sample_bytes);
+		rc = serve(&s, max_sample_bytes);
 		session_close(&s.session);
 	}
 	database_close(&s.store.database);
@@ -220,7 +168,8 @@ const struct command cmd_store = {
 	"Keeps the last samples of each instance of the topics that match a shell PATTERN, or of all\n"
 	"topics. PERSISTENT samples survive a restart of the store; TRANSIENT samples do not.\n"
 	"A writer gets its acknowledgement once the disk has the sample. Readers of a KEEP_ALL topic\n"
-	"can resume (apus sub --resume). It runs until SIGINT or SIGTERM.\n",
+	"can resume (apus sub --resume). Stores with files of their own catch up from each other.\n"
+	"It runs until SIGINT or SIGTERM.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

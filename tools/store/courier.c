@@ -15,57 +15,42 @@
 #include <stdlib.h>
 
 #include <apus/log.h>
-#include <apus/status.h>
 
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/store/mirror.h"
 
 /* Rounds at one time. One that has stood still for STALL_NS does not count. */
 #define ROUNDS_MAX 16
 #define STALL_NS   (1000 * NS_PER_MS)
-/* A feed that has not matched by then is deleted, and tried again after RETRY_NS. */
-#define MATCH_NS  (5000 * NS_PER_MS)
-#define RETRY_NS  (1000 * NS_PER_MS)
-#define NOTICE_NS (2000 * NS_PER_MS)
+#define RETRY_NS   (1000 * NS_PER_MS)
+#define NOTICE_NS  (2000 * NS_PER_MS)
 /* A best-effort reader answers nothing, so it gets this long to learn of a feed and to receive. */
 #define SETTLE_NS (100 * NS_PER_MS)
 /* It cannot slow the feed either, so it gets bursts with pauses. */
-#define BURST_ROWS 128
-#define PAUSE_NS   (5 * NS_PER_MS)
+#define PAUSE_NS (5 * NS_PER_MS)
 /* How long the writers of an instance must leave each other's values alone before a round. */
-#define QUIET_NS    (500 * NS_PER_MS)
-#define POLL_MAX_NS (50 * NS_PER_MS)
-/* Steps for one reader between two commits. A reader must be able to gain on the writers. */
-#define STEPS_MAX 16
+#define QUIET_NS (500 * NS_PER_MS)
 
 /* ---- readers ---- */
 
-static void end_feed(struct client *c)
-{
-	apus_writer_destroy(c->feed);
-	free(c->outbox.buffer.data);
-	c->feed = NULL;
-	c->outbox = (struct queue){0};
-}
-
 static void free_client(struct client *c)
 {
+	walk_reset(c, 0);
 	added_free(&c->added);
 	added_free(&c->keys);
 	stream_fini(&c->stream);
 	free(c);
 }
 
-static struct client *make_client(struct store *store, const struct apus_graph_event *event)
+/* `request` is NULL for the values of an ordinary reader. */
+static struct client *make_client(struct store *store, const struct apus_graph_event *event,
+				  const struct apus_feed_request *request)
 {
 	const struct apus_endpoint_info *e = event->endpoint;
-	const bool takes_identities = apus_endpoint_info_takes_identities(e);
-	struct apus_feed_request request;
-	const bool resumes =
-		takes_identities &&
-		apus_feed_request_read(apus_endpoint_info_data(e).group_data, &request);
-	struct client *c = calloc(1, sizeof(*c) + (resumes ? 2 * sizeof(request) : 0));
+	const bool resumes = request != NULL;
+	struct client *c = calloc(1, sizeof(*c) + (resumes ? 2 * sizeof(*request) : 0));
 
 	if (!c || !stream_init(&c->stream, e->topic, e->type_name, event->keyed, e->qos)) {
 		complain("a reader of %s is not served: no memory", shown(e->topic));
@@ -77,31 +62,39 @@ static struct client *make_client(struct store *store, const struct apus_graph_e
 	c->requested = *e->qos;
 	c->requested.partitions = c->stream.qos.partitions;
 	c->joined_ns = session_now_ns();
-	c->takes_identities = takes_identities;
+	c->takes_identities = resumes || apus_endpoint_info_takes_identities(e);
+	c->repairs = resumes && request->time_ns == INT64_MAX;
+	c->served = -1;
 	c->resumes = c->has_announced = resumes;
 	c->due_ns = resumes ? 0 : store->discovered_ns;
 	c->keys_due_ns = store->discovered_ns;
 	c->is_urgent = true;
 	if (resumes) {
-		c->announced = memcpy(c + 1, &request, sizeof(request));
+		c->announced = memcpy(c + 1, request, sizeof(*request));
 		c->request = c->announced + 1;
 	}
 	return c;
 }
 
-void courier_on_reader(struct store *store, const struct apus_graph_event *event)
+static struct client *find_client(struct store *store, const struct apus_guid *reader, bool repairs)
 {
-	struct client *c = event->change < APUS_GRAPH_LEFT ? make_client(store, event) : NULL;
-	struct client *known = store->clients;
+	struct client *c = store->clients;
 
-	while (known && (known->left ||
-			 memcmp(&known->guid, &event->endpoint->guid, sizeof(known->guid)) != 0))
-		known = known->next;
+	while (c && (c->left || c->repairs != repairs || !same_guid(&c->guid, reader)))
+		c = c->next;
+	return c;
+}
+
+/* Either client may be NULL. */
+static void replace_client(struct store *store, const struct apus_graph_event *event,
+			   struct client *known, struct client *c)
+{
 	/* A reader that moves to other partitions joins anew. */
 	if (c && known && stream_same_place(&c->stream, &known->stream)) {
 		if (c->resumes && known->resumes) {
+			known->has_announced |= known->announced->number != c->announced->number ||
+						known->announced->is_open != c->announced->is_open;
 			*known->announced = *c->announced;
-			known->has_announced = true;
 		}
 		added_note(known, event->endpoint);
 		free_client(c);
@@ -114,6 +107,34 @@ void courier_on_reader(struct store *store, const struct apus_graph_event *event
 	added_note(c, event->endpoint);
 	c->next = store->clients;
 	store->clients = c;
+}
+
+void courier_on_reader(struct store *store, const struct apus_graph_event *event)
+{
+	const struct apus_endpoint_info *e = event->endpoint;
+	const bool is_there = event->change < APUS_GRAPH_LEFT;
+	struct apus_feed_request request;
+	const bool asks =
+		is_there && apus_feed_request_read(apus_endpoint_info_data(e).group_data, &request);
+	const bool repairs = asks && request.time_ns == INT64_MAX;
+	const bool resumes = asks && !repairs && apus_endpoint_info_takes_identities(e);
+
+	replace_client(store, event, find_client(store, &e->guid, true),
+		       repairs && request.is_open ? make_client(store, event, &request) : NULL);
+	if (e->qos->durability >= APUS_TRANSIENT_LOCAL)
+		replace_client(store, event, find_client(store, &e->guid, false),
+			       is_there ? make_client(store, event, resumes ? &request : NULL)
+					: NULL);
+}
+
+int64_t courier_has_served(struct store *store, const struct apus_guid *reader, uint64_t additions)
+{
+	struct client *c = find_client(store, reader, false);
+
+	if (!c)
+		return 0;
+	c->wants_all = true;
+	return c->added || (c->additions < additions && !c->resumes) ? -1 : c->served;
 }
 
 /* Frees the readers that have left, takes the new requests, and returns the first reader. Other threads
@@ -134,13 +155,14 @@ static struct client *update_clients(struct store *store)
 			*c->request = *c->announced;
 			c->has_announced = c->has_sought = false;
 		}
+		c->is_asking = c->wants_all;
 		link = &c->next;
 	}
 	first = store->clients;
 	tap_unlock(store->tap);
 	while ((c = gone)) {
 		gone = c->next;
-		end_feed(c);
+		feed_close(&c->feed);
 		free_client(c);
 	}
 	return first;
@@ -155,27 +177,33 @@ static void plan_round(struct client *c, int64_t after_id, int64_t delay_ns, boo
 	c->is_urgent |= is_urgent;
 }
 
+/* The reader refuses what follows a hole, so the missing rows need a new feed. */
+static void note_filled(struct client *c, const struct apus_guid *origin, int64_t seq)
+{
+	const struct cursor *cursor =
+		c->resumes && c->feed.writer && c->request->is_open ? walk_cursor(c, origin) : NULL;
+
+	c->must_restart |= cursor && cursor->seq >= seq && walk_requested(c, origin) < seq;
+}
+
 void courier_on_writer(struct store *store, const struct writer_state *w)
 {
+	const int64_t first_id =
+		database_origin(&store->database, w->shelf, &w->last.guid).first_id;
+
 	tap_lock(store->tap);
 	for (struct client *c = store->clients; c; c = c->next) {
 		if (!client_suits(c, w->shelf))
 			continue;
+		if (w->late_seq)
+			note_filled(c, &w->last.guid, w->late_seq);
 		if (w->contested_id && c->takes_identities && !c->resumes)
 			plan_round(c, w->contested_id - 1, QUIET_NS, false);
-		if (w->ended_ns && w->origin.first_id &&
+		if (w->ended_ns && first_id &&
 		    (c->takes_identities || w->silent_ns <= c->joined_ns))
-			plan_round(c, c->takes_identities ? w->origin.first_id - 1 : 0, 0, true);
+			plan_round(c, c->takes_identities ? first_id - 1 : 0, 0, true);
 	}
 	tap_unlock(store->tap);
-}
-
-/* A reader of another type never matches, but a program such as `apus sub` learns the type from the
- * feed's announcement and comes back with the right one. */
-bool client_suits(const struct client *c, const struct shelf *shelf)
-{
-	return strcmp(shelf->stream.topic, c->stream.topic) == 0 &&
-	       apus_qos_mismatch(&shelf->stream.qos, &c->requested) == APUS_POLICY_NONE;
 }
 
 /* Partitions keep endpoints apart on purpose, so only other policies are worth a notice. */
@@ -194,28 +222,13 @@ static bool has_type_of(const struct client *c, const struct shelf *shelf)
 	return strcmp(shelf->stream.type_name, c->stream.type_name) == 0;
 }
 
-void client_note(struct client *c, unsigned tag, struct apus_sample_identity id, int64_t time_ns)
-{
-	queue_push(&c->outbox,
-		   &(struct queued){{id.guid, id.seq, .source_time_ns = time_ns}, NULL, tag});
-}
-
-bool client_pass(struct client *c, const struct row *row)
-{
-	const bool is_paced = c->feed && c->requested.reliability != APUS_RELIABLE;
-
-	c->after_id = row->id;
-	return ++c->step_rows < (is_paced ? BURST_ROWS : STEP_ROWS) &&
-	       c->outbox.buffer.bytes < STEP_BYTES;
-}
-
 /* ---- rounds ---- */
 
 static void enter(struct client *c, enum phase phase, int64_t duration_ns)
 {
 	c->phase = phase;
-	c->progress_ns = session_now_ns();
-	c->phase_end_ns = c->progress_ns + duration_ns;
+	c->feed.progress_ns = session_now_ns();
+	c->phase_end_ns = c->feed.progress_ns + duration_ns;
 }
 
 static const struct shelf *shelf_from(const struct client *c, const struct shelf *shelf)
@@ -239,17 +252,17 @@ static void search_from(struct client *c, const struct shelf *shelf)
 	char why[ADDED_WHY_BYTES];
 	const char *fault;
 
-	end_feed(c);
+	feed_close(&c->feed);
 	c->shelf = shelf_from(c, shelf);
 	if (c->round.repeats && !c->shelf)
 		added_free(&c->keys);
 	else if (c->round.repeats && (fault = added_compile(c, why)))
 		warn(c, fault);
-	if (!c->shelf && !c->is_answered && !c->round.repeats) {
+	if (!c->shelf && !c->is_answered && !c->round.repeats && !c->repairs) {
 		c->is_notice = c->is_answered = true;
 		c->shelf = shelf_from(c, c->store->database.shelves);
 	}
-	c->after_id = c->round.after_id;
+	walk_reset(c, c->round.after_id);
 	enter(c, c->shelf ? SEARCHING : IDLE, 0);
 }
 
@@ -268,9 +281,11 @@ static void begin_round(struct client *c)
 {
 	c->round = (struct round){c->resumes ? 0 : c->due_id, c->store->database.last_id,
 				  c->round.to_ns, session_now_ns()};
+	c->round.is_whole = c->is_asking && !c->has_had_all && c->takes_identities;
+	c->has_had_all |= c->is_asking;
 	c->due_ns = INT64_MAX;
 	c->due_id = c->resumes ? 0 : INT64_MAX;
-	c->is_urgent = c->is_notice = c->has_sought = false;
+	c->is_urgent = c->is_notice = c->has_sought = c->must_restart = false;
 	c->removed_id = 0;
 	search_from(c, first_shelf(c));
 }
@@ -289,13 +304,14 @@ static void give_up(struct client *c, const char *why)
 	if (!c->is_notice && has_type_of(c, c->shelf)) {
 		warn(c, why);
 		if (c->round.repeats) {
-			end_feed(c);
+			feed_close(&c->feed);
 			enter(c, IDLE, 0);
 			c->keys_due_ns = session_deadline(RETRY_NS);
 			return;
 		}
 		if (c->takes_identities) {
 			c->round.to_ns = c->round.from_ns;
+			c->has_had_all &= !c->round.is_whole;
 			plan_round(c, c->round.after_id, RETRY_NS, true);
 		}
 	}
@@ -306,30 +322,19 @@ static void give_up(struct client *c, const char *why)
 
 static void create_feed(struct client *c)
 {
-	const struct stream *s = &c->shelf->stream;
-	struct apus_qos qos = s->qos;
-	struct apus_endpoint_options o = {
-		s->topic, c->shelf->type ? c->shelf->type : apus_type_opaque(s->keyed),
-		s->type_name, &qos};
 	int rc;
 
-	qos.history = APUS_KEEP_ALL;
-	qos.depth = qos.max_matches = 1;
-	qos.max_blocking_ns = 0;
-	qos.autodispose = false;
-	if (qos.ownership == APUS_EXCLUSIVE)
-		qos.strength = INT32_MIN; /* any live writer takes precedence */
-	if (c->resumes)
-		qos.lifespan_ns = APUS_INFINITE_NS;
-	queue_clear(&c->outbox);
+	queue_clear(&c->feed.outbox);
 	c->heard = (struct heard){0};
 	c->is_answered = true;
 	if (c->round.repeats)
-		client_note(c, APUS_FEED_REPEATS, (struct apus_sample_identity){c->guid, 1},
-			    INT64_MIN);
-	rc = apus_feed_create(c->store->participant, &o, &c->guid, &c->feed);
-	if (rc == 0)
-		rc = apus_writer_set_demote_after(c->feed, APUS_INFINITE_NS);
+		feed_note(&c->feed, APUS_FEED_REPEATS, (struct apus_sample_identity){c->guid, 1},
+			  INT64_MIN);
+	/* No request has this number. The note tells the reader that an answer will come. */
+	if (c->repairs)
+		feed_note(&c->feed, APUS_FEED_CAUGHT_UP, (struct apus_sample_identity){0},
+			  INT64_MIN);
+	rc = feed_open(&c->feed, c->store, c->shelf, &c->guid, !c->resumes);
 	if (rc == 0)
 		enter(c, MATCHING, c->is_notice ? NOTICE_NS : MATCH_NS);
 	else
@@ -340,33 +345,18 @@ static void search(struct client *c)
 {
 	if (!c->resumes && values_fill(c))
 		search_from(c, c->shelf->next);
-	else if (c->resumes || !queue_is_empty(&c->outbox))
+	else if (c->resumes || !queue_is_empty(&c->feed.outbox))
 		create_feed(c);
 }
 
 /* Returns false while the feed is full. */
 static bool flush(struct client *c)
 {
-	for (struct queued item; queue_peek(&c->outbox, &item); queue_pop(&c->outbox, &item)) {
-		const int rc =
-			item.detail ? apus_feed_write(c->feed, &item.sample, (unsigned)item.detail)
-				    : apus_write_raw(c->feed, &item.sample);
+	int rc;
 
-		if (rc == APUS_EAGAIN || rc == APUS_ETIMEDOUT || rc == APUS_ENOMEM)
-			return false;
-		if (rc != 0)
-			warn(c, apus_last_error(rc));
-		c->progress_ns = session_now_ns();
-	}
-	return true;
-}
-
-/* The feed is polled ever more rarely while nothing moves. */
-static int64_t soon(const struct client *c)
-{
-	const int64_t pause_ns = NS_PER_MS / 4 + (session_now_ns() - c->progress_ns) / 4;
-
-	return session_deadline(pause_ns < POLL_MAX_NS ? pause_ns : POLL_MAX_NS);
+	while ((rc = feed_flush(&c->feed)) != 0 && rc != APUS_EAGAIN)
+		warn(c, apus_last_error(rc));
+	return rc == 0;
 }
 
 static int64_t send_step(struct client *c)
@@ -374,12 +364,14 @@ static int64_t send_step(struct client *c)
 	bool is_done;
 
 	if (!flush(c))
-		return soon(c);
+		return feed_soon(&c->feed);
 	is_done = c->resumes ? log_fill(c) : values_fill(c);
 	if (!flush(c))
-		return soon(c);
-	if (c->outbox.buffer.failed)
+		return feed_soon(&c->feed);
+	if (c->feed.outbox.buffer.failed)
 		give_up(c, "no memory");
+	else if (c->is_held)
+		return feed_soon(&c->feed);
 	else if (is_done && c->resumes)
 		return INT64_MAX;
 	else if (is_done)
@@ -389,35 +381,30 @@ static int64_t send_step(struct client *c)
 	return 0;
 }
 
-/* A second match, as after a change of the route, lacks what the first had not delivered. */
-static bool has_lost_match(const struct client *c)
-{
-	struct apus_matched_status status;
-
-	return apus_writer_matched_status(c->feed, NULL, &status) >= 0 && status.total > 1;
-}
-
 /* Returns when the next step is due; 0: at once. */
 static int64_t step(struct client *c)
 {
 	const bool is_over = session_now_ns() >= c->phase_end_ns;
 	int rc;
 
-	c->step_rows = 0;
-	if (c->phase >= SENDING && has_lost_match(c))
+	if (c->must_restart)
+		begin_round(c);
+	if (c->phase >= SENDING && feed_is_interrupted(&c->feed))
 		give_up(c, "its match was interrupted");
 	switch (c->phase) {
 	case IDLE:
 		return added_take(c) && c->keys_due_ns < c->due_ns ? c->keys_due_ns + 1 : c->due_ns;
-	case SEARCHING: search(c); break;
+	case SEARCHING:
+		search(c);
+		return c->phase == SEARCHING && c->is_held ? feed_soon(&c->feed) : 0;
 	case MATCHING:
-		if (apus_writer_matched(c->feed) > 0)
+		if (apus_writer_matched(c->feed.writer) > 0)
 			enter(c, SETTLING,
 			      c->requested.reliability == APUS_RELIABLE ? 0 : SETTLE_NS);
 		else if (is_over)
 			give_up(c, "it does not match");
 		else
-			return soon(c);
+			return feed_soon(&c->feed);
 		break;
 	case SETTLING:
 		if (!is_over)
@@ -426,9 +413,9 @@ static int64_t step(struct client *c)
 		break;
 	case SENDING: return send_step(c);
 	case DRAINING:
-		rc = is_over ? apus_writer_wait_acked(c->feed, 0) : APUS_ETIMEDOUT;
+		rc = is_over ? apus_writer_wait_acked(c->feed.writer, 0) : APUS_ETIMEDOUT;
 		if (rc == APUS_ETIMEDOUT)
-			return soon(c);
+			return feed_soon(&c->feed);
 		if (rc == 0)
 			search_from(c, c->shelf->next);
 		else
@@ -449,6 +436,21 @@ static bool is_due(const struct client *c)
 	return shelf && client_suits(c, shelf) && has_type_of(c, shelf);
 }
 
+/* The reader itself sees when a request has been answered. */
+static void publish_served(struct client *c)
+{
+	const struct shelf *shelf = c->store->database.shelves;
+	const bool is_done = (c->resumes || (c->has_had_all && !c->is_urgent && !c->keys &&
+					     (c->phase == IDLE || c->is_notice))) &&
+			     mirror_safe_id(c->store, c->stream.topic) == INT64_MAX;
+
+	while (shelf && !(client_suits(c, shelf) && has_type_of(c, shelf)))
+		shelf = shelf->next;
+	tap_lock(c->store->tap);
+	c->served = is_done ? shelf != NULL : -1;
+	tap_unlock(c->store->tap);
+}
+
 int64_t courier_poll(struct store *store)
 {
 	struct client *first = update_clients(store);
@@ -457,10 +459,13 @@ int64_t courier_poll(struct store *store)
 
 	for (const struct client *c = first; c; c = c->next)
 		rounds += c->phase != IDLE && !c->resumes && !c->is_notice &&
-			  session_now_ns() - c->progress_ns < STALL_NS;
+			  session_now_ns() - c->feed.progress_ns < STALL_NS;
 	for (struct client *c = first; c; c = c->next) {
 		int64_t due_ns = 0;
 
+		/* A writer that the store takes for alive may be dead, or out of the reader's reach. */
+		if (c->is_asking && !c->has_had_all && !c->resumes)
+			plan_round(c, 0, 0, true);
 		if (c->phase == IDLE &&
 		    (is_due(c) || (session_now_ns() >= c->keys_due_ns && added_take(c)))) {
 			if (rounds++ >= ROUNDS_MAX)
@@ -472,6 +477,8 @@ int64_t courier_poll(struct store *store)
 		}
 		for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++)
 			due_ns = step(c);
+		if (c->is_asking)
+			publish_served(c);
 		next_ns = due_ns < next_ns ? due_ns : next_ns;
 	}
 	return next_ns;

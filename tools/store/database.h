@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The SQLite file of `apus store`. file.c opens it, shelves.c and samples.c read and change it, and
+ * The SQLite file of `apus store`. file.c opens it, shelves.c, origins.c and samples.c read and change it, and
  * retention.c removes what is due.
  *
  * A *shelf* holds the samples that were written with one topic, type, set of partitions and QoS.
- * Shelves that differ only in QoS share a *place*, which has the instances and the writers.
+ * Shelves that differ only in QoS share a *place*, which has the instances and the origins.
+ * An *origin* is a writer or a stream.
  * After a complaint `failed` is set, and no call changes the file any more. One thread at a time.
  */
 #ifndef APUS_TOOLS_STORE_DATABASE_H
@@ -16,12 +17,14 @@
 #include "tools/record/stream.h"
 
 /** The schema version that this program writes. tests/record/data has a file of each version. */
-#define DATABASE_VERSION 2
+#define DATABASE_VERSION 3
 
 struct shelf {
 	struct shelf *next; /**< shelves are only ever added, at the end */
 	int64_t id, place;
 	int64_t last_id; /**< it has no later row */
+	/** After a restore, the first row that may follow lost ones. -1: it is yet to come; 0: none. */
+	int64_t gap_id;
 	struct stream stream;
 	const struct apus_type *type; /**< what its writers announced, or NULL */
 };
@@ -39,6 +42,13 @@ enum row_log {
 	ROW_GAPLESS = 2, /**< the store has not left out the writer's previous change on purpose */
 };
 
+/** They share the column `kind` with the change's bits. */
+enum row_flag {
+	ROW_STANDBY = 8,   /**< another writer owned the instance; see row_hide() */
+	ROW_LATE = 16,     /**< the instance had a newer row when this one came */
+	ROW_RELEASED = 32, /**< its writer has unregistered the instance since */
+};
+
 /** One stored change. */
 struct row {
 	int64_t id; /**< grows with each row */
@@ -48,17 +58,49 @@ struct row {
 	struct apus_raw_sample sample;
 	struct heard heard;
 	enum row_log log;
+	unsigned flags;
 };
 
-/** What the file says of one writer of a place. */
+/** Moves a row to an instance of its writer's own, or back. There it has its own depth, and hides nothing. */
+static inline void row_hide(struct row *row)
+{
+	row->flags ^= ROW_STANDBY;
+	for (size_t i = 0; i < sizeof(row->instance); i++)
+		row->instance[i] ^= row->sample.writer.bytes[i];
+}
+
+static inline bool same_guid(const struct apus_guid *a, const struct apus_guid *b)
+{
+	return memcmp(a, b, sizeof(*a)) == 0;
+}
+
+static inline void raise_to(int64_t *highest, int64_t value)
+{
+	if (value > *highest)
+		*highest = value;
+}
+
+/** Consecutive numbers of an origin's log that the store has taken. Their rows have rising ids. */
+struct span {
+	int64_t first_seq, last_seq; /**< 0: there is no such span */
+	int64_t first_id, last_id;
+};
+
+/** What the file says of one origin of a place. */
 struct origin {
 	struct apus_guid guid;
+	int64_t place;
 	int64_t heard_seq;
 	int64_t first_id, last_id;       /**< its rows lie between these; 0: it has had none */
 	int64_t last_seq, last_time_ns;  /**< the highest of its rows */
 	int64_t ended_ns;                /**< wall clock; 0: it was not seen to leave */
 	int64_t removed_id, removed_seq; /**< the highest that retention has removed */
 	int64_t removed_time_ns;
+	/** The era advances when a store first hears an origin. One origin precedes another if its
+	 *  last era is below the other's first. Stores take the highest of their values. */
+	int64_t first_era, last_era;
+	int64_t depth;      /**< of a KEEP_LAST origin */
+	int64_t first_hash; /**< of a stream's number 1; 0: not known */
 };
 
 struct retention {
@@ -66,7 +108,7 @@ struct retention {
 	uint64_t bytes;              /**< 0: no limit */
 };
 
-#define DATABASE_STATEMENTS 32
+#define DATABASE_STATEMENTS 48
 
 struct database {
 	const char *path;
@@ -80,8 +122,11 @@ struct database {
 	struct cached_instance *cache, *untrimmed; /* samples.c */
 	uint64_t cache_epoch;
 	struct pending_rows *pending;
+	struct open_origins *origins; /* origins.c */
 	struct retention retention;
 	int64_t last_id;
+	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
+	int64_t file_id;         /**< random */
 	int64_t removed_id;      /**< retention has passed the rows up to here */
 	int64_t locked_since_ns; /* monotonic; 0: the last transaction could begin */
 	bool has_warned, failed;
@@ -107,14 +152,28 @@ int database_back_up(const char *path, const char *copy_path);
 /** The shelf for a stream; a new one if need be. `type` may be NULL. NULL after a complaint. */
 struct shelf *database_shelf(struct database *d, const struct stream *stream,
 			     const struct apus_type *type);
-/** A writer's record; one with only the GUID if there is none. */
+void database_set_gap(struct database *d, struct shelf *shelf, int64_t gap_id);
+
+/* ---- origins.c ---- */
+
+/** An origin's record; one with only the GUID and the place if there is none. */
 struct origin database_origin(struct database *d, const struct shelf *shelf,
-			      const struct apus_guid *writer);
-/** Merges a record into the file's, except for what retention has removed. */
-void database_save_origin(struct database *d, const struct shelf *shelf, const struct origin *o);
-/** Visits the writers of a shelf's place that have had a row above `after_id`, by their last rows. */
+			      const struct apus_guid *guid);
+/** The same for a change in the open transaction. It is valid until this call names another origin. */
+struct origin *database_edit_origin(struct database *d, const struct shelf *shelf,
+				    const struct apus_guid *guid);
+/** True if the log of such an origin has taken a number. */
+bool database_holds(struct database *d, struct origin *edited, int64_t seq);
+/** Adds the numbers from `from` to `seq`, whose row is the last. Returns true if they follow a hole. */
+bool database_cover(struct database *d, struct origin *edited, int64_t from, int64_t seq);
+/** An origin's first span that ends above `seq`. */
+struct span database_span_above(struct database *d, const struct origin *origin, int64_t seq);
+/** Visits the origins of a shelf's place that have had a row above `after_id`, by their first eras. */
 void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
+/** The same for the origins that precede `later`, until `visit` returns false. */
+void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
+			    bool (*visit)(void *user, const struct origin *origin), void *user);
 
 /* ---- samples.c ---- */
 
@@ -130,12 +189,19 @@ void database_put(struct database *d, struct shelf *shelf, struct row *row, uint
 /** Changes `heard` of the row that database_latest() has returned. */
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
 		    const struct heard *heard);
+/** Sets ROW_RELEASED of that row. */
+void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance);
+/** Deletes the KEEP_LAST values that an origin has written as a standby. */
+void database_drop_standby(struct database *d, const struct origin *origin);
 /** True if a later row disposes of this row's instance. */
 bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row);
 /** Visits a shelf's rows with after_id < id <= last_id in order. Returns false if `visit` has. */
 bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
 		    bool (*visit)(void *user, const struct row *row), void *user);
-/** A row id shortly in front of a writer's first change above `seq` from that source time on. */
+/** The same for the rows of a span, from about `seq` on. */
+void database_visit_span(struct database *d, const struct origin *origin, struct span span,
+			 int64_t seq, bool (*visit)(void *user, const struct row *row), void *user);
+/** A row id in front of all changes of an origin above `seq` from that source time on. */
 int64_t database_seek(struct database *d, const struct origin *origin, int64_t seq,
 		      int64_t time_ns);
 /** The number of samples in the file. */

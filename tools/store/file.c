@@ -57,6 +57,27 @@ static const char *const upgrades[DATABASE_VERSION] = {
 	"INSERT INTO writers SELECT place, writer, max(seq), min(id), max(id), max(seq),"
 	" max(source_time), 0, 0, 0, 0 FROM samples GROUP BY place, writer;"
 	"PRAGMA user_version = 2;",
+
+	/* Format 2 kept the rows of each writer in order. A row with `log` 2 follows its predecessor or a hole. */
+	"CREATE TABLE file (id INTEGER NOT NULL); INSERT INTO file VALUES (random());"
+	"ALTER TABLE shelves ADD gap_id INTEGER NOT NULL DEFAULT 0;"
+	"ALTER TABLE writers ADD first_era INTEGER NOT NULL DEFAULT 0;"
+	"ALTER TABLE writers ADD last_era INTEGER NOT NULL DEFAULT 0;"
+	"ALTER TABLE writers ADD depth INTEGER NOT NULL DEFAULT 0;"
+	"ALTER TABLE writers ADD first_hash INTEGER NOT NULL DEFAULT 0;"
+	"UPDATE writers SET"
+	" first_era = coalesce((SELECT stored_time / 1000 FROM samples WHERE id = first_id), 1),"
+	" last_era = coalesce((SELECT stored_time / 1000 FROM samples WHERE id = last_id), last_time / 1000);"
+	"CREATE TABLE spans ("
+	" place INTEGER NOT NULL, guid BLOB NOT NULL, first_seq INTEGER NOT NULL,"
+	" last_seq INTEGER NOT NULL, first_id INTEGER NOT NULL, last_id INTEGER NOT NULL,"
+	" PRIMARY KEY (place, guid, first_seq)) WITHOUT ROWID;"
+	"INSERT OR IGNORE INTO spans SELECT place, writer, min(seq), max(seq), min(id), max(id) FROM ("
+	" SELECT *, total(jumps) OVER (PARTITION BY place, writer ORDER BY seq) AS run FROM ("
+	" SELECT place, writer, seq, id, log = 2 AND"
+	" seq > 1 + lag(seq) OVER (PARTITION BY place, writer ORDER BY seq) AS jumps"
+	" FROM samples WHERE log)) GROUP BY place, writer, run;"
+	"PRAGMA user_version = 3;",
 };
 
 /* ---- statements ---- */
@@ -200,6 +221,7 @@ void database_skip_syncs(struct database *d)
 bool database_commit(struct database *d)
 {
 	samples_trim(d);
+	origins_save(d);
 	return !d->failed && execute(d, "COMMIT");
 }
 
@@ -258,6 +280,7 @@ static bool upgrade(struct database *d)
 	       execute(d,
 		       "DELETE FROM samples WHERE shelf IN (SELECT id FROM shelves WHERE NOT persistent);"
 		       "DELETE FROM writers WHERE place IN (SELECT place FROM shelves WHERE NOT persistent);"
+		       "DELETE FROM spans WHERE place IN (SELECT place FROM shelves WHERE NOT persistent);"
 		       "DELETE FROM shelves WHERE NOT persistent; COMMIT; PRAGMA wal_checkpoint");
 }
 
@@ -276,7 +299,9 @@ bool database_open(struct database *d, const char *path, struct catalog *catalog
 	d->last_id = sql_number(d, "SELECT max(id) FROM (SELECT max(id) AS id FROM samples"
 				   " UNION SELECT max(last_id) FROM writers)");
 	d->removed_id = sql_number(d, "SELECT max(removed_id) FROM writers");
-	return samples_init(d) && shelves_load(d, catalog);
+	d->era = sql_number(d, "SELECT max(last_era) FROM writers");
+	d->file_id = sql_number(d, "SELECT id FROM file");
+	return samples_init(d) && origins_init(d) && shelves_load(d, catalog);
 }
 
 void database_close(struct database *d)
@@ -286,6 +311,7 @@ void database_close(struct database *d)
 	sqlite3_close(d->db);
 	free(d->cache);
 	free(d->pending);
+	free(d->origins);
 	if (d->lock_fd >= 0)
 		close(d->lock_fd);
 	for (struct shelf *shelf = d->shelves; shelf; shelf = d->shelves) {
@@ -306,6 +332,14 @@ static bool copy_pages(struct database *from, struct database *to)
 	return sqlite3_backup_finish(backup) == SQLITE_OK || fail(to);
 }
 
+/* The copy is another file, and lacks what the original gets from now on. */
+static bool mark_copy(struct database *d)
+{
+	return sql_number(d, "PRAGMA user_version") != DATABASE_VERSION ||
+	       execute(d,
+		       "BEGIN; UPDATE file SET id = random(); UPDATE shelves SET gap_id = -1; COMMIT");
+}
+
 int database_back_up(const char *path, const char *copy_path)
 {
 	struct stat st;
@@ -320,7 +354,7 @@ int database_back_up(const char *path, const char *copy_path)
 	if (to.lock_fd < 0)
 		return complain_failed("%s: %s", copy_path, strerror(errno));
 	good = connect_to(&from, SQLITE_OPEN_READONLY) && execute(&from, "SELECT 1 FROM shelves") &&
-	       connect_to(&to, SQLITE_OPEN_READWRITE) && copy_pages(&from, &to);
+	       connect_to(&to, SQLITE_OPEN_READWRITE) && copy_pages(&from, &to) && mark_copy(&to);
 	database_close(&from);
 	database_close(&to);
 	if (!good)

@@ -24,6 +24,12 @@ void intake_on_sample(void *user, struct source *source, const struct apus_raw_s
 	queue_push(&((struct store *)user)->incoming, &(struct queued){*sample, source});
 }
 
+void intake_on_original(void *user, struct source *source, const struct apus_raw_sample *sample,
+			unsigned tag)
+{
+	queue_push(&((struct store *)user)->incoming, &(struct queued){*sample, source, tag});
+}
+
 /* A departure is queued as a change without a sequence number, behind the writer's samples. */
 void intake_on_end(void *user, struct source *source, const struct apus_graph_event *event)
 {
@@ -107,9 +113,10 @@ static bool commit_group(struct store *store, bool maintains)
 
 	if (!database_begin(&store->database))
 		return false;
+	store->groups++;
 	for (; queue_peek(&store->group, &item); queue_pop(&store->group, &item)) {
 		if (item.sample.seq)
-			keeper_keep(store, item.source, &item.sample);
+			keeper_keep(store, item.source, &item.sample, (unsigned)item.detail);
 		else
 			keeper_end(store, item.source, item.detail);
 	}

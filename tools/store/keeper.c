@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides what becomes of each change: its shelf, its instance and its order; see store.h. */
+/* Decides what becomes of each change: its shelf, its instance and its origin; see store.h. */
 #include "tools/store/store.h"
 
 #include <stdlib.h>
@@ -8,28 +8,9 @@
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
-
-/* How long the histories of live writers take to reach a store that starts. */
-#define HISTORY_NS (3000 * NS_PER_MS)
-/* A sample that took longer than this has come from a history. */
-#define LATE_NS (100 * NS_PER_MS)
+#include "tools/store/mirror.h"
 
 /* ---- writers ---- */
-
-const struct source *keeper_find(struct store *store, const struct apus_guid *writer)
-{
-	const struct source *s;
-
-	tap_lock(store->tap);
-	s = tap_find(store->tap, writer);
-	tap_unlock(store->tap);
-	return s;
-}
-
-bool keeper_is_live(const struct source *s)
-{
-	return s && (!s->user || ((const struct writer_state *)s->user)->ended_ns == 0);
-}
 
 static struct writer_state *state_of(struct store *store, struct source *s)
 {
@@ -37,7 +18,10 @@ static struct writer_state *state_of(struct store *store, struct source *s)
 
 	if (w || store->database.failed)
 		return w;
-	w = s->user = calloc(1, sizeof(*w));
+	w = calloc(1, sizeof(*w));
+	tap_lock(store->tap);
+	s->user = w;
+	tap_unlock(store->tap);
 	if (w)
 		w->appeared_wall_ns = wall_now_ns();
 	else
@@ -70,20 +54,22 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 {
 	const struct source *typed = typed_like(store, s);
 	struct stream stream = s->stream;
+	struct origin origin;
 
 	/* Writers that differ only in these share a shelf. */
 	stream.qos.strength = 0;
 	stream.qos.history = APUS_KEEP_ALL;
-	stream_offer_representation(&stream.qos, first->payload, first->payload_bytes);
-	if (typed->type && (!typed->guessed || type_fits(typed->type, first)))
-		w->key_type = typed->type;
+	if (!s->is_of_store)
+		stream_offer_representation(&stream.qos, first->payload, first->payload_bytes);
+	w->key_type = typed->type;
+	w->is_guess = typed->guessed;
 	w->shelf = database_shelf(&store->database, &stream, typed->guessed ? NULL : typed->type);
 	if (!w->shelf)
 		return false;
-	keeper_save(store); /* the same writer may have had another QoS */
-	w->origin = database_origin(&store->database, w->shelf, &s->guid);
-	w->known_seq = w->origin.heard_seq;
-	w->has_skipped = w->origin.heard_seq > w->origin.last_seq;
+	origin = database_origin(&store->database, w->shelf, &s->origin);
+	w->last.guid = s->origin;
+	w->known_seq = origin.heard_seq;
+	w->has_skipped = origin.heard_seq > origin.last_seq;
 	return true;
 }
 
@@ -96,6 +82,24 @@ static void note_change(struct store *store, struct writer_state *w)
 	store->unsaved = w;
 }
 
+static void end_origin(struct store *store, const struct source *s, struct shelf *shelf)
+{
+	struct writer_state earlier = *(struct writer_state *)s->user;
+	struct database *d = &store->database;
+
+	mirror_plan(store, shelf, INT64_MAX);
+	if (keeper_is_live(keeper_find(store, &s->origin)) ||
+	    !database_origin(d, shelf, &s->origin).heard_seq)
+		return;
+	database_edit_origin(d, shelf, &s->origin)->ended_ns = earlier.ended_wall_ns;
+	if (s->stream.qos.ownership == APUS_EXCLUSIVE &&
+	    database_origin(d, shelf, &s->origin).depth)
+		database_drop_standby(d, database_edit_origin(d, shelf, &s->origin));
+	earlier.shelf = shelf;
+	earlier.last.guid = s->origin;
+	courier_on_writer(store, &earlier);
+}
+
 void keeper_end(struct store *store, struct source *s, int64_t silent_ns)
 {
 	struct writer_state *w = state_of(store, s);
@@ -103,31 +107,38 @@ void keeper_end(struct store *store, struct source *s, int64_t silent_ns)
 	if (!w)
 		return;
 	w->ended_ns = session_now_ns();
+	w->ended_wall_ns = wall_now_ns();
 	w->silent_ns = silent_ns;
-	/* A writer that has sent nothing since the store's start may have earlier rows. */
-	for (struct shelf *shelf = store->database.shelves; shelf && !w->shelf;
-	     shelf = shelf->next) {
-		struct writer_state earlier = *w;
+	/* The origin may have rows from before the store's start, or from other stores. */
+	for (struct shelf *shelf = store->database.shelves; shelf && !s->is_of_store;
+	     shelf = shelf->next)
+		if (stream_same_place(&shelf->stream, &s->stream))
+			end_origin(store, s, shelf);
+}
 
-		if (!stream_same_place(&shelf->stream, &s->stream))
-			continue;
-		earlier.shelf = shelf;
-		earlier.origin = database_origin(&store->database, shelf, &s->guid);
-		courier_on_writer(store, &earlier);
-	}
-	note_change(store, w);
+/* Changes may come after their origin's departure, which then counts anew. */
+static void tell_courier(struct store *store, struct writer_state *w)
+{
+	const struct source *own = keeper_find(store, &w->last.guid);
+	struct writer_state news = *w, *ended = own ? own->user : NULL;
+
+	news.ended_ns = keeper_is_live(own) ? 0 : session_now_ns();
+	news.silent_ns = ended ? ended->silent_ns : INT64_MAX;
+	if (ended)
+		ended->ended_ns = news.ended_ns;
+	database_edit_origin(&store->database, w->shelf, &w->last.guid)->ended_ns =
+		news.ended_ns ? wall_now_ns() : 0;
+	if (news.ended_ns)
+		mirror_plan(store, w->shelf, INT64_MAX); /* a third store may lack them */
+	if (news.ended_ns || w->contested_id || w->late_seq)
+		courier_on_writer(store, &news);
+	w->contested_id = w->late_seq = 0;
 }
 
 void keeper_save(struct store *store)
 {
 	for (struct writer_state *w; (w = store->unsaved); store->unsaved = w->next_unsaved) {
-		/* A writer's last changes may come after its departure, which then counts anew. */
-		w->ended_ns = w->ended_ns ? session_now_ns() : 0;
-		w->origin.ended_ns = w->ended_ns ? wall_now_ns() : 0;
-		database_save_origin(&store->database, w->shelf, &w->origin);
-		if (w->ended_ns || w->contested_id)
-			courier_on_writer(store, w);
-		w->contested_id = 0;
+		tell_courier(store, w);
 		w->is_unsaved = false;
 	}
 }
@@ -198,161 +209,66 @@ static bool find_instance(struct database *d, const struct source *s, struct row
 	return false;
 }
 
-/* ---- order ---- */
-
-static bool same_guid(const struct apus_guid *a, const struct apus_guid *b)
-{
-	return memcmp(a, b, sizeof(*a)) == 0;
-}
-
-static void remove_heard(struct heard *h, uint32_t idx)
-{
-	memmove(&h->writers[idx], &h->writers[idx + 1], (--h->count - idx) * sizeof(h->writers[0]));
-}
-
-static void forget_writer(struct heard *h, const struct apus_guid *writer)
-{
-	for (uint32_t i = h->count; i > 0; i--)
-		if (same_guid(&h->writers[i - 1].guid, writer))
-			remove_heard(h, i - 1);
-}
-
-/* Puts the writer of a change first. A writer that has left makes room before a live one, which can
- * still send its old value to a reader. */
-static void add_heard(struct store *store, struct heard *h, const struct shelf *shelf,
-		      const struct apus_raw_sample *change)
-{
-	const struct source *s = keeper_find(store, &change->writer);
-	const struct writer_state *w = s ? s->user : NULL;
-	/* The writer's last number is the same for many instances, which saves notes in a feed. */
-	const int64_t seq =
-		w && w->shelf ? w->origin.heard_seq
-			      : database_origin(&store->database, shelf, &change->writer).heard_seq;
-
-	forget_writer(h, &change->writer);
-	for (uint32_t i = h->count; i > 0 && h->count == APUS_FEED_HEARD_MAX; i--)
-		if (!keeper_is_live(keeper_find(store, &h->writers[i - 1].guid)))
-			remove_heard(h, i - 1);
-	h->count -= h->count == APUS_FEED_HEARD_MAX;
-	memmove(&h->writers[1], &h->writers[0], h->count++ * sizeof(h->writers[0]));
-	h->writers[0] = (struct apus_sample_identity){change->writer,
-						      seq > change->seq ? seq : change->seq};
-}
-
-static bool has_left_before(struct store *store, const struct apus_guid *writer, int64_t wall_ns)
-{
-	const struct source *s = keeper_find(store, writer);
-
-	return !s || (!keeper_is_live(s) &&
-		      ((const struct writer_state *)s->user)->origin.ended_ns < wall_ns);
-}
-
-/*
- * A store that starts gets the histories of the live writers in any order, and mixed with new samples.
- * It was not there to see which value came last, so source times decide. This tells such a history from
- * the new samples of a writer whose clock is behind.
- */
-static bool is_old_history(struct store *store, const struct writer_state *w,
-			   const struct apus_raw_sample *change,
-			   const struct apus_raw_sample *latest)
-{
-	const int64_t started_ns = store->started_wall_ns;
-
-	if (change->source_time_ns >= started_ns ||
-	    change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS ||
-	    (!w->known_seq && w->appeared_wall_ns > started_ns + HISTORY_NS))
-		return false;
-	/* The previous run would have heard an older change, unless it ended while it fetched histories. */
-	if (latest->reception_time_ns < started_ns)
-		return latest->reception_time_ns > 0 &&
-		       latest->source_time_ns < latest->reception_time_ns - LATE_NS;
-	if (w->known_seq || latest->source_time_ns < started_ns ||
-	    w->appeared_wall_ns < latest->reception_time_ns)
-		return true;
-	return store->discovered_ns &&
-	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
-}
-
-/* True if the instance's latest row, which is another writer's, takes precedence over this one. */
-static bool is_outranked(struct store *store, const struct source *s, const struct row *row,
-			 const struct row *latest)
-{
-	const struct apus_qos *qos = &s->stream.qos;
-	const struct source *owner = qos->ownership == APUS_EXCLUSIVE
-					     ? keeper_find(store, &latest->sample.writer)
-					     : NULL;
-
-	if (keeper_is_live(owner) && owner->stream.qos.strength != qos->strength)
-		return owner->stream.qos.strength > qos->strength;
-	return row->log == ROW_VALUE &&
-	       row->sample.source_time_ns < latest->sample.source_time_ns &&
-	       (qos->destination_order == APUS_BY_SOURCE ||
-		is_old_history(store, s->user, &row->sample, &latest->sample));
-}
-
-static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
-{
-	if (row->log == ROW_VALUE && (w->contested_id == 0 || id < w->contested_id))
-		w->contested_id = id;
-}
-
-/* Sets the row's `heard`. Returns false if the instance has a later value. */
-static bool put_in_order(struct store *store, const struct source *s, struct row *row)
-{
-	struct database *d = &store->database;
-	struct writer_state *w = s->user;
-	const struct row *latest = database_latest(d, w->shelf, row->instance);
-
-	if (!latest)
-		return true;
-	row->heard = latest->heard;
-	if (same_guid(&latest->sample.writer, &s->guid))
-		return row->log || row->sample.seq > latest->sample.seq;
-	if (!is_outranked(store, s, row, latest)) {
-		forget_writer(&row->heard, &s->guid);
-		add_heard(store, &row->heard, w->shelf, &latest->sample);
-		note_contest(w, row, d->last_id + 1);
-		return true;
-	}
-	if (s->stream.qos.ownership != APUS_EXCLUSIVE) {
-		add_heard(store, &row->heard, w->shelf, &row->sample);
-		database_amend(d, w->shelf, row->instance, &row->heard);
-		note_contest(w, row, latest->id);
-	}
-	return false;
-}
-
 /* ---- changes ---- */
 
-static uint32_t depth_of(const struct store *store, const struct source *s)
+/* One change on its way into the file. */
+struct change {
+	const struct source *source;
+	struct origin *origin;
+	unsigned tag;
+	uint32_t depth; /* 0: it belongs to a log */
+	struct row row;
+};
+
+static uint32_t depth_of(const struct store *store, const struct change *c)
 {
+	const struct apus_qos *qos = &c->source->stream.qos;
+
 	if (store->depth)
 		return store->depth;
-	return s->stream.qos.history == APUS_KEEP_LAST ? s->stream.qos.depth : 0;
+	if (c->source->is_of_store && (c->tag & MIRROR_LOG) == ROW_VALUE)
+		return c->origin->depth > 0 ? (uint32_t)c->origin->depth : 1;
+	return qos->history == APUS_KEEP_LAST ? qos->depth : 0;
 }
 
-static enum row_log log_of(const struct source *s)
+static enum row_log log_of(const struct change *c)
 {
-	const struct writer_state *w = s->user;
+	const struct writer_state *w = c->source->user;
+	const struct apus_qos *qos = &c->source->stream.qos;
 
-	return w->has_skipped || s->stream.qos.coherent_access ||
-			       s->stream.qos.lifespan_ns != APUS_INFINITE_NS
+	if (c->source->is_of_store && (c->tag & MIRROR_LOG) != ROW_GAPLESS)
+		return ROW_LOGGED;
+	return w->has_skipped || qos->coherent_access || qos->lifespan_ns != APUS_INFINITE_NS
 		       ? ROW_LOGGED
 		       : ROW_GAPLESS;
 }
 
-/* Returns false if the change is left out. */
-static bool put(struct store *store, const struct source *s, struct row *row)
+/* An owner that unregisters an instance gives it up. */
+static void release(struct database *d, const struct shelf *shelf, const struct row *row)
 {
+	const struct row *latest = shelf->stream.qos.ownership == APUS_EXCLUSIVE
+					   ? database_latest(d, shelf, row->instance)
+					   : NULL;
+
+	if (latest && same_guid(&latest->sample.writer, &row->sample.writer) &&
+	    latest->sample.seq < row->sample.seq)
+		database_release(d, shelf, row->instance);
+}
+
+/* Returns false if the change is left out. */
+static bool put(struct store *store, struct change *change)
+{
+	const struct source *s = change->source;
 	struct writer_state *w = s->user;
+	struct row *row = &change->row;
 	struct apus_raw_sample *c = &row->sample;
 	struct key_search k;
 	const bool is_known = find_instance(&store->database, s, row, &k);
 	const bool only_unregisters = c->key_only && !(c->kind & APUS_DISPOSE);
-	const uint32_t depth = is_known ? depth_of(store, s) : 0;
+	const uint32_t depth = is_known ? change->depth : 0;
 	const bool replaces_all = depth && c->kind & APUS_DISPOSE;
 
-	row->log = depth ? ROW_VALUE : log_of(s);
+	row->log = depth ? ROW_VALUE : log_of(change);
 	if (k.is_found && (c->key_only || replaces_all)) {
 		c->payload = k.key.payload;
 		c->payload_bytes = k.key.payload_bytes;
@@ -360,40 +276,146 @@ static bool put(struct store *store, const struct source *s, struct row *row)
 	}
 	if (!is_known)
 		c->kind = APUS_ALIVE;
+	if (is_known && only_unregisters)
+		release(&store->database, w->shelf, row);
 	if ((c->key_only && !is_known) || (only_unregisters && depth) ||
 	    (!c->payload && s->stream.keyed && w->shelf->type))
 		return false;
-	if (is_known && !only_unregisters && !put_in_order(store, s, row))
+	if (s->is_of_store && change->tag & ROW_STANDBY)
+		row_hide(row);
+	else if (is_known && !only_unregisters && !order_row(store, s, row))
 		return false;
 	database_put(&store->database, w->shelf, row, replaces_all ? 1 : depth);
 	return true;
 }
 
-static void raise_to(int64_t *highest, int64_t value)
+/* The values of a stream are compared for each instance, because its writers skip different numbers. */
+static bool is_duplicate(struct store *store, const struct change *c)
 {
-	if (value > *highest)
-		*highest = value;
+	const struct writer_state *w = c->source->user;
+	const int64_t seq = c->row.sample.seq;
+
+	if (!c->depth)
+		return database_holds(&store->database, c->origin, seq);
+	if (c->source->is_of_store)
+		return seq <= c->origin->heard_seq;
+	return seq <= w->known_seq && !apus_guid_is_stream(&c->origin->guid);
 }
 
-void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample)
+static void reject(struct store *store, const struct source *s, int64_t seq)
+{
+	struct writer_state *w = s->user;
+
+	complain(
+		"warning: %s of topic %s has another sample under number %lld of its stream, and is not stored; "
+		"give a new run a new stream name",
+		s->is_of_store ? "another store" : "a writer", shown(s->stream.topic),
+		(long long)seq);
+	if (s->is_of_store)
+		return;
+	tap_lock(store->tap);
+	w->conflict = seq;
+	tap_unlock(store->tap);
+	tap_reject(store->tap, s);
+}
+
+/* A writer's own change sets its eras. Another store may have the last changes of a new origin's predecessor. */
+static void note_heard(struct store *store, const struct change *c)
+{
+	struct shelf *shelf = ((struct writer_state *)c->source->user)->shelf;
+	struct database *d = &store->database;
+
+	if (!c->origin->first_era) {
+		raise_to(&d->era, wall_now_ns() / 1000);
+		c->origin->first_era = ++d->era;
+	}
+	if (!c->origin->heard_seq && !c->depth)
+		mirror_plan(store, shelf, d->last_id);
+	/* A known origin shows by its numbers what a restored file lacks. */
+	if (shelf->gap_id < 0 && !c->origin->heard_seq)
+		database_set_gap(d, shelf, d->last_id + 1);
+	c->origin->last_era = d->era;
+	c->origin->depth = c->depth;
+}
+
+/* A live writer need not bring the values that another store has brought. */
+static void note_copied(struct store *store, const struct change *c)
+{
+	const struct source *own = c->depth ? keeper_find(store, &c->origin->guid) : NULL;
+
+	if (own && own->user)
+		raise_to(&((struct writer_state *)own->user)->known_seq, c->row.sample.seq);
+}
+
+/* `previous` is the number that the same sender had before, or 0. */
+static void add(struct store *store, struct change *c, int64_t previous)
+{
+	struct writer_state *w = c->source->user;
+	struct database *d = &store->database;
+	const int64_t seq = c->row.sample.seq;
+	struct origin *o = c->origin;
+	/* No store can have what a writer has skipped by its QoS. */
+	const bool is_explained =
+		!c->source->is_of_store && previous && previous < seq &&
+		(log_of(c) == ROW_LOGGED || c->source->stream.qos.reliability != APUS_RELIABLE);
+
+	raise_to(&o->heard_seq, seq);
+	w->has_skipped = !put(store, c);
+	if (!c->depth && database_cover(d, o, is_explained ? previous + 1 : seq, seq) &&
+	    !c->source->is_of_store)
+		mirror_plan(store, w->shelf, d->last_id - 1);
+	if (w->has_skipped)
+		return;
+	if (!c->depth && seq < o->last_seq && (!w->late_seq || seq < w->late_seq))
+		w->late_seq = seq;
+	o->first_id = o->first_id ? o->first_id : c->row.id;
+	o->last_id = c->row.id;
+	raise_to(&o->last_seq, seq);
+	raise_to(&o->last_time_ns, c->row.sample.source_time_ns);
+}
+
+static void keep_change(struct store *store, struct change *c)
+{
+	struct apus_raw_sample *sample = &c->row.sample;
+	struct writer_state *w = c->source->user;
+	const int64_t previous = w->last.seq;
+	bool is_held;
+
+	if (w->is_unsaved && !same_guid(&w->last.guid, &sample->writer))
+		keeper_save(store);
+	w->last = (struct apus_sample_identity){sample->writer, sample->seq};
+	w->heard_wall_ns = sample->reception_time_ns;
+	sample->key_only |= !sample->payload;
+	if (sample->source_time_ns == INT64_MIN)
+		sample->source_time_ns = sample->reception_time_ns;
+	c->origin = database_edit_origin(&store->database, w->shelf, &sample->writer);
+	c->depth = depth_of(store, c);
+	is_held = is_duplicate(store, c);
+	if (apus_guid_is_stream(&sample->writer) &&
+	    conflict_find(store, c->origin, sample, is_held && !c->depth)) {
+		reject(store, c->source, sample->seq);
+	} else if (!is_held) {
+		note_change(store, w);
+		(c->source->is_of_store ? note_copied : note_heard)(store, c);
+		add(store, c, previous);
+	}
+}
+
+void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample,
+		 unsigned tag)
 {
 	struct writer_state *w = state_of(store, s);
-	struct row row = {.sample = *sample};
 
 	if (!w || (!w->shelf && !find_shelf(store, s, w, sample)))
 		return;
-	note_change(store, w);
-	if (sample->seq <= w->known_seq)
-		return; /* its history, sent again after a restart */
-	row.sample.key_only |= !sample->payload;
-	if (sample->source_time_ns == INT64_MIN)
-		row.sample.source_time_ns = sample->reception_time_ns;
-	raise_to(&w->origin.heard_seq, sample->seq);
-	w->has_skipped = !put(store, s, &row);
-	if (w->has_skipped)
+	if (w->conflict) {
+		tap_reject(store->tap, s); /* its match may be a new one */
 		return;
-	w->origin.first_id = w->origin.first_id ? w->origin.first_id : row.id;
-	w->origin.last_id = row.id;
-	raise_to(&w->origin.last_seq, sample->seq);
-	raise_to(&w->origin.last_time_ns, row.sample.source_time_ns);
+	}
+	if (s->is_of_store && mirror_take(store, s, sample, tag))
+		return;
+	if (w->is_guess && w->key_type && !type_fits(w->key_type, sample))
+		w->key_type = NULL;
+	w->is_guess = false;
+	keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 }

@@ -2,27 +2,13 @@
 /*
  * What a reader that resumes gets; see client.h.
  *
- * While its request is open, it gets the rows of all shelves that suit it, in the order in which they
- * were stored. Otherwise it only learns how far each departed writer has got, and asks if it lacks some.
+ * While its request is open, it gets the rows of all shelves that suit it, in the order of
+ * walk.c. Otherwise it only learns how far each departed writer has got, and asks if it lacks some.
  */
 #include "tools/store/client.h"
 
-static const struct shelf *shelf_from(const struct client *c, const struct shelf *shelf)
-{
-	while (shelf && !(shelf->last_id > c->after_id && client_suits(c, shelf) &&
-			  strcmp(shelf->stream.type_name, c->shelf->stream.type_name) == 0))
-		shelf = shelf->next;
-	return shelf;
-}
-
-/* The last sequence number that the reader is known to have of a writer, or 0. */
-static int64_t last_of(const struct client *c, const struct apus_guid *writer)
-{
-	for (uint32_t i = 0; i < c->request->count; i++)
-		if (memcmp(&c->request->last[i].guid, writer, sizeof(*writer)) == 0)
-			return c->request->last[i].seq;
-	return 0;
-}
+#include "tools/common/session.h"
+#include "tools/store/mirror.h"
 
 /* ---- writers ---- */
 
@@ -38,20 +24,24 @@ static int64_t survey(struct client *c, int64_t after_id,
 	struct database *d = &c->store->database;
 	struct survey s = {c, d->last_id};
 
-	for (const struct shelf *shelf = d->shelves; (shelf = shelf_from(c, shelf));
-	     shelf = shelf->next)
+	for (const struct shelf *shelf = d->shelves;
+	     (shelf = walk_shelf_from(c, shelf, c->after_id)); shelf = shelf->next)
 		database_visit_origins(d, shelf, after_id, visit, &s);
 	return s.start_id;
+}
+
+static void note_removed(struct client *c, const struct origin *o)
+{
+	feed_note(&c->feed, APUS_FEED_REMOVED,
+		  (struct apus_sample_identity){o->guid, o->removed_seq}, o->removed_time_ns);
 }
 
 static void tell_removed(void *user, const struct origin *o)
 {
 	struct client *c = ((struct survey *)user)->client;
 
-	if (o->removed_id > c->after_id)
-		client_note(c, APUS_FEED_REMOVED,
-			    (struct apus_sample_identity){o->guid, o->removed_seq},
-			    o->removed_time_ns);
+	if (o->removed_id > c->after_id && o->removed_seq > walk_requested(c, &o->guid))
+		note_removed(c, o);
 }
 
 static void tell_progress(void *user, const struct origin *o)
@@ -59,15 +49,15 @@ static void tell_progress(void *user, const struct origin *o)
 	struct client *c = ((struct survey *)user)->client;
 
 	if (!keeper_is_live(keeper_find(c->store, &o->guid)))
-		client_note(c, APUS_FEED_PROGRESS,
-			    (struct apus_sample_identity){o->guid, o->last_seq}, o->last_time_ns);
+		feed_note(&c->feed, APUS_FEED_PROGRESS,
+			  (struct apus_sample_identity){o->guid, o->last_seq}, o->last_time_ns);
 }
 
 static void find_start(void *user, const struct origin *o)
 {
 	struct survey *s = user;
-	const int64_t seq = last_of(s->client, &o->guid);
-	const int64_t time_ns = seq ? INT64_MIN : s->client->request->time_ns;
+	const int64_t seq = walk_requested(s->client, &o->guid);
+	const int64_t time_ns = seq || s->client->repairs ? INT64_MIN : s->client->request->time_ns;
 	int64_t id;
 
 	if (o->last_seq <= seq || o->last_time_ns < time_ns || o->first_id > s->start_id)
@@ -79,71 +69,92 @@ static void find_start(void *user, const struct origin *o)
 
 /* ---- rows ---- */
 
-static bool take_id(void *id_out, const struct row *row)
+/* A reader of 0.3 ignores APUS_FEED_STANDBY, and must not take the skipped number for a loss. */
+static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
+		    const struct cursor *cursor)
 {
-	*(int64_t *)id_out = row->id;
-	return false;
+	const struct apus_sample_identity id = {row->sample.writer, row->sample.seq};
+	const bool follows = id.seq - 1 == cursor->seq;
+	const bool is_gapless = row->log == ROW_GAPLESS && !(follows && cursor->was_standby);
+
+	if (row->log && !follows) {
+		const struct origin o = database_origin(&c->store->database, shelf, &id.guid);
+
+		if (o.removed_seq > cursor->seq)
+			note_removed(c, &o);
+	}
+	if (row->id == shelf->gap_id)
+		feed_note(&c->feed, APUS_FEED_RESTORED, id, INT64_MIN);
+	if (row->flags & ROW_STANDBY)
+		feed_note(&c->feed,
+			  row->log == ROW_GAPLESS ? APUS_FEED_STANDBY : APUS_FEED_STANDBY_LATER, id,
+			  row->sample.source_time_ns);
+	else
+		queue_push(&c->feed.outbox,
+			   &(struct queued){row->sample, NULL,
+					    is_gapless ? APUS_FEED_NEXT : APUS_FEED_LATER});
+	return true;
 }
 
-/* The shelf that has the next row, or NULL. No other shelf has a row up to *last_id_out. */
-static const struct shelf *next_shelf(const struct client *c, int64_t *last_id_out)
+static bool has_heard(const struct client *c, struct apus_sample_identity id)
 {
 	struct database *d = &c->store->database;
-	int64_t first = d->last_id + 1, second = first;
-	const struct shelf *found = NULL;
 
-	for (const struct shelf *shelf = d->shelves; (shelf = shelf_from(c, shelf));
-	     shelf = shelf->next) {
-		int64_t id = second;
-
-		database_visit(d, shelf->id, c->after_id, second, take_id, &id);
-		second = id < first ? first : id;
-		if (id < first) {
-			first = id;
-			found = shelf;
-		}
-	}
-	*last_id_out = second - 1;
-	return found;
+	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, -1));
+	     shelf = shelf->next)
+		if (database_origin(d, shelf, &id.guid).heard_seq >= id.seq)
+			return true;
+	return keeper_is_live(keeper_find(c->store, &id.guid));
 }
 
-static bool add_row(void *user, const struct row *row)
+/* Skips what a new request has. A repair may name another stream than before. */
+static void seek(struct client *c)
 {
-	struct client *c = user;
+	if (c->repairs)
+		walk_reset(c, 0);
+	for (uint32_t i = 0; i < c->request->count; i++) {
+		const struct apus_sample_identity id = c->request->last[i];
+		struct cursor *cursor = walk_cursor(c, &id.guid);
 
-	if (row->sample.seq > last_of(c, &row->sample.writer))
-		queue_push(&c->outbox, &(struct queued){row->sample, NULL,
-							row->log == ROW_GAPLESS ? APUS_FEED_NEXT
-										: APUS_FEED_LATER});
-	return client_pass(c, row);
+		if (cursor)
+			raise_to(&cursor->seq, id.seq);
+		if (!c->repairs && !c->after_id && !has_heard(c, id))
+			feed_note(&c->feed, APUS_FEED_LACKS, id, INT64_MIN);
+	}
+	if (c->repairs || !c->after_id)
+		survey(c, 0, tell_removed);
+	raise_to(&c->after_id, survey(c, c->after_id, find_start));
+	c->has_sought = c->owes_end = true;
 }
 
 static bool replay(struct client *c)
 {
 	struct database *d = &c->store->database;
-	const struct shelf *shelf;
-	int64_t id;
 
-	if (d->removed_id > c->removed_id && d->removed_id > c->after_id)
+	/* The other stores may have what the request names. */
+	c->is_held = !c->has_sought && (session_now_ns() < c->store->mature_ns ||
+					mirror_safe_id(c->store, c->stream.topic) == 0);
+	if (c->is_held)
+		return false;
+	if (c->after_id && d->removed_id > c->removed_id && d->removed_id > c->after_id)
 		survey(c, c->after_id, tell_removed);
 	c->removed_id = d->removed_id;
-	c->owes_end |= !c->has_sought || shelf_from(c, d->shelves);
-	if (!c->has_sought && (id = survey(c, c->after_id, find_start)) > c->after_id)
-		c->after_id = id;
-	c->has_sought = true;
-	while ((shelf = next_shelf(c, &id)))
-		if (!database_visit(d, shelf->id, c->after_id, id, add_row, c))
-			return false;
+	if (!c->has_sought)
+		seek(c);
+	c->owes_end |= walk_shelf_from(c, d->shelves, c->after_id) != NULL;
+	if (!walk_step(c, d->last_id, add_row))
+		return false;
 	c->after_id = d->last_id;
 	if (c->owes_end || c->due_id != INT64_MAX)
-		client_note(c, APUS_FEED_CAUGHT_UP,
-			    (struct apus_sample_identity){.seq = c->request->number}, INT64_MIN);
+		feed_note(&c->feed, APUS_FEED_CAUGHT_UP,
+			  (struct apus_sample_identity){.seq = c->request->number}, INT64_MIN);
 	c->owes_end = false;
 	return true;
 }
 
 bool log_fill(struct client *c)
 {
+	c->is_held = false;
 	if (c->request->is_open && !replay(c))
 		return false;
 	if (!c->request->is_open && c->due_id != INT64_MAX)

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # apus store, and the position file of apus sub.
-command_sources += files('added.c', 'bookmark.c', 'cmd_store.c', 'courier.c', 'file.c', 'intake.c', 'keeper.c', 'log.c',
-  'retention.c', 'samples.c', 'shelves.c', 'values.c')
-command_deps += dependency('sqlite3')
+store_sources = files('added.c', 'conflict.c', 'courier.c', 'feed.c', 'file.c', 'intake.c', 'keeper.c', 'log.c', 'mirror.c',
+  'order.c', 'origins.c', 'retention.c', 'samples.c', 'service.c', 'shelves.c', 'summary.c', 'values.c', 'walk.c')
+store_deps = [dependency('sqlite3'), xxhash]
+command_sources += store_sources + files('bookmark.c', 'cmd_store.c')
+command_deps += store_deps

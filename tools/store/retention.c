@@ -75,6 +75,7 @@ bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 	int expired;
 
 	samples_trim(d);
+	origins_save(d);
 	sql_run(d, STATEMENT(d,
 			     "DELETE FROM samples WHERE id IN"
 			     " (SELECT id FROM samples WHERE expires <= ? LIMIT ?)",
@@ -92,4 +93,8 @@ void database_forget_origins(struct database *d, int64_t now_wall_ns)
 			"DELETE FROM writers WHERE ended BETWEEN 1 AND ? AND removed_id = 0 AND NOT EXISTS"
 			" (SELECT 1 FROM samples WHERE id BETWEEN first_id AND last_id AND writer = guid)",
 			now_wall_ns - d->retention.disposed_ns));
+	sql_number(
+		d,
+		"DELETE FROM spans WHERE NOT EXISTS (SELECT 1 FROM writers w"
+		" WHERE w.place = spans.place AND w.guid = spans.guid AND removed_seq < spans.last_seq)");
 }

@@ -3,8 +3,8 @@
  * The rows of the store's file; see database.h. A cache of each instance's newest row lets most samples
  * do without a query, and those share an INSERT.
  *
- * The column `kind` is an enum apus_change, plus 4 if the payload is only a key, or empty. `heard` has a
- * GUID and a little-endian sequence number of 8 bytes for each writer.
+ * The column `kind` is an enum apus_change, plus 4 if the payload is only a key, or empty, plus the
+ * row's flags. `heard` has a GUID and a little-endian sequence number of 8 bytes for each writer.
  */
 #include "tools/store/sql.h"
 
@@ -18,7 +18,9 @@
 
 #define OF_INSTANCE " FROM samples WHERE place = ?1 AND instance = ?3"
 #define ROW         "SELECT id, shelf, instance, writer, seq, source_time, stored_time, kind, log, heard"
-#define MILESTONES  " FROM samples WHERE writer = ?3 AND seq % 1024 = 0"
+#define MILESTONES  " FROM samples WHERE writer = ?4 AND +place = ?3 AND seq % 1024 = 0"
+#define DISPOSES \
+	"SELECT 1 FROM samples INDEXED BY by_dispose WHERE place = ?1 AND instance = ?3 AND kind & 1"
 
 #define COLUMNS 14
 #define INSERT                                                                                     \
@@ -85,6 +87,7 @@ static void read_row(sqlite3_stmt *s, struct row *row)
 			   .kind = kind & APUS_DISPOSE_UNREGISTER,
 			   .key_only = kind & NO_DATA},
 		.log = sqlite3_column_int(s, 8),
+		.flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED),
 	};
 	sql_read_id(s, 2, row->instance);
 	sql_read_id(s, 3, &row->sample.writer);
@@ -123,7 +126,7 @@ static void bind_row(const struct database *d, sqlite3_stmt *s, int parameter,
 				   c->seq,
 				   c->source_time_ns,
 				   c->reception_time_ns,
-				   c->kind | (c->key_only ? NO_DATA : 0),
+				   c->kind | (c->key_only ? NO_DATA : 0) | p->row.flags,
 				   p->row.log};
 
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
@@ -206,8 +209,9 @@ static struct cached_instance *cached(struct database *d, int64_t place, const u
 	c->epoch = d->cache_epoch;
 	c->latest.id = 0;
 	memcpy(c->latest.instance, words, sizeof(words));
-	s = STATEMENT(d, ROW OF_INSTANCE " AND kind <> ?2 ORDER BY id DESC LIMIT 1", place,
-		      NO_DATA | APUS_UNREGISTER);
+	s = STATEMENT(
+		d, ROW OF_INSTANCE " AND kind & 7 <> ?2 AND NOT kind & 16 ORDER BY id DESC LIMIT 1",
+		place, NO_DATA | APUS_UNREGISTER);
 	for (sql_bind_id(s, 3, words); sql_next(d, s);)
 		read_row(s, &c->latest);
 	return c;
@@ -237,10 +241,12 @@ void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8
 
 bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row)
 {
-	sqlite3_stmt *s = STATEMENT(d,
-				    "SELECT 1 FROM samples INDEXED BY by_dispose"
-				    " WHERE place = ?1 AND instance = ?3 AND kind & 1 AND id > ?2",
-				    shelf->place, row->id);
+	/* The id of a late row says nothing about its order. */
+	static const char by_id[] = DISPOSES " AND id > ?2 AND NOT kind & 16",
+			  by_time[] = DISPOSES " AND source_time > ?2";
+	sqlite3_stmt *s = row->flags & ROW_LATE
+				  ? STATEMENT(d, by_time, shelf->place, row->sample.source_time_ns)
+				  : STATEMENT(d, by_id, shelf->place, row->id);
 
 	insert_pending(d);
 	return sql_run(d, sql_bind_id(s, 3, row->instance));
@@ -263,7 +269,7 @@ void database_put(struct database *d, struct shelf *shelf, struct row *row, uint
 		c->next = d->untrimmed;
 		d->untrimmed = c;
 	}
-	if (row->sample.key_only && row->sample.kind == APUS_UNREGISTER)
+	if ((row->sample.key_only && row->sample.kind == APUS_UNREGISTER) || row->flags & ROW_LATE)
 		return;
 	c->latest = *row;
 	c->latest.sample.payload = c->latest.sample.key_hash = NULL;
@@ -282,14 +288,31 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 	sql_run(d, s);
 }
 
+void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance)
+{
+	struct row *row = &cached(d, shelf->place, instance)->latest;
+
+	row->flags |= ROW_RELEASED;
+	insert_pending(d);
+	sql_run(d, STATEMENT(d, "UPDATE samples SET kind = kind | ? WHERE id = ?", ROW_RELEASED,
+			     row->id));
+}
+
+void database_drop_standby(struct database *d, const struct origin *o)
+{
+	static const char sql[] =
+		"DELETE FROM samples INDEXED BY by_instance WHERE place = ? AND kind & ? AND NOT log AND writer = ?";
+
+	samples_trim(d);
+	sql_run(d, sql_bind_id(STATEMENT(d, sql, o->place, ROW_STANDBY), 3, &o->guid));
+	d->cache_epoch += sqlite3_changes(d->db) > 0;
+}
+
 /* ---- reading ---- */
 
-bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
-		    bool (*visit)(void *user, const struct row *row), void *user)
+static bool visit_rows(struct database *d, sqlite3_stmt *s,
+		       bool (*visit)(void *user, const struct row *row), void *user)
 {
-	sqlite3_stmt *s = STATEMENT(
-		d, ROW ", payload FROM samples WHERE shelf = ? AND id > ? AND id <= ? ORDER BY id",
-		shelf_id, after_id, last_id);
 	bool more = true;
 	struct row row;
 
@@ -305,17 +328,45 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 	return more;
 }
 
+bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
+		    bool (*visit)(void *user, const struct row *row), void *user)
+{
+	static const char sql[] =
+		ROW ", payload FROM samples WHERE shelf = ? AND id > ? AND id <= ? ORDER BY id";
+
+	return visit_rows(d, STATEMENT(d, sql, shelf_id, after_id, last_id), visit, user);
+}
+
+void database_visit_span(struct database *d, const struct origin *origin, struct span span,
+			 int64_t seq, bool (*visit)(void *user, const struct row *row), void *user)
+{
+	static const char start[] =
+		"SELECT id" MILESTONES " AND seq BETWEEN ?1 AND ?2 ORDER BY seq DESC";
+	static const char rows[] = ROW
+		", payload FROM samples NOT INDEXED WHERE id BETWEEN ? AND ? AND place = ? AND writer = ?";
+
+	raise_to(&span.first_id,
+		 sql_run(d, sql_bind_id(STATEMENT(d, start, span.first_seq, seq, origin->place), 4,
+					&origin->guid)));
+	visit_rows(d,
+		   sql_bind_id(STATEMENT(d, rows, span.first_id, span.last_id, origin->place), 4,
+			       &origin->guid),
+		   visit, user);
+}
+
+/* Finds the last milestone in front of those changes. A later span may have been stored before it. */
 int64_t database_seek(struct database *d, const struct origin *origin, int64_t seq, int64_t time_ns)
 {
-	sqlite3_stmt *s =
-		STATEMENT(d,
-			  "SELECT id" MILESTONES " AND seq < coalesce((SELECT seq" MILESTONES
-			  " AND seq > ?1 AND source_time >= ?2 ORDER BY seq LIMIT 1), 1 << 62)"
-			  " ORDER BY seq DESC LIMIT 1",
-			  seq, time_ns);
-	const int64_t id = sql_run(d, sql_bind_id(s, 3, &origin->guid));
+	static const char sql[] =
+		"SELECT min(id, coalesce((SELECT min(first_id) - 1 FROM spans"
+		" WHERE place = ?3 AND guid = ?4 AND first_seq > seq), id))" MILESTONES
+		" AND seq < coalesce((SELECT seq" MILESTONES
+		" AND seq > ?1 AND source_time >= ?2 ORDER BY seq LIMIT 1), 1 << 62)"
+		" ORDER BY seq DESC LIMIT 1";
+	const int64_t id = sql_run(
+		d, sql_bind_id(STATEMENT(d, sql, seq, time_ns, origin->place), 4, &origin->guid));
 
-	return id ? id : origin->first_id - 1;
+	return id > 0 ? id : origin->first_id - 1;
 }
 
 int64_t database_count(struct database *d)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The shelves of the store's file, and their writers; see database.h. */
+/* The shelves of the store's file; see database.h. */
 #include "tools/store/sql.h"
 
 #include <stdlib.h>
@@ -7,8 +7,6 @@
 
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
-
-/* ---- shelves ---- */
 
 static struct shelf *append_shelf(struct database *d, const struct stream *s)
 {
@@ -53,6 +51,7 @@ static bool load_shelf(struct database *d, sqlite3_stmt *s, struct catalog *cata
 		return false;
 	shelf->id = sqlite3_column_int64(s, 0);
 	shelf->last_id = d->last_id;
+	shelf->gap_id = sqlite3_column_int64(s, 9);
 	shelf->place = sqlite3_column_int64(s, 1);
 	shelf->type = catalog_from_objects(catalog, information, (size_t)sqlite3_column_bytes(s, 7),
 					   mapping, (size_t)sqlite3_column_bytes(s, 8));
@@ -64,7 +63,7 @@ bool shelves_load(struct database *d, struct catalog *catalog)
 	sqlite3_stmt *s =
 		sql_statement(d,
 			      "SELECT id, place, topic, type_name, keyed, qos, partitions,"
-			      " type_information, type_mapping FROM shelves ORDER BY id",
+			      " type_information, type_mapping, gap_id FROM shelves ORDER BY id",
 			      NULL, 0);
 
 	while (sql_next(d, s))
@@ -75,8 +74,9 @@ bool shelves_load(struct database *d, struct catalog *catalog)
 static bool save_shelf(struct database *d, const struct shelf *shelf)
 {
 	char qos[STREAM_QOS_BYTES], names[QOS_PARTITIONS_MAX * 256], *end = names;
-	sqlite3_stmt *s = STATEMENT(d, "INSERT INTO shelves VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-				    shelf->id, shelf->place);
+	sqlite3_stmt *s =
+		STATEMENT(d, "INSERT INTO shelves VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)",
+			  shelf->id, shelf->place);
 	const struct stream *stream = &shelf->stream;
 
 	/* Each name ends with a NUL. */
@@ -131,65 +131,8 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 	return save_shelf(d, shelf) ? shelf : NULL;
 }
 
-/* ---- writers ---- */
-
-#define ORIGINS                                                                              \
-	"SELECT guid, heard_seq, first_id, last_id, last_seq, last_time, ended, removed_id," \
-	" removed_seq, removed_time FROM writers WHERE place = ?"
-
-static struct origin origin_at(sqlite3_stmt *s)
+void database_set_gap(struct database *d, struct shelf *shelf, int64_t gap_id)
 {
-	struct origin o = {
-		.heard_seq = sqlite3_column_int64(s, 1),
-		.first_id = sqlite3_column_int64(s, 2),
-		.last_id = sqlite3_column_int64(s, 3),
-		.last_seq = sqlite3_column_int64(s, 4),
-		.last_time_ns = sqlite3_column_int64(s, 5),
-		.ended_ns = sqlite3_column_int64(s, 6),
-		.removed_id = sqlite3_column_int64(s, 7),
-		.removed_seq = sqlite3_column_int64(s, 8),
-		.removed_time_ns = sqlite3_column_int64(s, 9),
-	};
-
-	sql_read_id(s, 0, &o.guid);
-	return o;
-}
-
-struct origin database_origin(struct database *d, const struct shelf *shelf,
-			      const struct apus_guid *writer)
-{
-	sqlite3_stmt *s =
-		sql_bind_id(STATEMENT(d, ORIGINS " AND guid = ?", shelf->place), 2, writer);
-	struct origin o = {*writer};
-
-	while (sql_next(d, s))
-		o = origin_at(s);
-	return o;
-}
-
-void database_save_origin(struct database *d, const struct shelf *shelf, const struct origin *o)
-{
-	sqlite3_stmt *s = STATEMENT(
-		d,
-		"INSERT INTO writers VALUES (?1, ?8, ?2, ?3, ?4, ?5, ?6, ?7, 0, 0, 0)"
-		" ON CONFLICT (place, guid) DO UPDATE SET heard_seq = max(heard_seq, ?2),"
-		" first_id = coalesce(nullif(first_id, 0), ?3), last_id = max(last_id, ?4),"
-		" last_seq = max(last_seq, ?5), last_time = max(last_time, ?6), ended = ?7",
-		shelf->place, o->heard_seq, o->first_id, o->last_id, o->last_seq, o->last_time_ns,
-		o->ended_ns);
-
-	sql_run(d, sql_bind_id(s, 8, &o->guid));
-}
-
-void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
-			    void (*visit)(void *user, const struct origin *origin), void *user)
-{
-	sqlite3_stmt *s =
-		STATEMENT(d, ORIGINS " AND last_id > ? ORDER BY last_id", shelf->place, after_id);
-
-	while (sql_next(d, s)) {
-		const struct origin o = origin_at(s);
-
-		visit(user, &o);
-	}
+	shelf->gap_id = gap_id;
+	sql_run(d, STATEMENT(d, "UPDATE shelves SET gap_id = ? WHERE id = ?", gap_id, shelf->id));
 }

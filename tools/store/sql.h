@@ -27,6 +27,9 @@ int64_t sql_run(struct database *d, sqlite3_stmt *s);
 int64_t sql_number(struct database *d, const char *sql);
 
 bool shelves_load(struct database *d, struct catalog *catalog);
+bool origins_init(struct database *d);
+/** Completes the calls of database_edit_origin(). */
+void origins_save(struct database *d);
 bool samples_init(struct database *d);
 /** Completes the calls of database_put(): inserts their rows, and applies their depths. */
 void samples_trim(struct database *d);

@@ -3,6 +3,7 @@
  * The durability service: what its parts share.
  *
  *     library's threads -> intake.c -> keeper.c -> the file -> courier.c -> readers
+ *                                                            -> mirror.c  -> other stores
  *
  * The library's threads only queue changes and note readers, under the tap's lock. The main thread does
  * all else, and owns the file. It commits what has queued up as one group, and then acknowledges it.
@@ -12,25 +13,39 @@
 
 #include <time.h>
 
+#include <apus/stream.h>
+
 #include "tools/record/tap.h"
 #include "tools/store/database.h"
 #include "tools/store/queue.h"
 
 #define NS_PER_MS INT64_C(1000000)
+/** The entries of store->recent. */
+#define STORE_RECENT 131072
 
 /** What the main thread knows about a writer, in source->user. Times are monotonic. */
 struct writer_state {
 	struct shelf *shelf; /**< NULL before its first change */
 	const struct apus_type *key_type;
-	struct origin origin;
+	struct apus_sample_identity last; /**< its latest change */
+	int64_t heard_wall_ns;            /**< when that came */
+	int64_t alive_wall_ns;            /**< its liveliness lease lasts until then, */
+	uint64_t alive_group;             /**< as of this group */
+	int64_t ended_wall_ns;
+	int64_t late_seq; /**< the lowest number of last.guid that has newly filled a hole; 0: none */
 	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
+	bool is_guess;        /**< key_type has yet to fit a sample */
 	bool has_skipped;     /**< the store has left out its last change */
 	int64_t ended_ns;     /**< when it left; 0: it has not */
 	int64_t silent_ns;    /**< a reader that joined after this may have had nothing from it */
 	int64_t contested_id; /**< its first row that has followed another writer's; 0: none is new */
+	/* Under the tap's lock: what a stream's writer may ask. */
+	int64_t conflict; /**< a number that the store has with another sample; 0: none */
+	uint64_t asked, answered;
+	int64_t stored_seq;
 };
 
 struct store {
@@ -42,6 +57,16 @@ struct store {
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
 	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive; 0: new file */
+	int64_t mature_ns; /**< monotonic: by then it knows the other stores */
+	const char *const *patterns;
+	size_t pattern_count;
+	bool is_verbose;
+	struct tap_options tap_options;
+	struct tap_handler handler;
+	struct apus_guid guid;
+	uint64_t *recent;             /**< conflict.c's */
+	int64_t exchanges;            /**< mirror.c's */
+	uint64_t groups;              /**< that have been committed */
 	struct writer_state *unsaved; /**< keeper.c's */
 	struct queue group;           /**< intake.c's, as are the next three */
 	int64_t maintain_ns, forget_ns;
@@ -50,6 +75,8 @@ struct store {
 	struct queue incoming;
 	bool has_refused;
 	struct client *clients;
+	struct peer *peers;
+	bool has_question;
 };
 
 static inline int64_t wall_now_ns(void)
@@ -60,8 +87,23 @@ static inline int64_t wall_now_ns(void)
 	return now.tv_sec * 1000 * NS_PER_MS + now.tv_nsec;
 }
 
+/* service.c */
+
+/** Room for store_file_tag(). */
+#define STORE_TAG_BYTES 32
+/** The text that the participant's USER_DATA must contain. The database must be open. */
+void store_file_tag(const struct store *store, char text_out[STORE_TAG_BYTES]);
+/** Starts to serve. The caller has set the participant, the database and the options. Returns an exit code. */
+int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers);
+/** Does what is due. Returns when to call again, unless tap_fd() is readable before. */
+int64_t store_poll(struct store *store);
+/** Commits the rest, and frees what store_start() has made. Returns an exit code. */
+int store_stop(struct store *store);
+
 /* intake.c: callbacks for the tap. */
 void intake_on_sample(void *store, struct source *source, const struct apus_raw_sample *sample);
+void intake_on_original(void *store, struct source *source, const struct apus_raw_sample *sample,
+			unsigned tag);
 void intake_on_end(void *store, struct source *source, const struct apus_graph_event *event);
 bool intake_has_room(void *store);
 /** Commits and acknowledges one group. Returns when it is due again without a new change. */
@@ -69,21 +111,40 @@ int64_t intake_poll(struct store *store);
 
 /** Notes that a writer has appeared. */
 void keeper_begin(struct store *store, struct source *source);
-/** Stores a change in the open transaction. */
-void keeper_keep(struct store *store, struct source *source, const struct apus_raw_sample *sample);
+/** Stores a change in the open transaction. The tag of another store is an enum mirror_tag. */
+void keeper_keep(struct store *store, struct source *source, const struct apus_raw_sample *sample,
+		 unsigned tag);
 /** Notes that a writer has left, after `silent_ns`. */
 void keeper_end(struct store *store, struct source *source, int64_t silent_ns);
-/** Saves the records of the writers that have changed, before the commit. */
+/** Tells the courier of the writers that have changed, before the commit. */
 void keeper_save(struct store *store);
-/** The newest source of a writer, or NULL if it has long left. Takes the lock. */
+
+/* order.c */
+
+/** The next source of an origin behind `after`, or the newest for NULL. Takes the lock. */
+const struct source *keeper_next(struct store *store, const struct apus_guid *origin,
+				 const struct source *after);
+/** A live source of an origin, or the one that left last; NULL if all have long left. */
 const struct source *keeper_find(struct store *store, const struct apus_guid *writer);
 /** True for such a source whose departure has not been committed. */
 bool keeper_is_live(const struct source *source);
+/** True if its liveliness lease also lasts beyond an instant. */
+bool keeper_is_alive(struct store *store, const struct source *source, int64_t wall_ns);
+/** Sets a row's `heard` and flags. Returns false for a value that a later one has replaced. */
+bool order_row(struct store *store, const struct source *source, struct row *row);
+
+/** conflict.c: remembers a change of a stream. Returns true if its number has another change. */
+bool conflict_find(struct store *store, struct origin *edited, const struct apus_raw_sample *change,
+		   bool is_held);
+
+/* courier.c */
 
 /** Notes that a durable reader has appeared, changed or left. Under the lock. */
 void courier_on_reader(struct store *store, const struct apus_graph_event *event);
-/** Has the readers of a topic served again: a writer has left, or has `contested_id`. */
+/** Has the readers of a topic served again: a writer has left, or has `contested_id` or `late_seq`. */
 void courier_on_writer(struct store *store, const struct writer_state *writer);
+/** Answers APUS_STORE_HAS_SERVED. Under the lock. */
+int64_t courier_has_served(struct store *store, const struct apus_guid *reader, uint64_t additions);
 /** Advances all deliveries without blocking. Returns when it is due again. */
 int64_t courier_poll(struct store *store);
 /** Deletes the feeds and forgets the readers, once the tap has stopped. */

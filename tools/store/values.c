@@ -8,10 +8,16 @@
  */
 #include "tools/store/client.h"
 
+/* True if the reader can count on a live writer for its rows. */
+static bool sends_itself(const struct client *c, const struct source *own)
+{
+	return !c->round.is_whole && keeper_is_alive(c->store, own, wall_now_ns());
+}
+
 static bool is_owed_by_identity(const struct client *c, const struct row *row,
 				const struct source *own)
 {
-	if (!own ||
+	if (!own || c->round.is_whole || (keeper_is_live(own) && !sends_itself(c, own)) ||
 	    (row->heard.count && row->log == ROW_VALUE && c->requested.ownership != APUS_EXCLUSIVE))
 		return true;
 	return !keeper_is_live(own) &&
@@ -66,33 +72,35 @@ static void send_heard(struct client *c, const struct heard *heard)
 
 		if (id->seq != c->heard.writers[i].seq ||
 		    memcmp(&id->guid, &c->heard.writers[i].guid, sizeof(id->guid)) != 0)
-			client_note(c, APUS_FEED_HEARD + i, *id, INT64_MIN);
+			feed_note(&c->feed, APUS_FEED_HEARD + i, *id, INT64_MIN);
 		c->heard.writers[i] = *id;
 	}
 }
 
-static bool add_row(void *user, const struct row *row)
+static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
+		    const struct cursor *cursor)
 {
-	struct client *c = user;
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
 	struct queued item = {row->sample};
 
-	if (c->round.repeats ? !is_repeated(c, row) : !is_owed(c, row, own))
-		return client_pass(c, row);
+	(void)shelf;
+	(void)cursor;
+	if (row->flags & ROW_STANDBY ||
+	    (c->round.repeats ? !is_repeated(c, row) : !is_owed(c, row, own)))
+		return true;
 	item.sample.kind &= APUS_DISPOSE;
 	if (c->takes_identities) {
 		send_heard(c, &row->heard);
 		item.detail = APUS_FEED_VALUE + row->heard.count +
 			      (row->log ? APUS_FEED_FLAG_EVENT : 0) +
-			      (keeper_is_live(own) ? APUS_FEED_FLAG_LIVE : 0);
+			      (sends_itself(c, own) ? APUS_FEED_FLAG_LIVE : 0);
 	}
-	queue_push(&c->outbox, &item);
+	queue_push(&c->feed.outbox, &item);
 	/* The row is chosen again once the feed is matched, because a writer may replace it meanwhile. */
-	return c->phase != SEARCHING && client_pass(c, row);
+	return c->phase != SEARCHING;
 }
 
 bool values_fill(struct client *c)
 {
-	return database_visit(&c->store->database, c->shelf->id, c->after_id, c->round.last_id,
-			      add_row, c);
+	return walk_step(c, c->round.last_id, add_row);
 }

@@ -1,0 +1,204 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Standbys, streams and several stores, through the commands. tests/sim/failover has the combinations."""
+
+import shutil
+import signal
+import time
+
+from rig import HERE, RELIABLE, equal, main, shape, wait_for
+from test_resume import numbers, reach, resume, stream
+from test_store import BRIEF_LEASE, LOG, PERSISTENT, ROUTES, alive, ask, listen, start_store, stored_count
+
+DAY = ("--stream", "day", "--number", "x")
+SHORT = LOG + ",max_samples=50"
+
+
+def start(rig, name, *words):
+    return rig.start("store", "--db", name, *words).says("serving")
+
+
+def holds(rig, count, name="store.db"):
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM samples", name) == count, f"{count} rows in {name}")
+
+
+def test_a_standby_is_kept_and_shown_once_it_owns(rig):
+    """The primary's participant stays. It loses its liveliness, misses its deadline, or unregisters."""
+    start_store(rig)
+    for n, policy in enumerate(("liveliness=automatic:2s", "deadline=2s", "autodispose=off")):
+        topic, qos = f"Square{n}", f"{LOG},ownership=exclusive,{policy}"
+        pub = ("pub", topic, "--wait-matched", 1, "--set", "lease=60s", "--linger", 60)
+        standby = rig.start(*pub, "--qos", qos + ",strength=1").feed(shape("BLUE", 0))
+        holds(rig, 4 * n + 1)
+        primary = rig.start(*pub, "--qos", qos + ",strength=2", "--unregister", '{"color":"RED"}').feed(shape("RED", 1))
+        holds(rig, 4 * n + 2)
+        standby.feed(shape("RED", 2))
+        holds(rig, 4 * n + 3)
+        if n < 2:
+            primary.child.send_signal(signal.SIGSTOP)
+            time.sleep(2.2)
+        else:
+            primary.child.stdin.close()
+            holds(rig, 4 * n + 4)
+        standby.feed(shape("RED", 3))
+        sub = reach(resume(rig, "--qos", "ownership=exclusive", topic=topic), 3).stop()
+        equal((numbers(sub), sub.err), ([0, 1, 3], ""))
+
+
+def test_a_new_store_copies_logs_and_values(rig):
+    first = start_store(rig)
+    stream(rig, 1, 1500, qos=SHORT).wait()
+    rig.publish("Values", [shape("RED", x) for x in range(3)], qos=PERSISTENT + ",history=keep_last:2")
+    first.stop()
+    start(rig, "second.db")
+    stream(rig, 1501, 10).wait()
+    first = start_store(rig)
+    holds(rig, 1512, "second.db")
+    holds(rig, 1512)
+    first.stop()
+    for sub in (resume(rig), listen(rig, LOG)):
+        equal(numbers(reach(sub, 1510)), list(range(1, 1511)))
+    equal(numbers(reach(listen(rig, topic="Values"), 2)), [1, 2])
+
+
+def test_stores_do_not_refill_what_retention_has_removed(rig):
+    start_store(rig, "--max-age", 0.01)
+    second = start(rig, "second.db")
+    stream(rig, 1, 10, "--stores", 2).wait()
+    holds(rig, 0)
+    second.stop()
+    start(rig, "second.db")
+    equal(numbers(reach(resume(rig, "--since", "2001-02-03T04:05:06Z"), 10)), list(range(1, 11)))
+    equal(ask(rig, "SELECT last_id FROM writers"), 10)
+
+
+def test_a_restarted_store_counts_once(rig):
+    udp = ("--set", "shm=off", "--set", "lease=60s")
+    store = start_store(rig, *udp)
+    writer = stream(rig, 1, 5, "--stores", 2, "--stores-only")
+    holds(rig, 5)
+    store.kill()
+    start_store(rig, *udp)
+    reach(resume(rig), 5)
+    equal(writer.child.poll(), None)
+    start(rig, "second.db")
+    holds(rig, 5, "second.db")
+    writer.wait()
+
+
+def test_reused_numbers_fail_the_writer(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3000, *DAY).wait()
+    store.stop()
+    store = start_store(rig)
+    for route, x in zip(ROUTES, (1, 2500)):
+        writer = rig.start("pub", "Square", "--qos", LOG, *DAY, *route).feed(shape("BLUE", x), shape("BLUE", 4000))
+        assert f"another sample under number {x} " in writer.wait(3).err
+    store.says("new stream name")
+    stream(rig, 1, 3001, *DAY).wait()
+    equal(stored_count(rig), 3001)
+    assert "has passed number 7" in rig.start("pub", "Other", *DAY).feed(shape("A", 7), shape("A", 7)).wait(3).err
+
+
+def test_frozen_readers_return_through_the_store(rig):
+    start_store(rig)
+    for n, route in enumerate(ROUTES):
+        topic = f"Square{n}"
+        subs = [resume(rig, *route, topic=topic), rig.subscribe(topic, 99999, "--type", "ShapeType", *route)]
+        writer = rig.start("pub", topic, "--qos", SHORT, *DAY, "--stores-only", "--wait-matched", 3, *route)
+        writer.feed(shape("RED", 1))
+        for sub in subs:
+            reach(sub, 1).child.send_signal(signal.SIGSTOP)
+        writer.feed(*(shape("RED", x) for x in range(2, 10001)))
+        holds(rig, 10000 * (n + 1))
+        for sub in subs:
+            sub.child.send_signal(signal.SIGCONT)
+            equal(numbers(reach(sub, 10000)), list(range(1, 10001)))
+        writer.wait()
+
+
+def test_a_reader_that_never_blocks_does_not_stop_a_stored_feed(rig):
+    start_store(rig)
+    for n, route in enumerate(ROUTES):
+        sub = rig.subscribe(f"Square{n}", 99999, "--type", "ShapeType", "--never-block", "--set", "lease=60s", *route)
+        writer = rig.start("pub", f"Square{n}", "--qos", SHORT, "--wait-matched", 2).feed(shape("RED", 0))
+        reach(sub, 0).child.send_signal(signal.SIGSTOP)
+        writer.feed(*(shape("RED", x) for x in range(1, 1000)))
+        holds(rig, 1000 * (n + 1))
+
+
+def test_samples_that_no_store_has_had_are_reported(rig):
+    sub = resume(rig)
+    stream(rig, 1, 5).wait()
+    start_store(rig)
+    stream(rig, 6, 1, "--stores", 1).wait()
+    equal(numbers(reach(sub, 6).says("samples 1 to 5 of")), [6])
+
+
+def test_an_old_backup_is_reported(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    rig.subscribe("Square", 3, "--type", "ShapeType", "--resume", "early").wait()
+    rig.run("store", "--db", "store.db", "--backup", "copy.db")
+    stream(rig, 4, 3).wait()
+    resume(rig, "--count", 4).wait()
+    store.stop()
+    start(rig, "copy.db")
+    resume(rig).says("beyond the end of the store").stop()
+    stream(rig, 7, 1).wait()
+    reach(rig.subscribe("Square", 9, "--type", "ShapeType", "--resume", "early"), 7).says("restored from a backup")
+
+
+def test_the_recorder_gets_each_sample_once(rig):
+    store = start_store(rig, *BRIEF_LEASE)
+    stream(rig, 1, 5, topic="Stored").wait()
+    recorder = rig.start("record", "-o", "day.mcap")
+    stream(rig, 6, 1, topic="Stored", readers=2).wait()
+    qos = LOG + ",ownership=exclusive,strength="
+    stream(rig, 1, 5, *DAY, readers=2, qos=qos + "2").wait()
+    stream(rig, 3, 5, *DAY, readers=2, qos=qos + "1").wait()
+    store.kill()
+    start_store(rig)
+    reach(resume(rig, topic="Stored"), 6).stop()
+    stream(rig, 7, 1, topic="Stored", readers=2).wait()
+    wait_for(lambda: "14 samples" in recorder.err, "all samples")
+    assert recorder.stop().out.count(" 7 recorded") == recorder.out.count(" 0 missed\n") == 2, recorder.out
+    sub = rig.subscribe("Square", 7, "--type", "ShapeType", qos=RELIABLE + ",ownership=exclusive")
+    rig.start("replay", "day.mcap", "--topic", "Square", "--wait-matched", 2)
+    equal(numbers(sub.wait()), list(range(1, 8)))
+
+
+def test_a_kill_repeats_few_lines(rig):
+    start_store(rig)
+    stream(rig, 1, 10**6, "--rate", 4000)
+    last = 0
+    for _ in range(3):
+        sub = resume(rig)
+        wait_for(lambda: sub.out.count("\n") > 1000, "lines")
+        got = numbers(sub.kill())
+        assert last - 100 < got[0] <= last + 1, (last, got[0])
+        last = got[-1]
+
+
+def test_a_log_and_a_position_of_release_0_3(rig):
+    """The file has two runs of five samples. The position stands behind the third sample."""
+    shutil.copy(HERE / "data" / "log-2.db", rig.dir / "store.db")
+    shutil.copy(HERE / "data" / "log-2.position", rig.dir / "Square.position")
+    store = start_store(rig)
+    start(rig, "second.db")
+    holds(rig, 10, "second.db")
+    store.stop()
+    sub = resume(rig, "--count", 7).wait()
+    equal((alive(sub), sub.err), ([shape("RED", x) for x in range(4, 11)], ""))
+
+
+def test_a_stream_of_schema_3_goes_on(rig):
+    """The file has three samples of a plain writer, and then the stream's numbers 4 to 6 and 1 to 3."""
+    shutil.copy(HERE / "data" / "store-3.db", rig.dir / "store.db")
+    start_store(rig)
+    stream(rig, 5, 3, *DAY).wait()
+    equal(numbers(reach(resume(rig), 7)), [0, 1, 2, *range(1, 8)])
+
+
+if __name__ == "__main__":
+    main(globals())

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Compares the copies of a stream's changes; see store.h. A table has the hashes of recent changes. For an
+ * older change the store reads the rows around it into the table, since its successors will follow.
+ */
+#include "tools/store/store.h"
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#define READ_AHEAD   1024
+#define HEADER_BYTES 4
+
+/* Routes differ in their padding, which the encapsulation header counts. The store rewrites keys. */
+static uint32_t content_hash(const struct apus_raw_sample *c)
+{
+	const uint8_t *payload = c->payload;
+	size_t bytes = c->key_only ? 0 : c->payload_bytes;
+
+	while (bytes > HEADER_BYTES && payload[bytes - 1] == 0)
+		bytes--;
+	if (bytes <= HEADER_BYTES)
+		return 1U + c->kind;
+	return (uint32_t)XXH3_64bits(payload + HEADER_BYTES, bytes - HEADER_BYTES) | 8;
+}
+
+struct search {
+	uint64_t *table;
+	uint64_t base; /* a hash of the origin */
+	int64_t seq;
+};
+
+static uint64_t *entry_of(const struct search *s, int64_t seq)
+{
+	return &s->table[(s->base + (uint64_t)seq) % STORE_RECENT];
+}
+
+/* The upper half of an entry names the change, and the lower half is its hash. */
+static uint64_t value_of(const struct search *s, const struct apus_raw_sample *c)
+{
+	return (s->base + (uint64_t)c->seq) / STORE_RECENT << 33 | UINT64_C(1) << 32 |
+	       content_hash(c);
+}
+
+static bool remember(void *user, const struct row *row)
+{
+	const struct search *s = user;
+	const int64_t ahead = row->sample.seq - s->seq;
+
+	if (ahead >= 0 && ahead <= READ_AHEAD)
+		*entry_of(s, row->sample.seq) = value_of(s, &row->sample);
+	return ahead != READ_AHEAD;
+}
+
+bool conflict_find(struct store *store, struct origin *o, const struct apus_raw_sample *change,
+		   bool is_held)
+{
+	struct search s = {store->recent,
+			   XXH3_64bits_withSeed(&o->guid, sizeof(o->guid), (uint64_t)o->place),
+			   change->seq};
+	const uint64_t value = value_of(&s, change);
+	uint64_t *entry = entry_of(&s, change->seq);
+	struct database *d = &store->database;
+
+	/* A run that begins again is noticed even after its predecessor's rows have gone. */
+	if (change->seq == 1) {
+		o->first_hash = o->first_hash ? o->first_hash : (uint32_t)value;
+		return o->first_hash != (uint32_t)value;
+	}
+	if (*entry >> 32 != value >> 32 && is_held && change->seq > o->removed_seq)
+		database_visit_span(d, o, database_span_above(d, o, change->seq - 1), change->seq,
+				    remember, &s);
+	if (*entry >> 32 != value >> 32)
+		*entry = value;
+	return *entry != value;
+}

@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The exchanges with other stores; see mirror.h. */
+#include "tools/store/mirror.h"
+
+#include <stdlib.h>
+
+#include <apus/log.h>
+
+#include "tools/common/display.h"
+#include "tools/common/session.h"
+#include "tools/common/terminal.h"
+#include "tools/store/summary.h"
+
+#define PREFIX_BYTES 12
+/* Readers wait this long for a store that says nothing, and not again until it has spoken. */
+#define SILENCE_NS (1500 * NS_PER_MS)
+/* Other vendors' readers see a feed as a silent writer, so an idle one is deleted. */
+#define IDLE_NS (2000 * NS_PER_MS)
+/* A store that does not keep a topic never answers, so the attempts get rarer, up to 17 minutes. */
+#define RETRY_NS      (1000 * NS_PER_MS)
+#define DOUBLINGS_MAX 10
+
+/* The flags of a summary. */
+enum {
+	IS_REPLY = 1, /* it is not to be asked back */
+	IS_FRESH = 2, /* the sender may have missed rows of earlier exchanges */
+};
+
+/* One shelf and one other store. Times are monotonic. */
+struct link {
+	struct link *next;
+	struct shelf *shelf;
+	struct feed feed;
+	int64_t retry_ns;
+	unsigned failures;
+	bool has_warned;
+
+	/* Asking. */
+	bool is_due, is_fresh;
+	bool has_copied; /* the other store has had rows that this one lacked */
+	int64_t awaited; /* the number of the latest summary; 0: it has been answered */
+	int64_t safe_id, due_safe_id; /* until that answer, and until the one after it */
+	int64_t heard_ns; /* the start of the wait, or the last change from the other store */
+
+	/* Answering. */
+	struct summary summary;
+	int64_t flags, owed; /* of that summary; number 0: none is complete */
+	bool has_begun;
+	int64_t after_id, last_id; /* the rows up to after_id have been offered */
+	uint32_t step_rows;
+};
+
+struct peer {
+	struct peer *next;
+	struct apus_guid guid;
+	bool has_left; /* under the tap's lock */
+	struct link *links;
+	struct shelf *linked; /* the last shelf that has been considered */
+};
+
+/* ---- stores ---- */
+
+void mirror_on_store(struct store *store, const struct apus_graph_event *event)
+{
+	const struct apus_bytes data = apus_participant_info_data(event->participant);
+	struct peer *p = store->peers;
+	char own[STORE_TAG_BYTES];
+
+	while (p && (p->has_left || !same_guid(&p->guid, &event->participant->guid)))
+		p = p->next;
+	if (p)
+		p->has_left = event->change >= APUS_GRAPH_LEFT;
+	if (p || event->change >= APUS_GRAPH_LEFT || !data.bytes ||
+	    !memmem(data.data, data.bytes, APUS_STORE_FILE_KEY, strlen(APUS_STORE_FILE_KEY)))
+		return;
+	store_file_tag(store, own);
+	if (memmem(data.data, data.bytes, own, strlen(own)))
+		complain(
+			"warning: another store has a plain copy of %s, so writers count both as one; make copies with --backup",
+			store->database.path);
+	p = malloc(sizeof(*p));
+	if (!p) {
+		complain("another store is not followed: no memory");
+		return;
+	}
+	*p = (struct peer){store->peers, event->participant->guid};
+	store->peers = p;
+}
+
+static void free_peer(struct peer *p)
+{
+	for (struct link *l; (l = p->links);) {
+		p->links = l->next;
+		feed_close(&l->feed);
+		free(l->summary.ranges);
+		free(l);
+	}
+	free(p);
+}
+
+static void forget_left(struct store *store)
+{
+	struct peer *gone = NULL, *p;
+
+	tap_lock(store->tap);
+	for (struct peer **link = &store->peers; (p = *link);) {
+		if (p->has_left) {
+			*link = p->next;
+			p->next = gone;
+			gone = p;
+		} else {
+			link = &p->next;
+		}
+	}
+	tap_unlock(store->tap);
+	while ((p = gone)) {
+		gone = p->next;
+		free_peer(p);
+	}
+}
+
+/* Best-effort samples are confirmed to nobody, and a best-effort feed could lose the notes. */
+static void add_links(struct store *store, struct peer *p)
+{
+	for (struct shelf *shelf; (shelf = p->linked ? p->linked->next : store->database.shelves);
+	     p->linked = shelf) {
+		struct link *l;
+
+		if (shelf->stream.qos.reliability != APUS_RELIABLE)
+			continue;
+		l = malloc(sizeof(*l));
+		if (!l)
+			return;
+		*l = (struct link){p->links, shelf, .is_due = true, .is_fresh = true,
+				   .heard_ns = session_now_ns()};
+		p->links = l;
+	}
+}
+
+/* Returns the newest store. Other threads add stores only at the head. */
+static struct peer *peers_of(struct store *store)
+{
+	struct peer *first;
+
+	tap_lock(store->tap);
+	first = store->peers;
+	tap_unlock(store->tap);
+	for (struct peer *p = first; p; p = p->next)
+		add_links(store, p);
+	return first;
+}
+
+/* ---- asking ---- */
+
+static int64_t lower(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id)
+{
+	for (struct peer *p = peers_of(store); p; p = p->next) {
+		for (struct link *l = p->links; l; l = l->next) {
+			if (l->shelf->place != shelf->place)
+				continue;
+			if (!l->is_due && !l->awaited)
+				l->heard_ns = session_now_ns();
+			l->is_due = true;
+			l->due_safe_id = lower(l->due_safe_id, safe_id);
+		}
+	}
+}
+
+int64_t mirror_safe_id(struct store *store, const char *topic)
+{
+	int64_t id = INT64_MAX;
+
+	for (const struct peer *p = peers_of(store); p; p = p->next)
+		for (const struct link *l = p->links; l; l = l->next)
+			if ((l->is_due || l->awaited) &&
+			    session_now_ns() - l->heard_ns < SILENCE_NS &&
+			    strcmp(l->shelf->stream.topic, topic) == 0)
+				id = lower(id, lower(l->safe_id, l->due_safe_id));
+	return id;
+}
+
+static void send_number(struct link *l, unsigned tag, int64_t number)
+{
+	feed_note(&l->feed, tag, (struct apus_sample_identity){.seq = number}, INT64_MIN);
+}
+
+static void ask(struct store *store, struct link *l, unsigned flags)
+{
+	send_number(l, MIRROR_BEGIN, 1 + (flags | (l->is_fresh ? IS_FRESH : 0)));
+	summary_send(&store->database, l->shelf, &l->feed);
+	l->awaited = ++store->exchanges;
+	send_number(l, MIRROR_END, l->awaited);
+	l->safe_id = lower(l->safe_id, l->due_safe_id);
+	/* Only the answer to a first summary is preceded by the other store's present eras. */
+	if (flags & IS_REPLY)
+		return;
+	l->due_safe_id = INT64_MAX;
+	l->is_due = false;
+}
+
+/* The other store may keep two of our shelves as one, so any of its feeds can end the wait. */
+static void take_done(struct store *store, struct peer *p, int64_t number)
+{
+	for (struct link *l = p->links; l; l = l->next) {
+		if (l->awaited != number)
+			continue;
+		l->awaited = l->failures = 0;
+		l->is_fresh = false;
+		l->safe_id = INT64_MAX;
+		if (l->shelf->gap_id && l->has_copied)
+			database_set_gap(&store->database, l->shelf, 0);
+	}
+}
+
+bool mirror_take(struct store *store, const struct source *source,
+		 const struct apus_raw_sample *note, unsigned tag)
+{
+	const struct shelf *shelf = ((const struct writer_state *)source->user)->shelf;
+	struct peer *p = peers_of(store);
+	struct link *l;
+
+	while (p && memcmp(&p->guid, &source->guid, PREFIX_BYTES) != 0)
+		p = p->next;
+	for (l = p ? p->links : NULL; l && l->shelf != shelf;)
+		l = l->next;
+	if (!l)
+		return tag < MIRROR_ROW;
+	l->heard_ns = session_now_ns();
+	l->retry_ns = 0;
+	if (tag == MIRROR_BEGIN) {
+		/* A summary replaces the one that is being answered, but not its wish for a reply. */
+		l->flags = l->owed && !l->has_begun ? (note->seq - 1) & (l->flags | IS_FRESH)
+						    : note->seq - 1;
+		l->after_id = l->flags & IS_FRESH ? 0 : l->after_id;
+		l->summary.count = 0;
+		l->owed = 0;
+	} else if (tag == MIRROR_END) {
+		l->owed = note->seq;
+		l->has_begun = false;
+	} else if (tag == MIRROR_DONE) {
+		take_done(store, p, note->seq);
+	} else if (tag < MIRROR_ROW) {
+		summary_take(&l->summary, &store->database, shelf, note, tag);
+	}
+	l->has_copied |= tag >= MIRROR_ROW;
+	return tag < MIRROR_ROW;
+}
+
+/* ---- answering ---- */
+
+static bool add_row(void *user, const struct row *row)
+{
+	struct link *l = user;
+
+	/* A standby's values end with their writer, which gives them to each store itself. */
+	if ((row->log || !(row->flags & ROW_STANDBY)) && summary_lacks(&l->summary, row)) {
+		struct row shown = *row;
+
+		if (row->flags & ROW_STANDBY)
+			row_hide(&shown);
+		/* Without a type, only the hash tells the instance. All ones means that none is known. */
+		if (!l->shelf->type && l->shelf->stream.keyed &&
+		    (shown.instance[0] != 0xff ||
+		     memcmp(shown.instance, shown.instance + 1, sizeof(shown.instance) - 1) != 0))
+			shown.sample.key_hash = shown.instance;
+		queue_push(&l->feed.outbox,
+			   &(struct queued){shown.sample, NULL,
+					    MIRROR_ROW + row->log + (row->flags & ROW_STANDBY)});
+	}
+	l->after_id = row->id;
+	return ++l->step_rows < STEP_ROWS && l->feed.outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* The eras and depths of the origins travel in front of their rows. */
+static void answer(struct store *store, struct link *l)
+{
+	struct database *d = &store->database;
+
+	if (!l->has_begun) {
+		l->has_begun = true;
+		if (!(l->flags & IS_REPLY))
+			ask(store, l, IS_REPLY);
+		l->after_id = summary_find_start(&l->summary, d, l->shelf, l->after_id);
+		l->last_id = d->last_id;
+	}
+	l->step_rows = 0;
+	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
+		return;
+	l->after_id = l->last_id;
+	send_number(l, MIRROR_DONE, l->owed);
+	l->owed = 0;
+}
+
+/* ---- the feed ---- */
+
+static void warn(struct link *l, int rc)
+{
+	if (!l->has_warned)
+		complain("warning: another store has not got all samples of %s: %s",
+			 shown(l->shelf->stream.topic), shown(apus_last_error(rc)));
+	l->has_warned = true;
+}
+
+static int64_t start_again(struct link *l)
+{
+	feed_close(&l->feed);
+	l->is_due = l->is_fresh = true;
+	l->awaited = l->owed = l->after_id = 0;
+	l->retry_ns = session_deadline(RETRY_NS << l->failures);
+	l->failures += l->failures < DOUBLINGS_MAX;
+	return l->retry_ns;
+}
+
+/* All is written. A store that has acknowledged a summary and stays silent has missed its start. */
+static int64_t await_end(struct link *l)
+{
+	const int64_t quiet_ns =
+		l->heard_ns > l->feed.progress_ns ? l->heard_ns : l->feed.progress_ns;
+	const int64_t due_ns = quiet_ns + (l->awaited ? MATCH_NS : IDLE_NS);
+
+	if (session_now_ns() < due_ns)
+		return due_ns;
+	if (apus_writer_wait_acked(l->feed.writer, 0) == APUS_ETIMEDOUT)
+		return session_deadline(RETRY_NS);
+	if (l->awaited)
+		return start_again(l);
+	feed_close(&l->feed);
+	return INT64_MAX;
+}
+
+/* Returns when the next step is due; 0: at once. */
+static int64_t step(struct store *store, const struct peer *p, struct link *l)
+{
+	int rc;
+
+	if (!l->feed.writer) {
+		if (!l->is_due && !l->owed)
+			return INT64_MAX;
+		if (session_now_ns() < l->retry_ns)
+			return l->retry_ns;
+		rc = feed_open(&l->feed, store, l->shelf, &p->guid, true);
+		if (rc != 0)
+			warn(l, rc);
+		return rc ? start_again(l) : 0;
+	}
+	if (feed_is_interrupted(&l->feed) || l->feed.outbox.buffer.failed)
+		return start_again(l);
+	if (apus_writer_matched(l->feed.writer) == 0)
+		return session_now_ns() - l->feed.progress_ns < MATCH_NS ? feed_soon(&l->feed)
+									 : start_again(l);
+	rc = feed_flush(&l->feed);
+	if (rc == APUS_EAGAIN)
+		return feed_soon(&l->feed);
+	if (rc != 0)
+		warn(l, rc);
+	else if (l->owed)
+		answer(store, l);
+	else if (l->is_due && !l->awaited)
+		ask(store, l, 0);
+	else
+		return await_end(l);
+	return 0;
+}
+
+int64_t mirror_poll(struct store *store)
+{
+	int64_t next_ns = INT64_MAX;
+
+	forget_left(store);
+	for (struct peer *p = peers_of(store); p; p = p->next) {
+		for (struct link *l = p->links; l; l = l->next) {
+			int64_t due_ns = 0;
+
+			for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++)
+				due_ns = step(store, p, l);
+			next_ns = lower(next_ns, due_ns);
+		}
+	}
+	return next_ns;
+}
+
+void mirror_fini(struct store *store)
+{
+	for (struct peer *p = store->peers; p; p = p->next)
+		p->has_left = true;
+	forget_left(store);
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Stores catch up from each other (docs/internals/stores.md).
+ *
+ * A store *asks* another by sending a summary of the numbers that it has of a place. The other sends the rows
+ * that the summary lacks, says that it is done, and asks back. Both use a feed on the topic itself, so the
+ * topic's permissions apply. The feed exists only while there is something to say.
+ *
+ * A store asks when it meets another, when an origin begins or ends, and when it finds a hole.
+ */
+#ifndef APUS_TOOLS_STORE_MIRROR_H
+#define APUS_TOOLS_STORE_MIRROR_H
+
+#include "tools/store/store.h"
+
+/** A note has its number in `seq`. Those of a summary name an origin, as does APUS_FEED_REMOVED. */
+enum mirror_tag {
+	MIRROR_BEGIN = APUS_FEED_PRIVATE, /**< of a summary; the number is 1 plus its flags */
+	MIRROR_FIRST_ERA,
+	MIRROR_LAST_ERA,
+	MIRROR_DEPTH,
+	MIRROR_FROM,
+	MIRROR_TO,   /**< the sender has the numbers from MIRROR_FROM to this one */
+	MIRROR_END,  /**< of the summary with this number */
+	MIRROR_DONE, /**< all rows for that summary have been sent */
+	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
+	MIRROR_LOG = 3,
+};
+
+/** Notes that another store has appeared or left. Under the lock. */
+void mirror_on_store(struct store *store, const struct apus_graph_event *event);
+/** Has the other stores asked about a shelf. Readers get no logged row above `safe_id` meanwhile. */
+void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id);
+/** The lowest such id of a topic; INT64_MAX if no answer is awaited. */
+int64_t mirror_safe_id(struct store *store, const char *topic);
+/** Takes a change of another store's feed, in the open transaction. Returns false for a row. */
+bool mirror_take(struct store *store, const struct source *source,
+		 const struct apus_raw_sample *note, unsigned tag);
+/** Advances all exchanges without blocking. Returns when it is due again. */
+int64_t mirror_poll(struct store *store);
+/** Deletes the feeds and forgets the stores, once the tap has stopped. */
+void mirror_fini(struct store *store);
+
+#endif

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
+#include "tools/store/store.h"
+
+/* How long the histories of live writers take to reach a store that starts. */
+#define HISTORY_NS (3000 * NS_PER_MS)
+/* A sample that took longer than this has come from a history. */
+#define LATE_NS (100 * NS_PER_MS)
+
+/* ---- writers ---- */
+
+const struct source *keeper_next(struct store *store, const struct apus_guid *origin,
+				 const struct source *after)
+{
+	const bool is_stream = apus_guid_is_stream(origin);
+	const struct source *s = after && is_stream ? after->next : NULL;
+
+	if (!after) {
+		tap_lock(store->tap);
+		s = is_stream ? tap_sources(store->tap) : tap_find(store->tap, origin);
+		tap_unlock(store->tap);
+	}
+	while (s && is_stream && !same_guid(&s->origin, origin))
+		s = s->next;
+	return s;
+}
+
+static int64_t ended_ns(const struct source *s)
+{
+	return s->user ? ((const struct writer_state *)s->user)->ended_ns : 0;
+}
+
+bool keeper_is_live(const struct source *s)
+{
+	return s && ended_ns(s) == 0;
+}
+
+const struct source *keeper_find(struct store *store, const struct apus_guid *writer)
+{
+	const struct source *found = NULL;
+
+	for (const struct source *s = NULL;
+	     !keeper_is_live(found) && (s = keeper_next(store, writer, s));)
+		if (!found || keeper_is_live(s) || ended_ns(s) > ended_ns(found))
+			found = s;
+	return found;
+}
+
+bool keeper_is_alive(struct store *store, const struct source *s, int64_t wall_ns)
+{
+	struct writer_state *w = s ? s->user : NULL;
+
+	if (!w || w->ended_ns || s->stream.qos.lease_ns == APUS_INFINITE_NS)
+		return keeper_is_live(s);
+	if (wall_ns >= w->alive_wall_ns && w->alive_group != store->groups) {
+		const int64_t left_ns = tap_lease_left(s);
+
+		if (__builtin_add_overflow(wall_now_ns(), left_ns, &w->alive_wall_ns)) {
+			w->alive_wall_ns = 0; /* it is not matched yet */
+			return true;
+		}
+		w->alive_group = left_ns <= 0 ? store->groups : 0;
+	}
+	return wall_ns < w->alive_wall_ns;
+}
+
+/* ---- ownership ---- */
+
+/* The strength of the strongest writer of an origin; INT64_MIN if none is alive. */
+static int64_t strength_of(struct store *store, const struct apus_guid *origin, int64_t wall_ns)
+{
+	int64_t strength = INT64_MIN;
+	bool is_alive = false;
+
+	for (const struct source *s = NULL; (s = keeper_next(store, origin, s));) {
+		if (keeper_is_live(s))
+			raise_to(&strength, s->stream.qos.strength);
+		is_alive |= keeper_is_alive(store, s, wall_ns);
+	}
+	return is_alive ? strength : INT64_MIN;
+}
+
+/* The rule of a live reader (dataplane/rhc/admit.c) that requests the deadline which the owner offers. */
+static bool is_standby(struct store *store, const struct source *s, const struct row *row,
+		       const struct row *latest)
+{
+	const struct apus_guid *owner = &latest->sample.writer;
+	const int64_t now_ns = row->sample.reception_time_ns,
+		      held = strength_of(store, owner, now_ns);
+	int64_t strength = s->stream.qos.strength;
+
+	if (held == INT64_MIN || latest->flags & ROW_RELEASED ||
+	    latest->sample.kind & APUS_UNREGISTER)
+		return false;
+	if (!latest->sample.kind && now_ns - latest->sample.reception_time_ns >=
+					    keeper_find(store, owner)->stream.qos.deadline_ns)
+		return false;
+	if (apus_guid_is_stream(&s->origin))
+		raise_to(&strength, strength_of(store, &s->origin, now_ns));
+	return held != strength ? held > strength : memcmp(owner, &s->origin, sizeof(*owner)) < 0;
+}
+
+/* ---- the latest change ---- */
+
+static void remove_heard(struct heard *h, uint32_t idx)
+{
+	memmove(&h->writers[idx], &h->writers[idx + 1], (--h->count - idx) * sizeof(h->writers[0]));
+}
+
+static void forget_writer(struct heard *h, const struct apus_guid *writer)
+{
+	for (uint32_t i = h->count; i > 0; i--)
+		if (same_guid(&h->writers[i - 1].guid, writer))
+			remove_heard(h, i - 1);
+}
+
+/* Puts the writer of a change first. A writer that has left makes room before a live one, which can
+ * still send its old value to a reader. */
+static void add_heard(struct store *store, struct heard *h, const struct shelf *shelf,
+		      const struct apus_raw_sample *change)
+{
+	/* The writer's last number is the same for many instances, which saves notes in a feed. */
+	const int64_t seq = database_origin(&store->database, shelf, &change->writer).heard_seq;
+
+	forget_writer(h, &change->writer);
+	for (uint32_t i = h->count; i > 0 && h->count == APUS_FEED_HEARD_MAX; i--)
+		if (!keeper_is_live(keeper_find(store, &h->writers[i - 1].guid)))
+			remove_heard(h, i - 1);
+	h->count -= h->count == APUS_FEED_HEARD_MAX;
+	memmove(&h->writers[1], &h->writers[0], h->count++ * sizeof(h->writers[0]));
+	h->writers[0] = (struct apus_sample_identity){change->writer,
+						      seq > change->seq ? seq : change->seq};
+}
+
+static bool has_left_before(struct store *store, const struct apus_guid *writer, int64_t wall_ns)
+{
+	const struct source *s = keeper_find(store, writer);
+
+	return !s || (!keeper_is_live(s) &&
+		      ((const struct writer_state *)s->user)->ended_wall_ns < wall_ns);
+}
+
+/*
+ * A store that starts gets the histories of the live writers in any order, and mixed with new samples.
+ * It was not there to see which value came last, so source times decide. This tells such a history from
+ * the new samples of a writer whose clock is behind.
+ */
+static bool is_old_history(struct store *store, const struct writer_state *w,
+			   const struct apus_raw_sample *change,
+			   const struct apus_raw_sample *latest)
+{
+	const int64_t started_ns = store->started_wall_ns;
+
+	if (change->source_time_ns >= started_ns ||
+	    change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS ||
+	    (!w->known_seq && w->appeared_wall_ns > started_ns + HISTORY_NS))
+		return false;
+	/* The previous run would have heard an older change, unless it ended while it fetched histories. */
+	if (latest->reception_time_ns < started_ns)
+		return latest->reception_time_ns > 0 &&
+		       latest->source_time_ns < latest->reception_time_ns - LATE_NS;
+	if (w->known_seq || latest->source_time_ns < started_ns ||
+	    w->appeared_wall_ns < latest->reception_time_ns)
+		return true;
+	return store->discovered_ns &&
+	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
+}
+
+/* Source times decide only between origins that no store has seen one after the other. */
+static bool is_old_copy(struct database *d, const struct shelf *shelf, const struct row *row,
+			const struct row *latest)
+{
+	const struct origin own = database_origin(d, shelf, &row->sample.writer),
+			    other = database_origin(d, shelf, &latest->sample.writer);
+	const bool is_earlier = own.last_era < other.first_era,
+		   is_later = other.last_era < own.first_era;
+
+	/* A value may have come from a history, long after it was written. */
+	if (row->log && is_earlier != is_later)
+		return is_earlier;
+	return row->sample.source_time_ns < latest->sample.source_time_ns;
+}
+
+/* True if the instance's latest row, which is another origin's, is newer than this one. */
+static bool is_older(struct store *store, const struct source *s, const struct row *row,
+		     const struct row *latest)
+{
+	const struct writer_state *w = s->user;
+
+	if (s->is_of_store)
+		return is_old_copy(&store->database, w->shelf, row, latest);
+	if (row->log || row->sample.source_time_ns >= latest->sample.source_time_ns ||
+	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
+	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
+		return false;
+	return s->stream.qos.destination_order == APUS_BY_SOURCE ||
+	       is_old_history(store, w, &row->sample, &latest->sample);
+}
+
+static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
+{
+	if (row->log == ROW_VALUE && (w->contested_id == 0 || id < w->contested_id))
+		w->contested_id = id;
+}
+
+bool order_row(struct store *store, const struct source *s, struct row *row)
+{
+	const bool is_exclusive = s->stream.qos.ownership == APUS_EXCLUSIVE;
+	struct database *d = &store->database;
+	struct writer_state *w = s->user;
+	const struct row *latest = database_latest(d, w->shelf, row->instance);
+
+	if (!latest)
+		return true;
+	if (same_guid(&latest->sample.writer, &row->sample.writer)) {
+		row->flags |= row->sample.seq > latest->sample.seq ? 0 : ROW_LATE;
+		row->heard = latest->heard;
+		return row->log || !(row->flags & ROW_LATE);
+	}
+	if (is_exclusive && !s->is_of_store && is_standby(store, s, row, latest)) {
+		row_hide(row);
+		return true;
+	}
+	if (!is_older(store, s, row, latest)) {
+		row->heard = latest->heard;
+		forget_writer(&row->heard, &row->sample.writer);
+		add_heard(store, &row->heard, w->shelf, &latest->sample);
+		note_contest(w, row, d->last_id + 1);
+		return true;
+	}
+	row->flags |= ROW_LATE;
+	if (!is_exclusive && !row->log) {
+		row->heard = latest->heard;
+		add_heard(store, &row->heard, w->shelf, &row->sample);
+		database_amend(d, w->shelf, row->instance, &row->heard);
+		note_contest(w, row, latest->id);
+	}
+	return row->log;
+}

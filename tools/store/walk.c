@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The order in which a reader gets rows; see client.h.
+ *
+ * It is the order of their ids, except for logged rows that came late: from a lagging writer of a stream, or
+ * from another store. In front of a row, the walk makes a detour for the lower numbers of the same origin, and
+ * for the origins that precede it. It waits where such rows are about to come.
+ */
+#include "tools/store/client.h"
+
+#include <search.h>
+#include <stdlib.h>
+
+#include "tools/common/session.h"
+#include "tools/store/mirror.h"
+
+/* A best-effort reader cannot slow the feed, so it gets bursts with pauses. */
+#define BURST_ROWS 128
+/* How long a hole waits for a live writer that sends nothing. */
+#define SILENCE_NS (3000 * NS_PER_MS)
+
+struct step {
+	struct client *c;
+	walk_fn *offer;
+	const struct shelf *shelf; /* of the present row */
+	int64_t safe_id;
+	uint32_t rows_left;
+};
+
+bool client_suits(const struct client *c, const struct shelf *shelf)
+{
+	return strcmp(shelf->stream.topic, c->stream.topic) == 0 &&
+	       apus_qos_mismatch(&shelf->stream.qos, &c->requested) == APUS_POLICY_NONE;
+}
+
+/* ---- cursors ---- */
+
+static int compare_guids(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct apus_guid));
+}
+
+int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
+{
+	for (uint32_t i = 0; c->request && i < c->request->count; i++)
+		if (same_guid(&c->request->last[i].guid, origin))
+			return c->request->last[i].seq;
+	return c->repairs ? INT64_MAX : 0;
+}
+
+struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
+{
+	struct cursor **node, *cursor;
+
+	if (c->recent && same_guid(&c->recent->origin, origin))
+		return c->recent;
+	node = tfind(origin, &c->cursors, compare_guids);
+	cursor = node ? *node : malloc(sizeof(*cursor));
+	if (cursor && !node)
+		*cursor = (struct cursor){*origin, walk_requested(c, origin)};
+	if (node || (cursor && tsearch(cursor, &c->cursors, compare_guids)))
+		return c->recent = cursor;
+	free(cursor);
+	c->feed.outbox.buffer.failed = true;
+	return NULL;
+}
+
+void walk_reset(struct client *c, int64_t after_id)
+{
+	tdestroy(c->cursors, free);
+	c->cursors = c->recent = NULL;
+	c->detour = (struct detour){0};
+	c->after_id = after_id;
+}
+
+/* ---- rows by id ---- */
+
+const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *shelf,
+				    int64_t after_id)
+{
+	for (; shelf; shelf = shelf->next)
+		if (shelf->last_id > after_id &&
+		    (shelf == c->shelf ||
+		     (c->resumes && client_suits(c, shelf) &&
+		      strcmp(shelf->stream.type_name, c->shelf->stream.type_name) == 0)))
+			break;
+	return shelf;
+}
+
+static bool take_id(void *id_out, const struct row *row)
+{
+	*(int64_t *)id_out = row->id;
+	return false;
+}
+
+/* The shelf that has the next row, or NULL. No other shelf has a row up to the new *last_id. */
+static const struct shelf *next_shelf(const struct client *c, int64_t after_id, int64_t *last_id)
+{
+	struct database *d = &c->store->database;
+	int64_t first = *last_id + 1, second = first;
+	const struct shelf *found = NULL;
+
+	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, after_id));
+	     shelf = shelf->next) {
+		int64_t id = second;
+
+		database_visit(d, shelf->id, after_id, second, take_id, &id);
+		second = id < first ? first : id;
+		if (id < first) {
+			first = id;
+			found = shelf;
+		}
+	}
+	*last_id = second - 1;
+	return found;
+}
+
+static bool visit(struct step *s, int64_t after_id, int64_t last_id,
+		  bool (*on_row)(void *step, const struct row *row))
+{
+	for (int64_t id = last_id; (s->shelf = next_shelf(s->c, after_id, &id));
+	     after_id = id, id = last_id)
+		if (!database_visit(&s->c->store->database, s->shelf->id, after_id, id, on_row, s))
+			return false;
+	return true;
+}
+
+static bool offer_row(struct step *s, const struct row *row, struct cursor *cursor)
+{
+	if (!s->offer(s->c, s->shelf, row, cursor))
+		return false;
+	if (row->log) {
+		cursor->seq = row->sample.seq;
+		cursor->was_standby = row->flags & ROW_STANDBY;
+	}
+	return true;
+}
+
+static bool has_room(struct step *s)
+{
+	s->rows_left -= s->rows_left > 0;
+	return s->rows_left && s->c->feed.outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* ---- detours ---- */
+
+/* Looks for a span below `end_seq` that has rows which the walk has yet to reach. */
+static bool begin_detour(struct client *c, const struct origin *o, int64_t end_seq)
+{
+	const struct cursor *cursor = walk_cursor(c, &o->guid);
+	struct span span = {.last_seq = cursor ? cursor->seq : INT64_MAX};
+
+	do
+		span = database_span_above(&c->store->database, o, span.last_seq);
+	while (span.first_seq && span.last_seq < end_seq && span.last_id <= c->after_id);
+	if (!span.first_seq || span.last_seq >= end_seq)
+		return false;
+	raise_to(&span.first_id, c->after_id + 1);
+	c->detour = (struct detour){o->guid, span};
+	return true;
+}
+
+static bool is_sent(void *client, const struct origin *earlier)
+{
+	return !begin_detour(client, earlier, INT64_MAX);
+}
+
+static bool on_detour(void *step, const struct row *row)
+{
+	struct step *s = step;
+	struct detour *t = &s->c->detour;
+	struct cursor *cursor = walk_cursor(s->c, &t->origin);
+
+	if (!cursor || (row->log && same_guid(&row->sample.writer, &t->origin) &&
+			row->sample.seq > cursor->seq && row->sample.seq <= t->span.last_seq &&
+			!offer_row(s, row, cursor)))
+		return false;
+	t->span.first_id = row->id + 1;
+	return has_room(s);
+}
+
+static bool finish_detour(struct step *s)
+{
+	struct detour *t = &s->c->detour;
+	struct cursor *cursor = walk_cursor(s->c, &t->origin);
+
+	if (!cursor || !visit(s, t->span.first_id - 1, t->span.last_id, on_detour))
+		return false;
+	raise_to(&cursor->seq, t->span.last_seq);
+	t->span.first_seq = 0;
+	return true;
+}
+
+/* ---- the walk ---- */
+
+/* True if a live writer of a stream has yet to reach the hole in front of a row. */
+static bool may_be_filled(struct store *store, const struct row *row, const struct cursor *cursor)
+{
+	for (const struct source *s = NULL; (s = keeper_next(store, &cursor->origin, s));) {
+		const struct writer_state *w = s->user;
+		int64_t since_ns = row->sample.reception_time_ns;
+
+		if (!w || w->conflict || w->last.seq > cursor->seq ||
+		    !keeper_is_alive(store, s, wall_now_ns()))
+			continue;
+		raise_to(&since_ns, w->heard_wall_ns);
+		if (llabs(wall_now_ns() - since_ns) < SILENCE_NS)
+			return true;
+	}
+	return false;
+}
+
+static bool is_next(struct step *s, const struct row *row, struct cursor *cursor)
+{
+	const bool jumps = row->sample.seq - 1 > cursor->seq;
+	struct client *c = s->c;
+	struct origin o;
+
+	c->is_held = row->id > s->safe_id;
+	if (c->is_held || (cursor->has_begun && !jumps))
+		return !c->is_held;
+	o = database_origin(&c->store->database, s->shelf, &cursor->origin);
+	if (!cursor->has_begun)
+		database_visit_earlier(&c->store->database, &o, row->id, is_sent, c);
+	cursor->has_begun = !c->detour.span.first_seq;
+	if (!cursor->has_begun || (jumps && begin_detour(c, &o, row->sample.seq)))
+		return false;
+	c->is_held = jumps && apus_guid_is_stream(&o.guid) && may_be_filled(c->store, row, cursor);
+	return !c->is_held;
+}
+
+static bool on_row(void *step, const struct row *row)
+{
+	struct step *s = step;
+	struct cursor *cursor = walk_cursor(s->c, &row->sample.writer);
+
+	if (!cursor || (row->sample.seq > cursor->seq &&
+			((row->log && !is_next(s, row, cursor)) || !offer_row(s, row, cursor))))
+		return false;
+	s->c->after_id = row->id;
+	return has_room(s);
+}
+
+bool walk_step(struct client *c, int64_t last_id, walk_fn *offer)
+{
+	const bool is_paced = c->feed.writer && c->requested.reliability != APUS_RELIABLE;
+	struct step s = {c, offer, .rows_left = is_paced ? BURST_ROWS : STEP_ROWS};
+
+	s.safe_id = session_now_ns() < c->store->mature_ns
+			    ? 0
+			    : mirror_safe_id(c->store, c->stream.topic);
+	c->is_held = false;
+	do {
+		if (c->detour.span.first_seq && !finish_detour(&s))
+			return false;
+		if (visit(&s, c->after_id, last_id, on_row)) {
+			c->is_held = c->resumes && s.safe_id != INT64_MAX;
+			return !c->is_held;
+		}
+	} while (c->detour.span.first_seq && has_room(&s));
+	return false;
+}
