@@ -20,7 +20,6 @@ sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
 sim_wraps = []
 foreach name : [
   '__pthread_register_cancel', '__pthread_unregister_cancel', 'apus_lock_wait', 'apus_quick_clock_sync',
-  'apus_wire_participant_decode',
   'bind', 'clock_gettime', 'clock_nanosleep', 'close', 'connect', 'epoll_create1', 'epoll_ctl', 'epoll_wait',
   'eventfd', 'eventfd_read', 'eventfd_write', 'fcntl64', 'freeifaddrs', 'getaddrinfo', 'getifaddrs', 'getpid',
   'getrandom', 'getsockname', 'getsockopt', 'if_nametoindex', 'ioctl', 'key_create', 'nanosleep', 'poll',
@@ -38,10 +37,12 @@ endforeach
 # The users of udp/calls.h make their system calls inline. These copies replace them in the archive.
 sim_socket_users = files('../../dataplane/io/udp/send.c',
   '../../dataplane/io/udp/socket.c')
+sim_kernel = files('kernel/files.c', 'kernel/nat.c', 'kernel/network.c', 'kernel/queue.c', 'kernel/sched.c',
+  'kernel/sockets.c', 'kernel/tcp.c', 'kernel/threads.c')
 sim = executable('sim', 'security/cipher.c', 'packets.c', 'security/unseal.c', 'world_virtual.c', sim_socket_users,
-  'vendor.c', 'kernel/files.c', 'kernel/nat.c', 'kernel/network.c', 'kernel/queue.c', 'kernel/tcp.c',
-  'kernel/sched.c', 'kernel/sockets.c', 'kernel/threads.c',
-  c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes, link_args: sim_wraps + ['-Wl,-z,now', '-lm'])
+  'vendor.c', sim_kernel,
+  c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes,
+  link_args: sim_wraps + ['-Wl,--wrap=apus_wire_participant_decode', '-Wl,-z,now', '-lm'])
 sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: sim_scenes)
 
 sim_is_slow = get_option('b_sanitize') != 'none'
@@ -56,3 +57,4 @@ endif
 foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-1000', '1001-2000', '2001-3000']
   test('sim-seeds-' + seeds, sim, args: ['--seed', seeds], suite: ['unit', 'slow'], timeout: 900)
 endforeach
+subdir('failover')

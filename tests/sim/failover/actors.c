@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The processes of the model; see model.h. */
+#include "tests/sim/failover/model.h"
+
+#include "tools/store/store.h"
+
+#include <stdio.h>
+
+static void must(const struct actor *a, int64_t rc)
+{
+	if (rc < 0)
+		fail(a, "%s", apus_last_error((int)rc));
+}
+
+static struct apus_participant *join(const struct actor *a, const char *store_tag)
+{
+	static const char *const settings[][2] = {
+		{"transport", "socket"},      {"shm", "off"},
+		{"stats.socket", "off"},      {"lease", "3s"},
+		{"announce.period", "700ms"}, {"writer.linger", "0ns"}};
+	struct apus_config *config = apus_config_create();
+	struct apus_participant *p = NULL;
+
+	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++)
+		must(a, apus_config_set(config, settings[i][0], settings[i][1], NULL, 0));
+	if (store_tag) {
+		apus_config_set(config, "participant.name", APUS_STORE_NAME, NULL, 0);
+		apus_config_set(config, "participant.user_data", store_tag, NULL, 0);
+	}
+	must(a, apus_participant_create(config, &p, NULL, 0));
+	apus_config_destroy(config);
+	return p;
+}
+
+static void complete_qos(struct apus_qos *qos)
+{
+	qos->reliability = APUS_RELIABLE;
+	qos->durability = APUS_PERSISTENT;
+	qos->history = APUS_KEEP_ALL;
+	qos->ownership = model.is_exclusive ? APUS_EXCLUSIVE : APUS_SHARED;
+}
+
+static void await_tap(struct tap *tap, int64_t until_ns)
+{
+	const int64_t ns = MAX(MIN(until_ns - sim_now, SECOND - 1), 0);
+
+	ppoll(&(struct pollfd){tap_fd(tap), POLLIN}, 1, &(struct timespec){0, ns}, NULL);
+}
+
+/* ---- stores ---- */
+
+static void *run_store(void *actor)
+{
+	struct actor *a = actor;
+	struct store *store = allocate(sizeof(*store));
+	char tag[STORE_TAG_BYTES];
+
+	store->catalog = allocate(sizeof(*store->catalog));
+	if (!database_open(&store->database, a->path, store->catalog))
+		fail(a, "cannot open %s", a->path);
+	a->store = store;
+	store->database.retention = (struct retention){APUS_INFINITE_NS, 86400 * SECOND};
+	database_skip_syncs(&store->database);
+	store_file_tag(store, tag);
+	store->participant = join(a, tag);
+	must(a, -store_start(store, 0, false));
+	while (!store->database.failed) {
+		await_tap(store->tap, store_poll(store));
+		sim_spend(draw(2 * MS)); /* a sync */
+	}
+	fail(a, "has failed");
+}
+
+/* ---- gateways ---- */
+
+/* A writer of a stream goes on from the stores' number, replays all, or joins at the present order. */
+static int first_order(const struct actor *a, struct apus_writer *w)
+{
+	const int64_t how = a->starts == 1 && now() < OPENING_NS ? 0 : draw(4);
+	int64_t stored;
+	int confirmed = ORDERS;
+
+	if (!model.is_stream || how == 1)
+		return model.written + 1;
+	if (how == 0)
+		return 1;
+	while (confirmed && !model.confirmed_ns[confirmed])
+		confirmed--;
+	/* One more store must answer where one may have lost its disk. */
+	stored = apus_writer_stored_number(
+		w, (uint32_t)MIN(model.stores - model.quorum + 2, model.stores), 60 * SECOND);
+	must(a, stored);
+	if (stored < confirmed || stored > model.written)
+		fail(a, "is told %jd, with %d confirmed and %d written", stored, confirmed,
+		     model.written);
+	return (int)stored + 1;
+}
+
+static void write_order(const struct actor *a, struct apus_writer *w, int order)
+{
+	/* Some instances are rare, so a short history has holes. */
+	const struct apus_shape sample = {{order % 23 ? 'A' : 'B'}, order, order % 3};
+	const struct apus_write_options options = {
+		.has_source_time = true,
+		.source_time_ns =
+			sim_now + WALL_OFFSET_NS - a->starts * (a->lag_ns ? 60 * SECOND : 0)};
+	int64_t rc;
+
+	model.written = MAX(model.written, order);
+	while ((rc = apus_write_with(w, &sample, &options)) == APUS_ETIMEDOUT)
+		continue;
+	must(a, rc);
+	trace(a, "writes %d", order);
+}
+
+static bool confirm(const struct actor *a, struct apus_writer *w, int first, int last,
+		    int64_t timeout_ns)
+{
+	const int rc = apus_writer_wait_stored(w, timeout_ns);
+
+	if (rc == 0)
+		ledger_confirm(first, last);
+	else if (rc != APUS_ETIMEDOUT && rc != APUS_ELOST && rc != APUS_ENOENT)
+		must(a, rc);
+	return rc == 0;
+}
+
+static void *run_gateway(void *actor)
+{
+	struct actor *a = actor;
+	struct apus_qos qos;
+	const struct apus_writer_options options = {sizeof(options),
+						    "Orders",
+						    &apus_shape_type,
+						    .qos = &qos,
+						    .stores = (uint32_t)model.quorum,
+						    .waits_for_stores_only =
+							    model.waits_for_stores_only,
+						    .stream = model.is_stream ? "day" : NULL};
+	struct apus_writer *w;
+	int first;
+
+	apus_qos_writer_default(&qos);
+	complete_qos(&qos);
+	qos.strength = model.is_exclusive ? ACTORS_MAX - a->idx : 0;
+	qos.max_samples = qos.max_samples_per_instance = (uint32_t)model.history;
+	qos.max_blocking_ns = SECOND;
+	must(a, apus_writer_new(join(a, NULL), &options, &w));
+	first = first_order(a, w);
+	if (model.is_stream)
+		must(a, apus_writer_set_next_number(w, first));
+	for (int order = first; order <= ORDERS; order++) {
+		/* Orders come in bursts of three. */
+		pause_for(OPENING_NS + (order - 1) / 3 * ORDER_NS * 3 + a->lag_ns - now());
+		write_order(a, w, order);
+		if (order % 3 == 0)
+			confirm(a, w, first, order, 20 * MS);
+	}
+	while (!confirm(a, w, first, ORDERS, SECOND))
+		pause_for(100 * MS);
+	a->is_done = true;
+	return NULL;
+}
+
+/* ---- readers ---- */
+
+/* The order and the position behind it are saved in one step, which no kill can split. */
+static void take_all(struct actor *a, struct apus_reader *r)
+{
+	char position[sizeof(a->position)] = "";
+	struct apus_sample_info info;
+	struct apus_lost_status lost;
+	struct apus_shape sample;
+
+	for (bool has_more = true; has_more;) {
+		has_more = apus_take_next(r, &sample, &info, NULL) == 1;
+		if (a->role == RESUMER && has_more)
+			must(a, apus_reader_position(r, position, sizeof(position)));
+		must(a, apus_reader_lost_status(r, NULL, &lost));
+		a->has_reported |= lost.total > 0;
+		if (!has_more || !info.valid_data)
+			continue;
+		memcpy(a->position, position, sizeof(position));
+		ledger_deliver(a, sample.x);
+	}
+}
+
+static void *run_reader(void *actor)
+{
+	struct actor *a = actor;
+	const struct apus_start start = {a->position};
+	struct apus_qos qos;
+	const struct apus_reader_options options = {sizeof(options),
+						    "Orders",
+						    &apus_shape_type,
+						    .qos = &qos,
+						    .filter_expression =
+							    model.is_filtered ? "y <> 1" : NULL,
+						    .resume = a->role == RESUMER ? &start : NULL};
+	const bool is_slow = draw(4) == 0;
+	struct apus_reader *r;
+
+	apus_qos_reader_default(&qos);
+	complete_qos(&qos);
+	if (a->role == LISTENER && a->starts == 1 && draw(2))
+		qos.durability = APUS_VOLATILE;
+	a->is_volatile = qos.durability == APUS_VOLATILE;
+	qos.max_samples = qos.max_samples_per_instance = is_slow ? 4 : 0;
+	must(a, apus_reader_new(join(a, NULL), &options, &r));
+	for (;;) {
+		apus_reader_wait(r, SECOND);
+		pause_for(is_slow ? draw(500 * MS) : 0);
+		take_all(a, r);
+	}
+	return NULL;
+}
+
+static bool follows_all(void *actor, const struct apus_graph_event *event)
+{
+	return true;
+}
+
+static void on_source(void *actor, struct source *source)
+{
+}
+
+static void record(void *actor, struct source *source, const struct apus_raw_sample *sample)
+{
+	int32_t order;
+
+	/* `x` follows the header and a string of one letter. */
+	memcpy(&order, (const char *)sample->payload + 12, sizeof(order));
+	ledger_deliver(actor, order);
+}
+
+static void *run_recorder(void *actor)
+{
+	struct actor *a = actor;
+	const struct tap_options options = {allocate(sizeof(struct catalog)),
+					    .max_durability = APUS_TRANSIENT_LOCAL,
+					    .type_wait_ns = 3 * SECOND, .may_delay = true};
+	const struct tap_handler handler = {follows_all, NULL, record, NULL, on_source, a};
+	struct tap *tap;
+
+	must(a, -tap_create(join(a, NULL), &options, &handler, &tap));
+	for (;;) {
+		tap_poll(tap);
+		a->has_reported |= tap_losses(tap, NULL).reader.lost > 0;
+		await_tap(tap, NEVER);
+	}
+	return NULL;
+}
+
+/* ---- life ---- */
+
+void actor_start(struct actor *a)
+{
+	static void *(*const mains[])(void *) = {run_store, run_gateway, run_reader, run_reader,
+						 run_recorder};
+	static int process_count;
+
+	trace(a, "starts");
+	if (a->role > RESUMER)
+		ledger_forget(a);
+	a->starts++;
+	a->is_done = false;
+	a->process = allocate(sizeof(*a->process));
+	*a->process = (struct process){process_count++, a->idx};
+	sim_spawn(a->process, mains[a->role], a);
+}
+
+/* Closing the file rolls an open transaction back, as the next start after a kill would. */
+void actor_kill(struct actor *a)
+{
+	trace(a, "is killed");
+	a->process->is_dead = a->process->is_frozen = true;
+	a->process = NULL;
+	pause_for(MS);
+	if (a->store)
+		database_close(&a->store->database);
+	a->store = NULL;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Draws the faults of a seed, and plays each in a thread of its own; see model.h. */
+#include "tests/sim/failover/model.h"
+#include "tests/sim/kernel/network.h"
+
+#include "tools/store/database.h"
+
+#include <stdio.h>
+
+static int running;
+static bool has_lost_disk;
+
+/* Shorter than a repair, than the reader's patience, and than the lease, or longer. */
+static int64_t draw_duration(void)
+{
+	static const int64_t bounds[] = {20 * MS, 500 * MS, 2500 * MS, 5 * SECOND};
+
+	return draw(bounds[draw(4)]);
+}
+
+static void freeze(struct actor *a)
+{
+	trace(a, "freezes");
+	a->well_ns = NEVER;
+	a->process->is_frozen = true;
+	pause_for(draw_duration());
+	trace(a, "thaws");
+	sim_thaw(a->process);
+	a->well_ns = now();
+}
+
+/* With a quorum of two, one store may come back with an empty disk or an old backup. */
+static void restart(struct actor *a)
+{
+	const bool loses_disk = a->store && model.quorum > 1 && !has_lost_disk && draw(2);
+	char path[sizeof(a->path)];
+
+	has_lost_disk |= loses_disk;
+	snprintf(path, sizeof(path), "%s/other.db", model.directory);
+	if (loses_disk && draw(2)) {
+		if (database_back_up(a->path, path) != 0)
+			fail(a, "has no backup");
+		trace(a, "is backed up");
+		pause_for(draw(2 * SECOND));
+	}
+	a->well_ns = NEVER;
+	actor_kill(a);
+	if (loses_disk) {
+		trace(a, "loses its disk");
+		memcpy(a->path, path, sizeof(path));
+	}
+	pause_for(draw_duration());
+	actor_start(a);
+	a->well_ns = now();
+}
+
+static void set_partition(struct actor *a, int64_t others, int64_t directions, int step)
+{
+	EACH_ACTOR (b) {
+		uint8_t *in = &sim_network.hosts[a->idx].ports[0].outages[b->idx],
+			*out = &sim_network.hosts[b->idx].ports[0].outages[a->idx];
+
+		if (b == a || !(others >> b->idx & 1))
+			continue;
+		*in += directions & 1 ? step : 0;
+		*out += directions & 2 ? step : 0;
+		a->linked_ns[b->idx] = b->linked_ns[a->idx] = *in || *out ? NEVER : now();
+	}
+}
+
+static void partition(struct actor *a)
+{
+	const int64_t all = (1 << model.count) - 1, others = draw(2) ? all : draw(all);
+	const int64_t directions = draw(2) ? 3 : 1 + draw(2);
+
+	trace(a, "is cut from hosts %#jx in directions %jd", others, directions);
+	set_partition(a, others, directions, 1);
+	pause_for(draw_duration());
+	trace(a, "is connected again");
+	set_partition(a, others, directions, -1);
+}
+
+/* Half of the faults strike within a burst of orders. */
+static void *play_fault(void *unused)
+{
+	static void (*const kinds[])(struct actor *) = {restart, restart, freeze, partition};
+	const int64_t role = draw(3);
+	struct actor *a;
+
+	do
+		a = &model.actors[draw(model.count)];
+	while (MIN(a->role, RESUMER) != role);
+	pause_for(OPENING_NS + draw(ORDERS / 3) * 3 * ORDER_NS +
+		  draw(draw(2) ? 2 * MS : 3 * ORDER_NS));
+	if (!a->is_busy && a->process) {
+		a->is_busy = true;
+		totals->faults++;
+		kinds[draw(4)](a);
+		a->is_busy = false;
+	}
+	running--;
+	return NULL;
+}
+
+static void *start_late(void *actor)
+{
+	struct actor *a = actor;
+
+	a->well_ns = NEVER;
+	pause_for(OPENING_NS + draw(ORDERS * ORDER_NS));
+	actor_start(a);
+	a->well_ns = now();
+	running--;
+	return NULL;
+}
+
+void faults_play(void)
+{
+	EACH_ACTOR (a) {
+		const bool is_late = draw(5) == 0;
+
+		a->well_ns = -NEVER;
+		EACH_ACTOR (b)
+			a->linked_ns[b->idx] = -NEVER;
+		running += is_late;
+		if (is_late)
+			sim_spawn(sim_self->process, start_late, a);
+		else
+			actor_start(a);
+	}
+	for (int64_t left = 2 + draw(6); left > 0; left--, running++)
+		sim_spawn(sim_self->process, play_fault, NULL);
+	while (running)
+		pause_for(100 * MS);
+}

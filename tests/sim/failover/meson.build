@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+# The model of failover, with the objects of `apus store` and of the recorder's tap.
+failover_tools = apus.extract_objects(store_sources, 'common/display.c', 'common/session.c', 'common/terminal.c',
+  tap_sources)
+sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'main.c', '../common.c',
+  objects: [failover_tools, sim.extract_objects(sim_kernel, sim_socket_users)], c_args: '-Wno-unused-parameter',
+  dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_internal_dep], link_with: [json_lib, words_lib, ros_lib],
+  link_args: sim_wraps + ['-Wl,-z,now', '-lm'])
+test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-300', suite: ['unit', 'slow'], timeout: 900)

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A seeded model of failover, on the simulator's kernel and with the real store and the recorder's tap.
+ *
+ * Gateways publish numbered orders: as redundant writers of one stream, or as successive runs of a plain
+ * writer. faults.c kills, freezes, partitions and restarts every kind of actor, and replaces disks. ledger.c
+ * checks that each confirmed order reaches each reader once and in order.
+ */
+#ifndef APUS_TESTS_SIM_FAILOVER_MODEL_H
+#define APUS_TESTS_SIM_FAILOVER_MODEL_H
+
+#include "tests/sim/kernel/sched.h"
+
+#include <apus/apus.h>
+
+#define ACTORS_MAX 12
+#define ORDERS     60
+#define ORDER_NS   (100 * MS)
+/** The first order is due then, and the faults begin. */
+#define OPENING_NS (1200 * MS)
+
+enum role { STORE, GATEWAY, RESUMER, LISTENER, RECORDER };
+
+/** A host, whose process may be started many times. */
+struct actor {
+	enum role role;
+	int idx, starts;
+	struct process *process; /* NULL: it is down */
+	bool is_busy;            /* with a fault */
+	int64_t well_ns;         /* since when it has been running */
+	int64_t linked_ns
+		[ACTORS_MAX]; /* since when no partition has kept it from each other host */
+
+	struct store *store;
+	char path[256];
+
+	/* A gateway. With a lag, each of its runs also has a clock that is a minute further behind. */
+	int64_t lag_ns;
+	bool is_done; /* all its orders are confirmed */
+
+	/* A reader. */
+	char position[4096];
+	int last; /* the highest order that it has had */
+	bool has[ORDERS + 1], is_excused[ORDERS + 1];
+	bool has_reported; /* a loss */
+	bool has_skipped, is_volatile;
+};
+
+extern struct model {
+	uint64_t random;
+	const char *directory;
+	bool is_verbose;
+	int64_t zero_ns;
+	bool is_stream, is_exclusive, is_filtered, waits_for_stores_only;
+	int stores, quorum, history;
+	int count;
+	struct actor actors[ACTORS_MAX];
+	int written;                      /* the highest order so far */
+	int64_t confirmed_ns[ORDERS + 1]; /* 0: not confirmed */
+} model;
+
+#define EACH_ACTOR(a) for (struct actor *a = model.actors; a < model.actors + model.count; a++)
+
+/** What the seeds of one command add up. */
+struct totals {
+	long faults, confirmed, delivered, excused;
+};
+extern struct totals *totals;
+
+static inline int64_t now(void)
+{
+	return sim_now - model.zero_ns;
+}
+
+static inline int64_t draw(int64_t bound)
+{
+	return random_below(&model.random, bound);
+}
+
+static inline void pause_for(int64_t ns)
+{
+	for (const int64_t end_ns = sim_now + ns; sim_now < end_ns;)
+		sim_sleep(NULL, end_ns);
+}
+
+/** Prints a line with --log. */
+__attribute__((format(printf, 2, 3))) void trace(const struct actor *a, const char *format, ...);
+/** Ends the seed. */
+__attribute__((noreturn, format(printf, 2, 3))) void fail(const struct actor *a, const char *format,
+							  ...);
+
+/* actors.c */
+void actor_start(struct actor *a);
+void actor_kill(struct actor *a);
+
+/** faults.c: returns when all faults have ended. */
+void faults_play(void);
+
+/* ledger.c */
+void ledger_confirm(int first, int last);
+void ledger_deliver(struct actor *reader, int order);
+/** A reader that does not resume starts anew. */
+void ledger_forget(struct actor *reader);
+/** True if all readers have what they are owed. With `is_final` anything else fails. */
+bool ledger_is_settled(bool is_final);
+
+#endif
