@@ -174,6 +174,8 @@ if have_idl
   endforeach
   routes_programs += executable('wire_cost', 'wire/cost.c', apus_idl.process('wire/cost.idl'),
     link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, threads])
+  test('bench_failover', executable('failover', 'failover/failover.c', link_with: e2e_lib, include_directories: root,
+    dependencies: apus_dep), args: ['udp', 'kill', 'stream'], suite: 'bench')
   test('bench_stalls', stalls, args: ['shm', '2000', '1'], suite: 'bench')
   test('bench_cache_size', cache_size, args: ['shm', '50'], suite: 'bench')
 endif
