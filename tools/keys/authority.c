@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keys, certificates, signatures and revocation lists, from OpenSSL; see authority.h. */
+/* Keys, certificates and signatures, from OpenSSL; see authority.h. */
 #include "tools/keys/authority.h"
 
 #include "tools/common/terminal.h"
@@ -11,103 +11,95 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#define CA_CERT "public/identity_ca.cert.pem"
-#define CA_KEY  "private/identity_ca.key.pem"
+#define STRENGTH_BITS 112
 
-_Noreturn void give_up(const char *action, const char *path)
+const struct role_files role_files[ROLES] = {
+	{"public/identity_ca.cert.pem", "private/identity_ca.key.pem",
+	 "private/previous_identity_ca.key.pem"},
+	{"public/permissions_ca.cert.pem", "private/permissions_ca.key.pem",
+	 "private/previous_permissions_ca.key.pem"}};
+
+struct authority authority_load(enum role role, bool is_previous)
 {
-	const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+	const struct role_files *files = &role_files[role];
+	const char *key_path = is_previous ? files->previous_key : files->key;
+	STACK_OF(X509) *all = load_certificates(files->certificates);
+	struct authority ca = {NULL, load_key(key_path)};
 
-	exit(complain_failed("cannot %s %s: %s", action, path, reason ? reason : strerror(errno)));
+	for (int i = sk_X509_num(all); !ca.certificate && i-- > 0;)
+		if (X509_check_private_key(sk_X509_value(all, i), ca.key) == 1)
+			ca.certificate = sk_X509_delete(all, i);
+	sk_X509_pop_free(all, X509_free);
+	ERR_clear_error();
+	if (!ca.certificate)
+		exit(complain_failed("%s has no certificate for %s", files->certificates,
+				     key_path));
+	return ca;
 }
 
-struct path path_in(const char *folder, const char *name)
+void authority_free(struct authority *ca)
 {
-	struct path path;
-
-	if (snprintf(path.text, sizeof(path.text), "%s/%s", folder, name) >= PATH_MAX)
-		exit(complain_failed("%s: the path is too long", folder));
-	return path;
+	X509_free(ca->certificate);
+	EVP_PKEY_free(ca->key);
 }
 
-static FILE *open_file(const char *path)
+bool has_issued(const struct authority *ca, X509 *certificate)
 {
-	FILE *file = fopen(path, "re");
+	const bool has = X509_NAME_cmp(X509_get_issuer_name(certificate),
+				       X509_get_subject_name(ca->certificate)) == 0 &&
+			 X509_verify(certificate, ca->key) == 1;
 
-	if (!file)
-		give_up("read", path);
-	return file;
+	ERR_clear_error();
+	return has;
 }
 
-char *load_text(const char *path)
+EVP_PKEY *try_key(const char *path)
+{
+	BIO *in = BIO_new_file(path, "r");
+	EVP_PKEY *key = in ? PEM_read_bio_PrivateKey(in, NULL, NULL, (char[]){""}) : NULL;
+
+	BIO_free(in);
+	ERR_clear_error();
+	return key;
+}
+
+/* The CA chooses the subject, so the request has none. */
+void print_request(const char *key_path)
+{
+	EVP_PKEY *key = load_key(key_path);
+	X509_REQ *request = X509_REQ_new();
+
+	if (!request || !X509_REQ_set_pubkey(request, key) ||
+	    !X509_REQ_sign(request, key, EVP_sha256()) || !PEM_write_X509_REQ(stdout, request) ||
+	    fflush(stdout) != 0)
+		give_up("write a request for", key_path);
+	X509_REQ_free(request);
+	EVP_PKEY_free(key);
+}
+
+EVP_PKEY *read_request(const char *path)
 {
 	FILE *file = open_file(path);
-	char *text = NULL;
+	X509_REQ *request = PEM_read_X509_REQ(file, NULL, NULL, NULL);
+	EVP_PKEY *key = request ? X509_REQ_get_pubkey(request) : NULL;
+	int digest = NID_undef;
 
-	errno = ENODATA;
-	if (getdelim(&text, &(size_t){0}, '\0', file) < 0)
-		give_up("read", path);
 	fclose(file);
-	return text;
-}
-
-/* Replaces a file in one step, because running programs read it. Frees `contents`. */
-static void store(const char *path, BIO *contents, mode_t mode)
-{
-	char name[] = ".new-XXXXXX", *at;
-	const long bytes = BIO_get_mem_data(contents, &at);
-	const int fd = mkstemp(name);
-
-	if (fd < 0)
-		give_up("write", path);
-	if (write(fd, at, (size_t)bytes) != bytes || fchmod(fd, mode) != 0 || close(fd) != 0 ||
-	    rename(name, path) != 0) {
-		unlink(name);
-		give_up("write", path);
-	}
-	BIO_free(contents);
-}
-
-void store_text(const char *path, const char *text)
-{
-	BIO *contents = BIO_new_mem_buf(text, -1);
-
-	if (!contents)
-		give_up("write", path);
-	store(path, contents, 0644);
-}
-
-static void *loaded(void *object, FILE *file, const char *path)
-{
-	if (!object)
-		give_up("parse", path);
-	fclose(file);
-	return object;
-}
-
-static X509 *load_certificate(const char *path)
-{
-	FILE *file = open_file(path);
-
-	return loaded(PEM_read_X509(file, NULL, NULL, NULL), file, path);
-}
-
-static EVP_PKEY *load_key(const char *path)
-{
-	FILE *file = open_file(path);
-
-	return loaded(PEM_read_PrivateKey(file, NULL, NULL, NULL), file, path);
-}
-
-static X509_CRL *load_list(void)
-{
-	FILE *file = access(CRL_FILE, F_OK) == 0 ? open_file(CRL_FILE) : NULL;
-
-	return file ? loaded(PEM_read_X509_CRL(file, NULL, NULL, NULL), file, CRL_FILE)
-		    : X509_CRL_new();
+	if (!key || X509_REQ_verify(request, key) != 1)
+		exit(complain_failed(
+			"%s is no valid signing request; make one with `apus keys request` or `openssl req`",
+			path));
+	(void)OBJ_find_sigid_algs(X509_REQ_get_signature_nid(request), &digest, NULL);
+	if (!(EVP_PKEY_is_a(key, "EC") || EVP_PKEY_is_a(key, "RSA")) ||
+	    EVP_PKEY_get_security_bits(key) < STRENGTH_BITS ||
+	    (digest != NID_undef &&
+	     8 * EVP_MD_get_size(EVP_get_digestbynid(digest)) < 2 * STRENGTH_BITS))
+		exit(complain_failed(
+			"%s has a weak or unsupported algorithm; use SHA-256, and P-256 or RSA with 2,048 bits",
+			path));
+	X509_REQ_free(request);
+	return key;
 }
 
 void create_key(const char *path, bool is_rsa)
@@ -131,28 +123,47 @@ static bool set_subject(X509 *c, const char *name, bool is_ca)
 	       X509_add1_ext_i2d(c, NID_basic_constraints, &constraints, true, 0) == 1;
 }
 
-/* A certificate starts a day early, for clocks that are behind. */
-void certify(const char *path, const char *key_path, const char *name, time_t end, bool is_ca)
+/* These identifiers would name the earlier key and CA. */
+static void drop_key_ids(X509 *c)
 {
-	X509 *c = name ? X509_new() : load_certificate(path),
-	     *ca = is_ca ? NULL : load_certificate(CA_CERT);
-	EVP_PKEY *key = load_key(key_path), *ca_key = load_key(is_ca ? key_path : CA_KEY);
+	X509_EXTENSION_free(
+		X509_delete_ext(c, X509_get_ext_by_NID(c, NID_subject_key_identifier, -1)));
+	X509_EXTENSION_free(
+		X509_delete_ext(c, X509_get_ext_by_NID(c, NID_authority_key_identifier, -1)));
+}
+
+/* A certificate starts a day early, for clocks that are behind. A subordinate CA follows it. */
+void certify_key(const char *path, EVP_PKEY *key, const char *name, time_t end, bool is_ca)
+{
+	X509 *c = name ? X509_new() : load_certificate(path);
+	struct authority ca =
+		is_ca ? (struct authority){NULL} : authority_load(FOR_IDENTITY, false);
 	BIO *out = BIO_new(BIO_s_mem());
 	uint64_t serial;
 
+	if (!name)
+		drop_key_ids(c);
 	if (!c || !out || (name && !set_subject(c, name, is_ca)) ||
 	    RAND_bytes((uint8_t *)&serial, sizeof(serial)) != 1 ||
 	    !ASN1_INTEGER_set_uint64(X509_get_serialNumber(c), serial | 1) ||
-	    !X509_set_issuer_name(c, X509_get_subject_name(ca ? ca : c)) ||
+	    !X509_set_issuer_name(c, X509_get_subject_name(is_ca ? c : ca.certificate)) ||
 	    !ASN1_TIME_set(X509_getm_notBefore(c), time(NULL) - DAY_SECONDS) ||
-	    !ASN1_TIME_set(X509_getm_notAfter(c), end) || !X509_set_pubkey(c, key) ||
-	    !X509_sign(c, ca_key, EVP_sha256()) || !PEM_write_bio_X509(out, c))
+	    !ASN1_TIME_set(X509_getm_notAfter(c), end) || (key && !X509_set_pubkey(c, key)) ||
+	    !X509_sign(c, is_ca ? key : ca.key, EVP_sha256()) || !PEM_write_bio_X509(out, c) ||
+	    (!is_ca && X509_self_signed(ca.certificate, false) != 1 &&
+	     !PEM_write_bio_X509(out, ca.certificate)))
 		give_up("create", path);
 	store(path, out, 0644);
 	X509_free(c);
-	X509_free(ca);
+	authority_free(&ca);
+}
+
+void certify(const char *path, const char *key_path, const char *name, time_t end, bool is_ca)
+{
+	EVP_PKEY *key = load_key(key_path);
+
+	certify_key(path, key, name, end, is_ca);
 	EVP_PKEY_free(key);
-	EVP_PKEY_free(ca_key);
 }
 
 /* Newer versions of Expat deprecate XML_GetCurrentLineNumber(), and older ones lack its successor. */
@@ -184,61 +195,38 @@ static FILE *open_document(const char *path)
 void sign_document(const char *xml_path, const char *signed_path)
 {
 	const int flags = PKCS7_DETACHED | PKCS7_TEXT | PKCS7_STREAM | PKCS7_NOSMIMECAP;
-	X509 *ca = load_certificate("public/permissions_ca.cert.pem");
-	EVP_PKEY *key = load_key("private/permissions_ca.key.pem");
+	struct authority ca = authority_load(FOR_PERMISSIONS, false);
 	BIO *in = BIO_new_fp(open_document(xml_path), BIO_CLOSE), *out = BIO_new(BIO_s_mem());
-	PKCS7 *signature = in ? PKCS7_sign(ca, key, NULL, in, flags) : NULL;
+	PKCS7 *signature = in ? PKCS7_sign(ca.certificate, ca.key, NULL, in, flags) : NULL;
 
 	if (!signature || !out || !SMIME_write_PKCS7(out, signature, in, flags))
 		give_up("sign", xml_path);
 	store(signed_path, out, 0644);
 	PKCS7_free(signature);
 	BIO_free(in);
-	EVP_PKEY_free(key);
-	X509_free(ca);
+	authority_free(&ca);
 }
 
-void revoke_certificates(const char *path)
+char *read_document(const char *path, X509 *signer)
 {
-	ASN1_TIME *date = ASN1_TIME_set(NULL, time(NULL) - DAY_SECONDS);
-	X509 *ca = load_certificate(CA_CERT);
-	EVP_PKEY *key = load_key(CA_KEY);
-	X509_CRL *list = load_list();
-	BIO *out = BIO_new(BIO_s_mem());
-	FILE *file = open_file(path);
-	bool ok = date && list && out;
+	BIO *in = BIO_new_fp(open_file(path), BIO_CLOSE), *content = NULL,
+	    *out = BIO_new(BIO_s_mem());
+	PKCS7 *signature = in ? SMIME_read_PKCS7(in, &content) : NULL;
+	STACK_OF(X509) *signers = sk_X509_new_null();
+	char *text = NULL, *at;
+	BIO *found = signer ? NULL : content;
 
-	for (X509 *c; ok && (c = PEM_read_X509(file, NULL, NULL, NULL)); X509_free(c)) {
-		X509_REVOKED *entry = X509_REVOKED_new();
-
-		ok = entry && X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(c)) &&
-		     X509_REVOKED_set_revocationDate(entry, date) &&
-		     X509_CRL_add0_revoked(list, entry);
-	}
-	ERR_clear_error(); /* the end of the file */
-	if (!ok || !X509_CRL_set_issuer_name(list, X509_get_subject_name(ca)) ||
-	    !X509_CRL_set1_lastUpdate(list, date) ||
-	    !X509_CRL_set1_nextUpdate(list, X509_get0_notAfter(ca)) ||
-	    !X509_CRL_sign(list, key, EVP_sha256()) || !PEM_write_bio_X509_CRL(out, list))
-		give_up("revoke", path);
-	store(CRL_FILE, out, 0644);
-	fclose(file);
-	X509_CRL_free(list);
-	EVP_PKEY_free(key);
-	X509_free(ca);
-	ASN1_TIME_free(date);
-}
-
-time_t certificate_end(const char *path, bool *is_revoked_out)
-{
-	X509 *c = load_certificate(path);
-	X509_CRL *list = load_list();
-	struct tm date;
-
-	if (!list || !ASN1_TIME_to_tm(X509_get0_notAfter(c), &date))
-		give_up("parse", path);
-	*is_revoked_out = X509_CRL_get0_by_cert(list, NULL, c) == 1;
-	X509_CRL_free(list);
-	X509_free(c);
-	return timegm(&date);
+	if (!found && signature && out && signers && (!signer || sk_X509_push(signers, signer)) &&
+	    PKCS7_verify(signature, signers, NULL, content, out,
+			 PKCS7_NOVERIFY | (signer ? PKCS7_NOINTERN : 0)) == 1)
+		found = out;
+	if (found && BIO_get_mem_data(found, &at) > 0)
+		text = strndup(at, BIO_ctrl_pending(found));
+	sk_X509_free(signers);
+	PKCS7_free(signature);
+	BIO_free(content);
+	BIO_free(out);
+	BIO_free(in);
+	ERR_clear_error();
+	return text;
 }

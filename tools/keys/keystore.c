@@ -7,12 +7,12 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#define CA_DAYS        10950
 #define NAME_BYTES_MAX 63 /* a common name has 64, with the leading slash */
 #define DATE_FORMAT    "%Y-%m-%dT%H:%M:%S"
 #define END_TAG        "<not_after>"
@@ -38,11 +38,6 @@ static const char governance[] =
 	"  </topic_rule></topic_access_rules>\n"
 	"</domain_rule></domain_access_rules></dds>\n";
 
-static bool exists(const char *path)
-{
-	return access(path, F_OK) == 0;
-}
-
 static void make_folders(const char *path, mode_t mode)
 {
 	struct path copy = path_in(path, "");
@@ -58,17 +53,6 @@ static void make_link(const char *target, const char *path)
 {
 	if (symlink(target, path) != 0 && errno != EEXIST)
 		give_up("create", path);
-}
-
-/* The link is relative, so the keystore can move. */
-static void link_into(const char *folder, const char *shared)
-{
-	struct path target = path_in("..", shared);
-
-	for (const char *slash = folder; (slash = strchr(slash + 1, '/'));)
-		target = path_in("..", target.text);
-	if (exists(shared))
-		make_link(target.text, path_in(folder, strrchr(shared, '/') + 1).text);
 }
 
 static void create_authority(const struct keys_options *o)
@@ -140,14 +124,24 @@ static void store_draft(struct draft *d, const char *folder, const char *name)
 	free(d->text);
 }
 
-static void sign_permissions(const struct keys_options *o, const char *folder)
+static void sign_permissions(const char *folder)
 {
-	(void)o;
 	sign_document(path_in(folder, "permissions.xml").text,
 		      path_in(folder, "permissions.p7s").text);
 }
 
-static void create_enclave(const struct keys_options *o, const char *folder)
+/* A copy of the enclave would put a stale key.pem over the host's own. */
+static void refuse_other_key(const char *folder, const EVP_PKEY *requested)
+{
+	EVP_PKEY *key = requested ? try_key(path_in(folder, "key.pem").text) : NULL;
+
+	if (key && EVP_PKEY_eq(key, requested) != 1)
+		exit(complain_failed("%s/key.pem is not the key of the request; delete it first",
+				     folder));
+	EVP_PKEY_free(key);
+}
+
+static void create_enclave(const struct keys_options *o, const char *folder, EVP_PKEY *requested)
 {
 	static const struct option_list all = {.items = {"*"}, .count = 1};
 	const char *name = strchr(folder, '/') ? strchr(folder, '/') : "/";
@@ -158,11 +152,12 @@ static void create_enclave(const struct keys_options *o, const char *folder)
 	if (exists(path_in(folder, "cert.pem").text))
 		exit(complain_failed("%s exists; renew it, or edit its permissions.xml and sign it",
 				     folder));
+	refuse_other_key(folder, requested);
 	make_folders(folder, 0755);
-	link_into(folder, "public/identity_ca.cert.pem");
-	link_into(folder, "public/permissions_ca.cert.pem");
-	link_into(folder, "enclaves/governance.p7s");
-	link_into(folder, CRL_FILE);
+	if (!link_into(folder, role_files[FOR_IDENTITY].certificates) ||
+	    !link_into(folder, role_files[FOR_PERMISSIONS].certificates) ||
+	    !link_into(folder, "enclaves/governance.p7s") || !link_into(folder, CRL_FILE))
+		give_up("create links in", folder);
 	fprintf(begin_draft(&d),
 		"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<dds><permissions><grant name=\"%s\">\n"
 		"  <subject_name>CN=%s</subject_name>\n  <validity><not_before>",
@@ -175,7 +170,11 @@ static void create_enclave(const struct keys_options *o, const char *folder)
 	print_topics(d.file, "subscribe", is_limited ? &o->subscribe : &all);
 	fputs("  </allow_rule>\n  <default>DENY</default>\n</grant></permissions></dds>\n", d.file);
 	store_draft(&d, folder, "permissions.xml");
-	sign_permissions(o, folder);
+	sign_permissions(folder);
+	if (requested) {
+		certify_key(path_in(folder, "cert.pem").text, requested, name, end, false);
+		return;
+	}
 	if (!exists(path_in(folder, "key.pem").text))
 		create_key(path_in(folder, "key.pem").text, o->rsa);
 	certify(path_in(folder, "cert.pem").text, path_in(folder, "key.pem").text, name, end,
@@ -183,19 +182,21 @@ static void create_enclave(const struct keys_options *o, const char *folder)
 }
 
 /* earlier.pem keeps the replaced certificates, because a revocation must cover them too. */
-static void renew_enclave(const struct keys_options *o, const char *folder)
+static void renew_enclave(const struct keys_options *o, const char *folder, EVP_PKEY *requested)
 {
 	const struct path cert = path_in(folder, "cert.pem"),
 			  earlier = path_in(folder, "earlier.pem");
 	const time_t end = time(NULL) + o->days * DAY_SECONDS;
 	char *text, *rest, *tag;
-	bool is_revoked;
+	X509 *present = load_certificate(cert.text);
+	EVP_PKEY *key;
 	struct draft d;
 
-	(void)certificate_end(cert.text, &is_revoked);
-	if (is_revoked)
+	refuse_other_key(folder, requested);
+	if (is_revoked(present, cert.text))
 		exit(complain_failed("%s is revoked; delete it and create it with a new key",
 				     folder));
+	X509_free(present);
 	begin_draft(&d);
 	for (int i = !exists(earlier.text); i < 2; i++, free(text))
 		fputs(text = load_text(i ? cert.text : earlier.text), d.file);
@@ -209,68 +210,10 @@ static void renew_enclave(const struct keys_options *o, const char *folder)
 	fputs(rest, d.file);
 	free(text);
 	store_draft(&d, folder, "permissions.xml");
-	sign_permissions(o, folder);
-	certify(cert.text, path_in(folder, "key.pem").text, NULL, end, false);
-}
-
-static int link_list(const char *path, const struct stat *info, int kind, struct FTW *place)
-{
-	(void)info, (void)place;
-	if (kind == FTW_D && exists(path_in(path, "cert.pem").text))
-		link_into(path, CRL_FILE);
-	return 0;
-}
-
-static void revoke_enclave(const struct keys_options *o, const char *folder)
-{
-	bool is_revoked;
-
-	(void)o;
-	(void)certificate_end(path_in(folder, "cert.pem").text, &is_revoked);
-	if (!is_revoked && exists(path_in(folder, "earlier.pem").text))
-		revoke_certificates(path_in(folder, "earlier.pem").text);
-	if (!is_revoked)
-		revoke_certificates(path_in(folder, "cert.pem").text);
-	if (nftw("enclaves", link_list, 16, FTW_PHYS) != 0)
-		give_up("read", "enclaves");
-}
-
-static void print_end(const char *path, time_t end, bool is_revoked)
-{
-	print_date(stdout, end);
-	if (is_revoked || end <= time(NULL))
-		printf("Z  %10s  %s\n", is_revoked ? "revoked" : "expired", path);
-	else
-		printf("Z  %5lld days  %s\n", (long long)((end - time(NULL)) / DAY_SECONDS), path);
-}
-
-static int list_file(const char *path, const struct stat *info, int kind, struct FTW *place)
-{
-	const char *name = path + place->base, *suffix = strstr(name, "cert.pem");
-	struct tm date = {0};
-	bool is_revoked;
-
-	(void)info;
-	if (kind == FTW_F && suffix && strcmp(suffix, "cert.pem") == 0) {
-		const time_t end = certificate_end(path, &is_revoked);
-
-		print_end(path, end, is_revoked);
-	} else if (kind == FTW_F && strcmp(name, "permissions.p7s") == 0) {
-		char *text = load_text(path);
-
-		for (const char *tag = text; (tag = strstr(tag, END_TAG)); tag++)
-			if (strptime(tag, END_TAG " " DATE_FORMAT, &date))
-				print_end(path, timegm(&date), false);
-		free(text);
-	}
-	return 0;
-}
-
-static void list_folder(const struct keys_options *o, const char *folder)
-{
-	(void)o;
-	if (nftw(folder, list_file, 16, FTW_PHYS) != 0)
-		give_up("read", folder);
+	sign_permissions(folder);
+	key = try_key(path_in(folder, "key.pem").text);
+	certify_key(cert.text, requested ? requested : key, NULL, end, false);
+	EVP_PKEY_free(key);
 }
 
 static bool is_valid_name(const char *name)
@@ -282,26 +225,22 @@ static bool is_valid_name(const char *name)
 	return *name && strlen(name + (*name == '/')) <= NAME_BYTES_MAX;
 }
 
-int keystore_run(const struct keys_options *o, int count, char **words)
-{
-	enum { CREATE, LIST, SIGN, RENEW, REVOKE, ACTIONS };
-	static const struct {
-		const char *name;
-		void (*apply)(const struct keys_options *o, const char *folder);
-	} actions[ACTIONS] = {{"create", create_enclave},
-			      {"list", list_folder},
-			      {"sign", sign_permissions},
-			      {"renew", renew_enclave},
-			      {"revoke", revoke_enclave}};
-	int action = 0;
+enum action { CREATE, LIST, SIGN, RENEW, REVOKE, REQUEST, ADD_CA, DROP_CA, ACTIONS };
 
-	while (action < ACTIONS && strcmp(words[0], actions[action].name) != 0)
-		action++;
+static int check_words(const struct keys_options *o, enum action action, int count, char **words)
+{
 	if (action == ACTIONS)
-		return complain("%s: the actions are create, list, sign, renew and revoke",
-				words[0]);
-	if (action >= RENEW && count == 2)
+		return complain(
+			"%s: the actions are create, list, sign, renew, revoke, request, add-ca and drop-ca",
+			words[0]);
+	if ((action == RENEW || action == REVOKE) && count == 2)
 		return complain("%s needs the name of an enclave", words[0]);
+	if (action >= REQUEST && count > 2)
+		return complain("%s takes only a folder", words[0]);
+	if (o->request && ((action != CREATE && action != RENEW) || count != 3))
+		return complain("--request is for create or renew, with one name");
+	if (o->earlier && action != REVOKE)
+		return complain("--earlier is for revoke");
 	if (action != CREATE && (o->publish.count || o->subscribe.count))
 		return complain(
 			"--publish and --subscribe are for create; edit permissions.xml and sign it");
@@ -310,23 +249,77 @@ int keystore_run(const struct keys_options *o, int count, char **words)
 			return complain(
 				"%s: a name has up to %d letters, digits, _ and -, with / between its parts",
 				words[i], NAME_BYTES_MAX);
-	if (action == CREATE)
+	return EXIT_DONE;
+}
+
+static bool apply_to_keystore(const struct keys_options *o, enum action action, bool has_names)
+{
+	switch (action) {
+	case CREATE: create_authority(o); break;
+	case SIGN: return sign_governance();
+	case ADD_CA: return add_ca(o->rsa);
+	case DROP_CA: return drop_ca();
+	case REQUEST:
+		if (!exists("key.pem"))
+			create_key("key.pem", o->rsa);
+		print_request("key.pem");
+		break;
+	case LIST:
+		if (exists("cert.pem")) { /* an enclave on its host */
+			list_folder(".");
+			break;
+		}
+		list_folder("public");
+		if (!has_names)
+			list_folder("enclaves");
+		break;
+	default: break;
+	}
+	return true;
+}
+
+static bool apply_to_enclave(const struct keys_options *o, enum action action, const char *folder,
+			     EVP_PKEY *requested)
+{
+	switch (action) {
+	case CREATE: create_enclave(o, folder, requested); break;
+	case RENEW: renew_enclave(o, folder, requested); break;
+	case SIGN: sign_permissions(folder); break;
+	case REVOKE: return revoke_enclave(folder, o->earlier);
+	default: list_folder(folder); break;
+	}
+	return true;
+}
+
+int keystore_run(const struct keys_options *o, int count, char **words)
+{
+	static const char *const names[ACTIONS] = {"create", "list",    "sign",   "renew",
+						   "revoke", "request", "add-ca", "drop-ca"};
+	enum action action = CREATE;
+	EVP_PKEY *requested;
+	FILE *lock;
+	bool ok;
+
+	while (action < ACTIONS && strcmp(words[0], names[action]) != 0)
+		action++;
+	if (check_words(o, action, count, words) != EXIT_DONE)
+		return EXIT_USAGE;
+	requested = o->request ? read_request(o->request) : NULL;
+	if (action == CREATE || action == REQUEST)
 		make_folders(words[1], 0755);
 	if (chdir(words[1]) != 0)
 		give_up("enter", words[1]);
-	if (action == CREATE)
-		create_authority(o);
-	if (action == SIGN)
-		sign_document("enclaves/governance.xml", "enclaves/governance.p7s");
-	if (action == LIST)
-		list_folder(o, "public");
-	if (action == LIST && count == 2)
-		list_folder(o, "enclaves");
+	/* Of two revocations at once, one would otherwise overwrite the other. */
+	lock = open_file(".");
+	(void)flock(fileno(lock), LOCK_EX);
+	ok = apply_to_keystore(o, action, count > 2);
 	for (int i = 2; i < count; i++) {
 		const char *name = words[i] + (words[i][0] == '/');
 		const struct path folder = path_in("enclaves", name);
 
-		actions[action].apply(o, *name ? folder.text : "enclaves");
+		ok &= apply_to_enclave(o, action, *name ? folder.text : "enclaves", requested);
 	}
-	return EXIT_DONE;
+	fclose(lock);
+	EVP_PKEY_free(requested);
+	return ok ? EXIT_DONE : EXIT_FAILED;
 }

@@ -10,7 +10,8 @@
 struct keys_options {
 	struct option_list publish, subscribe;
 	int64_t days;
-	bool rsa;
+	const char *request;
+	bool rsa, earlier;
 };
 
 /** `words` are the action, the keystore and the names of enclaves. Returns an exit code. */

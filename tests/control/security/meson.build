@@ -4,6 +4,8 @@ if not have_security
 endif
 # These tests use the portable cipher. The interop cases use the one in the plug-in.
 security_rig = static_library('security_rig', 'rig.c', security_cipher,
+  '../../../tools/keys/files.c', '../../../tools/keys/list.c', '../../../tools/keys/revocation.c',
+  '../../../tools/keys/rotation.c',
   '../../../tools/keys/authority.c', '../../../tools/keys/keystore.c', '../../../tools/common/terminal.c',
   include_directories: root, dependencies: security_deps)
 foreach name : ['enclave', 'expiry', 'lengths', 'session']
