@@ -125,6 +125,8 @@ struct apus_ctl_config {
 	char dpdk_mac[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_neighbours[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_eal[APUS_CTL_TEXT_BYTES + 1];
+	int64_t security_clock_wait_ns;
+	char security_passphrase_file[APUS_CTL_TEXT_BYTES + 1];
 	char security_enclave[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_library[APUS_CTL_TEXT_BYTES + 1];
 	uint32_t dpdk_vlan;         /**< 0 = untagged */

@@ -248,6 +248,12 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("security.enclave", "", "path, or none", APUS_CTL_KIND_TEXT, security_enclave,
 	     "Folder with the certificate, key, governance and permissions that turn DDS Security "
 	     "on. Empty follows the ROS_SECURITY variables."),
+	TEXT("security.passphrase_file", "", "path", APUS_CTL_KIND_TEXT, security_passphrase_file,
+	     "File whose first line is the passphrase or PIN of the enclave's private key."),
+	DURATION(
+		"security.clock_wait", "0ns", "0ns…24h", 0, 86400 * SEC, security_clock_wait_ns,
+		"How long a new participant waits for the clock to show a time at which its enclave "
+		"is valid."),
 
 	/* The worker process. */
 	TEXT("worker.name", "default", "up to 40 bytes, no slash", APUS_CTL_KIND_TEXT, relay_name,

@@ -405,6 +405,9 @@ struct apus_ctl_match *apus_ctl_graph_match(const struct apus_ctl_graph *graph,
  *  it. */
 void apus_ctl_graph_renew_match(struct apus_ctl_graph *graph, struct apus_ctl_match *match);
 
+/** Ends all matches of an endpoint. They stay ended for as long as `may_match` refuses them. */
+void apus_ctl_graph_isolate(struct apus_ctl_graph *graph, struct apus_ctl_endpoint *endpoint);
+
 /** Takes the next dirty local endpoint, oldest first, with what was dirty; NULL if there is none. */
 struct apus_ctl_endpoint *apus_ctl_graph_take_dirty(struct apus_ctl_graph *graph,
 						    uint32_t *dirty_out);

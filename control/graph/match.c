@@ -463,6 +463,12 @@ void apus_ctl_graph_unmatch(struct apus_ctl_graph *g, struct apus_ctl_endpoint *
 	}
 }
 
+void apus_ctl_graph_isolate(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint)
+{
+	apus_ctl_graph_unmatch(g, endpoint, NULL, false);
+	apus_ctl_graph_refill(g);
+}
+
 void apus_ctl_graph_touch(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint)
 {
 	apus_ctl_graph_touch_as(g, endpoint, APUS_CTL_DIRTY_MATCHES);

@@ -419,18 +419,31 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 	     narrow);
 }
 
-static void note_security_problem(const char *text, void *user)
+static void note_security(void *user, const char *subject, const char *text, bool is_problem)
 {
-	fix(user,
-	    "apus keys list KEYSTORE   # renew what expires, and compare the enclaves of both sides");
-	find(user, "enclave", "%s", text);
+	if (is_problem)
+		fix(user,
+		    "apus keys list KEYSTORE   # renew what expires, and compare the enclaves of both sides");
+	find(user, subject, "%s", text);
 }
 
 static void check_security(struct diagnosis *d)
 {
 	d->area = "security";
 	find(d, "on", "only authenticated participants are listed as peers");
-	d->p->builtin->security_ops->visit_problems(d->p->security, note_security_problem, d);
+	d->p->builtin->security_ops->visit_findings(d->p->security, note_security, d);
+}
+
+/* Systems with different tags may share a network, so a tag is a problem only if we are alone. */
+static void check_tag(struct diagnosis *d)
+{
+	if (!d->p->builtin->has_other_tag)
+		return;
+	if (apus_ctl_graph_participant_count(d->p->graph) == 0)
+		fix(d, "--set domain.tag=TAG   # the same on both sides");
+	find(d, "domain.tag",
+	     "a participant is ignored because its domain.tag is \"%s\", and ours is \"%s\"",
+	     d->p->builtin->other_tag, d->p->self.domain_tag);
 }
 
 static void check_peers(struct diagnosis *d)
@@ -446,6 +459,7 @@ static void check_peers(struct diagnosis *d)
 	while ((peer = apus_ctl_graph_next_participant(d->p->graph, peer)))
 		if (!peer->local)
 			check_peer(d, peer);
+	check_tag(d);
 	if (apus_ctl_graph_participant_count(d->p->graph) == 0)
 		find(d, "none", "no other participant was found in domain %u", d->p->config.domain);
 }

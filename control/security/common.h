@@ -41,6 +41,16 @@ static inline bool span_keep(struct span *owned, struct span from)
 __attribute__((format(printf, 2, 3))) void explain(char *why, const char *format, ...);
 #define FAIL(why, ...) (explain(why, __VA_ARGS__), false)
 
+/** Every refusal for a date has one of these phrases. */
+#define TOO_EARLY "is not valid before"
+#define TOO_LATE  "expired on"
+
+/** True if the same files may be accepted when the clock shows another time. */
+static inline bool blames_date(const char *why)
+{
+	return strstr(why, TOO_EARLY) || strstr(why, TOO_LATE);
+}
+
 struct date_text {
 	char text[32];
 };

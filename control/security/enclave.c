@@ -1,328 +1,362 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Enclaves and identities; see enclave.h. */
+/* Loads each file of an enclave by itself, so that a file that must wait delays no other. */
 #include "control/security/enclave.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <nettle/sha2.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
-#include <openssl/pkcs7.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define FILE_BYTES_MAX ((off_t)4 << 20)
 /* Room in a handshake message for all but the certificate and the permissions. */
 #define HANDSHAKE_REST_BYTES 8192
-/* OpenSSL's level for 112 bits: RSA of 2,048 bits or more, and no SHA-1. */
-#define AUTH_LEVEL 2
 
-enum { IDENTITY_CA, PERMISSIONS_CA, CERT, KEY, GOVERNANCE, PERMISSIONS, CRL, FILES };
-
-static const char *const names[FILES] = {
-	"identity_ca.cert.pem", "permissions_ca.cert.pem", "cert.pem", "key.pem",
-	"governance.p7s",       "permissions.p7s",         "crl.pem"};
-/* Without a passphrase OpenSSL would ask the terminal, also for a peer's certificate. */
-static char no_passphrase[] = "";
-
-static BIO *reader_of(struct span text)
-{
-	return BIO_new_mem_buf(text.bytes ? (const void *)text.at : "", (int)text.bytes);
-}
-
-static X509 *parse_certificate(struct span pem)
-{
-	BIO *in = reader_of(pem);
-	X509 *certificate = in ? PEM_read_bio_X509(in, NULL, NULL, no_passphrase) : NULL;
-
-	BIO_free(in);
-	return certificate;
-}
-
-static struct span contents_of(BIO *memory)
-{
-	char *at = NULL;
-	const long bytes = BIO_get_mem_data(memory, &at);
-
-	return (struct span){(const uint8_t *)at, (size_t)bytes};
-}
-
-static char *subject_of(const X509 *certificate)
-{
-	BIO *out = BIO_new(BIO_s_mem());
-	char *text = NULL;
-
-	if (out && X509_NAME_print_ex(out, X509_get_subject_name(certificate), 0,
-				      XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB) > 0)
-		text = strndup((const char *)contents_of(out).at, contents_of(out).bytes);
-	BIO_free(out);
-	return text;
-}
-
-static time_t time_of(const ASN1_TIME *date)
-{
-	struct tm fields;
-
-	return ASN1_TIME_to_tm(date, &fields) ? timegm(&fields) : 0;
-}
-
-static void note_end(struct identity *id, time_t end, int file)
-{
-	if (id->ending && id->end <= end)
-		return;
-	id->end = end;
-	id->ending = names[file];
-}
-
-static bool check_dates(struct identity *id, const X509 *certificate, int file, char *why)
-{
-	const time_t start = time_of(X509_get0_notBefore(certificate)),
-		     end = time_of(X509_get0_notAfter(certificate));
-
-	note_end(id, end, file);
-	if (time(NULL) < start)
-		return FAIL(why, "%s of %s is not valid before %s", names[file], id->subject,
-			    date_text(start).text);
-	return time(NULL) < end ||
-	       FAIL(why, "%s of %s expired on %s", names[file], id->subject, date_text(end).text);
-}
-
-static bool check_chain(const struct enclave *e, struct identity *id, char *why)
-{
-	X509_STORE_CTX *c = X509_STORE_CTX_new();
-	bool ok = (c && X509_STORE_CTX_init(c, e->identity_ca, id->certificate, NULL)) ||
-		  FAIL(why, "out of memory");
-
-	if (ok) {
-		ok = X509_verify_cert(c) == 1 ||
-		     FAIL(why, "identity_ca.cert.pem does not vouch for cert.pem of %s: %s",
-			  id->subject, X509_verify_cert_error_string(X509_STORE_CTX_get_error(c)));
-		for (int i = 0; i < sk_X509_num(X509_STORE_CTX_get0_chain(c)); i++)
-			ok &= check_dates(id, sk_X509_value(X509_STORE_CTX_get0_chain(c), i),
-					  i ? IDENTITY_CA : CERT, why);
-	}
-	X509_STORE_CTX_free(c);
-	return ok;
-}
-
-/* PKCS7_verify() of OpenSSL 3.0 leaks memory if it cannot set up the digests that a peer names. */
-static bool has_known_digests(PKCS7 *signature)
-{
-	BIO *digests = PKCS7_type_is_signed(signature) && signature->d.sign
-			       ? PKCS7_dataInit(signature, NULL)
-			       : NULL;
-	const bool are_known = digests != NULL;
-
-	BIO_free_all(digests);
-	return are_known;
-}
-
-/* Only the CA itself may sign. A signer that merely chains to it could be any participant. */
-static struct element *open_document(const struct enclave *e, struct span smime,
-				     struct span *text_out, char *why)
-{
-	BIO *in = reader_of(smime), *content = NULL, *out = BIO_new(BIO_s_mem());
-	PKCS7 *signature = in ? SMIME_read_PKCS7(in, &content) : NULL;
-	STACK_OF(X509) *signers = sk_X509_new_null();
-	struct element *tree = NULL;
-
-	if (!signature || !out || !signers || !sk_X509_push(signers, e->permissions_ca))
-		explain(why, "it is no signed S/MIME document");
-	else if (!has_known_digests(signature))
-		explain(why, "its signature uses an unknown digest; sign it with SHA-256");
-	else if (PKCS7_verify(signature, signers, NULL, content, out,
-			      PKCS7_TEXT | PKCS7_NOINTERN | PKCS7_NOVERIFY) != 1)
-		explain(why, ERR_GET_REASON(ERR_peek_last_error()) == PKCS7_R_SMIME_TEXT_ERROR
-				     ? "it lacks a text header; sign it with openssl smime -text"
-				     : "it has no valid signature of permissions_ca.cert.pem");
-	else if (!text_out || span_keep(text_out, contents_of(out)) || FAIL(why, "out of memory"))
-		tree = xml_parse(contents_of(out), why);
-	sk_X509_free(signers);
-	PKCS7_free(signature);
-	BIO_free(content);
-	BIO_free(in);
-	BIO_free(out);
-	return tree;
-}
-
-static bool fill_identity(const struct enclave *e, struct identity *id, char *why)
-{
-	time_t end = 0;
-
-	id->certificate = parse_certificate(id->pem);
-	id->subject = id->certificate ? subject_of(id->certificate) : NULL;
-	if (!id->subject)
-		return FAIL(why, "cert.pem holds no PEM certificate with a subject");
-	if (!check_chain(e, id, why) || !check_dates(id, e->permissions_ca, PERMISSIONS_CA, why))
-		return false;
-	id->permissions = open_document(e, id->signed_permissions, NULL, why);
-	if (id->permissions)
-		id->grant = grant_find(id->permissions, id->subject, time(NULL), &end, why);
-	if (!id->grant)
-		return FAIL(why, "permissions.p7s of %s: %s", id->subject, why);
-	note_end(id, end, PERMISSIONS);
-	return !e->governance.join_control || grant_allows(id->grant, e->domain, NULL, why);
-}
-
-struct identity *identity_check(const struct enclave *e, struct span pem, struct span permissions,
-				char *why)
-{
-	struct identity *id = calloc(1, sizeof(*id));
-
-	explain(why, "out of memory");
-	if (id && span_keep(&id->pem, pem) && span_keep(&id->signed_permissions, permissions) &&
-	    fill_identity(e, id, why))
-		return id;
-	identity_free(id);
-	return NULL;
-}
-
-void identity_free(struct identity *id)
-{
-	if (!id)
-		return;
-	X509_free(id->certificate);
-	xml_free(id->permissions);
-	free((void *)id->pem.at);
-	free((void *)id->signed_permissions.at);
-	free(id->subject);
-	free(id);
-}
-
-bool identity_mark_prefix(const struct identity *id, struct apus_prefix *prefix)
-{
-	uint8_t bits[1 + EVP_MAX_MD_SIZE] = {1};
-
-	if (!X509_NAME_digest(X509_get_subject_name(id->certificate), EVP_sha256(), bits + 1, NULL))
-		return false;
-	for (int i = 0; i < 6; i++)
-		prefix->bytes[i] = (uint8_t)(bits[i] << 7 | bits[i + 1] >> 1);
-	return true;
-}
+const char *const file_names[FILES] = {"identity_ca.cert.pem",
+				       "permissions_ca.cert.pem",
+				       "crl.pem",
+				       "governance.p7s",
+				       "key.pem",
+				       "cert.pem",
+				       "permissions.p7s"};
 
 /* ---- files ---- */
 
-static bool read_file(struct enclave *e, const char *folder, int file, struct span *out, char *why)
+static void wipe(struct span *owned)
 {
-	char path[PATH_MAX];
+	if (owned->at)
+		explicit_bzero((void *)owned->at, owned->bytes);
+	free((void *)owned->at);
+	*owned = (struct span){0};
+}
+
+static bool read_file(const char *path, struct span *out, char *why)
+{
+	const char *name = strrchr(path, '/') + 1;
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct stat info;
 	bool ok;
-	int fd;
 
-	snprintf(path, sizeof(path), "%s/%s", folder, names[file]);
-	if (file == CRL && lstat(path, &info) != 0 && errno == ENOENT)
-		return true;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
-		return FAIL(why, "cannot read %s: %s", names[file], strerror(errno));
+		return FAIL(why, "cannot read %s: %s", name, strerror(errno));
 	ok = fstat(fd, &info) == 0 && info.st_size > 0 && info.st_size <= FILE_BYTES_MAX;
 	if (ok) {
 		*out = (struct span){malloc((size_t)info.st_size), (size_t)info.st_size};
 		ok = out->at && read(fd, (void *)out->at, out->bytes) == info.st_size;
-		e->is_key_exposed |= file == KEY && (info.st_mode & S_IROTH);
 	}
 	close(fd);
-	return ok || FAIL(why, "%s must be a file of 1 byte to 4 MiB", names[file]);
+	if (!ok)
+		wipe(out);
+	return ok || FAIL(why, "%s must be a file of 1 byte to 4 MiB", name);
 }
 
-/* Adds the certificates or the revocation lists of a file to the store. */
-static bool trust(X509_STORE *store, const struct span *files, int file, char *why)
+static uint64_t version_of(const char *path)
 {
-	BIO *in = reader_of(files[file]);
-	STACK_OF(X509_INFO) *items =
-		in ? PEM_X509_INFO_read_bio(in, NULL, NULL, no_passphrase) : NULL;
-	int count = 0;
+	struct stat info;
 
-	for (int i = 0; i < sk_X509_INFO_num(items); i++) {
-		const X509_INFO *item = sk_X509_INFO_value(items, i);
-
-		count += file == CRL ? item->crl && X509_STORE_add_crl(store, item->crl)
-				     : item->x509 && X509_STORE_add_cert(store, item->x509);
-	}
-	sk_X509_INFO_pop_free(items, X509_INFO_free);
-	BIO_free(in);
-	X509_STORE_set_flags(store,
-			     file == CRL ? X509_V_FLAG_CRL_CHECK : X509_V_FLAG_PARTIAL_CHAIN);
-	return count || FAIL(why, "%s holds no PEM %s", names[file],
-			     file == CRL ? "revocation list" : "certificate");
+	if (!path || stat(path, &info) != 0)
+		return 1;
+	return info.st_ino + (uint64_t)info.st_size +
+	       (uint64_t)info.st_ctim.tv_sec * APUS_NS_PER_SEC + (uint64_t)info.st_ctim.tv_nsec;
 }
 
-/* The handshake sends the certificate in clear, so nothing else of cert.pem may go with it. */
-static bool keep_certificate_only(struct identity *id)
+/* Returns true if a file has new contents. A file that cannot be read is tried at each call. */
+static bool read_source(struct enclave *e, enum file file, uint64_t version, unsigned int *changes)
 {
-	BIO *out = BIO_new(BIO_s_mem());
-	const bool ok = out && PEM_write_bio_X509(out, id->certificate) &&
-			span_keep(&id->pem, contents_of(out));
+	struct source *source = &e->sources[file];
+	char path[PATH_MAX], why[APUS_SEC_WHY_BYTES] = "";
+	struct stat info;
 
-	BIO_free(out);
-	return ok;
-}
-
-static void hash_trust(struct enclave *e, const struct span *files)
-{
-	struct sha256_ctx hash;
-
-	sha256_init(&hash);
-	for (int i = 0; i < FILES; i++)
-		if (files[i].at && (i == IDENTITY_CA || i == PERMISSIONS_CA || i == CRL))
-			sha256_update(&hash, files[i].bytes, files[i].at);
-	sha256_digest(&hash, sizeof(e->trust_hash), e->trust_hash);
-}
-
-static bool fill_enclave(struct enclave *e, const struct span *files, char *why)
-{
-	BIO *in = reader_of(files[KEY]);
-
-	e->private_key = in ? PEM_read_bio_PrivateKey(in, NULL, NULL, no_passphrase) : NULL;
-	BIO_free(in);
-	if (!e->private_key ||
-	    !(EVP_PKEY_is_a(e->private_key, "EC") || EVP_PKEY_is_a(e->private_key, "RSA")))
-		return FAIL(why, "key.pem holds no EC or RSA key without a passphrase");
-	e->permissions_ca = parse_certificate(files[PERMISSIONS_CA]);
-	e->identity_ca = X509_STORE_new();
-	if (!e->permissions_ca || !e->identity_ca)
-		return FAIL(why, "permissions_ca.cert.pem holds no PEM certificate");
-	X509_VERIFY_PARAM_set_auth_level(X509_STORE_get0_param(e->identity_ca), AUTH_LEVEL);
-	e->has_crl = files[CRL].at != NULL;
-	if (!trust(e->identity_ca, files, IDENTITY_CA, why) ||
-	    (e->has_crl && !trust(e->identity_ca, files, CRL, why)))
+	snprintf(path, sizeof(path), "%s/key.p11", e->folder); /* ROS 2's name for a key's URI */
+	if (file != KEY || access(path, F_OK) != 0)
+		snprintf(path, sizeof(path), "%s/%s", e->folder, file_names[file]);
+	version += version_of(path);
+	if (version == source->version)
 		return false;
-	e->governance_tree = open_document(e, files[GOVERNANCE], &e->governance_text, why);
-	if (!e->governance_tree ||
-	    !governance_read(e->governance_tree, e->domain, &e->governance, why))
-		return FAIL(why, "governance.p7s: %s", why);
-	if (files[CERT].bytes + files[PERMISSIONS].bytes >
+	wipe(&source->text);
+	source->version = 0;
+	if (file == CRL && lstat(path, &info) != 0 && errno == ENOENT) {
+		if (e->lists)
+			explain(why,
+				"crl.pem is gone, and admitting revoked peers again needs a restart");
+	} else if (read_file(path, &source->text, why)) {
+		source->version = version;
+		if (file == KEY)
+			e->is_key_exposed = stat(path, &info) == 0 && (info.st_mode & S_IROTH) &&
+					    memmem(source->text.at, source->text.bytes, "PRIVATE",
+						   strlen("PRIVATE"));
+	}
+	if (source->version || strcmp(why, source->problem) != 0)
+		*changes |= NEW_FILES;
+	explain(source->problem, "%s", why);
+	return source->version != 0;
+}
+
+/* ---- CAs and lists ---- */
+
+static bool has_certificate(const STACK_OF(X509) * all, const X509 *c)
+{
+	for (int i = 0; i < sk_X509_num(all); i++)
+		if (X509_cmp(sk_X509_value(all, i), c) == 0)
+			return true;
+	return false;
+}
+
+static unsigned int take_cas(struct enclave *e, enum file file)
+{
+	STACK_OF(X509) *cas = pem_certificates(e->sources[file].text);
+	unsigned int changes = NEW_TRUST;
+
+	if (!cas) {
+		explain(e->sources[file].problem, "%s holds no PEM certificate, or a damaged one",
+			file_names[file]);
+		return 0;
+	}
+	for (int i = 0; i < sk_X509_num(e->cas[file]); i++)
+		if (!has_certificate(cas, sk_X509_value(e->cas[file], i)))
+			changes |= LESS_TRUST;
+	sk_X509_pop_free(e->cas[file], X509_free);
+	e->cas[file] = cas;
+	return changes;
+}
+
+/* True if a list revokes a certificate that none of the others does. */
+static bool revokes_more(X509_CRL *list, const STACK_OF(X509_CRL) * others)
+{
+	const STACK_OF(X509_REVOKED) *entries = X509_CRL_get_REVOKED(list);
+	bool is_known = true;
+
+	for (int i = 0; is_known && i < sk_X509_REVOKED_num(entries); i++) {
+		const ASN1_INTEGER *serial =
+			X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i));
+
+		is_known = false;
+		for (int k = 0; !is_known && k < sk_X509_CRL_num(others); k++)
+			is_known = X509_CRL_cmp(sk_X509_CRL_value(others, k), list) == 0 &&
+				   X509_CRL_get0_by_serial(sk_X509_CRL_value(others, k), NULL,
+							   serial) == 1;
+	}
+	return !is_known;
+}
+
+/* Only a later list of the same CA takes a revocation back. A stale copy of the file does not. */
+static void carry_lists(struct enclave *e, STACK_OF(X509_CRL) * lists, const STACK_OF(X509) * cas)
+{
+	for (int i = 0; i < sk_X509_num(cas); i++) {
+		X509_CRL *old = list_find(e->lists, sk_X509_value(cas, i));
+		const X509_CRL *next = old ? list_find(lists, sk_X509_value(cas, i)) : NULL;
+
+		if (!old || (next && (!revokes_more(old, lists) ||
+				      ASN1_TIME_compare(X509_CRL_get0_lastUpdate(next),
+							X509_CRL_get0_lastUpdate(old)) > 0)))
+			continue;
+		if (sk_X509_CRL_unshift(lists, old))
+			X509_CRL_up_ref(old);
+		explain(e->sources[CRL].problem, "crl.pem has %s list of a CA",
+			next ? "an outdated" : "no validly signed");
+	}
+}
+
+static unsigned int take_lists(struct enclave *e)
+{
+	STACK_OF(X509_CRL) *lists = pem_lists(e->sources[CRL].text);
+	char *why = e->sources[CRL].problem;
+	unsigned int changes = NEW_TRUST;
+
+	explain(why, "%s", lists ? "" : "crl.pem holds no PEM revocation list, or a damaged one");
+	for (int i = 0; i < sk_X509_CRL_num(lists); i++) {
+		if (!list_is_strong(sk_X509_CRL_value(lists, i)))
+			explain(why, "a signature in crl.pem is too weak; " STRENGTH_ADVICE);
+		if (revokes_more(sk_X509_CRL_value(lists, i), e->lists))
+			changes |= LESS_TRUST;
+	}
+	if (*why) {
+		sk_X509_CRL_pop_free(lists, X509_CRL_free);
+		return 0;
+	}
+	carry_lists(e, lists, e->cas[IDENTITY_CA]);
+	carry_lists(e, lists, e->self ? e->self->chain : NULL);
+	sk_X509_CRL_pop_free(e->lists, X509_CRL_free);
+	e->lists = lists;
+	return changes;
+}
+
+/* ---- our own files ---- */
+
+/* Returns the signer, or NULL. */
+static X509 *take_governance(struct enclave *e)
+{
+	char *why = e->sources[GOVERNANCE].problem;
+	struct span text = {0};
+	X509 *signer = document_open(e, e->sources[GOVERNANCE].text, &text, why);
+	bool ok = signer != NULL;
+
+	if (ok && e->governance_text.at) {
+		ok = span_equal(text, e->governance_text) ||
+		     FAIL(why, "a new governance needs a restart");
+		wipe(&text);
+	} else if (ok) {
+		e->governance_text = text;
+		e->governance_tree = xml_parse(text, why);
+		ok = e->governance_tree &&
+		     governance_read(e->governance_tree, e->domain, &e->governance, why);
+	}
+	if (ok)
+		*why = '\0';
+	else
+		explain(why, "governance.p7s: %s", why);
+	return ok ? signer : NULL;
+}
+
+static void take_key(struct enclave *e)
+{
+	struct source *source = &e->sources[KEY];
+	struct span secret = {0};
+	EVP_PKEY *key = NULL;
+	size_t line = 0;
+
+	if (!e->passphrase_file || read_file(e->passphrase_file, &secret, source->problem)) {
+		while (line < secret.bytes && secret.at[line] != '\n')
+			line++;
+		key = pem_private_key(source->text, (struct span){secret.at, line});
+	}
+	wipe(&secret);
+	wipe(&source->text);
+	if (key && (EVP_PKEY_is_a(key, "EC") || EVP_PKEY_is_a(key, "RSA"))) {
+		EVP_PKEY_free(e->latest_key);
+		e->latest_key = key;
+		return;
+	}
+	EVP_PKEY_free(key);
+	if (!source->problem[0])
+		explain(source->problem,
+			"key.pem or key.p11 gives no EC or RSA key; a passphrase or PIN must be in "
+			"security.passphrase_file, and a URI's provider in openssl.cnf");
+}
+
+static EVP_PKEY *key_for(const struct enclave *e, const struct identity *id)
+{
+	if (e->latest_key && X509_check_private_key(id->certificate, e->latest_key) == 1)
+		return e->latest_key;
+	return e->private_key && X509_check_private_key(id->certificate, e->private_key) == 1
+		       ? e->private_key
+		       : NULL;
+}
+
+static bool may_become(const struct enclave *e, const struct identity *id, char *why)
+{
+	if (id->pem.bytes + id->signed_permissions.bytes >
 	    HANDSHAKE_BYTES_MAX - HANDSHAKE_REST_BYTES)
 		return FAIL(why,
 			    "cert.pem and permissions.p7s exceed %zu bytes; use topic patterns",
 			    HANDSHAKE_BYTES_MAX - HANDSHAKE_REST_BYTES);
-	e->self = identity_check(e, files[CERT], files[PERMISSIONS], why);
-	return e->self && (keep_certificate_only(e->self) || FAIL(why, "out of memory")) &&
-	       (X509_check_private_key(e->self->certificate, e->private_key) == 1 ||
-		FAIL(why, "key.pem is not the key of cert.pem"));
+	if (e->self && !identity_has_same_subject(id, e->self))
+		return FAIL(why, "a new subject in cert.pem needs a restart");
+	return key_for(e, id) || FAIL(why, "key.pem is not the key of cert.pem");
 }
 
-struct enclave *enclave_load(const char *folder, uint32_t domain, char *why)
+static bool try_credentials(struct enclave *e, struct span pem, struct span permissions,
+			    unsigned int *changes, char *why)
+{
+	struct identity *id = identity_check(e, pem, permissions, why);
+	EVP_PKEY *key = id && may_become(e, id, why) ? key_for(e, id) : NULL;
+
+	if (!key || !EVP_PKEY_up_ref(key)) {
+		identity_free(id);
+		return false;
+	}
+	if (!e->self || !span_equal(id->pem, e->self->pem) ||
+	    id->grant->line != e->self->grant->line ||
+	    id->ends[PERMISSIONS] != e->self->ends[PERMISSIONS] ||
+	    !span_equal(id->signed_permissions, e->self->signed_permissions))
+		*changes |= NEW_CREDENTIALS;
+	EVP_PKEY_free(e->private_key);
+	identity_free(e->self);
+	e->private_key = key;
+	e->self = id;
+	*why = '\0';
+	return true;
+}
+
+/* A new certificate can serve with the earlier permissions, and the other way round. */
+static void take_credentials(struct enclave *e, unsigned int *changes)
+{
+	const struct span pem = e->sources[CERT].text, permissions = e->sources[PERMISSIONS].text;
+	char why[APUS_SEC_WHY_BYTES];
+
+	if (try_credentials(e, pem, permissions, changes, e->self_problem) || !e->self ||
+	    try_credentials(e, e->self->pem, permissions, changes, why))
+		return;
+	if (strcmp(why, e->self_problem) != 0)
+		explain(e->self_problem, "%s; %s", e->self_problem, why);
+	if (!try_credentials(e, pem, e->self->signed_permissions, changes, why))
+		(void)try_credentials(e, e->self->pem, e->self->signed_permissions, changes, why);
+}
+
+unsigned int enclave_refresh(struct enclave *e)
+{
+	unsigned int changes = 0;
+	X509 *signer = NULL;
+	char why[APUS_SEC_WHY_BYTES];
+
+	for (enum file file = IDENTITY_CA; file <= PERMISSIONS_CA; file++)
+		if (read_source(e, file, 0, &changes))
+			changes |= take_cas(e, file);
+	if (read_source(e, CRL, e->sources[IDENTITY_CA].version, &changes))
+		changes |= take_lists(e);
+	if (read_source(e, GOVERNANCE, e->sources[PERMISSIONS_CA].version, &changes))
+		signer = take_governance(e);
+	(void)read_source(e, CERT, 0, &changes);
+	(void)read_source(e, PERMISSIONS, 0, &changes);
+	/* With a new certificate, the same URI may lead to a new key. */
+	if (read_source(e, KEY, e->sources[CERT].version + version_of(e->passphrase_file),
+			&changes))
+		take_key(e);
+	if (changes || !e->self || blames_date(e->self_problem) || time(NULL) >= e->self->end)
+		take_credentials(e, &changes);
+	if (signer && e->self && !document_signer_is_valid(e, signer, why))
+		explain(e->sources[GOVERNANCE].problem, "governance.p7s: %s", why);
+	ERR_clear_error();
+	return changes;
+}
+
+/* ---- life ---- */
+
+/* The program may change its directory. Symbolic links stay, because a renewal may move them. */
+static bool make_absolute(const char *path, char **out)
+{
+	char *current = *path == '/' ? strdup("") : realpath(".", NULL);
+
+	if (!current || asprintf(out, "%s%s%s", current, *current ? "/" : "", path) < 0)
+		*out = NULL;
+	free(current);
+	return *out != NULL;
+}
+
+static bool is_complete(const struct enclave *e, char *why)
+{
+	for (int i = 0; i < FILES; i++)
+		if (e->sources[i].problem[0])
+			return FAIL(why, "%s", e->sources[i].problem);
+	return e->self ? identity_has_current_lists(e->self, why)
+		       : FAIL(why, "%s", e->self_problem);
+}
+
+struct enclave *enclave_load(const char *folder, const char *passphrase_file, uint32_t domain,
+			     char *why)
 {
 	struct enclave *e = calloc(1, sizeof(*e));
-	struct span files[FILES] = {{0}};
-	bool ok = e || FAIL(why, "out of memory");
 
-	for (int i = 0; ok && i < FILES; i++)
-		ok = read_file(e, folder, i, &files[i], why);
-	if (ok) {
+	explain(why, "out of memory");
+	if (e && make_absolute(folder, &e->folder) &&
+	    (!passphrase_file || !*passphrase_file ||
+	     make_absolute(passphrase_file, &e->passphrase_file))) {
 		e->domain = domain;
-		hash_trust(e, files);
-		ok = fill_enclave(e, files, why);
+		(void)enclave_refresh(e);
+		if (is_complete(e, why))
+			return e;
 	}
-	if (files[KEY].at)
-		explicit_bzero((void *)files[KEY].at, files[KEY].bytes);
-	for (int i = 0; i < FILES; i++)
-		free((void *)files[i].at);
-	ERR_clear_error();
-	if (ok)
-		return e;
 	explain(why, "%s: %s", folder, why);
 	enclave_free(e);
 	return NULL;
@@ -332,28 +366,17 @@ void enclave_free(struct enclave *e)
 {
 	if (!e)
 		return;
+	for (int i = 0; i < FILES; i++)
+		wipe(&e->sources[i].text);
 	identity_free(e->self);
 	xml_free(e->governance_tree);
-	free((void *)e->governance_text.at);
+	wipe(&e->governance_text);
 	EVP_PKEY_free(e->private_key);
-	X509_free(e->permissions_ca);
-	X509_STORE_free(e->identity_ca);
+	EVP_PKEY_free(e->latest_key);
+	sk_X509_pop_free(e->cas[IDENTITY_CA], X509_free);
+	sk_X509_pop_free(e->cas[PERMISSIONS_CA], X509_free);
+	sk_X509_CRL_pop_free(e->lists, X509_CRL_free);
+	free(e->passphrase_file);
+	free(e->folder);
 	free(e);
-}
-
-uint64_t enclave_version(const char *folder)
-{
-	uint64_t sum = 0;
-
-	for (int i = 0; i < FILES; i++) {
-		char path[PATH_MAX];
-		struct stat info;
-
-		snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
-		if (stat(path, &info) == 0)
-			sum += info.st_ino + (uint64_t)info.st_size +
-			       (uint64_t)info.st_ctim.tv_sec * APUS_NS_PER_SEC +
-			       (uint64_t)info.st_ctim.tv_nsec;
-	}
-	return sum;
 }

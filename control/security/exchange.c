@@ -126,7 +126,7 @@ static void install(struct apus_sec *s, struct peer *peer, const struct message 
 	*(l->eid & EID_BUILTIN ? &peer->needs_greeting : &s->needs_rematch) = true;
 }
 
-static apus_seq enqueue(struct channel *c, const struct message *m)
+apus_seq channel_enqueue(struct channel *c, const struct message *m)
 {
 	struct encoder *e = calloc(1, sizeof(*e));
 
@@ -144,7 +144,7 @@ static apus_seq enqueue(struct channel *c, const struct message *m)
 static apus_seq send_tokens(struct apus_sec *s, const struct pair *p)
 {
 	const struct local *l = p->local;
-	const struct key *keys[TOKENS_MAX] = {l->key, l->payload_key};
+	const struct key *keys[TOKENS_MAX] = {p->our_key ? p->our_key : l->key, l->payload_key};
 	struct peer *peer = p->remote->peer;
 	struct encoder materials[TOKENS_MAX] = {{0}};
 	struct message m = {
@@ -168,7 +168,7 @@ static apus_seq send_tokens(struct apus_sec *s, const struct pair *p)
 	if (peer == s->self)
 		install(s, peer, &m, seq);
 	else
-		seq = enqueue(&peer->channel, &m);
+		seq = channel_enqueue(&peer->channel, &m);
 	for (int i = 0; i < TOKENS_MAX; i++)
 		encoder_free(&materials[i]);
 	return seq;
@@ -217,8 +217,11 @@ static bool renew_keys_of(struct apus_sec *s, struct local *l)
 	bool ok = local_change_keys(s, l);
 
 	for (uint32_t i = 0; i < l->pairs.count; i++) {
-		const struct pair *p = l->pairs.rows[i].item;
+		struct pair *p = l->pairs.rows[i].item;
+		const struct identity *id = p->remote->peer->identity;
 
+		if (id && l->topic && !identity_may_use(s->enclave, id, l->topic, !l->is_writer))
+			p->sent_seq = 0;
 		ok &= !p->sent_seq || send_tokens(s, p);
 	}
 	return ok;
@@ -231,12 +234,6 @@ void exchange_renew_keys(struct apus_sec *s)
 	if (!s->keys_end || time(NULL) < s->keys_end)
 		return;
 	s->keys_end = 0;
-	for (uint32_t i = 0; i < s->peers.count; i++) {
-		const struct peer *peer = s->peers.rows[i].item;
-
-		if (peer->identity)
-			exchange_limit_keys(s, peer->identity->end);
-	}
 	for (uint32_t i = 0; i < s->locals.count; i++) {
 		struct local *l = s->locals.rows[i].item;
 
@@ -252,7 +249,6 @@ void exchange_renew_keys(struct apus_sec *s)
 
 void exchange_begin(struct apus_sec *s, struct peer *peer)
 {
-	exchange_limit_keys(s, peer->identity->end);
 	(void)exchange_offer(s, s->participant, peer, EID_PARTICIPANT);
 	for (uint32_t i = table_position(&s->locals, number_row(APUS_SEC_EID_SECURE));
 	     i < s->locals.count; i++) {
@@ -384,18 +380,31 @@ static void on_acknack(struct packet *p, const struct apus_wire_acknack *a)
 			put_data(p, seq);
 }
 
+static void on_data(struct apus_sec *s, struct peer *peer, apus_seq seq, struct span payload)
+{
+	struct channel *c = &peer->channel;
+	struct message m;
+
+	if (seq > c->received && message_parse(payload, &m)) {
+		if (strcmp(m.class_id, RENEWAL_CLASS) != 0)
+			install(s, peer, &m, seq);
+		else if (seq == c->received + 1)
+			renewal_receive(peer, &m);
+		else
+			return; /* parts are taken in order, so the peer must repeat this one */
+	}
+	mark(c, seq, seq + 1);
+}
+
 void exchange_receive(struct apus_sec *s, struct peer *peer, const struct apus_wire_submessage *m)
 {
 	struct packet p = {s, peer};
 	struct channel *c = &peer->channel;
-	struct message tokens;
 
 	switch (m->id) {
 	case APUS_WIRE_DATA:
-		if (m->data.seq > c->received &&
-		    message_parse((struct span){m->data.payload, m->data.payload_bytes}, &tokens))
-			install(s, peer, &tokens, m->data.seq);
-		mark(c, m->data.seq, m->data.seq + 1);
+		on_data(s, peer, m->data.seq,
+			(struct span){m->data.payload, m->data.payload_bytes});
 		break;
 	case APUS_WIRE_GAP:
 		mark(c, m->gap.start, m->gap.set.base);

@@ -66,15 +66,6 @@ static bool initiates(const struct apus_sec *s, const struct peer *peer)
 	return memcmp(&s->prefix, &peer->prefix, sizeof(s->prefix)) < 0;
 }
 
-/* Public-key operations for unauthenticated peers have a budget. */
-static bool may_compute(struct apus_sec *s)
-{
-	if (s->spare_checks == 0 || time(NULL) >= s->enclave->self->end)
-		return false;
-	s->spare_checks--;
-	return true;
-}
-
 static struct handshake *handshake_of(struct apus_sec *s, struct peer *peer)
 {
 	if (peer->handshake)
@@ -204,7 +195,8 @@ static bool examine(struct apus_sec *s, struct peer *peer, const struct token *t
 	h->claimed = NULL;
 	memcpy(h->theirs.challenge, challenge.at, SECRET_BYTES);
 	explain(why, "its GUID does not belong to the certificate of %s", id->subject);
-	if (identity_mark_prefix(id, &expected) && apus_prefix_equal(&expected, &peer->prefix) &&
+	if (identity_has_current_lists(id, why) && identity_mark_prefix(id, &expected) &&
+	    apus_prefix_equal(&expected, &peer->prefix) &&
 	    keep_announcement(h, peer, token_get(t, "c.pdata")) &&
 	    check_participant_info(s, h->announcement, why) && span_keep(&h->theirs.dh, dh) &&
 	    hash_credentials(t, h->theirs.hash))
@@ -234,6 +226,9 @@ static void start_session(struct apus_sec *s, struct peer *peer, const uint8_t *
 	c->seal_key->first_session = c->seal_key->first_session >> 2 | (uint32_t)is_first << 31;
 	vendor.cursor.little = false;
 	peer->vendor = apus_wire_value_u16(&vendor);
+	stateless_read_hint(s, peer, h->announcement);
+	peer->has_failed = false;
+	memcpy(peer->own_challenge, h->ours.challenge, SECRET_BYTES);
 	peer->identity = h->claimed;
 	h->claimed = NULL;
 	memcpy(peer->challenge, h->theirs.challenge, SECRET_BYTES);
@@ -274,7 +269,9 @@ static bool conclude(struct apus_sec *s, struct peer *peer, const struct message
 
 void handshake_begin(struct apus_sec *s, struct peer *peer)
 {
-	struct handshake *h = !initiates(s, peer) || may_compute(s) ? handshake_of(s, peer) : NULL;
+	struct handshake *h = !initiates(s, peer) || stateless_may_compute(s, peer)
+				      ? handshake_of(s, peer)
+				      : NULL;
 	struct token t = {.class_id = AUTH_CLASS "+Req"};
 	struct encoder pdata = {0};
 
@@ -333,7 +330,7 @@ static bool on_request(struct apus_sec *s, struct peer *peer, const struct messa
 	if (!is_modp && !span_equal(algorithm, span_of(AGREEMENT_ECDH)))
 		return FAIL(why,
 			    "its key agreement is neither " AGREEMENT_ECDH " nor " AGREEMENT_MODP);
-	if (!may_compute(s) || !(h = handshake_of(s, peer)))
+	if (!stateless_may_compute(s, peer) || !(h = handshake_of(s, peer)))
 		return true;
 	if (!examine(s, peer, t, why))
 		return false;
@@ -353,7 +350,8 @@ static bool on_reply(struct apus_sec *s, struct peer *peer, const struct message
 	if (!h && peer->identity && has_value(t, "challenge2", peer->challenge))
 		return answer_again(s, peer, m);
 	if (!h || !has_value(t, "challenge1", h->ours.challenge) ||
-	    (peer->identity && !has_value(t, "challenge2", h->promised)) || !may_compute(s))
+	    (peer->identity && !has_value(t, "challenge2", h->promised)) ||
+	    !stateless_may_compute(s, peer))
 		return true;
 	return examine(s, peer, t, why) && conclude(s, peer, m, why);
 }
@@ -363,7 +361,7 @@ static bool on_final(struct apus_sec *s, struct peer *peer, const struct message
 	const struct handshake *h = peer->handshake;
 
 	if (!h || !h->claimed || !has_value(m->tokens, "challenge2", h->ours.challenge) ||
-	    !may_compute(s))
+	    !stateless_may_compute(s, peer))
 		return true;
 	return conclude(s, peer, m, why);
 }
@@ -385,6 +383,7 @@ void handshake_receive(struct apus_sec *s, struct peer *peer, const struct messa
 		ok = on_request(s, peer, m, why);
 	else if (strcmp(step, "+Final") == 0)
 		ok = on_final(s, peer, m, why);
+	peer->has_failed |= !ok;
 	if (!ok)
 		peer_refuse(s, peer, why);
 	ERR_clear_error();

@@ -6,8 +6,6 @@
 
 #define SWEEP_NS     APUS_NS_PER_SEC
 #define HANDSHAKE_NS (20 * APUS_NS_PER_SEC)
-#define DAY_SECONDS  INT64_C(86400)
-#define WARNING_DAYS 30
 /* Keys outlive their endpoint by so many sweeps, for its last samples. */
 #define GRACE_SWEEPS 2
 /* Keys wait so long for their endpoint to be discovered. */
@@ -27,7 +25,6 @@ static void destroy(struct apus_sec *s)
 	enclave_free(s->enclave);
 	free((void *)s->announcement.at);
 	free(s->lanes);
-	free(s->folder);
 	free(s);
 }
 
@@ -43,16 +40,10 @@ static bool set_up(struct apus_sec *s, const struct apus_sec_config *config)
 {
 	const struct governance *g = &s->enclave->governance;
 	pthread_mutexattr_t attributes;
-	char *current = config->enclave[0] == '/' ? strdup("") : realpath(".", NULL);
 
-	/* The program may change its directory. Symbolic links stay, because a renewal may move them. */
-	if (!current ||
-	    asprintf(&s->folder, "%s%s%s", current, *current ? "/" : "", config->enclave) < 0)
-		s->folder = NULL;
-	free(current);
 	s->lanes = calloc(config->lane_count, sizeof(*s->lanes));
 	/* Interop: Fast DDS looks key ids up across participants, so they start at random. */
-	if (!s->folder || !s->lanes || !cipher_init() ||
+	if (!s->lanes || !cipher_init() ||
 	    RAND_bytes((uint8_t *)&s->key_id, sizeof(s->key_id)) != 1 ||
 	    RAND_bytes(s->prefix.bytes, sizeof(s->prefix)) != 1 ||
 	    !identity_mark_prefix(s->enclave->self, &s->prefix))
@@ -65,11 +56,12 @@ static bool set_up(struct apus_sec *s, const struct apus_sec_config *config)
 		pthread_mutex_init(&s->lanes[s->lane_count++].lock, &attributes);
 	pthread_mutexattr_destroy(&attributes);
 	stateless_refill(s, true);
+	(void)stateless_update_hint(s);
 	s->rtps = g->rtps;
 	s->participant =
 		local_create(s, EID_PARTICIPANT, false, &(struct topic_rule){.metadata = g->rtps});
 	if (!s->participant || !add_builtin(s, 0xff0003c2, g->discovery) ||
-	    !add_builtin(s, 0xff0004c2, g->discovery) ||
+	    !add_builtin(s, EID_SECURE_SUBSCRIPTIONS, g->discovery) ||
 	    !add_builtin(s, EID_SECURE_SPDP_WRITER, g->discovery) ||
 	    !add_builtin(s, 0xff0200c2, g->liveliness))
 		return false;
@@ -80,6 +72,27 @@ static bool set_up(struct apus_sec *s, const struct apus_sec_config *config)
 		return false;
 	s->self->vendor = APUS_WIRE_VENDOR;
 	return exchange_offer(s, s->participant, s->self, EID_PARTICIPANT);
+}
+
+/* A host without a battery for its clock learns the time only after it has booted. */
+static struct enclave *load_in_time(const struct apus_sec_config *c, char *why)
+{
+	for (int64_t waited_ns = 0;; waited_ns += APUS_NS_PER_SEC) {
+		struct enclave *e = enclave_load(c->enclave, c->passphrase_file, c->domain, why);
+		const bool waits = waited_ns < c->clock_wait_ns;
+
+		if (e || !blames_date(why))
+			return e;
+		explain(why, "%s; the clock shows %s, and %s for the right time", why,
+			date_text(time(NULL)).text,
+			waits ? "Apus waits" : "security.clock_wait sets how long to wait");
+		if (!waits)
+			return NULL;
+		if (waited_ns == 0)
+			c->host.warn(why);
+		for (struct timespec rest = {1, 0}; nanosleep(&rest, &rest) != 0;)
+			continue;
+	}
 }
 
 static struct apus_sec *create(const struct apus_sec_config *config,
@@ -94,13 +107,13 @@ static struct apus_sec *create(const struct apus_sec_config *config,
 	/* The control thread may still use OpenSSL while the process exits. */
 	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 	s->host = config->host;
-	s->enclave_version = enclave_version(config->enclave);
-	s->enclave = enclave_load(config->enclave, config->domain, why);
+	s->enclave = load_in_time(config, why);
 	if (!s->enclave ||
 	    !(set_up(s, config) || FAIL(why, "memory, random numbers or AES are not available"))) {
 		destroy(s);
 		return NULL;
 	}
+	report_sweep(s, true);
 	g = &s->enclave->governance;
 	*facts_out = (struct apus_sec_facts){
 		.prefix = s->prefix,
@@ -113,97 +126,7 @@ static struct apus_sec *create(const struct apus_sec_config *config,
 	return s;
 }
 
-/* ---- expiry and renewal ---- */
-
-/* This try leaves after 1.75 s, while `apus doctor` listens. The log waits for one more. */
-#define UNANSWERED_TRIES 4
-
-static void visit_own_problems(struct apus_sec *s, apus_sec_text_fn *visit, void *user)
-{
-	const struct identity *self = s->enclave->self;
-	char text[APUS_SEC_WHY_BYTES];
-
-	explain(text, "%s/%s %s on %s; renew it", s->folder, self->ending,
-		time(NULL) < self->end ? "expires" : "expired", date_text(self->end).text);
-	if (self->end - time(NULL) < WARNING_DAYS * DAY_SECONDS)
-		visit(text, user);
-	explain(text, "every user may read %s/key.pem; run chmod 600 on it", s->folder);
-	if (s->enclave->is_key_exposed)
-		visit(text, user);
-}
-
-static void visit_problems(struct apus_sec *s, apus_sec_text_fn *visit, void *user)
-{
-	visit_own_problems(s, visit, user);
-	for (uint32_t i = 0; i < s->peers.count; i++) {
-		const struct peer *peer = s->peers.rows[i].item;
-
-		if (peer->problem[0])
-			visit(peer->problem, user);
-		else if (!peer->identity && peer->mailbox.tries >= UNANSWERED_TRIES)
-			visit("a peer has not completed the handshake; its log may say why it refuses our "
-			      "certificate or permissions",
-			      user);
-	}
-}
-
-static void log_problem(const char *text, void *user)
-{
-	((struct apus_sec *)user)->host.warn(text);
-}
-
-/* The CAs or the revocation list may have changed. */
-static void check_again(struct apus_sec *s, struct peer *peer)
-{
-	char why[APUS_SEC_WHY_BYTES];
-	struct identity *id;
-
-	handshake_drop(peer);
-	if (!peer->identity)
-		return;
-	id = identity_check(s->enclave, peer->identity->pem, peer->identity->signed_permissions,
-			    why);
-	if (id) {
-		identity_free(peer->identity);
-		peer->identity = id;
-		return;
-	}
-	peer_end_session(s, peer);
-	peer_refuse(s, peer, why);
-}
-
-static void reload(struct apus_sec *s)
-{
-	const uint64_t version = enclave_version(s->folder);
-	struct apus_prefix prefix = s->prefix;
-	char why[APUS_SEC_WHY_BYTES];
-	struct enclave *e;
-	bool lacks_crl;
-
-	if (version == s->enclave_version)
-		return;
-	s->enclave_version = version;
-	e = enclave_load(s->folder, s->enclave->domain, why);
-	lacks_crl = e && s->enclave->has_crl && !e->has_crl;
-	if (e)
-		explain(why, "%s: %s needs a restart", s->folder,
-			lacks_crl ? "crl.pem is gone, and admitting revoked peers again"
-				  : "a new subject or governance");
-	if (!e || lacks_crl || !span_equal(e->governance_text, s->enclave->governance_text) ||
-	    !identity_mark_prefix(e->self, &prefix) || !apus_prefix_equal(&prefix, &s->prefix)) {
-		explain(why, "%s; the earlier files stay in use", why);
-		s->host.warn(why);
-		enclave_free(e);
-		return;
-	}
-	/* A peer that has left can be revoked too. */
-	if (memcmp(e->trust_hash, s->enclave->trust_hash, sizeof(e->trust_hash)) != 0)
-		exchange_limit_keys(s, time(NULL));
-	enclave_free(s->enclave);
-	s->enclave = e;
-	for (uint32_t i = 0; i < s->peers.count; i++)
-		check_again(s, s->peers.rows[i].item);
-}
+/* ---- periodic work ---- */
 
 static bool has_gone(struct apus_sec *s, const struct apus_prefix *prefix, uint32_t eid,
 		     uint8_t *absences, uint8_t limit)
@@ -218,11 +141,7 @@ static bool has_gone(struct apus_sec *s, const struct apus_prefix *prefix, uint3
 
 static void sweep_peer(struct apus_sec *s, struct peer *peer)
 {
-	const struct identity *self = s->enclave->self;
-	const struct identity *first =
-		peer->identity && peer->identity->end < self->end ? peer->identity : self;
 	const bool is_overdue = s->now.ns - peer->heard.ns > HANDSHAKE_NS;
-	char why[APUS_SEC_WHY_BYTES];
 
 	for (uint32_t i = peer->remotes.count; i-- > 0;) {
 		struct remote *r = peer->remotes.rows[i].item;
@@ -233,15 +152,6 @@ static void sweep_peer(struct apus_sec *s, struct peer *peer)
 	}
 	if (peer == s->self)
 		return;
-	if (peer->identity && time(NULL) >= first->end) {
-		explain(why, "%s of %s expired on %s", first->ending, first->subject,
-			date_text(first->end).text);
-		peer_end_session(s, peer);
-		peer_refuse(s, peer, why);
-		handshake_drop(peer);
-		handshake_begin(s, peer); /* it may have been renewed */
-		return;
-	}
 	if (is_overdue)
 		handshake_drop(peer);
 	peer->absences += peer->is_admitted &&
@@ -254,11 +164,7 @@ static void sweep(struct apus_sec *s)
 {
 	s->next_sweep = apus_mono_add(s->now, SWEEP_NS);
 	stateless_refill(s, false);
-	reload(s);
-	if (!apus_mono_before(s->now, s->next_reminder)) {
-		s->next_reminder = apus_mono_add(s->now, DAY_SECONDS * APUS_NS_PER_SEC);
-		visit_own_problems(s, log_problem, s);
-	}
+	renewal_sweep(s);
 	for (uint32_t i = s->peers.count; i-- > 0;)
 		sweep_peer(s, s->peers.rows[i].item);
 	for (uint32_t i = s->locals.count; i-- > 0;) {
@@ -285,10 +191,7 @@ static struct apus_mono poll_peers(struct apus_sec *s, struct apus_mono now)
 	for (uint32_t i = 0; i < s->peers.count; i++) {
 		struct peer *peer = s->peers.rows[i].item;
 
-		if (peer->handshake && !apus_mono_before(now, peer->mailbox.due))
-			stateless_repeat(s, peer);
-		if (peer->handshake && apus_mono_before(peer->mailbox.due, next))
-			next = peer->mailbox.due;
+		next = stateless_poll(s, peer, next);
 		if (peer->identity)
 			exchange_poll(s, peer);
 		if (peer->channel.acked < peer->channel.sent &&
@@ -299,14 +202,6 @@ static struct apus_mono poll_peers(struct apus_sec *s, struct apus_mono now)
 }
 
 /* ---- endpoints ---- */
-
-static bool authorise(const struct apus_sec *s, const struct identity *id,
-		      const struct apus_sec_endpoint *e, struct topic_rule *rule, char *why)
-{
-	return governance_topic(&s->enclave->governance, e->topic, rule, why) &&
-	       (!(e->is_writer ? rule->write_control : rule->read_control) ||
-		grant_allows(id->grant, s->enclave->domain, e, why));
-}
 
 /* The settings behind the bits of EndpointSecurityInfo (DDS Security 1.1 §8.4.2.8, §9.4.2.6). */
 static const char *const info_settings[2][7] = {
@@ -369,7 +264,10 @@ static bool keep_local(struct apus_sec *s, const struct apus_sec_endpoint *e,
 		return true;
 	if (l)
 		local_destroy(s, l);
-	return local_create(s, eid, e->is_writer, rule) != NULL;
+	l = local_create(s, eid, e->is_writer, rule);
+	if (l)
+		l->topic = strdup(e->topic);
+	return l && l->topic;
 }
 
 static int describe(struct apus_sec *s, const struct apus_sec_endpoint *e, uint8_t *payload,
@@ -382,8 +280,8 @@ static int describe(struct apus_sec *s, const struct apus_sec_endpoint *e, uint8
 	uint32_t info[2];
 	int length;
 
-	if (e && !authorise(s, s->enclave->self, e, &rule, why)) {
-		explain(why, "%s (enclave %s)", why, s->folder);
+	if (e && !identity_allows(s->enclave, s->enclave->self, e, &rule, why)) {
+		explain(why, "%s (enclave %s)", why, s->enclave->folder);
 		return APUS_EPERM;
 	}
 	if (e) {
@@ -392,6 +290,9 @@ static int describe(struct apus_sec *s, const struct apus_sec_endpoint *e, uint8
 		participant_info(&s->enclave->governance, info);
 		put_token(&w, PID_IDENTITY_TOKEN, AUTH_CLASS);
 		put_token(&w, PID_PERMISSIONS_TOKEN, "DDS:Access:Permissions:1.0");
+		apus_wire_plist_open_param(&w, PID_CA_HINT);
+		apus_wire_plist_put_bytes(&w, s->hint.cas, s->hint.count * sizeof(s->hint.cas[0]));
+		apus_wire_plist_close_param(&w);
 	}
 	apus_wire_plist_open_param(&w, e ? PID_ENDPOINT_INFO : PID_PARTICIPANT_INFO);
 	apus_wire_plist_put_u32(&w, info[0]);
@@ -412,6 +313,20 @@ static struct peer *owner_of(const struct apus_sec *s, const struct apus_guid *g
 	return table_find(&s->peers, guid_row(&prefix, 0));
 }
 
+static void refuse_endpoint(struct apus_sec *s, struct peer *peer, const struct apus_guid *guid,
+			    const char *why)
+{
+	const struct remote *r = table_find(&peer->remotes, number_row(apus_guid_eid(guid).value));
+
+	if (r && s->host.has_endpoint(s->host.user, guid))
+		exchange_limit_keys(s, time(NULL));
+	for (uint32_t i = 0; r && i < r->pairs.count; i++) /* the next keys must not go to it */
+		((struct pair *)r->pairs.rows[i].item)->sent_seq = 0;
+	peer->has_refused_endpoints = true;
+	apus_counter_add(&s->refused_endpoints, 1);
+	peer_refuse(s, peer, why);
+}
+
 static bool permits(struct apus_sec *s, const struct apus_sec_endpoint *e, const uint8_t *payload,
 		    size_t bytes)
 {
@@ -421,15 +336,38 @@ static bool permits(struct apus_sec *s, const struct apus_sec_endpoint *e, const
 
 	if (!peer || !peer->identity || (apus_guid_eid(&e->guid).value & EID_BUILTIN))
 		return false;
-	if (authorise(s, peer->identity, e, &rule, why) &&
+	if (identity_allows(s->enclave, peer->identity, e, &rule, why) &&
 	    check_endpoint_info(&rule, e->topic, (struct span){payload, bytes}, why))
 		return true;
-	if (table_find(&peer->remotes, number_row(apus_guid_eid(&e->guid).value)) &&
-	    s->host.has_endpoint(s->host.user, &e->guid))
-		exchange_limit_keys(s, time(NULL));
-	apus_counter_add(&s->refused_endpoints, 1);
-	peer_refuse(s, peer, why);
+	refuse_endpoint(s, peer, &e->guid, why);
 	return false;
+}
+
+static bool allows(struct apus_sec *s, const struct apus_sec_endpoint *e, char *why)
+{
+	struct peer *peer = owner_of(s, &e->guid);
+	struct topic_rule rule;
+
+	if (memcmp(&e->guid, &s->prefix, sizeof(s->prefix)) == 0)
+		return identity_allows(s->enclave, s->enclave->self, e, &rule, why);
+	if (!peer || !peer->identity)
+		return FAIL(why, "its participant is not authenticated");
+	if (identity_allows(s->enclave, peer->identity, e, &rule, why))
+		return true;
+	refuse_endpoint(s, peer, &e->guid, why);
+	return false;
+}
+
+static bool may_write(struct apus_sec *s, const struct apus_prefix *prefix, const uint8_t *payload,
+		      size_t bytes)
+{
+	const struct peer *peer = table_find(&s->peers, guid_row(prefix, 0));
+	struct apus_wire_value v =
+		parameter_find((struct span){payload, bytes}, APUS_PID_TOPIC_NAME);
+	const struct span topic = take_octets(&v);
+
+	return peer && peer->identity && topic.bytes && !topic.at[topic.bytes - 1] &&
+	       identity_may_use(s->enclave, peer->identity, (const char *)topic.at, true);
 }
 
 static bool hides_topic(struct apus_sec *s, const char *topic)
@@ -486,6 +424,7 @@ static void unmatched(struct apus_sec *s, struct apus_eid local, const struct ap
 
 static void count(struct apus_sec *s, struct apus_sec_counters *sum)
 {
+	sum->left = &s->left;
 	apus_counter_add(&sum->handshakes, apus_counter_get(&s->handshakes));
 	apus_counter_add(&sum->refused_peers, apus_counter_get(&s->refused_peers));
 	apus_counter_add(&sum->refused_endpoints, apus_counter_get(&s->refused_endpoints));
@@ -512,6 +451,8 @@ const struct apus_sec_plugin apus_sec_plugin_1 = {
 	.hides_keys = hides_keys,
 	.may_match = may_match,
 	.unmatched = unmatched,
-	.visit_problems = visit_problems,
+	.allows = allows,
+	.may_write = may_write,
+	.visit_findings = report_findings,
 	.count = count,
 };

@@ -52,6 +52,12 @@ struct apus_sec_host {
 	bool (*has_participant)(void *user, const struct apus_prefix *prefix,
 				struct apus_dp_addr *addr);
 	bool (*has_endpoint)(void *user, const struct apus_guid *guid);
+	void (*inform)(const char *text);
+	/** The grant of a peer, or our own, has changed: allows() may now give other answers. With
+	 *  `has_refused`, the peer has announced endpoints that discovery has not kept. */
+	void (*review)(void *user, const struct apus_prefix *prefix, bool has_refused);
+	/** Publishes the record of a local reader, or of the participant, again. */
+	void (*repeat_record)(void *user, struct apus_eid eid);
 	/** Sees each submessage of plain SPDP, none of which is authentic. True: the plug-in is to
 	 *  ignore it. May be NULL. */
 	bool (*on_spdp)(void *user, const struct apus_prefix *source,
@@ -59,7 +65,8 @@ struct apus_sec_host {
 };
 
 struct apus_sec_config {
-	const char *enclave;
+	const char *enclave, *passphrase_file;
+	int64_t clock_wait_ns;
 	uint32_t domain, lane_count;
 	struct apus_sec_host host;
 };
@@ -78,9 +85,16 @@ struct apus_sec_endpoint {
 	const char *topic;
 	const char *const *partitions;
 	uint32_t partition_count;
+	bool in_any_partition; /* instead of `partitions` */
+};
+
+/** Seconds until the first of each kind expires. */
+struct apus_sec_time_left {
+	struct apus_counter certificate, grant, ca, crl;
 };
 
 struct apus_sec_counters {
+	const struct apus_sec_time_left *left;
 	struct apus_counter handshakes, refused_peers, refused_endpoints, rx_rejected, rx_no_key,
 		tx_dropped;
 };
@@ -97,7 +111,8 @@ struct apus_sec_output {
 
 typedef void apus_sec_seal_fn(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *tx, int n,
 			      const struct apus_sec_output *output);
-typedef void apus_sec_text_fn(const char *text, void *user);
+typedef void apus_sec_finding_fn(void *user, const char *subject, const char *text,
+				 bool is_problem);
 
 /** Each `why` has APUS_SEC_WHY_BYTES. */
 struct apus_sec_plugin {
@@ -131,8 +146,13 @@ struct apus_sec_plugin {
 			  const struct apus_guid *remote);
 	void (*unmatched)(struct apus_sec *s, struct apus_eid local,
 			  const struct apus_guid *remote);
-	/** Visits a sentence for each refused peer, and for credentials that expire soon. */
-	void (*visit_problems)(struct apus_sec *s, apus_sec_text_fn *visit, void *user);
+	/** Checks a known endpoint, local or remote, against the present permissions. */
+	bool (*allows)(struct apus_sec *s, const struct apus_sec_endpoint *e, char *why);
+	/** True if a peer may write the topic of an SEDP record. Needs only the control worker's lock. */
+	bool (*may_write)(struct apus_sec *s, const struct apus_prefix *prefix,
+			  const uint8_t *payload, size_t bytes);
+	/** Visits a sentence for each date of expiry, each file that waits and each refused peer. */
+	void (*visit_findings)(struct apus_sec *s, apus_sec_finding_fn *visit, void *user);
 	/** Adds to `sum`. Needs no lock. */
 	void (*count)(struct apus_sec *s, struct apus_sec_counters *sum);
 };

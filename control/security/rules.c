@@ -2,12 +2,13 @@
 /* Governance and permissions; see rules.h. */
 #include "control/security/rules.h"
 
+#include "control/security/subject.h"
+
 #include <fnmatch.h>
 #include <strings.h>
 
-#define DIGITS         "0123456789"
-#define WILDCARDS      "*?[\\"
-#define NAME_PARTS_MAX 32
+#define DIGITS    "0123456789"
+#define WILDCARDS "*?[\\"
 
 /* ---- values ---- */
 
@@ -187,50 +188,6 @@ bool governance_topic(const struct governance *g, const char *topic, struct topi
 
 /* ---- permissions ---- */
 
-static struct span trimmed(const char *from, const char *to)
-{
-	while (from < to && *from == ' ')
-		from++;
-	while (to > from && to[-1] == ' ')
-		to--;
-	return (struct span){(const uint8_t *)from, (size_t)(to - from)};
-}
-
-/* Splits a distinguished name into types and values. Returns their number, or 0. */
-static size_t split_name(const char *name, struct span parts[NAME_PARTS_MAX][2])
-{
-	for (size_t count = 0; count < NAME_PARTS_MAX;) {
-		const char *equals = strchr(name, '='), *end = equals;
-
-		if (!equals)
-			return 0;
-		while (*end && *end != ',')
-			end += *end == '\\' && end[1] ? 2 : 1;
-		parts[count][0] = trimmed(name, equals);
-		parts[count++][1] = trimmed(equals + 1, end);
-		if (!*end)
-			return count;
-		name = end + 1;
-	}
-	return 0;
-}
-
-/* Tools print the parts of a name in either direction. */
-static bool is_same_name(const char *a, const char *b)
-{
-	struct span x[NAME_PARTS_MAX][2], y[NAME_PARTS_MAX][2];
-	const size_t count = split_name(a, x);
-	bool forward = true, backward = true;
-
-	if (count == 0 || split_name(b, y) != count)
-		return false;
-	for (size_t i = 0; i < 2 * count; i++) {
-		forward &= span_equal(x[i / 2][i % 2], y[i / 2][i % 2]);
-		backward &= span_equal(x[i / 2][i % 2], y[count - 1 - i / 2][i % 2]);
-	}
-	return forward || backward;
-}
-
 const struct element *grant_find(const struct element *document, const char *subject, time_t now,
 				 time_t *end_out, char *why)
 {
@@ -242,15 +199,14 @@ const struct element *grant_find(const struct element *document, const char *sub
 		return NULL;
 	explain(why, "no grant has the subject %s", subject);
 	for (; e; e = xml_next(e)) {
-		if (!is_same_name(xml_text(xml_child(e, "subject_name")), subject))
+		if (!subject_equal(xml_text(xml_child(e, "subject_name")), subject))
 			continue;
 		if (!read_date(e, "not_before", &start, why) ||
 		    !read_date(e, "not_after", end_out, why))
 			return NULL;
 		if (now >= start && now < *end_out)
 			return e;
-		explain(why, "the grant for %s %s %s", subject,
-			now < start ? "is not valid before" : "expired on",
+		explain(why, "the grant for %s %s %s", subject, now < start ? TOO_EARLY : TOO_LATE,
 			date_text(now < start ? start : *end_out).text);
 	}
 	return NULL;
@@ -270,10 +226,20 @@ static bool covers_partition(const char *expression, const char *name, bool deni
 	       (strcmp(expression + ours, "*") == 0 && strncmp(expression, name, ours) == 0);
 }
 
+static bool has_all_partitions(const struct element *list)
+{
+	for (const struct element *p = xml_child(list, "partition"); p; p = p->next)
+		if (strcmp(xml_text(p), "*") == 0)
+			return true;
+	return !list;
+}
+
 /* An allow rule needs all partitions of the endpoint, and a deny rule needs one. */
 static bool covers_partitions(const struct element *list, const struct apus_sec_endpoint *e,
 			      bool denies)
 {
+	if (e->in_any_partition)
+		return !denies || has_all_partitions(list);
 	for (uint32_t i = 0; i == 0 || i < e->partition_count; i++) {
 		const char *name = e->partition_count ? e->partitions[i] : "";
 		bool is_covered = !list && (denies || !*name);

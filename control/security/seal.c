@@ -228,6 +228,16 @@ static inline const struct local *sender_of(struct sealer *x, const struct frame
 	return x->recent;
 }
 
+static inline struct key *key_for(const struct local *l, const struct apus_prefix *dest)
+{
+	const struct pair *p;
+
+	if (l->eid != EID_SECURE_SUBSCRIPTIONS)
+		return l->key;
+	p = table_find(&l->pairs, guid_row(dest, l->eid ^ EID_COUNTERPART));
+	return p ? p->our_key : l->key; /* no peer has the latter */
+}
+
 static bool put_submessage(struct sealer *x, struct frame *f)
 {
 	const struct local *l = frame_address(f) ? sender_of(x, f) : NULL;
@@ -252,7 +262,8 @@ static bool put_submessage(struct sealer *x, struct frame *f)
 		apus_wire_store_u16le(text + hash_at, 0);
 		memset(text + hash_at + 4, 0, apus_wire_load_u16(text + hash_at + 2, true));
 	}
-	x->at = l->rule.metadata ? wrap(l->key, x->lane_idx, SEC_PREFIX, x->at, end, audience)
+	x->at = l->rule.metadata ? wrap(key_for(l, &x->wanted.dest), x->lane_idx, SEC_PREFIX, x->at,
+					end, audience)
 				 : end;
 	return true;
 }

@@ -104,6 +104,7 @@ static void pair_destroy(struct apus_sec *s, struct pair *p)
 {
 	withdraw(s, &p->local->pairs, guid_row(&p->remote->peer->prefix, p->remote->eid), p);
 	withdraw(s, &p->remote->pairs, number_row(p->local->eid), p);
+	key_destroy(p->our_key);
 	key_destroy(p->our_specific);
 	key_destroy(p->their_specific);
 	free(p);
@@ -156,6 +157,7 @@ void local_destroy(struct apus_sec *s, struct local *l)
 		pair_destroy(s, l->pairs.rows[i].item);
 	key_destroy(l->key);
 	key_destroy(l->payload_key);
+	free(l->topic);
 	free(l);
 }
 
@@ -194,6 +196,8 @@ struct pair *pair_get(struct apus_sec *s, struct local *l, struct peer *peer, ui
 	*p = (struct pair){.local = l, .remote = r};
 	if ((!(l->rule.metadata & ORIGIN) ||
 	     (p->our_specific = generate(s, l->rule.metadata, l->key, true))) &&
+	    (l->eid != EID_SECURE_SUBSCRIPTIONS || !l->key ||
+	     (p->our_key = generate(s, l->rule.metadata, l->key, false))) &&
 	    publish(s, &r->pairs, number_row(l->eid), p) &&
 	    publish(s, &l->pairs, guid_row(&peer->prefix, remote_eid), p))
 		return p;
@@ -224,6 +228,10 @@ void peer_end_session(struct apus_sec *s, struct peer *peer)
 	key_destroy(peer->channel.seal_key);
 	key_destroy(peer->channel.open_key);
 	peer->channel = (struct channel){0};
+	encoder_free(&peer->renewal.offer);
+	peer->renewal = (struct renewal){0};
+	if (peer->identity)
+		exchange_limit_keys(s, peer->identity->end);
 	identity_free(peer->identity);
 	peer->identity = NULL;
 	peer->is_admitted = false;
@@ -232,6 +240,8 @@ void peer_end_session(struct apus_sec *s, struct peer *peer)
 
 void peer_destroy(struct apus_sec *s, struct peer *peer)
 {
+	if (peer->problem[0])
+		explain(s->former_problem, "%s", peer->problem);
 	peer_end_session(s, peer);
 	withdraw(s, &s->peers, guid_row(&peer->prefix, 0), peer);
 	handshake_drop(peer);

@@ -25,6 +25,8 @@
 #define EID_VOLATILE_WRITER    0xff0202c3u
 #define EID_VOLATILE_READER    0xff0202c4u
 #define EID_BUILTIN            0xc0u
+/** This writer carries filters, so it has another key for each peer. */
+#define EID_SECURE_SUBSCRIPTIONS 0xff0004c2u
 /** Turns the id of a keyed built-in writer into that of its reader, and back. */
 #define EID_COUNTERPART 0x05u
 
@@ -33,8 +35,11 @@
 #define PID_ENDPOINT_INFO     0x1004
 #define PID_PARTICIPANT_INFO  0x1005
 #define INFO_IS_VALID         0x80000000u
+/** A vendor parameter of SPDP: struct ca_hint. Its sender also has this plug-in's extensions. */
+#define PID_CA_HINT 0x8e7eu
 
-#define AUTH_CLASS "DDS:Auth:PKI-DH:1.0"
+#define RENEWAL_CLASS "apus.renewal"
+#define AUTH_CLASS    "DDS:Auth:PKI-DH:1.0"
 
 #define LANE_BUFFER_BYTES ((size_t)128 * 1024)
 
@@ -47,7 +52,17 @@ struct table {
 	uint32_t count, room;
 };
 
+/** The starts of the SHA-256 of the keys of the first identity CAs. */
+struct ca_hint {
+	uint8_t cas[8][4];
+	uint32_t count;
+};
+
+/** How likely a handshake is to succeed. A rank gives priority, and never a right. */
+enum rank { RANK_FOREIGN, RANK_UNKNOWN, RANK_OURS };
+
 struct local {
+	char *topic; /* NULL: built-in */
 	uint32_t eid;
 	struct topic_rule rule;
 	bool is_writer;
@@ -70,6 +85,7 @@ struct remote {
 struct pair {
 	struct local *local;
 	struct remote *remote;
+	struct key *our_key; /* replaces the key of `local`; see EID_SECURE_SUBSCRIPTIONS */
 	struct key *our_specific, *their_specific;
 	apus_seq sent_seq; /* of our tokens; 0: they are still to be sent */
 	bool has_tokens;
@@ -90,16 +106,31 @@ struct mailbox {
 	struct encoder out;
 	struct message_id related;
 	struct apus_mono sent, due;
-	uint32_t tries;
+	uint32_t tries, sent_count;
+	apus_seq out_seq; /* 0: the next transmission chooses one */
+	bool is_seq_secret;
 	int64_t credit_bytes, borrowed_bytes;
 	uint8_t *in; /* the sample, and then a flag for each fragment */
 	apus_seq in_seq;
 	uint32_t in_bytes, fragment_bytes, missing_count;
+	uint32_t repeated_count; /* fragments since the sample was last delivered */
+	uint32_t nack_count;     /* since the last fragment */
+	struct apus_mono in_due; /* when to ask for fragments, or to drop the sample */
+};
+
+struct renewal {
+	struct encoder offer;     /* the peer's new credentials */
+	bool is_complete, is_due; /* all parts have arrived; the next sweep checks them */
+	bool is_owed;             /* the peer lacks our present credentials */
+	apus_seq last_seq;        /* of our latest offer */
 };
 
 struct peer {
 	struct apus_prefix prefix;
 	uint16_t vendor;
+	enum rank rank;
+	bool has_failed;     /* we have refused its handshake */
+	bool has_extensions; /* it asks for fragments of handshakes, and takes renewals */
 	struct apus_dp_addr addr, from;
 	struct apus_mono heard;
 	struct mailbox mailbox;
@@ -110,7 +141,9 @@ struct peer {
 	struct identity *identity;
 	struct span announcement;        /* owned */
 	uint8_t challenge[SECRET_BYTES]; /* the peer's */
-	bool is_admitted, needs_greeting;
+	uint8_t own_challenge[SECRET_BYTES];
+	struct renewal renewal;
+	bool is_admitted, needs_greeting, has_refused_endpoints;
 	uint8_t absences;
 	struct channel channel;
 	struct table remotes, by_key;
@@ -127,9 +160,8 @@ struct lane {
 
 struct apus_sec {
 	struct apus_sec_host host;
-	char *folder;
 	struct enclave *enclave;
-	uint64_t enclave_version;
+	struct ca_hint hint;
 	uint8_t rtps; /* the protection of messages */
 	struct apus_prefix prefix;
 	struct span announcement; /* owned */
@@ -140,9 +172,12 @@ struct apus_sec {
 	apus_seq stateless_seq;
 	int64_t spare_bytes, spare_checks; /* what unauthenticated peers may still cost */
 	bool needs_rematch;
-	time_t keys_end;     /* when a peer that was given our keys loses its rights; 0: never */
+	time_t keys_end;     /* when a former peer with our keys loses its rights; 0: never */
 	uint32_t fork_count; /* as it was at creation */
-	struct apus_mono now, next_sweep, next_reminder;
+	struct apus_mono now, next_sweep;
+	time_t next_reminder, ends[FILES];
+	struct apus_sec_time_left left;
+	char former_problem[APUS_SEC_WHY_BYTES]; /* of the last refused peer that has left */
 	struct apus_counter handshakes, refused_peers, refused_endpoints;
 	uint32_t lane_count;
 	struct lane *lanes;
@@ -220,6 +255,15 @@ void stateless_receive(struct apus_sec *s, struct peer *peer, const struct apus_
 void stateless_post(struct apus_sec *s, struct peer *peer, const char *class_id,
 		    const struct token *token);
 void stateless_repeat(struct apus_sec *s, struct peer *peer);
+/** Sends what is due. Returns when to call again, or `next` if that is earlier. */
+struct apus_mono stateless_poll(struct apus_sec *s, struct peer *peer, struct apus_mono next);
+/** Takes one public-key operation from the allowance, if the peer's rank leaves one. */
+bool stateless_may_compute(struct apus_sec *s, const struct peer *peer);
+/** Derives our hint from the identity CAs. True if it has changed. */
+bool stateless_update_hint(struct apus_sec *s);
+/** Sets `rank` and `has_extensions` from an announcement. */
+void stateless_read_hint(const struct apus_sec *s, struct peer *peer, struct span payload);
+const char *stateless_silence_cause(const struct peer *peer);
 /** Adds a second's allowance for unauthenticated peers, or fills it. */
 void stateless_refill(struct apus_sec *s, bool is_first);
 /** ParticipantSecurityInfo, and the comparison of an announcement with it. */
@@ -246,6 +290,18 @@ void exchange_receive(struct apus_sec *s, struct peer *peer, const struct apus_w
 /** Sends what is due, and admits a peer whose first keys are in place. */
 void exchange_poll(struct apus_sec *s, struct peer *peer);
 void channel_acknowledge(struct channel *c, apus_seq seq);
+/** Returns the message's sequence number, or 0 without memory. */
+apus_seq channel_enqueue(struct channel *c, const struct message *m);
+
+/* ---- renewal.c and report.c ---- */
+
+/** Takes the next part of a peer's new credentials. */
+void renewal_receive(struct peer *peer, const struct message *m);
+/** Follows changed files, offers of peers and the clock. Ends the sessions that lose their rights. */
+void renewal_sweep(struct apus_sec *s);
+void report_findings(struct apus_sec *s, apus_sec_finding_fn *visit, void *user);
+/** Updates the gauges, and logs the enclave's state if it is new or a reminder is due. */
+void report_sweep(struct apus_sec *s, bool has_news);
 
 /* ---- seal.c and open.c ---- */
 

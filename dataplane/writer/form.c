@@ -55,7 +55,8 @@ int apus_dp_writer_reserve_forms(struct apus_dp_writer *w, struct apus_shm_arena
 uint16_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint16_t form)
 {
 	if (w->config.writes_records)
-		return form & APUS_FORM_RECORDS;
+		return (form & APUS_FORM_RECORDS) |
+		       (w->config.shows_filter ? APUS_FORM_NO_FILTER : 0);
 	if (!w->config.plan)
 		return form & APUS_FORM_HASH_ONLY;
 	return apus_wire_form_for_type(form, w->config.plan, w->config.representation);
@@ -95,13 +96,27 @@ static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 	}
 }
 
-struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
+static bool hides_filter(const struct apus_dp_writer *w, uint32_t slot,
+			 const struct apus_prefix *dest)
+{
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const uint8_t *payload = apus_dp_cache_payload(&w->cache, slot);
+
+	return apus_wire_record_has_filter(payload, e->payload_bytes) &&
+	       !(dest && w->config.shows_filter(w->config.shows_filter_user, dest, e->seq, payload,
+						e->payload_bytes));
+}
+
+struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint16_t form,
+					     const struct apus_prefix *dest)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	struct apus_dp_writer_forms *f = &w->forms;
 
+	if ((form & APUS_FORM_NO_FILTER) && !hides_filter(w, slot, dest))
+		form &= (uint16_t)~APUS_FORM_NO_FILTER;
 	if (f->seq != e->seq || f->form != form) {
-		if (!changes_payload(w, slot, form))
+		if (!(form & APUS_FORM_NO_FILTER) && !changes_payload(w, slot, form))
 			return (struct apus_dp_formed){apus_dp_cache_payload(&w->cache, slot),
 						       e->payload_bytes, false};
 		f->bytes = fill_buffer(w, slot, form);

@@ -13,7 +13,7 @@
 #include "wire/discovery/form.h"
 
 /** Forms that change whole samples, and all that change any payload. */
-#define APUS_DP_FORMS_OF_SAMPLES  (APUS_FORM_LAYOUTS | APUS_FORM_RECORDS)
+#define APUS_DP_FORMS_OF_SAMPLES  (APUS_FORM_LAYOUTS | APUS_FORM_RECORDS | APUS_FORM_NO_FILTER)
 #define APUS_DP_FORMS_OF_PAYLOADS (APUS_DP_FORMS_OF_SAMPLES | APUS_FORM_XTYPES_KEYS)
 
 /** A payload as it goes to one peer. */
@@ -30,25 +30,26 @@ int apus_dp_writer_reserve_forms(struct apus_dp_writer *w, struct apus_shm_arena
 uint16_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint16_t form);
 
 /** The slow part of apus_dp_writer_formed(). It may flush the worker's output. */
-struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot,
-					     uint16_t form);
+struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint16_t form,
+					     const struct apus_prefix *dest);
 
-/** The payload of a sample in a form. */
+/** The payload of a sample in a form, for the participant `dest` or, with NULL, for several. */
 static inline struct apus_dp_formed apus_dp_writer_formed(struct apus_dp_writer *w, uint32_t slot,
-							  uint16_t form)
+							  uint16_t form,
+							  const struct apus_prefix *dest)
 {
 	if (APUS_UNLIKELY(form & APUS_DP_FORMS_OF_PAYLOADS))
-		return apus_dp_writer_convert(w, slot, form);
+		return apus_dp_writer_convert(w, slot, form, dest);
 	return (struct apus_dp_formed){apus_dp_cache_payload(&w->cache, slot),
 				       w->cache.entries[slot].payload_bytes, false};
 }
 
 /** Its size alone. */
 static inline uint32_t apus_dp_writer_formed_bytes(struct apus_dp_writer *w, uint32_t slot,
-						   uint16_t form)
+						   uint16_t form, const struct apus_prefix *dest)
 {
 	if (APUS_UNLIKELY(form & APUS_DP_FORMS_OF_PAYLOADS))
-		return apus_dp_writer_convert(w, slot, form).bytes;
+		return apus_dp_writer_convert(w, slot, form, dest).bytes;
 	return w->cache.entries[slot].payload_bytes;
 }
 

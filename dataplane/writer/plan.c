@@ -175,7 +175,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	uint32_t *place = find_addr(w, addr, addr_of_destination);
 	struct apus_dp_destination *d;
 
-	if (*place && !w->config.role) {
+	if (*place && !w->config.role && !w->config.shows_filter) {
 		s->destination = *place - 1;
 		d = &w->destinations[s->destination];
 		d->target.reader.value = 0;
@@ -231,7 +231,7 @@ static void group_by_destination(struct apus_dp_writer *w)
 /* A reader's samples go to its multicast group if that reaches another address as well. */
 static void derive_network(struct apus_dp_writer *w)
 {
-	const bool groups = !w->config.role && find_groups(w);
+	const bool groups = !w->config.role && !w->config.shows_filter && find_groups(w);
 
 	if (groups)
 		close_groups(w);

@@ -69,7 +69,11 @@ struct apus_dp_writer_config {
 	uint64_t proof_secret;
 	uint8_t proof_bits; /* with a secret: challenges are below 2 to this power; 8 … 30 */
 	/* What converting for a peer needs; see writer/form.h. */
-	bool writes_records;                  /* its samples are SEDP records */
+	bool writes_records; /* its samples are SEDP records */
+	/* If set, each peer is sent its own copy of a record, with the filter only if this returns true. */
+	bool (*shows_filter)(void *user, const struct apus_prefix *peer, apus_seq seq,
+			     const uint8_t *payload, size_t bytes);
+	void *shows_filter_user;
 	bool may_transcode;                   /* some peer may get its samples in another form */
 	uint8_t representation;               /* of what it stores */
 	const struct apus_wire_keyplan *plan; /* of its type; NULL: it has none */

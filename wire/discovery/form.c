@@ -83,8 +83,9 @@ static uint32_t record_traits(const uint8_t *payload, size_t payload_bytes)
 	return 0;
 }
 
-/* The parts of a filter stand in a row. Returns their bytes. */
-static size_t find_parts(const uint8_t *payload, size_t payload_bytes, size_t *end_out)
+/* A filter is one standard parameter, or parts in a row. Returns the bytes that a form omits. */
+static size_t find_filter(uint16_t form, const uint8_t *payload, size_t payload_bytes,
+			  size_t *end_out)
 {
 	struct apus_wire_plist list;
 	struct apus_wire_param param;
@@ -93,7 +94,9 @@ static size_t find_parts(const uint8_t *payload, size_t payload_bytes, size_t *e
 	if (apus_wire_plist_open(&list, payload, payload_bytes) != APUS_WIRE_ACCEPT)
 		return 0;
 	while (apus_wire_plist_next(&list, &param) == APUS_WIRE_PLIST_PARAM) {
-		if (param.pid != APUS_PID_FILTER_PART)
+		if (!(param.pid == APUS_PID_FILTER_PART &&
+		      (form & (APUS_FORM_NO_PARTS | APUS_FORM_NO_FILTER))) &&
+		    !(param.pid == APUS_PID_CONTENT_FILTER && (form & APUS_FORM_NO_FILTER)))
 			continue;
 		bytes += PARAM_HEADER_BYTES + (size_t)param.value_bytes;
 		*end_out = (size_t)(param.value - payload) + param.value_bytes;
@@ -101,9 +104,14 @@ static size_t find_parts(const uint8_t *payload, size_t payload_bytes, size_t *e
 	return bytes;
 }
 
+bool apus_wire_record_has_filter(const uint8_t *payload, size_t payload_bytes)
+{
+	return find_filter(APUS_FORM_NO_FILTER, payload, payload_bytes, &(size_t){0}) > 0;
+}
+
 bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes)
 {
-	return find_parts(payload, payload_bytes, &(size_t){0}) ||
+	return find_filter(APUS_FORM_NO_PARTS, payload, payload_bytes, &(size_t){0}) ||
 	       record_traits(payload, payload_bytes) & ~(uint32_t)APUS_TRAITS_FOR_PEERS;
 }
 
@@ -115,7 +123,7 @@ static int adapt_record(uint16_t form, const uint8_t *payload, size_t payload_by
 	struct apus_wire_plist list;
 	struct apus_wire_param param;
 	size_t hidden_at = 0, hidden_bytes = 0, end = 0;
-	const size_t cut = form & APUS_FORM_NO_PARTS ? find_parts(payload, payload_bytes, &end) : 0;
+	const size_t cut = find_filter(form, payload, payload_bytes, &end);
 
 	if (payload_bytes - cut > out_bytes)
 		return APUS_ELIMIT;

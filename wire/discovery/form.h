@@ -55,6 +55,7 @@ enum apus_wire_form {
 	APUS_FORM_NO_PARTS = 1 << 7,     /**< SEDP: without APUS_PID_FILTER_PART */
 	APUS_FORM_RECORDS =
 		0xf80, /**< SEDP: that, and the traits that matter to the peer, shifted */
+	APUS_FORM_NO_FILTER = 1 << 12, /**< SEDP: without a filter of either kind */
 };
 
 /** The bits for key hashes in any dialect. */
@@ -81,6 +82,9 @@ uint16_t apus_wire_record_form(uint32_t quirks);
 /** Clears the bits of a form that change nothing for a type that is stored in `representation`. */
 uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *plan,
 				 int representation);
+
+/** True if an SEDP payload that Apus has encoded has a filter. */
+bool apus_wire_record_has_filter(const uint8_t *payload, size_t payload_bytes);
 
 /** True if some peer gets another version of this SEDP payload, which Apus has encoded. */
 bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes);

@@ -104,6 +104,18 @@ static bool participant_record(struct apus_participant *p, const struct apus_dp_
 	return false;
 }
 
+bool apus_ctl_domain_includes(struct apus_participant *p,
+			      const struct apus_wire_participant_record *record)
+{
+	if (record->has_domain && record->domain != p->config.domain)
+		return false;
+	if (strcmp(record->domain_tag, p->self.domain_tag) == 0)
+		return true;
+	p->builtin->has_other_tag = true;
+	memcpy(p->builtin->other_tag, record->domain_tag, sizeof(p->builtin->other_tag));
+	return false;
+}
+
 /* Does a Discovery Server speak of somebody else? */
 static bool is_relayed(struct apus_participant *p, const struct apus_prefix *prefix,
 		       const struct apus_prefix *source)
@@ -141,7 +153,8 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 			apus_ctl_rendezvous_note(p, &record.prefix, &record);
 		return;
 	}
-	if (!p->security && (record.builtin_endpoints & APUS_SEC_HANDSHAKE) &&
+	if (apus_ctl_domain_includes(p, &record) && !p->security &&
+	    (record.builtin_endpoints & APUS_SEC_HANDSHAKE) &&
 	    !apus_ctl_graph_participant(p->graph, &source))
 		apus_warn(
 			"participant " APUS_GUID_FORMAT
@@ -759,6 +772,11 @@ static int make_writer(struct apus_participant *p, uint32_t eid, bool reliable,
 		.writes_records =
 			(eid & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_PUBLICATIONS_WRITER ||
 			(eid & ~APUS_SEC_EID_SECURE) == APUS_CTL_EID_SUBSCRIPTIONS_WRITER,
+		.shows_filter = p->security && (eid & ~APUS_SEC_EID_SECURE) ==
+							APUS_CTL_EID_SUBSCRIPTIONS_WRITER
+					? apus_ctl_security_shows_filter
+					: NULL,
+		.shows_filter_user = p,
 		.batch_bytes = instances > 4 ? SEDP_BATCH_BYTES : 0,
 		.batch_delay_ns = SEDP_BATCH_DELAY_NS,
 		.cache = {.max_samples = instances,

@@ -53,8 +53,13 @@ struct apus_ctl_builtins {
 	struct apus_dp_reader *spdp_server_reader; /* reliable; NULL without Discovery Servers */
 	struct apus_shm_segment blocks[3 + 2 * APUS_CTL_BUILTINS]; /* each endpoint's memory */
 	uint32_t block_count;
-	struct apus_mono round_began;          /* the time of the datagrams being handled */
-	struct apus_counter malformed_records; /* discovery samples that did not decode */
+	struct apus_mono round_began;             /* the time of the datagrams being handled */
+	struct apus_counter malformed_records;    /* discovery samples that did not decode */
+	char other_tag[APUS_WIRE_NAME_BYTES + 1]; /* the last domain tag heard that is not ours */
+	bool has_other_tag;
+
+	/* security_rights.c */
+	struct apus_ctl_withdrawn *withdrawn;
 
 	/* security.c; constant while the workers run */
 	const struct apus_sec_plugin *security_ops;
@@ -146,5 +151,9 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 /** lookup.c: frees the descriptors made. */
 void apus_ctl_domain_forget_found(struct apus_participant *p);
 struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct apus_mono now);
+
+/** True if a participant has our domain and tag. Notes another tag for `apus doctor`. */
+bool apus_ctl_domain_includes(struct apus_participant *p,
+			      const struct apus_wire_participant_record *record);
 
 #endif

@@ -11,6 +11,7 @@ control_sources += files(
   'refilter.c',
   'rendezvous.c',
   'security.c',
+  'security_rights.c',
   'type_copy.c',
   'types.c',
 )

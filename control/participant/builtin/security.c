@@ -3,12 +3,14 @@
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/rendezvous.h"
 #include "control/participant/builtin/security.h"
+#include "control/participant/builtin/security_rights.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
 #include "base/log.h"
 #include "control/config/ros_security.h"
 
+#include <apus/ros.h>
 #include <dlfcn.h>
 #include <limits.h>
 #include <stdio.h>
@@ -35,7 +37,14 @@ struct apus_ctl_security_link {
 	struct apus_sec_facts facts;
 	uint8_t self[APUS_WIRE_RECORD_PAYLOAD_MAX]; /* our announcement */
 	size_t self_bytes;
-	bool has_new_self;
+	bool has_new_self, has_warned_of_graph;
+	/* The last result of apus_ctl_security_shows_filter(), for the other fragments of the record. */
+	struct shown {
+		const uint8_t *payload;
+		apus_seq seq;
+		struct apus_prefix peer;
+		bool is_shown;
+	} shown;
 	struct apus_dp_queue
 		*control_entry; /* the control worker's mirror, or else its lower stage */
 	struct lane lanes[];
@@ -53,6 +62,11 @@ static void warn(const char *text)
 	apus_warn("security: %s", text);
 }
 
+static void inform(const char *text)
+{
+	apus_log(APUS_LOG_INFO, "security: %s", text);
+}
+
 static bool locate(void *user, const uint8_t *payload, size_t bytes,
 		   const struct apus_dp_addr *from, struct apus_dp_addr *to_out)
 {
@@ -64,8 +78,7 @@ static bool locate(void *user, const uint8_t *payload, size_t bytes,
 	struct apus_dp_addr addrs[APUS_CTL_ADDRESSES_MAX];
 
 	if (apus_wire_participant_decode(payload, bytes, &r) != APUS_WIRE_ACCEPT ||
-	    (r.has_domain && r.domain != p->config.domain) ||
-	    strcmp(r.domain_tag, p->self.domain_tag) != 0)
+	    !apus_ctl_domain_includes(p, &r))
 		return false;
 	*to_out = (struct apus_dp_addr){0};
 	/* The source is the one address that is known to work, also through NAT. */
@@ -182,10 +195,13 @@ int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_byt
 	char enclave[PATH_MAX], reason[APUS_SEC_WHY_BYTES];
 	const struct apus_sec_config config = {
 		.enclave = enclave,
+		.passphrase_file = p->config.security_passphrase_file,
+		.clock_wait_ns = p->config.security_clock_wait_ns,
 		.domain = p->config.domain,
 		.lane_count = p->config.worker_count + 1,
 		.host = {p, warn, locate, announce, send_unsealed, admit, evict,
 			 apus_ctl_domain_ops(p).greet, rematch, has_participant, has_endpoint,
+			 inform, apus_ctl_rights_review, apus_ctl_rights_repeat_record,
 			 p->config.server_count ? apus_ctl_rendezvous_receive : NULL}};
 	int rc = apus_ctl_find_enclave(p->config.security_enclave, enclave, why, why_bytes);
 
@@ -315,6 +331,7 @@ void apus_ctl_security_close(struct apus_participant *p)
 {
 	if (p->security)
 		p->builtin->security_ops->destroy(p->security);
+	apus_ctl_rights_close(p);
 	apus_ctl_rendezvous_close(p);
 	free(p->builtin->security_link);
 }
@@ -336,6 +353,7 @@ struct apus_mono apus_ctl_security_poll(struct apus_participant *p, struct apus_
 	if (link->has_new_self)
 		link->has_new_self = write_self(p, link->self, link->self_bytes, false) != 0;
 	next = p->builtin->security_ops->poll(p->security, now);
+	link->shown.seq = 0; /* permissions may have changed */
 	return apus_mono_before(contacts, next) ? contacts : next;
 }
 
@@ -373,9 +391,18 @@ int apus_ctl_security_authorise(void *user, const struct apus_wire_endpoint_reco
 		e = endpoint_of(record, partitions);
 	rc = p->builtin->security_ops->describe(p->security, record ? &e : NULL, payload, bytes,
 						room, why);
+	/* sros2 grants this topic only to the middlewares that it knows by name. */
+	if (record && rc == APUS_EPERM && strcmp(e.topic, APUS_ROS_GRAPH_TOPIC) == 0)
+		apus_warn_once(
+			&p->builtin->security_link->has_warned_of_graph,
+			"security: the enclave may not use " APUS_ROS_GRAPH_TOPIC
+			", so ROS 2's graph lacks node names; "
+			"allow that topic in both directions, or run `ros2 security` with RMW_IMPLEMENTATION=rmw_fastrtps_cpp");
 	if (rc < 0)
 		return apus_fail(rc, "%s", why);
-	if (!record) {
+	if (record) {
+		apus_ctl_rights_restore(p, &record->guid);
+	} else {
 		memcpy(p->builtin->security_link->self, payload, (size_t)rc);
 		p->builtin->security_link->self_bytes = (size_t)rc;
 		p->builtin->security_link->has_new_self = true;
@@ -387,9 +414,11 @@ bool apus_ctl_security_may_match(void *user, const struct apus_ctl_endpoint *a,
 				 const struct apus_ctl_endpoint *b)
 {
 	struct apus_participant *p = user;
-	const bool may = p->builtin->security_ops->may_match(
-		p->security, apus_guid_eid(a->is_local ? &a->guid : &b->guid),
-		a->is_local ? &b->guid : &a->guid);
+	const bool may = !apus_ctl_rights_are_withdrawn(p, &a->guid) &&
+			 !apus_ctl_rights_are_withdrawn(p, &b->guid) &&
+			 p->builtin->security_ops->may_match(
+				 p->security, apus_guid_eid(a->is_local ? &a->guid : &b->guid),
+				 a->is_local ? &b->guid : &a->guid);
 
 	apus_dp_worker_wake(p->control); /* it sends the keys */
 	return may;
@@ -404,6 +433,19 @@ void apus_ctl_security_unmatched(struct apus_participant *p, const struct apus_c
 		p->builtin->security_ops->unmatched(
 			p->security, apus_guid_eid(w->is_local ? &w->guid : &r->guid),
 			w->is_local ? &r->guid : &w->guid);
+}
+
+bool apus_ctl_security_shows_filter(void *user, const struct apus_prefix *peer, apus_seq seq,
+				    const uint8_t *payload, size_t bytes)
+{
+	struct apus_participant *p = user;
+	struct shown *last = &p->builtin->security_link->shown;
+
+	if (last->seq != seq || last->payload != payload || !apus_prefix_equal(&last->peer, peer))
+		*last = (struct shown){
+			payload, seq, *peer,
+			p->builtin->security_ops->may_write(p->security, peer, payload, bytes)};
+	return last->is_shown;
 }
 
 bool apus_ctl_security_accepts(struct apus_participant *p, const struct apus_dp_sink_sample *sample,

@@ -27,6 +27,10 @@ bool apus_ctl_security_may_match(void *user, const struct apus_ctl_endpoint *a,
 				 const struct apus_ctl_endpoint *b);
 void apus_ctl_security_unmatched(struct apus_participant *p, const struct apus_ctl_match *match);
 
+/** The callback apus_dp_writer_config.shows_filter. Needs only the control worker's lock. */
+bool apus_ctl_security_shows_filter(void *user, const struct apus_prefix *peer, apus_seq seq,
+				    const uint8_t *payload, size_t bytes);
+
 /** True if an SEDP sample may change this endpoint. `record` is NULL for a disposal. */
 bool apus_ctl_security_accepts(struct apus_participant *p, const struct apus_dp_sink_sample *sample,
 			       const struct apus_guid *guid,

@@ -252,6 +252,13 @@ static const struct named security_counters[] = {
 	COUNTER(apus_sec_counters, tx_dropped, "security.tx_dropped"),
 };
 
+static const struct named security_gauges[] = {
+	COUNTER(apus_sec_time_left, certificate, "security.seconds_left.certificate"),
+	COUNTER(apus_sec_time_left, grant, "security.seconds_left.grant"),
+	COUNTER(apus_sec_time_left, ca, "security.seconds_left.ca"),
+	COUNTER(apus_sec_time_left, crl, "security.seconds_left.crl"),
+};
+
 static const struct named graph_counters[] = {
 	COUNTER(apus_ctl_graph_counters, refused_participants, "discovery.refused.participants"),
 	COUNTER(apus_ctl_graph_counters, refused_local, "discovery.refused.local"),
@@ -517,6 +524,8 @@ int apus_visit_stats(struct apus_participant *participant,
 		p->builtin->security_ops->count(p->security, &security);
 	one = &security;
 	n += REPORT(security_counters, &one, 1);
+	one = security.left;
+	n += one ? REPORT(security_gauges, &one, 1) : 0;
 	one = p->builtin;
 	n += REPORT(builtin_counters, &one, 1);
 	one = p->net;

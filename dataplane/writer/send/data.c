@@ -26,7 +26,8 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 {
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
+	const struct apus_dp_formed formed =
+		apus_dp_writer_formed(w, slot, target->form, target->dest);
 	const bool batches = target->takes_batches && w->worker->config.batches;
 	struct apus_dp_ticket *ticket;
 	struct apus_wire_data_out d = {
@@ -81,7 +82,8 @@ static uint32_t put_fragments(struct apus_dp_writer *w, uint32_t slot, uint32_t 
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	uint32_t size = w->worker->config.fragment_bytes;
 	uint32_t offset = (n - 1) * size;
-	const struct apus_dp_formed formed = apus_dp_writer_formed(w, slot, target->form);
+	const struct apus_dp_formed formed =
+		apus_dp_writer_formed(w, slot, target->form, target->dest);
 	struct apus_wire_data_frag_out f = {
 		.reader = target->reader,
 		.writer = w->eid,
@@ -123,7 +125,7 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 {
 	const uint32_t size = w->worker->config.fragment_bytes,
 		       each = size + APUS_WIRE_OVERHEAD_BYTES, offset = at->fragment * size,
-		       bytes = apus_dp_writer_formed_bytes(w, slot, target->form),
+		       bytes = apus_dp_writer_formed_bytes(w, slot, target->form, target->dest),
 		       left = offset < bytes ? bytes - offset : 0;
 	/* The last fragment may be shorter, so it is no part of a run. */
 	const uint32_t most =
@@ -159,7 +161,7 @@ static APUS_ALWAYS_INLINE uint32_t put_next(struct apus_dp_writer *w, uint32_t s
 	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT)) {
 		put_marker(w, at->seq, target);
 	} else {
-		bytes = apus_dp_writer_formed_bytes(w, slot, target->form);
+		bytes = apus_dp_writer_formed_bytes(w, slot, target->form, target->dest);
 		if (APUS_UNLIKELY(bytes > w->worker->config.fragment_bytes))
 			return put_large(w, slot, at, target, budget_bytes);
 		put_sample(w, slot, target);

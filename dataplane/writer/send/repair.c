@@ -125,8 +125,9 @@ static void put_part(struct answer *a, uint32_t slot, bool to_group)
 static bool is_past_end(const struct answer *a, uint32_t slot)
 {
 	return a->at.fragment &&
-	       (slot == NONE || (uint64_t)a->at.fragment * a->w->worker->config.fragment_bytes >=
-					apus_dp_writer_formed_bytes(a->w, slot, a->s->form));
+	       (slot == NONE ||
+		(uint64_t)a->at.fragment * a->w->worker->config.fragment_bytes >=
+			apus_dp_writer_formed_bytes(a->w, slot, a->s->form, &a->s->prefix));
 }
 
 /* Passes over the part of a flight that lies in front of `end`. */

@@ -174,6 +174,21 @@ static bool has_endpoint(void *user, const struct apus_guid *guid)
 	return true;
 }
 
+static void inform(const char *text)
+{
+	(void)text;
+}
+
+static void review(void *user, const struct apus_prefix *prefix, bool has_refused)
+{
+	(void)user, (void)prefix, (void)has_refused;
+}
+
+static void repeat_record(void *user, struct apus_eid eid)
+{
+	(void)user, (void)eid;
+}
+
 /* ---- the two nodes ---- */
 
 static void describe(int at, uint32_t eid)
@@ -203,7 +218,8 @@ void rig_start(void)
 {
 	struct apus_sec_config config = {.lane_count = 2,
 					 .host = {NULL, warn, locate, announce, post, admit, evict,
-						  greet, rematch, has_participant, has_endpoint}};
+						  greet, rematch, has_participant, has_endpoint,
+						  inform, review, repeat_record}};
 	struct apus_sec_facts facts;
 	struct apus_sec *made[2];
 
@@ -244,6 +260,11 @@ bool rig_run(void)
 	return nodes[0].has_peer && nodes[1].has_peer;
 }
 
+void rig_lose_all(void)
+{
+	first = end;
+}
+
 void rig_wait(int seconds)
 {
 	for (int i = 0; i < 2; i++) {
@@ -252,7 +273,7 @@ void rig_wait(int seconds)
 				apus_mono_add(apus_mono_now(), seconds * APUS_NS_PER_SEC));
 		if (rig_peer(i))
 			rig_peer(i)->mailbox.sent.ns = rig_peer(i)->mailbox.due.ns =
-				rig_peer(i)->channel.due.ns = 0;
+				rig_peer(i)->mailbox.in_due.ns = rig_peer(i)->channel.due.ns = 0;
 	}
 }
 

@@ -43,6 +43,8 @@ void rig_start(void);
 void rig_stop(void);
 /** Both announce themselves, and all that follows is delivered. True if both have admitted the other. */
 bool rig_run(void);
+/** Loses the datagrams that are in flight. */
+void rig_lose_all(void);
 /** Lets the timers of both run, as if this time had passed. */
 void rig_wait(int seconds);
 /** Matches a writer of nodes[0] with a reader of nodes[1]. */

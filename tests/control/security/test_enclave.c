@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Certificates, signed documents and their rules. */
+#include "control/security/subject.h"
 #include "tests/control/security/rig.h"
 #include "tools/keys/authority.h"
 
@@ -15,7 +16,7 @@ static char why[APUS_SEC_WHY_BYTES];
 
 static void assert_refused(const char *reason)
 {
-	assert_null(enclave_load("enclaves/a", 0, why));
+	assert_null(enclave_load("enclaves/a", NULL, 0, why));
 	if (!strstr(why, reason))
 		fail_msg("\"%s\" lacks \"%s\"", why, reason);
 }
@@ -189,11 +190,42 @@ static void the_first_topic_rule_decides_and_one_is_needed(void **state)
 		    "<metadata_protection_kind>NONE</metadata_protection_kind>"
 		    "<data_protection_kind>NONE</data_protection_kind></topic_rule>");
 	KEYS("sign", ".");
-	assert_non_null(e = enclave_load("enclaves/a", 0, why));
+	assert_non_null(e = enclave_load("enclaves/a", NULL, 0, why));
 	assert_true(governance_topic(&e->governance, "a1", &rule, why) && rule.metadata);
 	assert_true(governance_topic(&e->governance, "b1", &rule, why) && !rule.metadata);
 	assert_false(governance_topic(&e->governance, "c1", &rule, why));
 	enclave_free(e);
+}
+
+static void a_subject_has_many_spellings(void **state)
+{
+	static const char subject[] =
+		"emailAddress=a@b,CN=/arm,OU=x,OU=y,OU=z,O=M\xc3\xbcller\\, Inc.";
+	static const char *const same[] = {
+		"O = \"M\\C3\\BCller, Inc.\", OU = z, OU = y, OU = x, CN = /arm, emailAddress = a@b",
+		"/O=M\\xC3\\xBCller, Inc./OU=z/OU=y/OU=x/CN=\\/arm/emailAddress=a@b",
+		"cn=/arm; E=a@b; ou=x+ou=y+ou=z; organizationName=M\xc3\xbcller, Inc.",
+		"1.2.840.113549.1.9.1=#1603614062,\n OID.2.5.4.3=/arm\n OU=x,OU=y,OU=z,O=M\\c3\\bcller\\2c Inc."};
+	static const char *const different[][2] = {{"CN=a", "CN=A"},
+						   {"CN=a,O=b", "CN=b,O=a"},
+						   {"CN=a,O=b", "CN=a\\,O=b"},
+						   {"CN=a,O=b", "CN=\"a,O=b\""},
+						   {"/CN=a/O=b", "CN=a/O=b"},
+						   {"CN=a", "CN=a\\00b"},
+						   {"CN=a", "CN=a\\ "},
+						   {"CN=a,CN=a", "CN=a,O=a"},
+						   {"", ""},
+						   {"DC=a,DC=b,DC=c", "DC=b,DC=a,DC=c"},
+						   {"CN=a", "CN=\\#0c0161"},
+						   {"CN=a", "CN=a\\"}};
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(same); i++)
+		if (!subject_equal(same[i], subject))
+			fail_msg("%s", same[i]);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(different); i++)
+		if (subject_equal(different[i][0], different[i][1]))
+			fail_msg("%s", different[i][1]);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_open, rig_close)
@@ -201,6 +233,7 @@ static void the_first_topic_rule_decides_and_one_is_needed(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(a_subject_has_many_spellings),
 		TEST(missing_and_damaged_files_are_named),
 		TEST(only_the_ca_may_sign_documents),
 		TEST(expired_and_revoked_certificates_are_refused),

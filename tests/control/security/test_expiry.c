@@ -85,7 +85,7 @@ static void a_certificate_is_not_valid_before_its_start(void **state)
 		offset = DAY_SECONDS + 1;
 		reissue(i, DAY_SECONDS);
 		offset = 0;
-		assert_null(enclave_load("enclaves/a", 0, why));
+		assert_null(enclave_load("enclaves/a", NULL, 0, why));
 		assert_non_null(strstr(why, "is not valid before"));
 		reissue(i, DAY_SECONDS);
 	}
@@ -95,7 +95,7 @@ static void a_revocation_ends_a_session(void **state)
 {
 	(void)state;
 	rig_connect(0, ENCRYPT, 0);
-	KEYS("revoke", ".", strrchr(nodes[0].s->folder, '/') + 1);
+	KEYS("revoke", ".", strrchr(nodes[0].s->enclave->folder, '/') + 1);
 	rig_wait(1);
 	assert_false(nodes[1].has_peer);
 	assert_false(rig_arrives(rig_secret(WRITER)));
@@ -106,10 +106,10 @@ static void removing_the_revocation_list_readmits_no_peer(void **state)
 	char path[PATH_MAX + 16];
 
 	a_revocation_ends_a_session(state);
-	snprintf(path, sizeof(path), "%s/crl.pem", nodes[1].s->folder);
+	snprintf(path, sizeof(path), "%s/crl.pem", nodes[1].s->enclave->folder);
 	assert_int_equal(remove(path), 0);
 	rig_wait(2);
-	assert_true(nodes[1].s->enclave->has_crl);
+	assert_non_null(nodes[1].s->enclave->lists);
 	rig_run();
 	assert_false(nodes[1].has_peer);
 }
@@ -214,11 +214,161 @@ static void keys_that_another_vendor_holds_stay_with_a_warning(void **state)
 	assert_non_null(strstr(last_warning, "cannot be replaced"));
 }
 
+static void settle(void)
+{
+	for (int i = 0; i < 3; i++) {
+		rig_wait(1);
+		(void)rig_run();
+	}
+}
+
+static char *name_of(int at)
+{
+	return strrchr(nodes[at].s->enclave->folder, '/') + 1;
+}
+
+static struct path file_of(int at, enum file file)
+{
+	return path_in(nodes[at].s->enclave->folder, file_names[file]);
+}
+
+static void no_other_file_delays_a_revocation(void **state)
+{
+	for (enum file file = 0; file < FILES; file++) {
+		if (file == CRL)
+			continue;
+		rig_connect(0, ENCRYPT, 0);
+		KEYS("revoke", ".", name_of(0));
+		store_text(file_of(1, file).text, "nonsense");
+		rig_wait(1);
+		assert_false(nodes[1].has_peer);
+		assert_non_null(strstr(last_warning, file_names[file]));
+		assert_int_equal(rig_close(state) | rig_open(state), 0);
+	}
+}
+
+static void a_stale_list_readmits_no_peer(void **state)
+{
+	char *stale;
+
+	assert_true(revoke_enclave(NULL, false));
+	stale = load_text(CRL_FILE);
+	a_revocation_ends_a_session(state);
+	store_text(CRL_FILE, stale);
+	free(stale);
+	settle();
+	assert_null(rig_peer(1)->identity);
+	assert_non_null(strstr(nodes[1].s->enclave->sources[CRL].problem, "outdated"));
+}
+
+static void a_list_from_the_future_revokes_at_once(void **state)
+{
+	(void)state;
+	rig_connect(0, ENCRYPT, 0);
+	offset = 9 * DAY_SECONDS;
+	KEYS("revoke", ".", name_of(0));
+	offset = 0;
+	rig_wait(1);
+	assert_false(nodes[1].has_peer);
+}
+
+static void lose_some(struct datagram *d)
+{
+	static unsigned int seed = 1;
+
+	if (rand_r(&seed) % 5 == 0)
+		d->length = 0;
+}
+
+static void a_renewal_waits_for_its_start_and_keeps_session_and_keys(void **state)
+{
+	struct master_keys old;
+
+	(void)state;
+	rig_connect(ENCRYPT, ENCRYPT, ENCRYPT);
+	old = master_keys();
+	offset = 50 * DAY_SECONDS;
+	create_key("enclaves/a/key.pem", false);
+	KEYS("renew", ".", "a", "b");
+	offset = 0;
+	settle();
+	assert_non_null(strstr(last_warning, TOO_EARLY));
+	assert_int_equal(apus_counter_get(&nodes[0].s->left.certificate), 100 * DAY_SECONDS);
+	assert_int_equal(apus_counter_get(&nodes[0].s->left.grant), 150 * DAY_SECONDS);
+	offset = 50 * DAY_SECONDS;
+	rig_meddle = lose_some;
+	for (int i = 0; i < 20; i++)
+		settle();
+	offset = 140 * DAY_SECONDS;
+	settle();
+	assert_non_null(strstr(last_warning, "in 10 days"));
+	assert_int_equal(nodes[0].evictions + nodes[1].evictions + count_changed(old), 0);
+	assert_true(rig_arrives(rig_secret(WRITER)));
+}
+
+static void an_offer_needs_its_key_its_subject_and_its_session(void **state)
+{
+	(void)state;
+	for (int lie = 0; lie < 3; lie++) {
+		struct enclave *e;
+
+		rig_connect(0, ENCRYPT, 0);
+		e = nodes[0].s->enclave;
+		if (lie == 0) {
+			nodes[0].s->enclave =
+				enclave_load(nodes[1].s->enclave->folder, NULL, 0, last_warning);
+			enclave_free(e);
+		} else if (lie == 1) {
+			EVP_PKEY_free(e->private_key);
+			e->private_key = EVP_PKEY_dup(nodes[1].s->enclave->private_key);
+		} else {
+			rig_peer(0)->challenge[0] ^= 1;
+		}
+		rig_peer(0)->renewal.is_owed = true;
+		settle();
+		assert_non_null(strstr(rig_peer(1)->problem,
+				       lie ? "not signed with the key" : "another subject"));
+	}
+}
+
+static void an_offer_waits_for_its_ca(void **state)
+{
+	char *cas = load_text("public/ca.cert.pem");
+
+	(void)state;
+	KEYS("create", ".", "c");
+	KEYS("revoke", ".", "c");
+	rig_connect(0, ENCRYPT, 0);
+	KEYS("add-ca", ".");
+	store_text(file_of(1, IDENTITY_CA).text, cas);
+	free(cas);
+	KEYS("renew", ".", name_of(0));
+	settle();
+	assert_non_null(strstr(rig_peer(1)->problem, "not accepted yet"));
+	assert_false(drop_ca());
+	store_text(file_of(1, IDENTITY_CA).text, cas = load_text("public/ca.cert.pem"));
+	free(cas);
+	KEYS("renew", ".", name_of(1));
+	settle();
+	KEYS("drop-ca", ".");
+	settle();
+	assert_int_equal(sk_X509_num(nodes[1].s->enclave->cas[IDENTITY_CA]), 1);
+	assert_int_equal(sk_X509_CRL_num(nodes[1].s->enclave->lists), 1);
+	assert_int_equal(nodes[0].evictions + nodes[1].evictions, 0);
+	assert_true(rig_arrives(rig_secret(WRITER)));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, rig_close)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(no_other_file_delays_a_revocation),
+		TEST(a_stale_list_readmits_no_peer),
+		TEST(a_list_from_the_future_revokes_at_once),
+		TEST(a_renewal_waits_for_its_start_and_keeps_session_and_keys),
+		TEST(an_offer_needs_its_key_its_subject_and_its_session),
+		TEST(an_offer_waits_for_its_ca),
 		TEST(a_session_ends_with_the_first_certificate),
 		TEST(a_session_ends_with_the_grant),
 		TEST(a_certificate_is_not_valid_before_its_start),

@@ -346,11 +346,86 @@ static void a_group_of_users_has_none(void **state)
 	assert_non_null(strstr(sender->shm_status->refusal, "other users"));
 }
 
+/* Changes the topics that an enclave may publish and subscribe to. */
+static void grant(char *name, const char *from, const char *to)
+{
+	for (int i = 0; i < 2; i++)
+		rig_replace(*name == 'a' ? "enclaves/a/permissions.xml"
+					 : "enclaves/b/permissions.xml",
+			    from, to);
+	KEYS("sign", ".", name);
+}
+
+static bool allows_all(struct apus_sec *s, const struct apus_sec_endpoint *e, char *reason)
+{
+	(void)s, (void)e, (void)reason;
+	return true;
+}
+
+/* The sender checks nothing, so the receiver must end the match, whichever side loses the topic. */
+static void new_permissions_end_and_restore_matches(void **state)
+{
+	struct pairing kept, lost;
+
+	(void)state;
+	misused.allows = allows_all;
+	start(NULL, NULL);
+	kept = match("Kept", APUS_INFINITE_NS);
+	lost = match("Lost", APUS_INFINITE_NS);
+	grant("b", "<topic>*", "<topic>Kept");
+	AWAIT(apus_reader_matched(lost.reader) == 0 && apus_writer_matched(lost.writer) == 0)
+	exchange(&kept, 10);
+	grant("b", "<topic>Kept", "<topic>*");
+	AWAIT(apus_reader_matched(lost.reader) == 1 && apus_writer_matched(lost.writer) == 1)
+	exchange(&lost, 10);
+	grant("a", "<topic>*", "<topic>Kept");
+	AWAIT(apus_reader_matched(lost.reader) == 0)
+	exchange(&kept, 10);
+}
+
+/* -1 if the sender does not know the reader. */
+static int sees_filter(struct apus_reader *reader)
+{
+	const struct apus_guid guid = apus_reader_guid(reader);
+	const struct apus_ctl_endpoint *e;
+	int result;
+
+	pthread_mutex_lock(&sender->lock);
+	e = apus_ctl_graph_endpoint(sender->graph, &guid);
+	result = e ? e->record->filter.present : -1;
+	pthread_mutex_unlock(&sender->lock);
+	return result;
+}
+
+static void a_filter_goes_only_to_those_who_may_write(void **state)
+{
+	static const char *const topics[] = {"Open", "Closed"};
+	struct apus_reader *readers[2];
+
+	(void)state;
+	rig_replace("enclaves/a/permissions.xml", "<topic>*", "<topic>Open");
+	KEYS("sign", ".", "a");
+	start(NULL, NULL);
+	for (int i = 0; i < 2; i++) {
+		const struct apus_endpoint_options o = {
+			.topic = topics[i], .type = &apus_shape_type, .filter_expression = "x > 7"};
+
+		assert_int_equal(apus_reader_create(receiver, &o, &readers[i]), 0);
+		AWAIT(sees_filter(readers[i]) >= 0)
+		assert_int_equal(sees_filter(readers[i]), i == 0);
+	}
+	rig_replace("enclaves/a/permissions.xml", "<topic>Open", "<topic>*");
+	KEYS("sign", ".", "a");
+	AWAIT(sees_filter(readers[1]) == 1)
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(new_permissions_end_and_restore_matches),
+		TEST(a_filter_goes_only_to_those_who_may_write),
 		TEST(a_missing_file_or_library_stops_the_participant),
 		TEST(enforced_security_needs_an_enclave),
 		TEST(samples_cost_no_allocation),

@@ -284,7 +284,7 @@ static void a_certificate_needs_its_key_and_its_guid(void **state)
 
 		rig_start();
 		liar = nodes[i % 2].s;
-		other = enclave_load(nodes[!(i % 2)].s->folder, 0, last_warning);
+		other = enclave_load(nodes[!(i % 2)].s->enclave->folder, NULL, 0, last_warning);
 		if (i < 2) {
 			EVP_PKEY_free(liar->enclave->private_key);
 			liar->enclave->private_key = EVP_PKEY_dup(other->private_key);
@@ -498,11 +498,87 @@ static void strangers_cost_bounded_public_key_operations(void **state)
 	}
 }
 
+static void lose_a_third(struct datagram *d)
+{
+	static unsigned int seed = 1;
+
+	if (rand_r(&seed) % 3 == 0)
+		d->length = 0;
+}
+
+static void long_permissions_cross_a_lossy_link(void **state)
+{
+	static char padding[200000];
+
+	(void)state;
+	for (char *at = stpcpy(padding, "<dds>"); at < padding + sizeof(padding) - 100;)
+		at += sprintf(at, "<!-- %80td -->\n", at - padding);
+	rig_replace("enclaves/a/permissions.xml", "<dds>", padding);
+	rig_replace("enclaves/b/permissions.xml", "<dds>", padding);
+	KEYS("sign", ".", "a", "b");
+	rig_start();
+	rig_meddle = lose_a_third;
+	for (int i = 0; i < 200 && !rig_run(); i++)
+		rig_wait(3);
+	assert_true(rig_run());
+	assert_in_range(nodes[0].sent_bytes, sizeof(padding), 8 * sizeof(padding));
+}
+
+static void participants_of_another_ca_delay_no_handshake(void **state)
+{
+	(void)state;
+	for (int has_hint = 0; has_hint < 2; has_hint++) {
+		struct datagram d;
+		uint8_t *hint;
+
+		rig_start();
+		d = nodes[1].announcement;
+		hint = memmem(d.bytes, d.length, nodes[1].s->hint.cas[0], 4);
+		hint[has_hint ? 0 : -4] ^= 2; /* the hash, or the parameter's id */
+		for (uint32_t i = 0; i < 400; i++) {
+			memcpy(d.bytes + 16, &i, sizeof(i));
+			assert_null(rig_receive(0, 0, &d));
+		}
+		for (int i = 1; i < 10; i++)
+			rig_wait(i);
+		rig_lose_all();
+		assert_true(rig_run()); /* no timer runs in it */
+	}
+}
+
+static void each_peer_has_its_own_key_for_subscriptions(void **state)
+{
+	const struct apus_prefix third = {{3}};
+	const struct apus_wire_data_out data = {
+		{0}, {EID_SECURE_SUBSCRIPTIONS}, 1, secret.at, sizeof(SECRET)};
+
+	(void)state;
+	rig_connect(0, ENCRYPT, 0);
+	assert_non_null(pair_get(nodes[0].s, rig_local(EID_SECURE_SUBSCRIPTIONS),
+				 peer_create(nodes[0].s, &third),
+				 EID_SECURE_SUBSCRIPTIONS ^ EID_COUNTERPART));
+	for (int is_ours = 0; is_ours < 2; is_ours++) {
+		struct apus_wire_builder b;
+		struct datagram d;
+
+		apus_wire_begin(&b, d.bytes, sizeof(d.bytes), &nodes[0].s->prefix);
+		apus_wire_info_dst(&b, is_ours ? &nodes[1].s->prefix : &third);
+		assert_int_equal(apus_wire_data(&b, &data), 0);
+		d.length = b.length;
+		d = rig_seal(0, 1, &d);
+		memcpy(d.bytes + 24, &nodes[1].s->prefix, sizeof(third));
+		assert_int_equal(rig_arrives(d), is_ours);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_open, rig_close)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(long_permissions_cross_a_lossy_link),
+		TEST(participants_of_another_ca_delay_no_handshake),
+		TEST(each_peer_has_its_own_key_for_subscriptions),
 		TEST(each_kind_stops_clear_changed_and_cut_samples),
 		TEST(no_kind_of_submessage_passes_in_clear),
 		TEST(a_peer_cannot_choose_less_protection),
