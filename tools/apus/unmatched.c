@@ -2,6 +2,7 @@
 /* Why a writer or reader has no match; see unmatched.h. */
 #include "tools/apus/unmatched.h"
 
+#include <apus/diagnose.h>
 #include <apus/log.h>
 #include <apus/observe.h>
 #include <apus/status.h>
@@ -31,7 +32,8 @@ struct survey {
 	char own_type[256];
 	bool is_durable;
 	uint32_t rival_count; /* endpoints of its topic and kind that have another type */
-	bool has_store;
+	bool has_store, has_failed;
+	uint32_t refusal_count;
 	char similar[QUOTED_BYTES];
 };
 
@@ -106,6 +108,30 @@ static void explain_pair(struct apus_participant *participant, const struct surv
 			kind, guid);
 }
 
+/* Prints why a participant was heard and is no peer. */
+static void explain_refusal(const struct apus_finding *f, void *user)
+{
+	const bool is_refusal = strcmp(f->area, "security") == 0
+					? strstr(f->subject, "peer") != NULL
+					: strcmp(f->area, "peer") == 0 &&
+						  (strcmp(f->subject, "domain.tag") == 0 ||
+						   (f->fix && strstr(f->fix, "security.enclave")));
+	struct survey *s = user;
+	char text[1024];
+
+	if (!is_refusal || s->refusal_count++ >= SHOWN_MAX)
+		return;
+	snprintf(text, sizeof(text), "%s: %s", f->subject, f->text);
+	for (char *c = text; *c; c++) /* a peer has chosen parts of the text */
+		if ((unsigned char)*c < ' ' || *c == '\x7f' ||
+		    (*c == '\xc2' && (unsigned char)c[1] < 0xa0))
+			*c = '?';
+	if (s->has_failed)
+		complain("%s", text);
+	else
+		note("%s", text);
+}
+
 static void explain_absence(const struct survey *s, bool has_failed)
 {
 	const char *kind = s->is_writer ? "reader" : "writer";
@@ -122,6 +148,10 @@ static void explain_absence(const struct survey *s, bool has_failed)
 				   "this reader"
 				 : "the store serves only readers that request "
 				   "durability=transient_local or more");
+	else if (s->refusal_count > 0)
+		snprintf(text, sizeof(text),
+			 "no %s of the topic %s was found among the accepted participants", kind,
+			 s->topic);
 	else if (s->participant_count > 0)
 		snprintf(
 			text, sizeof(text),
@@ -173,12 +203,14 @@ static bool explain_departure(const struct survey *s, struct apus_writer *writer
 void explain_unmatched(struct apus_participant *participant, const char *topic,
 		       struct apus_writer *writer, struct apus_reader *reader, bool has_failed)
 {
-	struct survey s = {.topic = topic, .is_writer = writer != NULL};
+	struct survey s = {.topic = topic, .is_writer = writer != NULL, .has_failed = has_failed};
 	struct apus_guid own;
 
 	apus_log_flush();
 	apus_visit_participants(participant, note_participant, &s);
 	apus_visit_endpoints(participant, note_endpoint, &s);
+	if (s.other_count == 0)
+		(void)apus_participant_diagnose(participant, 0, explain_refusal, &s);
 	if (s.other_count == 0 && !explain_departure(&s, writer, reader, has_failed))
 		explain_absence(&s, has_failed);
 	if (!writer && !reader)
