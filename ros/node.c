@@ -20,7 +20,7 @@ struct apus_ros_context {
 	struct apus_ros_types *types;
 	struct apus_ros_vendors *vendors;
 	const struct apus_type *graph_type;
-	struct apus_writer *graph_writer;
+	struct apus_writer *graph_writer; /* NULL: the enclave forbids it */
 	uint32_t gid_bytes;
 	pthread_mutex_t lock; /* for the nodes, and the order of announcements */
 	struct apus_ros_node *nodes;
@@ -72,7 +72,7 @@ static int announce(struct apus_ros_context *context)
 	memset(image, 0, sizeof(image));
 	memcpy(image, guid.bytes, sizeof(guid.bytes));
 	memcpy(image + context->graph_type->members[1].offset_bytes, &nodes, sizeof(nodes));
-	rc = apus_write(context->graph_writer, image);
+	rc = context->graph_writer ? apus_write(context->graph_writer, image) : 0;
 	free(infos);
 	return apus_ros_forward(rc);
 }
@@ -300,12 +300,15 @@ static int enter_graph(struct apus_ros_context *context)
 	struct apus_qos qos;
 	struct apus_endpoint_options options = {
 		.topic = APUS_ROS_GRAPH_TOPIC, .type = context->graph_type, .qos = &qos};
+	int rc;
 
 	context->vendors = apus_ros_vendors_create(context->participant);
 	if (!context->vendors)
 		return apus_ros_fail(APUS_ENOMEM, "no memory");
 	apus_ros_qos(APUS_ROS_LATCHED, true, &qos);
-	return create_hashed(context->participant, &options, 0, &context->graph_writer, NULL);
+	rc = create_hashed(context->participant, &options, 0, &context->graph_writer, NULL);
+	return rc == APUS_EPERM ? 0
+				: rc; /* the library has warned; topics work without the graph */
 }
 
 int apus_ros_context_create(const struct apus_ros_context_options *options,

@@ -69,7 +69,7 @@ Graph::Graph(apus_ros_context *context)
 	apus_endpoint_options options{};
 	apus_endpoint_data data{};
 	apus_graph_watch *watch;
-	apus_raw_reader *reader;
+	apus_raw_reader *reader = nullptr;
 	apus_qos qos;
 	char hash[APUS_ROS_HASH_BYTES];
 
@@ -88,7 +88,11 @@ Graph::Graph(apus_ros_context *context)
 	options.topic = APUS_ROS_GRAPH_TOPIC;
 	options.type = type_;
 	options.qos = &qos;
-	check(apus_raw_reader_create_with_data(participant_, &options, &data, &handler, &reader));
+	const int rc =
+		apus_raw_reader_create_with_data(participant_, &options, &data, &handler, &reader);
+
+	if (rc != APUS_EPERM) /* without that grant the graph only lacks node names */
+		check(rc);
 	reader_.reset(reader);
 	notifier_ = std::thread(&Graph::notify, this);
 	leave_creator(notifier_);
