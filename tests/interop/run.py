@@ -18,6 +18,7 @@ import cases_interleaved  # noqa: F401
 import cases_ipv6  # noqa: F401
 import cases_joins  # noqa: F401
 import cases_keys  # noqa: F401
+import cases_keystore  # noqa: F401
 import cases_large  # noqa: F401
 import cases_links  # noqa: F401
 import cases_network  # noqa: F401
