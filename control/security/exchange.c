@@ -92,6 +92,8 @@ static void install_keys(struct remote *r, struct key *first, struct key *second
 	replace(&r->keys[0], first);
 	replace(&r->keys[1], second);
 	r->keys_seq = seq;
+	r->is_awaited = true;
+	r->absences = 0;
 	/* A peer may give the key id of a deleted endpoint to a new one. */
 	table_remove(by_key, id, table_find(by_key, id));
 	if (!table_add(by_key, id, r))

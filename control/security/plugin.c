@@ -146,9 +146,13 @@ static void sweep_peer(struct apus_sec *s, struct peer *peer)
 	for (uint32_t i = peer->remotes.count; i-- > 0;) {
 		struct remote *r = peer->remotes.rows[i].item;
 
+		if (r->is_awaited && peer->renewal.is_complete) /* the offer may allow it */
+			continue;
 		if (has_gone(s, &peer->prefix, r->eid, &r->absences,
-			     r->has_rule ? GRACE_SWEEPS : PATIENCE_SWEEPS))
+			     r->has_rule && !r->is_awaited ? GRACE_SWEEPS : PATIENCE_SWEEPS))
 			remote_destroy(s, r);
+		else if (r->absences == 0)
+			r->is_awaited = false;
 	}
 	if (peer == s->self)
 		return;
@@ -418,8 +422,10 @@ static void unmatched(struct apus_sec *s, struct apus_eid local, const struct ap
 	struct pair *p =
 		l ? table_find(&l->pairs, guid_row(&prefix, apus_guid_eid(remote).value)) : NULL;
 
-	if (p)
-		p->sent_seq = 0;
+	if (!p)
+		return;
+	p->sent_seq = 0;
+	p->remote->is_awaited = false;
 }
 
 static void count(struct apus_sec *s, struct apus_sec_counters *sum)

@@ -75,7 +75,8 @@ struct remote {
 	struct peer *peer;
 	uint32_t eid;
 	struct topic_rule rule;
-	bool has_rule; /* it fits a local endpoint; until then its traffic is dropped */
+	bool has_rule;   /* it fits a local endpoint; until then its traffic is dropped */
+	bool is_awaited; /* discovery has not had it since its latest keys came */
 	uint8_t absences;
 	struct key *keys[TOKENS_MAX];
 	apus_seq keys_seq;  /* of the message that brought them */
