@@ -465,9 +465,10 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 		o.stores = (uint32_t)p->values->stores;
 		o.waits_for_stores_only = p->values->stores_only;
 		rc = apus_writer_new(p->session.participant, &o, &p->writer);
-	} else if (apus_ros_publisher_create(p->session.node, &endpoint, &p->writer) != 0) {
+	} else if ((rc = apus_ros_publisher_create(p->session.node, &endpoint, &p->writer)) != 0) {
 		session_close(&p->session);
-		return complain("cannot create the publisher: %s", apus_ros_error());
+		return (rc == APUS_EPERM ? complain_failed : complain)(
+			"cannot create the publisher: %s", apus_ros_error());
 	}
 	if (rc == 0 && p->values->rate_limit > 0)
 		rc = apus_writer_set_rate_limit(p->writer, (uint64_t)p->values->rate_limit);

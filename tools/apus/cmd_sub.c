@@ -514,7 +514,8 @@ static int open_reader(struct subscriber *s)
 	if (rc == APUS_EINVAL && s->values->resume)
 		return complain("--resume %s: %s", s->values->resume, apus_last_error(rc));
 	if (s->session.node)
-		return complain("cannot create the subscription: %s", apus_ros_error());
+		return (rc == APUS_EPERM ? complain_failed : complain)(
+			"cannot create the subscription: %s", apus_ros_error());
 	return endpoint_complain_create("reader", rc);
 }
 
