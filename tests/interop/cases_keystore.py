@@ -19,7 +19,8 @@ issue() { openssl req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_cu
     -subj "$1" -CA $2.pem -CAkey $2.key "${@:3}"; }
 ca() { touch $1.index; printf '[ca]\ndefault_ca=d\n[d]\ndatabase=%s.index\ndefault_md=sha256\n' $1 > ca.cnf
     openssl ca -config ca.cnf -cert $1.pem -keyfile $1.key -crldays 1 "${@:2}"; }
-sign() { openssl smime -sign -text -in $A/permissions.xml -out $A/permissions.p7s -signer $1.pem -inkey $1.key "${@:2}"; }
+sign() { openssl smime -sign -text -in $A/permissions.xml -out $A/permissions.p7s \
+    -signer $1.pem -inkey $1.key "${@:2}"; }
 """
 
 
@@ -78,17 +79,20 @@ def runbook():
 def chains():
     with World() as world:
         store = Keystore(world)
-        shell(world, r"""root; issue /CN=Site root -addext basicConstraints=critical,CA:true -keyout site.key -out site.pem
+        shell(world, r"""root
+            issue /CN=Site root -addext basicConstraints=critical,CA:true -keyout site.key -out site.pem
             issue '/CN=\/a' site -keyout $A/key.pem -out $A/cert.pem; cat site.pem >> $A/cert.pem""")
         giver = stream(store.use("b"))
         await_more(reader(store.use("a")))
-        shell(world, "ca root -revoke site.pem; (ca root -gencrl; ca site -gencrl) > crl.pem; cp crl.pem keys/enclaves/b")
+        shell(world, "ca root -revoke site.pem")
+        shell(world, "(ca root -gencrl; ca site -gencrl) > crl.pem; cp crl.pem keys/enclaves/b")
         giver.wait_error("a CA in cert.pem of CN=/a: certificate revoked")
         giver.wait_error("crl.pem expires on")
         equal(store.keys("list").count("enclaves/b/crl.pem"), 2, "listed lists")
         expect("another CA has issued" in shell(world, "apus keys revoke keys a", 3), "a foreign certificate")
         # The entry of b's copy has reached a's list. Now the intermediate CA is a trusted one.
-        shell(world, "cat site.pem >> keys/public/ca.cert.pem; openssl x509 -in $A/cert.pem -out leaf; mv leaf $A/cert.pem")
+        shell(world, "cat site.pem >> keys/public/ca.cert.pem")
+        shell(world, "openssl x509 -in $A/cert.pem -out leaf; mv leaf $A/cert.pem")
         expect_refusal(store, "a CA in identity_ca.cert.pem of CN=/a: certificate revoked")
         text = shell(world, "ln -sf $PWD/crl.pem $A; apus keys revoke keys b", 3)
         expect("enclaves/a/crl.pem is not updated" in text, text)
@@ -100,18 +104,20 @@ def chains():
 def weak_and_locked():
     with World() as world:
         store = Keystore(world)
-        shell(world, "root; cp -rL $A good; openssl req -x509 -newkey rsa:1024 -nodes -subj /CN=W -keyout weak.key -out weak.pem")
+        shell(world, "root; cp -rL $A good; echo sesame > pass")
+        shell(world, "openssl req -x509 -newkey rsa:1024 -nodes -subj /CN=W -keyout weak.key -out weak.pem")
         for script, text in (("sign root -md sha1", "weak or unknown digest"),
                              ("cat weak.pem >> $A/permissions_ca.cert.pem; sign weak", "too weak"),
                              (r"issue '/CN=\/a' root -sha1 -keyout $A/key.pem -out $A/cert.pem", "too weak"),
                              ("ca root -gencrl -md sha1 > $A/crl.pem", "crl.pem is too weak"),
                              ("ca weak -gencrl > $A/crl.pem", "crl.pem has no list"),
                              ("ca root -gencrl -crl_nextupdate 20200101000000Z > $A/crl.pem", "expired on 2020"),
-                             ("echo sesame > pass; openssl pkey -in good/key.pem -aes256 -passout file:pass -out $A/key.pem",
+                             ("openssl pkey -in good/key.pem -aes256 -passout file:pass -out $A/key.pem",
                               "security.passphrase_file")):
             shell(world, "rm -r $A; cp -r good $A; " + script)
             expect_refusal(store, text)
-        shell(world, "openssl req -new -key weak.key -subj /CN=c -out c.csr; apus keys create keys c --request c.csr", 3)
+        shell(world, "openssl req -new -key weak.key -subj /CN=c -out c.csr")
+        shell(world, "apus keys create keys c --request c.csr", 3)
         stream(store.use("b"))
         for script in ("apus keys renew keys a", "mv $A/key.pem locked; echo file:$PWD/locked > $A/key.p11"):
             shell(world, script)
