@@ -91,11 +91,13 @@ class Participant(Announced):
                 raise InvalidError(f"a ROS node has no {name}; use a participant without ros_node")
 
     def writer(self, topic: str, type: type[T], *, type_name: str | None = None, user_data: bytes = b"",
-               worker: int = 0, **qos: Value) -> Writer[T]:
+               stream: str | None = None, stores: int = 0, waits_for_stores_only: bool = False, worker: int = 0,
+               **qos: Value) -> Writer[T]:
         """Each QoS word of the commands is a keyword. So are reliable=True, history="all" and history=DEPTH."""
-        self._refuse_in_ros(user_data=user_data)
+        self._refuse_in_ros(user_data=user_data, stream=stream, stores=stores or waits_for_stores_only)
         model, qos = model_of(type), {**(ROS_QOS if self._is_ros else {}), **qos}
-        handle = _native.writer(self._handle, topic, model.node, type_name, qos_words(qos), user_data, worker)
+        handle = _native.writer(self._handle, topic, model.node, type_name, qos_words(qos), user_data, worker,
+                                (stream, stores, bool(waits_for_stores_only)))
         return Writer(handle, self, topic, model, qos)
 
     @overload

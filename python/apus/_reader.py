@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 from . import _native
 from ._arrays import Batch, Sample, samples_of, take_batch
 from ._entity import Endpoint
-from ._errors import Timeout
+from ._errors import NotFoundError, Timeout
 from ._waiting import Deadline
 from ._words import Parameter, keys, literals
 
@@ -168,6 +168,13 @@ class Reader(Endpoint[T]):
     def wait_filter(self, timeout: float | None = None) -> None:
         """Waits until all Apus writers apply the current filter and watch list."""
         Deadline(timeout).block(self._handle, "wait_filter")
+
+    def wait_for_historical_data(self, timeout: float | None = None) -> None:
+        """Waits until a durable reader has the current state. Raises NotFoundError if there is no source."""
+        Deadline(timeout).block(self._handle, "wait_for_historical_data", early=NotFoundError)
+
+    async def wait_for_historical_data_async(self, timeout: float | None = None) -> None:
+        await Deadline(timeout).retry(lambda: self.wait_for_historical_data(0), NotFoundError)
 
     @property
     def position(self) -> str:

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from . import _native
-from ._errors import Timeout
+from ._errors import Error, Timeout
 
 T = TypeVar("T")
 PAUSE_FIRST, PAUSE_MAX = 0.0005, 0.02
@@ -31,23 +31,22 @@ class Deadline:
     def slice_ns(self) -> int:
         return min(int(self.left() * 1e9), _native.SLICE_NS)
 
-    def block(self, handle: _native.Handle, name: str, count: int = 0) -> None:
-        """Makes a waiting call of the library in slices. Raises the Timeout of the last one."""
+    def block(self, handle: _native.Handle, name: str, count: int = 0, early: type[Error] = Timeout) -> int:
+        """Makes a waiting call of the library in slices. Only the last one raises Timeout or `early`."""
         while True:
             try:
-                _native.call(handle, name, self.slice_ns(), count)
-                return
-            except Timeout:
+                return _native.call(handle, name, self.slice_ns(), count)
+            except (Timeout, early):
                 if not self.left():
                     raise
 
-    async def retry(self, attempt: Callable[[], T]) -> T:
+    async def retry(self, attempt: Callable[[], T], early: type[Error] = Timeout) -> T:
         """Repeats a call that does not wait, for events that have no descriptor."""
         pause = PAUSE_FIRST
         while True:
             try:
                 return attempt()
-            except Timeout:
+            except (Timeout, early):
                 if not self.left():
                     raise
             await asyncio.sleep(self.left(pause))

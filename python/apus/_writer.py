@@ -105,3 +105,11 @@ class Writer(Endpoint[T]):
 
     async def wait_stored_async(self, timeout: float | None = None) -> None:
         await Deadline(timeout).retry(lambda: self.wait_stored(0))
+
+    def stored_number(self, stores: int = 1, timeout: float | None = None) -> int:
+        """Asks so many stores for the highest number of the writer's stream; 0 if it is new."""
+        return Deadline(timeout).block(self._handle, "stored_number", stores)
+
+    def set_next_number(self, number: int) -> None:
+        """Sets the number that the next sample has in the writer's stream."""
+        _native.call(self._handle, "set_next_number", number)

@@ -96,9 +96,9 @@ static PyObject *writer(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct handle *h;
 	struct node *n;
 
-	if (!PyArg_ParseTuple(arguments, "OsO&zO&O&i", &participant, &o.topic, as_topic_node, &n,
-			      &o.type_name, as_writer_qos, &qos, as_user_data, &data,
-			      &o.worker_idx) ||
+	if (!PyArg_ParseTuple(arguments, "OsO&zO&O&i(zib)", &participant, &o.topic, as_topic_node,
+			      &n, &o.type_name, as_writer_qos, &qos, as_user_data, &data,
+			      &o.worker_idx, &o.stream, &o.stores, &o.waits_for_stores_only) ||
 	    !(h = child_of(participant, WRITER, n)))
 		return NULL;
 	o.type = &n->type;

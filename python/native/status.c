@@ -20,6 +20,10 @@ static int64_t call_writer(struct apus_writer *w, const char *name, int64_t valu
 		return apus_writer_wait_acked(w, value);
 	if (is(name, "wait_stored"))
 		return apus_writer_wait_stored(w, value);
+	if (is(name, "stored_number"))
+		return apus_writer_stored_number(w, count, value);
+	if (is(name, "set_next_number"))
+		return apus_writer_set_next_number(w, value);
 	if (is(name, "flush"))
 		return apus_writer_flush(w);
 	if (is(name, "assert_liveliness"))
@@ -39,6 +43,8 @@ static int64_t call_reader(struct apus_reader *r, const char *name, int64_t valu
 		return apus_reader_wait_matched(r, count, value);
 	if (is(name, "wait_filter"))
 		return apus_reader_wait_filter(r, value);
+	if (is(name, "wait_for_historical_data"))
+		return apus_reader_wait_for_historical_data(r, value);
 	if (is(name, "resume_state"))
 		return apus_reader_resume_state(r);
 	return is(name, "matched") ? (int64_t)apus_reader_matched(r) : APUS_EINVAL;

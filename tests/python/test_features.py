@@ -85,6 +85,18 @@ def test_a_reader_resumes_behind_the_last_sample_that_it_returned(desk, start):
             position = reader.position
 
 
+def test_a_restarted_writer_continues_its_stream(desk, start):
+    start("apus", "store", "--db", "store.db")
+    for run in range(2):
+        with desk.writer("T", Point, stream="day", durability="persistent", **ALL) as writer:
+            writer.set_next_number(writer.stored_number(timeout=PATIENCE) + 1)
+            writer.write(Point(run, 0))
+            writer.wait_stored(PATIENCE)
+    reader = desk.reader("T", Point, durability="persistent", **ALL)
+    reader.wait_for_historical_data(PATIENCE)
+    assert [(sample.seq, sample.data.x) for sample in reader.take_samples() if sample.valid] == [(1, 0), (2, 1)]
+
+
 def test_a_recording_loads_into_pandas(desk, start):
     recorder = start("apus", "record", "Quotes", "Scans", "-o", "run.mcap", "--count", "4")
     for topic, samples in {"Quotes": [Quote("A", n) for n in range(3)], "Scans": [Scan("é", Point(1, 2))]}.items():
