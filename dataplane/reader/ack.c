@@ -51,6 +51,18 @@ void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono
 		repeat_later(s, now);
 }
 
+/* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
+static void stop_at_uncommitted(const struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
+{
+	const apus_seq first = (apus_seq)apus_dp_deferred_first(&s->durable);
+
+	if (!first || first >= a->set.base)
+		return;
+	a->set.base = first;
+	a->set.num_bits = 0;
+	a->final = s->window.heartbeat_seen;
+}
+
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
@@ -73,7 +85,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		a.final = a.set.num_bits == 0;
 	}
 	if (r->defers_acks)
-		apus_dp_deferred_limit(state, &a);
+		stop_at_uncommitted(state, &a);
 	a.count = ++state->ack_count;
 	if (a.set.num_bits) {
 		state->asked = now;

@@ -278,8 +278,7 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 		end_match(reader->matches[i], now);
 	reader->match_count = 0;
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
-	if (reader->durable.resume)
-		apus_dp_wheel_cancel(&reader->worker->wheel, &reader->durable.resume->timer);
+	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->resume_timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
 

@@ -18,7 +18,6 @@ dataplane_sources += files(
   'loss.c',
   'nack_frag.c',
   'network.c',
-  'ranges.c',
   'reader.c',
   'ready.c',
   'receive.c',
@@ -27,6 +26,7 @@ dataplane_sources += files(
   'shm.c',
   'slot.c',
   'status.c',
-  'window.c',
-  'window_best_effort.c',
+  'window/best_effort.c',
+  'window/ranges.c',
+  'window/window.c',
 )

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life and the memory of a reader; see reader.h. */
 #include "dataplane/core/keyplan.h"
-#include "dataplane/reader/durable/durable.h"
+#include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
 #include "wire/cdr/key_hash.h"
@@ -60,6 +60,15 @@ static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
 	if (apus_dp_reader_sweep(r, now))
 		apus_dp_reader_ask_again(r, false, now);
 	apus_dp_reader_plan_sweep(r, now);
+}
+
+static void retry_resume(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_reader *r =
+		(void *)((char *)timer - offsetof(struct apus_dp_reader, resume_timer));
+
+	apus_dp_reader_ask_again(r, false, now);
+	apus_dp_resume_review(r->durable.resume, now);
 }
 
 static uint32_t first_count(const struct apus_dp_reader *r, enum apus_grows limit, uint32_t first,
@@ -197,6 +206,7 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->plan = plan;
 	r->alarm.fn = apus_dp_reader_alarm;
 	r->sweep_timer.fn = sweep;
+	r->resume_timer.fn = retry_resume;
 	r->event_fd = -1;
 	r->loan_free = APUS_DP_NONE;
 	if (config->match_max == 0 || config->payload_bytes_max < 4)

@@ -21,7 +21,7 @@
 #include "dataplane/core/watch.h"
 #include "dataplane/reader/durable/state.h"
 #include "dataplane/reader/loss.h"
-#include "dataplane/reader/window.h"
+#include "dataplane/reader/window/window.h"
 #include "dataplane/rhc/admit.h"
 #include "dataplane/snapshot/snapshot.h"
 #include "shm/atomic.h"
@@ -282,6 +282,7 @@ struct apus_dp_reader {
 	int last_refusal; /* enum apus_dp_refusal */
 	apus_instance last_refused;
 	struct apus_dp_durable durable;
+	struct apus_dp_timer resume_timer;
 	struct apus_shm_reserve memory;
 	struct apus_dp_block match_block, loan_block;
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The command line of the simulator. Each scene runs in a process of its own. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 #include "tests/sim/security/keystore.h"
 
 #include <getopt.h>

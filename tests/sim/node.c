@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The application on a node: one participant, and a thread for each of its items. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 #include "tests/sim/security/keystore.h"
 
 #include <apus/request.h>

@@ -2,7 +2,7 @@
 /* Reads RTPS messages (RTPS 2.5 §9.4) without the library's parser; see packets.h. */
 #include "tests/sim/packets.h"
 
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 #include "tests/sim/security/unseal.h"
 #include "tests/sim/vendor.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leads a run through its phases: starts the nodes, brings on the faults, and calls the checks. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 #include "tests/sim/security/keystore.h"
 
 #include <stdio.h>

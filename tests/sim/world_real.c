@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scene in real processes on this host, which exchange samples in shared memory; see world.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 #include "tests/sim/security/keystore.h"
 
 #include <ftw.h>

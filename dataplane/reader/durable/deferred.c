@@ -6,11 +6,6 @@
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/internal.h"
 
-static uint64_t first_deferred(const struct apus_dp_reader_state *s)
-{
-	return s->durable.marked ? s->durable.marked : s->durable.unmarked;
-}
-
 void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq)
 {
 	if (s->reliable && !s->local && !s->durable.unmarked)
@@ -18,21 +13,9 @@ void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq)
 			s->shm ? apus_shm_cursor_word(s->shm->log.next) + 1 : (uint64_t)seq;
 }
 
-/* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
-void apus_dp_deferred_limit(const struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
-{
-	const apus_seq first = (apus_seq)first_deferred(s);
-
-	if (!first || first >= a->set.base)
-		return;
-	a->set.base = first;
-	a->set.num_bits = 0;
-	a->final = s->window.heartbeat_seen;
-}
-
 void apus_dp_deferred_give(struct apus_dp_reader_state *s)
 {
-	const uint64_t first = first_deferred(s);
+	const uint64_t first = apus_dp_deferred_first(&s->durable);
 
 	apus_dp_shm_in_acknowledge(s->shm,
 				   first ? first - 1 : apus_shm_cursor_word(s->shm->log.next));
@@ -43,7 +26,7 @@ void apus_dp_deferred_mark(struct apus_dp_reader *r)
 	for (uint32_t i = 0; i < r->match_count; i++) {
 		struct apus_dp_reader_state *s = r->matches[i];
 
-		s->durable.marked = first_deferred(s);
+		s->durable.marked = apus_dp_deferred_first(&s->durable);
 		s->durable.unmarked = 0;
 	}
 }

@@ -114,8 +114,6 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 
 /** The sink has got a change, which is not to be acknowledged yet. */
 void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq);
-/** Makes an ACKNACK end in front of those changes. */
-void apus_dp_deferred_limit(const struct apus_dp_reader_state *s, struct apus_wire_acknack *a);
 /** Acknowledges the cells of a ring in front of those changes. */
 void apus_dp_deferred_give(struct apus_dp_reader_state *s);
 /** See apus_raw_reader_mark() and apus_raw_reader_acknowledge(). */

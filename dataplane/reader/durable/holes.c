@@ -56,7 +56,7 @@ void apus_dp_resume_close(struct apus_dp_resume *p)
 
 void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due)
 {
-	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->timer, due);
+	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->reader->resume_timer, due);
 }
 
 static uint32_t count_feeds(const struct apus_dp_resume *p, bool only_answered)
@@ -191,13 +191,10 @@ static void lose_ends(struct apus_dp_resume *p)
 	}
 }
 
-static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 {
-	struct apus_dp_resume *p = (void *)((char *)timer - offsetof(struct apus_dp_resume, timer));
-	uint32_t feeds;
+	const uint32_t feeds = count_feeds(p, false);
 
-	apus_dp_reader_ask_again(p->reader, false, now);
-	feeds = count_feeds(p, false);
 	/* An answer or a snapshot starts the timer again. */
 	if (count_feeds(p, true) < feeds || (!feeds && p->reader->durable.resumes))
 		return;
@@ -212,6 +209,5 @@ static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 void apus_dp_resume_attach(struct apus_dp_reader *r, struct apus_dp_resume *resume)
 {
 	resume->reader = r;
-	resume->timer.fn = on_timer;
 	r->durable.resume = resume;
 }

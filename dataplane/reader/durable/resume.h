@@ -57,7 +57,6 @@ struct apus_dp_resume {
 	struct apus_mono asked_at;   /* when the request got its number */
 	struct apus_mono needed_at;  /* when the reader last needed a store */
 	struct apus_mono changed_at; /* when a source last came or went */
-	struct apus_dp_timer timer;
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
@@ -102,6 +101,8 @@ void apus_dp_resume_want(struct apus_dp_resume *p, struct apus_dp_resume_writer 
 void apus_dp_resume_close(struct apus_dp_resume *p);
 /** Has the refused changes offered again. */
 void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due);
+/** That time has come: gives up what no store has, or ends a request that is no longer needed. */
+void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now);
 uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p);
 /** True if another source may yet fill the hole in front of what `s` has offered. */
 bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,

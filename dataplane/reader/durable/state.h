@@ -65,4 +65,10 @@ struct apus_dp_durable {
 	bool awaits_owner; /* a new instance waits for the stronger writers that owe values */
 };
 
+/** The place of the first change whose acknowledgement waits for a commit, or 0. */
+static inline uint64_t apus_dp_deferred_first(const struct apus_dp_durable_match *match)
+{
+	return match->marked ? match->marked : match->unmarked;
+}
+
 #endif

@@ -4,7 +4,7 @@
  * constant cost, and finds back after forged ones. Method: the rules of window.h one by one with concrete
  * numbers; then random operations against a model that keeps one byte a number.
  */
-#include "dataplane/reader/window.h"
+#include "dataplane/reader/window/window.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

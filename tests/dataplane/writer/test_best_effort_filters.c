@@ -7,7 +7,7 @@
  * Writers are best-effort or reliable with some best-effort readers; addresses are shared or not; samples leave one by
  * one or in batches; filters change; datagrams are lost.
  */
-#include "dataplane/reader/window.h"
+#include "dataplane/reader/window/window.h"
 #include "dataplane/writer/internal.h"
 #include "tests/dataplane/support/fan.h"
 

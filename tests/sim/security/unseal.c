@@ -2,7 +2,7 @@
 /* Reads the framing of DDS Security 1.1 §7.3.7 without the plug-in's parser; see unseal.h. */
 #include "tests/sim/security/unseal.h"
 
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 #include "tests/sim/security/cipher.h"
 #include "tests/sim/security/keystore.h"
 

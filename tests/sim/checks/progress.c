@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks that samples arrive, and in time; see checks.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A sorted list of ranges; see ranges.h. */
-#include "dataplane/reader/ranges.h"
+#include "dataplane/reader/window/ranges.h"
 
 #include "base/invariant.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The sequence window of a reliable match; see window.h. invariants.c states its rules. */
-#include "dataplane/reader/window.h"
+#include "dataplane/reader/window/window.h"
 
 #include <string.h>
 

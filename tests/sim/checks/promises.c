@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the QoS and the faults of a scene promise, following docs/reference/reliability.md; see checks.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 
 /* Participants that have lost each other meet again within a few announcements. */
 #define REDISCOVERY_NS (10 * SECOND)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The names of the checks, and the message of a failure; see checks.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 
 #include <stdarg.h>
 #include <stdio.h>

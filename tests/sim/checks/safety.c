@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks that nothing wrong is delivered or counted; see checks.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 
 #include <string.h>
 

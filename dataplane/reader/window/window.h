@@ -35,7 +35,7 @@
  * then such a HEARTBEAT, if it denies the jump and the writer stands by that, takes the window back to where the jump began. Losses larger
  * than the window are counted only when a later DATA or HEARTBEAT confirms them.
  *
- * Best effort (window_best_effort.c). Numbers only rise, and what a sample skips is lost, but for what a GAP named
+ * Best effort (best_effort.c). Numbers only rise, and what a sample skips is lost, but for what a GAP named
  * before it. A GAP moves nothing: it is remembered until a sample from behind its end follows. So one that lies costs
  * nothing, however far it reaches: a sample that it names takes it back, and one below it is not excused.
  */
@@ -43,7 +43,7 @@
 #define APUS_DATAPLANE_WINDOW_H
 
 #include "base/clock.h"
-#include "dataplane/reader/ranges.h"
+#include "dataplane/reader/window/ranges.h"
 
 struct apus_wire_seqset;
 
@@ -217,7 +217,7 @@ static inline void apus_dp_window_add_lost(uint64_t *lost, uint64_t n)
 	*lost = *lost + n < *lost ? UINT64_MAX : *lost + n;
 }
 
-/* window_best_effort.c; for a window that is not reliable. */
+/* best_effort.c; for a window that is not reliable. */
 
 /** The sample `seq`, which check() called new, has come, whatever became of it: it is the newest. */
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq);

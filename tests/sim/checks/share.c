@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a feed uses its path; see checks.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 
 /* Payloads are this share of the bytes on the wire, with fragments, headers and requests for reports. */
 #define PAYLOAD_SHARE 0.84

@@ -10,7 +10,7 @@
 #define APUS_DATAPLANE_READER_RANGES_H
 
 #include "base/guid.h"
-#include "dataplane/reader/free_list.h"
+#include "dataplane/reader/window/free_list.h"
 
 /** Bounds the time of a search. 16 MiB of held datagrams have this many holes at 20 % loss. */
 #define APUS_DP_RANGES_MAX 2048

@@ -5,7 +5,7 @@
  *
  * GAPs wait in `ahead`. A range is dropped as forged if a sample lies in it, or a later GAP ends in it.
  */
-#include "dataplane/reader/window.h"
+#include "dataplane/reader/window/window.h"
 
 #include "wire/rtps/message.h"
 

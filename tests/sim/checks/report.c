@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The figures of a topic or a reader, for people and for a scene's expectations; see checks.h. */
-#include "tests/sim/checks.h"
+#include "tests/sim/checks/checks.h"
 
 #include <stdio.h>
 #include <string.h>
