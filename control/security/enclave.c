@@ -339,7 +339,8 @@ static bool is_complete(const struct enclave *e, char *why)
 	for (int i = 0; i < FILES; i++)
 		if (e->sources[i].problem[0])
 			return FAIL(why, "%s", e->sources[i].problem);
-	return e->self ? identity_has_current_lists(e->self, why)
+	return e->self ? identity_may_join(e, e->self, why) &&
+				 identity_has_current_lists(e->self, why)
 		       : FAIL(why, "%s", e->self_problem);
 }
 

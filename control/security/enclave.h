@@ -79,9 +79,10 @@ X509_CRL *list_find(const STACK_OF(X509_CRL) * lists, const X509 *ca);
 X509 *document_open(const struct enclave *e, struct span smime, struct span *text_out, char *why);
 bool document_signer_is_valid(const struct enclave *e, X509 *signer, char *why);
 
-/** Returns NULL unless the CAs vouch for both parts now, and their subject may join the domain. */
+/** Returns NULL unless the CAs vouch for both parts now. */
 struct identity *identity_check(const struct enclave *e, struct span pem, struct span permissions,
 				char *why);
+bool identity_may_join(const struct enclave *e, const struct identity *id, char *why);
 /** A missing or expired list stops new credentials, but ends no session. */
 bool identity_has_current_lists(const struct identity *id, char *why);
 void identity_free(struct identity *id);

@@ -195,8 +195,8 @@ static bool examine(struct apus_sec *s, struct peer *peer, const struct token *t
 	h->claimed = NULL;
 	memcpy(h->theirs.challenge, challenge.at, SECRET_BYTES);
 	explain(why, "its GUID does not belong to the certificate of %s", id->subject);
-	if (identity_has_current_lists(id, why) && identity_mark_prefix(id, &expected) &&
-	    apus_prefix_equal(&expected, &peer->prefix) &&
+	if (identity_may_join(s->enclave, id, why) && identity_has_current_lists(id, why) &&
+	    identity_mark_prefix(id, &expected) && apus_prefix_equal(&expected, &peer->prefix) &&
 	    keep_announcement(h, peer, token_get(t, "c.pdata")) &&
 	    check_participant_info(s, h->announcement, why) && span_keep(&h->theirs.dh, dh) &&
 	    hash_credentials(t, h->theirs.hash))

@@ -314,6 +314,11 @@ static bool check_permissions(const struct enclave *e, struct identity *id, char
 	if (!id->grant)
 		return FAIL(why, "permissions.p7s of %s: %s", id->subject, why);
 	note_end(id, end, PERMISSIONS);
+	return true;
+}
+
+bool identity_may_join(const struct enclave *e, const struct identity *id, char *why)
+{
 	return !e->governance.join_control || grant_allows(id->grant, e->domain, NULL, why);
 }
 

@@ -166,6 +166,14 @@ static bool keeps_rights(struct apus_sec *s, struct peer *peer, unsigned int cha
 	return id != NULL;
 }
 
+static bool may_both_join(struct apus_sec *s, const struct peer *peer, char *why)
+{
+	if (identity_may_join(s->enclave, peer->identity, why))
+		return identity_may_join(s->enclave, s->enclave->self, why);
+	exchange_limit_keys(s, time(NULL));
+	return false;
+}
+
 static void follow_peer(struct apus_sec *s, struct peer *peer, unsigned int changes)
 {
 	bool begins_again = peer->handshake && (changes & (NEW_TRUST | NEW_CREDENTIALS));
@@ -174,7 +182,8 @@ static void follow_peer(struct apus_sec *s, struct peer *peer, unsigned int chan
 
 	if (r->is_complete && (r->is_due || (changes & NEW_TRUST)))
 		consider_offer(s, peer);
-	if (peer->identity && !keeps_rights(s, peer, changes, why)) {
+	if (peer->identity &&
+	    !(keeps_rights(s, peer, changes, why) && may_both_join(s, peer, why))) {
 		peer_end_session(s, peer);
 		peer_refuse(s, peer, why);
 		begins_again = true; /* a peer that makes no offers may have been renewed */

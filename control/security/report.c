@@ -88,6 +88,8 @@ static void report_enclave(const struct apus_sec *s, struct report *r)
 	for (int i = 0; i < FILES; i++)
 		report_problem(r, e->sources[i].problem, "the earlier version stays in use");
 	report_problem(r, e->self_problem, "the last valid version stays in use");
+	if (!identity_may_join(e, e->self, text))
+		report_problem(r, text, "it has no peers until new permissions allow that");
 	if (e->is_key_exposed)
 		report_problem(r, "every user may read key.pem", "run chmod 600 on it");
 	report_certificates(r, CERT, e->self->chain);

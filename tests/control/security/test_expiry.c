@@ -358,11 +358,32 @@ static void an_offer_waits_for_its_ca(void **state)
 	assert_true(rig_arrives(rig_secret(WRITER)));
 }
 
+static void permissions_that_withdraw_the_domain_end_the_session(void **state)
+{
+	(void)state;
+	for (int at = 0; at < 2; at++) {
+		struct path xml;
+
+		rig_connect(0, ENCRYPT, 0);
+		xml = path_in(nodes[at].s->enclave->folder, "permissions.xml");
+		rig_replace(xml.text, "<min>0", "<min>1");
+		KEYS("sign", ".", name_of(at));
+		settle();
+		assert_false(nodes[at].has_peer);
+		assert_non_null(strstr(rig_peer(!at)->problem, "may not join"));
+		rig_replace(xml.text, "<min>1", "<min>0");
+		KEYS("sign", ".", name_of(at));
+		settle();
+		assert_true(rig_run());
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, rig_close)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(permissions_that_withdraw_the_domain_end_the_session),
 		TEST(no_other_file_delays_a_revocation),
 		TEST(a_stale_list_readmits_no_peer),
 		TEST(a_list_from_the_future_revokes_at_once),
