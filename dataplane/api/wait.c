@@ -2,11 +2,31 @@
 /* The calls that wait for a reader (include/apus/participant.h). */
 #include "base/error.h"
 #include "dataplane/api/entity.h"
+#include "dataplane/core/shm_match.h"
 
 /* A waiter that is awake needs no system call to learn what it receives itself. */
 static void on_awake(void *reader)
 {
 	((struct apus_dp_reader *)reader)->event_interest--;
+}
+
+/* Polls the reader's logs first, as a take does. Their samples then need no other thread. */
+static bool has_data(struct apus_dp_reader *reader, struct apus_mono now)
+{
+	if (reader->inbox.history.first == APUS_DP_NONE)
+		apus_dp_reader_fetch(reader);
+	return apus_dp_reader_available(reader, now);
+}
+
+/* No doorbell rings for a log that the worker's thread has left to the takes. */
+static void end_taking(struct apus_dp_reader *reader)
+{
+	const struct apus_dp_reader_state *s = reader->ring;
+
+	reader->is_taking = false;
+	for (uint32_t left = reader->shm_count; left > 0; left--, s = s->ring_next)
+		if (s->shm->is_left)
+			apus_dp_worker_wake(reader->worker);
 }
 
 static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
@@ -17,6 +37,7 @@ static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
 	if (fd < 0)
 		return fd;
 	if (reader->worker->spawned) {
+		end_taking(reader);
 		apus_dp_worker_wait(reader->worker, fd, until, on_awake, reader);
 	} else {
 		apus_dp_sleeper_sleep(
@@ -38,7 +59,7 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_reader_turn(reader);
-	while (rc == 0 && !apus_dp_reader_available(reader->dp, now)) {
+	while (rc == 0 && !has_data(reader->dp, now)) {
 		if (!apus_mono_before(now, deadline)) {
 			rc = APUS_ETIMEDOUT;
 		} else if (apus_dp_worker_thread) {

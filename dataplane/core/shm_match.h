@@ -159,6 +159,7 @@ struct apus_dp_shm_in {
 	uint64_t assertions;                   /* of the page's, those that have been acted on */
 	bool is_polled;                        /* it is in the worker's list */
 	bool is_unsure; /* the writer may have missed that the seat is armed */
+	bool is_left;   /* the worker's thread has left its records to the application's takes */
 	bool has_hole;  /* before the next sample */
 	bool ended;     /* the match has; under the worker lock */
 	struct apus_dp_slip slip;

@@ -30,6 +30,13 @@ static void end_doubts(struct apus_dp_timer *timer, struct apus_mono now)
 		end->is_unsure = false;
 }
 
+static void poll_later(struct apus_dp_worker *worker)
+{
+	worker->shm_timer.fn = end_doubts;
+	apus_dp_wheel_arm(&worker->wheel, &worker->shm_timer,
+			  apus_mono_add(apus_mono_now(), UNSURE_NS));
+}
+
 /* Returns false if the log has a record for the reader. */
 static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 {
@@ -40,9 +47,7 @@ static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 	is_empty = apus_shm_log_arm(&end->log);
 	if (end->polls_from == UINT64_MAX) {
 		end->is_unsure = true;
-		worker->shm_timer.fn = end_doubts;
-		apus_dp_wheel_arm(&worker->wheel, &worker->shm_timer,
-				  apus_mono_add(apus_mono_now(), UNSURE_NS));
+		poll_later(worker);
 	}
 	end->polls_from = end->log.next.ordinal + POLLING_RECORDS;
 	apus_dp_shm_acknowledge(end->state->reader, end->state);
@@ -64,9 +69,11 @@ bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 {
 	worker->shm_dozing = false;
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
-		if (!arm(worker, end))
+		if (end->is_left)
+			poll_later(worker);
+		else if (!arm(worker, end))
 			return false;
-		link = end->is_unsure ? &end->next_polled : unlist(link, end);
+		link = end->is_unsure || end->is_left ? &end->next_polled : unlist(link, end);
 	}
 	for (struct apus_dp_shm_bitmap *b = worker->shm_first; b; b = b->next)
 		if (!apus_shm_ready_doze(b->shared))
@@ -135,10 +142,15 @@ static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono n
 
 	if (s->shm_stalled)
 		return 0;
-	if (apus_dp_shm_has_record(end))
-		return is_left_to_takes(s, now) ? 1 : apus_dp_shm_drain(s, now);
-	apus_dp_shm_acknowledge(s->reader, s);
-	return 0;
+	if (!apus_dp_shm_has_record(end)) {
+		apus_dp_shm_acknowledge(s->reader, s);
+		return 0;
+	}
+	if (!is_left_to_takes(s, now))
+		return apus_dp_shm_drain(s, now);
+	/* A worker's thread that went on polling would only compete with the takes for the lock. */
+	end->is_left = apus_dp_worker_thread && s->reader->worker->idle == APUS_DP_IDLE_BLOCK;
+	return !end->is_left;
 }
 
 /* Notes the reader's progress, which its takes may have made. Returns true if the log is worth polling. */
@@ -162,6 +174,7 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 			list_ready(worker, b, now);
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
 		apus_invariant(end->is_polled && end->state->shm == end && !end->ended);
+		end->is_left = false;
 		if (apus_shm_log_exceeds(&end->log, 0))
 			work += poll_log(end, now);
 		if (is_busy(worker, end) || end->is_unsure || !arm(worker, end) || end->is_unsure)
