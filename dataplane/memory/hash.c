@@ -6,9 +6,6 @@
 
 /* Buckets that an addition carries over. */
 #define CARRIED 16
-/* So many items get four buckets each instead of two. While a table fits the cache, the branches that
- * its collisions mispredict cost more than its size. */
-#define SPARSE_ITEMS 4096
 
 static uint32_t idx_at(const struct apus_dp_buckets *b, uint32_t at)
 {
@@ -55,7 +52,7 @@ int apus_dp_hash_reserve(struct apus_dp_hash *t, struct apus_dp_hash_owner owner
 			 struct apus_shm_arena *arena)
 {
 	struct apus_dp_buckets b = {
-		.count = 2 * capacity + 2 * (capacity < SPARSE_ITEMS ? capacity : SPARSE_ITEMS),
+		.count = 3 * capacity,
 		/* While it is carried over, a table takes the indices of twice its capacity. */
 		.idx_bits = 33 - (uint32_t)__builtin_clz(capacity)};
 	const struct apus_dp_array array = APUS_DP_ARRAY(b.at, b.count, 0);

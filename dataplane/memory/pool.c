@@ -145,16 +145,6 @@ int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, u
 	return rc;
 }
 
-void apus_dp_pool_fit_line(struct apus_dp_pool *pool, uint32_t payload_bytes)
-{
-	const size_t shift = 8;
-
-	if (pool->uncut && pool->fixed_bytes == APUS_LINE_BYTES + 4 &&
-	    payload_bytes + shift <= pool->fixed_bytes &&
-	    pool->uncut_bytes + shift <= pool->segment.bytes)
-		pool->uncut += shift;
-}
-
 void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget)
 {
 	pool->is_capped = false;

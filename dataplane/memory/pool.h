@@ -80,9 +80,6 @@ int apus_dp_pool_init_fixed(struct apus_dp_pool *pool, uint32_t payload_bytes, u
 int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_bytes,
 				   uint32_t count, const struct apus_budget *owner,
 				   unsigned segment_flags);
-/** Shifts the buffers of an unused fixed pool, if a payload of this size then lies in one cache line
- *  with its encapsulation header. The bytes behind that header are then aligned to 8. */
-void apus_dp_pool_fit_line(struct apus_dp_pool *pool, uint32_t payload_bytes);
 /** Lets a private fixed pool add buffers of its size when all are in use. */
 void apus_dp_pool_allow_growth(struct apus_dp_pool *pool, struct apus_budget *budget);
 /** Frees the memory, also of buffers that are in use. */

@@ -99,7 +99,6 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 		all_slots(limits) - (arena || limits->shares_later ? limits->lent_slots : 0);
 	const bool has_few = limits->grows & APUS_GROWS_INSTANCES;
 	const uint32_t instances = has_few ? 1 : limits->max_instances;
-	int rc;
 
 	*cache = (struct apus_dp_cache){.limits = *limits,
 					.budget = budget,
@@ -119,10 +118,7 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 	apus_shm_reserve_touch(&cache->instance_block.memory, segment_flags);
 	apus_shm_reserve_touch(&cache->keys.block.memory, segment_flags);
 	apus_shm_reserve_touch(&cache->keys.hash.now.block.memory, segment_flags);
-	rc = init_payloads(cache, slots, arena, segment_flags);
-	if (rc == 0 && !limits->loaned_slots)
-		apus_dp_pool_fit_line(&cache->pool, limits->payload_bytes_max);
-	return rc;
+	return init_payloads(cache, slots, arena, segment_flags);
 }
 
 static void free_private_pool(struct apus_dp_cache *cache)

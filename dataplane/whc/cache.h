@@ -27,7 +27,7 @@
 #include <apus/participant.h>
 
 /** A writer with many instances keeps so many samples in front of its history (writer/write.h). */
-#define APUS_DP_DEFERRED_MAX 2
+#define APUS_DP_DEFERRED_MAX 4
 
 /** Sizes of a cache. */
 struct apus_dp_cache_limits {

@@ -6,8 +6,8 @@
  *
  * In a large history the search for an instance misses the cache twice: for the hash bucket, and then
  * for the instance. A write that has reached all its readers through a log waits for neither, but
- * *defers* its store. It prefetches its bucket, the next write prefetches its instance, and the write
- * after that stores its sample. Every other holder of the worker lock stores those samples first
+ * *defers* its store. It prefetches its bucket, later writes prefetch its instance and that instance's
+ * samples, and the fourth stores its sample. Every other holder of the worker lock stores those samples first
  * (apus_dp_worker_begin_turn()), and so does a write that needs the history.
  */
 #ifndef APUS_DATAPLANE_WRITER_WRITE_H
@@ -159,7 +159,7 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_store_one(struct apus_dp_writer *w
 	apus_dp_writer_touch(w, idx, APUS_ALIVE, d->written);
 }
 
-/* Defers the store of the sample with the number `last`, and advances the two before it. */
+/* Defers the store of the sample with the number `last`, and advances those before it. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_defer(struct apus_dp_writer *w, uint32_t slot,
 						    struct apus_dp_key key, struct apus_mono now)
 {
@@ -169,6 +169,12 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_defer(struct apus_dp_writer *w, ui
 	if (APUS_LIKELY(w->deferred_count))
 		before->guess = apus_dp_keytable_prefetch_line(&w->cache.keys, before->hash);
 	if (APUS_LIKELY(w->deferred_count == APUS_DP_DEFERRED_MAX)) {
+		const uint32_t idx = w->deferred[(seq + 1) % APUS_DP_DEFERRED_MAX].guess;
+
+		if (w->cache.limits.depth != 1 && idx != APUS_DP_NO_KEY) {
+			__builtin_prefetch(w->cache.entries + w->cache.instances[idx].oldest);
+			__builtin_prefetch(w->cache.entries + w->cache.instances[idx].newest);
+		}
 		apus_dp_writer_store_one(w, w->last - APUS_DP_DEFERRED_MAX);
 	} else {
 		w->deferred_count++;
