@@ -89,14 +89,17 @@ static APUS_ALWAYS_INLINE bool apus_dp_cell_admit(struct apus_dp_reader *r,
 }
 
 /* Copies a descriptor. Returns true for a whole sample in its cell, with a number above `last`. */
-static APUS_ALWAYS_INLINE bool apus_dp_cell_read(const struct apus_dp_shm_in *end, const apus_shm_word *cell, apus_seq last, struct apus_shm_desc *d)
+static APUS_ALWAYS_INLINE bool apus_dp_cell_read(const struct apus_dp_shm_in *end,
+						 const apus_shm_word *cell, apus_seq last,
+						 struct apus_shm_desc *d)
 {
 #pragma GCC unroll 3
 	for (int i = 0; i < APUS_SHM_DESC_WORDS; i++)
 		/* Relaxed: the stamp orders the descriptor, and the floor validates it. */
 		d->word[i] = apus_shm_load(&cell[APUS_SHM_DESC + i], relaxed);
 	return APUS_LIKELY(!((uint32_t)d->word[1] & ~(uint32_t)APUS_DP_SHM_PASSED)) &&
-	       APUS_LIKELY((uint32_t)(d->word[1] >> 32) - APUS_WIRE_ENCAP_BYTES < end->fast_bytes) &&
+	       APUS_LIKELY((uint32_t)(d->word[1] >> 32) - APUS_WIRE_ENCAP_BYTES <
+			   end->fast_bytes) &&
 	       APUS_LIKELY((apus_seq)d->word[0] > last);
 }
 
@@ -227,6 +230,18 @@ apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cel
 	}
 }
 
+/* Returns the time. Among many active topics each of a log's pages misses the TLB, so they are all
+ * requested first. */
+static APUS_ALWAYS_INLINE struct apus_mono apus_dp_shm_begin_take(const struct apus_dp_reader *r)
+{
+	const struct apus_shm_log_reader *log = &r->ring->shm->log;
+
+	__builtin_prefetch(apus_shm_log_cell(log, 1));
+	__builtin_prefetch(&log->memory->floor);
+	__builtin_prefetch(&log->at.seat->cursor);
+	return apus_quick_mono(&r->worker->clock);
+}
+
 /** Receives for a take of anything from an empty history. Returns how many samples it has delivered
  *  directly; with 0 the caller takes from the history. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_reader *reader,
@@ -234,7 +249,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_read
 							     uint32_t max)
 {
 	/* The clock is read first, so that a sample which comes meanwhile does not wait for it. */
-	struct apus_dp_batch batch = {.now = apus_quick_mono(&reader->worker->clock)};
+	struct apus_dp_batch batch = {.now = apus_dp_shm_begin_take(reader)};
 	const apus_shm_word *cell;
 	bool has_more;
 	struct apus_dp_reader_state *s = apus_dp_shm_find_ready(reader, &cell, &has_more);
