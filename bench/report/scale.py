@@ -48,8 +48,8 @@ def subscriber_rows(_: str) -> list[Row]:
 def panel(rows: list[Result], topic: str) -> str:
     shares = {count: 0.94 * math.log(count, READERS[-1]) for count in READERS}
     times = {(row["topic"], row["label"]): row["p50_ns"] for row in rows if row["p50_ns"]}
-    (_, *out), place_y = bench_page.frame(topic, min(times.values(), default=10) / 2, max(times.values(), default=10) * 2,
-                                          [(share, str(count)) for count, share in shares.items()], bench_page.time_text)
+    values, marks = list(times.values()) or [10], [(share, str(count)) for count, share in shares.items()]
+    (_, *out), place_y = bench_page.frame(topic, min(values) / 2, max(values) * 2, marks, bench_page.time_text)
     for label, (*_, key) in CONTENDERS.items():
         colour = bench_page.COLOURS[key][0]
         points = [(round(bench_page.LEFT + share * (bench_page.WIDE - bench_page.LEFT - 12)), round(place_y(time)))

@@ -35,6 +35,14 @@ static void publish(struct apus_writer *writer, uint64_t number)
 	must(apus_write(writer, quote));
 }
 
+static int64_t cpu_ns(void)
+{
+	struct timespec used;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+	return used.tv_sec * SECOND + used.tv_nsec;
+}
+
 /* writer.filtered counts the samples that the writer did not send because of a reader's filter. */
 static void find_filtered(const struct apus_stat *stat, void *filtered)
 {
@@ -80,10 +88,11 @@ int main(int argc, char **argv)
 	end = start + number_of(argv[2]) * SECOND;
 	for (int64_t now = start; now < end; now = now_ns()) {
 		const uint64_t due = (uint64_t)((now - start) / period_ns) + 1;
+		const int64_t before = cpu_ns();
 
 		for (int i = 0; i < WRITES_PER_POLL && written < due; i++)
 			publish(writer, written++);
-		writing_ns += now_ns() - now;
+		writing_ns += cpu_ns() - before;
 		apus_worker_poll(participant, 0); /* acknowledgements and repairs */
 		if (now >= next_report) {
 			report(writer, written, writing_ns);
