@@ -104,7 +104,7 @@ static void a_joiner_gets_the_last_writes(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++)
 		write_key(writers[0], ids[i]);
-	assert_int_equal(deferred_count(writers[0]), 2);
+	assert_int_equal(deferred_count(writers[0]), APUS_DP_DEFERRED_MAX);
 	check_history();
 }
 
