@@ -218,6 +218,8 @@ apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cel
 
 		/* The lines of a sample that is being written travel side by side. */
 		__builtin_prefetch(cell + APUS_SHM_CELL_ALIGN);
+		if (log->shape.cell_words > 2 * APUS_SHM_CELL_ALIGN)
+			__builtin_prefetch(cell + (size_t)2 * APUS_SHM_CELL_ALIGN);
 		__builtin_prefetch(next);
 		/* Relaxed, both: hints. apus_dp_cell_take() reads the stamp again, with acquire. */
 		if (APUS_LIKELY(apus_shm_load(cell, relaxed) > position && !s->shm_stalled)) {
