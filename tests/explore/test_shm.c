@@ -15,8 +15,8 @@
 #include "shm/ready.h"
 
 /* Compiled here once more, with the explorer's operations. */
-#include "shm/log.c"
-#include "shm/tickets.c"
+#include "shm/log.c"     /* NOLINT(bugprone-suspicious-include) */
+#include "shm/tickets.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include <setjmp.h>
 #include <stdarg.h>

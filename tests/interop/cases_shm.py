@@ -521,7 +521,7 @@ class Stranger:
         os.close(pidfd)
 
     def message(self, kind):
-        return struct.pack("<IHH12sI16s", 0x53555041, 9, kind, self.prefix, 0, self.prefix + b"\0\0\1\2").ljust(112, b"\0")
+        return struct.pack("<IHH12sI16s", 0x53555041, 10, kind, self.prefix, 0, self.prefix + b"\0\0\1\2").ljust(144, b"\0")
 
     def say(self, kind, count=1):
         """False if that cannot be said now."""

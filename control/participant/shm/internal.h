@@ -43,6 +43,7 @@ struct apus_ctl_shm_message {
 	uint32_t worker;    /* the sender's; an ACCEPT brings its doorbell if the peer lacks it */
 	uint32_t fell_back; /* HELLO: the sender may have chosen the network without a NONE */
 	uint32_t no_reader; /* REFUSE, DETACH: 1 if it is because that reader is no more */
+	uint32_t pad;
 };
 
 /* What a peer is to be told as soon as its socket has room, with descriptors of its own. */
