@@ -33,7 +33,6 @@ struct apus_dp_flight {
 struct apus_dp_flights {
 	int64_t probed;  /* when parts of a flight were last sent as a probe */
 	int64_t arrived; /* when a request last showed that a part has come; 0: none has */
-	bool is_refused; /* the reader has said that it is full */
 	uint32_t count;
 	uint32_t bytes, samples;                       /* of all flights */
 	struct apus_dp_flight at[APUS_DP_FLIGHTS_MAX]; /* by position; they do not overlap */

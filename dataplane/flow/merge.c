@@ -55,7 +55,9 @@ static void deliver_first(struct apus_dp_merger *m, struct apus_dp_received_flow
 	f->first = h->next;
 	h->flow = NULL;
 	move_past(m, f, h->number, now);
+	m->held_ns = now.ns - (h->due.ns - m->hold_ns);
 	m->deliver(m->worker, h->bytes, h->length, &h->from, now);
+	m->held_ns = 0;
 }
 
 static apus_dp_timer_fn timer_fn;

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
-  'credit.c',
+  'congestion.c',
   'flights.c',
   'merge.c',
   'mirror.c',

@@ -48,6 +48,7 @@ struct apus_dp_merger {
 	void (*deliver)(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
 			const struct apus_dp_addr *from, struct apus_mono now);
 	int64_t hold_ns;
+	int64_t held_ns; /* how long the datagram has waited that is being delivered */
 	struct apus_dp_timer timer;
 	uint64_t received[2], first[2], missed[2]; /* datagrams, by the sender's path */
 	uint64_t lost;

@@ -32,7 +32,8 @@ struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct a
 	}
 	path->addr = *addr;
 	path->chain = NULL;
-	apus_dp_credit_init(&path->credit);
+	path->burst_bytes = APUS_DP_WINDOW_FIRST_BYTES;
+	apus_dp_congestion_init(&path->congestion);
 	*find(paths, addr) = path;
 	return path;
 }

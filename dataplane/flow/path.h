@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Paths and streams, the state of the sender (writer/send.c).
+ * Paths and streams, the state of the sender (writer/send/send.c).
  *
  * A *path* leads from a worker to one address or multicast group. It has the congestion window, and a
  * queue of the streams that wait for it. A *stream* is what one writer sends on one path. It has a
@@ -10,7 +10,7 @@
 #define APUS_DATAPLANE_FLOW_PATH_H
 
 #include "dataplane/core/wheel.h"
-#include "dataplane/flow/credit.h"
+#include "dataplane/flow/congestion.h"
 #include "dataplane/flow/flights.h"
 #include "dataplane/io/transport.h"
 
@@ -18,6 +18,7 @@
 #define APUS_DP_PATHS_MAX      1024
 #define APUS_DP_PATH_BUCKETS   256
 #define APUS_DP_GROUP_REQUESTS 31
+#define APUS_DP_CHECKPOINTS    6
 
 struct apus_dp_writer;
 
@@ -28,29 +29,40 @@ struct apus_dp_stream {
 	struct apus_dp_position next;
 	apus_seq covered; /* the numbers up to here were sent, or named in a GAP */
 	apus_seq gone;    /* the highest number that left the history before it was sent */
+	apus_seq capped;  /* the numbers up to here left before the path got its present limits */
 	/* Running totals: released ≥ answered. The bytes beyond `released` fill the path's window. */
 	uint64_t sent_bytes, asked_bytes, released_bytes, answered_bytes;
+	uint64_t period_bytes; /* sent_bytes when the present period began */
+	uint64_t fed_bytes;    /* sent_bytes at the latest feedback */
 	uint64_t sent_samples, asked_samples;
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;
 	bool is_behind;
 	bool has_tail;      /* no HEARTBEAT has followed the latest data */
-	bool is_probing;    /* some reader lacks data, or a thread waits for its acknowledgement */
+	bool is_lacked;     /* some reader has reported a hole */
 	bool shares_losses; /* several readers of its group have had the latest loss */
-	bool had_timer;     /* when it was paused */
-	uint8_t probes;     /* since the last progress */
+	uint8_t checkpoint_count;
 	struct apus_mono sent_at, asked_at;
-	int64_t began;               /* a stamp; older PINGs were of another stream */
-	struct apus_mono period_end; /* without reports, the window opens again then */
-	struct apus_mono not_before; /* by the writer's rate limit */
+	struct apus_mono progress_at; /* the back-off of requests counts from here */
+	int64_t began;                /* a stamp; older PINGs were of another stream */
+	struct apus_mono period_end;  /* a stream that answers do not clock may send again then */
+	struct apus_mono not_before;  /* by the writer's rate limit */
 	struct apus_dp_stream *queue_next, *queue_prev; /* a ring; NULL: not in the path's queue */
 	struct apus_dp_timer timer;
+	/* The HEARTBEATs that standard readers have yet to answer, oldest first. */
+	struct apus_dp_checkpoint {
+		apus_seq last;
+		uint64_t sent_bytes;
+		struct apus_mono asked_at;
+	} checkpoints[APUS_DP_CHECKPOINTS];
 };
 
 struct apus_dp_path {
 	struct apus_dp_stream *queue; /* the highest priority comes first */
 	uint64_t flight_bytes;
-	struct apus_dp_credit credit;
+	uint32_t
+		burst_bytes; /* what a standard reader is taken to buffer; see writer/send/standard.c */
+	struct apus_dp_congestion congestion;
 	struct apus_dp_timer timer;
 	struct apus_dp_addr addr;
 	uint32_t stream_count;

@@ -76,9 +76,14 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		return;
 	}
 	apus_dp_window_acknack(&state->window, &a.set, &a.final);
+	if (apus_mono_before(now, state->reports.quiet_until) && !state->reports.next.is_answer &&
+	    !state->reports.is_full && (a.set.num_bits || state->assembly_count)) {
+		apus_dp_wheel_arm_by(&r->worker->wheel, &state->timer, state->reports.quiet_until);
+		return;
+	}
 	state->tells_room |= r->any_refused && apus_dp_room_limits(state);
 	if (state->reports.is_on) {
-		apus_dp_reader_report(state, &a, ranges);
+		apus_dp_reader_report(state, &a, ranges, now);
 		bytes += APUS_WIRE_REPORT_BYTES + a.report.range_count * APUS_WIRE_RANGE_BYTES;
 	} else if (state->assembly_count) {
 		apus_dp_reader_spare_fragmented(state, &a.set, now);

@@ -76,7 +76,10 @@ static inline bool apus_dp_reader_holds(const struct apus_dp_reader_state *s)
 
 /** Adds the room and a REPORT to an ACKNACK. `ranges` has room for APUS_WIRE_RANGES_MAX. */
 void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *acknack,
-			   uint8_t *ranges);
+			   uint8_t *ranges, struct apus_mono now);
+/** Parts of the sample `reports.reordering.watched.seq` have come. A DATA is fragment 1. */
+void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
+				 uint32_t count);
 /** True if the writer waits to be told of room, and there is enough. If not, the next take asks again. */
 bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s);
 /** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */

@@ -222,6 +222,8 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 	}
 	state->tallies.is_shared |= data->reader.value == 0;
 	state->reports.kept_bytes += data->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+	if (APUS_UNLIKELY(data->seq == state->reports.reordering.watched.seq))
+		apus_dp_reader_note_watched(state, data->reader, 1, 1);
 	describe(state, data, origin, &marks, &a);
 	if (APUS_LIKELY(is_next(state, data->seq))) {
 		apus_counter_add(&state->reader->counters.received, 1);
@@ -264,7 +266,8 @@ void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_
 
 			apus_dp_reader_gap(state, &gap, now);
 		}
-		if (APUS_LIKELY(!shared.marks && !shared.change && is_next(state, record.seq))) {
+		if (APUS_LIKELY(!shared.marks && !shared.change && is_next(state, record.seq) &&
+				record.seq != state->reports.reordering.watched.seq)) {
 			struct apus_dp_arrival a = shared;
 
 			a.seq = record.seq;

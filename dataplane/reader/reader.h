@@ -16,6 +16,7 @@
 #ifndef APUS_DATAPLANE_READER_H
 #define APUS_DATAPLANE_READER_H
 
+#include "dataplane/flow/flights.h"
 #include "dataplane/core/alarm.h"
 #include "dataplane/memory/pool.h"
 #include "dataplane/core/watch.h"
@@ -110,13 +111,23 @@ struct apus_dp_held {
 
 /** What a reader tells a writer that sends PINGs; report.c. */
 struct apus_dp_reports {
-	bool is_on;          /* a PING has come */
-	bool is_full;        /* the writer waits to be told of room */
-	uint32_t kept_bytes; /* running total */
+	bool is_on;                   /* a PING has come */
+	bool is_full;                 /* the writer waits to be told of room */
+	uint32_t kept_bytes;          /* running total */
+	struct apus_mono quiet_until; /* holes wait for a PING until then */
 	struct apus_wire_report next;
 	apus_seq base;        /* of the latest report */
 	apus_seq partial_seq; /* as in the latest PING */
 	uint32_t partial_fragments;
+	struct apus_dp_reordering {
+		int64_t wait_ns; /* a hole is reported once it is this old */
+		/* Holes in front of `ripe` are that old, and those in front of `young` will be at `ripe_at`. */
+		struct apus_dp_position ripe, young;
+		struct apus_mono ripe_at;
+		struct apus_dp_position watched; /* a hole that was reported; seq 0: none */
+		struct apus_mono watched_at;
+		bool has_come;
+	} reordering;
 };
 
 /** A fragmented sample being reassembled; frag.c. */
@@ -340,7 +351,8 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state,
 			  struct apus_mono now);
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now);
-void apus_dp_reader_ping(struct apus_dp_reader_state *state, const struct apus_wire_ping *ping);
+void apus_dp_reader_ping(struct apus_dp_reader_state *state, const struct apus_wire_ping *ping,
+			 struct apus_mono now);
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now);
 /** A DATA of any SPDP writer, at a stateless reader. */

@@ -5,8 +5,12 @@
  * An ACKNACK names 256 sequence numbers at most. A REPORT behind it names every missing range of
  * samples and of fragments, the reader's room, and the latest PING. The reader reports for each PING and
  * for each new hole. It need not space its requests, because the PING tells the writer which repairs
- * are still in flight.
+ * are still in flight. A best-effort reader only answers PINGs, for the writer's congestion control.
+ *
+ * A hole may be a late packet. As in RACK (RFC 8985), the reader waits before it reports a hole. The wait
+ * is zero at first, grows when a reported part arrives twice, and shrinks when it arrives only once.
  */
+#include "dataplane/flow/mirror.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
@@ -14,6 +18,12 @@
 #define RING_BYTES (UINT32_C(512) << 10)
 /* Fewer numbers than this behind a hole are no sign that its report was lost. */
 #define REPEAT_NUMBERS 8
+/* A writer that wants no unasked reports sends its next PING within this time. */
+#define QUIET_NS     (200 * APUS_NS_PER_MS)
+#define WAIT_STEP_NS (100 * APUS_NS_PER_US)
+#define WAIT_MAX_NS  (50 * APUS_NS_PER_MS)
+/* The second copy of a reported part comes within this time, or never. */
+#define WATCH_NS (300 * APUS_NS_PER_MS)
 
 struct ranges {
 	uint8_t *bytes;
@@ -102,6 +112,67 @@ static void add_all(struct ranges *r)
 	add_partial(r, end);
 }
 
+static struct apus_dp_position start_of(const struct ranges *r, uint32_t idx)
+{
+	const struct apus_wire_range range = apus_wire_range_load(r->bytes, idx);
+
+	return (struct apus_dp_position){range.seq, range.fragment - (range.fragment != 0)};
+}
+
+/* Leaves out the holes that are too young, and has the timer report them. */
+static void drop_young(struct ranges *r, struct apus_mono now)
+{
+	struct apus_dp_reordering *o = &r->state->reports.reordering;
+	const struct apus_wire_range last = apus_wire_range_load(r->bytes, r->count - 1);
+
+	if (!apus_mono_before(now, o->ripe_at)) {
+		o->ripe = o->young;
+		o->young = last.fragment ? (struct apus_dp_position){last.seq,
+								     last.fragment - 1 + last.count}
+					 : (struct apus_dp_position){last.seq + last.count, 0};
+		if (apus_dp_position_before(o->ripe, o->young))
+			o->ripe_at = apus_mono_add(now, o->wait_ns);
+	}
+	for (; r->count && !apus_dp_position_before(start_of(r, r->count - 1), o->ripe);
+	     r->count--) {
+		r->state->answer_due = true;
+		apus_dp_wheel_arm_by(&r->state->reader->worker->wheel, &r->state->timer,
+				     o->ripe_at);
+	}
+}
+
+static void watch_first(const struct ranges *r, struct apus_mono now)
+{
+	struct apus_dp_reordering *o = &r->state->reports.reordering;
+	const struct apus_dp_position first = start_of(r, 0);
+
+	/* A part that has found no room comes twice too. */
+	if (!apus_dp_position_before(o->watched, first))
+		o->has_come = false;
+	if (o->watched.seq && now.ns - o->watched_at.ns < WATCH_NS)
+		return;
+	if (o->watched.seq)
+		o->wait_ns = o->wait_ns > WAIT_STEP_NS ? o->wait_ns * 2 / 3 : 0;
+	o->watched = first;
+	o->watched_at = now;
+	o->has_come = false;
+}
+
+/* A second copy that names no reader may be the repair for another reader of a group. */
+void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
+				 uint32_t count)
+{
+	struct apus_dp_reordering *o = &s->reports.reordering;
+
+	if (o->watched.fragment + 1 - first >= count)
+		return;
+	if (o->has_come && to.value) {
+		o->wait_ns = apus_seq_min(o->wait_ns * 3 / 2 + WAIT_STEP_NS, WAIT_MAX_NS);
+		o->watched.seq = 0;
+	}
+	o->has_come = true;
+}
+
 /* Less room than an eighth of the history would cost an exchange for every few samples
  * (scene reader/room-in-portions). */
 static bool is_little(const struct apus_dp_reader *r, uint32_t room)
@@ -125,18 +196,22 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 }
 
 void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *a,
-			   uint8_t *bytes)
+			   uint8_t *bytes, struct apus_mono now)
 {
-	const uint32_t buffer_bytes = s->reader->worker->config.queue->rcvbuf_bytes;
 	struct ranges ranges = {.state = s};
 
 	ranges.bytes = bytes;
 	if (a->set.base >= s->window.next) /* not while a jump is in doubt */
 		add_all(&ranges);
+	if (ranges.count && s->reports.reordering.wait_ns) {
+		drop_young(&ranges, now);
+		a->final |= ranges.count == 0;
+	}
+	if (ranges.count)
+		watch_first(&ranges, now);
 	a->has_report = a->has_room = true;
 	a->room = room_to_report(s, a->set.base);
 	a->report = s->reports.next;
-	a->report.buffer_bytes = buffer_bytes ? buffer_bytes : RING_BYTES;
 	a->report.ranges = bytes;
 	a->report.range_count = ranges.count;
 	s->reports.next.is_answer = false;
@@ -175,14 +250,41 @@ void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, ap
 	w->highest = apus_seq_max(w->highest, last);
 }
 
-void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_ping *ping)
+/* The ACKNACK only carries the REPORT. */
+static void answer_best_effort(struct apus_dp_reader_state *s)
 {
+	const struct apus_wire_acknack a = {.reader = s->reader->eid,
+					    .writer = s->eid,
+					    .set.base = 1,
+					    .count = ++s->ack_count,
+					    .final = true,
+					    .has_report = true,
+					    .report = s->reports.next};
+
+	if (s->addr.family && s->peer.features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS)
+		(void)apus_wire_acknack(
+			apus_dp_out_at(&s->reader->worker->out, &s->addr, &s->prefix,
+				       APUS_DP_ACKNACK_BYTES + APUS_WIRE_REPORT_BYTES),
+			&a);
+}
+
+void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_ping *ping,
+			 struct apus_mono now)
+{
+	const struct apus_dp_worker *worker = s->reader->worker;
+	const uint32_t buffer_bytes = worker->config.queue->rcvbuf_bytes;
+	/* A wait for the other of two networks is no queue of the path. */
+	const int64_t arrival_ns = now.ns - (worker->merger ? worker->merger->held_ns : 0);
 	struct apus_dp_reports *r = &s->reports;
 
-	if (!s->reliable || s->local || s->shm || !s->window.heartbeat_seen ||
+	if (s->local || s->shm || (s->reliable && !s->window.heartbeat_seen) ||
 	    !apus_wire_may_ping(&s->peer, s->eid))
 		return;
-	r->is_on = r->next.is_answer = true;
+	r->is_on = s->reliable;
+	r->quiet_until = ping->is_sole ? apus_mono_add(now, QUIET_NS) : (struct apus_mono){0};
+	r->next.is_answer = true;
+	r->next.arrival_us = (uint32_t)(arrival_ns / APUS_NS_PER_US) | 1;
+	r->next.buffer_bytes = buffer_bytes ? buffer_bytes : RING_BYTES;
 	r->next.checkpoint.stamp = ping->checkpoint.stamp;
 	if (ping->checkpoint.bytes) {
 		r->next.checkpoint = ping->checkpoint;
@@ -190,5 +292,8 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 		r->partial_seq = ping->seq;
 		r->partial_fragments = ping->fragments;
 	}
-	apus_dp_reader_queue_ack(s);
+	if (s->reliable)
+		apus_dp_reader_queue_ack(s);
+	else
+		answer_best_effort(s);
 }

@@ -4,6 +4,7 @@
  * is acted on unless it comes from an endpoint that one of ours is matched with; the only exception is
  * the announcement of a participant (SPDP), which goes to the stateless reader.
  */
+#include "base/invariant.h"
 #include "dataplane/reader/receive.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/flow/mirror.h"
@@ -237,7 +238,7 @@ static void on_ping(struct context *c, const struct apus_wire_ping *ping)
 
 	for (s = first_for(c, ping->writer, ping->reader); s;
 	     s = next_for(s->chain_next, &c->writer, ping->reader))
-		apus_dp_reader_ping(s, ping);
+		apus_dp_reader_ping(s, ping, c->now);
 }
 
 static void on_probe(struct context *c, const struct apus_wire_probe *probe)
@@ -532,6 +533,8 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 		work += apus_dp_write_rings_poll(worker, now);
 	work += apus_dp_wheel_run(&worker->wheel, now);
 	apus_dp_worker_finish(worker, now);
+	if (APUS_INVARIANTS && work)
+		apus_dp_writers_check(worker);
 	if (worker->out.count && work == 0)
 		apus_dp_pack_idle(worker);
 	return work;

@@ -67,10 +67,10 @@ static void challenge(const struct apus_dp_writer *w, struct apus_dp_writer_stat
 	apus_seq number = (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
 
 	/* A reader never goes back to a lower number, so its first challenge has to stay. */
-	if (s->challenge == 0)
-		s->challenge = number;
-	s->challenge_moved = s->challenge != number;
-	s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->validated);
+	if (s->proof.challenge == 0)
+		s->proof.challenge = number;
+	s->proof.challenge_moved = s->proof.challenge != number;
+	s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->proof.validated);
 	s->mark = true;
 }
 
@@ -90,7 +90,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->eid = apus_guid_eid(&m->guid);
 	s->destination = UINT32_MAX;
 	s->reliable = m->reliable && w->config.reliable;
-	s->room = UINT32_MAX;
+	s->report.room = UINT32_MAX;
 	s->relevant = history ? 1 : last + 1;
 	s->matched_after = last;
 	s->tallies.first = (s->reliable ? w->last : w->sent) + 1;
@@ -119,6 +119,20 @@ static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_st
 		m->shm->lost += (uint64_t)gone - 1;
 		apus_dp_shm_out_lose(m->shm);
 	}
+}
+
+static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
+				    const struct apus_dp_writer_state *s)
+{
+	const uint32_t features = apus_wire_may_ping(&s->peer, w->eid) && !w->config.proof_secret
+					  ? s->peer.features
+					  : 0;
+
+	if (s->reliable)
+		return features & APUS_WIRE_FEATURE_REPORTS ? APUS_DP_RULES_REPORTS
+							    : APUS_DP_RULES_STANDARD;
+	return features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS ? APUS_DP_RULES_BEST_EFFORT
+								: APUS_DP_RULES_NONE;
 }
 
 /* What a refreshed match may change: where it is reached. */
@@ -159,8 +173,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 			       apus_wire_peer_is_apus(&s->peer) && !w->config.directed &&
 			       !w->config.proof_secret;
 	s->tallies.has_filter |= m->filter_generation && !m->local;
-	s->reports = s->reliable && s->peer.features & APUS_WIRE_FEATURE_REPORTS &&
-		     apus_wire_may_ping(&s->peer, w->eid) && !w->config.proof_secret;
+	s->rules = (uint8_t)rules_for(w, s);
 	s->metatraffic = m->metatraffic;
 }
 

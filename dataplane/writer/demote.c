@@ -22,25 +22,31 @@
 bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_mono now)
 {
+	const int64_t period_ns = w->worker->config.heartbeat_ns;
 	int64_t backoff_ns = w->worker->wheel.backoff_ns;
-	uint32_t doublings = s->asked <= BACKOFF_DOUBLINGS ? s->asked - 1 : BACKOFF_DOUBLINGS;
+	uint32_t doublings =
+		s->silence.asks <= BACKOFF_DOUBLINGS ? s->silence.asks - 1 : BACKOFF_DOUBLINGS;
 
-	if (s->demoted && now.ns - s->asked_last.ns < w->worker->config.heartbeat_ns)
+	/* Each write shortens the timer's period again, but not for a reader that stays silent
+	 * (the scene silent/standard). */
+	if (s->silence.asks && (s->demoted || now.ns - s->silence.since.ns > 2 * period_ns) &&
+	    now.ns - s->silence.asked_at.ns < period_ns)
 		return false;
-	if (backoff_ns && s->asked && now.ns - s->asked_last.ns < backoff_ns << doublings)
+	if (backoff_ns && s->silence.asks &&
+	    now.ns - s->silence.asked_at.ns < backoff_ns << doublings)
 		return false;
-	if (s->asked == 0)
-		s->asked_at = now;
-	if (s->asked < UINT32_MAX)
-		s->asked++;
-	s->asked_last = now;
+	if (s->silence.asks == 0)
+		s->silence.since = now;
+	if (s->silence.asks < UINT32_MAX)
+		s->silence.asks++;
+	s->silence.asked_at = now;
 	/* With a back-off, the first call only starts the clock: a HEARTBEAT is on its way. */
-	return !backoff_ns || s->asked > 1;
+	return !backoff_ns || s->silence.asks > 1;
 }
 
 bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	s->asked = 0;
+	s->silence.asks = 0;
 	if (!s->demoted)
 		return false;
 	s->demoted = false;
@@ -59,8 +65,8 @@ bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now
 	for (uint32_t i = 0; i < w->owing_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
 
-		if (s->demoted || s->asked < ASKED_MIN ||
-		    now.ns - s->asked_at.ns < apus_dp_writer_demote_ns(w))
+		if (s->demoted || s->silence.asks < ASKED_MIN ||
+		    now.ns - s->silence.since.ns < apus_dp_writer_demote_ns(w))
 			continue;
 		s->demoted = true;
 		n++;

@@ -120,7 +120,7 @@ bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct ap
 {
 	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
-	if (!s || (s->asked && apus_mono_before(s->asked_at, silent_since)))
+	if (!s || (s->silence.asks && apus_mono_before(s->silence.since, silent_since)))
 		return false;
 	return s->awaited || apus_dp_writer_acked_by(writer, s) < seq;
 }

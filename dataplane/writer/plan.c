@@ -25,6 +25,7 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 		APUS_DP_ARRAY(w->order_new, capacity, old),
 		APUS_DP_ARRAY(w->owing, capacity, old),
 		APUS_DP_ARRAY(w->destinations, capacity, old),
+		APUS_DP_ARRAY(w->paused, capacity, w->paused_count),
 		{&w->selected, capacity, sizeof(void *), 0, 0},
 		APUS_DP_ARRAY(w->by_destination, capacity, 0),
 		APUS_DP_ARRAY(w->by_addr, buckets, 0),
@@ -117,7 +118,8 @@ static void close_groups(struct apus_dp_writer *w)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		for (uint32_t k = 0; s->awaited && !s->demoted && !s->reports && k < w->match_count;
+		for (uint32_t k = 0; s->awaited && !s->demoted &&
+				     s->rules != APUS_DP_RULES_REPORTS && k < w->match_count;
 		     k++)
 			if (listens_to(&w->states[w->order[k]], &s->multicast))
 				w->states[w->order[k]].group_pays = false;

@@ -110,8 +110,8 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 	}
 	w->sent = w->last;
 	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_destination *d = &w->destinations[i];
-		struct apus_dp_stream *st = &d->state->stream;
+		struct apus_dp_destination *d = &w->destinations[i];
+		struct apus_dp_stream *st = &d->stream;
 
 		if (st->is_behind || (d->filtered && i != to->destination))
 			continue;

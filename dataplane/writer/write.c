@@ -97,7 +97,8 @@ static bool is_under_way(const struct apus_dp_writer *w, apus_seq seq)
 	for (uint32_t i = 0; i < w->network_count; i++) {
 		const struct apus_dp_destination *d = &w->destinations[i];
 
-		if (d->has_window && d->acked < seq && seq < d->state->stream.next.seq)
+		if (d->rules >= APUS_DP_RULES_STANDARD && d->acked < seq &&
+		    seq < d->stream.next.seq)
 			return true;
 	}
 	return apus_dp_writer_is_sending(w, seq);

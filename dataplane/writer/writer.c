@@ -7,8 +7,9 @@
 
 #include <stdlib.h>
 
-/* While a foreign reader that was sent fragments so recently lags, the period stays short: it may lack what was lost on
- * the way, and asks for that when it is told and not before. An Apus reader asks by itself. */
+/* While a standard reader that was sent fragments so recently lags, the period stays short: it may lack what was lost on
+ * the way, and asks for that when it is told and not before. A reader that reports asks by itself
+ * (test_heartbeats_after_an_answer in test_frag.c). */
 #define HB_ANSWERED_NS     (100 * APUS_NS_PER_MS)
 #define HB_ANSWERED_MAX_NS (2 * APUS_DP_HB_FIRST_NS)
 
@@ -157,7 +158,7 @@ static bool is_greeted_lately(const struct apus_dp_writer *w, const struct apus_
 			      struct apus_mono now)
 {
 	int64_t pause_ns = ((int64_t)w->match_count - GREET_FEW_READERS) * GREET_PER_READER_NS;
-	int64_t since_ns = now.ns - s->asked_last.ns;
+	int64_t since_ns = now.ns - s->silence.asked_at.ns;
 
 	return s->awaited && s->acked >= w->sent && since_ns < pause_ns &&
 	       since_ns < GREET_PAUSE_MAX_NS;
@@ -179,9 +180,9 @@ static bool may_lack_fragments(const struct apus_dp_writer *w, const struct apus
 			       struct apus_mono now)
 {
 	const int64_t sent_ns =
-		apus_seq_max(s->repaired_at.ns, apus_dp_writer_stream_of(w, s)->sent_at.ns);
+		apus_seq_max(s->repairs.repaired_at.ns, apus_dp_writer_stream_of(w, s)->sent_at.ns);
 
-	return !apus_wire_peer_is_apus(&s->peer) && w->has_large &&
+	return s->rules == APUS_DP_RULES_STANDARD && w->has_large &&
 	       now.ns - sent_ns < HB_ANSWERED_NS;
 }
 
@@ -192,12 +193,14 @@ static bool is_asked_by_stream(const struct apus_dp_writer *w, const struct apus
 	const struct apus_dp_destination *d =
 		apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination] : NULL;
 
-	return d && d->reports && s->echo && apus_dp_timer_armed(&d->state->stream.timer) &&
-	       (d->state_count == 1 || now.ns - s->asked_at.ns < w->worker->config.heartbeat_ns);
+	return d && d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
+	       apus_dp_timer_armed(&d->stream.timer) &&
+	       (d->state_count == 1 ||
+		now.ns - s->silence.since.ns < w->worker->config.heartbeat_ns);
 }
 
 /* While somebody lags: a heartbeat to each who does, at a period that doubles up to the configured one, or up to a
- * short one while a foreign reader asks for fragments, and starts over with the next write. */
+ * short one while a standard reader asks for fragments, and starts over with the next write. */
 static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_writer *w =

@@ -156,6 +156,49 @@ struct apus_dp_reach {
 	bool is_known, is_unreached, has_warned;
 };
 
+/** The rules of feedback for a reader, and for a stream. A stream has the lowest of its readers. */
+enum apus_dp_rules {
+	APUS_DP_RULES_NONE,        /* a best-effort reader that says nothing */
+	APUS_DP_RULES_BEST_EFFORT, /* a best-effort reader that answers PINGs; send/reports.c */
+	APUS_DP_RULES_STANDARD,    /* ACKNACKs and NACK_FRAGs; send/standard.c */
+	APUS_DP_RULES_REPORTS,     /* a reliable reader that answers PINGs; send/reports.c */
+};
+
+/** What a reader has said of its stream. A standard reader only moves `answered_bytes`. */
+struct apus_dp_writer_report {
+	int64_t echo;                      /* the stamp of the latest PING that it has seen */
+	uint64_t answered_bytes, room_end; /* as in its stream */
+	uint32_t kept_bytes;
+	uint32_t room; /* samples that it can store behind `acked`; UINT32_MAX: any number */
+	struct apus_mono refill_at; /* while it is full: when it is sent a sample all the same */
+	struct apus_dp_position lacked; /* its first hole; seq 0: none */
+	bool is_recovering; /* it lacks more than it has been sent, so new samples wait */
+};
+
+/** The repairs for one reader; see send/repair.c. */
+struct apus_dp_writer_repairs {
+	struct apus_dp_flights flights;
+	struct apus_mono repaired_at, paid_until;
+	uint8_t retries;
+	uint8_t halvings; /* of its budget */
+};
+
+/** How an awaited reader shows that it listens at its address; see apus_dp_writer_acknack(). */
+struct apus_dp_writer_proof {
+	apus_seq challenge;            /* its HEARTBEATs end here, as no other reader's do */
+	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
+	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
+	uint8_t wrong_answers;
+	uint8_t early_acks; /* pre-emptive ACKNACKs */
+	bool challenge_moved; /* it was issued for another address, so the answer must come from `addr` */
+};
+
+/** The periodic HEARTBEATs that a reader has left unanswered; see demote.c. */
+struct apus_dp_writer_silence {
+	uint32_t asks;
+	struct apus_mono since, asked_at; /* the first and the latest */
+};
+
 /** Mutable state of one matched reader. What a sample needs comes first: of many readers few are looked at, and
  *  what is not looked at is in no cache. */
 struct apus_dp_writer_state {
@@ -182,10 +225,9 @@ struct apus_dp_writer_state {
 	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
 	apus_seq filtered_from, filtered_to;
 	const struct apus_dp_predicate
-		*predicate;           /* of the adopted snapshot; NULL: send everything */
-	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
-	struct apus_dp_stream stream; /* of its destination, if it is the first reader there */
-	uint64_t match_id;            /* 0 = free */
+		*predicate;     /* of the adopted snapshot; NULL: send everything */
+	struct apus_mono heard; /* last accepted ACKNACK; 0 = never */
+	uint64_t match_id;      /* 0 = free */
 	struct apus_guid guid;
 	struct apus_wire_peer peer;
 	struct apus_dp_addr multicast; /* family 0 = none */
@@ -196,42 +238,23 @@ struct apus_dp_writer_state {
 	uint32_t ack_count;
 	uint32_t frag_count;         /* of its last NACK_FRAG */
 	struct apus_mono frag_heard; /* when that was accepted */
-	/* What it has said of its stream; see send/stream.c. */
-	int64_t stream_began; /* identifies that stream */
-	int64_t echo;         /* the stamp of the latest PING that it has seen */
-	uint64_t answered_bytes, room_end;
-	uint32_t kept_bytes;
-	uint32_t room; /* samples that it can store behind `acked`; UINT32_MAX: any number */
-	struct apus_mono refill_at; /* while it is full: when it is sent a sample all the same */
-	apus_seq announced;         /* written before it had a stream, so it requests these */
-	/* Its repairs; see send/repair.c. */
-	struct apus_dp_flights flights;
-	struct apus_dp_position lacked; /* the first range of its latest report */
-	struct apus_mono repaired_at, paid_until;
-	uint8_t retries;
-	bool reports;       /* it answers PINGs */
-	bool lacks;         /* something, by its latest report */
-	bool is_recovering; /* it lacks more than it has been sent, so new samples wait */
+	apus_seq announced;          /* written before it had a stream, so it requests these */
+	apus_seq gone;               /* as in the last stream that it has had */
+	uint32_t paused_at; /* during a derivation: its stream in the writer's `paused`, + 1 */
+	uint8_t rules;      /* enum apus_dp_rules */
+	struct apus_dp_writer_report report;
+	struct apus_dp_writer_repairs repairs;
+	struct apus_dp_writer_proof proof;
+	struct apus_dp_writer_silence silence;
 	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets
 	 *  no samples until it has shown that it listens. Interop: a Cyclone DDS 0.10.2 reader starts behind
 	 *  the `last` of the first HEARTBEAT it understands, so it must not hear of samples earlier. */
 	bool awaited;
-	uint8_t wrong_answers; /* to its challenges */
-	uint8_t early_acks;    /* pre-emptive ACKNACKs while awaited */
-	apus_seq
-		challenge; /* awaited, with proof: its HEARTBEATs end here, as no other reader's do */
-	/** The challenge was issued for another address: the answer must come from `addr`. */
-	bool challenge_moved;
-	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
-	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	bool never_blocks, is_unrouted; /* as in its match */
 	bool is_recorder;               /* likewise */
 	uint32_t store_id;              /* likewise */
-	uint32_t asked;                 /* HEARTBEATs that ask for an answer, since it was heard */
-	struct apus_mono asked_at;      /* the first of them */
-	struct apus_mono asked_last;    /* the latest */
 	uint16_t form;                  /* enum apus_wire_form */
 	bool inline_qos;                /* it wants key hash and QoS with every sample */
 	bool mark;
@@ -273,8 +296,8 @@ struct apus_dp_destination {
 	apus_seq passed;          /* the latest sample that passed one of its filters */
 	/* The network only. */
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
-	bool has_window;           /* its reliable readers can hold the stream back */
-	bool reports;              /* and all of them answer PINGs */
+	uint8_t rules;                            /* enum apus_dp_rules */
+	bool has_reports;                         /* some reliable reader answers PINGs */
 	bool shares_gaps;          /* a group whose filtered readers need only one GAP */
 	apus_seq acked, announced; /* the lowest and the highest of its readers */
 	apus_seq flushed;          /* the GAP timer has served it up to here */
@@ -287,6 +310,7 @@ struct apus_dp_destination {
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	uint32_t first_idx, state_count; /* its readers in `by_destination` */
+	struct apus_dp_stream stream;
 };
 
 /** A reader that has a given filter. */
@@ -417,7 +441,6 @@ struct apus_dp_writer {
 	struct apus_dp_attached attached;
 	struct apus_dp_stall stall;
 	struct apus_dp_writer_service service;
-	uint32_t frag_hb_count;
 	apus_seq first_repeat;                   /* the history has no repeat below it */
 	int64_t stamp;                           /* the latest; see apus_dp_writer_stamp() */
 	struct apus_mono paid_until;             /* the rate limit covers what was sent by then */
@@ -443,9 +466,11 @@ struct apus_dp_writer {
 	struct apus_dp_writer_state *states;
 	struct apus_dp_destination *destinations; /* those on the network come first */
 	uint32_t destination_count;
-	uint32_t *by_destination; /* states on the network, grouped */
-	uint32_t *order;          /* states in snapshot order (by GUID) */
-	uint32_t *order_new;      /* scratch of adoption */
+	uint32_t paused_count;
+	struct apus_dp_stream *paused; /* the streams of the last plan, while the next is derived */
+	uint32_t *by_destination;      /* states on the network, grouped */
+	uint32_t *order;               /* states in snapshot order (by GUID) */
+	uint32_t *order_new;           /* scratch of adoption */
 	uint32_t *owing;      /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
@@ -621,6 +646,13 @@ void apus_dp_writer_ask_now(struct apus_dp_writer *writer, struct apus_mono now)
 void apus_dp_writer_send_rest(struct apus_dp_writer *writer, struct apus_mono now);
 /** Sets TRANSPORT_PRIORITY and the rate limit, in bytes a second or 0. */
 void apus_dp_writer_set_flow(struct apus_dp_writer *writer, int32_t priority, uint64_t rate_limit);
+/** What holds back the samples for a reader on the network. The values are those of `match.limit`. */
+enum apus_dp_limit { APUS_DP_LIMIT_APPLICATION, APUS_DP_LIMIT_READER, APUS_DP_LIMIT_NETWORK };
+enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *writer,
+					const struct apus_dp_writer_state *state,
+					struct apus_mono now);
+/** Asserts the invariants of a worker's writers and paths. They hold after the timers of a poll. */
+void apus_dp_writers_check(const struct apus_dp_worker *worker);
 /** Starts the heartbeat timer because some reader lags. */
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now);
 

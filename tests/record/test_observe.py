@@ -53,6 +53,19 @@ def test_top_shows_a_rate(rig):
     wait_for(lambda: re.search(r"writer Square +0 +[1-9]", rig.run("top", "--count", 2, "--interval", 200).out), "rate")
 
 
+def test_top_shows_the_path_and_its_limit(rig):
+    words = ("--qos", RELIABLE, "--set", "shm=off")
+    sub = rig.start("sub", "Square", *words)
+    rig.start("pub", "Square", json.dumps(shape("RED", 1)), "--rate", 50, "--count", 99999, *words,
+              "--set", "demote.after=inf")
+    figures = r"rtt [\d.]+ ms +[\d.]+ Mbit/s +loss [\d.]+ % +packets [1-9]\d+ B +limit: "
+    wait_for(lambda: re.search(figures + "application", rig.run("top", "--count", 1).out), "figures")
+    assert "# TYPE apus_match_rtt_us gauge" in rig.run("stats", "--prometheus").out
+    sub.child.send_signal(signal.SIGSTOP)
+    wait_for(lambda: re.search(figures + "reader", rig.run("top", "--count", 1).out), "a silent reader")
+    sub.child.send_signal(signal.SIGCONT)
+
+
 def test_a_recorder_shows_its_traffic(rig):
     rig.start("record", "-o", "a.mcap")
     pub = rig.start("pub", "Square", "--qos", RELIABLE, "--wait-matched", 1).feed(shape("RED", 1))

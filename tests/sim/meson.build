@@ -49,6 +49,7 @@ sim_is_slow = get_option('b_sanitize') != 'none'
 test('sim-itself', find_program('test_sim.py'), args: sim, suite: 'unit', timeout: 300)
 test('sim-shm', sim_shm, args: ['--seed', sim_is_slow ? '1-20' : '1-100'], suite: ['stress', 'crash'], timeout: 600)
 test('sim-scenes', sim, args: ['--file', files('scenes.txt')], suite: 'unit', timeout: 600)
+test('sim-sender', sim, args: ['--file', files('sender.txt')], suite: 'unit', timeout: 600)
 test('sim-paths', sim, args: ['--file', files('paths.txt')], suite: 'unit', timeout: 600)
 if have_security
   test('sim-secure-scenes', sim, args: ['--file', files('security/scenes.txt')], suite: 'unit', timeout: 600)

@@ -55,6 +55,24 @@ static void find_rates(struct subject *s, const struct subject *before)
 	}
 }
 
+/* Only a reader on the network has these figures. */
+static void print_route(const struct apus_stats_row *row)
+{
+	static const char *const limits[] = {"application", "reader", "network"};
+	const uint64_t limit = row_value(row, "match.limit"),
+		       rtt_us = row_value(row, "match.rtt_us"),
+		       packet_bytes = row_value(row, "match.packet_bytes");
+
+	if (packet_bytes == 0 || limit >= sizeof(limits) / sizeof(limits[0]))
+		return;
+	fputs("         ", stdout);
+	if (rtt_us)
+		printf("rtt %.2f ms  %.2f Mbit/s  loss %.1f %%  ", (double)rtt_us / 1e3,
+		       (double)row_value(row, "match.rate_bytes") * 8 / 1e6,
+		       (double)row_value(row, "match.loss_ppm") / 1e4);
+	printf("packets %" PRIu64 " B  limit: %s\n", packet_bytes, limits[limit]);
+}
+
 /* One match, below its endpoint: its process if that is known, else its GUID, and its state. */
 static void print_match(const struct subject *all, const struct apus_stats_row *row)
 {
@@ -67,6 +85,7 @@ static void print_match(const struct subject *all, const struct apus_stats_row *
 	printf("  %s %" PRIu64 "  %s\n", is_reader ? "behind" : "losses",
 	       row_value(row, is_reader ? "match.behind" : "match.losses"),
 	       *row->problem ? row->problem : "ok");
+	print_route(row);
 }
 
 static uint64_t path_value(const struct apus_stats_row *row, char path, const char *what)

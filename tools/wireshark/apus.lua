@@ -74,9 +74,9 @@ local function run(steps, cursor, tree)
     end
 end
 
-local function repeated(steps)
+local function repeated(steps, bytes)
     return function(cursor, tree)
-        while cursor.at < cursor.stop do
+        while cursor.at + bytes <= cursor.stop do
             run(steps, cursor, tree)
         end
     end
@@ -174,13 +174,14 @@ local submessages = {
         int64("tally.end", "Counts the sequence numbers below"), int64("tally.passed", "Passed the filter"),
         int64("tally.applied_from", "Filter applied from"), octets("tally.signature", "Filter signature", 16),
         int64("tally.first", "First sequence number of the match"), int64("tally.age", "Age of the match in ns")},
-    [0x91] = {name = "PING", reader, writer, stamp, sent_bytes, sent_samples,
+    [0x91] = {name = "PING", flag("ping.sole", "No unasked reports"), reader, writer, stamp, sent_bytes, sent_samples,
         int64("ping.seq", "Partly sent sample"), uint32("ping.fragments", "Its fragments sent")},
     [0x92] = {name = "REPORT", flag("report.answer", "Answers a PING"), room, stamp, sent_bytes, sent_samples,
         uint32("report.kept", "Bytes kept"), uint32("report.buffer", "Receive buffer in bytes"),
         repeated({int64("missing.seq", "Missing from sample"),
             uint32("missing.fragment", "Missing from fragment (0: whole samples)"),
-            uint32("missing.count", "Missing count")})},
+            uint32("missing.count", "Missing count")}, 16),
+        repeated({uint32("report.arrival", "Arrival of the PING in microseconds")}, 4)},
     [0x93] = {name = "PROBE", flag("probe.echo", "Echo"), reader, writer, int64("probe.token", "Token")},
     [0x94] = {name = "COPY", flag("copy.network", "Network"), uint32("copy.flow", "Flow"),
         uint32("copy.number", "Datagram number")},

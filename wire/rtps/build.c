@@ -483,8 +483,8 @@ static void sink_checkpoint(struct apus_wire_sink *w, const struct apus_wire_che
 
 int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *ping)
 {
-	struct apus_wire_sink w =
-		reserve(b, APUS_WIRE_PING, 0, APUS_WIRE_PING_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
+	struct apus_wire_sink w = reserve(b, APUS_WIRE_PING, ping->is_sole ? FLAG_FINAL : 0,
+					  APUS_WIRE_PING_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
 
 	if (w.failed)
 		return APUS_ELIMIT;
@@ -531,7 +531,9 @@ static void put_report(struct apus_wire_builder *b, const struct apus_wire_ackna
 	const size_t bytes = (size_t)r->range_count * APUS_WIRE_RANGE_BYTES;
 	struct apus_wire_sink w =
 		reserve(b, APUS_WIRE_REPORT, r->is_answer ? FLAG_FINAL : 0,
-			APUS_WIRE_REPORT_BYTES - APUS_WIRE_SUBHEADER_BYTES + bytes, 0);
+			APUS_WIRE_REPORT_BYTES - APUS_WIRE_SUBHEADER_BYTES + bytes +
+				(r->arrival_us ? sizeof(r->arrival_us) : 0),
+			0);
 
 	if (w.failed)
 		return;
@@ -541,6 +543,9 @@ static void put_report(struct apus_wire_builder *b, const struct apus_wire_ackna
 	apus_wire_sink_u32(&w, r->buffer_bytes);
 	if (bytes)
 		apus_wire_sink_bytes(&w, r->ranges, bytes);
+	/* Apus 0.3 ignores a rest that is shorter than a range. */
+	if (r->arrival_us)
+		apus_wire_sink_u32(&w, r->arrival_us);
 }
 
 int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknack *acknack)

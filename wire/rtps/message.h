@@ -60,7 +60,7 @@ enum apus_wire_id {
 #define APUS_WIRE_PING_BYTES      44
 #define APUS_WIRE_PROBE_BYTES     20
 #define APUS_WIRE_COPY_BYTES      12
-#define APUS_WIRE_REPORT_BYTES    36 /* without its ranges */
+#define APUS_WIRE_REPORT_BYTES    36 /* without its ranges and arrival time */
 #define APUS_WIRE_RANGE_BYTES     16
 #define APUS_WIRE_RANGES_MAX      64
 /** Where a DATA_FRAG has the number of its first fragment. */
@@ -274,6 +274,7 @@ struct apus_wire_ping {
 	struct apus_wire_checkpoint checkpoint;
 	apus_seq seq;       /**< a sample of which the writer has sent… */
 	uint32_t fragments; /**< …only so many fragments; 0: there is no such sample */
+	bool is_sole;       /**< until the next PING, the reader is to report no hole unasked */
 };
 
 /** `count` samples from `seq` on or, unless `fragment` is 0, so many fragments of that sample. */
@@ -287,6 +288,7 @@ struct apus_wire_report {
 	struct apus_wire_checkpoint checkpoint; /**< of the latest PING */
 	uint32_t kept_bytes;   /**< what had arrived and found room by that PING; wraps */
 	uint32_t buffer_bytes; /**< the reader's receive buffer */
+	uint32_t arrival_us;   /**< of that PING, on the reader's clock; wraps; 0: not sent */
 	bool is_answer;        /**< that PING has just arrived */
 	uint32_t range_count;
 	const uint8_t *ranges; /**< rising, in wire format; see apus_wire_range_load() */

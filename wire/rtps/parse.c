@@ -413,6 +413,9 @@ static bool parse_report(struct apus_wire_cursor *r, uint32_t bytes,
 	if (r->failed || report->range_count > APUS_WIRE_RANGES_MAX)
 		return false;
 	report->ranges = apus_wire_take(r, (size_t)report->range_count * APUS_WIRE_RANGE_BYTES);
+	report->arrival_us = (bytes - APUS_WIRE_REPORT_BYTES) % APUS_WIRE_RANGE_BYTES
+				     ? apus_wire_take_u32(r)
+				     : 0;
 	for (uint32_t i = 0; i < report->range_count; i++) {
 		const struct apus_wire_range range = apus_wire_range_load(report->ranges, i);
 
@@ -616,6 +619,7 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 			       ? malformed_unless(parse_probe_or_copy(r, s))
 			       : APUS_WIRE_SKIP;
 	case APUS_WIRE_PING:
+		s->ping.is_sole = s->flags & FLAG_FINAL;
 		return state->vendor == APUS_WIRE_VENDOR ? malformed_unless(parse_ping(r, &s->ping))
 							 : APUS_WIRE_SKIP;
 	case APUS_WIRE_NACK_FRAG: return malformed_unless(parse_nack_frag(r, &s->nack_frag));

@@ -543,6 +543,24 @@ static uint32_t behind_flag(const struct apus_dp_writer *w, apus_seq behind)
 	return behind > w->last - w->overdue ? BEHIND : 0;
 }
 
+/* The figures of the path that a reader's samples take. A path without answers has no rate. */
+static void put_path(struct row *r, const struct apus_dp_writer *w,
+		     const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_path *path = w->destinations[s->destination].stream.path;
+	const struct apus_dp_congestion *c = &path->congestion;
+	const struct apus_dp_out *out = &w->worker->out;
+	const struct apus_mono now = apus_mono_now();
+	const bool is_idle = now.ns - c->round.began.ns > 2 * APUS_NS_PER_SEC + 2 * c->rtt_ns;
+
+	put(r, "match.rtt_us", (uint64_t)((c->rtt_ns + APUS_NS_PER_US - 1) / APUS_NS_PER_US));
+	put(r, "match.rate_bytes", is_idle ? 0 : (uint64_t)c->mean_rate);
+	put(r, "match.loss_ppm", (uint64_t)(c->loss * 1e6));
+	put(r, "match.packet_bytes",
+	    (uint64_t)apus_seq_min(apus_dp_path_bytes(&out->mtu, &path->addr), out->packet_bytes));
+	put(r, "match.limit", apus_dp_writer_limit(w, s, now));
+}
+
 /* Under the worker's turn. */
 static void put_matched_readers(struct apus_participant *p, const struct apus_writer *w)
 {
@@ -558,6 +576,8 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 		put(r, "match.behind", behind > 0 ? (uint64_t)behind : 0);
 		put(r, "match.silent", s->demoted);
 		put(r, "match.awaited", s->awaited);
+		if (s->destination < w->dp->network_count)
+			put_path(r, w->dp, s);
 		r->flags = (s->demoted ? SILENT : 0) | behind_flag(w->dp, behind);
 	}
 }

@@ -39,19 +39,19 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 			 const struct apus_wire_acknack *a, const struct apus_dp_addr *from)
 {
 	if (!w->config.proof_secret)
-		return apus_dp_acknack_shows_listening(a, &s->early_acks);
-	if (s->wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
+		return apus_dp_acknack_shows_listening(a, &s->proof.early_acks);
+	if (s->proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
-	if (a->set.base != s->challenge + 1 && a->set.base < w->first) {
-		s->wrong_answers += s->last_wrong_answer != (uint32_t)a->set.base;
-		s->last_wrong_answer = (uint32_t)a->set.base;
+	if (a->set.base != s->proof.challenge + 1 && a->set.base < w->first) {
+		s->proof.wrong_answers += s->proof.last_wrong_answer != (uint32_t)a->set.base;
+		s->proof.last_wrong_answer = (uint32_t)a->set.base;
 		return false;
 	}
 	/* Only a challenge made for this address shows by itself that the reader is there. */
-	if ((a->set.base >= w->first || s->challenge_moved) &&
+	if ((a->set.base >= w->first || s->proof.challenge_moved) &&
 	    (!from || memcmp(from->ip, s->addr.ip, sizeof(from->ip)) != 0))
 		return false;
-	s->validated = s->addr;
+	s->proof.validated = s->addr;
 	return true;
 }
 
@@ -69,6 +69,29 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		apus_dp_writer_lagging(w, now);
 }
 
+/* A reader sends standard ACKNACKs until its first PING has come. */
+static void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		  const struct apus_wire_acknack *a, bool is_news, struct apus_mono now)
+{
+	struct apus_dp_destination *d = &w->destinations[s->destination];
+	const bool has_request = a->has_report && s->rules != APUS_DP_RULES_STANDARD
+					 ? apus_dp_reports_acknack(w, s, a, now)
+					 : apus_dp_standard_acknack(w, s, a, now);
+
+	/* An ACKNACK without the final flag is always answered: the reader may lack its first HEARTBEAT. */
+	if (!has_request && s->reliable && (is_news || !a->final)) {
+		const bool asks =
+			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
+						       apus_dp_writer_acked_by(w, s) < w->sent));
+
+		if (!asks)
+			apus_dp_writer_tally(w, s);
+		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
+	}
+	apus_dp_writer_follow_readers(w, d);
+	apus_dp_writer_send_more(w, d, now);
+}
+
 unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid *reader,
 				const struct apus_wire_acknack *a, const struct apus_dp_addr *from,
 				struct apus_mono now)
@@ -78,10 +101,15 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	bool is_news =
 		false; /* the reader has yet to learn what was written while it was not served */
 
+	if (s && s->rules == APUS_DP_RULES_BEST_EFFORT && a->has_report &&
+	    apus_dp_writer_is_on_network(w, s)) {
+		serve(w, s, a, false, now);
+		return answer;
+	}
 	if (!s || !s->reliable || s->local || s->shm)
 		return APUS_DP_ANSWER_NONE;
 	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
-		s->wrong_answers = APUS_DP_WRONG_ANSWERS;
+		s->proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
 	if (!acknack_is_fresh(w, s, a, now))
 		return answer;
 	apus_counter_add(&w->counters.acknacks, 1);
@@ -105,18 +133,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 		return answer;
 	}
 	acknowledge(w, s, a, now);
-	apus_dp_writer_learn(w, s, a, now);
-	/* An ACKNACK without the final flag is always answered: the reader may lack its first HEARTBEAT. */
-	if (!apus_dp_writer_repair(w, s, a, now) && (is_news || !a->final)) {
-		const bool asks =
-			is_news ||
-			(!a->has_report && (s->reports || apus_dp_writer_acked_by(w, s) < w->sent));
-
-		if (!asks)
-			apus_dp_writer_tally(w, s);
-		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
-	}
-	apus_dp_writer_go_on(w, &w->destinations[s->destination], now);
+	serve(w, s, a, is_news, now);
 	return answer;
 }
 
@@ -143,6 +160,6 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 	s->frag_heard = now;
 	apus_counter_add(&writer->counters.nack_frags, 1);
 	if (apus_dp_writer_is_on_network(writer, s))
-		apus_dp_writer_repair_fragments(writer, s, nack, now);
+		apus_dp_standard_nack_frag(writer, s, nack, now);
 	return true;
 }

@@ -79,21 +79,21 @@ static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
  * for every reader. */
 static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_stream *st = &d->stream;
 
 	/* A reader without a filter has no tallies, and must be told that samples are gone. */
 	if (d->shares_gaps && st->covered >= d->announced &&
 	    ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
 	return st->covered >= d->announced &&
-	       (!w->config.reliable || (d->reports && !d->best_effort &&
+	       (!w->config.reliable || (d->rules == APUS_DP_RULES_REPORTS && !d->best_effort &&
 					!w->filtering.has_evaluated && !w->config.directed));
 }
 
-void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			  apus_seq last, bool has_sample)
+void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
+			  bool has_sample)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 
 	if (st->covered >= last)
 		return;
@@ -122,10 +122,10 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destina
 		st->covered = last;
 }
 
-void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				 uint32_t slot)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 	const struct apus_dp_entry *first = &w->cache.entries[slot], *all = w->cache.entries;
 
 	apus_dp_writer_cover(w, d, first->seq - 1, true);

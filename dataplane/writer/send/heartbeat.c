@@ -88,6 +88,7 @@ void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_t
 	if (st && st->path) {
 		ping.checkpoint.bytes = st->sent_bytes;
 		ping.checkpoint.samples = (uint32_t)st->sent_samples;
+		ping.is_sole = apus_dp_spares_reports(st);
 		ping.seq = st->next.seq;
 		ping.fragments = st->next.fragment * w->worker->out.mtu.piece_count;
 	}
@@ -112,20 +113,36 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
 				     false);
 	if (s->awaited)
-		last = apus_dp_writer_unproved(w, s) ? s->challenge : s->relevant - 1;
+		last = apus_dp_writer_unproved(w, s) ? s->proof.challenge : s->relevant - 1;
 	put(w, &target, first_for(w, s), last, flags);
-	if (flags & APUS_DP_HB_ASK && s->reports)
+	if (flags & APUS_DP_HB_ASK && s->rules == APUS_DP_RULES_REPORTS)
 		apus_dp_writer_ping(w, &target, st, now);
 }
 
-void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+/* A standard reader does not say which HEARTBEAT it answers, so only the first for a number counts. The
+ * newest checkpoint moves on until it is far enough from the one before. */
+static void add_checkpoint(struct apus_dp_stream *st, struct apus_mono now)
+{
+	const struct apus_dp_checkpoint *end = st->checkpoints + st->checkpoint_count;
+
+	if (st->asked_samples == st->sent_samples)
+		return;
+	if (st->checkpoint_count == APUS_DP_CHECKPOINTS ||
+	    (st->checkpoint_count > 1 &&
+	     end[-1].sent_bytes - end[-2].sent_bytes < st->path->congestion.ask_bytes))
+		st->checkpoint_count--;
+	st->checkpoints[st->checkpoint_count++] =
+		(struct apus_dp_checkpoint){apus_dp_stream_last(st), st->sent_bytes, now};
+	apus_dp_congestion_asked(&st->path->congestion, now);
+}
+
+void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				  unsigned flags, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 	const apus_seq last = apus_dp_stream_last(st);
 
-	/* A reader that has joined a stream with a backlog knows of higher numbers than the others. */
-	if (d->state_count == 1 || last < d->announced) {
+	if (d->state_count == 1 || !d->reliable) {
 		for (uint32_t i = 0; i < d->state_count; i++)
 			if (apus_dp_writer_member(w, d, i)->reliable)
 				apus_dp_writer_heartbeat(w, apus_dp_writer_member(w, d, i), flags,
@@ -133,12 +150,19 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, const struct apus_dp
 	} else {
 		apus_dp_writer_cover(w, d, last, false);
 		put(w, &d->target, first_behind(w, d), last, flags);
-		if (flags & APUS_DP_HB_ASK && d->reports)
+		if (flags & APUS_DP_HB_ASK && d->has_reports &&
+		    d->rules != APUS_DP_RULES_BEST_EFFORT)
 			apus_dp_writer_ping(w, &d->target, st, now);
 	}
 	st->has_tail = false;
 	if (!(flags & APUS_DP_HB_ASK))
 		return;
+	if (d->rules == APUS_DP_RULES_BEST_EFFORT)
+		apus_dp_writer_ping(w, &d->target, st, now);
+	if (d->rules == APUS_DP_RULES_STANDARD)
+		add_checkpoint(st, now);
+	else
+		apus_dp_congestion_asked(&st->path->congestion, now);
 	st->asked_bytes = st->sent_bytes;
 	st->asked_samples = st->sent_samples;
 	st->asked_at = now;
@@ -152,7 +176,7 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	for (uint32_t n = 0; n < w->network_count && told < APUS_DP_GAPS_A_TIME; n++) {
 		struct apus_dp_destination *d =
 			&w->destinations[w->filtering.gap_cursor++ % w->network_count];
-		const struct apus_dp_stream *st = &d->state->stream;
+		const struct apus_dp_stream *st = &d->stream;
 
 		if (!d->reliable || st->is_behind ||
 		    apus_seq_max(st->covered, d->flushed) >= w->sent)

@@ -8,8 +8,10 @@
  * Otherwise the stream waits in its path's queue, which an acknowledgement or a timer serves by priority
  * and in turn. Repairs (repair.c) take their credit first.
  *
- * Readers that report return credit by answering PINGs. Other readers may answer late or never, so
- * their window also opens again in each PERIOD_NS.
+ * Answers return the credit of a clocked stream (apus_dp_is_clocked()). Any other stream gets a burst
+ * in each PERIOD_NS. due.c says what a stream does when time passes.
+ *
+ * In this folder, a name in brackets is the scene of tests/sim/sender.txt that fails without that rule.
  */
 #include "dataplane/flow/mirror.h"
 #include "dataplane/io/backlog.h"
@@ -18,24 +20,18 @@
 #define NONE APUS_SHM_NO_SLOT
 
 #define PERIOD_NS (2 * APUS_NS_PER_MS)
-/* A stream asks for an answer at least this often. A group asks more rarely, because all its readers answer. */
-#define ASK_NS            (4 * APUS_NS_PER_MS)
-#define ASK_PER_READER_NS (200 * APUS_NS_PER_US)
-/* The shortest probe timeouts. A sleeping worker pays a wake-up for each. */
-#define PROBE_POLLING_NS  (25 * APUS_NS_PER_US)
-#define PROBE_SLEEPING_NS APUS_NS_PER_MS
-/* Two probes double the back-off, which must not overflow. */
-#define PROBES_MAX 48
+/* A best-effort stream tests a path that is not congested at most this often. */
+#define WATCH_NS    (10 * APUS_NS_PER_MS)
+#define WATCH_BYTES (16 << 10)
 /* A stream with less than this in flight does not wait for other streams. */
 #define SPARSE_BYTES 1024
+#define SPARSE_NS    (4 * APUS_NS_PER_MS)
 /* One call serves a path for so many changes and fragments. A timer goes on with the rest. */
 #define SLICE_STEPS 1024
-/* Interop: Cyclone DDS 0.10.2 reassembles 16 samples at a time, and discards others. */
+/* Interop: Cyclone DDS 0.10.2 reassembles 16 samples at a time, and discards others
+ * (standard/ahead). */
 #define AHEAD_SAMPLES 12
 #define AHEAD_BYTES   (UINT32_C(1) << 20)
-/* Apus 0.1 and 0.2 reassemble 4, which matters for this long after a loss. */
-#define OLD_AHEAD_SAMPLES 4
-#define OLD_AHEAD_NS      (20 * APUS_NS_PER_MS)
 /* A rate limit saves the credit of this time, so that a late timer costs no bandwidth. */
 #define RATE_BURST_NS (10 * APUS_NS_PER_MS)
 /* The IP, UDP and RTPS headers of a datagram, which a rate limit counts too. */
@@ -43,41 +39,59 @@
 
 static struct apus_dp_destination *destination_of(struct apus_dp_stream *st)
 {
-	return &st->writer->destinations[APUS_CONTAINER_OF(st, struct apus_dp_writer_state, stream)
-						 ->destination];
+	return APUS_CONTAINER_OF(st, struct apus_dp_destination, stream);
 }
 
 /* --- credit ---------------------------------------------------------------------------------- */
 
+/* The bytes that a clocked stream may have in flight, or that another may send in a period. */
 static APUS_ALWAYS_INLINE uint64_t window_of(const struct apus_dp_writer *w,
-					     const struct apus_dp_destination *d,
-					     struct apus_mono now)
+					     const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->state->stream;
-	const struct apus_dp_credit *c = &st->path->credit;
+	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_congestion *c = &st->path->congestion;
 
-	/* Only the newest sample is paced, so that pacing does not limit the rate of a topic. */
-	if (!d->has_window)
+	/* A standard reader acknowledges only whole samples, so the pace alone spreads a large one
+	 * (standard/frames). */
+	if (c->is_congested && d->rules != APUS_DP_RULES_NONE)
+		return d->rules == APUS_DP_RULES_STANDARD && st->next.fragment ? UINT64_MAX
+									       : c->window_bytes;
+	/* Only the newest sample is spread out, so that `pace.bytes` does not limit the rate of a topic
+	 * (clean/large-best-effort). */
+	if (d->rules < APUS_DP_RULES_STANDARD)
 		return st->next.fragment && st->next.seq == w->sent ? w->worker->config.pace_bytes
 								    : UINT64_MAX;
-	/* KEEP_LAST may replace what waits. Without congestion, a burst can fill the reader's buffer. */
-	if (w->cache.limits.depth && !st->next.fragment && c->buffer_bytes > c->window_bytes &&
-	    !apus_mono_before(now, c->congested_until))
+	/* KEEP_LAST may replace what waits, so its burst may fill the reader's buffer
+	 * (clean/keep-last-burst). */
+	if (w->cache.limits.depth && !st->next.fragment && c->buffer_bytes > c->window_bytes)
 		return c->buffer_bytes;
-	return c->window_bytes;
+	return d->rules == APUS_DP_RULES_STANDARD ? st->path->burst_bytes : c->window_bytes;
 }
 
+/* The stream's own credit. A reliable reader that reports gets one window, however long it is silent. */
 static APUS_ALWAYS_INLINE bool has_credit(const struct apus_dp_writer *w,
-					  const struct apus_dp_destination *d, struct apus_mono now)
+					  struct apus_dp_destination *d, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
+	uint64_t from = st->answered_bytes;
 
-	if (!d->reports && !apus_mono_before(now, st->period_end)) {
-		st->answered_bytes = st->sent_bytes;
-		st->period_end = apus_mono_add(now, PERIOD_NS);
+	if (APUS_UNLIKELY(st->path->congestion.is_congested))
+		apus_dp_congestion_expire(&st->path->congestion, now);
+	if (d->rules != APUS_DP_RULES_REPORTS) {
+		if (!apus_mono_before(now, st->period_end) || apus_dp_is_clocked(d)) {
+			st->period_bytes = st->sent_bytes;
+			st->period_end = apus_mono_add(now, PERIOD_NS);
+		}
+		from = st->period_bytes;
 	}
-	return st->sent_bytes - st->answered_bytes < window_of(w, d, now) &&
-	       st->sent_samples < st->room_end && !apus_mono_before(now, st->not_before);
+	return st->sent_bytes - from < window_of(w, d) && st->sent_samples < st->room_end &&
+	       !apus_mono_before(now, st->not_before);
+}
+
+static APUS_ALWAYS_INLINE bool is_path_full(const struct apus_dp_writer *w,
+					    const struct apus_dp_destination *d)
+{
+	return apus_dp_is_clocked(d) && d->stream.path->flight_bytes >= window_of(w, d);
 }
 
 static APUS_ALWAYS_INLINE bool is_backlogged(const struct apus_dp_writer *w,
@@ -95,8 +109,8 @@ static APUS_ALWAYS_INLINE bool is_backlogged(const struct apus_dp_writer *w,
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t burst_bytes = w->rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
-	const uint32_t bytes = d->has_window
-				       ? apus_dp_credit_quantum(&d->state->stream.path->credit)
+	const uint32_t bytes = d->rules >= APUS_DP_RULES_STANDARD || apus_dp_is_clocked(d)
+				       ? d->stream.path->congestion.turn_bytes
 				       : (uint32_t)apus_seq_min(w->worker->config.pace_bytes / 2,
 								APUS_DP_WINDOW_FIRST_BYTES);
 
@@ -119,80 +133,37 @@ void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream 
 
 /* --- requests for answers -------------------------------------------------------------------- */
 
-static int64_t probe_timeout(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+static void arm(struct apus_dp_writer *w, struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_worker *worker = w->worker;
-	const bool sleeps =
-		worker->spawned ? worker->idle == APUS_DP_IDLE_BLOCK : worker->event_fd >= 0;
+	const struct apus_mono due = apus_dp_stream_due(w, d, now).at;
 
-	if (!d->reports)
-		return PROBE_SLEEPING_NS;
-	return apus_dp_credit_timeout(&d->state->stream.path->credit,
-				      sleeps ? PROBE_SLEEPING_NS
-					     : PROBE_POLLING_NS * d->state_count);
-}
-
-static struct apus_mono routine_ask_at(const struct apus_dp_destination *d)
-{
-	return apus_mono_add(d->state->stream.asked_at,
-			     ASK_NS + ASK_PER_READER_NS * (d->state_count - 1));
-}
-
-/*
- * When the stream's next HEARTBEAT is due. A pause gets a final one, which only a reader that lacks
- * something answers. An unanswered PING is repeated with a back-off, until the writer's periodic
- * HEARTBEATs take over.
- */
-static struct apus_mono heartbeat_at(const struct apus_dp_writer *w,
-				     const struct apus_dp_destination *d)
-{
-	const struct apus_dp_stream *st = &d->state->stream;
-	const int64_t timeout_ns = probe_timeout(w, d), backoff_ns = timeout_ns << st->probes / 2;
-	const bool lacks_room = st->is_behind && st->sent_samples >= st->room_end;
-
-	if (st->has_tail)
-		return apus_mono_add(st->sent_at, timeout_ns < ASK_NS ? timeout_ns : ASK_NS);
-	if (d->reports && st->asked_bytes < st->sent_bytes)
-		return routine_ask_at(d);
-	if (d->reports && (st->answered_bytes < st->sent_bytes || st->is_probing || lacks_room) &&
-	    (st->probes == 0 || backoff_ns < w->worker->config.heartbeat_ns))
-		return apus_mono_add(st->asked_at, backoff_ns);
-	/* The reader that holds a shared stream up may owe nothing, and then gets no periodic HEARTBEAT. */
-	if (d->reports && st->is_behind && d->state_count > 1)
-		return apus_mono_add(st->asked_at, w->worker->config.heartbeat_ns);
-	return (struct apus_mono){INT64_MAX};
-}
-
-static void arm(struct apus_dp_writer *w, const struct apus_dp_destination *d, struct apus_mono now)
-{
-	struct apus_dp_stream *st = &d->state->stream;
-	struct apus_mono due = heartbeat_at(w, d);
-
-	if (st->is_behind && !st->queue_next && apus_mono_before(now, st->not_before))
-		due.ns = apus_seq_min(due.ns, st->not_before.ns);
-	else if (st->is_behind && !st->queue_next && !d->reports && st->sent_samples < st->room_end)
-		due.ns = apus_seq_min(due.ns, st->period_end.ns);
 	if (due.ns != INT64_MAX)
-		apus_dp_wheel_arm_by(&w->worker->wheel, &st->timer, due);
+		apus_dp_wheel_arm_by(&w->worker->wheel, &d->stream.timer, due);
 }
 
 /* True if the window, the readers' room or the history is about to need an answer. */
 static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 					    const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_stream *st = &d->stream;
 	const uint64_t samples = st->sent_samples - st->asked_samples;
+	const uint32_t ask_bytes =
+		apus_dp_is_clocked(d) ? st->path->congestion.ask_bytes : st->path->burst_bytes / 4;
 
-	/* A filtered stream may get no further sample before the history is full. */
-	return st->is_behind || samples >= w->ask_every ||
-	       st->sent_bytes - st->asked_bytes >= apus_dp_credit_quantum(&st->path->credit) ||
-	       (st->answered_bytes >= st->asked_bytes &&
-		(st->sent_samples + samples >= st->room_end ||
-		 (d->filtered && !w->cache.limits.depth && w->cache.count / 2 >= w->ask_every)));
+	/* Many streams fill a window before any of them has sent that much (streams/many). */
+	if (samples >= w->ask_every || st->sent_bytes - st->asked_bytes >= ask_bytes ||
+	    st->path->queue)
+		return true;
+	/* A filtered stream may get no further sample before the history is full
+	 * (filter/rare). */
+	return st->released_bytes >= st->asked_bytes &&
+	       (st->sent_samples + samples >= st->room_end ||
+		(d->filtered && !w->cache.limits.depth && w->cache.count / 2 >= w->ask_every));
 }
 
 /* True if the reader could hold the newest sample back for a lost one that the writer does not have.
- * Without a key, the reader infers that from the writer's depth. */
+ * Without a key, the reader infers that from the writer's depth
+ * (repair/replaced). */
 static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	return w->expires || (w->cache.limits.depth &&
@@ -201,55 +172,64 @@ static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_d
 			       !apus_dp_keeps_last_numbers(w->eid, w->config.publisher)));
 }
 
-/* A repair may be lost with its PING. While data flows, asking again costs no wake-up. */
+/* A repair may be lost with its PING. While data flows, asking again costs no wake-up
+ * (repair/overdue). */
 static bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_stream *st = &d->stream;
 
-	return st->is_probing && d->state_count == 1 &&
-	       now.ns - st->asked_at.ns >
-		       2 * apus_dp_credit_timeout(&st->path->credit, PROBE_POLLING_NS);
+	return st->is_lacked && d->state_count == 1 &&
+	       apus_mono_before(apus_dp_stream_ask_at(
+					st->writer, d,
+					2 * apus_dp_congestion_timeout(&st->path->congestion, 0)),
+				now);
 }
 
-static void ask_after_data(struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			   struct apus_mono now)
+/* A standard reader learns of its losses only from HEARTBEATs, and only of whole samples. */
+static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_dp_destination *d,
+					 bool had_fragments, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->state->stream;
-
-	/* Answers that lie unread in the socket would look like congestion. */
-	w->needs_poll |= d->reports &&
-			 st->sent_bytes - st->answered_bytes > st->path->credit.window_bytes / 2;
-	apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
-}
-
-/* A reader that does not report learns of its losses only from HEARTBEATs, and only of whole samples. */
-static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w,
-					 const struct apus_dp_destination *d, bool had_fragments,
-					 struct apus_mono now)
-{
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 	const bool had_tail = st->has_tail;
+	const bool is_standard = d->rules == APUS_DP_RULES_STANDARD || !apus_dp_is_clocked(d);
 
-	st->probes = 0;
-	if (!d->reports && st->sent_samples == st->asked_samples && st->next.fragment)
+	if (is_standard && st->sent_samples == st->asked_samples && st->next.fragment) {
+		arm(w, d, now);
 		return;
+	}
 	st->has_tail = true;
 	if (needs_answer(w, d) || is_repair_overdue(d, now) ||
-	    (!d->reports && (had_fragments || (d->state->reliable && d->state->heard.ns == 0))))
-		ask_after_data(w, d, now);
-	else if (w->worker->out.is_urgent && (!d->reports || may_wait_in_vain(w, d)))
+	    (is_standard &&
+	     (had_fragments || st->is_behind || (d->state->reliable && d->state->heard.ns == 0))))
+		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+	else if (w->worker->out.is_urgent && (is_standard || may_wait_in_vain(w, d)))
 		apus_dp_writer_heartbeat_all(w, d, 0, now);
 	if (!had_tail || !st->has_tail)
 		arm(w, d, now);
 }
 
+/* This PING goes in front of a burst, where it meets only a standing queue and passes a policer. */
+static APUS_ALWAYS_INLINE void watch_path(struct apus_dp_writer *w, struct apus_dp_destination *d,
+					  struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+
+	if (d->rules == APUS_DP_RULES_BEST_EFFORT && now.ns - st->asked_at.ns >= WATCH_NS &&
+	    st->sent_bytes - st->asked_bytes >= WATCH_BYTES &&
+	    !apus_mono_before(now, apus_dp_stream_ask_at(w, d, WATCH_NS * d->state_count))) {
+		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+		w->needs_poll =
+			true; /* for the last answer: a best-effort writer need never poll */
+	}
+}
+
 /* --- sending --------------------------------------------------------------------------------- */
 
 /* Sends a whole sample to each reader in its own form. Returns the bytes. */
-static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w,
-					  const struct apus_dp_destination *d, uint32_t slot)
+static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w, struct apus_dp_destination *d,
+					  uint32_t slot)
 {
-	struct apus_dp_position *next = &d->state->stream.next;
+	struct apus_dp_position *next = &d->stream.next;
 	const apus_seq seq = next->seq;
 
 	for (uint32_t i = 0; i < d->state_count; i++) {
@@ -264,9 +244,9 @@ static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w,
 
 /* Moves the cursor to the next change that exists. Returns true, and its slot, if that is to be sent;
  * otherwise the cursor has passed it. */
-static bool seek(struct apus_dp_writer *w, const struct apus_dp_destination *d, uint32_t *slot_out)
+static bool seek(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t *slot_out)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 	const apus_seq seq = apus_dp_writer_find_change(w, st->next.seq, slot_out);
 
 	if (seq != st->next.seq) {
@@ -288,35 +268,37 @@ static bool seek(struct apus_dp_writer *w, const struct apus_dp_destination *d, 
 }
 
 static bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			 uint32_t slot, struct apus_mono now)
+			 uint32_t slot)
 {
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
-	const apus_seq ahead = d->state->stream.covered - d->acked;
+	const apus_seq ahead = d->stream.covered - d->acked;
+	/* Others reassemble fewer, which matters behind a hole (test_repair_cost in test_frag.c). */
+	const bool is_repairing =
+		d->state->repairs.flights.count && !(d->state->peer.quirks & APUS_QUIRK_ASKS_LATE);
 
-	if (bytes <= w->worker->config.fragment_bytes || w->cache.limits.depth)
-		return false;
-	if (apus_wire_peer_is_apus(&d->state->peer) &&
-	    now.ns - d->state->repaired_at.ns < OLD_AHEAD_NS)
-		return ahead >= OLD_AHEAD_SAMPLES;
-	return ahead >= AHEAD_SAMPLES && ahead > AHEAD_BYTES / bytes;
+	return bytes > w->worker->config.fragment_bytes && !w->cache.limits.depth &&
+	       ahead >= (is_repairing ? AHEAD_SAMPLES / 3 : AHEAD_SAMPLES) &&
+	       ahead > AHEAD_BYTES / bytes;
 }
 
 /* Sends up to `quantum` bytes. `slot` is the wanted sample at the cursor, or NONE if the caller does not
  * know it. Returns the number of steps. */
 static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
-					     const struct apus_dp_destination *d, uint32_t slot,
+					     struct apus_dp_destination *d, uint32_t slot,
 					     uint32_t quantum, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 	uint32_t bytes = 0, steps = 0;
 	bool had_fragments = st->next.fragment;
 
+	st->is_behind = true;
+	watch_path(w, d, now);
 	for (bool is_found = slot != NONE; st->next.seq <= w->sent && bytes < quantum &&
 					   st->sent_samples < st->room_end && steps < SLICE_STEPS;
 	     steps++) {
 		if (!is_found && !seek(w, d, &slot))
 			continue;
-		if (!d->reports && d->has_window && is_far_ahead(w, d, slot, now)) {
+		if (d->rules == APUS_DP_RULES_STANDARD && is_far_ahead(w, d, slot)) {
 			st->room_end = st->sent_samples;
 			break;
 		}
@@ -332,20 +314,24 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		had_fragments |= is_found;
 		st->sent_samples += !is_found;
 		st->covered = st->next.seq - 1;
+		/* A further sample would escape the window; see window_of(). */
+		if (had_fragments && !is_found && d->rules == APUS_DP_RULES_STANDARD &&
+		    apus_dp_is_clocked(d))
+			quantum = 0;
 	}
 	st->is_behind = st->next.seq <= w->sent;
 	st->sent_at = now;
-	apus_dp_writer_count_sent(d, bytes);
+	apus_dp_writer_count_sent(d, bytes, now);
 	if (APUS_UNLIKELY(w->rate_limit) && bytes)
 		apus_dp_writer_charge_rate(w, st, bytes, now);
-	if (d->reliable)
+	if (steps && (d->reliable || apus_dp_is_clocked(d)))
 		follow_up(w, d, had_fragments, now);
 	return steps + (had_fragments ? bytes / w->worker->config.fragment_bytes : 0);
 }
 
 void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_stream *st = &d->stream;
 
 	if (!d->best_effort)
 		return;
@@ -354,14 +340,13 @@ void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_d
 	apus_dp_writer_owing_acked(w, d->best_effort, st->is_behind ? st->next.seq - 1 : w->sent);
 }
 
-static APUS_NOINLINE uint32_t send_backlog(struct apus_dp_writer *w,
-					   const struct apus_dp_destination *d,
+static APUS_NOINLINE uint32_t send_backlog(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					   struct apus_mono now)
 {
 	const uint32_t steps = send_turn(w, d, NONE, apus_dp_writer_quantum(w, d), now);
 
 	/* Each turn leaves by itself, so that a full socket stops the next one. */
-	if (d->state->stream.is_behind || w->worker->out.has_external)
+	if (d->stream.is_behind || w->worker->out.has_external)
 		apus_dp_out_flush(&w->worker->out);
 	apus_dp_writer_keep_unsent(w, d);
 	return steps;
@@ -374,19 +359,18 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 	for (uint32_t steps = 0; path->queue; steps++) {
 		struct apus_dp_stream *st = path->queue;
 		struct apus_dp_writer *w = st->writer;
-		const struct apus_dp_destination *d = destination_of(st);
+		struct apus_dp_destination *d = destination_of(st);
 		const bool may_send = has_credit(w, d, now);
+		const struct apus_mono due =
+			is_backlogged(w, d) ? apus_dp_backlog_retry_at(w->worker->config.queue, now)
+					    : path->congestion.paid_until;
 
-		if (steps >= SLICE_STEPS || is_backlogged(w, d)) {
-			apus_dp_wheel_arm_by(
-				&w->worker->wheel, &path->timer,
-				steps < SLICE_STEPS
-					? apus_dp_backlog_retry_at(w->worker->config.queue, now)
-					: now);
+		if (may_send && is_path_full(w, d))
+			return;
+		if (steps >= SLICE_STEPS || apus_mono_before(now, due)) {
+			apus_dp_wheel_arm_by(&w->worker->wheel, &path->timer, due);
 			return;
 		}
-		if (may_send && d->reports && path->flight_bytes >= window_of(w, d, now))
-			return;
 		apus_dp_stream_dequeue(st);
 		if (!may_send) {
 			arm(w, d, now);
@@ -430,33 +414,39 @@ static APUS_NOINLINE apus_seq offer_several(struct apus_dp_writer *w,
 	return first;
 }
 
-static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w,
-					const struct apus_dp_destination *d, struct apus_mono now)
+static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp_destination *d,
+					struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->state->stream;
-	const bool was_waiting = st->is_behind;
+	struct apus_dp_stream *st = &d->stream;
 
 	st->is_behind = true;
 	apus_dp_writer_keep_unsent(w, d);
-	if (!was_waiting && d->reliable && st->asked_bytes < st->sent_bytes)
-		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 	apus_dp_stream_enqueue(st);
 	serve(st->path, w, now);
 	w->needs_poll |= st->is_behind;
 }
 
-/* Such a sample waits behind a full socket, where KEEP_LAST does not replace it. */
-static bool is_occasional(const struct apus_dp_writer *w, const struct apus_dp_stream *st,
-			  uint32_t slot, struct apus_mono now)
+/* True if a stream that has credit need not queue for its path. */
+static APUS_ALWAYS_INLINE bool has_way(const struct apus_dp_writer *w,
+				       const struct apus_dp_destination *d, uint32_t slot,
+				       struct apus_mono now)
 {
+	const struct apus_dp_stream *st = &d->stream;
+
+	if (APUS_LIKELY(!st->path->queue && !is_path_full(w, d) && !is_backlogged(w, d) &&
+			!apus_mono_before(now, st->path->congestion.paid_until)))
+		return true;
+	/* A sparse stream goes first, as in FQ-CoDel (RFC 8290). In the queue, KEEP_LAST might replace its sample
+	 * (sparse/socket, sparse/fast). */
 	return slot != NONE && w->cache.entries[slot].payload_bytes < SPARSE_BYTES &&
-	       now.ns - st->sent_at.ns > ASK_NS;
+	       (now.ns - st->sent_at.ns > SPARSE_NS ||
+		(st->sent_bytes - st->released_bytes < SPARSE_BYTES && !is_backlogged(w, d)));
 }
 
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
 			 uint32_t slot, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 
 	if (APUS_UNLIKELY(d->is_tallied) && !apus_mono_before(now, d->tally_due))
 		apus_dp_writer_tally_destination(w, d, now);
@@ -471,11 +461,7 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	}
 	if (APUS_LIKELY(!st->is_behind)) {
 		st->next.seq = from;
-		if (APUS_LIKELY(has_credit(w, d, now) &&
-				(!is_backlogged(w, d) || is_occasional(w, st, slot, now)) &&
-				(st->sent_bytes - st->released_bytes < SPARSE_BYTES ||
-				 (!st->path->queue &&
-				  st->path->flight_bytes < window_of(w, d, now))))) {
+		if (APUS_LIKELY(has_credit(w, d, now) && has_way(w, d, slot, now))) {
 			apus_counter_add(&w->counters.express,
 					 send_turn(w, d, slot, apus_dp_writer_quantum(w, d), now));
 			if (APUS_LIKELY(!st->is_behind))
@@ -485,10 +471,10 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	wait_for_turn(w, d, now);
 }
 
-void apus_dp_writer_send_more(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 
 	if (st->is_behind)
 		apus_dp_stream_enqueue(st);
@@ -499,9 +485,9 @@ void apus_dp_writer_send_more(struct apus_dp_writer *w, const struct apus_dp_des
 void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 {
 	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_destination *d = &w->destinations[i];
+		struct apus_dp_destination *d = &w->destinations[i];
 
-		if (!d->reliable || d->state->stream.asked_samples == d->state->stream.sent_samples)
+		if (!d->reliable || d->stream.asked_samples == d->stream.sent_samples)
 			continue;
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 		arm(w, d, now);
@@ -511,11 +497,12 @@ void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 {
 	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_destination *d = &w->destinations[i];
-		struct apus_dp_stream *st = &d->state->stream;
-		const uint64_t end = d->has_window
-					     ? st->answered_bytes + st->path->credit.buffer_bytes
-					     : UINT64_MAX;
+		struct apus_dp_destination *d = &w->destinations[i];
+		struct apus_dp_stream *st = &d->stream;
+		const uint64_t end =
+			d->rules >= APUS_DP_RULES_STANDARD
+				? st->released_bytes + st->path->congestion.buffer_bytes
+				: UINT64_MAX;
 
 		while (st->is_behind && st->sent_samples < st->room_end && st->sent_bytes < end)
 			(void)send_backlog(w, d, now);
@@ -533,18 +520,19 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_stream *st = APUS_CONTAINER_OF(timer, struct apus_dp_stream, timer);
 	struct apus_dp_writer *w = st->writer;
-	const struct apus_dp_destination *d = destination_of(st);
-	const bool is_due = !apus_mono_before(now, heartbeat_at(w, d));
+	struct apus_dp_destination *d = destination_of(st);
+	const struct apus_dp_due due = apus_dp_stream_due(w, d, now);
+	const enum apus_dp_action action =
+		apus_mono_before(now, due.at) ? APUS_DP_DO_SEND : due.action;
 
-	if (is_due && !st->has_tail && st->asked_bytes == st->sent_bytes) {
-		/* The stream goes on waiting, but leaves the path's window to the others. */
+	/* An unanswered stream leaves the path's window to the others
+	 * (streams/unanswered). */
+	if (action == APUS_DP_DO_TIME_OUT && st->released_bytes < st->sent_bytes) {
 		apus_dp_stream_release(st, st->sent_bytes);
-		st->probes += st->probes < PROBES_MAX;
+		apus_dp_congestion_timed_out(&st->path->congestion, now);
 	}
-	if (d->reports && st->has_tail && !apus_mono_before(now, routine_ask_at(d)))
-		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
-	else if (is_due)
+	if (action != APUS_DP_DO_SEND)
 		apus_dp_writer_heartbeat_all(
-			w, d, !st->has_tail || st->is_probing ? APUS_DP_HB_ASK : 0, now);
+			w, d, action == APUS_DP_DO_ANNOUNCE ? 0 : APUS_DP_HB_ASK, now);
 	apus_dp_writer_send_more(w, d, now);
 }

@@ -10,8 +10,9 @@
 static inline const struct apus_dp_stream *
 apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return &(apus_dp_writer_is_on_network(w, s) ? w->destinations[s->destination].state : s)
-			->stream;
+	static const struct apus_dp_stream none;
+
+	return apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination].stream : &none;
 }
 
 /** The last number that a stream has passed. */
@@ -55,7 +56,7 @@ static inline apus_seq apus_dp_writer_find_change(const struct apus_dp_writer *w
 static inline bool apus_dp_writer_is_sending(const struct apus_dp_writer *w, apus_seq seq)
 {
 	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_position next = w->destinations[i].state->stream.next;
+		const struct apus_dp_position next = w->destinations[i].stream.next;
 
 		if (next.fragment && next.seq == seq)
 			return true;
@@ -63,13 +64,31 @@ static inline bool apus_dp_writer_is_sending(const struct apus_dp_writer *w, apu
 	return false;
 }
 
-/** Only bytes that a report will answer fill the path's window. */
-static inline void apus_dp_writer_count_sent(const struct apus_dp_destination *d, uint32_t bytes)
+/** True if answers clock a stream, which then obeys the window and the pace of its path. Readers that
+ *  may answer late or never do that only on a congested path. */
+static inline bool apus_dp_is_clocked(const struct apus_dp_destination *d)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	return d->rules == APUS_DP_RULES_REPORTS ||
+	       (d->stream.path->congestion.is_congested && d->rules != APUS_DP_RULES_NONE);
+}
 
+/** True if the way back is too narrow for a report of each hole and each repair. */
+static inline bool apus_dp_spares_reports(const struct apus_dp_stream *st)
+{
+	return st->path->congestion.ask_pause_ns > 3 * APUS_NS_PER_MS;
+}
+
+static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint32_t bytes,
+					     struct apus_mono now)
+{
+	struct apus_dp_stream *st = &d->stream;
+
+	if (st->answered_bytes == st->sent_bytes && !st->is_lacked)
+		st->progress_at = now;
 	st->sent_bytes += bytes;
-	*(d->reports ? &st->path->flight_bytes : &st->released_bytes) += bytes;
+	*(apus_dp_is_clocked(d) ? &st->path->flight_bytes : &st->released_bytes) += bytes;
+	if (APUS_UNLIKELY(st->path->congestion.pace) && apus_dp_is_clocked(d))
+		apus_dp_congestion_charge(&st->path->congestion, bytes, now);
 }
 
 /* data.c */
@@ -96,26 +115,46 @@ void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_st
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run);
 /** Puts GAPs for what a stream has passed over, up to `last`. Best-effort readers get theirs only in
  *  front of a sample. */
-void apus_dp_writer_cover(struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			  apus_seq last, bool has_sample);
+void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
+			  bool has_sample);
 
 /** Moves a cursor over the repeats for one reader that begin in `slot` (../repeat.c). Others get a GAP. */
-void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				 uint32_t slot);
 
 /* heartbeat.c */
 
 enum { APUS_DP_HB_ASK = 1, APUS_DP_HB_ALIVE = 2 };
-/** Sends a HEARTBEAT to one reader, or to the reliable readers of a destination. */
+/** Sends a HEARTBEAT to one reader, or to the reliable readers of a destination. With
+ *  APUS_DP_HB_ASK, readers that report get a PING. */
 void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			      unsigned flags, struct apus_mono now);
-void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				  unsigned flags, struct apus_mono now);
 /** `st` is NULL for a PING that does not follow a stream's data. */
 void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
 			 const struct apus_dp_stream *st, struct apus_mono now);
 /** Tells filtered destinations of the samples that they have rejected. */
 apus_dp_timer_fn apus_dp_writer_gap_fn;
+
+/* due.c */
+
+enum apus_dp_action {
+	APUS_DP_DO_SEND,     /* credit comes with time */
+	APUS_DP_DO_ANNOUNCE, /* a final HEARTBEAT, which only a reader that lacks something answers */
+	APUS_DP_DO_ASK,
+	APUS_DP_DO_TIME_OUT, /* the answer is overdue */
+};
+struct apus_dp_due {
+	struct apus_mono at; /* INT64_MAX ns: nothing is due */
+	enum apus_dp_action action;
+};
+/** The next action of a stream. It changes nothing. */
+struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
+				      const struct apus_dp_destination *d, struct apus_mono now);
+/** The earliest time for a stream's next request, which is at least `pause_ns` after the last. */
+struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
+				       const struct apus_dp_destination *d, int64_t pause_ns);
 
 /* send.c */
 
@@ -124,7 +163,7 @@ apus_dp_timer_fn apus_dp_writer_gap_fn;
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
 			 uint32_t slot, struct apus_mono now);
 /** Serves the path of a destination whose credit may have grown. */
-void apus_dp_writer_send_more(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);
 /** The bytes of one turn. */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
@@ -143,12 +182,11 @@ apus_dp_timer_fn apus_dp_writer_stream_fn, apus_dp_writer_path_fn;
 void apus_dp_writer_pause_streams(struct apus_dp_writer *w);
 /** Gives each new destination its stream. */
 void apus_dp_writer_resume_streams(struct apus_dp_writer *w);
-/** Takes the room, the round trip and the losses from a served reader's ACKNACK. */
-void apus_dp_writer_learn(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			  const struct apus_wire_acknack *acknack, struct apus_mono now);
-/** Sends what that ACKNACK has made room for. */
-void apus_dp_writer_go_on(struct apus_dp_writer *w, struct apus_dp_destination *d,
-			  struct apus_mono now);
+/** Brings a stream in line with what its readers have said. */
+void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d);
+/** The same after an answer, which also goes to the path. This call completes the feedback. */
+void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      struct apus_dp_feedback *f, struct apus_mono now);
 
 /* reach.c */
 
@@ -162,12 +200,14 @@ static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct a
 			     apus_mono_add(now, APUS_DP_REACH_ROUND_NS));
 }
 
-/* repair.c */
+/* reports.c and standard.c */
 
-/** Answers the request of a served reader. Returns false if the ACKNACK requests nothing. */
-bool apus_dp_writer_repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			   const struct apus_wire_acknack *acknack, struct apus_mono now);
-void apus_dp_writer_repair_fragments(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				     const struct apus_wire_nack_frag *nack, struct apus_mono now);
+/** These take the ACKNACK of a served reader. They return false if it requests nothing. */
+bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			     const struct apus_wire_acknack *acknack, struct apus_mono now);
+bool apus_dp_standard_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			      const struct apus_wire_acknack *acknack, struct apus_mono now);
+void apus_dp_standard_nack_frag(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				const struct apus_wire_nack_frag *nack, struct apus_mono now);
 
 #endif

@@ -2,37 +2,33 @@
 /*
  * The life of streams, and what they learn from their readers.
  *
- * A destination's stream lives in the state of its first reader. While the plan is derived, the streams
- * are paused, and each reader keeps a copy of its cursor. Readers that come to share a destination go on
- * from the furthest of their cursors, and request the rest.
+ * Each destination on the network owns a stream. While the plan is derived, the streams wait in the
+ * writer's `paused`. A new destination takes over the stream that one of its readers had on the same
+ * path. Readers that come to share it go on from the furthest of their cursors, and request the rest.
+ * So a reader moves between a group and a stream of its own by a new plan alone, and keeps its cursor.
  */
 #include "dataplane/writer/send/sender.h"
 
-/* A reader that stays full is sent one sample after this time, and then in each period. Refusing it
- * raises the reader's sample-rejected status, and finds room that came without a take. */
-#define FULL_FIRST_NS  APUS_NS_PER_MS
-#define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
-
-static void pause_stream(struct apus_dp_writer *w, const struct apus_dp_destination *d)
+static void pause_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	struct apus_dp_stream *st = &d->stream;
 
 	if (!st->is_behind)
 		st->next.seq = w->sent + 1;
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-
-		s->covered = apus_seq_max(s->covered, st->covered);
-		s->stream.next = st->next;
-		s->stream.gone = st->gone;
-	}
 	apus_dp_stream_dequeue(st);
-	st->had_timer = apus_dp_timer_armed(&st->timer);
 	apus_dp_wheel_cancel(&w->worker->wheel, &st->timer);
 	st->path->flight_bytes -= st->sent_bytes - st->released_bytes;
 	st->path->stream_count--;
 	if (st->path->queue)
 		apus_dp_wheel_arm(&w->worker->wheel, &st->path->timer, (struct apus_mono){0});
+	w->paused[w->paused_count++] = *st;
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
+
+		s->covered = apus_seq_max(s->covered, st->covered);
+		s->gone = st->gone;
+		s->paused_at = w->paused_count;
+	}
 }
 
 void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
@@ -57,115 +53,161 @@ static bool has_blocker(const struct apus_dp_writer *w, const struct apus_dp_des
 	return false;
 }
 
-/* A KEEP_ALL stream follows its slowest reader, and a KEEP_LAST stream its fastest. */
-static void follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d)
+/* Reliable readers hold best-effort readers back only where they may hold the writer back too. */
+static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
+				   const struct apus_dp_destination *d)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	const bool waits = !d->best_effort || (!w->cache.limits.depth && has_blocker(w, d));
+	enum apus_dp_rules rules = waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
+
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		const uint8_t own = apus_dp_writer_member(w, d, i)->rules;
+
+		if (own == APUS_DP_RULES_STANDARD || (own == APUS_DP_RULES_NONE && !waits))
+			rules = waits ? APUS_DP_RULES_STANDARD : APUS_DP_RULES_NONE;
+	}
+	return rules;
+}
+
+/* A reliable KEEP_ALL stream follows its slowest reader, and any other stream its fastest. A reader
+ * that never blocks does not count beside one that does (group/never-block). */
+void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	struct apus_dp_stream *st = &d->stream;
+	const bool waits = d->rules >= APUS_DP_RULES_STANDARD;
 	const bool is_mixed = w->may_drop && has_blocker(w, d);
-	const bool fastest = w->cache.limits.depth || (w->may_drop && !is_mixed);
+	const bool fastest = !waits || w->cache.limits.depth || (w->may_drop && !is_mixed);
 	uint64_t answered = fastest ? 0 : st->sent_bytes;
 
-	st->room_end = fastest && d->has_window ? 0 : UINT64_MAX;
-	st->is_probing = false;
+	st->room_end = fastest && waits ? 0 : UINT64_MAX;
+	st->is_lacked = false;
 	d->acked = w->sent;
-	for (uint32_t i = 0; d->has_window && i < d->state_count; i++) {
+	for (uint32_t i = 0; i < d->state_count; i++) {
 		const struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
 
-		if (!s->reliable || (is_mixed && s->never_blocks))
+		if (waits && (!s->reliable || (is_mixed && s->never_blocks)))
 			continue;
-		answered = pick(fastest, answered, s->answered_bytes);
-		st->room_end = pick(fastest, st->room_end, s->is_recovering ? 0 : s->room_end);
-		st->is_probing |= s->lacks;
+		answered = pick(fastest, answered, s->report.answered_bytes);
+		st->room_end = pick(fastest, st->room_end,
+				    s->report.is_recovering ? 0 : s->report.room_end);
+		st->is_lacked |= waits && s->report.lacked.seq;
 		d->acked = apus_seq_min(d->acked, apus_dp_writer_acked_by(w, s));
 	}
-	if (d->reports)
-		st->answered_bytes = pick(true, st->answered_bytes, answered);
-	else if (d->has_window && d->acked >= st->covered && !st->next.fragment)
-		st->answered_bytes = st->sent_bytes;
-	apus_dp_stream_release(st, d->reports ? st->answered_bytes : st->sent_bytes);
+	if (waits && d->acked >= st->covered && !st->next.fragment)
+		st->period_bytes = st->sent_bytes;
+	st->answered_bytes = pick(true, st->answered_bytes, answered);
+	apus_dp_stream_release(st, st->answered_bytes);
+}
+
+void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      struct apus_dp_feedback *f, struct apus_mono now)
+{
+	struct apus_dp_stream *st = &d->stream;
+	const uint64_t answered = st->answered_bytes;
+	const bool was_congested = st->path->congestion.is_congested;
+	const int64_t cap = st->path->congestion.policer.rate;
+
+	apus_dp_writer_follow_readers(w, d);
+	f->bytes = (int64_t)(st->answered_bytes - answered);
+	f->flight_bytes =
+		(int64_t)(st->path->flight_bytes + st->released_bytes - st->answered_bytes);
+	if (f->bytes > f->lost_bytes && f->bytes && (!st->is_lacked || d->state_count > 1))
+		st->progress_at = now;
+	/* Of a group, only the reader that the stream follows speaks for the path. */
+	if (!f->bytes && !(f->is_standard ? f->lost_bytes
+					  : f->is_prompt && !apus_dp_addr_is_multicast(&d->addr)))
+		return;
+	if (!f->is_standard)
+		f->lost_bytes = apus_seq_min(f->bytes ? f->lost_bytes : 0, f->bytes);
+	f->is_standard = d->rules == APUS_DP_RULES_STANDARD;
+	f->sent_bytes = (int64_t)(st->sent_bytes - st->fed_bytes);
+	st->fed_bytes = st->sent_bytes;
+	apus_dp_congestion_update(&st->path->congestion, f, now);
+	/* Requests for older data say nothing of the new limits (standard/large). */
+	if (st->path->congestion.policer.rate != cap ||
+	    st->path->congestion.is_congested != was_congested)
+		st->capped = st->covered;
 }
 
 /* A reader that had no stream knows of all that was written, and has no cursor. */
-static void merge_cursors(struct apus_dp_writer *w, struct apus_dp_destination *d)
+static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
+		 struct apus_dp_writer_state *s)
 {
-	struct apus_dp_stream *st = &d->state->stream;
+	const struct apus_dp_stream *old = s->paused_at ? &w->paused[s->paused_at - 1] : NULL;
+	struct apus_dp_stream *st = &d->stream;
+
+	if (!old)
+		s->covered = s->announced = w->sent;
+	else if (old->next.seq < st->next.seq)
+		s->covered = apus_seq_max(s->covered, st->next.seq - 1);
+	st->covered = apus_seq_min(st->covered, s->covered);
+	st->gone = apus_seq_max(st->gone, s->gone);
+	d->announced = apus_seq_max(d->announced, s->announced);
+	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
+	if (old && old->began == st->began)
+		return;
+	s->report.answered_bytes = st->sent_bytes;
+	s->report.room_end =
+		s->report.room == UINT32_MAX ? UINT64_MAX : st->sent_samples + s->report.room;
+}
+
+static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
 	struct apus_dp_position next = {0};
 
-	for (uint32_t i = 0; i < d->state_count; i++)
-		if (apus_dp_position_before(next, apus_dp_writer_member(w, d, i)->stream.next))
-			next = apus_dp_writer_member(w, d, i)->stream.next;
-	if (next.seq == 0)
-		next.seq = w->sent + 1;
-	st->covered = next.seq - 1;
+	d->stream = (struct apus_dp_stream){.path = path,
+					    .writer = w,
+					    .began = ++w->stamp,
+					    .timer.fn = apus_dp_writer_stream_fn};
 	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
+		const uint32_t at = apus_dp_writer_member(w, d, i)->paused_at;
 
-		if (s->stream.next.seq == 0)
-			s->covered = s->announced = w->sent;
-		else if (s->stream.next.seq < next.seq)
-			s->covered = apus_seq_max(s->covered, next.seq - 1);
-		st->covered = apus_seq_min(st->covered, s->covered);
-		st->gone = apus_seq_max(st->gone, s->stream.gone);
-		d->announced = apus_seq_max(d->announced, s->announced);
+		if (at && w->paused[at - 1].path == path) {
+			d->stream = w->paused[at - 1];
+			w->paused[at - 1].path = NULL;
+		}
+		if (at && apus_dp_position_before(next, w->paused[at - 1].next))
+			next = w->paused[at - 1].next;
 	}
+	d->stream.next = next.seq ? next : (struct apus_dp_position){w->sent + 1, 0};
+	path->timer.fn = apus_dp_writer_path_fn;
+	path->flight_bytes += d->stream.sent_bytes - d->stream.released_bytes;
+	path->stream_count++;
+}
+
+static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	struct apus_dp_stream *st = &d->stream;
+	struct apus_mono due = {0};
+
+	take_over(w, d);
+	d->rules = (uint8_t)rules_of(w, d);
+	st->priority = w->config.priority;
+	st->covered = st->next.seq - 1;
+	st->is_behind = st->next.seq <= w->sent;
+	for (uint32_t i = 0; i < d->state_count; i++)
+		join(w, d, apus_dp_writer_member(w, d, i));
 	/* What one reader has passed over, another may still lack. No common GAP may name it. */
 	for (uint32_t i = 0; i < d->state_count; i++)
 		if (apus_dp_writer_member(w, d, i)->covered > st->covered)
 			d->announced =
 				apus_seq_max(d->announced, apus_dp_writer_member(w, d, i)->covered);
-	st->next = next;
-	st->is_behind = next.seq <= w->sent;
-}
-
-static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
-{
-	struct apus_dp_stream *st = &d->state->stream;
-	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
-
-	if (st->path != path)
-		*st = (struct apus_dp_stream){.path = path,
-					      .writer = w,
-					      .next = st->next,
-					      .gone = st->gone,
-					      .began = ++w->stamp,
-					      .timer.fn = apus_dp_writer_stream_fn};
-	path->timer.fn = apus_dp_writer_path_fn;
-	path->flight_bytes += st->sent_bytes - st->released_bytes;
-	path->stream_count++;
-	st->priority = w->config.priority;
-	st->has_tail &= d->reliable;
-	d->has_window = d->reports =
-		d->reliable && !(d->best_effort && (w->cache.limits.depth || !has_blocker(w, d)));
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-
-		d->reports &= s->reports || !s->reliable;
-		if (i)
-			s->stream.path = NULL;
-		if (s->stream_began == st->began)
-			continue;
-		s->stream_began = st->began;
-		s->answered_bytes = st->sent_bytes;
-		s->room_end = s->room == UINT32_MAX ? UINT64_MAX : st->sent_samples + s->room;
-	}
-	merge_cursors(w, d);
-	follow_readers(w, d);
+	apus_dp_writer_follow_readers(w, d);
 	apus_dp_writer_keep_unsent(w, d);
-	if (st->is_behind || st->had_timer)
-		apus_dp_wheel_arm(&w->worker->wheel, &st->timer,
-				  st->is_behind ? (struct apus_mono){0} : st->timer.due);
+	if (!st->is_behind)
+		due = apus_dp_stream_due(w, d, due).at;
+	if (due.ns != INT64_MAX)
+		apus_dp_wheel_arm(&w->worker->wheel, &st->timer, due);
 }
 
 void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->stream.next.seq && !apus_dp_writer_is_on_network(w, s))
-			s->stream = (struct apus_dp_stream){.gone = s->stream.gone};
-	}
 	for (uint32_t i = 0; i < w->network_count; i++)
 		resume_stream(w, &w->destinations[i]);
+	for (uint32_t i = 0; i < w->match_count; i++)
+		w->states[w->order[i]].paused_at = 0;
+	w->paused_count = 0;
 }
 
 void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_t rate_limit)
@@ -174,87 +216,8 @@ void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_
 	w->rate_limit = rate_limit;
 	w->paid_until.ns = 0;
 	for (uint32_t i = 0; i < w->network_count; i++) {
+		w->destinations[i].stream.not_before.ns = 0;
 		pause_stream(w, &w->destinations[i]);
-		w->destinations[i].state->stream.not_before.ns = 0;
-		resume_stream(w, &w->destinations[i]);
 	}
-}
-
-/* --- answers --------------------------------------------------------------------------------- */
-
-static bool is_of_stream(const struct apus_dp_stream *st, const struct apus_wire_acknack *a)
-{
-	const struct apus_wire_checkpoint *c = &a->report.checkpoint;
-
-	return a->has_report && c->stamp > st->began && c->bytes <= st->sent_bytes;
-}
-
-static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_stream *st,
-		      const struct apus_wire_acknack *a, struct apus_mono now)
-{
-	uint64_t under_way = (uint64_t)apus_seq_max(
-		apus_seq_min(s->owed_last + 1, st->next.seq) - a->set.base, 0);
-	uint32_t room = a->has_room ? a->room : UINT32_MAX;
-
-	/* With a filter, far fewer samples than numbers are under way. */
-	if (is_of_stream(st, a) && a->report.range_count == 0)
-		under_way = pick(false, under_way,
-				 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
-	if (room || s->refill_at.ns == 0) {
-		s->refill_at = apus_mono_add(now, FULL_FIRST_NS);
-	} else if (!a->has_report || !apus_mono_before(now, s->refill_at)) {
-		s->refill_at = apus_mono_add(now, FULL_PERIOD_NS);
-		room = 1;
-	}
-	s->room = room;
-	s->room_end = room == UINT32_MAX ? UINT64_MAX
-					 : st->sent_samples + room - pick(false, under_way, room);
-}
-
-void apus_dp_writer_learn(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			  const struct apus_wire_acknack *a, struct apus_mono now)
-{
-	struct apus_dp_destination *d = &w->destinations[s->destination];
-	struct apus_dp_stream *st = &d->state->stream;
-	struct apus_dp_credit *credit = &st->path->credit;
-	const struct apus_wire_report *r = &a->report;
-	const uint64_t answered = st->answered_bytes;
-	struct apus_dp_feedback f = {.is_limited =
-					     st->path->queue || s->is_recovering ||
-					     st->sent_bytes - answered >= credit->window_bytes / 2};
-
-	note_room(s, st, a, now);
-	if (a->has_report && r->checkpoint.stamp > s->echo && r->checkpoint.stamp <= w->stamp) {
-		s->echo = r->checkpoint.stamp;
-		f.rtt_ns = r->is_answer ? apus_seq_max(now.ns - s->echo, 1) : 0;
-		credit->buffer_bytes = r->buffer_bytes;
-	}
-	if (!d->reports) {
-		f.bytes = (uint32_t)(st->sent_bytes - s->answered_bytes) / d->state_count;
-		s->answered_bytes = st->sent_bytes;
-	} else if (is_of_stream(st, a) && r->checkpoint.bytes > s->answered_bytes) {
-		const uint32_t bytes = (uint32_t)(r->checkpoint.bytes - s->answered_bytes);
-
-		f.lost_bytes = (int32_t)(bytes - (r->kept_bytes - s->kept_bytes));
-		s->kept_bytes = r->kept_bytes;
-		s->answered_bytes = r->checkpoint.bytes;
-		follow_readers(w, d);
-		f.bytes = (uint32_t)(st->answered_bytes - answered);
-	}
-	/* Of a group, only the reader that the stream follows speaks for the path. */
-	if (f.bytes || (f.rtt_ns && d->state_count == 1))
-		apus_dp_credit_update(credit, &f, now);
-}
-
-void apus_dp_writer_go_on(struct apus_dp_writer *w, struct apus_dp_destination *d,
-			  struct apus_mono now)
-{
-	const struct apus_dp_stream *st = &d->state->stream;
-
-	follow_readers(w, d);
-	apus_dp_writer_send_more(w, d, now);
-	apus_invariant(st->answered_bytes <= st->released_bytes &&
-		       st->released_bytes <= st->sent_bytes);
-	apus_invariant(st->path->flight_bytes >= st->sent_bytes - st->released_bytes);
-	apus_invariant(st->covered <= apus_dp_stream_last(st) && st->next.seq <= w->sent + 1);
+	apus_dp_writer_resume_streams(w);
 }

@@ -98,7 +98,7 @@ static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_dest
 		       const struct apus_dp_writer_state *s)
 {
 	/* A new plan forgets d->passed, and the stream may send or skip samples afterwards. */
-	const apus_seq served = apus_seq_max(d->state->stream.covered, d->state->stream.gone);
+	const apus_seq served = apus_seq_max(d->stream.covered, d->stream.gone);
 
 	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->covered) : w->sent) +
 	       1;
@@ -187,7 +187,7 @@ void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		if (!d->is_tallied || !d->best_effort)
 			continue;
 		/* A final tally must not overtake samples that wait in the stream. */
-		if (!apus_mono_before(now, d->final_due) && !d->state->stream.is_behind) {
+		if (!apus_mono_before(now, d->final_due) && !d->stream.is_behind) {
 			d->final_ns = d->final_ns ? 2 * d->final_ns : PERIOD_NS;
 			d->final_ns = d->final_ns < REPEAT_MAX_NS ? d->final_ns : REPEAT_MAX_NS;
 			d->final_due =

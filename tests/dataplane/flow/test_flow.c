@@ -13,37 +13,46 @@
 
 #define MS APUS_NS_PER_MS
 
-/* Returns the window after 300 round trips of a sender that always has data. */
+/* Returns the mean bytes in flight in the last 100 of 300 round trips of a sender that always has data. */
 static int64_t settle(int64_t bytes_per_ms, int64_t delay_ms, int64_t queue_bytes, int loss_percent)
 {
 	const int64_t pipe = bytes_per_ms * delay_ms;
-	struct apus_mono now = {1};
-	struct apus_dp_credit c;
+	struct apus_mono now = {APUS_NS_PER_SEC};
+	struct apus_dp_congestion c;
+	int64_t sum = 0;
 
-	apus_dp_credit_init(&c);
-	apus_dp_credit_update(&c, &(struct apus_dp_feedback){.rtt_ns = delay_ms * MS}, now);
+	apus_dp_congestion_init(&c);
+	apus_dp_congestion_update(
+		&c,
+		&(struct apus_dp_feedback){.asked_at = {now.ns - delay_ms * MS}, .is_prompt = true},
+		now);
 	for (int i = 0; i < 4 * 300; i++) {
-		const int64_t window = c.window_bytes,
-			      kept = apus_seq_min(window, pipe + queue_bytes);
-		const struct apus_dp_feedback f = {
-			.rtt_ns = apus_seq_max(kept, pipe) * MS / bytes_per_ms,
-			.bytes = (uint32_t)window / 4,
-			.lost_bytes = (int32_t)(window - kept + kept * loss_percent / 100) / 4,
-			.is_limited = true};
+		const int64_t paced = c.policer.rate ? c.pace * delay_ms / 1000 : INT64_MAX;
+		const int64_t flight = c.drain ? 0 : apus_seq_min(c.window_bytes, paced),
+			      kept = apus_seq_min(flight, pipe + queue_bytes),
+			      rtt_ns = apus_seq_max(kept, pipe) * MS / bytes_per_ms;
+		struct apus_dp_feedback f = {
+			.bytes = flight / 4,
+			.lost_bytes = (flight - kept + kept * loss_percent / 100) / 4,
+			.flight_bytes = flight * 3 / 4,
+			.is_prompt = true};
 
-		now.ns += f.rtt_ns / 4;
-		apus_dp_credit_update(&c, &f, now);
+		apus_dp_congestion_asked(&c, now);
+		now.ns += rtt_ns / 4;
+		f.asked_at.ns = now.ns - rtt_ns;
+		apus_dp_congestion_update(&c, &f, now);
+		sum += i >= 4 * 200 ? flight : 0;
 	}
-	return c.window_bytes;
+	return sum / 400;
 }
 
 static void the_window_fits_the_link(void **state)
 {
 	(void)state;
-	assert_in_range(settle(12500, 50, INT32_MAX, 0), 625000, 3 * 625000);
-	assert_in_range(settle(12500, 50, INT32_MAX, 10), 625000, 3 * 625000);
+	assert_in_range(settle(12500, 50, INT32_MAX, 0), 625000, 625000 * 5 / 4);
+	assert_in_range(settle(12500, 50, INT32_MAX, 10), 625000, 625000 * 5 / 4);
 	assert_int_equal(settle(1250, 1, INT32_MAX, 0), APUS_DP_WINDOW_MIN_BYTES);
-	assert_in_range(settle(125000, 1, 50000, 0), 125000, 175000 * 115 / 100);
+	assert_in_range(settle(125000, 1, 50000, 0), 120000, 175000 * 115 / 100);
 }
 
 static void merged_flights_end_with_the_later_one(void **state)

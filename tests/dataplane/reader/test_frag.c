@@ -230,7 +230,7 @@ static void test_best_effort(void **state)
 		assert_true(taken[i] > taken[i - 1]);
 	incomplete = (uint32_t)apus_counter_get(&e.reader->counters.incomplete);
 	assert_in_range(incomplete, 100 - taken_count - 4, 100 - taken_count);
-	assert_int_equal(p.b_to_a.sent, 0);
+	assert_in_range(p.b_to_a.sent, 1, 11); /* a report each 10 ms */
 	finish();
 }
 

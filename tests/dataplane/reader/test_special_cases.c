@@ -94,7 +94,7 @@ static void one_far_sample_is_not_delivered_from_a_short_history(void **state)
 	(void)state;
 	s->kept = 1;
 	heartbeat(1, 0);
-	apus_dp_reader_ping(s, &(struct apus_wire_ping){0});
+	apus_dp_reader_ping(s, &(struct apus_wire_ping){0}, (struct apus_mono){0});
 	data(1000000);
 	assert_int_equal(delivered(), 0);
 	data(1);

@@ -506,6 +506,8 @@ static void run(uint64_t seed, uint64_t steps)
 		o.reader_depth = 1 + rnd(3);
 	}
 	wire_pair_init(&p, seed);
+	/* In the model, a best-effort sample leaves at once, whatever the wire loses. */
+	p.b.peer.features &= ~APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS;
 	wire_endpoints_init(&p, &e, &o);
 	e.reader->inbox.filter = by_number;
 	wire_match(&p, &e, true, &o);

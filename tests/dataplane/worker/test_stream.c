@@ -354,7 +354,7 @@ static void test_best_effort(void **state)
 	assert_in_range(taken.count, 1500, 1990);
 	for (int i = 1; i < taken.count; i++)
 		assert_true(taken.x[i] > taken.x[i - 1]);
-	assert_int_equal(p.b_to_a.sent, back);
+	assert_in_range(p.b_to_a.sent - back, 1, 20); /* a report each 10 ms at most */
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
 }

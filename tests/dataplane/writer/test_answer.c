@@ -197,6 +197,21 @@ static void test_at_once(void **state)
 	close_writer();
 }
 
+/* Cyclone DDS repeats a request only after 100 ms, so that repeat gets a whole answer again. */
+static void test_late_asker(void **state)
+{
+	static const struct setup o = {.suppression_ns = 500 * US, .vendor = 0x0110};
+
+	(void)state;
+	open_writer(&o);
+	for (int i = 0; i < 2; i++) {
+		REQUEST(0, 2, 3, 4, 5);
+		assert_non_null(strstr(sent(), "3@100 4@100 5@100 3@100 4@100 5@100"));
+		pass(100 * MS);
+	}
+	close_writer();
+}
+
 static void test_no_suppression(void **state)
 {
 	static const struct setup o = {0};
@@ -403,8 +418,8 @@ static void test_group_unproved(void **state)
 	pass(4 * MS);
 	assert_string_equal(sent(), "");
 	/* Two prove themselves. */
-	request(0, state_of(0)->challenge + 1, NULL);
-	request(1, state_of(1)->challenge + 1, NULL);
+	request(0, state_of(0)->proof.challenge + 1, NULL);
+	request(1, state_of(1)->proof.challenge + 1, NULL);
 	assert_false(apus_dp_writer_unproved(w, state_of(0)));
 	assert_false(apus_dp_writer_unproved(w, state_of(1)));
 	assert_true(apus_dp_writer_unproved(w, state_of(2)));
@@ -417,7 +432,7 @@ static void test_group_unproved(void **state)
 	assert_null(strstr(sent(), "@7401"));
 	assert_int_equal(group_repairs(), 0);
 	/* The last one as well. */
-	request(2, state_of(2)->challenge + 1, NULL);
+	request(2, state_of(2)->proof.challenge + 1, NULL);
 	assert_false(apus_dp_writer_unproved(w, state_of(2)));
 	assert_int_equal(wire_write(&pair, &ends, "RED", 101, APUS_ALIVE), 0);
 	pass(MS);
@@ -443,6 +458,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_at_once),
+		cmocka_unit_test(test_late_asker),
 		cmocka_unit_test(test_no_suppression),
 		cmocka_unit_test(test_nonsense),
 		cmocka_unit_test(test_group),

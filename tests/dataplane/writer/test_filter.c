@@ -91,8 +91,8 @@ static void settle(int wanted)
 	wire_run(&pair, 20 * APUS_NS_PER_MS);
 	assert_int_equal(taken, wanted);
 	assert_int_equal(ends.writer->min_acked, ends.writer->last);
-	assert_int_equal(ends.writer->states[ends.writer->order[0]].stream.path->flight_bytes, 0);
-	assert_int_equal(ends.writer->states[ends.writer->order[0]].stream.is_behind, 0);
+	assert_int_equal(ends.writer->destinations[0].stream.path->flight_bytes, 0);
+	assert_int_equal(ends.writer->destinations[0].stream.is_behind, 0);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.repairs), 0);
 }
 
@@ -106,11 +106,11 @@ static void rejected_samples_need_no_window(void **state)
 	s = &ends.writer->states[ends.writer->order[0]];
 	for (int i = 0; i < MANY; i++)
 		write_one(-1);
-	assert_int_equal(s->stream.is_behind, 0);
+	assert_int_equal(ends.writer->destinations[s->destination].stream.is_behind, 0);
 	sent = pair.a_to_b.sent;
 	write_one(0);
 	assert_int_equal(pair.a_to_b.sent, sent + 1);
-	assert_int_equal(s->stream.is_behind, 0);
+	assert_int_equal(ends.writer->destinations[s->destination].stream.is_behind, 0);
 	settle(1);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.filtered), MANY);
 	close_pair();
@@ -124,15 +124,18 @@ static void passing_samples_mind_it(void **state)
 	(void)state;
 	open_pair("x >= 0");
 	s = &ends.writer->states[ends.writer->order[0]];
-	window = s->stream.path->credit.window_bytes = APUS_DP_WINDOW_MIN_BYTES;
+	window = ends.writer->destinations[s->destination].stream.path->congestion.window_bytes =
+		APUS_DP_WINDOW_MIN_BYTES;
 	for (int i = 0; i < MANY / 2; i++) {
 		write_one(-1);
 		write_one(i);
 	}
-	assert_true(s->stream.is_behind);
+	assert_true(ends.writer->destinations[s->destination].stream.is_behind);
 	settle(MANY / 2);
 	/* Nothing was lost, so it has only grown. */
-	assert_true(s->stream.path->credit.window_bytes >= window);
+	assert_true(
+		ends.writer->destinations[s->destination].stream.path->congestion.window_bytes >=
+		window);
 	close_pair();
 }
 

@@ -204,8 +204,9 @@ static void begin_beyond_the_window(void)
 	options.max_samples = 1024;
 	match_filtered_sets();
 	begin();
-	ends.writer->states[0].stream.path->credit.window_bytes = APUS_DP_WINDOW_MIN_BYTES;
-	while (!ends.writer->states[0].stream.is_behind)
+	ends.writer->destinations[0].stream.path->congestion.window_bytes =
+		APUS_DP_WINDOW_MIN_BYTES;
+	while (!ends.writer->destinations[0].stream.is_behind)
 		send_one("A", 0);
 }
 

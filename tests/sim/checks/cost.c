@@ -211,6 +211,7 @@ static void check_memory(void)
 		const int64_t paths = scene_number(scene_setting(node, "send.paths", "1"));
 
 		allowed += ((workers - 1) * 512 + (paths - 1) * (workers + 1) * 5120) * KIB;
+		allowed += (workers + 1) * 384 * KIB; /* the tables of paths, likewise */
 	}
 	/* Each worker has buffers for the plug-in, and each peer a certificate and keys. */
 	allowed += scene.all.secure * scene.count[NODE] * (2048 + scene.count[NODE] * 256) * KIB;

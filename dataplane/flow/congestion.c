@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Congestion control; see congestion.h. */
+#include "dataplane/flow/congestion.h"
+
+#include "base/invariant.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define MS     APUS_NS_PER_MS
+#define SECOND APUS_NS_PER_SEC
+
+#define PACKET_BYTES 1400
+/* One UDP_SEGMENT run. */
+#define TURN_MAX_BYTES 62000
+/* Assumed until the receiver has answered. */
+#define BUFFER_BYTES     (UINT32_C(1) << 20)
+#define FIRST_TIMEOUT_NS (4 * MS)
+#define RTT_MAX_NS       (10 * SECOND)
+
+/* The standing queue that a short path aims at. A delay below NOISE_NS is no sign of a queue. */
+#define TARGET_NS (5 * MS)
+#define NOISE_NS  (TARGET_NS / 2)
+/* Interop: a Fast DDS 2.9 reader answers a HEARTBEAT after up to 5 ms. */
+#define ACK_DELAY_NS     (5 * MS)
+#define VELOCITY_MAX     64
+#define CALM_DRAINS      3
+#define ASK_PAUSE_MAX_NS (100 * MS)
+
+/* A round lasts for a round trip, and long enough to give a rate and a share of loss. */
+#define ROUND_NS    (25 * MS)
+#define ROUND_BYTES (INT64_C(16) << 10)
+/* A queue that stands for CoDel's interval (RFC 8289) is a limit of the path, and no stall of a thread. */
+#define STANDING_NS      (100 * MS)
+#define STANDING_ANSWERS 4
+#define CONGESTED_NS     (3 * SECOND)
+
+/* Loss is heavy if it exceeds this share by more than chance explains. */
+#define HEAVY_LOSS 0.1
+
+#define CHANCE_BYTES (6.0 * PACKET_BYTES)
+/* A standard reader also requests what it has discarded behind a hole. */
+#define STANDARD_HEAVY_LOSS 0.55
+/* Below this rate, its own delays hide what the path does. */
+#define STANDARD_CAP_MIN (INT64_C(512) << 10)
+#define RANDOM_LOSS_MAX  0.7
+/* A cap doubles within the first time, and ends after the second. */
+#define CAP_DOUBLE_SECONDS 0.8
+#define CAP_END_SECONDS    2.5
+#define PACE_MIN           (INT64_C(16) << 10)
+
+/* RFC 9438 §4.1.1 and §4.3. */
+#define CUBIC_C     (0.4 * PACKET_BYTES)
+#define CUBIC_BETA  0.7
+#define CUBIC_ALPHA 0.53
+
+static double seconds_of(int64_t ns)
+{
+	return (double)ns / SECOND;
+}
+
+static double cube(double x)
+{
+	return x * x * x;
+}
+
+/* Newton's method, for 1 <= x <= 10^5. The library does not link libm. */
+static double cube_root(double x)
+{
+	double root = 8;
+
+	for (int i = 0; i < 12; i++)
+		root = (2 * root + x / (root * root)) / 3;
+	return root;
+}
+
+static int64_t target_ns(const struct apus_dp_congestion *c)
+{
+	return TARGET_NS + MIN(c->base_ns / 32, TARGET_NS / 2);
+}
+
+static void note_congestion(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	if (!c->is_congested)
+		c->peak_rate = c->mean_rate = c->rate;
+	c->is_congested = true;
+	c->congested_until = apus_mono_add(now, CONGESTED_NS + c->latest_ns);
+}
+
+/* Bytes that have come late were no loss, and make up for the next ones that seem lost. */
+static void begin_round(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	c->round =
+		(struct apus_dp_round){.began = now,
+				       .lost_bytes = MAX(MIN(c->round.lost_bytes, 0), -ROUND_BYTES),
+				       .queue_ns = INT64_MAX};
+}
+
+static double window_of(const struct apus_dp_congestion *c)
+{
+	return MAX(c->delay_window, c->cubic.window);
+}
+
+/* --- decisions ------------------------------------------------------------------------------- */
+
+/* Bytes whose answer is held up have left the network, as with BBR's extra_acked (return/lossy). */
+static double arrived_bytes(const struct apus_dp_congestion *c)
+{
+	return (double)c->mean_rate * seconds_of(c->return_ns + c->ask_pause_ns);
+}
+
+static void set_window(struct apus_dp_congestion *c)
+{
+	/* A reader that stalls finds the whole window in its buffer. Only a long path is worth that risk. */
+	const double on_wire = c->base_ns > MS ? window_of(c) * (double)c->base_ns /
+							 (double)MAX(c->rtt_ns, c->base_ns)
+					       : 0;
+	const double most = MAX(MIN(c->buffer_bytes + on_wire, APUS_DP_WINDOW_MAX_BYTES),
+				APUS_DP_WINDOW_MIN_BYTES);
+	const double least =
+		c->is_congested ? APUS_DP_WINDOW_MIN_BYTES : APUS_DP_WINDOW_FIRST_BYTES;
+
+	c->delay_window = MIN(MAX(c->delay_window, least), most);
+	c->cubic.window = MIN(c->cubic.window, most);
+	c->window_bytes = (uint32_t)MIN(window_of(c) + arrived_bytes(c), most);
+	apus_invariant(c->window_bytes >= APUS_DP_WINDOW_MIN_BYTES &&
+		       c->window_bytes <= APUS_DP_WINDOW_MAX_BYTES);
+	apus_invariant(c->is_congested || !(c->drain || c->policer.rate || c->cubic.window > 0));
+	c->ask_bytes = MIN(c->window_bytes / 4, BUFFER_BYTES / 2);
+	c->turn_bytes = (uint32_t)MIN(c->ask_bytes, TURN_MAX_BYTES);
+	if (c->pace)
+		c->turn_bytes = (uint32_t)MIN(c->turn_bytes, c->pace / (SECOND / MS));
+	if (c->drain == APUS_DP_DRAIN_EMPTYING)
+		c->window_bytes = 1;
+	if (c->drain == APUS_DP_DRAIN_EMPTY)
+		c->ask_bytes = c->turn_bytes = 1;
+}
+
+/* On a short path the answers pace the sender. A standard reader sends none within a sample
+ * (standard/frames). */
+static void set_pace(struct apus_dp_congestion *c, bool is_standard)
+{
+	const struct apus_dp_policer *p = &c->policer;
+	const double growth = cube(MAX(p->seconds, 0) / CAP_DOUBLE_SECONDS);
+	const double cap = (double)p->rate * (0.97 + growth * (1 + growth));
+	double pace = 0;
+
+	if (c->is_congested && is_standard)
+		pace = MAX(1.25 * (double)c->peak_rate,
+			   window_of(c) / seconds_of(c->base_ns + c->queue_ns + 2 * TARGET_NS));
+	else if (c->is_congested && c->base_ns + c->return_ns > NOISE_NS)
+		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
+		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
+	if (p->rate && (pace == 0 || cap < pace))
+		pace = cap;
+	c->pace = pace > 0 ? MAX((int64_t)pace, PACE_MIN) : 0;
+}
+
+/* --- delay ----------------------------------------------------------------------------------- */
+
+static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
+{
+	c->latest_ns = ns;
+	/* One stall of the reader must not delay the timeouts for long afterwards. */
+	if (c->rtt_ns == 0 || ns < c->rtt_ns / 4) {
+		c->rtt_ns = ns;
+		c->variation_ns = ns / 2;
+	}
+	ns = MIN(ns, 4 * c->rtt_ns + 8);
+	c->variation_ns += (llabs(ns - c->rtt_ns) - c->variation_ns) / 4;
+	c->rtt_ns += (ns - c->rtt_ns) / 8;
+}
+
+/* CUBIC would take a minute to win back what the path has yielded, so it starts from half of the
+ * link. The delay that the drain has removed shows which share of the queue was the path's own. */
+static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
+{
+	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns, 0.25);
+	const double link = MAX((double)c->peak_rate, (double)c->rate / share);
+	const double claim =
+		MAX(c->delay_window, 0.5 * link * seconds_of(MAX(rtt_ns, c->loaded_ns)));
+
+	if (c->cubic.window < claim)
+		c->cubic = (struct apus_dp_cubic){.window = claim, .plateau = claim, .cut_at = now};
+	c->cubic.calm_drains = 0;
+}
+
+/* A longer route adds the same delay at each drain, and another flow's queue does not. */
+static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t noise_ns,
+		      struct apus_mono now)
+{
+	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4;
+	const bool may_be_queue =
+		rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0 || c->cubic.calm_drains;
+	bool competes = true;
+
+	if (!is_alone && may_be_queue &&
+	    (c->has_yielded || llabs(rtt_ns - c->base_ns) > noise_ns)) {
+		claim_share(c, rtt_ns, now);
+	} else if (is_alone || c->cubic.window == 0 || ++c->cubic.calm_drains >= CALM_DRAINS) {
+		c->delay_window = MAX(c->delay_window, (double)c->rate * seconds_of(rtt_ns));
+		c->cubic = (struct apus_dp_cubic){.calm_drains = c->cubic.window > 0 && !is_alone};
+		competes = false;
+	}
+	c->base_ns = rtt_ns;
+	c->mean_rate = c->rate;
+	c->peak_rate = MAX(c->rate, competes ? c->peak_rate * 15 / 16 : c->peak_rate / 2);
+	c->drain = APUS_DP_DRAIN_NONE;
+	/* A drain costs one round trip. */
+	c->drain_due = apus_mono_add(now, competes ? MAX(SECOND / 2, 8 * rtt_ns)
+						   : MAX(10 * SECOND, 200 * rtt_ns));
+	begin_round(c, now);
+}
+
+/* The answers that have waited for a stalled writer come all at once. */
+static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, struct apus_mono now)
+{
+	c->return_ns = MAX(c->return_ns, held_ns);
+	if (held_ns < NOISE_NS)
+		c->held_answers = 0;
+	else if (c->held_answers++ == 0)
+		c->held_since = now;
+	if (c->held_answers >= STANDING_ANSWERS && now.ns - c->held_since.ns >= ROUND_NS)
+		c->ask_pause_ns = MAX(c->ask_pause_ns, MIN(held_ns / 2, ASK_PAUSE_MAX_NS));
+}
+
+/* Returns how long the request has waited in queues on its way to the reader. */
+static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
+			     struct apus_mono now)
+{
+	const int64_t rtt_ns = MIN(MAX(now.ns - f->asked_at.ns, 1), RTT_MAX_NS);
+	const int64_t late_ns = f->is_standard ? ACK_DELAY_NS : 0;
+	/* This includes the offset between the clocks. Each new base delay cancels their drift. */
+	const uint32_t transit_us = f->arrival_us - (uint32_t)(f->asked_at.ns / APUS_NS_PER_US);
+	const bool is_return_only =
+		f->arrival_us && rtt_ns > c->base_ns + NOISE_NS &&
+		(int32_t)(transit_us - c->base_transit_us) < NOISE_NS / 2 / APUS_NS_PER_US;
+	int64_t queue_ns;
+
+	if (c->drain == APUS_DP_DRAIN_ASKED && !apus_mono_before(f->asked_at, c->drained_at))
+		end_drain(c, is_return_only ? c->base_ns : rtt_ns,
+			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
+	smooth_rtt(c, rtt_ns);
+	/* The path's own queue may hide how far the delay has fallen (change/shorter). */
+	if (rtt_ns < c->base_ns - NOISE_NS)
+		c->drain_due.ns = MIN(c->drain_due.ns, now.ns + 4 * c->base_ns);
+	c->base_ns = c->base_ns ? MIN(c->base_ns, rtt_ns) : rtt_ns;
+	c->least_ns = c->least_ns ? MIN(c->least_ns, rtt_ns) : rtt_ns;
+	queue_ns = rtt_ns - c->base_ns;
+	if (f->arrival_us) {
+		if (queue_ns < NOISE_NS / 8 || (int32_t)(transit_us - c->base_transit_us) < 0)
+			c->base_transit_us = transit_us;
+		queue_ns = MIN(queue_ns, (transit_us - c->base_transit_us) * APUS_NS_PER_US);
+	}
+	c->queue_ns += (queue_ns - c->queue_ns) / 4;
+	follow_return(c, rtt_ns - c->base_ns - queue_ns, now);
+	return MAX(queue_ns - late_ns, 0);
+}
+
+/* The window at most doubles in a round trip. */
+static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t bytes,
+			 struct apus_mono now)
+{
+	const int64_t standing_ns = c->round.queue_ns = MIN(c->round.queue_ns, queue_ns);
+	const double gain = c->velocity * (double)(target_ns(c) - standing_ns) /
+			    (double)(2 * (c->base_ns + c->queue_ns + (c->pace ? c->return_ns : 0)));
+
+	if (gain > 0 && queue_ns < target_ns(c) + (c->pace ? 0 : c->base_ns) && !c->drain)
+		c->delay_window += MIN((double)bytes, c->delay_window) * MIN(gain, 1);
+	if (queue_ns < NOISE_NS)
+		c->queued_answers = 0;
+	else if (c->queued_answers++ == 0)
+		c->queued_since = now;
+	if (c->queued_answers >= STANDING_ANSWERS && now.ns - c->queued_since.ns >= STANDING_NS)
+		note_congestion(c, now);
+}
+
+/* A path that competes has yielded already, and drains early only if the delay has tripled. */
+static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mono now)
+{
+	if (c->has_yielded && (c->cubic.window == 0 || c->round.queue_ns > 2 * c->base_ns))
+		return true;
+	return !apus_mono_before(now, c->drain_due) && c->base_ns + c->round.queue_ns > NOISE_NS;
+}
+
+static void steer(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	const int64_t queue_ns = c->round.queue_ns;
+	const double fit = (double)(c->base_ns + target_ns(c)) / (double)(c->base_ns + queue_ns);
+	const double on_wire = (double)c->rate * seconds_of(c->base_ns);
+
+	c->velocity = queue_ns < NOISE_NS ? MIN(2 * c->velocity, VELOCITY_MAX) : 1;
+	if (fit < 1)
+		c->delay_window = MAX(c->delay_window * fit, MIN(c->delay_window, on_wire));
+	/* Backing off from the path's own queue empties that queue, and costs no rate. */
+	c->has_yielded =
+		queue_ns > NOISE_NS && MAX(c->rate, c->mean_rate) < c->peak_rate * 85 / 100;
+	if (c->is_congested && is_base_in_doubt(c, now)) {
+		c->drain = APUS_DP_DRAIN_EMPTYING;
+		c->loaded_ns = c->latest_ns;
+		c->drained_at = now;
+	}
+}
+
+/* --- loss ------------------------------------------------------------------------------------ */
+
+static void compete(struct apus_dp_congestion *c, const struct apus_dp_feedback *f, int64_t bytes,
+		    struct apus_mono now)
+{
+	struct apus_dp_cubic *k = &c->cubic;
+	const double round_trips = MIN((double)bytes / k->window, 1);
+
+	/* Loss without a queue is random, as in TCP Veno. */
+	if (f->lost_bytes > 0 && c->queue_ns > NOISE_NS &&
+	    apus_mono_before(k->cut_at, f->asked_at)) {
+		k->plateau = k->window;
+		k->window = MAX(k->window * CUBIC_BETA, APUS_DP_WINDOW_MIN_BYTES);
+		k->seconds = -cube_root(k->plateau * (1 - CUBIC_BETA) / CUBIC_C);
+		k->cut_at = now;
+		c->delay_window *= CUBIC_BETA;
+	}
+	k->seconds += round_trips * seconds_of(c->rtt_ns);
+	k->window = MAX(k->window + round_trips * CUBIC_ALPHA * PACKET_BYTES,
+			k->plateau + CUBIC_C * cube(k->seconds));
+}
+
+/* A policer delivers the same rate under a cap. Random loss takes its share of any rate. */
+static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, struct apus_mono now)
+{
+	const struct apus_dp_policer old = c->policer;
+
+	if (rate < old.rate * 95 / 100 && loss > MAX(old.loss * 2 / 3, HEAVY_LOSS) &&
+	    loss < MIN(old.loss * 2, RANDOM_LOSS_MAX)) {
+		c->policer = (struct apus_dp_policer){.rate = old.rate,
+						      .seconds = CAP_DOUBLE_SECONDS,
+						      .clean_bytes = -1,
+						      .random_loss = loss};
+		return;
+	}
+	c->policer = (struct apus_dp_policer){
+		.rate = rate, .loss = loss, .random_loss = old.random_loss};
+	if (c->queue_ns > NOISE_NS)
+		c->delay_window = MIN(c->delay_window,
+				      1.5 * (double)rate * seconds_of(c->base_ns + target_ns(c)));
+	note_congestion(c, now);
+}
+
+/* A growing cap has met its first loss. The mean rate leaves a policer's burst out. If that confirms the
+ * old cap, the next one stays for longer (policer/camera). */
+static void find_limit_again(struct apus_dp_congestion *c, double loss, struct apus_mono now)
+{
+	const struct apus_dp_policer old = c->policer;
+	const int64_t lately =
+		c->queue_ns > NOISE_NS / 4 ? c->rate : MAX(c->rate, c->mean_rate) * 3 / 4;
+
+	set_cap(c, MAX((int64_t)(old.clean_bytes / old.clean_seconds), lately), loss, now);
+	if (c->policer.rate < old.rate * 11 / 10)
+		c->policer.seconds = -CAP_DOUBLE_SECONDS / 2;
+}
+
+/* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows. The
+ * rate of a standard reader is never steady, and may be nothing but repairs. A path that
+ * delivers next to nothing has another fault, such as a small MTU. */
+static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_standard,
+			struct apus_mono now)
+{
+	struct apus_dp_policer *p = &c->policer;
+	const double bytes = (double)c->round.bytes,
+		     seconds = seconds_of(now.ns - c->round.began.ns);
+	const double excess =
+		is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds
+			? 0
+			: (loss - (is_standard && !p->rate ? STANDARD_HEAVY_LOSS : HEAVY_LOSS) -
+			   p->random_loss) *
+				  bytes;
+	const int64_t rate =
+		is_standard ? MAX(MAX(c->rate, STANDARD_CAP_MIN), (int64_t)(bytes / seconds / 4))
+			    : c->rate;
+	const bool is_steady = is_standard ? p->lossy_rate : llabs(rate - p->lossy_rate) < rate / 3;
+
+	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
+	p->random_loss -= p->random_loss / (loss < p->random_loss / 2 ? 16 : 256);
+	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= 2 * PACE_MIN ? rate : 0;
+	if (p->rate && !is_standard && p->clean_bytes > 0 && p->seconds > CAP_DOUBLE_SECONDS / 3 &&
+	    loss > HEAVY_LOSS / 4) {
+		find_limit_again(c, loss, now);
+	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
+		set_cap(c, rate, loss, now);
+	} else {
+		p->seconds +=
+			excess > 0 ? 0 : MIN(seconds, CAP_DOUBLE_SECONDS / (is_standard ? 12 : 2));
+		p->clean_bytes = p->clean_bytes < 0 || (loss > 0 && p->clean_seconds > 0)
+					 ? -1
+					 : p->clean_bytes + bytes * (1 - loss);
+		p->clean_seconds += seconds;
+	}
+	if (p->seconds > CAP_END_SECONDS)
+		p->rate = 0;
+}
+
+/* --- events ---------------------------------------------------------------------------------- */
+
+static void end_round(struct apus_dp_congestion *c, bool is_standard, struct apus_mono now)
+{
+	const struct apus_dp_round *r = &c->round;
+	const int64_t lost_bytes = MIN(MAX(r->lost_bytes, 0), r->bytes);
+	const double loss = (double)lost_bytes / (double)MAX(r->bytes, 1);
+
+	c->rate = (int64_t)((double)(r->bytes - lost_bytes) / seconds_of(now.ns - r->began.ns));
+
+	c->mean_rate += (c->rate - c->mean_rate) / 4;
+	c->peak_rate = MAX(c->peak_rate, c->mean_rate);
+	c->loss += (loss - c->loss) / 8;
+	c->return_ns -= c->return_ns / 8;
+	c->ask_pause_ns -= c->ask_pause_ns / 16;
+	follow_loss(c, loss, is_standard, now);
+	if (r->is_limited && r->queue_ns != INT64_MAX)
+		steer(c, now);
+	if (c->is_congested && ((r->is_limited && c->queue_ns > NOISE_NS / 2) || c->policer.rate))
+		note_congestion(c, now);
+	begin_round(c, now);
+}
+
+void apus_dp_congestion_init(struct apus_dp_congestion *c)
+{
+	*c = (struct apus_dp_congestion){.buffer_bytes = BUFFER_BYTES, .velocity = VELOCITY_MAX};
+	begin_round(c, (struct apus_mono){0});
+	set_window(c);
+}
+
+void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
+			       struct apus_mono now)
+{
+	/* A window that the sender does not use must not grow (RFC 7661). */
+	const bool is_limited = (double)(f->flight_bytes + f->bytes) >= window_of(c) / 2;
+	const int64_t used_bytes = is_limited && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
+	const int64_t round_ns =
+		f->is_standard ? 4 * ROUND_NS : ROUND_NS + MIN(c->return_ns, 3 * ROUND_NS);
+	struct apus_dp_round *r = &c->round;
+
+	if (c->is_congested)
+		apus_dp_congestion_expire(c, f->asked_at);
+	/* Only the request that has followed the drain found the queue empty. Its answer is lost. */
+	if (c->drain == APUS_DP_DRAIN_ASKED && f->asked_at.ns > c->drained_at.ns + NOISE_NS &&
+	    (f->bytes || f->lost_bytes))
+		c->drain = APUS_DP_DRAIN_NONE;
+	if (f->buffer_bytes)
+		c->buffer_bytes = f->buffer_bytes;
+	r->bytes += f->is_standard ? f->sent_bytes : f->bytes;
+	r->lost_bytes += f->lost_bytes;
+	r->is_limited |= is_limited;
+	if (f->is_prompt)
+		follow_queue(c, measure_queue(c, f, now), used_bytes, now);
+	if (c->cubic.window > 0)
+		compete(c, f, used_bytes, now);
+	if (!c->drain && !apus_mono_before(f->asked_at, r->began) &&
+	    now.ns - r->began.ns >= (r->bytes >= ROUND_BYTES ? round_ns : SECOND))
+		end_round(c, f->is_standard, now);
+	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
+	    (f->flight_bytes == 0 || apus_mono_before(c->drained_at, f->asked_at)))
+		c->drain = APUS_DP_DRAIN_EMPTY;
+	set_pace(c, f->is_standard);
+	set_window(c);
+}
+
+void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	if (apus_mono_before(now, c->congested_until))
+		return;
+	c->is_congested = false;
+	c->drain = APUS_DP_DRAIN_NONE;
+	c->pace = c->peak_rate = c->policer.rate = c->paid_until.ns = c->queued_answers = 0;
+	c->cubic.window = 0;
+	c->return_ns = c->ask_pause_ns = c->drain_due.ns = 0;
+	c->velocity = VELOCITY_MAX;
+	set_window(c);
+}
+
+void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	if (c->is_congested && (c->queued_answers || c->policer.rate))
+		note_congestion(c, now);
+}
+
+void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	if (c->drain != APUS_DP_DRAIN_EMPTY)
+		return;
+	c->drain = APUS_DP_DRAIN_ASKED;
+	c->drained_at = now;
+	set_window(c);
+}
+
+/* Some credit is saved, so that a late timer or a late answer costs no bandwidth. */
+void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now)
+{
+	const int64_t saved_ns = 2 * MS + (c->policer.rate ? 0 : MIN(c->return_ns, TARGET_NS));
+
+	c->paid_until.ns = MAX(c->paid_until.ns, now.ns - saved_ns) + bytes * SECOND / c->pace;
+}
+
+int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns)
+{
+	const int64_t ns = MAX(c->rtt_ns, c->is_congested ? c->base_ns + c->queue_ns : 0) +
+			   MAX(4 * c->variation_ns, c->rtt_ns / 4) + c->ask_pause_ns;
+
+	return MAX(c->rtt_ns ? ns : FIRST_TIMEOUT_NS, least_ns);
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The invariants of writers, streams and paths. A release build does not call this file. */
+#include "dataplane/writer/send/sender.h"
+
+static void check_flights(const struct apus_dp_flights *f)
+{
+	uint32_t bytes = 0, samples = 0;
+
+	for (uint32_t i = 0; i < f->count; i++) {
+		apus_invariant(!apus_dp_position_before(f->at[i].last, f->at[i].first));
+		apus_invariant(i == 0 ||
+			       apus_dp_position_before(f->at[i - 1].last, f->at[i].first));
+		bytes += f->at[i].bytes;
+		samples += f->at[i].samples;
+	}
+	apus_invariant(f->count < APUS_DP_FLIGHTS_MAX && bytes == f->bytes &&
+		       samples == f->samples);
+}
+
+static void check_matches(const struct apus_dp_writer *w)
+{
+	uint32_t behind = 0, awaited = 0, demoted = 0;
+
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+
+		apus_invariant(i == 0 ||
+			       apus_guid_compare(&w->states[w->order[i - 1]].guid, &s->guid) < 0);
+		apus_invariant(s->confirmed <= w->last && !s->paused_at);
+		check_flights(&s->repairs.flights);
+		behind += s->behind;
+		awaited += s->awaited;
+		demoted += s->demoted;
+	}
+	apus_invariant(behind == w->behind_count);
+	apus_invariant(awaited == w->awaited_count && demoted == w->demoted_count);
+}
+
+static void check_owing(const struct apus_dp_writer *w)
+{
+	apus_invariant(w->min_acked <= w->sent && w->sent <= w->last);
+	for (uint32_t i = 0; i < w->owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		apus_invariant(s->owing_at == i + 1 && s->acked >= w->min_acked);
+		apus_invariant(i == 0 || w->states[w->owing[(i - 1) / 2]].acked <= s->acked);
+		if (s->reliable && apus_dp_writer_is_on_network(w, s) && s->acked < w->sent)
+			apus_invariant(apus_dp_timer_armed(&w->hb_timer));
+	}
+}
+
+static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const bool is_armed = apus_dp_timer_armed(&st->timer);
+
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		apus_invariant(&w->destinations[apus_dp_writer_member(w, d, i)->destination] == d);
+		apus_invariant(apus_dp_writer_member(w, d, i)->report.answered_bytes <=
+			       st->sent_bytes);
+	}
+	apus_invariant(st->answered_bytes <= st->released_bytes &&
+		       st->released_bytes <= st->sent_bytes);
+	apus_invariant(st->asked_bytes <= st->sent_bytes && st->asked_samples <= st->sent_samples);
+	apus_invariant(st->covered <= apus_dp_stream_last(st) && st->next.seq <= w->sent + 1);
+	apus_invariant(st->is_behind || (!st->queue_next && !st->next.fragment));
+	apus_invariant(is_armed || !st->has_tail);
+	/* Bytes in the path's window come back by a timeout at the latest. */
+	apus_invariant(is_armed || st->released_bytes == st->sent_bytes);
+	/* The periodic HEARTBEATs ask a standard reader that holds its stream back. */
+	apus_invariant(!st->is_behind || st->queue_next || is_armed ||
+		       (d->rules == APUS_DP_RULES_STANDARD && apus_dp_timer_armed(&w->hb_timer)));
+}
+
+void apus_dp_writers_check(const struct apus_dp_worker *worker)
+{
+	const struct apus_dp_paths *paths = worker->paths;
+	struct {
+		uint64_t flight_bytes;
+		uint32_t stream_count;
+	} sums[APUS_DP_PATHS_MAX];
+
+	memset(sums, 0, paths->count * sizeof(sums[0]));
+	for (uint32_t i = 0; i < worker->writers.count; i++) {
+		const struct apus_dp_writer *w = worker->writers.at[i].endpoint;
+
+		check_matches(w);
+		check_owing(w);
+		for (uint32_t k = 0; k < w->network_count; k++) {
+			const struct apus_dp_stream *st = &w->destinations[k].stream;
+
+			check_stream(w, &w->destinations[k]);
+			sums[st->path - paths->at].flight_bytes +=
+				st->sent_bytes - st->released_bytes;
+			sums[st->path - paths->at].stream_count++;
+		}
+	}
+	for (uint32_t i = 0; i < paths->count; i++) {
+		const struct apus_dp_path *path = &paths->at[i];
+
+		apus_invariant(path->flight_bytes == sums[i].flight_bytes);
+		apus_invariant(path->stream_count == sums[i].stream_count);
+		apus_invariant(!path->queue || path->flight_bytes ||
+			       apus_dp_timer_armed(&path->timer));
+	}
+}

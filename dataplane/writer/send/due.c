@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a stream waits for: its next action, and what limits it. Nothing here changes any state. */
+#include "dataplane/writer/send/sender.h"
+
+/* A stream asks for an answer this often. A group asks more rarely, because all its readers answer
+ * (group/asks). */
+#define ASK_NS            (4 * APUS_NS_PER_MS)
+#define ASK_PER_READER_NS (200 * APUS_NS_PER_US)
+/* The shortest timeouts. A sleeping worker pays a wake-up for each. */
+#define TIMEOUT_POLLING_NS  (25 * APUS_NS_PER_US)
+#define TIMEOUT_SLEEPING_NS APUS_NS_PER_MS
+
+/* A timeout gives a new window to a stream without reliable reports, so it must not come early. Without
+ * answers, such a stream goes on at about its last rate. */
+static int64_t timeout_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const struct apus_dp_congestion *c = &d->stream.path->congestion;
+	const struct apus_dp_worker *worker = w->worker;
+	const bool sleeps =
+		worker->spawned ? worker->idle == APUS_DP_IDLE_BLOCK : worker->event_fd >= 0;
+
+	if (d->rules != APUS_DP_RULES_REPORTS)
+		return apus_dp_congestion_timeout(c, 2 * c->latest_ns + ASK_NS);
+	return apus_dp_congestion_timeout(c, sleeps ? TIMEOUT_SLEEPING_NS
+						    : TIMEOUT_POLLING_NS * d->state_count);
+}
+
+/* The back-off is a part of the time without progress, so no write resets it (silent/reader). It is longer
+ * for a full reader, which announces new room by itself (room/full). */
+struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
+				       const struct apus_dp_destination *d, int64_t pause_ns)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const int64_t backoff_ns =
+		(st->asked_at.ns - st->progress_at.ns - st->path->congestion.rtt_ns) /
+		(st->sent_samples < st->room_end ? 5 : 2);
+
+	return apus_mono_add(
+		st->asked_at,
+		apus_seq_max(pause_ns, apus_seq_min(backoff_ns, w->worker->config.heartbeat_ns)));
+}
+
+static void consider(struct apus_dp_due *due, enum apus_dp_action action, int64_t at_ns)
+{
+	if (at_ns < due->at.ns)
+		*due = (struct apus_dp_due){{at_ns}, action};
+}
+
+static int64_t routine_at(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const struct apus_dp_congestion *c = &d->stream.path->congestion;
+
+	return apus_dp_stream_ask_at(w, d,
+				     apus_seq_max(ASK_NS, (c->base_ns + c->queue_ns) / 6) +
+					     c->ask_pause_ns +
+					     ASK_PER_READER_NS * (d->state_count - 1))
+		.ns;
+}
+
+static void consider_reports(struct apus_dp_due *due, const struct apus_dp_writer *w,
+			     const struct apus_dp_destination *d)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_congestion *c = &st->path->congestion;
+	const int64_t timeout_ns = timeout_of(w, d);
+
+	if (st->asked_bytes < st->sent_bytes)
+		consider(due, APUS_DP_DO_ASK, routine_at(w, d));
+	else if (st->answered_bytes < st->sent_bytes || st->is_lacked ||
+		 (st->is_behind && st->sent_samples >= st->room_end))
+		consider(due, APUS_DP_DO_TIME_OUT, apus_dp_stream_ask_at(w, d, timeout_ns).ns);
+	/* A stream that waits for its pace or for an answer has not paused. */
+	if (st->has_tail)
+		consider(due, st->is_lacked || st->is_behind ? APUS_DP_DO_ASK : APUS_DP_DO_ANNOUNCE,
+			 apus_seq_max(apus_seq_max(st->sent_at.ns, c->paid_until.ns) +
+					      (st->is_behind ? timeout_ns
+							     : apus_seq_min(timeout_ns, ASK_NS)),
+				      apus_dp_stream_ask_at(w, d, 0).ns));
+}
+
+struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
+				      const struct apus_dp_destination *d, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const bool waits = st->is_behind && !st->queue_next;
+	struct apus_dp_due due = {.at = {INT64_MAX}};
+
+	if (waits && apus_mono_before(now, st->not_before))
+		consider(&due, APUS_DP_DO_SEND, st->not_before.ns);
+	else if (waits && d->rules != APUS_DP_RULES_REPORTS && st->sent_samples < st->room_end)
+		consider(&due, APUS_DP_DO_SEND, st->period_end.ns);
+	if (d->rules == APUS_DP_RULES_REPORTS) {
+		consider_reports(&due, w, d);
+		return due;
+	}
+	if (st->has_tail)
+		consider(&due, APUS_DP_DO_ANNOUNCE, st->sent_at.ns + TIMEOUT_SLEEPING_NS);
+	if (st->released_bytes < st->sent_bytes &&
+	    (d->rules == APUS_DP_RULES_STANDARD ? st->asked_samples < st->sent_samples
+						: st->asked_bytes < st->sent_bytes))
+		consider(&due, APUS_DP_DO_ASK, st->sent_at.ns + ASK_NS);
+	if (st->released_bytes < st->sent_bytes)
+		consider(&due, APUS_DP_DO_TIME_OUT,
+			 apus_seq_max(st->sent_at.ns, st->progress_at.ns) + timeout_of(w, d));
+	return due;
+}
+
+enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
+					const struct apus_dp_writer_state *s, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+
+	if (s->silence.asks &&
+	    now.ns - s->silence.since.ns >
+		    w->worker->config.heartbeat_ns + 2 * st->path->congestion.rtt_ns)
+		return APUS_DP_LIMIT_READER;
+	if (s->report.is_recovering && s->report.room > s->repairs.flights.samples)
+		return APUS_DP_LIMIT_NETWORK;
+	if (st->sent_samples >= st->room_end)
+		return APUS_DP_LIMIT_READER;
+	return st->is_behind && !apus_mono_before(now, st->not_before) ? APUS_DP_LIMIT_NETWORK
+								       : APUS_DP_LIMIT_APPLICATION;
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The rules for readers that answer PINGs (reader/report.c). A REPORT returns the checkpoint of the latest
+ * PING. That gives the round trip, the bytes that were lost, and the repairs that are still in flight.
+ */
+#include "dataplane/writer/send/repair.h"
+
+/* A reader that stays full is sent one sample after this time, and then in each period. Refusing it
+ * raises the reader's sample-rejected status, and finds room that came without a take (room/full). */
+#define FULL_FIRST_NS  APUS_NS_PER_MS
+#define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
+
+#define HALVINGS_MAX 4
+
+static bool is_of_stream(const struct apus_dp_stream *st, const struct apus_wire_checkpoint *c)
+{
+	return c->stamp > st->began && c->bytes <= st->sent_bytes;
+}
+
+static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_stream *st,
+		      const struct apus_wire_acknack *a, struct apus_mono now)
+{
+	struct apus_dp_writer_report *r = &s->report;
+	int64_t under_way =
+		apus_seq_max(apus_seq_min(s->owed_last + 1, st->next.seq) - a->set.base, 0);
+
+	/* With a filter, far fewer samples than numbers are under way (filter/room). */
+	if (is_of_stream(st, &a->report.checkpoint) && a->report.range_count == 0 &&
+	    a->set.num_bits == 0)
+		under_way = apus_seq_min(under_way,
+					 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
+	r->room = a->room;
+	if (r->room || r->refill_at.ns == 0) {
+		r->refill_at = apus_mono_add(now, FULL_FIRST_NS);
+	} else if (!apus_mono_before(now, r->refill_at)) {
+		r->refill_at = apus_mono_add(now, FULL_PERIOD_NS);
+		r->room = 1;
+	}
+	r->room_end = r->room == UINT32_MAX
+			      ? UINT64_MAX
+			      : st->sent_samples + (uint64_t)apus_seq_max(r->room - under_way, 0);
+}
+
+static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		    const struct apus_wire_report *report, struct apus_mono now)
+{
+	struct apus_dp_destination *d = &w->destinations[s->destination];
+	const struct apus_wire_checkpoint *c = &report->checkpoint;
+	struct apus_dp_writer_report *r = &s->report;
+	/* The readers of a group have different clocks. */
+	struct apus_dp_feedback f = {
+		.asked_at = {c->stamp},
+		.buffer_bytes = report->buffer_bytes,
+		.arrival_us = apus_dp_addr_is_multicast(&d->addr) ? 0 : report->arrival_us,
+		.is_prompt = report->is_answer && c->stamp > r->echo};
+
+	if (c->stamp > w->stamp)
+		return;
+	r->echo = apus_seq_max(r->echo, c->stamp);
+	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
+		f.lost_bytes = (int32_t)((uint32_t)(c->bytes - r->answered_bytes) -
+					 (report->kept_bytes - r->kept_bytes));
+		r->kept_bytes = report->kept_bytes;
+		r->answered_bytes = c->bytes;
+	}
+	apus_dp_writer_feed_back(w, d, &f, now);
+	if (d->stream.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
+	    d->rules != APUS_DP_RULES_STANDARD && !apus_dp_addr_is_multicast(&d->addr)) {
+		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+		apus_dp_out_flush(&w->worker->out);
+	}
+}
+
+/* The repairs for one reader of a shared stream give the path no feedback, so their budget follows
+ * their own losses (group/common-loss). */
+static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	struct apus_dp_writer_repairs *r = &s->repairs;
+	const struct apus_dp_position hole = {s->report.lacked.seq,
+					      s->report.lacked.fragment
+						      ? (s->report.lacked.fragment - 1) /
+								w->worker->out.mtu.piece_count
+						      : 0};
+	const struct apus_dp_flight *flight = apus_dp_flights_find(&r->flights, hole);
+	const bool is_lost = flight && flight->stamp <= s->report.echo;
+	const uint32_t count = r->flights.count;
+
+	apus_dp_flights_end(&r->flights, s->report.echo);
+	if (is_lost && w->destinations[s->destination].state_count > 1)
+		r->halvings += r->halvings < HALVINGS_MAX;
+	else if (r->flights.count < count)
+		r->halvings -= r->halvings > 0;
+}
+
+static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_path *path = d->stream.path;
+	int64_t window = path->congestion.window_bytes;
+
+	/* Other streams keep half of the window (repair/beside-feed). */
+	if (path->queue && path->queue != &d->stream)
+		window /= 2;
+	return apus_seq_min(window - s->repairs.flights.bytes,
+			    apus_seq_min(window / 2, APUS_DP_WINDOW_FIRST_BYTES) >>
+				    s->repairs.halvings);
+}
+
+static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		   const struct apus_wire_report *report, struct apus_mono now)
+{
+	struct apus_dp_destination *d = &w->destinations[s->destination];
+	const struct apus_dp_writer_target own = apus_dp_writer_target_of(s);
+	const bool is_quick =
+		s->repairs.retries <= APUS_DP_QUICK_RETRIES && !apus_dp_spares_reports(&d->stream);
+	struct apus_dp_repair a;
+
+	apus_dp_repair_begin(&a, w, s, budget_of(d, s), now);
+	a.budget_samples -= s->repairs.flights.samples;
+	a.seen = s->report.echo;
+	a.is_exact = true;
+	a.may_ask = is_quick && d->state_count == 1;
+	for (uint32_t i = 0; i < report->range_count; i++) {
+		apus_dp_repair_range(&a, apus_wire_range_load(report->ranges, i));
+		s->repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
+	}
+	apus_dp_repair_finish(&a);
+	s->report.is_recovering = a.is_cut;
+	/* A HEARTBEAT by unicast could overtake the samples of a group. */
+	if (a.has_sent && a.may_ask)
+		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+	else if (a.has_sent && is_quick)
+		apus_dp_writer_ping(w, &own, NULL, now);
+}
+
+bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			     const struct apus_wire_acknack *a, struct apus_mono now)
+{
+	struct apus_dp_stream *st = &w->destinations[s->destination].stream;
+	const bool lacks = s->reliable && a->report.range_count;
+	const struct apus_wire_range first =
+		lacks ? apus_wire_range_load(a->report.ranges, 0) : (struct apus_wire_range){0};
+
+	note_room(s, st, a, now);
+	measure(w, s, &a->report, now);
+	if (first.seq != s->report.lacked.seq || first.fragment != s->report.lacked.fragment) {
+		s->report.lacked = (struct apus_dp_position){first.seq, first.fragment};
+		s->repairs.retries = 0;
+		st->progress_at = now;
+	}
+	end_flights(w, s);
+	s->report.is_recovering = false;
+	if (lacks)
+		repair(w, s, &a->report, now);
+	return lacks;
+}

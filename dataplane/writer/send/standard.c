@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The rules for readers that send only ACKNACKs and NACK_FRAGs: other vendors, Apus 0.1 and 0.2, and the
+ * topics of discovery.
+ *
+ * The highest number that a reader names shows which HEARTBEATs it has seen. That gives the round trip and
+ * the bytes that have left the network. The bytes that it requests count as lost.
+ *
+ * A flight of repairs is over when its last part is no longer requested, or when it has begun to arrive and
+ * then paused. Until then the writer repeats only its first and its last part, at growing intervals
+ * (test_at_once in test_answer.c).
+ */
+#include "dataplane/writer/send/repair.h"
+
+#define RETRIES_MAX 9
+/* Such a pause: the time that a full packet takes at 0.6 Mbit/s (standard/full). */
+#define PAUSE_NS (20 * APUS_NS_PER_MS)
+/* Interop: a Cyclone DDS 0.10.2 reader waits 100 ms before it repeats a request. A large answer and a
+ * second copy cost less than that pause (test_late_asker in test_answer.c). */
+#define LATE_BYTES      (INT64_C(192) << 10)
+#define LATE_FLIGHT_NS  (50 * APUS_NS_PER_MS)
+#define BURST_MIN_BYTES (INT64_C(64) << 10)
+#define BURST_MAX_BYTES (INT64_C(1) << 20)
+
+/* The reader does not name its buffer, so the bursts grow slowly, and shrink by what they lose. */
+static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_bytes)
+{
+	path->burst_bytes = (uint32_t)apus_seq_min(
+		apus_seq_max(path->burst_bytes + apus_seq_min(bytes, path->burst_bytes) / 32 -
+				     lost_bytes,
+			     BURST_MIN_BYTES),
+		BURST_MAX_BYTES);
+}
+
+/* The reader knows of the numbers up to `seen`. An acknowledgement that has waited for a repair gives no
+ * round trip (Karn's rule), and neither does a request that the reader has delayed. */
+static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seen,
+		    bool is_request, struct apus_mono now)
+{
+	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_feedback f = {.is_standard = true};
+	uint8_t kept = 0;
+
+	for (uint32_t i = 0; i < st->checkpoint_count && st->checkpoints[i].last <= seen; i++) {
+		if (st->checkpoints[i].sent_bytes <= s->report.answered_bytes)
+			continue;
+		s->report.answered_bytes = st->checkpoints[i].sent_bytes;
+		f.asked_at = st->checkpoints[i].asked_at;
+		f.is_prompt = is_request ? !(s->peer.quirks & APUS_QUIRK_ASKS_LATE)
+					 : apus_mono_before(s->repairs.repaired_at, f.asked_at);
+	}
+	if (s->confirmed >= st->covered && !st->next.fragment)
+		s->report.answered_bytes = st->sent_bytes;
+	apus_dp_writer_feed_back(w, d, &f, now);
+	adapt_burst(st->path,
+		    st->is_behind || st->path->burst_bytes < APUS_DP_WINDOW_FIRST_BYTES ? f.bytes
+											: 0,
+		    0);
+	for (uint32_t i = 0; i < st->checkpoint_count; i++)
+		if (st->checkpoints[i].sent_bytes > st->answered_bytes)
+			st->checkpoints[kept++] = st->checkpoints[i];
+	st->checkpoint_count = kept;
+}
+
+static bool is_fragmented(const struct apus_dp_writer *w, apus_seq seq)
+{
+	const uint32_t slot = apus_dp_cache_find(&w->cache, seq);
+
+	return slot != APUS_SHM_NO_SLOT &&
+	       w->cache.entries[slot].payload_bytes > w->worker->config.fragment_bytes;
+}
+
+/* Ends the flights that a standard request shows to be over. `first` is the range of bit 0. */
+static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			struct apus_wire_range first, const uint32_t *bitmap, struct apus_mono now)
+{
+	struct apus_dp_flights *f = &s->repairs.flights;
+	const uint32_t count = f->count;
+	int64_t stamp = s->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
+	const struct apus_dp_position base = {
+		first.seq,
+		first.fragment ? (first.fragment - 1) / w->worker->out.mtu.piece_count : 0};
+
+	if (count && first.seq == s->confirmed + 1 &&
+	    apus_dp_position_before(f->at[0].first, base) &&
+	    apus_dp_flights_find(f, base) == f->at) {
+		f->at[0].first = base;
+		f->arrived = now.ns;
+	} else if (count && f->arrived && now.ns - f->arrived >= PAUSE_NS) {
+		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
+	}
+	for (uint32_t i = 0; i < count; i++) {
+		const struct apus_dp_position last = f->at[i].last;
+		const int64_t bit =
+			first.fragment ? (int64_t)last.fragment * w->worker->out.mtu.piece_count +
+						 1 - first.fragment
+				       : last.seq - first.seq;
+
+		/* An ACKNACK has no bit for a sample that has come in part (the interop case
+		 * links/slow-link-is-not-wasted/fragments-fastdds). */
+		if (first.fragment ? last.seq != first.seq
+				   : bit >= 0 && (last.fragment || is_fragmented(w, last.seq)))
+			continue;
+		if (bit < 0 ||
+		    (bit < APUS_WIRE_SET_BITS && !apus_wire_bit_test(bitmap, (uint32_t)bit)))
+			stamp = apus_seq_max(stamp, f->at[i].stamp);
+	}
+	apus_dp_flights_end(f, w->worker->config.nack_suppression_ns ? stamp : INT64_MAX);
+	if (f->count < count) {
+		s->repairs.retries /= 2;
+		f->arrived = 0;
+	}
+}
+
+static void repeat_ends(struct apus_dp_repair *a)
+{
+	struct apus_dp_writer_repairs *r = &a->s->repairs;
+	const int64_t pause_ns = a->w->worker->config.nack_suppression_ns << r->retries;
+
+	if (!a->skipped.first.seq || (r->flights.arrived && r->retries >= APUS_DP_QUICK_RETRIES) ||
+	    a->now.ns - apus_seq_max(a->skipped.stamp, r->flights.probed) < pause_ns)
+		return;
+	apus_dp_repair_copy(a, a->skipped.first);
+	if (apus_dp_position_before(a->skipped.first, a->skipped.last))
+		apus_dp_repair_copy(a, a->skipped.last);
+	apus_counter_add(&a->w->counters.repairs, 1);
+	r->retries += r->retries < RETRIES_MAX;
+	r->flights.probed = a->now.ns;
+}
+
+static void add_copies(struct apus_dp_repair *a)
+{
+	for (int left = a->part_count <= 8 ? 3 : 1; left && a->part_count; left--) {
+		apus_dp_out_flush(&a->w->worker->out);
+		for (uint32_t i = 0; i < a->part_count && a->budget_bytes > 0; i++)
+			apus_dp_repair_copy(a, a->parts[i]);
+	}
+}
+
+/* `first` is the range of bit 0. */
+static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		   struct apus_wire_range first, const uint32_t *bitmap, uint32_t count,
+		   struct apus_mono now)
+{
+	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+	struct apus_dp_congestion *c = &path->congestion;
+	const bool asks_late = s->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested;
+	struct apus_dp_repair a;
+
+	apus_dp_repair_begin(
+		&a, w, s,
+		c->is_congested
+			? apus_seq_max((int64_t)c->window_bytes - s->repairs.flights.bytes, 1)
+			: apus_seq_max(path->burst_bytes,
+				       asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES),
+		now);
+	a.seen = now.ns - w->worker->config.nack_group_delay_ns;
+	for (uint32_t i = 0; i < count; i++) {
+		struct apus_wire_range range = {first.seq + (first.fragment ? 0 : i),
+						first.fragment ? first.fragment + i : 0, 0};
+
+		for (; i < count && apus_wire_bit_test(bitmap, i); i++)
+			range.count++;
+		if (range.count)
+			apus_dp_repair_range(&a, range);
+	}
+	repeat_ends(&a);
+	if (asks_late)
+		add_copies(&a);
+	apus_dp_repair_finish(&a);
+	if (a.d->rules == APUS_DP_RULES_STANDARD && a.lost_bytes) {
+		adapt_burst(path, 0, a.lost_bytes / a.d->state_count);
+		apus_dp_writer_feed_back(
+			w, a.d,
+			&(struct apus_dp_feedback){.asked_at = {now.ns - c->latest_ns},
+						   .lost_bytes = a.lost_bytes / a.d->state_count,
+						   .is_standard = true},
+			now);
+	}
+	if (a.has_sent && first.fragment)
+		apus_dp_writer_lagging(w, now);
+	if (a.has_sent ||
+	    (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut))
+		apus_dp_writer_heartbeat(
+			w, s, apus_dp_writer_acked_by(w, s) < w->sent ? APUS_DP_HB_ASK : 0, now);
+}
+
+bool apus_dp_standard_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			      const struct apus_wire_acknack *a, struct apus_mono now)
+{
+	const struct apus_wire_range first = {.seq = a->set.base};
+
+	if (s->rules == APUS_DP_RULES_STANDARD)
+		measure(w, s, a->set.base + a->set.num_bits - 1, a->set.num_bits, now);
+	end_flights(w, s, first, a->set.bitmap, now);
+	if (a->set.num_bits)
+		repair(w, s, first, a->set.bitmap, a->set.num_bits, now);
+	return a->set.num_bits;
+}
+
+void apus_dp_standard_nack_frag(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				const struct apus_wire_nack_frag *nack, struct apus_mono now)
+{
+	const struct apus_wire_range first = {.seq = nack->seq, .fragment = nack->set.base};
+
+	if (s->rules == APUS_DP_RULES_STANDARD)
+		measure(w, s, nack->seq - 1, true, now);
+	end_flights(w, s, first, nack->set.bitmap, now);
+	repair(w, s, first, nack->set.bitmap, nack->set.num_bits, now);
+	apus_dp_writer_send_more(w, &w->destinations[s->destination], now);
+}
