@@ -6,6 +6,7 @@
 
 #include <apus/core.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <unistd.h>
 
 _Thread_local bool apus_dp_worker_thread;
@@ -47,4 +48,21 @@ void apus_dp_worker_make_room(struct apus_dp_worker *w)
 	    APUS_FRESH_RESERVE(w->writers.at, w->writers.capacity, count) &&
 	    APUS_FRESH_RESERVE(w->alarms.heap, w->alarms.capacity, count))
 		w->config.endpoint_max = count;
+}
+
+void apus_dp_worker_set_gate(struct apus_dp_worker *worker, bool is_muted)
+{
+	struct epoll_event event = {.events = is_muted || worker->stand_in_fd >= 0 ? 0 : EPOLLIN};
+
+	worker->is_muted = is_muted;
+	epoll_ctl(worker->gate_fd, EPOLL_CTL_MOD, worker->inputs_fd, &event);
+}
+
+void apus_dp_worker_mute(struct apus_dp_worker *worker)
+{
+	/* Relaxed: a hint. The end of the turn opens the gate if the thread still sleeps, and else the
+	 * thread does before its next sleep. */
+	if (worker->gate_fd >= 0 && worker->stand_in_fd < 0 && !worker->is_muted &&
+	    atomic_load_explicit(&worker->sleep_until_ns, memory_order_relaxed))
+		apus_dp_worker_set_gate(worker, true);
 }

@@ -232,6 +232,8 @@ struct apus_dp_worker {
 	int inputs_fd;           /* epoll set of the queue and the doorbells */
 	int gate_fd;             /* epoll set of inputs_fd, which the worker thread sleeps on */
 	int stand_in_fd;         /* eventfd of the thread that receives meanwhile; negative: none */
+	bool is_muted;           /* see apus_dp_worker_mute() */
+	bool is_amid_sample;     /* the latest data from a socket was a fragment, not the last */
 	bool allows_stand_in;    /* constant once the thread runs */
 	_Atomic uint32_t guests; /* see apus_dp_worker_retain() */
 	_Atomic bool stop;
@@ -253,6 +255,11 @@ static inline void apus_dp_worker_notify(struct apus_dp_worker *worker)
 	atomic_fetch_add(&worker->changes, 1);
 }
 
+/** Closes the gate (worker/sleep.c) while there is a stand-in or `is_muted`, and else opens it. */
+void apus_dp_worker_set_gate(struct apus_dp_worker *worker, bool is_muted);
+/** The caller will hold the worker lock for long. Until it releases the lock, input does not wake the
+ *  worker thread, which would only spin. */
+void apus_dp_worker_mute(struct apus_dp_worker *worker);
 /** Ends a sleep; any thread. */
 void apus_dp_worker_wake(struct apus_dp_worker *worker);
 /** Extends the tables of endpoints if they are full and may grow; under the turn. Without memory

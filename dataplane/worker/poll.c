@@ -152,6 +152,7 @@ static void on_data(struct context *c, const struct apus_wire_data *data)
 {
 	struct apus_dp_reader_state *s;
 
+	c->worker->is_amid_sample = false;
 	if (data->writer.value == EID_SPDP_WRITER) {
 		on_spdp(c, data);
 		if (!spdp_is_matched(c))
@@ -194,6 +195,10 @@ static void on_data_frag(struct context *c, const struct apus_wire_message *mess
 			c->origin.received.ns = rx->received_ns;
 	}
 	c->run_count = count - 1;
+	c->worker->is_amid_sample =
+		c->worker->config.queue->kind == APUS_DP_QUEUE_SOCKET &&
+		(frag->first - 1 + (uint64_t)count * frag->count) * frag->fragment_bytes <
+			frag->sample_bytes;
 	apus_counter_add(&c->worker->counters.rx_submessages, c->run_count);
 	for (; s; s = next_for(s->chain_next, &c->writer, frag->reader))
 		apus_dp_reader_frags(s, frag, payloads, count, &c->origin, c->now);

@@ -30,7 +30,7 @@ enum { OWN, BELLS, QUEUE, OTHER, FD_COUNT };
 static void sleep_on(struct pollfd fds[FD_COUNT], int64_t ns)
 {
 	for (int i = 0; i < FD_COUNT; i++)
-		fds[i].events = POLLIN;
+		fds[i] = (struct pollfd){fds[i].fd, POLLIN, 0};
 	if (ns > 0)
 		ppoll(fds, FD_COUNT, &(struct timespec){ns / APUS_NS_PER_SEC, ns % APUS_NS_PER_SEC},
 		      NULL);
@@ -61,10 +61,8 @@ static void create_gate(struct apus_dp_worker *w, int queue_fd)
 
 static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 {
-	struct epoll_event event = {.events = stand_in_fd < 0 ? EPOLLIN : 0};
-
 	w->stand_in_fd = stand_in_fd;
-	epoll_ctl(w->gate_fd, EPOLL_CTL_MOD, w->inputs_fd, &event);
+	apus_dp_worker_set_gate(w, false);
 }
 
 bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *w)
@@ -88,6 +86,8 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 
 	if (worker->allows_stand_in && worker->gate_fd < 0)
 		create_gate(worker, fds[QUEUE].fd);
+	if (worker->is_muted)
+		apus_dp_worker_set_gate(worker, false);
 	if (worker->gate_fd >= 0) {
 		fds[BELLS].fd = worker->gate_fd;
 		fds[QUEUE].fd = -1;
@@ -135,6 +135,20 @@ static bool receive(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
 	return false;
 }
 
+/* A stand-in stays while fragments arrive, or both threads would compete for the lock after each run.
+ * Returns false, and receives nothing, if something else has ended its sleep. */
+static bool receive_fragments(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
+{
+	if (!w->is_amid_sample || !w->allows_stand_in || !fds[QUEUE].revents || fds[OWN].revents ||
+	    fds[BELLS].revents)
+		return false;
+	w->net_looked.ns = 0;
+	(void)apus_dp_worker_poll(w, apus_mono_now());
+	if (!apus_dp_worker_arm_doorbells(w))
+		apus_dp_worker_wake(w);
+	return true;
+}
+
 /* Gives the inputs back to the worker thread if the stand-in is cancelled in its sleep. */
 static void on_cancel(void *worker)
 {
@@ -165,9 +179,11 @@ void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono
 		fds[BELLS].fd = worker->bells_fd;
 		fds[QUEUE].fd = apus_dp_queue_fd(worker->config.queue);
 	}
-	apus_dp_worker_end_turn(worker);
-	sleep_cancellably(stands_in ? worker : NULL, fds, until);
-	apus_dp_worker_take_turn(worker);
+	do {
+		apus_dp_worker_end_turn(worker);
+		sleep_cancellably(stands_in ? worker : NULL, fds, until);
+		apus_dp_worker_take_turn(worker);
+	} while (stands_in && receive_fragments(worker, fds));
 	awake(user);
 	if (!stands_in)
 		return;

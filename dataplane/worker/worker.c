@@ -295,6 +295,8 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 		apus_dp_worker_fd_arm(worker);
 	if (worker->sleepers)
 		apus_dp_worker_wake_sleepers(worker);
+	if (APUS_UNLIKELY(worker->is_muted))
+		apus_dp_worker_set_gate(worker, false);
 	wake = must_wake(worker);
 	apus_dp_worker_release_turn(worker);
 	if (wake)
@@ -313,6 +315,8 @@ static void one_turn(struct apus_dp_worker *w, enum apus_dp_idle idle)
 	/* Who sleeps in between would mostly find the quick clock too old, and read two. */
 	work = apus_dp_worker_poll(w, idle == APUS_DP_IDLE_BLOCK ? apus_mono_now()
 								 : apus_quick_mono(&w->clock));
+	if (w->is_amid_sample && w->stand_in_fd >= 0)
+		work = 0; /* the stand-in receives the rest */
 	if (work > 0 || idle != APUS_DP_IDLE_BLOCK) {
 		apus_dp_worker_end_turn(w);
 		if (work == 0 && idle == APUS_DP_IDLE_PAUSE)

@@ -2,6 +2,9 @@
 /* The DATA, BATCH and DATA_FRAG submessages of the changes in a history. */
 #include "dataplane/writer/send/sender.h"
 
+/* Sending so much takes far longer than the two system calls of apus_dp_worker_mute(). */
+#define LONG_SEND_BYTES (256 << 10)
+
 static void fill_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
 			    const struct apus_dp_writer_target *target,
 			    struct apus_wire_inline_out *qos)
@@ -133,6 +136,8 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 	const uint32_t count =
 		put_fragments(w, slot, at->fragment + 1, most ? most - 1 : 0, target);
 
+	if (left > LONG_SEND_BYTES)
+		apus_dp_worker_mute(w->worker);
 	at->fragment += count;
 	if (left > size)
 		return count * each;
