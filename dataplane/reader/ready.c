@@ -129,11 +129,13 @@ static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_
 static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	bool is_taking = r->is_taking;
 
+	if ((r->is_taking || s->shm->was_taking) && now.ns - s->shm->drained_at.ns < LEFT_NS &&
+	    apus_dp_shm_is_queue(s) && !r->watched.mask && !r->event_interest)
+		return true;
+	s->shm->was_taking = r->is_taking;
 	r->is_taking = false;
-	return is_taking && now.ns - s->shm->drained_at.ns < LEFT_NS && apus_dp_shm_is_queue(s) &&
-	       !r->watched.mask && !r->event_interest;
+	return false;
 }
 
 static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono now)

@@ -355,7 +355,8 @@ APUS_API const char *apus_reader_topic(const struct apus_reader *reader);
  * valid until apus_return(). Returns their number (0 = none), APUS_ELIMIT if too many samples are
  * lent already. A reader that has none polls its matches through shared memory, and a driven
  * worker's DPDK queue. Everything else comes by its worker, so a driven one is to be polled between
- * some calls. Fewer than `max` does not say that no more have come.
+ * some calls. Fewer than `max` does not say that no more have come. With `max` from 64 the call
+ * may spin for up to 30 us, if that speeds up a writer of millions of samples a second.
  */
 APUS_API int apus_take(struct apus_reader *reader, struct apus_sample *samples_out, uint32_t max,
 		       const struct apus_select *select);
