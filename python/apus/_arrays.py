@@ -147,6 +147,11 @@ def check_rows(values: NDArray[Any], model: Type, path: str) -> None:
     if model.kind == Kind.STRING:
         last = values.view({"names": ["last"], "formats": ["u1"], "offsets": [model.bound], "itemsize": model.size})
         refuse(last["last"], values, path, f"has more than {model.bound} bytes")
+        is_nul = np.frombuffer(values.tobytes() + b"\0", np.uint8) == 0
+        resumes = (is_nul[:-1] > is_nul[1:]).reshape(*values.shape, model.size)
+        resumes[..., -1] = False
+        if resumes.any():
+            refuse(resumes.any(axis=-1), values, path, "is not a string without NUL")
     elif model.kind == Kind.ENUM:
         refuse(~np.isin(values, [value for _, value in model.labels]), values, path, f"is no value of {model.name}")
     elif model.kind == Kind.BITMASK:

@@ -15,6 +15,13 @@ def refuse(wrong: NDArray[Any], given: NDArray[Any], path: str, reason: str) -> 
         raise ValueError(f"{path or 'element '}{index}: {given.item(*index)!r} {reason}")
 
 
+def plain_array(value: Any) -> NDArray[Any]:
+    """As np.asarray(), which by itself would uncover the values behind a mask."""
+    if type(value) is not np.ndarray and isinstance(value, np.ma.MaskedArray) and 1 in value.mask.tobytes():
+        raise ValueError("the array has masked values; replace them with filled()")
+    return np.asarray(value)
+
+
 def check_fields(given: NDArray[Any], dtype: np.dtype[Any], path: str) -> None:
     for name in sorted(set(dtype.names or ()) ^ set(given.dtype.names or ())):
         raise TypeError(f"{path}.{name}: the {'array' if name in (dtype.names or ()) else 'type'} lacks this field")

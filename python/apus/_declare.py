@@ -125,7 +125,9 @@ def _unwrap(hint: Any) -> tuple[Any, list[object], bool]:
         bare, marks, optional = _unwrap(arguments[0])
         return bare, [*arguments[1:], *marks], optional
     if origin in (typing.Union, types.UnionType) and len(arguments) == 2 and type(None) in arguments:
-        return *_unwrap(arguments[arguments[0] is types.NoneType])[:2], True
+        return *_unwrap(arguments[1 - arguments.index(types.NoneType)])[:2], True
+    if hasattr(hint, "__supertype__"):  # a NewType
+        return _unwrap(hint.__supertype__)
     return hint, [], False
 
 

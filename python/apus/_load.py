@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import array
+import copyreg
 import dataclasses
 import enum
 import hashlib
@@ -27,6 +28,27 @@ from ._model import PRIMITIVES, WSTRING_BITS, Form, Kind, Member, Type
 StrPath = str | os.PathLike[str]
 _imported: dict[object, Type] = {}
 _loading = threading.Lock()
+
+
+class _Imported(Type):
+    """No module has the class of such a type, so the pickle of a value carries the arguments of import_type()."""
+
+    arguments: tuple[Any, ...]
+
+    def __reduce__(self) -> Any:
+        return import_type, self.arguments
+
+    def __deepcopy__(self, _: object) -> _Imported:
+        return self
+
+
+def _restore(model: Type, *values: Any) -> Any:
+    return model.cls(*values)
+
+
+def _reduce(value: Any) -> Any:
+    names = ["_value_"] if isinstance(value, enum.Enum) else value.__slots__
+    return _restore, (getattr(value, "__apus_type__"), *(getattr(value, name) for name in names))
 
 
 def _identifier(name: str, taken: set[str]) -> str:
@@ -62,11 +84,13 @@ def import_type(kind: int, name: str | None, extensibility: int, bit_bound: int,
     for member, (*_, cases, default) in zip(members, rows):
         member.cases, member.default = tuple(array.array("q", cases or b"")), default
     shape = tuple(array.array("I", dims)) if dims else (bound,) * (kind == Kind.ARRAY)
-    model = Type(Kind(kind), name, extensibility, bit_bound, bound, default_label, shape, inner, members,
-                 [] if has_members else rows, identity)
+    model = _Imported(Kind(kind), name, extensibility, bit_bound, bound, default_label, shape, inner, members,
+                      [] if has_members else rows, identity)
+    model.arguments = (kind, name, extensibility, bit_bound, bound, default_label, dims, inner, rows, identity)
     if has_members or kind in (Kind.ENUM, Kind.BITMASK):
         model.cls = _class_of(model)
         model.cls.__apus_type__ = model
+        copyreg.pickle(model.cls, _reduce)
     elif bit_bound == WSTRING_BITS or name == "wstring":
         model.form = Form.TEXT
     elif inner and inner.kind in PRIMITIVES and inner.kind != Kind.CHAR:

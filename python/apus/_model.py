@@ -13,7 +13,7 @@ from typing import Any
 import numpy as np
 
 from . import _native
-from ._cast import cast_array
+from ._cast import cast_array, plain_array
 
 EXTENSIBILITIES = ("final", "appendable", "mutable")
 WSTRING_BITS = 16
@@ -197,7 +197,7 @@ class Type:
         if self.form == Form.TEXT:
             unit = np.uint32 if self.element.kind == Kind.UINT32 else np.uint16
             return np.frombuffer(str.encode(value, _UTF16, "surrogatepass"), np.uint16).astype(unit).data
-        given = np.frombuffer(value, np.uint8) if isinstance(value, bytes) else np.asarray(value)
+        given = np.frombuffer(value, np.uint8) if isinstance(value, bytes) else plain_array(value)
         if isinstance(value, (bytes, bytearray)) and self.element.size > 1 or given.ndim == 0:
             raise TypeError(f"expected an array of {self.element.dtype}, got {type(value).__name__}")
         if len(self.dims) > 1 and given.shape != self.dims:

@@ -25,8 +25,8 @@ def word(value: Value, is_duration: bool = False, separator: str = ",") -> str:
         return "on" if value else "off"
     if isinstance(value, datetime.timedelta):
         value, is_duration = value.total_seconds(), True
-    if isinstance(value, (int, float)) and is_duration:
-        return f"{round(value * 1e9)}ns" if math.isfinite(value) else str(value)
+    if isinstance(value, (int, float, np.integer, np.floating)) and is_duration:
+        return f"{round(float(value) * 1e9)}ns" if math.isfinite(value) else str(value)
     return separator.join(map(str, value)) if isinstance(value, (list, tuple)) else str(value)
 
 
@@ -41,7 +41,7 @@ def qos_words(qos: Mapping[str, Value]) -> tuple[str, ...]:
             partitions = (value,) if isinstance(value, str) else value
         elif name == "reliable" and isinstance(value, bool):
             words["reliability"] = "reliable" if value else "best_effort"
-        elif name == "history" and (value == "all" or isinstance(value, int)):
+        elif name == "history" and (value == "all" or isinstance(value, (int, np.integer))):
             words[name] = "keep_all" if value == "all" else f"keep_last:{value}"
         else:
             words[name] = word(value, name in DURATIONS, ";")

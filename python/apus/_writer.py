@@ -13,6 +13,7 @@ from ._arrays import check_rows, objects_of
 from ._cast import cast_array
 from ._entity import Endpoint
 from ._errors import Error
+from ._tables import has_objects, rows_of
 from ._waiting import Deadline
 
 T = TypeVar("T")
@@ -44,8 +45,9 @@ class Writer(Endpoint[T]):
     def _steps(self, rows: Any, patience_ns: int) -> Iterator[Callable[[], None]]:
         """Checks all rows, and then yields the calls that write them. A call that fails can be repeated."""
         model, name, written = self._model, str(self._model.name), 0
-        rows = np.asarray(rows.to_records(index=False) if hasattr(rows, "to_records") else rows).reshape(-1)
-        if model.is_flat:
+        rows = rows_of(rows, model)
+        is_flat = model.is_flat and not has_objects(rows.dtype, model.dtype)
+        if is_flat:
             rows = cast_array(rows, model.dtype, name)
             check_rows(rows, model, name)
             data = rows.view(np.uint8)
@@ -60,7 +62,7 @@ class Writer(Endpoint[T]):
         def step() -> None:
             nonlocal written
             try:
-                written += (_native.write_rows(self._handle, data, written, patience_ns) if model.is_flat
+                written += (_native.write_rows(self._handle, data, written, patience_ns) if is_flat
                             else 1 + _native.write(self._handle, data[written], patience_ns, None, ALIVE))
             except Error as error:
                 error.written = written
@@ -70,7 +72,7 @@ class Writer(Endpoint[T]):
             yield step
 
     def write_array(self, rows: Any) -> None:
-        """Writes a structured array or a DataFrame, whose fields are found by name.
+        """Writes a structured array or a DataFrame, whose fields are found by name, or a list of samples.
 
         After a wrong value nothing is written. After an apus.Error, its `written` counts the rows that were.
         """

@@ -5,7 +5,7 @@ python_package = [shared_module('_native', name_prefix: '', name_suffix: 'abi3.s
   install_rpath: get_option('prefix') == '/usr' ? '' : get_option('prefix') / get_option('libdir'))]
 foreach name : ['__init__.py', '_arrays.py', '_cast.py', '_declare.py', '_entity.py', '_errors.py', '_load.py',
                 '_model.py', '_native.pyi', '_participant.py', '_reader.py', '_recording.py', '_service.py',
-                '_typeobject.py', '_waiting.py', '_words.py', '_writer.py', 'py.typed']
+                '_tables.py', '_typeobject.py', '_waiting.py', '_words.py', '_writer.py', 'py.typed']
   python_package += custom_target(input: name, output: name, command: ['cp', '@INPUT@', '@OUTPUT@'],
     install: true, install_dir: python_dir / 'apus')
 endforeach

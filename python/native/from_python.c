@@ -232,6 +232,16 @@ static bool convert_buffer(struct scratch *s, const struct node *n, PyObject *ob
 	return true;
 }
 
+/* pandas indexes by label, so a sorted Series would lose its order. Returns a borrowed reference. */
+static PyObject *by_position(struct scratch *s, PyObject *object)
+{
+	if (PyList_Check(object) || PyTuple_Check(object) ||
+	    !PyObject_HasAttrString(object, "to_numpy"))
+		return object;
+	object = PyObject_CallMethod(object, "to_numpy", NULL);
+	return keep(s, object) ? object : NULL;
+}
+
 /* Converts one dimension. A conversion may change the list, so each access is checked. */
 static bool convert_list(struct conversion *c, const struct apus_type *type, uint32_t level,
 			 PyObject *object, void *out, const struct place *place)
@@ -241,7 +251,8 @@ static bool convert_list(struct conversion *c, const struct apus_type *type, uin
 
 	if (PyUnicode_Check(object) || !PySequence_Check(object))
 		return wrong_type("a list", object);
-	count = PySequence_Size(object);
+	object = by_position(c->scratch, object);
+	count = object ? PySequence_Size(object) : -1;
 	if (count < 0 ||
 	    !check_length(type, (size_t)count, type->dim_count ? type->dims[level] : type->bound))
 		return false;

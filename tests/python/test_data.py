@@ -1,14 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: objects, arrays and views carry every sample once and in order, over shared memory and UDP."""
 import asyncio
+import pickle
+import subprocess
+import sys
 import threading
+from typing import Annotated, NewType
 
 import numpy as np
 import pandas
 import pytest
-from common import ALL, PATIENCE, Point, Quote, Scan, connect, take, until
+from common import ALL, PATIENCE, ROOT, Point, Quote, Scan, connect, take, until
 
 import apus
+
+Price = NewType("Price", float)
 
 
 def test_a_long_array_arrives_in_order(pair):
@@ -41,7 +47,8 @@ def test_all_takes_draw_from_one_stream(desk):
     assert (ended.data.symbol, ended.valid, ended.state) == ("LONGEST", False, apus.State.DISPOSED)
 
 
-@pytest.mark.parametrize("field, value", [("symbol", "much too long"), ("size", 40000), ("size", 0.5), ("side", 7)])
+@pytest.mark.parametrize("field, value", [("symbol", "much too long"), ("symbol", "A\0B"), ("size", 40000),
+                                          ("size", 0.5), ("side", 7)])
 def test_a_wrong_row_writes_nothing(desk, field, value):
     writer, reader = connect((desk, desk), Quote)
     good = {"symbol": "A", "bid": 1, "size": 1, "side": 0}
@@ -132,3 +139,61 @@ def test_filters_and_watch_lists_change(pair):
         reader.set_filter("size = 1 AND symbol <> %0", ["' OR '"])
     with pytest.raises(ValueError, match="no member 'sise'"):
         reader.set_filter("sise = 1")
+
+
+@apus.struct
+class Book:
+    best: Quote
+    levels: Annotated[list[Price], apus.Shape(2)]
+
+
+@pytest.mark.parametrize("sample", [Book(Quote("é", 2), [3, 4]), Scan("a", Point(1, 2), points=[Point(3, 4)])])
+def test_a_writer_accepts_what_a_reader_gives(desk, sample):
+    writer, reader = connect((desk, desk), type(sample))
+    writer.write_array([sample] * 2)
+    batch = reader.take_array()
+    for table in (batch.data, batch.flat(), batch.to_pandas(), batch.to_pandas().convert_dtypes(), [sample] * 2):
+        writer.write_array(table[:0])
+        writer.write_array(table)
+        assert reader.take() == [sample] * 2
+    with pytest.raises(TypeError, match="got Batch"):
+        writer.write_array(batch)
+
+
+def test_missing_values_of_pandas_are_absent_fields(desk):
+    @apus.struct
+    class Fill:
+        id: int | None
+        size: int | None
+        note: str | None
+
+    writer, reader = connect((desk, desk), Fill)
+    ids = pandas.array([2**60 + 1, None], "Int64")
+    writer.write_array(pandas.DataFrame({"id": ids, "size": [None, 5], "note": ["a", np.nan]}))
+    assert reader.take() == [Fill(2**60 + 1, None, "a"), Fill(None, 5, None)]
+
+
+def test_the_labels_of_pandas_do_not_reorder_a_field():
+    sent = Scan(pixels=pandas.Series([3, 1, 2]).sort_values(), matrix=pandas.DataFrame([[1, 2], [3, 4]]))
+    got = apus.deserialize(Scan, apus.serialize(sent))
+    assert (got.pixels.tolist(), got.matrix.tolist()) == ([1, 2, 3], [[1, 2], [3, 4]])
+
+
+def test_masked_values_are_refused(desk):
+    with pytest.raises(ValueError, match="Scan.pixels: .* masked"):
+        apus.serialize(Scan(pixels=np.ma.masked_equal([1, 2], 2)))
+    with pytest.raises(ValueError, match="masked"):
+        desk.writer("T", Point).write_array(np.ma.masked_all(1, apus.dtype(Point)))
+
+
+def test_numbers_of_numpy_are_qos_values(desk):
+    reader = desk.reader("T", Point, history=np.int64(2), lifespan=np.float32(PATIENCE))
+    desk.writer("T", Point).write_array([Point(x, 0) for x in range(3)])
+    assert [point.x for point in reader.take()] == [1, 2]
+
+
+def test_samples_of_loaded_types_reach_another_process(pair):
+    pair[0].writer("T", Book)
+    samples = [pair[1].find_type("T", PATIENCE)(), apus.load_msg(ROOT / "tests/ros/share/demo/msg/Everything.msg")()]
+    echo = "import pickle, sys; pickle.dump(pickle.load(sys.stdin.buffer), sys.stdout.buffer)"
+    assert pickle.loads(subprocess.check_output([sys.executable, "-c", echo], input=pickle.dumps(samples))) == samples
