@@ -75,6 +75,41 @@ def runbook():
         expect("is revoked" in shell(world, "apus keys renew keys a", 3), "the old CA's revocation is forgotten")
 
 
+@case("security/stolen-key")
+def stolen_key():
+    """`revoke --earlier` excludes the old key and not the new one. No revoked key gets another certificate."""
+    with World() as world:
+        store = Keystore(world)
+        shell(world, "cp -rL $A stolen; apus keys request stolen > old.csr; apus keys renew keys a")
+        expect("keeps access" in shell(world, "apus keys revoke keys b --earlier", 3), "nothing was revoked")
+        giver = stream(store.use("b"))
+        await_more(reader(world, "-s", f"security.enclave={world.directory}/stolen"))
+        shell(world, "rm $A/key.pem; apus keys request $A > new.csr; apus keys renew keys a --request new.csr")
+        shell(world, "apus keys revoke keys a --earlier; apus keys renew keys a")
+        giver.wait_error("CN=/a: certificate revoked")
+        await_more(reader(store.use("a")))
+        for script in ("apus keys renew keys a --request old.csr",
+                       "apus keys revoke keys a; apus keys create keys c --request new.csr",
+                       "rm $A/cert.pem; apus keys create keys a"):
+            expect("is revoked; delete its key.pem" in shell(world, script, 3), script)
+        expect("key.p11" in shell(world, "mkdir token; touch token/key.p11; apus keys request token", 3), "a URI")
+
+
+@case("security/renewal-keeps-edits")
+def renewal_keeps_edits():
+    with World() as world:
+        store = Keystore(world)
+        path, comment = store.path / "enclaves/a/permissions.xml", "<!-- was <not_after>2001-01-01T00:00:00 -->"
+        text = path.read_text().replace("<not_after>", comment + "<not_after >")
+        path.write_text(text, "utf-16")
+        expect("UTF-8" in shell(world, "apus keys renew keys a", 3), "the remedy is not named")
+        equal(path.read_text("utf-16"), text, "the refused file")
+        path.write_text(text)
+        listed = shell(world, "apus keys renew keys a --days 55; apus keys list keys a")
+        expect(comment in path.read_text(), "the comment has changed")
+        expect(re.search(r" 5[45] days .*permissions.p7s", listed) and "expired" not in listed, listed)
+
+
 @case("security/chains-and-lists")
 def chains():
     with World() as world:

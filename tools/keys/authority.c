@@ -230,3 +230,16 @@ char *read_document(const char *path, X509 *signer)
 	ERR_clear_error();
 	return text;
 }
+
+const char *next_end_date(const char *xml)
+{
+	while (xml && (xml = strchr(xml, '<'))) {
+		int tag_bytes = 0;
+
+		(void)sscanf(xml, "<not_after >%n", &tag_bytes);
+		if (tag_bytes)
+			return xml + tag_bytes;
+		xml = strncmp(xml, "<!--", 4) == 0 ? strstr(xml, "-->") : xml + 1;
+	}
+	return NULL;
+}

@@ -43,6 +43,8 @@ void sign_document(const char *xml_path, const char *signed_path);
 /** Returns a signed document's text, from malloc(). NULL if it is damaged, or if `signer` is given
  *  and has not signed it. */
 char *read_document(const char *path, X509 *signer);
+/** Returns the place behind the next <not_after> that is outside a comment, or NULL. */
+const char *next_end_date(const char *xml);
 
 /* ---- revocation.c ---- */
 
@@ -53,6 +55,8 @@ bool revoke_enclave(const char *folder, bool keeps_present);
 bool retire_previous_list(void);
 /** True if the keystore's list, or the list beside the file, has a certificate of that file. */
 bool is_revoked(X509 *certificate, const char *path);
+/** True if this keystore has revoked the holder of a key, under any name. */
+bool is_revoked_key(const EVP_PKEY *key);
 
 /* ---- rotation.c and list.c ---- */
 

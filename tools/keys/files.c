@@ -43,6 +43,8 @@ char *load_text(const char *path)
 	errno = ENODATA;
 	if (getdelim(&text, &(size_t){0}, '\0', file) < 0)
 		give_up("read", path);
+	if (!feof(file))
+		exit(complain_failed("%s has a NUL byte; save it as UTF-8", path));
 	fclose(file);
 	return text;
 }

@@ -15,7 +15,6 @@
 
 #define NAME_BYTES_MAX 63 /* a common name has 64, with the leading slash */
 #define DATE_FORMAT    "%Y-%m-%dT%H:%M:%S"
-#define END_TAG        "<not_after>"
 #define DOMAINS        "<domains><id_range><min>0</min><max>230</max></id_range></domains>"
 
 static const char governance[] =
@@ -130,12 +129,17 @@ static void sign_permissions(const char *folder)
 		      path_in(folder, "permissions.p7s").text);
 }
 
-/* A copy of the enclave would put a stale key.pem over the host's own. */
-static void refuse_other_key(const char *folder, const EVP_PKEY *requested)
+static void check_key(const char *folder, const EVP_PKEY *requested)
 {
-	EVP_PKEY *key = requested ? try_key(path_in(folder, "key.pem").text) : NULL;
+	EVP_PKEY *key = try_key(path_in(folder, "key.pem").text);
 
-	if (key && EVP_PKEY_eq(key, requested) != 1)
+	/* Certificates are public, so a new one would readmit whoever has the revoked key. */
+	if ((requested || key) && is_revoked_key(requested ? requested : key))
+		exit(complain_failed(
+			"the key for %s is revoked; delete its key.pem and make a new request",
+			folder));
+	/* A copy of the enclave would put a stale key.pem over the host's own. */
+	if (key && requested && EVP_PKEY_eq(key, requested) != 1)
 		exit(complain_failed("%s/key.pem is not the key of the request; delete it first",
 				     folder));
 	EVP_PKEY_free(key);
@@ -152,7 +156,7 @@ static void create_enclave(const struct keys_options *o, const char *folder, EVP
 	if (exists(path_in(folder, "cert.pem").text))
 		exit(complain_failed("%s exists; renew it, or edit its permissions.xml and sign it",
 				     folder));
-	refuse_other_key(folder, requested);
+	check_key(folder, requested);
 	make_folders(folder, 0755);
 	if (!link_into(folder, role_files[FOR_IDENTITY].certificates) ||
 	    !link_into(folder, role_files[FOR_PERMISSIONS].certificates) ||
@@ -163,7 +167,7 @@ static void create_enclave(const struct keys_options *o, const char *folder, EVP
 		"  <subject_name>CN=%s</subject_name>\n  <validity><not_before>",
 		name, name);
 	print_date(d.file, time(NULL) - DAY_SECONDS);
-	fputs("</not_before>" END_TAG, d.file);
+	fputs("</not_before><not_after>", d.file);
 	print_date(d.file, end);
 	fputs("</not_after></validity>\n  <allow_rule>\n    " DOMAINS "\n", d.file);
 	print_topics(d.file, "publish", is_limited ? &o->publish : &all);
@@ -187,24 +191,25 @@ static void renew_enclave(const struct keys_options *o, const char *folder, EVP_
 	const struct path cert = path_in(folder, "cert.pem"),
 			  earlier = path_in(folder, "earlier.pem");
 	const time_t end = time(NULL) + o->days * DAY_SECONDS;
-	char *text, *rest, *tag;
+	const char *rest, *date;
+	char *text;
 	X509 *present = load_certificate(cert.text);
 	EVP_PKEY *key;
 	struct draft d;
 
-	refuse_other_key(folder, requested);
 	if (is_revoked(present, cert.text))
 		exit(complain_failed("%s is revoked; delete it and create it with a new key",
 				     folder));
 	X509_free(present);
+	check_key(folder, requested);
 	begin_draft(&d);
 	for (int i = !exists(earlier.text); i < 2; i++, free(text))
 		fputs(text = load_text(i ? cert.text : earlier.text), d.file);
 	store_draft(&d, folder, "earlier.pem");
 	text = load_text(path_in(folder, "permissions.xml").text);
 	begin_draft(&d);
-	for (rest = text; (tag = strstr(rest, END_TAG)); rest = strchrnul(tag + 1, '<')) {
-		fprintf(d.file, "%.*s" END_TAG, (int)(tag - rest), rest);
+	for (rest = text; (date = next_end_date(rest)); rest = strchrnul(date, '<')) {
+		fprintf(d.file, "%.*s", (int)(date - rest), rest);
 		print_date(d.file, end);
 	}
 	fputs(rest, d.file);
@@ -260,6 +265,9 @@ static bool apply_to_keystore(const struct keys_options *o, enum action action, 
 	case ADD_CA: return add_ca(o->rsa);
 	case DROP_CA: return drop_ca();
 	case REQUEST:
+		if (exists("key.p11") && !exists("key.pem"))
+			exit(complain_failed(
+				"the key is behind key.p11; make the request with `openssl req`"));
 		if (!exists("key.pem"))
 			create_key("key.pem", o->rsa);
 		print_request("key.pem");

@@ -6,7 +6,6 @@
 #include <ftw.h>
 #include <string.h>
 
-#define END_TAG     "<not_after>"
 #define DATE_FORMAT "%Y-%m-%dT%H:%M:%S"
 
 static void print_end(const char *path, time_t end, bool is_listed)
@@ -61,9 +60,9 @@ static void list_grants(const char *path)
 
 	if (!text)
 		complain("%s is no signed document", path);
-	for (const char *tag = text; tag && (tag = strstr(tag, END_TAG)); tag++) {
+	for (const char *at = text; at && (at = next_end_date(at));) {
 		struct tm date = {0}, zone = {0};
-		const char *rest = strptime(tag, END_TAG " " DATE_FORMAT, &date);
+		const char *rest = strptime(at, " " DATE_FORMAT, &date);
 
 		if (!rest)
 			continue;

@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 
 #define RETIRED_FILE "private/retired_crl.pem"
+/* A certificate for each revoked key. The lists have only serial numbers. */
+#define KEYS_FILE "public/revoked.pem"
 
 /* The present identity CA, and the previous one during a replacement. */
 struct issuers {
@@ -174,18 +176,60 @@ static bool is_trusted(const char *folder, X509 *c)
 	return is_found;
 }
 
+static bool has_key(const X509 *c, const EVP_PKEY *key)
+{
+	const bool has = EVP_PKEY_eq(X509_get0_pubkey(c), key) == 1;
+
+	ERR_clear_error();
+	return has;
+}
+
+bool is_revoked_key(const EVP_PKEY *key)
+{
+	STACK_OF(X509) *all = exists(KEYS_FILE) ? load_certificates(KEYS_FILE) : NULL;
+	bool is_found = false;
+
+	for (int i = 0; i < sk_X509_num(all); i++)
+		is_found |= has_key(sk_X509_value(all, i), key);
+	sk_X509_pop_free(all, X509_free);
+	return is_found;
+}
+
+static void remember_key(const X509 *c)
+{
+	char *known;
+	BIO *out;
+
+	if (is_revoked_key(X509_get0_pubkey(c)))
+		return;
+	known = exists(KEYS_FILE) ? load_text(KEYS_FILE) : NULL;
+	out = BIO_new(BIO_s_mem());
+	if (!out || (known && BIO_puts(out, known) <= 0) || !PEM_write_bio_X509(out, c))
+		give_up("extend", KEYS_FILE);
+	free(known);
+	store(KEYS_FILE, out, 0644);
+}
+
 static bool add_enclave(struct issuers *all, const char *folder, bool keeps_present)
 {
 	const struct path path = path_in(folder, "earlier.pem");
 	X509 *present = load_certificate(path_in(folder, "cert.pem").text);
 	STACK_OF(X509) *earlier = exists(path.text) ? load_certificates(path.text) : NULL;
 	bool ok = keeps_present || add_certificate(all, present);
+	bool excludes_key = !keeps_present;
 
+	if (!keeps_present)
+		remember_key(present);
 	for (int i = 0; i < sk_X509_num(earlier); i++) {
 		X509 *c = sk_X509_value(earlier, i);
 
-		if (X509_subject_name_cmp(c, present) == 0 && X509_cmp(c, present) != 0)
-			ok &= add_certificate(all, c) || !is_trusted(folder, c);
+		if (X509_subject_name_cmp(c, present) != 0 || X509_cmp(c, present) == 0)
+			continue;
+		ok &= add_certificate(all, c) || !is_trusted(folder, c);
+		if (!has_key(c, X509_get0_pubkey(present))) {
+			remember_key(c);
+			excludes_key = true;
+		}
 	}
 	sk_X509_pop_free(earlier, X509_free);
 	X509_free(present);
@@ -193,7 +237,11 @@ static bool add_enclave(struct issuers *all, const char *folder, bool keeps_pres
 		complain_failed(
 			"%s is not revoked: another CA has issued a certificate of it; revoke it there, and add that CA's list to " CRL_FILE,
 			folder);
-	return ok;
+	if (!excludes_key)
+		complain_failed(
+			"%s has never changed its key, so whoever has that key keeps access; renew it with --request first",
+			folder);
+	return ok && excludes_key;
 }
 
 bool revoke_enclave(const char *folder, bool keeps_present)
