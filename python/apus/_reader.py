@@ -108,7 +108,8 @@ class Reader(Endpoint[T]):
 
         A list of structs of numbers is a record array. The payload stays lent until its last view is deleted.
         """
-        sample: Any = self._take(functools.partial(_native.take_loan, self._handle), timeout, lambda got: got is not None)
+        sample: Any = self._take(functools.partial(_native.take_loan, self._handle), timeout,
+                                 lambda got: got is not None)
         if sample is None:
             raise Timeout(f'reader "{self.topic}": no sample came within {timeout} s')
         yield sample
