@@ -329,7 +329,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 
 	/* The reliable protocol. */
 	DURATION("heartbeat.period", "100ms", "1ms…1h", MS, 3600 * SEC, heartbeat_period_ns,
-		 "Time between HEARTBEATs while a writer has unacknowledged samples."),
+		 "Time between heartbeats while a writer has unacknowledged samples."),
 	DURATION("demote.after", "3s", "10ms…inf", 10 * MS, APUS_INFINITE_NS, demote_ns,
 		 "A reliable reader that has not answered for this long is unresponsive. Only "
 		 "if this is set do KEEP_ALL writers drop its samples to make room."),
@@ -340,7 +340,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 		 "Longest time that deleting a writer, or its participant, waits for "
 		 "acknowledgements."),
 	DURATION("ack.delay", "0ns", "0ns…1s", 0, SEC, ack_delay_ns,
-		 "Time that a reader waits before it answers a HEARTBEAT, so that ACKNACKs "
+		 "Time that a reader waits before it answers a heartbeat, so that answers "
 		 "merge. Loss reports to Apus writers do not wait."),
 	DURATION("nack.delay", "0ns", "0ns…1s", 0, SEC, nack_delay_ns,
 		 "No effect: a writer repairs at once, and never repeats what is in flight."),
@@ -360,8 +360,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Let samples share datagrams while they are written faster than they can be sent one by one. "
 	       "off sends each write at once."),
 	SWITCH("send.batch_submessage", "on", batch_submessage,
-	       "Send a run of small samples to Apus peers in one vendor submessage. With off, this "
-	       "participant sends standard DATA, and its peers send it the same."),
+	       "Send a run of small samples to Apus peers under one shared header. With off, this "
+	       "participant sends standard RTPS, and its peers send it the same."),
 	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
 	       "Bytes of a large sample sent to best-effort readers every 2 ms. Lower it "
 	       "if their socket buffers overflow. The next write flushes the rest."),

@@ -30,6 +30,7 @@ SECTIONS = {
     "announce.period": "Announcements",
     "transport.ipv6": "Transport",
     "dpdk.port": "DPDK",
+    "security.enclave": "Security",
     "worker.name": "I/O daemon",
     "worker.count": "Threads",
     "shm": "Shared memory",
