@@ -169,6 +169,7 @@ struct apus_dp_worker {
 
 	struct apus_dp_registry readers, writers; /* under the turn */
 	const struct apus_dp_upcalls *upcalls;
+	_Atomic bool has_group_news;   /* a reader's group mode has changed; control clears it */
 	struct apus_dp_merger *merger; /* flow/mirror.h; NULL with one path */
 
 	/* Matched writers by GUID, chained through their states; several readers may match one writer. */

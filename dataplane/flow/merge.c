@@ -103,6 +103,7 @@ static bool hold(struct apus_dp_merger *m, struct apus_dp_received_flow *f,
 		return false;
 	*h = (struct apus_dp_held_copy){f,        *link,  apus_mono_add(now, m->hold_ns),
 					rx->from, number, rx->length - APUS_WIRE_COPY_BYTES};
+	h->from.marks = rx->socket_idx ? APUS_DP_VIA_GROUP : 0;
 	memcpy(h->bytes, rx->bytes + APUS_WIRE_COPY_BYTES, h->length);
 	memcpy(h->bytes, rx->bytes, APUS_WIRE_HEADER_BYTES);
 	*link = h;

@@ -171,6 +171,9 @@ struct apus_dp_reader_state {
 	uint8_t liveliness;               /* enum apus_liveliness of the writer */
 	bool filter_trusted, xtypes_keys; /* see apus_dp_writer_match */
 	uint8_t dialect;                  /* likewise */
+	uint8_t group_mode;               /* enum apus_wire_group_mode */
+	bool is_group_probed;             /* the writer has shown that it may use the group */
+	uint32_t ignored_bytes;           /* of the writer's multicast */
 	bool mark;                        /* new: its first ACKNACK is due */
 
 	/* Coherent sets. */

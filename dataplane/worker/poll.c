@@ -12,6 +12,7 @@
 #include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/writer.h"
 #include "wire/rtps/next.h"
+#include "wire/rtps/group_probe.h"
 
 #define RX_BURST_SHORT 3
 /* About so many bytes are taken from the queue at once: what the first level of a core's own cache and a part of
@@ -25,6 +26,7 @@
 struct context {
 	struct apus_dp_worker *worker;
 	const struct apus_wire_receiver *receiver;
+	const struct apus_wire_submessage *submessage;
 	struct apus_dp_origin origin; /* datagram_bytes: those not yet credited to a participant */
 	struct apus_mono now;
 	/* The datagrams of the burst behind this one; NULL: this one does not come from the queue. */
@@ -88,12 +90,31 @@ static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
 	       s->reader->config.sink || !apus_wire_peer_is_apus(&s->peer);
 }
 
-/* The next state, from `s` on, of a reader that this submessage is for. */
-static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
-next_for(struct apus_dp_reader_state *s, const struct apus_guid *writer, struct apus_eid reader)
+/* A reader with a stream of its own only counts what its writer multicasts. */
+static APUS_NOINLINE bool ignores(const struct context *c, struct apus_dp_reader_state *s)
 {
-	for (; (s = next_of(s, writer)); s = s->chain_next)
-		if (reader.value ? s->reader->eid.value == reader.value : hears_unnamed(s))
+	const struct apus_wire_submessage *m = c->submessage;
+
+	if (c->origin.is_unicast || m->id == APUS_WIRE_PROBE)
+		return false;
+	if (m->id == APUS_WIRE_DATA)
+		s->ignored_bytes += m->data.payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+	else if (m->id == APUS_WIRE_DATA_FRAG)
+		s->ignored_bytes += (c->run_count + 1) *
+				    (m->data_frag.payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
+	else if (m->id == APUS_WIRE_BATCH) /* a sample has 4 bytes more there than in a DATA */
+		s->ignored_bytes += m->batch.head.payload_bytes +
+				    m->batch.count * (APUS_WIRE_OVERHEAD_BYTES - 4);
+	return true;
+}
+
+/* The next state, from `s` on, of a reader that this submessage of c->writer is for. */
+static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
+next_for(struct apus_dp_reader_state *s, const struct context *c, struct apus_eid reader)
+{
+	for (; (s = next_of(s, &c->writer)); s = s->chain_next)
+		if ((reader.value ? s->reader->eid.value == reader.value : hears_unnamed(s)) &&
+		    !(APUS_UNLIKELY(s->group_mode) && ignores(c, s)))
 			return s;
 	return NULL;
 }
@@ -109,7 +130,7 @@ static void find_writer(struct context *c, struct apus_eid writer)
 		next_of(w->by_writer[apus_guid_hash(&c->writer) & w->by_writer_mask], &c->writer);
 }
 
-/* The first state of a reader that a submessage of `writer` is for; next_for(…, &c->writer, …) goes on. */
+/* The first state of a reader that a submessage of `writer` is for; next_for(…, c, …) goes on. */
 static inline struct apus_dp_reader_state *first_for(struct context *c, struct apus_eid writer,
 						     struct apus_eid reader)
 {
@@ -117,7 +138,7 @@ static inline struct apus_dp_reader_state *first_for(struct context *c, struct a
 
 	if (c->writer_eid.value != writer.value || writer.value == 0)
 		find_writer(c, writer);
-	s = next_for(c->found, &c->writer, reader);
+	s = next_for(c->found, c, reader);
 	if (s)
 		note_evidence(c, false);
 	else
@@ -159,7 +180,7 @@ static void on_data(struct context *c, const struct apus_wire_data *data)
 			return;
 	}
 	for (s = first_for(c, data->writer, data->reader); s;
-	     s = next_for(s->chain_next, &c->writer, data->reader))
+	     s = next_for(s->chain_next, c, data->reader))
 		apus_dp_reader_data(s, data, &c->origin, c->now);
 }
 
@@ -169,7 +190,7 @@ static void on_batch(struct context *c, const struct apus_wire_batch *batch)
 
 	apus_counter_add(&c->worker->counters.rx_submessages, batch->count - 1);
 	for (struct apus_dp_reader_state *s = first_for(c, head->writer, head->reader); s;
-	     s = next_for(s->chain_next, &c->writer, head->reader))
+	     s = next_for(s->chain_next, c, head->reader))
 		apus_dp_reader_batch(s, batch, &c->origin, c->now);
 }
 
@@ -186,7 +207,8 @@ static void on_data_frag(struct context *c, const struct apus_wire_message *mess
 	for (; s && count <= c->rest_count; count++) {
 		const struct apus_dp_rx *rx = &c->rest[count - 1];
 
-		if (rx->truncated || !apus_dp_addr_equal(&rx->from, c->origin.from) ||
+		if (rx->truncated || (rx->socket_idx == 0) != c->origin.is_unicast ||
+		    !apus_dp_addr_equal(&rx->from, c->origin.from) ||
 		    !apus_wire_frag_is_continued(message, m, count, rx->bytes, rx->length))
 			break;
 		payloads[count] = rx->bytes + (frag->payload - message->bytes);
@@ -200,7 +222,7 @@ static void on_data_frag(struct context *c, const struct apus_wire_message *mess
 		(frag->first - 1 + (uint64_t)count * frag->count) * frag->fragment_bytes <
 			frag->sample_bytes;
 	apus_counter_add(&c->worker->counters.rx_submessages, c->run_count);
-	for (; s; s = next_for(s->chain_next, &c->writer, frag->reader))
+	for (; s; s = next_for(s->chain_next, c, frag->reader))
 		apus_dp_reader_frags(s, frag, payloads, count, &c->origin, c->now);
 }
 
@@ -221,10 +243,12 @@ static void on_heartbeat(struct context *c, const struct apus_wire_heartbeat *hb
 	struct apus_dp_reader_state *s;
 
 	s = config->regressed ? first_for(c, hb->writer, hb->reader) : NULL;
-	if (s && hb->last >= 0 && hb->last + 1 < s->window.next)
+	/* A writer that has restarted may soon have its old numbers, but counts its HEARTBEATs anew. */
+	if (s && hb->last >= 0 &&
+	    (hb->last + 1 < s->window.next || (int64_t)hb->count < s->window.heartbeat_count.last))
 		config->regressed(config->control_user, &c->receiver->source, c->now);
 	for (s = first_for(c, hb->writer, hb->reader); s;
-	     s = next_for(s->chain_next, &c->writer, hb->reader))
+	     s = next_for(s->chain_next, c, hb->reader))
 		apus_dp_reader_heartbeat(s, hb, c->now);
 }
 
@@ -233,7 +257,7 @@ static void on_gap(struct context *c, const struct apus_wire_gap *gap)
 	struct apus_dp_reader_state *s;
 
 	for (s = first_for(c, gap->writer, gap->reader); s;
-	     s = next_for(s->chain_next, &c->writer, gap->reader))
+	     s = next_for(s->chain_next, c, gap->reader))
 		apus_dp_reader_gap(s, gap, c->now);
 }
 
@@ -242,8 +266,29 @@ static void on_ping(struct context *c, const struct apus_wire_ping *ping)
 	struct apus_dp_reader_state *s;
 
 	for (s = first_for(c, ping->writer, ping->reader); s;
-	     s = next_for(s->chain_next, &c->writer, ping->reader))
+	     s = next_for(s->chain_next, c, ping->reader))
 		apus_dp_reader_ping(s, ping, c->now);
+}
+
+/* Follows a writer's probe, and returns the token of the echo. */
+static uint64_t follow_probe(struct apus_dp_worker *w, struct apus_dp_reader_state *s,
+			     uint64_t token)
+{
+	struct apus_wire_group_probe probe = apus_wire_group_probe_of(token);
+
+	if (!(s->peer.features & APUS_WIRE_FEATURE_GROUP_MODES))
+		return token;
+	if (!probe.is_multicast && (probe.mode != s->group_mode || !s->is_group_probed)) {
+		s->group_mode = probe.mode;
+		/* Relaxed: apus_ctl_membership_poll() reads the modes under the worker lock. */
+		atomic_store_explicit(&w->has_group_news, true, memory_order_relaxed);
+		if (w->config.backstop)
+			apus_dp_worker_wake(w->config.backstop);
+	}
+	s->is_group_probed = true;
+	probe.mode = s->group_mode;
+	probe.ignored_bytes = s->ignored_bytes;
+	return apus_wire_group_token(probe);
 }
 
 static void on_probe(struct context *c, const struct apus_wire_probe *probe)
@@ -259,10 +304,11 @@ static void on_probe(struct context *c, const struct apus_wire_probe *probe)
 		s = first_for(c, probe->writer, probe->reader);
 	else if (w)
 		apus_dp_writer_echo(w, &reader, probe->token, c->now);
-	for (; s && s->addr.family; s = next_for(s->chain_next, &c->writer, probe->reader))
+	for (; s && s->addr.family; s = next_for(s->chain_next, c, probe->reader))
 		(void)apus_wire_probe(
 			apus_dp_out_at(&c->worker->out, &s->addr, NULL, APUS_WIRE_PROBE_BYTES),
-			&(struct apus_wire_probe){s->reader->eid, s->eid, probe->token, true});
+			&(struct apus_wire_probe){s->reader->eid, s->eid,
+						  follow_probe(c->worker, s, probe->token), true});
 }
 
 /* True if the merger keeps or drops the datagram. What it delivers later does not return to it. */
@@ -270,8 +316,10 @@ static APUS_NOINLINE bool is_merged(const struct context *c,
 				    const struct apus_wire_message *message,
 				    const struct apus_wire_submessage *m)
 {
-	const struct apus_dp_rx rx = {
-		.bytes = message->bytes, .length = message->length, .from = *c->origin.from};
+	const struct apus_dp_rx rx = {.bytes = message->bytes,
+				      .length = message->length,
+				      .socket_idx = !c->origin.is_unicast,
+				      .from = *c->origin.from};
 
 	return c->worker->merger && c->rest && m->offset == APUS_WIRE_HEADER_BYTES &&
 	       apus_dp_merge(c->worker->merger, &rx, &m->copy, c->now);
@@ -378,6 +426,7 @@ static uint32_t interpret(struct apus_dp_worker *worker, const struct apus_dp_rx
 	struct apus_wire_submessage sub;
 	struct context c = {.worker = worker,
 			    .receiver = &m.receiver,
+			    .submessage = &sub,
 			    .origin = {.from = &rx->from,
 				       .datagram_bytes = rx->length,
 				       .is_unicast = rx->socket_idx == 0},
@@ -420,6 +469,8 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 
 	if (from)
 		rx.from = *from;
+	rx.socket_idx = rx.from.marks == APUS_DP_VIA_GROUP;
+	rx.from.marks = 0;
 	interpret(worker, &rx, NULL, 0, now);
 }
 

@@ -144,6 +144,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (s->is_unrouted && !m->is_unrouted)
 		begin_route(w, s, m);
 	s->is_unrouted = m->is_unrouted;
+	s->reach.is_off_link = m->is_off_link;
 	s->never_blocks = m->never_blocks;
 	s->is_recorder = m->is_recorder;
 	s->store_id = m->store_id;

@@ -75,36 +75,72 @@ static void clear_table(struct apus_dp_writer *w)
 	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
 }
 
-/* Finds the groups that reach more than one address at the same time: `group_pays` of the first member of
- * each. Then the table has these. Returns false if there are none. */
+/* What the readers of one group have among them. */
+enum { HAS_TWO_ADDRESSES = 1, HAS_LISTENER_ON_LINK = 2, HAS_FLOODED = 4 };
+
+/* Gives each served reader the census of its group: of the members, or of all who could be. */
+static void take_census(struct apus_dp_writer *w, bool of_members)
+{
+	clear_table(w);
+	for (int pass = 0; pass < 3; pass++) {
+		for (uint32_t i = 0; i < w->match_count; i++) {
+			struct apus_dp_writer_state *s = &w->states[w->order[i]], *first;
+			const bool counts = !of_members || s->reach.place == APUS_DP_MEMBER;
+			uint32_t *place;
+
+			if (pass == 0)
+				s->reach.census = 0;
+			if (!s->multicast.family || !is_served(s))
+				continue;
+			place = find_addr(w, &s->multicast, group_of_state);
+			if (*place == 0 && counts)
+				*place = w->order[i] + 1;
+			if (*place == 0 || pass == 0)
+				continue;
+			first = &w->states[*place - 1];
+			if (counts && !apus_dp_addr_equal(&first->addr, &s->addr))
+				first->reach.census |= HAS_TWO_ADDRESSES;
+			if (counts && !s->reach.is_off_link)
+				first->reach.census |= HAS_LISTENER_ON_LINK;
+			if (of_members && s->reach.flood >= APUS_DP_FLOOD_TESTED)
+				first->reach.census |= HAS_FLOODED;
+			s->reach.census = first->reach.census;
+		}
+	}
+}
+
+static bool is_worthwhile(const struct apus_dp_writer_state *s)
+{
+	return s->reach.census == (HAS_TWO_ADDRESSES | HAS_LISTENER_ON_LINK);
+}
+
+/* Sets `group_pays`, and leaves the census of the members. Returns false if no reader has a group. */
 static bool find_groups(struct apus_dp_writer *w)
 {
 	bool any = false;
 
 	for (uint32_t i = 0; i < w->match_count; i++) {
+		w->states[w->order[i]].group_pays = false;
+		any |= w->states[w->order[i]].multicast.family != 0;
+	}
+	if (!any)
+		return false;
+	take_census(w, false);
+	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		uint32_t *place;
+		const bool echoes = s->peer.features & APUS_WIRE_FEATURE_PROBES;
 
-		s->group_pays = false;
-		if (!s->multicast.family || !is_served(s))
+		s->group_pays = is_worthwhile(s);
+		if (!s->group_pays || s->reach.place != APUS_DP_NEW)
 			continue;
-		if (!any)
-			clear_table(w);
-		any = true;
-		place = find_addr(w, &s->multicast, group_of_state);
-		if (*place == 0)
-			*place = w->order[i] + 1;
-		else if (!apus_dp_addr_equal(&w->states[*place - 1].addr, &s->addr))
-			w->states[*place - 1].group_pays = true;
+		/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo. */
+		s->reach.place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
+		s->reach.is_silent = true;
+		if (echoes)
+			apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 	}
-	for (uint32_t i = 0; any && i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->multicast.family && is_served(s))
-			s->group_pays = w->states[*find_addr(w, &s->multicast, group_of_state) - 1]
-						.group_pays;
-	}
-	return any;
+	take_census(w, true);
+	return true;
 }
 
 static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
@@ -126,15 +162,9 @@ static void close_groups(struct apus_dp_writer *w)
 	}
 }
 
-/* Nothing repairs the losses of a best-effort reader, so it gets multicast only after an echo. */
-static bool takes_multicast(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+static bool takes_multicast(const struct apus_dp_writer_state *s)
 {
-	if (s->group_pays && !s->reach.is_known && s->peer.features & APUS_WIRE_FEATURE_PROBES) {
-		s->reach.is_known = s->reach.is_silent = true;
-		s->reach.is_unreached = !s->reliable;
-		apus_dp_writer_check_reach(w, (struct apus_mono){0});
-	}
-	return s->group_pays && !s->reach.is_unreached;
+	return s->group_pays && s->reach.place == APUS_DP_MEMBER && is_worthwhile(s);
 }
 
 /* A GAP for the whole group is true only for the readers that the group serves. */
@@ -192,6 +222,9 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
+	if (s->group_pays && s->reach.place == APUS_DP_TRIAL && s->reach.trial.stream &&
+	    !is_worthwhile(s))
+		d->target.trial = &s->multicast;
 	d->filtered &= s->predicate || w->config.directed;
 	d->reliable |= s->reliable;
 	if (!s->reliable)
@@ -245,7 +278,7 @@ static void derive_network(struct apus_dp_writer *w)
 
 		s->destination = UINT32_MAX;
 		if (is_served(s))
-			add_to_address(w, s, takes_multicast(w, s) ? &s->multicast : &s->addr);
+			add_to_address(w, s, takes_multicast(s) ? &s->multicast : &s->addr);
 	}
 	w->network_count = w->destination_count;
 	group_by_destination(w);

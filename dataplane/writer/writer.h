@@ -32,6 +32,7 @@
 #include "dataplane/core/watch.h"
 #include "dataplane/core/wheel.h"
 #include "dataplane/writer/stall.h"
+#include "dataplane/writer/send/reach.h"
 #include "wire/rtps/message.h"
 
 struct apus_dp_worker;
@@ -144,16 +145,6 @@ struct apus_dp_writer_tallies {
 	int64_t passed;       /* the count in its latest tally */
 	apus_seq first;       /* the match's first number; 0: some samples took another route */
 	struct apus_mono first_sent; /* when its first sample left */
-};
-
-/** Whether multicast reaches a reader; see send/reach.c. */
-struct apus_dp_reach {
-	apus_seq confirmed; /* at the last round */
-	uint32_t repairs;   /* since then */
-	uint8_t misses;
-	bool is_silent,
-		is_asked; /* in this round: no echo of the group's probe; probed by unicast */
-	bool is_known, is_unreached, has_warned;
 };
 
 /** The rules of feedback for a reader, and for a stream. A stream has the lowest of its readers. */
@@ -274,8 +265,9 @@ struct apus_dp_writer_state {
 /** The receivers of a DATA or DATA_FRAG, and the form that they need. */
 struct apus_dp_writer_target {
 	const struct apus_dp_addr *to;
-	const struct apus_prefix *dest; /* NULL: all participants at the address */
-	const uint32_t *states;         /* readers whose filter results the sample carries */
+	const struct apus_prefix *dest;   /* NULL: all participants at the address */
+	const struct apus_dp_addr *trial; /* a group that gets a copy, or NULL; see send/reach.c */
+	const uint32_t *states;           /* readers whose filter results the sample carries */
 	uint32_t state_count;
 	struct apus_eid reader; /* 0: several */
 	uint16_t form;          /* enum apus_wire_form */
@@ -451,7 +443,7 @@ struct apus_dp_writer {
 	struct apus_mono overdue_since;
 	struct apus_dp_timer gap_timer;   /* tells filtered readers of what they reject */
 	struct apus_dp_timer reach_timer; /* send/reach.c */
-	apus_seq reach_seq;               /* `sent` at its last round */
+	struct apus_dp_reach_rounds reach;
 	struct apus_dp_timer tally_timer; /* sends final tallies */
 	struct apus_dp_timer slice_timer; /* continues work in slices */
 	struct apus_dp_timer batch_timer; /* what is held leaves then */
@@ -592,7 +584,7 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 
 /** Handles the echo of a PROBE that went to the reader's group, or to its own address. */
 void apus_dp_writer_echo(struct apus_dp_writer *writer, const struct apus_guid *reader,
-			 bool of_group, struct apus_mono now);
+			 uint64_t token, struct apus_mono now);
 
 /** Handles a NACK_FRAG from `reader`; false if no such reader is matched. */
 bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_guid *reader,

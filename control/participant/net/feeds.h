@@ -14,6 +14,8 @@ int apus_ctl_membership_check(const struct apus_participant *p, char *why, size_
 void apus_ctl_membership_join(struct apus_reader *r, const char *topic);
 /** Leaves r->group, unless another reader of the worker needs it. */
 void apus_ctl_membership_leave(const struct apus_reader *r);
+/** Leaves and joins groups as the writers have asked. Call it after the matches are published. */
+void apus_ctl_membership_poll(struct apus_participant *p);
 
 /* ---- paths.c ---- */
 

@@ -1,19 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A worker is in the multicast group of a topic while it has a reader of that topic. */
+/* A worker is in the multicast group of a topic while it has a reader of that topic. It stays away while
+ * the writers serve all such readers by unicast; see dataplane/writer/send/reach.c. */
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 
 #include "base/log.h"
 #include "control/policy/groups.h"
+#include "dataplane/reader/reader.h"
+#include "wire/rtps/group_probe.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 struct apus_ctl_membership {
 	struct apus_ctl_membership *next;
-	const struct apus_dp_worker *worker;
+	struct apus_dp_worker *worker;
 	struct apus_dp_addr group;
 	uint32_t reader_count;
+	bool is_away;
 };
 
 static const char *group_of(const struct apus_participant *p, const char *topic,
@@ -110,4 +114,55 @@ void apus_ctl_membership_leave(const struct apus_reader *r)
 	apus_dp_worker_end_turn(r->worker);
 	apus_dp_worker_wake(
 		r->worker); /* the exchange with the I/O daemon may have taken a doorbell */
+}
+
+/* Needs the worker's lock. A writer that sets no modes may multicast at any time. */
+static bool may_stay_away(const struct apus_participant *p, const struct apus_ctl_membership *m)
+{
+	bool is_asked = false;
+
+	for (const struct apus_reader *r = p->readers; r; r = r->next) {
+		if (r->worker != m->worker || !apus_dp_addr_equal(&r->group, &m->group))
+			continue;
+		for (uint32_t i = 0; i < r->dp->states_used; i++) {
+			const struct apus_dp_reader_state *s = r->dp->states[i];
+
+			if (!s || !s->match_id || s->local || s->shm)
+				continue;
+			if (s->group_mode == APUS_WIRE_GROUP_LEAVE)
+				is_asked = true;
+			else if (s->is_group_probed ||
+				 !(s->peer.features & APUS_WIRE_FEATURE_GROUP_MODES))
+				return false;
+		}
+	}
+	return is_asked;
+}
+
+void apus_ctl_membership_poll(struct apus_participant *p)
+{
+	const bool has_new_matches = p->net->membership_epoch != p->settled_epoch;
+	bool has_news = false;
+
+	p->net->membership_epoch = p->settled_epoch;
+	for (uint32_t i = 0; p->net->memberships && i < p->worker_count; i++)
+		/* Relaxed: see follow_probe() in dataplane/worker/poll.c. */
+		has_news |= atomic_exchange_explicit(&p->workers[i]->has_group_news, false,
+						     memory_order_relaxed);
+	for (struct apus_ctl_membership *m = p->net->memberships;
+	     m && (has_news || has_new_matches); m = m->next) {
+		const struct apus_dp_group group = {m->group};
+		struct apus_dp_queue *queue = m->worker->config.queue;
+
+		if (!has_news && !m->is_away)
+			continue;
+		apus_dp_worker_take_turn(m->worker);
+		if (m->is_away != may_stay_away(p, m)) {
+			/* After a failed join, the writers find the readers unreached. */
+			m->is_away = m->is_away ? apus_dp_queue_join(queue, &group) != 0
+						: apus_dp_queue_leave(queue, &group) == 0;
+			apus_dp_worker_wake(m->worker);
+		}
+		apus_dp_worker_end_turn(m->worker);
+	}
 }

@@ -33,6 +33,7 @@ struct apus_ctl_net {
 	struct apus_ctl_bundler *bundler;              /* NULL until the first crowd */
 	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
 	struct apus_ctl_membership *memberships;
+	uint64_t membership_epoch;    /* of the matches that they were last checked against */
 	struct apus_ctl_mtu *mtu;     /* NULL: every host gets datagrams of one size */
 	struct apus_ctl_nat *nat;     /* constant while the workers run */
 	struct apus_ctl_paths *paths; /* NULL: samples go by unicast on one path */

@@ -175,12 +175,25 @@ static APUS_ALWAYS_INLINE uint32_t put_next(struct apus_dp_writer *w, uint32_t s
 	return apus_wire_padded(bytes) + APUS_WIRE_OVERHEAD_BYTES;
 }
 
+static APUS_NOINLINE void put_copy(struct apus_dp_writer *w, uint32_t slot,
+				   struct apus_dp_position at, struct apus_dp_position end,
+				   struct apus_dp_writer_target target)
+{
+	target.to = target.trial;
+	while (apus_dp_position_before(at, end))
+		(void)put_next(w, slot, &at, &target, 0);
+}
+
 /* The reader counts the overhead of each submessage, and a narrow path makes more of them. */
 uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
 			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
 {
 	const uint32_t splits = w->worker->out.mtu.split_count;
-	const uint32_t bytes = put_next(w, slot, at, target, budget_bytes);
+	const struct apus_dp_position first = *at;
+	uint32_t bytes = put_next(w, slot, at, target, budget_bytes);
 
-	return bytes + (w->worker->out.mtu.split_count - splits) * APUS_WIRE_OVERHEAD_BYTES;
+	bytes += (w->worker->out.mtu.split_count - splits) * APUS_WIRE_OVERHEAD_BYTES;
+	if (APUS_UNLIKELY(target->trial))
+		put_copy(w, slot, first, *at, *target);
+	return bytes;
 }

@@ -1,99 +1,630 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Finds the readers that multicast does not reach. The plan serves those by unicast.
+ * Decides which readers a multicast group serves. The plan gives the others streams of their own.
  *
- * While it sends, a writer probes each group in rounds. A reader that has not echoed the last round is
- * probed by unicast too. If it echoes only those probes, it is unreached until it echoes the group's
- * again. A reliable reader that knows no probes is unreached for good once it lives on repairs.
+ * A reader leaves when it has fallen behind its group: it echoes none of the group's probes, its loss or
+ * delay is well above that of the best member, or the others wait for it. If the whole group is
+ * congested, its worst member leaves as a scout. A reader that has left ignores the group, and leaves the
+ * IP group too. If it suffers all the same, and recovers while the group rests, the switch floods.
+ *
+ * A reader that only held the others up returns once it has caught up. Any other must pass a trial, in
+ * which its own stream goes on. Without members, the group gets a copy of that stream. Trials back off.
+ *
+ * The scenes `group/...` of tests/sim/paths.txt show each rule.
  */
 #include "base/log.h"
 #include "dataplane/writer/send/sender.h"
+#include "wire/rtps/group_probe.h"
 
-#define SUSPECT_NS (10 * APUS_NS_PER_MS)
+/* Rounds follow each other this fast while a reader misses probes, or changes its mode. */
+#define HURRY_NS   (10 * APUS_NS_PER_MS)
 #define MISSES_MAX 8
+/* Loss counts half of this in each measurement. Delay counts less, because a busy host causes it too. */
+#define STRIKES_MAX 6
+#define HEAVY_LOSS  0.3f
+/* A measurement takes at least this much. */
+#define METER_BYTES  (48 << 10)
+#define METER_NS     (100 * APUS_NS_PER_MS)
+#define PACKET_BYTES 1400
+/* A member may be this much worse than the best one. A standard reader also requests what is only late. */
+#define LOSS_MARGIN          0.04f
+#define STANDARD_LOSS_MARGIN 0.2f
+#define QUEUE_MARGIN         0.03f
+/* A rate must be so many times another to count as higher. */
+#define BETTER 1.3f
+/* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
+#define LEAVE_NS (2100 * APUS_NS_PER_MS)
+/* The length of a trial, of a scout's run, and of the test for a flood. */
+#define TEST_NS APUS_NS_PER_SEC
+/* The wait for a trial doubles with each failure, up to about a minute. */
+#define HOLD_NS        (500 * APUS_NS_PER_MS)
+#define FAILURES_MAX   7
+#define SCOUT_PAUSE_NS (10 * APUS_NS_PER_SEC)
+
+/* What one round knows of all readers. */
+struct survey {
+	struct apus_mono now;
+	struct apus_dp_quality best; /* each figure by itself; loss and queue are of members */
+	struct apus_dp_writer_state *worst; /* of the members that can be scouts */
+	uint32_t trial_count, scout_count, flooded_count;
+	bool is_disbanded; /* scouts fare better one after the other, so all members follow */
+	bool has_moved;
+};
+
+static struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w, uint32_t i)
+{
+	return &w->states[w->order[i]];
+}
+
+static bool has_modes(const struct apus_dp_writer_state *s)
+{
+	return s->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
+}
+
+static bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return s->group_pays && apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
+}
+
+/* The stream of a reader's group, whether the reader is in it or not. NULL: the group rests. */
+static struct apus_dp_stream *group_of(const struct apus_dp_writer *w,
+				       const struct apus_dp_writer_state *s)
+{
+	for (uint32_t i = 0; i < w->network_count; i++)
+		if (apus_dp_addr_equal(&w->destinations[i].addr, &s->multicast))
+			return &w->destinations[i].stream;
+	return NULL;
+}
+
+static bool is_congested(const struct apus_dp_stream *st)
+{
+	return st && st->path->congestion.is_congested;
+}
+
+static bool is_history_full(const struct apus_dp_writer *w)
+{
+	return w->sent - w->min_acked >=
+	       apus_dp_cache_capacity(&w->cache) - apus_dp_cache_capacity(&w->cache) / 4;
+}
+
+/* --- moves ----------------------------------------------------------------------------------- */
+
+static uint8_t mode_for(const struct apus_dp_writer_state *s)
+{
+	if (!has_modes(s) || s->reach.place <= APUS_DP_JOINING)
+		return APUS_WIRE_GROUP_TAKE;
+	return s->reach.place == APUS_DP_TRIAL ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
+}
 
 static void probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, bool to_group)
 {
 	const struct apus_wire_probe probe = {
-		.reader.value = to_group ? 0 : s->eid.value, .writer = w->eid, .token = to_group};
+		.reader.value = to_group ? 0 : s->eid.value,
+		.writer = w->eid,
+		.token = apus_wire_group_token((struct apus_wire_group_probe){
+			to_group, to_group ? 0 : mode_for(s), w->reach.number})};
 
 	(void)apus_wire_probe(apus_dp_out_at(&w->worker->out, to_group ? &s->multicast : &s->addr,
 					     to_group ? NULL : &s->prefix, APUS_WIRE_PROBE_BYTES),
 			      &probe);
 }
 
-static void miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight)
+static void hurry(struct apus_dp_writer *w, struct apus_mono now)
+{
+	w->reach.due.ns = apus_seq_min(w->reach.due.ns, now.ns + HURRY_NS);
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer, w->reach.due);
+}
+
+static void restart_meter(struct apus_dp_meter *m, struct apus_mono began)
+{
+	m->began = began;
+	m->bytes = m->lost_bytes = m->least_ns = 0;
+}
+
+/* The caller derives the plan afterwards. */
+static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		 enum apus_dp_group_place to, struct apus_mono now)
+{
+	struct apus_dp_reach *r = &s->reach;
+
+	if (r->place == APUS_DP_MEMBER) {
+		apus_counter_add(&w->counters.multicast_fallbacks, 1);
+		if (now.ns - r->since.ns > HOLD_NS << FAILURES_MAX)
+			r->failures = 0;
+		/* The limits that a group has learnt from its slowest member go with that member. */
+		if (!w->cache.limits.depth && is_congested(group_of(w, s)))
+			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
+	}
+	r->failures += (to == APUS_DP_APART || to == APUS_DP_BEHIND) && r->failures < FAILURES_MAX;
+	if (to == APUS_DP_JOINING)
+		r->flood = APUS_DP_FLOOD_UNKNOWN;
+	if (to != APUS_DP_MEMBER)
+		r->before = r->now;
+	r->place = (uint8_t)to;
+	r->since = now;
+	r->strikes = r->misses = 0;
+	r->is_asked = r->is_blocking = false;
+	r->trial.stream = 0;
+	restart_meter(&r->meter, (struct apus_mono){0});
+	if (r->mode != mode_for(s)) {
+		probe(w, s, false);
+		hurry(w, now);
+	}
+}
+
+static void warn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s, const char *verb,
+		 const char *remedy)
+{
+	apus_warn_once(&s->reach.has_warned,
+		       "multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT "%s",
+		       APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
+}
+
+/* Returns true if the reader has moved. A reader without modes can only return by an echo. */
+static bool miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
+		 struct apus_mono now)
 {
 	s->reach.misses += weight;
 	if (s->reach.misses < MISSES_MAX)
-		return;
-	s->reach.is_unreached = true;
-	apus_counter_add(&w->counters.multicast_fallbacks, 1);
-	apus_warn_once(
-		&s->reach.has_warned,
-		"multicast of writer " APUS_GUID_FORMAT " does not reach reader " APUS_GUID_FORMAT
-		", which gets unicast instead; check send.interfaces, multicast.ttl, firewalls and IGMP",
-		APUS_GUID_ARGS(w->config.guid), APUS_GUID_ARGS(s->guid));
-	apus_dp_writer_derive(w);
+		return false;
+	warn(w, s, "does not reach",
+	     ", which gets unicast instead; check send.interfaces, multicast.ttl, firewalls and IGMP");
+	move(w, s, has_modes(s) ? APUS_DP_APART : APUS_DP_JOINING, now);
+	s->reach.misses = MISSES_MAX;
+	return true;
 }
 
-static void judge_by_repairs(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+/* --- members that the others wait for -------------------------------------------------------- */
+
+static bool has_room(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s)
 {
-	const apus_seq progress = s->confirmed - apus_seq_max(s->reach.confirmed, s->announced);
+	return !s->report.is_recovering && s->report.room_end > st->sent_samples;
+}
+
+static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const bool has_waited =
+		st->is_behind && st->next.seq <= w->reach.waited_seq && !is_history_full(w);
+	int64_t lead = -1; /* the most that a member with room has answered */
+	bool has_moved = false;
+
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		const struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
+
+		if (has_room(st, s))
+			lead = apus_seq_max(lead, (int64_t)(s->reliable ? s->report.answered_bytes
+									: st->answered_bytes));
+	}
+	for (uint32_t i = 0; i < d->state_count; i++) {
+		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
+		const bool was_blocking = s->reach.is_blocking;
+
+		s->reach.is_blocking =
+			has_waited && lead >= 0 && s->reliable && has_modes(s) &&
+			(!has_room(st, s) || lead - (int64_t)s->report.answered_bytes >
+						     st->path->congestion.window_bytes * 3 / 4);
+		if (was_blocking && s->reach.is_blocking) {
+			move(w, s, APUS_DP_BEHIND, now);
+			has_moved = true;
+		}
+	}
+	return has_moved;
+}
+
+static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
+{
+	bool has_moved = false, waits = false;
+
+	for (uint32_t i = 0; i < w->network_count; i++) {
+		const struct apus_dp_destination *d = &w->destinations[i];
+
+		if (!apus_dp_addr_is_multicast(&d->addr))
+			continue;
+		has_moved |= drop_blockers(w, d, now);
+		waits |= d->stream.is_behind &&
+			 now.ns - d->stream.sent_at.ns < APUS_DP_REACH_ROUND_NS;
+	}
+	w->reach.waited_at.ns = 0;
+	if (waits)
+		apus_dp_writer_group_waits(w, now);
+	if (has_moved)
+		apus_dp_writer_derive(w);
+}
+
+/* --- quality --------------------------------------------------------------------------------- */
+
+/* A standard reader reports no bytes, so those of its stream stand in. It has no trials. */
+static void count_sent(const struct apus_dp_stream *st, struct apus_dp_reach *r,
+		       struct apus_mono now)
+{
+	if (r->trial.stream == st->began)
+		r->meter.bytes += (uint32_t)st->sent_bytes - r->trial.probed;
+	else
+		restart_meter(&r->meter, now);
+	r->trial = (struct apus_dp_trial){st->began, (uint32_t)st->sent_bytes};
+}
+
+static bool is_measured(const struct apus_dp_meter *m, struct apus_mono now)
+{
+	return m->bytes >= METER_BYTES && now.ns - m->began.ns >= METER_NS;
+}
+
+static float rate_of(int64_t bytes, int64_t ns)
+{
+	return (float)apus_seq_max(bytes, 0) * 1e9f / (float)ns;
+}
+
+static struct apus_dp_quality quality_of(const struct apus_dp_meter *m, struct apus_mono now)
+{
+	const float lost = (float)apus_seq_min(apus_seq_max(m->lost_bytes, 0), m->bytes);
+
+	return (struct apus_dp_quality){rate_of(m->bytes - m->lost_bytes, now.ns - m->began.ns),
+					lost / (float)m->bytes,
+					m->least_ns ? (float)(m->least_ns - m->base_ns) / 1e9f : 0};
+}
+
+/* True if the loss among `bytes` exceeds `usual` by a margin, and by three standard deviations. */
+static bool is_lossier(float loss, float usual, float margin, int64_t bytes)
+{
+	const float excess = loss - 1.25f * usual;
+
+	return excess > margin &&
+	       excess * excess * (float)bytes > 9 * PACKET_BYTES * (loss + usual) / 2;
+}
+
+/* The strikes for the latest measurement; 0 unless it is worse. */
+static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_quality than)
+{
+	const struct apus_dp_reach *r = &s->reach;
+
+	if (is_lossier(r->now.loss, than.loss,
+		       s->rules == APUS_DP_RULES_STANDARD ? STANDARD_LOSS_MARGIN : LOSS_MARGIN,
+		       r->meter.bytes))
+		return STRIKES_MAX / 2;
+	return r->now.queue > than.queue + QUEUE_MARGIN;
+}
+
+static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			  struct survey *v)
+{
+	struct apus_dp_reach *r = &s->reach;
+
+	if (s->rules == APUS_DP_RULES_STANDARD && !has_modes(s))
+		count_sent(apus_dp_writer_stream_of(w, s), r, v->now);
+	if (is_measured(&r->meter, v->now))
+		r->now = quality_of(&r->meter, v->now);
+	v->best.rate = r->now.rate > v->best.rate ? r->now.rate : v->best.rate;
+	v->trial_count += r->place == APUS_DP_TRIAL;
+	v->scout_count += r->place == APUS_DP_SCOUT;
+	v->flooded_count += r->flood >= APUS_DP_FLOOD_SUSPECT;
+	if (!is_in_group(w, s) || r->now.rate == 0)
+		return;
+	v->best.loss = r->now.loss < v->best.loss ? r->now.loss : v->best.loss;
+	v->best.queue = r->now.queue < v->best.queue ? r->now.queue : v->best.queue;
+	if (has_modes(s) &&
+	    (!v->worst ||
+	     r->now.loss + r->now.queue > v->worst->reach.now.loss + v->worst->reach.now.queue))
+		v->worst = s;
+}
+
+/* --- rounds ---------------------------------------------------------------------------------- */
+
+/* A reader that knows no probes is unreached if it lives on repairs. */
+static bool judge_by_repairs(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			     struct apus_mono now)
+{
+	struct apus_dp_meter *m = &s->reach.meter;
+	const apus_seq progress = s->confirmed - apus_seq_max(m->confirmed, s->announced);
+	const bool is_unreached = m->repairs >= progress - progress / 8;
 
 	if (progress <= 0)
+		return false;
+	m->confirmed = s->confirmed;
+	m->repairs = 0;
+	s->reach.misses *= is_unreached;
+	return is_unreached && miss(w, s, 2, now);
+}
+
+/* True if the network limits a reader's own stream. Under a flood even its PINGs may be lost. */
+static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s);
+
+	return is_congested(own) ||
+	       (s->reach.now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
+}
+
+/* A reader that gets much more while the group rests was flooded, and so is one that cannot leave. */
+static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
+				     const struct apus_dp_writer_state *s, int64_t age_ns)
+{
+	const struct apus_dp_reach *r = &s->reach;
+
+	if (r->flood == APUS_DP_FLOOD_SUSPECT && age_ns > TEST_NS / 2)
+		return APUS_DP_FLOOD_TESTED;
+	if (r->flood == APUS_DP_FLOOD_TESTED &&
+	    age_ns > TEST_NS + (int64_t)(1e9f * r->before.queue))
+		return rate_of(r->meter.kept_bytes, age_ns) > BETTER * r->before.rate
+			       ? APUS_DP_FLOOD_YES
+			       : APUS_DP_FLOOD_NO;
+	if (r->flood > APUS_DP_FLOOD_NO || age_ns < LEAVE_NS || !group_of(w, s) ||
+	    !is_limited(w, s) ||
+	    (r->flood == APUS_DP_FLOOD_NO && (!r->strikes || age_ns < HOLD_NS << FAILURES_MAX)))
+		return r->flood;
+	return has_modes(s) ? APUS_DP_FLOOD_SUSPECT : APUS_DP_FLOOD_YES;
+}
+
+static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
+{
+	struct apus_dp_reach *r = &s->reach;
+	const int64_t age_ns = v->now.ns - r->since.ns;
+	const enum apus_dp_flood flood = next_flood(w, s, age_ns);
+
+	if (flood == r->flood)
 		return;
-	if (s->reach.repairs >= progress - progress / 8)
-		miss(w, s, 2);
-	else
-		s->reach.misses = 0;
-	s->reach.confirmed = s->confirmed;
-	s->reach.repairs = 0;
+	r->flood = (uint8_t)flood;
+	r->before = r->now;
+	r->before.rate = rate_of(r->meter.kept_bytes, age_ns);
+	r->meter.kept_bytes = 0;
+	r->since = v->now;
+	v->has_moved = true;
+	/* Both halves of the test start without the limits that the flood has taught the path. */
+	if (flood == APUS_DP_FLOOD_SUSPECT || flood == APUS_DP_FLOOD_TESTED)
+		apus_dp_congestion_init(&apus_dp_writer_stream_of(w, s)->path->congestion);
+	if (flood != APUS_DP_FLOOD_YES)
+		return;
+	r->has_warned = false;
+	warn(w, s, "still overwhelms",
+	     ", so all readers get unicast; turn IGMP snooping on, and give the topic a group of its own");
+}
+
+/* A trial must not harm a reader that is already at its limit, or one that is flooded. */
+static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		    const struct survey *v)
+{
+	const struct apus_dp_reach *r = &s->reach;
+
+	if (!has_modes(s) || v->now.ns - r->since.ns < HOLD_NS << r->failures ||
+	    (v->flooded_count && r->flood != APUS_DP_FLOOD_YES) ||
+	    (v->trial_count && !group_of(w, s)))
+		return false;
+	return is_limited(w, s) ? r->now.rate > 0.9f * v->best.rate : !is_congested(group_of(w, s));
+}
+
+static enum apus_dp_group_place
+end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, struct apus_mono now)
+{
+	if (!is_congested(apus_dp_writer_stream_of(w, s)) ||
+	    s->reach.now.rate > BETTER * s->reach.before.rate) {
+		w->reach.good_scouts++;
+		return APUS_DP_APART;
+	}
+	w->reach.good_scouts = 0;
+	w->reach.scout_due = apus_mono_add(now, SCOUT_PAUSE_NS << w->reach.vain_scouts);
+	w->reach.vain_scouts += w->reach.vain_scouts < FAILURES_MAX;
+	return APUS_DP_JOINING;
+}
+
+/* Once the history is full, the others wait for the reader wherever it is. */
+static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s), *group = group_of(w, s);
+
+	return has_room(own, s) && (is_history_full(w) ||
+				    apus_dp_stream_last(own) >= (group ? apus_dp_stream_last(group)
+								       : w->reach.round_seq));
+}
+
+static enum apus_dp_group_place
+next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const struct survey *v)
+{
+	const struct apus_dp_reach *r = &s->reach;
+	const int64_t age_ns = v->now.ns - r->since.ns;
+
+	switch (r->place) {
+	case APUS_DP_MEMBER:
+		if (r->strikes == STRIKES_MAX || (v->is_disbanded && has_modes(s)))
+			return APUS_DP_APART;
+		return s == v->worst && !v->scout_count &&
+				       !apus_mono_before(v->now, w->reach.scout_due)
+			       ? APUS_DP_SCOUT
+			       : r->place;
+	case APUS_DP_BEHIND:
+		if (r->strikes == STRIKES_MAX && age_ns > LEAVE_NS)
+			return APUS_DP_APART;
+		return age_ns > HOLD_NS / 4 << r->failures && has_caught_up(w, s) ? APUS_DP_JOINING
+										  : r->place;
+	case APUS_DP_SCOUT: return age_ns > TEST_NS ? end_scouting(w, s, v->now) : r->place;
+	case APUS_DP_APART: return may_try(w, s, v) ? APUS_DP_TRIAL : r->place;
+	case APUS_DP_TRIAL: return r->strikes || r->misses > MISSES_MAX ? APUS_DP_APART : r->place;
+	default: return r->place;
+	}
+}
+
+static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
+{
+	struct apus_dp_reach *r = &s->reach;
+	enum apus_dp_group_place place;
+
+	/* What a reader has also suffered by unicast is no reason to leave. */
+	if (is_measured(&r->meter, v->now)) {
+		int strikes = strikes_for(s, r->place == APUS_DP_TRIAL ? r->before : v->best);
+
+		if (r->place == APUS_DP_MEMBER && !(is_in_group(w, s) && strikes_for(s, r->before)))
+			strikes = 0;
+		r->strikes = strikes ? (uint8_t)apus_seq_min(r->strikes + strikes, STRIKES_MAX) : 0;
+		restart_meter(&r->meter, v->now);
+	}
+	r->misses += r->place == APUS_DP_TRIAL && r->is_silent;
+	if (r->place == APUS_DP_APART)
+		test_flood(w, s, v);
+	else if (is_in_group(w, s) && !(s->peer.features & APUS_WIRE_FEATURE_PROBES))
+		v->has_moved |= judge_by_repairs(w, s, v->now);
+	place = next_place(w, s, v);
+	if (place == r->place)
+		return;
+	if (place == APUS_DP_APART && r->place != APUS_DP_TRIAL)
+		warn(w, s, "is too much for",
+		     ", which gets unicast instead; check its link, and its port's limit for multicast");
+	move(w, s, place, v->now);
+	v->trial_count += place == APUS_DP_TRIAL;
+	v->has_moved = true;
+}
+
+/* A best-effort reader that is only late would lose the samples that its new stream overtakes. */
+static bool needs_scout(const struct apus_dp_writer *w, const struct apus_dp_writer_state *worst)
+{
+	const struct apus_dp_stream *group = worst ? group_of(w, worst) : NULL;
+
+	return is_congested(group) && !w->worker->config.queue->is_backlogged &&
+	       (group->path->congestion.policer.rate || group->gone > w->reach.round_seq ||
+		(group->is_behind && worst->reliable));
+}
+
+static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
+{
+	struct survey v = {.now = now, .best = {0, 1, 1e9f}};
+
+	for (uint32_t i = 0; i < w->match_count; i++)
+		if (reader_at(w, i)->group_pays)
+			survey_reader(w, reader_at(w, i), &v);
+	/* A scout leaves after the network has limited the group for two rounds. */
+	if (!needs_scout(w, v.worst)) {
+		w->reach.scout_due.ns =
+			apus_seq_max(w->reach.scout_due.ns, now.ns + 2 * APUS_DP_REACH_ROUND_NS);
+		w->reach.good_scouts *= v.scout_count > 0;
+	}
+	v.is_disbanded = w->reach.good_scouts >= 2;
+	for (uint32_t i = 0; i < w->match_count; i++)
+		if (reader_at(w, i)->group_pays)
+			judge(w, reader_at(w, i), &v);
+	if (v.has_moved)
+		apus_dp_writer_derive(w);
+}
+
+static const struct apus_dp_stream *trial_stream(const struct apus_dp_writer *w,
+						 const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_stream *group = group_of(w, s);
+
+	return group ? group : apus_dp_writer_stream_of(w, s);
+}
+
+/* A member that has not echoed the last round is probed by unicast too. */
+static void probe_all(struct apus_dp_writer *w)
+{
+	const struct apus_dp_addr *probed = NULL;
+
+	w->reach.number++;
+	for (uint32_t i = 0; i < w->match_count; i++) {
+		struct apus_dp_writer_state *s = reader_at(w, i);
+		struct apus_dp_reach *r = &s->reach;
+
+		if (!s->group_pays || !(s->peer.features & APUS_WIRE_FEATURE_PROBES))
+			continue;
+		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
+		    (!probed || !apus_dp_addr_equal(probed, &s->multicast))) {
+			probe(w, s, true);
+			probed = &s->multicast;
+		}
+		r->is_asked = r->is_silent && r->place <= APUS_DP_JOINING && r->misses < MISSES_MAX;
+		if (r->is_asked || r->mode != mode_for(s))
+			probe(w, s, false);
+		r->is_silent = true;
+		if (r->place == APUS_DP_TRIAL)
+			r->trial.probed = (uint32_t)trial_stream(w, s)->sent_bytes;
+	}
+}
+
+/* A stream that waits for a lost group writes no more, so it needs a further round. */
+static bool is_active(const struct apus_dp_writer *w, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < w->network_count; i++)
+		if (w->destinations[i].stream.is_behind &&
+		    now.ns - w->destinations[i].stream.sent_at.ns < TEST_NS)
+			return true;
+	return w->reach.round_seq != w->sent;
 }
 
 void apus_dp_writer_reach_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, reach_timer);
-	const struct apus_dp_addr *probed = NULL;
+	struct apus_dp_reach_rounds *r = &w->reach;
+	const bool goes_on = apus_mono_before(now, r->due) || is_active(w, now);
 
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		const bool is_open = s->reach.misses < MISSES_MAX;
-
-		if (s->group_pays && s->peer.features & APUS_WIRE_FEATURE_PROBES) {
-			if (!probed || !apus_dp_addr_equal(probed, &s->multicast))
-				probe(w, s, true);
-			probed = &s->multicast;
-			s->reach.is_asked = s->reach.is_silent && is_open;
-			if (s->reach.is_asked)
-				probe(w, s, false);
-			s->reach.is_silent = true;
-		} else if (s->group_pays && is_open) {
-			judge_by_repairs(w, s);
-		}
+	if (r->waited_at.ns && now.ns - r->waited_at.ns >= APUS_DP_GROUP_WAIT_NS)
+		check_backlogs(w, now);
+	if (!apus_mono_before(now, r->due)) {
+		r->due = apus_mono_add(now, APUS_DP_REACH_ROUND_NS);
+		judge_all(w, now);
+		probe_all(w);
+		r->round_seq = w->sent;
 	}
-	/* A stream that waits for a lost group writes no more, so it needs a further round. */
-	if (w->reach_seq != w->sent)
-		apus_dp_writer_check_reach(w, now);
-	w->reach_seq = w->sent;
+	if (goes_on)
+		apus_dp_wheel_arm_by(&w->worker->wheel, timer, r->due);
+	if (r->waited_at.ns)
+		apus_dp_wheel_arm_by(&w->worker->wheel, timer,
+				     apus_mono_add(r->waited_at, APUS_DP_GROUP_WAIT_NS));
 }
 
-void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reader, bool of_group,
+/* --- echoes ---------------------------------------------------------------------------------- */
+
+/* Compares what the group has brought with what it was sent. Returns true if the plan must follow. */
+static bool score_trial(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			uint32_t heard_total, struct apus_mono now)
+{
+	struct apus_dp_reach *r = &s->reach;
+	const uint32_t sent = r->trial.probed - r->trial.first_sent,
+		       heard = heard_total - r->trial.first_heard;
+	const struct apus_dp_stream *st = trial_stream(w, s);
+
+	if (r->trial.stream != st->began) {
+		/* Copies of the reader's own stream begin only now. */
+		r->trial = (struct apus_dp_trial){
+			st->began, r->trial.probed,
+			group_of(w, s) ? r->trial.probed : (uint32_t)st->sent_bytes, heard_total};
+		r->since = now;
+	} else if (heard < sent && is_lossier((float)(sent - heard) / (float)sent, r->before.loss,
+					      LOSS_MARGIN / 2, sent)) {
+		move(w, s, APUS_DP_APART, now);
+	} else if (sent && now.ns - r->since.ns > TEST_NS) {
+		move(w, s, APUS_DP_JOINING, now);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reader, uint64_t token,
 			 struct apus_mono now)
 {
+	const struct apus_wire_group_probe echo = apus_wire_group_probe_of(token);
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
+	bool has_moved = false;
+	struct apus_dp_reach *r;
 
-	if (s && of_group) {
-		const bool was_unreached = s->reach.is_unreached;
-
-		s->reach =
-			(struct apus_dp_reach){.has_warned = s->reach.has_warned, .is_known = true};
-		if (was_unreached)
-			apus_dp_writer_derive(w);
-	} else if (s && s->reach.is_asked) {
-		s->reach.is_asked = false;
-		miss(w, s, 1);
-		apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer,
-				     apus_mono_add(now, SUSPECT_NS));
+	if (!s || !s->group_pays)
+		return;
+	r = &s->reach;
+	r->mode = echo.mode;
+	if (r->mode != mode_for(s))
+		return;
+	if (!echo.is_multicast && r->is_asked) {
+		r->is_asked = false;
+		has_moved = miss(w, s, 1, now);
+		hurry(w, now);
+	} else if (echo.is_multicast) {
+		if (r->place == APUS_DP_TRIAL && r->is_silent && echo.round == w->reach.number)
+			has_moved = score_trial(w, s, echo.ignored_bytes, now);
+		else if ((has_moved = r->place == APUS_DP_JOINING))
+			move(w, s, APUS_DP_MEMBER, now);
+		else if (r->place == APUS_DP_TRIAL)
+			return; /* an echo that takes a whole round counts as lost */
+		r->is_silent = r->is_asked = false;
+		r->misses = 0;
 	}
+	if (has_moved)
+		apus_dp_writer_derive(w);
 }

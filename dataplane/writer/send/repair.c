@@ -92,7 +92,7 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	a->budget_samples -= a->at.fragment == 0;
 	a->lost_bytes +=
 		flight.first.seq > apus_seq_max(a->s->announced, st->capped) ? flight.bytes : 0;
-	a->s->reach.repairs += flight.samples;
+	a->s->reach.meter.repairs += flight.samples;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
 	apus_counter_add(&a->w->counters.group_repairs, to_group && flight.samples);
 }
@@ -270,6 +270,8 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 {
 	struct apus_dp_out *out = &a->w->worker->out;
 
+	if (a->s->rules == APUS_DP_RULES_STANDARD)
+		a->s->reach.meter.lost_bytes += a->lost_bytes;
 	flush_gap(a);
 	out->is_urgent = true;
 	if (out->has_external)

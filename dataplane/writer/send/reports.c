@@ -60,6 +60,8 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
 		f.lost_bytes = (int32_t)((uint32_t)(c->bytes - r->answered_bytes) -
 					 (report->kept_bytes - r->kept_bytes));
+		apus_dp_meter_add(&s->reach.meter, (int64_t)(c->bytes - r->answered_bytes), &f,
+				  now);
 		r->kept_bytes = report->kept_bytes;
 		r->answered_bytes = c->bytes;
 	}

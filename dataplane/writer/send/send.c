@@ -424,6 +424,8 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp
 	apus_dp_stream_enqueue(st);
 	serve(st->path, w, now);
 	w->needs_poll |= st->is_behind;
+	if (st->is_behind && apus_dp_addr_is_multicast(&d->addr))
+		apus_dp_writer_group_waits(w, now);
 }
 
 /* True if a stream that has credit need not queue for its path. */

@@ -200,6 +200,38 @@ static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct a
 			     apus_mono_add(now, APUS_DP_REACH_ROUND_NS));
 }
 
+#define APUS_DP_GROUP_WAIT_NS (10 * APUS_NS_PER_MS)
+
+/** A group's stream has a backlog. If that lasts, the writer looks for a member that causes it. */
+static inline void apus_dp_writer_group_waits(struct apus_dp_writer *w, struct apus_mono now)
+{
+	if (w->reach.waited_at.ns || w->cache.limits.depth)
+		return;
+	w->reach.waited_at = now;
+	w->reach.waited_seq = w->sent;
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer,
+			     apus_mono_add(now, APUS_DP_GROUP_WAIT_NS));
+}
+
+/** Notes a report on `bytes`. The first on a new stream also covers the old stream, and is left out. */
+static inline void apus_dp_meter_add(struct apus_dp_meter *m, int64_t bytes,
+				     const struct apus_dp_feedback *f, struct apus_mono now)
+{
+	const int64_t ns = now.ns - f->asked_at.ns;
+
+	if (f->is_prompt && (!m->base_ns || ns < m->base_ns))
+		m->base_ns = ns;
+	if (!m->began.ns) {
+		m->began = now;
+		return;
+	}
+	m->bytes += bytes;
+	m->kept_bytes += bytes - f->lost_bytes;
+	m->lost_bytes += f->lost_bytes;
+	if (f->is_prompt && (!m->least_ns || ns < m->least_ns))
+		m->least_ns = ns;
+}
+
 /* reports.c and standard.c */
 
 /** These take the ACKNACK of a served reader. They return false if it requests nothing. */
