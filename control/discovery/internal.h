@@ -66,6 +66,7 @@ struct peer {
 /* A Discovery Server that is configured. */
 struct server {
 	struct apus_dp_addr addr;
+	struct apus_prefix translated; /* the server that last answered there from another host */
 	bool answered; /* a participant there has proved itself and is known still */
 };
 

@@ -115,6 +115,10 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 		memset(peer, 0, sizeof(*peer));
 		peer->arrived = peer->group_heard = now;
 		count_arrival(d, now);
+		p->is_known_server =
+			apus_ctl_discovery_server_of(d, p) &&
+			apus_prefix_equal(&apus_ctl_discovery_server_of(d, p)->translated,
+					  &record->prefix);
 	}
 	if (result != APUS_CTL_UNCHANGED) {
 		apus_ctl_discovery_list_addresses(d, p, &source->from, now);

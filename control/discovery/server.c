@@ -89,6 +89,10 @@ apus_ctl_discovery_locate_server(const struct apus_ctl_discovery *d,
 	const struct server *open[APUS_CTL_SERVERS_MAX] = {direct_server(d, record, from)};
 	uint32_t count = open[0] != NULL;
 
+	for (const struct server *s = d->server; !count && s < d->server + d->config.server_count;
+	     s++)
+		if (!s->answered && apus_prefix_equal(&s->translated, &record->prefix))
+			open[count++] = s;
 	for (int answered = 0; answered < 2 && !count; answered++)
 		for (const struct server *s = d->server; s < d->server + d->config.server_count;
 		     s++)
@@ -176,6 +180,8 @@ void apus_ctl_discovery_on_server_proved(struct apus_ctl_discovery *d,
 			apus_ctl_discovery_forget(d, other);
 	}
 	server->answered = true;
+	server->translated =
+		is_from(d, &server->addr, &p->from) ? (struct apus_prefix){0} : p->record.prefix;
 }
 
 uint32_t apus_ctl_discovery_trusted_bit(struct apus_ctl_discovery *d,

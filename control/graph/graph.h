@@ -153,6 +153,8 @@ struct apus_ctl_participant {
 	struct apus_wire_participant_record record; /**< with its prefix */
 	uint32_t idx;                               /**< its slot, below the capacity + 1 */
 	bool local;                                 /**< this participant */
+	/** A server behind NAT that is met again. It may be past any challenge, and answers from `from`. */
+	bool is_known_server;
 	bool expired;              /**< it is being removed because its lease has ended */
 	bool died;                 /**< it is being removed because its process has died */
 	bool same_host;            /**< its announcements come from this host */

@@ -49,7 +49,8 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 	}
 	/* Only a challenge made for this address shows by itself that the reader is there. */
 	if ((a->set.base >= w->first || s->proof.challenge_moved) &&
-	    (!from || memcmp(from->ip, s->addr.ip, sizeof(from->ip)) != 0))
+	    (!from || !(apus_dp_addr_same_host(from, &s->addr) ||
+			apus_dp_addr_same_host(from, &s->metatraffic))))
 		return false;
 	s->proof.validated = s->addr;
 	return true;
