@@ -86,22 +86,51 @@ static uint32_t bundle_of(struct apus_ctl_bundler *b, const struct apus_dp_addr 
 	return b->used_count - 1;
 }
 
+static uint32_t bytes_of(const uint8_t *submessage)
+{
+	return APUS_WIRE_SUBHEADER_BYTES + apus_wire_load_u16(submessage + 2, true);
+}
+
+/* True if the bundle says the same already. A HEARTBEAT or an ACKNACK may differ in its count, which
+ * comes last. One that follows samples is kept, because it shows their loss. */
+static bool is_repeated(const uint8_t *at, const uint8_t *end, const uint8_t *submessage)
+{
+	const bool is_dest = *submessage == APUS_WIRE_INFO_DST;
+	const uint32_t bytes = bytes_of(submessage);
+	bool is_same = false;
+
+	if (!is_dest && *submessage != APUS_WIRE_HEARTBEAT && *submessage != APUS_WIRE_ACKNACK)
+		return false;
+	for (; at < end; at += bytes_of(at)) {
+		if (bytes_of(at) == bytes &&
+		    memcmp(at, submessage, is_dest ? bytes : bytes - 4) == 0)
+			is_same = true;
+		else if (*at == APUS_WIRE_INFO_DST || (!is_dest && *at == APUS_WIRE_DATA))
+			is_same = false;
+	}
+	return is_same;
+}
+
+static void add(struct apus_ctl_bundler *b, uint32_t idx, const uint8_t *bytes, uint32_t count)
+{
+	memcpy(b->bytes[idx] + b->bundles[idx].length, bytes, count);
+	b->bundles[idx].length += count;
+}
+
 /* A message that names no destination must not inherit the one before it. */
 static void append(struct apus_ctl_bundler *b, uint32_t idx, const uint8_t *message, size_t length)
 {
 	static const uint8_t to_all[INFO_DST_BYTES] = {APUS_WIRE_INFO_DST, 1, INFO_DST_BYTES - 4};
-	struct bundle *bundle = &b->bundles[idx];
+	const uint8_t *at = message + APUS_WIRE_HEADER_BYTES;
 
-	if (bundle->length) {
-		message += APUS_WIRE_HEADER_BYTES;
-		length -= APUS_WIRE_HEADER_BYTES;
-		if (message[0] != APUS_WIRE_INFO_DST) {
-			memcpy(b->bytes[idx] + bundle->length, to_all, sizeof(to_all));
-			bundle->length += sizeof(to_all);
-		}
-	}
-	memcpy(b->bytes[idx] + bundle->length, message, length);
-	bundle->length += (uint32_t)length;
+	if (!b->bundles[idx].length)
+		add(b, idx, message, APUS_WIRE_HEADER_BYTES);
+	else if (*at != APUS_WIRE_INFO_DST)
+		add(b, idx, to_all, sizeof(to_all));
+	for (; at < message + length; at += bytes_of(at))
+		if (!is_repeated(b->bytes[idx] + APUS_WIRE_HEADER_BYTES,
+				 b->bytes[idx] + b->bundles[idx].length, at))
+			add(b, idx, at, bytes_of(at));
 }
 
 static void put(struct apus_ctl_bundler *b, const struct apus_dp_tx *tx)

@@ -116,7 +116,8 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->repairs;
-	const int64_t pause_ns = a->w->worker->config.nack_suppression_ns << r->retries;
+	const int64_t pause_ns = (a->w->worker->config.nack_suppression_ns << r->retries) +
+				 a->w->worker->wheel.backoff_ns;
 
 	if (!a->skipped.first.seq || (r->flights.arrived && r->retries >= APUS_DP_QUICK_RETRIES) ||
 	    a->now.ns - apus_seq_max(a->skipped.stamp, r->flights.probed) < pause_ns)
@@ -180,8 +181,8 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	if (a.has_sent && first.fragment)
 		apus_dp_writer_lagging(w, now);
-	if (a.has_sent ||
-	    (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut))
+	if (a.has_sent || (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES &&
+			   !a.is_cut && !w->worker->wheel.backoff_ns))
 		apus_dp_writer_heartbeat(
 			w, s, apus_dp_writer_acked_by(w, s) < w->sent ? APUS_DP_HB_ASK : 0, now);
 }
