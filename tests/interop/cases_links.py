@@ -234,7 +234,7 @@ def two_sites():
 
 
 def jumbo_sender(reader, receiver_mtu):
-    """Sizes around a full packet (1,388 bytes), four pieces and a fragment (8,792), and large ones, with a little loss."""
+    """Sizes around a full packet (1,388 bytes), four pieces and a fragment (8,792), and large ones, with loss."""
     sizes = "100,1372-1380:4,2500,5000,8776-8784:4,17572,100000x4,1000000"
     with Network() as net:
         net.link("lan", LAN, mtu={"a": 9000, "b": receiver_mtu})

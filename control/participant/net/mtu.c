@@ -24,10 +24,10 @@
 #define FRAGMENT_MAX_BYTES 64000
 
 #define PERIOD_NS (2 * APUS_NS_PER_SEC)
-/* An echo may take this much beyond two round trips. ACKNACKs are polled for at this interval. */
+/* An echo may take this much beyond two round trips. ACKNACKs are first polled for after it. */
 #define ECHO_NS (10 * APUS_NS_PER_MS)
 /* Other vendors may delay an ACKNACK. */
-#define ACKNACK_NS (200 * APUS_NS_PER_MS)
+#define ACKNACK_NS (150 * APUS_NS_PER_MS)
 /* ACKNACKs that prove a larger size, because a single one may have another cause. */
 #define ACKNACKS_NEEDED 3
 /* The wait for a small probe doubles. After so many attempts the round is given up. */
@@ -339,7 +339,8 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 	} else {
 		probe->sent.ns = 0;
 	}
-	schedule(p, a, apus_mono_add(now, ECHO_NS));
+	schedule(p, a,
+		 apus_mono_add(now, ECHO_NS + (probe->sent.ns ? now.ns - probe->sent.ns : 0)));
 	return true;
 }
 
