@@ -361,6 +361,7 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	struct apus_dp_reach *r = &s->reach;
 	const int64_t age_ns = v->now.ns - r->since.ns;
 	struct apus_dp_congestion *own = &apus_dp_writer_stream_of(w, s)->path->congestion;
+	const bool is_verdict = r->flood == APUS_DP_FLOOD_TESTED;
 	const enum apus_dp_flood flood = next_flood(w, s, age_ns);
 
 	if (flood == r->flood)
@@ -371,9 +372,8 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	r->meter.kept_bytes = 0;
 	r->since = v->now;
 	v->has_moved = true;
-	/* Both halves of the test start without the limits that the flood has taught the path. */
-	if ((flood == APUS_DP_FLOOD_SUSPECT || flood == APUS_DP_FLOOD_TESTED) &&
-	    (own->policer.rate || r->now.loss > 0))
+	/* The path forgets what the flood has taught it, also for both halves of the test. */
+	if (!is_verdict && (own->policer.rate || r->now.loss > 0))
 		apus_dp_congestion_init(own);
 	if (flood != APUS_DP_FLOOD_YES)
 		return;
