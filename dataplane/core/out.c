@@ -386,6 +386,9 @@ bool apus_dp_out_frag_run(struct apus_dp_out *out, const struct apus_wire_data_f
 	for (uint32_t i = 1; i <= count; i++, payload += size) {
 		struct apus_dp_datagram *d = open_datagram(out, &model.to, out->current);
 
+		/* A large sample has left the cache, and the processor prefetches only within a page. */
+		if (i + 2 <= count)
+			apus_prefetch(payload + 2 * (size_t)size, size);
 		memcpy(d->builder.bytes, head, sizeof(head));
 		apus_wire_store_u32le(d->builder.bytes + offset + APUS_WIRE_FRAG_FIRST_AT,
 				      frag->first + i * frag->count);
