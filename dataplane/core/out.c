@@ -393,7 +393,8 @@ bool apus_dp_out_frag_run(struct apus_dp_out *out, const struct apus_wire_data_f
 		apus_wire_store_u32le(d->builder.bytes + offset + APUS_WIRE_FRAG_FIRST_AT,
 				      frag->first + i * frag->count);
 		memcpy(d->builder.bytes + head_bytes, payload, size);
-		d->builder.length = model.builder.length;
+		/* A HEARTBEAT that joined the last datagram would cut it off the UDP_SEGMENT run. */
+		d->pack_bytes = d->builder.length = model.builder.length;
 		d->timestamp = model.timestamp;
 		d->dest = model.dest;
 		d->has_dest = model.has_dest;

@@ -31,7 +31,7 @@
 
 /* Kernel limits of one UDP_SEGMENT send: 64 pieces, and one IP datagram before they are cut. */
 #define APUS_DP_SEGMENT_MAX       64
-#define APUS_DP_SEGMENT_RUN_BYTES 65000
+#define APUS_DP_SEGMENT_RUN_BYTES 65400
 
 /* Control data of a receive: UDP_GRO and a timestamp. */
 #define APUS_DP_UDP_RX_CONTROL_BYTES (CMSG_SPACE(sizeof(int)) + APUS_DP_TIMESTAMP_BYTES)

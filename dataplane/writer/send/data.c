@@ -131,8 +131,8 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 		       bytes = apus_dp_writer_formed_bytes(w, slot, target->form, target->dest),
 		       left = offset < bytes ? bytes - offset : 0;
 	/* The last fragment may be shorter, so it is no part of a run. */
-	const uint32_t most =
-		(uint32_t)apus_seq_min(left ? (left - 1) / size : 0, budget_bytes / each);
+	const uint32_t most = (uint32_t)apus_seq_min(left ? (left - 1) / size : 0,
+						     ((int64_t)budget_bytes + each - 1) / each);
 	const uint32_t count =
 		put_fragments(w, slot, at->fragment + 1, most ? most - 1 : 0, target);
 

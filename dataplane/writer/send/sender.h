@@ -94,8 +94,8 @@ static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint
 /* data.c */
 
 /** Puts the sample or fragment at a position, and moves the position on. Further fragments may follow
- *  within `budget_bytes`. Returns the bytes that they take of a window. The output may refer to the slot
- *  until it is flushed. */
+ *  until `budget_bytes` are reached. Returns the bytes that they take of a window. The output may refer
+ *  to the slot until it is flushed. */
 uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
 			    const struct apus_dp_writer_target *target, uint32_t budget_bytes);
 
