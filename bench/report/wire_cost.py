@@ -34,8 +34,8 @@ HEAD = ("Workload", "Implementation", "UDP payload bytes", "CPU time of both sid
 def measure(row: tuple[str, str], chosen: argparse.Namespace, build: str) -> Result:
     word, environment = ROWS[row]
     count = max(1, round(chosen.time * (200 if row[0] == LARGE else 2e6)))
-    return dict(json.loads(subprocess.check_output([os.path.join(build, "bench", "wire_cost"), word, str(count)],
-                                                   env=os.environ | environment)))
+    command = [os.path.join(build, "bench", "wire_cost"), word, str(count), *chosen.cores.split(",")]
+    return dict(json.loads(subprocess.check_output(command, env=os.environ | environment)))
 
 
 def summarise(row: tuple[str, str], rounds: list[dict[tuple[str, str], Result]]) -> Result:

@@ -2,9 +2,10 @@
 /*
  * What a sample costs on the network: UDP payload bytes in both directions, and the CPU time of all
  * threads on both sides. Two participants with default settings talk over loopback, which must carry
- * nothing else. `bare` and `offloads` move the bytes of `images` over plain sockets.
+ * nothing else. `bare` and `offloads` move the bytes of `images` over plain sockets. The writer and
+ * the reader each have a core: on a common one the kernel's buffers stay in the cache, which no link allows.
  *
- * Usage: wire_cost plain|quotes|images|bare|offloads COUNT
+ * Usage: wire_cost plain|quotes|images|bare|offloads COUNT CORE CORE
  */
 #include "bench/common/common.h"
 #include "cost.h"
@@ -150,12 +151,13 @@ static uint64_t take(void)
 
 /* --- Measuring ------------------------------------------------------------------------------- */
 
-static void *receive(void *unused)
+static void *receive(void *core)
 {
+	pin((int)strtol(core, NULL, 10));
 	for (uint64_t count = 0;;)
 		if ((count += kind >= BARE ? receive_bare() : take()) % spell_count == 0)
 			sem_post(&arrived);
-	return unused;
+	return NULL;
 }
 
 static bool send_one(uint64_t number)
@@ -198,7 +200,7 @@ static double payload_bytes(void)
 int main(int argc, char **argv)
 {
 	static const char *const names[KINDS] = {"plain", "quotes", "images", "bare", "offloads"};
-	const uint64_t count = argc == 3 ? strtoull(argv[2], NULL, 10) : 0;
+	const uint64_t count = argc == 5 ? strtoull(argv[2], NULL, 10) : 0;
 	pthread_t thread;
 	clock_t began;
 	double bytes;
@@ -206,7 +208,8 @@ int main(int argc, char **argv)
 	program_name = "wire_cost";
 	while (count && kind < KINDS && strcmp(argv[1], names[kind]) != 0)
 		kind++;
-	require(count && kind < KINDS, "usage: wire_cost plain|quotes|images|bare|offloads COUNT");
+	require(count && kind < KINDS,
+		"usage: wire_cost plain|quotes|images|bare|offloads COUNT CORE CORE");
 	alarm(120); /* plain sockets repair no loss */
 	memset(pixels, 1, sizeof(pixels));
 	for (int i = 0; i < SYMBOLS; i++) {
@@ -222,7 +225,8 @@ int main(int argc, char **argv)
 	}
 	spell_count = kind >= IMAGES ? 1 : count;
 	sem_init(&arrived, 0, 0);
-	require(pthread_create(&thread, NULL, receive, NULL) == 0, "cannot start a thread");
+	require(pthread_create(&thread, NULL, receive, argv[4]) == 0, "cannot start a thread");
+	pin((int)strtol(argv[3], NULL, 10));
 	send_all(count); /* the pools and the window grow */
 	bytes = payload_bytes();
 	began = clock();
