@@ -363,6 +363,26 @@ static void a_listener_follows_a_move_and_can_remove_itself()
 	CHECK(*sum == 42 && matched == 1 && sum.use_count() == 1);
 }
 
+static void a_listener_hears_of_a_streams_history()
+{
+	const Participant participant = join();
+	const apus::Qos qos = apus::Qos().reliable().transient_local();
+	apus::WriterOptions options;
+	int64_t number = 0;
+
+	options.stream = "day";
+	const Writer<test_Tick> writer(participant, "Stream", qos, options);
+	CHECK(writer.set_next_number(7) && writer.write({1, 42}) &&
+	      !writer.stored_number(1, patience));
+	Reader<test_Tick> reader(participant, "Stream", qos);
+	CHECK(reader.listen(Reader<test_Tick>::Listener().on_historical_data([&](auto view) {
+		for (const auto &tick : view.take())
+			number = tick.info().seq;
+	})));
+	CHECK(reader.wait_for_historical_data(patience) && participant.dispatch());
+	CHECK(number == 7 && reader.historical_status().value().total == 1);
+}
+
 static void groups_live_as_long_as_their_members()
 {
 	const Participant participant = join();
@@ -546,6 +566,7 @@ int main()
 	code_of_release_0_1_works();
 	assignment_deletes_the_old_entity();
 	a_listener_follows_a_move_and_can_remove_itself();
+	a_listener_hears_of_a_streams_history();
 	groups_live_as_long_as_their_members();
 	a_waitset_waits_for_conditions();
 	a_requester_receives_its_replies();

@@ -82,3 +82,21 @@ def store_to_peers():
         writer.wait()
         for sink in [world.sub(impl, "Square", transient_local=True, linger=0.3) for impl in PEERS]:
             equal([(s.color, s.x) for s in sink.finish() if s.valid], [("RED", 3)], f"samples at {sink.impl}")
+
+
+@case("record/stream-to-peers")
+def stream_to_peers():
+    """Both peers follow a stream's owner and then its standby, beside two stores. Apus gets each number once."""
+    with World(two_hosts=True) as world:
+        world.capture()
+        for host in "ab":
+            world.apus("store", "--db", os.path.join(world.directory, host), host=host).wait_error("serving")
+        sinks = [world.sub(impl, "Square", count=20, exclusive=True, linger=0) for impl in PEERS]
+        merged = world.sub("apus", "Square", count=15, not_alive=1, exclusive=True)
+        for strength, x in ((2, 1), (1, 6)):
+            world.apus("pub", "Square", "--stream", "day", "--number", "x", "--stores", 2, "--wait-matched", 5, "--qos",
+                       f"durability=persistent,history=keep_all,ownership=exclusive,strength={strength}", "--count", 10,
+                       "--increment", "x", f'{{"color":"RED","x":{x},"y":2,"shapesize":30}}').wait()
+        equal([s.x for s in merged.finish() if s.valid], list(range(1, 16)), "samples at Apus")
+        for sink in sinks:
+            equal([s.x for s in sink.finish() if s.valid], [*range(1, 11), *range(6, 16)], f"samples at {sink.impl}")

@@ -37,7 +37,7 @@ void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_st
 	if (!s->reliable || !apus_wire_peer_is_apus(&s->peer))
 		run.kind = APUS_DP_GAP_UNSAID;
 	else if (apus_dp_writes_replies(w) && run.start >= s->relevant)
-		run.kind = APUS_DP_GAP_FILTERED;
+		run.kind = s->is_recorder ? APUS_DP_GAP_GONE : APUS_DP_GAP_FILTERED;
 	put(w, &target, run);
 }
 

@@ -327,6 +327,82 @@ static void a_stuck_server_delays_no_call(void **state)
 	}
 }
 
+struct recorder {
+	_Atomic bool is_full;
+	_Atomic uint64_t count;
+};
+
+static void record(void *recorder, const struct apus_raw_sample *sample)
+{
+	((struct recorder *)recorder)->count += sample->payload != NULL;
+}
+
+static bool has_room(void *recorder, uint32_t payload_bytes)
+{
+	(void)payload_bytes;
+	return !((struct recorder *)recorder)->is_full;
+}
+
+/* Returns how many replies the recorder has lost. */
+static uint64_t await_replies(struct apus_raw_reader *raw, struct recorder *recorder,
+			      uint64_t total)
+{
+	struct apus_raw_losses losses = {0};
+
+	for (const int64_t end = route_now() + PATIENT;
+	     recorder->count + losses.lost < total && route_now() < end; usleep(1000))
+		apus_raw_reader_losses(raw, &losses);
+	assert_int_equal(recorder->count + losses.lost, total);
+	return losses.lost;
+}
+
+static void a_recorder_gets_or_counts_each_reply(void **state)
+{
+	struct apus_qos qos;
+	const struct apus_reader_options options = {sizeof(options), "Double_Reply", &tick_types[0],
+						    .qos = &qos, .is_recorder = 1};
+
+	(void)state;
+	apus_qos_reader_default(&qos);
+	qos.reliability = APUS_RELIABLE;
+	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
+		struct recorder recorder = {0};
+		struct apus_raw_reader *raw;
+		struct apus_requester *rq;
+		struct apus_replier *rp;
+		struct route_pair p;
+
+		route_open(&p, route, DOMAIN, spawned);
+		rp = make_replier(&p);
+		rq = make_requester(&p, service);
+		assert_int_equal(
+			apus_raw_reader_new(p.r, &options,
+					    &(struct apus_raw_handler){record, has_room, &recorder},
+					    &raw),
+			0);
+		assert_int_equal(apus_writer_wait_matched(apus_replier_writer(rp), 2, PATIENT), 0);
+		assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
+		for (int call = 1; call <= 10 * CALLS; call++) {
+			const int64_t id = apus_requester_send(rq, &(struct tick){0});
+
+			assert_int_equal(serve_one(rp), 0);
+			assert_true(apus_requester_receive(rq, id, &(struct tick){0}, PATIENT) >=
+				    0);
+			if (call == 10) {
+				assert_int_equal(await_replies(raw, &recorder, 10), 0);
+				recorder.is_full = true;
+			}
+		}
+		recorder.is_full = false;
+		apus_raw_reader_resume(raw);
+		assert_true(await_replies(raw, &recorder, UINT64_C(10) * CALLS) > 0);
+		apus_raw_reader_destroy(raw);
+		apus_requester_destroy(rq);
+		apus_replier_destroy(rp);
+		route_close(&p);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -336,6 +412,7 @@ int main(void)
 		cmocka_unit_test(a_reply_waits_for_its_reader),
 		cmocka_unit_test(a_stuck_client_fills_only_its_share),
 		cmocka_unit_test(a_stuck_server_delays_no_call),
+		cmocka_unit_test(a_recorder_gets_or_counts_each_reply),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
