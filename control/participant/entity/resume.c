@@ -55,7 +55,7 @@ static struct apus_bytes encode_request(const struct apus_dp_resume *p, bool res
 	out->is_open = htole64(p->is_open);
 	out->since_ns = htole64((uint64_t)(resumes ? p->since_ns : INT64_MAX));
 	for (uint32_t i = p->count; p->is_open && i > 0 && count < APUS_FEED_REQUEST_WRITERS; i--) {
-		if (p->writers[i - 1].last == 0 && (resumes || !p->writers[i - 1].wanted))
+		if (p->writers[i - 1].last == 0 && (resumes || !p->reader->config.transient_local))
 			continue;
 		out->last[count].guid = p->writers[i - 1].guid;
 		out->last[count++].seq = htole64((uint64_t)p->writers[i - 1].last);

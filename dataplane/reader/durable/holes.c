@@ -135,11 +135,14 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 	/* An earlier answer of a store may be older than the missing changes. */
 	if (!w->hole_since.ns && s->durable.is_stored && (!p->is_open || count_feeds(p, true)))
 		apus_dp_resume_ask(p, now);
+	if (!w->hole_since.ns && !feeds && !p->lacks_store)
+		p->opened_at = now;
 	w->hole_since = w->hole_since.ns ? w->hole_since : now;
 	if (apus_dp_resume_may_fill(s, w, now) ||
 	    now.ns - p->changed_at.ns < (is_loss ? DISCOVERY_NS : START_NS) ||
 	    (p->is_open && now.ns - p->opened_at.ns < (feeds ? START_NS : DISCOVERY_NS)))
 		return block(s, now);
+	p->lacks_store = !feeds;
 	for (uint32_t i = 0; i < s->reader->match_count; i++) {
 		struct apus_dp_reader_state *other = s->reader->matches[i];
 

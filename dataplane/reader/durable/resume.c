@@ -7,6 +7,8 @@
 
 /* The longest that live changes wait for a feed: half of a writer's default max_blocking. */
 #define GAP_NS (50 * APUS_NS_PER_MS)
+/* Far longer than the pause between two offers of a refused change. */
+#define STOPPED_NS (1500 * APUS_NS_PER_MS)
 /* An ordinary reader begins with room for so many streams. */
 #define FIRST_STREAMS 16
 
@@ -32,6 +34,10 @@ void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (!p)
 		return;
 	p->changed_at = now;
+	/* A writer that has restarted may have nothing to send that would reveal the stored history. */
+	if (!r->durable.resumes && r->config.transient_local && s->durable.is_stream &&
+	    s->durable.is_stored && !s->replaces)
+		apus_dp_resume_find_or_add(p, &s->durable.source.offered.guid);
 	/* A new writer may succeed one whose last changes only a store has. A new store may have more. */
 	if (r->durable.resumes || (s->durable.is_stored && !s->replaces &&
 				   apus_dp_resume_find(p, &s->durable.source.offered.guid)))
@@ -44,7 +50,8 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 	const struct apus_dp_merge_source *o = &s->durable.source;
 	struct apus_dp_resume_writer *w;
 
-	if (!p || !(s->reader->durable.resumes || (s->durable.is_stream && !s->replaces)))
+	if (!p || !(s->reader->durable.resumes || (s->durable.is_log && p->is_open) ||
+		    (s->durable.is_stream && !s->replaces)))
 		return;
 	p->changed_at = now;
 	if (s->durable.is_feed)
@@ -105,6 +112,7 @@ static void catch_up(struct apus_dp_resume *p, struct apus_dp_reader_state *s, s
 	if (!p->is_caught_up)
 		p->gap_since.ns = 0;
 	p->is_caught_up = true;
+	p->lacks_store = false;
 	p->starts_anywhere = false;
 	apus_dp_resume_retry_at(p, now);
 }
@@ -275,6 +283,9 @@ static void note_offer(struct apus_dp_reader_state *s, struct apus_sample_identi
 		return;
 	if (s->durable.is_log)
 		o->offered.guid = id.guid;
+	/* The reader may have been stopped, and then it has not really waited. */
+	if (o->is_blocked && now.ns - o->heard_at.ns > STOPPED_NS)
+		s->reader->durable.resume->changed_at = now;
 	o->offered.seq = id.seq;
 	o->heard_at = now;
 	o->is_blocked = o->is_silent = false;

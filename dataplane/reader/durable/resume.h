@@ -50,10 +50,11 @@ struct apus_dp_resume {
 	bool is_caught_up;
 	bool starts_anywhere; /* what retention has removed so far is no loss */
 	bool has_aged_out;
-	bool has_blocked;            /* some source may be blocked */
-	bool has_warned;             /* of a hole */
+	bool lacks_store; /* no store came for the last hole, so the next does not wait for one */
+	bool has_blocked; /* some source may be blocked */
+	bool has_warned;  /* of a hole */
 	struct apus_mono gap_since;  /* live changes are refused; 0: they are not */
-	struct apus_mono opened_at;  /* of the request */
+	struct apus_mono opened_at;  /* since when the stores have had time to bring a feed */
 	struct apus_mono asked_at;   /* when the request got its number */
 	struct apus_mono needed_at;  /* when the reader last needed a store */
 	struct apus_mono changed_at; /* when a source last came or went */

@@ -13,7 +13,7 @@ static bool has_lost_disk;
 /* Shorter than a repair, than the reader's patience, and than the lease, or longer. */
 static int64_t draw_duration(void)
 {
-	static const int64_t bounds[] = {20 * MS, 500 * MS, 2500 * MS, 5 * SECOND};
+	static const int64_t bounds[] = {20 * MS, 500 * MS, 3 * SECOND, 10 * SECOND};
 
 	return draw(bounds[draw(4)]);
 }
@@ -128,7 +128,7 @@ void faults_play(void)
 		else
 			actor_start(a);
 	}
-	for (int64_t left = 2 + draw(6); left > 0; left--, running++)
+	for (int64_t left = 2 + draw(9); left > 0; left--, running++)
 		sim_spawn(sim_self->process, play_fault, NULL);
 	while (running)
 		pause_for(100 * MS);

@@ -4,8 +4,12 @@
  *
  * No order comes twice, a stream never goes back, and no hole goes unreported. A reader passes over an order
  * only if that is not confirmed yet, or if as many stores as confirm an order are out of its reach.
+ * In the end each store has each confirmed order once.
  */
 #include "tests/sim/failover/model.h"
+
+#include "tools/store/sql.h"
+#include "tools/store/store.h"
 
 #include <string.h>
 
@@ -103,12 +107,26 @@ static int first_owed(const struct actor *reader)
 	return 0;
 }
 
+/* An order's first byte follows the header and a string of one letter. */
+static int first_unstored(const struct actor *store)
+{
+	static const char sql[] = "SELECT sum(1 << unicode(substr(payload, 13, 1))) FROM samples";
+	const int64_t stored = store->store ? sql_number(&store->store->database, sql) : 0;
+
+	for (int order = 1; order <= ORDERS; order++)
+		if (model.confirmed_ns[order] && !(stored >> order & 1))
+			return order;
+	return 0;
+}
+
 bool ledger_is_settled(bool is_final)
 {
 	bool is_settled = true;
 
 	EACH_ACTOR (a) {
-		const int owed = a->role >= RESUMER ? first_owed(a) : 0;
+		const int owed = a->role == STORE     ? first_unstored(a)
+				 : a->role == GATEWAY ? 0
+						      : first_owed(a);
 		const bool is_silent = a->has_skipped && !a->has_reported;
 
 		if (is_final && owed)

@@ -101,7 +101,7 @@ void ledger_confirm(int first, int last);
 void ledger_deliver(struct actor *reader, int order);
 /** A reader that does not resume starts anew. */
 void ledger_forget(struct actor *reader);
-/** True if all readers have what they are owed. With `is_final` anything else fails. */
+/** True if all readers and stores have what they are owed. With `is_final` anything else fails. */
 bool ledger_is_settled(bool is_final);
 
 #endif
