@@ -2,6 +2,9 @@
 /* The invariants of writers, streams and paths. A release build does not call this file. */
 #include "dataplane/writer/send/sender.h"
 
+/* A worker with more matches is checked less often. */
+#define MATCHES_PER_POLL 16
+
 static void check_flights(const struct apus_dp_flights *f)
 {
 	uint32_t bytes = 0, samples = 0;
@@ -74,16 +77,22 @@ static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_de
 
 void apus_dp_writers_check(const struct apus_dp_worker *worker)
 {
-	const struct apus_dp_paths *paths = worker->paths;
+	struct apus_dp_paths *paths = worker->paths;
 	struct {
 		uint64_t flight_bytes;
 		uint32_t stream_count;
 	} sums[APUS_DP_PATHS_MAX];
+	uint32_t work = 0;
 
+	if (paths->unchecked_polls) {
+		paths->unchecked_polls--;
+		return;
+	}
 	memset(sums, 0, paths->count * sizeof(sums[0]));
 	for (uint32_t i = 0; i < worker->writers.count; i++) {
 		const struct apus_dp_writer *w = worker->writers.at[i].endpoint;
 
+		work += 1 + w->match_count;
 		check_matches(w);
 		check_owing(w);
 		for (uint32_t k = 0; k < w->network_count; k++) {
@@ -95,6 +104,7 @@ void apus_dp_writers_check(const struct apus_dp_worker *worker)
 			sums[st->path - paths->at].stream_count++;
 		}
 	}
+	paths->unchecked_polls = work / MATCHES_PER_POLL;
 	for (uint32_t i = 0; i < paths->count; i++) {
 		const struct apus_dp_path *path = &paths->at[i];
 

@@ -63,9 +63,14 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	const struct apus_dp_stream *st = &d->stream;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 	const int64_t timeout_ns = timeout_of(w, d);
+	const bool is_lone = st->sent_at.ns == st->progress_at.ns;
 
+	/* A request right behind a lone sample would delay its delivery (clean/lone). */
 	if (st->asked_bytes < st->sent_bytes)
-		consider(due, APUS_DP_DO_ASK, routine_at(w, d));
+		consider(due, APUS_DP_DO_ASK,
+			 apus_seq_max(routine_at(w, d),
+				      is_lone ? st->sent_at.ns + apus_seq_min(timeout_ns, ASK_NS)
+					      : 0));
 	else if (st->answered_bytes < st->sent_bytes || st->is_lacked ||
 		 (st->is_behind && st->sent_samples >= st->room_end))
 		consider(due, APUS_DP_DO_TIME_OUT, apus_dp_stream_ask_at(w, d, timeout_ns).ns);

@@ -191,6 +191,9 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_d
 {
 	struct apus_dp_stream *st = &d->stream;
 	const bool had_tail = st->has_tail;
+	/* The answer frees the slot for the next write, and saves two wake-ups. */
+	const bool ends_large = had_fragments && !st->is_behind &&
+				st->sent_bytes - st->asked_bytes >= st->path->congestion.turn_bytes;
 	const bool is_standard = d->rules == APUS_DP_RULES_STANDARD || !apus_dp_is_clocked(d);
 
 	if (is_standard && st->sent_samples == st->asked_samples && st->next.fragment) {
@@ -198,7 +201,7 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_d
 		return;
 	}
 	st->has_tail = true;
-	if (needs_answer(w, d) || is_repair_overdue(d, now) ||
+	if (needs_answer(w, d) || is_repair_overdue(d, now) || ends_large ||
 	    (is_standard &&
 	     (had_fragments || st->is_behind || (d->state->reliable && d->state->heard.ns == 0))))
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
@@ -508,6 +511,8 @@ void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 
 		while (st->is_behind && st->sent_samples < st->room_end && st->sent_bytes < end)
 			(void)send_backlog(w, d, now);
+		if (!st->is_behind)
+			apus_dp_stream_dequeue(st);
 	}
 	apus_dp_out_flush(&w->worker->out);
 }
