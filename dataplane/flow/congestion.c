@@ -22,10 +22,10 @@
 #define TARGET_NS (5 * MS)
 #define NOISE_NS  (TARGET_NS / 2)
 /* Interop: a Fast DDS 2.9 reader answers a HEARTBEAT after up to 5 ms. */
-#define ACK_DELAY_NS     (5 * MS)
-#define VELOCITY_MAX     64
-#define CALM_DRAINS      3
-#define ASK_PAUSE_MAX_NS (100 * MS)
+#define ACK_DELAY_NS  (5 * MS)
+#define VELOCITY_MAX  64
+#define CALM_DRAINS   3
+#define RETURN_MAX_NS (100 * MS)
 
 /* A round lasts for a round trip, and long enough to give a rate and a share of loss. */
 #define ROUND_NS    (25 * MS)
@@ -215,13 +215,13 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 /* The answers that have waited for a stalled writer come all at once. */
 static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, struct apus_mono now)
 {
-	c->return_ns = MAX(c->return_ns, held_ns);
+	c->return_ns = MIN(MAX(c->return_ns, held_ns), RETURN_MAX_NS);
 	if (held_ns < NOISE_NS)
 		c->held_answers = 0;
 	else if (c->held_answers++ == 0)
 		c->held_since = now;
 	if (c->held_answers >= STANDING_ANSWERS && now.ns - c->held_since.ns >= ROUND_NS)
-		c->ask_pause_ns = MAX(c->ask_pause_ns, MIN(held_ns / 2, ASK_PAUSE_MAX_NS));
+		c->ask_pause_ns = MAX(c->ask_pause_ns, MIN(held_ns / 2, RETURN_MAX_NS));
 }
 
 /* Returns how long the request has waited in queues on its way to the reader. */
@@ -376,7 +376,10 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	const int64_t rate =
 		is_standard ? MAX(MAX(c->rate, STANDARD_CAP_MIN), (int64_t)(bytes / seconds / 4))
 			    : c->rate;
-	const bool is_steady = is_standard ? p->lossy_rate : llabs(rate - p->lossy_rate) < rate / 3;
+	/* The rate of a round with a pause is the application's, and not the path's (policer/sparse). */
+	const bool has_pause = seconds > seconds_of(10 * ROUND_NS + 3 * c->latest_ns);
+	const bool is_steady = !has_pause && (is_standard ? p->lossy_rate
+							  : llabs(rate - p->lossy_rate) < rate / 3);
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
 	p->random_loss -= p->random_loss / (loss < p->random_loss / 2 ? 16 : 256);

@@ -63,9 +63,11 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	const struct apus_dp_stream *st = &d->stream;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 	const int64_t timeout_ns = timeout_of(w, d);
-	const bool is_lone = st->sent_at.ns == st->progress_at.ns;
+	const bool is_lone =
+		st->sent_at.ns == st->progress_at.ns && (d->state_count == 1 || !w->has_large);
 
-	/* A request right behind a lone sample would delay its delivery (clean/lone). */
+	/* A request right behind a lone sample would delay its delivery (clean/lone). A group
+	 * of large samples needs it early, to find readers that fall behind (group/all-limited). */
 	if (st->asked_bytes < st->sent_bytes)
 		consider(due, APUS_DP_DO_ASK,
 			 apus_seq_max(routine_at(w, d),
