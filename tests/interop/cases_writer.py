@@ -164,7 +164,7 @@ def multicast(writer):
                 world.sub("cyclone", "Square", count=500)]
         pub = world.pub(writer, "Square", count=500, colors=("RED", "GREEN"), matched=2, rate=1000,
                         keep_all=True, extra=("--set", "multicast=on", "--set",
-                                              "interfaces=10.77.0.1"))
+                                              "interfaces=10.77.0.1", "--set", "send.coalesce=off"))
         for sub in subs:
             checks.complete(sub.finish(), 500, ("RED", "GREEN"))
         pub.finish()
@@ -208,7 +208,7 @@ def repairs_by_multicast(readers, delay, least):
                 for reader in readers]
         pub = world.pub("apus", "Square", count=1000, colors=("RED", "GREEN"), matched=2, rate=500,
                         keep_all=True, extra=(*on, "--set", "interfaces=10.77.0.1", "--set",
-                                              "nack.group_delay=" + delay))
+                                              "nack.group_delay=" + delay, "--set", "send.batch_submessage=off"))
         for sub in subs:
             checks.complete(sub.finish(), 1000, ("RED", "GREEN"))
         pub.finish(code=None)  # a reader's last acknowledgement and its good-bye may both be lost
