@@ -119,6 +119,14 @@ static int compile_leaves(struct apus_ctl_filter_compiler *c)
 	return 0;
 }
 
+static void name_field(const struct apus_ctl_filter_compiler *c, uint32_t field,
+		       struct apus_ctl_filter_term *term)
+{
+	term->path = c->operands.members[field].path;
+	term->load = c->operands.fields[field].load;
+	term->value_bits = c->operands.fields[field].value_bits;
+}
+
 /* term_out: NULL if not wanted. */
 static int assemble(struct apus_ctl_filter_compiler *c, struct apus_dp_predicate **predicate_out,
 		    struct apus_ctl_filter_term *term_out)
@@ -144,14 +152,19 @@ static int assemble(struct apus_ctl_filter_compiler *c, struct apus_dp_predicate
 	bytes = apus_dp_predicate_bytes(&program);
 	if (bytes == 0)
 		return APUS_EINVAL; /* a descriptor that contradicts itself */
-	block = malloc(bytes);
+	bytes = (bytes + 7) & ~(size_t)7;
+	block = malloc(bytes + (term_out ? program.field_count * sizeof(*term_out) : 0));
 	if (!block)
 		return APUS_ENOMEM;
 	*predicate_out = apus_dp_predicate_assemble(&program, block);
-	if (term_out && apus_ctl_filter_find_term(&program, term_out, &field)) {
-		term_out->path = c->operands.members[field].path;
-		term_out->load = c->operands.fields[field].load;
-		term_out->value_bits = c->operands.fields[field].value_bits;
+	if (term_out) {
+		struct apus_ctl_filter_term *fields = (void *)((char *)block + bytes);
+
+		for (uint32_t i = 0; i < program.field_count; i++)
+			name_field(c, i, &fields[i]);
+		term_out->fields = fields;
+		if (apus_ctl_filter_find_term(&program, term_out, &field))
+			name_field(c, field, term_out);
 	}
 	c->step_count[0] = program.step_count[0];
 	c->step_count[1] = program.step_count[1];

@@ -462,6 +462,8 @@ int apus_ctl_filter_index_build(const struct apus_type *type,
 	result = build_with(b, type, filters, count, false);
 	if (result == APUS_EFILTER)
 		result = build_with(b, type, filters, count, true);
+	if (result == 0 && count <= APUS_DP_INDEX_SET_MAX)
+		b->index->merged = apus_ctl_filter_merge(type, filters, b->index);
 	if (result == 0)
 		*index_out = b->index;
 	free(b);
@@ -473,5 +475,6 @@ void apus_ctl_filter_index_free(struct apus_dp_filter_index *index)
 	if (!index)
 		return;
 	apus_ctl_filter_free((struct apus_dp_predicate *)(uintptr_t)index->locator);
+	apus_ctl_filter_merged_free(index->merged);
 	free(index);
 }

@@ -10,6 +10,7 @@
 #include "wire/cdr/access.h"
 
 struct apus_dp_filter_index;
+struct apus_dp_merged;
 struct apus_dp_program;
 
 /** What a term wants of its field. */
@@ -28,6 +29,8 @@ struct apus_ctl_filter_term {
 	uint16_t test;              /**< of the predicate: the values (NUMBERS, TEXTS) */
 	uint64_t low, high;         /**< RANGE: keys, ends included */
 	struct apus_wire_path path; /**< the field */
+	/** Path, load and value_bits of each field of the predicate, in whose block they lie. */
+	const struct apus_ctl_filter_term *fields;
 };
 
 /**
@@ -63,5 +66,13 @@ int apus_ctl_filter_index_build(const struct apus_type *type,
 
 /** Frees an index; NULL is allowed. No thread may still use it. */
 void apus_ctl_filter_index_free(struct apus_dp_filter_index *index);
+
+/** Merges the tests that an index with sets leaves to evaluation. Returns NULL if that does not pay, or
+ *  without memory. */
+struct apus_dp_merged *apus_ctl_filter_merge(const struct apus_type *type,
+					     const struct apus_ctl_index_filter *filters,
+					     const struct apus_dp_filter_index *index);
+/** NULL is allowed. */
+void apus_ctl_filter_merged_free(struct apus_dp_merged *merged);
 
 #endif

@@ -8,6 +8,7 @@ control_sources += files(
   'keys.c',
   'leaf.c',
   'lex.c',
+  'merge.c',
   'operand.c',
   'parse.c',
   'pattern.c',

@@ -8,7 +8,7 @@
 #include <xxhash.h>
 
 #include "base/atomics.h"
-#include "dataplane/filter/predicate_program.h"
+#include "dataplane/filter/merged.h"
 
 /* Parts of an interval tree that may wait: two a level of 2^32 intervals. */
 #define STACK_MAX 64
@@ -208,18 +208,22 @@ struct apus_dp_filter_set apus_dp_filter_index_match_set(const struct apus_dp_fi
 	struct apus_wire_slot slots[APUS_DP_FIELDS_MAX];
 	struct apus_dp_filter_set set = {0};
 	uint64_t found = index->rest_set;
-	bool swap;
+	bool swap = false;
 
-	if (index->locator &&
+	if (!index->locator ||
 	    apus_dp_predicate_locate(index->locator, payload, payload_bytes, slots, &swap)) {
 		for (uint32_t i = 0; i < index->column_count; i++)
 			found |= look_up_set(&index->columns[i], &slots[index->columns[i].slot],
 					     swap);
 		set.passed = found & index->whole_set;
-	} else if (index->locator) {
+		found &= ~set.passed;
+		if (index->merged && apus_dp_merging_pays(found))
+			set.passed |=
+				apus_dp_merged_run(index->merged, payload, payload_bytes, &found);
+	} else {
 		found = UINT64_MAX >> (64 - index->filter_count);
 	}
-	for (found &= ~set.passed; found; found &= found - 1)
+	for (; found; found &= found - 1)
 		apus_dp_filter_set_try(&set, index, (size_t)__builtin_ctzll(found), payload,
 				       payload_bytes);
 	return set;

@@ -8,7 +8,7 @@
  * term, are evaluated. The index is a filter before filters, so the verdict is always the predicate's; a filter
  * that is nothing but its term is not evaluated again.
  *
- * An index is one immutable block, made by control and carried by snapshots like predicates.
+ * An index is immutable, made by control and carried by snapshots like predicates.
  */
 #ifndef APUS_DATAPLANE_FILTER_INDEX_H
 #define APUS_DATAPLANE_FILTER_INDEX_H
@@ -61,7 +61,8 @@ struct apus_dp_filter_index {
 	const struct apus_dp_predicate *const *filters; /* by id */
 	const uint32_t *rest;                           /* ids of those no column has */
 	const struct apus_dp_predicate
-		*locator; /* finds the columns' fields; NULL without columns */
+		*locator;              /* finds the columns' fields; NULL without columns */
+	struct apus_dp_merged *merged; /* evaluates a set of filters at once; may be NULL */
 	struct apus_dp_index_column columns[];
 };
 

@@ -12,7 +12,7 @@ static uint16_t element_at(const uint8_t *elements, uint32_t index)
 	return element;
 }
 
-static bool element_matches(const uint8_t *elements, uint32_t length, uint32_t index, uint8_t c)
+bool apus_dp_element_matches(const uint8_t *elements, uint32_t length, uint32_t index, uint8_t c)
 {
 	uint16_t element = element_at(elements, index);
 	const uint8_t *set;
@@ -30,7 +30,7 @@ static bool segment_at(const uint8_t *data, const struct apus_dp_segment *s, con
 	if (!(s->flags & APUS_DP_SEGMENT_WILD))
 		return memcmp(data + s->at, text, s->length) == 0;
 	for (uint32_t i = 0; i < s->length; i++)
-		if (!element_matches(data + s->at, s->length, i, text[i]))
+		if (!apus_dp_element_matches(data + s->at, s->length, i, text[i]))
 			return false;
 	return true;
 }

@@ -47,6 +47,9 @@ struct apus_dp_segment {
 bool apus_dp_pattern_match(const uint8_t *data, const struct apus_dp_segment *segments,
 			   uint32_t segment_count, const uint8_t *text, size_t text_bytes);
 
+/** True if one of the `length` elements of a segment with varying characters matches `c`. */
+bool apus_dp_element_matches(const uint8_t *elements, uint32_t length, uint32_t index, uint8_t c);
+
 /** True if every offset lies within the `data_bytes` of data and every alternative and part ends. */
 bool apus_dp_pattern_valid(const uint8_t *data, uint32_t data_bytes,
 			   const struct apus_dp_segment *segments, uint32_t segment_count);

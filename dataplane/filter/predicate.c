@@ -517,6 +517,13 @@ bool apus_dp_predicate_locate(const struct apus_dp_predicate *predicate, const u
 	return find_any(predicate, payload, payload_bytes, slots_out, swap_out);
 }
 
+bool apus_dp_predicate_holds(const struct apus_dp_predicate *predicate,
+			     const struct apus_dp_test *test, const struct apus_wire_slot *slots,
+			     bool swap)
+{
+	return holds(predicate, test, slots, swap);
+}
+
 uint64_t apus_dp_predicate_key(uint8_t load, const uint8_t *bytes, bool swap)
 {
 	return load_key(load, bytes, swap);

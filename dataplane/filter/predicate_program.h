@@ -164,6 +164,11 @@ bool apus_dp_predicate_locate(const struct apus_dp_predicate *predicate, const u
 			      size_t payload_bytes, struct apus_wire_slot *slots_out,
 			      bool *swap_out);
 
+/** The result of one test on fields that the predicate has located, and that are present. */
+bool apus_dp_predicate_holds(const struct apus_dp_predicate *predicate,
+			     const struct apus_dp_test *test, const struct apus_wire_slot *slots,
+			     bool swap);
+
 /** Ordered key of a numeric field that was located. */
 uint64_t apus_dp_predicate_key(uint8_t load, const uint8_t *bytes, bool swap);
 

@@ -24,6 +24,9 @@
 #include "dataplane/filter/index.h"
 #include "filter_types.h"
 
+/* An index gets a filter so often, which makes it merge the programs. */
+#define COPIES 3
+
 #define LINE_MAX_BYTES (1 << 20)
 #define PARAMETERS_MAX 128
 #define LEAVES_MAX     64
@@ -315,7 +318,7 @@ static struct apus_filter *compose(const struct apus_type *type, const char *exp
 static char verdict(const struct routes *r, const char *payload, size_t bytes, const char **differs)
 {
 	uint8_t *exact = malloc(bytes ? bytes : 1);
-	uint32_t passed[1];
+	uint32_t passed[COPIES];
 	int result;
 
 	memcpy(exact, payload, bytes);
@@ -327,7 +330,10 @@ static char verdict(const struct routes *r, const char *payload, size_t bytes, c
 		*differs = "composed";
 	/* What cannot be evaluated passes at a writer; malformed elsewhere, it may be rejected unseen. */
 	if (r->index && result >= 0 &&
-	    (int)apus_dp_filter_index_match(r->index, exact, bytes, passed, NULL) != result)
+	    ((int)apus_dp_filter_index_match(r->index, exact, bytes, passed, NULL) !=
+		     COPIES * result ||
+	     __builtin_popcountll(apus_dp_filter_index_match_set(r->index, exact, bytes).passed) !=
+		     COPIES * result))
 		*differs = "index";
 	free(exact);
 	return result < 0 ? 'E' : (char)('0' + result);
@@ -344,13 +350,15 @@ static void close_routes(struct routes *r)
 static void open_routes(struct routes *r, const char *expression, const char *const *parameters,
 			uint32_t count)
 {
-	struct apus_ctl_index_filter one;
+	struct apus_ctl_index_filter copies[COPIES];
 
 	r->announced = announce(r->type, expression, parameters, count);
 	r->composed = compose(r->type, expression, parameters);
 	if (r->announced) {
-		one = (struct apus_ctl_index_filter){r->announced->predicate, r->announced->term};
-		apus_ctl_filter_index_build(r->type, &one, 1, &r->index);
+		for (int i = 0; i < COPIES; i++)
+			copies[i] = (struct apus_ctl_index_filter){r->announced->predicate,
+								   r->announced->term};
+		apus_ctl_filter_index_build(r->type, copies, COPIES, &r->index);
 	}
 	announced += r->announced != NULL;
 	composed += r->composed != NULL;

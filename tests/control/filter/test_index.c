@@ -15,7 +15,7 @@
 
 #include "control/filter/index.h"
 #include "dataplane/filter/index.h"
-#include "dataplane/filter/predicate_program.h"
+#include "dataplane/filter/merged.h"
 
 #include "filter_types.h"
 
@@ -240,6 +240,124 @@ static void all_kinds_of_number(void **state)
 		apus_ctl_filter_free(made[i].predicate);
 }
 
+/* ---- merged programs ---------------------------------------------------------------------------- */
+
+static const char *random_text(char *out, const char *alphabet, int length)
+{
+	for (int i = 0; i < length; i++)
+		out[i] = alphabet[(size_t)rand() % strlen(alphabet)];
+	out[length] = 0;
+	return out;
+}
+
+static void print_comparison(FILE *f)
+{
+	static const char *const ops[] = {"=", "<>", "<", "<=", ">", ">="};
+	const char *op = ops[rand() % 6];
+	const char member = "xy"[rand() % 2];
+	const int n = rand() % 9 - 4;
+	char a[8], b[8];
+
+	random_text(a, "ab/", rand() % 3);
+	switch (rand() % 11) {
+	case 0: fprintf(f, "%c %s %d", member, op, n); break;
+	case 1: fprintf(f, "%c BETWEEN %d AND %d", member, n, n + rand() % 5 - 1); break;
+	case 2: fprintf(f, "%c IN (%d, %d, 1)", member, n, -n); break;
+	case 3: fprintf(f, "%c %s shapesize", member, op); break;
+	case 4: fprintf(f, "color %s '%s'", op, a); break;
+	case 5: fprintf(f, "color %s 'aaaaaaa%s'", op, a); break;
+	case 6: fprintf(f, "color IN ('%s', 'b', 'aaaaaaa%s')", a, a); break;
+	case 7: fprintf(f, "color LIKE '%s'", random_text(b, "ab/%%_", rand() % 6)); break;
+	case 8: fprintf(f, "color MATCH '%s'", random_text(b, "ab/**?", 1 + rand() % 5)); break;
+	case 9: fprintf(f, "color MATCH '%s*,*[b-c]%s'", a, random_text(b, "a/*", 1)); break;
+	default: fprintf(f, "%c IS NOT NULL", member); break;
+	}
+}
+
+static void print_expression(FILE *f, int depth)
+{
+	fputs(rand() % 4 ? "(" : "NOT (", f);
+	if (depth == 0 || rand() % 4 == 0) {
+		print_comparison(f);
+	} else {
+		print_expression(f, depth - 1);
+		fputs(rand() % 2 ? " AND " : " OR ", f);
+		print_expression(f, depth - 1);
+	}
+	fputc(')', f);
+}
+
+/* The deepest expressions exceed the limit of stages. */
+static void merged_programs_agree(void **state)
+{
+	struct apus_ctl_index_filter filters[APUS_DP_INDEX_SET_MAX];
+	struct made made[APUS_DP_INDEX_SET_MAX];
+	uint32_t passed[APUS_DP_INDEX_SET_MAX];
+	struct apus_dp_filter_index *index;
+	uint8_t payload[256];
+	char text[2048];
+
+	(void)state;
+	srand(11);
+	for (int round = 0; round < 40; round++) {
+		for (uint32_t i = 0; i < APUS_DP_INDEX_SET_MAX; i++) {
+			FILE *f = fmemopen(text, sizeof(text), "w");
+
+			print_expression(f, round % 5);
+			fclose(f);
+			made[i] = make(&apus_shape_type, text);
+			filters[i] =
+				(struct apus_ctl_index_filter){made[i].predicate, &made[i].term};
+		}
+		assert_int_equal(apus_ctl_filter_index_build(&apus_shape_type, filters,
+							     APUS_DP_INDEX_SET_MAX, &index),
+				 0);
+		assert_non_null(index->merged);
+		for (int i = 0; i < 200; i++) {
+			struct apus_shape s = {
+				.color = "aaaaaaa", .x = rand() % 11 - 5, .y = rand() % 11 - 5};
+			int n;
+
+			random_text(s.color + (i % 5 ? 0 : 7), "ab/", rand() % 5);
+			n = apus_type_encode(&apus_shape_type, &s, i & 1 ? APUS_XCDR1 : APUS_XCDR2,
+					     i & 2, payload, sizeof(payload));
+			compare(index, payload, i ? (size_t)n : 7, passed);
+		}
+		apus_ctl_filter_index_free(index);
+		for (uint32_t i = 0; i < APUS_DP_INDEX_SET_MAX; i++)
+			apus_ctl_filter_free(made[i].predicate);
+	}
+}
+
+static void filters_of_one_form_share_their_stages(void **state)
+{
+	struct apus_ctl_index_filter filters[APUS_DP_INDEX_SET_MAX];
+	struct apus_shape s = {.color = "A40B", .x = 4, .y = 9};
+	struct made made[APUS_DP_INDEX_SET_MAX];
+	struct apus_dp_filter_index *index;
+	uint64_t set = UINT64_MAX;
+	uint8_t payload[256];
+	char text[128];
+	int n = apus_type_encode(&apus_shape_type, &s, APUS_XCDR1, false, payload, sizeof(payload));
+
+	(void)state;
+	for (int i = 0; i < APUS_DP_INDEX_SET_MAX; i++) {
+		snprintf(text, sizeof(text), "color LIKE '%%%02d_' OR x > %d AND x < y", i, i);
+		made[i] = make(&apus_shape_type, text);
+		filters[i] = (struct apus_ctl_index_filter){made[i].predicate, &made[i].term};
+	}
+	assert_int_equal(apus_ctl_filter_index_build(&apus_shape_type, filters,
+						     APUS_DP_INDEX_SET_MAX, &index),
+			 0);
+	assert_int_equal(index->merged->stage_count, 3);
+	assert_int_equal(apus_dp_merged_run(index->merged, payload, (size_t)n, &set),
+			 UINT64_C(1) << 40 | 0xf);
+	assert_int_equal(set, 0);
+	apus_ctl_filter_index_free(index);
+	for (int i = 0; i < APUS_DP_INDEX_SET_MAX; i++)
+		apus_ctl_filter_free(made[i].predicate);
+}
+
 static void nothing_to_index(void **state)
 {
 	struct made m = make(&apus_shape_type, "x <> 5");
@@ -269,6 +387,8 @@ int main(void)
 		cmocka_unit_test(ranges_of_one_field_join),
 		cmocka_unit_test(same_as_one_by_one),
 		cmocka_unit_test(all_kinds_of_number),
+		cmocka_unit_test(merged_programs_agree),
+		cmocka_unit_test(filters_of_one_form_share_their_stages),
 		cmocka_unit_test(nothing_to_index),
 	};
 
