@@ -69,7 +69,8 @@ struct apus_ctl_shm_log {
 	struct apus_dp_log dp;
 	struct apus_dp_shm_terms terms;
 	struct apus_shm_area area;
-	int fd; /* the area's */
+	struct apus_shm_segment alone; /* instead of the area, if the log is for one match */
+	int fd;                        /* of either */
 	uint64_t bits;
 	size_t charged_bytes;
 };
@@ -229,6 +230,8 @@ struct apus_ctl_shm_route *apus_ctl_shm_next_route(const struct apus_ctl_shm *s,
  *  Returns false without memory. */
 bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
 			struct apus_ctl_shm_message *offer, struct apus_shm_message *raw_out);
+/** Closes the descriptors that only the offer needed. */
+void apus_ctl_shm_end_offer(struct apus_ctl_shm_route *r);
 /** Maps what was offered. The descriptors stay the message's. Returns APUS_SHM_POSSIBLE, or why not. */
 int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
 			const struct apus_shm_message *raw);

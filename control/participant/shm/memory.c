@@ -76,8 +76,25 @@ static void destroy_log(struct apus_ctl_shm *s, struct apus_ctl_shm_log *log)
 {
 	apus_dp_log_fini(&log->dp);
 	apus_shm_area_close(&log->area);
+	apus_shm_segment_destroy(&log->alone);
 	apus_budget_refund(s->budget, log->charged_bytes);
 	free(log);
+}
+
+/* A shared log shows what each reader selects: in its masks, and in the history and current values that
+ * a reader gets. A mapping also outlasts its reader's permission. Under DDS Security each match therefore
+ * has a log in a file of its own. */
+static void *map_log(struct apus_participant *p, struct apus_ctl_shm_log *log, size_t bytes)
+{
+	if (!p->security) {
+		log->fd = apus_dp_area_create(&log->area, &p->budget, bytes, false);
+		return log->fd < 0 ? NULL : apus_shm_area_grow(&log->area, bytes);
+	}
+	if (apus_shm_segment_create(bytes, APUS_SHM_OWN, &log->alone) != 0 ||
+	    apus_shm_seal(&log->alone) != 0)
+		return NULL;
+	log->fd = log->alone.fd;
+	return log->alone.base;
 }
 
 static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct apus_writer *w,
@@ -98,8 +115,7 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 							pool_grows ? quota * APUS_SHM_LOG_READERS
 								   : w->dp->config.cache.lent_slots,
 						.quota = quota};
-	log->fd = apus_dp_area_create(&log->area, &p->budget, memory.bytes, false);
-	memory.base = log->fd < 0 ? NULL : apus_shm_area_grow(&log->area, memory.bytes);
+	memory.base = map_log(p, log, memory.bytes);
 	if (!memory.base ||
 	    apus_dp_log_init(&log->dp, &log->terms, memory.base, &w->dp->cache) != 0) {
 		destroy_log(p->shm, log);
@@ -113,13 +129,13 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 	return log;
 }
 
-/* A log of the route's writer that has a free bit, or NULL. */
+/* A shared log of the route's writer that has a free bit, or NULL. */
 static struct apus_ctl_shm_log *find_log(const struct apus_ctl_shm *s,
 					 const struct apus_ctl_shm_route *r)
 {
 	for (const struct apus_ctl_shm_route *other = NULL;
 	     (other = apus_ctl_shm_next_route(s, &r->writer, other));)
-		if (other->log && other->log->bits != UINT64_MAX)
+		if (other->log && !other->log->alone.base && other->log->bits != UINT64_MAX)
 			return other->log;
 	return NULL;
 }
@@ -161,6 +177,12 @@ bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r
 	raw_out->fds[PAGE] = r->page.fd;
 	raw_out->fd_count = PARTS;
 	return apus_dp_shm_out_init(&r->out, &log->dp, &offer->terms, r->page.base) == 0;
+}
+
+void apus_ctl_shm_end_offer(struct apus_ctl_shm_route *r)
+{
+	apus_shm_segment_close_fd(&r->page);
+	apus_shm_segment_close_fd(&r->log->alone);
 }
 
 static int map_part(struct apus_ctl_shm_route *r, const struct apus_shm_message *raw, int part,

@@ -249,7 +249,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 	rc = apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count);
 	if (raw.fds[0] != pool->segment.fd)
 		close(raw.fds[0]);
-	apus_shm_segment_close_fd(&r->page);
+	apus_ctl_shm_end_offer(r);
 	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
 }
 
@@ -579,7 +579,7 @@ static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 	if (!make_offer(p, out, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
 	why = apus_ctl_shm_attach(in, &m, &raw);
-	apus_shm_segment_close_fd(&out->page);
+	apus_ctl_shm_end_offer(out);
 	out->out.bell_fd = apus_ctl_shm_own_doorbell(p, reader->worker);
 	if (out->out.bell_fd < 0 ||
 	    apus_ctl_shm_give_bit(p, in, reader->worker) != APUS_SHM_POSSIBLE)

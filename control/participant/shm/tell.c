@@ -58,7 +58,7 @@ static size_t bytes_of(const struct apus_ctl_shm_route *r)
 	if (!r->log)
 		return 0;
 	return r->page.bytes - apus_shm_spill_bytes(r->log->dp.records.shape) +
-	       (r->log->bits & (r->bit - 1) ? 0 : r->log->area.mapped_bytes);
+	       (r->log->bits & (r->bit - 1) ? 0 : r->log->charged_bytes);
 }
 
 static uint32_t count_waiting(struct apus_ctl_shm_route *r)

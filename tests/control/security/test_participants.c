@@ -4,7 +4,7 @@
  * which a check is replaced, so the receiver's checks must stop it.
  */
 #include "control/participant/builtin/builtin.h"
-#include "control/participant/shm/shm.h"
+#include "control/participant/shm/internal.h"
 #include "dataplane/writer/internal.h"
 #include "tests/api/support/allocations.h"
 #include "tests/control/security/rig.h"
@@ -13,6 +13,7 @@
 
 #include <grp.h>
 #include <setjmp.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -383,6 +384,50 @@ static void new_permissions_end_and_restore_matches(void **state)
 	exchange(&kept, 10);
 }
 
+/* Maps the start of a reader's log a second time, so that the mapping outlasts the match. */
+static struct apus_shm_log_memory *keep_log(struct apus_reader *reader)
+{
+	const struct apus_guid guid = apus_reader_guid(reader);
+	void *log = MAP_FAILED;
+
+	pthread_mutex_lock(&receiver->lock);
+	for (const struct apus_ctl_shm_route *r = receiver->shm->routes; r; r = r->next)
+		if (apus_guid_equal(&r->reader, &guid))
+			log = mremap(r->mapped[1], 0, 1, MREMAP_MAYMOVE);
+	pthread_mutex_unlock(&receiver->lock);
+	assert_ptr_not_equal(log, MAP_FAILED);
+	return log;
+}
+
+static void a_log_has_only_the_samples_of_its_match(void **state)
+{
+	struct apus_endpoint_options o = {
+		.topic = "Lost", .type = &apus_shape_type, .filter_expression = "x < 3"};
+	struct apus_shm_log_memory *log;
+	struct apus_participant *third;
+	struct apus_reader *selective;
+	struct pairing p;
+
+	(void)state;
+	start("shm.group", "");
+	assert_int_equal(create("enclaves/a", "shm.group", "", &third), 0);
+	p = match("Lost", APUS_INFINITE_NS);
+	o.qos = &p.qos;
+	assert_int_equal(apus_reader_create(receiver, &o, &selective), 0);
+	o.filter_expression = NULL;
+	assert_int_equal(apus_reader_create(third, &o, &p.reader), 0);
+	assert_int_equal(apus_writer_wait_matched(p.writer, 3, PATIENCE_NS), 0);
+	log = keep_log(selective);
+	exchange(&p, 10);
+	assert_int_equal(apus_shm_load(&log->tail, relaxed), 3);
+	grant("b", "<topic>*", "<topic>Kept");
+	AWAIT(apus_writer_matched(p.writer) == 1)
+	exchange(&p, 10);
+	assert_int_equal(apus_shm_load(&log->tail, relaxed), 3);
+	munmap(log, 1);
+	apus_participant_destroy(third);
+}
+
 /* -1 if the sender does not know the reader. */
 static int sees_filter(struct apus_reader *reader)
 {
@@ -433,6 +478,7 @@ int main(void)
 		TEST(a_plain_assertion_keeps_no_writer_alive),
 		TEST(both_sides_check_a_change_of_partition),
 		TEST(one_user_has_shared_memory),
+		TEST(a_log_has_only_the_samples_of_its_match),
 		TEST(a_group_of_users_has_none),
 	};
 
