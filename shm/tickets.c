@@ -122,7 +122,7 @@ void apus_shm_tickets_collect(struct apus_shm_tickets *t)
 }
 
 /* Those readers of `mask` that may be at a limit. After a collection they are. */
-static uint64_t find_full(const struct apus_shm_tickets *t, uint64_t mask)
+static inline uint64_t find_full(const struct apus_shm_tickets *t, uint64_t mask)
 {
 	uint64_t full = 0;
 
@@ -165,17 +165,11 @@ static bool revoke_oldest(struct apus_shm_tickets *t, struct apus_shm_member *m)
 	return position != 0;
 }
 
-uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window)
+static APUS_NOINLINE uint64_t make_room(struct apus_shm_tickets *t, uint64_t mask)
 {
 	bool has_revoked = true;
-	uint64_t full;
+	uint64_t full = 0;
 
-	apus_invariant(t->kept <= t->count && t->count <= t->used && t->used <= t->max);
-	apus_invariant(window >= 1 && window <= t->quota);
-	t->window = window;
-	full = find_full(t, mask);
-	if (!full && t->count < 2 * t->kept + COLLECT_EVERY)
-		return mask;
 	while (has_revoked) {
 		apus_shm_tickets_collect(t);
 		mask &= ~t->log->broken;
@@ -185,6 +179,16 @@ uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uin
 			has_revoked |= revoke_oldest(t, apus_shm_log_member(t->log, rest));
 	}
 	return mask & ~full;
+}
+
+uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window)
+{
+	apus_invariant(t->kept <= t->count && t->count <= t->used && t->used <= t->max);
+	apus_invariant(window >= 1 && window <= t->quota);
+	t->window = window;
+	if (!find_full(t, mask) && t->count < 2 * t->kept + COLLECT_EVERY)
+		return mask;
+	return make_room(t, mask);
 }
 
 uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot)

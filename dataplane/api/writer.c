@@ -460,7 +460,7 @@ static APUS_ALWAYS_INLINE int write_sample(struct apus_writer *w, struct apus_dp
 					   const void *sample, struct apus_wall source,
 					   struct apus_mono now)
 {
-	if (!apus_dp_writer_may_skip_history(dp))
+	if (w->fixed.payload_bytes > APUS_SHM_INLINE_MAX || !apus_dp_writer_may_skip_history(dp))
 		return write_by_slot(w, sample, source, now);
 	if (dp->has_filters || w->plan->max_bytes ||
 	    !apus_dp_writer_fits_unkept(dp, w->fixed.payload_bytes))

@@ -54,8 +54,8 @@ static bool is_readable(const struct apus_dp_reader *r, const struct apus_dp_arr
 }
 
 /* Moves the payload out of its writer's reach unless it is borrowed, and admits the change. */
-static bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-		  struct apus_dp_batch *batch)
+static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				     struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
 	const apus_seq seq = a->seq;
@@ -82,6 +82,13 @@ static bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 	return apus_dp_cell_conclude(r, s, a, seq, result);
 }
 
+/* One copy of admit() serves the rare records. */
+static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				    struct apus_dp_batch *batch)
+{
+	return admit(s, a, batch);
+}
+
 static bool take_end_of_set(struct apus_dp_reader_state *s, struct apus_shm_desc d,
 			    struct apus_dp_batch *batch)
 {
@@ -93,7 +100,7 @@ static bool take_end_of_set(struct apus_dp_reader_state *s, struct apus_shm_desc
 	struct apus_dp_arrival a = {
 		.seq = (apus_seq)d.word[0], .slot_ref = APUS_DP_NONE, .marks = &marks};
 
-	return admit(s, &a, batch);
+	return admit_any(s, &a, batch);
 }
 
 static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apus_dp_marks *marks)
@@ -106,8 +113,10 @@ static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apu
 	return marks;
 }
 
-static bool take_from_slot(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-			   uint32_t flags, const uint64_t place[2], struct apus_dp_batch *batch)
+static APUS_ALWAYS_INLINE bool take_from_slot(struct apus_dp_reader_state *s,
+					      struct apus_dp_arrival *a, uint32_t flags,
+					      const uint64_t place[2], bool is_common,
+					      struct apus_dp_batch *batch)
 {
 	const uint32_t ticket = flags >> APUS_DP_SHM_TICKET_SHIFT,
 		       bytes = (uint32_t)a->payload_bytes;
@@ -129,13 +138,13 @@ static bool take_from_slot(struct apus_dp_reader_state *s, struct apus_dp_arriva
 		return fail(end);
 	if (s->reliable && apus_dp_lent_may_wait(s, bytes, batch->now))
 		return false;
-	if (flags & APUS_DP_SHM_MARKED)
+	if (!is_common && flags & APUS_DP_SHM_MARKED)
 		a->marks = copy_marks(a->payload, &marks);
 	if (a->has_data && is_readable(s->reader, a))
 		borrowed = apus_dp_slot_borrow(s, ticket, a->payload, bytes);
 	if (borrowed)
 		a->slot_ref = (uintptr_t)borrowed;
-	goes_on = admit(s, a, batch);
+	goes_on = is_common ? admit(s, a, batch) : admit_any(s, a, batch);
 	if (!s->reliable && !borrowed)
 		apus_shm_pin(&end->log, ticket, false);
 	return goes_on;
@@ -160,7 +169,7 @@ static bool read_record(struct apus_dp_reader_state *s, uint64_t *cell)
 	return is_there;
 }
 
-bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
+static APUS_NOINLINE bool take_copy(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
 {
 	struct apus_dp_shm_in *end = s->shm;
 	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
@@ -185,9 +194,40 @@ bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch 
 	a.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
 	a.has_data = !(flags & APUS_DP_SHM_KEY_ONLY);
 	if (flags & APUS_DP_SHM_IN_SLOT)
-		return take_from_slot(s, &a, flags, cell + APUS_SHM_HEAD_WORDS, batch);
+		return take_from_slot(s, &a, flags, cell + APUS_SHM_HEAD_WORDS, false, batch);
 	if (a.payload_bytes > apus_shm_inline_bytes(end->log.shape))
 		return fail(end);
 	a.payload = (const uint8_t *)(cell + APUS_SHM_HEAD_WORDS);
-	return admit(s, &a, batch);
+	return admit_any(s, &a, batch);
+}
+
+/* Copies what the next cell has of a common record: a whole sample in a slot, with no marks and no loss
+ * before it. Returns false for any other. */
+static APUS_ALWAYS_INLINE bool read_common(const struct apus_dp_shm_in *end,
+					   struct apus_shm_desc *d, uint64_t place[2])
+{
+	const uint32_t flags = (1u << APUS_DP_SHM_TICKET_SHIFT) - 1 - APUS_DP_SHM_PASSED;
+	const struct apus_shm_log_reader *log = &end->log;
+	const apus_shm_word *cell = apus_shm_log_cell(log, 0);
+
+	if (log->broken || log->lost || !apus_shm_log_is_next(log, cell))
+		return false;
+	(void)apus_dp_cell_read(end, cell, end->last, d);
+	/* Relaxed, both: the stamp orders them, and the floor validates them. */
+	place[0] = apus_shm_load(&cell[APUS_SHM_HEAD_WORDS], relaxed);
+	place[1] = apus_shm_load(&cell[APUS_SHM_HEAD_WORDS + 1], relaxed);
+	return (d->word[1] & flags) == APUS_DP_SHM_IN_SLOT && (apus_seq)d->word[0] > end->last &&
+	       !apus_shm_is_revoked(log) && apus_shm_log_is_intact(log);
+}
+
+bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
+{
+	struct apus_dp_arrival a;
+	struct apus_shm_desc d;
+	uint64_t place[2];
+
+	if (!read_common(s->shm, &d, place))
+		return take_copy(s, batch);
+	a = apus_dp_cell_arrival(s->reader, s, d, s->reader->inbox.filter != NULL);
+	return take_from_slot(s, &a, (uint32_t)d.word[1], place, true, batch);
 }

@@ -205,7 +205,7 @@ void apus_dp_writer_assert_shm(struct apus_dp_writer_state *s)
 /* --- records --------------------------------------------------------------------------------- */
 
 /* Returns the readers that the next record will be for. */
-static uint64_t reserve_cell(struct apus_dp_log *log, uint64_t mask)
+static inline uint64_t reserve_cell(struct apus_dp_log *log, uint64_t mask)
 {
 	if (mask && !apus_shm_log_has_room(&log->records, mask))
 		mask = apus_shm_log_reserve(&log->records, mask);
@@ -238,7 +238,9 @@ static uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log
 	const uint32_t share = apus_dp_shm_share(quota, w->cache.entries[slot].payload_bytes);
 
 	mask = apus_shm_tickets_reserve(&log->tickets, mask, share == quota ? quota : share / 2);
-	return mask && may_lend(w) && apus_dp_cache_share_slot(&w->cache, slot) ? mask : 0;
+	if (!mask || !may_lend(w))
+		return 0;
+	return !w->cache.private_pool || apus_dp_cache_share_slot(&w->cache, slot) ? mask : 0;
 }
 
 /* While a sample travels, the buffer of the next one is fetched from the readers' cores. */
