@@ -20,8 +20,12 @@
 
 /** For the path of a sample: a step that is compiled into each caller, where constant arguments
  *  fold away; a rare step that is kept out, so that its frame and registers are not paid for. */
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define APUS_ALWAYS_INLINE inline /* Instrumenting each copy would take minutes. */
+#else
 #define APUS_ALWAYS_INLINE inline __attribute__((always_inline))
-#define APUS_NOINLINE      __attribute__((noinline))
+#endif
+#define APUS_NOINLINE __attribute__((noinline))
 /** A step so rare that the branches to it are kept out of that path's cache lines, too. */
 #define APUS_COLD __attribute__((noinline, cold))
 
