@@ -126,7 +126,7 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 		if (!apus_dp_writer_may_give_up_on(w, s))
 			return false;
 		is_owed = true;
-		is_demoted |= s->demoted;
+		is_demoted |= s->demoted && !s->never_blocks;
 		is_loss |= s->demoted && !s->never_blocks && !s->awaited;
 	}
 	if (!is_owed && !w->demoted_count)

@@ -86,7 +86,7 @@ def never_block():
         slow = world.sub("apus", "Square", count=0, extra=options)
         recorder = world.apus("record", "-o", Path(world.directory, "r.mcap"), "Square", *options)
         sub = world.sub("cyclone", "Square", count=3000)
-        pub = world.pub("apus", "Square", count=3000, rate=2000, matched=3, keep_all=True)
+        pub = world.pub("apus", "Square", count=3000, rate=600, matched=3, keep_all=True)  # outlasts demote.after
         slow.wait_sample()
         slow.process.pause()
         recorder.pause()
