@@ -2,6 +2,7 @@
 /* Books the samples that a reader has lost on their way; see loss.h. */
 #include "dataplane/reader/internal.h"
 
+#include "dataplane/reader/durable/resume.h"
 #include "wire/rtps/message.h"
 
 #include <string.h>
@@ -19,6 +20,8 @@ void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
 	/* Another writer or a store may have them. */
 	if (!r->durable.counts_holes)
 		apus_dp_reader_count_lost(r, count);
+	else if (count)
+		apus_dp_resume_miss(r->durable.resume);
 }
 
 void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count)

@@ -183,7 +183,8 @@ static void note_filled(struct client *c, const struct apus_guid *origin, int64_
 	const struct cursor *cursor =
 		c->resumes && c->feed.writer && c->request->is_open ? walk_cursor(c, origin) : NULL;
 
-	c->must_restart |= cursor && cursor->seq >= seq && walk_requested(c, origin) < seq;
+	c->must_restart |= cursor && (cursor->seq >= seq || (c->repairs && c->has_jumped)) &&
+			   walk_requested(c, origin) < seq;
 }
 
 void courier_on_writer(struct store *store, const struct writer_state *w)
@@ -326,6 +327,7 @@ static void create_feed(struct client *c)
 
 	queue_clear(&c->feed.outbox);
 	c->heard = (struct heard){0};
+	c->has_jumped = false;
 	c->is_answered = true;
 	if (c->round.repeats)
 		feed_note(&c->feed, APUS_FEED_REPEATS, (struct apus_sample_identity){c->guid, 1},

@@ -80,6 +80,7 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	if (row->log && !follows) {
 		const struct origin o = database_origin(&c->store->database, shelf, &id.guid);
 
+		c->has_jumped |= id.seq - 1 > o.removed_seq;
 		if (o.removed_seq > cursor->seq)
 			note_removed(c, &o);
 	}

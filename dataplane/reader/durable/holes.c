@@ -48,6 +48,13 @@ void apus_dp_resume_want(struct apus_dp_resume *p, struct apus_dp_resume_writer 
 		apus_dp_resume_ask(p, now);
 }
 
+void apus_dp_resume_miss(struct apus_dp_resume *p)
+{
+	for (uint32_t i = 0; i < p->reader->match_count && !p->is_open; i++)
+		if (p->reader->matches[i]->durable.is_stored && !p->reader->matches[i]->replaces)
+			apus_dp_resume_ask(p, apus_mono_now());
+}
+
 void apus_dp_resume_close(struct apus_dp_resume *p)
 {
 	if (p->is_open)
@@ -131,6 +138,7 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 {
 	struct apus_dp_resume *p = s->reader->durable.resume;
 	const uint32_t feeds = apus_dp_resume_feeds(p);
+	const int64_t since_ns = apus_seq_max(p->changed_at.ns, s->durable.source.woke_at.ns);
 
 	/* An earlier answer of a store may be older than the missing changes. */
 	if (!w->hole_since.ns && s->durable.is_stored && (!p->is_open || count_feeds(p, true)))
@@ -139,7 +147,7 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 		p->opened_at = now;
 	w->hole_since = w->hole_since.ns ? w->hole_since : now;
 	if (apus_dp_resume_may_fill(s, w, now) ||
-	    now.ns - p->changed_at.ns < (is_loss ? DISCOVERY_NS : START_NS) ||
+	    now.ns - since_ns < (is_loss ? DISCOVERY_NS : START_NS) ||
 	    (p->is_open && now.ns - p->opened_at.ns < (feeds ? START_NS : DISCOVERY_NS)))
 		return block(s, now);
 	p->lacks_store = !feeds;

@@ -284,8 +284,9 @@ static void note_offer(struct apus_dp_reader_state *s, struct apus_sample_identi
 	if (s->durable.is_log)
 		o->offered.guid = id.guid;
 	/* The reader may have been stopped, and then it has not really waited. */
-	if (o->is_blocked && now.ns - o->heard_at.ns > STOPPED_NS)
-		s->reader->durable.resume->changed_at = now;
+	if (now.ns - o->heard_at.ns > STOPPED_NS &&
+	    (o->is_blocked || s->durable.is_log || s->durable.is_stored))
+		o->woke_at = now;
 	o->offered.seq = id.seq;
 	o->heard_at = now;
 	o->is_blocked = o->is_silent = false;

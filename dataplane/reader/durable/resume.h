@@ -99,6 +99,8 @@ void apus_dp_resume_ask(struct apus_dp_resume *p, struct apus_mono now);
 /** Notes that a change exists, and opens a request unless one is open. */
 void apus_dp_resume_want(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
 			 struct apus_mono now);
+/** A route has given up on changes. No later change may come to reveal the hole. */
+void apus_dp_resume_miss(struct apus_dp_resume *p);
 void apus_dp_resume_close(struct apus_dp_resume *p);
 /** Has the refused changes offered again. */
 void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due);

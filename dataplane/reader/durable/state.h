@@ -22,6 +22,7 @@ struct apus_dp_merge_source {
 	struct apus_sample_identity offered;
 	apus_seq offered_seq; /* the sender's own sequence number of that change */
 	struct apus_mono heard_at;
+	struct apus_mono woke_at; /* the end of its last long pause */
 	uint32_t answered; /* the request for which a feed has sent all that it has; 0: none */
 	bool is_blocked;   /* the reader refuses `offered` until earlier changes have come */
 	bool is_silent;    /* the reader has waited for this writer in vain */

@@ -47,6 +47,7 @@ static void restart(struct actor *a)
 	actor_kill(a);
 	if (loses_disk) {
 		trace(a, "loses its disk");
+		a->has_lost_disk = true;
 		memcpy(a->path, path, sizeof(path));
 	}
 	pause_for(draw_duration());

@@ -3,8 +3,8 @@
  * What the model demands of each reader; see model.h.
  *
  * No order comes twice, a stream never goes back, and no hole goes unreported. A reader passes over an order
- * only if that is not confirmed yet, or if as many stores as confirm an order are out of its reach.
- * In the end each store has each confirmed order once.
+ * only if that is not confirmed yet, or if as many stores as confirm an order are out of its reach
+ * or have lost it with their disk. In the end each store has each confirmed order once.
  */
 #include "tests/sim/failover/model.h"
 
@@ -39,8 +39,16 @@ static bool is_recent(int64_t since_ns)
 	return now() - since_ns < RECOVERY_NS;
 }
 
+/* A bit for each. An order's first byte follows the header and a string of one letter. */
+static int64_t stored_orders(const struct actor *store)
+{
+	static const char sql[] = "SELECT sum(1 << unicode(substr(payload, 13, 1))) FROM samples";
+
+	return store->store ? sql_number(&store->store->database, sql) : 0;
+}
+
 /* The order of runs also needs the stores to reach each other. */
-static bool lacks_stores(const struct actor *reader)
+static bool lacks_stores(const struct actor *reader, int order)
 {
 	int missing = 0;
 
@@ -50,7 +58,8 @@ static bool lacks_stores(const struct actor *reader)
 
 		for (int other = 0; other < model.stores && !model.is_stream; other++)
 			is_missing |= is_recent(store->linked_ns[other]);
-		missing += is_missing;
+		missing += is_missing ||
+			   (store->has_lost_disk && !(stored_orders(store) >> order & 1));
 	}
 	return missing >= model.quorum;
 }
@@ -67,7 +76,7 @@ static void pass_over(struct actor *reader, int order)
 	if (!confirmed_ns || now() - confirmed_ns < TAKE_NS ||
 	    (reader->is_volatile && !reader->last))
 		return;
-	if (!lacks_stores(reader))
+	if (!lacks_stores(reader, order))
 		fail(reader, "passes over the confirmed order %d", order);
 	totals->excused++;
 }
@@ -96,22 +105,19 @@ void ledger_forget(struct actor *reader)
 	reader->has_reported = reader->has_skipped = false;
 }
 
-/* The first confirmed order that must still come, or 0. Only a later order shows a volatile reader what was
- * written without it. */
+/* The first confirmed order that must still come, or 0. */
 static int first_owed(const struct actor *reader)
 {
-	for (int order = 1; order <= ORDERS && !reader->is_volatile; order++)
+	for (int order = 1; order <= ORDERS && (reader->last || !reader->is_volatile); order++)
 		if (model.confirmed_ns[order] && wants(reader, order) && !reader->has[order] &&
 		    !(reader->is_excused[order] && (model.is_stream || reader->has_reported)))
 			return order;
 	return 0;
 }
 
-/* An order's first byte follows the header and a string of one letter. */
 static int first_unstored(const struct actor *store)
 {
-	static const char sql[] = "SELECT sum(1 << unicode(substr(payload, 13, 1))) FROM samples";
-	const int64_t stored = store->store ? sql_number(&store->store->database, sql) : 0;
+	const int64_t stored = stored_orders(store);
 
 	for (int order = 1; order <= ORDERS; order++)
 		if (model.confirmed_ns[order] && !(stored >> order & 1))

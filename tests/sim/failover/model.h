@@ -33,6 +33,7 @@ struct actor {
 
 	struct store *store;
 	char path[256];
+	bool has_lost_disk;
 
 	/* A gateway. With a lag, each of its runs also has a clock that is a minute further behind. */
 	int64_t lag_ns;
