@@ -384,6 +384,8 @@ bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq las
 
 	if (!w->reliable || !w->heartbeat_seen || last < w->next || last > APUS_DP_SEQ_MAX)
 		return false;
+	if (first > w->next) /* this DATA may have overtaken a HEARTBEAT, as a GAP can */
+		mark_hole(w, w->next, first);
 	believe(w, first, apus_seq_max(last, w->highest));
 	note_jump(w, before);
 	return w->next > before;

@@ -101,6 +101,18 @@ static void one_far_sample_is_not_delivered_from_a_short_history(void **state)
 	assert_int_equal(delivered(), 1);
 }
 
+static void an_overtaken_sample_is_not_both_lost_and_delivered(void **state)
+{
+	(void)state;
+	s->kept = 2;
+	heartbeat(1, 0);
+	data(4);
+	heartbeat(1, 1);
+	for (apus_seq seq = 1; seq <= 4; seq++)
+		data(seq);
+	assert_int_equal(delivered() + lost_on_the_way(e.reader), 4);
+}
+
 static void a_gap_of_the_group_takes_no_history_from_a_joiner(void **state)
 {
 	(void)state;
@@ -178,6 +190,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(one_far_sample_is_not_delivered_from_a_short_history),
+		TEST(an_overtaken_sample_is_not_both_lost_and_delivered),
 		TEST(a_gap_of_the_group_takes_no_history_from_a_joiner),
 		TEST(a_late_heartbeat_has_nothing_delivered_twice),
 		TEST(a_heartbeat_ends_the_hole_of_a_forged_gap),
