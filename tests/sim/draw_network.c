@@ -5,10 +5,12 @@
 #define MEGA INT64_C(1000000)
 /* A feed has this long to adapt to a change of its path. */
 #define RECOVERY_NS (2 * SECOND)
+#define UNMET_KINDS \
+	(1u << VENDORS | 1u << BOTTLENECKS | 1u << GROUP_PORTS | 1u << TUNNELS | 1u << BACKUPS)
 
 const char *const network_kind_names[NETWORK_KINDS] = {
-	"bottlenecks", "radios",  "downloads", "policers", "changes", "tunnels",
-	"nat",         "backups", "groups",    "vendors",  "outages", "saturation"};
+	"bottlenecks", "radios", "downloads", "policers", "changes",    "tunnels", "nat",
+	"backups",     "groups", "vendors",   "outages",  "saturation", "unmet"};
 
 static bool has(enum network_kind kind, int percent)
 {
@@ -190,7 +192,7 @@ void draw_saturated(uint32_t allowed)
 	const int64_t bps = PICK(5, 10, 10, 20) * MEGA;
 	bool is_lossy, is_local;
 
-	choose_kinds(allowed, PICK(1, 1, 2));
+	choose_kinds(allowed >> UNMET_GOALS & 1 ? allowed : allowed & ~UNMET_KINDS, PICK(1, 1, 2));
 	draw.span_ns = (has(DOWNLOADS, 100) ? 9 : 5) * SECOND;
 	word("saturates=1 rx.buffers=16 count=30k");
 	span("after", SECOND + RECOVERY_NS);

@@ -21,7 +21,7 @@ struct options options = {.checks = ALL_CHECKS};
 static char command[4096]; /* the program and the options that a failure repeats */
 static char text[TEXT_BYTES];
 static bool prints_only, stays_in_process;
-static uint32_t networks = 0;
+static uint32_t networks = (1u << UNMET_GOALS) - 1;
 static rlim_t cpu_seconds = 120;
 static int run_count, failed_count, failures[CHECKS];
 

@@ -206,9 +206,9 @@ static void propagate(struct event *event)
 
 	/* Jitter keeps the order, so packets arrive in clumps, as from a radio. */
 	if (port->link.jitter_ns && !packet->is_late) {
-		if (at_ns > port->last_arrival_ns)
-			port->last_arrival_ns = at_ns + sim_random(port->link.jitter_ns);
-		at_ns = port->last_arrival_ns;
+		if (sim_now > port->clump_ns)
+			port->clump_ns = sim_now + sim_random(port->link.jitter_ns);
+		at_ns = port->clump_ns + packet->delay_ns;
 	}
 	if (packet->copy_ns)
 		arrive_at(copy_of(packet), sim_now + packet->copy_ns);

@@ -68,7 +68,7 @@ struct port {
 	struct queue own, uplink, downlink;
 	struct policer policer, multicast_policer;
 	struct nat_flow *flows;
-	int64_t last_frame_ns, last_arrival_ns;
+	int64_t last_frame_ns, clump_ns;
 	bool is_in_loss_run;
 	int multicast_outages;
 	uint8_t outages[NODES_MAX];     /* by sending host */
