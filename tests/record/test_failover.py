@@ -104,7 +104,8 @@ def test_frozen_readers_return_through_the_store(rig):
     start_store(rig)
     for n, route in enumerate(ROUTES):
         topic = f"Square{n}"
-        subs = [resume(rig, *route, topic=topic), rig.start("sub", topic, "--qos", RELIABLE, "--json", "--type", "ShapeType", *route)]
+        subs = [resume(rig, *route, topic=topic),
+                rig.start("sub", topic, "--qos", RELIABLE, "--json", "--type", "ShapeType", *route)]
         writer = rig.start("pub", topic, "--qos", SHORT, *DAY, "--stores-only", "--wait-matched", 3, *route)
         writer.feed(shape("RED", 1))
         for sub in subs:
