@@ -87,7 +87,7 @@ static bool counts_exactly(const struct item *writer, const struct item *reader)
 		return false;
 	/* A durable reader counts from its first HEARTBEAT, which the writer does not wait for. */
 	if (reader->durable && (link_of(reader)->loss || link_of(reader)->reorder || has_faults() ||
-				!scene.all.settle))
+				link_of(reader)->nat || !scene.all.settle))
 		return false;
 	/* A late sample can take the reader back behind a tally that it has counted. */
 	if (reader->filter < WHOLE && writer->depth && link_of(reader)->reorder)
