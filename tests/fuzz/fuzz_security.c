@@ -42,7 +42,7 @@ static struct datagram changed(struct datagram d, struct span input)
 	return d;
 }
 
-static void read_document(struct span text)
+static void parse_document(struct span text)
 {
 	struct element *tree = xml_parse(text, last_warning);
 	const struct element *grant;
@@ -78,11 +78,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	switch (data[0] / 2 % 5) {
 	case 0:
 		(void)message_parse(input, &message);
-		read_document(input);
+		parse_document(input);
 		return 0;
 	case 1:
 		d = changed(documents[data[0] & 1], input);
-		read_document((struct span){d.bytes, d.length});
+		parse_document((struct span){d.bytes, d.length});
 		return 0;
 	case 2: d = changed(data[0] & 1 ? request : sample, input); break;
 	case 3:

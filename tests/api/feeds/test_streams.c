@@ -165,7 +165,7 @@ static void both_sides_report_reused_numbers(void **state)
 		put(primary, 1, 1, 3);
 		expect(1, 3);
 		put(standby, 2, 1, 2);
-		for (const int64_t begun_ns = route_now(); told != 3;)
+		for (const int64_t begun_ns = route_now(); atomic_load(&told) != 3;)
 			step(begun_ns);
 		apus_set_log_handler(NULL, NULL, APUS_LOG_WARNING);
 		end(2);

@@ -23,6 +23,7 @@ EXPECTED = {
     "copy.flow": "21", "copy.number": "22", "copy.network": "1", "room": "33,33",
     "missing.seq": "41,44", "missing.fragment": "0,3", "missing.count": "2,4",
     "checkpoint.stamp": "51,61", "checkpoint.bytes": "52,62", "checkpoint.samples": "53,63",
+    "report.arrival": "56",
     "report.kept": "54", "report.buffer": "55", "report.answer": "1", "ping.seq": "64", "ping.fragments": "65",
     "probe.token": "5000000000", "probe.echo": "1",
     "tally.end": "75", "tally.passed": "74", "tally.applied_from": "73", "tally.first": "72", "tally.age": "71",

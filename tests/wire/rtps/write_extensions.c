@@ -48,7 +48,7 @@ int main(void)
 	apus_wire_range_store(ranges, 0, (struct apus_wire_range){41, 0, 2});
 	apus_wire_range_store(ranges, 1, (struct apus_wire_range){44, 3, 4});
 	ack.has_report = true;
-	ack.report = (struct apus_wire_report){{51, 52, 53}, 54, 55, true, 2, ranges};
+	ack.report = (struct apus_wire_report){{51, 52, 53}, 54, 55, 56, true, 2, ranges};
 	apus_wire_acknack(&b, &ack);
 	apus_wire_ping(&b, &(struct apus_wire_ping){reader, writer, {61, 62, 63}, 64, 65});
 	apus_wire_probe(&b, &(struct apus_wire_probe){reader, writer, 5000000000, true});
