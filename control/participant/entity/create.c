@@ -20,7 +20,8 @@ static int read_options(const void *given, size_t min_bytes, void *out, size_t o
 	size_t bytes;
 
 	if (!given)
-		return apus_fail_argument();
+		return apus_fail(APUS_EINVAL,
+				 "options is NULL; pass options with a topic and a type");
 	memcpy(&bytes, given, sizeof(bytes));
 	if (bytes < min_bytes || bytes > BYTES_MAX)
 		return apus_fail(APUS_EINVAL, "options.size is %zu; set it to sizeof(options)",
