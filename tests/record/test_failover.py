@@ -118,6 +118,22 @@ def test_frozen_readers_return_through_the_store(rig):
         writer.wait()
 
 
+def test_a_late_reader_of_a_stream_waits_for_no_lease(rig):
+    start_store(rig)
+    primary = stream(rig, 1, 5, *DAY, "--set", "lease=600s", "--linger", 600)
+    holds(rig, 5)
+    primary.child.send_signal(signal.SIGSTOP)
+    stream(rig, 1, 9, *DAY).wait()
+    equal(numbers(reach(listen(rig, LOG), 9)), list(range(1, 10)))
+
+
+def test_a_late_reader_counts_only_the_hole_as_lost(rig):
+    start_store(rig)
+    rig.publish("Square", [shape("RED", x) for x in (1, 2, 5, 6)], *DAY, qos=LOG)
+    sub = reach(listen(rig, LOG), 6).says("samples 3 to 4 of")
+    equal(numbers(sub), [1, 2, 5, 6])
+
+
 def test_a_reader_that_never_blocks_does_not_stop_a_stored_feed(rig):
     start_store(rig)
     for n, route in enumerate(ROUTES):

@@ -340,7 +340,9 @@ static void merge_original(struct tap *t, struct source *s, const struct apus_ra
 {
 	struct recorded_origin *o;
 
-	if (tag & APUS_FEED_VALUE && tag & APUS_FEED_FLAG_LIVE)
+	/* The reader passes on only the first copy of a stream's event, whoever sends it. */
+	if (tag & APUS_FEED_VALUE && tag & APUS_FEED_FLAG_LIVE &&
+	    !(tag & APUS_FEED_FLAG_EVENT && apus_guid_is_stream(&original->writer)))
 		return;
 	o = origins_find(&t->origins, &original->writer);
 	if (o && original->seq <= o->last_seq &&

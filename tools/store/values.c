@@ -20,6 +20,9 @@ static bool is_owed_by_identity(const struct client *c, const struct row *row,
 	if (!own || c->round.is_whole || (keeper_is_live(own) && !sends_itself(c, own)) ||
 	    (row->heard.count && row->log == ROW_VALUE && c->requested.ownership != APUS_EXCLUSIVE))
 		return true;
+	/* The stream's only writer may be frozen or dead, and a new reader waits for no lease. */
+	if (row->log && c->round.from_ns == 0 && apus_guid_is_stream(&row->sample.writer))
+		return true;
 	return !keeper_is_live(own) &&
 	       ((const struct writer_state *)own->user)->ended_ns > c->round.from_ns;
 }

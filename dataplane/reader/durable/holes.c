@@ -209,7 +209,7 @@ void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 	/* An answer or a snapshot starts the timer again. */
 	if (count_feeds(p, true) < feeds || (!feeds && p->reader->durable.resumes))
 		return;
-	if (now.ns - p->changed_at.ns >= DISCOVERY_NS)
+	if (now.ns - apus_seq_max(p->changed_at.ns, p->opened_at.ns) >= DISCOVERY_NS)
 		lose_ends(p);
 	if (apus_dp_resume_lacks(p, NULL) || now.ns - p->needed_at.ns < CALM_NS)
 		apus_dp_resume_retry_at(p, apus_mono_add(now, CALM_NS));
