@@ -153,6 +153,15 @@ void apus_dp_shm_retry(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 
+/** Books samples that no other writer or store can supply. Only loss.c and durable/ call it. */
+static inline void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
+{
+	if (count == 0)
+		return;
+	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count);
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+}
+
 /** Adds what a writer's window has given up to the reader's total. */
 static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 {

@@ -7,14 +7,6 @@
 
 #include <string.h>
 
-void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
-{
-	if (count == 0)
-		return;
-	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count);
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
-}
-
 void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
 {
 	/* Another writer or a store may have them. */

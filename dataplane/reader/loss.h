@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The samples that a reader loses on their way. Only loss.c books them. A ring, a writer of the same
+ * The samples that a reader loses on their way. loss.c decides what counts. A ring, a writer of the same
  * worker and a store each report an exact count. On the network, the count comes from the window and
  * from the tallies of an Apus writer (writer/send/tally.c).
  *
@@ -45,8 +45,6 @@ struct apus_dp_tallies {
 
 /** Counts samples of a writer that the application will never get. */
 void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
-/** The same for samples that no store can supply either. */
-void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count);
 /** Books what the window has given up since the last call. Only for a match without tallies. */
 void apus_dp_reader_book_window(struct apus_dp_reader_state *s);
 
