@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Selects the readers of a reply; see replies.h. */
+#include "dataplane/writer/service/address.h"
+
+bool apus_dp_replies_can_reach(const struct apus_dp_writer *w, const struct apus_guid *related)
+{
+	const struct address a = address_of(related);
+
+	return reader_at(w, &a, first_reader(w, &a));
+}
+
+bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_writer_state *s)
+{
+	const struct address a = address_in(apus_dp_cache_marks(e));
+
+	return s->is_recorder || memcmp(&s->guid, &a.guid, a.bytes) == 0;
+}
+
+void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+{
+	struct apus_dp_entry *e = &w->cache.entries[slot];
+	const struct address a = address_in(apus_dp_cache_marks(e));
+	const struct apus_dp_writer_state *s;
+
+	e->passed = a.bytes == 0;
+	for (uint32_t at = first_reader(w, &a); (s = reader_at(w, &a, at)); at++) {
+		e->passed = true;
+		if (s->destination != UINT32_MAX)
+			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
+						  from);
+	}
+	for (uint32_t at = 0; (s = next_recorder(w, &at));)
+		if (s->destination != UINT32_MAX)
+			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
+						  from);
+	if (!e->passed)
+		note_parked(w, e->seq);
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The readers that a reply is for; see replies.h. Only this folder includes it. */
+#ifndef APUS_DATAPLANE_WRITER_SERVICE_ADDRESS_H
+#define APUS_DATAPLANE_WRITER_SERVICE_ADDRESS_H
+
+#include "dataplane/writer/internal.h"
+#include "dataplane/writer/replies.h"
+
+#include <string.h>
+
+/* The readers whose GUIDs begin with the first `bytes` of `guid`. The rest of `guid` is zero. */
+struct address {
+	struct apus_guid guid;
+	size_t bytes;
+};
+
+static inline struct address participant_of(const struct apus_guid *guid)
+{
+	struct address a = {.bytes = sizeof(struct apus_prefix)};
+
+	memcpy(&a.guid, guid, a.bytes);
+	return a;
+}
+
+static inline struct address address_of(const struct apus_guid *related)
+{
+	const uint8_t kind = related->bytes[15] & 0x3f; /* RTPS 2.5 table 9.1 */
+
+	if (kind == APUS_EID_READER_KEYED || kind == APUS_EID_READER_KEYLESS)
+		return (struct address){*related, sizeof(*related)};
+	return participant_of(related);
+}
+
+static inline struct address address_in(const struct apus_dp_marks *marks)
+{
+	return marks && marks->related_seq ? address_of(&marks->related_writer)
+					   : (struct address){0};
+}
+
+/* Where the readers of an address begin in `order`. */
+static inline uint32_t first_reader(const struct apus_dp_writer *w, const struct address *a)
+{
+	uint32_t low = 0, high = w->match_count;
+
+	while (low < high) {
+		const uint32_t mid = (low + high) / 2;
+
+		if (apus_guid_compare(&w->states[w->order[mid]].guid, &a->guid) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+/* NULL behind the last reader of the address. */
+static inline const struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w,
+							   const struct address *a, uint32_t at)
+{
+	if (at >= w->match_count || memcmp(&w->states[w->order[at]].guid, &a->guid, a->bytes) != 0)
+		return NULL;
+	return &w->states[w->order[at]];
+}
+
+/* The first recorder from `*at` on in `order`, or NULL. Moves `*at` behind it. */
+static inline const struct apus_dp_writer_state *next_recorder(const struct apus_dp_writer *w,
+							       uint32_t *at)
+{
+	while (w->has_recorder && *at < w->match_count) {
+		const struct apus_dp_writer_state *s = &w->states[w->order[(*at)++]];
+
+		if (s->is_recorder)
+			return s;
+	}
+	return NULL;
+}
+
+static inline void note_parked(struct apus_dp_writer *w, apus_seq seq)
+{
+	if (w->service.parked == 0 || seq < w->service.parked)
+		w->service.parked = seq;
+}
+
+#endif
