@@ -192,6 +192,14 @@ static bool hears_multicast(const struct apus_ctl_discovery *d,
 	return d->config.multicast.family && p->record.metatraffic_multicast.count;
 }
 
+/* A multicast announcement answers newcomers only. A peer that still needs an answer after a whole
+ * period has missed one already. */
+static bool multicast_answers(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
+{
+	return hears_multicast(d, p) &&
+	       d->last_turn.ns - peer_of(d, p)->arrived.ns <= d->config.announce_period_ns;
+}
+
 static bool is_configured(const struct apus_ctl_discovery *d, const struct apus_dp_addr *addr)
 {
 	for (uint32_t i = 0; i < d->config.peer_count; i++)
@@ -208,7 +216,7 @@ static void send_multicast(struct apus_ctl_discovery *d, struct apus_mono now)
 	apus_ctl_discovery_send_to(d, &d->config.multicast);
 	d->last_multicast = now;
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		if (!p->local && hears_multicast(d, p))
+		if (!p->local && multicast_answers(d, p))
 			peer_of(d, p)->answer_due.ns = 0;
 }
 
@@ -217,8 +225,9 @@ static void send_multicast(struct apus_ctl_discovery *d, struct apus_mono now)
 static bool needs_unicast(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
 {
 	const bool probes = p->record.vendor == APUS_WIRE_VENDOR && p->record.features;
-	const bool is_routed = peer_of(d, p)->source_heard.ns - peer_of(d, p)->group_heard.ns >
-			       p->record.lease_ns / 2;
+	const int64_t unheard_ns = peer_of(d, p)->source_heard.ns - peer_of(d, p)->group_heard.ns;
+	const bool is_routed = unheard_ns > p->record.lease_ns / 2 ||
+			       (d->lease_ns > 0 && unheard_ns > d->lease_ns / 2);
 
 	return !hears_multicast(d, p) ||
 	       (peer_of(d, p)->proved &&
@@ -290,6 +299,14 @@ static void owe_answer(struct apus_ctl_discovery *d, struct peer *peer, struct a
 	d->next_answer = earlier(d->next_answer, peer->answer_due);
 }
 
+/* An unvalidated peer gets no probes, so it may have let our lease expire since it last addressed us.
+ * That doubt arises once in each of our periods, so that two peers do not answer each other's answers. */
+static bool may_have_forgotten_us(const struct apus_ctl_discovery *d, const struct peer *peer)
+{
+	return !peer->proved &&
+	       d->next_announcement.ns - peer->heard.ns > d->config.announce_period_ns;
+}
+
 /* How many answers wait that one multicast announcement could stand for. */
 static uint32_t mergeable(struct apus_ctl_discovery *d)
 {
@@ -297,7 +314,7 @@ static uint32_t mergeable(struct apus_ctl_discovery *d)
 	uint32_t count = 0;
 
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
-		count += !p->local && peer_of(d, p)->answer_due.ns && hears_multicast(d, p);
+		count += !p->local && peer_of(d, p)->answer_due.ns && multicast_answers(d, p);
 	return count;
 }
 
@@ -329,13 +346,13 @@ static void answer(struct apus_ctl_discovery *d, struct apus_mono now)
 		if (p->local || !peer->answer_due.ns)
 			continue;
 		/* In a crowd it waits for the next announcement that stands for many. */
-		if (d->crowd_answers >= ANSWERS_MERGED && hears_multicast(d, p) &&
+		if (d->crowd_answers >= ANSWERS_MERGED && multicast_answers(d, p) &&
 		    apus_mono_before(now, multicast_again) &&
 		    apus_mono_before(peer->answer_due, multicast_again))
 			peer->answer_due = multicast_again;
 		if (d->answers_sent < ANSWERS_AT_ONCE && !apus_mono_before(now, peer->answer_due)) {
 			peer->answer_due.ns = 0;
-			d->crowd_answers += hears_multicast(d, p);
+			d->crowd_answers += multicast_answers(d, p);
 			apus_ctl_discovery_send_directly(d, p);
 			d->answers_sent++;
 			continue;
@@ -536,7 +553,7 @@ static int on_own_word(struct apus_ctl_discovery *d,
 	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, &heard->source);
 	const struct apus_ctl_source source = apus_ctl_discovery_source_of(d, record, heard, now);
 	struct peer *peer;
-	bool was_relayed;
+	bool was_relayed, in_doubt;
 	int result;
 
 	if (!p && source.role == APUS_CTL_PEER && apus_ctl_discovery_has_departed(d, heard, now)) {
@@ -550,6 +567,7 @@ static int on_own_word(struct apus_ctl_discovery *d,
 		p = NULL;
 	}
 	was_relayed = p && is_relayed(p);
+	in_doubt = p && may_have_forgotten_us(d, peer_of(d, p));
 	if (p && !was_relayed) {
 		result = end_former_life(d, p, record->vendor, heard, now);
 		if (result)
@@ -569,7 +587,7 @@ static int on_own_word(struct apus_ctl_discovery *d,
 		peer->knows_us = false;
 		apus_ctl_discovery_set_probe(d);
 	}
-	if (!peer->knows_us && is_peer(p))
+	if ((!peer->knows_us || in_doubt) && is_peer(p))
 		owe_answer(d, peer, now);
 	/* There may be room now for what began the conversation: no need to wait for a timer. */
 	if (peer->withheld && !peer->proved && d->ops.greet) {
