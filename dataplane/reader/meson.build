@@ -11,6 +11,7 @@ dataplane_sources += files(
   'durable/latest.c',
   'durable/origins.c',
   'durable/resume.c',
+  'durable/runs.c',
   'frag.c',
   'group.c',
   'hold.c',

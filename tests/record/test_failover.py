@@ -127,6 +127,32 @@ def test_a_late_reader_of_a_stream_waits_for_no_lease(rig):
     equal(numbers(reach(listen(rig, LOG), 9)), list(range(1, 10)))
 
 
+def test_a_late_reader_gets_the_runs_in_order(rig):
+    """The first run has left, the second has died within its lease, and the third is alive."""
+    start_store(rig)
+    stream(rig, 1, 300).wait()
+    second = stream(rig, 301, 100, "--set", "shm=off", "--set", "lease=600s", "--linger", 600)
+    holds(rig, 400)
+    second.kill()
+    stream(rig, 401, 10, "--linger", 600)
+    holds(rig, 410)
+    for route in ROUTES:
+        sub = reach(rig.subscribe("Square", 999, "--type", "ShapeType", *route, qos=LOG), 410).stop(1)
+        equal(numbers(sub), list(range(1, 411)))
+        assert "lost" not in sub.err, sub.err
+
+
+def test_a_run_that_a_frozen_store_brings_too_late_is_reported(rig):
+    store = start_store(rig, "--set", "lease=600s")
+    stream(rig, 1, 30).wait()
+    stream(rig, 31, 10, "--linger", 600)
+    holds(rig, 40)
+    store.child.send_signal(signal.SIGSTOP)
+    sub = reach(listen(rig, LOG), 40)
+    store.child.send_signal(signal.SIGCONT)
+    equal(numbers(sub.says("a later writer's samples came first").stop(1)), list(range(31, 41)))
+
+
 def test_a_late_reader_counts_only_the_hole_as_lost(rig):
     start_store(rig)
     rig.publish("Square", [shape("RED", x) for x in (1, 2, 5, 6)], *DAY, qos=LOG)

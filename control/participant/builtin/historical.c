@@ -31,7 +31,7 @@ struct apus_ctl_historical {
 /* One pass over the sources. */
 struct survey {
 	struct apus_ctl_historical *h;
-	bool asks, is_pending, has_store;
+	bool asks, is_pending, has_store, awaits_store;
 };
 
 /* NULL without memory. */
@@ -111,6 +111,7 @@ static void survey_store(struct survey *v, const struct apus_ctl_participant *st
 {
 	const struct source *s = list_source(v->h, apus_ctl_guid_of(store), 0);
 
+	v->awaits_store |= !s || !s->is_done;
 	if (s && s->is_done)
 		v->has_store |= s->value > 0;
 	else
@@ -130,7 +131,7 @@ static void survey_sources(struct survey *v)
 		if (!apus_ctl_participant_is_store(writer->participant)) {
 			survey_writer(v, writer, m->id);
 		} else if (!apus_ctl_store_file(writer->participant)) {
-			v->has_store = true;
+			v->has_store = v->awaits_store = true;
 			v->is_pending |= !r->resumes;
 		}
 	}
@@ -153,6 +154,10 @@ static void conclude(struct survey *v, struct apus_mono now)
 	merge = r->durable.resume;
 	if (r->durable.awaits_owner && (h->has_news || v->asks))
 		apus_dp_reader_ask_again(r, false, now);
+	if (r->durable.runs.is_holding) {
+		apus_dp_runs_review(r, !v->awaits_store, v->has_store, now);
+		v->is_pending = true;
+	}
 	if (merge && (before != APUS_HISTORICAL_COMPLETE || v->is_pending))
 		v->is_pending |= apus_dp_resume_lacks(merge, NULL) ||
 				 (r->durable.resumes && v->has_store && !merge->is_caught_up);
@@ -198,20 +203,6 @@ struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apu
 	return next;
 }
 
-void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_question *q)
-{
-	struct apus_ctl_historical *h = r->historical;
-
-	for (struct source *s = h && q->detail == h->additions ? h->sources : NULL; s;
-	     s = s->next) {
-		if (s->is_done || !apus_guid_equal(&s->guid, &q->asked))
-			continue;
-		s->value = q->value;
-		s->is_done = q->step == APUS_CTL_ANSWERS;
-		h->has_news |= s->is_done;
-	}
-}
-
 void apus_ctl_historical_expect(struct apus_reader *r, uint64_t additions)
 {
 	struct apus_ctl_historical *h;
@@ -254,6 +245,25 @@ static int follow(struct apus_reader *r)
 	if (h->state == APUS_HISTORICAL_PENDING)
 		apus_dp_worker_wake(r->participant->control);
 	return h->state;
+}
+
+/* Without `q`, the news is that the reader holds a live writer back, and needs the stores' answers. */
+void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_question *q)
+{
+	struct apus_ctl_historical *h = r->historical;
+
+	if (!q) {
+		(void)follow(r);
+		return;
+	}
+	for (struct source *s = h && q->detail == h->additions ? h->sources : NULL; s;
+	     s = s->next) {
+		if (s->is_done || !apus_guid_equal(&s->guid, &q->asked))
+			continue;
+		s->value = q->value;
+		s->is_done = q->step == APUS_CTL_ANSWERS;
+		h->has_news |= s->is_done;
+	}
 }
 
 int apus_ctl_historical_follow(struct apus_reader *r)

@@ -12,7 +12,7 @@
 
 #include "base/error.h"
 #include "control/participant/entity/reader_kind.h"
-#include "control/participant/builtin/question.h"
+#include "control/participant/builtin/historical.h"
 #include "dataplane/reader/durable/resume.h"
 #include "wire/discovery/form.h"
 
@@ -98,6 +98,7 @@ void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_re
 
 	r->durable.announce = on_request;
 	r->durable.user = reader->participant;
+	r->durable.runs.progress_at = apus_mono_now();
 	r->durable.is_recorder = kind->is_recorder;
 	r->durable.resumes = r->durable.counts_holes = kind->resume != NULL;
 	r->durable.may_request = kind->resume || (r->config.reliable &&
@@ -127,9 +128,11 @@ static bool announce(struct apus_reader *r)
 	struct request request;
 	struct apus_bytes data = {0};
 	struct apus_dp_resume *p;
+	bool is_holding;
 
 	apus_dp_worker_take_turn(r->worker);
 	p = r->dp->durable.resume;
+	is_holding = r->dp->durable.runs.is_holding;
 	if (p) {
 		if (!p->is_announced && !has_own_group_data(r))
 			data = encode_request(p, r->resumes, &request);
@@ -138,13 +141,15 @@ static bool announce(struct apus_reader *r)
 		p->conflict.seq = 0;
 	}
 	apus_dp_worker_end_turn(r->worker);
+	if (is_holding)
+		apus_ctl_historical_answered(r, NULL);
 	if (conflict.seq)
 		apus_ctl_question_send(r->participant,
 				       &(struct apus_ctl_question){r->endpoint->guid, conflict.guid,
 								   APUS_CTL_HAS_CONFLICT,
 								   .value = conflict.seq});
 	if (!data.bytes || apus_ctl_reader_set_group_data(r, data) == 0)
-		return true;
+		return !is_holding || r->historical;
 	apus_dp_worker_take_turn(r->worker);
 	p->is_announced = false;
 	apus_dp_worker_end_turn(r->worker);

@@ -30,6 +30,7 @@ void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_
 		d->source.offered.guid = d->is_stream ? m->stream : s->guid;
 	if (d->is_stream || r->durable.resumes)
 		apus_dp_resume_match(s, now);
+	apus_dp_runs_match(s);
 }
 
 /* The writers of a stream are one owner, with the strength of the strongest. */
@@ -208,7 +209,7 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 		return result;
 	}
 	if (tag == 0 || tag & APUS_FEED_VALUE)
-		return APUS_DP_STORED;
+		return apus_dp_runs_screen(s, a, now);
 	s->durable.repeats |= tag == APUS_FEED_REPEATS;
 	if (tag - APUS_FEED_HEARD < APUS_FEED_HEARD_MAX)
 		apus_dp_latest_note_heard(s, tag - APUS_FEED_HEARD,
@@ -254,6 +255,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
 	if (latest && !is_merged(s, a) && !apus_dp_latest_wants(latest, s, a, i)) {
 		apus_dp_latest_note(latest, s, a, false);
+		apus_dp_runs_dropped(s, a);
 		if (s->durable.is_stream)
 			note_copy(s, keyed, now);
 		else if (!is_stored && !a->change)
@@ -271,6 +273,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		apus_dp_latest_note(latest, s, a, true);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, out);
+	else
+		apus_dp_runs_admitted(s, a, out->result, now);
 	return out->result;
 }
 
@@ -278,4 +282,5 @@ void apus_dp_durable_fini(struct apus_dp_reader *r)
 {
 	apus_dp_latest_fini(r);
 	apus_dp_resume_free(r->durable.resume);
+	apus_dp_resume_free(r->durable.runs.seen);
 }

@@ -4,6 +4,7 @@
  *
  *     latest.c    chooses between the values of stores and of live writers, for each instance
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
+ *     runs.c      puts the stored runs of a restarted writer in front of its live run
  *     deferred.c  holds back the acknowledgements of a store's own readers
  *
  * Only the matches with such writers come here. All calls but init and fini need the worker lock.
@@ -109,6 +110,23 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 /** Records that change. is_current: it is now the instance's value. */
 void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, bool is_current);
+
+/* ---- runs.c ---- */
+
+void apus_dp_runs_match(struct apus_dp_reader_state *s);
+/** As apus_dp_durable_screen(), for a change that is not merged. */
+enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
+					      const struct apus_dp_arrival *a,
+					      struct apus_mono now);
+/** Call it repeatedly while `is_holding`. is_served: every known store has served the reader.
+ *  has_store: one of them keeps the topic. */
+void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_store,
+			 struct apus_mono now);
+/** Follows the admission of a change. */
+void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			   enum apus_dp_admit_result result, struct apus_mono now);
+/** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. */
+void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- deferred.c ---- */
 

@@ -38,6 +38,7 @@ struct apus_dp_durable_match {
 	bool is_stream;   /* a live writer of a stream */
 	bool repeats;     /* see APUS_FEED_REPEATS */
 	bool owes_values; /* of the keys on the reader's watch list */
+	bool was_held;    /* runs.c has refused a change of this live writer */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
 		struct apus_dp_merge_source source;
@@ -52,12 +53,21 @@ struct apus_dp_durable_match {
 	};
 };
 
+/** See runs.c. */
+struct apus_dp_runs {
+	struct apus_dp_resume *seen;  /* only a table of each writer's last change; may be NULL */
+	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
+	bool is_holding;              /* a live writer waits for apus_dp_runs_review() */
+	bool has_joined;              /* no writer is held again */
+};
+
 struct apus_dp_durable {
 	struct apus_dp_latest *latest; /* a hash table of `capacity` instances; latest.c */
 	uint32_t capacity, count;
 	struct apus_dp_resume *resume; /* NULL: the reader does not resume, and has met no stream */
 	void (*announce)(void *user);  /* `resume` has news; runs under the worker lock */
 	void *user;
+	struct apus_dp_runs runs;
 	uint32_t completions; /* see <apus/historical.h> */
 	bool resumes;
 	bool may_request; /* Apus may use the reader's GROUP_DATA */
