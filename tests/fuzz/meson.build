@@ -16,9 +16,9 @@ fuzz_cdr_lib = static_library('instrumented_cdr', cdr_files, include_directories
 fuzz_sources = {
   'cdr': ['tests/wire/cdr/zoo.c'],
   'filter': ['base/error.c', 'base/message.c', 'base/result.c', 'control/filter/filter.c', 'control/filter/compile.c', 'control/filter/describe.c', 'control/filter/index.c', 'control/filter/leaf.c', 'control/filter/lex.c',
-             'control/filter/operand.c', 'control/filter/parse.c', 'control/filter/pattern.c',
+             'control/filter/operand.c', 'control/filter/parse.c', 'control/filter/pattern.c', 'control/filter/merge.c',
              'control/filter/term.c', 'control/filter/value.c', 'dataplane/filter/index.c', 'dataplane/filter/pattern.c',
-             'dataplane/filter/predicate.c', 'dataplane/filter/predicate_quick.c'],
+             'dataplane/filter/merged.c', 'dataplane/filter/predicate.c', 'dataplane/filter/predicate_quick.c'],
   'ip': ['dataplane/io/ip/arp.c', 'dataplane/io/ip/config.c', 'dataplane/io/ip/control.c', 'dataplane/io/ip/engine.c', 'dataplane/io/ip/group.c', 'dataplane/io/ip/icmp.c', 'dataplane/io/ip/igmp.c',
          'dataplane/io/ip/input.c', 'dataplane/io/ip/input6.c', 'dataplane/io/ip/mld.c', 'dataplane/io/ip/nd.c', 'dataplane/io/ip/neighbour.c', 'dataplane/io/ip/output.c', 'dataplane/io/ip/reassembly.c',
          'dataplane/io/ip/sibling.c', 'dataplane/io/ip/state.c', 'dataplane/io/ip/sum.c'],

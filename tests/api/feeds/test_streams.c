@@ -5,6 +5,8 @@
  */
 #include "tests/api/support/tick_type.h"
 
+#include <stdatomic.h>
+
 static struct route_pair pair;
 static struct apus_writer *primary, *standby;
 static struct apus_reader *reader;
