@@ -137,7 +137,7 @@ static void set_window(struct apus_dp_congestion *c)
 }
 
 /* On a short path the answers pace the sender. A standard reader sends none within a sample
- * (standard/frames). */
+ * (standard/frames), so its pace also stays near the measured rate. */
 static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 {
 	const struct apus_dp_policer *p = &c->policer;
@@ -151,6 +151,8 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 	else if (c->is_congested && c->base_ns + c->return_ns > NOISE_NS)
 		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
+	if (is_standard && c->peak_rate > STANDARD_CAP_MIN)
+		pace = MIN(pace, 1.5 * (double)MAX(c->rate, c->peak_rate));
 	if (p->rate && (pace == 0 || cap < pace))
 		pace = cap;
 	c->pace = pace > 0 ? MAX((int64_t)pace, PACE_MIN) : 0;
@@ -160,6 +162,8 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 
 static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 {
+	/* After a stall of the reader, the round trips fall instead (standard/stall). */
+	c->is_filling = c->latest_ns > ROUND_NS && ns > c->latest_ns + ROUND_NS;
 	c->latest_ns = ns;
 	/* One stall of the reader must not delay the timeouts for long afterwards. */
 	if (c->rtt_ns == 0 || ns < c->rtt_ns / 4) {
@@ -237,6 +241,10 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 		(int32_t)(transit_us - c->base_transit_us) < NOISE_NS / 2 / APUS_NS_PER_US;
 	int64_t queue_ns;
 
+	/* The old base delay included the queue of a large sample. Its fall must not raise the pace. */
+	if (f->is_standard && c->is_congested && rtt_ns < c->base_ns)
+		c->delay_window *=
+			(double)(rtt_ns + 2 * TARGET_NS) / (double)(c->base_ns + 2 * TARGET_NS);
 	if (c->drain == APUS_DP_DRAIN_ASKED && !apus_mono_before(f->asked_at, c->drained_at))
 		end_drain(c, is_return_only ? c->base_ns : rtt_ns,
 			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
@@ -390,8 +398,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
 		set_cap(c, rate, loss, now);
 	} else {
-		p->seconds +=
-			excess > 0 ? 0 : MIN(seconds, CAP_DOUBLE_SECONDS / (is_standard ? 12 : 2));
+		p->seconds += excess > 0 ? 0
+					 : MIN(seconds, CAP_DOUBLE_SECONDS /
+								(is_standard && loss > 0 ? 12 : 2));
 		p->clean_bytes = p->clean_bytes < 0 || (loss > 0 && p->clean_seconds > 0)
 					 ? -1
 					 : p->clean_bytes + bytes * (1 - loss);
@@ -436,7 +445,11 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 {
 	/* A window that the sender does not use must not grow (RFC 7661). */
 	const bool is_limited = (double)(f->flight_bytes + f->bytes) >= window_of(c) / 2;
-	const int64_t used_bytes = is_limited && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
+	const bool exceeds_cap =
+		f->is_standard && c->policer.rate &&
+		c->delay_window > 2 * (double)c->pace * seconds_of(c->base_ns + 2 * TARGET_NS);
+	const int64_t used_bytes =
+		is_limited && !exceeds_cap && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
 	const int64_t round_ns =
 		f->is_standard ? 4 * ROUND_NS : ROUND_NS + MIN(c->return_ns, 3 * ROUND_NS);
 	struct apus_dp_round *r = &c->round;
@@ -454,6 +467,8 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	r->is_limited |= is_limited;
 	if (f->is_prompt)
 		follow_queue(c, measure_queue(c, f, now), used_bytes, now);
+	if (f->is_standard && f->lost_bytes && c->is_filling)
+		note_congestion(c, now);
 	if (c->cubic.window > 0)
 		compete(c, f, used_bytes, now);
 	if (!c->drain && !apus_mono_before(f->asked_at, r->began) &&
@@ -462,6 +477,9 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
 	    (f->flight_bytes == 0 || apus_mono_before(c->drained_at, f->asked_at)))
 		c->drain = APUS_DP_DRAIN_EMPTY;
+	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link. */
+	if (f->is_standard && f->flight_bytes == 0 && !c->policer.rate)
+		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
 	set_pace(c, f->is_standard);
 	set_window(c);
 }
@@ -470,7 +488,7 @@ void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono no
 {
 	if (apus_mono_before(now, c->congested_until))
 		return;
-	c->is_congested = false;
+	c->is_congested = c->is_filling = false;
 	c->drain = APUS_DP_DRAIN_NONE;
 	c->pace = c->peak_rate = c->policer.rate = c->paid_until.ns = c->queued_answers = 0;
 	c->cubic.window = 0;

@@ -15,6 +15,7 @@
  * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
  * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
  *   Loss that persists under the cap is random, and is tolerated (random/heavy).
+ * - Standard answers are rare, so loss behind a growing queue is congestion at once (standard/large).
  * - Only a path that has lately shown a limit is *congested*. No other path is paced, or has less than
  *   the first window (clean/burst-after-congestion).
  */
@@ -66,6 +67,7 @@ struct apus_dp_congestion {
 	struct apus_mono held_since;   /* all answers since then were held up on their way back */
 	uint32_t held_answers, queued_answers;
 	int64_t loaded_ns; /* the round trip before the present drain */
+	bool is_filling;   /* the latest round trip was much longer than a long one before it */
 	bool has_yielded;  /* the present drain follows a fall of the rate */
 	struct apus_dp_round {
 		struct apus_mono began;

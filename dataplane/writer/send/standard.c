@@ -33,7 +33,8 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 }
 
 /* The reader knows of the numbers up to `seen`. An acknowledgement that has waited for a repair gives no
- * round trip (Karn's rule), and neither does a request that the reader has delayed. */
+ * round trip (Karn's rule), and neither does a request that the reader has delayed. Either is better
+ * than no round trip at all. */
 static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seen,
 		    bool is_request, struct apus_mono now)
 {
@@ -49,6 +50,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 		f.asked_at = st->checkpoints[i].asked_at;
 		f.is_prompt = is_request ? !(s->peer.quirks & APUS_QUIRK_ASKS_LATE)
 					 : apus_mono_before(s->repairs.repaired_at, f.asked_at);
+		f.is_prompt |= !st->path->congestion.rtt_ns;
 	}
 	if (s->confirmed >= st->covered && !st->next.fragment)
 		s->report.answered_bytes = st->sent_bytes;
@@ -76,6 +78,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 			struct apus_wire_range first, const uint32_t *bitmap, struct apus_mono now)
 {
 	struct apus_dp_flights *f = &s->repairs.flights;
+	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
 	int64_t stamp = s->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
 	const struct apus_dp_position base = {
@@ -90,6 +93,9 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	} else if (count && f->arrived && now.ns - f->arrived >= PAUSE_NS) {
 		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
 	}
+	/* A younger flight is still in the queue (standard/large). */
+	if (c->is_congested && s->peer.quirks & APUS_QUIRK_ASKS_LATE)
+		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = f->at[i].last;
 		const int64_t bit =
@@ -147,14 +153,18 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 	struct apus_dp_congestion *c = &path->congestion;
 	const bool asks_late = s->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested;
+	/* With KEEP_ALL, a drain ends only when the holes are filled, so it must not hold repairs back
+	 * (standard/large-fast). */
+	const int64_t window_bytes =
+		c->drain && !w->cache.limits.depth ? (int64_t)c->delay_window : c->window_bytes;
 	struct apus_dp_repair a;
+	uint64_t sent_bytes;
 
 	apus_dp_repair_begin(
 		&a, w, s,
-		c->is_congested
-			? apus_seq_max((int64_t)c->window_bytes - s->repairs.flights.bytes, 1)
-			: apus_seq_max(path->burst_bytes,
-				       asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES),
+		c->is_congested ? apus_seq_max(window_bytes - s->repairs.flights.bytes, 1)
+				: apus_seq_max(path->burst_bytes,
+					       asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES),
 		now);
 	a.seen = now.ns - w->worker->config.nack_group_delay_ns;
 	for (uint32_t i = 0; i < count; i++) {
@@ -167,8 +177,11 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			apus_dp_repair_range(&a, range);
 	}
 	repeat_ends(&a);
+	sent_bytes = a.d->stream.sent_bytes;
 	if (asks_late)
 		add_copies(&a);
+	/* Copies would count as delivered, and hide the loss (standard/large-policer). */
+	a.d->stream.fed_bytes += a.d->stream.sent_bytes - sent_bytes;
 	apus_dp_repair_finish(&a);
 	if (a.d->rules == APUS_DP_RULES_STANDARD && a.lost_bytes) {
 		adapt_burst(path, 0, a.lost_bytes / a.d->state_count);
