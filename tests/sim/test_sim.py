@@ -25,6 +25,8 @@ class Simulator(unittest.TestCase):
             trace = run(f"--trace --seed {seed}").stdout
             self.assertIn(digest, trace)
             again = run("--trace " + run(f"--print --seed {seed}").stdout).stdout
+            # The log names the keystore, which is a new temporary folder in each run.
+            trace, again = (re.sub(r"apus-keystore-\w+", "", text) for text in (trace, again))
             self.assertTrue(re.findall(r".* us .*", trace) == re.findall(r".* us .*", again), seed)
 
     def test_links_delay_limit_and_lose(self):
