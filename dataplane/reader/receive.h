@@ -104,8 +104,10 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
 }
 
 /* Describes a sample that has bypassed the history, as a take from the history would. */
-static APUS_ALWAYS_INLINE void apus_dp_reader_describe(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
-	const struct apus_dp_arrival *a, const struct apus_dp_instance *i, struct apus_mono now, struct apus_sample_info *info)
+static APUS_ALWAYS_INLINE void
+apus_dp_reader_describe(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
+			const struct apus_dp_arrival *a, const struct apus_dp_instance *i,
+			struct apus_mono now, struct apus_sample_info *info)
 {
 	apus_dp_info_clear(info);
 	info->writer = s->guid;
@@ -170,7 +172,8 @@ apus_dp_reader_conclude(struct apus_dp_reader *r, struct apus_dp_reader_state *s
 	if (out->direct) {
 		apus_dp_reader_describe(r, s, a, out->direct, batch->now, &batch->direct->info);
 		apus_dp_history_pin(&r->inbox.history, out->direct);
-		apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref), apus_dp_instance_idx(out->direct), batch->direct);
+		apus_dp_loan_open(r, apus_dp_slot_of(a->slot_ref),
+				  apus_dp_instance_idx(out->direct), batch->direct);
 		batch->direct = NULL;
 		a->slot_ref = APUS_DP_NONE;
 		batch->news++;

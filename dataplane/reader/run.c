@@ -21,12 +21,16 @@ static APUS_ALWAYS_INLINE struct apus_dp_arrival arrival_of(const struct apus_dp
 /* ---- finding the routine samples ------------------------------------------------------------ */
 
 /* A key that is too long for an item is searched at once. So is any that needs memory to extract. */
-static APUS_NOINLINE uint32_t find_any_key(const struct apus_dp_reader *r, struct apus_dp_slot *slot)
+static APUS_NOINLINE uint32_t find_any_key(const struct apus_dp_reader *r,
+					   struct apus_dp_slot *slot)
 {
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
-	const int bytes = apus_wire_key_path_extract(&r->key_path, r->plan, slot->payload, slot->bytes, key);
+	const int bytes =
+		apus_wire_key_path_extract(&r->key_path, r->plan, slot->payload, slot->bytes, key);
 
-	return bytes < 0 ? NONE : apus_dp_keytable_find(&r->inbox.history.instances.keys, key, (uint32_t)bytes);
+	return bytes < 0 ? NONE
+			 : apus_dp_keytable_find(&r->inbox.history.instances.keys, key,
+						 (uint32_t)bytes);
 }
 
 /* Leaves key_bytes 0 where instance_idx is the result already. */
@@ -41,7 +45,8 @@ static void hash_keys(const struct apus_dp_reader *r, struct apus_dp_sample_run 
 		it->key_bytes = 0;
 		if (APUS_UNLIKELY(it->instance_idx == NONE))
 			continue;
-		bytes = apus_wire_key_path_short(&r->key_path, apus_dp_slot_room(it->slot), it->slot->bytes, &words);
+		bytes = apus_wire_key_path_short(&r->key_path, apus_dp_slot_room(it->slot),
+						 it->slot->bytes, &words);
 		if (APUS_UNLIKELY(bytes <= 0 || bytes > APUS_SHORT_KEY_BYTES)) {
 			it->instance_idx = find_any_key(r, it->slot);
 			continue;
@@ -56,11 +61,13 @@ static void hash_keys(const struct apus_dp_reader *r, struct apus_dp_sample_run 
 			it->instance_idx = apus_dp_keytable_prefetch_line(keys, it->hash);
 }
 
-static APUS_ALWAYS_INLINE bool is_routine(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
+static APUS_ALWAYS_INLINE bool is_routine(const struct apus_dp_instances *t,
+					  const struct apus_dp_instance *i,
 					  const struct apus_dp_peer *peer, uint32_t slot)
 {
 	return i->state == APUS_STATE_ALIVE && i->epoch == t->epoch &&
-	       (APUS_LIKELY(i->writers & peer->bit) || apus_dp_instances_is_registered(t, i, slot)) &&
+	       (APUS_LIKELY(i->writers & peer->bit) ||
+		apus_dp_instances_is_registered(t, i, slot)) &&
 	       (i->owner == slot || !(peer->steps & APUS_DP_STEP_OWNERSHIP));
 }
 
@@ -78,8 +85,10 @@ static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_
 		it->filter_word = APUS_DP_FILTER_PASSED;
 		it->instance_idx = are_all ? 0 : NONE;
 	}
-	for (it = run->items; peer->steps & APUS_DP_STEP_FILTER && !run->has_passed && it < end; it++) {
-		it->filter_word = 1 + inbox->filter(inbox->filter_context, it->slot->payload, it->slot->bytes);
+	for (it = run->items; peer->steps & APUS_DP_STEP_FILTER && !run->has_passed && it < end;
+	     it++) {
+		it->filter_word = 1 + inbox->filter(inbox->filter_context, it->slot->payload,
+						    it->slot->bytes);
 		if (it->filter_word != APUS_DP_FILTER_PASSED) {
 			it->instance_idx = NONE;
 			are_all = false;
@@ -92,7 +101,9 @@ static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_
 		const uint32_t idx = it->instance_idx;
 
 		if (APUS_LIKELY(idx != NONE &&
-				(!it->key_bytes || apus_dp_key_line_has(apus_dp_keytable_line(&t->keys, idx), it->key_words, it->key_bytes)) &&
+				(!it->key_bytes ||
+				 apus_dp_key_line_has(apus_dp_keytable_line(&t->keys, idx),
+						      it->key_words, it->key_bytes)) &&
 				is_routine(t, &t->items[idx], peer, s->slot)))
 			continue;
 		it->instance_idx = NONE;
@@ -140,7 +151,8 @@ static bool try_pin(struct apus_dp_history *h, const struct apus_dp_sample_run *
 }
 
 static void lend(struct apus_dp_reader_state *s, struct apus_dp_peer *peer,
-		 const struct apus_dp_sample_run *run, struct apus_sample *restrict out, struct apus_mono now)
+		 const struct apus_dp_sample_run *run, struct apus_sample *restrict out,
+		 struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_instances *t = &r->inbox.history.instances;
@@ -162,8 +174,8 @@ static void lend(struct apus_dp_reader_state *s, struct apus_dp_peer *peer,
 /* ---- storing -------------------------------------------------------------------------------- */
 
 /* Returns false if a reliable reader refuses the sample, whose slot the run then keeps. */
-static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s, const struct apus_dp_run_item *it,
-				    struct apus_dp_batch *batch)
+static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s,
+				    const struct apus_dp_run_item *it, struct apus_dp_batch *batch)
 {
 	struct apus_dp_arrival a = arrival_of(s, it);
 
@@ -176,7 +188,8 @@ static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s, const struct
 
 /* Only idle instances are evicted, so no sample of the run can keep another from being routine. */
 static APUS_NOINLINE uint32_t store(struct apus_dp_reader_state *s, struct apus_dp_peer *peer,
-				    const struct apus_dp_sample_run *run, struct apus_dp_batch *batch)
+				    const struct apus_dp_sample_run *run,
+				    struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_history *h = &r->inbox.history;
@@ -184,18 +197,21 @@ static APUS_NOINLINE uint32_t store(struct apus_dp_reader_state *s, struct apus_
 	const struct apus_dp_run_item *it, *const end = run->items + run->count;
 
 	for (it = run->items; it < end; it++) {
-		struct apus_dp_instance *i = it->instance_idx == NONE ? NULL : &h->instances.items[it->instance_idx];
+		struct apus_dp_instance *i =
+			it->instance_idx == NONE ? NULL : &h->instances.items[it->instance_idx];
 		const struct apus_dp_arrival a = arrival_of(s, it);
 		struct apus_dp_admission out = {0};
 		enum apus_dp_admit_result result;
 
-		if (APUS_UNLIKELY(!i || apus_dp_history_room(h, i, 0) || !apus_dp_history_reserve(h))) {
+		if (APUS_UNLIKELY(!i || apus_dp_history_room(h, i, 0) ||
+				  !apus_dp_history_reserve(h))) {
 			if (!admit_any(s, it, batch))
 				break;
 			continue;
 		}
 		apus_invariant(is_routine(&h->instances, i, peer, s->slot));
-		result = apus_dp_admit_store(&r->inbox, &a, i, true, steps, batch->now, (struct apus_mono){INT64_MAX}, &out);
+		result = apus_dp_admit_store(&r->inbox, &a, i, true, steps, batch->now,
+					     (struct apus_mono){INT64_MAX}, &out);
 		apus_dp_admit_activity(&r->inbox, &a, peer, i, steps, batch->now);
 		if (result == APUS_DP_DISPLACED)
 			apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
@@ -212,7 +228,8 @@ uint32_t apus_dp_reader_receive_run(struct apus_dp_reader_state *s, struct apus_
 	struct apus_dp_peer *peer = &r->inbox.peers.peers[s->slot];
 
 	apus_invariant(apus_dp_steps_allow_runs(peer->steps) && !batch->direct);
-	if (classify(s, peer, run) && taker && has_room_to_lend(r, run, taker) && try_pin(&r->inbox.history, run)) {
+	if (classify(s, peer, run) && taker && has_room_to_lend(r, run, taker) &&
+	    try_pin(&r->inbox.history, run)) {
 		lend(s, peer, run, taker->samples + taker->count, batch->now);
 		taker->count += run->count;
 		batch->news += run->count;

@@ -43,7 +43,8 @@ uint32_t apus_dp_reader_receive_run(struct apus_dp_reader_state *s, struct apus_
 				    struct apus_dp_taker *taker, struct apus_dp_batch *batch);
 
 /** Releases the slots from an index on. */
-static inline void apus_dp_run_drop(struct apus_dp_reader *r, struct apus_dp_sample_run *run, uint32_t from)
+static inline void apus_dp_run_drop(struct apus_dp_reader *r, struct apus_dp_sample_run *run,
+				    uint32_t from)
 {
 	while (run->count > from)
 		apus_dp_slot_release(r, run->items[--run->count].slot);

@@ -42,7 +42,8 @@ static inline uint8_t *apus_dp_slot_room(struct apus_dp_slot *slot)
 }
 
 /** Makes a buffer of the pool a slot with one holder. */
-static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_init(const uint8_t *room, uint32_t bytes)
+static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_init(const uint8_t *room,
+								 uint32_t bytes)
 {
 	struct apus_dp_slot *slot = (void *)apus_dp_buffer_of(room);
 
@@ -54,7 +55,8 @@ static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_init(const uint8_t *
 }
 
 /** A slot with room for `bytes`; NULL without memory. */
-static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r, uint32_t bytes)
+static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r,
+								uint32_t bytes)
 {
 	uint8_t *room = apus_dp_pool_get(&r->pool, bytes);
 

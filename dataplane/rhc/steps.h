@@ -213,7 +213,8 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 	return displaces ? APUS_DP_DISPLACED : APUS_DP_STORED;
 }
 
-static APUS_ALWAYS_INLINE void apus_dp_admit_renew(struct apus_dp_inbox *inbox, struct apus_dp_peer *peer, struct apus_mono now)
+static APUS_ALWAYS_INLINE void apus_dp_admit_renew(struct apus_dp_inbox *inbox,
+						   struct apus_dp_peer *peer, struct apus_mono now)
 {
 	/* The caller has caught up, so a lease that is marked alive has not expired. */
 	if (APUS_UNLIKELY(!peer->lease.alive))

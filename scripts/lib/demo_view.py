@@ -239,7 +239,8 @@ class FanOut(Demo):
             written, spent = feed.last("count"), feed.last("writing_ns")
             self.show(self.options.seconds / 2, "Timing the writes for {left:.0f} s.")
             costs.append((feed.last("writing_ns") - spent) / max(1, feed.last("count") - written))
-        self.draw(f"A write took {costs[0]:.0f} ns of CPU time with one subscriber, and {costs[1]:.0f} ns with {count}.")
+        self.draw(f"A write took {costs[0]:.0f} ns of CPU time with one subscriber, "
+                  f"and {costs[1]:.0f} ns with {count}.")
         return True
 
 

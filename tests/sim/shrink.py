@@ -25,7 +25,8 @@ def smaller_scenes(lines, at):
         key, value = word.split("=")
         if key == "count" and int(value) > 3:
             yield lines[:at] + [line[:i] + [f"count={int(value) // 3}"] + line[i + 1:]] + lines[at + 1:]
-        elif key not in ("count", "node", "duration", "strength", "reliable", "durable", "after", "until", "down", "police"):
+        elif key not in ("count", "node", "duration", "strength", "reliable", "durable", "after", "until",
+                         "down", "police"):
             yield lines[:at] + [line[:i] + line[i + 1:]] + lines[at + 1:]
 
 

@@ -187,7 +187,8 @@ static int deliver(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 		const int count = split(u, max - n, out + n);
 
 		if (s->run_count)
-			s->run_count = count < (int)s->run_count ? s->run_count - 1 : (uint32_t)count;
+			s->run_count =
+				count < (int)s->run_count ? s->run_count - 1 : (uint32_t)count;
 		n += count;
 	}
 	if (APUS_UNLIKELY(has_rest(u) || u->rest.is_shown))

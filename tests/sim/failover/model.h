@@ -60,6 +60,7 @@ extern struct model {
 	int64_t confirmed_ns[ORDERS + 1]; /* 0: not confirmed */
 } model;
 
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a name to declare. */
 #define EACH_ACTOR(a) for (struct actor *a = model.actors; a < model.actors + model.count; a++)
 
 /** What the seeds of one command add up. */
