@@ -31,8 +31,10 @@ class World:
         return self.rig.start(*words, *LEASE, *self.random.choice(ROUTES))
 
     def end(self, process):
-        process.child.send_signal(self.random.choice((signal.SIGKILL, signal.SIGTERM)))
-        process.child.send_signal(signal.SIGCONT)
+        number = self.random.choice((signal.SIGKILL, signal.SIGTERM))
+        if number == signal.SIGTERM:  # A later SIGCONT could cancel the stop that the leak check waits for at exit.
+            process.child.send_signal(signal.SIGCONT)
+        process.child.send_signal(number)
         process.child.wait()
 
     def start_stores(self):

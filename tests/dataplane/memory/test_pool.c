@@ -112,6 +112,18 @@ static size_t grow_and_trim(struct apus_dp_pool *pool, int fd)
 	return (size_t)st.st_blocks * 512;
 }
 
+/* qemu-user ignores madvise(). */
+static bool can_remove_pages(void)
+{
+	char *page = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	bool is_removed;
+
+	*page = 1;
+	is_removed = madvise(page, 1, MADV_REMOVE) == 0 && *page == 0;
+	munmap(page, 1);
+	return is_removed;
+}
+
 static void a_shared_pool_shrinks_until_it_is_sealed(void **state)
 {
 	struct apus_budget budget = {.limit_bytes = 64 << 20};
@@ -120,6 +132,8 @@ static void a_shared_pool_shrinks_until_it_is_sealed(void **state)
 	int fd;
 
 	(void)state;
+	if (!can_remove_pages())
+		skip();
 	assert_int_equal(apus_dp_pool_init_shared(&pool, &budget, true), 0);
 	fd = apus_shm_area_export(&pool.area, true);
 	assert_ptr_equal(mmap(NULL, 1, PROT_WRITE, MAP_SHARED, fd, 0), MAP_FAILED);
