@@ -150,9 +150,12 @@ static void count(struct apus_dp_watched *watched, uint32_t mask, int by)
 {
 	for (; mask; mask &= mask - 1) {
 		int bit = __builtin_ctz(mask);
+		/* The kinds of DDS leave the last count free for APUS_STATUS_HISTORICAL_DATA. */
+		uint32_t *watches =
+			&watched->count[bit < APUS_DP_STATUS_BITS ? bit : APUS_DP_STATUS_BITS - 1];
 
-		watched->count[bit] += (uint32_t)by;
-		if (watched->count[bit])
+		*watches += (uint32_t)by;
+		if (*watches)
 			watched->mask |= UINT32_C(1) << bit;
 		else
 			watched->mask &= ~(UINT32_C(1) << bit);
