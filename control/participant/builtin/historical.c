@@ -156,6 +156,8 @@ static void conclude(struct survey *v, struct apus_mono now)
 		apus_dp_reader_ask_again(r, false, now);
 	if (r->durable.runs.is_holding) {
 		apus_dp_runs_review(r, !v->awaits_store, v->has_store, now);
+		/* A feed that waits for room shows by its next offer that its store still runs. */
+		apus_dp_reader_ask_again(r, false, now);
 		v->is_pending = true;
 	}
 	if (merge && (before != APUS_HISTORICAL_COMPLETE || v->is_pending))

@@ -90,8 +90,6 @@ void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_stor
 		runs->has_joined = true;
 		runs->is_holding = false;
 	}
-	/* A feed that waits for room shows by its next offer that its store is still running. */
-	apus_dp_reader_ask_again(r, false, now);
 }
 
 /* The entry of a change's writer, or NULL if the reader has had that change or counted it. */
