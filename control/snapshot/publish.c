@@ -568,6 +568,19 @@ static void avoid_mixed_multicast(struct apus_dp_writer_snapshot *snapshot)
 		snapshot->match[i].multicast = (struct apus_dp_addr){0};
 }
 
+/* While no other host listens, the writer's multicast stays on this host, where it serves every reader. */
+static void keep_multicast_on_host(struct apus_dp_writer_snapshot *snapshot)
+{
+	for (uint32_t i = 0; i < snapshot->match_count; i++)
+		if (snapshot->match[i].multicast.family && !snapshot->match[i].is_off_link)
+			return;
+	for (uint32_t i = 0; i < snapshot->match_count; i++) {
+		if (snapshot->match[i].multicast.family)
+			snapshot->match[i].multicast.marks |= APUS_DP_HOST_ONLY;
+		snapshot->match[i].is_off_link = false;
+	}
+}
+
 /* Everything that belongs to a writer's stream has its class, in both directions. */
 static struct apus_dp_addr marked(const struct apus_ctl_publisher *p,
 				  const struct apus_ctl_endpoint *writer, struct apus_dp_addr addr)
@@ -798,6 +811,7 @@ static bool publish_writer(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 			fill_reader(p, e, m, g, &snapshot->match[snapshot->match_count]);
 	snapshot->dead_readers = (uint32_t)e->own->dead_peers;
 	avoid_mixed_multicast(snapshot);
+	keep_multicast_on_host(snapshot);
 	if (!make_index(e->own->local.type, g, old)) {
 		free_generation(p, g);
 		return false;

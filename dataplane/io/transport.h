@@ -48,6 +48,7 @@
 /** The bits of apus_dp_addr.marks. The DSCP has the place that it has in an IP header. */
 #define APUS_DP_DSCP_MASK     0xfc
 #define APUS_DP_DONT_FRAGMENT 0x01
+#define APUS_DP_HOST_ONLY     0x02 /* of a group: the datagram does not leave this host */
 #define APUS_DP_VIA_GROUP     0x02 /* only in the source of a datagram that flow/merge.c holds */
 
 /**

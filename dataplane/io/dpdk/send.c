@@ -360,7 +360,7 @@ void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_s
 
 	if (own || (q->loop && apus_ip_is_multicast(&to)))
 		send_local(pair, q, s, payload);
-	if (!own)
+	if (!own && !(s->to.marks & APUS_DP_HOST_ONLY))
 		rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, &part, 1, pair->now,
 					&send);
 	if (rc == 0)

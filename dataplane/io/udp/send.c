@@ -328,21 +328,22 @@ static struct outcome send_chunk(struct apus_dp_udp *u, int fd, const struct apu
 	return (struct outcome){sent, n};
 }
 
-/* IPv4 has no control message for Don't Fragment. The PROBE modes ignore what ICMP has reported. */
-static APUS_COLD void forbid_fragments(const struct apus_dp_udp *u, int fd, bool forbids)
+/* Applies or undoes the marks for which IPv4 has no control message: Don't Fragment, and a TTL of 0. The
+ * PROBE modes ignore what ICMP has reported. */
+static APUS_COLD void set_options(const struct apus_dp_udp *u, int fd, int marks, bool applies)
 {
-	const int v4 = forbids ? IP_PMTUDISC_PROBE : IP_PMTUDISC_DONT;
-	const int v6 = forbids ? IPV6_PMTUDISC_PROBE : IPV6_PMTUDISC_WANT;
+	const bool is_v6 = u->family == AF_INET6;
+	const int level = is_v6 ? IPPROTO_IPV6 : IPPROTO_IP;
+	const int ttl = applies ? 0 : u->config.multicast_ttl;
+	const int v4 = applies ? IP_PMTUDISC_PROBE : IP_PMTUDISC_DONT;
+	const int v6 = applies ? IPV6_PMTUDISC_PROBE : IPV6_PMTUDISC_WANT;
 
-	if (u->family == AF_INET6)
-		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &v6, sizeof(v6));
-	else
-		(void)setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &v4, sizeof(v4));
-}
-
-static bool is_probe(const struct apus_dp_tx *tx)
-{
-	return APUS_UNLIKELY(tx->to.marks & APUS_DP_DONT_FRAGMENT);
+	if (marks & APUS_DP_DONT_FRAGMENT)
+		(void)setsockopt(fd, level, is_v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER,
+				 is_v6 ? &v6 : &v4, sizeof(int));
+	if (marks & APUS_DP_HOST_ONLY)
+		(void)setsockopt(fd, level, is_v6 ? IPV6_MULTICAST_HOPS : IP_MULTICAST_TTL, &ttl,
+				 sizeof(ttl));
 }
 
 static int socket_for(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
@@ -360,17 +361,18 @@ int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 	while (at < n) {
 		int fd = socket_for(u, &tx[at]), count = 1;
 		const uint64_t before_bytes = apus_counter_get(&q->counters.tx_bytes);
+		const int options = apus_dp_udp_options_of(&tx[at]);
 		struct outcome chunk;
 
 		while (at + count < n && count < APUS_DP_BURST_MAX &&
-		       socket_for(u, &tx[at + count]) == fd && !is_probe(&tx[at]) &&
-		       !is_probe(&tx[at + count]))
+		       socket_for(u, &tx[at + count]) == fd && !(options & APUS_DP_DONT_FRAGMENT) &&
+		       apus_dp_udp_options_of(&tx[at + count]) == options)
 			count++;
-		if (is_probe(&tx[at]))
-			forbid_fragments(u, fd, true);
+		if (APUS_UNLIKELY(options))
+			set_options(u, fd, options, true);
 		chunk = send_chunk(u, fd, &tx[at], count);
-		if (is_probe(&tx[at]))
-			forbid_fragments(u, fd, false);
+		if (APUS_UNLIKELY(options))
+			set_options(u, fd, options, false);
 		if (APUS_UNLIKELY(fd != u->socket[0].fd))
 			apus_dp_udp_fit_lane(u, apus_dp_udp_lane_of(u, &tx[at]),
 					     apus_counter_get(&q->counters.tx_bytes) - before_bytes,

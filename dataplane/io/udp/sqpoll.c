@@ -253,7 +253,7 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 		count = n - i > 1 ? apus_dp_udp_run_length(u, &tx[i], n - i) : 1;
 		reap(u, s);
 		(void)await_slots(u, s, 1);
-		is_plain = keeps_lane(u, &tx[i], count) || tx[i].to.marks & APUS_DP_DONT_FRAGMENT;
+		is_plain = keeps_lane(u, &tx[i], count) || apus_dp_udp_options_of(&tx[i]);
 		if (is_plain)
 			(void)await_slots(u, s, SLOTS); /* the thread may have earlier ones */
 		/* Refused datagrams have just gone to the backlog, and these belong behind them. */

@@ -214,6 +214,12 @@ static inline struct apus_dp_udp_lane *apus_dp_udp_lane_of(struct apus_dp_udp *u
 	return NULL;
 }
 
+/** The marks of `tx` that need a socket option while it is sent. */
+static inline int apus_dp_udp_options_of(const struct apus_dp_tx *tx)
+{
+	return tx->to.marks & ~APUS_DP_DSCP_MASK;
+}
+
 /** Closes all lanes. */
 void apus_dp_udp_close_lanes(struct apus_dp_udp *u);
 

@@ -316,10 +316,13 @@ void sim_transmit(struct packet *packet)
 	}
 	if (IN_MULTICAST(to_ip) && s->loops_multicast &&
 	    find_receiver(sim_network.hosts[from].sockets, packet)) {
-		struct packet *copy = copy_of(packet);
+		struct packet *copy = s->has_zero_ttl ? packet : copy_of(packet);
 
 		copy->host = from;
 		arrive_at(copy, sim_now);
+		/* Linux heeds a TTL of 0 only if the host itself is in the group. */
+		if (s->has_zero_ttl)
+			return;
 	}
 	s->send_used += sim_buffer_bytes(packet);
 	sim_queue_add(&port_of(from, packet)->own, packet, depart);

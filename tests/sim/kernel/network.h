@@ -43,7 +43,7 @@ struct socket {
 	struct file file;
 	struct socket *next; /* among the bound sockets of its host */
 	struct address own, peer;
-	bool reuses_address, loops_multicast;
+	bool reuses_address, loops_multicast, has_zero_ttl;
 	int multicast_network, mtu_discovery;
 	uint64_t groups[GROUPS_MAX];                            /* see sim_membership() */
 	int send_limit, send_used, receive_limit, receive_used; /* in bytes, with overhead */

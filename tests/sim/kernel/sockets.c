@@ -161,6 +161,7 @@ int __wrap_setsockopt(int fd, int level, int name, const int *value, socklen_t b
 	case OPTION(SOL_SOCKET, SO_RCVBUFFORCE): s->receive_limit = 2 * MIN(*value, 1 << 29); break;
 	case OPTION(SOL_SOCKET, SO_REUSEADDR): s->reuses_address = *value; break;
 	case OPTION(SOL_IP, IP_MULTICAST_LOOP): s->loops_multicast = *value; break;
+	case OPTION(SOL_IP, IP_MULTICAST_TTL): s->has_zero_ttl = *value == 0; break;
 	case OPTION(SOL_IP, IP_MULTICAST_IF): s->multicast_network = network_named(value); break;
 	case OPTION(SOL_IP, IP_MTU_DISCOVER): s->mtu_discovery = *value; break;
 	case OPTION(SOL_IP, IP_ADD_MEMBERSHIP): return replace_group(s, 0, membership(value));
