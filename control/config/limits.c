@@ -168,7 +168,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       socket_receive_bytes,
 	       "Receive buffer size of each socket. A larger buffer absorbs longer bursts."),
 	WORD("rx.timestamps", "off", "off | kernel | nic", timestamp_words, rx_timestamps,
-	     "Takes a sample's reception time from the kernel or the NIC, with sockets and io_uring. off uses the time at which the worker polled."),
+	     "Takes a sample's reception time from the kernel or the NIC. off uses the time at which the worker polled."),
 	SWITCH("socket.segment", "on", segment,
 	       "Send bursts with UDP_SEGMENT. Turn this off if a capture or packet filter must "
 	       "see each datagram."),

@@ -8,6 +8,7 @@
 #include "control/participant/entity/resume.h"
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
+#include "control/participant/net/times.h"
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/stats_socket.h"
 #include "control/participant/status/status.h"
@@ -114,9 +115,7 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->multicast_ttl = (uint8_t)p->config.multicast_ttl;
 	q->segment = p->config.segment;
 	q->gro = p->config.gro;
-	q->timestamps = p->config.transport == APUS_CTL_TRANSPORT_WORKER
-				? 0
-				: (uint8_t)p->config.rx_timestamps;
+	q->timestamps = (uint8_t)p->config.rx_timestamps;
 	q->sqpoll_core = p->config.uring_sqpoll;
 }
 
@@ -186,7 +185,9 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		rc = apus_ctl_domain_open_queue(p, q, why, why_bytes, &c.queue);
 	if (rc != 0)
 		return rc;
-	rc = apus_dp_worker_create(&c, worker_out);
+	rc = apus_ctl_times_attach(c.queue);
+	if (rc == 0)
+		rc = apus_dp_worker_create(&c, worker_out);
 	if (rc != 0)
 		apus_dp_queue_close(c.queue);
 	return rc;
@@ -283,6 +284,7 @@ static int open_relayed(struct apus_participant *p, char *why, size_t why_bytes)
 
 	queue_config(p, &meta);
 	user = meta;
+	meta.timestamps = APUS_DP_TIMESTAMPS_OFF;
 	rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);
 	for (int i = 0; awaits_parent(p, rc, i, why); i++)
 		rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);

@@ -53,7 +53,7 @@ static bool has_effect(const char *name)
 		"transport.ipv6",     "worker.burst",     "worker.applications", "worker.cores",
 		"worker.count",       "worker.directory", "worker.idle",         "worker.name",
 		"worker.priority",    "worker.queues",    "worker.ring_bytes",   "socket.gro",
-		"send.backlog_bytes",
+		"send.backlog_bytes", "rx.timestamps",
 	};
 
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++)
@@ -174,6 +174,7 @@ static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 	c->queue.kind = kinds[k->transport];
 	c->queue.rx_buffer_count = r->port ? port_buffers(k) : k->rx_buffer_count;
 	c->queue.gro = k->gro;
+	c->queue.timestamps = (uint8_t)k->rx_timestamps;
 	c->queue.lazy_memory = true;
 	c->backlog = apus_ctl_backlog_config(&r->config);
 	memcpy(c->interfaces, r->interfaces, sizeof(c->interfaces));

@@ -253,6 +253,7 @@ static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue
 				      .kind = b->below[0]->kind,
 				      .unicast_port = c.unicast_port,
 				      .is_memory = true,
+				      .has_timestamps = b->below[0]->has_timestamps,
 				      .mtu_bytes = b->below[0]->mtu_bytes,
 				      .rcvbuf_bytes = b->below[0]->rcvbuf_bytes};
 	if (b->q.rcvbuf_bytes > b->below[1]->rcvbuf_bytes)

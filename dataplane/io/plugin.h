@@ -17,7 +17,7 @@
 #include <sched.h>
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 15
+#define APUS_DP_PLUGIN_VERSION 16
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
@@ -48,6 +48,7 @@ struct apus_dp_port_config {
 	uint32_t port_count;     /* ports like this one that the process will open; 0: one */
 	uint32_t queue_count;    /* queue pairs of the device, 1…16 */
 	uint32_t rx_descriptors; /* of each receive queue; 0: a default for the kind of device */
+	uint8_t timestamps;      /* enum apus_dp_timestamps; the first user of a port decides */
 	const cpu_set_t *cores;  /* for its threads; NULL: those of the thread that loaded it */
 };
 
@@ -95,6 +96,8 @@ struct apus_dp_plugin {
 	bool (*port_warning)(struct apus_dp_port *port, char *text_out, size_t text_bytes);
 	/** False while the link or the device is away. A system call; any thread. It waits for no recovery. */
 	bool (*port_has_carrier)(struct apus_dp_port *port);
+	/** The frames from receive queue `idx` of the device; false: there are no more. Any thread. */
+	bool (*port_queue_frames)(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out);
 };
 
 /**

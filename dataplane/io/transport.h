@@ -144,6 +144,7 @@ struct apus_dp_rx {
 	uint8_t socket_idx;   /* 0: unicast; 1…: a group */
 	bool truncated;       /* the datagram was longer than the buffer: do not use */
 	struct apus_dp_addr from;
+	uint8_t clock; /* enum apus_dp_timestamps: who took received_ns. OFF: a thread that polled */
 	int64_t received_ns; /* monotonic; 0: unknown. Set only by a queue with has_timestamps */
 };
 
@@ -217,7 +218,7 @@ struct apus_dp_queue_config {
 	/* Sockets kind, with buffers for the largest datagram: such runs are received in one piece,
 	 * too (UDP_GRO). No effect on other queues, or if the kernel refuses. Default false. */
 	bool gro;
-	uint8_t timestamps; /* sockets and io_uring kinds: enum apus_dp_timestamps; default off */
+	uint8_t timestamps; /* enum apus_dp_timestamps; default off */
 	/* Sockets kind: idle group sockets are looked at every so many receive calls (1…255),
 	 * because each look is a system call; default 8. At each call once apus_dp_queue_fd()
 	 * has been used. */
@@ -267,6 +268,7 @@ struct apus_dp_queue_counters {
 	struct apus_counter tx_delayed;   /* datagrams that waited in the backlog */
 	struct apus_counter lanes;        /* times a host got a send socket of its own */
 	struct apus_counter rx_ring_full; /* datagrams that the I/O daemon had no room for */
+	struct apus_counter rx_time[3];   /* datagrams by apus_dp_rx.clock */
 };
 
 struct apus_dp_backlog;

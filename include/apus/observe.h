@@ -63,6 +63,28 @@ APUS_API void apus_graph_watch_destroy(struct apus_graph_watch *watch);
  */
 APUS_API int64_t apus_reception_wall_time(const struct apus_sample_info *info);
 
+/** A sample that Apus has handed to the kernel, the DPDK port or the I/O daemon. The library owns the
+ *  struct, and may add members at its end. */
+struct apus_transmission {
+	struct apus_guid writer;
+	int64_t seq;
+	int64_t time_ns; /**< wall clock, just before the sample or its last fragment was handed over */
+};
+
+/**
+ * Calls `on_transmit` each time that a sample leaves for the network: for each destination, and for
+ * each repair. It misses samples that use shared memory, or whose submessages are encrypted.
+ * NULL ends the calls.
+ *
+ * The callback runs under the worker's lock, on the thread that sends. It must be brief and must not
+ * call into the library. Returns 0, APUS_EINVAL, APUS_ECLOSED, or APUS_ENOTSUP if the setting
+ * rx.timestamps is off. Any thread, but not in a callback.
+ */
+APUS_API int apus_participant_on_transmit(struct apus_participant *participant,
+					  void (*on_transmit)(const struct apus_transmission *,
+							      void *user),
+					  void *user);
+
 #ifdef __cplusplus
 }
 #endif

@@ -11,4 +11,5 @@ control_sources += files(
   'port.c',
   'probe.c',
   'relay.c',
+  'times.c',
 )

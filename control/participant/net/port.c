@@ -31,6 +31,7 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.poll_period_ns = c->dpdk_poll_period_ns,
 		.queue_count = c->dpdk_queues,
 		.rx_descriptors = c->dpdk_rx_descriptors,
+		.timestamps = (uint8_t)c->rx_timestamps,
 		.cores = apus_thread_default_cores(),
 		.hold_count = (c->worker_count + 1) * c->rx_buffer_count,
 	};

@@ -162,6 +162,8 @@ static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct rea
 	d->card = d->is_pci ? info.device : NULL;
 	conf.txmode.offloads = d->tx_offloads | (d->attaches ? RTE_ETH_TX_OFFLOAD_MULTI_SEGS : 0);
 	conf.rxmode.offloads = info.rx_offload_capa & checks;
+	if (d->wants_nic_times)
+		conf.rxmode.offloads |= info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TIMESTAMP;
 	if (d->queue_count > info.max_rx_queues || d->queue_count > info.max_tx_queues) {
 		snprintf(why.text, why.bytes, "dpdk.queues: %s has %u queue pairs at most", d->name,
 			 info.max_rx_queues < info.max_tx_queues ? info.max_rx_queues
@@ -633,6 +635,7 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		.is_memif = strncmp(s->device, "net_memif", 9) == 0,
 		.is_tap = strncmp(s->device, "net_tap", 7) == 0,
 		.has_mac = s->has_mac,
+		.wants_nic_times = s->is_pci && s->timestamps == APUS_DP_TIMESTAMPS_NIC,
 		.queue_count = s->queue_count,
 		.wanted_descriptors =
 			s->rx_descriptors ? rte_align32pow2(RTE_MAX(s->rx_descriptors, 64u)) : 0,

@@ -24,6 +24,7 @@ struct apus_dpdk_device {
 	bool is_pci, is_started, is_promiscuous;
 	bool is_plugged; /* `id` is valid */
 	bool is_af_xdp, is_af_packet, is_memif, is_tap;
+	bool wants_nic_times;    /* rx.timestamps = nic, on a PCI device */
 	bool is_borrowed;        /* the application probed it, and closes it */
 	bool has_mac;            /* `mac` is from the settings, not the device's */
 	uint64_t owner;          /* our id as its owner in DPDK; 0: it is not claimed */

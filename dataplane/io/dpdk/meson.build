@@ -8,6 +8,7 @@ endif
 dpdk_sources = ['device.c', 'eal.c', 'fanout.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c',
   'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'stats.c',
   'kernel/descriptors.c', 'kernel/listener.c', 'kernel/privileges.c', 'kernel/trial.c']
+dpdk_sources += ['nic_clock.c', 'stamps.c']
 
 # The XDP program is compiled for BPF, and embedded as a list of bytes.
 bpf_clang = find_program('clang', 'clang-19', 'clang-14', native: true, required: false)

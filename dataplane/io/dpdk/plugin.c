@@ -21,4 +21,5 @@ const struct apus_dp_plugin apus_dp_plugin_entry = {
 	.port_stat = apus_dpdk_port_stat,
 	.port_warning = apus_dpdk_port_warning,
 	.port_has_carrier = apus_dpdk_nic_has_carrier,
+	.port_queue_frames = apus_dpdk_port_queue_frames,
 };

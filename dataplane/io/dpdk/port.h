@@ -37,6 +37,7 @@
 #include "base/quick_clock.h"
 #include "dataplane/io/dpdk/device.h"
 #include "dataplane/io/dpdk/ring.h"
+#include "dataplane/io/dpdk/stamps.h"
 #include "dataplane/io/ip/flow.h"
 #include "dataplane/io/members.h"
 
@@ -154,6 +155,7 @@ struct apus_dpdk_queue {
 
 	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
+	struct apus_dpdk_stamps stamps;
 };
 
 struct apus_dpdk_port_counters {
@@ -325,6 +327,7 @@ void apus_dpdk_port_unreserve(struct apus_dp_port *port, const uint16_t *udp_por
 /** stats.c; see plugin.h. */
 bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 			 struct apus_dp_port_stat *stat_out);
+bool apus_dpdk_port_queue_frames(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out);
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
 /** port.c: `map` and `unmap` of struct apus_dp_queue_ops. */
 struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,

@@ -595,6 +595,7 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 		q->held[i].assembly_idx = -1;
 	}
 	apus_dpdk_ring_init(&q->outbox, APUS_DPDK_OUTBOX);
+	apus_dpdk_stamps_attach(q, config->timestamps);
 	return q;
 }
 

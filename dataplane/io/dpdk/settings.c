@@ -148,6 +148,7 @@ int apus_dpdk_settings_parse(const struct apus_dp_port_config *config, char *why
 	out->multicast_ttl = (uint8_t)config->multicast_ttl;
 	out->accept_partial_checksums = config->accept_partial_checksums;
 	out->udp_checksum = config->udp_checksum;
+	out->timestamps = config->timestamps;
 	out->hugepages = config->hugepages;
 	out->poll_period_ns = config->poll_period_ns;
 	out->hold_count = config->hold_count;

@@ -96,6 +96,14 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 	return true;
 }
 
+bool apus_dpdk_port_queue_frames(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out)
+{
+	if (idx >= port->device.queue_count)
+		return false;
+	*count_out = apus_counter_get(&port->pair[idx].counters.rx_frames);
+	return true;
+}
+
 /* --- warnings ------------------------------------------------------------------------------------- */
 
 /* What counters say of settings that do not fit the link, or NULL. Nothing matches then. */

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "dataplane/io/members.h"
 #include "dataplane/io/relay/ledger.h"
+#include "dataplane/io/relay/stamp.h"
 
 #include <linux/sockios.h>
 #include <poll.h>
@@ -388,6 +389,8 @@ static int take(struct relay_queue *r, int max, struct apus_dp_rx *out)
 		out[n].socket_idx = (uint8_t)packet.mark;
 		out[n].truncated = (packet.mark & APUS_DP_RELAY_TRUNCATED) != 0;
 		apus_dp_relay_get_addr(&packet, &out[n].from);
+		if (APUS_UNLIKELY(r->q.has_timestamps))
+			apus_dp_relay_get_stamp(&packet, apus_mono_now(), &out[n]);
 		r->held[out[n].token] = (struct held){packet.end, false};
 		r->held_count++;
 		bytes += packet.length;
@@ -734,6 +737,7 @@ int apus_dp_relay_queue_open(const struct apus_dp_queue_config *config, const ch
 		return APUS_ENOMEM;
 	r->q.ops = &ops;
 	r->q.kind = APUS_DP_QUEUE_WORKER;
+	r->q.has_timestamps = config->timestamps != APUS_DP_TIMESTAMPS_OFF;
 	r->fd = r->epoll_fd = r->timer_fd = -1;
 	rc = apus_dp_relay_directory(directory, r->directory, sizeof(r->directory), said,
 				     sizeof(said));

@@ -19,6 +19,7 @@
 
 #include "base/thread.h"
 #include "dataplane/io/relay/realtime.h"
+#include "dataplane/io/relay/stamp.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -138,6 +139,8 @@ static int hand_over(struct apus_dp_relay_thread *t, struct apus_dp_relay_client
 			break;
 		memcpy(packet.bytes, rx->bytes, rx->length);
 		apus_dp_relay_put_addr(&packet, &rx->from);
+		if (APUS_UNLIKELY(c->queue->has_timestamps))
+			apus_dp_relay_put_stamp(&packet, rx);
 		apus_shm_packet_commit(&c->in, &packet);
 		c->held_next++;
 	}

@@ -150,7 +150,8 @@ static int split(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 	out->token = idx | APUS_DP_UDP_POOL_TOKEN;
 	out->socket_idx = (uint8_t)rest->socket_idx;
 	out->truncated = false;
-	out->received_ns = u->q.has_timestamps ? apus_dp_udp_timestamp(&header->msg_hdr) : 0;
+	if (u->q.has_timestamps)
+		apus_dp_udp_timestamp(&header->msg_hdr, out);
 	apus_dp_udp_addr_of(&u->rx_from[rest->next], &out->from);
 	do {
 		if (n > 0)

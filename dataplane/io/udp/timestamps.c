@@ -41,20 +41,26 @@ static int64_t prefer_nic(int64_t kernel_ns, int64_t nic_ns)
 	return kernel_ns - lead_ns;
 }
 
-int64_t apus_dp_udp_timestamp(const struct msghdr *message)
+void apus_dp_udp_timestamp(const struct msghdr *message, struct apus_dp_rx *rx)
 {
 	struct msghdr *m = (struct msghdr *)message;
 
+	rx->received_ns = 0;
+	rx->clock = APUS_DP_TIMESTAMPS_OFF;
 	for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c; c = CMSG_NXTHDR(m, c)) {
 		struct timespec times[3];
-		int64_t age_ns;
+		int64_t wall_ns, age_ns;
 
 		if (c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPING ||
 		    c->cmsg_len < CMSG_LEN(sizeof(times)))
 			continue;
 		memcpy(times, CMSG_DATA(c), sizeof(times));
-		age_ns = apus_wall_now().ns - prefer_nic(ns_of(times[0]), ns_of(times[2]));
-		return age_ns >= 0 && age_ns < AGE_MAX_NS ? apus_mono_now().ns - age_ns : 0;
+		wall_ns = prefer_nic(ns_of(times[0]), ns_of(times[2]));
+		age_ns = apus_wall_now().ns - wall_ns;
+		if (age_ns < 0 || age_ns >= AGE_MAX_NS)
+			return;
+		rx->received_ns = apus_mono_now().ns - age_ns;
+		rx->clock = wall_ns == ns_of(times[0]) ? APUS_DP_TIMESTAMPS_KERNEL
+						       : APUS_DP_TIMESTAMPS_NIC;
 	}
-	return 0;
 }

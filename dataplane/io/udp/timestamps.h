@@ -15,7 +15,7 @@
 /** Asks for timestamps on a socket, unless they are off. A refusal leaves datagrams without them. */
 void apus_dp_udp_want_timestamps(int fd, enum apus_dp_timestamps source);
 
-/** The reception time in a message's control data, on the monotonic clock; 0 if there is none. */
-int64_t apus_dp_udp_timestamp(const struct msghdr *message);
+/** Sets `received_ns` and `clock` from a message's control data. */
+void apus_dp_udp_timestamp(const struct msghdr *message, struct apus_dp_rx *rx);
 
 #endif

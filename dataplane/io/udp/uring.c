@@ -163,16 +163,18 @@ static void arm_all(struct apus_dp_udp *u)
 }
 
 /* The control data follows the name, which for IPv6 leaves it unaligned. */
-static int64_t timestamp_of(const struct apus_dp_uring *r, struct io_uring_recvmsg_out *o)
+static void read_timestamp(const struct apus_dp_uring *r, struct io_uring_recvmsg_out *o,
+			   struct apus_dp_rx *rx)
 {
 	_Alignas(struct cmsghdr) uint8_t control[APUS_DP_TIMESTAMP_BYTES];
 
 	memcpy(control, (uint8_t *)io_uring_recvmsg_name(o) + r->shape.msg_namelen,
 	       sizeof(control));
-	return apus_dp_udp_timestamp(&(struct msghdr){
-		.msg_control = control,
-		.msg_controllen =
-			o->controllen < sizeof(control) ? o->controllen : sizeof(control)});
+	apus_dp_udp_timestamp(&(struct msghdr){.msg_control = control,
+					       .msg_controllen = o->controllen < sizeof(control)
+									 ? o->controllen
+									 : sizeof(control)},
+			      rx);
 }
 
 /* Takes one datagram out of its buffer. False: the kernel's header makes no sense. */
@@ -193,7 +195,7 @@ static bool unpack(struct apus_dp_uring *r, uint32_t idx, int received, uint32_t
 	out->truncated = (o->flags & MSG_TRUNC) != 0;
 	apus_dp_udp_addr_of(&from, &out->from);
 	if (r->shape.msg_controllen)
-		out->received_ns = timestamp_of(r, o);
+		read_timestamp(r, o, out);
 	return true;
 }
 

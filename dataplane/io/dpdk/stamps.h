@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Reception times on a port (rx.timestamps). A queue that wants them gets its own receive operations,
+ * so other queues pay nothing. The time of a datagram is the first of these that exists:
+ *
+ * - The NIC's stamp. mlx5 can also read its clock. ice and iavf cannot, and stamp in nanoseconds.
+ * - On AF_XDP, the time at which the XDP program ran. Linux gives the NIC's stamp only to programs
+ *   with a GPL-compatible licence.
+ * - The time of the poll, which tells an application how long the I/O daemon's ring held the datagram.
+ */
+#ifndef APUS_DPDK_STAMPS_H
+#define APUS_DPDK_STAMPS_H
+
+#include "dataplane/io/dpdk/nic_clock.h"
+#include "dataplane/io/transport.h"
+
+/** Belongs to the owner of the queue. */
+struct apus_dpdk_stamps {
+	struct apus_dp_queue_ops ops;
+	const struct apus_dp_queue_ops *below;
+	uint64_t flag; /* in the ol_flags of a frame with the NIC's stamp; 0: there are none */
+	int offset;    /* of that stamp in the mbuf */
+	bool is_readable;
+	int64_t read_due_ns;
+	int64_t empty_ns; /* when the last poll found nothing; 0 if it found something */
+	struct apus_dpdk_nic_clock clock;
+};
+
+struct apus_dpdk_queue;
+
+/** Makes a new queue deliver reception times, unless they are off. */
+void apus_dpdk_stamps_attach(struct apus_dpdk_queue *q, enum apus_dp_timestamps source);
+
+#endif
