@@ -29,7 +29,7 @@ void session_options_default(struct session_options *options)
 	options->domain = -1;
 	options->config_path = NULL;
 	options->settings.count = 0;
-	options->verbose = options->never_block = false;
+	options->verbose = options->never_block = options->takes_times = false;
 	options->section = APUS_CONFIG_APPLICATION;
 }
 
@@ -145,6 +145,15 @@ static void spawn_workers(struct apus_config *config)
 	apus_config_set(config, "worker.mode", "spawned", NULL, 0);
 }
 
+static void take_times(struct apus_config *config)
+{
+	char source[16] = "";
+
+	apus_config_get(config, "rx.timestamps", source, sizeof(source));
+	if (strcmp(source, "off") == 0)
+		apus_config_set(config, "rx.timestamps", "nic", NULL, 0);
+}
+
 static bool has_servers(const struct apus_config *config)
 {
 	char servers[1024] = "";
@@ -221,6 +230,8 @@ int session_open(struct session *session, const struct session_options *options,
 		apus_config_set(config, "worker.mode", "driven", NULL, 0);
 	else
 		spawn_workers(config);
+	if (options->takes_times)
+		take_times(config);
 	/* Servers tell a client only of what matches its endpoints, and a command that lists has none. */
 	if (options->see_all && has_servers(config))
 		apus_config_set(config, "discovery.super_client", "on", NULL, 0);

@@ -26,6 +26,7 @@ struct session_options {
 	bool ros;                         /**< the participant is that of a ROS 2 node */
 	enum apus_config_section section; /**< not an option: whose part of a file counts */
 	bool drives;                      /**< not an option: the command polls worker 0 itself */
+	bool takes_times;                 /**< not an option: rx.timestamps = off becomes nic */
 	bool see_all; /**< not an option: Discovery Servers, if any, are to tell all they know */
 };
 

@@ -30,6 +30,8 @@ static const struct option options[] = {
 	       0),
 	OPTION("poll", NULL, "poll from this thread instead of sleeping; uses a whole core",
 	       OPTION_FLAG, poll, 0, 0),
+	OPTION("split", NULL, "pub and sub, both: split the latency into sender, wire and receiver",
+	       OPTION_FLAG, split, 0, 0),
 	OPTION("count", "N", "end after N samples", OPTION_NUMBER, count, 1, INT64_MAX),
 	OPTION("duration", "S", "end after S seconds (default for ping and pub: 10)",
 	       OPTION_SECONDS, duration_ns, 0, 0),
@@ -150,6 +152,8 @@ static int check_words(const struct perf_values *v, const struct role *role)
 			role->name);
 	if (v->filter && role->sends)
 		return complain("--filter is for pong and sub");
+	if (v->split && role->writes && role->reads)
+		return complain("--split is for pub and sub, which measure one-way latency");
 	if (v->hgrm && !role->measures)
 		return complain("--hgrm is for ping and sub, which measure latency");
 	if (v->filter && apus_filter_check(sample_type(), v->filter, v->parameters.items,
@@ -162,7 +166,9 @@ static int check_words(const struct perf_values *v, const struct role *role)
 static int make_sample(struct perf *p)
 {
 	uint64_t bytes = 64, state = 1;
-	int rc = read_size("size", p->values.size, PERF_HEADER_BYTES, 128 << 20, &bytes);
+	int rc = read_size("size", p->values.size,
+			   PERF_HEADER_BYTES + (p->values.split ? SPLIT_BYTES : 0), 128 << 20,
+			   &bytes);
 	uint8_t *data = rc == EXIT_DONE ? malloc(bytes) : NULL;
 
 	if (!data)
@@ -202,6 +208,9 @@ static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 		rc = create_endpoint(p, role, true);
 	if (rc == EXIT_DONE && role->reads)
 		rc = create_endpoint(p, role, false);
+	if (rc == EXIT_DONE && p->values.split &&
+	    !(p->split = split_create(p->session.participant, p->writer)))
+		rc = complain_failed("no memory");
 	if (rc == EXIT_DONE) {
 		session_report(&p->session, &p->values.session);
 		rc = role->run(p);
@@ -210,6 +219,7 @@ static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 		rc = report_losses(p, role, rc);
 	}
 	session_close(&p->session);
+	free(p->split);
 	return rc;
 }
 
@@ -238,6 +248,7 @@ static int run(const struct command *command, int argc, char **argv)
 	if (p.values.timeout_ns < 0)
 		p.values.timeout_ns = role->sends ? 30 * NS_PER_SEC : APUS_INFINITE_NS;
 	p.values.session.drives = p.values.poll;
+	p.values.session.takes_times = p.values.split;
 	rc = check_words(&p.values, role);
 	if (rc == EXIT_DONE)
 		rc = make_sample(&p);

@@ -13,6 +13,7 @@
 
 #include "tools/common/histogram.h"
 #include "tools/common/session.h"
+#include "tools/perf/split.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 
@@ -31,7 +32,7 @@ struct perf_values {
 	const char *topic, *size, *qos, *filter, *hgrm;
 	struct option_list parameters;
 	int64_t keys, period_ns, count, duration_ns, warm_up_ns, timeout_ns, readers;
-	bool poll, json;
+	bool poll, json, split;
 };
 
 struct perf {
@@ -41,6 +42,7 @@ struct perf {
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	bool is_reliable;
+	struct split *split; /**< NULL without --split */
 	struct perf_sample sample;
 	int64_t next_look_ns, next_progress_ns;
 	int64_t alone_until_ns; /**< pong, sub: the end of --timeout; 0 while a writer is matched */

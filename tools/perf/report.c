@@ -59,6 +59,22 @@ static void print_points_json(const char *key, const struct histogram *h)
 	putchar('}');
 }
 
+static void print_split(const struct perf *p)
+{
+	const bool json = p->values.json;
+	void (*print)(const char *, const struct histogram *) =
+		json ? print_points_json : print_points;
+
+	if (!p->split)
+		return;
+	if (p->split->sender.count)
+		print(json ? "sender_ns" : "  sender", &p->split->sender);
+	if (p->split->wire.count && !p->split->is_skewed)
+		print(json ? "wire_ns" : "  wire", &p->split->wire);
+	print(json ? "receiver_ns" : "  receiver", &p->split->receiver);
+	split_print_clocks(p->split, p->session.participant, json);
+}
+
 static void print_json(const struct perf *p, double seconds, double per_second)
 {
 	printf("{\"role\":\"%s\",\"seconds\":%.6f,\"sent\":%" PRIu64 ",\"received\":%" PRIu64
@@ -69,6 +85,7 @@ static void print_json(const struct perf *p, double seconds, double per_second)
 		printf(",\"latency\":\"%s\"", p->writer ? "round_trip" : "one_way");
 		print_points_json("latency_ns", &p->corrected);
 		print_points_json("uncorrected_ns", &p->uncorrected);
+		print_split(p);
 	}
 	puts("}");
 }
@@ -88,6 +105,7 @@ static void print_text(const struct perf *p, double seconds, double per_second)
 	if (memcmp(&p->corrected, &p->uncorrected, sizeof(p->corrected)) != 0)
 		print_points("from due time", &p->corrected);
 	print_points("from write", &p->uncorrected);
+	print_split(p);
 }
 
 void perf_report(const struct perf *p, FILE *hgrm)

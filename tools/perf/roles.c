@@ -118,6 +118,8 @@ static int send_one(struct perf *p, int64_t due_ns)
 	int64_t end_ns = 0;
 	int rc;
 
+	if (p->split)
+		split_describe(p->split, s->data.data);
 	do {
 		s->late_ns = due_ns ? session_now_ns() - due_ns : 0;
 		rc = apus_write(p->writer, s);
@@ -203,7 +205,8 @@ int perf_pub(struct perf *p)
 
 /* ---- receiving ---- */
 
-static void measure(struct perf *p, const struct apus_sample *s, int64_t now_wall_ns)
+static void measure(struct perf *p, const struct apus_sample *s, int64_t now_ns,
+		    int64_t now_wall_ns)
 {
 	const uint8_t *payload = s->payload;
 	int64_t latency_ns, late_ns;
@@ -219,6 +222,8 @@ static void measure(struct perf *p, const struct apus_sample *s, int64_t now_wal
 	latency_ns = latency_ns < 0 ? 0 : latency_ns;
 	histogram_add(&p->uncorrected, (uint64_t)latency_ns);
 	histogram_add(&p->corrected, (uint64_t)latency_ns + (uint64_t)late_ns);
+	if (p->split)
+		split_measure(p->split, s, now_ns, now_wall_ns);
 }
 
 /* Takes what is there, and measures the samples written from `since_wall_ns` on. Returns how many
@@ -227,13 +232,14 @@ static int receive(struct perf *p, int64_t since_wall_ns)
 {
 	struct apus_sample samples[TAKE_MAX];
 	int count = apus_take(p->reader, samples, TAKE_MAX, NULL), valid = 0;
+	int64_t now_ns = count > 0 && p->split ? session_now_ns() : 0;
 	int64_t now_wall_ns = count > 0 ? wall_ns() : 0;
 
 	for (int i = 0; i < count; i++) {
 		valid += samples[i].info.valid_data;
 		if (samples[i].info.valid_data && samples[i].info.source_time_ns >= since_wall_ns &&
 		    wants_more(p, p->received))
-			measure(p, &samples[i], now_wall_ns);
+			measure(p, &samples[i], now_ns, now_wall_ns);
 	}
 	if (count > 0)
 		apus_return(p->reader, samples, (uint32_t)count);
