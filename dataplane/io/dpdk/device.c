@@ -407,6 +407,11 @@ static int tune(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	used = strlen(arguments);
 	if (d->is_af_xdp)
 		add_filter(s, d, arguments + used, bytes - used);
+	if (d->unfiltered && s->spares_host) {
+		snprintf(why.text, why.bytes, "dpdk.port: %s could cut this host off, because %s",
+			 d->name, d->takes_all ? d->unfiltered : "its XDP program is not Apus's");
+		return APUS_EEXIST;
+	}
 	if (d->is_memif)
 		d->rx_ring_frames = 1u << RTE_MIN(number_of(arguments, "rsize=", 10), 14u);
 	return d->is_af_packet ? tune_af_packet(s, d, arguments, bytes, why) : 0;

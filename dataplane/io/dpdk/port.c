@@ -282,6 +282,7 @@ static int share(struct apus_dp_port *port, const struct apus_dpdk_settings *s, 
 	struct apus_dpdk_settings same = *s;
 
 	same.hold_count = port->settings.hold_count;
+	same.spares_host = port->settings.spares_host;
 	same.timestamps = port->settings.timestamps;
 	if (memcmp(&same, &port->settings, sizeof(same)) != 0) {
 		snprintf(why, why_bytes, "%s is open in this process with other settings%s",
