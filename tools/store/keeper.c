@@ -128,8 +128,9 @@ static void tell_courier(struct store *store, struct writer_state *w)
 		ended->ended_ns = news.ended_ns;
 	database_edit_origin(&store->database, w->shelf, &w->last.guid)->ended_ns =
 		news.ended_ns ? wall_now_ns() : 0;
-	if (news.ended_ns)
-		mirror_plan(store, w->shelf, INT64_MAX); /* a third store may lack them */
+	/* Another store may lack these changes, and no later change would make it ask for them. */
+	if (news.ended_ns || w->late_seq)
+		mirror_plan(store, w->shelf, INT64_MAX);
 	if (news.ended_ns || w->contested_id || w->late_seq)
 		courier_on_writer(store, &news);
 	w->contested_id = w->late_seq = 0;

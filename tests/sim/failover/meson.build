@@ -7,3 +7,5 @@ sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'm
   dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_internal_dep], link_with: [json_lib, words_lib, ros_lib],
   link_args: sim_wraps + ['-Wl,-z,now', '-lm'])
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-300', suite: ['unit', 'slow'], timeout: 900)
+# A returning writer fills a hole at only one of two stores.
+test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', timeout: 120)
