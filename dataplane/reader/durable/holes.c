@@ -213,7 +213,7 @@ void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 		lose_ends(p);
 	if (apus_dp_resume_lacks(p, NULL) || now.ns - p->needed_at.ns < CALM_NS)
 		apus_dp_resume_retry_at(p, apus_mono_add(now, CALM_NS));
-	else if (feeds && p->is_caught_up)
+	else if (feeds && p->is_caught_up && !p->is_deserted)
 		apus_dp_resume_close(p);
 }
 

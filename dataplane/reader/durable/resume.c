@@ -62,8 +62,11 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 		w->wanted = apus_seq_max(
 			w->wanted, o->offered.seq + apus_seq_min(s->window.highest - o->offered_seq,
 								 INT32_MAX));
-	if (w && s->durable.is_stored)
-		apus_dp_resume_ask(p, now);
+	if (!w || !s->durable.is_stored)
+		return;
+	/* The writer may still reach a store, which tells a volatile reader nothing unasked. */
+	p->is_deserted = !s->reader->config.transient_local;
+	apus_dp_resume_ask(p, now);
 }
 
 /* ---- progress ------------------------------------------------------------------------------- */
@@ -306,6 +309,10 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	if (!p)
 		return APUS_DP_REFUSED;
 	note_offer(s, id, now);
+	if (p->is_deserted && !s->durable.is_feed) {
+		p->is_deserted = false;
+		apus_dp_resume_retry_at(p, now);
+	}
 	if (p->has_aged_out || (s->durable.is_log && take_note(p, s, tag, id, now)))
 		return APUS_DP_IGNORED;
 	w = apus_dp_resume_find(p, &id.guid);

@@ -51,6 +51,7 @@ struct apus_dp_resume {
 	bool starts_anywhere; /* what retention has removed so far is no loss */
 	bool has_aged_out;
 	bool lacks_store; /* no store came for the last hole, so the next does not wait for one */
+	bool is_deserted; /* a stream's writer has left, and no writer has offered a change since */
 	bool has_blocked; /* some source may be blocked */
 	bool has_warned;  /* of a hole */
 	struct apus_mono gap_since;  /* live changes are refused; 0: they are not */

@@ -9,3 +9,5 @@ sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'm
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-300', suite: ['unit', 'slow'], timeout: 900)
 # A returning writer fills a hole at only one of two stores.
 test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', timeout: 120)
+# A writer stores its last orders and dies, unseen by a volatile reader.
+test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
