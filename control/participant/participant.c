@@ -762,11 +762,11 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_backlog_close(p);
 	apus_ctl_discovery_destroy(p->discovery);
 	p->discovery = NULL; /* a built-in writer that ends may still try to send */
-	apus_ctl_publisher_destroy(p->publisher); /* before the ports it publishes to */
+	apus_ctl_domain_close_builtin(p);
+	apus_ctl_publisher_destroy(p->publisher); /* after the endpoints that use its snapshots */
 	apus_ctl_departure_clear(&p->departures);
 	apus_ctl_domain_drop_classes(p);
 	apus_ctl_graph_destroy(p->graph);
-	apus_ctl_domain_close_builtin(p);
 	apus_ctl_domain_close_types(p);
 	for (uint32_t i = 0; i < p->worker_count; i++)
 		apus_dp_worker_destroy(p->workers[i]);

@@ -58,7 +58,7 @@ static const char *blame(const struct apus_dp_writer *w, char text[BLAME_BYTES])
 	if (!s->local && !s->shm && s->addr.family)
 		inet_ntop(s->addr.family, s->addr.ip + (s->addr.family == AF_INET ? 12 : 0), host,
 			  sizeof(host));
-	if (apus_wire_peer_is_apus(&s->peer))
+	if (apus_wire_peer_is_apus(&s->match->peer))
 		snprintf(process, sizeof(process), "process %u", pid);
 	else
 		snprintf(process, sizeof(process), "the process with UDP port %u", s->addr.port);

@@ -85,20 +85,17 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->idx = (uint32_t)(s - w->states);
 	s->match_id = m->match_id;
 	s->guid = m->guid;
-	s->peer = m->peer;
-	s->prefix = apus_guid_prefix(&m->guid);
-	s->eid = apus_guid_eid(&m->guid);
 	s->destination = UINT32_MAX;
 	s->reliable = m->reliable && w->config.reliable;
 	s->report.room = UINT32_MAX;
-	s->relevant = history ? 1 : last + 1;
 	s->matched_after = last;
 	s->tallies.first = (s->reliable ? w->last : w->sent) + 1;
 	s->tallies.passed = w->sent;
 	s->acked = history ? 0 : last;
 	s->confirmed = s->cursor = s->acked;
 	s->awaited = s->reliable && !history;
-	apus_dp_writer_owing_begin(s);
+	s->owing_at = UINT32_MAX; /* no place yet, but `acked` is valid */
+	s->mark = true;
 }
 
 /* A late reader has got its route. It catches up from the history, and loses what has left that. */
@@ -124,9 +121,10 @@ static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
 				    const struct apus_dp_writer_state *s)
 {
-	const uint32_t features = apus_wire_may_ping(&s->peer, w->eid) && !w->config.proof_secret
-					  ? s->peer.features
-					  : 0;
+	const uint32_t features =
+		apus_wire_may_ping(&s->match->peer, w->eid) && !w->config.proof_secret
+			? s->match->peer.features
+			: 0;
 
 	if (s->reliable)
 		return features & APUS_WIRE_FEATURE_REPORTS ? APUS_DP_RULES_REPORTS
@@ -144,26 +142,18 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (s->is_unrouted && !m->is_unrouted)
 		begin_route(w, s, m);
 	s->is_unrouted = m->is_unrouted;
-	s->reach.is_off_link = m->is_off_link;
-	s->never_blocks = m->never_blocks;
-	s->is_recorder = m->is_recorder;
-	s->store_id = m->store_id;
-	s->peer = m->peer;
+	s->match = m;
 	s->addr = m->unicast;
-	s->multicast = m->multicast;
-	s->inline_qos = m->inline_qos;
 	if (moved && w->config.proof_secret)
 		challenge(w, s);
 	s->form = apus_dp_writer_own_form(w, m->form);
 	s->predicate = m->predicate;
-	s->filter_id = m->filter_id;
-	s->filter_info = m->filter_info;
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0) {
 		s->signed_from = w->sent + 1;
 		s->tallies.first_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
-	s->local = m->local ? apus_dp_worker_reader(w->worker, s->eid) : NULL;
+	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
 	s->local_generation = s->local ? m->local_generation : 0;
 	s->shm = m->shm;
 	if (s->local || s->shm || s->is_unrouted) {
@@ -171,11 +161,10 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		s->tallies.first = 0;
 	}
 	s->tallies.is_wanted = !s->local && !s->shm && s->addr.family &&
-			       apus_wire_peer_is_apus(&s->peer) && !w->config.directed &&
+			       apus_wire_peer_is_apus(&s->match->peer) && !w->config.directed &&
 			       !w->config.proof_secret;
 	s->tallies.has_filter |= m->filter_generation && !m->local;
 	s->rules = (uint8_t)rules_for(w, s);
-	s->metatraffic = m->metatraffic;
 }
 
 /* Merges the snapshot with the present states. order_new receives the states in snapshot order; states
@@ -193,24 +182,22 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 		struct apus_dp_writer_state *s = NULL;
 		bool is_new = false;
 
-		while (old < w->match_count &&
-		       apus_guid_compare(&w->states[w->order[old]].guid, &m->guid) < 0)
-			end_state(w, w->order[old++], died);
-		if (old < w->match_count && w->states[w->order[old]].match_id == m->match_id) {
-			s = &w->states[w->order[old++]];
-			s->mark = false; /* unless its address has changed */
-		} else {
-			/* The same reader in a new match begins afresh. */
-			if (old < w->match_count &&
-			    apus_guid_equal(&w->states[w->order[old]].guid, &m->guid))
-				end_state(w, w->order[old++], died);
+		/* The same reader in a new match begins afresh. */
+		for (; old < w->match_count &&
+		       apus_guid_compare(&w->states[w->order[old]].guid, &m->guid) <= 0;
+		     old++)
+			if (w->states[w->order[old]].match_id == m->match_id)
+				s = &w->states[w->order[old]];
+			else
+				end_state(w, w->order[old], died);
+		if (!s) {
 			s = free_state(w);
 			if (!s) {
 				apus_counter_add(&w->counters.matches_refused, 1);
 				continue;
 			}
 			begin_state(w, s, m);
-			s->mark = is_new = true;
+			is_new = true;
 		}
 		refresh_state(w, s, m);
 		if (is_new)

@@ -94,7 +94,7 @@ bool apus_dp_writer_may_give_up_on(const struct apus_dp_writer *w,
 	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
 					    : !w->worker->config.keeps_for_demoted;
 
-	return !s->reliable || s->never_blocks ||
+	return !s->reliable || s->match->never_blocks ||
 	       (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen));
 }
 
@@ -126,8 +126,8 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 		if (!apus_dp_writer_may_give_up_on(w, s))
 			return false;
 		is_owed = true;
-		is_demoted |= s->demoted && !s->never_blocks;
-		is_loss |= s->demoted && !s->never_blocks && !s->awaited;
+		is_demoted |= s->demoted && !s->match->never_blocks;
+		is_loss |= s->demoted && !s->match->never_blocks && !s->awaited;
 	}
 	if (!is_owed && !w->demoted_count)
 		return false;
@@ -144,7 +144,7 @@ const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_w
 	for (uint32_t i = 0; i < w->owing_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
 
-		if (s->reliable && !s->never_blocks &&
+		if (s->reliable && !s->match->never_blocks &&
 		    s->acked < (slowest ? slowest->acked : w->sent))
 			slowest = s;
 	}

@@ -284,7 +284,7 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apu
 	if (!s)
 		return;
 	/* The state neither gets nor acknowledges anything until its match ends. */
-	apus_dp_writer_owing_drop(writer, s);
+	apus_dp_writer_owing_acked(writer, s, apus_seq_max(s->owed_last, s->acked));
 	writer->behind_count -= s->behind;
 	writer->local_count--;
 	writer->destinations[s->destination].kind = APUS_DP_TO_NOBODY;

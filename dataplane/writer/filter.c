@@ -66,7 +66,7 @@ static void group_by_filter(struct apus_dp_writer *w)
 	memset(f->first, 0, (filters + 1) * sizeof(*f->first));
 	for (uint32_t i = 0; filters && i < w->match_count; i++)
 		if (is_follower(&w->states[w->order[i]], filters))
-			f->first[w->states[w->order[i]].filter_id]++;
+			f->first[w->states[w->order[i]].match->filter_id]++;
 	f->followed = 0;
 	for (uint32_t id = 0; id < filters && id < APUS_DP_INDEX_SET_MAX; id++)
 		f->followed |= (uint64_t)(f->first[id] != 0) << id;
@@ -78,8 +78,9 @@ static void group_by_filter(struct apus_dp_writer *w)
 			s->destination == UINT32_MAX ? NULL : &w->destinations[s->destination];
 
 		if (is_follower(s, filters))
-			f->followers[--f->first[s->filter_id]] = (struct apus_dp_writer_follower){
-				d && d->kind != APUS_DP_TO_NETWORK ? NULL : s, d};
+			f->followers[--f->first[s->match->filter_id]] =
+				(struct apus_dp_writer_follower){
+					d && d->kind != APUS_DP_TO_NETWORK ? NULL : s, d};
 	}
 }
 
@@ -264,7 +265,7 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 	for (uint32_t i = 0; i < count && n < APUS_DP_FILTER_INFO_MAX; i++) {
 		const struct apus_dp_writer_state *s = &w->states[states[i]];
 
-		if (!s->filter_info || seq < s->filtered_from || seq >= s->filtered_to ||
+		if (!s->match->filter_info || seq < s->filtered_from || seq >= s->filtered_to ||
 		    seq < s->signed_from)
 			continue;
 		results |= (uint32_t)has_passed(w, slot, states[i]) << (31 - n);

@@ -13,27 +13,6 @@
 /** Of a GAP with its header. */
 #define APUS_DP_GAP_BYTES 40
 
-/** An acknowledgement count that ran backwards is believed again after this silence: its sender restarted
- *  its counter, or the high count was forged. */
-#define APUS_DP_COUNT_FORGET_NS (APUS_NS_PER_SEC / 2)
-
-/** Is it no newer than the one with `count` that was accepted at `heard` (0: none was)? */
-static inline bool apus_dp_acknack_is_stale(const struct apus_wire_acknack *a, uint32_t count,
-					    struct apus_mono heard, struct apus_mono now)
-{
-	return heard.ns && !apus_wire_count_newer(a->count, count) &&
-	       now.ns - heard.ns < APUS_DP_COUNT_FORGET_NS;
-}
-
-/** An ACKNACK that answers a HEARTBEAT, as opposed to the pre-emptive one of a reader that has
- *  heard none: no bits, base 0 or 1, not final (RTPS 2.5 §8.4.15.5). These are counted, and a
- *  reader that never sets the final flag is believed at its third. */
-static inline bool apus_dp_acknack_shows_listening(const struct apus_wire_acknack *a,
-						   uint8_t *early_acks)
-{
-	return a->final || a->set.num_bits || a->set.base > 1 || ++*early_acks >= 3;
-}
-
 /** A GAP names rejected samples within this time, or with the next sample that passes. */
 #define APUS_DP_GAP_FLUSH_NS APUS_NS_PER_MS
 /** The GAP timer serves so many destinations in that time. */
@@ -46,16 +25,18 @@ static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
 	return s->destination < w->network_count;
 }
 
+/** The first number that concerns a reader. */
+static inline apus_seq apus_dp_writer_relevant(const struct apus_dp_writer *w,
+					       const struct apus_dp_writer_state *s)
+{
+	return w->config.transient_local && s->match->transient_local ? 1 : s->matched_after + 1;
+}
+
 /* writer/plan.c */
 
 /** Allocates the arrays of matches, or enlarges them; derive() is due then. Returns 0 or APUS_ENOMEM. */
 int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 				   struct apus_shm_arena *arena, struct apus_budget *budget);
-/** Makes the next write check the history for room. */
-static inline void apus_dp_writer_revoke_credit(struct apus_dp_writer *w)
-{
-	w->credit_seq = 0;
-}
 
 /** The part of a slice for one of the readers that are behind. */
 static inline uint32_t apus_dp_writer_slice(const struct apus_dp_writer *w)
@@ -156,14 +137,10 @@ void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now);
 /* writer/owing.c: who has to acknowledge something. A reliable reader that is not among them has acknowledged
  * everything that was sent, or has no use for it. */
 
-/** A new match owes as its `acked` says. */
-void apus_dp_writer_owing_begin(struct apus_dp_writer_state *s);
 /** Part of apus_dp_writer_derive(), before states are classified anew: `acked` becomes valid everywhere. */
 void apus_dp_writer_owing_sync(struct apus_dp_writer *w);
 /** And after it. */
 void apus_dp_writer_owing_derive(struct apus_dp_writer *w);
-/** A local reader is gone. */
-void apus_dp_writer_owing_drop(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** Puts a state into the heap. */
 void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx);
 /** A reader has yet to acknowledge number `seq`. */
@@ -179,8 +156,6 @@ static inline void apus_dp_writer_owes(struct apus_dp_writer *w, struct apus_dp_
 /** A reader acknowledges up to `seq`, more than before. */
 void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				apus_seq seq);
-/** A reader's `acked` has grown. */
-void apus_dp_writer_owing_moved(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 
 /** The target of a message for one reader. */
 static inline struct apus_dp_writer_target
@@ -188,14 +163,16 @@ apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
 {
 	return (struct apus_dp_writer_target){.to = &s->addr,
 					      .dest = &s->prefix,
-					      .reader = s->eid,
+					      .reader = apus_guid_eid(&s->guid),
 					      .form = s->form,
-					      .inline_qos = s->inline_qos,
-					      .takes_batches =
-						      s->peer.features & APUS_WIRE_FEATURE_BATCHES,
+					      .inline_qos = s->match->inline_qos,
+					      .takes_batches = s->match->peer.features &
+							       APUS_WIRE_FEATURE_BATCHES,
 					      .states = &s->idx,
-					      .state_count = s->filter_info};
+					      .state_count = s->match->filter_info};
 }
+/** The place in `order` of the first reader whose GUID is not below this one. */
+uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct apus_guid *guid);
 /** State of a matched reader, or NULL. */
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid);

@@ -10,9 +10,6 @@
  */
 #include "dataplane/writer/internal.h"
 
-/* In `owing_at` of a new match, which is no place. */
-#define FRESH UINT32_MAX
-
 static apus_seq acked_at(const struct apus_dp_writer *w, uint32_t at)
 {
 	return w->states[w->owing[at]].acked;
@@ -24,15 +21,11 @@ static void put_at(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
 	w->states[idx].owing_at = at + 1;
 }
 
-static void sift_up(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
+/* Puts a state into the heap, whose place `at` is free. */
+static void sift(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
 {
 	for (; at && acked_at(w, (at - 1) / 2) > w->states[idx].acked; at = (at - 1) / 2)
 		put_at(w, at, w->owing[(at - 1) / 2]);
-	put_at(w, at, idx);
-}
-
-static void sift_down(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
-{
 	for (uint32_t child; (child = 2 * at + 1) < w->owing_count; at = child) {
 		if (child + 1 < w->owing_count && acked_at(w, child + 1) < acked_at(w, child))
 			child++;
@@ -45,26 +38,13 @@ static void sift_down(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
 
 void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx)
 {
-	sift_up(w, w->owing_count++, state_idx);
+	sift(w, w->owing_count++, state_idx);
 }
 
-static void leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+static bool is_pinned(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	uint32_t at = s->owing_at - 1, last = w->owing[--w->owing_count];
-
-	s->owing_at = 0;
-	if (&w->states[last] == s)
-		return;
-	if (at && acked_at(w, (at - 1) / 2) > w->states[last].acked)
-		sift_up(w, at, last);
-	else
-		sift_down(w, at, last);
-}
-
-void apus_dp_writer_owing_begin(struct apus_dp_writer_state *s)
-{
-	s->owing_at = FRESH;
-	s->pinned = true;
+	return s->destination == UINT32_MAX ||
+	       w->destinations[s->destination].kind == APUS_DP_TO_LOG;
 }
 
 void apus_dp_writer_owing_sync(struct apus_dp_writer *w)
@@ -74,6 +54,9 @@ void apus_dp_writer_owing_sync(struct apus_dp_writer *w)
 
 		if (s->reliable)
 			s->acked = apus_dp_writer_acked_by(w, s);
+		/* It learns by HEARTBEATs of all there is. */
+		if (is_pinned(w, s))
+			s->owed_last = w->sent;
 	}
 }
 
@@ -83,36 +66,24 @@ void apus_dp_writer_owing_derive(struct apus_dp_writer *w)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		/* It learns by HEARTBEATs of all there is. */
-		if (s->pinned)
-			s->owed_last = w->sent;
-		s->pinned = s->destination == UINT32_MAX || s->shm;
 		s->owing_at = 0;
-		if (s->reliable && (s->pinned || s->acked < w->sent))
+		if (s->reliable && (is_pinned(w, s) || s->acked < w->sent))
 			apus_dp_writer_owing_enter(w, w->order[i]);
 	}
-}
-
-void apus_dp_writer_owing_drop(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	if (s->owing_at)
-		leave(w, s);
-}
-
-void apus_dp_writer_owing_moved(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	if (s->owing_at)
-		sift_down(w, s->owing_at - 1, w->owing[s->owing_at - 1]);
 }
 
 void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				apus_seq seq)
 {
+	const uint32_t place = s->owing_at;
+
 	s->acked = seq;
-	if (s->owing_at && !s->pinned && seq >= s->owed_last)
-		leave(w, s);
-	else
-		apus_dp_writer_owing_moved(w, s);
+	if (place && seq >= s->owed_last && !is_pinned(w, s)) {
+		w->owing[place - 1] = w->owing[--w->owing_count];
+		s->owing_at = 0;
+	}
+	if (place && place <= w->owing_count)
+		sift(w, place - 1, w->owing[place - 1]);
 }
 
 bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
@@ -125,24 +96,28 @@ bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct ap
 	return s->awaited || apus_dp_writer_acked_by(writer, s) < seq;
 }
 
-struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
-						       const struct apus_guid *guid)
+uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct apus_guid *guid)
 {
 	uint32_t low = 0, high = w->match_count;
 
 	while (low < high) {
-		uint32_t mid = (low + high) / 2;
-		struct apus_dp_writer_state *s = &w->states[w->order[mid]];
-		int c = apus_guid_compare(&s->guid, guid);
+		const uint32_t mid = (low + high) / 2;
 
-		if (c == 0)
-			return s;
-		if (c < 0)
+		if (apus_guid_compare(&w->states[w->order[mid]].guid, guid) < 0)
 			low = mid + 1;
 		else
 			high = mid;
 	}
-	return NULL;
+	return low;
+}
+
+struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
+						       const struct apus_guid *guid)
+{
+	const uint32_t at = apus_dp_writer_place_of(w, guid);
+	struct apus_dp_writer_state *s = at < w->match_count ? &w->states[w->order[at]] : NULL;
+
+	return s && apus_guid_equal(&s->guid, guid) ? s : NULL;
 }
 
 /* The HEARTBEAT timer stays armed. In a stream it would be armed again at once, and it ends by itself. */
@@ -165,17 +140,10 @@ void apus_dp_writer_settle(struct apus_dp_writer *w)
 	}
 }
 
-static bool asks_soon(const struct apus_dp_writer *w)
-{
-	return w->hb_period_ns == APUS_DP_HB_FIRST_NS && apus_dp_timer_armed(&w->hb_timer);
-}
-
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	const struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
 
-	if (asks_soon(writer))
-		return;
 	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
 	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->hb_timer, due);
 }

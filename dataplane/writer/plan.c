@@ -67,7 +67,7 @@ static const struct apus_dp_addr *addr_of_destination(const struct apus_dp_write
 
 static const struct apus_dp_addr *group_of_state(const struct apus_dp_writer *w, uint32_t i)
 {
-	return &w->states[i].multicast;
+	return &w->states[i].match->multicast;
 }
 
 static void clear_table(struct apus_dp_writer *w)
@@ -90,9 +90,9 @@ static void take_census(struct apus_dp_writer *w, bool of_members)
 
 			if (pass == 0)
 				s->reach.census = 0;
-			if (!s->multicast.family || !is_served(s))
+			if (!s->match->multicast.family || !is_served(s))
 				continue;
-			place = find_addr(w, &s->multicast, group_of_state);
+			place = find_addr(w, &s->match->multicast, group_of_state);
 			if (*place == 0 && counts)
 				*place = w->order[i] + 1;
 			if (*place == 0 || pass == 0)
@@ -100,7 +100,7 @@ static void take_census(struct apus_dp_writer *w, bool of_members)
 			first = &w->states[*place - 1];
 			if (counts && !apus_dp_addr_equal(&first->addr, &s->addr))
 				first->reach.census |= HAS_TWO_ADDRESSES;
-			if (counts && !s->reach.is_off_link)
+			if (counts && !s->match->is_off_link)
 				first->reach.census |= HAS_LISTENER_ON_LINK;
 			if (of_members && s->reach.flood >= APUS_DP_FLOOD_TESTED)
 				first->reach.census |= HAS_FLOODED;
@@ -121,14 +121,14 @@ static bool find_groups(struct apus_dp_writer *w)
 
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		w->states[w->order[i]].group_pays = false;
-		any |= w->states[w->order[i]].multicast.family != 0;
+		any |= w->states[w->order[i]].match->multicast.family != 0;
 	}
 	if (!any)
 		return false;
 	take_census(w, false);
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		const bool echoes = s->peer.features & APUS_WIRE_FEATURE_PROBES;
+		const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
 
 		s->group_pays = is_worthwhile(s);
 		if (!s->group_pays || s->reach.place != APUS_DP_NEW)
@@ -145,7 +145,8 @@ static bool find_groups(struct apus_dp_writer *w)
 
 static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
 {
-	return !s->local && !s->shm && group->family && apus_dp_addr_equal(&s->multicast, group);
+	return !s->local && !s->shm && group->family &&
+	       apus_dp_addr_equal(&s->match->multicast, group);
 }
 
 /* An awaited reader must not see samples yet. One that reports ignores them by itself. */
@@ -157,7 +158,7 @@ static void close_groups(struct apus_dp_writer *w)
 		for (uint32_t k = 0; s->awaited && !s->demoted &&
 				     s->rules != APUS_DP_RULES_REPORTS && k < w->match_count;
 		     k++)
-			if (listens_to(&w->states[w->order[k]], &s->multicast))
+			if (listens_to(&w->states[w->order[k]], &s->match->multicast))
 				w->states[w->order[k]].group_pays = false;
 	}
 }
@@ -177,10 +178,10 @@ static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		const bool is_aware = s->peer.features & APUS_WIRE_FEATURE_PROBES;
+		const bool is_aware = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
 
 		/* A worker that has another group for this topic may be in this one for a second topic. */
-		if (is_aware ? listens_to(s, &s->multicast) && s->destination != idx
+		if (is_aware ? listens_to(s, &s->match->multicast) && s->destination != idx
 			     : listens_to(s, &d->addr))
 			return false;
 	}
@@ -224,7 +225,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->state_count++;
 	if (s->group_pays && s->reach.place == APUS_DP_TRIAL && s->reach.trial.stream &&
 	    !is_worthwhile(s))
-		d->target.trial = &s->multicast;
+		d->target.trial = &s->match->multicast;
 	d->filtered &= s->predicate || w->config.directed;
 	d->reliable |= s->reliable;
 	if (!s->reliable)
@@ -233,9 +234,9 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->is_tallied |= s->group_pays; /* that timer also keeps the probes going */
 	d->mixed_forms |= d->target.form ^ s->form;
 	d->target.form &= s->form;
-	d->target.inline_qos |= s->inline_qos;
+	d->target.inline_qos |= s->match->inline_qos;
 	d->target.takes_batches &= apus_dp_writer_target_of(s).takes_batches;
-	d->target.state_count |= s->filter_info; /* counted by group_by_destination() */
+	d->target.state_count |= s->match->filter_info; /* counted by group_by_destination() */
 	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
 		d->target.dest = NULL;
 }
@@ -278,7 +279,7 @@ static void derive_network(struct apus_dp_writer *w)
 
 		s->destination = UINT32_MAX;
 		if (is_served(s))
-			add_to_address(w, s, takes_multicast(s) ? &s->multicast : &s->addr);
+			add_to_address(w, s, takes_multicast(s) ? &s->match->multicast : &s->addr);
 	}
 	w->network_count = w->destination_count;
 	group_by_destination(w);
@@ -300,7 +301,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->awaited_count += s->awaited;
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
-	w->may_drop |= s->never_blocks && s->reliable;
+	w->may_drop |= s->match->never_blocks && s->reliable;
 	w->needs_slot |= (s->form & (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 

@@ -147,8 +147,8 @@ static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	log->matched |= bit;
 	log->behind |= s->behind ? bit : 0;
 	log->selected = log->open |= d->filtered ? 0 : bit;
-	if (s->predicate && s->filter_id < APUS_DP_INDEX_SET_MAX)
-		log->by_filter[s->filter_id] |= bit;
+	if (s->predicate && s->match->filter_id < APUS_DP_INDEX_SET_MAX)
+		log->by_filter[s->match->filter_id] |= bit;
 }
 
 void apus_dp_writer_derive_logs(struct apus_dp_writer *w)

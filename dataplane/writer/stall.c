@@ -127,9 +127,7 @@ static void poll_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	(void)apus_shm_log_refresh(&s->shm->log->records, &s->shm->member);
 	if (!s->reliable)
 		return;
-	s->acked = apus_seq_max(before, acknowledged(w, s));
-	if (s->acked > before)
-		apus_dp_writer_owing_moved(w, s);
+	apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
 	(void)judge_silence(w, s, s->acked > before, now);
 }
 

@@ -115,7 +115,7 @@ void apus_dp_writer_assert(struct apus_dp_writer *writer, struct apus_mono now)
 void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_ns,
 			       int64_t lifespan_ns, struct apus_mono now)
 {
-	apus_dp_writer_revoke_credit(writer);
+	writer->credit_seq = 0;
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);

@@ -27,10 +27,10 @@ static bool is_stored(struct apus_dp_writer *w, apus_seq seq)
 	for (uint32_t i = 0; seq > w->stored && i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (!s->store_id || !s->reliable || apus_dp_writer_acked_by(w, s) < seq)
+		if (!s->match->store_id || !s->reliable || apus_dp_writer_acked_by(w, s) < seq)
 			continue;
 		lowest = apus_seq_min(lowest, apus_dp_writer_acked_by(w, s));
-		if (apus_dp_stores_add(&stores, s->store_id) >= w->config.stores)
+		if (apus_dp_stores_add(&stores, s->match->store_id) >= w->config.stores)
 			w->stored = lowest;
 	}
 	return seq <= w->stored;
@@ -48,7 +48,7 @@ static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 	for (uint32_t i = 0; i < w->owing_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
 
-		if (s->acked < seq && !(s->store_id && s->demoted) &&
+		if (s->acked < seq && !(s->match->store_id && s->demoted) &&
 		    !apus_dp_writer_may_give_up_on(w, s))
 			return false;
 	}
@@ -62,10 +62,10 @@ static void drop(struct apus_dp_writer *w, uint32_t slot)
 	for (uint32_t i = 0; w->demoted_count && i < w->owing_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
 
-		if (!s->demoted || s->store_id || s->acked >= w->cache.entries[slot].seq)
+		if (!s->demoted || s->match->store_id || s->acked >= w->cache.entries[slot].seq)
 			continue;
 		is_demoted = !w->config.waits_for_stores_only;
-		w->has_given_up |= !s->never_blocks && !s->awaited;
+		w->has_given_up |= !s->match->never_blocks && !s->awaited;
 	}
 	apus_counter_add(&w->counters.demoted_lost, is_demoted);
 	apus_dp_writer_drop(w, slot);

@@ -179,8 +179,7 @@ struct apus_dp_writer_proof {
 	apus_seq challenge;            /* its HEARTBEATs end here, as no other reader's do */
 	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
 	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
-	uint8_t wrong_answers;
-	uint8_t early_acks; /* pre-emptive ACKNACKs */
+	uint8_t wrong_answers;         /* without a challenge: pre-emptive ACKNACKs */
 	bool challenge_moved; /* it was issued for another address, so the answer must come from `addr` */
 };
 
@@ -194,8 +193,13 @@ struct apus_dp_writer_silence {
  *  what is not looked at is in no cache. */
 struct apus_dp_writer_state {
 	struct apus_dp_addr addr APUS_CACHE_ALIGNED;
-	struct apus_prefix prefix;
-	struct apus_eid eid;
+	union {
+		struct apus_guid guid;
+		struct apus_prefix prefix; /* its first bytes */
+	};
+	/** Its entry in the adopted snapshot. Control may free that as soon as there is a newer snapshot, so
+	 *  the state has a copy of what the next adoption, or a local reader before it, needs. */
+	const struct apus_dp_reader_match *match;
 	uint32_t idx;         /* its own place in `states` */
 	uint32_t destination; /* its index; UINT32_MAX: nothing is sent to this reader */
 	uint32_t owing_at;    /* its place in the writer's `owing`, + 1; 0: it owes nothing */
@@ -204,7 +208,6 @@ struct apus_dp_writer_state {
 	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
 	bool behind;
 	apus_seq cursor;
-	bool pinned; /* it stays there whatever it acknowledges: nobody sends to it, or directly */
 	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
 	 *  acknowledgement: see apus_dp_writer_acked_by(). */
 	apus_seq acked;
@@ -216,16 +219,12 @@ struct apus_dp_writer_state {
 	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
 	apus_seq filtered_from, filtered_to;
 	const struct apus_dp_predicate
-		*predicate;     /* of the adopted snapshot; NULL: send everything */
-	struct apus_mono heard; /* last accepted ACKNACK; 0 = never */
-	uint64_t match_id;      /* 0 = free */
-	struct apus_guid guid;
-	struct apus_wire_peer peer;
-	struct apus_dp_addr multicast; /* family 0 = none */
-	struct apus_dp_reader *local;  /* same worker: delivered directly */
-	struct apus_dp_shm_out *shm;   /* delivered through shared memory */
-	apus_seq relevant;             /* first sample that concerns it */
-	apus_seq matched_after;        /* the writer's last number when it was matched */
+		*predicate;           /* of the adopted snapshot; NULL: send everything */
+	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
+	uint64_t match_id;            /* 0 = free */
+	struct apus_dp_reader *local; /* same worker: delivered directly */
+	struct apus_dp_shm_out *shm;  /* delivered through shared memory */
+	apus_seq matched_after;       /* the writer's last number when it was matched */
 	uint32_t ack_count;
 	uint32_t frag_count;         /* of its last NACK_FRAG */
 	struct apus_mono frag_heard; /* when that was accepted */
@@ -243,20 +242,14 @@ struct apus_dp_writer_state {
 	bool awaited;
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
-	bool never_blocks, is_unrouted; /* as in its match */
-	bool is_recorder;               /* likewise */
-	uint32_t store_id;              /* likewise */
-	uint16_t form;                  /* enum apus_wire_form */
-	bool inline_qos;                /* it wants key hash and QoS with every sample */
-	bool mark;
-	bool filter_info; /* its samples carry the verdict of its filter */
+	bool is_unrouted; /* as in its match */
+	uint16_t form;    /* enum apus_wire_form */
+	bool mark;        /* during an adoption: it is to be greeted */
 	uint8_t filter_signature[16];
 	apus_seq signed_from; /* verdicts from here on are those of that signature */
 	struct apus_dp_writer_tallies tallies;
 	struct apus_dp_reach reach;
-	struct apus_dp_addr metatraffic; /* of its participant */
-	bool group_pays;    /* derivation: its multicast address reaches others as well */
-	uint32_t filter_id; /* with a predicate, or local_generation: its place in the index */
+	bool group_pays; /* derivation: its multicast address reaches others as well */
 	/* local, see writer/direct.c */
 	uint64_t local_generation; /* of the reader's filter that is in the index; 0: none is */
 	bool indexed;              /* that is its present filter: visited only when it passes */

@@ -943,7 +943,7 @@ static void drop_reader(struct apus_participant *p, struct apus_dp_reader *r)
 	apus_dp_reader_destroy(r);
 }
 
-/* No thread runs the control worker any more, and its snapshots are gone. */
+/* No thread runs the control worker any more. */
 void apus_ctl_domain_close_builtin(struct apus_participant *p)
 {
 	if (!p->control)

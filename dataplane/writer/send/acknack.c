@@ -3,7 +3,9 @@
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
-#include <string.h>
+/* An acknowledgement count that ran backwards is believed again after this silence: its sender restarted
+ * its counter, or the high count was forged. */
+#define COUNT_FORGET_NS (APUS_NS_PER_SEC / 2)
 
 bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_guid *reader)
 {
@@ -12,18 +14,17 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 	return writer->config.proof_secret && s && s->reliable && !s->awaited;
 }
 
-static bool acknack_is_fresh(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			     const struct apus_wire_acknack *a, struct apus_mono now)
+/* Judges a request that names `seq`. The last one had `last_count`, and came at `heard` (0: never). */
+static bool is_fresh(struct apus_dp_writer *w, apus_seq seq, uint32_t count, uint32_t last_count,
+		     struct apus_mono heard, struct apus_mono now)
 {
-	if (apus_dp_acknack_is_stale(a, s->ack_count, s->heard, now)) {
-		apus_counter_add(&w->counters.acknacks_stale, 1);
-		return false;
-	}
-	if (a->set.base > w->last + 1) {
-		apus_counter_add(&w->counters.acknacks_forged, 1);
-		return false;
-	}
-	return true;
+	const bool is_stale = heard.ns && !apus_wire_count_newer(count, last_count) &&
+			      now.ns - heard.ns < COUNT_FORGET_NS;
+
+	if (!is_stale && seq <= w->last)
+		return true;
+	apus_counter_add(is_stale ? &w->counters.acknacks_stale : &w->counters.acknacks_forged, 1);
+	return false;
 }
 
 /* Neither a challenge nor a number that was written: only somebody who is looking for those says
@@ -38,8 +39,11 @@ static bool was_never_told(const struct apus_dp_writer *w, apus_seq base)
 static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			 const struct apus_wire_acknack *a, const struct apus_dp_addr *from)
 {
+	/* A reader that has heard no HEARTBEAT sends no bits, base 0 or 1, and no final flag
+	 * (RTPS 2.5 §8.4.15.5). One that never sets that flag is believed at its third ACKNACK. */
 	if (!w->config.proof_secret)
-		return apus_dp_acknack_shows_listening(a, &s->proof.early_acks);
+		return a->final || a->set.num_bits || a->set.base > 1 ||
+		       ++s->proof.wrong_answers >= 3;
 	if (s->proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
 	if (a->set.base != s->proof.challenge + 1 && a->set.base < w->first) {
@@ -50,7 +54,7 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 	/* Only a challenge made for this address shows by itself that the reader is there. */
 	if ((a->set.base >= w->first || s->proof.challenge_moved) &&
 	    (!from || !(apus_dp_addr_same_host(from, &s->addr) ||
-			apus_dp_addr_same_host(from, &s->metatraffic))))
+			apus_dp_addr_same_host(from, &s->match->metatraffic))))
 		return false;
 	s->proof.validated = s->addr;
 	return true;
@@ -111,7 +115,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 		return APUS_DP_ANSWER_NONE;
 	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
 		s->proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
-	if (!acknack_is_fresh(w, s, a, now))
+	if (!is_fresh(w, a->set.base - 1, a->count, s->ack_count, s->heard, now))
 		return answer;
 	apus_counter_add(&w->counters.acknacks, 1);
 	s->confirmed = apus_seq_max(s->confirmed, a->set.base - 1);
@@ -145,17 +149,10 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 
 	if (!s || !s->reliable || s->local || s->shm)
 		return false;
-	if (s->frag_count && !apus_wire_count_newer(nack->count, s->frag_count) &&
-	    now.ns - s->frag_heard.ns < APUS_DP_COUNT_FORGET_NS) {
-		apus_counter_add(&writer->counters.acknacks_stale, 1);
+	if (apus_dp_writer_unproved(writer, s) ||
+	    !is_fresh(writer, nack->seq, nack->count, s->frag_count,
+		      s->frag_count ? s->frag_heard : (struct apus_mono){0}, now))
 		return true;
-	}
-	if (apus_dp_writer_unproved(writer, s))
-		return true;
-	if (nack->seq > writer->last) {
-		apus_counter_add(&writer->counters.acknacks_forged, 1);
-		return true;
-	}
 	apus_dp_writer_heard(writer, s);
 	s->frag_count = nack->count;
 	s->frag_heard = now;

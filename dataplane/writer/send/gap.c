@@ -34,17 +34,18 @@ void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_st
 	struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
 
 	target.to = to;
-	if (!s->reliable || !apus_wire_peer_is_apus(&s->peer))
+	if (!s->reliable || !apus_wire_peer_is_apus(&s->match->peer))
 		run.kind = APUS_DP_GAP_UNSAID;
-	else if (apus_dp_writes_replies(w) && run.start >= s->relevant)
-		run.kind = s->is_recorder ? APUS_DP_GAP_GONE : APUS_DP_GAP_FILTERED;
+	else if (apus_dp_writes_replies(w) && run.start >= apus_dp_writer_relevant(w, s))
+		run.kind = s->match->is_recorder ? APUS_DP_GAP_GONE : APUS_DP_GAP_FILTERED;
 	put(w, &target, run);
 }
 
 enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
 					      const struct apus_dp_writer_state *s, apus_seq seq)
 {
-	if (seq < s->relevant || w->config.directed || !apus_wire_peer_is_apus(&s->peer))
+	if (seq < apus_dp_writer_relevant(w, s) || w->config.directed ||
+	    !apus_wire_peer_is_apus(&s->match->peer))
 		return APUS_DP_GAP_UNSAID;
 	if (apus_dp_cache_find(&w->cache, seq) != APUS_SHM_NO_SLOT)
 		return APUS_DP_GAP_FILTERED;

@@ -26,12 +26,10 @@ static bool may_lack_rejected(const struct apus_dp_writer_state *s)
  * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks. */
 static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	apus_seq first = first_kept(w);
+	const apus_seq first = apus_seq_max(first_kept(w), apus_dp_writer_relevant(w, s));
 
 	if (apus_dp_writes_replies(w) && s->reliable)
 		return s->confirmed + 1;
-	if (first < s->relevant) /* kept for others */
-		first = s->relevant;
 	if (!may_lack_rejected(s) || s->confirmed + 1 >= first ||
 	    (s->owing_at && s->acked + 1 < first))
 		return first;
@@ -42,20 +40,10 @@ static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_w
  * are not served there, or not matched yet, and must not hide the history from them. */
 static apus_seq first_behind(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	apus_seq least = INT64_MAX;
+	apus_seq least = first_kept(w);
 
-	if (!w->filtering.has_evaluated)
-		return first_kept(w);
-	if (!d->target.reader.value)
-		least = first_kept(w);
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const struct apus_dp_writer_state *s =
-			&w->states[w->by_destination[d->first_idx + i]];
-		apus_seq first = first_for(w, s);
-
-		if (first < least)
-			least = first;
-	}
+	for (uint32_t i = 0; w->filtering.has_evaluated && i < d->state_count; i++)
+		least = apus_seq_min(least, first_for(w, apus_dp_writer_member(w, d, i)));
 	return least;
 }
 
@@ -113,7 +101,8 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
 				     false);
 	if (s->awaited)
-		last = apus_dp_writer_unproved(w, s) ? s->proof.challenge : s->relevant - 1;
+		last = apus_dp_writer_unproved(w, s) ? s->proof.challenge
+						     : apus_dp_writer_relevant(w, s) - 1;
 	put(w, &target, first_for(w, s), last, flags);
 	if (flags & APUS_DP_HB_ASK && s->rules == APUS_DP_RULES_REPORTS)
 		apus_dp_writer_ping(w, &target, st, now);

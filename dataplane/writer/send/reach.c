@@ -58,7 +58,7 @@ static struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w, ui
 
 static bool has_modes(const struct apus_dp_writer_state *s)
 {
-	return s->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
+	return s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
 }
 
 static bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -71,7 +71,7 @@ static struct apus_dp_stream *group_of(const struct apus_dp_writer *w,
 				       const struct apus_dp_writer_state *s)
 {
 	for (uint32_t i = 0; i < w->network_count; i++)
-		if (apus_dp_addr_equal(&w->destinations[i].addr, &s->multicast))
+		if (apus_dp_addr_equal(&w->destinations[i].addr, &s->match->multicast))
 			return &w->destinations[i].stream;
 	return NULL;
 }
@@ -99,12 +99,13 @@ static uint8_t mode_for(const struct apus_dp_writer_state *s)
 static void probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, bool to_group)
 {
 	const struct apus_wire_probe probe = {
-		.reader.value = to_group ? 0 : s->eid.value,
+		.reader.value = to_group ? 0 : apus_guid_eid(&s->guid).value,
 		.writer = w->eid,
 		.token = apus_wire_group_token((struct apus_wire_group_probe){
 			to_group, to_group ? 0 : mode_for(s), w->reach.number})};
 
-	(void)apus_wire_probe(apus_dp_out_at(&w->worker->out, to_group ? &s->multicast : &s->addr,
+	(void)apus_wire_probe(apus_dp_out_at(&w->worker->out,
+					     to_group ? &s->match->multicast : &s->addr,
 					     to_group ? NULL : &s->prefix, APUS_WIRE_PROBE_BYTES),
 			      &probe);
 }
@@ -462,7 +463,7 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	r->misses += r->place == APUS_DP_TRIAL && r->is_silent;
 	if (r->place == APUS_DP_APART)
 		test_flood(w, s, v);
-	else if (is_in_group(w, s) && !(s->peer.features & APUS_WIRE_FEATURE_PROBES))
+	else if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
 		v->has_moved |= judge_by_repairs(w, s, v->now);
 	place = next_place(w, s, v);
 	if (place == r->place)
@@ -524,12 +525,12 @@ static void probe_all(struct apus_dp_writer *w)
 		struct apus_dp_writer_state *s = reader_at(w, i);
 		struct apus_dp_reach *r = &s->reach;
 
-		if (!s->group_pays || !(s->peer.features & APUS_WIRE_FEATURE_PROBES))
+		if (!s->group_pays || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
 			continue;
 		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
-		    (!probed || !apus_dp_addr_equal(probed, &s->multicast))) {
+		    (!probed || !apus_dp_addr_equal(probed, &s->match->multicast))) {
 			probe(w, s, true);
-			probed = &s->multicast;
+			probed = &s->match->multicast;
 		}
 		r->is_asked = r->is_silent && r->place <= APUS_DP_JOINING && r->misses < MISSES_MAX;
 		if (r->is_asked || r->mode != mode_for(s))

@@ -57,7 +57,7 @@ struct apus_dp_reach {
 	uint8_t census;          /* scratch of the plan */
 	bool is_silent,
 		is_asked; /* in this round: no echo of the group's probe; probed by unicast */
-	bool is_blocking, is_off_link, has_warned;
+	bool is_blocking, has_warned;
 	struct apus_mono since;             /* in this place, or in this state of `flood` */
 	struct apus_dp_quality now, before; /* the latest, and that before the last move */
 	struct apus_dp_meter meter;

@@ -147,8 +147,8 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
 	const struct apus_dp_flight *flight = apus_dp_flights_find(&a->s->repairs.flights, a->at);
 	const struct apus_dp_position gap_end = a->is_exact ? end : a->end;
 	uint32_t slot;
-	const apus_seq seq =
-		apus_dp_writer_find_change(a->w, apus_seq_max(a->at.seq, a->s->relevant), &slot);
+	const apus_seq seq = apus_dp_writer_find_change(
+		a->w, apus_seq_max(a->at.seq, apus_dp_writer_relevant(a->w, a->s)), &slot);
 	const bool is_gone = seq > a->at.seq;
 	const bool is_rejected =
 		!is_gone && slot != NONE && apus_dp_writer_is_rejected(a->w, slot, a->s->idx);

@@ -276,8 +276,8 @@ static bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_de
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
 	const apus_seq ahead = d->stream.covered - d->acked;
 	/* Others reassemble fewer, which matters behind a hole (test_repair_cost in test_frag.c). */
-	const bool is_repairing =
-		d->state->repairs.flights.count && !(d->state->peer.quirks & APUS_QUIRK_ASKS_LATE);
+	const bool is_repairing = d->state->repairs.flights.count &&
+				  !(d->state->match->peer.quirks & APUS_QUIRK_ASKS_LATE);
 
 	return bytes > w->worker->config.fragment_bytes && !w->cache.limits.depth &&
 	       ahead >= (is_repairing ? AHEAD_SAMPLES / 3 : AHEAD_SAMPLES) &&

@@ -48,7 +48,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 			continue;
 		s->report.answered_bytes = st->checkpoints[i].sent_bytes;
 		f.asked_at = st->checkpoints[i].asked_at;
-		f.is_prompt = is_request ? !(s->peer.quirks & APUS_QUIRK_ASKS_LATE)
+		f.is_prompt = is_request ? !(s->match->peer.quirks & APUS_QUIRK_ASKS_LATE)
 					 : apus_mono_before(s->repairs.repaired_at, f.asked_at);
 		f.is_prompt |= !st->path->congestion.rtt_ns;
 	}
@@ -80,7 +80,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	struct apus_dp_flights *f = &s->repairs.flights;
 	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
-	int64_t stamp = s->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
+	int64_t stamp = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
 	const struct apus_dp_position base = {
 		first.seq,
 		first.fragment ? (first.fragment - 1) / w->worker->out.mtu.piece_count : 0};
@@ -94,7 +94,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
 	}
 	/* A younger flight is still in the queue (standard/large). */
-	if (c->is_congested && s->peer.quirks & APUS_QUIRK_ASKS_LATE)
+	if (c->is_congested && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE)
 		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = f->at[i].last;
@@ -152,7 +152,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 	struct apus_dp_congestion *c = &path->congestion;
-	const bool asks_late = s->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested;
+	const bool asks_late = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested;
 	/* With KEEP_ALL, a drain ends only when the holes are filled, so it must not hold repairs back
 	 * (standard/large-fast). */
 	const int64_t window_bytes =

@@ -48,7 +48,7 @@ static bool has_blocker(const struct apus_dp_writer *w, const struct apus_dp_des
 {
 	for (uint32_t i = 0; i < d->state_count; i++)
 		if (apus_dp_writer_member(w, d, i)->reliable &&
-		    !apus_dp_writer_member(w, d, i)->never_blocks)
+		    !apus_dp_writer_member(w, d, i)->match->never_blocks)
 			return true;
 	return false;
 }
@@ -85,7 +85,7 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 	for (uint32_t i = 0; i < d->state_count; i++) {
 		const struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
 
-		if (waits && (!s->reliable || (is_mixed && s->never_blocks)))
+		if (waits && (!s->reliable || (is_mixed && s->match->never_blocks)))
 			continue;
 		answered = pick(fastest, answered, s->report.answered_bytes);
 		st->room_end = pick(fastest, st->room_end,

@@ -40,7 +40,7 @@ static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp
 static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		const struct apus_dp_addr *to, struct apus_wire_tally tally)
 {
-	tally.reader = s->eid;
+	tally.reader = apus_guid_eid(&s->guid);
 	tally.writer = w->eid;
 	tally.first = s->tallies.first <= tally.end ? s->tallies.first : 0;
 	if (s->predicate && w->filtering.index && !w->filtering.lacks_room)
@@ -73,7 +73,8 @@ static struct apus_wire_tally ending_at(const struct apus_dp_writer_state *s, ap
 /* No tally is sent before there is a sample for that reader. */
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->tallies.is_wanted && w->sent >= (s->reliable ? s->relevant : s->tallies.first);
+	return s->tallies.is_wanted &&
+	       w->sent >= (s->reliable ? apus_dp_writer_relevant(w, s) : s->tallies.first);
 }
 
 /* ---- with HEARTBEATs ------------------------------------------------------------------------ */
@@ -235,8 +236,8 @@ static void take_leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		return;
 	if (may_lack || s->tallies.has_filter)
 		put_last(w, s, &s->addr, now);
-	if (may_lack && s->metatraffic.family)
-		put_last(w, s, &s->metatraffic, now);
+	if (may_lack && s->match->metatraffic.family)
+		put_last(w, s, &s->match->metatraffic, now);
 }
 
 void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)

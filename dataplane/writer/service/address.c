@@ -6,14 +6,14 @@ bool apus_dp_replies_can_reach(const struct apus_dp_writer *w, const struct apus
 {
 	const struct address a = address_of(related);
 
-	return reader_at(w, &a, first_reader(w, &a));
+	return reader_at(w, &a, apus_dp_writer_place_of(w, &a.guid));
 }
 
 bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_writer_state *s)
 {
 	const struct address a = address_in(apus_dp_cache_marks(e));
 
-	return s->is_recorder || memcmp(&s->guid, &a.guid, a.bytes) == 0;
+	return s->match->is_recorder || memcmp(&s->guid, &a.guid, a.bytes) == 0;
 }
 
 void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
@@ -23,7 +23,7 @@ void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fr
 	const struct apus_dp_writer_state *s;
 
 	e->passed = a.bytes == 0;
-	for (uint32_t at = first_reader(w, &a); (s = reader_at(w, &a, at)); at++) {
+	for (uint32_t at = apus_dp_writer_place_of(w, &a.guid); (s = reader_at(w, &a, at)); at++) {
 		e->passed = true;
 		if (s->destination != UINT32_MAX)
 			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,

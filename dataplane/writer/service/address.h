@@ -37,22 +37,6 @@ static inline struct address address_in(const struct apus_dp_marks *marks)
 					   : (struct address){0};
 }
 
-/* Where the readers of an address begin in `order`. */
-static inline uint32_t first_reader(const struct apus_dp_writer *w, const struct address *a)
-{
-	uint32_t low = 0, high = w->match_count;
-
-	while (low < high) {
-		const uint32_t mid = (low + high) / 2;
-
-		if (apus_guid_compare(&w->states[w->order[mid]].guid, &a->guid) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
-}
-
 /* NULL behind the last reader of the address. */
 static inline const struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w,
 							   const struct address *a, uint32_t at)
@@ -69,7 +53,7 @@ static inline const struct apus_dp_writer_state *next_recorder(const struct apus
 	while (w->has_recorder && *at < w->match_count) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[(*at)++]];
 
-		if (s->is_recorder)
+		if (s->match->is_recorder)
 			return s;
 	}
 	return NULL;

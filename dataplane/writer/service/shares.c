@@ -57,7 +57,7 @@ static bool is_needed(struct apus_dp_writer *w, struct apus_dp_entry *e, int64_t
 
 	if (e->seq > w->sent)
 		return true;
-	for (uint32_t at = first_reader(w, &a); (s = reader_at(w, &a, at)); at++) {
+	for (uint32_t at = apus_dp_writer_place_of(w, &a.guid); (s = reader_at(w, &a, at)); at++) {
 		e->passed = true;
 		if (lacks(w, s, e->seq))
 			return true;
