@@ -131,7 +131,6 @@ struct apus_dp_pulse {
 struct apus_dp_upcalls {
 	/* From a reader to a writer of the same worker; writer/writer.h describes them. */
 	void (*retry_local)(struct apus_dp_writer *writer, struct apus_mono now);
-	void (*count_skipped)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
 	void (*refilter)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
 };
 

@@ -184,22 +184,18 @@ static bool merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot
 	return is_changed;
 }
 
-/* A reliable writer elsewhere may be waiting for the first ACKNACK. A writer of this worker learns
- * the reader's present filter. Returns true if such a writer is new. */
+/* A reliable writer elsewhere may be waiting for the first ACKNACK. Returns true if a writer of this
+ * worker is new. */
 static bool tell_writers(struct apus_dp_reader *r, struct apus_mono now)
 {
 	bool has_new_local = false;
 
 	for (uint32_t i = 0; i < r->match_count; i++) {
 		struct apus_dp_reader_state *s = r->matches[i];
-		struct apus_dp_writer *w =
-			s->local ? apus_dp_worker_writer(r->worker, s->eid) : NULL;
 
-		if (w)
-			r->worker->upcalls->refilter(w, r);
-		else if (s->mark && s->reliable && !s->local && !s->shm)
+		if (s->mark && s->reliable && !s->local && !s->shm)
 			apus_dp_reader_greet(s, now);
-		has_new_local |= w && s->mark;
+		has_new_local |= s->local && s->mark;
 		s->mark = false;
 	}
 	return has_new_local;
@@ -251,6 +247,7 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	has_new_strength = merge(reader, snap, now);
 	apus_dp_durable_adopt(reader, now);
 	reader->adopted_generation = snap->generation;
+	apus_dp_reader_count_skipped(reader);
 	has_new_local = tell_writers(reader, now);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */

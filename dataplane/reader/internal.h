@@ -19,15 +19,6 @@
  *  heartbeat only every 3 s, and reordering closes most holes sooner. */
 #define APUS_DP_HOLE_NS (5 * APUS_NS_PER_MS)
 
-static inline struct apus_dp_reader_state *apus_dp_reader_find_match(const struct apus_dp_reader *r,
-								     uint64_t match_id)
-{
-	for (uint32_t i = 0; i < r->match_count; i++)
-		if (r->matches[i]->match_id == match_id)
-			return r->matches[i];
-	return NULL;
-}
-
 /** invariants.c: asserts what holds for a reliable network match between two submessages. */
 void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s);
 
@@ -193,7 +184,6 @@ void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s);
 /** Records and reports that a limit has been reached. is_dropped: a sample was lost by it. */
 void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal why,
 			       apus_instance instance, bool is_dropped);
-void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Tells the watchers of changes in liveliness, and of entries that time has made readable. */
 void apus_dp_reader_note_flips(struct apus_dp_reader *r);
 /** Samples have been accepted at `now`: the alarm may have to ring earlier. */

@@ -16,14 +16,10 @@ void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
 		apus_dp_resume_miss(r->durable.resume);
 }
 
-void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count)
+void apus_dp_reader_lost_local(struct apus_dp_reader_state *s)
 {
-	struct apus_dp_reader_state *s = apus_dp_reader_find_match(reader, match_id);
-
-	if (s && count) {
-		s->refused = 0; /* it is among them */
-		apus_dp_reader_lose(reader, count);
-	}
+	s->refused = 0; /* it is this one */
+	apus_dp_reader_lose(s->reader, 1);
 }
 
 void apus_dp_reader_book_window(struct apus_dp_reader_state *s)

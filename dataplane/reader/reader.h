@@ -32,6 +32,7 @@
 /** Longest canonical key that a reader handles, in bytes. */
 #define APUS_DP_KEY_BYTES_MAX 1024
 
+struct apus_dp_entry;
 struct apus_dp_slot;
 struct apus_dp_subscriber;
 struct apus_dp_worker;
@@ -370,24 +371,20 @@ bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 
 /* ---- receive.c: writers of the same worker -------------------------------------------------- */
 
-struct apus_dp_local_sample {
-	const struct apus_guid *writer;
-	uint64_t match_id;
-	apus_seq seq;
-	struct apus_wall source;
-	uint8_t kind; /* enum apus_change */
-	bool key_only;
-	const uint8_t *payload;
-	uint32_t payload_bytes;
-	bool filter_passed; /* it is known to pass the reader's present filter */
-	struct apus_dp_marks marks;
-};
+/** NULL until the reader has applied a snapshot with this match. */
+static inline struct apus_dp_reader_state *apus_dp_reader_find_match(const struct apus_dp_reader *r,
+								     uint64_t match_id)
+{
+	for (uint32_t i = 0; i < r->match_count; i++)
+		if (r->matches[i]->match_id == match_id)
+			return r->matches[i];
+	return NULL;
+}
 
-/** Returns false if the reader has refused the sample, or does not know the match yet. */
-bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_local_sample *sample,
-			  struct apus_mono now);
-/** True if the reader has applied a snapshot with this match. */
-bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t match_id);
+/** Takes a change of the writer's history. `marks` may be NULL. has_passed: the change is known to pass
+ *  the reader's present filter. Returns false if the reader has refused it. */
+bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_entry *e,
+			  const struct apus_dp_marks *marks, bool has_passed, struct apus_mono now);
 /** True if the writer need not offer the samples that this generation of the filter rejects. */
 bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t match_id,
 				   uint64_t filter_generation, uint32_t payload_bytes_max);
@@ -398,13 +395,12 @@ bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *
 void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count);
 /** Ends `holds_acks`, and sends the ACKNACKs that were due meanwhile. */
 void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now);
-/** Has all its local writers call apus_dp_reader_skipped(). */
+/** Has all its local writers call apus_dp_reader_skipped(), and learn its present filter. */
 void apus_dp_reader_count_skipped(struct apus_dp_reader *reader);
-/** Counts samples that the writer has dropped before the reader accepted them. */
-void apus_dp_reader_lost_local(struct apus_dp_reader *reader, uint64_t match_id, uint64_t count);
+/** Counts a sample that the writer has dropped before the reader accepted it. */
+void apus_dp_reader_lost_local(struct apus_dp_reader_state *s);
 /** The writer asserts its liveliness without writing. */
-void apus_dp_reader_assert_local(struct apus_dp_reader *reader, uint64_t match_id,
-				 struct apus_mono now);
+void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- access.c, shm.c: the application ------------------------------------------------------- */
 

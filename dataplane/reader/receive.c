@@ -4,6 +4,7 @@
 
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/group.h"
+#include "dataplane/whc/cache.h"
 #include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
 
@@ -301,27 +302,24 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 
 /* ---- writers of the same worker ------------------------------------------------------------- */
 
-bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_local_sample *sample,
-			  struct apus_mono now)
+bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_entry *e,
+			  const struct apus_dp_marks *marks, bool has_passed, struct apus_mono now)
 {
-	struct apus_dp_reader_state *s = apus_dp_reader_find_match(reader, sample->match_id);
+	struct apus_dp_reader *reader = s->reader;
 	struct apus_dp_batch batch = {.now = now};
 	struct apus_dp_arrival a = {
-		.seq = sample->seq,
-		.source_time = sample->source,
-		.payload = sample->payload_bytes ? sample->payload : NULL,
-		.payload_bytes = sample->payload_bytes,
+		.seq = e->seq,
+		.source_time = e->source,
+		.payload = e->payload_bytes ? e->payload : NULL,
+		.payload_bytes = e->payload_bytes,
 		.slot_ref = APUS_DP_NONE,
-		.marks = apus_dp_marks_any(&sample->marks) ? &sample->marks : NULL,
-		.change = sample->kind,
-		.filter_word =
-			sample->filter_passed ? APUS_DP_FILTER_PASSED : APUS_DP_FILTER_UNKNOWN,
-		.has_data = sample->payload_bytes && !sample->key_only,
+		.marks = marks,
+		.change = e->kind,
+		.filter_word = has_passed ? APUS_DP_FILTER_PASSED : APUS_DP_FILTER_UNKNOWN,
+		.has_data = e->payload_bytes && !e->key_only,
 	};
 	bool is_refused;
 
-	if (!s)
-		return false;
 	a.refused_before = s->refused == a.seq;
 	apus_counter_add(&reader->counters.received, 1);
 	apus_dp_batch_begin(reader, now);
@@ -334,11 +332,6 @@ bool apus_dp_reader_local(struct apus_dp_reader *reader, const struct apus_dp_lo
 		s->refused = 0;
 	apus_dp_batch_end(reader, &batch);
 	return !is_refused;
-}
-
-bool apus_dp_reader_has_match(const struct apus_dp_reader *reader, uint64_t match_id)
-{
-	return apus_dp_reader_find_match(reader, match_id) != NULL;
 }
 
 /* A sample that is too large is lost whatever the filter says. Sets count every sequence number. */
@@ -376,15 +369,6 @@ void apus_dp_reader_count_skipped(struct apus_dp_reader *reader)
 			s->local ? apus_dp_worker_writer(reader->worker, s->eid) : NULL;
 
 		if (w)
-			reader->worker->upcalls->count_skipped(w, reader);
+			reader->worker->upcalls->refilter(w, reader);
 	}
-}
-
-void apus_dp_reader_assert_local(struct apus_dp_reader *reader, uint64_t match_id,
-				 struct apus_mono now)
-{
-	struct apus_dp_reader_state *s = apus_dp_reader_find_match(reader, match_id);
-
-	if (s)
-		apus_dp_reader_assert_writer(s, now);
 }

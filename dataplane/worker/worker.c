@@ -34,7 +34,6 @@ static struct apus_dp_worker *map_worker(bool lazy)
 
 static const struct apus_dp_upcalls upcalls = {
 	.retry_local = apus_dp_writer_retry_local,
-	.count_skipped = apus_dp_writer_count_skipped,
 	.refilter = apus_dp_writer_refilter,
 };
 

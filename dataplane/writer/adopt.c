@@ -6,7 +6,6 @@
  *
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
-#include "dataplane/reader/reader.h"
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"

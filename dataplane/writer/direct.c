@@ -7,39 +7,22 @@
  * A local reader whose present filter is in the writer's index is indexed. A sample that this filter
  * rejects does not touch the reader, which counts all such samples later in one step.
  */
-#include "dataplane/reader/reader.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/select.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
 /* A best-effort reader loses what it refuses, unless it has yet to apply the snapshot with the match. */
-static bool offer(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		  struct apus_dp_local_sample *sample, struct apus_mono now)
+static bool deliver(struct apus_dp_writer_state *s, const struct apus_dp_entry *e,
+		    const struct apus_dp_marks *marks, bool has_passed, struct apus_mono now)
 {
-	sample->writer = &w->config.guid;
-	sample->match_id = s->match_id;
-	return apus_dp_reader_local(s->local, sample, now) ||
-	       (!s->reliable && apus_dp_reader_has_match(s->local, s->match_id));
-}
+	struct apus_dp_reader_state *end = apus_dp_writer_local_end(s);
 
-static bool deliver(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		    const struct apus_dp_entry *e, bool filter_passed, struct apus_mono now)
-{
-	struct apus_dp_local_sample sample = {
-		.seq = e->seq,
-		.source = e->source,
-		.kind = e->kind,
-		.key_only = e->key_only,
-		.payload = e->payload,
-		.payload_bytes = e->payload_bytes,
-		.marks = *apus_dp_cache_marks(e),
-		.filter_passed = filter_passed,
-	};
-
-	if (!offer(w, s, &sample, now))
+	if (e->marked)
+		marks = apus_dp_cache_marks(e);
+	if (!end || (!apus_dp_reader_local(end, e, marks, has_passed, now) && s->reliable))
 		return false;
-	s->cursor = sample.seq;
+	s->cursor = e->seq;
 	return true;
 }
 
@@ -71,7 +54,7 @@ void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destina
 	if (s->behind || !s->local)
 		return;
 	apus_dp_writer_skip_to(s, e->seq - 1);
-	if (deliver(w, s, e, d->filtered && e->evaluated && !e->unsure, now))
+	if (deliver(s, e, NULL, d->filtered && e->evaluated && !e->unsure, now))
 		apus_counter_add(&w->counters.express, 1);
 	else
 		apus_dp_writer_fall_behind(w, s, e->seq);
@@ -81,13 +64,11 @@ void apus_dp_writer_offer_log(struct apus_dp_writer *w, struct apus_dp_log *log,
 			      apus_seq seq, uint64_t mask)
 {
 	struct apus_dp_entry *e = slot != NONE ? &w->cache.entries[slot] : NULL;
-	const struct apus_dp_marker *marker = e ? NULL : apus_dp_writer_marker(w, seq, seq);
 	uint64_t left_out = mask & ~log->behind;
 
-	if (left_out && e)
-		left_out = apus_dp_log_put(w, log, slot, left_out, apus_dp_log_filter_flag(e));
-	else if (left_out && marker)
-		left_out = apus_dp_log_put_marker(w, log, marker, left_out, 0);
+	if (left_out)
+		left_out = apus_dp_log_put(w, log, slot, seq, left_out,
+					   e ? apus_dp_log_filter_flag(e) : 0);
 	left_out |= mask & log->behind;
 	log->left_out |= left_out;
 	apus_counter_add(&w->counters.express, e ? apus_dp_count_readers(mask & ~left_out) : 0);
@@ -100,63 +81,45 @@ void apus_dp_writer_offer_log(struct apus_dp_writer *w, struct apus_dp_log *log,
 	}
 }
 
-/* The next number for a reader is `seq`. The numbers between it and the cursor are gone. */
-static void reach(struct apus_dp_writer_state *s, apus_seq seq)
+/* Gives a reader a sample, or the end of a set. Returns false if it has no room. */
+static bool give(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
+		 const struct apus_dp_marker *m, struct apus_mono now)
 {
-	if (s->shm && seq > s->cursor + 1)
+	const struct apus_dp_entry *e =
+		m ? &(struct apus_dp_entry){.seq = m->seq, .source = m->source}
+		  : &w->cache.entries[slot];
+
+	if (s->shm && e->seq > s->cursor + 1)
 		s->shm->has_hole = true;
-}
-
-/* Gives a reader the ends of sets below a number. Returns false if it has no room. */
-static bool give_markers(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq below,
-			 struct apus_mono now)
-{
-	const struct apus_dp_marker *m;
-
-	while (w->marker_count && (m = apus_dp_writer_marker(w, s->cursor + 1, below - 1))) {
-		struct apus_dp_local_sample end = {
-			.seq = m->seq, .source = m->source, .marks = m->marks};
-
-		reach(s, m->seq);
-		if (s->shm ? !apus_dp_writer_push_marker(w, s, m) : !offer(w, s, &end, now))
-			return false;
-		s->cursor = m->seq;
-	}
-	reach(s, below);
+	if ((m || !apus_dp_writer_is_rejected(w, slot, s->idx)) &&
+	    !(s->shm ? apus_dp_writer_push(w, s, m ? NONE : slot, e->seq)
+		     : deliver(s, e, m ? &m->marks : NULL, false, now)))
+		return false;
+	s->cursor = e->seq;
 	return true;
 }
 
-static bool is_addressed(const struct apus_dp_writer *w, const struct apus_dp_entry *e,
-			 const struct apus_dp_writer_state *s)
-{
-	if (e->is_repeat)
-		return apus_dp_repeat_is_for(e, s);
-	return !apus_dp_writes_replies(w) || apus_dp_reply_is_for(e, s);
-}
-
-/* Returns true if the reader has got everything. Each sample counts *left down. */
+/* Returns true if the reader has got everything. Each change counts *left down. */
 static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t *left,
 			 struct apus_mono now)
 {
-	uint32_t slot;
-
 	if (s->shm && apus_dp_writer_is_stuck(w, s))
 		return false;
-	slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);
-	for (; slot != NONE && w->cache.entries[slot].seq <= w->sent;
-	     slot = apus_dp_cache_next(&w->cache, slot)) {
-		const struct apus_dp_entry *e = &w->cache.entries[slot];
+	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);;) {
+		const apus_seq seq = slot != NONE ? w->cache.entries[slot].seq : INT64_MAX;
+		const struct apus_dp_marker *m =
+			w->marker_count ? apus_dp_writer_marker(w, s->cursor + 1,
+								apus_seq_min(seq, w->sent))
+					: NULL;
 
-		if (--*left == 0 || !give_markers(w, s, e->seq, now))
+		if (!m && seq > w->sent)
+			break;
+		if (--*left == 0 || !give(w, s, slot, m, now))
 			return false;
-		if (s->local ? is_addressed(w, e, s) && !deliver(w, s, e, false, now)
-			     : !apus_dp_writer_is_rejected(w, slot, s->idx) &&
-				       !apus_dp_writer_push_sample(w, s, slot))
-			return false;
-		s->cursor = e->seq;
+		slot = m ? slot : apus_dp_cache_next(&w->cache, slot);
 	}
-	if (!give_markers(w, s, w->sent + 1, now))
-		return false;
+	if (s->shm && s->cursor < w->sent)
+		s->shm->has_hole = true;
 	s->cursor = apus_seq_max(s->cursor, w->sent);
 	return !s->shm || apus_dp_writer_show_losses(w, s);
 }
@@ -195,8 +158,8 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	else if (s->local && e->kind == APUS_ALIVE &&
 		 apus_dp_reader_rejects(s->local, e->payload, e->payload_bytes))
 		apus_dp_reader_skipped(s->local, 1);
-	else if (s->local && is_addressed(w, e, s))
-		apus_dp_reader_lost_local(s->local, s->match_id, 1);
+	else if (apus_dp_writer_local_end(s) && !apus_dp_writer_is_rejected(w, slot, s->idx))
+		apus_dp_reader_lost_local(apus_dp_writer_local_end(s));
 }
 
 void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
@@ -261,12 +224,6 @@ static void set_indexed(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->indexed = indexed;
 	apus_dp_writer_set_filtered(w, &w->destinations[s->destination],
 				    indexed || !s->local || w->config.directed);
-}
-
-void apus_dp_writer_count_skipped(struct apus_dp_writer *writer,
-				  const struct apus_dp_reader *reader)
-{
-	(void)find_local(writer, reader);
 }
 
 void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)

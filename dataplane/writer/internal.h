@@ -6,6 +6,7 @@
 #include <apus/participant.h>
 
 #include "dataplane/core/context.h"
+#include "dataplane/reader/reader.h"
 #include "dataplane/writer/form.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/cdr.h"
@@ -53,6 +54,12 @@ static inline void apus_dp_writer_continue(struct apus_dp_writer *w)
 
 /* writer/direct.c: local readers and rings */
 
+/** The reader's end of a local match; NULL for another route, or until the reader knows the match. */
+static inline struct apus_dp_reader_state *
+apus_dp_writer_local_end(const struct apus_dp_writer_state *s)
+{
+	return s->local ? apus_dp_reader_find_match(s->local, s->match_id) : NULL;
+}
 /** Hands a new sample to a local reader. The reader falls behind if it has no room. */
 void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  uint32_t slot, struct apus_mono now);

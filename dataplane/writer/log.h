@@ -77,16 +77,13 @@ void apus_dp_shm_out_lose(struct apus_dp_shm_out *end);
 void apus_dp_writer_derive_logs(struct apus_dp_writer *w);
 /** Takes unused slots back, and frees the spill rings that have been empty since the last call. */
 void apus_dp_writer_trim_logs(struct apus_dp_writer *w);
-/** These append a sample or the end of a set. They return the readers that have no room for it. */
+/** Appends the change `seq`. `slot` is APUS_SHM_NO_SLOT for the end of a set. Returns the readers that
+ *  have no room for it. */
 uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
-			 uint64_t mask, uint32_t flags);
-uint64_t apus_dp_log_put_marker(struct apus_dp_writer *w, struct apus_dp_log *log,
-				const struct apus_dp_marker *marker, uint64_t mask, uint32_t flags);
-/** The same for one reader that is behind. They return false if it has no room. */
-bool apus_dp_writer_push_sample(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				uint32_t slot);
-bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				const struct apus_dp_marker *marker);
+			 apus_seq seq, uint64_t mask, uint32_t flags);
+/** The same for one reader that is behind. Returns false if it has no room. */
+bool apus_dp_writer_push(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
+			 apus_seq seq);
 /** Likewise: makes a reader that has caught up count its losses, which no new sample would show. */
 bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** True if such a reader has no room, so that a search of the history is in vain. */

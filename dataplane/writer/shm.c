@@ -289,21 +289,6 @@ static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, u
 	return mask;
 }
 
-uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
-			 uint64_t mask, uint32_t flags)
-{
-	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	uint64_t served;
-
-	flags |= e->kind | (e->key_only ? APUS_DP_SHM_KEY_ONLY : 0);
-	if (!apus_dp_log_fits(log, e))
-		return left_out(log, mask, put_in_slot(w, log, slot, mask, flags));
-	served = reserve_cell(log, mask);
-	if (served)
-		apus_dp_log_put_inline(w, log, e, served, flags);
-	return left_out(log, mask, served);
-}
-
 static uint64_t put_bare(struct apus_dp_writer *w, struct apus_dp_log *log, uint64_t mask,
 			 struct apus_shm_desc desc)
 {
@@ -314,8 +299,9 @@ static uint64_t put_bare(struct apus_dp_writer *w, struct apus_dp_log *log, uint
 	return left_out(log, mask, served);
 }
 
-uint64_t apus_dp_log_put_marker(struct apus_dp_writer *w, struct apus_dp_log *log,
-				const struct apus_dp_marker *marker, uint64_t mask, uint32_t flags)
+static APUS_NOINLINE uint64_t put_marker(struct apus_dp_writer *w, struct apus_dp_log *log,
+					 const struct apus_dp_marker *marker, uint64_t mask,
+					 uint32_t flags)
 {
 	const struct apus_dp_marks *m = &marker->marks;
 	const uint64_t length =
@@ -324,6 +310,26 @@ uint64_t apus_dp_log_put_marker(struct apus_dp_writer *w, struct apus_dp_log *lo
 	return put_bare(w, log, mask,
 			apus_dp_shm_describe(marker->seq, flags | APUS_DP_SHM_END, length,
 					     (struct apus_wall){m->group_seq}));
+}
+
+uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+			 apus_seq seq, uint64_t mask, uint32_t flags)
+{
+	const struct apus_dp_marker *marker =
+		slot == NONE ? apus_dp_writer_marker(w, seq, seq) : NULL;
+	const struct apus_dp_entry *e;
+	uint64_t served;
+
+	if (slot == NONE)
+		return marker ? put_marker(w, log, marker, mask, flags) : mask;
+	e = &w->cache.entries[slot];
+	flags |= e->kind | (e->key_only ? APUS_DP_SHM_KEY_ONLY : 0);
+	if (!apus_dp_log_fits(log, e))
+		return left_out(log, mask, put_in_slot(w, log, slot, mask, flags));
+	served = reserve_cell(log, mask);
+	if (served)
+		apus_dp_log_put_inline(w, log, e, served, flags);
+	return left_out(log, mask, served);
 }
 
 /* --- readers that are behind ----------------------------------------------------------------- */
@@ -407,11 +413,6 @@ bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writ
 	return true;
 }
 
-static uint32_t hole_flag(const struct apus_dp_shm_out *end)
-{
-	return end->has_hole ? APUS_DP_SHM_AFTER_HOLE : 0;
-}
-
 /* Returns true if the record has left no reader out. */
 static bool note_push(struct apus_dp_shm_out *end, uint64_t refused)
 {
@@ -426,31 +427,20 @@ static bool note_push(struct apus_dp_shm_out *end, uint64_t refused)
 	return true;
 }
 
-bool apus_dp_writer_push_sample(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				uint32_t slot)
+bool apus_dp_writer_push(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
+			 apus_seq seq)
 {
 	struct apus_dp_shm_out *end = s->shm;
+	const uint32_t flags = end->has_hole ? APUS_DP_SHM_AFTER_HOLE : 0;
 
-	if (may_have_room(w, s) &&
-	    note_push(end, apus_dp_log_put(w, end->log, slot, end->member.bit, hole_flag(end))))
-		return true;
-	note_backlog(w, s, w->cache.entries[slot].seq);
-	return false;
-}
-
-bool apus_dp_writer_push_marker(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				const struct apus_dp_marker *marker)
-{
-	struct apus_dp_shm_out *end = s->shm;
-
-	if (may_have_room(w, s) &&
-	    note_push(end, apus_dp_log_put_marker(w, end->log, marker, end->member.bit,
-						  hole_flag(end)))) {
-		set_owed(end, end->owed + 1); /* the record is no sample */
-		return true;
+	if (!may_have_room(w, s) ||
+	    !note_push(end, apus_dp_log_put(w, end->log, slot, seq, end->member.bit, flags))) {
+		note_backlog(w, s, seq);
+		return false;
 	}
-	note_backlog(w, s, marker->seq);
-	return false;
+	if (slot == NONE)
+		set_owed(end, end->owed + 1); /* the record is no sample */
+	return true;
 }
 
 bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_state *s)

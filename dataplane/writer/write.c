@@ -139,7 +139,7 @@ static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
 		}
 }
 
-static void transmit_held(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const apus_seq from = w->sent + 1;
 	const uint32_t first = apus_dp_cache_find_from(&w->cache, from);
@@ -172,16 +172,11 @@ static void transmit_held(struct apus_dp_writer *w, struct apus_mono now)
 	apus_dp_writer_transmit(w, from, first, true, now);
 }
 
-void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
-{
-	transmit_held(w, now);
-}
-
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	writer->worker->out.is_urgent |= writer->network_count != 0;
 	if (!writer->suspended)
-		transmit_held(writer, now);
+		apus_dp_writer_serve(writer, now);
 }
 
 void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono now)
@@ -200,7 +195,7 @@ void apus_dp_writer_suspend(struct apus_dp_writer *writer)
 void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	if (writer->suspended && --writer->suspended == 0)
-		transmit_held(writer, now);
+		apus_dp_writer_serve(writer, now);
 }
 
 /* The timer is not stopped when a batch leaves, so it may find a younger batch. */
@@ -215,7 +210,7 @@ void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	if (apus_mono_before(now, due))
 		apus_dp_wheel_arm(&w->worker->wheel, timer, due);
 	else
-		transmit_held(w, now);
+		apus_dp_writer_serve(w, now);
 }
 
 /* True if a sample of the instance would make KEEP_LAST replace one that is held. */
@@ -233,7 +228,7 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	const bool batches = w->config.batch_bytes != 0;
 
 	if (would_replace_held(w, w->cache.entries[slot].instance_idx))
-		transmit_held(w, now);
+		apus_dp_writer_serve(w, now);
 	apus_dp_writer_store(w, slot);
 	w->last++;
 	w->holds = true;
@@ -241,7 +236,7 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	if (w->suspended)
 		return;
 	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
-		transmit_held(w, now);
+		apus_dp_writer_serve(w, now);
 	} else if (batches && w->sent + 1 == w->last) {
 		w->held_since = now;
 		apus_dp_writer_arm(w, &w->batch_timer, now, w->config.batch_delay_ns);
@@ -344,7 +339,7 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 {
 	(void)apus_dp_writer_purge(w, now);
 	if (!has_room(w, idx))
-		transmit_held(w, now);
+		apus_dp_writer_serve(w, now);
 	if (!has_room(w, idx) && w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	if (!has_room(w, idx)) {
@@ -390,7 +385,7 @@ static int find_share(struct apus_dp_writer *w, const struct apus_dp_marks *mark
 	if (share != APUS_EAGAIN)
 		return share;
 	(void)apus_dp_writer_purge(w, now);
-	transmit_held(w, now);
+	apus_dp_writer_serve(w, now);
 	apus_dp_writer_look_at_shm(w, now);
 	apus_dp_replies_sweep(w, now);
 	return apus_dp_replies_prepare(w, marks, now);

@@ -608,13 +608,9 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now);
 void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono now);
 
 /** A local reader may have another filter than the writer's index knows, or again the one that it knows: from the
- *  next sample on it is visited for each, or no longer. Of `writer` only what concerns this reader is looked at. Under
- *  the turn. */
+ *  next sample on it is visited for each, or no longer. Of `writer` only what concerns this reader is looked at. The
+ *  reader first counts the samples that its filter has spared it. */
 void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
-
-/** Has a local reader count the samples that its filter has spared it. */
-void apus_dp_writer_count_skipped(struct apus_dp_writer *writer,
-				  const struct apus_dp_reader *reader);
 
 /** A reader of this worker goes away before the writer's snapshot says so. */
 void apus_dp_writer_forget_local(struct apus_dp_writer *writer,

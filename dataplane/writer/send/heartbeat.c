@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HEARTBEATs, and the PINGs that follow them for readers that report. */
-#include "dataplane/reader/reader.h"
 #include "dataplane/writer/send/sender.h"
 
 /* The first number there is: of a sample, or of the end of a set that somebody has yet to acknowledge, whose samples
@@ -186,11 +185,11 @@ void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (s->local)
-			apus_dp_reader_assert_local(s->local, s->match_id, now);
+		if (apus_dp_writer_local_end(s))
+			apus_dp_reader_assert_writer(apus_dp_writer_local_end(s), now);
 		else if (s->shm)
 			apus_dp_writer_assert_shm(s);
-		else
+		else if (!s->local)
 			apus_dp_writer_heartbeat(
 				w, s, APUS_DP_HB_ALIVE | (s->awaited ? APUS_DP_HB_ASK : 0), now);
 	}
