@@ -7,7 +7,7 @@
  * reader is sent nothing but a HEARTBEAT each period, until it answers and requests what it lacks.
  *
  * Its samples stay in the history. A write that finds the history full drops the oldest of them only if
- * the writer may give up on the reader; see apus_dp_writer_may_give_up_on().
+ * the writer may give up on the reader; see may_give_up_on().
  */
 #include "dataplane/writer/send/sender.h"
 
@@ -44,37 +44,25 @@ bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	return !backoff_ns || s->silence.asks > 1;
 }
 
-bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	s->silence.asks = 0;
 	if (!s->demoted)
-		return false;
+		return;
 	s->demoted = false;
 	apus_counter_add(&w->counters.returns, 1);
 	apus_dp_writer_derive(w);
 	apus_dp_writer_settle(w);
-	return true;
 }
 
-bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now)
+bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			   int64_t silent_ns)
 {
-	uint32_t n = 0;
-
-	if (apus_dp_writer_demote_ns(w) <= 0)
+	if (s->demoted || (!s->shm && s->silence.asks < ASKED_MIN) ||
+	    apus_dp_writer_demote_ns(w) <= 0 || silent_ns < apus_dp_writer_demote_ns(w))
 		return false;
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
-
-		if (s->demoted || s->silence.asks < ASKED_MIN ||
-		    now.ns - s->silence.since.ns < apus_dp_writer_demote_ns(w))
-			continue;
-		s->demoted = true;
-		n++;
-	}
-	if (n == 0)
-		return false;
-	apus_counter_add(&w->counters.demotions, n);
-	apus_dp_writer_derive(w);
+	s->demoted = true;
+	apus_counter_add(&w->counters.demotions, 1);
 	return true;
 }
 
@@ -87,15 +75,42 @@ bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
 }
 
 /* KEEP_ALL drops nothing for a matched reader unless the user has chosen so. A reader that has never
- * answered does not count as matched. */
-bool apus_dp_writer_may_give_up_on(const struct apus_dp_writer *w,
-				   const struct apus_dp_writer_state *s)
+ * answered does not count as matched. A silent store catches up from the other stores later. */
+static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
 					    : !w->worker->config.keeps_for_demoted;
 
 	return !s->reliable || s->match->never_blocks ||
-	       (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen));
+	       (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen ||
+			       (w->config.is_stored && s->match->store_id)));
+}
+
+bool apus_dp_writer_may_give_up(const struct apus_dp_writer *w, apus_seq seq)
+{
+	for (uint32_t i = 0; i < w->owing_count; i++)
+		if (w->states[w->owing[i]].acked < seq &&
+		    !may_give_up_on(w, &w->states[w->owing[i]]))
+			return false;
+	return true;
+}
+
+void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
+{
+	bool is_lost = false;
+
+	for (uint32_t i = 0; w->demoted_count && i < w->owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+
+		if (!s->demoted || s->match->never_blocks ||
+		    s->acked >= w->cache.entries[slot].seq ||
+		    (w->config.is_stored && s->match->store_id))
+			continue;
+		is_lost = !w->config.waits_for_stores_only;
+		w->has_given_up |= !s->awaited;
+	}
+	apus_counter_add(&w->counters.demoted_lost, is_lost);
+	apus_dp_writer_drop(w, slot);
 }
 
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
@@ -104,7 +119,6 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 	const struct apus_dp_cache_instance *inst = &c->instances[instance_idx];
 	uint32_t slot =
 		inst->count >= w->config.cache.max_samples_per_instance ? inst->oldest : c->head;
-	bool is_loss = false, is_demoted = false, is_owed = false;
 
 	if (slot != NONE && c->entries[slot].seq <= w->service.answered) {
 		apus_dp_writer_drop(w, slot);
@@ -116,24 +130,11 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 	    apus_dp_cache_next(c, slot) != NONE)
 		slot = apus_dp_cache_next(c, slot);
 	if (w->owing_count == 0 || w->config.transient_local || slot == NONE ||
-	    c->entries[slot].seq > w->sent)
+	    c->entries[slot].seq > w->sent ||
+	    (!w->demoted_count && w->states[w->owing[0]].acked >= c->entries[slot].seq) ||
+	    !apus_dp_writer_may_give_up(w, c->entries[slot].seq))
 		return false;
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
-
-		if (s->acked >= c->entries[slot].seq)
-			continue;
-		if (!apus_dp_writer_may_give_up_on(w, s))
-			return false;
-		is_owed = true;
-		is_demoted |= s->demoted && !s->match->never_blocks;
-		is_loss |= s->demoted && !s->match->never_blocks && !s->awaited;
-	}
-	if (!is_owed && !w->demoted_count)
-		return false;
-	apus_dp_writer_drop(w, slot);
-	apus_counter_add(&w->counters.demoted_lost, is_demoted);
-	w->has_given_up |= is_loss;
+	apus_dp_writer_drop_unacked(w, slot);
 	return true;
 }
 

@@ -44,15 +44,6 @@ static inline struct apus_dp_formed apus_dp_writer_formed(struct apus_dp_writer 
 				       w->cache.entries[slot].payload_bytes, false};
 }
 
-/** Its size alone. */
-static inline uint32_t apus_dp_writer_formed_bytes(struct apus_dp_writer *w, uint32_t slot,
-						   uint16_t form, const struct apus_prefix *dest)
-{
-	if (APUS_UNLIKELY(form & APUS_DP_FORMS_OF_PAYLOADS))
-		return apus_dp_writer_convert(w, slot, form, dest).bytes;
-	return w->cache.entries[slot].payload_bytes;
-}
-
 /** The key hash of a sample for a form with APUS_FORM_HASH_ONLY, valid until the next call; `otherwise`
  *  if the standard hash serves, or the payload has no key. */
 const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,

@@ -207,8 +207,8 @@ const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *
 /** writer/demote.c: a HEARTBEAT by the timer is about to ask a lagging reader. False: not this time. */
 bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_mono now);
-/** A reader was heard; true if it had been demoted. */
-bool apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
+/** A reader was heard, so it is no longer demoted. */
+void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** writer/direct.c: the writer ends, so a local reader or ring that is behind loses the rest. */
 void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** The silence after which a reader is demoted; 0: never. */
@@ -218,13 +218,15 @@ static inline int64_t apus_dp_writer_demote_ns(const struct apus_dp_writer *w)
 }
 /** True while a reliable reader that is not demoted has samples to acknowledge. */
 bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w);
-/** Demotes the readers that have been silent for too long; true if there were any. */
-bool apus_dp_writer_demote_silent(struct apus_dp_writer *w, struct apus_mono now);
+/** Demotes a reader if its silence is too long. Returns true then, and a derivation is due. */
+bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			   int64_t silent_ns);
 /** Makes room in a full history at the cost of demoted readers; true if something was removed. */
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx);
-/** True if a full history may drop samples that this reader lacks. */
-bool apus_dp_writer_may_give_up_on(const struct apus_dp_writer *w,
-				   const struct apus_dp_writer_state *s);
+/** True if a full history need not wait for any reader that lacks this sample. */
+bool apus_dp_writer_may_give_up(const struct apus_dp_writer *w, apus_seq seq);
+/** Drops such a sample, and counts it if a demoted reader loses it. */
+void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot);
 
 /** send/heartbeat.c: a HEARTBEAT with the liveliness flag to every destination. */
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now);

@@ -72,11 +72,8 @@ static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end
 		     struct apus_mono now)
 {
 	/* Relaxed: a number, and nothing goes with it. */
-	if (end->asked && apus_shm_load(&end->page->answered, relaxed) == end->asked) {
-		end->asked_at = now;
-		end->asked = 0;
+	if (end->asked && apus_shm_load(&end->page->answered, relaxed) == end->asked)
 		return true;
-	}
 	if (now.ns - end->moved.ns < apus_dp_writer_demote_ns(w) / 4 ||
 	    (end->asked && now.ns - end->asked_at.ns < apus_dp_writer_demote_ns(w) / 4))
 		return false;
@@ -90,30 +87,24 @@ static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end
 }
 
 /* A reader that neither admits anything nor answers for the configured time while there is something for it is waited
- * for no more (writer/demote.c), until it goes on. Returns true if that has changed. */
-static bool judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
+ * for no more (writer/demote.c), until it goes on. */
+static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
 			  struct apus_mono now)
 {
 	struct apus_dp_shm_out *end = s->shm;
+	const bool is_owing = s->acked < w->sent && end->moved.ns;
+	const bool is_heard =
+		further || (is_owing && apus_dp_writer_demote_ns(w) > 0 && is_there(w, end, now));
 
-	if (further || s->acked >= w->sent || end->moved.ns == 0) {
+	if (is_heard || !is_owing) {
 		end->moved = now;
 		end->asked = 0;
-		return further && apus_dp_writer_heard(w, s);
+	} else if (apus_dp_writer_demote(w, s, now.ns - end->moved.ns)) {
+		apus_dp_writer_fall_behind(w, s, w->sent + 1);
+		apus_dp_writer_derive(w);
 	}
-	if (apus_dp_writer_demote_ns(w) <= 0)
-		return false;
-	if (is_there(w, end, now)) {
-		end->moved = now;
-		return apus_dp_writer_heard(w, s);
-	}
-	if (s->demoted || now.ns - end->moved.ns < apus_dp_writer_demote_ns(w))
-		return false;
-	s->demoted = true;
-	apus_dp_writer_fall_behind(w, s, w->sent + 1);
-	apus_counter_add(&w->counters.demotions, 1);
-	apus_dp_writer_derive(w);
-	return true;
+	if (is_heard)
+		apus_dp_writer_heard(w, s);
 }
 
 static void poll_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -128,7 +119,7 @@ static void poll_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	if (!s->reliable)
 		return;
 	apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
-	(void)judge_silence(w, s, s->acked > before, now);
+	judge_silence(w, s, s->acked > before, now);
 }
 
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)

@@ -36,39 +36,14 @@ static bool is_stored(struct apus_dp_writer *w, apus_seq seq)
 	return seq <= w->stored;
 }
 
-/* A silent store catches up from the other stores later. */
 static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 {
 	const apus_seq seq = slot == APUS_SHM_NO_SLOT ? 0 : w->cache.entries[slot].seq;
 
 	if (!seq || !w->config.is_stored || w->cache.limits.depth || !is_stored(w, seq))
 		return false;
-	if (seq <= w->min_acked || w->config.waits_for_stores_only)
-		return true;
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
-
-		if (s->acked < seq && !(s->match->store_id && s->demoted) &&
-		    !apus_dp_writer_may_give_up_on(w, s))
-			return false;
-	}
-	return true;
-}
-
-static void drop(struct apus_dp_writer *w, uint32_t slot)
-{
-	bool is_demoted = false;
-
-	for (uint32_t i = 0; w->demoted_count && i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
-
-		if (!s->demoted || s->match->store_id || s->acked >= w->cache.entries[slot].seq)
-			continue;
-		is_demoted = !w->config.waits_for_stores_only;
-		w->has_given_up |= !s->match->never_blocks && !s->awaited;
-	}
-	apus_counter_add(&w->counters.demoted_lost, is_demoted);
-	apus_dp_writer_drop(w, slot);
+	return seq <= w->min_acked || w->config.waits_for_stores_only ||
+	       apus_dp_writer_may_give_up(w, seq);
 }
 
 void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e)
@@ -85,7 +60,7 @@ void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_e
 		if ((c->count > KEPT_SAMPLES ||
 		     w->written_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES) &&
 		    may_go(w, instance->oldest))
-			drop(w, instance->oldest);
+			apus_dp_writer_drop_unacked(w, instance->oldest);
 }
 
 bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
@@ -103,6 +78,6 @@ bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = instance->oldest;
 	if (!may_go(w, slot))
 		return false;
-	drop(w, slot);
+	apus_dp_writer_drop_unacked(w, slot);
 	return true;
 }

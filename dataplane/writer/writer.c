@@ -207,7 +207,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		(struct apus_dp_writer *)((char *)timer -
 					  offsetof(struct apus_dp_writer, hb_timer));
 	int64_t longest_ns = w->worker->config.heartbeat_ns;
-	bool lagging = false;
+	bool lagging = false, has_demoted = false;
 
 	w->awaits_acks = false;
 	mark_overdue(w, now);
@@ -226,9 +226,12 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		    !is_asked_by_stream(w, s, now))
 			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 		apus_dp_writer_tally_backlog(w, s);
+		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
 	}
-	if (apus_dp_writer_demote_silent(w, now))
+	if (has_demoted) {
+		apus_dp_writer_derive(w);
 		apus_dp_writer_settle(w);
+	}
 	if (w->local_count)
 		apus_dp_writer_retry_local(w, now);
 	if (apus_dp_writes_replies(w)) {

@@ -128,7 +128,7 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 {
 	const uint32_t size = w->worker->config.fragment_bytes,
 		       each = size + APUS_WIRE_OVERHEAD_BYTES, offset = at->fragment * size,
-		       bytes = apus_dp_writer_formed_bytes(w, slot, target->form, target->dest),
+		       bytes = apus_dp_writer_formed(w, slot, target->form, target->dest).bytes,
 		       left = offset < bytes ? bytes - offset : 0;
 	/* The last fragment may be shorter, so it is no part of a run. */
 	const uint32_t most = (uint32_t)apus_seq_min(left ? (left - 1) / size : 0,
@@ -166,7 +166,7 @@ static APUS_ALWAYS_INLINE uint32_t put_next(struct apus_dp_writer *w, uint32_t s
 	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT)) {
 		put_marker(w, at->seq, target);
 	} else {
-		bytes = apus_dp_writer_formed_bytes(w, slot, target->form, target->dest);
+		bytes = apus_dp_writer_formed(w, slot, target->form, target->dest).bytes;
 		if (APUS_UNLIKELY(bytes > w->worker->config.fragment_bytes))
 			return put_large(w, slot, at, target, budget_bytes);
 		put_sample(w, slot, target);

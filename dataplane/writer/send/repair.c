@@ -102,7 +102,7 @@ static bool is_past_end(const struct apus_dp_repair *a, uint32_t slot)
 	return a->at.fragment &&
 	       (slot == NONE ||
 		(uint64_t)a->at.fragment * a->w->worker->config.fragment_bytes >=
-			apus_dp_writer_formed_bytes(a->w, slot, a->s->form, &a->s->prefix));
+			apus_dp_writer_formed(a->w, slot, a->s->form, &a->s->prefix).bytes);
 }
 
 /* Passes over the part of a flight that lies in front of `end`. */
