@@ -61,9 +61,10 @@ static int take_all(void)
 	int n, total = 0;
 
 	apus_dp_worker_take_turn(pair.b.worker);
-	while ((n = apus_dp_reader_access(ends.reader, NULL, true, pair.now, s, 32)) > 0) {
+	while ((n = apus_dp_reader_access_where(ends.reader, NULL, NULL, true, pair.now, s, 32)) >
+	       0) {
 		for (int i = 0; i < n; i++)
-			apus_dp_reader_return(ends.reader, &s[i]);
+			apus_dp_loan_return(ends.reader, &s[i]);
 		total += n;
 	}
 	apus_dp_worker_end_turn(pair.b.worker);

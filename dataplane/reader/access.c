@@ -325,15 +325,3 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 		return access_selected(reader, select, query, take, now, samples_out, max);
 	return access_history(reader, NULL, true, now, samples_out, max);
 }
-
-int apus_dp_reader_access(struct apus_dp_reader *reader, const struct apus_select *select,
-			  bool take, struct apus_mono now, struct apus_sample *samples_out,
-			  uint32_t max)
-{
-	return apus_dp_reader_access_where(reader, select, NULL, take, now, samples_out, max);
-}
-
-int apus_dp_reader_return(struct apus_dp_reader *reader, struct apus_sample *sample)
-{
-	return apus_dp_loan_return(reader, sample);
-}

@@ -215,8 +215,7 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 		return false;
 	memcpy(r->filter_signature, snap->filter_signature, sizeof(r->filter_signature));
 	apus_dp_inbox_set_filter(&r->inbox, snap->filter ? apply : NULL, snap->filter,
-				 snap->filter_generation,
-				 snap->filter ? apus_dp_reader_passes : NULL, r);
+				 snap->filter_generation);
 	for (uint32_t i = 0; i < r->match_count; i++) {
 		r->matches[i]->kept = 0; /* see begin_match() */
 		apus_dp_window_excuse(&r->matches[i]->window);
@@ -230,20 +229,16 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
-	apus_dp_reader_adopt_snapshot(reader, atomic_load(&reader->port.snapshot), now);
-}
-
-void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
-				   const struct apus_dp_reader_snapshot *snap, struct apus_mono now)
-{
+	const struct apus_dp_reader_snapshot *snap = atomic_load(&reader->port.snapshot);
 	bool has_new_filter, has_new_strength, has_new_local;
 
 	if (!snap || snap->generation == reader->adopted_generation)
 		return;
 	apus_dp_reader_count_skipped(reader); /* under the previous filter */
 	has_new_filter = adopt_filter(reader, snap);
-	if (has_new_filter)
-		apus_dp_inbox_unwatch(&reader->inbox, now);
+	if (has_new_filter && reader->inbox.watch_list)
+		apus_dp_inbox_post(&reader->inbox,
+				   (struct apus_dp_event){APUS_DP_EVENT_UNWATCH, .at = now});
 	has_new_strength = merge(reader, snap, now);
 	apus_dp_durable_adopt(reader, now);
 	reader->adopted_generation = snap->generation;
@@ -253,8 +248,10 @@ void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&reader->matched, reader->match_count, memory_order_relaxed);
 	if (!reader->config.sink) {
-		if (has_new_filter || has_new_strength)
-			apus_dp_inbox_restore(&reader->inbox, now);
+		if ((has_new_filter || has_new_strength) && reader->inbox.options.last_value)
+			apus_dp_inbox_post(
+				&reader->inbox,
+				(struct apus_dp_event){APUS_DP_EVENT_RESTORE, .at = now});
 		apus_dp_reader_want_alarm(reader, now);
 		apus_dp_reader_plan_sweep(reader, now);
 		apus_dp_reader_note_flips(reader);

@@ -2,15 +2,6 @@
 /* A reader's table of the samples that are being reassembled. frag.c fills it. */
 #include "dataplane/reader/internal.h"
 
-struct apus_dp_assembly *apus_dp_assembly_find(struct apus_dp_reader *r,
-					       const struct apus_dp_reader_state *s, apus_seq seq)
-{
-	for (uint32_t i = 0; i < r->assembly_end; i++)
-		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq == seq)
-			return &r->assemblies[i];
-	return NULL;
-}
-
 struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq)
 {
 	struct apus_dp_reader *r = s->reader;
@@ -28,8 +19,10 @@ struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, 
 
 void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 {
-	if (a->sample.slot)
+	if (a->sample.slot) {
 		apus_dp_slot_release(r, a->sample.slot);
+		apus_counter_add(&r->counters.incomplete, 1);
+	}
 	a->state->assembly_count--;
 	a->state = NULL;
 	if (a >= r->assemblies + r->config.assembly_max) {
@@ -52,7 +45,6 @@ void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state)
 		if (apus_dp_window_check(&state->window, a->sample.seq) != APUS_DP_SEQ_DUPLICATE &&
 		    state->match_id)
 			continue;
-		apus_counter_add(&r->counters.incomplete, 1);
 		apus_dp_assembly_end(r, a);
 	}
 }

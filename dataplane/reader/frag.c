@@ -31,16 +31,10 @@ uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *c)
 	return c->assembly_max + (c->reliable && c->assembly_max > 1 ? more : 0);
 }
 
-static uint32_t give_way(struct apus_dp_reader *r, struct apus_dp_assembly *a)
-{
-	apus_counter_add(&r->counters.incomplete, 1);
-	apus_dp_assembly_end(r, a);
-	return (uint32_t)(a - r->assemblies);
-}
-
-/* Which assembly gives way when all places are taken; assembly_max if none does. */
-static uint32_t choose(struct apus_dp_reader *r, const struct apus_dp_reader_state *s, apus_seq seq,
-		       struct apus_mono now)
+/* Which assembly gives way when all places are taken; NULL if none does. */
+static struct apus_dp_assembly *choose(struct apus_dp_reader *r,
+				       const struct apus_dp_reader_state *s, apus_seq seq,
+				       struct apus_mono now)
 {
 	struct apus_dp_assembly *oldest = &r->assemblies[0], *latest = NULL;
 
@@ -58,9 +52,7 @@ static uint32_t choose(struct apus_dp_reader *r, const struct apus_dp_reader_sta
 		apus_dp_window_give_up_below(&oldest->state->window, oldest->sample.seq + 1);
 		apus_dp_reader_note_lost(oldest->state);
 	}
-	if (!oldest->state->reliable || now.ns - oldest->last.ns >= STALE_NS)
-		return give_way(r, oldest);
-	return latest ? give_way(r, latest) : r->config.assembly_max;
+	return !oldest->state->reliable || now.ns - oldest->last.ns >= STALE_NS ? oldest : latest;
 }
 
 /* A place for an assembly, or NULL. */
@@ -71,17 +63,16 @@ static struct apus_dp_assembly *place(struct apus_dp_reader_state *s, apus_seq s
 	const uint32_t places = s->reports.is_on && apus_dp_reader_may_hold(s)
 					? r->assembly_capacity
 					: r->config.assembly_max;
-	uint32_t i;
+	struct apus_dp_assembly *a;
 
-	for (i = 0; i < places; i++)
+	for (uint32_t i = 0; i < places; i++)
 		if (!r->assemblies[i].state)
 			return &r->assemblies[i];
-	if (i > 0)
-		i = choose(r, s, seq, now);
-	if (i < r->config.assembly_max)
-		return &r->assemblies[i];
-	apus_counter_add(&r->counters.assembly_full, 1);
-	return NULL;
+	a = places ? choose(r, s, seq, now) : NULL;
+	if (a)
+		apus_dp_assembly_end(r, a);
+	apus_counter_add(&r->counters.assembly_full, !a);
+	return a;
 }
 
 /* A sample that can never be stored is settled, or it would be offered for ever: when it is the next one, and at a
@@ -106,8 +97,7 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint3
 	else
 		apus_dp_window_done(&s->window, seq);
 	apus_dp_reader_note_arrived(s, seq, false);
-	if (apus_dp_reader_holds(s))
-		apus_dp_reader_drain(s, now);
+	apus_dp_reader_drain(s, now);
 	apus_dp_reader_note_lost(s);
 }
 
@@ -344,8 +334,8 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 		settle_too_large(state, f->seq, f->sample_bytes, now);
 		return;
 	}
-	a = apus_dp_assembly_find(r, state, f->seq);
-	if (!a)
+	a = apus_dp_assembly_above(state, f->seq - 1);
+	if (!a || a->sample.seq != f->seq)
 		a = begin(state, f, origin, now);
 	if (!a) {
 		state->reports.kept_bytes -= window_bytes;

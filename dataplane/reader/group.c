@@ -47,26 +47,16 @@ static bool same_publisher(const struct apus_dp_reader_state *a,
 	       apus_prefix_equal(&a->prefix, &b->prefix);
 }
 
-/* The next match of the subscriber with a writer of the publisher of `of`; NULL *reader: from the first. */
+/* The subscriber's match behind `s` (NULL: its first) with a writer of the publisher of `of`. */
 static struct apus_dp_reader_state *next_state(const struct apus_dp_reader_state *of,
-					       struct apus_dp_reader **reader, uint32_t *idx)
+					       const struct apus_dp_reader_state *s)
 {
-	struct apus_dp_reader *r = *reader;
+	const struct apus_dp_reader *r = s ? s->reader : of->reader->config.subscriber->first;
 
-	if (!r) {
-		r = of->reader->config.subscriber->first;
-		*idx = 0;
-	}
-	for (; r; r = r->group_next, *idx = 0) {
-		while (*idx < r->states_used) {
-			struct apus_dp_reader_state *s = r->states[(*idx)++];
-
-			if (s->match_id == 0 || !same_publisher(s, of) || !r->inbox.sets)
-				continue;
-			*reader = r;
-			return s;
-		}
-	}
+	for (uint32_t slot = s ? s->slot + 1 : 0; r; r = r->group_next, slot = 0)
+		for (; r->inbox.sets && slot < r->states_used; slot++)
+			if (r->states[slot]->match_id && same_publisher(r->states[slot], of))
+				return r->states[slot];
 	return NULL;
 }
 
@@ -97,12 +87,9 @@ static void settle(struct apus_dp_reader_state *s, struct apus_mono now)
 /* How far the set `group` is: 1 all parts have ended, 0 some have not, -1 one is broken. */
 static int progress(const struct apus_dp_reader_state *of, apus_seq group)
 {
-	struct apus_dp_reader *r = NULL;
-	struct apus_dp_reader_state *s;
-	uint32_t idx;
 	int result = 1;
 
-	while ((s = next_state(of, &r, &idx))) {
+	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
 		const struct apus_dp_set *set = set_of(s);
 		bool part = set->first && set->group == group;
 
@@ -118,11 +105,7 @@ static int progress(const struct apus_dp_reader_state *of, apus_seq group)
 static void settle_others(struct apus_dp_reader_state *of, apus_seq group, bool broken,
 			  struct apus_mono now)
 {
-	struct apus_dp_reader *r = NULL;
-	struct apus_dp_reader_state *s;
-	uint32_t idx;
-
-	while ((s = next_state(of, &r, &idx))) {
+	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
 		struct apus_dp_set *set = set_of(s);
 
 		if (s == of || set->first == 0 || set->group != group)
@@ -156,14 +139,10 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 /* Sets of the same publisher that have waited for what this writer has just shown. */
 static void retry(struct apus_dp_reader_state *of, struct apus_mono now)
 {
-	struct apus_dp_reader *r = NULL;
-	struct apus_dp_reader_state *s;
-	uint32_t idx;
-
-	while ((s = next_state(of, &r, &idx))) {
+	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
 		if (s == of || !set_of(s)->ended)
 			continue;
-		if (apus_dp_group_end(r, s->slot, now))
+		if (apus_dp_group_end(s->reader, s->slot, now))
 			settle(s, now);
 	}
 }
@@ -187,15 +166,12 @@ void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_m
 
 void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	struct apus_dp_reader *r = NULL;
-	struct apus_dp_reader_state *t;
 	apus_seq part;
-	uint32_t idx;
 
 	if (!s->reader->inbox.options.group_end)
 		return;
 	part = set_of(s)->first ? set_of(s)->group : 0;
-	while ((t = next_state(s, &r, &idx))) {
+	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));) {
 		struct apus_dp_set *set = set_of(t);
 
 		if (t == s || set->first == 0 || set->group <= 0)

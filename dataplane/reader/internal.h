@@ -28,8 +28,6 @@ void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s);
 struct apus_dp_reader_state *apus_dp_reader_new_state(struct apus_dp_reader *r);
 /** Grows the tables towards `count` matches, as far as the limit and the budget allow. */
 void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count);
-/** True if the payload of an entry passes the reader's present filter. context: the reader. */
-bool apus_dp_reader_passes(void *context, const struct apus_dp_sample *entry);
 
 /* ---- network.c ------------------------------------------------------------------------------ */
 
@@ -91,12 +89,9 @@ static inline bool apus_dp_assembly_has(const struct apus_dp_assembly *a, uint32
 	return a->bits[k / 64] >> k % 64 & 1;
 }
 
-/** Returns the assembly of a writer's sample, or NULL. */
-struct apus_dp_assembly *apus_dp_assembly_find(struct apus_dp_reader *r,
-					       const struct apus_dp_reader_state *s, apus_seq seq);
 /** The assembly of a writer's lowest number above `seq`, or NULL. */
 struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq);
-/** Frees the place, and the slot if the assembly still has it. */
+/** Frees the place. An assembly that still has its slot releases it, and counts as incomplete. */
 void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a);
 /** Gives up the assemblies of samples that are no longer wanted, or of a match that has ended. */
 void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state);

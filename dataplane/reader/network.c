@@ -206,8 +206,7 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 
 static APUS_ALWAYS_INLINE bool is_next(const struct apus_dp_reader_state *s, apus_seq seq)
 {
-	return seq == s->window.next && apus_dp_window_may_step(&s->window) &&
-	       !apus_dp_reader_holds(s);
+	return seq == s->window.next && apus_dp_window_may_step(&s->window);
 }
 
 void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,

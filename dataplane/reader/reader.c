@@ -14,6 +14,7 @@
 #define FIRST_LOANS   8
 /* Ranges for each match beside one for each held sample: those that GAPs alone make. */
 #define SPARE_RANGES 8
+#define CHUNK_BYTES  8192
 
 /* ---- what the history calls ----------------------------------------------------------------- */
 
@@ -28,7 +29,7 @@ static void retain_slot(void *context, uintptr_t slot_ref)
 	apus_dp_slot_of(slot_ref)->holders++;
 }
 
-bool apus_dp_reader_passes(void *context, const struct apus_dp_sample *entry)
+static bool passes(void *context, const struct apus_dp_sample *entry)
 {
 	const struct apus_dp_inbox *inbox = &((const struct apus_dp_reader *)context)->inbox;
 	const struct apus_dp_slot *slot = apus_dp_slot_of(entry->record.slot_ref);
@@ -83,16 +84,14 @@ static void complete_options(struct apus_dp_reader *r)
 	struct apus_dp_instances_options *t = &o->history.instances;
 
 	o->retain = retain_slot;
-	o->passes = apus_dp_reader_passes;
+	o->passes = passes;
 	o->history.release = release_slot;
 	o->history.release_context = r;
 	o->history.grows = r->config.grows & APUS_GROWS_SAMPLES;
 	if (r->config.subscriber) {
 		o->history.stamp = &r->config.subscriber->stamp;
-		if (o->coherent && r->config.subscriber->access_scope == APUS_SCOPE_GROUP) {
+		if (o->coherent && r->config.subscriber->access_scope == APUS_SCOPE_GROUP)
 			o->group_end = apus_dp_group_end;
-			o->group_context = r;
-		}
 	}
 	t->zeroed = true;
 	t->budget = r->worker->config.budget;
@@ -117,7 +116,9 @@ static struct apus_dp_free_list lay_out_list(const struct apus_dp_reader *r, voi
 		.unused = apus_shm_reserve_part(base, at, count, item_bytes),
 		.unused_count = count,
 		.item_bytes = item_bytes,
-		.grows = r->config.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES),
+		.chunk_bytes = r->config.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)
+				       ? CHUNK_BYTES
+				       : 0,
 		.budget = r->worker->config.budget};
 }
 
@@ -131,7 +132,8 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 	r->states = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->matches = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->matches_new = apus_shm_reserve_part(base, &at, n, sizeof(void *));
-	r->first_states = apus_shm_reserve_part(base, &at, n, sizeof(*r->first_states));
+	r->state_pool = lay_out_list(r, base, &at, n, sizeof(struct apus_dp_reader_state));
+	r->state_pool.chunk_bytes = sizeof(void *) + r->state_pool.item_bytes;
 	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
 	r->assembly_capacity = apus_dp_assembly_capacity(&r->config);
 	r->assemblies =
@@ -212,7 +214,6 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	if (config->match_max == 0 || config->payload_bytes_max < 4)
 		return APUS_EINVAL;
 	r->match_capacity = first_count(r, APUS_GROWS_MATCHES, FIRST_MATCHES, config->match_max);
-	r->first_state_count = r->match_capacity;
 	if (!config->sink) {
 		complete_options(r);
 		apus_wire_key_path_init(&r->key_path, plan);
@@ -238,10 +239,6 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 			apus_dp_loan_close(r, idx);
 	if (r->inbox.history.entries)
 		apus_dp_inbox_fini(&r->inbox);
-	for (uint32_t slot = r->first_state_count; slot < r->states_used; slot++) {
-		free(r->states[slot]);
-		apus_budget_refund(budget, sizeof(struct apus_dp_reader_state));
-	}
 	apus_dp_block_fini(&r->match_block, budget);
 	apus_dp_block_fini(&r->loan_block, budget);
 	apus_dp_durable_fini(r);
@@ -249,6 +246,7 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 	apus_shm_unreserve(&r->memory);
 	if (r->event_fd >= 0)
 		close(r->event_fd);
+	apus_dp_free_list_fini(&r->state_pool);
 	apus_dp_free_list_fini(&r->held_pool);
 	apus_dp_free_list_fini(&r->range_pool.ranges);
 }
@@ -305,38 +303,18 @@ void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count)
 		r->match_capacity = n;
 }
 
-static bool add_state(struct apus_dp_reader *r)
-{
-	struct apus_budget *budget = r->worker->config.budget;
-	uint32_t slot = r->states_used;
-	struct apus_dp_reader_state *added;
-
-	if (slot == r->match_capacity)
-		return false;
-	if (slot < r->first_state_count) {
-		r->states[slot] = &r->first_states[slot];
-	} else {
-		if (!apus_budget_charge(budget, sizeof(*added)))
-			return false;
-		added = calloc(1, sizeof(*added));
-		if (!added) {
-			apus_budget_refund(budget, sizeof(*added));
-			return false;
-		}
-		r->states[slot] = added;
-	}
-	r->states_used++;
-	return true;
-}
-
 struct apus_dp_reader_state *apus_dp_reader_new_state(struct apus_dp_reader *r)
 {
 	uint32_t slot = 0;
 
 	while (slot < r->states_used && r->states[slot]->match_id)
 		slot++;
-	if (slot == r->states_used && !add_state(r))
-		return NULL;
+	if (slot == r->states_used) {
+		if (slot == r->match_capacity ||
+		    !(r->states[slot] = apus_dp_free_list_get(&r->state_pool)))
+			return NULL;
+		r->states_used++;
+	}
 	*r->states[slot] = (struct apus_dp_reader_state){.reader = r, .slot = slot};
 	return r->states[slot];
 }

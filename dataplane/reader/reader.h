@@ -275,8 +275,7 @@ struct apus_dp_reader {
 	struct apus_dp_reader_state **states;                 /* by slot, up to states_used */
 	struct apus_dp_reader_state **matches, **matches_new; /* by GUID */
 	uint32_t states_used, match_capacity;
-	uint32_t first_state_count; /* these come with the reader; the others are allocated */
-	struct apus_dp_reader_state *first_states;
+	struct apus_dp_free_list state_pool;
 
 	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
 	uint32_t assembly_capacity, assembly_end; /* none from assembly_end on is in use */
@@ -324,10 +323,6 @@ void apus_dp_reader_fini(struct apus_dp_reader *reader);
 int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 /** Applies the published snapshot. */
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now);
-/** Applies a snapshot unless it is NULL or applied already. */
-void apus_dp_reader_adopt_snapshot(struct apus_dp_reader *reader,
-				   const struct apus_dp_reader_snapshot *snap,
-				   struct apus_mono now);
 /** Ends every match before the reader leaves its worker. */
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now);
 
@@ -406,17 +401,11 @@ void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mo
 
 /** Admits a burst from each ring that has something. */
 void apus_dp_reader_fetch(struct apus_dp_reader *reader);
-/** Takes or reads from the history. Returns the number of samples, or APUS_ELIMIT. */
-int apus_dp_reader_access(struct apus_dp_reader *reader, const struct apus_select *select,
-			  bool take, struct apus_mono now, struct apus_sample *samples_out,
-			  uint32_t max);
-/** The same for samples that also satisfy `query` (NULL: all). */
+/** Takes or reads the samples that also satisfy `query` (NULL: all). Returns their number, or APUS_ELIMIT. */
 int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus_select *select,
 				const struct apus_dp_predicate *query, bool take,
 				struct apus_mono now, struct apus_sample *samples_out,
 				uint32_t max);
-/** Ends one loan. Returns 0, or APUS_EINVAL if the sample is not on loan from this reader. */
-int apus_dp_reader_return(struct apus_dp_reader *reader, struct apus_sample *sample);
 /** True if a read with these conditions would return something. */
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
 			const struct apus_dp_predicate *query, struct apus_mono now);

@@ -158,7 +158,7 @@ static APUS_ALWAYS_INLINE void apus_dp_loan_close(struct apus_dp_reader *r, uint
 	}
 }
 
-/** apus_dp_reader_return(), for the public call to inline. */
+/** Ends one loan. Returns 0, or APUS_EINVAL if the sample is not on loan from this reader. */
 static APUS_ALWAYS_INLINE int apus_dp_loan_return(struct apus_dp_reader *r,
 						  struct apus_sample *sample)
 {

@@ -124,9 +124,8 @@ struct apus_dp_inbox_options {
 	/** Group scope: the set of the writer at `slot` has ended. Returns false if the set has to
 	 *  wait for its group. NULL: topic scope. */
 	bool (*group_end)(void *context, uint32_t slot, struct apus_mono now);
-	void *group_context;
-	/** With last_value: adds a holder to a slot, and applies the present filter to an entry. Both
-	 *  get history.release_context. */
+	/** Adds a holder to a slot, and applies the present filter to an entry (NULL: all stay). These
+	 *  three get history.release_context. */
 	void (*retain)(void *context, uintptr_t slot_ref);
 	apus_dp_keep_fn *passes;
 };
@@ -181,8 +180,6 @@ struct apus_dp_late {
 struct apus_dp_sweep {
 	uint32_t untested; /* entries below this index may not have met the present filter */
 	uint32_t next_instance, event_count; /* of the present pass */
-	apus_dp_keep_fn *keep;
-	void *keep_context;
 };
 
 /** Admits the changes whose related identity has one of the GUIDs, or that `correlate` accepts. */
@@ -231,17 +228,10 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 
 /** Works out all plans again, after a change of the options or of the deadline. */
 void apus_dp_inbox_plan(struct apus_dp_inbox *inbox);
-/** Sets another filter (NULL: none). `keep` applies the same filter to the samples that are there
- *  (NULL: all stay). Returns how many the first slice has pruned. */
-uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
-				  const void *filter_context, uint64_t filter_generation,
-				  apus_dp_keep_fn *keep, void *keep_context);
-/** With last_value: stores the latest value of each instance that the application should have and
- *  has not been given. Call it after a change of the filter or of a strength. */
-void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now);
+/** Sets another filter (NULL: none), and begins to prune the samples that it rejects. */
+void apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
+			      const void *filter_context, uint64_t filter_generation);
 
-/** With a watch list: forgets the instances that are not on it. Call it after a change of the filter. */
-void apus_dp_inbox_unwatch(struct apus_dp_inbox *inbox, struct apus_mono now);
 /** True if the reader has a watch list that excludes a canonical key. */
 static inline bool apus_dp_inbox_is_unwatched(const struct apus_dp_inbox *inbox, const uint8_t *key,
 					      size_t key_bytes)

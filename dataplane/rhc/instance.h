@@ -71,8 +71,8 @@ struct apus_dp_event {
 	enum {
 		APUS_DP_EVENT_DEPARTURE,
 		APUS_DP_EVENT_REFILTER,
-		APUS_DP_EVENT_RESTORE,
-		APUS_DP_EVENT_UNWATCH
+		APUS_DP_EVENT_RESTORE, /* stores the last values that the application should have and lacks */
+		APUS_DP_EVENT_UNWATCH /* forgets the instances that are not on the watch list */
 	} kind;
 	uint32_t slot; /* of the writer that has left */
 	struct apus_guid writer;

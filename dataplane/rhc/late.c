@@ -226,11 +226,11 @@ void apus_dp_late_prune(struct apus_dp_inbox *inbox, struct apus_dp_instance *in
 	struct item *x = item_at(&inbox->late, apus_dp_instance_idx(instance));
 	const struct apus_dp_sample entry = {.record = x->record.receipt, .valid_data = true};
 
-	if (!x->waits || !inbox->sweep.keep ||
+	if (!x->waits || !inbox->filter || !inbox->options.passes ||
 	    x->record.filter_generation == inbox->filter_generation)
 		return;
 	x->record.filter_generation = inbox->filter_generation;
-	if (inbox->sweep.keep(inbox->sweep.keep_context, &entry))
+	if (inbox->options.passes(inbox->history.options.release_context, &entry))
 		return;
 	drop(inbox, instance);
 	apus_counter_add(&inbox->counters.pruned, 1);

@@ -100,7 +100,7 @@ bool apus_dp_inbox_end_set(struct apus_dp_inbox *inbox, uint32_t slot, bool lost
 		break_set(inbox, set);
 	set->ended = true;
 	if (inbox->options.group_end &&
-	    !inbox->options.group_end(inbox->options.group_context, slot, now))
+	    !inbox->options.group_end(inbox->history.options.release_context, slot, now))
 		return false;
 	if (set->first) /* the group may have settled it already */
 		*available_out |= apus_dp_inbox_settle_set(inbox, slot, now);
@@ -192,7 +192,7 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 	return APUS_DP_WITHHELD;
 }
 
-uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context)
+uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox)
 {
 	struct apus_dp_history *h = &inbox->history;
 	uint32_t before = h->withheld_count;
@@ -203,7 +203,8 @@ uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, 
 		for (uint32_t *link = &set->head; set->count && *link != NONE;) {
 			struct apus_dp_sample *e = &h->entries[*link];
 
-			if (e->valid_data && !keep(context, e)) {
+			if (e->valid_data &&
+			    !inbox->options.passes(h->options.release_context, e)) {
 				take_out(h, set, link, false);
 				continue;
 			}

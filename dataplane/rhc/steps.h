@@ -86,8 +86,8 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 						struct apus_dp_admission *out);
 /** Drops the open set of a writer that leaves. */
 void apus_dp_sets_abandon(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
-/** Drops the withheld samples that `keep` rejects. Returns how many. */
-uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox, apus_dp_keep_fn *keep, void *context);
+/** Drops the withheld samples that the present filter rejects. Returns how many. */
+uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox);
 
 /* ---- last_value.c --------------------------------------------------------------------------- */
 

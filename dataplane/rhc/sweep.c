@@ -70,12 +70,11 @@ static bool is_untested(const struct apus_dp_inbox *inbox, const struct apus_dp_
 
 static void retest(struct apus_dp_inbox *inbox, uint32_t idx)
 {
-	const struct apus_dp_sweep *s = &inbox->sweep;
-
 	if (is_untested(inbox, &inbox->history.entries[idx]))
 		apus_counter_add(&inbox->counters.pruned,
-				 apus_dp_history_prune(&inbox->history, idx, s->keep,
-						       s->keep_context, inbox->filter_generation));
+				 apus_dp_history_prune(&inbox->history, idx, inbox->options.passes,
+						       inbox->history.options.release_context,
+						       inbox->filter_generation));
 }
 
 bool apus_dp_inbox_is_current(const struct apus_dp_inbox *inbox, uint32_t idx)
@@ -141,39 +140,21 @@ void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event)
 		apus_dp_inbox_sweep(inbox);
 }
 
-uint32_t apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
-				  const void *filter_context, uint64_t filter_generation,
-				  apus_dp_keep_fn *keep, void *keep_context)
+void apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,
+			      const void *filter_context, uint64_t filter_generation)
 {
-	const uint64_t before = apus_counter_get(&inbox->counters.pruned);
+	const bool prunes = filter && inbox->options.passes;
 
 	inbox->filter = filter;
 	inbox->filter_context = filter_context;
 	inbox->filter_generation = filter_generation;
 	apus_dp_inbox_plan(inbox);
-	inbox->sweep.keep = keep;
-	inbox->sweep.keep_context = keep_context;
-	inbox->sweep.untested = keep ? inbox->history.entries_used : 0;
-	if (!keep)
-		return 0;
-	apus_counter_add(&inbox->counters.pruned, apus_dp_sets_prune(inbox, keep, keep_context));
+	inbox->sweep.untested = prunes ? inbox->history.entries_used : 0;
+	if (!prunes)
+		return;
+	apus_counter_add(&inbox->counters.pruned, apus_dp_sets_prune(inbox));
 	if (inbox->late.waiting_count)
 		apus_dp_inbox_post(inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_REFILTER});
 	else
 		apus_dp_inbox_sweep(inbox);
-	return (uint32_t)(apus_counter_get(&inbox->counters.pruned) - before);
-}
-
-void apus_dp_inbox_unwatch(struct apus_dp_inbox *inbox, struct apus_mono now)
-{
-	if (inbox->watch_list)
-		apus_dp_inbox_post(
-			inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_UNWATCH, .at = now});
-}
-
-void apus_dp_inbox_restore(struct apus_dp_inbox *inbox, struct apus_mono now)
-{
-	if (inbox->options.last_value)
-		apus_dp_inbox_post(
-			inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_RESTORE, .at = now});
 }

@@ -7,14 +7,12 @@
  */
 #include "dataplane/reader/window/window.h"
 
-#include "wire/rtps/message.h"
-
-static void remember(struct apus_dp_window *w, apus_seq first, apus_seq end)
+void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
 	const struct apus_dp_range *denied = apus_dp_ranges_find(&w->ahead, end);
 
 	first = apus_seq_max(first, w->next);
-	if (first >= end)
+	if (first >= end || !w->started) /* nothing before the first sample is lost */
 		return;
 	if (denied)
 		apus_dp_ranges_remove(&w->ahead, denied->first, denied->end);
@@ -24,19 +22,6 @@ static void remember(struct apus_dp_window *w, apus_seq first, apus_seq end)
 	/* The set is full. The samples may never get to the higher ranges. */
 	apus_dp_ranges_remove(&w->ahead, end, INT64_MAX);
 	(void)apus_dp_ranges_add(&w->ahead, first, end, NULL);
-}
-
-void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq start,
-			     const struct apus_wire_seqset *list)
-{
-	apus_seq base = apus_seq_min(list->base, APUS_DP_SEQ_MAX + 1);
-
-	if (!w->started)
-		return; /* nothing before the first sample is lost */
-	remember(w, start, base);
-	for (uint32_t i = 0; i < list->num_bits && i < APUS_WIRE_SET_BITS; i++)
-		if (base + i <= APUS_DP_SEQ_MAX && apus_wire_bit_test(list->bitmap, i))
-			remember(w, base + i, base + i + 1);
 }
 
 uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq)

@@ -8,29 +8,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define APUS_DP_FREE_LIST_CHUNK_BYTES 8192
-
 /** The caller sets the fields up to `budget`. A free item and a chunk begin with a link. */
 struct apus_dp_free_list {
 	void *unused;
 	uint32_t unused_count, item_bytes;
-	bool grows;
+	uint32_t chunk_bytes; /* by which it grows; 0: it does not */
 	struct apus_budget *budget;
 	void *first, **chunks;
 };
 
 static inline bool apus_dp_free_list_grow(struct apus_dp_free_list *list)
 {
-	void **chunk = list->grows ? malloc(APUS_DP_FREE_LIST_CHUNK_BYTES) : NULL;
+	void **chunk = list->chunk_bytes ? malloc(list->chunk_bytes) : NULL;
 
-	if (!chunk || !apus_budget_charge(list->budget, APUS_DP_FREE_LIST_CHUNK_BYTES)) {
+	if (!chunk || !apus_budget_charge(list->budget, list->chunk_bytes)) {
 		free(chunk);
 		return false;
 	}
 	*chunk = list->chunks;
 	list->chunks = chunk;
 	list->unused = chunk + 1;
-	list->unused_count = (APUS_DP_FREE_LIST_CHUNK_BYTES - sizeof(*chunk)) / list->item_bytes;
+	list->unused_count = (list->chunk_bytes - sizeof(*chunk)) / list->item_bytes;
 	return true;
 }
 
@@ -59,7 +57,7 @@ static inline void apus_dp_free_list_fini(struct apus_dp_free_list *list)
 {
 	for (void **chunk; (chunk = list->chunks); free(chunk)) {
 		list->chunks = *chunk;
-		apus_budget_refund(list->budget, APUS_DP_FREE_LIST_CHUNK_BYTES);
+		apus_budget_refund(list->budget, list->chunk_bytes);
 	}
 }
 

@@ -39,7 +39,10 @@ static apus_seq skip(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
 	const bool was_wanted = w->refused && !w->is_excused;
 
-	(void)settle(w, first, end);
+	if (w->reliable)
+		(void)settle(w, first, end);
+	else
+		apus_dp_window_note_gap(w, first, end);
 	return was_wanted && !w->refused;
 }
 
@@ -103,16 +106,24 @@ static void appeared(struct apus_dp_window *w, apus_seq seq)
 	apus_dp_window_confirm_losses(w);
 }
 
+/** The window has come from `from`, one above what was delivered, to `to`: a jump in doubt if it is large;
+ *  whatever was in doubt before is not any more. */
+static void doubt(struct apus_dp_window *w, apus_seq from, apus_seq to)
+{
+	bool large = to - from > APUS_DP_WINDOW_JUMP;
+
+	w->jump_from = large ? from : 0;
+	w->jump_to = large ? to : 0;
+	w->since_jump = 0;
+}
+
 /** After anything that moves `next`: remembers a large jump, unless an earlier one is still in doubt. */
 static void note_jump(struct apus_dp_window *w, apus_seq before)
 {
 	if (w->next == before || w->next - w->delivered_end <= APUS_DP_WINDOW_JUMP)
 		return;
-	if (w->jump_to && w->since_jump < APUS_DP_WINDOW_NUMBERS)
-		return;
-	w->jump_from = w->delivered_end;
-	w->jump_to = w->next;
-	w->since_jump = 0;
+	if (!w->jump_to || w->since_jump == APUS_DP_WINDOW_NUMBERS)
+		doubt(w, w->delivered_end, w->next);
 }
 
 /* ---- public --------------------------------------------------------------------------------- */
@@ -148,8 +159,7 @@ bool apus_dp_window_reopen(struct apus_dp_window *w, apus_seq from)
 	w->next = w->delivered_end = from;
 	w->start_movable = w->denied = false;
 	w->denial_end.ns = 0;
-	w->jump_from = w->jump_to = 0;
-	w->since_jump = 0;
+	doubt(w, from, from);
 	return true;
 }
 
@@ -245,11 +255,7 @@ bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 
 	if (start < 1 || list->base < start || start > APUS_DP_SEQ_MAX)
 		return false;
-	if (!w->reliable) {
-		apus_dp_window_note_gap(w, start, list);
-		return false;
-	}
-	if (!w->started)
+	if (!w->started && w->reliable)
 		start_at(w, start, false);
 	before = w->next;
 	lost = skip(w, start, end);
@@ -274,17 +280,6 @@ void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end,
 	if (lost)
 		lose(w, first, end, end - w->next > APUS_DP_WINDOW_NUMBERS);
 	note_jump(w, before);
-}
-
-/** The window has come from `from`, one above what was delivered, to `to`: a jump in doubt if it is large;
- *  whatever was in doubt before is not any more. */
-static void doubt(struct apus_dp_window *w, apus_seq from, apus_seq to)
-{
-	bool large = to - from > APUS_DP_WINDOW_JUMP;
-
-	w->jump_from = large ? from : 0;
-	w->jump_to = large ? to : 0;
-	w->since_jump = 0;
 }
 
 /** Goes back to the first number that was not really delivered. Returns false if there is none. */

@@ -229,9 +229,8 @@ void apus_dp_window_open_at(struct apus_dp_window *w, apus_seq first);
 void apus_dp_window_give_up_below(struct apus_dp_window *w, apus_seq end);
 /** How many numbers pass() will count as lost, `seq` being new. */
 uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq);
-/** Remembers a GAP; arguments as of apus_dp_window_gap(), and consistent. */
-void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq start,
-			     const struct apus_wire_seqset *list);
+/** Remembers that a GAP has named [first, end). */
+void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq first, apus_seq end);
 
 /**
  * GAP: [start, list->base) and the numbers of the list are irrelevant (RTPS 2.5 §8.3.7.4). Held samples

@@ -172,7 +172,7 @@ static void take(void)
 	struct apus_sample s;
 
 	apus_dp_worker_take_turn(p.b.worker);
-	while (apus_dp_reader_access(e.reader, NULL, true, p.now, &s, 1) == 1) {
+	while (apus_dp_reader_access_where(e.reader, NULL, NULL, true, p.now, &s, 1) == 1) {
 		struct apus_shape shape;
 
 		if (s.info.seq < FAR) { /* what a peer forges as data is shown as such */
@@ -183,7 +183,7 @@ static void take(void)
 			taken_count++;
 			taken_x = shape.x;
 		}
-		assert_int_equal(apus_dp_reader_return(e.reader, &s), 0);
+		assert_int_equal(apus_dp_loan_return(e.reader, &s), 0);
 	}
 	apus_dp_worker_end_turn(p.b.worker);
 }

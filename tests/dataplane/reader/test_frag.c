@@ -40,7 +40,7 @@ static void take_all(void)
 	int n;
 
 	apus_dp_worker_take_turn(p.b.worker);
-	while ((n = apus_dp_reader_access(e.reader, NULL, true, p.now, &s, 1)) == 1) {
+	while ((n = apus_dp_reader_access_where(e.reader, NULL, NULL, true, p.now, &s, 1)) == 1) {
 		const uint8_t *bytes = s.payload;
 		uint32_t length;
 
@@ -51,7 +51,7 @@ static void take_all(void)
 			if (bytes[12 + i] != wire_blob_byte(i))
 				fail_msg("byte %u of %u differs", i, length);
 		taken[taken_count++] = length;
-		assert_int_equal(apus_dp_reader_return(e.reader, &s), 0);
+		assert_int_equal(apus_dp_loan_return(e.reader, &s), 0);
 	}
 	assert_int_equal(n, 0);
 	apus_dp_worker_end_turn(p.b.worker);

@@ -44,10 +44,10 @@ static int take_all(struct wire_pair *p, struct wire_endpoints *e, int64_t *firs
 	int n;
 
 	apus_dp_worker_take_turn(p->b.worker);
-	n = apus_dp_reader_access(e->reader, NULL, true, p->now, s, 8);
+	n = apus_dp_reader_access_where(e->reader, NULL, NULL, true, p->now, s, 8);
 	*first_seq = n > 0 ? s[0].info.seq : 0;
 	for (int i = 0; i < n; i++)
-		apus_dp_reader_return(e->reader, &s[i]);
+		apus_dp_loan_return(e->reader, &s[i]);
 	apus_dp_worker_end_turn(p->b.worker);
 	return n;
 }

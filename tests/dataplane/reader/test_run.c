@@ -40,7 +40,7 @@ static int access(bool take, uint32_t max)
 	int n;
 
 	apus_dp_worker_take_turn(pair.b.worker);
-	n = apus_dp_reader_access(ends.reader, NULL, take, pair.now, s, max);
+	n = apus_dp_reader_access_where(ends.reader, NULL, NULL, take, pair.now, s, max);
 	for (int i = 0; i < n; i++) {
 		struct apus_shape shape;
 
@@ -52,7 +52,7 @@ static int access(bool take, uint32_t max)
 		assert_true(apus_guid_equal(&s[i].info.writer, &ends.writer->config.guid));
 		taken_seq[taken_count] = s[i].info.seq;
 		taken[taken_count++] = shape.x;
-		assert_int_equal(apus_dp_reader_return(ends.reader, &s[i]), 0);
+		assert_int_equal(apus_dp_loan_return(ends.reader, &s[i]), 0);
 	}
 	apus_dp_worker_end_turn(pair.b.worker);
 	return n;

@@ -183,11 +183,11 @@ static int take(int r, uint32_t max)
 	int n;
 
 	apus_dp_worker_take_turn(p.b.worker);
-	n = apus_dp_reader_access(reader[r], NULL, true, p.now, taken, max);
+	n = apus_dp_reader_access_where(reader[r], NULL, NULL, true, p.now, taken, max);
 	for (int i = 0; i < n; i++) {
 		struct apus_sample lent = taken[i]; /* what was shown stays to be looked at */
 
-		assert_int_equal(apus_dp_reader_return(reader[r], &lent), 0);
+		assert_int_equal(apus_dp_loan_return(reader[r], &lent), 0);
 	}
 	apus_dp_worker_end_turn(p.b.worker);
 	return n;

@@ -149,7 +149,7 @@ static int take(struct fixture *f, int i, int32_t *next)
 	int n;
 
 	apus_dp_worker_take_turn(f->p.b.worker);
-	n = apus_dp_reader_access(f->e[i].reader, NULL, true, f->p.now, s, 64);
+	n = apus_dp_reader_access_where(f->e[i].reader, NULL, NULL, true, f->p.now, s, 64);
 	for (int k = 0; k < n; k++) {
 		struct apus_shape shape;
 		int rc = s[k].info.valid_data
@@ -161,7 +161,7 @@ static int take(struct fixture *f, int i, int32_t *next)
 			assert_int_equal(rc, 0);
 			assert_int_equal(shape.x, (*next)++);
 		}
-		apus_dp_reader_return(f->e[i].reader, &s[k]);
+		apus_dp_loan_return(f->e[i].reader, &s[k]);
 	}
 	apus_dp_worker_end_turn(f->p.b.worker);
 	return n;

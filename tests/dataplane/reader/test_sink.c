@@ -60,7 +60,9 @@ static void test_held_small_and_large(void **state)
 	snap->generation = snap->match_count = 1;
 	snap->match[0] = (struct apus_dp_writer_match){.match_id = 1, .reliable = true};
 	apus_dp_worker_take_turn(pair.b.worker);
-	apus_dp_reader_adopt_snapshot(r, snap, pair.now);
+	r->port.snapshot = snap;
+	apus_dp_reader_adopt(r, pair.now);
+	r->port.snapshot = NULL;
 	for (apus_seq first = 1; first <= 2 * ROW; first += ROW) {
 		for (apus_seq seq = first + ROW - 1; seq > first; seq--)
 			give(r, seq);
@@ -110,7 +112,9 @@ static void test_forgotten_writer_is_recalled(void **state)
 	for (int i = 0; i < 2; i++) {
 		snap->match[0].match_id = ++snap->generation;
 		apus_dp_worker_take_turn(pair.b.worker);
-		apus_dp_reader_adopt_snapshot(r, snap, pair.now);
+		r->port.snapshot = snap;
+		apus_dp_reader_adopt(r, pair.now);
+		r->port.snapshot = NULL;
 		apus_dp_worker_poll(pair.b.worker, pair.now);
 		apus_dp_worker_end_turn(pair.b.worker);
 		assert_int_equal(first_acknack_of_last_datagram().set.base, 0);

@@ -31,7 +31,7 @@ static void count_drop(struct apus_dp_range_pool *from, struct apus_dp_held_link
 }
 
 static struct apus_dp_range_pool pool = {
-	{.item_bytes = sizeof(struct apus_dp_range), .grows = true}, count_drop};
+	{.item_bytes = sizeof(struct apus_dp_range), .chunk_bytes = 8192}, count_drop};
 
 static bool hold(struct apus_dp_window *w, apus_seq seq)
 {

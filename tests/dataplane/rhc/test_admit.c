@@ -246,7 +246,7 @@ static void the_filter_comes_first(void **state)
 	init(&f, &o);
 	set_writer(&f, 1, 9, APUS_INFINITE_NS, APUS_INFINITE_NS, 0);
 	admit(&f, 0, "A", 0);
-	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 4, NULL, NULL);
+	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 4);
 	/* The stronger writer's sample does not pass: it does not take over. */
 	assert_int_equal(admit(&f, 1, "A", 1), APUS_DP_REJECTED_FILTER);
 	assert_int_equal(instance(&f, "A")->owner, 0);
@@ -516,7 +516,7 @@ static void rejected_samples_are_no_activity(void **state)
 	set_writer(&f, 0, 0, 250 * MS, APUS_INFINITE_NS, 0);
 	apus_dp_peers_observe(&f.inbox.peers, &cursor, ms(0), &alive);
 	admit(&f, 0, "A", 0);
-	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 1, NULL, NULL);
+	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 1);
 	for (int64_t t = 10; t < 450; t += 10)
 		assert_int_equal(admit(&f, 0, "A", t), APUS_DP_REJECTED_FILTER);
 	/* It lapsed at 250: from there on the instance has no writer, and nobody promises anything. */
@@ -559,8 +559,7 @@ static void only_what_is_shown_is_activity(void **state)
 		if (o.exclusive)
 			admit(&f, 1, "A", 0);
 		if (kinds[i] == APUS_DP_REJECTED_FILTER)
-			apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 1, NULL,
-						 NULL);
+			apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 1);
 		if (kinds[i] == APUS_DP_EXPIRED) {
 			f.inbox.options.lifespan_ns = 1;
 			apus_dp_inbox_plan(&f.inbox);
@@ -641,7 +640,7 @@ static void random_rejections_leave_no_trace(void **state)
 	o.lifespan_ns = 2000;
 	init(&f, &o);
 	before = malloc(f.memory_bytes);
-	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 1, NULL, NULL);
+	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 1);
 	for (uint32_t step = 0; step < 100000; step++) {
 		static const char *const keys[] = {"A", "B", "C", "D", "E"};
 		struct apus_dp_arrival a;
@@ -912,9 +911,9 @@ static void what_waits_is_filtered_and_pinned(void **state)
 	assert_int_equal(take_all(&f, 10), 1);
 	assert_int_equal(instance(&f, "A")->pins, 1);
 	assert_false(instance(&f, "A")->idle);
-	assert_int_equal(
-		apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 2, keep_none, NULL),
-		1);
+	f.inbox.options.passes = keep_none;
+	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 2);
+	assert_int_equal(apus_counter_get(&f.inbox.counters.pruned), 1);
 	assert_int_equal(instance(&f, "A")->pins, 0);
 	assert_int_equal(f.held, 0);
 	catch_up(&f, 300, 0);

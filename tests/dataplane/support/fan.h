@@ -8,6 +8,7 @@
 #ifndef APUS_TESTS_DATAPLANE_FAN_H
 #define APUS_TESTS_DATAPLANE_FAN_H
 
+#include "dataplane/reader/slot.h"
 #include "dataplane/filter/index.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/worker/worker.h"

@@ -8,6 +8,7 @@
 #ifndef APUS_TESTS_DATAPLANE_WIRE_PAIR_H
 #define APUS_TESTS_DATAPLANE_WIRE_PAIR_H
 
+#include "dataplane/reader/slot.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/worker/worker.h"

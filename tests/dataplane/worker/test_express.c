@@ -96,7 +96,7 @@ static void check_and_return(struct apus_sample *s, int32_t rank)
 	assert_int_equal(s->info.seq, shape.x);
 	assert_int_equal(s->info.source_time_ns, time_of(shape.x).ns);
 	assert_int_equal(s->info.sample_rank, rank);
-	assert_int_equal(apus_dp_reader_return(ends.reader, s), 0);
+	assert_int_equal(apus_dp_loan_return(ends.reader, s), 0);
 }
 
 /* As apus_take() does, up to 16. Returns how many, and their numbers. */
@@ -110,7 +110,7 @@ static int take_some(uint32_t max, apus_seq *seqs_out)
 	n = r->inbox.history.first == APUS_DP_NONE ? (int)apus_dp_worker_receive_into(r, s, max)
 						   : 0;
 	if (n == 0)
-		n = apus_dp_reader_access(r, NULL, true, pair.now, s, max);
+		n = apus_dp_reader_access_where(r, NULL, NULL, true, pair.now, s, max);
 	for (int i = 0; i < n; i++) {
 		seqs_out[i] = s[i].info.seq;
 		check_and_return(&s[i], n - 1 - i);
@@ -420,8 +420,9 @@ static void instances_that_come_and_go_are_acknowledged_in_time(void **state)
 			continue;
 		wire_run(&pair, 100 * APUS_NS_PER_US);
 		begin_turn(pair.b.worker);
-		while (apus_dp_reader_access(ends.reader, NULL, true, pair.now, &s, 1) == 1)
-			assert_int_equal(apus_dp_reader_return(ends.reader, &s), 0);
+		while (apus_dp_reader_access_where(ends.reader, NULL, NULL, true, pair.now, &s,
+						   1) == 1)
+			assert_int_equal(apus_dp_loan_return(ends.reader, &s), 0);
 		apus_dp_worker_end_turn(pair.b.worker);
 	}
 	close_pair();
@@ -583,7 +584,7 @@ static void take_bursts(bool by_instance, bool has_lane)
 		taken += n > 0 ? n : 0;
 		apus_dp_worker_poll(r->worker, pair.now);
 		if (taken < x) {
-			n = apus_dp_reader_access(r, NULL, true, pair.now, s, 16);
+			n = apus_dp_reader_access_where(r, NULL, NULL, true, pair.now, s, 16);
 			check_take(s, n, by_instance);
 			taken += n;
 		}

@@ -422,7 +422,7 @@ static void step_access(bool take)
 	key = aim(&s);
 	n = key > KEYS ? 0 : choose(&s, key, max, idx);
 	apus_dp_worker_take_turn(p.b.worker);
-	got = apus_dp_reader_access(e.reader, &s, take, p.now, &lent[lent_count], max);
+	got = apus_dp_reader_access_where(e.reader, &s, NULL, take, p.now, &lent[lent_count], max);
 	apus_dp_worker_end_turn(p.b.worker);
 	assert_int_equal(got, n);
 	compare(&lent[lent_count], idx, n);
@@ -438,7 +438,7 @@ static void step_return(void)
 		return;
 	i = rnd(lent_count);
 	apus_dp_worker_take_turn(p.b.worker);
-	assert_int_equal(apus_dp_reader_return(e.reader, &lent[i]), 0);
+	assert_int_equal(apus_dp_loan_return(e.reader, &lent[i]), 0);
 	apus_dp_worker_end_turn(p.b.worker);
 	lent[i] = lent[--lent_count];
 }

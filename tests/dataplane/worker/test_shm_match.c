@@ -103,7 +103,7 @@ static int take(struct fixture *f, int max, int32_t *next)
 	int n;
 
 	apus_dp_worker_take_turn(f->p.b.worker);
-	n = apus_dp_reader_access(f->e.reader, NULL, true, f->p.now, s, (uint32_t)max);
+	n = apus_dp_reader_access_where(f->e.reader, NULL, NULL, true, f->p.now, s, (uint32_t)max);
 	for (int i = 0; i < n; i++) {
 		struct apus_shape shape;
 
@@ -112,7 +112,7 @@ static int take(struct fixture *f, int max, int32_t *next)
 						  s[i].payload_bytes, false, &shape, NULL, 0),
 				 0);
 		assert_int_equal(shape.x, (*next)++);
-		apus_dp_reader_return(f->e.reader, &s[i]);
+		apus_dp_loan_return(f->e.reader, &s[i]);
 	}
 	apus_dp_worker_end_turn(f->p.b.worker);
 	return n;
@@ -350,13 +350,14 @@ static void test_instances(void **state)
 	assert_int_equal(wire_write(&f.p, &f.e, "BLUE", 0, APUS_UNREGISTER), 0);
 	wire_run(&f.p, APUS_NS_PER_MS);
 	apus_dp_worker_take_turn(f.p.b.worker);
-	assert_int_equal(apus_dp_reader_access(f.e.reader, NULL, true, f.p.now, s, 8), 4);
+	assert_int_equal(apus_dp_reader_access_where(f.e.reader, NULL, NULL, true, f.p.now, s, 8),
+			 4);
 	for (int i = 0; i < 4; i++) {
 		bool red = s[i].info.instance == s[0].info.instance;
 
 		assert_int_equal(s[i].info.instance_state,
 				 red ? APUS_STATE_DISPOSED : APUS_STATE_NO_WRITERS);
-		apus_dp_reader_return(f.e.reader, &s[i]);
+		apus_dp_loan_return(f.e.reader, &s[i]);
 	}
 	apus_dp_worker_end_turn(f.p.b.worker);
 	end(&f);
@@ -460,9 +461,9 @@ static void test_scribbling_writer(void **state)
 			wire_run(&f.p, APUS_NS_PER_MS);
 		}
 		apus_dp_worker_take_turn(f.p.b.worker);
-		n = apus_dp_reader_access(f.e.reader, NULL, true, f.p.now, s, 64);
+		n = apus_dp_reader_access_where(f.e.reader, NULL, NULL, true, f.p.now, s, 64);
 		for (int i = 0; i < n; i++)
-			apus_dp_reader_return(f.e.reader, &s[i]);
+			apus_dp_loan_return(f.e.reader, &s[i]);
 		apus_dp_worker_end_turn(f.p.b.worker);
 		broken += f.in.log.broken;
 		assert_int_equal(f.in.log.broken, f.e.reader->counters.shm_broken.value);

@@ -35,7 +35,7 @@ static void take_all(struct wire_pair *p, struct wire_endpoints *e)
 	int n;
 
 	apus_dp_worker_take_turn(p->b.worker);
-	while ((n = apus_dp_reader_access(e->reader, NULL, true, p->now, s, 32)) > 0)
+	while ((n = apus_dp_reader_access_where(e->reader, NULL, NULL, true, p->now, s, 32)) > 0)
 		for (int i = 0; i < n; i++) {
 			struct apus_shape shape;
 
@@ -49,7 +49,7 @@ static void take_all(struct wire_pair *p, struct wire_endpoints *e)
 			taken.state[taken.count] = s[i].info.instance_state;
 			taken.valid[taken.count] = s[i].info.valid_data;
 			taken.first[taken.count++] = shape.color[0];
-			assert_int_equal(apus_dp_reader_return(e->reader, &s[i]), 0);
+			assert_int_equal(apus_dp_loan_return(e->reader, &s[i]), 0);
 		}
 	assert_int_equal(n, 0);
 	apus_dp_worker_end_turn(p->b.worker);

@@ -117,7 +117,7 @@ static int take(struct wire_pair *p, struct apus_dp_reader *r, struct apus_sampl
 	int n;
 
 	apus_dp_worker_take_turn(p->b.worker);
-	n = apus_dp_reader_access(r, NULL, true, p->now, s, max);
+	n = apus_dp_reader_access_where(r, NULL, NULL, true, p->now, s, max);
 	apus_dp_worker_end_turn(p->b.worker);
 	return n;
 }
@@ -145,14 +145,14 @@ static void test_loans_keep_the_descriptor_raised(void **state)
 	apus_dp_reader_fd(e.reader, p.now);
 	assert_int_equal(take(&p, e.reader, s + 64, 16), APUS_ELIMIT);
 	for (int i = 0; i < 64; i++)
-		assert_int_equal(apus_dp_reader_return(e.reader, &s[i]), 0);
+		assert_int_equal(apus_dp_loan_return(e.reader, &s[i]), 0);
 	assert_true(readable(fd));
 	e.reader->event_raised = false;
 	apus_dp_reader_fd(e.reader, p.now);
 	assert_int_equal(take(&p, e.reader, s, 80), 6);
 	assert_false(readable(fd));
 	for (int i = 0; i < 6; i++)
-		assert_int_equal(apus_dp_reader_return(e.reader, &s[i]), 0);
+		assert_int_equal(apus_dp_loan_return(e.reader, &s[i]), 0);
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
 }

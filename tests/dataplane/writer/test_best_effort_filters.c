@@ -25,7 +25,7 @@
 
 static struct fan fan;
 static struct apus_dp_range_pool pool = {
-	{.item_bytes = sizeof(struct apus_dp_range), .grows = true}};
+	{.item_bytes = sizeof(struct apus_dp_range), .chunk_bytes = 8192}};
 static struct apus_dp_window window[READERS];
 static bool accepted[READERS][SAMPLES + 1], got[READERS][SAMPLES + 1], missed[READERS][SAMPLES + 1];
 static apus_seq first[READERS];

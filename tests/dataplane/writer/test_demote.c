@@ -95,7 +95,8 @@ static void take(void)
 	int n;
 
 	apus_dp_worker_take_turn(pair.b.worker);
-	while ((n = apus_dp_reader_access(ends.reader, NULL, true, pair.now, s, 32)) > 0)
+	while ((n = apus_dp_reader_access_where(ends.reader, NULL, NULL, true, pair.now, s, 32)) >
+	       0)
 		for (int i = 0; i < n; i++) {
 			struct apus_shape shape;
 
@@ -104,7 +105,7 @@ static void take(void)
 							  0),
 					 0);
 			assert_int_equal(shape.x, ++taken_count);
-			apus_dp_reader_return(ends.reader, &s[i]);
+			apus_dp_loan_return(ends.reader, &s[i]);
 		}
 	apus_dp_worker_end_turn(pair.b.worker);
 }

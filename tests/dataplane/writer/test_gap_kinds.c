@@ -92,12 +92,12 @@ static int32_t taken(void)
 
 	wire_run(&pair, 200 * APUS_NS_PER_MS);
 	apus_dp_worker_take_turn(pair.b.worker);
-	while (apus_dp_reader_access(ends.reader, NULL, true, pair.now, &s, 1) == 1) {
+	while (apus_dp_reader_access_where(ends.reader, NULL, NULL, true, pair.now, &s, 1) == 1) {
 		assert_int_equal(apus_type_decode(&apus_shape_type, s.payload, s.payload_bytes,
 						  false, &shape, NULL, 0),
 				 0);
 		sum += shape.x;
-		apus_dp_reader_return(ends.reader, &s);
+		apus_dp_loan_return(ends.reader, &s);
 	}
 	apus_dp_worker_end_turn(pair.b.worker);
 	return sum;

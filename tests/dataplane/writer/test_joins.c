@@ -71,10 +71,11 @@ static void take_all(struct run *r)
 	int n;
 
 	apus_dp_worker_take_turn(r->p.b.worker);
-	while ((n = apus_dp_reader_access(r->e.reader, NULL, true, r->p.now, s, 32)) > 0)
+	while ((n = apus_dp_reader_access_where(r->e.reader, NULL, NULL, true, r->p.now, s, 32)) >
+	       0)
 		for (int i = 0; i < n; i++) {
 			check_sample(r, &s[i]);
-			assert_int_equal(apus_dp_reader_return(r->e.reader, &s[i]), 0);
+			assert_int_equal(apus_dp_loan_return(r->e.reader, &s[i]), 0);
 		}
 	assert_int_equal(n, 0);
 	apus_dp_worker_end_turn(r->p.b.worker);

@@ -78,9 +78,10 @@ static void run(int64_t ns)
 		wire_run(&pair, MS / 10);
 	}
 	apus_dp_worker_take_turn(pair.b.worker);
-	while (apus_dp_reader_access(ends.reader, NULL, true, pair.now, &sample, 1) == 1) {
+	while (apus_dp_reader_access_where(ends.reader, NULL, NULL, true, pair.now, &sample, 1) ==
+	       1) {
 		received += sample.info.valid_data;
-		apus_dp_reader_return(ends.reader, &sample);
+		apus_dp_loan_return(ends.reader, &sample);
 	}
 	apus_dp_worker_end_turn(pair.b.worker);
 }
