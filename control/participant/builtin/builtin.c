@@ -696,7 +696,7 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 /* --- life ---------------------------------------------------------------------------------------- */
 
 /* Endpoints are made one by one, but often many: their records leave together, a moment later.
- * The first of a row do not wait (entity/entities.c). */
+ * The first of a row do not wait (entity/endpoint.c). */
 #define SEDP_BATCH_BYTES    16384
 #define SEDP_BATCH_DELAY_NS (APUS_NS_PER_MS / 2)
 

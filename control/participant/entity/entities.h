@@ -27,12 +27,12 @@ bool apus_ctl_domain_knows_class(const struct apus_participant *p, const char *n
 /** Destroys all classes; nothing is compiled any more. */
 void apus_ctl_domain_drop_classes(struct apus_participant *p);
 
-/** entities.c: the QoS of an endpoint as it is created: with the presentation of its group, and capacities it
+/** endpoint.c: the QoS of an endpoint as it is created: with the presentation of its group, and capacities it
  *  leaves open from the configuration; what the type bounds is bounded by it. Returns 0 or as apus_writer_create(). */
 int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 				 const struct apus_endpoint_options *o, bool is_writer,
 				 struct apus_qos *qos);
-/** entities.c: deletes all writers and readers that are left. */
+/** writer.c: deletes all writers and readers that are left. */
 void apus_ctl_domain_delete_entities(struct apus_participant *p);
 
 /** groups.c: checks that an endpoint may join the group its options name, and gives its QoS the group's

@@ -2,12 +2,14 @@
 control_sources += files(
   'check.c',
   'create.c',
-  'entities.c',
+  'endpoint.c',
   'filter.c',
   'fit.c',
   'groups.c',
   'qos.c',
   'raw.c',
+  'reader.c',
+  'reader_filter.c',
   'reader_limits.c',
   'replier.c',
   'requester.c',
@@ -15,5 +17,6 @@ control_sources += files(
   'service.c',
   'user_data.c',
   'watch.c',
+  'writer.c',
   'writer_limits.c',
 )

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What watch lists (watch.c) and readers (entities.c) need of each other. The caller holds no lock. */
+/* What watch lists (watch.c) and readers need of each other. The caller holds no lock. */
 #ifndef APUS_CONTROL_PARTICIPANT_ENTITY_WATCH_H
 #define APUS_CONTROL_PARTICIPANT_ENTITY_WATCH_H
 

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The steps that writers and readers share; see endpoint.h. */
+#include "base/error.h"
+#include "control/participant/builtin/builtin.h"
+#include "control/participant/entity/check.h"
+#include "control/participant/entity/endpoint.h"
+#include "control/participant/status/status.h"
+#include "control/types/builtin.h"
+#include "control/types/traits.h"
+#include "wire/cdr/transcode.h"
+#include "wire/discovery/form.h"
+
+/* Endpoints made in a row: the first are published each by itself, the others together after this delay. A
+ * pause ends the row. */
+#define ROW_FIRST    8u
+#define ROW_DELAY_NS (APUS_NS_PER_MS / 2)
+#define ROW_PAUSE_NS (2 * APUS_NS_PER_MS)
+/* Matches of a writer that are a crowd, and how long readers that join it wait for others, for each. */
+#define CROWD_MIN      256u
+#define CROWD_DELAY_NS 5000
+
+uint32_t apus_ctl_filter_context(const struct apus_participant *p,
+				 const struct apus_dp_worker *worker)
+{
+	uint32_t context = 0;
+
+	while (context < p->worker_count && p->workers[context] != worker)
+		context++;
+	return context;
+}
+
+int apus_ctl_domain_complete_qos(const struct apus_participant *p,
+				 const struct apus_endpoint_options *o, bool is_writer,
+				 struct apus_qos *qos)
+{
+	int rc;
+
+	if (o->qos)
+		*qos = *o->qos;
+	else if (is_writer)
+		apus_qos_writer_default(qos);
+	else
+		apus_qos_reader_default(qos);
+	rc = apus_ctl_domain_join(p, o, is_writer, qos);
+	if (rc == 0)
+		rc = apus_ctl_check_qos(o->topic, qos, is_writer, NULL);
+	if (rc != 0)
+		return rc;
+	if (!apus_type_is_keyed(o->type))
+		qos->max_instances = 1;
+	else if (qos->max_instances == 0)
+		qos->max_instances = p->config.history_instances;
+	if (qos->max_samples_per_instance == 0) {
+		qos->max_samples_per_instance = p->config.history_samples_per_instance;
+		if (qos->max_samples_per_instance < qos->depth)
+			qos->max_samples_per_instance = qos->depth;
+		if (qos->max_samples && qos->max_samples_per_instance > qos->max_samples)
+			qos->max_samples_per_instance = qos->max_samples;
+	}
+	if (qos->max_samples == 0) {
+		qos->max_samples = p->config.history_samples;
+		if (qos->max_samples < qos->max_samples_per_instance)
+			qos->max_samples = qos->max_samples_per_instance;
+	}
+	if (qos->max_matches == 0)
+		qos->max_matches = p->config.matches_per_endpoint;
+	return 0;
+}
+
+int apus_ctl_representation_of(const struct apus_qos *qos)
+{
+	return qos->representation_count ? qos->representations[0] : APUS_XCDR1;
+}
+
+uint32_t apus_ctl_payload_bytes(const struct apus_participant *p, const struct apus_type *type,
+				const struct apus_qos *qos, bool is_writer)
+{
+	size_t v1 = apus_type_max_bytes(type, APUS_XCDR1);
+	size_t v2 = apus_type_max_bytes(type, APUS_XCDR2);
+	size_t bound = is_writer ? (v1 > v2 ? v1 : v2) + APUS_WIRE_ENCAP_BYTES
+				 : apus_wire_longest_payload(type);
+
+	if (qos->max_sample_bytes)
+		return qos->max_sample_bytes;
+	if (v1 && v2 && bound < p->config.sample_bytes &&
+	    (is_writer || apus_ctl_type_is_final(type)))
+		return (uint32_t)bound;
+	return p->config.sample_bytes;
+}
+
+int apus_ctl_check_room(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			const struct apus_qos *qos, bool is_writer)
+{
+	size_t bytes = ((o->type->size_bytes + 3) & ~(size_t)3) + APUS_WIRE_ENCAP_BYTES;
+	uint32_t room = apus_ctl_payload_bytes(p, o->type, qos, is_writer);
+
+	if (!(o->type->plain_xcdr1 || o->type->plain_xcdr2) || bytes <= room ||
+	    apus_ctl_domain_unset_limits(p, o) & APUS_GROWS_SAMPLE_BYTES)
+		return 0;
+	return apus_fail(
+		APUS_ELIMIT,
+		"%s \"%s\": every sample has %zu bytes, more than max_sample_bytes (%u); raise it in the QoS or set sample.bytes",
+		is_writer ? "writer" : "reader", o->topic, bytes, room);
+}
+
+int apus_ctl_explain(const struct apus_participant *p, const char *kind, const char *topic, int rc)
+{
+	if (apus_error_is_set(rc))
+		return rc;
+	if (rc == APUS_ELIMIT &&
+	    !apus_ctl_config_follows_use(&p->config, &p->config.local_endpoints))
+		return apus_fail(
+			rc, "%s \"%s\": limits.local_endpoints (%u) reached; raise that setting",
+			kind, topic, p->config.local_endpoints);
+	return apus_fail(rc, "%s \"%s\": %s", kind, topic, apus_strerror(rc));
+}
+
+int apus_ctl_make_record(struct apus_participant *p, const struct apus_wire_endpoint_source *source)
+{
+	int rc = apus_wire_endpoint_record_make(source, p->scratch);
+
+	if (rc == APUS_ELIMIT)
+		return apus_fail(
+			rc, "reader \"%s\": a filter with its parameters can have %d bytes at most",
+			source->topic, APUS_CTL_FILTER_BYTES_MAX);
+	if (rc != 0)
+		return apus_fail(
+			rc,
+			"%s \"%s\": a type name or filter name is empty or longer than %d bytes, the filter is empty, or the type information is damaged",
+			source->is_writer ? "writer" : "reader", source->topic,
+			APUS_WIRE_NAME_BYTES);
+	return 0;
+}
+
+struct apus_guid apus_ctl_next_guid(struct apus_participant *p, uint32_t *last, uint32_t kind)
+{
+	struct apus_eid eid = {(++*last & 0xffffff) << 8 | kind};
+
+	return apus_guid_make(&p->prefix, eid);
+}
+
+/* The type is known first, because whoever hears of the endpoint may ask for it. */
+int apus_ctl_announce(struct apus_participant *p, struct apus_wire_endpoint_record *record,
+		      const struct apus_ctl_local *local, struct apus_ctl_endpoint **endpoint_out)
+{
+	int rc = apus_ctl_domain_add_type(p, local->type);
+
+	if (rc != 0)
+		return rc;
+
+	record->builtin_type = apus_ctl_builtin_type_number(local->type);
+	apus_ctl_domain_set_traits(p, local->type, record);
+	apus_dp_worker_take_turn(p->control);
+	rc = apus_ctl_discovery_add_local(p->discovery, record, local, endpoint_out);
+	apus_dp_worker_end_turn(p->control);
+	return rc;
+}
+
+void apus_ctl_withdraw(struct apus_participant *p, struct apus_ctl_endpoint *endpoint)
+{
+	struct apus_guid guid = endpoint->guid;
+
+	apus_ctl_publisher_forget(p->publisher, endpoint);
+	apus_dp_worker_take_turn(p->control);
+	apus_ctl_discovery_remove_local(p->discovery, &guid);
+	apus_dp_worker_end_turn(p->control);
+}
+
+/* The most matches that an endpoint of this participant has which a new one is matched with; 0: there is none. Such pairs
+ * are in force when the call returns, but of a reader in a crowd. */
+static uint32_t most_matches(const struct apus_participant *p, const struct apus_ctl_endpoint *e)
+{
+	const struct apus_ctl_match *m = NULL;
+	uint32_t most = 0;
+
+	while ((m = apus_ctl_graph_next_match(p->graph, e, m))) {
+		const struct apus_ctl_endpoint *other =
+			apus_ctl_graph_endpoint_at(p->graph, e->is_writer ? m->reader : m->writer);
+
+		if (other->is_local && other->match_count > most)
+			most = other->match_count;
+	}
+	return most;
+}
+
+/* A new endpoint takes part at once, but of many made in a row those after the first few do so together, a
+ * moment later: each publication on its own costs a datagram for every match. So does a reader that joins a crowd,
+ * however fast it comes: a snapshot costs as much as there are matches, and N readers must not cost N of them. */
+void apus_ctl_note_created(struct apus_participant *p, const struct apus_ctl_endpoint *e)
+{
+	uint32_t most = most_matches(p, e);
+	bool crowded = !e->is_writer && most >= CROWD_MIN;
+	struct apus_mono now = apus_mono_now();
+
+	if (now.ns - p->entities->row_last.ns > ROW_PAUSE_NS)
+		p->entities->row_count = 0;
+	p->entities->row_last = now;
+	p->entities->row_count += p->entities->row_count < ROW_FIRST;
+	if (p->entities->row_count < ROW_FIRST)
+		apus_ctl_domain_send_records(p, e->is_writer);
+	if (!crowded && (p->entities->row_count < ROW_FIRST || most)) {
+		apus_ctl_domain_changed(p);
+	} else if (!p->settle_due.ns) {
+		p->settle_due =
+			apus_mono_add(now, crowded ? (int64_t)most * CROWD_DELAY_NS : ROW_DELAY_NS);
+		apus_dp_worker_wake(p->control);
+	}
+}
+
+/* Where latency counts, which shm = on also says, a match gets its ring at once. The counter file
+ * shows the route of every match. */
+bool apus_ctl_allows_idle(const struct apus_participant *p, const struct apus_dp_worker *worker)
+{
+	return worker->config.lazy_memory && p->config.shm != APUS_CTL_SHM_ON && !p->status->stats;
+}
