@@ -109,7 +109,7 @@ def run_block(command: list[str]) -> Result:
         return {"failure": done.stderr.strip()[-300:] or f"exit code {done.returncode}"}
     output = json.loads(done.stdout)
     is_near = output["cache_line_one_way_ns"] < bench_ports.NEAR_NS
-    return {**output["results"][0], "placement": "near" if is_near else "far"}
+    return {**output["results"][0], "version": output["version"], "placement": "near" if is_near else "far"}
 
 
 def run_placed(command: list[str], placement: Optional[str]) -> Result:
@@ -125,21 +125,27 @@ def is_chosen(name: str, chosen: argparse.Namespace) -> bool:
     return bool(bench_transports.is_matched(name, chosen.match))
 
 
-def run_rounds(rows: list[Row], chosen: argparse.Namespace, build: str) -> dict[tuple[str, str], list[Result]]:
-    """Returns the rounds of each row. A round has a result for each mode."""
-    rounds: dict[tuple[str, str], list[Result]] = {(row.topic, row.label): [] for row in rows}
+@contextlib.contextmanager
+def connect_rows(rows: list[Row], chosen: argparse.Namespace, build: str) -> Iterator[Callable[[Row], list[str]]]:
+    """Sets the rows' links up, and yields a function that gives a row's command."""
     milliseconds = max(1, round(chosen.time * (500 if chosen.quick else 2000)))
     common = ["--feed", "--cores", chosen.cores, "--ms", str(milliseconds)]
     subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
     with contextlib.ExitStack() as stack:
         ends = {link: stack.enter_context(connect(link, f"{os.getpid()}.{number}")) if link else []
                 for number, link in enumerate({row.link for row in rows})}
+        yield lambda row: ["env", *map("=".join, row.environment.items()),
+                           bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
+
+
+def run_rounds(rows: list[Row], chosen: argparse.Namespace, build: str) -> dict[tuple[str, str], list[Result]]:
+    """Returns the rounds of each row. A round has a result for each mode."""
+    rounds: dict[tuple[str, str], list[Result]] = {(row.topic, row.label): [] for row in rows}
+    with connect_rows(rows, chosen, build) as command:
         for number in range(chosen.rounds):
             for row in rows[::-1] if number % 2 else rows:
-                command = ["env", *map("=".join, row.environment.items()),
-                           bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
                 rounds[row.topic, row.label].append(
-                    {mode: run_placed(command + ["--mode", mode], chosen.placement) for mode in row.modes})
+                    {mode: run_placed(command(row) + ["--mode", mode], chosen.placement) for mode in row.modes})
     return rounds
 
 

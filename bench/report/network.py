@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rows of scripts/bench about feeds between hosts. docs/reference/benchmarks.md describes each group."""
+"""The rows of scripts/bench about feeds between hosts.
 
-import math
+Two network namespaces are joined by veth devices, which carry single frames. For `loss` and `load` a bridge drops UDP
+frames at random in both directions. `bursts` times the last sample of bursts that are 4 ms apart. `write` averages
+bursts of 16; with send.thread = worker, one thread on the other core polls the writer's worker and the subscriber.
+"""
+
 import os
 
 import bench_page
 import bench_transports
+import plot
 from compare import Column, Group, Link, Result, Row, settings
 
 STREAM = ("stream",)
@@ -81,38 +86,18 @@ def load_rows(_: str) -> list[Row]:
             for label, (program, options, highest, _colour) in CONTENDERS.items() if rate <= highest]
 
 
-def load_panel(rows: list[Result], loss: int, percentile: str) -> str:
-    def share(rate: int) -> float:
-        return 0.94 * math.log(rate / OFFERED[0]) / math.log(OFFERED[-1] / OFFERED[0])
-
-    key, title = PERCENTILES[percentile], f"{percentile}, {loss} % loss"
-    values = [row[name] for row in rows for name in PERCENTILES.values() if row[name]] or [1000]
-    marks = [(share(rate), bench_page.rate_text(rate)) for rate in OFFERED[:-1]]
-    (_, *out), place_y = bench_page.frame(title, min(values) / 2, max(values) * 2, marks, bench_page.time_text)
-    for label, (*_, colour_key) in CONTENDERS.items():
-        colour = bench_page.COLOURS[colour_key][0]
-        points = [(round(bench_page.LEFT + share(rate) * (bench_page.WIDE - bench_page.LEFT - 12)),
-                   round(place_y(row[key])), (row[RATE.key] or 0) >= 0.9 * rate)
-                  for rate in OFFERED for row in rows
-                  if (row["topic"], row["label"]) == (load_topic(loss, rate), label) and row[key]]
-        out.append(f'<polyline fill="none" stroke="{colour}" points="{" ".join(f"{x},{y}" for x, y, _ in points)}"/>')
-        out += [f'<circle cx="{x}" cy="{y}" r="4" stroke="{colour}" fill="{colour if keeps_up else "white"}"/>'
-                for x, y, keeps_up in points]
-    return f'<text x="{bench_page.LEFT}" y="4" font-weight="bold">{title}</text>' + "".join(out)
-
-
 def load_plot(rows: list[Result]) -> str:
-    """One SVG image, with a panel for each percentile and loss rate on common logarithmic axes."""
-    wide, high = bench_page.WIDE + 10, bench_page.HIGH + 10
-    legend = "".join(f'<tspan dx="20" font-weight="bold" fill="{bench_page.COLOURS[key][0]}">{label}</tspan>'
-                     for label, (*_, key) in CONTENDERS.items())
-    panels = [f'<g transform="translate({10 + column * wide} {50 + loss * high})">{load_panel(rows, loss, name)}</g>'
-              for loss in (0, 1) for column, name in enumerate(PERCENTILES)]
-    return "\n".join([
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {3 * wide} {2 * high + 40}" font-family="sans-serif" '
-        'font-size="12" stroke-width="2"><style>.grid{stroke:#ddd;stroke-width:1}</style>',
-        '<rect width="100%" height="100%" fill="white"/><text x="10" y="22" font-size="14">One-way latency against the '
-        f'offered rate. At a hollow point, less than 90 % of that rate arrived.{legend}</text>', *panels, "</svg>\n"])
+    def points(loss: int, label: str, key: str) -> list[plot.Point]:
+        return [plot.Point(rate, row[key], (row[RATE.key] or 0) >= 0.9 * rate) for rate in OFFERED for row in rows
+                if (row["topic"], row["label"]) == (load_topic(loss, rate), label) and row.get(key)]
+
+    return plot.draw(
+        "One-way latency over UDP. At a hollow point, less than 90 % of the offered rate arrived",
+        "samples offered per second",
+        {rate: f"{rate // 10**6} M" if rate >= 10**6 else f"{rate // 1000} k" for rate in OFFERED},
+        {label: bench_page.COLOURS[key][0] for label, (*_, key) in CONTENDERS.items()},
+        {f"{name}, {loss} % packet loss": {label: points(loss, label, PERCENTILES[name]) for label in CONTENDERS}
+         for loss in (0, 1) for name in ("p50", "p99")})
 
 
 GROUPS = {

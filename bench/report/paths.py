@@ -160,9 +160,12 @@ def run_round(path: Path, label: str, chosen: argparse.Namespace, build: str) ->
         "dropped_percent": 100 * port["drops"] / (port["drops"] + port["packets"])}
 
 
+def labels(build: str) -> list[str]:
+    return [TCP, *(label for label, words in PROGRAMS.items() if os.path.exists(bench_routes.program(words[0], build)))]
+
+
 def main(chosen: argparse.Namespace, build: str) -> int:
-    built = [label for label, words in PROGRAMS.items() if os.path.exists(bench_routes.program(words[0], build))]
-    rows: list[compare.Result] = [{"topic": topic, "label": label} for topic in PATHS for label in (TCP, *built)
+    rows: list[compare.Result] = [{"topic": topic, "label": label} for topic in PATHS for label in labels(build)
                                   if compare.is_chosen(f"{topic}, {label}", chosen)]
     failures = [] if rows else ["no such row is built"]
     for row in rows:

@@ -29,11 +29,15 @@ def measure(row: str, topic: str, chosen: argparse.Namespace, build: str) -> flo
             writer.kill()
 
 
-def main(chosen: argparse.Namespace, build: str) -> int:
-    rows = [row for row in ROWS if row == "C" or compare.is_chosen(row, chosen)]
+def available() -> list[str]:
     if subprocess.run([PYTHON, "-c", "import cyclonedds"], capture_output=True).returncode:
         print("bench: Cyclone DDS is left out: its Python binding is not installed", file=sys.stderr)
-        rows = [row for row in rows if "cyclone" not in ROWS[row]]
+        return [row for row in ROWS if "cyclone" not in ROWS[row]]
+    return list(ROWS)
+
+
+def main(chosen: argparse.Namespace, build: str) -> int:
+    rows = [row for row in available() if row == "C" or compare.is_chosen(row, chosen)]
     results = {topic: [{row: measure(row, topic, chosen, build) for row in rows} for _ in range(chosen.rounds)]
                for topic in ("Tick", "Quote")}
     table = [[topic, row, f"{statistics.median(r[row] for r in rounds) / 1e6:.3g} M/s",

@@ -2,16 +2,18 @@
 """Measures what a sample costs as readers and topics become many."""
 
 import argparse
+import contextlib
 import json
-import math
 import os
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import bench_page
 import bench_routes
 import compare
 import network
+import plot
 from compare import Column, Group, Result, Row
 
 READERS = (1, 4, 16, 32)
@@ -22,7 +24,7 @@ CONTENDERS: dict[str, tuple[str, list[str], str]] = {
     "Apus, shared memory": ("apus", [], "apus-shm"),
     "iceoryx": ("iceoryx", [], "iceoryx"),
     "Cyclone DDS, UDP": ("cyclone", [], "cyclone"),
-    "Fast DDS, shared memory": ("fastdds", ["--route", "shm"], "fastdds-shm"),
+    "Fast DDS, shared memory": ("fastdds", ["--route", "shm"], "fastdds-sharing"),
 }
 # The program of bench/scale, its words, and the size that is compared with 1.
 WORKLOADS = {
@@ -36,7 +38,7 @@ WORKLOADS = {
 }
 
 
-def subscriber_rows(_: str) -> list[Row]:
+def subscriber_rows() -> list[Row]:
     """iceoryx has neither keys nor filters."""
     return [Row(f"{topic} to {count}", label, program, options + route + ["--readers", str(count)],
                 "" if label == HAND else HAND, ("fanout", "stream") if count in (1, 16) else ("fanout",))
@@ -45,46 +47,36 @@ def subscriber_rows(_: str) -> list[Row]:
             if program != "iceoryx" or "--market" not in options]
 
 
-def panel(rows: list[Result], topic: str) -> str:
-    shares = {count: 0.94 * math.log(count, READERS[-1]) for count in READERS}
-    times = {(row["topic"], row["label"]): row["p50_ns"] for row in rows if row["p50_ns"]}
-    values, marks = list(times.values()) or [10], [(share, str(count)) for count, share in shares.items()]
-    (_, *out), place_y = bench_page.frame(topic, min(values) / 2, max(values) * 2, marks, bench_page.time_text)
-    for label, (*_, key) in CONTENDERS.items():
-        colour = bench_page.COLOURS[key][0]
-        points = [(round(bench_page.LEFT + share * (bench_page.WIDE - bench_page.LEFT - 12)), round(place_y(time)))
-                  for count, share in shares.items() if (time := times.get((f"{topic} to {count}", label)))]
-        out.append(f'<polyline fill="none" stroke="{colour}" points="{" ".join(f"{x},{y}" for x, y in points)}"/>')
-        out += [f'<circle cx="{x}" cy="{y}" r="4" fill="{colour}"/>' for x, y in points]
-    return f'<text x="{bench_page.LEFT}" y="4" font-weight="bold">{topic}</text>' + "".join(out)
+def draw(rows: list[Result]) -> str:
+    times = {(row["topic"], row["label"]): row.get("p50_ns") for row in rows}
+
+    def points(topic: str, label: str) -> list[plot.Point]:
+        return [plot.Point(count, ns) for count in READERS if (ns := times.get((f"{topic} to {count}", label)))]
+
+    return plot.draw("Time inside a write, with all subscribers in one other process", "subscribers",
+                     {count: str(count) for count in READERS},
+                     {label: bench_page.COLOURS[key][0] for label, (*_, key) in CONTENDERS.items()},
+                     {topic: {label: points(topic, label) for label in CONTENDERS} for topic in network.TOPICS})
 
 
-def plot(rows: list[Result]) -> str:
-    """One SVG image, with a panel for each topic on common logarithmic axes."""
-    wide = bench_page.WIDE + 10
-    legend = "".join(f'<tspan dx="10" fill="{bench_page.COLOURS[key][0]}">{label}</tspan>'
-                     for label, (*_, key) in CONTENDERS.items())
-    return "\n".join([
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {len(network.TOPICS) * wide} {bench_page.HIGH + 70}" '
-        'font-family="sans-serif" font-size="12" stroke-width="2"><style>.grid{stroke:#ddd;stroke-width:1}</style>',
-        '<rect width="100%" height="100%" fill="white"/><text x="10" y="22" font-size="14">'
-        f'Time inside a write against the number of subscribers</text><text y="42">{legend}</text>',
-        *(f'<g transform="translate({10 + column * wide} 66)">{panel(rows, topic)}</g>'
-          for column, topic in enumerate(network.TOPICS)), "</svg>\n"])
+@contextlib.contextmanager
+def available_rows(chosen: argparse.Namespace) -> Iterator[list[Row]]:
+    """Runs iceoryx's daemon meanwhile."""
+    roudi = bench_routes.Roudi(chosen.out, [])
+    if roudi.reason:
+        print(f"bench: iceoryx is left out: {roudi.reason}", file=sys.stderr)
+    try:
+        yield [row for row in subscriber_rows() if row.program != "iceoryx" or not roudi.reason]
+    finally:
+        roudi.end()
 
 
 def main_subscribers(chosen: argparse.Namespace, build: str) -> int:
     """Apus beside its peers, with the writer on one core and all readers on another."""
-    roudi = bench_routes.Roudi(chosen.out, [])
-    if roudi.reason:
-        print(f"bench: iceoryx is left out: {roudi.reason}", file=sys.stderr)
-    rows = [row for row in subscriber_rows(build) if row.program != "iceoryx" or not roudi.reason]
     columns = (Column("Time inside a write", "fanout", "p50_ns"),
                Column("Samples received by each", "stream", "samples_per_second"))
-    try:
-        return compare.main(Group(lambda _: rows, columns, plot), chosen, build)
-    finally:
-        roudi.end()
+    with available_rows(chosen) as rows:
+        return compare.main(Group(lambda _: rows, columns, draw), chosen, build)
 
 
 def measure(name: str, chosen: argparse.Namespace, build: str) -> list[Result]:

@@ -12,6 +12,7 @@ Exit codes: 0 in order, 1 not, 77 skipped (no namespace, or fewer than two cores
 import html.parser
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -24,6 +25,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(SCRIPT), "..", "bench", "report"
 import bench_page
 import bench_ports
 import bench_routes
+import render
+import results
 
 
 def check(condition, what):
@@ -102,7 +105,7 @@ def check_words():
 
 def check_refusals():
     """Mistakes are told from failures."""
-    for wrong in (["--rounds", "0"], ["--only", "tea"], ["--cores", "1,1"], ["--time", "0"]):
+    for wrong in (["--rounds", "0"], ["--only", "tea"], ["--cores", "1,1"], ["--time", "0"], ["--record", "tea"]):
         code = subprocess.run([SCRIPT, *wrong], stderr=subprocess.DEVNULL, check=False).returncode
         check(code == 2, f"{wrong}: exit code {code}")
     with tempfile.TemporaryDirectory() as empty:
@@ -175,6 +178,16 @@ def check_topics():
         check(run("--only", "instructions", "--match", "market-udp")["market-udp"] > 100, "nothing counted")
 
 
+def check_record():
+    """What --record stores can be rendered."""
+    with tempfile.TemporaryDirectory() as out:
+        path = pathlib.Path(out, "results.json")
+        subprocess.run([SCRIPT, "--record", "codecs,scale,cost,failover", "--minutes", "0.01", "--time", "0.01",
+                        "--build", BUILD, "--out", out, "--results", path], timeout=100, check=True)
+        data = results.load(path)
+    check(len(data) == 4 and all("s |" in render.block(name, data, path) for name in data), data)
+
+
 def main():
     check_pairs()
     check_words()
@@ -189,6 +202,7 @@ def main():
         if "namespace" in done.stderr:
             sys.exit(77)
         check_topics()
+        check_record()
         check(done.returncode <= 1, f"exit code {done.returncode}: {done.stderr[-500:]}")
         data = json.loads(done.stdout)
         # The moments of a quick run may pass without a result where much else runs. That is said, and no more is asked.

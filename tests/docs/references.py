@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: the manual refers only to things that exist, and leaves out no page or QoS word.
 
-Method: compare links, paths, API names and the README's figures with the source tree.
+Method: compare links, paths and API names with the source tree.
 
 Usage: references.py
 """
@@ -12,7 +12,7 @@ import re
 import sys
 
 import manual
-from manual import README, ROOT, prose, read
+from manual import ROOT, prose, read
 
 SOURCE_FOLDERS = "base|bench|control|dataplane|examples|include|scripts|shm|tests|tools|wire"
 
@@ -75,18 +75,8 @@ def unlisted_qos_words():
             yield f"docs/reference/qos.md lacks the command-line word {word}"
 
 
-def stray_figures():
-    """The README may only quote figures that the benchmarks page gives with their method."""
-    figure = re.compile(r"\d[\d.,]* (?:[nµm]s|[kM]/s)\b")
-    section = read(README).partition("## Performance")[2].partition("\n## ")[0]
-    if not figure.search(section):
-        yield "README.md has no figures under Performance"
-    for text in set(figure.findall(section)) - set(figure.findall(read(ROOT / "docs/reference/benchmarks.md"))):
-        yield f"README.md: the figure {text} is not in docs/reference/benchmarks.md"
-
-
 def main():
-    checks = (broken_links, unknown_api_names, broken_pointers, unlisted_pages, unlisted_qos_words, stray_figures)
+    checks = (broken_links, unknown_api_names, broken_pointers, unlisted_pages, unlisted_qos_words)
     problems = [problem for check in checks for problem in check()]
     print("\n".join(problems))
     return 1 if problems else 0

@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: Apache-2.0
+"""scripts/bench --record: the benchmarks whose figures the manual shows, and the time that each may take."""
+
+import argparse
+import contextlib
+import dataclasses
+import itertools
+import json
+import os
+import platform
+import re
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import bench_routes
+import compare
+import network
+import paths
+import python_rates
+import results
+import scale
+import topics
+import wire_cost
+from compare import Result, Row
+from results import Job
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "discovery"))
+import discovery  # noqa: E402
+
+# The Ninja targets that these benchmarks need.
+TARGETS = re.compile(r"^(bench/(?:(?:routes|scale|discovery)_\w+|delay_line|failover|wire_cost|codec_ratio|"
+                     r"python_reference)|python-package|tools/apus-idlc/apus-idlc|[\w/]+/libapus-dpdk\.so):", re.M)
+PEERS = {"cyclone": "Cyclone DDS", "fastdds": "Fast DDS", "iceoryx": "iceoryx"}
+TIMES, RATE = ("p50_ns", "p99_ns"), ("samples_per_second",)
+
+
+@dataclasses.dataclass
+class Bench:
+    """What the jobs of one benchmark share."""
+
+    chosen: argparse.Namespace
+    build: str
+    stack: contextlib.ExitStack
+    peers: set[str] = dataclasses.field(default_factory=set)
+
+    def program(self, name: str) -> str:
+        return os.path.join(self.build, "bench", name)
+
+    def scaled(self, factor: float) -> argparse.Namespace:
+        return argparse.Namespace(**{**vars(self.chosen), "time": self.chosen.time * factor})
+
+    def placed(self, run: Callable[[], Result]) -> Result:
+        """Adds the placement to the result of a program that does not measure it."""
+        probe = compare.run_block([self.program("routes_raw"), "--cores", self.chosen.cores, "--ms", "1"])
+        return probe if "failure" in probe else {"placement": probe["placement"], **run()}
+
+    def routes(self, rows: list[Row], factor: float = 1, stream: tuple[str, ...] = RATE) -> list[Job]:
+        def run(row: Row, mode: str) -> Result:
+            block = compare.run_block([*command(row), "--mode", mode])
+            if "failure" in block:
+                return block
+            if row.program in PEERS:
+                self.peers.add(f"{PEERS[row.program]} {block['version']}")
+            keys = stream if mode == "stream" else TIMES
+            kept = {key: block[key] for key in (*keys, "placement")}
+            return kept if all(kept.values()) else {"failure": "nothing arrived"}
+
+        rows = [row for row in rows if os.path.exists(bench_routes.program(row.program, self.build))]
+        command = self.stack.enter_context(compare.connect_rows(rows, self.scaled(factor / 2), self.build))
+        return [Job(row.topic, row.label, partial(run, row, mode), tuple(filter(None, (row.reference, row.limit))))
+                for row in rows for mode in row.modes]
+
+
+def output(*command: str) -> Result:
+    return dict(json.loads(subprocess.check_output(command, timeout=90)))
+
+
+def topic_jobs(bench: Bench) -> list[Job]:
+    return bench.routes([row for row in topics.topic_rows(bench.build) if "DPDK" not in row.label])
+
+
+def subscriber_jobs(bench: Bench) -> list[Job]:
+    rows = bench.stack.enter_context(scale.available_rows(bench.chosen))
+    return bench.routes([row if row.topic == "plain to 16" else dataclasses.replace(row, modes=("fanout",))
+                         for row in rows], 0.5)
+
+
+def load_jobs(bench: Bench) -> list[Job]:
+    return bench.routes(network.load_rows(bench.build), 2, TIMES + RATE)
+
+
+def bypass_jobs(bench: Bench) -> list[Job]:
+    return bench.routes([row for row in network.bypass_rows(bench.build)
+                         if row.topic != "XDP program" and row.label != "Apus, auto"])
+
+
+def path_jobs(bench: Bench) -> list[Job]:
+    return [Job(topic, label, partial(paths.run_round, path, label, bench.scaled(0.4), bench.build))
+            for topic, path in paths.PATHS.items() for label in paths.labels(bench.build)]
+
+
+def failover_jobs(bench: Bench) -> list[Job]:
+    def job(writers: str, route: str, fault: str) -> Job:
+        return Job(f"{writers}, {'UDP' if route == 'udp' else 'shared memory'}",
+                   "killed" if fault == "kill" else "frozen",
+                   partial(output, bench.program("failover"), route, fault, writers))
+
+    return [*(job("stream", route, fault) for route in ("shm", "udp") for fault in ("kill", "stop")),
+            job("ownership", "udp", "kill")]
+
+
+def python_jobs(bench: Bench) -> list[Job]:
+    def run(way: str, topic: str) -> Result:
+        return {"samples_per_second": python_rates.measure(way, topic, bench.scaled(0.5), bench.build)}
+
+    return [Job(topic, way, partial(bench.placed, partial(run, way, topic)), ("C",) * (way != "C"))
+            for topic, way in itertools.product(("Tick", "Quote"), python_rates.available())]
+
+
+def cost_jobs(bench: Bench) -> list[Job]:
+    references = tuple(label for _, label in wire_cost.REFERENCES)
+    return [Job(row[0], row[1], partial(bench.placed, partial(wire_cost.measure, row, bench.chosen, bench.build)),
+                references * (row == (wire_cost.LARGE, "Apus")))
+            for row in wire_cost.ROWS if not row[1].startswith("Apus, ")]
+
+
+def scale_jobs(bench: Bench) -> list[Job]:
+    def run(name: str, key: str) -> Result:
+        one, many = scale.measure(name, argparse.Namespace(rounds=1), bench.build)
+        return {"one_ns": one[key], "all_ns": many[key]}
+
+    return [Job(title, "", partial(run, name, key)) for title, name, key in (
+        ("A plain write to 32 polling readers", "32 readers: plain", "write_ns"),
+        ("The same for market data", "32 readers: market data", "write_ns"),
+        ("A plain write to 32 sleeping readers", "32 readers: sleeping", "write_ns"),
+        ("A write and its take among 1,000 quiet topics", "1000 quiet topics: shm take", "total_ns"),
+        ("The same among 500 active topics", "500 active topics: shm take", "total_ns"))]
+
+
+def codec_jobs(bench: Bench) -> list[Job]:
+    def run(form: str) -> Result:
+        table = subprocess.check_output([bench.program("codec_ratio"), "10"], text=True)
+        write, read = re.findall(rf"\| {form}, \w+ \| (\d+) ns \| \d+ ns \| (\d+) ns", table)
+        return {"generated_ns": int(write[0]) + int(read[0]), "straight_ns": int(write[1]) + int(read[1])}
+
+    return [Job(form, "", partial(run, form)) for form in ("Final, XCDR1", "Appendable, XCDR2", "Mutable, XCDR2")]
+
+
+def discovery_jobs(bench: Bench) -> list[Job]:
+    def count(namespace: str) -> int:
+        time.sleep(100 * bench.chosen.time)
+        return int(discovery.packets(namespace, "bytes"))
+
+    def run(name: str) -> Result:
+        processes, sent = discovery.run(bench.program("discovery_" + name), [[10, 2, 30]] * 30, None, count)
+        return {"bytes": sent} if all(one["complete"] for one in processes) else {"failure": "discovery is incomplete"}
+
+    return [Job(PEERS.get(name, "Apus"), "", partial(run, name)) for name in ("apus", "cyclone")
+            if os.path.exists(bench.program("discovery_" + name))]
+
+
+# The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
+BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
+    "discovery": (discovery_jobs, 25, 1),
+    "paths": (path_jobs, 150, 2),
+    "codecs": (codec_jobs, 3, 9),
+    "scale": (scale_jobs, 15, 9),
+    "failover": (failover_jobs, 22, 9),
+    "cost": (cost_jobs, 15, 9),
+    "python": (python_jobs, 50, 9),
+    "bypass": (bypass_jobs, 60, 15),
+    "load": (load_jobs, 120, 15),
+    "subscribers": (subscriber_jobs, 130, 15),
+    "topics": (topic_jobs, 170, 30),
+}
+
+
+def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
+    info = {name: json.loads(Path(build, "meson-info", f"intro-{name}.json").read_text(encoding="utf-8"))
+            for name in ("projectinfo", "buildoptions", "compilers")}
+    options, compiler = {one["name"]: one["value"] for one in info["buildoptions"]}, info["compilers"]["host"]["c"]
+    return {"version": info["projectinfo"]["version"], "commit": commit, "time": chosen.time,
+            "build": f"{compiler['id']} {compiler['version']} -O{options['optimization']}"
+                     + " -flto" * options["b_lto"],
+            "machine": f"{bench_routes.machine(chosen.cores)[0][1]}, {os.cpu_count()} cores, "
+                       f"Linux {'.'.join(platform.release().split('.')[:2])}"}
+
+
+def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
+    left = list(chosen.record)
+    end = time.monotonic() + (60 * chosen.minutes if chosen.minutes else sum(BENCHMARKS[name][1] for name in left))
+    failed = []
+    subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
+    for name in chosen.record:
+        (make_jobs, share, rounds), start = BENCHMARKS[name], time.monotonic()
+        seconds = (end - start) * share / sum(BENCHMARKS[one][1] for one in left)
+        left.remove(name)
+        print(f"{name}: measuring for about {max(seconds, 0):.0f} s", flush=True)
+        with contextlib.ExitStack() as stack:
+            bench = Bench(chosen, os.path.abspath(build), stack)
+            rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds)
+        if any(row["runs"] for row in rows):
+            results.save(chosen.results, name,
+                         {**describe(chosen, build, commit), "peers": sorted(bench.peers), "rows": rows})
+            shown = results.by_placement(rows)[0]
+            print(f"{name}: saved {min(shown.rounds)} to {max(shown.rounds)} rounds on {shown.placement} cores, "
+                  f"after {time.monotonic() - start:.0f} s", flush=True)
+        failed += [name] * (not rows or any(row["failures"] for row in rows))
+    if failed:
+        print(f"bench: some runs failed; to repeat them: scripts/bench --record {','.join(failed)}", file=sys.stderr)
+    return 1 if failed else 0

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: the manual shows what bench/results.json holds, for this release, and never mixes near and far cores.
+
+Usage: figures.py
+"""
+
+import itertools
+import re
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import manual
+
+sys.path.insert(0, str(manual.ROOT / "bench" / "report"))
+import published  # noqa: E402
+import render  # noqa: E402
+import results  # noqa: E402
+
+
+class Manual(unittest.TestCase):
+    def test_agrees_with_the_result_file(self):
+        for path, text in render.files(results.load(render.RESULTS)).items():
+            self.assertEqual(manual.read(path) if path.exists() else None, text, f"{path}: run scripts/bench --render")
+
+    def test_is_of_this_release(self):
+        release = re.search(r"\bversion: '(\d+\.\d+\.)", manual.read(manual.ROOT / "meson.build"))[1]
+        for name, benchmark in results.load(render.RESULTS).items():
+            self.assertTrue(benchmark["version"].startswith(release), f"run scripts/bench --record {name}")
+            self.assertEqual(benchmark["time"], 0.1, f"{name}: the manual describes the default of --time")
+
+    def test_shows_every_benchmark(self):
+        shown = {found[2].partition(".")[0] for found in render.BLOCK.finditer(manual.read(render.PAGES[1]))}
+        self.assertEqual(shown, {"setup", *published.BENCHMARKS})
+
+    def test_readme_has_no_other_figures(self):
+        self.assertNotRegex(render.BLOCK.sub("", manual.read(manual.README)), r"\d (?:[nµm]s|[kM]/s)\b")
+
+
+class Method(unittest.TestCase):
+    def test_placements_stay_apart(self):
+        places = itertools.chain(["near"] * 3, ["far"] * 5, itertools.repeat("near"))
+
+        def job(label, rates, *references):
+            return results.Job("Tick", label, lambda: {"placement": (place := next(places)),
+                                                       "samples_per_second": rates[place]}, references)
+
+        rows = results.measure([job("C", {"near": 8e6, "far": 1e6}), job("arrays", {"near": 4e6, "far": 9e5}, "C"),
+                                results.Job("Tick", "broken", lambda: {"failure": "on purpose"})], 1000, 5)
+        near, far, _ = (render.row_table("python", figures) for figures in results.by_placement(rows))
+        self.assertIn("| arrays | 4.00 M/s (0.50×) |", near)
+        self.assertIn("5 rounds on near cores. Failed runs: 2 of Tick, broken.", near)
+        self.assertIn("| arrays | 900 k/s (0.90×) |", far)
+
+    def test_every_row_runs_although_the_time_is_over(self):
+        rows = results.measure([results.Job(topic, "", lambda: {"n": 1}) for topic in "ab"], -1, 5)
+        self.assertEqual([row["runs"] for row in rows], [{"any": {"n": [1]}}] * 2)
+
+    def test_unconfirmed_ratio_is_marked(self):
+        self.assertEqual(results.ratio([2, 4, 8], [1, 2, 4]), "2.0")
+        self.assertEqual(results.ratio([4, 8, 2], [1, 2, 4]), "≈2.0")
+
+    def test_one_benchmark_is_replaced(self):
+        with tempfile.TemporaryDirectory() as folder:
+            path = Path(folder, "results.json")
+            for name, value in (("a", 1), ("b", 2), ("a", 3)):
+                results.save(path, name, {"rows": [{"n": [value]}]})
+            self.assertEqual(results.load(path), {"a": {"rows": [{"n": [3]}]}, "b": {"rows": [{"n": [2]}]}})
+
+
+if __name__ == "__main__":
+    unittest.main()
