@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One folder a module. unit tests: tests/<folder>/test_<file>.c, one cmocka program each.
 # A test that takes more than 5 s of CPU time also names the suite 'slow', as in suite: ['unit', 'slow'].
-# scripts/test leaves that suite out of --quick and of the aarch64 build.
+# scripts/test leaves that suite out of --quick and of the aarch64 build. The suite 'extended' needs --all.
 if not get_option('tests')
   subdir_done()
 endif

@@ -8,6 +8,7 @@ test('api-allocations', executable('test_allocations', 'test_allocations.c', 'su
   dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit', timeout: 120)
 test('api-dormant', executable('test_dormant_api', 'test_dormant.c', 'support/allocations.c',
   dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit', timeout: 120,
+  priority: 3, # first, so that it waits for no other test
   is_parallel: false) # a stranger that is discovered meanwhile would count as an allocation
 test('api-entities', executable('test_entities', 'test_entities.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)

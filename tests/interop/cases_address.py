@@ -50,7 +50,7 @@ def another_interface(world):
 STEPS = [down_and_up, another_address, another_address_at_the_reader, another_interface]
 
 
-@case("address/changes-while-streaming")
+@case("address/changes-while-streaming", extended=True)
 def changes():
     """Link down and up, addresses replaced on either side, another interface: each time samples go on
     within two announcement periods, and in the end none is missing."""

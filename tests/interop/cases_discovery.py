@@ -71,7 +71,7 @@ def orderly():
             wait_matched(peer.process, 0, 4)
 
 
-@case("departure/peer-killed")
+@case("departure/peer-killed", extended=True)
 def peer_killed():
     """Peers killed with SIGKILL vanish from Apus when their lease has passed."""
     with World() as world:

@@ -127,7 +127,7 @@ def own_mac(port, *pair):
     shapes(port, *pair, more=("dpdk.mac=" + OWN_MAC,), judge=judge_own_mac)
 
 
-@case("dpdk/static-neighbour")
+@case("dpdk/static-neighbour", extended=True)
 def static_neighbour():
     """A peer whose kernel answers no ARP is reached by dpdk.neighbours, and is not asked."""
     with world_of() as world:

@@ -116,7 +116,7 @@ REFUSED = [
 ]
 
 
-@case("filter/refused")
+@case("filter/refused", extended=True)
 def refused():
     """What does not compile ends with exit code 2 and names the word, before anything is announced."""
     with World() as world:

@@ -25,7 +25,7 @@ LIAR = os.path.join(os.path.dirname(os.path.abspath(__file__)), "forged_types.py
 TRAFFIC_COUNT, TRAFFIC_RATE, TRAFFIC_GROWTH_KIB = 2400, 200, 1024
 
 
-@case("hostile/datagrams-while-streaming")
+@case("hostile/datagrams-while-streaming", extended=True)
 def hostile():
     """Rubbish at discovery and user ports; every one of the stream's samples arrives."""
     seeds = glob.glob(os.path.join(Paths.source, "tests", "captures", "*.pcapng"))
@@ -60,7 +60,7 @@ FORGERIES = [
 ]
 
 
-@case("hostile/forged-announcement")
+@case("hostile/forged-announcement", extended=True)
 def forged():
     """Announcements naming a third address: it gets less than three times what the forger sent."""
     for name, words in FORGERIES:
@@ -125,7 +125,7 @@ def stream_under_forgery(writer, reader):
 
 for _writer, _reader in (("apus", "apus"), ("apus", "cyclone"), ("cyclone", "apus"),
                          ("apus", "fastdds"), ("fastdds", "apus")):
-    case(f"hostile/forged-traffic-{_writer}-to-{_reader}")(
+    case(f"hostile/forged-traffic-{_writer}-to-{_reader}", extended=_writer != _reader)(
         functools.partial(stream_under_forgery, _writer, _reader))
 
 
@@ -135,7 +135,7 @@ def counters(world, path):
     return next(event["counters"] for event in events if event.get("kind") == "participant")
 
 
-@case("hostile/types")
+@case("hostile/types", extended=True)
 def lies_about_types():
     """Requests, replies and type information that lie, from a participant that proves its address and from one
     that does not: the stream beside it is whole, memory is bounded, answers too, and all of it is counted."""
@@ -168,7 +168,7 @@ def lies_about_types():
         print(f"     {told}, memory from {before} to {after} KiB")
 
 
-@case("hostile/filters")
+@case("hostile/filters", extended=True)
 def hostile_filters():
     """Readers that announce filters with lying counts and lengths, nesting, exploding patterns, noise, old versions:
     the stream beside them is whole and keeps its pace, memory is bounded, and all of it is counted."""

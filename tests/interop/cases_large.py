@@ -111,9 +111,9 @@ def transfer(sizes, writer, reader, loss=0, two_hosts=False, patience=60, record
 
 for pair in PAIRS:
     name = f"{pair[0]}-to-{pair[1]}"
-    case(f"large/steps/{name}")(functools.partial(transfer, STEPS, *pair))
+    case(f"large/steps/{name}", extended=True)(functools.partial(transfer, STEPS, *pair))
     case(f"large/steps-mtu-1500/{name}")(functools.partial(transfer, STEPS, *pair, two_hosts=True))
-    case(f"large/4-mb/{name}")(functools.partial(transfer, LARGE, *pair))
+    case(f"large/4-mb/{name}", extended=True)(functools.partial(transfer, LARGE, *pair))
     case(f"large/4-mb-mtu-1500/{name}")(functools.partial(transfer, LARGE, *pair, two_hosts=True))
     case(f"large/20-mb/{name}")(
         functools.partial(transfer, HUGE, *pair, recorded=False, extra=("--depth", 2)))

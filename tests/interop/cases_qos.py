@@ -121,7 +121,7 @@ for writer, reader in PAIRS:
                 else:
                     equal((seen[:1], seen.count((0, 1)), lost), ([(0, 1)], 1, 1), f"{kind}: lapses")
                 sub.stop()
-    case(f"qos/liveliness/{writer}-to-{reader}")(liveliness)
+    case(f"qos/liveliness/{writer}-to-{reader}", extended=writer != reader)(liveliness)
 
 
 DEADLINE_MS = 300

@@ -158,7 +158,7 @@ def participants(world, servers, wait=4):
     return [row for row in rows if row["kind"] == "participant" and not row["local"]], rows
 
 
-@case("server/ends-are-told")
+@case("server/ends-are-told", extended=True)
 def ends():
     """ls shows the server, and what it tells of; a writer's end and a killed participant's reach the readers."""
     with World() as world:
@@ -187,7 +187,7 @@ def ends():
         sub.wait_states({"RED": "no_writers", "GREEN": "no_writers", "BLUE": "no_writers"}, 40)
 
 
-@case("server/ls-outwaits-a-lease")
+@case("server/ls-outwaits-a-lease", extended=True)
 def outwaits():
     """A client is not told of ls, and never answers it: it is listed all the same, and one that was killed is not."""
     with World() as world:

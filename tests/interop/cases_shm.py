@@ -468,7 +468,7 @@ def _departures(shm, qos):
     return pub, sub
 
 
-@case("shm/departures")
+@case("shm/departures", extended=True)
 def departures():
     """Readers and writers, reliable and best effort, that end in good order one after the other: no death is counted and
     no fall-back. Then one of each is killed: a death each, still no fall-back."""

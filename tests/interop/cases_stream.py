@@ -161,7 +161,8 @@ def lossy(loss, writer, reader):
 
 for percent in (10, 30):
     for pair in PAIRS:
-        case(f"loss-{percent}/{pair[0]}-to-{pair[1]}")(functools.partial(lossy, percent, *pair))
+        case(f"loss-{percent}/{pair[0]}-to-{pair[1]}", extended=percent > 10)(
+            functools.partial(lossy, percent, *pair))
 
 
 @each_pair("two-hosts")

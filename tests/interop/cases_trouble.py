@@ -77,7 +77,7 @@ def saved_defaults():
         equal([s.x for s in sub.finish()], list(range(1, 3001)), "samples")
 
 
-@case("trouble/never-block")
+@case("trouble/never-block", extended=True)
 def never_block():
     """A stopped `apus sub` and `apus record` hold up neither the writer nor a reader of another vendor."""
     with World() as world:
@@ -108,7 +108,8 @@ def multicast_stops(reader, deaf):
 
 
 for _reader, _deaf in (("apus", "ab"), ("apus", "a"), ("cyclone", "ab"), ("fastdds", "ab")):
-    case(f"trouble/multicast-stops-{_reader}-{_deaf}")(lambda r=_reader, d=_deaf: multicast_stops(r, d))
+    case(f"trouble/multicast-stops-{_reader}-{_deaf}", extended=_reader != "apus")(
+        lambda r=_reader, d=_deaf: multicast_stops(r, d))
 
 
 @case("trouble/multicast-stops-towards-a-writer")

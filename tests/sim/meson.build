@@ -47,7 +47,10 @@ sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: 
 
 sim_is_slow = get_option('b_sanitize') != 'none'
 test('sim-itself', find_program('test_sim.py'), args: sim, suite: 'unit', timeout: 300)
-test('sim-shm', sim_shm, args: ['--seed', sim_is_slow ? '1-20' : '1-100'], suite: ['stress', 'crash'], timeout: 600)
+test('sim-shm', sim_shm, args: ['--seed', '1-20'], suite: ['stress', 'crash'], timeout: 600)
+if not sim_is_slow
+  test('sim-shm-more', sim_shm, args: ['--seed', '21-100'], suite: ['stress', 'extended'], timeout: 600)
+endif
 test('sim-scenes', sim, args: ['--file', files('scenes.txt')], suite: 'unit', timeout: 600)
 test('sim-sender', sim, args: ['--file', files('sender.txt')], suite: 'unit', timeout: 600)
 test('sim-paths', sim, args: ['--file', files('paths.txt')], suite: 'unit', timeout: 600)
@@ -55,7 +58,8 @@ if have_security
   test('sim-secure-scenes', sim, args: ['--file', files('security/scenes.txt')], suite: 'unit', timeout: 600)
 endif
 # A seed takes about 20 ms, and ten times that under a sanitizer.
-foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-1000', '1001-2000', '2001-3000']
-  test('sim-seeds-' + seeds, sim, args: ['--seed', seeds], suite: ['unit', 'slow'], timeout: 900)
+foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-200', '201-1000', '1001-2000', '2001-3000']
+  test('sim-seeds-' + seeds, sim, args: ['--seed', seeds], timeout: 900,
+    suite: ['unit', 'slow'] + (seeds == '1-200' ? [] : ['extended']))
 endforeach
 subdir('failover')

@@ -26,5 +26,6 @@ endif
 # Through the public API, on loopback.
 foreach name : ['filter_swap', 'local_index', 'turn', 'sleep', 'growth', 'many', 'waiters']
   test(name, executable('test_' + name, 'test_' + name + '.c',
-    dependencies: [apus_internal_dep, cmocka, threads]), suite: 'stress', timeout: 300)
+    dependencies: [apus_internal_dep, cmocka, threads]), suite: 'stress', timeout: 300,
+    priority: name == 'turn' ? 1 : 0) # the longest begins first
 endforeach

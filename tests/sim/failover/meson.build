@@ -6,8 +6,11 @@ sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'm
   objects: [failover_tools, sim.extract_objects(sim_kernel, sim_socket_users)], c_args: '-Wno-unused-parameter',
   dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_internal_dep], link_with: [json_lib, words_lib, ros_lib],
   link_args: sim_wraps + ['-Wl,-z,now', '-lm'])
-test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-300', suite: ['unit', 'slow'], timeout: 900)
 # A returning writer fills a hole at only one of two stores.
 test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', timeout: 120)
 # A writer stores its last orders and dies, unseen by a volatile reader.
 test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
+test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite: ['unit', 'slow'], timeout: 900)
+if not sim_is_slow
+  test('sim-failover-more', sim_failover, args: '31-300', suite: ['unit', 'slow', 'extended'], timeout: 900)
+endif
