@@ -181,11 +181,13 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
 
 def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
     info = {name: json.loads(Path(build, "meson-info", f"intro-{name}.json").read_text(encoding="utf-8"))
-            for name in ("projectinfo", "buildoptions", "compilers")}
-    options, compiler = {one["name"]: one["value"] for one in info["buildoptions"]}, info["compilers"]["host"]["c"]
+            for name in ("projectinfo", "buildoptions")}
+    options = {one["name"]: one["value"] for one in info["buildoptions"]}
+    program = Path(build, "bench", "routes_raw").read_bytes()
+    compiler = min(re.findall(rb"(clang|GCC)(?: version|: \(.*?\)) (\d+)", program),
+                   key=lambda found: found[0] != b"clang", default=[b"cc"])  # clang links GCC's start-up files
     return {"version": info["projectinfo"]["version"], "commit": commit, "time": chosen.time,
-            "build": f"{compiler['id']} {compiler['version']} -O{options['optimization']}"
-                     + " -flto" * options["b_lto"],
+            "build": f"{b' '.join(compiler).decode()} -O{options['optimization']}" + " -flto" * options["b_lto"],
             "machine": f"{bench_routes.machine(chosen.cores)[0][1]}, {os.cpu_count()} cores, "
                        f"Linux {'.'.join(platform.release().split('.')[:2])}"}
 
@@ -193,7 +195,7 @@ def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
 def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
     left = list(chosen.record)
     end = time.monotonic() + (60 * chosen.minutes if chosen.minutes else sum(BENCHMARKS[name][1] for name in left))
-    failed = []
+    setup, failed = describe(chosen, build, commit), []
     subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
     for name in chosen.record:
         (make_jobs, share, rounds), start = BENCHMARKS[name], time.monotonic()
@@ -204,8 +206,7 @@ def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
             bench = Bench(chosen, os.path.abspath(build), stack)
             rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds)
         if any(row["runs"] for row in rows):
-            results.save(chosen.results, name,
-                         {**describe(chosen, build, commit), "peers": sorted(bench.peers), "rows": rows})
+            results.save(chosen.results, name, {**setup, "peers": sorted(bench.peers), "rows": rows})
             shown = results.by_placement(rows)[0]
             print(f"{name}: saved {min(shown.rounds)} to {max(shown.rounds)} rounds on {shown.placement} cores, "
                   f"after {time.monotonic() - start:.0f} s", flush=True)
