@@ -12,6 +12,11 @@
 /* A pause takes 20 to 40 ns, so a waiter spins for 20 to 40 us. That covers the system calls of one
  * burst, and is about what a sleep and a wake-up would cost. */
 #define SPINS 1024
+/* Spinning is futile if the holder needs the waiter's own core. After FUTILE_SPINS failures in a row, a
+ * thread spins briefly, and in full only once in FULL_SPIN_EVERY waits. */
+#define FUTILE_SPINS    4
+#define BRIEF_SPINS     64
+#define FULL_SPIN_EVERY 16
 /* A spinning waiter needs one transfer of the cache line, under 1 us, to take a free lock. */
 #define GIVE_WAY_SPINS 64
 /* Between two attempts on a kernel without priority-inheritance futexes. */
@@ -42,10 +47,17 @@ uint32_t apus_lock_learn_thread(void)
 
 static bool spin_for(struct apus_lock *lock)
 {
-	for (int i = 0; i < SPINS; i++) {
+	static _Thread_local uint32_t failed_spins; /* in a row */
+	const uint32_t failures = failed_spins++;
+	const int spins =
+		failures < FUTILE_SPINS || failures % FULL_SPIN_EVERY == 0 ? SPINS : BRIEF_SPINS;
+
+	for (int i = 0; i < spins; i++) {
 		apus_cpu_relax();
-		if (apus_lock_is_free(lock) && apus_lock_try(lock))
+		if (apus_lock_is_free(lock) && apus_lock_try(lock)) {
+			failed_spins = 0;
 			return true;
+		}
 	}
 	return false;
 }
