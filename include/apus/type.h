@@ -241,7 +241,8 @@ APUS_API int apus_type_encode(const struct apus_type *type, const void *sample, 
  * Returns the arena bytes used (0 or more), APUS_EENCODING if the bytes are not a sample of the
  * type, APUS_ELIMIT if the arena is too small. On failure `*sample` is all zero: a sample is never
  * half-filled. On success its padding, and what is behind the NUL of a bounded string, is
- * unspecified: nothing is cleared that will be written.
+ * unspecified: nothing is cleared that will be written. For a type without generated code, zeros
+ * behind such a NUL stay zero.
  */
 APUS_API int apus_type_decode(const struct apus_type *type, const void *payload,
 			      size_t payload_bytes, bool key_only, void *sample, void *arena,

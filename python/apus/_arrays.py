@@ -145,13 +145,9 @@ def objects_of(values: NDArray[Any], model: Type, path: str) -> list[Any]:
 def check_rows(values: NDArray[Any], model: Type, path: str) -> None:
     """Refuses the values that fit their dtype, but not their type."""
     if model.kind == Kind.STRING:
-        last = values.view({"names": ["last"], "formats": ["u1"], "offsets": [model.bound], "itemsize": model.size})
-        refuse(last["last"], values, path, f"has more than {model.bound} bytes")
-        is_nul = np.frombuffer(values.tobytes() + b"\0", np.uint8) == 0
-        resumes = (is_nul[:-1] > is_nul[1:]).reshape(*values.shape, model.size)
-        resumes[..., -1] = False
-        if resumes.any():
-            refuse(resumes.any(axis=-1), values, path, "is not a string without NUL")
+        if (index := _native.find_unpadded(values.reshape(-1))) >= 0:
+            refuse(np.arange(values.size).reshape(values.shape) == index, values, path,
+                   "is not a string without NUL" if 0 in values.item(index) else f"has more than {model.bound} bytes")
     elif model.kind == Kind.ENUM:
         refuse(~np.isin(values, [value for _, value in model.labels]), values, path, f"is no value of {model.name}")
     elif model.kind == Kind.BITMASK:

@@ -235,22 +235,6 @@ static PyObject *deserialize(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 /* ---- arrays ---- */
 
-/* NumPy shows all bytes of a string field, and the decoder leaves those behind the NUL undefined. */
-static void pad_strings(const struct apus_type *type, char *value)
-{
-	if (type->kind == APUS_KIND_STRING) {
-		const size_t length = strlen(value);
-
-		memset(value + length, 0, type->size_bytes - length);
-		return;
-	}
-	for (size_t i = 0; i < type->bound; i++)
-		pad_strings(type->element, value + i * type->element->size_bytes);
-	for (uint32_t i = 0; i < type->member_count; i++)
-		if (node_of(type->members[i].type)->has_strings)
-			pad_strings(type->members[i].type, value + type->members[i].offset_bytes);
-}
-
 static inline bool decode_row(const struct handle *h, const struct apus_sample *sample, char *row)
 {
 	const struct apus_type *type = &h->node->type;
@@ -258,12 +242,11 @@ static inline bool decode_row(const struct handle *h, const struct apus_sample *
 
 	if (image)
 		return memcpy(row, image, type->size_bytes);
-	if (!sample->info.valid_data ||
-	    apus_type_decode(type, sample->payload, sample->payload_bytes, false, row, NULL, 0) < 0)
-		return false;
-	if (h->node->has_strings)
-		pad_strings(type, row);
-	return true;
+	/* NumPy shows all bytes of a string field, also those behind the NUL. */
+	memset(row, 0, type->size_bytes);
+	return sample->info.valid_data &&
+	       apus_type_decode(type, sample->payload, sample->payload_bytes, false, row, NULL,
+				0) >= 0;
 }
 
 /* Decodes samples of the batch until one has no data or is damaged. No Python code runs meanwhile. */

@@ -104,6 +104,41 @@ static PyObject *write_rows(PyObject *Py_UNUSED(module), PyObject *arguments)
 	return result;
 }
 
+/* True if a string field ends with a NUL, and has only NULs behind its first one. */
+static bool is_padded(const uint8_t *text, size_t bytes)
+{
+	typedef uint8_t block __attribute__((vector_size(8), aligned(1), may_alias));
+	uint64_t resumes = text[bytes - 1];
+
+	for (size_t at = 1; bytes <= sizeof(block) && at < bytes; at++)
+		resumes |= !text[at - 1] && text[at];
+	for (size_t at = 1; bytes > sizeof(block) && at < bytes; at += sizeof(block)) {
+		const uint8_t *part =
+			text + (at + sizeof(block) < bytes ? at : bytes - sizeof(block));
+
+		resumes |=
+			(uint64_t)((block)(*(const block *)(part - 1) == 0) & *(const block *)part);
+	}
+	return !resumes;
+}
+
+/* Returns the index of the first field of a one-dimensional array of strings that is not padded, or -1. */
+static PyObject *find_unpadded(PyObject *Py_UNUSED(module), PyObject *strings)
+{
+	Py_ssize_t found = -1;
+	Py_buffer view;
+
+	if (PyObject_GetBuffer(strings, &view, PyBUF_STRIDES) != 0)
+		return NULL;
+	for (Py_ssize_t i = 0; view.ndim == 1 && view.itemsize && i < view.shape[0] && found < 0;
+	     i++)
+		if (!is_padded((const uint8_t *)view.buf + i * view.strides[0],
+			       (size_t)view.itemsize))
+			found = i;
+	PyBuffer_Release(&view);
+	return PyLong_FromSsize_t(found);
+}
+
 static PyObject *encode(const struct node *n, const void *value, int representation,
 			struct scratch *s)
 {
@@ -142,6 +177,7 @@ static PyObject *serialize(PyObject *Py_UNUSED(module), PyObject *arguments)
 PyMethodDef write_functions[] = {
 	{"write", (PyCFunction)(void (*)(void))write_sample, METH_FASTCALL},
 	{"write_rows", write_rows, METH_VARARGS},
+	{"find_unpadded", find_unpadded, METH_O},
 	{"serialize", serialize, METH_VARARGS},
 	{0},
 };

@@ -64,6 +64,14 @@ static inline bool ends_at_nul(const char *chars, size_t bytes)
 {
 	uint64_t first, last;
 
+	if (bytes >= 4 && bytes < 8) {
+		uint32_t head, tail;
+
+		memcpy(&head, chars, 4);
+		memcpy(&tail, chars + bytes - 4, 4);
+		first = zero_bytes(head | (uint64_t)tail << 8 * (bytes - 4));
+		return (size_t)__builtin_ctzll(first) / 8 == bytes - 1;
+	}
 	if (bytes < 8 || bytes > 16)
 		return memchr(chars, 0, bytes) == chars + bytes - 1;
 	memcpy(&first, chars, 8);
