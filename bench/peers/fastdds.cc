@@ -8,6 +8,7 @@
 #include "peer.h"
 
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 
 #include <fastdds/dds/domain/DomainParticipant.hpp>
@@ -156,6 +157,7 @@ struct Endpoint : DataReaderListener {
 DomainParticipant *participant;
 Publisher *publisher;
 Subscriber *subscriber;
+bool has_remote_peer;
 
 bool is_route(const peer_options &o, const char *route)
 {
@@ -270,6 +272,7 @@ void *fastdds_open(const peer_options *o)
 	if (!join(*o))
 		return nullptr;
 	e->options = *o;
+	has_remote_peer = o->address != nullptr;
 	type.register_type(participant);
 	snprintf(name, sizeof(name), "bench_%s_%u_%d", o->topic ? o->topic : "peer", o->bytes,
 		 o->reliable);
@@ -308,6 +311,19 @@ void fastdds_drain(void *endpoint)
 		e->writer->wait_for_acknowledgments(Duration_t(2, 0));
 }
 
+void end_at_once(int status, void *)
+{
+	std::fflush(nullptr);
+	std::_Exit(status);
+}
+
+/* With samples under way on a slow path, the static destructors of Fast DDS can crash or hang. */
+void fastdds_leave()
+{
+	if (has_remote_peer)
+		on_exit(end_at_once, nullptr);
+}
+
 const char *fastdds_version()
 {
 	return FASTDDS_VERSION_STR;
@@ -318,7 +334,7 @@ const char *const fastdds_routes[] = {"udp", "shm", "sharing", nullptr};
 const peer fastdds = {"fastdds",     fastdds_open,   fastdds_matched, fastdds_write,
 		      fastdds_drain, fastdds_routes, fastdds_version, nullptr,
 		      nullptr,       nullptr,        nullptr,         nullptr,
-		      nullptr,       false,          false,           true};
+		      fastdds_leave, false,          false,           true};
 } // namespace
 
 const struct peer *const peer_fastdds = &fastdds;

@@ -16,6 +16,7 @@
 #define BURST               16            /* writes timed together */
 #define WARM_UP             (100 * BURST) /* writes that are not counted */
 #define IDLE_NS             (300 * NS_PER_MS)
+#define TAIL_NS             NS_PER_SEC /* the longest wait for samples after the writer has drained */
 #define POLL_EVERY          16
 #define SCHEDULE_WARM_UP_NS (30 * NS_PER_MS)
 
@@ -78,7 +79,7 @@ static void report(struct side *s)
 void stream_follow(struct side *s, uint32_t order)
 {
 	uint64_t seen = 0;
-	int64_t moved = now_ns();
+	int64_t moved = now_ns(), ended = 0;
 
 	for (uint32_t i = 0; i < s->o->readers; i++)
 		s->in[s->size_idx][i].count = s->in[s->size_idx][i].last = 0;
@@ -95,7 +96,9 @@ void stream_follow(struct side *s, uint32_t order)
 		if (count != seen)
 			moved = now_ns();
 		seen = count;
-		if (count < sent * s->o->readers && now_ns() - moved < IDLE_NS)
+		ended = ended ? ended : now_ns();
+		if (count < sent * s->o->readers && now_ns() - moved < IDLE_NS &&
+		    now_ns() - ended < TAIL_NS)
 			continue;
 		report(s);
 		/* Release, pairs with stream_lead(). */
@@ -136,10 +139,14 @@ static void run_stream(struct side *s)
 	int64_t end = now_ns() + s->o->block_ms * NS_PER_MS;
 
 	do {
+		/* On a congested path, each write of an implementation with threads can block for a second. */
+		if (!s->peer->poll) {
+			routes_put(s);
+			continue;
+		}
 		for (uint32_t i = 0; i < POLL_EVERY; i++)
 			(void)(many ? write_batch(s) : write_single(s));
-		if (s->peer->poll)
-			routes_poll(s);
+		routes_poll(s);
 	} while (now_ns() < end);
 	s->peer->drain(s->out[s->size_idx]);
 }
