@@ -9,6 +9,7 @@ import json
 import os
 import platform
 import re
+import shlex
 import subprocess
 import sys
 import time
@@ -81,6 +82,11 @@ def output(*command: str) -> Result:
 
 def topic_jobs(bench: Bench) -> list[Job]:
     return bench.routes([row for row in topics.topic_rows(bench.build) if "DPDK" not in row.label])
+
+
+def core_jobs(bench: Bench) -> list[Job]:
+    return bench.routes([row for row in topics.topic_rows(bench.build)
+                         if row.label in (topics.HAND_SHM, topics.APUS_SHM)])
 
 
 def subscriber_jobs(bench: Bench) -> list[Job]:
@@ -163,20 +169,40 @@ def discovery_jobs(bench: Bench) -> list[Job]:
             if os.path.exists(bench.program("discovery_" + name))]
 
 
+def ros_jobs(bench: Bench) -> list[Job]:
+    def run(middleware: str) -> Result:
+        said = output(*shlex.split(bench.chosen.ros), middleware, str(max(1, round(50 * bench.chosen.time))))
+        return {"cpu_percent": said["cpu_percent"], "lost": said["lost"],
+                **{f"{key}_ns": 1000 * said[f"{key}_us"] for key in ("p50", "p99", "image_p99")}}
+
+    reference = "rmw_cyclonedds_cpp"
+    return [Job("robot", name, partial(run, name), (reference,) * (name != reference))
+            for name in (reference, "rmw_apus")]
+
+
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "discovery": (discovery_jobs, 25, 1),
     "paths": (path_jobs, 150, 2),
+    "ros": (ros_jobs, 70, 4),
     "codecs": (codec_jobs, 3, 9),
     "scale": (scale_jobs, 15, 9),
     "failover": (failover_jobs, 22, 9),
-    "cost": (cost_jobs, 15, 9),
-    "python": (python_jobs, 50, 9),
-    "bypass": (bypass_jobs, 60, 15),
-    "load": (load_jobs, 120, 15),
-    "subscribers": (subscriber_jobs, 130, 15),
-    "topics": (topic_jobs, 170, 30),
+    "cost": (cost_jobs, 20, 9),
+    "python": (python_jobs, 45, 9),
+    "bypass": (bypass_jobs, 70, 15),
+    "load": (load_jobs, 110, 15),
+    "subscribers": (subscriber_jobs, 120, 15),
+    "topics": (topic_jobs, 150, 30),
+    "cores": (core_jobs, 40, 100),
 }
+
+
+def plan(names: list[str]) -> list[tuple[str, float]]:
+    """The steps and their seconds. A part of "cores" follows each other benchmark, so that it meets both placements."""
+    others = [name for name in names if name != "cores"]
+    steps = [step for name in others for step in (name, "cores") if step in names] or names
+    return [(name, BENCHMARKS[name][1] / steps.count(name)) for name in steps]
 
 
 def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
@@ -193,24 +219,26 @@ def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
 
 
 def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
-    left = list(chosen.record)
-    end = time.monotonic() + (60 * chosen.minutes if chosen.minutes else sum(BENCHMARKS[name][1] for name in left))
-    setup, failed = describe(chosen, build, commit), []
-    subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
-    for name in chosen.record:
-        (make_jobs, share, rounds), start = BENCHMARKS[name], time.monotonic()
-        seconds = (end - start) * share / sum(BENCHMARKS[one][1] for one in left)
-        left.remove(name)
+    if "ros" in chosen.record and not chosen.ros:
+        print("bench: ros is left out: it needs --ros", file=sys.stderr)
+    steps = plan([name for name in chosen.record if name != "ros" or chosen.ros])
+    end = time.monotonic() + (60 * chosen.minutes if chosen.minutes else sum(share for _, share in steps))
+    setup = describe(chosen, build, commit)
+    measured: dict[str, list[Result]] = {}
+    for number, (name, share) in enumerate(steps):
+        (make_jobs, _, rounds), start = BENCHMARKS[name], time.monotonic()
+        seconds = (end - start) * share / sum(share for _, share in steps[number:])
         print(f"{name}: measuring for about {max(seconds, 0):.0f} s", flush=True)
+        # Loopback stands for a network, except between the nodes of one robot. The namespace is that of scripts/bench.
+        subprocess.run(["ip", "link", "set", "lo", "mtu", "65536" if name == "ros" else "1500"], check=True)
         with contextlib.ExitStack() as stack:
             bench = Bench(chosen, os.path.abspath(build), stack)
-            rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds)
+            rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds, measured.get(name, ()))
+        measured[name] = rows
         if any(row["runs"] for row in rows):
             results.save(chosen.results, name, {**setup, "peers": sorted(bench.peers), "rows": rows})
-            shown = results.by_placement(rows)[0]
-            print(f"{name}: saved {min(shown.rounds)} to {max(shown.rounds)} rounds on {shown.placement} cores, "
-                  f"after {time.monotonic() - start:.0f} s", flush=True)
-        failed += [name] * (not rows or any(row["failures"] for row in rows))
-    if failed:
+            print(f"{name}: saved after {time.monotonic() - start:.0f} s:",
+                  *(figures.caption() for figures in results.by_placement(rows) if any(figures.rounds)), flush=True)
+    if failed := [name for name, rows in measured.items() if not rows or any(row["failures"] for row in rows)]:
         print(f"bench: some runs failed; to repeat them: scripts/bench --record {','.join(failed)}", file=sys.stderr)
-    return 1 if failed else 0
+    return 1 if failed or not steps else 0

@@ -47,6 +47,10 @@ RATE = Column("Samples received", "samples_per_second", bench_page.rate_text, Tr
 # The titles of a row's topic and label, and the columns.
 TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
     "topics": (("Topic", "Implementation"), (ONE_WAY, Column("p99", "p99_ns", one_way), RATE)),
+    "cores": (("Topic", "Implementation"), (ONE_WAY, RATE)),
+    "ros": (("Graph", "Middleware"), (Column("CPU, % of a core", "cpu_percent", WHOLE, True), Column("p50", "p50_ns"),
+                                      Column("p99", "p99_ns", has_ratio=True), Column("Images, p99", "image_p99_ns"),
+                                      Column("Most lost", "lost", WHOLE, pick=max))),
     "bypass": (("Port", "Implementation"), (Column("Round trip", "p50_ns", has_ratio=True), RATE)),
     "paths": (("Path", "Implementation"), (Column("Payload, Mbit/s", "mbit_per_second", TENTHS),
                                            Column("Delay, ms", "delay_ms", TENTHS),
@@ -73,19 +77,10 @@ def cell(figures: Figures, topic: str, label: str, column: Column, references: S
     return column.say(column.pick(values)) + brackets if values else ""
 
 
-def caption(figures: Figures) -> str:
-    low, high = min(figures.rounds), max(figures.rounds)
-    failures = "; ".join(f"{row['failures']} of {row['topic']}, {row['label']}".rstrip(", ")
-                         for row in figures.rows if row["failures"])
-    return (f"{low} to " * (low < high) + f"{high} round{'s' * (high != 1)}"
-            + f" on {figures.placement} cores" * (figures.placement != "any")
-            + f". Failed runs: {failures}" * bool(failures) + ".")
-
-
 def table(figures: Figures, head: Sequence[str], lines: list[list[str]]) -> str:
     """Leaves out a first cell that repeats the one above."""
     lines = [[line[0] * (line[0] != above[0]), *line[1:]] for line, above in zip(lines, [[""], *lines])]
-    return "\n".join([*bench_page.md_table(head, lines), caption(figures)])
+    return "\n".join([*bench_page.md_table(head, lines), figures.caption()])
 
 
 def row_table(name: str, figures: Figures) -> str:
@@ -96,13 +91,21 @@ def row_table(name: str, figures: Figures) -> str:
                   for row in figures.rows])
 
 
-def moved_table(figures: Figures) -> str:
-    """The rows of `topics` that depend most on the distance of the cores, in the other placement."""
-    rows = [row for row in figures.rows if row["label"] in (topics.HAND_SHM, "Apus, shared memory")]
-    other = Figures(rows, "far" if figures.placement == "near" else "near")
-    if min(other.rounds) < 3:
-        return f"The host gave too few rounds on {other.placement} cores for a table."
-    return row_table("topics", other)
+def placements(rows: list[Result]) -> list[Figures]:
+    return [figures for figures in results.by_placement(rows) if min(figures.rounds) >= 3]
+
+
+def core_tables(figures: Figures) -> str:
+    return "\n\n".join(row_table("cores", one) for one in placements(figures.rows)) or NOT_MEASURED
+
+
+def core_headline(figures: Figures) -> str:
+    def say(one: Figures) -> str:
+        ours, theirs = (one.values("market data", label, "p50_ns") for label in (topics.APUS_SHM, topics.HAND_SHM))
+        return f"{results.ratio(ours, theirs)}× the hand-written time on {one.placement} cores"
+
+    found = " and ".join(map(say, placements(figures.rows)))
+    return f"In runs of its own, one way over shared memory took {found}." if found else NOT_MEASURED
 
 
 def subscriber_table(figures: Figures) -> str:
@@ -117,7 +120,7 @@ def subscriber_table(figures: Figures) -> str:
 def headline(figures: Figures) -> str:
     names = ("Apus", "Cyclone DDS", "Fast DDS")
     return table(figures, ("Market data", "Hand-written code", *names),
-                 [[f"{column.title}, {route}", *(cell(figures, "market data", label, column)
+                 [[f"{column.title}, {route}", *(cell(figures, "market data", label, column) or "not run"
                                                  for label in (hand, *(f"{name}, {route}" for name in names)))]
                   for route, hand in (("shared memory", topics.HAND_SHM), ("UDP", topics.HAND_OFFLOADS))
                   for column in (ONE_WAY, RATE)])
@@ -148,8 +151,9 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
         return setup(data) if name == "setup" and data else NOT_MEASURED
     figures = results.by_placement(data[benchmark]["rows"])[0]
     if view == "plot":
-        return f"![{PLOTS[benchmark][1]}]({os.path.relpath(plot_path(benchmark), page.parent)})\n\n{caption(figures)}"
-    special = {"topics.headline": headline, "topics.moved": moved_table, "subscribers": subscriber_table}
+        return f"![{PLOTS[benchmark][1]}]({os.path.relpath(plot_path(benchmark), page.parent)})\n\n{figures.caption()}"
+    special = {"topics.headline": headline, "cores": core_tables, "cores.headline": core_headline,
+               "subscribers": subscriber_table}
     return special[name](figures) if name in special else row_table(name, figures)
 
 

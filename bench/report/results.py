@@ -13,7 +13,7 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Optional
 
@@ -41,15 +41,16 @@ def attempt(job: Job) -> Result:
         return {"failure": str(error)}
 
 
-def measure(jobs: list[Job], seconds: float, rounds: int) -> list[Result]:
+def measure(jobs: list[Job], seconds: float, rounds: int, earlier: Sequence[Result] = ()) -> list[Result]:
     """Runs each job once, and then in turns until the time is over or a placement has all its rounds.
 
     The next job is the one with the fewest runs where the cores were last seen. So each placement has its own rounds,
-    which go on when the host moves the cores back.
+    which go on when the host moves the cores back. The runs are added to the `earlier` rows.
     """
     rows: dict[tuple[str, str], Result] = {
         (job.topic, job.label): {"topic": job.topic, "label": job.label, "references": list(job.references),
                                  "failures": 0, "runs": {}} for job in jobs}
+    rows |= {(row["topic"], row["label"]): row for row in earlier}
     counts: dict[Job, collections.Counter[str]] = {job: collections.Counter() for job in jobs}
     end, placement, untried = time.monotonic() + seconds, "any", list(jobs)
     while counts and (untried or time.monotonic() < end):
@@ -98,6 +99,14 @@ class Figures:
     def median(self, topic: str, label: str, key: str) -> Optional[float]:
         values = self.values(topic, label, key)
         return statistics.median(values) if values else None
+
+    def caption(self) -> str:
+        low, high = min(self.rounds), max(self.rounds)
+        failures = "; ".join(f"{row['failures']} of {row['topic']}, {row['label']}".rstrip(", ")
+                             for row in self.rows if row["failures"])
+        return (f"{low} to " * (low < high) + f"{high} round{'s' * (high != 1)}"
+                + f" on {self.placement} cores" * (self.placement != "any")
+                + f". Failed runs: {failures}" * bool(failures) + ".")
 
 
 def by_placement(rows: list[Result]) -> list[Figures]:

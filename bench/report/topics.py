@@ -34,13 +34,13 @@ ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
 # These workloads are market-udp with DDS Security.
 SECURED = {"market-udp-messages-encrypted": enclaves.MESSAGES, "market-udp-sros2": enclaves.SROS2}
 HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "eventfd wake-up (floor)"
-HAND_OFFLOADS = "by hand, UDP with offloads"
+HAND_OFFLOADS, APUS_SHM = "by hand, UDP with offloads", "Apus, shared memory"
 
 
 def topic_rows(build: str) -> list[Row]:
     routes: list[tuple[str, str, list[str], str]] = [
         (HAND_SHM, "raw", [], ""),
-        ("Apus, shared memory", "apus", [], HAND_SHM),
+        (APUS_SHM, "apus", [], HAND_SHM),
         ("Fast DDS, shared memory", "fastdds", ["--route", "shm"], HAND_SHM),
         (HAND_UDP, "socket", [], ""),
         (HAND_OFFLOADS, "socket", ["--route", "offloads"], ""),

@@ -58,6 +58,12 @@ class Method(unittest.TestCase):
         rows = results.measure([results.Job(topic, "", lambda: {"n": 1}) for topic in "ab"], -1, 5)
         self.assertEqual([row["runs"] for row in rows], [{"any": {"n": [1]}}] * 2)
 
+    def test_cores_are_sampled_throughout(self):
+        self.assertEqual([name for name, _ in published.plan(["cores", "load", "cost"])],
+                         ["load", "cores", "cost", "cores"])
+        jobs = [results.Job("a", "", lambda: {"n": 1})]
+        self.assertEqual(results.measure(jobs, 0, 5, results.measure(jobs, 0, 5))[0]["runs"], {"any": {"n": [1, 1]}})
+
     def test_unconfirmed_ratio_is_marked(self):
         self.assertEqual(results.ratio([2, 4, 8], [1, 2, 4]), "2.0")
         self.assertEqual(results.ratio([4, 8, 2], [1, 2, 4]), "≈2.0")
