@@ -105,7 +105,7 @@ def core_headline(figures: Figures) -> str:
         return f"{results.ratio(ours, theirs)}× the hand-written time on {one.placement} cores"
 
     found = " and ".join(map(say, placements(figures.rows)))
-    return f"In runs of its own, one way over shared memory took {found}." if found else NOT_MEASURED
+    return f"In separate runs, Apus over shared memory took {found}." if found else NOT_MEASURED
 
 
 def subscriber_table(figures: Figures) -> str:
