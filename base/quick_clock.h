@@ -94,4 +94,13 @@ static inline struct apus_wall apus_quick_wall(struct apus_quick_clock *clock)
 	return (struct apus_wall){clock->wall.ns + since};
 }
 
+/** The wall time at a monotonic time that the caller has just read. It seldom needs another reading. */
+static inline struct apus_wall apus_quick_wall_at(struct apus_quick_clock *clock,
+						  struct apus_mono now)
+{
+	if (APUS_LIKELY(now.ns == clock->told.ns && clock->span_ticks))
+		return (struct apus_wall){clock->wall.ns + (now.ns - clock->mono.ns)};
+	return apus_quick_wall(clock);
+}
+
 #endif

@@ -282,7 +282,7 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	if (a->has_data) {
 		if ((steps & APUS_DP_STEP_CONVERT) && (result = convert(s, a)))
 			return result;
-		if ((result = apus_dp_reader_prepare(r, s, a, steps, key)))
+		if ((result = apus_dp_reader_prepare(r, s, a, steps, batch->now, key)))
 			return result;
 	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {
 		return count(r, end_set(s, a, batch));

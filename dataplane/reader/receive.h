@@ -132,7 +132,7 @@ apus_dp_reader_describe(const struct apus_dp_reader *r, const struct apus_dp_rea
 /* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */
 static APUS_ALWAYS_INLINE enum apus_dp_admit_result
 apus_dp_reader_prepare(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
-		       struct apus_dp_arrival *a, uint32_t steps,
+		       struct apus_dp_arrival *a, uint32_t steps, struct apus_mono now,
 		       uint8_t key[APUS_DP_KEY_BYTES_MAX])
 {
 	a->key = key;
@@ -151,7 +151,7 @@ apus_dp_reader_prepare(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
 		a->key_bytes = (size_t)bytes;
 	}
 	if (APUS_UNLIKELY(steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_ORDER)))
-		a->wall_now = apus_quick_wall(&r->worker->clock);
+		a->wall_now = apus_quick_wall_at(&r->worker->clock, now);
 	if (a->slot_ref == APUS_DP_NONE) {
 		struct apus_dp_slot *slot =
 			apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
@@ -214,7 +214,7 @@ apus_dp_reader_receive_data(struct apus_dp_reader *r, struct apus_dp_reader_stat
 	a->match_slot = s->slot;
 	a->reliable = s->reliable;
 	a->may_bypass = batch->direct != NULL;
-	if ((result = apus_dp_reader_prepare(r, s, a, steps, key)))
+	if ((result = apus_dp_reader_prepare(r, s, a, steps, batch->now, key)))
 		return result;
 	result = apus_dp_admit_data(&r->inbox, a, steps, batch->now, &out);
 	return apus_dp_reader_conclude(r, s, a, result, &out, batch);

@@ -71,9 +71,19 @@ static APUS_ALWAYS_INLINE bool is_routine(const struct apus_dp_instances *t,
 	       (i->owner == slot || !(peer->steps & APUS_DP_STEP_OWNERSHIP));
 }
 
+static APUS_ALWAYS_INLINE struct apus_mono expiry_of(const struct apus_dp_reader_state *s,
+						     const struct apus_dp_run_item *it,
+						     struct apus_mono now)
+{
+	struct apus_dp_arrival a = arrival_of(s, it);
+
+	a.wall_now = apus_quick_wall_at(&s->reader->worker->clock, now);
+	return apus_dp_inbox_expiry(&s->reader->inbox, &a, now);
+}
+
 /* Sets filter_word and instance_idx. Returns true if all samples are routine. */
 static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_peer *peer,
-		     struct apus_dp_sample_run *restrict run)
+		     struct apus_dp_sample_run *restrict run, struct apus_mono now)
 {
 	const struct apus_dp_inbox *inbox = &s->reader->inbox;
 	const struct apus_dp_instances *t = &inbox->history.instances;
@@ -90,6 +100,12 @@ static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_
 		it->filter_word = 1 + inbox->filter(inbox->filter_context, it->slot->payload,
 						    it->slot->bytes);
 		if (it->filter_word != APUS_DP_FILTER_PASSED) {
+			it->instance_idx = NONE;
+			are_all = false;
+		}
+	}
+	for (it = run->items; peer->steps & APUS_DP_STEP_LIFESPAN && it < end; it++) {
+		if (!apus_mono_before(now, expiry_of(s, it, now))) {
 			it->instance_idx = NONE;
 			are_all = false;
 		}
@@ -193,7 +209,7 @@ static APUS_NOINLINE uint32_t store(struct apus_dp_reader_state *s, struct apus_
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_history *h = &r->inbox.history;
-	const uint32_t steps = peer->steps & APUS_DP_STEP_DEADLINE;
+	const uint32_t steps = peer->steps & (APUS_DP_STEP_DEADLINE | APUS_DP_STEP_LIFESPAN);
 	const struct apus_dp_run_item *it, *const end = run->items + run->count;
 
 	for (it = run->items; it < end; it++) {
@@ -211,7 +227,10 @@ static APUS_NOINLINE uint32_t store(struct apus_dp_reader_state *s, struct apus_
 		}
 		apus_invariant(is_routine(&h->instances, i, peer, s->slot));
 		result = apus_dp_admit_store(&r->inbox, &a, i, true, steps, batch->now,
-					     (struct apus_mono){INT64_MAX}, &out);
+					     steps & APUS_DP_STEP_LIFESPAN
+						     ? expiry_of(s, it, batch->now)
+						     : (struct apus_mono){INT64_MAX},
+					     &out);
 		apus_dp_admit_activity(&r->inbox, &a, peer, i, steps, batch->now);
 		if (result == APUS_DP_DISPLACED)
 			apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
@@ -227,8 +246,8 @@ uint32_t apus_dp_reader_receive_run(struct apus_dp_reader_state *s, struct apus_
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_peer *peer = &r->inbox.peers.peers[s->slot];
 
-	apus_invariant(apus_dp_steps_allow_runs(peer->steps) && !batch->direct);
-	if (classify(s, peer, run) && taker && has_room_to_lend(r, run, taker) &&
+	apus_invariant(!(peer->steps & APUS_DP_STEPS_RARE) && !batch->direct);
+	if (classify(s, peer, run, batch->now) && taker && has_room_to_lend(r, run, taker) &&
 	    try_pin(&r->inbox.history, run)) {
 		lend(s, peer, run, taker->samples + taker->count, batch->now);
 		taker->count += run->count;

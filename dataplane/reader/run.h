@@ -3,9 +3,9 @@
  * Receiving consecutive samples of one writer together, in stages: all keys, then all instances, then
  * admission. The cache misses of a stage overlap, and what the samples share is tested once.
  *
- * A sample is *routine* if it passes the filter, and its instance is alive, current, and registered and
- * owned by the writer. Of the steps of admission (rhc/steps.h) only the limits can then stop it. A run
- * of routine samples goes straight to a running take if storing it would change nothing.
+ * A sample is *routine* if it passes the filter, has not expired, and its instance is alive, current, and
+ * registered and owned by the writer. Of the steps of admission (rhc/steps.h) only the limits can then
+ * stop it. A run of routine samples goes straight to a running take if storing it would change nothing.
  */
 #ifndef APUS_DATAPLANE_READER_RUN_H
 #define APUS_DATAPLANE_READER_RUN_H
@@ -13,11 +13,6 @@
 #include "dataplane/reader/receive.h"
 
 #define APUS_DP_RUN_MAX 64
-
-static inline bool apus_dp_steps_allow_runs(uint32_t steps)
-{
-	return !(steps & (APUS_DP_STEPS_RARE | APUS_DP_STEP_LIFESPAN));
-}
 
 /** Samples with data and without inline QoS, each copied into a slot. */
 struct apus_dp_sample_run {

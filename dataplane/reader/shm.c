@@ -176,8 +176,8 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 	const bool in_order =
 		taker->max >= BURST ? r->is_queue : taker->max && apus_dp_shm_is_queue(s);
 	/* A history that has refused a sample would probably refuse most of a run. */
-	bool has_runs = s->refused <= s->shm->last &&
-			apus_dp_steps_allow_runs(apus_dp_reader_steps(r, s, 0));
+	bool has_runs =
+		s->refused <= s->shm->last && !(apus_dp_reader_steps(r, s, 0) & APUS_DP_STEPS_RARE);
 	bool is_over = false;
 	uint32_t taken = 0;
 

@@ -119,7 +119,6 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);
-		writer->has_details |= writer->expires;
 		writer->mixed_until = writer->last;
 	}
 	if (deadline_ns == writer->config.deadline_ns)
@@ -153,7 +152,7 @@ struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apu
 	if (!apus_dp_is_finite(writer->config.lifespan_ns))
 		return (struct apus_mono){INT64_MAX};
 	/* The age at the writing is taken once against the wall clock; from here on time is monotonic. */
-	wall = apus_quick_wall(&writer->worker->clock).ns;
+	wall = apus_quick_wall_at(&writer->worker->clock, now).ns;
 	if (source.ns != APUS_WALL_NONE.ns && source.ns < wall &&
 	    __builtin_sub_overflow(wall, source.ns, &age))
 		age = INT64_MAX;

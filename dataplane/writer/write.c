@@ -435,8 +435,7 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 /* --- writing --------------------------------------------------------------------------------- */
 
 void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
-				const struct apus_dp_marks *marks, const struct apus_prefix *to,
-				struct apus_mono now)
+				const struct apus_dp_marks *marks, const struct apus_prefix *to)
 {
 	struct apus_dp_marks numbered;
 
@@ -462,9 +461,6 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 		w->has_unregistered = w->has_details = true;
 		w->ask_every = ask_every(w);
 	}
-	if (w->expires)
-		apus_dp_cache_set_expiry(&w->cache, (uint32_t)(e - w->cache.entries),
-					 apus_dp_writer_expiry(w, e->source, now));
 }
 
 uint32_t apus_dp_writer_place_deferred(struct apus_dp_writer *w,

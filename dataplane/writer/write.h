@@ -29,10 +29,9 @@ uint32_t apus_dp_writer_place_deferred(struct apus_dp_writer *w,
 				       const struct apus_dp_deferred_store *d);
 /** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
 bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
-/** Adds inline QoS, the addressee, the expiry and an unregistration to an entry. */
+/** Adds inline QoS, the addressee and an unregistration to an entry. */
 void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
-				const struct apus_dp_marks *marks, const struct apus_prefix *to,
-				struct apus_mono now);
+				const struct apus_dp_marks *marks, const struct apus_prefix *to);
 /** Stores a sample to be transmitted with others, and transmits them if their time has come. */
 void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now);
 /** KEEP_LAST replaces a sample. If its fragments are under way, the sample is only detached. */
@@ -250,7 +249,9 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 	e->passed_few = 0;
 	e->marked = e->expires = e->passed_many = e->evaluated = e->unsure = false;
 	if (APUS_UNLIKELY(has_details))
-		apus_dp_writer_add_details(w, e, change->marks, change->to, now);
+		apus_dp_writer_add_details(w, e, change->marks, change->to);
+	if (APUS_UNLIKELY(w->expires))
+		apus_dp_cache_set_expiry(c, slot, apus_dp_writer_expiry(w, e->source, now));
 	apus_counter_add(&w->counters.written, 1);
 	if (APUS_UNLIKELY(holds)) {
 		apus_dp_writer_hold(w, slot, change->more, now);

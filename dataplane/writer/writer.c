@@ -82,8 +82,8 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 		return rc;
 	apus_dp_writer_init_status(w);
 	w->holds = config->batch_bytes != 0;
-	w->has_details = config->publisher || w->expires || config->is_stored ||
-			 apus_guid_is_stream(&config->stream);
+	w->has_details =
+		config->publisher || config->is_stored || apus_guid_is_stream(&config->stream);
 	w->keeps_all_samples = config->transient_local || config->role;
 	w->has_filters = apus_dp_writes_replies(w);
 	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;

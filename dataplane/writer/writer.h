@@ -388,7 +388,7 @@ struct apus_dp_writer {
 	uint32_t shm_count;     /* matches through shared memory */
 	bool holds;             /* it batches, is suspended, or has held samples */
 	bool awaits_acks;       /* the timers run that wait for acknowledgements */
-	bool has_details;       /* it has a publisher, lifespan or store, or has unregistered */
+	bool has_details;       /* it has a publisher, stream or store, or has unregistered */
 	bool has_filters;       /* each sample has to be evaluated */
 	bool has_status;        /* it has a deadline or a lease of its own */
 	bool has_lease;         /* a write asserts its manual liveliness */

@@ -124,18 +124,22 @@ static void test_as_the_walk(void **state)
 	route_close(&p);
 }
 
-static void compare_bursts(struct apus_writer *w[2], struct apus_reader *r[2])
+static void compare_bursts(struct apus_writer *w[2], struct apus_reader *r[2], bool expires)
 {
+	int64_t time_ns = apus_wall_now().ns;
+
 	for (int step = 0; step < 400; step++) {
 		struct apus_writer *writer = w[rand() % 8 == 0];
 
 		for (int left = rand() % BURST; left > 0; left--) {
 			struct apus_shape shape = {.x = rand() % 20};
 			const int key = rand() % 30;
+			const enum apus_change kind = rand() % 50 ? APUS_ALIVE : APUS_DISPOSE;
+			const bool is_old = expires && kind == APUS_ALIVE && rand() % 20 == 0;
 
 			snprintf(shape.color, sizeof(shape.color), "%0*d", key % 5 ? 2 : 30, key);
-			assert_int_equal((rand() % 50 ? apus_write : apus_dispose)(writer, &shape),
-					 0);
+			assert_int_equal(
+				apus_write_as(writer, &shape, kind, is_old ? 1 : ++time_ns), 0);
 		}
 		access_both(r, true, rand() % 4 ? BURST : 2);
 		for (int i = 0; i < BURST; i++)
@@ -143,15 +147,15 @@ static void compare_bursts(struct apus_writer *w[2], struct apus_reader *r[2])
 	}
 }
 
-/* A lifespan makes the second reader admit each sample by itself. */
+/* Ordering by source time makes the second reader admit each sample by itself. */
 static void runs_are_received_as_single_samples_are(void **state)
 {
 	struct route_pair p;
 
 	(void)state;
 	route_open(&p, ROUTE_SHM, 9, NULL);
-	for (int variant = 0; variant < 16; variant++) {
-		const char topic[] = {'R', (char)('a' + variant), 0};
+	for (int variant = 0; variant < 32; variant++) {
+		const char topic[] = {'R', (char)('a' + variant / 8), (char)('a' + variant % 8), 0};
 		struct apus_qos qos;
 		struct apus_endpoint_options o = {
 			.topic = topic, .type = &apus_shape_type, .qos = &qos};
@@ -162,16 +166,20 @@ static void runs_are_received_as_single_samples_are(void **state)
 		qos.history = variant & 1 ? APUS_KEEP_ALL : APUS_KEEP_LAST;
 		qos.ownership = variant & 2 ? APUS_EXCLUSIVE : APUS_SHARED;
 		qos.deadline_ns = 1000 * SEC;
+		qos.destination_order = APUS_BY_SOURCE;
 		for (int k = 0; k < 2; k++)
 			assert_int_equal(apus_writer_create(p.w, &o, &w[k]), 0);
 		o.filter_expression = variant & 4 ? "x > 1" : NULL;
 		if (variant & 8)
 			qos.max_samples = 6;
-		for (int k = 0; k < 2; k++, qos.lifespan_ns = 1000 * SEC)
+		if (variant & 16)
+			qos.lifespan_ns = 1000 * SEC;
+		qos.destination_order = APUS_BY_RECEPTION;
+		for (int k = 0; k < 2; k++, qos.destination_order = APUS_BY_SOURCE)
 			assert_int_equal(apus_reader_create(p.r, &o, &r[k]), 0);
 		for (int k = 0; k < 2; k++)
 			route_match(&p, w[k], 2, r[k], 2);
-		compare_bursts(w, r);
+		compare_bursts(w, r, variant & 16);
 		apus_visit_reader_stats(r[0], same_counter, r[1]);
 		assert_true(variant & 2 || route_reader_stat(r[0], "reader.express") > 100);
 	}
