@@ -129,10 +129,13 @@ static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_
 static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
+	/* With keys, an application that polls the worker itself would notice what the poll has left. */
+	const bool may_wait =
+		r->is_queue || (apus_dp_worker_thread && r->inbox.history.options.keep_all &&
+				r->inbox.options.separation_ns <= 0);
 
 	if ((r->is_taking || s->shm->was_taking) && now.ns - s->shm->drained_at.ns < LEFT_NS &&
-	    r->inbox.history.options.keep_all && r->inbox.options.separation_ns <= 0 &&
-	    s->reliable && apus_dp_shm_in_pushes_back(s->shm) && !r->watched.mask &&
+	    may_wait && s->reliable && apus_dp_shm_in_pushes_back(s->shm) && !r->watched.mask &&
 	    !r->event_interest)
 		return true;
 	s->shm->was_taking = r->is_taking;
