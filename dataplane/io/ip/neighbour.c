@@ -17,6 +17,7 @@
 #include <apus/core.h>
 
 #define ASK_NS       APUS_NS_PER_SEC
+#define EARLY_NS     (20 * APUS_NS_PER_MS)
 #define SPREAD_NS    APUS_NS_PER_MS /* keeps the control queue from overflowing */
 #define ASK_COUNT    3
 #define REACHABLE_NS (30 * APUS_NS_PER_SEC)
@@ -232,6 +233,8 @@ void apus_ip_neighbour_claim(struct apus_ip *ip, uint16_t family, const uint8_t 
 		doubt(ip, n, now);
 	} else if (answer) {
 		apus_ip_count(ip, APUS_IP_NEIGHBOUR_UNSOLICITED);
+	} else if ((n->state == APUS_IP_FAILED || n->tries > 1) && apus_ip_control_has_room(ip)) {
+		start_asking(ip, n, now); /* the neighbour is back, and announces itself */
 	}
 }
 
@@ -278,6 +281,19 @@ static uint32_t begin_asking(struct apus_ip *ip, uint16_t family, struct apus_ip
 	return idx;
 }
 
+/* One lost request must not stop a stream for a second. While datagrams keep coming, the first
+ * request is repeated after 20, 100 and 420 ms. */
+static APUS_NOINLINE void repeat_early(struct apus_ip *ip, struct apus_ip_neighbour *n,
+				       struct apus_mono now)
+{
+	const int64_t began_ns = n->due_ns - ASK_NS;
+
+	if (n->state == APUS_IP_INCOMPLETE && n->tries == 1 && now.ns < n->due_ns &&
+	    now.ns - began_ns >= 4 * (n->asked_ns - began_ns) + EARLY_NS &&
+	    apus_ip_control_has_room(ip))
+		ask(ip, n, true, now);
+}
+
 uint32_t apus_ip_neighbour_resolve(struct apus_ip *ip, uint16_t family, struct apus_ip_key hop,
 				   struct apus_mono now, uint32_t *waiting_out)
 {
@@ -294,6 +310,7 @@ uint32_t apus_ip_neighbour_resolve(struct apus_ip *ip, uint16_t family, struct a
 		forget_learned(ip, n);
 	if (APUS_LIKELY(n->state != APUS_IP_INCOMPLETE && n->state != APUS_IP_FAILED))
 		return idx;
+	repeat_early(ip, n, now);
 	*waiting_out = n->state == APUS_IP_INCOMPLETE ? idx : APUS_IP_NONE;
 	return APUS_IP_NONE;
 }

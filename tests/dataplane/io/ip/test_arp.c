@@ -110,6 +110,33 @@ static void probes_find_who_has_our_address(void **state)
 	apus_ip_destroy(ip);
 }
 
+static void a_stream_does_not_wait_a_second_for_its_neighbour(void **state)
+{
+	struct link *l = *state;
+	struct apus_ip_datagram d;
+	uint8_t frame[64];
+	uint32_t bytes;
+
+	for (int ms = 0; ms < 4000; ms++) {
+		link_send(l, 0, link_v4(10, 0, 0, 7, 7411), "x", 1);
+		if (ms < 1000)
+			assert_int_equal(l->frame_count,
+					 1 + (ms >= 20) + (ms >= 100) + (ms >= 420));
+		l->now.ns += APUS_NS_PER_MS;
+		apus_ip_tick(l->host[0], l->now);
+	}
+	assert_int_equal(l->frame_count, 6);
+	assert_int_equal(count(l, 0, APUS_IP_NEIGHBOUR_FAILED), 1);
+	/* Its announcement is not believed, but brings one request at once. */
+	for (int i = 0; i < 2; i++) {
+		apus_ip_input(l->host[0], frame, make_arp(7, 1, 7, 7, frame), 0, l->now, &d);
+		assert_int_equal(apus_ip_next_control(l->host[0], &bytes) != NULL, i == 0);
+		assert_int_equal(mac_of(l, 7), 0);
+	}
+	apus_ip_input(l->host[0], frame, make_arp(7, 2, 7, 1, frame), 0, l->now, &d);
+	assert_int_equal(mac_of(l, 7), 7);
+}
+
 static void asked_parked_sent(void **state)
 {
 	struct link *l = *state;
@@ -431,6 +458,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(probes_find_who_has_our_address, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(asked_parked_sent, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_stream_does_not_wait_a_second_for_its_neighbour,
+						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(parked_in_order_and_bounded, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(nobody_answers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(unsolicited_is_not_believed, set_up, tear_down),
