@@ -85,7 +85,7 @@ routes_kinds = {
   'socket': [['peers/socket.c'], [], []],
 }
 if dpdk_dep.found()
-  routes_kinds += {'frames': [['peers/frames.c', '../dataplane/io/dpdk/fanout.c'], [dpdk_internal_dep], []]}
+  routes_kinds += {'frames': [['peers/frames.c', '../dataplane/io/dpdk/kernel/fanout.c'], [dpdk_internal_dep], []]}
   executable('external_buffers', 'external_buffers/external_buffers.c', link_with: e2e_lib,
     dependencies: [apus_dep, threads, dpdk_dep.as_system()],
     include_directories: root)

@@ -9,7 +9,7 @@
  * the frame.
  */
 #include "bench/common/common.h"
-#include "dataplane/io/dpdk/fanout.h"
+#include "dataplane/io/dpdk/kernel/fanout.h"
 #include "peer.h"
 
 #include <errno.h>

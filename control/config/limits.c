@@ -197,7 +197,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Queue pairs of the port. Worker i uses pair i modulo this number."),
 	NUMBER("dpdk.rx_descriptors", "", "0", "0…32768", 0, 32768, dpdk_rx_descriptors,
 	       "Frames in each receive ring, rounded up to a power of two. 0 uses 1024, or up to 4096 "
-	       "for AF_PACKET. AF_XDP has at most 2048."),
+	       "for AF_PACKET. Many AF_XDP queues get fewer."),
 	NUMBER("dpdk.mtu", "bytes", "0", "0…9000", 0, 9000, dpdk_mtu_bytes,
 	       "Largest IP packet. 0 uses the interface's MTU."),
 	TEXT("dpdk.mac", "", "MAC", APUS_CTL_KIND_TEXT, dpdk_mac,

@@ -3,7 +3,7 @@
 #include "dataplane/io/dpdk/device.h"
 
 #include "dataplane/io/dpdk/eal.h"
-#include "dataplane/io/dpdk/fanout.h"
+#include "dataplane/io/dpdk/kernel/fanout.h"
 #include "dataplane/io/dpdk/kernel/listener.h"
 #include "dataplane/io/dpdk/kernel/privileges.h"
 #include "dataplane/io/dpdk/memif.h"
@@ -17,6 +17,7 @@
 #include <rte_dev.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
+#include <rte_flow.h>
 #include <rte_mbuf.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -103,7 +104,7 @@ static int settle_mtu(struct apus_dpdk_device *d, uint32_t wanted, struct reason
 	int rc;
 
 	d->mtu_bytes = wanted ? wanted : mtu;
-	if (d->mtu_bytes < 576) {
+	if (d->mtu_bytes < APUS_DPDK_MTU_MIN_BYTES) {
 		snprintf(why.text, why.bytes, "dpdk.mtu: %u is below 576", d->mtu_bytes);
 		return APUS_EINVAL;
 	}
@@ -200,16 +201,14 @@ static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct rea
 }
 
 /* Cards round the size of a buffer down, most to whole KiB, e1000 to a power of two. What then does
- * not fit comes as a chain of buffers, which is dropped. */
+ * not fit comes as a chain of buffers, which must be copied. */
 static uint32_t frame_room(const struct apus_dpdk_device *d)
 {
 	uint32_t bytes = d->mtu_bytes + LINK_BYTES + RTE_ETHER_CRC_LEN;
-	struct rte_eth_dev_info info;
 
 	if (!d->is_pci)
 		bytes = RTE_ALIGN_CEIL(bytes, 64);
-	else if (rte_eth_dev_info_get(d->id, &info) == 0 &&
-		 strcmp(info.driver_name, "net_e1000_em") == 0)
+	else if (d->quirks.rounds_to_power_of_two)
 		bytes = rte_align32pow2(bytes);
 	else
 		bytes = RTE_ALIGN_CEIL(bytes + CARD_EXTRA_BYTES, 1024);
@@ -248,36 +247,8 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 		if (rc == 0)
 			rc = rte_eth_tx_queue_setup(d->id, i, d->tx_descriptors, node, NULL);
 	}
-	return rc == 0 ? 0 : fail(why, "queues", rc);
-}
-
-struct queues {
-	struct apus_dpdk_device *device;
-	uint32_t frame_count;
-	struct reason why;
-	int result;
-};
-
-static void set_up_filtered(void *arg)
-{
-	struct queues *q = arg;
-
-	q->result = set_up_queues(q->device, q->frame_count, q->why);
-}
-
-/* If the filter is refused, the next attempt goes without it. */
-static int set_up_xdp_queues(struct apus_dpdk_device *d, uint32_t frame_count, struct reason why)
-{
-	struct queues q = {d, frame_count, why, APUS_EIO};
-
-	if (d->unfiltered) {
-		q.result = set_up_queues(d, frame_count, why);
-	} else {
-		d->unfiltered = apus_dpdk_filter_attach(&d->filter, set_up_filtered, &q);
-		if (d->unfiltered && q.result == 0)
-			q.result = fail(why, d->unfiltered, EIO);
-	}
-	return q.result == APUS_EIO ? APUS_EAGAIN : q.result;
+	rc = rc == 0 ? 0 : fail(why, "queues", rc);
+	return d->is_af_xdp && rc == APUS_EIO ? APUS_EAGAIN : rc;
 }
 
 /* Groups are filtered by the IP layer: all of them must get there. So must frames for a MAC that is
@@ -286,12 +257,15 @@ static int hear_all(struct apus_dpdk_device *d)
 {
 	int rc;
 
-	if (*d->host.interface)
-		return apus_dpdk_host_hear_all(&d->host);
-	if (!d->has_mac && rte_eth_allmulticast_enable(d->id) == 0)
+	if (apus_dpdk_device_shares_link(d))
+		return d->host.watch_fd >= 0 ? 0 : apus_dpdk_host_hear_all(&d->host);
+	d->multicast_error = d->has_mac ? -ENOTSUP : rte_eth_allmulticast_enable(d->id);
+	if (d->multicast_error == 0)
 		return 0;
 	rc = rte_eth_promiscuous_enable(d->id);
 	d->is_promiscuous = rc == 0;
+	if (rc == 0)
+		d->multicast_error = 0;
 	return rc;
 }
 
@@ -340,30 +314,22 @@ static void add_af_packet_ring(const struct apus_dpdk_settings *s, const struct 
 		snprintf(out + strlen(out), bytes - strlen(out), ",framecnt=%u", count);
 }
 
-/* Returns the number that an argument has, or `fallback`. */
-static uint32_t number_of(const char *arguments, const char *key, uint32_t fallback)
-{
-	char given[16];
-
-	apus_dpdk_argument(arguments, key, given, sizeof(given));
-	return given[0] ? (uint32_t)strtoul(given, NULL, 10) : fallback;
-}
-
 static int tune_af_packet(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 			  char *arguments, size_t bytes, struct reason why)
 {
 	size_t used = strlen(arguments);
 	uint32_t frame;
 
-	if (!number_of(arguments, "blocksz=", 0) && !number_of(arguments, "framesz=", 0))
+	if (!apus_dpdk_number(arguments, "blocksz=", 0) &&
+	    !apus_dpdk_number(arguments, "framesz=", 0))
 		add_af_packet_ring(s, d, arguments + used, bytes - used);
 	used = strlen(arguments);
 	if (d->wanted_descriptors)
 		snprintf(arguments + used, bytes - used, ",framecnt=%u", d->wanted_descriptors);
 	/* The fallbacks are the driver's. */
-	frame = number_of(arguments, "framesz=", 2048);
+	frame = apus_dpdk_number(arguments, "framesz=", 2048);
 	d->rx_ring_frames = d->wanted_descriptors ? d->wanted_descriptors
-						  : number_of(arguments, "framecnt=", 512);
+						  : apus_dpdk_number(arguments, "framecnt=", 512);
 	d->room_bytes = frame + RTE_PKTMBUF_HEADROOM;
 	if (frame >= 2048 && frame <= UINT16_MAX - RTE_PKTMBUF_HEADROOM)
 		return 0;
@@ -372,17 +338,26 @@ static int tune_af_packet(const struct apus_dpdk_settings *s, struct apus_dpdk_d
 	return APUS_EINVAL;
 }
 
-static void add_filter(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, char *out,
-		       size_t bytes)
+static int spare_host(const struct apus_dpdk_device *d, struct reason why)
 {
-	if (strstr(s->arguments, "xdp_prog=") || number_of(s->arguments, "use_cni=", 0) ||
-	    number_of(s->arguments, "use_pinned_map=", 0))
+	snprintf(why.text, why.bytes, "dpdk.port: %s could cut this host off, because %s", d->name,
+		 d->takes_all ? d->unfiltered : "its XDP program is not Apus's");
+	return APUS_EEXIST;
+}
+
+/* Without busy polling, the driver's empty receive may sleep for a second. The last value counts. */
+static void tune_af_xdp(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, char *out,
+			size_t bytes)
+{
+	if (strstr(s->arguments, "xdp_prog=") || apus_dpdk_number(s->arguments, "use_cni=", 0) ||
+	    apus_dpdk_number(s->arguments, "use_pinned_map=", 0))
 		d->unfiltered = "";
 	else if (!d->unfiltered)
-		d->unfiltered =
-			apus_dpdk_filter_open(&d->filter, (int)if_nametoindex(d->host.interface),
-					      (uint16_t)d->host.first_queue, s->vlan, out, bytes);
-	d->takes_all = d->unfiltered && *d->unfiltered;
+		d->unfiltered = "dpdk.port has an argument that only DPDK's driver knows";
+	d->takes_all = *d->unfiltered;
+	d->host.queue_count = d->queue_count;
+	if (apus_dpdk_number(s->arguments, "busy_budget=", 1) == 0)
+		snprintf(out, bytes, ",busy_budget=%d", APUS_DPDK_BURST);
 }
 
 /* The arguments a device gets: ours, those of several queues, and what makes the driver do. */
@@ -406,14 +381,11 @@ static int tune(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 		snprintf(arguments + used, bytes - used, ",%s%u", queues, s->queue_count);
 	used = strlen(arguments);
 	if (d->is_af_xdp)
-		add_filter(s, d, arguments + used, bytes - used);
-	if (d->unfiltered && s->spares_host) {
-		snprintf(why.text, why.bytes, "dpdk.port: %s could cut this host off, because %s",
-			 d->name, d->takes_all ? d->unfiltered : "its XDP program is not Apus's");
-		return APUS_EEXIST;
-	}
+		tune_af_xdp(s, d, arguments + used, bytes - used);
+	if (d->is_af_xdp && s->spares_host)
+		return spare_host(d, why);
 	if (d->is_memif)
-		d->rx_ring_frames = 1u << RTE_MIN(number_of(arguments, "rsize=", 10), 14u);
+		d->rx_ring_frames = 1u << RTE_MIN(apus_dpdk_number(arguments, "rsize=", 10), 14u);
 	return d->is_af_packet ? tune_af_packet(s, d, arguments, bytes, why) : 0;
 }
 
@@ -546,7 +518,10 @@ static int explain_privileges(const struct apus_dpdk_device *d, int rc, struct r
 	if (d->is_af_xdp) {
 		needed |= d->takes_all ? APUS_CAP(SYS_ADMIN) : APUS_CAP(BPF);
 		locked_bytes =
-			UINT64_C(4096) * ((d->pools[0] ? d->pools[0]->size : FRAMES_MIN) + 256);
+			UINT64_C(4096) * 256 +
+			(d->pools[0] ? (uint64_t)d->pools[0]->size *
+					       (d->pools[0]->header_size + d->pools[0]->elt_size)
+				     : UINT64_C(4096) * FRAMES_MIN);
 	}
 	/* Older kernels refuse the filter's pointer arithmetic without CAP_PERFMON. */
 	if (!apus_dpdk_lacks(needed, locked_bytes * d->queue_count, missing, sizeof(missing)) &&
@@ -556,6 +531,46 @@ static int explain_privileges(const struct apus_dpdk_device *d, int rc, struct r
 	snprintf(why.text, why.bytes, "dpdk.port: %s needs %s%s%s", d->name, missing,
 		 d->takes_all ? "; " : "", d->takes_all ? d->unfiltered : "");
 	return APUS_EPERM;
+}
+
+/* A NIC that the kernel drives too gives a started port all frames for its MAC, unless the port is
+ * isolated before it is configured. */
+static int isolate(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, unsigned ifindex,
+		   struct reason why)
+{
+	struct rte_flow_error error;
+
+	d->is_isolated = d->quirks.can_isolate && rte_flow_isolate(d->id, 1, &error) == 0;
+	d->takes_all = !d->is_isolated;
+	d->unfiltered = "Apus cannot isolate its flows on this driver; use net_af_xdp";
+	if (d->is_isolated)
+		return apus_dpdk_host_claim(s, ifindex, why.text, why.bytes, &d->host);
+	return s->spares_host ? spare_host(d, why) : 0;
+}
+
+/* DPDK says 1,500 for a new port, even if the NIC's limit is lower, as gVNIC's 1,460 is. */
+static int meet_driver(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+		       struct reason why)
+{
+	uint32_t most = APUS_DPDK_MTU_MAX_BYTES;
+	struct rte_eth_dev_info info;
+	int rc = rte_eth_dev_info_get(d->id, &info);
+
+	if (rc != 0)
+		return fail(why, "no information", rc);
+	d->quirks = apus_dpdk_quirks_of(info.driver_name);
+	if (d->is_pci || d->is_af_xdp)
+		most = RTE_MIN(most, (uint32_t)info.max_mtu);
+	most = RTE_MIN(most, d->quirks.mtu_max_bytes);
+	d->found_mtu_bytes = RTE_MIN(read_mtu(d), most);
+	if (s->mtu_bytes > most) {
+		snprintf(why.text, why.bytes, "dpdk.mtu: %s takes at most %u; lower dpdk.mtu",
+			 d->name, most);
+		return APUS_EINVAL;
+	}
+	if (d->quirks.needs_timers && d->timer_lcore == LCORE_ID_ANY)
+		d->timer_lcore = apus_dpdk_timers_open();
+	return d->is_pci && info.if_index ? isolate(s, d, info.if_index, why) : 0;
 }
 
 static int set_up(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
@@ -568,16 +583,16 @@ static int set_up(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 	else
 		read_mac(d);
 	d->node = rte_eth_dev_socket_id(d->id);
-	d->found_mtu_bytes = RTE_MIN(read_mtu(d), 9000u);
 	apus_dpdk_quiet_begin();
 	rc = claim(d, why);
+	if (rc == 0)
+		rc = meet_driver(s, d, why);
 	if (rc == 0)
 		rc = configure(d, s->mtu_bytes, why);
 	if (rc == 0)
 		rc = settle_mtu(d, s->mtu_bytes, why);
 	if (rc == 0)
-		rc = d->is_af_xdp ? set_up_xdp_queues(d, frame_count, why)
-				  : set_up_queues(d, frame_count, why);
+		rc = set_up_queues(d, frame_count, why);
 	if (rc == 0 && d->is_pci)
 		rc = apus_dpdk_pci_check_memory(d->name, why.text, why.bytes);
 	if (rc == 0)
@@ -586,25 +601,61 @@ static int set_up(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 	return rc;
 }
 
+/* Returns APUS_ENOTSUP if the device is left to DPDK's driver. A port that has pools keeps its way. */
+static int open_own_sockets(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+			    uint32_t frame_count, struct reason why)
+{
+	int rc;
+
+	if (!d->has_own_sockets && (d->unfiltered || !apus_dpdk_xdp_knows(s->arguments)))
+		return APUS_ENOTSUP;
+	if (s->spares_host && strstr(s->arguments, "xdp_prog="))
+		return spare_host(d, why);
+	if (!strstr(s->arguments, "start_queue=") && !strstr(s->arguments, "xdp_prog="))
+		apus_dpdk_host_claim_all_queues(&d->host);
+	apus_dpdk_quiet_begin();
+	rc = apus_dpdk_xdp_open(s, d, frame_count, why.text, why.bytes);
+	apus_dpdk_quiet_end();
+	return rc == APUS_ENOTSUP && d->has_own_sockets ? APUS_EIO : rc;
+}
+
+static int listen_to_kernel(struct apus_dpdk_device *d, struct reason why)
+{
+	if (d->is_af_xdp && !apus_dpdk_host_keep_tags(&d->host) && d->vlan) {
+		snprintf(
+			why.text, why.bytes,
+			"dpdk.vlan: %s strips VLAN tags, which AF_XDP then cannot see; use net_af_packet, or: ethtool -K %s rxvlan off",
+			d->host.interface, d->host.interface);
+		return APUS_EINVAL;
+	}
+	if (d->has_own_sockets && d->filter.wanted_fd >= 0)
+		d->tagged_fd = apus_dpdk_listener_open_tagged((int)d->host.ifindex);
+	else if (!d->is_isolated)
+		return 0;
+	d->listener_fd = apus_dpdk_listener_open((int)d->host.ifindex, d->vlan);
+	return d->listener_fd < 0 ? fail(why, "packet socket", d->listener_fd) : 0;
+}
+
 /* As apus_dpdk_device_open(), but the pools stay. APUS_EAGAIN: a queue of AF_XDP may be busy. */
 static int try_open(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 		    uint32_t frame_count, const struct apus_dpdk_fds *before, struct reason why)
 {
-	int rc = apus_dpdk_host_claim(s, why.text, why.bytes, &d->host);
+	int rc = apus_dpdk_host_claim(s, 0, why.text, why.bytes, &d->host);
 
 	if (rc != 0)
 		return rc;
 	apus_dpdk_eal_clear_log();
-	rc = plug_kind(s, d, why);
-	d->is_plugged = rc == 0;
-	if (rc == 0)
-		rc = set_up(s, d, frame_count, why);
+	rc = d->is_af_xdp ? open_own_sockets(s, d, frame_count, why) : APUS_ENOTSUP;
+	if (rc == APUS_ENOTSUP) {
+		rc = plug_kind(s, d, why);
+		d->is_plugged = rc == 0;
+		if (rc == 0)
+			rc = set_up(s, d, frame_count, why);
+	}
 	d->fds = apus_dpdk_fds_since(before);
 	apus_dpdk_fds_keep_devices(&d->fds, NULL);
-	if (rc == 0 && d->filter.ifindex) {
-		d->listener_fd = apus_dpdk_listener_open(d->filter.ifindex, s->vlan);
-		rc = d->listener_fd < 0 ? fail(why, "packet socket", d->listener_fd) : 0;
-	}
+	if (rc == 0)
+		rc = listen_to_kernel(d, why);
 	if (rc == 0)
 		return 0;
 	apus_dpdk_device_unplug(d);
@@ -620,10 +671,13 @@ static int open_patiently(const struct apus_dpdk_settings *s, struct apus_dpdk_d
 	for (int i = 0; i < AF_XDP_RETRIES && rc == APUS_EAGAIN; i++) {
 		usleep((AF_XDP_RETRY_MS << i) * 1000);
 		/* Another port may have been attaching its filter just then. */
-		if (i < AF_XDP_RETRIES - 2)
+		if (i < AF_XDP_RETRIES - 2 && !d->pools[0])
 			d->unfiltered = NULL;
 		rc = try_open(s, d, frame_count, before, why);
 	}
+	if (rc == APUS_EAGAIN && d->takes_all)
+		snprintf(why.text, why.bytes, "dpdk.port: %s cannot open: %s", d->name,
+			 d->unfiltered);
 	return rc == APUS_EAGAIN ? APUS_EIO : rc;
 }
 
@@ -645,6 +699,9 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		.wanted_descriptors =
 			s->rx_descriptors ? rte_align32pow2(RTE_MAX(s->rx_descriptors, 64u)) : 0,
 		.listener_fd = -1,
+		.tagged_fd = -1,
+		.vlan = s->vlan,
+		.timer_lcore = LCORE_ID_ANY,
 	};
 	if (strlen(s->device) >= sizeof(d->name)) {
 		snprintf(why, why_bytes, "dpdk.port: a name of more than 63 bytes");
@@ -667,7 +724,6 @@ int apus_dpdk_device_replug(const struct apus_dpdk_settings *s, struct apus_dpdk
 	int rc;
 
 	same.mtu_bytes = d->mtu_bytes;
-	d->unfiltered = NULL;
 	rc = open_patiently(&same, d, 0, &before, (struct reason){why, why_bytes, d->name});
 	apus_dpdk_fds_free(&before);
 	return rc;
@@ -716,6 +772,8 @@ static void remove_port(struct apus_dpdk_device *d, bool is_final)
 		rte_eth_promiscuous_disable(d->id);
 	if (d->is_started)
 		rte_eth_dev_stop(d->id);
+	if (d->is_isolated)
+		rte_flow_isolate(d->id, 0, &(struct rte_flow_error){0});
 	if (is_final)
 		apus_dpdk_regions_unmap(d);
 	if (d->owner)
@@ -727,7 +785,7 @@ static void remove_port(struct apus_dpdk_device *d, bool is_final)
 	apus_dpdk_quiet_end();
 	if (rte_eth_dev_count_total() == 0)
 		apus_dpdk_eal_forget_unmapped();
-	d->is_plugged = d->is_started = d->is_promiscuous = false;
+	d->is_plugged = d->is_started = d->is_promiscuous = d->is_isolated = false;
 	d->owner = 0;
 	d->card = NULL;
 }
@@ -736,7 +794,9 @@ static void close_descriptors(struct apus_dpdk_device *d)
 {
 	if (d->listener_fd >= 0)
 		close(d->listener_fd);
-	d->listener_fd = -1;
+	if (d->tagged_fd >= 0)
+		close(d->tagged_fd);
+	d->listener_fd = d->tagged_fd = -1;
 	apus_dpdk_filter_close(&d->filter);
 	apus_dpdk_host_release(&d->host);
 }
@@ -745,6 +805,7 @@ void apus_dpdk_device_unplug(struct apus_dpdk_device *d)
 {
 	if (d->is_plugged)
 		remove_port(d, false);
+	apus_dpdk_xdp_close(d);
 	/* DPDK 22.11 leaves its AF_XDP sockets open. If there are too many, some are the application's. */
 	if (d->is_af_xdp && apus_dpdk_fds_count(&d->fds, AF_XDP) <= d->queue_count)
 		apus_dpdk_fds_close(&d->fds, AF_XDP);
@@ -766,6 +827,7 @@ void apus_dpdk_device_close(struct apus_dpdk_device *d)
 	apus_dpdk_device_unplug(d);
 	apus_dpdk_regions_free(d);
 	free_pools(d);
+	apus_dpdk_timers_close(d->timer_lcore);
 }
 
 void apus_dpdk_device_disown(struct apus_dpdk_device *d)
@@ -781,6 +843,8 @@ bool apus_dpdk_device_is_up(const struct apus_dpdk_device *d)
 	struct rte_eth_link link;
 	int rc;
 
+	if (d->has_own_sockets)
+		return apus_dpdk_host_is_running(&d->host);
 	pthread_mutex_lock(&lock);
 	rc = rte_eth_link_get_nowait(d->id, &link);
 	pthread_mutex_unlock(&lock);

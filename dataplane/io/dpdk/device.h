@@ -8,8 +8,11 @@
 #ifndef APUS_DPDK_DEVICE_H
 #define APUS_DPDK_DEVICE_H
 
+#include "dataplane/io/dpdk/driver/quirks.h"
 #include "dataplane/io/dpdk/host.h"
+#include "dataplane/io/dpdk/kernel/descriptors.h"
 #include "dataplane/io/dpdk/kernel/filter.h"
+#include "dataplane/io/dpdk/kernel/xsk.h"
 #include "dataplane/io/dpdk/settings.h"
 
 #include <rte_mbuf.h>
@@ -17,7 +20,9 @@
 /** Frames taken or given at once. */
 #define APUS_DPDK_BURST APUS_DP_PORT_BURST
 /** Descriptors asked for of each queue; a driver may give fewer. */
-#define APUS_DPDK_DESCRIPTORS 1024
+#define APUS_DPDK_DESCRIPTORS   1024
+#define APUS_DPDK_MTU_MIN_BYTES 576u
+#define APUS_DPDK_MTU_MAX_BYTES 9000u
 
 struct apus_dpdk_device {
 	uint16_t id;
@@ -50,9 +55,20 @@ struct apus_dpdk_device {
 	uint64_t missed;          /* drops that neither the driver nor the kernel still counts */
 	struct apus_dpdk_fds fds; /* those of the driver that keep the device busy */
 	struct apus_dpdk_filter filter;
-	const char *unfiltered; /* why an AF_XDP port has no filter; "": the user has a program */
-	bool takes_all;         /* the driver loads its default XDP program */
+	const char *unfiltered; /* why the port has no filter; "": the user has a program */
+	bool takes_all;         /* the kernel loses its traffic to the port */
 	int listener_fd;        /* kernel/listener.h; negative: none */
+	int tagged_fd;          /* likewise */
+
+	bool has_own_sockets; /* AF_XDP without DPDK's driver, so there is no `id` */
+	struct apus_dpdk_xsk *sockets[APUS_DPDK_QUEUES_MAX];
+	uint32_t fill_frames; /* the buffers of each pool that are for the sockets' fill rings */
+
+	struct apus_dpdk_quirks quirks;
+	bool is_isolated; /* only flow rules bring frames; the kernel gets the rest */
+	uint16_t vlan;
+	unsigned timer_lcore; /* driver/quirks.h */
+	int multicast_error;  /* the answer to the request for all multicast */
 };
 
 /** True if its driver sends by a system call. A frame is then back by the time the next has left. */
@@ -60,6 +76,20 @@ static inline bool apus_dpdk_device_enters_kernel(const struct apus_dpdk_device 
 {
 	return device->is_af_xdp || device->is_af_packet;
 }
+
+/** True if the kernel's driver runs the link, and owns its multicast list. */
+static inline bool apus_dpdk_device_shares_link(const struct apus_dpdk_device *device)
+{
+	return device->host.interface[0] != '\0';
+}
+
+/** xdp.c: true if our own sockets serve these arguments of an AF_XDP device. */
+bool apus_dpdk_xdp_knows(const char *arguments);
+/** Opens sockets on the claimed queues. Returns as apus_dpdk_device_open(). If the program cannot be
+ *  attached, it sets `unfiltered` and returns APUS_ENOTSUP, or APUS_EAGAIN if that may pass. */
+int apus_dpdk_xdp_open(const struct apus_dpdk_settings *s, struct apus_dpdk_device *device,
+		       uint32_t frame_count, char *why, size_t why_bytes);
+void apus_dpdk_xdp_close(struct apus_dpdk_device *device);
 
 /**
  * Opens a device in the network namespace of the calling thread. frame_count: received frames that
@@ -94,6 +124,9 @@ int apus_dpdk_device_reset(struct apus_dpdk_device *device, char *why, size_t wh
 struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
 					  int node);
 
+/** A claimed pool for kernel/xsk.h, with at least that room. It takes none of DPDK's memory. */
+struct rte_mempool *apus_dpdk_pool_create_umem(uint32_t count, uint32_t room_bytes);
+
 /** How many queues hold a frame; under the claim. Valid only for AF_XDP, whose driver has no hash. */
 static inline uint32_t *apus_dpdk_holders(struct rte_mbuf *frame)
 {
@@ -106,10 +139,13 @@ void apus_dpdk_pool_reclaim(struct rte_mempool *pool);
 
 struct rte_flow;
 
-/** flow.c: asks the device to put datagrams for a UDP port into one receive queue. vlan_id 0:
- *  untagged. NULL: it cannot. Creation time only. */
-struct rte_flow *apus_dpdk_flow_create(const struct apus_dpdk_device *device, uint16_t vlan_id,
-				       uint16_t family, uint16_t udp_port, uint16_t queue_idx);
+/** flow.c: asks the device to put datagrams for our address and a UDP port into one receive queue.
+ *  NULL: it cannot. Creation time only. */
+struct rte_flow *apus_dpdk_flow_steer(const struct apus_dpdk_device *device,
+				      const struct apus_dp_addr *to, uint16_t queue_idx);
+/** Likewise lets a destination into an isolated port; see apus_dpdk_filter_set() for its forms. */
+struct rte_flow *apus_dpdk_flow_admit(const struct apus_dpdk_device *device,
+				      const struct apus_dp_addr *to);
 /** Removes such a rule; NULL is allowed. */
 void apus_dpdk_flow_destroy(const struct apus_dpdk_device *device, struct rte_flow *flow);
 

@@ -51,6 +51,14 @@ void apus_dpdk_argument(const char *arguments, const char *key, char *value_out,
 		 at ? at + key_bytes : "");
 }
 
+uint32_t apus_dpdk_number(const char *arguments, const char *key, uint32_t fallback)
+{
+	char given[16];
+
+	apus_dpdk_argument(arguments, key, given, sizeof(given));
+	return given[0] ? (uint32_t)strtoul(given, NULL, 10) : fallback;
+}
+
 /* --- the interface -------------------------------------------------------------------------------- */
 
 /* What an ioctl of sockets says of an interface, in *request. Returns 0, APUS_EIO without a socket to ask by, or
@@ -86,6 +94,48 @@ uint32_t apus_dpdk_host_mtu(const struct apus_dpdk_host *h)
 	return ask(h->interface, SIOCGIFMTU, &request) == 0 && request.ifr_mtu > 0
 		       ? (uint32_t)request.ifr_mtu
 		       : 0;
+}
+
+bool apus_dpdk_host_set_mtu(const struct apus_dpdk_host *h, uint32_t mtu_bytes)
+{
+	return ask(h->interface, SIOCSIFMTU, &(struct ifreq){.ifr_mtu = (int)mtu_bytes}) == 0;
+}
+
+static bool ethtool(const char *interface, void *command)
+{
+	return ask(interface, SIOCETHTOOL, &(struct ifreq){.ifr_data = command}) == 0;
+}
+
+static uint32_t offloads_of(const char *interface)
+{
+	struct ethtool_value flags = {.cmd = ETHTOOL_GFLAGS};
+
+	return ethtool(interface, &flags) ? flags.data : 0;
+}
+
+/* The kernel then strips the tags of its own frames in software. */
+bool apus_dpdk_host_keep_tags(const struct apus_dpdk_host *h)
+{
+	const uint32_t flags = offloads_of(h->interface);
+
+	if (!(flags & ETH_FLAG_RXVLAN))
+		return true;
+	ethtool(h->interface,
+		&(struct ethtool_value){ETHTOOL_SFLAGS, flags & ~(uint32_t)ETH_FLAG_RXVLAN});
+	return !(offloads_of(h->interface) & ETH_FLAG_RXVLAN);
+}
+
+/* XDP runs on the members of a bond, and a socket takes frames only from the device that it is bound to. */
+static int refuse_bond(const char *interface, struct reason why)
+{
+	struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
+
+	if (!ethtool(interface, &info) || strcmp(info.driver, "bonding") != 0)
+		return 0;
+	return say(why, APUS_EINVAL,
+		   "dpdk.port: %s is a bond, on which AF_XDP receives nothing; use net_af_packet, "
+		   "or two separate NICs with dpdk.second.port",
+		   interface);
 }
 
 static bool is_ours(const struct apus_dpdk_settings *s, const struct sockaddr *a)
@@ -131,25 +181,17 @@ static int check_addresses(const struct apus_dpdk_settings *s, struct reason why
 	return rc;
 }
 
-/* Queues that DPDK's AF_XDP driver takes at most: the combined ones as it counts them, of a veth one. */
-static uint32_t count_combined(const char *interface)
-{
-	struct ethtool_channels channels = {.cmd = ETHTOOL_GCHANNELS};
-	struct ifreq request = {.ifr_data = (void *)&channels};
-
-	return ask(interface, SIOCETHTOOL, &request) == 0 && channels.combined_count > 0
-		       ? channels.combined_count
-		       : 1;
-}
-
 /* Receive queues that the interface has; 0: not known. */
 static uint32_t count_queues(const char *interface)
 {
+	struct ethtool_channels channels = {.cmd = ETHTOOL_GCHANNELS};
 	char path[64 + IF_NAMESIZE];
 	struct dirent *entry;
 	uint32_t count = 0;
 	DIR *dir;
 
+	if (ethtool(interface, &channels) && channels.rx_count + channels.combined_count > 0)
+		return channels.rx_count + channels.combined_count;
 	snprintf(path, sizeof(path), "/sys/class/net/%s/queues", interface);
 	dir = opendir(path);
 	while (dir && (entry = readdir(dir)))
@@ -181,22 +223,48 @@ static int claim(struct apus_dpdk_host *h, const char *text)
 	return 0;
 }
 
-/* A process that is refused an AF_XDP socket takes the first one's program off the interface on its way out. So whoever
- * means to try must own the queue's name first. */
-static int claim_queues(struct apus_dpdk_host *h, struct reason why)
+static int claim_queue(struct apus_dpdk_host *h, uint32_t queue)
 {
 	char text[64];
+	int rc;
+
+	snprintf(text, sizeof(text), "xdp/%s/%u", h->interface, queue);
+	rc = claim(h, text);
+	if (rc == 0)
+		h->queues[h->queue_count++] = (uint16_t)queue;
+	return rc;
+}
+
+/* A process that is refused an AF_XDP socket takes the first one's program off the interface on its way out. So whoever
+ * means to try must own the queue's name first. */
+static int claim_queues(const struct apus_dpdk_settings *s, struct apus_dpdk_host *h,
+			struct reason why)
+{
+	const uint32_t first = apus_dpdk_number(s->arguments, "start_queue=", 0);
 	int rc = 0;
 
-	for (uint32_t i = h->first_queue; i < h->first_queue + h->queue_count && rc == 0; i++) {
-		snprintf(text, sizeof(text), "xdp/%s/%u", h->interface, i);
-		rc = claim(h, text);
+	for (uint32_t i = first; i < first + s->queue_count && rc == 0; i++) {
+		rc = claim_queue(h, i);
 		if (rc != 0)
-			say(why, rc, "dpdk.port: %s queue %u of %s",
+			say(why, rc,
+			    "dpdk.port: %s queue %u of %s; share a port with apus worker, or give each port its own start_queue=N",
 			    rc == APUS_EEXIST ? "another process has" : "cannot claim", i,
 			    h->interface);
 	}
 	return rc;
+}
+
+void apus_dpdk_host_claim_all_queues(struct apus_dpdk_host *h)
+{
+	for (uint32_t i = 0; i < h->found_queue_count && i < APUS_DPDK_HOST_QUEUES_MAX; i++)
+		claim_queue(h, i);
+}
+
+bool apus_dpdk_host_has_other_queues(const struct apus_dpdk_host *h)
+{
+	const uint32_t count = count_queues(h->interface);
+
+	return count != 0 && count != h->found_queue_count;
 }
 
 static int claim_address(struct apus_dpdk_host *h, uint32_t vlan, int family,
@@ -218,7 +286,7 @@ static int claim_address(struct apus_dpdk_host *h, uint32_t vlan, int family,
 static int claim_all(const struct apus_dpdk_settings *s, struct apus_dpdk_host *h,
 		     struct reason why)
 {
-	int rc = h->is_xdp ? claim_queues(h, why) : 0;
+	int rc = h->is_xdp ? claim_queues(s, h, why) : 0;
 
 	if (rc == 0 && s->has_ipv4)
 		rc = claim_address(h, s->vlan, AF_INET, s->ipv4, why);
@@ -237,43 +305,48 @@ static int find_queues(const struct apus_dpdk_settings *s, struct apus_dpdk_host
 
 	apus_dpdk_argument(s->arguments, "start_queue=", text, sizeof(text));
 	first = strtoul(text, &end, 10);
-	h->first_queue = (uint32_t)first;
-	h->queue_count = s->queue_count;
+	h->found_queue_count = there;
 	if (*end != '\0' || first >= 4096)
 		return say(why, APUS_EINVAL, "dpdk.port: start_queue is no number below 4096");
 	if (h->is_xdp && there > 0 && first + s->queue_count > there)
 		return say(why, APUS_EINVAL,
 			   "dpdk.queues: %s has %u receive queues, not %u from number %lu on",
 			   h->interface, there, s->queue_count, first);
-	if (h->is_xdp && s->queue_count > count_combined(h->interface))
-		return say(why, APUS_EINVAL,
-			   "dpdk.queues: net_af_xdp takes %u queue(s) of %s, not %u",
-			   count_combined(h->interface), h->interface, s->queue_count);
-	return 0;
+	return h->is_xdp ? refuse_bond(h->interface, why) : 0;
 }
 
 /* --- the whole ------------------------------------------------------------------------------------ */
 
-int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why_text, size_t why_bytes,
-			 struct apus_dpdk_host *host_out)
+int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, unsigned ifindex, char *why_text,
+			 size_t why_bytes, struct apus_dpdk_host *host_out)
 {
 	struct reason why = {why_text, why_bytes};
 	struct apus_dpdk_host h = {.is_xdp = s->is_af_xdp, .watch_fd = -1};
+	struct ifreq link = {0};
 	unsigned flags;
 	int rc;
 
 	*host_out = (struct apus_dpdk_host){0};
-	if (!s->is_af_xdp && !s->is_af_packet)
+	if (!s->is_af_xdp && !s->is_af_packet && !ifindex)
 		return 0;
-	apus_dpdk_argument(s->arguments, "iface=", h.interface, sizeof(h.interface));
+	if (ifindex && !if_indextoname(ifindex, h.interface))
+		return say(
+			why, APUS_ENODEV,
+			"dpdk.port: the interface of %s is in another network namespace; run Apus there",
+			s->device);
+	if (!ifindex)
+		apus_dpdk_argument(s->arguments, "iface=", h.interface, sizeof(h.interface));
 	if (!*h.interface)
 		return say(why, APUS_EINVAL, "dpdk.port: %s needs iface=NAME", s->device);
-	if (if_nametoindex(h.interface) == 0)
+	h.ifindex = if_nametoindex(h.interface);
+	if (h.ifindex == 0)
 		return say(why, APUS_ENODEV, "dpdk.port: there is no interface '%s'", h.interface);
 	flags = flags_of(h.interface);
 	if (!(flags & IFF_UP))
 		return say(why, APUS_ENODEV, "dpdk.port: %s is down; ip link set dev %s up",
 			   h.interface, h.interface);
+	ask(h.interface, SIOCGIFHWADDR, &link);
+	memcpy(h.mac, link.ifr_hwaddr.sa_data, sizeof(h.mac));
 	rc = find_queues(s, &h, why);
 	if (rc == 0)
 		rc = check_addresses(s, why);
@@ -288,8 +361,7 @@ int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, char *why_text, siz
 
 int apus_dpdk_host_hear_all(struct apus_dpdk_host *h)
 {
-	struct packet_mreq request = {.mr_ifindex = (int)if_nametoindex(h->interface),
-				      .mr_type = PACKET_MR_PROMISC};
+	struct packet_mreq request = {.mr_ifindex = (int)h->ifindex, .mr_type = PACKET_MR_PROMISC};
 	int fd =
 		socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0); /* of no protocol: it gets nothing */
 
@@ -304,6 +376,16 @@ int apus_dpdk_host_hear_all(struct apus_dpdk_host *h)
 	return 0;
 }
 
+void apus_dpdk_host_set_member(const struct apus_dpdk_host *h, const uint8_t mac[6], bool is_member)
+{
+	struct packet_mreq request = {(int)h->ifindex, PACKET_MR_MULTICAST, 6};
+
+	memcpy(request.mr_address, mac, request.mr_alen);
+	setsockopt(h->watch_fd, SOL_PACKET,
+		   is_member ? PACKET_ADD_MEMBERSHIP : PACKET_DROP_MEMBERSHIP, &request,
+		   sizeof(request));
+}
+
 bool apus_dpdk_host_was_removed(const struct apus_dpdk_host *h)
 {
 	struct sockaddr_ll link = {0};
@@ -313,9 +395,12 @@ bool apus_dpdk_host_was_removed(const struct apus_dpdk_host *h)
 	       link.sll_ifindex <= 0;
 }
 
+/* IFF_RUNNING follows the carrier up to a second late, because the kernel batches link events. */
 bool apus_dpdk_host_is_running(const struct apus_dpdk_host *h)
 {
-	return flags_of(h->interface) & IFF_RUNNING;
+	struct ethtool_value link = {.cmd = ETHTOOL_GLINK};
+
+	return ethtool(h->interface, &link) ? link.data : flags_of(h->interface) & IFF_RUNNING;
 }
 
 void apus_dpdk_host_addresses(const struct apus_dpdk_host *h, char *text_out, size_t text_bytes)
@@ -378,10 +463,17 @@ bool apus_dpdk_host_warning(const struct apus_dpdk_host *h, char *text_out, size
 	else if (!(flags & IFF_RUNNING))
 		snprintf(text_out, text_bytes, "%s has no carrier", h->interface);
 	else if (queues > h->queue_count)
-		snprintf(text_out, text_bytes,
-			 "%s has %u receive queues, and this port takes %u: what comes in at the "
-			 "others is not heard (dpdk.queues, or fewer of them by ethtool -L %s)",
-			 h->interface, queues, h->queue_count, h->interface);
+		snprintf(
+			text_out, text_bytes,
+			"%s has %u receive queues, and this port takes %u; steer its traffic there "
+			"(ethtool -N %s), or give no port start_queue= or xdp_prog=",
+			h->interface, queues, h->queue_count, h->interface);
+	else if (flags & IFF_SLAVE)
+		snprintf(
+			text_out, text_bytes,
+			"%s is a member of a bond, and the port misses what arrives on the other members; "
+			"use net_af_packet on the bond",
+			h->interface);
 	else
 		return false;
 	return true;

@@ -5,10 +5,11 @@ dpdk_dep = dependency('libdpdk', required: get_option('dpdk'))
 if not dpdk_dep.found()
   subdir_done()
 endif
-dpdk_sources = ['device.c', 'eal.c', 'fanout.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c',
+dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c',
   'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'stats.c',
+  'wanted.c', 'xdp.c', 'driver/quirks.c', 'kernel/fanout.c', 'kernel/xsk.c',
   'kernel/descriptors.c', 'kernel/listener.c', 'kernel/privileges.c', 'kernel/trial.c']
-dpdk_sources += ['nic_clock.c', 'stamps.c']
+dpdk_sources += ['driver/nic_clock.c', 'stamps.c']
 
 # The XDP program is compiled for BPF, and embedded as a list of bytes.
 bpf_clang = find_program('clang', 'clang-19', 'clang-14', native: true, required: false)
@@ -30,8 +31,10 @@ is_whole = is_lto or get_option('b_lto')
 dpdk_lib = static_library('apus_dpdk', dpdk_sources, is_whole ? ip_sources : [], pic: true,
   include_directories: root, dependencies: [threads, libbpf, dpdk_dep.as_system()])
 dpdk_parts = [is_whole ? [] : ip_lib, base_lib]
+# driver/quirks.c refers to the timer library only weakly.
+with_timers = ['-Wl,--push-state,--no-as-needed,-lrte_timer,--pop-state']
 libapus_dpdk = shared_library('apus-dpdk', link_whole: dpdk_lib, link_with: dpdk_parts,
-  dependencies: [threads, dpdk_dep.as_system()], link_args: lto_link_args + stay_loaded, install: true)
+  dependencies: [threads, dpdk_dep.as_system()], link_args: lto_link_args + stay_loaded + with_timers, install: true)
 
 # The same for applications that link DPDK statically. The archive is one object of machine code, whose
 # only global symbol is the table that libapus looks for.

@@ -4,8 +4,8 @@
  *
  * A virtual function is reset when its physical function is, and ENA resets itself after a fault. The
  * driver tells by RTE_ETH_EVENT_INTR_RESET, in DPDK's interrupt thread, where the port must not be
- * reset. So each port has a thread. It also checks whether the device is still there, and
- * reads the socket of kernel/listener.h.
+ * reset. So each port has a thread. It also checks whether the device is still there, runs the
+ * driver's timers, and reads the socket of kernel/listener.h.
  */
 #include "dataplane/io/dpdk/port.h"
 
@@ -21,23 +21,8 @@
 
 /* Between two checks, and two attempts to recover: a physical function takes about a second to come back. */
 #define RETRY_MS 500
-/* A NIC's list is short. Further groups arrive because the port asks for all multicast. */
-#define GROUPS_MAX 256
-
-/* The driver of an untrusted virtual function accepts all-multicast, and the NIC then ignores it. */
-void apus_dpdk_nic_set_groups(struct apus_dp_port *port)
-{
-	uint8_t macs[GROUPS_MAX][6];
-	struct rte_ether_addr list[GROUPS_MAX];
-	uint32_t count;
-
-	if (!port->device.is_pci || port->pair[0].is_deaf)
-		return;
-	count = apus_ip_group_macs(port->pair[0].ip, macs, GROUPS_MAX);
-	memcpy(list, macs, count * sizeof(macs[0]));
-	/* A driver without such a list honours all-multicast. */
-	(void)rte_eth_dev_set_mc_addr_list(port->device.id, list, count);
-}
+/* Before a check is tried again that found another port being opened or checked. */
+#define BUSY_MS 10
 
 /* Has the device deliver to the queue's home pair. Where it refuses, the pair that receives a
  * datagram hands it over. */
@@ -47,11 +32,12 @@ void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q)
 	struct apus_dpdk_port_counters *counters = &q->home->counters;
 
 	for (int i = 0; i < 2 && port->device.queue_count > 1 && !q->home->is_deaf; i++) {
-		if (port->own[i].family == 0)
+		struct apus_dp_addr to = apus_dpdk_addr(&port->own[i]);
+
+		if (to.family == 0)
 			continue;
-		q->flow[i] =
-			apus_dpdk_flow_create(&port->device, port->settings.vlan,
-					      port->own[i].family, q->q.unicast_port, q->home->idx);
+		to.port = q->q.unicast_port;
+		q->flow[i] = apus_dpdk_flow_steer(&port->device, &to, q->home->idx);
 		apus_counter_add(q->flow[i] ? &counters->flow_rules : &counters->flow_refused, 1);
 	}
 }
@@ -71,27 +57,31 @@ static void for_each_queue(struct apus_dp_port *port, void (*action)(struct apus
 			action(port->queue[i]);
 }
 
-void apus_dpdk_nic_program(struct apus_dp_port *port)
+int apus_dpdk_nic_program(struct apus_dp_port *port, char *why, size_t why_bytes)
 {
-	const struct apus_dpdk_filter *filter = &port->device.filter;
-
 	for (int i = 0; i < 2; i++) {
 		const struct apus_dp_addr own = apus_dpdk_addr(&port->own[i]);
 
-		if (own.family != 0)
-			apus_dpdk_filter_change(filter, &own, 1);
+		if (own.family == 0 || apus_dpdk_wanted_add(&port->nic.wanted, &port->device, &own))
+			continue;
+		snprintf(why, why_bytes,
+			 "%s refuses the rule for the port's address; use net_af_packet",
+			 port->device.name);
+		return APUS_EIO;
 	}
 	for (uint32_t i = 0; i < port->members.count; i++)
-		apus_dpdk_filter_change(filter, &port->members.at[i].group, 1);
-	apus_dpdk_nic_set_groups(port);
+		apus_dpdk_wanted_add(&port->nic.wanted, &port->device, &port->members.at[i].group);
 	for_each_queue(port, apus_dpdk_nic_add_rules);
+	return 0;
 }
 
 static int on_reset(uint16_t id, enum rte_eth_event_type event, void *argument, void *unused)
 {
-	const struct apus_dp_port *port = argument;
+	struct apus_dp_port *port = argument;
 
 	(void)id, (void)event, (void)unused;
+	/* Seq_cst, pairs with the exchange in check_device(). */
+	atomic_store(&port->nic.was_reset, true);
 	return eventfd_write(port->nic.event_fd, 1);
 }
 
@@ -114,6 +104,7 @@ static void unsubscribe(struct apus_dp_port *port)
 static void go_deaf(struct apus_dp_port *port)
 {
 	for_each_queue(port, apus_dpdk_nic_remove_rules);
+	apus_dpdk_wanted_clear(&port->nic.wanted, &port->device);
 	for (uint32_t i = 0; i < port->device.queue_count; i++) {
 		struct apus_dpdk_pair *pair = &port->pair[i];
 
@@ -135,6 +126,7 @@ static void resume(struct apus_dp_port *port)
 		struct apus_dpdk_pair *pair = &port->pair[i];
 
 		pair->device_id = port->device.id;
+		pair->sockets = port->device.sockets[i];
 		pair->is_deaf = false;
 		apus_ip_reconnect(pair->ip, port->device.mac, pair->now);
 	}
@@ -165,7 +157,9 @@ static void recover(struct apus_dp_port *port, bool is_removed)
 			: apus_dpdk_device_reset(&port->device, why, sizeof(why));
 	if (rc == 0) {
 		resume(port);
-		apus_dpdk_nic_program(port);
+		rc = apus_dpdk_nic_program(port, why, sizeof(why));
+	}
+	if (rc == 0) {
 		apus_counter_add(&port->pair[0].counters.resets, 1);
 		nic->failure[0] = '\0';
 		nic->needs_reset = nic->was_up = false;
@@ -178,7 +172,8 @@ static void recover(struct apus_dp_port *port, bool is_removed)
 
 static bool has_link(const struct apus_dpdk_device *d)
 {
-	return *d->host.interface ? apus_dpdk_host_is_running(&d->host) : apus_dpdk_device_is_up(d);
+	return apus_dpdk_device_shares_link(d) ? apus_dpdk_host_is_running(&d->host)
+					       : apus_dpdk_device_is_up(d);
 }
 
 bool apus_dpdk_nic_has_carrier(struct apus_dp_port *port)
@@ -187,9 +182,13 @@ bool apus_dpdk_nic_has_carrier(struct apus_dp_port *port)
 
 	/* Relaxed, both: the flag publishes nothing. */
 	if (pthread_mutex_trylock(&nic->lock) == 0) {
-		atomic_store_explicit(&nic->lacked_carrier,
-				      *nic->failure || !has_link(&port->device),
-				      memory_order_relaxed);
+		const bool is_up = !*nic->failure && has_link(&port->device);
+
+		atomic_store_explicit(&nic->lacked_carrier, !is_up, memory_order_relaxed);
+		/* Traffic may move here at once, so the port must announce itself at once. */
+		if (is_up && !nic->was_up)
+			eventfd_write(nic->event_fd, 1);
+		nic->was_up &= is_up;
 		pthread_mutex_unlock(&nic->lock);
 	}
 	return !atomic_load_explicit(&nic->lacked_carrier, memory_order_relaxed);
@@ -212,28 +211,43 @@ static void follow_link(struct apus_dp_port *port)
 	}
 }
 
-static void check_device(struct apus_dp_port *port)
+static bool must_replug(const struct apus_dpdk_device *d)
+{
+	if (d->has_own_sockets ? !d->sockets[0] || apus_dpdk_host_has_other_queues(&d->host)
+			       : !d->is_plugged)
+		return true;
+	return apus_dpdk_host_was_removed(&d->host) || (d->is_pci && rte_eth_dev_is_removed(d->id));
+}
+
+/* Returns the milliseconds until the next check. */
+static int check_device(struct apus_dp_port *port)
 {
 	const struct apus_dpdk_device *d = &port->device;
 	bool is_removed;
 
 	/* The thread that closes the port holds this lock while it waits for us. */
 	if (pthread_mutex_trylock(&apus_dpdk_list_lock) != 0)
-		return;
+		return BUSY_MS;
 	pthread_mutex_lock(&port->nic.lock);
-	is_removed = !d->is_plugged || apus_dpdk_host_was_removed(&d->host) ||
-		     (d->is_pci && rte_eth_dev_is_removed(d->id));
+	apus_dpdk_timers_run(d->timer_lcore);
+	/* Seq_cst, pairs with the store in on_reset(). */
+	port->nic.needs_reset |= atomic_exchange(&port->nic.was_reset, false);
+	is_removed = must_replug(d) || (*port->nic.failure && !port->nic.needs_reset);
+	if (d->is_af_xdp && !is_removed)
+		apus_dpdk_host_keep_tags(&d->host);
 	if (is_removed || port->nic.needs_reset)
 		recover(port, is_removed);
 	else
 		follow_link(port);
 	pthread_mutex_unlock(&port->nic.lock);
 	pthread_mutex_unlock(&apus_dpdk_list_lock);
+	return RETRY_MS;
 }
 
 /* If the ring is full, frames wait in the socket. */
-static void copy_frame(struct apus_dpdk_nic *nic, int fd)
+void apus_dpdk_nic_copy_frame(struct apus_dp_port *port)
 {
+	struct apus_dpdk_nic *nic = &port->nic;
 	uint32_t place;
 	ssize_t length;
 
@@ -241,7 +255,8 @@ static void copy_frame(struct apus_dpdk_nic *nic, int fd)
 		usleep(1000);
 		return;
 	}
-	length = recv(fd, nic->copies[place].bytes, sizeof(nic->copies[place].bytes), 0);
+	length = recv(port->device.listener_fd, nic->copies[place].bytes,
+		      sizeof(nic->copies[place].bytes), 0);
 	if (length <= 0)
 		return;
 	nic->copies[place].length = (uint32_t)length;
@@ -253,24 +268,25 @@ static void *watch_device(void *argument)
 	struct apus_dp_port *port = argument;
 	struct apus_dpdk_nic *nic = &port->nic;
 	int64_t due_ns = 0;
+	int pause_ms = RETRY_MS;
 
 	for (;;) {
 		struct pollfd events[] = {{nic->event_fd, POLLIN},
 					  {port->device.listener_fd, POLLIN}};
 		eventfd_t count;
 
-		poll(events, APUS_ARRAY_LENGTH(events), RETRY_MS);
+		poll(events, APUS_ARRAY_LENGTH(events), pause_ms);
 		/* Seq_cst, pairs with the store in apus_dpdk_nic_unwatch(). */
 		if (atomic_load(&nic->stop))
 			return NULL;
 		if (events[1].revents)
-			copy_frame(nic, events[1].fd);
-		if (events[0].revents && eventfd_read(nic->event_fd, &count) == 0)
-			nic->needs_reset = true;
+			apus_dpdk_nic_copy_frame(port);
+		if (events[0].revents)
+			eventfd_read(nic->event_fd, &count);
 		else if (apus_mono_now().ns < due_ns)
 			continue;
-		check_device(port);
-		due_ns = apus_mono_now().ns + RETRY_MS * APUS_NS_PER_MS;
+		pause_ms = check_device(port);
+		due_ns = apus_mono_now().ns + pause_ms * APUS_NS_PER_MS;
 	}
 }
 
@@ -279,7 +295,6 @@ int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes)
 	struct apus_dpdk_nic *nic = &port->nic;
 
 	nic->was_up = has_link(&port->device);
-	apus_dpdk_ring_init(&nic->ring, APUS_ARRAY_LENGTH(nic->copies));
 	pthread_mutex_init(&nic->lock, NULL);
 	nic->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (nic->event_fd < 0 || apus_thread_start("apus-nic", APUS_ANY_CORE, 0, watch_device, port,

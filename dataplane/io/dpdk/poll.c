@@ -261,6 +261,14 @@ static bool hear_copies(struct apus_dpdk_pair *pair)
 
 /* --- received frames ------------------------------------------------------------------------------ */
 
+static APUS_ALWAYS_INLINE uint32_t rx_burst(const struct apus_dpdk_pair *pair,
+					    struct rte_mbuf **frames)
+{
+	return pair->sockets
+		       ? apus_dpdk_xsk_rx(pair->sockets, pair->now, APUS_DPDK_BURST, frames)
+		       : rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+}
+
 static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbuf *m)
 {
 	uint32_t flags = pair->port->device.reassembles ? APUS_IP_RX_REASSEMBLES : 0;
@@ -370,7 +378,8 @@ static bool on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 	struct apus_ip_datagram d;
 
 	apus_counter_add(&pair->counters.rx_bytes, m->pkt_len);
-	if (m->nb_segs != 1)
+	/* gVNIC fills at most 4 KiB of a buffer, however large that is. */
+	if (rte_pktmbuf_linearize(m) != 0)
 		apus_counter_add(&pair->counters.rx_segmented, 1);
 	else if (apus_ip_input(pair->ip, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
 			       flags_of(pair, m), pair->now, &d) == APUS_IP_UDP)
@@ -401,13 +410,12 @@ static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf
 static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q)
 {
 	struct apus_dp_rx *expected = expect_flow(pair, q); /* while nobody waits for it */
-	const uint16_t device = pair->device_id, idx = pair->idx;
 	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 
 	if (APUS_UNLIKELY(pair->is_deaf))
 		return false;
-	while ((n = rte_eth_rx_burst(device, idx, frames, APUS_DPDK_BURST)) == 0) {
+	while ((n = rx_burst(pair, frames)) == 0) {
 		if (--looks == 0)
 			return false;
 		apus_cpu_relax(); /* each look takes lines away from a sender that is writing them */
@@ -537,7 +545,7 @@ static uint32_t probe_burst(struct apus_dpdk_pair *pair, struct apus_ip *ip)
 {
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 	struct apus_ip_datagram unheard;
-	uint32_t n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+	uint32_t n = rx_burst(pair, frames);
 
 	for (uint32_t i = 0; i < n; i++) {
 		if (frames[i]->nb_segs == 1 &&
@@ -563,6 +571,10 @@ void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns)
 
 		for (uint32_t i = 0; i < port->device.queue_count; i++)
 			n += probe_burst(&port->pair[i], ip);
+		if (port->device.listener_fd >= 0)
+			apus_dpdk_nic_copy_frame(port);
+		advance(&port->pair[0], apus_mono_now());
+		n += hear_copies(&port->pair[0]);
 		if (n == 0)
 			usleep(1000);
 	}
@@ -593,7 +605,7 @@ static void attend_pair(struct apus_dpdk_pair *pair)
 	advance(pair, apus_mono_now());
 	keep_house(pair);
 	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST && !pair->is_deaf; i++) {
-		n = rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+		n = rx_burst(pair, frames);
 		apus_counter_add(&pair->counters.rx_frames, n);
 		for (uint32_t k = 0; k < n; k++)
 			on_frame(pair, frames[k]);

@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 struct stack {
 	uint32_t count, room;
@@ -98,7 +99,31 @@ void apus_dpdk_pool_reclaim(struct rte_mempool *pool)
 	rte_mempool_obj_iter(pool, put_unless_held, NULL);
 }
 
-static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool claimed, int node)
+static void unmap_run(struct rte_mempool_memhdr *run, void *unused)
+{
+	(void)unused;
+	munmap(run->addr, run->len);
+}
+
+static int populate_one_run(struct rte_mempool *pool)
+{
+	const size_t bytes =
+		(size_t)pool->size * (pool->header_size + pool->elt_size + pool->trailer_size);
+	char *run = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	int rc;
+
+	if (run == MAP_FAILED)
+		return -ENOMEM;
+	madvise(run, bytes, MADV_HUGEPAGE);
+	madvise(run, bytes, MADV_DONTFORK);
+	rc = rte_mempool_populate_iova(pool, run, RTE_BAD_IOVA, bytes, unmap_run, NULL);
+	if (rc < 0)
+		munmap(run, bytes);
+	return rc;
+}
+
+static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool claimed, int node,
+				     bool is_umem)
 {
 	static unsigned serial; /* creation is serialised */
 	struct rte_pktmbuf_pool_private private = {.mbuf_data_room_size = (uint16_t)room_bytes};
@@ -106,8 +131,9 @@ static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool c
 	struct rte_mempool *pool;
 
 	snprintf(name, sizeof(name), "apus_%u", serial++);
-	pool = rte_mempool_create_empty(name, count, sizeof(struct rte_mbuf) + room_bytes, 0,
-					sizeof(private), node, RTE_MEMPOOL_F_NO_SPREAD);
+	pool = rte_mempool_create_empty(
+		name, count, sizeof(struct rte_mbuf) + room_bytes, 0, sizeof(private), node,
+		RTE_MEMPOOL_F_NO_SPREAD | (is_umem ? RTE_MEMPOOL_F_NO_IOVA_CONTIG : 0));
 	if (!pool)
 		return NULL;
 	if (rte_mempool_set_ops_byname(pool, claimed ? stack_ops.name : "ring_sp_sc", NULL) != 0) {
@@ -115,7 +141,7 @@ static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool c
 		return NULL;
 	}
 	rte_pktmbuf_pool_init(pool, &private);
-	if (rte_mempool_populate_default(pool) < 0) {
+	if ((is_umem ? populate_one_run(pool) : rte_mempool_populate_default(pool)) < 0) {
 		rte_mempool_free(pool);
 		return NULL;
 	}
@@ -126,8 +152,21 @@ static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool c
 struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
 					  int node)
 {
-	struct rte_mempool *pool = create_on(count, room_bytes, claimed, node);
+	struct rte_mempool *pool = create_on(count, room_bytes, claimed, node, false);
 
-	return pool || node == SOCKET_ID_ANY ? pool
-					     : create_on(count, room_bytes, claimed, SOCKET_ID_ANY);
+	return pool || node == SOCKET_ID_ANY
+		       ? pool
+		       : create_on(count, room_bytes, claimed, SOCKET_ID_ANY, false);
+}
+
+struct rte_mempool *apus_dpdk_pool_create_umem(uint32_t count, uint32_t room_bytes)
+{
+	const uint32_t head_bytes =
+		rte_mempool_calc_obj_size(sizeof(struct rte_mbuf), RTE_MEMPOOL_F_NO_SPREAD, NULL);
+	const uint32_t object_bytes =
+		RTE_ALIGN_CEIL(head_bytes + room_bytes, APUS_DPDK_XSK_CHUNK_BYTES);
+
+	/* The kernel takes whole pages, which may have 64 KiB. */
+	return create_on(RTE_ALIGN_CEIL(count, 16u), object_bytes - head_bytes, true, SOCKET_ID_ANY,
+			 true);
 }

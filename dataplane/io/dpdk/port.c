@@ -121,7 +121,8 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 	pair->idx = idx;
 	pair->device_id = port->device.id;
 	pair->enters_kernel = apus_dpdk_device_enters_kernel(&port->device);
-	pair->has_messengers = count > 1 || port->device.is_af_xdp;
+	pair->has_messengers = count > 1 || port->device.listener_fd >= 0;
+	pair->sockets = port->device.sockets[idx];
 	pair->pool = port->device.pools[idx];
 	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
 	if (!pair->notices)
@@ -145,7 +146,7 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	char text[INET6_ADDRSTRLEN] = "";
 	uint8_t mac[6];
 
-	apus_dpdk_nic_program(port);
+	apus_dpdk_ring_init(&port->nic.ring, APUS_ARRAY_LENGTH(port->nic.copies));
 	for (int i = 0; i < PROBES && apus_dpdk_device_is_up(&port->device) &&
 			!apus_ip_rival(port->pair[0].ip, mac);
 	     i++)
@@ -161,7 +162,6 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	}
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		apus_ip_tick(port->pair[i].ip, apus_mono_now());
-	apus_dpdk_nic_set_groups(port); /* the first tick has joined those of neighbour discovery */
 	return 0;
 }
 
@@ -180,6 +180,7 @@ static void destroy(struct apus_dp_port *port, bool has_device)
 {
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		rte_pktmbuf_free_bulk(port->pair[i].tx, port->pair[i].tx_count);
+	apus_dpdk_wanted_clear(&port->nic.wanted, &port->device);
 	if (has_device)
 		apus_dpdk_device_close(&port->device);
 	for (int i = 0; i < APUS_DPDK_PLACES_MAX; i++) {
@@ -261,6 +262,8 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 	for (uint16_t i = 0; i < s->queue_count && rc == 0; i++)
 		rc = make_pair(port, i, why, why_bytes);
 	if (rc == 0)
+		rc = apus_dpdk_nic_program(port, why, why_bytes);
+	if (rc == 0)
 		rc = probe(port, why, why_bytes);
 	if (rc == 0)
 		rc = apus_dpdk_nic_watch(port, why, why_bytes);
@@ -302,6 +305,11 @@ struct creation {
 	int result;
 };
 
+static uint32_t free_ifindex(void)
+{
+	return ports ? ports->ifindex + 1 : 1; /* the newest port has the highest */
+}
+
 /* Runs on a library thread, because drivers start threads too. */
 static void *create_and_list(void *arg)
 {
@@ -309,6 +317,7 @@ static void *create_and_list(void *arg)
 
 	c->result = create(c->settings, c->config, c->why, c->why_bytes, &c->port);
 	if (c->result == 0) {
+		c->port->ifindex = free_ifindex();
 		c->port->next = ports;
 		ports = c->port;
 	}
@@ -388,7 +397,7 @@ int apus_dpdk_port_netif(struct apus_dp_port *port, uint16_t family,
 		return APUS_ENODEV;
 	memset(netif_out, 0, sizeof(*netif_out));
 	snprintf(netif_out->name, sizeof(netif_out->name), "%.15s", s->device);
-	netif_out->ifindex = port->device.id + 1u;
+	netif_out->ifindex = port->ifindex;
 	netif_out->family = family;
 	memcpy(netif_out->ipv4, s->ipv4, sizeof(s->ipv4));
 	memcpy(netif_out->ipv6, s->ipv6, sizeof(s->ipv6));

@@ -5,7 +5,7 @@
  *   port.c    opens and closes ports, one object a process and device
  *   poll.c    the claim: receives, steers to queues
  *   send.c    datagrams into frames, frames to the device
- *   nic.c     multicast addresses, flow rules, recovery from a reset or a removal
+ *   nic.c     flow rules, the carrier, recovery from a reset or a removal
  *   stats.c   counters and warnings
  *   queue.c   the operations of struct apus_dp_queue
  *
@@ -38,6 +38,7 @@
 #include "dataplane/io/dpdk/device.h"
 #include "dataplane/io/dpdk/ring.h"
 #include "dataplane/io/dpdk/stamps.h"
+#include "dataplane/io/dpdk/wanted.h"
 #include "dataplane/io/ip/flow.h"
 #include "dataplane/io/members.h"
 
@@ -162,7 +163,7 @@ struct apus_dpdk_port_counters {
 	struct apus_counter tx_frames, tx_bytes;
 	struct apus_counter tx_offloaded; /* frames with a checksum left to the device */
 	struct apus_counter rx_frames, rx_bytes;
-	struct apus_counter rx_segmented;  /* frames in several buffers, which nobody asked for */
+	struct apus_counter rx_segmented;  /* chains of buffers that did not fit their first */
 	struct apus_counter rx_overflow;   /* datagrams that a queue had no room for */
 	struct apus_counter rx_no_queue;   /* datagrams to UDP ports that nobody has */
 	struct apus_counter rx_other_pair; /* datagrams for a queue whose home is another pair */
@@ -195,8 +196,9 @@ struct apus_dpdk_pair {
 	uint16_t idx;
 	uint16_t device_id; /* these two as in the port's device, which is a page away */
 	bool enters_kernel;
-	bool is_deaf;        /* the device must not be used */
-	bool has_messengers; /* other pairs or the NIC thread leave it something */
+	bool is_deaf;                  /* the device must not be used */
+	bool has_messengers;           /* other pairs or the NIC thread leave it something */
+	struct apus_dpdk_xsk *sockets; /* NULL: a driver of DPDK moves the frames */
 	struct rte_mempool *pool;
 	struct apus_ip *ip;
 	struct apus_dpdk_notices *notices; /* from each pair */
@@ -237,9 +239,12 @@ struct apus_dpdk_nic {
 	int event_fd;
 	_Atomic bool stop;
 	_Atomic bool lacked_carrier; /* when somebody last asked */
-	bool needs_reset, was_up;    /* the thread's own */
-	/* Guards `failure`, and the device for those who hold no claim. Taken before the claims. */
+	_Atomic bool was_reset;      /* says the driver's callback */
+	bool needs_reset;            /* the thread's own */
+	/* Guards the next three, and the device for those who hold no claim. Taken before the claims. */
 	pthread_mutex_t lock;
+	bool was_up; /* ever since the port last announced itself */
+	struct apus_dpdk_wanted wanted;
 	char failure[256];          /* why the port is deaf; "": it is not */
 	struct apus_dpdk_ring ring; /* from the thread to the first pair */
 	struct apus_dpdk_copy copies[2 * APUS_DPDK_BURST];
@@ -259,6 +264,7 @@ struct apus_dp_port {
 
 	/* Creation time, under the list's lock. */
 	struct apus_dp_port *next;
+	uint32_t ifindex; /* tells the ports of a process apart */
 	uint32_t references;
 	uint32_t hold_left; /* datagrams that queues still to be opened may hold */
 	struct apus_dpdk_settings settings;
@@ -392,10 +398,12 @@ static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *
 
 /* ---- nic.c ---- */
 
-/** Programs the groups that the port has joined into the NIC. The caller holds every claim. */
-void apus_dpdk_nic_set_groups(struct apus_dp_port *port);
-/** Programs the port's addresses, groups and rules into a device that has none, likewise. */
-void apus_dpdk_nic_program(struct apus_dp_port *port);
+/** Programs the port's addresses, groups and rules into a device that has none. The caller holds every
+ *  claim. Returns 0, or APUS_EIO with a sentence in `why`. */
+int apus_dpdk_nic_program(struct apus_dp_port *port, char *why, size_t why_bytes);
+/** Moves a frame from the socket of kernel/listener.h towards the first pair. For the NIC thread, or
+ *  before that runs. */
+void apus_dpdk_nic_copy_frame(struct apus_dp_port *port);
 /** Adds and removes the flow rules of a queue. The caller holds every claim. */
 void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q);
 void apus_dpdk_nic_remove_rules(struct apus_dpdk_queue *q);

@@ -382,20 +382,21 @@ static int join_claimed(struct apus_dpdk_queue *q, const struct apus_dp_addr *gr
 
 	if (rc != 0)
 		return rc;
-	if (!apus_dpdk_filter_change(&port->device.filter, group, 1))
-		return APUS_ELIMIT;
 	/* All engines have the same groups, so the first refuses or none does. */
 	for (uint32_t i = 0; i < port->device.queue_count && rc == 0; i++)
 		rc = apus_ip_join(port->pair[i].ip, &address, port->pair[i].now);
-	if (rc != 0) {
-		apus_dpdk_filter_change(&port->device.filter, group, -1);
-		return rc;
-	}
-	apus_dp_members_add(&port->members, group, q->place_idx);
-	apus_dpdk_nic_set_groups(port);
-	return 0;
+	if (rc == 0)
+		apus_dp_members_add(&port->members, group, q->place_idx);
+	return rc;
 }
 
+static void unwant(struct apus_dp_port *port, const struct apus_dp_addr *group)
+{
+	apus_dpdk_wanted_remove(&port->nic.wanted, &port->device, group);
+}
+
+/* A NIC may take milliseconds to change its filters, so the pairs are not claimed for that. A device
+ * that is away gets its groups when it is back. */
 static int queue_join(struct apus_dp_queue *queue, const struct apus_dp_group *group)
 {
 	struct apus_dpdk_queue *q = of(queue);
@@ -403,9 +404,18 @@ static int queue_join(struct apus_dp_queue *queue, const struct apus_dp_group *g
 
 	if (!apus_dp_addr_is_multicast(&group->group) || group->group.port == 0)
 		return APUS_EINVAL;
-	apus_dpdk_port_take(q->port);
-	rc = join_claimed(q, &group->group);
-	apus_dpdk_port_give(q->port);
+	pthread_mutex_lock(&q->port->nic.lock);
+	if (q->home->is_deaf ||
+	    apus_dpdk_wanted_add(&q->port->nic.wanted, &q->port->device, &group->group)) {
+		apus_dpdk_port_take(q->port);
+		rc = join_claimed(q, &group->group);
+		apus_dpdk_port_give(q->port);
+		if (rc != 0)
+			unwant(q->port, &group->group);
+	} else {
+		rc = APUS_ELIMIT;
+	}
+	pthread_mutex_unlock(&q->port->nic.lock);
 	return rc;
 }
 
@@ -415,7 +425,6 @@ static void leave_claimed(struct apus_dp_port *port, struct apus_dp_member *memb
 
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		apus_ip_leave(port->pair[i].ip, &address, port->pair[i].now);
-	apus_dpdk_filter_change(&port->device.filter, &member->group, -1);
 	apus_dp_members_remove(&port->members, member);
 }
 
@@ -424,13 +433,15 @@ static int queue_leave(struct apus_dp_queue *queue, const struct apus_dp_group *
 	struct apus_dpdk_queue *q = of(queue);
 	struct apus_dp_member *member;
 
+	pthread_mutex_lock(&q->port->nic.lock);
 	apus_dpdk_port_take(q->port);
 	member = find_member(q, &group->group);
-	if (member) {
+	if (member)
 		leave_claimed(q->port, member);
-		apus_dpdk_nic_set_groups(q->port);
-	}
 	apus_dpdk_port_give(q->port);
+	if (member)
+		unwant(q->port, &group->group);
+	pthread_mutex_unlock(&q->port->nic.lock);
 	return member ? 0 : APUS_ENOENT;
 }
 
@@ -497,11 +508,14 @@ static void queue_close(struct apus_dp_queue *queue)
 	struct apus_dpdk_queue *q = of(queue);
 	struct apus_dp_port *port = q->port;
 
+	pthread_mutex_lock(&port->nic.lock);
+	for (uint32_t i = port->members.count; i-- > 0;)
+		if (port->members.at[i].owner == q->place_idx)
+			unwant(port, &port->members.at[i].group);
 	apus_dpdk_port_take(port);
 	for (uint32_t i = port->members.count; i-- > 0;)
 		if (port->members.at[i].owner == q->place_idx)
 			leave_claimed(port, &port->members.at[i]);
-	apus_dpdk_nic_set_groups(port);
 	apus_dpdk_send_staged(q->home); /* what it staged last leaves before it does */
 	apus_dpdk_nic_remove_rules(q);
 	port->by_port[queue->unicast_port] = 0;
@@ -513,6 +527,7 @@ static void queue_close(struct apus_dp_queue *queue)
 		port->queue_count--;
 	port->hold_left += 2 * q->limit;
 	apus_dpdk_port_give(port);
+	pthread_mutex_unlock(&port->nic.lock);
 	free_queue(q);
 }
 

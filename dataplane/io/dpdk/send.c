@@ -21,14 +21,21 @@
 /* What fits behind headers in a buffer of any pool: none has less than 2 KiB. */
 #define SHORT_MAX_BYTES (2048 - APUS_IP_HEADER_MAX_BYTES)
 
+static inline uint32_t tx_burst(const struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
+				uint32_t count)
+{
+	return pair->sockets
+		       ? apus_dpdk_xsk_tx(pair->sockets, frames, count)
+		       : rte_eth_tx_burst(pair->device_id, pair->idx, frames, (uint16_t)count);
+}
+
 /* Frames that the device refuses wait for the next send or poll. */
 static void tx_flush(struct apus_dpdk_pair *pair)
 {
 	uint32_t sent = 0;
 
 	for (int i = 0; i < OFFERS && sent < pair->tx_count; i++)
-		sent += rte_eth_tx_burst(pair->device_id, pair->idx, pair->tx + sent,
-					 (uint16_t)(pair->tx_count - sent));
+		sent += tx_burst(pair, pair->tx + sent, pair->tx_count - sent);
 	pair->tx_count -= sent;
 	pair->is_full = pair->tx_count > 0;
 	if (APUS_UNLIKELY(pair->is_full))
@@ -47,7 +54,7 @@ static void count_frame(struct apus_dpdk_pair *pair, uint32_t bytes, bool is_off
 static inline bool prepare(const struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
 	return APUS_LIKELY(!pair->is_deaf) &&
-	       rte_eth_tx_prepare(pair->device_id, pair->idx, &m, 1) == 1;
+	       (pair->sockets || rte_eth_tx_prepare(pair->device_id, pair->idx, &m, 1) == 1);
 }
 
 static void tx_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
@@ -335,8 +342,7 @@ bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, u
 	/* Behind a system call each line of code is fetched anew, the pool's and the headers' too. In
 	 * a driver that only copies, counting references would wait for the copy. */
 	rte_mbuf_refcnt_set(pair->spare, pair->enters_kernel ? 2 : 1);
-	is_sent = prepare(pair, pair->spare) &&
-		  rte_eth_tx_burst(pair->device_id, pair->idx, &pair->spare, 1) == 1;
+	is_sent = prepare(pair, pair->spare) && tx_burst(pair, &pair->spare, 1) == 1;
 	apus_counter_add(&q->q.counters.tx_bytes, f->payload_bytes);
 	if (APUS_UNLIKELY(!is_sent)) {
 		spare_is_refused(pair);

@@ -11,7 +11,7 @@
 #ifndef APUS_DPDK_STAMPS_H
 #define APUS_DPDK_STAMPS_H
 
-#include "dataplane/io/dpdk/nic_clock.h"
+#include "dataplane/io/dpdk/driver/nic_clock.h"
 #include "dataplane/io/transport.h"
 
 /** Belongs to the owner of the queue. */

@@ -4,6 +4,7 @@
 
 #include "dataplane/io/dpdk/memif.h"
 
+#include <poll.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
 
@@ -43,14 +44,15 @@ uint64_t apus_dpdk_device_missed(struct apus_dpdk_device *d)
 	struct rte_eth_stats stats = {0};
 	struct rte_eth_dev_info info;
 
+	if (d->is_af_xdp)
+		return d->missed + apus_dpdk_fds_xdp_drops(&d->fds);
 	if (!d->is_plugged)
 		return d->missed;
 	d->missed += apus_dpdk_fds_take_packet_drops(&d->fds);
 	rte_eth_stats_get(d->id, &stats);
 	if (d->is_tap && rte_eth_dev_info_get(d->id, &info) == 0)
 		stats.imissed += apus_dpdk_host_tx_drops(info.if_index);
-	return d->missed + stats.imissed + (d->is_pci ? stats.rx_nombuf : 0) +
-	       apus_dpdk_fds_xdp_drops(&d->fds);
+	return d->missed + stats.imissed + (d->is_pci ? stats.rx_nombuf : 0);
 }
 
 static uint64_t sum_of_pairs(const struct apus_dp_port *port, size_t offset)
@@ -98,10 +100,18 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 
 bool apus_dpdk_port_queue_frames(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out)
 {
-	if (idx >= port->device.queue_count)
-		return false;
-	*count_out = apus_counter_get(&port->pair[idx].counters.rx_frames);
-	return true;
+	const struct apus_dpdk_device *d = &port->device;
+	bool exists;
+
+	pthread_mutex_lock(&port->nic.lock);
+	exists = idx < (d->sockets[0] ? d->host.queue_count : d->queue_count);
+	if (exists && d->sockets[0])
+		*count_out = apus_dpdk_xsk_received(d->sockets[idx % d->queue_count],
+						    idx / d->queue_count);
+	else if (exists)
+		*count_out = apus_counter_get(&port->pair[idx].counters.rx_frames);
+	pthread_mutex_unlock(&port->nic.lock);
+	return exists;
 }
 
 /* --- warnings ------------------------------------------------------------------------------------- */
@@ -136,7 +146,24 @@ static bool cuts_host_off(const struct apus_dpdk_device *d, char *text_out, size
 	apus_dpdk_host_addresses(&d->host, addresses, sizeof(addresses));
 	snprintf(text_out, text_bytes,
 		 "the port takes all traffic of %s from the kernel%s%s, because %s",
-		 d->host.interface, *addresses ? " and cuts off" : "", addresses, d->unfiltered);
+		 d->is_pci ? d->name : d->host.interface, *addresses ? " and cuts off" : "",
+		 addresses, d->unfiltered);
+	return true;
+}
+
+/* If the kernel gets tagged frames and the XDP program sees none, the tags travel beside the frames. */
+static bool hides_tags(const struct apus_dpdk_device *d, char *text_out, size_t text_bytes)
+{
+	struct pollfd tagged = {d->tagged_fd, POLLIN};
+
+	if (poll(&tagged, 1, 0) != 1 || !(tagged.revents & POLLIN) ||
+	    apus_dpdk_filter_sees_tags(&d->filter, d->host.found_queue_count))
+		return false;
+	snprintf(
+		text_out, text_bytes,
+		"%s hides VLAN tags from AF_XDP, so all VLANs look untagged; ethtool -K %s rxvlan off, "
+		"and on a veth txvlan off at the other end",
+		d->host.interface, d->host.interface);
 	return true;
 }
 
@@ -150,6 +177,7 @@ static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_
 		return true;
 	}
 	if (cuts_host_off(&port->device, text_out, text_bytes) ||
+	    hides_tags(&port->device, text_out, text_bytes) ||
 	    apus_dpdk_host_warning(&port->device.host, text_out, text_bytes) ||
 	    apus_dpdk_memif_warning(port, text_out, text_bytes))
 		return true;
@@ -161,6 +189,11 @@ static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_
 		snprintf(text_out, text_bytes, "somebody else on this link claims our address");
 		return true;
 	}
+	if (apus_dpdk_wanted_warning(&port->nic.wanted, &port->device, text_out, text_bytes))
+		return true;
+	if (!advice && port->device.quirks.needs_timers && port->device.timer_lcore == LCORE_ID_ANY)
+		advice =
+			"DPDK has no lcore id for the NIC's watchdog; call rte_timer_manage() on the first lcore";
 	if (advice) {
 		snprintf(text_out, text_bytes, "%s", advice);
 		return true;

@@ -346,32 +346,3 @@ void apus_ip_group_tick(struct apus_ip *ip, struct apus_mono now)
 		group_tick(ip, &ip->groups[i], now);
 	forget_left(ip, 0);
 }
-
-static uint32_t add_mac(uint8_t (*macs)[6], uint32_t count, uint32_t max, uint16_t family,
-			const uint8_t address[16])
-{
-	struct apus_ip_endpoint group = {.family = family};
-	uint32_t i = 0;
-
-	if (count == max)
-		return count;
-	memcpy(group.ip, address, sizeof(group.ip));
-	apus_ip_group_mac(&group, macs[count]);
-	while (memcmp(macs[i], macs[count], sizeof(macs[i])) != 0)
-		i++;
-	return count + (i == count);
-}
-
-uint32_t apus_ip_group_macs(const struct apus_ip *ip, uint8_t (*macs_out)[6], uint32_t max)
-{
-	static const uint8_t all_hosts[16] = {[12] = 224, [15] = 1},
-			     all_nodes[16] = {0xff, 2, [15] = 1};
-	uint32_t count = add_mac(macs_out, 0, max, AF_INET, all_hosts);
-
-	count = add_mac(macs_out, count, max, AF_INET6, all_nodes);
-	for (uint32_t i = 0; i < ip->group_used; i++)
-		if (ip->groups[i].users)
-			count = add_mac(macs_out, count, max, ip->groups[i].family,
-					ip->groups[i].ip);
-	return count;
-}

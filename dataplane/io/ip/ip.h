@@ -370,10 +370,6 @@ int apus_ip_join(struct apus_ip *ip, const struct apus_ip_endpoint *group, struc
 /** Returns 0 or APUS_ENOENT. */
 int apus_ip_leave(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now);
 
-/** Writes the MAC addresses of up to `max` groups that the engine listens to, the groups of all hosts
- *  and of neighbour discovery included. Returns their number. */
-uint32_t apus_ip_group_macs(const struct apus_ip *ip, uint8_t (*macs_out)[6], uint32_t max);
-
 /** Makes a neighbour known for good. Returns 0, APUS_EINVAL (no host's address, no unicast MAC, not on the link),
  *  APUS_ELIMIT. */
 int apus_ip_neighbour_set(struct apus_ip *ip, const struct apus_ip_endpoint *address,

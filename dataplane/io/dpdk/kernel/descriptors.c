@@ -210,7 +210,7 @@ uint64_t apus_dpdk_fds_xdp_drops(const struct apus_dpdk_fds *fds)
 		if (fds->items[i].family == AF_XDP)
 			getsockopt(fds->items[i].fd, SOL_XDP, XDP_STATISTICS, &counts,
 				   &(socklen_t){sizeof(counts)});
-		sum += counts.rx_ring_full;
+		sum += counts.rx_ring_full + counts.rx_dropped;
 	}
 	return sum;
 }

@@ -39,7 +39,7 @@ void apus_dpdk_fds_close(const struct apus_dpdk_fds *fds, int family);
 void apus_dpdk_fds_stop_listening(const struct apus_dpdk_fds *fds);
 uint32_t apus_dpdk_fds_count(const struct apus_dpdk_fds *fds, int family);
 
-/** Frames that found the ring of an AF_XDP socket full, since it was opened. */
+/** Frames for which an AF_XDP socket had no room or no buffer, since it was opened. */
 uint64_t apus_dpdk_fds_xdp_drops(const struct apus_dpdk_fds *fds);
 /** Frames that found the ring of an AF_PACKET socket full, since any caller last asked. */
 uint64_t apus_dpdk_fds_take_packet_drops(const struct apus_dpdk_fds *fds);

@@ -19,13 +19,16 @@
 #define UDP_BYTES        8
 #define EXTENSIONS_MAX   3
 
+/* Set before the program is loaded. Each frame then gets its time, and the complement of that, as
+ * metadata. Otherwise the verifier skips that code, whose helper some kernels lack. */
+const volatile bool adds_times = false;
+
 struct datagram {
 	__be32 source[4];
 	__u32 id;
 	struct apus_xdp_key to;
 };
 
-/* DPDK's driver finds this map by its name. */
 struct {
 	__uint(type, BPF_MAP_TYPE_XSKMAP);
 	__uint(max_entries, APUS_XDP_QUEUES_MAX);
@@ -39,6 +42,13 @@ struct {
 	__type(key, __u32);
 	__type(value, struct apus_xdp_owner);
 } owners SEC(".maps");
+
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, APUS_XDP_QUEUES_MAX);
+	__type(key, __u32);
+	__type(value, struct apus_xdp_notes);
+} notes SEC(".maps");
 
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -150,8 +160,8 @@ static __always_inline bool wants_ipv6(struct datagram *d, const __u8 *at, const
 	return next == IPPROTO_UDP && wants_group_udp(d, at, end, fragment < 8, fragment & 1);
 }
 
-static __always_inline bool wants(const struct apus_xdp_owner *owner, const __u8 *at,
-				  const __u8 *end)
+static __always_inline bool wants(const struct apus_xdp_owner *owner, struct apus_xdp_notes *note,
+				  const __u8 *at, const __u8 *end)
 {
 	struct datagram d = {.to.owner = owner->id};
 	__u16 vlan = 0;
@@ -161,6 +171,9 @@ static __always_inline bool wants(const struct apus_xdp_owner *owner, const __u8
 		return false;
 	type = *(const __be16 *)(at + 12);
 	at += ETH_HLEN;
+	if ((type == bpf_htons(ETH_P_8021Q) || type == bpf_htons(ETH_P_8021AD)) &&
+	    !note->has_seen_tag)
+		note->has_seen_tag = true;
 	if (type == bpf_htons(ETH_P_8021Q)) {
 		vlan = bpf_ntohs(*(const __be16 *)at) & 0x0fff;
 		type = *(const __be16 *)(at + 2);
@@ -175,13 +188,31 @@ static __always_inline bool wants(const struct apus_xdp_owner *owner, const __u8
 	return type == bpf_htons(ETH_P_ARP) && wants_arp(&d.to, at, end);
 }
 
+static __always_inline void add_time(struct xdp_md *frame)
+{
+	const __u64 now_ns = bpf_ktime_get_ns();
+	__u64 *words;
+
+	if (bpf_xdp_adjust_meta(frame, -2 * (int)sizeof(*words)) != 0)
+		return;
+	words = (__u64 *)(long)frame->data_meta;
+	if (words + 2 > (__u64 *)(long)frame->data)
+		return;
+	words[0] = now_ns;
+	words[1] = ~now_ns;
+}
+
 SEC("xdp") int apus_filter_1(struct xdp_md *frame)
 {
 	const __u32 queue = frame->rx_queue_index;
 	const struct apus_xdp_owner *owner = bpf_map_lookup_elem(&owners, &queue);
+	struct apus_xdp_notes *note = bpf_map_lookup_elem(&notes, &queue);
 
-	if (!owner ||
-	    !wants(owner, (const __u8 *)(long)frame->data, (const __u8 *)(long)frame->data_end))
+	if (!owner || !note ||
+	    !wants(owner, note, (const __u8 *)(long)frame->data,
+		   (const __u8 *)(long)frame->data_end))
 		return XDP_PASS;
+	if (adds_times)
+		add_time(frame);
 	return (int)bpf_redirect_map(&xsks_map, queue, XDP_PASS);
 }

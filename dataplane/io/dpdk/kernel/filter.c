@@ -2,18 +2,13 @@
 /* Attaches the XDP program and fills its maps; see filter.h. */
 #include "dataplane/io/dpdk/kernel/filter.h"
 
-#include "base/thread.h"
 #include "dataplane/io/dpdk/kernel/filter_maps.h"
 
 #include <arpa/inet.h>
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <stdio.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 #define PROGRAM_NAME "apus_filter_1"
@@ -49,25 +44,22 @@ static bool is_our_program(int fd, struct program *out)
 	       strcmp(out->info.name, PROGRAM_NAME) == 0;
 }
 
-/* If `fd` is a map of the program, keeps it where the filter lacks that map, and otherwise closes it. */
-static void take_map(struct apus_dpdk_filter *f, const struct program *program, int fd)
+/* Keeps the descriptor of a map that the filter writes, and closes any other. */
+static void take_map(struct apus_dpdk_filter *f, int fd, bool is_ours)
 {
 	struct bpf_map_info info = {0};
-	bool is_ours = false;
-	int *place;
 
-	if (!get_info(fd, &info, sizeof(info)))
-		return;
-	for (int i = 0; i < MAPS_MAX; i++)
-		is_ours |= program->map_ids[i] == info.id;
-	place = strcmp(info.name, "xsks_map") == 0 ? &f->sockets_fd
-		: strcmp(info.name, "owners") == 0 ? &f->owners_fd
-		: strcmp(info.name, "wanted") == 0 ? &f->wanted_fd
-						   : NULL;
-	if (is_ours && place && *place < 0)
-		*place = fd;
-	else if (is_ours)
-		close(fd);
+	get_info(fd, &info, sizeof(info));
+	if (strcmp(info.name, "xsks_map") == 0)
+		f->sockets_fd = fd;
+	else if (is_ours && strcmp(info.name, "owners") == 0)
+		f->owners_fd = fd;
+	else if (is_ours && strcmp(info.name, "wanted") == 0)
+		f->wanted_fd = fd;
+	else if (is_ours && strcmp(info.name, "notes") == 0)
+		f->notes_fd = fd;
+	else
+		close_fd(&fd);
 }
 
 static int find_link(uint32_t program_id)
@@ -94,90 +86,52 @@ static bool share(struct apus_dpdk_filter *f, uint32_t program_id)
 	if (!is_ours)
 		return false;
 	f->link_fd = find_link(program_id);
-	if (f->link_fd < 0) /* its process was killed before it had a link */
+	if (f->link_fd < 0) /* release 0.3 was killed before it had a link */
 		return bpf_xdp_detach(f->ifindex, 0, NULL) == 0;
 	for (int i = 0; i < MAPS_MAX && program.map_ids[i]; i++)
-		take_map(f, &program, bpf_map_get_fd_by_id(program.map_ids[i]));
+		take_map(f, bpf_map_get_fd_by_id(program.map_ids[i]), true);
 	return true;
 }
 
-static uint32_t attached_id(const struct apus_dpdk_filter *f)
+static int attach(struct apus_dpdk_filter *f, struct bpf_object *elf, uint32_t flags, bool is_ours)
 {
-	uint32_t id = 0;
+	struct bpf_program *program = bpf_object__next_program(elf, NULL);
+	struct bpf_map *map = NULL;
 
-	bpf_xdp_query_id(f->ifindex, 0, &id);
-	return id;
+	if (!program)
+		return -ENOEXEC;
+	bpf_program__set_type(program, BPF_PROG_TYPE_XDP);
+	bpf_program__set_flags(program, bpf_program__flags(program) | flags);
+	if (bpf_object__load(elf) != 0)
+		return -errno;
+	f->link_fd = bpf_link_create(bpf_program__fd(program), f->ifindex, BPF_XDP, NULL);
+	if (f->link_fd < 0)
+		return -errno;
+	while ((map = bpf_object__next_map(elf, map)))
+		take_map(f, fcntl(bpf_map__fd(map), F_DUPFD_CLOEXEC, 0), is_ours);
+	return 0;
 }
 
-const char *apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex,
-				  uint16_t first_queue, uint16_t vlan, char *argument_out,
-				  size_t argument_bytes)
+static int load(struct apus_dpdk_filter *f, const char *file, uint32_t flags, bool adds_times)
 {
-	const int fd = memfd_create("apus-xdp", MFD_CLOEXEC);
-	const char *obstacle = NULL;
-	uint32_t id;
+	struct bpf_object *elf = *file ? bpf_object__open_file(file, NULL)
+				       : bpf_object__open_mem(object, sizeof(object), NULL);
+	int rc = (int)libbpf_get_error(elf);
 
-	*filter = (struct apus_dpdk_filter){ifindex, first_queue, vlan, fd, -1, -1, -1, -1};
-	id = attached_id(filter);
-	if (write(fd, object, sizeof(object)) != sizeof(object))
-		obstacle = "no memory or descriptor was left for the XDP filter";
-	else if (id != 0 && !share(filter, id))
-		obstacle = "another XDP program is attached (ip link set DEVICE xdp off)";
-	if (obstacle)
-		apus_dpdk_filter_close(filter);
-	else
-		snprintf(argument_out, argument_bytes, ",xdp_prog=/proc/self/fd/%d", fd);
-	return obstacle;
+	if (rc != 0)
+		return rc;
+	if (adds_times)
+		bpf_map__set_initial_value(bpf_object__find_map_by_name(elf, ".rodata"),
+					   &adds_times, sizeof(adds_times));
+	rc = attach(f, elf, flags, !*file);
+	bpf_object__close(elf);
+	return rc;
 }
 
-struct setting_up {
-	void (*set_up)(void *);
-	void *argument;
-};
-
-/* The driver fails if it cannot attach its own copy of the program. On this thread, its netlink
- * request succeeds without reaching the kernel. */
-static void *set_up_without_netlink(void *argument)
+/* At a large MTU, a driver takes only a program that expects frames in several buffers. */
+static int load_ours(struct apus_dpdk_filter *f, bool adds_times)
 {
-	const struct setting_up *s = argument;
-	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_sendto, 2, 0),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_recvfrom, 1, 0),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_recvmsg, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO), /* an error of 0 is success */
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-	};
-
-	prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-	prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER,
-	      &(struct sock_fprog){APUS_ARRAY_LENGTH(code), code});
-	s->set_up(s->argument);
-	return NULL;
-}
-
-/* The driver never closes what it has loaded. Returns the program's descriptor, or -1. */
-static int take_loaded(struct apus_dpdk_filter *f, const struct apus_dpdk_fds *fresh,
-		       struct program *program_out)
-{
-	int fd = -1;
-
-	for (uint32_t i = 0; i < fresh->count && fd < 0; i++)
-		if (strcmp(fresh->items[i].name, "anon_inode:bpf-prog") == 0 &&
-		    is_our_program(fresh->items[i].fd, program_out))
-			fd = fresh->items[i].fd;
-	for (uint32_t i = 0; i < fresh->count && fd >= 0; i++) {
-		const struct apus_dpdk_fd *item = &fresh->items[i];
-		struct bpf_btf_info btf = {0};
-
-		if (strcmp(item->name, "anon_inode:bpf-map") == 0)
-			take_map(f, program_out, item->fd);
-		else if (strcmp(item->name, "anon_inode:btf") == 0 &&
-			 get_info(item->fd, &btf, sizeof(btf)) &&
-			 btf.id == program_out->info.btf_id)
-			close(item->fd);
-	}
-	return fd;
+	return load(f, "", 0, adds_times) == 0 ? 0 : load(f, "", BPF_F_XDP_HAS_FRAGS, adds_times);
 }
 
 /* Removes what an earlier port on the same queues wanted. */
@@ -194,76 +148,57 @@ static void forget_wanted(const struct apus_dpdk_filter *f)
 	}
 }
 
-static void enter_sockets(const struct apus_dpdk_filter *f, const struct apus_dpdk_fds *fresh,
-			  bool is_shared)
+int apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex, uint16_t first_queue,
+			  uint16_t vlan, const char *file, bool wants_times)
 {
-	const struct apus_xdp_owner owner = {f->first_queue, f->vlan};
-	uint32_t queue = f->first_queue;
+	uint32_t id = 0;
+	int rc = 0;
 
-	for (uint32_t i = 0; i < fresh->count; i++) {
-		if (fresh->items[i].family != AF_XDP)
-			continue;
-		bpf_map_update_elem(f->owners_fd, &queue, &owner, BPF_ANY);
-		if (is_shared) /* otherwise the driver has done it */
-			bpf_map_update_elem(f->sockets_fd, &queue, &fresh->items[i].fd,
-					    BPF_NOEXIST);
-		queue++;
-	}
-}
-
-const char *apus_dpdk_filter_attach(struct apus_dpdk_filter *filter, void (*set_up)(void *),
-				    void *argument)
-{
-	struct apus_dpdk_fds before = apus_dpdk_fds_list(), fresh;
-	const bool is_shared = filter->link_fd >= 0;
-	struct program program;
-	int fd;
-
-	if (is_shared)
-		apus_thread_run("apus-dpdk", set_up_without_netlink,
-				&(struct setting_up){set_up, argument});
+	*filter = (struct apus_dpdk_filter){ifindex, first_queue, vlan, -1, -1, -1, -1, -1};
+	bpf_xdp_query_id(ifindex, 0, &id);
+	if (id != 0 && (*file || !share(filter, id)))
+		rc = -EEXIST;
+	else if (*file)
+		rc = load(filter, file, 0, false);
+	else if (filter->link_fd < 0 && !(wants_times && load_ours(filter, true) == 0))
+		rc = load_ours(filter, false);
+	if (rc == 0)
+		forget_wanted(filter);
 	else
-		set_up(argument);
-	fresh = apus_dpdk_fds_since(&before);
-	fd = take_loaded(filter, &fresh, &program);
-	if (fd >= 0 && attached_id(filter) == program.info.id &&
-	    bpf_xdp_detach(filter->ifindex, 0, NULL) == 0)
-		filter->link_fd = bpf_link_create(fd, filter->ifindex, BPF_XDP, NULL);
-	forget_wanted(filter);
-	enter_sockets(filter, &fresh, is_shared);
-	close_fd(&fd);
-	close_fd(&filter->object_fd);
-	apus_dpdk_fds_free(&before);
-	apus_dpdk_fds_free(&fresh);
-	return filter->link_fd >= 0 ? NULL
-				    : "the kernel refused the XDP filter, which needs Linux 5.9";
+		apus_dpdk_filter_close(filter);
+	return rc;
 }
 
-static bool change_key(const struct apus_dpdk_filter *f, const struct apus_xdp_key *key, int change)
+int apus_dpdk_filter_add_socket(const struct apus_dpdk_filter *filter, uint32_t queue, int fd)
 {
-	int32_t users = 0;
+	const struct apus_xdp_owner owner = {filter->first_queue, filter->vlan};
+	const struct apus_xdp_notes notes = {0};
 
-	bpf_map_lookup_elem(f->wanted_fd, key, &users);
-	users += change;
-	return (users > 0 ? bpf_map_update_elem(f->wanted_fd, key, &users, BPF_ANY)
-			  : bpf_map_delete_elem(f->wanted_fd, key)) == 0;
+	bpf_map_update_elem(filter->owners_fd, &queue, &owner, BPF_ANY);
+	bpf_map_update_elem(filter->notes_fd, &queue, &notes, BPF_ANY);
+	return bpf_map_update_elem(filter->sockets_fd, &queue, &fd, BPF_ANY) == 0 ? 0 : -errno;
 }
 
-bool apus_dpdk_filter_change(const struct apus_dpdk_filter *filter,
-			     const struct apus_dp_addr *address, int change)
+bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter, const struct apus_dp_addr *address,
+			  bool is_wanted)
 {
-	struct apus_xdp_key any_port = {.owner = filter->first_queue}, exact;
+	struct apus_xdp_key key = {.port = htons(address->port), .owner = filter->first_queue};
 
-	if (!filter->ifindex)
+	if (!filter->ifindex || filter->wanted_fd < 0)
 		return true;
-	memcpy(any_port.ip, address->ip, sizeof(any_port.ip));
-	exact = any_port;
-	exact.port = htons(address->port);
-	if (!change_key(filter, &any_port, change))
-		return false;
-	if (change_key(filter, &exact, change))
-		return true;
-	change_key(filter, &any_port, -change);
+	memcpy(key.ip, address->ip, sizeof(key.ip));
+	return (is_wanted ? bpf_map_update_elem(filter->wanted_fd, &key, &(uint32_t){1}, BPF_ANY)
+			  : bpf_map_delete_elem(filter->wanted_fd, &key)) == 0;
+}
+
+bool apus_dpdk_filter_sees_tags(const struct apus_dpdk_filter *filter, uint32_t queue_count)
+{
+	struct apus_xdp_notes notes;
+
+	for (uint32_t queue = 0; queue < queue_count; queue++)
+		if (bpf_map_lookup_elem(filter->notes_fd, &queue, &notes) != 0 ||
+		    notes.has_seen_tag)
+			return true;
 	return false;
 }
 
@@ -271,7 +206,7 @@ void apus_dpdk_filter_close(struct apus_dpdk_filter *filter)
 {
 	if (!filter->ifindex)
 		return;
-	close_fd(&filter->object_fd);
+	close_fd(&filter->notes_fd);
 	close_fd(&filter->link_fd);
 	close_fd(&filter->sockets_fd);
 	close_fd(&filter->owners_fd);

@@ -2,29 +2,31 @@
 /* Replaces filter.c in a build that cannot compile the XDP program. */
 #include "dataplane/io/dpdk/kernel/filter.h"
 
-#include <stdio.h>
+#include <errno.h>
 
-const char *apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex,
-				  uint16_t first_queue, uint16_t vlan, char *argument_out,
-				  size_t argument_bytes)
+int apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex, uint16_t first_queue,
+			  uint16_t vlan, const char *file, bool wants_times)
 {
-	(void)filter, (void)ifindex, (void)first_queue, (void)vlan;
-	snprintf(argument_out, argument_bytes, "%s", "");
-	return "Apus was built without clang or libbpf";
+	(void)filter, (void)ifindex, (void)first_queue, (void)vlan, (void)file, (void)wants_times;
+	return -ENOSYS;
 }
 
-const char *apus_dpdk_filter_attach(struct apus_dpdk_filter *filter, void (*set_up)(void *),
-				    void *argument)
+int apus_dpdk_filter_add_socket(const struct apus_dpdk_filter *filter, uint32_t queue, int fd)
 {
-	(void)filter;
-	set_up(argument);
-	return NULL;
+	(void)filter, (void)queue, (void)fd;
+	return -ENOSYS;
 }
 
-bool apus_dpdk_filter_change(const struct apus_dpdk_filter *filter,
-			     const struct apus_dp_addr *address, int change)
+bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter, const struct apus_dp_addr *address,
+			  bool is_wanted)
 {
-	(void)filter, (void)address, (void)change;
+	(void)filter, (void)address, (void)is_wanted;
+	return true;
+}
+
+bool apus_dpdk_filter_sees_tags(const struct apus_dpdk_filter *filter, uint32_t queue_count)
+{
+	(void)filter, (void)queue_count;
 	return true;
 }
 

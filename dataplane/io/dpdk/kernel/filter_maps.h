@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the XDP program shares with filter.c. A change needs a new name for the program, because
- * processes on one interface share its maps. */
+/* What the XDP program shares with filter.c. A changed map needs a new name for the program,
+ * because processes on one interface share its maps. */
 #ifndef APUS_DPDK_KERNEL_FILTER_MAPS_H
 #define APUS_DPDK_KERNEL_FILTER_MAPS_H
 
@@ -15,7 +15,12 @@ struct apus_xdp_owner {
 	__u16 vlan;
 };
 
-/** A destination that a port wants. The map's value counts its users. */
+/** More about a receive queue. The program of release 0.3 lacks this map. */
+struct apus_xdp_notes {
+	__u32 has_seen_tag;
+};
+
+/** A destination that a port wants. */
 struct apus_xdp_key {
 	__be32 ip[4]; /* IPv4: in the last word */
 	__be16 port;  /* 0: the port's own address, or a group at any UDP port */

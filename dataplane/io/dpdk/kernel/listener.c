@@ -15,14 +15,31 @@
 #define RETURN(bytes)            BPF_STMT(BPF_RET | BPF_K, bytes)
 #define ACCEPT_IF(value)         IF_EQUAL(value, 0, 1), RETURN(UINT16_MAX)
 #define REQUIRE(value)           IF_EQUAL(value, 1, 0), RETURN(0)
+#define LOAD_VLAN                                                             \
+	LOAD(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT), IF_EQUAL(0, 2, 0), \
+		LOAD(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG),                    \
+		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x0fff)
+
+static int open_filtered(int ifindex, struct sock_fprog program)
+{
+	const struct sockaddr_ll link = {AF_PACKET, htons(ETH_P_ALL), ifindex};
+	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
+
+	if (fd < 0)
+		return -errno;
+	setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &(int){1}, sizeof(int));
+	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) == 0 &&
+	    bind(fd, (const struct sockaddr *)&link, sizeof(link)) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	return -error;
+}
 
 int apus_dpdk_listener_open(int ifindex, uint16_t vlan)
 {
 	struct sock_filter code[] = {
-		LOAD(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT),
-		IF_EQUAL(0, 2, 0),
-		LOAD(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG),
-		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x0fff),
+		LOAD_VLAN,
 		REQUIRE(vlan),
 		LOAD(BPF_H, 12),
 		ACCEPT_IF(ETH_P_ARP),
@@ -39,17 +56,18 @@ int apus_dpdk_listener_open(int ifindex, uint16_t vlan)
 		ACCEPT_IF(ND_NEIGHBOR_ADVERT),
 		RETURN(0),
 	};
-	const struct sock_fprog program = {sizeof(code) / sizeof(code[0]), code};
-	const struct sockaddr_ll link = {AF_PACKET, htons(ETH_P_ALL), ifindex};
-	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
 
-	if (fd < 0)
-		return -errno;
-	setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &(int){1}, sizeof(int));
-	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) == 0 &&
-	    bind(fd, (const struct sockaddr *)&link, sizeof(link)) == 0)
-		return fd;
-	error = errno;
-	close(fd);
-	return -error;
+	return open_filtered(ifindex, (struct sock_fprog){sizeof(code) / sizeof(code[0]), code});
+}
+
+int apus_dpdk_listener_open_tagged(int ifindex)
+{
+	struct sock_filter code[] = {
+		LOAD_VLAN,
+		IF_EQUAL(0, 0, 1),
+		RETURN(0),
+		RETURN(1),
+	};
+
+	return open_filtered(ifindex, (struct sock_fprog){sizeof(code) / sizeof(code[0]), code});
 }

@@ -2,6 +2,7 @@
 /*
  * Both the kernel and an AF_XDP port need group queries and the announcements of neighbours. XDP
  * cannot duplicate a frame, so those frames go to the kernel, and a packet socket copies them.
+ * The same holds for a NIC that flow rules divide between Apus and the kernel.
  */
 #ifndef APUS_DPDK_KERNEL_LISTENER_H
 #define APUS_DPDK_KERNEL_LISTENER_H
@@ -11,5 +12,8 @@
 /** Opens a non-blocking socket that receives ARP, IGMP, MLD and neighbour discovery of one VLAN,
  *  without the tag. Returns it, or a negative errno. */
 int apus_dpdk_listener_open(int ifindex, uint16_t vlan);
+
+/** Likewise opens a socket that is readable once the kernel has received a frame of any VLAN. */
+int apus_dpdk_listener_open_tagged(int ifindex);
 
 #endif

@@ -22,6 +22,8 @@ test('dpdk-attach', executable('test_attach', 'test_attach.c',
 test('dpdk-nic', executable('test_nic', 'test_nic.c', export_dynamic: true,
     dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-xdp', executable('test_xdp', 'test_xdp.c', export_dynamic: true, dependencies: [apus_internal_dep, cmocka]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: ['unit', 'extended'], timeout: 120)
 
 # Debian's pkg-config file cannot link all of DPDK statically, so these programs name the parts.
 static_dpdk = ['-Wl,--whole-archive']

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A thread on which nobody joins a fan-out group: see fanout.h. */
-#include "dataplane/io/dpdk/fanout.h"
+#include "dataplane/io/dpdk/kernel/fanout.h"
 
 #include "base/thread.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* See nic_clock.h. */
-#include "dataplane/io/dpdk/nic_clock.h"
+#include "dataplane/io/dpdk/driver/nic_clock.h"
 
 /* The rate is measured over one to two such spans. A stamp may be two spans from the last reading. */
 #define SPAN_NS (2 * APUS_NS_PER_SEC)
