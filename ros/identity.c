@@ -82,7 +82,7 @@ static int collect(struct used *used, const struct apus_type *type)
 		const struct apus_type *element = element_of(m->type);
 		int rc;
 
-		if (m->key || m->optional || m->type->dims || apus_type_is_wstring(m->type) ||
+		if (m->optional || m->type->dims || apus_type_is_wstring(m->type) ||
 		    element_id(element) == 0)
 			return apus_ros_fail(APUS_ENOTSUP, "%s.%s: a .msg file cannot express it",
 					     type->name, m->name);

@@ -20,10 +20,13 @@ struct apus_ros_node {
 	struct apus_ros_node_info info;
 };
 
+/** The longest text that the creator of a service adds to its USER_DATA. */
+#define APUS_ROS_PAIRS_BYTES_MAX 127
+
 /** The USER_DATA of an endpoint. */
 struct apus_ros_user_data {
 	struct apus_endpoint_data data;
-	char text[APUS_ROS_HASH_BYTES + 80];
+	char text[APUS_ROS_HASH_BYTES + 80 + APUS_ROS_PAIRS_BYTES_MAX];
 };
 
 /** settings.c: applies ROS's discovery options to the settings that nothing has set. */

@@ -194,7 +194,19 @@ struct endpoint {
 	struct apus_ros_user_data user;
 };
 
-static int complete(struct endpoint *e, const char *label, struct apus_endpoint_options *options)
+/* The pairs come last, because peers take the first key that ends in "typehash" for that of the topic. */
+static void add_pairs(struct apus_ros_user_data *user, const struct apus_bytes *pairs)
+{
+	const char *text = pairs->data;
+
+	if (text && pairs->bytes && pairs->bytes <= APUS_ROS_PAIRS_BYTES_MAX &&
+	    text[pairs->bytes - 1] == ';')
+		user->data.user_data.bytes =
+			(uint32_t)strlen(strncat(user->text, text, pairs->bytes));
+}
+
+static int complete(struct endpoint *e, const char *label, const struct apus_endpoint_data *more,
+		    struct apus_endpoint_options *options)
 {
 	size_t bound;
 	int rc;
@@ -203,6 +215,8 @@ static int complete(struct endpoint *e, const char *label, struct apus_endpoint_
 	options->qos = &e->qos;
 	options->topic = e->topic;
 	rc = apus_ros_user_data(label, options, &e->user);
+	if (rc == 0 && more)
+		add_pairs(&e->user, &more->user_data);
 	bound = rc == 0 ? apus_type_max_bytes(options->type, APUS_XCDR1) : 0;
 	/* The bound of the type does not count the header, or a peer's padding. */
 	if (bound > 0 && e->qos.max_sample_bytes == 0)
@@ -251,9 +265,9 @@ int apus_ros_end_open(struct apus_ros_end *end, struct apus_ros_node *node,
 	if (rc == 0)
 		rc = apus_ros_node_topic(node, APUS_ROS_RESPONSES, dds.name, flags, response.topic);
 	if (rc == 0)
-		rc = complete(&request, label, &dds.request);
+		rc = complete(&request, label, options->request_data, &dds.request);
 	if (rc == 0)
-		rc = complete(&response, label, &dds.reply);
+		rc = complete(&response, label, options->request_data, &dds.reply);
 	end->max_pending = dds.max_pending;
 	return rc == 0 ? create(end, &dds, is_client) : rc;
 }

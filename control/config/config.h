@@ -100,7 +100,7 @@ struct apus_ctl_config {
 	char peers[APUS_CTL_TEXT_BYTES + 1];
 	struct apus_ctl_peer peer[APUS_CTL_PEERS_MAX];
 	uint32_t peer_count;
-	uint32_t peers_max_index;
+	int32_t peers_max_index; /**< or APUS_CTL_AUTO */
 
 	int64_t announce_period_ns;
 	int64_t announce_burst_period_ns;
@@ -175,6 +175,7 @@ struct apus_ctl_config {
 	int32_t fragment_bytes; /**< -1 = what the interfaces' packets hold */
 	bool shm_keeps_stopped;
 	bool reader_never_blocks;
+	bool reader_has_ros_rules;
 	int64_t demote_ns;     /**< writer: a reader silent for so long is waited for no more */
 	int64_t linger_ns;     /**< writer: longest wait for acknowledgements at its deletion */
 	int64_t ack_delay_ns;  /**< reader: from a HEARTBEAT to the ACKNACK that answers it */

@@ -134,8 +134,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("peers", "", "host[:port],…, up to 64", APUS_CTL_KIND_PEERS, peers,
 	     "Hosts that get announcements by unicast. Without a port, Apus tries "
 	     "participant indexes up to peers.max_index."),
-	NUMBER("peers.max_index", "", "9", "0…119", 0, 119, peers_max_index,
-	       "Highest participant index tried for a peer without a port."),
+	AUTO("peers.max_index", "", "9", "auto | 0…119", 0, 119, peers_max_index,
+	     "Highest participant index tried for a peer without a port. auto finds any number of participants."),
 
 	/* Announcements. */
 	DURATION("announce.period", "3s", "100ms…1h", 100 * MS, 3600 * SEC, announce_period_ns,
@@ -336,6 +336,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("reader.never_block", "off", reader_never_blocks,
 	       "Apus writers never wait for this participant's reliable readers. A reader that falls "
 	       "a whole history behind counts the samples as lost."),
+	SWITCH("reader.ros_rules", "off", reader_has_ros_rules,
+	       "As in ROS, KEEP_ALL readers grow within the budget, and deadlines outlive writers."),
 	DURATION("writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
 		 "Longest time that deleting a writer, or its participant, waits for "
 		 "acknowledgements."),

@@ -99,7 +99,7 @@ int apus_ctl_discovery_create(const struct apus_ctl_discovery_config *config,
 	d->guid = apus_guid_make(&self->prefix, (struct apus_eid){APUS_CTL_EID_PARTICIPANT});
 	d->random = config->seed | 1;
 	d->burst_left = config->burst_count;
-	d->next_announcement = d->last_turn = now;
+	d->next_announcement = d->last_turn = d->begun = now;
 	d->lease_ns = self->lease_ns;
 	d->next_expiry = d->next_answer = d->next_probe = NEVER;
 	apus_ctl_discovery_set_prober(d, APUS_CTL_PROBE_CHOICE, apus_ctl_discovery_probe_choice, d);
@@ -180,6 +180,7 @@ void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *d, struct apus_dp_a
 	free(d->peers);
 	d->config.peers = d->peers = addrs;
 	d->config.peer_count = count;
+	d->next_full_sweep = d->last_turn;
 	d->next_announcement = earlier(d->next_announcement, d->last_turn);
 }
 
@@ -248,6 +249,8 @@ static void announce(struct apus_ctl_discovery *d, struct apus_mono now)
 		send_multicast(d, now);
 	for (uint32_t i = 0; i < d->config.peer_count; i++)
 		apus_ctl_discovery_send_to(d, &d->peers[i]);
+	if (d->config.sweeps)
+		apus_ctl_discovery_sweep(d, now);
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
 		if (!p->local && is_peer(p) && needs_unicast(d, p) &&
 		    !is_configured(d, &p->metatraffic))

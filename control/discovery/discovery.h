@@ -92,6 +92,7 @@ struct apus_ctl_discovery_config {
 	struct apus_dp_addr multicast;    /**< SPDP group and port; family 0 = none */
 	const struct apus_dp_addr *peers; /**< copied */
 	uint32_t peer_count;
+	bool sweeps; /**< peers without a port are tried at further indexes */
 	const struct apus_dp_addr *servers; /**< Discovery Servers, each with its port; copied */
 	uint32_t server_count;              /**< up to APUS_CTL_SERVERS_MAX */
 	bool super_client;                  /**< they are asked for everything they know */

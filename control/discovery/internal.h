@@ -99,6 +99,7 @@ struct apus_ctl_discovery {
 	int64_t lease_ns; /* our own */
 	struct apus_mono last_turn;
 	struct apus_mono next_announcement;
+	struct apus_mono begun, next_full_sweep;
 	struct apus_mono next_server_retry; /* to servers that have not answered */
 	struct apus_mono last_multicast;    /* 0: none yet */
 	struct apus_mono
@@ -200,6 +201,11 @@ void apus_ctl_discovery_send_directly(struct apus_ctl_discovery *d,
 				      const struct apus_ctl_participant *p);
 /** Limits what a participant has saved up, before it is tried at an unvalidated address. */
 void apus_ctl_discovery_cap_credit(struct peer *peer);
+
+/* ---- sweep.c ---- */
+
+/** Announces to the peers' hosts at the indexes beyond APUS_CTL_FIRST_INDEXES. */
+void apus_ctl_discovery_sweep(struct apus_ctl_discovery *d, struct apus_mono now);
 
 /* ---- path.c ---- */
 

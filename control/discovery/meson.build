@@ -6,4 +6,5 @@ control_sources += files(
   'peer.c',
   'send.c',
   'server.c',
+  'sweep.c',
 )

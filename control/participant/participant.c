@@ -193,8 +193,25 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 	return rc;
 }
 
-/* When every participant index of the domain is taken, the kernel chooses the unicast ports. Others
- * learn them from our announcements. */
+static bool claim_further_index(const struct apus_participant *p, struct apus_dp_port_claim *claim)
+{
+	struct apus_dp_port_claim tried = *claim;
+
+	for (; tried.participant_idx < APUS_CTL_INDEXES; tried.participant_idx++) {
+		tried.ports.meta_unicast =
+			apus_ctl_index_port(p->config.domain, tried.participant_idx);
+		tried.ports.user_unicast = tried.ports.meta_unicast + 1;
+		if (apus_dp_port_bind_pair(apus_ctl_domain_family(p), p->net->bind_home, &tried) ==
+		    0) {
+			*claim = tried;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* When every standard index of the domain is taken, the participant takes a further one. After the
+ * last of those the kernel chooses the unicast ports. */
 static int claim_ports(struct apus_participant *p, char *why, size_t why_bytes,
 		       struct apus_dp_port_claim *claim)
 {
@@ -211,7 +228,8 @@ static int claim_ports(struct apus_participant *p, char *why, size_t why_bytes,
 	*claim = (struct apus_dp_port_claim){
 		.participant_idx = APUS_DP_PARTICIPANT_IDX_MAX + 1, .meta_fd = -1, .user_fd = -1};
 	rc = apus_dp_ports_get(p->config.domain, 0, &claim->ports);
-	claim->ports.meta_unicast = claim->ports.user_unicast = 0;
+	if (!claim_further_index(p, claim))
+		claim->ports.meta_unicast = claim->ports.user_unicast = 0;
 	return rc;
 }
 
@@ -409,6 +427,7 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 		.announce_period_ns = p->config.announce_period_ns,
 		.burst_period_ns = p->config.announce_burst_period_ns,
 		.burst_count = p->config.announce_burst_count,
+		.sweeps = p->config.peers_max_index == APUS_CTL_AUTO,
 		.super_client = p->config.super_client || p->security,
 	};
 	struct apus_dp_addr *peers = NULL, groups[APUS_CTL_GROUPS_MAX];

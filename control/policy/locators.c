@@ -409,6 +409,29 @@ static struct apus_dp_addr at_port(const struct apus_dp_addr *host, uint16_t por
 	return addr;
 }
 
+/* The further indexes lie in Linux's ephemeral range, where ROS advises against domains. Two domains
+ * may share them, because a participant skips the ports that are taken. */
+uint16_t apus_ctl_index_port(uint32_t domain, uint32_t idx)
+{
+	/* PB + DG · domain + d1 + PG · index, RTPS 2.5 table 9.8. */
+	const uint32_t port =
+		idx < APUS_CTL_STANDARD_INDEXES
+			? 7400 + 250 * domain + 10 + 2 * idx
+			: 33000 + 1000 * (domain % 20) + 2 * (idx - APUS_CTL_STANDARD_INDEXES);
+
+	return idx < APUS_CTL_INDEXES && port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+uint32_t apus_ctl_port_index(uint32_t domain, uint32_t port)
+{
+	uint32_t idx = (port - apus_ctl_index_port(domain, 0)) / 2;
+
+	if (idx >= APUS_CTL_STANDARD_INDEXES)
+		idx = APUS_CTL_STANDARD_INDEXES +
+		      (port - apus_ctl_index_port(domain, APUS_CTL_STANDARD_INDEXES)) / 2;
+	return port && apus_ctl_index_port(domain, idx) == port ? idx : APUS_CTL_INDEXES;
+}
+
 uint32_t apus_ctl_peer_expand(const struct apus_dp_addr *host, uint16_t port, uint32_t domain,
 			      uint32_t max_index, struct apus_dp_addr *addrs_out, uint32_t capacity)
 {
@@ -420,12 +443,9 @@ uint32_t apus_ctl_peer_expand(const struct apus_dp_addr *host, uint16_t port, ui
 		return count;
 	}
 	for (uint32_t i = 0; i <= max_index && count < capacity; i++) {
-		/* PB + DG · domain + d1 + PG · index, RTPS 2.5 table 9.8. */
-		uint32_t metatraffic = 7400 + 250 * domain + 10 + 2 * i;
-
-		if (metatraffic > 65535)
+		if (!apus_ctl_index_port(domain, i))
 			break;
-		addrs_out[count++] = at_port(host, (uint16_t)metatraffic);
+		addrs_out[count++] = at_port(host, apus_ctl_index_port(domain, i));
 	}
 	return count;
 }

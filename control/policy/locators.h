@@ -151,4 +151,15 @@ void apus_ctl_locator_text(const struct apus_locator *locator, char *text_out, s
 /** The same for an address, with room for APUS_LOCATOR_TEXT_BYTES; returns `text_out`. */
 const char *apus_ctl_addr_text(const struct apus_dp_addr *addr, char *text_out);
 
+/** RTPS has ports for 120 participants of a domain and host. Further indexes get ephemeral ports. */
+#define APUS_CTL_STANDARD_INDEXES 120u
+#define APUS_CTL_INDEXES          4096u
+/** The indexes that peers.max_index = auto tries with every announcement. */
+#define APUS_CTL_FIRST_INDEXES 10u
+
+/** The discovery port of a participant index, or 0. The port for user data is the next one. */
+uint16_t apus_ctl_index_port(uint32_t domain, uint32_t idx);
+/** The reverse. Returns APUS_CTL_INDEXES if no index has the port. */
+uint32_t apus_ctl_port_index(uint32_t domain, uint32_t port);
+
 #endif

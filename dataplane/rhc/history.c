@@ -343,8 +343,10 @@ bool apus_dp_history_unregister(struct apus_dp_history *h, struct apus_dp_instan
 	was_last = instance->writers == 0 && instance->state == APUS_STATE_ALIVE;
 	if (was_last) {
 		set_state(h, instance, APUS_STATE_NO_WRITERS);
-		apus_dp_deadlines_stop(&h->instances.deadlines, apus_dp_instance_idx(instance),
-				       record->reception_time);
+		if (!h->options.deadline_outlives_writers)
+			apus_dp_deadlines_stop(&h->instances.deadlines,
+					       apus_dp_instance_idx(instance),
+					       record->reception_time);
 		report_state(h, instance, record);
 	}
 	apus_dp_instances_settle(&h->instances, instance);

@@ -39,7 +39,8 @@ struct apus_dp_history_options {
 	bool by_source;   /* destination order: by source time, then writer, then sequence number */
 	bool by_instance; /* an access returns the samples of an instance together */
 	bool grows;       /* entries are allocated as they are needed, from instances.budget */
-	uint32_t depth;   /* KEEP_LAST: 1 … max_samples_per_instance */
+	bool deadline_outlives_writers;
+	uint32_t depth;       /* KEEP_LAST: 1 … max_samples_per_instance */
 	uint32_t max_samples; /* 1 … 2^24 */
 	uint32_t max_samples_per_instance;
 	uint32_t max_loans; /* 0 … 2^24 */

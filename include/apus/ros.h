@@ -32,7 +32,8 @@ struct apus_ros_node_options {
 
 /**
  * Joins the domain and announces the node. ROS_DOMAIN_ID, ROS_LOCALHOST_ONLY,
- * ROS_AUTOMATIC_DISCOVERY_RANGE and ROS_STATIC_PEERS decide the settings that nothing else has set.
+ * ROS_AUTOMATIC_DISCOVERY_RANGE, ROS_STATIC_PEERS, ROS_DISCOVERY_SERVER and ROS_SUPER_CLIENT
+ * decide the settings that nothing else has set.
  * Returns as apus_participant_create(); APUS_EINVAL also for a wrong name or variable.
  */
 APUS_API int apus_ros_node_create(const struct apus_ros_node_options *options,

@@ -22,9 +22,10 @@ struct apus_ros_context_options {
 	const char *enclave;
 	const char *distro;
 	struct apus_config *config;
-	const char *name;         /**< of the participant, if `config` is NULL */
-	const char *domain;       /**< NULL: ROS_DOMAIN_ID */
-	const char *range;        /**< NULL: ROS_LOCALHOST_ONLY or ROS_AUTOMATIC_DISCOVERY_RANGE */
+	const char *name;   /**< of the participant, if `config` is NULL */
+	const char *domain; /**< NULL: ROS_DOMAIN_ID */
+	/** As ROS_AUTOMATIC_DISCOVERY_RANGE, or "LOOPBACK" for ROS_LOCALHOST_ONLY. NULL: those variables. */
+	const char *range;
 	const char *static_peers; /**< NULL: ROS_STATIC_PEERS */
 };
 
@@ -78,7 +79,8 @@ struct apus_ros_loan {
 };
 
 /** apus_ros_service_create() with the options of both endpoints. `name` is a ROS name, and both need a
- *  `qos`. The call supplies the topics and the USER_DATA. */
+ *  `qos`. The call supplies the topics and the USER_DATA. Both endpoints also announce the USER_DATA of
+ *  `request_data`, if that is a text `key=value;` of up to 127 bytes. */
 APUS_API int apus_ros_service_create_with(struct apus_ros_node *node,
 					  const struct apus_service_options *options,
 					  unsigned flags, struct apus_ros_service **service_out);

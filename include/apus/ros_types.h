@@ -94,8 +94,8 @@ APUS_API const struct apus_ros_definition *apus_ros_types_at(const struct apus_r
 APUS_API void apus_ros_message_init(const struct apus_type *type, void *message_out);
 
 /**
- * Computes the RIHS01 hash of a checked type. Returns 0, APUS_ENOTSUP if no .msg file can express
- * the type, or APUS_ELIMIT if it uses more than 1,024 others. Any thread.
+ * Computes the RIHS01 hash of a checked type, which ignores keys. Returns 0, APUS_ENOTSUP if no .msg
+ * file can express its fields, or APUS_ELIMIT if it uses more than 1,024 others. Any thread.
  */
 APUS_API int apus_ros_type_hash(const struct apus_type *type, char hash_out[APUS_ROS_HASH_BYTES]);
 

@@ -50,6 +50,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	h->max_samples = qos->max_samples;
 	h->max_samples_per_instance = qos->max_samples_per_instance;
 	h->deadline_ns = qos->deadline_ns;
+	h->deadline_outlives_writers = p->config.reader_has_ros_rules;
 	h->by_source = qos->destination_order == APUS_BY_SOURCE;
 	h->by_instance =
 		!r->resumes && !(qos->ordered_access && qos->access_scope > APUS_SCOPE_INSTANCE);

@@ -92,6 +92,13 @@ uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
 	return needs_arena(o->type) ? VALUE_BYTES : 0;
 }
 
+static bool keeps_all_within_budget(const struct apus_participant *p,
+				    const struct apus_endpoint_options *o)
+{
+	return p->config.reader_has_ros_rules && !(o->qos && o->qos->max_samples_per_instance) &&
+	       !apus_ctl_config_is_set(&p->config, &p->config.history_samples_per_instance);
+}
+
 void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			    struct apus_dp_reader_config *c)
 {
@@ -113,11 +120,13 @@ void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_
 		unset_sample_bytes(c);
 	if (!c->reliable || c->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))
 		c->held_max = smaller(c->held_max, HELD_FIRST);
-	/* A KEEP_ALL history keeps the default length, which is its flow control. */
+	/* By default a KEEP_ALL history keeps its length, which is its flow control. */
 	if (c->grows & APUS_GROWS_SAMPLES && !h->keep_all)
 		h->max_samples =
 			larger(h->max_samples,
 			       smaller((uint64_t)h->depth * h->instances.capacity, SAMPLES_MAX));
+	if (c->grows & APUS_GROWS_SAMPLES && h->keep_all && keeps_all_within_budget(p, o))
+		h->max_samples = h->max_samples_per_instance = SAMPLES_MAX;
 	h->max_loans =
 		c->grows & APUS_GROWS_SAMPLES ? smaller(h->max_samples, LOANS_MAX) : h->max_samples;
 }

@@ -221,7 +221,9 @@ static void choose_server(const struct apus_participant *p, struct name *name)
 static struct apus_dp_addr *list_peers(const struct apus_participant *p, uint32_t *count_out)
 {
 	const struct name *names = p->net->resolver->names + p->config.server_count;
-	const uint32_t ports = p->config.peers_max_index + 1;
+	const uint32_t ports = p->config.peers_max_index == APUS_CTL_AUTO
+				       ? APUS_CTL_FIRST_INDEXES
+				       : (uint32_t)p->config.peers_max_index + 1;
 	struct apus_dp_addr *addrs;
 	size_t capacity = 1;
 
@@ -295,15 +297,10 @@ static void warn_of_index(const struct apus_participant *p)
 
 	for (uint32_t i = 0; i < c->peer_count; i++)
 		is_sought |= c->peer[i].port == 0;
-	if (!is_sought || p->net->participant_idx <= c->peers_max_index)
-		return;
-	if (p->net->participant_idx > APUS_DP_PARTICIPANT_IDX_MAX)
+	if (is_sought && c->peers_max_index != APUS_CTL_AUTO &&
+	    p->net->participant_idx > (uint32_t)c->peers_max_index)
 		apus_warn(
-			"all %d participant indexes of this host are taken, so programs that name the host in `peers` do not find this participant; use multicast or another domain",
-			APUS_DP_PARTICIPANT_IDX_MAX + 1);
-	else
-		apus_warn(
-			"participant index %u is above peers.max_index (%u), so programs that name this host in `peers` without a port do not find this participant; raise that setting on all hosts",
+			"participant index %u is above peers.max_index (%d), so programs that name this host in `peers` without a port do not find this participant; set it to auto on all hosts",
 			p->net->participant_idx, c->peers_max_index);
 }
 

@@ -48,8 +48,7 @@ static int bind_port(uint16_t family, uint16_t port, bool loopback_only)
 	return -error;
 }
 
-/* Binds both ports or none. Returns 0 or a negative errno. */
-static int bind_pair(uint16_t family, bool loopback_only, struct apus_dp_port_claim *claim)
+int apus_dp_port_bind_pair(uint16_t family, bool loopback_only, struct apus_dp_port_claim *claim)
 {
 	claim->meta_fd = bind_port(family, claim->ports.meta_unicast, loopback_only);
 	if (claim->meta_fd < 0)
@@ -101,7 +100,7 @@ int apus_dp_port_claim_family(uint16_t family, uint32_t domain_id, int participa
 		if (apus_dp_ports_get(domain_id, idx, &claim.ports) < 0)
 			break;
 		claim.participant_idx = idx;
-		error = bind_pair(family, loopback_only, &claim);
+		error = apus_dp_port_bind_pair(family, loopback_only, &claim);
 	}
 	if (error == 0) {
 		*claim_out = claim;

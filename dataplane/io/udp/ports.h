@@ -73,4 +73,7 @@ int apus_dp_port_claim_family(uint16_t family, uint32_t domain_id, int participa
 /** Closes the descriptors of a claim that no queue has adopted. NULL is allowed. */
 void apus_dp_port_claim_release(struct apus_dp_port_claim *claim);
 
+/** Binds both unicast ports of `claim->ports`, or none. Returns 0 or a negative errno. */
+int apus_dp_port_bind_pair(uint16_t family, bool loopback_only, struct apus_dp_port_claim *claim);
+
 #endif
