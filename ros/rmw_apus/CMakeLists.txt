@@ -8,7 +8,7 @@ if(NOT CMAKE_BUILD_TYPE)
 endif()
 
 foreach(package ament_cmake apus rcutils rmw rmw_dds_common rosidl_runtime_c
-    rosidl_typesupport_introspection_c rosidl_typesupport_introspection_cpp Threads)
+    rosidl_typesupport_introspection_c rosidl_typesupport_introspection_cpp Threads tracetools)
   find_package(${package} REQUIRED)
 endforeach()
 
@@ -25,7 +25,18 @@ target_link_libraries(rmw_apus
   PRIVATE apus::apus rcutils::rcutils rmw_dds_common::rmw_dds_common_library
     rosidl_runtime_c::rosidl_runtime_c
     rosidl_typesupport_introspection_c::rosidl_typesupport_introspection_c
-    rosidl_typesupport_introspection_cpp::rosidl_typesupport_introspection_cpp Threads::Threads)
+    rosidl_typesupport_introspection_cpp::rosidl_typesupport_introspection_cpp Threads::Threads
+    tracetools::tracetools)
+
+math(EXPR rmw_number "${rmw_VERSION_MAJOR} * 1000000 + ${rmw_VERSION_MINOR} * 1000 + ${rmw_VERSION_PATCH}")
+target_compile_definitions(rmw_apus PRIVATE RMW_APUS_RMW_VERSION=${rmw_number})
+if(tracetools_VERSION VERSION_GREATER_EQUAL 8.0)
+  target_compile_definitions(rmw_apus PRIVATE RMW_APUS_TRACES_TIME)
+endif()
+if(tracetools_VERSION VERSION_GREATER_EQUAL 8.5)
+  target_compile_definitions(rmw_apus PRIVATE RMW_APUS_TRACES_SERVICES)
+endif()
+
 # ROS unloads the plug-in at exit, when the threads of a context may still run its code.
 target_link_options(rmw_apus PRIVATE -Wl,-z,nodelete)
 set_target_properties(rmw_apus PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)

@@ -16,8 +16,9 @@ static apus_ros_context *join(apus_ros_context_options options, const char *keys
 	if (!config)
 		throw std::bad_alloc();
 	options.config = config.get();
-	/* The user's settings replace these three. decode() is safe in another process's memory. */
+	/* The user's settings replace these four. decode() is safe in another process's memory. */
 	(void)apus_config_set(options.config, "security.enclave", "none", why, sizeof(why));
+	(void)apus_config_set(options.config, "reader.ros_rules", "on", why, sizeof(why));
 	(void)apus_config_set(options.config, "participant.name", program_invocation_short_name,
 			      why, sizeof(why));
 	if (apus_config_set(options.config, "shm.lend", "all", why, sizeof(why)) != 0 ||

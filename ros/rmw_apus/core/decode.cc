@@ -121,8 +121,7 @@ class Input
 		const size_t count = get_length(field.count, field.least_bytes);
 
 		/* Resizing would first clear all the pixels of an image. */
-		if (is_cpp_ && !field.count &&
-		    (field.kind == APUS_KIND_UINT8 || field.kind == APUS_KIND_OCTET)) {
+		if (field.is_byte_vector) {
 			const uint8_t *data = take(count);
 
 			return static_cast<std::vector<uint8_t> *>(member)->assign(data,
@@ -134,9 +133,7 @@ class Input
 			throw std::bad_alloc();
 		if (count && field.kind != APUS_KIND_BOOL)
 			return get_elements(
-				field,
-				static_cast<uint8_t *>(const_cast<void *>(field.get(member, 0))),
-				count);
+				field, static_cast<uint8_t *>(field.get_mutable(member, 0)), count);
 		for (size_t i = 0; i < count; i++) {
 			const bool value = *take(1) != 0;
 

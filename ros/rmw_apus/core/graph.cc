@@ -2,6 +2,7 @@
 /* See graph.hpp. */
 #include "core/graph.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <pthread.h>
 #include <sched.h>
@@ -279,10 +280,13 @@ std::vector<EndpointInfo> Graph::endpoints(const char *topic, bool is_dds_name, 
 	for_each_endpoint(participant_, [&](const apus_endpoint_info &info) {
 		if (info.is_writer != writers || std::strcmp(info.topic, dds_topic) != 0)
 			return;
+		const apus_bytes text = apus_endpoint_info_data(&info).user_data;
+
 		found.push_back({guid_at(&info.guid), "", "",
 				 is_dds_name ? info.type_name : ros_type_of(info),
-				 value_in(apus_endpoint_info_data(&info).user_data, "typehash"),
-				 *info.qos});
+				 value_in(text, "typehash"), *info.qos,
+				 value_in(text, "sertypehash"),
+				 value_in(text, "clientid") + value_in(text, "serviceid")});
 		found.back().qos.partition_count = 0;
 	});
 	const std::vector<NodeInfo> owners = found.empty() ? std::vector<NodeInfo>() : nodes();
@@ -290,6 +294,39 @@ std::vector<EndpointInfo> Graph::endpoints(const char *topic, bool is_dds_name, 
 	for (EndpointInfo &endpoint : found)
 		find_owner(endpoint, owners);
 	return found;
+}
+
+static bool belong_together(const EndpointInfo &a, const EndpointInfo &b)
+{
+	return participant_of(a.guid.data()) == participant_of(b.guid.data()) &&
+	       a.service_id == b.service_id && a.node_name == b.node_name &&
+	       a.node_name_space == b.node_name_space;
+}
+
+/* Fast DDS announces no ids, so the endpoints of its nodes pair up in the order of their discovery. */
+std::vector<ServiceEnd> Graph::service_ends(const char *service, bool clients)
+{
+	char name[APUS_ROS_NAME_BYTES];
+	const auto requests =
+		endpoints(apus_ros_dds_topic(APUS_ROS_REQUESTS, service, name), true, clients);
+	auto responses =
+		endpoints(apus_ros_dds_topic(APUS_ROS_RESPONSES, service, name), true, !clients);
+	std::vector<ServiceEnd> ends;
+
+	for (const EndpointInfo &request : requests) {
+		const std::string type = apus_ros_type_name(request.type.c_str(), name);
+		const auto response =
+			std::find_if(responses.begin(), responses.end(), [&](const auto &other) {
+				return belong_together(request, other);
+			});
+
+		if (response == responses.end())
+			continue;
+		ends.push_back({type.substr(0, type.rfind("_Request")),
+				clients ? *response : request, clients ? request : *response});
+		responses.erase(response);
+	}
+	return ends;
 }
 
 static std::set<Guid> endpoints_of(const std::vector<NodeInfo> &nodes, const Selection &selection)

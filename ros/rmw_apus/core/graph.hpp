@@ -33,6 +33,14 @@ struct EndpointInfo {
 	Guid guid;
 	std::string node_name, node_name_space, type, type_hash;
 	apus_qos qos; /* without its partitions */
+	std::string service_hash,
+		service_id; /* if announced; both endpoints of an end have one id */
+};
+
+/** A client or a server. */
+struct ServiceEnd {
+	std::string type;
+	EndpointInfo reader, writer;
 };
 
 /** Which names a query wants. */
@@ -61,6 +69,8 @@ class Graph
 	std::vector<NodeInfo> nodes();
 	/** The names are those of ROS unless `is_dds_name`. */
 	std::vector<EndpointInfo> endpoints(const char *topic, bool is_dds_name, bool writers);
+	/** The clients or the servers of a service, as far as both of their endpoints are known. */
+	std::vector<ServiceEnd> service_ends(const char *service, bool clients);
 	/** Throws APUS_ENOENT for an unknown node. */
 	NamesAndTypes names_and_types(const Selection &selection);
 

@@ -11,6 +11,8 @@
 #include <rosidl_typesupport_introspection_cpp/identifier.hpp>
 #include <rosidl_typesupport_introspection_cpp/service_introspection.hpp>
 
+#include "core/version.hpp"
+
 namespace rmw_apus
 {
 
@@ -81,6 +83,23 @@ static std::string dds_name_of(std::string scope, const char *name, bool is_cpp)
 	return apus_ros_dds_type_name((scope + "/" + name).c_str(), dds_name);
 }
 
+static bool is_set(const bool *flag)
+{
+	return flag && *flag;
+}
+
+/* Since Lyrical a uint8[] is a rosidl::Buffer. The size also rules out containers that have no such flag. */
+static bool is_byte_vector(const Field &field, const cpp::MessageMembers &members, size_t idx)
+{
+	const size_t end = idx + 1 < members.member_count_ ? members.members_[idx + 1].offset_
+							   : members.size_of_;
+
+	return field.shape == Field::sequence && !field.count &&
+	       (field.kind == APUS_KIND_UINT8 || field.kind == APUS_KIND_OCTET) &&
+	       !is_set(RMW_APUS_FLAG(members.members_[idx], is_rosidl_buffer_)) &&
+	       end - field.offset_bytes == sizeof(std::vector<uint8_t>);
+}
+
 template <class Members> static Layout read_members(const Members *members)
 {
 	constexpr bool is_cpp = std::is_same_v<Members, cpp::MessageMembers>;
@@ -100,14 +119,19 @@ template <class Members> static Layout read_members(const Members *members)
 		field.count = member.is_array_ ? member.array_size_ : 1;
 		field.string_bound = member.string_upper_bound_;
 		field.offset_bytes = member.offset_;
+		/* Jazzy's tables have keys too, but its middlewares ignore them. */
+		field.is_key = RMW_SINCE(7, 8, 2) && is_set(RMW_APUS_FLAG(member, is_key_));
 		field.size = member.size_function;
 		field.get = member.get_const_function;
+		field.get_mutable = member.get_function;
 		field.fetch = member.fetch_function;
 		field.assign = member.assign_function;
-		if constexpr (is_cpp)
+		if constexpr (is_cpp) {
 			field.resize_cpp = member.resize_function;
-		else
+			field.is_byte_vector = is_byte_vector(field, *members, i);
+		} else {
 			field.resize_c = member.resize_function;
+		}
 		if (field.kind == APUS_KIND_STRUCT)
 			field.nested = std::make_unique<Layout>(
 				read_members(static_cast<const Members *>(member.members_->data)));
@@ -138,12 +162,27 @@ Layout layout_of(const rosidl_message_type_support_t *support)
 		support, [](auto *members) { return read_members(members); });
 }
 
+static std::string hash_of([[maybe_unused]] const rosidl_service_type_support_t *support)
+{
+#if RMW_SINCE(7, 9, 1)
+	char *text;
+
+	if (rosidl_stringify_type_hash(support->get_type_hash_func(support),
+				       rcutils_get_default_allocator(), &text) != RCUTILS_RET_OK)
+		throw std::bad_alloc();
+	return Owned<char, free>(text).get();
+#else
+	return "";
+#endif
+}
+
 ServiceLayout layout_of(const rosidl_service_type_support_t *support)
 {
 	return introspect<rosidl_typesupport_introspection_c__ServiceMembers, cpp::ServiceMembers>(
-		support, [](auto *members) {
+		support, [&](auto *members) {
 			return ServiceLayout{read_members(members->request_members_),
-					     read_members(members->response_members_)};
+					     read_members(members->response_members_),
+					     hash_of(support)};
 		});
 }
 

@@ -21,6 +21,8 @@ struct Field {
 	const char *name;
 	uint8_t kind; /* of an element: enum apus_kind, or one of the two below */
 	Shape shape;
+	bool is_key;
+	bool is_byte_vector; /* known to be a std::vector<uint8_t> */
 	size_t count;        /* of an array, or the bound of a sequence; 0: none */
 	size_t string_bound; /* 0: none */
 	size_t offset_bytes;
@@ -32,6 +34,7 @@ struct Field {
 	/* The accessors of a sequence. C and C++ have one resize function each. */
 	size_t (*size)(const void *);
 	const void *(*get)(const void *, size_t);
+	void *(*get_mutable)(void *, size_t);
 	void (*fetch)(const void *, size_t, void *);
 	void (*assign)(void *, size_t, const void *);
 	bool (*resize_c)(void *, size_t);
@@ -52,6 +55,7 @@ struct Layout {
 
 struct ServiceLayout {
 	Layout request, response;
+	std::string type_hash{}; /* of the whole service; empty if this ROS announces none */
 };
 
 /** Both throw APUS_ENOTSUP if the type has no introspection. */

@@ -9,24 +9,33 @@
 namespace rmw_apus
 {
 
-static apus_service_options options_for(const Node &node, const char *name,
-					const ServiceLayout &layout, const apus_qos &request,
-					const apus_qos &response)
+namespace
 {
-	apus_service_options options{};
 
-	options.name = name;
-	options.request = node.options_for(nullptr, layout.request, request);
-	options.reply = node.options_for(nullptr, layout.response, response);
-	return options;
-}
+/* Points into itself, and into the arguments. */
+struct Options : apus_service_options {
+	Options(const Node &node, const char *service, const ServiceLayout &layout,
+		const apus_qos &of_requests, const apus_qos &of_responses)
+	    : apus_service_options{}, text("sertypehash=" + layout.type_hash + ";")
+	{
+		name = service;
+		request = node.options_for(nullptr, layout.request, of_requests);
+		reply = node.options_for(nullptr, layout.response, of_responses);
+		data.user_data = {text.data(), static_cast<uint32_t>(text.size()), false};
+		request_data = layout.type_hash.empty() ? nullptr : &data;
+	}
+
+	const std::string text;
+	apus_endpoint_data data{};
+};
+
+} // namespace
 
 Server::Server(std::shared_ptr<Node> node, ServiceLayout layout, const char *name,
 	       const ServiceQos &qos, unsigned flags)
     : Endpoint(std::move(node)), layout_(std::move(layout))
 {
-	const apus_service_options options =
-		options_for(*node_, name, layout_, qos.reader, qos.writer);
+	const Options options(*node_, name, layout_, qos.reader, qos.writer);
 	apus_ros_service *service;
 
 	check_ros(apus_ros_service_create_with(node_->handle.get(), &options, flags, &service));
@@ -83,8 +92,7 @@ Client::Client(std::shared_ptr<Node> node, ServiceLayout layout, const char *nam
 	       const ServiceQos &qos, unsigned flags)
     : Endpoint(std::move(node)), layout_(std::move(layout))
 {
-	const apus_service_options options =
-		options_for(*node_, name, layout_, qos.writer, qos.reader);
+	const Options options(*node_, name, layout_, qos.writer, qos.reader);
 	apus_ros_client *client;
 
 	check_ros(apus_ros_client_create_with(node_->handle.get(), &options, flags, &client));

@@ -26,21 +26,25 @@ Publisher::~Publisher()
 	apus_ros_publisher_destroy(node_->handle.get(), writer_);
 }
 
-void Publisher::publish(const void *message)
+void Publisher::write(const apus_encoder &encoder, SourceTime time)
 {
-	const Encoder encoder(layout_, message);
+	const apus_write_options options{{}, time.value_or(0), true, APUS_ALIVE};
 
-	check(apus_write_encoded(writer_, &encoder, nullptr));
+	check(apus_write_encoded(writer_, &encoder, time ? &options : nullptr));
 }
 
-void Publisher::publish_serialised(const void *payload, size_t payload_bytes)
+void Publisher::publish(const void *message, SourceTime time)
+{
+	write(Encoder(layout_, message), time);
+}
+
+void Publisher::publish_serialised(const void *payload, size_t payload_bytes, SourceTime time)
 {
 	const auto copy = [](const apus_encoder *from, void *payload_out) {
 		std::memcpy(payload_out, from->user, from->payload_bytes);
 	};
-	const apus_encoder encoder{payload_bytes, copy, payload};
 
-	check(apus_write_encoded(writer_, &encoder, nullptr));
+	write({payload_bytes, copy, payload}, time);
 }
 
 void *Publisher::borrow()
@@ -51,10 +55,13 @@ void *Publisher::borrow()
 	return message;
 }
 
-void Publisher::publish_loan(void *message)
+void Publisher::publish_loan(void *message, SourceTime time)
 {
 	try {
-		check(apus_write_loaned(writer_, message));
+		if (time)
+			publish(message, time);
+		check(time ? apus_discard_loan(writer_, message)
+			   : apus_write_loaned(writer_, message));
 	} catch (const Error &) {
 		apus_discard_loan(writer_, message);
 		throw;
@@ -80,6 +87,7 @@ Subscription::Subscription(std::shared_ptr<Node> node, Layout layout, const char
 	apus_reader *reader;
 
 	loans_ = can_loan(layout_, options.type);
+	filters_ = options.type != apus_type_opaque(false);
 	if (!expression.empty()) {
 		options.filter_expression = expression.c_str();
 		options.filter_parameters = parameters.data();

@@ -4,12 +4,16 @@
 #define RMW_APUS_CORE_TOPIC_HPP
 
 #include <functional>
+#include <optional>
 
 #include "core/endpoint.hpp"
 #include "core/filter.hpp"
 
 namespace rmw_apus
 {
+
+/** The source time of a message, in ns of the wall clock. Empty: the time of the write. */
+using SourceTime = std::optional<int64_t>;
 
 class Publisher : public Endpoint
 {
@@ -27,14 +31,16 @@ class Publisher : public Endpoint
 		return loans_;
 	}
 
-	void publish(const void *message);
-	void publish_serialised(const void *payload, size_t payload_bytes);
+	void publish(const void *message, SourceTime time = {});
+	void publish_serialised(const void *payload, size_t payload_bytes, SourceTime time = {});
 	/** An uninitialised message, for publish_loan() or apus_discard_loan(). */
 	void *borrow();
-	/** Ends the loan, also if it throws. */
-	void publish_loan(void *message);
+	/** Ends the loan, also if it throws. With a time, the message is copied. */
+	void publish_loan(void *message, SourceTime time = {});
 
       private:
+	void write(const apus_encoder &encoder, SourceTime time);
+
 	const Layout layout_;
 	bool loans_;
 };
@@ -59,6 +65,11 @@ class Subscription : public Endpoint
 	{
 		return loans_;
 	}
+	/** False for a type that Apus cannot describe. */
+	bool filters() const
+	{
+		return filters_;
+	}
 
 	bool take(void *message_out, MessageInfo &info_out);
 	/** `reserve` returns room for so many bytes, or null. */
@@ -81,7 +92,7 @@ class Subscription : public Endpoint
 	bool take_sample(apus_ros_loan &loan_out, MessageInfo &info_out);
 
 	const Layout layout_;
-	bool loans_;
+	bool loans_, filters_;
 	std::mutex filter_lock_, loan_lock_;
 	Filter filter_;
 	std::multimap<const void *, Loan> loaned_;

@@ -73,6 +73,7 @@ const apus_type *Types::add_struct(const Layout &layout)
 		if (!member.type)
 			return nullptr;
 		member.name = entry.names.emplace_back(field.name).c_str();
+		member.key = field.is_key;
 		member.id = type.member_count++;
 		member.offset_bytes =
 			static_cast<uint32_t>(round_up(bytes, member.type->align_bytes));
@@ -95,6 +96,11 @@ const apus_type *Types::describe(const Layout &layout)
 	const std::lock_guard hold(lock_);
 	const apus_type *type = add_struct(layout);
 
+	for (const Field &field : layout.fields)
+		if (!type && field.is_key)
+			throw Error(APUS_ENOTSUP,
+				    "Apus cannot read the key of " + layout.dds_name +
+					    "; avoid char, wchar and long double in a keyed type");
 	return type ? type : apus_type_opaque(false);
 }
 

@@ -2,6 +2,8 @@
 /* Events and callbacks. */
 #include <rmw/event.h>
 
+#include <algorithm>
+
 #include "src/glue.hpp"
 
 using namespace rmw_apus;
@@ -42,7 +44,7 @@ static void put_liveliness(const Event::Status &now, const Event::Status &before
 		static_cast<int32_t>(now.not_alive - before.not_alive)};
 }
 
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 static void put_matched(const Event::Status &now, const Event::Status &before, void *out)
 {
 	auto *status = static_cast<rmw_matched_status_t *>(out);
@@ -71,7 +73,7 @@ static const struct EventType {
 	{RMW_EVENT_OFFERED_DEADLINE_MISSED, Role::publisher, Event::deadline,
 	 put_total<rmw_offered_deadline_missed_status_t>},
 	{RMW_EVENT_OFFERED_QOS_INCOMPATIBLE, Role::publisher, Event::incompatible_qos, put_qos},
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 	{RMW_EVENT_SUBSCRIPTION_INCOMPATIBLE_TYPE, Role::subscription, Event::incompatible_type,
 	 put_total<rmw_incompatible_type_status_t>},
 	{RMW_EVENT_SUBSCRIPTION_MATCHED, Role::subscription, Event::matched, put_matched},
@@ -87,6 +89,13 @@ static const EventType &find_type(rmw_event_type_t type)
 		if (row.type == type)
 			return row;
 	throw Failure{RMW_RET_UNSUPPORTED, "the type of event is unknown"};
+}
+
+/* rmw 7.8.1 added this call, and so did patch releases of older versions. */
+extern "C" RMW_PUBLIC bool rmw_event_type_is_supported(rmw_event_type_t type)
+{
+	return std::any_of(std::begin(event_types), std::end(event_types),
+			   [type](const EventType &row) { return row.type == type; });
 }
 
 static void init_event(rmw_event_t *event, Endpoint &endpoint, Role role, rmw_event_type_t type)

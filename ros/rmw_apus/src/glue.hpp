@@ -13,12 +13,7 @@
 
 #include "core/service.hpp"
 #include "core/topic.hpp"
-
-#if __has_include(<rmw/discovery_options.h>)
-#define RMW_APUS_JAZZY 1
-#else
-#define RMW_APUS_JAZZY 0
-#endif
+#include "core/version.hpp"
 
 struct rmw_context_impl_s {
 	std::shared_ptr<rmw_apus::Context> core;

@@ -10,6 +10,10 @@
 
 #include "src/glue.hpp"
 
+#if RMW_SINCE(7, 9, 1)
+#include <rmw/get_service_endpoint_info.h>
+#endif
+
 using namespace rmw_apus;
 
 namespace
@@ -120,7 +124,7 @@ rmw_ret_t rmw_count_subscribers(const rmw_node_t *node, const char *topic_name, 
 	return count_endpoints(node, APUS_ROS_TOPIC, topic_name, false, count);
 }
 
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 rmw_ret_t rmw_count_clients(const rmw_node_t *node, const char *service_name, size_t *count)
 {
 	return count_endpoints(node, APUS_ROS_REQUESTS, service_name, true, count);
@@ -218,6 +222,18 @@ rmw_ret_t rmw_get_service_names_and_types_by_node(const rmw_node_t *node,
 
 /* ---- endpoints ---- */
 
+#if RMW_SINCE(7, 1, 0)
+static rosidl_type_hash_t parse_hash(const std::string &text)
+{
+	rosidl_type_hash_t hash;
+
+	if (rosidl_parse_type_hash_string(text.c_str(), &hash) == RCUTILS_RET_OK)
+		return hash;
+	rmw_reset_error();
+	return {};
+}
+#endif
+
 static void describe(const EndpointInfo &from, const rcutils_allocator_t &allocator,
 		     rmw_topic_endpoint_info_t &info)
 {
@@ -226,12 +242,8 @@ static void describe(const EndpointInfo &from, const rcutils_allocator_t &alloca
 	info.topic_type = copy_of(from.type, allocator);
 	info.qos_profile = to_rmw(from.qos);
 	std::memcpy(info.endpoint_gid, from.guid.data(), from.guid.size());
-#if RMW_APUS_JAZZY
-	if (rosidl_parse_type_hash_string(from.type_hash.c_str(), &info.topic_type_hash) !=
-	    RCUTILS_RET_OK) {
-		info.topic_type_hash = {};
-		rmw_reset_error();
-	}
+#if RMW_SINCE(7, 1, 0)
+	info.topic_type_hash = parse_hash(from.type_hash);
 #endif
 }
 
@@ -278,6 +290,69 @@ rmw_ret_t rmw_get_subscriptions_info_by_topic(const rmw_node_t *node,
 	return list_endpoints(node, allocator, topic_name, no_mangle, RMW_ENDPOINT_SUBSCRIPTION,
 			      out);
 }
+
+#if RMW_SINCE(7, 9, 1)
+static void describe(const ServiceEnd &from, rcutils_allocator_t *allocator,
+		     rmw_service_endpoint_info_t &info)
+{
+	const Guid guids[] = {from.reader.guid, from.writer.guid};
+	const rmw_qos_profile_t profiles[] = {to_rmw(from.reader.qos), to_rmw(from.writer.qos)};
+
+	info.node_name = copy_of(from.reader.node_name, *allocator);
+	info.node_namespace = copy_of(from.reader.node_name_space, *allocator);
+	info.service_type = copy_of(from.type, *allocator);
+	info.service_type_hash = parse_hash(from.reader.service_hash);
+	info.endpoint_count = std::size(guids);
+	check_rmw(rmw_service_endpoint_info_set_gids(&info,
+						     reinterpret_cast<const uint8_t *>(guids),
+						     info.endpoint_count, sizeof(Guid), allocator));
+	check_rmw(rmw_service_endpoint_info_set_qos_profiles(&info, profiles, info.endpoint_count,
+							     allocator));
+}
+
+static rmw_ret_t list_ends(const rmw_node_t *node, rcutils_allocator_t *allocator,
+			   const char *service, bool no_mangle, rmw_endpoint_type_t type,
+			   rmw_service_endpoint_info_array_t *out)
+{
+	return guarded([&] {
+		Draft<rmw_service_endpoint_info_array_t> draft;
+		Graph &graph = graph_of(node);
+
+		not_null(service);
+		require(rcutils_allocator_is_valid(allocator), "the allocator is invalid");
+		require(rmw_service_endpoint_info_array_check_zero(out) == RMW_RET_OK, nullptr);
+		require(!no_mangle, "a service has no DDS name; ask for its two topics");
+		const auto found = graph.service_ends(service, type == RMW_ENDPOINT_CLIENT);
+
+		if (found.empty())
+			return;
+		check_rmw(rmw_service_endpoint_info_array_init_with_size(&draft.value, found.size(),
+									 allocator));
+		draft.fini = [&](auto *array) {
+			return rmw_service_endpoint_info_array_fini(array, allocator);
+		};
+		for (size_t i = 0; i < found.size(); i++) {
+			draft.value.info_array[i].endpoint_type = type;
+			describe(found[i], allocator, draft.value.info_array[i]);
+		}
+		*out = draft.release();
+	});
+}
+
+rmw_ret_t rmw_get_clients_info_by_service(const rmw_node_t *node, rcutils_allocator_t *allocator,
+					  const char *service_name, bool no_mangle,
+					  rmw_service_endpoint_info_array_t *out)
+{
+	return list_ends(node, allocator, service_name, no_mangle, RMW_ENDPOINT_CLIENT, out);
+}
+
+rmw_ret_t rmw_get_servers_info_by_service(const rmw_node_t *node, rcutils_allocator_t *allocator,
+					  const char *service_name, bool no_mangle,
+					  rmw_service_endpoint_info_array_t *out)
+{
+	return list_ends(node, allocator, service_name, no_mangle, RMW_ENDPOINT_SERVER, out);
+}
+#endif
 
 static void list_flows(const Endpoint &endpoint, rcutils_allocator_t *allocator,
 		       rmw_network_flow_endpoint_array_t *out)

@@ -106,7 +106,7 @@ rmw_ret_t rmw_init_options_init(rmw_init_options_t *init_options, rcutils_alloca
 		options.implementation_identifier = identifier;
 		options.allocator = allocator;
 		options.domain_id = RMW_DEFAULT_DOMAIN_ID;
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 		check_rmw(rmw_discovery_options_init(&options.discovery_options, 0, &allocator));
 #endif
 		*init_options = options;
@@ -119,7 +119,7 @@ static rmw_ret_t free_options(rmw_init_options_t *options)
 		rmw_security_options_fini(&options->security_options, &options->allocator);
 
 	options->allocator.deallocate(options->enclave, options->allocator.state);
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 	if (result == RMW_RET_OK && options->discovery_options.static_peers)
 		result = rmw_discovery_options_fini(&options->discovery_options);
 #endif
@@ -138,7 +138,7 @@ rmw_ret_t rmw_init_options_copy(const rmw_init_options_t *src, rmw_init_options_
 
 		copy.enclave = rcutils_strdup(src->enclave, copy.allocator);
 		copy.security_options = rmw_get_zero_initialized_security_options();
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 		copy.discovery_options = rmw_get_zero_initialized_discovery_options();
 		check_rmw(rmw_discovery_options_copy(&src->discovery_options, &copy.allocator,
 						     &copy.discovery_options));
@@ -175,9 +175,9 @@ static std::shared_ptr<Context> create_context(const rmw_init_options_t &from, s
 		RMW_RET_ERROR);
 	options.enclave = from.enclave;
 	options.domain = domain.c_str();
-	options.distro = RMW_APUS_JAZZY ? "jazzy" : "humble";
+	options.distro = RMW_GID_STORAGE_SIZE == sizeof(apus_guid) ? "jazzy" : "humble";
 	options.range = "SUBNET";
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 	const rmw_discovery_options_t &discovery = from.discovery_options;
 
 	for (size_t i = 0; i < discovery.static_peers_count; i++)
@@ -187,10 +187,10 @@ static std::shared_ptr<Context> create_context(const rmw_init_options_t &from, s
 	else if (discovery.automatic_discovery_range <= RMW_AUTOMATIC_DISCOVERY_RANGE_LOCALHOST)
 		options.range = "LOCALHOST";
 #endif
-	if (from.localhost_only == RMW_LOCALHOST_ONLY_ENABLED) {
-		options.range = "LOCALHOST";
-		peers.clear();
-	}
+#if !RMW_SINCE(7, 4, 3)
+	if (from.localhost_only == RMW_LOCALHOST_ONLY_ENABLED)
+		options.range = "LOOPBACK";
+#endif
 	options.static_peers = peers.c_str();
 	return std::make_shared<Context>(options, keys);
 }

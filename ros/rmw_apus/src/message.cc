@@ -3,7 +3,7 @@
 #include "core/codec.hpp"
 #include "src/glue.hpp"
 
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 #include <rmw/dynamic_message_type_support.h>
 #endif
 
@@ -81,7 +81,7 @@ rmw_ret_t rmw_fini_subscription_allocation(rmw_subscription_allocation_t *)
 	return unsupported(no_bounds);
 }
 
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 static constexpr char no_dynamic[] = "rmw_apus has no dynamic messages; take serialised ones";
 
 rmw_ret_t rmw_take_dynamic_message(const rmw_subscription_t *,

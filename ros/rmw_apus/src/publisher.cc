@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Publishers. */
 #include "src/glue.hpp"
+#include "src/trace.hpp"
 
 using namespace rmw_apus;
 
@@ -27,6 +28,8 @@ rmw_publisher_t *rmw_create_publisher(const rmw_node_t *node,
 		publisher->topic_name = publisher->core.name.c_str();
 		publisher->options = *publisher_options;
 		publisher->can_loan_messages = publisher->core.loans();
+		RMW_APUS_TRACE(rmw_publisher_init, static_cast<rmw_publisher_t *>(publisher),
+			       TracedGid{apus_writer_guid(publisher->core.writer())}.guid.bytes);
 		return publisher;
 	});
 }
@@ -46,7 +49,8 @@ rmw_ret_t rmw_publish(const rmw_publisher_t *publisher, const void *ros_message,
 {
 	return guarded([&] {
 		not_null(ros_message);
-		PublisherHandle::of(publisher).core.publish(ros_message);
+		PublisherHandle::of(publisher).core.publish(ros_message,
+							    trace_publish(publisher, ros_message));
 	});
 }
 
@@ -57,7 +61,8 @@ rmw_ret_t rmw_publish_serialized_message(const rmw_publisher_t *publisher,
 	return guarded([&] {
 		not_null(serialized_message);
 		PublisherHandle::of(publisher).core.publish_serialised(
-			serialized_message->buffer, serialized_message->buffer_length);
+			serialized_message->buffer, serialized_message->buffer_length,
+			trace_publish(publisher, serialized_message));
 	});
 }
 
@@ -100,7 +105,7 @@ rmw_ret_t rmw_publish_loaned_message(const rmw_publisher_t *publisher, void *ros
 		Publisher &core = lender(publisher);
 
 		not_null(ros_message);
-		core.publish_loan(ros_message);
+		core.publish_loan(ros_message, trace_publish(publisher, ros_message));
 	});
 }
 

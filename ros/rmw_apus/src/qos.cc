@@ -78,7 +78,7 @@ rmw_qos_profile_t rmw_apus::resolve_qos(const rmw_node_t *node, const char *name
 			profile.durability != RMW_QOS_POLICY_DURABILITY_UNKNOWN &&
 			profile.liveliness != RMW_QOS_POLICY_LIVELINESS_UNKNOWN,
 		"a policy of the QoS is unknown");
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 	if (role == Role::publisher)
 		check_rmw(rmw_dds_common::qos_profile_get_best_available_for_topic_publisher(
 			node, name, &profile, rmw_get_subscriptions_info_by_topic));

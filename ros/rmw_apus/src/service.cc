@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Servers and clients. */
 #include "src/glue.hpp"
+#include "src/trace.hpp"
 
 using namespace rmw_apus;
 
@@ -17,6 +18,9 @@ static Own *create_end(const rmw_node_t *node, const rosidl_service_type_support
 				flags_of(profile));
 
 		end->service_name = end->core.name.c_str();
+		if constexpr (std::is_same_v<Own, ClientHandle>)
+			RMW_APUS_TRACE_SERVICE(rmw_client_init, static_cast<rmw_client_t *>(end),
+					       end->core.guid().data());
 		return end;
 	});
 }
@@ -25,10 +29,16 @@ template <class Own, class Rmw>
 static rmw_ret_t take_at(const Rmw *end, rmw_service_info_t *info_out, void *message, bool *taken)
 {
 	return guarded([&] {
-		ServiceInfo info;
+		ServiceInfo info{};
 
 		not_null(info_out, message, taken);
 		*taken = Own::of(end).core.take(message, info);
+		if constexpr (std::is_same_v<Own, ClientHandle>)
+			RMW_APUS_TRACE_SERVICE(rmw_take_response, end, message, info.id.second,
+					       info.sample.source_time_ns, *taken);
+		else
+			RMW_APUS_TRACE_SERVICE(rmw_take_request, end, message, info.id.first.data(),
+					       info.id.second, *taken);
 		if (!*taken)
 			return;
 		set_timestamps(info.sample, *info_out);
@@ -60,6 +70,9 @@ rmw_ret_t rmw_send_response(const rmw_service_t *service, rmw_request_id_t *requ
 {
 	return guarded([&] {
 		not_null(request_header, ros_response);
+		RMW_APUS_TRACE_SERVICE(rmw_send_response, service, ros_response,
+				       request_header->writer_guid, request_header->sequence_number,
+				       wall_time_ns());
 		ServerHandle::of(service).core.respond(
 			{guid_at(request_header->writer_guid), request_header->sequence_number},
 			ros_response);
@@ -96,6 +109,7 @@ rmw_ret_t rmw_send_request(const rmw_client_t *client, const void *ros_request,
 	return guarded([&] {
 		not_null(ros_request, sequence_id);
 		*sequence_id = ClientHandle::of(client).core.send(ros_request);
+		RMW_APUS_TRACE_SERVICE(rmw_send_request, client, ros_request, *sequence_id);
 	});
 }
 
@@ -127,7 +141,7 @@ rmw_ret_t rmw_client_response_subscription_get_actual_qos(const rmw_client_t *cl
 	return get_qos<ClientHandle>(client, qos);
 }
 
-#if RMW_APUS_JAZZY
+#if RMW_SINCE(7, 1, 0)
 rmw_ret_t rmw_get_gid_for_client(const rmw_client_t *client, rmw_gid_t *gid)
 {
 	return guarded([&] {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Subscriptions. */
 #include "src/glue.hpp"
+#include "src/trace.hpp"
 
 using namespace rmw_apus;
 
@@ -37,6 +38,11 @@ rmw_subscription_t *rmw_create_subscription(const rmw_node_t *node,
 		subscription->options = *options;
 		subscription->can_loan_messages = subscription->core.loans();
 		subscription->is_cft_enabled = !filter.expression.empty();
+		if (bool *is_supported = RMW_APUS_FLAG(*subscription, is_cft_supported))
+			*is_supported = subscription->core.filters();
+		RMW_APUS_TRACE(rmw_subscription_init,
+			       static_cast<rmw_subscription_t *>(subscription),
+			       TracedGid{apus_reader_guid(subscription->core.reader())}.guid.bytes);
 		return subscription;
 	});
 }
@@ -104,8 +110,9 @@ static rmw_message_info_t info_of(const MessageInfo &from)
 	return info;
 }
 
-template <class Take>
-static rmw_ret_t take_one(const rmw_subscription_t *subscription, const void *message, bool *taken,
+/* For a loan, `message` is the place for its address. */
+template <class Message, class Take>
+static rmw_ret_t take_one(const rmw_subscription_t *subscription, Message *message, bool *taken,
 			  rmw_message_info_t *info_out, Take take)
 {
 	return guarded([&] {
@@ -115,6 +122,12 @@ static rmw_ret_t take_one(const rmw_subscription_t *subscription, const void *me
 		*taken = take(SubscriptionHandle::of(subscription).core, info);
 		if (*taken)
 			*info_out = info_of(info);
+		[[maybe_unused]] const void *traced = message;
+
+		if constexpr (std::is_pointer_v<Message>)
+			traced = *message;
+		RMW_APUS_TRACE(rmw_take, subscription, traced,
+			       *taken ? info_out->source_timestamp : 0, *taken);
 	});
 }
 
@@ -207,8 +220,11 @@ rmw_ret_t rmw_take_sequence(const rmw_subscription_t *subscription, size_t count
 		require(count > 0 && count <= messages->capacity && count <= infos->capacity,
 			"the count is 0, or above the capacity of a sequence");
 		for (*taken = 0; *taken < count && core.take(messages->data[*taken], info);
-		     ++*taken)
+		     ++*taken) {
 			infos->data[*taken] = info_of(info);
+			RMW_APUS_TRACE(rmw_take, subscription, messages->data[*taken],
+				       infos->data[*taken].source_timestamp, true);
+		}
 		messages->size = infos->size = *taken;
 	});
 }

@@ -4,6 +4,7 @@
  * Method: each message passes through both languages, and through the type that Apus reads from its .msg file.
  */
 #include <rosidl_typesupport_introspection_c/message_introspection.h>
+#include <rosidl_typesupport_introspection_cpp/message_introspection.hpp>
 #include <test_msgs/msg/detail/arrays__rosidl_typesupport_introspection_c.h>
 #include <test_msgs/msg/detail/bounded_sequences__rosidl_typesupport_introspection_c.h>
 #include <test_msgs/msg/detail/empty__rosidl_typesupport_introspection_c.h>
@@ -136,6 +137,40 @@ static void big_endian_is_read(void **)
 	assert_true(cloud.points.at(0).x == 1 && cloud.points[0].y == -2);
 }
 
+/* Like rosidl::Buffer, this container holds its elements behind a pointer. */
+static void a_container_need_not_be_a_vector(void **)
+{
+	namespace cpp = rosidl_typesupport_introspection_cpp;
+	using Buffer = std::shared_ptr<Bytes>;
+	rosidl_message_type_support_t support = *cpp::get_message_type_support_handle<Cloud>();
+	cpp::MessageMembers members = *static_cast<const cpp::MessageMembers *>(support.data);
+	cpp::MessageMember data = members.members_[members.member_count_ - 1];
+	Buffer sent = std::make_shared<Bytes>(300, 7), received = std::make_shared<Bytes>();
+
+	data.offset_ = 0;
+	data.size_function = [](const void *at) {
+		return (*static_cast<const Buffer *>(at))->size();
+	};
+	data.get_const_function = [](const void *at, size_t i) -> const void * {
+		return &(*static_cast<const Buffer *>(at))->at(i);
+	};
+	data.get_function = [](void *at, size_t i) -> void * {
+		return &(*static_cast<Buffer *>(at))->at(i);
+	};
+	data.resize_function = [](void *at, size_t count) {
+		(*static_cast<Buffer *>(at))->resize(count);
+	};
+	members.members_ = &data;
+	members.member_count_ = 1;
+	members.size_of_ = sizeof(Buffer);
+	support.data = &members;
+	const Layout type = layout_of(&support);
+
+	decode_with_damage(type, encode(type, &sent), &received);
+	assert_true(*received == *sent);
+	assert_true(layout<Cloud>().fields.back().is_byte_vector);
+}
+
 static void bounds_hold(void **)
 {
 	const Strings strings = Strings().set__bounded_string_value(std::string(23, 'x'));
@@ -163,6 +198,7 @@ int run_codec_tests()
 	const CMUnitTest tests[] = {
 		cmocka_unit_test(messages_agree_in_both_languages),
 		cmocka_unit_test(big_endian_is_read),
+		cmocka_unit_test(a_container_need_not_be_a_vector),
 		cmocka_unit_test(bounds_hold),
 		cmocka_unit_test(only_numbers_that_meet_a_float32_are_rounded),
 	};

@@ -147,6 +147,84 @@ static void loans(void **)
 	}
 }
 
+static void a_traced_message_has_the_given_time(void **)
+{
+	Pair<Grid> pair;
+	const Grid grid;
+
+	pair.publisher.publish(&grid, 1000 * ms);
+	pair.next();
+	assert_int_equal(pair.info.sample.source_time_ns, 1000 * ms);
+	for (int i = 2; i < 70; i++) { /* more than a publisher can loan at once */
+		pair.publisher.publish_loan(new (pair.publisher.borrow()) Grid(),
+					    i * 1000 * ms + i);
+		assert_true(pair.next() == grid);
+		assert_int_equal(pair.info.sample.source_time_ns, i * 1000 * ms + i);
+	}
+}
+
+/* The larger messages start out in the publisher's shared memory. */
+static void keep_all_grows_while_nothing_is_taken(void **)
+{
+	constexpr int count = 5000;
+	apus_qos offered = qos_of(true), requested = qos_of(false);
+	Cloud cloud;
+
+	offered.history = requested.history = APUS_KEEP_ALL;
+	offered.max_blocking_ns = patient_ns;
+	Pair<Cloud> pair({}, offered, requested);
+
+	for (int i = 0; i < count; i++) {
+		cloud.data.resize(i % 2 ? 2000 : 0);
+		pair.publisher.publish(&cloud.set__range(i));
+	}
+	check(apus_writer_wait_acked(pair.publisher.writer(), patient_ns));
+	for (int i = 0; i < count; i++)
+		assert_true(pair.next().range == i);
+}
+
+/* Debian's rosidl has no keys, so the test marks one. */
+static void a_keyed_topic_keeps_its_depth_for_each_key(void **)
+{
+	const auto keyed = [] {
+		Layout type = layout<Cloud>();
+
+		type.fields.at(0).is_key = true;
+		return type;
+	};
+	Publisher publisher(make_node("talker"), keyed(), "/t", qos_of(true, APUS_ROS_LATCHED));
+	std::map<std::string, double> latest;
+	MessageInfo info;
+	Cloud cloud;
+
+	for (int i = 0; i < 6; i++)
+		publisher.publish(&cloud.set__frame(i % 2 ? "odd" : "even").set__range(i));
+	Subscription late(make_node("listener"), keyed(), "/t", qos_of(false, APUS_ROS_LATCHED));
+
+	while (latest.size() < 2) {
+		assert_true(is_ready(late) && late.take(&cloud, info));
+		latest[cloud.frame] = cloud.range;
+	}
+	assert_true(latest["even"] == 4 && latest["odd"] == 5);
+}
+
+/* Since Lyrical, an action client filters its feedback by the 16 bytes of each of up to six goals. */
+static void a_filter_may_compare_96_bytes(void **)
+{
+	Pair<Cloud> pair;
+	Filter filter;
+
+	for (int i = 0; i < 96; i++) {
+		filter.expression += i == 0 ? "" : i % 16 ? " AND " : " OR ";
+		filter.expression += "data[" + std::to_string(i % 16) + "] = %" + std::to_string(i);
+		filter.parameters.push_back(std::to_string(i / 16));
+	}
+	pair.subscription.set_filter(filter);
+	for (const uint8_t goal : {6, 5})
+		pair.publisher.publish(&Cloud().set__data(std::vector<uint8_t>(16, goal)));
+	assert_int_equal(pair.next().data.at(0), 5);
+}
+
 static void the_writer_filters(void **)
 {
 	const auto pick = [](const apus_stat *stat, void *count) {
@@ -254,6 +332,31 @@ static void events(void **)
 		;
 }
 
+/* A watchdog needs the event most when the publisher has lost its liveliness, or is gone. */
+static void a_deadline_outlives_its_publisher(void **)
+{
+	apus_qos offered = qos_of(true), requested = qos_of(false);
+	MessageInfo info;
+	Point point;
+
+	offered.deadline_ns = requested.deadline_ns = 20 * ms;
+	offered.lease_ns = 10 * ms;
+	offered.liveliness = APUS_MANUAL_BY_TOPIC;
+	Subscription watchdog(make_node("listener"), layout<Point>(), "/t", requested);
+	auto publisher =
+		std::make_unique<Publisher>(make_node("talker"), layout<Point>(), "/t", offered);
+
+	check(apus_writer_wait_matched(publisher->writer(), 1, patient_ns));
+	publisher->publish(&point);
+	for (int64_t round = 1; round <= 5; round++) {
+		assert_true(next_event(watchdog, Event::deadline).total >= round);
+		assert_int_equal(watchdog.take(&point, info), round == 1);
+		publisher.reset();
+		await(watchdog.context().graph,
+		      [&] { return apus_reader_matched(watchdog.reader()) == 0; });
+	}
+}
+
 static ServiceLayout service_layout()
 {
 	return layout_of(
@@ -314,6 +417,34 @@ static void services(void **)
 	busy.reset();
 	await(graph, [&] { return graph.nodes().size() == 2; });
 	server.respond(take_request(server, "last"), &Service::Response().set__int32_value(0));
+}
+
+static void the_graph_pairs_the_endpoints_of_a_service(void **)
+{
+	const ServiceQos qos{qos_of(true), qos_of(false)};
+	const std::string hash = "RIHS01_" + std::string(64, 'a');
+	const auto node = make_node("client");
+	ServiceLayout hashed = service_layout();
+	Graph &graph = node->context->graph;
+	std::vector<ServiceEnd> ends;
+
+	hashed.type_hash = hash;
+	const Server server(make_node("server"), std::move(hashed), "/s", qos);
+	const Client one(node, service_layout(), "/s", qos), two(node, service_layout(), "/s", qos);
+
+	await(graph, [&] {
+		ends = graph.service_ends("/s", false);
+		return ends.size() == 1 && ends[0].reader.node_name == "server";
+	});
+	assert_true(ends[0].type == "test_msgs/srv/BasicTypes" &&
+		    ends[0].reader.service_hash == hash);
+	assert_true(ends[0].reader.type_hash.size() == hash.size() &&
+		    ends[0].reader.type_hash != hash);
+	ends = graph.service_ends("/s", true);
+	assert_true(ends.size() == 2 && ends[0].reader.guid != ends[1].reader.guid);
+	assert_true((std::set{ends[0].writer.guid, ends[1].writer.guid} ==
+		     std::set{one.guid(), two.guid()}));
+	assert_true(graph.service_ends("/none", true).empty());
 }
 
 static void the_graph_follows_nodes(void **)
@@ -400,10 +531,16 @@ int main()
 		cmocka_unit_test(loans),
 		cmocka_unit_test(write_cdr_takes_long_sequences),
 		cmocka_unit_test(a_context_needs_the_keys_that_ros_names),
+		cmocka_unit_test(a_traced_message_has_the_given_time),
+		cmocka_unit_test(keep_all_grows_while_nothing_is_taken),
+		cmocka_unit_test(a_keyed_topic_keeps_its_depth_for_each_key),
+		cmocka_unit_test(a_filter_may_compare_96_bytes),
+		cmocka_unit_test(the_graph_pairs_the_endpoints_of_a_service),
 		cmocka_unit_test(the_writer_filters),
 		cmocka_unit_test(local_publications_can_be_ignored),
 		cmocka_unit_test(callbacks_count_what_can_be_taken),
 		cmocka_unit_test(events),
+		cmocka_unit_test(a_deadline_outlives_its_publisher),
 		cmocka_unit_test(services),
 		cmocka_unit_test(the_graph_follows_nodes),
 		cmocka_unit_test(a_wait_reports_only_its_members),
