@@ -5,10 +5,21 @@
  */
 #include "core/wait.hpp"
 
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 
 namespace rmw_apus
 {
+
+/* A new waitable may have the address of a destroyed one. Relaxed: whatever hands a waitable to the
+ * waiting thread also orders this count. */
+static std::atomic<uint64_t> births;
+
+Waitable::Waitable()
+{
+	births.fetch_add(1, std::memory_order_relaxed); /* relaxed: see above */
+}
 
 Guard::Guard(bool is_cleared_by_wait)
 {
@@ -27,83 +38,101 @@ WaitSet::WaitSet()
 	waitset_.reset(waitset);
 }
 
+void WaitSet::replace_member(const Waitable &member)
+{
+	apus_condition *condition = member.condition.get();
+
+	if (attached_.try_emplace(condition, member.condition).second) {
+		const int result = apus_waitset_attach(waitset_.get(), condition);
+
+		if (result < 0)
+			attached_.erase(condition);
+		check(result);
+	}
+	members_.resize(std::max(members_.size(), count_ + 1));
+	members_[count_] = {&member, condition, nullptr, member.clears};
+}
+
+/* Most waits repeat the previous one. They read no member, each of which would be a cache miss. */
 void WaitSet::add(const Waitable &member, void **slot)
 {
-	Attached &attached = attached_[member.condition.get()];
+	const uint64_t born = births.load(std::memory_order_relaxed); /* relaxed: see `births` */
 
-	if (!attached.member.condition) {
-		check(apus_waitset_attach(waitset_.get(), member.condition.get()));
-		attached.member = member;
-	}
-	attached.round = round_;
-	attached.is_ready = false;
-	members_.emplace_back(&attached, slot);
+	if (born != births_seen_)
+		members_.resize(count_);
+	births_seen_ = born;
+	if (count_ == members_.size() || members_[count_].waitable != &member)
+		replace_member(member);
+	members_[count_++].slot = slot;
 }
 
 void WaitSet::clear()
 {
-	members_.clear();
-	round_++;
+	count_ = 0;
+}
+
+bool WaitSet::has_member(const apus_condition *condition) const
+{
+	return std::any_of(members_.begin(), members_.end(),
+			   [&](const Member &member) { return member.condition == condition; });
+}
+
+void WaitSet::detach(apus_condition *condition)
+{
+	apus_waitset_detach(waitset_.get(), condition);
+	attached_.erase(condition);
 }
 
 /* The wait set alone still holds the condition of a member that is destroyed. */
 void WaitSet::detach_unused()
 {
-	for (auto it = attached_.begin(); it != attached_.end();) {
-		if (it->second.round == round_) {
-			++it;
-			continue;
-		}
-		apus_waitset_detach(waitset_.get(), it->second.member.condition.get());
-		it = attached_.erase(it);
-	}
+	auto unused = attached_;
+
+	for (const Member &member : members_)
+		unused.erase(member.condition);
+	for (const auto &entry : unused)
+		detach(entry.first);
+}
+
+/* Leaves `ready_` empty unless a member is ready. */
+void WaitSet::wait_once(int64_t timeout_ns)
+{
+	ready_.resize(attached_.size());
+	const int result = apus_waitset_wait(waitset_.get(), ready_.data(),
+					     static_cast<uint32_t>(ready_.size()), timeout_ns);
+
+	ready_.resize(result == APUS_ETIMEDOUT ? 0 : check(result));
+	for (; !ready_.empty() && !has_member(ready_.back()); ready_.pop_back())
+		detach(ready_.back());
 }
 
 /* A trigger that comes just before a guard is cleared is not lost, because the report follows it. */
-bool WaitSet::wait_once(int64_t timeout_ns)
-{
-	const int result = apus_waitset_wait(waitset_.get(), ready_.data(),
-					     static_cast<uint32_t>(ready_.size()), timeout_ns);
-	const int count = result == APUS_ETIMEDOUT ? 0 : check(result);
-	bool has_ready = false;
-
-	for (int i = 0; i < count; i++) {
-		Attached &attached = attached_.at(ready_[i]);
-
-		if (attached.round != round_) {
-			apus_waitset_detach(waitset_.get(), ready_[i]);
-			attached_.erase(ready_[i]);
-			continue;
-		}
-		has_ready = attached.is_ready = true;
-		if (attached.member.clears)
-			apus_guard_set(ready_[i], false);
-	}
-	return has_ready;
-}
-
 bool WaitSet::wait(int64_t timeout_ns)
 {
+	using Clock = std::chrono::steady_clock;
 	constexpr size_t spare = 64;
-	const auto begun = std::chrono::steady_clock::now();
+	const auto begun = Clock::now();
 	int64_t left_ns = timeout_ns;
-	bool has_ready;
 
+	members_.resize(count_);
+	clear();
 	if (attached_.size() > 2 * members_.size() + spare)
 		detach_unused();
-	ready_.resize(attached_.size());
 	do {
-		has_ready = wait_once(left_ns);
-		left_ns = has_ready ? 0
-				    : timeout_ns - std::chrono::nanoseconds(
-							   std::chrono::steady_clock::now() - begun)
-							   .count();
+		wait_once(left_ns);
+		left_ns = ready_.empty()
+				  ? timeout_ns -
+					    std::chrono::nanoseconds(Clock::now() - begun).count()
+				  : 0;
 	} while (left_ns > 0);
-	for (const auto &[attached, slot] : members_)
-		if (!attached->is_ready)
-			*slot = nullptr;
-	clear();
-	return has_ready;
+	std::sort(ready_.begin(), ready_.end());
+	for (const Member &member : members_) {
+		if (!std::binary_search(ready_.begin(), ready_.end(), member.condition))
+			*member.slot = nullptr;
+		else if (member.clears)
+			apus_guard_set(member.condition, false);
+	}
+	return !ready_.empty();
 }
 
 } // namespace rmw_apus

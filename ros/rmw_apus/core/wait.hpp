@@ -13,6 +13,9 @@ namespace rmw_apus
 
 /** Wait sets share the condition, so a member may be destroyed between two waits. */
 struct Waitable {
+	Waitable();
+	Waitable(const Waitable &) = delete;
+
 	std::shared_ptr<apus_condition> condition;
 	bool clears = false; /* a wait that reports it makes it false */
 };
@@ -40,20 +43,26 @@ class WaitSet
 	void clear();
 
       private:
-	struct Attached {
-		Waitable member;
-		uint64_t round; /* the last one that it was added for */
-		bool is_ready;
+	struct Member {
+		const Waitable *waitable;
+		apus_condition *condition;
+		void **slot;
+		bool clears;
 	};
 
-	bool wait_once(int64_t timeout_ns);
+	void replace_member(const Waitable &member);
+	bool has_member(const apus_condition *condition) const;
+	void detach(apus_condition *condition);
 	void detach_unused();
+	void wait_once(int64_t timeout_ns);
 
-	std::unordered_map<apus_condition *, Attached> attached_;
+	std::unordered_map<apus_condition *, std::shared_ptr<apus_condition>> attached_;
 	Owned<apus_waitset, apus_waitset_destroy> waitset_;
-	std::vector<std::pair<const Attached *, void **>> members_;
+	std::vector<Member>
+		members_; /* from `count_` on, those of the previous wait; all attached */
 	std::vector<apus_condition *> ready_;
-	uint64_t round_ = 0;
+	size_t count_ = 0;
+	uint64_t births_seen_ = 0;
 };
 
 } // namespace rmw_apus
