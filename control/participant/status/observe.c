@@ -95,5 +95,8 @@ void apus_graph_watch_destroy(struct apus_graph_watch *w)
 
 int64_t apus_reception_wall_time(const struct apus_sample_info *info)
 {
-	return info->reception_time_ns + (apus_wall_now().ns - apus_mono_now().ns);
+	/* In this order, a pause between the two readings cannot make the result too early. */
+	const int64_t age_ns = apus_mono_now().ns - info->reception_time_ns;
+
+	return apus_wall_now().ns - age_ns;
 }

@@ -12,6 +12,16 @@
 namespace rmw_apus
 {
 
+/* The conversion from the monotonic clock is inexact, and must not put a local message before its write. */
+int64_t reception_time_of(const apus_sample_info &sample)
+{
+	constexpr int64_t error_ns = 100'000;
+	const int64_t time_ns = apus_reception_wall_time(&sample);
+
+	return sample.source_time_ns < time_ns + error_ns ? std::max(time_ns, sample.source_time_ns)
+							  : time_ns;
+}
+
 template <class Handle, class Status>
 static Status status_of(int (*look)(Handle *, apus_observer *, Status *), Handle *handle)
 {

@@ -16,6 +16,9 @@ struct Callback {
 	const void *user;
 };
 
+/** When a sample arrived, in ns of the wall clock. */
+int64_t reception_time_of(const apus_sample_info &sample);
+
 /** One status of an endpoint. It is ready while the status differs from what was last taken. */
 class Event : public Guard
 {

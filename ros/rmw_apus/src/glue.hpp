@@ -161,7 +161,7 @@ inline rmw_gid_t gid_of(const void *guid)
 template <class Info> void set_timestamps(const apus_sample_info &sample, Info &info_out)
 {
 	info_out.source_timestamp = sample.source_time_ns == INT64_MIN ? 0 : sample.source_time_ns;
-	info_out.received_timestamp = apus_reception_wall_time(&sample);
+	info_out.received_timestamp = reception_time_of(sample);
 }
 
 /** init.cc: these throw unless rmw accepts the names. */

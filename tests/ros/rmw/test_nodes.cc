@@ -163,6 +163,21 @@ static void a_traced_message_has_the_given_time(void **)
 	}
 }
 
+static void no_message_arrives_before_its_write(void **)
+{
+	apus_sample_info sample{};
+
+	sample.source_time_ns = INT64_MAX;
+	for (int i = 0; i < 10; i++) /* the least conversion is the most exact */
+		sample.source_time_ns =
+			std::min(sample.source_time_ns, apus_reception_wall_time(&sample));
+	sample.source_time_ns += ms / 20;
+	assert_true(reception_time_of(sample) >= sample.source_time_ns);
+	sample.source_time_ns +=
+		1000 * patient_ns; /* a wrong clock on another host stays visible */
+	assert_true(reception_time_of(sample) < sample.source_time_ns);
+}
+
 /* The larger messages start out in the publisher's shared memory. */
 static void keep_all_grows_while_nothing_is_taken(void **)
 {
@@ -490,8 +505,12 @@ static void a_wait_reports_only_its_members(void **)
 	assert_false(wait_for(rarely, 0));
 	rarely.set();
 	assert_false(wait_for(often, ms));
-	for (int i = 0; i < 200; i++)
-		assert_false(wait_for(Guard(), 0));
+	for (int i = 0; i < 200; i++) {
+		const Guard at_one_address;
+
+		at_one_address.set(i % 2);
+		assert_int_equal(wait_for(at_one_address, 0), i % 2);
+	}
 	assert_true(wait_for(rarely, 0));
 	assert_false(wait_for(rarely, 0));
 	std::thread other([&] { often.set(); });
@@ -532,6 +551,7 @@ int main()
 		cmocka_unit_test(write_cdr_takes_long_sequences),
 		cmocka_unit_test(a_context_needs_the_keys_that_ros_names),
 		cmocka_unit_test(a_traced_message_has_the_given_time),
+		cmocka_unit_test(no_message_arrives_before_its_write),
 		cmocka_unit_test(keep_all_grows_while_nothing_is_taken),
 		cmocka_unit_test(a_keyed_topic_keeps_its_depth_for_each_key),
 		cmocka_unit_test(a_filter_may_compare_96_bytes),
