@@ -39,3 +39,7 @@ foreach name, archive : {'with': [libapus_dpdk_static], 'without': []}
       dependencies: [apus_dep, threads, dpdk_dep.as_system().partial_dependency(compile_args: true, includes: true)]),
     depends: libapus_dpdk, suite: 'unit', timeout: 120)
 endforeach
+
+io_dir = '../../../../dataplane/io'
+test('dpdk-stamps', executable('test_stamps', 'test_stamps.c', io_dir / 'dpdk/stamps.c', io_dir / 'dpdk/nic_clock.c',
+  io_dir / 'udp/timestamps.c', dependencies: [dpdk_internal_dep, cmocka]), suite: 'unit')
