@@ -15,6 +15,7 @@ command_sources = files('common/display.c')
 command_deps = []
 subdir('bag')
 subdir('keys')
+subdir('nictest')
 subdir('observe')
 subdir('perf')
 subdir('record')

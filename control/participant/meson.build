@@ -3,6 +3,7 @@ subdir('core')
 subdir('shm')
 subdir('net')
 subdir('builtin')
+subdir('nictest')
 subdir('status')
 subdir('entity')
 control_sources += files(

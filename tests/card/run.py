@@ -9,6 +9,7 @@ import sys
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
 import cases_card  # noqa: E402, F401  (importing registers the cases)
+import cases_card_nictest  # noqa: E402, F401
 from lib.runner import main  # noqa: E402
 
 sys.exit(main(__doc__, "card/"))

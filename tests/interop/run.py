@@ -22,6 +22,7 @@ import cases_keystore  # noqa: F401
 import cases_large  # noqa: F401
 import cases_links  # noqa: F401
 import cases_network  # noqa: F401
+import cases_nictest  # noqa: F401
 import cases_peers  # noqa: F401
 import cases_shape_main  # noqa: F401
 import cases_shm  # noqa: F401

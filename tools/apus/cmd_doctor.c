@@ -114,7 +114,7 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("--wait: %s", apus_strerror(rc));
 	if (!v.json)
 		print_heading("host tuning, for low latency only");
-	(void)host_check("", v.json, false);
+	(void)host_check(stdout, "", v.json, false);
 	return rc > 0 ? EXIT_PROBLEMS : EXIT_DONE;
 }
 

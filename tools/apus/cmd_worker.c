@@ -118,7 +118,7 @@ static int serve(const struct apus_config *config, struct values *v)
 		session_close(&signals);
 		return rc == APUS_EINVAL ? complain("%s", why) : complain_failed("%s", why);
 	}
-	host_check(v->root, v->json, !v->json);
+	host_check(stdout, v->root, v->json, !v->json);
 	print_ready(config, v);
 	while (!session_stopped(&signals)) {
 		fflush(stdout);
@@ -147,7 +147,7 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain(
 			"--check looks at the host, not at settings: --config and --set have no effect");
 	if (v.check)
-		return host_check(v.root, v.json, false);
+		return host_check(stdout, v.root, v.json, false);
 	rc = session_configure(&v.session, NULL, &config);
 	if (rc != EXIT_DONE)
 		return rc;

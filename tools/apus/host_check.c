@@ -153,7 +153,7 @@ static bool find_value(const char *root, const struct point *p, char value[VALUE
 	return found;
 }
 
-static void print_json(const struct point *p, const char *value, bool well)
+static void print_json(FILE *to, const struct point *p, const char *value, bool well)
 {
 	char text[6 * VALUE_BYTES + 3], mend[512], cost[512];
 
@@ -161,24 +161,24 @@ static void print_json(const struct point *p, const char *value, bool well)
 	    text_to_json(p->mend, mend, sizeof(mend)) < 0 ||
 	    text_to_json(p->cost, cost, sizeof(cost)) < 0)
 		return;
-	printf("{\"event\":\"check\",\"name\":\"%s\",\"value\":%s,\"ok\":%s", p->name, text,
-	       well ? "true" : "false");
+	fprintf(to, "{\"event\":\"check\",\"name\":\"%s\",\"value\":%s,\"ok\":%s", p->name, text,
+		well ? "true" : "false");
 	if (!well)
-		printf(",\"cost\":%s,\"mend\":%s", cost, mend);
-	puts("}");
+		fprintf(to, ",\"cost\":%s,\"mend\":%s", cost, mend);
+	fputs("}\n", to);
 }
 
-static void print_text(const struct point *p, const char *value, bool well)
+static void print_text(FILE *to, const struct point *p, const char *value, bool well)
 {
-	printf("%s%-7s%s  %-22s  %s%s%s\n", ink(stdout, well ? INK_GOOD : INK_BAD),
-	       well ? "ok" : "mend", ink(stdout, INK_NONE), p->name, *value ? value : "none",
-	       p->unit ? " " : "", p->unit ? p->unit : "");
+	fprintf(to, "%s%-7s%s  %-22s  %s%s%s\n", ink(to, well ? INK_GOOD : INK_BAD),
+		well ? "ok" : "mend", ink(to, INK_NONE), p->name, *value ? value : "none",
+		p->unit ? " " : "", p->unit ? p->unit : "");
 	if (!well)
-		printf("         %s%s%s\n         %s\n", ink(stdout, INK_DIM), p->cost,
-		       ink(stdout, INK_NONE), p->mend);
+		fprintf(to, "         %s%s%s\n         %s\n", ink(to, INK_DIM), p->cost,
+			ink(to, INK_NONE), p->mend);
 }
 
-int host_check(const char *root, bool json, bool findings_only)
+int host_check(FILE *to, const char *root, bool json, bool findings_only)
 {
 	int findings = 0;
 	char proc[512];
@@ -197,9 +197,9 @@ int host_check(const char *root, bool json, bool findings_only)
 		if (well && findings_only)
 			continue;
 		if (json)
-			print_json(&points[i], value, well);
+			print_json(to, &points[i], value, well);
 		else
-			print_text(&points[i], value, well);
+			print_text(to, &points[i], value, well);
 	}
 	return findings > 0;
 }

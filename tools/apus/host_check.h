@@ -4,6 +4,7 @@
 #define APUS_TOOLS_HOST_CHECK_H
 
 #include <stdbool.h>
+#include <stdio.h>
 
 /**
  * Prints one line a point: what it is, what was found, and of a finding what it costs and what mends it.
@@ -11,6 +12,6 @@
  * over. A point that this kernel does not tell about is passed over, too.
  * Returns 0 if nothing was found, else 1: exit codes.
  */
-int host_check(const char *root, bool json, bool findings_only);
+int host_check(FILE *to, const char *root, bool json, bool findings_only);
 
 #endif

@@ -142,6 +142,13 @@ static int create_endpoint(struct perf *p, const struct role *role, bool is_writ
 	return rc == 0 ? EXIT_DONE : complain_failed("%s", apus_last_error(rc));
 }
 
+static int create_endpoints(struct perf *p, const struct role *role)
+{
+	int rc = role->writes ? create_endpoint(p, role, true) : EXIT_DONE;
+
+	return rc == EXIT_DONE && role->reads ? create_endpoint(p, role, false) : rc;
+}
+
 static int check_words(const struct perf_values *v, const struct role *role)
 {
 	struct apus_filter_error error;
@@ -204,10 +211,7 @@ static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 
 	if (rc != EXIT_DONE)
 		return rc;
-	if (role->writes)
-		rc = create_endpoint(p, role, true);
-	if (rc == EXIT_DONE && role->reads)
-		rc = create_endpoint(p, role, false);
+	rc = create_endpoints(p, role);
 	if (rc == EXIT_DONE && p->values.split &&
 	    !(p->split = split_create(p->session.participant, p->writer)))
 		rc = complain_failed("no memory");
@@ -220,6 +224,30 @@ static int measure(struct perf *p, const struct role *role, FILE *hgrm)
 	}
 	session_close(&p->session);
 	free(p->split);
+	return rc;
+}
+
+static const struct role *find_role(const char *name)
+{
+	for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++)
+		if (strcmp(name, roles[i].name) == 0)
+			return &roles[i];
+	return NULL;
+}
+
+int perf_embed(struct perf *perf, const char *role)
+{
+	const struct role *found = find_role(role);
+	int rc = found ? make_sample(perf) : EXIT_USAGE;
+
+	perf->is_embedded = true;
+	if (rc == EXIT_DONE)
+		rc = create_endpoints(perf, found);
+	if (rc == EXIT_DONE)
+		rc = found->run(perf);
+	apus_writer_destroy(perf->writer);
+	apus_reader_destroy(perf->reader);
+	free(perf->sample.data.data);
 	return rc;
 }
 
@@ -239,9 +267,8 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = options_parse(command, argc, argv, &p.values, &words);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
-	for (size_t i = 0; words == 1 && i < sizeof(roles) / sizeof(roles[0]); i++)
-		if (strcmp(argv[0], roles[i].name) == 0)
-			role = &roles[i];
+	if (words == 1)
+		role = find_role(argv[0]);
 	if (!role)
 		return complain("one role is wanted: apus perf %s", command->words);
 	p.role = role->name;

@@ -42,6 +42,7 @@ struct perf {
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	bool is_reliable;
+	bool is_embedded;    /**< see perf_embed() */
 	struct split *split; /**< NULL without --split */
 	struct perf_sample sample;
 	int64_t next_look_ns, next_progress_ns;
@@ -60,6 +61,10 @@ int perf_ping(struct perf *perf);
 int perf_pong(struct perf *perf);
 int perf_pub(struct perf *perf);
 int perf_sub(struct perf *perf);
+
+/** Runs a role for another command, in the open `session`, and prints no results. A pong ends with its
+ *  ping. Returns an exit code. */
+int perf_embed(struct perf *perf, const char *role);
 
 /** Prints a line of progress on a terminal, once a second. */
 void perf_progress(struct perf *perf, int64_t now_ns);

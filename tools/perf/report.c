@@ -31,7 +31,7 @@ static uint64_t quantile(const struct histogram *h, double share)
 
 void perf_progress(struct perf *p, int64_t now_ns)
 {
-	if (now_ns < p->next_progress_ns)
+	if (now_ns < p->next_progress_ns || p->is_embedded)
 		return;
 	if (p->next_progress_ns && samples_of(p) > p->progress_count)
 		note("%.0f samples/s", (double)(samples_of(p) - p->progress_count) * NS_PER_SEC /

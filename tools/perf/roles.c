@@ -83,7 +83,8 @@ static bool is_left_alone(struct perf *p, int64_t now_ns)
 	if (apus_reader_matched(p->reader) > 0)
 		p->alone_until_ns = 0;
 	else if (p->alone_until_ns == 0)
-		p->alone_until_ns = session_deadline(p->values.timeout_ns);
+		p->alone_until_ns =
+			session_deadline(p->is_embedded && p->received ? 0 : p->values.timeout_ns);
 	return p->alone_until_ns != 0 && now_ns >= p->alone_until_ns;
 }
 
