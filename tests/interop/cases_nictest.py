@@ -234,5 +234,5 @@ def split(transport, clock, size, is_behind):
                   (clock if ours == "sub" else "kernel", 0, True), "clocks")
 
 
-for row in (("io_uring", "kernel", "4K", False), ("af_packet", "poll", 64, False), ("af_xdp", "kernel", 64, True)):
+for row in (("io_uring", "kernel", "4K", False), ("af_packet", "poll", 64, False), ("socket", "kernel", 64, True)):
     case("nictest/split/" + row[0] + "-daemon" * row[3], extended=True)(functools.partial(split, *row))

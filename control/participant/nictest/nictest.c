@@ -159,7 +159,8 @@ int apus_nic_test(const struct apus_config *config, const struct apus_nic_test_o
 	t->options.interface = options->interface ? options->interface : "DEVICE";
 	t->config = apus_ctl_config_of(config);
 	t->own.flags = options->flap ? APUS_NT_FLAPS : 0;
-	t->patience_ns = PATIENCE_NS;
+	t->patience_ns =
+		options->timeout_ns / 3 > PATIENCE_NS ? options->timeout_ns / 3 : PATIENCE_NS;
 	rc = run(t);
 	free(t);
 	return rc;

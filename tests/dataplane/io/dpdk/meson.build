@@ -41,5 +41,5 @@ foreach name, archive : {'with': [libapus_dpdk_static], 'without': []}
 endforeach
 
 io_dir = '../../../../dataplane/io'
-test('dpdk-stamps', executable('test_stamps', 'test_stamps.c', io_dir / 'dpdk/stamps.c', io_dir / 'dpdk/nic_clock.c',
+test('dpdk-stamps', executable('test_stamps', 'test_stamps.c', io_dir / 'dpdk/stamps.c', io_dir / 'dpdk/driver/nic_clock.c',
   io_dir / 'udp/timestamps.c', dependencies: [dpdk_internal_dep, cmocka]), suite: 'unit')
