@@ -401,16 +401,14 @@ uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq
 {
 	uint32_t slot;
 
-	if (cache->tail == NONE || cache->entries[cache->tail].seq < seq)
+	if (cache->head == NONE)
 		return NONE;
-	if (cache->entries[cache->tail].seq == seq)
-		return cache->tail;
+	if (cache->tail != NONE && cache->entries[cache->tail].seq <= seq)
+		return cache->entries[cache->tail].seq == seq ? cache->tail : NONE;
 	slot = apus_dp_order_find(&cache->order, cache->entries, seq);
-	if (slot == cache->replaced)
+	if (slot != NONE && slot == cache->replaced)
 		slot = apus_dp_cache_next(cache, slot);
-	apus_invariant(cache->entries[slot].seq >= seq);
-	apus_invariant(slot == cache->head ||
-		       cache->entries[apus_dp_cache_prev(cache, slot)].seq < seq);
+	apus_invariant(slot == NONE || cache->entries[slot].seq >= seq);
 	return slot;
 }
 
@@ -489,7 +487,7 @@ static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32
 	apus_invariant(cache->order.slots[e->position / APUS_DP_RUN_PLACES - 1]
 					 [e->position % APUS_DP_RUN_PLACES] == slot);
 	if (slot == cache->tail)
-		cache->tail = slot == cache->head ? NONE : apus_dp_cache_prev(cache, slot);
+		cache->tail = NONE;
 	if (slot == cache->head)
 		cache->head = apus_dp_cache_next(cache, slot);
 	apus_dp_order_remove(&cache->order, cache->entries, e->position);

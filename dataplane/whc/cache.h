@@ -92,7 +92,8 @@ struct apus_dp_cache {
 	struct apus_dp_entry *entries;
 	struct apus_dp_cache_instance *instances; /* the lines of `keys` */
 	struct apus_dp_order order;
-	uint32_t head, tail; /* by sequence number; APUS_SHM_NO_SLOT: empty */
+	uint32_t head; /* the lowest sequence number; APUS_SHM_NO_SLOT: empty */
+	uint32_t tail; /* the sample that was added last; APUS_SHM_NO_SLOT once that is removed */
 	uint32_t count;
 	uint32_t first_free;
 	uint32_t replaced;   /* see apus_dp_cache_replace(); APUS_SHM_NO_SLOT: none */
@@ -330,15 +331,6 @@ static inline uint32_t apus_dp_cache_next(const struct apus_dp_cache *cache, uin
 {
 	do
 		slot = apus_dp_order_next(&cache->order, cache->entries[slot].position);
-	while (slot == cache->replaced && slot != APUS_SHM_NO_SLOT);
-	return slot;
-}
-
-/** The next older one, or APUS_SHM_NO_SLOT. */
-static inline uint32_t apus_dp_cache_prev(const struct apus_dp_cache *cache, uint32_t slot)
-{
-	do
-		slot = apus_dp_order_prev(&cache->order, cache->entries[slot].position);
 	while (slot == cache->replaced && slot != APUS_SHM_NO_SLOT);
 	return slot;
 }

@@ -41,7 +41,8 @@ static void check_samples(const struct apus_dp_cache *c)
 		count += !e->detached;
 		repeats += e->is_repeat;
 	}
-	apus_invariant(c->tail == prev && c->count == count && c->repeat_count == repeats);
+	apus_invariant(c->tail == prev || c->tail == NONE);
+	apus_invariant(c->count == count && c->repeat_count == repeats);
 	apus_invariant(count <= c->limits.max_samples);
 	for (uint32_t slot = c->first_free; slot != NONE; slot = c->entries[slot].link, count++)
 		apus_invariant(!c->entries[slot].refs && !c->entries[slot].seq &&

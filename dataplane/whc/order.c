@@ -97,18 +97,6 @@ void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, 
 	o->end = run * PLACES;
 }
 
-uint32_t apus_dp_order_prev(const struct apus_dp_order *o, uint32_t position)
-{
-	uint32_t run = position / PLACES;
-	uint64_t live = o->runs[run].live & ((UINT64_C(1) << position % PLACES) - 1);
-
-	if (!live) {
-		run = o->runs[run].prev;
-		live = o->runs[run].live;
-	}
-	return live ? o->slots[run - 1][63 - __builtin_clzll(live)] : APUS_SHM_NO_SLOT;
-}
-
 /* The last run that begins at or in front of `seq`, or 0. */
 static uint32_t run_of(const struct apus_dp_order *o, apus_seq seq)
 {

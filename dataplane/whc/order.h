@@ -89,8 +89,6 @@ static inline uint32_t apus_dp_order_next(const struct apus_dp_order *o, uint32_
 	return live ? o->slots[run - 1][__builtin_ctzll(live)] : APUS_SHM_NO_SLOT;
 }
 
-/** The slot in front of a sample's position, or APUS_SHM_NO_SLOT. */
-uint32_t apus_dp_order_prev(const struct apus_dp_order *o, uint32_t position);
 /** The oldest sample from `seq` on, or APUS_SHM_NO_SLOT. */
 uint32_t apus_dp_order_find(const struct apus_dp_order *o, const struct apus_dp_entry *entries,
 			    apus_seq seq);
