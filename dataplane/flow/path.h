@@ -47,6 +47,8 @@ struct apus_dp_stream {
 	int64_t began;                /* a stamp; older PINGs were of another stream */
 	struct apus_mono period_end;  /* a stream that answers do not clock may send again then */
 	struct apus_mono not_before;  /* by the writer's rate limit */
+	struct apus_mono final_at;    /* of the next final tally (writer/send/tally.c); 0: none */
+	int64_t final_ns;             /* their back-off */
 	struct apus_dp_stream *queue_next, *queue_prev; /* a ring; NULL: not in the path's queue */
 	struct apus_dp_timer timer;
 	/* The HEARTBEATs that standard readers have yet to answer, oldest first. */

@@ -139,7 +139,9 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 				      struct apus_mono now);
 /** The writer ends: sends the readers their last tallies. */
 void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now);
-void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now);
+/** Sends the final tallies of a stream that has paused. */
+void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				struct apus_mono now);
 
 /* writer/owing.c: who has to acknowledge something. A reliable reader that is not among them has acknowledged
  * everything that was sent, or has no use for it. */

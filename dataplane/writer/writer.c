@@ -68,7 +68,6 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->hb_timer.fn = hb_timer_fn;
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
 	w->reach_timer.fn = apus_dp_writer_reach_fn;
-	w->tally_timer.fn = apus_dp_writer_tally_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
 	w->slice_timer.fn = slice_timer_fn;
 	w->shm_timer.fn = apus_dp_writer_shm_fn;
@@ -107,7 +106,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_dp_timer *const timers[] = {&writer->hb_timer,    &writer->gap_timer,
 						&writer->batch_timer, &writer->shm_timer,
-						&writer->slice_timer, &writer->tally_timer};
+						&writer->slice_timer, &writer->reach_timer};
 
 	apus_dp_writer_send_rest(writer, now);
 	for (uint32_t i = 0; i < writer->match_count; i++) {
@@ -119,7 +118,6 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 	apus_dp_writer_tally_last(writer, now);
 	apus_dp_writer_pause_streams(writer);
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
-	apus_dp_wheel_cancel(&writer->worker->wheel, &writer->reach_timer);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
 		apus_dp_wheel_cancel(&writer->worker->wheel, timers[i]);
 }
@@ -195,6 +193,7 @@ static bool is_asked_by_stream(const struct apus_dp_writer *w, const struct apus
 
 	return d && d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
 	       apus_dp_timer_armed(&d->stream.timer) &&
+	       apus_dp_stream_due(w, d, now).action != APUS_DP_DO_TALLY &&
 	       (d->state_count == 1 ||
 		now.ns - s->silence.since.ns < w->worker->config.heartbeat_ns);
 }

@@ -290,8 +290,6 @@ struct apus_dp_destination {
 	/* Tallies; see writer/send/tally.c. */
 	bool is_tallied;            /* the samples take some reader's tallies along, … */
 	struct apus_mono tally_due; /* … from then on */
-	struct apus_mono final_due; /* unless another sample comes */
-	int64_t final_ns;           /* the back-off of final tallies */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
 	uint32_t first_idx, state_count; /* its readers in `by_destination` */
@@ -437,7 +435,6 @@ struct apus_dp_writer {
 	struct apus_dp_timer gap_timer;   /* tells filtered readers of what they reject */
 	struct apus_dp_timer reach_timer; /* send/reach.c */
 	struct apus_dp_reach_rounds reach;
-	struct apus_dp_timer tally_timer; /* sends final tallies */
 	struct apus_dp_timer slice_timer; /* continues work in slices */
 	struct apus_dp_timer batch_timer; /* what is held leaves then */
 	uint32_t filtered_count;          /* states with a predicate */

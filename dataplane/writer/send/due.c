@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a stream waits for: its next action, and what limits it. Nothing here changes any state. */
+/*
+ * What a stream waits for: its next action, and what limits it. Nothing here changes any state.
+ *
+ * Two timers of the writer also send HEARTBEATs, for what no stream can see. `hb_timer` follows the silence
+ * of each reader, also of one without a stream. `gap_timer` follows rejected samples, which touch no stream.
+ */
 #include "dataplane/writer/send/sender.h"
 
 /* A stream asks for an answer this often. A group asks more rarely, because all its readers answer
@@ -92,6 +97,8 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 	const bool waits = st->is_behind && !st->queue_next;
 	struct apus_dp_due due = {.at = {INT64_MAX}};
 
+	if (st->final_at.ns)
+		consider(&due, APUS_DP_DO_TALLY, st->final_at.ns);
 	if (waits && apus_mono_before(now, st->not_before))
 		consider(&due, APUS_DP_DO_SEND, st->not_before.ns);
 	else if (waits && d->rules != APUS_DP_RULES_REPORTS && st->sent_samples < st->room_end)

@@ -538,7 +538,9 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		apus_dp_stream_release(st, st->sent_bytes);
 		apus_dp_congestion_timed_out(&st->path->congestion, now);
 	}
-	if (action != APUS_DP_DO_SEND)
+	if (action == APUS_DP_DO_TALLY)
+		apus_dp_writer_tally_final(w, d, now);
+	else if (action != APUS_DP_DO_SEND)
 		apus_dp_writer_heartbeat_all(
 			w, d, action == APUS_DP_DO_ANNOUNCE ? 0 : APUS_DP_HB_ASK, now);
 	apus_dp_writer_send_more(w, d, now);

@@ -144,6 +144,7 @@ enum apus_dp_action {
 	APUS_DP_DO_ANNOUNCE, /* a final HEARTBEAT, which only a reader that lacks something answers */
 	APUS_DP_DO_ASK,
 	APUS_DP_DO_TIME_OUT, /* the answer is overdue */
+	APUS_DP_DO_TALLY,    /* best-effort readers learn where the stream has paused */
 };
 struct apus_dp_due {
 	struct apus_mono at; /* INT64_MAX ns: nothing is due */

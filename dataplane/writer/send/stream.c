@@ -142,6 +142,8 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		s->covered = apus_seq_max(s->covered, st->next.seq - 1);
 	st->covered = apus_seq_min(st->covered, s->covered);
 	st->gone = apus_seq_max(st->gone, s->gone);
+	if (old && !st->final_at.ns)
+		st->final_at = old->final_at;
 	d->announced = apus_seq_max(d->announced, s->announced);
 	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
 	if (old && old->began == st->began)

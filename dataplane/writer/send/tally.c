@@ -10,7 +10,7 @@
  *
  * A best-effort reader gets no HEARTBEATs, so it misses losses at both ends of a stream. Its tallies
  * name the match's first number, and go with the first samples. When the stream pauses for longer than
- * before, a timer sends a *final* tally and repeats it. A steady stream needs no extra datagram.
+ * before, it sends a *final* tally and repeats it. A steady stream needs no extra datagram.
  *
  * Every reader that may lack samples gets a last tally when the writer ends.
  */
@@ -136,6 +136,12 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 	return t->has_filter && t->first_count < FIRST_COUNT;
 }
 
+/* The time is rounded, so that many streams share a wake-up. */
+static struct apus_mono final_after(struct apus_mono now, int64_t ns)
+{
+	return apus_mono_add(now, ns - (now.ns + ns) % (PERIOD_NS / 4));
+}
+
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now)
 {
@@ -150,19 +156,19 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 	if (!d->best_effort)
 		return;
 	/* Samples of the next period do not come here, so a final tally waits for two at least. */
-	d->final_due = apus_mono_add(
-		now, 2 * PERIOD_NS + (pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS));
-	d->final_ns = 0;
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->tally_timer, d->final_due);
+	d->stream.final_at = final_after(now, 2 * PERIOD_NS + apus_seq_min(pause_ns, PAUSE_MAX_NS));
+	d->stream.final_ns = 0;
+	apus_dp_wheel_arm_by(&w->worker->wheel, &d->stream.timer, d->stream.final_at);
 }
 
-/* Returns true if a reader may need another final tally. */
-static bool put_finals(struct apus_dp_writer *w, uint32_t destination, struct apus_mono now)
+/* A final tally must not overtake samples that wait in the stream. */
+void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				struct apus_mono now)
 {
-	const struct apus_dp_destination *d = &w->destinations[destination];
-	bool repeats = false;
+	struct apus_dp_stream *st = &d->stream;
+	bool repeats = st->is_behind;
 
-	for (uint32_t i = 0; i < d->state_count; i++) {
+	for (uint32_t i = 0; !st->is_behind && i < d->state_count; i++) {
 		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
 		struct apus_wire_tally tally = ending_at(s, end_of(w, d, s), now);
 
@@ -172,34 +178,10 @@ static bool put_finals(struct apus_dp_writer *w, uint32_t destination, struct ap
 		put_present(w, s, &d->addr, tally);
 		repeats |= s->tallies.repeats_left > 0;
 	}
-	return repeats;
-}
-
-void apus_dp_writer_tally_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_writer *w =
-		(void *)((char *)timer - offsetof(struct apus_dp_writer, tally_timer));
-	const struct apus_mono soonest = apus_mono_add(now, PERIOD_NS);
-	struct apus_mono next = {INT64_MAX};
-
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
-
-		if (!d->is_tallied || !d->best_effort)
-			continue;
-		/* A final tally must not overtake samples that wait in the stream. */
-		if (!apus_mono_before(now, d->final_due) && !d->stream.is_behind) {
-			d->final_ns = d->final_ns ? 2 * d->final_ns : PERIOD_NS;
-			d->final_ns = d->final_ns < REPEAT_MAX_NS ? d->final_ns : REPEAT_MAX_NS;
-			d->final_due =
-				apus_mono_add(now, put_finals(w, i, now) ? d->final_ns : INT64_MAX);
-		}
-		if (apus_mono_before(d->final_due, next))
-			next = d->final_due;
-	}
-	if (next.ns != INT64_MAX)
-		apus_dp_wheel_arm(&w->worker->wheel, timer,
-				  apus_mono_before(next, soonest) ? soonest : next);
+	st->final_ns = st->final_ns && !st->is_behind
+			       ? apus_seq_min(2 * st->final_ns, REPEAT_MAX_NS)
+			       : PERIOD_NS;
+	st->final_at = repeats ? final_after(now, st->final_ns) : (struct apus_mono){0};
 }
 
 /* ---- the writer ends ------------------------------------------------------------------------ */

@@ -364,7 +364,7 @@ static void only_a_pause_costs_datagrams(void **state)
 		assert_int_equal(pair.a_to_b.sent, 20);
 		run(25000 * MS);
 		assert_in_range(pair.a_to_b.sent, 30, 40);
-		assert_false(apus_dp_timer_armed(&ends.writer->tally_timer));
+		assert_false(apus_dp_timer_armed(&ends.writer->destinations[0].stream.timer));
 		assert_int_equal(count_lost(), 0);
 		finish();
 	}
