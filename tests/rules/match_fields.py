@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: the state that a writer keeps for each reader does not grow unnoticed.
+
+Method: count the fields of struct apus_dp_writer_state, and those of the engine's structs inside it. An array, a
+union, an address or a time counts as one. Usage: match_fields.py SOURCE_DIR
+"""
+
+import re
+import sys
+from pathlib import Path
+
+# Lower these when a field goes.
+MOST_FIELDS = 73
+MOST_GROUP_FIELDS = 30
+
+
+def read_structs(root):
+    text = "".join(path.read_text(encoding="utf-8") for folder in ("writer", "flow")
+                   for path in (root / "dataplane" / folder).rglob("*.h"))
+    text = re.sub(r"/\*.*?\*/", "", text, flags=re.S)
+    text = re.sub(r"union \{.*?\}", "union", text, flags=re.S)
+    return dict(re.findall(r"^struct (\w+) \{(.*?)^\};", text, re.S | re.M))
+
+
+def count_fields(structs, name):
+    count = 0
+    for declaration in structs[name].split(";")[:-1]:
+        inner = re.fullmatch(r"\s*struct (\w+)[\w\s,]+", declaration)
+        each = count_fields(structs, inner[1]) if inner and inner[1] in structs else 1
+        count += each * len(declaration.split(","))
+    return count
+
+
+def main():
+    structs = read_structs(Path(sys.argv[1]))
+    group = count_fields(structs, "apus_dp_reach")
+    own = count_fields(structs, "apus_dp_writer_state") - group
+    print(f"a match has {own} fields (at most {MOST_FIELDS}), and {group} for its group (at most {MOST_GROUP_FIELDS})")
+    if own > MOST_FIELDS or group > MOST_GROUP_FIELDS:
+        sys.exit("derive the new field, or keep it in the stream or the snapshot")
+
+
+main()
