@@ -151,7 +151,7 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer)
 #define GREET_PAUSE_MAX_NS  (2 * APUS_NS_PER_SEC)
 
 /* True if a reader that has never answered, and lacks no sample, need not be greeted again yet. It
- * is greeted at once when it sends its own first ACKNACK. */
+ * is greeted at once when it sends its own first ACKNACK (ask/crowd). */
 static bool is_greeted_lately(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			      struct apus_mono now)
 {
@@ -184,7 +184,7 @@ static bool may_lack_fragments(const struct apus_dp_writer *w, const struct apus
 	       now.ns - sent_ns < HB_ANSWERED_NS;
 }
 
-/* A silent reader of a group is asked by itself, because multicast may not reach it. */
+/* A silent reader of a group is asked by itself, because multicast may not reach it (ask/silent-member). */
 static bool is_asked_by_stream(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			       struct apus_mono now)
 {

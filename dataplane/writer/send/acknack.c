@@ -69,7 +69,8 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	if (apus_dp_writes_replies(w))
 		apus_dp_replies_acked(w, s, now);
 	apus_dp_writer_settle(w);
-	/* A reader that makes no progress may be full, and is asked ever more rarely. */
+	/* A reader that makes no progress may be full, and is asked ever more rarely
+	 * (test_heartbeats_follow_progress in test_answer.c). */
 	if (a->set.num_bits)
 		apus_dp_writer_lagging(w, now);
 }

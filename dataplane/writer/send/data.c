@@ -51,7 +51,8 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 			d.payload_bytes = 0;
 		d.key_only &= d.payload_bytes != 0;
 	}
-	/* The results of several filters differ from sample to sample, and each change would end a BATCH. */
+	/* The results of several filters differ from sample to sample, and each change would end a BATCH
+	 * (batch/two-filters in scenes.txt). */
 	if (e->evaluated && target->state_count &&
 	    (target->state_count == 1 || !batches || !w->worker->out.count)) {
 		d.qos.filter_info = info;

@@ -16,7 +16,7 @@
 #define TIMEOUT_SLEEPING_NS APUS_NS_PER_MS
 
 /* A timeout gives a new window to a stream without reliable reports, so it must not come early. Without
- * answers, such a stream goes on at about its last rate. */
+ * answers, such a stream goes on at about its last rate (ask/best-effort). */
 static int64_t timeout_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const struct apus_dp_congestion *c = &d->stream.path->congestion;
@@ -51,6 +51,7 @@ static void consider(struct apus_dp_due *due, enum apus_dp_action action, int64_
 		*due = (struct apus_dp_due){{at_ns}, action};
 }
 
+/* Six requests in a round trip suffice (group/deep-queue in paths.txt). */
 static int64_t routine_at(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const struct apus_dp_congestion *c = &d->stream.path->congestion;
@@ -81,7 +82,7 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	else if (st->answered_bytes < st->sent_bytes || st->is_lacked ||
 		 (st->is_behind && st->sent_samples >= st->room_end))
 		consider(due, APUS_DP_DO_TIME_OUT, apus_dp_stream_ask_at(w, d, timeout_ns).ns);
-	/* A stream that waits for its pace or for an answer has not paused. */
+	/* A stream that waits for its pace or for an answer has not paused (ask/policer). */
 	if (st->has_tail)
 		consider(due, st->is_lacked || st->is_behind ? APUS_DP_DO_ASK : APUS_DP_DO_ANNOUNCE,
 			 apus_seq_max(apus_seq_max(st->sent_at.ns, c->paid_until.ns) +
@@ -109,6 +110,7 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 	}
 	if (st->has_tail)
 		consider(&due, APUS_DP_DO_ANNOUNCE, st->sent_at.ns + TIMEOUT_SLEEPING_NS);
+	/* Only an answer opens the window again (tcp/camera). */
 	if (st->released_bytes < st->sent_bytes &&
 	    (d->rules == APUS_DP_RULES_STANDARD ? st->asked_samples < st->sent_samples
 						: st->asked_bytes < st->sent_bytes))

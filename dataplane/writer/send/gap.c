@@ -77,7 +77,7 @@ static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
 }
 
 /* A GAP that names no reader would mislead a reliable reader that is not served yet, unless it is true
- * for every reader. */
+ * for every reader (gap/group). */
 static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const struct apus_dp_stream *st = &d->stream;

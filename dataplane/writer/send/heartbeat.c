@@ -4,7 +4,7 @@
 
 /* The first number there is: of a sample, or of the end of a set that somebody has yet to acknowledge, whose samples
  * a volatile writer has let go as soon as all had those. Without it a reader took that end for lost, and the set
- * for broken. */
+ * for broken (test_coherent_writer.c). */
 static apus_seq first_kept(const struct apus_dp_writer *w)
 {
 	apus_seq first = apus_dp_cache_first(&w->cache, w->last + 1);
@@ -22,7 +22,8 @@ static bool may_lack_rejected(const struct apus_dp_writer_state *s)
 }
 
 /* A reader takes what lies below a HEARTBEAT's first number for lost. If only rejected samples lie there,
- * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks. */
+ * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks
+ * (test_filter.c). */
 static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const apus_seq first = apus_seq_max(first_kept(w), apus_dp_writer_relevant(w, s));
@@ -108,7 +109,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 }
 
 /* A standard reader does not say which HEARTBEAT it answers, so only the first for a number counts. The
- * newest checkpoint moves on until it is far enough from the one before. */
+ * newest checkpoint moves on until it is far enough from the one before (standard/long). */
 static void add_checkpoint(struct apus_dp_stream *st, struct apus_mono now)
 {
 	const struct apus_dp_checkpoint *end = st->checkpoints + st->checkpoint_count;
@@ -169,9 +170,8 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		if (!d->reliable || st->is_behind ||
 		    apus_seq_max(st->covered, d->flushed) >= w->sent)
 			continue;
-		/* A reader with nothing to acknowledge need not answer. It finds a lost GAP later. */
-		apus_dp_writer_heartbeat_all(
-			w, d, st->asked_bytes < st->sent_bytes ? APUS_DP_HB_ASK : 0, now);
+		/* The reader need not answer. It finds a lost GAP later. */
+		apus_dp_writer_heartbeat_all(w, d, 0, now);
 		d->flushed = w->sent;
 		told++;
 	}

@@ -124,7 +124,8 @@ static void skip_flight(struct apus_dp_repair *a, const struct apus_dp_flight *f
 							     : a->at.fragment - from.fragment);
 }
 
-/* Passes over a rejected sample, and over the rejected ones that follow it without a hole in front of `end`. */
+/* Passes over a rejected sample, and over the rejected ones that follow it without a hole in front of `end`
+ * (gap/rejected). */
 static void skip_rejected(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_position end)
 {
 	const struct apus_dp_cache *c = &a->w->cache;
@@ -141,7 +142,7 @@ static void skip_rejected(struct apus_dp_repair *a, uint32_t slot, struct apus_d
 }
 
 /* Answers the request at a->at. A standard request cannot name a long range, so its GAP runs on to the
- * next change. */
+ * next change (gap/long). */
 static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_group)
 {
 	const struct apus_dp_flight *flight = apus_dp_flights_find(&a->s->repairs.flights, a->at);
@@ -217,7 +218,8 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	}
 	if (apus_dp_position_before(a->at, first))
 		a->at = first;
-	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it. */
+	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it
+	 * (standard/mid-sample). */
 	if (apus_dp_position_before(a->end, end))
 		end = range.fragment && !a->is_exact ? first : a->end;
 	if (a->is_cut || !apus_dp_position_before(a->at, end))
@@ -247,6 +249,7 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 			 apus_seq_min(c->ask_pause_ns + c->base_ns / 6, 4 * CAP_AHEAD_NS) -
 			 apus_seq_max(c->paid_until.ns - now.ns, 0)) /
 				APUS_NS_PER_MS * (c->pace / 1000));
+	/* Repairs obey the rate limit (limit/history), but go before new samples (limit/lossy). */
 	if (w->rate_limit)
 		budget_bytes =
 			apus_seq_min(budget_bytes, 2 * (int64_t)apus_dp_writer_quantum(w, d));

@@ -127,7 +127,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	apus_dp_repair_finish(&a);
 	s->report.is_recovering = a.is_cut;
-	/* A HEARTBEAT by unicast could overtake the samples of a group. */
+	/* A HEARTBEAT by unicast could overtake the samples of a group (ask/after-repair). */
 	if (a.has_sent && a.may_ask)
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 	else if (a.has_sent && is_quick)

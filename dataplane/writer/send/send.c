@@ -141,7 +141,7 @@ static void arm(struct apus_dp_writer *w, struct apus_dp_destination *d, struct 
 		apus_dp_wheel_arm_by(&w->worker->wheel, &d->stream.timer, due);
 }
 
-/* True if the window, the readers' room or the history is about to need an answer. */
+/* True if the window, the readers' room or the history is about to need an answer (ask/room). */
 static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 					    const struct apus_dp_destination *d)
 {
@@ -185,13 +185,14 @@ static bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_m
 				now);
 }
 
-/* A standard reader learns of its losses only from HEARTBEATs, and only of whole samples. */
+/* A standard reader learns of its losses only from HEARTBEATs, and only of whole samples
+ * (standard/mid-sample). */
 static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					 bool had_fragments, struct apus_mono now)
 {
 	struct apus_dp_stream *st = &d->stream;
 	const bool had_tail = st->has_tail;
-	/* The answer frees the slot for the next write, and saves two wake-ups. */
+	/* The answer frees the slot for the next write, and saves two wake-ups (ask/large). */
 	const bool ends_large = had_fragments && !st->is_behind &&
 				st->sent_bytes - st->asked_bytes >= st->path->congestion.turn_bytes;
 	const bool is_standard = d->rules == APUS_DP_RULES_STANDARD || !apus_dp_is_clocked(d);
@@ -202,8 +203,7 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_d
 	}
 	st->has_tail = true;
 	if (needs_answer(w, d) || is_repair_overdue(d, now) || ends_large ||
-	    (is_standard &&
-	     (had_fragments || st->is_behind || (d->state->reliable && d->state->heard.ns == 0))))
+	    (is_standard && (had_fragments || st->is_behind)))
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 	else if (w->worker->out.is_urgent && (is_standard || may_wait_in_vain(w, d)))
 		apus_dp_writer_heartbeat_all(w, d, 0, now);
@@ -317,7 +317,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		had_fragments |= is_found;
 		st->sent_samples += !is_found;
 		st->covered = st->next.seq - 1;
-		/* A further sample would escape the window; see window_of(). */
+		/* A further sample would escape the window (standard/alone); see window_of(). */
 		if (had_fragments && !is_found && d->rules == APUS_DP_RULES_STANDARD &&
 		    apus_dp_is_clocked(d))
 			quantum = 0;
@@ -348,7 +348,7 @@ static APUS_NOINLINE uint32_t send_backlog(struct apus_dp_writer *w, struct apus
 {
 	const uint32_t steps = send_turn(w, d, NONE, apus_dp_writer_quantum(w, d), now);
 
-	/* Each turn leaves by itself, so that a full socket stops the next one. */
+	/* Each turn leaves by itself, so that a full socket stops the next one (socket/full). */
 	if (d->stream.is_behind || w->worker->out.has_external)
 		apus_dp_out_flush(&w->worker->out);
 	apus_dp_writer_keep_unsent(w, d);

@@ -22,7 +22,8 @@
 #define BURST_MIN_BYTES (INT64_C(64) << 10)
 #define BURST_MAX_BYTES (INT64_C(1) << 20)
 
-/* The reader does not name its buffer, so the bursts grow slowly, and shrink by what they lose. */
+/* The reader does not name its buffer, so the bursts grow slowly, and shrink by what they lose
+ * (standard/bursts). */
 static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_bytes)
 {
 	path->burst_bytes = (uint32_t)apus_seq_min(

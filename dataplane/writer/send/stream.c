@@ -93,6 +93,7 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 		st->is_lacked |= waits && s->report.lacked.seq;
 		d->acked = apus_seq_min(d->acked, apus_dp_writer_acked_by(w, s));
 	}
+	/* Readers that have everything get their next burst at once (standard/answered). */
 	if (waits && d->acked >= st->covered && !st->next.fragment)
 		st->period_bytes = st->sent_bytes;
 	st->answered_bytes = pick(true, st->answered_bytes, answered);

@@ -212,6 +212,20 @@ static void test_late_asker(void **state)
 	close_writer();
 }
 
+/* A standard reader may repeat a request only when it is asked, so a recovery ends the back-off. */
+static void test_heartbeats_follow_progress(void **state)
+{
+	static const struct setup o;
+
+	(void)state;
+	open_writer(&o);
+	pass(300 * MS);
+	REQUEST(0, 2, 3);
+	pass(15 * MS);
+	assert_true(state_of(0)->silence.asks >= 2);
+	close_writer();
+}
+
 static void test_no_suppression(void **state)
 {
 	static const struct setup o = {0};
@@ -459,6 +473,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_at_once),
 		cmocka_unit_test(test_late_asker),
+		cmocka_unit_test(test_heartbeats_follow_progress),
 		cmocka_unit_test(test_no_suppression),
 		cmocka_unit_test(test_nonsense),
 		cmocka_unit_test(test_group),
