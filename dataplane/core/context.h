@@ -177,6 +177,8 @@ struct apus_dp_worker {
 
 	/* Matches of readers through shared memory; see reader/ready.c. */
 	struct apus_dp_shm_bitmap *shm_first;
+	struct apus_dp_shm_bitmap *shm_rest; /* of that list, behind those in `shm_index` */
+	uint32_t shm_index_count;
 	struct apus_dp_shm_in *shm_polled;
 	uint64_t shm_round;
 	struct apus_dp_timer shm_timer;
@@ -240,6 +242,13 @@ struct apus_dp_worker {
 	pthread_t thread;
 	enum apus_dp_idle idle; /* of that thread */
 	bool spawned;
+
+	/* Each bitmap has pages of its own. After a sleep, a walk of their list would wait for two cache
+	 * misses per peer; the loads from this copy of its start overlap. */
+	struct {
+		struct apus_shm_ready *shared;
+		struct apus_dp_shm_bitmap *bitmap;
+	} shm_index[64];
 };
 
 /** Makes the scratch memory at least so large; what was in it is gone. Under the turn, when an endpoint is made.

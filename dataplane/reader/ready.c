@@ -75,7 +75,10 @@ bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 			return false;
 		link = end->is_unsure || end->is_left ? &end->next_polled : unlist(link, end);
 	}
-	for (struct apus_dp_shm_bitmap *b = worker->shm_first; b; b = b->next)
+	for (uint32_t i = 0; i < worker->shm_index_count; i++)
+		if (!apus_shm_ready_doze(worker->shm_index[i].shared))
+			return false;
+	for (struct apus_dp_shm_bitmap *b = worker->shm_rest; b; b = b->next)
 		if (!apus_shm_ready_doze(b->shared))
 			return false;
 	worker->shm_dozing = worker->shm_first != NULL;
@@ -176,7 +179,10 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	int work = 0;
 
-	for (struct apus_dp_shm_bitmap *b = worker->shm_first; b; b = b->next)
+	for (uint32_t i = 0; i < worker->shm_index_count; i++)
+		if (APUS_UNLIKELY(apus_shm_ready_has_bits(worker->shm_index[i].shared)))
+			list_ready(worker, worker->shm_index[i].bitmap, now);
+	for (struct apus_dp_shm_bitmap *b = worker->shm_rest; b; b = b->next)
 		if (APUS_UNLIKELY(apus_shm_ready_has_bits(b->shared)))
 			list_ready(worker, b, now);
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
@@ -194,6 +200,20 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
+static void index_bitmaps(struct apus_dp_worker *worker)
+{
+	const size_t capacity = sizeof(worker->shm_index) / sizeof(worker->shm_index[0]);
+	struct apus_dp_shm_bitmap *b = worker->shm_first;
+	uint32_t count = 0;
+
+	for (; b && count < capacity; b = b->next, count++) {
+		worker->shm_index[count].shared = b->shared;
+		worker->shm_index[count].bitmap = b;
+	}
+	worker->shm_index_count = count;
+	worker->shm_rest = b;
+}
+
 static void join(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
@@ -208,6 +228,7 @@ static void join(struct apus_dp_reader_state *s)
 	if (b->match_count++ == 0) {
 		b->next = worker->shm_first;
 		worker->shm_first = b;
+		index_bitmaps(worker);
 	}
 	end->next_of_bit = b->by_bit[end->ready_bit];
 	b->by_bit[end->ready_bit] = end;
@@ -250,8 +271,10 @@ static void leave(struct apus_dp_reader_state *s)
 	*of_bit = end->next_of_bit;
 	while (*bitmap != end->bitmap)
 		bitmap = &(*bitmap)->next;
-	if (--end->bitmap->match_count == 0)
+	if (--end->bitmap->match_count == 0) {
 		*bitmap = end->bitmap->next;
+		index_bitmaps(r->worker);
+	}
 	while (before->ring_next != s)
 		before = before->ring_next;
 	before->ring_next = s->ring_next;
