@@ -147,3 +147,14 @@ void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
 	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->hb_timer, due);
 }
+
+void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
+{
+	const int64_t period_ns = 250 * APUS_NS_PER_MS;
+
+	if (now.ns - w->overdue_since.ns < period_ns)
+		return;
+	w->overdue = w->next_overdue;
+	w->next_overdue = w->sent;
+	w->overdue_since = now;
+}

@@ -46,9 +46,20 @@ static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono 
 	apus_dp_wheel_arm_by(&w->worker->wheel, &w->shm_timer, apus_mono_add(now, ns));
 }
 
+/* The writers of a participant check at the same instants, so that one wake-up serves them all. The
+ * phase comes from the GUID prefix, or the workers of all processes would wake at once. */
+static int64_t until_slow_check(const struct apus_dp_writer *w, struct apus_mono now)
+{
+	uint32_t phase_ns;
+
+	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
+	return slow_ns(w) - (now.ns + phase_ns) % slow_ns(w);
+}
+
 void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
 {
-	check_within(w, w->behind_count && !w->stall.link ? FIRST_NS : slow_ns(w), now);
+	check_within(w, w->behind_count && !w->stall.link ? FIRST_NS : until_slow_check(w, now),
+		     now);
 }
 
 /* A reader acknowledges a sample by passing its record. */
@@ -213,6 +224,7 @@ static void check_cursors(struct apus_dp_writer *w, struct apus_mono now)
 
 	w->stall.last = w->last;
 	w->awaits_acks = false;
+	apus_dp_writer_mark_overdue(w, now);
 	apus_dp_wheel_cancel(&w->worker->wheel, &w->shm_timer);
 	apus_dp_writer_look_at_shm(w, now); /* arms the timer again if a reader lags */
 	is_moving = note_cursors(w);

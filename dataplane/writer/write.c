@@ -26,7 +26,9 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 		return;
 	if (w->shm_count)
 		apus_dp_writer_watch_cursors(w, now);
-	apus_dp_writer_lagging(w, now);
+	/* For readers in shared memory alone, the HEARTBEAT timer would wake the worker in vain. */
+	if (w->shm_count < w->match_count || w->expires)
+		apus_dp_writer_lagging(w, now);
 }
 
 /* --- readers that are behind ----------------------------------------------------------------- */

@@ -162,18 +162,6 @@ static bool is_greeted_lately(const struct apus_dp_writer *w, const struct apus_
 	       since_ns < GREET_PAUSE_MAX_NS;
 }
 
-/* A sample becomes overdue one to two periods after it was sent. Only monitoring uses this. */
-static void mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
-{
-	const int64_t period_ns = 250 * APUS_NS_PER_MS;
-
-	if (now.ns - w->overdue_since.ns < period_ns)
-		return;
-	w->overdue = w->next_overdue;
-	w->next_overdue = w->sent;
-	w->overdue_since = now;
-}
-
 static bool may_lack_fragments(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			       struct apus_mono now)
 {
@@ -209,7 +197,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	bool lagging = false, has_demoted = false;
 
 	w->awaits_acks = false;
-	mark_overdue(w, now);
+	apus_dp_writer_mark_overdue(w, now);
 	apus_dp_writer_purge(w, now);
 	for (uint32_t i = 0; i < w->owing_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->owing[i]];

@@ -633,6 +633,8 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *writer,
 void apus_dp_writers_check(const struct apus_dp_worker *worker);
 /** Starts the heartbeat timer because some reader lags. */
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now);
+/** For the timers: a sample becomes overdue 250 to 500 ms after it was sent. Only monitoring uses this. */
+void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now);
 
 /** Brings match states in line with the published snapshot. Called when the turn is taken. */
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now);

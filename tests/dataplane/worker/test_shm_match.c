@@ -146,6 +146,25 @@ static void test_in_order_once(void **state)
 	end(&f);
 }
 
+/* Each timer costs a sleeping worker a wake-up. */
+static void test_one_timer_finds_a_lagging_reader(void **state)
+{
+	struct wire_options o = keep_all;
+	struct fixture f;
+
+	(void)state;
+	o.reader_max_samples = 4;
+	begin(&f, &o);
+	match(&f);
+	for (int32_t x = 1; x <= 6; x++)
+		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
+	assert_false(apus_dp_timer_armed(&f.e.writer->hb_timer));
+	wire_run(&f.p, 700 * APUS_NS_PER_MS);
+	assert_int_equal(f.e.writer->min_acked, 4);
+	assert_int_equal(f.e.writer->overdue, 6);
+	end(&f);
+}
+
 /* A reader without room leaves samples in the ring, the ring fills, then the history; then the write is refused.
  * Taking sets all of it in motion again. */
 static void test_pushes_back(void **state)
@@ -532,6 +551,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_in_order_once),
+		cmocka_unit_test(test_one_timer_finds_a_lagging_reader),
 		cmocka_unit_test(test_pushes_back),
 		cmocka_unit_test(test_goes_on_when_pruned),
 		cmocka_unit_test(test_waits_while_others_are_taken),
