@@ -8,7 +8,7 @@ from cases_card import CARDS, PATIENCE_S, words
 from cases_nictest import (B, CHECKS, CHECKS_ONLY, FAULTS, MEASUREMENTS, PORT, are, break_link, expect_faults, finish,
                            says, start)
 from guest import Guest
-from lib.runner import case
+from lib.runner import case, expect
 
 
 def nictest(card):
@@ -38,13 +38,18 @@ for card in (*CARDS, "virtio-rss"):
 
 @case("card/nictest/kernel-driver")
 def kernel_driver():
-    """Sockets learn from the driver which queue a datagram took."""
+    """Sockets learn from the driver which queue a datagram took, and AF_XDP learns when it came."""
+    kernel, both = "10.77.0.3", ("--timeout", PATIENCE_S, *CHECKS_ONLY)
     with Guest("virtio-rss") as guest:
         guest.bind("virtio-pci")
-        guest.shell(f"ethtool -L eth1 combined 4; ethtool -K eth1 rxhash on; ethtool -X eth1 equal 4; "
-                    f"ip addr add {PORT}/24 dev eth1; ip link set eth1 up")
-        both = ("--timeout", PATIENCE_S, *CHECKS_ONLY)
-        start(guest, "b", PORT, *both)
+        guest.shell("ethtool -K eth1 rxhash on; ethtool -X eth1 equal 2; "
+                    f"ip addr add {kernel}/24 dev eth1; ip link set eth1 up")
+        b = start(guest, "b", kernel, *both)
         checks = finish(start(guest, "a", B, *both, "--flap", "down"), 0)
         are("passed", checks, *CHECKS, "flap")
-        says(checks["queues"], "passed", "4 of 4 receive queues")
+        says(checks["queues"], "passed", "2 of 2 receive queues")
+        finish(b, 0)
+        start(guest, "b", PORT, *both)
+        checks = finish(start(guest, "a", B, *both, *words("dpdk.port=net_af_xdp0,iface=eth1")), 0)
+        are("passed", checks, *CHECKS)
+        expect(checks["clock"]["text"].endswith("the polling thread 0"), str(checks["clock"]))

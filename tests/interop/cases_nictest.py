@@ -20,7 +20,10 @@ MEASUREMENTS = ("latency", "rate", "bandwidth")
 CHECKS_ONLY = ("--duration", 0)
 # For each fault: an nftables rule, the check that must fail, and what that must say.
 FAULTS = {
-    "loss": ("udp length 52 numgen random mod 100 < 4 drop", "unicast", "loses packets"),
+    "loss": ("udp dport != 5101 udp length 52 numgen inc mod 31 == 0 drop", "unicast", "loses packets"),
+    "group-loss": ("udp dport 5101 numgen inc mod 31 == 0 drop", "multicast", "storm control"),
+    "large-loss": ("ip length > 1000 numgen inc mod 31 == 0 drop", "mtu", "the cable"),
+    "doubles": (f"udp dport != 5101 udp length 52 dup to {KERNEL}", "unicast", "doubles packets"),
     "no-multicast": ("udp dport 5101 drop", "multicast", "IGMP snooping"),
     "short-group-list": ("ip daddr 239.255.160.65-239.255.161.255 drop", "multicast", "only the first 64 groups"),
     "mtu": ("ip length > 1496 drop", "mtu", "up to 1496 bytes arrive here, and of up to 1500 there"),
@@ -72,7 +75,8 @@ def are(result, checks, *names):
 
 
 def says(check, result, text):
-    expect(check["result"] == result and text in check["text"] + check.get("fix", ""), f"not {result}, '{text}': {check}")
+    expect(check["result"] == result and text in check["text"] + check.get("fix", ""),
+           f"not {result}, '{text}': {check}")
 
 
 def break_link(world, *rules):
@@ -109,7 +113,7 @@ def sound():
             expect(text in report, f"'{text}' is not in the report: {report}")
 
 
-@case("nictest/sound/ipv6")
+@case("nictest/sound/ipv6", extended=True)
 def ipv6():
     with Network() as net:
         net.link("wire", {"a": "fd77::1/64", "b": "fd77::2/64"}, mtu={"a": 9000, "b": 9000})
@@ -142,7 +146,7 @@ def broken(transport, *names):
 
 
 for row in (("af_xdp", "short-group-list", "mtu", "checksum"), ("socket", "no-multicast", "corruption"),
-            ("socket", "checksum"), ("af_packet", "loss")):
+            ("socket", "checksum", "group-loss", "large-loss"), ("af_packet", "loss"), ("socket", "doubles")):
     case("nictest/broken/" + "/".join(row), extended=True)(functools.partial(broken, *row))
 
 
@@ -199,7 +203,8 @@ def never_cuts_off():
     with Network() as net:
         connect(net)
         before = carrier_changes(net)
-        for thing, text in ((f"route %s default via {B} table 7", "routes"), ("addr %s fd77::1/64 dev wire", "IPv6")):
+        for thing, text in ((f"route %s default via {B} table 7", "routes"), ("addr %s fd77::1/64 dev wire", "IPv6"),
+                            ("neigh %s 10.77.0.9 lladdr 02:00:00:00:00:09 dev wire", "ARP")):
             net.ip("a", thing % "add")
             refused = start(net, "a", B, "--flap", "down")
             refused.wait(code=2)

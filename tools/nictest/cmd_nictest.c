@@ -231,8 +231,9 @@ const struct command cmd_nictest = {
 	"Run it on both hosts, each with the other's address: its dpdk.address, if it uses DPDK. It checks\n"
 	"unicast, multicast, the MTU, checksums, every queue and the NIC's clock on the configured transport.\n"
 	"It then measures latency and rate, which takes a core and fills the link for a few seconds.\n\n"
-	"Only --flap down changes a link. It refuses an interface that would lose routes or addresses.\n"
-	"Many drivers pause their link for a moment when an AF_XDP port opens or closes.\n\n"
+	"Only --flap down takes a link down. It refuses an interface that would lose routes or addresses.\n"
+	"An AF_XDP port sets its interface up as in any application (XDP program, VLAN offload, dpdk.mtu),\n"
+	"and many drivers pause their link for that.\n\n"
 	"A check that could not be made is \"untested\". The exit code is 1 if a check failed on either host.\n"
 	"Attach both reports to a bug; they contain addresses and the transport's settings.\n",
 	options,

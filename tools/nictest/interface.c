@@ -8,8 +8,10 @@
 #include <linux/ethtool.h>
 #include <linux/rtnetlink.h>
 #include <linux/sockios.h>
+#include <net/if_arp.h>
 #include <netdb.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -202,6 +204,21 @@ static bool has_ipv6_address(const char *interface)
 	return has_any;
 }
 
+static bool has_static_neighbour(const char *interface)
+{
+	FILE *file = fopen("/proc/net/arp", "re");
+	char line[256], flags[16], device[IF_NAMESIZE];
+	bool has_any = false;
+
+	if (!file)
+		return true;
+	while (fgets(line, sizeof(line), file))
+		has_any |= sscanf(line, "%*s %*s %15s %*s %*s %15s", flags, device) == 2 &&
+			   strcmp(device, interface) == 0 && (strtoul(flags, NULL, 16) & ATF_PERM);
+	fclose(file);
+	return has_any;
+}
+
 static bool has_file(const char *interface, const char *pattern)
 {
 	char path[64];
@@ -234,6 +251,8 @@ const char *interface_flap_obstacle(const char *interface)
 		return "the kernel would delete the interface's routes, which could cut this host off";
 	if (has_ipv6_address(interface))
 		return "the kernel would delete the interface's IPv6 addresses, which could cut this host off";
+	if (has_static_neighbour(interface))
+		return "the kernel would delete the interface's static ARP entries, which could cut this host off";
 	return change_flags(interface, 0, 0) ? NULL : "that needs CAP_NET_ADMIN";
 }
 

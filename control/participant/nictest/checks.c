@@ -6,6 +6,8 @@
 #include <stdio.h>
 
 #define ROUND_TRIPS 1000
+#define FAULTS_MAX  2
+#define LATE_NS     (20 * APUS_NS_PER_MS)
 #define MTU_PROBES  64
 #define SIZES       512
 /* A port needs two readings of the NIC's clock before it can use its stamps. */
@@ -35,10 +37,13 @@ void apus_nt_report(struct apus_nt *t, enum apus_nic_result result, const char *
 	t->fix[0] = '\0';
 }
 
-static uint32_t round_trips(struct apus_nt *t, uint32_t count)
+/* The replies go to so many groups in turn, or to the client. */
+static void round_trips(struct apus_nt *t, uint32_t count, uint32_t bytes, uint32_t group_count)
 {
-	memset(t->probes, 0, sizeof(t->probes));
-	return apus_nt_exchange(t, count);
+	for (uint32_t i = 0; i < count; i++)
+		t->probes[i] =
+			(struct apus_nt_probe){bytes, bytes, group_count ? 1 + i % group_count : 0};
+	apus_nt_exchange(t, count);
 }
 
 static uint32_t lost_count(const struct apus_nt *t)
@@ -46,16 +51,35 @@ static uint32_t lost_count(const struct apus_nt *t)
 	return t->sent_count > t->reply_count ? t->sent_count - t->reply_count : 0;
 }
 
+/* Ends a check whose traffic passes at all, by the share that is lost or doubled. */
+static void report_quality(struct apus_nt *t, const char *found, uint32_t bytes,
+			   uint32_t group_count)
+{
+	round_trips(t, ROUND_TRIPS, bytes, group_count);
+	for (int i = 0; i < 10 && lost_count(t) > 0 && apus_nt_fence(t); i++)
+		apus_nt_serve(t, LATE_NS);
+	if (t->is_lost)
+		return;
+	if (lost_count(t) > FAULTS_MAX)
+		apus_nt_fix(
+			t,
+			"the link loses packets although it is not loaded; check %s, and the error counters of the switch and both NICs",
+			group_count ? "the switch's storm control" : "the cable");
+	else
+		apus_nt_fix(
+			t,
+			"the network doubles packets; look for a loop, a mirror port or a bond, and give an AF_PACKET port its own dpdk.mac");
+	apus_nt_report(t,
+		       lost_count(t) > FAULTS_MAX || t->duplicate_count > FAULTS_MAX
+			       ? APUS_NIC_FAILED
+			       : APUS_NIC_PASSED,
+		       "%s; of %u round trips, %u lost and %u doubled", found, t->sent_count,
+		       lost_count(t), t->duplicate_count);
+}
+
 void apus_nt_check_unicast(struct apus_nt *t)
 {
-	round_trips(t, ROUND_TRIPS);
-	if (!apus_nt_fence(t))
-		return;
-	apus_nt_fix(
-		t,
-		"the link loses packets at a low rate; check the cable, and the error counters of the switch and of both NICs");
-	apus_nt_report(t, lost_count(t) > ROUND_TRIPS / 500 ? APUS_NIC_FAILED : APUS_NIC_PASSED,
-		       "%u of %u round trips lost", lost_count(t), t->sent_count);
+	report_quality(t, "small datagrams", 0, 0);
 }
 
 static uint32_t deaf_groups(struct apus_nt *t, uint32_t count)
@@ -92,6 +116,7 @@ static void explain_groups(struct apus_nt *t, uint32_t count, uint32_t deaf)
 void apus_nt_check_multicast(struct apus_nt *t)
 {
 	const uint32_t count = t->options.group_count;
+	char found[64];
 	uint32_t deaf;
 
 	for (uint32_t i = 1; i <= count && !t->is_lost; i++) {
@@ -116,9 +141,13 @@ void apus_nt_check_multicast(struct apus_nt *t)
 		return;
 	}
 	t->working_groups = deaf ? 0 : count;
+	snprintf(found, sizeof(found), "%u of %u groups arrive", count - deaf, count);
+	if (deaf == 0) {
+		report_quality(t, found, 0, count);
+		return;
+	}
 	explain_groups(t, count, deaf);
-	apus_nt_report(t, deaf ? APUS_NIC_FAILED : APUS_NIC_PASSED, "%u of %u groups arrive",
-		       count - deaf, count);
+	apus_nt_report(t, APUS_NIC_FAILED, "%s", found);
 }
 
 /* The largest payload up to `most` that passes in one direction without fragments. */
@@ -159,18 +188,21 @@ void apus_nt_check_mtu(struct apus_nt *t)
 	if (t->is_lost)
 		return;
 	t->payload_bytes = least(in, out);
+	if (t->payload_bytes == most && t->own.mtu_bytes == t->theirs.mtu_bytes) {
+		char found[64];
+
+		snprintf(found, sizeof(found), "%u bytes pass both ways", most + headers);
+		report_quality(t, found, most, 0);
+		return;
+	}
 	apus_nt_fix(
 		t,
 		"raise the MTU of the switch and both hosts alike, or lower the hosts' to %u (%s)",
 		t->payload_bytes + headers, t->port ? "dpdk.mtu" : "ip link set DEVICE mtu N");
-	if (t->payload_bytes < most || t->own.mtu_bytes != t->theirs.mtu_bytes)
-		apus_nt_report(
-			t, APUS_NIC_FAILED,
-			"the MTU is %u here and %u at the peer; packets of up to %u bytes arrive here, and of up to %u there",
-			t->own.mtu_bytes, t->theirs.mtu_bytes, in + headers, out + headers);
-	else
-		apus_nt_report(t, APUS_NIC_PASSED, "packets of %u bytes pass both ways",
-			       most + headers);
+	apus_nt_report(
+		t, APUS_NIC_FAILED,
+		"the MTU is %u here and %u at the peer; packets of up to %u bytes arrive here, and of up to %u there",
+		t->own.mtu_bytes, t->theirs.mtu_bytes, in + headers, out + headers);
 }
 
 void apus_nt_check_checksums(struct apus_nt *t)
@@ -205,6 +237,9 @@ void apus_nt_check_checksums(struct apus_nt *t)
 		apus_nt_report(t, APUS_NIC_FAILED,
 			       "%u packets had a wrong checksum here and %u at the peer",
 			       own->bad_checksum_count, theirs->bad_checksum_count);
+	} else if (missing > 0 && own->failed_count > 0) {
+		apus_nt_fix(t, "fix the checks above first");
+		apus_nt_report(t, APUS_NIC_UNTESTED, "%u of %d sizes were lost", missing, SIZES);
 	} else if (missing > 0) {
 		apus_nt_report(t, APUS_NIC_FAILED, "%u of %d sizes never arrive", missing, SIZES);
 	} else if (!(own->flags & theirs->flags & APUS_NT_VERIFIES)) {
@@ -229,7 +264,7 @@ void apus_nt_check_clock(struct apus_nt *t)
 
 	apus_nt_serve(t, t->port ? CLOCK_NS : 0);
 	memset(t->clock_counts, 0, sizeof(t->clock_counts));
-	round_trips(t, 100);
+	round_trips(t, 100, 0, 0);
 	if (t->is_lost)
 		return;
 	if (t->config->rx_timestamps != APUS_DP_TIMESTAMPS_NIC ||
@@ -301,6 +336,10 @@ void apus_nt_check_flap(struct apus_nt *t)
 	} else if (!t->has_lost_carrier) {
 		apus_nt_fix(t, "use --flap on this host, and keep the link down for two seconds");
 		apus_nt_report(t, APUS_NIC_UNTESTED, "this host's link never lost its carrier");
+	} else if (t->working_groups == 0) {
+		apus_nt_report(t, APUS_NIC_PASSED,
+			       "unicast is back %.2f s after the carrier; groups were left out",
+			       (double)delay_ns / APUS_NS_PER_SEC);
 	} else {
 		apus_nt_fix(
 			t,

@@ -96,6 +96,18 @@ static bool parse(struct apus_nt *t, const struct apus_dp_rx *rx, uint32_t words
 	       words[W_GROUP] <= APUS_NIC_GROUPS_MAX;
 }
 
+/* Each attempt has its own id, so that a duplicate cannot make up for a loss. */
+static void on_reply(struct apus_nt *t, uint32_t number, uint32_t bytes)
+{
+	struct apus_nt_probe *p = &t->probes[number / GROUP_ATTEMPTS];
+	const uint32_t bit = 1u << number % GROUP_ATTEMPTS;
+
+	t->duplicate_count += (p->answered & bit) != 0;
+	t->reply_count += (p->answered & bit) == 0;
+	p->answered |= bit;
+	p->received_bytes = bytes;
+}
+
 static void on_datagram(struct apus_nt *t, struct apus_dp_queue *q, const struct apus_dp_rx *rx)
 {
 	uint32_t words[WORDS];
@@ -115,9 +127,8 @@ static void on_datagram(struct apus_nt *t, struct apus_dp_queue *q, const struct
 				 &(struct apus_nt_probe){.request_bytes = words[W_REPLY_BYTES]});
 	} else if (words[W_ID] == (t->fence | FENCE_BIT)) {
 		t->answered_fence = t->fence;
-	} else if (words[W_ID] - t->first_id < t->probe_count) {
-		t->probes[words[W_ID] - t->first_id].received_bytes = rx->length;
-		t->reply_count++;
+	} else if (words[W_ID] - t->first_id < t->probe_count * GROUP_ATTEMPTS) {
+		on_reply(t, words[W_ID] - t->first_id, rx->length);
 	}
 }
 
@@ -161,18 +172,18 @@ void apus_nt_serve(struct apus_nt *t, int64_t ns)
 	} while (apus_mono_now().ns < end_ns && !t->is_lost);
 }
 
-static void request(struct apus_nt *t, uint32_t idx)
+static void request(struct apus_nt *t, uint32_t idx, int attempt)
 {
-	transmit(t, t->clients[t->probes[idx].client_idx], t->peer, t->first_id + idx,
-		 &t->probes[idx]);
+	transmit(t, t->clients[t->probes[idx].client_idx], t->peer,
+		 t->first_id + idx * GROUP_ATTEMPTS + (uint32_t)attempt, &t->probes[idx]);
 	t->sent_count++;
 }
 
 static void begin_exchange(struct apus_nt *t, uint32_t count)
 {
-	t->first_id += t->probe_count;
+	t->first_id += t->probe_count * GROUP_ATTEMPTS;
 	t->probe_count = count;
-	t->sent_count = t->reply_count = 0;
+	t->sent_count = t->reply_count = t->duplicate_count = 0;
 }
 
 /* Each client is another flow, so a dead queue of a NIC cannot keep the hosts apart. */
@@ -190,7 +201,7 @@ bool apus_nt_meet(struct apus_nt *t)
 			return true;
 		}
 		t->probes[i].client_idx = i;
-		request(t, i);
+		request(t, i, 0);
 		apus_nt_serve(t, REPEAT_NS / 2);
 		t->is_lost |= apus_mono_now().ns >= end_ns && t->reply_count == 0;
 	}
@@ -263,7 +274,7 @@ uint32_t apus_nt_exchange(struct apus_nt *t, uint32_t count)
 			for (const uint32_t most = t->sent_count + WINDOW;
 			     to < count && t->sent_count < most; to++)
 				if (t->probes[to].received_bytes == 0)
-					request(t, to);
+					request(t, to, attempt);
 			if (await_replies(t, from, to, GRACE_NS) > 0)
 				apus_nt_fence(t);
 		}

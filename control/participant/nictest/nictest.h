@@ -41,6 +41,7 @@ struct apus_nt_probe {
 	uint32_t group; /* the reply goes to this group, from 1; 0: to the client */
 	uint32_t client_idx;
 	uint32_t received_bytes; /* of the reply; 0: none has come */
+	uint32_t answered;       /* a bit for each attempt */
 };
 
 struct apus_nt {
@@ -67,6 +68,7 @@ struct apus_nt {
 	struct apus_nt_probe probes[APUS_NIC_GROUPS_MAX];
 	uint32_t first_id, probe_count;   /* of the exchange under way */
 	uint32_t sent_count, reply_count; /* likewise, with repeats */
+	uint32_t duplicate_count;         /* likewise; these are not in `reply_count` */
 	uint32_t fence, answered_fence;   /* see apus_nt_fence() */
 	uint32_t clock_counts[3];         /* datagrams by apus_dp_rx.clock */
 	uint32_t payload_bytes;           /* of the largest frame that passes both ways */

@@ -116,7 +116,7 @@ static void report(struct apus_nt *t, const struct coverage *c)
 		apus_nt_fix(
 			t,
 			"the NIC has sent no flow to the others; with a kernel driver, let RSS hash UDP ports "
-			"(ethtool -N %s rx-flow-hash udp%d sdfn)",
+			"(ethtool -N %s rx-flow-hash udp%d sdfn); on a veth, the peer must send on as many queues",
 			name, t->peer.family == AF_INET6 ? 6 : 4);
 	else
 		apus_nt_fix(
