@@ -68,7 +68,6 @@ struct apus_dp_entry {
 	bool expires : 1; /* it has an instant in `expiries` */
 	bool detached : 1;
 	bool passed_many : 1;
-	uint8_t passed_few : 3;
 } __attribute__((aligned(APUS_LINE_BYTES)));
 _Static_assert(sizeof(struct apus_dp_entry) == APUS_LINE_BYTES, "one cache line");
 

@@ -35,14 +35,11 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
 		       words = w->match_capacity > APUS_DP_RESULTS_IN_ENTRY
 				       ? (w->match_capacity + 63) / 64
 				       : 0;
-	const struct apus_dp_array arrays[] = {
-		{&f->many, slots, words * sizeof(*f->many), f->words ? f->slot_count : 0,
-		 f->words * sizeof(*f->many)},
-		APUS_DP_ARRAY(f->few, slots, f->few ? f->slot_count : 0),
-	};
-	const bool has_few = words * sizeof(*f->many) > sizeof(*f->few);
+	const struct apus_dp_array rows = {&f->many, slots, words * sizeof(*f->many),
+					   f->words ? f->slot_count : 0,
+					   f->words * sizeof(*f->many)};
 
-	if (words && apus_dp_block_resize(&f->block, arrays, 1 + has_few, arena, budget) != 0)
+	if (words && apus_dp_block_resize(&f->block, &rows, 1, arena, budget) != 0)
 		return APUS_ENOMEM;
 	f->slot_count = slots;
 	f->words = words;
@@ -162,9 +159,6 @@ static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t i
 
 	if (idx < APUS_DP_RESULTS_IN_ENTRY)
 		return e->passed >> idx & 1;
-	for (uint32_t i = 0; i < e->passed_few; i++)
-		if (w->filtering.few[slot][i] == idx)
-			return true;
 	return e->passed_many && many_of(w, slot)[idx / 64] >> idx % 64 & 1;
 }
 
@@ -172,11 +166,6 @@ void apus_dp_writer_note_passed(struct apus_dp_writer *w, struct apus_dp_entry *
 {
 	const uint32_t slot = (uint32_t)(e - w->cache.entries);
 
-	if (w->filtering.few && e->passed_few < APUS_ARRAY_LENGTH(*w->filtering.few) &&
-	    idx <= UINT16_MAX) {
-		w->filtering.few[slot][e->passed_few++] = (uint16_t)idx;
-		return;
-	}
 	if (!e->passed_many)
 		memset(many_of(w, slot), 0, w->filtering.words * sizeof(uint64_t));
 	e->passed_many = true;

@@ -5,7 +5,7 @@
 
 #include "dataplane/writer/log.h"
 
-/** An entry has the results for so many states. It says whether `few` and `many` have more. */
+/** An entry has the results for so many states. It says whether `many` has more. */
 #define APUS_DP_RESULTS_IN_ENTRY 32
 
 /** Both are for the results that do not fit into the entry. */

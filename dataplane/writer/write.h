@@ -246,7 +246,6 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 	e->instance_idx = idx == APUS_DP_NO_KEY ? 0 : idx;
 	e->kind = change->kind;
 	e->key_only = change->key_only;
-	e->passed_few = 0;
 	e->marked = e->expires = e->passed_many = e->evaluated = e->unsure = false;
 	if (APUS_UNLIKELY(has_details))
 		apus_dp_writer_add_details(w, e, change->marks, change->to);

@@ -305,9 +305,8 @@ struct apus_dp_writer_follower {
 /** The readers' filters and their results; see writer/filter.c. */
 struct apus_dp_writer_filtering {
 	const struct apus_dp_filter_index *index; /* of the snapshot; NULL: no filters */
-	uint16_t (*few)[7]; /* by slot, the first states that pass, if a row of `many` is longer */
-	uint64_t *many;     /* by slot, a bit for each state, if the entry has too few */
-	uint32_t slot_count, words; /* the size of those arrays */
+	uint64_t *many;             /* by slot, a bit for each state, if the entry has too few */
+	uint32_t slot_count, words; /* the size of that array */
 	struct apus_dp_block block;
 	uint32_t *passed; /* scratch: the filters that a sample passes */
 	uint32_t *first;  /* by filter id: where its part of `followers` begins */
