@@ -244,19 +244,24 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_writer_look_at_shm(w, now);
 }
 
-/* A late joiner must not get samples that KEEP_LAST has replaced. */
+/* A late joiner must not get samples that KEEP_LAST has replaced. Counting their loss may evaluate a filter,
+ * and those of the old snapshot may be freed already. */
 static void drop_detached(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
 {
-	for (uint32_t k = 0; w->config.transient_local && w->detached[0] && k < snap->match_count;
-	     k++) {
-		const struct apus_dp_writer_state *s =
-			apus_dp_writer_find_state(w, &snap->match[k].guid);
+	bool has_joiner = false;
 
-		for (uint32_t i = 0;
-		     (!s || s->match_id != snap->match[k].match_id) && i < APUS_DP_DETACHED_MAX;
-		     i++)
-			apus_dp_writer_drop_detached(w, i);
+	for (uint32_t i = 0; i < w->match_count; i++)
+		w->states[w->order[i]].predicate = NULL;
+	for (uint32_t k = 0; k < snap->match_count; k++) {
+		struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &snap->match[k].guid);
+
+		if (s && s->match_id == snap->match[k].match_id)
+			s->predicate = snap->match[k].predicate;
+		else
+			has_joiner = true;
 	}
+	for (uint32_t i = 0; has_joiner && i < APUS_DP_DETACHED_MAX; i++)
+		apus_dp_writer_drop_detached(w, i);
 }
 
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
@@ -268,7 +273,8 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
-	drop_detached(writer, snap);
+	if (writer->config.transient_local && writer->detached[0])
+		drop_detached(writer, snap);
 	apus_dp_writer_pause_streams(writer);
 	writer->match_count = merge(writer, snap);
 	swap = writer->order;
