@@ -29,6 +29,8 @@ fuzz_sources = {
   'plist': ['wire/plist/plist.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
             'wire/discovery/record_data.c', 'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
 }
+fuzz_sources += {'rendezvous': fuzz_sources['message'] + fuzz_sources['plist'] +
+                               ['base/fresh.c', 'control/policy/locators.c']}
 foreach name, sources : fuzz_sources
   fuzz_files = ['fuzz_' + name + '.c']
   foreach source : sources
