@@ -68,7 +68,7 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 			   uint8_t *ranges, struct apus_mono now);
 /** Parts of the sample `reports.reordering.watched.seq` have come. A DATA is fragment 1. */
 void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
-				 uint32_t count);
+				 uint32_t count, struct apus_mono now);
 /** True if the writer waits to be told of room, and there is enough. If not, the next take asks again. */
 bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s);
 /** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */

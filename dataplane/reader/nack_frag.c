@@ -61,11 +61,14 @@ static bool ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
 	bool has_paused =
 		now.ns - a->last.ns >= QUIET_NS && (a->asked || !apus_wire_peer_is_apus(&s->peer));
+	/* Until a HEARTBEAT names the sample, its end may be unsent or queued (scene standard/paced). */
+	bool is_sent = a->settled || a->highest == a->fragment_count ||
+		       a->sample.seq <= s->window.highest || now.ns - a->last.ns >= AGAIN_FIRST_NS;
 	bool quiet = a->settled || has_paused || (a->asked && a->asked_left == 0);
 	bool repeated;
 	uint32_t end_k = quiet ? a->fragment_count : a->highest;
 
-	if (is_under_way(a, now))
+	if (is_under_way(a, now) || (quiet && !is_sent))
 		return false;
 	repeated = a->asked && a->asked_left && !a->settled;
 	a->asked_left = 0;

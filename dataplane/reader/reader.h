@@ -127,7 +127,7 @@ struct apus_dp_reports {
 		struct apus_mono ripe_at;
 		struct apus_dp_position watched; /* a hole that was reported; seq 0: none */
 		struct apus_mono watched_at;
-		bool has_come;
+		int64_t late_ns; /* its first copy came this long after the report; 0: none has */
 	} reordering;
 };
 

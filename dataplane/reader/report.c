@@ -8,7 +8,7 @@
  * are still in flight. A best-effort reader only answers PINGs, for the writer's congestion control.
  *
  * A hole may be a late packet. As in RACK (RFC 8985), the reader waits before it reports a hole. The wait
- * is zero at first, grows when a reported part arrives twice, and shrinks when it arrives only once.
+ * is zero at first, grows by the lateness of a reported part that arrives twice, and else shrinks.
  */
 #include "dataplane/flow/mirror.h"
 #include "dataplane/reader/durable/resume.h"
@@ -119,17 +119,23 @@ static struct apus_dp_position start_of(const struct ranges *r, uint32_t idx)
 	return (struct apus_dp_position){range.seq, range.fragment - (range.fragment != 0)};
 }
 
+static struct apus_dp_position end_of(const struct ranges *r, uint32_t idx)
+{
+	const struct apus_wire_range range = apus_wire_range_load(r->bytes, idx);
+
+	return range.fragment
+		       ? (struct apus_dp_position){range.seq, range.fragment - 1 + range.count}
+		       : (struct apus_dp_position){range.seq + range.count, 0};
+}
+
 /* Leaves out the holes that are too young, and has the timer report them. */
 static void drop_young(struct ranges *r, struct apus_mono now)
 {
 	struct apus_dp_reordering *o = &r->state->reports.reordering;
-	const struct apus_wire_range last = apus_wire_range_load(r->bytes, r->count - 1);
 
 	if (!apus_mono_before(now, o->ripe_at)) {
 		o->ripe = o->young;
-		o->young = last.fragment ? (struct apus_dp_position){last.seq,
-								     last.fragment - 1 + last.count}
-					 : (struct apus_dp_position){last.seq + last.count, 0};
+		o->young = end_of(r, r->count - 1);
 		if (apus_dp_position_before(o->ripe, o->young))
 			o->ripe_at = apus_mono_add(now, o->wait_ns);
 	}
@@ -141,36 +147,40 @@ static void drop_young(struct ranges *r, struct apus_mono now)
 	}
 }
 
-static void watch_first(const struct ranges *r, struct apus_mono now)
+/* The older holes are mostly real losses, and would hide the late packets (scene reorder/lossy). */
+static void watch_newest(const struct ranges *r, struct apus_mono now)
 {
 	struct apus_dp_reordering *o = &r->state->reports.reordering;
-	const struct apus_dp_position first = start_of(r, 0);
 
 	/* A part that has found no room comes twice too. */
-	if (!apus_dp_position_before(o->watched, first))
-		o->has_come = false;
+	for (uint32_t i = 0; i < r->count && o->late_ns; i++)
+		if (!apus_dp_position_before(o->watched, start_of(r, i)) &&
+		    apus_dp_position_before(o->watched, end_of(r, i)))
+			o->late_ns = 0;
 	if (o->watched.seq && now.ns - o->watched_at.ns < WATCH_NS)
 		return;
 	if (o->watched.seq)
-		o->wait_ns = o->wait_ns > WAIT_STEP_NS ? o->wait_ns * 2 / 3 : 0;
-	o->watched = first;
+		o->wait_ns = o->wait_ns > WAIT_STEP_NS ? o->wait_ns * 7 / 8 : 0;
+	o->watched = start_of(r, r->count - 1);
 	o->watched_at = now;
-	o->has_come = false;
+	o->late_ns = 0;
 }
 
 /* A second copy that names no reader may be the repair for another reader of a group. */
 void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
-				 uint32_t count)
+				 uint32_t count, struct apus_mono now)
 {
 	struct apus_dp_reordering *o = &s->reports.reordering;
 
 	if (o->watched.fragment + 1 - first >= count)
 		return;
-	if (o->has_come && to.value) {
+	if (o->late_ns && to.value) {
+		/* One stall of a thread must not set the wait. */
+		o->wait_ns += apus_seq_min(o->late_ns, APUS_NS_PER_MS);
 		o->wait_ns = apus_seq_min(o->wait_ns * 3 / 2 + WAIT_STEP_NS, WAIT_MAX_NS);
 		o->watched.seq = 0;
 	}
-	o->has_come = true;
+	o->late_ns = apus_seq_max(now.ns - o->watched_at.ns, 1);
 }
 
 /* Less room than an eighth of the history would cost an exchange for every few samples
@@ -208,7 +218,7 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 		a->final |= ranges.count == 0;
 	}
 	if (ranges.count)
-		watch_first(&ranges, now);
+		watch_newest(&ranges, now);
 	a->has_report = a->has_room = true;
 	a->room = room_to_report(s, a->set.base);
 	a->report = s->reports.next;
