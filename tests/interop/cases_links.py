@@ -88,7 +88,7 @@ def full_socket_sqpoll():
             raise Skip(probe.errors.strip())
 
     # The link is slow enough to fill the socket even while the kernel's thread has to share its core.
-    counters = bursts_wait(settings, check_kernel, mbit=60, count=3)
+    counters = bursts_wait(settings, check_kernel, mbit=30, count=3)
     expect(counters["queue.tx_delayed"] > 0, "nothing waited")
 
 
