@@ -153,6 +153,9 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
 	if (is_standard && c->peak_rate > STANDARD_CAP_MIN)
 		pace = MIN(pace, 1.5 * (double)MAX(c->rate, c->peak_rate));
+	/* The sample that ends a drain must not queue behind itself (standard/own-queue). */
+	if (is_standard && c->drain == APUS_DP_DRAIN_EMPTY)
+		pace = MIN(pace, (double)MAX(c->rate, c->mean_rate) / 2);
 	if (p->rate && (pace == 0 || cap < pace))
 		pace = cap;
 	c->pace = pace > 0 ? MAX((int64_t)pace, PACE_MIN) : 0;
@@ -163,7 +166,7 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 {
 	/* After a stall of the reader, the round trips fall instead (standard/stall). */
-	c->is_filling = c->latest_ns > ROUND_NS && ns > c->latest_ns + ROUND_NS;
+	c->is_filling = c->latest_ns > ROUND_NS && ns > c->latest_ns + ACK_DELAY_NS;
 	c->latest_ns = ns;
 	/* One stall of the reader must not delay the timeouts for long afterwards. */
 	if (c->rtt_ns == 0 || ns < c->rtt_ns / 4) {
@@ -179,7 +182,7 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
  * link. The delay that the drain has removed shows which share of the queue was the path's own. */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
-	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns, 0.25);
+	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns, 1.0 / 6);
 	const double link = MAX((double)c->peak_rate, (double)c->rate / share);
 	const double claim =
 		MAX(c->delay_window, 0.5 * link * seconds_of(MAX(rtt_ns, c->loaded_ns)));
@@ -325,7 +328,9 @@ static void compete(struct apus_dp_congestion *c, const struct apus_dp_feedback 
 		k->window = MAX(k->window * CUBIC_BETA, APUS_DP_WINDOW_MIN_BYTES);
 		k->seconds = -cube_root(k->plateau * (1 - CUBIC_BETA) / CUBIC_C);
 		k->cut_at = now;
-		c->delay_window *= CUBIC_BETA;
+		/* If CUBIC is far behind, most of the loss is random (change/lossy). */
+		if (k->plateau > c->delay_window / 2)
+			c->delay_window *= CUBIC_BETA;
 	}
 	k->seconds += round_trips * seconds_of(c->rtt_ns);
 	k->window = MAX(k->window + round_trips * CUBIC_ALPHA * PACKET_BYTES,
@@ -347,9 +352,6 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 	}
 	c->policer = (struct apus_dp_policer){
 		.rate = rate, .loss = loss, .random_loss = old.random_loss};
-	if (c->queue_ns > NOISE_NS)
-		c->delay_window = MIN(c->delay_window,
-				      1.5 * (double)rate * seconds_of(c->base_ns + target_ns(c)));
 	note_congestion(c, now);
 }
 
@@ -359,7 +361,7 @@ static void find_limit_again(struct apus_dp_congestion *c, double loss, struct a
 {
 	const struct apus_dp_policer old = c->policer;
 	const int64_t lately =
-		c->queue_ns > NOISE_NS / 4 ? c->rate : MAX(c->rate, c->mean_rate) * 3 / 4;
+		c->queue_ns > NOISE_NS ? c->rate : MAX(c->rate, c->mean_rate) * 3 / 4;
 
 	set_cap(c, MAX((int64_t)(old.clean_bytes / old.clean_seconds), lately), loss, now);
 	if (c->policer.rate < old.rate * 11 / 10)
@@ -386,16 +388,19 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 			    : c->rate;
 	/* The rate of a round with a pause is the application's, and not the path's (policer/sparse). */
 	const bool has_pause = seconds > seconds_of(10 * ROUND_NS + 3 * c->latest_ns);
+	const bool is_growing = p->rate && p->seconds > CAP_DOUBLE_SECONDS / 3;
 	const bool is_steady = !has_pause && (is_standard ? p->lossy_rate
 							  : llabs(rate - p->lossy_rate) < rate / 3);
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
 	p->random_loss -= p->random_loss / (loss < p->random_loss / 2 ? 16 : 256);
 	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= 2 * PACE_MIN ? rate : 0;
-	if (p->rate && !is_standard && p->clean_bytes > 0 && p->seconds > CAP_DOUBLE_SECONDS / 3 &&
-	    loss > HEAVY_LOSS / 4) {
+	if (is_growing && !is_standard && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
 		find_limit_again(c, loss, now);
-	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
+	} else if (excess > 0 &&
+		   (is_steady || (is_growing && !has_pause && p->lossy_rate &&
+				  loss > 3 * HEAVY_LOSS + p->random_loss)) &&
+		   p->excess_bytes >= CHANCE_BYTES) {
 		set_cap(c, rate, loss, now);
 	} else {
 		p->seconds += excess > 0 ? 0
@@ -406,6 +411,11 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 					 : p->clean_bytes + bytes * (1 - loss);
 		p->clean_seconds += seconds;
 	}
+	/* A window that the cap leaves unused would not stop the queue (group/narrow-return). */
+	if (p->rate && c->queue_ns > (p->seconds > 0 ? 4 * TARGET_NS : NOISE_NS))
+		c->delay_window =
+			MIN(c->delay_window, 1.5 * (double)MAX(p->rate, c->rate) *
+						     seconds_of(c->base_ns + target_ns(c)));
 	if (p->seconds > CAP_END_SECONDS)
 		p->rate = 0;
 }
@@ -467,7 +477,8 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	r->is_limited |= is_limited;
 	if (f->is_prompt)
 		follow_queue(c, measure_queue(c, f, now), used_bytes, now);
-	if (f->is_standard && f->lost_bytes && c->is_filling)
+	if ((f->is_standard && f->lost_bytes && c->is_filling) ||
+	    (f->is_too_late && c->least_ns > ROUND_NS))
 		note_congestion(c, now);
 	if (c->cubic.window > 0)
 		compete(c, f, used_bytes, now);

@@ -15,7 +15,8 @@
  * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
  * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
  *   Loss that persists under the cap is random, and is tolerated (random/heavy).
- * - Standard answers are rare, so loss behind a growing queue is congestion at once (standard/large).
+ * - Standard answers are rare, so loss behind a growing queue is congestion at once (standard/large). So is
+ *   a slow request for a sample that is gone, which no repair would count as lost (standard/replaced).
  * - Only a path that has lately shown a limit is *congested*. No other path is paced, or has less than
  *   the first window (clean/burst-after-congestion).
  */
@@ -67,7 +68,7 @@ struct apus_dp_congestion {
 	struct apus_mono held_since;   /* all answers since then were held up on their way back */
 	uint32_t held_answers, queued_answers;
 	int64_t loaded_ns; /* the round trip before the present drain */
-	bool is_filling;   /* the latest round trip was much longer than a long one before it */
+	bool is_filling;   /* the latest round trip was longer than a long one before it */
 	bool has_yielded;  /* the present drain follows a fall of the rate */
 	struct apus_dp_round {
 		struct apus_mono began;
@@ -102,6 +103,7 @@ struct apus_dp_feedback {
 	uint32_t buffer_bytes; /* 0: not known */
 	uint32_t arrival_us;   /* of the request, on the reader's clock; 0: not known */
 	bool is_prompt;        /* the answer gives a round trip */
+	bool is_too_late;      /* is_standard: it requests a sample that is gone */
 	bool is_standard;      /* an ACKNACK, which comes late and only for whole samples */
 };
 

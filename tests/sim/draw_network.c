@@ -5,16 +5,23 @@
 #define MEGA INT64_C(1000000)
 /* A feed has this long to adapt to a change of its path. */
 #define RECOVERY_NS (2 * SECOND)
-#define UNMET_KINDS \
-	(1u << VENDORS | 1u << BOTTLENECKS | 1u << GROUP_PORTS | 1u << TUNNELS | 1u << BACKUPS)
+/* Any switch forwards a group for 2 s after a reader has left. Only then can a writer test for a flood. */
+#define FLOOD_NS (3 * SECOND)
+/* On a full path with one of these, random loss or a second kind can still make a feed miss a bound. */
+#define LONE_KINDS (1u << VENDORS | 1u << BOTTLENECKS | 1u << BACKUPS)
 
 const char *const network_kind_names[NETWORK_KINDS] = {
 	"bottlenecks", "radios", "downloads", "policers", "changes",    "tunnels", "nat",
 	"backups",     "groups", "vendors",   "outages",  "saturation", "unmet"};
 
+static bool is_drawn(enum network_kind kind)
+{
+	return draw.networks >> kind & 1;
+}
+
 static bool has(enum network_kind kind, int percent)
 {
-	return draw.networks >> kind & 1 && chance(percent);
+	return is_drawn(kind) && chance(percent);
 }
 
 static void choose_kinds(uint32_t allowed, int64_t count)
@@ -122,9 +129,10 @@ void draw_network_events(void)
 /* --- a saturated path, to node 1 --- */
 
 /* Returns true if the path loses packets by itself. */
-static bool draw_narrow_link(int64_t bps)
+static bool draw_narrow_link(int64_t bps, bool may_lose)
 {
-	const bool has_download = has(DOWNLOADS, 100), is_lossy = !has_download && chance(30);
+	const bool has_download = has(DOWNLOADS, 100),
+		   is_lossy = !has_download && chance(30) && may_lose;
 
 	if (!has_download && has(POLICERS, 100)) {
 		number("police", bps);
@@ -191,16 +199,29 @@ void draw_saturated(uint32_t allowed)
 {
 	const int64_t bps = PICK(5, 10, 10, 20) * MEGA;
 	bool is_lossy, is_local;
+	int64_t flood_ns;
+	uint32_t lone;
 
-	choose_kinds(allowed >> UNMET_GOALS & 1 ? allowed : allowed & ~UNMET_KINDS, PICK(1, 1, 2));
+	choose_kinds(allowed, PICK(1, 1, 2));
+	lone = allowed >> UNMET_GOALS & 1 ? 0 : draw.networks & LONE_KINDS;
+	if (lone)
+		draw.networks = 1u << __builtin_ctz(lone);
+	flood_ns = is_drawn(GROUP_PORTS) ? FLOOD_NS : 0;
 	draw.span_ns = (has(DOWNLOADS, 100) ? 9 : 5) * SECOND;
+	draw.span_ns += flood_ns;
 	word("saturates=1 rx.buffers=16 count=30k");
-	span("after", SECOND + RECOVERY_NS);
+	/* Discovery fills a narrow return path for seconds. */
+	if (is_drawn(BOTTLENECKS))
+		word("settle=4s");
+	span("after", SECOND + flood_ns + RECOVERY_NS);
 	span("until", draw.span_ns);
 	span("duration", draw.span_ns);
 	draw_network_defaults();
+	/* With one path, the feed may take the network that the checks do not measure. */
+	if (is_drawn(BACKUPS))
+		word("send.paths=2");
 	word("\nnode \nnode");
-	is_lossy = draw_narrow_link(bps);
+	is_lossy = draw_narrow_link(bps, !lone);
 	is_local = has(GROUP_PORTS, 30);
 	if (is_local)
 		word("\nnode host=0 \nnode host=0");

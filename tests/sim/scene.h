@@ -104,7 +104,7 @@ enum network_kind {
 	VENDORS,
 	LONG_OUTAGES,
 	SATURATION,
-	UNMET_GOALS, /* saturated paths of the kinds on which the library still misses a bound */
+	UNMET_GOALS, /* saturated paths with the combinations in which the library still misses a bound */
 	NETWORK_KINDS
 };
 

@@ -46,8 +46,10 @@ struct survey {
 	struct apus_mono now;
 	struct apus_dp_quality best; /* each figure by itself; loss and queue are of members */
 	struct apus_dp_writer_state *worst; /* of the members that can be scouts */
+	apus_seq confirmed;                 /* the most of any member */
 	uint32_t trial_count, scout_count, flooded_count;
 	bool is_disbanded; /* scouts fare better one after the other, so all members follow */
+	bool has_headroom; /* the network does not limit every reader */
 	bool has_moved;
 };
 
@@ -136,6 +138,11 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		if (!w->cache.limits.depth && is_congested(group_of(w, s)))
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
 	}
+	/* A reader that the writer waits for brings its limits along (group/slow-returns). */
+	if (to == APUS_DP_MEMBER && !w->cache.limits.depth && s->reliable && is_history_full(w) &&
+	    is_congested(apus_dp_writer_stream_of(w, s)))
+		apus_dp_path_to(w->worker->paths, &s->match->multicast)->congestion =
+			apus_dp_writer_stream_of(w, s)->path->congestion;
 	r->failures += (to == APUS_DP_APART || to == APUS_DP_BEHIND) && r->failures < FAILURES_MAX;
 	if (to == APUS_DP_JOINING)
 		r->flood = APUS_DP_FLOOD_UNKNOWN;
@@ -296,7 +303,14 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 		count_sent(apus_dp_writer_stream_of(w, s), r, v->now);
 	if (is_measured(&r->meter, v->now))
 		r->now = quality_of(&r->meter, v->now);
+	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue. */
+	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth && !s->predicate &&
+	    w->sent > w->reach.round_seq)
+		r->now.queue = APUS_DP_REACH_ROUND_NS / 1e9f *
+			       (float)apus_seq_max(v->confirmed - s->confirmed - 1, 0) /
+			       (float)(w->sent - w->reach.round_seq);
 	v->best.rate = r->now.rate > v->best.rate ? r->now.rate : v->best.rate;
+	v->has_headroom |= !is_congested(apus_dp_writer_stream_of(w, s));
 	v->trial_count += r->place == APUS_DP_TRIAL;
 	v->scout_count += r->place == APUS_DP_SCOUT;
 	v->flooded_count += r->flood >= APUS_DP_FLOOD_SUSPECT;
@@ -337,7 +351,7 @@ static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writ
 	       (s->reach.now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
 }
 
-/* A reader that gets much more while the group rests was flooded, and so is one that cannot leave. */
+/* A reader that gets much more, or waits much less, while the group rests was flooded. So is one that cannot leave. */
 static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 				     const struct apus_dp_writer_state *s, int64_t age_ns)
 {
@@ -347,12 +361,15 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 		return APUS_DP_FLOOD_TESTED;
 	if (r->flood == APUS_DP_FLOOD_TESTED &&
 	    age_ns > TEST_NS + (int64_t)(1e9f * r->before.queue))
-		return rate_of(r->meter.kept_bytes, age_ns) > BETTER * r->before.rate
+		return rate_of(r->meter.kept_bytes, age_ns) > BETTER * r->before.rate ||
+				       r->before.queue > 2 * r->now.queue + QUEUE_MARGIN
 			       ? APUS_DP_FLOOD_YES
 			       : APUS_DP_FLOOD_NO;
-	if (r->flood > APUS_DP_FLOOD_NO || age_ns < LEAVE_NS || !group_of(w, s) ||
+	if (r->flood > APUS_DP_FLOOD_NO || (has_modes(s) && age_ns < LEAVE_NS) || !group_of(w, s) ||
 	    !is_limited(w, s) ||
-	    (r->flood == APUS_DP_FLOOD_NO && (!r->strikes || age_ns < HOLD_NS << FAILURES_MAX)))
+	    (!r->strikes && !apus_dp_writer_stream_of(w, s)->path->congestion.policer.rate &&
+	     r->now.loss == 0) ||
+	    (r->flood == APUS_DP_FLOOD_NO && age_ns < HOLD_NS << FAILURES_MAX))
 		return r->flood;
 	return has_modes(s) ? APUS_DP_FLOOD_SUSPECT : APUS_DP_FLOOD_YES;
 }
@@ -368,7 +385,9 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (flood == r->flood)
 		return;
 	r->flood = (uint8_t)flood;
-	r->before = r->now;
+	/* A queue that the reader has had only since the test began is its own stream's. */
+	if (flood != APUS_DP_FLOOD_TESTED || r->now.queue < r->before.queue)
+		r->before = r->now;
 	r->before.rate = rate_of(r->meter.kept_bytes, age_ns);
 	r->meter.kept_bytes = 0;
 	r->since = v->now;
@@ -383,7 +402,7 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	     ", so all readers get unicast; turn IGMP snooping on, and give the topic a group of its own");
 }
 
-/* A trial must not harm a reader that is already at its limit, or one that is flooded. */
+/* A trial must not harm a reader that is flooded or at its limit, unless that limit may be the writer's link. */
 static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		    const struct survey *v)
 {
@@ -393,7 +412,9 @@ static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_
 	    (v->flooded_count && r->flood != APUS_DP_FLOOD_YES) ||
 	    (v->trial_count && !group_of(w, s)))
 		return false;
-	return is_limited(w, s) ? r->now.rate > 0.9f * v->best.rate : !is_congested(group_of(w, s));
+	return is_limited(w, s) ? !(v->has_headroom && is_history_full(w)) &&
+					  r->now.rate > 0.9f * v->best.rate
+				: !is_congested(group_of(w, s));
 }
 
 static enum apus_dp_group_place
@@ -490,6 +511,9 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 {
 	struct survey v = {.now = now, .best = {0, 1, 1e9f}};
 
+	for (uint32_t i = 0; i < w->match_count; i++)
+		if (is_in_group(w, reader_at(w, i)))
+			v.confirmed = apus_seq_max(v.confirmed, reader_at(w, i)->confirmed);
 	for (uint32_t i = 0; i < w->match_count; i++)
 		if (reader_at(w, i)->group_pays)
 			survey_reader(w, reader_at(w, i), &v);

@@ -33,15 +33,31 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 		BURST_MAX_BYTES);
 }
 
-/* The reader knows of the numbers up to `seen`. An acknowledgement that has waited for a repair gives no
- * round trip (Karn's rule), and neither does a request that the reader has delayed. Either is better
- * than no round trip at all. */
+/* True if an answer gives a round trip. It does not if it may have waited for a repair (Karn's rule). A request
+ * does that only if its set is too short to name the newest samples (standard/long), but the reader may delay it.
+ * An answer that is faster than the last one is always news. */
+static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s,
+		      bool is_request, struct apus_mono asked_at, struct apus_mono now)
+{
+	const struct apus_dp_congestion *c = &st->path->congestion;
+
+	if (!c->rtt_ns || now.ns - asked_at.ns < c->latest_ns)
+		return true;
+	if (is_request && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE)
+		return false;
+	return apus_mono_before(s->repairs.repaired_at, asked_at) ||
+	       (is_request && st->covered - s->confirmed <= APUS_WIRE_SET_BITS);
+}
+
+/* The reader knows of the numbers up to `seen`. */
 static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seen,
 		    bool is_request, struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	struct apus_dp_stream *st = &d->stream;
-	struct apus_dp_feedback f = {.is_standard = true};
+	struct apus_dp_feedback f = {.is_standard = true,
+				     .is_too_late = is_request && w->cache.limits.depth &&
+						    seen + 1 < apus_dp_cache_first(&w->cache, 0)};
 	uint8_t kept = 0;
 
 	for (uint32_t i = 0; i < st->checkpoint_count && st->checkpoints[i].last <= seen; i++) {
@@ -49,9 +65,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 			continue;
 		s->report.answered_bytes = st->checkpoints[i].sent_bytes;
 		f.asked_at = st->checkpoints[i].asked_at;
-		f.is_prompt = is_request ? !(s->match->peer.quirks & APUS_QUIRK_ASKS_LATE)
-					 : apus_mono_before(s->repairs.repaired_at, f.asked_at);
-		f.is_prompt |= !st->path->congestion.rtt_ns;
+		f.is_prompt = is_prompt(st, s, is_request, f.asked_at, now);
 	}
 	if (s->confirmed >= st->covered && !st->next.fragment)
 		s->report.answered_bytes = st->sent_bytes;
@@ -94,8 +108,8 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	} else if (count && f->arrived && now.ns - f->arrived >= PAUSE_NS) {
 		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
 	}
-	/* A younger flight is still in the queue (standard/large). */
-	if (c->is_congested && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE)
+	/* A younger flight is still on its way (standard/large). */
+	if (c->is_congested)
 		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = f->at[i].last;
@@ -123,8 +137,10 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->repairs;
+	const struct apus_dp_congestion *c = &a->d->stream.path->congestion;
 	const int64_t pause_ns = (a->w->worker->config.nack_suppression_ns << r->retries) +
-				 a->w->worker->wheel.backoff_ns;
+				 a->w->worker->wheel.backoff_ns +
+				 (c->is_congested ? c->least_ns : 0);
 
 	if (!a->skipped.first.seq || (r->flights.arrived && r->retries >= APUS_DP_QUICK_RETRIES) ||
 	    a->now.ns - apus_seq_max(a->skipped.stamp, r->flights.probed) < pause_ns)

@@ -174,8 +174,10 @@ static void check_latency(const struct item *w, const struct item *r)
 	const int64_t median_ns = latency_at(pair->latencies, WHOLE / 2);
 	bool is_idle;
 	const int64_t sending_ns = burst_ns(w, r, &is_idle);
-	const int64_t due_ns =
-		delay_ns + 2 * sending_ns + w->batch_delay + 6 * scene.all.wake + 150 * US;
+	/* A best-effort reader gets pace.bytes of a sample every 2 ms. */
+	const int64_t paced_ns = r->reliable ? 0 : w->large / 65536 * 2 * MS;
+	const int64_t due_ns = delay_ns + paced_ns + 2 * sending_ns + w->batch_delay +
+			       6 * scene.all.wake + 150 * US;
 	const int64_t retry_ns = 2 * due_ns + (polls(w) && polls(r) ? 0 : MS);
 
 	if (w->depth == 1 && !w->keys && !loss && !r->take && !w->limit &&

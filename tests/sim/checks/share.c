@@ -75,10 +75,11 @@ static void check_share(const struct item *w, const struct item *reader)
 	int64_t owed =
 		w->rate ? w->rate * w->size * (w->until - w->after) / SECOND * 8 / 10 : NEVER;
 
-	/* A KEEP_ALL writer waits for its slowest reader. */
+	/* A KEEP_ALL writer waits for its slowest reader. The others may have been a history ahead. */
 	EACH (READER, r)
 		if (r == reader || !w->depth)
-			owed = MIN(owed, fair_bytes(w, r));
+			owed = MIN(owed,
+				   fair_bytes(w, r) - (r != reader) * w->max_samples * w->size);
 	check(SHARES, taken + w->size >= owed, reader,
 	      "the feed has brought %jd kB; its share is %jd kB", taken / 1000, owed / 1000);
 	check(SHARES, !downloads_of(reader) || tcp_share(reader) >= WHOLE / 4, reader,
@@ -109,6 +110,9 @@ void check_shares(void)
 	t = &record_of(w->parent)->traffic;
 	needed = needed_bytes(w->parent) + t->lost_bytes + t->dropped_bytes;
 	EACH (READER, r) {
+		/* A fragment crosses a tunnel in two packets, and a repair repeats both. */
+		if (link_of(r)->mtu_bytes < scene.all.mtu)
+			needed += t->lost_bytes;
 		check_share(w, r);
 		check_queue(w, r);
 		check(OVERRUNS, overrun(r) <= WHOLE * 5 / 4, r,
