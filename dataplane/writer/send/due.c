@@ -69,6 +69,8 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	const struct apus_dp_stream *st = &d->stream;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 	const int64_t timeout_ns = timeout_of(w, d);
+	/* A further answer is of no use before the rate limit allows a repair (repair/limited). */
+	const int64_t credit_ns = st->answered_bytes == st->sent_bytes ? st->not_before.ns : 0;
 	const bool is_lone =
 		st->sent_at.ns == st->progress_at.ns && (d->state_count == 1 || !w->has_large);
 
@@ -81,7 +83,8 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 					      : 0));
 	else if (st->answered_bytes < st->sent_bytes || st->is_lacked ||
 		 (st->is_behind && st->sent_samples >= st->room_end))
-		consider(due, APUS_DP_DO_TIME_OUT, apus_dp_stream_ask_at(w, d, timeout_ns).ns);
+		consider(due, APUS_DP_DO_TIME_OUT,
+			 apus_seq_max(apus_dp_stream_ask_at(w, d, timeout_ns).ns, credit_ns));
 	/* A stream that waits for its pace or for an answer has not paused (ask/policer). */
 	if (st->has_tail)
 		consider(due, st->is_lacked || st->is_behind ? APUS_DP_DO_ASK : APUS_DP_DO_ANNOUNCE,

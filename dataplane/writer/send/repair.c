@@ -54,8 +54,6 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 		apus_dp_writer_count_sent(a->d, bytes, a->now);
 	else
 		a->s->report.kept_bytes += bytes; /* they are no part of the stream */
-	if (!to_group && a->d->state_count > 1 && a->d->stream.path->congestion.policer.rate)
-		apus_dp_congestion_charge(&a->d->stream.path->congestion, bytes, a->now);
 	if (a->w->rate_limit)
 		apus_dp_writer_charge_rate(a->w, &a->d->stream, bytes, a->now);
 	a->budget_bytes -= bytes;
