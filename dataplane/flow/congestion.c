@@ -179,10 +179,12 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 }
 
 /* CUBIC would take a minute to win back what the path has yielded, so it starts from half of the
- * link. The delay that the drain has removed shows which share of the queue was the path's own. */
+ * link. The delay that the drain has removed shows which share of the queue was the path's own.
+ * The first claim is careful, because the cause may be a longer route. */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
-	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns, 1.0 / 6);
+	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
+				 c->cubic.window > 0 ? 1.0 / 6 : 0.25);
 	const double link = MAX((double)c->peak_rate, (double)c->rate / share);
 	const double claim =
 		MAX(c->delay_window, 0.5 * link * seconds_of(MAX(rtt_ns, c->loaded_ns)));

@@ -126,6 +126,7 @@ struct apus_dp_reports {
 		struct apus_dp_position ripe, young;
 		struct apus_mono ripe_at;
 		struct apus_dp_position watched; /* a hole that was reported; seq 0: none */
+		struct apus_dp_position newest;  /* of all that were reported */
 		struct apus_mono watched_at;
 		int64_t late_ns; /* its first copy came this long after the report; 0: none has */
 	} reordering;

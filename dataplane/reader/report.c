@@ -27,13 +27,13 @@
 
 struct ranges {
 	uint8_t *bytes;
-	uint32_t count;
+	uint32_t count, capacity;
 	struct apus_dp_reader_state *state;
 };
 
 static bool is_full(const struct ranges *r)
 {
-	return r->count == APUS_WIRE_RANGES_MAX;
+	return r->count == r->capacity;
 }
 
 static void add(struct ranges *r, apus_seq seq, uint32_t fragment, int64_t count)
@@ -151,17 +151,21 @@ static void drop_young(struct ranges *r, struct apus_mono now)
 static void watch_newest(const struct ranges *r, struct apus_mono now)
 {
 	struct apus_dp_reordering *o = &r->state->reports.reordering;
+	const struct apus_dp_position newest = start_of(r, r->count - 1);
+	const bool is_new = apus_dp_position_before(o->newest, newest);
 
+	if (is_new)
+		o->newest = newest;
 	/* A part that has found no room comes twice too. */
 	for (uint32_t i = 0; i < r->count && o->late_ns; i++)
 		if (!apus_dp_position_before(o->watched, start_of(r, i)) &&
 		    apus_dp_position_before(o->watched, end_of(r, i)))
 			o->late_ns = 0;
-	if (o->watched.seq && now.ns - o->watched_at.ns < WATCH_NS)
+	if (!is_new || (o->watched.seq && now.ns - o->watched_at.ns < WATCH_NS))
 		return;
 	if (o->watched.seq)
 		o->wait_ns = o->wait_ns > WAIT_STEP_NS ? o->wait_ns * 7 / 8 : 0;
-	o->watched = start_of(r, r->count - 1);
+	o->watched = newest;
 	o->watched_at = now;
 	o->late_ns = 0;
 }
@@ -205,10 +209,21 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 	return is_little(r, room) && base != s->reports.base ? 0 : room;
 }
 
+/* A path may silently drop a longer report, each time that the reader repeats it. */
+static uint32_t ranges_that_fit(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_path_mtu *mtu = &s->reader->worker->out.mtu;
+	const int64_t bytes = (int64_t)apus_dp_path_bytes(mtu, &s->addr) - mtu->head_bytes -
+			      APUS_DP_ACKNACK_BYTES - APUS_WIRE_REPORT_BYTES;
+
+	return (uint32_t)apus_seq_min(apus_seq_max(bytes / APUS_WIRE_RANGE_BYTES, 1),
+				      APUS_WIRE_RANGES_MAX);
+}
+
 void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *a,
 			   uint8_t *bytes, struct apus_mono now)
 {
-	struct ranges ranges = {.state = s};
+	struct ranges ranges = {.state = s, .capacity = ranges_that_fit(s)};
 
 	ranges.bytes = bytes;
 	if (a->set.base >= s->window.next) /* not while a jump is in doubt */

@@ -171,7 +171,7 @@ enum apus_ctl_answer apus_ctl_size_probe_answer(const struct apus_participant *p
 uint32_t apus_ctl_mtu_fragment_bytes(const struct apus_participant *p, bool is_control);
 /** Sets the workers up for paths of different sizes. Returns 0 or APUS_ENOMEM. */
 int apus_ctl_mtu_open(struct apus_participant *p);
-/** Follows the size of the path to an address from now on, because a writer sends there. */
+/** Follows the size of the path to an address from now on, because long datagrams may go there. */
 void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
 			bool is_in_group);
 apus_ctl_prober_fn apus_ctl_mtu_probe;

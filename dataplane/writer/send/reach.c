@@ -135,7 +135,7 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		if (now.ns - r->since.ns > HOLD_NS << FAILURES_MAX)
 			r->failures = 0;
 		/* The limits that a group has learnt from its slowest member go with that member. */
-		if (!w->cache.limits.depth && is_congested(group_of(w, s)))
+		if ((!w->cache.limits.depth || to == APUS_DP_APART) && is_congested(group_of(w, s)))
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
 	}
 	/* A reader that the writer waits for brings its limits along (group/slow-returns). */

@@ -35,7 +35,7 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 
 /* True if an answer gives a round trip. It does not if it may have waited for a repair (Karn's rule). A request
  * does that only if its set is too short to name the newest samples (standard/long), but the reader may delay it.
- * A congested path needs even those (standard/lossy). An answer that is faster than the last one is always news. */
+ * A slow path needs even those (standard/lossy). An answer that is faster than the last one is always news. */
 static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s,
 		      bool is_request, struct apus_mono asked_at, struct apus_mono now)
 {
@@ -43,7 +43,8 @@ static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writ
 
 	if (!c->rtt_ns || now.ns - asked_at.ns < c->latest_ns)
 		return true;
-	if (is_request && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested)
+	if (is_request && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested &&
+	    c->latest_ns < PAUSE_NS)
 		return false;
 	return apus_mono_before(s->repairs.repaired_at, asked_at) ||
 	       (is_request && st->covered - s->confirmed <= APUS_WIRE_SET_BITS);
