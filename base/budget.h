@@ -34,6 +34,21 @@ struct apus_budget {
 	bool may_overdraw;          /* a charge need not fit the parent */
 };
 
+static inline void apus_budget_reclaim_parent(struct apus_budget *part)
+{
+	if (part->parent->reclaim)
+		part->parent->reclaim(part->parent);
+}
+
+/** Makes a zeroed budget a part of another. */
+static inline void apus_budget_init_part(struct apus_budget *part, struct apus_budget *whole,
+					 uint64_t limit_bytes)
+{
+	part->limit_bytes = limit_bytes;
+	part->parent = whole;
+	part->reclaim = apus_budget_reclaim_parent;
+}
+
 /** The largest charge that fits now. */
 static inline uint64_t apus_budget_left(const struct apus_budget *budget)
 {

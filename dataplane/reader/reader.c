@@ -78,6 +78,16 @@ static uint32_t first_count(const struct apus_dp_reader *r, enum apus_grows limi
 	return r->config.grows & limit && first < ceiling ? first : ceiling;
 }
 
+static struct apus_budget *history_budget(struct apus_dp_reader *r)
+{
+	struct apus_budget *whole = r->config.backlog_budget;
+
+	if (!whole)
+		return r->worker->config.budget;
+	apus_budget_init_part(&r->backlog, whole, whole->limit_bytes / 3 * 2);
+	return &r->backlog;
+}
+
 static void complete_options(struct apus_dp_reader *r)
 {
 	struct apus_dp_inbox_options *o = &r->config.inbox;
@@ -94,7 +104,7 @@ static void complete_options(struct apus_dp_reader *r)
 			o->group_end = apus_dp_group_end;
 	}
 	t->zeroed = true;
-	t->budget = r->worker->config.budget;
+	t->budget = history_budget(r);
 	t->key_bytes_max = r->plan->max_bytes;
 	t->match_count_max = r->match_capacity;
 	t->grows = r->config.grows & APUS_GROWS_INSTANCES && t->key_bytes_max;
@@ -180,7 +190,7 @@ static int init_pool(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 	int rc;
 
 	if (c->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)) {
-		apus_dp_pool_init(&r->pool, r->worker->config.budget);
+		apus_dp_pool_init(&r->pool, history_budget(r));
 		return 0;
 	}
 	if (!c->sink)

@@ -65,6 +65,7 @@ struct apus_dp_reader_config {
 	bool stateless;  /* it accepts the SPDP writer of any participant */
 	bool lend_any;   /* payloads of any type may stay in their writer's memory */
 	uint32_t grows;  /* enum apus_grows: the limits that are only ceilings */
+	struct apus_budget *backlog_budget; /* not NULL: the history may take two thirds of this */
 	struct apus_dp_inbox_options inbox; /* init fills in the callbacks and the key */
 	const struct apus_type *type;       /* NULL with a sink */
 	int representation;                 /* of the key-only payloads that the application gets */
@@ -300,6 +301,7 @@ struct apus_dp_reader {
 	struct apus_dp_timer resume_timer;
 	struct apus_shm_reserve memory;
 	struct apus_dp_block match_block, loan_block;
+	struct apus_budget backlog; /* its part of config.backlog_budget */
 };
 
 /* ---- reader.c ------------------------------------------------------------------------------- */

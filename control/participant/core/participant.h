@@ -46,6 +46,8 @@ struct apus_participant {
 	struct apus_budget budget;
 	/* The part of `budget` that the readers' arenas of values take. */
 	struct apus_budget value_budget;
+	/* The part that the KEEP_ALL readers of reader.ros_rules take. The rest keeps other topics going. */
+	struct apus_budget backlog_budget;
 	struct apus_ctl_reclaim reclaim;
 	struct apus_dp_epoch *epoch;
 	struct apus_dp_worker *control;

@@ -44,6 +44,7 @@ void apus_ctl_reclaim_open(struct apus_participant *p)
 	p->budget.reclaim = apus_ctl_reclaim_memory;
 	p->value_budget.parent = &p->budget;
 	p->value_budget.may_overdraw = true;
+	apus_budget_init_part(&p->backlog_budget, &p->budget, p->budget.limit_bytes / 4 * 3);
 }
 
 /* Needs the worker's lock, and releases it. */

@@ -99,7 +99,7 @@ static bool keeps_all_within_budget(const struct apus_participant *p,
 	       !apus_ctl_config_is_set(&p->config, &p->config.history_samples_per_instance);
 }
 
-void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_endpoint_options *o,
+void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_endpoint_options *o,
 			    struct apus_dp_reader_config *c)
 {
 	struct apus_dp_history_options *h = &c->inbox.history;
@@ -125,8 +125,10 @@ void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_
 		h->max_samples =
 			larger(h->max_samples,
 			       smaller((uint64_t)h->depth * h->instances.capacity, SAMPLES_MAX));
-	if (c->grows & APUS_GROWS_SAMPLES && h->keep_all && keeps_all_within_budget(p, o))
+	if (c->grows & APUS_GROWS_SAMPLES && h->keep_all && keeps_all_within_budget(p, o)) {
 		h->max_samples = h->max_samples_per_instance = SAMPLES_MAX;
+		c->backlog_budget = &p->backlog_budget;
+	}
 	h->max_loans =
 		c->grows & APUS_GROWS_SAMPLES ? smaller(h->max_samples, LOANS_MAX) : h->max_samples;
 }

@@ -7,7 +7,7 @@
 
 /** Completes a configuration whose limits are those of the completed QoS: raises the unset ones to
  *  their ceilings, and sets the limits that follow from them. */
-void apus_ctl_reader_limits(const struct apus_participant *p, const struct apus_endpoint_options *o,
+void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_endpoint_options *o,
 			    struct apus_dp_reader_config *c);
 
 /** The size of the arena of values that is reserved with the reader; 0 if none is. */

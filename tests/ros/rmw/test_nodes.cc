@@ -198,6 +198,32 @@ static void keep_all_grows_while_nothing_is_taken(void **)
 		assert_true(pair.next().range == i);
 }
 
+static void a_full_subscription_leaves_memory_for_other_topics(void **)
+{
+	apus_qos offered = qos_of(true), requested = qos_of(false);
+	Cloud cloud = Cloud().set__data(std::vector<uint8_t>(50000));
+	MessageInfo info;
+	int count = 0;
+
+	offered.history = requested.history = APUS_KEEP_ALL;
+	offered.max_samples = 8;
+	offered.max_blocking_ns = 100 * ms;
+	setenv("APUS_MEMORY_BUDGET_MIB", "16", 1);
+	Pair<Cloud> pair({}, offered, requested);
+
+	unsetenv("APUS_MEMORY_BUDGET_MIB");
+	while (error_of([&] { pair.publisher.publish(&cloud.set__range(count)); }) == 0)
+		assert_true(++count < 1000);
+	Subscription other(pair.listener, layout<Cloud>(), "/other", requested);
+	Publisher publisher(pair.listener, layout<Cloud>(), "/other", qos_of(true));
+
+	check(apus_writer_wait_matched(publisher.writer(), 1, patient_ns));
+	publisher.publish(&cloud);
+	assert_true(is_ready(other) && other.take(&cloud, info));
+	for (int i = 0; i < count; i++)
+		assert_true(pair.next().range == i);
+}
+
 /* Debian's rosidl has no keys, so the test marks one. */
 static void a_keyed_topic_keeps_its_depth_for_each_key(void **)
 {
@@ -553,6 +579,7 @@ int main()
 		cmocka_unit_test(a_traced_message_has_the_given_time),
 		cmocka_unit_test(no_message_arrives_before_its_write),
 		cmocka_unit_test(keep_all_grows_while_nothing_is_taken),
+		cmocka_unit_test(a_full_subscription_leaves_memory_for_other_topics),
 		cmocka_unit_test(a_keyed_topic_keeps_its_depth_for_each_key),
 		cmocka_unit_test(a_filter_may_compare_96_bytes),
 		cmocka_unit_test(the_graph_pairs_the_endpoints_of_a_service),
