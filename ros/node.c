@@ -57,7 +57,8 @@ int apus_ros_graph_type(struct apus_ros_types *types, uint32_t gid_bytes,
 	return rc;
 }
 
-static int announce(struct apus_ros_context *context)
+/* Publishes the list of nodes, or serialises it if there is a `payload_out`. */
+static int put_nodes(struct apus_ros_context *context, void *payload_out, size_t capacity_bytes)
 {
 	_Alignas(struct apus_sequence) uint8_t image[GID_BYTES_MAX + sizeof(struct apus_sequence)];
 	struct apus_guid guid = apus_participant_guid(context->participant);
@@ -72,9 +73,31 @@ static int announce(struct apus_ros_context *context)
 	memset(image, 0, sizeof(image));
 	memcpy(image, guid.bytes, sizeof(guid.bytes));
 	memcpy(image + context->graph_type->members[1].offset_bytes, &nodes, sizeof(nodes));
-	rc = context->graph_writer ? apus_write(context->graph_writer, image) : 0;
+	if (payload_out)
+		rc = apus_type_encode(context->graph_type, image, APUS_XCDR1, false, payload_out,
+				      capacity_bytes);
+	else
+		rc = context->graph_writer ? apus_write(context->graph_writer, image) : 0;
 	free(infos);
 	return apus_ros_forward(rc);
+}
+
+static int announce(struct apus_ros_context *context)
+{
+	return put_nodes(context, NULL, 0);
+}
+
+int apus_ros_context_graph_sample(struct apus_ros_context *context, void *payload_out,
+				  size_t capacity_bytes)
+{
+	int rc;
+
+	if (!context || !payload_out)
+		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
+	pthread_mutex_lock(&context->lock);
+	rc = put_nodes(context, payload_out, capacity_bytes);
+	pthread_mutex_unlock(&context->lock);
+	return rc;
 }
 
 static bool add_gid(struct apus_sequence *gids, size_t stride, struct apus_guid guid)

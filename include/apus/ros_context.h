@@ -40,6 +40,10 @@ apus_ros_context_participant(const struct apus_ros_context *context);
 /** The type of APUS_ROS_GRAPH_TOPIC in the context's distribution. The context owns it. */
 APUS_API const struct apus_type *
 apus_ros_context_graph_type(const struct apus_ros_context *context);
+/** Serialises the context's own sample of that topic, also if its enclave may not publish it. Any thread.
+ *  Returns the bytes written, APUS_ELIMIT (they do not fit), APUS_EINVAL or APUS_ENOMEM. */
+APUS_API int apus_ros_context_graph_sample(struct apus_ros_context *context, void *payload_out,
+					   size_t capacity_bytes);
 /** Announces one more node. Destroy its endpoints before you pass it to apus_ros_node_destroy().
  *  Returns 0, APUS_EINVAL (a wrong name) or APUS_ENOMEM. */
 APUS_API int apus_ros_context_add_node(struct apus_ros_context *context, const char *name,

@@ -60,7 +60,7 @@ static std::string value_in(apus_bytes user_data, const std::string &key)
 /* ---- following the domain ---- */
 
 Graph::Graph(apus_ros_context *context)
-    : participant_(apus_ros_context_participant(context)),
+    : context_(context), participant_(apus_ros_context_participant(context)),
       type_(apus_ros_context_graph_type(context))
 {
 	const apus_raw_handler handler{[](void *graph, const apus_raw_sample *sample) noexcept {
@@ -92,7 +92,8 @@ Graph::Graph(apus_ros_context *context)
 	const int rc =
 		apus_raw_reader_create_with_data(participant_, &options, &data, &handler, &reader);
 
-	if (rc != APUS_EPERM) /* without that grant the graph only lacks node names */
+	if (rc !=
+	    APUS_EPERM) /* without that grant the graph only lacks the names of other contexts' nodes */
 		check(rc);
 	reader_.reset(reader);
 	notifier_ = std::thread(&Graph::notify, this);
@@ -223,13 +224,28 @@ static void add_nodes(const apus_type &type, const std::vector<uint8_t> &payload
 	});
 }
 
+static std::vector<uint8_t> own_nodes(apus_ros_context *context)
+{
+	std::vector<uint8_t> payload(128);
+	int bytes;
+
+	while ((bytes = apus_ros_context_graph_sample(context, payload.data(), payload.size())) ==
+	       APUS_ELIMIT)
+		payload.resize(8 * payload.size());
+	payload.resize(check_ros(bytes));
+	return payload;
+}
+
+/* The context's own nodes do not come from the topic, which its enclave may forbid. */
 std::vector<NodeInfo> Graph::nodes()
 {
 	std::unique_lock hold(lock_);
-	const std::map<Guid, Participant> participants = participants_;
+	std::map<Guid, Participant> participants = participants_;
 	std::vector<NodeInfo> nodes;
 
 	hold.unlock();
+	participants[participant_of(apus_participant_guid(participant_).bytes)].nodes =
+		own_nodes(context_);
 	for (const auto &[guid, participant] : participants)
 		add_nodes(*type_, participant.nodes, {"", "", participant.enclave, guid, {}},
 			  nodes);

@@ -85,6 +85,7 @@ class Graph
 	void note_change();
 	void notify();
 
+	apus_ros_context *context_;
 	apus_participant *participant_;
 	const apus_type *type_;
 	Guard guard_;
