@@ -9,6 +9,7 @@
 #include "ros/node.h"
 
 #define LIST_BYTES 4096
+#define SEPARATORS ";, \t"
 
 static const char range_name[] = "ROS_AUTOMATIC_DISCOVERY_RANGE";
 
@@ -19,12 +20,17 @@ static const char *variable(const char *given, const char *name)
 	return value ? value : "";
 }
 
+static bool is_unset(const struct apus_config *config, const char *setting)
+{
+	return apus_config_origin(config, setting, NULL, 0) == APUS_ORIGIN_DEFAULT;
+}
+
 static int propose(struct apus_config *config, const char *setting, const char *value,
 		   const char *source)
 {
 	char why[256];
 
-	if (*value == '\0' || apus_config_origin(config, setting, NULL, 0) != APUS_ORIGIN_DEFAULT ||
+	if (*value == '\0' || !is_unset(config, setting) ||
 	    apus_config_set(config, setting, value, why, sizeof(why)) == 0)
 		return 0;
 	return apus_ros_fail(APUS_EINVAL, "%s: %s", source, why);
@@ -57,70 +63,91 @@ static char *without_transport(char *entry)
 	return entry + prefix_bytes + 1;
 }
 
-/* Appends a list of ROS, which has semicolons and may have empty entries, to a list of Apus. */
-static int append_hosts(char list[LIST_BYTES], const char *hosts, const char *source)
+static bool uses_ipv6(const struct apus_config *config)
+{
+	char value[8] = "";
+
+	(void)apus_config_get(config, "transport.ipv6", value, sizeof(value));
+	return strcmp(value, "on") == 0;
+}
+
+/* Adds a host to the list in a setting. Returns NULL, or why the host is of no use. */
+static const char *add_host(struct apus_config *config, const char *setting, const char *host)
+{
+	const bool is_ipv6 = strchr(host, ':') != strrchr(host, ':');
+	const bool is_bare = is_ipv6 && *host != '[';
+	char list[2 * LIST_BYTES] = "";
+	size_t at;
+
+	if (strncmp(host, "TCPv", strlen("TCPv")) == 0 && strchr(host, '['))
+		return "Apus has no TCP; give a UDP address";
+	if (strchr(host, '/'))
+		return "Apus does not scan a subnet; name its hosts";
+	if (uses_ipv6(config) ? !is_ipv6 && !host[strspn(host, "0123456789.:")] : is_ipv6)
+		return "a node uses one IP version, which transport.ipv6 selects";
+	(void)apus_config_get(config, setting, list, LIST_BYTES);
+	at = strlen(list);
+	snprintf(list + at, sizeof(list) - at, is_bare ? "%s[%s]" : "%s%s", at ? "," : "", host);
+	if (apus_config_set(config, setting, list, NULL, 0) != 0)
+		return "write host[:port] once each, for at most 63 peers or 16 servers in 1,000 bytes";
+	return NULL;
+}
+
+/* Adds a list of ROS, which may have empty entries. As in ROS's other middlewares, one unusable entry
+ * does not stop the node. Returns the number of hosts added, or an error. */
+static int add_hosts(struct apus_config *config, const char *setting, const char *hosts,
+		     const char *source)
 {
 	char copy[LIST_BYTES], *rest = copy;
-	size_t at = strlen(list);
+	int count = 0;
 
-	if (at + 1 + (size_t)snprintf(copy, sizeof(copy), "%s", hosts) >= LIST_BYTES)
+	if ((size_t)snprintf(copy, sizeof(copy), "%s", hosts) >= sizeof(copy))
 		return apus_ros_fail(APUS_EINVAL, "%s exceeds 4,000 bytes", source);
-	for (char *entry; (entry = strsep(&rest, "; \t"));) {
-		if (strncmp(entry, "TCPv", strlen("TCPv")) == 0 && strchr(entry, '['))
-			return apus_ros_fail(APUS_EINVAL,
-					     "%s: Apus has no TCP; replace %s by a UDP address",
-					     source, entry);
-		if (*entry)
-			at += (size_t)snprintf(list + at, LIST_BYTES - at, "%s%s", at ? "," : "",
-					       without_transport(entry));
+	for (char *entry; (entry = strsep(&rest, SEPARATORS));) {
+		const char *host = without_transport(entry);
+		const char *objection = *host ? add_host(config, setting, host) : NULL;
+
+		if (objection)
+			fprintf(stderr, "apus: warning: %s: \"%s\" is left out: %s\n", source, host,
+				objection);
+		count += *host && !objection;
 	}
-	return 0;
+	return count;
 }
 
 /* Without multicast, the nodes of a host find each other as peers, also if a setting names other peers. */
-static int add_own_host(struct apus_config *config)
-{
-	char peers[LIST_BYTES] = "", text[256] = "";
-	const char *home;
-	int rc;
-
-	(void)apus_config_get(config, "peers", peers, sizeof(peers));
-	(void)apus_config_get(config, "transport.ipv6", text, sizeof(text));
-	home = strcmp(text, "on") == 0 ? "[::1]" : "127.0.0.1";
-	if (strstr(peers, home))
-		return 0;
-	rc = append_hosts(peers, home, "peers");
-	if (rc == 0 && apus_config_set(config, "peers", peers, text, sizeof(text)) != 0)
-		return apus_ros_fail(APUS_EINVAL, "%s: %s", range_name, text);
-	return rc;
-}
-
 static int apply_peers(struct apus_config *config, const char *hosts, bool is_local)
 {
 	static const char source[] = "ROS_STATIC_PEERS";
+	const char *home = uses_ipv6(config) ? "[::1]" : "127.0.0.1";
+	const bool is_open = is_unset(config, "peers");
 	char peers[LIST_BYTES] = "";
-	int rc = append_hosts(peers, hosts, source);
+	int count;
 
-	if (rc == 0)
-		rc = propose(config, "peers", peers, source);
-	if (rc == 0 && (is_local || *peers))
-		rc = propose(config, "peers.max_index", "auto", source);
-	return rc == 0 && is_local ? add_own_host(config) : rc;
+	(void)apus_config_get(config, "peers", peers, sizeof(peers));
+	if (is_local && !strstr(peers, home))
+		(void)add_hosts(config, "peers", home, "peers");
+	count = is_open ? add_hosts(config, "peers", hosts, source) : 0;
+	if (count < 0)
+		return count;
+	return is_local || count ? propose(config, "peers.max_index", "auto", source) : 0;
 }
 
 /* As in Fast DDS, a client of a server does not discover by multicast. */
 static int apply_servers(struct apus_config *config)
 {
 	static const char source[] = "ROS_DISCOVERY_SERVER";
-	char servers[LIST_BYTES] = "";
-	int rc = append_hosts(servers, variable(NULL, source), source);
+	const char *servers = variable(NULL, source);
+	int rc;
 
-	if (rc != 0 || !*servers)
-		return rc;
-	rc = propose(config, "discovery.servers", servers, source);
-	if (rc == 0)
-		rc = propose(config, "discovery.super_client", variable(NULL, "ROS_SUPER_CLIENT"),
-			     "ROS_SUPER_CLIENT");
+	if (!servers[strspn(servers, SEPARATORS)])
+		return 0;
+	if (is_unset(config, "discovery.servers") &&
+	    add_hosts(config, "discovery.servers", servers, source) <= 0)
+		return apus_ros_fail(APUS_EINVAL, "%s has no usable server; write host[:port];...",
+				     source);
+	rc = propose(config, "discovery.super_client", variable(NULL, "ROS_SUPER_CLIENT"),
+		     "ROS_SUPER_CLIENT");
 	return rc == 0 ? propose(config, "multicast", "off", source) : rc;
 }
 

@@ -3,13 +3,14 @@
  * Finds any number of participants on a peer's host, for peers.max_index = auto.
  *
  * A new participant takes the lowest free index, so each announcement goes to the unknown indexes up to
- * somewhat above the highest known one. A participant may also be alone at a high index. Trying all 120
+ * somewhat above the highest known one. A participant may also be alone at a high index. Trying 130
  * each time would load a wireless link, so that happens at growing intervals.
  */
 #include "control/discovery/internal.h"
 
 /* The most indexes that are tried above the highest known one. */
 #define AHEAD_MAX            120u
+#define FULL_END             (APUS_CTL_STANDARD_INDEXES + APUS_CTL_FIRST_INDEXES)
 #define FULL_INTERVAL_MAX_NS (30 * APUS_NS_PER_SEC)
 
 static bool is_on_host(const struct apus_ctl_participant *p, const struct apus_dp_addr *host)
@@ -49,8 +50,8 @@ static void sweep_host(struct apus_ctl_discovery *d, struct apus_dp_addr to, boo
 	uint32_t end = mark_known(d, &to, is_known);
 
 	end += end < AHEAD_MAX ? end : AHEAD_MAX;
-	if (is_full && end < APUS_CTL_STANDARD_INDEXES)
-		end = APUS_CTL_STANDARD_INDEXES;
+	if (is_full && end < FULL_END)
+		end = FULL_END;
 	for (uint32_t idx = APUS_CTL_FIRST_INDEXES; idx < end; idx++) {
 		to.port = apus_ctl_index_port(d->config.domain, idx);
 		if (to.port && !is_known[idx])

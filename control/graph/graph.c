@@ -694,6 +694,13 @@ static bool on_this_host(const struct apus_ctl_graph *g,
 	return usable && usable == loopback;
 }
 
+/* Interop: Cyclone DDS 0.10 sends to 127.0.0.1 from the address of its network interface. */
+static bool is_from_home(const struct apus_ctl_locator_policy *policy,
+			 const struct apus_dp_addr *from)
+{
+	return (from->family && policy->is_bound_home) || apus_ctl_locators_same_host(policy, from);
+}
+
 int apus_ctl_graph_add_participant_as(struct apus_ctl_graph *g,
 				      const struct apus_wire_participant_record *record,
 				      const struct apus_ctl_source *source,
@@ -701,7 +708,7 @@ int apus_ctl_graph_add_participant_as(struct apus_ctl_graph *g,
 {
 	bool same_host = source->role == APUS_CTL_RELAYED
 				 ? on_this_host(g, record)
-				 : apus_ctl_locators_same_host(&g->config.locators, &source->from);
+				 : is_from_home(&g->config.locators, &source->from);
 
 	return add_participant(g, record, same_host, source, participant_out);
 }
@@ -717,7 +724,7 @@ void apus_ctl_graph_set_policy(struct apus_ctl_graph *g,
 		if (p->role == APUS_CTL_RELAYED)
 			p->same_host = on_this_host(g, &p->record);
 		else if (p->from.family)
-			p->same_host = apus_ctl_locators_same_host(policy, &p->from);
+			p->same_host = is_from_home(policy, &p->from);
 		resolve_participant(g, p);
 	}
 }

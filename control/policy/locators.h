@@ -46,6 +46,7 @@ struct apus_ctl_locator_policy {
 	struct apus_dp_addr own[APUS_CTL_OWN_MAX];
 	uint32_t own_count;
 	bool loopback_only; /**< every interface in use is loopback: nothing else is reachable */
+	bool is_bound_home; /**< the sockets are bound to loopback, so every sender is on this host */
 	bool multicast;     /**< samples may go to multicast addresses */
 	bool no_loopback;   /**< loopback addresses are not used */
 	bool wildcard;      /**< 0.0.0.0 and :: stand for where the announcement came from */

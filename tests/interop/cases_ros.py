@@ -11,20 +11,20 @@ from lib.runner import case, equal
 from lib.world import Paths, World
 
 OTHER = {"a": "b", "b": "a"}
-# Binds the discovery ports of all standard indexes but 70.
+# Binds the discovery ports of all standard indexes.
 OCCUPY = """import socket, time
 held = [socket.socket(type=socket.SOCK_DGRAM) for _ in range(120)]
-for index in set(range(120)) - {70}:
+for index in range(120):
     held[index].bind(("", 7410 + 2 * index))
 print("{}", flush=True)
 time.sleep(120)"""
 
 
-def node(world, host, command, *words, **variables):
+def node(world, host, command, *words, topic="/names", **variables):
     env = {name: value for name, value in os.environ.items() if not name.startswith("ROS_")}
     env.update({"ROS_" + name: value for name, value in variables.items()}, APUS_SHM="off",
                AMENT_PREFIX_PATH=os.path.join(Paths.source, "tests", "ros"))
-    return world.start([Paths.program("apus"), command, "--ros", "/names", "--type", "std_msgs/msg/String",
+    return world.start([Paths.program("apus"), command, "--ros", topic, "--type", "std_msgs/msg/String",
                         "--qos", "reliability=reliable,durability=transient_local,history=keep_all", *words],
                        command, host, env=env)
 
@@ -73,13 +73,13 @@ def ranges():
 
 @case("ros/beyond-120-processes", extended=True)
 def crowded_host():
-    """The nodes of host a have the indexes 70, 120 and 121. Host b also names peers that are switched off."""
+    """The nodes of host a have the indexes 120 to 122. Host b also names peers that are off or unusable."""
     local = {"AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"}
     with World(two_hosts=True) as world:
         world.start([sys.executable, "-c", OCCUPY], "occupy").wait_event(lambda _: True, "ports")
         for name in "xy":
             talker(world, "a", name, **local)
-        peers = ";".join([f"10.77.0.{n}" for n in range(10, 30)] + [world.interface["a"]])
+        peers = ";".join([f"10.77.0.{n}" for n in range(10, 30)] + ["fd00::2", "10.9.0.0/24", world.interface["a"]])
         for process in (listener(world, "a", **local), listener(world, "b", STATIC_PEERS=peers, **local)):
             for name in "xy":
                 hears(process, name)
@@ -94,6 +94,17 @@ def localhost_only():
         talker(world, "a", "open", AUTOMATIC_DISCOVERY_RANGE="LOCALHOST")
         hears(remote, "open")
         equal(heard(remote), {"open"}, "the talkers heard")
+
+
+@case("ros/localhost-only-meets-cyclone", extended=True)
+def cyclone_on_this_host():
+    """Since Iron, Cyclone DDS stays on its network interface, and only names localhost as a peer."""
+    uri = ('<General><AllowMulticast>false</AllowMulticast></General><Discovery><ParticipantIndex>auto'
+           '</ParticipantIndex><Peers><Peer address="127.0.0.1"/></Peers></Discovery>')
+    with World(two_hosts=True) as world:
+        world.start([os.path.join(Paths.peers, "tests", "ros", "node_cyclone")], "cyclone",
+                    env=dict(os.environ, CYCLONEDDS_URI=uri))
+        hears(node(world, "a", "sub", "--json", topic="/latched", LOCALHOST_ONLY="1"), "kept")
 
 
 @case("ros/discovery-server", extended=True)

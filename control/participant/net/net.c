@@ -41,6 +41,9 @@ void apus_ctl_domain_policy(const struct apus_participant *p,
 	for (size_t i = 0; i < p->interface_count; i++)
 		policy->own[policy->own_count++] = apus_dp_netif_addr(&p->interfaces[i]);
 	policy->loopback_only = p->net->loopback_only;
+	/* The socket of an IPv6 group is bound to every address. */
+	policy->is_bound_home = p->net->bind_home && !p->config.ipv6 && !p->net->port &&
+				p->config.transport != APUS_CTL_TRANSPORT_WORKER;
 	/* Nothing of the kernel's reaches a port of our own, nor the other way round. */
 	if (!p->net->loopback_only && !p->net->port)
 		policy->own[policy->own_count++] = loopback;
