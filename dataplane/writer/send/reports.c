@@ -99,6 +99,9 @@ static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_
 	const struct apus_dp_path *path = d->stream.path;
 	int64_t window = path->congestion.window_bytes;
 
+	/* An idle group gives no feedback that could end a drain (group/idle-drain). */
+	if (d->state_count > 1 && !d->stream.is_behind)
+		window = apus_seq_max(window, APUS_DP_WINDOW_MIN_BYTES);
 	/* Other streams keep half of the window (repair/beside-feed). */
 	if (path->queue && path->queue != &d->stream)
 		window /= 2;

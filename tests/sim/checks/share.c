@@ -112,7 +112,7 @@ void check_shares(void)
 	EACH (READER, r) {
 		/* A fragment crosses a tunnel in two packets, and a repair repeats both. */
 		if (link_of(r)->mtu_bytes < scene.all.mtu)
-			needed += t->lost_bytes;
+			needed += t->lost_bytes + t->dropped_bytes;
 		check_share(w, r);
 		check_queue(w, r);
 		check(OVERRUNS, overrun(r) <= WHOLE * 5 / 4, r,
