@@ -157,6 +157,8 @@ void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *d,
 	const struct apus_dp_addr unknown = {0};
 	struct apus_ctl_participant *p = NULL;
 
+	/* Peers keep sending to a dead address until one announcement gets through. */
+	d->burst_left = d->config.burst_count;
 	/* What each was reached at, for a moment in its place of the books. */
 	while ((p = apus_ctl_graph_next_participant(d->graph, p)))
 		peer_of(d, p)->before = p->metatraffic;

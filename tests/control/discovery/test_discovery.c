@@ -206,6 +206,10 @@ static void announcements_burst_and_then_keep_their_period(void **state)
 	assert_int_equal(w.count, 4);
 	assert_int_equal(due.ns, at(66 * SEC).ns);
 	assert_int_equal(sent_to(&w, group()), 4);
+	/* Other interfaces bring another burst. */
+	apus_ctl_discovery_set_policy(w.d, &(struct apus_ctl_locator_policy){0});
+	due = apus_ctl_discovery_turn(w.d, at(66 * SEC));
+	assert_int_equal(due.ns, at(66100 * MS).ns);
 	close_world(&w);
 }
 
