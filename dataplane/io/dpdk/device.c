@@ -518,10 +518,9 @@ static int explain_privileges(const struct apus_dpdk_device *d, int rc, struct r
 	if (d->is_af_xdp) {
 		needed |= d->takes_all ? APUS_CAP(SYS_ADMIN) : APUS_CAP(BPF);
 		locked_bytes =
-			UINT64_C(4096) * 256 +
-			(d->pools[0] ? (uint64_t)d->pools[0]->size *
-					       (d->pools[0]->header_size + d->pools[0]->elt_size)
-				     : UINT64_C(4096) * FRAMES_MIN);
+			(uint64_t)apus_dpdk_umem_object_bytes(d->room_bytes) *
+			(256 + (d->pools[0] ? d->pools[0]->size
+					    : RTE_MAX(d->umem_frames, (uint32_t)FRAMES_MIN)));
 	}
 	/* Older kernels refuse the filter's pointer arithmetic without CAP_PERFMON. */
 	if (!apus_dpdk_lacks(needed, locked_bytes * d->queue_count, missing, sizeof(missing)) &&

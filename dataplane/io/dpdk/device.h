@@ -62,6 +62,8 @@ struct apus_dpdk_device {
 
 	bool has_own_sockets; /* AF_XDP without DPDK's driver, so there is no `id` */
 	struct apus_dpdk_xsk *sockets[APUS_DPDK_QUEUES_MAX];
+	uint32_t hosts_mtu_bytes; /* of the interface before the port raised it, or 0 */
+	uint32_t umem_frames;     /* the buffers of each pool */
 	uint32_t fill_frames; /* the buffers of each pool that are for the sockets' fill rings */
 
 	struct apus_dpdk_quirks quirks;
@@ -126,6 +128,9 @@ struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, b
 
 /** A claimed pool for kernel/xsk.h, with at least that room. It takes none of DPDK's memory. */
 struct rte_mempool *apus_dpdk_pool_create_umem(uint32_t count, uint32_t room_bytes);
+
+/** The memory that each buffer of such a pool takes. */
+uint32_t apus_dpdk_umem_object_bytes(uint32_t room_bytes);
 
 /** How many queues hold a frame; under the claim. Valid only for AF_XDP, whose driver has no hash. */
 static inline uint32_t *apus_dpdk_holders(struct rte_mbuf *frame)

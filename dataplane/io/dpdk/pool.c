@@ -159,14 +159,20 @@ struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, b
 		       : create_on(count, room_bytes, claimed, SOCKET_ID_ANY, false);
 }
 
+static uint32_t head_bytes(void)
+{
+	return rte_mempool_calc_obj_size(sizeof(struct rte_mbuf), RTE_MEMPOOL_F_NO_SPREAD, NULL);
+}
+
+uint32_t apus_dpdk_umem_object_bytes(uint32_t room_bytes)
+{
+	return RTE_ALIGN_CEIL(head_bytes() + room_bytes, APUS_DPDK_XSK_CHUNK_BYTES);
+}
+
+/* The kernel takes whole pages, which may have 64 KiB. */
 struct rte_mempool *apus_dpdk_pool_create_umem(uint32_t count, uint32_t room_bytes)
 {
-	const uint32_t head_bytes =
-		rte_mempool_calc_obj_size(sizeof(struct rte_mbuf), RTE_MEMPOOL_F_NO_SPREAD, NULL);
-	const uint32_t object_bytes =
-		RTE_ALIGN_CEIL(head_bytes + room_bytes, APUS_DPDK_XSK_CHUNK_BYTES);
-
-	/* The kernel takes whole pages, which may have 64 KiB. */
-	return create_on(RTE_ALIGN_CEIL(count, 16u), object_bytes - head_bytes, true, SOCKET_ID_ANY,
-			 true);
+	return create_on(RTE_ALIGN_CEIL(count, 16u),
+			 apus_dpdk_umem_object_bytes(room_bytes) - head_bytes(), true,
+			 SOCKET_ID_ANY, true);
 }

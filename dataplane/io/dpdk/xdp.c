@@ -72,20 +72,26 @@ static int attach(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 	return rc == -EEXIST || rc == -ENOSYS ? APUS_ENOTSUP : APUS_EAGAIN;
 }
 
-static int settle_mtu(struct apus_dpdk_device *d, uint32_t wanted, char *why, size_t why_bytes)
+/* The interface's MTU is the host's too, so it is raised only while the port is open. */
+static int settle_mtu(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, char *why,
+		      size_t why_bytes)
 {
-	const uint32_t found = apus_dpdk_host_mtu(&d->host);
+	const uint32_t found = apus_dpdk_host_mtu(&d->host), wanted = s->mtu_bytes;
 
 	d->mtu_bytes = wanted ? wanted : RTE_MIN(found, APUS_DPDK_MTU_MAX_BYTES);
-	if (d->mtu_bytes < APUS_DPDK_MTU_MIN_BYTES)
+	if (d->mtu_bytes < APUS_DPDK_MTU_MIN_BYTES) {
 		snprintf(why, why_bytes, "dpdk.mtu: %u is below %u", d->mtu_bytes,
 			 APUS_DPDK_MTU_MIN_BYTES);
-	else if (wanted > found && !apus_dpdk_host_set_mtu(&d->host, wanted))
-		snprintf(why, why_bytes, "dpdk.mtu: %s has %u and refuses %u; lower dpdk.mtu",
-			 d->host.interface, found, wanted);
-	else
-		return 0;
-	return APUS_EINVAL;
+		return APUS_EINVAL;
+	}
+	if (wanted > found && (s->spares_host || !apus_dpdk_host_set_mtu(&d->host, wanted))) {
+		snprintf(why, why_bytes,
+			 "dpdk.mtu: %s has only %u; lower dpdk.mtu, or: ip link set dev %s mtu %u",
+			 d->host.interface, found, d->host.interface, wanted);
+		return APUS_EINVAL;
+	}
+	d->hosts_mtu_bytes = wanted > found ? found : 0;
+	return 0;
 }
 
 /* The kernel gets more buffers than a ring holds. With zero copy, the host's frames pass through
@@ -95,7 +101,7 @@ static uint32_t fill_frames(uint32_t ring_frames)
 	return ring_frames + ring_frames / 2;
 }
 
-static int create_pools(struct apus_dpdk_device *d, uint32_t socket_count, uint32_t frame_count)
+static void size_pools(struct apus_dpdk_device *d, uint32_t socket_count, uint32_t frame_count)
 {
 	const uint32_t frame_bytes = d->mtu_bytes + RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN;
 	uint32_t ring = APUS_DPDK_DESCRIPTORS;
@@ -105,11 +111,15 @@ static int create_pools(struct apus_dpdk_device *d, uint32_t socket_count, uint3
 	d->rx_ring_frames = d->wanted_descriptors ? d->wanted_descriptors : ring;
 	d->fill_frames = socket_count * fill_frames(d->rx_ring_frames);
 	d->frame_bytes = RTE_MAX(RTE_ALIGN_CEIL(frame_bytes, 64u), 2048u) + RTE_PKTMBUF_HEADROOM;
+	d->room_bytes = XDP_PACKET_HEADROOM + frame_bytes;
+	d->umem_frames =
+		frame_count + d->fill_frames + APUS_DPDK_XSK_TX_FRAMES + 8 * APUS_DPDK_BURST;
+}
+
+static int create_pools(struct apus_dpdk_device *d)
+{
 	for (uint32_t i = 0; i < d->queue_count; i++) {
-		d->pools[i] = apus_dpdk_pool_create_umem(frame_count + d->fill_frames +
-								 APUS_DPDK_XSK_TX_FRAMES +
-								 8 * APUS_DPDK_BURST,
-							 XDP_PACKET_HEADROOM + frame_bytes);
+		d->pools[i] = apus_dpdk_pool_create_umem(d->umem_frames, d->room_bytes);
 		if (!d->pools[i])
 			return -ENOMEM;
 	}
@@ -150,8 +160,10 @@ int apus_dpdk_xdp_open(const struct apus_dpdk_settings *s, struct apus_dpdk_devi
 		       uint32_t frame_count, char *why, size_t why_bytes)
 {
 	const uint32_t socket_count = (d->host.queue_count + d->queue_count - 1) / d->queue_count;
-	int rc = settle_mtu(d, s->mtu_bytes, why, why_bytes);
+	int rc = settle_mtu(s, d, why, why_bytes);
 
+	if (!d->pools[0])
+		size_pools(d, socket_count, frame_count);
 	if (rc == 0)
 		rc = attach(s, d, why, why_bytes);
 	if (rc != 0)
@@ -159,7 +171,7 @@ int apus_dpdk_xdp_open(const struct apus_dpdk_settings *s, struct apus_dpdk_devi
 	d->has_own_sockets = true;
 	d->node = SOCKET_ID_ANY;
 	memcpy(d->mac, s->has_mac ? s->mac : d->host.mac, sizeof(d->mac));
-	rc = d->pools[0] ? 0 : create_pools(d, socket_count, frame_count);
+	rc = d->pools[0] ? 0 : create_pools(d);
 	if (rc == 0)
 		rc = open_sockets(s, d, socket_count);
 	if (rc == 0)
@@ -182,4 +194,8 @@ void apus_dpdk_xdp_close(struct apus_dpdk_device *d)
 		apus_dpdk_xsk_destroy(d->sockets[i]);
 		d->sockets[i] = NULL;
 	}
+	if (d->hosts_mtu_bytes && if_nametoindex(d->host.interface) == d->host.ifindex &&
+	    apus_dpdk_host_mtu(&d->host) == d->mtu_bytes)
+		apus_dpdk_host_set_mtu(&d->host, d->hosts_mtu_bytes);
+	d->hosts_mtu_bytes = 0;
 }

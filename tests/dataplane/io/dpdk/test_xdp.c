@@ -251,6 +251,19 @@ static void jumbo_frames_pass_whole(void **state)
 	assert_in_range(counter("port.tx_frames"), 5573, 5700);
 }
 
+static void the_host_gets_its_mtu_back(void **state)
+{
+	(void)state;
+	config.mtu_bytes = 3000;
+	config.spares_host = true;
+	expect_refusal("ip link set dev near mtu 3000");
+	config.spares_host = false;
+	assert_int_equal(open_port(), 0);
+	RUN("ip link show near | grep -q 'mtu 3000'");
+	close_port();
+	RUN("ip link show near | grep -q 'mtu 1500'");
+}
+
 static void a_wakeup_does_not_sleep(void **state)
 {
 	struct apus_dp_rx rx;
@@ -337,6 +350,7 @@ int main(int argc, char **argv)
 		TEST(every_queue_is_received),
 		TEST(added_queues_are_received),
 		TEST(jumbo_frames_pass_whole),
+		TEST(the_host_gets_its_mtu_back),
 		TEST(a_wakeup_does_not_sleep),
 		TEST(a_lost_carrier_shows_before_the_kernels_event),
 		TEST(vlan_tags_stay_in_the_frame),
