@@ -62,6 +62,7 @@ struct apus_dpdk_device {
 
 	bool has_own_sockets; /* AF_XDP without DPDK's driver, so there is no `id` */
 	struct apus_dpdk_xsk *sockets[APUS_DPDK_QUEUES_MAX];
+	bool hides_tags; /* the interface carries VLAN tags beside the frames, where XDP cannot see them */
 	uint32_t hosts_mtu_bytes; /* of the interface before the port raised it, or 0 */
 	uint32_t umem_frames;     /* the buffers of each pool */
 	uint32_t fill_frames; /* the buffers of each pool that are for the sockets' fill rings */
@@ -91,6 +92,8 @@ bool apus_dpdk_xdp_knows(const char *arguments);
  *  attached, it sets `unfiltered` and returns APUS_ENOTSUP, or APUS_EAGAIN if that may pass. */
 int apus_dpdk_xdp_open(const struct apus_dpdk_settings *s, struct apus_dpdk_device *device,
 		       uint32_t frame_count, char *why, size_t why_bytes);
+/** Keeps VLAN tags visible, or else keeps the groups of other VLANs out. For the NIC thread. */
+void apus_dpdk_xdp_check_tags(struct apus_dpdk_device *device);
 void apus_dpdk_xdp_close(struct apus_dpdk_device *device);
 
 /**

@@ -234,7 +234,7 @@ static int check_device(struct apus_dp_port *port)
 	port->nic.needs_reset |= atomic_exchange(&port->nic.was_reset, false);
 	is_removed = must_replug(d) || (*port->nic.failure && !port->nic.needs_reset);
 	if (d->is_af_xdp && !is_removed)
-		apus_dpdk_host_keep_tags(&d->host);
+		apus_dpdk_xdp_check_tags(&port->device);
 	if (is_removed || port->nic.needs_reset)
 		recover(port, is_removed);
 	else
@@ -271,8 +271,10 @@ static void *watch_device(void *argument)
 	int pause_ms = RETRY_MS;
 
 	for (;;) {
-		struct pollfd events[] = {{nic->event_fd, POLLIN},
-					  {port->device.listener_fd, POLLIN}};
+		struct pollfd events[] = {
+			{nic->event_fd, POLLIN},
+			{port->device.listener_fd, POLLIN},
+			{pause_ms == BUSY_MS ? -1 : port->device.tagged_fd, POLLIN}};
 		eventfd_t count;
 
 		poll(events, APUS_ARRAY_LENGTH(events), pause_ms);
@@ -283,7 +285,7 @@ static void *watch_device(void *argument)
 			apus_dpdk_nic_copy_frame(port);
 		if (events[0].revents)
 			eventfd_read(nic->event_fd, &count);
-		else if (apus_mono_now().ns < due_ns)
+		else if (!events[2].revents && apus_mono_now().ns < due_ns)
 			continue;
 		pause_ms = check_device(port);
 		due_ns = apus_mono_now().ns + pause_ms * APUS_NS_PER_MS;

@@ -4,7 +4,6 @@
 
 #include "dataplane/io/dpdk/memif.h"
 
-#include <poll.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
 
@@ -151,20 +150,15 @@ static bool cuts_host_off(const struct apus_dpdk_device *d, char *text_out, size
 	return true;
 }
 
-/* If the kernel gets tagged frames and the XDP program sees none, the tags travel beside the frames. */
 static bool hides_tags(const struct apus_dpdk_device *d, char *text_out, size_t text_bytes)
 {
-	struct pollfd tagged = {d->tagged_fd, POLLIN};
-
-	if (poll(&tagged, 1, 0) != 1 || !(tagged.revents & POLLIN) ||
-	    apus_dpdk_filter_sees_tags(&d->filter, d->host.found_queue_count))
-		return false;
-	snprintf(
-		text_out, text_bytes,
-		"%s hides VLAN tags from AF_XDP, so all VLANs look untagged; ethtool -K %s rxvlan off, "
-		"and on a veth txvlan off at the other end",
-		d->host.interface, d->host.interface);
-	return true;
+	if (d->hides_tags)
+		snprintf(
+			text_out, text_bytes,
+			"%s hides VLAN tags from AF_XDP, so the port takes no multicast and no VLAN; "
+			"ethtool -K %s rxvlan off, and on a veth txvlan off at the other end",
+			d->host.interface, d->host.interface);
+	return d->hides_tags;
 }
 
 static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)

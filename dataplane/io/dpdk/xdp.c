@@ -8,6 +8,7 @@
 #include <linux/bpf.h>
 #include <rte_ether.h>
 #include <stdio.h>
+#include <unistd.h>
 
 /* The largest MTU whose frames fit one chunk, and one that every driver with XDP takes. */
 #define CHUNK_MTU_BYTES (3606u - RTE_CACHE_LINE_SIZE)
@@ -65,6 +66,8 @@ static int attach(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 		d->unfiltered = "another XDP program is attached (ip link set DEVICE xdp off)";
 	else if (rc == -ENOSYS)
 		d->unfiltered = "Apus was built without clang or libbpf";
+	else if (rc == -ENOSPC)
+		d->unfiltered = "the interface has too few queues for XDP (ethtool -L)";
 	else
 		d->unfiltered = "the kernel refused the XDP filter, which needs Linux 5.10 and, on "
 				"some NICs, fewer queues (ethtool -L)";
@@ -188,6 +191,23 @@ int apus_dpdk_xdp_open(const struct apus_dpdk_settings *s, struct apus_dpdk_devi
 	return rc == -ENOMEM ? APUS_ENOMEM : APUS_EIO;
 }
 
+/* Tags are hidden if the kernel has received a tagged frame and the XDP program has seen none. */
+void apus_dpdk_xdp_check_tags(struct apus_dpdk_device *d)
+{
+	const bool has_tagged = recv(d->tagged_fd, &(char){0}, 1, 0) > 0;
+	const bool hides = (has_tagged || d->hides_tags) &&
+			   !apus_dpdk_filter_sees_tags(&d->filter, d->host.found_queue_count);
+
+	for (uint32_t i = 0; i < d->host.queue_count && hides != d->hides_tags; i++)
+		apus_dpdk_filter_pass_groups(&d->filter, d->host.queues[i], hides);
+	d->hides_tags = hides;
+	if (has_tagged) {
+		close(d->tagged_fd);
+		d->tagged_fd = -1;
+	}
+	apus_dpdk_host_keep_tags(&d->host);
+}
+
 void apus_dpdk_xdp_close(struct apus_dpdk_device *d)
 {
 	for (uint32_t i = 0; i < d->queue_count; i++) {
@@ -198,4 +218,5 @@ void apus_dpdk_xdp_close(struct apus_dpdk_device *d)
 	    apus_dpdk_host_mtu(&d->host) == d->mtu_bytes)
 		apus_dpdk_host_set_mtu(&d->host, d->hosts_mtu_bytes);
 	d->hosts_mtu_bytes = 0;
+	d->hides_tags = false;
 }

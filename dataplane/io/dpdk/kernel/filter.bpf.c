@@ -165,10 +165,12 @@ static __always_inline bool wants(const struct apus_xdp_owner *owner, struct apu
 {
 	struct datagram d = {.to.owner = owner->id};
 	__u16 vlan = 0;
+	bool is_for_group;
 	__be16 type;
 
 	if (at + ETH_HLEN + 4 > end)
 		return false;
+	is_for_group = at[0] & 1;
 	type = *(const __be16 *)(at + 12);
 	at += ETH_HLEN;
 	if ((type == bpf_htons(ETH_P_8021Q) || type == bpf_htons(ETH_P_8021AD)) &&
@@ -179,6 +181,8 @@ static __always_inline bool wants(const struct apus_xdp_owner *owner, struct apu
 		type = *(const __be16 *)(at + 2);
 		at += 4;
 	}
+	if (is_for_group && note->passes_groups)
+		return false;
 	if (vlan != owner->vlan)
 		return false;
 	if (type == bpf_htons(ETH_P_IP))

@@ -202,6 +202,15 @@ bool apus_dpdk_filter_sees_tags(const struct apus_dpdk_filter *filter, uint32_t 
 	return false;
 }
 
+void apus_dpdk_filter_pass_groups(const struct apus_dpdk_filter *filter, uint32_t queue,
+				  bool hides_tags)
+{
+	const struct apus_xdp_notes notes = {.has_seen_tag = !hides_tags,
+					     .passes_groups = hides_tags};
+
+	bpf_map_update_elem(filter->notes_fd, &queue, &notes, BPF_ANY);
+}
+
 void apus_dpdk_filter_close(struct apus_dpdk_filter *filter)
 {
 	if (!filter->ifindex)

@@ -35,6 +35,10 @@ bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter, const struct ap
 /** False if the program has never seen a VLAN tag on the first `queue_count` queues. */
 bool apus_dpdk_filter_sees_tags(const struct apus_dpdk_filter *filter, uint32_t queue_count);
 
+/** Leaves a queue's multicast to the kernel while its VLAN tags are hidden. */
+void apus_dpdk_filter_pass_groups(const struct apus_dpdk_filter *filter, uint32_t queue,
+				  bool hides_tags);
+
 void apus_dpdk_filter_close(struct apus_dpdk_filter *filter);
 
 #endif

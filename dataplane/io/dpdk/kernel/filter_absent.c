@@ -30,6 +30,12 @@ bool apus_dpdk_filter_sees_tags(const struct apus_dpdk_filter *filter, uint32_t 
 	return true;
 }
 
+void apus_dpdk_filter_pass_groups(const struct apus_dpdk_filter *filter, uint32_t queue,
+				  bool hides_tags)
+{
+	(void)filter, (void)queue, (void)hides_tags;
+}
+
 void apus_dpdk_filter_close(struct apus_dpdk_filter *filter)
 {
 	(void)filter;

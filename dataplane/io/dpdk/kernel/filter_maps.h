@@ -18,6 +18,7 @@ struct apus_xdp_owner {
 /** More about a receive queue. The program of release 0.3 lacks this map. */
 struct apus_xdp_notes {
 	__u32 has_seen_tag;
+	__u32 passes_groups; /* their VLAN is unknown */
 };
 
 /** A destination that a port wants. */

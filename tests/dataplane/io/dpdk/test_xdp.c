@@ -287,8 +287,8 @@ static void a_lost_carrier_shows_before_the_kernels_event(void **state)
 		step(&steps);
 }
 
-/* Sends an ARP request for the port's address. */
-static void ask_in_vlan(const char *interface, uint8_t vlan)
+/* Sends an ARP request for 10.9.0.HOST. */
+static void ask_in_vlan(const char *interface, uint8_t vlan, uint8_t host)
 {
 	const struct sockaddr_ll to = {AF_PACKET, 0, (int)if_nametoindex(interface)};
 	const int fd = socket(AF_PACKET, SOCK_RAW, 0);
@@ -296,6 +296,7 @@ static void ask_in_vlan(const char *interface, uint8_t vlan)
 			    "\0\1\x08\0\6\4\0\1\2\0\0\0\0\7\x0a\x09\0\7\0\0\0\0\0\0\x0a\x09\0\1";
 
 	frame[15] = vlan;
+	frame[45] = host;
 	sendto(fd, frame, sizeof(frame), 0, (const struct sockaddr *)&to, sizeof(to));
 	close(fd);
 }
@@ -311,8 +312,8 @@ static void vlan_tags_stay_in_the_frame(void **state)
 	nic.always_strips = false;
 	assert_int_equal(open_port(), 0);
 	RUN("ethtool -k near | grep -q 'rx-vlan-offload: off'");
-	ask_in_vlan("far", 6);
-	ask_in_vlan("far", 5);
+	ask_in_vlan("far", 6, 1);
+	ask_in_vlan("far", 5, 1);
 	while (counter("port.rx_frames") == 0)
 		step(&steps);
 	assert_int_equal(counter("port.rx_frames"), 1);
@@ -320,20 +321,30 @@ static void vlan_tags_stay_in_the_frame(void **state)
 }
 
 /* A bridge takes the tag out of a frame, and a veth then carries it beside the frame. */
-static void hidden_vlan_tags_are_reported(void **state)
+static void hidden_vlan_tags_keep_groups_out(void **state)
 {
 	int steps = 0;
 
 	(void)state;
-	config.vlan = 5;
+	config.address = "10.9.0.3/24";
 	RUN("ip link add hub up type bridge && ip link add in up master hub type veth peer name out && "
 	    "ip link set out up && ip link set far master hub");
 	assert_int_equal(open_port(), 0);
 	while (!plugin->port_warning(port, why, sizeof(why)) || !strstr(why, "txvlan off")) {
-		ask_in_vlan("out", 5);
+		ask_in_vlan("out", 5, 1);
 		steps += 20; /* closing a packet socket takes that long */
 		step(&steps);
 	}
+	ask_in_vlan("out", 5, 3);
+	RUN("ethtool -K far txvlan off");
+	ask_in_vlan("out", 5, 3);
+	while (plugin->port_warning(port, why, sizeof(why)))
+		step(&steps);
+	step(&steps);
+	assert_int_equal(counter("port.rx_frames"), 0);
+	ask_in_vlan("out", 0, 3);
+	while (counter("port.rx_frames") == 0)
+		step(&steps);
 }
 
 static void a_bond_is_refused(void **state)
@@ -354,7 +365,7 @@ int main(int argc, char **argv)
 		TEST(a_wakeup_does_not_sleep),
 		TEST(a_lost_carrier_shows_before_the_kernels_event),
 		TEST(vlan_tags_stay_in_the_frame),
-		TEST(hidden_vlan_tags_are_reported),
+		TEST(hidden_vlan_tags_keep_groups_out),
 		TEST(a_bond_is_refused),
 	};
 
