@@ -7,6 +7,8 @@
  * With frames.udp = the other side's MAC they have ready-made IPv4 and UDP headers and the length
  * of an RTPS datagram. Behind AF_PACKET and AF_XDP the kernel charges for both, whoever has made
  * the frame.
+ *
+ * With frames.samples = N, a stream puts up to N samples into each frame, and sends the frames in bursts.
  */
 #include "bench/common/common.h"
 #include "dataplane/io/dpdk/kernel/fanout.h"
@@ -25,13 +27,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BURST       64
-#define ENDS_MAX    32
-#define FRAMES      8192
-#define ROOM_BYTES  (4096 - 64 - 128) /* what AF_XDP's pool wants */
-#define DESCRIPTORS 1024
-#define CACHED      250    /* buffers a core, as of testpmd */
-#define ETHER_TYPE  0x88b5 /* for experiments */
+#define BURST        64
+#define PACKED_BURST 32
+#define ENDS_MAX     32
+#define FRAMES       8192
+#define ROOM_BYTES   (4096 - 64 - 128) /* what AF_XDP's pool wants */
+#define DESCRIPTORS  1024
+#define CACHED       250    /* buffers a core, as of testpmd */
+#define ETHER_TYPE   0x88b5 /* for experiments */
 
 /* What RTPS puts in front of a single sample: header, INFO_DST, INFO_TS, DATA, encapsulation. */
 #define RTPS_BYTES 76
@@ -48,6 +51,9 @@ struct endpoint {
 	struct peer_options options;
 	struct head head;
 	uint16_t head_bytes, topic;
+	uint32_t full_bytes; /* of a packed frame; 0: each sample has its own */
+	uint16_t packed_count;
+	struct rte_mbuf *packed[PACKED_BURST];
 };
 
 static struct endpoint *ends[ENDS_MAX];
@@ -182,6 +188,12 @@ static void *frames_open(const struct peer_options *o)
 	if (setting(o, "frames.udp"))
 		dress_as_udp(e, setting(o, "frames.udp"));
 	memcpy((char *)&e->head + e->head_bytes - sizeof(e->topic), &e->topic, sizeof(e->topic));
+	if (setting(o, "frames.samples") && !o->echoes) {
+		const uint32_t wanted = (uint32_t)strtoul(setting(o, "frames.samples"), NULL, 10);
+
+		e->full_bytes =
+			e->head_bytes + o->bytes * RTE_MIN(wanted, RTE_ETHER_MTU / o->bytes);
+	}
 	ends[end_count++] = e;
 	return e;
 }
@@ -222,9 +234,33 @@ static uint32_t frames_write_many(void *endpoint, const void *samples, uint32_t 
 	return sent;
 }
 
+static void frames_drain(void *endpoint)
+{
+	struct endpoint *e = endpoint;
+
+	for (uint16_t sent = 0; sent < e->packed_count;)
+		sent += rte_eth_tx_burst(port, 0, e->packed + sent,
+					 (uint16_t)(e->packed_count - sent));
+	e->packed_count = 0;
+}
+
 static bool frames_write(void *endpoint, const void *sample)
 {
-	return frames_write_many(endpoint, sample, 1) == 1;
+	struct endpoint *e = endpoint;
+	struct rte_mbuf *last = e->packed_count ? e->packed[e->packed_count - 1] : NULL;
+
+	if (!e->full_bytes)
+		return frames_write_many(endpoint, sample, 1) == 1;
+	if (last && last->data_len < e->full_bytes) {
+		memcpy(rte_pktmbuf_mtod_offset(last, void *, last->data_len), sample,
+		       e->options.bytes);
+		last->pkt_len = last->data_len += (uint16_t)e->options.bytes;
+		return true;
+	}
+	if (e->packed_count == PACKED_BURST)
+		frames_drain(e);
+	e->packed[e->packed_count++] = frame_of(e, sample);
+	return true;
 }
 
 /* ---- receiving ---- */
@@ -256,7 +292,11 @@ static void deliver(const struct endpoint *e, const struct rte_mbuf *m)
 	    h->ether.ether_type == e->head.ether.ether_type &&
 	    (e->options.echoes ||
 	     memcmp(sample - sizeof(e->topic), &e->topic, sizeof(e->topic)) == 0))
-		e->options.on_sample(e->options.user, sample);
+		do {
+			e->options.on_sample(e->options.user, sample);
+			sample += e->options.bytes;
+		} while (e->full_bytes &&
+			 sample + e->options.bytes <= (const uint8_t *)h + m->data_len);
 }
 
 static uint32_t frames_poll(void *endpoint)
@@ -275,11 +315,6 @@ static uint32_t frames_poll(void *endpoint)
 		rte_pktmbuf_free(frames[i]);
 	}
 	return n;
-}
-
-static void frames_drain(void *endpoint)
-{
-	(void)endpoint;
 }
 
 static const char *frames_version(void)

@@ -18,6 +18,8 @@ TOPICS: dict[str, list[str]] = {"market data": ["--market"], "plain": []}
 UDP = ["--route", "udp"]
 # The history covers some milliseconds of the fastest feed, so that a repair does not stop the writer.
 DEEP = ["--history", "8192"]
+# As many samples of 64 bytes as one of Apus's datagrams holds at MTU 1,500.
+PACKED = "frames.samples=19"
 SOCKETS = UDP + DEEP + settings("interfaces=va|vb")
 RATE = Column("Samples received", "stream", "samples_per_second")
 OFFERED = (10_000, 30_000, 100_000, 300_000, 1_000_000, 2_000_000)
@@ -50,7 +52,7 @@ def bypass_rows(build: str) -> list[Row]:
             Row("kernel", "Apus, auto", "apus", SOCKETS + settings("transport=auto"), "Apus, socket", link=Link())]
     ports = (("AF_XDP", bench_transports.XDP, Link(is_bare=True)), ("memif", bench_transports.memif("bypass"), None))
     for name, device, link in ports * has_dpdk(build):
-        rows += [Row(name, "bare frames", "frames", settings("dpdk.port=" + device), link=link),
+        rows += [Row(name, "bare frames", "frames", settings("dpdk.port=" + device, PACKED), link=link),
                  Row(name, "Apus", "apus", over_port(device, build) + DEEP, "bare frames", link=link)]
     return rows + filter_rows(build)
 
