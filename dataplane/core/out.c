@@ -220,12 +220,6 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *find_open(struct apus_dp_out 
 	return out->is_packing ? search_open(out, to) : NULL;
 }
 
-static APUS_ALWAYS_INLINE bool is_for(const struct apus_dp_datagram *d,
-				      const struct apus_prefix *dest)
-{
-	return dest ? d->has_dest && apus_prefix_equal(&d->dest, dest) : !d->has_dest;
-}
-
 /* Behind an external payload, only submessages without a payload may follow. */
 static APUS_ALWAYS_INLINE bool has_room(const struct apus_dp_out *out,
 					const struct apus_dp_datagram *d, uint32_t bytes,
@@ -247,7 +241,8 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *place(struct apus_dp_out *out
 {
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (APUS_LIKELY(d && is_for(d, dest) && has_room(out, d, bytes, has_payload)))
+	if (APUS_LIKELY(d && apus_dp_datagram_is_for(d, dest) &&
+			has_room(out, d, bytes, has_payload)))
 		return d;
 	if (!d || out->may_send || !has_room(out, d, bytes + INFO_DST_BYTES, has_payload))
 		d = open_datagram(out, to, d);
@@ -460,10 +455,10 @@ void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
 			 const struct apus_prefix *dest, struct apus_wall timestamp,
 			 struct apus_wire_data_out *data)
 {
-	const uint32_t reserved = out->seal_bytes + (data->reader.value ? 0 : out->macs_bytes);
+	const uint32_t reserved = apus_dp_out_reserved(out, data->reader);
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (!d || !is_for(d, dest) || reserved >= d->pack_bytes ||
+	if (!d || !apus_dp_datagram_is_for(d, dest) || reserved >= d->pack_bytes ||
 	    !apus_wire_batch_add(&d->builder, &d->batch, data, timestamp, d->pack_bytes - reserved))
 		begin_batch(out, to, dest, timestamp, data, reserved);
 }

@@ -62,7 +62,7 @@ void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 	w->out.is_urgent = true;
 }
 
-static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
+static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
 
@@ -78,7 +78,7 @@ static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 		apus_dp_worker_wake(w->config.backstop);
 }
 
-static void send_now(struct apus_dp_worker *w, struct apus_mono began)
+static APUS_NOINLINE void send_now(struct apus_dp_worker *w, struct apus_mono began)
 {
 	struct apus_dp_pack *p = &w->pack;
 	const bool is_alone = !w->out.is_packing && w->out.count;

@@ -479,6 +479,19 @@ void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot)
 	cache->entries[slot].detached = true;
 }
 
+static APUS_ALWAYS_INLINE void free_sample(struct apus_dp_cache *cache, uint32_t slot)
+{
+	struct apus_dp_entry *e = &cache->entries[slot];
+
+	if (APUS_UNLIKELY(e->detached)) {
+		cache->repeat_count -= e->is_repeat;
+		e->detached = e->is_repeat = false;
+	} else {
+		leave_instance(cache, slot);
+	}
+	apus_dp_cache_abandon(cache, slot);
+}
+
 static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32_t slot)
 {
 	struct apus_dp_entry *e = &cache->entries[slot];
@@ -491,13 +504,7 @@ static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32
 	if (slot == cache->head)
 		cache->head = apus_dp_cache_next(cache, slot);
 	apus_dp_order_remove(&cache->order, cache->entries, e->position);
-	if (APUS_UNLIKELY(e->detached)) {
-		cache->repeat_count -= e->is_repeat;
-		e->detached = e->is_repeat = false;
-	} else {
-		leave_instance(cache, slot);
-	}
-	apus_dp_cache_abandon(cache, slot);
+	free_sample(cache, slot);
 }
 
 void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
@@ -505,10 +512,35 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	remove_sample(cache, slot);
 }
 
+/* Removes the oldest run if all of it is due and it is not the last. Returns the number of its samples.
+ * No load here depends on the sample before, so the cache misses overlap. */
+static uint32_t remove_run(struct apus_dp_cache *cache, apus_seq seq)
+{
+	const uint32_t run = cache->entries[cache->head].position / APUS_DP_RUN_PLACES;
+	struct apus_dp_order *o = &cache->order;
+	struct apus_dp_run *r = &o->runs[run];
+	const uint32_t count = r->count, *slots = o->slots[run - 1];
+
+	if (!o->runs[r->next].count || o->runs[r->next].from - 1 > seq || cache->replaced != NONE)
+		return 0;
+	for (uint64_t live = r->live; live; live &= live - 1)
+		__builtin_prefetch(&cache->entries[slots[__builtin_ctzll(live)]]);
+	for (uint64_t live = r->live; live; live &= live - 1)
+		free_sample(cache, slots[__builtin_ctzll(live)]);
+	r->live = r->count = 0;
+	apus_dp_order_shrink(o, cache->entries, run);
+	cache->head = apus_dp_order_next(o, 0);
+	return count;
+}
+
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
 	uint32_t removed = 0;
 
+	for (uint32_t n = 1;
+	     n && cache->head != NONE && removed + APUS_DP_RUN_PLACES <= 2 * APUS_DP_SLICE;
+	     removed += n)
+		n = remove_run(cache, seq);
 	/* Removal in order costs half of what a step of a slice may. */
 	for (; removed < 2 * APUS_DP_SLICE && cache->head != NONE &&
 	       cache->entries[cache->head].seq <= seq;

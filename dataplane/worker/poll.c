@@ -21,6 +21,9 @@
 #define EID_SPDP_WRITER 0x000100c2u
 /* A take that finds nothing polls this many times more: that is quicker than the next call. */
 #define TAKE_POLLS 11
+/* A KEEP_ALL take receives this part of a burst. Samples that wait in the history for later takes
+ * leave the processor's cache. */
+#define TAKE_BURST_DIVISOR 8
 
 /* One datagram under interpretation. */
 struct context {
@@ -513,11 +516,16 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 		next_burst(w, n, largest, apus_counter_get(&w->counters.rx_submessages) - before);
 }
 
+static int burst_of(const struct apus_dp_worker *w)
+{
+	return w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST;
+}
+
 /* Interprets a burst, and returns its length. An empty queue is polled up to extra_polls times more. */
-static int receive(struct apus_dp_worker *worker, uint32_t extra_polls, struct apus_mono now)
+static int receive(struct apus_dp_worker *worker, int most, uint32_t extra_polls,
+		   struct apus_mono now)
 {
 	struct apus_dp_queue *q = worker->config.queue;
-	const int most = worker->rx_burst ? worker->rx_burst : APUS_DP_RX_BURST;
 	struct apus_dp_rx rx[APUS_DP_RX_BURST];
 	int n;
 
@@ -536,10 +544,13 @@ uint32_t apus_dp_worker_receive_into(struct apus_dp_reader *reader, struct apus_
 {
 	struct apus_dp_taker taker = apus_dp_taker_begin(reader, samples_out, max);
 	struct apus_dp_worker *w = reader->worker;
+	const int most = reader->inbox.history.options.keep_all
+				 ? (burst_of(w) - 1) / TAKE_BURST_DIVISOR + 1
+				 : burst_of(w);
 	int datagrams;
 
 	reader->taker = &taker;
-	datagrams = receive(w, TAKE_POLLS, apus_quick_mono(&w->clock));
+	datagrams = receive(w, most, TAKE_POLLS, apus_quick_mono(&w->clock));
 	reader->taker = NULL;
 	w->has_untold_work |= (uint32_t)datagrams > taker.count;
 	return apus_dp_taker_end(reader, &taker);
@@ -580,7 +591,7 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 
 	if (worker->shm_dozing)
 		apus_dp_shm_awake(worker);
-	work = is_net_due(worker, now) ? receive(worker, polls_twice, now) : 0;
+	work = is_net_due(worker, now) ? receive(worker, burst_of(worker), polls_twice, now) : 0;
 	if (worker->shm_first)
 		work += apus_dp_shm_receive(worker, now);
 	if (APUS_UNLIKELY(worker->stalled))

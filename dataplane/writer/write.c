@@ -57,8 +57,8 @@ void apus_dp_writer_to_behind(struct apus_dp_writer *w, apus_seq from, struct ap
 /* --- the network ----------------------------------------------------------------------------- */
 
 /* A batch is complete, so it leaves when the worker lock is released. A single write may be packed. */
-void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
-			       bool is_batch, struct apus_mono now)
+static APUS_NOINLINE void to_selected(struct apus_dp_writer *w, apus_seq from, uint32_t first,
+				      bool is_batch, struct apus_mono now)
 {
 	struct apus_dp_out *out = &w->worker->out;
 	bool has_begun = false;
@@ -79,6 +79,20 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 		apus_dp_pack_end(w->worker, now);
 	else if (out->has_external)
 		apus_dp_out_flush(out);
+}
+
+void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
+			       bool is_batch, struct apus_mono now)
+{
+	apus_dp_cache_prefetch_free(&w->cache);
+	if (APUS_LIKELY(!is_batch && w->selected_count == 1 &&
+			w->selected[0]->kind == APUS_DP_TO_NETWORK)) {
+		apus_dp_pack_begin(w->worker, now);
+		apus_dp_writer_send(w, w->selected[0], from, first, now);
+		apus_dp_pack_end(w->worker, now);
+	} else {
+		to_selected(w, from, first, is_batch, now);
+	}
 	if (w->filtering.has_gaps)
 		apus_dp_writer_arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
 }

@@ -164,11 +164,9 @@ bool apus_wire_batch_add(struct apus_wire_builder *b, struct apus_wire_open_batc
 		at = put_word(at, (uint32_t)skipped);
 	if (APUS_UNLIKELY(is_long_step))
 		at = put_word(at, (uint32_t)step_ns);
-	b->length = open->end = end;
 	open->last = data->seq;
 	open->timestamp = timestamp;
-	apus_wire_store_u16le(head + 2, (uint16_t)(end - open->offset - APUS_WIRE_SUBHEADER_BYTES));
-	put_word(at + bytes - 4, 0); /* the padding */
-	apus_wire_copy_short(at, data->payload, data->payload_bytes);
+	apus_wire_batch_finish(b, open, (uint32_t)(at - b->bytes), data->payload,
+			       data->payload_bytes);
 	return true;
 }
