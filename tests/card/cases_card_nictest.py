@@ -19,7 +19,7 @@ def nictest(card):
     with Guest(card) as guest:
         both = (*patient, "--duration", 0.5 if measurements else 0)
         a, b = start(guest, "a", B, *own, *both, "--flap", "wait"), start(guest, "b", PORT, *both)
-        a.wait_error("pull the cable", timeout_s=2 * PATIENCE_S)
+        a.wait_error("pull the cable", timeout_s=5 * PATIENCE_S)
         guest.set_link("off")
         time.sleep(3)
         guest.set_link("on")
@@ -49,6 +49,7 @@ def kernel_driver():
         are("passed", checks, *CHECKS, "flap")
         says(checks["queues"], "passed", "2 of 2 receive queues")
         finish(b, 0)
+        guest.shell("ethtool -L eth1 combined 4; ethtool -X eth1 equal 4")  # as many as the tap has under XDP
         start(guest, "b", PORT, *both)
         checks = finish(start(guest, "a", B, *both, *words("dpdk.port=net_af_xdp0,iface=eth1")), 0)
         are("passed", checks, *CHECKS)

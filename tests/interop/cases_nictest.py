@@ -65,7 +65,7 @@ def start_both(net, transport, *more, a=(), b=()):
 
 def finish(process, code, transport=None):
     """Returns the checks by name."""
-    events = process.wait(180, None)
+    events = process.wait(400, None)
     expect(process.child.returncode == code, f"exit code {process.child.returncode}: {events} {process.errors}")
     return {e["name"]: e for e in events if e.get("event") == "check" and transport in (None, e["transport"])}
 
@@ -135,6 +135,17 @@ def daemon():
         checks = finish(start(net, "a", B, *CHECKS_ONLY, *behind.extra), 0)
         are("passed", checks, "unicast", "multicast", "mtu")
         are("untested", checks, "checksums", "queues")
+
+
+@case("nictest/sound/slow-link", extended=True)
+def slow_link():
+    """The measurements end on a slow link too. AF_PACKET cannot tell the NIC's queues apart."""
+    with Network() as net:
+        connect(net, queues=2)
+        net.limit_rate("b", "wire", "10mbit")
+        checks = finish(start_both(net, "af_packet", "--duration", 0.2)[0], 0)
+        are("passed", checks, *MEASUREMENTS)
+        are("untested", checks, "queues")
 
 
 def broken(transport, *names):

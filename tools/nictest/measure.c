@@ -13,10 +13,11 @@
 static const struct measurement {
 	const char *name, *size;
 	const char *measuring_role, *helping_role;
+	const char *qos; /* a slow link must be able to drain the history soon */
 } measurements[] = {
-	{"latency", "64", "ping", "pong"},
-	{"rate", "64", "sub", "pub"},
-	{"bandwidth", "64K", "sub", "pub"},
+	{"latency", "64", "ping", "pong", ""},
+	{"rate", "64", "sub", "pub", ""},
+	{"bandwidth", "64K", "sub", "pub", "max_samples=32"},
 };
 
 #define MEASUREMENTS_END (measurements + sizeof(measurements) / sizeof(measurements[0]))
@@ -71,7 +72,7 @@ static bool take_turn(struct nictest *n, const struct measurement *m, int turn, 
 	p = (struct perf){.session = n->session,
 			  .values = {.topic = topic,
 				     .size = m->size,
-				     .qos = "",
+				     .qos = m->qos,
 				     .readers = 1,
 				     .poll = true,
 				     .duration_ns = sends ? n->values.duration_ns : -1,

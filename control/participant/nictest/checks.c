@@ -10,8 +10,10 @@
 #define LATE_NS     (20 * APUS_NS_PER_MS)
 #define MTU_PROBES  64
 #define SIZES       512
-/* A port needs two readings of the NIC's clock before it can use its stamps. */
-#define CLOCK_NS (300 * APUS_NS_PER_MS)
+/* A link that would need longer for all round trips is judged by a fifth of them. */
+#define QUALITY_NS (5 * APUS_NS_PER_SEC)
+/* A port that cannot read the NIC's clock learns it from so much traffic, while it polls without pause. */
+#define CLOCK_NS (600 * APUS_NS_PER_MS)
 
 void apus_nt_fix(struct apus_nt *t, const char *format, ...)
 {
@@ -55,7 +57,11 @@ static uint32_t lost_count(const struct apus_nt *t)
 static void report_quality(struct apus_nt *t, const char *found, uint32_t bytes,
 			   uint32_t group_count)
 {
-	round_trips(t, ROUND_TRIPS, bytes, group_count);
+	const int64_t slow_ns = apus_mono_now().ns + QUALITY_NS / 5;
+
+	round_trips(t, ROUND_TRIPS / 5, bytes, group_count);
+	if (apus_mono_now().ns < slow_ns && lost_count(t) <= FAULTS_MAX)
+		round_trips(t, ROUND_TRIPS, bytes, group_count);
 	for (int i = 0; i < 10 && lost_count(t) > 0 && apus_nt_fence(t); i++)
 		apus_nt_serve(t, LATE_NS);
 	if (t->is_lost)
@@ -195,10 +201,10 @@ void apus_nt_check_mtu(struct apus_nt *t)
 		report_quality(t, found, most, 0);
 		return;
 	}
-	apus_nt_fix(
-		t,
-		"raise the MTU of the switch and both hosts alike, or lower the hosts' to %u (%s)",
-		t->payload_bytes + headers, t->port ? "dpdk.mtu" : "ip link set DEVICE mtu N");
+	apus_nt_fix(t,
+		    "raise the MTU of the switch and both hosts alike, or lower the hosts' to %u "
+		    "(dpdk.mtu for a port, ip link set DEVICE mtu N for sockets)",
+		    t->payload_bytes + headers);
 	apus_nt_report(
 		t, APUS_NIC_FAILED,
 		"the MTU is %u here and %u at the peer; packets of up to %u bytes arrive here, and of up to %u there",
@@ -261,8 +267,12 @@ void apus_nt_check_checksums(struct apus_nt *t)
 void apus_nt_check_clock(struct apus_nt *t)
 {
 	const uint32_t *n = t->clock_counts;
+	const int64_t end_ns = apus_mono_now().ns + CLOCK_NS;
 
-	apus_nt_serve(t, t->port ? CLOCK_NS : 0);
+	t->spins = t->port && strncmp(t->config->dpdk_port, "net_", 4) != 0;
+	while (t->spins && !t->is_lost && apus_mono_now().ns < end_ns)
+		round_trips(t, 1, 0, 0);
+	t->spins = false;
 	memset(t->clock_counts, 0, sizeof(t->clock_counts));
 	round_trips(t, 100, 0, 0);
 	if (t->is_lost)
@@ -273,7 +283,7 @@ void apus_nt_check_clock(struct apus_nt *t)
 	else if (t->port)
 		apus_nt_fix(
 			t,
-			"only PCI devices give their stamps; for ice and iavf, use `apus perf sub --poll --split`");
+			"use a PCI device whose driver stamps, such as mlx5, ice or iavf, and an idle core");
 	else
 		apus_nt_fix(
 			t,

@@ -11,7 +11,7 @@
 
 #define MAGIC 0x31746e41u /* "Ant1" */
 /* Requests in flight: few enough for the smallest ring. */
-#define WINDOW    8
+#define WINDOW    24
 #define GRACE_NS  (2 * APUS_NS_PER_MS)
 #define REPEAT_NS (20 * APUS_NS_PER_MS)
 /* The pause after each attempt doubles. A switch may need seconds to learn a group. */
@@ -116,7 +116,7 @@ static void on_datagram(struct apus_nt *t, struct apus_dp_queue *q, const struct
 		return;
 	if (words[W_STATUS] >= t->theirs.step)
 		memcpy(&t->theirs, &words[W_STATUS], sizeof(t->theirs));
-	t->clock_counts[q->has_timestamps ? rx->clock : APUS_DP_TIMESTAMPS_OFF]++;
+	t->clock_counts[q->has_timestamps ? rx->clock : APUS_DP_TIMESTAMPS_OFF] += q != t->server;
 	if (q == t->server) {
 		if (rx->from.port !=
 		    t->peer.port) /* two servers would answer each other for ever */
@@ -167,7 +167,7 @@ void apus_nt_serve(struct apus_nt *t, int64_t ns)
 		for (uint32_t i = 0; i < t->client_count; i++)
 			n += receive(t, t->clients[i]);
 		look_around(t);
-		if (n == 0)
+		if (n == 0 && !t->spins)
 			usleep(500);
 	} while (apus_mono_now().ns < end_ns && !t->is_lost);
 }

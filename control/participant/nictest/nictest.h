@@ -60,7 +60,7 @@ struct apus_nt {
 
 	struct apus_dp_addr peer;
 	struct apus_nt_status own, theirs;
-	bool is_first, is_stopped;
+	bool is_first, is_stopped, spins;
 	bool is_lost; /* the peer has not answered for `patience_ns`; no further check runs */
 	int64_t patience_ns, look_due_ns;
 	bool watches_carrier, has_lost_carrier, has_carrier;
@@ -70,7 +70,7 @@ struct apus_nt {
 	uint32_t sent_count, reply_count; /* likewise, with repeats */
 	uint32_t duplicate_count;         /* likewise; these are not in `reply_count` */
 	uint32_t fence, answered_fence;   /* see apus_nt_fence() */
-	uint32_t clock_counts[3];         /* datagrams by apus_dp_rx.clock */
+	uint32_t clock_counts[3];         /* replies by apus_dp_rx.clock */
 	uint32_t payload_bytes;           /* of the largest frame that passes both ways */
 	uint32_t working_groups;          /* all, or 0 */
 	uint8_t datagram[APUS_DP_DATAGRAM_MAX_BYTES];

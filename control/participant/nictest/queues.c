@@ -42,21 +42,28 @@ static int open_queue_socket(int family)
 	return -1;
 }
 
-/* A VLAN, a bond or a bridge has queues of its own, which say nothing about the NIC's. */
-static uint32_t kernel_queue_count(const char *interface)
+static uint32_t count_files(const char *interface, const char *pattern)
 {
 	char path[96];
 	glob_t found;
-	uint32_t count = 0;
+	uint32_t count;
 
-	for (int is_lower = 0; is_lower < 2; is_lower++) {
-		snprintf(path, sizeof(path), "/sys/class/net/%s/%s", interface,
-			 is_lower ? "lower_*" : "queues/rx-*");
-		if (glob(path, 0, NULL, &found) == 0)
-			count = is_lower ? 0 : (uint32_t)found.gl_pathc;
-		globfree(&found);
-	}
+	snprintf(path, sizeof(path), "/sys/class/net/%s/%s", interface, pattern);
+	if (glob(path, 0, NULL, &found) != 0)
+		return 0;
+	count = (uint32_t)found.gl_pathc;
+	globfree(&found);
 	return count;
+}
+
+/* The queues of a VLAN, a bond, a bridge or a packet socket say nothing about the NIC's. */
+static bool hides_queues(const struct apus_nt *t)
+{
+	const char *name = t->port ? t->options.interface : t->interface.name;
+
+	return count_files(name, "lower_*") > 0 ||
+	       (strncmp(t->config->dpdk_port, "net_af_packet", 13) == 0 &&
+		count_files(name, "queues/rx-*") != 1);
 }
 
 static void note_queue(struct coverage *c, uint32_t idx)
@@ -92,7 +99,7 @@ static int try_flows(struct apus_nt *t, struct coverage *c)
 			note_queue(c, i);
 	}
 	/* The kernel numbers queues from 1, and gives 0 if the driver records none. */
-	if (!t->port && c->is_seen[0] && c->queue_count > 1)
+	if ((!t->port && c->is_seen[0] && c->queue_count > 1) || hides_queues(t))
 		c->queue_count = 0;
 	return 0;
 }
@@ -121,7 +128,7 @@ static void report(struct apus_nt *t, const struct coverage *c)
 	else
 		apus_nt_fix(
 			t,
-			"use DPDK on the NIC itself; the I/O daemon, VLAN devices, bonds and some drivers hide its queues");
+			"use AF_XDP or PCI on the NIC itself; the I/O daemon, AF_PACKET, VLAN devices, bonds and some drivers hide its queues");
 	apus_nt_report(t,
 		       c->dead_count ? APUS_NIC_FAILED
 		       : is_covered  ? APUS_NIC_PASSED
@@ -133,8 +140,9 @@ static void report(struct apus_nt *t, const struct coverage *c)
 void apus_nt_check_queues(struct apus_nt *t)
 {
 	const int64_t end_ns = apus_mono_now().ns + LONGEST_NS;
-	struct coverage c = {
-		.queue_count = apus_nt_uses_sockets(t) ? kernel_queue_count(t->interface.name) : 0};
+	struct coverage c = {.queue_count = apus_nt_uses_sockets(t)
+						    ? count_files(t->interface.name, "queues/rx-*")
+						    : 0};
 	int rc = 0;
 
 	while (rc == 0 && !t->is_lost &&

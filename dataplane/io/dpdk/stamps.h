@@ -3,7 +3,8 @@
  * Reception times on a port (rx.timestamps). A queue that wants them gets its own receive operations,
  * so other queues pay nothing. The time of a datagram is the first of these that exists:
  *
- * - The NIC's stamp. mlx5 can also read its clock. ice and iavf cannot, and stamp in nanoseconds.
+ * - The NIC's stamp. ice and iavf cannot read their clocks. An isolated mlx5 port can only with
+ *   tx_pp, or where its PCI BAR shows the clock. The others need a queue that is polled without pause.
  * - On AF_XDP, the time at which the XDP program ran. Linux gives the NIC's stamp only to programs
  *   with a GPL-compatible licence.
  * - The time of the poll, which tells an application how long the I/O daemon's ring held the datagram.

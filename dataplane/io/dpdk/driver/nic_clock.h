@@ -29,7 +29,7 @@ struct apus_dpdk_nic_clock {
 /** Adds a simultaneous reading of both clocks. A NIC's clock that has jumped starts a new line. */
 void apus_dpdk_nic_clock_add(struct apus_dpdk_nic_clock *clock, struct apus_dpdk_reading reading);
 
-/** For a clock that counts nanoseconds and cannot be read: adds a frame's stamp with the time of the
+/** For a clock that cannot be read: adds a frame's stamp with the time of the
  *  poll that found it. The quickest frame of each period counts as a reading, so all times are late
  *  by that frame's delay. */
 void apus_dpdk_nic_clock_add_frame(struct apus_dpdk_nic_clock *clock,

@@ -120,11 +120,13 @@ static void a_readable_clock_of_any_rate(void **state)
 	follow_clock(20);
 }
 
-/* As on ice and iavf. */
+/* As on ice and iavf, and then as on an isolated mlx5 port. */
 static void an_unreadable_clock_that_drifts(void **state)
 {
 	(void)state;
 	nic = (struct nic){1.00005, 12345};
+	follow_clock(US + 20);
+	nic = (struct nic){0.15625};
 	follow_clock(US + 20);
 }
 
