@@ -1,11 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Guard conditions and wait sets. */
+#include <unistd.h>
+
 #include "src/glue.hpp"
 
 using namespace rmw_apus;
 
 using GuardHandle = Handle<rmw_guard_condition_t, Guard>;
-using WaitSetHandle = Handle<rmw_wait_set_t, WaitSet>;
+
+struct ProcessWaitSet : WaitSet {
+	const pid_t owner = getpid(); /* a child process cannot use the set */
+};
+
+using WaitSetHandle = Handle<rmw_wait_set_t, ProcessWaitSet>;
 
 rmw_guard_condition_t *rmw_create_guard_condition(rmw_context_t *context)
 {
@@ -32,11 +39,28 @@ rmw_ret_t rmw_trigger_guard_condition(const rmw_guard_condition_t *guard_conditi
 	});
 }
 
+/*
+ * rclpy makes a new wait set for each wait, and attaching its members waits for the participant's locks.
+ * A destroyed set is therefore kept, with its attachments, for the same thread's next one.
+ */
+static WaitSetHandle *exchange_spare(WaitSetHandle *set)
+{
+	static std::atomic<WaitSetHandle *> spares[8];
+	static std::atomic<size_t> thread_count; /* only a number: it pairs with nothing */
+	static thread_local const size_t idx = thread_count++ % std::size(spares);
+
+	return spares[idx].exchange(
+		set); /* seq_cst, pairs with itself: threads may share a place */
+}
+
 rmw_wait_set_t *rmw_create_wait_set(rmw_context_t *context, size_t)
 {
 	return guarded([&] {
 		check_ours(context);
-		return new WaitSetHandle();
+		std::unique_ptr<WaitSetHandle> spare(exchange_spare(nullptr));
+
+		return spare && spare->core.owner == getpid() ? spare.release()
+							      : new WaitSetHandle();
 	});
 }
 
@@ -44,7 +68,7 @@ rmw_ret_t rmw_destroy_wait_set(rmw_wait_set_t *wait_set)
 {
 	return guarded([&] {
 		require(wait_set, "the wait set is null", RMW_RET_ERROR);
-		delete &WaitSetHandle::of(wait_set);
+		delete exchange_spare(&WaitSetHandle::of(wait_set));
 	});
 }
 
