@@ -222,9 +222,27 @@ static rmw_context_impl_t &impl_of(const rmw_context_t *context)
 	return *context->impl;
 }
 
+/* A signal's thread may shut a context down while another thread creates a node. */
+static std::mutex shutdown_lock;
+
+static std::shared_ptr<Context> core_of(const rmw_context_t *context)
+{
+	const std::lock_guard hold(shutdown_lock);
+
+	require(!impl_of(context).is_shut_down, "the context has been shut down");
+	return context->impl->core;
+}
+
+/* The participant now ends with its last node. rclpy finalises a context only when it collects garbage. */
 rmw_ret_t rmw_shutdown(rmw_context_t *context)
 {
-	return guarded([&] { impl_of(context).is_shut_down = true; });
+	return guarded([&] {
+		std::shared_ptr<Context> released;
+		const std::lock_guard hold(shutdown_lock);
+
+		impl_of(context).is_shut_down = true;
+		released.swap(context->impl->core);
+	});
 }
 
 rmw_ret_t rmw_context_fini(rmw_context_t *context)
@@ -244,9 +262,9 @@ rmw_ret_t rmw_context_fini(rmw_context_t *context)
 rmw_node_t *rmw_create_node(rmw_context_t *context, const char *name, const char *namespace_)
 {
 	return guarded([&] {
-		require(!impl_of(context).is_shut_down, "the context has been shut down");
+		const std::shared_ptr<Context> core = core_of(context);
+
 		check_node_name(name, namespace_);
-		const std::shared_ptr<Context> &core = context->impl->core;
 		auto *node = new NodeHandle(NodeData{std::make_shared<Node>(core, name, namespace_),
 						     name,
 						     namespace_,
