@@ -180,6 +180,9 @@ rmw_qos_profile_t to_rmw(const apus_qos &qos);
 unsigned flags_of(const rmw_qos_profile_t &profile);
 void check_flows(rmw_unique_network_flow_endpoints_requirement_t requirement);
 
+/** service.cc: rclpy never destroys the server of type descriptions, which would keep its node alive. */
+void destroy_servers_of(const rmw_node_t *node);
+
 /** message.cc: gives a serialised message this length. Returns its buffer, or null. */
 void *resize(rmw_serialized_message_t &message, size_t bytes);
 

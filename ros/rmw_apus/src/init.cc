@@ -279,7 +279,11 @@ rmw_node_t *rmw_create_node(rmw_context_t *context, const char *name, const char
 
 rmw_ret_t rmw_destroy_node(rmw_node_t *node)
 {
-	return guarded([&] { delete &NodeHandle::of(node); });
+	return guarded([&] {
+		const std::unique_ptr<NodeHandle> own(&NodeHandle::of(node));
+
+		destroy_servers_of(node);
+	});
 }
 
 const rmw_guard_condition_t *rmw_node_get_graph_guard_condition(const rmw_node_t *node)

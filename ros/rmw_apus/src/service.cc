@@ -5,6 +5,22 @@
 
 using namespace rmw_apus;
 
+static std::mutex servers_lock;
+/* Each server with its node. The map is never destroyed, because a static node may outlive it. */
+static auto &servers = *new std::map<const rmw_service_t *, const rmw_node_t *>;
+
+void rmw_apus::destroy_servers_of(const rmw_node_t *node)
+{
+	std::vector<std::unique_ptr<ServerHandle>> left;
+	const std::lock_guard hold(servers_lock);
+
+	for (const auto &[server, owner] : servers)
+		if (owner == node)
+			left.emplace_back(&ServerHandle::of(server));
+	for (const auto &server : left)
+		servers.erase(server.get());
+}
+
 template <class Own>
 static Own *create_end(const rmw_node_t *node, const rosidl_service_type_support_t *type_support,
 		       const char *name, const rmw_qos_profile_t *wanted)
@@ -21,6 +37,11 @@ static Own *create_end(const rmw_node_t *node, const rosidl_service_type_support
 		if constexpr (std::is_same_v<Own, ClientHandle>)
 			RMW_APUS_TRACE_SERVICE(rmw_client_init, static_cast<rmw_client_t *>(end),
 					       end->core.guid().data());
+		if constexpr (std::is_same_v<Own, ServerHandle>) {
+			const std::lock_guard hold(servers_lock);
+
+			servers[end] = node;
+		}
 		return end;
 	});
 }
@@ -56,6 +77,10 @@ rmw_service_t *rmw_create_service(const rmw_node_t *node,
 
 rmw_ret_t rmw_destroy_service(rmw_node_t *node, rmw_service_t *service)
 {
+	std::unique_lock hold(servers_lock);
+
+	servers.erase(service);
+	hold.unlock();
 	return destroy_endpoint<ServerHandle>(node, service);
 }
 
