@@ -92,19 +92,26 @@ Event::Status Event::read() const
 	}
 }
 
+static bool differ(const Event::Status &a, const Event::Status &b)
+{
+	return a.transitions != b.transitions || a.current != b.current ||
+	       a.not_alive != b.not_alive;
+}
+
+/* rcl expects that the callback has run when a wait reports the event. The callback may take it. */
 void Event::refresh()
 {
 	const std::lock_guard hold(lock_);
 	const Status now = read();
 
-	if (now.transitions != seen_.transitions || now.current != seen_.current ||
-	    now.not_alive != seen_.not_alive) {
+	if (differ(now, seen_)) {
 		unreported_++;
 		seen_ = now;
-		set();
 	}
 	if (unreported_ && callback_.function)
 		callback_.function(callback_.user, std::exchange(unreported_, 0));
+	if (differ(seen_, taken_))
+		set();
 }
 
 std::pair<Event::Status, Event::Status> Event::take()

@@ -373,6 +373,25 @@ static void events(void **)
 		;
 }
 
+static void an_event_is_ready_only_after_its_callback(void **)
+{
+	static std::atomic<int> calls_before_ready;
+	const auto node = make_node("talker");
+	Publisher publisher(node, layout<Point>(), "/t", qos_of(true));
+	Event &matched = publisher.event(Event::matched);
+	const auto count = [](const void *event, size_t) {
+		calls_before_ready += !apus_condition_triggered(
+			static_cast<const Event *>(event)->condition.get());
+	};
+
+	calls_before_ready = 0;
+	matched.set_callback({count, &matched});
+	const Subscription subscription(node, layout<Point>(), "/t", qos_of(false));
+
+	assert_true(is_ready(matched));
+	assert_int_equal(calls_before_ready, 1);
+}
+
 /* A watchdog needs the event most when the publisher has lost its liveliness, or is gone. */
 static void a_deadline_outlives_its_publisher(void **)
 {
@@ -587,6 +606,7 @@ int main()
 		cmocka_unit_test(local_publications_can_be_ignored),
 		cmocka_unit_test(callbacks_count_what_can_be_taken),
 		cmocka_unit_test(events),
+		cmocka_unit_test(an_event_is_ready_only_after_its_callback),
 		cmocka_unit_test(a_deadline_outlives_its_publisher),
 		cmocka_unit_test(services),
 		cmocka_unit_test(the_graph_follows_nodes),
