@@ -23,12 +23,26 @@
 
 /* An assembly that got no fragment for so long may give way to another. */
 #define STALE_NS (100 * APUS_NS_PER_MS)
+/* The same among live writers. A repair can wait for seconds in the queue of a slow link. */
+#define STUCK_NS (10 * APUS_NS_PER_SEC)
 
 uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *c)
 {
 	const uint32_t more = c->held_max < MORE_PLACES ? c->held_max : MORE_PLACES;
 
 	return c->assembly_max + (c->reliable && c->assembly_max > 1 ? more : 0);
+}
+
+/* `sender` has just sent a fragment. If a mere pause were enough, writers on a slow link would
+ * displace each other's samples before any is complete (scene found/assemblies-compete). */
+static bool is_abandoned(const struct apus_dp_assembly *a,
+			 const struct apus_dp_reader_state *sender, struct apus_mono now)
+{
+	const bool has_rivals = sender->assembly_count < sender->reader->config.assembly_max;
+	const bool is_heard =
+		a->state == sender || now.ns - a->state->window.heartbeat_count.at.ns < STALE_NS;
+
+	return now.ns - a->last.ns >= (has_rivals && is_heard ? STUCK_NS : STALE_NS);
 }
 
 /* Which assembly gives way when all places are taken; NULL if none does. */
@@ -52,7 +66,7 @@ static struct apus_dp_assembly *choose(struct apus_dp_reader *r,
 		apus_dp_window_give_up_below(&oldest->state->window, oldest->sample.seq + 1);
 		apus_dp_reader_note_lost(oldest->state);
 	}
-	return !oldest->state->reliable || now.ns - oldest->last.ns >= STALE_NS ? oldest : latest;
+	return !oldest->state->reliable || is_abandoned(oldest, s, now) ? oldest : latest;
 }
 
 /* A place for an assembly, or NULL. */
