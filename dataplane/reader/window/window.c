@@ -58,8 +58,10 @@ static void lose(struct apus_dp_window *w, apus_seq first, apus_seq end, bool is
 	const apus_seq counted_end = apus_seq_min(end, w->recount_end);
 	apus_seq count = 0;
 
-	/* Many deliveries show that the earlier count rested on a forged message. */
-	if (first < counted_end && w->delivered_end - w->recount_first <= APUS_DP_WINDOW_JUMP) {
+	/* Many deliveries show that the earlier count rested on a forged message, unless the
+	 * writer gives up the same numbers again (scene found/standard-overtaken). */
+	if (first < counted_end &&
+	    (end >= w->recount_end || w->delivered_end - w->recount_first <= APUS_DP_WINDOW_JUMP)) {
 		mark_hole(w, first, counted_end);
 		count = skip(w, first, counted_end);
 		first = counted_end;
@@ -318,7 +320,9 @@ enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 	    seq >= w->next || w->since_jump == APUS_DP_WINDOW_NUMBERS)
 		return APUS_DP_DENY_NOTHING;
 	w->heartbeat_count.at.ns = 0; /* the true one's count may look old */
-	if (w->since_jump) {
+	/* A late copy of a sample that the writer has declared lost must not count a second time
+	 * (scene found/late-copy-of-lost). */
+	if (w->since_jump || seq < apus_seq_min(w->hole_end, w->lost_end)) {
 		w->denied = true;
 		return APUS_DP_DENY_ASK;
 	}

@@ -972,7 +972,8 @@ static void model_lose_below(struct model *m, apus_seq end)
 	apus_seq first = m->next;
 	uint64_t lost = 0;
 
-	if (first < m->recount_end && m->delivered_end - m->recount_first <= APUS_DP_WINDOW_JUMP) {
+	if (first < m->recount_end &&
+	    (end >= m->recount_end || m->delivered_end - m->recount_first <= APUS_DP_WINDOW_JUMP)) {
 		first = end < m->recount_end ? end : m->recount_end;
 		lost = model_give_up(m, m->next, first, false);
 	}
