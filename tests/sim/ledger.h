@@ -29,6 +29,7 @@ struct pair {
 	_Atomic int64_t received;
 	_Atomic int64_t next_index; /* one past the highest index received */
 	_Atomic uint32_t *next_by_key;
+	int64_t unmatched_end; /* a standard writer wrote the samples below before its match */
 	int64_t first_index, bytes, last_ns;
 	uint32_t latencies[LATENCY_BUCKETS];
 };

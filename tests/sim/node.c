@@ -123,12 +123,33 @@ static void end_instance(const struct actor *a, struct apus_writer *writer)
 	check(CALLS, rc == 0, a->item, "%s", apus_last_error(rc));
 }
 
+/* A reader cannot tell when a standard writer has matched it. It may take earlier samples that
+ * were sent for other readers, and nobody owes it the rest of those. */
+static void note_unmatched(const struct actor *a, int64_t index)
+{
+	struct apus_route route;
+
+	EACH_OF (a->item->parent, READER, r) {
+		struct pair *pair = pair_of(a->item, r);
+
+		if (pair->unmatched_end != index || !r->start ||
+		    !(node_of(a->item)->vendor || node_of(r)->vendor))
+			continue;
+		if (now() < r->start ||
+		    apus_pair_route(a->participant, &a->record->guid, &record_of(r)->guid,
+				    &route) != 0 ||
+		    !route.matched)
+			pair->unmatched_end++;
+	}
+}
+
 static bool write_next(struct actor *a, struct apus_writer *writer, int64_t until_ns)
 {
 	const struct item *item = a->item;
 	const int64_t index = a->record->written;
 	int rc;
 
+	note_unmatched(a, index);
 	sample_fill(item, index, a->sample);
 	a->record->begun_ns[index] = now();
 	a->record->begun = index + 1;

@@ -119,7 +119,7 @@ int64_t first_owed(const struct item *writer, const struct item *reader)
 		return 0;
 	if (!writer->start && !reader->start)
 		return writer->preload;
-	return pair->received ? pair->first_index : NEVER;
+	return pair->received ? MAX(pair->first_index, pair->unmatched_end) : NEVER;
 }
 
 int64_t count_passing(const struct item *writer, const struct item *reader, int64_t first,
