@@ -314,15 +314,21 @@ static bool restore(struct apus_dp_window *w, apus_seq first, apus_seq last)
 	return true;
 }
 
+/* A sample that the writer has declared lost must not count a second time (scene
+ * found/late-copy-of-lost). A whole window overtakes no copy, so such a declaration was forged. */
+static bool is_late_copy(const struct apus_dp_window *w, apus_seq seq)
+{
+	return seq < apus_seq_min(w->hole_end, w->lost_end) &&
+	       w->next - seq <= APUS_DP_WINDOW_NUMBERS;
+}
+
 enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->reliable || !w->jump_to || seq < w->jump_from || seq >= w->jump_to ||
 	    seq >= w->next || w->since_jump == APUS_DP_WINDOW_NUMBERS)
 		return APUS_DP_DENY_NOTHING;
 	w->heartbeat_count.at.ns = 0; /* the true one's count may look old */
-	/* A late copy of a sample that the writer has declared lost must not count a second time
-	 * (scene found/late-copy-of-lost). */
-	if (w->since_jump || seq < apus_seq_min(w->hole_end, w->lost_end)) {
+	if (w->since_jump || is_late_copy(w, seq)) {
 		w->denied = true;
 		return APUS_DP_DENY_ASK;
 	}

@@ -554,6 +554,26 @@ static void forged_data_after_a_forged_jump(void **state)
 	assert_int_equal(w.next, far + APUS_DP_WINDOW_NUMBERS);
 }
 
+/* The writer declares all below `end` lost, twice, and then sample 2 arrives. */
+static enum apus_dp_denial deny_declared_loss(apus_seq end)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	heartbeat(&w, 1, 0);
+	deliver(&w, 1);
+	apus_dp_window_hole(&w, 2, end, true);
+	heartbeat(&w, end, end - 1);
+	assert_int_equal(w.lost, end - 2);
+	return apus_dp_window_deny(&w, 2);
+}
+
+static void data_tells_a_forged_loss_from_a_true_one(void **state)
+{
+	(void)state;
+	assert_int_equal(deny_declared_loss(200), APUS_DP_DENY_ASK);
+	assert_int_equal(deny_declared_loss(INT64_C(1) << 40), APUS_DP_DENY_RESTORED);
+}
+
 /* A DATA that a jump has skipped takes it back, if nothing was delivered behind it. */
 static void data_denies_a_jump(void **state)
 {
@@ -1223,6 +1243,7 @@ int main(void)
 		cmocka_unit_test(forged_jumps_are_undone),
 		cmocka_unit_test(forged_data_after_a_forged_jump),
 		cmocka_unit_test(data_denies_a_jump),
+		cmocka_unit_test(data_tells_a_forged_loss_from_a_true_one),
 		cmocka_unit_test(forged_heartbeat_after_forged_data),
 		cmocka_unit_test(a_sample_tells_what_is_gone),
 		cmocka_unit_test(numbers_done_with_are_wanted_once_more),
