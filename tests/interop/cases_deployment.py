@@ -142,6 +142,9 @@ def device_returns(port):
             sub.wait_error("warning: the NIC is gone and is not back yet: dpdk.port: there is no", count)
             site.plug()
             site.await_count(sub, "port.resets", count)
+            # The tool polls its warnings, and takes two outages between two polls for one.
+            expect(eventually(lambda: "no longer so" in sub.errors.rpartition("warning: the NIC is gone")[2], PATIENCE),
+                   f"the warning does not end: {sub.errors}")
             await_samples(sub)
         site.ip("a", "link set va down")
         sub.wait_error("warning: va is down")
