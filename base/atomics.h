@@ -32,6 +32,13 @@
 #define APUS_CONTAINER_OF(pointer, type, member) \
 	((type *)(void *)((char *)(pointer)-offsetof(type, member)))
 #define APUS_ARRAY_LENGTH(a) (sizeof(a) / sizeof((a)[0]))
+/** A loop that points `name` to each of `count` items. `item` is an expression in the index name_at.
+ *  The outer loop runs once, and only declares that index. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): a type and a declarator take none. */
+#define APUS_EACH(type, name, count, item)                                          \
+	for (uint32_t name##_at = 0, name##_once = 1; name##_once; name##_once = 0) \
+		for (type * name; name##_at < (count) && (name = (item), true); name##_at++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /** A counter with a single writer, read by anybody at any time. */
 struct apus_counter {

@@ -47,8 +47,6 @@ void apus_dp_flights_add(struct apus_dp_flights *f, const struct apus_dp_flight 
 {
 	const uint32_t i = index_of(f, flight->first);
 
-	f->bytes += flight->bytes;
-	f->samples += flight->samples;
 	if (i && f->at[i - 1].stamp == flight->stamp) {
 		extend(&f->at[i - 1], flight);
 		return;
@@ -63,13 +61,17 @@ void apus_dp_flights_end(struct apus_dp_flights *f, int64_t stamp)
 {
 	uint32_t kept = 0;
 
-	for (uint32_t i = 0; i < f->count; i++) {
-		if (f->at[i].stamp > stamp) {
+	for (uint32_t i = 0; i < f->count; i++)
+		if (f->at[i].stamp > stamp)
 			f->at[kept++] = f->at[i];
-		} else {
-			f->bytes -= f->at[i].bytes;
-			f->samples -= f->at[i].samples;
-		}
-	}
 	f->count = kept;
+}
+
+struct apus_dp_flight apus_dp_flights_sum(const struct apus_dp_flights *f)
+{
+	struct apus_dp_flight sum = {0};
+
+	for (uint32_t i = 0; i < f->count; i++)
+		extend(&sum, &f->at[i]);
+	return sum;
 }

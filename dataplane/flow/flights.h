@@ -34,7 +34,6 @@ struct apus_dp_flights {
 	int64_t probed;  /* when parts of a flight were last sent as a probe */
 	int64_t arrived; /* when a request last showed that a part has come; 0: none has */
 	uint32_t count;
-	uint32_t bytes, samples;                       /* of all flights */
 	struct apus_dp_flight at[APUS_DP_FLIGHTS_MAX]; /* by position; they do not overlap */
 };
 
@@ -43,6 +42,8 @@ const struct apus_dp_flight *apus_dp_flights_find(const struct apus_dp_flights *
 						  struct apus_dp_position at);
 /** Adds a flight that overlaps none. Without room, the two neighbours that are closest in time merge. */
 void apus_dp_flights_add(struct apus_dp_flights *flights, const struct apus_dp_flight *flight);
+/** Returns the bytes and the samples of all flights. */
+struct apus_dp_flight apus_dp_flights_sum(const struct apus_dp_flights *flights);
 /** Ends the flights that left at `stamp` or earlier. */
 void apus_dp_flights_end(struct apus_dp_flights *flights, int64_t stamp);
 

@@ -12,9 +12,6 @@
 
 #include <string.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 {
 	const uint32_t more = 2 * w->match_capacity < w->config.match_max ? 2 * w->match_capacity
@@ -49,28 +46,19 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 		count_death(w, apus_dp_writer_acked_by(w, s));
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
+	if (w->reaches[idx].place != APUS_DP_NEW)
+		w->reaches[idx] = (struct apus_dp_reach){0};
 	if (idx < w->free_state)
 		w->free_state = idx;
 }
 
-/* Asks a reader to prove that it receives what is sent to its present address: it is told a number that
- * depends on the address and on our secret, far enough below our samples. */
+/* Asks a reader to prove that it receives what is sent to its present address. */
 static void challenge(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	struct {
-		struct apus_guid
-			reader; /* not the match: a reader that outlives it remembers the number */
-		struct apus_dp_addr addr;
-	} key = {s->guid, s->addr};
-	uint64_t hash = XXH3_64bits_withSeed(&key, sizeof(key), w->config.proof_secret);
-	apus_seq number = (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
-
 	/* A reader never goes back to a lower number, so its first challenge has to stay. */
 	if (s->proof.challenge == 0)
-		s->proof.challenge = number;
-	s->proof.challenge_moved = s->proof.challenge != number;
+		s->proof.challenge = apus_dp_writer_challenge(w, s);
 	s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->proof.validated);
-	s->mark = true;
 }
 
 static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -94,7 +82,6 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->confirmed = s->cursor = s->acked;
 	s->awaited = s->reliable && !history;
 	s->owing_at = UINT32_MAX; /* no place yet, but `acked` is valid */
-	s->mark = true;
 }
 
 /* A late reader has got its route. It catches up from the history, and loses what has left that. */
@@ -104,7 +91,6 @@ static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	uint32_t slot = apus_dp_cache_find_from(&w->cache, s->matched_after + 1);
 	apus_seq gone = w->last - s->matched_after;
 
-	s->mark = true;
 	s->demoted = false;
 	s->awaited = s->reliable && !m->transient_local;
 	s->cursor = s->acked;
@@ -136,37 +122,37 @@ static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
 static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  const struct apus_dp_reader_match *m)
 {
-	bool moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
+	const bool is_new = !s->match, is_routed = s->is_unrouted && !m->is_unrouted;
+	const bool needs_proof =
+		w->config.proof_secret && !apus_dp_addr_equal(&s->addr, &m->unicast);
 
-	if (s->is_unrouted && !m->is_unrouted)
+	if (is_new || is_routed || needs_proof)
+		w->newcomers[w->newcomer_count++] = s->idx;
+	if (is_routed)
 		begin_route(w, s, m);
 	s->is_unrouted = m->is_unrouted;
 	s->match = m;
 	s->addr = m->unicast;
-	if (moved && w->config.proof_secret)
+	if (needs_proof)
 		challenge(w, s);
-	s->form = apus_dp_writer_own_form(w, m->form);
-	s->predicate = m->predicate;
-	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0) {
+	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
+	    (m->filter_generation && !m->local && !s->signed_from)) {
 		s->signed_from = w->sent + 1;
 		s->tallies.first_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
-	s->local_generation = s->local ? m->local_generation : 0;
 	s->shm = m->shm;
 	if (s->local || s->shm || s->is_unrouted) {
 		s->awaited = false;
 		s->tallies.first = 0;
 	}
-	s->tallies.is_wanted = !s->local && !s->shm && s->addr.family &&
-			       apus_wire_peer_is_apus(&s->match->peer) && !w->config.directed &&
-			       !w->config.proof_secret;
-	s->tallies.has_filter |= m->filter_generation && !m->local;
+	if (is_new)
+		s->behind = (s->local || s->shm) && s->cursor < w->sent;
 	s->rules = (uint8_t)rules_for(w, s);
 }
 
-/* Merges the snapshot with the present states. order_new receives the states in snapshot order; states
+/* Merges the snapshot with the present states. `scratch` receives the states in snapshot order; states
  * of the old order that were not taken over end. A match beyond match_max is left out, counted. */
 static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
 {
@@ -176,10 +162,10 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 
 	w->dead_readers = snap->dead_readers;
 	w->has_recorder = false;
+	w->newcomer_count = 0;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
-		bool is_new = false;
 
 		/* The same reader in a new match begins afresh. */
 		for (; old < w->match_count &&
@@ -196,12 +182,9 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 				continue;
 			}
 			begin_state(w, s, m);
-			is_new = true;
 		}
 		refresh_state(w, s, m);
-		if (is_new)
-			s->behind = (s->local || s->shm) && s->cursor < w->sent;
-		w->order_new[n++] = s->idx;
+		w->scratch[n++] = s->idx;
 		w->has_recorder |= m->is_recorder;
 	}
 	while (old < w->match_count)
@@ -229,12 +212,9 @@ void apus_dp_writer_greet(struct apus_dp_writer *writer, const struct apus_guid 
 /* A reader that has just matched learns at once what there is: see docs/reference/reliability.md. */
 static void greet(struct apus_dp_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+	for (uint32_t i = 0; i < w->newcomer_count; i++) {
+		struct apus_dp_writer_state *s = &w->states[w->newcomers[i]];
 
-		if (!s->mark)
-			continue;
-		s->mark = false;
 		if (greet_one(w, s, now) && (s->awaited || s->acked < w->sent))
 			apus_dp_writer_lagging(w, now);
 	}
@@ -248,15 +228,16 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
  * and those of the old snapshot may be freed already. */
 static void drop_detached(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
 {
+	static const struct apus_dp_reader_match ended;
 	bool has_joiner = false;
 
-	for (uint32_t i = 0; i < w->match_count; i++)
-		w->states[w->order[i]].predicate = NULL;
+	APUS_DP_EACH_MATCH (s, w)
+		s->match = &ended;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &snap->match[k].guid);
 
 		if (s && s->match_id == snap->match[k].match_id)
-			s->predicate = snap->match[k].predicate;
+			s->match = &snap->match[k];
 		else
 			has_joiner = true;
 	}
@@ -278,8 +259,8 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	apus_dp_writer_pause_streams(writer);
 	writer->match_count = merge(writer, snap);
 	swap = writer->order;
-	writer->order = writer->order_new;
-	writer->order_new = swap;
+	writer->order = writer->scratch;
+	writer->scratch = swap;
 	writer->adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
 	writer->inline_list = snap->inline_list;

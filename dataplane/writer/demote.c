@@ -68,8 +68,8 @@ bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state
 
 bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->owing_count; i++)
-		if (!w->states[w->owing[i]].demoted && w->states[w->owing[i]].acked < w->sent)
+	APUS_DP_EACH_OWING (s, w)
+		if (!s->demoted && s->acked < w->sent)
 			return true;
 	return w->service.parked != 0;
 }
@@ -88,9 +88,8 @@ static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_
 
 bool apus_dp_writer_may_give_up(const struct apus_dp_writer *w, apus_seq seq)
 {
-	for (uint32_t i = 0; i < w->owing_count; i++)
-		if (w->states[w->owing[i]].acked < seq &&
-		    !may_give_up_on(w, &w->states[w->owing[i]]))
+	APUS_DP_EACH_OWING (s, w)
+		if (s->acked < seq && !may_give_up_on(w, s))
 			return false;
 	return true;
 }
@@ -142,13 +141,10 @@ const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_w
 {
 	const struct apus_dp_writer_state *slowest = NULL;
 
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
-
+	APUS_DP_EACH_OWING (s, w)
 		if (s->reliable && !s->match->never_blocks &&
 		    s->acked < (slowest ? slowest->acked : w->sent))
 			slowest = s;
-	}
 	return slowest;
 }
 

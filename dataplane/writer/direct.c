@@ -28,7 +28,7 @@ static bool deliver(struct apus_dp_writer_state *s, const struct apus_dp_entry *
 
 void apus_dp_writer_skip_to(struct apus_dp_writer_state *s, apus_seq seq)
 {
-	if (s->behind || s->cursor >= seq)
+	if (s->behind || s->cursor >= seq || !(s->local || s->shm))
 		return;
 	if (s->local)
 		apus_dp_reader_skipped(s->local, (uint64_t)(seq - s->cursor));
@@ -199,10 +199,12 @@ void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono 
 	apus_dp_writer_settle(writer);
 }
 
-bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	return w->filtering.index && s->local && s->local_generation &&
-	       apus_dp_reader_may_be_skipped(s->local, s->match_id, s->local_generation,
+	return w->filtering.index && d->state->local && d->local_generation &&
+	       !w->config.directed &&
+	       apus_dp_reader_may_be_skipped(d->state->local, d->state->match_id,
+					     d->local_generation,
 					     w->config.cache.payload_bytes_max);
 }
 
@@ -218,12 +220,12 @@ static struct apus_dp_writer_state *find_local(struct apus_dp_writer *w,
 	return s;
 }
 
-static void set_indexed(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool indexed)
+static void reindex(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	w->indexed_count = w->indexed_count - s->indexed + indexed;
-	s->indexed = indexed;
-	apus_dp_writer_set_filtered(w, &w->destinations[s->destination],
-				    indexed || !s->local || w->config.directed);
+	const bool indexed = apus_dp_writer_may_index(w, d);
+
+	w->indexed_count += indexed - (d->filtered && !w->config.directed);
+	apus_dp_writer_set_filtered(w, d, indexed || !d->state->local || w->config.directed);
 }
 
 void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)
@@ -231,7 +233,7 @@ void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp
 	struct apus_dp_writer_state *s = find_local(writer, reader);
 
 	if (s)
-		set_indexed(writer, s, apus_dp_writer_may_index(writer, s));
+		reindex(writer, &writer->destinations[s->destination]);
 }
 
 void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)
@@ -248,6 +250,6 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apu
 	s->local = NULL;
 	s->reliable = s->behind = false;
 	s->addr.family = 0;
-	set_indexed(writer, s, false);
+	reindex(writer, &writer->destinations[s->destination]);
 	apus_dp_writer_settle(writer);
 }

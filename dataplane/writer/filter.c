@@ -50,7 +50,7 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
  * The readers of a log are selected by its masks, if the index gives sets. */
 static bool is_follower(const struct apus_dp_writer_state *s, uint32_t filters)
 {
-	return (s->predicate || s->local_generation) &&
+	return (apus_dp_is_filtered(s) || (s->local && s->match->local_generation)) &&
 	       (!s->shm || filters > APUS_DP_INDEX_SET_MAX);
 }
 
@@ -61,9 +61,9 @@ static void group_by_filter(struct apus_dp_writer *w)
 	const uint32_t filters = f->index ? f->index->filter_count : 0;
 
 	memset(f->first, 0, (filters + 1) * sizeof(*f->first));
-	for (uint32_t i = 0; filters && i < w->match_count; i++)
-		if (is_follower(&w->states[w->order[i]], filters))
-			f->first[w->states[w->order[i]].match->filter_id]++;
+	APUS_DP_EACH_MATCH (s, w)
+		if (filters && is_follower(s, filters))
+			f->first[s->match->filter_id]++;
 	f->followed = 0;
 	for (uint32_t id = 0; id < filters && id < APUS_DP_INDEX_SET_MAX; id++)
 		f->followed |= (uint64_t)(f->first[id] != 0) << id;
@@ -78,24 +78,6 @@ static void group_by_filter(struct apus_dp_writer *w)
 			f->followers[--f->first[s->match->filter_id]] =
 				(struct apus_dp_writer_follower){
 					d && d->kind != APUS_DP_TO_NETWORK ? NULL : s, d};
-	}
-}
-
-/* Samples that are not sent yet are judged by the filters of then. */
-static void note_periods(struct apus_dp_writer *w)
-{
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s->predicate && s->filtered_to != INT64_MAX) {
-			s->filtered_from = w->sent + 1;
-			s->filtered_to = INT64_MAX;
-			s->rejected -= w->filtering.evaluated;
-			w->filtering.has_evaluated = true;
-		} else if (!s->predicate && s->filtered_to == INT64_MAX) {
-			s->filtered_to = w->sent + 1;
-			s->rejected += w->filtering.evaluated;
-		}
 	}
 }
 
@@ -134,7 +116,6 @@ static bool needs_index(const struct apus_dp_filter_index *index)
 
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
-	note_periods(w);
 	group_by_filter(w);
 	w->filtering.uses_index = w->filtering.index && needs_index(w->filtering.index);
 	w->filtering.has_gaps = false;
@@ -186,8 +167,9 @@ bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, u
 		return !apus_dp_repeat_is_for(e, s);
 	if (e->seq >= s->filtered_from)
 		return e->evaluated && e->seq < s->filtered_to && !has_passed(w, slot, state_idx);
-	return s->predicate && e->seq <= s->matched_after && e->kind == APUS_ALIVE &&
-	       apus_dp_predicate_eval(s->predicate, e->payload, e->payload_bytes) == APUS_DP_REJECT;
+	return s->match->predicate && e->seq <= s->matched_after && e->kind == APUS_ALIVE &&
+	       apus_dp_predicate_eval(s->match->predicate, e->payload, e->payload_bytes) ==
+		       APUS_DP_REJECT;
 }
 
 bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
@@ -270,12 +252,10 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot,
 			   const struct apus_dp_destination *d)
 {
-	const uint32_t *states = w->by_destination + d->first_idx;
-
 	if (!d->filtered)
 		return true;
 	for (uint32_t i = 0; i < d->state_count; i++)
-		if (!apus_dp_writer_is_rejected(w, slot, states[i]))
+		if (!apus_dp_writer_is_rejected(w, slot, d->target.states[i]))
 			return true;
 	return false;
 }

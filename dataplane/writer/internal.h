@@ -8,6 +8,7 @@
 #include "dataplane/core/context.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/form.h"
+#include "dataplane/writer/form.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/cdr.h"
 
@@ -74,7 +75,7 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 /** Removes a sample from the history. The readers that are still waiting for it have lost it. */
 void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot);
 /** True if the index has the present filter of a local reader. */
-bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s);
+bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
 
 /* writer/shm.c */
 
@@ -120,16 +121,15 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 /** True if some reader behind a destination wants the sample. */
 bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot,
 			   const struct apus_dp_destination *d);
-/** The i-th reader behind a destination on the network. */
-static inline struct apus_dp_writer_state *
-apus_dp_writer_member(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-		      uint32_t i)
-{
-	return &w->states[w->by_destination[d->first_idx + i]];
-}
-
 /* writer/send/tally.c */
 
+/** True for an Apus reader of user data on the network. */
+static inline bool apus_dp_writer_tallies_for(const struct apus_dp_writer *w,
+					      const struct apus_dp_writer_state *s)
+{
+	return !w->config.directed && !w->config.proof_secret && !s->local && !s->shm &&
+	       s->addr.family && apus_wire_peer_is_apus(&s->match->peer);
+}
 /** Precedes a HEARTBEAT or a repair for one reader. Does nothing if that reader has no filter. */
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** Tells a reliable reader of the samples that wait for its window, in case the writer is killed. */
@@ -168,12 +168,12 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 
 /** The target of a message for one reader. */
 static inline struct apus_dp_writer_target
-apus_dp_writer_target_of(const struct apus_dp_writer_state *s)
+apus_dp_writer_target_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return (struct apus_dp_writer_target){.to = &s->addr,
 					      .dest = &s->prefix,
 					      .reader = apus_guid_eid(&s->guid),
-					      .form = s->form,
+					      .form = apus_dp_writer_own_form(w, s->match->form),
 					      .inline_qos = s->match->inline_qos,
 					      .takes_batches = s->match->peer.features &
 							       APUS_WIRE_FEATURE_BATCHES,
@@ -185,6 +185,9 @@ uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct ap
 /** State of a matched reader, or NULL. */
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid);
+/** send/acknack.c: a number that depends on a reader's address and on our secret, far below our samples. */
+apus_seq apus_dp_writer_challenge(const struct apus_dp_writer *w,
+				  const struct apus_dp_writer_state *s);
 /** True while a reader has not proved that it receives what is sent to its address. */
 static inline bool apus_dp_writer_unproved(const struct apus_dp_writer *w,
 					   const struct apus_dp_writer_state *s)

@@ -49,9 +49,7 @@ static bool is_pinned(const struct apus_dp_writer *w, const struct apus_dp_write
 
 void apus_dp_writer_owing_sync(struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w) {
 		if (s->reliable)
 			s->acked = apus_dp_writer_acked_by(w, s);
 		/* It learns by HEARTBEATs of all there is. */
@@ -63,12 +61,10 @@ void apus_dp_writer_owing_sync(struct apus_dp_writer *w)
 void apus_dp_writer_owing_derive(struct apus_dp_writer *w)
 {
 	w->owing_count = 0;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w) {
 		s->owing_at = 0;
 		if (s->reliable && (is_pinned(w, s) || s->acked < w->sent))
-			apus_dp_writer_owing_enter(w, w->order[i]);
+			apus_dp_writer_owing_enter(w, s->idx);
 	}
 }
 

@@ -22,7 +22,8 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 	const struct apus_dp_array arrays[] = {
 		APUS_DP_ARRAY(w->states, capacity, old),
 		APUS_DP_ARRAY(w->order, capacity, old),
-		APUS_DP_ARRAY(w->order_new, capacity, old),
+		APUS_DP_ARRAY(w->scratch, capacity, old),
+		APUS_DP_ARRAY(w->newcomers, capacity, old),
 		APUS_DP_ARRAY(w->owing, capacity, old),
 		APUS_DP_ARRAY(w->destinations, capacity, old),
 		APUS_DP_ARRAY(w->paused, capacity, w->paused_count),
@@ -32,6 +33,7 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 		APUS_DP_ARRAY(f->first, (size_t)capacity + 1, 0),
 		APUS_DP_ARRAY(f->passed, capacity, 0),
 		APUS_DP_ARRAY(f->followers, capacity, 0),
+		APUS_DP_ARRAY(w->reaches, capacity, old),
 	};
 
 	if (apus_dp_block_resize(&w->match_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
@@ -83,59 +85,60 @@ static void take_census(struct apus_dp_writer *w, bool of_members)
 {
 	clear_table(w);
 	for (int pass = 0; pass < 3; pass++) {
-		for (uint32_t i = 0; i < w->match_count; i++) {
-			struct apus_dp_writer_state *s = &w->states[w->order[i]], *first;
-			const bool counts = !of_members || s->reach.place == APUS_DP_MEMBER;
+		APUS_DP_EACH_MATCH (s, w) {
+			const bool counts =
+				!of_members || (s->reach && s->reach->place == APUS_DP_MEMBER);
+			struct apus_dp_writer_state *first;
 			uint32_t *place;
 
-			if (pass == 0)
-				s->reach.census = 0;
-			if (!s->match->multicast.family || !is_served(s))
+			if (!s->reach)
 				continue;
+			if (pass == 0)
+				s->reach->census = 0;
 			place = find_addr(w, &s->match->multicast, group_of_state);
 			if (*place == 0 && counts)
-				*place = w->order[i] + 1;
+				*place = s->idx + 1;
 			if (*place == 0 || pass == 0)
 				continue;
 			first = &w->states[*place - 1];
 			if (counts && !apus_dp_addr_equal(&first->addr, &s->addr))
-				first->reach.census |= HAS_TWO_ADDRESSES;
+				first->reach->census |= HAS_TWO_ADDRESSES;
 			if (counts && !s->match->is_off_link)
-				first->reach.census |= HAS_LISTENER_ON_LINK;
-			if (of_members && s->reach.flood >= APUS_DP_FLOOD_TESTED)
-				first->reach.census |= HAS_FLOODED;
-			s->reach.census = first->reach.census;
+				first->reach->census |= HAS_LISTENER_ON_LINK;
+			if (of_members && s->reach->flood >= APUS_DP_FLOOD_TESTED)
+				first->reach->census |= HAS_FLOODED;
+			s->reach->census = first->reach->census;
 		}
 	}
 }
 
 static bool is_worthwhile(const struct apus_dp_writer_state *s)
 {
-	return s->reach.census == (HAS_TWO_ADDRESSES | HAS_LISTENER_ON_LINK);
+	return s->reach->census == (HAS_TWO_ADDRESSES | HAS_LISTENER_ON_LINK);
 }
 
-/* Sets `group_pays`, and leaves the census of the members. Returns false if no reader has a group. */
+/* Sets `reach`, and leaves the census of the members. Returns false if no reader has a group. */
 static bool find_groups(struct apus_dp_writer *w)
 {
 	bool any = false;
 
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		w->states[w->order[i]].group_pays = false;
-		any |= w->states[w->order[i]].match->multicast.family != 0;
+	APUS_DP_EACH_MATCH (s, w) {
+		s->reach = s->match->multicast.family && is_served(s) ? &w->reaches[s->idx] : NULL;
+		any |= s->reach != NULL;
 	}
 	if (!any)
 		return false;
 	take_census(w, false);
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+	APUS_DP_EACH_MATCH (s, w) {
 		const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
 
-		s->group_pays = is_worthwhile(s);
-		if (!s->group_pays || s->reach.place != APUS_DP_NEW)
+		if (s->reach && !is_worthwhile(s))
+			s->reach = NULL;
+		if (!s->reach || s->reach->place != APUS_DP_NEW)
 			continue;
 		/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo. */
-		s->reach.place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
-		s->reach.is_silent = true;
+		s->reach->place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
+		s->reach->is_silent = true;
 		if (echoes)
 			apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 	}
@@ -152,20 +155,17 @@ static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_d
 /* An awaited reader must not see samples yet. One that reports ignores them by itself. */
 static void close_groups(struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w)
 		for (uint32_t k = 0; s->awaited && !s->demoted &&
 				     s->rules != APUS_DP_RULES_REPORTS && k < w->match_count;
 		     k++)
 			if (listens_to(&w->states[w->order[k]], &s->match->multicast))
-				w->states[w->order[k]].group_pays = false;
-	}
+				w->states[w->order[k]].reach = NULL;
 }
 
 static bool takes_multicast(const struct apus_dp_writer_state *s)
 {
-	return s->group_pays && s->reach.place == APUS_DP_MEMBER && is_worthwhile(s);
+	return s->reach && s->reach->place == APUS_DP_MEMBER && is_worthwhile(s);
 }
 
 /* A GAP for the whole group is true only for the readers that the group serves. */
@@ -175,9 +175,7 @@ static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
 
 	if (!apus_dp_addr_is_multicast(&d->addr) || !w->filtered_count)
 		return false;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w) {
 		const bool is_aware = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
 
 		/* A worker that has another group for this topic may be in this one for a second topic. */
@@ -197,14 +195,18 @@ static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
 	s->destination = w->destination_count++;
 	*d = (struct apus_dp_destination){.kind = (uint8_t)kind,
 					  .state = s,
-					  .filtered =
-						  s->predicate || s->indexed || w->config.directed};
+					  .local_generation =
+						  s->local ? s->match->local_generation : 0};
+	d->filtered = apus_dp_writer_may_index(w, d);
+	w->indexed_count += d->filtered;
+	d->filtered |= apus_dp_is_filtered(s) || w->config.directed;
 	return d;
 }
 
 static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			   const struct apus_dp_addr *addr)
 {
+	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
 	uint32_t *place = find_addr(w, addr, addr_of_destination);
 	struct apus_dp_destination *d;
 
@@ -216,26 +218,26 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 		d = add_destination(w, s, APUS_DP_TO_NETWORK);
 		*place = w->destination_count;
 		d->addr = *addr;
-		d->target = apus_dp_writer_target_of(s);
+		d->target = own;
 		d->target.to = &d->addr;
 		/* A peer that is not known yet may listen, and would keep a record that is not for it. */
 		if (w->config.writes_records && apus_dp_addr_is_multicast(addr))
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
-	if (s->group_pays && s->reach.place == APUS_DP_TRIAL && s->reach.trial.stream &&
+	if (s->reach && s->reach->place == APUS_DP_TRIAL && s->reach->trial.stream &&
 	    !is_worthwhile(s))
 		d->target.trial = &s->match->multicast;
-	d->filtered &= s->predicate || w->config.directed;
+	d->filtered &= apus_dp_is_filtered(s) || w->config.directed;
 	d->reliable |= s->reliable;
 	if (!s->reliable)
 		d->best_effort = s;
-	d->is_tallied |= s->tallies.is_wanted && (s->tallies.has_filter || !s->reliable);
-	d->is_tallied |= s->group_pays; /* that timer also keeps the probes going */
-	d->mixed_forms |= d->target.form ^ s->form;
-	d->target.form &= s->form;
+	d->is_tallied |= apus_dp_writer_tallies_for(w, s) && (s->signed_from || !s->reliable);
+	d->is_tallied |= s->reach != NULL; /* that timer also keeps the probes going */
+	d->mixed_forms |= d->target.form ^ own.form;
+	d->target.form &= own.form;
 	d->target.inline_qos |= s->match->inline_qos;
-	d->target.takes_batches &= apus_dp_writer_target_of(s).takes_batches;
+	d->target.takes_batches &= own.takes_batches;
 	d->target.state_count |= s->match->filter_info; /* counted by group_by_destination() */
 	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
 		d->target.dest = NULL;
@@ -274,9 +276,7 @@ static void derive_network(struct apus_dp_writer *w)
 
 	clear_table(w);
 	w->destination_count = 0;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w) {
 		s->destination = UINT32_MAX;
 		if (is_served(s))
 			add_to_address(w, s, takes_multicast(s) ? &s->match->multicast : &s->addr);
@@ -290,19 +290,29 @@ static void derive_network(struct apus_dp_writer *w)
 /* Takes from the old plan what a reader must keep, and counts the reader. */
 static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
+	/* A local reader's own test is just as near. */
+	const bool has_filter = s->match->predicate && !s->local && !apus_dp_writes_replies(w);
+
 	apus_dp_writer_skip_to(s, w->sent);
-	if (s->local || apus_dp_writes_replies(w))
-		s->predicate = NULL; /* the reader's own test is just as near */
-	s->indexed = apus_dp_writer_may_index(w, s);
+	/* Samples that are not sent yet meet the filters of then. */
+	if (has_filter && !apus_dp_is_filtered(s)) {
+		s->filtered_from = w->sent + 1;
+		s->filtered_to = INT64_MAX;
+		s->rejected -= w->filtering.evaluated;
+		w->filtering.has_evaluated = true;
+	} else if (!has_filter && apus_dp_is_filtered(s)) {
+		s->filtered_to = w->sent + 1;
+		s->rejected += w->filtering.evaluated;
+	}
 	w->local_count += s->local != NULL;
 	w->shm_count += s->shm != NULL;
-	w->filtered_count += s->predicate != NULL;
-	w->indexed_count += s->indexed;
+	w->filtered_count += has_filter;
 	w->awaited_count += s->awaited;
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
 	w->may_drop |= s->match->never_blocks && s->reliable;
-	w->needs_slot |= (s->form & (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
+	w->needs_slot |= (apus_dp_writer_own_form(w, s->match->form) &
+			  (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 
 /* A volatile writer needs no copy of what all its local readers and logs have taken. A limit for
@@ -327,15 +337,12 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
 	w->awaited_count = w->demoted_count = w->behind_count = 0;
 	w->needs_slot = w->may_drop = false;
-	for (uint32_t i = 0; i < w->match_count; i++)
-		count_reader(w, &w->states[w->order[i]]);
+	APUS_DP_EACH_MATCH (s, w)
+		count_reader(w, s);
 	derive_network(w);
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w)
 		if (s->local || s->shm)
 			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
-	}
 	apus_dp_writer_owing_derive(w);
 	apus_dp_writer_resume_streams(w);
 	w->credit_seq = 0;

@@ -97,13 +97,11 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 	const apus_seq from = w->sent + 1;
 
 	apus_counter_add(&w->counters.current_values, (uint64_t)(w->last - w->sent));
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (s != to && s->tallies.has_filter)
+	APUS_DP_EACH_MATCH (s, w) {
+		if (s != to && s->signed_from)
 			s->rejected += w->last - w->sent;
 		if (s->reliable && apus_dp_writer_is_on_network(w, s) &&
-		    (s == to || !s->predicate)) {
+		    (s == to || !apus_dp_is_filtered(s))) {
 			apus_dp_writer_owes(w, s, from);
 			s->owed_last = w->last;
 		}
@@ -153,7 +151,7 @@ enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 		job->next = c->entries[slot].seq;
 		if (++steps > SLICE_SAMPLES || bytes > SLICE_BYTES)
 			state = APUS_DP_REPEAT_MORE;
-		else if (!is_wanted(c, slot, job, s->predicate))
+		else if (!is_wanted(c, slot, job, s->match->predicate))
 			continue;
 		else if (room-- == 0 || !add_repeat(w, slot, s->idx))
 			state = APUS_DP_REPEAT_BLOCKED;

@@ -117,7 +117,8 @@ static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_sta
 /* Names the filter that the writer applies for a reader from the next sample on. */
 static void name_filter(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	const uint64_t word = s->predicate ? apus_dp_shm_filter_word(s->filter_signature) : 0;
+	const uint64_t word =
+		apus_dp_is_filtered(s) ? apus_dp_shm_filter_word(s->filter_signature) : 0;
 
 	if (word == s->shm->filter)
 		return;
@@ -147,7 +148,7 @@ static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	log->matched |= bit;
 	log->behind |= s->behind ? bit : 0;
 	log->selected = log->open |= d->filtered ? 0 : bit;
-	if (s->predicate && s->match->filter_id < APUS_DP_INDEX_SET_MAX)
+	if (apus_dp_is_filtered(s) && s->match->filter_id < APUS_DP_INDEX_SET_MAX)
 		log->by_filter[s->match->filter_id] |= bit;
 }
 

@@ -18,17 +18,9 @@ uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 
 	hash = mix(mix(hash, w->cache.count), w->cache.lent_count);
 	hash = mix(mix(hash, w->awaited_count), w->demoted_count);
-	for (uint32_t i = 0; i < w->owing_count; i++)
-		hash = mix(hash, (uint64_t)w->states[w->owing[i]].acked);
+	APUS_DP_EACH_OWING (s, w)
+		hash = mix(hash, (uint64_t)s->acked);
 	return hash;
-}
-
-/* The end of a match if its reader acknowledges, or NULL. */
-static struct apus_dp_shm_out *end_at(const struct apus_dp_writer *w, uint32_t i)
-{
-	const struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-	return s->reliable ? s->shm : NULL;
 }
 
 /* The timer also finds unresponsive readers, which takes several checks. */
@@ -139,9 +131,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 
 	for (struct apus_dp_log *log = w->logs; log; log = log->next)
 		apus_shm_tickets_collect(&log->tickets);
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w) {
 		if (!s->shm)
 			continue;
 		poll_reader(w, s, now);
@@ -158,11 +148,11 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 {
 	struct apus_dp_stall *stall = &w->stall;
 
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_shm_out *end = end_at(w, i);
+	APUS_DP_EACH_MATCH (s, w) {
+		struct apus_dp_shm_out *end = s->shm;
 		uint64_t backlog, wake_at;
 
-		if (!end)
+		if (!end || !s->reliable)
 			continue;
 		backlog = apus_shm_log_unread(&end->log->records, &end->member);
 		wake_at = end->member.taken + (is_moving && backlog > 1 ? backlog / 2 : 1);
@@ -191,9 +181,9 @@ static bool note_cursors(struct apus_dp_writer *w)
 	const uint64_t before = w->stall.taken;
 
 	w->stall.taken = 0;
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (end_at(w, i))
-			w->stall.taken += end_at(w, i)->member.taken;
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->shm && s->reliable)
+			w->stall.taken += s->shm->member.taken;
 	return w->stall.taken != before;
 }
 
@@ -249,13 +239,11 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 static bool is_answered(const struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_shm_out *end = end_at(w, i);
-
+	APUS_DP_EACH_MATCH (s, w)
 		/* Acquire: pairs with the release in apus_dp_shm_in_acknowledge(). */
-		if (end && end->awaits_doorbell && apus_shm_load(&end->page->wake_at, acquire) == 0)
+		if (s->shm && s->shm->awaits_doorbell &&
+		    apus_shm_load(&s->shm->page->wake_at, acquire) == 0)
 			return true;
-	}
 	return false;
 }
 

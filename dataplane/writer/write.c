@@ -110,13 +110,10 @@ void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx)
 /* True if a stream has begun a sample, and its readers may still need fragments of it. */
 static bool is_under_way(const struct apus_dp_writer *w, apus_seq seq)
 {
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_destination *d = &w->destinations[i];
-
+	APUS_DP_EACH_STREAM (d, w)
 		if (d->rules >= APUS_DP_RULES_STANDARD && d->acked < seq &&
 		    seq < d->stream.next.seq)
 			return true;
-	}
 	return apus_dp_writer_is_sending(w, seq);
 }
 

@@ -109,9 +109,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 						&writer->slice_timer, &writer->reach_timer};
 
 	apus_dp_writer_send_rest(writer, now);
-	for (uint32_t i = 0; i < writer->match_count; i++) {
-		struct apus_dp_writer_state *s = &writer->states[writer->order[i]];
-
+	APUS_DP_EACH_MATCH (s, writer) {
 		apus_dp_writer_skip_to(s, writer->sent);
 		apus_dp_writer_abandon_backlog(writer, s);
 	}
@@ -199,9 +197,7 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	w->awaits_acks = false;
 	apus_dp_writer_mark_overdue(w, now);
 	apus_dp_writer_purge(w, now);
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->owing[i]];
-
+	APUS_DP_EACH_OWING (s, w) {
 		if (s->acked >= w->sent && !s->awaited)
 			continue;
 		lagging = true;

@@ -138,8 +138,6 @@ struct apus_dp_writer_counters {
 
 /** What a reader has been told, so that it can count its losses; see writer/send/tally.c. */
 struct apus_dp_writer_tallies {
-	bool is_wanted;      /* it is an Apus reader on the network */
-	bool has_filter;     /* it has announced one in this match, applied or not */
 	uint8_t first_count; /* of the tallies that samples have taken along for its present filter */
 	uint8_t repeats_left; /* of `passed` */
 	int64_t passed;       /* the count in its latest tally */
@@ -180,7 +178,6 @@ struct apus_dp_writer_proof {
 	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
 	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
 	uint8_t wrong_answers;         /* without a challenge: pre-emptive ACKNACKs */
-	bool challenge_moved; /* it was issued for another address, so the answer must come from `addr` */
 };
 
 /** The periodic HEARTBEATs that a reader has left unanswered; see demote.c. */
@@ -207,19 +204,16 @@ struct apus_dp_writer_state {
 	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
 	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
 	bool behind;
+	/** On the network: up to here, or to its stream's `covered`, it was sent everything or a GAP. */
 	apus_seq cursor;
 	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
 	 *  acknowledgement: see apus_dp_writer_acked_by(). */
 	apus_seq acked;
 	apus_seq owed_last; /* the newest number it has to acknowledge */
-	/** Up to here, or to its stream's `covered`, it was sent everything or told of it by a GAP. */
-	apus_seq covered;
 	int64_t rejected;   /* by its filters; less filtering.evaluated while it has one */
 	apus_seq confirmed; /* up to here it has said itself that it is done */
 	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
 	apus_seq filtered_from, filtered_to;
-	const struct apus_dp_predicate
-		*predicate;           /* of the adopted snapshot; NULL: send everything */
 	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
 	uint64_t match_id;            /* 0 = free */
 	struct apus_dp_reader *local; /* same worker: delivered directly */
@@ -229,9 +223,7 @@ struct apus_dp_writer_state {
 	uint32_t frag_count;         /* of its last NACK_FRAG */
 	struct apus_mono frag_heard; /* when that was accepted */
 	apus_seq announced;          /* written before it had a stream, so it requests these */
-	apus_seq gone;               /* as in the last stream that it has had */
-	uint32_t paused_at; /* during a derivation: its stream in the writer's `paused`, + 1 */
-	uint8_t rules;      /* enum apus_dp_rules */
+	uint8_t rules;               /* enum apus_dp_rules */
 	struct apus_dp_writer_report report;
 	struct apus_dp_writer_repairs repairs;
 	struct apus_dp_writer_proof proof;
@@ -243,17 +235,19 @@ struct apus_dp_writer_state {
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	bool is_unrouted; /* as in its match */
-	uint16_t form;    /* enum apus_wire_form */
-	bool mark;        /* during an adoption: it is to be greeted */
 	uint8_t filter_signature[16];
-	apus_seq signed_from; /* verdicts from here on are those of that signature */
+	apus_seq
+		signed_from; /* that signature holds from here on; 0: it has never announced a filter */
 	struct apus_dp_writer_tallies tallies;
-	struct apus_dp_reach reach;
-	bool group_pays; /* derivation: its multicast address reaches others as well */
-	/* local, see writer/direct.c */
-	uint64_t local_generation; /* of the reader's filter that is in the index; 0: none is */
-	bool indexed;              /* that is its present filter: visited only when it passes */
+	struct apus_dp_reach
+		*reach; /* NULL unless its multicast group reaches other addresses too */
 };
+
+/** True while the writer evaluates a filter for a reader of another worker. */
+static inline bool apus_dp_is_filtered(const struct apus_dp_writer_state *s)
+{
+	return s->filtered_to == INT64_MAX;
+}
 
 /** The receivers of a DATA or DATA_FRAG, and the form that they need. */
 struct apus_dp_writer_target {
@@ -277,9 +271,10 @@ struct apus_dp_destination {
 	bool reliable;    /* some reader is */
 	uint32_t open_at; /* not filtered: its place in `selected` */
 	struct apus_dp_writer_state *state; /* of its first reader */
-	uint64_t *selection, bit; /* a reader of a log: that log's `selected`, and its bit there */
-	apus_seq passed;          /* the latest sample that passed one of its filters */
-	/* The network only. */
+	uint64_t *selection, bit;  /* a reader of a log: that log's `selected`, and its bit there */
+	apus_seq passed;           /* the latest sample that passed one of its filters */
+	uint64_t local_generation; /* as in the match of a local reader, which may be freed first */
+				   /* The network only. */
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
 	uint8_t rules;                            /* enum apus_dp_rules */
 	bool has_reports;                         /* some reliable reader answers PINGs */
@@ -436,8 +431,8 @@ struct apus_dp_writer {
 	struct apus_dp_reach_rounds reach;
 	struct apus_dp_timer slice_timer; /* continues work in slices */
 	struct apus_dp_timer batch_timer; /* what is held leaves then */
-	uint32_t filtered_count;          /* states with a predicate */
-	uint32_t indexed_count;           /* states that are indexed */
+	uint32_t filtered_count;          /* see apus_dp_is_filtered() */
+	uint32_t indexed_count;           /* local readers that are indexed; see direct.c */
 	struct apus_dp_writer_filtering filtering;
 	struct apus_dp_writer_forms forms;
 	const uint8_t *inline_list; /* of the adopted snapshot */
@@ -451,7 +446,10 @@ struct apus_dp_writer {
 	struct apus_dp_stream *paused; /* the streams of the last plan, while the next is derived */
 	uint32_t *by_destination;      /* states on the network, grouped */
 	uint32_t *order;               /* states in snapshot order (by GUID) */
-	uint32_t *order_new;           /* scratch of adoption */
+	uint32_t
+		*scratch; /* the next `order` in an adoption; then each state's place in `paused` */
+	uint32_t *newcomers, newcomer_count; /* the states that an adoption has yet to greet */
+	struct apus_dp_reach *reaches;       /* by state; untouched for a reader without a group */
 	uint32_t *owing;      /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
@@ -486,6 +484,20 @@ struct apus_dp_writer {
 	apus_seq
 		mixed_until; /* samples up to here may expire in another order than they were written */
 };
+
+/** Loops that declare `s`: over all matches, over those in `owing`, and over a stream's readers. */
+#define APUS_DP_EACH_MATCH(s, w)                                    \
+	APUS_EACH(struct apus_dp_writer_state, s, (w)->match_count, \
+		  &(w)->states[(w)->order[s##_at]])
+#define APUS_DP_EACH_OWING(s, w)                                    \
+	APUS_EACH(struct apus_dp_writer_state, s, (w)->owing_count, \
+		  &(w)->states[(w)->owing[s##_at]])
+#define APUS_DP_EACH_MEMBER(s, w, d)                                \
+	APUS_EACH(struct apus_dp_writer_state, s, (d)->state_count, \
+		  &(w)->states[(d)->target.states[s##_at]])
+/** The same over the destinations on the network. */
+#define APUS_DP_EACH_STREAM(d, w) \
+	APUS_EACH(struct apus_dp_destination, d, (w)->network_count, &(w)->destinations[d##_at])
 
 static inline bool apus_dp_writes_replies(const struct apus_dp_writer *writer)
 {

@@ -242,7 +242,8 @@ static void outdate(void)
 
 	apus_dp_worker_take_turn(w->worker);
 	for (uint32_t i = 0; i < dp->match_count; i += 2)
-		dp->states[dp->order[i]].local_generation += 5;
+		((struct apus_dp_reader_match *)(uintptr_t)dp->states[dp->order[i]].match)
+			->local_generation += 5;
 	apus_dp_writer_derive(dp);
 	apus_dp_worker_end_turn(w->worker);
 }

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: the state that a writer keeps for each reader does not grow unnoticed.
 
-Method: count the fields of struct apus_dp_writer_state, and those of the engine's structs inside it. An array, a
-union, an address or a time counts as one. Usage: match_fields.py SOURCE_DIR
+Method: count the leaves of struct apus_dp_writer_state: a struct of writer/ or flow/ inside it counts with all its
+fields. An array, a pointer, an address, a time and the union of the GUID count as one each. Only a reader whose
+multicast group the writer may use has a struct apus_dp_reach too, which is counted apart in the same way.
+
+Usage: match_fields.py SOURCE_DIR
 """
 
 import re
@@ -10,7 +13,7 @@ import sys
 from pathlib import Path
 
 # Lower these when a field goes.
-MOST_FIELDS = 73
+MOST_FIELDS = 60
 MOST_GROUP_FIELDS = 30
 
 
@@ -18,7 +21,7 @@ def read_structs(root):
     text = "".join(path.read_text(encoding="utf-8") for folder in ("writer", "flow")
                    for path in (root / "dataplane" / folder).rglob("*.h"))
     text = re.sub(r"/\*.*?\*/", "", text, flags=re.S)
-    text = re.sub(r"union \{.*?\}", "union", text, flags=re.S)
+    text = re.sub(r"union \{\s*struct apus_guid guid;.*?\}", "union", text, flags=re.S)
     return dict(re.findall(r"^struct (\w+) \{(.*?)^\};", text, re.S | re.M))
 
 
@@ -34,7 +37,7 @@ def count_fields(structs, name):
 def main():
     structs = read_structs(Path(sys.argv[1]))
     group = count_fields(structs, "apus_dp_reach")
-    own = count_fields(structs, "apus_dp_writer_state") - group
+    own = count_fields(structs, "apus_dp_writer_state")
     print(f"a match has {own} fields (at most {MOST_FIELDS}), and {group} for its group (at most {MOST_GROUP_FIELDS})")
     if own > MOST_FIELDS or group > MOST_GROUP_FIELDS:
         sys.exit("derive the new field, or keep it in the stream or the snapshot")

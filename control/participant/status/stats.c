@@ -553,10 +553,11 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 	const struct apus_mono now = apus_mono_now();
 	const bool is_idle = now.ns - c->round.began.ns > 2 * APUS_NS_PER_SEC + 2 * c->rtt_ns;
 	/* A group's path has the figures of the one member that its stream follows. */
-	const struct apus_dp_quality *own = &s->reach.now;
-	const bool has_own = apus_dp_addr_is_multicast(&path->addr) && s->reach.meter.base_ns;
+	const struct apus_dp_quality *own = s->reach ? &s->reach->now : NULL;
+	const bool has_own =
+		apus_dp_addr_is_multicast(&path->addr) && own && s->reach->meter.base_ns;
 	const int64_t rtt_ns =
-		has_own ? s->reach.meter.base_ns + (int64_t)(own->queue * 1e9f) : c->rtt_ns;
+		has_own ? s->reach->meter.base_ns + (int64_t)(own->queue * 1e9f) : c->rtt_ns;
 
 	put(r, "match.rtt_us", (uint64_t)((rtt_ns + APUS_NS_PER_US - 1) / APUS_NS_PER_US));
 	put(r, "match.rate_bytes", is_idle ? 0 : (uint64_t)c->mean_rate);

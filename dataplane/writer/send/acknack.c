@@ -3,9 +3,25 @@
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 /* An acknowledgement count that ran backwards is believed again after this silence: its sender restarted
  * its counter, or the high count was forged. */
 #define COUNT_FORGET_NS (APUS_NS_PER_SEC / 2)
+
+/* It does not depend on the match, because a reader that outlives its match remembers the number. */
+apus_seq apus_dp_writer_challenge(const struct apus_dp_writer *w,
+				  const struct apus_dp_writer_state *s)
+{
+	const struct {
+		struct apus_guid reader;
+		struct apus_dp_addr addr;
+	} key = {s->guid, s->addr};
+	const uint64_t hash = XXH3_64bits_withSeed(&key, sizeof(key), w->config.proof_secret);
+
+	return (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
+}
 
 bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_guid *reader)
 {
@@ -52,7 +68,7 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 		return false;
 	}
 	/* Only a challenge made for this address shows by itself that the reader is there. */
-	if ((a->set.base >= w->first || s->proof.challenge_moved) &&
+	if ((a->set.base >= w->first || s->proof.challenge != apus_dp_writer_challenge(w, s)) &&
 	    (!from || !(apus_dp_addr_same_host(from, &s->addr) ||
 			apus_dp_addr_same_host(from, &s->match->metatraffic))))
 		return false;

@@ -7,17 +7,12 @@
 
 static void check_flights(const struct apus_dp_flights *f)
 {
-	uint32_t bytes = 0, samples = 0;
-
 	for (uint32_t i = 0; i < f->count; i++) {
 		apus_invariant(!apus_dp_position_before(f->at[i].last, f->at[i].first));
 		apus_invariant(i == 0 ||
 			       apus_dp_position_before(f->at[i - 1].last, f->at[i].first));
-		bytes += f->at[i].bytes;
-		samples += f->at[i].samples;
 	}
-	apus_invariant(f->count < APUS_DP_FLIGHTS_MAX && bytes == f->bytes &&
-		       samples == f->samples);
+	apus_invariant(f->count < APUS_DP_FLIGHTS_MAX);
 }
 
 static void check_matches(const struct apus_dp_writer *w)
@@ -29,7 +24,8 @@ static void check_matches(const struct apus_dp_writer *w)
 
 		apus_invariant(i == 0 ||
 			       apus_guid_compare(&w->states[w->order[i - 1]].guid, &s->guid) < 0);
-		apus_invariant(s->confirmed <= w->last && !s->paused_at);
+		apus_invariant(s->confirmed <= w->last &&
+			       (!s->reach || s->reach == &w->reaches[s->idx]));
 		check_flights(&s->repairs.flights);
 		behind += s->behind;
 		awaited += s->awaited;
@@ -57,10 +53,9 @@ static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_de
 	const struct apus_dp_stream *st = &d->stream;
 	const bool is_armed = apus_dp_timer_armed(&st->timer);
 
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		apus_invariant(&w->destinations[apus_dp_writer_member(w, d, i)->destination] == d);
-		apus_invariant(apus_dp_writer_member(w, d, i)->report.answered_bytes <=
-			       st->sent_bytes);
+	APUS_DP_EACH_MEMBER (s, w, d) {
+		apus_invariant(&w->destinations[s->destination] == d);
+		apus_invariant(s->report.answered_bytes <= st->sent_bytes);
 	}
 	apus_invariant(st->answered_bytes <= st->released_bytes &&
 		       st->released_bytes <= st->sent_bytes);

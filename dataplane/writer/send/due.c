@@ -133,7 +133,8 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
 	    now.ns - s->silence.since.ns >
 		    w->worker->config.heartbeat_ns + 2 * st->path->congestion.rtt_ns)
 		return APUS_DP_LIMIT_READER;
-	if (s->report.is_recovering && s->report.room > s->repairs.flights.samples)
+	if (s->report.is_recovering &&
+	    s->report.room > apus_dp_flights_sum(&s->repairs.flights).samples)
 		return APUS_DP_LIMIT_NETWORK;
 	if (st->sent_samples >= st->room_end)
 		return APUS_DP_LIMIT_READER;

@@ -31,7 +31,7 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *ta
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run)
 {
-	struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
+	struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
 
 	target.to = to;
 	if (!s->reliable || !apus_wire_peer_is_apus(&s->match->peer))
@@ -107,16 +107,14 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *
 				st->covered < st->gone ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED;
 		put(w, &d->target, run);
 	} else {
-		for (uint32_t i = 0; i < d->state_count; i++) {
-			struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-
+		APUS_DP_EACH_MEMBER (s, w, d) {
 			if (!s->reliable && !has_sample)
 				continue;
 			apus_dp_writer_gap(
 				w, s, &d->addr,
-				run_for(w, st, s, apus_seq_max(s->covered, st->covered), last));
+				run_for(w, st, s, apus_seq_max(s->cursor, st->covered), last));
 			if (s->reliable)
-				s->covered = apus_seq_max(s->covered, last);
+				s->cursor = apus_seq_max(s->cursor, last);
 		}
 	}
 	if (has_sample || !d->best_effort)
@@ -134,10 +132,9 @@ void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, struct apus_dp_destin
 	       all[slot].passed == first->passed;
 	     slot = apus_dp_cache_next(&w->cache, slot))
 		st->covered = st->next.seq++;
-	for (uint32_t i = 0; i < d->state_count; i++)
-		if (!apus_dp_repeat_is_for(&all[apus_dp_cache_find(&w->cache, st->covered)],
-					   apus_dp_writer_member(w, d, i)))
-			apus_dp_writer_gap(w, apus_dp_writer_member(w, d, i), &d->addr,
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (!apus_dp_repeat_is_for(&all[apus_dp_cache_find(&w->cache, st->covered)], s))
+			apus_dp_writer_gap(w, s, &d->addr,
 					   (struct apus_dp_gap_run){first->seq, st->next.seq,
 								    APUS_DP_GAP_FILTERED});
 }

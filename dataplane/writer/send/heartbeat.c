@@ -42,8 +42,9 @@ static apus_seq first_behind(const struct apus_dp_writer *w, const struct apus_d
 {
 	apus_seq least = first_kept(w);
 
-	for (uint32_t i = 0; w->filtering.has_evaluated && i < d->state_count; i++)
-		least = apus_seq_min(least, first_for(w, apus_dp_writer_member(w, d, i)));
+	if (w->filtering.has_evaluated)
+		APUS_DP_EACH_MEMBER (s, w, d)
+			least = apus_seq_min(least, first_for(w, s));
 	return least;
 }
 
@@ -88,7 +89,7 @@ void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_t
 void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			      unsigned flags, struct apus_mono now)
 {
-	const struct apus_dp_writer_target target = apus_dp_writer_target_of(s);
+	const struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	apus_seq last = apus_dp_writer_told(w, s);
 
@@ -132,10 +133,9 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 	const apus_seq last = apus_dp_stream_last(st);
 
 	if (d->state_count == 1 || !d->reliable) {
-		for (uint32_t i = 0; i < d->state_count; i++)
-			if (apus_dp_writer_member(w, d, i)->reliable)
-				apus_dp_writer_heartbeat(w, apus_dp_writer_member(w, d, i), flags,
-							 now);
+		APUS_DP_EACH_MEMBER (s, w, d)
+			if (s->reliable)
+				apus_dp_writer_heartbeat(w, s, flags, now);
 	} else {
 		apus_dp_writer_cover(w, d, last, false);
 		put(w, &d->target, first_behind(w, d), last, flags);
@@ -182,9 +182,7 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
+	APUS_DP_EACH_MATCH (s, w) {
 		if (apus_dp_writer_local_end(s))
 			apus_dp_reader_assert_writer(apus_dp_writer_local_end(s), now);
 		else if (s->shm)

@@ -53,11 +53,6 @@ struct survey {
 	bool has_moved;
 };
 
-static struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w, uint32_t i)
-{
-	return &w->states[w->order[i]];
-}
-
 static bool has_modes(const struct apus_dp_writer_state *s)
 {
 	return s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
@@ -65,16 +60,16 @@ static bool has_modes(const struct apus_dp_writer_state *s)
 
 static bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->group_pays && apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
+	return s->reach && apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
 }
 
 /* The stream of a reader's group, whether the reader is in it or not. NULL: the group rests. */
 static struct apus_dp_stream *group_of(const struct apus_dp_writer *w,
 				       const struct apus_dp_writer_state *s)
 {
-	for (uint32_t i = 0; i < w->network_count; i++)
-		if (apus_dp_addr_equal(&w->destinations[i].addr, &s->match->multicast))
-			return &w->destinations[i].stream;
+	APUS_DP_EACH_STREAM (d, w)
+		if (apus_dp_addr_equal(&d->addr, &s->match->multicast))
+			return &d->stream;
 	return NULL;
 }
 
@@ -93,9 +88,9 @@ static bool is_history_full(const struct apus_dp_writer *w)
 
 static uint8_t mode_for(const struct apus_dp_writer_state *s)
 {
-	if (!has_modes(s) || s->reach.place <= APUS_DP_JOINING)
+	if (!has_modes(s) || s->reach->place <= APUS_DP_JOINING)
 		return APUS_WIRE_GROUP_TAKE;
-	return s->reach.place == APUS_DP_TRIAL ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
+	return s->reach->place == APUS_DP_TRIAL ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
 }
 
 static void probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, bool to_group)
@@ -128,7 +123,7 @@ static void restart_meter(struct apus_dp_meter *m, struct apus_mono began)
 static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		 enum apus_dp_group_place to, struct apus_mono now)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = s->reach;
 
 	if (r->place == APUS_DP_MEMBER) {
 		apus_counter_add(&w->counters.multicast_fallbacks, 1);
@@ -163,7 +158,7 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 static void warn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s, const char *verb,
 		 const char *remedy)
 {
-	apus_warn_once(&s->reach.has_warned,
+	apus_warn_once(&s->reach->has_warned,
 		       "multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT "%s",
 		       APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
 }
@@ -172,13 +167,13 @@ static void warn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 static bool miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
 		 struct apus_mono now)
 {
-	s->reach.misses += weight;
-	if (s->reach.misses < MISSES_MAX)
+	s->reach->misses += weight;
+	if (s->reach->misses < MISSES_MAX)
 		return false;
 	warn(w, s, "does not reach",
 	     ", which gets unicast instead; check send.interfaces, multicast.ttl, firewalls and IGMP");
 	move(w, s, has_modes(s) ? APUS_DP_APART : APUS_DP_JOINING, now);
-	s->reach.misses = MISSES_MAX;
+	s->reach->misses = MISSES_MAX;
 	return true;
 }
 
@@ -198,22 +193,20 @@ static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destina
 	int64_t lead = -1; /* the most that a member with room has answered */
 	bool has_moved = false;
 
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-
+	APUS_DP_EACH_MEMBER (s, w, d)
 		if (has_room(st, s))
 			lead = apus_seq_max(lead, (int64_t)(s->reliable ? s->report.answered_bytes
 									: st->answered_bytes));
-	}
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-		const bool was_blocking = s->reach.is_blocking;
+	APUS_DP_EACH_MEMBER (s, w, d) {
+		const bool was_blocking = s->reach && s->reach->is_blocking;
 
-		s->reach.is_blocking =
+		if (!s->reach)
+			continue;
+		s->reach->is_blocking =
 			has_waited && lead >= 0 && s->reliable && has_modes(s) &&
 			(!has_room(st, s) || lead - (int64_t)s->report.answered_bytes >
 						     st->path->congestion.window_bytes * 3 / 4);
-		if (was_blocking && s->reach.is_blocking) {
+		if (was_blocking && s->reach->is_blocking) {
 			move(w, s, APUS_DP_BEHIND, now);
 			has_moved = true;
 		}
@@ -225,9 +218,7 @@ static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool has_moved = false, waits = false;
 
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_destination *d = &w->destinations[i];
-
+	APUS_DP_EACH_STREAM (d, w) {
 		if (!apus_dp_addr_is_multicast(&d->addr))
 			continue;
 		has_moved |= drop_blockers(w, d, now);
@@ -285,7 +276,7 @@ static bool is_lossier(float loss, float usual, float margin, int64_t bytes)
 /* The strikes for the latest measurement; 0 unless it is worse. */
 static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_quality than)
 {
-	const struct apus_dp_reach *r = &s->reach;
+	const struct apus_dp_reach *r = s->reach;
 
 	if (is_lossier(r->now.loss, than.loss,
 		       s->rules == APUS_DP_RULES_STANDARD ? STANDARD_LOSS_MARGIN : LOSS_MARGIN,
@@ -297,15 +288,15 @@ static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_qual
 static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  struct survey *v)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = s->reach;
 
 	if (s->rules == APUS_DP_RULES_STANDARD && !has_modes(s))
 		count_sent(apus_dp_writer_stream_of(w, s), r, v->now);
 	if (is_measured(&r->meter, v->now))
 		r->now = quality_of(&r->meter, v->now);
 	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue. */
-	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth && !s->predicate &&
-	    w->sent > w->reach.round_seq)
+	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth &&
+	    !apus_dp_is_filtered(s) && w->sent > w->reach.round_seq)
 		r->now.queue = APUS_DP_REACH_ROUND_NS / 1e9f *
 			       (float)apus_seq_max(v->confirmed - s->confirmed - 1, 0) /
 			       (float)(w->sent - w->reach.round_seq);
@@ -320,7 +311,7 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 	v->best.queue = r->now.queue < v->best.queue ? r->now.queue : v->best.queue;
 	if (has_modes(s) &&
 	    (!v->worst ||
-	     r->now.loss + r->now.queue > v->worst->reach.now.loss + v->worst->reach.now.queue))
+	     r->now.loss + r->now.queue > v->worst->reach->now.loss + v->worst->reach->now.queue))
 		v->worst = s;
 }
 
@@ -330,7 +321,7 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 static bool judge_by_repairs(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			     struct apus_mono now)
 {
-	struct apus_dp_meter *m = &s->reach.meter;
+	struct apus_dp_meter *m = &s->reach->meter;
 	const apus_seq progress = s->confirmed - apus_seq_max(m->confirmed, s->announced);
 	const bool is_unreached = m->repairs >= progress - progress / 8;
 
@@ -338,7 +329,7 @@ static bool judge_by_repairs(struct apus_dp_writer *w, struct apus_dp_writer_sta
 		return false;
 	m->confirmed = s->confirmed;
 	m->repairs = 0;
-	s->reach.misses *= is_unreached;
+	s->reach->misses *= is_unreached;
 	return is_unreached && miss(w, s, 2, now);
 }
 
@@ -348,14 +339,14 @@ static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writ
 	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s);
 
 	return is_congested(own) ||
-	       (s->reach.now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
+	       (s->reach->now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
 }
 
 /* A reader that gets much more, or waits much less, while the group rests was flooded. So is one that cannot leave. */
 static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 				     const struct apus_dp_writer_state *s, int64_t age_ns)
 {
-	const struct apus_dp_reach *r = &s->reach;
+	const struct apus_dp_reach *r = s->reach;
 
 	if (r->flood == APUS_DP_FLOOD_SUSPECT && age_ns > TEST_NS / 2)
 		return APUS_DP_FLOOD_TESTED;
@@ -376,7 +367,7 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 
 static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = s->reach;
 	const int64_t age_ns = v->now.ns - r->since.ns;
 	struct apus_dp_congestion *own = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const bool is_verdict = r->flood == APUS_DP_FLOOD_TESTED;
@@ -406,7 +397,7 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		    const struct survey *v)
 {
-	const struct apus_dp_reach *r = &s->reach;
+	const struct apus_dp_reach *r = s->reach;
 
 	if (!has_modes(s) || v->now.ns - r->since.ns < HOLD_NS << r->failures ||
 	    (v->flooded_count && r->flood != APUS_DP_FLOOD_YES) ||
@@ -421,7 +412,7 @@ static enum apus_dp_group_place
 end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, struct apus_mono now)
 {
 	if (!is_congested(apus_dp_writer_stream_of(w, s)) ||
-	    s->reach.now.rate > BETTER * s->reach.before.rate) {
+	    s->reach->now.rate > BETTER * s->reach->before.rate) {
 		w->reach.good_scouts++;
 		return APUS_DP_APART;
 	}
@@ -444,7 +435,7 @@ static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_w
 static enum apus_dp_group_place
 next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const struct survey *v)
 {
-	const struct apus_dp_reach *r = &s->reach;
+	const struct apus_dp_reach *r = s->reach;
 	const int64_t age_ns = v->now.ns - r->since.ns;
 
 	switch (r->place) {
@@ -469,7 +460,7 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 
 static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = s->reach;
 	enum apus_dp_group_place place;
 
 	/* What a reader has also suffered by unicast is no reason to leave. */
@@ -511,12 +502,12 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 {
 	struct survey v = {.now = now, .best = {0, 1, 1e9f}};
 
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (is_in_group(w, reader_at(w, i)))
-			v.confirmed = apus_seq_max(v.confirmed, reader_at(w, i)->confirmed);
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (reader_at(w, i)->group_pays)
-			survey_reader(w, reader_at(w, i), &v);
+	APUS_DP_EACH_MATCH (s, w)
+		if (is_in_group(w, s))
+			v.confirmed = apus_seq_max(v.confirmed, s->confirmed);
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->reach)
+			survey_reader(w, s, &v);
 	/* A scout leaves after the network has limited the group for two rounds. */
 	if (!needs_scout(w, v.worst)) {
 		w->reach.scout_due.ns =
@@ -524,9 +515,9 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 		w->reach.good_scouts *= v.scout_count > 0;
 	}
 	v.is_disbanded = w->reach.good_scouts >= 2;
-	for (uint32_t i = 0; i < w->match_count; i++)
-		if (reader_at(w, i)->group_pays)
-			judge(w, reader_at(w, i), &v);
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->reach)
+			judge(w, s, &v);
 	if (v.has_moved)
 		apus_dp_writer_derive(w);
 }
@@ -545,11 +536,10 @@ static void probe_all(struct apus_dp_writer *w)
 	const struct apus_dp_addr *probed = NULL;
 
 	w->reach.number++;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		struct apus_dp_writer_state *s = reader_at(w, i);
-		struct apus_dp_reach *r = &s->reach;
+	APUS_DP_EACH_MATCH (s, w) {
+		struct apus_dp_reach *r = s->reach;
 
-		if (!s->group_pays || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
+		if (!s->reach || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
 			continue;
 		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
 		    (!probed || !apus_dp_addr_equal(probed, &s->match->multicast))) {
@@ -568,9 +558,8 @@ static void probe_all(struct apus_dp_writer *w)
 /* A stream that waits for a lost group writes no more, so it needs a further round. */
 static bool is_active(const struct apus_dp_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->network_count; i++)
-		if (w->destinations[i].stream.is_behind &&
-		    now.ns - w->destinations[i].stream.sent_at.ns < TEST_NS)
+	APUS_DP_EACH_STREAM (d, w)
+		if (d->stream.is_behind && now.ns - d->stream.sent_at.ns < TEST_NS)
 			return true;
 	return w->reach.round_seq != w->sent;
 }
@@ -602,7 +591,7 @@ void apus_dp_writer_reach_fn(struct apus_dp_timer *timer, struct apus_mono now)
 static bool score_trial(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			uint32_t heard_total, struct apus_mono now)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = s->reach;
 	const uint32_t sent = r->trial.probed - r->trial.first_sent,
 		       heard = heard_total - r->trial.first_heard;
 	const struct apus_dp_stream *st = trial_stream(w, s);
@@ -632,9 +621,9 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 	bool has_moved = false;
 	struct apus_dp_reach *r;
 
-	if (!s || !s->group_pays)
+	if (!s || !s->reach)
 		return;
-	r = &s->reach;
+	r = s->reach;
 	r->mode = echo.mode;
 	if (r->mode != mode_for(s))
 		return;

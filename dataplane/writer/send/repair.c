@@ -44,7 +44,7 @@ static void add_gap(struct apus_dp_repair *a, apus_seq end)
 static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_position *at,
 		    bool to_group)
 {
-	const struct apus_dp_writer_target own = apus_dp_writer_target_of(a->s);
+	const struct apus_dp_writer_target own = apus_dp_writer_target_of(a->w, a->s);
 	uint32_t bytes;
 
 	flush_gap(a);
@@ -90,7 +90,8 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	a->budget_samples -= a->at.fragment == 0;
 	a->lost_bytes +=
 		flight.first.seq > apus_seq_max(a->s->announced, st->capped) ? flight.bytes : 0;
-	a->s->reach.meter.repairs += flight.samples;
+	if (a->s->reach)
+		a->s->reach->meter.repairs += flight.samples;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
 	apus_counter_add(&a->w->counters.group_repairs, to_group && flight.samples);
 }
@@ -100,7 +101,10 @@ static bool is_past_end(const struct apus_dp_repair *a, uint32_t slot)
 	return a->at.fragment &&
 	       (slot == NONE ||
 		(uint64_t)a->at.fragment * a->w->worker->config.fragment_bytes >=
-			apus_dp_writer_formed(a->w, slot, a->s->form, &a->s->prefix).bytes);
+			apus_dp_writer_formed(a->w, slot,
+					      apus_dp_writer_own_form(a->w, a->s->match->form),
+					      &a->s->prefix)
+				.bytes);
 }
 
 /* Passes over the part of a flight that lies in front of `end`. */
@@ -271,8 +275,8 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 {
 	struct apus_dp_out *out = &a->w->worker->out;
 
-	if (a->s->rules == APUS_DP_RULES_STANDARD)
-		a->s->reach.meter.lost_bytes += a->lost_bytes;
+	if (a->s->reach && a->s->rules == APUS_DP_RULES_STANDARD)
+		a->s->reach->meter.lost_bytes += a->lost_bytes;
 	flush_gap(a);
 	out->is_urgent = true;
 	if (out->has_external)

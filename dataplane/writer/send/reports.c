@@ -60,8 +60,9 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
 		f.lost_bytes = (int32_t)((uint32_t)(c->bytes - r->answered_bytes) -
 					 (report->kept_bytes - r->kept_bytes));
-		apus_dp_meter_add(&s->reach.meter, (int64_t)(c->bytes - r->answered_bytes), &f,
-				  now);
+		if (s->reach)
+			apus_dp_meter_add(&s->reach->meter, (int64_t)(c->bytes - r->answered_bytes),
+					  &f, now);
 		r->kept_bytes = report->kept_bytes;
 		r->answered_bytes = c->bytes;
 	}
@@ -105,7 +106,7 @@ static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_
 	/* Other streams keep half of the window (repair/beside-feed). */
 	if (path->queue && path->queue != &d->stream)
 		window /= 2;
-	return apus_seq_min(window - s->repairs.flights.bytes,
+	return apus_seq_min(window - apus_dp_flights_sum(&s->repairs.flights).bytes,
 			    apus_seq_min(window / 2, APUS_DP_WINDOW_FIRST_BYTES) >>
 				    s->repairs.halvings);
 }
@@ -114,13 +115,13 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		   const struct apus_wire_report *report, struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
-	const struct apus_dp_writer_target own = apus_dp_writer_target_of(s);
+	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
 	const bool is_quick =
 		s->repairs.retries <= APUS_DP_QUICK_RETRIES && !apus_dp_spares_reports(&d->stream);
 	struct apus_dp_repair a;
 
 	apus_dp_repair_begin(&a, w, s, budget_of(d, s), now);
-	a.budget_samples -= s->repairs.flights.samples;
+	a.budget_samples -= apus_dp_flights_sum(&s->repairs.flights).samples;
 	a.seen = s->report.echo;
 	a.is_exact = true;
 	a.may_ask = is_quick && d->state_count == 1;

@@ -235,9 +235,8 @@ static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w, struct apus_
 	struct apus_dp_position *next = &d->stream.next;
 	const apus_seq seq = next->seq;
 
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const struct apus_dp_writer_target target =
-			apus_dp_writer_target_of(apus_dp_writer_member(w, d, i));
+	APUS_DP_EACH_MEMBER (s, w, d) {
+		const struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
 
 		for (*next = (struct apus_dp_position){seq, 0}; next->seq == seq;)
 			(void)apus_dp_writer_put(w, slot, next, &target, UINT32_MAX);
@@ -394,7 +393,7 @@ static APUS_ALWAYS_INLINE void note_offered(struct apus_dp_writer *w,
 					    uint32_t slot)
 {
 	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = i ? apus_dp_writer_member(w, d, i) : d->state;
+		struct apus_dp_writer_state *s = i ? &w->states[d->target.states[i]] : d->state;
 
 		if (s->reliable && (d->state_count == 1 || slot == NONE ||
 				    !apus_dp_writer_is_rejected(w, slot, s->idx)))
@@ -527,9 +526,7 @@ void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destinati
 
 void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
-
+	APUS_DP_EACH_STREAM (d, w) {
 		if (!d->reliable || d->stream.asked_samples == d->stream.sent_samples)
 			continue;
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
@@ -539,8 +536,7 @@ void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 
 void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
+	APUS_DP_EACH_STREAM (d, w) {
 		struct apus_dp_stream *st = &d->stream;
 		const uint64_t end =
 			d->rules >= APUS_DP_RULES_STANDARD

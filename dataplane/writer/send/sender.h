@@ -55,8 +55,8 @@ static inline apus_seq apus_dp_writer_find_change(const struct apus_dp_writer *w
 /** True if some stream has sent a part of this sample, and not the rest. */
 static inline bool apus_dp_writer_is_sending(const struct apus_dp_writer *w, apus_seq seq)
 {
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		const struct apus_dp_position next = w->destinations[i].stream.next;
+	APUS_DP_EACH_STREAM (d, w) {
+		const struct apus_dp_position next = d->stream.next;
 
 		if (next.fragment && next.seq == seq)
 			return true;

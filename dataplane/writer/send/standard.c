@@ -180,9 +180,11 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 	apus_dp_repair_begin(
 		&a, w, s,
-		c->is_congested ? apus_seq_max(window_bytes - s->repairs.flights.bytes, 1)
-				: apus_seq_max(path->burst_bytes,
-					       asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES),
+		c->is_congested
+			? apus_seq_max(
+				  window_bytes - apus_dp_flights_sum(&s->repairs.flights).bytes, 1)
+			: apus_seq_max(path->burst_bytes,
+				       asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES),
 		now);
 	a.seen = now.ns - w->worker->config.nack_group_delay_ns;
 	for (uint32_t i = 0; i < count; i++) {

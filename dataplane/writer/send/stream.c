@@ -22,20 +22,24 @@ static void pause_stream(struct apus_dp_writer *w, struct apus_dp_destination *d
 	if (st->path->queue)
 		apus_dp_wheel_arm(&w->worker->wheel, &st->path->timer, (struct apus_mono){0});
 	w->paused[w->paused_count++] = *st;
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-
-		s->covered = apus_seq_max(s->covered, st->covered);
-		s->gone = st->gone;
-		s->paused_at = w->paused_count;
-	}
+	APUS_DP_EACH_MEMBER (s, w, d)
+		s->cursor = apus_seq_max(s->cursor, st->covered);
 }
 
 void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->network_count; i++)
-		pause_stream(w, &w->destinations[i]);
+	APUS_DP_EACH_STREAM (d, w)
+		pause_stream(w, d);
+	APUS_DP_EACH_MATCH (s, w)
+		w->scratch[s->idx] = s->destination;
 	w->network_count = 0;
+}
+
+/* The stream that a reader had in the last plan, or NULL. */
+static struct apus_dp_stream *paused_of(const struct apus_dp_writer *w,
+					const struct apus_dp_writer_state *s)
+{
+	return w->scratch[s->idx] < w->paused_count ? &w->paused[w->scratch[s->idx]] : NULL;
 }
 
 static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)
@@ -46,9 +50,8 @@ static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)
 /* True if a reliable reader that may hold the writer up shares the stream. */
 static bool has_blocker(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	for (uint32_t i = 0; i < d->state_count; i++)
-		if (apus_dp_writer_member(w, d, i)->reliable &&
-		    !apus_dp_writer_member(w, d, i)->match->never_blocks)
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (s->reliable && !s->match->never_blocks)
 			return true;
 	return false;
 }
@@ -60,8 +63,8 @@ static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 	const bool waits = !d->best_effort || (!w->cache.limits.depth && has_blocker(w, d));
 	enum apus_dp_rules rules = waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
 
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const uint8_t own = apus_dp_writer_member(w, d, i)->rules;
+	APUS_DP_EACH_MEMBER (s, w, d) {
+		const uint8_t own = s->rules;
 
 		if (own == APUS_DP_RULES_STANDARD || (own == APUS_DP_RULES_NONE && !waits))
 			rules = waits ? APUS_DP_RULES_STANDARD : APUS_DP_RULES_NONE;
@@ -82,9 +85,7 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 	st->room_end = fastest && waits ? 0 : UINT64_MAX;
 	st->is_lacked = false;
 	d->acked = w->sent;
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
-
+	APUS_DP_EACH_MEMBER (s, w, d) {
 		if (waits && (!s->reliable || (is_mixed && s->match->never_blocks)))
 			continue;
 		answered = pick(fastest, answered, s->report.answered_bytes);
@@ -134,15 +135,15 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		 struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_stream *old = s->paused_at ? &w->paused[s->paused_at - 1] : NULL;
+	const struct apus_dp_stream *old = paused_of(w, s);
 	struct apus_dp_stream *st = &d->stream;
 
 	if (!old)
-		s->covered = s->announced = w->sent;
+		s->cursor = s->announced = w->sent;
 	else if (old->next.seq < st->next.seq)
-		s->covered = apus_seq_max(s->covered, st->next.seq - 1);
-	st->covered = apus_seq_min(st->covered, s->covered);
-	st->gone = apus_seq_max(st->gone, s->gone);
+		s->cursor = apus_seq_max(s->cursor, st->next.seq - 1);
+	st->covered = apus_seq_min(st->covered, s->cursor);
+	st->gone = apus_seq_max(st->gone, old ? old->gone : 0);
 	if (old && !st->final_at.ns)
 		st->final_at = old->final_at;
 	d->announced = apus_seq_max(d->announced, s->announced);
@@ -163,15 +164,15 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 					    .writer = w,
 					    .began = ++w->stamp,
 					    .timer.fn = apus_dp_writer_stream_fn};
-	for (uint32_t i = 0; i < d->state_count; i++) {
-		const uint32_t at = apus_dp_writer_member(w, d, i)->paused_at;
+	APUS_DP_EACH_MEMBER (s, w, d) {
+		struct apus_dp_stream *old = paused_of(w, s);
 
-		if (at && w->paused[at - 1].path == path) {
-			d->stream = w->paused[at - 1];
-			w->paused[at - 1].path = NULL;
+		if (old && old->path == path) {
+			d->stream = *old;
+			old->path = NULL;
 		}
-		if (at && apus_dp_position_before(next, w->paused[at - 1].next))
-			next = w->paused[at - 1].next;
+		if (old && apus_dp_position_before(next, old->next))
+			next = old->next;
 	}
 	d->stream.next = next.seq ? next : (struct apus_dp_position){w->sent + 1, 0};
 	path->timer.fn = apus_dp_writer_path_fn;
@@ -189,13 +190,12 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 	st->priority = w->config.priority;
 	st->covered = st->next.seq - 1;
 	st->is_behind = st->next.seq <= w->sent;
-	for (uint32_t i = 0; i < d->state_count; i++)
-		join(w, d, apus_dp_writer_member(w, d, i));
+	APUS_DP_EACH_MEMBER (s, w, d)
+		join(w, d, s);
 	/* What one reader has passed over, another may still lack. No common GAP may name it. */
-	for (uint32_t i = 0; i < d->state_count; i++)
-		if (apus_dp_writer_member(w, d, i)->covered > st->covered)
-			d->announced =
-				apus_seq_max(d->announced, apus_dp_writer_member(w, d, i)->covered);
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (s->cursor > st->covered)
+			d->announced = apus_seq_max(d->announced, s->cursor);
 	apus_dp_writer_follow_readers(w, d);
 	apus_dp_writer_keep_unsent(w, d);
 	if (!st->is_behind)
@@ -206,21 +206,21 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 
 void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
 {
-	for (uint32_t i = 0; i < w->network_count; i++)
-		resume_stream(w, &w->destinations[i]);
-	for (uint32_t i = 0; i < w->match_count; i++)
-		w->states[w->order[i]].paused_at = 0;
+	APUS_DP_EACH_STREAM (d, w)
+		resume_stream(w, d);
 	w->paused_count = 0;
 }
 
 void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_t rate_limit)
 {
+	const uint32_t count = w->network_count;
+
 	w->config.priority = priority;
 	w->rate_limit = rate_limit;
 	w->paid_until.ns = 0;
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		w->destinations[i].stream.not_before.ns = 0;
-		pause_stream(w, &w->destinations[i]);
-	}
+	APUS_DP_EACH_STREAM (d, w)
+		d->stream.not_before.ns = 0;
+	apus_dp_writer_pause_streams(w);
+	w->network_count = count;
 	apus_dp_writer_resume_streams(w);
 }

@@ -33,7 +33,7 @@
 /* How many of the numbers up to `sent` the reader's filters have not rejected. */
 static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return w->sent - s->rejected - (s->filtered_to == INT64_MAX ? w->filtering.evaluated : 0);
+	return w->sent - s->rejected - (apus_dp_is_filtered(s) ? w->filtering.evaluated : 0);
 }
 
 /* No change from tally.end on has passed. */
@@ -43,7 +43,7 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 	tally.reader = apus_guid_eid(&s->guid);
 	tally.writer = w->eid;
 	tally.first = s->tallies.first <= tally.end ? s->tallies.first : 0;
-	if (s->predicate && w->filtering.index && !w->filtering.lacks_room)
+	if (apus_dp_is_filtered(s) && w->filtering.index && !w->filtering.lacks_room)
 		tally.applied_from = apus_seq_max(s->signed_from, s->filtered_from);
 	memcpy(tally.signature, s->filter_signature, sizeof(tally.signature));
 	(void)apus_wire_tally(
@@ -55,7 +55,7 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_wire_tally tally)
 {
-	if (s->reliable && s->tallies.has_filter && s->confirmed <= s->matched_after)
+	if (s->reliable && s->signed_from && s->confirmed <= s->matched_after)
 		put(w, s, to,
 		    (struct apus_wire_tally){.end = s->matched_after + 1,
 					     .passed = s->matched_after});
@@ -73,7 +73,7 @@ static struct apus_wire_tally ending_at(const struct apus_dp_writer_state *s, ap
 /* No tally is sent before there is a sample for that reader. */
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->tallies.is_wanted &&
+	return apus_dp_writer_tallies_for(w, s) &&
 	       w->sent >= (s->reliable ? apus_dp_writer_relevant(w, s) : s->tallies.first);
 }
 
@@ -81,14 +81,15 @@ static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_write
 
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	if (s->tallies.has_filter && has_tally(w, s))
+	if (s->signed_from && has_tally(w, s))
 		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
 }
 
 /* A HEARTBEAT names only the samples that a reader may request. */
 void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	if (!s->predicate && !s->awaited && has_tally(w, s) && apus_dp_writer_told(w, s) < w->sent)
+	if (!apus_dp_is_filtered(s) && !s->awaited && has_tally(w, s) &&
+	    apus_dp_writer_told(w, s) < w->sent)
 		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
 }
 
@@ -101,7 +102,7 @@ static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_dest
 	/* A new plan forgets d->passed, and the stream may send or skip samples afterwards. */
 	const apus_seq served = apus_seq_max(d->stream.covered, d->stream.gone);
 
-	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->covered) : w->sent) +
+	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->cursor) : w->sent) +
 	       1;
 }
 
@@ -125,7 +126,7 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 	struct apus_dp_writer_tallies *t = &s->tallies;
 	const bool is_first = t->first_count < FIRST_COUNT;
 
-	if (!has_tally(w, s) || (!t->has_filter && (s->reliable || !is_first)))
+	if (!has_tally(w, s) || (!s->signed_from && (s->reliable || !is_first)))
 		return false;
 	if (!take_repeat(w, s) && !is_first)
 		return false;
@@ -133,7 +134,7 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 		t->first_sent = now;
 	put_present(w, s, &d->addr, ending_at(s, end_of(w, d, s), now));
 	t->first_count += is_first;
-	return t->has_filter && t->first_count < FIRST_COUNT;
+	return s->signed_from && t->first_count < FIRST_COUNT;
 }
 
 /* The time is rounded, so that many streams share a wake-up. */
@@ -148,9 +149,9 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 	const int64_t pause_ns = d->tally_due.ns ? now.ns - d->tally_due.ns : 0;
 	bool repeats = false;
 
-	for (uint32_t i = 0; i < d->state_count; i++)
-		repeats |= put_with_samples(w, d, apus_dp_writer_member(w, d, i), now);
-	if (d->state->group_pays)
+	APUS_DP_EACH_MEMBER (s, w, d)
+		repeats |= put_with_samples(w, d, s, now);
+	if (d->state->reach)
 		apus_dp_writer_check_reach(w, now);
 	d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
 	if (!d->best_effort)
@@ -168,11 +169,10 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 	struct apus_dp_stream *st = &d->stream;
 	bool repeats = st->is_behind;
 
-	for (uint32_t i = 0; !st->is_behind && i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_member(w, d, i);
+	APUS_DP_EACH_MEMBER (s, w, d) {
 		struct apus_wire_tally tally = ending_at(s, end_of(w, d, s), now);
 
-		if (s->reliable || !has_tally(w, s) || !take_repeat(w, s))
+		if (st->is_behind || s->reliable || !has_tally(w, s) || !take_repeat(w, s))
 			continue;
 		tally.is_final = true;
 		put_present(w, s, &d->addr, tally);
@@ -203,7 +203,7 @@ static void put_history(struct apus_dp_writer *w, const struct apus_dp_writer_st
 static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		     const struct apus_dp_addr *to, struct apus_mono now)
 {
-	if (s->reliable && s->tallies.has_filter && s->confirmed < s->matched_after)
+	if (s->reliable && s->signed_from && s->confirmed < s->matched_after)
 		put_history(w, s, to);
 	put_present(w, s, to, ending_at(s, w->sent + 1, now));
 }
@@ -216,7 +216,7 @@ static void take_leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 	if (!has_tally(w, s) || s->awaited)
 		return;
-	if (may_lack || s->tallies.has_filter)
+	if (may_lack || s->signed_from)
 		put_last(w, s, &s->addr, now);
 	if (may_lack && s->match->metatraffic.family)
 		put_last(w, s, &s->match->metatraffic, now);
@@ -227,7 +227,7 @@ void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)
 	for (int copy = 0; copy < (w->filtering.has_evaluated ? LAST_COPIES : 1); copy++) {
 		if (copy)
 			apus_dp_out_flush(&w->worker->out);
-		for (uint32_t i = 0; i < w->match_count; i++)
-			take_leave(w, &w->states[w->order[i]], now);
+		APUS_DP_EACH_MATCH (s, w)
+			take_leave(w, s, now);
 	}
 }

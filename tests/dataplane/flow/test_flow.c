@@ -63,12 +63,13 @@ static void merged_flights_end_with_the_later_one(void **state)
 	for (int64_t stamp = 1; stamp <= 40; stamp++)
 		apus_dp_flights_add(&f, &(struct apus_dp_flight){
 						{3 * stamp, 0}, {3 * stamp, 5}, stamp, 100, 1});
-	assert_int_equal(f.bytes, 4000);
+	assert_int_equal(apus_dp_flights_sum(&f).bytes, 4000);
 	for (int64_t stamp = 1; stamp <= 40; stamp++) {
 		assert_non_null(apus_dp_flights_find(&f, (struct apus_dp_position){3 * stamp, 5}));
 		apus_dp_flights_end(&f, stamp);
 	}
-	assert_int_equal(f.count + f.bytes + f.samples, 0);
+	assert_int_equal(f.count + apus_dp_flights_sum(&f).bytes + apus_dp_flights_sum(&f).samples,
+			 0);
 }
 
 static void streams_queue_by_priority_and_in_turn(void **state)

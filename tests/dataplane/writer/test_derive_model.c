@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "dataplane/writer/internal.h"
 #include "tests/dataplane/support/fan.h"
 
 #define READERS 24
@@ -60,7 +61,8 @@ static void note(struct table *out)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		out->indexed[i] = s->indexed;
+		out->indexed[i] =
+			s->local && apus_dp_writer_may_index(w, &w->destinations[s->destination]);
 		out->owes[i] = s->owing_at != 0;
 		if (s->reliable)
 			out->acked[i] = apus_dp_writer_acked_by(w, s);
@@ -72,7 +74,7 @@ static void note(struct table *out)
 		}
 		for (uint32_t k = 0; k < w->open_count; k++)
 			out->open[i] |= w->selected[k]->state == s;
-		assert_int_equal(out->open[i], s->local && !s->indexed);
+		assert_int_equal(out->open[i], s->local && !out->indexed[i]);
 	}
 }
 

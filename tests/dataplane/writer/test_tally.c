@@ -163,6 +163,12 @@ static void test_sum(void **state)
 	assert_true(lost > 0);
 }
 
+/* A writer with a secret sends no tallies. Nothing else changes for a reader that has answered. */
+static void send_tallies(bool is_on)
+{
+	ends.writer->config.proof_secret = !is_on;
+}
+
 /* The reader has acknowledged everything, so the writer sends nothing unless it is asked. */
 static void a_reader_asks_for_the_tally(void **state)
 {
@@ -176,11 +182,11 @@ static void a_reader_asks_for_the_tally(void **state)
 	write_one(0, 1);
 	wire_set(&pair, 0, 0, 0);
 	write_one(0, 1);
-	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
+	send_tallies(false);
 	run(50 * MS);
 	assert_int_equal(ends.writer->min_acked, ends.writer->sent);
 	assert_int_equal(lost_on_the_way(ends.reader), 0);
-	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = true;
+	send_tallies(true);
 	run(500 * MS);
 	assert_int_equal(lost_on_the_way(ends.reader), 2);
 	pair.b_to_a.sent = 0;
@@ -208,7 +214,7 @@ static void a_reader_asks_until_it_reaches_the_tally(void **state)
 	wire_set(&pair, 100, 0, 0);
 	write_one(0, 1);
 	wire_set(&pair, 0, 0, 0);
-	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
+	send_tallies(false);
 	write_one(0, 1);
 	run(50 * MS);
 	wire_set(&pair, 100, 0, 0);
@@ -429,9 +435,10 @@ static void a_filter_that_the_writer_learns_late_loses_nothing(void **state)
 	match_reader(true);
 	run(200 * MS);
 	ends.writer->destinations[0].target.reader.value = 0; /* as for a group */
-	ends.writer->states[ends.writer->order[0]].tallies.is_wanted = false;
+	send_tallies(false);
 	write_some(100, 4);
 	run(10 * MS);
+	send_tallies(true);
 	change_filter(1);
 	write_some(100, 4);
 	run(1000 * MS);
