@@ -66,6 +66,21 @@ def test_top_shows_the_path_and_its_limit(rig):
     sub.child.send_signal(signal.SIGCONT)
 
 
+def test_top_blames_the_network_only_for_samples_that_did_not_arrive(rig):
+    def top_after(counter):
+        wait_for(lambda: any(row["counters"].get(counter) for row in rig.run("stats", "--json").lines()), counter)
+        return rig.run("top", "--count", 1).out
+
+    sample, words = json.dumps(shape("X" * 100, 1)), ("--type", "ShapeType", "--set", "shm=off")
+    rig.start("sub", "Large", *words, "--qos", RELIABLE + ",max_sample_bytes=64")
+    rig.start("pub", "Large", sample, *words, "--wait-matched", 1, "--linger", 999)
+    assert "went missing" not in top_after("reader.lost.too_large")
+    rig.start("sub", "Skipped", *words, "--qos", RELIABLE)
+    rig.start("pub", "Skipped", sample, *words, "--qos", "history=keep_last:1", "--rate", 200, "--count", 99999,
+              "--rate-limit", 2000)
+    assert "went missing" in top_after("reader.lost.on_the_way")
+
+
 def test_a_recorder_shows_its_traffic(rig):
     rig.start("record", "-o", "a.mcap")
     pub = rig.start("pub", "Square", "--qos", RELIABLE, "--wait-matched", 1).feed(shape("RED", 1))

@@ -16,12 +16,10 @@ static const struct {
 	{"port.rx_overflow", "a worker's queue on the port", "raise rx.buffers"},
 };
 
-/* A reader holds samples back when earlier ones are missing. */
-static bool has_missed_samples(const struct subject *subject)
+static bool has_reader_with(const struct subject *subject, const char *counter)
 {
 	for (const struct survey_row *r = subject->rows; r; r = r->next)
-		if (r->row.kind == APUS_STATS_READER &&
-		    (row_value(&r->row, "status.lost") || row_value(&r->row, "reader.held")))
+		if (r->row.kind == APUS_STATS_READER && row_value(&r->row, counter))
 			return true;
 	return false;
 }
@@ -45,9 +43,15 @@ void find_drops(const struct subject *subject, finding_fn *visit, void *user)
 		finding.fix = places[i].fix;
 		visit(&finding, user);
 	}
-	if (!finding.fix && has_missed_samples(subject)) {
+	if (finding.fix)
+		return;
+	if (has_reader_with(subject, "reader.lost.on_the_way"))
 		finding.text =
 			"its receive buffers dropped nothing: samples went missing in the network or at their writer";
-		visit(&finding, user);
-	}
+	else if (has_reader_with(subject, "reader.held"))
+		finding.text =
+			"its receive buffers dropped nothing: some samples came out of order, or as repairs";
+	else
+		return;
+	visit(&finding, user);
 }
