@@ -368,7 +368,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Bytes of a large sample sent to best-effort readers every 2 ms. Lower it "
 	       "if their socket buffers overflow. The next write flushes the rest."),
 	AUTO("fragment.bytes", "bytes", "auto", "auto | 256…64000", 256, 64000, fragment_bytes,
-	     "Largest fragment of a sample. auto fits the MTU of every interface."),
+	     "Largest fragment of a sample. A number turns path MTU probing off."),
 
 	/* Matching and filters. */
 	WORD("type_matching", "names", "names | strict", type_words, type_matching,
@@ -429,7 +429,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	LIMIT("limits.matches_per_endpoint", "", "128", "1…65536", 1, 65536, matches_per_endpoint,
 	      "Default for the max_matches QoS."),
 	NUMBER("limits.generations", "", "4", "1…64", 1, 64, generations,
-	       "Old snapshots per endpoint that may wait to be freed."),
+	       "Outdated match lists per endpoint that may wait to be freed."),
 	LIMIT("limits.types", "", "4096", "16…1048576", 16, 1048576, types,
 	      "Most TypeObjects known or requested. Each struct, enum or other named type "
 	      "counts as one."),

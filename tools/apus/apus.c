@@ -23,13 +23,13 @@ static const struct command *const commands[] = {
 
 static void help(FILE *to)
 {
-	fputs("Usage: apus COMMAND [WORDS]\n\nPublishes, subscribes and looks around in DDS "
+	fputs("Usage: apus COMMAND [OPTIONS]\n\nPublishes, subscribes and inspects DDS "
 	      "domains.\n\nCommands:\n",
 	      to);
 	for (size_t i = 0; i < COMMAND_COUNT; i++)
 		fprintf(to, "  %s%-8s%s %s\n", ink(to, INK_STRONG), commands[i]->name,
 			ink(to, INK_NONE), commands[i]->summary);
-	fputs("\n`apus COMMAND --help` tells more. The file that APUS_CONFIG names holds settings for "
+	fputs("\n`apus COMMAND --help` lists its options.\nThe file that APUS_CONFIG names holds settings for "
 	      "all commands.\n",
 	      to);
 }

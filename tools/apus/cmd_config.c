@@ -140,7 +140,7 @@ const struct command cmd_config = {
 	"A default is shown as a comment. Remove the # in front of a setting to change it.\n"
 	"A limit that is shown as auto follows use. A number declares it, and it no longer grows.\n"
 	"With --config its names and ranges are checked, and the values an application gets are shown.\n"
-	"Whether settings fit each other is checked by whoever starts with them.\n",
+	"A participant checks for conflicts between settings when it starts.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

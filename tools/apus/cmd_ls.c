@@ -40,7 +40,7 @@ static const struct option options[] = {
 	 offsetof(struct values, session.ros), 0, 0},
 	{"wait", "S", "listen for S seconds first (default 1)", OPTION_SECONDS, 0,
 	 offsetof(struct values, wait_ns), 0, 0},
-	{"types", NULL, "show the types of topics, asked of who uses them", OPTION_FLAG, 0,
+	{"types", NULL, "fetch the type of each topic, and print it as IDL", OPTION_FLAG, 0,
 	 offsetof(struct values, types), 0, 0},
 	{"routes", NULL, "show where the data of each match goes, and why", OPTION_FLAG, 0,
 	 offsetof(struct values, routes), 0, 0},
@@ -522,9 +522,8 @@ const struct command cmd_ls = {
 	"[--domain N] [--wait S] [--types] [--routes] [--json]",
 	"List participants, topics and endpoints, and why endpoints do not match.",
 	"With --json, \"kind\" is participant, topic, writer, reader, mismatch, route or type; a mismatch names\n"
-	"the first policy that differs. --routes shows addresses as this host, with these settings, chooses\n"
-	"them; whether two processes of this host share memory instead, or why not, they are asked themselves\n"
-	"in the directory --set shm.directory=PATH names, else the user's.\n"
+	"the first policy that differs. --routes shows the addresses that this host chooses with these\n"
+	"settings. It also asks the local processes in shm.directory whether they share memory.\n"
 	"QoS is shown in the words that pub and sub understand.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),

@@ -319,14 +319,14 @@ static const struct option options[] = {
 const struct command cmd_shm = {
 	"shm",
 	"ls|gc [--directory PATH] [--json] [--timeout SECONDS] [--dry-run]",
-	"Show what processes of this host share memory for, and remove what dead ones left.",
-	"ls asks every participant of this user that shares memory: its writers' slots, how many of them are in use, and\n"
-	"which reader of which process has how many; and which matches take the network all the same, and why.\n"
+	"Show the use of shared memory on this host, and clean up after dead processes.",
+	"ls shows this user's participants that share memory: the slots of each writer, the readers that\n"
+	"hold them, and why a match uses the network instead. A participant is:\n"
 	"  alive    it has answered\n"
-	"  silent   somebody listens and does not answer in time: a stopped process, for example\n"
-	"  foreign  what answers there is no participant of this version of Apus\n"
-	"  dead     nobody listens: left by a process that was killed; gc removes the name\n"
-	"Memory itself needs no cleaning: it goes with the last process that has it.\n",
+	"  silent   it has not answered in time; its process may be stopped\n"
+	"  foreign  its socket belongs to another program or another release of Apus\n"
+	"  dead     its process was killed; gc removes the socket\n"
+	"The kernel frees the memory itself when the last process unmaps it.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

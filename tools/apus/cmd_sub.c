@@ -671,8 +671,8 @@ const struct command cmd_sub = {
 	"With --json: {\"topic\",\"writer\",\"seq\",\"source_time\",\"state\",\"data\"}; source_time in\n"
 	"nanoseconds since 1970, state one of alive, disposed, no_writers. Without --count and\n"
 	"--timeout it runs until SIGINT or SIGTERM.\n\n"
-	"Without --type and --idl the type is ShapeType, until a writer of the topic says otherwise:\n"
-	"then it is that writer's, asked of it. The reader is created once a writer is known, or after a\n"
+	"Without --type and --idl, the command gets the type from a writer of the topic, and assumes\n"
+	"ShapeType until then. The reader is created once a writer is known, or after a\n"
 	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
 	"--resume and --since make the reader reliable and at least transient.\n"
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"

@@ -158,7 +158,7 @@ static int run(const struct command *command, int argc, char **argv)
 
 static const struct option options[] = {
 	SETTING_OPTIONS(struct values),
-	{"check", NULL, "only say what of this host costs latency, and what mends it", OPTION_FLAG,
+	{"check", NULL, "only list host settings that cost latency, with their fixes", OPTION_FLAG,
 	 0, offsetof(struct values, check), 0, 0},
 	{"root", "PATH", "where --check looks for /proc and /sys (default: /)", OPTION_TEXT, 0,
 	 offsetof(struct values, root), 0, 0},
@@ -169,16 +169,17 @@ static const struct option options[] = {
 const struct command cmd_worker = {
 	"worker",
 	"[--config FILE] [--set NAME=VALUE] [--json] | --check [--json]",
-	"Own the queues of the network for applications with transport = worker.",
-	"Runs until a signal. Settings that count: worker.name and .directory, where applications look for it;\n"
-	"interfaces, transport, transport.ipv6 and rx.buffers, what they get; with transport = dpdk the interface\n"
-	"it drives itself, dpdk.port, dpdk.address and what else begins with dpdk (docs/operate/dpdk.md); worker.applications,\n"
-	".queues, .ring_bytes and .burst, their limits; worker.count, .cores, .priority and .idle, its threads;\n"
-	"stats.file, its counters for `apus stats`, which are also printed at the end (docs/reference/counters.md).\n"
-	"A file may serve this process and its applications: lines behind [worker] are this process's only, those\n"
-	"behind [application] theirs. Applications are given ports of their own, and lose what they have when they\n"
-	"die. If this process dies, they wait for the next of its name.\n"
-	"--check has exit codes of its own: 0 nothing found, 1 something found, 2 nothing to look at.\n",
+	"Run the I/O daemon for applications with transport = worker.",
+	"The daemon sends and receives for its applications, and runs until a signal. Its settings:\n"
+	"  its socket    worker.name, worker.directory\n"
+	"  the network   interfaces, transport, transport.ipv6, rx.buffers, dpdk.port and other dpdk.*\n"
+	"  limits        worker.applications, worker.queues, worker.ring_bytes, worker.burst\n"
+	"  threads       worker.count, worker.cores, worker.priority, worker.idle\n"
+	"  counters      stats.file, for `apus stats`; they are also printed at the end\n"
+	"In a settings file, lines after [worker] apply only to the daemon, and lines after [application]\n"
+	"only to applications. Each application has its own UDP ports until it ends. If the daemon dies,\n"
+	"its applications wait for the next one of that name. See docs/operate/transports.md.\n"
+	"--check exits with 0 if it finds nothing, 1 if it finds a problem, 2 if it cannot read the host.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

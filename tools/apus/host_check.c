@@ -171,7 +171,7 @@ static void print_json(FILE *to, const struct point *p, const char *value, bool 
 static void print_text(FILE *to, const struct point *p, const char *value, bool well)
 {
 	fprintf(to, "%s%-7s%s  %-22s  %s%s%s\n", ink(to, well ? INK_GOOD : INK_BAD),
-		well ? "ok" : "mend", ink(to, INK_NONE), p->name, *value ? value : "none",
+		well ? "ok" : "tune", ink(to, INK_NONE), p->name, *value ? value : "none",
 		p->unit ? " " : "", p->unit ? p->unit : "");
 	if (!well)
 		fprintf(to, "         %s%s%s\n         %s\n", ink(to, INK_DIM), p->cost,

@@ -211,9 +211,9 @@ static int run(const struct command *command, int argc, char **argv)
 }
 
 static const struct option options[] = {
-	{"count", "N", "end after N looks", OPTION_NUMBER, 0, offsetof(struct values, count), 1,
+	{"count", "N", "end after N updates", OPTION_NUMBER, 0, offsetof(struct values, count), 1,
 	 1000000},
-	{"interval", "MS", "time between two looks (default 1000)", OPTION_NUMBER, 0,
+	{"interval", "MS", "time between updates (default 1000)", OPTION_NUMBER, 0,
 	 offsetof(struct values, interval_ms), 10, 3600000},
 };
 
@@ -224,10 +224,17 @@ const struct command cmd_top = {
 	"Without FILE, it finds the participants that this user runs on this host. FILE is what a\n"
 	"participant's or an I/O daemon's setting stats.file names. If the participants set\n"
 	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n\n"
-	"The column \"of\" counts matches. For a writer, waiting counts the samples that some reader has\n"
-	"not acknowledged, lost counts repairs, and reject counts refused writes. Each endpoint's matches\n"
-	"stand below it, with how far a reader is behind or how often a writer's lease expired. For an\n"
-	"I/O daemon, queues and datagrams are counted.\n",
+	"Columns; lost, reject and missed are totals since the endpoint was created:\n"
+	"  of         matches; for an I/O daemon, queues\n"
+	"  samples/s  the rate since the last update, so 0 in the first; for an I/O daemon, datagrams\n"
+	"  waiting    samples in a reader's history; a writer's unacknowledged samples\n"
+	"  lost       samples that a reader has lost; samples that a writer has sent again\n"
+	"  reject     samples that a reader has refused; writes that found the history full\n"
+	"  missed     missed deadlines\n"
+	"  dead       matched writers whose lease has expired\n"
+	"Below each endpoint are its matches: \"behind\" counts a reader's unacknowledged samples, and\n"
+	"\"losses\" the expiries of a writer's lease. A reader on the network also shows its path, and\n"
+	"what limits the feed; see docs/operate/monitoring.md.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,
