@@ -142,7 +142,7 @@ def scale_jobs(bench: Bench) -> list[Job]:
     return [Job(title, "", partial(run, name, key)) for title, name, key in (
         ("A plain write to 32 polling readers", "32 readers: plain", "write_ns"),
         ("The same for market data", "32 readers: market data", "write_ns"),
-        ("A plain write to 32 sleeping readers", "32 readers: sleeping", "write_ns"),
+        (scale.SLEEPERS, "32 readers: sleeping", "write_ns"),
         ("A write and its take among 1,000 quiet topics", "1000 quiet topics: shm take", "total_ns"),
         ("The same among 500 active topics", "500 active topics: shm take", "total_ns"))]
 

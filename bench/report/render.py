@@ -105,7 +105,18 @@ def core_headline(figures: Figures) -> str:
         return f"{results.ratio(ours, theirs)}× the hand-written time on {one.placement} cores"
 
     found = " and ".join(map(say, placements(figures.rows)))
-    return f"In separate runs, Apus over shared memory took {found}." if found else NOT_MEASURED
+    return ("The two virtual cores are sometimes *near* each other and sometimes *far* apart, which hides a library's "
+            f"cost. In separate runs, Apus polling shared memory took {found}.") if found else NOT_MEASURED
+
+
+def default_headline(figures: Figures) -> str:
+    took = cell(figures, "default settings", "Apus", ONE_WAY)
+    return f"**By default a reader sleeps**, and one way over shared memory takes {took}." if took else NOT_MEASURED
+
+
+def sleeper_headline(figures: Figures) -> str:
+    took = cell(figures, scale.SLEEPERS, "", Column("", "all_ns"))
+    return f"{scale.SLEEPERS}, each with its own participant, takes {took}." if took else NOT_MEASURED
 
 
 def subscriber_table(figures: Figures) -> str:
@@ -153,7 +164,7 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
     if view == "plot":
         return f"![{PLOTS[benchmark][1]}]({os.path.relpath(plot_path(benchmark), page.parent)})\n\n{figures.caption()}"
     special = {"topics.headline": headline, "cores": core_tables, "cores.headline": core_headline,
-               "subscribers": subscriber_table}
+               "topics.defaults": default_headline, "scale.headline": sleeper_headline, "subscribers": subscriber_table}
     return special[name](figures) if name in special else row_table(name, figures)
 
 

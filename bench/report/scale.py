@@ -17,6 +17,7 @@ import plot
 from compare import Column, Group, Result, Row
 
 READERS = (1, 4, 16, 32)
+SLEEPERS = "A plain write to 32 sleeping readers"
 HAND = "by hand, shared memory"
 # The program, its options and the key of its colour.
 CONTENDERS: dict[str, tuple[str, list[str], str]] = {
@@ -53,7 +54,7 @@ def draw(rows: list[Result]) -> str:
     def points(topic: str, label: str) -> list[plot.Point]:
         return [plot.Point(count, ns) for count in READERS if (ns := times.get((f"{topic} to {count}", label)))]
 
-    return plot.draw("Time inside a write, with all subscribers in one other process", "subscribers",
+    return plot.draw("Time inside a write; one other process has all subscribers, and Apus polls", "subscribers",
                      {count: str(count) for count in READERS},
                      {label: bench_page.COLOURS[key][0] for label, (*_, key) in CONTENDERS.items()},
                      {topic: {label: points(topic, label) for label in CONTENDERS} for topic in network.TOPICS})
