@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Creating writers and readers. All features are options, so they combine:
+ * Creating writers and readers. Features are options, and combine unless their comments say otherwise:
  *
  *   struct apus_reader_options options = {.size = sizeof(options), .topic = "Quotes", .type = &Quote_type};
  *
@@ -22,11 +22,11 @@ extern "C" {
 
 /** How to create a writer. */
 struct apus_writer_options {
-	size_t size;                  /**< sizeof this struct */
-	const char *topic;            /**< 1 to 255 bytes */
-	const struct apus_type *type; /**< must outlive the participant */
-	const char *type_name;        /**< the name on the wire; NULL: type->name */
-	const struct apus_qos *qos;
+	size_t size;                           /**< sizeof this struct */
+	const char *topic;                     /**< 1 to 255 bytes */
+	const struct apus_type *type;          /**< must outlive the participant */
+	const char *type_name;                 /**< the name on the wire; NULL: type->name */
+	const struct apus_qos *qos;            /**< NULL: the defaults */
 	const struct apus_endpoint_data *data; /**< USER_DATA, TOPIC_DATA and GROUP_DATA */
 	struct apus_publisher *publisher;      /**< the group to join; see <apus/group.h> */
 	uint32_t worker_idx;                   /**< the worker that owns the writer */
@@ -79,7 +79,8 @@ struct apus_reader_options {
 
 	/** Only samples with these keys pass, and they must pass the SQL filter too. */
 	const struct apus_watch_list *watch;
-	/** The reader resumes from a store at this place; <apus/resume.h> names the QoS for that. */
+	/** The reader resumes from a store at this place; <apus/resume.h> names the QoS for that.
+	 *  It excludes last_value. A key added to its watch list gets no earlier samples. */
 	const struct apus_start *resume;
 	/** Not 0: a raw reader gets the replies to all clients, each number of a stream once, and stored
 	 *  changes with their original identities. See apus_raw_sample_origin(). */
