@@ -45,6 +45,7 @@ struct apus_dp_peer {
 	bool used;
 	bool converts;   /* its samples are converted on arrival */
 	bool is_durable; /* see reader/durable/durable.h */
+	bool is_stored;  /* its values outlive it; see rhc/last_value.c */
 	/* The rest belongs to dataplane/rhc. */
 	bool swept;                  /* its lapse has been carried to the instances */
 	struct apus_mono standby_at; /* its latest sample that lost to a stronger writer */

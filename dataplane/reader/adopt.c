@@ -130,6 +130,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	peer = &r->inbox.peers.peers[s->slot];
 	is_changed = !s->mark && peer->strength != m->strength;
 	peer->is_durable = s->durable.is_on;
+	peer->is_stored = s->durable.has_values;
 	peer->converts = m->translated; /* before the match is planned */
 	apus_dp_inbox_match(&r->inbox, s->slot, &s->guid, m->strength,
 			    is_immortal ? APUS_INFINITE_NS : m->lease_ns, m->lifespan_ns, now);

@@ -288,7 +288,6 @@ static void change_state_after_data(struct apus_dp_inbox *inbox, const struct ap
 static void update_last_value(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			      struct apus_mono now, struct apus_dp_admission *out)
 {
-	bool ends_all = a->change & APUS_DP_DISPOSE && !inbox->options.exclusive;
 	struct apus_dp_instance *i;
 
 	if (out->result == APUS_DP_REFUSED || out->result == APUS_DP_MALFORMED)
@@ -296,7 +295,7 @@ static void update_last_value(struct apus_dp_inbox *inbox, const struct apus_dp_
 	if (!a->change)
 		apus_dp_last_value_keep(inbox, a, now, out);
 	else if ((i = instance_of(inbox, a)))
-		apus_dp_last_value_forget(inbox, i, ends_all ? NONE : a->match_slot, now);
+		apus_dp_last_value_forget(inbox, i, a, now);
 }
 
 static enum apus_dp_admit_result admit(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
@@ -338,7 +337,8 @@ static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_
 {
 	apus_dp_late_run(inbox, now);
 	apus_dp_inbox_post(inbox, (struct apus_dp_event){APUS_DP_EVENT_DEPARTURE, slot,
-							 inbox->peers.peers[slot].guid, now});
+							 inbox->peers.peers[slot].guid, now,
+							 inbox->peers.peers[slot].is_stored});
 }
 
 uint32_t apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)

@@ -77,6 +77,7 @@ struct apus_dp_event {
 	uint32_t slot; /* of the writer that has left */
 	struct apus_guid writer;
 	struct apus_mono at;
+	bool is_stored; /* the values of that writer outlive it */
 };
 
 /** Vendors hash a key in different ways. A table can find its instances by this many of them. */

@@ -6,10 +6,14 @@
  * a stronger writer suppressed. The kept entries of an instance form a list from `kept`, outside
  * the history, and each pins the instance. `kept_current` is the one that the application was given
  * last. When another entry becomes the value of the instance, the reader stores a copy of it.
+ *
+ * A stored value outlives its writer and the store's feed, as the only kept entry of its instance.
  */
 #include "dataplane/rhc/steps.h"
 
 #define NONE APUS_DP_NONE
+/* The match slot of such an entry. */
+#define DEPARTED UINT16_MAX
 
 /* Removes the kept values of one writer (NONE: of all). Returns true if there was one. */
 static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t slot)
@@ -49,8 +53,8 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	}
 	/* Under shared ownership the latest sample of any writer is the value. */
-	if (i)
-		remove_kept(h, i, inbox->options.exclusive ? a->match_slot : NONE);
+	if (i && !remove_kept(h, i, inbox->options.exclusive ? a->match_slot : NONE))
+		remove_kept(h, i, DEPARTED);
 	if (!i || a->slot_ref == NONE || !apus_dp_history_reserve(h)) {
 		out->refusal = i ? APUS_DP_REFUSED_SLOTS : APUS_DP_REFUSED_INSTANCES;
 	} else {
@@ -86,7 +90,7 @@ static uint32_t value_of(const struct apus_dp_inbox *inbox, const struct apus_dp
 		uint32_t own = all[idx].match_slot;
 
 		if (slot == NONE || own == slot ||
-		    apus_dp_peer_stronger(&peers[own], &peers[slot])) {
+		    (own != DEPARTED && apus_dp_peer_stronger(&peers[own], &peers[slot]))) {
 			best = idx;
 			slot = own;
 		}
@@ -102,6 +106,7 @@ void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_inst
 	uint32_t idx = value_of(inbox, i);
 	struct apus_dp_record record;
 	enum apus_dp_refusal why;
+	uint8_t change = 0;
 
 	if (idx == NONE)
 		return;
@@ -119,20 +124,44 @@ void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_inst
 		inbox->counters.rejected++;
 		return;
 	}
-	if (inbox->options.exclusive)
+	if (record.match_slot == DEPARTED && !i->writers) {
+		record.match_slot = 0; /* any slot will do to leave the instance without writers */
+		change = APUS_DP_UNREGISTER;
+	} else if (record.match_slot != DEPARTED && inbox->options.exclusive) {
 		i->owner = record.match_slot;
+	}
 	c->kept_current = idx;
 	record.filter_generation = inbox->filter_generation;
 	inbox->options.retain(h->options.release_context, record.slot_ref);
-	apus_dp_inbox_store(inbox, i, &record, 0, now);
+	apus_dp_inbox_store(inbox, i, &record, change, now);
 	apus_counter_add(&inbox->counters.restored, 1);
 	inbox->lapsed++;
 }
 
-void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			       uint32_t slot, struct apus_mono now)
+static void forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance, uint32_t slot,
+		   struct apus_mono now)
 {
-	if (remove_kept(&inbox->history, instance, slot))
-		apus_dp_instances_settle(&inbox->history.instances, instance);
+	remove_kept(&inbox->history, instance, slot);
+	apus_dp_instances_settle(&inbox->history.instances, instance);
 	apus_dp_last_value_restore(inbox, instance, now);
+}
+
+void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			       const struct apus_dp_arrival *a, struct apus_mono now)
+{
+	if (a->change & APUS_DP_DISPOSE)
+		remove_kept(&inbox->history, i, inbox->options.exclusive ? DEPARTED : NONE);
+	forget(inbox, i, a->match_slot, now);
+}
+
+void apus_dp_last_value_depart(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			       const struct apus_dp_event *event)
+{
+	struct apus_dp_sample *all = inbox->history.entries;
+	const uint32_t idx = apus_dp_instance_cold(&inbox->history.instances, i)->kept;
+
+	if (event->is_stored && idx != NONE && all[idx].next == NONE &&
+	    all[idx].match_slot == event->slot && i->owner == NONE)
+		all[idx].match_slot = DEPARTED;
+	forget(inbox, i, event->slot, event->at);
 }

@@ -42,15 +42,14 @@ bool apus_dp_late_is_too_soon(const struct apus_dp_inbox *inbox, const struct ap
 bool apus_dp_late_is_repeat(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
 			    uint64_t identity);
 
-/** The original number of a sample, and its match, in one word. */
-static inline uint64_t apus_dp_arrival_identity(const struct apus_dp_arrival *a)
+/** A hash of the original writer and number of a sample, whichever writer or store has sent it. */
+static inline uint64_t apus_dp_arrival_identity(const struct apus_dp_arrival *a,
+						const struct apus_dp_peer *sender)
 {
-	const bool is_original = a->marks && apus_wire_is_original(a->marks->related_seq);
-
-	return (uint64_t)(is_original ? apus_wire_original_seq(a->marks->related_seq) : a->seq)
-		       << 16 ^
-	       (is_original && apus_guid_is_stream(&a->marks->related_writer) ? UINT16_MAX
-									      : a->match_slot);
+	if (!a->marks || !apus_wire_is_original(a->marks->related_seq))
+		return apus_guid_hash(&sender->guid) + (uint64_t)a->seq;
+	return apus_guid_hash(&a->marks->related_writer) +
+	       (uint64_t)apus_wire_original_seq(a->marks->related_seq);
 }
 
 /** The time-based filter has suppressed a sample. With late delivery the sample waits. */
@@ -97,9 +96,12 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 /** Stores the value that the application should have, unless it has been given that. */
 void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				struct apus_mono now);
-/** Forgets the value of one writer (APUS_DP_NONE: of all), and restores that of the next owner. */
-void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			       uint32_t slot, struct apus_mono now);
+/** Forgets the values that a dispose or unregister ends, and restores that of the next owner. */
+void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			       const struct apus_dp_arrival *a, struct apus_mono now);
+/** The same for a writer that has left. */
+void apus_dp_last_value_depart(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			       const struct apus_dp_event *event);
 
 /* ---- the steps ------------------------------------------------------------------------------ */
 
@@ -234,7 +236,7 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 	if (steps & APUS_DP_STEP_RATE) {
 		apus_dp_late_restart(inbox, i, now);
 		apus_dp_instance_cold(&inbox->history.instances, i)->last_identity =
-			apus_dp_arrival_identity(a);
+			apus_dp_arrival_identity(a, peer);
 	}
 	if (steps & APUS_DP_STEP_DEADLINE)
 		apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
@@ -284,7 +286,7 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			return APUS_DP_REJECTED_OWNERSHIP;
 	}
 	if (steps & APUS_DP_STEP_RATE && i) {
-		if (a->marks && apus_dp_late_is_repeat(inbox, i, apus_dp_arrival_identity(a)))
+		if (a->marks && apus_dp_late_is_repeat(inbox, i, apus_dp_arrival_identity(a, peer)))
 			return APUS_DP_REJECTED_ORDER;
 		if (apus_dp_late_is_too_soon(inbox, i, now))
 			return apus_dp_late_suppress(inbox, a, i, now, out);

@@ -44,7 +44,7 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 		apus_dp_late_flush(inbox, i, event->slot, event->at);
 		inbox->lapsed += apus_dp_history_unregister(&inbox->history, i, &record);
 		if (inbox->options.last_value)
-			apus_dp_last_value_forget(inbox, i, event->slot, event->at);
+			apus_dp_last_value_depart(inbox, i, event);
 	}
 }
 

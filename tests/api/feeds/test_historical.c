@@ -51,7 +51,7 @@ static struct apus_reader *make_reader(struct apus_reader_options options)
 	qos.reliability = APUS_RELIABLE;
 	qos.durability = options.resume ? APUS_TRANSIENT : APUS_TRANSIENT_LOCAL;
 	qos.ownership = APUS_EXCLUSIVE;
-	qos.history = APUS_KEEP_ALL;
+	qos.history = options.last_value ? APUS_KEEP_LAST : APUS_KEEP_ALL;
 	options.size = sizeof(options);
 	options.topic = options.topic ? options.topic : "Quotes";
 	options.type = &apus_shape_type;
@@ -212,6 +212,47 @@ static void a_store_ends_the_wait(void **state)
 	unlink(path);
 }
 
+static void stored_values_outlive_their_senders(void **state)
+{
+	char paths[2][32] = {"/tmp/apus-test-store-XXXXXX", "/tmp/apus-test-store-XXXXXX"};
+	const struct apus_watch_list none = {0};
+	const struct apus_reader_options cache = {.watch = &none, .last_value = true};
+	struct apus_reader *readers[3];
+	struct apus_sample_info info;
+	struct apus_writer *w;
+	pid_t stores[2];
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(close(mkstemp(paths[i])), 0);
+		stores[i] = start_store(paths[i]);
+	}
+	begin(ROUTE_SAME);
+	w = make_writer(APUS_PERSISTENT, 1, KEYS);
+	assert_int_equal(apus_writer_wait_matched(w, 2, 60 * SEC), 0);
+	assert_int_equal(apus_writer_wait_acked(w, 60 * SEC), 0);
+	gets_values(readers[0] = make_reader(cache), 0, 0);
+	apus_writer_destroy(w);
+	gets_values(readers[1] = make_reader(cache), 0, 0);
+	gets_values(readers[2] = make_reader((struct apus_reader_options){.watch = &none}), 0, 0);
+	for (int i = 0; i < 3; i++) {
+		route_match(&pair, NULL, 0, readers[i], 0);
+		assert_int_equal(apus_reader_watch(readers[i], (const char *[]){"7"}, 1), 0);
+		assert_int_equal(apus_reader_wait(readers[i], 60 * SEC), 0);
+		gets_values(readers[i], 1, 1);
+	}
+	assert_int_equal(apus_reader_watch(readers[1], (const char *[]){"8"}, 1), 0);
+	assert_int_equal(apus_reader_wait(readers[1], 60 * SEC), 0);
+	assert_int_equal(apus_take_next(readers[1], &(struct apus_shape){0}, &info, NULL), 1);
+	assert_true(info.valid_data && info.instance_state == APUS_STATE_NO_WRITERS);
+	route_close(&pair);
+	for (int i = 0; i < 2; i++) {
+		kill(stores[i], SIGTERM);
+		waitpid(stores[i], NULL, 0);
+		unlink(paths[i]);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -219,6 +260,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(an_added_key_has_the_owners_value),
 		cmocka_unit_test(waitsets_and_listeners_are_told),
 		cmocka_unit_test(a_store_ends_the_wait),
+		cmocka_unit_test(stored_values_outlive_their_senders),
 	};
 
 	command = argv[1];
