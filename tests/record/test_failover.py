@@ -72,6 +72,14 @@ def test_stores_do_not_refill_what_retention_has_removed(rig):
     equal(ask(rig, "SELECT last_id FROM writers"), 10)
 
 
+def test_the_feeds_of_others_are_no_advice(rig):
+    start_store(rig)
+    stream(rig, 1, 3).wait()
+    reach(resume(rig), 3)
+    sub = rig.start("sub", "Square", "--type", "ShapeType", "--count", 1, "--timeout", 1).says("was found")
+    equal("is compatible" in sub.err, False)
+
+
 def test_a_restarted_store_counts_once(rig):
     udp = ("--set", "shm=off", "--set", "lease=60s")
     store = start_store(rig, *udp)

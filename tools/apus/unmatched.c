@@ -30,6 +30,7 @@ struct survey {
 	uint32_t other_count, participant_count;
 	/* The command's own endpoint, which discovery lists before the remote ones. */
 	char own_type[256];
+	struct apus_guid own;
 	bool is_durable;
 	uint32_t rival_count; /* endpoints of its topic and kind that have another type */
 	bool has_store, has_failed;
@@ -44,6 +45,15 @@ static bool is_similar(const char *wanted, const char *found)
 	       (strncmp(found, "rt/", 3) == 0 && strcmp(wanted + (*wanted == '/'), found + 3) == 0);
 }
 
+/* A store serves each reader, and each other store, with a writer whose GROUP_DATA is that reader's GUID. */
+static bool serves_another(const struct survey *s, const struct apus_endpoint_info *e)
+{
+	const struct apus_bytes reader = apus_endpoint_info_data(e).group_data;
+
+	return s->has_store && e->is_writer && e->qos->durability >= APUS_TRANSIENT &&
+	       reader.bytes == sizeof(s->own) && memcmp(reader.data, &s->own, reader.bytes) != 0;
+}
+
 static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 {
 	struct survey *s = user;
@@ -51,12 +61,13 @@ static bool note_endpoint(const struct apus_endpoint_info *e, void *user)
 	if (e->is_writer == s->is_writer && strcmp(e->topic, s->topic) == 0) {
 		if (e->local) {
 			snprintf(s->own_type, sizeof(s->own_type), "%s", e->type_name);
+			s->own = e->guid;
 			s->is_durable = e->qos->durability != APUS_VOLATILE;
 		}
 		s->rival_count += strcmp(e->type_name, s->own_type) != 0 &&
 				  !apus_endpoint_data_is_guess(apus_endpoint_info_data(e));
 	}
-	if (e->local || e->is_writer == s->is_writer)
+	if (e->local || e->is_writer == s->is_writer || serves_another(s, e))
 		return true;
 	if (strcmp(e->topic, s->topic) == 0) {
 		if (s->other_count < SHOWN_MAX) {
