@@ -27,8 +27,6 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 /** Finds or adds the instance of a deferred store whose guess is wrong. */
 uint32_t apus_dp_writer_place_deferred(struct apus_dp_writer *w,
 				       const struct apus_dp_deferred_store *d);
-/** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
-bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** Adds inline QoS, the addressee and an unregistration to an entry. */
 void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *e,
 				const struct apus_dp_marks *marks, const struct apus_prefix *to);

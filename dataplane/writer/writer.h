@@ -636,7 +636,12 @@ void apus_dp_writer_send_rest(struct apus_dp_writer *writer, struct apus_mono no
 /** Sets TRANSPORT_PRIORITY and the rate limit, in bytes a second or 0. */
 void apus_dp_writer_set_flow(struct apus_dp_writer *writer, int32_t priority, uint64_t rate_limit);
 /** What holds back the samples for a reader on the network. The values are those of `match.limit`. */
-enum apus_dp_limit { APUS_DP_LIMIT_APPLICATION, APUS_DP_LIMIT_READER, APUS_DP_LIMIT_NETWORK };
+enum apus_dp_limit {
+	APUS_DP_LIMIT_APPLICATION,
+	APUS_DP_LIMIT_READER,
+	APUS_DP_LIMIT_NETWORK,
+	APUS_DP_LIMIT_OTHER_READER
+};
 enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *writer,
 					const struct apus_dp_writer_state *state,
 					struct apus_mono now);
@@ -670,6 +675,8 @@ static inline bool apus_dp_writer_acked(const struct apus_dp_writer *writer, apu
 
 /** The reliable reader that lags most among those that can hold the writer up, or NULL. */
 const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_writer *w);
+/** True if a KEEP_ALL history of undeclared length is full because of its bytes. */
+bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** What those readers have all acknowledged. */
 apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w);
 /** Drops the oldest sample if only readers that never block lack it. Returns false otherwise. */

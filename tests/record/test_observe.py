@@ -66,6 +66,21 @@ def test_top_shows_the_path_and_its_limit(rig):
     sub.child.send_signal(signal.SIGCONT)
 
 
+def test_top_names_the_reader_that_holds_up_the_others(rig):
+    def shows(*texts):
+        top = rig.run("top", "--count", 1).out
+        return all(text in top for text in texts)
+
+    words = ("--qos", RELIABLE + ",max_samples=40", "--set", "shm=off", "--set", "lease=600s")
+    subs = [rig.start("sub", "Square", *words) for _ in range(2)]
+    rig.start("pub", "Square", json.dumps(shape("RED", 1)), "--rate", 100, "--count", 99999, *words,
+              "--wait-matched", 2, "--timeout", 600)
+    wait_for(lambda: all(sub.out for sub in subs), "samples")
+    subs[0].child.send_signal(signal.SIGSTOP)
+    wait_for(lambda: shows("limit: reader", "limit: another reader"), "the cause")
+    subs[0].child.send_signal(signal.SIGCONT)
+
+
 def test_top_blames_the_network_only_for_samples_that_did_not_arrive(rig):
     def top_after(counter):
         wait_for(lambda: any(row["counters"].get(counter) for row in rig.run("stats", "--json").lines()), counter)

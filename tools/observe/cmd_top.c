@@ -55,22 +55,25 @@ static void find_rates(struct subject *s, const struct subject *before)
 	}
 }
 
-/* Only a reader on the network has these figures. */
+/* Only a reader on the network has these figures, but any reader can be the limit. */
 static void print_route(const struct apus_stats_row *row)
 {
-	static const char *const limits[] = {"application", "reader", "network"};
+	static const char *const limits[] = {"application", "reader", "network", "another reader"};
 	const uint64_t limit = row_value(row, "match.limit"),
 		       rtt_us = row_value(row, "match.rtt_us"),
 		       packet_bytes = row_value(row, "match.packet_bytes");
 
-	if (packet_bytes == 0 || limit >= sizeof(limits) / sizeof(limits[0]))
+	if ((packet_bytes == 0 && limit == 0) || limit >= sizeof(limits) / sizeof(limits[0]))
 		return;
 	fputs("         ", stdout);
 	if (rtt_us)
 		printf("rtt %.2f ms  %.2f Mbit/s  loss %.1f %%  ", (double)rtt_us / 1e3,
 		       (double)row_value(row, "match.rate_bytes") * 8 / 1e6,
 		       (double)row_value(row, "match.loss_ppm") / 1e4);
-	printf("packets %" PRIu64 " B  limit: %s\n", packet_bytes, limits[limit]);
+	if (packet_bytes)
+		printf("%spackets %" PRIu64 " B  ",
+		       row_value(row, "match.multicast") ? "multicast " : "", packet_bytes);
+	printf("limit: %s\n", limits[limit]);
 }
 
 /* One match, below its endpoint: its process if that is known, else its GUID, and its state. */

@@ -543,14 +543,30 @@ static uint32_t behind_flag(const struct apus_dp_writer *w, apus_seq behind)
 	return behind > w->last - w->overdue ? BEHIND : 0;
 }
 
+/* The reader that holds up the others, because a KEEP_ALL history is about full of its samples; or NULL. */
+static const struct apus_dp_writer_state *find_brake(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_writer_state *s =
+		w->cache.limits.depth ? NULL : apus_dp_writer_slowest(w);
+
+	if (!s || (w->last - s->acked <= apus_dp_cache_capacity(&w->cache) / 2 &&
+		   !apus_dp_writer_holds_too_many_bytes(w)))
+		return NULL;
+	return s->destination >= w->network_count || apus_dp_writer_limit(w, s, apus_mono_now()) !=
+							     APUS_DP_LIMIT_APPLICATION
+		       ? s
+		       : NULL;
+}
+
 /* The figures of the path that a reader's samples take. A path without answers has no rate. */
 static void put_path(struct row *r, const struct apus_dp_writer *w,
-		     const struct apus_dp_writer_state *s)
+		     const struct apus_dp_writer_state *s, bool waits_for_another)
 {
 	const struct apus_dp_path *path = w->destinations[s->destination].stream.path;
 	const struct apus_dp_congestion *c = &path->congestion;
 	const struct apus_dp_out *out = &w->worker->out;
 	const struct apus_mono now = apus_mono_now();
+	const enum apus_dp_limit limit = apus_dp_writer_limit(w, s, now);
 	const bool is_idle = now.ns - c->round.began.ns > 2 * APUS_NS_PER_SEC + 2 * c->rtt_ns;
 	/* A group's path has the figures of the one member that its stream follows. */
 	const struct apus_dp_quality *own = s->reach ? &s->reach->now : NULL;
@@ -564,12 +580,17 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 	put(r, "match.loss_ppm", (uint64_t)((has_own ? (double)own->loss : c->loss) * 1e6));
 	put(r, "match.packet_bytes",
 	    (uint64_t)apus_seq_min(apus_dp_path_bytes(&out->mtu, &path->addr), out->packet_bytes));
-	put(r, "match.limit", apus_dp_writer_limit(w, s, now));
+	put(r, "match.multicast", apus_dp_addr_is_multicast(&path->addr));
+	put(r, "match.limit",
+	    limit == APUS_DP_LIMIT_APPLICATION && waits_for_another ? APUS_DP_LIMIT_OTHER_READER
+								    : limit);
 }
 
 /* Under the worker's turn. */
 static void put_matched_readers(struct apus_participant *p, const struct apus_writer *w)
 {
+	const struct apus_dp_writer_state *brake = find_brake(w->dp);
+
 	for (uint32_t i = 0; i < w->dp->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->dp->states[w->dp->order[i]];
 		apus_seq behind = s->reliable && !s->awaited
@@ -583,7 +604,9 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 		put(r, "match.silent", s->demoted);
 		put(r, "match.awaited", s->awaited);
 		if (s->destination < w->dp->network_count)
-			put_path(r, w->dp, s);
+			put_path(r, w->dp, s, brake && brake != s);
+		else if (s->demoted || s == brake)
+			put(r, "match.limit", APUS_DP_LIMIT_READER);
 		r->flags = (s->demoted ? SILENT : 0) | behind_flag(w->dp, behind);
 	}
 }
