@@ -78,12 +78,19 @@ static inline struct apus_mono apus_quick_mono(struct apus_quick_clock *clock)
 	return clock->told;
 }
 
+/** The wall time that goes with a monotonic time since the last synchronisation. */
+static inline struct apus_wall apus_quick_wall_of(const struct apus_quick_clock *clock,
+						  struct apus_mono mono)
+{
+	return (struct apus_wall){clock->wall.ns + (mono.ns - clock->mono.ns)};
+}
+
 /** Both times from one reading. */
 static inline struct apus_wall apus_quick_both(struct apus_quick_clock *clock,
 					       struct apus_mono *mono_out)
 {
 	*mono_out = apus_quick_mono(clock);
-	return (struct apus_wall){clock->wall.ns + (mono_out->ns - clock->mono.ns)};
+	return apus_quick_wall_of(clock, *mono_out);
 }
 
 /** As apus_wall_now(): it may be set back, which is seen within a millisecond. */
@@ -99,7 +106,7 @@ static inline struct apus_wall apus_quick_wall_at(struct apus_quick_clock *clock
 						  struct apus_mono now)
 {
 	if (APUS_LIKELY(now.ns == clock->told.ns && clock->span_ticks))
-		return (struct apus_wall){clock->wall.ns + (now.ns - clock->mono.ns)};
+		return apus_quick_wall_of(clock, now);
 	return apus_quick_wall(clock);
 }
 

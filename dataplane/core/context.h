@@ -251,6 +251,13 @@ struct apus_dp_worker {
 	} shm_index[64];
 };
 
+/** The list that has the readers' matches with a writer, among others. */
+static inline struct apus_dp_reader_state **
+apus_dp_writer_bucket(const struct apus_dp_worker *worker, const struct apus_guid *writer)
+{
+	return &worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
+}
+
 /** Makes the scratch memory at least so large; what was in it is gone. Under the turn, when an endpoint is made.
  *  Returns 0 or APUS_ENOMEM (it stays as it was). */
 int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes);

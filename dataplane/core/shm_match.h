@@ -232,7 +232,5 @@ void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
 /** Before a worker sleeps: asks all writers to wake it. False: something has come; do not sleep. */
 bool apus_dp_shm_doze(struct apus_dp_worker *worker);
-/** Awake again. */
-void apus_dp_shm_awake(struct apus_dp_worker *worker);
 
 #endif

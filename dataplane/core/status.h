@@ -22,12 +22,26 @@ struct apus_dp_lease {
 	bool alive;
 };
 
-/** Starts a lease, alive as of `now`. */
 /** True for a lease that can lapse. */
 static inline bool apus_dp_is_finite(int64_t duration_ns)
 {
 	return duration_ns > 0 && duration_ns != APUS_INFINITE_NS;
 }
+
+/** When a sample with a finite lifespan expires; `now` if it has expired. Its age is taken
+ *  once, from the wall clock, and is never negative. */
+static inline struct apus_mono apus_dp_expiry(int64_t lifespan_ns, struct apus_wall source,
+					      struct apus_wall wall_now, struct apus_mono now)
+{
+	int64_t age_ns = 0;
+
+	if (source.ns != APUS_WALL_NONE.ns && wall_now.ns > source.ns &&
+	    __builtin_sub_overflow(wall_now.ns, source.ns, &age_ns))
+		return now;
+	return apus_mono_add(now, apus_seq_max(lifespan_ns - age_ns, 0));
+}
+
+/** Starts a lease, alive as of `now`. */
 void apus_dp_lease_init(struct apus_dp_lease *l, int64_t lease_ns, struct apus_mono now);
 /** Books a lapse that has happened by `now`; once per lapse. Returns true if it was booked just now. */
 bool apus_dp_lease_expire(struct apus_dp_lease *l, struct apus_mono now);

@@ -13,10 +13,8 @@
 static bool spares_rings(const struct apus_dp_reader *r)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
-	uint32_t enough = h->options.max_samples / 4;
+	const uint32_t enough = (uint32_t)apus_seq_min(h->options.max_samples / 4, ROOM_ENOUGH);
 
-	if (enough > ROOM_ENOUGH)
-		enough = ROOM_ENOUGH;
 	return h->sample_count + h->withheld_count + enough > h->options.max_samples &&
 	       h->first != APUS_DP_NONE && !r->worker->shm_dozing &&
 	       !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE);
@@ -29,8 +27,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 	if (!reader->any_refused)
 		return;
 	reader->any_refused = reader->shm_spared = false;
-	for (uint32_t i = 0; i < reader->match_count; i++) {
-		struct apus_dp_reader_state *s = reader->matches[i];
+	APUS_DP_EACH_WRITER (s, reader) {
 		struct apus_dp_writer *local =
 			s->local ? apus_dp_worker_writer(reader->worker, s->eid) : NULL;
 

@@ -20,9 +20,9 @@
 void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	reader->holds_acks = false;
-	for (uint32_t i = 0; i < reader->match_count; i++)
-		if (reader->matches[i]->ack_is_held)
-			apus_dp_reader_send_ack(reader->matches[i], now);
+	APUS_DP_EACH_WRITER (s, reader)
+		if (s->ack_is_held)
+			apus_dp_reader_send_ack(s, now);
 }
 
 /*
@@ -66,9 +66,8 @@ static void stop_at_uncommitted(const struct apus_dp_reader_state *s, struct apu
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
-	struct apus_wire_acknack a = {.reader = r->eid, .writer = state->eid};
+	struct apus_wire_acknack a = {0};
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
-	uint32_t bytes = APUS_DP_ACKNACK_BYTES;
 
 	state->ack_is_held = r->holds_acks;
 	if (state->addr.family == 0 || r->holds_acks) {
@@ -84,14 +83,12 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	state->tells_room |= r->any_refused && apus_dp_room_limits(state);
 	if (state->reports.is_on) {
 		apus_dp_reader_report(state, &a, ranges, now);
-		bytes += APUS_WIRE_REPORT_BYTES + a.report.range_count * APUS_WIRE_RANGE_BYTES;
 	} else if (state->assembly_count) {
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0;
 	}
 	if (r->defers_acks)
 		stop_at_uncommitted(state, &a);
-	a.count = ++state->ack_count;
 	if (a.set.num_bits) {
 		state->asked = now;
 		state->asked_end = a.set.base + a.set.num_bits;
@@ -100,8 +97,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		a.final = false; /* every answer has a tally */
 		repeat_later(state, now);
 	}
-	if (apus_wire_acknack(apus_dp_out_at(&r->worker->out, &state->addr, &state->prefix, bytes),
-			      &a) == 0)
+	if (apus_dp_reader_put_ack(state, &a))
 		apus_counter_add(&r->counters.acknacks_sent, 1);
 	if (state->assembly_count && !state->reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
@@ -138,33 +134,25 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 	if (!s->reports.is_on && s->asked.ns && s->window.next < s->asked_end &&
 	    apus_mono_before(due, spaced))
 		due = spaced;
-	if (!apus_mono_before(now, due)) {
+	if (apus_mono_before(now, due))
+		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
+	else
 		apus_dp_reader_queue_ack(s);
-		return;
-	}
-	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
 }
 
 /* Interop: a Fast DDS 2.9.1 writer has forgotten whatever was acknowledged, and remembers all it still has when it is
  * told number 0, as by a reader that knows of nothing yet. */
 static void recall(struct apus_dp_reader_state *s)
 {
-	struct apus_dp_reader *r = s->reader;
-	struct apus_wire_acknack a = {.reader = r->eid, .writer = s->eid, .count = ++s->ack_count};
-
-	if (s->addr.family && (s->peer.quirks & APUS_QUIRK_FORGETS_ACKED) &&
-	    apus_wire_acknack(
-		    apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, APUS_DP_ACKNACK_BYTES),
-		    &a) == 0)
-		apus_counter_add(&r->counters.acknacks_sent, 1);
+	if (s->peer.quirks & APUS_QUIRK_FORGETS_ACKED &&
+	    apus_dp_reader_put_ack(s, &(struct apus_wire_acknack){0}))
+		apus_counter_add(&s->reader->counters.acknacks_sent, 1);
 }
 
 bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			     apus_seq from, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < reader->match_count; i++) {
-		struct apus_dp_reader_state *s = reader->matches[i];
-
+	APUS_DP_EACH_WRITER (s, reader) {
 		if (!apus_guid_equal(&s->guid, writer))
 			continue;
 		if (s->local || s->shm || !apus_dp_window_reopen(&s->window, from))
@@ -178,26 +166,23 @@ bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 }
 
 /* A writer of discovery may still know us from before its lease ran out here. */
-static void send_greeting(struct apus_dp_reader_state *s)
+static void send_greeting(struct apus_dp_reader_state *s, int64_t pause_ns, struct apus_mono now)
 {
 	if (s->reader->config.sink)
 		recall(s);
 	apus_dp_reader_queue_ack(s);
+	s->greet_ns = pause_ns;
+	apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, apus_mono_add(now, pause_ns));
 }
 
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s =
-		(struct apus_dp_reader_state *)((char *)timer -
-						offsetof(struct apus_dp_reader_state, timer));
+		APUS_CONTAINER_OF(timer, struct apus_dp_reader_state, timer);
 
 	if (!s->window.heartbeat_seen) {
 		/* The writer has not been heard: it may not know us yet. Keep asking, ever rarer. */
-		send_greeting(s);
-		s->greet_ns = s->greet_ns * 2 < APUS_DP_GREET_MAX_NS ? s->greet_ns * 2
-								     : APUS_DP_GREET_MAX_NS;
-		apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer,
-				  apus_mono_add(now, s->greet_ns));
+		send_greeting(s, apus_seq_min(2 * s->greet_ns, APUS_DP_GREET_MAX_NS), now);
 	} else if (s->answer_due || s->assembly_count || apus_dp_window_has_missing(&s->window) ||
 		   apus_dp_tally_is_missing(s)) {
 		apus_dp_reader_queue_ack(s);
@@ -207,8 +192,5 @@ void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 
 void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now)
 {
-	send_greeting(state);
-	state->greet_ns = APUS_DP_GREET_FIRST_NS + state->reader->worker->wheel.backoff_ns;
-	apus_dp_wheel_arm(&state->reader->worker->wheel, &state->timer,
-			  apus_mono_add(now, state->greet_ns));
+	send_greeting(state, APUS_DP_GREET_FIRST_NS + state->reader->worker->wheel.backoff_ns, now);
 }

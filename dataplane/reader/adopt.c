@@ -9,41 +9,6 @@
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
-static struct apus_dp_reader_state **bucket(struct apus_dp_worker *worker,
-					    const struct apus_guid *guid)
-{
-	return &worker->by_writer[apus_guid_hash(guid) & worker->by_writer_mask];
-}
-
-static void chain(struct apus_dp_reader_state *s)
-{
-	struct apus_dp_reader_state **head = bucket(s->reader->worker, &s->guid);
-
-	s->chain_next = *head;
-	*head = s;
-}
-
-static void unchain(struct apus_dp_reader_state *s)
-{
-	struct apus_dp_reader_state **link = bucket(s->reader->worker, &s->guid);
-
-	while (*link != s)
-		link = &(*link)->chain_next;
-	*link = s->chain_next;
-}
-
-static void unqueue_ack(struct apus_dp_reader_state *s)
-{
-	struct apus_dp_reader_state **link = &s->reader->worker->ack_list;
-
-	if (!s->ack_queued)
-		return;
-	while (*link != s)
-		link = &(*link)->ack_next;
-	*link = s->ack_next;
-	s->ack_queued = false;
-}
-
 static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
@@ -54,18 +19,16 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 		r->unmatched = now;
 	apus_dp_reader_count_outstanding(s);
 	apus_dp_ranges_remove(&s->window.ahead, 1, INT64_MAX);
-	if (r->spent_count < s->ack_count)
-		r->spent_count = s->ack_count;
-	if (r->spent_count < s->frag_count)
-		r->spent_count = s->frag_count;
+	r->spent_count = apus_seq_max(r->spent_count, apus_seq_max(s->ack_count, s->frag_count));
 	r->spent_count %= UINT32_C(1) << 30; /* counts are signed: leave a new match room */
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
 	apus_dp_reader_sweep_fragments(s);
-	unqueue_ack(s);
+	if (s->ack_queued)
+		APUS_LIST_REMOVE(r->worker->ack_list, s, ack_next);
 	r->worker->other_matches--;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->timer);
-	unchain(s);
+	APUS_LIST_REMOVE(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	if (!r->config.sink && apus_dp_inbox_unmatch(&r->inbox, s->slot, now) > 0)
 		apus_dp_reader_raise(r);
 }
@@ -96,7 +59,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	apus_dp_window_init(&s->window, &r->range_pool, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->tallies.matched = published;
-	chain(s);
+	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	r->worker->other_matches++;
 	return s;
 }
@@ -145,9 +108,7 @@ static void end_matches(struct apus_dp_reader *r, const struct apus_dp_reader_sn
 {
 	uint32_t k = 0, kept = 0;
 
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		struct apus_dp_reader_state *s = r->matches[i];
-
+	APUS_DP_EACH_WRITER (s, r) {
 		while (k < snap->match_count &&
 		       apus_guid_compare(&snap->match[k].guid, &s->guid) < 0)
 			k++;
@@ -191,9 +152,7 @@ static bool tell_writers(struct apus_dp_reader *r, struct apus_mono now)
 {
 	bool has_new_local = false;
 
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		struct apus_dp_reader_state *s = r->matches[i];
-
+	APUS_DP_EACH_WRITER (s, r) {
 		if (s->mark && s->reliable && !s->local && !s->shm)
 			apus_dp_reader_greet(s, now);
 		has_new_local |= s->local && s->mark;
@@ -217,10 +176,10 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	memcpy(r->filter_signature, snap->filter_signature, sizeof(r->filter_signature));
 	apus_dp_inbox_set_filter(&r->inbox, snap->filter ? apply : NULL, snap->filter,
 				 snap->filter_generation);
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		r->matches[i]->kept = 0; /* see begin_match() */
-		apus_dp_window_excuse(&r->matches[i]->window);
-		apus_dp_tally_refilter(r->matches[i]);
+	APUS_DP_EACH_WRITER (s, r) {
+		s->kept = 0; /* see begin_match() */
+		apus_dp_window_excuse(&s->window);
+		apus_dp_tally_refilter(s);
 	}
 	return true;
 }
@@ -261,17 +220,17 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	 * knew the match. The writers are asked when all readers have applied their snapshots, because
 	 * a writer visits other readers, too, whose previous filters may be freed already. */
 	reader->any_refused |= has_new_local;
-	if (has_new_filter || has_new_local) {
-		reader->ask_next = reader->worker->ask_first;
-		reader->worker->ask_first = reader;
-	}
+	if (has_new_filter || has_new_local)
+		APUS_LIST_PUSH(reader->worker->ask_first, reader, ask_next);
 }
 
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < reader->match_count; i++)
-		end_match(reader->matches[i], now);
+	APUS_DP_EACH_WRITER (s, reader)
+		end_match(s, now);
 	reader->match_count = 0;
+	if (reader->config.subscriber)
+		APUS_LIST_REMOVE(reader->config.subscriber->first, reader, group_next);
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->resume_timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
@@ -284,6 +243,7 @@ int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_read
 	apus_dp_registry_add(&worker->readers, reader->eid, reader);
 	reader->port.link.news = &worker->news_readers;
 	apus_dp_news_add(&reader->port.link);
-	apus_dp_group_join(reader);
+	if (reader->config.subscriber)
+		APUS_LIST_PUSH(reader->config.subscriber->first, reader, group_next);
 	return 0;
 }

@@ -14,30 +14,6 @@
 
 /* ---- membership ----------------------------------------------------------------------------- */
 
-void apus_dp_group_join(struct apus_dp_reader *reader)
-{
-	struct apus_dp_subscriber *g = reader->config.subscriber;
-
-	if (!g)
-		return;
-	reader->group_next = g->first;
-	g->first = reader;
-}
-
-void apus_dp_group_leave(struct apus_dp_reader *reader)
-{
-	struct apus_dp_subscriber *g = reader->config.subscriber;
-	struct apus_dp_reader **link;
-
-	if (!g)
-		return;
-	for (link = &g->first; *link && *link != reader;)
-		link = &(*link)->group_next;
-	if (*link)
-		*link = reader->group_next;
-	reader->group_next = NULL;
-}
-
 static bool same_publisher(const struct apus_dp_reader_state *a,
 			   const struct apus_dp_reader_state *b)
 {

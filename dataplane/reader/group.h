@@ -38,9 +38,6 @@ struct apus_dp_subscriber {
 	struct apus_dp_reader *first; /* its readers, linked by group_next */
 };
 
-/** A reader enters or leaves its subscriber's list, if it has one; under the turn. */
-void apus_dp_group_join(struct apus_dp_reader *reader);
-void apus_dp_group_leave(struct apus_dp_reader *reader);
 /** For apus_dp_inbox_options.group_end; context is the reader. */
 bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now);
 /** A change of a writer was accepted: sets of its publisher may have waited for it. */

@@ -40,8 +40,7 @@ static void release(struct apus_dp_reader *r, struct apus_dp_held *h)
 
 void apus_dp_reader_drop_held(struct apus_dp_range_pool *pool, struct apus_dp_held_link *link)
 {
-	struct apus_dp_reader *r =
-		(void *)((char *)pool - offsetof(struct apus_dp_reader, range_pool));
+	struct apus_dp_reader *r = APUS_CONTAINER_OF(pool, struct apus_dp_reader, range_pool);
 	struct apus_dp_held *h = (struct apus_dp_held *)link;
 	struct apus_dp_slot *slot = h->sample.slot;
 

@@ -69,6 +69,8 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 /** Parts of the sample `reports.reordering.watched.seq` have come. A DATA is fragment 1. */
 void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
 				 uint32_t count, struct apus_mono now);
+/** Names both endpoints in an ACKNACK, numbers it, and sends it. Returns false if it has not left. */
+bool apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a);
 /** True if the writer waits to be told of room, and there is enough. If not, the next take asks again. */
 bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s);
 /** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */
@@ -110,11 +112,16 @@ void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct a
 /** An ACKNACK leaves at the end of the burst. */
 static inline void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
 {
-	if (s->ack_queued)
-		return;
+	if (!s->ack_queued)
+		APUS_LIST_PUSH(s->reader->worker->ack_list, s, ack_next);
 	s->ack_queued = true;
-	s->ack_next = s->reader->worker->ack_list;
-	s->reader->worker->ack_list = s;
+}
+
+/** An ACKNACK leaves by `due`, also if nothing is missing then. Several such calls get one. */
+static inline void apus_dp_reader_answer_by(struct apus_dp_reader_state *s, struct apus_mono due)
+{
+	s->answer_due = true;
+	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
 }
 
 /** Requests what is missing after delay_ns, or later, so that requests keep their distance. */

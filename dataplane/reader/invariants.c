@@ -62,9 +62,9 @@ static void check_totals(const struct apus_dp_reader *r)
 		used_places++;
 		held_count += i >= r->config.assembly_max;
 	}
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		held_count += r->matches[i]->window.ahead.held_count;
-		assembly_count += r->matches[i]->assembly_count;
+	APUS_DP_EACH_WRITER (s, r) {
+		held_count += s->window.ahead.held_count;
+		assembly_count += s->assembly_count;
 	}
 	apus_invariant(assembly_count == used_places);
 	apus_invariant(held_count == r->held_count);

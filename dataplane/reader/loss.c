@@ -222,8 +222,7 @@ static bool is_selective(const struct apus_dp_reader *r)
 void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
 			      const struct apus_wire_tally *last, struct apus_mono now)
 {
-	struct apus_dp_reader_state *s =
-		worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
+	struct apus_dp_reader_state *s = *apus_dp_writer_bucket(worker, writer);
 
 	for (; s; s = s->chain_next) {
 		if (!apus_guid_equal(&s->guid, writer))

@@ -303,15 +303,6 @@ void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_g
 
 /* ---- HEARTBEAT and GAP ---------------------------------------------------------------------- */
 
-/* Several HEARTBEATs within the delay get one answer. */
-static void answer_later(struct apus_dp_reader_state *s, struct apus_mono now, int64_t delay_ns)
-{
-	struct apus_mono due = apus_mono_add(now, delay_ns);
-
-	s->answer_due = true;
-	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
-}
-
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
 {
@@ -334,7 +325,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	    precedes_share(state, heartbeat->last + 1))
 		return;
 	if (apus_dp_window_sets_aside(&state->window, heartbeat->last, now, &ask_ns)) {
-		answer_later(state, now, ask_ns);
+		apus_dp_reader_answer_by(state, apus_mono_add(now, ask_ns));
 		return;
 	}
 	if (!state->window.heartbeat_seen)
@@ -356,7 +347,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	else if (delay_ns == 0)
 		apus_dp_reader_queue_ack(state);
 	else
-		answer_later(state, now, delay_ns);
+		apus_dp_reader_answer_by(state, apus_mono_add(now, delay_ns));
 }
 
 /* An Apus writer says why a range will not come; see writer/send/gap.c. */

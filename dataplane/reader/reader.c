@@ -54,8 +54,7 @@ static void hash_key(const void *plan, int dialect, const uint8_t *key, size_t k
 
 static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_reader *r =
-		(void *)((char *)timer - offsetof(struct apus_dp_reader, sweep_timer));
+	struct apus_dp_reader *r = APUS_CONTAINER_OF(timer, struct apus_dp_reader, sweep_timer);
 
 	apus_dp_history_shed(&r->inbox.history, now);
 	if (apus_dp_reader_sweep(r, now))
@@ -65,8 +64,7 @@ static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
 
 static void retry_resume(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_reader *r =
-		(void *)((char *)timer - offsetof(struct apus_dp_reader, resume_timer));
+	struct apus_dp_reader *r = APUS_CONTAINER_OF(timer, struct apus_dp_reader, resume_timer);
 
 	apus_dp_reader_ask_again(r, false, now);
 	apus_dp_resume_review(r->durable.resume, now);

@@ -16,6 +16,7 @@
 #ifndef APUS_DATAPLANE_READER_H
 #define APUS_DATAPLANE_READER_H
 
+#include "base/list.h"
 #include "dataplane/flow/flights.h"
 #include "dataplane/core/alarm.h"
 #include "dataplane/memory/pool.h"
@@ -266,9 +267,9 @@ struct apus_dp_reader {
 	struct apus_eid eid;
 	const char *topic; /* for warnings; NULL for a built-in reader */
 	uint32_t warned;   /* mask of the warnings that have been logged */
+	bool holds_acks;   /* until apus_dp_reader_release_acks() */
 	/* Where the ACKNACK and NACK_FRAG counts of a new match begin. Its writer may not have
 	 * noticed the end of an earlier match, and ignores old counts (RTPS 2.5 §8.4.15.7). */
-	bool holds_acks; /* until apus_dp_reader_release_acks() */
 	uint32_t spent_count;
 	struct apus_mono unmatched; /* when it last lost a best-effort writer that may return */
 	uint8_t filter_signature[16];
@@ -304,6 +305,10 @@ struct apus_dp_reader {
 	struct apus_budget backlog; /* its part of config.backlog_budget */
 };
 
+/** A loop that declares `s`, over the matches of a reader. */
+#define APUS_DP_EACH_WRITER(s, r) \
+	APUS_EACH(struct apus_dp_reader_state, s, (r)->match_count, (r)->matches[s##_at])
+
 /* ---- reader.c ------------------------------------------------------------------------------- */
 
 /** Creates a reader that is not yet registered with its worker. Returns 0, APUS_EINVAL,
@@ -326,7 +331,7 @@ void apus_dp_reader_fini(struct apus_dp_reader *reader);
 int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 /** Applies the published snapshot. */
 void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now);
-/** Ends every match before the reader leaves its worker. */
+/** Ends every match, and leaves the subscriber, before the reader leaves its worker. */
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now);
 
 /* ---- network.c, frag.c, ack.c: submessages of a matched writer ------------------------------ */
@@ -373,9 +378,9 @@ bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 static inline struct apus_dp_reader_state *apus_dp_reader_find_match(const struct apus_dp_reader *r,
 								     uint64_t match_id)
 {
-	for (uint32_t i = 0; i < r->match_count; i++)
-		if (r->matches[i]->match_id == match_id)
-			return r->matches[i];
+	APUS_DP_EACH_WRITER (s, r)
+		if (s->match_id == match_id)
+			return s;
 	return NULL;
 }
 

@@ -85,11 +85,6 @@ bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 	return true;
 }
 
-void apus_dp_shm_awake(struct apus_dp_worker *worker)
-{
-	worker->shm_dozing = false;
-}
-
 /* ---- polling -------------------------------------------------------------------------------- */
 
 /* Answers a probe, and acts on assertions of liveliness. The ready bit orders the relaxed accesses. */
@@ -202,11 +197,10 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 
 static void index_bitmaps(struct apus_dp_worker *worker)
 {
-	const size_t capacity = sizeof(worker->shm_index) / sizeof(worker->shm_index[0]);
 	struct apus_dp_shm_bitmap *b = worker->shm_first;
 	uint32_t count = 0;
 
-	for (; b && count < capacity; b = b->next, count++) {
+	for (; b && count < APUS_ARRAY_LENGTH(worker->shm_index); b = b->next, count++) {
 		worker->shm_index[count].shared = b->shared;
 		worker->shm_index[count].bitmap = b;
 	}
@@ -226,12 +220,10 @@ static void join(struct apus_dp_reader_state *s)
 	s->ring_next = r->ring->ring_next;
 	r->ring->ring_next = s;
 	if (b->match_count++ == 0) {
-		b->next = worker->shm_first;
-		worker->shm_first = b;
+		APUS_LIST_PUSH(worker->shm_first, b, next);
 		index_bitmaps(worker);
 	}
-	end->next_of_bit = b->by_bit[end->ready_bit];
-	b->by_bit[end->ready_bit] = end;
+	APUS_LIST_PUSH(b->by_bit[end->ready_bit], end, next_of_bit);
 	end->state = s;
 	end->polls_from = POLLING_RECORDS;
 	end->active_round = worker->shm_round - QUIET_ROUNDS;
@@ -261,18 +253,13 @@ static void leave(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_reader_state *before = s;
-	struct apus_dp_shm_in *end = s->shm, **of_bit = &end->bitmap->by_bit[end->ready_bit];
-	struct apus_dp_shm_bitmap **bitmap = &r->worker->shm_first;
+	struct apus_dp_shm_in *end = s->shm;
 
 	if (end->is_polled)
 		(void)unlist(&r->worker->shm_polled, end);
-	while (*of_bit != end)
-		of_bit = &(*of_bit)->next_of_bit;
-	*of_bit = end->next_of_bit;
-	while (*bitmap != end->bitmap)
-		bitmap = &(*bitmap)->next;
+	APUS_LIST_REMOVE(end->bitmap->by_bit[end->ready_bit], end, next_of_bit);
 	if (--end->bitmap->match_count == 0) {
-		*bitmap = end->bitmap->next;
+		APUS_LIST_REMOVE(r->worker->shm_first, end->bitmap, next);
 		index_bitmaps(r->worker);
 	}
 	while (before->ring_next != s)

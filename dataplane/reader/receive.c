@@ -363,8 +363,7 @@ void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count)
 
 void apus_dp_reader_count_skipped(struct apus_dp_reader *reader)
 {
-	for (uint32_t i = 0; i < reader->match_count; i++) {
-		const struct apus_dp_reader_state *s = reader->matches[i];
+	APUS_DP_EACH_WRITER (s, reader) {
 		struct apus_dp_writer *w =
 			s->local ? apus_dp_worker_writer(reader->worker, s->eid) : NULL;
 

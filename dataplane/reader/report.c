@@ -139,12 +139,8 @@ static void drop_young(struct ranges *r, struct apus_mono now)
 		if (apus_dp_position_before(o->ripe, o->young))
 			o->ripe_at = apus_mono_add(now, o->wait_ns);
 	}
-	for (; r->count && !apus_dp_position_before(start_of(r, r->count - 1), o->ripe);
-	     r->count--) {
-		r->state->answer_due = true;
-		apus_dp_wheel_arm_by(&r->state->reader->worker->wheel, &r->state->timer,
-				     o->ripe_at);
-	}
+	for (; r->count && !apus_dp_position_before(start_of(r, r->count - 1), o->ripe); r->count--)
+		apus_dp_reader_answer_by(r->state, o->ripe_at);
 }
 
 /* The older holes are mostly real losses, and would hide the late packets (scene reorder/lossy). */
@@ -275,22 +271,17 @@ void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, ap
 	w->highest = apus_seq_max(w->highest, last);
 }
 
-/* The ACKNACK only carries the REPORT. */
-static void answer_best_effort(struct apus_dp_reader_state *s)
+bool apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
 {
-	const struct apus_wire_acknack a = {.reader = s->reader->eid,
-					    .writer = s->eid,
-					    .set.base = 1,
-					    .count = ++s->ack_count,
-					    .final = true,
-					    .has_report = true,
-					    .report = s->reports.next};
+	struct apus_dp_out *out = &s->reader->worker->out;
+	const uint32_t bytes = APUS_DP_ACKNACK_BYTES + a->has_report * APUS_WIRE_REPORT_BYTES +
+			       a->report.range_count * APUS_WIRE_RANGE_BYTES;
 
-	if (s->addr.family && s->peer.features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS)
-		(void)apus_wire_acknack(
-			apus_dp_out_at(&s->reader->worker->out, &s->addr, &s->prefix,
-				       APUS_DP_ACKNACK_BYTES + APUS_WIRE_REPORT_BYTES),
-			&a);
+	a->reader = s->reader->eid;
+	a->writer = s->eid;
+	a->count = ++s->ack_count;
+	return s->addr.family &&
+	       apus_wire_acknack(apus_dp_out_at(out, &s->addr, &s->prefix, bytes), a) == 0;
 }
 
 void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_ping *ping,
@@ -300,6 +291,8 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 	const uint32_t buffer_bytes = worker->config.queue->rcvbuf_bytes;
 	/* A wait for the other of two networks is no queue of the path. */
 	const int64_t arrival_ns = now.ns - (worker->merger ? worker->merger->held_ns : 0);
+	/* The ACKNACK of a best-effort reader only carries the REPORT. */
+	struct apus_wire_acknack carrier = {.set.base = 1, .final = true, .has_report = true};
 	struct apus_dp_reports *r = &s->reports;
 
 	if (s->local || s->shm || (s->reliable && !s->window.heartbeat_seen) ||
@@ -317,8 +310,9 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 		r->partial_seq = ping->seq;
 		r->partial_fragments = ping->fragments;
 	}
+	carrier.report = r->next;
 	if (s->reliable)
 		apus_dp_reader_queue_ack(s);
-	else
-		answer_best_effort(s);
+	else if (s->peer.features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS)
+		(void)apus_dp_reader_put_ack(s, &carrier);
 }

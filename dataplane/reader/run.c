@@ -71,16 +71,6 @@ static APUS_ALWAYS_INLINE bool is_routine(const struct apus_dp_instances *t,
 	       (i->owner == slot || !(peer->steps & APUS_DP_STEP_OWNERSHIP));
 }
 
-static APUS_ALWAYS_INLINE struct apus_mono expiry_of(const struct apus_dp_reader_state *s,
-						     const struct apus_dp_run_item *it,
-						     struct apus_mono now)
-{
-	struct apus_dp_arrival a = arrival_of(s, it);
-
-	a.wall_now = apus_quick_wall_at(&s->reader->worker->clock, now);
-	return apus_dp_inbox_expiry(&s->reader->inbox, &a, now);
-}
-
 /* Sets filter_word and instance_idx. Returns true if all samples are routine. */
 static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_peer *peer,
 		     struct apus_dp_sample_run *restrict run, struct apus_mono now)
@@ -105,7 +95,11 @@ static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_
 		}
 	}
 	for (it = run->items; peer->steps & APUS_DP_STEP_LIFESPAN && it < end; it++) {
-		if (!apus_mono_before(now, expiry_of(s, it, now))) {
+		struct apus_dp_arrival a = arrival_of(s, it);
+
+		a.wall_now = apus_quick_wall_at(&s->reader->worker->clock, now);
+		it->expires_at = apus_dp_inbox_expiry(inbox, &a, now);
+		if (!apus_mono_before(now, it->expires_at)) {
 			it->instance_idx = NONE;
 			are_all = false;
 		}
@@ -228,7 +222,7 @@ static APUS_NOINLINE uint32_t store(struct apus_dp_reader_state *s, struct apus_
 		apus_invariant(is_routine(&h->instances, i, peer, s->slot));
 		result = apus_dp_admit_store(&r->inbox, &a, i, true, steps, batch->now,
 					     steps & APUS_DP_STEP_LIFESPAN
-						     ? expiry_of(s, it, batch->now)
+						     ? it->expires_at
 						     : (struct apus_mono){INT64_MAX},
 					     &out);
 		apus_dp_admit_activity(&r->inbox, &a, peer, i, steps, batch->now);

@@ -26,6 +26,7 @@ struct apus_dp_sample_run {
 		uint64_t position; /* the route's */
 		/* The rest belongs to run.c. */
 		struct apus_key_words key_words;
+		struct apus_mono expires_at; /* with the step LIFESPAN */
 		uint32_t key_bytes, hash;
 		uint32_t instance_idx; /* APUS_DP_NONE: the sample is not routine */
 		uint8_t filter_word;

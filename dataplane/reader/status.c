@@ -211,10 +211,9 @@ void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mo
 void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefix *prefix,
 			  uint8_t liveliness, struct apus_mono at)
 {
-	for (uint32_t i = 0; i < reader->match_count; i++)
-		if (reader->matches[i]->liveliness == liveliness &&
-		    apus_prefix_equal(&reader->matches[i]->prefix, prefix))
-			apus_dp_reader_assert_writer(reader->matches[i], at);
+	APUS_DP_EACH_WRITER (s, reader)
+		if (s->liveliness == liveliness && apus_prefix_equal(&s->prefix, prefix))
+			apus_dp_reader_assert_writer(s, at);
 }
 
 uint64_t apus_dp_reader_deadlines(struct apus_dp_reader *reader, struct apus_mono now,
@@ -292,7 +291,7 @@ void apus_dp_reader_hint_alarm(struct apus_dp_reader *r, struct apus_mono now)
 
 struct apus_mono apus_dp_reader_alarm(struct apus_dp_alarm *alarm, struct apus_mono now)
 {
-	struct apus_dp_reader *r = (void *)((char *)alarm - offsetof(struct apus_dp_reader, alarm));
+	struct apus_dp_reader *r = APUS_CONTAINER_OF(alarm, struct apus_dp_reader, alarm);
 
 	apus_dp_reader_expire(r, now);
 	if (watches_deadlines(r) && (r->inbox.history.instances.event_count ||

@@ -136,26 +136,20 @@ static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance
 
 /* A standby keeps the instance from becoming NO_WRITERS when the owner leaves. Its samples do not
  * renew its lease, but its registrations last as long as it goes on writing. */
-static void register_standby(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
-			     struct apus_mono now)
+bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
+			   struct apus_mono now)
 {
 	struct apus_dp_peer *peer = &inbox->peers.peers[slot];
 	struct apus_mono due = apus_mono_add(now, peer->lease.lease_ns);
 
+	if (takes_ownership(inbox, i, slot, now))
+		return true;
 	peer->standby_at = now;
 	peer->swept = false;
 	if (apus_dp_is_finite(peer->lease.lease_ns) && due.ns < inbox->peers.due_ns)
 		inbox->peers.due_ns = due.ns;
 	if (i->ever_stored && apus_dp_instances_register(&inbox->history.instances, i, slot))
 		apus_dp_instances_settle(&inbox->history.instances, i);
-}
-
-bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			   uint32_t slot, struct apus_mono now)
-{
-	if (takes_ownership(inbox, instance, slot, now))
-		return true;
-	register_standby(inbox, instance, slot, now);
 	return false;
 }
 

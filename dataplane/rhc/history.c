@@ -147,11 +147,38 @@ bool apus_dp_history_refill(struct apus_dp_history *h, struct apus_budget *budge
 	return true;
 }
 
-void apus_dp_history_set_record(struct apus_dp_history *h, uint32_t idx,
-				const struct apus_dp_record *record)
+static uint32_t entry_for(struct apus_dp_history *h, const struct apus_dp_record *record)
 {
-	h->entries[idx].record = record->receipt;
+	const uint32_t idx = apus_dp_history_new_entry(h);
+
+	h->entries[idx] = (struct apus_dp_sample){.record = record->receipt};
 	apus_dp_history_mark(h, idx, record->match_slot, &record->marks, record->publisher);
+	return idx;
+}
+
+uint32_t apus_dp_history_withhold(struct apus_dp_history *h, struct apus_dp_instance *i,
+				  const struct apus_dp_record *record, uint32_t next)
+{
+	const uint32_t idx = entry_for(h, record);
+
+	h->entries[idx].instance_idx = apus_dp_instance_idx(i);
+	h->entries[idx].next = next;
+	h->entries[idx].valid_data = record->slot_ref != NONE;
+	h->entries[idx].withheld = true;
+	i->pins++;
+	apus_dp_instances_settle(&h->instances, i);
+	return idx;
+}
+
+void apus_dp_history_drop_withheld(struct apus_dp_history *h, uint32_t *link)
+{
+	const uint32_t idx = *link;
+	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
+
+	*link = h->entries[idx].next;
+	h->entries[idx].withheld = false;
+	apus_dp_history_free_entry(h, idx);
+	i->pins--;
 }
 
 struct apus_dp_record apus_dp_history_record(const struct apus_dp_history *h, uint32_t idx)
@@ -289,8 +316,7 @@ uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instanc
 		apus_dp_history_displace(h, instance);
 	apus_dp_history_activate(h, instance, record->match_slot);
 	(void)apus_dp_history_reserve(h);
-	idx = apus_dp_history_new_entry(h);
-	apus_dp_history_set_record(h, idx, record);
+	idx = entry_for(h, record);
 	apus_dp_history_link(h, instance, idx, apus_dp_history_later(h, instance, &record->receipt),
 			     true);
 	return idx;
@@ -307,8 +333,7 @@ static void report_state(struct apus_dp_history *h, struct apus_dp_instance *i,
 		apus_dp_history_remove(h, i->last);
 	if (!apus_dp_history_reserve(h) && !apus_dp_history_refill(h, NULL))
 		return;
-	idx = apus_dp_history_new_entry(h);
-	apus_dp_history_set_record(h, idx, record);
+	idx = entry_for(h, record);
 	h->entries[idx].record.slot_ref = NONE;
 	h->entries[idx].record.expires_at.ns = INT64_MAX;
 	apus_dp_history_link(h, i, idx, NONE, false);

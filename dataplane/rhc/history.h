@@ -200,8 +200,11 @@ static APUS_ALWAYS_INLINE void apus_dp_history_mark(struct apus_dp_history *h, u
 			(struct apus_dp_sample_extra){.marks = *marks, .publisher = publisher};
 }
 
-void apus_dp_history_set_record(struct apus_dp_history *h, uint32_t idx,
-				const struct apus_dp_record *record);
+/** Makes a reserved entry one that waits outside the history and pins its instance. Returns its index. */
+uint32_t apus_dp_history_withhold(struct apus_dp_history *h, struct apus_dp_instance *i,
+				  const struct apus_dp_record *record, uint32_t next);
+/** Frees the withheld entry that *link names, and makes *link skip it. The caller settles its instance. */
+void apus_dp_history_drop_withheld(struct apus_dp_history *h, uint32_t *link);
 struct apus_dp_record apus_dp_history_record(const struct apus_dp_history *h, uint32_t idx);
 
 /** Puts one entry on the empty free list, and grows if need be. Returns false without memory. */

@@ -19,22 +19,16 @@
 static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t slot)
 {
 	struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
-	uint32_t pins = i->pins;
+	const uint32_t pins = i->pins;
 
 	for (uint32_t *link = &c->kept; *link != NONE;) {
-		uint32_t idx = *link;
-		struct apus_dp_sample *e = &h->entries[idx];
-
-		if (slot != NONE && e->match_slot != slot) {
-			link = &e->next;
+		if (slot != NONE && h->entries[*link].match_slot != slot) {
+			link = &h->entries[*link].next;
 			continue;
 		}
-		*link = e->next;
-		e->withheld = false;
-		apus_dp_history_free_entry(h, idx);
-		if (c->kept_current == idx)
+		if (c->kept_current == *link)
 			c->kept_current = NONE;
-		i->pins--;
+		apus_dp_history_drop_withheld(h, link);
 	}
 	return i->pins != pins;
 }
@@ -46,7 +40,7 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 	struct apus_dp_instance *i = apus_dp_inbox_current(
 		inbox, apus_dp_instances_find(&h->instances, a->key, a->key_bytes));
 	struct apus_dp_record record;
-	uint32_t idx;
+	struct apus_dp_instance_cold *c;
 
 	if (!i) {
 		apus_dp_instances_reserve(&inbox->history.instances, a->key_bytes);
@@ -57,25 +51,16 @@ void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_a
 		remove_kept(h, i, DEPARTED);
 	if (!i || a->slot_ref == NONE || !apus_dp_history_reserve(h)) {
 		out->refusal = i ? APUS_DP_REFUSED_SLOTS : APUS_DP_REFUSED_INSTANCES;
-	} else {
-		struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
-
-		idx = apus_dp_history_new_entry(h);
-		h->entries[idx] = (struct apus_dp_sample){.instance_idx = apus_dp_instance_idx(i),
-							  .next = c->kept,
-							  .valid_data = true,
-							  .withheld = true};
-		apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &record);
-		apus_dp_history_set_record(h, idx, &record);
-		inbox->options.retain(h->options.release_context, a->slot_ref);
-		c->kept = idx;
-		i->pins++;
-		if (out->result != APUS_DP_REJECTED_FILTER &&
-		    out->result != APUS_DP_REJECTED_OWNERSHIP)
-			c->kept_current = idx;
+		if (i)
+			apus_dp_instances_settle(&h->instances, i);
+		return;
 	}
-	if (i)
-		apus_dp_instances_settle(&h->instances, i);
+	c = apus_dp_instance_cold(&h->instances, i);
+	apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &record);
+	c->kept = apus_dp_history_withhold(h, i, &record, c->kept);
+	inbox->options.retain(h->options.release_context, a->slot_ref);
+	if (out->result != APUS_DP_REJECTED_FILTER && out->result != APUS_DP_REJECTED_OWNERSHIP)
+		c->kept_current = c->kept;
 }
 
 /* The kept value of the strongest writer, unless a stronger one owns the instance; or NONE. */

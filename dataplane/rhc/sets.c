@@ -18,19 +18,15 @@
 static void take_out(struct apus_dp_history *h, struct apus_dp_set *set, uint32_t *link,
 		     bool keep_slot)
 {
-	uint32_t idx = *link;
-	struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_sample *e = &h->entries[*link];
 	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 
-	*link = e->next;
 	set->count--;
 	h->withheld_count--;
 	apus_dp_instance_cold(&h->instances, i)->withheld_count -= e->valid_data;
-	i->pins--;
-	e->withheld = false;
 	if (keep_slot)
 		e->record.slot_ref = NONE;
-	apus_dp_history_free_entry(h, idx);
+	apus_dp_history_drop_withheld(h, link);
 	apus_dp_instances_settle(&h->instances, i);
 }
 
@@ -175,19 +171,12 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 	if (!instance)
 		instance = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	apus_dp_history_tick(h, record->reception_time);
-	idx = apus_dp_history_new_entry(h);
-	h->entries[idx] = (struct apus_dp_sample){.instance_idx = apus_dp_instance_idx(instance),
-						  .next = NONE,
-						  .valid_data = a->has_data,
-						  .change = a->change,
-						  .withheld = true};
-	apus_dp_history_set_record(h, idx, record);
+	idx = apus_dp_history_withhold(h, instance, record, NONE);
+	h->entries[idx].change = a->change;
 	*(set->count++ ? &h->entries[set->tail].next : &set->head) = idx;
 	set->tail = idx;
 	h->withheld_count++;
 	apus_dp_instance_cold(&h->instances, instance)->withheld_count += a->has_data;
-	instance->pins++;
-	apus_dp_instances_settle(&h->instances, instance);
 	out->keeps_slot = a->has_data;
 	return APUS_DP_WITHHELD;
 }

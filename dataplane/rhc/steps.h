@@ -19,8 +19,8 @@
 /* ---- admit.c. A result of APUS_DP_STORED means that the sample goes on. --------------------- */
 
 /** Returns true if a writer that is not the owner takes the instance over. */
-bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			   uint32_t slot, struct apus_mono now);
+bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
+			   struct apus_mono now);
 /** Applies a dispose or unregister. Returns true if the instance has changed state. */
 bool apus_dp_inbox_change_state(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
 				const struct apus_dp_record *record, uint8_t change,
@@ -134,22 +134,17 @@ static inline bool apus_dp_arrival_is_in_set(const struct apus_dp_arrival *a)
 	return a->marks && a->marks->coherent_seq > 0;
 }
 
-/** When a sample expires; not after `now` if it has expired. Its age is taken once, from the wall
- *  clock, and is never negative. The shorter of the writer's and the reader's lifespan counts. */
+/** When a sample expires. The shorter of the writer's and the reader's lifespan counts. */
 static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apus_dp_inbox *inbox,
 								const struct apus_dp_arrival *a,
 								struct apus_mono now)
 {
-	int64_t lifespan_ns = inbox->peers.peers[a->match_slot].lifespan_ns, age_ns = 0;
+	const int64_t lifespan_ns = apus_seq_min(inbox->peers.peers[a->match_slot].lifespan_ns,
+						 inbox->options.lifespan_ns);
 
-	if (inbox->options.lifespan_ns < lifespan_ns)
-		lifespan_ns = inbox->options.lifespan_ns;
 	if (lifespan_ns == APUS_INFINITE_NS)
 		return (struct apus_mono){INT64_MAX};
-	if (a->source_time.ns != APUS_WALL_NONE.ns && a->wall_now.ns > a->source_time.ns &&
-	    __builtin_sub_overflow(a->wall_now.ns, a->source_time.ns, &age_ns))
-		return now;
-	return apus_mono_add(now, lifespan_ns - age_ns);
+	return apus_dp_expiry(lifespan_ns, a->source_time, a->wall_now, now);
 }
 
 static APUS_ALWAYS_INLINE void apus_dp_inbox_receipt(const struct apus_dp_inbox *inbox,

@@ -129,8 +129,7 @@ static void find_writer(struct context *c, struct apus_eid writer)
 
 	c->writer_eid = writer;
 	c->writer = source_guid(c, writer);
-	c->found =
-		next_of(w->by_writer[apus_guid_hash(&c->writer) & w->by_writer_mask], &c->writer);
+	c->found = next_of(*apus_dp_writer_bucket(w, &c->writer), &c->writer);
 }
 
 /* The first state of a reader that a submessage of `writer` is for; next_for(…, c, …) goes on. */
@@ -169,7 +168,7 @@ static bool spdp_is_matched(const struct context *c)
 	struct apus_guid writer = source_guid(c, (struct apus_eid){EID_SPDP_WRITER});
 	const struct apus_dp_worker *w = c->worker;
 
-	return next_of(w->by_writer[apus_guid_hash(&writer) & w->by_writer_mask], &writer) != NULL;
+	return next_of(*apus_dp_writer_bucket(w, &writer), &writer) != NULL;
 }
 
 static void on_data(struct context *c, const struct apus_wire_data *data)
@@ -590,7 +589,7 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 	int work;
 
 	if (worker->shm_dozing)
-		apus_dp_shm_awake(worker);
+		worker->shm_dozing = false;
 	work = is_net_due(worker, now) ? receive(worker, burst_of(worker), polls_twice, now) : 0;
 	if (worker->shm_first)
 		work += apus_dp_shm_receive(worker, now);

@@ -382,7 +382,6 @@ void apus_dp_worker_remove_reader(struct apus_dp_worker *worker, struct apus_dp_
 	adopt_news(worker, apus_mono_now()); /* afterwards it stands in no list */
 	reader->port.link.news = NULL;
 	apus_dp_reader_detach(reader, apus_mono_now());
-	apus_dp_group_leave(reader);
 	apus_dp_registry_remove(&worker->readers, reader);
 	/* Writers of this worker must not deliver to it any more, though their snapshots still name it. */
 	for (uint32_t k = 0; k < worker->writers.count; k++)

@@ -67,9 +67,7 @@ static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint1
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
 	if (form & APUS_FORM_RECORDS)
-		return !e->key_only &&
-		       apus_wire_record_varies(apus_dp_cache_payload(&w->cache, slot),
-					       e->payload_bytes);
+		return !e->key_only && apus_wire_record_varies(e->payload, e->payload_bytes);
 	return e->payload_bytes &&
 	       (form &
 		(APUS_FORM_XCDR2 | (e->key_only ? APUS_FORM_XTYPES_KEYS : APUS_FORM_FAST_SAMPLES)));
@@ -87,8 +85,7 @@ static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 	if (f->bytes > APUS_DP_OUT_COPY_BYTES)
 		apus_dp_out_flush(&w->worker->out);
 	for (;;) {
-		bytes = apus_wire_form_payload(form, w->config.plan, e->key_only,
-					       apus_dp_cache_payload(&w->cache, slot),
+		bytes = apus_wire_form_payload(form, w->config.plan, e->key_only, e->payload,
 					       e->payload_bytes, f->buffer, f->room);
 		room = room < e->payload_bytes ? e->payload_bytes + e->payload_bytes / 4 : 2 * room;
 		if (bytes != APUS_ELIMIT || resize(w, room, NULL, w->cache.budget) != 0)
@@ -100,25 +97,24 @@ static bool hides_filter(const struct apus_dp_writer *w, uint32_t slot,
 			 const struct apus_prefix *dest)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const uint8_t *payload = apus_dp_cache_payload(&w->cache, slot);
 
-	return apus_wire_record_has_filter(payload, e->payload_bytes) &&
-	       !(dest && w->config.shows_filter(w->config.shows_filter_user, dest, e->seq, payload,
-						e->payload_bytes));
+	return apus_wire_record_has_filter(e->payload, e->payload_bytes) &&
+	       !(dest && w->config.shows_filter(w->config.shows_filter_user, dest, e->seq,
+						e->payload, e->payload_bytes));
 }
 
 struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint16_t form,
 					     const struct apus_prefix *dest)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
+	const struct apus_dp_formed stored = {e->payload, e->payload_bytes, false};
 	struct apus_dp_writer_forms *f = &w->forms;
 
 	if ((form & APUS_FORM_NO_FILTER) && !hides_filter(w, slot, dest))
 		form &= (uint16_t)~APUS_FORM_NO_FILTER;
 	if (f->seq != e->seq || f->form != form) {
 		if (!(form & APUS_FORM_NO_FILTER) && !changes_payload(w, slot, form))
-			return (struct apus_dp_formed){apus_dp_cache_payload(&w->cache, slot),
-						       e->payload_bytes, false};
+			return stored;
 		f->bytes = fill_buffer(w, slot, form);
 		f->seq = f->bytes == APUS_ELIMIT ? 0 : e->seq;
 		f->form = form;
@@ -127,8 +123,7 @@ struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t 
 		return (struct apus_dp_formed){f->buffer, (uint32_t)f->bytes, true};
 	/* A raw write need not be a sample of the type. The peer decides what to make of it. */
 	if (f->bytes != APUS_ELIMIT)
-		return (struct apus_dp_formed){apus_dp_cache_payload(&w->cache, slot),
-					       e->payload_bytes, false};
+		return stored;
 	apus_warn_once(&f->has_warned,
 		       "writer " APUS_GUID_FORMAT
 		       ": no memory to convert a sample of %u bytes for a peer; raise "

@@ -250,28 +250,26 @@ static void group_by_destination(struct apus_dp_writer *w)
 	for (uint32_t i = 0; i < w->network_count; i++) {
 		struct apus_dp_destination *d = &w->destinations[i];
 
-		d->target.states = w->by_destination + at;
 		d->shares_gaps = may_share_gaps(w, i);
 		/* The filter results of a whole group would be longer than a sample. */
 		d->target.state_count =
 			d->target.state_count && !d->shares_gaps ? d->state_count : 0;
 		at += d->state_count;
-		d->first_idx = at;
+		d->target.states = w->by_destination + at;
 	}
 	for (uint32_t i = w->match_count; i-- > 0;) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
 		if (apus_dp_writer_is_on_network(w, s))
-			w->by_destination[--w->destinations[s->destination].first_idx] = s->idx;
+			w->by_destination[--w->destinations[s->destination].target.states -
+					  w->by_destination] = s->idx;
 	}
 }
 
 /* A reader's samples go to its multicast group if that reaches another address as well. */
 static void derive_network(struct apus_dp_writer *w)
 {
-	const bool groups = !w->config.role && !w->config.shows_filter && find_groups(w);
-
-	if (groups)
+	if (!w->config.role && !w->config.shows_filter && find_groups(w))
 		close_groups(w);
 
 	clear_table(w);

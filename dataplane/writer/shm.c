@@ -134,10 +134,8 @@ static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	struct apus_dp_log *log = s->shm->log;
 	const uint64_t bit = s->shm->member.bit;
 
-	if (!log->matched) {
-		log->next = w->logs;
-		w->logs = log;
-	}
+	if (!log->matched)
+		APUS_LIST_PUSH(w->logs, log, next);
 	if (!(log->records.present & bit))
 		join(w, s);
 	apus_invariant(!(log->matched & bit) && apus_dp_log_end(log, bit) == s->shm);

@@ -234,7 +234,7 @@ static void check_cursors(struct apus_dp_writer *w, struct apus_mono now)
 
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	check_cursors((void *)((char *)timer - offsetof(struct apus_dp_writer, shm_timer)), now);
+	check_cursors(APUS_CONTAINER_OF(timer, struct apus_dp_writer, shm_timer), now);
 }
 
 static bool is_answered(const struct apus_dp_writer *w)

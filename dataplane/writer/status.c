@@ -12,14 +12,9 @@
 
 #include <apus/status.h>
 
-static bool is_manual(const struct apus_dp_writer *w)
-{
-	return w->config.liveliness != APUS_AUTOMATIC && apus_dp_is_finite(w->config.lease_ns);
-}
-
 static bool is_grouped(const struct apus_dp_writer *w)
 {
-	return is_manual(w) && w->config.liveliness == APUS_MANUAL_BY_PARTICIPANT;
+	return w->has_lease && w->config.liveliness == APUS_MANUAL_BY_PARTICIPANT;
 }
 
 static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono now);
@@ -30,8 +25,9 @@ void apus_dp_writer_init_status(struct apus_dp_writer *writer)
 
 	apus_dp_deadlines_set_period(deadlines, writer->config.deadline_ns, (struct apus_mono){0});
 	writer->alarm.fn = alarm_fn;
-	writer->has_lease = is_manual(writer);
-	writer->has_status = is_manual(writer) || apus_dp_deadlines_are_set(deadlines);
+	writer->has_lease = writer->config.liveliness != APUS_AUTOMATIC &&
+			    apus_dp_is_finite(writer->config.lease_ns);
+	writer->has_status = writer->has_lease || apus_dp_deadlines_are_set(deadlines);
 	writer->expires = apus_dp_is_finite(writer->config.lifespan_ns);
 }
 
@@ -40,7 +36,7 @@ void apus_dp_writer_enlist(struct apus_dp_writer *writer, struct apus_mono now)
 	struct apus_dp_worker *worker = writer->worker;
 	int64_t lease_ns = writer->config.lease_ns;
 
-	apus_dp_lease_init(&writer->lease, is_manual(writer) ? lease_ns : 0, now);
+	apus_dp_lease_init(&writer->lease, writer->has_lease ? lease_ns : 0, now);
 	if (!is_grouped(writer))
 		return;
 	if (worker->manual_lease_ns == 0) {
@@ -63,15 +59,10 @@ static struct apus_dp_lease *writer_lease(struct apus_dp_writer *w)
 	return &w->lease;
 }
 
-static void tell_lapse(struct apus_dp_writer *w)
-{
-	apus_dp_watched_tell(&w->watched, APUS_STATUS_LIVELINESS_LOST);
-}
-
 void apus_dp_writer_expire(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	if (apus_dp_lease_expire(writer_lease(writer), now))
-		tell_lapse(writer);
+		apus_dp_watched_tell(&writer->watched, APUS_STATUS_LIVELINESS_LOST);
 }
 
 static void assert_lease(struct apus_dp_writer *w, struct apus_mono now)
@@ -125,7 +116,7 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 		return;
 	apus_dp_deadlines_set_period(&writer->cache.deadlines, deadline_ns, now);
 	writer->config.deadline_ns = deadline_ns;
-	writer->has_status = is_manual(writer) || apus_dp_is_finite(deadline_ns);
+	writer->has_status = writer->has_lease || apus_dp_is_finite(deadline_ns);
 	apus_dp_writer_want_alarm(writer, now);
 }
 
@@ -135,7 +126,7 @@ void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now)
 
 	if (is_grouped(writer))
 		apus_dp_worker_manual(writer->worker, now);
-	else if (is_manual(writer))
+	else if (writer->has_lease)
 		assert_lease(writer, now);
 	if (apus_dp_deadlines_are_set(deadlines))
 		apus_dp_alarm_hint(&writer->worker->alarms, &writer->alarm,
@@ -147,18 +138,10 @@ void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now)
 struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now)
 {
-	int64_t age = 0, wall;
-
 	if (!apus_dp_is_finite(writer->config.lifespan_ns))
 		return (struct apus_mono){INT64_MAX};
-	/* The age at the writing is taken once against the wall clock; from here on time is monotonic. */
-	wall = apus_quick_wall_at(&writer->worker->clock, now).ns;
-	if (source.ns != APUS_WALL_NONE.ns && source.ns < wall &&
-	    __builtin_sub_overflow(wall, source.ns, &age))
-		age = INT64_MAX;
-	if (age >= writer->config.lifespan_ns)
-		return now;
-	return apus_mono_add(now, writer->config.lifespan_ns - age);
+	return apus_dp_expiry(writer->config.lifespan_ns, source,
+			      apus_quick_wall_at(&writer->worker->clock, now), now);
 }
 
 uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now)
@@ -202,8 +185,7 @@ static struct apus_mono next_due(struct apus_dp_writer *w, struct apus_mono now)
 
 static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono now)
 {
-	struct apus_dp_writer *w =
-		(struct apus_dp_writer *)((char *)alarm - offsetof(struct apus_dp_writer, alarm));
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(alarm, struct apus_dp_writer, alarm);
 
 	apus_dp_writer_expire(w, now);
 	if (!apus_dp_deadlines_scan(&w->cache.deadlines, now))

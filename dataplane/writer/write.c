@@ -214,8 +214,7 @@ void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
 /* The timer is not stopped when a batch leaves, so it may find a younger batch. */
 void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w =
-		(void *)((char *)timer - offsetof(struct apus_dp_writer, batch_timer));
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, batch_timer);
 	const struct apus_mono due = apus_mono_add(w->held_since, w->config.batch_delay_ns);
 
 	if (w->sent == w->last || w->suspended)
@@ -308,9 +307,8 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 {
 	struct apus_dp_cache *c = &w->cache;
 	struct apus_dp_cache_instance *inst;
-	int idx;
+	int idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 
-	idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	if (idx < 0 && w->shm_count) {
 		apus_dp_writer_look_at_shm(w, now);
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);

@@ -44,8 +44,7 @@ static int init_memory(struct apus_dp_writer *w, struct apus_shm_arena *arena)
 
 static void slice_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w =
-		(void *)((char *)timer - offsetof(struct apus_dp_writer, slice_timer));
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, slice_timer);
 
 	apus_dp_writer_purge(w, now);
 	apus_dp_writer_retry_local(w, now);
@@ -188,9 +187,7 @@ static bool is_asked_by_stream(const struct apus_dp_writer *w, const struct apus
  * short one while a standard reader asks for fragments, and starts over with the next write. */
 static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w =
-		(struct apus_dp_writer *)((char *)timer -
-					  offsetof(struct apus_dp_writer, hb_timer));
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, hb_timer);
 	int64_t longest_ns = w->worker->config.heartbeat_ns;
 	bool lagging = false, has_demoted = false;
 

@@ -287,7 +287,7 @@ struct apus_dp_destination {
 	struct apus_mono tally_due; /* … from then on */
 	struct apus_dp_writer_target target;
 	struct apus_dp_addr addr;
-	uint32_t first_idx, state_count; /* its readers in `by_destination` */
+	uint32_t state_count; /* its readers are target.states */
 	struct apus_dp_stream stream;
 };
 
@@ -666,12 +666,6 @@ static inline apus_seq apus_dp_writer_acked_by(const struct apus_dp_writer *writ
  *  unanswered since before `silent_since`. */
 bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
 				  apus_seq seq, struct apus_mono silent_since);
-
-/** True if every matched reliable reader has acknowledged everything up to seq. */
-static inline bool apus_dp_writer_acked(const struct apus_dp_writer *writer, apus_seq seq)
-{
-	return writer->min_acked >= seq;
-}
 
 /** The reliable reader that lags most among those that can hold the writer up, or NULL. */
 const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_writer *w);

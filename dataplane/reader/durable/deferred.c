@@ -23,9 +23,7 @@ void apus_dp_deferred_give(struct apus_dp_reader_state *s)
 
 void apus_dp_deferred_mark(struct apus_dp_reader *r)
 {
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		struct apus_dp_reader_state *s = r->matches[i];
-
+	APUS_DP_EACH_WRITER (s, r) {
 		s->durable.marked = apus_dp_deferred_first(&s->durable);
 		s->durable.unmarked = 0;
 	}
@@ -33,9 +31,7 @@ void apus_dp_deferred_mark(struct apus_dp_reader *r)
 
 void apus_dp_deferred_acknowledge(struct apus_dp_reader *r, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		struct apus_dp_reader_state *s = r->matches[i];
-
+	APUS_DP_EACH_WRITER (s, r) {
 		if (!s->durable.marked || s->durable.is_rejected)
 			continue;
 		s->durable.marked = 0;

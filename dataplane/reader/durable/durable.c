@@ -38,10 +38,10 @@ static void share_strength(struct apus_dp_reader *r, const struct apus_dp_reader
 {
 	struct apus_dp_peer *peers = r->inbox.peers.peers;
 
-	for (uint32_t i = 0; i < r->match_count; i++)
-		if (apus_dp_writes_origin(r->matches[i], &s->durable.source.offered.guid) &&
-		    peers[r->matches[i]->slot].strength < peers[s->slot].strength)
-			peers[r->matches[i]->slot].strength = peers[s->slot].strength;
+	APUS_DP_EACH_WRITER (other, r)
+		if (apus_dp_writes_origin(other, &s->durable.source.offered.guid) &&
+		    peers[other->slot].strength < peers[s->slot].strength)
+			peers[other->slot].strength = peers[s->slot].strength;
 }
 
 void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
@@ -49,9 +49,7 @@ void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
 	if (!r->durable.resume)
 		return;
 	r->durable.counts_holes = true;
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		const struct apus_dp_reader_state *s = r->matches[i];
-
+	APUS_DP_EACH_WRITER (s, r) {
 		r->durable.counts_holes &= r->durable.resumes || s->durable.is_feed ||
 					   (s->durable.is_stream && !s->replaces);
 		if (s->durable.is_stream && !r->config.sink && r->inbox.options.exclusive)
@@ -136,9 +134,7 @@ static bool awaits_owner(const struct apus_dp_reader *r, const struct apus_dp_ar
 	if (!r->durable.awaits_owner || a->filter_word == APUS_DP_FILTER_REJECTED ||
 	    (i && i->owner != APUS_DP_NONE))
 		return false;
-	for (uint32_t k = 0; k < r->match_count; k++) {
-		const struct apus_dp_reader_state *other = r->matches[k];
-
+	APUS_DP_EACH_WRITER (other, r) {
 		if (other->match_id && other->durable.owes_values &&
 		    apus_dp_match_is_alive(other) &&
 		    !(a->marks && apus_dp_writes_origin(other, &a->marks->related_writer)) &&

@@ -75,9 +75,9 @@ static inline bool apus_dp_writes_origin(const struct apus_dp_reader_state *s,
 static inline struct apus_dp_reader_state *apus_dp_durable_match_of(const struct apus_dp_reader *r,
 								    const struct apus_guid *origin)
 {
-	for (uint32_t i = 0; i < r->match_count; i++)
-		if (apus_dp_writes_origin(r->matches[i], origin))
-			return r->matches[i];
+	APUS_DP_EACH_WRITER (s, r)
+		if (apus_dp_writes_origin(s, origin))
+			return s;
 	return NULL;
 }
 

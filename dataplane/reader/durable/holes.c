@@ -70,12 +70,9 @@ static uint32_t count_feeds(const struct apus_dp_resume *p, bool only_answered)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < p->reader->match_count; i++) {
-		const struct apus_dp_reader_state *s = p->reader->matches[i];
-
+	APUS_DP_EACH_WRITER (s, p->reader)
 		count += s->match_id && s->durable.is_log &&
 			 (!only_answered || s->durable.source.answered == p->request);
-	}
 	return count;
 }
 
@@ -114,13 +111,10 @@ static bool can_fill(const struct apus_dp_reader_state *other,
 bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
 			     const struct apus_dp_resume_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < s->reader->match_count; i++) {
-		const struct apus_dp_reader_state *other = s->reader->matches[i];
-
+	APUS_DP_EACH_WRITER (other, s->reader)
 		if (other != s && other->match_id &&
 		    can_fill(other, w, s->durable.source.offered.seq, now))
 			return true;
-	}
 	return false;
 }
 
@@ -151,13 +145,9 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 	    (p->is_open && now.ns - p->opened_at.ns < (feeds ? START_NS : DISCOVERY_NS)))
 		return block(s, now);
 	p->lacks_store = !feeds;
-	for (uint32_t i = 0; i < s->reader->match_count; i++) {
-		struct apus_dp_reader_state *other = s->reader->matches[i];
-
+	APUS_DP_EACH_WRITER (other, s->reader)
 		if (other != s && !other->durable.is_feed && apus_dp_writes_origin(other, &w->guid))
-			other->durable.source.is_silent = now.ns - w->hole_since.ns >= SILENCE_NS ||
-							  other->durable.source.is_silent;
-	}
+			other->durable.source.is_silent |= now.ns - w->hole_since.ns >= SILENCE_NS;
 	return false;
 }
 

@@ -14,6 +14,9 @@
 
 #include <stdlib.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #define VERSIONS (1 + APUS_FEED_HEARD_MAX)
 /* An instance that finds so many places taken replaces the instance in the first. */
 #define PROBES         64
@@ -31,15 +34,7 @@ struct apus_dp_latest {
 
 static uint64_t hash_of(const struct apus_dp_reader *r, const uint8_t *bytes, size_t count)
 {
-	uint64_t hash = apus_hash_number(r->config.inbox.history.instances.seed + count);
-
-	for (size_t at = 0; at < count; at += 8) {
-		uint64_t word = 0;
-
-		memcpy(&word, bytes + at, count - at < 8 ? count - at : 8);
-		hash = apus_hash_number(hash ^ word);
-	}
-	return hash | 1;
+	return XXH3_64bits_withSeed(bytes, count, r->config.inbox.history.instances.seed) | 1;
 }
 
 static struct apus_dp_latest *place_of(const struct apus_dp_durable *d, uint64_t key_hash)
@@ -205,8 +200,7 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 
 static bool is_matched(const struct apus_dp_reader *r, uint64_t writer)
 {
-	for (uint32_t i = 0; i < r->match_count; i++) {
-		const struct apus_dp_reader_state *s = r->matches[i];
+	APUS_DP_EACH_WRITER (s, r) {
 		const struct apus_guid *origin =
 			s->durable.is_stream ? &s->durable.source.offered.guid : &s->guid;
 

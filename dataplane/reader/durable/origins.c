@@ -14,7 +14,7 @@
 
 struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity)
 {
-	struct apus_dp_resume *p = calloc(1, sizeof(*p));
+	struct apus_dp_resume *p = calloc(1, sizeof(*p) + RECENT * sizeof(p->recent[0]));
 
 	if (!p)
 		return NULL;
@@ -22,8 +22,7 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity)
 	p->since_ns = INT64_MIN;
 	p->is_announced = true;
 	p->writers = calloc(capacity, sizeof(*p->writers));
-	p->recent = calloc(RECENT, sizeof(*p->recent));
-	if (p->writers && p->recent)
+	if (p->writers)
 		return p;
 	apus_dp_resume_free(p);
 	return NULL;
@@ -31,10 +30,8 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity)
 
 void apus_dp_resume_free(struct apus_dp_resume *p)
 {
-	if (!p)
-		return;
-	free(p->writers);
-	free(p->recent);
+	if (p)
+		free(p->writers);
 	free(p);
 }
 

@@ -83,8 +83,8 @@ static void unblock(struct apus_dp_resume *p, const struct apus_dp_resume_writer
 		    struct apus_mono now)
 {
 	p->has_blocked = false;
-	for (uint32_t i = 0; i < p->reader->match_count; i++) {
-		const struct apus_dp_durable_match *d = &p->reader->matches[i]->durable;
+	APUS_DP_EACH_WRITER (s, p->reader) {
+		const struct apus_dp_durable_match *d = &s->durable;
 
 		if ((d->is_feed && !d->is_log) || !d->source.is_blocked)
 			continue;
@@ -141,9 +141,8 @@ static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
 		if (p->writers[i].time_ns > w->time_ns)
 			return;
 	s->durable.source.lacks_position = true;
-	for (uint32_t i = 0; i < s->reader->match_count; i++)
-		lacking += s->reader->matches[i]->durable.is_log &&
-			   s->reader->matches[i]->durable.source.lacks_position;
+	APUS_DP_EACH_WRITER (other, s->reader)
+		lacking += other->durable.is_log && other->durable.source.lacks_position;
 	if (lacking >= apus_dp_resume_feeds(p))
 		report_gap(p, id, "its position lies beyond the end of the store");
 }

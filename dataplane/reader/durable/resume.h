@@ -62,9 +62,9 @@ struct apus_dp_resume {
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
-	uint64_t *recent;                     /* origins.c */
 	uint32_t count, capacity;
 	struct apus_dp_resume_writer *writers;
+	uint64_t recent[]; /* origins.c */
 };
 
 /** True if the room in the reader's history is to limit what this writer sends. */

@@ -92,51 +92,42 @@ void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_stor
 	}
 }
 
-/* The entry of a change's writer, or NULL if the reader has had that change or counted it. */
-static struct apus_dp_resume_writer *find_if_new(const struct apus_dp_reader_state *s,
-						 struct apus_sample_identity id)
+/* True unless the reader has had a change or counted it. is_done: from now on it has. */
+static bool note_if_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			bool is_done)
 {
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 	struct apus_dp_resume_writer *w =
 		apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &id.guid);
+	const bool is_new = id.seq > w->last;
 
-	return id.seq > w->last ? w : NULL;
+	if (is_new && is_done) {
+		w->last = id.seq;
+		w->time_ns = a->source_time.ns;
+	}
+	return is_new;
 }
 
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now)
 {
-	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	struct apus_dp_resume_writer *w = is_of_run(s, a) ? find_if_new(s, id) : NULL;
-	struct apus_dp_runs *runs = &s->reader->durable.runs;
-
-	if (!w)
-		return;
-	if (s->durable.is_feed && is_joining(runs, now))
-		runs->progress_at = now;
-	if (result == APUS_DP_REFUSED)
-		return;
-	w->last = id.seq;
-	w->time_ns = a->source_time.ns;
+	if (is_of_run(s, a) && note_if_new(s, a, result != APUS_DP_REFUSED) && s->durable.is_feed &&
+	    is_joining(&s->reader->durable.runs, now))
+		s->reader->durable.runs.progress_at = now;
 }
 
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
-	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_resume_writer *w;
 
 	if (!s->durable.is_feed || !is_of_run(s, a) || a->filter_word == APUS_DP_FILTER_REJECTED ||
-	    apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE || live_original(r, a))
+	    apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE || live_original(r, a) ||
+	    !note_if_new(s, a, true))
 		return;
-	w = find_if_new(s, id);
-	if (!w)
-		return;
-	w->last = id.seq;
-	w->time_ns = a->source_time.ns;
 	apus_dp_reader_count_lost(r, 1);
 	apus_warn_once(
 		&r->durable.runs.seen->has_warned,
 		"reader \"%s\": stored samples of " APUS_GUID_FORMAT
 		" are lost, because a later writer's samples came first; resume to get every sample",
-		r->topic, APUS_GUID_ARGS(id.guid));
+		r->topic, APUS_GUID_ARGS(a->marks->related_writer));
 }

@@ -120,8 +120,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
 	unsigned answer = APUS_DP_ANSWER_MATCHED;
-	bool is_news =
-		false; /* the reader has yet to learn what was written while it was not served */
+	bool is_news = false; /* it has yet to learn what was written while it was not served */
 
 	if (s && s->rules == APUS_DP_RULES_BEST_EFFORT && a->has_report &&
 	    apus_dp_writer_is_on_network(w, s)) {

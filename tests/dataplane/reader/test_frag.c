@@ -77,7 +77,7 @@ static void transfer(const uint32_t *sizes, uint32_t count)
 {
 	uint32_t written = 0, rounds = 0;
 
-	while (written < count || !apus_dp_writer_acked(e.writer, count)) {
+	while (written < count || !wire_is_acked(e.writer, count)) {
 		while (written < count && wire_write_blob(&p, &e, sizes[written]) == 0)
 			written++;
 		wire_run(&p, 200 * APUS_NS_PER_US);
@@ -248,17 +248,17 @@ static void test_best_effort_is_paced(void **state)
 		assert_int_equal(wire_write_blob(&p, &e, MB), 0);
 		assert_in_range(apus_counter_get(&e.writer->counters.fragments),
 				(i - 1) * fragments + 1, (i - 1) * fragments + 92);
-		assert_false(apus_dp_writer_acked(e.writer, (apus_seq)i));
+		assert_false(wire_is_acked(e.writer, (apus_seq)i));
 		wire_run(&p, 40 * APUS_NS_PER_MS);
 		take_all();
 		assert_int_equal(taken_count, i);
-		assert_true(apus_dp_writer_acked(e.writer, (apus_seq)i));
+		assert_true(wire_is_acked(e.writer, (apus_seq)i));
 		assert_int_equal(apus_counter_get(&e.writer->counters.fragments), i * fragments);
 	}
 	assert_int_equal(wire_write_blob(&p, &e, MB), 0);
 	assert_int_equal(wire_write_blob(&p, &e, 1000), 0);
 	assert_int_equal(apus_counter_get(&e.writer->counters.fragments), 4 * fragments);
-	assert_true(apus_dp_writer_acked(e.writer, 5));
+	assert_true(wire_is_acked(e.writer, 5));
 	finish();
 }
 
@@ -297,10 +297,10 @@ static void test_displaced_on_the_way(void **state)
 		wire_run(&p, 300 * APUS_NS_PER_US);
 		take_all();
 	}
-	for (int i = 0; i < 500 && !apus_dp_writer_acked(e.writer, 40); i++)
+	for (int i = 0; i < 500 && !wire_is_acked(e.writer, 40); i++)
 		wire_run(&p, APUS_NS_PER_MS);
 	take_all();
-	assert_true(apus_dp_writer_acked(e.writer, 40));
+	assert_true(wire_is_acked(e.writer, 40));
 	assert_in_range(taken_count, 1, 40);
 	assert_int_equal(taken[taken_count - 1], MB);
 	for (uint32_t i = 1; i < taken_count; i++)

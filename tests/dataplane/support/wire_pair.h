@@ -129,4 +129,10 @@ static inline uint64_t lost_on_the_way(const struct apus_dp_reader *reader)
 	return apus_counter_get(&reader->inbox.counters.lost[APUS_DP_LOST_ON_THE_WAY]);
 }
 
+/** True if every matched reliable reader has acknowledged everything up to seq. */
+static inline bool wire_is_acked(const struct apus_dp_writer *writer, apus_seq seq)
+{
+	return writer->min_acked >= seq;
+}
+
 #endif

@@ -138,7 +138,7 @@ static void test_in_order_once(void **state)
 	}
 	assert_int_equal(taken, 1000);
 	wire_run(&f.p, 52 * APUS_NS_PER_MS); /* no thread waits, so the slow timer finds it */
-	assert_true(apus_dp_writer_acked(f.e.writer, 1000));
+	assert_true(wire_is_acked(f.e.writer, 1000));
 	assert_int_equal(f.p.a_to_b.sent, 0);
 	assert_int_equal(f.p.b_to_a.sent, 0);
 	assert_int_equal(f.log.tickets.count, 0);
@@ -209,7 +209,7 @@ static void test_pushes_back(void **state)
 	assert_int_equal(f.e.reader->inbox.counters.rejected, 32);
 	assert_int_equal(apus_dp_lost_total(&f.e.reader->inbox.counters), 0);
 	wire_run(&f.p, 52 * APUS_NS_PER_MS); /* no thread waits, so the slow timer finds it */
-	assert_true(apus_dp_writer_acked(f.e.writer, 36));
+	assert_true(wire_is_acked(f.e.writer, 36));
 	assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 	end(&f);
 }
@@ -254,7 +254,7 @@ static void test_goes_on_when_pruned(void **state)
 	}
 	set_filter(&f, filter);
 	wire_run(&f.p, 10 * APUS_NS_PER_MS);
-	assert_true(apus_dp_writer_acked(f.e.writer, 24));
+	assert_true(wire_is_acked(f.e.writer, 24));
 	for (int i = 0; i < 200 && next < x; i++) {
 		take(&f, 1, &next);
 		wire_run(&f.p, APUS_NS_PER_MS);

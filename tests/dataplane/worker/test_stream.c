@@ -60,7 +60,7 @@ static void stream(struct wire_pair *p, struct wire_endpoints *e, int n)
 {
 	int x = 1, rounds = 0;
 
-	while (x <= n || !apus_dp_writer_acked(e->writer, n)) {
+	while (x <= n || !wire_is_acked(e->writer, n)) {
 		while (x <= n && x % 16 && wire_write(p, e, "RED", x, APUS_ALIVE) == 0)
 			x++;
 		if (x <= n && x % 16 == 0 && wire_write(p, e, "RED", x, APUS_ALIVE) == 0)
@@ -291,7 +291,7 @@ static void test_volatile_joiner(void **state)
 	take_all(&p, &e);
 	assert_int_equal(taken.count, 1);
 	assert_int_equal(taken.x[0], 6);
-	assert_true(apus_dp_writer_acked(e.writer, 6));
+	assert_true(wire_is_acked(e.writer, 6));
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
 }
@@ -376,12 +376,12 @@ static void test_forged_acknacks(void **state)
 	wire_write(&p, &e, "RED", 1, APUS_ALIVE);
 	apus_dp_worker_take_turn(p.a.worker);
 	assert_true(apus_dp_writer_acknack(e.writer, &e.reader->config.guid, &a, NULL, p.now));
-	assert_false(apus_dp_writer_acked(e.writer, 1));
+	assert_false(wire_is_acked(e.writer, 1));
 	assert_int_equal(apus_counter_get(&e.writer->counters.acknacks_forged), 1);
 	a.set.base = 2;
 	a.count = 5;
 	assert_true(apus_dp_writer_acknack(e.writer, &e.reader->config.guid, &a, NULL, p.now));
-	assert_true(apus_dp_writer_acked(e.writer, 1));
+	assert_true(wire_is_acked(e.writer, 1));
 	a.count = 4;
 	apus_dp_writer_acknack(e.writer, &e.reader->config.guid, &a, NULL, p.now);
 	assert_int_equal(apus_counter_get(&e.writer->counters.acknacks_stale), 1);

@@ -153,7 +153,7 @@ static void test_time_ends_a_batch(void **state)
 	wire_run(&pair, 4 * APUS_NS_PER_MS);
 	check_taken(4);
 	wire_run(&pair, 10 * APUS_NS_PER_MS); /* the heartbeat timer asks */
-	assert_true(apus_dp_writer_acked(ends.writer, 4));
+	assert_true(wire_is_acked(ends.writer, 4));
 	close_pair();
 }
 
@@ -273,7 +273,7 @@ static void test_loss(void **state)
 	(void)state;
 	open_pair(&o);
 	wire_set(&pair, 20, 5, 10);
-	for (int i = 0; i < 100000 && !(x > 3000 && apus_dp_writer_acked(ends.writer, 3000)); i++) {
+	for (int i = 0; i < 100000 && !(x > 3000 && wire_is_acked(ends.writer, 3000)); i++) {
 		for (int k = 0; k < 40 && x <= 3000; k++)
 			if (wire_write(&pair, &ends, "RED", x, APUS_ALIVE) == 0)
 				x++;

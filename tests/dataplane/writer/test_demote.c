@@ -138,7 +138,7 @@ static void demotes(bool greeted)
 	assert_int_equal(taken_count, x - 1);
 	assert_true(counted(&ends.writer->counters.demoted_lost) > 900);
 	/* Nothing was acknowledged for it: who waits for all does not take it for done. */
-	assert_false(apus_dp_writer_acked(ends.writer, x - 1));
+	assert_false(wire_is_acked(ends.writer, x - 1));
 }
 
 static void test_silent_reader_is_demoted(void **state)

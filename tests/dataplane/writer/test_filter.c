@@ -170,7 +170,7 @@ static void lost_gaps_are_asked_for(void **state)
 	/* The last of all: the writer waits for nobody, and repeats nothing. */
 	gaps = apus_counter_get(&ends.writer->counters.gaps);
 	wire_run(&pair, APUS_NS_PER_SEC);
-	assert_true(apus_dp_writer_acked(ends.writer, ends.writer->last));
+	assert_true(wire_is_acked(ends.writer, ends.writer->last));
 	assert_int_equal(apus_counter_get(&ends.writer->counters.gaps), gaps);
 	assert_int_equal(s->owing_at, 0);
 	/* One round trip later. */
@@ -223,7 +223,7 @@ static void lost_sample_among_lost_gaps(void **state)
 	}
 	assert_int_equal(taken, 2);
 	wire_run(&pair, 20 * APUS_NS_PER_MS);
-	assert_true(apus_dp_writer_acked(ends.writer, ends.writer->last));
+	assert_true(wire_is_acked(ends.writer, ends.writer->last));
 	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }

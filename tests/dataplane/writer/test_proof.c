@@ -70,7 +70,7 @@ static void an_honest_reader_gets_everything(void **state)
 		wire_match(&p, &e, true, &options);
 		wire_run(&p, 3 * APUS_NS_PER_SEC);
 		assert_false(apus_dp_writer_unproved(e.writer, state_of(&e)));
-		assert_true(apus_dp_writer_acked(e.writer, e.writer->last));
+		assert_true(wire_is_acked(e.writer, e.writer->last));
 		assert_int_equal(count(&e.reader->counters.results[APUS_DP_STORED]), 20);
 		wire_endpoints_fini(&p, &e);
 		wire_pair_fini(&p);
