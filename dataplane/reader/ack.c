@@ -87,6 +87,12 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0;
 	}
+	/* Repairs that find no place would crowd out those that have one (scene assembly/few-places). */
+	if (state->lacks_place && !state->assembly_count &&
+	    !apus_dp_assembly_place(state, state->window.next, now)) {
+		a.set.num_bits = a.report.range_count = 0;
+		a.final = state->window.heartbeat_seen;
+	}
 	if (r->defers_acks)
 		stop_at_uncommitted(state, &a);
 	if (a.set.num_bits) {

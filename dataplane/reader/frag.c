@@ -2,12 +2,12 @@
 /*
  * Reassembly of fragmented samples (RTPS 2.5 §8.4.14), in the slot that the sample will live in.
  *
- * A reader reassembles assembly_max samples at a time. A writer that gets reports (report.c) may use
+ * A reader reassembles assembly_max samples at a time. It has up to MORE_PLACES
  * further places, within the budget for held samples. In a growing pool a slot follows the bytes that
  * have arrived, so a peer cannot make the reader hold the size that it merely claims.
  *
- * When all places are taken, a sample whose writer is silent or best-effort gives way, then the
- * latest sample of a writer that has several. Otherwise the new sample is requested later.
+ * When all places are taken, a stalled or best-effort sample gives way, then the latest sample of a
+ * writer that has several. Otherwise the new sample is requested once it can have a place.
  */
 #include "dataplane/reader/internal.h"
 
@@ -21,72 +21,32 @@
 #define ROOM_FREE_BYTES  (UINT64_C(256) << 10)
 #define ROOM_PER_ARRIVED 4
 
-/* An assembly that got no fragment for so long may give way to another. */
-#define STALE_NS (100 * APUS_NS_PER_MS)
-/* The same among live writers. A repair can wait for seconds in the queue of a slow link. */
-#define STUCK_NS (10 * APUS_NS_PER_SEC)
+/* A repair can wait for seconds in the queue of a slow link. */
+#define PATIENCE_MAX_NS (10 * APUS_NS_PER_SEC)
 
 uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *c)
 {
 	const uint32_t more = c->held_max < MORE_PLACES ? c->held_max : MORE_PLACES;
 
-	return c->assembly_max + (c->reliable && c->assembly_max > 1 ? more : 0);
+	return c->assembly_max + (c->assembly_max > 1 ? more : 0);
 }
 
-/* `sender` has just sent a fragment. If a mere pause were enough, writers on a slow link would
- * displace each other's samples before any is complete (scene found/assemblies-compete). */
-static bool is_abandoned(const struct apus_dp_assembly *a,
-			 const struct apus_dp_reader_state *sender, struct apus_mono now)
-{
-	const bool has_rivals = sender->assembly_count < sender->reader->config.assembly_max;
-	const bool is_heard =
-		a->state == sender || now.ns - a->state->window.heartbeat_count.at.ns < STALE_NS;
-
-	return now.ns - a->last.ns >= (has_rivals && is_heard ? STUCK_NS : STALE_NS);
-}
-
-/* Which assembly gives way when all places are taken; NULL if none does. */
-static struct apus_dp_assembly *choose(struct apus_dp_reader *r,
-				       const struct apus_dp_reader_state *s, apus_seq seq,
-				       struct apus_mono now)
-{
-	struct apus_dp_assembly *oldest = &r->assemblies[0], *latest = NULL;
-
-	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
-		struct apus_dp_assembly *a = &r->assemblies[i];
-
-		if (apus_mono_before(a->last, oldest->last))
-			oldest = a;
-		if (a->state == s ? a->sample.seq > seq
-				  : s->assembly_count == 0 && a->state->assembly_count > 1)
-			latest = !latest || a->sample.seq > latest->sample.seq ? a : latest;
-	}
-	/* No later sample may ever be complete, and show this loss. */
-	if (!oldest->state->reliable && (oldest->state != s || oldest->sample.seq < seq)) {
-		apus_dp_window_give_up_below(&oldest->state->window, oldest->sample.seq + 1);
-		apus_dp_reader_note_lost(oldest->state);
-	}
-	return !oldest->state->reliable || is_abandoned(oldest, s, now) ? oldest : latest;
-}
-
-/* A place for an assembly, or NULL. */
-static struct apus_dp_assembly *place(struct apus_dp_reader_state *s, apus_seq seq,
-				      struct apus_mono now)
+/* Drops a sample in favour of number `seq` of `s`. Its pause may have been the queue of a slow link, so
+ * the reader gets more patient until samples are completed again (scene assembly/few-places). */
+static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_state *s, apus_seq seq,
+		     struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	const uint32_t places = s->reports.is_on && apus_dp_reader_may_hold(s)
-					? r->assembly_capacity
-					: r->config.assembly_max;
-	struct apus_dp_assembly *a;
 
-	for (uint32_t i = 0; i < places; i++)
-		if (!r->assemblies[i].state)
-			return &r->assemblies[i];
-	a = places ? choose(r, s, seq, now) : NULL;
-	if (a)
-		apus_dp_assembly_end(r, a);
-	apus_counter_add(&r->counters.assembly_full, !a);
-	return a;
+	if (now.ns - a->last.ns >= APUS_DP_STALE_NS + r->patience_ns)
+		r->patience_ns =
+			apus_seq_min(2 * r->patience_ns + APUS_DP_STALE_NS, PATIENCE_MAX_NS);
+	/* No later sample may ever be complete, and show this loss. */
+	if (!a->state->reliable && (a->state != s || a->sample.seq < seq)) {
+		apus_dp_window_give_up_below(&a->state->window, a->sample.seq + 1);
+		apus_dp_reader_note_lost(a->state);
+	}
+	apus_dp_assembly_end(r, a);
 }
 
 /* A sample that can never be stored is settled, or it would be offered for ever: when it is the next one, and at a
@@ -174,9 +134,13 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 		apus_counter_add(&r->counters.bad_fragment, 1);
 		return NULL;
 	}
-	a = place(s, f->seq, now);
+	a = apus_dp_assembly_place(s, f->seq, now);
+	s->lacks_place = !a;
+	apus_counter_add(&r->counters.assembly_full, !a);
 	if (!a)
 		return NULL;
+	if (a->state)
+		displace(a, s, f->seq, now);
 	*a = (struct apus_dp_assembly){
 		.state = s,
 		.sample = {.seq = f->seq,
@@ -310,6 +274,7 @@ static void complete(struct apus_dp_reader_state *s, struct apus_dp_assembly *a,
 		arrival.filter_word = a->filter_word;
 	if (s->largest_bytes < a->sample_bytes)
 		s->largest_bytes = a->sample_bytes;
+	r->patience_ns -= r->patience_ns / 16;
 	a->sample.slot = NULL;
 	apus_dp_assembly_end(r, a);
 	apus_dp_reader_arrive(s, &arrival, origin, now);

@@ -95,6 +95,11 @@ static inline bool apus_dp_assembly_has(const struct apus_dp_assembly *a, uint32
 struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq);
 /** Frees the place. An assembly that still has its slot releases it, and counts as incomplete. */
 void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a);
+/** An assembly that got no fragment for so long, and for the reader's patience, may give way. */
+#define APUS_DP_STALE_NS (100 * APUS_NS_PER_MS)
+/** A place for a sample: a free one, one whose sample would give way, or NULL. */
+struct apus_dp_assembly *apus_dp_assembly_place(const struct apus_dp_reader_state *s, apus_seq seq,
+						struct apus_mono now);
 /** Gives up the assemblies of samples that are no longer wanted, or of a match that has ended. */
 void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state);
 

@@ -23,6 +23,7 @@
 #define WHOLE_AGAIN_NS (50 * APUS_NS_PER_MS)
 /* Requested at a time, because a writer may answer at full speed. */
 #define ASK_BYTES       ((uint32_t)128 * 1024)
+#define ASK_SAMPLES     16
 #define NACK_FRAG_BYTES 72
 
 /* What was asked for last may still come. */
@@ -103,7 +104,7 @@ void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *state, apus_se
 
 	if (state->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE)
 		return;
-	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
+	for (uint32_t i = 0; i < r->assembly_end; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
 
 		if (a->state == state && a->sample.seq <= last && !a->asked)
@@ -136,19 +137,17 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
 				     struct apus_wire_seqset *set, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
-	uint32_t places = 0;
 
-	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
+	keep_first(set, state->lacks_place ? 1 : ASK_SAMPLES);
+	for (uint32_t i = 0; i < r->assembly_end; i++) {
 		struct apus_dp_assembly *a = &r->assemblies[i];
 		apus_seq bit = a->sample.seq - set->base;
 
-		places += a->state == NULL;
 		if (a->state == state && bit >= 0 && bit < (apus_seq)set->num_bits)
 			set->bitmap[bit / 32] &= ~(UINT32_C(1) << (31 - bit % 32));
 	}
-	if (now.ns - state->whole_asked.ns < WHOLE_AGAIN_NS)
-		places = 0;
-	keep_first(set, places);
+	keep_first(set,
+		   now.ns - state->whole_asked.ns < WHOLE_AGAIN_NS ? 0 : r->config.assembly_max);
 	if (set->num_bits)
 		state->whole_asked = now;
 }
@@ -156,11 +155,11 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
-	uint32_t budget = ASK_BYTES;
+	uint32_t budget = ASK_BYTES, left = ASK_SAMPLES;
 	int64_t wait_ns = SILENT_MAX_NS;
 	struct apus_mono due;
 
-	for (struct apus_dp_assembly *a = apus_dp_assembly_above(state, 0); a;
+	for (struct apus_dp_assembly *a = apus_dp_assembly_above(state, 0); a && left--;
 	     a = apus_dp_assembly_above(state, a->sample.seq)) {
 		int64_t own_ns;
 

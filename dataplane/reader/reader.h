@@ -201,6 +201,7 @@ struct apus_dp_reader_state {
 	bool is_deleted;       /* the writer has said so */
 	bool tells_room;       /* the history has been full, so ACKNACKs say how much room it has */
 	bool answer_due;       /* a HEARTBEAT waits for its answer */
+	bool lacks_place;      /* its latest fragmented sample has found no place */
 	bool ack_is_held;
 	bool ack_queued; /* it is in the worker's ack_list */
 	struct apus_dp_reader_state *ack_next;
@@ -282,6 +283,7 @@ struct apus_dp_reader {
 
 	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
 	uint32_t assembly_capacity, assembly_end; /* none from assembly_end on is in use */
+	int64_t patience_ns;                      /* with an assembly that gets no fragments */
 	struct apus_dp_range_pool range_pool;
 	struct apus_dp_free_list held_pool;
 	uint32_t held_count;
