@@ -19,8 +19,9 @@
 #define DISCARD_PORT 9
 /* A lane's buffer holds what its link carries in this time. Data that waits longer does so in the
  * writers' histories, where a newer sample can replace it and another topic can pass it. */
-#define QUEUE_NS        (10 * APUS_NS_PER_MS)
-#define QUEUE_MIN_BYTES 16384
+#define QUEUE_NS          (10 * APUS_NS_PER_MS)
+#define QUEUE_MIN_BYTES   16384
+#define QUEUE_FIRST_BYTES 65536
 
 static bool set_flag(int fd, int level, int option, int value)
 {
@@ -83,6 +84,9 @@ bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, tx->to) : -1;
 	if (fd < 0)
 		return false;
+	/* Until the link's rate is known. Several full buffers would hold seconds of a slow link (scene socket/lanes). */
+	if (u->q.sndbuf_bytes > QUEUE_FIRST_BYTES)
+		set_flag(fd, SOL_SOCKET, SO_SNDBUF, QUEUE_FIRST_BYTES);
 	u->lanes[u->lane_count++] =
 		(struct apus_dp_udp_lane){.host = apus_dp_route_of(tx), .fd = fd};
 	apus_counter_add(&u->q.counters.lanes, 1);
