@@ -123,17 +123,16 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 			  const struct apus_dp_reader_match *m)
 {
 	const bool is_new = !s->match, is_routed = s->is_unrouted && !m->is_unrouted;
-	const bool needs_proof =
-		w->config.proof_secret && !apus_dp_addr_equal(&s->addr, &m->unicast);
+	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
-	if (is_new || is_routed || needs_proof)
+	if (is_new || is_routed || has_moved)
 		w->newcomers[w->newcomer_count++] = s->idx;
 	if (is_routed)
 		begin_route(w, s, m);
 	s->is_unrouted = m->is_unrouted;
 	s->match = m;
 	s->addr = m->unicast;
-	if (needs_proof)
+	if (has_moved && w->config.proof_secret)
 		challenge(w, s);
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
