@@ -326,9 +326,11 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 {
 	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
 	const enum apus_ctl_answer answer = apus_ctl_size_probe_answer(p, peer, a);
+	const int64_t left_ns =
+		probe->sent.ns + (2 * a->round_trip_ns + ACKNACK_NS) * probe->count - now.ns;
 
 	if (answer == APUS_CTL_NO_ANSWER) {
-		if (now.ns - probe->sent.ns > (2 * a->round_trip_ns + ACKNACK_NS) * probe->count)
+		if (left_ns < 0)
 			return false;
 	} else if (a->is_probe_small ||
 		   (answer == APUS_CTL_ANSWERED && (a->size.probe_bytes == a->size.bytes ||
@@ -340,7 +342,9 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 		probe->sent.ns = 0;
 	}
 	schedule(p, a,
-		 apus_mono_add(now, ECHO_NS + (probe->sent.ns ? now.ns - probe->sent.ns : 0)));
+		 apus_mono_add(
+			 now,
+			 ECHO_NS + (probe->sent.ns ? MIN(now.ns - probe->sent.ns, left_ns) : 0)));
 	return true;
 }
 
