@@ -40,8 +40,11 @@ struct apus_ctl_address {
 	enum apus_ctl_address_state state;
 	struct apus_mono heard; /**< the participant's last datagram from there */
 	struct apus_ctl_probe probes[APUS_CTL_PROBE_KINDS];
-	uint64_t token;                 /**< in a PROBE to this host; 0: not computed yet */
-	int64_t round_trip_ns;          /**< of the last probe of the size */
+	uint64_t token;        /**< in a PROBE to this host; 0: not computed yet */
+	int64_t round_trip_ns; /**< of the last probe of the size */
+	float base_ms,
+		queue_ms; /**< one of two networks: its least round trip, and its recent queue */
+	float latest_ms;  /**< the round trip of its latest probe */
 	struct apus_ctl_path_size size; /**< zero until a writer sends there */
 	uint32_t large_count;           /**< long datagrams to this host, as of the last round */
 	uint32_t heartbeat_count; /**< of the built-in writer that has sent a probe of the size, */

@@ -11,7 +11,8 @@
 #define SECOND APUS_NS_PER_SEC
 
 #define PACKET_BYTES 1400
-/* One UDP_SEGMENT run. */
+/* A turn has between most of a packet (alone/slow) and one UDP_SEGMENT run. */
+#define TURN_MIN_BYTES 1000
 #define TURN_MAX_BYTES 62000
 /* Assumed until the receiver has answered. */
 #define BUFFER_BYTES     (UINT32_C(1) << 20)
@@ -41,13 +42,19 @@
 #define CHANCE_BYTES (6.0 * PACKET_BYTES)
 /* A standard reader also requests what it has discarded behind a hole. */
 #define STANDARD_HEAVY_LOSS 0.55
+/* On a long path, less of what it lacks is repaired in time (standard/far-policer). */
+#define FAR_HEAVY_LOSS 0.35
 /* Below this rate, its own delays hide what the path does. */
 #define STANDARD_CAP_MIN (INT64_C(512) << 10)
 #define RANDOM_LOSS_MAX  0.7
+/* Higher loss may be a policer's after all, and is tested again sooner. */
+#define RANDOM_LOSS_LIKELY 0.4
 /* A cap doubles within the first time, and ends after the second. */
 #define CAP_DOUBLE_SECONDS 0.8
 #define CAP_END_SECONDS    2.5
 #define PACE_MIN           (INT64_C(16) << 10)
+/* A new cap begins with a pause, because an empty bucket drops whatever jitter bunches (policer/jitter). */
+#define REFILL_NS (10 * MS)
 
 /* RFC 9438 §4.1.1 and §4.3. */
 #define CUBIC_C     (0.4 * PACKET_BYTES)
@@ -129,7 +136,8 @@ static void set_window(struct apus_dp_congestion *c)
 	c->ask_bytes = MIN(c->window_bytes / 4, BUFFER_BYTES / 2);
 	c->turn_bytes = (uint32_t)MIN(c->ask_bytes, TURN_MAX_BYTES);
 	if (c->pace)
-		c->turn_bytes = (uint32_t)MIN(c->turn_bytes, c->pace / (SECOND / MS));
+		c->turn_bytes =
+			(uint32_t)MIN(c->turn_bytes, MAX(c->pace / (SECOND / MS), TURN_MIN_BYTES));
 	if (c->drain == APUS_DP_DRAIN_EMPTYING)
 		c->window_bytes = 1;
 	if (c->drain == APUS_DP_DRAIN_EMPTY)
@@ -146,7 +154,7 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 	double pace = 0;
 
 	if (c->is_congested && is_standard)
-		pace = MAX(1.25 * (double)c->peak_rate,
+		pace = MAX(1.15 * (double)c->peak_rate,
 			   window_of(c) / seconds_of(c->base_ns + c->queue_ns + 2 * TARGET_NS));
 	else if (c->is_congested && c->base_ns + c->return_ns > NOISE_NS)
 		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
@@ -354,6 +362,7 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 	}
 	c->policer = (struct apus_dp_policer){
 		.rate = rate, .loss = loss, .random_loss = old.random_loss};
+	c->paid_until.ns = MAX(c->paid_until.ns, now.ns + REFILL_NS);
 	note_congestion(c, now);
 }
 
@@ -370,6 +379,16 @@ static void find_limit_again(struct apus_dp_congestion *c, double loss, struct a
 		c->policer.seconds = -CAP_DOUBLE_SECONDS / 2;
 }
 
+/* The random loss is that of one round, so it gets a margin (random/steady). */
+static double tolerated_loss(const struct apus_dp_congestion *c, bool is_standard)
+{
+	const double standard =
+		c->least_ns > 2 * ACK_DELAY_NS ? FAR_HEAVY_LOSS : STANDARD_HEAVY_LOSS;
+
+	return (is_standard && !c->policer.rate ? standard : HEAVY_LOSS) +
+	       MAX(c->policer.random_loss, MIN(1.25 * c->policer.random_loss, RANDOM_LOSS_LIKELY));
+}
+
 /* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows. The
  * rate of a standard reader is never steady, and may be nothing but repairs. A path that
  * delivers next to nothing has another fault, such as a small MTU. */
@@ -379,12 +398,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	struct apus_dp_policer *p = &c->policer;
 	const double bytes = (double)c->round.bytes,
 		     seconds = seconds_of(now.ns - c->round.began.ns);
-	const double excess =
-		is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds
-			? 0
-			: (loss - (is_standard && !p->rate ? STANDARD_HEAVY_LOSS : HEAVY_LOSS) -
-			   p->random_loss) *
-				  bytes;
+	const double excess = is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds
+				      ? 0
+				      : (loss - tolerated_loss(c, is_standard)) * bytes;
 	const int64_t rate =
 		is_standard ? MAX(MAX(c->rate, STANDARD_CAP_MIN), (int64_t)(bytes / seconds / 4))
 			    : c->rate;
@@ -395,7 +411,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 							  : llabs(rate - p->lossy_rate) < rate / 3);
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
-	p->random_loss -= p->random_loss / (loss < p->random_loss / 2 ? 16 : 256);
+	p->random_loss -= p->random_loss / (loss < p->random_loss / 2             ? 16
+					    : p->random_loss > RANDOM_LOSS_LIKELY ? 256
+										  : 1024);
 	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= 2 * PACE_MIN ? rate : 0;
 	if (is_growing && !is_standard && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
 		find_limit_again(c, loss, now);
@@ -458,8 +476,8 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	/* A window that the sender does not use must not grow (RFC 7661). */
 	const bool is_limited = (double)(f->flight_bytes + f->bytes) >= window_of(c) / 2;
 	const bool exceeds_cap =
-		f->is_standard && c->policer.rate &&
-		c->delay_window > 2 * (double)c->pace * seconds_of(c->base_ns + 2 * TARGET_NS);
+		c->policer.rate &&
+		c->delay_window > 1.5 * (double)c->pace * seconds_of(c->base_ns + 2 * TARGET_NS);
 	const int64_t used_bytes =
 		is_limited && !exceeds_cap && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
 	const int64_t round_ns =
@@ -479,8 +497,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	r->is_limited |= is_limited;
 	if (f->is_prompt)
 		follow_queue(c, measure_queue(c, f, now), used_bytes, now);
-	if ((f->is_standard && f->lost_bytes && c->is_filling) ||
-	    (f->is_too_late && c->least_ns > ROUND_NS))
+	if ((f->lost_bytes > 0 && c->is_filling) || (f->is_too_late && c->least_ns > ROUND_NS))
 		note_congestion(c, now);
 	if (c->cubic.window > 0)
 		compete(c, f, used_bytes, now);

@@ -15,7 +15,7 @@
  * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
  * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
  *   Loss that persists under the cap is random, and is tolerated (random/heavy).
- * - Standard answers are rare, so loss behind a growing queue is congestion at once (standard/large). So is
+ * - Answers may be rare, so loss behind a growing queue is congestion at once (return/shallow). So is
  *   a slow request for a sample that is gone, which no repair would count as lost (standard/replaced).
  * - Only a path that has lately shown a limit is *congested*. No other path is paced, or has less than
  *   the first window (clean/burst-after-congestion).

@@ -2,6 +2,7 @@
 /* Sends each datagram on two networks; see mirror.h. */
 #include "dataplane/flow/mirror.h"
 
+#include "dataplane/flow/path.h"
 #include "dataplane/io/backlog.h"
 
 #include <stdlib.h>
@@ -10,6 +11,8 @@
 #include <xxhash.h>
 
 #define HEAD_BYTES (APUS_WIRE_HEADER_BYTES + APUS_WIRE_COPY_BYTES)
+/* A flow saves the credit of this time for its bursts. */
+#define SAVED_NS (40 * APUS_NS_PER_MS)
 
 struct burst {
 	int count;
@@ -23,7 +26,7 @@ int apus_dp_twin_compare(const void *a, const void *b)
 		      16);
 }
 
-static struct apus_wire_copy number(struct apus_dp_mirror *m, const struct apus_dp_addr *to)
+static struct apus_dp_sent_flow *flow_to(struct apus_dp_mirror *m, const struct apus_dp_addr *to)
 {
 	struct apus_dp_sent_flow *set = m->flows[XXH3_64bits(to, sizeof(*to)) % APUS_DP_FLOW_SETS];
 	struct apus_dp_sent_flow *f = set;
@@ -34,7 +37,25 @@ static struct apus_wire_copy number(struct apus_dp_mirror *m, const struct apus_
 	if (!apus_dp_addr_equal(&f->to, to))
 		*f = (struct apus_dp_sent_flow){.to = *to, .id = ++m->last_id};
 	f->used = ++m->uses;
-	return (struct apus_wire_copy){.flow = f->id, .number = f->next++};
+	return f;
+}
+
+/* Returns false if a copy is dropped for lack of credit. The rates are measured without a DSCP, so they
+ * do not apply to other classes. */
+static bool pay(const struct apus_dp_mirror *m, struct apus_dp_sent_flow *f, uint32_t rate,
+		const struct apus_dp_tx *tx)
+{
+	struct apus_mono now;
+
+	if (APUS_LIKELY(!rate) || tx->to.marks & APUS_DP_DSCP_MASK)
+		return true;
+	now = apus_mono_now();
+	if (apus_mono_before(now, f->paid_until))
+		return !apus_dp_path_spares_copies(m->paths, &tx->to, now);
+	f->paid_until.ns = apus_seq_max(f->paid_until.ns, now.ns - SAVED_NS);
+	for (int i = 0; i < tx->iov_count; i++)
+		f->paid_until.ns += (int64_t)tx->iov[i].iov_len * APUS_NS_PER_SEC / rate;
+	return true;
 }
 
 /* The RTPS header and the COPY become a part of their own. */
@@ -73,7 +94,7 @@ static void put(struct apus_dp_mirror *m, const struct apus_dp_tx *tx, struct bu
 {
 	const struct apus_dp_twin *twin = twin_of(m, &tx->to);
 	const bool is_group = apus_dp_addr_is_multicast(&tx->to) && tx->interface_idx < 0;
-	struct apus_wire_copy copy = {0};
+	struct apus_dp_sent_flow *f = NULL;
 
 	if (!twin && !is_group) {
 		bursts[0].tx[bursts[0].count++] = *tx;
@@ -82,16 +103,20 @@ static void put(struct apus_dp_mirror *m, const struct apus_dp_tx *tx, struct bu
 	for (uint8_t path = 0; path < 2; path++) {
 		struct burst *b = &bursts[path];
 		struct apus_dp_tx *out = &b->tx[b->count];
-		uint8_t *head = b->heads[b->count];
+		bool is_sent;
 
 		*out = *tx;
-		b->count += direct(m, twin, path, out);
-		if (m->last_id && path == 0)
-			copy = number(m, &out->to);
-		copy.path = path;
-		if (m->last_id)
-			add_copy(out, head, &copy);
+		is_sent = direct(m, twin, path, out);
+		if (m->last_id) {
+			f = f ? f : flow_to(m, &out->to);
+			add_copy(out, b->heads[b->count],
+				 &(struct apus_wire_copy){f->id, f->next, path});
+			is_sent &= !twin || pay(m, f, twin->rates[path], tx);
+		}
+		b->count += is_sent;
 	}
+	if (f)
+		f->next++;
 }
 
 /* Each network gets a burst of its own, which keeps the runs for UDP_SEGMENT together. */

@@ -5,7 +5,8 @@
  * The mirror stands between a worker's output and its queue, and sends each datagram on both networks.
  * A COPY submessage numbers the datagrams of each *flow*: what one worker sends to one socket or group.
  * The merger at the receiver passes on the first copy of each number, in order. So the protocol above
- * sees one network, which loses only what both have lost. All calls need the worker lock.
+ * sees one network, which loses only what both have lost. The better network therefore sets the pace,
+ * and a congested one gets only the copies that its rate allows. All calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_FLOW_MIRROR_H
 #define APUS_DATAPLANE_FLOW_MIRROR_H
@@ -23,11 +24,13 @@ struct apus_dp_twin {
 	struct apus_dp_addr key; /* one of `addrs` */
 	struct apus_dp_addr addrs[2];
 	bool is_used[2];
+	uint32_t rates[2]; /* bytes a second that a flow may send there; 0: all */
 };
 
 struct apus_dp_mirror {
 	struct apus_dp_queue queue; /* first: what the output sends to */
 	struct apus_dp_queue *below;
+	struct apus_dp_paths *paths;      /* of the same worker */
 	const struct apus_dp_twin *twins; /* the owner's; sorted by apus_dp_twin_compare() */
 	uint32_t twin_count;
 	int16_t interfaces[2]; /* for multicast; -1: that network is down */
@@ -37,6 +40,7 @@ struct apus_dp_mirror {
 		struct apus_dp_addr to;
 		uint32_t id, next;
 		uint64_t used;
+		struct apus_mono paid_until; /* on the network that has a rate */
 	} flows[APUS_DP_FLOW_SETS][APUS_DP_FLOW_WAYS];
 };
 

@@ -2,20 +2,29 @@
 /* The table of paths and their queues; see path.h. */
 #include "dataplane/flow/path.h"
 
+#include <stdlib.h>
+
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#define NEEDS_COPIES_LOSS 0.06
+
+/* The paths of a host are in one chain. */
+static struct apus_dp_path **chain_of(struct apus_dp_paths *paths, const struct apus_dp_addr *addr)
+{
+	return &paths->buckets[XXH3_64bits(addr->ip, sizeof(addr->ip)) % APUS_DP_PATH_BUCKETS];
+}
+
 static struct apus_dp_path **find(struct apus_dp_paths *paths, const struct apus_dp_addr *addr)
 {
-	struct apus_dp_path **link =
-		&paths->buckets[XXH3_64bits(addr, sizeof(*addr)) % APUS_DP_PATH_BUCKETS];
+	struct apus_dp_path **link = chain_of(paths, addr);
 
 	while (*link && !apus_dp_addr_equal(&(*link)->addr, addr))
 		link = &(*link)->chain;
 	return link;
 }
 
-struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct apus_dp_addr *addr)
+static struct apus_dp_path *open_path(struct apus_dp_paths *paths, const struct apus_dp_addr *addr)
 {
 	struct apus_dp_path *path = *find(paths, addr);
 
@@ -32,10 +41,73 @@ struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct a
 	}
 	path->addr = *addr;
 	path->chain = NULL;
+	path->is_pooled = false;
 	path->burst_bytes = APUS_DP_WINDOW_FIRST_BYTES;
 	apus_dp_congestion_init(&path->congestion);
 	*find(paths, addr) = path;
 	return path;
+}
+
+static struct apus_dp_path *pool_of(struct apus_dp_paths *paths, struct apus_dp_addr addr)
+{
+	addr.port = 0;
+	return open_path(paths, &addr);
+}
+
+struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct apus_dp_addr *addr)
+{
+	struct apus_dp_path *path = open_path(paths, addr);
+
+	return path->is_pooled ? pool_of(paths, *addr) : path;
+}
+
+bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_dp_addr *addr,
+				struct apus_mono now)
+{
+	const struct apus_dp_path *path = *find(paths, addr) ? apus_dp_path_to(paths, addr) : NULL;
+
+	/* Heavy loss is the first sign that the better network has failed (scene backup/other-fails). */
+	return path && path->congestion.loss < NEEDS_COPIES_LOSS &&
+	       (!path->best_effort_count || now.ns - path->skipped_at.ns < APUS_NS_PER_SEC);
+}
+
+static bool are_siblings(const struct apus_dp_path *a, const struct apus_dp_path *b)
+{
+	return a != b && a->addr.marks == b->addr.marks &&
+	       apus_dp_addr_same_host(&a->addr, &b->addr);
+}
+
+/* A slow process has a queue of its own, and so another round trip. */
+static bool shares_bottleneck(const struct apus_dp_path *a, const struct apus_dp_path *b,
+			      struct apus_mono now)
+{
+	return are_siblings(a, b) && b->stream_count &&
+	       apus_mono_before(now, b->congestion.congested_until) &&
+	       llabs(a->congestion.latest_ns - b->congestion.latest_ns) <
+		       a->congestion.latest_ns / 4;
+}
+
+bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path,
+			  struct apus_mono now)
+{
+	struct apus_dp_path *it, *pool;
+
+	if (APUS_LIKELY(path->congestion.is_congested == !path->addr.port))
+		return false;
+	it = *chain_of(paths, &path->addr);
+	if (!path->addr.port) {
+		for (; it; it = it->chain)
+			it->is_pooled &= !are_siblings(path, it);
+		return true;
+	}
+	while (it && !shares_bottleneck(path, it, now))
+		it = it->chain;
+	if (!it || paths->count == APUS_DP_PATHS_MAX)
+		return false;
+	pool = pool_of(paths, path->addr);
+	if (!pool->stream_count)
+		pool->congestion = path->congestion;
+	return path->is_pooled = true;
 }
 
 void apus_dp_stream_enqueue(struct apus_dp_stream *s)

@@ -5,6 +5,9 @@
  * A *path* leads from a worker to one address or multicast group. It has the congestion window, and a
  * queue of the streams that wait for it. A *stream* is what one writer sends on one path. It has a
  * cursor into the writer's history, where all unsent data waits. All calls need the worker lock.
+ *
+ * The processes of a host share its bottleneck, and their paths would compete like foreign flows. While
+ * several are congested, their streams therefore use one *pool*, the path to port 0 (RFC 3124).
  */
 #ifndef APUS_DATAPLANE_FLOW_PATH_H
 #define APUS_DATAPLANE_FLOW_PATH_H
@@ -47,6 +50,7 @@ struct apus_dp_stream {
 	int64_t began;                /* a stamp; older PINGs were of another stream */
 	struct apus_mono period_end;  /* a stream that answers do not clock may send again then */
 	struct apus_mono not_before;  /* by the writer's rate limit */
+	struct apus_mono tallied_at;  /* the readers last learnt the length of the backlog */
 	struct apus_mono final_at;    /* of the next final tally (writer/send/tally.c); 0: none */
 	int64_t final_ns;             /* their back-off */
 	struct apus_dp_stream *queue_next, *queue_prev; /* a ring; NULL: not in the path's queue */
@@ -56,6 +60,7 @@ struct apus_dp_stream {
 		apus_seq last;
 		uint64_t sent_bytes;
 		struct apus_mono asked_at;
+		bool is_hidden; /* a request could not name `last` */
 	} checkpoints[APUS_DP_CHECKPOINTS];
 };
 
@@ -67,7 +72,10 @@ struct apus_dp_path {
 	struct apus_dp_congestion congestion;
 	struct apus_dp_timer timer;
 	struct apus_dp_addr addr;
-	uint32_t stream_count;
+	uint32_t stream_count,
+		best_effort_count;   /* all streams, and those with a best-effort reader */
+	struct apus_mono skipped_at; /* a sample was replaced while it waited */
+	bool is_pooled;
 	struct apus_dp_path *chain;
 };
 
@@ -90,6 +98,14 @@ struct apus_dp_paths {
 
 /** Finds or begins the path to an address. Never fails, and does not allocate. */
 struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct apus_dp_addr *addr);
+/** True if one of two networks may drop copies for this address: its streams repair their losses, or
+ *  skip samples already. */
+bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_dp_addr *addr,
+				struct apus_mono now);
+/** Joins a congested path to its host's pool, or dissolves a pool that is no longer congested. Returns true
+ *  if apus_dp_path_to() now gives other paths. */
+bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path,
+			  struct apus_mono now);
 /** Queues a stream behind all streams of its priority, unless it is queued already. */
 void apus_dp_stream_enqueue(struct apus_dp_stream *stream);
 /** A stream that is not queued is allowed. */

@@ -200,12 +200,13 @@ static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		lagging = true;
 		if (s->local || s->shm || !s->reliable)
 			continue;
-		if (may_lack_fragments(w, s, now) && longest_ns > HB_ANSWERED_MAX_NS)
-			longest_ns = HB_ANSWERED_MAX_NS;
+		if (may_lack_fragments(w, s, now))
+			longest_ns = apus_seq_min(
+				longest_ns, HB_ANSWERED_MAX_NS + apus_dp_standard_pause_ns(w, s));
 		if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now) &&
 		    !is_asked_by_stream(w, s, now))
 			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
-		apus_dp_writer_tally_backlog(w, s);
+		apus_dp_writer_tally_backlog(w, s, now);
 		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
 	}
 	if (has_demoted) {

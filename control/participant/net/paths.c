@@ -6,6 +6,9 @@
  * Of a peer's addresses, the two that are nearest to our two interfaces get a PROBE in each period. Its
  * token depends on the address and on a secret. So an echo validates the address, and shows that the
  * path works. One participant answers for its host, and the others are asked only if it is silent.
+ *
+ * Congestion control sees only the better network. The round trips of the probes show the queue of the
+ * other, whose copies then get Copa's target rate: a fixed number of bytes for each queueing delay.
  */
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/net/feeds.h"
@@ -17,6 +20,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define PERIOD_NS (200 * APUS_NS_PER_MS)
 /* After this many unanswered probes a path counts as down. */
@@ -25,12 +29,16 @@
 #define UNUSED_PROBES 15
 /* Hosts beyond this number are reached on one network. */
 #define HOSTS_MAX 1024
+/* A network is congested if its queue is so much longer than the other's. A flow may queue so many bytes there. */
+#define CONGESTED_MS 10
+#define QUEUED_BYTES 8000
 
 /* What the addresses of all participants of a host say together. */
 struct host {
 	struct apus_dp_addr addrs[2]; /* with the discovery port of some participant there */
 	uint32_t unanswered[2];
 	bool is_valid[2];
+	float queue_ms[2];
 };
 
 struct lane {
@@ -137,6 +145,12 @@ static void send_probe(const struct apus_participant *p, const struct apus_dp_ad
 	(void)apus_dp_queue_tx(p->builtin->control_exit, &tx, 1);
 }
 
+/* Milliseconds, in the place of a size. The token of a size is odd. */
+static uint16_t stamp_of(struct apus_mono now)
+{
+	return (uint16_t)(now.ns / APUS_NS_PER_MS * 2);
+}
+
 void apus_ctl_paths_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
 			  struct apus_mono now)
 {
@@ -146,7 +160,18 @@ void apus_ctl_paths_probe(void *user, struct apus_ctl_participant *peer, struct 
 	p->net->paths->has_news = true; /* add_pair() schedules the next probe */
 	a->probes[APUS_CTL_PROBE_NETWORK].sent = now;
 	a->probes[APUS_CTL_PROBE_NETWORK].count++;
-	send_probe(p, &a->addr, &(struct apus_wire_probe){.token = a->token});
+	send_probe(p, &a->addr, &(struct apus_wire_probe){.token = a->token | stamp_of(now)});
+}
+
+/* One late echo is no queue. The base follows a longer route slowly. The queue is remembered for a
+ * while, because the rate that it causes may empty it. */
+static void measure_queue(struct apus_ctl_address *a, uint64_t token)
+{
+	const float ms = (float)(uint16_t)(stamp_of(apus_mono_now()) - token) / 2;
+
+	a->base_ms = a->is_twin ? MIN(ms, a->base_ms + (ms - a->base_ms) / 128) : ms;
+	a->queue_ms = MAX(MIN(ms, a->latest_ms) - a->base_ms, a->queue_ms * 7 / 8);
+	a->latest_ms = ms;
 }
 
 static void note_echo(const struct apus_participant *p, uint64_t token)
@@ -160,8 +185,9 @@ static void note_echo(const struct apus_participant *p, uint64_t token)
 	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
 		struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_NETWORK];
 
-		if (a->token != token || !probe->due.ns)
+		if (a->token != (token & ~APUS_CTL_TOKEN_SIZE_MASK) || !probe->due.ns)
 			continue;
+		measure_queue(a, token);
 		if (is_first && a->is_twin && probe->count > DOWN_PROBES)
 			apus_log(APUS_LOG_INFO, "the path through %s to %s works again",
 				 s->names[apus_ctl_shared_bits(&a->addr, &s->own[1]) >
@@ -185,7 +211,7 @@ static void on_probe(void *user, const struct apus_dp_addr *from,
 	if (!probe->is_echo && apus_ctl_locators_allowed(apus_ctl_graph_policy(p->graph), from))
 		send_probe(p, from,
 			   &(struct apus_wire_probe){.token = probe->token, .is_echo = true});
-	if (probe->is_echo && probe->token & APUS_CTL_TOKEN_SIZE_MASK)
+	if (probe->is_echo && probe->token & 1)
 		apus_ctl_mtu_on_echo(p, probe->token);
 	else if (probe->is_echo && p->net->paths)
 		note_echo(p, probe->token);
@@ -247,6 +273,7 @@ static void add_pair(const struct apus_participant *p, struct apus_ctl_address *
 						       : pair[k]->is_twin)
 			h->unanswered[k] = probe->count;
 		h->is_valid[k] |= pair[k]->is_twin;
+		h->queue_ms[k] = MAX(h->queue_ms[k], pair[k]->queue_ms);
 	}
 }
 
@@ -282,12 +309,23 @@ static void set_counter(struct apus_counter *counter, uint64_t value)
 	apus_counter_add(counter, value - apus_counter_get(counter));
 }
 
+/* A network gets all copies as soon as the other misses a probe (scene backup/other-fails). */
+static uint32_t rate_of(const struct apus_ctl_paths *s, const struct host *h, int k)
+{
+	const float excess_ms = h->queue_ms[k] - h->queue_ms[!k];
+
+	if (excess_ms < CONGESTED_MS || s->interfaces[!k] < 0 || h->unanswered[!k] > 1)
+		return 0;
+	return (uint32_t)(QUEUED_BYTES * 1000 / excess_ms);
+}
+
 static uint32_t make_table(const struct apus_ctl_paths *s, struct apus_dp_twin *table)
 {
 	uint32_t count = 0;
 
 	for (const struct host *h = s->hosts; h < s->hosts + s->host_count; h++) {
-		struct apus_dp_twin twin = {.addrs = {h->addrs[0], h->addrs[1]}};
+		struct apus_dp_twin twin = {.addrs = {h->addrs[0], h->addrs[1]},
+					    .rates = {rate_of(s, h, 0), rate_of(s, h, 1)}};
 
 		for (int k = 0; k < 2; k++)
 			twin.is_used[k] =
@@ -424,6 +462,7 @@ static void attach(const struct apus_participant *p, uint32_t idx, struct lane *
 	if (!w->config.lazy_memory)
 		memset(&l->merger, 0, sizeof(l->merger));
 	l->mirror.last_id = (idx + 1) << 24;
+	l->mirror.paths = w->paths;
 	l->merger.worker = w;
 	l->merger.mirror = &l->mirror;
 	l->merger.deliver = apus_dp_worker_datagram;

@@ -105,6 +105,7 @@ void apus_dp_writers_check(const struct apus_dp_worker *worker)
 
 		apus_invariant(path->flight_bytes == sums[i].flight_bytes);
 		apus_invariant(path->stream_count == sums[i].stream_count);
+		apus_invariant(path->best_effort_count <= path->stream_count);
 		apus_invariant(!path->queue || path->flight_bytes ||
 			       apus_dp_timer_armed(&path->timer));
 	}

@@ -30,6 +30,8 @@
 #define LOSS_MARGIN          0.04f
 #define STANDARD_LOSS_MARGIN 0.2f
 #define QUEUE_MARGIN         0.03f
+/* A flood leaves a queue that no request escapes. */
+#define FLOOD_QUEUE_NS (4 * APUS_NS_PER_MS)
 /* A rate must be so many times another to count as higher. */
 #define BETTER 1.3f
 /* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
@@ -353,7 +355,9 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 	if (r->flood == APUS_DP_FLOOD_TESTED &&
 	    age_ns > TEST_NS + (int64_t)(1e9f * r->before.queue))
 		return rate_of(r->meter.kept_bytes, age_ns) > BETTER * r->before.rate ||
-				       r->before.queue > 2 * r->now.queue + QUEUE_MARGIN
+				       r->meter.loaded_ns - r->meter.base_ns >
+					       2 * (r->meter.trip_ns - r->meter.base_ns) +
+						       FLOOD_QUEUE_NS
 			       ? APUS_DP_FLOOD_YES
 			       : APUS_DP_FLOOD_NO;
 	if (r->flood > APUS_DP_FLOOD_NO || (has_modes(s) && age_ns < LEAVE_NS) || !group_of(w, s) ||
@@ -376,11 +380,10 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (flood == r->flood)
 		return;
 	r->flood = (uint8_t)flood;
-	/* A queue that the reader has had only since the test began is its own stream's. */
-	if (flood != APUS_DP_FLOOD_TESTED || r->now.queue < r->before.queue)
-		r->before = r->now;
+	r->before = r->now;
 	r->before.rate = rate_of(r->meter.kept_bytes, age_ns);
-	r->meter.kept_bytes = 0;
+	r->meter.loaded_ns = r->meter.trip_ns;
+	r->meter.kept_bytes = r->meter.trip_ns = 0;
 	r->since = v->now;
 	v->has_moved = true;
 	/* The path forgets what the flood has taught it, also for both halves of the test. */

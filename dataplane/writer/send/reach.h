@@ -37,8 +37,9 @@ struct apus_dp_quality {
 struct apus_dp_meter {
 	struct apus_mono began;
 	int64_t bytes, lost_bytes;
-	int64_t kept_bytes;        /* in this state of `flood` */
-	int64_t least_ns, base_ns; /* round trips: since `began`, and for longer; 0: none */
+	int64_t kept_bytes;         /* in this state of `flood` */
+	int64_t least_ns, base_ns;  /* round trips: since `began`, and for longer; 0: none */
+	int64_t trip_ns, loaded_ns; /* the least in this state of `flood`, and in the one before */
 	apus_seq confirmed;
 	uint32_t repairs;
 };

@@ -345,8 +345,11 @@ void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_d
 static APUS_NOINLINE uint32_t send_backlog(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					   struct apus_mono now)
 {
+	const apus_seq gone = d->stream.gone;
 	const uint32_t steps = send_turn(w, d, NONE, apus_dp_writer_quantum(w, d), now);
 
+	if (d->stream.gone != gone)
+		d->stream.path->skipped_at = now;
 	/* Each turn leaves by itself, so that a full socket stops the next one (socket/full). */
 	if (d->stream.is_behind || w->worker->out.has_external)
 		apus_dp_out_flush(&w->worker->out);

@@ -78,6 +78,16 @@ static inline bool apus_dp_spares_reports(const struct apus_dp_stream *st)
 	return st->path->congestion.ask_pause_ns > 3 * APUS_NS_PER_MS;
 }
 
+/** On a congested path, HEARTBEATs that follow no new sample stay this far apart. More of them, or their
+ *  answers, would only fill its queues (assembly/six-writers). */
+static inline int64_t apus_dp_standard_pause_ns(const struct apus_dp_writer *w,
+						const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+
+	return path && path->congestion.is_congested ? path->congestion.latest_ns / 4 : 0;
+}
+
 static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint32_t bytes,
 					     struct apus_mono now)
 {
@@ -231,6 +241,8 @@ static inline void apus_dp_meter_add(struct apus_dp_meter *m, int64_t bytes,
 	m->lost_bytes += f->lost_bytes;
 	if (f->is_prompt && (!m->least_ns || ns < m->least_ns))
 		m->least_ns = ns;
+	if (f->is_prompt && (!m->trip_ns || ns < m->trip_ns))
+		m->trip_ns = ns;
 }
 
 /* reports.c and standard.c */

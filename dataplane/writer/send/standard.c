@@ -13,12 +13,15 @@
 #include "dataplane/writer/send/repair.h"
 
 #define RETRIES_MAX 9
+/* A reader requests only the large samples that it can reassemble. */
+#define NAMED_LARGE 16
 /* Such a pause: the time that a full packet takes at 0.6 Mbit/s (standard/full). */
 #define PAUSE_NS (20 * APUS_NS_PER_MS)
 /* Interop: a Cyclone DDS 0.10.2 reader waits 100 ms before it repeats a request. A large answer and a
  * second copy cost less than that pause (test_late_asker in test_answer.c). */
 #define LATE_BYTES      (INT64_C(192) << 10)
 #define LATE_FLIGHT_NS  (50 * APUS_NS_PER_MS)
+#define OLD_FLIGHT_NS   (500 * APUS_NS_PER_MS)
 #define BURST_MIN_BYTES (INT64_C(64) << 10)
 #define BURST_MAX_BYTES (INT64_C(1) << 20)
 
@@ -34,12 +37,14 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 }
 
 /* True if an answer gives a round trip. It does not if it may have waited for a repair (Karn's rule). A request
- * does that only if its set is too short to name the newest samples (standard/long), but the reader may delay it.
+ * does that only if an earlier one was too short to name the sample (standard/full), but the reader may delay it.
  * A slow path needs even those (standard/lossy). An answer that is faster than the last one is always news. */
 static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s,
-		      bool is_request, struct apus_mono asked_at, struct apus_mono now)
+		      bool is_request, const struct apus_dp_checkpoint *checkpoint,
+		      struct apus_mono now)
 {
 	const struct apus_dp_congestion *c = &st->path->congestion;
+	const struct apus_mono asked_at = checkpoint->asked_at;
 
 	if (!c->rtt_ns || now.ns - asked_at.ns < c->latest_ns)
 		return true;
@@ -47,7 +52,7 @@ static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writ
 	    c->latest_ns < PAUSE_NS)
 		return false;
 	return apus_mono_before(s->repairs.repaired_at, asked_at) ||
-	       (is_request && st->covered - s->confirmed <= APUS_WIRE_SET_BITS);
+	       (is_request && !checkpoint->is_hidden);
 }
 
 /* The reader knows of the numbers up to `seen`. */
@@ -66,7 +71,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 			continue;
 		s->report.answered_bytes = st->checkpoints[i].sent_bytes;
 		f.asked_at = st->checkpoints[i].asked_at;
-		f.is_prompt = is_prompt(st, s, is_request, f.asked_at, now);
+		f.is_prompt = is_prompt(st, s, is_request, &st->checkpoints[i], now);
 	}
 	if (s->confirmed >= st->covered && !st->next.fragment)
 		s->report.answered_bytes = st->sent_bytes;
@@ -75,9 +80,13 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 		    st->is_behind || st->path->burst_bytes < APUS_DP_WINDOW_FIRST_BYTES ? f.bytes
 											: 0,
 		    0);
-	for (uint32_t i = 0; i < st->checkpoint_count; i++)
+	for (uint32_t i = 0; i < st->checkpoint_count; i++) {
+		st->checkpoints[i].is_hidden |=
+			is_request && st->checkpoints[i].last - s->confirmed >
+					      (w->has_large ? NAMED_LARGE : APUS_WIRE_SET_BITS);
 		if (st->checkpoints[i].sent_bytes > st->answered_bytes)
 			st->checkpoints[kept++] = st->checkpoints[i];
+	}
 	st->checkpoint_count = kept;
 }
 
@@ -109,9 +118,11 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	} else if (count && f->arrived && now.ns - f->arrived >= PAUSE_NS) {
 		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
 	}
-	/* A younger flight is still on its way (standard/large). */
+	/* A younger flight is still on its way (standard/large). A much older one is over, even if no
+	 * request names its end (standard/old-flight). */
 	if (c->is_congested)
-		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
+		stamp = apus_seq_max(apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4),
+				     now.ns - 2 * c->latest_ns - OLD_FLIGHT_NS);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = f->at[i].last;
 		const int64_t bit =
@@ -212,7 +223,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 						   .is_standard = true},
 			now);
 	}
-	if (a.has_sent && first.fragment)
+	if (a.has_sent && first.fragment && !c->is_congested)
 		apus_dp_writer_lagging(w, now);
 	if (a.has_sent || (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES &&
 			   !a.is_cut && !w->worker->wheel.backoff_ns))

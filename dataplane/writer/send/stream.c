@@ -9,18 +9,53 @@
  */
 #include "dataplane/writer/send/sender.h"
 
+static void enter_path(struct apus_dp_destination *d, struct apus_dp_path *path)
+{
+	struct apus_dp_stream *st = &d->stream;
+
+	st->path = path;
+	path->timer.fn = apus_dp_writer_path_fn;
+	path->flight_bytes += st->sent_bytes - st->released_bytes;
+	path->stream_count++;
+	path->best_effort_count += d->best_effort != NULL;
+}
+
+static void leave_path(const struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	struct apus_dp_stream *st = &d->stream;
+
+	apus_dp_stream_dequeue(st);
+	st->path->flight_bytes -= st->sent_bytes - st->released_bytes;
+	st->path->stream_count--;
+	st->path->best_effort_count -= d->best_effort != NULL;
+	if (st->path->queue)
+		apus_dp_wheel_arm(&w->worker->wheel, &st->path->timer, (struct apus_mono){0});
+}
+
+/* Moves the streams of all writers into or out of a pool. */
+static void vacate(struct apus_dp_worker *worker, const struct apus_dp_path *path)
+{
+	for (uint32_t i = 0; i < worker->writers.count; i++) {
+		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
+
+		APUS_DP_EACH_STREAM (d, w) {
+			if (d->stream.path != path)
+				continue;
+			leave_path(w, d);
+			enter_path(d, apus_dp_path_to(worker->paths, &d->addr));
+			apus_dp_wheel_arm(&worker->wheel, &d->stream.timer, (struct apus_mono){0});
+		}
+	}
+}
+
 static void pause_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_stream *st = &d->stream;
 
 	if (!st->is_behind)
 		st->next.seq = w->sent + 1;
-	apus_dp_stream_dequeue(st);
+	leave_path(w, d);
 	apus_dp_wheel_cancel(&w->worker->wheel, &st->timer);
-	st->path->flight_bytes -= st->sent_bytes - st->released_bytes;
-	st->path->stream_count--;
-	if (st->path->queue)
-		apus_dp_wheel_arm(&w->worker->wheel, &st->path->timer, (struct apus_mono){0});
 	w->paused[w->paused_count++] = *st;
 	APUS_DP_EACH_MEMBER (s, w, d)
 		s->cursor = apus_seq_max(s->cursor, st->covered);
@@ -129,6 +164,8 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 	if (st->path->congestion.policer.rate != cap ||
 	    st->path->congestion.is_congested != was_congested)
 		st->capped = st->covered;
+	if (!f->is_standard && apus_dp_path_regroup(w->worker->paths, st->path, now))
+		vacate(w->worker, st->path);
 }
 
 /* A reader that had no stream knows of all that was written, and has no cursor. */
@@ -175,9 +212,7 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 			next = old->next;
 	}
 	d->stream.next = next.seq ? next : (struct apus_dp_position){w->sent + 1, 0};
-	path->timer.fn = apus_dp_writer_path_fn;
-	path->flight_bytes += d->stream.sent_bytes - d->stream.released_bytes;
-	path->stream_count++;
+	enter_path(d, path);
 }
 
 static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)

@@ -85,11 +85,21 @@ void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
 }
 
-/* A HEARTBEAT names only the samples that a reader may request. */
-void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+/* A HEARTBEAT names only the samples that a reader may request. A congested path gets few of these
+ * tallies (pool/slow). */
+void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				  struct apus_mono now)
 {
-	if (!apus_dp_is_filtered(s) && !s->awaited && has_tally(w, s) &&
-	    apus_dp_writer_told(w, s) < w->sent)
+	struct apus_dp_stream *st;
+
+	if (apus_dp_is_filtered(s) || s->awaited || !has_tally(w, s) ||
+	    apus_dp_writer_told(w, s) >= w->sent)
+		return;
+	st = &w->destinations[s->destination].stream;
+	if (!st->path->congestion.is_congested ||
+	    now.ns - st->tallied_at.ns >= w->worker->config.heartbeat_ns)
+		st->tallied_at = now;
+	if (st->tallied_at.ns == now.ns)
 		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
 }
 
