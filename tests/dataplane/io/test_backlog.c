@@ -6,6 +6,8 @@
  */
 #include "dataplane/io/backlog.h"
 
+#include "base/log.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -143,11 +145,51 @@ static void a_stuck_host_leaves_memory_for_others(void **state)
 	apus_dp_backlog_detach(&f.q);
 }
 
+static void count_warning(void *count, enum apus_log_level level, const char *message)
+{
+	(void)level;
+	*(int *)count += strstr(message, "is slower than the writers") != NULL;
+}
+
+/* The log thread delivers all messages before it ends. */
+static void flush_log(void)
+{
+	assert_int_equal(apus_log_acquire(), 0);
+	apus_log_release();
+}
+
+static void the_first_drop_for_each_host_warns(void **state)
+{
+	struct apus_budget budget = {.limit_bytes = 100 * MIB};
+	const uint8_t host = 1;
+	int count = 0;
+	struct fake f;
+
+	(void)state;
+	flush_log();
+	assert_int_equal(apus_set_log_handler(count_warning, &count, APUS_LOG_WARNING), 0);
+	assert_int_equal(apus_set_log_rate(1000, APUS_NS_PER_SEC), 0);
+	open_fake(&f, 6 * MIB, &budget);
+	assert_int_equal(offer(&f, &host, 1, 1000), 1);
+	flush_log();
+	assert_int_equal(count, 0);
+	(void)fill(&f, 1);
+	(void)fill(&f, 1);
+	flush_log();
+	assert_int_equal(count, 1);
+	(void)fill(&f, 2);
+	flush_log();
+	assert_int_equal(count, 2);
+	apus_dp_backlog_detach(&f.q);
+	assert_int_equal(apus_set_log_handler(NULL, NULL, APUS_LOG_WARNING), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(everything_leaves_once_and_in_order),
 		cmocka_unit_test(a_stuck_host_leaves_memory_for_others),
+		cmocka_unit_test(the_first_drop_for_each_host_warns),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -99,6 +99,20 @@ static int64_t joiner_bytes(const struct item *writer)
 	return bytes;
 }
 
+/* A KEEP_LAST stream follows its fastest reader. A KEEP_ALL reader beside that one refuses the part of a
+ * burst that it has no room for, and gets it again. */
+static int64_t refused_bytes(const struct item *writer)
+{
+	int64_t samples = 0;
+
+	EACH_OF (writer->parent, READER, r)
+		if (writer->depth && !r->depth && r->reliable && r->max_samples &&
+		    count_of(writer->parent, READER) > 1)
+			samples += record_of(writer)->written *
+				   MAX(writer->burst - r->max_samples, 0) / writer->burst;
+	return samples * (writer->size + ENCAPSULATION_BYTES);
+}
+
 static void check_bytes(const struct item *topic)
 {
 	const struct traffic *t = &record_of(topic)->traffic;
@@ -111,7 +125,7 @@ static void check_bytes(const struct item *topic)
  * them all again. Readers at one address also get a repair each. */
 	slack += t->lost_bytes * (count_of(topic, READER) * MAX(scene.all.mtu / 1280, 1) - 1);
 	EACH_OF (topic, WRITER, w) {
-		slack += joiner_bytes(w);
+		slack += joiner_bytes(w) + refused_bytes(w);
 		least += writer_bytes(w, true, false);
 		needed += writer_bytes(w, w->liveliness == NEVER && !uses_multicast(w), false);
 	}
