@@ -29,7 +29,8 @@
 #define UNUSED_PROBES 15
 /* Hosts beyond this number are reached on one network. */
 #define HOSTS_MAX 1024
-/* A network is congested if its queue is so much longer than the other's. A flow may queue so many bytes there. */
+/* A network is congested if its queue exceeds twice the other's by this much (scene backup/equal).
+ * A flow may queue so many bytes there. */
 #define CONGESTED_MS 10
 #define QUEUED_BYTES 8000
 
@@ -312,7 +313,7 @@ static void set_counter(struct apus_counter *counter, uint64_t value)
 /* A network gets all copies as soon as the other misses a probe (scene backup/other-fails). */
 static uint32_t rate_of(const struct apus_ctl_paths *s, const struct host *h, int k)
 {
-	const float excess_ms = h->queue_ms[k] - h->queue_ms[!k];
+	const float excess_ms = h->queue_ms[k] - 2 * h->queue_ms[!k];
 
 	if (excess_ms < CONGESTED_MS || s->interfaces[!k] < 0 || h->unanswered[!k] > 1)
 		return 0;
