@@ -193,7 +193,10 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 {
 	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
 				 c->cubic.window > 0 ? 1.0 / 6 : 0.25);
-	const double link = MAX((double)c->peak_rate, (double)c->rate / share);
+	/* A path that has delivered nothing yet has had its least window in the queue (tcp/first). */
+	const double rate =
+		MAX((double)c->rate, APUS_DP_WINDOW_MIN_BYTES / seconds_of(c->loaded_ns));
+	const double link = MAX((double)c->peak_rate, rate / share);
 	const double claim =
 		MAX(c->delay_window, 0.5 * link * seconds_of(MAX(rtt_ns, c->loaded_ns)));
 
@@ -347,13 +350,14 @@ static void compete(struct apus_dp_congestion *c, const struct apus_dp_feedback 
 			k->plateau + CUBIC_C * cube(k->seconds));
 }
 
-/* A policer delivers the same rate under a cap. Random loss takes its share of any rate. */
+/* A policer delivers the same rate under a cap. Random loss takes its share of any rate, and
+ * does so before the cap grows (policer/not-random). */
 static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, struct apus_mono now)
 {
 	const struct apus_dp_policer old = c->policer;
 
-	if (rate < old.rate * 95 / 100 && loss > MAX(old.loss * 2 / 3, HEAVY_LOSS) &&
-	    loss < MIN(old.loss * 2, RANDOM_LOSS_MAX)) {
+	if (old.seconds < CAP_DOUBLE_SECONDS / 3 && rate < old.rate * 95 / 100 &&
+	    loss > MAX(old.loss * 2 / 3, HEAVY_LOSS) && loss < MIN(old.loss * 2, RANDOM_LOSS_MAX)) {
 		c->policer = (struct apus_dp_policer){.rate = old.rate,
 						      .seconds = CAP_DOUBLE_SECONDS,
 						      .clean_bytes = -1,

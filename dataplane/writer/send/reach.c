@@ -491,14 +491,15 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	v->has_moved = true;
 }
 
-/* A best-effort reader that is only late would lose the samples that its new stream overtakes. */
+/* A best-effort reader that is only late would lose the samples that its new stream overtakes. Another
+ * flow's queue delays unicast as well (group/beside-tcp). */
 static bool needs_scout(const struct apus_dp_writer *w, const struct apus_dp_writer_state *worst)
 {
 	const struct apus_dp_stream *group = worst ? group_of(w, worst) : NULL;
 
 	return is_congested(group) && !w->worker->config.queue->is_backlogged &&
 	       (group->path->congestion.policer.rate || group->gone > w->reach.round_seq ||
-		(group->is_behind && worst->reliable));
+		(group->is_behind && worst->reliable && group->path->congestion.cubic.window == 0));
 }
 
 static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
