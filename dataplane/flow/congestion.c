@@ -511,8 +511,9 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
 	    (f->flight_bytes == 0 || apus_mono_before(c->drained_at, f->asked_at)))
 		c->drain = APUS_DP_DRAIN_EMPTY;
-	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link. */
-	if (f->is_standard && f->flight_bytes == 0 && !c->policer.rate)
+	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
+	 * (pool/start). */
+	if (f->flight_bytes == 0 && !c->policer.rate)
 		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
 	set_pace(c, f->is_standard);
 	set_window(c);

@@ -4,6 +4,7 @@
 
 #include "tests/sim/scene.h"
 #include "wire/discovery/record.h"
+#include "wire/rtps/message.h"
 #include "wire/rtps/quirks.h"
 
 #include <string.h>
@@ -31,6 +32,17 @@ static const struct product *seen_as(int sender, int receiver)
 	return &products[theirs ? theirs : APUS_0_2];
 }
 
+/* Release 0.2 skips the PINGs that its group gets for newer readers. Apus writes little-endian. */
+static void hide_pings(struct packet *packet)
+{
+	uint8_t *bytes = packet->bytes;
+
+	for (size_t at = APUS_WIRE_HEADER_BYTES; at + APUS_WIRE_SUBHEADER_BYTES <= packet->length;
+	     at += APUS_WIRE_SUBHEADER_BYTES + bytes[at + 2] + 256u * bytes[at + 3])
+		if (bytes[at] == APUS_WIRE_PING)
+			bytes[at] = APUS_WIRE_PAD;
+}
+
 void vendor_disguise(struct packet *packet, const struct process *receiver)
 {
 	const struct product *product = seen_as(packet->sender->file.process->id, receiver->id);
@@ -38,6 +50,7 @@ void vendor_disguise(struct packet *packet, const struct process *receiver)
 	if (product) {
 		packet->bytes[6] = (uint8_t)(product->vendor >> 8);
 		packet->bytes[7] = (uint8_t)product->vendor;
+		hide_pings(packet);
 	}
 }
 

@@ -121,8 +121,9 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	/* A younger flight is still on its way (standard/large). A much older one is over, even if no
 	 * request names its end (standard/old-flight). */
 	if (c->is_congested)
-		stamp = apus_seq_max(apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4),
-				     now.ns - 2 * c->latest_ns - OLD_FLIGHT_NS);
+		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
+	stamp = apus_seq_max(stamp,
+			     now.ns - 2 * c->latest_ns - (c->is_congested ? 1 : 4) * OLD_FLIGHT_NS);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = f->at[i].last;
 		const int64_t bit =
