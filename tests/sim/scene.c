@@ -280,6 +280,8 @@ void scene_parse(char *text)
 		item->start = MAX(item->start, node_of(item)->start);
 		if (item->host < 0)
 			item->host = item->node;
+		else if (item->kind == NODE && item->host < item->idx)
+			item->host = scene.nodes[item->host]->host;
 		if (item->vendor && item->secure)
 			die("a secured node cannot pose as another vendor");
 		if (item->kind == CRASH)
