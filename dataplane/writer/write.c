@@ -485,6 +485,8 @@ uint32_t apus_dp_writer_place_deferred(struct apus_dp_writer *w,
 		.payload_bytes = d->slot == NONE ? 0 : w->cache.entries[d->slot].payload_bytes};
 	uint32_t idx;
 
+	if (d->key_bytes > sizeof(key))
+		__builtin_unreachable(); /* only short keys are deferred */
 	apus_key_of_words(d->words, key);
 	idx = apus_dp_keytable_search(&w->cache.keys,
 				      (struct apus_dp_key){d->words, key, d->key_bytes, d->hash});
