@@ -37,6 +37,7 @@ struct apus_dp_stream {
 	uint64_t sent_bytes, asked_bytes, released_bytes, answered_bytes;
 	uint64_t period_bytes; /* sent_bytes when the present period began */
 	uint64_t fed_bytes;    /* sent_bytes at the latest feedback */
+	uint64_t probed_bytes; /* sent_bytes at the latest round of writer/send/reach.c */
 	uint64_t sent_samples, asked_samples;
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;

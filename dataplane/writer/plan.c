@@ -80,9 +80,12 @@ static void clear_table(struct apus_dp_writer *w)
 /* What the readers of one group have among them. */
 enum { HAS_TWO_ADDRESSES = 1, HAS_LISTENER_ON_LINK = 2, HAS_FLOODED = 4 };
 
-/* Gives each served reader the census of its group: of the members, or of all who could be. */
+/* Gives each served reader the census of its group: of the members, or of all who could be. It
+ * stands in `by_destination`, by state, until the destinations are complete. */
 static void take_census(struct apus_dp_writer *w, bool of_members)
 {
+	uint32_t *census = w->by_destination;
+
 	clear_table(w);
 	for (int pass = 0; pass < 3; pass++) {
 		APUS_DP_EACH_MATCH (s, w) {
@@ -94,7 +97,7 @@ static void take_census(struct apus_dp_writer *w, bool of_members)
 			if (!s->reach)
 				continue;
 			if (pass == 0)
-				s->reach->census = 0;
+				census[s->idx] = 0;
 			place = find_addr(w, &s->match->multicast, group_of_state);
 			if (*place == 0 && counts)
 				*place = s->idx + 1;
@@ -102,19 +105,19 @@ static void take_census(struct apus_dp_writer *w, bool of_members)
 				continue;
 			first = &w->states[*place - 1];
 			if (counts && !apus_dp_addr_equal(&first->addr, &s->addr))
-				first->reach->census |= HAS_TWO_ADDRESSES;
+				census[first->idx] |= HAS_TWO_ADDRESSES;
 			if (counts && !s->match->is_off_link)
-				first->reach->census |= HAS_LISTENER_ON_LINK;
+				census[first->idx] |= HAS_LISTENER_ON_LINK;
 			if (of_members && s->reach->flood >= APUS_DP_FLOOD_TESTED)
-				first->reach->census |= HAS_FLOODED;
-			s->reach->census = first->reach->census;
+				census[first->idx] |= HAS_FLOODED;
+			census[s->idx] = census[first->idx];
 		}
 	}
 }
 
-static bool is_worthwhile(const struct apus_dp_writer_state *s)
+static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->reach->census == (HAS_TWO_ADDRESSES | HAS_LISTENER_ON_LINK);
+	return w->by_destination[s->idx] == (HAS_TWO_ADDRESSES | HAS_LISTENER_ON_LINK);
 }
 
 /* Sets `reach`, and leaves the census of the members. Returns false if no reader has a group. */
@@ -132,13 +135,12 @@ static bool find_groups(struct apus_dp_writer *w)
 	APUS_DP_EACH_MATCH (s, w) {
 		const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
 
-		if (s->reach && !is_worthwhile(s))
+		if (s->reach && !is_worthwhile(w, s))
 			s->reach = NULL;
 		if (!s->reach || s->reach->place != APUS_DP_NEW)
 			continue;
 		/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo. */
 		s->reach->place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
-		s->reach->is_silent = true;
 		if (echoes)
 			apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 	}
@@ -163,9 +165,9 @@ static void close_groups(struct apus_dp_writer *w)
 				w->states[w->order[k]].reach = NULL;
 }
 
-static bool takes_multicast(const struct apus_dp_writer_state *s)
+static bool takes_multicast(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->reach && s->reach->place == APUS_DP_MEMBER && is_worthwhile(s);
+	return s->reach && s->reach->place == APUS_DP_MEMBER && is_worthwhile(w, s);
 }
 
 /* A GAP for the whole group is true only for the readers that the group serves. */
@@ -225,8 +227,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
-	if (s->reach && s->reach->place == APUS_DP_TRIAL && s->reach->trial.stream &&
-	    !is_worthwhile(s))
+	if (s->reach && s->reach->place == APUS_DP_TRIAL && !is_worthwhile(w, s))
 		d->target.trial = &s->match->multicast;
 	d->filtered &= apus_dp_is_filtered(s) || w->config.directed;
 	d->reliable |= s->reliable;
@@ -277,7 +278,8 @@ static void derive_network(struct apus_dp_writer *w)
 	APUS_DP_EACH_MATCH (s, w) {
 		s->destination = UINT32_MAX;
 		if (is_served(s))
-			add_to_address(w, s, takes_multicast(s) ? &s->match->multicast : &s->addr);
+			add_to_address(w, s,
+				       takes_multicast(w, s) ? &s->match->multicast : &s->addr);
 	}
 	w->network_count = w->destination_count;
 	group_by_destination(w);

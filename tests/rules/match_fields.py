@@ -14,7 +14,7 @@ from pathlib import Path
 
 # Lower these when a field goes.
 MOST_FIELDS = 60
-MOST_GROUP_FIELDS = 32
+MOST_GROUP_FIELDS = 22
 
 
 def read_structs(root):

@@ -31,7 +31,7 @@
 #define STANDARD_LOSS_MARGIN 0.2f
 #define QUEUE_MARGIN         0.03f
 /* A flood leaves a queue that no request escapes. */
-#define FLOOD_QUEUE_NS (4 * APUS_NS_PER_MS)
+#define FLOOD_QUEUE 0.004f
 /* A rate must be so many times another to count as higher. */
 #define BETTER 1.3f
 /* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
@@ -58,6 +58,11 @@ struct survey {
 static bool has_modes(const struct apus_dp_writer_state *s)
 {
 	return s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
+}
+
+static bool is_on_trial(const struct apus_dp_reach *r)
+{
+	return r->place >= APUS_DP_INVITED;
 }
 
 static bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -92,7 +97,7 @@ static uint8_t mode_for(const struct apus_dp_writer_state *s)
 {
 	if (!has_modes(s) || s->reach->place <= APUS_DP_JOINING)
 		return APUS_WIRE_GROUP_TAKE;
-	return s->reach->place == APUS_DP_TRIAL ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
+	return is_on_trial(s->reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
 }
 
 static void probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, bool to_group)
@@ -126,6 +131,7 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		 enum apus_dp_group_place to, struct apus_mono now)
 {
 	struct apus_dp_reach *r = s->reach;
+	const uint8_t mode = mode_for(s);
 
 	if (r->place == APUS_DP_MEMBER) {
 		apus_counter_add(&w->counters.multicast_fallbacks, 1);
@@ -140,7 +146,8 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	    is_congested(apus_dp_writer_stream_of(w, s)))
 		apus_dp_path_to(w->worker->paths, &s->match->multicast)->congestion =
 			apus_dp_writer_stream_of(w, s)->path->congestion;
-	r->failures += (to == APUS_DP_APART || to == APUS_DP_BEHIND) && r->failures < FAILURES_MAX;
+	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
+		r->failures += r->failures < FAILURES_MAX;
 	if (to == APUS_DP_JOINING)
 		r->flood = APUS_DP_FLOOD_UNKNOWN;
 	if (to != APUS_DP_MEMBER)
@@ -148,21 +155,22 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	r->place = (uint8_t)to;
 	r->since = now;
 	r->strikes = r->misses = 0;
-	r->is_asked = r->is_blocking = false;
-	r->trial.stream = 0;
 	restart_meter(&r->meter, (struct apus_mono){0});
-	if (r->mode != mode_for(s)) {
+	if (mode != mode_for(s)) {
+		r->echo = APUS_DP_ECHO_STALE;
 		probe(w, s, false);
 		hurry(w, now);
 	}
 }
 
-static void warn(const struct apus_dp_writer *w, struct apus_dp_writer_state *s, const char *verb,
-		 const char *remedy)
+/* A reader that keeps leaving and returning must not fill the log. */
+static void warn(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		 const char *verb, const char *remedy)
 {
-	apus_warn_once(&s->reach->has_warned,
-		       "multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT "%s",
-		       APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
+	if (s->reach->failures < FAILURES_MAX / 2 || s->reach->flood == APUS_DP_FLOOD_YES)
+		apus_warn("multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT
+			  "%s",
+			  APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
 }
 
 /* Returns true if the reader has moved. A reader without modes can only return by an echo. */
@@ -186,44 +194,44 @@ static bool has_room(const struct apus_dp_stream *st, const struct apus_dp_write
 	return !s->report.is_recovering && s->report.room_end > st->sent_samples;
 }
 
+/* The members that hold a group up leave once `suspect`, the first of the last check, does so again. */
 static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			  struct apus_mono now)
+			  uint32_t suspect, struct apus_mono now)
 {
 	const struct apus_dp_stream *st = &d->stream;
-	const bool has_waited =
-		st->is_behind && st->next.seq <= w->reach.waited_seq && !is_history_full(w);
 	int64_t lead = -1; /* the most that a member with room has answered */
 	bool has_moved = false;
 
+	if (!st->is_behind || st->next.seq > w->reach.waited_seq || is_history_full(w))
+		return false;
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (has_room(st, s))
 			lead = apus_seq_max(lead, (int64_t)(s->reliable ? s->report.answered_bytes
 									: st->answered_bytes));
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		const bool was_blocking = s->reach && s->reach->is_blocking;
-
-		if (!s->reach)
+		if (!s->reach || lead < 0 || !s->reliable || !has_modes(s) ||
+		    (has_room(st, s) && lead - (int64_t)s->report.answered_bytes <=
+						st->path->congestion.window_bytes * 3 / 4))
 			continue;
-		s->reach->is_blocking =
-			has_waited && lead >= 0 && s->reliable && has_modes(s) &&
-			(!has_room(st, s) || lead - (int64_t)s->report.answered_bytes >
-						     st->path->congestion.window_bytes * 3 / 4);
-		if (was_blocking && s->reach->is_blocking) {
+		has_moved |= suspect == s->idx + 1;
+		if (has_moved)
 			move(w, s, APUS_DP_BEHIND, now);
-			has_moved = true;
-		}
+		else if (!w->reach.blocker)
+			w->reach.blocker = s->idx + 1;
 	}
 	return has_moved;
 }
 
 static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
 {
+	const uint32_t suspect = w->reach.blocker;
 	bool has_moved = false, waits = false;
 
+	w->reach.blocker = 0;
 	APUS_DP_EACH_STREAM (d, w) {
 		if (!apus_dp_addr_is_multicast(&d->addr))
 			continue;
-		has_moved |= drop_blockers(w, d, now);
+		has_moved |= drop_blockers(w, d, suspect, now);
 		waits |= d->stream.is_behind &&
 			 now.ns - d->stream.sent_at.ns < APUS_DP_REACH_ROUND_NS;
 	}
@@ -236,15 +244,19 @@ static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
 
 /* --- quality --------------------------------------------------------------------------------- */
 
-/* A standard reader reports no bytes, so those of its stream stand in. It has no trials. */
-static void count_sent(const struct apus_dp_stream *st, struct apus_dp_reach *r,
+static uint32_t sent_in_round(const struct apus_dp_stream *st)
+{
+	return (uint32_t)(st->sent_bytes - st->probed_bytes);
+}
+
+/* A standard reader reports no bytes, so those of its stream stand in. */
+static void count_sent(const struct apus_dp_stream *st, struct apus_dp_meter *m,
 		       struct apus_mono now)
 {
-	if (r->trial.stream == st->began)
-		r->meter.bytes += (uint32_t)st->sent_bytes - r->trial.probed;
+	if (m->began.ns && st->probed_bytes)
+		m->bytes += sent_in_round(st);
 	else
-		restart_meter(&r->meter, now);
-	r->trial = (struct apus_dp_trial){st->began, (uint32_t)st->sent_bytes};
+		restart_meter(m, now);
 }
 
 static bool is_measured(const struct apus_dp_meter *m, struct apus_mono now)
@@ -252,17 +264,13 @@ static bool is_measured(const struct apus_dp_meter *m, struct apus_mono now)
 	return m->bytes >= METER_BYTES && now.ns - m->began.ns >= METER_NS;
 }
 
-static float rate_of(int64_t bytes, int64_t ns)
-{
-	return (float)apus_seq_max(bytes, 0) * 1e9f / (float)ns;
-}
-
 static struct apus_dp_quality quality_of(const struct apus_dp_meter *m, struct apus_mono now)
 {
 	const float lost = (float)apus_seq_min(apus_seq_max(m->lost_bytes, 0), m->bytes);
 
-	return (struct apus_dp_quality){rate_of(m->bytes - m->lost_bytes, now.ns - m->began.ns),
-					lost / (float)m->bytes,
+	return (struct apus_dp_quality){((float)m->bytes - lost) * 1e9f /
+						(float)(now.ns - m->began.ns),
+					m->bytes ? lost / (float)m->bytes : 0,
 					m->least_ns ? (float)(m->least_ns - m->base_ns) / 1e9f : 0};
 }
 
@@ -293,7 +301,7 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 	struct apus_dp_reach *r = s->reach;
 
 	if (s->rules == APUS_DP_RULES_STANDARD && !has_modes(s))
-		count_sent(apus_dp_writer_stream_of(w, s), r, v->now);
+		count_sent(apus_dp_writer_stream_of(w, s), &r->meter, v->now);
 	if (is_measured(&r->meter, v->now))
 		r->now = quality_of(&r->meter, v->now);
 	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue. */
@@ -304,7 +312,7 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 			       (float)(w->sent - w->reach.round_seq);
 	v->best.rate = r->now.rate > v->best.rate ? r->now.rate : v->best.rate;
 	v->has_headroom |= !is_congested(apus_dp_writer_stream_of(w, s));
-	v->trial_count += r->place == APUS_DP_TRIAL;
+	v->trial_count += is_on_trial(r);
 	v->scout_count += r->place == APUS_DP_SCOUT;
 	v->flooded_count += r->flood >= APUS_DP_FLOOD_SUSPECT;
 	if (!is_in_group(w, s) || r->now.rate == 0)
@@ -344,22 +352,24 @@ static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writ
 	       (s->reach->now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
 }
 
-/* A reader that gets much more, or waits much less, while the group rests was flooded. So is one that cannot leave. */
+static bool has_recovered(struct apus_dp_quality before, struct apus_dp_quality after)
+{
+	return after.rate > BETTER * before.rate || before.queue > 2 * after.queue + FLOOD_QUEUE;
+}
+
+/* A reader that recovers while the group rests was flooded. So is one that cannot leave. */
 static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
-				     const struct apus_dp_writer_state *s, int64_t age_ns)
+				     const struct apus_dp_writer_state *s, struct apus_mono now)
 {
 	const struct apus_dp_reach *r = s->reach;
+	const int64_t age_ns = now.ns - r->since.ns;
 
 	if (r->flood == APUS_DP_FLOOD_SUSPECT && age_ns > TEST_NS / 2)
 		return APUS_DP_FLOOD_TESTED;
 	if (r->flood == APUS_DP_FLOOD_TESTED &&
 	    age_ns > TEST_NS + (int64_t)(1e9f * r->before.queue))
-		return rate_of(r->meter.kept_bytes, age_ns) > BETTER * r->before.rate ||
-				       r->meter.loaded_ns - r->meter.base_ns >
-					       2 * (r->meter.trip_ns - r->meter.base_ns) +
-						       FLOOD_QUEUE_NS
-			       ? APUS_DP_FLOOD_YES
-			       : APUS_DP_FLOOD_NO;
+		return has_recovered(r->before, quality_of(&r->meter, now)) ? APUS_DP_FLOOD_YES
+									    : APUS_DP_FLOOD_NO;
 	if (r->flood > APUS_DP_FLOOD_NO || (has_modes(s) && age_ns < LEAVE_NS) || !group_of(w, s) ||
 	    !is_limited(w, s) ||
 	    (!r->strikes && !apus_dp_writer_stream_of(w, s)->path->congestion.policer.rate &&
@@ -372,18 +382,15 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
 	struct apus_dp_reach *r = s->reach;
-	const int64_t age_ns = v->now.ns - r->since.ns;
 	struct apus_dp_congestion *own = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const bool is_verdict = r->flood == APUS_DP_FLOOD_TESTED;
-	const enum apus_dp_flood flood = next_flood(w, s, age_ns);
+	const enum apus_dp_flood flood = next_flood(w, s, v->now);
 
 	if (flood == r->flood)
 		return;
 	r->flood = (uint8_t)flood;
-	r->before = r->now;
-	r->before.rate = rate_of(r->meter.kept_bytes, age_ns);
-	r->meter.loaded_ns = r->meter.trip_ns;
-	r->meter.kept_bytes = r->meter.trip_ns = 0;
+	r->before = flood == APUS_DP_FLOOD_TESTED ? quality_of(&r->meter, v->now) : r->now;
+	restart_meter(&r->meter, v->now);
 	r->since = v->now;
 	v->has_moved = true;
 	/* The path forgets what the flood has taught it, also for both halves of the test. */
@@ -391,7 +398,6 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		apus_dp_congestion_init(own);
 	if (flood != APUS_DP_FLOOD_YES)
 		return;
-	r->has_warned = false;
 	warn(w, s, "still overwhelms",
 	     ", so all readers get unicast; turn IGMP snooping on, and give the topic a group of its own");
 }
@@ -455,7 +461,8 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 		return age_ns > HOLD_NS / 4 << r->failures && has_caught_up(w, s) ? APUS_DP_JOINING
 										  : r->place;
 	case APUS_DP_SCOUT: return age_ns > TEST_NS ? end_scouting(w, s, v->now) : r->place;
-	case APUS_DP_APART: return may_try(w, s, v) ? APUS_DP_TRIAL : r->place;
+	case APUS_DP_APART: return may_try(w, s, v) ? APUS_DP_INVITED : r->place;
+	case APUS_DP_INVITED:
 	case APUS_DP_TRIAL: return r->strikes || r->misses > MISSES_MAX ? APUS_DP_APART : r->place;
 	default: return r->place;
 	}
@@ -466,16 +473,18 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	struct apus_dp_reach *r = s->reach;
 	enum apus_dp_group_place place;
 
-	/* What a reader has also suffered by unicast is no reason to leave. */
-	if (is_measured(&r->meter, v->now)) {
-		int strikes = strikes_for(s, r->place == APUS_DP_TRIAL ? r->before : v->best);
+	/* Each half of the test for a flood is one measurement. */
+	if (is_measured(&r->meter, v->now) && r->flood != APUS_DP_FLOOD_SUSPECT &&
+	    r->flood != APUS_DP_FLOOD_TESTED) {
+		int strikes = strikes_for(s, is_on_trial(r) ? r->before : v->best);
 
+		/* What a reader has also suffered by unicast is no reason to leave. */
 		if (r->place == APUS_DP_MEMBER && !(is_in_group(w, s) && strikes_for(s, r->before)))
 			strikes = 0;
 		r->strikes = strikes ? (uint8_t)apus_seq_min(r->strikes + strikes, STRIKES_MAX) : 0;
 		restart_meter(&r->meter, v->now);
 	}
-	r->misses += r->place == APUS_DP_TRIAL && r->is_silent;
+	r->misses += is_on_trial(r) && r->echo != APUS_DP_ECHO_GROUP;
 	if (r->place == APUS_DP_APART)
 		test_flood(w, s, v);
 	else if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
@@ -483,11 +492,11 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	place = next_place(w, s, v);
 	if (place == r->place)
 		return;
-	if (place == APUS_DP_APART && r->place != APUS_DP_TRIAL)
+	if (place == APUS_DP_APART && !is_on_trial(r))
 		warn(w, s, "is too much for",
 		     ", which gets unicast instead; check its link, and its port's limit for multicast");
 	move(w, s, place, v->now);
-	v->trial_count += place == APUS_DP_TRIAL;
+	v->trial_count += place == APUS_DP_INVITED;
 	v->has_moved = true;
 }
 
@@ -550,13 +559,18 @@ static void probe_all(struct apus_dp_writer *w)
 			probe(w, s, true);
 			probed = &s->match->multicast;
 		}
-		r->is_asked = r->is_silent && r->place <= APUS_DP_JOINING && r->misses < MISSES_MAX;
-		if (r->is_asked || r->mode != mode_for(s))
+		if (r->echo != APUS_DP_ECHO_STALE)
+			r->echo = r->echo != APUS_DP_ECHO_GROUP && r->place <= APUS_DP_JOINING &&
+						  r->misses < MISSES_MAX
+					  ? APUS_DP_ECHO_ASKED
+					  : APUS_DP_ECHO_NONE;
+		if (r->echo != APUS_DP_ECHO_NONE)
 			probe(w, s, false);
-		r->is_silent = true;
 		if (r->place == APUS_DP_TRIAL)
-			r->trial.probed = (uint32_t)trial_stream(w, s)->sent_bytes;
+			r->trial_bytes += sent_in_round(trial_stream(w, s));
 	}
+	APUS_DP_EACH_STREAM (d, w)
+		d->stream.probed_bytes = d->stream.sent_bytes;
 }
 
 /* A stream that waits for a lost group writes no more, so it needs a further round. */
@@ -596,15 +610,13 @@ static bool score_trial(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			uint32_t heard_total, struct apus_mono now)
 {
 	struct apus_dp_reach *r = s->reach;
-	const uint32_t sent = r->trial.probed - r->trial.first_sent,
-		       heard = heard_total - r->trial.first_heard;
-	const struct apus_dp_stream *st = trial_stream(w, s);
+	const uint32_t sent = r->trial_bytes, heard = heard_total - r->first_heard;
 
-	if (r->trial.stream != st->began) {
+	if (r->place == APUS_DP_INVITED) {
 		/* Copies of the reader's own stream begin only now. */
-		r->trial = (struct apus_dp_trial){
-			st->began, r->trial.probed,
-			group_of(w, s) ? r->trial.probed : (uint32_t)st->sent_bytes, heard_total};
+		r->trial_bytes = group_of(w, s) ? 0 : -sent_in_round(trial_stream(w, s));
+		r->first_heard = heard_total;
+		r->place = APUS_DP_TRIAL;
 		r->since = now;
 	} else if (heard < sent && is_lossier((float)(sent - heard) / (float)sent, r->before.loss,
 					      LOSS_MARGIN / 2, sent)) {
@@ -628,22 +640,25 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 	if (!s || !s->reach)
 		return;
 	r = s->reach;
-	r->mode = echo.mode;
-	if (r->mode != mode_for(s))
-		return;
-	if (!echo.is_multicast && r->is_asked) {
-		r->is_asked = false;
-		has_moved = miss(w, s, 1, now);
-		hurry(w, now);
+	if (echo.mode != mode_for(s)) {
+		r->echo = APUS_DP_ECHO_STALE;
 	} else if (echo.is_multicast) {
-		if (r->place == APUS_DP_TRIAL && r->is_silent && echo.round == w->reach.number)
+		/* In a trial, an echo that takes a whole round counts as lost. */
+		if (is_on_trial(r) &&
+		    (r->echo == APUS_DP_ECHO_GROUP || echo.round != w->reach.number))
+			return;
+		r->echo = APUS_DP_ECHO_GROUP;
+		r->misses = 0;
+		if (is_on_trial(r))
 			has_moved = score_trial(w, s, echo.ignored_bytes, now);
 		else if ((has_moved = r->place == APUS_DP_JOINING))
 			move(w, s, APUS_DP_MEMBER, now);
-		else if (r->place == APUS_DP_TRIAL)
-			return; /* an echo that takes a whole round counts as lost */
-		r->is_silent = r->is_asked = false;
-		r->misses = 0;
+	} else if (r->echo == APUS_DP_ECHO_ASKED) {
+		r->echo = APUS_DP_ECHO_NONE;
+		has_moved = miss(w, s, 1, now);
+		hurry(w, now);
+	} else if (r->echo == APUS_DP_ECHO_STALE) {
+		r->echo = APUS_DP_ECHO_NONE;
 	}
 	if (has_moved)
 		apus_dp_writer_derive(w);

@@ -14,7 +14,16 @@ enum apus_dp_group_place {
 	APUS_DP_BEHIND,  /* until it has caught up */
 	APUS_DP_SCOUT,   /* it shows whether unicast is faster than the congested group */
 	APUS_DP_APART,   /* until a trial */
+	APUS_DP_INVITED, /* its trial begins with its first echo of the group */
 	APUS_DP_TRIAL,   /* it counts what the group brings */
+};
+
+/** What a reader has echoed in this round. */
+enum apus_dp_echo {
+	APUS_DP_ECHO_NONE,
+	APUS_DP_ECHO_ASKED, /* nor in the last round, so it was probed by unicast too */
+	APUS_DP_ECHO_GROUP,
+	APUS_DP_ECHO_STALE, /* it has yet to confirm the mode of its place */
 };
 
 /** Whether a reader that has left is still overwhelmed by the group. */
@@ -37,32 +46,20 @@ struct apus_dp_quality {
 struct apus_dp_meter {
 	struct apus_mono began;
 	int64_t bytes, lost_bytes;
-	int64_t kept_bytes;         /* in this state of `flood` */
-	int64_t least_ns, base_ns;  /* round trips: since `began`, and for longer; 0: none */
-	int64_t trip_ns, loaded_ns; /* the least in this state of `flood`, and in the one before */
+	int64_t least_ns, base_ns; /* round trips: since `began`, and for longer; 0: none */
 	apus_seq confirmed;
 	uint32_t repairs;
 };
 
-/** Running totals of bytes, at the probes of a trial. */
-struct apus_dp_trial {
-	int64_t stream; /* `began` of the stream that feeds the group; 0: nothing is counted yet */
-	uint32_t probed, first_sent, first_heard;
-};
-
 struct apus_dp_reach {
-	uint8_t place, flood;
-	uint8_t mode;            /* enum apus_wire_group_mode, as last echoed */
-	uint8_t misses, strikes; /* probes and measurements in a row that were bad */
-	uint8_t failures;        /* they lengthen the wait for a trial */
-	uint8_t census;          /* scratch of the plan */
-	bool is_silent,
-		is_asked; /* in this round: no echo of the group's probe; probed by unicast */
-	bool is_blocking, has_warned;
+	uint8_t place, flood, echo;
+	uint8_t misses, strikes;            /* probes and measurements in a row that were bad */
+	uint8_t failures;                   /* they lengthen the wait for a trial */
 	struct apus_mono since;             /* in this place, or in this state of `flood` */
 	struct apus_dp_quality now, before; /* the latest, and that before the last move */
 	struct apus_dp_meter meter;
-	struct apus_dp_trial trial;
+	uint32_t trial_bytes; /* that the group was sent in this trial, up to the latest probe */
+	uint32_t first_heard; /* the reader's running total when the trial began */
 };
 
 struct apus_dp_reach_rounds {
@@ -70,6 +67,7 @@ struct apus_dp_reach_rounds {
 	struct apus_mono waited_at; /* a group has had a backlog since then; 0: none has */
 	apus_seq waited_seq,
 		round_seq; /* the writer's `sent` at that time, and at the last round */
+	uint32_t blocker;  /* + 1: a state that held its group up at the last check */
 	uint8_t number, good_scouts, vain_scouts;
 };
 

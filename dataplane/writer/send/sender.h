@@ -237,12 +237,9 @@ static inline void apus_dp_meter_add(struct apus_dp_meter *m, int64_t bytes,
 		return;
 	}
 	m->bytes += bytes;
-	m->kept_bytes += bytes - f->lost_bytes;
 	m->lost_bytes += f->lost_bytes;
 	if (f->is_prompt && (!m->least_ns || ns < m->least_ns))
 		m->least_ns = ns;
-	if (f->is_prompt && (!m->trip_ns || ns < m->trip_ns))
-		m->trip_ns = ns;
 }
 
 /* reports.c and standard.c */
