@@ -125,9 +125,7 @@ void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mo
 /* Between requests. What was refused for want of room, and nobody has taken anything since, is refused again. */
 static int64_t distance(const struct apus_dp_reader_state *s)
 {
-	return s->reader->any_refused && apus_dp_window_was_refused(&s->window, s->window.next)
-		       ? REFUSED_AGAIN_NS
-		       : ASK_AGAIN_NS;
+	return s->reader->any_refused && s->window.refused ? REFUSED_AGAIN_NS : ASK_AGAIN_NS;
 }
 
 /* Asks for what is missing: now, or so much later that requests keep their distance. */
@@ -155,20 +153,18 @@ static void recall(struct apus_dp_reader_state *s)
 		apus_counter_add(&s->reader->counters.acknacks_sent, 1);
 }
 
-bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
+void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			     apus_seq from, struct apus_mono now)
 {
 	APUS_DP_EACH_WRITER (s, reader) {
-		if (!apus_guid_equal(&s->guid, writer))
+		if (!apus_guid_equal(&s->guid, writer) || !s->reliable || from < 1 ||
+		    from >= s->window.next)
 			continue;
-		if (s->local || s->shm || !apus_dp_window_reopen(&s->window, from))
-			return false;
+		apus_dp_window_go_back(&s->window, from);
 		s->asked.ns = 0;
 		recall(s);
 		apus_dp_reader_ask(s, now, 0);
-		return true;
 	}
-	return false;
 }
 
 /* A writer of discovery may still know us from before its lease ran out here. */

@@ -54,8 +54,6 @@ static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_sta
 static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint32_t bytes,
 			     struct apus_mono now)
 {
-	const struct apus_wire_seqset behind = {.base = seq + 1};
-
 	if (s->reliable && (!s->window.started || seq == s->window.next) &&
 	    s->too_large_seq != seq) {
 		s->too_large_seq = seq;
@@ -67,7 +65,7 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint3
 	apus_dp_reader_too_large(s, bytes);
 	/* As irrelevant, not as delivered: a forged one must not count as proof that the number exists. */
 	if (s->reliable)
-		apus_dp_window_gap(&s->window, seq, &behind);
+		apus_dp_window_skip(&s->window, seq, seq + 1, APUS_DP_RANGE_IRRELEVANT);
 	else
 		apus_dp_window_done(&s->window, seq);
 	apus_dp_reader_note_arrived(s, seq, false);

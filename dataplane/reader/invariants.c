@@ -20,18 +20,20 @@ static uint32_t check_held(const struct apus_dp_range *r)
 static void check_window(const struct apus_dp_window *w)
 {
 	uint32_t count = 0, held_count = 0;
-	apus_seq end = w->next;
+	apus_seq end = w->next + 1;
 
 	apus_invariant(w->delivered_end <= w->next && w->next <= APUS_DP_SEQ_MAX + 1);
-	apus_invariant(w->jump_from <= w->jump_to);
+	apus_invariant(!w->undo.left ||
+		       (w->undo.from < w->undo.seq && w->undo.seq < w->delivered_end));
 	/* A refused number is missing. */
-	apus_invariant(!w->refused || w->refused >= w->next);
+	apus_invariant(!w->refused || w->refused == w->next);
 	apus_invariant(!apus_dp_ranges_find(&w->ahead, w->refused));
 	if (w->ahead.held_count > WALK_MAX)
 		return;
-	/* `next` is missing, and so is at least one number between two ranges. */
+	/* `next` is missing, and ranges that could be one do not touch. */
 	for (const struct apus_dp_range *r = w->ahead.first; r; r = r->next, count++) {
-		apus_invariant(end < r->first && r->first < r->end);
+		apus_invariant(end <= r->first && r->first < r->end);
+		apus_invariant(!r->next || r->end < r->next->first || r->state != r->next->state);
 		held_count += check_held(r);
 		end = r->end;
 	}

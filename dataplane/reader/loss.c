@@ -204,11 +204,9 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_window *w = &s->window;
-	const apus_seq lost_end = w->lost_pending ? w->pending_end : w->lost_end;
 
 	return s->tallies.is_used && s->reliable &&
-	       apus_seq_min(apus_seq_max(lost_end, w->hole_end), w->next) >
-		       apus_seq_max(s->tallies.reached.end, w->first);
+	       apus_dp_window_has_hole(w, apus_seq_max(s->tallies.reached.end, w->first) - 1);
 }
 
 /* ---- the end of a match --------------------------------------------------------------------- */

@@ -26,15 +26,6 @@ enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_
 
 /* ---- samples -------------------------------------------------------------------------------- */
 
-/* A sample can wait in the multicast socket while later HEARTBEATs are read from the unicast one. It
- * has been counted as lost then, and is no sign that those HEARTBEATs were forged (scene found/never-block). */
-static bool was_overtaken(const struct apus_dp_reader_state *s, apus_seq seq)
-{
-	if (!(s->replaces || s->may_drop) || !s->tallies.is_shared)
-		return false;
-	return seq < s->window.lost_end || seq < s->tallies.reached.end;
-}
-
 /* An Apus writer's first HEARTBEAT says where this reader's share begins. Earlier samples may still be
  * on their way to other readers at the address, and do not contradict it
  * (scenes found/joiner-beside-backlog and found/joiner-on-long-link). */
@@ -52,14 +43,10 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq > 0 && seq <= APUS_DP_SEQ_MAX &&
 	    (!s->kept || s->kept > APUS_DP_WINDOW_NUMBERS))
 		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
-	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || was_overtaken(s, seq) ||
-	    precedes_share(s, seq))
+	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || precedes_share(s, seq))
 		return v;
-	switch (apus_dp_window_deny(&s->window, seq)) {
-	case APUS_DP_DENY_NOTHING: return v;
-	case APUS_DP_DENY_ASK: apus_dp_reader_ask(s, now, 0); return v;
-	case APUS_DP_DENY_RESTORED: break;
-	}
+	if (apus_dp_window_deny(&s->window, seq))
+		apus_dp_reader_ask(s, now, 0);
 	return apus_dp_window_check(&s->window, seq);
 }
 
@@ -75,7 +62,7 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
 					    origin && origin->is_last && !apus_dp_reader_holds(s));
 	batch->direct = direct;
-	a->refused_before = !may_step && apus_dp_window_was_refused(&s->window, a->seq);
+	a->refused_before = !may_step && s->window.refused == a->seq;
 	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
 		apus_counter_add(&r->counters.filter_info, 1);
 	result = apus_dp_reader_receive(s, a, batch);
@@ -84,7 +71,10 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 	if (a->slot_ref != APUS_DP_NONE)
 		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
 	if (APUS_UNLIKELY(result == APUS_DP_REFUSED)) {
-		apus_dp_window_refuse(&s->window, a->seq);
+		if (s->reliable)
+			apus_dp_window_refuse(&s->window, a->seq);
+		else
+			apus_dp_window_pass(&s->window, a->seq);
 		r->any_refused = true;
 	} else if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable) {
 		apus_dp_window_reject(&s->window, a->seq);
@@ -169,10 +159,13 @@ static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
 					  struct apus_mono now)
 {
-	if (!s->kept || !apus_wire_peer_is_apus(&s->peer))
+	struct apus_dp_window *w = &s->window;
+
+	if (!s->kept || !apus_wire_peer_is_apus(&s->peer) || !w->heartbeat_seen ||
+	    last > APUS_DP_SEQ_MAX)
 		return;
-	if (apus_dp_window_infer(&s->window, last - s->kept + 1, last))
-		follow_window(s, now);
+	apus_dp_window_believe(w, last - s->kept + 1, apus_seq_max(last, w->highest));
+	follow_window(s, now);
 	apus_dp_reader_keep_asking(s, now);
 }
 
@@ -306,39 +299,32 @@ void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_g
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
 {
-	int64_t delay_ns = state->reader->worker->config.ack_delay_ns, ask_ns;
-	unsigned result;
+	const int64_t delay_ns = state->reader->worker->config.ack_delay_ns;
+	struct apus_dp_window *w = &state->window;
+	struct apus_mono ask_at;
 
-	if (state->local || state->shm)
+	/* To a best-effort match it can only say that the writer is alive. */
+	if (state->local || state->shm || !(state->reliable || heartbeat->liveliness))
 		return;
-	if (!state->reliable) {
-		/* To a best-effort match it can only say that the writer is alive. */
-		if (heartbeat->liveliness && apus_dp_count_accept(&state->window.heartbeat_count,
-								  (int32_t)heartbeat->count, now))
-			apus_dp_reader_assert_writer(state, now);
+	apus_counter_add(&state->reader->counters.heartbeats, state->reliable);
+	if ((state->reliable && !heartbeat->reader.value && heartbeat->last < APUS_DP_SEQ_MAX &&
+	     precedes_share(state, heartbeat->last + 1)) ||
+	    !apus_dp_count_accept(&w->heartbeat_count, (int32_t)heartbeat->count, now))
 		return;
-	}
+	if (heartbeat->liveliness)
+		apus_dp_reader_assert_writer(state, now);
+	if (!state->reliable)
+		return;
 	if (APUS_INVARIANTS)
 		apus_dp_reader_check_invariants(state);
-	apus_counter_add(&state->reader->counters.heartbeats, 1);
-	if (!heartbeat->reader.value && heartbeat->last < APUS_DP_SEQ_MAX &&
-	    precedes_share(state, heartbeat->last + 1))
-		return;
-	if (apus_dp_window_sets_aside(&state->window, heartbeat->last, now, &ask_ns)) {
-		apus_dp_reader_answer_by(state, apus_mono_add(now, ask_ns));
+	if (!w->heartbeat_seen)
+		state->shared_after = heartbeat->last;
+	if ((ask_at = apus_dp_window_heartbeat(w, heartbeat->first, heartbeat->last, now)).ns) {
+		apus_dp_reader_answer_by(state, ask_at);
 		return;
 	}
-	if (!state->window.heartbeat_seen)
-		state->shared_after = heartbeat->last;
-	result = apus_dp_window_heartbeat(&state->window, heartbeat->first, heartbeat->last,
-					  (int32_t)heartbeat->count, heartbeat->final,
-					  heartbeat->liveliness, now);
-	if (result & APUS_DP_HB_ADVANCED)
-		follow_window(state, now);
-	apus_dp_reader_note_lost(state);
-	if (result & APUS_DP_HB_LIVELINESS)
-		apus_dp_reader_assert_writer(state, now);
-	if (!(result & APUS_DP_HB_ACK))
+	follow_window(state, now);
+	if (heartbeat->final && !apus_dp_window_has_missing(w))
 		return;
 	if (state->assembly_count && !heartbeat->final && !state->reports.is_on)
 		apus_dp_reader_settle_fragments(state, heartbeat->last);
@@ -351,17 +337,13 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 }
 
 /* An Apus writer says why a range will not come; see writer/send/gap.c. */
-static void note_hole(struct apus_dp_reader_state *s, const struct apus_wire_gap *gap)
+static enum apus_dp_range_state state_of(const struct apus_dp_reader_state *s,
+					 const struct apus_wire_gap *gap)
 {
-	uint64_t lost = s->window.lost + s->window.lost_pending;
-
-	if (!s->reliable || (s->reader->config.sink && !s->reader->topic) ||
-	    !apus_wire_peer_is_apus(&s->peer) ||
-	    (gap->has_filtered_count && gap->filtered_count != 0))
-		return;
-	apus_dp_window_hole(&s->window, gap->start, gap->set.base, gap->has_filtered_count);
-	/* These losses have their own place, which need not be in front of the next sample. */
-	s->lost_before += s->window.lost + s->window.lost_pending - lost;
+	if ((s->reader->config.sink && !s->reader->topic) || !apus_wire_peer_is_apus(&s->peer) ||
+	    gap->filtered_count)
+		return APUS_DP_RANGE_IRRELEVANT;
+	return gap->has_filtered_count ? APUS_DP_RANGE_LOST : APUS_DP_RANGE_UNKNOWN;
 }
 
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
@@ -373,14 +355,8 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 	if (!gap->reader.value && gap->filtered_count && gap->start <= state->shared_after)
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
-	/* This tells the reliable readers of a group of a loss, which a best-effort reader finds by itself
-	 * (scene found/group-losses-best-effort). */
-	if (!state->reliable && gap->has_filtered_count && gap->filtered_count == 0 &&
-	    apus_wire_peer_is_apus(&state->peer))
-		return;
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
-	note_hole(state, gap);
-	apus_dp_window_gap(&state->window, gap->start, &gap->set);
+	apus_dp_window_gap(&state->window, gap->start, &gap->set, state_of(state, gap));
 	follow_window(state, now);
 	apus_dp_reader_keep_asking(state, now);
 }

@@ -182,7 +182,6 @@ struct apus_dp_reader_state {
 
 	/* Coherent sets. */
 	apus_seq began, last_admitted; /* the first and the last number admitted; 0: none */
-	uint64_t lost_before;          /* what the window had lost by last_admitted */
 	apus_seq group_passed;         /* it has ended, or has no part in, group sets up to here */
 	apus_seq group_broken;         /* the latest group set that is broken */
 
@@ -369,9 +368,9 @@ void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_g
 			      const struct apus_wire_data *data,
 			      const struct apus_dp_origin *origin, struct apus_mono now);
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now);
-/** Requests everything from an acknowledged sequence number on once more. Returns false if no such
+/** Requests everything from an acknowledged sequence number on once more. Does nothing if no such
  *  writer is matched over the network, or if the number has not been reached. */
-bool apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
+void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			     apus_seq from, struct apus_mono now);
 
 /* ---- receive.c: writers of the same worker -------------------------------------------------- */

@@ -123,15 +123,12 @@ static bool lacks_member(const struct apus_dp_reader_state *s, const struct apus
 static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const struct apus_dp_window *w = &s->window;
-	bool skips = a->seq != s->last_admitted + 1;
 
 	if (s->damaged || s->last_admitted == 0 || s->shm)
 		return s->damaged;
 	if (s->local)
-		return skips;
-	/* A count of losses that a forged jump has saturated says nothing any more. */
-	return lacks_member(s, a) || apus_dp_window_has_hole(w, s->last_admitted, a->seq) ||
-	       (w->lost == UINT64_MAX && skips) || w->lost + w->lost_pending != s->lost_before ||
+		return a->seq != s->last_admitted + 1;
+	return lacks_member(s, a) || apus_dp_window_has_hole(w, s->last_admitted) ||
 	       (!s->reliable && apus_dp_window_skips(w, a->seq));
 }
 
@@ -140,10 +137,6 @@ static void note_admitted(struct apus_dp_reader_state *s, const struct apus_dp_a
 {
 	s->last_admitted = a->seq;
 	s->damaged = false;
-	s->lost_before = s->window.lost + s->window.lost_pending;
-	/* A best-effort window counts the numbers that it skips only afterwards. */
-	if (!s->reliable && !s->local && !s->shm)
-		s->lost_before += apus_dp_window_skips(&s->window, a->seq);
 	apus_dp_group_passed(s, a->marks ? a->marks : &no_marks, now);
 }
 

@@ -197,7 +197,7 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 	const struct apus_dp_reader *r = s->reader;
 	uint32_t room;
 
-	if (r->any_refused && apus_dp_window_was_refused(&s->window, s->window.next))
+	if (r->any_refused && s->window.refused)
 		return 0;
 	if (!apus_dp_room_limits(s) || (s->replaces && !s->tells_room))
 		return UINT32_MAX;

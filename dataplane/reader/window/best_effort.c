@@ -16,12 +16,11 @@ void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq first, apus_seq 
 		return;
 	if (denied)
 		apus_dp_ranges_remove(&w->ahead, denied->first, denied->end);
-	if (apus_dp_ranges_add(&w->ahead, first, end, NULL) ||
-	    apus_dp_ranges_find(&w->ahead, first))
+	if (apus_dp_ranges_add(&w->ahead, first, end, APUS_DP_RANGE_IRRELEVANT, NULL))
 		return;
 	/* The set is full. The samples may never get to the higher ranges. */
 	apus_dp_ranges_remove(&w->ahead, end, INT64_MAX);
-	(void)apus_dp_ranges_add(&w->ahead, first, end, NULL);
+	(void)apus_dp_ranges_add(&w->ahead, first, end, APUS_DP_RANGE_IRRELEVANT, NULL);
 }
 
 uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq)
@@ -46,7 +45,11 @@ void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
 /* Counts the numbers below `seq` that have not come, and moves on to `end`. */
 static void move(struct apus_dp_window *w, apus_seq seq, apus_seq end)
 {
-	apus_dp_window_add_lost(&w->lost, apus_dp_window_skips(w, seq));
+	const uint64_t lost = apus_dp_window_skips(w, seq);
+
+	apus_dp_window_add_lost(&w->lost, lost);
+	if (lost)
+		w->lost_end = seq;
 	if (w->ahead.first)
 		apus_dp_ranges_remove(&w->ahead, 1, end);
 	if (!w->started || seq < w->next)

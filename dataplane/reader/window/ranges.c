@@ -26,15 +26,6 @@ struct apus_dp_range *apus_dp_ranges_find(const struct apus_dp_ranges *set, apus
 	return r && seq < r->end ? r : NULL;
 }
 
-apus_seq apus_dp_ranges_count_below(const struct apus_dp_ranges *set, apus_seq end)
-{
-	apus_seq count = 0;
-
-	for (const struct apus_dp_range *r = set->first; r && r->first < end; r = r->next)
-		count += apus_seq_min(r->end, end) - r->first;
-	return count;
-}
-
 static void unlink_range(struct apus_dp_ranges *set, struct apus_dp_range **link)
 {
 	struct apus_dp_range *r = *link;
@@ -48,50 +39,50 @@ static void unlink_range(struct apus_dp_ranges *set, struct apus_dp_range **link
 	apus_dp_free_list_put(&set->pool->ranges, r);
 }
 
-/* Extends `r` by a range that touches it from above. Returns how many numbers both had. */
-static apus_seq join(struct apus_dp_range *r, const struct apus_dp_range *above)
+/* Extends `r` by the range above it, if they touch and their states agree. */
+static bool join(struct apus_dp_range *r, const struct apus_dp_range *above)
 {
-	const apus_seq shared = apus_seq_min(r->end, above->end) - above->first;
-
-	apus_invariant(r->first <= above->first && shared >= 0);
-	r->end = apus_seq_max(r->end, above->end);
+	if (r->end != above->first || (r->state && above->state && r->state != above->state))
+		return false;
+	r->end = above->end;
+	r->state = r->state ? r->state : above->state;
 	if (above->held_first) {
-		apus_invariant(!r->held_first || r->held_last->seq < above->held_first->seq);
 		*(r->held_first ? &r->held_last->next : &r->held_first) = above->held_first;
 		r->held_last = above->held_last;
 	}
-	return shared;
+	return true;
 }
 
-apus_seq apus_dp_ranges_add(struct apus_dp_ranges *set, apus_seq first, apus_seq end,
-			    struct apus_dp_held_link *held)
+bool apus_dp_ranges_add(struct apus_dp_ranges *set, apus_seq first, apus_seq end,
+			enum apus_dp_range_state state, struct apus_dp_held_link *held)
 {
-	struct apus_dp_range *r = floor_of(set, first), **link = r ? &r->next : &set->first;
-	struct apus_dp_range added = {*link, first, end, held, held};
-	apus_seq count = end - first;
+	struct apus_dp_range *r = floor_of(set, first);
 
-	apus_invariant(count > 0);
-	if (held)
-		*held = (struct apus_dp_held_link){.seq = first};
-	for (; *link && (*link)->first <= end; unlink_range(set, link))
-		count -= join(&added, *link);
-	added.next = *link;
-	if (r && r->end >= first) {
-		count -= join(r, &added);
-	} else {
-		/* This cannot fail if the loop has freed a range. */
-		r = set->count < APUS_DP_RANGES_MAX ? apus_dp_free_list_get(&set->pool->ranges)
-						    : NULL;
-		if (!r)
-			return 0;
-		*r = added;
-		*link = r;
-		set->count++;
+	while ((first = apus_seq_max(first, r ? r->end : 0)) < end) {
+		struct apus_dp_range **link = r ? &r->next : &set->first;
+		const apus_seq until = *link ? apus_seq_min(end, (*link)->first) : end;
+		struct apus_dp_range added = {NULL, first, until, held, held, state};
+
+		if (first == until) {
+			r = *link;
+			continue;
+		}
+		if (*link && join(&added, *link))
+			unlink_range(set, link);
+		added.next = *link;
+		if (!r || !join(r, &added)) {
+			/* This cannot fail if the range above has just been freed. */
+			if (set->count == APUS_DP_RANGES_MAX ||
+			    !(r = apus_dp_free_list_get(&set->pool->ranges)))
+				return false;
+			*r = added;
+			*link = r;
+			set->count++;
+		}
+		*(r->next ? &set->recent : &set->top) = r;
 	}
-	*(r->next ? &set->recent : &set->top) = r;
 	set->held_count += held != NULL;
-	apus_invariant(!held || count == 1);
-	return count;
+	return true;
 }
 
 static struct apus_dp_held_link *pop_held(struct apus_dp_ranges *set, struct apus_dp_range *r)

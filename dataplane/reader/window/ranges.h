@@ -2,8 +2,8 @@
 /*
  * The sequence numbers beyond a hole that a reader no longer needs. It lacks those in between.
  *
- * The ranges are sorted and never touch, so there is one for each hole. A range carries the samples
- * that have come for its numbers, which are *held*. Its other numbers are irrelevant or lost.
+ * The ranges are sorted, and touch only if their states differ. A range carries the samples that
+ * have come for its numbers, which are *held*. Its state says why the other numbers will not come.
  * A full set refuses a new range. The numbers then stay missing, and the reader requests them again.
  */
 #ifndef APUS_DATAPLANE_READER_RANGES_H
@@ -21,11 +21,19 @@ struct apus_dp_held_link {
 	apus_seq seq;
 };
 
+enum apus_dp_range_state {
+	APUS_DP_RANGE_HELD,       /* it has no other numbers, and so joins a range of any state */
+	APUS_DP_RANGE_IRRELEVANT, /* they are not meant for the reader */
+	APUS_DP_RANGE_UNKNOWN, /* they may be lost: they break a coherent set, but do not count */
+	APUS_DP_RANGE_LOST,
+};
+
 struct apus_dp_range {
 	struct apus_dp_range *next;
 	apus_seq first, end;
 	struct apus_dp_held_link *held_first,
-		*held_last; /* held_last is valid if held_first is set */
+		*held_last; /* the last is valid if there is a first */
+	enum apus_dp_range_state state;
 };
 
 /** What the sets of one reader share. */
@@ -44,12 +52,10 @@ struct apus_dp_ranges {
 
 /** Returns the range that has this number, or NULL. */
 struct apus_dp_range *apus_dp_ranges_find(const struct apus_dp_ranges *set, apus_seq seq);
-/** Counts the numbers of the set that are below `end`. */
-apus_seq apus_dp_ranges_count_below(const struct apus_dp_ranges *set, apus_seq end);
-/** Adds [first, end), and returns how many numbers are new; 0 if the set is full. `held` is NULL, or
- *  the sample of a single new number. */
-apus_seq apus_dp_ranges_add(struct apus_dp_ranges *set, apus_seq first, apus_seq end,
-			    struct apus_dp_held_link *held);
+/** Adds the numbers of [first, end) that the set lacks. Returns false if some do not fit. `held` is
+ *  NULL, or the sample of a single new number. */
+bool apus_dp_ranges_add(struct apus_dp_ranges *set, apus_seq first, apus_seq end,
+			enum apus_dp_range_state state, struct apus_dp_held_link *held);
 /** Removes the ranges that begin in [first, end), and drops their samples. */
 void apus_dp_ranges_remove(struct apus_dp_ranges *set, apus_seq first, apus_seq end);
 /** Removes the first range up to its first held sample. Returns the number behind what is removed. */

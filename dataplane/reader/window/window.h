@@ -24,16 +24,15 @@
  * data at once and heartbeats every 3 s; a reader that waits for a HEARTBEAT, as Cyclone 0.10.2 does,
  * then starts above everything already sent and loses it.
  *
- * Forged or jumped numbers from a matched GUID. DATA beyond the window is not kept and proves nothing,
- * unless the caller takes it for a HEARTBEAT, too (apus_dp_window_infer()).
- * A HEARTBEAT whose `last` lies below `next - 1` contradicts what GAPs and HEARTBEATs had us skip: the
- * window goes back to the number after the highest one that was really delivered. (A HEARTBEAT that was
- * merely overtaken by a GAP has the same effect, which costs one more request and GAP.) A DATA whose number such a
- * jump has skipped contradicts it just as well, and sooner than a HEARTBEAT whose count may be taken for an old one: see
- * apus_dp_window_deny(). What was delivered
- * after a jump of more than JUMP numbers is believed when a window's worth has followed it: until
- * then such a HEARTBEAT, if it denies the jump and the writer stands by that, takes the window back to where the jump began. Losses larger
- * than the window are counted only when a later DATA or HEARTBEAT confirms them.
+ * Forged numbers from a matched GUID. DATA beyond the window is not kept and proves nothing, unless the
+ * caller takes it for a HEARTBEAT, too. The numbers from `delivered_end` to `next` are a *jump*, which rests
+ * on GAPs and HEARTBEATs alone. A HEARTBEAT that ends within a jump *denies* it, and so does a DATA
+ * within a jump of more than JUMP numbers. The window then goes back, and drops its held samples. If the
+ * packet was merely late, that costs one more request and GAP.
+ *
+ * The reader cannot take back a delivery or a counted loss. After either, the window goes back only if the
+ * writer's HEARTBEATs deny the jump for DENIAL_NS. Until then acknowledgements stop where the jump began.
+ * A loss of more than NUMBERS in a row counts only when a later DATA or HEARTBEAT confirms it.
  *
  * Best effort (best_effort.c). Numbers only rise, and what a sample skips is lost, but for what a GAP named
  * before it. A GAP moves nothing: it is remembered until a sample from behind its end follows. So one that lies costs
@@ -85,13 +84,15 @@ struct apus_dp_window {
 	apus_seq next;               /* readable */
 	apus_seq highest;            /* readable; 0 = none known */
 	apus_seq delivered_end;      /* one above the highest number delivered or first owed */
-	apus_seq refused;            /* 0: none */
+	apus_seq refused;            /* `next`, or 0 */
 	struct apus_dp_ranges ahead; /* readable */
-	apus_seq jump_from, jump_to; /* the earliest large jump not confirmed yet; 0 = none */
-	uint32_t since_jump;         /* numbers delivered since, up to NUMBERS */
-	bool denied;                 /* a HEARTBEAT is to tell whether there was that jump; */
-	struct apus_mono
-		denial_end; /* one that denies it is believed from then on; 0: none has yet */
+	/* The deliveries from `seq` on followed a large jump, and are provisional for `left` more. */
+	struct apus_dp_undo {
+		apus_seq from, seq;
+		uint32_t left;
+	} undo;
+	apus_seq denied_from;        /* a HEARTBEAT is to decide on the jump from here; 0: none */
+	struct apus_mono denial_end; /* a denial is believed from then on; 0: none has come */
 	uint64_t lost; /* readable: numbers given up; only grows. What refuse() counted and then
 				* went away is included. */
 	uint64_t lost_pending; /* awaiting confirmation */
@@ -100,10 +101,9 @@ struct apus_dp_window {
 	bool started;       /* `next` means something */
 	bool start_movable; /* started by HEARTBEAT and nothing delivered yet */
 	bool heartbeat_seen;
-	bool is_excused;                /* `refused` had passed an earlier filter */
-	apus_seq hole_first, hole_end;  /* spans the holes behind the last sample delivered */
-	apus_seq lost_end, pending_end; /* one above the highest number in lost, in lost_pending */
-	apus_seq recount_first, recount_end; /* were counted as lost before the window went back */
+	bool is_excused; /* `refused` had passed an earlier filter */
+	apus_seq
+		lost_end; /* readable: no number from here to `next` may be lost, but for lost_pending */
 	apus_seq first; /* readable: losses count from here; 0: not known yet */
 };
 
@@ -115,31 +115,9 @@ void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *po
 /** Judges the number of an arriving sample. Changes nothing. */
 enum apus_dp_seq_verdict apus_dp_window_check(const struct apus_dp_window *w, apus_seq seq);
 
-/** What a DATA that check() calls a duplicate says of a jump in doubt. */
-enum apus_dp_denial {
-	APUS_DP_DENY_NOTHING = 0, /* it is one */
-	APUS_DP_DENY_ASK =
-		1, /* ask the writer: the next HEARTBEAT is believed whatever its count, and
-				    * acknowledgements stop where the jump began until it comes */
-	APUS_DP_DENY_RESTORED =
-		2, /* the jump is taken back: as APUS_DP_HB_RESTORED, and check() again */
-};
-
-/**
- * A DATA came for number `seq`, below `next`. If a jump in doubt skipped it, somebody lied: nothing having been
- * delivered behind the jump, it is taken back at once; else only a HEARTBEAT can tell, for this may be a late
- * duplicate of what a true GAP has skipped.
- */
-enum apus_dp_denial apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
-
-/**
- * A HEARTBEAT that denies a jump behind which samples have been delivered may merely be late, and
- * would have them delivered again. It is believed once the writer has had DENIAL_NS to say
- * otherwise. True: one with this `last` is not believed yet, and the writer is to be asked in
- * *ask_ns_out: after the first at once, so that it can contradict; else when its time is over.
- */
-bool apus_dp_window_sets_aside(struct apus_dp_window *w, apus_seq last, struct apus_mono now,
-			       int64_t *ask_ns_out);
+/** A DATA has come that check() calls a duplicate. Check again, because it may have taken a jump back.
+ *  Returns true if the writer is to be asked. Its next HEARTBEAT is accepted whatever its count. */
+bool apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
 
 /** The sample has been delivered, or rejected for good (by a filter, as expired …): it will never be
  *  wanted again. Only for a number check() called new, or take() returned. */
@@ -152,9 +130,8 @@ void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq);
 /** Keeps the sample of a missing number above `next`. Returns false if `ahead` is full. */
 bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_held_link *held);
 
-/** No room for this sample now: it stays missing. Best effort: it is gone.
- *  Returns true the first time for this number, when the refusal is to be counted. */
-bool apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq);
+/** No room for this sample now: it stays missing. Reliable. */
+void apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq);
 
 /** Another filter judges from now on: that a GAP takes away what has been refused so far is no loss any more, for its
  *  writer may know that the filter rejects it. */
@@ -166,20 +143,15 @@ static inline void apus_dp_window_excuse(struct apus_dp_window *w)
 /** Moves the losses that await confirmation into `lost`. */
 void apus_dp_window_confirm_losses(struct apus_dp_window *w);
 
-/** True if refuse() has been called for this number and it is still missing. */
-static inline bool apus_dp_window_was_refused(const struct apus_dp_window *w, apus_seq seq)
-{
-	return w->refused == seq;
-}
-
-/** What is lost, and not in `lost` yet, if the match ends now: the samples that are held or were
+/** What is lost, and not counted yet, if the match ends now: the samples that are held or were
  *  refused, and the missing numbers below `end`. */
 uint64_t apus_dp_window_outstanding(const struct apus_dp_window *w, apus_seq end);
 
 /** True if `next` is held. That can be so after done(), a GAP or a HEARTBEAT. */
 static inline bool apus_dp_window_is_ready(const struct apus_dp_window *w)
 {
-	return w->ahead.held_count && w->ahead.first->first == w->next;
+	return w->ahead.held_count && w->ahead.first->held_first &&
+	       w->ahead.first->held_first->seq == w->next;
 }
 
 /** Returns the sample of `next` if it is held, or NULL. Deliver it, then call done() or refuse(). */
@@ -200,14 +172,14 @@ static inline void apus_dp_window_step(struct apus_dp_window *w)
 {
 	apus_seq seq = w->next;
 
-	if (!w->reliable || w->delivered_end > seq) {
+	if (!w->reliable || seq - w->delivered_end > APUS_DP_WINDOW_JUMP) {
 		apus_dp_window_done(w, seq);
 		return;
 	}
 	if (w->highest < seq)
 		w->highest = seq;
 	w->start_movable = false;
-	w->since_jump += w->since_jump < APUS_DP_WINDOW_NUMBERS;
+	w->undo.left -= w->undo.left != 0;
 	w->delivered_end = w->next = seq + 1;
 }
 
@@ -232,50 +204,38 @@ uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq);
 /** Remembers that a GAP has named [first, end). */
 void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq first, apus_seq end);
 
-/**
- * GAP: [start, list->base) and the numbers of the list are irrelevant (RTPS 2.5 §8.3.7.4). Held samples
- * stay held. Inconsistent arguments (start < 1, base < start) are ignored.
- * Returns true if `next` moved.
- */
-bool apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
-			const struct apus_wire_seqset *list);
+/** The missing numbers of [first, end) will not come. Held samples stay held. */
+void apus_dp_window_skip(struct apus_dp_window *w, apus_seq first, apus_seq end,
+			 enum apus_dp_range_state state);
 
-/** Reliable, before apus_dp_window_gap(): what is missing of [first, end) is a *hole*, not known to
- *  be filtered out. lost: it is known to be gone; it is given up here, and counted. */
-void apus_dp_window_hole(struct apus_dp_window *w, apus_seq first, apus_seq end, bool lost);
+/** GAP (RTPS 2.5 §8.3.7.4): the same for [start, list->base). The numbers of the list are irrelevant.
+ *  Inconsistent arguments (start < 1, base < start) are ignored. */
+void apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
+			const struct apus_wire_seqset *list, enum apus_dp_range_state state);
 
-/** May there be a hole between two numbers? What lies between two holes is taken for one. */
-static inline bool apus_dp_window_has_hole(const struct apus_dp_window *w, apus_seq after,
-					   apus_seq before)
+/** True if a number between `after` and `next` may be lost. */
+static inline bool apus_dp_window_has_hole(const struct apus_dp_window *w, apus_seq after)
 {
-	return after + 1 < before && after + 1 < w->hole_end && w->hole_first < before;
+	return after < (w->lost_pending ? w->next : w->lost_end) - 1;
 }
 
-/** What a HEARTBEAT calls for; bits. */
-enum apus_dp_heartbeat_result {
-	APUS_DP_HB_IGNORED = 1, /* old count or inconsistent range; no other bit set */
-	APUS_DP_HB_ACK = 2, /* an ACKNACK is due: asked for (not final), or something is missing */
-	APUS_DP_HB_LIVELINESS = 4, /* it asserts the writer (MANUAL_BY_TOPIC) */
-	APUS_DP_HB_ADVANCED = 8,   /* `next` moved up */
-	APUS_DP_HB_RESTORED =
-		16, /* `next` moved back, see the head of this file: held samples are dropped */
-};
+/** A new, valid HEARTBEAT (RTPS 2.5 §8.3.7.5) of a reliable match: numbers below `first` are gone, and `last`
+ *  is the highest that exists. Returns 0, or when to ask a writer whose denial is not believed yet:
+ *  at once after the first, so that the writer can correct it, and else when its time is over. */
+struct apus_mono apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq last,
+					  struct apus_mono now);
 
-/** HEARTBEAT (RTPS 2.5 §8.3.7.5): numbers below `first` are gone, `last` is the highest that exists
- *  (first - 1 if none). Returns bits of enum apus_dp_heartbeat_result. */
-unsigned apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq last,
-				  int32_t count, bool final, bool liveliness, struct apus_mono now);
+/** The same where `last` denies nothing, and is at most APUS_DP_SEQ_MAX. */
+void apus_dp_window_believe(struct apus_dp_window *w, apus_seq first, apus_seq last);
 
-/** The DATA `last` has come from a writer that had nothing below `first` (≤ last) when it wrote that.
- *  As a HEARTBEAT that says so, but it takes nothing back, and is ignored before the first. Returns true if `next` moved. */
-bool apus_dp_window_infer(struct apus_dp_window *w, apus_seq first, apus_seq last);
+/** Everything from `from` on is wanted once more, though it was done with. Reliable; held samples are dropped. */
+void apus_dp_window_go_back(struct apus_dp_window *w, apus_seq from);
 
-/** Everything from `from` on is wanted once more, though it was done with. Reliable; held samples are
- *  dropped. False, and nothing changed, unless `from` was done with. */
-bool apus_dp_window_reopen(struct apus_dp_window *w, apus_seq from);
-
-/** True if a number up to `highest` is missing. */
-bool apus_dp_window_has_missing(const struct apus_dp_window *w);
+/** True if a number up to `highest` is missing, once take() has no more. */
+static inline bool apus_dp_window_has_missing(const struct apus_dp_window *w)
+{
+	return w->reliable && w->started && w->next <= w->highest;
+}
 
 /**
  * Fills an ACKNACK (RTPS 2.5 §8.3.7.1): base = the first missing number (all below are acknowledged), the

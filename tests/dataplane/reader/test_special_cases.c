@@ -138,10 +138,48 @@ static void a_heartbeat_ends_the_hole_of_a_forged_gap(void **state)
 {
 	(void)state;
 	heartbeat(1, 0);
-	gap(5000, 1000000, false);
-	assert_true(apus_dp_window_has_hole(&s->window, 6000, 6010));
+	gap(1, 1000000, false);
+	assert_true(apus_dp_window_has_hole(&s->window, 6000));
 	heartbeat(1, 0);
-	assert_false(apus_dp_window_has_hole(&s->window, 6000, 6010));
+	p.now = apus_mono_add(p.now, APUS_DP_DENIAL_NS);
+	heartbeat(1, 0);
+	assert_false(apus_dp_window_has_hole(&s->window, 6000));
+}
+
+static void a_heartbeat_with_an_old_count_is_ignored(void **state)
+{
+	(void)state;
+	heartbeat(1, 0);
+	apus_dp_reader_heartbeat(s, &(struct apus_wire_heartbeat){e.reader->eid, s->eid, 1, 5},
+				 p.now);
+	assert_int_equal(s->window.highest, 0);
+}
+
+static void a_sample_tells_what_is_gone(void **state)
+{
+	(void)state;
+	s->kept = 2;
+	/* Only a HEARTBEAT says where the reader's share begins. */
+	data(9);
+	assert_int_equal(s->window.next, 1);
+	heartbeat(1, 20);
+	data(5);
+	data(APUS_DP_SEQ_MAX + 1);
+	assert_int_equal(s->window.next, 4);
+	assert_int_equal(lost_on_the_way(e.reader), 3);
+	/* A repair does not make the numbers above it unknown. */
+	assert_int_equal(s->window.highest, 20);
+}
+
+static void only_numbers_that_are_done_with_are_requested_again(void **state)
+{
+	(void)state;
+	data(1);
+	apus_dp_reader_ask_from(e.reader, &s->guid, 0, p.now);
+	apus_dp_reader_ask_from(e.reader, &s->guid, 3, p.now);
+	assert_int_equal(s->window.next, 2);
+	apus_dp_reader_ask_from(e.reader, &s->guid, 1, p.now);
+	assert_int_equal(s->window.next, 1);
 }
 
 static void going_back_loses_nothing_from_before_the_match(void **state)
@@ -194,6 +232,9 @@ int main(void)
 		TEST(a_gap_of_the_group_takes_no_history_from_a_joiner),
 		TEST(a_late_heartbeat_has_nothing_delivered_twice),
 		TEST(a_heartbeat_ends_the_hole_of_a_forged_gap),
+		TEST(a_heartbeat_with_an_old_count_is_ignored),
+		TEST(a_sample_tells_what_is_gone),
+		TEST(only_numbers_that_are_done_with_are_requested_again),
 		TEST(going_back_loses_nothing_from_before_the_match),
 		TEST(a_heartbeat_shows_that_a_last_fragment_is_lost),
 		TEST(whole_samples_are_requested_rarely_beside_fragments),

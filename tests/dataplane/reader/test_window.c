@@ -57,17 +57,62 @@ static struct apus_dp_window started(enum apus_dp_window_start start)
 	return w;
 }
 
+/* Returns true if `next` has moved. */
+static bool gap_list(struct apus_dp_window *w, apus_seq start, const struct apus_wire_seqset *list)
+{
+	const apus_seq before = w->next;
+
+	apus_dp_window_gap(w, start, list, APUS_DP_RANGE_IRRELEVANT);
+	return w->next != before;
+}
+
 static bool gap(struct apus_dp_window *w, apus_seq start, apus_seq base)
 {
-	struct apus_wire_seqset set = {.base = base};
+	return gap_list(w, start, &(struct apus_wire_seqset){.base = base});
+}
 
-	return apus_dp_window_gap(w, start, &set);
+enum { LACKS = 1, ADVANCED = 2, RESTORED = 4, WAITS = 8 };
+
+static unsigned heartbeat_at(struct apus_dp_window *w, apus_seq first, apus_seq last, int64_t ns)
+{
+	const apus_seq before = w->started ? w->next : last + 1;
+
+	if (apus_dp_window_heartbeat(w, first, last, at(ns)).ns)
+		return WAITS;
+	return apus_dp_window_has_missing(w) * LACKS | (w->next > before) * ADVANCED |
+	       (w->next < before) * RESTORED;
 }
 
 static unsigned heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq last)
 {
-	return apus_dp_window_heartbeat(w, first, last, w->heartbeat_count.last + 1, true, false,
-					at(0));
+	return heartbeat_at(w, first, last, 0);
+}
+
+static unsigned insist(struct apus_dp_window *w, apus_seq first, apus_seq last)
+{
+	assert_int_equal(heartbeat(w, first, last), WAITS);
+	assert_int_equal(heartbeat_at(w, first, last, APUS_DP_DENIAL_NS - 1), WAITS);
+	return heartbeat_at(w, first, last, APUS_DP_DENIAL_NS);
+}
+
+enum denial { DENY_NOTHING, DENY_ASK, DENY_RESTORED };
+
+static enum denial deny(struct apus_dp_window *w, apus_seq seq)
+{
+	const apus_seq before = w->next;
+
+	if (apus_dp_window_deny(w, seq))
+		return DENY_ASK;
+	return w->next < before ? DENY_RESTORED : DENY_NOTHING;
+}
+
+/* Returns true the first time for a number. */
+static bool refuse(struct apus_dp_window *w, apus_seq seq)
+{
+	const bool is_first = w->refused != seq;
+
+	apus_dp_window_refuse(w, seq);
+	return is_first;
 }
 
 /** Delivers a number and everything that was waiting for it. */
@@ -80,11 +125,10 @@ static void deliver(struct apus_dp_window *w, apus_seq seq)
 
 static void gone(struct apus_dp_window *w, apus_seq first, apus_seq end)
 {
-	apus_dp_window_hole(w, first, end, true);
-	gap(w, first, end);
+	apus_dp_window_skip(w, first, end, APUS_DP_RANGE_LOST);
 }
 
-/** A GAP overtakes a HEARTBEAT, which takes the window back. The writer then repeats itself. */
+/** A GAP overtakes a HEARTBEAT. The writer then repeats itself. */
 static void a_late_heartbeat_counts_nothing_twice(void **state)
 {
 	static const apus_seq lengths[] = {10, 64, 65, 500, 1024, 1025, 5000};
@@ -101,8 +145,7 @@ static void a_late_heartbeat_counts_nothing_twice(void **state)
 		if (i & 2)
 			gone(&w, w.next, end);
 		heartbeat(&w, end, end);
-		if (end - 2 <= APUS_DP_WINDOW_NUMBERS) /* its first count stands */
-			assert_true(apus_dp_window_has_hole(&w, 1, end));
+		assert_true(apus_dp_window_has_hole(&w, 1));
 		deliver(&w, end);
 		assert_int_equal(w.lost, end - 2);
 		heartbeat(&w, end + 4, end + 4);
@@ -118,7 +161,7 @@ static void what_is_outstanding_at_the_end(void **state)
 	assert_int_equal(apus_dp_window_outstanding(&w, 100), 0); /* the start is not known */
 	heartbeat(&w, 1, 10);
 	deliver(&w, 1);
-	apus_dp_window_refuse(&w, 2);
+	refuse(&w, 2);
 	hold(&w, 4);
 	gap(&w, 6, 8);
 	gap(&w, 3000, 3100);
@@ -246,43 +289,22 @@ static void history_before_the_match_is_not_lost(void **state)
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	(void)state;
-	assert_int_equal(heartbeat(&w, 91, 100), APUS_DP_HB_ACK | APUS_DP_HB_ADVANCED);
+	assert_int_equal(heartbeat(&w, 91, 100), LACKS | ADVANCED);
 	assert_int_equal(w.next, 91);
 	assert_int_equal(w.lost, 0);
 	deliver(&w, 91);
 	/* 92 … 94 are gone before they came: these are lost. */
-	assert_int_equal(heartbeat(&w, 95, 100), APUS_DP_HB_ACK | APUS_DP_HB_ADVANCED);
+	assert_int_equal(heartbeat(&w, 95, 100), LACKS | ADVANCED);
 	assert_int_equal(w.lost, 3);
 	/* Held samples survive the writer's forgetting them. */
 	hold(&w, 97);
 	heartbeat(&w, 101, 100);
 	assert_int_equal(w.next, 97);
-	assert_int_equal(w.lost, 8); /* and 95, 96, 98, 99, 100 */
+	assert_int_equal(w.lost, 5); /* 98 to 100 count in their turn */
+	assert_non_null(apus_dp_window_take(&w));
 	deliver(&w, 97);
 	assert_int_equal(w.next, 101);
 	assert_int_equal(w.lost, 8);
-}
-
-static void heartbeat_flags_and_counts(void **state)
-{
-	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
-
-	(void)state;
-	assert_int_equal(apus_dp_window_heartbeat(&w, 1, 0, 10, true, false, at(0)), 0);
-	/* Not final: to be answered although nothing is missing. */
-	assert_int_equal(apus_dp_window_heartbeat(&w, 1, 0, 11, false, true, at(1)),
-			 APUS_DP_HB_ACK | APUS_DP_HB_LIVELINESS);
-	assert_int_equal(apus_dp_window_heartbeat(&w, 1, 5, 11, false, true, at(2)),
-			 APUS_DP_HB_IGNORED);
-	assert_int_equal(apus_dp_window_heartbeat(&w, 1, 5, 3, false, false, at(3)),
-			 APUS_DP_HB_IGNORED);
-	assert_int_equal(w.highest, 0);
-	assert_int_equal(apus_dp_window_heartbeat(&w, 0, 5, 12, true, false, at(3)),
-			 APUS_DP_HB_IGNORED);
-	assert_int_equal(apus_dp_window_heartbeat(&w, 5, 3, 12, true, false, at(3)),
-			 APUS_DP_HB_IGNORED);
-	assert_int_equal(apus_dp_window_heartbeat(&w, 1, 5, 12, true, false, at(4)),
-			 APUS_DP_HB_ACK);
 }
 
 static void forged_counts_silence_a_writer_for_a_second(void **state)
@@ -339,7 +361,7 @@ static void acknack_names_what_is_missing(void **state)
 		assert_int_equal(set.bitmap[i], 0xffffffff);
 }
 
-/** Base passes over what is held in front, and a hole after 300 held numbers is still found. */
+/** A hole after 300 held numbers is still found. */
 static void acknack_base_is_the_first_missing(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
@@ -353,7 +375,7 @@ static void acknack_base_is_the_first_missing(void **state)
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 1);
 	assert_int_equal(set.num_bits, 1); /* 301 and 302 are more than 255 above */
-	apus_dp_window_done(&w, 1);        /* 2 is ready and waits for its delivery */
+	deliver(&w, 1);
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 301);
 	assert_int_equal(set.num_bits, 2);
@@ -366,7 +388,7 @@ static void gaps_with_lists(void **state)
 	struct apus_wire_seqset set = {.base = 5, .num_bits = 4, .bitmap = {0x50000000}};
 
 	(void)state;
-	assert_true(apus_dp_window_gap(&w, 1, &set));
+	assert_true(gap_list(&w, 1, &set));
 	assert_int_equal(w.next, 5);
 	deliver(&w, 5);
 	assert_int_equal(w.next, 7);
@@ -413,7 +435,7 @@ static void numbers_near_the_end(void **state)
 	deliver(&w, APUS_DP_SEQ_MAX);
 	assert_int_equal(w.next, APUS_DP_SEQ_MAX + 1);
 	assert_int_equal(apus_dp_window_check(&w, w.next), APUS_DP_SEQ_BEYOND);
-	apus_dp_window_gap(&w, APUS_DP_SEQ_MAX, &set);
+	gap_list(&w, APUS_DP_SEQ_MAX, &set);
 	heartbeat(&w, INT64_MAX, INT64_MAX);
 	heartbeat(&w, INT64_MAX, INT64_MAX - 1);
 	apus_dp_window_acknack(&w, &set, &final);
@@ -430,7 +452,7 @@ static void a_lagging_heartbeat_counts_nothing_twice(void **state)
 	(void)state;
 	deliver(&w, 1);
 	for (int round = 0; round < 2; round++) {
-		apus_dp_window_hole(&w, 2, 6, true);
+		gone(&w, 2, 6);
 		gap(&w, 2, 6);
 		heartbeat(&w, 1, 3);
 	}
@@ -443,20 +465,20 @@ static void refused_numbers(void **state)
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	(void)state;
-	assert_true(apus_dp_window_refuse(&w, 1));
-	assert_false(apus_dp_window_refuse(&w, 1));
-	assert_true(apus_dp_window_was_refused(&w, 1));
+	assert_true(refuse(&w, 1));
+	assert_false(refuse(&w, 1));
+	assert_true(w.refused == 1);
 	assert_true(apus_dp_window_has_missing(&w));
 	assert_int_equal(apus_dp_window_check(&w, 1), APUS_DP_SEQ_NEW_IN_ORDER);
 	hold(&w, 2);
 	deliver(&w, 1);
-	assert_false(apus_dp_window_was_refused(&w, 1));
+	assert_false(w.refused == 1);
 	assert_int_equal(w.next, 3);
 	assert_int_equal(w.lost, 0);
-	assert_true(apus_dp_window_refuse(&w, 3));
+	assert_true(refuse(&w, 3));
 	gap(&w, 3, 5); /* 3 had been there, 4 never: one is lost */
 	assert_int_equal(w.lost, 1);
-	assert_true(apus_dp_window_refuse(&w, 5));
+	assert_true(refuse(&w, 5));
 	heartbeat(&w, 6, 5);
 	assert_int_equal(w.lost, 2);
 	assert_int_equal(w.next, 6);
@@ -469,16 +491,16 @@ static void refused_numbers_of_an_older_filter(void **state)
 
 	(void)state;
 	heartbeat(&w, 1, 2);
-	assert_true(apus_dp_window_refuse(&w, 1));
+	assert_true(refuse(&w, 1));
 	apus_dp_window_excuse(&w);
 	gap(&w, 1, 2);
 	assert_int_equal(w.lost, 0);
-	assert_true(apus_dp_window_refuse(&w, 2));
+	assert_true(refuse(&w, 2));
 	apus_dp_window_excuse(&w);
 	heartbeat(&w, 3, 2);
 	assert_int_equal(w.lost, 1);
 	/* A later refusal is one under the new filter. */
-	assert_true(apus_dp_window_refuse(&w, 3));
+	assert_true(refuse(&w, 3));
 	gap(&w, 3, 5);
 	assert_int_equal(w.lost, 2);
 	assert_int_equal(w.next, 5);
@@ -495,18 +517,18 @@ static void forged_jumps_are_undone(void **state)
 	deliver(&w, 1);
 	gap(&w, 2, far);
 	assert_int_equal(w.next, far);
-	assert_int_equal(heartbeat(&w, 1, 3), APUS_DP_HB_RESTORED | APUS_DP_HB_ACK);
+	assert_int_equal(heartbeat(&w, 1, 3), RESTORED | LACKS);
 	assert_int_equal(w.next, 2);
 	deliver(&w, 2);
 	heartbeat(&w, far, far + 5);
 	assert_int_equal(w.next, far);
-	assert_int_equal(heartbeat(&w, 1, 4), APUS_DP_HB_RESTORED | APUS_DP_HB_ACK);
+	assert_int_equal(heartbeat(&w, 1, 4), RESTORED | LACKS);
 	assert_int_equal(w.next, 3);
 	assert_int_equal(w.lost, 0);
 	deliver(&w, 3);
 	deliver(&w, 4);
 	/* A true HEARTBEAT far ahead of nothing: what is announced is asked for, until it is taken back. */
-	assert_int_equal(heartbeat(&w, 1, far), APUS_DP_HB_ACK);
+	assert_int_equal(heartbeat(&w, 1, far), LACKS);
 	assert_int_equal(heartbeat(&w, 1, 4), 0);
 	assert_false(apus_dp_window_has_missing(&w));
 	/* An old HEARTBEAT does not take back what was delivered. */
@@ -515,7 +537,7 @@ static void forged_jumps_are_undone(void **state)
 	/* The same for a volatile reader that has only heard the forged one. */
 	w = started(APUS_DP_FROM_MATCH);
 	heartbeat(&w, far, far + 5);
-	assert_int_equal(heartbeat(&w, 1, 7), APUS_DP_HB_RESTORED);
+	assert_int_equal(heartbeat(&w, 1, 7), RESTORED);
 	assert_int_equal(w.next, 8);
 }
 
@@ -525,53 +547,51 @@ static void forged_data_after_a_forged_jump(void **state)
 	const apus_seq far = INT64_C(1) << 40;
 	struct apus_wire_seqset to_far = {.base = far};
 	struct apus_dp_window w;
-	int32_t count = 0;
 
 	(void)state;
 	apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 	for (apus_seq seq = 1; seq <= 10; seq++)
 		apus_dp_window_done(&w, seq);
-	apus_dp_window_gap(&w, 11, &to_far);
+	gap_list(&w, 11, &to_far);
 	for (apus_seq seq = far; seq < far + 100; seq++) {
 		assert_int_equal(apus_dp_window_check(&w, seq), APUS_DP_SEQ_NEW_IN_ORDER);
 		apus_dp_window_done(&w, seq);
 	}
-	assert_true(apus_dp_window_heartbeat(&w, 1, 12, ++count, true, false, at(0)) &
-		    APUS_DP_HB_RESTORED);
+	assert_true(insist(&w, 1, 12) & RESTORED);
 	assert_int_equal(w.next, 11);
 	assert_int_equal(apus_dp_window_check(&w, 11), APUS_DP_SEQ_NEW_IN_ORDER);
 
 	/* A jump that the writer made itself is true once a window's worth has followed it. */
-	apus_dp_window_heartbeat(&w, far, far, ++count, true, false, at(0));
+	heartbeat(&w, far, far);
 	for (apus_seq seq = far; seq < far + APUS_DP_WINDOW_NUMBERS; seq++)
 		apus_dp_window_done(&w, seq);
-	apus_dp_window_heartbeat(&w, far, far + 5000, ++count, true, false, at(0));
+	heartbeat(&w, far, far + 5000);
 	assert_int_equal(w.next, far + APUS_DP_WINDOW_NUMBERS);
 	to_far.base = 2 * far;
-	apus_dp_window_gap(&w, w.next, &to_far);
-	assert_true(apus_dp_window_heartbeat(&w, far, far + 5000, ++count, true, false, at(0)) &
-		    APUS_DP_HB_RESTORED);
+	gap_list(&w, w.next, &to_far);
+	assert_true(heartbeat(&w, far, far + 5000) & RESTORED);
 	assert_int_equal(w.next, far + APUS_DP_WINDOW_NUMBERS);
 }
 
 /* The writer declares all below `end` lost, twice, and then sample 2 arrives. */
-static enum apus_dp_denial deny_declared_loss(apus_seq end)
+static enum denial deny_declared_loss(apus_seq end)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	heartbeat(&w, 1, 0);
 	deliver(&w, 1);
-	apus_dp_window_hole(&w, 2, end, true);
+	gone(&w, 2, end);
 	heartbeat(&w, end, end - 1);
 	assert_int_equal(w.lost, end - 2);
-	return apus_dp_window_deny(&w, 2);
+	return deny(&w, 2);
 }
 
 static void data_tells_a_forged_loss_from_a_true_one(void **state)
 {
 	(void)state;
-	assert_int_equal(deny_declared_loss(200), APUS_DP_DENY_ASK);
-	assert_int_equal(deny_declared_loss(INT64_C(1) << 40), APUS_DP_DENY_RESTORED);
+	assert_int_equal(deny_declared_loss(200), DENY_ASK);
+	assert_int_equal(deny_declared_loss(1000000), DENY_ASK);
+	assert_int_equal(deny_declared_loss(INT64_C(1) << 40), DENY_RESTORED);
 }
 
 /* A DATA that a jump has skipped takes it back, if nothing was delivered behind it. */
@@ -585,40 +605,40 @@ static void data_denies_a_jump(void **state)
 	(void)state;
 	heartbeat(&w, 1, 0);
 	deliver(&w, 1);
-	assert_int_equal(apus_dp_window_deny(&w, 1), APUS_DP_DENY_NOTHING);
+	assert_int_equal(deny(&w, 1), DENY_NOTHING);
+	assert_true(apus_dp_count_accept(&w.heartbeat_count, 1, at(0)));
 	gap(&w, 2, 40); /* too small to be in doubt */
-	assert_int_equal(apus_dp_window_deny(&w, 3), APUS_DP_DENY_NOTHING);
+	assert_int_equal(deny(&w, 3), DENY_NOTHING);
 	gap(&w, 40, far);
-	assert_int_equal(apus_dp_window_deny(&w, 1), APUS_DP_DENY_NOTHING);
-	assert_int_equal(apus_dp_window_deny(&w, far), APUS_DP_DENY_NOTHING);
+	assert_int_equal(deny(&w, 1), DENY_NOTHING);
+	assert_int_equal(deny(&w, far), DENY_NOTHING);
 	assert_int_equal(apus_dp_window_check(&w, 41), APUS_DP_SEQ_DUPLICATE);
-	assert_int_equal(apus_dp_window_deny(&w, 41), APUS_DP_DENY_RESTORED);
+	assert_int_equal(deny(&w, 41), DENY_RESTORED);
 	assert_int_equal(w.next, 2);
 	assert_int_equal(apus_dp_window_check(&w, 41), APUS_DP_SEQ_NEW_OUT_OF_ORDER);
 	assert_int_equal(w.lost, 0);
 	/* A count that looks old is believed. */
-	assert_true(apus_dp_window_heartbeat(&w, 1, 41, -5, false, false, at(1)) & APUS_DP_HB_ACK);
+	assert_true(apus_dp_count_accept(&w.heartbeat_count, -5, at(1)));
 	deliver(&w, 2);
 
 	/* Behind this one something was delivered: it is told apart from a late duplicate by asking. */
 	gap(&w, 3, far);
 	deliver(&w, far);
-	assert_int_equal(apus_dp_window_deny(&w, 3), APUS_DP_DENY_ASK);
+	assert_int_equal(deny(&w, 3), DENY_ASK);
 	assert_int_equal(w.next, far + 1);
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 3);
 	assert_int_equal(set.num_bits, 0);
 	assert_false(final);
 	/* It was a duplicate: the jump stands. */
-	assert_int_equal(apus_dp_window_heartbeat(&w, far, far, -4, true, false, at(2)), 0);
+	assert_int_equal(heartbeat(&w, far, far), 0);
 	assert_int_equal(w.next, far + 1);
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, far + 1);
 	assert_true(final);
 	/* It was none: the jump is taken back. */
-	assert_int_equal(apus_dp_window_deny(&w, 3), APUS_DP_DENY_ASK);
-	assert_true(apus_dp_window_heartbeat(&w, 1, 7, -9, true, false, at(3)) &
-		    APUS_DP_HB_RESTORED);
+	assert_int_equal(deny(&w, 3), DENY_ASK);
+	assert_true(insist(&w, 1, 7) & RESTORED);
 	assert_int_equal(w.next, 3);
 }
 
@@ -629,42 +649,53 @@ static void forged_heartbeat_after_forged_data(void **state)
 	struct apus_wire_seqset small = {.base = 200}, large = {.base = far},
 				end = {.base = far + 900};
 	struct apus_dp_window w;
-	int32_t count = 0;
 
 	(void)state;
 	apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 	for (apus_seq seq = 1; seq <= 10; seq++)
 		apus_dp_window_done(&w, seq);
-	apus_dp_window_gap(&w, 11, &small);
-	apus_dp_window_gap(&w, 11, &large);
+	gap_list(&w, 11, &small);
+	gap_list(&w, 11, &large);
 	apus_dp_window_done(&w, far);
-	apus_dp_window_gap(&w, 11, &end);
+	gap_list(&w, 11, &end);
 	assert_int_equal(w.next, far + 900);
-	assert_true(
-		apus_dp_window_heartbeat(&w, far + 500, far + 600, ++count, true, false, at(0)) &
-		APUS_DP_HB_RESTORED);
+	assert_true(heartbeat(&w, far + 500, far + 600) & RESTORED);
 	assert_int_equal(w.next, far + 500);
-	assert_true(apus_dp_window_heartbeat(&w, 1, 12, ++count, true, false, at(0)) &
-		    APUS_DP_HB_RESTORED);
+	assert_true(insist(&w, 1, 12) & RESTORED);
 	assert_int_equal(w.next, 11);
 }
 
-static void a_sample_tells_what_is_gone(void **state)
+static void losses_count_again_after_a_forged_one(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	(void)state;
-	/* Where the reader's share begins only a HEARTBEAT says. */
-	assert_false(apus_dp_window_infer(&w, 5, 5));
-	assert_int_equal(w.next, 1);
-	heartbeat(&w, 1, 20);
-	assert_true(apus_dp_window_infer(&w, 4, 5));
-	assert_int_equal(w.next, 4);
-	assert_int_equal(w.lost, 3);
-	/* A repair does not make the numbers above it unknown. */
-	assert_int_equal(w.highest, 20);
-	assert_false(apus_dp_window_infer(&w, APUS_DP_SEQ_MAX + 1, APUS_DP_SEQ_MAX + 1));
-	assert_int_equal(w.next, 4);
+	heartbeat(&w, 1, 0);
+	gone(&w, 1, 1001);
+	assert_int_equal(insist(&w, 1, 5), RESTORED | LACKS);
+	deliver(&w, 1);
+	assert_false(apus_dp_window_has_hole(&w, 1));
+	heartbeat(&w, 4, 5);
+	assert_int_equal(w.lost, 1002);
+}
+
+/* A filtered range between two losses breaks no coherent set. */
+static void each_range_keeps_its_state(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	heartbeat(&w, 1, 50);
+	for (apus_seq seq = 10; seq <= 40; seq += 10)
+		hold(&w, seq);
+	gap(&w, 11, 20);
+	apus_dp_window_skip(&w, 21, 30, APUS_DP_RANGE_UNKNOWN);
+	gone(&w, 1, 45);
+	assert_int_equal(w.lost + apus_dp_window_outstanding(&w, 0), 22 + 4);
+	for (apus_seq seq; take(&w, &seq); apus_dp_window_done(&w, seq))
+		assert_int_equal(apus_dp_window_has_hole(&w, seq - 10), seq != 20);
+	assert_int_equal(w.next, 45);
+	assert_int_equal(w.lost, 22);
 }
 
 static void numbers_done_with_are_wanted_once_more(void **state)
@@ -677,10 +708,7 @@ static void numbers_done_with_are_wanted_once_more(void **state)
 	heartbeat(&w, 1, 5);
 	for (apus_seq seq = 1; seq <= 4; seq++)
 		deliver(&w, seq);
-	assert_false(apus_dp_window_reopen(&w, 0));
-	assert_false(apus_dp_window_reopen(&w, 5)); /* not done with */
-	assert_int_equal(w.next, 5);
-	assert_true(apus_dp_window_reopen(&w, 3));
+	apus_dp_window_go_back(&w, 3);
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 3);
 	assert_int_equal(set.num_bits, 3);
@@ -694,9 +722,6 @@ static void numbers_done_with_are_wanted_once_more(void **state)
 	assert_int_equal(w.next, 5);
 	deliver(&w, 5);
 	assert_int_equal(w.next, 6);
-	apus_dp_window_init(&w, &pool, false, APUS_DP_FROM_MATCH);
-	deliver(&w, 3);
-	assert_false(apus_dp_window_reopen(&w, 2));
 }
 
 static void best_effort(void **state)
@@ -717,10 +742,8 @@ static void best_effort(void **state)
 	assert_int_equal(w.next, 54);
 	apus_dp_window_done(&w, 60);
 	assert_int_equal(w.lost, 2);
-	assert_true(apus_dp_window_refuse(&w, 61));
+	apus_dp_window_pass(&w, 61);
 	assert_int_equal(w.next, 62);
-	assert_int_equal(apus_dp_window_heartbeat(&w, 70, 90, 1, false, true, at(0)),
-			 APUS_DP_HB_LIVELINESS);
 	assert_false(apus_dp_window_has_missing(&w));
 	assert_int_equal(w.next, 62);
 }
@@ -784,7 +807,7 @@ static void best_effort_gaps_before_samples(void **state)
 	w = best_effort_at_10();
 	gap(&w, 11, 14);
 	list.bitmap[0] = 0x50000000; /* 17, 19 */
-	assert_false(apus_dp_window_gap(&w, 15, &list));
+	assert_false(gap_list(&w, 15, &list));
 	pass(&w, 22, 5); /* 14, 16, 18, 20, 21 */
 
 	/* A sample in front of a range leaves it as it is. */
@@ -800,7 +823,7 @@ static void best_effort_gaps_before_samples(void **state)
 	pass(&w, 29, 1);
 	/* Refused samples are passed like others. */
 	gap(&w, 30, 40);
-	assert_true(apus_dp_window_refuse(&w, 40));
+	apus_dp_window_pass(&w, 40);
 	assert_int_equal(w.lost, 3);
 }
 
@@ -829,8 +852,8 @@ static void best_effort_forged_gaps(void **state)
 	gap(&w, 40, far);
 	pass(&w, 32, 2);
 	pass(&w, 45, 12);
-	assert_false(apus_dp_window_gap(&w, APUS_DP_SEQ_MAX, &end));
-	assert_false(apus_dp_window_gap(&w, 46, &end));
+	assert_false(gap_list(&w, APUS_DP_SEQ_MAX, &end));
+	assert_false(gap_list(&w, 46, &end));
 	pass(&w, 47, 1);
 	assert_false(gap(&w, 0, far));
 	assert_false(gap(&w, 60, 50));
@@ -861,7 +884,7 @@ static void best_effort_gaps_beyond(void **state)
 	pass(&w, 100016, 1);
 
 	w = best_effort_at_10();
-	assert_false(apus_dp_window_gap(&w, far, &bit));
+	assert_false(gap_list(&w, far, &bit));
 	pass(&w, 110, 99);
 
 	/* Only what is below the sample may excuse it; the rest stays for the next. */
@@ -933,104 +956,56 @@ static void best_effort_random(void **state)
 #define UNIVERSE (1 << 16)
 #define MARGIN   16384
 
-enum { MISSING, SETTLED, HELD };
+enum { MISSING, SETTLED, HELD, GONE };
 
 /** What the head of window.h says, one byte a number. */
 struct model {
 	uint8_t state[UNIVERSE];
 	bool refused[UNIVERSE];
 	apus_seq next, highest, delivered_end, jump_from, jump_to, since_jump;
-	apus_seq lost_end, pending_end, recount_first, recount_end;
-	uint64_t lost, pending;
-	bool heartbeat_seen;
+	uint64_t lost;
 };
 
 static void model_advance(struct model *m)
 {
-	while (m->state[m->next] == SETTLED)
-		m->next++;
+	for (; m->state[m->next] == SETTLED || m->state[m->next] == GONE; m->next++)
+		m->lost += m->state[m->next] == GONE || m->refused[m->next];
 }
 
-static uint64_t model_give_up(struct model *m, apus_seq first, apus_seq end, bool lost)
+static void model_give_up(struct model *m, apus_seq first, apus_seq end, bool lost)
 {
-	apus_seq n = first < m->next ? m->next : first;
-	uint64_t count = 0;
-
-	for (; n < end; n++) {
-		if (m->state[n] != MISSING)
-			continue;
-		count += lost || m->refused[n];
-		m->state[n] = SETTLED;
-		m->refused[n] = false;
-	}
+	for (apus_seq n = apus_seq_max(first, m->next); n < end; n++)
+		if (m->state[n] == MISSING)
+			m->state[n] = lost ? GONE : SETTLED;
 	model_advance(m);
-	return count;
-}
-
-static void model_jump(struct model *m, apus_seq before)
-{
-	if (m->next == before || m->next - m->delivered_end <= APUS_DP_WINDOW_JUMP ||
-	    (m->jump_to && m->since_jump < APUS_DP_WINDOW_NUMBERS))
-		return;
-	m->jump_from = m->delivered_end;
-	m->jump_to = m->next;
-	m->since_jump = 0;
-}
-
-static void model_confirm(struct model *m)
-{
-	if (m->pending && m->pending_end > m->lost_end)
-		m->lost_end = m->pending_end;
-	m->lost += m->pending;
-	m->pending = 0;
-}
-
-/* A number that was counted before the window went back does not count again. */
-static void model_lose_below(struct model *m, apus_seq end)
-{
-	const bool large = end - m->next > APUS_DP_WINDOW_NUMBERS;
-	apus_seq first = m->next;
-	uint64_t lost = 0;
-
-	if (first < m->recount_end &&
-	    (end >= m->recount_end || m->delivered_end - m->recount_first <= APUS_DP_WINDOW_JUMP)) {
-		first = end < m->recount_end ? end : m->recount_end;
-		lost = model_give_up(m, m->next, first, false);
-	}
-	lost += model_give_up(m, first, end, true);
-	*(large ? &m->pending : &m->lost) += lost;
-	if (lost && large)
-		m->pending_end = end;
-	else if (lost && end > m->lost_end)
-		m->lost_end = end;
 }
 
 static void model_appeared(struct model *m, apus_seq seq)
 {
 	if (seq > m->highest)
 		m->highest = seq;
-	model_confirm(m);
 }
 
 static void both_done(struct apus_dp_window *w, struct model *m, apus_seq seq)
 {
-	apus_seq before;
-
 	apus_dp_window_done(w, seq);
 	model_appeared(m, seq);
-	if (seq + 1 > m->delivered_end)
-		m->delivered_end = seq + 1;
+	if (m->since_jump >= APUS_DP_WINDOW_NUMBERS &&
+	    seq - m->delivered_end > APUS_DP_WINDOW_JUMP) {
+		m->jump_from = m->delivered_end;
+		m->jump_to = seq;
+		m->since_jump = 0;
+	}
+	m->delivered_end = seq + 1;
 	m->since_jump++;
 	m->state[seq] = SETTLED;
 	m->refused[seq] = false;
-	before = m->next;
 	model_advance(m);
-	model_jump(m, before);
 }
 
 static void both_refuse(struct apus_dp_window *w, struct model *m, apus_seq seq)
 {
-	assert_int_equal(apus_dp_window_refuse(w, seq), !m->refused[seq]);
+	assert_int_equal(refuse(w, seq), !m->refused[seq]);
 	model_appeared(m, seq);
 	m->state[seq] = MISSING;
 	m->refused[seq] = true;
@@ -1083,85 +1058,48 @@ static void step_gap(struct apus_dp_window *w, struct model *m)
 	apus_seq start = m->next - 8 + rnd(rnd(3) ? 30 : 1200);
 	apus_seq base = start + rnd(rnd(4) ? 8 : 2000);
 	struct apus_wire_seqset set = {.base = base, .num_bits = rnd(257)};
-	apus_seq before = m->next;
+	const bool is_lost = rnd(3) == 0;
 
 	for (uint32_t i = 0; i < set.num_bits; i++) {
 		if (rnd(6) == 0)
 			apus_wire_bit_set(set.bitmap, i);
 	}
 	if (start >= 1) {
-		m->lost += model_give_up(m, start, base, false);
+		model_give_up(m, start, base, is_lost);
 		for (uint32_t i = 0; i < set.num_bits; i++) {
 			if (apus_wire_bit_test(set.bitmap, i))
-				m->lost += model_give_up(m, base + i, base + i + 1, false);
+				model_give_up(m, base + i, base + i + 1, false);
 		}
 	}
-	model_jump(m, before);
-	assert_int_equal(apus_dp_window_gap(w, start, &set), m->next != before);
+	apus_dp_window_gap(w, start, &set, is_lost ? APUS_DP_RANGE_LOST : APUS_DP_RANGE_IRRELEVANT);
 }
 
-static void model_heartbeat(struct model *m, apus_seq first, apus_seq last)
+/* The writer stands by each denial. */
+static void step_heartbeat(struct apus_dp_window *w, struct model *m)
 {
-	apus_seq before = m->next, forged = apus_seq_max(last, m->next) + APUS_DP_WINDOW_NUMBERS;
+	const apus_seq first = apus_seq_max(m->next - 20 + rnd(rnd(8) ? 22 : 1500), 1);
+	const apus_seq last = first - 1 + rnd(rnd(4) ? 40 : 1500);
+	const bool undoes = m->since_jump < APUS_DP_WINDOW_NUMBERS && last + 1 < m->jump_to;
+	const apus_seq from = undoes ? m->jump_from : m->delivered_end;
+	apus_seq forged = apus_seq_max(last, m->next) + APUS_DP_WINDOW_NUMBERS;
+	const struct apus_dp_range *kept = apus_dp_ranges_find(&w->ahead, forged - 1);
 
-	while (m->state[forged - 1] != MISSING)
-		forged++;
+	forged = kept ? kept->end : forged;
 	memset(m->state + forged, MISSING, (size_t)(UNIVERSE - forged));
-	if (last + 1 < m->next) {
-		bool denied = m->jump_to > last + 1;
-		apus_seq end =
-			denied && m->jump_from < m->delivered_end ? m->jump_from : m->delivered_end;
-		apus_seq target = first > end ? first : end;
-		uint64_t skipped = 0;
-
-		if (target <= last + 1) {
-			memset(m->state + target, MISSING, (size_t)(UNIVERSE - target));
-			memset(m->refused + target, 0, (size_t)(UNIVERSE - target));
-			m->next = target;
-			m->delivered_end = end;
-			if (target < m->jump_to || m->jump_to == 0 ||
-			    m->since_jump >= APUS_DP_WINDOW_NUMBERS) {
-				bool large = target - end > APUS_DP_WINDOW_JUMP;
-
-				m->jump_from = large ? end : 0;
-				m->jump_to = large ? target : 0;
-				m->since_jump = 0;
-			}
-			for (apus_seq n = end > m->lost_end ? end : m->lost_end; n < target; n++)
-				skipped++;
-			m->pending = skipped < m->pending ? skipped : m->pending;
-			m->pending_end = target;
-			m->recount_first = end;
-			m->recount_end = m->lost_end;
-			m->highest = last;
-		}
-	} else {
-		model_confirm(m);
-		if (first > m->next)
-			model_lose_below(m, first);
-		m->highest = last > m->delivered_end - 1 ? last : m->delivered_end - 1;
+	apus_dp_window_confirm_losses(w);
+	if (heartbeat(w, first, last) == WAITS)
+		heartbeat_at(w, first, last, APUS_DP_DENIAL_NS);
+	if (last + 1 >= m->next) {
+		model_give_up(m, 1, first, true);
+		m->highest = last;
+	} else if (last + 1 >= from) {
+		memset(m->state + from, MISSING, (size_t)(UNIVERSE - from));
+		memset(m->refused + from, 0, (size_t)(UNIVERSE - from));
+		m->next = apus_seq_max(first, from);
+		m->delivered_end = from;
+		m->since_jump = undoes ? APUS_DP_WINDOW_NUMBERS : m->since_jump;
+		m->highest = last;
 	}
-	m->heartbeat_seen = true;
-	model_jump(m, before);
-}
-
-static void step_heartbeat(struct apus_dp_window *w, struct model *m, int32_t *count)
-{
-	apus_seq first = m->next - 20 + rnd(rnd(8) ? 22 : 1500);
-	apus_seq last;
-
-	if (first < 1)
-		first = 1;
-	last = first - 1 + rnd(rnd(4) ? 40 : 1500);
-	if (rnd(10) == 0) {
-		assert_int_equal(apus_dp_window_heartbeat(w, first, last, *count - (int32_t)rnd(9),
-							  false, false, at(0)),
-				 APUS_DP_HB_IGNORED);
-		return;
-	}
-	*count += 1 + (int32_t)rnd(3);
-	apus_dp_window_heartbeat(w, first, last, *count, true, false, at(0));
-	model_heartbeat(m, first, last);
 }
 
 static void compare_acknack(const struct apus_dp_window *w, const struct model *m)
@@ -1186,7 +1124,6 @@ static void random_operations(void **state)
 	static struct model m;
 	struct apus_dp_window w;
 	uint64_t held_steps = 0, restarts = 0;
-	int32_t count = 0;
 
 	(void)state;
 	rng_state = 0x9e3779b97f4a7c15;
@@ -1195,22 +1132,21 @@ static void random_operations(void **state)
 		if (m.next > UNIVERSE - MARGIN) {
 			memset(&m, 0, sizeof(m));
 			m.next = m.delivered_end = 1;
-			count = 0;
 			apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
-			apus_dp_window_heartbeat(&w, 1, 0, ++count, true, false, at(0));
-			m.heartbeat_seen = true;
+			heartbeat(&w, 1, 0);
+			m.since_jump = APUS_DP_WINDOW_NUMBERS;
 			restarts++;
 		}
 		switch (rnd(16)) {
 		case 0: step_gap(&w, &m); break;
-		case 1: step_heartbeat(&w, &m, &count); break;
+		case 1: step_heartbeat(&w, &m); break;
 		default: step_data(&w, &m); break;
 		}
 		held_steps += m.state[m.next] == HELD;
 		step_ready(&w, &m);
 		assert_int_equal(w.next, m.next);
 		assert_int_equal(w.highest, m.highest);
-		assert_int_equal(w.lost, m.lost);
+		assert_int_equal(w.lost + w.lost_pending, m.lost);
 		if (rnd(8) == 0)
 			compare_acknack(&w, &m);
 	}
@@ -1230,7 +1166,7 @@ int main(void)
 		cmocka_unit_test(a_late_heartbeat_counts_nothing_twice),
 		cmocka_unit_test(what_is_outstanding_at_the_end),
 		cmocka_unit_test(history_before_the_match_is_not_lost),
-		cmocka_unit_test(heartbeat_flags_and_counts),
+		cmocka_unit_test(each_range_keeps_its_state),
 		cmocka_unit_test(forged_counts_silence_a_writer_for_a_second),
 		cmocka_unit_test(acknack_names_what_is_missing),
 		cmocka_unit_test(acknack_base_is_the_first_missing),
@@ -1245,7 +1181,7 @@ int main(void)
 		cmocka_unit_test(data_denies_a_jump),
 		cmocka_unit_test(data_tells_a_forged_loss_from_a_true_one),
 		cmocka_unit_test(forged_heartbeat_after_forged_data),
-		cmocka_unit_test(a_sample_tells_what_is_gone),
+		cmocka_unit_test(losses_count_again_after_a_forged_one),
 		cmocka_unit_test(numbers_done_with_are_wanted_once_more),
 		cmocka_unit_test(best_effort),
 		cmocka_unit_test(best_effort_gaps_before_samples),

@@ -98,7 +98,7 @@ static void hear_gap(uint32_t r, const struct apus_wire_gap *gap, bool lost)
 		missed[r][q] |= lost;
 	}
 	if (!lost)
-		apus_dp_window_gap(&window[r], gap->start, &gap->set);
+		apus_dp_window_gap(&window[r], gap->start, &gap->set, APUS_DP_RANGE_IRRELEVANT);
 }
 
 static void hear_data(uint32_t r, apus_seq seq, bool lost)
