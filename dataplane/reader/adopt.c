@@ -180,6 +180,8 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 		s->kept = 0; /* see begin_match() */
 		apus_dp_window_excuse(&s->window);
 		apus_dp_tally_refilter(s);
+		for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
+			a->sample.arrival.filter_word = APUS_DP_FILTER_UNKNOWN;
 	}
 	return true;
 }

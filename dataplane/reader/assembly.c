@@ -2,21 +2,6 @@
 /* A reader's table of the samples that are being reassembled. frag.c fills it. */
 #include "dataplane/reader/internal.h"
 
-struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq)
-{
-	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_assembly *next = NULL;
-
-	for (uint32_t i = 0; i < r->assembly_end; i++) {
-		struct apus_dp_assembly *a = &r->assemblies[i];
-
-		if (a->state == s && a->sample.seq > seq &&
-		    (!next || a->sample.seq < next->sample.seq))
-			next = a;
-	}
-	return next;
-}
-
 /* Which assembly gives way when all places are taken; NULL if none does. */
 static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apus_seq seq,
 				       struct apus_mono now)
@@ -29,14 +14,10 @@ static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apu
 
 		if (apus_mono_before(a->last, oldest->last))
 			oldest = a;
-		if (a->state == s ? a->sample.seq > seq
-				  : !s->assembly_count && apus_dp_assembly_above(a->state, 0) != a)
-			latest = !latest || a->sample.seq > latest->sample.seq ? a : latest;
+		if (a->state == s ? a->seq > seq : !s->assembly_count && a->state->assemblies != a)
+			latest = !latest || a->seq > latest->seq ? a : latest;
 	}
-	return !oldest->state->reliable ||
-			       now.ns - oldest->last.ns >= APUS_DP_STALE_NS + r->patience_ns
-		       ? oldest
-		       : latest;
+	return !oldest->state->reliable || apus_dp_assembly_is_stale(oldest, now) ? oldest : latest;
 }
 
 /* Nothing completes the older samples of a best-effort writer, so they take no further places. */
@@ -56,32 +37,23 @@ struct apus_dp_assembly *apus_dp_assembly_place(const struct apus_dp_reader_stat
 
 void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 {
-	if (a->sample.slot) {
-		apus_dp_slot_release(r, a->sample.slot);
+	if (a->slot) {
+		apus_dp_slot_release(r, a->slot);
 		apus_counter_add(&r->counters.incomplete, 1);
 	}
+	APUS_LIST_REMOVE(a->state->assemblies, a, next);
 	a->state->assembly_count--;
 	a->state = NULL;
 	if (a >= r->assemblies + r->config.assembly_max) {
 		r->held_count--;
 		r->held_bytes -= a->sample_bytes;
 	}
-	while (r->assembly_end && !r->assemblies[r->assembly_end - 1].state)
-		r->assembly_end--;
 }
 
-void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state)
+void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *s)
 {
-	struct apus_dp_reader *r = state->reader;
-
-	for (uint32_t i = 0; state->assembly_count && i < r->assembly_end; i++) {
-		struct apus_dp_assembly *a = &r->assemblies[i];
-
-		if (a->state != state)
-			continue;
-		if (apus_dp_window_check(&state->window, a->sample.seq) != APUS_DP_SEQ_DUPLICATE &&
-		    state->match_id)
-			continue;
-		apus_dp_assembly_end(r, a);
-	}
+	for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
+		if (!s->match_id ||
+		    apus_dp_window_check(&s->window, a->seq) == APUS_DP_SEQ_DUPLICATE)
+			apus_dp_assembly_end(s->reader, a);
 }

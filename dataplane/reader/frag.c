@@ -38,12 +38,12 @@ static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_sta
 {
 	struct apus_dp_reader *r = s->reader;
 
-	if (now.ns - a->last.ns >= APUS_DP_STALE_NS + r->patience_ns)
+	if (apus_dp_assembly_is_stale(a, now))
 		r->patience_ns =
 			apus_seq_min(2 * r->patience_ns + APUS_DP_STALE_NS, PATIENCE_MAX_NS);
 	/* No later sample may ever be complete, and show this loss. */
-	if (!a->state->reliable && (a->state != s || a->sample.seq < seq)) {
-		apus_dp_window_give_up_below(&a->state->window, a->sample.seq + 1);
+	if (!a->state->reliable && (a->state != s || a->seq < seq)) {
+		apus_dp_window_give_up_below(&a->state->window, a->seq + 1);
 		apus_dp_reader_note_lost(a->state);
 	}
 	apus_dp_assembly_end(r, a);
@@ -52,15 +52,12 @@ static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_sta
 /* A sample that can never be stored is settled, or it would be offered for ever: when it is the next one, and at a
  * second fragment, for the first may be forged. */
 static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint32_t bytes,
-			     struct apus_mono now)
+			     uint32_t count, struct apus_mono now)
 {
-	if (s->reliable && (!s->window.started || seq == s->window.next) &&
-	    s->too_large_seq != seq) {
+	if (s->reliable && count == 1 && s->too_large_seq != seq) {
 		s->too_large_seq = seq;
 		return;
 	}
-	if (s->reliable && s->window.started && seq != s->window.next)
-		return;
 	s->too_large_seq = 0;
 	apus_dp_reader_too_large(s, bytes);
 	/* As irrelevant, not as delivered: a forged one must not count as proof that the number exists. */
@@ -69,8 +66,7 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint3
 	else
 		apus_dp_window_done(&s->window, seq);
 	apus_dp_reader_note_arrived(s, seq, false);
-	apus_dp_reader_drain(s, now);
-	apus_dp_reader_note_lost(s);
+	apus_dp_reader_follow_window(s, now);
 }
 
 uint32_t apus_dp_assembly_fragments_max(const struct apus_dp_reader *r)
@@ -94,7 +90,7 @@ static bool make_room(struct apus_dp_reader *r, struct apus_dp_assembly *a, uint
 {
 	uint64_t room = ROOM_FREE_BYTES + (uint64_t)a->have * a->fragment_bytes * ROOM_PER_ARRIVED +
 			2 * (uint64_t)a->state->largest_bytes;
-	struct apus_dp_slot *slot, *old = a->sample.slot;
+	struct apus_dp_slot *slot, *old = a->slot;
 	uint64_t *bits;
 
 	if (room > a->sample_bytes || r->pool.fixed_bytes)
@@ -113,10 +109,20 @@ static bool make_room(struct apus_dp_reader *r, struct apus_dp_assembly *a, uint
 		memset(bits, 0, bitmap_bytes(a->fragment_count));
 	}
 	slot->bytes = a->sample_bytes;
-	a->sample.slot = slot;
+	a->slot = slot;
 	a->bits = bits;
 	a->room_bytes = (uint32_t)room;
 	return true;
+}
+
+/* The link of a match's list that has the assembly of `seq`, or would have it. */
+static struct apus_dp_assembly **link_of(struct apus_dp_reader_state *s, apus_seq seq)
+{
+	struct apus_dp_assembly **link = &s->assemblies;
+
+	while (*link && (*link)->seq < seq)
+		link = &(*link)->next;
+	return link;
 }
 
 static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
@@ -141,11 +147,7 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 		displace(a, s, f->seq, now);
 	*a = (struct apus_dp_assembly){
 		.state = s,
-		.sample = {.seq = f->seq,
-			   .source = origin->timestamp,
-			   .change = f->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
-			   .key_only = f->key_only,
-			   .has_hash = f->qos.has_key_hash},
+		.seq = f->seq,
 		.last = now,
 		.sample_bytes = f->sample_bytes,
 		.fragment_bytes = f->fragment_bytes,
@@ -157,11 +159,9 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 					  !s->reliable);
 		return NULL;
 	}
-	apus_dp_marks_read(&f->qos, &a->sample.marks);
-	memcpy(a->sample.key_hash, f->qos.key_hash, 16);
+	apus_dp_reader_describe_frag(s, f, origin, &a->sample);
+	APUS_LIST_PUSH(*link_of(s, f->seq), a, next);
 	s->assembly_count++;
-	if (a >= r->assemblies + r->assembly_end)
-		r->assembly_end = (uint32_t)(a - r->assemblies) + 1;
 	if (a >= r->assemblies + r->config.assembly_max) {
 		r->held_count++;
 		r->held_bytes += a->sample_bytes;
@@ -176,32 +176,16 @@ static void note_answer(struct apus_dp_assembly *a, struct apus_mono now)
 	struct apus_dp_reader_state *s = a->state;
 	int64_t took_ns = now.ns - a->asked_at.ns;
 
-	if (!a->asked || a->answered)
-		return;
+	if (a->wait_ns && !a->answered && !a->repeated)
+		s->frag_answer_ns = apus_seq_max(took_ns, (7 * s->frag_answer_ns + took_ns) / 8);
 	a->answered = true;
-	if (a->repeated)
-		return;
-	s->frag_answer_ns = took_ns > s->frag_answer_ns
-				    ? took_ns
-				    : s->frag_answer_ns - (s->frag_answer_ns - took_ns) / 8;
-}
-
-/* What a fragment says of the filter holds for the sample as long as the filter is the same. */
-static void note_filter_info(struct apus_dp_assembly *a, const struct apus_wire_data_frag *f)
-{
-	enum apus_dp_filter_word word = apus_dp_reader_filter_word(a->state, &f->qos);
-
-	if (word == APUS_DP_FILTER_UNKNOWN)
-		return;
-	a->filter_word = (uint8_t)word;
-	a->filter_generation = a->state->reader->inbox.filter_generation;
 }
 
 /* Copies fragments that have not come yet into place; numbers and sizes were proved by the parser. */
 static void copy_fragments(struct apus_dp_assembly *a, const struct apus_wire_data_frag *f,
 			   uint32_t first_idx, const uint8_t *payload)
 {
-	uint8_t *sample = apus_dp_slot_room(a->sample.slot);
+	uint8_t *sample = apus_dp_slot_room(a->slot);
 	const bool is_all_new = first_idx >= a->highest;
 
 	if (is_all_new)
@@ -240,7 +224,7 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 		if (end_bytes > a->room_bytes && !make_room(r, a, end_bytes))
 			break;
 		if (i + 2 < count && end_bytes + 2 * (uint64_t)f->payload_bytes <= a->room_bytes)
-			apus_prefetch_owned(apus_dp_slot_room(a->sample.slot) + end_bytes +
+			apus_prefetch_owned(apus_dp_slot_room(a->slot) + end_bytes +
 						    f->payload_bytes,
 					    f->payload_bytes);
 		copy_fragments(a, f, k, payloads[i]);
@@ -251,8 +235,6 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 		apus_dp_reader_queue_ack(a->state); /* a new hole */
 	if (k > a->highest)
 		a->highest = k;
-	if (f->qos.filter_info)
-		note_filter_info(a, f);
 	note_answer(a, now);
 	a->last = now;
 	a->settled = false;
@@ -263,20 +245,17 @@ static void complete(struct apus_dp_reader_state *s, struct apus_dp_assembly *a,
 		     const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_pending sample = a->sample;
-	struct apus_dp_arrival arrival;
+	struct apus_dp_arrival *arrival = &a->sample.arrival; /* lasts until the place is reused */
 
-	sample.received = origin->received;
-	apus_dp_pending_arrival(&sample, &arrival);
-	if (a->filter_generation == r->inbox.filter_generation)
-		arrival.filter_word = a->filter_word;
+	arrival->received = origin->received;
+	arrival->payload = a->slot->payload;
+	arrival->slot_ref = (uintptr_t)a->slot;
 	if (s->largest_bytes < a->sample_bytes)
 		s->largest_bytes = a->sample_bytes;
 	r->patience_ns -= r->patience_ns / 16;
-	a->sample.slot = NULL;
+	a->slot = NULL;
 	apus_dp_assembly_end(r, a);
-	apus_dp_reader_arrive(s, &arrival, origin, now);
-	apus_dp_reader_sweep_fragments(s);
+	apus_dp_reader_arrive(s, arrival, origin, now);
 }
 
 void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_wire_data_frag *f,
@@ -306,13 +285,12 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	if (!state->reliable)
 		apus_dp_window_begin_at(&state->window, f->seq);
 	if (f->sample_bytes > r->config.payload_bytes_max) {
-		if (count > 1)
-			state->too_large_seq = f->seq;
-		settle_too_large(state, f->seq, f->sample_bytes, now);
+		if (v == APUS_DP_SEQ_NEW_IN_ORDER && f->seq >= state->window.next)
+			settle_too_large(state, f->seq, f->sample_bytes, count, now);
 		return;
 	}
-	a = apus_dp_assembly_above(state, f->seq - 1);
-	if (!a || a->sample.seq != f->seq)
+	a = *link_of(state, f->seq);
+	if (!a || a->seq != f->seq)
 		a = begin(state, f, origin, now);
 	if (!a) {
 		state->reports.kept_bytes -= window_bytes;
@@ -325,7 +303,7 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	fill(r, a, f, payloads, count, now);
 	if (a->have == a->fragment_count)
 		complete(state, a, origin, now);
-	else if (state->reliable && a->asked && a->asked_left == 0)
+	else if (state->reliable && a->wait_ns && a->asked_left == 0)
 		apus_dp_reader_queue_ack(state); /* all that was asked for has come: ask for more */
 	else if (state->reliable && !state->reports.is_on && !apus_dp_timer_armed(&state->timer))
 		apus_dp_wheel_arm(&r->worker->wheel, &state->timer,

@@ -6,20 +6,13 @@
 #define HELD_BYTES_MAX (UINT64_C(16) << 20)
 #define HELD_COUNT_MAX (UINT32_C(1) << 17)
 
-void apus_dp_pending_arrival(const struct apus_dp_pending *p, struct apus_dp_arrival *a)
+void apus_dp_held_set(struct apus_dp_held *h, const struct apus_dp_arrival *a)
 {
-	*a = (struct apus_dp_arrival){
-		.seq = p->seq,
-		.source_time = p->source,
-		.received = p->received,
-		.payload = p->slot ? p->slot->payload : NULL,
-		.payload_bytes = p->slot ? p->slot->bytes : 0,
-		.slot_ref = p->slot ? (uintptr_t)p->slot : APUS_DP_NONE,
-		.key_hash = p->has_hash ? p->key_hash : NULL,
-		.marks = &p->marks,
-		.change = p->change,
-		.has_data = p->slot && !p->key_only,
-	};
+	h->arrival = *a;
+	if (a->marks)
+		h->arrival.marks = memcpy(&h->marks, a->marks, sizeof(h->marks));
+	if (a->key_hash)
+		h->arrival.key_hash = memcpy(h->key_hash, a->key_hash, sizeof(h->key_hash));
 }
 
 bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s)
@@ -31,22 +24,16 @@ bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s)
 	       r->held_bytes < HELD_BYTES_MAX;
 }
 
-static void release(struct apus_dp_reader *r, struct apus_dp_held *h)
-{
-	r->held_count--;
-	r->held_bytes -= h->sample.slot ? h->sample.slot->bytes : 0;
-	apus_dp_free_list_put(&r->held_pool, h);
-}
-
 void apus_dp_reader_drop_held(struct apus_dp_range_pool *pool, struct apus_dp_held_link *link)
 {
 	struct apus_dp_reader *r = APUS_CONTAINER_OF(pool, struct apus_dp_reader, range_pool);
-	struct apus_dp_held *h = (struct apus_dp_held *)link;
-	struct apus_dp_slot *slot = h->sample.slot;
+	const struct apus_dp_arrival *a = &((struct apus_dp_held *)link)->arrival;
 
-	release(r, h);
-	if (slot)
-		apus_dp_slot_release(r, slot);
+	r->held_count--;
+	r->held_bytes -= a->payload_bytes;
+	if (a->slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	apus_dp_free_list_put(&r->held_pool, link);
 }
 
 void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
@@ -71,30 +58,11 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 		apus_counter_add(&r->counters.held_full, 1);
 		return;
 	}
-	h->sample = (struct apus_dp_pending){
-		.seq = a->seq,
-		.source = a->source_time,
-		.received = a->received,
-		.slot = slot,
-		.marks = a->marks ? *a->marks : (struct apus_dp_marks){0},
-		.change = a->change,
-		.key_only = !a->has_data,
-		.has_hash = a->key_hash != NULL,
-	};
-	if (a->key_hash)
-		memcpy(h->sample.key_hash, a->key_hash, 16);
+	apus_dp_held_set(h, a);
+	h->arrival.payload = slot ? slot->payload : NULL;
+	h->arrival.slot_ref = slot ? (uintptr_t)slot : APUS_DP_NONE;
+	h->arrival.filter_word = APUS_DP_FILTER_UNKNOWN; /* the filter may change meanwhile */
 	r->held_count++;
 	r->held_bytes += a->payload_bytes;
 	apus_counter_add(&r->counters.held, 1);
-}
-
-bool apus_dp_reader_take_held(struct apus_dp_reader_state *s, struct apus_dp_pending *sample_out)
-{
-	struct apus_dp_held *h = (struct apus_dp_held *)apus_dp_window_take(&s->window);
-
-	if (!h)
-		return false;
-	*sample_out = h->sample;
-	release(s->reader, h);
-	return true;
 }

@@ -31,35 +31,29 @@ void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count);
 
 /* ---- network.c ------------------------------------------------------------------------------ */
 
-/** What a trusted writer says of the reader's present filter, in its ContentFilterInfo_t. */
-enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_state *s,
-						    const struct apus_wire_inline_qos *qos);
+/** Describes the sample that a fragment is of. Its payload has yet to be set. */
+void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
+				  const struct apus_wire_data_frag *frag,
+				  const struct apus_dp_origin *origin, struct apus_dp_held *out);
 /** As apus_dp_window_check(), after a jump that the number contradicts has been taken back. */
 enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,
 					      struct apus_mono now);
 /** A whole sample has come: admits it, holds it back or drops it. Releases a->slot_ref. */
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			   const struct apus_dp_origin *origin, struct apus_mono now);
-/** Admits the held samples that are now in order. */
-void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now);
+/** The window has moved: admits what waited, drops needless fragments, and books the losses. */
+void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- hold.c --------------------------------------------------------------------------------- */
 
-/** Describes a pending sample, and passes its slot on. `a` points into `p`. */
-void apus_dp_pending_arrival(const struct apus_dp_pending *p, struct apus_dp_arrival *a);
+/** Copies an arrival and its inline QoS. */
+void apus_dp_held_set(struct apus_dp_held *h, const struct apus_dp_arrival *a);
 /** Keeps a sample that has come out of order, if there is room. Releases a->slot_ref if not. */
 void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
-/** Takes the held sample that is next in order, with its slot. Returns false if there is none. */
-bool apus_dp_reader_take_held(struct apus_dp_reader_state *s, struct apus_dp_pending *sample_out);
 /** The `drop` of a reader's range_pool. */
 void apus_dp_reader_drop_held(struct apus_dp_range_pool *pool, struct apus_dp_held_link *link);
 /** True if one more sample of this writer may wait, whole or in fragments. */
 bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s);
-
-static inline bool apus_dp_reader_holds(const struct apus_dp_reader_state *s)
-{
-	return s->window.ahead.held_count != 0;
-}
 
 /* ---- report.c ------------------------------------------------------------------------------- */
 
@@ -91,12 +85,15 @@ static inline bool apus_dp_assembly_has(const struct apus_dp_assembly *a, uint32
 	return a->bits[k / 64] >> k % 64 & 1;
 }
 
-/** The assembly of a writer's lowest number above `seq`, or NULL. */
-struct apus_dp_assembly *apus_dp_assembly_above(struct apus_dp_reader_state *s, apus_seq seq);
 /** Frees the place. An assembly that still has its slot releases it, and counts as incomplete. */
 void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a);
 /** An assembly that got no fragment for so long, and for the reader's patience, may give way. */
 #define APUS_DP_STALE_NS (100 * APUS_NS_PER_MS)
+static inline bool apus_dp_assembly_is_stale(const struct apus_dp_assembly *a, struct apus_mono now)
+{
+	return now.ns - a->last.ns >= APUS_DP_STALE_NS + a->state->reader->patience_ns;
+}
+
 /** A place for a sample: a free one, one whose sample would give way, or NULL. */
 struct apus_dp_assembly *apus_dp_assembly_place(const struct apus_dp_reader_state *s, apus_seq seq,
 						struct apus_mono now);

@@ -12,7 +12,7 @@ static uint32_t check_held(const struct apus_dp_range *r)
 	for (const struct apus_dp_held_link *h = r->held_first; h; h = h->next, count++) {
 		apus_invariant(h->seq >= r->first && h->seq < r->end);
 		apus_invariant(h->next ? h->next->seq > h->seq : h == r->held_last);
-		apus_invariant(h->seq == ((const struct apus_dp_held *)h)->sample.seq);
+		apus_invariant(h->seq == ((const struct apus_dp_held *)h)->arrival.seq);
 	}
 	return count;
 }
@@ -49,6 +49,7 @@ static void check_assembly(const struct apus_dp_assembly *a)
 		have += (uint32_t)__builtin_popcountll(a->bits[k / 64]);
 	apus_invariant(have == a->have && have < a->fragment_count);
 	apus_invariant(have <= a->highest && a->highest <= a->fragment_count);
+	apus_invariant(!a->next || (a->next->state == a->state && a->next->seq > a->seq));
 	apus_invariant(a->room_bytes <= a->sample_bytes);
 }
 
@@ -57,7 +58,7 @@ static void check_totals(const struct apus_dp_reader *r)
 {
 	uint32_t held_count = 0, used_places = 0, assembly_count = 0;
 
-	for (uint32_t i = 0; i < r->assembly_end; i++) {
+	for (uint32_t i = 0; i < r->assembly_capacity; i++) {
 		if (!r->assemblies[i].state)
 			continue;
 		check_assembly(&r->assemblies[i]);

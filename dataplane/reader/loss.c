@@ -236,17 +236,11 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 /* One above the highest sequence number that is known to be meant for the reader. */
 static apus_seq known_end(const struct apus_dp_reader_state *s)
 {
-	const struct apus_dp_reader *r = s->reader;
-	apus_seq end = s->tallies.announced_end;
+	apus_seq last = s->window.highest;
 
-	if (is_selective(r))
-		return end;
-	if (s->window.highest >= end)
-		end = s->window.highest + 1;
-	for (uint32_t i = 0; s->assembly_count && i < r->assembly_end; i++)
-		if (r->assemblies[i].state == s && r->assemblies[i].sample.seq >= end)
-			end = r->assemblies[i].sample.seq + 1;
-	return end;
+	for (const struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
+		last = apus_seq_max(last, a->seq);
+	return apus_seq_max(s->tallies.announced_end, is_selective(s->reader) ? 0 : last + 1);
 }
 
 /* A sample that waits behind a missing one is counted, not delivered. A match that an outage ends

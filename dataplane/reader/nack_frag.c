@@ -26,53 +26,44 @@
 #define ASK_SAMPLES     16
 #define NACK_FRAG_BYTES 72
 
-/* What was asked for last may still come. */
-static bool is_under_way(const struct apus_dp_assembly *a, struct apus_mono now)
-{
-	int64_t pause_ns = a->wait_ns / 2 > BROKEN_OFF_NS ? a->wait_ns / 2 : BROKEN_OFF_NS;
-
-	if (!a->asked || a->asked_left == 0 || a->settled)
-		return false;
-	return now.ns - a->asked_at.ns < a->wait_ns ||
-	       (a->answered && now.ns - a->last.ns < pause_ns);
-}
-
 /* How long a request has for its answer. */
 static int64_t time_to_answer(const struct apus_dp_assembly *a)
 {
-	int64_t ns = a->state->frag_answer_ns;
+	const int64_t known_ns = a->state->frag_answer_ns;
+	const int64_t ns = known_ns ? known_ns * 3 / 2 + APUS_NS_PER_MS : AGAIN_FIRST_NS;
 
-	if (a->asked && !a->answered && a->wait_ns)
-		return a->wait_ns * 2 < SILENT_MAX_NS ? a->wait_ns * 2 : SILENT_MAX_NS;
-	if (ns == 0)
-		return AGAIN_FIRST_NS;
-	ns += ns / 2 + APUS_NS_PER_MS;
-	if (ns < AGAIN_MIN_NS)
-		return AGAIN_MIN_NS;
-	return ns < AGAIN_MAX_NS ? ns : AGAIN_MAX_NS;
+	if (a->wait_ns && !a->answered)
+		return apus_seq_min(2 * a->wait_ns, SILENT_MAX_NS);
+	return apus_seq_min(apus_seq_max(ns, AGAIN_MIN_NS), AGAIN_MAX_NS);
 }
 
-/* One NACK_FRAG: the first missing fragments, at most 256 and within the budget. Of a sample that may
- * still be arriving only the holes. False if nothing is to be asked for now. */
-static bool ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, uint32_t *budget,
+/* How many of the first fragments can no longer be on their way. */
+static uint32_t count_due(const struct apus_dp_assembly *a, struct apus_mono now)
+{
+	const int64_t pause_ns = now.ns - a->last.ns;
+	/* Until a HEARTBEAT names the sample, its end may be unsent or queued (scene standard/paced). */
+	const bool is_sent = a->highest == a->fragment_count ||
+			     a->seq <= a->state->window.highest || pause_ns >= AGAIN_FIRST_NS;
+
+	if (a->asked_left && (now.ns - a->asked_at.ns < a->wait_ns ||
+			      pause_ns < apus_seq_max(a->wait_ns / 2, BROKEN_OFF_NS)))
+		return 0;
+	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
+	if (!a->wait_ns && !a->settled &&
+	    (pause_ns < QUIET_NS || apus_wire_peer_is_apus(&a->state->peer)))
+		return a->highest;
+	return is_sent ? a->fragment_count : 0;
+}
+
+/* One NACK_FRAG: the first missing fragments, at most 256 and within the budget. */
+static void ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, uint32_t *budget,
 		    struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_wire_nack_frag n = {.reader = r->eid, .writer = s->eid, .seq = a->sample.seq};
-	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
-	bool has_paused =
-		now.ns - a->last.ns >= QUIET_NS && (a->asked || !apus_wire_peer_is_apus(&s->peer));
-	/* Until a HEARTBEAT names the sample, its end may be unsent or queued (scene standard/paced). */
-	bool is_sent = a->settled || a->highest == a->fragment_count ||
-		       a->sample.seq <= s->window.highest || now.ns - a->last.ns >= AGAIN_FIRST_NS;
-	bool quiet = a->settled || has_paused || (a->asked && a->asked_left == 0);
-	bool repeated;
-	uint32_t end_k = quiet ? a->fragment_count : a->highest;
+	struct apus_wire_nack_frag n = {.reader = r->eid, .writer = s->eid, .seq = a->seq};
+	const uint32_t end_k = count_due(a, now);
+	uint32_t count = 0;
 
-	if (is_under_way(a, now) || (quiet && !is_sent))
-		return false;
-	repeated = a->asked && a->asked_left && !a->settled;
-	a->asked_left = 0;
 	for (uint32_t k = 0; k < end_k && *budget; k++) {
 		if (apus_dp_assembly_has(a, k))
 			continue;
@@ -80,94 +71,61 @@ static bool ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 			n.set.base = k + 1;
 		if (!apus_wire_fragset_add(&n.set, k + 1))
 			break;
-		a->asked_left++;
+		count++;
 		*budget -= a->fragment_bytes < *budget ? a->fragment_bytes : *budget;
 	}
-	if (n.set.base == 0)
-		return false;
-	a->wait_ns = time_to_answer(a);
-	a->asked = true;
-	a->repeated = repeated;
-	a->answered = false;
-	a->asked_at = now;
-	a->settled = false;
-	n.count = ++s->frag_count;
-	return apus_wire_nack_frag(
-		       apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, NACK_FRAG_BYTES),
-		       &n) == 0;
-}
-
-void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *state, apus_seq last)
-{
-	struct apus_dp_reader *r = state->reader;
-	bool asks = false;
-
-	if (state->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE)
+	if (count == 0)
 		return;
-	for (uint32_t i = 0; i < r->assembly_end; i++) {
-		struct apus_dp_assembly *a = &r->assemblies[i];
-
-		if (a->state == state && a->sample.seq <= last && !a->asked)
-			asks = a->settled = true;
-	}
-	/* What room was refused to comes back for room: that must not turn in circles. */
-	if (asks && !r->any_refused)
-		apus_dp_reader_queue_ack(state);
+	a->wait_ns = time_to_answer(a);
+	a->repeated = a->asked_left != 0;
+	a->answered = false;
+	a->asked_left = count;
+	a->asked_at = now;
+	n.count = ++s->frag_count;
+	if (!apus_wire_nack_frag(
+		    apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, NACK_FRAG_BYTES), &n))
+		apus_counter_add(&r->counters.nack_frags_sent, 1);
 }
 
-/* Leaves the first `count` bits of those that are set. */
-static void keep_first(struct apus_wire_seqset *set, uint32_t count)
+void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *s, apus_seq last)
 {
-	uint32_t end = 0;
-
-	for (uint32_t i = 0; i < set->num_bits; i++) {
-		if (!apus_wire_bit_test(set->bitmap, i))
-			continue;
-		if (count == 0) {
-			set->bitmap[i / 32] &= ~(UINT32_C(1) << (31 - i % 32));
-			continue;
-		}
-		count--;
-		end = i + 1;
+	for (struct apus_dp_assembly *a = s->assemblies; a && a->seq <= last; a = a->next) {
+		a->settled = !a->wait_ns && !(s->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE);
+		/* What room was refused to comes back for room: that must not turn in circles. */
+		if (a->settled && !s->reader->any_refused)
+			apus_dp_reader_queue_ack(s);
 	}
-	set->num_bits = end;
 }
 
-void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
-				     struct apus_wire_seqset *set, struct apus_mono now)
+void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus_wire_seqset *set,
+				     struct apus_mono now)
 {
-	struct apus_dp_reader *r = state->reader;
+	const struct apus_wire_seqset missing = *set;
+	const struct apus_dp_assembly *a = s->assemblies;
+	uint32_t left = s->lacks_place ? 1 : ASK_SAMPLES;
+	uint32_t places =
+		now.ns - s->whole_asked.ns < WHOLE_AGAIN_NS ? 0 : s->reader->config.assembly_max;
 
-	keep_first(set, state->lacks_place ? 1 : ASK_SAMPLES);
-	for (uint32_t i = 0; i < r->assembly_end; i++) {
-		struct apus_dp_assembly *a = &r->assemblies[i];
-		apus_seq bit = a->sample.seq - set->base;
-
-		if (a->state == state && bit >= 0 && bit < (apus_seq)set->num_bits)
-			set->bitmap[bit / 32] &= ~(UINT32_C(1) << (31 - bit % 32));
+	*set = (struct apus_wire_seqset){.base = missing.base};
+	for (apus_seq seq = set->base; seq < set->base + missing.num_bits && left && places;
+	     seq++) {
+		while (a && a->seq < seq)
+			a = a->next;
+		left -= apus_wire_seqset_test(&missing, seq);
+		if (apus_wire_seqset_test(&missing, seq) && (!a || a->seq != seq))
+			places -= apus_wire_seqset_add(set, seq);
 	}
-	keep_first(set,
-		   now.ns - state->whole_asked.ns < WHOLE_AGAIN_NS ? 0 : r->config.assembly_max);
 	if (set->num_bits)
-		state->whole_asked = now;
+		s->whole_asked = now;
 }
 
-void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct apus_mono now)
+void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	struct apus_dp_reader *r = state->reader;
 	uint32_t budget = ASK_BYTES, left = ASK_SAMPLES;
-	int64_t wait_ns = SILENT_MAX_NS;
-	struct apus_mono due;
 
-	for (struct apus_dp_assembly *a = apus_dp_assembly_above(state, 0); a && left--;
-	     a = apus_dp_assembly_above(state, a->sample.seq)) {
-		int64_t own_ns;
-
-		if (ask_for(state, a, &budget, now))
-			apus_counter_add(&r->counters.nack_frags_sent, 1);
-		own_ns = a->asked ? a->wait_ns : AGAIN_FIRST_NS;
-		wait_ns = own_ns < wait_ns ? own_ns : wait_ns;
+	for (struct apus_dp_assembly *a = s->assemblies; a && left--; a = a->next) {
+		ask_for(s, a, &budget, now);
+		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer,
+				     apus_mono_add(now, a->wait_ns ? a->wait_ns : AGAIN_FIRST_NS));
 	}
-	due = apus_mono_add(now, wait_ns);
-	apus_dp_wheel_arm_by(&r->worker->wheel, &state->timer, due);
 }

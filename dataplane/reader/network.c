@@ -3,8 +3,8 @@
 #include "dataplane/reader/receive.h"
 
 /* Apus sends one word of results (RTPS 2.5 §9.6.4.1). */
-enum apus_dp_filter_word apus_dp_reader_filter_word(const struct apus_dp_reader_state *s,
-						    const struct apus_wire_inline_qos *qos)
+static enum apus_dp_filter_word filter_word(const struct apus_dp_reader_state *s,
+					    const struct apus_wire_inline_qos *qos)
 {
 	const uint32_t head_bytes = 12;
 	const uint8_t *info = qos->filter_info;
@@ -50,7 +50,7 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	return apus_dp_window_check(&s->window, seq);
 }
 
-static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+static APUS_ALWAYS_INLINE void admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 				     struct apus_dp_batch *batch, bool may_step)
 {
 	struct apus_dp_reader *r = s->reader;
@@ -60,7 +60,8 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 
 	if (r->taker)
 		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
-					    origin && origin->is_last && !apus_dp_reader_holds(s));
+					    origin && origin->is_last &&
+						    !s->window.ahead.held_count);
 	batch->direct = direct;
 	a->refused_before = !may_step && s->window.refused == a->seq;
 	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
@@ -71,52 +72,52 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 	if (a->slot_ref != APUS_DP_NONE)
 		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
 	if (APUS_UNLIKELY(result == APUS_DP_REFUSED)) {
-		if (s->reliable)
-			apus_dp_window_refuse(&s->window, a->seq);
-		else
-			apus_dp_window_pass(&s->window, a->seq);
 		r->any_refused = true;
-	} else if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable) {
-		apus_dp_window_reject(&s->window, a->seq);
-	} else if (may_step && a->seq == s->window.next) {
-		apus_dp_window_step(&s->window);
-	} else {
-		apus_dp_window_done(&s->window, a->seq);
+		if (s->reliable) {
+			apus_dp_window_refuse(&s->window, a->seq);
+			return;
+		}
 	}
-	if (result != APUS_DP_REFUSED || !s->reliable)
-		apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
-	return result != APUS_DP_REFUSED;
+	if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable)
+		apus_dp_window_reject(&s->window, a->seq);
+	else if (may_step && a->seq == s->window.next)
+		apus_dp_window_step(&s->window);
+	else
+		apus_dp_window_done(&s->window, a->seq);
+	apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
 }
 
-static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+static APUS_ALWAYS_INLINE void deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 				       const struct apus_dp_origin *origin, bool may_step,
 				       struct apus_mono now)
 {
 	struct apus_dp_batch batch = {.now = now, .origin = origin};
-	bool is_taken;
 
 	apus_dp_batch_begin(s->reader, now);
-	is_taken = admit(s, a, &batch, may_step);
+	admit(s, a, &batch, may_step);
 	apus_dp_batch_end(s->reader, &batch);
-	return is_taken;
 }
 
-static APUS_NOINLINE bool deliver_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+static APUS_NOINLINE void deliver_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 				      const struct apus_dp_origin *origin, struct apus_mono now)
 {
-	return deliver(s, a, origin, false, now);
+	deliver(s, a, origin, false, now);
 }
 
-void apus_dp_reader_drain(struct apus_dp_reader_state *s, struct apus_mono now)
+void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	struct apus_dp_pending sample;
-	struct apus_dp_arrival a;
-
-	while (apus_dp_reader_take_held(s, &sample)) {
-		apus_dp_pending_arrival(&sample, &a);
-		if (!deliver_any(s, &a, NULL, now))
-			return;
+	for (struct apus_dp_held *h;
+	     (h = (struct apus_dp_held *)apus_dp_window_take(&s->window));) {
+		s->reader->held_count--;
+		s->reader->held_bytes -= h->arrival.payload_bytes;
+		deliver_any(s, &h->arrival, NULL, now);
+		apus_dp_free_list_put(&s->reader->held_pool, h);
 	}
+	if (s->assemblies)
+		apus_dp_reader_sweep_fragments(s);
+	apus_dp_reader_note_lost(s);
+	if (apus_dp_tally_is_missing(s))
+		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 }
 
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
@@ -127,8 +128,7 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
 		deliver_any(s, a, origin, now);
-		if (apus_dp_reader_holds(s))
-			apus_dp_reader_drain(s, now);
+		apus_dp_reader_follow_window(s, now);
 		apus_dp_reader_keep_asking(s, now); /* the start may have moved down */
 	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
 		apus_dp_reader_note_seen(s, a->seq, a->seq);
@@ -144,16 +144,6 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 	apus_dp_reader_note_lost(s);
 }
 
-/* The window has given numbers up: what waited behind them is admitted, and their fragments go. */
-static void follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	apus_dp_reader_drain(s, now);
-	apus_dp_reader_sweep_fragments(s);
-	apus_dp_reader_note_lost(s);
-	if (apus_dp_tally_is_missing(s))
-		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
-}
-
 /* The DATA of a writer that keeps only its last numbers also says what is gone. The sample then need
  * not wait a round trip for a GAP (scene reader/data-tells-what-is-gone). */
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
@@ -165,7 +155,7 @@ static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_s
 	    last > APUS_DP_SEQ_MAX)
 		return;
 	apus_dp_window_believe(w, last - s->kept + 1, apus_seq_max(last, w->highest));
-	follow_window(s, now);
+	apus_dp_reader_follow_window(s, now);
 	apus_dp_reader_keep_asking(s, now);
 }
 
@@ -194,7 +184,20 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 	a->change = data->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
 	a->key_hash = data->qos.has_key_hash ? data->qos.key_hash : NULL;
 	if (a->has_data)
-		a->filter_word = apus_dp_reader_filter_word(s, &data->qos);
+		a->filter_word = filter_word(s, &data->qos);
+}
+
+void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
+				  const struct apus_wire_data_frag *f,
+				  const struct apus_dp_origin *origin, struct apus_dp_held *out)
+{
+	const struct apus_wire_data data = {f->reader,       f->writer,   f->seq, f->payload,
+					    f->sample_bytes, f->key_only, f->qos};
+	struct apus_dp_marks marks;
+	struct apus_dp_arrival a;
+
+	describe(s, &data, origin, &marks, &a);
+	apus_dp_held_set(out, &a);
 }
 
 static APUS_ALWAYS_INLINE bool is_next(const struct apus_dp_reader_state *s, apus_seq seq)
@@ -323,7 +326,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		apus_dp_reader_answer_by(state, ask_at);
 		return;
 	}
-	follow_window(state, now);
+	apus_dp_reader_follow_window(state, now);
 	if (heartbeat->final && !apus_dp_window_has_missing(w))
 		return;
 	if (state->assembly_count && !heartbeat->final && !state->reports.is_on)
@@ -357,6 +360,6 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 	apus_counter_add(&state->reader->counters.gaps, 1);
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
 	apus_dp_window_gap(&state->window, gap->start, &gap->set, state_of(state, gap));
-	follow_window(state, now);
+	apus_dp_reader_follow_window(state, now);
 	apus_dp_reader_keep_asking(state, now);
 }

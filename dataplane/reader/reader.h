@@ -94,22 +94,12 @@ struct apus_dp_reader_counters {
 	struct apus_counter values_refused;
 };
 
-/** What a DATA or DATA_FRAG says of a sample that is admitted later. */
-struct apus_dp_pending {
-	apus_seq seq;
-	struct apus_wall source;
-	struct apus_mono received;
-	struct apus_dp_slot *slot; /* NULL: no payload */
+/** A sample that waits for its fragments, or for the samples in front of it; hold.c. */
+struct apus_dp_held {
+	struct apus_dp_held_link link;  /* first */
+	struct apus_dp_arrival arrival; /* points into this record and into its slot */
 	struct apus_dp_marks marks;
 	uint8_t key_hash[16];
-	uint8_t change;
-	bool key_only, has_hash;
-};
-
-/** A sample that waits for those in front of it; hold.c. */
-struct apus_dp_held {
-	struct apus_dp_held_link link; /* first */
-	struct apus_dp_pending sample;
 };
 
 /** What a reader tells a writer that sends PINGs; report.c. */
@@ -137,7 +127,10 @@ struct apus_dp_reports {
 /** A fragmented sample being reassembled; frag.c. */
 struct apus_dp_assembly {
 	struct apus_dp_reader_state *state; /* NULL: free */
-	struct apus_dp_pending sample;
+	struct apus_dp_assembly *next;      /* of that match, with a higher number */
+	apus_seq seq;
+	struct apus_dp_held sample;
+	struct apus_dp_slot *slot;
 	uint64_t *bits;        /* fragments that have come; in the slot, behind room_bytes */
 	struct apus_mono last; /* when the latest fragment came */
 	uint32_t room_bytes;   /* so much of the sample fits into its present slot */
@@ -145,13 +138,10 @@ struct apus_dp_assembly {
 	uint32_t have, highest; /* fragments; the highest number seen */
 	uint32_t asked_left;    /* fragments of the last request that have not come */
 	struct apus_mono asked_at;
-	int64_t wait_ns; /* how long the answer may take */
-	bool asked;
-	bool repeated;              /* the last request repeats an earlier one */
-	bool answered;              /* a fragment has come since */
-	bool settled;               /* nothing is on its way, so what is missing may be requested */
-	uint8_t filter_word;        /* enum apus_dp_filter_word, as some fragment said… */
-	uint64_t filter_generation; /* …of this filter */
+	int64_t wait_ns; /* how long the answer may take; 0: nothing has been requested */
+	bool repeated;   /* the last request repeats an earlier one */
+	bool answered;   /* a fragment has come since */
+	bool settled;    /* nothing is on its way, so what is missing may be requested */
 };
 
 /** One matched writer. It never moves. */
@@ -214,6 +204,7 @@ struct apus_dp_reader_state {
 	int64_t frag_answer_ns;         /* how long a NACK_FRAG's answer takes; 0: not known */
 	struct apus_mono whole_asked;   /* when whole samples were requested beside fragments */
 	apus_seq too_large_seq;         /* a fragment has claimed that this one is; 0: none */
+	struct apus_dp_assembly *assemblies; /* a list, by number */
 	uint32_t assembly_count;
 	uint32_t largest_bytes; /* of the samples that have been reassembled */
 	struct apus_dp_reports reports;
@@ -281,8 +272,8 @@ struct apus_dp_reader {
 	struct apus_dp_free_list state_pool;
 
 	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
-	uint32_t assembly_capacity, assembly_end; /* none from assembly_end on is in use */
-	int64_t patience_ns;                      /* with an assembly that gets no fragments */
+	uint32_t assembly_capacity;
+	int64_t patience_ns; /* with an assembly that gets no fragments */
 	struct apus_dp_range_pool range_pool;
 	struct apus_dp_free_list held_pool;
 	uint32_t held_count;

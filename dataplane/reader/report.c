@@ -29,6 +29,7 @@ struct ranges {
 	uint8_t *bytes;
 	uint32_t count, capacity;
 	struct apus_dp_reader_state *state;
+	const struct apus_dp_assembly *assembly; /* the first that has not been passed */
 };
 
 static bool is_full(const struct ranges *r)
@@ -65,19 +66,19 @@ static void add_fragments(struct ranges *r, const struct apus_dp_assembly *a, ui
 		const uint32_t first = find_fragment(a, k, end, false);
 
 		k = find_fragment(a, first, end, true);
-		add(r, a->sample.seq, first + 1, k - first);
+		add(r, a->seq, first + 1, k - first);
 	}
 }
 
 static void add_samples(struct ranges *r, apus_seq seq, apus_seq end)
 {
-	const struct apus_dp_assembly *a;
-
-	while (seq < end && !is_full(r) && (a = apus_dp_assembly_above(r->state, seq - 1)) &&
-	       a->sample.seq < end) {
-		add(r, seq, 0, a->sample.seq - seq);
+	for (const struct apus_dp_assembly *a; (a = r->assembly) && a->seq < end;
+	     r->assembly = a->next) {
+		if (a->seq < seq)
+			continue;
+		add(r, seq, 0, a->seq - seq);
 		add_fragments(r, a, a->fragment_count);
-		seq = a->sample.seq + 1;
+		seq = a->seq + 1;
 	}
 	add(r, seq, 0, end - seq);
 }
@@ -86,10 +87,10 @@ static void add_samples(struct ranges *r, apus_seq seq, apus_seq end)
 static void add_partial(struct ranges *r, apus_seq seq)
 {
 	const struct apus_dp_reports *reports = &r->state->reports;
-	const struct apus_dp_assembly *a = apus_dp_assembly_above(r->state, seq - 1);
+	const struct apus_dp_assembly *a = r->assembly;
 	const uint32_t sent = reports->partial_seq == seq ? reports->partial_fragments : 0;
 
-	if (a && a->sample.seq == seq)
+	if (a && a->seq == seq)
 		add_fragments(
 			r, a,
 			(uint32_t)apus_seq_min(apus_seq_max(sent, a->highest), a->fragment_count));
@@ -219,7 +220,8 @@ static uint32_t ranges_that_fit(const struct apus_dp_reader_state *s)
 void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *a,
 			   uint8_t *bytes, struct apus_mono now)
 {
-	struct ranges ranges = {.state = s, .capacity = ranges_that_fit(s)};
+	struct ranges ranges = {
+		.state = s, .assembly = s->assemblies, .capacity = ranges_that_fit(s)};
 
 	ranges.bytes = bytes;
 	if (a->set.base >= s->window.next) /* not while a jump is in doubt */
