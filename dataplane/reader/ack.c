@@ -167,32 +167,24 @@ void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 	}
 }
 
-/* A writer of discovery may still know us from before its lease ran out here. */
-static void send_greeting(struct apus_dp_reader_state *s, int64_t pause_ns, struct apus_mono now)
-{
-	if (s->reader->config.sink)
-		recall(s);
-	apus_dp_reader_queue_ack(s);
-	s->greet_ns = pause_ns;
-	apus_dp_wheel_arm(&s->reader->worker->wheel, &s->timer, apus_mono_add(now, pause_ns));
-}
-
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s =
 		APUS_CONTAINER_OF(timer, struct apus_dp_reader_state, timer);
+	struct apus_dp_wheel *wheel = &s->reader->worker->wheel;
 
 	if (!s->window.heartbeat_seen) {
 		/* The writer has not been heard: it may not know us yet. Keep asking, ever rarer. */
-		send_greeting(s, apus_seq_min(2 * s->greet_ns, APUS_DP_GREET_MAX_NS), now);
+		s->greet_ns = s->greet_ns ? apus_seq_min(2 * s->greet_ns, APUS_DP_GREET_MAX_NS)
+					  : APUS_DP_GREET_FIRST_NS + wheel->backoff_ns;
+		apus_dp_wheel_arm(wheel, timer, apus_mono_add(now, s->greet_ns));
+		/* A writer of discovery may still know us from before its lease ran out here. */
+		if (s->reader->config.sink)
+			recall(s);
+		apus_dp_reader_queue_ack(s);
 	} else if (s->answer_due || s->assembly_count || apus_dp_window_has_missing(&s->window) ||
 		   apus_dp_tally_is_missing(s)) {
 		apus_dp_reader_queue_ack(s);
 	}
 	s->answer_due = false;
-}
-
-void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now)
-{
-	send_greeting(state, APUS_DP_GREET_FIRST_NS + state->reader->worker->wheel.backoff_ns, now);
 }

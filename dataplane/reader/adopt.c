@@ -55,7 +55,6 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	/* Other vendors may leave their history out of their records. */
 	s->replaces = m->depth && apus_wire_peer_is_apus(&m->peer);
 	s->timer.fn = apus_dp_reader_timer;
-	s->mark = true;
 	apus_dp_window_init(&s->window, &r->range_pool, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->tallies.matched = published;
@@ -91,7 +90,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	if (r->config.sink)
 		return false;
 	peer = &r->inbox.peers.peers[s->slot];
-	is_changed = !s->mark && peer->strength != m->strength;
+	is_changed = peer->strength != m->strength;
 	peer->is_durable = s->durable.is_on;
 	peer->is_stored = s->durable.has_values;
 	peer->converts = m->translated; /* before the match is planned */
@@ -106,59 +105,46 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 static void end_matches(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
 			struct apus_mono now)
 {
-	uint32_t k = 0, kept = 0;
+	for (uint32_t i = 0, k = 0; i < r->match_count;) {
+		struct apus_dp_reader_state **at = &r->matches[i];
 
-	APUS_DP_EACH_WRITER (s, r) {
 		while (k < snap->match_count &&
-		       apus_guid_compare(&snap->match[k].guid, &s->guid) < 0)
+		       apus_guid_compare(&snap->match[k].guid, &(*at)->guid) < 0)
 			k++;
-		if (k < snap->match_count && snap->match[k].match_id == s->match_id)
-			r->matches_new[kept++] = s;
-		else
-			end_match(s, now);
+		if (k < snap->match_count && snap->match[k].match_id == (*at)->match_id) {
+			i++;
+		} else {
+			end_match(*at, now);
+			memmove(at, at + 1, (--r->match_count - i) * sizeof(*at));
+		}
 	}
-	memcpy(r->matches, r->matches_new, kept * sizeof(*r->matches));
-	r->match_count = kept;
 }
 
-/* Returns true if a strength has changed. */
+/* Returns true if a strength has changed. Sets *has_new_local if a writer of this worker is new. */
 static bool merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
-		  struct apus_mono now)
+		  bool *has_new_local, struct apus_mono now)
 {
-	uint32_t old = 0, count = 0;
 	bool is_changed = false;
 
 	end_matches(r, snap, now);
 	apus_dp_reader_reserve_matches(r, snap->match_count);
-	for (uint32_t k = 0; k < snap->match_count; k++) {
+	for (uint32_t i = 0, k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_writer_match *m = &snap->match[k];
-		bool is_old = old < r->match_count && r->matches[old]->match_id == m->match_id;
-		struct apus_dp_reader_state *s =
-			is_old ? r->matches[old++] : begin_match(r, m, snap->published);
+		struct apus_dp_reader_state *s, **at = &r->matches[i];
 
-		if (!s)
-			continue;
-		is_changed |= refresh_match(s, m, now);
-		r->matches_new[count++] = s;
+		if (i < r->match_count && (*at)->match_id == m->match_id) {
+			is_changed |= refresh_match(r->matches[i++], m, now);
+		} else if ((s = begin_match(r, m, snap->published))) {
+			(void)refresh_match(s, m, now);
+			memmove(at + 1, at, (r->match_count++ - i) * sizeof(*at));
+			r->matches[i++] = s;
+			*has_new_local |= s->local;
+			/* A reliable writer elsewhere may be waiting for the first ACKNACK. */
+			if (s->reliable && !s->local && !s->shm)
+				apus_dp_reader_timer(&s->timer, now);
+		}
 	}
-	memcpy(r->matches, r->matches_new, count * sizeof(*r->matches));
-	r->match_count = count;
 	return is_changed;
-}
-
-/* A reliable writer elsewhere may be waiting for the first ACKNACK. Returns true if a writer of this
- * worker is new. */
-static bool tell_writers(struct apus_dp_reader *r, struct apus_mono now)
-{
-	bool has_new_local = false;
-
-	APUS_DP_EACH_WRITER (s, r) {
-		if (s->mark && s->reliable && !s->local && !s->shm)
-			apus_dp_reader_greet(s, now);
-		has_new_local |= s->local && s->mark;
-		s->mark = false;
-	}
-	return has_new_local;
 }
 
 /* ---- the filter ----------------------------------------------------------------------------- */
@@ -192,7 +178,7 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
 	const struct apus_dp_reader_snapshot *snap = atomic_load(&reader->port.snapshot);
-	bool has_new_filter, has_new_strength, has_new_local;
+	bool has_new_filter, has_new_strength, has_new_local = false;
 
 	if (!snap || snap->generation == reader->adopted_generation)
 		return;
@@ -201,11 +187,10 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	if (has_new_filter && reader->inbox.watch_list)
 		apus_dp_inbox_post(&reader->inbox,
 				   (struct apus_dp_event){APUS_DP_EVENT_UNWATCH, .at = now});
-	has_new_strength = merge(reader, snap, now);
+	has_new_strength = merge(reader, snap, &has_new_local, now);
 	apus_dp_durable_adopt(reader, now);
 	reader->adopted_generation = snap->generation;
 	apus_dp_reader_count_skipped(reader);
-	has_new_local = tell_writers(reader, now);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&reader->matched, reader->match_count, memory_order_relaxed);

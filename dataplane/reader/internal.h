@@ -132,8 +132,7 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono now);
 /** A take has made room: tells a writer on the network that waits for it. */
 void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now);
-/** Sends the first ACKNACK of a match. */
-void apus_dp_reader_greet(struct apus_dp_reader_state *state, struct apus_mono now);
+/** Repeats a request. Its first call sends the first ACKNACK of a match. */
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now);
 
 /* ---- shm.c, ready.c ------------------------------------------------------------------------- */
@@ -163,8 +162,9 @@ static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 	if (APUS_UNLIKELY(s->tallies.is_used)) {
 		if (s->tallies.next.end)
 			apus_dp_tally_reach(s, s->window.next);
-	} else if (APUS_UNLIKELY(s->lost_seen != s->window.lost)) {
-		apus_dp_reader_book_window(s);
+	} else if (APUS_UNLIKELY(s->window.lost)) {
+		apus_dp_reader_lose(s->reader, s->window.lost);
+		s->window.lost = 0;
 	}
 }
 /** The change `seq` has arrived in its order and will not come again. is_rejected: by the filter.

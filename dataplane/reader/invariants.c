@@ -79,7 +79,6 @@ void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s)
 	check_window(&s->window);
 	if (s->reader->match_count <= WALK_MAX)
 		check_totals(s->reader);
-	apus_invariant(s->lost_seen <= s->window.lost);
 	/* A reader that lacks a number and has room has a request queued or timed. */
 	apus_invariant(!apus_dp_window_has_missing(&s->window) || s->reader->any_refused ||
 		       s->ack_queued || apus_dp_timer_armed(&s->timer));

@@ -22,13 +22,6 @@ void apus_dp_reader_lost_local(struct apus_dp_reader_state *s)
 	apus_dp_reader_lose(s->reader, 1);
 }
 
-void apus_dp_reader_book_window(struct apus_dp_reader_state *s)
-{
-	apus_invariant(s->lost_seen <= s->window.lost && !s->tallies.is_used);
-	apus_dp_reader_lose(s->reader, s->window.lost - s->lost_seen);
-	s->lost_seen = s->window.lost;
-}
-
 /* ---- tallies -------------------------------------------------------------------------------- */
 
 /* The losses between the tally that was reached and the next one. */
@@ -36,7 +29,7 @@ static uint64_t count_lost(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_tallies *t = &s->tallies;
 	const apus_seq span = t->next.end - t->reached.end;
-	const uint64_t given_up = s->window.lost - s->lost_seen;
+	const uint64_t given_up = s->window.lost;
 	/* The count of a new match at the writer, or of a forged tally, need not continue the last. */
 	const bool continues = t->reached.passed >= 0 && t->next.passed >= t->reached.passed &&
 			       t->next.passed - t->reached.passed <= span;
@@ -55,7 +48,7 @@ void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 	while (t->next.end && t->next.end <= end) {
 		apus_dp_window_confirm_losses(&s->window);
 		apus_dp_reader_lose(s->reader, count_lost(s));
-		s->lost_seen = s->window.lost;
+		s->window.lost = 0;
 		t->arrived = 0;
 		t->reached = t->next;
 		t->next = t->latest.end > t->reached.end ? t->latest : (struct apus_dp_tally){0};
@@ -161,7 +154,7 @@ static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 	if (!s->reliable)
 		apus_dp_window_open_at(w, tally->first);
 	if (t->is_used && w->next == tally->first) {
-		s->lost_seen = w->lost;
+		w->lost = 0;
 		t->arrived = 0;
 		t->reached.passed = -1;
 	} else if (w->first < tally->first) {
@@ -250,8 +243,7 @@ void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 	if (s->local) /* what was refused will not be offered again */
 		apus_dp_reader_lose(s->reader, s->refused != 0);
 	apus_dp_window_confirm_losses(&s->window);
-	apus_dp_window_add_lost(&s->window.lost,
-				apus_dp_window_outstanding(&s->window, known_end(s)));
+	s->window.lost += apus_dp_window_outstanding(&s->window, known_end(s));
 	apus_dp_tally_reach(s, INT64_MAX);
 	end_tallies(s);
 }

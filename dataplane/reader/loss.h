@@ -45,8 +45,6 @@ struct apus_dp_tallies {
 
 /** Counts samples of a writer that the application will never get. */
 void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
-/** Books what the window has given up since the last call. Only for a match without tallies. */
-void apus_dp_reader_book_window(struct apus_dp_reader_state *s);
 
 /** A snapshot says whether the reader has a filter that the writer sends tallies for. */
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history);

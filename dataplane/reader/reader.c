@@ -139,7 +139,6 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 
 	r->states = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->matches = apus_shm_reserve_part(base, &at, n, sizeof(void *));
-	r->matches_new = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->state_pool = lay_out_list(r, base, &at, n, sizeof(struct apus_dp_reader_state));
 	r->state_pool.chunk_bytes = sizeof(void *) + r->state_pool.item_bytes;
 	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
@@ -238,17 +237,17 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	return rc ? rc : init_pool(r, arena);
 }
 
-void apus_dp_reader_fini(struct apus_dp_reader *r)
+void apus_dp_reader_destroy(struct apus_dp_reader *r)
 {
-	struct apus_budget *budget = r->worker->config.budget;
-
+	if (!r)
+		return;
 	for (uint32_t idx = 0; idx < r->loans_used; idx++)
 		if (r->loans[idx].next_free == APUS_DP_LOAN_OUT)
 			apus_dp_loan_close(r, idx);
 	if (r->inbox.history.entries)
 		apus_dp_inbox_fini(&r->inbox);
-	apus_dp_block_fini(&r->match_block, budget);
-	apus_dp_block_fini(&r->loan_block, budget);
+	apus_dp_block_fini(&r->match_block, r->worker->config.budget);
+	apus_dp_block_fini(&r->loan_block, r->worker->config.budget);
 	apus_dp_durable_fini(r);
 	apus_dp_pool_fini(&r->pool);
 	apus_shm_unreserve(&r->memory);
@@ -257,6 +256,8 @@ void apus_dp_reader_fini(struct apus_dp_reader *r)
 	apus_dp_free_list_fini(&r->state_pool);
 	apus_dp_free_list_fini(&r->held_pool);
 	apus_dp_free_list_fini(&r->range_pool.ranges);
+	apus_dp_keyplan_release(r->plan);
+	free(r);
 }
 
 int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_reader_config *config,
@@ -281,15 +282,6 @@ int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_re
 	return rc;
 }
 
-void apus_dp_reader_destroy(struct apus_dp_reader *reader)
-{
-	if (!reader)
-		return;
-	apus_dp_reader_fini(reader);
-	apus_dp_keyplan_release(reader->plan);
-	free(reader);
-}
-
 /* ---- matches -------------------------------------------------------------------------------- */
 
 void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count)
@@ -299,7 +291,6 @@ void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count)
 	const struct apus_dp_array arrays[] = {
 		{&r->states, n, sizeof(void *), r->states_used, 0},
 		{&r->matches, n, sizeof(void *), r->match_count, 0},
-		{&r->matches_new, n, sizeof(void *), 0, 0},
 	};
 
 	if (count <= r->match_capacity || n == r->match_capacity ||

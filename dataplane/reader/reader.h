@@ -168,7 +168,6 @@ struct apus_dp_reader_state {
 	uint8_t group_mode;               /* enum apus_wire_group_mode */
 	bool is_group_probed;             /* the writer has shown that it may use the group */
 	uint32_t ignored_bytes;           /* of the writer's multicast */
-	bool mark;                        /* new: its first ACKNACK is due */
 
 	/* Coherent sets. */
 	apus_seq began, last_admitted; /* the first and the last number admitted; 0: none */
@@ -181,7 +180,6 @@ struct apus_dp_reader_state {
 	struct apus_dp_reader_state *chain_next; /* same bucket of worker->by_writer */
 	struct apus_dp_addr addr;
 	struct apus_dp_window window;
-	uint64_t lost_seen; /* the part of window.lost that the reader's total accounts for */
 	struct apus_dp_tallies tallies;
 	apus_seq shared_after; /* the last number of its first HEARTBEAT */
 	uint32_t kept;         /* the writer keeps at most so many last numbers; 0: not known */
@@ -266,8 +264,8 @@ struct apus_dp_reader {
 	uint8_t filter_signature[16];
 	struct apus_dp_taker *taker; /* while a take polls the worker's queue */
 
-	struct apus_dp_reader_state **states;                 /* by slot, up to states_used */
-	struct apus_dp_reader_state **matches, **matches_new; /* by GUID */
+	struct apus_dp_reader_state **states;  /* by slot, up to states_used */
+	struct apus_dp_reader_state **matches; /* by GUID */
 	uint32_t states_used, match_capacity;
 	struct apus_dp_free_list state_pool;
 
@@ -309,12 +307,11 @@ int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_re
 			  struct apus_dp_reader **reader_out);
 /** Frees a reader that is not registered. Its loans become invalid. NULL is allowed. */
 void apus_dp_reader_destroy(struct apus_dp_reader *reader);
-/** The same in zeroed memory of the caller, who also keeps the key plan. With an arena init does
- *  not allocate. Call fini after a failure, too. */
+/** Creates a reader in zeroed memory of the caller. With an arena it does not allocate. Unless that
+ *  arena only measures, destroy the reader after a failure, too. */
 int apus_dp_reader_init(struct apus_dp_reader *reader, struct apus_dp_worker *worker,
 			const struct apus_dp_reader_config *config,
 			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena);
-void apus_dp_reader_fini(struct apus_dp_reader *reader);
 
 /* ---- adopt.c -------------------------------------------------------------------------------- */
 

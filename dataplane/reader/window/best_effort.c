@@ -47,7 +47,7 @@ static void move(struct apus_dp_window *w, apus_seq seq, apus_seq end)
 {
 	const uint64_t lost = apus_dp_window_skips(w, seq);
 
-	apus_dp_window_add_lost(&w->lost, lost);
+	w->lost += lost;
 	if (lost)
 		w->lost_end = seq;
 	if (w->ahead.first)

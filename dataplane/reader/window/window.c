@@ -19,9 +19,9 @@ static void pass(struct apus_dp_window *w, apus_seq end, enum apus_dp_range_stat
 	const apus_seq lost = state == APUS_DP_RANGE_LOST ? end - w->next : was_wanted;
 
 	if (lost > APUS_DP_WINDOW_NUMBERS) {
-		apus_dp_window_add_lost(&w->lost_pending, (uint64_t)lost);
+		w->lost_pending += (uint64_t)lost;
 	} else if (lost || state == APUS_DP_RANGE_UNKNOWN) {
-		apus_dp_window_add_lost(&w->lost, (uint64_t)lost);
+		w->lost += (uint64_t)lost;
 		w->lost_end = end;
 	}
 	w->next = end;
@@ -54,7 +54,7 @@ void apus_dp_window_confirm_losses(struct apus_dp_window *w)
 {
 	if (w->lost_pending)
 		w->lost_end = w->next;
-	apus_dp_window_add_lost(&w->lost, w->lost_pending);
+	w->lost += w->lost_pending;
 	w->lost_pending = 0;
 }
 

@@ -93,7 +93,8 @@ struct apus_dp_window {
 	} undo;
 	apus_seq denied_from;        /* a HEARTBEAT is to decide on the jump from here; 0: none */
 	struct apus_mono denial_end; /* a denial is believed from then on; 0: none has come */
-	uint64_t lost; /* readable: numbers given up; only grows. What refuse() counted and then
+	uint64_t
+		lost; /* readable: numbers given up, until the caller clears it. What refuse() counted and then
 				* went away is included. */
 	uint64_t lost_pending; /* awaiting confirmation */
 	struct apus_dp_count heartbeat_count;
@@ -181,12 +182,6 @@ static inline void apus_dp_window_step(struct apus_dp_window *w)
 	w->start_movable = false;
 	w->undo.left -= w->undo.left != 0;
 	w->delivered_end = w->next = seq + 1;
-}
-
-/** `*lost` and n more; stays at the most it can hold. */
-static inline void apus_dp_window_add_lost(uint64_t *lost, uint64_t n)
-{
-	*lost = *lost + n < *lost ? UINT64_MAX : *lost + n;
 }
 
 /* best_effort.c; for a window that is not reliable. */

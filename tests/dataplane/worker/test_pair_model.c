@@ -483,7 +483,7 @@ static void drain(void)
 		catch_up();
 	}
 	assert_int_equal(m.applied, e.writer->last);
-	assert_int_equal(match()->window.lost, 0);
+	assert_int_equal(match()->window.lost + lost_on_the_way(match()->reader), 0);
 }
 
 static void run(uint64_t seed, uint64_t steps)
