@@ -150,9 +150,12 @@ void apus_dp_shm_retry(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Books samples that no other writer or store can supply. Only loss.c and durable/ call it. */
 static inline void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
 {
+	/* Forged losses must not make the total wrap. */
+	const uint64_t room = ~apus_counter_get(&r->inbox.counters.lost[APUS_DP_LOST_ON_THE_WAY]);
+
 	if (count == 0)
 		return;
-	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count);
+	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count < room ? count : room);
 	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 }
 
