@@ -26,7 +26,7 @@
 struct apus_dp_writer;
 
 struct apus_dp_stream {
-	struct apus_dp_path *path; /* NULL: the stream is not in use */
+	struct apus_dp_path *path; /* NULL: the stream carries no samples */
 	struct apus_dp_writer *writer;
 	/* The cursor. Unless `is_behind`, no reader wants any sample from here on that has been written. */
 	struct apus_dp_position next;
@@ -42,7 +42,7 @@ struct apus_dp_stream {
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;
 	bool is_behind;
-	bool has_tail;      /* no HEARTBEAT has followed the latest data */
+	bool has_tail;      /* no HEARTBEAT has followed the latest data, sent or rejected */
 	bool is_lacked;     /* some reader has reported a hole */
 	bool shares_losses; /* several readers of its group have had the latest loss */
 	uint8_t checkpoint_count;
@@ -54,6 +54,9 @@ struct apus_dp_stream {
 	struct apus_mono tallied_at;  /* the readers last learnt the length of the backlog */
 	struct apus_mono final_at;    /* of the next final tally (writer/send/tally.c); 0: none */
 	int64_t final_ns;             /* their back-off */
+	struct apus_mono reminded_at,
+		remind_at; /* the last and the next reminder (writer/send/due.c) */
+	int64_t remind_ns; /* their back-off; 0: no reader lags */
 	struct apus_dp_stream *queue_next, *queue_prev; /* a ring; NULL: not in the path's queue */
 	struct apus_dp_timer timer;
 	/* The HEARTBEATs that standard readers have yet to answer, oldest first. */

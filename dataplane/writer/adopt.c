@@ -214,8 +214,11 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 	for (uint32_t i = 0; i < w->newcomer_count; i++) {
 		struct apus_dp_writer_state *s = &w->states[w->newcomers[i]];
 
-		if (greet_one(w, s, now) && (s->awaited || s->acked < w->sent))
-			apus_dp_writer_lagging(w, now);
+		if (greet_one(w, s, now) && apus_dp_writer_lags(w, s))
+			apus_dp_stream_remind_soon(apus_dp_writer_is_on_network(w, s)
+							   ? &w->destinations[s->destination].stream
+							   : &w->waiting.stream,
+						   now);
 	}
 	if (w->local_count)
 		apus_dp_writer_retry_local(w, now);

@@ -16,34 +16,6 @@
 /* A single lost datagram or a busy moment of the reader is no silence. */
 #define ASKED_MIN 4
 
-/* The worker's back-off doubles at most this many times for a reader that stays silent. */
-#define BACKOFF_DOUBLINGS 2
-
-bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			struct apus_mono now)
-{
-	const int64_t period_ns = w->worker->config.heartbeat_ns;
-	int64_t backoff_ns = w->worker->wheel.backoff_ns;
-	uint32_t doublings =
-		s->silence.asks <= BACKOFF_DOUBLINGS ? s->silence.asks - 1 : BACKOFF_DOUBLINGS;
-
-	/* Each write shortens the timer's period again, but not for a reader that stays silent
-	 * (the scene silent/standard). */
-	if (s->silence.asks && (s->demoted || now.ns - s->silence.since.ns > 2 * period_ns) &&
-	    now.ns - s->silence.asked_at.ns < period_ns)
-		return false;
-	if (backoff_ns && s->silence.asks &&
-	    now.ns - s->silence.asked_at.ns < backoff_ns << doublings)
-		return false;
-	if (s->silence.asks == 0)
-		s->silence.since = now;
-	if (s->silence.asks < UINT32_MAX)
-		s->silence.asks++;
-	s->silence.asked_at = now;
-	/* With a back-off, the first call only starts the clock: a HEARTBEAT is on its way. */
-	return !backoff_ns || s->silence.asks > 1;
-}
-
 void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	s->silence.asks = 0;

@@ -8,7 +8,6 @@
 #include "dataplane/core/context.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/writer/form.h"
-#include "dataplane/writer/form.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/cdr.h"
 
@@ -210,10 +209,7 @@ int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget 
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to);
 
-/** writer/demote.c: a HEARTBEAT by the timer is about to ask a lagging reader. False: not this time. */
-bool apus_dp_writer_ask(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			struct apus_mono now);
-/** A reader was heard, so it is no longer demoted. */
+/** writer/demote.c: a reader was heard, so it is no longer demoted. */
 void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 /** writer/direct.c: the writer ends, so a local reader or ring that is behind loses the rest. */
 void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s);

@@ -23,6 +23,7 @@ dataplane_sources += files(
   'send/standard.c',
   'send/stream.c',
   'send/tally.c',
+  'send/timer.c',
   'service/address.c',
   'service/shares.c',
   'sets.c',

@@ -116,7 +116,6 @@ struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 	return s && apus_guid_equal(&s->guid, guid) ? s : NULL;
 }
 
-/* The HEARTBEAT timer stays armed. In a stream it would be armed again at once, and it ends by itself. */
 void apus_dp_writer_settle(struct apus_dp_writer *w)
 {
 	apus_seq low = w->sent;
@@ -138,10 +137,9 @@ void apus_dp_writer_settle(struct apus_dp_writer *w)
 
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	const struct apus_mono due = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
-
-	writer->hb_period_ns = APUS_DP_HB_FIRST_NS;
-	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->hb_timer, due);
+	writer->upkeep_ns = APUS_DP_HB_FIRST_NS;
+	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->upkeep_timer,
+			     apus_mono_add(now, writer->upkeep_ns));
 }
 
 void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)

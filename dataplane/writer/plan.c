@@ -258,12 +258,16 @@ static void group_by_destination(struct apus_dp_writer *w)
 		at += d->state_count;
 		d->target.states = w->by_destination + at;
 	}
+	w->waiting.target.states = w->by_destination + at;
+	w->waiting.state_count = 0;
 	for (uint32_t i = w->match_count; i-- > 0;) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
 		if (apus_dp_writer_is_on_network(w, s))
 			w->by_destination[--w->destinations[s->destination].target.states -
 					  w->by_destination] = s->idx;
+		else if (s->reliable && !s->local && !s->shm)
+			w->by_destination[at + w->waiting.state_count++] = s->idx;
 	}
 }
 

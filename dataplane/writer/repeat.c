@@ -104,6 +104,7 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 		    (s == to || !apus_dp_is_filtered(s))) {
 			apus_dp_writer_owes(w, s, from);
 			s->owed_last = w->last;
+			apus_dp_stream_remind_soon(&w->destinations[s->destination].stream, now);
 		}
 	}
 	w->sent = w->last;

@@ -26,8 +26,9 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 		return;
 	if (w->shm_count)
 		apus_dp_writer_watch_cursors(w, now);
-	/* For readers in shared memory alone, the HEARTBEAT timer would wake the worker in vain. */
-	if (w->shm_count < w->match_count || w->expires)
+	if (w->waiting.state_count)
+		apus_dp_stream_remind_soon(&w->waiting.stream, now);
+	if ((w->local_count && w->behind_count) || w->expires)
 		apus_dp_writer_lagging(w, now);
 }
 

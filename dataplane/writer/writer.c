@@ -1,19 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A writer's life and its HEARTBEAT timer; see writer.h. */
+/* A writer's life and the timers that tend its history; see writer.h. */
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <apus/participant.h>
 
 #include <stdlib.h>
-
-/* While a standard reader that was sent fragments so recently lags, the period stays short: it may lack what was lost on
- * the way, and asks for that when it is told and not before. A reader that reports asks by itself
- * (test_heartbeats_after_an_answer in test_frag.c). */
-#define HB_ANSWERED_NS     (100 * APUS_NS_PER_MS)
-#define HB_ANSWERED_MAX_NS (2 * APUS_DP_HB_FIRST_NS)
-
-static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /* Matches that a writer has room for at first, if that limit follows use. */
 #define FIRST_MATCHES 8
@@ -54,6 +46,21 @@ static void slice_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 				  apus_mono_add(now, APUS_DP_SLICE_PERIOD_NS));
 }
 
+static void upkeep_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, upkeep_timer);
+
+	w->awaits_acks = false;
+	apus_dp_writer_mark_overdue(w, now);
+	apus_dp_writer_purge(w, now);
+	apus_dp_writer_retry_local(w, now);
+	if (apus_dp_writes_replies(w))
+		apus_dp_replies_sweep(w, now);
+	w->upkeep_ns = apus_seq_min(2 * w->upkeep_ns, w->worker->config.heartbeat_ns);
+	if (w->min_acked < w->sent || (apus_dp_writes_replies(w) && w->cache.count))
+		apus_dp_wheel_arm(&w->worker->wheel, timer, apus_mono_add(now, w->upkeep_ns));
+}
+
 int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena)
 {
@@ -64,7 +71,9 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->worker = worker;
 	w->config = *config;
 	w->eid = apus_guid_eid(&config->guid);
-	w->hb_timer.fn = hb_timer_fn;
+	w->waiting.stream.writer = w;
+	w->waiting.stream.timer.fn = apus_dp_writer_stream_fn;
+	w->upkeep_timer.fn = upkeep_fn;
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
 	w->reach_timer.fn = apus_dp_writer_reach_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
@@ -103,9 +112,11 @@ void apus_dp_writer_fini(struct apus_dp_writer *writer)
 
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	struct apus_dp_timer *const timers[] = {&writer->hb_timer,    &writer->gap_timer,
-						&writer->batch_timer, &writer->shm_timer,
-						&writer->slice_timer, &writer->reach_timer};
+	struct apus_dp_timer *const timers[] = {
+		&writer->upkeep_timer, &writer->waiting.stream.timer,
+		&writer->gap_timer,    &writer->batch_timer,
+		&writer->shm_timer,    &writer->slice_timer,
+		&writer->reach_timer};
 
 	apus_dp_writer_send_rest(writer, now);
 	APUS_DP_EACH_MATCH (s, writer) {
@@ -137,90 +148,4 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer)
 	if (writer)
 		apus_dp_writer_fini(writer);
 	free(writer);
-}
-
-/* --- heartbeats -------------------------------------------------------------------------------- */
-
-/* The more readers a writer has, the more of them tend to start at once and to answer late. Each
- * reader beyond the first few adds this much to the pause between first HEARTBEATs. */
-#define GREET_FEW_READERS   8
-#define GREET_PER_READER_NS (20 * APUS_NS_PER_MS)
-#define GREET_PAUSE_MAX_NS  (2 * APUS_NS_PER_SEC)
-
-/* True if a reader that has never answered, and lacks no sample, need not be greeted again yet. It
- * is greeted at once when it sends its own first ACKNACK (ask/crowd). */
-static bool is_greeted_lately(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			      struct apus_mono now)
-{
-	int64_t pause_ns = ((int64_t)w->match_count - GREET_FEW_READERS) * GREET_PER_READER_NS;
-	int64_t since_ns = now.ns - s->silence.asked_at.ns;
-
-	return s->awaited && s->acked >= w->sent && since_ns < pause_ns &&
-	       since_ns < GREET_PAUSE_MAX_NS;
-}
-
-static bool may_lack_fragments(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			       struct apus_mono now)
-{
-	const int64_t sent_ns =
-		apus_seq_max(s->repairs.repaired_at.ns, apus_dp_writer_stream_of(w, s)->sent_at.ns);
-
-	return s->rules == APUS_DP_RULES_STANDARD && w->has_large &&
-	       now.ns - sent_ns < HB_ANSWERED_NS;
-}
-
-/* A silent reader of a group is asked by itself, because multicast may not reach it (ask/silent-member). */
-static bool is_asked_by_stream(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			       struct apus_mono now)
-{
-	const struct apus_dp_destination *d =
-		apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination] : NULL;
-
-	return d && d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
-	       apus_dp_timer_armed(&d->stream.timer) &&
-	       apus_dp_stream_due(w, d, now).action != APUS_DP_DO_TALLY &&
-	       (d->state_count == 1 ||
-		now.ns - s->silence.since.ns < w->worker->config.heartbeat_ns);
-}
-
-/* While somebody lags: a heartbeat to each who does, at a period that doubles up to the configured one, or up to a
- * short one while a standard reader asks for fragments, and starts over with the next write. */
-static void hb_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, hb_timer);
-	int64_t longest_ns = w->worker->config.heartbeat_ns;
-	bool lagging = false, has_demoted = false;
-
-	w->awaits_acks = false;
-	apus_dp_writer_mark_overdue(w, now);
-	apus_dp_writer_purge(w, now);
-	APUS_DP_EACH_OWING (s, w) {
-		if (s->acked >= w->sent && !s->awaited)
-			continue;
-		lagging = true;
-		if (s->local || s->shm || !s->reliable)
-			continue;
-		if (may_lack_fragments(w, s, now))
-			longest_ns = apus_seq_min(
-				longest_ns, HB_ANSWERED_MAX_NS + apus_dp_standard_pause_ns(w, s));
-		if (!is_greeted_lately(w, s, now) && apus_dp_writer_ask(w, s, now) &&
-		    !is_asked_by_stream(w, s, now))
-			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
-		apus_dp_writer_tally_backlog(w, s, now);
-		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
-	}
-	if (has_demoted) {
-		apus_dp_writer_derive(w);
-		apus_dp_writer_settle(w);
-	}
-	if (w->local_count)
-		apus_dp_writer_retry_local(w, now);
-	if (apus_dp_writes_replies(w)) {
-		apus_dp_replies_sweep(w, now);
-		lagging |= w->cache.count > 0;
-	}
-	if (!lagging)
-		return;
-	w->hb_period_ns = w->hb_period_ns * 2 < longest_ns ? w->hb_period_ns * 2 : longest_ns;
-	apus_dp_wheel_arm(&w->worker->wheel, &w->hb_timer, apus_mono_add(now, w->hb_period_ns));
 }

@@ -180,10 +180,10 @@ struct apus_dp_writer_proof {
 	uint8_t wrong_answers;         /* without a challenge: pre-emptive ACKNACKs */
 };
 
-/** The periodic HEARTBEATs that a reader has left unanswered; see demote.c. */
+/** The reminders that a reader has left unanswered; see demote.c. */
 struct apus_dp_writer_silence {
 	uint32_t asks;
-	struct apus_mono since, asked_at; /* the first and the latest */
+	struct apus_mono since; /* the first */
 };
 
 /** Mutable state of one matched reader. What a sample needs comes first: of many readers few are looked at, and
@@ -393,8 +393,8 @@ struct apus_dp_writer {
 	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
 	struct apus_dp_alarm alarm;
 	struct apus_dp_writer_counters counters;
-	int64_t hb_period_ns; /* present back-off */
-	struct apus_dp_timer hb_timer;
+	int64_t upkeep_ns; /* present back-off */
+	struct apus_dp_timer upkeep_timer;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
 	struct apus_dp_deferred_store deferred[APUS_DP_DEFERRED_MAX]; /* by sequence number */
 	struct apus_dp_cache cache;
@@ -426,7 +426,7 @@ struct apus_dp_writer {
 	apus_seq overdue;
 	apus_seq next_overdue; /* `sent` at overdue_since */
 	struct apus_mono overdue_since;
-	struct apus_dp_timer gap_timer;   /* tells filtered readers of what they reject */
+	struct apus_dp_timer gap_timer;   /* tells filtered streams of what they reject */
 	struct apus_dp_timer reach_timer; /* send/reach.c */
 	struct apus_dp_reach_rounds reach;
 	struct apus_dp_timer slice_timer; /* continues work in slices */
@@ -483,6 +483,8 @@ struct apus_dp_writer {
 	bool expires;               /* some sample may have a lifespan */
 	apus_seq
 		mixed_until; /* samples up to here may expire in another order than they were written */
+	/* The reliable network readers that get only reminders: awaited, demoted, or without an address. */
+	struct apus_dp_destination waiting;
 };
 
 /** Loops that declare `s`: over all matches, over those in `owing`, and over a stream's readers. */
@@ -647,7 +649,7 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *writer,
 					struct apus_mono now);
 /** Asserts the invariants of a worker's writers and paths. They hold after the timers of a poll. */
 void apus_dp_writers_check(const struct apus_dp_worker *worker);
-/** Starts the heartbeat timer because some reader lags. */
+/** Starts the upkeep of samples that wait: their lifespan, offers to local readers, and replies. */
 void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now);
 /** For the timers: a sample becomes overdue 250 to 500 ms after it was sent. Only monitoring uses this. */
 void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now);

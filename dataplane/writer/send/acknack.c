@@ -88,7 +88,7 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	/* A reader that makes no progress may be full, and is asked ever more rarely
 	 * (test_heartbeats_follow_progress in test_answer.c). */
 	if (a->set.num_bits)
-		apus_dp_writer_lagging(w, now);
+		apus_dp_stream_remind_soon(&w->destinations[s->destination].stream, now);
 }
 
 /* A reader sends standard ACKNACKs until its first PING has come. */

@@ -43,8 +43,8 @@ static void check_owing(const struct apus_dp_writer *w)
 
 		apus_invariant(s->owing_at == i + 1 && s->acked >= w->min_acked);
 		apus_invariant(i == 0 || w->states[w->owing[(i - 1) / 2]].acked <= s->acked);
-		if (s->reliable && apus_dp_writer_is_on_network(w, s) && s->acked < w->sent)
-			apus_invariant(apus_dp_timer_armed(&w->hb_timer));
+		if (apus_dp_writer_lags(w, s) && !s->local && !s->shm)
+			apus_invariant(apus_dp_timer_armed(&apus_dp_writer_stream_of(w, s)->timer));
 	}
 }
 
@@ -65,9 +65,7 @@ static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_de
 	apus_invariant(is_armed || !st->has_tail);
 	/* Bytes in the path's window come back by a timeout at the latest. */
 	apus_invariant(is_armed || st->released_bytes == st->sent_bytes);
-	/* The periodic HEARTBEATs ask a standard reader that holds its stream back. */
-	apus_invariant(!st->is_behind || st->queue_next || is_armed ||
-		       (d->rules == APUS_DP_RULES_STANDARD && apus_dp_timer_armed(&w->hb_timer)));
+	apus_invariant(!st->is_behind || st->queue_next || is_armed);
 }
 
 void apus_dp_writers_check(const struct apus_dp_worker *worker)

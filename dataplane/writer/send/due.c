@@ -2,8 +2,8 @@
 /*
  * What a stream waits for: its next action, and what limits it. Nothing here changes any state.
  *
- * Two timers of the writer also send HEARTBEATs, for what no stream can see. `hb_timer` follows the silence
- * of each reader, also of one without a stream. `gap_timer` follows rejected samples, which touch no stream.
+ * While a reliable reader lags, its stream *reminds* it with HEARTBEATs of its own. Their pause doubles up
+ * to heartbeat.period, and starts over with a new sample. Unanswered reminders demote a reader (../demote.c).
  */
 #include "dataplane/writer/send/sender.h"
 
@@ -14,6 +14,14 @@
 /* The shortest timeouts. A sleeping worker pays a wake-up for each. */
 #define TIMEOUT_POLLING_NS  (25 * APUS_NS_PER_US)
 #define TIMEOUT_SLEEPING_NS APUS_NS_PER_MS
+/* A standard reader requests lost fragments only after a HEARTBEAT, so reminders stay frequent for this
+ * long (test_heartbeats_after_an_answer in test_frag.c). */
+#define AFTER_FRAGMENTS_NS (100 * APUS_NS_PER_MS)
+/* The more readers a writer has, the more of them tend to start at once and to answer late. Each
+ * reader beyond the first few adds this much to the pause between first HEARTBEATs (ask/crowd). */
+#define GREET_FEW_READERS   8
+#define GREET_PER_READER_NS (20 * APUS_NS_PER_MS)
+#define GREET_PAUSE_MAX_NS  (2 * APUS_NS_PER_SEC)
 
 /* A timeout gives a new window to a stream without reliable reports, so it must not come early. Without
  * answers, such a stream goes on at about its last rate (ask/best-effort). */
@@ -101,6 +109,8 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 	const bool waits = st->is_behind && !st->queue_next;
 	struct apus_dp_due due = {.at = {INT64_MAX}};
 
+	if (st->remind_ns)
+		consider(&due, APUS_DP_DO_REMIND, st->remind_at.ns);
 	if (st->final_at.ns)
 		consider(&due, APUS_DP_DO_TALLY, st->final_at.ns);
 	if (waits && apus_mono_before(now, st->not_before))
@@ -122,6 +132,55 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 		consider(&due, APUS_DP_DO_TIME_OUT,
 			 apus_seq_max(st->sent_at.ns, st->progress_at.ns) + timeout_of(w, d));
 	return due;
+}
+
+bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (apus_dp_writer_lags(w, s))
+			return true;
+	return false;
+}
+
+struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
+						const struct apus_dp_destination *d,
+						const struct apus_dp_writer_state *s,
+						struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const int64_t period_ns = w->worker->config.heartbeat_ns;
+	const int64_t backoff_ns = w->worker->wheel.backoff_ns;
+	const int64_t silent_ns = now.ns - s->silence.since.ns;
+	/* The reader gets one reminder in each such interval: after 1, 3, 7, 11 ... of the worker's back-offs. */
+	int64_t interval_ns = 1 + backoff_ns * (s->silence.asks > 1 ? 4 : 2);
+	struct apus_dp_reminder r = {.longest_ns = period_ns};
+	struct apus_dp_due ping = {.at = {INT64_MAX}};
+
+	/* New samples do not shorten the pause for a reader that stays silent (silent/standard). */
+	if (s->demoted || silent_ns > 2 * period_ns)
+		interval_ns = apus_seq_max(interval_ns, period_ns);
+	if (s->awaited && s->acked >= w->sent)
+		interval_ns = apus_seq_max(
+			interval_ns, apus_seq_min(GREET_PER_READER_NS * ((int64_t)w->match_count -
+									 GREET_FEW_READERS),
+						  GREET_PAUSE_MAX_NS));
+	r.is_due = !s->silence.asks ||
+		   (silent_ns + backoff_ns) % interval_ns < now.ns - st->reminded_at.ns;
+	/* Multicast may not reach a silent reader of a group (ask/silent-member). */
+	if (d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
+	    (d->state_count == 1 || silent_ns < period_ns))
+		consider_reports(&ping, w, d);
+	r.is_under_way = ping.at.ns != INT64_MAX || (backoff_ns && !s->silence.asks);
+	/* On a congested path, more HEARTBEATs or answers would only fill its queues (assembly/six-writers). */
+	if (d != &w->waiting && s->rules == APUS_DP_RULES_STANDARD && w->has_large &&
+	    now.ns - apus_seq_max(s->repairs.repaired_at.ns, st->sent_at.ns) < AFTER_FRAGMENTS_NS) {
+		const struct apus_dp_congestion *c = &st->path->congestion;
+
+		r.longest_ns =
+			apus_seq_min(period_ns, 2 * APUS_DP_HB_FIRST_NS +
+							(c->is_congested ? c->latest_ns / 4 : 0));
+	}
+	return r;
 }
 
 enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,

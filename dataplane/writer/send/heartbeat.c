@@ -157,29 +157,6 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 	st->asked_at = now;
 }
 
-void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, gap_timer);
-	uint32_t told = 0;
-
-	for (uint32_t n = 0; n < w->network_count && told < APUS_DP_GAPS_A_TIME; n++) {
-		struct apus_dp_destination *d =
-			&w->destinations[w->filtering.gap_cursor++ % w->network_count];
-		const struct apus_dp_stream *st = &d->stream;
-
-		if (!d->reliable || st->is_behind ||
-		    apus_seq_max(st->covered, d->flushed) >= w->sent)
-			continue;
-		/* The reader need not answer. It finds a lost GAP later. */
-		apus_dp_writer_heartbeat_all(w, d, 0, now);
-		d->flushed = w->sent;
-		told++;
-	}
-	if (told == APUS_DP_GAPS_A_TIME)
-		apus_dp_wheel_arm(&w->worker->wheel, timer,
-				  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
-}
-
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_MATCH (s, w) {

@@ -37,11 +37,6 @@
 /* The IP, UDP and RTPS headers of a datagram, which a rate limit counts too. */
 #define DATAGRAM_HEAD_BYTES 72
 
-static struct apus_dp_destination *destination_of(struct apus_dp_stream *st)
-{
-	return APUS_CONTAINER_OF(st, struct apus_dp_destination, stream);
-}
-
 /* --- credit ---------------------------------------------------------------------------------- */
 
 /* The bytes that a clocked stream may have in flight, or that another may send in a period. */
@@ -337,6 +332,7 @@ void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_d
 
 	if (!d->best_effort)
 		return;
+	w->awaits_acks = false;
 	if (st->is_behind)
 		apus_dp_writer_owes(w, d->best_effort, st->next.seq);
 	apus_dp_writer_owing_acked(w, d->best_effort, st->is_behind ? st->next.seq - 1 : w->sent);
@@ -364,7 +360,8 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 	for (uint32_t steps = 0; path->queue; steps++) {
 		struct apus_dp_stream *st = path->queue;
 		struct apus_dp_writer *w = st->writer;
-		struct apus_dp_destination *d = destination_of(st);
+		struct apus_dp_destination *d =
+			APUS_CONTAINER_OF(st, struct apus_dp_destination, stream);
 		const bool may_send = has_credit(w, d, now);
 		const struct apus_mono due =
 			is_backlogged(w, d) ? apus_dp_backlog_retry_at(w->worker->config.queue, now)
@@ -466,6 +463,8 @@ static APUS_NOINLINE void send_any(struct apus_dp_writer *w, struct apus_dp_dest
 		if (from == 0)
 			return;
 	}
+	if (d->reliable)
+		apus_dp_stream_remind_soon(st, now);
 	if (APUS_LIKELY(!st->is_behind)) {
 		st->next.seq = from;
 		if (APUS_LIKELY(has_credit(w, d, now) && has_way(w, d, slot, now))) {
@@ -513,6 +512,7 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	st->sent_at = now;
 	apus_dp_writer_count_sent(d, apus_dp_writer_put(w, slot, &st->next, &d->target, 0), now);
 	apus_counter_add(&w->counters.express, 1);
+	apus_dp_stream_remind_soon(st, now);
 	follow_up(w, d, false, now);
 }
 
@@ -523,7 +523,12 @@ void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destinati
 
 	if (st->is_behind)
 		apus_dp_stream_enqueue(st);
-	serve(st->path, NULL, now);
+	if (st->path)
+		serve(st->path, NULL, now);
+	if (!apus_dp_stream_lags(w, d))
+		st->remind_ns = 0;
+	else if (!st->remind_ns)
+		apus_dp_stream_remind_soon(st, now);
 	arm(w, d, now);
 }
 
@@ -557,28 +562,4 @@ void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_path_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	serve(APUS_CONTAINER_OF(timer, struct apus_dp_path, timer), NULL, now);
-}
-
-/* Sending does not move the timer, so it may find that nothing is due yet. */
-void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_stream *st = APUS_CONTAINER_OF(timer, struct apus_dp_stream, timer);
-	struct apus_dp_writer *w = st->writer;
-	struct apus_dp_destination *d = destination_of(st);
-	const struct apus_dp_due due = apus_dp_stream_due(w, d, now);
-	const enum apus_dp_action action =
-		apus_mono_before(now, due.at) ? APUS_DP_DO_SEND : due.action;
-
-	/* An unanswered stream leaves the path's window to the others
-	 * (streams/unanswered). */
-	if (action == APUS_DP_DO_TIME_OUT && st->released_bytes < st->sent_bytes) {
-		apus_dp_stream_release(st, st->sent_bytes);
-		apus_dp_congestion_timed_out(&st->path->congestion, now);
-	}
-	if (action == APUS_DP_DO_TALLY)
-		apus_dp_writer_tally_final(w, d, now);
-	else if (action != APUS_DP_DO_SEND)
-		apus_dp_writer_heartbeat_all(
-			w, d, action == APUS_DP_DO_ANNOUNCE ? 0 : APUS_DP_HB_ASK, now);
-	apus_dp_writer_send_more(w, d, now);
 }

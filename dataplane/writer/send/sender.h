@@ -10,9 +10,27 @@
 static inline const struct apus_dp_stream *
 apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	static const struct apus_dp_stream none;
+	return &(apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination]
+						    : &w->waiting)
+			->stream;
+}
 
-	return apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination].stream : &none;
+/** True if a reader has yet to answer, or to acknowledge something. */
+static inline bool apus_dp_writer_lags(const struct apus_dp_writer *w,
+				       const struct apus_dp_writer_state *s)
+{
+	return s->reliable && (s->awaited || apus_dp_writer_acked_by(w, s) < w->sent);
+}
+
+/** Starts a stream's reminders, or ends their back-off. */
+static inline void apus_dp_stream_remind_soon(struct apus_dp_stream *st, struct apus_mono now)
+{
+	if (APUS_LIKELY(st->remind_ns == APUS_DP_HB_FIRST_NS))
+		return;
+	if (!st->remind_ns || st->remind_at.ns - now.ns > APUS_DP_HB_FIRST_NS)
+		st->remind_at = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
+	st->remind_ns = APUS_DP_HB_FIRST_NS;
+	apus_dp_wheel_arm_by(&st->writer->worker->wheel, &st->timer, st->remind_at);
 }
 
 /** The last number that a stream has passed. */
@@ -78,16 +96,6 @@ static inline bool apus_dp_spares_reports(const struct apus_dp_stream *st)
 	return st->path->congestion.ask_pause_ns > 3 * APUS_NS_PER_MS;
 }
 
-/** On a congested path, HEARTBEATs that follow no new sample stay this far apart. More of them, or their
- *  answers, would only fill its queues (assembly/six-writers). */
-static inline int64_t apus_dp_standard_pause_ns(const struct apus_dp_writer *w,
-						const struct apus_dp_writer_state *s)
-{
-	const struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
-
-	return path && path->congestion.is_congested ? path->congestion.latest_ns / 4 : 0;
-}
-
 static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint32_t bytes,
 					     struct apus_mono now)
 {
@@ -144,8 +152,6 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 /** `st` is NULL for a PING that does not follow a stream's data. */
 void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
 			 const struct apus_dp_stream *st, struct apus_mono now);
-/** Tells filtered destinations of the samples that they have rejected. */
-apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* due.c */
 
@@ -154,6 +160,7 @@ enum apus_dp_action {
 	APUS_DP_DO_ANNOUNCE, /* a final HEARTBEAT, which only a reader that lacks something answers */
 	APUS_DP_DO_ASK,
 	APUS_DP_DO_TIME_OUT, /* the answer is overdue */
+	APUS_DP_DO_REMIND,   /* the readers that lag */
 	APUS_DP_DO_TALLY,    /* best-effort readers learn where the stream has paused */
 };
 struct apus_dp_due {
@@ -166,6 +173,24 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 /** The earliest time for a stream's next request, which is at least `pause_ns` after the last. */
 struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
 				       const struct apus_dp_destination *d, int64_t pause_ns);
+/** True if one of the stream's readers lags. */
+bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
+/** What APUS_DP_DO_REMIND means for one such reader. */
+struct apus_dp_reminder {
+	bool is_due;
+	bool is_under_way;  /* another request stands in for the HEARTBEAT */
+	int64_t longest_ns; /* until the next reminder */
+};
+struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
+						const struct apus_dp_destination *d,
+						const struct apus_dp_writer_state *s,
+						struct apus_mono now);
+
+/* timer.c */
+
+apus_dp_timer_fn apus_dp_writer_stream_fn;
+/** A write does not touch the streams that reject its sample. This marks their tails later, in slices. */
+apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* send.c */
 
@@ -173,7 +198,7 @@ struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
  *  them, or is APUS_SHM_NO_SLOT. */
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
 			 uint32_t slot, struct apus_mono now);
-/** Serves the path of a destination whose credit may have grown. */
+/** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);
 /** The bytes of one turn. */
@@ -184,7 +209,7 @@ void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream 
 				struct apus_mono now);
 /** Keeps what waits for best-effort readers in the history, as if it were unacknowledged. */
 void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d);
-apus_dp_timer_fn apus_dp_writer_stream_fn, apus_dp_writer_path_fn;
+apus_dp_timer_fn apus_dp_writer_path_fn;
 
 /* stream.c */
 

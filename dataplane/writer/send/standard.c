@@ -225,7 +225,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			now);
 	}
 	if (a.has_sent && first.fragment && !c->is_congested)
-		apus_dp_writer_lagging(w, now);
+		apus_dp_stream_remind_soon(&a.d->stream, now);
 	if (a.has_sent || (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES &&
 			   !a.is_cut && !w->worker->wheel.backoff_ns))
 		apus_dp_writer_heartbeat(

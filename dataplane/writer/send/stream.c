@@ -183,6 +183,11 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 	st->gone = apus_seq_max(st->gone, old ? old->gone : 0);
 	if (old && !st->final_at.ns)
 		st->final_at = old->final_at;
+	if (old && old->remind_ns && (!st->remind_ns || old->remind_at.ns < st->remind_at.ns)) {
+		st->reminded_at = old->reminded_at;
+		st->remind_at = old->remind_at;
+		st->remind_ns = old->remind_ns;
+	}
 	d->announced = apus_seq_max(d->announced, s->announced);
 	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
 	if (old && old->began == st->began)
@@ -200,7 +205,7 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	d->stream = (struct apus_dp_stream){.path = path,
 					    .writer = w,
 					    .began = ++w->stamp,
-					    .timer.fn = apus_dp_writer_stream_fn};
+					    .timer.fn = w->waiting.stream.timer.fn};
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		struct apus_dp_stream *old = paused_of(w, s);
 
@@ -215,10 +220,20 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	enter_path(d, path);
 }
 
+/* A plan does not know the time, so the timer fires at once for a backlog and to start reminders. */
+static void set_timer(const struct apus_dp_writer *w, struct apus_dp_destination *d)
+{
+	struct apus_mono due = {0};
+
+	if (!d->stream.is_behind && (d->stream.remind_ns || !apus_dp_stream_lags(w, d)))
+		due = apus_dp_stream_due(w, d, due).at;
+	if (due.ns != INT64_MAX)
+		apus_dp_wheel_arm(&w->worker->wheel, &d->stream.timer, due);
+}
+
 static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_stream *st = &d->stream;
-	struct apus_mono due = {0};
 
 	take_over(w, d);
 	d->rules = (uint8_t)rules_of(w, d);
@@ -233,16 +248,14 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 			d->announced = apus_seq_max(d->announced, s->cursor);
 	apus_dp_writer_follow_readers(w, d);
 	apus_dp_writer_keep_unsent(w, d);
-	if (!st->is_behind)
-		due = apus_dp_stream_due(w, d, due).at;
-	if (due.ns != INT64_MAX)
-		apus_dp_wheel_arm(&w->worker->wheel, &st->timer, due);
+	set_timer(w, d);
 }
 
 void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
 {
 	APUS_DP_EACH_STREAM (d, w)
 		resume_stream(w, d);
+	set_timer(w, &w->waiting);
 	w->paused_count = 0;
 }
 

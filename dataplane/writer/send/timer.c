@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A stream's timer, which does what due.c says. */
+#include "dataplane/writer/send/sender.h"
+
+/* Returns true if a reader has become unresponsive. */
+static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, struct apus_mono now)
+{
+	struct apus_dp_stream *st = &d->stream;
+	bool has_demoted = false;
+
+	w->awaits_acks = false;
+	apus_dp_writer_mark_overdue(w, now);
+	apus_dp_writer_purge(w, now);
+	st->remind_ns *= 2;
+	APUS_DP_EACH_MEMBER (s, w, d) {
+		struct apus_dp_reminder reminder;
+
+		if (!apus_dp_writer_lags(w, s))
+			continue;
+		if (s->silence.asks == 0)
+			s->silence.since = now;
+		reminder = apus_dp_stream_reminder(w, d, s, now);
+		s->silence.asks += reminder.is_due;
+		if (reminder.is_due && !reminder.is_under_way)
+			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+		apus_dp_writer_tally_backlog(w, s, now);
+		st->remind_ns = apus_seq_min(st->remind_ns, reminder.longest_ns);
+		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
+	}
+	st->reminded_at = now;
+	st->remind_at = apus_mono_add(now, st->remind_ns);
+	return has_demoted;
+}
+
+/* Sending does not move the timer, so it may find that nothing is due yet. */
+void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_destination *d =
+		APUS_CONTAINER_OF(timer, struct apus_dp_destination, stream.timer);
+	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_writer *w = st->writer;
+	const struct apus_dp_due due = apus_dp_stream_due(w, d, now);
+	bool has_demoted = false;
+
+	switch (apus_mono_before(now, due.at) ? APUS_DP_DO_SEND : due.action) {
+	case APUS_DP_DO_SEND: break;
+	case APUS_DP_DO_TALLY: apus_dp_writer_tally_final(w, d, now); break;
+	case APUS_DP_DO_REMIND: has_demoted = remind(w, d, now); break;
+	case APUS_DP_DO_ANNOUNCE: apus_dp_writer_heartbeat_all(w, d, 0, now); break;
+	default:
+		/* An unanswered stream leaves the path's window to the others (streams/unanswered). */
+		if (due.action == APUS_DP_DO_TIME_OUT && st->released_bytes < st->sent_bytes) {
+			apus_dp_stream_release(st, st->sent_bytes);
+			apus_dp_congestion_timed_out(&st->path->congestion, now);
+		}
+		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+	}
+	apus_dp_writer_send_more(w, d, now);
+	if (!has_demoted)
+		return;
+	/* One new plan serves all readers that have fallen silent together. */
+	APUS_DP_EACH_OWING (s, w)
+		if (!s->shm)
+			(void)apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
+	apus_dp_writer_derive(w);
+	apus_dp_writer_settle(w);
+}
+
+void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, gap_timer);
+	uint32_t left = APUS_DP_GAPS_A_TIME;
+
+	for (uint32_t n = 0; n < w->network_count && left; n++) {
+		struct apus_dp_destination *d =
+			&w->destinations[w->filtering.gap_cursor++ % w->network_count];
+
+		if (!d->reliable || d->stream.is_behind ||
+		    apus_seq_max(d->stream.covered, d->flushed) >= w->sent)
+			continue;
+		d->flushed = w->sent;
+		d->stream.has_tail = true;
+		apus_dp_writer_stream_fn(&d->stream.timer, now);
+		left--;
+	}
+	if (!left)
+		apus_dp_wheel_arm(&w->worker->wheel, timer,
+				  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
+}
