@@ -91,6 +91,11 @@ static bool is_history_full(const struct apus_dp_writer *w)
 	       apus_dp_cache_capacity(&w->cache) - apus_dp_cache_capacity(&w->cache) / 4;
 }
 
+static bool is_waited_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return !w->cache.limits.depth && s->reliable && is_history_full(w);
+}
+
 /* --- moves ----------------------------------------------------------------------------------- */
 
 static uint8_t mode_for(const struct apus_dp_writer_state *s)
@@ -142,7 +147,7 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
 	}
 	/* A reader that the writer waits for brings its limits along (group/slow-returns). */
-	if (to == APUS_DP_MEMBER && !w->cache.limits.depth && s->reliable && is_history_full(w) &&
+	if (to == APUS_DP_MEMBER && is_waited_for(w, s) &&
 	    is_congested(apus_dp_writer_stream_of(w, s)))
 		apus_dp_path_to(w->worker->paths, &s->match->multicast)->congestion =
 			apus_dp_writer_stream_of(w, s)->path->congestion;
@@ -468,6 +473,15 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 	}
 }
 
+/* What a member has also suffered by unicast is no reason to leave. Nor is another flow's queue, if the
+ * writer has to wait for that member anyway (group/stays-beside-tcp). */
+static bool may_gain_by_leaving(const struct apus_dp_writer *w,
+				const struct apus_dp_writer_state *s)
+{
+	return is_in_group(w, s) && strikes_for(s, s->reach->before) &&
+	       !(is_waited_for(w, s) && group_of(w, s)->path->congestion.cubic.window > 0);
+}
+
 static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
 	struct apus_dp_reach *r = s->reach;
@@ -478,8 +492,7 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	    r->flood != APUS_DP_FLOOD_TESTED) {
 		int strikes = strikes_for(s, is_on_trial(r) ? r->before : v->best);
 
-		/* What a reader has also suffered by unicast is no reason to leave. */
-		if (r->place == APUS_DP_MEMBER && !(is_in_group(w, s) && strikes_for(s, r->before)))
+		if (r->place == APUS_DP_MEMBER && !may_gain_by_leaving(w, s))
 			strikes = 0;
 		r->strikes = strikes ? (uint8_t)apus_seq_min(r->strikes + strikes, STRIKES_MAX) : 0;
 		restart_meter(&r->meter, v->now);
