@@ -30,14 +30,18 @@
 #define LOSS_MARGIN          0.04f
 #define STANDARD_LOSS_MARGIN 0.2f
 #define QUEUE_MARGIN         0.03f
-/* A flood leaves a queue that no request escapes. */
+/* A flood leaves a queue that no request escapes, or costs a part of the rate. */
 #define FLOOD_QUEUE 0.004f
+#define FLOOD_GAIN  1.1f
 /* A rate must be so many times another to count as higher. */
 #define BETTER 1.3f
 /* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
 #define LEAVE_NS (2100 * APUS_NS_PER_MS)
-/* The length of a trial, of a scout's run, and of the test for a flood. */
+/* The length of a trial and of a scout's run. */
 #define TEST_NS APUS_NS_PER_SEC
+/* The test for a flood measures twice, and lets the path recover in between. */
+#define FLOOD_METER_NS (900 * APUS_NS_PER_MS)
+#define RECOVERY_NS    (1100 * APUS_NS_PER_MS)
 /* The wait for a trial doubles with each failure, up to about a minute. */
 #define HOLD_NS        (500 * APUS_NS_PER_MS)
 #define FAILURES_MAX   7
@@ -357,9 +361,19 @@ static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writ
 	       (s->reach->now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
 }
 
-static bool has_recovered(struct apus_dp_quality before, struct apus_dp_quality after)
+static bool has_recovered(const struct apus_dp_reach *r, struct apus_mono now)
 {
-	return after.rate > BETTER * before.rate || before.queue > 2 * after.queue + FLOOD_QUEUE;
+	const struct apus_dp_quality after = quality_of(&r->meter, now);
+
+	return after.rate > FLOOD_GAIN * r->before.rate ||
+	       r->before.queue > 2 * after.queue + FLOOD_QUEUE ||
+	       is_lossier(r->before.loss, after.loss, LOSS_MARGIN / 2, r->meter.bytes);
+}
+
+/* Each half of the test for a flood is one measurement. */
+static bool is_in_flood_test(const struct apus_dp_reach *r)
+{
+	return r->flood == APUS_DP_FLOOD_SUSPECT || r->flood == APUS_DP_FLOOD_TESTED;
 }
 
 /* A reader that recovers while the group rests was flooded. So is one that cannot leave. */
@@ -369,17 +383,12 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 	const struct apus_dp_reach *r = s->reach;
 	const int64_t age_ns = now.ns - r->since.ns;
 
-	if (r->flood == APUS_DP_FLOOD_SUSPECT && age_ns > TEST_NS / 2)
+	if (r->flood == APUS_DP_FLOOD_SUSPECT && age_ns > FLOOD_METER_NS)
 		return APUS_DP_FLOOD_TESTED;
-	if (r->flood == APUS_DP_FLOOD_TESTED &&
-	    age_ns > TEST_NS + (int64_t)(1e9f * r->before.queue))
-		return has_recovered(r->before, quality_of(&r->meter, now)) ? APUS_DP_FLOOD_YES
-									    : APUS_DP_FLOOD_NO;
+	if (r->flood == APUS_DP_FLOOD_TESTED && age_ns > RECOVERY_NS + FLOOD_METER_NS)
+		return has_recovered(r, now) ? APUS_DP_FLOOD_YES : APUS_DP_FLOOD_NO;
 	if (r->flood > APUS_DP_FLOOD_NO || (has_modes(s) && age_ns < LEAVE_NS) || !group_of(w, s) ||
-	    !is_limited(w, s) ||
-	    (!r->strikes && !apus_dp_writer_stream_of(w, s)->path->congestion.policer.rate &&
-	     r->now.loss == 0) ||
-	    (r->flood == APUS_DP_FLOOD_NO && age_ns < HOLD_NS << FAILURES_MAX))
+	    !is_limited(w, s) || (r->flood == APUS_DP_FLOOD_NO && age_ns < HOLD_NS << FAILURES_MAX))
 		return r->flood;
 	return has_modes(s) ? APUS_DP_FLOOD_SUSPECT : APUS_DP_FLOOD_YES;
 }
@@ -387,10 +396,10 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
 	struct apus_dp_reach *r = s->reach;
-	struct apus_dp_congestion *own = &apus_dp_writer_stream_of(w, s)->path->congestion;
-	const bool is_verdict = r->flood == APUS_DP_FLOOD_TESTED;
 	const enum apus_dp_flood flood = next_flood(w, s, v->now);
 
+	if (r->flood == APUS_DP_FLOOD_TESTED && v->now.ns - r->since.ns < RECOVERY_NS)
+		restart_meter(&r->meter, v->now);
 	if (flood == r->flood)
 		return;
 	r->flood = (uint8_t)flood;
@@ -398,9 +407,6 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	restart_meter(&r->meter, v->now);
 	r->since = v->now;
 	v->has_moved = true;
-	/* The path forgets what the flood has taught it, also for both halves of the test. */
-	if (!is_verdict && (own->policer.rate || r->now.loss > 0))
-		apus_dp_congestion_init(own);
 	if (flood != APUS_DP_FLOOD_YES)
 		return;
 	warn(w, s, "still overwhelms",
@@ -487,9 +493,7 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	struct apus_dp_reach *r = s->reach;
 	enum apus_dp_group_place place;
 
-	/* Each half of the test for a flood is one measurement. */
-	if (is_measured(&r->meter, v->now) && r->flood != APUS_DP_FLOOD_SUSPECT &&
-	    r->flood != APUS_DP_FLOOD_TESTED) {
+	if (is_measured(&r->meter, v->now) && !is_in_flood_test(r)) {
 		int strikes = strikes_for(s, is_on_trial(r) ? r->before : v->best);
 
 		if (r->place == APUS_DP_MEMBER && !may_gain_by_leaving(w, s))
