@@ -66,6 +66,18 @@ def test_top_shows_the_path_and_its_limit(rig):
     sub.child.send_signal(signal.SIGCONT)
 
 
+def test_top_shows_who_is_served_by_multicast(rig):
+    def routes():
+        return sorted(re.findall(r"(?:multicast )?packets", rig.run("top", "--count", 1).out))
+
+    words = ("--qos", RELIABLE, "--set", "shm=off")
+    for multicast in ("on", "on", "discovery"):
+        rig.start("sub", "Square", *words, "--set", "multicast=" + multicast)
+    rig.start("pub", "Square", json.dumps(shape("RED", 1)), "--rate", 50, "--count", 99999, *words,
+              "--set", "multicast=on")
+    wait_for(lambda: routes() == ["multicast packets", "multicast packets", "packets"], "two members")
+
+
 def test_top_names_the_reader_that_holds_up_the_others(rig):
     def shows(*texts):
         top = rig.run("top", "--count", 1).out
