@@ -90,10 +90,9 @@ static bool note_participant(const struct apus_participant_info *p, void *user)
 	return true;
 }
 
-static void explain_pair(struct apus_participant *participant, const struct survey *s,
-			 const struct apus_guid *own, uint32_t idx)
+static void explain_pair(struct apus_participant *participant, const struct survey *s, uint32_t idx)
 {
-	const struct apus_guid *other = &s->others[idx].guid;
+	const struct apus_guid *own = &s->own, *other = &s->others[idx].guid;
 	const struct apus_guid *writer = s->is_writer ? own : other,
 			       *reader = s->is_writer ? other : own;
 	const char *kind = s->is_writer ? "reader" : "writer";
@@ -215,7 +214,6 @@ void explain_unmatched(struct apus_participant *participant, const char *topic,
 		       struct apus_writer *writer, struct apus_reader *reader, bool has_failed)
 {
 	struct survey s = {.topic = topic, .is_writer = writer != NULL, .has_failed = has_failed};
-	struct apus_guid own;
 
 	apus_log_flush();
 	apus_visit_participants(participant, note_participant, &s);
@@ -226,7 +224,7 @@ void explain_unmatched(struct apus_participant *participant, const char *topic,
 		explain_absence(&s, has_failed);
 	if (!writer && !reader)
 		return;
-	own = writer ? apus_writer_guid(writer) : apus_reader_guid(reader);
+	s.own = writer ? apus_writer_guid(writer) : apus_reader_guid(reader);
 	for (uint32_t i = 0; i < s.other_count && i < SHOWN_MAX; i++)
-		explain_pair(participant, &s, &own, i);
+		explain_pair(participant, &s, i);
 }

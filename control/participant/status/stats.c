@@ -552,10 +552,9 @@ static const struct apus_dp_writer_state *find_brake(const struct apus_dp_writer
 	if (!s || (w->last - s->acked <= apus_dp_cache_capacity(&w->cache) / 2 &&
 		   !apus_dp_writer_holds_too_many_bytes(w)))
 		return NULL;
-	return s->destination >= w->network_count || apus_dp_writer_limit(w, s, apus_mono_now()) !=
-							     APUS_DP_LIMIT_APPLICATION
-		       ? s
-		       : NULL;
+	if (s->destination >= w->network_count)
+		return s;
+	return apus_dp_writer_limit(w, s, apus_mono_now()) == APUS_DP_LIMIT_APPLICATION ? NULL : s;
 }
 
 /* The figures of the path that a reader's samples take. A path without answers has no rate. */
@@ -591,8 +590,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 {
 	const struct apus_dp_writer_state *brake = find_brake(w->dp);
 
-	for (uint32_t i = 0; i < w->dp->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->dp->states[w->dp->order[i]];
+	APUS_DP_EACH_MATCH (s, w->dp) {
 		apus_seq behind = s->reliable && !s->awaited
 					  ? w->dp->last - apus_dp_writer_acked_by(w->dp, s)
 					  : 0;
