@@ -407,6 +407,9 @@ static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	restart_meter(&r->meter, v->now);
 	r->since = v->now;
 	v->has_moved = true;
+	/* The path must not go on competing with a flood that has ended (group/flood-ends). */
+	if (flood == APUS_DP_FLOOD_TESTED)
+		apus_dp_writer_stream_of(w, s)->path->congestion.drain_due = v->now;
 	if (flood != APUS_DP_FLOOD_YES)
 		return;
 	warn(w, s, "still overwhelms",
