@@ -50,12 +50,12 @@ static bool open_fixture(struct fixture *f, int policies, uint32_t writers)
 					  .key_bytes_max = 4,
 					  .match_count_max = writers,
 					  .seed = 1}}};
-	size_t bytes = apus_dp_inbox_bytes(&o);
+	size_t bytes = apus_dp_inbox_init(&f->inbox, &o, NULL);
 
 	memset(f, 0, sizeof(*f));
 	f->now.ns = APUS_NS_PER_SEC;
-	f->memory = bytes ? aligned_alloc(16, (bytes + 15) & ~(size_t)15) : NULL;
-	if (!f->memory || apus_dp_inbox_init(&f->inbox, &o, f->memory) != 0)
+	f->memory = bytes ? aligned_alloc(128, bytes) : NULL;
+	if (!f->memory || apus_dp_inbox_init(&f->inbox, &o, memset(f->memory, 0, bytes)) != bytes)
 		return false;
 	for (uint32_t i = 0; i < writers; i++) {
 		struct apus_guid guid = {{(uint8_t)(i >> 8), (uint8_t)i, 1}};

@@ -43,12 +43,12 @@ static bool open_fixture(struct fixture *f, bool keep_all, int64_t separation_ns
 								    .match_count_max = 4,
 								    .seed = 1}}};
 	struct apus_guid writer = {{1}};
-	size_t bytes = apus_dp_inbox_bytes(&o);
+	size_t bytes = apus_dp_inbox_init(&f->inbox, &o, NULL);
 
 	memset(f, 0, sizeof(*f));
 	f->now.ns = APUS_NS_PER_SEC;
-	f->memory = bytes ? aligned_alloc(16, (bytes + 15) & ~(size_t)15) : NULL;
-	if (f->memory && apus_dp_inbox_init(&f->inbox, &o, f->memory) == 0 &&
+	f->memory = bytes ? aligned_alloc(128, bytes) : NULL;
+	if (f->memory && apus_dp_inbox_init(&f->inbox, &o, memset(f->memory, 0, bytes)) == bytes &&
 	    apus_dp_inbox_match(&f->inbox, 0, &writer, 0, APUS_INFINITE_NS, APUS_INFINITE_NS,
 				f->now) == 0)
 		return true;
@@ -96,7 +96,7 @@ static void displace(struct bench_state *s)
 	while (bench_keep_running_batch(s, BATCH))
 		for (uint32_t i = 0; i < BATCH; i++)
 			bench_use(admit(&f, (uint32_t)f.seq % count));
-	if (f.inbox.history.counters.displaced < (uint64_t)bench_iterations(s))
+	if (apus_dp_lost_total(&f.inbox.counters) < (uint64_t)bench_iterations(s))
 		bench_skip(s, "samples were not displaced");
 	close_fixture(&f);
 }

@@ -189,7 +189,7 @@ static inline struct apus_mono apus_dp_access_time(const struct apus_dp_reader *
 	    apus_dp_inbox_is_sweeping(&r->inbox) || r->inbox.peers.leased ||
 	    r->inbox.late.waiting_count)
 		return apus_quick_mono(&r->worker->clock);
-	return r->inbox.history.clock;
+	return r->inbox.history.instances.clock;
 }
 
 /** How often this process image has been forked from one that used Apus; set by an atfork handler. */

@@ -6,6 +6,7 @@
 #ifndef APUS_DATAPLANE_MARKS_H
 #define APUS_DATAPLANE_MARKS_H
 
+#include <apus/identity.h>
 #include <apus/participant.h>
 
 #include "wire/rtps/message.h"
@@ -35,6 +36,16 @@ static inline struct apus_dp_marks apus_dp_marks_original(const struct apus_guid
 {
 	return (struct apus_dp_marks){.related_writer = *writer,
 				      .related_seq = apus_wire_original_pack(seq, tag)};
+}
+
+/** The identity that the application sees. */
+static inline struct apus_sample_identity
+apus_dp_identity_of(const struct apus_guid *sender, apus_seq seq, const struct apus_dp_marks *marks)
+{
+	if (!marks || !apus_wire_is_original(marks->related_seq))
+		return (struct apus_sample_identity){*sender, seq};
+	return (struct apus_sample_identity){marks->related_writer,
+					     apus_wire_original_seq(marks->related_seq)};
 }
 
 /** Completes a sample's info. An original identity replaces the sender's. */

@@ -34,13 +34,6 @@ struct apus_mono apus_dp_lease_due(const struct apus_dp_lease *l)
 	return apus_mono_add(l->since, l->lease_ns);
 }
 
-void apus_dp_peers_init(struct apus_dp_peers *p, struct apus_dp_peer *memory, uint32_t capacity)
-{
-	if (capacity > 0)
-		memset(memory, 0, capacity * sizeof(*memory));
-	*p = (struct apus_dp_peers){.peers = memory, .capacity = capacity, .due_ns = INT64_MAX};
-}
-
 static void flip(struct apus_dp_peers *p, const struct apus_dp_peer *peer)
 {
 	p->flips++;

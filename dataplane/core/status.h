@@ -69,7 +69,7 @@ struct apus_dp_peer {
 };
 
 /**
- * The writers of one reader. The array is the caller's. Unlike the sorted array of the source algorithm
+ * The writers of one reader. The array is the caller's, and begins zeroed. Unlike the sorted array of the source algorithm
  * an entry is found by the match slot the reader already holds, so refreshing is O(1) and a departure is
  * told (remove) instead of found out by a sweep.
  */
@@ -84,7 +84,6 @@ struct apus_dp_peers {
 	int64_t due_ns;  /* no lease lapses before; INT64_MAX = none will */
 };
 
-void apus_dp_peers_init(struct apus_dp_peers *p, struct apus_dp_peer *memory, uint32_t capacity);
 /** Enters a writer, or changes its strength, lifespan or lease in place (a new lease duration keeps the
  *  last activity). Returns 0 or APUS_EINVAL (no such slot, slot taken by another GUID). */
 int apus_dp_peers_set(struct apus_dp_peers *p, uint32_t slot, const struct apus_guid *guid,

@@ -166,14 +166,14 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 /* True if b's sample must be shown before a's: both of one publisher, which counted b first. */
 static bool precedes(const struct apus_dp_reader *of_b, const struct apus_dp_reader *of_a)
 {
-	const struct apus_dp_record a =
-		apus_dp_history_record(&of_a->inbox.history, of_a->group_head);
-	const struct apus_dp_record b =
-		apus_dp_history_record(&of_b->inbox.history, of_b->group_head);
+	const struct apus_dp_sample *a = &of_a->inbox.history.entries[of_a->group_head];
+	const struct apus_dp_sample *b = &of_b->inbox.history.entries[of_b->group_head];
+	const apus_seq seq = apus_dp_history_extra(&of_b->inbox.history, b)->marks.group_seq;
 
-	return b.publisher.value && b.publisher.value == a.publisher.value &&
-	       memcmp(b.writer.bytes, a.writer.bytes, 12) == 0 && b.marks.group_seq > 0 &&
-	       b.marks.group_seq < a.marks.group_seq;
+	return b->record.publisher.value &&
+	       b->record.publisher.value == a->record.publisher.value &&
+	       memcmp(b->record.writer.bytes, a->record.writer.bytes, 12) == 0 && seq > 0 &&
+	       seq < apus_dp_history_extra(&of_a->inbox.history, a)->marks.group_seq;
 }
 
 static const struct apus_dp_sample *head_of(const struct apus_dp_reader *r)

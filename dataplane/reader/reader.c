@@ -101,7 +101,6 @@ static void complete_options(struct apus_dp_reader *r)
 		if (o->coherent && r->config.subscriber->access_scope == APUS_SCOPE_GROUP)
 			o->group_end = apus_dp_group_end;
 	}
-	t->zeroed = true;
 	t->budget = history_budget(r);
 	t->key_bytes_max = r->plan->max_bytes;
 	t->match_count_max = r->match_capacity;
@@ -156,7 +155,9 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 static int init_tables(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 {
 	const uint32_t follow_use = APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES;
-	size_t inbox_bytes = r->config.sink ? 0 : apus_dp_inbox_bytes(&r->config.inbox), bytes;
+	size_t inbox_bytes =
+		       r->config.sink ? 0 : apus_dp_inbox_init(&r->inbox, &r->config.inbox, NULL),
+	       bytes;
 	void *inbox;
 	int rc;
 
@@ -171,7 +172,7 @@ static int init_tables(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 		return rc;
 	inbox = lay_out(r, r->memory.base, inbox_bytes, &bytes);
 	if (inbox && !r->config.sink) /* an arena that only measures has no memory */
-		return apus_dp_inbox_init(&r->inbox, &r->config.inbox, inbox);
+		return apus_dp_inbox_init(&r->inbox, &r->config.inbox, inbox) ? 0 : APUS_EINVAL;
 	r->inbox.peers.due_ns = r->inbox.late.due_ns = INT64_MAX;
 	r->inbox.history.first = APUS_DP_NONE;
 	apus_dp_deadlines_init(&r->inbox.history.instances.deadlines, NULL);

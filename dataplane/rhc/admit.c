@@ -8,70 +8,42 @@ static const struct apus_mono never = {INT64_MAX};
 
 /* ---- memory --------------------------------------------------------------------------------- */
 
-static struct apus_dp_history_options history_options(const struct apus_dp_inbox_options *o,
-						      void **late_items)
+static bool resize(struct apus_dp_inbox *inbox, uint32_t count, struct apus_shm_arena *arena)
 {
-	struct apus_dp_history_options history = o->history;
+	struct apus_dp_peers *p = &inbox->peers;
+	const struct apus_dp_array arrays[] = {APUS_DP_ARRAY(p->peers, count, p->capacity),
+					       APUS_DP_ARRAY(inbox->sets, count, p->capacity)};
 
-	if (o->late) {
-		history.instances.extra_bytes = (uint32_t)apus_dp_late_item_bytes();
-		history.instances.extra = late_items;
-	}
-	return history;
+	if (apus_dp_block_resize(&inbox->block, arrays, inbox->options.coherent ? 2 : 1, arena,
+				 arena ? NULL : inbox->options.history.instances.budget) != 0)
+		return false;
+	p->capacity = count;
+	return true;
 }
 
-static size_t slots_bytes(const struct apus_dp_inbox_options *o, uint32_t count)
+size_t apus_dp_inbox_init(struct apus_dp_inbox *inbox, const struct apus_dp_inbox_options *options,
+			  void *memory)
 {
-	return count *
-	       (sizeof(struct apus_dp_peer) + (o->coherent ? sizeof(struct apus_dp_set) : 0));
-}
-
-size_t apus_dp_inbox_bytes(const struct apus_dp_inbox_options *options)
-{
-	struct apus_dp_history_options history = history_options(options, NULL);
-	size_t bytes = apus_dp_history_bytes(&history);
-
-	return bytes ? bytes + slots_bytes(options, history.instances.match_count_max) : 0;
-}
-
-int apus_dp_inbox_init(struct apus_dp_inbox *inbox, const struct apus_dp_inbox_options *options,
-		       void *memory)
-{
-	struct apus_dp_history_options history = history_options(options, &inbox->late.items);
-	uint32_t count = history.instances.match_count_max;
-	struct apus_dp_peer *peers = (void *)((uint8_t *)memory + apus_dp_history_bytes(&history));
+	struct apus_shm_arena arena = {.base = memory};
 
 	*inbox = (struct apus_dp_inbox){
-		.options = *options,
-		.late = {.due_ns = INT64_MAX, .first = NONE, .last = NONE},
-	};
-	if (apus_dp_history_init(&inbox->history, &history, memory) != 0)
-		return APUS_EINVAL;
-	apus_dp_peers_init(&inbox->peers, peers, count);
-	if (options->coherent)
-		inbox->sets = memset(peers + count, 0, count * sizeof(*inbox->sets));
-	return 0;
+		.options = *options, .peers.due_ns = INT64_MAX, .late.due_ns = INT64_MAX};
+	if (!apus_dp_history_init(&inbox->history, &options->history, options->late, &arena) ||
+	    !resize(inbox, options->history.instances.match_count_max, &arena))
+		return 0;
+	return arena.used_bytes;
 }
 
 void apus_dp_inbox_fini(struct apus_dp_inbox *inbox)
 {
-	apus_dp_late_fini(inbox);
 	apus_dp_history_fini(&inbox->history);
 	apus_dp_block_fini(&inbox->block, inbox->options.history.instances.budget);
 }
 
 bool apus_dp_inbox_add_slots(struct apus_dp_inbox *inbox, uint32_t count)
 {
-	struct apus_dp_peers *p = &inbox->peers;
-	const struct apus_dp_array arrays[] = {APUS_DP_ARRAY(p->peers, count, p->capacity),
-					       APUS_DP_ARRAY(inbox->sets, count, p->capacity)};
-
-	if (!apus_dp_instances_add_slots(&inbox->history.instances, count) ||
-	    apus_dp_block_resize(&inbox->block, arrays, inbox->sets ? 2 : 1, NULL,
-				 inbox->options.history.instances.budget) != 0)
-		return false;
-	p->capacity = count;
-	return true;
+	return apus_dp_instances_add_slots(&inbox->history.instances, count) &&
+	       resize(inbox, count, NULL);
 }
 
 /* ---- plans ---------------------------------------------------------------------------------- */
@@ -153,40 +125,27 @@ bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance 
 	return false;
 }
 
-bool apus_dp_inbox_change_state(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-				const struct apus_dp_record *record, uint8_t change, bool with_data)
-{
-	bool changed = false;
-
-	if (change & APUS_DP_DISPOSE)
-		changed = apus_dp_history_dispose(&inbox->history, instance, record, !with_data);
-	if (change & APUS_DP_UNREGISTER)
-		changed |= apus_dp_history_unregister(&inbox->history, instance, record);
-	return changed;
-}
-
-enum apus_dp_refusal apus_dp_inbox_room(struct apus_dp_inbox *inbox,
-					const struct apus_dp_instance *instance)
-{
-	enum apus_dp_refusal why = apus_dp_history_room(&inbox->history, instance, 0);
-
-	return why || apus_dp_history_reserve(&inbox->history) ? why : APUS_DP_REFUSED_SLOTS;
-}
-
-void apus_dp_inbox_store(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			 const struct apus_dp_record *record, uint8_t change, struct apus_mono at)
+bool apus_dp_inbox_release(struct apus_dp_inbox *inbox, uint32_t idx, struct apus_mono at)
 {
 	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
+	const struct apus_dp_record record = h->entries[idx].record;
+	const struct apus_dp_marks marks = apus_dp_history_extra(h, &h->entries[idx])->marks;
 
-	if (apus_dp_history_displaces(h, instance))
-		apus_dp_inbox_displace(inbox, instance);
-	apus_dp_history_store(h, instance, record, &(bool){false});
-	apus_dp_late_restart(inbox, instance, at);
+	if (record.slot_ref == NONE) {
+		apus_dp_history_remove(h, idx);
+		return apus_dp_history_change(h, i, &record, &marks);
+	}
+	i->pins--;
+	h->any_expires |= record.expires_at.ns != INT64_MAX;
+	apus_dp_history_store(h, i, idx, false, h->options.by_source,
+			      &inbox->counters.lost[APUS_DP_LOST_REPLACED]);
+	apus_dp_late_restart(inbox, i, apus_dp_identity_of(&record.writer, record.seq, &marks), at);
 	if (apus_dp_deadlines_are_set(&h->instances.deadlines))
-		apus_dp_deadlines_activity(&h->instances.deadlines, apus_dp_instance_idx(instance),
-					   at);
+		apus_dp_deadlines_activity(&h->instances.deadlines, apus_dp_instance_idx(i), at);
 	inbox->counters.available++;
-	apus_dp_inbox_change_state(inbox, instance, record, change, true);
+	apus_dp_history_change(h, i, &record, &marks);
+	return true;
 }
 
 /* ---- any change ----------------------------------------------------------------------------- */
@@ -195,13 +154,13 @@ static struct apus_dp_instance *instance_of(struct apus_dp_inbox *inbox,
 					    const struct apus_dp_arrival *a)
 {
 	const struct apus_dp_instances *t = &inbox->history.instances;
+	struct apus_dp_instance *i = NULL;
 
 	if (a->key || t->options.key_bytes_max == 0)
-		return apus_dp_inbox_current(inbox,
-					     apus_dp_instances_find(t, a->key, a->key_bytes));
-	return a->key_hash ? apus_dp_inbox_current(inbox, apus_dp_instances_find_hash(
-								  t, a->key_hash, a->hash_form))
-			   : NULL;
+		i = apus_dp_instances_find(t, a->key, a->key_bytes);
+	else if (a->key_hash)
+		i = apus_dp_instances_find_hash(t, a->key_hash, a->hash_form);
+	return apus_dp_inbox_current(inbox, i);
 }
 
 /* A writer that disposes an instance owns it, also if the reader has had no sample of it: a weaker
@@ -218,88 +177,60 @@ static struct apus_dp_instance *claim_unseen(struct apus_dp_inbox *inbox,
 	    (inbox->filter && !inbox->watch_list) ||
 	    apus_dp_inbox_is_unwatched(inbox, a->key, a->key_bytes))
 		return NULL;
-	if (!i) {
-		apus_dp_instances_reserve(t, a->key_bytes);
+	if (!i)
 		i = apus_dp_instances_insert(t, a->key, a->key_bytes);
-	}
 	if (!i || !takes_ownership(inbox, i, a->match_slot, now) || !inbox->watch_list)
 		return NULL;
 	apus_dp_history_activate(&inbox->history, i, a->match_slot);
 	return i;
 }
 
-/* A dispose or unregister without data. No filter, lifespan or limit applies. Only the owner
- * disposes, but every writer ends its own registration. */
-static enum apus_dp_admit_result admit_state_change(struct apus_dp_inbox *inbox,
-						    const struct apus_dp_arrival *a,
-						    struct apus_mono now,
-						    struct apus_dp_admission *out)
+/* A dispose or unregister, which may have come with a sample whose result is `result`. No filter,
+ * lifespan or limit applies. Only the owner disposes, but every writer ends its own registration. */
+static enum apus_dp_admit_result change_state(struct apus_dp_inbox *inbox,
+					      const struct apus_dp_arrival *a,
+					      enum apus_dp_admit_result result,
+					      struct apus_mono now, struct apus_dp_admission *out)
 {
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_record record = apus_dp_inbox_record(inbox, a, now, never);
 	struct apus_dp_instance *i = instance_of(inbox, a);
-	enum apus_dp_admit_result result = APUS_DP_NOTICE;
-	bool disposes = a->change & APUS_DP_DISPOSE;
-	struct apus_dp_record record;
+	const bool disposes = a->change & APUS_DP_DISPOSE;
 
-	if (!i || (!i->ever_stored && apus_dp_instance_withheld(&inbox->history.instances, i) == 0))
-		i = claim_unseen(inbox, a, i, now);
-	if (!i)
-		return APUS_DP_IGNORED;
-	apus_dp_inbox_record(inbox, a, now, never, &record);
-	if (disposes && inbox->options.exclusive &&
-	    !takes_ownership(inbox, i, a->match_slot, now)) {
-		result = APUS_DP_REJECTED_OWNERSHIP;
-	} else {
+	if (!a->has_data) {
+		if (!i || (!i->ever_stored && apus_dp_instance_withheld(&h->instances, i) == 0))
+			i = claim_unseen(inbox, a, i, now);
+		if (!i)
+			return APUS_DP_IGNORED;
+		if (disposes && inbox->options.exclusive &&
+		    !takes_ownership(inbox, i, a->match_slot, now))
+			result = APUS_DP_REJECTED_OWNERSHIP;
+	}
+	if (result == APUS_DP_NOTICE) {
 		apus_dp_late_flush(inbox, i, disposes ? NONE : a->match_slot, now);
 		if (inbox->sets && apus_dp_arrival_is_in_set(a))
 			return apus_dp_sets_withhold(inbox, a, i, &record, out);
-		if (disposes && !apus_dp_history_in_order(&inbox->history, i, &record, false))
+		if (disposes && !apus_dp_history_in_order(h, i, &record, false))
 			result = APUS_DP_REJECTED_ORDER;
+		else
+			apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[a->match_slot], now);
 	}
-	out->available |= apus_dp_inbox_change_state(
-		inbox, i, &record,
-		result == APUS_DP_NOTICE ? a->change : a->change & APUS_DP_UNREGISTER, false);
-	if (result == APUS_DP_NOTICE)
-		apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[a->match_slot], now);
+	if (result > APUS_DP_NOTICE)
+		record.change &= APUS_DP_UNREGISTER;
+	out->available |= apus_dp_history_change(h, i, &record, a->marks);
 	return result;
 }
 
-/* The dispose or unregister that came with a sample. */
-static void change_state_after_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-				    struct apus_mono now, struct apus_dp_admission *out)
-{
-	struct apus_dp_record record;
-
-	if (!out->available && out->result != APUS_DP_REJECTED_OWNERSHIP)
-		return;
-	apus_dp_inbox_record(inbox, a, now, never, &record);
-	if (out->result == APUS_DP_REJECTED_OWNERSHIP)
-		out->available |= apus_dp_inbox_change_state(inbox, instance_of(inbox, a), &record,
-							     a->change & APUS_DP_UNREGISTER, true);
-	else if (out->result <= APUS_DP_DISPLACED)
-		apus_dp_inbox_change_state(inbox, instance_of(inbox, a), &record, a->change, true);
-}
-
-static void update_last_value(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-			      struct apus_mono now, struct apus_dp_admission *out)
-{
-	struct apus_dp_instance *i;
-
-	if (out->result == APUS_DP_REFUSED || out->result == APUS_DP_MALFORMED)
-		return;
-	if (!a->change)
-		apus_dp_last_value_keep(inbox, a, now, out);
-	else if ((i = instance_of(inbox, a)))
-		apus_dp_last_value_forget(inbox, i, a, now);
-}
-
-static enum apus_dp_admit_result admit(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-				       struct apus_mono now, struct apus_dp_admission *out)
+enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
+					const struct apus_dp_arrival *a, struct apus_mono now,
+					struct apus_dp_admission *out)
 {
 	uint32_t key_bytes_max = inbox->options.history.instances.key_bytes_max, steps;
 
+	*out = (struct apus_dp_admission){.result = APUS_DP_MALFORMED};
 	if (a->match_slot >= inbox->peers.capacity || !inbox->peers.peers[a->match_slot].used ||
 	    (a->has_data && key_bytes_max && !a->key) || a->key_bytes > key_bytes_max)
-		return APUS_DP_MALFORMED;
+		return out->result;
 	steps = inbox->peers.peers[a->match_slot].steps;
 	if (APUS_UNLIKELY(apus_dp_inbox_is_behind(inbox, now)))
 		apus_dp_inbox_catch_up(inbox, now);
@@ -308,20 +239,13 @@ static enum apus_dp_admit_result admit(struct apus_dp_inbox *inbox, const struct
 	if (steps & APUS_DP_STEP_SET && (out->result = apus_dp_sets_follow(inbox, a, now, out)))
 		return out->result;
 	out->result = APUS_LIKELY(a->has_data) ? apus_dp_admit_data(inbox, a, steps, now, out)
-					       : admit_state_change(inbox, a, now, out);
-	if (APUS_UNLIKELY(a->change) && a->has_data)
-		change_state_after_data(inbox, a, now, out);
-	if (steps & APUS_DP_STEP_LAST_VALUE)
-		update_last_value(inbox, a, now, out);
-	return out->result;
-}
-
-enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
-					const struct apus_dp_arrival *arrival, struct apus_mono now,
-					struct apus_dp_admission *out)
-{
-	*out = (struct apus_dp_admission){0};
-	out->result = admit(inbox, arrival, now, out);
+					       : APUS_DP_NOTICE;
+	if (APUS_UNLIKELY(a->change) &&
+	    (out->result <= APUS_DP_NOTICE || out->result == APUS_DP_REJECTED_OWNERSHIP))
+		out->result = change_state(inbox, a, out->result, now, out);
+	if (steps & APUS_DP_STEP_LAST_VALUE && out->result != APUS_DP_REFUSED &&
+	    out->result != APUS_DP_MALFORMED)
+		apus_dp_last_value_update(inbox, a, instance_of(inbox, a), now, out);
 	return out->result;
 }
 
@@ -379,10 +303,9 @@ static struct apus_dp_peer *next_to_sweep(struct apus_dp_peers *p, struct apus_m
 	return first;
 }
 
-uint32_t apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now)
+void apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now)
 {
 	bool checks_leases = now.ns >= inbox->peers.due_ns;
-	uint64_t before = inbox->lapsed;
 	struct apus_dp_peer *peer;
 
 	while (checks_leases && (peer = next_to_sweep(&inbox->peers, now))) {
@@ -390,7 +313,6 @@ uint32_t apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono no
 		writer_gone(inbox, (uint32_t)(peer - inbox->peers.peers), sweep_time(peer));
 	}
 	apus_dp_late_run(inbox, now);
-	return (uint32_t)(inbox->lapsed - before);
 }
 
 void apus_dp_inbox_assert(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)

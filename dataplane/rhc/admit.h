@@ -62,9 +62,6 @@ enum apus_dp_step {
 	APUS_DP_STEP_DURABLE = 1 << 12,
 };
 
-/** Bits of the status info (RTPS 2.5 §9.6.4.9). */
-enum apus_dp_change { APUS_DP_ALIVE = 0, APUS_DP_DISPOSE = 1, APUS_DP_UNREGISTER = 2 };
-
 /** What is known of the content filter's result. */
 enum apus_dp_filter_word {
 	APUS_DP_FILTER_UNKNOWN = 0,
@@ -102,7 +99,6 @@ struct apus_dp_arrival {
 struct apus_dp_admission {
 	enum apus_dp_admit_result result;
 	enum apus_dp_refusal refusal; /* the limit that was reached, if any */
-	uint32_t entry_idx;           /* with STORED and DISPLACED */
 	bool available;               /* there is something new to read */
 	bool keeps_slot;              /* the history has taken the arrival's slot_ref over */
 	apus_instance instance;       /* with REFUSED, if known */
@@ -142,7 +138,7 @@ struct apus_dp_inbox_counters {
 	struct apus_counter sets_released, sets_dropped;
 };
 
-/** Books lost samples. No other code changes the sample-lost status. */
+/** Books lost samples. The history books those that KEEP_LAST replaces. */
 static inline void apus_dp_book_loss(struct apus_dp_inbox_counters *counters,
 				     enum apus_dp_loss cause, uint64_t count)
 {
@@ -171,8 +167,6 @@ struct apus_dp_set {
 /** Late delivery; late.c. */
 struct apus_dp_late {
 	int64_t due_ns; /* no sample is due earlier; INT64_MAX: none waits */
-	void *items;    /* by instance index; NULL: late delivery is off */
-	uint32_t first, last;
 	uint32_t waiting_count;
 };
 
@@ -211,11 +205,10 @@ struct apus_dp_inbox {
 	struct apus_dp_block block; /* of `peers` and `sets` */
 };
 
-/** Bytes of memory that init needs; 0 if the options are out of range. */
-size_t apus_dp_inbox_bytes(const struct apus_dp_inbox_options *options);
-/** Lays the inbox out in `memory` (16-byte aligned). Returns 0 or APUS_EINVAL. */
-int apus_dp_inbox_init(struct apus_dp_inbox *inbox, const struct apus_dp_inbox_options *options,
-		       void *memory);
+/** Lays the inbox out in zeroed, 128-byte aligned `memory`, or with NULL only measures it. Returns its
+ *  bytes, or 0 if the options are out of range. */
+size_t apus_dp_inbox_init(struct apus_dp_inbox *inbox, const struct apus_dp_inbox_options *options,
+			  void *memory);
 /** Releases every slot, and frees what the inbox has allocated to grow. */
 void apus_dp_inbox_fini(struct apus_dp_inbox *inbox);
 /** Raises the number of match slots to `count`. Returns false without memory. */
@@ -223,7 +216,7 @@ bool apus_dp_inbox_add_slots(struct apus_dp_inbox *inbox, uint32_t count);
 
 /** Admits one sample or state change of any kind. Returns out->result. */
 enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
-					const struct apus_dp_arrival *arrival, struct apus_mono now,
+					const struct apus_dp_arrival *a, struct apus_mono now,
 					struct apus_dp_admission *out);
 
 /** Works out all plans again, after a change of the options or of the deadline. */
@@ -283,8 +276,8 @@ uint32_t apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struc
 void apus_dp_inbox_assert(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
 
 /** Carries out what time has done by `now`: expired leases and late samples. Each takes effect at
- *  its own instant, however late the call is. Returns how many entries became readable. */
-uint32_t apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now);
+ *  its own instant, however late the call is. */
+void apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now);
 static inline bool apus_dp_inbox_is_behind(const struct apus_dp_inbox *inbox, struct apus_mono now)
 {
 	return now.ns >= inbox->peers.due_ns || now.ns >= inbox->late.due_ns;

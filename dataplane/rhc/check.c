@@ -12,7 +12,7 @@ static void check_order(const struct apus_dp_history *h)
 	for (uint32_t idx = h->first; idx != NONE; prev = idx, idx = h->entries[idx].next) {
 		const struct apus_dp_sample *e = &h->entries[idx];
 
-		apus_invariant(e->in_history && !e->withheld && e->prev == prev);
+		apus_invariant(e->place == APUS_DP_ENTRY_STORED && e->prev == prev);
 		apus_invariant(e->valid_data == (e->record.slot_ref != NONE));
 		apus_invariant(h->any_expires || e->record.expires_at.ns == INT64_MAX);
 		apus_invariant(e->stamp <= *h->stamp);
@@ -33,10 +33,10 @@ static void check_entries(const struct apus_dp_history *h)
 	uint32_t unused = 0, withheld = 0, indexed = 0;
 
 	for (uint32_t idx = h->free_first; idx != NONE; idx = h->entries[idx].next, unused++)
-		apus_invariant(!h->entries[idx].in_history && !h->entries[idx].withheld &&
+		apus_invariant(h->entries[idx].place == APUS_DP_ENTRY_FREE &&
 			       unused < h->entries_used);
 	for (uint32_t idx = 0; idx < h->entries_used; idx++)
-		withheld += h->entries[idx].withheld;
+		withheld += h->entries[idx].place == APUS_DP_ENTRY_WITHHELD;
 	apus_invariant(unused + withheld + listed == h->entries_used);
 	apus_invariant(h->withheld_count <= withheld && h->entries_used <= h->entry_count);
 	for (unsigned k = 0; k < APUS_DP_STATE_CLASSES; k++)
@@ -54,7 +54,8 @@ static void check_instance(const struct apus_dp_history *h, const struct apus_dp
 	     prev = idx, idx = h->entries[idx].instance_next) {
 		const struct apus_dp_sample *e = &h->entries[idx];
 
-		apus_invariant(e->in_history && e->instance_idx == own && e->instance_prev == prev);
+		apus_invariant(e->place == APUS_DP_ENTRY_STORED && e->instance_idx == own &&
+			       e->instance_prev == prev);
 		apus_invariant(e->valid_data != (i->has_invalid && idx == i->last));
 		samples += e->valid_data;
 	}
@@ -62,9 +63,13 @@ static void check_instance(const struct apus_dp_history *h, const struct apus_dp
 	apus_invariant(samples <= (h->options.keep_all ? h->options.max_samples_per_instance
 						       : h->options.depth));
 	apus_invariant(!i->has_invalid || i->state != APUS_STATE_ALIVE);
+	apus_invariant(!apus_dp_instance_is_in(i, APUS_DP_PURGE) || i->state != APUS_STATE_ALIVE);
+	apus_invariant(!i->has_cold || t->cold[own].waiting == NONE ||
+		       (apus_dp_instance_is_in(i, APUS_DP_LATE) && i->pins));
 	apus_invariant(i->ever_stored || i->first == NONE);
-	apus_invariant(i->idle == (i->first == NONE && i->pins == 0 &&
-				   (i->writers == 0 || i->state == APUS_STATE_DISPOSED)));
+	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) ==
+		       (i->first == NONE && i->pins == 0 &&
+			(i->writers == 0 || i->state == APUS_STATE_DISPOSED)));
 	apus_invariant((uint8_t)(t->epoch - i->epoch) <= t->event_count);
 	apus_invariant(!h->is_indexed || (t->occupied[own / 64] >> own % 64 & 1) == (prev != NONE));
 	apus_invariant(apus_dp_instances_find(t, apus_dp_instances_key(t, i), i->key_bytes) == i);
@@ -81,16 +86,17 @@ void apus_dp_history_check(struct apus_dp_history *h)
 	h->unchecked = 0;
 	check_order(h);
 	check_entries(h);
-	for (const struct apus_dp_instance *i = apus_dp_instances_from(t, 0); i;
-	     i = apus_dp_instances_from(t, apus_dp_instance_idx(i) + 1)) {
+	for (const struct apus_dp_instance *i = t->items; i < t->items + t->keys.used; i++) {
+		if (!i->handle)
+			continue;
 		check_instance(h, i);
 		instances++;
 		samples += i->sample_count;
-		idle += i->idle;
+		idle += apus_dp_instance_is_in(i, APUS_DP_IDLE);
 		pins += i->pins;
 	}
 	apus_invariant(instances == t->keys.count && instances <= t->options.capacity);
-	apus_invariant(samples == h->sample_count && idle == t->idle_count);
+	apus_invariant(samples == h->sample_count && idle == t->lists[APUS_DP_IDLE].count);
 	apus_invariant(pins >= h->loan_count + h->withheld_count);
 	apus_invariant(h->loan_count <= h->options.max_loans);
 }

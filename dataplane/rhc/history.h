@@ -10,6 +10,9 @@
  * An entry names its payload by an opaque `slot_ref`. The history calls `release` once for each,
  * unless a take passes it on.
  *
+ * A *withheld* entry waits outside the history and pins its instance: for its coherent set (sets.c), for
+ * the time-based filter (late.c), or as a last value (last_value.c).
+ *
  * An entry without data reports that an instance was disposed or lost its last writer. It does not
  * count against the limits. An instance has at most one, and new data removes it.
  *
@@ -50,68 +53,45 @@ struct apus_dp_history_options {
 	int64_t deadline_ns;
 	void (*release)(void *context, uintptr_t slot_ref);
 	void *release_context;
-	struct apus_dp_instances_options instances; /* the history sets `dropped` */
+	struct apus_dp_instances_options instances;
 };
 
-#define APUS_DP_RECEIPT_FIELDS                              \
-	struct apus_guid writer;                            \
-	apus_seq seq;                                       \
-	struct apus_wall source_time;                       \
-	struct apus_mono reception_time;                    \
-	struct apus_mono expires_at; /* INT64_MAX: never */ \
-	uint64_t filter_generation;                         \
-	uintptr_t slot_ref /* APUS_DP_NONE: no payload */
+/** Bits of the status info (RTPS 2.5 §9.6.4.9). */
+enum apus_dp_change { APUS_DP_ALIVE = 0, APUS_DP_DISPOSE = 1, APUS_DP_UNREGISTER = 2 };
 
-/** The part of a record that stands in its entry. */
-struct apus_dp_receipt {
-	APUS_DP_RECEIPT_FIELDS;
-};
-
-/** What the history records of one sample. */
+/** What the history records of one change, apart from its marks. */
 struct apus_dp_record {
-	union {
-		struct {
-			APUS_DP_RECEIPT_FIELDS;
-		};
-		struct apus_dp_receipt receipt;
-	};
-	uint32_t match_slot;
-	struct apus_eid publisher; /* the writer's; 0: not known. Kept only with marks */
-	struct apus_dp_marks marks;
+	struct apus_guid writer;
+	apus_seq seq;
+	struct apus_wall source_time;
+	struct apus_mono reception_time;
+	struct apus_mono expires_at; /* INT64_MAX: never */
+	uint64_t filter_generation;
+	uintptr_t slot_ref;        /* APUS_DP_NONE: no payload */
+	struct apus_eid publisher; /* the writer's; 0: not known */
+	uint16_t match_slot;
+	uint16_t change; /* enum apus_dp_change */
 };
+
+enum apus_dp_entry_place { APUS_DP_ENTRY_FREE, APUS_DP_ENTRY_STORED, APUS_DP_ENTRY_WITHHELD };
 
 /** One entry. */
 struct apus_dp_sample {
-	struct apus_dp_receipt record;
+	struct apus_dp_record record;
 	uint64_t stamp; /* position in the order of arrival */
 	uint32_t instance_idx;
 	uint32_t prev, next; /* by reception; `next` also links free and withheld entries */
 	uint32_t instance_prev, instance_next;
-	uint16_t match_slot;
 	bool valid_data;
 	bool read;
-	bool in_history;
+	uint8_t place; /* enum apus_dp_entry_place */
 	bool has_extra;
-	bool withheld; /* it waits outside the history: sets.c, last_value.c */
-	union {
-		uint8_t change; /* of a withheld entry: enum apus_dp_change */
-		uint8_t state_class;
-	};
 };
 
 /** What is zero for most entries. Its array stays untouched for them. */
 struct apus_dp_sample_extra {
 	struct apus_dp_marks marks;
-	struct apus_eid publisher;
 	struct apus_dp_generations generations; /* when it was stored */
-};
-
-struct apus_dp_history_counters {
-	uint64_t displaced;      /* by KEEP_LAST */
-	uint64_t displaced_lost; /* those of them that had not been read */
-	uint64_t expired;        /* removed because of their lifespan */
-	uint64_t pruned;         /* removed by a filter change */
-	uint64_t purged;         /* removed after a purge delay */
 };
 
 /** Must not move after init. */
@@ -123,29 +103,25 @@ struct apus_dp_history {
 	uint32_t invalid_count;  /* entries without */
 	uint32_t withheld_count; /* counted against max_samples */
 	uint32_t loan_count;
-	bool purges;            /* a purge delay is set */
-	bool is_purging;        /* a slice has not sufficed for the purges that are due */
-	bool any_expires;       /* a sample with a finite lifespan has been stored */
-	bool is_indexed;        /* see state_index.h */
-	struct apus_mono clock; /* the latest time seen */
-	uint64_t *stamp;        /* of the latest entry */
+	bool purges;      /* a purge delay is set */
+	bool is_purging;  /* a slice has not sufficed for the purges that are due */
+	bool any_expires; /* a sample with a finite lifespan has been stored */
+	bool is_indexed;  /* see state_index.h */
+	uint64_t *stamp;  /* of the latest entry */
 	uint64_t own_stamp;
 	struct apus_dp_instances instances;
 	struct apus_dp_history_options options;
-	struct apus_dp_history_counters counters;
 	struct apus_dp_sample_extra *extras;
 	struct apus_dp_state_index index;
-	uint32_t unchecked;                     /* see check.c */
-	uint32_t entry_count, entries_used;     /* entries from entries_used on are untouched */
-	uint32_t purge_first[2], purge_last[2]; /* NO_WRITERS, DISPOSED: oldest first */
+	uint32_t unchecked;                 /* see check.c */
+	uint32_t entry_count, entries_used; /* entries from entries_used on are untouched */
 	struct apus_dp_block block;
 };
 
-/** Bytes of memory that init needs; 0 if the options are out of range. */
-size_t apus_dp_history_bytes(const struct apus_dp_history_options *options);
-/** Lays the history out in `memory` (16-byte aligned). Returns 0 or APUS_EINVAL. */
-int apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_history_options *options,
-			 void *memory);
+/** Lays the history out in `arena`. is_late: each instance may withhold a sample beyond the limits.
+ *  Returns false if the options are out of range. */
+bool apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_history_options *o,
+			  bool is_late, struct apus_shm_arena *arena);
 /** Releases every slot, and frees what the history has allocated to grow. */
 void apus_dp_history_fini(struct apus_dp_history *h);
 /** Asserts the invariants. Call it between operations, behind `if (APUS_INVARIANTS)`. */
@@ -165,8 +141,8 @@ static inline apus_instance apus_dp_history_handle(const struct apus_dp_instance
 
 static inline void apus_dp_history_tick(struct apus_dp_history *h, struct apus_mono now)
 {
-	if (apus_mono_before(h->clock, now))
-		h->clock = now;
+	if (apus_mono_before(h->instances.clock, now))
+		h->instances.clock = now;
 }
 
 /** False if no access depends on the time, so that the caller need not read a clock. */
@@ -185,27 +161,10 @@ apus_dp_history_extra(const struct apus_dp_history *h, const struct apus_dp_samp
 	return APUS_UNLIKELY(e->has_extra) ? &h->extras[e - h->entries] : &none;
 }
 
-/** Sets the rest of a new entry's record. `marks` may be NULL. */
-static APUS_ALWAYS_INLINE void apus_dp_history_mark(struct apus_dp_history *h, uint32_t idx,
-						    uint32_t match_slot,
-						    const struct apus_dp_marks *marks,
-						    struct apus_eid publisher)
-{
-	const bool has_marks = APUS_UNLIKELY(marks) && apus_dp_marks_any(marks);
-
-	h->entries[idx].match_slot = (uint16_t)match_slot;
-	h->entries[idx].has_extra = has_marks;
-	if (has_marks)
-		h->extras[idx] =
-			(struct apus_dp_sample_extra){.marks = *marks, .publisher = publisher};
-}
-
-/** Makes a reserved entry one that waits outside the history and pins its instance. Returns its index. */
+/** Makes a reserved entry a withheld one. `marks` may be NULL. Returns its index. */
 uint32_t apus_dp_history_withhold(struct apus_dp_history *h, struct apus_dp_instance *i,
-				  const struct apus_dp_record *record, uint32_t next);
-/** Frees the withheld entry that *link names, and makes *link skip it. The caller settles its instance. */
-void apus_dp_history_drop_withheld(struct apus_dp_history *h, uint32_t *link);
-struct apus_dp_record apus_dp_history_record(const struct apus_dp_history *h, uint32_t idx);
+				  const struct apus_dp_record *record,
+				  const struct apus_dp_marks *marks);
 
 /** Puts one entry on the empty free list, and grows if need be. Returns false without memory. */
 bool apus_dp_history_refill(struct apus_dp_history *h, struct apus_budget *budget);
@@ -217,24 +176,27 @@ static inline bool apus_dp_history_reserve(struct apus_dp_history *h)
 	       apus_dp_history_refill(h, h->options.instances.budget);
 }
 
-/** Takes a reserved entry. Its in_history and withheld are zero. */
-static inline uint32_t apus_dp_history_new_entry(struct apus_dp_history *h)
+/** Takes a reserved entry, whose record the caller sets. `marks` may be NULL. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_history_new_entry(struct apus_dp_history *h,
+							     const struct apus_dp_marks *marks)
 {
-	uint32_t idx = h->free_first;
+	const bool has_marks = APUS_UNLIKELY(marks) && apus_dp_marks_any(marks);
+	const uint32_t idx = h->free_first;
 
 	h->free_first = h->entries[idx].next;
+	h->entries[idx].has_extra = has_marks;
+	if (has_marks)
+		h->extras[idx] = (struct apus_dp_sample_extra){.marks = *marks};
 	return idx;
 }
 
-/** Frees an entry that is in no list, and releases its slot. */
-static inline void apus_dp_history_free_entry(struct apus_dp_history *h, uint32_t idx)
+/** Frees an entry that is in no list. The caller inherits its slot. */
+static inline void apus_dp_history_free_entry(struct apus_dp_history *h, struct apus_dp_sample *e,
+					      uint32_t idx)
 {
-	struct apus_dp_sample *e = &h->entries[idx];
-
 	e->next = h->free_first;
 	h->free_first = idx;
-	if (e->record.slot_ref != APUS_DP_NONE)
-		h->options.release(h->options.release_context, e->record.slot_ref);
+	e->place = APUS_DP_ENTRY_FREE;
 }
 
 /** Links a new entry, whose record is set, in front of `later` (APUS_DP_NONE: at the end). */
@@ -247,7 +209,7 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 	uint32_t *own_prev = later == APUS_DP_NONE ? &i->last : &all[later].instance_prev;
 	const uint32_t older = *prev, own_older = *own_prev;
 
-	apus_invariant(!e->in_history && !i->has_invalid && !i->selected);
+	apus_invariant(e->place != APUS_DP_ENTRY_STORED && !i->has_invalid && !i->selected);
 	e->stamp = ++*h->stamp;
 	if (APUS_UNLIKELY(i->is_reborn)) {
 		h->extras[idx] = *apus_dp_history_extra(h, e);
@@ -257,7 +219,7 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 	e->instance_idx = apus_dp_instance_idx(i);
 	e->valid_data = valid_data;
 	e->read = false;
-	e->in_history = true;
+	e->place = APUS_DP_ENTRY_STORED;
 	e->prev = older;
 	e->instance_prev = own_older;
 	e->next = e->instance_next = later;
@@ -283,13 +245,12 @@ static APUS_ALWAYS_INLINE void apus_dp_history_unlink(struct apus_dp_history *h,
 	uint32_t prev = e->prev, next = e->next;
 	uint32_t own_prev = e->instance_prev, own_next = e->instance_next;
 
-	apus_invariant(e->in_history && (prev == APUS_DP_NONE ? h->first : all[prev].next) == idx);
+	apus_invariant((prev == APUS_DP_NONE ? h->first : all[prev].next) == idx);
 	apus_invariant((own_prev == APUS_DP_NONE ? i->first : all[own_prev].instance_next) == idx);
 	*(prev == APUS_DP_NONE ? &h->first : &all[prev].next) = next;
 	*(next == APUS_DP_NONE ? &h->last : &all[next].prev) = prev;
 	*(own_prev == APUS_DP_NONE ? &i->first : &all[own_prev].instance_next) = own_next;
 	*(own_next == APUS_DP_NONE ? &i->last : &all[own_next].instance_prev) = own_prev;
-	e->in_history = false;
 	if (APUS_LIKELY(e->valid_data)) {
 		i->sample_count--;
 		h->sample_count--;
@@ -301,7 +262,7 @@ static APUS_ALWAYS_INLINE void apus_dp_history_unlink(struct apus_dp_history *h,
 		apus_dp_index_remove(h, idx);
 }
 
-/** Takes an entry out of the history. */
+/** Frees a stored or withheld entry, and releases its slot. */
 void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx);
 
 /* ---- storing -------------------------------------------------------------------------------- */
@@ -333,21 +294,36 @@ static inline bool apus_dp_history_displaces(const struct apus_dp_history *h,
 		h->sample_count + h->withheld_count >= h->options.max_samples);
 }
 
-/** Removes the oldest sample of the instance. Returns true if that sample had not been read. */
-bool apus_dp_history_displace(struct apus_dp_history *h, struct apus_dp_instance *i);
 /** Data has come: registers its writer, and revives the instance (DDS 1.4 §2.2.2.5.1.5). */
 void apus_dp_history_activate(struct apus_dp_history *h, struct apus_dp_instance *i,
 			      uint32_t match_slot);
 /** BY_SOURCE: the entry of the instance that a sample goes in front of, or APUS_DP_NONE. */
 uint32_t apus_dp_history_later(const struct apus_dp_history *h, const struct apus_dp_instance *i,
-			       const struct apus_dp_receipt *record);
-/** Stores a sample that has room and an entry. Returns the index of the entry. */
-uint32_t apus_dp_history_store(struct apus_dp_history *h, struct apus_dp_instance *instance,
-			       const struct apus_dp_record *record, bool *displaced_out);
+			       uint32_t new_idx);
+
+/** Stores the entry of a sample that has room. is_active: apus_dp_history_activate() would do nothing.
+ *  Returns true if it has displaced the oldest sample, which `lost` counts unless it was read. */
+static APUS_ALWAYS_INLINE bool apus_dp_history_store(struct apus_dp_history *h,
+						     struct apus_dp_instance *i, uint32_t idx,
+						     bool is_active, bool by_source,
+						     struct apus_counter *lost)
+{
+	const bool displaces = apus_dp_history_displaces(h, i);
+
+	if (displaces) {
+		apus_counter_add(lost, !h->entries[i->first].read);
+		apus_dp_history_remove(h, i->first);
+	}
+	if (APUS_UNLIKELY(!is_active))
+		apus_dp_history_activate(h, i, h->entries[idx].record.match_slot);
+	apus_dp_history_link(h, i, idx, by_source ? apus_dp_history_later(h, i, idx) : APUS_DP_NONE,
+			     true);
+	return displaces;
+}
 
 /** True if the later arrival `b` may replace `a`: always, unless the order is by source. */
-bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_receipt *a,
-			     const struct apus_dp_receipt *b);
+bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_record *a,
+			     const struct apus_dp_record *b);
 /** False if the order is by source and a sample (with_data) or dispose is older than what was
  *  taken, what disposed the instance, or what it would displace. `instance` may be NULL. */
 bool apus_dp_history_in_order(const struct apus_dp_history *h,
@@ -355,18 +331,14 @@ bool apus_dp_history_in_order(const struct apus_dp_history *h,
 			      const struct apus_dp_record *record, bool with_data);
 /** BY_SOURCE: the instance accepts nothing older than this record from now on. */
 void apus_dp_history_raise_floor(struct apus_dp_history *h, struct apus_dp_instance *instance,
-				 const struct apus_dp_receipt *record);
+				 const struct apus_dp_record *record);
 
 /* ---- instance states ------------------------------------------------------------------------ */
 
-/** Disposes the instance. with_entry: false if the dispose came with a sample that was stored.
- *  Returns true if the state has changed. */
-bool apus_dp_history_dispose(struct apus_dp_history *h, struct apus_dp_instance *instance,
-			     const struct apus_dp_record *record, bool with_entry);
-/** Ends the registration and ownership of the record's writer. Returns true if the instance has
- *  become NO_WRITERS. */
-bool apus_dp_history_unregister(struct apus_dp_history *h, struct apus_dp_instance *instance,
-				const struct apus_dp_record *record);
+/** Applies the record's dispose or unregister. An unregister ends the registration and ownership of
+ *  the record's writer. `marks` may be NULL. Returns true if the state has changed. */
+bool apus_dp_history_change(struct apus_dp_history *h, struct apus_dp_instance *i,
+			    const struct apus_dp_record *record, const struct apus_dp_marks *marks);
 
 /** True if the purge delay of an instance has passed by the history's clock. */
 bool apus_dp_history_is_purge_due(const struct apus_dp_history *h,
@@ -375,7 +347,7 @@ bool apus_dp_history_is_purge_due(const struct apus_dp_history *h,
 void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_instance *i);
 
 /** Makes an instance one that the application has never been shown, without entries, writers or a
- *  deadline. It is idle as soon as nothing pins it. */
+ *  deadline. Frees the instance unless it is pinned. */
 void apus_dp_history_reset_instance(struct apus_dp_history *h, struct apus_dp_instance *i,
 				    struct apus_mono now);
 
@@ -402,8 +374,5 @@ uint32_t apus_dp_history_shed(struct apus_dp_history *h, struct apus_mono now);
 
 /** Applies a filter to the payload of an entry. */
 typedef bool apus_dp_keep_fn(void *context, const struct apus_dp_sample *entry);
-/** Removes a sample that `keep` rejects and returns true, or gives it the new filter generation. */
-bool apus_dp_history_prune(struct apus_dp_history *h, uint32_t idx, apus_dp_keep_fn *keep,
-			   void *context, uint64_t filter_generation);
 
 #endif

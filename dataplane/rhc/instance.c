@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The instance table: its layout and growth, its hash tables and its idle list. */
+/* The instance table: its layout and growth, its key hashes and its lists. */
 #include "dataplane/rhc/instance.h"
 
 #include "base/invariant.h"
@@ -31,21 +31,16 @@ static uint32_t hash_of(const struct apus_dp_instances *t, const uint8_t key_has
 	return hash + !hash;
 }
 
-static int64_t stored_hash(const void *form, uint32_t idx)
+static int64_t stored_hash(const void *table, uint32_t item)
 {
-	const int64_t hash = ((const struct apus_dp_hash_form *)form)->hashes[idx];
+	const int64_t hash = ((const struct apus_dp_instances *)table)->hashes[item];
 
 	return hash ? hash : -1;
 }
 
-static struct apus_dp_hash_owner owner_of(const struct apus_dp_instances *t, int form)
+static struct apus_dp_hash_owner owner_of(const struct apus_dp_instances *t)
 {
-	return (struct apus_dp_hash_owner){stored_hash, &t->forms[form], t->options.budget};
-}
-
-static bool has_form(const struct apus_dp_instances *t, int form)
-{
-	return t->options.hash_forms >> form & 1;
+	return (struct apus_dp_hash_owner){stored_hash, t, t->options.budget};
 }
 
 static void compute_key_hash(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
@@ -61,17 +56,17 @@ struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instan
 {
 	struct apus_dp_hash_search s;
 	uint8_t own[16];
-	uint32_t idx;
+	uint32_t item;
 
-	if (!has_form(t, form))
+	if (!(t->options.hash_forms >> form & 1))
 		return NULL;
-	s = apus_dp_hash_begin(&t->forms[form].table, hash_of(t, key_hash));
-	while ((idx = apus_dp_hash_next(&t->forms[form].table, &s)) != APUS_DP_HASH_END) {
-		if (t->forms[form].hashes[idx] != s.hash)
+	s = apus_dp_hash_begin(&t->by_key_hash, hash_of(t, key_hash));
+	while ((item = apus_dp_hash_next(&t->by_key_hash, &s)) != APUS_DP_HASH_END) {
+		if (t->hashes[item] != s.hash)
 			continue;
-		compute_key_hash(t, &t->items[idx], form, own);
+		compute_key_hash(t, &t->items[item / t->form_count], form, own);
 		if (memcmp(own, key_hash, sizeof(own)) == 0)
-			return &t->items[idx];
+			return &t->items[item / t->form_count];
 	}
 	return NULL;
 }
@@ -83,8 +78,10 @@ struct apus_dp_instance_cold *apus_dp_instance_cold(const struct apus_dp_instanc
 
 	if (!i->has_cold) {
 		t->items[idx].has_cold = true;
-		t->cold[idx] = (struct apus_dp_instance_cold){
-			.kept = NONE, .kept_current = NONE, .floor_time = APUS_WALL_NONE};
+		t->cold[idx] = (struct apus_dp_instance_cold){.kept = NONE,
+							      .kept_current = NONE,
+							      .waiting = NONE,
+							      .floor_time = APUS_WALL_NONE};
 	}
 	return &t->cold[idx];
 }
@@ -95,13 +92,6 @@ struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t
 	uint32_t idx = (uint32_t)handle - 1;
 
 	return idx < t->keys.used && t->items[idx].handle == handle ? &t->items[idx] : NULL;
-}
-
-struct apus_dp_instance *apus_dp_instances_from(const struct apus_dp_instances *t, uint32_t idx)
-{
-	while (idx < t->keys.used && t->items[idx].handle == APUS_INSTANCE_NONE)
-		idx++;
-	return idx < t->keys.used ? &t->items[idx] : NULL;
 }
 
 /* ---- layout and growth ---------------------------------------------------------------------- */
@@ -129,83 +119,42 @@ static void resize(struct apus_dp_instances *t, uint32_t n, uint32_t key_bytes,
 {
 	const struct apus_dp_instances_options *o = &t->options;
 	const uint32_t used = t->keys.used;
-	void *no_extra = NULL;
-	size_t count = 8;
-	struct apus_dp_array arrays[8 + APUS_DP_HASH_FORMS] = {
+	const struct apus_dp_array arrays[] = {
 		APUS_DP_ARRAY(t->cold, n, used),
 		APUS_DP_DEADLINE_ARRAYS(&t->deadlines, n, used),
 		APUS_DP_ARRAY(t->occupied, (n + 63) / 64, (used + 63) / 64),
 		APUS_DP_ARRAY(t->events, apus_dp_instances_event_room(n), t->event_count),
-		{o->extra ? o->extra : &no_extra, n, o->extra_bytes, o->extra ? used : 0, 0},
+		{&t->hashes, n, t->form_count * sizeof(*t->hashes), used, 0},
 	};
 
-	for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
-		if (!has_form(t, form))
-			continue;
-		arrays[count++] =
-			(struct apus_dp_array)APUS_DP_ARRAY(t->forms[form].hashes, n, used);
-		if (apus_dp_hash_reserve(&t->forms[form].table, owner_of(t, form), n, arena))
-			return;
-	}
-	if (apus_dp_block_resize(&t->block, arrays, count, arena, arena ? NULL : o->budget) == 0 &&
+	if (t->form_count &&
+	    apus_dp_hash_reserve(&t->by_key_hash, owner_of(t), n * t->form_count, arena) != 0)
+		return;
+	if (apus_dp_block_resize(&t->block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
+				 arena ? NULL : o->budget) == 0 &&
 	    resize_writers(t, n, o->match_count_max, arena))
 		(void)apus_dp_keytable_reserve(&t->keys, n, key_bytes, arena);
 	t->items = t->keys.lines;
 }
 
-/* Returns the bytes that the table takes. With `memory` NULL it only measures. */
-static size_t lay_out(struct apus_dp_instances *t, const struct apus_dp_instances_options *o,
-		      void *memory)
+bool apus_dp_instances_init(struct apus_dp_instances *t, const struct apus_dp_instances_options *o,
+			    struct apus_shm_arena *arena)
 {
-	struct apus_dp_hash_form trial[APUS_DP_HASH_FORMS] = {0};
-	struct apus_shm_arena arena = {.base = memory};
-	struct apus_dp_hash_form *forms =
-		apus_shm_arena_take(&arena, o->hash_forms ? sizeof(trial) : 0);
-
-	*t = (struct apus_dp_instances){
-		.options = *o,
-		.keys = {.seed = o->seed, .budget = o->budget},
-		.forms = memory ? forms : trial,
-		.idle_first = NONE,
-		.idle_last = NONE,
-	};
+	if (o->capacity < 1 || o->capacity > CAPACITY_MAX || o->match_count_max > MATCHES_MAX ||
+	    o->key_bytes_max > KEY_MAX || (o->key_bytes_max == 0 && o->capacity != 1))
+		return false;
+	*t = (struct apus_dp_instances){.options = *o,
+					.keys = {.seed = o->seed, .budget = o->budget},
+					.form_count = (uint32_t)__builtin_popcount(o->hash_forms)};
 	apus_dp_deadlines_init(&t->deadlines, &t->keys);
 	resize(t, o->grows ? least(o->capacity, FIRST_CAPACITY) : o->capacity,
-	       o->grows ? 0 : o->key_bytes_max, &arena);
-	t->forms = forms;
-	return arena.used_bytes;
-}
-
-size_t apus_dp_instances_bytes(const struct apus_dp_instances_options *options)
-{
-	struct apus_dp_instances_options o = *options;
-	struct apus_dp_instances t;
-
-	if (o.capacity < 1 || o.capacity > CAPACITY_MAX || o.match_count_max > MATCHES_MAX ||
-	    o.key_bytes_max > KEY_MAX || (o.key_bytes_max == 0 && o.capacity != 1))
-		return 0;
-	o.extra = NULL;
-	return lay_out(&t, &o, NULL);
-}
-
-int apus_dp_instances_init(struct apus_dp_instances *t,
-			   const struct apus_dp_instances_options *options, void *memory)
-{
-	size_t bytes = apus_dp_instances_bytes(options);
-
-	if (bytes == 0)
-		return APUS_EINVAL;
-	if (!options->zeroed)
-		memset(memory, 0, bytes);
-	lay_out(t, options, memory);
-	return 0;
+	       o->grows ? 0 : o->key_bytes_max, arena);
+	return true;
 }
 
 void apus_dp_instances_fini(struct apus_dp_instances *t)
 {
-	for (int form = 0; form < APUS_DP_HASH_FORMS; form++)
-		if (has_form(t, form))
-			apus_dp_hash_fini(&t->forms[form].table, t->options.budget);
+	apus_dp_hash_fini(&t->by_key_hash, t->options.budget);
 	apus_dp_keytable_fini(&t->keys);
 	apus_dp_block_fini(&t->block, t->options.budget);
 	apus_dp_block_fini(&t->writer_block, t->options.budget);
@@ -217,7 +166,8 @@ void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes)
 
 	if (key_bytes > t->options.key_bytes_max)
 		return;
-	if (t->keys.count == capacity && (t->idle_count < IDLE_KEPT || t->keeps_idle))
+	if (t->keys.count == capacity &&
+	    (t->lists[APUS_DP_IDLE].count < IDLE_KEPT || t->keeps_idle))
 		capacity = least(2 * capacity, t->options.capacity);
 	if (capacity != t->keys.capacity || !apus_dp_keytable_fits(&t->keys, key_bytes))
 		resize(t, capacity, (uint32_t)key_bytes, NULL);
@@ -230,64 +180,57 @@ bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t count)
 
 /* ---- adding and dropping -------------------------------------------------------------------- */
 
-/* Makes two instances neighbours in the idle list; NONE is an end. A new instance is idle for a
- * moment, and mostly the only idle one, so the ends have no links that would touch its cold part. */
-static void join_idle(struct apus_dp_instances *t, uint32_t prev, uint32_t next)
+/* A new instance is idle for a moment, and mostly the only idle one, so the ends of a list have no
+ * links that would touch its cold part. */
+void apus_dp_instances_list(struct apus_dp_instances *t, struct apus_dp_instance *i,
+			    enum apus_dp_list list, bool is_listed)
 {
-	if (prev == NONE)
-		t->idle_first = next;
-	if (next == NONE)
-		t->idle_last = prev;
-	if (prev != NONE && next != NONE) {
-		apus_dp_instance_cold(t, &t->items[prev])->idle_next = next;
-		apus_dp_instance_cold(t, &t->items[next])->idle_prev = prev;
-	}
-}
-
-static void set_idle(struct apus_dp_instances *t, struct apus_dp_instance *i, bool idle)
-{
+	struct apus_dp_instance_list *l =
+		&t->lists[list + (list == APUS_DP_PURGE && i->state == APUS_STATE_DISPOSED)];
 	const uint32_t idx = apus_dp_instance_idx(i);
 
-	if (i->idle == idle)
+	if (apus_dp_instance_is_in(i, list) == is_listed)
 		return;
-	if (idle) {
-		join_idle(t, t->idle_last, idx);
-		t->idle_last = idx;
-	} else {
-		join_idle(t, idx == t->idle_first ? NONE : t->cold[idx].idle_prev,
-			  idx == t->idle_last ? NONE : t->cold[idx].idle_next);
+	i->listed ^= 1 << list;
+	if (is_listed && l->count++ == 0) {
+		l->first = l->last = idx;
+	} else if (is_listed) {
+		apus_dp_instance_cold(t, i)->links[list].prev = l->last;
+		apus_dp_instance_cold(t, &t->items[l->last])->links[list].next = idx;
+		l->last = idx;
+	} else if (--l->count) {
+		const struct apus_dp_links own = t->cold[idx].links[list];
+
+		*(idx == l->first ? &l->first : &t->cold[own.prev].links[list].next) = own.next;
+		*(idx == l->last ? &l->last : &t->cold[own.next].links[list].prev) = own.prev;
 	}
-	t->idle_count += idle ? 1 : -1;
-	i->idle = idle;
 }
 
 void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
-	set_idle(t, i,
-		 i->first == NONE && i->pins == 0 &&
-			 (i->writers == 0 || i->state == APUS_STATE_DISPOSED));
+	apus_dp_instances_list(t, i, APUS_DP_IDLE,
+			       i->first == NONE && i->pins == 0 &&
+				       (i->writers == 0 || i->state == APUS_STATE_DISPOSED));
 }
 
 bool apus_dp_instances_room(const struct apus_dp_instances *t, size_t key_bytes)
 {
 	return key_bytes <= t->options.key_bytes_max &&
 	       apus_dp_keytable_fits(&t->keys, key_bytes) &&
-	       (t->keys.count < t->keys.capacity || t->idle_count);
+	       (t->keys.count < t->keys.capacity || t->lists[APUS_DP_IDLE].count);
 }
 
 void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
 	const uint32_t idx = apus_dp_instance_idx(i);
 
-	apus_invariant(i->idle && i->first == NONE && i->pins == 0 && i->sample_count == 0);
-	if (t->options.dropped)
-		t->options.dropped(t->options.dropped_context, i);
-	set_idle(t, i, false);
-	for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
-		if (!has_form(t, form))
-			continue;
-		apus_dp_hash_remove(&t->forms[form].table, owner_of(t, form), idx);
-		t->forms[form].hashes[idx] = 0;
+	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) && i->first == NONE && i->pins == 0);
+	apus_dp_deadlines_stop(&t->deadlines, idx, t->clock);
+	while (i->listed)
+		apus_dp_instances_list(t, i, __builtin_ctz(i->listed), false);
+	for (uint32_t item = idx * t->form_count; item < (idx + 1) * t->form_count; item++) {
+		apus_dp_hash_remove(&t->by_key_hash, owner_of(t), item);
+		t->hashes[item] = 0;
 	}
 	if (i->writers & FAR_WRITERS)
 		memset(t->more_writers + (size_t)idx * t->more_words, 0,
@@ -304,10 +247,11 @@ struct apus_dp_instance *apus_dp_instances_insert(struct apus_dp_instances *t, c
 	uint8_t key_hash[16];
 	uint32_t idx;
 
+	apus_dp_instances_reserve(t, key_bytes);
 	if (!apus_dp_instances_room(t, key_bytes))
 		return NULL;
 	if (t->keys.count == t->keys.capacity)
-		apus_dp_instances_drop(t, &t->items[t->idle_first]);
+		apus_dp_instances_drop(t, &t->items[t->lists[APUS_DP_IDLE].first]);
 	idx = apus_dp_keytable_add(&t->keys, key, (uint32_t)key_bytes);
 	i = &t->items[idx];
 	*i = (struct apus_dp_instance){
@@ -321,14 +265,13 @@ struct apus_dp_instance *apus_dp_instances_insert(struct apus_dp_instances *t, c
 		.last = NONE,
 		.epoch = t->epoch,
 	};
-	for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
-		if (!has_form(t, form))
-			continue;
-		compute_key_hash(t, i, form, key_hash);
-		t->forms[form].hashes[idx] = hash_of(t, key_hash);
-		apus_dp_hash_add(&t->forms[form].table, owner_of(t, form), idx);
+	for (uint32_t item = idx * t->form_count, forms = t->options.hash_forms; forms;
+	     forms &= forms - 1) {
+		compute_key_hash(t, i, __builtin_ctz(forms), key_hash);
+		t->hashes[item] = hash_of(t, key_hash);
+		apus_dp_hash_add(&t->by_key_hash, owner_of(t), item++);
 	}
-	set_idle(t, i, true);
+	apus_dp_instances_list(t, i, APUS_DP_IDLE, true);
 	return i;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The instances of a reader: a key table, and hash tables over 16-byte key hashes for peers that send
+ * The instances of a reader: a key table, and a hash table over 16-byte key hashes for peers that send
  * only those. A keyless topic has one instance. What an ordinary sample needs of its instance is one
  * cache line. The rest is in a cold array, whose pages stay untouched until a QoS or a state needs them.
  *
@@ -24,12 +24,15 @@
 /** So many match slots have a bit in `writers`. The next bit stands for all others. */
 #define APUS_DP_NEAR_WRITERS 31
 
+/** The lists of instances, each oldest first. APUS_DP_PURGE is one list for each of two states. */
+enum apus_dp_list { APUS_DP_IDLE, APUS_DP_LATE, APUS_DP_PURGE, APUS_DP_LISTS };
+
 struct apus_dp_instance {
 	APUS_DP_KEY_FIELDS;
-	uint8_t state;        /* enum apus_instance_state */
-	bool view_new : 1;    /* not accessed since it was born or reborn */
-	bool ever_stored : 1; /* false: the application has not been shown the instance */
-	bool idle : 1;
+	uint8_t state;          /* enum apus_instance_state */
+	bool view_new : 1;      /* not accessed since it was born or reborn */
+	bool ever_stored : 1;   /* false: the application has not been shown the instance */
+	uint8_t listed : 3;     /* a bit for each enum apus_dp_list */
 	bool has_invalid : 1;   /* its last entry has no data */
 	bool has_cold : 1;      /* its cold part is initialised */
 	bool is_reborn : 1;     /* its generation counts are not 0 */
@@ -44,21 +47,25 @@ struct apus_dp_instance {
 };
 _Static_assert(sizeof(struct apus_dp_instance) == APUS_LINE_BYTES, "a line of the key table");
 
+struct apus_dp_links {
+	uint32_t prev, next;
+};
+
 struct apus_dp_generations {
 	uint32_t disposed, no_writers;
 };
 
 struct apus_dp_instance_cold {
 	struct apus_dp_generations generations;
-	uint32_t selected_generation;   /* of its last entry in the present access */
-	uint32_t withheld_count;        /* its samples in incomplete coherent sets */
-	struct apus_mono last_accepted; /* for the time-based filter; 0: never */
-	uint64_t last_identity;         /* of that sample; see apus_dp_late_is_repeat() */
-	uint32_t kept, kept_current;    /* last_value.c */
-	uint32_t idle_prev, idle_next;  /* not valid at the ends of the list */
-	uint32_t far_writers;           /* registered in `more_writers` */
-	uint32_t purge_prev, purge_next;
-	uint8_t purge_state; /* the purge list that it is in; 0: none */
+	uint32_t selected_generation;              /* of its last entry in the present access */
+	uint32_t withheld_count;                   /* its samples in incomplete coherent sets */
+	struct apus_mono last_accepted;            /* for the time-based filter; 0: never */
+	uint64_t last_identity;                    /* of that sample; see apus_dp_late_screen() */
+	uint32_t kept, kept_current;               /* last_value.c */
+	uint32_t far_writers;                      /* registered in `more_writers` */
+	uint32_t waiting;                          /* late.c: an entry, or APUS_DP_NONE */
+	struct apus_mono due;                      /* late.c */
+	struct apus_dp_links links[APUS_DP_LISTS]; /* not valid at the ends of a list */
 	struct apus_mono not_alive_since;
 	/* Destination order by source: the reader accepts nothing older than this sample. */
 	struct apus_wall floor_time;
@@ -70,7 +77,6 @@ struct apus_dp_instance_cold {
 struct apus_dp_event {
 	enum {
 		APUS_DP_EVENT_DEPARTURE,
-		APUS_DP_EVENT_REFILTER,
 		APUS_DP_EVENT_RESTORE, /* stores the last values that the application should have and lacks */
 		APUS_DP_EVENT_UNWATCH /* forgets the instances that are not on the watch list */
 	} kind;
@@ -91,23 +97,12 @@ struct apus_dp_instances_options {
 	uint32_t capacity;        /* 1 … 2^24 */
 	uint32_t key_bytes_max;   /* 0: keyless, and the capacity must be 1 */
 	uint32_t match_count_max; /* match slots at first; see apus_dp_instances_add_slots() */
-	uint32_t extra_bytes;     /* of each instance in a parallel array of the owner's… */
-	void **extra;             /* …whose address the table keeps up to date here */
 	bool grows;               /* the table begins small, and `capacity` is its ceiling */
-	bool zeroed;              /* the memory given to init is zero, and init leaves it alone */
 	struct apus_budget *budget;
 	uint64_t seed;      /* of the hash tables */
 	uint8_t hash_forms; /* a bit for each form of key hash that is looked up */
 	apus_dp_key_hash_fn *key_hash;
 	const void *key_hash_context;
-	void (*dropped)(void *context, const struct apus_dp_instance *instance); /* may be NULL */
-	void *dropped_context;
-};
-
-/** The instances by one form of key hash. */
-struct apus_dp_hash_form {
-	struct apus_dp_hash table;
-	uint32_t *hashes; /* of each key hash, by index; 0: free */
 };
 
 /** Must not move after init. */
@@ -116,16 +111,20 @@ struct apus_dp_instances {
 	uint8_t epoch;                  /* events so far */
 	bool keeps_idle; /* a watch list bounds the table, so it grows rather than evict */
 	uint32_t event_count;
+	struct apus_mono clock; /* the latest time seen */
 	struct apus_dp_keytable keys;
 	struct apus_dp_deadlines deadlines;
 	struct apus_dp_instances_options options;
 	struct apus_dp_instance_cold *cold;
 	struct apus_dp_event *events;    /* that some instance has not had, oldest first */
-	struct apus_dp_hash_form *forms; /* APUS_DP_HASH_FORMS, if options.hash_forms has any */
+	struct apus_dp_hash by_key_hash; /* has form_count items for each instance */
+	uint32_t *hashes;                /* of those items; 0: free */
 	uint64_t *more_writers; /* a bit for each match slot, in more_words for each instance */
 	uint64_t *occupied;     /* bit for each instance that has entries; state_index.c keeps it */
-	uint32_t more_words;
-	uint32_t idle_first, idle_last, idle_count;
+	uint32_t more_words, form_count;
+	struct apus_dp_instance_list {
+		uint32_t first, last, count; /* the ends are valid unless count is 0 */
+	} lists[APUS_DP_LISTS + 1];          /* the last is the purge list of disposed instances */
 	struct apus_dp_block block, writer_block;
 };
 
@@ -135,11 +134,9 @@ static inline uint32_t apus_dp_instances_event_room(uint32_t capacity)
 	return capacity > APUS_DP_SLICE ? UINT8_MAX : 1;
 }
 
-/** Bytes of memory that init needs; 0 if the options are out of range. */
-size_t apus_dp_instances_bytes(const struct apus_dp_instances_options *options);
-/** Lays the table out in `memory` (16-byte aligned). Returns 0 or APUS_EINVAL. */
-int apus_dp_instances_init(struct apus_dp_instances *t,
-			   const struct apus_dp_instances_options *options, void *memory);
+/** Lays the table out in `arena`. Returns false if the options are out of range. */
+bool apus_dp_instances_init(struct apus_dp_instances *t, const struct apus_dp_instances_options *o,
+			    struct apus_shm_arena *arena);
 /** Frees what the table has allocated to grow. */
 void apus_dp_instances_fini(struct apus_dp_instances *t);
 /** Makes room for writers in `count` match slots. Returns false without memory. */
@@ -184,17 +181,15 @@ struct apus_dp_instance *apus_dp_instances_find_hash(const struct apus_dp_instan
 						     const uint8_t key_hash[16], int form);
 struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t,
 					       apus_instance handle);
-/** The first instance at index `idx` or above. */
-struct apus_dp_instance *apus_dp_instances_from(const struct apus_dp_instances *t, uint32_t idx);
 
 /** Grows a table that follows use, if a new key of this length needs it and the budget allows. */
 void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes);
 /** True if a new key of this length fits without growth. */
 bool apus_dp_instances_room(const struct apus_dp_instances *t, size_t key_bytes);
-/** Adds an ALIVE, NEW and idle instance for an unknown key. Returns NULL if there is no room. */
+/** Adds an ALIVE, NEW and idle instance for an unknown key. Returns NULL if the table cannot make room. */
 struct apus_dp_instance *apus_dp_instances_insert(struct apus_dp_instances *t, const uint8_t *key,
 						  size_t key_bytes);
-/** Frees an idle instance, after the `dropped` call. */
+/** Frees an idle instance. */
 void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance *instance);
 
 /** Both return true if the registration has changed. The caller settles the instance. */
@@ -205,14 +200,29 @@ bool apus_dp_instances_unregister(struct apus_dp_instances *t, struct apus_dp_in
 bool apus_dp_instances_is_registered(const struct apus_dp_instances *t,
 				     const struct apus_dp_instance *instance, uint32_t slot);
 
-void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_instance *instance);
-/** Updates the idle list after a change of entries, pins, writers or state. */
-static inline void apus_dp_instances_settle(struct apus_dp_instances *t,
-					    struct apus_dp_instance *instance)
+/** Appends an instance to a list, or takes it out. Does nothing if `is_listed` holds already. */
+void apus_dp_instances_list(struct apus_dp_instances *t, struct apus_dp_instance *i,
+			    enum apus_dp_list list, bool is_listed);
+
+static inline bool apus_dp_instance_is_in(const struct apus_dp_instance *i, enum apus_dp_list list)
 {
-	if (APUS_UNLIKELY(instance->idle || instance->state != APUS_STATE_ALIVE ||
-			  instance->writers == 0))
-		apus_dp_instances_update_idle(t, instance);
+	return i->listed & 1 << list;
+}
+
+static inline uint32_t apus_dp_instance_waiting(const struct apus_dp_instances *t,
+						const struct apus_dp_instance *i)
+{
+	return apus_dp_instance_is_in(i, APUS_DP_LATE) ? t->cold[apus_dp_instance_idx(i)].waiting
+						       : APUS_DP_NONE;
+}
+
+void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_instance *i);
+/** Updates the idle list after a change of entries, pins, writers or state. */
+static inline void apus_dp_instances_settle(struct apus_dp_instances *t, struct apus_dp_instance *i)
+{
+	if (APUS_UNLIKELY(apus_dp_instance_is_in(i, APUS_DP_IDLE) || i->state != APUS_STATE_ALIVE ||
+			  i->writers == 0))
+		apus_dp_instances_update_idle(t, i);
 }
 
 #endif

@@ -22,42 +22,51 @@ static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, u
 	const uint32_t pins = i->pins;
 
 	for (uint32_t *link = &c->kept; *link != NONE;) {
-		if (slot != NONE && h->entries[*link].match_slot != slot) {
-			link = &h->entries[*link].next;
+		const uint32_t idx = *link;
+
+		if (slot != NONE && h->entries[idx].record.match_slot != slot) {
+			link = &h->entries[idx].next;
 			continue;
 		}
-		if (c->kept_current == *link)
+		if (c->kept_current == idx)
 			c->kept_current = NONE;
-		apus_dp_history_drop_withheld(h, link);
+		*link = h->entries[idx].next;
+		apus_dp_history_remove(h, idx);
 	}
 	return i->pins != pins;
 }
 
-void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-			     struct apus_mono now, struct apus_dp_admission *out)
+void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+			       struct apus_dp_instance *i, struct apus_mono now,
+			       struct apus_dp_admission *out)
 {
 	struct apus_dp_history *h = &inbox->history;
-	struct apus_dp_instance *i = apus_dp_inbox_current(
-		inbox, apus_dp_instances_find(&h->instances, a->key, a->key_bytes));
 	struct apus_dp_record record;
 	struct apus_dp_instance_cold *c;
+	uint32_t idx;
 
-	if (!i) {
-		apus_dp_instances_reserve(&inbox->history.instances, a->key_bytes);
-		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
+	if (i && a->change) {
+		if (a->change & APUS_DP_DISPOSE)
+			remove_kept(h, i, inbox->options.exclusive ? DEPARTED : NONE);
+		remove_kept(h, i, a->match_slot);
+		apus_dp_last_value_restore(inbox, i, now);
 	}
+	if (a->change)
+		return;
+	if (!i)
+		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	/* Under shared ownership the latest sample of any writer is the value. */
 	if (i && !remove_kept(h, i, inbox->options.exclusive ? a->match_slot : NONE))
 		remove_kept(h, i, DEPARTED);
 	if (!i || a->slot_ref == NONE || !apus_dp_history_reserve(h)) {
 		out->refusal = i ? APUS_DP_REFUSED_SLOTS : APUS_DP_REFUSED_INSTANCES;
-		if (i)
-			apus_dp_instances_settle(&h->instances, i);
 		return;
 	}
 	c = apus_dp_instance_cold(&h->instances, i);
-	apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &record);
-	c->kept = apus_dp_history_withhold(h, i, &record, c->kept);
+	record = apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now));
+	idx = apus_dp_history_withhold(h, i, &record, a->marks);
+	h->entries[idx].next = c->kept;
+	c->kept = idx;
 	inbox->options.retain(h->options.release_context, a->slot_ref);
 	if (out->result != APUS_DP_REJECTED_FILTER && out->result != APUS_DP_REJECTED_OWNERSHIP)
 		c->kept_current = c->kept;
@@ -72,7 +81,7 @@ static uint32_t value_of(const struct apus_dp_inbox *inbox, const struct apus_dp
 	uint32_t best = NONE, slot = i->owner;
 
 	for (uint32_t idx = c->kept; idx != NONE; idx = all[idx].next) {
-		uint32_t own = all[idx].match_slot;
+		uint32_t own = all[idx].record.match_slot;
 
 		if (slot == NONE || own == slot ||
 		    (own != DEPARTED && apus_dp_peer_stronger(&peers[own], &peers[slot]))) {
@@ -91,7 +100,6 @@ void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_inst
 	uint32_t idx = value_of(inbox, i);
 	struct apus_dp_record record;
 	enum apus_dp_refusal why;
-	uint8_t change = 0;
 
 	if (idx == NONE)
 		return;
@@ -100,43 +108,28 @@ void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_inst
 			c->kept_current = NONE;
 		return;
 	}
-	record = apus_dp_history_record(h, idx);
+	record = h->entries[idx].record;
 	if (c->kept_current == idx || !apus_mono_before(now, record.expires_at) ||
 	    !apus_dp_history_in_order(h, i, &record, true))
 		return;
-	if ((why = apus_dp_inbox_room(inbox, i))) {
-		apus_counter_add(&inbox->counters.refusals[why], 1);
+	if ((why = apus_dp_history_room(h, i, 0)) || !apus_dp_history_reserve(h)) {
+		apus_counter_add(&inbox->counters.refusals[why ? why : APUS_DP_REFUSED_SLOTS], 1);
 		inbox->counters.rejected++;
 		return;
 	}
 	if (record.match_slot == DEPARTED && !i->writers) {
 		record.match_slot = 0; /* any slot will do to leave the instance without writers */
-		change = APUS_DP_UNREGISTER;
+		record.change = APUS_DP_UNREGISTER;
 	} else if (record.match_slot != DEPARTED && inbox->options.exclusive) {
 		i->owner = record.match_slot;
 	}
 	c->kept_current = idx;
 	record.filter_generation = inbox->filter_generation;
 	inbox->options.retain(h->options.release_context, record.slot_ref);
-	apus_dp_inbox_store(inbox, i, &record, change, now);
+	idx = apus_dp_history_withhold(h, i, &record,
+				       &apus_dp_history_extra(h, &h->entries[idx])->marks);
+	inbox->lapsed += apus_dp_inbox_release(inbox, idx, now);
 	apus_counter_add(&inbox->counters.restored, 1);
-	inbox->lapsed++;
-}
-
-static void forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance, uint32_t slot,
-		   struct apus_mono now)
-{
-	remove_kept(&inbox->history, instance, slot);
-	apus_dp_instances_settle(&inbox->history.instances, instance);
-	apus_dp_last_value_restore(inbox, instance, now);
-}
-
-void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
-			       const struct apus_dp_arrival *a, struct apus_mono now)
-{
-	if (a->change & APUS_DP_DISPOSE)
-		remove_kept(&inbox->history, i, inbox->options.exclusive ? DEPARTED : NONE);
-	forget(inbox, i, a->match_slot, now);
 }
 
 void apus_dp_last_value_depart(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
@@ -146,7 +139,8 @@ void apus_dp_last_value_depart(struct apus_dp_inbox *inbox, struct apus_dp_insta
 	const uint32_t idx = apus_dp_instance_cold(&inbox->history.instances, i)->kept;
 
 	if (event->is_stored && idx != NONE && all[idx].next == NONE &&
-	    all[idx].match_slot == event->slot && i->owner == NONE)
-		all[idx].match_slot = DEPARTED;
-	forget(inbox, i, event->slot, event->at);
+	    all[idx].record.match_slot == event->slot && i->owner == NONE)
+		all[idx].record.match_slot = DEPARTED;
+	remove_kept(&inbox->history, i, event->slot);
+	apus_dp_last_value_restore(inbox, i, event->at);
 }

@@ -13,31 +13,39 @@
 
 #define NONE APUS_DP_NONE
 
-/* Frees the entry that *link names, and makes *link skip it. keep_slot: the caller takes the slot
- * over. */
-static void take_out(struct apus_dp_history *h, struct apus_dp_set *set, uint32_t *link,
-		     bool keep_slot)
+static void append(struct apus_dp_history *h, struct apus_dp_set *set, uint32_t idx)
 {
-	struct apus_dp_sample *e = &h->entries[*link];
-	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+	const struct apus_dp_sample *e = &h->entries[idx];
 
+	*(set->count++ ? &h->entries[set->tail].next : &set->head) = idx;
+	set->tail = idx;
+	h->withheld_count++;
+	apus_dp_instance_cold(&h->instances, apus_dp_history_instance(h, e))->withheld_count +=
+		e->valid_data;
+}
+
+/* Takes the first entry out of a set, and returns its index. */
+static uint32_t take_first(struct apus_dp_history *h, struct apus_dp_set *set)
+{
+	const uint32_t idx = set->head;
+
+	set->head = h->entries[idx].next;
 	set->count--;
 	h->withheld_count--;
-	apus_dp_instance_cold(&h->instances, i)->withheld_count -= e->valid_data;
-	if (keep_slot)
-		e->record.slot_ref = NONE;
-	apus_dp_history_drop_withheld(h, link);
-	apus_dp_instances_settle(&h->instances, i);
+	h->instances.cold[h->entries[idx].instance_idx].withheld_count -=
+		h->entries[idx].valid_data;
+	return idx;
 }
 
 static void break_set(struct apus_dp_inbox *inbox, struct apus_dp_set *set)
 {
 	set->broken = true;
 	while (set->count) {
-		bool has_data = inbox->history.entries[set->head].valid_data;
+		const uint32_t idx = take_first(&inbox->history, set);
 
-		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, has_data);
-		take_out(&inbox->history, set, &set->head, false);
+		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET,
+				  inbox->history.entries[idx].valid_data);
+		apus_dp_history_remove(&inbox->history, idx);
 	}
 }
 
@@ -47,19 +55,16 @@ static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 {
 	struct apus_dp_history *h = &inbox->history;
 	const struct apus_dp_sample e = h->entries[set->head];
-	const struct apus_dp_record record = apus_dp_history_record(h, set->head);
 	/* The entry pins its instance. */
 	struct apus_dp_instance *i = apus_dp_inbox_current(inbox, apus_dp_history_instance(h, &e));
-	bool is_in_order = apus_dp_history_in_order(h, i, &record, e.valid_data);
 
-	take_out(h, set, &set->head, is_in_order);
-	if (!is_in_order)
+	if (!apus_dp_history_in_order(h, i, &e.record, e.valid_data)) {
+		apus_dp_history_remove(h, take_first(h, set));
 		return false;
-	if (!e.valid_data)
-		return apus_dp_inbox_change_state(inbox, i, &record, e.change, false);
-	apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[record.match_slot], now);
-	apus_dp_inbox_store(inbox, i, &record, e.change, now);
-	return true;
+	}
+	if (e.valid_data)
+		apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[e.record.match_slot], now);
+	return apus_dp_inbox_release(inbox, take_first(h, set), now);
 }
 
 bool apus_dp_inbox_settle_set(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
@@ -157,7 +162,6 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 	struct apus_dp_history *h = &inbox->history;
 	struct apus_dp_set *set = &inbox->sets[a->match_slot];
 	enum apus_dp_refusal why = room(h, a, instance);
-	uint32_t idx;
 
 	if (why) {
 		/* Room comes only if the application has something to take or to return. */
@@ -171,36 +175,20 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 	if (!instance)
 		instance = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
 	apus_dp_history_tick(h, record->reception_time);
-	idx = apus_dp_history_withhold(h, instance, record, NONE);
-	h->entries[idx].change = a->change;
-	*(set->count++ ? &h->entries[set->tail].next : &set->head) = idx;
-	set->tail = idx;
-	h->withheld_count++;
-	apus_dp_instance_cold(&h->instances, instance)->withheld_count += a->has_data;
+	append(h, set, apus_dp_history_withhold(h, instance, record, a->marks));
 	out->keeps_slot = a->has_data;
 	return APUS_DP_WITHHELD;
 }
 
-uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox)
+void apus_dp_sets_prune(struct apus_dp_inbox *inbox)
 {
-	struct apus_dp_history *h = &inbox->history;
-	uint32_t before = h->withheld_count;
+	for (uint32_t slot = 0; inbox->sets && slot < inbox->peers.capacity; slot++)
+		for (uint32_t left = inbox->sets[slot].count; left; left--) {
+			const uint32_t idx = take_first(&inbox->history, &inbox->sets[slot]);
 
-	for (uint32_t slot = 0; inbox->sets && slot < inbox->peers.capacity; slot++) {
-		struct apus_dp_set *set = &inbox->sets[slot];
-
-		for (uint32_t *link = &set->head; set->count && *link != NONE;) {
-			struct apus_dp_sample *e = &h->entries[*link];
-
-			if (e->valid_data &&
-			    !inbox->options.passes(h->options.release_context, e)) {
-				take_out(h, set, link, false);
-				continue;
-			}
-			e->record.filter_generation = inbox->filter_generation;
-			set->tail = *link;
-			link = &e->next;
+			if (apus_dp_inbox_prunes(inbox, idx))
+				apus_dp_history_remove(&inbox->history, idx);
+			else
+				append(&inbox->history, &inbox->sets[slot], idx);
 		}
-	}
-	return before - h->withheld_count;
 }

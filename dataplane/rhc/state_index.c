@@ -14,16 +14,15 @@ static uint8_t class_of(const struct apus_dp_history *h, const struct apus_dp_sa
 
 void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 {
-	struct apus_dp_sample *e = &h->entries[idx];
-	struct apus_dp_class_links *own = &h->index.links[idx];
-	struct apus_dp_state_class *c;
+	const struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_links *own = &h->index.links[idx];
+	const uint8_t k = h->index.class_of[idx] = class_of(h, e);
+	struct apus_dp_state_class *c = &h->index.classes[k];
 
-	e->state_class = class_of(h, e);
-	c = &h->index.classes[e->state_class];
 	if (c->count++ == 0)
-		h->index.unsorted &= ~(1u << e->state_class);
+		h->index.unsorted &= ~(1u << k);
 	else if (h->entries[c->last].stamp > e->stamp)
-		h->index.unsorted |= 1u << e->state_class;
+		h->index.unsorted |= 1u << k;
 	own->prev = c->last;
 	own->next = NONE;
 	*(c->last == NONE ? &c->first : &h->index.links[c->last].next) = idx;
@@ -34,8 +33,8 @@ void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx)
 {
 	const struct apus_dp_sample *e = &h->entries[idx];
-	struct apus_dp_class_links *own = &h->index.links[idx];
-	struct apus_dp_state_class *c = &h->index.classes[e->state_class];
+	struct apus_dp_links *own = &h->index.links[idx];
+	struct apus_dp_state_class *c = &h->index.classes[h->index.class_of[idx]];
 
 	*(own->prev == NONE ? &c->first : &h->index.links[own->prev].next) = own->next;
 	*(own->next == NONE ? &c->last : &h->index.links[own->next].prev) = own->prev;
@@ -49,7 +48,7 @@ void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx)
 
 void apus_dp_index_update(struct apus_dp_history *h, uint32_t idx)
 {
-	if (class_of(h, &h->entries[idx]) == h->entries[idx].state_class)
+	if (class_of(h, &h->entries[idx]) == h->index.class_of[idx])
 		return;
 	apus_dp_index_remove(h, idx);
 	apus_dp_index_add(h, idx);

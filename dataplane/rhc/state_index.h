@@ -19,11 +19,10 @@ struct apus_dp_history;
 struct apus_dp_select;
 
 struct apus_dp_state_index {
-	struct apus_dp_class_links {
-		uint32_t prev, next;
-	} * links;         /* by entry */
-	uint16_t unsorted; /* mask of classes */
-	uint16_t walking;  /* mask of the classes of the present access */
+	struct apus_dp_links *links; /* by entry */
+	uint8_t *class_of;           /* by entry */
+	uint16_t unsorted;           /* mask of classes */
+	uint16_t walking;            /* mask of the classes of the present access */
 	struct apus_dp_state_class {
 		uint32_t first, last, count;
 		uint32_t cursor; /* the next entry of the present access */

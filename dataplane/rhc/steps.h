@@ -21,55 +21,29 @@
 /** Returns true if a writer that is not the owner takes the instance over. */
 bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
 			   struct apus_mono now);
-/** Applies a dispose or unregister. Returns true if the instance has changed state. */
-bool apus_dp_inbox_change_state(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-				const struct apus_dp_record *record, uint8_t change,
-				bool with_data);
-/** Stores a sample that has waited outside the history, as of `at`. It has room and an entry. */
-void apus_dp_inbox_store(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			 const struct apus_dp_record *record, uint8_t change, struct apus_mono at);
-/** Which limit refuses such a sample, if any. */
-enum apus_dp_refusal apus_dp_inbox_room(struct apus_dp_inbox *inbox,
-					const struct apus_dp_instance *instance);
+/** Admits a withheld change as of `at`. It has room. Returns true if there is something new to read. */
+bool apus_dp_inbox_release(struct apus_dp_inbox *inbox, uint32_t idx, struct apus_mono at);
+/** sweep.c: true if the filter has changed and rejects an entry, which the caller then removes. */
+bool apus_dp_inbox_prunes(struct apus_dp_inbox *inbox, uint32_t idx);
 
 /* ---- late.c --------------------------------------------------------------------------------- */
 
-size_t apus_dp_late_item_bytes(void);
-/** True if the time-based filter suppresses a sample of the instance. */
-bool apus_dp_late_is_too_soon(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
-			      struct apus_mono now);
-/** True for the repeat (writer/repeat.c) of a sample that has arrived by itself as well. */
-bool apus_dp_late_is_repeat(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
-			    uint64_t identity);
-
-/** A hash of the original writer and number of a sample, whichever writer or store has sent it. */
-static inline uint64_t apus_dp_arrival_identity(const struct apus_dp_arrival *a,
-						const struct apus_dp_peer *sender)
-{
-	if (!a->marks || !apus_wire_is_original(a->marks->related_seq))
-		return apus_guid_hash(&sender->guid) + (uint64_t)a->seq;
-	return apus_guid_hash(&a->marks->related_writer) +
-	       (uint64_t)apus_wire_original_seq(a->marks->related_seq);
-}
-
-/** The time-based filter has suppressed a sample. With late delivery the sample waits. */
-enum apus_dp_admit_result apus_dp_late_suppress(struct apus_dp_inbox *inbox,
-						const struct apus_dp_arrival *a,
-						struct apus_dp_instance *instance,
-						struct apus_mono now,
-						struct apus_dp_admission *out);
+/** Applies the time-based filter. With late delivery a suppressed sample waits. Also rejects the repeat
+ *  (writer/repeat.c) of a sample that has arrived by itself as well. */
+enum apus_dp_admit_result apus_dp_late_screen(struct apus_dp_inbox *inbox,
+					      const struct apus_dp_arrival *a,
+					      struct apus_dp_instance *i, struct apus_mono now,
+					      struct apus_dp_admission *out);
 /** A sample of the instance has been accepted: the minimum separation runs from `at`. */
-void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			  struct apus_mono at);
+void apus_dp_late_restart(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			  struct apus_sample_identity identity, struct apus_mono at);
 /** Stores the samples that are due. */
 void apus_dp_late_run(struct apus_dp_inbox *inbox, struct apus_mono now);
 /** Stores at once what waits for an instance from a writer (APUS_DP_NONE: any). */
-void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance,
-			uint32_t slot, struct apus_mono now);
-/** Drops the waiting sample of an instance if the present filter rejects it. */
-void apus_dp_late_prune(struct apus_dp_inbox *inbox, struct apus_dp_instance *instance);
-/** Drops all waiting samples. */
-void apus_dp_late_fini(struct apus_dp_inbox *inbox);
+void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
+			struct apus_mono now);
+/** Drops the waiting sample of an instance, if any. */
+void apus_dp_late_drop(struct apus_dp_inbox *inbox, struct apus_dp_instance *i);
 
 /* ---- sets.c --------------------------------------------------------------------------------- */
 
@@ -83,23 +57,22 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 						struct apus_dp_instance *instance,
 						const struct apus_dp_record *record,
 						struct apus_dp_admission *out);
+/** Drops the withheld samples that the present filter rejects. */
+void apus_dp_sets_prune(struct apus_dp_inbox *inbox);
 /** Drops the open set of a writer that leaves. */
 void apus_dp_sets_abandon(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
-/** Drops the withheld samples that the present filter rejects. Returns how many. */
-uint32_t apus_dp_sets_prune(struct apus_dp_inbox *inbox);
 
 /* ---- last_value.c --------------------------------------------------------------------------- */
 
-/** Keeps a sample that admission is done with as its writer's latest value of the instance. */
-void apus_dp_last_value_keep(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-			     struct apus_mono now, struct apus_dp_admission *out);
+/** Follows admission. Keeps a sample as its writer's latest value of the instance (may be NULL). Forgets
+ *  the values that a dispose or unregister ends, and restores that of the next owner. */
+void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+			       struct apus_dp_instance *i, struct apus_mono now,
+			       struct apus_dp_admission *out);
 /** Stores the value that the application should have, unless it has been given that. */
 void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				struct apus_mono now);
-/** Forgets the values that a dispose or unregister ends, and restores that of the next owner. */
-void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
-			       const struct apus_dp_arrival *a, struct apus_mono now);
-/** The same for a writer that has left. */
+/** Forgets the value of a writer that has left, and restores that of the next owner. */
 void apus_dp_last_value_depart(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 			       const struct apus_dp_event *event);
 
@@ -147,36 +120,22 @@ static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apu
 	return apus_dp_expiry(lifespan_ns, a->source_time, a->wall_now, now);
 }
 
-static APUS_ALWAYS_INLINE void apus_dp_inbox_receipt(const struct apus_dp_inbox *inbox,
-						     const struct apus_dp_arrival *a,
-						     struct apus_mono now,
-						     struct apus_mono expires_at,
-						     struct apus_dp_receipt *out)
+static APUS_ALWAYS_INLINE struct apus_dp_record
+apus_dp_inbox_record(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+		     struct apus_mono now, struct apus_mono expires_at)
 {
-	out->writer = inbox->peers.peers[a->match_slot].guid;
-	out->seq = a->seq;
-	out->source_time = a->source_time;
-	out->reception_time = a->received.ns ? a->received : now;
-	out->expires_at = expires_at;
-	out->filter_generation = inbox->filter_generation;
-	out->slot_ref = a->has_data ? a->slot_ref : APUS_DP_NONE;
-}
+	const struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
 
-static inline void apus_dp_inbox_record(const struct apus_dp_inbox *inbox,
-					const struct apus_dp_arrival *a, struct apus_mono now,
-					struct apus_mono expires_at, struct apus_dp_record *out)
-{
-	apus_dp_inbox_receipt(inbox, a, now, expires_at, &out->receipt);
-	out->match_slot = a->match_slot;
-	out->publisher = inbox->peers.peers[a->match_slot].publisher;
-	out->marks = a->marks ? *a->marks : (struct apus_dp_marks){0};
-}
-
-static inline void apus_dp_inbox_displace(struct apus_dp_inbox *inbox, struct apus_dp_instance *i)
-{
-	bool was_unread = apus_dp_history_displace(&inbox->history, i);
-
-	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_REPLACED, was_unread);
+	return (struct apus_dp_record){.writer = peer->guid,
+				       .seq = a->seq,
+				       .source_time = a->source_time,
+				       .reception_time = a->received.ns ? a->received : now,
+				       .expires_at = expires_at,
+				       .filter_generation = inbox->filter_generation,
+				       .slot_ref = a->has_data ? a->slot_ref : APUS_DP_NONE,
+				       .publisher = peer->publisher,
+				       .match_slot = (uint16_t)a->match_slot,
+				       .change = a->change};
 }
 
 /* Puts an accepted sample into the history. Its instance is alive and registered, or is made so. */
@@ -187,26 +146,16 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 		    struct apus_dp_admission *out)
 {
 	struct apus_dp_history *h = &inbox->history;
-	bool displaces = apus_dp_history_displaces(h, i);
-	struct apus_dp_receipt *record;
+	const uint32_t idx = apus_dp_history_new_entry(h, a->marks);
+	bool displaces;
 
+	h->entries[idx].record = apus_dp_inbox_record(inbox, a, now, expires_at);
 	apus_dp_history_tick(h, now);
-	if (displaces)
-		apus_dp_inbox_displace(inbox, i);
-	if (APUS_UNLIKELY(!is_active))
-		apus_dp_history_activate(h, i, a->match_slot);
-	out->entry_idx = apus_dp_history_new_entry(h);
-	out->keeps_slot = out->available = true;
-	record = &h->entries[out->entry_idx].record;
-	apus_dp_inbox_receipt(inbox, a, now, expires_at, record);
-	apus_dp_history_mark(h, out->entry_idx, a->match_slot, a->marks,
-			     inbox->peers.peers[a->match_slot].publisher);
 	if (steps & APUS_DP_STEP_LIFESPAN)
 		h->any_expires = true;
-	apus_dp_history_link(h, i, out->entry_idx,
-			     steps & APUS_DP_STEP_ORDER ? apus_dp_history_later(h, i, record)
-							: APUS_DP_NONE,
-			     true);
+	displaces = apus_dp_history_store(h, i, idx, is_active, steps & APUS_DP_STEP_ORDER,
+					  &inbox->counters.lost[APUS_DP_LOST_REPLACED]);
+	out->keeps_slot = out->available = true;
 	return displaces ? APUS_DP_DISPLACED : APUS_DP_STORED;
 }
 
@@ -228,11 +177,9 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbo
 						      struct apus_mono now)
 {
 	apus_dp_admit_renew(inbox, peer, now);
-	if (steps & APUS_DP_STEP_RATE) {
-		apus_dp_late_restart(inbox, i, now);
-		apus_dp_instance_cold(&inbox->history.instances, i)->last_identity =
-			apus_dp_arrival_identity(a, peer);
-	}
+	if (steps & APUS_DP_STEP_RATE)
+		apus_dp_late_restart(inbox, i, apus_dp_identity_of(&peer->guid, a->seq, a->marks),
+				     now);
 	if (steps & APUS_DP_STEP_DEADLINE)
 		apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
 					   apus_dp_instance_idx(i), now);
@@ -280,21 +227,17 @@ apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 		if (!apus_dp_inbox_contest(inbox, i, a->match_slot, now))
 			return APUS_DP_REJECTED_OWNERSHIP;
 	}
-	if (steps & APUS_DP_STEP_RATE && i) {
-		if (a->marks && apus_dp_late_is_repeat(inbox, i, apus_dp_arrival_identity(a, peer)))
-			return APUS_DP_REJECTED_ORDER;
-		if (apus_dp_late_is_too_soon(inbox, i, now))
-			return apus_dp_late_suppress(inbox, a, i, now, out);
-	}
+	if (steps & APUS_DP_STEP_RATE && i && (result = apus_dp_late_screen(inbox, a, i, now, out)))
+		return result;
 	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN)) {
 		expires_at = apus_dp_inbox_expiry(inbox, a, now);
 		if (!apus_mono_before(now, expires_at))
 			return APUS_DP_EXPIRED;
 	}
 	if (steps & (APUS_DP_STEP_ORDER | APUS_DP_STEP_SET)) {
-		struct apus_dp_record record;
+		const struct apus_dp_record record =
+			apus_dp_inbox_record(inbox, a, now, expires_at);
 
-		apus_dp_inbox_record(inbox, a, now, expires_at, &record);
 		if (!apus_dp_history_in_order(h, i, &record, true))
 			return APUS_DP_REJECTED_ORDER;
 		if (steps & APUS_DP_STEP_SET && apus_dp_arrival_is_in_set(a))

@@ -21,16 +21,12 @@ static void forget_if_unwatched(struct apus_dp_inbox *inbox, struct apus_dp_inst
 		return;
 	apus_counter_add(&inbox->counters.pruned, i->sample_count);
 	apus_dp_history_reset_instance(&inbox->history, i, at);
-	if (i->idle)
-		apus_dp_instances_drop(t, i);
 }
 
 static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 		  const struct apus_dp_event *event)
 {
-	if (event->kind == APUS_DP_EVENT_REFILTER) {
-		apus_dp_late_prune(inbox, i);
-	} else if (event->kind == APUS_DP_EVENT_RESTORE) {
+	if (event->kind == APUS_DP_EVENT_RESTORE) {
 		apus_dp_last_value_restore(inbox, i, event->at);
 	} else if (event->kind == APUS_DP_EVENT_UNWATCH) {
 		forget_if_unwatched(inbox, i, event->at);
@@ -39,10 +35,11 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 						      .source_time = APUS_WALL_NONE,
 						      .reception_time = event->at,
 						      .filter_generation = inbox->filter_generation,
-						      .match_slot = event->slot};
+						      .match_slot = (uint16_t)event->slot,
+						      .change = APUS_DP_UNREGISTER};
 
 		apus_dp_late_flush(inbox, i, event->slot, event->at);
-		inbox->lapsed += apus_dp_history_unregister(&inbox->history, i, &record);
+		inbox->lapsed += apus_dp_history_change(&inbox->history, i, &record, NULL);
 		if (inbox->options.last_value)
 			apus_dp_last_value_depart(inbox, i, event);
 	}
@@ -64,17 +61,33 @@ struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
 
 static bool is_untested(const struct apus_dp_inbox *inbox, const struct apus_dp_sample *e)
 {
-	return inbox->sweep.untested && e->in_history &&
+	return inbox->filter && inbox->options.passes &&
 	       e->record.filter_generation != inbox->filter_generation;
+}
+
+bool apus_dp_inbox_prunes(struct apus_dp_inbox *inbox, uint32_t idx)
+{
+	struct apus_dp_sample *e = &inbox->history.entries[idx];
+
+	if (!is_untested(inbox, e))
+		return false;
+	e->record.filter_generation = inbox->filter_generation;
+	if (!e->valid_data || inbox->options.passes(inbox->history.options.release_context, e))
+		return false;
+	apus_counter_add(&inbox->counters.pruned, 1);
+	return true;
 }
 
 static void retest(struct apus_dp_inbox *inbox, uint32_t idx)
 {
-	if (is_untested(inbox, &inbox->history.entries[idx]))
-		apus_counter_add(&inbox->counters.pruned,
-				 apus_dp_history_prune(&inbox->history, idx, inbox->options.passes,
-						       inbox->history.options.release_context,
-						       inbox->filter_generation));
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
+
+	if (h->entries[idx].place == APUS_DP_ENTRY_STORED && apus_dp_inbox_prunes(inbox, idx))
+		apus_dp_history_remove(h, idx);
+	else if (inbox->late.waiting_count && apus_dp_instance_waiting(&h->instances, i) == idx &&
+		 apus_dp_inbox_prunes(inbox, idx))
+		apus_dp_late_drop(inbox, i);
 }
 
 bool apus_dp_inbox_is_current(const struct apus_dp_inbox *inbox, uint32_t idx)
@@ -90,7 +103,7 @@ void apus_dp_inbox_refresh_entry(struct apus_dp_inbox *inbox, uint32_t idx)
 	struct apus_dp_history *h = &inbox->history;
 	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
 
-	if (!h->entries[idx].in_history)
+	if (h->entries[idx].place != APUS_DP_ENTRY_STORED)
 		return;
 	retest(inbox, idx);
 	(void)apus_dp_inbox_refresh(inbox, i);
@@ -150,11 +163,7 @@ void apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *fi
 	inbox->filter_generation = filter_generation;
 	apus_dp_inbox_plan(inbox);
 	inbox->sweep.untested = prunes ? inbox->history.entries_used : 0;
-	if (!prunes)
-		return;
-	apus_counter_add(&inbox->counters.pruned, apus_dp_sets_prune(inbox));
-	if (inbox->late.waiting_count)
-		apus_dp_inbox_post(inbox, (struct apus_dp_event){.kind = APUS_DP_EVENT_REFILTER});
-	else
+	apus_dp_sets_prune(inbox);
+	if (prunes)
 		apus_dp_inbox_sweep(inbox);
 }

@@ -105,7 +105,6 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_next(struct apus_dp_history *h,
 			continue;
 		if (w->all == idx)
 			w->all = e->next;
-		h->counters.expired++;
 		apus_dp_history_remove(h, idx);
 	}
 	return idx;
@@ -142,8 +141,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_walk_lend(struct apus_dp_history *h, stru
 		if (w->all == idx)
 			w->all = e->next;
 		apus_dp_history_unlink(h, i, idx);
-		e->next = h->free_first;
-		h->free_first = idx;
+		apus_dp_history_free_entry(h, e, idx);
 		if (APUS_UNLIKELY(h->options.by_source) && e->valid_data)
 			apus_dp_history_raise_floor(h, i, &e->record);
 		if (i->first == APUS_DP_NONE && !i->selected && !i->view_new && !i->is_reborn)

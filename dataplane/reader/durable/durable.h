@@ -31,16 +31,6 @@ static inline uint32_t apus_dp_feed_tag(const struct apus_dp_reader_state *s,
 	return s->durable.is_feed ? apus_dp_tag_of(a) : 0;
 }
 
-/** The identity that the application sees. */
-static inline struct apus_sample_identity
-apus_dp_identity_of(const struct apus_guid *sender, apus_seq seq, const struct apus_dp_marks *marks)
-{
-	if (!marks || !apus_wire_is_original(marks->related_seq))
-		return (struct apus_sample_identity){*sender, seq};
-	return (struct apus_sample_identity){marks->related_writer,
-					     apus_wire_original_seq(marks->related_seq)};
-}
-
 /* ---- durable.c ---- */
 
 /** Sets up or refreshes a match. */

@@ -94,7 +94,9 @@ static void liveliness_over_many_writers(void **state)
 	struct apus_guid g[3] = {guid(1), guid(2), guid(3)};
 
 	(void)state;
-	apus_dp_peers_init(&p, memory, 4);
+	p = (struct apus_dp_peers){.peers = memset(memory, 0, 4 * sizeof(*memory)),
+				   .capacity = 4,
+				   .due_ns = INT64_MAX};
 	assert_int_equal(apus_dp_peers_set(&p, 0, &g[0], 0, 100 * MS, 0, ms(0)), 0);
 	assert_int_equal(apus_dp_peers_set(&p, 2, &g[1], 0, 200 * MS, 0, ms(0)), 0);
 	assert_int_equal(apus_dp_peers_set(&p, 3, &g[2], 0, APUS_INFINITE_NS, 0, ms(0)), 0);
@@ -245,7 +247,9 @@ static void two_thousand_leases(void **state)
 	int32_t gone = 0;
 
 	(void)state;
-	apus_dp_peers_init(&p, memory, 2000);
+	p = (struct apus_dp_peers){.peers = memset(memory, 0, 2000 * sizeof(*memory)),
+				   .capacity = 2000,
+				   .due_ns = INT64_MAX};
 	for (uint32_t i = 0; i < 2000; i++) {
 		struct apus_guid g = {{[0] = (uint8_t)i, [1] = (uint8_t)(i >> 8), [15] = 2}};
 

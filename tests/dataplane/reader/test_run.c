@@ -189,7 +189,7 @@ static void keep_last_shows_the_latest(void **state)
 	wire_run(&pair, APUS_NS_PER_MS);
 	take_all();
 	check_taken(96, 5);
-	assert_int_equal(ends.reader->inbox.history.counters.displaced, 95);
+	assert_int_equal(ends.reader->inbox.counters.lost[APUS_DP_LOST_REPLACED].value, 95);
 	assert_int_equal(counted(&ends.reader->counters.delivered), 100);
 	close_pair();
 }

@@ -77,11 +77,11 @@ static struct apus_dp_inbox_options options(struct fixture *f)
 static void init(struct fixture *f, const struct apus_dp_inbox_options *o)
 {
 	memset(f, 0, sizeof(*f));
-	f->memory_bytes = apus_dp_inbox_bytes(o);
+	f->memory_bytes = apus_dp_inbox_init(&f->inbox, o, NULL);
 	assert_int_not_equal(f->memory_bytes, 0);
 	f->memory = malloc(f->memory_bytes);
 	memset(f->memory, 0, f->memory_bytes);
-	assert_int_equal(apus_dp_inbox_init(&f->inbox, o, f->memory), 0);
+	assert_int_equal(apus_dp_inbox_init(&f->inbox, o, f->memory), f->memory_bytes);
 	for (uint8_t i = 0; i < 4; i++) {
 		struct apus_guid guid = {{[0] = i + 1, [15] = 2}};
 
@@ -256,7 +256,7 @@ static void the_filter_comes_first(void **state)
 	assert_int_equal(admit(&f, 1, "A", 2), APUS_DP_MALFORMED);
 	verdict = APUS_DP_PASS;
 	assert_int_equal(admit(&f, 1, "A", 3), APUS_DP_DISPLACED);
-	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.filter_generation, 4);
+	assert_int_equal(f.inbox.history.entries[f.inbox.history.last].record.filter_generation, 4);
 	fini(&f);
 }
 
@@ -331,16 +331,16 @@ static void lifespan_on_arrival(void **state)
 	assert_int_equal(f.held, 0);
 	a.source_time.ns = 4901;
 	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_STORED);
-	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.expires_at.ns,
+	assert_int_equal(f.inbox.history.entries[f.inbox.history.last].record.expires_at.ns,
 			 ms(0).ns + 1);
 	/* A source ahead of our clock, and one without time: age 0. */
 	a.source_time.ns = 6000;
 	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_DISPLACED);
-	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.expires_at.ns,
+	assert_int_equal(f.inbox.history.entries[f.inbox.history.last].record.expires_at.ns,
 			 ms(0).ns + 100);
 	a.source_time = APUS_WALL_NONE;
 	assert_int_equal(offer(&f, &a, ms(0)), APUS_DP_DISPLACED);
-	assert_int_equal(f.inbox.history.entries[f.out.entry_idx].record.expires_at.ns,
+	assert_int_equal(f.inbox.history.entries[f.inbox.history.last].record.expires_at.ns,
 			 ms(0).ns + 100);
 	a.source_time.ns = -INT64_MAX; /* an age that overflows */
 	a.wall_now.ns = INT64_MAX;
@@ -581,6 +581,14 @@ static void only_what_is_shown_is_activity(void **state)
 	}
 }
 
+static uint64_t made_readable(struct fixture *f, int64_t t)
+{
+	const uint64_t before = f->inbox.lapsed;
+
+	apus_dp_inbox_catch_up(&f->inbox, ms(t));
+	return f->inbox.lapsed - before;
+}
+
 static void a_lapsed_writer_leaves_its_instances(void **state)
 {
 	struct fixture f;
@@ -596,18 +604,18 @@ static void a_lapsed_writer_leaves_its_instances(void **state)
 	admit(&f, 0, "A", 0);
 	admit(&f, 0, "B", 0);
 	admit(&f, 1, "B", 0);
-	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(99)), 0);
+	assert_int_equal(made_readable(&f, 99), 0);
 	apus_dp_inbox_assert(&f.inbox, 0, ms(50));
-	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(149)), 0);
-	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(150)), 1); /* B has writer 1 */
-	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(160)), 0);
+	assert_int_equal(made_readable(&f, 149), 0);
+	assert_int_equal(made_readable(&f, 150), 1); /* B has writer 1 */
+	assert_int_equal(made_readable(&f, 160), 0);
 	assert_int_equal(instance(&f, "A")->state, APUS_STATE_NO_WRITERS);
 	admit(&f, 0, "A", 200);
 	assert_int_equal(apus_dp_instance_generations(&f.inbox.history.instances, instance(&f, "A"))
 				 .no_writers,
 			 1);
 	/* A second lapse is carried over again. */
-	assert_int_equal(apus_dp_inbox_catch_up(&f.inbox, ms(300)), 1);
+	assert_int_equal(made_readable(&f, 300), 1);
 	/* Departure: what it wrote remains to be taken. */
 	assert_int_equal(apus_dp_inbox_unmatch(&f.inbox, 1, ms(400)), 1);
 	assert_int_equal(take_all(&f, 400), 4);
@@ -740,17 +748,17 @@ static void purge_delays_change(void **state)
 	admit(&f, 0, "B", 0);
 	notice(&f, 0, "B", APUS_DP_UNREGISTER, 10);
 	apus_dp_history_purge(h, ms(1000));
-	assert_int_equal(h->counters.purged, 0);
+	assert_int_equal(f.held, 2);
 	apus_dp_history_set_purge(h, APUS_INFINITE_NS, 100 * MS, ms(1000));
 	apus_dp_history_purge(h, ms(1099));
-	assert_int_equal(h->counters.purged, 0);
+	assert_int_equal(f.held, 2);
 	apus_dp_history_set_purge(h, 50 * MS, 500 * MS, ms(1099)); /* again from here */
 	apus_dp_history_purge(h, ms(1149));
-	assert_int_equal(h->counters.purged, 1); /* B's sample */
+	assert_int_equal(f.held, 1); /* B's sample */
 	assert_int_equal(h->sample_count, 1);
 	apus_dp_history_set_purge(h, APUS_INFINITE_NS, APUS_INFINITE_NS, ms(1200));
 	apus_dp_history_purge(h, ms(100000));
-	assert_int_equal(h->counters.purged, 1);
+	assert_int_equal(f.held, 1);
 	fini(&f);
 }
 
@@ -910,13 +918,79 @@ static void what_waits_is_filtered_and_pinned(void **state)
 	admit(&f, 0, "A", 10);
 	assert_int_equal(take_all(&f, 10), 1);
 	assert_int_equal(instance(&f, "A")->pins, 1);
-	assert_false(instance(&f, "A")->idle);
+	assert_false(apus_dp_instance_is_in(instance(&f, "A"), APUS_DP_IDLE));
 	f.inbox.options.passes = keep_none;
 	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 2);
 	assert_int_equal(apus_counter_get(&f.inbox.counters.pruned), 1);
 	assert_int_equal(instance(&f, "A")->pins, 0);
 	assert_int_equal(f.held, 0);
 	catch_up(&f, 300, 0);
+	fini(&f);
+}
+
+/** Samples that pass a new filter get its generation, and a state change is not tested. */
+static void a_new_filter_retests_the_history(void **state)
+{
+	struct fixture f;
+	struct apus_dp_inbox_options o = options(&f);
+	struct apus_dp_arrival a = arrival(0, "A");
+	enum apus_dp_verdict verdict = APUS_DP_PASS;
+
+	(void)state;
+	o.passes = keep_none;
+	init(&f, &o);
+	a.seq = 99;
+	offer(&f, &a, ms(0));
+	admit(&f, 0, "B", 0);
+	notice(&f, 0, "B", APUS_DP_DISPOSE, 0);
+	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 7);
+	assert_int_equal(apus_counter_get(&f.inbox.counters.pruned), 1);
+	assert_int_equal(f.inbox.history.entries[f.inbox.history.first].record.filter_generation,
+			 7);
+	assert_int_equal(take_all(&f, 0), 2);
+	fini(&f);
+}
+
+/** With declared limits, each instance has room for a sample, a state change and a late sample. */
+static void late_samples_allocate_nothing(void **state)
+{
+	struct fixture f;
+	struct apus_dp_inbox_options o = options(&f);
+
+	(void)state;
+	o.separation_ns = 100 * MS;
+	o.late = true;
+	o.history.max_samples = 3;
+	init(&f, &o);
+	for (const char *key = "ABC"; *key; key++) {
+		admit(&f, 0, key, 0);
+		notice(&f, 0, key, APUS_DP_DISPOSE, 0);
+		assert_int_equal(admit(&f, 0, key, 0), APUS_DP_REJECTED_RATE);
+	}
+	catch_up(&f, 100, 3);
+	assert_ptr_equal(f.inbox.history.block.memory.shelf, NULL);
+	fini(&f);
+}
+
+/** The instance at the head of the list is evicted, and the next one keeps its own instant. */
+static void an_eviction_releases_no_late_sample(void **state)
+{
+	struct fixture f;
+	struct apus_dp_inbox_options o = options(&f);
+
+	(void)state;
+	o.separation_ns = 100 * MS;
+	o.late = true;
+	o.history.instances.capacity = 2;
+	init(&f, &o);
+	admit(&f, 0, "A", 0);
+	notice(&f, 0, "A", APUS_DP_DISPOSE, 0);
+	admit(&f, 0, "B", 10);
+	admit(&f, 0, "B", 20);
+	take_all(&f, 20);
+	assert_int_equal(admit(&f, 0, "C", 30), APUS_DP_STORED);
+	catch_up(&f, 109, 0);
+	catch_up(&f, 110, 1);
 	fini(&f);
 }
 
@@ -946,6 +1020,9 @@ int main(void)
 		cmocka_unit_test(what_waits_precedes_the_end),
 		cmocka_unit_test(late_samples_may_come_to_nothing),
 		cmocka_unit_test(what_waits_is_filtered_and_pinned),
+		cmocka_unit_test(a_new_filter_retests_the_history),
+		cmocka_unit_test(late_samples_allocate_nothing),
+		cmocka_unit_test(an_eviction_releases_no_late_sample),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

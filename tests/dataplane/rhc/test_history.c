@@ -53,13 +53,8 @@ static struct apus_dp_history_options options(struct fixture *f)
 
 static void init(struct fixture *f, const struct apus_dp_history_options *o)
 {
-	size_t bytes = apus_dp_history_bytes(o);
-
-	assert_int_not_equal(bytes, 0);
 	memset(f, 0, sizeof(*f));
-	f->memory = malloc(bytes);
-	memset(f->memory, 0xee, bytes);
-	assert_int_equal(apus_dp_history_init(&f->h, o, f->memory), 0);
+	f->memory = history_init(&f->h, o);
 }
 
 /** Every slot must have come back exactly once. */
@@ -94,13 +89,12 @@ static uint32_t store_until(struct fixture *f, char key, uint32_t writer, int64_
 {
 	struct apus_dp_record r = record(writer, t);
 	struct apus_dp_instance *i = instance(f, key);
-	bool displaced;
 
 	assert_non_null(i);
 	assert_int_equal(apus_dp_history_room(&f->h, i, 1), APUS_DP_REFUSED_NOT);
 	r.slot_ref = f->slots++;
 	r.expires_at = expires;
-	apus_dp_history_store(&f->h, i, &r, &displaced);
+	history_store(&f->h, i, &r);
 	return r.slot_ref;
 }
 
@@ -113,14 +107,14 @@ static bool dispose(struct fixture *f, char key)
 {
 	struct apus_dp_record r = record(0, 0);
 
-	return apus_dp_history_dispose(&f->h, instance(f, key), &r, true);
+	return history_change(&f->h, instance(f, key), r, APUS_DP_DISPOSE);
 }
 
 static bool unregister(struct fixture *f, char key, uint32_t writer)
 {
 	struct apus_dp_record r = record(writer, 0);
 
-	return apus_dp_history_unregister(&f->h, instance(f, key), &r);
+	return history_change(&f->h, instance(f, key), r, APUS_DP_UNREGISTER);
 }
 
 static int access_all(struct fixture *f, bool take)
@@ -146,15 +140,14 @@ static void options_out_of_range(void **state)
 
 	(void)state;
 	o.depth = 4; /* above max_samples_per_instance */
-	assert_int_equal(apus_dp_history_bytes(&o), 0);
-	assert_int_equal(apus_dp_history_init(&f.h, &o, NULL), APUS_EINVAL);
+	assert_int_equal(history_bytes(&o), 0);
 	o.keep_all = true;
-	assert_int_not_equal(apus_dp_history_bytes(&o), 0);
+	assert_int_not_equal(history_bytes(&o), 0);
 	o.max_samples = 0;
-	assert_int_equal(apus_dp_history_bytes(&o), 0);
+	assert_int_equal(history_bytes(&o), 0);
 	o = options(&f);
 	o.instances.capacity = 0;
-	assert_int_equal(apus_dp_history_bytes(&o), 0);
+	assert_int_equal(history_bytes(&o), 0);
 }
 
 static void keep_last_displaces_the_oldest_of_its_instance(void **state)
@@ -177,8 +170,8 @@ static void keep_last_displaces_the_oldest_of_its_instance(void **state)
 	assert_int_equal(slot_of(&f, 2), 3);
 	return_all(&f, n);
 	store(&f, 'a', 0); /* slot 2 goes, but had been read: not lost */
-	assert_int_equal(f.h.counters.displaced, 2);
-	assert_int_equal(f.h.counters.displaced_lost, 1);
+	assert_int_equal(history_displaced.all, 2);
+	assert_int_equal(history_displaced.unread.value, 1);
 	fini(&f);
 }
 
@@ -219,7 +212,7 @@ static void keep_all_refuses_by_each_limit(void **state)
 	assert_int_equal(apus_dp_history_room(&f.h, NULL, 1), APUS_DP_REFUSED_INSTANCES);
 	store(&f, 'b', 0);
 	assert_int_equal(apus_dp_history_room(&f.h, instance(&f, 'b'), 1), APUS_DP_REFUSED_SAMPLES);
-	assert_int_equal(f.h.counters.displaced, 0);
+	assert_int_equal(history_displaced.all, 0);
 	/* Reading frees nothing, taking does. */
 	n = access_all(&f, false);
 	assert_int_equal(n, 5);
@@ -406,7 +399,6 @@ static void lifespan(void **state)
 	return_all(&f, n);
 	assert_false(apus_dp_history_available(&f.h, NULL, ms(200)));
 	assert_int_equal(history_access(&f.h, NULL, true, ms(200), f.loans, 16), 0);
-	assert_int_equal(f.h.counters.expired, 2);
 	assert_int_equal(f.h.sample_count, 0);
 	assert_int_equal(f.released[0] + f.released[1], 2);
 	assert_true(apus_dp_history_is_timed(&f.h)); /* once is for ever */
@@ -518,15 +510,13 @@ static void prune(void **state)
 	dispose(&f, 'd'); /* a notice is not tested */
 	of_b.instance = instance(&f, 'b')->handle;
 	assert_int_equal(history_access(&f.h, &of_b, false, ms(0), f.loans, 1), 1);
-	assert_int_equal(history_prune(&f.h, keeps_even_slots, NULL, 7), 2);
+	assert_int_equal(history_prune(&f.h, keeps_even_slots, NULL), 2);
 	assert_int_equal(f.released[3], 1);
 	assert_int_equal(f.released[1], 0); /* lent: valid until it comes back */
 	return_all(&f, 1);
 	assert_int_equal(f.released[1], 1);
 	assert_int_equal(access_all(&f, true), 3);
-	assert_int_equal(f.loans[0].entry->record.filter_generation, 7);
 	assert_false(f.loans[2].entry->valid_data);
-	assert_int_equal(f.h.counters.pruned, 2);
 	fini(&f);
 }
 
@@ -546,7 +536,8 @@ static void deadlines_survive_their_instance(void **state)
 	store_until(&f, 'a', 0, 0, ms(1));
 	apus_dp_deadlines_activity(&f.h.instances.deadlines, apus_dp_instance_idx(i), ms(0));
 	assert_int_equal(history_deadlines_missed(&f.h, ms(250)), 2);
-	apus_dp_history_dispose(&f.h, i, &r, false);
+	r.slot_ref = 0; /* the dispose came with the sample */
+	history_change(&f.h, i, r, APUS_DP_DISPOSE);
 	assert_int_equal(history_deadlines_missed(&f.h, ms(9000)), 3);
 	assert_int_equal(history_access(&f.h, NULL, true, ms(400), f.loans, 16), 0);
 	store_until(&f, 'b', 0, 400, (struct apus_mono){INT64_MAX}); /* in a's place */
@@ -568,8 +559,7 @@ static void keyless(void **state)
 	o.instances.key_bytes_max = 0;
 	init(&f, &o);
 	r.slot_ref = f.slots++;
-	apus_dp_history_store(&f.h, apus_dp_instances_insert(&f.h.instances, NULL, 0), &r,
-			      &displaced);
+	displaced = history_store(&f.h, apus_dp_instances_insert(&f.h.instances, NULL, 0), &r);
 	assert_false(displaced);
 	n = access_all(&f, true);
 	assert_int_equal(n, 1);

@@ -296,7 +296,7 @@ static void step_store(struct apus_dp_history *h, int64_t now)
 		assert_non_null(i);
 		model_insert(key);
 	}
-	apus_dp_history_store(h, i, &r, &displaced);
+	displaced = history_store(h, i, &r);
 	model_store(key, writer, r.slot_ref, r.expires_at.ns);
 	assert_int_equal(displaced, m.displaced > displaced_before);
 }
@@ -320,9 +320,9 @@ static void step_notice(struct apus_dp_history *h, int64_t now)
 		}
 		assert_int_equal(changed, expected);
 	} else if (i && kind < 4) {
-		assert_int_equal(apus_dp_history_dispose(h, i, &r, true), model_dispose(key));
+		assert_int_equal(history_change(h, i, r, APUS_DP_DISPOSE), model_dispose(key));
 	} else if (i) {
-		assert_int_equal(apus_dp_history_unregister(h, i, &r),
+		assert_int_equal(history_change(h, i, r, APUS_DP_UNREGISTER),
 				 model_unregister(key, writer));
 	}
 }
@@ -444,7 +444,7 @@ static void step_prune(struct apus_dp_history *h)
 {
 	uint32_t out = rnd(3), pruned = 0;
 
-	pruned = history_prune(h, keeps, &out, 1);
+	pruned = history_prune(h, keeps, &out);
 	m.pruned += pruned;
 	for (uint32_t i = 0; i < m.count; i++) {
 		struct model_sample *e = &m.samples[i];
@@ -463,10 +463,8 @@ static void compare_totals(const struct apus_dp_history *h)
 {
 	assert_int_equal(h->sample_count, all_samples());
 	assert_int_equal(h->loan_count, m.loans);
-	assert_int_equal(h->counters.displaced, m.displaced);
-	assert_int_equal(h->counters.displaced_lost, m.displaced_lost);
-	assert_int_equal(h->counters.expired, m.expired);
-	assert_int_equal(h->counters.pruned, m.pruned);
+	assert_int_equal(history_displaced.all, m.displaced);
+	assert_int_equal(history_displaced.unread.value, m.displaced_lost);
 	for (uint32_t i = 0; i < SLOTS; i++)
 		assert_false(released[i]); /* the model has let go of all the history has */
 }
@@ -483,9 +481,8 @@ static void run(bool keep_all, uint64_t seed)
 		.release = on_release,
 	};
 	struct apus_dp_history h;
-	void *memory = malloc(apus_dp_history_bytes(&o));
+	void *memory = history_init(&h, &o);
 
-	assert_int_equal(apus_dp_history_init(&h, &o, memory), 0);
 	memset(&m, 0, sizeof(m));
 	memset(released, 0, sizeof(released));
 	m.keep_all = keep_all;

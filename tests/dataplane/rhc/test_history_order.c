@@ -41,8 +41,7 @@ static struct apus_dp_history_options options(void)
 
 static void init(const struct apus_dp_history_options *o)
 {
-	memory = malloc(apus_dp_history_bytes(o));
-	assert_int_equal(apus_dp_history_init(&h, o, memory), 0);
+	memory = history_init(&h, o);
 	slots = released = 0;
 	clock_ns = 1000;
 }
@@ -79,13 +78,12 @@ static bool put(char key, uint32_t writer, int64_t source)
 {
 	struct apus_dp_record r = record(writer, source);
 	struct apus_dp_instance *i = instance(key);
-	bool displaced;
 
 	if (!apus_dp_history_in_order(&h, i, &r, true))
 		return false;
 	assert_int_equal(apus_dp_history_room(&h, i, 1), APUS_DP_REFUSED_NOT);
 	r.slot_ref = slots++;
-	apus_dp_history_store(&h, i, &r, &displaced);
+	history_store(&h, i, &r);
 	return true;
 }
 
@@ -93,14 +91,14 @@ static void dispose(char key)
 {
 	struct apus_dp_record r = record(0, clock_ns);
 
-	assert_true(apus_dp_history_dispose(&h, instance(key), &r, true));
+	assert_true(history_change(&h, instance(key), r, APUS_DP_DISPOSE));
 }
 
 static void unregister(char key, uint32_t writer)
 {
 	struct apus_dp_record r = record(writer, clock_ns);
 
-	apus_dp_history_unregister(&h, instance(key), &r);
+	history_change(&h, instance(key), r, APUS_DP_UNREGISTER);
 }
 
 static int get(const struct apus_dp_select *s, bool take, uint32_t max)
@@ -306,7 +304,7 @@ static void by_source_keeps_the_latest(void **state)
 	assert_false(put('a', 1, 5)); /* it would be the one to go */
 	assert_true(put('a', 1, 20)); /* displaces 10 */
 	EXPECT(NULL, false, 2, 1);
-	assert_int_equal(h.counters.displaced, 1);
+	assert_int_equal(history_displaced.all, 1);
 	fini();
 }
 
@@ -323,7 +321,7 @@ static void by_source_the_latest_says_what_the_state_is(void **state)
 	assert_false(apus_dp_history_in_order(&h, instance('a'), &r, false));
 	r = record(1, 3000000);
 	assert_true(apus_dp_history_in_order(&h, instance('a'), &r, false));
-	assert_true(apus_dp_history_dispose(&h, instance('a'), &r, true));
+	assert_true(history_change(&h, instance('a'), r, APUS_DP_DISPOSE));
 	/* Older than the dispose: it must not bring the instance back to life. */
 	assert_false(put('a', 0, 2500000));
 	assert_int_equal(instance('a')->state, APUS_STATE_DISPOSED);
@@ -354,7 +352,7 @@ static void purge_forgets_instances_without_writers(void **state)
 	clock_ns = 2100;
 	assert_true(apus_dp_history_is_timed(&h));
 	EXPECT(NULL, false, 1);
-	assert_int_equal(h.counters.purged, 1);
+	assert_int_equal(released, 1);
 	assert_null(apus_dp_instances_get(&h.instances, a));
 	assert_int_equal(h.instances.keys.count, 1);
 	/* A rebirth in time stops the delay. */
@@ -395,7 +393,7 @@ static void purge_forgets_samples_of_disposed_instances(void **state)
 	assert_int_equal(get(NULL, true, 64), 0);
 	assert_int_equal(h.instances.keys.count, 0);
 	o.purge_disposed_ns = -1;
-	assert_int_equal(apus_dp_history_bytes(&o), 0);
+	assert_int_equal(history_bytes(&o), 0);
 	fini();
 }
 

@@ -21,40 +21,24 @@ static void fake_hash(const void *context, int form, const uint8_t *key, size_t 
 	memcpy(hash_out + 3, key, key_bytes);
 }
 
-struct drops {
-	uint32_t count;
-	apus_instance last;
-};
-
-static void on_drop(void *context, const struct apus_dp_instance *instance)
-{
-	struct drops *d = context;
-
-	d->count++;
-	d->last = instance->handle;
-}
-
-static struct apus_dp_instances_options options(uint32_t capacity, struct drops *drops)
+static struct apus_dp_instances_options options(uint32_t capacity)
 {
 	return (struct apus_dp_instances_options){.capacity = capacity,
 						  .key_bytes_max = 4,
 						  .match_count_max = 70,
 						  .seed = 42,
 						  .hash_forms = 1,
-						  .key_hash = fake_hash,
-						  .dropped = on_drop,
-						  .dropped_context = drops};
+						  .key_hash = fake_hash};
 }
 
 static void *make(struct apus_dp_instances *t, const struct apus_dp_instances_options *o)
 {
-	size_t bytes = apus_dp_instances_bytes(o);
-	void *memory = malloc(bytes);
+	struct apus_shm_arena arena = {0};
 
-	assert_int_not_equal(bytes, 0);
-	memset(memory, 0xee, bytes);
-	assert_int_equal(apus_dp_instances_init(t, o, memory), 0);
-	return memory;
+	assert_true(apus_dp_instances_init(t, o, &arena));
+	arena = (struct apus_shm_arena){.base = calloc(1, arena.used_bytes)};
+	assert_true(apus_dp_instances_init(t, o, &arena));
+	return arena.base;
 }
 
 static struct apus_dp_instance *insert(struct apus_dp_instances *t, const char *key)
@@ -69,24 +53,21 @@ static struct apus_dp_instance *find(const struct apus_dp_instances *t, const ch
 
 static void options_out_of_range(void **state)
 {
-	struct drops drops = {0};
-	struct apus_dp_instances_options o = options(0, &drops);
+	struct apus_dp_instances_options o = options(0);
 	struct apus_dp_instances t;
 
 	(void)state;
-	assert_int_equal(apus_dp_instances_bytes(&o), 0);
-	assert_int_equal(apus_dp_instances_init(&t, &o, NULL), APUS_EINVAL);
-	o = options((1u << 24) + 1, &drops);
-	assert_int_equal(apus_dp_instances_bytes(&o), 0);
-	o = options(2, &drops);
+	assert_false(apus_dp_instances_init(&t, &o, NULL));
+	o = options((1u << 24) + 1);
+	assert_false(apus_dp_instances_init(&t, &o, NULL));
+	o = options(2);
 	o.key_bytes_max = 0; /* keyless has one instance */
-	assert_int_equal(apus_dp_instances_bytes(&o), 0);
+	assert_false(apus_dp_instances_init(&t, &o, NULL));
 }
 
 static void found_by_key_hash_and_handle(void **state)
 {
-	struct drops drops = {0};
-	struct apus_dp_instances_options o = options(4, &drops);
+	struct apus_dp_instances_options o = options(4);
 	struct apus_dp_instances t;
 	void *memory = make(&t, &o);
 	struct apus_dp_instance *red = insert(&t, "RED"), *r = insert(&t, "R");
@@ -118,8 +99,7 @@ static void found_by_key_hash_and_handle(void **state)
 /* The two forms are looked up apart, and forgotten with their instance. */
 static void found_by_an_alias_of_its_hash(void **state)
 {
-	struct drops drops = {0};
-	struct apus_dp_instances_options o = options(1, &drops);
+	struct apus_dp_instances_options o = options(1);
 	struct apus_dp_instances t;
 	struct apus_dp_instance *red;
 	uint8_t hash[16], alias[16];
@@ -145,8 +125,7 @@ static void found_by_an_alias_of_its_hash(void **state)
 
 static void only_idle_instances_make_room(void **state)
 {
-	struct drops drops = {0};
-	struct apus_dp_instances_options o = options(3, &drops);
+	struct apus_dp_instances_options o = options(3);
 	struct apus_dp_instances t;
 	void *memory = make(&t, &o);
 	struct apus_dp_instance *a = insert(&t, "a"), *b = insert(&t, "b"), *c = insert(&t, "c");
@@ -164,7 +143,6 @@ static void only_idle_instances_make_room(void **state)
 	apus_dp_instances_settle(&t, c);
 	assert_false(apus_dp_instances_room(&t, 1));
 	assert_null(insert(&t, "d"));
-	assert_int_equal(drops.count, 0);
 	assert_ptr_equal(find(&t, "a"), a);
 	/* c first, then a: the longest idle one goes. */
 	c->first = c->last = APUS_DP_NONE;
@@ -174,9 +152,7 @@ static void only_idle_instances_make_room(void **state)
 	apus_dp_instances_settle(&t, a);
 	assert_ptr_equal(insert(&t, "d"), c);
 	assert_null(find(&t, "c"));
-	assert_ptr_equal(insert(&t, "e"), t.items); /* a's place and d's are idle; a was first */
-	assert_int_equal(drops.count, 2);
-	assert_true(drops.last == old);
+	assert_ptr_equal(insert(&t, "e"), t.items);  /* a's place and d's are idle; a was first */
 	assert_null(apus_dp_instances_get(&t, old)); /* the handle does not come back */
 	assert_ptr_equal(find(&t, "e"), a);
 	assert_int_equal(a->writers, 0);
@@ -185,8 +161,7 @@ static void only_idle_instances_make_room(void **state)
 
 static void a_disposed_instance_is_idle_despite_its_writers(void **state)
 {
-	struct drops drops = {0};
-	struct apus_dp_instances_options o = options(1, &drops);
+	struct apus_dp_instances_options o = options(1);
 	struct apus_dp_instances t;
 	void *memory = make(&t, &o);
 	struct apus_dp_instance *a = insert(&t, "a");
@@ -223,8 +198,7 @@ static void keyless(void **state)
 static void random_operations(void **state)
 {
 	enum { KEYS = 60, CAPACITY = 24, BUSY = -1, ABSENT = -2 };
-	struct drops drops = {0};
-	struct apus_dp_instances_options o = options(CAPACITY, &drops);
+	struct apus_dp_instances_options o = options(CAPACITY);
 	struct apus_dp_instances t;
 	void *memory = make(&t, &o);
 	int64_t idle_since[KEYS]; /* step, BUSY or ABSENT */
@@ -282,7 +256,6 @@ static void random_operations(void **state)
 		assert_non_null(i);
 		idle_since[k] = step;
 		assert_int_equal(t.keys.count, ++count);
-		assert_int_equal(drops.count, dropped);
 	}
 	assert_true(dropped > 10000);
 	free(memory);

@@ -270,8 +270,8 @@ static void setup(struct fixture *f, struct model *m, bool late)
 	memset(f, 0, sizeof(*f));
 	memset(m, 0, sizeof(*m));
 	m->late_delivery = late;
-	f->memory = calloc(1, apus_dp_inbox_bytes(&o));
-	assert_int_equal(apus_dp_inbox_init(&f->inbox, &o, f->memory), 0);
+	f->memory = calloc(1, apus_dp_inbox_init(&f->inbox, &o, NULL));
+	assert_int_not_equal(apus_dp_inbox_init(&f->inbox, &o, f->memory), 0);
 	for (int i = 0; i < INSTANCES; i++) {
 		m->instances[i].accepted = -1;
 		m->instances[i].owner = -1;

@@ -5,6 +5,60 @@
 
 #include "dataplane/rhc/admit.h"
 
+#include <stdlib.h>
+
+/* What history_store() has displaced since history_init(). */
+static struct history_displaced {
+	uint64_t all;
+	struct apus_counter unread;
+} history_displaced;
+
+/** Returns 0 if the options are out of range. */
+static inline size_t history_bytes(const struct apus_dp_history_options *o)
+{
+	struct apus_shm_arena arena = {0};
+	struct apus_dp_history h;
+
+	return apus_dp_history_init(&h, o, false, &arena) ? arena.used_bytes : 0;
+}
+
+/** Returns the memory, which the caller frees. */
+static inline void *history_init(struct apus_dp_history *h, const struct apus_dp_history_options *o)
+{
+	struct apus_shm_arena arena = {.base = calloc(1, history_bytes(o))};
+
+	if (!arena.base || !apus_dp_history_init(h, o, false, &arena))
+		abort();
+	memset(&history_displaced, 0, sizeof(history_displaced));
+	return arena.base;
+}
+
+/** Stores a sample that has room. Returns true if it has displaced another. */
+static inline bool history_store(struct apus_dp_history *h, struct apus_dp_instance *i,
+				 const struct apus_dp_record *record)
+{
+	uint32_t idx;
+	bool displaces;
+
+	if (!apus_dp_history_reserve(h))
+		abort();
+	idx = apus_dp_history_new_entry(h, NULL);
+	h->entries[idx].record = *record;
+	h->any_expires |= record->expires_at.ns != INT64_MAX;
+	apus_dp_history_tick(h, record->reception_time);
+	displaces = apus_dp_history_store(h, i, idx, false, h->options.by_source,
+					  &history_displaced.unread);
+	history_displaced.all += displaces;
+	return displaces;
+}
+
+static inline bool history_change(struct apus_dp_history *h, struct apus_dp_instance *i,
+				  struct apus_dp_record record, enum apus_dp_change change)
+{
+	record.change = change;
+	return apus_dp_history_change(h, i, &record, NULL);
+}
+
 /* The samples on loan from the one history of a test. They hold their slots, as a reader's loans do. */
 static struct {
 	void (*release)(void *context, uintptr_t slot_ref); /* the test's own */
@@ -140,19 +194,23 @@ static inline uint32_t history_writer_gone(struct apus_dp_history *h,
 
 	for (uint32_t idx = 0; idx < h->instances.keys.used; idx++)
 		if (h->instances.items[idx].handle)
-			changed += apus_dp_history_unregister(h, &h->instances.items[idx], record);
+			changed += history_change(h, &h->instances.items[idx], *record,
+						  APUS_DP_UNREGISTER);
 	return changed;
 }
 
 /** Applies a filter to all entries. Returns how many were removed. */
 static inline uint32_t history_prune(struct apus_dp_history *h, apus_dp_keep_fn *keep,
-				     void *context, uint64_t generation)
+				     void *context)
 {
 	uint32_t pruned = 0;
 
 	for (uint32_t idx = h->first, next; idx != APUS_DP_NONE; idx = next) {
 		next = h->entries[idx].next;
-		pruned += apus_dp_history_prune(h, idx, keep, context, generation);
+		if (!h->entries[idx].valid_data || keep(context, &h->entries[idx]))
+			continue;
+		apus_dp_history_remove(h, idx);
+		pruned++;
 	}
 	return pruned;
 }
