@@ -238,36 +238,24 @@ void apus_dp_cache_free_buffer(struct apus_dp_cache *cache, struct apus_dp_entry
 	entry->room_bytes = 0;
 }
 
-/* Acquires a slot without a buffer. */
-static uint32_t acquire_bare(struct apus_dp_cache *cache)
-{
-	uint32_t slot = cache->first_free;
-
-	if (slot != NONE)
-		cache->first_free = cache->entries[slot].link;
-	else if (cache->slots_used < cache->slot_count ||
-		 (!cache->pool.fixed_bytes &&
-		  resize_slots(cache, 2 * cache->slot_count + 1, NULL, cache->budget) == 0))
-		slot = cache->slots_used++;
-	else
-		return NONE;
-	cache->entries[slot].refs = 1;
-	apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
-	return slot;
-}
-
 uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload_bytes)
 {
-	const uint32_t slot = acquire_bare(cache);
-	uint8_t *payload = slot != NONE ? apus_dp_pool_get(&cache->pool, payload_bytes) : NULL;
-
-	if (payload) {
-		cache->entries[slot].payload = payload;
-		cache->entries[slot].room_bytes = apus_dp_pool_room(payload);
-		return slot;
+	if (cache->first_free == NONE &&
+	    (cache->slots_used < cache->slot_count ||
+	     (!cache->pool.fixed_bytes &&
+	      resize_slots(cache, 2 * cache->slot_count + 1, NULL, cache->budget) == 0))) {
+		cache->first_free = cache->slots_used++;
+		cache->entries[cache->first_free].link = NONE;
 	}
-	if (slot != NONE)
-		apus_dp_cache_abandon(cache, slot);
+	if (cache->first_free != NONE) {
+		struct apus_dp_entry *e = &cache->entries[cache->first_free];
+
+		apus_dp_cache_free_buffer(cache, e);
+		if ((e->payload = apus_dp_pool_get(&cache->pool, payload_bytes))) {
+			e->room_bytes = apus_dp_pool_room(e->payload);
+			return apus_dp_cache_acquire(cache, 0);
+		}
+	}
 	if (cache->replaced == NONE)
 		return NONE;
 	apus_dp_cache_free_replaced(cache);
@@ -419,28 +407,17 @@ uint32_t apus_dp_cache_find(const struct apus_dp_cache *cache, apus_seq seq)
 	return slot != NONE && cache->entries[slot].seq == seq ? slot : NONE;
 }
 
-/* Only a lifespan removes a sample that is not the oldest of its instance. */
-static APUS_COLD void unlink_younger(struct apus_dp_cache *cache,
-				     struct apus_dp_cache_instance *inst, uint32_t slot)
-{
-	uint32_t older = inst->oldest;
-
-	while (cache->entries[older].link != slot)
-		older = cache->entries[older].link;
-	cache->entries[older].link = cache->entries[slot].link;
-	if (inst->newest == slot)
-		inst->newest = older;
-}
-
 static APUS_ALWAYS_INLINE void leave_instance(struct apus_dp_cache *cache, uint32_t slot)
 {
 	struct apus_dp_cache_instance *inst = &cache->instances[cache->entries[slot].instance_idx];
+	uint32_t *link = &inst->oldest;
 
 	apus_invariant(inst->count && cache->count >= inst->count);
-	if (APUS_LIKELY(inst->oldest == slot))
-		inst->oldest = cache->entries[slot].link;
-	else
-		unlink_younger(cache, inst, slot);
+	/* Only a lifespan removes a sample that is not the oldest of its instance. */
+	for (; APUS_UNLIKELY(*link != slot); link = &cache->entries[*link].link)
+		if (inst->newest == slot && cache->entries[*link].link == slot)
+			inst->newest = *link;
+	*link = cache->entries[slot].link;
 	inst->count--;
 	cache->count--;
 }
@@ -492,7 +469,7 @@ static APUS_ALWAYS_INLINE void free_sample(struct apus_dp_cache *cache, uint32_t
 	apus_dp_cache_abandon(cache, slot);
 }
 
-static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32_t slot)
+void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 {
 	struct apus_dp_entry *e = &cache->entries[slot];
 
@@ -507,44 +484,32 @@ static APUS_ALWAYS_INLINE void remove_sample(struct apus_dp_cache *cache, uint32
 	free_sample(cache, slot);
 }
 
-void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
-{
-	remove_sample(cache, slot);
-}
-
-/* Removes the oldest run if all of it is due and it is not the last. Returns the number of its samples.
- * No load here depends on the sample before, so the cache misses overlap. */
-static uint32_t remove_run(struct apus_dp_cache *cache, apus_seq seq)
-{
-	const uint32_t run = cache->entries[cache->head].position / APUS_DP_RUN_PLACES;
-	struct apus_dp_order *o = &cache->order;
-	struct apus_dp_run *r = &o->runs[run];
-	const uint32_t count = r->count, *slots = o->slots[run - 1];
-
-	if (!o->runs[r->next].count || o->runs[r->next].from - 1 > seq || cache->replaced != NONE)
-		return 0;
-	for (uint64_t live = r->live; live; live &= live - 1)
-		__builtin_prefetch(&cache->entries[slots[__builtin_ctzll(live)]]);
-	for (uint64_t live = r->live; live; live &= live - 1)
-		free_sample(cache, slots[__builtin_ctzll(live)]);
-	r->live = r->count = 0;
-	apus_dp_order_shrink(o, cache->entries, run);
-	cache->head = apus_dp_order_next(o, 0);
-	return count;
-}
-
+/* Goes run by run. No load there depends on the sample before, so the cache misses overlap. */
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
+	struct apus_dp_order *o = &cache->order;
+	struct apus_dp_entry *all = cache->entries;
 	uint32_t removed = 0;
 
-	for (uint32_t n = 1;
-	     n && cache->head != NONE && removed + APUS_DP_RUN_PLACES <= 2 * APUS_DP_SLICE;
-	     removed += n)
-		n = remove_run(cache, seq);
+	if (cache->replaced != NONE && apus_dp_cache_first(cache, 0) <= seq)
+		apus_dp_cache_free_replaced(cache);
 	/* Removal in order costs half of what a step of a slice may. */
-	for (; removed < 2 * APUS_DP_SLICE && cache->head != NONE &&
-	       cache->entries[cache->head].seq <= seq;
-	     removed++)
-		remove_sample(cache, cache->head);
+	while (removed < 2 * APUS_DP_SLICE && cache->head != NONE && all[cache->head].seq <= seq) {
+		const uint32_t run = o->runs[0].next, *slots = o->slots[run - 1], before = removed;
+		struct apus_dp_run *r = &o->runs[run];
+		uint64_t live = r->next && o->runs[r->next].from - 1 <= seq ? r->live : 0;
+
+		for (; live; live &= live - 1)
+			__builtin_prefetch(&all[slots[__builtin_ctzll(live)]]);
+		for (live = r->live; live && all[slots[__builtin_ctzll(live)]].seq <= seq;
+		     live &= live - 1, removed++)
+			free_sample(cache, slots[__builtin_ctzll(live)]);
+		r->live = live;
+		r->count -= removed - before;
+		if (r->next)
+			apus_dp_order_shrink(o, all, run);
+		if ((cache->head = apus_dp_order_next(o, 0)) == NONE)
+			cache->tail = NONE;
+	}
 	return removed;
 }
