@@ -285,7 +285,7 @@ int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writ
 	writer->port.link.news = &worker->news_writers;
 	apus_dp_news_add(&writer->port.link);
 	if (writer->config.publisher && writer->config.publisher->suspended)
-		apus_dp_writer_suspend(writer);
+		writer->holds = true;
 	apus_dp_writer_enlist(writer, apus_mono_now());
 	return 0;
 }

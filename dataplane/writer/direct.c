@@ -103,7 +103,7 @@ static bool give(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint3
 static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t *left,
 			 struct apus_mono now)
 {
-	if (s->shm && apus_dp_writer_is_stuck(w, s))
+	if (s->shm && apus_dp_writer_is_stuck(w, s, s->cursor + 1))
 		return false;
 	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);;) {
 		const apus_seq seq = slot != NONE ? w->cache.entries[slot].seq : INT64_MAX;
@@ -118,10 +118,10 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			return false;
 		slot = m ? slot : apus_dp_cache_next(&w->cache, slot);
 	}
-	if (s->shm && s->cursor < w->sent)
+	if (s->shm && (s->cursor < w->sent || s->shm->lost_shown != s->shm->lost))
 		s->shm->has_hole = true;
 	s->cursor = apus_seq_max(s->cursor, w->sent);
-	return !s->shm || apus_dp_writer_show_losses(w, s);
+	return !s->shm || !s->shm->has_hole || apus_dp_writer_push(w, s, NONE, s->cursor);
 }
 
 bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,

@@ -213,15 +213,6 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 	return count;
 }
 
-void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
-{
-	if (slot == APUS_SHM_NO_SLOT)
-		apus_dp_writer_select_all(w, slot, from);
-	else
-		apus_dp_writer_select_inline(w, slot, &w->cache.entries[slot],
-					     w->cache.entries[slot].kind, from);
-}
-
 /* Signature i is spoken for by bit 31 - i of the one word of results (RTPS 2.5 §9.6.4.1). */
 uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slot,
 				    const uint32_t *states, uint32_t count,

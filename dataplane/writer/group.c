@@ -74,11 +74,6 @@ static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct ap
 	apus_dp_writer_release(w, now);
 }
 
-static bool is_member(const struct apus_dp_writer *w, const struct apus_dp_publisher *g)
-{
-	return w->config.publisher == g;
-}
-
 int apus_dp_publisher_begin(struct apus_dp_publisher *g)
 {
 	if (!g->coherent_access)
@@ -102,7 +97,7 @@ int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *wo
 	for (uint32_t i = 0; i < worker->writers.count; i++) {
 		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
 
-		if (is_member(w, g) && (w->set_first || first))
+		if (w->config.publisher == g && (w->set_first || first))
 			end_set(w, first, source, now);
 	}
 	return 0;
@@ -114,11 +109,12 @@ int apus_dp_publisher_suspend(struct apus_dp_publisher *g, struct apus_dp_worker
 {
 	if (g->suspended == UINT32_MAX)
 		return APUS_ELIMIT;
-	if (g->suspended++)
-		return 0;
-	for (uint32_t i = 0; i < worker->writers.count; i++)
-		if (is_member(worker->writers.at[i].endpoint, g))
-			apus_dp_writer_suspend(worker->writers.at[i].endpoint);
+	g->suspended++;
+	for (uint32_t i = 0; g->suspended == 1 && i < worker->writers.count; i++) {
+		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
+
+		w->holds |= w->config.publisher == g;
+	}
 	return 0;
 }
 
@@ -127,10 +123,12 @@ int apus_dp_publisher_resume(struct apus_dp_publisher *g, struct apus_dp_worker 
 {
 	if (g->suspended == 0)
 		return APUS_EINVAL;
-	if (--g->suspended)
-		return 0;
-	for (uint32_t i = 0; i < worker->writers.count; i++)
-		if (is_member(worker->writers.at[i].endpoint, g))
-			apus_dp_writer_resume(worker->writers.at[i].endpoint, now);
+	g->suspended--;
+	for (uint32_t i = 0; !g->suspended && i < worker->writers.count; i++) {
+		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
+
+		if (w->config.publisher == g)
+			apus_dp_writer_serve(w, now);
+	}
 	return 0;
 }

@@ -92,9 +92,6 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 				 bool filtered);
 /** Part of apus_dp_writer_derive(): groups the readers by filter, and selects the other destinations. */
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w);
-/** Evaluates the filters for a sample, and adds the destinations that want it to `selected`. `from` is
- *  the first number of the transmission. APUS_SHM_NO_SLOT, for the end of a set, selects all. */
-void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from);
 /** Selects a filtered destination. Returns true if the sample is news there. */
 static inline bool apus_dp_writer_pass(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				       apus_seq seq, apus_seq from)

@@ -81,13 +81,13 @@ void apus_dp_writer_trim_logs(struct apus_dp_writer *w);
  *  have no room for it. */
 uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			 apus_seq seq, uint64_t mask, uint32_t flags);
-/** The same for one reader that is behind. Returns false if it has no room. */
+/** The same for one reader that is behind. Returns false if it has no room. The number of its
+ *  cursor gives an empty record, which makes the reader count its losses. */
 bool apus_dp_writer_push(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
 			 apus_seq seq);
-/** Likewise: makes a reader that has caught up count its losses, which no new sample would show. */
-bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** True if such a reader has no room, so that a search of the history is in vain. */
-bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s);
+/** True if such a reader has no room. It is then owed the samples from `seq` on. */
+bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			     apus_seq seq);
 /** Wakes the armed readers of a mask. */
 void apus_dp_log_wake(const struct apus_dp_log *log, uint64_t mask);
 /** Follows those calls: signals the readers, and counts what has gone wrong. */

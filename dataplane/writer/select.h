@@ -71,7 +71,8 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow_set(struct apus_dp_writ
 	return count;
 }
 
-/** apus_dp_writer_select() for the entry of a slot. A filter that cannot be evaluated passes. */
+/** Evaluates the filters for a sample, and adds the destinations that want it to `selected`. `from` is
+ *  the first number of the transmission. A filter that cannot be evaluated passes. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_writer *w, uint32_t slot,
 							    struct apus_dp_entry *e, uint8_t kind,
 							    apus_seq from)

@@ -212,12 +212,6 @@ static inline uint64_t reserve_cell(struct apus_dp_log *log, uint64_t mask)
 	return mask;
 }
 
-/* A reader that has broken its match is owed nothing. */
-static uint64_t left_out(const struct apus_dp_log *log, uint64_t mask, uint64_t served)
-{
-	return mask & ~served & ~log->records.broken;
-}
-
 /* The logs of a writer share the spare slots of a fixed pool. */
 static bool may_lend(struct apus_dp_writer *w)
 {
@@ -288,47 +282,38 @@ static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, u
 	return mask;
 }
 
-static uint64_t put_bare(struct apus_dp_writer *w, struct apus_dp_log *log, uint64_t mask,
-			 struct apus_shm_desc desc)
+/* A record without a payload: the end of the set with this number, or else an empty one. */
+static APUS_NOINLINE void put_bare(struct apus_dp_writer *w, struct apus_dp_log *log, apus_seq seq,
+				   uint64_t mask, uint32_t flags)
 {
-	const uint64_t served = reserve_cell(log, mask);
-
-	if (served)
-		apus_dp_log_append(w, log, apus_shm_log_free_cell(&log->records), served, desc, 0);
-	return left_out(log, mask, served);
-}
-
-static APUS_NOINLINE uint64_t put_marker(struct apus_dp_writer *w, struct apus_dp_log *log,
-					 const struct apus_dp_marker *marker, uint64_t mask,
-					 uint32_t flags)
-{
-	const struct apus_dp_marks *m = &marker->marks;
+	const struct apus_dp_marker *end =
+		flags & APUS_DP_SHM_EMPTY ? NULL : apus_dp_writer_marker(w, seq, seq);
+	const struct apus_dp_marks m = end ? end->marks : (struct apus_dp_marks){0};
 	const uint64_t length =
-		m->group_coherent_seq ? (uint64_t)(m->group_seq - m->group_coherent_seq) + 1 : 0;
+		m.group_coherent_seq ? (uint64_t)(m.group_seq - m.group_coherent_seq) + 1 : 0;
 
-	return put_bare(w, log, mask,
-			apus_dp_shm_describe(marker->seq, flags | APUS_DP_SHM_END, length,
-					     (struct apus_wall){m->group_seq}));
+	flags |= end ? APUS_DP_SHM_END : APUS_DP_SHM_EMPTY | APUS_DP_SHM_AFTER_HOLE;
+	apus_dp_log_append(
+		w, log, apus_shm_log_free_cell(&log->records), mask,
+		apus_dp_shm_describe(seq, flags, length, (struct apus_wall){m.group_seq}), 0);
 }
 
 uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			 apus_seq seq, uint64_t mask, uint32_t flags)
 {
-	const struct apus_dp_marker *marker =
-		slot == NONE ? apus_dp_writer_marker(w, seq, seq) : NULL;
-	const struct apus_dp_entry *e;
+	const struct apus_dp_entry *e = slot != NONE ? &w->cache.entries[slot] : NULL;
 	uint64_t served;
 
-	if (slot == NONE)
-		return marker ? put_marker(w, log, marker, mask, flags) : mask;
-	e = &w->cache.entries[slot];
-	flags |= e->kind | (e->key_only ? APUS_DP_SHM_KEY_ONLY : 0);
-	if (!apus_dp_log_fits(log, e))
-		return left_out(log, mask, put_in_slot(w, log, slot, mask, flags));
-	served = reserve_cell(log, mask);
-	if (served)
+	if (e)
+		flags |= e->kind | (e->key_only ? APUS_DP_SHM_KEY_ONLY : 0);
+	if (e && !apus_dp_log_fits(log, e))
+		served = put_in_slot(w, log, slot, mask, flags);
+	else if ((served = reserve_cell(log, mask)) && e)
 		apus_dp_log_put_inline(w, log, e, served, flags);
-	return left_out(log, mask, served);
+	else if (served)
+		put_bare(w, log, seq, served, flags);
+	/* A reader that has broken its match is owed nothing. */
+	return mask & ~served & ~log->records.broken;
 }
 
 /* --- readers that are behind ----------------------------------------------------------------- */
@@ -392,37 +377,17 @@ static bool is_suspended(const struct apus_dp_writer *w, const struct apus_dp_wr
 	return s->demoted && !w->cache.limits.depth && !w->config.role;
 }
 
-/* False if a record is not worth a try. */
-static bool may_have_room(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			     apus_seq seq)
 {
 	struct apus_dp_shm_out *end = s->shm;
 
 	apus_invariant(s->behind && end->log->behind & end->member.bit);
-	if (is_suspended(w, s))
+	if (!is_suspended(w, s) &&
+	    (!s->reliable || is_below_share(end) ||
+	     !apus_shm_log_refresh(&end->log->records, &end->member) || is_below_share(end)))
 		return false;
-	return !s->reliable || is_below_share(end) ||
-	       !apus_shm_log_refresh(&end->log->records, &end->member) || is_below_share(end);
-}
-
-bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	if (may_have_room(w, s))
-		return false;
-	note_backlog(w, s, s->cursor + 1);
-	return true;
-}
-
-/* Returns true if the record has left no reader out. */
-static bool note_push(struct apus_dp_shm_out *end, uint64_t refused)
-{
-	if (refused) {
-		end->refused_at = end->member.taken + 1;
-		return false;
-	}
-	if (end->has_hole)
-		end->lost_shown = end->lost;
-	end->has_hole = false;
-	end->refused_at = 0;
+	note_backlog(w, s, seq);
 	return true;
 }
 
@@ -430,24 +395,22 @@ bool apus_dp_writer_push(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			 apus_seq seq)
 {
 	struct apus_dp_shm_out *end = s->shm;
-	const uint32_t flags = end->has_hole ? APUS_DP_SHM_AFTER_HOLE : 0;
+	const bool is_empty = seq == s->cursor;
+	const uint32_t flags =
+		(end->has_hole ? APUS_DP_SHM_AFTER_HOLE : 0) | (is_empty ? APUS_DP_SHM_EMPTY : 0);
 
-	if (!may_have_room(w, s) ||
-	    !note_push(end, apus_dp_log_put(w, end->log, slot, seq, end->member.bit, flags))) {
-		note_backlog(w, s, seq);
+	if (!is_empty && apus_dp_writer_is_stuck(w, s, seq))
+		return false;
+	if (apus_dp_log_put(w, end->log, slot, seq, end->member.bit, flags)) {
+		end->refused_at = end->member.taken + 1;
+		note_backlog(w, s, seq + is_empty);
 		return false;
 	}
-	if (slot == NONE)
+	if (end->has_hole)
+		end->lost_shown = end->lost;
+	end->has_hole = false;
+	end->refused_at = 0;
+	if (slot == NONE && !is_empty)
 		set_owed(end, end->owed + 1); /* the record is no sample */
 	return true;
-}
-
-bool apus_dp_writer_show_losses(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	struct apus_dp_shm_out *end = s->shm;
-	const struct apus_shm_desc empty = apus_dp_shm_describe(
-		s->cursor, APUS_DP_SHM_EMPTY | APUS_DP_SHM_AFTER_HOLE, 0, (struct apus_wall){0});
-
-	end->has_hole |= end->lost_shown != end->lost;
-	return !end->has_hole || note_push(end, put_bare(w, end->log, end->member.bit, empty));
 }

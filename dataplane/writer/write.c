@@ -140,6 +140,11 @@ void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot)
 
 /* --- held samples ---------------------------------------------------------------------------- */
 
+static bool is_suspended(const struct apus_dp_writer *w)
+{
+	return w->config.publisher && w->config.publisher->suspended;
+}
+
 /* A reader that was matched while samples were held must not get those. */
 static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
 {
@@ -159,7 +164,7 @@ void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 	const uint32_t first = apus_dp_cache_find_from(&w->cache, from);
 	uint32_t next = first;
 
-	w->holds = w->suspended || w->config.batch_bytes;
+	w->holds = is_suspended(w) || w->config.batch_bytes;
 	if (w->sent == w->last)
 		return;
 	apus_counter_add(&w->counters.batches, from != w->last);
@@ -171,8 +176,11 @@ void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 		const uint32_t slot =
 			next != NONE && w->cache.entries[next].seq == seq ? next : NONE;
 
-		if (w->has_filters)
-			apus_dp_writer_select(w, slot, from);
+		if (w->has_filters && slot == NONE)
+			apus_dp_writer_select_all(w, slot, from);
+		else if (w->has_filters)
+			apus_dp_writer_select_inline(w, slot, &w->cache.entries[slot],
+						     w->cache.entries[slot].kind, from);
 		for (struct apus_dp_log *log = w->logs; log; log = log->next)
 			apus_dp_writer_offer_log(w, log, slot, seq,
 						 apus_dp_log_take_selection(log));
@@ -189,7 +197,7 @@ void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	writer->worker->out.is_urgent |= writer->network_count != 0;
-	if (!writer->suspended)
+	if (!is_suspended(writer))
 		apus_dp_writer_serve(writer, now);
 }
 
@@ -200,25 +208,13 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 	apus_dp_writer_flush_logs(writer);
 }
 
-void apus_dp_writer_suspend(struct apus_dp_writer *writer)
-{
-	writer->suspended++;
-	writer->holds = true;
-}
-
-void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now)
-{
-	if (writer->suspended && --writer->suspended == 0)
-		apus_dp_writer_serve(writer, now);
-}
-
 /* The timer is not stopped when a batch leaves, so it may find a younger batch. */
 void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, batch_timer);
 	const struct apus_mono due = apus_mono_add(w->held_since, w->config.batch_delay_ns);
 
-	if (w->sent == w->last || w->suspended)
+	if (w->sent == w->last || is_suspended(w))
 		return;
 	if (apus_mono_before(now, due))
 		apus_dp_wheel_arm(&w->worker->wheel, timer, due);
@@ -246,7 +242,7 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	w->last++;
 	w->holds = true;
 	w->held_bytes += payload_bytes;
-	if (w->suspended)
+	if (is_suspended(w))
 		return;
 	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
 		apus_dp_writer_serve(w, now);
@@ -403,33 +399,23 @@ static int find_share(struct apus_dp_writer *w, const struct apus_dp_marks *mark
 	return apus_dp_replies_prepare(w, marks, now);
 }
 
-/* Returns the instance of a change, which has room for it, or an error. */
-static int find_room(struct apus_dp_writer *w, uint32_t instance_idx,
-		     const struct apus_dp_write *change, struct apus_mono now)
+int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
+			   const struct apus_dp_write *change, struct apus_mono now)
 {
 	int idx = (int)instance_idx;
 
 	if (apus_dp_writes_replies(w))
-		return find_share(w, change->marks, now);
-	if (instance_idx == APUS_DP_NO_KEY)
+		idx = find_share(w, change->marks, now);
+	else if (instance_idx == APUS_DP_NO_KEY)
 		idx = leave_spares(w, change->payload_bytes)
 			      ? apus_dp_writer_add_instance(w, change, now)
 			      : APUS_ENOMEM;
-	if (idx < 0 || has_room(w, (uint32_t)idx) || make_room(w, (uint32_t)idx, now))
-		return idx;
-	return APUS_EAGAIN;
-}
-
-int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
-			   const struct apus_dp_write *change, struct apus_mono now)
-{
-	const int idx = find_room(w, instance_idx, change, now);
-
 	if (idx < 0 && idx != APUS_EAGAIN) {
 		apus_counter_add(&w->counters.refused_instances, 1);
 		return idx;
 	}
-	if (idx == APUS_EAGAIN) {
+	if (idx < 0 || !(apus_dp_writes_replies(w) || has_room(w, (uint32_t)idx) ||
+			 make_room(w, (uint32_t)idx, now))) {
 		apus_counter_add(&w->counters.refused_full, !change->is_retry);
 		apus_dp_writer_ask_now(w, now);
 		if (w->network_count)

@@ -373,7 +373,6 @@ struct apus_dp_writer {
 	apus_seq unkept;        /* the last sample that did not enter the history */
 	uint64_t written_bytes; /* payload of all samples in the history, ever */
 	uint32_t largest_bytes; /* of all payloads so far */
-	uint32_t suspended;     /* not 0: everything is held */
 	uint32_t owing_count;   /* of `owing` */
 	uint32_t behind_count;  /* states that are behind */
 	uint32_t network_count; /* destinations on the network */
@@ -565,10 +564,6 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 /** Looks how far they have come, takes slots back, and serves those that are behind. Costs a line
  *  of each that it writes, so not at each write. */
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);
-/** From now on everything is held; calls nest. */
-void apus_dp_writer_suspend(struct apus_dp_writer *writer);
-/** Ends one suspension; with the last one everything held is sent. */
-void apus_dp_writer_resume(struct apus_dp_writer *writer, struct apus_mono now);
 
 /**
  * Handles an ACKNACK from `reader` that came from address `from`. Returns bits of enum apus_dp_answer.

@@ -19,18 +19,15 @@ bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_wr
 void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
 {
 	struct apus_dp_entry *e = &w->cache.entries[slot];
-	const struct address a = address_in(apus_dp_cache_marks(e));
+	const struct address a = address_in(apus_dp_cache_marks(e)), all = {0};
+	uint32_t at = apus_dp_writer_place_of(w, &a.guid);
 	const struct apus_dp_writer_state *s;
 
-	e->passed = a.bytes == 0;
-	for (uint32_t at = apus_dp_writer_place_of(w, &a.guid); (s = reader_at(w, &a, at)); at++) {
-		e->passed = true;
-		if (s->destination != UINT32_MAX)
-			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
-						  from);
-	}
-	for (uint32_t at = 0; (s = next_recorder(w, &at));)
-		if (s->destination != UINT32_MAX)
+	e->passed = a.bytes == 0 || reader_at(w, &a, at);
+	/* A recorder may stand anywhere among the readers. */
+	for (at = w->has_recorder ? 0 : at; (s = reader_at(w, w->has_recorder ? &all : &a, at));
+	     at++)
+		if (s->destination != UINT32_MAX && (s->match->is_recorder || reader_at(w, &a, at)))
 			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
 						  from);
 	if (!e->passed)

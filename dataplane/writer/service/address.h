@@ -46,19 +46,6 @@ static inline const struct apus_dp_writer_state *reader_at(const struct apus_dp_
 	return &w->states[w->order[at]];
 }
 
-/* The first recorder from `*at` on in `order`, or NULL. Moves `*at` behind it. */
-static inline const struct apus_dp_writer_state *next_recorder(const struct apus_dp_writer *w,
-							       uint32_t *at)
-{
-	while (w->has_recorder && *at < w->match_count) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[(*at)++]];
-
-		if (s->match->is_recorder)
-			return s;
-	}
-	return NULL;
-}
-
 static inline void note_parked(struct apus_dp_writer *w, apus_seq seq)
 {
 	if (w->service.parked == 0 || seq < w->service.parked)

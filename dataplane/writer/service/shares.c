@@ -37,14 +37,13 @@ static bool lacks(const struct apus_dp_writer *w, const struct apus_dp_writer_st
 static bool is_kept_for_recorder(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
 {
 	const struct apus_dp_cache *c = &w->cache;
-	const struct apus_dp_writer_state *s;
 
 	if (c->instances[e->instance_idx].count > c->limits.max_samples_per_instance / 2 ||
 	    c->count > c->limits.max_samples / 2 || c->count > c->limits.max_instances / 2 ||
 	    (uint64_t)c->count * w->largest_bytes > SHARE_BYTES / 2)
 		return false;
-	for (uint32_t at = 0; (s = next_recorder(w, &at));)
-		if (lacks(w, s, e->seq))
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->match->is_recorder && lacks(w, s, e->seq))
 			return true;
 	return false;
 }

@@ -236,24 +236,26 @@ static void test_full_history_sends(void **state)
 /* Suspended, a writer holds everything, whatever its batch says; suspensions nest. */
 static void test_suspension(void **state)
 {
+	struct apus_dp_publisher publisher = {0};
 	struct wire_options o = batching(true);
 
 	(void)state;
 	open_pair(&o);
-	apus_dp_writer_suspend(ends.writer);
-	apus_dp_writer_suspend(ends.writer);
+	ends.writer->config.publisher = &publisher;
+	apus_dp_publisher_suspend(&publisher, pair.a.worker);
+	apus_dp_publisher_suspend(&publisher, pair.a.worker);
 	write_some(1, 100);
 	release();
 	wire_run(&pair, APUS_NS_PER_SEC);
 	check_taken(0);
 	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_writer_resume(ends.writer, pair.now);
+	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now);
 	apus_dp_worker_end_turn(pair.a.worker);
 	wire_run(&pair, 100 * APUS_NS_PER_MS);
 	check_taken(0);
 	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_writer_resume(ends.writer, pair.now);
-	apus_dp_writer_resume(ends.writer, pair.now); /* one too many: nothing */
+	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now);
+	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now); /* one too many: nothing */
 	apus_dp_worker_end_turn(pair.a.worker);
 	wire_run(&pair, APUS_NS_PER_MS);
 	check_taken(100);
