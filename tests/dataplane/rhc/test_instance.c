@@ -123,6 +123,32 @@ static void found_by_an_alias_of_its_hash(void **state)
 	free(memory);
 }
 
+static void all_forms_are_found_while_the_table_grows(void **state)
+{
+	struct apus_dp_instances_options o = options(5000);
+	struct apus_dp_instances t;
+	uint8_t hash[16];
+	void *memory;
+
+	(void)state;
+	o.hash_forms = (1 << APUS_DP_HASH_FORMS) - 1;
+	o.grows = true;
+	memory = make(&t, &o);
+	t.keeps_idle = true;
+	for (uint32_t key = 0; key < 7000; key++) {
+		const uint32_t old = key / 2;
+
+		assert_non_null(apus_dp_instances_insert(&t, (const uint8_t *)&key, 4));
+		for (int form = 0; form < APUS_DP_HASH_FORMS; form++) {
+			fake_hash(NULL, form, (const uint8_t *)&old, 4, hash);
+			assert_ptr_equal(apus_dp_instances_find_hash(&t, hash, form),
+					 t.items + old);
+		}
+	}
+	apus_dp_instances_fini(&t);
+	free(memory);
+}
+
 static void only_idle_instances_make_room(void **state)
 {
 	struct apus_dp_instances_options o = options(3);
@@ -269,6 +295,7 @@ int main(void)
 		cmocka_unit_test(found_by_an_alias_of_its_hash),
 		cmocka_unit_test(only_idle_instances_make_room),
 		cmocka_unit_test(a_disposed_instance_is_idle_despite_its_writers),
+		cmocka_unit_test(all_forms_are_found_while_the_table_grows),
 		cmocka_unit_test(keyless),
 		cmocka_unit_test(random_operations),
 	};
