@@ -82,27 +82,6 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 	return apus_dp_cell_conclude(r, s, a, seq, result);
 }
 
-/* One copy of admit() serves the rare records. */
-static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				    struct apus_dp_batch *batch)
-{
-	return admit(s, a, batch);
-}
-
-static bool take_end_of_set(struct apus_dp_reader_state *s, struct apus_shm_desc d,
-			    struct apus_dp_batch *batch)
-{
-	const uint64_t length = d.word[1] >> 32;
-	const struct apus_dp_marks marks = {
-		.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
-		.group_seq = (apus_seq)d.word[2],
-		.group_coherent_seq = length ? (apus_seq)(d.word[2] + 1 - length) : 0};
-	struct apus_dp_arrival a = {
-		.seq = (apus_seq)d.word[0], .slot_ref = APUS_DP_NONE, .marks = &marks};
-
-	return admit_any(s, &a, batch);
-}
-
 static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apus_dp_marks *marks)
 {
 	memcpy(marks, payload - APUS_DP_SLOT_PAYLOAD, sizeof(*marks));
@@ -113,41 +92,19 @@ static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apu
 	return marks;
 }
 
-static APUS_ALWAYS_INLINE bool take_from_slot(struct apus_dp_reader_state *s,
-					      struct apus_dp_arrival *a, uint32_t flags,
-					      const uint64_t place[2], bool is_common,
-					      struct apus_dp_batch *batch)
+/* As apus_shm_log_read(), but the record of a sample in a slot needs only the head of its cell. */
+static APUS_ALWAYS_INLINE bool read_cell(struct apus_shm_log_reader *log, uint64_t *copy)
 {
-	const uint32_t ticket = flags >> APUS_DP_SHM_TICKET_SHIFT,
-		       bytes = (uint32_t)a->payload_bytes;
-	struct apus_dp_shm_in *end = s->shm;
-	struct apus_dp_slot *borrowed = NULL;
-	struct apus_dp_marks marks;
-	bool goes_on;
+	const apus_shm_word *cell = apus_shm_log_cell(log, 0);
+	const bool is_next = !log->broken && apus_shm_log_is_next(log, cell);
 
-	if (ticket >= end->ticket_max)
-		return fail(end);
-	if (!s->reliable && !apus_shm_try_pin(&end->log, ticket)) {
-		end->log.lost++;
-		note_hole(s);
-		apus_shm_log_advance(&end->log);
-		return true;
-	}
-	a->payload = apus_dp_shm_in_payload(end, place, bytes);
-	if (!a->payload)
-		return fail(end);
-	if (s->reliable && apus_dp_lent_may_wait(s, bytes, batch->now))
-		return false;
-	if (!is_common && flags & APUS_DP_SHM_MARKED)
-		a->marks = copy_marks(a->payload, &marks);
-	if (a->has_data && is_readable(s->reader, a))
-		borrowed = apus_dp_slot_borrow(s, ticket, a->payload, bytes);
-	if (borrowed)
-		a->slot_ref = (uintptr_t)borrowed;
-	goes_on = is_common ? admit(s, a, batch) : admit_any(s, a, batch);
-	if (!s->reliable && !borrowed)
-		apus_shm_pin(&end->log, ticket, false);
-	return goes_on;
+#pragma GCC unroll 5
+	for (int i = APUS_SHM_DESC; i < APUS_SHM_HEAD_WORDS + 2; i++)
+		/* Relaxed: the stamp orders these words, and the floor validates them. */
+		copy[i] = apus_shm_load(&cell[i], relaxed);
+	return (is_next && copy[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT &&
+		apus_shm_log_is_intact(log)) ||
+	       apus_shm_log_read(log, copy);
 }
 
 /* Reads the next record that has something for the reader. A run of revoked records can be as long as
@@ -158,7 +115,7 @@ static bool read_record(struct apus_dp_reader_state *s, uint64_t *cell)
 	uint32_t skipped = 0;
 	bool is_there;
 
-	while ((is_there = apus_shm_log_read(log, cell)) && !s->reliable &&
+	while ((is_there = read_cell(log, cell)) && !s->reliable &&
 	       cell[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT && apus_shm_is_revoked(log) &&
 	       ++skipped <= 2 * log->shape.last_cell) {
 		log->lost++;
@@ -169,65 +126,70 @@ static bool read_record(struct apus_dp_reader_state *s, uint64_t *cell)
 	return is_there;
 }
 
-static APUS_NOINLINE bool take_copy(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
+/* Checks a record, and finds its payload and marks. Returns false if the record is nonsense. */
+static APUS_ALWAYS_INLINE bool describe(struct apus_dp_reader_state *s, const uint64_t *cell,
+					struct apus_dp_marks *marks, struct apus_dp_arrival *a)
 {
-	struct apus_dp_shm_in *end = s->shm;
-	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
-	struct apus_dp_arrival a;
-	struct apus_shm_desc d;
-	uint32_t flags;
-
-	if (!read_record(s, cell))
-		return false;
-	d = (struct apus_shm_desc){
+	const struct apus_shm_desc d = {
 		{cell[APUS_SHM_DESC], cell[APUS_SHM_DESC + 1], cell[APUS_SHM_DESC + 2]}};
-	flags = (uint32_t)d.word[1];
-	if (flags & APUS_DP_SHM_EMPTY) {
-		apus_shm_log_advance(&end->log);
-		return true;
+	const uint32_t flags = (uint32_t)d.word[1], bytes = (uint32_t)(d.word[1] >> 32);
+
+	*a = apus_dp_cell_arrival(s->reader, s, d, s->reader->inbox.filter != NULL);
+	a->change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
+	a->has_data = !(flags & APUS_DP_SHM_KEY_ONLY);
+	if (flags & APUS_DP_SHM_IN_SLOT) {
+		a->payload = apus_dp_shm_in_payload(s->shm, cell + APUS_SHM_HEAD_WORDS, bytes);
+		if (a->payload && flags & APUS_DP_SHM_MARKED)
+			a->marks = copy_marks(a->payload, marks);
+	} else if (flags & APUS_DP_SHM_END) { /* `bytes` is the length of the group's set */
+		*marks = (struct apus_dp_marks){
+			.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
+			.group_seq = (apus_seq)d.word[2],
+			.group_coherent_seq = bytes ? (apus_seq)(d.word[2] + 1 - bytes) : 0};
+		*a = (struct apus_dp_arrival){
+			.seq = a->seq, .slot_ref = APUS_DP_NONE, .marks = marks};
+	} else if (bytes <= apus_shm_inline_bytes(s->shm->log.shape)) {
+		a->payload = (const uint8_t *)(cell + APUS_SHM_HEAD_WORDS);
 	}
-	if ((apus_seq)d.word[0] <= end->last)
-		return fail(end);
-	if (flags & APUS_DP_SHM_END)
-		return take_end_of_set(s, d, batch);
-	a = apus_dp_cell_arrival(s->reader, s, d, s->reader->inbox.filter != NULL);
-	a.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
-	a.has_data = !(flags & APUS_DP_SHM_KEY_ONLY);
-	if (flags & APUS_DP_SHM_IN_SLOT)
-		return take_from_slot(s, &a, flags, cell + APUS_SHM_HEAD_WORDS, false, batch);
-	if (a.payload_bytes > apus_shm_inline_bytes(end->log.shape))
-		return fail(end);
-	a.payload = (const uint8_t *)(cell + APUS_SHM_HEAD_WORDS);
-	return admit_any(s, &a, batch);
-}
-
-/* Copies what the next cell has of a common record: a whole sample in a slot, with no marks and no loss
- * before it. Returns false for any other. */
-static APUS_ALWAYS_INLINE bool read_common(const struct apus_dp_shm_in *end,
-					   struct apus_shm_desc *d, uint64_t place[2])
-{
-	const uint32_t flags = (1u << APUS_DP_SHM_TICKET_SHIFT) - 1 - APUS_DP_SHM_PASSED;
-	const struct apus_shm_log_reader *log = &end->log;
-	const apus_shm_word *cell = apus_shm_log_cell(log, 0);
-
-	if (log->broken || log->lost || !apus_shm_log_is_next(log, cell))
-		return false;
-	(void)apus_dp_cell_read(end, cell, end->last, d);
-	/* Relaxed, both: the stamp orders them, and the floor validates them. */
-	place[0] = apus_shm_load(&cell[APUS_SHM_HEAD_WORDS], relaxed);
-	place[1] = apus_shm_load(&cell[APUS_SHM_HEAD_WORDS + 1], relaxed);
-	return (d->word[1] & flags) == APUS_DP_SHM_IN_SLOT && (apus_seq)d->word[0] > end->last &&
-	       !apus_shm_is_revoked(log) && apus_shm_log_is_intact(log);
+	return a->seq > s->shm->last && (a->payload || a->marks);
 }
 
 bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
 {
+	struct apus_dp_shm_in *end = s->shm;
+	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
+	struct apus_dp_slot *borrowed = NULL;
+	struct apus_dp_marks marks;
 	struct apus_dp_arrival a;
-	struct apus_shm_desc d;
-	uint64_t place[2];
+	uint32_t flags, ticket;
+	bool is_in_slot, goes_on;
 
-	if (!read_common(s->shm, &d, place))
-		return take_copy(s, batch);
-	a = apus_dp_cell_arrival(s->reader, s, d, s->reader->inbox.filter != NULL);
-	return take_from_slot(s, &a, (uint32_t)d.word[1], place, true, batch);
+	if (!read_record(s, cell))
+		return false;
+	flags = (uint32_t)cell[APUS_SHM_DESC + 1];
+	ticket = flags >> APUS_DP_SHM_TICKET_SHIFT;
+	is_in_slot = flags & APUS_DP_SHM_IN_SLOT;
+	if (is_in_slot && ticket >= end->ticket_max)
+		return fail(end);
+	if (is_in_slot && !s->reliable && !apus_shm_try_pin(&end->log, ticket)) {
+		end->log.lost++;
+		note_hole(s);
+		flags = APUS_DP_SHM_EMPTY;
+	}
+	if (flags & APUS_DP_SHM_EMPTY) {
+		apus_shm_log_advance(&end->log);
+		return true;
+	}
+	if (!describe(s, cell, &marks, &a))
+		return fail(end);
+	if (is_in_slot && s->reliable &&
+	    apus_dp_lent_may_wait(s, (uint32_t)a.payload_bytes, batch->now))
+		return false;
+	if (is_in_slot && a.has_data && is_readable(s->reader, &a) &&
+	    (borrowed = apus_dp_slot_borrow(s, ticket, a.payload, (uint32_t)a.payload_bytes)))
+		a.slot_ref = (uintptr_t)borrowed;
+	goes_on = admit(s, &a, batch);
+	if (is_in_slot && !s->reliable && !borrowed)
+		apus_shm_pin(&end->log, ticket, false);
+	return goes_on;
 }

@@ -31,52 +31,20 @@ static APUS_ALWAYS_INLINE uint32_t begin_reading_ahead(const struct apus_shm_log
 	return ahead;
 }
 
-/* The state of gather(). */
-struct gathering {
-	struct apus_dp_run_item *next;
-	uint64_t flags; /* that all records have */
-	apus_seq last;
-};
-
-/* Returns false unless the record at a position is a whole sample in its cell, and has got a slot. */
-static APUS_ALWAYS_INLINE bool gather_one(struct apus_dp_reader *r,
-					  const struct apus_dp_shm_in *end,
-					  const apus_shm_word *cell, uint64_t position,
-					  struct gathering *g)
+/* Copies a whole sample from its cell into an item. Returns false without a slot. */
+static APUS_ALWAYS_INLINE bool gather_one(struct apus_dp_reader *r, const apus_shm_word *cell,
+					  struct apus_shm_desc d, struct apus_dp_run_item *it)
 {
-	struct apus_dp_run_item *it = g->next;
-	struct apus_shm_desc d;
-	uint8_t *room;
+	uint8_t *room = apus_dp_pool_get(&r->pool, d.word[1] >> 32);
 
-	if (!apus_dp_cell_read(end, cell, g->last, &d) ||
-	    APUS_UNLIKELY(!(room = apus_dp_pool_get(&r->pool, d.word[1] >> 32))))
+	if (APUS_UNLIKELY(!room))
 		return false;
-	g->flags &= d.word[1];
-	it->seq = g->last = (apus_seq)d.word[0];
+	it->seq = (apus_seq)d.word[0];
 	it->source_time.ns = (int64_t)d.word[2];
-	it->position = position;
 	it->slot = apus_dp_slot_init(room, d.word[1] >> 32);
 	apus_wire_join(room, apus_wire_parts_of((const void *)(cell + APUS_SHM_HEAD_WORDS),
 						d.word[1] >> 32));
-	g->next++;
 	return true;
-}
-
-/* Goes on behind another reader's record, and touches only the reader's own cells. */
-static APUS_ALWAYS_INLINE uint64_t gather_scattered(struct apus_dp_reader_state *s,
-						    uint64_t position, uint32_t max,
-						    struct gathering *g)
-{
-	const struct apus_shm_log_reader *log = &s->shm->log;
-	uint64_t positions[BURST + 1];
-	const uint32_t count = apus_shm_log_list(log, position, positions, max);
-
-	for (uint32_t i = 0; i < count; i++)
-		if (!gather_one(s->reader, s->shm,
-				&log->memory->cells[apus_shm_cell_at(log->shape, positions[i])],
-				positions[i], g))
-			return 0;
-	return positions[count];
 }
 
 /* Copies up to `max` of the reader's next records, while they are whole samples in their cells. The cursor
@@ -87,31 +55,40 @@ static APUS_NOINLINE uint64_t gather(struct apus_dp_reader_state *s, uint32_t ma
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_dp_shm_in *end = s->shm;
 	struct apus_shm_log_reader log = end->log;
-	struct gathering g = {run->items, APUS_DP_SHM_PASSED, end->last};
-	struct apus_dp_run_item *const stop = run->items + max;
+	struct apus_dp_run_item *it = run->items, *stop = it + max;
+	uint64_t positions[BURST + 1], *listed = NULL, flags = APUS_DP_SHM_PASSED;
 	uint32_t ahead = 0;
 
-	for (; g.next < stop; log.next.position++) {
+	for (apus_seq last = end->last; it < stop;
+	     log.next.position = listed ? *listed++ : log.next.position + 1) {
 		const apus_shm_word *cell = apus_shm_log_cell(&log, 0);
+		struct apus_shm_desc d;
 
-		if (APUS_UNLIKELY(!apus_shm_log_is_next(&log, cell))) {
-			if (apus_shm_log_exceeds(&log, 1))
-				log.next.position = gather_scattered(s, log.next.position,
-								     (uint32_t)(stop - g.next), &g);
-			break;
+		if (APUS_LIKELY(!listed && apus_shm_log_is_next(&log, cell))) {
+			if (APUS_UNLIKELY(it == run->items + 2))
+				ahead = begin_reading_ahead(&log);
+			apus_dp_shm_read_ahead(&log, ahead);
+		} else if (!listed) {
+			if (!apus_shm_log_exceeds(&log, 1))
+				break;
+			/* Behind another reader's record, the reader touches only its own cells. */
+			listed = positions;
+			stop = it + apus_shm_log_list(&end->log, log.next.position, listed,
+						      (uint32_t)(stop - it));
+			continue;
 		}
-		if (APUS_UNLIKELY(g.next == run->items + 2))
-			ahead = begin_reading_ahead(&log);
-		apus_dp_shm_read_ahead(&log, ahead);
-		if (!gather_one(r, end, cell, log.next.position, &g)) {
+		if (!apus_dp_cell_read(end, cell, last, &d) || !gather_one(r, cell, d, it)) {
 			log.next.position = 0;
 			break;
 		}
+		flags &= d.word[1];
+		last = (apus_seq)d.word[0];
+		(it++)->position = log.next.position;
 	}
-	run->count = (uint32_t)(g.next - run->items);
+	run->count = (uint32_t)(it - run->items);
 	if (APUS_UNLIKELY(!apus_shm_log_is_intact(&end->log)))
 		apus_dp_run_drop(r, run, 0);
-	run->has_passed = run->count && g.flags && s->filter_trusted &&
+	run->has_passed = run->count && flags && s->filter_trusted &&
 			  apus_dp_shm_is_judged(end->page, r->filter_signature, run->items[0].seq);
 	return log.next.position;
 }
