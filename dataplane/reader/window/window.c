@@ -205,7 +205,7 @@ void apus_dp_window_go_back(struct apus_dp_window *w, apus_seq from)
 		w->undo.left = 0;
 	w->lost_end = apus_seq_min(w->lost_end, from);
 	w->lost_pending = 0;
-	w->denied_from = 0;
+	w->denied_from = w->denial_end.ns = 0;
 }
 
 /* True if going back at the word of a packet that is merely late would deliver samples twice, or count
@@ -281,11 +281,15 @@ struct apus_mono apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq fir
 	/* Nothing overtakes a HEARTBEAT by so many numbers, so these ranges were forged. */
 	apus_dp_ranges_remove(&w->ahead, apus_seq_max(last, w->next) + APUS_DP_WINDOW_NUMBERS,
 			      INT64_MAX);
+	/* The writer has caught up with the jump that it denied, so that HEARTBEAT was only late. */
+	if (last + 1 >= w->denied_next)
+		w->denial_end.ns = 0;
 	if (last + 1 >= w->next) {
 		apus_dp_window_believe(w, first, last);
 	} else if (!contradict(w, first, last, now)) {
 		if (w->denial_end.ns)
 			return w->denial_end;
+		w->denied_next = w->next;
 		w->denial_end = apus_mono_add(now, APUS_DP_DENIAL_NS);
 		return now;
 	}

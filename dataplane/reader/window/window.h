@@ -92,6 +92,7 @@ struct apus_dp_window {
 		uint32_t left;
 	} undo;
 	apus_seq denied_from;        /* a HEARTBEAT is to decide on the jump from here; 0: none */
+	apus_seq denied_next;        /* `next` at the first denial by a HEARTBEAT */
 	struct apus_mono denial_end; /* a denial is believed from then on; 0: none has come */
 	uint64_t
 		lost; /* readable: numbers given up, until the caller clears it. What refuse() counted and then

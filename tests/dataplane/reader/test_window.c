@@ -153,6 +153,19 @@ static void a_late_heartbeat_counts_nothing_twice(void **state)
 	}
 }
 
+static void a_series_of_late_heartbeats_counts_nothing_twice(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	heartbeat(&w, 1, 0);
+	for (apus_seq last = 10; last <= 50; last += 10) {
+		gone(&w, 1, last + 1);
+		heartbeat_at(&w, last - 3, last - 3, last * SEC);
+	}
+	assert_int_equal(w.lost, 50);
+}
+
 static void what_is_outstanding_at_the_end(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
@@ -1164,6 +1177,7 @@ int main(void)
 		cmocka_unit_test(a_heartbeat_drops_what_lies_far_above_it),
 		cmocka_unit_test(best_effort_full_set),
 		cmocka_unit_test(a_late_heartbeat_counts_nothing_twice),
+		cmocka_unit_test(a_series_of_late_heartbeats_counts_nothing_twice),
 		cmocka_unit_test(what_is_outstanding_at_the_end),
 		cmocka_unit_test(history_before_the_match_is_not_lost),
 		cmocka_unit_test(each_range_keeps_its_state),
