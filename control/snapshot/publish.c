@@ -708,7 +708,6 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));
 		out->translated = translation_of(reader, writer, writer) != 0;
-		out->never_blocks = never_blocks(writer, reader);
 		out->is_stored = writer->record->qos.durability >= APUS_TRANSIENT;
 		if (apus_wire_peer_is_apus(&out->peer))
 			out->stream = writer->record->stream;

@@ -122,17 +122,14 @@ void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mo
 	r->any_refused |= any_refused;
 }
 
-/* Between requests. What was refused for want of room, and nobody has taken anything since, is refused again. */
-static int64_t distance(const struct apus_dp_reader_state *s)
-{
-	return s->reader->any_refused && s->window.refused ? REFUSED_AGAIN_NS : ASK_AGAIN_NS;
-}
-
 /* Asks for what is missing: now, or so much later that requests keep their distance. */
 void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, int64_t delay_ns)
 {
 	struct apus_mono due = apus_mono_add(now, delay_ns);
-	struct apus_mono spaced = apus_mono_add(s->asked, distance(s));
+	/* Without a take since, a refused sample would be refused again. */
+	const bool is_full = s->reader->any_refused && s->window.refused;
+	struct apus_mono spaced =
+		apus_mono_add(s->asked, is_full ? REFUSED_AGAIN_NS : ASK_AGAIN_NS);
 
 	/* When all that was asked for has come, what lies beyond has not been asked for yet. */
 	if (!s->reports.is_on && s->asked.ns && s->window.next < s->asked_end &&

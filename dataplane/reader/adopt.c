@@ -80,7 +80,6 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	}
 	s->publisher = m->publisher;
 	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid);
-	s->may_drop = m->never_blocks && apus_wire_peer_is_apus(&m->peer);
 	s->liveliness = m->liveliness;
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;
@@ -164,7 +163,7 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 				 snap->filter_generation);
 	APUS_DP_EACH_WRITER (s, r) {
 		s->kept = 0; /* see begin_match() */
-		apus_dp_window_excuse(&s->window);
+		s->window.is_excused = true;
 		apus_dp_tally_refilter(s);
 		for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
 			a->sample.arrival.filter_word = APUS_DP_FILTER_UNKNOWN;

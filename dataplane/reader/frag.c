@@ -2,8 +2,8 @@
 /*
  * Reassembly of fragmented samples (RTPS 2.5 §8.4.14), in the slot that the sample will live in.
  *
- * A reader reassembles assembly_max samples at a time. It has up to MORE_PLACES
- * further places, within the budget for held samples. In a growing pool a slot follows the bytes that
+ * A reader reassembles assembly_max samples at a time. It has further places,
+ * within the budget for held samples. In a growing pool a slot follows the bytes that
  * have arrived, so a peer cannot make the reader hold the size that it merely claims.
  *
  * When all places are taken, a stalled or best-effort sample gives way, then the latest sample of a
@@ -15,21 +15,12 @@
 
 /* The smallest fragments in which a sample of the largest size is accepted. */
 #define FRAGMENT_BYTES_MIN 256
-/* Places beyond assembly_max. One report names the holes of half as many samples at most. */
-#define MORE_PLACES 124
 /* A slot may always be this large, or so many times the bytes that have arrived. */
 #define ROOM_FREE_BYTES  (UINT64_C(256) << 10)
 #define ROOM_PER_ARRIVED 4
 
 /* A repair can wait for seconds in the queue of a slow link. */
 #define PATIENCE_MAX_NS (10 * APUS_NS_PER_SEC)
-
-uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *c)
-{
-	const uint32_t more = c->held_max < MORE_PLACES ? c->held_max : MORE_PLACES;
-
-	return c->assembly_max + (c->assembly_max > 1 ? more : 0);
-}
 
 /* Drops a sample in favour of number `seq` of `s`. Its pause may have been the queue of a slow link, so
  * the reader gets more patient until samples are completed again (scene assembly/few-places). */

@@ -112,17 +112,6 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 	return true;
 }
 
-/* Sets of the same publisher that have waited for what this writer has just shown. */
-static void retry(struct apus_dp_reader_state *of, struct apus_mono now)
-{
-	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
-		if (s == of || !set_of(s)->ended)
-			continue;
-		if (apus_dp_group_end(s->reader, s->slot, now))
-			settle(s, now);
-	}
-}
-
 void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_marks *marks,
 			  struct apus_mono now)
 {
@@ -137,7 +126,10 @@ void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_m
 	if (passed <= s->group_passed)
 		return;
 	s->group_passed = passed;
-	retry(s, now);
+	/* Sets of the same publisher may have waited for what this writer has just shown. */
+	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));)
+		if (t != s && set_of(t)->ended && apus_dp_group_end(t->reader, t->slot, now))
+			settle(t, now);
 }
 
 void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)

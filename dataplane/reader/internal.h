@@ -72,7 +72,6 @@ void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, ap
 
 /* ---- frag.c --------------------------------------------------------------------------------- */
 
-uint32_t apus_dp_assembly_capacity(const struct apus_dp_reader_config *config);
 /** Slot bytes for reassembling the first `room_bytes` of a sample in so many fragments. */
 uint32_t apus_dp_assembly_slot_bytes(uint32_t room_bytes, uint32_t fragment_count);
 /** The most fragments that the reader accepts for one sample. */

@@ -15,6 +15,8 @@
 /* Ranges for each match beside one for each held sample: those that GAPs alone make. */
 #define SPARE_RANGES 8
 #define CHUNK_BYTES  8192
+/* Assemblies beyond assembly_max. One report names the holes of half as many samples at most. */
+#define MORE_PLACES 124
 
 /* ---- what the history calls ----------------------------------------------------------------- */
 
@@ -141,7 +143,9 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 	r->state_pool = lay_out_list(r, base, &at, n, sizeof(struct apus_dp_reader_state));
 	r->state_pool.chunk_bytes = sizeof(void *) + r->state_pool.item_bytes;
 	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
-	r->assembly_capacity = apus_dp_assembly_capacity(&r->config);
+	r->assembly_capacity = r->config.assembly_max;
+	if (r->config.assembly_max > 1)
+		r->assembly_capacity += (uint32_t)apus_seq_min(r->config.held_max, MORE_PLACES);
 	r->assemblies =
 		apus_shm_reserve_part(base, &at, r->assembly_capacity, sizeof(*r->assemblies));
 	r->range_pool.ranges = lay_out_list(r, base, &at, r->config.held_max + SPARE_RANGES * n,

@@ -183,7 +183,6 @@ struct apus_dp_reader_state {
 	struct apus_dp_tallies tallies;
 	apus_seq shared_after; /* the last number of its first HEARTBEAT */
 	uint32_t kept;         /* the writer keeps at most so many last numbers; 0: not known */
-	bool may_drop;         /* the writer drops what this reader is too slow for */
 	bool replaces;         /* the writer is known to have KEEP_LAST */
 	bool is_deleted;       /* the writer has said so */
 	bool tells_room;       /* the history has been full, so ACKNACKs say how much room it has */

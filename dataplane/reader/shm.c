@@ -10,14 +10,11 @@
 /* A slipping reader checks the log this seldom, because a check may take a line from the writer. */
 #define SLIP_CHECK_NS 1000
 
-/* Returns the position of the reader's first record from `position` on, or UINT64_MAX. */
-static APUS_NOINLINE uint64_t look_ahead(const struct apus_shm_log_reader *log, uint64_t position,
-					 uint32_t passed)
+/* True if the reader has a record behind its next one. */
+static APUS_NOINLINE bool has_second_record(struct apus_shm_log_reader log)
 {
-	struct apus_shm_log_reader further = *log;
-
-	further.next = (struct apus_shm_cursor){position, log->next.ordinal + passed};
-	return apus_shm_log_seek(&further) ? further.next.position : UINT64_MAX;
+	apus_shm_log_advance(&log);
+	return apus_shm_log_seek(&log);
 }
 
 /* Returns how far to prefetch in a backlog, and begins with the cells in between. */
@@ -131,8 +128,7 @@ static bool take_one(struct apus_dp_reader_state *s, struct apus_dp_taker *taker
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_shm_log_reader *log = &s->shm->log;
 	const bool is_last = !in_order && taker->max && r->inbox.history.first == APUS_DP_NONE &&
-			     (!apus_shm_log_exceeds(log, 1) ||
-			      look_ahead(log, log->next.position + 1, 1) == UINT64_MAX);
+			     (!apus_shm_log_exceeds(log, 1) || !has_second_record(*log));
 	struct apus_sample *direct = apus_dp_taker_next(r, taker, in_order, is_last);
 
 	batch->direct = direct;

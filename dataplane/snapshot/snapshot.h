@@ -113,7 +113,6 @@ struct apus_dp_writer_match {
 	bool local;
 	/** What it says of our filter it has found by our program over the very same type. */
 	bool filter_trusted;
-	bool never_blocks;         /**< the reader lets it drop samples */
 	bool sends_tallies;        /**< for our filter; see reader/loss.h */
 	struct apus_eid publisher; /**< its group, within its participant; 0: of its own */
 	int32_t strength;          /**< ownership strength it offers */

@@ -245,26 +245,13 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	return is_newer && !is_matched(s->reader, present->writer);
 }
 
-static bool wants_live(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
-		       const struct apus_dp_instance *instance, struct apus_dp_version v)
-{
-	const struct apus_dp_inbox_options *o = &s->reader->inbox.options;
-	const struct apus_dp_version *known = covering(l->versions, VERSIONS, v);
-
-	if (!known || !known->is_stored)
-		return true;
-	/* Only a sample tells the application that the instance has a writer again. */
-	if (known == l->versions)
-		return known->seq == v.seq && instance && instance->state == APUS_STATE_NO_WRITERS;
-	return !known->is_received && (o->exclusive || (o->history.keep_all && !s->replaces));
-}
-
 bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			  const struct apus_dp_arrival *a, const struct apus_dp_instance *instance)
 {
 	const struct apus_dp_version v =
 		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
 	const struct apus_dp_version *known = covering(l->versions, VERSIONS, v);
+	const struct apus_dp_inbox_options *o = &s->reader->inbox.options;
 
 	/* A repeat for a watch list has no tag. Admission knows whether the reader still has it. */
 	if (s->durable.is_stream)
@@ -272,6 +259,11 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 	if (apus_dp_feed_tag(s, a))
 		return wants_stored(l, s, a, v) && !has_unstored_writer(s->reader, instance);
 	/* A coherent set needs all its members. */
-	return (s->reader->inbox.sets && a->marks && a->marks->coherent_seq) ||
-	       wants_live(l, s, instance, v);
+	if ((s->reader->inbox.sets && a->marks && a->marks->coherent_seq) || !known ||
+	    !known->is_stored)
+		return true;
+	/* Only a sample tells the application that the instance has a writer again. */
+	if (known == l->versions)
+		return known->seq == v.seq && instance && instance->state == APUS_STATE_NO_WRITERS;
+	return !known->is_received && (o->exclusive || (o->history.keep_all && !s->replaces));
 }

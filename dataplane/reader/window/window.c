@@ -117,6 +117,8 @@ void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
 		return;
 	}
 	appeared(w, seq);
+	if (seq > w->next) /* a sink has made the window go back */
+		return;
 	if (!w->undo.left && seq - w->delivered_end > APUS_DP_WINDOW_JUMP)
 		w->undo = (struct apus_dp_undo){w->delivered_end, seq, APUS_DP_WINDOW_NUMBERS};
 	w->undo.left -= w->undo.left != 0;

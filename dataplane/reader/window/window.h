@@ -103,7 +103,9 @@ struct apus_dp_window {
 	bool started;       /* `next` means something */
 	bool start_movable; /* started by HEARTBEAT and nothing delivered yet */
 	bool heartbeat_seen;
-	bool is_excused; /* `refused` had passed an earlier filter */
+	/* Writable: `refused` had passed an earlier filter. A GAP that takes it away is no loss, for its
+	 * writer may know that the present filter rejects it. */
+	bool is_excused;
 	apus_seq
 		lost_end; /* readable: no number from here to `next` may be lost, but for lost_pending */
 	apus_seq first; /* readable: losses count from here; 0: not known yet */
@@ -134,13 +136,6 @@ bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_
 
 /** No room for this sample now: it stays missing. Reliable. */
 void apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq);
-
-/** Another filter judges from now on: that a GAP takes away what has been refused so far is no loss any more, for its
- *  writer may know that the filter rejects it. */
-static inline void apus_dp_window_excuse(struct apus_dp_window *w)
-{
-	w->is_excused = true;
-}
 
 /** Moves the losses that await confirmation into `lost`. */
 void apus_dp_window_confirm_losses(struct apus_dp_window *w);

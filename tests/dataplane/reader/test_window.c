@@ -505,11 +505,11 @@ static void refused_numbers_of_an_older_filter(void **state)
 	(void)state;
 	heartbeat(&w, 1, 2);
 	assert_true(refuse(&w, 1));
-	apus_dp_window_excuse(&w);
+	w.is_excused = true;
 	gap(&w, 1, 2);
 	assert_int_equal(w.lost, 0);
 	assert_true(refuse(&w, 2));
-	apus_dp_window_excuse(&w);
+	w.is_excused = true;
 	heartbeat(&w, 3, 2);
 	assert_int_equal(w.lost, 1);
 	/* A later refusal is one under the new filter. */
@@ -722,6 +722,7 @@ static void numbers_done_with_are_wanted_once_more(void **state)
 	for (apus_seq seq = 1; seq <= 4; seq++)
 		deliver(&w, seq);
 	apus_dp_window_go_back(&w, 3);
+	deliver(&w, 5); /* was being delivered meanwhile */
 	apus_dp_window_acknack(&w, &set, &final);
 	assert_int_equal(set.base, 3);
 	assert_int_equal(set.num_bits, 3);
