@@ -30,9 +30,10 @@ struct apus_dp_stream {
 	struct apus_dp_writer *writer;
 	/* The cursor. Unless `is_behind`, no reader wants any sample from here on that has been written. */
 	struct apus_dp_position next;
-	apus_seq covered; /* the numbers up to here were sent, or named in a GAP */
-	apus_seq gone;    /* the highest number that left the history before it was sent */
-	apus_seq capped;  /* the numbers up to here left before the path got its present limits */
+	apus_seq covered;   /* the numbers up to here were sent, or named in a GAP */
+	apus_seq gone;      /* the highest number that left the history before it was sent */
+	apus_seq announced; /* a reader has joined behind these numbers, and may request them */
+	apus_seq capped;    /* the numbers up to here left before the path got its present limits */
 	/* Running totals: released ≥ answered. The bytes beyond `released` fill the path's window. */
 	uint64_t sent_bytes, asked_bytes, released_bytes, answered_bytes;
 	uint64_t period_bytes; /* sent_bytes when the present period began */
@@ -51,7 +52,7 @@ struct apus_dp_stream {
 	int64_t began;                /* a stamp; older PINGs were of another stream */
 	struct apus_mono period_end;  /* a stream that answers do not clock may send again then */
 	struct apus_mono not_before;  /* by the writer's rate limit */
-	struct apus_mono tallied_at;  /* the readers last learnt the length of the backlog */
+	struct apus_mono repair_at;   /* the same for repairs, which may go first */
 	struct apus_mono final_at;    /* of the next final tally (writer/send/tally.c); 0: none */
 	int64_t final_ns;             /* their back-off */
 	struct apus_mono reminded_at,

@@ -76,8 +76,6 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->reliable = m->reliable && w->config.reliable;
 	s->report.room = UINT32_MAX;
 	s->matched_after = last;
-	s->tallies.first = (s->reliable ? w->last : w->sent) + 1;
-	s->tallies.passed = w->sent;
 	s->acked = history ? 0 : last;
 	s->confirmed = s->cursor = s->acked;
 	s->awaited = s->reliable && !history;
@@ -122,14 +120,15 @@ static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
 static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  const struct apus_dp_reader_match *m)
 {
-	const bool is_new = !s->match, is_routed = s->is_unrouted && !m->is_unrouted;
+	const bool is_new = !s->match, was_direct = s->local || s->shm;
+	const bool is_routed =
+		!is_new && !was_direct && !s->addr.family && (m->shm || m->unicast.family);
 	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
 	if (is_new || is_routed || has_moved)
 		w->newcomers[w->newcomer_count++] = s->idx;
 	if (is_routed)
 		begin_route(w, s, m);
-	s->is_unrouted = m->is_unrouted;
 	s->match = m;
 	s->addr = m->unicast;
 	if (has_moved && w->config.proof_secret)
@@ -142,9 +141,12 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
 	s->shm = m->shm;
-	if (s->local || s->shm || s->is_unrouted) {
+	if (s->local || s->shm || m->is_unrouted) {
 		s->awaited = false;
-		s->tallies.first = 0;
+	} else if (!s->reliable && (is_new || is_routed || was_direct)) {
+		/* Its tallies count from the first sample that the network brings. */
+		s->tallies.passed = s->matched_after = w->sent;
+		s->rejected = apus_dp_is_filtered(s) ? -w->filtering.evaluated : 0;
 	}
 	if (is_new)
 		s->behind = (s->local || s->shm) && s->cursor < w->sent;

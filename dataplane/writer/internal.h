@@ -126,11 +126,9 @@ static inline bool apus_dp_writer_tallies_for(const struct apus_dp_writer *w,
 	return !w->config.directed && !w->config.proof_secret && !s->local && !s->shm &&
 	       s->addr.family && apus_wire_peer_is_apus(&s->match->peer);
 }
-/** Precedes a HEARTBEAT or a repair for one reader. Does nothing if that reader has no filter. */
-void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
-/** Tells a reliable reader of the samples that wait for its window, in case the writer is killed. */
-void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				  struct apus_mono now);
+/** Tells an Apus reader how many samples were meant for it so far. */
+void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			  struct apus_mono now);
 /** Precedes samples for a destination whose tallies are due. */
 void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      struct apus_mono now);

@@ -139,9 +139,8 @@ struct apus_dp_writer_counters {
 /** What a reader has been told, so that it can count its losses; see writer/send/tally.c. */
 struct apus_dp_writer_tallies {
 	uint8_t first_count; /* of the tallies that samples have taken along for its present filter */
-	uint8_t repeats_left; /* of `passed` */
-	int64_t passed;       /* the count in its latest tally */
-	apus_seq first;       /* the match's first number; 0: some samples took another route */
+	uint8_t repeats_left;        /* of `passed` */
+	int64_t passed;              /* the count in its latest tally */
 	struct apus_mono first_sent; /* when its first sample left */
 };
 
@@ -155,19 +154,18 @@ enum apus_dp_rules {
 
 /** What a reader has said of its stream. A standard reader only moves `answered_bytes`. */
 struct apus_dp_writer_report {
-	int64_t echo;                      /* the stamp of the latest PING that it has seen */
-	uint64_t answered_bytes, room_end; /* as in its stream */
+	int64_t echo;            /* the stamp of the latest PING that it has seen */
+	uint64_t answered_bytes; /* as in its stream */
+	uint64_t room_end;       /* likewise; 0 while it lacks more than it has been sent */
 	uint32_t kept_bytes;
-	uint32_t room; /* samples that it can store behind `acked`; UINT32_MAX: any number */
-	struct apus_mono refill_at; /* while it is full: when it is sent a sample all the same */
-	struct apus_dp_position lacked; /* its first hole; seq 0: none */
-	bool is_recovering; /* it lacks more than it has been sent, so new samples wait */
+	uint32_t room;   /* samples that it can store behind `acked`; UINT32_MAX: any number */
+	apus_seq lacked; /* its first hole; 0: none */
 };
 
 /** The repairs for one reader; see send/repair.c. */
 struct apus_dp_writer_repairs {
 	struct apus_dp_flights flights;
-	struct apus_mono repaired_at, paid_until;
+	struct apus_mono repaired_at;
 	uint8_t retries;
 	uint8_t halvings; /* of its budget */
 };
@@ -176,7 +174,6 @@ struct apus_dp_writer_repairs {
 struct apus_dp_writer_proof {
 	apus_seq challenge;            /* its HEARTBEATs end here, as no other reader's do */
 	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
-	uint32_t last_wrong_answer;    /* repeating an answer is not another guess */
 	uint8_t wrong_answers;         /* without a challenge: pre-emptive ACKNACKs */
 };
 
@@ -204,7 +201,7 @@ struct apus_dp_writer_state {
 	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
 	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
 	bool behind;
-	/** On the network: up to here, or to its stream's `covered`, it was sent everything or a GAP. */
+	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it. */
 	apus_seq cursor;
 	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
 	 *  acknowledgement: see apus_dp_writer_acked_by(). */
@@ -220,10 +217,8 @@ struct apus_dp_writer_state {
 	struct apus_dp_shm_out *shm;  /* delivered through shared memory */
 	apus_seq matched_after;       /* the writer's last number when it was matched */
 	uint32_t ack_count;
-	uint32_t frag_count;         /* of its last NACK_FRAG */
-	struct apus_mono frag_heard; /* when that was accepted */
-	apus_seq announced;          /* written before it had a stream, so it requests these */
-	uint8_t rules;               /* enum apus_dp_rules */
+	uint32_t frag_count; /* of its last NACK_FRAG */
+	uint8_t rules;       /* enum apus_dp_rules */
 	struct apus_dp_writer_report report;
 	struct apus_dp_writer_repairs repairs;
 	struct apus_dp_writer_proof proof;
@@ -234,7 +229,6 @@ struct apus_dp_writer_state {
 	bool awaited;
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
-	bool is_unrouted; /* as in its match */
 	uint8_t filter_signature[16];
 	apus_seq
 		signed_from; /* that signature holds from here on; 0: it has never announced a filter */
@@ -278,9 +272,9 @@ struct apus_dp_destination {
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
 	uint8_t rules;                            /* enum apus_dp_rules */
 	bool has_reports;                         /* some reliable reader answers PINGs */
-	bool shares_gaps;          /* a group whose filtered readers need only one GAP */
-	apus_seq acked, announced; /* the lowest and the highest of its readers */
-	apus_seq flushed;          /* the GAP timer has served it up to here */
+	bool shares_gaps;     /* a group whose filtered readers need only one GAP */
+	apus_seq acked;       /* the lowest of its readers */
+	apus_seq flushed;     /* the GAP timer has served it up to here */
 	uint16_t mixed_forms; /* the bits of a form that some listeners need and others do not */
 	/* Tallies; see writer/send/tally.c. */
 	bool is_tallied;            /* the samples take some reader's tallies along, … */

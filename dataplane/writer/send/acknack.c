@@ -30,7 +30,7 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 	return writer->config.proof_secret && s && s->reliable && !s->awaited;
 }
 
-/* Judges a request that names `seq`. The last one had `last_count`, and came at `heard` (0: never). */
+/* Judges a request that names `seq`. The last one had `last_count`, and was served at `heard` (0: never). */
 static bool is_fresh(struct apus_dp_writer *w, apus_seq seq, uint32_t count, uint32_t last_count,
 		     struct apus_mono heard, struct apus_mono now)
 {
@@ -63,8 +63,9 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 	if (s->proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
 	if (a->set.base != s->proof.challenge + 1 && a->set.base < w->first) {
-		s->proof.wrong_answers += s->proof.last_wrong_answer != (uint32_t)a->set.base;
-		s->proof.last_wrong_answer = (uint32_t)a->set.base;
+		/* Repeating an answer is not another guess. */
+		s->proof.wrong_answers += s->confirmed != a->set.base - 1;
+		s->confirmed = a->set.base - 1;
 		return false;
 	}
 	/* Only a challenge made for this address shows by itself that the reader is there. */
@@ -79,6 +80,7 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			const struct apus_wire_acknack *a, struct apus_mono now)
 {
+	s->confirmed = apus_seq_max(s->confirmed, a->set.base - 1);
 	if (a->set.base - 1 <= s->acked)
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
@@ -106,8 +108,8 @@ static void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
 						       apus_dp_writer_acked_by(w, s) < w->sent));
 
-		if (!asks)
-			apus_dp_writer_tally(w, s);
+		if (!asks && s->signed_from)
+			apus_dp_writer_tally(w, s, now);
 		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
 	}
 	apus_dp_writer_follow_readers(w, d);
@@ -134,7 +136,6 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	if (!is_fresh(w, a->set.base - 1, a->count, s->ack_count, s->heard, now))
 		return answer;
 	apus_counter_add(&w->counters.acknacks, 1);
-	s->confirmed = apus_seq_max(s->confirmed, a->set.base - 1);
 	apus_dp_writer_heard(w, s);
 	s->acked = apus_dp_writer_acked_by(w, s);
 	s->heard = now;
@@ -149,7 +150,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	}
 	if (!apus_dp_writer_is_on_network(w, s)) {
 		/* A reader that has had its challenge would only repeat a wrong answer, without end. */
-		if (s->addr.family && a->set.base <= 1)
+		if (a->set.base <= 1)
 			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 		return answer;
 	}
@@ -167,11 +168,10 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 		return false;
 	if (apus_dp_writer_unproved(writer, s) ||
 	    !is_fresh(writer, nack->seq, nack->count, s->frag_count,
-		      s->frag_count ? s->frag_heard : (struct apus_mono){0}, now))
+		      s->frag_count ? s->repairs.repaired_at : (struct apus_mono){0}, now))
 		return true;
 	apus_dp_writer_heard(writer, s);
 	s->frag_count = nack->count;
-	s->frag_heard = now;
 	apus_counter_add(&writer->counters.nack_frags, 1);
 	if (apus_dp_writer_is_on_network(writer, s))
 		apus_dp_standard_nack_frag(writer, s, nack, now);

@@ -171,6 +171,10 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	    (d->state_count == 1 || silent_ns < period_ns))
 		consider_reports(&ping, w, d);
 	r.is_under_way = ping.at.ns != INT64_MAX || (backoff_ns && !s->silence.asks);
+	/* A HEARTBEAT does not name a backlog. A congested path gets few such tallies (pool/slow). */
+	r.has_tally = !apus_dp_is_filtered(s) && apus_dp_writer_told(w, s) < w->sent &&
+		      (!st->path->congestion.is_congested ||
+		       now.ns % period_ns < now.ns - st->reminded_at.ns);
 	/* On a congested path, more HEARTBEATs or answers would only fill its queues (assembly/six-writers). */
 	if (d != &w->waiting && s->rules == APUS_DP_RULES_STANDARD && w->has_large &&
 	    now.ns - apus_seq_max(s->repairs.repaired_at.ns, st->sent_at.ns) < AFTER_FRAGMENTS_NS) {
@@ -192,7 +196,7 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
 	    now.ns - s->silence.since.ns >
 		    w->worker->config.heartbeat_ns + 2 * st->path->congestion.rtt_ns)
 		return APUS_DP_LIMIT_READER;
-	if (s->report.is_recovering &&
+	if (s->report.lacked && !s->report.room_end &&
 	    s->report.room > apus_dp_flights_sum(&s->repairs.flights).samples)
 		return APUS_DP_LIMIT_NETWORK;
 	if (st->sent_samples >= st->room_end)

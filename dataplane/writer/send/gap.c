@@ -83,10 +83,10 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 	const struct apus_dp_stream *st = &d->stream;
 
 	/* A reader without a filter has no tallies, and must be told that samples are gone. */
-	if (d->shares_gaps && st->covered >= d->announced &&
+	if (d->shares_gaps && st->covered >= st->announced &&
 	    ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
-	return st->covered >= d->announced &&
+	return st->covered >= st->announced &&
 	       (!w->config.reliable || (d->rules == APUS_DP_RULES_REPORTS && !d->best_effort &&
 					!w->filtering.has_evaluated && !w->config.directed));
 }

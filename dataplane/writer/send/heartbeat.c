@@ -93,10 +93,10 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	apus_seq last = apus_dp_writer_told(w, s);
 
-	if (s->is_unrouted)
+	if (!s->addr.family)
 		return;
-	if (flags & APUS_DP_HB_ASK)
-		apus_dp_writer_tally(w, s);
+	if (flags & APUS_DP_HB_ASK && s->signed_from)
+		apus_dp_writer_tally(w, s, now);
 	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */
 	if (s->reliable && apus_dp_writer_is_on_network(w, s))
 		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),

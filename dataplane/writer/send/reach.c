@@ -200,7 +200,7 @@ static bool miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8
 
 static bool has_room(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s)
 {
-	return !s->report.is_recovering && s->report.room_end > st->sent_samples;
+	return s->report.room_end > st->sent_samples;
 }
 
 /* The members that hold a group up leave once `suspect`, the first of the last check, does so again. */
@@ -341,7 +341,9 @@ static bool judge_by_repairs(struct apus_dp_writer *w, struct apus_dp_writer_sta
 			     struct apus_mono now)
 {
 	struct apus_dp_meter *m = &s->reach->meter;
-	const apus_seq progress = s->confirmed - apus_seq_max(m->confirmed, s->announced);
+	const apus_seq progress =
+		s->confirmed -
+		apus_seq_max(m->confirmed, apus_dp_writer_stream_of(w, s)->announced);
 	const bool is_unreached = m->repairs >= progress - progress / 8;
 
 	if (progress <= 0)

@@ -67,7 +67,7 @@ void apus_dp_repair_copy(struct apus_dp_repair *a, struct apus_dp_position at)
 
 	if (apus_dp_writer_find_change(a->w, at.seq, &slot) == at.seq &&
 	    (slot == NONE || !apus_dp_writer_is_rejected(a->w, slot, a->s->idx)))
-		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->announced);
+		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->stream.announced);
 }
 
 static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
@@ -89,7 +89,7 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	apus_dp_flights_add(&a->s->repairs.flights, &flight);
 	a->budget_samples -= a->at.fragment == 0;
 	a->lost_bytes +=
-		flight.first.seq > apus_seq_max(a->s->announced, st->capped) ? flight.bytes : 0;
+		flight.first.seq > apus_seq_max(st->announced, st->capped) ? flight.bytes : 0;
 	if (a->s->reach)
 		a->s->reach->meter.repairs += flight.samples;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
@@ -186,7 +186,7 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	bool is_expected;
 
 	if (!apus_dp_addr_is_multicast(&a->d->addr) || !config->nack_group_readers ||
-	    a->d->mixed_forms || a->at.seq <= a->d->announced ||
+	    a->d->mixed_forms || a->at.seq <= st->announced ||
 	    apus_dp_flights_find(&a->s->repairs.flights, a->at))
 		return NULL;
 	if (r->stream != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
@@ -255,7 +255,7 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 	if (w->rate_limit)
 		budget_bytes =
 			apus_seq_min(budget_bytes, 2 * (int64_t)apus_dp_writer_quantum(w, d));
-	if (apus_mono_before(now, st->not_before) && apus_mono_before(now, s->repairs.paid_until))
+	if (apus_mono_before(now, st->not_before) && apus_mono_before(now, st->repair_at))
 		budget_bytes = 0;
 	*a = (struct apus_dp_repair){.w = w,
 				     .s = s,
@@ -268,7 +268,8 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 				     .skips_left = SKIPS_MAX};
 	if (apus_dp_position_before(a->end, st->next))
 		a->end = st->next;
-	apus_dp_writer_tally(w, s);
+	if (s->signed_from)
+		apus_dp_writer_tally(w, s, now);
 }
 
 void apus_dp_repair_finish(struct apus_dp_repair *a)
@@ -283,6 +284,6 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 		apus_dp_out_flush(out);
 	if (a->has_sent) {
 		a->s->repairs.repaired_at = a->now;
-		a->s->repairs.paid_until = a->w->paid_until;
+		a->d->stream.repair_at = a->w->paid_until;
 	}
 }

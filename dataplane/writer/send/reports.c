@@ -21,21 +21,17 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 		      const struct apus_wire_acknack *a, struct apus_mono now)
 {
 	struct apus_dp_writer_report *r = &s->report;
+	const bool lacks = a->report.range_count;
+	const int64_t offered_ns = lacks ? s->repairs.repaired_at.ns : st->sent_at.ns;
 	int64_t under_way =
 		apus_seq_max(apus_seq_min(s->owed_last + 1, st->next.seq) - a->set.base, 0);
 
 	/* With a filter, far fewer samples than numbers are under way (filter/room). */
-	if (is_of_stream(st, &a->report.checkpoint) && a->report.range_count == 0 &&
-	    a->set.num_bits == 0)
+	if (is_of_stream(st, &a->report.checkpoint) && !lacks && a->set.num_bits == 0)
 		under_way = apus_seq_min(under_way,
 					 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
-	r->room = a->room;
-	if (r->room || r->refill_at.ns == 0) {
-		r->refill_at = apus_mono_add(now, FULL_FIRST_NS);
-	} else if (!apus_mono_before(now, r->refill_at)) {
-		r->refill_at = apus_mono_add(now, FULL_PERIOD_NS);
-		r->room = 1;
-	}
+	r->room =
+		a->room ? a->room : now.ns - offered_ns >= (lacks ? FULL_PERIOD_NS : FULL_FIRST_NS);
 	r->room_end = r->room == UINT32_MAX
 			      ? UINT64_MAX
 			      : st->sent_samples + (uint64_t)apus_seq_max(r->room - under_way, 0);
@@ -76,14 +72,10 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 /* The repairs for one reader of a shared stream give the path no feedback, so their budget follows
  * their own losses (group/common-loss). */
-static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			struct apus_dp_position hole)
 {
 	struct apus_dp_writer_repairs *r = &s->repairs;
-	const struct apus_dp_position hole = {s->report.lacked.seq,
-					      s->report.lacked.fragment
-						      ? (s->report.lacked.fragment - 1) /
-								w->worker->out.mtu.piece_count
-						      : 0};
 	const struct apus_dp_flight *flight = apus_dp_flights_find(&r->flights, hole);
 	const bool is_lost = flight && flight->stamp <= s->report.echo;
 	const uint32_t count = r->flights.count;
@@ -130,7 +122,8 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		s->repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
 	}
 	apus_dp_repair_finish(&a);
-	s->report.is_recovering = a.is_cut;
+	if (a.is_cut)
+		s->report.room_end = 0;
 	/* A HEARTBEAT by unicast could overtake the samples of a group (ask/after-repair). */
 	if (a.has_sent && a.may_ask)
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
@@ -145,16 +138,20 @@ bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	const bool lacks = s->reliable && a->report.range_count;
 	const struct apus_wire_range first =
 		lacks ? apus_wire_range_load(a->report.ranges, 0) : (struct apus_wire_range){0};
+	const struct apus_dp_position hole = {
+		first.seq,
+		first.fragment ? (first.fragment - 1) / w->worker->out.mtu.piece_count : 0};
+	const struct apus_dp_flights *f = &s->repairs.flights;
 
 	note_room(s, st, a, now);
 	measure(w, s, &a->report, now);
-	if (first.seq != s->report.lacked.seq || first.fragment != s->report.lacked.fragment) {
-		s->report.lacked = (struct apus_dp_position){first.seq, first.fragment};
+	if (hole.seq != s->report.lacked ||
+	    (f->count && apus_dp_position_before(f->at[0].first, hole))) {
+		s->report.lacked = hole.seq;
 		s->repairs.retries = 0;
 		st->progress_at = now;
 	}
-	end_flights(w, s);
-	s->report.is_recovering = false;
+	end_flights(w, s, hole);
 	if (lacks)
 		repair(w, s, &a->report, now);
 	return lacks;

@@ -45,7 +45,7 @@ static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 
-	return st->is_behind ? apus_seq_max(st->next.seq - 1, s->announced) : w->sent;
+	return st->is_behind ? apus_seq_max(st->next.seq - 1, s->cursor) : w->sent;
 }
 
 /** The present time, and later than all stamps before it. */
@@ -179,6 +179,7 @@ bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_de
 struct apus_dp_reminder {
 	bool is_due;
 	bool is_under_way;  /* another request stands in for the HEARTBEAT */
+	bool has_tally;     /* of the samples that wait, in case the writer is killed */
 	int64_t longest_ns; /* until the next reminder */
 };
 struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,

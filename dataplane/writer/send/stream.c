@@ -124,9 +124,8 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 		if (waits && (!s->reliable || (is_mixed && s->match->never_blocks)))
 			continue;
 		answered = pick(fastest, answered, s->report.answered_bytes);
-		st->room_end = pick(fastest, st->room_end,
-				    s->report.is_recovering ? 0 : s->report.room_end);
-		st->is_lacked |= waits && s->report.lacked.seq;
+		st->room_end = pick(fastest, st->room_end, s->report.room_end);
+		st->is_lacked |= waits && s->report.lacked;
 		d->acked = apus_seq_min(d->acked, apus_dp_writer_acked_by(w, s));
 	}
 	/* Readers that have everything get their next burst at once (standard/answered). */
@@ -176,7 +175,7 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 	struct apus_dp_stream *st = &d->stream;
 
 	if (!old)
-		s->cursor = s->announced = w->sent;
+		s->cursor = st->announced = w->sent;
 	else if (old->next.seq < st->next.seq)
 		s->cursor = apus_seq_max(s->cursor, st->next.seq - 1);
 	st->covered = apus_seq_min(st->covered, s->cursor);
@@ -188,7 +187,7 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		st->remind_at = old->remind_at;
 		st->remind_ns = old->remind_ns;
 	}
-	d->announced = apus_seq_max(d->announced, s->announced);
+	st->announced = apus_seq_max(st->announced, old ? old->announced : 0);
 	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
 	if (old && old->began == st->began)
 		return;
@@ -245,7 +244,7 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 	/* What one reader has passed over, another may still lack. No common GAP may name it. */
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (s->cursor > st->covered)
-			d->announced = apus_seq_max(d->announced, s->cursor);
+			st->announced = apus_seq_max(st->announced, s->cursor);
 	apus_dp_writer_follow_readers(w, d);
 	apus_dp_writer_keep_unsent(w, d);
 	set_timer(w, d);

@@ -42,7 +42,7 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 {
 	tally.reader = apus_guid_eid(&s->guid);
 	tally.writer = w->eid;
-	tally.first = s->tallies.first <= tally.end ? s->tallies.first : 0;
+	tally.first = s->matched_after < tally.end ? s->matched_after + 1 : 0;
 	if (apus_dp_is_filtered(s) && w->filtering.index && !w->filtering.lacks_room)
 		tally.applied_from = apus_seq_max(s->signed_from, s->filtered_from);
 	memcpy(tally.signature, s->filter_signature, sizeof(tally.signature));
@@ -53,54 +53,35 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 /* The history from before the match has no count. A tally of the match's beginning separates it from
  * later samples, until the reader has acknowledged one of those. */
 static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			const struct apus_dp_addr *to, struct apus_wire_tally tally)
+			const struct apus_dp_addr *to, apus_seq end, bool is_final,
+			struct apus_mono now)
 {
 	if (s->reliable && s->signed_from && s->confirmed <= s->matched_after)
 		put(w, s, to,
 		    (struct apus_wire_tally){.end = s->matched_after + 1,
 					     .passed = s->matched_after});
-	tally.passed = s->tallies.passed = count_passed(w, s);
-	put(w, s, to, tally);
-}
-
-/* A tally that a best-effort reader can begin with, still without its count. */
-static struct apus_wire_tally ending_at(const struct apus_dp_writer_state *s, apus_seq end,
-					struct apus_mono now)
-{
-	return (struct apus_wire_tally){.end = end, .age_ns = now.ns - s->tallies.first_sent.ns};
+	s->tallies.passed = count_passed(w, s);
+	put(w, s, to,
+	    (struct apus_wire_tally){.end = end,
+				     .passed = s->tallies.passed,
+				     .is_final = is_final,
+				     .age_ns = now.ns - s->tallies.first_sent.ns});
 }
 
 /* No tally is sent before there is a sample for that reader. */
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return apus_dp_writer_tallies_for(w, s) &&
-	       w->sent >= (s->reliable ? apus_dp_writer_relevant(w, s) : s->tallies.first);
+	       w->sent >= (s->reliable ? apus_dp_writer_relevant(w, s) : s->matched_after + 1);
 }
 
 /* ---- with HEARTBEATs ------------------------------------------------------------------------ */
 
-void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			  struct apus_mono now)
 {
-	if (s->signed_from && has_tally(w, s))
-		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
-}
-
-/* A HEARTBEAT names only the samples that a reader may request. A congested path gets few of these
- * tallies (pool/slow). */
-void apus_dp_writer_tally_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				  struct apus_mono now)
-{
-	struct apus_dp_stream *st;
-
-	if (apus_dp_is_filtered(s) || s->awaited || !has_tally(w, s) ||
-	    apus_dp_writer_told(w, s) >= w->sent)
-		return;
-	st = &w->destinations[s->destination].stream;
-	if (!st->path->congestion.is_congested ||
-	    now.ns - st->tallied_at.ns >= w->worker->config.heartbeat_ns)
-		st->tallied_at = now;
-	if (st->tallied_at.ns == now.ns)
-		put_present(w, s, &s->addr, (struct apus_wire_tally){.end = w->sent + 1});
+	if (has_tally(w, s))
+		put_present(w, s, &s->addr, w->sent + 1, false, now);
 }
 
 /* ---- on the way of the samples, so that neither overtakes the other ------------------------- */
@@ -142,7 +123,7 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 		return false;
 	if (t->first_sent.ns == 0)
 		t->first_sent = now;
-	put_present(w, s, &d->addr, ending_at(s, end_of(w, d, s), now));
+	put_present(w, s, &d->addr, end_of(w, d, s), false, now);
 	t->first_count += is_first;
 	return s->signed_from && t->first_count < FIRST_COUNT;
 }
@@ -180,12 +161,9 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 	bool repeats = st->is_behind;
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		struct apus_wire_tally tally = ending_at(s, end_of(w, d, s), now);
-
 		if (st->is_behind || s->reliable || !has_tally(w, s) || !take_repeat(w, s))
 			continue;
-		tally.is_final = true;
-		put_present(w, s, &d->addr, tally);
+		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
 		repeats |= s->tallies.repeats_left > 0;
 	}
 	st->final_ns = st->final_ns && !st->is_behind
@@ -215,7 +193,7 @@ static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	if (s->reliable && s->signed_from && s->confirmed < s->matched_after)
 		put_history(w, s, to);
-	put_present(w, s, to, ending_at(s, w->sent + 1, now));
+	put_present(w, s, to, w->sent + 1, false, now);
 }
 
 /* The socket for user data of a stopped reader may be full, so its control thread gets a copy. */

@@ -23,7 +23,8 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 		s->silence.asks += reminder.is_due;
 		if (reminder.is_due && !reminder.is_under_way)
 			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
-		apus_dp_writer_tally_backlog(w, s, now);
+		if (reminder.has_tally)
+			apus_dp_writer_tally(w, s, now);
 		st->remind_ns = apus_seq_min(st->remind_ns, reminder.longest_ns);
 		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
 	}

@@ -341,7 +341,7 @@ static void test_group_of_different_age(void **state)
 {
 	(void)state;
 	open_writer(&grouped);
-	ends.writer->destinations[0].announced = 4;
+	ends.writer->destinations[0].stream.announced = 4;
 	REQUEST(0, 3, 3, 6);
 	REQUEST(1, 3, 3, 6);
 	pass(4 * MS);
