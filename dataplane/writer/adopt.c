@@ -28,22 +28,17 @@ static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 	return &w->states[w->states_used++];
 }
 
-static void count_death(struct apus_dp_writer *w, apus_seq acked)
-{
-	if (apus_counter_get(&w->counters.first_missed) == 0)
-		apus_counter_add(&w->counters.first_missed, (uint64_t)acked + 1);
-	if (acked < w->sent) {
-		apus_counter_add(&w->counters.left_behind, 1);
-		w->lost_reader_count++;
-	}
-}
-
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (died && s->reliable && !s->awaited && !s->local && !w->config.waits_for_stores_only)
-		count_death(w, apus_dp_writer_acked_by(w, s));
+	if (died && s->reliable && !s->awaited && !s->local && !w->config.waits_for_stores_only) {
+		if (apus_counter_get(&w->counters.first_missed) == 0)
+			apus_counter_add(&w->counters.first_missed,
+					 (uint64_t)apus_dp_writer_acked_by(w, s) + 1);
+		apus_counter_add(&w->counters.left_behind, apus_dp_writer_lags(w, s));
+		w->lost_reader_count += apus_dp_writer_lags(w, s);
+	}
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
 	if (w->reaches[idx].place != APUS_DP_NEW)
@@ -125,8 +120,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		!is_new && !was_direct && !s->addr.family && (m->shm || m->unicast.family);
 	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
-	if (is_new || is_routed || has_moved)
-		w->newcomers[w->newcomer_count++] = s->idx;
+	if (has_moved)
+		s->silence = (struct apus_dp_writer_silence){0};
 	if (is_routed)
 		begin_route(w, s, m);
 	s->match = m;
@@ -163,7 +158,6 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 
 	w->dead_readers = snap->dead_readers;
 	w->has_recorder = false;
-	w->newcomer_count = 0;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
@@ -193,60 +187,36 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 	return n;
 }
 
-static bool greet_one(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		      struct apus_mono now)
-{
-	if (!s->reliable || s->local || s->shm || !s->addr.family)
-		return false;
-	apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
-	return true;
-}
-
 void apus_dp_writer_greet(struct apus_dp_writer *writer, const struct apus_guid *reader)
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
-	if (s)
-		(void)greet_one(writer, s, apus_mono_now());
+	if (s && apus_dp_sends_acknacks(s))
+		apus_dp_writer_heartbeat(writer, s, APUS_DP_HB_ASK, apus_mono_now());
 }
 
-/* A reader that has just matched learns at once what there is: see docs/reference/reliability.md. */
+/* A reader that has just matched learns at once what there is: see docs/reference/reliability.md. It must
+ * not get samples that KEEP_LAST has replaced. */
 static void greet(struct apus_dp_writer *w, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->newcomer_count; i++) {
-		struct apus_dp_writer_state *s = &w->states[w->newcomers[i]];
-
-		if (greet_one(w, s, now) && apus_dp_writer_lags(w, s))
+	APUS_DP_EACH_MATCH (s, w) {
+		if (s->silence.since.ns)
+			continue;
+		s->silence.since = now;
+		for (uint32_t i = 0; w->config.transient_local && i < APUS_DP_DETACHED_MAX; i++)
+			apus_dp_writer_drop_detached(w, i);
+		if (!apus_dp_sends_acknacks(s))
+			continue;
+		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+		if (apus_dp_writer_lags(w, s))
 			apus_dp_stream_remind_soon(apus_dp_writer_is_on_network(w, s)
 							   ? &w->destinations[s->destination].stream
 							   : &w->waiting.stream,
 						   now);
 	}
-	if (w->local_count)
-		apus_dp_writer_retry_local(w, now);
+	apus_dp_writer_retry_local(w, now);
 	if (w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
-}
-
-/* A late joiner must not get samples that KEEP_LAST has replaced. Counting their loss may evaluate a filter,
- * and those of the old snapshot may be freed already. */
-static void drop_detached(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
-{
-	static const struct apus_dp_reader_match ended;
-	bool has_joiner = false;
-
-	APUS_DP_EACH_MATCH (s, w)
-		s->match = &ended;
-	for (uint32_t k = 0; k < snap->match_count; k++) {
-		struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &snap->match[k].guid);
-
-		if (s && s->match_id == snap->match[k].match_id)
-			s->match = &snap->match[k];
-		else
-			has_joiner = true;
-	}
-	for (uint32_t i = 0; has_joiner && i < APUS_DP_DETACHED_MAX; i++)
-		apus_dp_writer_drop_detached(w, i);
 }
 
 void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
@@ -258,8 +228,6 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
-	if (writer->config.transient_local && writer->detached[0])
-		drop_detached(writer, snap);
 	apus_dp_writer_pause_streams(writer);
 	writer->match_count = merge(writer, snap);
 	swap = writer->order;

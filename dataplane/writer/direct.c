@@ -151,7 +151,7 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
-	if (s->cursor >= e->seq)
+	if (s->cursor >= e->seq || (e->detached && e->seq <= s->matched_after))
 		return;
 	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
 		apus_dp_shm_out_lose(s->shm);

@@ -26,6 +26,11 @@ static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
 	return s->destination < w->network_count;
 }
 
+static inline bool apus_dp_sends_acknacks(const struct apus_dp_writer_state *s)
+{
+	return s->reliable && !s->local && !s->shm;
+}
+
 /** The first number that concerns a reader. */
 static inline apus_seq apus_dp_writer_relevant(const struct apus_dp_writer *w,
 					       const struct apus_dp_writer_state *s)
@@ -141,10 +146,10 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 /* writer/owing.c: who has to acknowledge something. A reliable reader that is not among them has acknowledged
  * everything that was sent, or has no use for it. */
 
-/** Part of apus_dp_writer_derive(), before states are classified anew: `acked` becomes valid everywhere. */
-void apus_dp_writer_owing_sync(struct apus_dp_writer *w);
-/** And after it. */
-void apus_dp_writer_owing_derive(struct apus_dp_writer *w);
+static inline bool apus_dp_is_pinned(const struct apus_dp_writer_state *s)
+{
+	return s->destination == UINT32_MAX || s->shm;
+}
 /** Puts a state into the heap. */
 void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx);
 /** A reader has yet to acknowledge number `seq`. */

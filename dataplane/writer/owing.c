@@ -41,40 +41,13 @@ void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx)
 	sift(w, w->owing_count++, state_idx);
 }
 
-static bool is_pinned(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	return s->destination == UINT32_MAX ||
-	       w->destinations[s->destination].kind == APUS_DP_TO_LOG;
-}
-
-void apus_dp_writer_owing_sync(struct apus_dp_writer *w)
-{
-	APUS_DP_EACH_MATCH (s, w) {
-		if (s->reliable)
-			s->acked = apus_dp_writer_acked_by(w, s);
-		/* It learns by HEARTBEATs of all there is. */
-		if (is_pinned(w, s))
-			s->owed_last = w->sent;
-	}
-}
-
-void apus_dp_writer_owing_derive(struct apus_dp_writer *w)
-{
-	w->owing_count = 0;
-	APUS_DP_EACH_MATCH (s, w) {
-		s->owing_at = 0;
-		if (s->reliable && (is_pinned(w, s) || s->acked < w->sent))
-			apus_dp_writer_owing_enter(w, s->idx);
-	}
-}
-
 void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				apus_seq seq)
 {
 	const uint32_t place = s->owing_at;
 
 	s->acked = seq;
-	if (place && seq >= s->owed_last && !is_pinned(w, s)) {
+	if (place && seq >= s->owed_last && !apus_dp_is_pinned(s)) {
 		w->owing[place - 1] = w->owing[--w->owing_count];
 		s->owing_at = 0;
 	}

@@ -23,7 +23,6 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 		APUS_DP_ARRAY(w->states, capacity, old),
 		APUS_DP_ARRAY(w->order, capacity, old),
 		APUS_DP_ARRAY(w->scratch, capacity, old),
-		APUS_DP_ARRAY(w->newcomers, capacity, old),
 		APUS_DP_ARRAY(w->owing, capacity, old),
 		APUS_DP_ARRAY(w->destinations, capacity, old),
 		APUS_DP_ARRAY(w->paused, capacity, w->paused_count),
@@ -51,101 +50,15 @@ static bool is_served(const struct apus_dp_writer_state *s)
 	return !s->local && !s->shm && s->addr.family && !s->awaited && !s->demoted;
 }
 
-/* The place of an address in the table: the one that `same` accepts, or a free one. */
-static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr,
-			   const struct apus_dp_addr *of(const struct apus_dp_writer *, uint32_t))
+/* The place of a destination in `by_addr`, or a free one. */
+static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr)
 {
 	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->by_addr_mask;
 
-	while (w->by_addr[at] && !apus_dp_addr_equal(of(w, w->by_addr[at] - 1), addr))
+	while (w->by_addr[at] &&
+	       !apus_dp_addr_equal(&w->destinations[w->by_addr[at] - 1].addr, addr))
 		at = (at + 1) & w->by_addr_mask;
 	return &w->by_addr[at];
-}
-
-static const struct apus_dp_addr *addr_of_destination(const struct apus_dp_writer *w, uint32_t i)
-{
-	return &w->destinations[i].addr;
-}
-
-static const struct apus_dp_addr *group_of_state(const struct apus_dp_writer *w, uint32_t i)
-{
-	return &w->states[i].match->multicast;
-}
-
-static void clear_table(struct apus_dp_writer *w)
-{
-	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
-}
-
-/* What the readers of one group have among them. */
-enum { HAS_TWO_ADDRESSES = 1, HAS_LISTENER_ON_LINK = 2, HAS_FLOODED = 4 };
-
-/* Gives each served reader the census of its group: of the members, or of all who could be. It
- * stands in `by_destination`, by state, until the destinations are complete. */
-static void take_census(struct apus_dp_writer *w, bool of_members)
-{
-	uint32_t *census = w->by_destination;
-
-	clear_table(w);
-	for (int pass = 0; pass < 3; pass++) {
-		APUS_DP_EACH_MATCH (s, w) {
-			const bool counts =
-				!of_members || (s->reach && s->reach->place == APUS_DP_MEMBER);
-			struct apus_dp_writer_state *first;
-			uint32_t *place;
-
-			if (!s->reach)
-				continue;
-			if (pass == 0)
-				census[s->idx] = 0;
-			place = find_addr(w, &s->match->multicast, group_of_state);
-			if (*place == 0 && counts)
-				*place = s->idx + 1;
-			if (*place == 0 || pass == 0)
-				continue;
-			first = &w->states[*place - 1];
-			if (counts && !apus_dp_addr_equal(&first->addr, &s->addr))
-				census[first->idx] |= HAS_TWO_ADDRESSES;
-			if (counts && !s->match->is_off_link)
-				census[first->idx] |= HAS_LISTENER_ON_LINK;
-			if (of_members && s->reach->flood >= APUS_DP_FLOOD_TESTED)
-				census[first->idx] |= HAS_FLOODED;
-			census[s->idx] = census[first->idx];
-		}
-	}
-}
-
-static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	return w->by_destination[s->idx] == (HAS_TWO_ADDRESSES | HAS_LISTENER_ON_LINK);
-}
-
-/* Sets `reach`, and leaves the census of the members. Returns false if no reader has a group. */
-static bool find_groups(struct apus_dp_writer *w)
-{
-	bool any = false;
-
-	APUS_DP_EACH_MATCH (s, w) {
-		s->reach = s->match->multicast.family && is_served(s) ? &w->reaches[s->idx] : NULL;
-		any |= s->reach != NULL;
-	}
-	if (!any)
-		return false;
-	take_census(w, false);
-	APUS_DP_EACH_MATCH (s, w) {
-		const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
-
-		if (s->reach && !is_worthwhile(w, s))
-			s->reach = NULL;
-		if (!s->reach || s->reach->place != APUS_DP_NEW)
-			continue;
-		/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo. */
-		s->reach->place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
-		if (echoes)
-			apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
-	}
-	take_census(w, true);
-	return true;
 }
 
 static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
@@ -154,20 +67,41 @@ static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_d
 	       apus_dp_addr_equal(&s->match->multicast, group);
 }
 
-/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
-static void close_groups(struct apus_dp_writer *w)
+/* True if a group would serve two addresses, one of them on its link. It counts only its members, or all
+ * readers that could become members. */
+static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_addr *group,
+			  bool of_members)
 {
-	APUS_DP_EACH_MATCH (s, w)
-		for (uint32_t k = 0; s->awaited && !s->demoted &&
-				     s->rules != APUS_DP_RULES_REPORTS && k < w->match_count;
-		     k++)
-			if (listens_to(&w->states[w->order[k]], &s->match->multicast))
-				w->states[w->order[k]].reach = NULL;
+	const struct apus_dp_addr *last = NULL;
+	bool has_two = false, is_on_link = false;
+
+	APUS_DP_EACH_MATCH (s, w) {
+		if (!listens_to(s, group))
+			continue;
+		/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
+		if ((s->awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS) ||
+		    (s->reach && s->reach->flood >= APUS_DP_FLOOD_TESTED))
+			return false;
+		if (of_members ? !s->reach || s->reach->place != APUS_DP_MEMBER : !is_served(s))
+			continue;
+		has_two |= last && !apus_dp_addr_equal(last, &s->addr);
+		is_on_link |= !s->match->is_off_link;
+		last = &s->addr;
+	}
+	return has_two && is_on_link;
 }
 
-static bool takes_multicast(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+static void open_reach(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	return s->reach && s->reach->place == APUS_DP_MEMBER && is_worthwhile(w, s);
+	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
+
+	s->reach = &w->reaches[s->idx];
+	if (s->reach->place != APUS_DP_NEW)
+		return;
+	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo. */
+	s->reach->place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
+	if (echoes)
+		apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 }
 
 /* A GAP for the whole group is true only for the readers that the group serves. */
@@ -206,10 +140,12 @@ static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
 }
 
 static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			   const struct apus_dp_addr *addr)
+			   bool uses_group)
 {
+	const struct apus_dp_addr *addr =
+		uses_group && s->reach->place == APUS_DP_MEMBER ? &s->match->multicast : &s->addr;
 	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
-	uint32_t *place = find_addr(w, addr, addr_of_destination);
+	uint32_t *place = find_addr(w, addr);
 	struct apus_dp_destination *d;
 
 	if (*place && !w->config.role && !w->config.shows_filter) {
@@ -227,10 +163,12 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
-	if (s->reach && s->reach->place == APUS_DP_TRIAL && !is_worthwhile(w, s))
+	if (s->reach && s->reach->place == APUS_DP_TRIAL && !uses_group)
 		d->target.trial = &s->match->multicast;
 	d->filtered &= apus_dp_is_filtered(s) || w->config.directed;
 	d->reliable |= s->reliable;
+	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
+	d->has_blocker |= s->reliable && !s->match->never_blocks;
 	if (!s->reliable)
 		d->best_effort = s;
 	d->is_tallied |= apus_dp_writer_tallies_for(w, s) && (s->signed_from || !s->reliable);
@@ -261,29 +199,45 @@ static void group_by_destination(struct apus_dp_writer *w)
 	w->waiting.target.states = w->by_destination + at;
 	w->waiting.state_count = 0;
 	for (uint32_t i = w->match_count; i-- > 0;) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+		struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (apus_dp_writer_is_on_network(w, s))
-			w->by_destination[--w->destinations[s->destination].target.states -
-					  w->by_destination] = s->idx;
-		else if (s->reliable && !s->local && !s->shm)
+		if (apus_dp_writer_is_on_network(w, s)) {
+			struct apus_dp_destination *d = &w->destinations[s->destination];
+
+			w->by_destination[--d->target.states - w->by_destination] = s->idx;
+			d->state = s;
+		} else if (apus_dp_sends_acknacks(s)) {
 			w->by_destination[at + w->waiting.state_count++] = s->idx;
+		}
 	}
 }
 
-/* A reader's samples go to its multicast group if that reaches another address as well. */
+/* Gives a destination to all readers of one group. A topic has few groups. */
+static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group)
+{
+	bool is_used;
+
+	if (is_worthwhile(w, group, false))
+		APUS_DP_EACH_MATCH (s, w)
+			if (is_served(s) && listens_to(s, group))
+				open_reach(w, s);
+	is_used = is_worthwhile(w, group, true);
+	APUS_DP_EACH_MATCH (s, w)
+		if (is_served(s) && listens_to(s, group))
+			add_to_address(w, s, is_used);
+}
+
 static void derive_network(struct apus_dp_writer *w)
 {
-	if (!w->config.role && !w->config.shows_filter && find_groups(w))
-		close_groups(w);
-
-	clear_table(w);
+	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
 	w->destination_count = 0;
 	APUS_DP_EACH_MATCH (s, w) {
-		s->destination = UINT32_MAX;
-		if (is_served(s))
-			add_to_address(w, s,
-				       takes_multicast(w, s) ? &s->match->multicast : &s->addr);
+		if (!is_served(s) || s->destination != UINT32_MAX)
+			continue;
+		if (s->match->multicast.family && !w->config.role && !w->config.shows_filter)
+			add_group(w, &s->match->multicast);
+		else
+			add_to_address(w, s, false);
 	}
 	w->network_count = w->destination_count;
 	group_by_destination(w);
@@ -298,6 +252,14 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	const bool has_filter = s->match->predicate && !s->local && !apus_dp_writes_replies(w);
 
 	apus_dp_writer_skip_to(s, w->sent);
+	if (s->reliable)
+		s->acked = apus_dp_writer_acked_by(w, s);
+	/* A reader without a stream learns by HEARTBEATs of all there is. */
+	if (s->destination >= w->paused_count)
+		s->owed_last = w->sent;
+	s->destination = UINT32_MAX;
+	s->reach = NULL;
+	s->owing_at = 0;
 	/* Samples that are not sent yet meet the filters of then. */
 	if (has_filter && !apus_dp_is_filtered(s)) {
 		s->filtered_from = w->sent + 1;
@@ -337,17 +299,18 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	    (w->filtering.index && w->filtering.index->filter_count > w->match_capacity))
 		w->filtering.index = NULL;
 	apus_dp_writer_pause_streams(w);
-	apus_dp_writer_owing_sync(w);
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
-	w->awaited_count = w->demoted_count = w->behind_count = 0;
+	w->awaited_count = w->demoted_count = w->behind_count = w->owing_count = 0;
 	w->needs_slot = w->may_drop = false;
 	APUS_DP_EACH_MATCH (s, w)
 		count_reader(w, s);
 	derive_network(w);
-	APUS_DP_EACH_MATCH (s, w)
+	APUS_DP_EACH_MATCH (s, w) {
 		if (s->local || s->shm)
 			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
-	apus_dp_writer_owing_derive(w);
+		if (s->reliable && (apus_dp_is_pinned(s) || s->acked < w->sent))
+			apus_dp_writer_owing_enter(w, s->idx);
+	}
 	apus_dp_writer_resume_streams(w);
 	w->credit_seq = 0;
 	w->awaits_acks = false;

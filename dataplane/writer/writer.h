@@ -180,7 +180,7 @@ struct apus_dp_writer_proof {
 /** The reminders that a reader has left unanswered; see demote.c. */
 struct apus_dp_writer_silence {
 	uint32_t asks;
-	struct apus_mono since; /* the first */
+	struct apus_mono since; /* the first; 0: the reader has yet to be greeted */
 };
 
 /** Mutable state of one matched reader. What a sample needs comes first: of many readers few are looked at, and
@@ -272,6 +272,7 @@ struct apus_dp_destination {
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
 	uint8_t rules;                            /* enum apus_dp_rules */
 	bool has_reports;                         /* some reliable reader answers PINGs */
+	bool has_blocker;                         /* some reliable reader may hold the writer up */
 	bool shares_gaps;     /* a group whose filtered readers need only one GAP */
 	apus_seq acked;       /* the lowest of its readers */
 	apus_seq flushed;     /* the GAP timer has served it up to here */
@@ -441,8 +442,7 @@ struct apus_dp_writer {
 	uint32_t *order;               /* states in snapshot order (by GUID) */
 	uint32_t
 		*scratch; /* the next `order` in an adoption; then each state's place in `paused` */
-	uint32_t *newcomers, newcomer_count; /* the states that an adoption has yet to greet */
-	struct apus_dp_reach *reaches;       /* by state; untouched for a reader without a group */
+	struct apus_dp_reach *reaches; /* by state; untouched for a reader without a group */
 	uint32_t *owing;      /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */

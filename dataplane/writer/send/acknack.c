@@ -129,7 +129,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 		serve(w, s, a, false, now);
 		return answer;
 	}
-	if (!s || !s->reliable || s->local || s->shm)
+	if (!s || !apus_dp_sends_acknacks(s))
 		return APUS_DP_ANSWER_NONE;
 	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
 		s->proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
@@ -164,7 +164,7 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
-	if (!s || !s->reliable || s->local || s->shm)
+	if (!s || !apus_dp_sends_acknacks(s))
 		return false;
 	if (apus_dp_writer_unproved(writer, s) ||
 	    !is_fresh(writer, nack->seq, nack->count, s->frag_count,

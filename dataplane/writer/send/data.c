@@ -83,35 +83,41 @@ static const uint8_t *payload_at(const struct apus_dp_writer *w, uint32_t slot,
 	return payload + offset;
 }
 
-/* Puts fragment `n`, counted from 1. If `more` whole fragments can follow as a run, it puts them too.
- * Returns the number of fragments. */
-static uint32_t put_fragments(struct apus_dp_writer *w, uint32_t slot, uint32_t n, uint32_t more,
-			      const struct apus_dp_writer_target *target)
+/* Puts the fragment at a position, and as a run the whole ones that the budget allows behind it. */
+static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
+					struct apus_dp_position *at,
+					const struct apus_dp_writer_target *target,
+					uint32_t budget_bytes)
 {
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	uint32_t size = w->worker->config.fragment_bytes;
-	uint32_t offset = (n - 1) * size;
 	const struct apus_dp_formed formed =
 		apus_dp_writer_formed(w, slot, target->form, target->dest);
+	const uint32_t size = w->worker->config.fragment_bytes,
+		       each = size + APUS_WIRE_OVERHEAD_BYTES, offset = at->fragment * size,
+		       left = formed.bytes - offset;
+	/* The last fragment may be shorter, so it is no part of a run. */
+	uint32_t count = (uint32_t)apus_seq_min((left - 1) / size,
+						((int64_t)budget_bytes + each - 1) / each);
 	struct apus_wire_data_frag_out f = {
 		.reader = target->reader,
 		.writer = w->eid,
 		.seq = e->seq,
-		.first = n,
+		.first = at->fragment + 1,
 		.count = 1,
 		.fragment_bytes = (uint16_t)size,
 		.sample_bytes = formed.bytes,
-		.payload_bytes = formed.bytes - offset < size ? formed.bytes - offset : size,
+		.payload_bytes = left < size ? left : size,
 		.key_only = e->key_only,
 	};
 
+	*at = (struct apus_dp_position){at->seq + 1, 0};
 	if (!formed.payload || offset >= formed.bytes)
-		return 1;
+		return APUS_WIRE_OVERHEAD_BYTES;
 	f.payload = payload_at(w, slot, formed.payload, offset);
 	fill_inline_qos(w, e, target, &f.qos);
 	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
-	if (!target->inline_qos && n == 1 && e->evaluated && target->state_count == 1 &&
+	if (!target->inline_qos && !offset && e->evaluated && target->state_count == 1 &&
 	    !e->marked) {
 		f.qos.filter_info = info;
 		f.qos.filter_info_bytes =
@@ -120,36 +126,18 @@ static uint32_t put_fragments(struct apus_dp_writer *w, uint32_t slot, uint32_t 
 	}
 	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f,
 			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, f.payload_bytes));
-	if (more && !apus_dp_out_frag_run(&w->worker->out, &f,
-					  payload_at(w, slot, formed.payload, offset + size), more))
-		more = 0;
-	apus_counter_add(&w->counters.fragments, 1 + more);
-	apus_counter_add(&w->counters.data_sent, n == 1);
-	return 1 + more;
-}
-
-static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
-					struct apus_dp_position *at,
-					const struct apus_dp_writer_target *target,
-					uint32_t budget_bytes)
-{
-	const uint32_t size = w->worker->config.fragment_bytes,
-		       each = size + APUS_WIRE_OVERHEAD_BYTES, offset = at->fragment * size,
-		       bytes = apus_dp_writer_formed(w, slot, target->form, target->dest).bytes,
-		       left = offset < bytes ? bytes - offset : 0;
-	/* The last fragment may be shorter, so it is no part of a run. */
-	const uint32_t most = (uint32_t)apus_seq_min(left ? (left - 1) / size : 0,
-						     ((int64_t)budget_bytes + each - 1) / each);
-	const uint32_t count =
-		put_fragments(w, slot, at->fragment + 1, most ? most - 1 : 0, target);
-
+	if (count < 2 ||
+	    !apus_dp_out_frag_run(&w->worker->out, &f,
+				  payload_at(w, slot, formed.payload, offset + size), count - 1))
+		count = 1;
+	apus_counter_add(&w->counters.fragments, count);
+	apus_counter_add(&w->counters.data_sent, !offset);
 	if (left > LONG_SEND_BYTES)
 		apus_dp_worker_mute(w->worker);
-	at->fragment += count;
-	if (left > size)
-		return count * each;
-	*at = (struct apus_dp_position){at->seq + 1, 0};
-	return apus_wire_padded(left) + APUS_WIRE_OVERHEAD_BYTES;
+	if (left <= size)
+		return apus_wire_padded(left) + APUS_WIRE_OVERHEAD_BYTES;
+	*at = (struct apus_dp_position){e->seq, offset / size + count};
+	return count * each;
 }
 
 static APUS_NOINLINE void put_marker(struct apus_dp_writer *w, apus_seq seq,

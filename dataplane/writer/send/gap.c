@@ -83,12 +83,10 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 	const struct apus_dp_stream *st = &d->stream;
 
 	/* A reader without a filter has no tallies, and must be told that samples are gone. */
-	if (d->shares_gaps && st->covered >= st->announced &&
-	    ((d->filtered && !d->best_effort) || st->covered >= st->gone))
+	if (d->shares_gaps && ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
-	return st->covered >= st->announced &&
-	       (!w->config.reliable || (d->rules == APUS_DP_RULES_REPORTS && !d->best_effort &&
-					!w->filtering.has_evaluated && !w->config.directed));
+	return !w->config.reliable || (d->rules == APUS_DP_RULES_REPORTS && !d->best_effort &&
+				       !w->filtering.has_evaluated && !w->config.directed);
 }
 
 void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
@@ -98,11 +96,10 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *
 
 	if (st->covered >= last)
 		return;
-	if (is_for_all(w, d)) {
+	if (st->covered >= st->announced && is_for_all(w, d)) {
 		struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
 
-		if (d->shares_gaps && w->config.reliable &&
-		    (d->filtered || st->covered >= st->gone))
+		if (d->shares_gaps && w->config.reliable)
 			run.kind =
 				st->covered < st->gone ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED;
 		put(w, &d->target, run);

@@ -15,25 +15,17 @@ static apus_seq first_kept(const struct apus_dp_writer *w)
 	return m ? m->seq : first;
 }
 
-/* Are there numbers its filter may have rejected, now or then, which it has not said it is done with? */
-static bool may_lack_rejected(const struct apus_dp_writer_state *s)
-{
-	return s->reliable && s->filtered_to > s->confirmed + 1;
-}
-
 /* A reader takes what lies below a HEARTBEAT's first number for lost. If only rejected samples lie there,
  * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks
  * (test_filter.c). */
 static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const apus_seq first = apus_seq_max(first_kept(w), apus_dp_writer_relevant(w, s));
+	const bool lacks_only_rejected = s->confirmed + 1 < apus_seq_min(first, s->filtered_to) &&
+					 !(s->owing_at && s->acked + 1 < first);
 
-	if (apus_dp_writes_replies(w) && s->reliable)
-		return s->confirmed + 1;
-	if (!may_lack_rejected(s) || s->confirmed + 1 >= first ||
-	    (s->owing_at && s->acked + 1 < first))
-		return first;
-	return s->confirmed + 1;
+	return s->reliable && (lacks_only_rejected || apus_dp_writes_replies(w)) ? s->confirmed + 1
+										 : first;
 }
 
 /* The same for all readers behind a destination. What names no reader is also heard by those that
@@ -132,21 +124,16 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 	struct apus_dp_stream *st = &d->stream;
 	const apus_seq last = apus_dp_stream_last(st);
 
-	if (d->state_count == 1 || !d->reliable) {
-		APUS_DP_EACH_MEMBER (s, w, d)
-			if (s->reliable)
-				apus_dp_writer_heartbeat(w, s, flags, now);
-	} else {
+	if (d->reliable && d->state_count == 1) {
+		apus_dp_writer_heartbeat(w, d->state, flags, now);
+	} else if (d->reliable) {
 		apus_dp_writer_cover(w, d, last, false);
 		put(w, &d->target, first_behind(w, d), last, flags);
-		if (flags & APUS_DP_HB_ASK && d->has_reports &&
-		    d->rules != APUS_DP_RULES_BEST_EFFORT)
-			apus_dp_writer_ping(w, &d->target, st, now);
 	}
 	st->has_tail = false;
 	if (!(flags & APUS_DP_HB_ASK))
 		return;
-	if (d->rules == APUS_DP_RULES_BEST_EFFORT)
+	if (d->rules == APUS_DP_RULES_BEST_EFFORT || (d->has_reports && d->state_count > 1))
 		apus_dp_writer_ping(w, &d->target, st, now);
 	if (d->rules == APUS_DP_RULES_STANDARD)
 		add_checkpoint(st, now);

@@ -82,20 +82,11 @@ static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)
 	return takes_most == (a > b) ? a : b;
 }
 
-/* True if a reliable reader that may hold the writer up shares the stream. */
-static bool has_blocker(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
-{
-	APUS_DP_EACH_MEMBER (s, w, d)
-		if (s->reliable && !s->match->never_blocks)
-			return true;
-	return false;
-}
-
 /* Reliable readers hold best-effort readers back only where they may hold the writer back too. */
 static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 				   const struct apus_dp_destination *d)
 {
-	const bool waits = !d->best_effort || (!w->cache.limits.depth && has_blocker(w, d));
+	const bool waits = !d->best_effort || (!w->cache.limits.depth && d->has_blocker);
 	enum apus_dp_rules rules = waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
@@ -113,7 +104,7 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 {
 	struct apus_dp_stream *st = &d->stream;
 	const bool waits = d->rules >= APUS_DP_RULES_STANDARD;
-	const bool is_mixed = w->may_drop && has_blocker(w, d);
+	const bool is_mixed = w->may_drop && d->has_blocker;
 	const bool fastest = !waits || w->cache.limits.depth || (w->may_drop && !is_mixed);
 	uint64_t answered = fastest ? 0 : st->sent_bytes;
 
@@ -188,7 +179,6 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		st->remind_ns = old->remind_ns;
 	}
 	st->announced = apus_seq_max(st->announced, old ? old->announced : 0);
-	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
 	if (old && old->began == st->began)
 		return;
 	s->report.answered_bytes = st->sent_bytes;
@@ -260,14 +250,13 @@ void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
 
 void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_t rate_limit)
 {
-	const uint32_t count = w->network_count;
-
 	w->config.priority = priority;
 	w->rate_limit = rate_limit;
 	w->paid_until.ns = 0;
-	APUS_DP_EACH_STREAM (d, w)
+	APUS_DP_EACH_STREAM (d, w) {
+		apus_dp_stream_dequeue(&d->stream);
 		d->stream.not_before.ns = 0;
-	apus_dp_writer_pause_streams(w);
-	w->network_count = count;
-	apus_dp_writer_resume_streams(w);
+		d->stream.priority = priority;
+		set_timer(w, d);
+	}
 }
