@@ -420,6 +420,7 @@ struct apus_dp_writer {
 	apus_seq overdue;
 	apus_seq next_overdue; /* `sent` at overdue_since */
 	struct apus_mono overdue_since;
+	struct apus_mono remind_at;       /* the latest that a stream has chosen */
 	struct apus_dp_timer gap_timer;   /* tells filtered streams of what they reject */
 	struct apus_dp_timer reach_timer; /* send/reach.c */
 	struct apus_dp_reach_rounds reach;

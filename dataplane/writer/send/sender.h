@@ -22,13 +22,23 @@ static inline bool apus_dp_writer_lags(const struct apus_dp_writer *w,
 	return s->reliable && (s->awaited || apus_dp_writer_acked_by(w, s) < w->sent);
 }
 
+/** The time for a reminder within `ns`. The streams of a writer share one wake-up where they can. */
+static inline struct apus_mono apus_dp_writer_remind_at(struct apus_dp_writer *w, int64_t ns,
+							struct apus_mono now)
+{
+	if (w->match_count == 1 || w->remind_at.ns - now.ns < ns / 2 ||
+	    w->remind_at.ns - now.ns > ns)
+		w->remind_at = apus_mono_add(now, ns);
+	return w->remind_at;
+}
+
 /** Starts a stream's reminders, or ends their back-off. */
 static inline void apus_dp_stream_remind_soon(struct apus_dp_stream *st, struct apus_mono now)
 {
 	if (APUS_LIKELY(st->remind_ns == APUS_DP_HB_FIRST_NS))
 		return;
 	if (!st->remind_ns || st->remind_at.ns - now.ns > APUS_DP_HB_FIRST_NS)
-		st->remind_at = apus_mono_add(now, APUS_DP_HB_FIRST_NS);
+		st->remind_at = apus_dp_writer_remind_at(st->writer, APUS_DP_HB_FIRST_NS, now);
 	st->remind_ns = APUS_DP_HB_FIRST_NS;
 	apus_dp_wheel_arm_by(&st->writer->worker->wheel, &st->timer, st->remind_at);
 }

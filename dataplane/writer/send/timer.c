@@ -29,7 +29,7 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
 	}
 	st->reminded_at = now;
-	st->remind_at = apus_mono_add(now, st->remind_ns);
+	st->remind_at = apus_dp_writer_remind_at(w, st->remind_ns, now);
 	return has_demoted;
 }
 
