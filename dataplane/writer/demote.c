@@ -28,12 +28,14 @@ void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state 
 }
 
 bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			   int64_t silent_ns)
+			   struct apus_mono now)
 {
-	if (s->demoted || (!s->shm && s->silence.asks < ASKED_MIN) ||
-	    apus_dp_writer_demote_ns(w) <= 0 || silent_ns < apus_dp_writer_demote_ns(w))
+	if (s->demoted || s->silence.asks < ASKED_MIN || apus_dp_writer_demote_ns(w) <= 0 ||
+	    now.ns - s->silence.since.ns < apus_dp_writer_demote_ns(w))
 		return false;
 	s->demoted = true;
+	if (s->shm)
+		apus_dp_writer_fall_behind(w, s, w->sent + 1);
 	apus_counter_add(&w->counters.demotions, 1);
 	return true;
 }

@@ -51,11 +51,7 @@ struct apus_dp_shm_out {
 	bool has_hole;       /* before its next record */
 	_Atomic bool failed; /* its cursor is impossible; for the control plane */
 	/* writer/stall.c */
-	bool awaits_doorbell;      /* it has set `wake_at` */
-	struct apus_mono moved;    /* when the reader last got further, answered, or owed nothing */
-	struct apus_mono asked_at; /* when it was last probed */
-	uint64_t asked;            /* the probe that it has not answered; 0: none */
-	uint64_t questions;        /* probes so far */
+	bool awaits_doorbell; /* it has set `wake_at` */
 };
 
 /** Prepares a log in zeroed shared memory. Returns 0, APUS_EINVAL (terms) or APUS_ENOMEM. */

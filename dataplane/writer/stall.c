@@ -69,45 +69,29 @@ static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_d
 	return (apus_seq)(before < given ? before : given);
 }
 
-/* A reader that has no room admits nothing and is there all the same: it is asked, and its worker woken to answer. True if
- * it has answered. */
-static bool is_there(const struct apus_dp_writer *w, struct apus_dp_shm_out *end,
-		     struct apus_mono now)
-{
-	/* Relaxed: a number, and nothing goes with it. */
-	if (end->asked && apus_shm_load(&end->page->answered, relaxed) == end->asked)
-		return true;
-	if (now.ns - end->moved.ns < apus_dp_writer_demote_ns(w) / 4 ||
-	    (end->asked && now.ns - end->asked_at.ns < apus_dp_writer_demote_ns(w) / 4))
-		return false;
-	end->asked_at = now;
-	if (end->asked == 0)
-		end->asked = ++end->questions;
-	/* Relaxed: as above; the ready bit orders it. */
-	apus_shm_store(&end->page->asked, end->asked, relaxed);
-	apus_dp_shm_out_wake(end);
-	return false;
-}
-
-/* A reader that neither admits anything nor answers for the configured time while there is something for it is waited
- * for no more (writer/demote.c), until it goes on. */
+/* A full reader takes nothing, so a reader that stands still is probed, and its worker woken to answer.
+ * The probes count as reminders do on the network (demote.c). Their token is the start of the silence. */
 static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
 			  struct apus_mono now)
 {
-	struct apus_dp_shm_out *end = s->shm;
-	const bool is_owing = s->acked < w->sent && end->moved.ns;
-	const bool is_heard =
-		further || (is_owing && apus_dp_writer_demote_ns(w) > 0 && is_there(w, end, now));
+	struct apus_dp_writer_silence *q = &s->silence;
 
-	if (is_heard || !is_owing) {
-		end->moved = now;
-		end->asked = 0;
-	} else if (apus_dp_writer_demote(w, s, now.ns - end->moved.ns)) {
-		apus_dp_writer_fall_behind(w, s, w->sent + 1);
-		apus_dp_writer_derive(w);
-	}
-	if (is_heard)
+	/* Relaxed: a number, and nothing goes with it. */
+	if (further ||
+	    (q->asks && apus_shm_load(&s->shm->page->answered, relaxed) == (uint64_t)q->since.ns))
 		apus_dp_writer_heard(w, s);
+	if (s->acked >= w->sent || apus_dp_writer_demote_ns(w) <= 0)
+		return;
+	if (!q->asks) {
+		*q = (struct apus_dp_writer_silence){1, now};
+	} else if ((now.ns - q->since.ns) / q->asks >= apus_dp_writer_demote_ns(w) / 4) {
+		q->asks++;
+		/* Relaxed: as above; the ready bit orders it. */
+		apus_shm_store(&s->shm->page->asked, (uint64_t)q->since.ns, relaxed);
+		apus_dp_shm_out_wake(s->shm);
+	}
+	if (apus_dp_writer_demote(w, s, now))
+		apus_dp_writer_derive(w);
 }
 
 static void poll_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -162,9 +146,9 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 		if (end->member.taken >= wake_at)
 			check_within(w, 0, now);
 	}
-	stall->period_ns = is_moving || !stall->period_ns ? FIRST_NS : 4 * stall->period_ns;
-	if (stall->period_ns > slow_ns(w))
-		stall->period_ns = slow_ns(w);
+	stall->period_ns = is_moving || !stall->period_ns
+				   ? FIRST_NS
+				   : apus_seq_min(4 * stall->period_ns, slow_ns(w));
 	check_within(w, stall->period_ns, now);
 	if (stall->link)
 		return;
@@ -206,8 +190,9 @@ void apus_dp_writer_end_stall(struct apus_dp_writer *w)
 	stall->period_ns = 0;
 }
 
-static void check_cursors(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, shm_timer);
 	const uint64_t before = apus_dp_writer_progress(w, 0);
 	const bool is_writing = w->stall.last != w->last;
 	bool is_moving, is_awaited;
@@ -230,11 +215,6 @@ static void check_cursors(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_writer_end_stall(w);
 		apus_dp_writer_watch_cursors(w, now);
 	}
-}
-
-void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	check_cursors(APUS_CONTAINER_OF(timer, struct apus_dp_writer, shm_timer), now);
 }
 
 static bool is_answered(const struct apus_dp_writer *w)
@@ -263,7 +243,7 @@ int apus_dp_stalls_poll(struct apus_dp_worker *worker, struct apus_mono now)
 		next = w->stall.next;
 		if (!is_answered(w))
 			continue;
-		check_cursors(w, now);
+		apus_dp_writer_shm_fn(&w->shm_timer, now);
 		count++;
 	}
 	return count;

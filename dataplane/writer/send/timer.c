@@ -26,7 +26,7 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 		if (reminder.has_tally)
 			apus_dp_writer_tally(w, s, now);
 		st->remind_ns = apus_seq_min(st->remind_ns, reminder.longest_ns);
-		has_demoted |= apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
+		has_demoted |= apus_dp_writer_demote(w, s, now);
 	}
 	st->reminded_at = now;
 	st->remind_at = apus_dp_writer_remind_at(w, st->remind_ns, now);
@@ -62,7 +62,7 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	/* One new plan serves all readers that have fallen silent together. */
 	APUS_DP_EACH_OWING (s, w)
 		if (!s->shm)
-			(void)apus_dp_writer_demote(w, s, now.ns - s->silence.since.ns);
+			(void)apus_dp_writer_demote(w, s, now);
 	apus_dp_writer_derive(w);
 	apus_dp_writer_settle(w);
 }
