@@ -108,7 +108,7 @@ static void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
 						       apus_dp_writer_acked_by(w, s) < w->sent));
 
-		if (!asks && s->signed_from)
+		if (!asks && (s->signed_from || a->has_report))
 			apus_dp_writer_tally(w, s, now);
 		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
 	}

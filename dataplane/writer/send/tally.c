@@ -77,10 +77,11 @@ static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_write
 
 /* ---- with HEARTBEATs ------------------------------------------------------------------------ */
 
+/* A reader that has outlived an earlier match may ask for a tally before this match has a sample. */
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  struct apus_mono now)
 {
-	if (has_tally(w, s))
+	if (s->heard.ns && !s->awaited ? apus_dp_writer_tallies_for(w, s) : has_tally(w, s))
 		put_present(w, s, &s->addr, w->sent + 1, false, now);
 }
 
