@@ -165,6 +165,49 @@ static void test_one_timer_finds_a_lagging_reader(void **state)
 	end(&f);
 }
 
+static void test_idle_time_is_no_silence(void **state)
+{
+	struct wire_options o = keep_all;
+	struct fixture f;
+
+	(void)state;
+	o.reader_max_samples = 1;
+	begin(&f, &o);
+	f.e.writer->demote_ns = 100 * APUS_NS_PER_MS;
+	match(&f);
+	for (int32_t x = 1; x <= 2; x++) {
+		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
+		wire_run(&f.p, 300 * APUS_NS_PER_MS);
+	}
+	assert_int_equal(f.e.writer->min_acked, 1);
+	assert_int_equal(apus_counter_get(&f.e.writer->counters.demotions), 0);
+	end(&f);
+}
+
+/* KEEP_LAST has kept the first sample for an earlier reader on the network. */
+static void test_joiner_gets_no_replaced_sample(void **state)
+{
+	const struct wire_options o = {.reliable = true,
+				       .transient_local = true,
+				       .depth = 1,
+				       .max_samples = 8,
+				       .blob_bytes = 20000};
+	struct fixture f;
+
+	(void)state;
+	begin(&f, &o);
+	wire_match(&f.p, &f.e, true, &o);
+	wire_set(&f.p, 100, 0, 0);
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(wire_write_blob(&f.p, &f.e, 20000), 0);
+	assert_int_equal(f.e.writer->cache.entries[f.e.writer->cache.head].seq, 1);
+	match(&f);
+	wire_run(&f.p, APUS_NS_PER_MS);
+	assert_int_equal(apus_counter_get(&f.e.reader->counters.results[APUS_DP_STORED]), 1);
+	assert_int_equal(f.out.lost, 0);
+	end(&f);
+}
+
 /* A reader without room leaves samples in the ring, the ring fills, then the history; then the write is refused.
  * Taking sets all of it in motion again. */
 static void test_pushes_back(void **state)
@@ -552,6 +595,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_in_order_once),
 		cmocka_unit_test(test_one_timer_finds_a_lagging_reader),
+		cmocka_unit_test(test_idle_time_is_no_silence),
+		cmocka_unit_test(test_joiner_gets_no_replaced_sample),
 		cmocka_unit_test(test_pushes_back),
 		cmocka_unit_test(test_goes_on_when_pruned),
 		cmocka_unit_test(test_waits_while_others_are_taken),
