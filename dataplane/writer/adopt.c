@@ -120,7 +120,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		!is_new && !was_direct && !s->addr.family && (m->shm || m->unicast.family);
 	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
-	if (has_moved)
+	if (has_moved || is_routed)
 		s->silence = (struct apus_dp_writer_silence){0};
 	if (is_routed)
 		begin_route(w, s, m);

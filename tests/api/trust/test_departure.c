@@ -288,7 +288,7 @@ static void be_writer(struct route_pair *p, const struct scene *s, int domain, i
 	if (read(pipe_fd, &byte, 1) != 1)
 		_exit(1);
 	write_all(p, s, w);
-	/* Over the network, the HEARTBEAT timer announces what waits. */
+	/* Over the network, a reminder announces what waits. */
 	for (int64_t end = route_now() + 100 * MSEC; p->route == ROUTE_UDP && route_now() < end;)
 		route_settle(p);
 	raise(SIGKILL);
