@@ -47,15 +47,6 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 		w->free_state = idx;
 }
 
-/* Asks a reader to prove that it receives what is sent to its present address. */
-static void challenge(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	/* A reader never goes back to a lower number, so its first challenge has to stay. */
-	if (s->proof.challenge == 0)
-		s->proof.challenge = apus_dp_writer_challenge(w, s);
-	s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->proof.validated);
-}
-
 static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			const struct apus_dp_reader_match *m)
 {
@@ -126,8 +117,12 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		begin_route(w, s, m);
 	s->match = m;
 	s->addr = m->unicast;
-	if (has_moved && w->config.proof_secret)
-		challenge(w, s);
+	if (has_moved && w->config.proof_secret) {
+		/* A reader never goes back to a lower number, so its first challenge has to stay. */
+		if (s->proof.challenge == 0)
+			s->proof.challenge = apus_dp_writer_challenge(w, s);
+		s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->proof.validated);
+	}
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
 		s->signed_from = w->sent + 1;
@@ -223,16 +218,13 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_writer_publish(). */
 	const struct apus_dp_writer_snapshot *snap = atomic_load(&writer->port.snapshot);
-	uint32_t *swap;
 
 	if (!snap || snap->generation == writer->adopted_generation)
 		return;
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
 	apus_dp_writer_pause_streams(writer);
 	writer->match_count = merge(writer, snap);
-	swap = writer->order;
-	writer->order = writer->scratch;
-	writer->scratch = swap;
+	memcpy(writer->order, writer->scratch, writer->match_count * sizeof(*writer->order));
 	writer->adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
 	writer->inline_list = snap->inline_list;

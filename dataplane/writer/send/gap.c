@@ -65,14 +65,14 @@ static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
 				      const struct apus_dp_writer_state *s, apus_seq covered,
 				      apus_seq last)
 {
-	struct apus_dp_gap_run run = {covered + 1, last + 1, APUS_DP_GAP_FILTERED};
+	struct apus_dp_gap_run run = {covered + 1, last + 1, APUS_DP_GAP_UNSAID};
 
 	if (!s->reliable)
 		run.start = apus_seq_max(covered, st->gone) + 1;
-	if (!s->reliable || covered < st->gone)
-		run.kind = s->reliable && run.start >= s->filtered_to && !w->config.directed
-				   ? APUS_DP_GAP_GONE
-				   : APUS_DP_GAP_UNSAID;
+	else if (covered >= st->gone)
+		run.kind = APUS_DP_GAP_FILTERED;
+	else if (run.start >= s->filtered_to && !w->config.directed)
+		run.kind = APUS_DP_GAP_GONE;
 	return run;
 }
 

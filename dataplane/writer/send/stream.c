@@ -48,23 +48,16 @@ static void vacate(struct apus_dp_worker *worker, const struct apus_dp_path *pat
 	}
 }
 
-static void pause_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
-{
-	struct apus_dp_stream *st = &d->stream;
-
-	if (!st->is_behind)
-		st->next.seq = w->sent + 1;
-	leave_path(w, d);
-	apus_dp_wheel_cancel(&w->worker->wheel, &st->timer);
-	w->paused[w->paused_count++] = *st;
-	APUS_DP_EACH_MEMBER (s, w, d)
-		s->cursor = apus_seq_max(s->cursor, st->covered);
-}
-
 void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
 {
-	APUS_DP_EACH_STREAM (d, w)
-		pause_stream(w, d);
+	APUS_DP_EACH_STREAM (d, w) {
+		d->stream.next.seq = apus_dp_stream_last(&d->stream) + 1;
+		leave_path(w, d);
+		apus_dp_wheel_cancel(&w->worker->wheel, &d->stream.timer);
+		w->paused[w->paused_count++] = d->stream;
+		APUS_DP_EACH_MEMBER (s, w, d)
+			s->cursor = apus_seq_max(s->cursor, d->stream.covered);
+	}
 	APUS_DP_EACH_MATCH (s, w)
 		w->scratch[s->idx] = s->destination;
 	w->network_count = 0;
@@ -87,15 +80,12 @@ static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 				   const struct apus_dp_destination *d)
 {
 	const bool waits = !d->best_effort || (!w->cache.limits.depth && d->has_blocker);
-	enum apus_dp_rules rules = waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
 
-	APUS_DP_EACH_MEMBER (s, w, d) {
-		const uint8_t own = s->rules;
-
-		if (own == APUS_DP_RULES_STANDARD || (own == APUS_DP_RULES_NONE && !waits))
-			rules = waits ? APUS_DP_RULES_STANDARD : APUS_DP_RULES_NONE;
-	}
-	return rules;
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (s->rules == APUS_DP_RULES_STANDARD ||
+		    (s->rules == APUS_DP_RULES_NONE && !waits))
+			return waits ? APUS_DP_RULES_STANDARD : APUS_DP_RULES_NONE;
+	return waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
 }
 
 /* A reliable KEEP_ALL stream follows its slowest reader, and any other stream its fastest. A reader

@@ -175,48 +175,38 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 
 /* ---- the writer ends ------------------------------------------------------------------------ */
 
-/* The count includes the history from before the match whole, because the filter has not been
- * evaluated for it. This tally makes the reader count the unacknowledged part that passes. */
-static void put_history(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			const struct apus_dp_addr *to)
-{
-	int64_t passed = s->matched_after;
-
-	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, s->confirmed + 1);
-	     slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].seq <= s->matched_after;
-	     slot = apus_dp_cache_next(&w->cache, slot))
-		passed -= !apus_dp_writer_is_rejected(w, slot, s->idx);
-	put(w, s, to, (struct apus_wire_tally){.end = s->confirmed + 1, .passed = passed});
-}
-
 static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		     const struct apus_dp_addr *to, struct apus_mono now)
 {
-	if (s->reliable && s->signed_from && s->confirmed < s->matched_after)
-		put_history(w, s, to);
+	/* The count includes the history from before the match whole, because the filter has not been
+	 * evaluated for it. This tally makes the reader count the unacknowledged part that passes. */
+	if (s->reliable && s->signed_from && s->confirmed < s->matched_after) {
+		struct apus_wire_tally history = {.end = s->confirmed + 1,
+						  .passed = s->matched_after};
+
+		for (uint32_t slot = apus_dp_cache_find_from(&w->cache, history.end);
+		     slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].seq <= s->matched_after;
+		     slot = apus_dp_cache_next(&w->cache, slot))
+			history.passed -= !apus_dp_writer_is_rejected(w, slot, s->idx);
+		put(w, s, to, history);
+	}
 	put_present(w, s, to, w->sent + 1, false, now);
 }
 
 /* The socket for user data of a stopped reader may be full, so its control thread gets a copy. */
-static void take_leave(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		       struct apus_mono now)
-{
-	const bool may_lack = !s->reliable || apus_dp_writer_acked_by(w, s) < w->sent;
-
-	if (!has_tally(w, s) || s->awaited)
-		return;
-	if (may_lack || s->signed_from)
-		put_last(w, s, &s->addr, now);
-	if (may_lack && s->match->metatraffic.family)
-		put_last(w, s, &s->match->metatraffic, now);
-}
-
 void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)
 {
 	for (int copy = 0; copy < (w->filtering.has_evaluated ? LAST_COPIES : 1); copy++) {
 		if (copy)
 			apus_dp_out_flush(&w->worker->out);
-		APUS_DP_EACH_MATCH (s, w)
-			take_leave(w, s, now);
+		APUS_DP_EACH_MATCH (s, w) {
+			const bool may_lack = !s->reliable || apus_dp_writer_lags(w, s);
+
+			if (!has_tally(w, s) || s->awaited || !(may_lack || s->signed_from))
+				continue;
+			put_last(w, s, &s->addr, now);
+			if (may_lack && s->match->metatraffic.family)
+				put_last(w, s, &s->match->metatraffic, now);
+		}
 	}
 }
