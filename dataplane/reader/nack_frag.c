@@ -44,9 +44,12 @@ static uint32_t count_due(const struct apus_dp_assembly *a, struct apus_mono now
 	/* Until a HEARTBEAT names the sample, its end may be unsent or queued (scene standard/paced). */
 	const bool is_sent = a->highest == a->fragment_count ||
 			     a->seq <= a->state->window.highest || pause_ns >= AGAIN_FIRST_NS;
+	/* All samples wait for the oldest, so a HEARTBEAT cuts its back-off short (scene standard/tunnel). */
+	const int64_t wait_ns = apus_seq_min(a->wait_ns, a == a->state->assemblies ? WHOLE_AGAIN_NS
+										   : SILENT_MAX_NS);
 
-	if (a->asked_left && (now.ns - a->asked_at.ns < a->wait_ns ||
-			      pause_ns < apus_seq_max(a->wait_ns / 2, BROKEN_OFF_NS)))
+	if (a->asked_left && (now.ns - a->asked_at.ns < wait_ns ||
+			      pause_ns < apus_seq_max(wait_ns / 2, BROKEN_OFF_NS)))
 		return 0;
 	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
 	if (!a->wait_ns && !a->settled &&
