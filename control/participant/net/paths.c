@@ -39,7 +39,7 @@ struct host {
 	struct apus_dp_addr addrs[2]; /* with the discovery port of some participant there */
 	uint32_t unanswered[2];
 	bool is_valid[2];
-	float queue_ms[2];
+	float queue_ms[2], base_ms[2];
 };
 
 struct lane {
@@ -275,6 +275,7 @@ static void add_pair(const struct apus_participant *p, struct apus_ctl_address *
 			h->unanswered[k] = probe->count;
 		h->is_valid[k] |= pair[k]->is_twin;
 		h->queue_ms[k] = MAX(h->queue_ms[k], pair[k]->queue_ms);
+		h->base_ms[k] = MAX(h->base_ms[k], pair[k]->base_ms);
 	}
 }
 
@@ -313,9 +314,14 @@ static void set_counter(struct apus_counter *counter, uint64_t value)
 /* A network gets all copies as soon as the other misses a probe (scene backup/other-fails). */
 static uint32_t rate_of(const struct apus_ctl_paths *s, const struct host *h, int k)
 {
-	const float excess_ms = h->queue_ms[k] - 2 * h->queue_ms[!k];
+	/* A full queue may drop the probes that would measure it (scene backup/tcp-on-slower). */
+	const float least_ms = h->unanswered[k] > 2 ? 2 * CONGESTED_MS : 0;
+	const float excess_ms = MAX(h->queue_ms[k], least_ms) - 2 * h->queue_ms[!k];
+	/* While its copies come first, congestion control sees that queue (scene backup/longer). */
+	const float lead_ms = (h->base_ms[!k] - h->base_ms[k]) / 2;
 
-	if (excess_ms < CONGESTED_MS || s->interfaces[!k] < 0 || h->unanswered[!k] > 1)
+	if (excess_ms < MAX(CONGESTED_MS, lead_ms) || s->interfaces[!k] < 0 ||
+	    h->unanswered[!k] > 1)
 		return 0;
 	return (uint32_t)(QUEUED_BYTES * 1000 / excess_ms);
 }
