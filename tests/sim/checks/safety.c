@@ -97,18 +97,6 @@ static bool counts_exactly(const struct item *writer, const struct item *reader)
 	       (reader->filter == WHOLE || reader->liveliness == NEVER);
 }
 
-/* The same page says that a standard writer's multicast sample counts twice if a HEARTBEAT
- * overtakes it. That happens when both wait in the sockets of a frozen reader. */
-static bool may_count_twice(const struct item *writer, const struct item *reader)
-{
-	EACH (FREEZE, freeze)
-		if (freeze->node == reader->node)
-			return writer->depth &&
-			       (node_of(writer)->vendor || node_of(reader)->vendor) &&
-			       strcmp(scene_setting(node_of(writer), "multicast", ""), "on") == 0;
-	return false;
-}
-
 static bool reader_losses_add_up(const struct item *reader, bool insists)
 {
 	const int64_t lost = record_of(reader)->lost;
@@ -123,7 +111,6 @@ static bool reader_losses_add_up(const struct item *reader, bool insists)
 		received += pair_of(w, reader)->received;
 		least += counts_exactly(w, reader) ? passing : pair_of(w, reader)->received;
 		most += counts_exactly(w, reader) ? passing : begun * (w->ends ? 2 : 1);
-		most += may_count_twice(w, reader) ? begun : 0;
 	}
 	if (lost + received >= least && lost + received <= most)
 		return true;
