@@ -3,6 +3,7 @@
 #include "dataplane/flow/congestion.h"
 
 #include "base/invariant.h"
+#include "wire/rtps/message.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -11,6 +12,7 @@
 #define SECOND APUS_NS_PER_SEC
 
 #define PACKET_BYTES 1400
+#define LEAST_BYTES  (2 * PACKET_BYTES)
 /* A turn has between most of a packet (alone/slow) and one UDP_SEGMENT run. */
 #define TURN_MIN_BYTES 1000
 #define TURN_MAX_BYTES 62000
@@ -35,6 +37,8 @@
 #define STANDING_NS      (100 * MS)
 #define STANDING_ANSWERS 4
 #define CONGESTED_NS     (3 * SECOND)
+/* The first answer of a slow link already includes a full queue, so the base delay hides that queue. */
+#define SLOW_RTT_NS (400 * MS)
 
 /* Loss is heavy if it exceeds this share by more than chance explains. */
 #define HEAVY_LOSS 0.1
@@ -52,7 +56,8 @@
 /* A cap doubles within the first time, and ends after the second. */
 #define CAP_DOUBLE_SECONDS 0.8
 #define CAP_END_SECONDS    2.5
-#define PACE_MIN           (INT64_C(16) << 10)
+#define PACE_MIN           (INT64_C(4) << 10)
+#define CAP_MIN            (INT64_C(32) << 10)
 /* A new cap begins with a pause, because an empty bucket drops whatever jitter bunches (policer/jitter). */
 #define REFILL_NS (10 * MS)
 
@@ -116,6 +121,14 @@ static double arrived_bytes(const struct apus_dp_congestion *c)
 	return (double)c->mean_rate * seconds_of(c->return_ns + c->ask_pause_ns);
 }
 
+/* A slow path, or one of many behind a bottleneck, queues little more than Copa's two packets
+ * (slow/radio, hosts/many). */
+static double least_window(const struct apus_dp_congestion *c)
+{
+	return MIN(LEAST_BYTES + (double)c->mean_rate * seconds_of(c->least_ns + 2 * TARGET_NS),
+		   APUS_DP_WINDOW_MIN_BYTES);
+}
+
 static void set_window(struct apus_dp_congestion *c)
 {
 	/* A reader that stalls finds the whole window in its buffer. Only a long path is worth that risk. */
@@ -124,16 +137,15 @@ static void set_window(struct apus_dp_congestion *c)
 					       : 0;
 	const double most = MAX(MIN(c->buffer_bytes + on_wire, APUS_DP_WINDOW_MAX_BYTES),
 				APUS_DP_WINDOW_MIN_BYTES);
-	const double least =
-		c->is_congested ? APUS_DP_WINDOW_MIN_BYTES : APUS_DP_WINDOW_FIRST_BYTES;
+	const double least = c->is_congested ? least_window(c) : APUS_DP_WINDOW_FIRST_BYTES;
 
 	c->delay_window = MIN(MAX(c->delay_window, least), most);
 	c->cubic.window = MIN(c->cubic.window, most);
-	c->window_bytes = (uint32_t)MIN(window_of(c) + arrived_bytes(c), most);
-	apus_invariant(c->window_bytes >= APUS_DP_WINDOW_MIN_BYTES &&
+	c->window_bytes = (uint32_t)MIN(window_of(c) + arrived_bytes(c) + c->partial_bytes, most);
+	apus_invariant(c->window_bytes >= LEAST_BYTES &&
 		       c->window_bytes <= APUS_DP_WINDOW_MAX_BYTES);
 	apus_invariant(c->is_congested || !(c->drain || c->policer.rate || c->cubic.window > 0));
-	c->ask_bytes = MIN(c->window_bytes / 4, BUFFER_BYTES / 2);
+	c->ask_bytes = MIN(MAX(c->window_bytes / 4, TURN_MIN_BYTES), BUFFER_BYTES / 2);
 	c->turn_bytes = (uint32_t)MIN(c->ask_bytes, TURN_MAX_BYTES);
 	if (c->pace)
 		c->turn_bytes =
@@ -203,6 +215,7 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 	if (c->cubic.window < claim)
 		c->cubic = (struct apus_dp_cubic){.window = claim, .plateau = claim, .cut_at = now};
 	c->cubic.calm_drains = 0;
+	c->has_competed |= rtt_ns > c->least_ns + 2 * TARGET_NS;
 }
 
 /* A longer route adds the same delay at each drain, and another flow's queue does not. */
@@ -212,17 +225,21 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4;
 	const bool may_be_queue =
 		rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0 || c->cubic.calm_drains;
+	/* The base may have fallen to the present delay by chance (tcp/varying). */
+	const bool has_changed = llabs(rtt_ns - c->base_ns) > noise_ns ||
+				 (c->cubic.window > 0 && llabs(rtt_ns - c->drained_ns) > noise_ns);
+	/* With an empty queue, a rate below the peak only shows that the peak is wrong (change/back). */
+	const bool has_yielded = c->has_yielded && rtt_ns > c->least_ns + noise_ns;
 	bool competes = true;
 
-	if (!is_alone && may_be_queue &&
-	    (c->has_yielded || llabs(rtt_ns - c->base_ns) > noise_ns)) {
+	if (!is_alone && may_be_queue && (has_yielded || has_changed)) {
 		claim_share(c, rtt_ns, now);
 	} else if (is_alone || c->cubic.window == 0 || ++c->cubic.calm_drains >= CALM_DRAINS) {
 		c->delay_window = MAX(c->delay_window, (double)c->rate * seconds_of(rtt_ns));
 		c->cubic = (struct apus_dp_cubic){.calm_drains = c->cubic.window > 0 && !is_alone};
 		competes = false;
 	}
-	c->base_ns = rtt_ns;
+	c->base_ns = c->drained_ns = rtt_ns;
 	c->mean_rate = c->rate;
 	c->peak_rate = MAX(c->rate, competes ? c->peak_rate * 15 / 16 : c->peak_rate / 2);
 	c->drain = APUS_DP_DRAIN_NONE;
@@ -232,10 +249,28 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 	begin_round(c, now);
 }
 
-/* The answers that have waited for a stalled writer come all at once. */
-static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, struct apus_mono now)
+/* In a joint drain, a request may wait behind the last packets of the other paths. If the queue has
+ * ended with those, no foreign flow fills it. */
+static int64_t without_company(const struct apus_dp_congestion *c, int64_t rtt_ns,
+			       struct apus_mono now)
 {
-	c->return_ns = MIN(MAX(c->return_ns, held_ns), RETURN_MAX_NS);
+	return now.ns - c->emptied_at.ns < c->least_ns + c->loaded_ns / 4 ? MIN(rtt_ns, c->least_ns)
+									  : rtt_ns;
+}
+
+/* The answers that have waited for a stalled writer come all at once. */
+static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, int64_t kept_bytes,
+			  struct apus_mono now)
+{
+	/* Of several requests that were held up, the reader answers only the last (backup/lossy). */
+	const int64_t earlier_ns =
+		c->queue_ns < 2 * TARGET_NS && held_ns > NOISE_NS / 4 && c->is_congested &&
+				c->peak_rate
+			? MIN(MAX(kept_bytes - c->ask_bytes, 0), APUS_DP_WINDOW_MAX_BYTES) *
+				  SECOND / c->peak_rate
+			: 0;
+
+	c->return_ns = MIN(MAX(c->return_ns, held_ns + earlier_ns), RETURN_MAX_NS);
 	if (held_ns < NOISE_NS)
 		c->held_answers = 0;
 	else if (c->held_answers++ == 0)
@@ -262,7 +297,7 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 		c->delay_window *=
 			(double)(rtt_ns + 2 * TARGET_NS) / (double)(c->base_ns + 2 * TARGET_NS);
 	if (c->drain == APUS_DP_DRAIN_ASKED && !apus_mono_before(f->asked_at, c->drained_at))
-		end_drain(c, is_return_only ? c->base_ns : rtt_ns,
+		end_drain(c, is_return_only ? c->base_ns : without_company(c, rtt_ns, now),
 			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
 	smooth_rtt(c, rtt_ns);
 	/* The path's own queue may hide how far the delay has fallen (change/shorter). */
@@ -277,16 +312,18 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 		queue_ns = MIN(queue_ns, (transit_us - c->base_transit_us) * APUS_NS_PER_US);
 	}
 	c->queue_ns += (queue_ns - c->queue_ns) / 4;
-	follow_return(c, rtt_ns - c->base_ns - queue_ns, now);
+	follow_return(c, rtt_ns - c->base_ns - queue_ns, f->bytes - f->lost_bytes, now);
 	return MAX(queue_ns - late_ns, 0);
 }
 
 /* The window at most doubles in a round trip. */
 static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t bytes,
-			 struct apus_mono now)
+			 bool is_standard, struct apus_mono now)
 {
 	const int64_t standing_ns = c->round.queue_ns = MIN(c->round.queue_ns, queue_ns);
-	const double gain = c->velocity * (double)(target_ns(c) - standing_ns) /
+	/* A standard reader shows a queue a whole sample late (standard/steady). */
+	const double velocity = is_standard && c->pace ? MIN(c->velocity, 2) : c->velocity;
+	const double gain = velocity * (double)(target_ns(c) - standing_ns) /
 			    (double)(2 * (c->base_ns + c->queue_ns + (c->pace ? c->return_ns : 0)));
 
 	if (gain > 0 && queue_ns < target_ns(c) + (c->pace ? 0 : c->base_ns) && !c->drain)
@@ -295,7 +332,9 @@ static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t
 		c->queued_answers = 0;
 	else if (c->queued_answers++ == 0)
 		c->queued_since = now;
-	if (c->queued_answers >= STANDING_ANSWERS && now.ns - c->queued_since.ns >= STANDING_NS)
+	/* On a slow link, each further answer takes a second (slow/deep). */
+	if (c->queued_answers >= (c->is_filling ? 2 : STANDING_ANSWERS) &&
+	    now.ns - c->queued_since.ns >= STANDING_NS)
 		note_congestion(c, now);
 }
 
@@ -304,7 +343,18 @@ static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mon
 {
 	if (c->has_yielded && (c->cubic.window == 0 || c->round.queue_ns > 2 * c->base_ns))
 		return true;
+	/* A route may grow while the rate is still rising, so that the path never yields (change/early). */
+	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) && c->rate > CAP_MIN &&
+	    now.ns - c->drained_at.ns > SECOND + 32 * c->base_ns)
+		return true;
 	return !apus_mono_before(now, c->drain_due) && c->base_ns + c->round.queue_ns > NOISE_NS;
+}
+
+static void begin_drain(struct apus_dp_congestion *c, struct apus_mono now)
+{
+	c->drain = APUS_DP_DRAIN_EMPTYING;
+	c->loaded_ns = c->latest_ns;
+	c->drained_at = now;
 }
 
 static void steer(struct apus_dp_congestion *c, struct apus_mono now)
@@ -319,11 +369,8 @@ static void steer(struct apus_dp_congestion *c, struct apus_mono now)
 	/* Backing off from the path's own queue empties that queue, and costs no rate. */
 	c->has_yielded =
 		queue_ns > NOISE_NS && MAX(c->rate, c->mean_rate) < c->peak_rate * 85 / 100;
-	if (c->is_congested && is_base_in_doubt(c, now)) {
-		c->drain = APUS_DP_DRAIN_EMPTYING;
-		c->loaded_ns = c->latest_ns;
-		c->drained_at = now;
-	}
+	if (c->is_congested && is_base_in_doubt(c, now))
+		begin_drain(c, now);
 }
 
 /* --- loss ------------------------------------------------------------------------------------ */
@@ -334,9 +381,10 @@ static void compete(struct apus_dp_congestion *c, const struct apus_dp_feedback 
 	struct apus_dp_cubic *k = &c->cubic;
 	const double round_trips = MIN((double)bytes / k->window, 1);
 
-	/* Loss without a queue is random, as in TCP Veno. */
-	if (f->lost_bytes > 0 && c->queue_ns > NOISE_NS &&
-	    apus_mono_before(k->cut_at, f->asked_at)) {
+	/* Loss without a queue is random, as in TCP Veno. A path that delivers nothing has another
+	 * fault, such as a small MTU (tcp/tunnel). */
+	if (f->lost_bytes > 0 && (f->lost_bytes < f->bytes || c->rate > PACKET_BYTES) &&
+	    c->queue_ns > NOISE_NS && apus_mono_before(k->cut_at, f->asked_at)) {
 		k->plateau = k->window;
 		k->window = MAX(k->window * CUBIC_BETA, APUS_DP_WINDOW_MIN_BYTES);
 		k->seconds = -cube_root(k->plateau * (1 - CUBIC_BETA) / CUBIC_C);
@@ -364,8 +412,11 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 						      .random_loss = loss};
 		return;
 	}
-	c->policer = (struct apus_dp_policer){
-		.rate = rate, .loss = loss, .random_loss = old.random_loss};
+	/* A much higher cap may include a burst, and is then no test for random loss (policer/burst). */
+	c->policer =
+		(struct apus_dp_policer){.rate = rate,
+					 .loss = old.rate && rate > old.rate * 5 / 4 ? 0 : loss,
+					 .random_loss = old.random_loss};
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns + REFILL_NS);
 	note_congestion(c, now);
 }
@@ -418,7 +469,7 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	p->random_loss -= p->random_loss / (loss < p->random_loss / 2             ? 16
 					    : p->random_loss > RANDOM_LOSS_LIKELY ? 256
 										  : 1024);
-	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= 2 * PACE_MIN ? rate : 0;
+	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= CAP_MIN ? rate : 0;
 	if (is_growing && !is_standard && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
 		find_limit_again(c, loss, now);
 	} else if (excess > 0 &&
@@ -440,11 +491,27 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		c->delay_window =
 			MIN(c->delay_window, 1.5 * (double)MAX(p->rate, c->rate) *
 						     seconds_of(c->base_ns + target_ns(c)));
+	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow). */
+	if (c->is_congested && loss > 3 * HEAVY_LOSS &&
+	    (c->queue_ns > NOISE_NS || c->latest_ns > SLOW_RTT_NS))
+		c->delay_window =
+			MIN(c->delay_window,
+			    MAX(c->delay_window / 2,
+				2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS)));
 	if (p->seconds > CAP_END_SECONDS)
 		p->rate = 0;
 }
 
 /* --- events ---------------------------------------------------------------------------------- */
+
+/* No round waits longer than a second, because the first window can queue for several (slow/deep). */
+static int64_t round_length(const struct apus_dp_congestion *c, const struct apus_dp_feedback *f)
+{
+	if (c->drain || c->round.bytes < ROUND_BYTES ||
+	    apus_mono_before(f->asked_at, c->round.began))
+		return SECOND;
+	return f->is_standard ? 4 * ROUND_NS : ROUND_NS + MIN(c->return_ns, 3 * ROUND_NS);
+}
 
 static void end_round(struct apus_dp_congestion *c, bool is_standard, struct apus_mono now)
 {
@@ -456,11 +523,13 @@ static void end_round(struct apus_dp_congestion *c, bool is_standard, struct apu
 
 	c->mean_rate += (c->rate - c->mean_rate) / 4;
 	c->peak_rate = MAX(c->peak_rate, c->mean_rate);
+	c->payload_share =
+		MAX(1 - r->samples * APUS_WIRE_OVERHEAD_BYTES / (double)MAX(r->bytes, 1), 0);
 	c->loss += (loss - c->loss) / 8;
 	c->return_ns -= c->return_ns / 8;
 	c->ask_pause_ns -= c->ask_pause_ns / 16;
 	follow_loss(c, loss, is_standard, now);
-	if (r->is_limited && r->queue_ns != INT64_MAX)
+	if (!c->drain && r->is_limited && r->queue_ns != INT64_MAX)
 		steer(c, now);
 	if (c->is_congested && ((r->is_limited && c->queue_ns > NOISE_NS / 2) || c->policer.rate))
 		note_congestion(c, now);
@@ -484,8 +553,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 		c->delay_window > 1.5 * (double)c->pace * seconds_of(c->base_ns + 2 * TARGET_NS);
 	const int64_t used_bytes =
 		is_limited && !exceeds_cap && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
-	const int64_t round_ns =
-		f->is_standard ? 4 * ROUND_NS : ROUND_NS + MIN(c->return_ns, 3 * ROUND_NS);
+	const int64_t bytes = f->is_standard ? f->sent_bytes : f->bytes;
 	struct apus_dp_round *r = &c->round;
 
 	if (c->is_congested)
@@ -496,25 +564,32 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 		c->drain = APUS_DP_DRAIN_NONE;
 	if (f->buffer_bytes)
 		c->buffer_bytes = f->buffer_bytes;
-	r->bytes += f->is_standard ? f->sent_bytes : f->bytes;
+	r->bytes += bytes;
+	r->samples += f->sample_bytes ? (double)bytes / (double)f->sample_bytes : 0;
 	r->lost_bytes += f->lost_bytes;
 	r->is_limited |= is_limited;
 	if (f->is_prompt)
-		follow_queue(c, measure_queue(c, f, now), used_bytes, now);
-	if ((f->lost_bytes > 0 && c->is_filling) || (f->is_too_late && c->least_ns > ROUND_NS))
+		follow_queue(c, measure_queue(c, f, now), used_bytes, f->is_standard, now);
+	if ((f->lost_bytes > 0 && (c->is_filling || c->latest_ns > SLOW_RTT_NS)) ||
+	    (f->is_too_late && c->least_ns > ROUND_NS))
 		note_congestion(c, now);
 	if (c->cubic.window > 0)
 		compete(c, f, used_bytes, now);
-	if (!c->drain && !apus_mono_before(f->asked_at, r->began) &&
-	    now.ns - r->began.ns >= (r->bytes >= ROUND_BYTES ? round_ns : SECOND))
+	if (now.ns - r->began.ns >= round_length(c, f))
 		end_round(c, f->is_standard, now);
 	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
 	    (f->flight_bytes == 0 || apus_mono_before(c->drained_at, f->asked_at)))
 		c->drain = APUS_DP_DRAIN_EMPTY;
 	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
-	 * (pool/start). */
-	if (f->flight_bytes == 0 && !c->policer.rate)
-		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
+	 * (pool/start, assembly/few-places). */
+	if (f->flight_bytes == 0 && !apus_mono_before(now, c->emptied_at))
+		c->paid_until.ns =
+			MIN(c->paid_until.ns, now.ns + (c->policer.rate ? 4 : 1) * ROUND_NS);
+	/* Otherwise a long path would idle for a round trip after each large sample (standard/far-frames). */
+	c->partial_bytes = f->is_standard && c->is_congested
+				   ? 0.5 * MIN((double)f->sample_bytes,
+					       (double)c->peak_rate * seconds_of(c->least_ns))
+				   : 0;
 	set_pace(c, f->is_standard);
 	set_window(c);
 }
@@ -523,13 +598,31 @@ void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono no
 {
 	if (apus_mono_before(now, c->congested_until))
 		return;
-	c->is_congested = c->is_filling = false;
+	c->is_congested = c->is_filling = c->has_competed = false;
 	c->drain = APUS_DP_DRAIN_NONE;
 	c->pace = c->peak_rate = c->policer.rate = c->paid_until.ns = c->queued_answers = 0;
 	c->cubic.window = 0;
 	c->return_ns = c->ask_pause_ns = c->drain_due.ns = 0;
 	c->velocity = VELOCITY_MAX;
 	set_window(c);
+}
+
+/* Both paths stay quiet until all that they have sent has left the queue. */
+void apus_dp_congestion_join_drain(struct apus_dp_congestion *c, struct apus_dp_congestion *first,
+				   struct apus_mono now)
+{
+	const int64_t own_ns = c->latest_ns - c->least_ns,
+		      other_ns = first->latest_ns - first->least_ns;
+
+	if (!first->has_competed || c->drain || !c->is_congested ||
+	    !apus_mono_before(now, c->congested_until) ||
+	    MAX(own_ns, other_ns) > 2 * MIN(own_ns, other_ns) + TARGET_NS)
+		return;
+	begin_drain(c, now);
+	set_window(c);
+	c->emptied_at = first->emptied_at = apus_mono_add(now, other_ns * 9 / 8);
+	c->paid_until.ns = MAX(c->paid_until.ns, c->emptied_at.ns + c->least_ns);
+	first->paid_until.ns = MAX(first->paid_until.ns, c->emptied_at.ns + first->least_ns);
 }
 
 void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono now)
@@ -553,6 +646,12 @@ void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, str
 	const int64_t saved_ns = 2 * MS + (c->policer.rate ? 0 : MIN(c->return_ns, TARGET_NS));
 
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns - saved_ns) + bytes * SECOND / c->pace;
+}
+
+bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes)
+{
+	return c->is_congested &&
+	       (double)unanswered_bytes > 2 * (c->delay_window + c->cubic.window) + TURN_MAX_BYTES;
 }
 
 int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns)

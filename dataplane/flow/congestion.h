@@ -11,7 +11,9 @@
  * - The target is a time and not a few packets, because radios and schedulers add delay (alone/jitter).
  * - The window does not oscillate. When the delay is in doubt, the path drains its own queue once, as in
  *   BBR's ProbeRTT. What remains is another flow's queue, or a longer route (tcp/deep, change/longer).
- * - Competition starts from half of the link (tcp/deep). 
+ * - Competition starts from half of the link (tcp/deep).
+ * - The paths of a worker drain together once one has met another flow, because they would otherwise
+ *   compete with each other (hosts/many). Until then each drains alone (hosts/radios).
  * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
  * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
  *   Loss that persists under the cap is random, and is tolerated (random/heavy).
@@ -27,7 +29,8 @@
 
 /** The first window fits Linux's default socket buffer. */
 #define APUS_DP_WINDOW_FIRST_BYTES (INT64_C(96) << 10)
-#define APUS_DP_WINDOW_MIN_BYTES   (INT64_C(12) << 10)
+/** Only a path below about 8 Mbit/s gets less. */
+#define APUS_DP_WINDOW_MIN_BYTES (INT64_C(12) << 10)
 /** What a reader keeps behind a hole. */
 #define APUS_DP_WINDOW_MAX_BYTES (INT64_C(16) << 20)
 
@@ -60,19 +63,25 @@ struct apus_dp_congestion {
 	uint32_t base_transit_us;  /* the least transit time since the last drain */
 	int64_t rate, peak_rate; /* delivered in the last round, and at best since the last drain */
 	int64_t mean_rate;       /* smoothed */
+	double payload_share;    /* of those rates; a BATCH does not send the rest */
 	double loss;             /* smoothed, from 0 to 1 */
 
+	double partial_bytes; /* of a sample, that a standard reader has but cannot acknowledge yet */
 	double delay_window, velocity;
 	struct apus_mono congested_until, drained_at, drain_due;
 	struct apus_mono queued_since; /* all answers since then have seen a queue */
 	struct apus_mono held_since;   /* all answers since then were held up on their way back */
 	uint32_t held_answers, queued_answers;
-	int64_t loaded_ns; /* the round trip before the present drain */
+	struct apus_mono emptied_at; /* the paths that drain together have nothing queued then */
+	int64_t drained_ns;          /* the round trip after the last drain */
+	int64_t loaded_ns;           /* the round trip before the present drain */
 	bool is_filling;   /* the latest round trip was longer than a long one before it */
+	bool has_competed; /* a drain has found a foreign queue during this congestion */
 	bool has_yielded;  /* the present drain follows a fall of the rate */
 	struct apus_dp_round {
 		struct apus_mono began;
 		int64_t bytes, lost_bytes;
+		double samples;
 		int64_t queue_ns; /* the least: the standing queue */
 		bool is_limited;
 	} round;
@@ -100,6 +109,7 @@ struct apus_dp_feedback {
 	int64_t lost_bytes;        /* of those; negative if bytes came late */
 	int64_t sent_bytes;    /* is_standard: since the last answer; `lost_bytes` are of these */
 	int64_t flight_bytes;  /* that are still unanswered */
+	int64_t sample_bytes;  /* the mean of its stream; 0: not known */
 	uint32_t buffer_bytes; /* 0: not known */
 	uint32_t arrival_us;   /* of the request, on the reader's clock; 0: not known */
 	bool is_prompt;        /* the answer gives a round trip */
@@ -112,12 +122,17 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c,
 			       const struct apus_dp_feedback *feedback, struct apus_mono now);
 /** Ends the congestion of a path that has not shown its limit lately. */
 void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono now);
+/** The path `first` has just begun to drain. This path does so too if it may share that queue. */
+void apus_dp_congestion_join_drain(struct apus_dp_congestion *c, struct apus_dp_congestion *first,
+				   struct apus_mono now);
 /** The sender has given up waiting for an answer. The path keeps its present limits. */
 void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono now);
 /** The sender has asked for an answer. */
 void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now);
 /** The sender has sent on a path that has a pace. */
 void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now);
+/** True if timeouts have let a stream run so far ahead that it crowds out its repairs (standard/holes). */
+bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes);
 /** How long an answer may take (RFC 9002 §6.2.1), and at least `least_ns`. */
 int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns);
 

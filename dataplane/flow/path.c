@@ -90,9 +90,14 @@ static bool shares_bottleneck(const struct apus_dp_path *a, const struct apus_dp
 bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path,
 			  struct apus_mono now)
 {
+	struct apus_dp_congestion *c = &path->congestion;
 	struct apus_dp_path *it, *pool;
 
-	if (APUS_LIKELY(path->congestion.is_congested == !path->addr.port))
+	if (APUS_UNLIKELY(c->drain) && c->drained_at.ns == now.ns)
+		for (it = paths->at; it < paths->at + paths->count; it++)
+			if (it->flight_bytes)
+				apus_dp_congestion_join_drain(&it->congestion, c, now);
+	if (APUS_LIKELY(c->is_congested == !path->addr.port))
 		return false;
 	it = *chain_of(paths, &path->addr);
 	if (!path->addr.port) {
@@ -106,7 +111,7 @@ bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path
 		return false;
 	pool = pool_of(paths, path->addr);
 	if (!pool->stream_count)
-		pool->congestion = path->congestion;
+		pool->congestion = *c;
 	return path->is_pooled = true;
 }
 

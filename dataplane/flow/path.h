@@ -108,7 +108,7 @@ struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct a
 bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_dp_addr *addr,
 				struct apus_mono now);
 /** Joins a congested path to its host's pool, or dissolves a pool that is no longer congested. Returns true
- *  if apus_dp_path_to() now gives other paths. */
+ *  if apus_dp_path_to() now gives other paths. A drain that begins now extends to other paths. */
 bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path,
 			  struct apus_mono now);
 /** Queues a stream behind all streams of its priority, unless it is queued already. */

@@ -575,7 +575,8 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 		has_own ? s->reach->meter.base_ns + (int64_t)(own->queue * 1e9f) : c->rtt_ns;
 
 	put(r, "match.rtt_us", (uint64_t)((rtt_ns + APUS_NS_PER_US - 1) / APUS_NS_PER_US));
-	put(r, "match.rate_bytes", is_idle ? 0 : (uint64_t)c->mean_rate);
+	put(r, "match.rate_bytes",
+	    is_idle ? 0 : (uint64_t)((double)c->mean_rate * c->payload_share));
 	put(r, "match.loss_ppm", (uint64_t)((has_own ? (double)own->loss : c->loss) * 1e6));
 	put(r, "match.packet_bytes",
 	    (uint64_t)apus_seq_min(apus_dp_path_bytes(&out->mtu, &path->addr), out->packet_bytes));

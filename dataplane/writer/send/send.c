@@ -32,6 +32,8 @@
  * (standard/ahead). */
 #define AHEAD_SAMPLES 12
 #define AHEAD_BYTES   (UINT32_C(1) << 20)
+/* Above this pace, an answer to each turn would fill a narrow return path (standard/return). */
+#define ASK_PACE 500000
 /* A rate limit saves the credit of this time, so that a late timer costs no bandwidth. */
 #define RATE_BURST_NS (10 * APUS_NS_PER_MS)
 /* The IP, UDP and RTPS headers of a datagram, which a rate limit counts too. */
@@ -198,9 +200,11 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_d
 	}
 	st->has_tail = true;
 	if (needs_answer(w, d) || is_repair_overdue(d, now) || ends_large ||
-	    (is_standard && (had_fragments || st->is_behind)))
+	    (is_standard &&
+	     (had_fragments || (st->is_behind && st->path->congestion.pace <= ASK_PACE))))
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
-	else if (w->worker->out.is_urgent && (is_standard || may_wait_in_vain(w, d)))
+	else if (w->worker->out.is_urgent &&
+		 ((is_standard && !st->is_behind) || may_wait_in_vain(w, d)))
 		apus_dp_writer_heartbeat_all(w, d, 0, now);
 	if (!had_tail || !st->has_tail)
 		arm(w, d, now);
@@ -268,14 +272,18 @@ static bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_de
 			 uint32_t slot)
 {
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
-	const apus_seq ahead = d->stream.covered - d->acked;
+	const struct apus_dp_stream *st = &d->stream;
+	const apus_seq ahead = w->cache.limits.depth ? 0 : st->covered - d->acked;
 	/* Others reassemble fewer, which matters behind a hole (test_repair_cost in test_frag.c). */
 	const bool is_repairing = d->state->repairs.flights.count &&
 				  !(d->state->match->peer.quirks & APUS_QUIRK_ASKS_LATE);
 
-	return bytes > w->worker->config.fragment_bytes && !w->cache.limits.depth &&
-	       ahead >= (is_repairing ? AHEAD_SAMPLES / 3 : AHEAD_SAMPLES) &&
-	       ahead > AHEAD_BYTES / bytes;
+	if (ahead > 2 && !st->next.fragment &&
+	    apus_dp_congestion_is_overrun(&st->path->congestion,
+					  st->sent_bytes - st->answered_bytes))
+		return true;
+	return bytes > w->worker->config.fragment_bytes && ahead > AHEAD_BYTES / bytes &&
+	       ahead >= (is_repairing ? AHEAD_SAMPLES / 3 : AHEAD_SAMPLES);
 }
 
 /* Sends up to `quantum` bytes. `slot` is the wanted sample at the cursor, or NONE if the caller does not
@@ -532,10 +540,12 @@ void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destinati
 	arm(w, d, now);
 }
 
+/* A congested backlog asks by itself. Here each answer would cause a request (return/modem). */
 void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_STREAM (d, w) {
-		if (!d->reliable || d->stream.asked_samples == d->stream.sent_samples)
+		if (!d->reliable || d->stream.asked_samples == d->stream.sent_samples ||
+		    (d->stream.is_behind && d->stream.path->congestion.is_congested))
 			continue;
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 		arm(w, d, now);

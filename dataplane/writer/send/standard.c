@@ -226,8 +226,10 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	if (a.has_sent && first.fragment && !c->is_congested)
 		apus_dp_stream_remind_soon(&a.d->stream, now);
-	if (a.has_sent || (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES &&
-			   !a.is_cut && !w->worker->wheel.backoff_ns))
+	/* On a slow path, requests and their answers alone could fill the link (slow/standard). */
+	if (a.has_sent ||
+	    (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut &&
+	     c->latest_ns <= 5 * PAUSE_NS && !w->worker->wheel.backoff_ns))
 		apus_dp_writer_heartbeat(
 			w, s, apus_dp_writer_acked_by(w, s) < w->sent ? APUS_DP_HB_ASK : 0, now);
 }

@@ -52,7 +52,20 @@ static void the_window_fits_the_link(void **state)
 	assert_in_range(settle(12500, 50, INT32_MAX, 0), 625000, 625000 * 5 / 4);
 	assert_in_range(settle(12500, 50, INT32_MAX, 10), 625000, 625000 * 5 / 4);
 	assert_int_equal(settle(1250, 1, INT32_MAX, 0), APUS_DP_WINDOW_MIN_BYTES);
+	assert_in_range(settle(60, 20, INT32_MAX, 0), 2800, 5000);
 	assert_in_range(settle(125000, 1, 50000, 0), 120000, 175000 * 115 / 100);
+}
+
+static void the_payload_share_leaves_out_the_overhead_of_each_sample(void **state)
+{
+	struct apus_dp_congestion c;
+
+	(void)state;
+	apus_dp_congestion_init(&c);
+	apus_dp_congestion_update(
+		&c, &(struct apus_dp_feedback){.bytes = 64000, .sample_bytes = 24 + 40},
+		(struct apus_mono){APUS_NS_PER_SEC});
+	assert_int_equal((int64_t)((double)c.rate * c.payload_share), 24000);
 }
 
 static void merged_flights_end_with_the_later_one(void **state)
@@ -107,6 +120,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_window_fits_the_link),
+		cmocka_unit_test(the_payload_share_leaves_out_the_overhead_of_each_sample),
 		cmocka_unit_test(merged_flights_end_with_the_later_one),
 		cmocka_unit_test(streams_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),
