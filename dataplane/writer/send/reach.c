@@ -95,11 +95,6 @@ static bool is_history_full(const struct apus_dp_writer *w)
 	       apus_dp_cache_capacity(&w->cache) - apus_dp_cache_capacity(&w->cache) / 4;
 }
 
-static bool is_waited_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	return !w->cache.limits.depth && s->reliable && is_history_full(w);
-}
-
 /* --- moves ----------------------------------------------------------------------------------- */
 
 static uint8_t mode_for(const struct apus_dp_writer_state *s)
@@ -150,11 +145,6 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		if ((!w->cache.limits.depth || to == APUS_DP_APART) && is_congested(group_of(w, s)))
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
 	}
-	/* A reader that the writer waits for brings its limits along (group/slow-returns). */
-	if (to == APUS_DP_MEMBER && is_waited_for(w, s) &&
-	    is_congested(apus_dp_writer_stream_of(w, s)))
-		apus_dp_path_to(w->worker->paths, &s->match->multicast)->congestion =
-			apus_dp_writer_stream_of(w, s)->path->congestion;
 	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
 		r->failures += r->failures < FAILURES_MAX;
 	if (to == APUS_DP_JOINING)
@@ -484,13 +474,13 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 	}
 }
 
-/* What a member has also suffered by unicast is no reason to leave. Nor is another flow's queue, if the
- * writer has to wait for that member anyway (group/stays-beside-tcp). */
-static bool may_gain_by_leaving(const struct apus_dp_writer *w,
-				const struct apus_dp_writer_state *s)
+/* True if a reader's own path keeps it a whole history behind the others. In the group it would live on
+ * repairs, which are slower than its stream (group/lags-beside-tcp). */
+static bool lags_for_good(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			  const struct survey *v)
 {
-	return is_in_group(w, s) && strikes_for(s, s->reach->before) &&
-	       !(is_waited_for(w, s) && group_of(w, s)->path->congestion.cubic.window > 0);
+	return !w->cache.limits.depth && is_history_full(w) && v->has_headroom &&
+	       is_congested(apus_dp_writer_stream_of(w, s));
 }
 
 static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
@@ -501,7 +491,8 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	if (is_measured(&r->meter, v->now) && !is_in_flood_test(r)) {
 		int strikes = strikes_for(s, is_on_trial(r) ? r->before : v->best);
 
-		if (r->place == APUS_DP_MEMBER && !may_gain_by_leaving(w, s))
+		/* What a reader has also suffered by unicast is no reason to leave. */
+		if (r->place == APUS_DP_MEMBER && !(is_in_group(w, s) && strikes_for(s, r->before)))
 			strikes = 0;
 		r->strikes = strikes ? (uint8_t)apus_seq_min(r->strikes + strikes, STRIKES_MAX) : 0;
 		restart_meter(&r->meter, v->now);
@@ -514,6 +505,8 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	place = next_place(w, s, v);
 	if (place == r->place)
 		return;
+	if (place == APUS_DP_JOINING && lags_for_good(w, s, v))
+		place = APUS_DP_APART;
 	if (place == APUS_DP_APART && !is_on_trial(r))
 		warn(w, s, "is too much for",
 		     ", which gets unicast instead; check its link, and its port's limit for multicast");
