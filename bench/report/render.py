@@ -7,6 +7,7 @@ A page marks the place of each block with the lines <!--figures:NAME--> and <!--
 import os
 import re
 import statistics
+import statistics
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import NamedTuple, Optional
@@ -139,7 +140,9 @@ def headline(figures: Figures) -> str:
 
 def setup(data: dict[str, Result]) -> str:
     def listed(key: str) -> str:
-        return " and ".join(sorted({benchmark[key] for benchmark in data.values()}))
+        """The usual value, and the benchmarks that have another."""
+        usual = statistics.mode(benchmark[key] for benchmark in data.values())
+        return "; ".join([usual, *(f"{name}: {one[key]}" for name, one in data.items() if one[key] != usual)])
 
     peers = ", ".join(sorted({peer for benchmark in data.values() for peer in benchmark["peers"]}))
     return (f"Apus {listed('version')} (commit {listed('commit')}), built with `{listed('build')}`.\n"
