@@ -491,8 +491,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		c->delay_window =
 			MIN(c->delay_window, 1.5 * (double)MAX(p->rate, c->rate) *
 						     seconds_of(c->base_ns + target_ns(c)));
-	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow). */
-	if (c->is_congested && loss > 3 * HEAVY_LOSS &&
+	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow,
+	 * return/overshoot). */
+	if (c->is_congested && loss > (is_standard ? 3 : 1) * HEAVY_LOSS &&
 	    (c->queue_ns > NOISE_NS || c->latest_ns > SLOW_RTT_NS))
 		c->delay_window =
 			MIN(c->delay_window,
@@ -646,6 +647,11 @@ void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, str
 	const int64_t saved_ns = 2 * MS + (c->policer.rate ? 0 : MIN(c->return_ns, TARGET_NS));
 
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns - saved_ns) + bytes * SECOND / c->pace;
+}
+
+int64_t apus_dp_congestion_window(const struct apus_dp_congestion *c, bool ignores_drain)
+{
+	return c->drain && ignores_drain ? (int64_t)window_of(c) : c->window_bytes;
 }
 
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes)

@@ -76,10 +76,8 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 	if (s->confirmed >= st->covered && !st->next.fragment)
 		s->report.answered_bytes = st->sent_bytes;
 	apus_dp_writer_feed_back(w, d, &f, now);
-	adapt_burst(st->path,
-		    st->is_behind || st->path->burst_bytes < APUS_DP_WINDOW_FIRST_BYTES ? f.bytes
-											: 0,
-		    0);
+	if (st->is_behind || st->path->burst_bytes < APUS_DP_WINDOW_FIRST_BYTES)
+		adapt_burst(st->path, f.bytes, 0);
 	for (uint32_t i = 0; i < st->checkpoint_count; i++) {
 		st->checkpoints[i].is_hidden |=
 			is_request && st->checkpoints[i].last - s->confirmed >
