@@ -16,7 +16,7 @@ int apus_subscriber_begin_access(struct apus_subscriber *subscriber)
 	apus_dp_worker_take_turn(subscriber->worker);
 	if (g->access_depth == UINT32_MAX)
 		rc = APUS_ELIMIT;
-	else if (g->access_depth++ == 0)
+	else if (g->access_depth++ == 0 && g->access_scope == APUS_SCOPE_GROUP)
 		g->frozen = g->stamp;
 	apus_dp_worker_end_turn(subscriber->worker);
 	return rc;
@@ -60,7 +60,7 @@ int apus_subscriber_readers(struct apus_subscriber *subscriber, const struct apu
 		s.view_states = select->view_states;
 	}
 	apus_dp_worker_take_turn(subscriber->worker);
-	s.stamp_max = apus_dp_group_stamp_max(&subscriber->dp);
+	s.stamp_max = subscriber->dp.frozen;
 	n = (int)apus_dp_group_list(&subscriber->dp, &s, apus_mono_now(), (void **)readers_out,
 				    max);
 	apus_dp_worker_end_turn(subscriber->worker);

@@ -95,7 +95,7 @@ static const struct apus_dp_select *select_of(const struct apus_dp_reader *r,
 		s->related = select->related_writer ? select : NULL;
 	}
 	if (r->config.subscriber)
-		s->select.stamp_max = apus_dp_group_stamp_max(r->config.subscriber);
+		s->select.stamp_max = r->config.subscriber->frozen;
 	if (s->related || query) {
 		s->select.match = matches;
 		s->select.match_context = s;
@@ -153,6 +153,7 @@ static APUS_NOINLINE uint32_t refresh(struct apus_dp_reader *r, const struct apu
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
 			const struct apus_dp_predicate *query, struct apus_mono now)
 {
+	struct apus_dp_walk walk;
 	struct selection s;
 
 	if (reader->config.sink)
@@ -161,7 +162,8 @@ bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select 
 	select_of(reader, select, query, &s);
 	if (apus_dp_inbox_is_sweeping(&reader->inbox))
 		(void)refresh(reader, &s.select, true, now, &(struct apus_sample){0}, 1);
-	return apus_dp_history_available(&reader->inbox.history, &s.select, now);
+	walk = apus_dp_walk_begin(&reader->inbox.history, &s.select, false, now);
+	return apus_dp_walk_next(&reader->inbox.history, &walk) != APUS_DP_NONE;
 }
 
 bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono now)
@@ -184,6 +186,7 @@ int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
 
 void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
 {
+	g->frozen = 0;
 	for (struct apus_dp_reader *r = g->first; r; r = r->group_next)
 		if (apus_dp_reader_available(r, now))
 			apus_dp_reader_raise(r);
@@ -274,16 +277,10 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 		unfinished += lend(r, &walk, idx, &out[count++]);
 	}
 	for (; unfinished; out++) {
-		struct apus_sample_info *info = &out->info;
-		struct apus_dp_ranks ranks;
-
-		if (info->sample_rank == 0)
+		if (out->info.sample_rank == 0)
 			continue;
 		unfinished--;
-		ranks = apus_dp_walk_finish(h, &walk, (uint32_t)info->sample_rank - 1);
-		info->sample_rank = ranks.sample;
-		info->generation_rank = ranks.generation;
-		info->absolute_generation_rank = ranks.absolute_generation;
+		apus_dp_walk_finish(h, &walk, (uint32_t)out->info.sample_rank - 1, &out->info);
 	}
 	if (APUS_INVARIANTS)
 		apus_dp_history_check(h);

@@ -51,21 +51,11 @@ void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono
 		repeat_later(s, now);
 }
 
-/* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
-static void stop_at_uncommitted(const struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
-{
-	const apus_seq first = (apus_seq)apus_dp_deferred_first(&s->durable);
-
-	if (!first || first >= a->set.base)
-		return;
-	a->set.base = first;
-	a->set.num_bits = 0;
-	a->final = s->window.heartbeat_seen;
-}
-
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
+	const apus_seq uncommitted =
+		r->defers_acks ? (apus_seq)apus_dp_deferred_first(&state->durable) : 0;
 	struct apus_wire_acknack a = {0};
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 
@@ -93,8 +83,11 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		a.set.num_bits = a.report.range_count = 0;
 		a.final = state->window.heartbeat_seen;
 	}
-	if (r->defers_acks)
-		stop_at_uncommitted(state, &a);
+	/* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
+	if (uncommitted && uncommitted < a.set.base) {
+		a.set = (struct apus_wire_seqset){.base = uncommitted};
+		a.final = state->window.heartbeat_seen;
+	}
 	if (a.set.num_bits) {
 		state->asked = now;
 		state->asked_end = a.set.base + a.set.num_bits;
@@ -103,8 +96,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		a.final = false; /* every answer has a tally */
 		repeat_later(state, now);
 	}
-	if (apus_dp_reader_put_ack(state, &a))
-		apus_counter_add(&r->counters.acknacks_sent, 1);
+	apus_dp_reader_put_ack(state, &a);
 	if (state->assembly_count && !state->reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
 	apus_dp_reader_keep_asking(state, now); /* also if this ACKNACK could name nothing */
@@ -145,9 +137,8 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
  * told number 0, as by a reader that knows of nothing yet. */
 static void recall(struct apus_dp_reader_state *s)
 {
-	if (s->peer.quirks & APUS_QUIRK_FORGETS_ACKED &&
-	    apus_dp_reader_put_ack(s, &(struct apus_wire_acknack){0}))
-		apus_counter_add(&s->reader->counters.acknacks_sent, 1);
+	if (s->peer.quirks & APUS_QUIRK_FORGETS_ACKED)
+		apus_dp_reader_put_ack(s, &(struct apus_wire_acknack){0});
 }
 
 void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,

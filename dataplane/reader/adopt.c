@@ -29,8 +29,8 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	r->worker->other_matches--;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->timer);
 	APUS_LIST_REMOVE(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
-	if (!r->config.sink && apus_dp_inbox_unmatch(&r->inbox, s->slot, now) > 0)
-		apus_dp_reader_raise(r);
+	if (!r->config.sink)
+		apus_dp_inbox_unmatch(&r->inbox, s->slot, now);
 }
 
 static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,

@@ -43,10 +43,14 @@ static struct apus_dp_set *set_of(const struct apus_dp_reader_state *s)
 
 /* ---- coherent sets -------------------------------------------------------------------------- */
 
-static void settle(struct apus_dp_reader_state *s, struct apus_mono now)
+/* Settles a part if it has ended; is_broken: as incomplete. */
+static void settle(struct apus_dp_reader_state *s, bool is_broken, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 
+	set_of(s)->broken |= is_broken;
+	if (!set_of(s)->ended)
+		return;
 	if (apus_dp_inbox_settle_set(&r->inbox, s->slot, now)) {
 		apus_counter_add(&r->counters.delivered, 1);
 		apus_dp_reader_raise(r);
@@ -77,21 +81,6 @@ static int progress(const struct apus_dp_reader_state *of, apus_seq group)
 	return result;
 }
 
-/* Settles all ended parts of a set but that of `of`; broken: as incomplete. */
-static void settle_others(struct apus_dp_reader_state *of, apus_seq group, bool broken,
-			  struct apus_mono now)
-{
-	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
-		struct apus_dp_set *set = set_of(s);
-
-		if (s == of || set->first == 0 || set->group != group)
-			continue;
-		set->broken |= broken;
-		if (set->ended)
-			settle(s, now);
-	}
-}
-
 bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 {
 	struct apus_dp_reader *r = context;
@@ -108,7 +97,10 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 		set->broken = true;
 		s->group_broken = set->group;
 	}
-	settle_others(s, set->group, done < 0, now);
+	/* The other parts that have ended are settled here, and this one by the caller. */
+	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));)
+		if (t != s && set_of(t)->first && set_of(t)->group == set->group)
+			settle(t, done < 0, now);
 	return true;
 }
 
@@ -129,7 +121,7 @@ void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_m
 	/* Sets of the same publisher may have waited for what this writer has just shown. */
 	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));)
 		if (t != s && set_of(t)->ended && apus_dp_group_end(t->reader, t->slot, now))
-			settle(t, now);
+			settle(t, false, now);
 }
 
 void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -145,11 +137,8 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 		if (t == s || set->first == 0 || set->group <= 0)
 			continue;
 		/* Its part went with it, or what it had for that set nobody knows. */
-		if (set->group != part && s->group_passed >= set->group)
-			continue;
-		set->broken = true;
-		if (set->ended)
-			settle(t, now);
+		if (set->group == part || s->group_passed < set->group)
+			settle(t, true, now);
 	}
 }
 

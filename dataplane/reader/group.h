@@ -34,7 +34,7 @@ struct apus_dp_subscriber {
 	bool coherent_access, ordered_access;
 	uint32_t access_depth; /* begin_access calls not ended yet */
 	uint64_t stamp;        /* of the latest sample of all its readers; starts at 1 */
-	uint64_t frozen;       /* while access_depth > 0 at group scope: what was there before */
+	uint64_t frozen;       /* entries above this stamp are not to be seen now; 0: all are */
 	struct apus_dp_reader *first; /* its readers, linked by group_next */
 };
 
@@ -52,13 +52,6 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *subscriber,
 			    void **users_out, uint32_t max);
 /** The frozen view has ended: what came meanwhile wakes whoever waits. */
 void apus_dp_group_thaw(struct apus_dp_subscriber *subscriber, struct apus_mono now);
-/** Entries above this stamp are not to be seen now; 0 = all are. */
-static inline uint64_t apus_dp_group_stamp_max(const struct apus_dp_subscriber *subscriber)
-{
-	return subscriber->access_depth && subscriber->access_scope == APUS_SCOPE_GROUP
-		       ? subscriber->frozen
-		       : 0;
-}
 
 /** What the public handle points to; made by control's composition root. */
 struct apus_subscriber {

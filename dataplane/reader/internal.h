@@ -63,8 +63,8 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 /** Parts of the sample `reports.reordering.watched.seq` have come. A DATA is fragment 1. */
 void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
 				 uint32_t count, struct apus_mono now);
-/** Names both endpoints in an ACKNACK, numbers it, and sends it. Returns false if it has not left. */
-bool apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a);
+/** Names both endpoints in an ACKNACK, numbers it, and sends it. Counts it unless it only carries a REPORT. */
+void apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a);
 /** True if the writer waits to be told of room, and there is enough. If not, the next take asks again. */
 bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s);
 /** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */

@@ -106,21 +106,13 @@ static apus_seq agreed_from(const struct apus_dp_reader_state *s,
 	return apus_seq_max(tally->applied_from, s->tallies.filter_from);
 }
 
-/* True if the reader can no longer tell how many changes below the tally's end have arrived. */
-static bool is_late(const struct apus_dp_reader_state *s, apus_seq end)
-{
-	const struct apus_dp_window *w = &s->window;
-
-	if (end >= w->next)
-		return false;
-	return !s->reliable || end < w->delivered_end || end < s->tallies.reached.end;
-}
-
 static void note_count(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally)
 {
 	struct apus_dp_tallies *t = &s->tallies;
 
-	if (is_late(s, tally->end))
+	/* The reader can no longer tell how many changes below the tally's end have arrived. */
+	if (tally->end < s->window.next &&
+	    (!s->reliable || tally->end < s->window.delivered_end || tally->end < t->reached.end))
 		return;
 	t->latest = (struct apus_dp_tally){tally->end, tally->passed, agreed_from(s, tally)};
 	if (t->next.end == 0 || t->latest.end <= t->next.end)
@@ -226,24 +218,20 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 	}
 }
 
-/* One above the highest sequence number that is known to be meant for the reader. */
-static apus_seq known_end(const struct apus_dp_reader_state *s)
-{
-	apus_seq last = s->window.highest;
-
-	for (const struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
-		last = apus_seq_max(last, a->seq);
-	return apus_seq_max(s->tallies.announced_end, is_selective(s->reader) ? 0 : last + 1);
-}
-
 /* A sample that waits behind a missing one is counted, not delivered. A match that an outage ends
  * may begin again, and the writer then repeats both samples in their order. */
 void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 {
+	/* One above the highest sequence number that is known to be meant for the reader. */
+	apus_seq end = s->window.highest + 1;
+
+	for (const struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
+		end = apus_seq_max(end, a->seq + 1);
+	end = apus_seq_max(s->tallies.announced_end, is_selective(s->reader) ? 0 : end);
 	if (s->local) /* what was refused will not be offered again */
 		apus_dp_reader_lose(s->reader, s->refused != 0);
 	apus_dp_window_confirm_losses(&s->window);
-	s->window.lost += apus_dp_window_outstanding(&s->window, known_end(s));
+	s->window.lost += apus_dp_window_outstanding(&s->window, end);
 	apus_dp_tally_reach(s, INT64_MAX);
 	end_tallies(s);
 }

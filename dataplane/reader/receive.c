@@ -108,27 +108,24 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 
 /* ---- coherent sets -------------------------------------------------------------------------- */
 
-/* A GAP inside a set means a lost member, unless the reader has asked the writer to leave samples
- * out. An Apus writer leaves the time-based filter to the reader. */
-static bool lacks_member(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
-{
-	const struct apus_dp_inbox *inbox = &s->reader->inbox;
-
-	return a->marks && a->marks->coherent_seq != 0 && a->marks->coherent_seq != a->seq &&
-	       a->seq != s->last_admitted + 1 && inbox->filter_generation == 0 &&
-	       (inbox->options.separation_ns <= 0 || apus_wire_peer_is_apus(&s->peer));
-}
-
 /* True if samples were lost between the last one admitted and this one. */
 static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
+	const struct apus_dp_inbox *inbox = &s->reader->inbox;
 	const struct apus_dp_window *w = &s->window;
+	const bool skips = a->seq != s->last_admitted + 1;
 
 	if (s->damaged || s->last_admitted == 0 || s->shm)
 		return s->damaged;
 	if (s->local)
-		return a->seq != s->last_admitted + 1;
-	return lacks_member(s, a) || apus_dp_window_has_hole(w, s->last_admitted) ||
+		return skips;
+	/* A GAP inside a set means a lost member, unless the reader has asked the writer to leave samples
+	 * out. An Apus writer leaves the time-based filter to the reader. */
+	if (skips && a->marks && a->marks->coherent_seq && a->marks->coherent_seq != a->seq &&
+	    inbox->filter_generation == 0 &&
+	    (inbox->options.separation_ns <= 0 || apus_wire_peer_is_apus(&s->peer)))
+		return true;
+	return apus_dp_window_has_hole(w, s->last_admitted) ||
 	       (!s->reliable && apus_dp_window_skips(w, a->seq));
 }
 

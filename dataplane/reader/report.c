@@ -273,7 +273,7 @@ void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, ap
 	w->highest = apus_seq_max(w->highest, last);
 }
 
-bool apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
+void apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a)
 {
 	struct apus_dp_out *out = &s->reader->worker->out;
 	const uint32_t bytes = APUS_DP_ACKNACK_BYTES + a->has_report * APUS_WIRE_REPORT_BYTES +
@@ -282,8 +282,9 @@ bool apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_ack
 	a->reader = s->reader->eid;
 	a->writer = s->eid;
 	a->count = ++s->ack_count;
-	return s->addr.family &&
-	       apus_wire_acknack(apus_dp_out_at(out, &s->addr, &s->prefix, bytes), a) == 0;
+	if (s->addr.family &&
+	    !apus_wire_acknack(apus_dp_out_at(out, &s->addr, &s->prefix, bytes), a))
+		apus_counter_add(&s->reader->counters.acknacks_sent, s->reliable);
 }
 
 void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_ping *ping,
@@ -316,5 +317,5 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 	if (s->reliable)
 		apus_dp_reader_queue_ack(s);
 	else if (s->peer.features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS)
-		(void)apus_dp_reader_put_ack(s, &carrier);
+		apus_dp_reader_put_ack(s, &carrier);
 }

@@ -188,10 +188,9 @@ void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono n
 	if (apus_dp_inbox_is_sweeping(&reader->inbox) || now.ns >= reader->inbox.late.due_ns ||
 	    now.ns >= due.ns)
 		due = now;
-	if (due.ns == INT64_MAX)
-		return;
-	apus_dp_wheel_arm_by(&reader->worker->wheel, &reader->sweep_timer,
-			     apus_mono_add(due, APUS_DP_SLICE_PERIOD_NS));
+	if (due.ns != INT64_MAX)
+		apus_dp_wheel_arm_by(&reader->worker->wheel, &reader->sweep_timer,
+				     apus_mono_add(due, APUS_DP_SLICE_PERIOD_NS));
 }
 
 void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -267,8 +266,7 @@ static bool watches_deadlines(struct apus_dp_reader *r)
 /* The next lease or late sample. The instant may be early, which costs one needless alarm. */
 static struct apus_mono inbox_due(const struct apus_dp_inbox *inbox)
 {
-	return (struct apus_mono){inbox->peers.due_ns < inbox->late.due_ns ? inbox->peers.due_ns
-									   : inbox->late.due_ns};
+	return (struct apus_mono){apus_seq_min(inbox->peers.due_ns, inbox->late.due_ns)};
 }
 
 static struct apus_mono next_due(struct apus_dp_reader *r, struct apus_mono now)

@@ -259,26 +259,22 @@ static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_
 							 inbox->peers.peers[slot].is_stored});
 }
 
-uint32_t apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
+void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
 {
-	uint64_t before = inbox->lapsed;
-
 	if (slot >= inbox->peers.capacity || !inbox->peers.peers[slot].used)
-		return 0;
+		return;
 	apus_dp_inbox_catch_up(inbox, now);
 	apus_dp_sets_abandon(inbox, slot, now);
 	writer_gone(inbox, slot, now);
 	apus_dp_peers_remove(&inbox->peers, slot, now);
-	return (uint32_t)(inbox->lapsed - before);
 }
 
 /* When a silent writer loses its registrations. */
 static struct apus_mono sweep_time(const struct apus_dp_peer *peer)
 {
-	return apus_mono_add(apus_mono_before(peer->lease.since, peer->standby_at)
-				     ? peer->standby_at
-				     : peer->lease.since,
-			     peer->lease.lease_ns);
+	return apus_mono_add(
+		(struct apus_mono){apus_seq_max(peer->lease.since.ns, peer->standby_at.ns)},
+		peer->lease.lease_ns);
 }
 
 /* Books the leases that have expired, and sets peers.due_ns. Returns the writer that has to lose

@@ -270,8 +270,8 @@ static inline struct apus_dp_instance *apus_dp_inbox_current(struct apus_dp_inbo
 int apus_dp_inbox_match(struct apus_dp_inbox *inbox, uint32_t slot, const struct apus_guid *guid,
 			int32_t strength, int64_t lease_ns, int64_t lifespan_ns,
 			struct apus_mono now);
-/** Ends the registrations and ownerships of a writer. Returns how many entries became readable. */
-uint32_t apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
+/** Ends the registrations and ownerships of a writer. */
+void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
 /** A writer asserts its liveliness without a sample. */
 void apus_dp_inbox_assert(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
 

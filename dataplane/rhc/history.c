@@ -126,7 +126,7 @@ void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx)
 
 /* ---- order by source ------------------------------------------------------------------------ */
 
-static int compare_source(const struct apus_dp_record *a, const struct apus_dp_record *b)
+int apus_dp_source_order(const struct apus_dp_record *a, const struct apus_dp_record *b)
 {
 	int order = apus_guid_compare(&a->writer, &b->writer);
 
@@ -140,7 +140,7 @@ static int compare_floor(const struct apus_dp_instance_cold *c, const struct apu
 	struct apus_dp_record floor = {
 		.writer = c->floor_writer, .seq = c->floor_seq, .source_time = c->floor_time};
 
-	return compare_source(&floor, record);
+	return apus_dp_source_order(&floor, record);
 }
 
 void apus_dp_history_raise_floor(struct apus_dp_history *h, struct apus_dp_instance *instance,
@@ -170,17 +170,11 @@ bool apus_dp_history_in_order(const struct apus_dp_history *h,
 		return true;
 	if (with_data)
 		return !apus_dp_history_displaces(h, instance) ||
-		       compare_source(&h->entries[instance->first].record, record) < 0;
+		       apus_dp_source_order(&h->entries[instance->first].record, record) < 0;
 	last = &h->entries[instance->last];
 	if (!last->valid_data)
 		last = &h->entries[last->instance_prev];
-	return compare_source(&last->record, record) < 0;
-}
-
-bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_record *a,
-			     const struct apus_dp_record *b)
-{
-	return !h->options.by_source || compare_source(a, b) < 0;
+	return apus_dp_source_order(&last->record, record) < 0;
 }
 
 uint32_t apus_dp_history_later(const struct apus_dp_history *h, const struct apus_dp_instance *i,
@@ -189,7 +183,7 @@ uint32_t apus_dp_history_later(const struct apus_dp_history *h, const struct apu
 	uint32_t later = NONE;
 
 	for (uint32_t idx = i->last; idx != NONE; idx = h->entries[idx].instance_prev) {
-		if (compare_source(&h->entries[idx].record, &h->entries[new_idx].record) < 0)
+		if (apus_dp_source_order(&h->entries[idx].record, &h->entries[new_idx].record) < 0)
 			break;
 		later = idx;
 	}

@@ -321,9 +321,8 @@ static APUS_ALWAYS_INLINE bool apus_dp_history_store(struct apus_dp_history *h,
 	return displaces;
 }
 
-/** True if the later arrival `b` may replace `a`: always, unless the order is by source. */
-bool apus_dp_history_follows(const struct apus_dp_history *h, const struct apus_dp_record *a,
-			     const struct apus_dp_record *b);
+/** Negative if `a` precedes `b` in the order by source, and positive if it follows. */
+int apus_dp_source_order(const struct apus_dp_record *a, const struct apus_dp_record *b);
 /** False if the order is by source and a sample (with_data) or dispose is older than what was
  *  taken, what disposed the instance, or what it would displace. `instance` may be NULL. */
 bool apus_dp_history_in_order(const struct apus_dp_history *h,

@@ -93,8 +93,8 @@ enum apus_dp_admit_result apus_dp_late_screen(struct apus_dp_inbox *inbox,
 	if (!apus_mono_before(now, record.expires_at))
 		return APUS_DP_EXPIRED;
 	if (!apus_dp_history_in_order(h, i, &record, true) ||
-	    (c->waiting != NONE &&
-	     !apus_dp_history_follows(h, &h->entries[c->waiting].record, &record)))
+	    (c->waiting != NONE && h->options.by_source &&
+	     apus_dp_source_order(&h->entries[c->waiting].record, &record) >= 0))
 		return APUS_DP_REJECTED_ORDER;
 	if (a->slot_ref == NONE || (c->waiting == NONE && !apus_dp_history_reserve(h)))
 		return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_SLOTS, out);

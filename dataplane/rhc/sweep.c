@@ -109,13 +109,18 @@ void apus_dp_inbox_refresh_entry(struct apus_dp_inbox *inbox, uint32_t idx)
 	(void)apus_dp_inbox_refresh(inbox, i);
 }
 
-/* A pass ends the events that were in the queue when it began. */
-static void sweep_instances(struct apus_dp_inbox *inbox)
+void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox)
 {
 	struct apus_dp_instances *t = &inbox->history.instances;
 	struct apus_dp_sweep *s = &inbox->sweep;
 	const uint32_t slice = apus_dp_inbox_slice(inbox);
 
+	/* Pruning comes first, because it makes the room for restored values. */
+	for (uint32_t steps = 0; s->untested && steps < APUS_DP_SLICE; steps++, s->untested--)
+		retest(inbox, s->untested - 1);
+	if (s->untested || !t->event_count)
+		return;
+	/* A pass ends the events that were in the queue when it began. */
 	if (s->next_instance == 0)
 		s->event_count = t->event_count;
 	for (uint32_t steps = 0; s->next_instance < t->keys.used; s->next_instance++) {
@@ -128,17 +133,6 @@ static void sweep_instances(struct apus_dp_inbox *inbox)
 	s->next_instance = 0;
 	t->event_count -= s->event_count;
 	memmove(t->events, t->events + s->event_count, t->event_count * sizeof(*t->events));
-}
-
-/* Pruning comes first, because it makes the room for restored values. */
-void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox)
-{
-	struct apus_dp_sweep *s = &inbox->sweep;
-
-	for (uint32_t steps = 0; s->untested && steps < APUS_DP_SLICE; steps++, s->untested--)
-		retest(inbox, s->untested - 1);
-	if (!s->untested && inbox->history.instances.event_count)
-		sweep_instances(inbox);
 }
 
 void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event)

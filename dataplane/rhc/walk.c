@@ -69,14 +69,6 @@ struct apus_dp_walk apus_dp_walk_narrow(struct apus_dp_history *h, struct apus_d
 	return walk;
 }
 
-bool apus_dp_history_available(struct apus_dp_history *h, const struct apus_dp_select *select,
-			       struct apus_mono now)
-{
-	struct apus_dp_walk walk = apus_dp_walk_begin(h, select, false, now);
-
-	return apus_dp_walk_next(h, &walk) != NONE;
-}
-
 uint32_t apus_dp_history_peek(struct apus_dp_history *h, const struct apus_dp_select *select,
 			      uint32_t idx, struct apus_mono now)
 {

@@ -34,11 +34,6 @@ struct apus_dp_walk {
 	bool take;
 };
 
-/** DDS 1.4 §2.2.2.5.1.6 to 8. */
-struct apus_dp_ranks {
-	int32_t sample, generation, absolute_generation;
-};
-
 /** Sets where the walk of a select begins. Part of apus_dp_walk_begin(). */
 struct apus_dp_walk apus_dp_walk_narrow(struct apus_dp_history *h, struct apus_dp_walk walk);
 bool apus_dp_select_wants(const struct apus_dp_history *h, const struct apus_dp_select *select,
@@ -154,20 +149,23 @@ static APUS_ALWAYS_INLINE bool apus_dp_walk_lend(struct apus_dp_history *h, stru
 	return true;
 }
 
-/** Marks a lent entry as read and its instance as seen. Returns the entry's ranks. */
-static APUS_ALWAYS_INLINE struct apus_dp_ranks
-apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uint32_t idx)
+/** Marks a lent entry as read and its instance as seen. Sets the ranks (DDS 1.4 §2.2.2.5.1.6 to 8) in a
+ *  cleared `info`. */
+static APUS_ALWAYS_INLINE void apus_dp_walk_finish(struct apus_dp_history *h,
+						   const struct apus_dp_walk *w, uint32_t idx,
+						   struct apus_sample_info *info)
 {
 	struct apus_dp_sample *e = &h->entries[idx];
 	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
-	struct apus_dp_ranks ranks = {.sample = --i->selected};
 
+	info->sample_rank = --i->selected;
 	if (APUS_UNLIKELY(i->is_reborn)) {
 		const struct apus_dp_instance_cold *c = &h->instances.cold[e->instance_idx];
 		const uint32_t own = apus_dp_generation(apus_dp_history_extra(h, e)->generations);
 
-		ranks.generation = (int32_t)(c->selected_generation - own);
-		ranks.absolute_generation = (int32_t)(apus_dp_generation(c->generations) - own);
+		info->generation_rank = (int32_t)(c->selected_generation - own);
+		info->absolute_generation_rank =
+			(int32_t)(apus_dp_generation(c->generations) - own);
 	}
 	e->read = true;
 	if (!w->take && h->is_indexed)
@@ -176,12 +174,8 @@ apus_dp_walk_finish(struct apus_dp_history *h, const struct apus_dp_walk *w, uin
 		i->view_new = false;
 		apus_dp_index_update_instance(h, i);
 	}
-	return ranks;
 }
 
-/** True if an access with this select (NULL: all) would return something. */
-bool apus_dp_history_available(struct apus_dp_history *h, const struct apus_dp_select *select,
-			       struct apus_mono now);
 /** The selected entry that follows `idx` (APUS_DP_NONE: the first) by reception, or APUS_DP_NONE. */
 uint32_t apus_dp_history_peek(struct apus_dp_history *h, const struct apus_dp_select *select,
 			      uint32_t idx, struct apus_mono now);

@@ -353,28 +353,21 @@ uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked)
 	return evicted;
 }
 
-static int grow_instances(struct apus_dp_cache *cache, uint32_t key_bytes)
-{
-	uint32_t count = cache->keys.capacity;
-
-	if (cache->keys.count == count)
-		count = 2 * count < cache->limits.max_instances ? 2 * count
-								: cache->limits.max_instances;
-	return resize_instances(cache, count, key_bytes, NULL, cache->budget);
-}
-
 int apus_dp_cache_add_instance(struct apus_dp_cache *cache, const uint8_t *key, uint32_t key_bytes,
 			       apus_seq acked)
 {
 	const uint32_t count = cache->keys.count, max = cache->limits.max_instances;
+	const uint32_t room = cache->keys.capacity, doubled = 2 * room < max ? 2 * room : max;
 	uint32_t idx;
 
-	if (count == cache->keys.capacity && (count == max || count >= EVICT_FROM_INSTANCES))
+	if (count == room && (count == max || count >= EVICT_FROM_INSTANCES))
 		(void)apus_dp_cache_evict(cache, acked);
 	if (cache->keys.count == max || key_bytes > cache->limits.key_bytes_max)
 		return APUS_ELIMIT;
 	idx = apus_dp_keytable_add(&cache->keys, key, key_bytes);
-	if (idx == APUS_DP_NO_KEY && grow_instances(cache, key_bytes) == 0)
+	if (idx == APUS_DP_NO_KEY &&
+	    resize_instances(cache, cache->keys.count == room ? doubled : room, key_bytes, NULL,
+			     cache->budget) == 0)
 		idx = apus_dp_keytable_add(&cache->keys, key, key_bytes);
 	if (idx == APUS_DP_NO_KEY)
 		return APUS_ENOMEM;

@@ -81,10 +81,8 @@ static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	s->behind = m->shm && s->cursor < w->sent;
 	for (; slot != APUS_SHM_NO_SLOT; slot = apus_dp_cache_next(&w->cache, slot))
 		gone--;
-	if (m->shm && gone > 0 && !m->predicate && !w->config.directed) {
-		m->shm->lost += (uint64_t)gone - 1;
-		apus_dp_shm_out_lose(m->shm);
-	}
+	if (m->shm && gone > 0 && !m->predicate && !w->config.directed)
+		apus_dp_shm_out_lose(m->shm, (uint64_t)gone);
 }
 
 static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,

@@ -39,28 +39,23 @@ void apus_dp_attached_fini(struct apus_dp_attached *a)
 	*a = (struct apus_dp_attached){0};
 }
 
-/* Frames come back in their order, or nearly, so the oldest slot speaks for those behind it. */
-static void release_sent(struct apus_dp_attached *a)
-{
-	for (; a->count > 0; a->count--) {
-		uint32_t slot = a->held[a->first];
-		struct apus_dp_ticket *t = &a->region->tickets[slot];
-
-		if (t->burst == a->out->bursts || apus_dp_ticket_is_in_device(t))
-			return;
-		t->is_held = false;
-		apus_dp_cache_release(a->cache, slot);
-		a->first = (a->first + 1) % a->quota;
-	}
-}
-
 struct apus_dp_ticket *apus_dp_attach(struct apus_dp_attached *a, uint32_t slot)
 {
 	struct apus_dp_ticket *t = &a->region->tickets[slot];
 
 	if (t->is_held)
 		return t;
-	release_sent(a);
+	/* Frames come back in their order, or nearly, so the oldest slot speaks for those behind it. */
+	for (; a->count > 0; a->count--) {
+		uint32_t oldest = a->held[a->first];
+		struct apus_dp_ticket *sent = &a->region->tickets[oldest];
+
+		if (sent->burst == a->out->bursts || apus_dp_ticket_is_in_device(sent))
+			break;
+		sent->is_held = false;
+		apus_dp_cache_release(a->cache, oldest);
+		a->first = (a->first + 1) % a->quota;
+	}
 	if (a->count == a->quota)
 		return NULL;
 	a->held[(a->first + a->count++) % a->quota] = slot;

@@ -124,12 +124,11 @@ const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_w
 
 apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w)
 {
-	const struct apus_dp_writer_state *s;
+	const struct apus_dp_writer_state *s = w->may_drop ? apus_dp_writer_slowest(w) : NULL;
 
-	if (!w->may_drop)
-		return w->min_acked;
-	s = apus_dp_writer_slowest(w);
-	return s ? s->acked : w->sent;
+	if (s)
+		return s->acked;
+	return w->may_drop ? w->sent : w->min_acked;
 }
 
 bool apus_dp_writer_shed(struct apus_dp_writer *w)

@@ -154,7 +154,7 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (s->cursor >= e->seq || (e->detached && e->seq <= s->matched_after))
 		return;
 	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
-		apus_dp_shm_out_lose(s->shm);
+		apus_dp_shm_out_lose(s->shm, 1);
 	else if (s->local && e->kind == APUS_ALIVE &&
 		 apus_dp_reader_rejects(s->local, e->payload, e->payload_bytes))
 		apus_dp_reader_skipped(s->local, 1);

@@ -93,16 +93,6 @@ static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 	}
 }
 
-static bool hides_filter(const struct apus_dp_writer *w, uint32_t slot,
-			 const struct apus_prefix *dest)
-{
-	const struct apus_dp_entry *e = &w->cache.entries[slot];
-
-	return apus_wire_record_has_filter(e->payload, e->payload_bytes) &&
-	       !(dest && w->config.shows_filter(w->config.shows_filter_user, dest, e->seq,
-						e->payload, e->payload_bytes));
-}
-
 struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t slot, uint16_t form,
 					     const struct apus_prefix *dest)
 {
@@ -110,7 +100,10 @@ struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t 
 	const struct apus_dp_formed stored = {e->payload, e->payload_bytes, false};
 	struct apus_dp_writer_forms *f = &w->forms;
 
-	if ((form & APUS_FORM_NO_FILTER) && !hides_filter(w, slot, dest))
+	if ((form & APUS_FORM_NO_FILTER) &&
+	    (!apus_wire_record_has_filter(e->payload, e->payload_bytes) ||
+	     (dest && w->config.shows_filter(w->config.shows_filter_user, dest, e->seq, e->payload,
+					     e->payload_bytes))))
 		form &= (uint16_t)~APUS_FORM_NO_FILTER;
 	if (f->seq != e->seq || f->form != form) {
 		if (!(form & APUS_FORM_NO_FILTER) && !changes_payload(w, slot, form))

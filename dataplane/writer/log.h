@@ -66,8 +66,8 @@ int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_dp_log *log,
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end);
 /** Makes the reader's worker read the log and the page. */
 void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end);
-/** Counts a sample that the reader will not get, where the reader sees it. */
-void apus_dp_shm_out_lose(struct apus_dp_shm_out *end);
+/** Counts samples that the reader will not get, where the reader sees them. */
+void apus_dp_shm_out_lose(struct apus_dp_shm_out *end, uint64_t count);
 
 /** Part of apus_dp_writer_derive(): lists the logs, and works out their masks. */
 void apus_dp_writer_derive_logs(struct apus_dp_writer *w);

@@ -76,14 +76,13 @@ static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t sta
 {
 	struct apus_dp_cache *c = &w->cache;
 	const uint32_t slot = apus_dp_cache_add_repeat(c, original, w->last + 1);
-	struct apus_dp_marks marks = *apus_dp_cache_marks(&c->entries[original]);
+	const struct apus_dp_entry *e = &c->entries[original];
+	const struct apus_sample_identity id =
+		apus_dp_identity_of(&w->config.guid, e->seq, apus_dp_cache_marks(e));
+	const struct apus_dp_marks marks = apus_dp_marks_original(&id.guid, id.seq, 0);
 
 	if (slot == NONE)
 		return false;
-	marks = apus_wire_is_original(marks.related_seq)
-			? apus_dp_marks_original(&marks.related_writer,
-						 apus_wire_original_seq(marks.related_seq), 0)
-			: apus_dp_marks_original(&w->config.guid, c->entries[original].seq, 0);
 	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &marks, sizeof(marks));
 	c->entries[slot].passed = state_idx;
 	w->last++;
@@ -142,7 +141,7 @@ enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 	apus_dp_writer_release(w, now);
 	if (w->sent != w->last || w->set_first)
 		return APUS_DP_REPEAT_BLOCKED;
-	(void)apus_dp_writer_purge(w, now);
+	apus_dp_writer_purge(w, now);
 	if (w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	room = make_room(w, s);

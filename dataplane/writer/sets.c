@@ -15,9 +15,7 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 	if (w->set_first == 0)
 		w->set_first = seq;
 	marks->coherent_seq = w->set_first;
-	if (!apus_dp_publisher_counts(g))
-		return;
-	if (g->set_first == 0)
+	if (g->set_first == 0 && apus_dp_publisher_counts(g))
 		g->set_first = marks->group_seq;
 	marks->group_coherent_seq = g->set_first;
 }
@@ -26,7 +24,6 @@ const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *
 						   apus_seq to)
 {
 	uint32_t begin = 0, end = w->marker_count;
-	const struct apus_dp_marker *m;
 
 	/* Numbers rise along the array, and mostly the newest is asked for. */
 	if (end == begin || w->markers[end - 1].seq < from)
@@ -39,8 +36,7 @@ const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *
 		else
 			end = middle;
 	}
-	m = &w->markers[begin];
-	return m->seq <= to ? m : NULL;
+	return w->markers[begin].seq <= to ? &w->markers[begin] : NULL;
 }
 
 int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget)

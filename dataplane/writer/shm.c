@@ -318,10 +318,10 @@ uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint
 
 /* --- readers that are behind ----------------------------------------------------------------- */
 
-void apus_dp_shm_out_lose(struct apus_dp_shm_out *end)
+void apus_dp_shm_out_lose(struct apus_dp_shm_out *end, uint64_t count)
 {
 	/* Relaxed: the stamp of the reader's next record orders it. */
-	apus_shm_store(&end->page->lost, ++end->lost, relaxed);
+	apus_shm_store(&end->page->lost, end->lost += count, relaxed);
 }
 
 static void set_owed(struct apus_dp_shm_out *end, uint64_t owed)
@@ -371,19 +371,14 @@ static bool is_below_share(struct apus_dp_shm_out *end)
 	return unread < BACKLOG_MIN || unread * apus_dp_count_readers(end->log->behind) < capacity;
 }
 
-/* The samples of an unresponsive reader wait in a KEEP_ALL history, where its limits apply. */
-static bool is_suspended(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	return s->demoted && !w->cache.limits.depth && !w->config.role;
-}
-
 bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			     apus_seq seq)
 {
 	struct apus_dp_shm_out *end = s->shm;
 
 	apus_invariant(s->behind && end->log->behind & end->member.bit);
-	if (!is_suspended(w, s) &&
+	/* The samples of an unresponsive reader wait in a KEEP_ALL history, where its limits apply. */
+	if ((!s->demoted || w->cache.limits.depth || w->config.role) &&
 	    (!s->reliable || is_below_share(end) ||
 	     !apus_shm_log_refresh(&end->log->records, &end->member) || is_below_share(end)))
 		return false;

@@ -28,9 +28,7 @@ static int64_t slow_ns(const struct apus_dp_writer *w)
 {
 	const int64_t ns = apus_dp_writer_demote_ns(w) / 8;
 
-	if (ns <= 0 || ns > SLOW_NS)
-		return SLOW_NS;
-	return ns > FIRST_NS ? ns : FIRST_NS;
+	return ns <= 0 || ns > SLOW_NS ? SLOW_NS : apus_seq_max(ns, FIRST_NS);
 }
 
 static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono now)
@@ -40,17 +38,15 @@ static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono 
 
 /* The writers of a participant check at the same instants, so that one wake-up serves them all. The
  * phase comes from the GUID prefix, or the workers of all processes would wake at once. */
-static int64_t until_slow_check(const struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
 {
 	uint32_t phase_ns;
 
 	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
-	return slow_ns(w) - (now.ns + phase_ns) % slow_ns(w);
-}
-
-void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
-{
-	check_within(w, w->behind_count && !w->stall.link ? FIRST_NS : until_slow_check(w, now),
+	check_within(w,
+		     w->behind_count && !w->stall.link
+			     ? FIRST_NS
+			     : slow_ns(w) - (now.ns + phase_ns) % slow_ns(w),
 		     now);
 }
 
@@ -94,21 +90,6 @@ static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		apus_dp_writer_derive(w);
 }
 
-static void poll_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			struct apus_mono now)
-{
-	const apus_seq before = s->acked;
-
-	s->shm->refused_at = 0; /* it may have unpinned a slot */
-	if (s->behind)
-		apus_dp_writer_catch_up(w, s, now);
-	(void)apus_shm_log_refresh(&s->shm->log->records, &s->shm->member);
-	if (!s->reliable)
-		return;
-	apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
-	judge_silence(w, s, s->acked > before, now);
-}
-
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool is_waiting = false;
@@ -116,10 +97,19 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 	for (struct apus_dp_log *log = w->logs; log; log = log->next)
 		apus_shm_tickets_collect(&log->tickets);
 	APUS_DP_EACH_MATCH (s, w) {
+		const apus_seq before = s->acked;
+
 		if (!s->shm)
 			continue;
-		poll_reader(w, s, now);
-		is_waiting |= s->reliable && s->acked < w->sent;
+		s->shm->refused_at = 0; /* it may have unpinned a slot */
+		if (s->behind)
+			apus_dp_writer_catch_up(w, s, now);
+		(void)apus_shm_log_refresh(&s->shm->log->records, &s->shm->member);
+		if (!s->reliable)
+			continue;
+		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
+		judge_silence(w, s, s->acked > before, now);
+		is_waiting |= s->acked < w->sent;
 	}
 	apus_dp_writer_flush_logs(w);
 	apus_dp_writer_settle(w);
@@ -217,32 +207,29 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	}
 }
 
-static bool is_answered(const struct apus_dp_writer *w)
+/* The first stalled writer from `w` on that a reader has answered, or NULL. */
+static struct apus_dp_writer *first_answered(struct apus_dp_writer *w)
 {
-	APUS_DP_EACH_MATCH (s, w)
-		/* Acquire: pairs with the release in apus_dp_shm_in_acknowledge(). */
-		if (s->shm && s->shm->awaits_doorbell &&
-		    apus_shm_load(&s->shm->page->wake_at, acquire) == 0)
-			return true;
-	return false;
+	for (; w; w = w->stall.next)
+		APUS_DP_EACH_MATCH (s, w)
+			/* Acquire: pairs with the release in apus_dp_shm_in_acknowledge(). */
+			if (s->shm && s->shm->awaits_doorbell &&
+			    apus_shm_load(&s->shm->page->wake_at, acquire) == 0)
+				return w;
+	return NULL;
 }
 
 bool apus_dp_stalls_are_answered(const struct apus_dp_worker *worker)
 {
-	for (const struct apus_dp_writer *w = worker->stalled; w; w = w->stall.next)
-		if (is_answered(w))
-			return true;
-	return false;
+	return first_answered(worker->stalled) != NULL;
 }
 
 int apus_dp_stalls_poll(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	int count = 0;
 
-	for (struct apus_dp_writer *w = worker->stalled, *next; w; w = next) {
+	for (struct apus_dp_writer *w = worker->stalled, *next; (w = first_answered(w)); w = next) {
 		next = w->stall.next;
-		if (!is_answered(w))
-			continue;
 		apus_dp_writer_shm_fn(&w->shm_timer, now);
 		count++;
 	}

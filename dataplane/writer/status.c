@@ -17,14 +17,11 @@ static bool is_grouped(const struct apus_dp_writer *w)
 	return w->has_lease && w->config.liveliness == APUS_MANUAL_BY_PARTICIPANT;
 }
 
-static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono now);
-
 void apus_dp_writer_init_status(struct apus_dp_writer *writer)
 {
 	struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
 
 	apus_dp_deadlines_set_period(deadlines, writer->config.deadline_ns, (struct apus_mono){0});
-	writer->alarm.fn = alarm_fn;
 	writer->has_lease = writer->config.liveliness != APUS_AUTOMATIC &&
 			    apus_dp_is_finite(writer->config.lease_ns);
 	writer->has_status = writer->has_lease || apus_dp_deadlines_are_set(deadlines);
@@ -39,12 +36,10 @@ void apus_dp_writer_enlist(struct apus_dp_writer *writer, struct apus_mono now)
 	apus_dp_lease_init(&writer->lease, writer->has_lease ? lease_ns : 0, now);
 	if (!is_grouped(writer))
 		return;
-	if (worker->manual_lease_ns == 0) {
+	if (worker->manual_lease_ns == 0)
 		worker->manual_base = worker->manual_last = now;
+	if (worker->manual_lease_ns == 0 || lease_ns < worker->manual_lease_ns)
 		worker->manual_lease_ns = lease_ns;
-	} else if (lease_ns < worker->manual_lease_ns) {
-		worker->manual_lease_ns = lease_ns;
-	}
 }
 
 /* --- liveliness ----------------------------------------------------------------------------------- */
@@ -144,13 +139,13 @@ struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apu
 			      apus_quick_wall_at(&writer->worker->clock, now), now);
 }
 
-uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now)
+void apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_dp_cache *c = &writer->cache;
 	uint32_t count = 0, slot = c->head;
 
 	if (!writer->expires)
-		return 0;
+		return;
 	while (count < APUS_DP_SLICE && slot != APUS_SHM_NO_SLOT &&
 	       c->entries[slot].seq <= writer->sent) {
 		uint32_t next = apus_dp_cache_next(c, slot);
@@ -166,21 +161,19 @@ uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono no
 	if (count == APUS_DP_SLICE)
 		apus_dp_writer_continue(writer);
 	apus_counter_add(&writer->counters.expired, count);
-	return count;
 }
 
 /* --- looking unasked ------------------------------------------------------------------------------ */
 
 static struct apus_mono next_due(struct apus_dp_writer *w, struct apus_mono now)
 {
-	struct apus_mono due = {INT64_MAX}, deadline;
+	struct apus_mono due = {INT64_MAX};
 
 	if (w->watched.mask & APUS_STATUS_LIVELINESS_LOST)
 		due = apus_dp_lease_due(writer_lease(w));
-	if (!(w->watched.mask & APUS_STATUS_OFFERED_DEADLINE_MISSED))
-		return due;
-	deadline = apus_dp_deadlines_due(&w->cache.deadlines, now);
-	return deadline.ns < due.ns ? deadline : due;
+	if (w->watched.mask & APUS_STATUS_OFFERED_DEADLINE_MISSED)
+		due.ns = apus_seq_min(due.ns, apus_dp_deadlines_due(&w->cache.deadlines, now).ns);
+	return due;
 }
 
 static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono now)
@@ -198,6 +191,7 @@ static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono n
 
 void apus_dp_writer_want_alarm(struct apus_dp_writer *writer, struct apus_mono now)
 {
+	writer->alarm.fn = alarm_fn;
 	writer->alarm.wanted = writer->has_status &&
 			       (writer->watched.mask & (APUS_STATUS_LIVELINESS_LOST |
 							APUS_STATUS_OFFERED_DEADLINE_MISSED));

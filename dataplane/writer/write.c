@@ -222,26 +222,20 @@ void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		apus_dp_writer_serve(w, now);
 }
 
-/* True if a sample of the instance would make KEEP_LAST replace one that is held. */
-static bool would_replace_held(const struct apus_dp_writer *w, uint32_t instance_idx)
-{
-	const struct apus_dp_cache *c = &w->cache;
-
-	return apus_dp_cache_would_replace(c, instance_idx) &&
-	       c->entries[c->instances[instance_idx].oldest].seq > w->sent;
-}
-
 void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now)
 {
-	const uint32_t payload_bytes = w->cache.entries[slot].payload_bytes;
+	const struct apus_dp_cache *c = &w->cache;
+	const uint32_t idx = c->entries[slot].instance_idx;
 	const bool batches = w->config.batch_bytes != 0;
 
-	if (would_replace_held(w, w->cache.entries[slot].instance_idx))
+	/* KEEP_LAST must not replace a sample that is held. */
+	if (apus_dp_cache_would_replace(c, idx) &&
+	    c->entries[c->instances[idx].oldest].seq > w->sent)
 		apus_dp_writer_serve(w, now);
 	apus_dp_writer_store(w, slot);
 	w->last++;
 	w->holds = true;
-	w->held_bytes += payload_bytes;
+	w->held_bytes += c->entries[slot].payload_bytes;
 	if (is_suspended(w))
 		return;
 	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
@@ -345,7 +339,7 @@ static uint32_t ask_every(const struct apus_dp_writer *w)
 
 static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono now)
 {
-	(void)apus_dp_writer_purge(w, now);
+	apus_dp_writer_purge(w, now);
 	if (!has_room(w, idx))
 		apus_dp_writer_serve(w, now);
 	if (!has_room(w, idx) && w->shm_count)
@@ -371,9 +365,7 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 static int64_t count_room(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache_limits *l = &w->cache.limits;
-	const uint32_t limit = l->max_samples < l->max_samples_per_instance
-				       ? l->max_samples
-				       : l->max_samples_per_instance;
+	const int64_t limit = apus_seq_min(l->max_samples, l->max_samples_per_instance);
 
 	/* The bytes of large samples count. */
 	if ((w->has_large && !l->depth) || apus_dp_writes_replies(w))
@@ -392,7 +384,7 @@ static int find_share(struct apus_dp_writer *w, const struct apus_dp_marks *mark
 
 	if (share != APUS_EAGAIN)
 		return share;
-	(void)apus_dp_writer_purge(w, now);
+	apus_dp_writer_purge(w, now);
 	apus_dp_writer_serve(w, now);
 	apus_dp_writer_look_at_shm(w, now);
 	apus_dp_replies_sweep(w, now);

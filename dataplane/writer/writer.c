@@ -96,18 +96,6 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;
 }
 
-void apus_dp_writer_fini(struct apus_dp_writer *writer)
-{
-	struct apus_budget *budget = writer->cache.budget;
-
-	apus_dp_attached_fini(&writer->attached);
-	apus_dp_cache_fini(&writer->cache);
-	apus_dp_block_fini(&writer->match_block, budget);
-	apus_dp_block_fini(&writer->filtering.block, budget);
-	apus_dp_block_fini(&writer->forms.block, budget);
-	apus_dp_block_fini(&writer->marker_block, budget);
-}
-
 /* --- the end ----------------------------------------------------------------------------------- */
 
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
@@ -145,7 +133,15 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 
 void apus_dp_writer_destroy(struct apus_dp_writer *writer)
 {
-	if (writer)
-		apus_dp_writer_fini(writer);
+	struct apus_budget *budget = writer ? writer->cache.budget : NULL;
+
+	if (!writer)
+		return;
+	apus_dp_attached_fini(&writer->attached);
+	apus_dp_cache_fini(&writer->cache);
+	apus_dp_block_fini(&writer->match_block, budget);
+	apus_dp_block_fini(&writer->filtering.block, budget);
+	apus_dp_block_fini(&writer->forms.block, budget);
+	apus_dp_block_fini(&writer->marker_block, budget);
 	free(writer);
 }

@@ -535,11 +535,10 @@ int apus_dp_writer_create(struct apus_dp_worker *worker, const struct apus_dp_wr
 			  struct apus_dp_writer **writer_out);
 /** Frees a writer that is no longer registered. NULL is allowed. */
 void apus_dp_writer_destroy(struct apus_dp_writer *writer);
-/** The same two in zeroed memory of the caller's; fini is due after a failure, too. With an arena
+/** Creates a writer in zeroed memory of the caller's; destroy it after a failure, too. With an arena
  *  only a publisher makes init allocate. */
 int apus_dp_writer_init(struct apus_dp_writer *writer, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena);
-void apus_dp_writer_fini(struct apus_dp_writer *writer);
 
 /**
  * Writes the change whose payload lies in `slot` (from apus_dp_cache_acquire) and sends it, unless it is to
@@ -684,7 +683,7 @@ void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now);
 struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now);
 /** Drops a slice of the samples whose lifespan has ended. Those not sent yet are spared. */
-uint32_t apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now);
+void apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now);
 /** The application asserts a manual writer's liveliness; by topic, readers get a HEARTBEAT that says so. */
 void apus_dp_writer_assert(struct apus_dp_writer *writer, struct apus_mono now);
 /** Books a lapse that has happened by `now`. */

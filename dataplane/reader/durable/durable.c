@@ -73,11 +73,6 @@ static bool is_merged(const struct apus_dp_reader_state *s, const struct apus_dp
 	return s->durable.is_stream && tag && (!s->replaces || s->reader->config.sink);
 }
 
-static bool is_of_log(uint32_t tag)
-{
-	return tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS;
-}
-
 /* Completes the key of a sample that the filter has rejected, or of a change with only a key hash.
  * Returns its instance, or NULL. */
 static struct apus_dp_instance *find_instance(struct apus_dp_reader *r, struct apus_dp_arrival *a,
@@ -103,16 +98,6 @@ static struct apus_dp_instance *find_instance(struct apus_dp_reader *r, struct a
 		a->key_bytes = (size_t)bytes;
 	}
 	return apus_dp_inbox_current(&r->inbox, apus_dp_instances_find(t, a->key, a->key_bytes));
-}
-
-/* A stored change counts for its original writer while that is matched. */
-static void stand_in(struct apus_dp_reader *r, struct apus_dp_arrival *a)
-{
-	const struct apus_dp_reader_state *original =
-		apus_dp_durable_match_of(r, &a->marks->related_writer);
-
-	if (original && !r->inbox.sets)
-		a->match_slot = original->slot;
 }
 
 /* True if the owner of an instance must not reject a change. A store has judged the ownership in its log. */
@@ -191,7 +176,8 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 {
 	const uint32_t tag = apus_dp_feed_tag(s, a);
 
-	if (is_of_log(tag) && !s->durable.is_log) {
+	if (tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS &&
+	    !s->durable.is_log) {
 		s->durable.is_log = true;
 		s->durable.source = (struct apus_dp_merge_source){0};
 	}
@@ -236,9 +222,12 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_arrival keyed = *a;
 	struct apus_dp_instance *i = find_instance(r, &keyed, key);
 	struct apus_dp_latest *latest = NULL;
+	const struct apus_dp_reader_state *original;
 
-	if (is_stored)
-		stand_in(r, a);
+	/* A stored change counts for its original writer while that is matched. */
+	if (is_stored && !r->inbox.sets &&
+	    (original = apus_dp_durable_match_of(r, &a->marks->related_writer)))
+		a->match_slot = original->slot;
 	if (awaits_owner(r, a, i)) {
 		*out = (struct apus_dp_admission){.result = APUS_DP_REFUSED};
 		return out->result;
@@ -272,11 +261,4 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	else
 		apus_dp_runs_admitted(s, a, out->result, now);
 	return out->result;
-}
-
-void apus_dp_durable_fini(struct apus_dp_reader *r)
-{
-	apus_dp_latest_fini(r);
-	apus_dp_resume_free(r->durable.resume);
-	apus_dp_resume_free(r->durable.runs.seen);
 }

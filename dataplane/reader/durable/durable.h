@@ -50,7 +50,6 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 /** A sink has taken a change that passed the screen. */
 void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			  struct apus_mono now);
-void apus_dp_durable_fini(struct apus_dp_reader *r);
 
 /** True for the match with that writer, or with a writer of that stream. */
 static inline bool apus_dp_writes_origin(const struct apus_dp_reader_state *s,

@@ -71,17 +71,15 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 
 /* ---- progress ------------------------------------------------------------------------------- */
 
-static bool is_before_start(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
-			    const struct apus_dp_arrival *a)
+static void advance(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
+		    const struct apus_dp_arrival *a, struct apus_mono now)
 {
-	return (!w || w->time_ns < p->since_ns) && a->source_time.ns < p->since_ns &&
-	       a->source_time.ns != APUS_WALL_NONE.ns;
-}
-
-/* A source whose change no longer lies behind a hole offers it again at once. */
-static void unblock(struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
-		    struct apus_mono now)
-{
+	w->last = seq;
+	w->hole_since.ns = 0;
+	w->time_ns = apus_seq_max(w->time_ns, a->source_time.ns);
+	if (!p->has_blocked)
+		return;
+	/* A source whose change no longer lies behind a hole offers it again at once. */
 	p->has_blocked = false;
 	APUS_DP_EACH_WRITER (s, p->reader) {
 		const struct apus_dp_durable_match *d = &s->durable;
@@ -96,29 +94,7 @@ static void unblock(struct apus_dp_resume *p, const struct apus_dp_resume_writer
 	}
 }
 
-static void advance(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
-		    const struct apus_dp_arrival *a, struct apus_mono now)
-{
-	w->last = seq;
-	w->hole_since.ns = 0;
-	if (a->source_time.ns > w->time_ns)
-		w->time_ns = a->source_time.ns;
-	if (p->has_blocked)
-		unblock(p, w, now);
-}
-
 /* ---- the notes of a feed -------------------------------------------------------------------- */
-
-static void catch_up(struct apus_dp_resume *p, struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	s->durable.source.answered = p->request;
-	if (!p->is_caught_up)
-		p->gap_since.ns = 0;
-	p->is_caught_up = true;
-	p->lacks_store = false;
-	p->starts_anywhere = false;
-	apus_dp_resume_retry_at(p, now);
-}
 
 /* The size of such a gap is not known, so it counts as one sample. */
 static void report_gap(struct apus_dp_resume *p, struct apus_sample_identity id, const char *cause)
@@ -153,8 +129,15 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 {
 	const struct apus_dp_resume_writer *w = apus_dp_resume_find(p, &id.guid);
 
-	if (tag == APUS_FEED_CAUGHT_UP && id.seq == p->request)
-		catch_up(p, s, now);
+	if (tag == APUS_FEED_CAUGHT_UP && id.seq == p->request) {
+		s->durable.source.answered = p->request;
+		if (!p->is_caught_up)
+			p->gap_since.ns = 0;
+		p->is_caught_up = true;
+		p->lacks_store = false;
+		p->starts_anywhere = false;
+		apus_dp_resume_retry_at(p, now);
+	}
 	if (tag == APUS_FEED_LACKS && w && w->last == id.seq && !p->is_caught_up)
 		note_lack(p, s, w, id);
 	if (tag == APUS_FEED_RESTORED && id.seq > (w ? w->last : 0) && !p->is_caught_up)
@@ -164,15 +147,6 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 }
 
 /* ---- changes -------------------------------------------------------------------------------- */
-
-static void age_out(struct apus_dp_resume *p, apus_seq lost)
-{
-	p->has_aged_out = true;
-	apus_dp_resume_close(p);
-	apus_dp_reader_count_lost(p->reader, (uint64_t)lost);
-	apus_warn("reader \"%s\" cannot resume: its position has aged out of the store",
-		  p->reader->topic);
-}
 
 /* True if the reader is owed the numbers that a feed leaves out. */
 static bool is_loss(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
@@ -206,7 +180,12 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 		if (apus_dp_resume_waits(s, w, is_loss(p, w, tag), now))
 			return APUS_DP_REFUSED;
 		if (tag == APUS_FEED_REMOVED && is_loss(p, w, tag) && s->reader->durable.resumes) {
-			age_out(p, seq - w->last);
+			p->has_aged_out = true;
+			apus_dp_resume_close(p);
+			apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - w->last));
+			apus_warn(
+				"reader \"%s\" cannot resume: its position has aged out of the store",
+				p->reader->topic);
 			return APUS_DP_IGNORED;
 		}
 		if (is_loss(p, w, tag))
@@ -317,7 +296,9 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	w = apus_dp_resume_find(p, &id.guid);
 	if (id.seq <= (w ? w->last : 0))
 		return apus_dp_durable_drop(r);
-	if (is_before_start(p, w, a))
+	/* The change lies before the reader's start. */
+	if ((!w || w->time_ns < p->since_ns) && a->source_time.ns < p->since_ns &&
+	    a->source_time.ns != APUS_WALL_NONE.ns)
 		return APUS_DP_IGNORED;
 	w = w ? w : apus_dp_resume_find_or_add(p, &id.guid);
 	if (s->durable.is_log)

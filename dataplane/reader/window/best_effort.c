@@ -62,8 +62,7 @@ static void move(struct apus_dp_window *w, apus_seq seq, apus_seq end)
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq)
 {
 	move(w, seq, seq + 1);
-	if (seq > w->highest)
-		w->highest = seq;
+	w->highest = apus_seq_max(w->highest, seq);
 }
 
 void apus_dp_window_give_up_below(struct apus_dp_window *w, apus_seq end)

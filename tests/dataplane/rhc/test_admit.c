@@ -617,7 +617,9 @@ static void a_lapsed_writer_leaves_its_instances(void **state)
 	/* A second lapse is carried over again. */
 	assert_int_equal(made_readable(&f, 300), 1);
 	/* Departure: what it wrote remains to be taken. */
-	assert_int_equal(apus_dp_inbox_unmatch(&f.inbox, 1, ms(400)), 1);
+	f.inbox.lapsed = 0;
+	apus_dp_inbox_unmatch(&f.inbox, 1, ms(400));
+	assert_int_equal(f.inbox.lapsed, 1);
 	assert_int_equal(take_all(&f, 400), 4);
 	fini(&f);
 }

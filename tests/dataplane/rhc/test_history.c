@@ -325,7 +325,7 @@ static void no_writers_when_the_last_one_leaves(void **state)
 
 static int select_count(struct fixture *f, struct apus_dp_select s)
 {
-	bool available = apus_dp_history_available(&f->h, &s, ms(0));
+	bool available = history_available(&f->h, &s, ms(0));
 	int n = history_access(&f->h, &s, false, ms(0), f->loans, 16);
 
 	assert_int_equal(available, n > 0);
@@ -397,7 +397,7 @@ static void lifespan(void **state)
 	n = history_access(&f.h, NULL, false, ms(-500), f.loans, 16);
 	assert_int_equal(n, 2);
 	return_all(&f, n);
-	assert_false(apus_dp_history_available(&f.h, NULL, ms(200)));
+	assert_false(history_available(&f.h, NULL, ms(200)));
 	assert_int_equal(history_access(&f.h, NULL, true, ms(200), f.loans, 16), 0);
 	assert_int_equal(f.h.sample_count, 0);
 	assert_int_equal(f.released[0] + f.released[1], 2);

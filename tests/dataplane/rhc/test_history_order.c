@@ -229,7 +229,7 @@ static void next_instance_visits_each_once(void **state)
 	EXPECT(&s, false, 64);
 	s.instance = instance(65)->handle;
 	assert_int_equal(get(&s, false, 64), 0);
-	assert_false(apus_dp_history_available(&h, &s, (struct apus_mono){clock_ns}));
+	assert_false(history_available(&h, &s, (struct apus_mono){clock_ns}));
 	s.instance = APUS_INSTANCE_NONE;
 	assert_int_equal(get(&s, false, 64), 0);
 	fini();
@@ -377,7 +377,7 @@ static void purge_forgets_samples_of_disposed_instances(void **state)
 	dispose('a');
 	n = get(NULL, false, 1); /* lent: stays valid */
 	clock_ns = 2100;
-	assert_false(apus_dp_history_available(&h, NULL, (struct apus_mono){clock_ns}));
+	assert_false(history_available(&h, NULL, (struct apus_mono){clock_ns}));
 	assert_int_equal(h.instances.keys.count, 1); /* its writer is still registered */
 	assert_int_equal(instance('a')->state, APUS_STATE_DISPOSED);
 	assert_int_equal(released, 0);

@@ -146,17 +146,26 @@ static inline int history_access(struct apus_dp_history *h, const struct apus_dp
 			apus_dp_walk_lend(h, &walk, i, idx) ? idx : APUS_DP_NONE;
 	}
 	for (uint32_t n = 0; n < count; n++) {
-		struct apus_dp_ranks ranks = {0};
+		struct apus_sample_info info = {0};
 
 		if (out[n].unfinished_idx != APUS_DP_NONE)
-			ranks = apus_dp_walk_finish(h, &walk, out[n].unfinished_idx);
-		out[n].sample_rank = ranks.sample;
-		out[n].generation_rank = ranks.generation;
-		out[n].absolute_generation_rank = ranks.absolute_generation;
+			apus_dp_walk_finish(h, &walk, out[n].unfinished_idx, &info);
+		out[n].sample_rank = info.sample_rank;
+		out[n].generation_rank = info.generation_rank;
+		out[n].absolute_generation_rank = info.absolute_generation_rank;
 	}
 	if (APUS_INVARIANTS)
 		apus_dp_history_check(h);
 	return (int)count;
+}
+
+/** True if an access with this select (NULL: all) would return something. */
+static inline bool history_available(struct apus_dp_history *h, const struct apus_dp_select *select,
+				     struct apus_mono now)
+{
+	struct apus_dp_walk walk = apus_dp_walk_begin(h, select, false, now);
+
+	return apus_dp_walk_next(h, &walk) != APUS_DP_NONE;
 }
 
 /** Ends a loan. Returns 0, or APUS_EINVAL if the entry is not on loan. */
