@@ -160,7 +160,7 @@ static void a_run_larger_than_the_history(void **state)
 	(void)state;
 	open_pair(&o);
 	write_some(1, 200);
-	wire_run(&pair, APUS_NS_PER_MS);
+	wire_run(&pair, 3 * APUS_NS_PER_MS); /* a full reader is offered a sample after 1 ms */
 	assert_int_equal(ends.reader->inbox.history.sample_count, 24);
 	assert_true(ends.reader->inbox.counters.rejected > 0);
 	assert_true(ends.writer->min_acked <= 24);
