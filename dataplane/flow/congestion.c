@@ -343,8 +343,8 @@ static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mon
 {
 	if (c->has_yielded && (c->cubic.window == 0 || c->round.queue_ns > 2 * c->base_ns))
 		return true;
-	/* A route may grow while the rate is still rising, so that the path never yields (change/early). */
-	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) && c->rate > CAP_MIN &&
+	/* A path never yields if the delay grows before its rate has risen (change/early, tcp/starved). */
+	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) &&
 	    now.ns - c->drained_at.ns > SECOND + 32 * c->base_ns)
 		return true;
 	return !apus_mono_before(now, c->drain_due) && c->base_ns + c->round.queue_ns > NOISE_NS;
