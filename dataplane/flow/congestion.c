@@ -222,7 +222,9 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t noise_ns,
 		      struct apus_mono now)
 {
-	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4;
+	/* After the rate has collapsed, the path's own repeated requests are still queued (slow/fades). */
+	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4 ||
+			      (c->latest_ns > SLOW_RTT_NS && rtt_ns < c->latest_ns / 3);
 	const bool may_be_queue =
 		rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0 || c->cubic.calm_drains;
 	/* The base may have fallen to the present delay by chance (tcp/varying). */
