@@ -7,7 +7,6 @@ A page marks the place of each block with the lines <!--figures:NAME--> and <!--
 import os
 import re
 import statistics
-import statistics
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import NamedTuple, Optional
