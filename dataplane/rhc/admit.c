@@ -163,9 +163,16 @@ static struct apus_dp_instance *instance_of(struct apus_dp_inbox *inbox,
 	return apus_dp_inbox_current(inbox, i);
 }
 
+static bool is_excluded(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a)
+{
+	return (inbox->filter && !inbox->watch_list) ||
+	       apus_dp_inbox_is_unwatched(inbox, a->key, a->key_bytes);
+}
+
 /* A writer that disposes an instance owns it, also if the reader has had no sample of it: a weaker
  * writer's value may be yet to come. Returns the instance if the application is to see the dispose,
- * which it is for a key of its watch list. Any other filter may exclude the instance. */
+ * which it is for a key of its watch list. Any other filter may exclude the instance. A last-value
+ * reader notes the owner even then, because it keeps the weaker writer's value. */
 static struct apus_dp_instance *claim_unseen(struct apus_dp_inbox *inbox,
 					     const struct apus_dp_arrival *a,
 					     struct apus_dp_instance *i, struct apus_mono now)
@@ -174,12 +181,12 @@ static struct apus_dp_instance *claim_unseen(struct apus_dp_inbox *inbox,
 
 	if (!inbox->options.exclusive || a->change != APUS_DP_DISPOSE ||
 	    (!a->key && t->options.key_bytes_max) || apus_dp_arrival_is_in_set(a) ||
-	    (inbox->filter && !inbox->watch_list) ||
-	    apus_dp_inbox_is_unwatched(inbox, a->key, a->key_bytes))
+	    (is_excluded(inbox, a) && !inbox->options.last_value))
 		return NULL;
 	if (!i)
 		i = apus_dp_instances_insert(t, a->key, a->key_bytes);
-	if (!i || !takes_ownership(inbox, i, a->match_slot, now) || !inbox->watch_list)
+	if (!i || !takes_ownership(inbox, i, a->match_slot, now) || !inbox->watch_list ||
+	    is_excluded(inbox, a))
 		return NULL;
 	apus_dp_history_activate(&inbox->history, i, a->match_slot);
 	return i;

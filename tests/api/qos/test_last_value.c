@@ -126,6 +126,31 @@ static void a_wider_filter_shows_what_now_passes(void **state)
 	}
 }
 
+static void a_wider_filter_revives_no_disposed_instance(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_writer *owner, *standby;
+		struct apus_reader *r;
+
+		route_open(&pair, route, 87, NULL);
+		owner = writer_of(2);
+		standby = writer_of(1);
+		assert_int_equal(create_reader(durable_qos(), "id > 9", &r), 0);
+		route_match(&pair, owner, 1, r, 2);
+		route_match(&pair, standby, 1, r, 2);
+		write_all(owner, 1);
+		assert_int_equal(apus_dispose(owner, &(struct tick){.id = 0}), 0);
+		route_settle(&pair);
+		write_all(standby, 2);
+		assert_int_equal(apus_dispose(owner, &(struct tick){.id = 1}), 0);
+		route_settle(&pair);
+		set_filter(r, NULL);
+		assert_int_equal(take_all(r, 1), 0xc);
+		route_close(&pair);
+	}
+}
+
 static void keep_all_is_refused(void **state)
 {
 	struct apus_qos q = durable_qos();
@@ -143,6 +168,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failover_shows_the_standby),
 		cmocka_unit_test(a_wider_filter_shows_what_now_passes),
+		cmocka_unit_test(a_wider_filter_revives_no_disposed_instance),
 		cmocka_unit_test(keep_all_is_refused),
 	};
 
