@@ -144,7 +144,8 @@ static void skip_rejected(struct apus_dp_repair *a, uint32_t slot, struct apus_d
 }
 
 /* Answers the request at a->at. A standard request cannot name a long range, so its GAP runs on to the
- * next change (gap/long). */
+ * next change (gap/long). Only the stream gives up the sample that it has begun, because HEARTBEATs end
+ * in front of that sample and would deny the GAP (gap/begun). */
 static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_group)
 {
 	const struct apus_dp_flight *flight = apus_dp_flights_find(&a->s->repairs.flights, a->at);
@@ -158,8 +159,11 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
 
 	if (flight && (a->is_exact || !(is_gone || is_rejected)))
 		skip_flight(a, flight, end);
+	else if (is_gone && a->at.seq == a->end.seq)
+		a->at = end;
 	else if (is_gone)
-		add_gap(a, apus_seq_min(seq, gap_end.seq + (gap_end.fragment != 0)));
+		add_gap(a, apus_seq_min(apus_seq_min(seq, a->end.seq),
+					gap_end.seq + (gap_end.fragment != 0)));
 	else if (is_past_end(a, slot))
 		a->at = (struct apus_dp_position){seq + 1, 0};
 	else if (a->budget_bytes <= 0 || (is_rejected ? !a->skips_left : a->budget_samples <= 0))
