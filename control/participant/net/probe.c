@@ -75,23 +75,32 @@ static uint32_t other_heartbeats(const struct apus_participant *p, uint8_t idx)
 	return p->builtin->pairs[idx].writer->hb_count - p->net->probe_heartbeats[idx];
 }
 
+/* Takes the reader that has been quiet for longest. On a long path, another may still be answering
+ * earlier HEARTBEATs (scene size/beside-liveliness). */
 static bool put_heartbeat(struct apus_participant *p, const struct apus_ctl_participant *peer,
 			  struct apus_ctl_address *a, struct apus_mono now)
 {
+	const struct apus_dp_writer_state *best = NULL;
+	struct apus_dp_writer *w;
+
 	for (uint8_t i = APUS_ARRAY_LENGTH(p->net->probe_heartbeats); i-- > 0;) {
-		struct apus_dp_writer *w = p->builtin->pairs[i].writer;
 		const struct apus_dp_writer_state *s = reader_of(p, peer, i);
 
+		w = p->builtin->pairs[i].writer;
 		if (!s || s->awaited || !apus_dp_addr_same_host(&s->addr, &a->addr) ||
-		    apus_dp_writer_acked_by(w, s) < w->last || now.ns - s->heard.ns < QUIET_NS)
+		    apus_dp_writer_acked_by(w, s) < w->last ||
+		    s->heard.ns > (best ? best->heard.ns : now.ns - QUIET_NS))
 			continue;
+		best = s;
 		a->writer_idx = i;
-		a->heartbeat_count = other_heartbeats(p, i);
-		apus_dp_writer_greet(w, &s->guid);
-		p->net->probe_heartbeats[i] = w->hb_count - a->heartbeat_count;
-		return true;
 	}
-	return false;
+	if (!best)
+		return false;
+	w = p->builtin->pairs[a->writer_idx].writer;
+	a->heartbeat_count = other_heartbeats(p, a->writer_idx);
+	apus_dp_writer_greet(w, &best->guid);
+	p->net->probe_heartbeats[a->writer_idx] = w->hb_count - a->heartbeat_count;
+	return true;
 }
 
 bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_participant *peer,
