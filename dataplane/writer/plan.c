@@ -80,7 +80,7 @@ static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_a
 			continue;
 		/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
 		if ((s->awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS) ||
-		    (s->reach && s->reach->flood >= APUS_DP_FLOOD_TESTED))
+		    (s->reach && s->reach->flood >= APUS_DP_FLOOD_SPARED))
 			return false;
 		if (of_members ? !s->reach || s->reach->place != APUS_DP_MEMBER : !is_served(s))
 			continue;

@@ -157,6 +157,8 @@ static bool draw_narrow_link(int64_t bps, bool may_lose)
 		word("flood=1");
 	else if (has(GROUP_PORTS, 30))
 		number("police_multicast", bps / 4);
+	if (is_drawn(GROUP_PORTS))
+		word("linger=2s");
 	return is_lossy;
 }
 

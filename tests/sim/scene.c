@@ -67,6 +67,8 @@ static const struct key {
 	{"police_burst", AT(link.burst_bytes), LINKS, "64k", 0, 1000000000,
 	 "bytes of their buckets"},
 	{"flood", AT(link.floods), LINKS, "0", 0, 1, "the switch sends it all multicast"},
+	{"linger", AT(link.linger_ns), LINKS, "0", 0, 10 * SECOND,
+	 "or a group for so long after it has left"},
 	{"routed", AT(link.is_routed), LINKS, "0", 0, 1,
 	 "no multicast passes; it names the other hosts in `peers`"},
 	{"nat", AT(link.nat), LINKS, "0", 0, 7,

@@ -5,7 +5,7 @@
  * A reader leaves when it has fallen behind its group: it echoes none of the group's probes, its loss or
  * delay is well above that of the best member, or the others wait for it. If the whole group is
  * congested, its worst member leaves as a scout. A reader that has left ignores the group, and leaves the
- * IP group too. If it suffers all the same, and recovers while the group rests, the switch floods.
+ * IP group too. If it still fares worse beside the group than while the group rests, the switch floods.
  *
  * A reader that only held the others up returns once it has caught up. Any other must pass a trial, in
  * which its own stream goes on. Without members, the group gets a copy of that stream. Trials back off.
@@ -30,18 +30,18 @@
 #define LOSS_MARGIN          0.04f
 #define STANDARD_LOSS_MARGIN 0.2f
 #define QUEUE_MARGIN         0.03f
-/* A flood leaves a queue that no request escapes, or costs a part of the rate. */
-#define FLOOD_QUEUE 0.004f
-#define FLOOD_GAIN  1.1f
+/* A reader that is so much faster without the group is flooded. */
+#define FLOOD_GAIN 1.1f
 /* A rate must be so many times another to count as higher. */
 #define BETTER 1.3f
 /* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
 #define LEAVE_NS (2100 * APUS_NS_PER_MS)
 /* The length of a trial and of a scout's run. */
 #define TEST_NS APUS_NS_PER_SEC
-/* The test for a flood measures twice, and lets the path recover in between. */
-#define FLOOD_METER_NS (900 * APUS_NS_PER_MS)
-#define RECOVERY_NS    (1100 * APUS_NS_PER_MS)
+/* The test for a flood lets the path settle before each of its two measurements. */
+#define RECOVERY_NS (1500 * APUS_NS_PER_MS)
+#define ONSET_NS    (300 * APUS_NS_PER_MS)
+#define EXPOSURE_NS (900 * APUS_NS_PER_MS)
 /* The wait for a trial doubles with each failure, up to about a minute. */
 #define HOLD_NS        (500 * APUS_NS_PER_MS)
 #define FAILURES_MAX   7
@@ -53,7 +53,7 @@ struct survey {
 	struct apus_dp_quality best; /* each figure by itself; loss and queue are of members */
 	struct apus_dp_writer_state *worst; /* of the members that can be scouts */
 	apus_seq confirmed;                 /* the most of any member */
-	uint32_t trial_count, scout_count, flooded_count;
+	uint32_t trial_count, scout_count, flooded_count, spared_count;
 	bool is_disbanded; /* scouts fare better one after the other, so all members follow */
 	bool has_headroom; /* the network does not limit every reader */
 	bool has_moved;
@@ -313,7 +313,8 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 	v->has_headroom |= !is_congested(apus_dp_writer_stream_of(w, s));
 	v->trial_count += is_on_trial(r);
 	v->scout_count += r->place == APUS_DP_SCOUT;
-	v->flooded_count += r->flood >= APUS_DP_FLOOD_SUSPECT;
+	v->flooded_count += r->flood >= APUS_DP_FLOOD_EXPOSED;
+	v->spared_count += r->flood >= APUS_DP_FLOOD_SPARED;
 	if (!is_in_group(w, s) || r->now.rate == 0)
 		return;
 	v->best.loss = r->now.loss < v->best.loss ? r->now.loss : v->best.loss;
@@ -353,54 +354,61 @@ static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writ
 	       (s->reach->now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
 }
 
-static bool has_recovered(const struct apus_dp_reach *r, struct apus_mono now)
+static bool has_suffered(const struct apus_dp_reach *r, struct apus_mono now)
 {
-	const struct apus_dp_quality after = quality_of(&r->meter, now);
+	const struct apus_dp_quality exposed = quality_of(&r->meter, now);
 
-	return after.rate > FLOOD_GAIN * r->before.rate ||
-	       r->before.queue > 2 * after.queue + FLOOD_QUEUE ||
-	       is_lossier(r->before.loss, after.loss, LOSS_MARGIN / 2, r->meter.bytes);
+	return r->before.rate > FLOOD_GAIN * exposed.rate ||
+	       exposed.queue > 2 * r->before.queue + QUEUE_MARGIN ||
+	       is_lossier(exposed.loss, r->before.loss, LOSS_MARGIN / 2, r->meter.bytes);
 }
 
-/* Each half of the test for a flood is one measurement. */
+/* Each half of the test for a flood ends with one measurement. */
 static bool is_in_flood_test(const struct apus_dp_reach *r)
 {
-	return r->flood == APUS_DP_FLOOD_SUSPECT || r->flood == APUS_DP_FLOOD_TESTED;
+	return r->flood == APUS_DP_FLOOD_SPARED || r->flood == APUS_DP_FLOOD_EXPOSED;
 }
 
-/* A reader that recovers while the group rests was flooded. So is one that cannot leave. */
+/* The group rests until the switch has let a limited reader go (group/slow-leave). A reader that suffers
+ * when the group runs again is flooded. So is one that cannot leave. */
 static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 				     const struct apus_dp_writer_state *s, struct apus_mono now)
 {
 	const struct apus_dp_reach *r = s->reach;
 	const int64_t age_ns = now.ns - r->since.ns;
 
-	if (r->flood == APUS_DP_FLOOD_SUSPECT && age_ns > FLOOD_METER_NS)
-		return APUS_DP_FLOOD_TESTED;
-	if (r->flood == APUS_DP_FLOOD_TESTED && age_ns > RECOVERY_NS + FLOOD_METER_NS)
-		return has_recovered(r, now) ? APUS_DP_FLOOD_YES : APUS_DP_FLOOD_NO;
-	if (r->flood > APUS_DP_FLOOD_NO || (has_modes(s) && age_ns < LEAVE_NS) || !group_of(w, s) ||
-	    !is_limited(w, s) || (r->flood == APUS_DP_FLOOD_NO && age_ns < HOLD_NS << FAILURES_MAX))
+	if (r->flood == APUS_DP_FLOOD_SPARED && age_ns > LEAVE_NS)
+		return APUS_DP_FLOOD_EXPOSED;
+	if (r->flood == APUS_DP_FLOOD_EXPOSED && age_ns > EXPOSURE_NS)
+		return has_suffered(r, now) ? APUS_DP_FLOOD_YES : APUS_DP_FLOOD_NO;
+	if (r->flood > APUS_DP_FLOOD_NO || !group_of(w, s) || !is_limited(w, s) ||
+	    (r->flood == APUS_DP_FLOOD_NO && age_ns < HOLD_NS << FAILURES_MAX))
 		return r->flood;
-	return has_modes(s) ? APUS_DP_FLOOD_SUSPECT : APUS_DP_FLOOD_YES;
+	return has_modes(s) ? APUS_DP_FLOOD_SPARED : APUS_DP_FLOOD_YES;
 }
 
 static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
 	struct apus_dp_reach *r = s->reach;
-	const enum apus_dp_flood flood = next_flood(w, s, v->now);
+	const bool is_spared = r->flood == APUS_DP_FLOOD_SPARED;
+	enum apus_dp_flood flood;
 
-	if (r->flood == APUS_DP_FLOOD_TESTED && v->now.ns - r->since.ns < RECOVERY_NS)
+	/* The first half begins when the reader has left, and the second when no other reader is spared. */
+	if (is_in_flood_test(r) &&
+	    (is_spared ? r->echo == APUS_DP_ECHO_STALE : v->spared_count > 0))
+		r->since = v->now;
+	if (is_in_flood_test(r) && v->now.ns - r->since.ns < (is_spared ? RECOVERY_NS : ONSET_NS))
 		restart_meter(&r->meter, v->now);
+	flood = next_flood(w, s, v->now);
 	if (flood == r->flood)
 		return;
 	r->flood = (uint8_t)flood;
-	r->before = flood == APUS_DP_FLOOD_TESTED ? quality_of(&r->meter, v->now) : r->now;
+	r->before = is_spared ? quality_of(&r->meter, v->now) : r->now;
 	restart_meter(&r->meter, v->now);
 	r->since = v->now;
 	v->has_moved = true;
 	/* The path must not go on competing with a flood that has ended (group/flood-ends). */
-	if (flood == APUS_DP_FLOOD_TESTED)
+	if (flood >= APUS_DP_FLOOD_SPARED)
 		apus_dp_writer_stream_of(w, s)->path->congestion.drain_due = v->now;
 	if (flood != APUS_DP_FLOOD_YES)
 		return;

@@ -30,8 +30,8 @@ enum apus_dp_echo {
 enum apus_dp_flood {
 	APUS_DP_FLOOD_UNKNOWN,
 	APUS_DP_FLOOD_NO,
-	APUS_DP_FLOOD_SUSPECT, /* its rate beside the group is being measured */
-	APUS_DP_FLOOD_TESTED,  /* the group rests, and so it does in the next state */
+	APUS_DP_FLOOD_EXPOSED, /* the second half of the test: the group runs again */
+	APUS_DP_FLOOD_SPARED,  /* the first half: the group rests, as it does in the next state */
 	APUS_DP_FLOOD_YES,
 };
 

@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ETHERNET_BYTES 38
-#define IP_BYTES       20
-#define UDP_BYTES      8
+#define ETHERNET_BYTES  38
+#define IP_BYTES        20
+#define UDP_BYTES       8
+#define DISCOVERY_GROUP 0xefff0001
 
 struct network sim_network;
 
@@ -240,6 +241,18 @@ static bool has_multicast(const struct port *port)
 	return !port->link.is_routed && !port->link.nat;
 }
 
+/* A switch that snoops goes on forwarding for a while after the host has left. A port remembers one group. */
+static bool forwards(struct port *port, const struct packet *packet, bool has_joined)
+{
+	const bool lingers = port->last_group == packet->to.ip && sim_now < port->forwards_until_ns;
+
+	if (has_joined && packet->to.ip != DISCOVERY_GROUP) {
+		port->last_group = packet->to.ip;
+		port->forwards_until_ns = sim_now + port->link.linger_ns;
+	}
+	return has_joined || lingers || port->link.floods;
+}
+
 static void replicate(struct packet *packet)
 {
 	bool is_heard = false;
@@ -252,7 +265,7 @@ static void replicate(struct packet *packet)
 			continue;
 		is_heard |= has_joined;
 		packet->host = to;
-		if (has_joined || port_of(to, packet)->link.floods)
+		if (forwards(port_of(to, packet), packet, has_joined))
 			sim_forward(copy_of(packet));
 	}
 	packet->host = -1;

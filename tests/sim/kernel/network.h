@@ -69,6 +69,8 @@ struct port {
 	struct policer policer, multicast_policer;
 	struct nat_flow *flows;
 	int64_t last_frame_ns, clump_ns;
+	int64_t forwards_until_ns; /* the group below, which the host may have left */
+	uint32_t last_group;
 	bool is_in_loss_run;
 	int multicast_outages;
 	uint8_t outages[NODES_MAX];     /* by sending host */
