@@ -106,7 +106,7 @@ def core_headline(figures: Figures) -> str:
 
     found = " and ".join(map(say, placements(figures.rows)))
     return ("The two virtual cores are sometimes *near* each other and sometimes *far* apart, which hides a library's "
-            f"cost. In separate runs, Apus polling shared memory took {found}.") if found else NOT_MEASURED
+            f"cost. For market data over shared memory, Apus took {found}.") if found else NOT_MEASURED
 
 
 def default_headline(figures: Figures) -> str:

@@ -72,8 +72,8 @@ static const char *rule_of(int policy)
 	case APUS_POLICY_TRANSPORT_PRIORITY: return "only a writer has this policy";
 	case APUS_POLICY_LIVELINESS: return "the kind must be known and lease_ns positive";
 	case APUS_POLICY_TIME_BASED_FILTER:
-		return "only a reader has a time filter, and time_filter_late needs a finite one, "
-		       "reliability and no coherent access";
+		return "only a reader has a time filter, which cannot be negative; time_filter_late "
+		       "needs a finite one, reliability and no coherent access";
 	case APUS_POLICY_PARTITION: return "there can be 64 names of 255 bytes";
 	case APUS_POLICY_HISTORY: return "KEEP_LAST needs a depth of at least 1";
 	case APUS_POLICY_RESOURCE_LIMITS:
