@@ -214,7 +214,8 @@ void apus_dp_window_go_back(struct apus_dp_window *w, apus_seq from)
  * them twice (scenes found/late-copy-of-lost, found/standard-overtaken and found/never-block). */
 static bool has_acted_on(const struct apus_dp_window *w, apus_seq from)
 {
-	return from < w->delivered_end || (from < w->lost_end && w->next - from < OVERTAKING_MAX);
+	return from < w->delivered_end ||
+	       (from < w->lost_end && w->next - apus_seq_max(from, w->first) < OVERTAKING_MAX);
 }
 
 bool apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
