@@ -130,7 +130,14 @@ static void restart_meter(struct apus_dp_meter *m, struct apus_mono began)
 	m->bytes = m->lost_bytes = m->least_ns = 0;
 }
 
-/* The caller derives the plan afterwards. */
+/* A best-effort reader that joins a stream skips its backlog, which frees the history (found/full-after-plan). */
+static void apply_moves(struct apus_dp_writer *w)
+{
+	apus_dp_writer_derive(w);
+	apus_dp_writer_settle(w);
+}
+
+/* The caller calls apply_moves() afterwards. */
 static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		 enum apus_dp_group_place to, struct apus_mono now)
 {
@@ -238,7 +245,7 @@ static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
 	if (waits)
 		apus_dp_writer_group_waits(w, now);
 	if (has_moved)
-		apus_dp_writer_derive(w);
+		apply_moves(w);
 }
 
 /* --- quality --------------------------------------------------------------------------------- */
@@ -555,7 +562,7 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 		if (s->reach)
 			judge(w, s, &v);
 	if (v.has_moved)
-		apus_dp_writer_derive(w);
+		apply_moves(w);
 }
 
 static const struct apus_dp_stream *trial_stream(const struct apus_dp_writer *w,
@@ -684,5 +691,5 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 		r->echo = APUS_DP_ECHO_NONE;
 	}
 	if (has_moved)
-		apus_dp_writer_derive(w);
+		apply_moves(w);
 }
