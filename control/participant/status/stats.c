@@ -557,6 +557,8 @@ static const struct apus_dp_writer_state *find_brake(const struct apus_dp_writer
 	return apus_dp_writer_limit(w, s, apus_mono_now()) == APUS_DP_LIMIT_APPLICATION ? NULL : s;
 }
 
+#define SLOW_FEED_BYTES (64 << 10) /* a second */
+
 /* The figures of the path that a reader's samples take. A path without answers has no rate. */
 static void put_path(struct row *r, const struct apus_dp_writer *w,
 		     const struct apus_dp_writer_state *s, bool waits_for_another)
@@ -567,6 +569,8 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 	const struct apus_mono now = apus_mono_now();
 	const enum apus_dp_limit limit = apus_dp_writer_limit(w, s, now);
 	const bool is_idle = now.ns - c->round.began.ns > 2 * APUS_NS_PER_SEC + 2 * c->rtt_ns;
+	/* A slow feed's rounds take up to a second, so their mean would lag. */
+	const int64_t rate = c->rate < SLOW_FEED_BYTES ? c->rate : c->mean_rate;
 	/* A group's path has the figures of the one member that its stream follows. */
 	const struct apus_dp_quality *own = s->reach ? &s->reach->now : NULL;
 	const bool has_own =
@@ -575,8 +579,7 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 		has_own ? s->reach->meter.base_ns + (int64_t)(own->queue * 1e9f) : c->rtt_ns;
 
 	put(r, "match.rtt_us", (uint64_t)((rtt_ns + APUS_NS_PER_US - 1) / APUS_NS_PER_US));
-	put(r, "match.rate_bytes",
-	    is_idle ? 0 : (uint64_t)((double)c->mean_rate * c->payload_share));
+	put(r, "match.rate_bytes", is_idle ? 0 : (uint64_t)((double)rate * c->payload_share));
 	put(r, "match.loss_ppm", (uint64_t)((has_own ? (double)own->loss : c->loss) * 1e6));
 	put(r, "match.packet_bytes",
 	    (uint64_t)apus_seq_min(apus_dp_path_bytes(&out->mtu, &path->addr), out->packet_bytes));
