@@ -23,7 +23,7 @@ def smaller_scenes(lines, at):
         yield lines[:at] + lines[end:]
     for i, word in enumerate(line[1:], 1):
         key, value = word.split("=")
-        if key == "count" and int(value) > 3:
+        if key == "count" and value.isdigit() and int(value) > 3:
             yield lines[:at] + [line[:i] + [f"count={int(value) // 3}"] + line[i + 1:]] + lines[at + 1:]
         elif key not in ("count", "node", "duration", "strength", "reliable", "durable", "after", "until",
                          "down", "police"):
