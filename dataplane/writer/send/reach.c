@@ -389,7 +389,7 @@ static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
 	if (r->flood == APUS_DP_FLOOD_EXPOSED && age_ns > EXPOSURE_NS)
 		return has_suffered(r, now) ? APUS_DP_FLOOD_YES : APUS_DP_FLOOD_NO;
 	if (r->flood > APUS_DP_FLOOD_NO || !group_of(w, s) || !is_limited(w, s) ||
-	    (r->flood == APUS_DP_FLOOD_NO && age_ns < HOLD_NS << FAILURES_MAX))
+	    (r->flood == APUS_DP_FLOOD_NO && (!r->strikes || age_ns < HOLD_NS << FAILURES_MAX)))
 		return r->flood;
 	return has_modes(s) ? APUS_DP_FLOOD_SPARED : APUS_DP_FLOOD_YES;
 }
