@@ -165,7 +165,7 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
     figures = results.by_placement(data[benchmark]["rows"])[0]
     if view == "plot":
         return f"![{PLOTS[benchmark][1]}]({os.path.relpath(plot_path(benchmark), page.parent)})\n\n{figures.caption()}"
-    special = {"topics.headline": headline, "cores": core_tables, "cores.headline": core_headline,
+    special = {"topics.headline": headline, "cores": core_tables, "topics.placements": core_headline,
                "topics.defaults": default_headline, "scale.headline": sleeper_headline, "subscribers": subscriber_table}
     return special[name](figures) if name in special else row_table(name, figures)
 
