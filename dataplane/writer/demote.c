@@ -24,7 +24,6 @@ void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->demoted = false;
 	apus_counter_add(&w->counters.returns, 1);
 	apus_dp_writer_derive(w);
-	apus_dp_writer_settle(w);
 }
 
 bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,

@@ -79,8 +79,7 @@ static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_a
 		if (!listens_to(s, group))
 			continue;
 		/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
-		if ((s->awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS) ||
-		    (s->reach && s->reach->flood >= APUS_DP_FLOOD_SPARED))
+		if (s->awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS)
 			return false;
 		if (of_members ? !s->reach || s->reach->place != APUS_DP_MEMBER : !is_served(s))
 			continue;
@@ -221,7 +220,7 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 		APUS_DP_EACH_MATCH (s, w)
 			if (is_served(s) && listens_to(s, group))
 				open_reach(w, s);
-	is_used = is_worthwhile(w, group, true);
+	is_used = w->reach.flood < APUS_DP_FLOOD_SPARED && is_worthwhile(w, group, true);
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_served(s) && listens_to(s, group))
 			add_to_address(w, s, is_used);
@@ -321,4 +320,6 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	apus_dp_writer_derive_logs(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
+	/* A best-effort reader that joins a stream skips its backlog (found/full-after-plan). */
+	apus_dp_writer_settle(w);
 }

@@ -14,7 +14,7 @@ from pathlib import Path
 
 # Lower these when a field goes.
 MOST_FIELDS = 50
-MOST_GROUP_FIELDS = 22
+MOST_GROUP_FIELDS = 14
 
 
 def read_structs(root):

@@ -572,15 +572,14 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 	/* A slow feed's rounds take up to a second, so their mean would lag. */
 	const int64_t rate = c->rate < SLOW_FEED_BYTES ? c->rate : c->mean_rate;
 	/* A group's path has the figures of the one member that its stream follows. */
-	const struct apus_dp_quality *own = s->reach ? &s->reach->now : NULL;
-	const bool has_own =
-		apus_dp_addr_is_multicast(&path->addr) && own && s->reach->meter.base_ns;
-	const int64_t rtt_ns =
-		has_own ? s->reach->meter.base_ns + (int64_t)(own->queue * 1e9f) : c->rtt_ns;
+	const struct apus_dp_meter *own = s->reach ? &s->reach->meter : NULL;
+	const bool has_own = apus_dp_addr_is_multicast(&path->addr) && own && own->base_ns;
+	const int64_t rtt_ns = has_own ? own->rtt_ns : c->rtt_ns;
 
 	put(r, "match.rtt_us", (uint64_t)((rtt_ns + APUS_NS_PER_US - 1) / APUS_NS_PER_US));
 	put(r, "match.rate_bytes", is_idle ? 0 : (uint64_t)((double)rate * c->payload_share));
-	put(r, "match.loss_ppm", (uint64_t)((has_own ? (double)own->loss : c->loss) * 1e6));
+	put(r, "match.loss_ppm",
+	    (uint64_t)((has_own ? (double)apus_dp_meter_loss(own) : c->loss) * 1e6));
 	put(r, "match.packet_bytes",
 	    (uint64_t)apus_seq_min(apus_dp_path_bytes(&out->mtu, &path->addr), out->packet_bytes));
 	put(r, "match.multicast", apus_dp_addr_is_multicast(&path->addr));

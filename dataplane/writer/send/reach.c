@@ -22,14 +22,17 @@
 /* Loss counts half of this in each measurement. Delay counts less, because a busy host causes it too. */
 #define STRIKES_MAX 6
 #define HEAVY_LOSS  0.3f
-/* A measurement takes at least this much. */
-#define METER_BYTES  (48 << 10)
+/* All readers are measured together, for at least this long and until one has reported on so many bytes.
+ * A slow feed is measured after TEST_NS. */
 #define METER_NS     (100 * APUS_NS_PER_MS)
+#define METER_BYTES  (48 << 10)
 #define PACKET_BYTES 1400
 /* A member may be this much worse than the best one. A standard reader also requests what is only late. */
 #define LOSS_MARGIN          0.04f
 #define STANDARD_LOSS_MARGIN 0.2f
 #define QUEUE_MARGIN         0.03f
+/* A reader that knows no probes is unreached if repairs bring this share of its stream. */
+#define UNREACHED_LOSS 0.8f
 /* A reader that is so much faster without the group is flooded. */
 #define FLOOD_GAIN 1.1f
 /* A rate must be so many times another to count as higher. */
@@ -52,8 +55,10 @@ struct survey {
 	struct apus_mono now;
 	struct apus_dp_quality best; /* each figure by itself; loss and queue are of members */
 	struct apus_dp_writer_state *worst; /* of the members that can be scouts */
-	apus_seq confirmed;                 /* the most of any member */
-	uint32_t trial_count, scout_count, flooded_count, spared_count;
+	float worst_score;
+	apus_seq confirmed; /* the most of any member */
+	uint32_t trial_count, scout_count;
+	bool is_measured;  /* the measurement ends with this round */
 	bool is_disbanded; /* scouts fare better one after the other, so all members follow */
 	bool has_headroom; /* the network does not limit every reader */
 	bool has_moved;
@@ -124,20 +129,7 @@ static void hurry(struct apus_dp_writer *w, struct apus_mono now)
 	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer, w->reach.due);
 }
 
-static void restart_meter(struct apus_dp_meter *m, struct apus_mono began)
-{
-	m->began = began;
-	m->bytes = m->lost_bytes = m->least_ns = 0;
-}
-
-/* A best-effort reader that joins a stream skips its backlog, which frees the history (found/full-after-plan). */
-static void apply_moves(struct apus_dp_writer *w)
-{
-	apus_dp_writer_derive(w);
-	apus_dp_writer_settle(w);
-}
-
-/* The caller calls apply_moves() afterwards. */
+/* The caller derives a new plan afterwards. */
 static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		 enum apus_dp_group_place to, struct apus_mono now)
 {
@@ -154,14 +146,12 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
 		r->failures += r->failures < FAILURES_MAX;
-	if (to == APUS_DP_JOINING)
-		r->flood = APUS_DP_FLOOD_UNKNOWN;
-	if (to != APUS_DP_MEMBER)
-		r->before = r->now;
+	if (to == APUS_DP_APART && !is_on_trial(r))
+		w->reach.is_tested = false;
 	r->place = (uint8_t)to;
 	r->since = now;
 	r->strikes = r->misses = 0;
-	restart_meter(&r->meter, (struct apus_mono){0});
+	r->meter.bytes = r->meter.lost_bytes = 0;
 	if (mode != mode_for(s)) {
 		r->echo = APUS_DP_ECHO_STALE;
 		probe(w, s, false);
@@ -173,7 +163,7 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 static void warn(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		 const char *verb, const char *remedy)
 {
-	if (s->reach->failures < FAILURES_MAX / 2 || s->reach->flood == APUS_DP_FLOOD_YES)
+	if (s->reach->failures < FAILURES_MAX / 2 || w->reach.flood == APUS_DP_FLOOD_YES)
 		apus_warn("multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT
 			  "%s",
 			  APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
@@ -245,7 +235,7 @@ static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
 	if (waits)
 		apus_dp_writer_group_waits(w, now);
 	if (has_moved)
-		apply_moves(w);
+		apus_dp_writer_derive(w);
 }
 
 /* --- quality --------------------------------------------------------------------------------- */
@@ -255,29 +245,37 @@ static uint32_t sent_in_round(const struct apus_dp_stream *st)
 	return (uint32_t)(st->sent_bytes - st->probed_bytes);
 }
 
-/* A standard reader reports no bytes, so those of its stream stand in. */
-static void count_sent(const struct apus_dp_stream *st, struct apus_dp_meter *m,
-		       struct apus_mono now)
+static struct apus_dp_quality quality_of(const struct apus_dp_writer *w,
+					 const struct apus_dp_writer_state *s,
+					 const struct survey *v)
 {
-	if (m->began.ns && st->probed_bytes)
-		m->bytes += sent_in_round(st);
-	else
-		restart_meter(m, now);
+	const struct apus_dp_meter *m = &s->reach->meter;
+	struct apus_dp_quality q = {.loss = apus_dp_meter_loss(m),
+				    .queue = (float)(m->rtt_ns - m->base_ns) / 1e9f};
+
+	q.rate = (float)m->bytes * (1 - q.loss) * 1e9f /
+		 (float)(v->now.ns - w->reach.metered_at.ns + 1);
+	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue
+	 * (group/lagging-vendor). */
+	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth &&
+	    !apus_dp_is_filtered(s) && w->sent > w->reach.round_seq)
+		q.queue = APUS_DP_REACH_ROUND_NS / 1e9f *
+			  (float)apus_seq_max(v->confirmed - s->confirmed - 1, 0) /
+			  (float)(w->sent - w->reach.round_seq);
+	return q;
 }
 
-static bool is_measured(const struct apus_dp_meter *m, struct apus_mono now)
+/* A share of the old measurement stays, so that monitoring never finds an empty meter. */
+static void restart_meters(struct apus_dp_writer *w, int64_t quarters, struct apus_mono now)
 {
-	return m->bytes >= METER_BYTES && now.ns - m->began.ns >= METER_NS;
-}
-
-static struct apus_dp_quality quality_of(const struct apus_dp_meter *m, struct apus_mono now)
-{
-	const float lost = (float)apus_seq_min(apus_seq_max(m->lost_bytes, 0), m->bytes);
-
-	return (struct apus_dp_quality){((float)m->bytes - lost) * 1e9f /
-						(float)(now.ns - m->began.ns),
-					m->bytes ? lost / (float)m->bytes : 0,
-					m->least_ns ? (float)(m->least_ns - m->base_ns) / 1e9f : 0};
+	w->reach.metered_at.ns =
+		now.ns - apus_seq_min(now.ns - w->reach.metered_at.ns, TEST_NS) * quarters / 4;
+	APUS_DP_EACH_MATCH (s, w) {
+		if (!s->reach)
+			continue;
+		s->reach->meter.bytes = s->reach->meter.bytes * quarters / 4;
+		s->reach->meter.lost_bytes = s->reach->meter.lost_bytes * quarters / 4;
+	}
 }
 
 /* True if the loss among `bytes` exceeds `usual` by a margin, and by three standard deviations. */
@@ -289,139 +287,176 @@ static bool is_lossier(float loss, float usual, float margin, int64_t bytes)
 	       excess * excess * (float)bytes > 9 * PACKET_BYTES * (loss + usual) / 2;
 }
 
-/* The strikes for the latest measurement; 0 unless it is worse. */
-static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_quality than)
+/* The strikes for a measurement; 0 unless it is worse. Half of a trial's bytes are the reader's own stream. */
+static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_quality q,
+		       struct apus_dp_quality than)
 {
-	const struct apus_dp_reach *r = s->reach;
+	const float margin =
+		s->rules == APUS_DP_RULES_STANDARD ? STANDARD_LOSS_MARGIN : LOSS_MARGIN;
 
-	if (is_lossier(r->now.loss, than.loss,
-		       s->rules == APUS_DP_RULES_STANDARD ? STANDARD_LOSS_MARGIN : LOSS_MARGIN,
-		       r->meter.bytes))
+	if (is_lossier(q.loss, than.loss, is_on_trial(s->reach) ? margin / 4 : margin,
+		       s->reach->meter.bytes))
 		return STRIKES_MAX / 2;
-	return r->now.queue > than.queue + QUEUE_MARGIN;
+	return q.queue > than.queue + QUEUE_MARGIN;
 }
 
 static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  struct survey *v)
 {
+	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	const int64_t metered_ns = v->now.ns - w->reach.metered_at.ns;
 	struct apus_dp_reach *r = s->reach;
+	struct apus_dp_quality q;
 
-	if (s->rules == APUS_DP_RULES_STANDARD && !has_modes(s))
-		count_sent(apus_dp_writer_stream_of(w, s), &r->meter, v->now);
-	if (is_measured(&r->meter, v->now))
-		r->now = quality_of(&r->meter, v->now);
-	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue. */
-	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth &&
-	    !apus_dp_is_filtered(s) && w->sent > w->reach.round_seq)
-		r->now.queue = APUS_DP_REACH_ROUND_NS / 1e9f *
-			       (float)apus_seq_max(v->confirmed - s->confirmed - 1, 0) /
-			       (float)(w->sent - w->reach.round_seq);
-	v->best.rate = r->now.rate > v->best.rate ? r->now.rate : v->best.rate;
-	v->has_headroom |= !is_congested(apus_dp_writer_stream_of(w, s));
+	/* A standard reader reports no bytes, so those of its stream stand in. */
+	if (s->rules == APUS_DP_RULES_STANDARD)
+		r->meter.bytes += sent_in_round(st);
+	q = quality_of(w, s, v);
+	v->is_measured |= metered_ns >= (r->meter.bytes >= METER_BYTES ? METER_NS : TEST_NS);
+	v->best.rate = q.rate > v->best.rate ? q.rate : v->best.rate;
+	v->has_headroom |= !is_congested(st);
 	v->trial_count += is_on_trial(r);
 	v->scout_count += r->place == APUS_DP_SCOUT;
-	v->flooded_count += r->flood >= APUS_DP_FLOOD_EXPOSED;
-	v->spared_count += r->flood >= APUS_DP_FLOOD_SPARED;
-	if (!is_in_group(w, s) || r->now.rate == 0)
+	if (!is_in_group(w, s) || q.rate == 0)
 		return;
-	v->best.loss = r->now.loss < v->best.loss ? r->now.loss : v->best.loss;
-	v->best.queue = r->now.queue < v->best.queue ? r->now.queue : v->best.queue;
-	if (has_modes(s) &&
-	    (!v->worst ||
-	     r->now.loss + r->now.queue > v->worst->reach->now.loss + v->worst->reach->now.queue))
+	v->best.loss = q.loss < v->best.loss ? q.loss : v->best.loss;
+	v->best.queue = q.queue < v->best.queue ? q.queue : v->best.queue;
+	if (has_modes(s) && (!v->worst || q.loss + q.queue > v->worst_score)) {
 		v->worst = s;
+		v->worst_score = q.loss + q.queue;
+	}
 }
 
-/* --- rounds ---------------------------------------------------------------------------------- */
-
-/* A reader that knows no probes is unreached if it lives on repairs. */
-static bool judge_by_repairs(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			     struct apus_mono now)
+/* A slow stream has few bytes in one measurement, so each counts by its bytes. */
+static void note_alone(struct apus_dp_reach *r, struct apus_dp_quality q)
 {
-	struct apus_dp_meter *m = &s->reach->meter;
-	const apus_seq progress =
-		s->confirmed -
-		apus_seq_max(m->confirmed, apus_dp_writer_stream_of(w, s)->announced);
-	const bool is_unreached = m->repairs >= progress - progress / 8;
+	const float weight = (float)apus_seq_min(r->meter.bytes, METER_BYTES) / METER_BYTES;
 
-	if (progress <= 0)
-		return false;
-	m->confirmed = s->confirmed;
-	m->repairs = 0;
-	s->reach->misses *= is_unreached;
-	return is_unreached && miss(w, s, 2, now);
+	r->alone.rate = q.rate;
+	r->alone.queue = q.queue;
+	r->alone.loss += (q.loss - r->alone.loss) * weight;
 }
 
-/* True if the network limits a reader's own stream. Under a flood even its PINGs may be lost. */
+/* True if the network limits a reader's own stream. Under a flood, most or all of its PINGs may be lost
+ * (group/flood-best-effort). */
 static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s);
 
-	return is_congested(own) ||
-	       (s->reach->now.loss > HEAVY_LOSS && own->sent_bytes > 4 * METER_BYTES);
+	return is_congested(own) || (own->sent_bytes > 4 * METER_BYTES &&
+				     (s->reach->alone.loss > HEAVY_LOSS ||
+				      own->sent_at.ns - own->progress_at.ns > HOLD_NS));
 }
 
-static bool has_suffered(const struct apus_dp_reach *r, struct apus_mono now)
-{
-	const struct apus_dp_quality exposed = quality_of(&r->meter, now);
+/* --- floods ---------------------------------------------------------------------------------- */
 
-	return r->before.rate > FLOOD_GAIN * exposed.rate ||
-	       exposed.queue > 2 * r->before.queue + QUEUE_MARGIN ||
-	       is_lossier(exposed.loss, r->before.loss, LOSS_MARGIN / 2, r->meter.bytes);
+static bool is_suspect(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return s->reach && s->reach->place == APUS_DP_APART && is_limited(w, s);
 }
 
-/* Each half of the test for a flood ends with one measurement. */
-static bool is_in_flood_test(const struct apus_dp_reach *r)
+static bool has_suffered(const struct apus_dp_reach *r, struct apus_dp_quality exposed)
 {
-	return r->flood == APUS_DP_FLOOD_SPARED || r->flood == APUS_DP_FLOOD_EXPOSED;
+	return r->alone.rate > FLOOD_GAIN * exposed.rate ||
+	       exposed.queue > 2 * r->alone.queue + QUEUE_MARGIN ||
+	       is_lossier(exposed.loss, r->alone.loss, LOSS_MARGIN / 2, r->meter.bytes);
 }
 
-/* The group rests until the switch has let a limited reader go (group/slow-leave). A reader that suffers
- * when the group runs again is flooded. So is one that cannot leave. */
-static enum apus_dp_flood next_flood(const struct apus_dp_writer *w,
-				     const struct apus_dp_writer_state *s, struct apus_mono now)
+static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct survey *v)
 {
-	const struct apus_dp_reach *r = s->reach;
-	const int64_t age_ns = now.ns - r->since.ns;
-
-	if (r->flood == APUS_DP_FLOOD_SPARED && age_ns > LEAVE_NS)
-		return APUS_DP_FLOOD_EXPOSED;
-	if (r->flood == APUS_DP_FLOOD_EXPOSED && age_ns > EXPOSURE_NS)
-		return has_suffered(r, now) ? APUS_DP_FLOOD_YES : APUS_DP_FLOOD_NO;
-	if (r->flood > APUS_DP_FLOOD_NO || !group_of(w, s) || !is_limited(w, s) ||
-	    (r->flood == APUS_DP_FLOOD_NO && (!r->strikes || age_ns < HOLD_NS << FAILURES_MAX)))
-		return r->flood;
-	return has_modes(s) ? APUS_DP_FLOOD_SPARED : APUS_DP_FLOOD_YES;
-}
-
-static void test_flood(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
-{
-	struct apus_dp_reach *r = s->reach;
-	const bool is_spared = r->flood == APUS_DP_FLOOD_SPARED;
-	enum apus_dp_flood flood;
-
-	/* The first half begins when the reader has left, and the second when no other reader is spared. */
-	if (is_in_flood_test(r) &&
-	    (is_spared ? r->echo == APUS_DP_ECHO_STALE : v->spared_count > 0))
-		r->since = v->now;
-	if (is_in_flood_test(r) && v->now.ns - r->since.ns < (is_spared ? RECOVERY_NS : ONSET_NS))
-		restart_meter(&r->meter, v->now);
-	flood = next_flood(w, s, v->now);
-	if (flood == r->flood)
-		return;
-	r->flood = (uint8_t)flood;
-	r->before = is_spared ? quality_of(&r->meter, v->now) : r->now;
-	restart_meter(&r->meter, v->now);
-	r->since = v->now;
+	w->reach.flood = (uint8_t)flood;
+	w->reach.flood_at = v->now;
 	v->has_moved = true;
-	/* The path must not go on competing with a flood that has ended (group/flood-ends). */
-	if (flood >= APUS_DP_FLOOD_SPARED)
-		apus_dp_writer_stream_of(w, s)->path->congestion.drain_due = v->now;
-	if (flood != APUS_DP_FLOOD_YES)
-		return;
+	/* A path must not go on competing with a flood that has ended (group/flood-ends). */
+	APUS_DP_EACH_MATCH (s, w)
+		if (flood >= APUS_DP_FLOOD_SPARED && is_suspect(w, s))
+			apus_dp_writer_stream_of(w, s)->path->congestion.drain_due = v->now;
+}
+
+static void note_flooded(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			 struct survey *v)
+{
+	set_flood(w, APUS_DP_FLOOD_YES, v);
+	w->reach.flooded = s->idx;
 	warn(w, s, "still overwhelms",
 	     ", so all readers get unicast; turn IGMP snooping on, and give the topic a group of its own");
 }
+
+/* A reader that cannot leave the IP group is flooded. The test for any other is repeated once a minute,
+ * while that reader fares worse than the members (group/tested-once). */
+static void seek_flood(struct apus_dp_writer *w, struct survey *v)
+{
+	const bool is_old = v->now.ns - w->reach.flood_at.ns > HOLD_NS << FAILURES_MAX;
+
+	APUS_DP_EACH_MATCH (s, w) {
+		if (!is_suspect(w, s) || !group_of(w, s))
+			continue;
+		if (!has_modes(s))
+			note_flooded(w, s, v);
+		else if (!w->reach.is_tested || (is_old && s->reach->strikes))
+			set_flood(w, APUS_DP_FLOOD_SPARED, v);
+		else
+			continue;
+		w->reach.is_tested = true;
+		return;
+	}
+}
+
+/* The groups rest until the switch has let the suspects go (group/slow-leave). That time begins when each
+ * suspect has left its IP group, unless it is silent. */
+static void spare(struct apus_dp_writer *w, struct survey *v)
+{
+	APUS_DP_EACH_MATCH (s, w)
+		if (is_suspect(w, s) && s->reach->echo == APUS_DP_ECHO_STALE &&
+		    s->reach->meter.bytes)
+			w->reach.flood_at = v->now;
+	if (v->now.ns - w->reach.flood_at.ns <= LEAVE_NS)
+		return;
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->reach && s->reach->place == APUS_DP_APART)
+			s->reach->alone = quality_of(w, s, v);
+	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
+}
+
+/* A suspect that suffers when its group runs again is flooded. */
+static void expose(struct apus_dp_writer *w, struct survey *v)
+{
+	if (v->now.ns - w->reach.flood_at.ns <= EXPOSURE_NS)
+		return;
+	set_flood(w, APUS_DP_FLOOD_NO, v);
+	APUS_DP_EACH_MATCH (s, w)
+		if (w->reach.is_tested && !w->reach.flood && is_suspect(w, s) &&
+		    has_suffered(s->reach, quality_of(w, s, v)))
+			note_flooded(w, s, v);
+}
+
+static bool is_testing(const struct apus_dp_writer *w)
+{
+	return w->reach.flood == APUS_DP_FLOOD_SPARED || w->reach.flood == APUS_DP_FLOOD_EXPOSED;
+}
+
+/* Each half of the test lets the paths settle, and ends with one measurement. */
+static void test_flood(struct apus_dp_writer *w, struct survey *v)
+{
+	const struct apus_dp_reach *flooded = w->states[w->reach.flooded].reach;
+
+	if (w->reach.flood == APUS_DP_FLOOD_NO)
+		seek_flood(w, v);
+	else if (w->reach.flood == APUS_DP_FLOOD_SPARED)
+		spare(w, v);
+	else if (w->reach.flood == APUS_DP_FLOOD_EXPOSED)
+		expose(w, v);
+	else if (!flooded || flooded->place <= APUS_DP_JOINING) {
+		set_flood(w, APUS_DP_FLOOD_NO, v);
+		w->reach.is_tested = false;
+	}
+	if (is_testing(w) &&
+	    v->now.ns - w->reach.flood_at.ns <
+		    (w->reach.flood == APUS_DP_FLOOD_SPARED ? RECOVERY_NS : ONSET_NS))
+		restart_meters(w, 0, v->now);
+}
+
+/* --- rounds ---------------------------------------------------------------------------------- */
 
 /* A trial must not harm a reader that is flooded or at its limit, unless that limit may be the writer's link. */
 static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
@@ -430,11 +465,11 @@ static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_
 	const struct apus_dp_reach *r = s->reach;
 
 	if (!has_modes(s) || v->now.ns - r->since.ns < HOLD_NS << r->failures ||
-	    (v->flooded_count && r->flood != APUS_DP_FLOOD_YES) ||
+	    (w->reach.flood && (is_testing(w) || w->reach.flooded != s->idx)) ||
 	    (v->trial_count && !group_of(w, s)))
 		return false;
-	return is_limited(w, s) ? !(v->has_headroom && is_history_full(w)) &&
-					  r->now.rate > 0.9f * v->best.rate
+	return is_limited(w, s) ? v->is_measured && !(v->has_headroom && is_history_full(w)) &&
+					  r->alone.rate > 0.9f * v->best.rate
 				: !is_congested(group_of(w, s));
 }
 
@@ -442,7 +477,7 @@ static enum apus_dp_group_place
 end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, struct apus_mono now)
 {
 	if (!is_congested(apus_dp_writer_stream_of(w, s)) ||
-	    s->reach->now.rate > BETTER * s->reach->before.rate) {
+	    s->reach->alone.rate > BETTER * w->reach.scout_rate) {
 		w->reach.good_scouts++;
 		return APUS_DP_APART;
 	}
@@ -472,7 +507,7 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 	case APUS_DP_MEMBER:
 		if (r->strikes == STRIKES_MAX || (v->is_disbanded && has_modes(s)))
 			return APUS_DP_APART;
-		return s == v->worst && !v->scout_count &&
+		return s == v->worst && v->is_measured && !v->scout_count &&
 				       !apus_mono_before(v->now, w->reach.scout_due)
 			       ? APUS_DP_SCOUT
 			       : r->place;
@@ -484,7 +519,13 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 	case APUS_DP_SCOUT: return age_ns > TEST_NS ? end_scouting(w, s, v->now) : r->place;
 	case APUS_DP_APART: return may_try(w, s, v) ? APUS_DP_INVITED : r->place;
 	case APUS_DP_INVITED:
-	case APUS_DP_TRIAL: return r->strikes || r->misses > MISSES_MAX ? APUS_DP_APART : r->place;
+	case APUS_DP_TRIAL:
+		if (r->strikes || r->misses > MISSES_MAX)
+			return APUS_DP_APART;
+		return r->echo == APUS_DP_ECHO_GROUP && v->is_measured && r->meter.bytes &&
+				       age_ns > TEST_NS
+			       ? APUS_DP_JOINING
+			       : r->place;
 	default: return r->place;
 	}
 }
@@ -498,29 +539,41 @@ static bool lags_for_good(const struct apus_dp_writer *w, const struct apus_dp_w
 	       is_congested(apus_dp_writer_stream_of(w, s));
 }
 
+static void add_strikes(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			const struct survey *v)
+{
+	const struct apus_dp_quality q = quality_of(w, s, v);
+	struct apus_dp_reach *r = s->reach;
+	int strikes = strikes_for(s, q, is_on_trial(r) ? r->alone : v->best);
+
+	/* What a reader has also suffered by unicast is no reason to leave (group/random-loss). */
+	if (r->place == APUS_DP_MEMBER && !(is_in_group(w, s) && strikes_for(s, q, r->alone)))
+		strikes = 0;
+	r->strikes = strikes ? (uint8_t)apus_seq_min(r->strikes + strikes, STRIKES_MAX) : 0;
+	if (mode_for(s) == APUS_WIRE_GROUP_LEAVE)
+		note_alone(r, q);
+}
+
 static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
 	struct apus_dp_reach *r = s->reach;
 	enum apus_dp_group_place place;
 
-	if (is_measured(&r->meter, v->now) && !is_in_flood_test(r)) {
-		int strikes = strikes_for(s, is_on_trial(r) ? r->before : v->best);
-
-		/* What a reader has also suffered by unicast is no reason to leave. */
-		if (r->place == APUS_DP_MEMBER && !(is_in_group(w, s) && strikes_for(s, r->before)))
-			strikes = 0;
-		r->strikes = strikes ? (uint8_t)apus_seq_min(r->strikes + strikes, STRIKES_MAX) : 0;
-		restart_meter(&r->meter, v->now);
-	}
+	if (v->is_measured && r->meter.bytes)
+		add_strikes(w, s, v);
 	r->misses += is_on_trial(r) && r->echo != APUS_DP_ECHO_GROUP;
-	if (r->place == APUS_DP_APART)
-		test_flood(w, s, v);
-	else if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
-		v->has_moved |= judge_by_repairs(w, s, v->now);
+	if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES) &&
+	    sent_in_round(apus_dp_writer_stream_of(w, s))) {
+		r->misses *= apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS;
+		v->has_moved |=
+			apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS && miss(w, s, 2, v->now);
+	}
 	place = next_place(w, s, v);
 	if (place == r->place)
 		return;
-	if (place == APUS_DP_JOINING && lags_for_good(w, s, v))
+	if (place == APUS_DP_SCOUT)
+		w->reach.scout_rate = quality_of(w, s, v).rate;
+	if (place == APUS_DP_JOINING && !is_on_trial(r) && lags_for_good(w, s, v))
 		place = APUS_DP_APART;
 	if (place == APUS_DP_APART && !is_on_trial(r))
 		warn(w, s, "is too much for",
@@ -558,11 +611,15 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 		w->reach.good_scouts *= v.scout_count > 0;
 	}
 	v.is_disbanded = w->reach.good_scouts >= 2;
+	v.is_measured &= !is_testing(w);
+	test_flood(w, &v);
 	APUS_DP_EACH_MATCH (s, w)
 		if (s->reach)
 			judge(w, s, &v);
+	if (v.is_measured)
+		restart_meters(w, 1, now);
 	if (v.has_moved)
-		apply_moves(w);
+		apus_dp_writer_derive(w);
 }
 
 static const struct apus_dp_stream *trial_stream(const struct apus_dp_writer *w,
@@ -596,8 +653,10 @@ static void probe_all(struct apus_dp_writer *w)
 					  : APUS_DP_ECHO_NONE;
 		if (r->echo != APUS_DP_ECHO_NONE)
 			probe(w, s, false);
-		if (r->place == APUS_DP_TRIAL)
-			r->trial_bytes += sent_in_round(trial_stream(w, s));
+		if (r->place == APUS_DP_TRIAL) {
+			r->heard_bytes += sent_in_round(trial_stream(w, s));
+			r->meter.bytes += sent_in_round(trial_stream(w, s));
+		}
 	}
 	APUS_DP_EACH_STREAM (d, w)
 		d->stream.probed_bytes = d->stream.sent_bytes;
@@ -635,27 +694,21 @@ void apus_dp_writer_reach_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 /* --- echoes ---------------------------------------------------------------------------------- */
 
-/* Compares what the group has brought with what it was sent. Returns true if the plan must follow. */
-static bool score_trial(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			uint32_t heard_total, struct apus_mono now)
+/* What the group has not brought counts as lost. Returns true if the trial begins. */
+static bool score_trial(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			uint32_t heard_bytes, struct apus_mono now)
 {
 	struct apus_dp_reach *r = s->reach;
-	const uint32_t sent = r->trial_bytes, heard = heard_total - r->first_heard;
 
-	if (r->place == APUS_DP_INVITED) {
-		/* Copies of the reader's own stream begin only now. */
-		r->trial_bytes = group_of(w, s) ? 0 : -sent_in_round(trial_stream(w, s));
-		r->first_heard = heard_total;
-		r->place = APUS_DP_TRIAL;
-		r->since = now;
-	} else if (heard < sent && is_lossier((float)(sent - heard) / (float)sent, r->before.loss,
-					      LOSS_MARGIN / 2, sent)) {
-		move(w, s, APUS_DP_APART, now);
-	} else if (sent && now.ns - r->since.ns > TEST_NS) {
-		move(w, s, APUS_DP_JOINING, now);
-	} else {
+	if (r->place == APUS_DP_TRIAL) {
+		r->meter.lost_bytes += (int32_t)(r->heard_bytes - heard_bytes);
+		r->heard_bytes = heard_bytes;
 		return false;
 	}
+	/* Copies of the reader's own stream begin only now. */
+	r->heard_bytes = heard_bytes - (group_of(w, s) ? 0 : sent_in_round(trial_stream(w, s)));
+	r->place = APUS_DP_TRIAL;
+	r->since = now;
 	return true;
 }
 
@@ -691,5 +744,5 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 		r->echo = APUS_DP_ECHO_NONE;
 	}
 	if (has_moved)
-		apply_moves(w);
+		apus_dp_writer_derive(w);
 }

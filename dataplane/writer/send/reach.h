@@ -26,12 +26,11 @@ enum apus_dp_echo {
 	APUS_DP_ECHO_STALE, /* it has yet to confirm the mode of its place */
 };
 
-/** Whether a reader that has left is still overwhelmed by the group. */
+/** Whether a reader that has left is still overwhelmed by the writer's groups. */
 enum apus_dp_flood {
-	APUS_DP_FLOOD_UNKNOWN,
 	APUS_DP_FLOOD_NO,
-	APUS_DP_FLOOD_EXPOSED, /* the second half of the test: the group runs again */
-	APUS_DP_FLOOD_SPARED,  /* the first half: the group rests, as it does in the next state */
+	APUS_DP_FLOOD_EXPOSED, /* the second half of the test: the groups run again */
+	APUS_DP_FLOOD_SPARED,  /* the first half: the groups rest, as they do in the next state */
 	APUS_DP_FLOOD_YES,
 };
 
@@ -42,33 +41,45 @@ struct apus_dp_quality {
 	float queue; /* seconds */
 };
 
-/** What a reader has reported since its quality was last measured. */
+/** What a reader has reported in the writer's present measurement. */
 struct apus_dp_meter {
-	struct apus_mono began;
 	int64_t bytes, lost_bytes;
-	int64_t least_ns, base_ns; /* round trips: since `began`, and for longer; 0: none */
-	apus_seq confirmed;
-	uint32_t repairs;
+	int64_t rtt_ns;  /* it falls at once and rises slowly, so it shows a standing queue */
+	int64_t base_ns; /* the least round trip; 0: none */
 };
 
 struct apus_dp_reach {
-	uint8_t place, flood, echo;
-	uint8_t misses, strikes;            /* probes and measurements in a row that were bad */
-	uint8_t failures;                   /* they lengthen the wait for a trial */
-	struct apus_mono since;             /* in this place, or in this state of `flood` */
-	struct apus_dp_quality now, before; /* the latest, and that before the last move */
+	uint8_t place, echo;
+	uint8_t misses, strikes; /* probes and measurements in a row that were bad */
+	uint8_t failures;        /* they lengthen the wait for a trial */
+	uint32_t
+		heard_bytes; /* in a trial: the total of its next echo if the group loses nothing */
+	struct apus_mono since;       /* in this place */
+	struct apus_dp_quality alone; /* of its own stream, without the group */
 	struct apus_dp_meter meter;
-	uint32_t trial_bytes; /* that the group was sent in this trial, up to the latest probe */
-	uint32_t first_heard; /* the reader's running total when the trial began */
 };
 
+/** What a writer keeps for all its groups. */
 struct apus_dp_reach_rounds {
 	struct apus_mono due, scout_due;
-	struct apus_mono waited_at; /* a group has had a backlog since then; 0: none has */
+	struct apus_mono metered_at; /* the present measurement began then */
+	struct apus_mono flood_at;   /* the present state of `flood` began then */
+	struct apus_mono waited_at;  /* a group has had a backlog since then; 0: none has */
 	apus_seq waited_seq,
 		round_seq; /* the writer's `sent` at that time, and at the last round */
 	uint32_t blocker;  /* + 1: a state that held its group up at the last check */
-	uint8_t number, good_scouts, vain_scouts;
+	uint32_t flooded;  /* with APUS_DP_FLOOD_YES: the state that suffers */
+	float scout_rate;  /* that the scout had in its group */
+	uint8_t flood, number, good_scouts, vain_scouts;
+	bool is_tested; /* no reader has left since the last test for a flood began */
 };
+
+/** From 0 to 1. Bytes that come late can make `lost_bytes` negative. */
+static inline float apus_dp_meter_loss(const struct apus_dp_meter *m)
+{
+	return m->lost_bytes > 0
+		       ? (float)m->lost_bytes / (float)apus_seq_max(m->bytes, m->lost_bytes)
+		       : 0;
+}
 
 #endif

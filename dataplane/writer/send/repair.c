@@ -90,8 +90,6 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	a->budget_samples -= a->at.fragment == 0;
 	a->lost_bytes +=
 		flight.first.seq > apus_seq_max(st->announced, st->capped) ? flight.bytes : 0;
-	if (a->s->reach)
-		a->s->reach->meter.repairs += flight.samples;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
 	apus_counter_add(&a->w->counters.group_repairs, to_group && flight.samples);
 }

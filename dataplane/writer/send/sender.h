@@ -260,22 +260,18 @@ static inline void apus_dp_writer_group_waits(struct apus_dp_writer *w, struct a
 			     apus_mono_add(now, APUS_DP_GROUP_WAIT_NS));
 }
 
-/** Notes a report on `bytes`. The first on a new stream also covers the old stream, and is left out. */
+/** Notes a report on `bytes`. */
 static inline void apus_dp_meter_add(struct apus_dp_meter *m, int64_t bytes,
 				     const struct apus_dp_feedback *f, struct apus_mono now)
 {
 	const int64_t ns = now.ns - f->asked_at.ns;
 
-	if (f->is_prompt && (!m->base_ns || ns < m->base_ns))
-		m->base_ns = ns;
-	if (!m->began.ns) {
-		m->began = now;
-		return;
-	}
 	m->bytes += bytes;
 	m->lost_bytes += f->lost_bytes;
-	if (f->is_prompt && (!m->least_ns || ns < m->least_ns))
-		m->least_ns = ns;
+	if (!f->is_prompt)
+		return;
+	m->base_ns = m->base_ns ? apus_seq_min(m->base_ns, ns) : ns;
+	m->rtt_ns = apus_seq_min(ns, apus_seq_max(m->rtt_ns + (ns - m->rtt_ns) / 4, m->base_ns));
 }
 
 /* reports.c and standard.c */

@@ -64,7 +64,6 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		if (!s->shm)
 			(void)apus_dp_writer_demote(w, s, now);
 	apus_dp_writer_derive(w);
-	apus_dp_writer_settle(w);
 }
 
 void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
