@@ -262,7 +262,7 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	if (state->local || state->shm)
 		return;
 	state->tallies.is_shared |= f->reader.value == 0;
-	v = apus_dp_reader_check(state, f->seq, now);
+	v = apus_dp_reader_check(state, f->seq);
 	if (v == APUS_DP_SEQ_BEYOND)
 		return;
 	state->reports.kept_bytes += window_bytes;

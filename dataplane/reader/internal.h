@@ -35,9 +35,8 @@ void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count);
 void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
 				  const struct apus_wire_data_frag *frag,
 				  const struct apus_dp_origin *origin, struct apus_dp_held *out);
-/** As apus_dp_window_check(), after a jump that the number contradicts has been taken back. */
-enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,
-					      struct apus_mono now);
+/** As apus_dp_window_check(), after a jump that the number denies has been taken back. */
+enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq);
 /** A whole sample has come: admits it, holds it back or drops it. Releases a->slot_ref. */
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			   const struct apus_dp_origin *origin, struct apus_mono now);

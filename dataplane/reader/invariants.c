@@ -23,8 +23,9 @@ static void check_window(const struct apus_dp_window *w)
 	apus_seq end = w->next + 1;
 
 	apus_invariant(w->delivered_end <= w->next && w->next <= APUS_DP_SEQ_MAX + 1);
-	apus_invariant(!w->undo.left ||
-		       (w->undo.from < w->undo.seq && w->undo.seq < w->delivered_end));
+	/* `next` moves only by a delivery or a jump. */
+	apus_invariant(w->next == apus_seq_max(w->delivered_end, w->jump_end));
+	apus_invariant(w->denied_end <= w->jump_end);
 	/* A refused number is missing. */
 	apus_invariant(!w->refused || w->refused == w->next);
 	apus_invariant(!apus_dp_ranges_find(&w->ahead, w->refused));

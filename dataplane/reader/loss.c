@@ -46,7 +46,6 @@ void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 	struct apus_dp_tallies *t = &s->tallies;
 
 	while (t->next.end && t->next.end <= end) {
-		apus_dp_window_confirm_losses(&s->window);
 		apus_dp_reader_lose(s->reader, count_lost(s));
 		s->window.lost = 0;
 		t->arrived = 0;
@@ -62,7 +61,6 @@ static void begin(struct apus_dp_reader_state *s, bool has_history)
 	struct apus_dp_tallies *t = &s->tallies;
 	struct apus_dp_window *w = &s->window;
 
-	apus_dp_window_confirm_losses(w);
 	apus_dp_reader_note_lost(s);
 	t->is_used = true;
 	t->announced_end = 0;
@@ -230,7 +228,6 @@ void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 	end = apus_seq_max(s->tallies.announced_end, is_selective(s->reader) ? 0 : end);
 	if (s->local) /* what was refused will not be offered again */
 		apus_dp_reader_lose(s->reader, s->refused != 0);
-	apus_dp_window_confirm_losses(&s->window);
 	s->window.lost += apus_dp_window_outstanding(&s->window, end);
 	apus_dp_tally_reach(s, INT64_MAX);
 	end_tallies(s);

@@ -26,27 +26,17 @@ static enum apus_dp_filter_word filter_word(const struct apus_dp_reader_state *s
 
 /* ---- samples -------------------------------------------------------------------------------- */
 
-/* An Apus writer's first HEARTBEAT says where this reader's share begins. Earlier samples may still be
- * on their way to other readers at the address, and do not contradict it
- * (scenes found/joiner-beside-backlog and found/joiner-on-long-link). */
-static bool precedes_share(const struct apus_dp_reader_state *s, apus_seq seq)
-{
-	return seq < s->window.first && !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
-}
-
-enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq,
-					      struct apus_mono now)
+enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq)
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
-	/* With a short history the window jumps to such a sample, so a forged one would be delivered. */
-	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq > 0 && seq <= APUS_DP_SEQ_MAX &&
-	    (!s->kept || s->kept > APUS_DP_WINDOW_NUMBERS))
+	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq > 0 && seq <= APUS_DP_SEQ_MAX)
 		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
-	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE) || precedes_share(s, seq))
+	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE))
 		return v;
-	if (apus_dp_window_deny(&s->window, seq))
-		apus_dp_reader_ask(s, now, 0);
+	/* Interop: Cyclone DDS 0.10.2 and Fast DDS 2.9.1 free their samples when a reader acknowledges a
+	 * forged jump, so they could not repeat this one (cases hostile/forged-traffic). */
+	apus_dp_window_deny(&s->window, seq);
 	return apus_dp_window_check(&s->window, seq);
 }
 
@@ -124,7 +114,7 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 			   const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	enum apus_dp_seq_verdict v = apus_dp_reader_check(s, a->seq, now);
+	enum apus_dp_seq_verdict v = apus_dp_reader_check(s, a->seq);
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
 		deliver_any(s, a, origin, now);
@@ -152,7 +142,7 @@ static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_s
 	struct apus_dp_window *w = &s->window;
 
 	if (!s->kept || !apus_wire_peer_is_apus(&s->peer) || !w->heartbeat_seen ||
-	    last > APUS_DP_SEQ_MAX)
+	    last > APUS_DP_SEQ_MAX || last - w->next >= APUS_DP_WINDOW_NUMBERS)
 		return;
 	apus_dp_window_believe(w, last - s->kept + 1, apus_seq_max(last, w->highest));
 	apus_dp_reader_follow_window(s, now);
@@ -299,6 +289,16 @@ void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_g
 
 /* ---- HEARTBEAT and GAP ---------------------------------------------------------------------- */
 
+/* An Apus writer's first HEARTBEAT says where this reader's share begins. One that names no reader may
+ * be for other readers at the address, which still get earlier samples. It denies nothing
+ * (scenes found/joiner-beside-backlog and found/joiner-on-long-link). */
+static bool precedes_share(const struct apus_dp_reader_state *s,
+			   const struct apus_wire_heartbeat *heartbeat)
+{
+	return s->reliable && !heartbeat->reader.value && heartbeat->last < s->window.first - 1 &&
+	       !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
+}
+
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
 {
@@ -310,8 +310,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	if (state->local || state->shm || !(state->reliable || heartbeat->liveliness))
 		return;
 	apus_counter_add(&state->reader->counters.heartbeats, state->reliable);
-	if ((state->reliable && !heartbeat->reader.value && heartbeat->last < APUS_DP_SEQ_MAX &&
-	     precedes_share(state, heartbeat->last + 1)) ||
+	if (precedes_share(state, heartbeat) ||
 	    !apus_dp_count_accept(&w->heartbeat_count, (int32_t)heartbeat->count, now))
 		return;
 	if (heartbeat->liveliness)

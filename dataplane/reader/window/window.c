@@ -6,8 +6,8 @@
 
 #include "wire/rtps/message.h"
 
-/* No writer sends so many samples while an earlier packet is under way. */
-#define OVERTAKING_MAX (INT64_C(1) << 32)
+/* No writer gives up so many samples between two of its messages, so such a loss is forged. */
+#define LOSS_MAX (INT64_C(1) << 32)
 
 /* ---- going forward -------------------------------------------------------------------------- */
 
@@ -18,13 +18,11 @@ static void pass(struct apus_dp_window *w, apus_seq end, enum apus_dp_range_stat
 	const bool was_wanted = w->refused && !w->is_excused;
 	const apus_seq lost = state == APUS_DP_RANGE_LOST ? end - w->next : was_wanted;
 
-	if (lost > APUS_DP_WINDOW_NUMBERS) {
-		w->lost_pending += (uint64_t)lost;
-	} else if (lost || state == APUS_DP_RANGE_UNKNOWN) {
+	if ((lost || state == APUS_DP_RANGE_UNKNOWN) && end - w->next < LOSS_MAX) {
 		w->lost += (uint64_t)lost;
 		w->lost_end = end;
 	}
-	w->next = end;
+	w->next = w->jump_end = end;
 	w->refused = 0;
 }
 
@@ -50,29 +48,20 @@ static void settle(struct apus_dp_window *w, apus_seq first, apus_seq end,
 		(void)apus_dp_ranges_add(&w->ahead, apus_seq_max(first, w->next), end, state, NULL);
 }
 
-void apus_dp_window_confirm_losses(struct apus_dp_window *w)
-{
-	if (w->lost_pending)
-		w->lost_end = w->next;
-	w->lost += w->lost_pending;
-	w->lost_pending = 0;
-}
-
 static void start_at(struct apus_dp_window *w, apus_seq next, bool movable)
 {
-	w->next = w->delivered_end = next;
+	w->next = w->delivered_end = w->jump_end = next;
 	w->refused = 0;
 	w->started = true;
 	w->start_movable = movable;
 }
 
-/** A number has shown up: starts the window there if need be, and confirms what came before it. */
+/** A number has shown up: starts the window there if need be. */
 static void appeared(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->started || seq < w->next)
 		start_at(w, seq, false);
 	w->highest = apus_seq_max(w->highest, seq);
-	apus_dp_window_confirm_losses(w);
 }
 
 void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *pool, bool reliable,
@@ -119,10 +108,9 @@ void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
 	appeared(w, seq);
 	if (seq > w->next) /* a sink has made the window go back */
 		return;
-	if (!w->undo.left && seq - w->delivered_end > APUS_DP_WINDOW_JUMP)
-		w->undo = (struct apus_dp_undo){w->delivered_end, seq, APUS_DP_WINDOW_NUMBERS};
-	w->undo.left -= w->undo.left != 0;
-	start_at(w, seq + 1, false);
+	w->delivered_end = w->next = seq + 1;
+	w->refused = 0;
+	w->start_movable = false;
 	settle(w, 0, 0, APUS_DP_RANGE_IRRELEVANT);
 }
 
@@ -191,7 +179,6 @@ void apus_dp_window_believe(struct apus_dp_window *w, apus_seq first, apus_seq l
 	/* What was gone before the reader came was never owed to it. */
 	const apus_seq owed = w->heartbeat_seen || w->delivered_end > 1 ? w->first : first;
 
-	apus_dp_window_confirm_losses(w);
 	settle(w, 1, apus_seq_min(first, owed), APUS_DP_RANGE_IRRELEVANT);
 	settle(w, owed, first, APUS_DP_RANGE_LOST);
 	w->highest = apus_seq_max(last, w->delivered_end - 1);
@@ -203,61 +190,57 @@ void apus_dp_window_go_back(struct apus_dp_window *w, apus_seq from)
 {
 	apus_dp_ranges_remove(&w->ahead, 1, INT64_MAX);
 	start_at(w, from, w->start_movable);
-	if (from <= w->undo.seq)
-		w->undo.left = 0;
 	w->lost_end = apus_seq_min(w->lost_end, from);
-	w->lost_pending = 0;
-	w->denied_from = w->denial_end.ns = 0;
+	w->denied_end = 0;
 }
 
-/* True if going back at the word of a packet that is merely late would deliver samples twice, or count
- * them twice (scenes found/late-copy-of-lost, found/standard-overtaken and found/never-block). */
-static bool has_acted_on(const struct apus_dp_window *w, apus_seq from)
+/* How long a denial has to last. If the HEARTBEAT is merely late, going back to `from` delivers samples
+ * twice, or counts them twice (scenes found/standard-overtaken and found/never-block). */
+static int64_t denial_ns(const struct apus_dp_window *w, apus_seq from)
 {
-	return from < w->delivered_end ||
-	       (from < w->lost_end && w->next - apus_seq_max(from, w->first) < OVERTAKING_MAX);
+	if (w->start_movable)
+		return 0;
+	if (from < w->delivered_end)
+		return APUS_DP_COUNT_AGE_NS;
+	if (from >= w->lost_end || w->next - apus_seq_max(from, w->first) >= LOSS_MAX)
+		return 0;
+	return APUS_DP_DENIAL_NS;
 }
 
-bool apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
+void apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq)
 {
-	const apus_seq from = w->undo.left ? w->undo.from : w->delivered_end;
-	const apus_seq end = w->undo.left ? w->undo.seq : w->next;
+	const apus_seq from = apus_seq_max(w->delivered_end, w->first);
 
-	if (!w->reliable || seq < from || seq >= end || end - from <= APUS_DP_WINDOW_JUMP)
-		return false;
-	w->heartbeat_count.at.ns = 0; /* the true one's count may look old */
-	if (has_acted_on(w, from)) {
-		w->denied_from = from;
-		return true;
-	}
+	if (!w->reliable || seq < from || w->next - seq <= APUS_DP_WINDOW_NUMBERS ||
+	    denial_ns(w, from))
+		return;
 	apus_dp_window_go_back(w, from);
 	w->highest = from - 1;
-	return false;
+	w->heartbeat_count.at.ns = 0; /* the true one's count may look old */
 }
 
-/* A HEARTBEAT ends below `next`. Returns false if the writer has yet to stand by that. */
-static bool contradict(struct apus_dp_window *w, apus_seq first, apus_seq last,
-		       struct apus_mono now)
+/* A HEARTBEAT ends below the latest jump. Returns what apus_dp_window_heartbeat() returns. */
+static struct apus_mono deny(struct apus_dp_window *w, apus_seq first, apus_seq last,
+			     struct apus_mono now)
 {
-	const uint64_t pending = w->lost_pending;
-	apus_seq from = w->undo.left && last + 1 < w->undo.seq ? w->undo.from : w->delivered_end;
+	const apus_seq from =
+		w->start_movable ? last + 1 : apus_seq_min(last + 1, w->delivered_end);
+	const int64_t wait_ns = denial_ns(w, from);
+	const bool skips = from < w->delivered_end && !w->start_movable;
 
-	if (w->start_movable) {
-		from = last + 1;
-	} else if (last + 1 < from) {
-		return true; /* samples have overtaken it */
-	} else if (has_acted_on(w, from) &&
-		   (!w->denial_end.ns || apus_mono_before(now, w->denial_end))) {
-		w->denied_from = from;
-		return false;
+	if (wait_ns && !w->denied_end) {
+		w->denied_end = w->jump_end;
+		w->denied_at = now;
+		return now;
 	}
+	if (wait_ns && now.ns - w->denied_at.ns < wait_ns)
+		return apus_mono_add(w->denied_at, wait_ns);
 	apus_dp_window_go_back(w, from);
-	w->next = apus_seq_max(first, from);
+	w->next = w->jump_end = apus_seq_max(first, from);
 	w->highest = last;
-	/* The losses that this HEARTBEAT still skips go on waiting for confirmation. */
-	w->lost_pending =
-		pending < (uint64_t)(w->next - from) ? pending : (uint64_t)(w->next - from);
-	return true;
+	if (skips) /* what the writer has sent since the forged sample is not requested again */
+		w->lost_end = w->next;
+	return (struct apus_mono){0};
 }
 
 /* ---- HEARTBEAT and ACKNACK ------------------------------------------------------------------ */
@@ -277,6 +260,8 @@ bool apus_dp_count_accept(struct apus_dp_count *c, int32_t count, struct apus_mo
 struct apus_mono apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq last,
 					  struct apus_mono now)
 {
+	struct apus_mono ask_at = {0};
+
 	first = apus_seq_min(first, APUS_DP_SEQ_MAX + 1);
 	last = apus_seq_min(last, APUS_DP_SEQ_MAX);
 	if (!w->started)
@@ -285,32 +270,27 @@ struct apus_mono apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq fir
 	apus_dp_ranges_remove(&w->ahead, apus_seq_max(last, w->next) + APUS_DP_WINDOW_NUMBERS,
 			      INT64_MAX);
 	/* The writer has caught up with the jump that it denied, so that HEARTBEAT was only late. */
-	if (last + 1 >= w->denied_next)
-		w->denial_end.ns = 0;
-	if (last + 1 >= w->next) {
+	if (last + 1 >= w->denied_end)
+		w->denied_end = 0;
+	if (last + 1 >= w->next)
 		apus_dp_window_believe(w, first, last);
-	} else if (!contradict(w, first, last, now)) {
-		if (w->denial_end.ns)
-			return w->denial_end;
-		w->denied_next = w->next;
-		w->denial_end = apus_mono_add(now, APUS_DP_DENIAL_NS);
-		return now;
-	}
+	else if (last + 1 < w->jump_end && (ask_at = deny(w, first, last, now)).ns)
+		return ask_at;
 	if (!w->heartbeat_seen || last + 1 < w->first)
 		w->first = first;
 	w->heartbeat_seen = true;
-	w->denied_from = w->denial_end.ns = 0;
-	return w->denial_end;
+	return ask_at;
 }
 
 void apus_dp_window_acknack(const struct apus_dp_window *w, struct apus_wire_seqset *set_out,
 			    bool *final_out)
 {
 	const struct apus_dp_range *r = w->ahead.first;
-	const bool asks = apus_dp_window_has_missing(w) && !w->denied_from;
+	const apus_seq base = w->denied_end ? w->delivered_end : w->next;
+	const bool asks = apus_dp_window_has_missing(w) && base == w->next;
 	const apus_seq end = asks ? apus_seq_min(w->highest + 1, w->next + APUS_WIRE_SET_BITS) : 0;
 
-	*set_out = (struct apus_wire_seqset){.base = w->denied_from ? w->denied_from : w->next};
+	*set_out = (struct apus_wire_seqset){.base = base};
 	for (apus_seq seq = w->next; seq < end;) {
 		if (r && r->first == seq) {
 			seq = r->end;
@@ -319,5 +299,5 @@ void apus_dp_window_acknack(const struct apus_dp_window *w, struct apus_wire_seq
 			(void)apus_wire_seqset_add(set_out, seq++);
 		}
 	}
-	*final_out = w->heartbeat_seen && !asks && !w->denied_from;
+	*final_out = w->heartbeat_seen && !asks && !w->denied_end;
 }

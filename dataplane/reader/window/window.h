@@ -24,15 +24,15 @@
  * data at once and heartbeats every 3 s; a reader that waits for a HEARTBEAT, as Cyclone 0.10.2 does,
  * then starts above everything already sent and loses it.
  *
- * Forged numbers from a matched GUID. DATA beyond the window is not kept and proves nothing, unless the
- * caller takes it for a HEARTBEAT, too. The numbers from `delivered_end` to `next` are a *jump*, which rests
- * on GAPs and HEARTBEATs alone. A HEARTBEAT that ends within a jump *denies* it, and so does a DATA
- * within a jump of more than JUMP numbers. The window then goes back, and drops its held samples. If the
- * packet was merely late, that costs one more request and GAP.
+ * Forged numbers from a matched GUID. DATA beyond the window proves nothing.
+ * `next` *jumps* when it moves without a delivery, on the word of
+ * a GAP or HEARTBEAT. A HEARTBEAT that ends below the latest jump *denies* it. The window then goes back
+ * to `delivered_end`, or to the end of that HEARTBEAT if that is lower, and drops its held samples.
  *
- * The reader cannot take back a delivery or a counted loss. After either, the window goes back only if the
- * writer's HEARTBEATs deny the jump for DENIAL_NS. Until then acknowledgements stop where the jump began.
- * A loss of more than NUMBERS in a row counts only when a later DATA or HEARTBEAT confirms it.
+ * The HEARTBEAT may be merely late. That costs one more request and GAP, unless the reader has counted
+ * a loss or delivered a sample since. In these two cases the reader asks the writer, and the window goes
+ * back only if the denial lasts. Until then acknowledgements stop at `delivered_end`.
+ * A DATA from far within a jump denies it too, where the window can go back at once.
  *
  * Best effort (best_effort.c). Numbers only rise, and what a sample skips is lost, but for what a GAP named
  * before it. A GAP moves nothing: it is remembered until a sample from behind its end follows. So one that lies costs
@@ -48,14 +48,12 @@ struct apus_wire_seqset;
 
 /** A number this far above `next` is *beyond the window*, and may well be forged. */
 #define APUS_DP_WINDOW_NUMBERS 1024
-/** A jump of `next` over more numbers than this is in doubt until a window's worth is delivered behind it. */
-#define APUS_DP_WINDOW_JUMP 64
-/** So long a writer has to contradict a HEARTBEAT that may be late: many round trips. */
+/** So long a denial has to last before numbers that count as lost are wanted again: many round trips. */
 #define APUS_DP_DENIAL_NS (50 * APUS_NS_PER_MS)
 /** Highest number accepted; leaves room to compute one window beyond it. */
 #define APUS_DP_SEQ_MAX (INT64_MAX - 2 * APUS_DP_WINDOW_NUMBERS)
 /** Silence after which a count that looks old is believed again: longer than any reordering, shorter
- *  than the longest HEARTBEAT period of the peers (3 s). */
+ *  than the longest HEARTBEAT period of the peers (3 s). A denial of delivered samples has to last as long. */
 #define APUS_DP_COUNT_AGE_NS APUS_NS_PER_SEC
 
 /** The `count` of a stream of HEARTBEATs or ACKNACKs (RTPS 2.5 §8.3.7.5.2). Zero-initialise. */
@@ -86,18 +84,12 @@ struct apus_dp_window {
 	apus_seq delivered_end;      /* one above the highest number delivered or first owed */
 	apus_seq refused;            /* `next`, or 0 */
 	struct apus_dp_ranges ahead; /* readable */
-	/* The deliveries from `seq` on followed a large jump, and are provisional for `left` more. */
-	struct apus_dp_undo {
-		apus_seq from, seq;
-		uint32_t left;
-	} undo;
-	apus_seq denied_from;        /* a HEARTBEAT is to decide on the jump from here; 0: none */
-	apus_seq denied_next;        /* `next` at the first denial by a HEARTBEAT */
-	struct apus_mono denial_end; /* a denial is believed from then on; 0: none has come */
+	apus_seq jump_end;           /* where the latest jump has taken `next` */
+	apus_seq denied_end;         /* the jump to this number is in doubt; 0: none is */
+	struct apus_mono denied_at;  /* since then */
 	uint64_t
 		lost; /* readable: numbers given up, until the caller clears it. What refuse() counted and then
 				* went away is included. */
-	uint64_t lost_pending; /* awaiting confirmation */
 	struct apus_dp_count heartbeat_count;
 	bool reliable;
 	bool started;       /* `next` means something */
@@ -106,9 +98,8 @@ struct apus_dp_window {
 	/* Writable: `refused` had passed an earlier filter. A GAP that takes it away is no loss, for its
 	 * writer may know that the present filter rejects it. */
 	bool is_excused;
-	apus_seq
-		lost_end; /* readable: no number from here to `next` may be lost, but for lost_pending */
-	apus_seq first; /* readable: losses count from here; 0: not known yet */
+	apus_seq lost_end; /* no number from here to `next` may be lost */
+	apus_seq first;    /* readable: losses count from here; 0: not known yet */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the
@@ -119,9 +110,8 @@ void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *po
 /** Judges the number of an arriving sample. Changes nothing. */
 enum apus_dp_seq_verdict apus_dp_window_check(const struct apus_dp_window *w, apus_seq seq);
 
-/** A DATA has come that check() calls a duplicate. Check again, because it may have taken a jump back.
- *  Returns true if the writer is to be asked. Its next HEARTBEAT is accepted whatever its count. */
-bool apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
+/** A DATA has come that check() calls a duplicate. Check again, because it may have taken a jump back. */
+void apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
 
 /** The sample has been delivered, or rejected for good (by a filter, as expired …): it will never be
  *  wanted again. Only for a number check() called new, or take() returned. */
@@ -136,9 +126,6 @@ bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_
 
 /** No room for this sample now: it stays missing. Reliable. */
 void apus_dp_window_refuse(struct apus_dp_window *w, apus_seq seq);
-
-/** Moves the losses that await confirmation into `lost`. */
-void apus_dp_window_confirm_losses(struct apus_dp_window *w);
 
 /** What is lost, and not counted yet, if the match ends now: the samples that are held or were
  *  refused, and the missing numbers below `end`. */
@@ -157,26 +144,24 @@ static inline struct apus_dp_held_link *apus_dp_window_take(struct apus_dp_windo
 	return apus_dp_window_is_ready(w) ? apus_dp_ranges_take(&w->ahead) : NULL;
 }
 
-/** True if `next` is new and in order, and delivering it would settle no other number and confirm
- *  no loss. Then apus_dp_window_step() does what apus_dp_window_done() would. */
+/** True if `next` is new and in order, and delivering it would settle no other number.
+ *  Then apus_dp_window_step() does what apus_dp_window_done() would. */
 static inline bool apus_dp_window_may_step(const struct apus_dp_window *w)
 {
-	return w->started && w->next < APUS_DP_SEQ_MAX && !w->ahead.first && !w->refused &&
-	       !w->lost_pending;
+	return w->started && w->next < APUS_DP_SEQ_MAX && !w->ahead.first && !w->refused;
 }
 
 static inline void apus_dp_window_step(struct apus_dp_window *w)
 {
 	apus_seq seq = w->next;
 
-	if (!w->reliable || seq - w->delivered_end > APUS_DP_WINDOW_JUMP) {
+	if (!w->reliable) {
 		apus_dp_window_done(w, seq);
 		return;
 	}
 	if (w->highest < seq)
 		w->highest = seq;
 	w->start_movable = false;
-	w->undo.left -= w->undo.left != 0;
 	w->delivered_end = w->next = seq + 1;
 }
 
@@ -207,7 +192,7 @@ void apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 /** True if a number between `after` and `next` may be lost. */
 static inline bool apus_dp_window_has_hole(const struct apus_dp_window *w, apus_seq after)
 {
-	return after < (w->lost_pending ? w->next : w->lost_end) - 1;
+	return after < w->lost_end - 1;
 }
 
 /** A new, valid HEARTBEAT (RTPS 2.5 §8.3.7.5) of a reliable match: numbers below `first` are gone, and `last`

@@ -88,22 +88,11 @@ static unsigned heartbeat(struct apus_dp_window *w, apus_seq first, apus_seq las
 	return heartbeat_at(w, first, last, 0);
 }
 
-static unsigned insist(struct apus_dp_window *w, apus_seq first, apus_seq last)
+static unsigned insist(struct apus_dp_window *w, apus_seq first, apus_seq last, int64_t ns)
 {
 	assert_int_equal(heartbeat(w, first, last), WAITS);
-	assert_int_equal(heartbeat_at(w, first, last, APUS_DP_DENIAL_NS - 1), WAITS);
-	return heartbeat_at(w, first, last, APUS_DP_DENIAL_NS);
-}
-
-enum denial { DENY_NOTHING, DENY_ASK, DENY_RESTORED };
-
-static enum denial deny(struct apus_dp_window *w, apus_seq seq)
-{
-	const apus_seq before = w->next;
-
-	if (apus_dp_window_deny(w, seq))
-		return DENY_ASK;
-	return w->next < before ? DENY_RESTORED : DENY_NOTHING;
+	assert_int_equal(heartbeat_at(w, first, last, ns - 1), WAITS);
+	return heartbeat_at(w, first, last, ns);
 }
 
 /* Returns true the first time for a number. */
@@ -429,9 +418,8 @@ static void huge_ranges(void **state)
 	deliver(&w, huge);
 	heartbeat(&w, huge + huge / 2, huge + huge / 2 + 3);
 	assert_int_equal(w.next, huge + huge / 2);
-	assert_int_equal(w.lost, 0); /* not before something confirms it */
 	deliver(&w, w.next);
-	assert_int_equal(w.lost, huge / 2 - 1);
+	assert_int_equal(w.lost, 0); /* no writer loses so many */
 }
 
 static void numbers_near_the_end(void **state)
@@ -558,59 +546,74 @@ static void forged_jumps_are_undone(void **state)
 static void forged_data_after_a_forged_jump(void **state)
 {
 	const apus_seq far = INT64_C(1) << 40;
-	struct apus_wire_seqset to_far = {.base = far};
-	struct apus_dp_window w;
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	(void)state;
-	apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 	for (apus_seq seq = 1; seq <= 10; seq++)
-		apus_dp_window_done(&w, seq);
-	gap_list(&w, 11, &to_far);
-	for (apus_seq seq = far; seq < far + 100; seq++) {
-		assert_int_equal(apus_dp_window_check(&w, seq), APUS_DP_SEQ_NEW_IN_ORDER);
-		apus_dp_window_done(&w, seq);
-	}
-	assert_true(insist(&w, 1, 12) & RESTORED);
-	assert_int_equal(w.next, 11);
-	assert_int_equal(apus_dp_window_check(&w, 11), APUS_DP_SEQ_NEW_IN_ORDER);
+		deliver(&w, seq);
+	gap(&w, 11, far);
+	for (apus_seq seq = far; seq < far + 5000; seq++)
+		deliver(&w, seq);
+	assert_int_equal(insist(&w, 1, 12, APUS_DP_COUNT_AGE_NS), RESTORED);
+	assert_int_equal(apus_dp_window_check(&w, 10), APUS_DP_SEQ_DUPLICATE);
+	assert_int_equal(apus_dp_window_check(&w, 13), APUS_DP_SEQ_NEW_IN_ORDER);
+	/* 11 and 12 are skipped, so a coherent set that has them is broken. */
+	assert_true(apus_dp_window_has_hole(&w, 10));
 
-	/* A jump that the writer made itself is true once a window's worth has followed it. */
-	heartbeat(&w, far, far);
-	for (apus_seq seq = far; seq < far + APUS_DP_WINDOW_NUMBERS; seq++)
-		apus_dp_window_done(&w, seq);
-	heartbeat(&w, far, far + 5000);
-	assert_int_equal(w.next, far + APUS_DP_WINDOW_NUMBERS);
-	to_far.base = 2 * far;
-	gap_list(&w, w.next, &to_far);
-	assert_true(heartbeat(&w, far, far + 5000) & RESTORED);
-	assert_int_equal(w.next, far + APUS_DP_WINDOW_NUMBERS);
+	/* The same for a volatile reader that has started at a forged sample. */
+	w = started(APUS_DP_FROM_MATCH);
+	deliver(&w, far);
+	assert_int_equal(insist(&w, 1, 12, APUS_DP_COUNT_AGE_NS), RESTORED);
+	assert_int_equal(w.next, 13);
 }
 
-/* The writer declares all below `end` lost, twice, and then sample 2 arrives. */
-static enum denial deny_declared_loss(apus_seq end)
+/* Returns `next` after a jump from 2 to `end`, and then a DATA. */
+static apus_seq next_after_denial(apus_seq end, enum apus_dp_range_state state, apus_seq seq)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	heartbeat(&w, 1, 0);
+	assert_true(apus_dp_count_accept(&w.heartbeat_count, 1, at(0)));
 	deliver(&w, 1);
-	gone(&w, 2, end);
-	heartbeat(&w, end, end - 1);
-	assert_int_equal(w.lost, end - 2);
-	return deny(&w, 2);
+	apus_dp_window_skip(&w, 2, end, state);
+	apus_dp_window_deny(&w, seq);
+	/* After going back, a count that looks old is believed. */
+	assert_int_equal(apus_dp_count_accept(&w.heartbeat_count, -5, at(1)), w.next < end);
+	return w.next;
 }
 
-static void data_tells_a_forged_loss_from_a_true_one(void **state)
+static void data_denies_a_large_jump_that_has_cost_nothing(void **state)
 {
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
 	(void)state;
-	assert_int_equal(deny_declared_loss(200), DENY_ASK);
-	assert_int_equal(deny_declared_loss(1000000), DENY_ASK);
-	assert_int_equal(deny_declared_loss(INT64_C(1) << 40), DENY_RESTORED);
+	assert_int_equal(next_after_denial(5000, APUS_DP_RANGE_IRRELEVANT, 3), 2);
+	assert_int_equal(next_after_denial(5000, APUS_DP_RANGE_IRRELEVANT, 1), 5000);
+	assert_int_equal(next_after_denial(200, APUS_DP_RANGE_IRRELEVANT, 3), 200);
+	assert_int_equal(next_after_denial(5000, APUS_DP_RANGE_LOST, 3), 5000);
+	assert_int_equal(next_after_denial(INT64_C(1) << 40, APUS_DP_RANGE_LOST, 3), 2);
+	/* A sample from before the reader's share is for another reader at its address. */
+	heartbeat(&w, 5000, 4999);
+	apus_dp_window_deny(&w, 3);
+	assert_int_equal(w.next, 5000);
 }
 
-/* A DATA that a jump has skipped takes it back, if nothing was delivered behind it. */
-static void data_denies_a_jump(void **state)
+/* Without a jump there is nothing to deny, however long the HEARTBEATs lag. */
+static void overtaken_heartbeats_deny_nothing(void **state)
 {
-	const apus_seq far = INT64_C(1) << 40;
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	gap(&w, 1, 5);
+	for (apus_seq seq = 5; seq <= 10; seq++)
+		deliver(&w, seq);
+	for (apus_seq last = 4; last <= 10; last++)
+		assert_int_equal(heartbeat_at(&w, 1, last, 10 * last * SEC), 0);
+}
+
+/* The writer must not free what the reader may want again, and has to answer. */
+static void a_denied_jump_is_not_acknowledged(void **state)
+{
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 	struct apus_wire_seqset set;
 	bool final;
@@ -618,63 +621,36 @@ static void data_denies_a_jump(void **state)
 	(void)state;
 	heartbeat(&w, 1, 0);
 	deliver(&w, 1);
-	assert_int_equal(deny(&w, 1), DENY_NOTHING);
-	assert_true(apus_dp_count_accept(&w.heartbeat_count, 1, at(0)));
-	gap(&w, 2, 40); /* too small to be in doubt */
-	assert_int_equal(deny(&w, 3), DENY_NOTHING);
-	gap(&w, 40, far);
-	assert_int_equal(deny(&w, 1), DENY_NOTHING);
-	assert_int_equal(deny(&w, far), DENY_NOTHING);
-	assert_int_equal(apus_dp_window_check(&w, 41), APUS_DP_SEQ_DUPLICATE);
-	assert_int_equal(deny(&w, 41), DENY_RESTORED);
-	assert_int_equal(w.next, 2);
-	assert_int_equal(apus_dp_window_check(&w, 41), APUS_DP_SEQ_NEW_OUT_OF_ORDER);
-	assert_int_equal(w.lost, 0);
-	/* A count that looks old is believed. */
-	assert_true(apus_dp_count_accept(&w.heartbeat_count, -5, at(1)));
-	deliver(&w, 2);
-
-	/* Behind this one something was delivered: it is told apart from a late duplicate by asking. */
-	gap(&w, 3, far);
-	deliver(&w, far);
-	assert_int_equal(deny(&w, 3), DENY_ASK);
-	assert_int_equal(w.next, far + 1);
+	heartbeat(&w, 200, 210);
+	assert_int_equal(heartbeat(&w, 1, 7), WAITS);
 	apus_dp_window_acknack(&w, &set, &final);
-	assert_int_equal(set.base, 3);
+	assert_int_equal(set.base, 2);
 	assert_int_equal(set.num_bits, 0);
 	assert_false(final);
-	/* It was a duplicate: the jump stands. */
-	assert_int_equal(heartbeat(&w, far, far), 0);
-	assert_int_equal(w.next, far + 1);
+	/* That HEARTBEAT was only late: the jump stands. */
+	assert_int_equal(heartbeat(&w, 200, 199), 0);
 	apus_dp_window_acknack(&w, &set, &final);
-	assert_int_equal(set.base, far + 1);
+	assert_int_equal(set.base, 200);
 	assert_true(final);
-	/* It was none: the jump is taken back. */
-	assert_int_equal(deny(&w, 3), DENY_ASK);
-	assert_true(insist(&w, 1, 7) & RESTORED);
-	assert_int_equal(w.next, 3);
 }
 
-/* A forged HEARTBEAT that fits the forged jumps must not make the first of them forgotten. */
+/* A forged HEARTBEAT that fits the forged jumps must not make them true. */
 static void forged_heartbeat_after_forged_data(void **state)
 {
 	const apus_seq far = INT64_C(1) << 40;
-	struct apus_wire_seqset small = {.base = 200}, large = {.base = far},
-				end = {.base = far + 900};
-	struct apus_dp_window w;
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
 
 	(void)state;
-	apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 	for (apus_seq seq = 1; seq <= 10; seq++)
-		apus_dp_window_done(&w, seq);
-	gap_list(&w, 11, &small);
-	gap_list(&w, 11, &large);
-	apus_dp_window_done(&w, far);
-	gap_list(&w, 11, &end);
+		deliver(&w, seq);
+	gap(&w, 11, 200);
+	gap(&w, 11, far);
+	deliver(&w, far);
+	gap(&w, 11, far + 900);
 	assert_int_equal(w.next, far + 900);
 	assert_true(heartbeat(&w, far + 500, far + 600) & RESTORED);
 	assert_int_equal(w.next, far + 500);
-	assert_true(insist(&w, 1, 12) & RESTORED);
+	assert_true(insist(&w, 1, 10, APUS_DP_COUNT_AGE_NS) & RESTORED);
 	assert_int_equal(w.next, 11);
 }
 
@@ -685,7 +661,7 @@ static void losses_count_again_after_a_forged_one(void **state)
 	(void)state;
 	heartbeat(&w, 1, 0);
 	gone(&w, 1, 1001);
-	assert_int_equal(insist(&w, 1, 5), RESTORED | LACKS);
+	assert_int_equal(insist(&w, 1, 5, APUS_DP_DENIAL_NS), RESTORED | LACKS);
 	deliver(&w, 1);
 	assert_false(apus_dp_window_has_hole(&w, 1));
 	heartbeat(&w, 4, 5);
@@ -976,14 +952,16 @@ enum { MISSING, SETTLED, HELD, GONE };
 struct model {
 	uint8_t state[UNIVERSE];
 	bool refused[UNIVERSE];
-	apus_seq next, highest, delivered_end, jump_from, jump_to, since_jump;
+	apus_seq next, highest, delivered_end, jump_end;
 	uint64_t lost;
 };
 
 static void model_advance(struct model *m)
 {
-	for (; m->state[m->next] == SETTLED || m->state[m->next] == GONE; m->next++)
+	for (; m->state[m->next] == SETTLED || m->state[m->next] == GONE; m->next++) {
 		m->lost += m->state[m->next] == GONE || m->refused[m->next];
+		m->jump_end = m->next + 1;
+	}
 }
 
 static void model_give_up(struct model *m, apus_seq first, apus_seq end, bool lost)
@@ -1004,14 +982,7 @@ static void both_done(struct apus_dp_window *w, struct model *m, apus_seq seq)
 {
 	apus_dp_window_done(w, seq);
 	model_appeared(m, seq);
-	if (m->since_jump >= APUS_DP_WINDOW_NUMBERS &&
-	    seq - m->delivered_end > APUS_DP_WINDOW_JUMP) {
-		m->jump_from = m->delivered_end;
-		m->jump_to = seq;
-		m->since_jump = 0;
-	}
-	m->delivered_end = seq + 1;
-	m->since_jump++;
+	m->delivered_end = m->next = seq + 1;
 	m->state[seq] = SETTLED;
 	m->refused[seq] = false;
 	model_advance(m);
@@ -1093,25 +1064,22 @@ static void step_heartbeat(struct apus_dp_window *w, struct model *m)
 {
 	const apus_seq first = apus_seq_max(m->next - 20 + rnd(rnd(8) ? 22 : 1500), 1);
 	const apus_seq last = first - 1 + rnd(rnd(4) ? 40 : 1500);
-	const bool undoes = m->since_jump < APUS_DP_WINDOW_NUMBERS && last + 1 < m->jump_to;
-	const apus_seq from = undoes ? m->jump_from : m->delivered_end;
+	const apus_seq from = apus_seq_min(last + 1, m->delivered_end);
 	apus_seq forged = apus_seq_max(last, m->next) + APUS_DP_WINDOW_NUMBERS;
 	const struct apus_dp_range *kept = apus_dp_ranges_find(&w->ahead, forged - 1);
 
 	forged = kept ? kept->end : forged;
 	memset(m->state + forged, MISSING, (size_t)(UNIVERSE - forged));
-	apus_dp_window_confirm_losses(w);
 	if (heartbeat(w, first, last) == WAITS)
-		heartbeat_at(w, first, last, APUS_DP_DENIAL_NS);
+		heartbeat_at(w, first, last, APUS_DP_COUNT_AGE_NS);
 	if (last + 1 >= m->next) {
 		model_give_up(m, 1, first, true);
 		m->highest = last;
-	} else if (last + 1 >= from) {
+	} else if (last + 1 < m->jump_end) {
 		memset(m->state + from, MISSING, (size_t)(UNIVERSE - from));
 		memset(m->refused + from, 0, (size_t)(UNIVERSE - from));
-		m->next = apus_seq_max(first, from);
+		m->next = m->jump_end = apus_seq_max(first, from);
 		m->delivered_end = from;
-		m->since_jump = undoes ? APUS_DP_WINDOW_NUMBERS : m->since_jump;
 		m->highest = last;
 	}
 }
@@ -1148,7 +1116,6 @@ static void random_operations(void **state)
 			m.next = m.delivered_end = 1;
 			apus_dp_window_init(&w, &pool, true, APUS_DP_FROM_FIRST);
 			heartbeat(&w, 1, 0);
-			m.since_jump = APUS_DP_WINDOW_NUMBERS;
 			restarts++;
 		}
 		switch (rnd(16)) {
@@ -1160,7 +1127,7 @@ static void random_operations(void **state)
 		step_ready(&w, &m);
 		assert_int_equal(w.next, m.next);
 		assert_int_equal(w.highest, m.highest);
-		assert_int_equal(w.lost + w.lost_pending, m.lost);
+		assert_int_equal(w.lost, m.lost);
 		if (rnd(8) == 0)
 			compare_acknack(&w, &m);
 	}
@@ -1193,8 +1160,9 @@ int main(void)
 		cmocka_unit_test(refused_numbers_of_an_older_filter),
 		cmocka_unit_test(forged_jumps_are_undone),
 		cmocka_unit_test(forged_data_after_a_forged_jump),
-		cmocka_unit_test(data_denies_a_jump),
-		cmocka_unit_test(data_tells_a_forged_loss_from_a_true_one),
+		cmocka_unit_test(data_denies_a_large_jump_that_has_cost_nothing),
+		cmocka_unit_test(overtaken_heartbeats_deny_nothing),
+		cmocka_unit_test(a_denied_jump_is_not_acknowledged),
 		cmocka_unit_test(forged_heartbeat_after_forged_data),
 		cmocka_unit_test(losses_count_again_after_a_forged_one),
 		cmocka_unit_test(numbers_done_with_are_wanted_once_more),
