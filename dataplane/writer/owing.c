@@ -108,13 +108,6 @@ void apus_dp_writer_settle(struct apus_dp_writer *w)
 	}
 }
 
-void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now)
-{
-	writer->upkeep_ns = APUS_DP_HB_FIRST_NS;
-	apus_dp_wheel_arm_by(&writer->worker->wheel, &writer->upkeep_timer,
-			     apus_mono_add(now, writer->upkeep_ns));
-}
-
 void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const int64_t period_ns = 250 * APUS_NS_PER_MS;

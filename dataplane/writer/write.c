@@ -26,10 +26,8 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 		return;
 	if (w->shm_count)
 		apus_dp_writer_watch_cursors(w, now);
-	if (w->waiting.state_count)
+	if (w->waiting.state_count || apus_dp_writer_needs_upkeep(w))
 		apus_dp_stream_remind_soon(&w->waiting.stream, now);
-	if ((w->local_count && w->behind_count) || w->expires)
-		apus_dp_writer_lagging(w, now);
 }
 
 /* --- readers that are behind ----------------------------------------------------------------- */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer's life and the timers that tend its history; see writer.h. */
-#include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <apus/participant.h>
@@ -46,21 +45,6 @@ static void slice_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 				  apus_mono_add(now, APUS_DP_SLICE_PERIOD_NS));
 }
 
-static void upkeep_fn(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, upkeep_timer);
-
-	w->awaits_acks = false;
-	apus_dp_writer_mark_overdue(w, now);
-	apus_dp_writer_purge(w, now);
-	apus_dp_writer_retry_local(w, now);
-	if (apus_dp_writes_replies(w))
-		apus_dp_replies_sweep(w, now);
-	w->upkeep_ns = apus_seq_min(2 * w->upkeep_ns, w->worker->config.heartbeat_ns);
-	if (w->min_acked < w->sent || (apus_dp_writes_replies(w) && w->cache.count))
-		apus_dp_wheel_arm(&w->worker->wheel, timer, apus_mono_add(now, w->upkeep_ns));
-}
-
 int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 			const struct apus_dp_writer_config *config, struct apus_shm_arena *arena)
 {
@@ -73,7 +57,6 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->eid = apus_guid_eid(&config->guid);
 	w->waiting.stream.writer = w;
 	w->waiting.stream.timer.fn = apus_dp_writer_stream_fn;
-	w->upkeep_timer.fn = upkeep_fn;
 	w->gap_timer.fn = apus_dp_writer_gap_fn;
 	w->reach_timer.fn = apus_dp_writer_reach_fn;
 	w->batch_timer.fn = apus_dp_writer_batch_fn;
@@ -101,10 +84,9 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_dp_timer *const timers[] = {
-		&writer->upkeep_timer, &writer->waiting.stream.timer,
-		&writer->gap_timer,    &writer->batch_timer,
-		&writer->shm_timer,    &writer->slice_timer,
-		&writer->reach_timer};
+		&writer->waiting.stream.timer, &writer->gap_timer,
+		&writer->batch_timer,          &writer->shm_timer,
+		&writer->slice_timer,          &writer->reach_timer};
 
 	apus_dp_writer_send_rest(writer, now);
 	APUS_DP_EACH_MATCH (s, writer) {

@@ -275,6 +275,7 @@ struct apus_dp_destination {
 	bool has_blocker;                         /* some reliable reader may hold the writer up */
 	bool shares_gaps;     /* a group whose filtered readers need only one GAP */
 	apus_seq acked;       /* the lowest of its readers */
+	int64_t lacking_ns;   /* the least round trip of a member with a hole; 0: not known */
 	apus_seq flushed;     /* the GAP timer has served it up to here */
 	uint16_t mixed_forms; /* the bits of a form that some listeners need and others do not */
 	/* Tallies; see writer/send/tally.c. */
@@ -387,8 +388,6 @@ struct apus_dp_writer {
 	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
 	struct apus_dp_alarm alarm;
 	struct apus_dp_writer_counters counters;
-	int64_t upkeep_ns; /* present back-off */
-	struct apus_dp_timer upkeep_timer;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
 	struct apus_dp_deferred_store deferred[APUS_DP_DEFERRED_MAX]; /* by sequence number */
 	struct apus_dp_cache cache;
@@ -477,7 +476,8 @@ struct apus_dp_writer {
 	bool expires;               /* some sample may have a lifespan */
 	apus_seq
 		mixed_until; /* samples up to here may expire in another order than they were written */
-	/* The reliable network readers that get only reminders: awaited, demoted, or without an address. */
+	/* The reliable network readers that get only reminders: awaited, demoted, or without an address.
+	 * Its reminders also tend what waits in the history; see apus_dp_writer_needs_upkeep(). */
 	struct apus_dp_destination waiting;
 };
 
@@ -638,8 +638,6 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *writer,
 					struct apus_mono now);
 /** Asserts the invariants of a worker's writers and paths. They hold after the timers of a poll. */
 void apus_dp_writers_check(const struct apus_dp_worker *worker);
-/** Starts the upkeep of samples that wait: their lifespan, offers to local readers, and replies. */
-void apus_dp_writer_lagging(struct apus_dp_writer *writer, struct apus_mono now);
 /** For the timers: a sample becomes overdue 250 to 500 ms after it was sent. Only monitoring uses this. */
 void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now);
 

@@ -79,6 +79,10 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	const int64_t timeout_ns = timeout_of(w, d);
 	/* A further answer is of no use before the rate limit allows a repair (repair/limited). */
 	const int64_t credit_ns = st->answered_bytes == st->sent_bytes ? st->not_before.ns : 0;
+	const bool is_blocked = st->answered_bytes < st->sent_bytes ||
+				(st->is_behind && st->sent_samples >= st->room_end);
+	/* The member with a hole may be much further away than the one that a group follows (group/far-hole). */
+	const int64_t pause_ns = apus_seq_max(timeout_ns, is_blocked ? 0 : d->lacking_ns);
 	const bool is_lone =
 		st->sent_at.ns == st->progress_at.ns && (d->state_count == 1 || !w->has_large);
 
@@ -89,10 +93,9 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 			 apus_seq_max(routine_at(w, d),
 				      is_lone ? st->sent_at.ns + apus_seq_min(timeout_ns, ASK_NS)
 					      : 0));
-	else if (st->answered_bytes < st->sent_bytes || st->is_lacked ||
-		 (st->is_behind && st->sent_samples >= st->room_end))
+	else if (is_blocked || st->is_lacked)
 		consider(due, APUS_DP_DO_TIME_OUT,
-			 apus_seq_max(apus_dp_stream_ask_at(w, d, timeout_ns).ns, credit_ns));
+			 apus_seq_max(apus_dp_stream_ask_at(w, d, pause_ns).ns, credit_ns));
 	/* A stream that waits for its pace or for an answer has not paused (ask/policer). */
 	if (st->has_tail)
 		consider(due, st->is_lacked || st->is_behind ? APUS_DP_DO_ASK : APUS_DP_DO_ANNOUNCE,
@@ -139,7 +142,7 @@ bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_de
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (apus_dp_writer_lags(w, s))
 			return true;
-	return false;
+	return d == &w->waiting && apus_dp_writer_needs_upkeep(w);
 }
 
 struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,

@@ -22,6 +22,13 @@ static inline bool apus_dp_writer_lags(const struct apus_dp_writer *w,
 	return s->reliable && (s->awaited || apus_dp_writer_acked_by(w, s) < w->sent);
 }
 
+/** True while samples wait for a local reader, for the end of their lifespan, or for their client. */
+static inline bool apus_dp_writer_needs_upkeep(const struct apus_dp_writer *w)
+{
+	return (w->min_acked < w->sent && (w->expires || (w->local_count && w->behind_count))) ||
+	       (apus_dp_writes_replies(w) && w->cache.count);
+}
+
 /** The time for a reminder within `ns`. The streams of a writer share one wake-up where they can. */
 static inline struct apus_mono apus_dp_writer_remind_at(struct apus_dp_writer *w, int64_t ns,
 							struct apus_mono now)
@@ -183,7 +190,7 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 /** The earliest time for a stream's next request, which is at least `pause_ns` after the last. */
 struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
 				       const struct apus_dp_destination *d, int64_t pause_ns);
-/** True if one of the stream's readers lags. */
+/** True if the stream needs reminders. */
 bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
 /** What APUS_DP_DO_REMIND means for one such reader. */
 struct apus_dp_reminder {

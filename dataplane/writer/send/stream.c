@@ -106,7 +106,12 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 			continue;
 		answered = pick(fastest, answered, s->report.answered_bytes);
 		st->room_end = pick(fastest, st->room_end, s->report.room_end);
-		st->is_lacked |= waits && s->report.lacked;
+		if (waits && s->report.lacked) {
+			const int64_t ns = s->reach ? s->reach->meter.rtt_ns : 0;
+
+			d->lacking_ns = st->is_lacked ? apus_seq_min(d->lacking_ns, ns) : ns;
+			st->is_lacked = true;
+		}
 		d->acked = apus_seq_min(d->acked, apus_dp_writer_acked_by(w, s));
 	}
 	/* Readers that have everything get their next burst at once (standard/answered). */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A stream's timer, which does what due.c says. */
+#include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 /* Returns true if a reader has become unresponsive. */
@@ -11,7 +12,11 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 	w->awaits_acks = false;
 	apus_dp_writer_mark_overdue(w, now);
 	apus_dp_writer_purge(w, now);
-	st->remind_ns *= 2;
+	if (d == &w->waiting)
+		apus_dp_writer_retry_local(w, now);
+	if (d == &w->waiting && apus_dp_writes_replies(w))
+		apus_dp_replies_sweep(w, now);
+	st->remind_ns = apus_seq_min(2 * st->remind_ns, w->worker->config.heartbeat_ns);
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		struct apus_dp_reminder reminder;
 

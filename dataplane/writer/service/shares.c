@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each client's share of a replier's history; see replies.h. */
+#include "dataplane/writer/send/sender.h"
 #include "dataplane/writer/service/address.h"
 
 #define NONE APUS_SHM_NO_SLOT
@@ -130,7 +131,7 @@ int apus_dp_replies_prepare(struct apus_dp_writer *w, const struct apus_dp_marks
 	uint32_t share = find_share(w, a);
 	struct apus_dp_cache_instance *inst;
 
-	apus_dp_writer_lagging(w, now); /* the timer sweeps */
+	apus_dp_stream_remind_soon(&w->waiting.stream, now); /* a reminder sweeps */
 	release(w, share, now);
 	w->service.full_share = 0;
 	if (share == APUS_DP_NO_KEY) {
