@@ -61,6 +61,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->destination = UINT32_MAX;
 	s->reliable = m->reliable && w->config.reliable;
 	s->report.room = UINT32_MAX;
+	s->tallies.repeat_count = -APUS_DP_FIRST_TALLIES;
 	s->matched_after = last;
 	s->acked = history ? 0 : last;
 	s->confirmed = s->cursor = s->acked;
@@ -124,7 +125,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
 		s->signed_from = w->sent + 1;
-		s->tallies.first_count = 0;
+		s->tallies.repeat_count = -APUS_DP_FIRST_TALLIES;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;

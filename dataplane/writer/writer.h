@@ -136,11 +136,13 @@ struct apus_dp_writer_counters {
 	struct apus_counter matches_refused;     /* matches beyond match_max */
 };
 
+/** A new match, and a new filter, begin with so many tallies. */
+#define APUS_DP_FIRST_TALLIES 8
+
 /** What a reader has been told, so that it can count its losses; see writer/send/tally.c. */
 struct apus_dp_writer_tallies {
-	uint8_t first_count; /* of the tallies that samples have taken along for its present filter */
-	uint8_t repeats_left;        /* of `passed` */
-	int64_t passed;              /* the count in its latest tally */
+	int8_t repeat_count; /* of `passed`; negative: first tallies that are still to come */
+	int64_t passed;      /* the count in its latest tally */
 	struct apus_mono first_sent; /* when its first sample left */
 };
 

@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 # Lower these when a field goes.
-MOST_FIELDS = 50
+MOST_FIELDS = 49
 MOST_GROUP_FIELDS = 14
 
 

@@ -21,9 +21,6 @@
 #define PERIOD_NS (100 * APUS_NS_PER_MS)
 /* A pause that is a period longer than the one before it, or longer than this, ends a stream. */
 #define PAUSE_MAX_NS APUS_NS_PER_SEC
-/* The first tally is repeated, in each period. With a filter it is repeated with each send, because the
- * reader can only estimate its losses between a change of that filter and the next tally. */
-#define FIRST_COUNT 8
 /* A best-effort reader cannot ask, and its socket may be full. The repeats last for a default lease. */
 #define REPEATS       17
 #define REPEAT_MAX_NS (16 * PERIOD_NS)
@@ -98,35 +95,38 @@ static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_dest
 	       1;
 }
 
+static bool has_repeats(const struct apus_dp_writer_state *s)
+{
+	return s->tallies.repeat_count < (s->reliable ? 1 : REPEATS);
+}
+
 /* Returns true if the reader may not know the present count yet. The caller then sends that count. */
 static bool take_repeat(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	struct apus_dp_writer_tallies *t = &s->tallies;
 
-	if (t->passed != count_passed(w, s))
-		t->repeats_left = s->reliable ? 1 : REPEATS;
-	if (t->repeats_left == 0)
+	if (t->passed != count_passed(w, s) && t->repeat_count > 0)
+		t->repeat_count = 0;
+	if (!has_repeats(s))
 		return false;
-	t->repeats_left--;
+	t->repeat_count++;
 	return true;
 }
 
-/* Returns true if the next samples need a tally, too. */
+/* The first tallies go with the samples of each period. With a filter they go with each send, because the
+ * reader can only estimate its losses between a change of that filter and the next tally. Returns true then. */
 static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			     struct apus_dp_writer_state *s, struct apus_mono now)
 {
 	struct apus_dp_writer_tallies *t = &s->tallies;
-	const bool is_first = t->first_count < FIRST_COUNT;
 
-	if (!has_tally(w, s) || (!s->signed_from && (s->reliable || !is_first)))
-		return false;
-	if (!take_repeat(w, s) && !is_first)
+	if (!has_tally(w, s) || (!s->signed_from && (s->reliable || t->repeat_count >= 0)) ||
+	    !take_repeat(w, s))
 		return false;
 	if (t->first_sent.ns == 0)
 		t->first_sent = now;
 	put_present(w, s, &d->addr, end_of(w, d, s), false, now);
-	t->first_count += is_first;
-	return s->signed_from && t->first_count < FIRST_COUNT;
+	return s->signed_from && t->repeat_count < 0;
 }
 
 /* The time is rounded, so that many streams share a wake-up. */
@@ -165,7 +165,7 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 		if (st->is_behind || s->reliable || !has_tally(w, s) || !take_repeat(w, s))
 			continue;
 		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
-		repeats |= s->tallies.repeats_left > 0;
+		repeats |= has_repeats(s);
 	}
 	st->final_ns = st->final_ns && !st->is_behind
 			       ? apus_seq_min(2 * st->final_ns, REPEAT_MAX_NS)
