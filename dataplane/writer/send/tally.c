@@ -165,6 +165,9 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 		if (st->is_behind || s->reliable || !has_tally(w, s) || !take_repeat(w, s))
 			continue;
 		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
+		/* The repeats of this tally stand in for the first tallies that are left. */
+		if (s->tallies.repeat_count < 1)
+			s->tallies.repeat_count = 1;
 		repeats |= has_repeats(s);
 	}
 	st->final_ns = st->final_ns && !st->is_behind
