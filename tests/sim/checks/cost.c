@@ -113,6 +113,20 @@ static int64_t refused_bytes(const struct item *writer)
 	return samples * (writer->size + ENCAPSULATION_BYTES);
 }
 
+/* A reader with fewer places than writers cannot promise one to each. Each sample of a writer on its own
+ * node may take the place that it has announced, and the sample that it then refuses is offered again. */
+static int64_t outrun_bytes(const struct item *writer)
+{
+	const struct item *topic = writer->parent;
+	int64_t samples = 0;
+
+	EACH_OF (topic, READER, r)
+		if (r->node == writer->node && r->reliable && !r->depth && r->max_samples &&
+		    r->max_samples < count_of(topic, WRITER))
+			samples += record_of(writer)->written;
+	return samples * (topic->large + ENCAPSULATION_BYTES);
+}
+
 static void check_bytes(const struct item *topic)
 {
 	const struct traffic *t = &record_of(topic)->traffic;
@@ -125,7 +139,7 @@ static void check_bytes(const struct item *topic)
  * them all again. Readers at one address also get a repair each. */
 	slack += t->lost_bytes * (count_of(topic, READER) * MAX(scene.all.mtu / 1280, 1) - 1);
 	EACH_OF (topic, WRITER, w) {
-		slack += joiner_bytes(w) + refused_bytes(w);
+		slack += joiner_bytes(w) + refused_bytes(w) + outrun_bytes(w);
 		least += writer_bytes(w, true, false);
 		needed += writer_bytes(w, w->liveliness == NEVER && !uses_multicast(w), false);
 	}
