@@ -29,6 +29,8 @@
 #define VELOCITY_MAX  64
 #define CALM_DRAINS   3
 #define RETURN_MAX_NS (100 * MS)
+/* Few routers queue for longer at the full rate of their link. */
+#define USUAL_QUEUE_NS (250 * MS)
 
 /* A round lasts for a round trip, and long enough to give a rate and a share of loss. */
 #define ROUND_NS    (25 * MS)
@@ -208,9 +210,13 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 	/* A path that has delivered nothing yet has had its least window in the queue (tcp/first). */
 	const double rate =
 		MAX((double)c->rate, APUS_DP_WINDOW_MIN_BYTES / seconds_of(c->loaded_ns));
-	const double link = MAX((double)c->peak_rate, rate / share);
+	const double half_link = 0.5 * MAX((double)c->peak_rate, rate / share);
+	/* A very long queue may be that of a link that has slowed down, so the claim grows there at most
+	 * to twice what the path has delivered (tcp/slower, tcp/slower-camera). */
+	const double most = MAX(half_link * seconds_of(c->least_ns + USUAL_QUEUE_NS),
+				2 * (double)c->rate * seconds_of(c->loaded_ns));
 	const double claim =
-		MAX(c->delay_window, 0.5 * link * seconds_of(MAX(rtt_ns, c->loaded_ns)));
+		MAX(c->delay_window, MIN(half_link * seconds_of(MAX(rtt_ns, c->loaded_ns)), most));
 
 	if (c->cubic.window < claim)
 		c->cubic = (struct apus_dp_cubic){.window = claim, .plateau = claim, .cut_at = now};
@@ -340,10 +346,10 @@ static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t
 		note_congestion(c, now);
 }
 
-/* A path that competes has yielded already, and drains early only if the delay has tripled. */
 static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mono now)
 {
-	if (c->has_yielded && (c->cubic.window == 0 || c->round.queue_ns > 2 * c->base_ns))
+	/* A path that competes has yielded already (standard/far-frames). */
+	if (c->has_yielded && c->cubic.window == 0)
 		return true;
 	/* A path never yields if the delay grows before its rate has risen (change/early, tcp/starved). */
 	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) &&
@@ -455,9 +461,12 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	struct apus_dp_policer *p = &c->policer;
 	const double bytes = (double)c->round.bytes,
 		     seconds = seconds_of(now.ns - c->round.began.ns);
-	const double excess = is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds
-				      ? 0
-				      : (loss - tolerated_loss(c, is_standard)) * bytes;
+	/* Loss in a queue that another flow fills is no policer's (tcp/slower). */
+	const bool is_queued = c->cubic.window > 0 && c->queue_ns > 4 * TARGET_NS;
+	const double excess =
+		is_queued || (is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds)
+			? 0
+			: (loss - tolerated_loss(c, is_standard)) * bytes;
 	const int64_t rate =
 		is_standard ? MAX(MAX(c->rate, STANDARD_CAP_MIN), (int64_t)(bytes / seconds / 4))
 			    : c->rate;
@@ -561,10 +570,6 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 
 	if (c->is_congested)
 		apus_dp_congestion_expire(c, f->asked_at);
-	/* Only the request that has followed the drain found the queue empty. Its answer is lost. */
-	if (c->drain == APUS_DP_DRAIN_ASKED && f->asked_at.ns > c->drained_at.ns + NOISE_NS &&
-	    (f->bytes || f->lost_bytes))
-		c->drain = APUS_DP_DRAIN_NONE;
 	if (f->buffer_bytes)
 		c->buffer_bytes = f->buffer_bytes;
 	r->bytes += bytes;

@@ -103,6 +103,12 @@ static APUS_ALWAYS_INLINE bool is_backlogged(const struct apus_dp_writer *w,
 		       : apus_dp_backlog_is_waiting(queue, &d->addr);
 }
 
+bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
+				  const struct apus_dp_destination *d)
+{
+	return d != &w->waiting && is_backlogged(w, d);
+}
+
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t burst_bytes = w->rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);

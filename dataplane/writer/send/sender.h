@@ -219,6 +219,9 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 /** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);
+/** True while datagrams for a destination wait for a full socket. */
+bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
+				  const struct apus_dp_destination *d);
 /** The bytes of one turn. */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
 				const struct apus_dp_destination *d);

@@ -25,7 +25,9 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 		if (s->silence.asks == 0)
 			s->silence.since = now;
 		reminder = apus_dp_stream_reminder(w, d, s, now);
-		s->silence.asks += reminder.is_due;
+		/* A silence begins with a request that can leave the host (socket/not-silent). */
+		s->silence.asks +=
+			reminder.is_due && (s->silence.asks || !apus_dp_writer_is_backlogged(w, d));
 		if (reminder.is_due && !reminder.is_under_way)
 			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 		if (reminder.has_tally)
