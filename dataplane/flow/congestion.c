@@ -53,7 +53,7 @@
 /* Below this rate, its own delays hide what the path does. */
 #define STANDARD_CAP_MIN (INT64_C(512) << 10)
 #define RANDOM_LOSS_MAX  0.7
-/* Higher loss may be a policer's after all, and is tested again sooner. */
+/* Higher loss may be a policer's after all, and gets no margin. */
 #define RANDOM_LOSS_LIKELY 0.4
 /* A cap doubles within the first time, and ends after the second. */
 #define CAP_DOUBLE_SECONDS 0.8
@@ -93,21 +93,18 @@ static int64_t target_ns(const struct apus_dp_congestion *c)
 	return TARGET_NS + MIN(c->base_ns / 32, TARGET_NS / 2);
 }
 
+/* The rates of a path that was not congested are the application's (policer/sparse). */
 static void note_congestion(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	if (!c->is_congested)
 		c->peak_rate = c->mean_rate = c->rate;
 	c->is_congested = true;
-	c->congested_until = apus_mono_add(now, CONGESTED_NS + c->latest_ns);
+	c->congested_until = apus_mono_add(now, CONGESTED_NS);
 }
 
-/* Bytes that have come late were no loss, and make up for the next ones that seem lost. */
 static void begin_round(struct apus_dp_congestion *c, struct apus_mono now)
 {
-	c->round =
-		(struct apus_dp_round){.began = now,
-				       .lost_bytes = MAX(MIN(c->round.lost_bytes, 0), -ROUND_BYTES),
-				       .queue_ns = INT64_MAX};
+	c->round = (struct apus_dp_round){.began = now, .queue_ns = INT64_MAX};
 }
 
 static double window_of(const struct apus_dp_congestion *c)
@@ -133,7 +130,8 @@ static double least_window(const struct apus_dp_congestion *c)
 
 static void set_window(struct apus_dp_congestion *c)
 {
-	/* A reader that stalls finds the whole window in its buffer. Only a long path is worth that risk. */
+	/* A reader that stalls finds the whole window in its buffer (clean/stalled). Only a long path is
+	 * worth that risk (clean/long). */
 	const double on_wire = c->base_ns > MS ? window_of(c) * (double)c->base_ns /
 							 (double)MAX(c->rtt_ns, c->base_ns)
 					       : 0;
@@ -143,23 +141,22 @@ static void set_window(struct apus_dp_congestion *c)
 
 	c->delay_window = MIN(MAX(c->delay_window, least), most);
 	c->cubic.window = MIN(c->cubic.window, most);
-	c->window_bytes = (uint32_t)MIN(window_of(c) + arrived_bytes(c) + c->partial_bytes, most);
+	c->window_bytes = (uint32_t)MIN(window_of(c) + arrived_bytes(c), most);
 	apus_invariant(c->window_bytes >= LEAST_BYTES &&
 		       c->window_bytes <= APUS_DP_WINDOW_MAX_BYTES);
 	apus_invariant(c->is_congested || !(c->drain || c->policer.rate || c->cubic.window > 0));
 	c->ask_bytes = MIN(MAX(c->window_bytes / 4, TURN_MIN_BYTES), BUFFER_BYTES / 2);
 	c->turn_bytes = (uint32_t)MIN(c->ask_bytes, TURN_MAX_BYTES);
+	/* A paced turn takes a millisecond (alone/shallow). */
 	if (c->pace)
 		c->turn_bytes =
 			(uint32_t)MIN(c->turn_bytes, MAX(c->pace / (SECOND / MS), TURN_MIN_BYTES));
 	if (c->drain == APUS_DP_DRAIN_EMPTYING)
 		c->window_bytes = 1;
-	if (c->drain == APUS_DP_DRAIN_EMPTY)
-		c->ask_bytes = c->turn_bytes = 1;
 }
 
-/* On a short path the answers pace the sender. A standard reader sends none within a sample
- * (standard/frames), so its pace also stays near the measured rate. */
+/* On a short path the answers pace the sender (test_flow.c). A standard reader sends none within a sample,
+ * so its pace stays above the measured rate (standard/policer), and near it (standard/near-rate). */
 static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 {
 	const struct apus_dp_policer *p = &c->policer;
@@ -175,7 +172,7 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
 	if (is_standard && c->peak_rate > STANDARD_CAP_MIN)
 		pace = MIN(pace, 1.5 * (double)MAX(c->rate, c->peak_rate));
-	/* The sample that ends a drain must not queue behind itself (standard/own-queue). */
+	/* The sample that ends a drain must not queue behind itself (slow/deep). */
 	if (is_standard && c->drain == APUS_DP_DRAIN_EMPTY)
 		pace = MIN(pace, (double)MAX(c->rate, c->mean_rate) / 2);
 	if (p->rate && (pace == 0 || cap < pace))
@@ -190,7 +187,7 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 	/* After a stall of the reader, the round trips fall instead (standard/stall). */
 	c->is_filling = c->latest_ns > ROUND_NS && ns > c->latest_ns + ACK_DELAY_NS;
 	c->latest_ns = ns;
-	/* One stall of the reader must not delay the timeouts for long afterwards. */
+	/* One stall of the reader must not delay the timeouts for long afterwards (test_flow.c). */
 	if (c->rtt_ns == 0 || ns < c->rtt_ns / 4) {
 		c->rtt_ns = ns;
 		c->variation_ns = ns / 2;
@@ -202,7 +199,7 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 
 /* CUBIC would take a minute to win back what the path has yielded, so it starts from half of the
  * link. The delay that the drain has removed shows which share of the queue was the path's own.
- * The first claim is careful, because the cause may be a longer route. */
+ * The first claim is careful, because the cause may be a longer route (tcp/slower). */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
 	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
@@ -231,8 +228,7 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 	/* After the rate has collapsed, the path's own repeated requests are still queued (slow/fades). */
 	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4 ||
 			      (c->latest_ns > SLOW_RTT_NS && rtt_ns < c->latest_ns / 3);
-	const bool may_be_queue =
-		rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0 || c->cubic.calm_drains;
+	const bool may_be_queue = rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0;
 	/* The base may have fallen to the present delay by chance (tcp/varying). */
 	const bool has_changed = llabs(rtt_ns - c->base_ns) > noise_ns ||
 				 (c->cubic.window > 0 && llabs(rtt_ns - c->drained_ns) > noise_ns);
@@ -244,11 +240,12 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 		claim_share(c, rtt_ns, now);
 	} else if (is_alone || c->cubic.window == 0 || ++c->cubic.calm_drains >= CALM_DRAINS) {
 		c->delay_window = MAX(c->delay_window, (double)c->rate * seconds_of(rtt_ns));
-		c->cubic = (struct apus_dp_cubic){.calm_drains = c->cubic.window > 0 && !is_alone};
+		c->cubic = (struct apus_dp_cubic){0};
 		competes = false;
 	}
 	c->base_ns = c->drained_ns = rtt_ns;
 	c->mean_rate = c->rate;
+	/* A path that competes cannot measure its link anew (standard/tcp). */
 	c->peak_rate = MAX(c->rate, competes ? c->peak_rate * 15 / 16 : c->peak_rate / 2);
 	c->drain = APUS_DP_DRAIN_NONE;
 	/* A drain costs one round trip. */
@@ -257,16 +254,7 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 	begin_round(c, now);
 }
 
-/* In a joint drain, a request may wait behind the last packets of the other paths. If the queue has
- * ended with those, no foreign flow fills it. */
-static int64_t without_company(const struct apus_dp_congestion *c, int64_t rtt_ns,
-			       struct apus_mono now)
-{
-	return now.ns - c->emptied_at.ns < c->least_ns + c->loaded_ns / 4 ? MIN(rtt_ns, c->least_ns)
-									  : rtt_ns;
-}
-
-/* The answers that have waited for a stalled writer come all at once. */
+/* The answers that have waited for a stalled writer come all at once (test_flow.c). */
 static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, int64_t kept_bytes,
 			  struct apus_mono now)
 {
@@ -293,19 +281,19 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 {
 	const int64_t rtt_ns = MIN(MAX(now.ns - f->asked_at.ns, 1), RTT_MAX_NS);
 	const int64_t late_ns = f->is_standard ? ACK_DELAY_NS : 0;
-	/* This includes the offset between the clocks. Each new base delay cancels their drift. */
+	/* This includes the offset between the clocks. Each new base delay cancels their drift
+	 * (return/modem). */
 	const uint32_t transit_us = f->arrival_us - (uint32_t)(f->asked_at.ns / APUS_NS_PER_US);
-	const bool is_return_only =
-		f->arrival_us && rtt_ns > c->base_ns + NOISE_NS &&
-		(int32_t)(transit_us - c->base_transit_us) < NOISE_NS / 2 / APUS_NS_PER_US;
 	int64_t queue_ns;
 
-	/* The old base delay included the queue of a large sample. Its fall must not raise the pace. */
+	/* The old base delay included the queue of a large sample. Its fall must not raise the pace
+	 * (slow/deep). */
 	if (f->is_standard && c->is_congested && rtt_ns < c->base_ns)
 		c->delay_window *=
 			(double)(rtt_ns + 2 * TARGET_NS) / (double)(c->base_ns + 2 * TARGET_NS);
+	/* Jitter is no foreign queue (hosts/radios). */
 	if (c->drain == APUS_DP_DRAIN_ASKED && !apus_mono_before(f->asked_at, c->drained_at))
-		end_drain(c, is_return_only ? c->base_ns : without_company(c, rtt_ns, now),
+		end_drain(c, rtt_ns,
 			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
 	smooth_rtt(c, rtt_ns);
 	/* The path's own queue may hide how far the delay has fallen (change/shorter). */
@@ -324,7 +312,8 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 	return MAX(queue_ns - late_ns, 0);
 }
 
-/* The window at most doubles in a round trip. */
+/* The window at most doubles in a round trip, which includes a slow way back (return/overshoot). Without a
+ * pace, a burst queues behind itself, so the window may grow beside that queue (slow/fades). */
 static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t bytes,
 			 bool is_standard, struct apus_mono now)
 {
@@ -369,11 +358,9 @@ static void steer(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	const int64_t queue_ns = c->round.queue_ns;
 	const double fit = (double)(c->base_ns + target_ns(c)) / (double)(c->base_ns + queue_ns);
-	const double on_wire = (double)c->rate * seconds_of(c->base_ns);
 
 	c->velocity = queue_ns < NOISE_NS ? MIN(2 * c->velocity, VELOCITY_MAX) : 1;
-	if (fit < 1)
-		c->delay_window = MAX(c->delay_window * fit, MIN(c->delay_window, on_wire));
+	c->delay_window *= MIN(fit, 1);
 	/* Backing off from the path's own queue empties that queue, and costs no rate. */
 	c->has_yielded =
 		queue_ns > NOISE_NS && MAX(c->rate, c->mean_rate) < c->peak_rate * 85 / 100;
@@ -420,22 +407,19 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 						      .random_loss = loss};
 		return;
 	}
-	/* A much higher cap may include a burst, and is then no test for random loss (policer/burst). */
-	c->policer =
-		(struct apus_dp_policer){.rate = rate,
-					 .loss = old.rate && rate > old.rate * 5 / 4 ? 0 : loss,
-					 .random_loss = old.random_loss};
+	c->policer = (struct apus_dp_policer){
+		.rate = rate, .loss = loss, .random_loss = old.random_loss};
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns + REFILL_NS);
 	note_congestion(c, now);
 }
 
 /* A growing cap has met its first loss. The mean rate leaves a policer's burst out. If that confirms the
- * old cap, the next one stays for longer (policer/camera). */
+ * old cap, the next one stays for longer (policer/camera). The latest rate counts where the path was
+ * mostly idle (policer/sparse). */
 static void find_limit_again(struct apus_dp_congestion *c, double loss, struct apus_mono now)
 {
 	const struct apus_dp_policer old = c->policer;
-	const int64_t lately =
-		c->queue_ns > NOISE_NS ? c->rate : MAX(c->rate, c->mean_rate) * 3 / 4;
+	const int64_t lately = MAX(c->rate, c->mean_rate) * 3 / 4;
 
 	set_cap(c, MAX((int64_t)(old.clean_bytes / old.clean_seconds), lately), loss, now);
 	if (c->policer.rate < old.rate * 11 / 10)
@@ -454,7 +438,7 @@ static double tolerated_loss(const struct apus_dp_congestion *c, bool is_standar
 
 /* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows. The
  * rate of a standard reader is never steady, and may be nothing but repairs. A path that
- * delivers next to nothing has another fault, such as a small MTU. */
+ * delivers next to nothing has another fault, such as a small MTU (size/far-and-lossy in paths.txt). */
 static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_standard,
 			struct apus_mono now)
 {
@@ -467,19 +451,15 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		is_queued || (is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds)
 			? 0
 			: (loss - tolerated_loss(c, is_standard)) * bytes;
-	const int64_t rate =
-		is_standard ? MAX(MAX(c->rate, STANDARD_CAP_MIN), (int64_t)(bytes / seconds / 4))
-			    : c->rate;
-	/* The rate of a round with a pause is the application's, and not the path's (policer/sparse). */
+	const int64_t rate = is_standard ? MAX(c->rate, STANDARD_CAP_MIN) : c->rate;
+	/* The rate of a round with a pause is the application's, and not the path's. */
 	const bool has_pause = seconds > seconds_of(10 * ROUND_NS + 3 * c->latest_ns);
 	const bool is_growing = p->rate && p->seconds > CAP_DOUBLE_SECONDS / 3;
 	const bool is_steady = !has_pause && (is_standard ? p->lossy_rate
 							  : llabs(rate - p->lossy_rate) < rate / 3);
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
-	p->random_loss -= p->random_loss / (loss < p->random_loss / 2             ? 16
-					    : p->random_loss > RANDOM_LOSS_LIKELY ? 256
-										  : 1024);
+	p->random_loss -= p->random_loss / 1024;
 	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= CAP_MIN ? rate : 0;
 	if (is_growing && !is_standard && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
 		find_limit_again(c, loss, now);
@@ -497,14 +477,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 					 : p->clean_bytes + bytes * (1 - loss);
 		p->clean_seconds += seconds;
 	}
-	/* A window that the cap leaves unused would not stop the queue (group/narrow-return). */
-	if (p->rate && c->queue_ns > (p->seconds > 0 ? 4 * TARGET_NS : NOISE_NS))
-		c->delay_window =
-			MIN(c->delay_window, 1.5 * (double)MAX(p->rate, c->rate) *
-						     seconds_of(c->base_ns + target_ns(c)));
 	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow,
 	 * return/overshoot). */
-	if (c->is_congested && loss > (is_standard ? 3 : 1) * HEAVY_LOSS &&
+	if (c->is_congested && loss > HEAVY_LOSS &&
 	    (c->queue_ns > NOISE_NS || c->latest_ns > SLOW_RTT_NS))
 		c->delay_window =
 			MIN(c->delay_window,
@@ -516,7 +491,8 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 
 /* --- events ---------------------------------------------------------------------------------- */
 
-/* No round waits longer than a second, because the first window can queue for several (slow/deep). */
+/* No round waits longer than a second, because the first window can queue for several (slow/deep).
+ * Answers that are held up come in bunches, and need a longer round (backup/longer). */
 static int64_t round_length(const struct apus_dp_congestion *c, const struct apus_dp_feedback *f)
 {
 	if (c->drain || c->round.bytes < ROUND_BYTES ||
@@ -558,7 +534,8 @@ void apus_dp_congestion_init(struct apus_dp_congestion *c)
 void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
 			       struct apus_mono now)
 {
-	/* A window that the sender does not use must not grow (RFC 7661). */
+	/* A window that the sender does not use must not grow (RFC 7661). Neither must one beyond the
+	 * cap (slow/fades), or one that mostly loses (slow/shallow). */
 	const bool is_limited = (double)(f->flight_bytes + f->bytes) >= window_of(c) / 2;
 	const bool exceeds_cap =
 		c->policer.rate &&
@@ -578,6 +555,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	r->is_limited |= is_limited;
 	if (f->is_prompt)
 		follow_queue(c, measure_queue(c, f, now), used_bytes, f->is_standard, now);
+	/* On a very slow path, any loss is congestion (slow/standard). */
 	if ((f->lost_bytes > 0 && (c->is_filling || c->latest_ns > SLOW_RTT_NS)) ||
 	    (f->is_too_late && c->least_ns > ROUND_NS))
 		note_congestion(c, now);
@@ -591,13 +569,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
 	 * (pool/start, assembly/few-places). */
 	if (f->flight_bytes == 0 && !apus_mono_before(now, c->emptied_at))
-		c->paid_until.ns =
-			MIN(c->paid_until.ns, now.ns + (c->policer.rate ? 4 : 1) * ROUND_NS);
-	/* Otherwise a long path would idle for a round trip after each large sample (standard/far-frames). */
-	c->partial_bytes = f->is_standard && c->is_congested
-				   ? 0.5 * MIN((double)f->sample_bytes,
-					       (double)c->peak_rate * seconds_of(c->least_ns))
-				   : 0;
+		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
 	set_pace(c, f->is_standard);
 	set_window(c);
 }
@@ -619,12 +591,10 @@ void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono no
 void apus_dp_congestion_join_drain(struct apus_dp_congestion *c, struct apus_dp_congestion *first,
 				   struct apus_mono now)
 {
-	const int64_t own_ns = c->latest_ns - c->least_ns,
-		      other_ns = first->latest_ns - first->least_ns;
+	const int64_t other_ns = first->latest_ns - first->least_ns;
 
 	if (!first->has_competed || c->drain || !c->is_congested ||
-	    !apus_mono_before(now, c->congested_until) ||
-	    MAX(own_ns, other_ns) > 2 * MIN(own_ns, other_ns) + TARGET_NS)
+	    !apus_mono_before(now, c->congested_until))
 		return;
 	begin_drain(c, now);
 	set_window(c);
@@ -633,6 +603,7 @@ void apus_dp_congestion_join_drain(struct apus_dp_congestion *c, struct apus_dp_
 	first->paid_until.ns = MAX(first->paid_until.ns, c->emptied_at.ns + first->least_ns);
 }
 
+/* A slow path may give no answer for longer than CONGESTED_NS (slow/standard). */
 void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	if (c->is_congested && (c->queued_answers || c->policer.rate))
@@ -667,6 +638,7 @@ bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t 
 	       (double)unanswered_bytes > 2 * (c->delay_window + c->cubic.window) + TURN_MAX_BYTES;
 }
 
+/* The smoothed round trip follows a fast-growing queue too slowly (slow/fades). */
 int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns)
 {
 	const int64_t ns = MAX(c->rtt_ns, c->is_congested ? c->base_ns + c->queue_ns : 0) +

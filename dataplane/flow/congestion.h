@@ -18,7 +18,8 @@
  * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
  *   Loss that persists under the cap is random, and is tolerated (random/heavy).
  * - Answers may be rare, so loss behind a growing queue is congestion at once (return/shallow). So is
- *   a slow request for a sample that is gone, which no repair would count as lost (standard/replaced).
+ *   a slow request for a sample that is gone, which no repair would count as lost
+ *   (group/lagging-vendor in paths.txt).
  * - Only a path that has lately shown a limit is *congested*. No other path is paced, or has less than
  *   the first window (clean/burst-after-congestion).
  */
@@ -66,7 +67,6 @@ struct apus_dp_congestion {
 	double payload_share;    /* of those rates; a BATCH does not send the rest */
 	double loss;             /* smoothed, from 0 to 1 */
 
-	double partial_bytes; /* of a sample, that a standard reader has but cannot acknowledge yet */
 	double delay_window, velocity;
 	struct apus_mono congested_until, drained_at, drain_due;
 	struct apus_mono queued_since; /* all answers since then have seen a queue */

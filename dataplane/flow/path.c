@@ -66,7 +66,8 @@ bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_d
 {
 	const struct apus_dp_path *path = *find(paths, addr) ? apus_dp_path_to(paths, addr) : NULL;
 
-	/* Heavy loss is the first sign that the better network has failed (scene backup/other-fails). */
+	/* Heavy loss is the first sign that the better network has failed (scene backup/other-fails).
+	 * A best-effort stream needs its copies (backup/best-effort) until it skips samples (backup/camera). */
 	return path && path->congestion.loss < NEEDS_COPIES_LOSS &&
 	       (!path->best_effort_count || now.ns - path->skipped_at.ns < APUS_NS_PER_SEC);
 }
@@ -77,7 +78,7 @@ static bool are_siblings(const struct apus_dp_path *a, const struct apus_dp_path
 	       apus_dp_addr_same_host(&a->addr, &b->addr);
 }
 
-/* A slow process has a queue of its own, and so another round trip. */
+/* A slow process has a queue of its own, and so another round trip (test_flow.c). */
 static bool shares_bottleneck(const struct apus_dp_path *a, const struct apus_dp_path *b,
 			      struct apus_mono now)
 {

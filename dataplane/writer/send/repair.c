@@ -8,8 +8,8 @@
 #define SKIP_BYTES 32
 /* Rejected samples that one answer passes over. In their order, four cost what a step of a slice may. */
 #define SKIPS_MAX (4 * APUS_DP_SLICE)
-/* Repairs may run this far ahead of the pace that a policer allows (policer/lossy).
- * Standard requests come more rarely. */
+/* Repairs may run this far ahead of the pace that a policer allows (ask/after-repair).
+ * Standard requests come more rarely (standard/tunnel). */
 #define CAP_AHEAD_NS (6 * APUS_NS_PER_MS)
 
 static void flush_gap(struct apus_dp_repair *a)
@@ -208,18 +208,16 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	return is_expected || st->shares_losses ? r : NULL;
 }
 
-/* On the wire, the pieces of a fragment (core/path_mtu.h) count as fragments, from 1. */
 void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range)
 {
 	const uint32_t pieces = a->w->worker->out.mtu.piece_count, part_count = a->part_count;
-	struct apus_dp_position first = {range.seq, 0}, end = {range.seq + range.count, 0};
+	const struct apus_dp_position first = apus_dp_repair_start(a->w, range);
+	struct apus_dp_position end = {range.seq + range.count, 0};
 	struct apus_dp_group_request *shared;
 
-	if (range.fragment) {
-		first.fragment = (range.fragment - 1) / pieces;
+	if (range.fragment)
 		end = (struct apus_dp_position){range.seq,
 						(range.fragment + range.count - 2) / pieces + 1};
-	}
 	if (apus_dp_position_before(a->at, first))
 		a->at = first;
 	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it
@@ -253,7 +251,7 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 			 apus_seq_min(c->ask_pause_ns + c->base_ns / 6, 4 * CAP_AHEAD_NS) -
 			 apus_seq_max(c->paid_until.ns - now.ns, 0)) /
 				APUS_NS_PER_MS * (c->pace / 1000));
-	/* Repairs obey the rate limit (limit/history), but go before new samples (limit/lossy). */
+	/* Repairs obey the rate limit (limit/history), but go before new samples (limit/standard). */
 	if (w->rate_limit)
 		budget_bytes =
 			apus_seq_min(budget_bytes, 2 * (int64_t)apus_dp_writer_quantum(w, d));

@@ -32,6 +32,14 @@ struct apus_dp_repair {
 	struct apus_dp_position parts[APUS_WIRE_SET_BITS]; /* the first that were sent */
 };
 
+/** Where a range begins. On the wire, the pieces of a fragment (core/path_mtu.h) count as fragments, from 1. */
+static inline struct apus_dp_position apus_dp_repair_start(const struct apus_dp_writer *w,
+							   struct apus_wire_range range)
+{
+	return (struct apus_dp_position){range.seq, (range.fragment - (range.fragment != 0)) /
+							    w->worker->out.mtu.piece_count};
+}
+
 /** The pace and the writer's rate limit may lower the budget. */
 void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 			  struct apus_dp_writer_state *s, int64_t budget_bytes,

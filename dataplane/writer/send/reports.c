@@ -63,6 +63,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		r->answered_bytes = c->bytes;
 	}
 	apus_dp_writer_feed_back(w, d, &f, now);
+	/* The queue is empty only now (tcp/first). */
 	if (d->stream.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
 	    d->rules != APUS_DP_RULES_STANDARD && !apus_dp_addr_is_multicast(&d->addr)) {
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
@@ -107,6 +108,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
+	/* A narrow way back has no room for an answer to each repair (return/overshoot). */
 	const bool is_quick =
 		s->repairs.retries <= APUS_DP_QUICK_RETRIES && !apus_dp_spares_reports(&d->stream);
 	struct apus_dp_repair a;
@@ -121,6 +123,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		s->repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
 	}
 	apus_dp_repair_finish(&a);
+	/* New samples would take the credit of the remaining repairs (ask/policer). */
 	if (a.is_cut)
 		s->report.room_end = 0;
 	/* A HEARTBEAT by unicast could overtake the samples of a group (ask/after-repair). */
@@ -135,15 +138,14 @@ bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_sta
 {
 	struct apus_dp_stream *st = &w->destinations[s->destination].stream;
 	const bool lacks = s->reliable && a->report.range_count;
-	const struct apus_wire_range first =
-		lacks ? apus_wire_range_load(a->report.ranges, 0) : (struct apus_wire_range){0};
-	const struct apus_dp_position hole = {
-		first.seq,
-		first.fragment ? (first.fragment - 1) / w->worker->out.mtu.piece_count : 0};
+	const struct apus_dp_position hole =
+		lacks ? apus_dp_repair_start(w, apus_wire_range_load(a->report.ranges, 0))
+		      : (struct apus_dp_position){0};
 	const struct apus_dp_flights *f = &s->repairs.flights;
 
 	note_room(s, st, a, now);
 	measure(w, s, &a->report, now);
+	/* A part of a large sample is progress too (tcp/starved). */
 	if (hole.seq != s->report.lacked ||
 	    (f->count && apus_dp_position_before(f->at[0].first, hole))) {
 		s->report.lacked = hole.seq;

@@ -109,6 +109,7 @@ bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
 	return d != &w->waiting && is_backlogged(w, d);
 }
 
+/* A turn does not exceed the burst of a rate limit (limit/history). */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t burst_bytes = w->rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
@@ -189,7 +190,7 @@ static bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_m
 }
 
 /* A standard reader learns of its losses only from HEARTBEATs, and only of whole samples
- * (standard/mid-sample). */
+ * (standard/mid-sample). So one follows each turn (standard/backlog) and each pause (slow/standard). */
 static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					 bool had_fragments, struct apus_mono now)
 {
@@ -325,7 +326,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		had_fragments |= is_found;
 		st->sent_samples += !is_found;
 		st->covered = st->next.seq - 1;
-		/* A further sample would escape the window (standard/alone); see window_of(). */
+		/* A further sample would escape the window (standard/frames); see window_of(). */
 		if (had_fragments && !is_found && d->rules == APUS_DP_RULES_STANDARD &&
 		    apus_dp_is_clocked(d))
 			quantum = 0;

@@ -13,7 +13,7 @@
 #include "dataplane/writer/send/repair.h"
 
 #define RETRIES_MAX 9
-/* A reader requests only the large samples that it can reassemble. */
+/* A reader requests only the large samples that it can reassemble (standard/tunnel). */
 #define NAMED_LARGE 16
 /* Such a pause: the time that a full packet takes at 0.6 Mbit/s (standard/full). */
 #define PAUSE_NS (20 * APUS_NS_PER_MS)
@@ -25,8 +25,8 @@
 #define BURST_MIN_BYTES (INT64_C(64) << 10)
 #define BURST_MAX_BYTES (INT64_C(1) << 20)
 
-/* The reader does not name its buffer, so the bursts grow slowly, and shrink by what they lose
- * (standard/bursts). */
+/* The reader does not name its buffer, so the bursts grow slowly (standard/bursts), and shrink by
+ * what they lose (standard/small-buffer). */
 static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_bytes)
 {
 	path->burst_bytes = (uint32_t)apus_seq_min(
@@ -38,20 +38,18 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 
 /* True if an answer gives a round trip. It does not if it may have waited for a repair (Karn's rule). A request
  * does that only if an earlier one was too short to name the sample (standard/full), but the reader may delay it.
- * A slow path needs even those (standard/lossy). An answer that is faster than the last one is always news. */
+ * A slow path needs even those (standard/lossy). */
 static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s,
-		      bool is_request, const struct apus_dp_checkpoint *checkpoint,
-		      struct apus_mono now)
+		      bool is_request, const struct apus_dp_checkpoint *checkpoint)
 {
 	const struct apus_dp_congestion *c = &st->path->congestion;
-	const struct apus_mono asked_at = checkpoint->asked_at;
 
-	if (!c->rtt_ns || now.ns - asked_at.ns < c->latest_ns)
+	if (!c->rtt_ns)
 		return true;
 	if (is_request && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested &&
 	    c->latest_ns < PAUSE_NS)
 		return false;
-	return apus_mono_before(s->repairs.repaired_at, asked_at) ||
+	return apus_mono_before(s->repairs.repaired_at, checkpoint->asked_at) ||
 	       (is_request && !checkpoint->is_hidden);
 }
 
@@ -71,8 +69,9 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, ap
 			continue;
 		s->report.answered_bytes = st->checkpoints[i].sent_bytes;
 		f.asked_at = st->checkpoints[i].asked_at;
-		f.is_prompt = is_prompt(st, s, is_request, &st->checkpoints[i], now);
+		f.is_prompt = is_prompt(st, s, is_request, &st->checkpoints[i]);
 	}
+	/* Repairs have no checkpoint of their own (standard/large). */
 	if (s->confirmed >= st->covered && !st->next.fragment)
 		s->report.answered_bytes = st->sent_bytes;
 	apus_dp_writer_feed_back(w, d, &f, now);
@@ -104,9 +103,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
 	int64_t stamp = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
-	const struct apus_dp_position base = {
-		first.seq,
-		first.fragment ? (first.fragment - 1) / w->worker->out.mtu.piece_count : 0};
+	const struct apus_dp_position base = apus_dp_repair_start(w, first);
 
 	if (count && first.seq == s->confirmed + 1 &&
 	    apus_dp_position_before(f->at[0].first, base) &&
@@ -145,6 +142,8 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	}
 }
 
+/* A copy waits for the path's round trip (slow/standard), and few follow a flight that has begun to arrive
+ * (standard/full). */
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->repairs;
@@ -181,10 +180,8 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 	struct apus_dp_congestion *c = &path->congestion;
 	const bool asks_late = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested;
-	/* With KEEP_ALL, a drain ends only when the holes are filled, so it must not hold repairs back
-	 * (standard/large-fast). */
-	const int64_t window_bytes =
-		c->drain && !w->cache.limits.depth ? (int64_t)c->delay_window : c->window_bytes;
+	/* A drain ends only when the holes are filled, so it must not hold repairs back (slow/standard). */
+	const int64_t window_bytes = c->drain ? (int64_t)c->delay_window : c->window_bytes;
 	struct apus_dp_repair a;
 	uint64_t sent_bytes;
 
@@ -210,7 +207,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	sent_bytes = a.d->stream.sent_bytes;
 	if (asks_late)
 		add_copies(&a);
-	/* Copies would count as delivered, and hide the loss (standard/large-policer). */
+	/* Copies would count as delivered, and hide the loss (standard/far-frames). */
 	a.d->stream.fed_bytes += a.d->stream.sent_bytes - sent_bytes;
 	apus_dp_repair_finish(&a);
 	if (a.d->rules == APUS_DP_RULES_STANDARD && a.lost_bytes) {
@@ -222,6 +219,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 						   .is_standard = true},
 			now);
 	}
+	/* The reader requests again only after a HEARTBEAT (test_edges_bad_wire in test_frag.c). */
 	if (a.has_sent && first.fragment && !c->is_congested)
 		apus_dp_stream_remind_soon(&a.d->stream, now);
 	/* On a slow path, requests and their answers alone could fill the link (slow/standard). */

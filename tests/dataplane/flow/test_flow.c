@@ -68,6 +68,79 @@ static void the_payload_share_leaves_out_the_overhead_of_each_sample(void **stat
 	assert_int_equal((int64_t)((double)c.rate * c.payload_share), 24000);
 }
 
+/* An answer at `now_ms` to a request that took `there_ms` to the reader and `back_ms` from there. */
+static void answer(struct apus_dp_congestion *c, int64_t now_ms, int64_t there_ms, int64_t back_ms)
+{
+	const struct apus_dp_feedback f = {.asked_at = {(now_ms - there_ms - back_ms) * MS},
+					   .arrival_us = (uint32_t)(now_ms - back_ms) * 1000,
+					   .is_prompt = true};
+
+	apus_dp_congestion_update(c, &f, (struct apus_mono){now_ms * MS});
+}
+
+static void a_stall_of_the_reader_leaves_the_timeout_short(void **state)
+{
+	struct apus_dp_congestion c;
+
+	(void)state;
+	apus_dp_congestion_init(&c);
+	answer(&c, 1000, 500, 1);
+	answer(&c, 1010, 1, 1);
+	assert_in_range(apus_dp_congestion_timeout(&c, 0), 2 * MS, 20 * MS);
+	answer(&c, 1600, 500, 1);
+	assert_in_range(apus_dp_congestion_timeout(&c, 0), 2 * MS, 20 * MS);
+}
+
+static void only_answers_that_stay_late_space_the_requests(void **state)
+{
+	struct apus_dp_congestion c;
+
+	(void)state;
+	apus_dp_congestion_init(&c);
+	answer(&c, 1000, 1, 1);
+	for (int i = 0; i < 8; i++)
+		answer(&c, 1100, 1, 50 - i);
+	assert_int_equal(c.ask_pause_ns, 0);
+	answer(&c, 1150, 1, 50);
+	assert_true(c.ask_pause_ns > 0);
+}
+
+static void a_short_path_is_congested_by_a_lasting_queue_but_not_paced(void **state)
+{
+	struct apus_dp_congestion c;
+
+	(void)state;
+	apus_dp_congestion_init(&c);
+	answer(&c, 1000, 1, 1);
+	answer(&c, 1100, 10, 1);
+	answer(&c, 1300, 10, 1);
+	assert_false(c.is_congested);
+	answer(&c, 1310, 10, 1);
+	answer(&c, 1320, 10, 1);
+	assert_true(c.is_congested);
+	assert_int_equal(c.pace, 0);
+}
+
+static void a_slow_process_stays_out_of_the_pool_of_its_host(void **state)
+{
+	static struct apus_dp_paths paths;
+	const struct apus_mono now = {APUS_NS_PER_SEC};
+	struct apus_dp_path *each[3];
+
+	(void)state;
+	for (uint16_t i = 0; i < 3; i++) {
+		const struct apus_dp_addr addr = apus_dp_addr_v4((uint8_t[]){10, 0, 0, 1}, i + 1);
+
+		each[i] = apus_dp_path_to(&paths, &addr);
+		each[i]->stream_count = 1;
+		each[i]->congestion.is_congested = true;
+		each[i]->congestion.congested_until.ns = 2 * now.ns;
+		each[i]->congestion.latest_ns = (i ? 10 : 50) * MS;
+	}
+	assert_false(apus_dp_path_regroup(&paths, each[0], now));
+	assert_true(apus_dp_path_regroup(&paths, each[1], now));
+}
+
 static void merged_flights_end_with_the_later_one(void **state)
 {
 	struct apus_dp_flights f = {0};
@@ -121,6 +194,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_window_fits_the_link),
 		cmocka_unit_test(the_payload_share_leaves_out_the_overhead_of_each_sample),
+		cmocka_unit_test(a_stall_of_the_reader_leaves_the_timeout_short),
+		cmocka_unit_test(only_answers_that_stay_late_space_the_requests),
+		cmocka_unit_test(a_short_path_is_congested_by_a_lasting_queue_but_not_paced),
+		cmocka_unit_test(a_slow_process_stays_out_of_the_pool_of_its_host),
 		cmocka_unit_test(merged_flights_end_with_the_later_one),
 		cmocka_unit_test(streams_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),
