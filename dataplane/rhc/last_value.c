@@ -7,6 +7,7 @@
  * the history, and each pins the instance. `kept_current` is the one that the application was given
  * last. When another entry becomes the value of the instance, the reader stores a copy of it.
  *
+ * A standby's dispose is kept as an entry without data, for as long as the instance has a kept sample.
  * A stored value outlives its writer and the store's feed, as the only kept entry of its instance.
  */
 #include "dataplane/rhc/steps.h"
@@ -36,21 +37,59 @@ static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, u
 	return i->pins != pins;
 }
 
+/* Restores the value of an instance after a writer has given up its own. Disposes that hide no sample
+ * go, because they would pin a disposed instance for good. */
+static void fall_back(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+	uint32_t idx;
+
+	apus_dp_last_value_restore(inbox, i, now);
+	idx = apus_dp_instance_cold(&h->instances, i)->kept;
+	while (idx != NONE && !h->entries[idx].valid_data)
+		idx = h->entries[idx].next;
+	if (idx == NONE)
+		remove_kept(h, i, NONE);
+}
+
+/* Returns the new entry. The caller has reserved it. */
+static uint32_t keep(struct apus_dp_history *h, struct apus_dp_instance *i,
+		     const struct apus_dp_record *record, const struct apus_dp_marks *marks)
+{
+	struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
+	const uint32_t idx = apus_dp_history_withhold(h, i, record, marks);
+
+	h->entries[idx].next = c->kept;
+	return c->kept = idx;
+}
+
+static void change_state(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+			 struct apus_dp_instance *i, struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_record record =
+		apus_dp_inbox_record(inbox, a, now, (struct apus_mono){INT64_MAX});
+
+	if (a->change & APUS_DP_DISPOSE)
+		remove_kept(h, i, inbox->options.exclusive ? DEPARTED : NONE);
+	remove_kept(h, i, a->match_slot);
+	record.slot_ref = NONE;
+	if (a->change == APUS_DP_DISPOSE && i->owner != NONE && i->owner != a->match_slot &&
+	    apus_dp_history_reserve(h))
+		keep(h, i, &record, a->marks);
+	fall_back(inbox, i, now);
+}
+
 void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			       struct apus_dp_instance *i, struct apus_mono now,
 			       struct apus_dp_admission *out)
 {
 	struct apus_dp_history *h = &inbox->history;
 	struct apus_dp_record record;
-	struct apus_dp_instance_cold *c;
 	uint32_t idx;
 
-	if (i && a->change) {
-		if (a->change & APUS_DP_DISPOSE)
-			remove_kept(h, i, inbox->options.exclusive ? DEPARTED : NONE);
-		remove_kept(h, i, a->match_slot);
-		apus_dp_last_value_restore(inbox, i, now);
-	}
+	if (i && a->change)
+		change_state(inbox, a, i, now);
 	if (a->change)
 		return;
 	if (!i)
@@ -62,14 +101,11 @@ void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp
 		out->refusal = i ? APUS_DP_REFUSED_SLOTS : APUS_DP_REFUSED_INSTANCES;
 		return;
 	}
-	c = apus_dp_instance_cold(&h->instances, i);
 	record = apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now));
-	idx = apus_dp_history_withhold(h, i, &record, a->marks);
-	h->entries[idx].next = c->kept;
-	c->kept = idx;
+	idx = keep(h, i, &record, a->marks);
 	inbox->options.retain(h->options.release_context, a->slot_ref);
 	if (out->result != APUS_DP_REJECTED_FILTER && out->result != APUS_DP_REJECTED_OWNERSHIP)
-		c->kept_current = c->kept;
+		apus_dp_instance_cold(&h->instances, i)->kept_current = idx;
 }
 
 /* The kept value of the strongest writer, unless a stronger one owns the instance; or NONE. */
@@ -103,12 +139,19 @@ void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_inst
 
 	if (idx == NONE)
 		return;
+	record = h->entries[idx].record;
+	if (!h->entries[idx].valid_data) {
+		i->owner = record.match_slot;
+		record.reception_time = now;
+		c->kept_current = idx;
+		inbox->lapsed += apus_dp_history_change(h, i, &record, NULL);
+		return;
+	}
 	if (!inbox->options.passes(h->options.release_context, &h->entries[idx])) {
 		if (c->kept_current == idx)
 			c->kept_current = NONE;
 		return;
 	}
-	record = h->entries[idx].record;
 	if (c->kept_current == idx || !apus_mono_before(now, record.expires_at) ||
 	    !apus_dp_history_in_order(h, i, &record, true))
 		return;
@@ -142,5 +185,5 @@ void apus_dp_last_value_depart(struct apus_dp_inbox *inbox, struct apus_dp_insta
 	    all[idx].record.match_slot == event->slot && i->owner == NONE)
 		all[idx].record.match_slot = DEPARTED;
 	remove_kept(&inbox->history, i, event->slot);
-	apus_dp_last_value_restore(inbox, i, event->at);
+	fall_back(inbox, i, event->at);
 }

@@ -98,6 +98,70 @@ static void failover_shows_the_standby(void **state)
 	}
 }
 
+static void failover_shows_what_the_standby_has_disposed(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_writer *owner, *standby, *third;
+		struct apus_sample_info info;
+		struct apus_reader *r;
+		struct tick tick;
+		uint32_t alive = 0, disposed = 0;
+
+		route_open(&pair, route, 87, NULL);
+		owner = writer_of(2);
+		standby = writer_of(1);
+		third = writer_of(0);
+		assert_int_equal(create_reader(durable_qos(), NULL, &r), 0);
+		route_match(&pair, owner, 1, r, 3);
+		route_match(&pair, standby, 1, r, 3);
+		route_match(&pair, third, 1, r, 3);
+		write_all(owner, 1);
+		write_all(standby, 2);
+		assert_int_equal(apus_write(third, &(struct tick){1, 3}), 0);
+		for (uint32_t id = 0; id < 3; id++)
+			assert_int_equal(apus_dispose(standby, &(struct tick){.id = id}), 0);
+		assert_int_equal(apus_write(standby, &(struct tick){2, 2}), 0);
+		route_settle(&pair);
+		assert_int_equal(take_all(r, 1), 0xf);
+		apus_writer_destroy(owner);
+		route_match(&pair, NULL, 0, r, 2);
+		while (apus_take_next(r, &tick, &info, NULL) == 1)
+			*(info.instance_state == APUS_STATE_DISPOSED ? &disposed : &alive) |=
+				1u << tick.id;
+		assert_int_equal(disposed, 0x3);
+		assert_int_equal(alive, 0xc);
+		route_close(&pair);
+	}
+}
+
+static void keys_that_both_writers_dispose_make_room(void **state)
+{
+	struct apus_qos q = durable_qos();
+	struct apus_writer *owner, *standby;
+	struct apus_sample_info info;
+	struct apus_reader *r;
+	struct tick tick;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, 87, NULL);
+	owner = writer_of(2);
+	standby = writer_of(1);
+	q.max_instances = 2;
+	assert_int_equal(create_reader(q, NULL, &r), 0);
+	route_match(&pair, owner, 1, r, 2);
+	route_match(&pair, standby, 1, r, 2);
+	for (uint32_t id = 0; id < 10; id++) {
+		assert_int_equal(apus_write(owner, &(struct tick){id, 1}), 0);
+		assert_int_equal(apus_write(standby, &(struct tick){id, 2}), 0);
+		assert_int_equal(take_all(r, 1), 1u << id);
+		assert_int_equal(apus_dispose(id % 2 ? owner : standby, &(struct tick){id}), 0);
+		assert_int_equal(apus_dispose(id % 2 ? standby : owner, &(struct tick){id}), 0);
+		assert_int_equal(apus_take_next(r, &tick, &info, NULL), 1);
+	}
+	route_close(&pair);
+}
+
 static void a_wider_filter_shows_what_now_passes(void **state)
 {
 	(void)state;
@@ -167,6 +231,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failover_shows_the_standby),
+		cmocka_unit_test(failover_shows_what_the_standby_has_disposed),
+		cmocka_unit_test(keys_that_both_writers_dispose_make_room),
 		cmocka_unit_test(a_wider_filter_shows_what_now_passes),
 		cmocka_unit_test(a_wider_filter_revives_no_disposed_instance),
 		cmocka_unit_test(keep_all_is_refused),
