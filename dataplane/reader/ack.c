@@ -28,12 +28,11 @@ void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono
 /*
  * Times the repetition of a request. The reader never gives up while the match lasts: after a
  * one-sided expiry the writer believes that all is acknowledged, and sends no HEARTBEAT (scenes
- * one-way-outage/). A full reader repeats rarely, because a take makes it request at once.
+ * one-way-outage/).
  */
 static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_wheel *wheel = &s->reader->worker->wheel;
-	int64_t pause_ns;
 
 	if (s->window.next != s->repeat_seq) {
 		s->repeat_seq = s->window.next;
@@ -41,8 +40,8 @@ static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 	} else if (s->repeat_ns < REPEAT_MAX_NS) {
 		s->repeat_ns *= 2;
 	}
-	pause_ns = s->reader->any_refused ? REPEAT_MAX_NS : s->repeat_ns;
-	apus_dp_wheel_arm_by(wheel, &s->timer, apus_mono_add(now, pause_ns + wheel->backoff_ns));
+	apus_dp_wheel_arm_by(wheel, &s->timer,
+			     apus_mono_add(now, s->repeat_ns + wheel->backoff_ns));
 }
 
 void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -70,6 +69,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_dp_wheel_arm_by(&r->worker->wheel, &state->timer, state->reports.quiet_until);
 		return;
 	}
+	/* Scene reader/full-tells-keep-last. */
 	state->tells_room |= r->any_refused && apus_dp_room_limits(state);
 	if (state->reports.is_on) {
 		apus_dp_reader_report(state, &a, ranges, now);
@@ -123,7 +123,8 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 	struct apus_mono spaced =
 		apus_mono_add(s->asked, is_full ? REFUSED_AGAIN_NS : ASK_AGAIN_NS);
 
-	/* When all that was asked for has come, what lies beyond has not been asked for yet. */
+	/* When all that was asked for has come, what lies beyond has not been asked for yet
+	 * (scene reader/history-without-pauses). */
 	if (!s->reports.is_on && s->asked.ns && s->window.next < s->asked_end &&
 	    apus_mono_before(due, spaced))
 		due = spaced;
@@ -149,7 +150,6 @@ void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 		    from >= s->window.next)
 			continue;
 		apus_dp_window_go_back(&s->window, from);
-		s->asked.ns = 0;
 		recall(s);
 		apus_dp_reader_ask(s, now, 0);
 	}

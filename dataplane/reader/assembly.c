@@ -2,7 +2,8 @@
 /* A reader's table of the samples that are being reassembled. frag.c fills it. */
 #include "dataplane/reader/internal.h"
 
-/* Which assembly gives way when all places are taken; NULL if none does. */
+/* Which assembly gives way when all places are taken; NULL if none does
+ * (a_stalled_sample_gives_way). */
 static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apus_seq seq,
 				       struct apus_mono now)
 {
@@ -20,7 +21,8 @@ static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apu
 	return !oldest->state->reliable || apus_dp_assembly_is_stale(oldest, now) ? oldest : latest;
 }
 
-/* Nothing completes the older samples of a best-effort writer, so they take no further places. */
+/* Nothing completes the older samples of a best-effort writer, so they take no further places
+ * (a_best_effort_writer_gets_no_further_places). */
 struct apus_dp_assembly *apus_dp_assembly_place(const struct apus_dp_reader_state *s, apus_seq seq,
 						struct apus_mono now)
 {

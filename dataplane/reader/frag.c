@@ -23,7 +23,7 @@
 #define PATIENCE_MAX_NS (10 * APUS_NS_PER_SEC)
 
 /* Drops a sample in favour of number `seq` of `s`. Its pause may have been the queue of a slow link, so
- * the reader gets more patient until samples are completed again (scene assembly/few-places). */
+ * the reader gets more patient until samples are completed again (scene reader/patience). */
 static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_state *s, apus_seq seq,
 		     struct apus_mono now)
 {
@@ -160,14 +160,13 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 	return a;
 }
 
-/* The first fragment after a request: so long the writer takes to answer. Rises at once, falls slowly. After a
- * repeated request it may be the answer to the one before, and says nothing. */
+/* The first fragment after a request: so long the writer takes to answer. Rises at once, falls slowly. */
 static void note_answer(struct apus_dp_assembly *a, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s = a->state;
 	int64_t took_ns = now.ns - a->asked_at.ns;
 
-	if (a->wait_ns && !a->answered && !a->repeated)
+	if (a->wait_ns && !a->answered)
 		s->frag_answer_ns = apus_seq_max(took_ns, (7 * s->frag_answer_ns + took_ns) / 8);
 	a->answered = true;
 }
@@ -223,12 +222,11 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 	if (k < f->first)
 		return;
 	if (f->first - 1 > a->highest && a->state->reports.is_on)
-		apus_dp_reader_queue_ack(a->state); /* a new hole */
+		apus_dp_reader_queue_ack(a->state); /* scene reader/hole-among-fragments */
 	if (k > a->highest)
 		a->highest = k;
 	note_answer(a, now);
 	a->last = now;
-	a->settled = false;
 }
 
 /* The whole sample is there: it goes the way of every other, in the slot it lies in. */
@@ -256,7 +254,6 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	struct apus_dp_reader *r = state->reader;
 	enum apus_dp_seq_verdict v;
 	struct apus_dp_assembly *a;
-	const uint32_t window_bytes = count * (f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
 
 	apus_counter_add(&r->counters.fragments, count);
 	if (state->local || state->shm)
@@ -265,7 +262,7 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	v = apus_dp_reader_check(state, f->seq);
 	if (v == APUS_DP_SEQ_BEYOND)
 		return;
-	state->reports.kept_bytes += window_bytes;
+	state->reports.kept_bytes += count * (f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
 	if (APUS_UNLIKELY(f->seq == state->reports.reordering.watched.seq))
 		apus_dp_reader_note_watched(state, f->reader, f->first, count * f->count, now);
 	if (v == APUS_DP_SEQ_DUPLICATE) {
@@ -283,10 +280,8 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	a = *link_of(state, f->seq);
 	if (!a || a->seq != f->seq)
 		a = begin(state, f, origin, now);
-	if (!a) {
-		state->reports.kept_bytes -= window_bytes;
+	if (!a)
 		return;
-	}
 	if (a->sample_bytes != f->sample_bytes || a->fragment_bytes != f->fragment_bytes) {
 		apus_counter_add(&r->counters.bad_fragment, 1);
 		return;
@@ -295,7 +290,7 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	if (a->have == a->fragment_count)
 		complete(state, a, origin, now);
 	else if (state->reliable && a->wait_ns && a->asked_left == 0)
-		apus_dp_reader_queue_ack(state); /* all that was asked for has come: ask for more */
+		apus_dp_reader_queue_ack(state); /* the_next_request_follows_a_complete_answer */
 	else if (state->reliable && !state->reports.is_on && !apus_dp_timer_armed(&state->timer))
 		apus_dp_wheel_arm(&r->worker->wheel, &state->timer,
 				  apus_mono_add(now, APUS_DP_HOLE_NS));

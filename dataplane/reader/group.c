@@ -55,7 +55,8 @@ static void settle(struct apus_dp_reader_state *s, bool is_broken, struct apus_m
 		apus_counter_add(&r->counters.delivered, 1);
 		apus_dp_reader_raise(r);
 	}
-	/* What came behind the set had to wait: it is asked for again. */
+	/* What came behind the set had to wait: it is asked for again
+	 * (a_marker_behind_a_waiting_set_is_requested_again). */
 	if (s->shm_stalled)
 		apus_dp_shm_in_resume(s->reader->worker, s->shm);
 	s->shm_stalled = false;

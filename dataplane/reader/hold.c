@@ -44,7 +44,7 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 	struct apus_dp_held *h;
 
 	if (a->payload_bytes > r->config.payload_bytes_max)
-		return; /* it is counted when it comes again, in order */
+		return; /* it counts when it comes in order (a_sample_that_is_too_large_is_not_held) */
 	h = apus_dp_reader_may_hold(s) ? apus_dp_free_list_get(&r->held_pool) : NULL;
 	if (h && a->payload && !slot)
 		slot = apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
@@ -53,7 +53,8 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 			apus_dp_free_list_put(&r->held_pool, h);
 		if (slot)
 			apus_dp_slot_release(r, slot);
-		/* The writer takes this for a loss, and narrows its window. */
+		/* The writer takes this for a loss, and narrows its window
+		 * (a_sample_that_cannot_be_held_is_reported_as_lost). */
 		s->reports.kept_bytes -= (uint32_t)a->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 		apus_counter_add(&r->counters.held_full, 1);
 		return;

@@ -194,7 +194,8 @@ bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 
 /* ---- the end of a match --------------------------------------------------------------------- */
 
-/* True if a sequence number that has not come may be of a sample that the reader does not want. */
+/* True if a sequence number that has not come may be of a sample that the reader does not want
+ * (a_filtered_reader_has_not_lost_all_that_was_announced). */
 static bool is_selective(const struct apus_dp_reader *r)
 {
 	return r->inbox.filter_generation || r->inbox.addressees;

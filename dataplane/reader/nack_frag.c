@@ -51,9 +51,7 @@ static uint32_t count_due(const struct apus_dp_assembly *a, struct apus_mono now
 	if (a->asked_left && (now.ns - a->asked_at.ns < wait_ns ||
 			      pause_ns < apus_seq_max(wait_ns / 2, BROKEN_OFF_NS)))
 		return 0;
-	/* On a slow link every fragment is followed by a pause. An Apus writer says when it is done. */
-	if (!a->wait_ns && !a->settled &&
-	    (pause_ns < QUIET_NS || apus_wire_peer_is_apus(&a->state->peer)))
+	if (!a->wait_ns && !a->settled && pause_ns < QUIET_NS)
 		return a->highest;
 	return is_sent ? a->fragment_count : 0;
 }
@@ -80,7 +78,6 @@ static void ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 	if (count == 0)
 		return;
 	a->wait_ns = time_to_answer(a);
-	a->repeated = a->asked_left != 0;
 	a->answered = false;
 	a->asked_left = count;
 	a->asked_at = now;
@@ -92,12 +89,8 @@ static void ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 
 void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *s, apus_seq last)
 {
-	for (struct apus_dp_assembly *a = s->assemblies; a && a->seq <= last; a = a->next) {
-		a->settled = !a->wait_ns && !(s->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE);
-		/* What room was refused to comes back for room: that must not turn in circles. */
-		if (a->settled && !s->reader->any_refused)
-			apus_dp_reader_queue_ack(s);
-	}
+	for (struct apus_dp_assembly *a = s->assemblies; a && a->seq <= last; a = a->next)
+		a->settled = !(s->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE);
 }
 
 void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus_wire_seqset *set,
@@ -124,9 +117,9 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus
 
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	uint32_t budget = ASK_BYTES, left = ASK_SAMPLES;
+	uint32_t budget = ASK_BYTES;
 
-	for (struct apus_dp_assembly *a = s->assemblies; a && left--; a = a->next) {
+	for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next) {
 		ask_for(s, a, &budget, now);
 		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer,
 				     apus_mono_add(now, a->wait_ns ? a->wait_ns : AGAIN_FIRST_NS));

@@ -106,8 +106,6 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 	if (s->assemblies)
 		apus_dp_reader_sweep_fragments(s);
 	apus_dp_reader_note_lost(s);
-	if (apus_dp_tally_is_missing(s))
-		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 }
 
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,

@@ -139,8 +139,7 @@ struct apus_dp_assembly {
 	uint32_t asked_left;    /* fragments of the last request that have not come */
 	struct apus_mono asked_at;
 	int64_t wait_ns; /* how long the answer may take; 0: nothing has been requested */
-	bool repeated;   /* the last request repeats an earlier one */
-	bool answered;   /* a fragment has come since */
+	bool answered;   /* a fragment has come since the last request */
 	bool settled;    /* nothing is on its way, so what is missing may be requested */
 };
 

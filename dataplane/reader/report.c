@@ -153,14 +153,14 @@ static void watch_newest(const struct ranges *r, struct apus_mono now)
 
 	if (is_new)
 		o->newest = newest;
-	/* A part that has found no room comes twice too. */
+	/* A part that has found no room comes twice too (a_part_that_found_no_room_was_not_late). */
 	for (uint32_t i = 0; i < r->count && o->late_ns; i++)
 		if (!apus_dp_position_before(o->watched, start_of(r, i)) &&
 		    apus_dp_position_before(o->watched, end_of(r, i)))
 			o->late_ns = 0;
 	if (!is_new || (o->watched.seq && now.ns - o->watched_at.ns < WATCH_NS))
 		return;
-	if (o->watched.seq)
+	if (o->watched.seq) /* scene reader/reordering-ends */
 		o->wait_ns = o->wait_ns > WAIT_STEP_NS ? o->wait_ns * 7 / 8 : 0;
 	o->watched = newest;
 	o->watched_at = now;
@@ -176,7 +176,7 @@ void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid
 	if (o->watched.fragment + 1 - first >= count)
 		return;
 	if (o->late_ns && to.value) {
-		/* One stall of a thread must not set the wait. */
+		/* One stall of a thread must not set the wait (one_stall_sets_no_long_wait_for_holes). */
 		o->wait_ns += apus_seq_min(o->late_ns, APUS_NS_PER_MS);
 		o->wait_ns = apus_seq_min(o->wait_ns * 3 / 2 + WAIT_STEP_NS, WAIT_MAX_NS);
 		o->watched.seq = 0;
@@ -185,7 +185,7 @@ void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid
 }
 
 /* Less room than an eighth of the history would cost an exchange for every few samples
- * (scene reader/room-in-portions). */
+ * (scene reader/room-in-portions, and little_room_is_told_once_nothing_moves). */
 static bool is_little(const struct apus_dp_reader *r, uint32_t room)
 {
 	return room <= r->inbox.history.sample_count / 8;
@@ -198,7 +198,7 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 	const struct apus_dp_reader *r = s->reader;
 	uint32_t room;
 
-	if (r->any_refused && s->window.refused)
+	if (r->any_refused && s->window.refused) /* a_refusal_means_no_room_until_a_take */
 		return 0;
 	if (!apus_dp_room_limits(s) || (s->replaces && !s->tells_room))
 		return UINT32_MAX;
@@ -206,7 +206,8 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 	return is_little(r, room) && base != s->reports.base ? 0 : room;
 }
 
-/* A path may silently drop a longer report, each time that the reader repeats it. */
+/* A path may silently drop a longer report, each time that the reader repeats it
+ * (a_report_fits_the_path). */
 static uint32_t ranges_that_fit(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_path_mtu *mtu = &s->reader->worker->out.mtu;
@@ -224,11 +225,10 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 		.state = s, .assembly = s->assemblies, .capacity = ranges_that_fit(s)};
 
 	ranges.bytes = bytes;
-	if (a->set.base >= s->window.next) /* not while a jump is in doubt */
-		add_all(&ranges);
+	add_all(&ranges);
 	if (ranges.count && s->reports.reordering.wait_ns) {
 		drop_young(&ranges, now);
-		a->final |= ranges.count == 0;
+		a->final |= ranges.count == 0; /* scene reader/young-holes-ask-nothing */
 	}
 	if (ranges.count)
 		watch_newest(&ranges, now);
@@ -267,6 +267,7 @@ void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, ap
 
 	if (!s->reports.is_on || last > APUS_DP_SEQ_MAX)
 		return;
+	/* Scenes reader/hole-at-once and reader/gap-shows-hole. */
 	if (first > apus_seq_max(w->highest + 1, w->next) ||
 	    has_doubled(w->highest - w->next, last - w->next))
 		apus_dp_reader_queue_ack(s);

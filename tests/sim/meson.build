@@ -53,6 +53,7 @@ if not sim_is_slow
 endif
 test('sim-scenes', sim, args: ['--file', files('scenes.txt')], suite: 'unit', timeout: 600)
 test('sim-sender', sim, args: ['--file', files('sender.txt')], suite: 'unit', timeout: 600)
+test('sim-reader', sim, args: ['--file', files('reader.txt')], suite: 'unit', timeout: 600)
 test('sim-paths', sim, args: ['--file', files('paths.txt')], suite: 'unit', timeout: 600)
 if have_security
   test('sim-secure-scenes', sim, args: ['--file', files('security/scenes.txt')], suite: 'unit', timeout: 600)

@@ -158,7 +158,7 @@ void apus_dp_window_skip(struct apus_dp_window *w, apus_seq first, apus_seq end,
 		start_at(w, first, false);
 	if (w->reliable)
 		settle(w, first, end, state);
-	else if (state != APUS_DP_RANGE_LOST) /* scene found/group-losses-best-effort */
+	else if (state != APUS_DP_RANGE_LOST) /* test best_effort_gone_is_lost */
 		apus_dp_window_note_gap(w, first, end);
 }
 

@@ -445,6 +445,61 @@ static void a_group_set_breaks_as_a_whole(void **state)
 	close_readers();
 }
 
+static void a_gap_breaks_a_set_of_a_reader_without_a_filter(void **state)
+{
+	(void)state;
+	open_readers(&(struct setting){.scope = APUS_SCOPE_TOPIC, .reliable = true});
+	say(0, 1, "RED", 0, 1, 0, 0);
+	send_gap(0, 2, 3);
+	say(0, 3, "RED", 0, 1, 0, 0);
+	say(0, 4, NULL, 0, END, 0, 0);
+	NOTHING(0);
+	close_readers();
+}
+
+static void best_effort_drops_a_set_without_its_last_sample(void **state)
+{
+	(void)state;
+	open_readers(&(struct setting){.scope = APUS_SCOPE_TOPIC});
+	reader[0]->inbox.filter_generation = 1;
+	say(0, 1, "RED", 0, 1, 0, 0);
+	say(0, 3, NULL, 0, END, 0, 0);
+	NOTHING(0);
+	close_readers();
+}
+
+static void a_part_that_comes_after_a_broken_one_is_dropped(void **state)
+{
+	(void)state;
+	open_readers(&group);
+	say(0, 1, "RED", 0, 1, 1, 1);
+	send_heartbeat(0, 3, 3);
+	say(0, 3, NULL, 0, END, 1, 4);
+	say(1, 1, "BLUE", 0, 1, 1, 3);
+	say(1, 2, NULL, 0, END, 1, 5);
+	NOTHING(1);
+	close_readers();
+}
+
+static void a_marker_behind_a_waiting_set_is_requested_again(void **state)
+{
+	const struct apus_dp_reader_state *s;
+	uint64_t requests;
+
+	(void)state;
+	open_readers(&group);
+	s = reader[0]->matches[0];
+	say(0, 1, "RED", 0, 1, 1, 1);
+	say(0, 2, NULL, 0, END, 1, 2);
+	say(0, 3, NULL, 0, END, 4, 5);
+	assert_int_equal(s->window.next, 3);
+	wire_run(&p, 600 * APUS_NS_PER_MS); /* the repetition of requests backs off */
+	requests = apus_counter_get(&reader[0]->counters.acknacks_sent);
+	say(1, 1, NULL, 0, END, 1, 3);
+	assert_true(apus_counter_get(&reader[0]->counters.acknacks_sent) > requests);
+	close_readers();
+}
+
 static void readers_come_in_group_order(void **state)
 {
 	void *list[8];
@@ -511,6 +566,10 @@ int main(void)
 		cmocka_unit_test(a_departure_drops_an_open_set),
 		cmocka_unit_test(a_group_set_waits_for_all_writers),
 		cmocka_unit_test(a_group_set_breaks_as_a_whole),
+		cmocka_unit_test(a_gap_breaks_a_set_of_a_reader_without_a_filter),
+		cmocka_unit_test(best_effort_drops_a_set_without_its_last_sample),
+		cmocka_unit_test(a_part_that_comes_after_a_broken_one_is_dropped),
+		cmocka_unit_test(a_marker_behind_a_waiting_set_is_requested_again),
 		cmocka_unit_test(readers_come_in_group_order),
 		cmocka_unit_test(the_view_is_frozen_between_begin_and_end),
 		cmocka_unit_test(others_ignore_sets),

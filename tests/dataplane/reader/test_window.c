@@ -668,6 +668,17 @@ static void losses_count_again_after_a_forged_one(void **state)
 	assert_int_equal(w.lost, 1002);
 }
 
+static void losses_count_after_a_forged_first_heartbeat(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	heartbeat(&w, 5000, 5000);
+	heartbeat(&w, 1, 5);
+	heartbeat(&w, 4, 5);
+	assert_int_equal(w.lost, 3);
+}
+
 /* A filtered range between two losses breaks no coherent set. */
 static void each_range_keeps_its_state(void **state)
 {
@@ -893,6 +904,27 @@ static void best_effort_gaps_beyond(void **state)
 	gap(&w, 60, 65);
 	pass(&w, 66, 1);
 	pass(&w, 75, 3); /* 67…69 */
+}
+
+/* The GAP of a group may say that samples are gone. */
+static void best_effort_gone_is_lost(void **state)
+{
+	struct apus_dp_window w = best_effort_at_10();
+
+	(void)state;
+	gone(&w, 11, 15);
+	pass(&w, 15, 4);
+}
+
+static void best_effort_opens_below_a_partial_sample(void **state)
+{
+	struct apus_dp_window w;
+
+	(void)state;
+	apus_dp_window_init(&w, &pool, false, APUS_DP_FROM_MATCH);
+	apus_dp_window_begin_at(&w, 5);
+	apus_dp_window_open_at(&w, 3);
+	pass(&w, 6, 3);
 }
 
 static void best_effort_full_set(void **state)
@@ -1144,6 +1176,9 @@ int main(void)
 		cmocka_unit_test(a_full_set_loses_nothing),
 		cmocka_unit_test(a_heartbeat_drops_what_lies_far_above_it),
 		cmocka_unit_test(best_effort_full_set),
+		cmocka_unit_test(best_effort_gone_is_lost),
+		cmocka_unit_test(best_effort_opens_below_a_partial_sample),
+		cmocka_unit_test(losses_count_after_a_forged_first_heartbeat),
 		cmocka_unit_test(a_late_heartbeat_counts_nothing_twice),
 		cmocka_unit_test(a_series_of_late_heartbeats_counts_nothing_twice),
 		cmocka_unit_test(what_is_outstanding_at_the_end),
