@@ -21,7 +21,7 @@
 /* While samples are being put together others are asked for as a whole no more often than that. Interop: a Fast DDS
  * 2.9.1 writer sends all of them again each time. */
 #define WHOLE_AGAIN_NS (50 * APUS_NS_PER_MS)
-/* Requested at a time, because a writer may answer at full speed. */
+/* Requested at a time, because a writer may answer at full speed (scene standard/tunnel). */
 #define ASK_BYTES       ((uint32_t)128 * 1024)
 #define ASK_SAMPLES     16
 #define NACK_FRAG_BYTES 72
@@ -117,9 +117,9 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus
 
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	uint32_t budget = ASK_BYTES;
+	uint32_t budget = ASK_BYTES, left = ASK_SAMPLES;
 
-	for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next) {
+	for (struct apus_dp_assembly *a = s->assemblies; a && left--; a = a->next) {
 		ask_for(s, a, &budget, now);
 		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer,
 				     apus_mono_add(now, a->wait_ns ? a->wait_ns : AGAIN_FIRST_NS));
