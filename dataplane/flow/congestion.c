@@ -60,7 +60,7 @@
 #define CAP_END_SECONDS    2.5
 #define PACE_MIN           (INT64_C(4) << 10)
 #define CAP_MIN            (INT64_C(32) << 10)
-/* A new cap begins with a pause, because an empty bucket drops whatever jitter bunches (policer/jitter). */
+/* A new cap begins with a pause, because an empty bucket drops whatever jitter bunches. */
 #define REFILL_NS (10 * MS)
 
 /* RFC 9438 §4.1.1 and §4.3. */
@@ -156,7 +156,7 @@ static void set_window(struct apus_dp_congestion *c)
 }
 
 /* On a short path the answers pace the sender (test_flow.c). A standard reader sends none within a sample,
- * so its pace stays above the measured rate (standard/policer), and near it (standard/near-rate). */
+ * so its pace stays above the measured rate (standard/frames), and near it (standard/near-rate). */
 static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 {
 	const struct apus_dp_policer *p = &c->policer;
@@ -199,7 +199,7 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 
 /* CUBIC would take a minute to win back what the path has yielded, so it starts from half of the
  * link. The delay that the drain has removed shows which share of the queue was the path's own.
- * The first claim is careful, because the cause may be a longer route (tcp/slower). */
+ * The first claim is careful, because the cause may be a longer route. */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
 	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
@@ -229,7 +229,7 @@ static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t nois
 	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4 ||
 			      (c->latest_ns > SLOW_RTT_NS && rtt_ns < c->latest_ns / 3);
 	const bool may_be_queue = rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0;
-	/* The base may have fallen to the present delay by chance (tcp/varying). */
+	/* The base may have fallen to the present delay by chance. */
 	const bool has_changed = llabs(rtt_ns - c->base_ns) > noise_ns ||
 				 (c->cubic.window > 0 && llabs(rtt_ns - c->drained_ns) > noise_ns);
 	/* With an empty queue, a rate below the peak only shows that the peak is wrong (change/back). */
@@ -284,6 +284,10 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 	/* This includes the offset between the clocks. Each new base delay cancels their drift
 	 * (return/modem). */
 	const uint32_t transit_us = f->arrival_us - (uint32_t)(f->asked_at.ns / APUS_NS_PER_US);
+	/* A delay on the way back is no foreign queue (return/camera). */
+	const bool is_return_only =
+		f->arrival_us && rtt_ns > c->base_ns + NOISE_NS &&
+		(int32_t)(transit_us - c->base_transit_us) < NOISE_NS / 2 / APUS_NS_PER_US;
 	int64_t queue_ns;
 
 	/* The old base delay included the queue of a large sample. Its fall must not raise the pace
@@ -293,7 +297,7 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 			(double)(rtt_ns + 2 * TARGET_NS) / (double)(c->base_ns + 2 * TARGET_NS);
 	/* Jitter is no foreign queue (hosts/radios). */
 	if (c->drain == APUS_DP_DRAIN_ASKED && !apus_mono_before(f->asked_at, c->drained_at))
-		end_drain(c, rtt_ns,
+		end_drain(c, is_return_only ? c->base_ns : rtt_ns,
 			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
 	smooth_rtt(c, rtt_ns);
 	/* The path's own queue may hide how far the delay has fallen (change/shorter). */
@@ -313,12 +317,12 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 }
 
 /* The window at most doubles in a round trip, which includes a slow way back (return/overshoot). Without a
- * pace, a burst queues behind itself, so the window may grow beside that queue (slow/fades). */
+ * pace, a burst queues behind itself, so the window may grow beside that queue. */
 static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t bytes,
 			 bool is_standard, struct apus_mono now)
 {
 	const int64_t standing_ns = c->round.queue_ns = MIN(c->round.queue_ns, queue_ns);
-	/* A standard reader shows a queue a whole sample late (standard/steady). */
+	/* A standard reader shows a queue a whole sample late. */
 	const double velocity = is_standard && c->pace ? MIN(c->velocity, 2) : c->velocity;
 	const double gain = velocity * (double)(target_ns(c) - standing_ns) /
 			    (double)(2 * (c->base_ns + c->queue_ns + (c->pace ? c->return_ns : 0)));
@@ -340,7 +344,7 @@ static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mon
 	/* A path that competes has yielded already (standard/far-frames). */
 	if (c->has_yielded && c->cubic.window == 0)
 		return true;
-	/* A path never yields if the delay grows before its rate has risen (change/early, tcp/starved). */
+	/* A path never yields if the delay grows before its rate has risen. */
 	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) &&
 	    now.ns - c->drained_at.ns > SECOND + 32 * c->base_ns)
 		return true;

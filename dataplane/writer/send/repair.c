@@ -8,7 +8,7 @@
 #define SKIP_BYTES 32
 /* Rejected samples that one answer passes over. In their order, four cost what a step of a slice may. */
 #define SKIPS_MAX (4 * APUS_DP_SLICE)
-/* Repairs may run this far ahead of the pace that a policer allows (ask/after-repair).
+/* Repairs may run this far ahead of the pace that a policer allows (standard/full).
  * Standard requests come more rarely (standard/tunnel). */
 #define CAP_AHEAD_NS (6 * APUS_NS_PER_MS)
 
@@ -220,8 +220,7 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 						(range.fragment + range.count - 2) / pieces + 1};
 	if (apus_dp_position_before(a->at, first))
 		a->at = first;
-	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it
-	 * (standard/mid-sample). */
+	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it. */
 	if (apus_dp_position_before(a->end, end))
 		end = range.fragment && !a->is_exact ? first : a->end;
 	if (a->is_cut || !apus_dp_position_before(a->at, end))

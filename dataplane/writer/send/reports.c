@@ -63,7 +63,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		r->answered_bytes = c->bytes;
 	}
 	apus_dp_writer_feed_back(w, d, &f, now);
-	/* The queue is empty only now (tcp/first). */
+	/* The queue is empty only now. */
 	if (d->stream.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
 	    d->rules != APUS_DP_RULES_STANDARD && !apus_dp_addr_is_multicast(&d->addr)) {
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
