@@ -15,12 +15,25 @@ static apus_seq first_kept(const struct apus_dp_writer *w)
 	return m ? m->seq : first;
 }
 
+/* An Apus reader counts its losses from its first HEARTBEAT, and the writer does not wait for a durable
+ * reader to get one. HEARTBEATs therefore include the match's first number until the reader has
+ * acknowledged it (scene reader/first-heartbeat-missed). */
+static apus_seq first_offered(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	const apus_seq first = apus_seq_max(first_kept(w), apus_dp_writer_relevant(w, s));
+
+	if (s->rules != APUS_DP_RULES_REPORTS || !w->config.transient_local ||
+	    !s->match->transient_local || s->confirmed > s->matched_after)
+		return first;
+	return apus_seq_min(first, s->matched_after + 1);
+}
+
 /* A reader takes what lies below a HEARTBEAT's first number for lost. If only rejected samples lie there,
  * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks
  * (test_filter.c). */
 static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	const apus_seq first = apus_seq_max(first_kept(w), apus_dp_writer_relevant(w, s));
+	const apus_seq first = first_offered(w, s);
 	const bool lacks_only_rejected = s->confirmed + 1 < apus_seq_min(first, s->filtered_to) &&
 					 !(s->owing_at && s->acked + 1 < first);
 
