@@ -213,10 +213,6 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 
 		if (end_bytes > a->room_bytes && !make_room(r, a, end_bytes))
 			break;
-		if (i + 2 < count && end_bytes + 2 * (uint64_t)f->payload_bytes <= a->room_bytes)
-			apus_prefetch_owned(apus_dp_slot_room(a->slot) + end_bytes +
-						    f->payload_bytes,
-					    f->payload_bytes);
 		copy_fragments(a, f, k, payloads[i]);
 	}
 	if (k < f->first)

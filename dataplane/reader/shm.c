@@ -169,8 +169,6 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 		if (count == 0 && !is_over) {
 			count = take_one(s, taker, in_order, &batch);
 			is_over = count == 0;
-			if (taken > 1)
-				apus_dp_shm_read_ahead(log, APUS_DP_SHM_AHEAD);
 		}
 		taken += count;
 	}

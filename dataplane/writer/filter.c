@@ -17,11 +17,6 @@
 
 #include <string.h>
 
-/* Up to this many filters, evaluating each is cheaper than a look-up in the index. */
-#define FEW_FILTERS 2
-/* The same holds for a list only while its hash table has up to this many places. */
-#define FEW_PLACES 16
-
 static uint64_t *many_of(const struct apus_dp_writer *w, uint32_t slot)
 {
 	return w->filtering.many + (size_t)slot * w->filtering.words;
@@ -106,18 +101,9 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 	note_selection(w);
 }
 
-static bool needs_index(const struct apus_dp_filter_index *index)
-{
-	for (uint32_t i = 0; i < index->column_count; i++)
-		if (index->columns[i].count > FEW_PLACES)
-			return true;
-	return index->filter_count > FEW_FILTERS;
-}
-
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	group_by_filter(w);
-	w->filtering.uses_index = w->filtering.index && needs_index(w->filtering.index);
 	w->filtering.has_gaps = false;
 	w->open_count = w->filtering.remote_count = 0;
 	for (uint32_t i = 0; i < w->destination_count; i++) {

@@ -91,14 +91,10 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_write
 	e->passed = 0;
 	e->evaluated = true;
 	w->filtering.evaluated++;
-	if (!f->uses_index) {
-		for (size_t id = 0; id < index->filter_count; id++)
-			apus_dp_filter_set_try(&set, index, id, e->payload, e->payload_bytes);
-	} else if (index->filter_count <= APUS_DP_INDEX_SET_MAX) {
+	if (index->filter_count <= APUS_DP_INDEX_SET_MAX)
 		set = apus_dp_filter_index_match_set(index, e->payload, e->payload_bytes);
-	} else {
+	else
 		news = apus_dp_writer_follow_index(w, e, from);
-	}
 	if (APUS_UNLIKELY(set.is_unsure))
 		e->unsure = true;
 	if (set.passed)

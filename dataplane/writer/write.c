@@ -56,12 +56,13 @@ void apus_dp_writer_to_behind(struct apus_dp_writer *w, apus_seq from, struct ap
 /* --- the network ----------------------------------------------------------------------------- */
 
 /* A batch is complete, so it leaves when the worker lock is released. A single write may be packed. */
-static APUS_NOINLINE void to_selected(struct apus_dp_writer *w, apus_seq from, uint32_t first,
-				      bool is_batch, struct apus_mono now)
+void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
+			       bool is_batch, struct apus_mono now)
 {
 	struct apus_dp_out *out = &w->worker->out;
 	bool has_begun = false;
 
+	apus_dp_cache_prefetch_free(&w->cache);
 	if (is_batch) {
 		out->is_urgent = true;
 		out->is_packing = w->worker->config.coalesces;
@@ -78,20 +79,6 @@ static APUS_NOINLINE void to_selected(struct apus_dp_writer *w, apus_seq from, u
 		apus_dp_pack_end(w->worker, now);
 	else if (out->has_external)
 		apus_dp_out_flush(out);
-}
-
-void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t first,
-			       bool is_batch, struct apus_mono now)
-{
-	apus_dp_cache_prefetch_free(&w->cache);
-	if (APUS_LIKELY(!is_batch && w->selected_count == 1 &&
-			w->selected[0]->kind == APUS_DP_TO_NETWORK)) {
-		apus_dp_pack_begin(w->worker, now);
-		apus_dp_writer_send(w, w->selected[0], from, first, now);
-		apus_dp_pack_end(w->worker, now);
-	} else {
-		to_selected(w, from, first, is_batch, now);
-	}
 	if (w->filtering.has_gaps)
 		apus_dp_writer_arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
 }

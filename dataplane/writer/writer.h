@@ -308,7 +308,6 @@ struct apus_dp_writer_filtering {
 	int64_t evaluated;     /* samples that the filters have been evaluated for */
 	uint32_t remote_count; /* filtered destinations that are not local */
 	uint32_t gap_cursor;   /* destination where the GAP timer goes on */
-	bool uses_index;       /* instead of evaluating each filter */
 	bool has_gaps;         /* some reliable destination on the network is filtered */
 	bool has_evaluated;    /* some reader has had a filter */
 	bool lacks_room;       /* for some results, so some samples are not evaluated */
