@@ -527,7 +527,7 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 	cell = atomic_load_explicit(&dp->next_cell, memory_order_relaxed);
 	if (APUS_LIKELY(cell)) {
 		apus_prefetch_owned(cell, 1);
-		apus_prefetch_owned(cell + APUS_LINE_BYTES, 1);
+		apus_prefetch_owned(cell + APUS_LINE_BYTES / 2, 1);
 	}
 	has_collided = apus_lock_share_take(&w->worker->share, &w->worker->turn.lock);
 	apus_dp_worker_begin_write(w->worker, dp);

@@ -69,6 +69,18 @@ static const uint8_t *find_buffer(struct apus_dp_shm_in *end, uint64_t offset, u
 	return apus_shm_area_find(area, offset, bytes);
 }
 
+void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *cell)
+{
+	/* Relaxed, both: they only choose the lines to prefetch. */
+	const uint32_t bytes = apus_dp_shm_warm_bytes(
+		(uint32_t)(apus_shm_load(&cell[APUS_SHM_DESC + 1], relaxed) >> 32));
+	const uint8_t *buffer =
+		find_buffer(end, apus_shm_load(&cell[APUS_SHM_HEAD_WORDS], relaxed), 0, bytes);
+
+	if (buffer)
+		apus_prefetch(buffer, bytes);
+}
+
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],
 				      uint32_t payload_bytes)
 {
@@ -78,8 +90,6 @@ const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t
 	if (!buffer)
 		return NULL;
 	end->lend_max = apus_dp_shm_share(end->quota, payload_bytes) / 2;
-	/* All that is needed from the writer's core is requested at once. */
-	apus_prefetch(buffer, apus_dp_shm_warm_bytes(payload_bytes));
 	return buffer + APUS_DP_SLOT_PAYLOAD;
 }
 

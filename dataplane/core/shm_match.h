@@ -211,7 +211,9 @@ static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)
 	return apus_shm_load(&end->page->keeps_all, relaxed) != 0;
 }
 
-/** The payload that the two words of a cell name, which is being fetched. Maps what the pool has grown
+/** Requests all that a record in a slot needs from the writer's core at once. The cell may be nonsense. */
+void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *cell);
+/** The payload that the two words of a cell name. Maps what the pool has grown
  *  by, and sets lend_max for samples of this size. Returns NULL for nonsense, or if mapping fails. */
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],
 				      uint32_t payload_bytes);

@@ -39,6 +39,14 @@ static inline bool apus_dp_shm_has_record(struct apus_dp_shm_in *end)
 	       apus_shm_log_seek(&end->log);
 }
 
+/* A payload in a slot travels while the reader examines its record. */
+static inline void apus_dp_cell_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *cell)
+{
+	/* Relaxed: a hint. */
+	if (APUS_UNLIKELY(apus_shm_load(&cell[APUS_SHM_DESC + 1], relaxed) & APUS_DP_SHM_IN_SLOT))
+		apus_dp_shm_in_prefetch(end, cell);
+}
+
 static APUS_ALWAYS_INLINE struct apus_dp_arrival
 apus_dp_cell_arrival(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
 		     struct apus_shm_desc d, bool has_filter)
@@ -258,6 +266,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_reader_fetch_into(struct apus_dp_read
 
 	if (APUS_UNLIKELY(!s))
 		return 0;
+	apus_dp_cell_prefetch(s->shm, cell);
 	reader->ring = s;
 	if (APUS_UNLIKELY(has_more)) {
 		if (max > 1 || !apus_dp_shm_is_queue(s))

@@ -131,6 +131,7 @@ static bool take_one(struct apus_dp_reader_state *s, struct apus_dp_taker *taker
 			     (!apus_shm_log_exceeds(log, 1) || !has_second_record(*log));
 	struct apus_sample *direct = apus_dp_taker_next(r, taker, in_order, is_last);
 
+	apus_dp_cell_prefetch(s->shm, apus_shm_log_cell(log, 0));
 	batch->direct = direct;
 	if (!apus_dp_cell_take(r, s, apus_shm_log_cell(log, 0), batch))
 		return false;

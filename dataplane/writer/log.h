@@ -142,7 +142,8 @@ static APUS_ALWAYS_INLINE void apus_dp_log_append(struct apus_dp_writer *w, stru
 
 	apus_shm_log_append(&log->records, cell, mask, desc);
 	/* Relaxed: likewise only an address to prefetch. */
-	atomic_store_explicit(&w->next_cell, cell + words, memory_order_relaxed);
+	atomic_store_explicit(&w->next_cell, cell + words + (bytes ? APUS_SHM_CELL_ALIGN / 2 : 0),
+			      memory_order_relaxed);
 	/* Readers had these lines last, and between two dies a line takes as long as several writes. */
 	apus_prefetch_owned(soon, 1);
 	apus_prefetch_owned(soon + APUS_LINE_BYTES, 1);

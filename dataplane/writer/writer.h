@@ -386,7 +386,8 @@ struct apus_dp_writer {
 	bool has_large;         /* some sample has needed fragments */
 	bool needs_poll;        /* a stream waits, and only a poll of the worker moves it */
 	uint32_t ask_every;     /* samples of a stream between two requests for an answer */
-	const void *_Atomic next_cell; /* a hint for prefetching; read without the lock */
+	/* A write prefetches the lines of this address and of half a line further, without the lock. */
+	const void *_Atomic next_cell;
 	struct apus_dp_alarm alarm;
 	struct apus_dp_writer_counters counters;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
