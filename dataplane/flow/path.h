@@ -36,9 +36,10 @@ struct apus_dp_stream {
 	apus_seq capped;    /* the numbers up to here left before the path got its present limits */
 	/* Running totals: released ≥ answered. The bytes beyond `released` fill the path's window. */
 	uint64_t sent_bytes, asked_bytes, released_bytes, answered_bytes;
-	uint64_t period_bytes; /* sent_bytes when the present period began */
-	uint64_t fed_bytes;    /* sent_bytes at the latest feedback */
-	uint64_t probed_bytes; /* sent_bytes at the latest round of writer/send/reach.c */
+	uint64_t period_bytes;   /* sent_bytes when the present period began */
+	uint64_t fed_bytes;      /* sent_bytes at the latest feedback */
+	uint64_t probed_bytes;   /* sent_bytes at the latest round of writer/send/reach.c */
+	uint32_t repaired_bytes; /* of those since then, by multicast */
 	uint64_t sent_samples, asked_samples;
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;

@@ -32,7 +32,8 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (died && s->reliable && !s->awaited && !s->local && !w->config.waits_for_stores_only) {
+	if (died && apus_dp_is_reliable(s) && !s->awaited && !s->local &&
+	    !w->config.waits_for_stores_only) {
 		if (apus_counter_get(&w->counters.first_missed) == 0)
 			apus_counter_add(&w->counters.first_missed,
 					 (uint64_t)apus_dp_writer_acked_by(w, s) + 1);
@@ -41,10 +42,23 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 	}
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
-	if (w->reaches[idx].place != APUS_DP_NEW)
-		w->reaches[idx] = (struct apus_dp_reach){0};
+	s->reach.place = APUS_DP_NO_GROUP;
 	if (idx < w->free_state)
 		w->free_state = idx;
+}
+
+static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
+				    const struct apus_dp_reader_match *m)
+{
+	const uint32_t features = apus_wire_may_ping(&m->peer, w->eid) && !w->config.proof_secret
+					  ? m->peer.features
+					  : 0;
+
+	if (m->reliable && w->config.reliable)
+		return features & APUS_WIRE_FEATURE_REPORTS ? APUS_DP_RULES_REPORTS
+							    : APUS_DP_RULES_STANDARD;
+	return features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS ? APUS_DP_RULES_BEST_EFFORT
+								: APUS_DP_RULES_NONE;
 }
 
 static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -59,13 +73,13 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->match_id = m->match_id;
 	s->guid = m->guid;
 	s->destination = UINT32_MAX;
-	s->reliable = m->reliable && w->config.reliable;
+	s->rules = (uint8_t)rules_for(w, m);
 	s->report.room = UINT32_MAX;
 	s->tallies.repeat_count = -APUS_DP_FIRST_TALLIES;
 	s->matched_after = last;
 	s->acked = history ? 0 : last;
 	s->confirmed = s->cursor = s->acked;
-	s->awaited = s->reliable && !history;
+	s->awaited = apus_dp_is_reliable(s) && !history;
 	s->owing_at = UINT32_MAX; /* no place yet, but `acked` is valid */
 }
 
@@ -77,28 +91,13 @@ static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	apus_seq gone = w->last - s->matched_after;
 
 	s->demoted = false;
-	s->awaited = s->reliable && !m->transient_local;
+	s->awaited = apus_dp_is_reliable(s) && !m->transient_local;
 	s->cursor = s->acked;
 	s->behind = m->shm && s->cursor < w->sent;
 	for (; slot != APUS_SHM_NO_SLOT; slot = apus_dp_cache_next(&w->cache, slot))
 		gone--;
 	if (m->shm && gone > 0 && !m->predicate && !w->config.directed)
 		apus_dp_shm_out_lose(m->shm, (uint64_t)gone);
-}
-
-static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
-				    const struct apus_dp_writer_state *s)
-{
-	const uint32_t features =
-		apus_wire_may_ping(&s->match->peer, w->eid) && !w->config.proof_secret
-			? s->match->peer.features
-			: 0;
-
-	if (s->reliable)
-		return features & APUS_WIRE_FEATURE_REPORTS ? APUS_DP_RULES_REPORTS
-							    : APUS_DP_RULES_STANDARD;
-	return features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS ? APUS_DP_RULES_BEST_EFFORT
-								: APUS_DP_RULES_NONE;
 }
 
 /* What a refreshed match may change: where it is reached. */
@@ -120,7 +119,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		/* A reader never goes back to a lower number, so its first challenge has to stay. */
 		if (s->proof.challenge == 0)
 			s->proof.challenge = apus_dp_writer_challenge(w, s);
-		s->awaited = s->reliable && !apus_dp_addr_equal(&s->addr, &s->proof.validated);
+		s->awaited = apus_dp_is_reliable(s) &&
+			     !apus_dp_addr_equal(&s->addr, &s->proof.validated);
 	}
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
@@ -132,14 +132,13 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	s->shm = m->shm;
 	if (s->local || s->shm || m->is_unrouted) {
 		s->awaited = false;
-	} else if (!s->reliable && (is_new || is_routed || was_direct)) {
+	} else if (!apus_dp_is_reliable(s) && (is_new || is_routed || was_direct)) {
 		/* Its tallies count from the first sample that the network brings. */
 		s->tallies.passed = s->matched_after = w->sent;
 		s->rejected = apus_dp_is_filtered(s) ? -w->filtering.evaluated : 0;
 	}
 	if (is_new)
 		s->behind = (s->local || s->shm) && s->cursor < w->sent;
-	s->rules = (uint8_t)rules_for(w, s);
 }
 
 /* Merges the snapshot with the present states. `scratch` receives the states in snapshot order; states

@@ -54,7 +54,7 @@ static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_
 	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
 					    : !w->worker->config.keeps_for_demoted;
 
-	return !s->reliable || s->match->never_blocks ||
+	return !apus_dp_is_reliable(s) || s->match->never_blocks ||
 	       (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen ||
 			       (w->config.is_stored && s->match->store_id)));
 }
@@ -97,7 +97,8 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 		apus_counter_add(&w->counters.displaced, 1);
 		return true;
 	}
-	/* A slow link would deliver nothing if each sample gave way before its last fragment. */
+	/* A slow link would deliver nothing if each sample gave way before its last fragment
+	 * (slow/short-history). */
 	if (slot != NONE && apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
 	    apus_dp_cache_next(c, slot) != NONE)
 		slot = apus_dp_cache_next(c, slot);
@@ -115,7 +116,7 @@ const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_w
 	const struct apus_dp_writer_state *slowest = NULL;
 
 	APUS_DP_EACH_OWING (s, w)
-		if (s->reliable && !s->match->never_blocks &&
+		if (apus_dp_is_reliable(s) && !s->match->never_blocks &&
 		    s->acked < (slowest ? slowest->acked : w->sent))
 			slowest = s;
 	return slowest;

@@ -20,7 +20,8 @@ static bool deliver(struct apus_dp_writer_state *s, const struct apus_dp_entry *
 
 	if (e->marked)
 		marks = apus_dp_cache_marks(e);
-	if (!end || (!apus_dp_reader_local(end, e, marks, has_passed, now) && s->reliable))
+	if (!end ||
+	    (!apus_dp_reader_local(end, e, marks, has_passed, now) && apus_dp_is_reliable(s)))
 		return false;
 	s->cursor = e->seq;
 	return true;
@@ -138,7 +139,7 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	if (left == 0)
 		apus_dp_writer_continue(w);
 	/* A local reader acknowledges what it takes. The cursor of a log is polled for that. */
-	if (!s->local || !s->reliable)
+	if (!s->local || !apus_dp_is_reliable(s))
 		return left == 0;
 	if (s->behind)
 		apus_dp_writer_owes(w, s, s->cursor + 1);
@@ -248,7 +249,8 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apu
 	writer->local_count--;
 	writer->destinations[s->destination].kind = APUS_DP_TO_NOBODY;
 	s->local = NULL;
-	s->reliable = s->behind = false;
+	s->rules = APUS_DP_RULES_NONE;
+	s->behind = false;
 	s->addr.family = 0;
 	reindex(writer, &writer->destinations[s->destination]);
 	apus_dp_writer_settle(writer);

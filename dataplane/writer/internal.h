@@ -28,7 +28,7 @@ static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
 
 static inline bool apus_dp_sends_acknacks(const struct apus_dp_writer_state *s)
 {
-	return s->reliable && !s->local && !s->shm;
+	return apus_dp_is_reliable(s) && !s->local && !s->shm;
 }
 
 /** The first number that concerns a reader. */

@@ -32,7 +32,6 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 		APUS_DP_ARRAY(f->first, (size_t)capacity + 1, 0),
 		APUS_DP_ARRAY(f->passed, capacity, 0),
 		APUS_DP_ARRAY(f->followers, capacity, 0),
-		APUS_DP_ARRAY(w->reaches, capacity, old),
 	};
 
 	if (apus_dp_block_resize(&w->match_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
@@ -81,7 +80,7 @@ static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_a
 		/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
 		if (s->awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS)
 			return false;
-		if (of_members ? !s->reach || s->reach->place != APUS_DP_MEMBER : !is_served(s))
+		if (of_members ? s->reach.place != APUS_DP_MEMBER : !is_served(s))
 			continue;
 		has_two |= last && !apus_dp_addr_equal(last, &s->addr);
 		is_on_link |= !s->match->is_off_link;
@@ -94,11 +93,15 @@ static void open_reach(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
 
-	s->reach = &w->reaches[s->idx];
-	if (s->reach->place != APUS_DP_NEW)
+	if (s->reach.place)
 		return;
-	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo. */
-	s->reach->place = s->reliable || !echoes ? APUS_DP_MEMBER : APUS_DP_JOINING;
+	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo
+	 * (group/best-effort-unreached). */
+	s->reach.place = (apus_dp_is_reliable(s) || !echoes) && !s->reach.failures
+				 ? APUS_DP_MEMBER
+				 : APUS_DP_JOINING;
+	if (s->reach.failures && s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES)
+		s->reach.place = APUS_DP_APART;
 	if (echoes)
 		apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 }
@@ -142,7 +145,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 			   bool uses_group)
 {
 	const struct apus_dp_addr *addr =
-		uses_group && s->reach->place == APUS_DP_MEMBER ? &s->match->multicast : &s->addr;
+		uses_group && s->reach.place == APUS_DP_MEMBER ? &s->match->multicast : &s->addr;
 	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
 	uint32_t *place = find_addr(w, addr);
 	struct apus_dp_destination *d;
@@ -162,16 +165,18 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
-	if (s->reach && s->reach->place == APUS_DP_TRIAL && !uses_group)
+	if (s->reach.place == APUS_DP_TRIAL && !uses_group)
 		d->target.trial = &s->match->multicast;
 	d->filtered &= apus_dp_is_filtered(s) || w->config.directed;
-	d->reliable |= s->reliable;
+	d->reliable |= apus_dp_is_reliable(s);
 	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
-	d->has_blocker |= s->reliable && !s->match->never_blocks;
-	if (!s->reliable)
+	d->has_blocker |= apus_dp_is_reliable(s) && !s->match->never_blocks;
+	if (!apus_dp_is_reliable(s))
 		d->best_effort = s;
-	d->is_tallied |= apus_dp_writer_tallies_for(w, s) && (s->signed_from || !s->reliable);
-	d->is_tallied |= s->reach != NULL; /* that timer also keeps the probes going */
+	d->is_tallied |=
+		apus_dp_writer_tallies_for(w, s) && (s->signed_from || !apus_dp_is_reliable(s));
+	d->is_tallied |=
+		s->reach.place != APUS_DP_NO_GROUP; /* that timer also keeps the probes going */
 	d->mixed_forms |= d->target.form ^ own.form;
 	d->target.form &= own.form;
 	d->target.inline_qos |= s->match->inline_qos;
@@ -214,12 +219,14 @@ static void group_by_destination(struct apus_dp_writer *w)
 /* Gives a destination to all readers of one group. A topic has few groups. */
 static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group)
 {
+	const bool is_open = is_worthwhile(w, group, false);
 	bool is_used;
 
-	if (is_worthwhile(w, group, false))
-		APUS_DP_EACH_MATCH (s, w)
-			if (is_served(s) && listens_to(s, group))
-				open_reach(w, s);
+	APUS_DP_EACH_MATCH (s, w)
+		if (!is_open && listens_to(s, group))
+			s->reach.place = APUS_DP_NO_GROUP;
+		else if (is_served(s) && listens_to(s, group))
+			open_reach(w, s);
 	is_used = w->reach.flood < APUS_DP_FLOOD_SPARED && is_worthwhile(w, group, true);
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_served(s) && listens_to(s, group))
@@ -251,13 +258,14 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	const bool has_filter = s->match->predicate && !s->local && !apus_dp_writes_replies(w);
 
 	apus_dp_writer_skip_to(s, w->sent);
-	if (s->reliable)
+	if (apus_dp_is_reliable(s))
 		s->acked = apus_dp_writer_acked_by(w, s);
 	/* A reader without a stream learns by HEARTBEATs of all there is. */
 	if (s->destination >= w->paused_count)
 		s->owed_last = w->sent;
 	s->destination = UINT32_MAX;
-	s->reach = NULL;
+	if (!is_served(s) || !s->match->multicast.family)
+		s->reach.place = APUS_DP_NO_GROUP;
 	s->owing_at = 0;
 	/* Samples that are not sent yet meet the filters of then. */
 	if (has_filter && !apus_dp_is_filtered(s)) {
@@ -275,7 +283,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->awaited_count += s->awaited;
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
-	w->may_drop |= s->match->never_blocks && s->reliable;
+	w->may_drop |= s->match->never_blocks && apus_dp_is_reliable(s);
 	w->needs_slot |= (apus_dp_writer_own_form(w, s->match->form) &
 			  (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
@@ -307,7 +315,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	APUS_DP_EACH_MATCH (s, w) {
 		if (s->local || s->shm)
 			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
-		if (s->reliable && (apus_dp_is_pinned(s) || s->acked < w->sent))
+		if (apus_dp_is_reliable(s) && (apus_dp_is_pinned(s) || s->acked < w->sent))
 			apus_dp_writer_owing_enter(w, s->idx);
 	}
 	apus_dp_writer_resume_streams(w);

@@ -99,7 +99,7 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 	APUS_DP_EACH_MATCH (s, w) {
 		if (s != to && s->signed_from)
 			s->rejected += w->last - w->sent;
-		if (s->reliable && apus_dp_writer_is_on_network(w, s) &&
+		if (apus_dp_is_reliable(s) && apus_dp_writer_is_on_network(w, s) &&
 		    (s == to || !apus_dp_is_filtered(s))) {
 			apus_dp_writer_owes(w, s, from);
 			s->owed_last = w->last;
@@ -135,7 +135,7 @@ enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 	struct apus_dp_cache *c = &w->cache;
 	uint32_t room, steps = 0, bytes = 0;
 
-	if (!s || !s->reliable || !c->limits.repeat_slots)
+	if (!s || !apus_dp_is_reliable(s) || !c->limits.repeat_slots)
 		return APUS_DP_REPEAT_DONE;
 	job->end = job->end ? job->end : w->sent + 1;
 	apus_dp_writer_release(w, now);

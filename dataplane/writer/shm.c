@@ -107,7 +107,7 @@ static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_sta
 {
 	struct apus_dp_shm_out *end = s->shm;
 
-	apus_shm_log_join(&end->log->records, &end->member, s->reliable);
+	apus_shm_log_join(&end->log->records, &end->member, apus_dp_is_reliable(s));
 	end->log->joined_after = w->last;
 	/* Relaxed, both: the stamp of the reader's first record orders them. */
 	apus_shm_store(&end->page->keeps_all, w->config.cache.depth == 0, relaxed);
@@ -379,7 +379,7 @@ bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writ
 	apus_invariant(s->behind && end->log->behind & end->member.bit);
 	/* The samples of an unresponsive reader wait in a KEEP_ALL history, where its limits apply. */
 	if ((!s->demoted || w->cache.limits.depth || w->config.role) &&
-	    (!s->reliable || is_below_share(end) ||
+	    (!apus_dp_is_reliable(s) || is_below_share(end) ||
 	     !apus_shm_log_refresh(&end->log->records, &end->member) || is_below_share(end)))
 		return false;
 	note_backlog(w, s, seq);

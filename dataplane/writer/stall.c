@@ -105,7 +105,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 		if (s->behind)
 			apus_dp_writer_catch_up(w, s, now);
 		(void)apus_shm_log_refresh(&s->shm->log->records, &s->shm->member);
-		if (!s->reliable)
+		if (!apus_dp_is_reliable(s))
 			continue;
 		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
 		judge_silence(w, s, s->acked > before, now);
@@ -126,7 +126,7 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 		struct apus_dp_shm_out *end = s->shm;
 		uint64_t backlog, wake_at;
 
-		if (!end || !s->reliable)
+		if (!end || !apus_dp_is_reliable(s))
 			continue;
 		backlog = apus_shm_log_unread(&end->log->records, &end->member);
 		wake_at = end->member.taken + (is_moving && backlog > 1 ? backlog / 2 : 1);
@@ -156,7 +156,7 @@ static bool note_cursors(struct apus_dp_writer *w)
 
 	w->stall.taken = 0;
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->shm && s->reliable)
+		if (s->shm && apus_dp_is_reliable(s))
 			w->stall.taken += s->shm->member.taken;
 	return w->stall.taken != before;
 }

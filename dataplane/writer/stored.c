@@ -27,7 +27,8 @@ static bool is_stored(struct apus_dp_writer *w, apus_seq seq)
 	for (uint32_t i = 0; seq > w->stored && i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (!s->match->store_id || !s->reliable || apus_dp_writer_acked_by(w, s) < seq)
+		if (!s->match->store_id || !apus_dp_is_reliable(s) ||
+		    apus_dp_writer_acked_by(w, s) < seq)
 			continue;
 		lowest = apus_seq_min(lowest, apus_dp_writer_acked_by(w, s));
 		if (apus_dp_stores_add(&stores, s->match->store_id) >= w->config.stores)

@@ -199,7 +199,7 @@ struct apus_dp_writer_state {
 	uint32_t idx;         /* its own place in `states` */
 	uint32_t destination; /* its index; UINT32_MAX: nothing is sent to this reader */
 	uint32_t owing_at;    /* its place in the writer's `owing`, + 1; 0: it owes nothing */
-	bool reliable;
+	uint8_t rules;        /* enum apus_dp_rules */
 	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
 	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
 	bool behind;
@@ -220,7 +220,6 @@ struct apus_dp_writer_state {
 	apus_seq matched_after;       /* the writer's last number when it was matched */
 	uint32_t ack_count;
 	uint32_t frag_count; /* of its last NACK_FRAG */
-	uint8_t rules;       /* enum apus_dp_rules */
 	struct apus_dp_writer_report report;
 	struct apus_dp_writer_repairs repairs;
 	struct apus_dp_writer_proof proof;
@@ -235,9 +234,13 @@ struct apus_dp_writer_state {
 	apus_seq
 		signed_from; /* that signature holds from here on; 0: it has never announced a filter */
 	struct apus_dp_writer_tallies tallies;
-	struct apus_dp_reach
-		*reach; /* NULL unless its multicast group reaches other addresses too */
+	struct apus_dp_reach reach;
 };
+
+static inline bool apus_dp_is_reliable(const struct apus_dp_writer_state *s)
+{
+	return s->rules >= APUS_DP_RULES_STANDARD;
+}
 
 /** True while the writer evaluates a filter for a reader of another worker. */
 static inline bool apus_dp_is_filtered(const struct apus_dp_writer_state *s)
@@ -444,8 +447,7 @@ struct apus_dp_writer {
 	uint32_t *order;               /* states in snapshot order (by GUID) */
 	uint32_t
 		*scratch; /* the next `order` in an adoption; then each state's place in `paused` */
-	struct apus_dp_reach *reaches; /* by state; untouched for a reader without a group */
-	uint32_t *owing;      /* states that owe an acknowledgement: a heap, lowest `acked` first */
+	uint32_t *owing;  /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
 	uint32_t match_count;

@@ -27,7 +27,7 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 {
 	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
-	return writer->config.proof_secret && s && s->reliable && !s->awaited;
+	return writer->config.proof_secret && s && apus_dp_is_reliable(s) && !s->awaited;
 }
 
 /* Judges a request that names `seq`. The last one had `last_count`, and was served at `heard` (0: never). */
@@ -103,7 +103,7 @@ static void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 					 : apus_dp_standard_acknack(w, s, a, now);
 
 	/* An ACKNACK without the final flag is always answered: the reader may lack its first HEARTBEAT. */
-	if (!has_request && s->reliable && (is_news || !a->final)) {
+	if (!has_request && apus_dp_is_reliable(s) && (is_news || !a->final)) {
 		const bool asks =
 			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
 						       apus_dp_writer_acked_by(w, s) < w->sent));

@@ -25,7 +25,7 @@ static void check_matches(const struct apus_dp_writer *w)
 		apus_invariant(i == 0 ||
 			       apus_guid_compare(&w->states[w->order[i - 1]].guid, &s->guid) < 0);
 		apus_invariant(s->confirmed <= w->last &&
-			       (!s->reach || s->reach == &w->reaches[s->idx]));
+			       (!s->reach.place || apus_dp_writer_is_on_network(w, s)));
 		check_flights(&s->repairs.flights);
 		behind += s->behind;
 		awaited += s->awaited;

@@ -34,8 +34,7 @@ static int64_t timeout_of(const struct apus_dp_writer *w, const struct apus_dp_d
 
 	if (d->rules != APUS_DP_RULES_REPORTS)
 		return apus_dp_congestion_timeout(c, 2 * c->latest_ns + ASK_NS);
-	return apus_dp_congestion_timeout(c, sleeps ? TIMEOUT_SLEEPING_NS
-						    : TIMEOUT_POLLING_NS * d->state_count);
+	return apus_dp_congestion_timeout(c, sleeps ? TIMEOUT_SLEEPING_NS : TIMEOUT_POLLING_NS);
 }
 
 /* The back-off is a part of the time without progress, so no write resets it (silent/reader). It is longer
@@ -79,6 +78,7 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	const int64_t timeout_ns = timeout_of(w, d);
 	/* A further answer is of no use before the rate limit allows a repair (repair/limited). */
 	const int64_t credit_ns = st->answered_bytes == st->sent_bytes ? st->not_before.ns : 0;
+	/* The announcement of room may be lost (room/lossy). */
 	const bool is_blocked = st->answered_bytes < st->sent_bytes ||
 				(st->is_behind && st->sent_samples >= st->room_end);
 	/* The member with a hole may be much further away than the one that a group follows (group/far-hole). */

@@ -34,7 +34,7 @@ void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_st
 	struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
 
 	target.to = to;
-	if (!s->reliable || !apus_wire_peer_is_apus(&s->match->peer))
+	if (!apus_dp_is_reliable(s) || !apus_wire_peer_is_apus(&s->match->peer))
 		run.kind = APUS_DP_GAP_UNSAID;
 	else if (apus_dp_writes_replies(w) && run.start >= apus_dp_writer_relevant(w, s))
 		run.kind = s->match->is_recorder ? APUS_DP_GAP_GONE : APUS_DP_GAP_FILTERED;
@@ -67,7 +67,7 @@ static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
 {
 	struct apus_dp_gap_run run = {covered + 1, last + 1, APUS_DP_GAP_UNSAID};
 
-	if (!s->reliable)
+	if (!apus_dp_is_reliable(s))
 		run.start = apus_seq_max(covered, st->gone) + 1;
 	else if (covered >= st->gone)
 		run.kind = APUS_DP_GAP_FILTERED;
@@ -82,7 +82,8 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 {
 	const struct apus_dp_stream *st = &d->stream;
 
-	/* A reader without a filter has no tallies, and must be told that samples are gone. */
+	/* A reader without a filter has no tallies, and must be told that samples are gone
+	 * (gap/filtered-group). */
 	if (d->shares_gaps && ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
 	return !w->config.reliable || (d->rules == APUS_DP_RULES_REPORTS && !d->best_effort &&
@@ -105,12 +106,12 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *
 		put(w, &d->target, run);
 	} else {
 		APUS_DP_EACH_MEMBER (s, w, d) {
-			if (!s->reliable && !has_sample)
+			if (!apus_dp_is_reliable(s) && !has_sample)
 				continue;
 			apus_dp_writer_gap(
 				w, s, &d->addr,
 				run_for(w, st, s, apus_seq_max(s->cursor, st->covered), last));
-			if (s->reliable)
+			if (apus_dp_is_reliable(s))
 				s->cursor = apus_seq_max(s->cursor, last);
 		}
 	}

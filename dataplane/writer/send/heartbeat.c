@@ -37,8 +37,9 @@ static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_w
 	const bool lacks_only_rejected = s->confirmed + 1 < apus_seq_min(first, s->filtered_to) &&
 					 !(s->owing_at && s->acked + 1 < first);
 
-	return s->reliable && (lacks_only_rejected || apus_dp_writes_replies(w)) ? s->confirmed + 1
-										 : first;
+	return apus_dp_is_reliable(s) && (lacks_only_rejected || apus_dp_writes_replies(w))
+		       ? s->confirmed + 1
+		       : first;
 }
 
 /* The same for all readers behind a destination. What names no reader is also heard by those that
@@ -103,7 +104,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 	if (flags & APUS_DP_HB_ASK && s->signed_from)
 		apus_dp_writer_tally(w, s, now);
 	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */
-	if (s->reliable && apus_dp_writer_is_on_network(w, s))
+	if (apus_dp_is_reliable(s) && apus_dp_writer_is_on_network(w, s))
 		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
 				     false);
 	if (s->awaited)
@@ -165,7 +166,6 @@ void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 		else if (s->shm)
 			apus_dp_writer_assert_shm(s);
 		else if (!s->local)
-			apus_dp_writer_heartbeat(
-				w, s, APUS_DP_HB_ALIVE | (s->awaited ? APUS_DP_HB_ASK : 0), now);
+			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ALIVE, now);
 	}
 }

@@ -16,27 +16,28 @@
 #include "dataplane/writer/send/sender.h"
 #include "wire/rtps/group_probe.h"
 
+#include <sys/param.h>
+
 /* Rounds follow each other this fast while a reader misses probes, or changes its mode. */
 #define HURRY_NS   (10 * APUS_NS_PER_MS)
 #define MISSES_MAX 8
 /* Loss counts half of this in each measurement. Delay counts less, because a busy host causes it too. */
 #define STRIKES_MAX 6
-#define HEAVY_LOSS  0.3f
 /* All readers are measured together, for at least this long and until one has reported on so many bytes.
  * A slow feed is measured after TEST_NS. */
 #define METER_NS     (100 * APUS_NS_PER_MS)
 #define METER_BYTES  (48 << 10)
 #define PACKET_BYTES 1400
-/* A member may be this much worse than the best one. A standard reader also requests what is only late. */
+/* A member may be this much worse than the best one. A standard reader also requests what is only late
+ * (group/lossy-vendor). */
 #define LOSS_MARGIN          0.04f
 #define STANDARD_LOSS_MARGIN 0.2f
 #define QUEUE_MARGIN         0.03f
-/* A reader that knows no probes is unreached if repairs bring this share of its stream. */
+/* A reader that knows no probes is unreached if repairs bring this share of its stream
+ * (group/vendors-unreached). */
 #define UNREACHED_LOSS 0.8f
 /* A reader that is so much faster without the group is flooded. */
 #define FLOOD_GAIN 1.1f
-/* A rate must be so many times another to count as higher. */
-#define BETTER 1.3f
 /* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
 #define LEAVE_NS (2100 * APUS_NS_PER_MS)
 /* The length of a trial and of a scout's run. */
@@ -53,11 +54,11 @@
 /* What one round knows of all readers. */
 struct survey {
 	struct apus_mono now;
-	struct apus_dp_quality best; /* each figure by itself; loss and queue are of members */
+	struct apus_dp_quality best;        /* of the members, each figure by itself */
 	struct apus_dp_writer_state *worst; /* of the members that can be scouts */
-	float worst_score;
+	float worst_score, best_rate;
 	apus_seq confirmed; /* the most of any member */
-	uint32_t trial_count, scout_count;
+	uint32_t scout_count;
 	bool is_measured;  /* the measurement ends with this round */
 	bool is_disbanded; /* scouts fare better one after the other, so all members follow */
 	bool has_headroom; /* the network does not limit every reader */
@@ -76,7 +77,7 @@ static bool is_on_trial(const struct apus_dp_reach *r)
 
 static bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->reach && apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
+	return s->reach.place && apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
 }
 
 /* The stream of a reader's group, whether the reader is in it or not. NULL: the group rests. */
@@ -104,9 +105,9 @@ static bool is_history_full(const struct apus_dp_writer *w)
 
 static uint8_t mode_for(const struct apus_dp_writer_state *s)
 {
-	if (!has_modes(s) || s->reach->place <= APUS_DP_JOINING)
+	if (!has_modes(s) || s->reach.place <= APUS_DP_JOINING)
 		return APUS_WIRE_GROUP_TAKE;
-	return is_on_trial(s->reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
+	return is_on_trial(&s->reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
 }
 
 static void probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, bool to_group)
@@ -133,13 +134,13 @@ static void hurry(struct apus_dp_writer *w, struct apus_mono now)
 static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		 enum apus_dp_group_place to, struct apus_mono now)
 {
-	struct apus_dp_reach *r = s->reach;
+	struct apus_dp_reach *r = &s->reach;
 	const uint8_t mode = mode_for(s);
 
 	if (r->place == APUS_DP_MEMBER) {
 		apus_counter_add(&w->counters.multicast_fallbacks, 1);
 		if (now.ns - r->since.ns > HOLD_NS << FAILURES_MAX)
-			r->failures = 0;
+			r->failures = 0; /* group/forgiven */
 		/* The limits that a group has learnt from its slowest member go with that member. */
 		if ((!w->cache.limits.depth || to == APUS_DP_APART) && is_congested(group_of(w, s)))
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
@@ -163,7 +164,7 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 static void warn(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		 const char *verb, const char *remedy)
 {
-	if (s->reach->failures < FAILURES_MAX / 2 || w->reach.flood == APUS_DP_FLOOD_YES)
+	if (s->reach.failures < FAILURES_MAX / 2 || w->reach.flood == APUS_DP_FLOOD_YES)
 		apus_warn("multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT
 			  "%s",
 			  APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
@@ -173,13 +174,13 @@ static void warn(const struct apus_dp_writer *w, const struct apus_dp_writer_sta
 static bool miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
 		 struct apus_mono now)
 {
-	s->reach->misses += weight;
-	if (s->reach->misses < MISSES_MAX)
+	s->reach.misses += weight;
+	if (s->reach.misses < MISSES_MAX)
 		return false;
 	warn(w, s, "does not reach",
 	     ", which gets unicast instead; check send.interfaces, multicast.ttl, firewalls and IGMP");
 	move(w, s, has_modes(s) ? APUS_DP_APART : APUS_DP_JOINING, now);
-	s->reach->misses = MISSES_MAX;
+	s->reach.misses = MISSES_MAX;
 	return true;
 }
 
@@ -190,7 +191,8 @@ static bool has_room(const struct apus_dp_stream *st, const struct apus_dp_write
 	return s->report.room_end > st->sent_samples;
 }
 
-/* The members that hold a group up leave once `suspect`, the first of the last check, does so again. */
+/* The members that hold a group up leave once `suspect`, the first of the last check, does so again
+ * (group/short-freeze). */
 static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  uint32_t suspect, struct apus_mono now)
 {
@@ -198,14 +200,15 @@ static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destina
 	int64_t lead = -1; /* the most that a member with room has answered */
 	bool has_moved = false;
 
-	if (!st->is_behind || st->next.seq > w->reach.waited_seq || is_history_full(w))
+	if (!st->is_behind || is_history_full(w))
 		return false;
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (has_room(st, s))
-			lead = apus_seq_max(lead, (int64_t)(s->reliable ? s->report.answered_bytes
-									: st->answered_bytes));
+			lead = apus_seq_max(lead, (int64_t)(apus_dp_is_reliable(s)
+								    ? s->report.answered_bytes
+								    : st->answered_bytes));
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		if (!s->reach || lead < 0 || !s->reliable || !has_modes(s) ||
+		if (!s->reach.place || lead < 0 || !apus_dp_is_reliable(s) || !has_modes(s) ||
 		    (has_room(st, s) && lead - (int64_t)s->report.answered_bytes <=
 						st->path->congestion.window_bytes * 3 / 4))
 			continue;
@@ -245,16 +248,22 @@ static uint32_t sent_in_round(const struct apus_dp_stream *st)
 	return (uint32_t)(st->sent_bytes - st->probed_bytes);
 }
 
+/* The bytes that arrive in a second. */
+static float rate_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		     const struct survey *v)
+{
+	return (float)s->reach.meter.bytes * (1 - apus_dp_meter_loss(&s->reach.meter)) * 1e9f /
+	       (float)(v->now.ns - w->reach.metered_at.ns + 1);
+}
+
 static struct apus_dp_quality quality_of(const struct apus_dp_writer *w,
 					 const struct apus_dp_writer_state *s,
 					 const struct survey *v)
 {
-	const struct apus_dp_meter *m = &s->reach->meter;
+	const struct apus_dp_meter *m = &s->reach.meter;
 	struct apus_dp_quality q = {.loss = apus_dp_meter_loss(m),
 				    .queue = (float)(m->rtt_ns - m->base_ns) / 1e9f};
 
-	q.rate = (float)m->bytes * (1 - q.loss) * 1e9f /
-		 (float)(v->now.ns - w->reach.metered_at.ns + 1);
 	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue
 	 * (group/lagging-vendor). */
 	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth &&
@@ -271,10 +280,10 @@ static void restart_meters(struct apus_dp_writer *w, int64_t quarters, struct ap
 	w->reach.metered_at.ns =
 		now.ns - apus_seq_min(now.ns - w->reach.metered_at.ns, TEST_NS) * quarters / 4;
 	APUS_DP_EACH_MATCH (s, w) {
-		if (!s->reach)
+		if (!s->reach.place)
 			continue;
-		s->reach->meter.bytes = s->reach->meter.bytes * quarters / 4;
-		s->reach->meter.lost_bytes = s->reach->meter.lost_bytes * quarters / 4;
+		s->reach.meter.bytes = s->reach.meter.bytes * quarters / 4;
+		s->reach.meter.lost_bytes = s->reach.meter.lost_bytes * quarters / 4;
 	}
 }
 
@@ -287,15 +296,14 @@ static bool is_lossier(float loss, float usual, float margin, int64_t bytes)
 	       excess * excess * (float)bytes > 9 * PACKET_BYTES * (loss + usual) / 2;
 }
 
-/* The strikes for a measurement; 0 unless it is worse. Half of a trial's bytes are the reader's own stream. */
+/* The strikes for a measurement; 0 unless it is worse. */
 static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_quality q,
 		       struct apus_dp_quality than)
 {
 	const float margin =
 		s->rules == APUS_DP_RULES_STANDARD ? STANDARD_LOSS_MARGIN : LOSS_MARGIN;
 
-	if (is_lossier(q.loss, than.loss, is_on_trial(s->reach) ? margin / 4 : margin,
-		       s->reach->meter.bytes))
+	if (is_lossier(q.loss, than.loss, margin, s->reach.meter.bytes))
 		return STRIKES_MAX / 2;
 	return q.queue > than.queue + QUEUE_MARGIN;
 }
@@ -305,22 +313,21 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 {
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	const int64_t metered_ns = v->now.ns - w->reach.metered_at.ns;
-	struct apus_dp_reach *r = s->reach;
+	struct apus_dp_reach *r = &s->reach;
 	struct apus_dp_quality q;
 
 	/* A standard reader reports no bytes, so those of its stream stand in. */
 	if (s->rules == APUS_DP_RULES_STANDARD)
-		r->meter.bytes += sent_in_round(st);
+		r->meter.bytes += sent_in_round(st) - st->repaired_bytes;
 	q = quality_of(w, s, v);
 	v->is_measured |= metered_ns >= (r->meter.bytes >= METER_BYTES ? METER_NS : TEST_NS);
-	v->best.rate = q.rate > v->best.rate ? q.rate : v->best.rate;
+	v->best_rate = MAX(v->best_rate, rate_of(w, s, v));
 	v->has_headroom |= !is_congested(st);
-	v->trial_count += is_on_trial(r);
 	v->scout_count += r->place == APUS_DP_SCOUT;
-	if (!is_in_group(w, s) || q.rate == 0)
+	if (!is_in_group(w, s) || r->meter.bytes <= 0)
 		return;
-	v->best.loss = q.loss < v->best.loss ? q.loss : v->best.loss;
-	v->best.queue = q.queue < v->best.queue ? q.queue : v->best.queue;
+	v->best.loss = MIN(v->best.loss, q.loss);
+	v->best.queue = MIN(v->best.queue, q.queue);
 	if (has_modes(s) && (!v->worst || q.loss + q.queue > v->worst_score)) {
 		v->worst = s;
 		v->worst_score = q.loss + q.queue;
@@ -332,34 +339,25 @@ static void note_alone(struct apus_dp_reach *r, struct apus_dp_quality q)
 {
 	const float weight = (float)apus_seq_min(r->meter.bytes, METER_BYTES) / METER_BYTES;
 
-	r->alone.rate = q.rate;
 	r->alone.queue = q.queue;
 	r->alone.loss += (q.loss - r->alone.loss) * weight;
 }
 
-/* True if the network limits a reader's own stream. Under a flood, most or all of its PINGs may be lost
+/* True if the network limits a reader's own stream. Under a flood, all its PINGs may be lost
  * (group/flood-best-effort). */
 static bool is_limited(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s);
 
 	return is_congested(own) || (own->sent_bytes > 4 * METER_BYTES &&
-				     (s->reach->alone.loss > HEAVY_LOSS ||
-				      own->sent_at.ns - own->progress_at.ns > HOLD_NS));
+				     own->sent_at.ns - own->progress_at.ns > HOLD_NS);
 }
 
 /* --- floods ---------------------------------------------------------------------------------- */
 
 static bool is_suspect(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->reach && s->reach->place == APUS_DP_APART && is_limited(w, s);
-}
-
-static bool has_suffered(const struct apus_dp_reach *r, struct apus_dp_quality exposed)
-{
-	return r->alone.rate > FLOOD_GAIN * exposed.rate ||
-	       exposed.queue > 2 * r->alone.queue + QUEUE_MARGIN ||
-	       is_lossier(exposed.loss, r->alone.loss, LOSS_MARGIN / 2, r->meter.bytes);
+	return s->reach.place == APUS_DP_APART && is_limited(w, s);
 }
 
 static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct survey *v)
@@ -367,58 +365,66 @@ static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct
 	w->reach.flood = (uint8_t)flood;
 	w->reach.flood_at = v->now;
 	v->has_moved = true;
-	/* A path must not go on competing with a flood that has ended (group/flood-ends). */
-	APUS_DP_EACH_MATCH (s, w)
+	/* A path must not go on competing with a flood that has ended (group/flood-ends). After the verdict
+	 * it has time to wait until that queue has gone (group/flood-deep). */
+	APUS_DP_EACH_MATCH (s, w) {
+		struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+
 		if (flood >= APUS_DP_FLOOD_SPARED && is_suspect(w, s))
-			apus_dp_writer_stream_of(w, s)->path->congestion.drain_due = v->now;
+			path->congestion.drain_due = apus_mono_add(
+				v->now,
+				flood == APUS_DP_FLOOD_YES ? path->congestion.latest_ns : 0);
+	}
 }
 
 static void note_flooded(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 struct survey *v)
 {
 	set_flood(w, APUS_DP_FLOOD_YES, v);
-	w->reach.flooded = s->idx;
+	w->reach.suspect = s->idx;
 	warn(w, s, "still overwhelms",
 	     ", so all readers get unicast; turn IGMP snooping on, and give the topic a group of its own");
 }
 
 /* A reader that cannot leave the IP group is flooded. The test for any other is repeated once a minute,
- * while that reader fares worse than the members (group/tested-once). */
+ * while that reader fares worse than the members (group/tested-once, group/late-flood). */
 static void seek_flood(struct apus_dp_writer *w, struct survey *v)
 {
 	const bool is_old = v->now.ns - w->reach.flood_at.ns > HOLD_NS << FAILURES_MAX;
+	const struct apus_dp_writer_state *newest = NULL;
 
 	APUS_DP_EACH_MATCH (s, w) {
 		if (!is_suspect(w, s) || !group_of(w, s))
 			continue;
-		if (!has_modes(s))
+		if (!has_modes(s)) {
 			note_flooded(w, s, v);
-		else if (!w->reach.is_tested || (is_old && s->reach->strikes))
-			set_flood(w, APUS_DP_FLOOD_SPARED, v);
-		else
-			continue;
-		w->reach.is_tested = true;
-		return;
+			return;
+		}
+		if ((!w->reach.is_tested || (is_old && s->reach.strikes)) &&
+		    (!newest || apus_mono_before(newest->reach.since, s->reach.since)))
+			newest = s;
 	}
+	if (!newest)
+		return;
+	w->reach.suspect = newest->idx;
+	w->reach.is_tested = true;
+	set_flood(w, APUS_DP_FLOOD_SPARED, v);
 }
 
-/* The groups rest until the switch has let the suspects go (group/slow-leave). That time begins when each
- * suspect has left its IP group, unless it is silent. */
+/* The groups rest until the switch has let the suspects go (group/slow-leave). */
 static void spare(struct apus_dp_writer *w, struct survey *v)
 {
-	APUS_DP_EACH_MATCH (s, w)
-		if (is_suspect(w, s) && s->reach->echo == APUS_DP_ECHO_STALE &&
-		    s->reach->meter.bytes)
-			w->reach.flood_at = v->now;
 	if (v->now.ns - w->reach.flood_at.ns <= LEAVE_NS)
 		return;
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->reach && s->reach->place == APUS_DP_APART)
-			s->reach->alone = quality_of(w, s, v);
+		if (s->reach.place == APUS_DP_APART)
+			s->reach.alone = quality_of(w, s, v);
+	w->reach.spared_rate = rate_of(w, &w->states[w->reach.suspect], v);
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
-/* A suspect that suffers when its group runs again is flooded. */
+/* A suspect is flooded if it loses more when its group runs again (group/flood-policer), or if the one that
+ * has caused the test gets less (group/flood-ends). */
 static void expose(struct apus_dp_writer *w, struct survey *v)
 {
 	if (v->now.ns - w->reach.flood_at.ns <= EXPOSURE_NS)
@@ -426,7 +432,10 @@ static void expose(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_NO, v);
 	APUS_DP_EACH_MATCH (s, w)
 		if (w->reach.is_tested && !w->reach.flood && is_suspect(w, s) &&
-		    has_suffered(s->reach, quality_of(w, s, v)))
+		    (is_lossier(quality_of(w, s, v).loss, s->reach.alone.loss, LOSS_MARGIN / 2,
+				s->reach.meter.bytes) ||
+		     (s->idx == w->reach.suspect &&
+		      w->reach.spared_rate > FLOOD_GAIN * rate_of(w, s, v))))
 			note_flooded(w, s, v);
 }
 
@@ -438,15 +447,13 @@ static bool is_testing(const struct apus_dp_writer *w)
 /* Each half of the test lets the paths settle, and ends with one measurement. */
 static void test_flood(struct apus_dp_writer *w, struct survey *v)
 {
-	const struct apus_dp_reach *flooded = w->states[w->reach.flooded].reach;
-
 	if (w->reach.flood == APUS_DP_FLOOD_NO)
 		seek_flood(w, v);
 	else if (w->reach.flood == APUS_DP_FLOOD_SPARED)
 		spare(w, v);
 	else if (w->reach.flood == APUS_DP_FLOOD_EXPOSED)
 		expose(w, v);
-	else if (!flooded || flooded->place <= APUS_DP_JOINING) {
+	else if (w->states[w->reach.suspect].reach.place <= APUS_DP_JOINING) {
 		set_flood(w, APUS_DP_FLOOD_NO, v);
 		w->reach.is_tested = false;
 	}
@@ -458,26 +465,22 @@ static void test_flood(struct apus_dp_writer *w, struct survey *v)
 
 /* --- rounds ---------------------------------------------------------------------------------- */
 
-/* A trial must not harm a reader that is flooded or at its limit, unless that limit may be the writer's link. */
+/* A trial must not harm a reader that is flooded or at its limit, unless that limit may be the writer's link
+ * (group/own-link). */
 static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		    const struct survey *v)
 {
-	const struct apus_dp_reach *r = s->reach;
-
-	if (!has_modes(s) || v->now.ns - r->since.ns < HOLD_NS << r->failures ||
-	    (w->reach.flood && (is_testing(w) || w->reach.flooded != s->idx)) ||
-	    (v->trial_count && !group_of(w, s)))
+	if (!has_modes(s) || v->now.ns - s->reach.since.ns < HOLD_NS << s->reach.failures ||
+	    (w->reach.flood && (is_testing(w) || w->reach.suspect != s->idx)))
 		return false;
-	return is_limited(w, s) ? v->is_measured && !(v->has_headroom && is_history_full(w)) &&
-					  r->alone.rate > 0.9f * v->best.rate
-				: !is_congested(group_of(w, s));
+	return !is_limited(w, s) || (v->is_measured && !(v->has_headroom && is_history_full(w)) &&
+				     rate_of(w, s, v) > 0.9f * v->best_rate);
 }
 
 static enum apus_dp_group_place
 end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, struct apus_mono now)
 {
-	if (!is_congested(apus_dp_writer_stream_of(w, s)) ||
-	    s->reach->alone.rate > BETTER * w->reach.scout_rate) {
+	if (!is_congested(apus_dp_writer_stream_of(w, s))) {
 		w->reach.good_scouts++;
 		return APUS_DP_APART;
 	}
@@ -487,20 +490,18 @@ end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, str
 	return APUS_DP_JOINING;
 }
 
-/* Once the history is full, the others wait for the reader wherever it is. */
 static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s), *group = group_of(w, s);
 
-	return has_room(own, s) && (is_history_full(w) ||
-				    apus_dp_stream_last(own) >= (group ? apus_dp_stream_last(group)
-								       : w->reach.round_seq));
+	return has_room(own, s) && apus_dp_stream_last(own) >= (group ? apus_dp_stream_last(group)
+								      : w->reach.round_seq);
 }
 
 static enum apus_dp_group_place
 next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const struct survey *v)
 {
-	const struct apus_dp_reach *r = s->reach;
+	const struct apus_dp_reach *r = &s->reach;
 	const int64_t age_ns = v->now.ns - r->since.ns;
 
 	switch (r->place) {
@@ -512,11 +513,14 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 			       ? APUS_DP_SCOUT
 			       : r->place;
 	case APUS_DP_BEHIND:
-		if (r->strikes == STRIKES_MAX && age_ns > LEAVE_NS)
+		if (r->strikes == STRIKES_MAX && age_ns > LEAVE_NS) /* group/flood-behind */
 			return APUS_DP_APART;
 		return age_ns > HOLD_NS / 4 << r->failures && has_caught_up(w, s) ? APUS_DP_JOINING
 										  : r->place;
-	case APUS_DP_SCOUT: return age_ns > TEST_NS ? end_scouting(w, s, v->now) : r->place;
+	case APUS_DP_SCOUT:
+		if (r->strikes == STRIKES_MAX) /* group/flooded-scout */
+			return APUS_DP_APART;
+		return age_ns > TEST_NS ? end_scouting(w, s, v->now) : r->place;
 	case APUS_DP_APART: return may_try(w, s, v) ? APUS_DP_INVITED : r->place;
 	case APUS_DP_INVITED:
 	case APUS_DP_TRIAL:
@@ -530,20 +534,11 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 	}
 }
 
-/* True if a reader's own path keeps it a whole history behind the others. In the group it would live on
- * repairs, which are slower than its stream (group/lags-beside-tcp). */
-static bool lags_for_good(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			  const struct survey *v)
-{
-	return !w->cache.limits.depth && is_history_full(w) && v->has_headroom &&
-	       is_congested(apus_dp_writer_stream_of(w, s));
-}
-
 static void add_strikes(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			const struct survey *v)
 {
 	const struct apus_dp_quality q = quality_of(w, s, v);
-	struct apus_dp_reach *r = s->reach;
+	struct apus_dp_reach *r = &s->reach;
 	int strikes = strikes_for(s, q, is_on_trial(r) ? r->alone : v->best);
 
 	/* What a reader has also suffered by unicast is no reason to leave (group/random-loss). */
@@ -556,7 +551,7 @@ static void add_strikes(const struct apus_dp_writer *w, struct apus_dp_writer_st
 
 static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
-	struct apus_dp_reach *r = s->reach;
+	struct apus_dp_reach *r = &s->reach;
 	enum apus_dp_group_place place;
 
 	if (v->is_measured && r->meter.bytes)
@@ -571,38 +566,31 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	place = next_place(w, s, v);
 	if (place == r->place)
 		return;
-	if (place == APUS_DP_SCOUT)
-		w->reach.scout_rate = quality_of(w, s, v).rate;
-	if (place == APUS_DP_JOINING && !is_on_trial(r) && lags_for_good(w, s, v))
-		place = APUS_DP_APART;
 	if (place == APUS_DP_APART && !is_on_trial(r))
 		warn(w, s, "is too much for",
 		     ", which gets unicast instead; check its link, and its port's limit for multicast");
 	move(w, s, place, v->now);
-	v->trial_count += place == APUS_DP_INVITED;
 	v->has_moved = true;
 }
 
-/* A best-effort reader that is only late would lose the samples that its new stream overtakes. Another
- * flow's queue delays unicast as well (group/beside-tcp). */
+/* A best-effort reader that is only late would lose the samples that its new stream overtakes. */
 static bool needs_scout(const struct apus_dp_writer *w, const struct apus_dp_writer_state *worst)
 {
 	const struct apus_dp_stream *group = worst ? group_of(w, worst) : NULL;
 
-	return is_congested(group) && !w->worker->config.queue->is_backlogged &&
-	       (group->path->congestion.policer.rate || group->gone > w->reach.round_seq ||
-		(group->is_behind && worst->reliable && group->path->congestion.cubic.window == 0));
+	return is_congested(group) && (group->path->congestion.policer.rate ||
+				       (group->is_behind && apus_dp_is_reliable(worst)));
 }
 
 static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 {
-	struct survey v = {.now = now, .best = {0, 1, 1e9f}};
+	struct survey v = {.now = now, .best = {1, 1e9f}};
 
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_in_group(w, s))
 			v.confirmed = apus_seq_max(v.confirmed, s->confirmed);
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->reach)
+		if (s->reach.place)
 			survey_reader(w, s, &v);
 	/* A scout leaves after the network has limited the group for two rounds. */
 	if (!needs_scout(w, v.worst)) {
@@ -614,7 +602,7 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 	v.is_measured &= !is_testing(w);
 	test_flood(w, &v);
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->reach)
+		if (s->reach.place)
 			judge(w, s, &v);
 	if (v.is_measured)
 		restart_meters(w, 1, now);
@@ -637,9 +625,9 @@ static void probe_all(struct apus_dp_writer *w)
 
 	w->reach.number++;
 	APUS_DP_EACH_MATCH (s, w) {
-		struct apus_dp_reach *r = s->reach;
+		struct apus_dp_reach *r = &s->reach;
 
-		if (!s->reach || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
+		if (!s->reach.place || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
 			continue;
 		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
 		    (!probed || !apus_dp_addr_equal(probed, &s->match->multicast))) {
@@ -658,11 +646,13 @@ static void probe_all(struct apus_dp_writer *w)
 			r->meter.bytes += sent_in_round(trial_stream(w, s));
 		}
 	}
-	APUS_DP_EACH_STREAM (d, w)
+	APUS_DP_EACH_STREAM (d, w) {
 		d->stream.probed_bytes = d->stream.sent_bytes;
+		d->stream.repaired_bytes = 0;
+	}
 }
 
-/* A stream that waits for a lost group writes no more, so it needs a further round. */
+/* A backlog needs further rounds after the last write, or a trial would never end (group/flood-behind). */
 static bool is_active(const struct apus_dp_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_STREAM (d, w)
@@ -698,7 +688,7 @@ void apus_dp_writer_reach_fn(struct apus_dp_timer *timer, struct apus_mono now)
 static bool score_trial(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			uint32_t heard_bytes, struct apus_mono now)
 {
-	struct apus_dp_reach *r = s->reach;
+	struct apus_dp_reach *r = &s->reach;
 
 	if (r->place == APUS_DP_TRIAL) {
 		r->meter.lost_bytes += (int32_t)(r->heard_bytes - heard_bytes);
@@ -720,9 +710,9 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 	bool has_moved = false;
 	struct apus_dp_reach *r;
 
-	if (!s || !s->reach)
+	if (!s || !s->reach.place)
 		return;
-	r = s->reach;
+	r = &s->reach;
 	if (echo.mode != mode_for(s)) {
 		r->echo = APUS_DP_ECHO_STALE;
 	} else if (echo.is_multicast) {

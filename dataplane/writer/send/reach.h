@@ -8,7 +8,7 @@
 
 /** Only a member is served through its group. Every other reader has a stream of its own. */
 enum apus_dp_group_place {
-	APUS_DP_NEW,
+	APUS_DP_NO_GROUP, /* none is worthwhile, or the reader is not served */
 	APUS_DP_MEMBER,
 	APUS_DP_JOINING, /* until it echoes a probe of the group */
 	APUS_DP_BEHIND,  /* until it has caught up */
@@ -36,7 +36,6 @@ enum apus_dp_flood {
 
 /** How a reader's stream fares. */
 struct apus_dp_quality {
-	float rate;  /* bytes that arrive in a second */
 	float loss;  /* from 0 to 1 */
 	float queue; /* seconds */
 };
@@ -65,11 +64,10 @@ struct apus_dp_reach_rounds {
 	struct apus_mono metered_at; /* the present measurement began then */
 	struct apus_mono flood_at;   /* the present state of `flood` began then */
 	struct apus_mono waited_at;  /* a group has had a backlog since then; 0: none has */
-	apus_seq waited_seq,
-		round_seq; /* the writer's `sent` at that time, and at the last round */
-	uint32_t blocker;  /* + 1: a state that held its group up at the last check */
-	uint32_t flooded;  /* with APUS_DP_FLOOD_YES: the state that suffers */
-	float scout_rate;  /* that the scout had in its group */
+	apus_seq round_seq;          /* the writer's `sent` at the last round */
+	uint32_t blocker;            /* + 1: a state that held its group up at the last check */
+	uint32_t suspect;  /* the state that has caused the test for a flood, or that is flooded */
+	float spared_rate; /* its bytes a second while the groups rested */
 	uint8_t flood, number, good_scouts, vain_scouts;
 	bool is_tested; /* no reader has left since the last test for a flood began */
 };

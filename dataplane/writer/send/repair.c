@@ -56,6 +56,7 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 		a->s->report.kept_bytes += bytes; /* they are no part of the stream */
 	if (a->w->rate_limit)
 		apus_dp_writer_charge_rate(a->w, &a->d->stream, bytes, a->now);
+	a->d->stream.repaired_bytes += to_group ? bytes : 0;
 	a->budget_bytes -= bytes;
 	a->has_sent = true;
 	return bytes;
@@ -275,8 +276,8 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 {
 	struct apus_dp_out *out = &a->w->worker->out;
 
-	if (a->s->reach && a->s->rules == APUS_DP_RULES_STANDARD)
-		a->s->reach->meter.lost_bytes += a->lost_bytes;
+	if (a->s->reach.place && a->s->rules == APUS_DP_RULES_STANDARD)
+		a->s->reach.meter.lost_bytes += a->lost_bytes;
 	flush_gap(a);
 	out->is_urgent = true;
 	if (out->has_external)

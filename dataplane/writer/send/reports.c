@@ -56,8 +56,8 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
 		f.lost_bytes = (int32_t)((uint32_t)(c->bytes - r->answered_bytes) -
 					 (report->kept_bytes - r->kept_bytes));
-		if (s->reach)
-			apus_dp_meter_add(&s->reach->meter, (int64_t)(c->bytes - r->answered_bytes),
+		if (s->reach.place)
+			apus_dp_meter_add(&s->reach.meter, (int64_t)(c->bytes - r->answered_bytes),
 					  &f, now);
 		r->kept_bytes = report->kept_bytes;
 		r->answered_bytes = c->bytes;
@@ -137,7 +137,7 @@ bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_sta
 			     const struct apus_wire_acknack *a, struct apus_mono now)
 {
 	struct apus_dp_stream *st = &w->destinations[s->destination].stream;
-	const bool lacks = s->reliable && a->report.range_count;
+	const bool lacks = apus_dp_is_reliable(s) && a->report.range_count;
 	const struct apus_dp_position hole =
 		lacks ? apus_dp_repair_start(w, apus_wire_range_load(a->report.ranges, 0))
 		      : (struct apus_dp_position){0};

@@ -410,8 +410,8 @@ static APUS_ALWAYS_INLINE void note_offered(struct apus_dp_writer *w,
 	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
 		struct apus_dp_writer_state *s = i ? &w->states[d->target.states[i]] : d->state;
 
-		if (s->reliable && (d->state_count == 1 || slot == NONE ||
-				    !apus_dp_writer_is_rejected(w, slot, s->idx)))
+		if (apus_dp_is_reliable(s) && (d->state_count == 1 || slot == NONE ||
+					       !apus_dp_writer_is_rejected(w, slot, s->idx)))
 			apus_dp_writer_owes(w, s, seq);
 	}
 }

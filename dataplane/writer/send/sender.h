@@ -19,7 +19,7 @@ apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_wr
 static inline bool apus_dp_writer_lags(const struct apus_dp_writer *w,
 				       const struct apus_dp_writer_state *s)
 {
-	return s->reliable && (s->awaited || apus_dp_writer_acked_by(w, s) < w->sent);
+	return apus_dp_is_reliable(s) && (s->awaited || apus_dp_writer_acked_by(w, s) < w->sent);
 }
 
 /** True while samples wait for a local reader, for the end of their lifespan, or for their client. */
@@ -265,7 +265,6 @@ static inline void apus_dp_writer_group_waits(struct apus_dp_writer *w, struct a
 	if (w->reach.waited_at.ns || w->cache.limits.depth)
 		return;
 	w->reach.waited_at = now;
-	w->reach.waited_seq = w->sent;
 	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer,
 			     apus_mono_add(now, APUS_DP_GROUP_WAIT_NS));
 }

@@ -75,7 +75,8 @@ static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)
 	return takes_most == (a > b) ? a : b;
 }
 
-/* Reliable readers hold best-effort readers back only where they may hold the writer back too. */
+/* Reliable readers hold best-effort readers back only where they may hold the writer back too
+ * (room/beside-best-effort). */
 static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 				   const struct apus_dp_destination *d)
 {
@@ -89,7 +90,7 @@ static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 }
 
 /* A reliable KEEP_ALL stream follows its slowest reader, and any other stream its fastest. A reader
- * that never blocks does not count beside one that does (group/never-block). */
+ * that never blocks does not count beside one that does (group/never-block, group/none-blocks). */
 void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_stream *st = &d->stream;
@@ -102,12 +103,12 @@ void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_d
 	st->is_lacked = false;
 	d->acked = w->sent;
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		if (waits && (!s->reliable || (is_mixed && s->match->never_blocks)))
+		if (waits && (!apus_dp_is_reliable(s) || (is_mixed && s->match->never_blocks)))
 			continue;
 		answered = pick(fastest, answered, s->report.answered_bytes);
 		st->room_end = pick(fastest, st->room_end, s->report.room_end);
 		if (waits && s->report.lacked) {
-			const int64_t ns = s->reach ? s->reach->meter.rtt_ns : 0;
+			const int64_t ns = s->reach.place ? s->reach.meter.rtt_ns : 0;
 
 			d->lacking_ns = st->is_lacked ? apus_seq_min(d->lacking_ns, ns) : ns;
 			st->is_lacked = true;
@@ -169,11 +170,6 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 	st->gone = apus_seq_max(st->gone, old ? old->gone : 0);
 	if (old && !st->final_at.ns)
 		st->final_at = old->final_at;
-	if (old && old->remind_ns && (!st->remind_ns || old->remind_at.ns < st->remind_at.ns)) {
-		st->reminded_at = old->reminded_at;
-		st->remind_at = old->remind_at;
-		st->remind_ns = old->remind_ns;
-	}
 	st->announced = apus_seq_max(st->announced, old ? old->announced : 0);
 	if (old && old->began == st->began)
 		return;

@@ -53,7 +53,7 @@ static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			const struct apus_dp_addr *to, apus_seq end, bool is_final,
 			struct apus_mono now)
 {
-	if (s->reliable && s->signed_from && s->confirmed <= s->matched_after)
+	if (apus_dp_is_reliable(s) && s->signed_from && s->confirmed <= s->matched_after)
 		put(w, s, to,
 		    (struct apus_wire_tally){.end = s->matched_after + 1,
 					     .passed = s->matched_after});
@@ -69,7 +69,8 @@ static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return apus_dp_writer_tallies_for(w, s) &&
-	       w->sent >= (s->reliable ? apus_dp_writer_relevant(w, s) : s->matched_after + 1);
+	       w->sent >= (apus_dp_is_reliable(s) ? apus_dp_writer_relevant(w, s)
+						  : s->matched_after + 1);
 }
 
 /* ---- with HEARTBEATs ------------------------------------------------------------------------ */
@@ -97,7 +98,7 @@ static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_dest
 
 static bool has_repeats(const struct apus_dp_writer_state *s)
 {
-	return s->tallies.repeat_count < (s->reliable ? 1 : REPEATS);
+	return s->tallies.repeat_count < (apus_dp_is_reliable(s) ? 1 : REPEATS);
 }
 
 /* Returns true if the reader may not know the present count yet. The caller then sends that count. */
@@ -120,7 +121,8 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 {
 	struct apus_dp_writer_tallies *t = &s->tallies;
 
-	if (!has_tally(w, s) || (!s->signed_from && (s->reliable || t->repeat_count >= 0)) ||
+	if (!has_tally(w, s) ||
+	    (!s->signed_from && (apus_dp_is_reliable(s) || t->repeat_count >= 0)) ||
 	    !take_repeat(w, s))
 		return false;
 	if (t->first_sent.ns == 0)
@@ -129,7 +131,7 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 	return s->signed_from && t->repeat_count < 0;
 }
 
-/* The time is rounded, so that many streams share a wake-up. */
+/* The time is rounded, so that many streams share a wake-up (tally/many-writers). */
 static struct apus_mono final_after(struct apus_mono now, int64_t ns)
 {
 	return apus_mono_add(now, ns - (now.ns + ns) % (PERIOD_NS / 4));
@@ -143,7 +145,7 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 
 	APUS_DP_EACH_MEMBER (s, w, d)
 		repeats |= put_with_samples(w, d, s, now);
-	if (d->state->reach)
+	if (d->state->reach.place)
 		apus_dp_writer_check_reach(w, now);
 	d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
 	if (!d->best_effort)
@@ -162,7 +164,8 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 	bool repeats = st->is_behind;
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		if (st->is_behind || s->reliable || !has_tally(w, s) || !take_repeat(w, s))
+		if (st->is_behind || apus_dp_is_reliable(s) || !has_tally(w, s) ||
+		    !take_repeat(w, s))
 			continue;
 		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
 		/* The repeats of this tally stand in for the first tallies that are left. */
@@ -183,7 +186,7 @@ static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	/* The count includes the history from before the match whole, because the filter has not been
 	 * evaluated for it. This tally makes the reader count the unacknowledged part that passes. */
-	if (s->reliable && s->signed_from && s->confirmed < s->matched_after) {
+	if (apus_dp_is_reliable(s) && s->signed_from && s->confirmed < s->matched_after) {
 		struct apus_wire_tally history = {.end = s->confirmed + 1,
 						  .passed = s->matched_after};
 
@@ -203,7 +206,7 @@ void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)
 		if (copy)
 			apus_dp_out_flush(&w->worker->out);
 		APUS_DP_EACH_MATCH (s, w) {
-			const bool may_lack = !s->reliable || apus_dp_writer_lags(w, s);
+			const bool may_lack = !apus_dp_is_reliable(s) || apus_dp_writer_lags(w, s);
 
 			if (!has_tally(w, s) || s->awaited || !(may_lack || s->signed_from))
 				continue;

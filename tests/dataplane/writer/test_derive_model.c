@@ -64,7 +64,7 @@ static void note(struct table *out)
 		out->indexed[i] =
 			s->local && apus_dp_writer_may_index(w, &w->destinations[s->destination]);
 		out->owes[i] = s->owing_at != 0;
-		if (s->reliable)
+		if (apus_dp_is_reliable(s))
 			out->acked[i] = apus_dp_writer_acked_by(w, s);
 		if (s->owing_at) {
 			assert_int_equal(w->owing[s->owing_at - 1], w->order[i]);
