@@ -365,15 +365,14 @@ static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct
 	w->reach.flood = (uint8_t)flood;
 	w->reach.flood_at = v->now;
 	v->has_moved = true;
-	/* A path must not go on competing with a flood that has ended (group/flood-ends). After the verdict
-	 * it has time to wait until that queue has gone (group/flood-deep). */
+	/* A path must not go on competing with a flood that has ended (group/flood-ends, group/flood-deep). */
 	APUS_DP_EACH_MATCH (s, w) {
 		struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 
-		if (flood >= APUS_DP_FLOOD_SPARED && is_suspect(w, s))
-			path->congestion.drain_due = apus_mono_add(
-				v->now,
-				flood == APUS_DP_FLOOD_YES ? path->congestion.latest_ns : 0);
+		if (flood == APUS_DP_FLOOD_YES && is_suspect(w, s))
+			apus_dp_congestion_init(&path->congestion);
+		else if (flood == APUS_DP_FLOOD_SPARED && is_suspect(w, s))
+			path->congestion.drain_due = v->now;
 	}
 }
 
