@@ -411,21 +411,24 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 						      .random_loss = loss};
 		return;
 	}
-	c->policer = (struct apus_dp_policer){
-		.rate = rate, .loss = loss, .random_loss = old.random_loss};
+	/* A much higher cap may include a burst, and is then no test for random loss (policer/not-random). */
+	c->policer =
+		(struct apus_dp_policer){.rate = rate,
+					 .loss = old.rate && rate > old.rate * 5 / 4 ? 0 : loss,
+					 .random_loss = old.random_loss};
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns + REFILL_NS);
 	note_congestion(c, now);
 }
 
 /* A growing cap has met its first loss. The mean rate leaves a policer's burst out. If that confirms the
  * old cap, the next one stays for longer (policer/camera). The latest rate counts where the path was
- * mostly idle (policer/sparse). */
-static void find_limit_again(struct apus_dp_congestion *c, double loss, struct apus_mono now)
+ * mostly idle (policer/sparse). The path was clean until now, so this loss is not random (policer/longer). */
+static void find_limit_again(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	const struct apus_dp_policer old = c->policer;
 	const int64_t lately = MAX(c->rate, c->mean_rate) * 3 / 4;
 
-	set_cap(c, MAX((int64_t)(old.clean_bytes / old.clean_seconds), lately), loss, now);
+	set_cap(c, MAX((int64_t)(old.clean_bytes / old.clean_seconds), lately), 0, now);
 	if (c->policer.rate < old.rate * 11 / 10)
 		c->policer.seconds = -CAP_DOUBLE_SECONDS / 2;
 }
@@ -466,7 +469,7 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	p->random_loss -= p->random_loss / 1024;
 	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= CAP_MIN ? rate : 0;
 	if (is_growing && !is_standard && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
-		find_limit_again(c, loss, now);
+		find_limit_again(c, now);
 	} else if (excess > 0 &&
 		   (is_steady || (is_growing && !has_pause && p->lossy_rate &&
 				  loss > 3 * HEAVY_LOSS + p->random_loss)) &&
