@@ -58,6 +58,7 @@
 /* A cap doubles within the first time, and ends after the second. */
 #define CAP_DOUBLE_SECONDS 0.8
 #define CAP_END_SECONDS    2.5
+#define CAP_RTT_NS         (45 * MS)
 #define PACE_MIN           (INT64_C(4) << 10)
 #define CAP_MIN            (INT64_C(32) << 10)
 /* A new cap begins with a pause, because an empty bucket drops whatever jitter bunches. */
@@ -476,9 +477,12 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		   p->excess_bytes >= CHANCE_BYTES) {
 		set_cap(c, rate, loss, now);
 	} else {
+		/* Loss shows two round trips late, so a long path raises its cap more slowly (policer/far-lossy). */
+		const double step = seconds * CAP_RTT_NS / (double)MAX(c->base_ns, CAP_RTT_NS);
+
 		p->seconds += excess > 0 ? 0
-					 : MIN(seconds, CAP_DOUBLE_SECONDS /
-								(is_standard && loss > 0 ? 12 : 2));
+					 : MIN(step, CAP_DOUBLE_SECONDS /
+							     (is_standard && loss > 0 ? 12 : 2));
 		p->clean_bytes = p->clean_bytes < 0 || (loss > 0 && p->clean_seconds > 0)
 					 ? -1
 					 : p->clean_bytes + bytes * (1 - loss);
