@@ -97,7 +97,9 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 {
 	const struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
-	apus_seq last = apus_dp_writer_told(w, s);
+	/* A reader that has matched while samples were held begins behind those. A lower number would take
+	 * it back among them (found/joiner-during-batch). */
+	apus_seq last = apus_seq_max(apus_dp_writer_told(w, s), apus_dp_writer_relevant(w, s) - 1);
 
 	if (!s->addr.family)
 		return;
