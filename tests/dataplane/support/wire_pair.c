@@ -300,6 +300,7 @@ static struct apus_dp_filter_index *index_of(const struct apus_dp_predicate *pre
 	index->filters = block->filters;
 	index->rest = block->rest;
 	index->filter_count = index->rest_count = 1;
+	index->rest_set = 1;
 	return index;
 }
 
