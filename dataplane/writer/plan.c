@@ -160,7 +160,8 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 		d->addr = *addr;
 		d->target = own;
 		d->target.to = &d->addr;
-		/* A peer that is not known yet may listen, and would keep a record that is not for it. */
+		/* A peer that is not known yet may listen, and would keep a record that is not for
+		 * it (a_record_that_varies_by_peer_is_not_multicast). */
 		if (w->config.writes_records && apus_dp_addr_is_multicast(addr))
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
@@ -194,7 +195,8 @@ static void group_by_destination(struct apus_dp_writer *w)
 		struct apus_dp_destination *d = &w->destinations[i];
 
 		d->shares_gaps = may_share_gaps(w, i);
-		/* The filter results of a whole group would be longer than a sample. */
+		/* The filter results of a whole group would be longer than a sample
+		 * (a_group_gets_no_filter_results). */
 		d->target.state_count =
 			d->target.state_count && !d->shares_gaps ? d->state_count : 0;
 		at += d->state_count;

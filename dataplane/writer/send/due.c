@@ -173,6 +173,8 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	if (d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
 	    (d->state_count == 1 || silent_ns < period_ns))
 		consider_reports(&ping, w, d);
+	/* In a crowd, the answer to the previous HEARTBEAT may still come
+	 * (the_first_reminder_waits_for_the_back_off). */
 	r.is_under_way = ping.at.ns != INT64_MAX || (backoff_ns && !s->silence.asks);
 	/* A HEARTBEAT does not name a backlog. A congested path gets few such tallies (pool/slow). */
 	r.has_tally = !apus_dp_is_filtered(s) && apus_dp_writer_told(w, s) < w->sent &&

@@ -28,6 +28,7 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *ta
 		apus_counter_add(&w->counters.gaps, 1);
 }
 
+/* A client has lost nothing by the replies to others (replies_to_others_count_as_filtered). */
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run)
 {
@@ -97,6 +98,8 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *
 
 	if (st->covered >= last)
 		return;
+	/* A member may still want a number up to `announced`
+	 * (a_common_gap_names_no_history_of_a_joiner). */
 	if (st->covered >= st->announced && is_for_all(w, d)) {
 		struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
 

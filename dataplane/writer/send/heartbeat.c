@@ -30,7 +30,7 @@ static apus_seq first_offered(const struct apus_dp_writer *w, const struct apus_
 
 /* A reader takes what lies below a HEARTBEAT's first number for lost. If only rejected samples lie there,
  * the HEARTBEAT begins behind what the reader has confirmed, and the reader requests a GAP that it lacks
- * (test_filter.c). */
+ * (test_filter.c). The same holds for replies (a_heartbeat_begins_at_the_replies_to_others). */
 static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const apus_seq first = first_offered(w, s);
@@ -48,6 +48,7 @@ static apus_seq first_behind(const struct apus_dp_writer *w, const struct apus_d
 {
 	apus_seq least = first_kept(w);
 
+	/* A member may lack a GAP (a_common_heartbeat_begins_at_rejected_samples). */
 	if (w->filtering.has_evaluated)
 		APUS_DP_EACH_MEMBER (s, w, d)
 			least = apus_seq_min(least, first_for(w, s));

@@ -168,6 +168,8 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		s->cursor = apus_seq_max(s->cursor, st->next.seq - 1);
 	st->covered = apus_seq_min(st->covered, s->cursor);
 	st->gone = apus_seq_max(st->gone, old ? old->gone : 0);
+	/* No further sample may come to start that timer
+	 * (a_reader_that_moves_gets_its_final_tally). */
 	if (old && !st->final_at.ns)
 		st->final_at = old->final_at;
 	st->announced = apus_seq_max(st->announced, old ? old->announced : 0);
@@ -223,7 +225,8 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 	st->is_behind = st->next.seq <= w->sent;
 	APUS_DP_EACH_MEMBER (s, w, d)
 		join(w, d, s);
-	/* What one reader has passed over, another may still lack. No common GAP may name it. */
+	/* What one reader has passed over, another may still lack. No common GAP may name it
+	 * (a_common_gap_names_nothing_that_a_member_was_sent). */
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (s->cursor > st->covered)
 			st->announced = apus_seq_max(st->announced, s->cursor);

@@ -24,7 +24,8 @@
 /* A best-effort reader cannot ask, and its socket may be full. The repeats last for a default lease. */
 #define REPEATS       17
 #define REPEAT_MAX_NS (16 * PERIOD_NS)
-/* Nothing else tells a filtered reader the last count, so it leaves in several datagrams. */
+/* Nothing else tells a filtered reader the last count, so it leaves in several datagrams
+ * (the_last_tally_of_a_filter_survives_a_lost_datagram). */
 #define LAST_COPIES 3
 
 /* How many of the numbers up to `sent` the reader's filters have not rejected. */
@@ -184,8 +185,9 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		     const struct apus_dp_addr *to, struct apus_mono now)
 {
-	/* The count includes the history from before the match whole, because the filter has not been
-	 * evaluated for it. This tally makes the reader count the unacknowledged part that passes. */
+	/* The count includes the history from before the match whole, because the filter has not
+	 * been evaluated for it. This tally makes the reader count the unacknowledged part that
+	 * passes (the_last_tallies_count_the_history_that_passes). */
 	if (apus_dp_is_reliable(s) && s->signed_from && s->confirmed < s->matched_after) {
 		struct apus_wire_tally history = {.end = s->confirmed + 1,
 						  .passed = s->matched_after};
@@ -199,7 +201,8 @@ static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	put_present(w, s, to, w->sent + 1, false, now);
 }
 
-/* The socket for user data of a stopped reader may be full, so its control thread gets a copy. */
+/* The socket for user data of a stopped reader may be full, so its control thread gets a copy
+ * (the_last_tally_also_goes_to_the_control_thread_of_a_reader_that_lags). */
 void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)
 {
 	for (int copy = 0; copy < (w->filtering.has_evaluated ? LAST_COPIES : 1); copy++) {

@@ -13,6 +13,7 @@ foreach name : [
   'multicast_writer',
   'proof',
   'rate_limit',
+  'special_cases',
   'tally',
 ]
   test('dataplane-writer-' + name, executable('test_' + name, 'test_' + name + '.c',
