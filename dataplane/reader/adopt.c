@@ -49,7 +49,8 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->eid = apus_guid_eid(&m->guid);
 	s->ack_count = s->frag_count = r->spent_count;
 	s->reliable = m->reliable && r->config.reliable;
-	/* What a filter leaves out is not lost, and only the writer can tell the two apart. */
+	/* What a filter leaves out is not lost, and only the writer can tell the two apart
+	 * (a_filter_keeps_numbers_from_telling). */
 	if (apus_dp_keeps_last_numbers(s->eid, m->publisher.value) && !r->inbox.filter)
 		s->kept = m->depth;
 	/* Other vendors may leave their history out of their records. */
@@ -68,7 +69,8 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 			  struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	/* An AUTOMATIC writer of this process lives as long as the reader does. */
+	/* An AUTOMATIC writer of this process lives as long as the reader does
+	 * (an_automatic_writer_of_this_participant_outlives_its_lease). */
 	bool is_immortal = m->local && m->liveliness == APUS_AUTOMATIC, is_changed;
 	struct apus_dp_peer *peer;
 
@@ -162,9 +164,11 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	apus_dp_inbox_set_filter(&r->inbox, snap->filter ? apply : NULL, snap->filter,
 				 snap->filter_generation);
 	APUS_DP_EACH_WRITER (s, r) {
-		s->kept = 0; /* see begin_match() */
+		s->kept = 0; /* see begin_match(); so_does_one_that_is_set_later */
 		s->window.is_excused = true;
 		apus_dp_tally_refilter(s);
+		/* The writer has judged by the old filter
+		 * (a_partial_sample_meets_the_new_filter). */
 		for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
 			a->sample.arrival.filter_word = APUS_DP_FILTER_UNKNOWN;
 	}
@@ -194,6 +198,8 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&reader->matched, reader->match_count, memory_order_relaxed);
 	if (!reader->config.sink) {
+		/* Another value may be the current one now
+		 * (a_writer_that_becomes_the_strongest_shows_its_last_value). */
 		if ((has_new_filter || has_new_strength) && reader->inbox.options.last_value)
 			apus_dp_inbox_post(
 				&reader->inbox,
@@ -203,8 +209,9 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 		apus_dp_reader_note_flips(reader);
 	}
 	/* Pruning has made room, and a local writer may have offered its history before the reader
-	 * knew the match. The writers are asked when all readers have applied their snapshots, because
-	 * a writer visits other readers, too, whose previous filters may be freed already. */
+	 * knew the match (a_new_local_writer_is_asked_for_its_history). The writers are asked when
+	 * all readers have applied their snapshots, because a writer visits other readers, too,
+	 * whose previous filters may be freed already. */
 	reader->any_refused |= has_new_local;
 	if (has_new_filter || has_new_local)
 		APUS_LIST_PUSH(reader->worker->ask_first, reader, ask_next);

@@ -3,7 +3,7 @@
 #include "dataplane/reader/internal.h"
 
 /* Which assembly gives way when all places are taken; NULL if none does
- * (a_stalled_sample_gives_way). */
+ * (a_stalled_sample_gives_way, a_writer_without_a_place_takes_one_from_another). */
 static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apus_seq seq,
 				       struct apus_mono now)
 {

@@ -54,8 +54,9 @@ void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 	}
 }
 
-/* Holds back the window's count from now on. No filter has rejected anything so far, so the writer's
- * count is known, except within the history from before the match. */
+/* Holds back the window's count from now on. No filter has rejected anything so far, so the
+ * writer's count is known, except within the history from before the match
+ * (a_filter_that_is_set_within_the_history_loses_nothing). */
 static void begin(struct apus_dp_reader_state *s, bool has_history)
 {
 	struct apus_dp_tallies *t = &s->tallies;
@@ -66,6 +67,8 @@ static void begin(struct apus_dp_reader_state *s, bool has_history)
 	t->announced_end = 0;
 	t->reached = (struct apus_dp_tally){.end = w->next,
 					    .passed = w->first && !has_history ? w->next - 1 : -1};
+	/* `arrived` lacks the earlier samples, so the count cannot begin with the match
+	 * (samples_from_before_the_filter_are_not_lost). */
 	if (w->first && has_history)
 		t->matched.ns = 0;
 }
@@ -78,7 +81,8 @@ static void end_tallies(struct apus_dp_reader_state *s)
 	apus_dp_reader_note_lost(s);
 }
 
-/* A writer that has never heard of a filter sends no regular tallies. */
+/* A writer that has never heard of a filter sends no regular tallies
+ * (a_filter_that_the_writer_never_saw_holds_back_no_loss). */
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history)
 {
 	if (is_expected && !s->tallies.is_used && !s->reader->inbox.addressees)
@@ -87,6 +91,9 @@ void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool
 		end_tallies(s);
 }
 
+/* The writer may never see a filter that the reader has for a moment
+ * (a_filter_that_returns_has_not_lost_what_another_rejected), and a tally that waits has counted by
+ * the previous one (a_waiting_tally_does_not_count_what_a_new_filter_rejects). */
 void apus_dp_tally_refilter(struct apus_dp_reader_state *s)
 {
 	s->tallies.filter_from = s->window.next;
@@ -135,7 +142,8 @@ static bool counts_from_first(const struct apus_dp_reader_state *s,
 }
 
 /* Moves the beginning of the count to tally->first. Samples below it were sent for other readers at
- * this address. If both those and later ones have come, the reader cannot tell them apart. */
+ * this address. If both those and later ones have come, the reader cannot tell them apart
+ * (the_count_begins_behind_overheard_samples, overheard_samples_make_up_for_no_loss). */
 static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally)
 {
 	struct apus_dp_tallies *t = &s->tallies;
@@ -164,6 +172,8 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 	struct apus_dp_tallies *t = &s->tallies;
 	const bool is_filtered = tally->applied_from || tally->passed != tally->end - 1;
 
+	/* The count of a replier includes the replies to other clients
+	 * (a_client_ignores_the_tallies_of_a_filter). */
 	if (s->local || s->shm || (is_filtered && s->reader->inbox.addressees))
 		return;
 	/* The reader has removed its filter, and the writer has applied it meanwhile. */

@@ -21,7 +21,8 @@
 /* While samples are being put together others are asked for as a whole no more often than that. Interop: a Fast DDS
  * 2.9.1 writer sends all of them again each time. */
 #define WHOLE_AGAIN_NS (50 * APUS_NS_PER_MS)
-/* Requested at a time, because a writer may answer at full speed (scene standard/tunnel). */
+/* Requested at a time, because a writer may answer at full speed (scene standard/tunnel,
+ * requests_for_fragments_share_one_budget). */
 #define ASK_BYTES       ((uint32_t)128 * 1024)
 #define ASK_SAMPLES     16
 #define NACK_FRAG_BYTES 72

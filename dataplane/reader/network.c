@@ -336,7 +336,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		apus_dp_reader_answer_by(state, apus_mono_add(now, delay_ns));
 }
 
-/* An Apus writer says why a range will not come; see writer/send/gap.c. */
+/* An Apus writer says why a range will not come; see writer/send/gap.c. Discovery needs only the
+ * latest records (a_reader_of_discovery_loses_nothing_by_a_gap). */
 static enum apus_dp_range_state state_of(const struct apus_dp_reader_state *s,
 					 const struct apus_wire_gap *gap)
 {

@@ -279,8 +279,10 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	} else if (!a->change || !name_instance(s, a, key)) {
 		return apus_dp_reader_bad_key(s);
 	}
+	/* The reader orders such a sample as if it was written on arrival
+	 * (a_sample_without_a_source_time_is_as_new_as_its_arrival). */
 	if (steps & APUS_DP_STEP_ORDER && a->source_time.ns == APUS_WALL_NONE.ns)
-		a->source_time = apus_quick_wall(&r->worker->clock); /* as if written on arrival */
+		a->source_time = apus_quick_wall(&r->worker->clock);
 	a->may_bypass &= !a->change;
 	result = s->durable.is_on ? apus_dp_durable_admit(s, a, batch->now, &out)
 				  : apus_dp_admit(&r->inbox, a, batch->now, &out);

@@ -2,13 +2,16 @@
 /*
  * Goal: each of the reader's special cases that needs a forger, another product or an exact order of
  * messages has a test that fails without it. The others have scenes in tests/sim.
- * Method: a matched reader gets submessages directly. Its own messages are lost.
+ * Method: a matched reader gets submessages and snapshots directly. Its own messages are lost.
  */
+#include "control/filter/filter.h"
 #include "dataplane/reader/internal.h"
+#include "tests/dataplane/support/shm_ends.h"
 #include "tests/dataplane/support/wire_pair.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -16,6 +19,7 @@ static const uint8_t payload[512] = {0, 1, 0, 0, 1};
 static struct wire_pair p;
 static struct wire_endpoints e;
 static struct apus_dp_reader_state *s;
+static struct apus_dp_predicate *passes_all, *rejects_all;
 
 static int begin(void **state)
 {
@@ -514,6 +518,522 @@ static void a_refused_sample_is_lost_with_its_local_writer(void **state)
 	assert_int_equal(lost_at_the_end(), 1);
 }
 
+/* ---- other readers and snapshots ------------------------------------------------------------ */
+
+static void adopt(void)
+{
+	uint64_t retired;
+
+	e.reader_snapshot->generation++;
+	apus_dp_worker_end_turn(p.b.worker);
+	apus_dp_reader_publish(&p.epoch, &e.reader->port, e.reader_snapshot, &retired);
+	apus_dp_worker_take_turn(p.b.worker);
+	apus_dp_worker_poll(p.b.worker, p.now);
+	s = e.reader->matches[0];
+}
+
+static void replace_reader(const struct apus_dp_reader_config *config)
+{
+	apus_dp_worker_remove_reader(p.b.worker, e.reader);
+	apus_dp_reader_destroy(e.reader);
+	assert_int_equal(apus_dp_reader_create(p.b.worker, config, &e.reader), 0);
+	assert_int_equal(apus_dp_worker_add_reader(p.b.worker, e.reader), 0);
+}
+
+/* Replaces the reader by one of another configuration, with the same matches. */
+static void renew_reader(const struct apus_dp_reader_config *config)
+{
+	replace_reader(config);
+	adopt();
+}
+
+static void match_second_writer(void)
+{
+	struct apus_dp_reader_snapshot *two = calloc(1, sizeof(*two) + 2 * sizeof(two->match[0]));
+	struct apus_dp_reader_snapshot *one = e.reader_snapshot;
+
+	assert_non_null(two);
+	two->generation = one->generation;
+	two->match_count = 2;
+	two->match[0] = two->match[1] = one->match[0];
+	two->match[1].guid.bytes[14]++;
+	two->match[1].match_id++;
+	two->match[1].shm = NULL;
+	e.reader_snapshot = two;
+	adopt();
+	free(one);
+}
+
+/* All samples have the key 1. The signature of every filter is 0. */
+static void set_filter(const struct apus_dp_predicate *filter)
+{
+	e.reader_snapshot->filter = filter;
+	e.reader_snapshot->filter_generation++;
+	e.reader_snapshot->match[0].sends_tallies = filter != NULL;
+	adopt();
+}
+
+static void run(int64_t ms)
+{
+	apus_dp_worker_end_turn(p.b.worker);
+	wire_run(&p, ms * APUS_NS_PER_MS);
+	apus_dp_worker_take_turn(p.b.worker);
+}
+
+/* Takes one sample, which must be there. */
+static struct apus_sample_info take(void)
+{
+	struct apus_sample_info info;
+	struct apus_sample sample;
+
+	assert_int_equal(apus_dp_reader_access_where(e.reader, NULL, NULL, true, p.now, &sample, 1),
+			 1);
+	info = sample.info;
+	assert_int_equal(apus_dp_loan_return(e.reader, &sample), 0);
+	return info;
+}
+
+/* Nothing asserts such a writer to the readers of its own participant. */
+static void an_automatic_writer_of_this_participant_outlives_its_lease(void **state)
+{
+	(void)state;
+	e.reader_snapshot->match[0].local = true;
+	e.reader_snapshot->match[0].liveliness = APUS_AUTOMATIC;
+	e.reader_snapshot->match[0].lease_ns = 10 * APUS_NS_PER_MS;
+	adopt();
+	data(1);
+	run(100);
+	assert_int_equal(take().instance_state, APUS_STATE_ALIVE);
+}
+
+static void a_partial_sample_meets_the_new_filter(void **state)
+{
+	(void)state;
+	set_filter(passes_all);
+	first_fragment(1);
+	s->assemblies->sample.arrival.filter_word = APUS_DP_FILTER_PASSED; /* says the writer */
+	set_filter(rejects_all);
+	fragment(1, 2, 2 * sizeof(payload), payload);
+	assert_int_equal(s->window.next, 2);
+	assert_int_equal(delivered(), 0);
+}
+
+static void a_writer_that_becomes_the_strongest_shows_its_last_value(void **state)
+{
+	struct apus_dp_reader_config config = e.reader->config;
+
+	(void)state;
+	config.inbox.exclusive = config.inbox.last_value = true;
+	config.inbox.history.keep_all = false;
+	config.inbox.history.depth = 1;
+	e.reader_snapshot->match[0].strength = 2;
+	renew_reader(&config);
+	match_second_writer();
+	e.reader_snapshot->match[1].strength = 1;
+	adopt();
+	data(1);
+	s = e.reader->matches[1];
+	data(1);
+	data(2);
+	assert_int_equal(take().seq, 1);
+	e.reader_snapshot->match[1].strength = 3;
+	adopt();
+	run(1);
+	assert_int_equal(take().seq, 2);
+}
+
+/* The writer applies its snapshot first. No time passes, so no reminder repeats the offer. */
+static void a_new_local_writer_is_asked_for_its_history(void **state)
+{
+	const struct wire_options o = {
+		.reliable = true, .transient_local = true, .depth = 1, .max_samples = 4};
+	struct apus_dp_worker *unused;
+	uint64_t retired;
+
+	(void)state;
+	wire_pair_init(&p, 1);
+	unused = p.b.worker;
+	p.b.worker = p.a.worker;
+	p.b.prefix = p.a.prefix;
+	wire_endpoints_init(&p, &e, &o);
+	assert_int_equal(wire_write(&p, &e, "RED", 1, APUS_ALIVE), 0);
+	e.writer_snapshot =
+		calloc(1, sizeof(*e.writer_snapshot) + sizeof(struct apus_dp_reader_match));
+	e.reader_snapshot =
+		calloc(1, sizeof(*e.reader_snapshot) + sizeof(struct apus_dp_writer_match));
+	e.writer_snapshot->generation = e.writer_snapshot->match_count = 1;
+	e.reader_snapshot->generation = e.reader_snapshot->match_count = 1;
+	e.writer_snapshot->match[0] = (struct apus_dp_reader_match){.guid = e.reader->config.guid,
+								    .match_id = 1,
+								    .reliable = true,
+								    .transient_local = true,
+								    .local = true};
+	e.reader_snapshot->match[0] =
+		(struct apus_dp_writer_match){.guid = e.writer->config.guid,
+					      .match_id = 1,
+					      .reliable = true,
+					      .transient_local = true,
+					      .local = true,
+					      .lease_ns = APUS_INFINITE_NS,
+					      .lifespan_ns = APUS_INFINITE_NS};
+	apus_dp_writer_publish(&p.epoch, &e.writer->port, e.writer_snapshot, &retired);
+	wire_run(&p, 500 * APUS_NS_PER_MS);
+	assert_int_equal(delivered(), 0);
+	apus_dp_reader_publish(&p.epoch, &e.reader->port, e.reader_snapshot, &retired);
+	apus_dp_worker_take_turn(p.a.worker);
+	apus_dp_worker_poll(p.a.worker, p.now);
+	apus_dp_worker_end_turn(p.a.worker);
+	assert_int_equal(delivered(), 1);
+	wire_endpoints_fini(&p, &e);
+	p.b.worker = unused;
+	wire_pair_fini(&p);
+}
+
+/* The set of the first writer waits until the second one has shown that it has no part in it. */
+static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
+{
+	static _Alignas(4096) uint8_t cells[65536], page[65536];
+	static struct apus_dp_publisher publisher = {
+		.eid = {0x108}, .access_scope = APUS_SCOPE_GROUP, .coherent_access = true};
+	static struct apus_dp_subscriber subscriber = {
+		.access_scope = APUS_SCOPE_GROUP, .coherent_access = true, .stamp = 1};
+	static struct apus_dp_shm_out out;
+	static struct apus_dp_shm_in in;
+	static struct shm_ready ready;
+	static struct apus_dp_log log;
+	const struct apus_dp_shm_terms terms = {16, 88, 12, 6};
+	const struct wire_options o = {.reliable = true,
+				       .keep_all = true,
+				       .coherent = true,
+				       .max_samples = 16,
+				       .lent_slots = 12,
+				       .publisher = &publisher,
+				       .shm_out = &out,
+				       .shm_in = &in};
+	struct apus_dp_reader_config config;
+
+	(void)state;
+	wire_pair_init(&p, 1);
+	wire_endpoints_init(&p, &e, &o);
+	assert_int_equal(apus_dp_log_init(&log, &terms, cells, &e.writer->cache), 0);
+	assert_int_equal(shm_connect(&log, &terms, page, &ready, &out, &in), 0);
+	config = e.reader->config;
+	config.subscriber = &subscriber;
+	apus_dp_worker_take_turn(p.b.worker);
+	replace_reader(&config);
+	apus_dp_worker_end_turn(p.b.worker);
+	wire_match(&p, &e, true, &o);
+	apus_dp_worker_take_turn(p.b.worker);
+	match_second_writer();
+
+	apus_dp_worker_take_turn(p.a.worker);
+	assert_int_equal(apus_dp_publisher_begin(&publisher), 0);
+	apus_dp_worker_end_turn(p.a.worker);
+	assert_int_equal(wire_write(&p, &e, "RED", 1, APUS_ALIVE), 0);
+	apus_dp_worker_take_turn(p.a.worker);
+	assert_int_equal(
+		apus_dp_publisher_end(&publisher, p.a.worker, (struct apus_wall){5}, p.now), 0);
+	apus_dp_worker_end_turn(p.a.worker);
+	assert_int_equal(wire_write(&p, &e, "RED", 2, APUS_ALIVE), 0);
+	run(1);
+	assert_true(s->shm_stalled);
+
+	apus_dp_group_passed(e.reader->matches[1], &(struct apus_dp_marks){.group_seq = 9}, p.now);
+	run(1);
+	assert_int_equal(take().seq, 1);
+	assert_int_equal(take().seq, 3);
+}
+
+static void a_sample_without_a_source_time_is_as_new_as_its_arrival(void **state)
+{
+	const struct apus_wire_data d = {.seq = 2, .payload = payload, .payload_bytes = 12};
+	struct apus_dp_reader_config config = e.reader->config;
+
+	(void)state;
+	config.inbox.history.by_source = true;
+	renew_reader(&config);
+	data(1);
+	assert_int_equal(take().seq, 1);
+	apus_dp_reader_data(s, &d, &(struct apus_dp_origin){.timestamp = APUS_WALL_NONE}, p.now);
+	assert_int_equal(take().seq, 2);
+}
+
+static void discard(void *user, const struct apus_dp_sink_sample *sample, struct apus_mono now)
+{
+	(void)user;
+	(void)sample;
+	(void)now;
+}
+
+/* A writer of discovery replaces its records, and the reader needs only the latest. */
+static void a_reader_of_discovery_loses_nothing_by_a_gap(void **state)
+{
+	const struct apus_wire_gap gone = {.start = 1, .set.base = 3, .has_filtered_count = true};
+	struct apus_dp_reader_config config = e.reader->config;
+
+	(void)state;
+	config.sink = discard;
+	renew_reader(&config);
+	heartbeat(1, 2);
+	apus_dp_reader_gap(s, &gone, p.now);
+	assert_int_equal(s->window.next, 3);
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+/* ---- requests ------------------------------------------------------------------------------- */
+
+static void a_request_is_not_repeated_within_the_back_off(void **state)
+{
+	const struct apus_counter *requests = &e.reader->counters.acknacks_sent;
+	uint64_t before;
+
+	(void)state;
+	run(1000); /* the greetings become rare */
+	p.b.worker->wheel.backoff_ns = 100 * APUS_NS_PER_MS;
+	heartbeat(1, 1);
+	run(2);
+	before = apus_counter_get(requests);
+	run(80);
+	assert_int_equal(apus_counter_get(requests), before);
+	run(40);
+	assert_int_equal(apus_counter_get(requests), before + 1);
+}
+
+/* The writer would free a sample that a store has not written to its file yet. */
+static void an_uncommitted_sample_is_not_acknowledged(void **state)
+{
+	struct apus_dp_reader_config config = e.reader->config;
+	const struct wire_datagram *d = &p.b_to_a.ring[p.b_to_a.tail % WIRE_DATAGRAMS];
+	struct apus_wire_submessage sub;
+	struct apus_wire_message message;
+
+	(void)state;
+	config.sink = discard;
+	renew_reader(&config);
+	heartbeat(1, 0);
+	data(1);
+	e.reader->defers_acks = true;
+	data(2);
+	apus_dp_out_flush(&p.b.worker->out);
+	wire_set(&p, 0, 0, 0);
+	apus_dp_reader_send_ack(s, p.now);
+	apus_dp_out_flush(&p.b.worker->out);
+	assert_int_equal(apus_wire_open(&message, d->bytes, d->length), APUS_WIRE_ACCEPT);
+	do
+		assert_int_equal(apus_wire_next(&message, &sub), APUS_WIRE_ACCEPT);
+	while (sub.id != APUS_WIRE_ACKNACK);
+	assert_int_equal(s->window.next, 3);
+	assert_int_equal(sub.acknack.set.base, 2);
+}
+
+/* ---- large samples -------------------------------------------------------------------------- */
+
+static void accept_large_samples(void)
+{
+	struct apus_dp_reader_config config = e.reader->config;
+
+	config.payload_bytes_max = 1 << 20;
+	config.grows |= APUS_GROWS_SAMPLE_BYTES;
+	renew_reader(&config);
+}
+
+/* Each of the two samples lacks 150 KiB. */
+static void requests_for_fragments_share_one_budget(void **state)
+{
+	(void)state;
+	accept_large_samples();
+	fragment(1, 301, 301 * sizeof(payload), payload);
+	fragment(2, 301, 301 * sizeof(payload), payload);
+	apus_dp_reader_send_nack_frags(s, p.now);
+	assert_int_equal(s->assembly_count, 2);
+	assert_int_equal(apus_counter_get(&e.reader->counters.nack_frags_sent), 1);
+}
+
+/* Sends a sample of 500 KiB, its last fragment first. */
+static void last_fragment_first(apus_seq seq)
+{
+	for (uint32_t i = 0; i < 1000; i++)
+		fragment(seq, i ? i : 1000, 1000 * sizeof(payload), payload);
+}
+
+static void a_complete_sample_earns_its_writer_room_for_the_next(void **state)
+{
+	(void)state;
+	accept_large_samples();
+	last_fragment_first(1);
+	assert_int_equal(delivered(), 0);
+	fragment(1, 1000, 1000 * sizeof(payload), payload);
+	last_fragment_first(2);
+	assert_int_equal(delivered(), 2);
+}
+
+static void a_writer_without_a_place_takes_one_from_another(void **state)
+{
+	(void)state;
+	match_second_writer();
+	for (apus_seq seq = 1; !s->lacks_place; seq++)
+		first_fragment(seq);
+	s = e.reader->matches[1];
+	first_fragment(1);
+	assert_int_equal(s->assembly_count, 1);
+	assert_int_equal(e.reader->matches[0]->assemblies->seq, 1);
+}
+
+/* ---- tallies -------------------------------------------------------------------------------- */
+
+/* A tally of a writer that applies the reader's filter. `first` is where its match began, or 0. */
+static void tally(apus_seq first, apus_seq behind, int64_t passed)
+{
+	apus_dp_reader_tally(
+		s,
+		&(struct apus_wire_tally){
+			.first = first, .end = behind, .passed = passed, .applied_from = 1},
+		p.now);
+}
+
+static void data_for_all(apus_seq seq)
+{
+	const struct apus_wire_data d = {.seq = seq, .payload = payload, .payload_bytes = 12};
+
+	apus_dp_reader_data(s, &d, &(struct apus_dp_origin){0}, p.now);
+}
+
+static void filtered_gap(apus_seq first, apus_seq behind)
+{
+	const struct apus_wire_gap g = {.reader = e.reader->eid,
+					.start = first,
+					.set.base = behind,
+					.has_filtered_count = true,
+					.filtered_count = behind - first};
+
+	apus_dp_reader_gap(s, &g, p.now);
+}
+
+/* The writer's count includes the whole history, whatever the filter says of it. */
+static void a_filter_that_is_set_within_the_history_loses_nothing(void **state)
+{
+	(void)state;
+	e.reader_snapshot->match[0].transient_local = true;
+	heartbeat(1, 5);
+	data(1);
+	set_filter(rejects_all);
+	filtered_gap(2, 6);
+	tally(0, 6, 5);
+	assert_int_equal(s->tallies.reached.end, 6);
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+static void samples_from_before_the_filter_are_not_lost(void **state)
+{
+	(void)state;
+	e.reader_snapshot->match[0].transient_local = true;
+	heartbeat(1, 0);
+	data(1);
+	set_filter(passes_all);
+	data(2);
+	tally(1, 3, 2);
+	assert_int_equal(s->tallies.reached.end, 3);
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+static void a_filter_that_the_writer_never_saw_holds_back_no_loss(void **state)
+{
+	(void)state;
+	heartbeat(1, 0);
+	set_filter(passes_all);
+	set_filter(NULL);
+	heartbeat(3, 3);
+	assert_int_equal(lost_on_the_way(e.reader), 2);
+}
+
+/* The writer sees only the first filter, and counts the sample that the second one rejects. */
+static void a_filter_that_returns_has_not_lost_what_another_rejected(void **state)
+{
+	(void)state;
+	heartbeat(1, 0);
+	set_filter(passes_all);
+	set_filter(rejects_all);
+	data_for_all(1);
+	set_filter(passes_all);
+	tally(0, 2, 1);
+	assert_int_equal(s->tallies.reached.end, 2);
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+static void a_waiting_tally_does_not_count_what_a_new_filter_rejects(void **state)
+{
+	(void)state;
+	heartbeat(1, 0);
+	set_filter(passes_all);
+	tally(0, 2, 1);
+	set_filter(rejects_all);
+	data_for_all(1);
+	assert_int_equal(s->tallies.reached.end, 2);
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+/* Samples 5 and 6 are for other readers at the address. The writer's match begins at 7. */
+static void overhear_two_samples(void)
+{
+	make_best_effort();
+	set_filter(passes_all);
+	data_for_all(5);
+	data_for_all(6);
+}
+
+/* The filter has rejected 7 and 8, and their GAP is lost. */
+static void the_count_begins_behind_overheard_samples(void **state)
+{
+	(void)state;
+	overhear_two_samples();
+	tally(7, 10, 7);
+	data_for_all(9);
+	assert_int_equal(s->tallies.reached.end, 10);
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+static void overheard_samples_make_up_for_no_loss(void **state)
+{
+	(void)state;
+	overhear_two_samples();
+	data_for_all(7);
+	data_for_all(10);
+	tally(7, 11, 10);
+	assert_int_equal(lost_on_the_way(e.reader), 2);
+}
+
+/* The writer's count includes the replies to other clients. */
+static void a_client_ignores_the_tallies_of_a_filter(void **state)
+{
+	static struct apus_dp_addressees client;
+
+	(void)state;
+	e.reader->inbox.addressees = &client;
+	heartbeat(1, 0);
+	tally(1, 1, 0);
+	filtered_gap(1, 6);
+	tally(1, 6, 5);
+	e.reader->inbox.addressees = NULL;
+	assert_int_equal(lost_on_the_way(e.reader), 0);
+}
+
+static int compile_filters(void **state)
+{
+	(void)state;
+	return apus_ctl_filter_compile(&apus_blob_type, "kid = 1", NULL, 0, NULL, &passes_all,
+				       NULL) ||
+	       apus_ctl_filter_compile(&apus_blob_type, "kid = 2", NULL, 0, NULL, &rejects_all,
+				       NULL);
+}
+
+static int free_filters(void **state)
+{
+	(void)state;
+	apus_ctl_filter_free(passes_all);
+	apus_ctl_filter_free(rejects_all);
+	return 0;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -553,7 +1073,27 @@ int main(void)
 		TEST(a_filtered_reader_has_not_lost_all_that_was_announced),
 		TEST(a_deleted_writer_tells_all_readers_its_end),
 		TEST(a_refused_sample_is_lost_with_its_local_writer),
+		TEST(an_automatic_writer_of_this_participant_outlives_its_lease),
+		TEST(a_partial_sample_meets_the_new_filter),
+		TEST(a_writer_that_becomes_the_strongest_shows_its_last_value),
+		cmocka_unit_test(a_new_local_writer_is_asked_for_its_history),
+		cmocka_unit_test_teardown(a_ring_goes_on_behind_a_set_that_has_waited, end),
+		TEST(a_sample_without_a_source_time_is_as_new_as_its_arrival),
+		TEST(a_reader_of_discovery_loses_nothing_by_a_gap),
+		TEST(a_request_is_not_repeated_within_the_back_off),
+		TEST(an_uncommitted_sample_is_not_acknowledged),
+		TEST(requests_for_fragments_share_one_budget),
+		TEST(a_complete_sample_earns_its_writer_room_for_the_next),
+		TEST(a_writer_without_a_place_takes_one_from_another),
+		TEST(a_filter_that_is_set_within_the_history_loses_nothing),
+		TEST(samples_from_before_the_filter_are_not_lost),
+		TEST(a_filter_that_the_writer_never_saw_holds_back_no_loss),
+		TEST(a_filter_that_returns_has_not_lost_what_another_rejected),
+		TEST(a_waiting_tally_does_not_count_what_a_new_filter_rejects),
+		TEST(the_count_begins_behind_overheard_samples),
+		TEST(overheard_samples_make_up_for_no_loss),
+		TEST(a_client_ignores_the_tallies_of_a_filter),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, compile_filters, free_filters);
 }
