@@ -14,6 +14,8 @@
 /* The shortest timeouts. A sleeping worker pays a wake-up for each. */
 #define TIMEOUT_POLLING_NS  (25 * APUS_NS_PER_US)
 #define TIMEOUT_SLEEPING_NS APUS_NS_PER_MS
+/* Reminders do not wait for a request that is further away than this. */
+#define STALL_NS (500 * APUS_NS_PER_MS)
 /* A standard reader requests lost fragments only after a HEARTBEAT, so reminders stay frequent for this
  * long (test_heartbeats_after_an_answer in test_frag.c). */
 #define AFTER_FRAGMENTS_NS (100 * APUS_NS_PER_MS)
@@ -173,6 +175,9 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	if (d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
 	    (d->state_count == 1 || silent_ns < period_ns))
 		consider_reports(&ping, w, d);
+	/* A stall of the reader can make one round trip, and so the timeout, last for seconds (ask/after-stall). */
+	if (ping.at.ns - now.ns > STALL_NS && now.ns % STALL_NS < now.ns - st->reminded_at.ns)
+		ping.at.ns = INT64_MAX;
 	/* In a crowd, the answer to the previous HEARTBEAT may still come
 	 * (the_first_reminder_waits_for_the_back_off). */
 	r.is_under_way = ping.at.ns != INT64_MAX || (backoff_ns && !s->silence.asks);
