@@ -92,9 +92,9 @@ struct apus_dp_window {
 				* went away is included. */
 	struct apus_dp_count heartbeat_count;
 	bool reliable;
-	bool started;       /* `next` means something */
-	bool start_movable; /* started by HEARTBEAT and nothing delivered yet */
-	bool heartbeat_seen;
+	bool started;        /* `next` means something */
+	bool start_movable;  /* started by HEARTBEAT and nothing delivered yet */
+	bool heartbeat_seen; /* readable */
 	/* Writable: `refused` had passed an earlier filter. A GAP that takes it away is no loss, for its
 	 * writer may know that the present filter rejects it. */
 	bool is_excused;

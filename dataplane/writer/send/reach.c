@@ -7,8 +7,9 @@
  * congested, its worst member leaves as a scout. A reader that has left ignores the group, and leaves the
  * IP group too. If it still fares worse beside the group than while the group rests, the switch floods.
  *
- * A reader that only held the others up returns once it has caught up. Any other must pass a trial, in
- * which its own stream goes on. Without members, the group gets a copy of that stream. Trials back off.
+ * A reader that only held the others up returns once it has caught up. A scout returns if unicast is
+ * congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in which its own
+ * stream goes on. Without members, the group gets a copy of that stream. Trials back off.
  *
  * The scenes `group/...` of tests/sim/paths.txt show each rule.
  */
@@ -25,7 +26,7 @@
 #define STRIKES_MAX 6
 /* All readers are measured together, for at least this long and until one has reported on so many bytes.
  * A slow feed is measured after TEST_NS. */
-#define METER_NS     (100 * APUS_NS_PER_MS)
+#define METER_NS     (180 * APUS_NS_PER_MS)
 #define METER_BYTES  (48 << 10)
 #define PACKET_BYTES 1400
 /* A member may be this much worse than the best one. A standard reader also requests what is only late
@@ -141,8 +142,9 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		apus_counter_add(&w->counters.multicast_fallbacks, 1);
 		if (now.ns - r->since.ns > HOLD_NS << FAILURES_MAX)
 			r->failures = 0; /* group/forgiven */
-		/* The limits that a group has learnt from its slowest member go with that member. */
-		if ((!w->cache.limits.depth || to == APUS_DP_APART) && is_congested(group_of(w, s)))
+		/* The limits that a group has learnt from its slowest member go with that member
+		 * (group/one-blocked). */
+		if ((!w->cache.limits.depth || to == APUS_DP_APART) && group_of(w, s))
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
 	}
 	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
@@ -422,6 +424,12 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
+/* The rate of a stream that keeps up is the application's, and varies by itself on a busy host. */
+static float flood_gain(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return apus_dp_writer_stream_of(w, s)->is_behind ? FLOOD_GAIN : 3;
+}
+
 /* A suspect is flooded if it loses more when its group runs again (group/flood-policer), or if the one that
  * has caused the test gets less (group/flood-ends). */
 static void expose(struct apus_dp_writer *w, struct survey *v)
@@ -434,7 +442,7 @@ static void expose(struct apus_dp_writer *w, struct survey *v)
 		    (is_lossier(quality_of(w, s, v).loss, s->reach.alone.loss, LOSS_MARGIN / 2,
 				s->reach.meter.bytes) ||
 		     (s->idx == w->reach.suspect &&
-		      w->reach.spared_rate > FLOOD_GAIN * rate_of(w, s, v))))
+		      w->reach.spared_rate > flood_gain(w, s) * rate_of(w, s, v))))
 			note_flooded(w, s, v);
 }
 
