@@ -133,7 +133,12 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 		return APUS_DP_ANSWER_NONE;
 	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
 		s->proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
-	if (!is_fresh(w, a->set.base - 1, a->count, s->ack_count, s->heard, now))
+	/* Over two networks an answer comes twice, and the second copy may be the one from the challenged
+	 * host (one-way-outage/faster-backup). */
+	if (!is_fresh(w, a->set.base - 1, a->count, s->ack_count,
+		      apus_dp_writer_unproved(w, s) && a->set.base > 1 ? (struct apus_mono){0}
+								       : s->heard,
+		      now))
 		return answer;
 	apus_counter_add(&w->counters.acknacks, 1);
 	apus_dp_writer_heard(w, s);
