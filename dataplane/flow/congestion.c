@@ -542,6 +542,14 @@ void apus_dp_congestion_init(struct apus_dp_congestion *c)
 	set_window(c);
 }
 
+void apus_dp_congestion_restart(struct apus_dp_congestion *c)
+{
+	const int64_t base_ns = c->base_ns;
+
+	apus_dp_congestion_init(c);
+	c->base_ns = base_ns;
+}
+
 void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
 			       struct apus_mono now)
 {

@@ -118,6 +118,8 @@ struct apus_dp_feedback {
 };
 
 void apus_dp_congestion_init(struct apus_dp_congestion *c);
+/* Forgets all but the delay of the empty path, which a queue may still hide (group/flood-queued). */
+void apus_dp_congestion_restart(struct apus_dp_congestion *c);
 void apus_dp_congestion_update(struct apus_dp_congestion *c,
 			       const struct apus_dp_feedback *feedback, struct apus_mono now);
 /** Ends the congestion of a path that has not shown its limit lately. */

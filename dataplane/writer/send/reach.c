@@ -372,7 +372,7 @@ static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct
 		struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 
 		if (flood == APUS_DP_FLOOD_YES && is_suspect(w, s))
-			apus_dp_congestion_init(&path->congestion);
+			apus_dp_congestion_restart(&path->congestion);
 		else if (flood == APUS_DP_FLOOD_SPARED && is_suspect(w, s))
 			path->congestion.drain_due = v->now;
 	}
