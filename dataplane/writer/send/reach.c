@@ -566,9 +566,10 @@ static void judge(struct apus_dp_writer *w, struct apus_dp_writer_state *s, stru
 	r->misses += is_on_trial(r) && r->echo != APUS_DP_ECHO_GROUP;
 	if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES) &&
 	    sent_in_round(apus_dp_writer_stream_of(w, s))) {
-		r->misses *= apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS;
-		v->has_moved |=
-			apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS && miss(w, s, 2, v->now);
+		if (apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS)
+			v->has_moved |= miss(w, s, 2, v->now);
+		else
+			r->misses = 0;
 	}
 	place = next_place(w, s, v);
 	if (place == r->place)

@@ -91,7 +91,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_dp_writer_state *s)
 {
 	const struct apus_dp_path *path = d->stream.path;
-	/* A group that sends nothing gives no feedback that could end a drain (group/idle-drain). */
+	/* A group that sends nothing gives no feedback that could end a drain. */
 	int64_t window = apus_dp_congestion_window(&path->congestion,
 						   d->state_count > 1 && !d->stream.queue_next);
 

@@ -12,10 +12,11 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 	w->awaits_acks = false;
 	apus_dp_writer_mark_overdue(w, now);
 	apus_dp_writer_purge(w, now);
-	if (d == &w->waiting)
+	if (d == &w->waiting) {
 		apus_dp_writer_retry_local(w, now);
-	if (d == &w->waiting && apus_dp_writes_replies(w))
-		apus_dp_replies_sweep(w, now);
+		if (apus_dp_writes_replies(w))
+			apus_dp_replies_sweep(w, now);
+	}
 	st->remind_ns = apus_seq_min(2 * st->remind_ns, w->worker->config.heartbeat_ns);
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		struct apus_dp_reminder reminder;
