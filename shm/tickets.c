@@ -186,9 +186,15 @@ uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uin
 	apus_invariant(t->kept <= t->count && t->count <= t->used && t->used <= t->max);
 	apus_invariant(window >= 1 && window <= t->quota);
 	t->window = window;
-	if (!find_full(t, mask) && t->count < 2 * t->kept + COLLECT_EVERY)
-		return mask;
-	return make_room(t, mask);
+	return find_full(t, mask) ? make_room(t, mask) : mask;
+}
+
+void apus_shm_tickets_tidy(struct apus_shm_tickets *t)
+{
+	const uint32_t issued = t->count - t->kept;
+
+	if (issued >= t->kept + COLLECT_EVERY || issued >= t->window / 2)
+		apus_shm_tickets_collect(t);
 }
 
 uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot)

@@ -53,6 +53,8 @@ void apus_shm_tickets_collect(struct apus_shm_tickets *t);
 uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window);
 /** Returns the ticket for the log's next record. `holders` are reserved, and not 0. */
 uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot);
+/** Follows a record with a ticket. Collects now and then, so that the next record need not wait for that. */
+void apus_shm_tickets_tidy(struct apus_shm_tickets *t);
 /** Takes the tickets of the records before `position` from a best-effort reader, unless it pins them. */
 void apus_shm_tickets_revoke(struct apus_shm_member *m, uint64_t position);
 /** The number of tickets that a reader may hold. It is exact after a collection. */

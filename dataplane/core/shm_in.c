@@ -79,6 +79,9 @@ void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *ce
 
 	if (buffer)
 		apus_prefetch(buffer, bytes);
+	/* The writer reads these lines when it collects its slots, and the reader is about to change them. */
+	apus_prefetch_owned(&end->page->seat.cursor, 1);
+	apus_prefetch_owned(end->page->pins, 1);
 }
 
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],

@@ -278,6 +278,7 @@ static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, u
 	flags |= APUS_DP_SHM_IN_SLOT | (e->marked ? APUS_DP_SHM_MARKED : 0);
 	apus_dp_log_append(w, log, cell, mask,
 			   apus_dp_shm_describe(e->seq, flags, e->payload_bytes, e->source), 0);
+	apus_shm_tickets_tidy(&log->tickets);
 	prefetch_next_slot(c);
 	return mask;
 }

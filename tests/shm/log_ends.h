@@ -75,6 +75,8 @@ static inline uint64_t log_put(struct log_writer *w, uint64_t mask, uint64_t num
 		desc.word[2] = apus_shm_tickets_issue(&w->tickets, mask, slot);
 	if (mask)
 		apus_shm_log_append(&w->log, apus_shm_log_free_cell(&w->log), mask, desc);
+	if (mask && slot != LOG_NO_SLOT)
+		apus_shm_tickets_tidy(&w->tickets);
 	return mask;
 }
 
