@@ -109,8 +109,9 @@ struct apus_dp_reports {
 	uint32_t kept_bytes;          /* running total */
 	struct apus_mono quiet_until; /* holes wait for a PING until then */
 	struct apus_wire_report next;
-	apus_seq base;        /* of the latest report */
-	apus_seq partial_seq; /* as in the latest PING */
+	apus_seq base;             /* of the latest report */
+	struct apus_mono moved_at; /* of the first report with that base */
+	apus_seq partial_seq;      /* as in the latest PING */
 	uint32_t partial_fragments;
 	struct apus_dp_reordering {
 		int64_t wait_ns; /* a hole is reported once it is this old */

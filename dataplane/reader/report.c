@@ -16,6 +16,8 @@
 
 /* What the receive ring of a transport without sockets is taken to hold. */
 #define RING_BYTES (UINT32_C(512) << 10)
+/* The application has this long to free more than a little room. */
+#define STILL_NS APUS_NS_PER_MS
 /* Fewer numbers than this behind a hole are no sign that its report was lost. */
 #define REPEAT_NUMBERS 8
 /* A writer that wants no unasked reports sends its next PING within this time. */
@@ -193,7 +195,7 @@ static bool is_little(const struct apus_dp_reader *r, uint32_t room)
 
 /* A KEEP_LAST writer replaces what it holds back, so it is told of room only once that has run out
  * (scene reader/keep-last-is-not-held-back). */
-static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq base)
+static uint32_t room_to_report(const struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const struct apus_dp_reader *r = s->reader;
 	uint32_t room;
@@ -203,7 +205,7 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, apus_seq ba
 	if (!apus_dp_room_limits(s) || (s->replaces && !s->tells_room))
 		return UINT32_MAX;
 	room = apus_dp_reader_room(r);
-	return is_little(r, room) && base != s->reports.base ? 0 : room;
+	return is_little(r, room) && now.ns - s->reports.moved_at.ns < STILL_NS ? 0 : room;
 }
 
 /* A path may silently drop a longer report, each time that the reader repeats it
@@ -233,12 +235,14 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 	if (ranges.count)
 		watch_newest(&ranges, now);
 	a->has_report = a->has_room = true;
-	a->room = room_to_report(s, a->set.base);
+	if (a->set.base != s->reports.base)
+		s->reports.moved_at = now;
+	s->reports.base = a->set.base;
+	a->room = room_to_report(s, now);
 	a->report = s->reports.next;
 	a->report.ranges = bytes;
 	a->report.range_count = ranges.count;
 	s->reports.next.is_answer = false;
-	s->reports.base = a->set.base;
 	s->reports.is_full = a->room == 0;
 	s->reader->any_refused |= s->reports.is_full;
 }

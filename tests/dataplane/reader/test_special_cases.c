@@ -361,6 +361,9 @@ static void little_room_is_told_once_nothing_moves(void **state)
 	for (apus_seq seq = 1; seq <= 15; seq++)
 		data(seq);
 	assert_int_equal(report().room, 0);
+	p.now.ns += APUS_NS_PER_MS - 1;
+	assert_int_equal(report().room, 0);
+	p.now.ns++;
 	assert_int_equal(report().room, 1);
 }
 
