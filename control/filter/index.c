@@ -32,7 +32,7 @@ struct build {
 	uint32_t count;
 	struct column columns[APUS_DP_FIELDS_MAX];
 	uint32_t column_count, rest_count;
-	bool flat;           /* no columns: one walk could not find all fields */
+	bool flat;           /* the index has no columns */
 	uint32_t *column_of; /* by filter; NONE: evaluated always */
 	struct pair *pairs;  /* scratch of one column */
 	struct apus_dp_filter_index *index;
@@ -459,8 +459,9 @@ int apus_ctl_filter_index_build(const struct apus_type *type,
 
 	if (!b)
 		return APUS_ENOMEM;
-	result = build_with(b, type, filters, count, false);
-	if (result == APUS_EFILTER)
+	/* A look-up costs as much as one evaluation, so a lone filter gets no column. */
+	result = build_with(b, type, filters, count, count == 1);
+	if (result == APUS_EFILTER) /* one walk cannot find all fields */
 		result = build_with(b, type, filters, count, true);
 	if (result == 0 && count <= APUS_DP_INDEX_SET_MAX)
 		b->index->merged = apus_ctl_filter_merge(type, filters, b->index);
