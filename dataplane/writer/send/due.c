@@ -191,7 +191,7 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 		const struct apus_dp_congestion *c = &st->path->congestion;
 
 		r.longest_ns =
-			apus_seq_min(period_ns, 2 * APUS_DP_HB_FIRST_NS +
+			apus_seq_min(period_ns, (2 * APUS_DP_HB_FIRST_NS << s->repairs.halvings) +
 							(c->is_congested ? c->latest_ns / 4 : 0));
 	}
 	return r;

@@ -13,6 +13,9 @@
 #include "dataplane/writer/send/repair.h"
 
 #define RETRIES_MAX 9
+/* Each such amount of repeated repairs is a step of the back-off. */
+#define VAIN_BYTES   (16 << 10)
+#define HALVINGS_MAX 4
 /* A reader requests only the large samples that it can reassemble (standard/tunnel). */
 #define NAMED_LARGE 16
 /* Such a pause: the time that a full packet takes at 0.6 Mbit/s (standard/full). */
@@ -102,7 +105,8 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	struct apus_dp_flights *f = &s->repairs.flights;
 	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
-	int64_t stamp = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - LATE_FLIGHT_NS : 0;
+	const int64_t late_ns = apus_seq_max(LATE_FLIGHT_NS, PAUSE_NS << s->repairs.halvings);
+	int64_t stamp = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - late_ns : 0;
 	const struct apus_dp_position base = apus_dp_repair_start(w, first);
 
 	if (count && first.seq == s->confirmed + 1 &&
@@ -150,6 +154,7 @@ static void repeat_ends(struct apus_dp_repair *a)
 	const struct apus_dp_congestion *c = &a->d->stream.path->congestion;
 	const int64_t pause_ns = (a->w->worker->config.nack_suppression_ns << r->retries) +
 				 a->w->worker->wheel.backoff_ns +
+				 (r->halvings ? PAUSE_NS / 2 << r->halvings : 0) +
 				 (c->is_congested ? c->least_ns : 0);
 
 	if (!a->skipped.first.seq || (r->flights.arrived && r->retries >= APUS_DP_QUICK_RETRIES) ||
@@ -172,6 +177,30 @@ static void add_copies(struct apus_dp_repair *a)
 	}
 }
 
+/* Only new samples measure a path. Without them, the repairs halve and their pauses double while more than a
+ * quarter of them are repeats (uplink/ in paths.txt). A reader on a short path is full instead (standard/full). */
+static void back_off(const struct apus_dp_repair *a, int64_t bytes)
+{
+	struct apus_dp_writer_repairs *r = &a->s->repairs;
+	const struct apus_dp_stream *st = &a->d->stream;
+	const struct apus_dp_congestion *c = &st->path->congestion;
+	const bool is_measured = st->is_behind || a->now.ns - st->sent_at.ns < 10 * PAUSE_NS ||
+				 (c->is_congested && c->latest_ns < PAUSE_NS);
+	int64_t vain = r->vain_bytes;
+
+	for (uint32_t i = 0; i < a->part_count; i++) {
+		const struct apus_dp_position at = a->parts[i];
+		const bool is_first = !apus_dp_position_before(at, r->end);
+
+		if (is_first)
+			r->end = (struct apus_dp_position){at.seq, at.fragment + 1};
+		vain += bytes / a->part_count / (is_first ? -3 : 1);
+	}
+	vain = apus_seq_min(vain, is_measured ? 0 : (HALVINGS_MAX + 1) * VAIN_BYTES - 1);
+	r->vain_bytes = (int32_t)apus_seq_max(vain, -BURST_MAX_BYTES);
+	r->halvings = (uint8_t)(apus_seq_max(vain, 0) / VAIN_BYTES);
+}
+
 /* `first` is the range of bit 0. */
 static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		   struct apus_wire_range first, const uint32_t *bitmap, uint32_t count,
@@ -179,20 +208,24 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 	struct apus_dp_congestion *c = &path->congestion;
-	const bool asks_late = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested;
+	const uint8_t halvings = s->repairs.halvings;
+	const bool is_limited = c->is_congested || halvings;
+	const bool asks_late = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !is_limited;
 	/* A drain ends only when the holes are filled, so it must not hold repairs back (slow/standard). */
-	const int64_t window_bytes = c->drain ? (int64_t)c->delay_window : c->window_bytes;
+	int64_t budget_bytes = c->drain ? (int64_t)c->delay_window : c->window_bytes;
 	struct apus_dp_repair a;
 	uint64_t sent_bytes;
 
-	apus_dp_repair_begin(
-		&a, w, s,
-		c->is_congested
-			? apus_seq_max(
-				  window_bytes - apus_dp_flights_sum(&s->repairs.flights).bytes, 1)
-			: apus_seq_max(path->burst_bytes,
-				       asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES),
-		now);
+	if (halvings)
+		budget_bytes = apus_seq_min(budget_bytes, APUS_DP_WINDOW_FIRST_BYTES >> halvings);
+	if (is_limited)
+		budget_bytes = apus_seq_max(
+			budget_bytes - apus_dp_flights_sum(&s->repairs.flights).bytes, !halvings);
+	else
+		budget_bytes = apus_seq_max(path->burst_bytes,
+					    asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES);
+	apus_dp_repair_begin(&a, w, s, budget_bytes, now);
+	budget_bytes = a.budget_bytes;
 	a.seen = now.ns - w->worker->config.nack_group_delay_ns;
 	for (uint32_t i = 0; i < count; i++) {
 		struct apus_wire_range range = {first.seq + (first.fragment ? 0 : i),
@@ -203,6 +236,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		if (range.count)
 			apus_dp_repair_range(&a, range);
 	}
+	back_off(&a, budget_bytes - a.budget_bytes);
 	repeat_ends(&a);
 	sent_bytes = a.d->stream.sent_bytes;
 	if (asks_late)
@@ -220,12 +254,12 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			now);
 	}
 	/* The reader requests again only after a HEARTBEAT (test_edges_bad_wire in test_frag.c). */
-	if (a.has_sent && first.fragment && !c->is_congested)
+	if (a.has_sent && first.fragment && !is_limited)
 		apus_dp_stream_remind_soon(&a.d->stream, now);
 	/* On a slow path, requests and their answers alone could fill the link (slow/standard). */
 	if (a.has_sent ||
 	    (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut &&
-	     c->latest_ns <= 5 * PAUSE_NS && !w->worker->wheel.backoff_ns))
+	     !halvings && c->latest_ns <= 5 * PAUSE_NS && !w->worker->wheel.backoff_ns))
 		apus_dp_writer_heartbeat(
 			w, s, apus_dp_writer_acked_by(w, s) < w->sent ? APUS_DP_HB_ASK : 0, now);
 }
