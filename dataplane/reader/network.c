@@ -222,53 +222,24 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 		infer_heartbeat(state, data->seq, now);
 }
 
-/* The samples that are in order share one description, and the work before and after admission. Any
- * other sample takes the path of a DATA. */
 void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_batch *samples,
 			  const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	struct apus_wire_record record = apus_wire_batch_begin(samples, origin->timestamp);
-	struct apus_dp_reader *r = state->reader;
 	struct apus_dp_origin own = *origin;
-	struct apus_dp_batch batch = {.now = now, .origin = &own};
-	struct apus_dp_arrival shared;
-	struct apus_dp_marks marks;
 
-	if (APUS_UNLIKELY(state->local || state->shm)) {
-		apus_counter_add(&r->counters.other_route, samples->count);
-		return;
-	}
 	own.is_last = false;
-	state->tallies.is_shared |= samples->head.reader.value == 0;
-	describe(state, &samples->head, origin, &marks, &shared);
-	apus_dp_batch_begin(r, now);
 	while (apus_wire_batch_next(&record)) {
+		const struct apus_wire_data data = apus_wire_batch_data(samples, record);
+
 		own.timestamp = record.timestamp;
 		if (APUS_UNLIKELY(record.skip)) {
 			const struct apus_wire_gap gap = apus_wire_batch_gap(samples, record);
 
 			apus_dp_reader_gap(state, &gap, now);
 		}
-		if (APUS_LIKELY(!shared.marks && !shared.change && is_next(state, record.seq) &&
-				record.seq != state->reports.reordering.watched.seq)) {
-			struct apus_dp_arrival a = shared;
-
-			a.seq = record.seq;
-			a.source_time = record.timestamp;
-			a.payload = record.payload;
-			a.payload_bytes = record.payload_bytes;
-			state->reports.kept_bytes +=
-				record.payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
-			apus_counter_add(&r->counters.received, 1);
-			admit(state, &a, &batch, true);
-			apus_dp_reader_note_lost(state);
-		} else {
-			const struct apus_wire_data data = apus_wire_batch_data(samples, record);
-
-			apus_dp_reader_data(state, &data, &own, now);
-		}
+		apus_dp_reader_data(state, &data, &own, now);
 	}
-	apus_dp_batch_end(r, &batch);
 }
 
 void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_guid *writer,

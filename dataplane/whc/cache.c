@@ -449,19 +449,6 @@ void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot)
 	cache->entries[slot].detached = true;
 }
 
-static APUS_ALWAYS_INLINE void free_sample(struct apus_dp_cache *cache, uint32_t slot)
-{
-	struct apus_dp_entry *e = &cache->entries[slot];
-
-	if (APUS_UNLIKELY(e->detached)) {
-		cache->repeat_count -= e->is_repeat;
-		e->detached = e->is_repeat = false;
-	} else {
-		leave_instance(cache, slot);
-	}
-	apus_dp_cache_abandon(cache, slot);
-}
-
 void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 {
 	struct apus_dp_entry *e = &cache->entries[slot];
@@ -474,35 +461,23 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	if (slot == cache->head)
 		cache->head = apus_dp_cache_next(cache, slot);
 	apus_dp_order_remove(&cache->order, cache->entries, e->position);
-	free_sample(cache, slot);
+	if (APUS_UNLIKELY(e->detached)) {
+		cache->repeat_count -= e->is_repeat;
+		e->detached = e->is_repeat = false;
+	} else {
+		leave_instance(cache, slot);
+	}
+	apus_dp_cache_abandon(cache, slot);
 }
 
-/* Goes run by run. No load there depends on the sample before, so the cache misses overlap. */
 uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
-	struct apus_dp_order *o = &cache->order;
-	struct apus_dp_entry *all = cache->entries;
 	uint32_t removed = 0;
 
-	if (cache->replaced != NONE && apus_dp_cache_first(cache, 0) <= seq)
-		apus_dp_cache_free_replaced(cache);
 	/* Removal in order costs half of what a step of a slice may. */
-	while (removed < 2 * APUS_DP_SLICE && cache->head != NONE && all[cache->head].seq <= seq) {
-		const uint32_t run = o->runs[0].next, *slots = o->slots[run - 1], before = removed;
-		struct apus_dp_run *r = &o->runs[run];
-		uint64_t live = r->next && o->runs[r->next].from - 1 <= seq ? r->live : 0;
-
-		for (; live; live &= live - 1)
-			__builtin_prefetch(&all[slots[__builtin_ctzll(live)]]);
-		for (live = r->live; live && all[slots[__builtin_ctzll(live)]].seq <= seq;
-		     live &= live - 1, removed++)
-			free_sample(cache, slots[__builtin_ctzll(live)]);
-		r->live = live;
-		r->count -= removed - before;
-		if (r->next)
-			apus_dp_order_shrink(o, all, run);
-		if ((cache->head = apus_dp_order_next(o, 0)) == NONE)
-			cache->tail = NONE;
-	}
+	for (; removed < 2 * APUS_DP_SLICE && cache->head != NONE &&
+	       cache->entries[cache->head].seq <= seq;
+	     removed++)
+		apus_dp_cache_remove(cache, cache->head);
 	return removed;
 }

@@ -150,22 +150,6 @@ static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache, uint32
 	return slot;
 }
 
-/** Fetches what the next two writes will touch. A slot that has waited for an acknowledgement has left
- *  the processor's cache. gcc drops a call that only prefetches, so this must be inlined. */
-static APUS_ALWAYS_INLINE void apus_dp_cache_prefetch_free(const struct apus_dp_cache *cache)
-{
-	const struct apus_dp_entry *e;
-
-	if (cache->first_free == APUS_SHM_NO_SLOT)
-		return;
-	e = &cache->entries[cache->first_free];
-	if (e->link == APUS_SHM_NO_SLOT || !e->payload)
-		return;
-	__builtin_prefetch(&cache->entries[e->link]);
-	__builtin_prefetch(e->payload);
-	__builtin_prefetch(e->payload + APUS_LINE_BYTES);
-}
-
 /** Acquires a slot with a copy of a payload. */
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
 			    uint32_t payload_bytes);

@@ -62,7 +62,6 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 	struct apus_dp_out *out = &w->worker->out;
 	bool has_begun = false;
 
-	apus_dp_cache_prefetch_free(&w->cache);
 	if (is_batch) {
 		out->is_urgent = true;
 		out->is_packing = w->worker->config.coalesces;

@@ -462,8 +462,8 @@ static APUS_ALWAYS_INLINE bool has_way(const struct apus_dp_writer *w,
 		(st->sent_bytes - st->released_bytes < SPARSE_BYTES && !is_backlogged(w, d)));
 }
 
-static APUS_NOINLINE void send_any(struct apus_dp_writer *w, struct apus_dp_destination *d,
-				   apus_seq from, uint32_t slot, struct apus_mono now)
+void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
+			 uint32_t slot, struct apus_mono now)
 {
 	struct apus_dp_stream *st = &d->stream;
 
@@ -490,45 +490,6 @@ static APUS_NOINLINE void send_any(struct apus_dp_writer *w, struct apus_dp_dest
 		}
 	}
 	wait_for_turn(w, d, now);
-}
-
-/* True if send_any() would only put this one whole sample. */
-static APUS_ALWAYS_INLINE bool is_usual(const struct apus_dp_writer *w,
-					struct apus_dp_destination *d, apus_seq from, uint32_t slot,
-					struct apus_mono now)
-{
-	const struct apus_dp_stream *st = &d->stream;
-
-	if (APUS_UNLIKELY(d->rules != APUS_DP_RULES_REPORTS || slot == NONE || from != w->sent ||
-			  st->covered + 1 != from))
-		return false;
-	if (APUS_UNLIKELY(d->is_tallied | d->mixed_forms | w->config.directed | st->is_behind |
-			  w->rate_limit | st->next.fragment |
-			  (d->target.form & APUS_DP_FORMS_OF_PAYLOADS)))
-		return false;
-	return APUS_LIKELY(!st->path->congestion.is_congested &&
-			   w->cache.entries[slot].payload_bytes <=
-				   w->worker->config.fragment_bytes &&
-			   has_credit(w, d, now) && has_way(w, d, NONE, now));
-}
-
-void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
-			 uint32_t slot, struct apus_mono now)
-{
-	struct apus_dp_stream *st = &d->stream;
-
-	if (APUS_UNLIKELY(!is_usual(w, d, from, slot, now))) {
-		send_any(w, d, from, slot, now);
-		return;
-	}
-	note_offered(w, d, from, slot);
-	st->next.seq = st->covered = from;
-	st->sent_samples++;
-	st->sent_at = now;
-	apus_dp_writer_count_sent(d, apus_dp_writer_put(w, slot, &st->next, &d->target, 0), now);
-	apus_counter_add(&w->counters.express, 1);
-	apus_dp_stream_remind_soon(st, now);
-	follow_up(w, d, false, now);
 }
 
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
