@@ -62,7 +62,6 @@ static void settle(struct apus_dp_reader_state *s, bool is_broken, struct apus_m
 	s->shm_stalled = false;
 	if (s->reliable && !s->local && !s->shm && apus_dp_window_has_missing(&s->window))
 		apus_dp_reader_ask(s, now, 0);
-	r->any_refused = true;
 }
 
 /* How far the set `group` is: 1 all parts have ended, 0 some have not, -1 one is broken. */
@@ -177,10 +176,6 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 		if (!behind)
 			best = r;
 	}
-	/* Publishers that disagree with the arrival in a circle: the first arrival breaks it. */
-	for (struct apus_dp_reader *r = g->first; r && !best; r = r->group_next)
-		if (head_of(r))
-			best = r;
 	return best;
 }
 

@@ -185,9 +185,7 @@ static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_a
 							   APUS_DP_KEY_BYTES_MAX)
 				: apus_wire_key_from_hash(plan, s->dialect, a->key_hash, key,
 							  APUS_DP_KEY_BYTES_MAX);
-		if (bytes < 0 || (plan->hashes[s->dialect].md5 &&
-				  !apus_dp_instances_find(&s->reader->inbox.history.instances, key,
-							  (size_t)bytes)))
+		if (bytes < 0)
 			return true;
 	}
 	a->key = key;

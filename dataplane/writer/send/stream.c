@@ -155,7 +155,8 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 		vacate(w->worker, st->path);
 }
 
-/* A reader that had no stream knows of all that was written, and has no cursor. */
+/* A reader that had no stream knows of all that was written, and has no cursor. Its requests for that
+ * history are no loss (uplink/far-and-lossy in paths.txt). */
 static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		 struct apus_dp_writer_state *s)
 {
@@ -172,7 +173,6 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 	 * (a_reader_that_moves_gets_its_final_tally). */
 	if (old && !st->final_at.ns)
 		st->final_at = old->final_at;
-	st->announced = apus_seq_max(st->announced, old ? old->announced : 0);
 	if (old && old->began == st->began)
 		return;
 	s->report.answered_bytes = st->sent_bytes;
