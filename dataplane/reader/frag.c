@@ -260,7 +260,8 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 		return;
 	state->reports.kept_bytes += count * (f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
 	if (APUS_UNLIKELY(f->seq == state->reports.reordering.watched.seq))
-		apus_dp_reader_note_watched(state, f->reader, f->first, count * f->count, now);
+		apus_dp_reader_note_watched(state, origin->is_unicast, f->first, count * f->count,
+					    now);
 	if (v == APUS_DP_SEQ_DUPLICATE) {
 		apus_counter_add(&r->counters.late_fragments, count);
 		return;

@@ -60,7 +60,7 @@ bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s);
 void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_acknack *acknack,
 			   uint8_t *ranges, struct apus_mono now);
 /** Parts of the sample `reports.reordering.watched.seq` have come. A DATA is fragment 1. */
-void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
+void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, bool is_unicast, uint32_t first,
 				 uint32_t count, struct apus_mono now);
 /** Names both endpoints in an ACKNACK, numbers it, and sends it. Counts it unless it only carries a REPORT. */
 void apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a);

@@ -206,7 +206,7 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 	state->tallies.is_shared |= data->reader.value == 0;
 	state->reports.kept_bytes += data->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 	if (APUS_UNLIKELY(data->seq == state->reports.reordering.watched.seq))
-		apus_dp_reader_note_watched(state, data->reader, 1, 1, now);
+		apus_dp_reader_note_watched(state, origin->is_unicast, 1, 1, now);
 	describe(state, data, origin, &marks, &a);
 	if (APUS_LIKELY(is_next(state, data->seq))) {
 		apus_counter_add(&state->reader->counters.received, 1);

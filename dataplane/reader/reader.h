@@ -121,7 +121,8 @@ struct apus_dp_reports {
 		struct apus_dp_position watched; /* a hole that was reported; seq 0: none */
 		struct apus_dp_position newest;  /* of all that were reported */
 		struct apus_mono watched_at;
-		int64_t late_ns; /* its first copy came this long after the report; 0: none has */
+		int64_t watch_ns; /* a newer hole may take its place after this time */
+		bool has_come;    /* once, since that report */
 	} reordering;
 };
 

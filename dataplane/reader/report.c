@@ -8,7 +8,7 @@
  * are still in flight. A best-effort reader only answers PINGs, for the writer's congestion control.
  *
  * A hole may be a late packet. As in RACK (RFC 8985), the reader waits before it reports a hole. The wait
- * is zero at first, grows by the lateness of a reported part that arrives twice, and else shrinks.
+ * is zero at first, more than doubles when a reported part arrives twice, and else shrinks.
  */
 #include "dataplane/flow/mirror.h"
 #include "dataplane/reader/durable/resume.h"
@@ -22,9 +22,11 @@
 #define REPEAT_NUMBERS 8
 /* A writer that wants no unasked reports sends its next PING within this time. */
 #define QUIET_NS     (200 * APUS_NS_PER_MS)
-#define WAIT_STEP_NS (100 * APUS_NS_PER_US)
+#define WAIT_MIN_NS  (100 * APUS_NS_PER_US)
+#define WAIT_STEP_NS (2 * APUS_NS_PER_MS)
 #define WAIT_MAX_NS  (50 * APUS_NS_PER_MS)
-/* The second copy of a reported part comes within this time, or never. */
+/* The second copy of a reported part comes within this time, or never. The first watches are shorter,
+ * because a real loss would keep the reader from learning. */
 #define WATCH_NS (300 * APUS_NS_PER_MS)
 
 struct ranges {
@@ -156,34 +158,37 @@ static void watch_newest(const struct ranges *r, struct apus_mono now)
 	if (is_new)
 		o->newest = newest;
 	/* A part that has found no room comes twice too (a_part_that_found_no_room_was_not_late). */
-	for (uint32_t i = 0; i < r->count && o->late_ns; i++)
+	for (uint32_t i = 0; i < r->count && o->has_come; i++)
 		if (!apus_dp_position_before(o->watched, start_of(r, i)) &&
 		    apus_dp_position_before(o->watched, end_of(r, i)))
-			o->late_ns = 0;
-	if (!is_new || (o->watched.seq && now.ns - o->watched_at.ns < WATCH_NS))
+			o->has_come = false;
+	if (!is_new || (o->watched.seq && now.ns - o->watched_at.ns < o->watch_ns))
 		return;
-	if (o->watched.seq) /* scene reader/reordering-ends */
-		o->wait_ns = o->wait_ns > WAIT_STEP_NS ? o->wait_ns * 7 / 8 : 0;
+	if (o->watched.seq) { /* scenes reader/reordering-ends and reader/early-copies */
+		o->wait_ns = o->wait_ns > WAIT_MIN_NS ? o->wait_ns * 3 / 4 : 0;
+		o->watch_ns = apus_seq_min(2 * o->watch_ns + WATCH_NS / 16, WATCH_NS);
+	}
 	o->watched = newest;
 	o->watched_at = now;
-	o->late_ns = 0;
+	o->has_come = false;
 }
 
-/* A second copy that names no reader may be the repair for another reader of a group. */
-void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, struct apus_eid to, uint32_t first,
+/* A second copy by multicast may be the repair for another reader of the group
+ * (a_copy_by_multicast_was_not_late). */
+void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, bool is_unicast, uint32_t first,
 				 uint32_t count, struct apus_mono now)
 {
 	struct apus_dp_reordering *o = &s->reports.reordering;
+	/* One stall of a thread must not set the wait (one_stall_sets_no_long_wait_for_holes). */
+	const int64_t step_ns = apus_seq_min(4 * (now.ns - o->watched_at.ns), WAIT_STEP_NS);
 
 	if (o->watched.fragment + 1 - first >= count)
 		return;
-	if (o->late_ns && to.value) {
-		/* One stall of a thread must not set the wait (one_stall_sets_no_long_wait_for_holes). */
-		o->wait_ns += apus_seq_min(o->late_ns, APUS_NS_PER_MS);
-		o->wait_ns = apus_seq_min(o->wait_ns * 3 / 2 + WAIT_STEP_NS, WAIT_MAX_NS);
+	if (o->has_come && is_unicast) {
+		o->wait_ns = apus_seq_min(2 * o->wait_ns + step_ns, WAIT_MAX_NS);
 		o->watched.seq = 0;
 	}
-	o->late_ns = apus_seq_max(now.ns - o->watched_at.ns, 1);
+	o->has_come = true;
 }
 
 /* Less room than an eighth of the history would cost an exchange for every few samples

@@ -394,7 +394,7 @@ static void room_is_told_without_waiting_for_a_ping(void **state)
 
 static void copy_after(int64_t ns)
 {
-	apus_dp_reader_note_watched(s, e.reader->eid, 1, 1, apus_mono_add(p.now, ns));
+	apus_dp_reader_note_watched(s, true, 1, 1, apus_mono_add(p.now, ns));
 }
 
 static void one_stall_sets_no_long_wait_for_holes(void **state)
@@ -405,6 +405,16 @@ static void one_stall_sets_no_long_wait_for_holes(void **state)
 	copy_after(30 * APUS_NS_PER_MS);
 	copy_after(30 * APUS_NS_PER_MS);
 	assert_in_range(s->reports.reordering.wait_ns, 1, 2 * APUS_NS_PER_MS);
+}
+
+static void a_copy_by_multicast_was_not_late(void **state)
+{
+	(void)state;
+	heartbeat(1, 1);
+	report();
+	copy_after(APUS_NS_PER_MS);
+	apus_dp_reader_note_watched(s, false, 1, 1, apus_mono_add(p.now, 2 * APUS_NS_PER_MS));
+	assert_int_equal(s->reports.reordering.wait_ns, 0);
 }
 
 static void a_part_that_found_no_room_was_not_late(void **state)
@@ -1066,6 +1076,7 @@ int main(void)
 		TEST(a_refusal_means_no_room_until_a_take),
 		TEST(room_is_told_without_waiting_for_a_ping),
 		TEST(one_stall_sets_no_long_wait_for_holes),
+		TEST(a_copy_by_multicast_was_not_late),
 		TEST(a_part_that_found_no_room_was_not_late),
 		TEST(a_fragmented_sample_of_odd_size_has_no_padding),
 		TEST(the_next_request_follows_a_complete_answer),
