@@ -241,6 +241,8 @@ static void check_memory(void)
 		allowed += ((workers - 1) * 512 + (paths - 1) * (workers + 1) * 5120) * KIB;
 		allowed += (workers + 1) * 384 * KIB; /* the tables of paths, likewise */
 	}
+	/* A node that meets a crowd reserves address space for bundling its discovery. */
+	allowed += scene.count[NODE] > 8 ? scene.count[NODE] * 640 * KIB : 0;
 	/* Each worker has buffers for the plug-in, and each peer a certificate and keys. */
 	allowed += scene.all.secure * scene.count[NODE] * (2048 + scene.count[NODE] * 256) * KIB;
 	EACH (WRITER, w)
