@@ -102,6 +102,8 @@ static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance
 					  apus_dp_instance_idx(i), now) &&
 	    !apus_dp_peer_stronger(&peers[slot], &peers[i->owner]))
 		return false;
+	if (inbox->options.last_value && i->owner != slot && i->owner != NONE)
+		apus_dp_last_value_yield(inbox, i, now);
 	i->owner = slot;
 	return true;
 }

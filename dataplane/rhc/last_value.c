@@ -80,6 +80,23 @@ static void change_state(struct apus_dp_inbox *inbox, const struct apus_dp_arriv
 	fall_back(inbox, i, now);
 }
 
+void apus_dp_last_value_yield(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			      struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+	const struct apus_dp_record record = {.writer = inbox->peers.peers[i->owner].guid,
+					      .source_time = APUS_WALL_NONE,
+					      .reception_time = now,
+					      .expires_at = {INT64_MAX},
+					      .slot_ref = NONE,
+					      .match_slot = (uint16_t)i->owner,
+					      .change = APUS_DP_DISPOSE};
+
+	if ((i->state == APUS_STATE_DISPOSED || !i->ever_stored) &&
+	    apus_dp_instance_cold(&h->instances, i)->kept == NONE && apus_dp_history_reserve(h))
+		keep(h, i, &record, NULL);
+}
+
 void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			       struct apus_dp_instance *i, struct apus_mono now,
 			       struct apus_dp_admission *out)

@@ -69,6 +69,9 @@ void apus_dp_sets_abandon(struct apus_dp_inbox *inbox, uint32_t slot, struct apu
 void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			       struct apus_dp_instance *i, struct apus_mono now,
 			       struct apus_dp_admission *out);
+/** Another writer takes the instance over. If the owner has disposed it, the reader keeps that dispose. */
+void apus_dp_last_value_yield(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			      struct apus_mono now);
 /** Stores the value that the application should have, unless it has been given that. */
 void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				struct apus_mono now);

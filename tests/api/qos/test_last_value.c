@@ -135,6 +135,42 @@ static void failover_shows_what_the_standby_has_disposed(void **state)
 	}
 }
 
+/* A late reader may get the standby's dispose before the owner's sample, and no sample of the standby. */
+static void failover_shows_a_dispose_that_came_first(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_writer *owner, *standby;
+		struct apus_sample_info info;
+		struct apus_reader *r;
+		struct tick tick;
+		uint32_t disposed = 0;
+
+		route_open(&pair, route, 87, NULL);
+		owner = writer_of(2);
+		standby = writer_of(1);
+		assert_int_equal(apus_write(standby, &(struct tick){0, 2}), 0);
+		assert_int_equal(apus_dispose(standby, &(struct tick){0}), 0);
+		assert_int_equal(create_reader(durable_qos(), NULL, &r), 0);
+		route_match(&pair, owner, 1, r, 2);
+		route_match(&pair, standby, 1, r, 2);
+		assert_int_equal(apus_write(standby, &(struct tick){1, 2}), 0);
+		assert_int_equal(apus_dispose(standby, &(struct tick){1}), 0);
+		route_settle(&pair);
+		while (apus_take_next(r, &tick, &info, NULL) == 1)
+			continue;
+		write_all(owner, 1);
+		assert_int_equal(take_all(r, 1), 0xf);
+		apus_writer_destroy(owner);
+		route_match(&pair, NULL, 0, r, 1);
+		while (apus_take_next(r, &tick, &info, NULL) == 1)
+			disposed |= (uint32_t)(info.instance_state == APUS_STATE_DISPOSED)
+				    << tick.id;
+		assert_int_equal(disposed, 0x3);
+		route_close(&pair);
+	}
+}
+
 static void keys_that_both_writers_dispose_make_room(void **state)
 {
 	struct apus_qos q = durable_qos();
@@ -232,6 +268,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failover_shows_the_standby),
 		cmocka_unit_test(failover_shows_what_the_standby_has_disposed),
+		cmocka_unit_test(failover_shows_a_dispose_that_came_first),
 		cmocka_unit_test(keys_that_both_writers_dispose_make_room),
 		cmocka_unit_test(a_wider_filter_shows_what_now_passes),
 		cmocka_unit_test(a_wider_filter_revives_no_disposed_instance),
