@@ -424,12 +424,6 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
-/* The rate of a stream that keeps up is the application's, and varies by itself on a busy host. */
-static float flood_gain(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	return apus_dp_writer_stream_of(w, s)->is_behind ? FLOOD_GAIN : 3;
-}
-
 /* A suspect is flooded if it loses more when its group runs again (group/flood-policer), or if the one that
  * has caused the test gets less (group/flood-ends). */
 static void expose(struct apus_dp_writer *w, struct survey *v)
@@ -442,7 +436,7 @@ static void expose(struct apus_dp_writer *w, struct survey *v)
 		    (is_lossier(quality_of(w, s, v).loss, s->reach.alone.loss, LOSS_MARGIN / 2,
 				s->reach.meter.bytes) ||
 		     (s->idx == w->reach.suspect &&
-		      w->reach.spared_rate > flood_gain(w, s) * rate_of(w, s, v))))
+		      w->reach.spared_rate > FLOOD_GAIN * rate_of(w, s, v))))
 			note_flooded(w, s, v);
 }
 
