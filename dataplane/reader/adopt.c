@@ -53,7 +53,8 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	 * (a_filter_keeps_numbers_from_telling). */
 	if (apus_dp_keeps_last_numbers(s->eid, m->publisher.value) && !r->inbox.filter)
 		s->kept = m->depth;
-	/* Other vendors may leave their history out of their records. */
+	/* Other vendors may leave their history out of their records
+	 * (a_store_replaces_no_sample_of_another_vendor). */
 	s->replaces = m->depth && apus_wire_peer_is_apus(&m->peer);
 	s->timer.fn = apus_dp_reader_timer;
 	apus_dp_window_init(&s->window, &r->range_pool, s->reliable,

@@ -5,6 +5,7 @@
  * Method: a matched reader gets submessages and snapshots directly. Its own messages are lost.
  */
 #include "control/filter/filter.h"
+#include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/internal.h"
 #include "tests/dataplane/support/shm_ends.h"
 #include "tests/dataplane/support/wire_pair.h"
@@ -619,6 +620,26 @@ static void an_automatic_writer_of_this_participant_outlives_its_lease(void **st
 	assert_int_equal(take().instance_state, APUS_STATE_ALIVE);
 }
 
+/* A record without a history reads as KEEP_LAST 1, although its writer may keep all. */
+static void a_store_replaces_no_sample_of_another_vendor(void **state)
+{
+	struct apus_dp_reader_state feed = {.reader = e.reader, .durable.is_feed = true};
+	struct apus_dp_marks stored = {.related_seq = apus_wire_original_pack(5, APUS_FEED_VALUE)};
+	struct apus_dp_latest *latest;
+
+	(void)state;
+	e.reader_snapshot->match[0].depth = 1;
+	e.reader_snapshot->match[0].peer.vendor = APUS_WIRE_VENDOR_FASTDDS;
+	match_second_writer();
+	s = e.reader->matches[1];
+	stored.related_writer = s->guid;
+	e.reader->config.transient_local = true;
+	assert_int_equal(apus_dp_latest_init(e.reader), 0);
+	assert_non_null(latest = apus_dp_latest_find(e.reader, payload, 4));
+	apus_dp_latest_note(latest, &feed, &(struct apus_dp_arrival){.marks = &stored}, false);
+	assert_true(apus_dp_latest_wants(latest, s, &(struct apus_dp_arrival){.seq = 3}, NULL));
+}
+
 static void a_partial_sample_meets_the_new_filter(void **state)
 {
 	(void)state;
@@ -1088,6 +1109,7 @@ int main(void)
 		TEST(a_deleted_writer_tells_all_readers_its_end),
 		TEST(a_refused_sample_is_lost_with_its_local_writer),
 		TEST(an_automatic_writer_of_this_participant_outlives_its_lease),
+		TEST(a_store_replaces_no_sample_of_another_vendor),
 		TEST(a_partial_sample_meets_the_new_filter),
 		TEST(a_writer_that_becomes_the_strongest_shows_its_last_value),
 		cmocka_unit_test(a_new_local_writer_is_asked_for_its_history),
