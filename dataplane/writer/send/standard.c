@@ -178,14 +178,13 @@ static void add_copies(struct apus_dp_repair *a)
 }
 
 /* Only new samples measure a path. Without them, the repairs halve and their pauses double while more than a
- * quarter of them are repeats (uplink/ in paths.txt). A reader on a short path is full instead (standard/full). */
+ * quarter of them are repeats (uplink/ in paths.txt). A congested path has its window (standard/full). */
 static void back_off(const struct apus_dp_repair *a, int64_t bytes)
 {
 	struct apus_dp_writer_repairs *r = &a->s->repairs;
 	const struct apus_dp_stream *st = &a->d->stream;
-	const struct apus_dp_congestion *c = &st->path->congestion;
-	const bool is_measured = st->is_behind || a->now.ns - st->sent_at.ns < 10 * PAUSE_NS ||
-				 (c->is_congested && c->latest_ns < PAUSE_NS);
+	const bool is_measured = st->is_behind || st->path->congestion.is_congested ||
+				 a->now.ns - st->sent_at.ns < 10 * PAUSE_NS;
 	int64_t vain = r->vain_bytes;
 
 	for (uint32_t i = 0; i < a->part_count; i++) {
