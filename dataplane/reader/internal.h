@@ -22,6 +22,13 @@
 /** invariants.c: asserts what holds for a reliable network match between two submessages. */
 void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s);
 
+/** True if a sequence number that has not come may be of a sample that the reader does not want
+ *  (a_filtered_reader_has_not_lost_all_that_was_announced). */
+static inline bool apus_dp_reader_is_selective(const struct apus_dp_reader *r)
+{
+	return r->inbox.filter_generation || r->inbox.addressees;
+}
+
 /* ---- reader.c ------------------------------------------------------------------------------- */
 
 /** A free match state. NULL at match_max, and without memory. */

@@ -204,13 +204,6 @@ bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 
 /* ---- the end of a match --------------------------------------------------------------------- */
 
-/* True if a sequence number that has not come may be of a sample that the reader does not want
- * (a_filtered_reader_has_not_lost_all_that_was_announced). */
-static bool is_selective(const struct apus_dp_reader *r)
-{
-	return r->inbox.filter_generation || r->inbox.addressees;
-}
-
 void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
 			      const struct apus_wire_tally *last, struct apus_mono now)
 {
@@ -222,7 +215,7 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 		s->is_deleted = true;
 		if (last->reader.value == s->reader->eid.value)
 			apus_dp_reader_tally(s, last, now);
-		else if (last->reader.value == 0 && !is_selective(s->reader))
+		else if (last->reader.value == 0 && !apus_dp_reader_is_selective(s->reader))
 			s->tallies.announced_end = last->end;
 	}
 }
@@ -236,7 +229,8 @@ void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 
 	for (const struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
 		end = apus_seq_max(end, a->seq + 1);
-	end = apus_seq_max(s->tallies.announced_end, is_selective(s->reader) ? 0 : end);
+	end = apus_seq_max(s->tallies.announced_end,
+			   apus_dp_reader_is_selective(s->reader) ? 0 : end);
 	if (s->local) /* what was refused will not be offered again */
 		apus_dp_reader_lose(s->reader, s->refused != 0);
 	s->window.lost += apus_dp_window_outstanding(&s->window, end);

@@ -323,8 +323,11 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 {
 	if (state->local || state->shm)
 		return;
-	/* What the filters of a group rejected before this reader joined may be history that it wants. */
-	if (!gap->reader.value && gap->filtered_count && gap->start <= state->shared_after)
+	/* What the filters of a group rejected before this reader joined may be history that it wants.
+	 * A best-effort reader without a filter overhears such GAPs while it joins (scene reader/overheard-gaps). */
+	if (!gap->reader.value && ((gap->filtered_count && gap->start <= state->shared_after) ||
+				   (!state->reliable && apus_wire_peer_is_apus(&state->peer) &&
+				    !apus_dp_reader_is_selective(state->reader))))
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
