@@ -178,13 +178,14 @@ static void add_copies(struct apus_dp_repair *a)
 }
 
 /* Only new samples measure a path. Without them, the repairs halve and their pauses double while more than a
- * quarter of them are repeats (uplink/ in paths.txt). A congested path has its window (standard/full). */
+ * quarter of them are repeats (uplink/ in paths.txt). A congested path has its window (standard/full), and a live
+ * stream gets measured (standard/policer). */
 static void back_off(const struct apus_dp_repair *a, int64_t bytes)
 {
 	struct apus_dp_writer_repairs *r = &a->s->repairs;
 	const struct apus_dp_stream *st = &a->d->stream;
-	const bool is_measured = st->is_behind || st->path->congestion.is_congested ||
-				 a->now.ns - st->sent_at.ns < 10 * PAUSE_NS;
+	const bool is_measured =
+		st->path->congestion.is_congested || a->now.ns - st->sent_at.ns < 10 * PAUSE_NS;
 	int64_t vain = r->vain_bytes;
 
 	for (uint32_t i = 0; i < a->part_count; i++) {
