@@ -138,12 +138,13 @@ int64_t count_passing(const struct item *writer, const struct item *reader, int6
 	return count;
 }
 
-/* A small reader gets one history of samples in each round trip. */
+/* A small reader gets one history of samples in each round trip, and a small KEEP_ALL writer sends one. */
 static int64_t sample_ns(const struct item *writer, const struct item *reader)
 {
 	const int64_t delay_ns = MAX(link_of(writer)->delay_ns, link_of(reader)->delay_ns);
 
-	return reader->take + (reader->max_samples ? 2 * delay_ns / reader->max_samples : 0);
+	return reader->take + (reader->max_samples ? 2 * delay_ns / reader->max_samples : 0) +
+	       (writer->max_samples && !writer->depth ? 2 * delay_ns / writer->max_samples : 0);
 }
 
 /* The time that all samples take if they pass the narrowest point one after another. */
