@@ -129,11 +129,9 @@ bool apus_dp_peers_observe(struct apus_dp_peers *p, struct apus_dp_liveliness_cu
 			   struct apus_mono now, struct apus_dp_liveliness *out)
 {
 	uint32_t alive = 0, not_alive = 0;
+	uint64_t losses = p->losses_gone;
 
-	out->losses = p->losses_gone;
-	for (uint32_t i = 0; i < p->capacity; i++) {
-		struct apus_dp_peer *peer = &p->peers[i];
-
+	for (struct apus_dp_peer *peer = p->peers, *end = peer + p->capacity; peer < end; peer++) {
 		if (!peer->used)
 			continue;
 		apus_dp_peer_expire(p, peer, now);
@@ -141,8 +139,9 @@ bool apus_dp_peers_observe(struct apus_dp_peers *p, struct apus_dp_liveliness_cu
 			alive++;
 		else
 			not_alive++;
-		out->losses += peer->lease.losses;
+		losses += peer->lease.losses;
 	}
+	out->losses = losses;
 	out->alive_count = alive;
 	out->not_alive_count = not_alive;
 	out->alive_change = (int32_t)(alive - cursor->alive);

@@ -123,22 +123,32 @@ static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apu
 	return apus_dp_expiry(lifespan_ns, a->source_time, a->wall_now, now);
 }
 
+/* Sets each field by itself. A copy of the whole would wait for the stores that have built it. */
+static APUS_ALWAYS_INLINE void apus_dp_inbox_fill(const struct apus_dp_inbox *inbox,
+						  const struct apus_dp_arrival *a,
+						  struct apus_mono now, struct apus_mono expires_at,
+						  struct apus_dp_record *out)
+{
+	out->writer = inbox->peers.peers[a->match_slot].guid;
+	out->publisher = inbox->peers.peers[a->match_slot].publisher;
+	out->seq = a->seq;
+	out->source_time = a->source_time;
+	out->reception_time = a->received.ns ? a->received : now;
+	out->expires_at = expires_at;
+	out->filter_generation = inbox->filter_generation;
+	out->slot_ref = a->has_data ? a->slot_ref : APUS_DP_NONE;
+	out->match_slot = (uint16_t)a->match_slot;
+	out->change = a->change;
+}
+
 static APUS_ALWAYS_INLINE struct apus_dp_record
 apus_dp_inbox_record(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 		     struct apus_mono now, struct apus_mono expires_at)
 {
-	const struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
+	struct apus_dp_record record;
 
-	return (struct apus_dp_record){.writer = peer->guid,
-				       .seq = a->seq,
-				       .source_time = a->source_time,
-				       .reception_time = a->received.ns ? a->received : now,
-				       .expires_at = expires_at,
-				       .filter_generation = inbox->filter_generation,
-				       .slot_ref = a->has_data ? a->slot_ref : APUS_DP_NONE,
-				       .publisher = peer->publisher,
-				       .match_slot = (uint16_t)a->match_slot,
-				       .change = a->change};
+	apus_dp_inbox_fill(inbox, a, now, expires_at, &record);
+	return record;
 }
 
 /* Puts an accepted sample into the history. Its instance is alive and registered, or is made so. */
@@ -152,7 +162,7 @@ apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a
 	const uint32_t idx = apus_dp_history_new_entry(h, a->marks);
 	bool displaces;
 
-	h->entries[idx].record = apus_dp_inbox_record(inbox, a, now, expires_at);
+	apus_dp_inbox_fill(inbox, a, now, expires_at, &h->entries[idx].record);
 	apus_dp_history_tick(h, now);
 	if (steps & APUS_DP_STEP_LIFESPAN)
 		h->any_expires = true;

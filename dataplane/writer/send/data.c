@@ -50,7 +50,7 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 
 	if (APUS_UNLIKELY(formed.converted && !formed.payload))
 		return;
-	if (APUS_UNLIKELY(e->kind != APUS_ALIVE || e->marked || target->inline_qos)) {
+	if (APUS_UNLIKELY(e->kind | e->marked | target->inline_qos)) {
 		fill_inline_qos(w, e, target, &d.qos);
 		if (e->kind != APUS_ALIVE && (target->form & APUS_FORM_HASH_ONLY) && e->key_only &&
 		    d.qos.key_hash)
