@@ -5,7 +5,7 @@
  * reader's affair (stream_bench). The argument is the number of instances the samples go round.
  */
 #include "bench/micro/context.h"
-#include "tests/dataplane/support/history.h"
+#include "dataplane/rhc/admit.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -101,11 +101,29 @@ static void displace(struct bench_state *s)
 	close_fixture(&f);
 }
 
+/* Takes and returns a sample in a reader's steps. The loan table of the tests would add a fifth. */
+static bool take(struct apus_dp_history *h, const struct apus_dp_select *select,
+		 struct apus_mono now)
+{
+	struct apus_dp_walk walk = apus_dp_walk_begin(h, select, true, now);
+	const uint32_t idx = apus_dp_walk_next(h, &walk);
+	struct apus_sample_info info = {0};
+	struct apus_dp_instance *i;
+
+	if (idx == APUS_DP_NONE)
+		return false;
+	i = apus_dp_history_instance(h, &h->entries[idx]);
+	if (apus_dp_walk_lend(h, &walk, i, idx))
+		apus_dp_walk_finish(h, &walk, idx, &info);
+	h->options.release(NULL, h->entries[idx].record.slot_ref);
+	apus_dp_history_unpin(h, i);
+	return true;
+}
+
 static void store_and_take(struct bench_state *s)
 {
 	static const struct apus_dp_select all;
 	uint32_t count = (uint32_t)bench_range(s, 0);
-	struct history_loan loan;
 	struct fixture f;
 	int64_t taken = 0;
 
@@ -116,8 +134,7 @@ static void store_and_take(struct bench_state *s)
 	while (bench_keep_running_batch(s, BATCH))
 		for (uint32_t i = 0; i < BATCH; i++) {
 			admit(&f, (uint32_t)f.seq % count);
-			if (history_access(&f.inbox.history, &all, true, f.now, &loan, 1) == 1)
-				taken += history_return(&f.inbox.history, loan.token) == 0;
+			taken += take(&f.inbox.history, &all, f.now);
 		}
 	if (taken != bench_iterations(s))
 		bench_skip(s, "samples are missing");
