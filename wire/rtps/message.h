@@ -460,8 +460,8 @@ struct apus_wire_data_out {
 	struct apus_eid writer;
 	apus_seq seq;           /**< > 0 */
 	const uint8_t *payload; /**< copied into the buffer; NULL: the caller gathers it */
-	bool key_only;          /**< flag K instead of D */
 	uint32_t payload_bytes; /**< 0: no payload at all; else ≥ 4 with its encapsulation header */
+	uint32_t key_only;      /**< 1: flag K instead of D. Padding here would misalign clearing */
 	struct apus_wire_inline_out qos;
 };
 
