@@ -467,11 +467,13 @@ static void test_flood(struct apus_dp_writer *w, struct survey *v)
 /* --- rounds ---------------------------------------------------------------------------------- */
 
 /* A trial must not harm a reader that is flooded or at its limit, unless that limit may be the writer's link
- * (group/own-link). */
+ * (group/own-link). After a flood, its path needs time to show that limit (group/trial-after-flood). */
 static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		    const struct survey *v)
 {
-	if (!has_modes(s) || v->now.ns - s->reach.since.ns < HOLD_NS << s->reach.failures ||
+	const int64_t since_ns = apus_seq_max(s->reach.since.ns, w->reach.flood_at.ns);
+
+	if (!has_modes(s) || v->now.ns - since_ns < HOLD_NS << s->reach.failures ||
 	    (w->reach.flood && (is_testing(w) || w->reach.suspect != s->idx)))
 		return false;
 	return !is_limited(w, s) || (v->is_measured && !(v->has_headroom && is_history_full(w)) &&
