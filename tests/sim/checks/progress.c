@@ -179,6 +179,9 @@ static void check_latency(const struct item *w, const struct item *r)
 	const int64_t due_ns = delay_ns + paced_ns + 2 * sending_ns + w->batch_delay +
 			       6 * scene.all.wake + 150 * US;
 	const int64_t retry_ns = 2 * due_ns + (polls(w) && polls(r) ? 0 : MS);
+	/* A sample that is as large as the queue of a slower port loses its end there. */
+	const bool overflows =
+		link_of(w)->up_bps > link_of(r)->down_bps && w->large >= link_of(r)->queue_bytes;
 
 	if (w->depth == 1 && !w->keys && !loss && !r->take && !w->limit &&
 	    link_of(w)->up_bps <= link_of(r)->down_bps)
@@ -188,7 +191,7 @@ static void check_latency(const struct item *w, const struct item *r)
 	if (!is_idle || w->max_samples || r->max_samples || delay_ns > MS / 2)
 		return;
 	if (!loss)
-		check(LATENCY, median_ns <= due_ns, r,
+		check(LATENCY, median_ns <= due_ns + (overflows ? retry_ns : 0), r,
 		      "samples of writer %d take %jd us; %jd us are allowed", w->idx,
 		      median_ns / US, due_ns / US);
 	/* Few samples need more than two retries, and none waits for the repair of another. */
