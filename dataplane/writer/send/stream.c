@@ -4,7 +4,7 @@
  *
  * Each destination on the network owns a stream. While the plan is derived, the streams wait in the
  * writer's `paused`. A new destination takes over the stream that one of its readers had on the same
- * path. Readers that come to share it go on from the furthest of their cursors, and request the rest.
+ * path. Readers that come to share it go on from the furthest reliable cursor, and request the rest.
  * So a reader moves between a group and a stream of its own by a new plan alone, and keeps its cursor.
  */
 #include "dataplane/writer/send/sender.h"
@@ -183,7 +183,7 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
-	struct apus_dp_position next = {0};
+	struct apus_dp_position furthest[2] = {{0}}, next; /* by reliability */
 
 	d->stream = (struct apus_dp_stream){.path = path,
 					    .writer = w,
@@ -196,9 +196,11 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 			d->stream = *old;
 			old->path = NULL;
 		}
-		if (old && apus_dp_position_before(next, old->next))
-			next = old->next;
+		if (old && apus_dp_position_before(furthest[apus_dp_is_reliable(s)], old->next))
+			furthest[apus_dp_is_reliable(s)] = old->next;
 	}
+	/* A best-effort reader may be a whole history ahead (group/viewer-ahead in paths.txt). */
+	next = furthest[furthest[true].seq != 0];
 	d->stream.next = next.seq ? next : (struct apus_dp_position){w->sent + 1, 0};
 	enter_path(d, path);
 }
