@@ -24,9 +24,10 @@
 /* The standing queue that a short path aims at. A delay below NOISE_NS is no sign of a queue. */
 #define TARGET_NS (5 * MS)
 #define NOISE_NS  (TARGET_NS / 2)
-/* Interop: a Fast DDS 2.9 reader answers a HEARTBEAT after up to 5 ms. */
-#define ACK_DELAY_NS  (5 * MS)
-#define VELOCITY_MAX  64
+/* Interop: a Fast DDS 2.9 reader answers a HEARTBEAT after up to 5 ms (standard/far-frames). */
+#define ACK_DELAY_NS (5 * MS)
+#define VELOCITY_MAX 64
+/* A download's queue may look the same at two drains by chance (tcp/long). */
 #define CALM_DRAINS   3
 #define RETURN_MAX_NS (100 * MS)
 /* Few routers queue for longer at the full rate of their link. */
@@ -46,28 +47,27 @@
 #define HEAVY_LOSS 0.1
 
 #define CHANCE_BYTES (6.0 * PACKET_BYTES)
-/* A standard reader also requests what it has discarded behind a hole. */
+/* A standard reader also requests what it has discarded behind a hole (standard/small-buffer). A cap ends that
+ * allowance (standard/policer). */
 #define STANDARD_HEAVY_LOSS 0.55
-/* On a long path, less of what it lacks is repaired in time (standard/far-policer). */
+/* On a long path, less of what it lacks is repaired in time (standard/far-frames). */
 #define FAR_HEAVY_LOSS 0.35
-/* Below this rate, its own delays hide what the path does. */
+/* Below this rate, its own delays hide what the path does (standard/full, and reader/patience in
+ * reader.txt). */
 #define STANDARD_CAP_MIN (INT64_C(512) << 10)
-#define RANDOM_LOSS_MAX  0.7
-/* Higher loss may be a policer's after all, and gets no margin. */
-#define RANDOM_LOSS_LIKELY 0.4
 /* A cap doubles within the first time, and ends after the second. */
 #define CAP_DOUBLE_SECONDS 0.8
 #define CAP_END_SECONDS    2.5
 #define CAP_RTT_NS         (45 * MS)
-#define PACE_MIN           (INT64_C(4) << 10)
 #define CAP_MIN            (INT64_C(32) << 10)
-/* A new cap begins with a pause, because an empty bucket drops whatever jitter bunches. */
+/* A new cap begins with a pause, because an empty bucket drops whatever comes in a bunch (policer/tunnel). */
 #define REFILL_NS (10 * MS)
+/* The pace saves so much credit, so that a late timer costs no bandwidth (policer/late-timers). */
+#define SAVED_NS (2 * MS)
 
-/* RFC 9438 §4.1.1 and §4.3. */
-#define CUBIC_C     (0.4 * PACKET_BYTES)
-#define CUBIC_BETA  0.7
-#define CUBIC_ALPHA 0.53
+/* RFC 9438 §4.1.1. */
+#define CUBIC_C    (0.4 * PACKET_BYTES)
+#define CUBIC_BETA 0.7
 
 static double seconds_of(int64_t ns)
 {
@@ -79,7 +79,7 @@ static double cube(double x)
 	return x * x * x;
 }
 
-/* Newton's method, for 1 <= x <= 10^5. The library does not link libm. */
+/* Newton's method, for 0.05 <= x <= 10^5. The library does not link libm. */
 static double cube_root(double x)
 {
 	double root = 8;
@@ -89,16 +89,14 @@ static double cube_root(double x)
 	return root;
 }
 
+/* A long path gets a little more queue, because it reacts later (return/overshoot). */
 static int64_t target_ns(const struct apus_dp_congestion *c)
 {
 	return TARGET_NS + MIN(c->base_ns / 32, TARGET_NS / 2);
 }
 
-/* The rates of a path that was not congested are the application's (policer/sparse). */
 static void note_congestion(struct apus_dp_congestion *c, struct apus_mono now)
 {
-	if (!c->is_congested)
-		c->peak_rate = c->mean_rate = c->rate;
 	c->is_congested = true;
 	c->congested_until = apus_mono_add(now, CONGESTED_NS);
 }
@@ -115,7 +113,7 @@ static double window_of(const struct apus_dp_congestion *c)
 
 /* --- decisions ------------------------------------------------------------------------------- */
 
-/* Bytes whose answer is held up have left the network, as with BBR's extra_acked (return/lossy). */
+/* Bytes whose answer is held up have left the network, as with BBR's extra_acked (return/narrow). */
 static double arrived_bytes(const struct apus_dp_congestion *c)
 {
 	return (double)c->mean_rate * seconds_of(c->return_ns + c->ask_pause_ns);
@@ -138,6 +136,7 @@ static void set_window(struct apus_dp_congestion *c)
 					       : 0;
 	const double most = MAX(MIN(c->buffer_bytes + on_wire, APUS_DP_WINDOW_MAX_BYTES),
 				APUS_DP_WINDOW_MIN_BYTES);
+	/* Without congestion, a burst may use the first window (clean/first-window). */
 	const double least = c->is_congested ? least_window(c) : APUS_DP_WINDOW_FIRST_BYTES;
 
 	c->delay_window = MIN(MAX(c->delay_window, least), most);
@@ -156,13 +155,13 @@ static void set_window(struct apus_dp_congestion *c)
 		c->window_bytes = 1;
 }
 
-/* On a short path the answers pace the sender (test_flow.c). A standard reader sends none within a sample,
- * so its pace stays above the measured rate (standard/frames), and near it (standard/near-rate). */
+/* A long path needs a pace (alone/long). On a short one the answers pace the sender (test_flow.c). A standard
+ * reader sends none within a sample, so its pace stays above the measured rate (standard/frames). */
 static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 {
 	const struct apus_dp_policer *p = &c->policer;
-	const double growth = cube(MAX(p->seconds, 0) / CAP_DOUBLE_SECONDS);
-	const double cap = (double)p->rate * (0.97 + growth * (1 + growth));
+	const double growth = cube(p->seconds / CAP_DOUBLE_SECONDS);
+	const double cap = (double)p->rate * (0.97 + growth);
 	double pace = 0;
 
 	if (c->is_congested && is_standard)
@@ -171,23 +170,24 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 	else if (c->is_congested && c->base_ns + c->return_ns > NOISE_NS)
 		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
-	if (is_standard && c->peak_rate > STANDARD_CAP_MIN)
-		pace = MIN(pace, 1.5 * (double)MAX(c->rate, c->peak_rate));
-	/* The sample that ends a drain must not queue behind itself (slow/deep). */
+	/* The sample that ends a drain must not queue behind itself (standard/frames). */
 	if (is_standard && c->drain == APUS_DP_DRAIN_EMPTY)
 		pace = MIN(pace, (double)MAX(c->rate, c->mean_rate) / 2);
 	if (p->rate && (pace == 0 || cap < pace))
 		pace = cap;
-	c->pace = pace > 0 ? MAX((int64_t)pace, PACE_MIN) : 0;
+	c->pace = pace > 0 ? MAX((int64_t)pace, 1) : 0;
 }
 
 /* --- delay ----------------------------------------------------------------------------------- */
 
 static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 {
-	/* After a stall of the reader, the round trips fall instead (standard/stall). */
+	/* Round trips that stay long or fall show no filling queue (slow/fades). */
 	c->is_filling = c->latest_ns > ROUND_NS && ns > c->latest_ns + ACK_DELAY_NS;
 	c->latest_ns = ns;
+	/* A link that has slowed down shows its queue only during the drain (slow/fades). */
+	if (ns > c->loaded_ns + USUAL_QUEUE_NS)
+		c->loaded_ns = ns;
 	/* One stall of the reader must not delay the timeouts for long afterwards (test_flow.c). */
 	if (c->rtt_ns == 0 || ns < c->rtt_ns / 4) {
 		c->rtt_ns = ns;
@@ -199,8 +199,9 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 }
 
 /* CUBIC would take a minute to win back what the path has yielded, so it starts from half of the
- * link. The delay that the drain has removed shows which share of the queue was the path's own.
- * The first claim is careful, because the cause may be a longer route. */
+ * link, which is at least its peak rate (tcp/slower). The delay that the drain has removed shows which
+ * share of the queue was the path's own. The first claim is careful, because the cause may be a longer
+ * route (change/much-longer). Later ones are bolder (tcp/starved). */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
 	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
@@ -209,70 +210,67 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 	const double rate =
 		MAX((double)c->rate, APUS_DP_WINDOW_MIN_BYTES / seconds_of(c->loaded_ns));
 	const double half_link = 0.5 * MAX((double)c->peak_rate, rate / share);
-	/* A very long queue may be that of a link that has slowed down, so the claim grows there at most
-	 * to twice what the path has delivered (tcp/slower, tcp/slower-camera). */
+	/* A very long queue may be that of a link that has slowed down, so the claim grows there
+	 * (tcp/very-deep) at most to twice what the path has delivered (tcp/slower). */
 	const double most = MAX(half_link * seconds_of(c->least_ns + USUAL_QUEUE_NS),
 				2 * (double)c->rate * seconds_of(c->loaded_ns));
-	const double claim =
-		MAX(c->delay_window, MIN(half_link * seconds_of(MAX(rtt_ns, c->loaded_ns)), most));
+	/* The queue may have grown during the drain (tcp/very-deep). */
+	const double claim = MIN(half_link * seconds_of(MAX(rtt_ns, c->loaded_ns)), most);
 
 	if (c->cubic.window < claim)
 		c->cubic = (struct apus_dp_cubic){.window = claim, .plateau = claim, .cut_at = now};
 	c->cubic.calm_drains = 0;
-	c->has_competed |= rtt_ns > c->least_ns + 2 * TARGET_NS;
+	c->has_competed = true;
 }
 
-/* A longer route adds the same delay at each drain, and another flow's queue does not. */
+/* A longer route adds the same delay at each drain, and another flow's queue does not. A path that has
+ * yielded competes in either case (standard/tcp). */
 static void end_drain(struct apus_dp_congestion *c, int64_t rtt_ns, int64_t noise_ns,
 		      struct apus_mono now)
 {
 	/* After the rate has collapsed, the path's own repeated requests are still queued (slow/fades). */
-	const bool is_alone = rtt_ns < noise_ns || rtt_ns < c->loaded_ns / 4 ||
-			      (c->latest_ns > SLOW_RTT_NS && rtt_ns < c->latest_ns / 3);
-	const bool may_be_queue = rtt_ns > c->least_ns + noise_ns || c->cubic.window > 0;
-	/* The base may have fallen to the present delay by chance. */
-	const bool has_changed = llabs(rtt_ns - c->base_ns) > noise_ns ||
-				 (c->cubic.window > 0 && llabs(rtt_ns - c->drained_ns) > noise_ns);
-	/* With an empty queue, a rate below the peak only shows that the peak is wrong (change/back). */
-	const bool has_yielded = c->has_yielded && rtt_ns > c->least_ns + noise_ns;
+	const bool is_alone = rtt_ns < c->loaded_ns / 4;
+	/* The least round trip ever contains no queue (standard/far-camera). */
+	const bool may_be_queue = rtt_ns > c->least_ns + noise_ns;
+	const bool has_changed = llabs(rtt_ns - c->base_ns) > noise_ns;
 	bool competes = true;
 
-	if (!is_alone && may_be_queue && (has_yielded || has_changed)) {
+	if (!is_alone && may_be_queue && (c->has_yielded || has_changed)) {
 		claim_share(c, rtt_ns, now);
 	} else if (is_alone || c->cubic.window == 0 || ++c->cubic.calm_drains >= CALM_DRAINS) {
+		/* The path keeps the rate that CUBIC has reached (change/much-longer). */
 		c->delay_window = MAX(c->delay_window, (double)c->rate * seconds_of(rtt_ns));
 		c->cubic = (struct apus_dp_cubic){0};
 		competes = false;
 	}
-	c->base_ns = c->drained_ns = rtt_ns;
-	c->mean_rate = c->rate;
+	c->base_ns = rtt_ns;
 	/* A path that competes cannot measure its link anew (standard/tcp). */
-	c->peak_rate = MAX(c->rate, competes ? c->peak_rate * 15 / 16 : c->peak_rate / 2);
+	c->peak_rate = MAX(c->rate, competes ? c->peak_rate * 15 / 16 : 0);
 	c->drain = APUS_DP_DRAIN_NONE;
-	/* A drain costs one round trip. */
-	c->drain_due = apus_mono_add(now, competes ? MAX(SECOND / 2, 8 * rtt_ns)
-						   : MAX(10 * SECOND, 200 * rtt_ns));
+	/* A drain costs one round trip (tcp/slower). */
+	c->drain_due = apus_mono_add(now, competes ? MAX(SECOND / 2, 8 * rtt_ns) : 10 * SECOND);
 	begin_round(c, now);
 }
 
-/* The answers that have waited for a stalled writer come all at once (test_flow.c). */
+/* Answers that stay late space the requests (return/lossy). Those that have waited for a stalled writer come
+ * all at once, and do not (test_flow.c). */
 static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, int64_t kept_bytes,
 			  struct apus_mono now)
 {
-	/* Of several requests that were held up, the reader answers only the last (backup/lossy). */
+	/* Of several requests that were held up, the reader answers only the last (return/overshoot).
+	 * An answer that was not held up is no sign of that (slow/radio). */
 	const int64_t earlier_ns =
-		c->queue_ns < 2 * TARGET_NS && held_ns > NOISE_NS / 4 && c->is_congested &&
-				c->peak_rate
+		held_ns > NOISE_NS / 4 && c->peak_rate
 			? MIN(MAX(kept_bytes - c->ask_bytes, 0), APUS_DP_WINDOW_MAX_BYTES) *
 				  SECOND / c->peak_rate
 			: 0;
 
 	c->return_ns = MIN(MAX(c->return_ns, held_ns + earlier_ns), RETURN_MAX_NS);
 	if (held_ns < NOISE_NS)
-		c->held_answers = 0;
-	else if (c->held_answers++ == 0)
+		c->held_since.ns = 0;
+	else if (!c->held_since.ns)
 		c->held_since = now;
-	if (c->held_answers >= STANDING_ANSWERS && now.ns - c->held_since.ns >= ROUND_NS)
+	else if (now.ns - c->held_since.ns >= ROUND_NS)
 		c->ask_pause_ns = MAX(c->ask_pause_ns, MIN(held_ns / 2, RETURN_MAX_NS));
 }
 
@@ -285,10 +283,6 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 	/* This includes the offset between the clocks. Each new base delay cancels their drift
 	 * (return/modem). */
 	const uint32_t transit_us = f->arrival_us - (uint32_t)(f->asked_at.ns / APUS_NS_PER_US);
-	/* A delay on the way back is no foreign queue (return/camera). */
-	const bool is_return_only =
-		f->arrival_us && rtt_ns > c->base_ns + NOISE_NS &&
-		(int32_t)(transit_us - c->base_transit_us) < NOISE_NS / 2 / APUS_NS_PER_US;
 	int64_t queue_ns;
 
 	/* The old base delay included the queue of a large sample. Its fall must not raise the pace
@@ -298,12 +292,9 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 			(double)(rtt_ns + 2 * TARGET_NS) / (double)(c->base_ns + 2 * TARGET_NS);
 	/* Jitter is no foreign queue (hosts/radios). */
 	if (c->drain == APUS_DP_DRAIN_ASKED && !apus_mono_before(f->asked_at, c->drained_at))
-		end_drain(c, is_return_only ? c->base_ns : rtt_ns,
+		end_drain(c, rtt_ns,
 			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
 	smooth_rtt(c, rtt_ns);
-	/* The path's own queue may hide how far the delay has fallen (change/shorter). */
-	if (rtt_ns < c->base_ns - NOISE_NS)
-		c->drain_due.ns = MIN(c->drain_due.ns, now.ns + 4 * c->base_ns);
 	c->base_ns = c->base_ns ? MIN(c->base_ns, rtt_ns) : rtt_ns;
 	c->least_ns = c->least_ns ? MIN(c->least_ns, rtt_ns) : rtt_ns;
 	queue_ns = rtt_ns - c->base_ns;
@@ -318,23 +309,24 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 }
 
 /* The window at most doubles in a round trip, which includes a slow way back (return/overshoot). Without a
- * pace, a burst queues behind itself, so the window may grow beside that queue. */
+ * pace, a burst queues behind itself, so the window may grow beside that queue (tcp/very-deep). */
 static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t bytes,
 			 bool is_standard, struct apus_mono now)
 {
 	const int64_t standing_ns = c->round.queue_ns = MIN(c->round.queue_ns, queue_ns);
-	/* A standard reader shows a queue a whole sample late. */
+	/* A standard reader shows a queue a whole sample late (standard/far-policer). */
 	const double velocity = is_standard && c->pace ? MIN(c->velocity, 2) : c->velocity;
 	const double gain = velocity * (double)(target_ns(c) - standing_ns) /
-			    (double)(2 * (c->base_ns + c->queue_ns + (c->pace ? c->return_ns : 0)));
+			    (double)(2 * (c->base_ns + c->queue_ns + c->return_ns));
 
-	if (gain > 0 && queue_ns < target_ns(c) + (c->pace ? 0 : c->base_ns) && !c->drain)
+	if (gain > 0 && queue_ns < target_ns(c) + (c->pace ? 0 : c->base_ns))
 		c->delay_window += MIN((double)bytes, c->delay_window) * MIN(gain, 1);
 	if (queue_ns < NOISE_NS)
 		c->queued_answers = 0;
 	else if (c->queued_answers++ == 0)
 		c->queued_since = now;
-	/* On a slow link, each further answer takes a second (slow/deep). */
+	/* Two answers may be a stall (test_flow.c), but on a slow link each further one takes a second
+	 * (slow/deep). */
 	if (c->queued_answers >= (c->is_filling ? 2 : STANDING_ANSWERS) &&
 	    now.ns - c->queued_since.ns >= STANDING_NS)
 		note_congestion(c, now);
@@ -342,14 +334,14 @@ static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t
 
 static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mono now)
 {
-	/* A path that competes has yielded already (standard/far-frames). */
+	/* A path drains when it has yielded (tcp/slower), unless it competes already (tcp/tunnel). */
 	if (c->has_yielded && c->cubic.window == 0)
 		return true;
-	/* A path never yields if the delay grows before its rate has risen. */
+	/* A path never yields if the delay grows before its rate has risen (tcp/starved). */
 	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) &&
 	    now.ns - c->drained_at.ns > SECOND + 32 * c->base_ns)
 		return true;
-	return !apus_mono_before(now, c->drain_due) && c->base_ns + c->round.queue_ns > NOISE_NS;
+	return !apus_mono_before(now, c->drain_due);
 }
 
 static void begin_drain(struct apus_dp_congestion *c, struct apus_mono now)
@@ -381,72 +373,71 @@ static void compete(struct apus_dp_congestion *c, const struct apus_dp_feedback 
 	struct apus_dp_cubic *k = &c->cubic;
 	const double round_trips = MIN((double)bytes / k->window, 1);
 
-	/* Loss without a queue is random, as in TCP Veno. A path that delivers nothing has another
-	 * fault, such as a small MTU (tcp/tunnel). */
+	/* A path that delivers nothing has another fault, such as a small MTU (tcp/tunnel). */
 	if (f->lost_bytes > 0 && (f->lost_bytes < f->bytes || c->rate > PACKET_BYTES) &&
-	    c->queue_ns > NOISE_NS && apus_mono_before(k->cut_at, f->asked_at)) {
+	    apus_mono_before(k->cut_at, f->asked_at)) {
 		k->plateau = k->window;
 		k->window = MAX(k->window * CUBIC_BETA, APUS_DP_WINDOW_MIN_BYTES);
 		k->seconds = -cube_root(k->plateau * (1 - CUBIC_BETA) / CUBIC_C);
 		k->cut_at = now;
-		/* If CUBIC is far behind, most of the loss is random (change/lossy). */
-		if (k->plateau > c->delay_window / 2)
-			c->delay_window *= CUBIC_BETA;
 	}
 	k->seconds += round_trips * seconds_of(c->rtt_ns);
-	k->window = MAX(k->window + round_trips * CUBIC_ALPHA * PACKET_BYTES,
-			k->plateau + CUBIC_C * cube(k->seconds));
+	k->window = MAX(k->window, k->plateau + CUBIC_C * cube(k->seconds));
 }
 
-/* A policer delivers the same rate under a cap. Random loss takes its share of any rate, and
- * does so before the cap grows (policer/not-random). */
+static bool is_growing(const struct apus_dp_policer *p)
+{
+	return p->rate && p->seconds > CAP_DOUBLE_SECONDS / 3;
+}
+
+/* A policer delivers the same rate under a cap. Random loss takes its share of any rate
+ * (random/heavy). That share is neither much lower (policer/very-lossy) nor much higher
+ * (policer/lowered-lossy) than before, and shows before the cap grows (policer/very-lossy). */
 static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, struct apus_mono now)
 {
 	const struct apus_dp_policer old = c->policer;
 
-	if (old.seconds < CAP_DOUBLE_SECONDS / 3 && rate < old.rate * 95 / 100 &&
-	    loss > MAX(old.loss * 2 / 3, HEAVY_LOSS) && loss < MIN(old.loss * 2, RANDOM_LOSS_MAX)) {
+	if (!is_growing(&old) && rate < old.rate * 95 / 100 &&
+	    loss > MAX(old.loss * 2 / 3, HEAVY_LOSS) && loss < old.loss * 2) {
 		c->policer = (struct apus_dp_policer){.rate = old.rate,
 						      .seconds = CAP_DOUBLE_SECONDS,
 						      .clean_bytes = -1,
 						      .random_loss = loss};
 		return;
 	}
-	/* A much higher cap may include a burst, and is then no test for random loss (policer/not-random). */
-	c->policer =
-		(struct apus_dp_policer){.rate = rate,
-					 .loss = old.rate && rate > old.rate * 5 / 4 ? 0 : loss,
-					 .random_loss = old.random_loss};
+	c->policer = (struct apus_dp_policer){
+		.rate = rate, .loss = loss, .random_loss = old.random_loss};
+	/* A cap that could grow was not too high, whatever one round has delivered (policer/sparse). The loss
+	 * that ends its growth is not random (policer/lowered-lossy). */
+	if (is_growing(&old)) {
+		c->policer.rate = MAX(rate, old.rate * 15 / 16);
+		c->policer.loss = 0;
+	}
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns + REFILL_NS);
 	note_congestion(c, now);
 }
 
-/* A growing cap has met its first loss. The mean rate leaves a policer's burst out. If that confirms the
- * old cap, the next one stays for longer (policer/camera). The latest rate counts where the path was
- * mostly idle (policer/sparse). The path was clean until now, so this loss is not random (policer/longer). */
+/* A growing cap has met its first loss. The mean rate leaves a policer's burst out (policer/camera). The
+ * latest rate counts if the cap has grown far (policer/raised). */
 static void find_limit_again(struct apus_dp_congestion *c, struct apus_mono now)
 {
-	const struct apus_dp_policer old = c->policer;
+	const struct apus_dp_policer *p = &c->policer;
 	const int64_t lately = MAX(c->rate, c->mean_rate) * 3 / 4;
 
-	set_cap(c, MAX((int64_t)(old.clean_bytes / old.clean_seconds), lately), 0, now);
-	if (c->policer.rate < old.rate * 11 / 10)
-		c->policer.seconds = -CAP_DOUBLE_SECONDS / 2;
+	set_cap(c, MAX((int64_t)(p->clean_bytes / p->clean_seconds), lately), 0, now);
 }
 
-/* The random loss is that of one round, so it gets a margin (random/steady). */
 static double tolerated_loss(const struct apus_dp_congestion *c, bool is_standard)
 {
 	const double standard =
 		c->least_ns > 2 * ACK_DELAY_NS ? FAR_HEAVY_LOSS : STANDARD_HEAVY_LOSS;
 
-	return (is_standard && !c->policer.rate ? standard : HEAVY_LOSS) +
-	       MAX(c->policer.random_loss, MIN(1.25 * c->policer.random_loss, RANDOM_LOSS_LIKELY));
+	return (is_standard && !c->policer.rate ? standard : HEAVY_LOSS) + c->policer.random_loss;
 }
 
-/* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows. The
- * rate of a standard reader is never steady, and may be nothing but repairs. A path that
- * delivers next to nothing has another fault, such as a small MTU (size/far-and-lossy in paths.txt). */
+/* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows
+ * (policer/sparse). A few lost packets are chance (limit/lossy). A path that delivers
+ * next to nothing has another fault, such as a small MTU (size/far-and-lossy in paths.txt). */
 static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_standard,
 			struct apus_mono now)
 {
@@ -460,29 +451,22 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 			? 0
 			: (loss - tolerated_loss(c, is_standard)) * bytes;
 	const int64_t rate = is_standard ? MAX(c->rate, STANDARD_CAP_MIN) : c->rate;
-	/* The rate of a round with a pause is the application's, and not the path's. */
-	const bool has_pause = seconds > seconds_of(10 * ROUND_NS + 3 * c->latest_ns);
-	const bool is_growing = p->rate && p->seconds > CAP_DOUBLE_SECONDS / 3;
-	const bool is_steady = !has_pause && (is_standard ? p->lossy_rate
-							  : llabs(rate - p->lossy_rate) < rate / 3);
+	const bool is_steady = llabs(rate - p->lossy_rate) < rate / 3;
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
+	/* Random loss may end, and must not hide a later policer (random/ends). */
 	p->random_loss -= p->random_loss / 1024;
-	p->lossy_rate = excess > 0 && bytes >= ROUND_BYTES && rate >= CAP_MIN ? rate : 0;
-	if (is_growing && !is_standard && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
+	p->lossy_rate = excess > 0 && rate >= CAP_MIN ? rate : 0;
+	if (is_growing(p) && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
 		find_limit_again(c, now);
-	} else if (excess > 0 &&
-		   (is_steady || (is_growing && !has_pause && p->lossy_rate &&
-				  loss > 3 * HEAVY_LOSS + p->random_loss)) &&
-		   p->excess_bytes >= CHANCE_BYTES) {
+	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
 		set_cap(c, rate, loss, now);
 	} else {
-		/* Loss shows two round trips late, so a long path raises its cap more slowly (policer/far-lossy). */
+		/* Loss shows two round trips late, so a long path raises its cap more slowly (policer/far). */
 		const double step = seconds * CAP_RTT_NS / (double)MAX(c->base_ns, CAP_RTT_NS);
 
-		p->seconds += excess > 0 ? 0
-					 : MIN(step, CAP_DOUBLE_SECONDS /
-							     (is_standard && loss > 0 ? 12 : 2));
+		/* A cap does not grow under heavy loss (policer/burst), and little in a pause (policer/sparse). */
+		p->seconds += excess > 0 ? 0 : MIN(step, CAP_DOUBLE_SECONDS / 2);
 		p->clean_bytes = p->clean_bytes < 0 || (loss > 0 && p->clean_seconds > 0)
 					 ? -1
 					 : p->clean_bytes + bytes * (1 - loss);
@@ -490,12 +474,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	}
 	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow,
 	 * return/overshoot). */
-	if (c->is_congested && loss > HEAVY_LOSS &&
-	    (c->queue_ns > NOISE_NS || c->latest_ns > SLOW_RTT_NS))
-		c->delay_window =
-			MIN(c->delay_window,
-			    MAX(c->delay_window / 2,
-				2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS)));
+	if (c->is_congested && loss > HEAVY_LOSS && c->queue_ns > NOISE_NS)
+		c->delay_window = MIN(c->delay_window,
+				      2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS));
 	if (p->seconds > CAP_END_SECONDS)
 		p->rate = 0;
 }
@@ -503,7 +484,8 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 /* --- events ---------------------------------------------------------------------------------- */
 
 /* No round waits longer than a second, because the first window can queue for several (slow/deep).
- * Answers that are held up come in bunches, and need a longer round (backup/longer). */
+ * Answers that are held up come in bunches, and need a longer round (backup/longer). So do a drain
+ * (return/overshoot) and the rare answers of a standard reader (standard/shallow-frames). */
 static int64_t round_length(const struct apus_dp_congestion *c, const struct apus_dp_feedback *f)
 {
 	if (c->drain || c->round.bytes < ROUND_BYTES ||
@@ -530,6 +512,7 @@ static void end_round(struct apus_dp_congestion *c, bool is_standard, struct apu
 	follow_loss(c, loss, is_standard, now);
 	if (!c->drain && r->is_limited && r->queue_ns != INT64_MAX)
 		steer(c, now);
+	/* A queue that the window holds keeps the path congested (slow/standard). So does a cap (policer/sparse). */
 	if (c->is_congested && ((r->is_limited && c->queue_ns > NOISE_NS / 2) || c->policer.rate))
 		note_congestion(c, now);
 	begin_round(c, now);
@@ -553,14 +536,10 @@ void apus_dp_congestion_restart(struct apus_dp_congestion *c)
 void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
 			       struct apus_mono now)
 {
-	/* A window that the sender does not use must not grow (RFC 7661). Neither must one beyond the
-	 * cap (slow/fades), or one that mostly loses (slow/shallow). */
+	/* A window that the sender does not use must not grow (RFC 7661; change/unused). Neither must one
+	 * that mostly loses (return/overshoot). */
 	const bool is_limited = (double)(f->flight_bytes + f->bytes) >= window_of(c) / 2;
-	const bool exceeds_cap =
-		c->policer.rate &&
-		c->delay_window > 1.5 * (double)c->pace * seconds_of(c->base_ns + 2 * TARGET_NS);
-	const int64_t used_bytes =
-		is_limited && !exceeds_cap && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
+	const int64_t used_bytes = is_limited && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
 	const int64_t bytes = f->is_standard ? f->sent_bytes : f->bytes;
 	struct apus_dp_round *r = &c->round;
 
@@ -575,19 +554,17 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	if (f->is_prompt)
 		follow_queue(c, measure_queue(c, f, now), used_bytes, f->is_standard, now);
 	/* On a very slow path, any loss is congestion (slow/standard). */
-	if ((f->lost_bytes > 0 && (c->is_filling || c->latest_ns > SLOW_RTT_NS)) ||
-	    (f->is_too_late && c->least_ns > ROUND_NS))
+	if ((f->lost_bytes > 0 && (c->is_filling || c->latest_ns > SLOW_RTT_NS)) || f->is_too_late)
 		note_congestion(c, now);
 	if (c->cubic.window > 0)
 		compete(c, f, used_bytes, now);
 	if (now.ns - r->began.ns >= round_length(c, f))
 		end_round(c, f->is_standard, now);
-	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
-	    (f->flight_bytes == 0 || apus_mono_before(c->drained_at, f->asked_at)))
+	if (c->drain == APUS_DP_DRAIN_EMPTYING && f->flight_bytes == 0)
 		c->drain = APUS_DP_DRAIN_EMPTY;
 	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
-	 * (pool/start, assembly/few-places). */
-	if (f->flight_bytes == 0 && !apus_mono_before(now, c->emptied_at))
+	 * (pool/start). */
+	if (f->flight_bytes == 0)
 		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
 	set_pace(c, f->is_standard);
 	set_window(c);
@@ -610,22 +587,21 @@ void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono no
 void apus_dp_congestion_join_drain(struct apus_dp_congestion *c, struct apus_dp_congestion *first,
 				   struct apus_mono now)
 {
-	const int64_t other_ns = first->latest_ns - first->least_ns;
+	const int64_t empty_ns = now.ns + (first->latest_ns - first->least_ns) * 9 / 8;
 
 	if (!first->has_competed || c->drain || !c->is_congested ||
 	    !apus_mono_before(now, c->congested_until))
 		return;
 	begin_drain(c, now);
 	set_window(c);
-	c->emptied_at = first->emptied_at = apus_mono_add(now, other_ns * 9 / 8);
-	c->paid_until.ns = MAX(c->paid_until.ns, c->emptied_at.ns + c->least_ns);
-	first->paid_until.ns = MAX(first->paid_until.ns, c->emptied_at.ns + first->least_ns);
+	c->paid_until.ns = MAX(c->paid_until.ns, empty_ns + c->least_ns);
+	first->paid_until.ns = MAX(first->paid_until.ns, empty_ns + first->least_ns);
 }
 
 /* A slow path may give no answer for longer than CONGESTED_NS (slow/standard). */
 void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono now)
 {
-	if (c->is_congested && (c->queued_answers || c->policer.rate))
+	if (c->is_congested)
 		note_congestion(c, now);
 }
 
@@ -638,17 +614,9 @@ void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now
 	set_window(c);
 }
 
-/* Some credit is saved, so that a late timer or a late answer costs no bandwidth. */
 void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now)
 {
-	const int64_t saved_ns = 2 * MS + (c->policer.rate ? 0 : MIN(c->return_ns, TARGET_NS));
-
-	c->paid_until.ns = MAX(c->paid_until.ns, now.ns - saved_ns) + bytes * SECOND / c->pace;
-}
-
-int64_t apus_dp_congestion_window(const struct apus_dp_congestion *c, bool ignores_drain)
-{
-	return c->drain && ignores_drain ? (int64_t)window_of(c) : c->window_bytes;
+	c->paid_until.ns = MAX(c->paid_until.ns, now.ns - SAVED_NS) + bytes * SECOND / c->pace;
 }
 
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes)
@@ -657,7 +625,8 @@ bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t 
 	       (double)unanswered_bytes > 2 * (c->delay_window + c->cubic.window) + TURN_MAX_BYTES;
 }
 
-/* The smoothed round trip follows a fast-growing queue too slowly (slow/fades). */
+/* The smoothed round trip follows a fast-growing queue too slowly (slow/fades). A steady one still
+ * needs a margin (tcp/slower). */
 int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns)
 {
 	const int64_t ns = MAX(c->rtt_ns, c->is_congested ? c->base_ns + c->queue_ns : 0) +

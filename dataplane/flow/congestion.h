@@ -11,14 +11,14 @@
  * - The target is a time and not a few packets, because radios and schedulers add delay (alone/jitter).
  * - The window does not oscillate. When the delay is in doubt, the path drains its own queue once, as in
  *   BBR's ProbeRTT. What remains is another flow's queue, or a longer route (tcp/deep, change/longer).
- * - Competition starts from half of the link (tcp/deep).
+ * - Competition starts from half of the link (tcp/deep), so CUBIC needs no Reno-friendly region.
  * - The paths of a worker drain together once one has met another flow, because they would otherwise
  *   compete with each other (hosts/many). Until then each drains alone (hosts/radios).
  * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
  * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
  *   Loss that persists under the cap is random, and is tolerated (random/heavy).
  * - Answers may be rare, so loss behind a growing queue is congestion at once (return/shallow). So is
- *   a slow request for a sample that is gone, which no repair would count as lost
+ *   a request for a sample that is gone, which no repair would count as lost
  *   (group/lagging-vendor in paths.txt).
  * - Only a path that has lately shown a limit is *congested*. No other path is paced, or has less than
  *   the first window (clean/burst-after-congestion).
@@ -71,10 +71,8 @@ struct apus_dp_congestion {
 	struct apus_mono congested_until, drained_at, drain_due;
 	struct apus_mono queued_since; /* all answers since then have seen a queue */
 	struct apus_mono held_since;   /* all answers since then were held up on their way back */
-	uint32_t held_answers, queued_answers;
-	struct apus_mono emptied_at; /* the paths that drain together have nothing queued then */
-	int64_t drained_ns;          /* the round trip after the last drain */
-	int64_t loaded_ns;           /* the round trip before the present drain */
+	uint32_t queued_answers;
+	int64_t loaded_ns; /* the round trip before the present drain */
 	bool is_filling;   /* the latest round trip was longer than a long one before it */
 	bool has_competed; /* a drain has found a foreign queue during this congestion */
 	bool has_yielded;  /* the present drain follows a fall of the rate */
@@ -118,7 +116,7 @@ struct apus_dp_feedback {
 };
 
 void apus_dp_congestion_init(struct apus_dp_congestion *c);
-/* Forgets all but the delay of the empty path, which a queue may still hide (group/flood-queued). */
+/* Forgets all but the delay of the empty path, which a queue may still hide (change/flooded). */
 void apus_dp_congestion_restart(struct apus_dp_congestion *c);
 void apus_dp_congestion_update(struct apus_dp_congestion *c,
 			       const struct apus_dp_feedback *feedback, struct apus_mono now);
@@ -133,8 +131,6 @@ void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono
 void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now);
 /** The sender has sent on a path that has a pace. */
 void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now);
-/** The window for repairs, which cannot always wait for the end of a drain. */
-int64_t apus_dp_congestion_window(const struct apus_dp_congestion *c, bool ignores_drain);
 /** True if timeouts have let a stream run so far ahead that it crowds out its repairs (standard/holes). */
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes);
 /** How long an answer may take (RFC 9002 §6.2.1), and at least `least_ns`. */

@@ -31,6 +31,7 @@ static void extend(struct apus_dp_flight *flight, const struct apus_dp_flight *n
 	flight->samples += next->samples;
 }
 
+/* The earlier of two merged flights ends late, so the closest two merge (standard/large). */
 static void merge_closest(struct apus_dp_flights *f)
 {
 	struct apus_dp_flight *best = f->at;
@@ -47,6 +48,7 @@ void apus_dp_flights_add(struct apus_dp_flights *f, const struct apus_dp_flight 
 {
 	const uint32_t i = index_of(f, flight->first);
 
+	/* One answer is one flight (test_at_once in test_answer.c). */
 	if (i && f->at[i - 1].stamp == flight->stamp) {
 		extend(&f->at[i - 1], flight);
 		return;

@@ -8,9 +8,9 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-/* A flow that is first heard below this number has lost its beginning. */
+/* A flow that is first heard below this number has lost its beginning (test_merge.c). */
 #define START_NUMBERS 64
-/* A flow that has had only old numbers for this long was misled by a forged one. */
+/* A flow that has had only old numbers for this long was misled by a forged one (test_merge.c). */
 #define RESTART_NS (2 * APUS_NS_PER_SEC)
 
 struct apus_dp_held_copy {
@@ -75,6 +75,7 @@ static void expire(struct apus_dp_merger *m, struct apus_mono now)
 			apus_dp_wheel_arm_by(&m->worker->wheel, &m->timer, h->due);
 			return;
 		}
+		/* A dead network delays only one hole (test_merge.c). */
 		for (int path = 0; f && path < 2; path++)
 			f->is_silent[path] |= is_before(f->end[path], h->number);
 		while (f && f->first && (h->flow || has_passed(f, f->first->number)))
@@ -147,6 +148,7 @@ bool apus_dp_merge(struct apus_dp_merger *m, const struct apus_dp_rx *rx,
 	const uint32_t number = copy->number, path = copy->path;
 
 	m->received[path]++;
+	/* The numbers may have wrapped while a network was silent (test_merge.c). */
 	if (!is_before(number, f->end[path]) || f->is_silent[path]) {
 		m->missed[path] += is_before(number, f->end[path]) ? 0 : number - f->end[path];
 		f->end[path] = number + 1;

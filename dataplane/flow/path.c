@@ -33,6 +33,7 @@ static struct apus_dp_path *open_path(struct apus_dp_paths *paths, const struct 
 	if (paths->count < APUS_DP_PATHS_MAX) {
 		path = &paths->at[paths->count++];
 	} else {
+		/* A path in use keeps its address (test_flow.c). */
 		for (uint32_t i = 0; i == 0 || (i < APUS_DP_PATHS_MAX && path->stream_count); i++)
 			path = &paths->at[paths->reuse_idx++ % APUS_DP_PATHS_MAX];
 		if (path->stream_count)
@@ -72,6 +73,7 @@ bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_d
 	       (!path->best_effort_count || now.ns - path->skipped_at.ns < APUS_NS_PER_SEC);
 }
 
+/* A router may queue each traffic class by itself (test_flow.c). */
 static bool are_siblings(const struct apus_dp_path *a, const struct apus_dp_path *b)
 {
 	return a != b && a->addr.marks == b->addr.marks &&
@@ -96,8 +98,7 @@ bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path
 
 	if (APUS_UNLIKELY(c->drain) && c->drained_at.ns == now.ns)
 		for (it = paths->at; it < paths->at + paths->count; it++)
-			if (it->flight_bytes)
-				apus_dp_congestion_join_drain(&it->congestion, c, now);
+			apus_dp_congestion_join_drain(&it->congestion, c, now);
 	if (APUS_LIKELY(c->is_congested == !path->addr.port))
 		return false;
 	it = *chain_of(paths, &path->addr);
@@ -111,6 +112,7 @@ bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path
 	if (!it || paths->count == APUS_DP_PATHS_MAX)
 		return false;
 	pool = pool_of(paths, path->addr);
+	/* A pool that is not congested would dissolve at once (test_flow.c). */
 	if (!pool->stream_count)
 		pool->congestion = *c;
 	return path->is_pooled = true;

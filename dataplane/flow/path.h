@@ -7,7 +7,7 @@
  * cursor into the writer's history, where all unsent data waits. All calls need the worker lock.
  *
  * The processes of a host share its bottleneck, and their paths would compete like foreign flows. While
- * several are congested, their streams therefore use one *pool*, the path to port 0 (RFC 3124).
+ * several are congested, their streams therefore use one *pool*, the path to port 0 (RFC 3124; pool/start).
  */
 #ifndef APUS_DATAPLANE_FLOW_PATH_H
 #define APUS_DATAPLANE_FLOW_PATH_H

@@ -74,14 +74,14 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *ta
 		apus_counter_add(&w->counters.heartbeats, 1);
 }
 
-void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
-			 const struct apus_dp_stream *st, struct apus_mono now)
+static void put_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+		     const struct apus_dp_stream *st, struct apus_mono now)
 {
 	struct apus_wire_ping ping = {.reader = target->reader,
 				      .writer = w->eid,
 				      .checkpoint.stamp = apus_dp_writer_stamp(w, now)};
 
-	if (st && st->path) {
+	if (st->path) {
 		ping.checkpoint.bytes = st->sent_bytes;
 		ping.checkpoint.samples = (uint32_t)st->sent_samples;
 		ping.is_sole = apus_dp_spares_reports(st);
@@ -115,7 +115,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 						     : apus_dp_writer_relevant(w, s) - 1;
 	put(w, &target, first_for(w, s), last, flags);
 	if (flags & APUS_DP_HB_ASK && s->rules == APUS_DP_RULES_REPORTS)
-		apus_dp_writer_ping(w, &target, st, now);
+		put_ping(w, &target, st, now);
 }
 
 /* A standard reader does not say which HEARTBEAT it answers, so only the first for a number counts. The
@@ -151,7 +151,7 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 	if (!(flags & APUS_DP_HB_ASK))
 		return;
 	if (d->rules == APUS_DP_RULES_BEST_EFFORT || (d->has_reports && d->state_count > 1))
-		apus_dp_writer_ping(w, &d->target, st, now);
+		put_ping(w, &d->target, st, now);
 	if (d->rules == APUS_DP_RULES_STANDARD)
 		add_checkpoint(st, now);
 	else

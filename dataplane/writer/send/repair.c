@@ -9,7 +9,7 @@
 /* Rejected samples that one answer passes over. In their order, four cost what a step of a slice may. */
 #define SKIPS_MAX (4 * APUS_DP_SLICE)
 /* Repairs may run this far ahead of the pace that a policer allows (standard/full).
- * Standard requests come more rarely (standard/tunnel). */
+ * Standard requests come more rarely (standard/tunnel), and so do those of a long path (policer/far-lossy). */
 #define CAP_AHEAD_NS (6 * APUS_NS_PER_MS)
 
 static void flush_gap(struct apus_dp_repair *a)
@@ -19,7 +19,8 @@ static void flush_gap(struct apus_dp_repair *a)
 	a->gap = (struct apus_dp_gap_run){0};
 }
 
-/* The numbers up to `end` will not come. Those from before the match get a GAP of their own. */
+/* The numbers up to `end` will not come. Those from before the match get a GAP of their own
+ * (a_gap_is_split_at_the_match). */
 static void add_gap(struct apus_dp_repair *a, apus_seq end)
 {
 	struct apus_dp_gap_run run = {a->at.seq, end,
@@ -48,6 +49,7 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 	uint32_t bytes;
 
 	flush_gap(a);
+	/* The others must not get a repeat (a_value_that_is_repeated_for_one_reader_is_not_multicast). */
 	to_group &= slot == NONE || !a->w->cache.entries[slot].is_repeat;
 	bytes = apus_dp_writer_put(a->w, slot, at, to_group ? &a->d->target : &own, 0);
 	if (to_group || a->d->state_count == 1)
@@ -62,6 +64,7 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 	return bytes;
 }
 
+/* A copy takes the way of its repair (test_group_of_late_askers, test_late_askers_of_different_age). */
 void apus_dp_repair_copy(struct apus_dp_repair *a, struct apus_dp_position at)
 {
 	uint32_t slot;
@@ -89,6 +92,8 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	flight.bytes = put(a, slot, &a->at, to_group);
 	apus_dp_flights_add(&a->s->repairs.flights, &flight);
 	a->budget_samples -= a->at.fragment == 0;
+	/* A history was never sent (standard/history). Loss before the present limits says nothing of
+	 * them (standard/large). */
 	a->lost_bytes +=
 		flight.first.seq > apus_seq_max(st->announced, st->capped) ? flight.bytes : 0;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
@@ -156,7 +161,7 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
 	const bool is_rejected =
 		!is_gone && slot != NONE && apus_dp_writer_is_rejected(a->w, slot, a->s->idx);
 
-	if (flight && (a->is_exact || !(is_gone || is_rejected)))
+	if (flight)
 		skip_flight(a, flight, end);
 	else if (is_gone && a->at.seq == a->end.seq)
 		a->at = end;
@@ -177,6 +182,7 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
  * A datagram that is lost near the writer is missing at every reader of a group. The first readers that
  * request it get their own repairs. The nack.group_readers-th request is answered by multicast, which
  * serves the later ones too. So is the first request after such a loss (test_group in test_answer.c).
+ * A joiner's history is not for the group (test_group_of_different_age).
  * Returns the record to complete in that case, or NULL.
  */
 static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
@@ -189,8 +195,7 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	bool is_expected;
 
 	if (!apus_dp_addr_is_multicast(&a->d->addr) || !config->nack_group_readers ||
-	    a->d->mixed_forms || a->at.seq <= st->announced ||
-	    apus_dp_flights_find(&a->s->repairs.flights, a->at))
+	    a->d->mixed_forms || a->at.seq <= st->announced)
 		return NULL;
 	if (r->stream != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
 	    (r->end.seq && r->stamp <= a->seen))
@@ -221,9 +226,8 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 						(range.fragment + range.count - 2) / pieces + 1};
 	if (apus_dp_position_before(a->at, first))
 		a->at = first;
-	/* A request that runs on beyond the cursor has probably crossed the fragments in front of it. */
 	if (apus_dp_position_before(a->end, end))
-		end = range.fragment && !a->is_exact ? first : a->end;
+		end = a->end;
 	if (a->is_cut || !apus_dp_position_before(a->at, end))
 		return;
 	shared = share_request(a);
@@ -279,7 +283,7 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 	if (a->s->reach.place && a->s->rules == APUS_DP_RULES_STANDARD)
 		a->s->reach.meter.lost_bytes += a->lost_bytes;
 	flush_gap(a);
-	out->is_urgent = true;
+	/* The sample may be freed in this turn (a_repair_that_refers_to_its_payload_leaves_at_once). */
 	if (out->has_external)
 		apus_dp_out_flush(out);
 	if (a->has_sent) {

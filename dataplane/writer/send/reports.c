@@ -5,9 +5,8 @@
  */
 #include "dataplane/writer/send/repair.h"
 
-/* A reader that stays full is sent one sample after this time, and then in each period. Refusing it
- * raises the reader's sample-rejected status, and finds room that came without a take (room/full). */
-#define FULL_FIRST_NS  APUS_NS_PER_MS
+/* A reader that stays full is sent one sample in each period. Refusing it raises the reader's
+ * sample-rejected status, and finds room that came without a take (room/full). */
 #define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
 
 #define HALVINGS_MAX 4
@@ -30,8 +29,7 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 	if (is_of_stream(st, &a->report.checkpoint) && !lacks && a->set.num_bits == 0)
 		under_way = apus_seq_min(under_way,
 					 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
-	r->room =
-		a->room ? a->room : now.ns - offered_ns >= (lacks ? FULL_PERIOD_NS : FULL_FIRST_NS);
+	r->room = a->room ? a->room : now.ns - offered_ns >= FULL_PERIOD_NS;
 	r->room_end = r->room == UINT32_MAX
 			      ? UINT64_MAX
 			      : st->sent_samples + (uint64_t)apus_seq_max(r->room - under_way, 0);
@@ -43,13 +41,14 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	const struct apus_wire_checkpoint *c = &report->checkpoint;
 	struct apus_dp_writer_report *r = &s->report;
-	/* The readers of a group have different clocks. */
+	/* The readers of a group have different clocks (the_clock_of_a_member_hides_no_queue). */
 	struct apus_dp_feedback f = {
 		.asked_at = {c->stamp},
 		.buffer_bytes = report->buffer_bytes,
 		.arrival_us = apus_dp_addr_is_multicast(&d->addr) ? 0 : report->arrival_us,
 		.is_prompt = report->is_answer && c->stamp > r->echo};
 
+	/* No PING has had this stamp (a_report_from_the_future_ends_no_flight). */
 	if (c->stamp > w->stamp)
 		return;
 	r->echo = apus_seq_max(r->echo, c->stamp);
@@ -63,7 +62,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		r->answered_bytes = c->bytes;
 	}
 	apus_dp_writer_feed_back(w, d, &f, now);
-	/* The queue is empty only now. */
+	/* The queue is empty only now (slow/shallow), unless other members of a group lag (group/drain). */
 	if (d->stream.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
 	    d->rules != APUS_DP_RULES_STANDARD && !apus_dp_addr_is_multicast(&d->addr)) {
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
@@ -72,7 +71,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 }
 
 /* The repairs for one reader of a shared stream give the path no feedback, so their budget follows
- * their own losses (group/common-loss). */
+ * their own losses (group/common-loss). The window does that for a lone reader (repair/in-vain). */
 static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_dp_position hole)
 {
@@ -88,12 +87,11 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 		r->halvings -= r->halvings > 0;
 }
 
+/* One answer takes at most half of the window (policer/large). */
 static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_dp_writer_state *s)
 {
 	const struct apus_dp_path *path = d->stream.path;
-	/* A group that sends nothing gives no feedback that could end a drain. */
-	int64_t window = apus_dp_congestion_window(&path->congestion,
-						   d->state_count > 1 && !d->stream.queue_next);
+	int64_t window = path->congestion.window_bytes;
 
 	/* Other streams keep half of the window (repair/beside-feed). */
 	if (path->queue && path->queue != &d->stream)
@@ -107,30 +105,29 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		   const struct apus_wire_report *report, struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
-	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
-	/* A narrow way back has no room for an answer to each repair (return/overshoot). */
+	/* A narrow way back has no room for an answer to each repair (return/shallow). */
 	const bool is_quick =
 		s->repairs.retries <= APUS_DP_QUICK_RETRIES && !apus_dp_spares_reports(&d->stream);
 	struct apus_dp_repair a;
 
 	apus_dp_repair_begin(&a, w, s, budget_of(d, s), now);
+	/* The repairs in flight will take some of the room (room/history). */
 	a.budget_samples -= apus_dp_flights_sum(&s->repairs.flights).samples;
 	a.seen = s->report.echo;
 	a.is_exact = true;
+	/* All readers of a shared stream would answer (ask/after-repair). */
 	a.may_ask = is_quick && d->state_count == 1;
 	for (uint32_t i = 0; i < report->range_count; i++) {
 		apus_dp_repair_range(&a, apus_wire_range_load(report->ranges, i));
+		/* An answer is not in vain while an earlier one is in flight (tcp/starved). */
 		s->repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
 	}
 	apus_dp_repair_finish(&a);
 	/* New samples would take the credit of the remaining repairs (ask/policer). */
 	if (a.is_cut)
 		s->report.room_end = 0;
-	/* A HEARTBEAT by unicast could overtake the samples of a group (ask/after-repair). */
 	if (a.has_sent && a.may_ask)
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
-	else if (a.has_sent && is_quick)
-		apus_dp_writer_ping(w, &own, NULL, now);
 }
 
 bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -145,7 +142,7 @@ bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_sta
 
 	note_room(s, st, a, now);
 	measure(w, s, &a->report, now);
-	/* A part of a large sample is progress too (tcp/starved). */
+	/* A part of a large sample is progress too (policer/sparse). */
 	if (hole.seq != s->report.lacked ||
 	    (f->count && apus_dp_position_before(f->at[0].first, hole))) {
 		s->report.lacked = hole.seq;

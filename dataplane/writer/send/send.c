@@ -281,7 +281,7 @@ static bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_de
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
 	const struct apus_dp_stream *st = &d->stream;
 	const apus_seq ahead = w->cache.limits.depth ? 0 : st->covered - d->acked;
-	/* Others reassemble fewer, which matters behind a hole. */
+	/* Others reassemble fewer, which matters behind a hole (standard/ahead-of-hole). */
 	const bool is_repairing = d->state->repairs.flights.count &&
 				  !(d->state->match->peer.quirks & APUS_QUIRK_ASKS_LATE);
 

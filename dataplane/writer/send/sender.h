@@ -166,9 +166,6 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 			      unsigned flags, struct apus_mono now);
 void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				  unsigned flags, struct apus_mono now);
-/** `st` is NULL for a PING that does not follow a stream's data. */
-void apus_dp_writer_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
-			 const struct apus_dp_stream *st, struct apus_mono now);
 
 /* due.c */
 

@@ -121,24 +121,43 @@ static void a_short_path_is_congested_by_a_lasting_queue_but_not_paced(void **st
 	assert_int_equal(c.pace, 0);
 }
 
-static void a_slow_process_stays_out_of_the_pool_of_its_host(void **state)
+static struct apus_dp_path *congested_path(struct apus_dp_paths *paths, uint16_t port,
+					   uint8_t marks, int64_t rtt_ms)
+{
+	struct apus_dp_addr addr = apus_dp_addr_v4((uint8_t[]){10, 0, 0, 1}, port);
+	struct apus_dp_path *path;
+
+	addr.marks = marks;
+	path = apus_dp_path_to(paths, &addr);
+	path->stream_count = 1;
+	path->congestion.is_congested = true;
+	path->congestion.congested_until.ns = 2 * APUS_NS_PER_SEC;
+	path->congestion.latest_ns = rtt_ms * MS;
+	return path;
+}
+
+static void a_slow_process_and_another_traffic_class_stay_out_of_a_pool(void **state)
 {
 	static struct apus_dp_paths paths;
 	const struct apus_mono now = {APUS_NS_PER_SEC};
-	struct apus_dp_path *each[3];
 
 	(void)state;
-	for (uint16_t i = 0; i < 3; i++) {
-		const struct apus_dp_addr addr = apus_dp_addr_v4((uint8_t[]){10, 0, 0, 1}, i + 1);
+	congested_path(&paths, 1, 0, 10);
+	assert_false(apus_dp_path_regroup(&paths, congested_path(&paths, 2, 0, 50), now));
+	assert_false(apus_dp_path_regroup(&paths, congested_path(&paths, 3, 0xb8, 10), now));
+	assert_true(apus_dp_path_regroup(&paths, congested_path(&paths, 4, 0, 10), now));
+}
 
-		each[i] = apus_dp_path_to(&paths, &addr);
-		each[i]->stream_count = 1;
-		each[i]->congestion.is_congested = true;
-		each[i]->congestion.congested_until.ns = 2 * now.ns;
-		each[i]->congestion.latest_ns = (i ? 10 : 50) * MS;
-	}
-	assert_false(apus_dp_path_regroup(&paths, each[0], now));
-	assert_true(apus_dp_path_regroup(&paths, each[1], now));
+static void a_new_pool_does_not_dissolve_at_its_first_answer(void **state)
+{
+	static struct apus_dp_paths paths;
+	const struct apus_mono now = {APUS_NS_PER_SEC};
+	struct apus_dp_path *path = congested_path(&paths, 1, 0, 10);
+
+	(void)state;
+	congested_path(&paths, 2, 0, 10);
+	assert_true(apus_dp_path_regroup(&paths, path, now));
+	assert_false(apus_dp_path_regroup(&paths, apus_dp_path_to(&paths, &path->addr), now));
 }
 
 static void merged_flights_end_with_the_later_one(void **state)
@@ -197,7 +216,8 @@ int main(void)
 		cmocka_unit_test(a_stall_of_the_reader_leaves_the_timeout_short),
 		cmocka_unit_test(only_answers_that_stay_late_space_the_requests),
 		cmocka_unit_test(a_short_path_is_congested_by_a_lasting_queue_but_not_paced),
-		cmocka_unit_test(a_slow_process_stays_out_of_the_pool_of_its_host),
+		cmocka_unit_test(a_slow_process_and_another_traffic_class_stay_out_of_a_pool),
+		cmocka_unit_test(a_new_pool_does_not_dissolve_at_its_first_answer),
 		cmocka_unit_test(merged_flights_end_with_the_later_one),
 		cmocka_unit_test(streams_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),

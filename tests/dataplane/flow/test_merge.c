@@ -136,6 +136,24 @@ static void a_flow_recovers_from_a_forged_number(void **state)
 	assert_int_equal(last, 500);
 }
 
+/* The numbers have meanwhile run through more than half of their range. */
+static void a_network_that_returns_after_days_fills_holes(void **state)
+{
+	const uint32_t quarter = UINT32_C(1) << 30;
+
+	(void)state;
+	arrive(0, 0, 100);
+	arrive(0, 2, 100);
+	step += 2 * HOLD;
+	apus_dp_wheel_run(&worker.wheel, now());
+	for (uint32_t i = 1; i <= 3; i++)
+		arrive(0, i * quarter, 100);
+	arrive(1, 3 * quarter, 100);
+	arrive(0, 3 * quarter + 2, 100);
+	arrive(1, 3 * quarter + 1, 100);
+	assert_int_equal(delivered, 7);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -144,6 +162,7 @@ int main(void)
 		cmocka_unit_test_setup(a_dead_network_delays_one_hole_only, reset),
 		cmocka_unit_test_setup(a_full_ring_gives_the_hole_up, reset),
 		cmocka_unit_test_setup(a_flow_recovers_from_a_forged_number, reset),
+		cmocka_unit_test_setup(a_network_that_returns_after_days_fills_holes, reset),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

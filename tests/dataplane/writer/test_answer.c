@@ -365,6 +365,24 @@ static void test_group_of_late_askers(void **state)
 	close_writer();
 }
 
+/* The copies of a number from before a reader's match stay out of the group, as its repair does. */
+static void test_late_askers_of_different_age(void **state)
+{
+	struct setup o = grouped;
+	const char *text;
+
+	(void)state;
+	o.vendor = 0x0110;
+	open_writer(&o);
+	ends.writer->destinations[0].stream.announced = 4;
+	REQUEST(0, 3, 3, 6);
+	REQUEST(1, 3, 3, 6);
+	text = sent();
+	assert_non_null(strstr(text, "6@7401"));
+	assert_null(strstr(text, "3@7401"));
+	close_writer();
+}
+
 /* Each request is one for the group, or none is. */
 static void test_odd_settings(void **state)
 {
@@ -482,6 +500,7 @@ int main(void)
 		cmocka_unit_test(test_group_off),
 		cmocka_unit_test(test_group_of_different_age),
 		cmocka_unit_test(test_group_of_late_askers),
+		cmocka_unit_test(test_late_askers_of_different_age),
 		cmocka_unit_test(test_odd_settings),
 		cmocka_unit_test(test_group_unproved),
 	};

@@ -260,6 +260,140 @@ static void a_record_that_varies_by_peer_is_not_multicast(void **state)
 	assert_int_equal(count_sent(APUS_WIRE_DATA, 1), 1);
 }
 
+/* ---- repairs -------------------------------------------------------------------------------- */
+
+/* The readers match anew, and send REPORTs. */
+static void enable_reports(void)
+{
+	for (uint32_t i = 0; i < fan.count; i++) {
+		fan.snapshot->match[i].peer.features |= APUS_WIRE_FEATURE_REPORTS;
+		fan.snapshot->match[i].match_id += fan.count;
+	}
+	adopt();
+	for (uint32_t i = 0; i < fan.count; i++)
+		fan_ack(&fan, i, 0, 0, 1);
+}
+
+static void report(uint32_t reader, uint32_t count, struct apus_wire_report report)
+{
+	const struct apus_wire_acknack a = {.set.base = 1,
+					    .count = count,
+					    .final = true,
+					    .has_room = true,
+					    .room = UINT32_MAX,
+					    .has_report = true,
+					    .report = report};
+
+	apus_dp_worker_take_turn(fan.worker);
+	apus_dp_writer_acknack(fan.writer, &fan.snapshot->match[reader].guid, &a, NULL, fan.now);
+	apus_dp_worker_end_turn(fan.worker);
+}
+
+/* Only the sample that was replaced after the match is lost to the reader. */
+static void a_gap_is_split_at_the_match(void **state)
+{
+	const struct sent *gap;
+
+	(void)state;
+	begin(1, no_filter, (struct fan_options){.reliable = true, .depth = 1});
+	fan.writer->config.transient_local = true;
+	assert_int_equal(fan_write(&fan, "BLUE", 1), 0);
+	write_x(2);
+	join_late(0);
+	write_x(3);
+	write_x(4);
+	sent_count = 0;
+	fan_ack(&fan, 0, 1, 3, 2);
+	assert_non_null(gap = next_sent(NULL, APUS_WIRE_GAP));
+	assert_true(gap->sub.gap.set.base == 3 && !gap->sub.gap.has_filtered_count);
+	assert_non_null(gap = next_sent(gap, APUS_WIRE_GAP));
+	assert_true(gap->sub.gap.start == 3 && gap->sub.gap.has_filtered_count);
+}
+
+static void a_value_that_is_repeated_for_one_reader_is_not_multicast(void **state)
+{
+	struct apus_dp_writer_config config;
+	struct apus_dp_repeat job;
+
+	(void)state;
+	begin(2, by_sign, (struct fan_options){.reliable = true, .depth = 1});
+	fan.worker->config.nack_group_readers = 1;
+	config = fan.writer->config;
+	config.cache.repeat_slots = 4;
+	renew_writer(&config);
+	form_group();
+	write_x(1);
+	job = (struct apus_dp_repeat){.reader = fan.snapshot->match[0].guid,
+				      .keys = fan.predicates[0]};
+	apus_dp_worker_take_turn(fan.worker);
+	assert_int_equal(apus_dp_writer_repeat(fan.writer, &job, fan.now), APUS_DP_REPEAT_DONE);
+	apus_dp_worker_end_turn(fan.worker);
+	sent_count = 0;
+	fan_ack(&fan, 0, 1, 1, 2);
+	assert_int_equal(count_sent(APUS_WIRE_DATA, 0), 1);
+	assert_int_equal(count_sent(APUS_WIRE_DATA, GROUP), 0);
+}
+
+/* The next datagram of the same turn may acknowledge the sample, and so free its payload. */
+static void a_repair_that_refers_to_its_payload_leaves_at_once(void **state)
+{
+	struct apus_wire_acknack a = {.set.base = 1, .count = 2, .final = true};
+
+	(void)state;
+	begin(1, no_filter, (struct fan_options){.reliable = true});
+	fan.worker->out.copy_bytes = 0;
+	write_x(1);
+	sent_count = 0;
+	apus_wire_seqset_add(&a.set, 1);
+	apus_dp_worker_take_turn(fan.worker);
+	apus_dp_writer_acknack(fan.writer, &fan.snapshot->match[0].guid, &a, NULL, fan.now);
+	assert_int_equal(count_sent(APUS_WIRE_DATA, 0), 1);
+	apus_dp_worker_end_turn(fan.worker);
+}
+
+static void a_report_from_the_future_ends_no_flight(void **state)
+{
+	uint8_t range[APUS_WIRE_RANGE_BYTES];
+
+	(void)state;
+	begin(1, no_filter, (struct fan_options){.reliable = true});
+	enable_reports();
+	write_x(1);
+	sent_count = 0;
+	apus_wire_range_store(range, 0, (struct apus_wire_range){.seq = 1, .count = 1});
+	for (uint32_t count = 2; count < 5; count++)
+		report(0, count,
+		       (struct apus_wire_report){.checkpoint.stamp = INT64_MAX / 2,
+						 .range_count = 1,
+						 .ranges = range});
+	assert_int_equal(count_sent(APUS_WIRE_DATA, 0), 1);
+}
+
+/* The clock of reader 1 is a second behind, and its answer takes 49 ms longer. */
+static void the_clock_of_a_member_hides_no_queue(void **state)
+{
+	const struct apus_dp_stream *st;
+
+	(void)state;
+	begin(2, no_filter, (struct fan_options){.reliable = true, .depth = 1});
+	enable_reports();
+	form_group();
+	st = &fan.writer->destinations[0].stream;
+	for (uint32_t i = 0; i < 2; i++) {
+		struct apus_wire_report r = {.is_answer = true};
+
+		write_x(1);
+		fan.writer->stamp = fan.now.ns + APUS_NS_PER_US; /* as a PING takes it */
+		r.checkpoint =
+			(struct apus_wire_checkpoint){fan.writer->stamp, st->sent_bytes, i + 1};
+		r.kept_bytes = (uint32_t)st->sent_bytes;
+		r.arrival_us = (uint32_t)(fan.now.ns / APUS_NS_PER_US) + 500 - i * 1000000;
+		fan.now.ns += i ? 50 * MS : MS;
+		report(i, 2, r);
+	}
+	assert_true(st->path->congestion.queue_ns > 10 * MS);
+}
+
 /* ---- tallies -------------------------------------------------------------------------------- */
 
 /* Only that tally tells a best-effort reader that it has lost the last samples. */
@@ -431,6 +565,11 @@ int main(void)
 		TEST(a_common_heartbeat_begins_at_rejected_samples),
 		TEST(a_group_gets_no_filter_results),
 		TEST(a_record_that_varies_by_peer_is_not_multicast),
+		TEST(a_gap_is_split_at_the_match),
+		TEST(a_value_that_is_repeated_for_one_reader_is_not_multicast),
+		TEST(a_repair_that_refers_to_its_payload_leaves_at_once),
+		TEST(a_report_from_the_future_ends_no_flight),
+		TEST(the_clock_of_a_member_hides_no_queue),
 		TEST(a_reader_that_moves_gets_its_final_tally),
 		TEST(the_last_tallies_count_the_history_that_passes),
 		TEST(the_last_tally_of_a_filter_survives_a_lost_datagram),
