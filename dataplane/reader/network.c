@@ -260,11 +260,12 @@ void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_g
 
 /* An Apus writer's first HEARTBEAT says where this reader's share begins. One that names no reader may
  * be for other readers at the address, which still get earlier samples. It denies nothing
- * (scenes found/joiner-beside-backlog and found/joiner-on-long-link). */
+ * (scenes found/joiner-beside-backlog, found/joiner-on-long-link and found/joiner-at-dead-address). */
 static bool precedes_share(const struct apus_dp_reader_state *s,
 			   const struct apus_wire_heartbeat *heartbeat)
 {
-	return s->reliable && !heartbeat->reader.value && heartbeat->last < s->window.first - 1 &&
+	return s->reliable && !heartbeat->reader.value &&
+	       heartbeat->last < apus_seq_max(s->window.first, s->window.jump_end) - 1 &&
 	       !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
 }
 

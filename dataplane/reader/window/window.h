@@ -84,7 +84,7 @@ struct apus_dp_window {
 	apus_seq delivered_end;      /* one above the highest number delivered or first owed */
 	apus_seq refused;            /* `next`, or 0 */
 	struct apus_dp_ranges ahead; /* readable */
-	apus_seq jump_end;           /* where the latest jump has taken `next` */
+	apus_seq jump_end;           /* readable: where the latest jump has taken `next` */
 	apus_seq denied_end;         /* the jump to this number is in doubt; 0: none is */
 	struct apus_mono denied_at;  /* since then */
 	uint64_t
