@@ -170,9 +170,12 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 	else if (c->is_congested && c->base_ns + c->return_ns > NOISE_NS)
 		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
-	/* The sample that ends a drain must not queue behind itself (standard/frames). */
+	/* The sample that ends a drain must not queue behind itself (standard/frames). The rates may include a pause
+	 * of the application, and the round trip does not (standard/after-pause). */
 	if (is_standard && c->drain == APUS_DP_DRAIN_EMPTY)
-		pace = MIN(pace, (double)MAX(c->rate, c->mean_rate) / 2);
+		pace = MIN(pace, MAX((double)MAX(c->rate, c->mean_rate),
+				     LEAST_BYTES / seconds_of(c->loaded_ns)) /
+					 2);
 	if (p->rate && (pace == 0 || cap < pace))
 		pace = cap;
 	c->pace = pace > 0 ? MAX((int64_t)pace, 1) : 0;
@@ -444,8 +447,8 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	struct apus_dp_policer *p = &c->policer;
 	const double bytes = (double)c->round.bytes,
 		     seconds = seconds_of(now.ns - c->round.began.ns);
-	/* Loss in a queue that another flow fills is no policer's (tcp/slower). */
-	const bool is_queued = c->cubic.window > 0 && c->queue_ns > 4 * TARGET_NS;
+	/* Loss in a queue that another flow fills is no policer's (tcp/slower, tcp/not-policed). */
+	const bool is_queued = c->cubic.window > 0 && c->queue_ns > TARGET_NS;
 	const double excess =
 		is_queued || (is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds)
 			? 0
