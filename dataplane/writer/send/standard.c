@@ -218,9 +218,11 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 	if (halvings)
 		budget_bytes = apus_seq_min(budget_bytes, APUS_DP_WINDOW_FIRST_BYTES >> halvings);
+	/* Later samples must not take all credit from the first hole (uplink/first-hole in paths.txt). */
 	if (is_limited)
 		budget_bytes = apus_seq_max(
-			budget_bytes - apus_dp_flights_sum(&s->repairs.flights).bytes, !halvings);
+			budget_bytes - apus_dp_flights_sum(&s->repairs.flights).bytes,
+			!halvings || (first.fragment && first.seq == s->confirmed + 1));
 	else
 		budget_bytes = apus_seq_max(path->burst_bytes,
 					    asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES);
