@@ -95,7 +95,8 @@ static int64_t joiner_bytes(const struct item *writer)
 	EACH_OF (writer->parent, READER, r)
 		if (r->reliable && (writer->start || r->start || writer->preload) &&
 		    count_of(writer->parent, READER) > 1)
-			bytes += record_of(writer)->written * (writer->size + ENCAPSULATION_BYTES);
+			for (int64_t i = 0; i < record_of(writer)->written; i++)
+				bytes += sample_bytes(writer, i) + ENCAPSULATION_BYTES;
 	return bytes;
 }
 
