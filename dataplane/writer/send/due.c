@@ -78,8 +78,11 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 	const struct apus_dp_stream *st = &d->stream;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 	const int64_t timeout_ns = timeout_of(w, d);
-	/* A further answer is of no use before the rate limit allows a repair (repair/limited). */
-	const int64_t credit_ns = st->answered_bytes == st->sent_bytes ? st->not_before.ns : 0;
+	/* A further answer is of no use before the rate limit or a policer's cap allows a repair
+	 * (repair/limited, repair/capped). */
+	const int64_t paid_ns =
+		apus_seq_max(st->not_before.ns, c->policer.rate ? c->paid_until.ns : 0);
+	const int64_t credit_ns = st->answered_bytes == st->sent_bytes ? paid_ns : 0;
 	/* The announcement of room may be lost (room/lossy). */
 	const bool is_blocked = st->answered_bytes < st->sent_bytes ||
 				(st->is_behind && st->sent_samples >= st->room_end);

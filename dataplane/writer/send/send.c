@@ -481,6 +481,9 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	if (d->reliable)
 		apus_dp_stream_remind_soon(st, now);
 	if (APUS_LIKELY(!st->is_behind)) {
+		/* Another stream of this writer may have served their path (pool/one-writer). */
+		if (APUS_UNLIKELY(st->next.seq > from) && st->sent_at.ns == now.ns)
+			return;
 		st->next.seq = from;
 		if (APUS_LIKELY(has_credit(w, d, now) && has_way(w, d, slot, now))) {
 			apus_counter_add(&w->counters.express,
