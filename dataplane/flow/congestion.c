@@ -55,6 +55,8 @@
 /* Below this rate, its own delays hide what the path does (standard/full, and reader/patience in
  * reader.txt). */
 #define STANDARD_CAP_MIN (INT64_C(512) << 10)
+/* Higher loss may be a policer's after all, and gets no margin. */
+#define RANDOM_LOSS_LIKELY 0.4
 /* A cap doubles within the first time, and ends after the second. */
 #define CAP_DOUBLE_SECONDS 0.8
 #define CAP_END_SECONDS    2.5
@@ -174,7 +176,7 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 	 * of the application, and the round trip does not (standard/after-pause). */
 	if (is_standard && c->drain == APUS_DP_DRAIN_EMPTY)
 		pace = MIN(pace, MAX((double)MAX(c->rate, c->mean_rate),
-				     LEAST_BYTES / seconds_of(c->loaded_ns)) /
+				     LEAST_BYTES / seconds_of(c->loaded_ns + 2 * TARGET_NS)) /
 					 2);
 	if (p->rate && (pace == 0 || cap < pace))
 		pace = cap;
@@ -430,12 +432,14 @@ static void find_limit_again(struct apus_dp_congestion *c, struct apus_mono now)
 	set_cap(c, MAX((int64_t)(p->clean_bytes / p->clean_seconds), lately), 0, now);
 }
 
+/* The random loss is that of one round, so it gets a margin (random/steady). */
 static double tolerated_loss(const struct apus_dp_congestion *c, bool is_standard)
 {
 	const double standard =
 		c->least_ns > 2 * ACK_DELAY_NS ? FAR_HEAVY_LOSS : STANDARD_HEAVY_LOSS;
 
-	return (is_standard && !c->policer.rate ? standard : HEAVY_LOSS) + c->policer.random_loss;
+	return (is_standard && !c->policer.rate ? standard : HEAVY_LOSS) +
+	       MAX(c->policer.random_loss, MIN(1.25 * c->policer.random_loss, RANDOM_LOSS_LIKELY));
 }
 
 /* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows
@@ -448,7 +452,7 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	const double bytes = (double)c->round.bytes,
 		     seconds = seconds_of(now.ns - c->round.began.ns);
 	/* Loss in a queue that another flow fills is no policer's (tcp/slower, tcp/not-policed). */
-	const bool is_queued = c->cubic.window > 0 && c->queue_ns > TARGET_NS;
+	const bool is_queued = c->cubic.window > 0 && c->queue_ns > 3 * NOISE_NS;
 	const double excess =
 		is_queued || (is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds)
 			? 0
@@ -476,10 +480,12 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		p->clean_seconds += seconds;
 	}
 	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow,
-	 * return/overshoot). */
+	 * return/overshoot). A standard reader's rate may be next to nothing in one round (standard/overshoot). */
 	if (c->is_congested && loss > HEAVY_LOSS && c->queue_ns > NOISE_NS)
-		c->delay_window = MIN(c->delay_window,
-				      2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS));
+		c->delay_window =
+			MIN(c->delay_window,
+			    MAX(is_standard ? c->delay_window / 2 : 0,
+				2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS)));
 	if (p->seconds > CAP_END_SECONDS)
 		p->rate = 0;
 }
