@@ -85,7 +85,7 @@ static int acquire(struct apus_writer *w, uint32_t payload_bytes)
 	if (w->loan_count == w->loan_max)
 		return apus_fail(
 			APUS_ELIMIT,
-			"writer \"%s\": all %u loans are out; write or discard one, or raise `loans` in the endpoint options",
+			"writer \"%s\": it may have %u loans at a time; raise `loans` in the endpoint options, or end a loan first",
 			w->topic, w->loan_max);
 	slot = apus_dp_acquire_slot(w, payload_bytes);
 	if (slot == APUS_EAGAIN)
