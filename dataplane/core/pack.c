@@ -2,6 +2,8 @@
 /* Packing by load; see pack.h. */
 #include "dataplane/core/context.h"
 
+#include <sys/param.h>
+
 /* A long gap in a busy spell, as an interrupt makes it, costs only this much of the streak. */
 #define STREAK_PENALTY 8
 #define STREAK_MAX     (APUS_DP_PACK_AFTER + 4 * STREAK_PENALTY)
@@ -12,8 +14,10 @@
 /* A gap of up to this many sends may be a wait for the worker lock. A worker that receives something for
  * each datagram sent, such as its own multicast, would otherwise never begin to pack. */
 #define LOCK_WAIT_SENDS 4
-/* A send that took longer was interrupted. */
+/* A send that took longer for each datagram was interrupted. */
 #define SEND_MAX_NS (20 * APUS_NS_PER_US)
+/* With many addresses a send outlasts APUS_DP_PACK_NS. Samples then wait as long as a send, up to this. */
+#define HOLD_MAX_NS APUS_NS_PER_MS
 /* In a busy spell the writes themselves send. The timer only has to find the end of the spell. */
 #define SPELL_CHECK_NS (4 * APUS_DP_PACK_NS)
 
@@ -67,7 +71,7 @@ static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mo
 	struct apus_dp_pack *p = &w->pack;
 
 	p->burst = w->out.bursts + 1;
-	p->due = apus_mono_add(now, APUS_DP_PACK_NS);
+	p->due = apus_mono_add(now, MIN(MAX(p->send_ns, APUS_DP_PACK_NS), HOLD_MAX_NS));
 	p->thread = apus_thread_id();
 	p->timer.fn = on_timer;
 	if (!apus_dp_timer_armed(&p->timer))
@@ -82,6 +86,7 @@ static APUS_NOINLINE void send_now(struct apus_dp_worker *w, struct apus_mono be
 {
 	struct apus_dp_pack *p = &w->pack;
 	const bool is_alone = !w->out.is_packing && w->out.count;
+	const int64_t most_ns = SEND_MAX_NS * w->out.count;
 	int64_t took_ns;
 
 	apus_dp_out_send(&w->out);
@@ -90,7 +95,7 @@ static APUS_NOINLINE void send_now(struct apus_dp_worker *w, struct apus_mono be
 	p->returned = apus_quick_mono(&w->clock);
 	took_ns = p->returned.ns - began.ns;
 	if (is_alone)
-		p->send_ns += ((took_ns < SEND_MAX_NS ? took_ns : SEND_MAX_NS) - p->send_ns) / 4;
+		p->send_ns += (MIN(took_ns, most_ns) - p->send_ns) / 4;
 }
 
 void apus_dp_pack_end(struct apus_dp_worker *w, struct apus_mono now)

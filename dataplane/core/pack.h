@@ -6,7 +6,7 @@
  * gaps are longer than a send takes, each write sends. After APUS_DP_PACK_AFTER writes with shorter
  * gaps, the datagrams (out.h) stay open. They leave
  *
- *   - after APUS_DP_PACK_NS, by a later write, a poll or a timer;
+ *   - after APUS_DP_PACK_NS or the time of a send, by a later write, a poll or a timer;
  *   - with anything urgent, such as a request for an acknowledgement;
  *   - when the writing thread waits, or polls or takes and finds nothing;
  *   - by the control thread, if the application has stopped polling a driven worker; and at exit().

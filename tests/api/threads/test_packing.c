@@ -118,10 +118,46 @@ static void an_event_loop_packs(void **state)
 	route_close(&p.route);
 }
 
+/* A write to 30 addresses that has begun long ago. */
+static void write_to_many(struct apus_dp_worker *w, struct apus_mono began)
+{
+	for (uint8_t i = 0; i < 30; i++)
+		apus_dp_out_among_samples(
+			&w->out,
+			&(struct apus_dp_addr){.family = AF_INET,
+					       .port = w->config.queue->unicast_port,
+					       .ip = {[12] = 127, [15] = 1 + i}},
+			NULL, 4);
+	apus_dp_pack_end(w, began);
+}
+
+static void samples_for_many_readers_wait_as_long_as_their_send(void **state)
+{
+	struct apus_dp_worker *w;
+	struct apus_mono began;
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_SAME,
+		  (const char *const[]){"shm", "off", "worker.mode", "driven", NULL});
+	w = p.route.w->workers[0];
+	apus_dp_worker_take_turn(w);
+	began = apus_mono_add(apus_quick_mono(&w->clock), -APUS_NS_PER_SEC);
+	write_to_many(w, began);
+	assert_true(w->pack.send_ns > 2 * APUS_DP_PACK_NS && w->pack.send_ns < APUS_NS_PER_MS);
+	w->out.is_packing = true;
+	write_to_many(w, began);
+	assert_int_equal(w->pack.due.ns - began.ns, w->pack.send_ns);
+	apus_dp_worker_end_turn(w);
+	route_close(&p.route);
+}
+
 int main(int argc, char **argv)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(held_samples_leave_by_themselves),
-					   cmocka_unit_test(an_event_loop_packs)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(held_samples_leave_by_themselves),
+		cmocka_unit_test(an_event_loop_packs),
+		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send)};
 	static struct pair p;
 
 	if (argc == 1)
