@@ -24,7 +24,7 @@
 /* The standing queue that a short path aims at. A delay below NOISE_NS is no sign of a queue. */
 #define TARGET_NS (5 * MS)
 #define NOISE_NS  (TARGET_NS / 2)
-/* Interop: a Fast DDS 2.9 reader answers a HEARTBEAT after up to 5 ms (standard/far-frames). */
+/* Interop: a Fast DDS 2.9 reader answers a HEARTBEAT after up to 5 ms (standard/steady). */
 #define ACK_DELAY_NS (5 * MS)
 #define VELOCITY_MAX 64
 /* A download's queue may look the same at two drains by chance (tcp/long). */
@@ -97,8 +97,11 @@ static int64_t target_ns(const struct apus_dp_congestion *c)
 	return TARGET_NS + MIN(c->base_ns / 32, TARGET_NS / 2);
 }
 
+/* The rates of a path that was not congested are the application's (group/longer-route in paths.txt). */
 static void note_congestion(struct apus_dp_congestion *c, struct apus_mono now)
 {
+	if (!c->is_congested)
+		c->peak_rate = c->mean_rate = c->rate;
 	c->is_congested = true;
 	c->congested_until = apus_mono_add(now, CONGESTED_NS);
 }
@@ -423,7 +426,7 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 }
 
 /* A growing cap has met its first loss. The mean rate leaves a policer's burst out (policer/camera). The
- * latest rate counts if the cap has grown far (policer/raised). */
+ * latest rate counts if the cap has grown far (policer/far). */
 static void find_limit_again(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	const struct apus_dp_policer *p = &c->policer;
@@ -472,7 +475,7 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		/* Loss shows two round trips late, so a long path raises its cap more slowly (policer/far). */
 		const double step = seconds * CAP_RTT_NS / (double)MAX(c->base_ns, CAP_RTT_NS);
 
-		/* A cap does not grow under heavy loss (policer/burst), and little in a pause (policer/sparse). */
+		/* A cap does not grow under heavy loss (policer/very-lossy), and little in a pause (policer/sparse). */
 		p->seconds += excess > 0 ? 0 : MIN(step, CAP_DOUBLE_SECONDS / 2);
 		p->clean_bytes = p->clean_bytes < 0 || (loss > 0 && p->clean_seconds > 0)
 					 ? -1

@@ -125,7 +125,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		s->repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
 	}
 	apus_dp_repair_finish(&a);
-	/* New samples would take the credit of the remaining repairs (ask/policer). */
+	/* New samples would take the credit of the remaining repairs (policer/large). */
 	if (a.is_cut)
 		s->report.room_end = 0;
 	if (a.has_sent && a.may_ask)
