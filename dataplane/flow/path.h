@@ -68,6 +68,9 @@ struct apus_dp_stream {
 		struct apus_mono asked_at;
 		bool is_hidden; /* a request could not name `last` */
 	} checkpoints[APUS_DP_CHECKPOINTS];
+	/* The back-off for a lone standard reader; see writer/send/standard.c. */
+	struct apus_dp_position repaired_end; /* a repair in front of it is a repeat */
+	int32_t vain_bytes;                   /* repeats, less a third of the other repairs */
 };
 
 struct apus_dp_path {

@@ -168,8 +168,6 @@ struct apus_dp_writer_report {
 struct apus_dp_writer_repairs {
 	struct apus_dp_flights flights;
 	struct apus_mono repaired_at;
-	struct apus_dp_position end; /* a repair in front of it is a repeat; see send/standard.c */
-	int32_t vain_bytes;          /* repeats, less a third of the other repairs */
 	uint8_t retries;
 	uint8_t halvings; /* of its budget */
 };

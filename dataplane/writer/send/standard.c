@@ -179,26 +179,25 @@ static void add_copies(struct apus_dp_repair *a)
 
 /* Only new samples measure a path. Without them, the repairs halve and their pauses double while more than a
  * quarter of them are repeats (uplink/ in paths.txt). A congested path has its window (standard/full), and a live
- * stream gets measured (standard/policer). */
+ * stream gets measured (standard/policer). Each reader of a shared stream may need its own copy. */
 static void back_off(const struct apus_dp_repair *a, int64_t bytes)
 {
-	struct apus_dp_writer_repairs *r = &a->s->repairs;
-	const struct apus_dp_stream *st = &a->d->stream;
-	const bool is_measured =
-		st->path->congestion.is_congested || a->now.ns - st->sent_at.ns < 10 * PAUSE_NS;
-	int64_t vain = r->vain_bytes;
+	struct apus_dp_stream *st = &a->d->stream;
+	const bool is_exempt = a->d->state_count > 1 || st->path->congestion.is_congested ||
+			       a->now.ns - st->sent_at.ns < 10 * PAUSE_NS;
+	int64_t vain = st->vain_bytes;
 
 	for (uint32_t i = 0; i < a->part_count; i++) {
 		const struct apus_dp_position at = a->parts[i];
-		const bool is_first = !apus_dp_position_before(at, r->end);
+		const bool is_first = !apus_dp_position_before(at, st->repaired_end);
 
 		if (is_first)
-			r->end = (struct apus_dp_position){at.seq, at.fragment + 1};
+			st->repaired_end = (struct apus_dp_position){at.seq, at.fragment + 1};
 		vain += bytes / a->part_count / (is_first ? -3 : 1);
 	}
-	vain = apus_seq_min(vain, is_measured ? 0 : (HALVINGS_MAX + 1) * VAIN_BYTES - 1);
-	r->vain_bytes = (int32_t)apus_seq_max(vain, -BURST_MAX_BYTES);
-	r->halvings = (uint8_t)(apus_seq_max(vain, 0) / VAIN_BYTES);
+	vain = apus_seq_min(vain, is_exempt ? 0 : (HALVINGS_MAX + 1) * VAIN_BYTES - 1);
+	st->vain_bytes = (int32_t)apus_seq_max(vain, -BURST_MAX_BYTES);
+	a->s->repairs.halvings = (uint8_t)(apus_seq_max(vain, 0) / VAIN_BYTES);
 }
 
 /* `first` is the range of bit 0. */
