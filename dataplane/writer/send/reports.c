@@ -5,8 +5,10 @@
  */
 #include "dataplane/writer/send/repair.h"
 
-/* A reader that stays full is sent one sample in each period. Refusing it raises the reader's
- * sample-rejected status, and finds room that came without a take (room/full). */
+/* A reader that stays full is sent one sample after this time (a_run_larger_than_the_history), and then in
+ * each period. Refusing it raises the reader's sample-rejected status, and finds room that came without a
+ * take (room/full). */
+#define FULL_FIRST_NS  APUS_NS_PER_MS
 #define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
 
 #define HALVINGS_MAX 4
@@ -29,7 +31,8 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 	if (is_of_stream(st, &a->report.checkpoint) && !lacks && a->set.num_bits == 0)
 		under_way = apus_seq_min(under_way,
 					 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
-	r->room = a->room ? a->room : now.ns - offered_ns >= FULL_PERIOD_NS;
+	r->room =
+		a->room ? a->room : now.ns - offered_ns >= (lacks ? FULL_PERIOD_NS : FULL_FIRST_NS);
 	r->room_end = r->room == UINT32_MAX
 			      ? UINT64_MAX
 			      : st->sent_samples + (uint64_t)apus_seq_max(r->room - under_way, 0);
