@@ -12,6 +12,8 @@
 
 /** After so many answers in vain, only a timer asks the reader again (repair/in-vain). */
 #define APUS_DP_QUICK_RETRIES 3
+/** A reader's budget for repairs halves at most so often. */
+#define APUS_DP_HALVINGS_MAX 4
 
 /** The answer to one request. */
 struct apus_dp_repair {

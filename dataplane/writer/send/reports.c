@@ -11,8 +11,6 @@
 #define FULL_FIRST_NS  APUS_NS_PER_MS
 #define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
 
-#define HALVINGS_MAX 4
-
 static bool is_of_stream(const struct apus_dp_stream *st, const struct apus_wire_checkpoint *c)
 {
 	return c->stamp > st->began && c->bytes <= st->sent_bytes;
@@ -85,7 +83,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 
 	apus_dp_flights_end(&r->flights, s->report.echo);
 	if (is_lost && w->destinations[s->destination].state_count > 1)
-		r->halvings += r->halvings < HALVINGS_MAX;
+		r->halvings += r->halvings < APUS_DP_HALVINGS_MAX;
 	else if (r->flights.count < count)
 		r->halvings -= r->halvings > 0;
 }

@@ -14,8 +14,7 @@
 
 #define RETRIES_MAX 9
 /* Each such amount of repeated repairs is a step of the back-off. */
-#define VAIN_BYTES   (16 << 10)
-#define HALVINGS_MAX 4
+#define VAIN_BYTES (16 << 10)
 /* A reader requests only the large samples that it can reassemble (standard/tunnel). */
 #define NAMED_LARGE 16
 /* Such a pause: the time that a full packet takes at 0.6 Mbit/s (standard/full). */
@@ -195,7 +194,7 @@ static void back_off(const struct apus_dp_repair *a, int64_t bytes)
 			st->repaired_end = (struct apus_dp_position){at.seq, at.fragment + 1};
 		vain += bytes / a->part_count / (is_first ? -3 : 1);
 	}
-	vain = apus_seq_min(vain, is_exempt ? 0 : (HALVINGS_MAX + 1) * VAIN_BYTES - 1);
+	vain = apus_seq_min(vain, is_exempt ? 0 : (APUS_DP_HALVINGS_MAX + 1) * VAIN_BYTES - 1);
 	st->vain_bytes = (int32_t)apus_seq_max(vain, -BURST_MAX_BYTES);
 	a->s->repairs.halvings = (uint8_t)(apus_seq_max(vain, 0) / VAIN_BYTES);
 }
