@@ -94,16 +94,21 @@ static bool is_held_after_poll(struct apus_dp_worker *w)
 	return w->out.count != 0;
 }
 
+static struct apus_dp_worker *lock_driven_worker(struct pair *p)
+{
+	pair_open(p, ROUTE_SAME,
+		  (const char *const[]){"shm", "off", "worker.mode", "driven", NULL});
+	apus_dp_worker_take_turn(p->route.w->workers[0]);
+	return p->route.w->workers[0];
+}
+
 static void an_event_loop_packs(void **state)
 {
 	struct apus_dp_worker *w;
 	struct pair p;
 
 	(void)state;
-	pair_open(&p, ROUTE_SAME,
-		  (const char *const[]){"shm", "off", "worker.mode", "driven", NULL});
-	w = p.route.w->workers[0];
-	apus_dp_worker_take_turn(w);
+	w = lock_driven_worker(&p);
 	/* The first poll behind a packed sample may be the application's last call. */
 	while (w->pack.streak < APUS_DP_PACK_AFTER)
 		assert_false(is_held_after_poll(w));
@@ -138,10 +143,7 @@ static void samples_for_many_readers_wait_as_long_as_their_send(void **state)
 	struct pair p;
 
 	(void)state;
-	pair_open(&p, ROUTE_SAME,
-		  (const char *const[]){"shm", "off", "worker.mode", "driven", NULL});
-	w = p.route.w->workers[0];
-	apus_dp_worker_take_turn(w);
+	w = lock_driven_worker(&p);
 	began = apus_mono_add(apus_quick_mono(&w->clock), -APUS_NS_PER_SEC);
 	write_to_many(w, began);
 	assert_true(w->pack.send_ns > 2 * APUS_DP_PACK_NS && w->pack.send_ns < APUS_NS_PER_MS);
