@@ -236,9 +236,9 @@ static bool convert_buffer(struct scratch *s, const struct node *n, PyObject *ob
 static PyObject *by_position(struct scratch *s, PyObject *object)
 {
 	if (PyList_Check(object) || PyTuple_Check(object) ||
-	    !PyObject_HasAttrString(object, "to_numpy"))
+	    !PyObject_HasAttr(object, to_numpy_name))
 		return object;
-	object = PyObject_CallMethod(object, "to_numpy", NULL);
+	object = PyObject_CallMethodObjArgs(object, to_numpy_name, NULL);
 	return keep(s, object) ? object : NULL;
 }
 
@@ -296,7 +296,7 @@ static bool convert_member(struct conversion *c, const struct apus_member *m, Py
 static bool convert_discriminator(struct conversion *c, const struct node *n, PyObject *object,
 				  void *out)
 {
-	PyObject *value = PyObject_GetAttrString(object, "discriminator");
+	PyObject *value = PyObject_GetAttr(object, discriminator_name);
 	const bool is_good = value && convert(c, n->type.element, value, out, NULL);
 
 	Py_XDECREF(value);

@@ -5,6 +5,7 @@
 #include <pthread.h>
 
 PyTypeObject *handle_class, *node_class, *loan_class;
+PyObject *to_numpy_name, *discriminator_name;
 static PyObject *error_of;
 
 PyObject *text_of(const char *text)
@@ -81,7 +82,9 @@ static bool fill(PyObject *module)
 			return false;
 	if (pthread_atfork(NULL, NULL, handle_after_fork) != 0)
 		return PyErr_NoMemory();
-	return add_class(module, &handle_spec, &handle_class) &&
+	return (to_numpy_name = PyUnicode_InternFromString("to_numpy")) &&
+	       (discriminator_name = PyUnicode_InternFromString("discriminator")) &&
+	       add_class(module, &handle_spec, &handle_class) &&
 	       add_class(module, &node_spec, &node_class) &&
 	       add_class(module, &loan_spec, &loan_class) &&
 	       PyModule_AddStringConstant(module, "VERSION", apus_version()) == 0 &&

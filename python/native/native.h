@@ -34,6 +34,8 @@
 /* ---- module.c ---- */
 
 extern PyTypeObject *handle_class, *node_class, *loan_class;
+/** Made once, because the attribute cache of the interpreter keeps each new string of a name. */
+extern PyObject *to_numpy_name, *discriminator_name;
 
 /** Raises the exception of a result code, with apus_last_error() if `text` is NULL. Returns NULL. */
 PyObject *raise_error(int code, const char *text);

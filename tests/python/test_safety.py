@@ -147,5 +147,6 @@ def test_conversions_leak_no_objects(desk):
             with pytest.raises(ValueError):
                 writer.write(Scan(pixels=[256]))
         gc.collect()
+        sys._clear_type_cache()  # how many names it keeps depends on their addresses
         counts.append(sys.getallocatedblocks())
     assert counts[1] - counts[0] < 100
