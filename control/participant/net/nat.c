@@ -114,6 +114,21 @@ static bool is_translated(const struct apus_participant *p, const struct apus_ct
 					       &peer->proof);
 }
 
+/* Returns the first address of a peer, from the index `*at` on, that `peers` names; NULL if there is none.
+ * Of two networks the peer may choose the one with the NAT, whichever this side has chosen. */
+static const struct apus_dp_addr *next_named(const struct apus_participant *p,
+					     const struct apus_ctl_participant *peer, uint32_t *at)
+{
+	uint32_t count;
+	const struct apus_ctl_address *all =
+		apus_ctl_discovery_addresses(p->discovery, peer, &count);
+
+	while (*at < count)
+		if (apus_ctl_peers_include(p, &all[(*at)++].addr))
+			return &all[*at - 1].addr;
+	return NULL;
+}
+
 void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 			    const struct apus_ctl_endpoint *remote, struct apus_dp_addr *addr)
 {
@@ -126,7 +141,7 @@ void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 	const bool is_named = p->config.peer_count && !peer->same_host &&
 			      peer->record.vendor == APUS_WIRE_VENDOR &&
 			      peer->record.features & APUS_WIRE_FEATURE_NAT &&
-			      apus_ctl_peers_include(p, addr);
+			      next_named(p, peer, &(uint32_t){0});
 	struct apus_ctl_address *a = apus_ctl_discovery_validated(p->discovery, peer);
 	struct flow *f;
 
@@ -245,9 +260,12 @@ void apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now)
 			apus_ctl_graph_participant(p->graph, &f->key.peer);
 		const struct apus_ctl_address *a =
 			peer ? apus_ctl_discovery_validated(p->discovery, peer) : NULL;
+		const struct apus_dp_addr *to;
 
-		if (f->is_kept_alive && a && a->probes[APUS_CTL_PROBE_NAT].sent.ns == now.ns)
-			send_keepalive(f, a->addr);
+		if (!f->is_kept_alive || !a || a->probes[APUS_CTL_PROBE_NAT].sent.ns != now.ns)
+			continue;
+		for (uint32_t at = 0; (to = next_named(p, peer, &at));)
+			send_keepalive(f, *to);
 	}
 	n->is_due = false;
 }
