@@ -409,7 +409,7 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 	    loss > MAX(old.loss * 2 / 3, HEAVY_LOSS) && loss < old.loss * 2) {
 		c->policer = (struct apus_dp_policer){.rate = old.rate,
 						      .seconds = CAP_DOUBLE_SECONDS,
-						      .clean_bytes = -1,
+						      .kept_bytes = -1,
 						      .random_loss = loss};
 		return;
 	}
@@ -425,14 +425,14 @@ static void set_cap(struct apus_dp_congestion *c, int64_t rate, double loss, str
 	note_congestion(c, now);
 }
 
-/* A growing cap has met its first loss. The mean rate leaves a policer's burst out (policer/camera). The
+/* A growing cap has met the limit. The mean rate leaves a policer's burst out (policer/camera). The
  * latest rate counts if the cap has grown far (policer/far). */
 static void find_limit_again(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	const struct apus_dp_policer *p = &c->policer;
 	const int64_t lately = MAX(c->rate, c->mean_rate) * 3 / 4;
 
-	set_cap(c, MAX((int64_t)(p->clean_bytes / p->clean_seconds), lately), 0, now);
+	set_cap(c, MAX((int64_t)(p->kept_bytes / p->used_seconds), lately), 0, now);
 }
 
 /* The random loss is that of one round, so it gets a margin (random/steady). */
@@ -467,7 +467,10 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	/* Random loss may end, and must not hide a later policer (random/ends). */
 	p->random_loss -= p->random_loss / 1024;
 	p->lossy_rate = excess > 0 && rate >= CAP_MIN ? rate : 0;
-	if (is_growing(p) && p->clean_bytes > 0 && loss > HEAVY_LOSS / 4) {
+	/* Earlier loss under this cap raises the threshold. A late packet or a first drop must not end the watch
+	 * (policer/reordered). */
+	if (is_growing(p) && p->kept_bytes > 0 &&
+	    loss > HEAVY_LOSS / 4 + 8 * p->lost_bytes / p->kept_bytes) {
 		find_limit_again(c, now);
 	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
 		set_cap(c, rate, loss, now);
@@ -477,10 +480,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 
 		/* A cap does not grow under heavy loss (policer/very-lossy), and little in a pause (policer/sparse). */
 		p->seconds += excess > 0 ? 0 : MIN(step, CAP_DOUBLE_SECONDS / 2);
-		p->clean_bytes = p->clean_bytes < 0 || (loss > 0 && p->clean_seconds > 0)
-					 ? -1
-					 : p->clean_bytes + bytes * (1 - loss);
-		p->clean_seconds += seconds;
+		p->lost_bytes += p->used_seconds > 0 ? bytes * loss : 0;
+		p->kept_bytes += p->kept_bytes < 0 ? 0 : bytes * (1 - loss);
+		p->used_seconds += seconds;
 	}
 	/* A full queue grows no longer, so only the loss shows how far the window overshoots (slow/shallow,
 	 * return/overshoot). A standard reader's rate may be next to nothing in one round (standard/overshoot). */

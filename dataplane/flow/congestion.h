@@ -94,9 +94,9 @@ struct apus_dp_congestion {
 		int64_t lossy_rate; /* of the last round, if its loss was heavy */
 		double seconds;     /* of use since the cap was set */
 		double excess_bytes, random_loss;
-		double clean_bytes,
-			clean_seconds; /* delivered under this cap; negative bytes: not without loss */
-		double loss;           /* that has caused the cap */
+		double kept_bytes, lost_bytes,
+			used_seconds; /* under this cap; -1 kept: it is void */
+		double loss;          /* that has caused the cap */
 	} policer;
 };
 
