@@ -282,6 +282,12 @@ static void follow_return(struct apus_dp_congestion *c, int64_t held_ns, int64_t
 		c->ask_pause_ns = MAX(c->ask_pause_ns, MIN(held_ns / 2, RETURN_MAX_NS));
 }
 
+void apus_dp_congestion_note_rtt(struct apus_dp_congestion *c, int64_t rtt_ns)
+{
+	c->base_ns = c->base_ns ? MIN(c->base_ns, rtt_ns) : rtt_ns;
+	c->least_ns = c->least_ns ? MIN(c->least_ns, rtt_ns) : rtt_ns;
+}
+
 /* Returns how long the request has waited in queues on its way to the reader. */
 static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
 			     struct apus_mono now)
@@ -303,8 +309,7 @@ static int64_t measure_queue(struct apus_dp_congestion *c, const struct apus_dp_
 		end_drain(c, rtt_ns,
 			  MAX(NOISE_NS, MIN(2 * c->variation_ns, 2 * TARGET_NS)) + late_ns, now);
 	smooth_rtt(c, rtt_ns);
-	c->base_ns = c->base_ns ? MIN(c->base_ns, rtt_ns) : rtt_ns;
-	c->least_ns = c->least_ns ? MIN(c->least_ns, rtt_ns) : rtt_ns;
+	apus_dp_congestion_note_rtt(c, rtt_ns);
 	queue_ns = rtt_ns - c->base_ns;
 	if (f->arrival_us) {
 		if (queue_ns < NOISE_NS / 8 || (int32_t)(transit_us - c->base_transit_us) < 0)

@@ -120,6 +120,8 @@ void apus_dp_congestion_init(struct apus_dp_congestion *c);
 void apus_dp_congestion_restart(struct apus_dp_congestion *c);
 void apus_dp_congestion_update(struct apus_dp_congestion *c,
 			       const struct apus_dp_feedback *feedback, struct apus_mono now);
+/** The empty path takes at most this round trip. */
+void apus_dp_congestion_note_rtt(struct apus_dp_congestion *c, int64_t rtt_ns);
 /** Ends the congestion of a path that has not shown its limit lately. */
 void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono now);
 /** The path `first` has just begun to drain. This path does so too if it may share that queue. */

@@ -146,6 +146,11 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		 * (group/one-blocked). */
 		if ((!w->cache.limits.depth || to == APUS_DP_APART) && group_of(w, s))
 			apus_dp_congestion_init(&group_of(w, s)->path->congestion);
+		/* The reader's own path begins behind the queue of the group (group/leaves-queue). */
+		if (r->meter.base_ns)
+			apus_dp_congestion_note_rtt(
+				&apus_dp_path_to(w->worker->paths, &s->addr)->congestion,
+				r->meter.base_ns);
 	}
 	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
 		r->failures += r->failures < FAILURES_MAX;
