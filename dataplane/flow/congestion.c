@@ -638,11 +638,6 @@ void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, str
 	c->paid_until.ns = MAX(c->paid_until.ns, now.ns - SAVED_NS) + bytes * SECOND / c->pace;
 }
 
-int64_t apus_dp_congestion_window(const struct apus_dp_congestion *c, bool ignores_drain)
-{
-	return c->drain && ignores_drain ? (int64_t)window_of(c) : c->window_bytes;
-}
-
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes)
 {
 	return c->is_congested &&

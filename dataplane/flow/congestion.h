@@ -133,8 +133,6 @@ void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono
 void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now);
 /** The sender has sent on a path that has a pace. */
 void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now);
-/** The window for repairs, which cannot always wait for the end of a drain. */
-int64_t apus_dp_congestion_window(const struct apus_dp_congestion *c, bool ignores_drain);
 /** True if timeouts have let a stream run so far ahead that it crowds out its repairs (standard/holes). */
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes);
 /** How long an answer may take (RFC 9002 §6.2.1), and at least `least_ns`. */

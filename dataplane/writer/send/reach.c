@@ -430,14 +430,15 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 }
 
 /* A suspect is flooded if it loses more when its group runs again (group/flood-policer), or if the one that
- * has caused the test gets less (group/flood-ends). */
+ * has caused the test gets less (group/flood-ends). If the network limits every reader, the cause is the
+ * writer's own link (group/vain-flood). */
 static void expose(struct apus_dp_writer *w, struct survey *v)
 {
 	if (v->now.ns - w->reach.flood_at.ns <= EXPOSURE_NS)
 		return;
 	set_flood(w, APUS_DP_FLOOD_NO, v);
 	APUS_DP_EACH_MATCH (s, w)
-		if (w->reach.is_tested && !w->reach.flood && is_suspect(w, s) &&
+		if (w->reach.is_tested && !w->reach.flood && v->has_headroom && is_suspect(w, s) &&
 		    (is_lossier(quality_of(w, s, v).loss, s->reach.alone.loss, LOSS_MARGIN / 2,
 				s->reach.meter.bytes) ||
 		     (s->idx == w->reach.suspect &&

@@ -92,9 +92,10 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_dp_writer_state *s)
 {
 	const struct apus_dp_path *path = d->stream.path;
-	/* A group that sends nothing gives no feedback that could end a drain (group/idle-drain). */
-	int64_t window = apus_dp_congestion_window(&path->congestion,
-						   d->state_count > 1 && !d->stream.queue_next);
+	/* A group that sends nothing gives no feedback that could open its window (group/idle-drain). */
+	int64_t window = apus_seq_max(
+		path->congestion.window_bytes,
+		d->state_count > 1 && !d->stream.queue_next ? 2 * APUS_DP_WINDOW_MIN_BYTES : 0);
 
 	/* Other streams keep half of the window (repair/beside-feed). */
 	if (path->queue && path->queue != &d->stream)
