@@ -169,10 +169,10 @@ static void set_pace(struct apus_dp_congestion *c, bool is_standard)
 	const double cap = (double)p->rate * (0.97 + growth);
 	double pace = 0;
 
-	if (c->is_congested && is_standard)
+	if (is_standard)
 		pace = MAX(1.15 * (double)c->peak_rate,
 			   window_of(c) / seconds_of(c->base_ns + c->queue_ns + 2 * TARGET_NS));
-	else if (c->is_congested && c->base_ns + c->return_ns > NOISE_NS)
+	else if (c->base_ns + c->return_ns > NOISE_NS)
 		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
 	/* The sample that ends a drain must not queue behind itself (standard/frames). The rates may include a pause
@@ -560,6 +560,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	const bool is_limited = (double)(f->flight_bytes + f->bytes) >= window_of(c) / 2;
 	const int64_t used_bytes = is_limited && f->lost_bytes < f->bytes / 2 ? f->bytes : 0;
 	const int64_t bytes = f->is_standard ? f->sent_bytes : f->bytes;
+	const uint32_t buffer_bytes = c->buffer_bytes;
 	struct apus_dp_round *r = &c->round;
 
 	if (c->is_congested)
@@ -567,7 +568,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	if (f->buffer_bytes)
 		c->buffer_bytes = f->buffer_bytes;
 	r->bytes += bytes;
-	r->samples += f->sample_bytes ? (double)bytes / (double)f->sample_bytes : 0;
+	r->samples += (double)bytes * f->samples_per_byte;
 	r->lost_bytes += f->lost_bytes;
 	r->is_limited |= is_limited;
 	if (f->is_prompt)
@@ -585,8 +586,12 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	 * (pool/start). */
 	if (f->flight_bytes == 0)
 		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
-	set_pace(c, f->is_standard);
-	set_window(c);
+	if (c->is_congested)
+		set_pace(c, f->is_standard);
+	/* A free path changes only with a round trip, a new round or another buffer. */
+	if (c->is_congested || f->is_prompt || r->began.ns == now.ns ||
+	    c->buffer_bytes != buffer_bytes)
+		set_window(c);
 }
 
 void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono now)

@@ -105,14 +105,14 @@ struct apus_dp_feedback {
 	struct apus_mono asked_at; /* when its request left */
 	int64_t bytes;             /* that have arrived or are lost */
 	int64_t lost_bytes;        /* of those; negative if bytes came late */
-	int64_t sent_bytes;    /* is_standard: since the last answer; `lost_bytes` are of these */
-	int64_t flight_bytes;  /* that are still unanswered */
-	int64_t sample_bytes;  /* the mean of its stream; 0: not known */
-	uint32_t buffer_bytes; /* 0: not known */
-	uint32_t arrival_us;   /* of the request, on the reader's clock; 0: not known */
-	bool is_prompt;        /* the answer gives a round trip */
-	bool is_too_late;      /* is_standard: it requests a sample that is gone */
-	bool is_standard;      /* an ACKNACK, which comes late and only for whole samples */
+	int64_t sent_bytes;      /* is_standard: since the last answer; `lost_bytes` are of these */
+	int64_t flight_bytes;    /* that are still unanswered */
+	double samples_per_byte; /* of its stream */
+	uint32_t buffer_bytes;   /* 0: not known */
+	uint32_t arrival_us;     /* of the request, on the reader's clock; 0: not known */
+	bool is_prompt;          /* the answer gives a round trip */
+	bool is_too_late;        /* is_standard: it requests a sample that is gone */
+	bool is_standard;        /* an ACKNACK, which comes late and only for whole samples */
 };
 
 void apus_dp_congestion_init(struct apus_dp_congestion *c);

@@ -203,33 +203,33 @@ struct apus_dp_writer_state {
 	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
 	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
 	bool behind;
-	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it. */
-	apus_seq cursor;
-	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
-	 *  acknowledgement: see apus_dp_writer_acked_by(). */
-	apus_seq acked;
-	apus_seq owed_last; /* the newest number it has to acknowledge */
-	int64_t rejected;   /* by its filters; less filtering.evaluated while it has one */
-	apus_seq confirmed; /* up to here it has said itself that it is done */
-	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
-	apus_seq filtered_from, filtered_to;
-	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
-	uint64_t match_id;            /* 0 = free */
-	struct apus_dp_reader *local; /* same worker: delivered directly */
-	struct apus_dp_shm_out *shm;  /* delivered through shared memory */
-	apus_seq matched_after;       /* the writer's last number when it was matched */
-	uint32_t ack_count;
-	uint32_t frag_count; /* of its last NACK_FRAG */
-	struct apus_dp_writer_report report;
-	struct apus_dp_writer_repairs repairs;
-	struct apus_dp_writer_proof proof;
-	struct apus_dp_writer_silence silence;
 	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets
 	 *  no samples until it has shown that it listens. Interop: a Cyclone DDS 0.10.2 reader starts behind
 	 *  the `last` of the first HEARTBEAT it understands, so it must not hear of samples earlier. */
 	bool awaited;
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
+	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it. */
+	apus_seq cursor;
+	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
+	 *  acknowledgement: see apus_dp_writer_acked_by(). */
+	apus_seq acked;
+	apus_seq owed_last;     /* the newest number it has to acknowledge */
+	int64_t rejected;       /* by its filters; less filtering.evaluated while it has one */
+	apus_seq confirmed;     /* up to here it has said itself that it is done */
+	apus_seq matched_after; /* the writer's last number when it was matched */
+	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
+	apus_seq filtered_from, filtered_to;
+	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
+	uint64_t match_id;            /* 0 = free */
+	struct apus_dp_reader *local; /* same worker: delivered directly */
+	struct apus_dp_shm_out *shm;  /* delivered through shared memory */
+	uint32_t ack_count;
+	uint32_t frag_count; /* of its last NACK_FRAG */
+	struct apus_dp_writer_report report;
+	struct apus_dp_writer_repairs repairs;
+	struct apus_dp_writer_proof proof;
+	struct apus_dp_writer_silence silence;
 	uint8_t filter_signature[16];
 	apus_seq
 		signed_from; /* that signature holds from here on; 0: it has never announced a filter */

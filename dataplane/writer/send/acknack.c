@@ -112,7 +112,9 @@ static void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			apus_dp_writer_tally(w, s, now);
 		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
 	}
-	apus_dp_writer_follow_readers(w, d);
+	/* The feedback of a standard reader has done this already. */
+	if (has_request || s->rules != APUS_DP_RULES_STANDARD)
+		apus_dp_writer_follow_readers(w, d);
 	apus_dp_writer_send_more(w, d, now);
 }
 

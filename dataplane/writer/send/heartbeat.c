@@ -96,7 +96,8 @@ static void put_ping(struct apus_dp_writer *w, const struct apus_dp_writer_targe
 void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			      unsigned flags, struct apus_mono now)
 {
-	const struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
+	const struct apus_dp_writer_target target = {
+		.to = &s->addr, .dest = &s->prefix, .reader = apus_guid_eid(&s->guid)};
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	/* A reader that has matched while samples were held begins behind those. A lower number would take
 	 * it back among them (found/joiner-during-batch). */

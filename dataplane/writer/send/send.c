@@ -502,7 +502,7 @@ void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destinati
 
 	if (st->is_behind)
 		apus_dp_stream_enqueue(st);
-	if (st->path)
+	if (st->path && st->path->queue)
 		serve(st->path, NULL, now);
 	if (!apus_dp_stream_lags(w, d))
 		st->remind_ns = 0;

@@ -271,7 +271,8 @@ bool apus_dp_standard_acknack(struct apus_dp_writer *w, struct apus_dp_writer_st
 
 	if (s->rules == APUS_DP_RULES_STANDARD)
 		measure(w, s, a->set.base + a->set.num_bits - 1, a->set.num_bits, now);
-	end_flights(w, s, first, a->set.bitmap, now);
+	if (s->repairs.flights.count)
+		end_flights(w, s, first, a->set.bitmap, now);
 	if (a->set.num_bits)
 		repair(w, s, first, a->set.bitmap, a->set.num_bits, now);
 	return a->set.num_bits;

@@ -144,7 +144,8 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 		f->lost_bytes = apus_seq_min(f->bytes ? f->lost_bytes : 0, f->bytes);
 	f->is_standard = d->rules == APUS_DP_RULES_STANDARD;
 	f->sent_bytes = (int64_t)(st->sent_bytes - st->fed_bytes);
-	f->sample_bytes = st->sent_samples ? (int64_t)(st->sent_bytes / st->sent_samples) : 0;
+	f->samples_per_byte =
+		(double)(int64_t)st->sent_samples / (double)(int64_t)(st->sent_bytes | 1);
 	st->fed_bytes = st->sent_bytes;
 	apus_dp_congestion_update(&st->path->congestion, f, now);
 	/* Requests for older data say nothing of the new limits (standard/large). */

@@ -63,7 +63,7 @@ static void the_payload_share_leaves_out_the_overhead_of_each_sample(void **stat
 	(void)state;
 	apus_dp_congestion_init(&c);
 	apus_dp_congestion_update(
-		&c, &(struct apus_dp_feedback){.bytes = 64000, .sample_bytes = 24 + 40},
+		&c, &(struct apus_dp_feedback){.bytes = 64000, .samples_per_byte = 1.0 / (24 + 40)},
 		(struct apus_mono){APUS_NS_PER_SEC});
 	assert_int_equal((int64_t)((double)c.rate * c.payload_share), 24000);
 }
