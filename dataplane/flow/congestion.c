@@ -469,8 +469,9 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	const bool is_steady = llabs(rate - p->lossy_rate) < rate / 3;
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
-	/* Random loss may end, and must not hide a later policer (random/ends). */
-	p->random_loss -= p->random_loss / 1024;
+	/* Random loss may end, and must not hide a later policer (random/ends). If a cap mostly
+	 * ends it, it was not random (policer/mistaken). */
+	p->random_loss -= p->random_loss / (p->rate && loss < p->random_loss / 3 ? 8 : 1024);
 	p->lossy_rate = excess > 0 && rate >= CAP_MIN ? rate : 0;
 	/* Earlier loss under this cap raises the threshold. A late packet or a first drop must not end the watch
 	 * (policer/reordered). */

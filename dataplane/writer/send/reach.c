@@ -372,14 +372,15 @@ static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct
 	w->reach.flood = (uint8_t)flood;
 	w->reach.flood_at = v->now;
 	v->has_moved = true;
-	/* A path must not go on competing with a flood that has ended (group/flood-ends, group/flood-deep). */
+	/* A path must not go on competing with a flood that has ended (group/flood-ends, group/flood-deep), nor
+	 * keep its cap (group/flood-capped). */
 	APUS_DP_EACH_MATCH (s, w) {
 		struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 
 		if (flood == APUS_DP_FLOOD_YES && is_suspect(w, s))
 			apus_dp_congestion_restart(&path->congestion);
 		else if (flood == APUS_DP_FLOOD_SPARED && is_suspect(w, s))
-			path->congestion.drain_due = v->now;
+			path->congestion.drain_due.ns = path->congestion.policer.rate = 0;
 	}
 }
 
