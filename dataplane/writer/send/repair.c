@@ -195,7 +195,7 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	bool is_expected;
 
 	if (!apus_dp_addr_is_multicast(&a->d->addr) || !config->nack_group_readers ||
-	    a->d->mixed_forms || a->at.seq <= st->announced)
+	    a->d->mixed_forms || a->is_unreached || a->at.seq <= st->announced)
 		return NULL;
 	if (r->stream != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
 	    (r->end.seq && r->stamp <= a->seen))
@@ -270,6 +270,10 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 				     .budget_bytes = budget_bytes,
 				     .budget_samples = s->report.room,
 				     .skips_left = SKIPS_MAX};
+	a->is_unreached =
+		!c->is_congested && s->reach.meter.rtt_ns && s->reach.echo != APUS_DP_ECHO_GROUP &&
+		apus_dp_addr_is_multicast(&d->addr) &&
+		w->reach.due.ns - now.ns < APUS_DP_REACH_ROUND_NS - 2 * s->reach.meter.rtt_ns;
 	if (apus_dp_position_before(a->end, st->next))
 		a->end = st->next;
 	if (s->signed_from)
