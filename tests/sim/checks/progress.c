@@ -176,8 +176,10 @@ static void check_latency(const struct item *w, const struct item *r)
 	const int64_t sending_ns = burst_ns(w, r, &is_idle);
 	/* A best-effort reader gets pace.bytes of a sample every 2 ms. */
 	const int64_t paced_ns = r->reliable ? 0 : w->large / 65536 * 2 * MS;
-	const int64_t due_ns = delay_ns + paced_ns + 2 * sending_ns + w->batch_delay +
-			       6 * scene.all.wake + 150 * US;
+	/* The simulator lets an idle polling thread skip time (sim_polled_in_vain()), so its timers are late. */
+	const int64_t held_ns = w->batch_delay + (polls(w) ? w->batch_delay / 2 : 0);
+	const int64_t due_ns =
+		delay_ns + paced_ns + 2 * sending_ns + held_ns + 6 * scene.all.wake + 150 * US;
 	const int64_t retry_ns = 2 * due_ns + (polls(w) && polls(r) ? 0 : MS);
 	/* A sample that is as large as the queue of a slower port loses its end there. */
 	const bool overflows =
