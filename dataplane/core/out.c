@@ -341,7 +341,8 @@ static void put_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
 			whole->payload_bytes - at < step ? whole->payload_bytes - at : step;
 		piece.count = (uint16_t)((piece.payload_bytes - 1) / size + 1);
 		out->mtu.split_count += at > 0;
-		put_frag(out, to, dest, timestamp, &piece, NULL);
+		if (piece.first + piece.count > out->mtu.first_piece)
+			put_frag(out, to, dest, timestamp, &piece, NULL);
 	}
 }
 

@@ -34,6 +34,7 @@ struct apus_dp_path_mtu {
 	uint32_t added_bytes; /* to a packed datagram, by DDS Security and for two networks */
 	uint32_t head_bytes;  /* all that surrounds a payload and its inline QoS */
 	uint32_t split_count; /* running total of the further submessages that narrow paths cost */
+	uint32_t first_piece; /* during a repair: the reader has the earlier pieces of the sample */
 	struct apus_dp_path_sizes sizes;
 	/* Long datagrams, by the last byte of the address; then those to groups. */
 	_Atomic uint32_t large[APUS_DP_LARGE_BUCKETS + 1];
