@@ -17,6 +17,7 @@
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/key_path.h"
+#include "wire/cdr/in_place.h"
 
 struct apus_ctl_endpoint;
 
@@ -63,6 +64,12 @@ static inline uint32_t apus_dp_with_idle(const struct apus_dp_idle_matches *idle
 	return matched > promised ? matched : promised;
 }
 
+/** What apus_loan_sequences() has lent. The buffer of that slot has the index of this record. */
+struct apus_dp_lent_sequences {
+	uint32_t slot; /* plus 1; 0: the record has never been used */
+	struct apus_wire_holes holes;
+};
+
 struct apus_writer {
 	struct apus_dp_writer *dp;
 	struct apus_dp_worker *worker;
@@ -92,7 +99,10 @@ struct apus_writer {
 	struct apus_condition *conditions;   /* under control's lock */
 	const char *topic;                   /* of the graph, as long as `endpoint` */
 	struct apus_ctl_answers *answers;    /* NULL unless it has a stream; under control's lock */
-	uint64_t introduced;                 /* so many matches know it; under control's lock */
+	struct apus_dp_lent_sequences
+		*lent;       /* loan_max, if its type has sequences; under the turn */
+	uint32_t lent_idx;   /* the record that was used last; under the turn */
+	uint64_t introduced; /* so many matches know it; under control's lock */
 	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
 };
 

@@ -11,9 +11,6 @@
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/in_place.h"
 
-_Static_assert(sizeof(struct apus_wire_holes) <= sizeof(((struct apus_dp_buffer *)0)->user),
-	       "a loaned buffer describes its own holes");
-
 static int fail_no_loan(const struct apus_writer *w)
 {
 	return apus_fail(APUS_EINVAL, "writer \"%s\": the sample is not on loan from this writer",
@@ -37,17 +34,45 @@ static uint32_t room_of(const struct apus_dp_cache *c, uint32_t slot)
 	return room < c->limits.payload_bytes_max ? room : c->limits.payload_bytes_max;
 }
 
+static uint32_t lent_idx_of(const struct apus_dp_cache *c, uint32_t slot)
+{
+	uint32_t idx;
+
+	memcpy(&idx, apus_dp_buffer_of(c->entries[slot].payload)->user, sizeof(idx));
+	return idx;
+}
+
+/* A record is free once its slot is no longer on loan with it. There is one for each loan. */
+static void keep_holes(struct apus_writer *w, uint32_t slot, const struct apus_wire_holes *holes)
+{
+	const struct apus_dp_cache *c = &w->dp->cache;
+	uint32_t used;
+
+	while ((used = w->lent[w->lent_idx].slot) && c->entries[used - 1].seq < 0 &&
+	       lent_idx_of(c, used - 1) == w->lent_idx)
+		w->lent_idx = (w->lent_idx + 1) % w->loan_max;
+	w->lent[w->lent_idx] = (struct apus_dp_lent_sequences){slot + 1, *holes};
+	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &w->lent_idx,
+	       sizeof(w->lent_idx));
+}
+
 static int finish_sequences(struct apus_writer *w, const void *sample, uint32_t slot,
 			    uint32_t *payload_bytes_out)
 {
 	struct apus_dp_cache *c = &w->dp->cache;
 	uint8_t *payload = c->entries[slot].payload;
-	struct apus_wire_holes holes;
+	const struct apus_wire_holes *holes = &w->lent[lent_idx_of(c, slot)].holes;
 	int rc;
 
-	memcpy(&holes, apus_dp_buffer_of(payload)->user, sizeof(holes));
+	if (apus_wire_outgrows_holes(w->type, sample, payload, room_of(c, slot), holes)) {
+		apus_dp_cache_begin_loan(c, slot, sample);
+		return apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": a loaned sequence has grown beyond its loan; restore its length and write again, or discard the loan and loan a longer one",
+			w->topic);
+	}
 	rc = apus_wire_encode_around(w->type, sample, w->representation, payload, room_of(c, slot),
-				     holes);
+				     *holes);
 	if (rc < 0) {
 		apus_dp_cache_begin_loan(c, slot, sample);
 		return APUS_ENOTSUP;
@@ -161,7 +186,7 @@ static int lend_sequences(struct apus_writer *w, void *sample,
 		apus_dp_cache_abandon(c, (uint32_t)slot);
 		return fail_layout(w, rc);
 	}
-	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &holes, sizeof(holes));
+	keep_holes(w, (uint32_t)slot, &holes);
 	apus_dp_cache_begin_loan(c, (uint32_t)slot, sample);
 	w->loan_count++;
 	return 0;

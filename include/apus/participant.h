@@ -225,7 +225,7 @@ APUS_API int apus_loan_sequences(struct apus_writer *writer, void *sample,
 				 struct apus_sequence *const *sequences, uint32_t count);
 /**
  * Writes a loaned sample and ends the loan. Shared-memory readers may use it in place (shm.lend).
- * Returns as apus_write(), and APUS_EINVAL if it is not lent. Refused, the sample stays lent.
+ * Returns as apus_write(), and APUS_EINVAL if it is not lent or has outgrown its loan. Refused, the sample stays lent.
  */
 APUS_API int apus_write_loaned(struct apus_writer *writer, void *sample);
 /** Gives a lent sample back unwritten. Returns 0, APUS_EINVAL (not lent), APUS_ECLOSED. */

@@ -35,6 +35,8 @@ static const struct apus_member members[] = {
 	{MEMBER(checksum, apus_type_uint32, 4)},
 };
 
+#define LOANS 3
+
 struct fixture {
 	struct route_pair p;
 	struct apus_type type;
@@ -44,12 +46,12 @@ struct fixture {
 
 static uint8_t pixels[6 * MIB];
 
-static void begin(struct fixture *f, enum route route, int extensibility,
-		  const char *const *settings)
+static void begin_with_loans(struct fixture *f, enum route route, int extensibility,
+			     const char *const *settings, uint32_t loans)
 {
 	struct apus_qos qos;
 	struct apus_endpoint_options o = {
-		.topic = "Growth", .type = &f->type, .qos = &qos, .loans = 1};
+		.topic = "Growth", .type = &f->type, .qos = &qos, .loans = loans};
 
 	f->type = (struct apus_type){.name = "Image",
 				     .kind = APUS_KIND_STRUCT,
@@ -67,6 +69,12 @@ static void begin(struct fixture *f, enum route route, int extensibility,
 	o.worker_idx = f->p.worker_idx;
 	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
 	route_match(&f->p, f->w, 1, f->r, 1);
+}
+
+static void begin(struct fixture *f, enum route route, int extensibility,
+		  const char *const *settings)
+{
+	begin_with_loans(f, route, extensibility, settings, 1);
 }
 
 static void take(struct fixture *f, struct apus_sample *sample, struct image *image)
@@ -181,6 +189,60 @@ static void test_a_loaned_sample_may_change(void **state)
 	}
 }
 
+/* A longer name moves the elements, so that the write would copy them. */
+static void test_a_loaned_sequence_may_not_grow(void **state)
+{
+	(void)state;
+	for (int run = 0; run < 3; run++) {
+		const int kinds[] = {APUS_FINAL, APUS_APPENDABLE, APUS_MUTABLE};
+		struct fixture f;
+		struct image image;
+
+		begin(&f, run % ROUTES, kinds[run], NULL);
+		for (uint32_t change = 0; change < 8; change++) {
+			struct apus_sequence *grown = change & 1 ? &image.pixels : &image.depths;
+			const uint32_t more = change & 2 ? MIB : 1;
+
+			loan(&f, &image, 1001);
+			image.frame = change & 4 ? "a much longer name" : "rear";
+			grown->length += more;
+			assert_int_equal(apus_write_loaned(f.w, &image), APUS_EINVAL);
+			assert_non_null(strstr(apus_last_error(APUS_EINVAL), "has grown"));
+			grown->length -= more;
+			assert_int_equal(apus_write_loaned(f.w, &image), 0);
+			expect(&f, &image);
+		}
+		/* Elements in the application's own memory may be of any number. */
+		loan(&f, &image, 1001);
+		image.pixels = (struct apus_sequence){.data = pixels, .length = 5000};
+		assert_int_equal(apus_write_loaned(f.w, &image), 0);
+		expect(&f, &image);
+		route_close(&f.p);
+	}
+}
+
+static void test_each_loan_has_its_own_lengths(void **state)
+{
+	struct image images[LOANS];
+	struct fixture f;
+
+	(void)state;
+	begin_with_loans(&f, ROUTE_SAME, APUS_FINAL, NULL, LOANS);
+	for (uint32_t i = 0; i < LOANS; i++)
+		loan(&f, &images[i], 100 + i);
+	for (uint32_t n = 0; n < 20; n++) {
+		struct image *image = &images[n * n % 7 % LOANS];
+
+		image->pixels.length++;
+		assert_int_equal(apus_write_loaned(f.w, image), APUS_EINVAL);
+		image->pixels.length--;
+		assert_int_equal(apus_write_loaned(f.w, image), 0);
+		expect(&f, image);
+		loan(&f, image, 200 + n);
+	}
+	route_close(&f.p);
+}
+
 static void test_a_reader_sees_the_writers_memory(void **state)
 {
 	struct apus_sample sample;
@@ -240,6 +302,8 @@ int main(void)
 		cmocka_unit_test(test_sizes_and_instances_follow_use),
 		cmocka_unit_test(test_the_budget_refuses_and_changes_nothing),
 		cmocka_unit_test(test_a_loaned_sample_may_change),
+		cmocka_unit_test(test_a_loaned_sequence_may_not_grow),
+		cmocka_unit_test(test_each_loan_has_its_own_lengths),
 		cmocka_unit_test(test_a_reader_sees_the_writers_memory),
 		cmocka_unit_test(test_wrong_loans_are_refused),
 	};

@@ -199,6 +199,7 @@ static int pass_hole(struct apus_wire_encoder *e, const struct apus_type *elemen
 	if (sequence->length > (e->end - e->pos) / element->size_bytes)
 		return APUS_ELIMIT;
 	e->pos += (size_t)sequence->length * element->size_bytes;
+	p->holes.end_bytes[p->passed - 1] = (uint32_t)e->pos;
 	return 0;
 }
 

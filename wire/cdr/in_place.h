@@ -12,10 +12,11 @@
 
 #define APUS_WIRE_HOLES_MAX 8
 
-/** Where the holes begin, counted from the end of the encapsulation header, in rising order. */
+/** Where the holes begin and end, counted from the end of the encapsulation header, in rising order. */
 struct apus_wire_holes {
 	uint32_t count;
 	uint32_t offset_bytes[APUS_WIRE_HOLES_MAX];
+	uint32_t end_bytes[APUS_WIRE_HOLES_MAX];
 };
 
 /** The first pass. It points the `data` of up to APUS_WIRE_HOLES_MAX sequences into `out`.
@@ -24,6 +25,11 @@ struct apus_wire_holes {
 int apus_wire_encode_holes(const struct apus_type *type, const void *sample, int representation,
 			   struct apus_sequence *const *sequences, uint32_t count, void *out,
 			   size_t out_bytes, struct apus_wire_holes *holes_out);
+
+/** True if a sequence of the sample begins in `out` and does not lie within one hole. Reads no elements
+ *  that could be in a hole. */
+bool apus_wire_outgrows_holes(const struct apus_type *type, const void *sample, const void *out,
+			      size_t out_bytes, const struct apus_wire_holes *holes);
 
 /** The second pass. Returns the bytes of the payload; APUS_ENOTSUP or APUS_ELIMIT if the elements no
  *  longer lie where they belong, which leaves them intact; or APUS_EENCODING. */

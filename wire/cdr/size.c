@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An upper bound of the bytes of one sample's payload, for choosing a buffer before encoding. */
+/* Measures a sample before it is encoded: an upper bound of its payload, and whether it fits its loan. */
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/in_place.h"
 
@@ -69,6 +69,80 @@ static uint64_t value_bound(const struct apus_type *type, const void *value, int
 uint64_t apus_wire_payload_bound(const struct apus_type *type, const void *sample)
 {
 	return APUS_WIRE_ENCAP_BYTES + value_bound(type, sample, 0) + 3;
+}
+
+struct loan {
+	uintptr_t body; /* behind the encapsulation header */
+	size_t body_bytes;
+	const struct apus_wire_holes *holes;
+};
+
+static bool outgrows(const struct loan *l, const struct apus_type *type, const void *value,
+		     int depth);
+
+static bool elements_outgrow(const struct loan *l, const struct apus_type *element,
+			     const uint8_t *data, uint32_t count, int depth)
+{
+	if (!data || element->kind < APUS_KIND_ARRAY || element->plain_xcdr1 ||
+	    element->plain_xcdr2)
+		return false;
+	for (uint32_t i = 0; i < count; i++)
+		if (outgrows(l, element, data + (size_t)i * element->size_bytes, depth + 1))
+			return true;
+	return false;
+}
+
+static bool sequence_outgrows(const struct loan *l, const struct apus_type *type,
+			      const struct apus_sequence *sequence, int depth)
+{
+	const uint64_t begin = (uintptr_t)sequence->data - l->body;
+	const uint64_t end = begin + (uint64_t)sequence->length * type->element->size_bytes;
+
+	if (begin >= l->body_bytes || sequence->length == 0)
+		return (!type->bound || sequence->length <= type->bound) &&
+		       elements_outgrow(l, type->element, sequence->data, sequence->length, depth);
+	for (uint32_t i = 0; i < l->holes->count; i++)
+		if (begin >= l->holes->offset_bytes[i] && end <= l->holes->end_bytes[i])
+			return false;
+	return true;
+}
+
+static bool member_outgrows(const struct loan *l, const struct apus_member *m, const void *object,
+			    int depth)
+{
+	const void *value = m ? apus_wire_member_value(m, object) : NULL;
+
+	return value && outgrows(l, m->type, value, depth + 1);
+}
+
+static bool outgrows(const struct loan *l, const struct apus_type *type, const void *value,
+		     int depth)
+{
+	if (depth > APUS_WIRE_TYPE_DEPTH_MAX)
+		return false; /* encoding refuses it */
+	switch (type->kind) {
+	case APUS_KIND_ARRAY: return elements_outgrow(l, type->element, value, type->bound, depth);
+	case APUS_KIND_SEQUENCE: return sequence_outgrows(l, type, value, depth);
+	case APUS_KIND_UNION:
+		return member_outgrows(
+			l, apus_wire_select(type, apus_wire_load_integer(type->element, value)),
+			value, depth);
+	case APUS_KIND_STRUCT:
+		for (uint32_t i = 0; i < type->member_count; i++)
+			if (member_outgrows(l, &type->members[i], value, depth))
+				return true;
+		return false;
+	default: return false;
+	}
+}
+
+bool apus_wire_outgrows_holes(const struct apus_type *type, const void *sample, const void *out,
+			      size_t out_bytes, const struct apus_wire_holes *holes)
+{
+	const struct loan l = {(uintptr_t)out + APUS_WIRE_ENCAP_BYTES,
+			       out_bytes - APUS_WIRE_ENCAP_BYTES, holes};
+
+	return outgrows(&l, type, sample, 0);
 }
 
 bool apus_wire_has_sequence(const struct apus_type *type)

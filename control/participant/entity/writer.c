@@ -212,6 +212,7 @@ static void free_writer(struct apus_writer *w)
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
 	free(w->answers);
+	free(w->lent);
 	free(w);
 }
 
@@ -267,6 +268,9 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	pthread_mutex_lock(&participant->lock);
 	rc = apus_dp_keyplan_acquire(w->type, APUS_DP_KEY_BYTES_MAX,
 				     apus_ctl_security_hides_keys(participant, options), &w->plan);
+	if (rc == 0 && w->loan_max && apus_wire_has_sequence(w->type) &&
+	    !(w->lent = calloc(w->loan_max, sizeof(*w->lent))))
+		rc = APUS_ENOMEM;
 	if (rc == 0)
 		rc = make_dp_writer(participant, w, options, &qos, purpose);
 	if (rc == 0 && !purpose.role && needs_write_ring(participant, w))
