@@ -72,8 +72,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_cell_conclude(struct apus_dp_reader *r,
 						     enum apus_dp_admit_result result)
 {
 	apus_counter_add(&r->counters.received, 1);
-	if (a->slot_ref != APUS_DP_NONE)
-		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	apus_dp_slot_release_ref(r, a->slot_ref);
 	if (APUS_UNLIKELY(result == APUS_DP_REFUSED) && s->reliable) {
 		s->shm_stalled = r->any_refused = true;
 		return false;

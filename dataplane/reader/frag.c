@@ -11,8 +11,6 @@
  */
 #include "dataplane/reader/internal.h"
 
-#include "wire/rtps/quirks.h"
-
 /* The smallest fragments in which a sample of the largest size is accepted. */
 #define FRAGMENT_BYTES_MIN 256
 /* A slot may always be this large, or so many times the bytes that have arrived. */

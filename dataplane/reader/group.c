@@ -10,7 +10,6 @@
 #include "dataplane/reader/group.h"
 
 #include "dataplane/reader/internal.h"
-#include "dataplane/core/shm_match.h"
 
 /* ---- membership ----------------------------------------------------------------------------- */
 

@@ -21,7 +21,6 @@
 #include <apus/group.h>
 
 #include "base/clock.h"
-#include "base/guid.h"
 #include "dataplane/rhc/history.h"
 
 struct apus_dp_worker;

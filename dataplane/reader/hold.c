@@ -31,8 +31,7 @@ void apus_dp_reader_drop_held(struct apus_dp_range_pool *pool, struct apus_dp_he
 
 	r->held_count--;
 	r->held_bytes -= a->payload_bytes;
-	if (a->slot_ref != APUS_DP_NONE)
-		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	apus_dp_slot_release_ref(r, a->slot_ref);
 	apus_dp_free_list_put(&r->held_pool, link);
 }
 

@@ -88,12 +88,6 @@ static void ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 		apus_counter_add(&r->counters.nack_frags_sent, 1);
 }
 
-void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *s, apus_seq last)
-{
-	for (struct apus_dp_assembly *a = s->assemblies; a && a->seq <= last; a = a->next)
-		a->settled = !(s->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE);
-}
-
 void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus_wire_seqset *set,
 				     struct apus_mono now)
 {

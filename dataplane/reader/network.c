@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* DATA, BATCH, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
 #include "dataplane/reader/receive.h"
+#include "wire/rtps/quirks.h"
 
 /* Apus sends one word of results (RTPS 2.5 §9.6.4.1). */
 static enum apus_dp_filter_word filter_word(const struct apus_dp_reader_state *s,
@@ -59,8 +60,7 @@ static APUS_ALWAYS_INLINE void admit(struct apus_dp_reader_state *s, struct apus
 	result = apus_dp_reader_receive(s, a, batch);
 	if (direct != batch->direct)
 		r->taker->count++;
-	if (a->slot_ref != APUS_DP_NONE)
-		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	apus_dp_slot_release_ref(r, a->slot_ref);
 	if (APUS_UNLIKELY(result == APUS_DP_REFUSED)) {
 		r->any_refused = true;
 		if (s->reliable) {
@@ -125,8 +125,7 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 	} else {
 		apus_counter_add(
 			v == APUS_DP_SEQ_BEYOND ? &r->counters.beyond : &r->counters.duplicates, 1);
-		if (a->slot_ref != APUS_DP_NONE)
-			apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+		apus_dp_slot_release_ref(r, a->slot_ref);
 	}
 	apus_counter_add(&r->counters.received, 1);
 	apus_dp_reader_note_lost(s);
@@ -298,8 +297,11 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	apus_dp_reader_follow_window(state, now);
 	if (heartbeat->final && !apus_dp_window_has_missing(w))
 		return;
-	if (state->assembly_count && !heartbeat->final && !state->reports.is_on)
-		apus_dp_reader_settle_fragments(state, heartbeat->last);
+	/* A HEARTBEAT says that no more fragments of the samples up to `last` are on their way. */
+	if (!heartbeat->final && !state->reports.is_on)
+		for (struct apus_dp_assembly *a = state->assemblies; a && a->seq <= heartbeat->last;
+		     a = a->next)
+			a->settled = !(state->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE);
 	if (apus_dp_window_has_missing(&state->window))
 		apus_dp_reader_ask(state, now, delay_ns);
 	else if (delay_ns == 0)

@@ -20,11 +20,6 @@
 
 /* ---- what the history calls ----------------------------------------------------------------- */
 
-static void release_slot(void *context, uintptr_t slot_ref)
-{
-	apus_dp_slot_release(context, apus_dp_slot_of(slot_ref));
-}
-
 static void retain_slot(void *context, uintptr_t slot_ref)
 {
 	(void)context;
@@ -95,7 +90,7 @@ static void complete_options(struct apus_dp_reader *r)
 
 	o->retain = retain_slot;
 	o->passes = passes;
-	o->history.release = release_slot;
+	o->history.release = apus_dp_slot_release_ref;
 	o->history.release_context = r;
 	o->history.grows = r->config.grows & APUS_GROWS_SAMPLES;
 	if (r->config.subscriber) {

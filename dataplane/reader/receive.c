@@ -213,8 +213,7 @@ static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct 
 			break;
 		apus_dp_slot_release(r, slot);
 	}
-	if (a->slot_ref != APUS_DP_NONE)
-		apus_dp_slot_release(r, apus_dp_slot_of(a->slot_ref));
+	apus_dp_slot_release_ref(r, a->slot_ref);
 	a->slot_ref = (uintptr_t)slot;
 	if (bytes == APUS_ELIMIT) {
 		apus_dp_reader_too_large(s, (size_t)room_max + 1);
@@ -314,8 +313,7 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 	apus_counter_add(&reader->counters.received, 1);
 	apus_dp_batch_begin(reader, now);
 	is_refused = apus_dp_reader_receive(s, &a, &batch) == APUS_DP_REFUSED;
-	if (a.slot_ref != APUS_DP_NONE)
-		apus_dp_slot_release(reader, apus_dp_slot_of(a.slot_ref));
+	apus_dp_slot_release_ref(reader, a.slot_ref);
 	if (is_refused)
 		reader->any_refused = true;
 	else

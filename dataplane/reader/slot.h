@@ -103,6 +103,12 @@ static APUS_ALWAYS_INLINE void apus_dp_slot_release(struct apus_dp_reader *r,
 	apus_dp_pool_put(&r->pool, apus_dp_slot_room(slot));
 }
 
+static APUS_ALWAYS_INLINE void apus_dp_slot_release_ref(void *reader, uintptr_t slot_ref)
+{
+	if (slot_ref != APUS_DP_NONE)
+		apus_dp_slot_release(reader, apus_dp_slot_of(slot_ref));
+}
+
 /** Adds a loan to the free list. Returns false at max_loans, and without memory. */
 bool apus_dp_loans_refill(struct apus_dp_reader *r);
 

@@ -202,7 +202,7 @@ void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mo
 	if (r->config.sink)
 		return;
 	apus_dp_reader_expire(r, now);
-	apus_dp_inbox_assert(&r->inbox, s->slot, now);
+	apus_dp_peer_assert(&r->inbox.peers, &r->inbox.peers.peers[s->slot], now);
 	apus_dp_reader_hint_alarm(r, now);
 	apus_dp_reader_note_flips(r);
 }

@@ -4,8 +4,6 @@
 
 #define NONE APUS_DP_NONE
 
-static const struct apus_mono never = {INT64_MAX};
-
 /* ---- memory --------------------------------------------------------------------------------- */
 
 static bool resize(struct apus_dp_inbox *inbox, uint32_t count, struct apus_shm_arena *arena)
@@ -202,7 +200,8 @@ static enum apus_dp_admit_result change_state(struct apus_dp_inbox *inbox,
 					      struct apus_mono now, struct apus_dp_admission *out)
 {
 	struct apus_dp_history *h = &inbox->history;
-	struct apus_dp_record record = apus_dp_inbox_record(inbox, a, now, never);
+	struct apus_dp_record record =
+		apus_dp_inbox_record(inbox, a, now, (struct apus_mono){INT64_MAX});
 	struct apus_dp_instance *i = instance_of(inbox, a);
 	const bool disposes = a->change & APUS_DP_DISPOSE;
 
@@ -318,12 +317,4 @@ void apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now)
 		writer_gone(inbox, (uint32_t)(peer - inbox->peers.peers), sweep_time(peer));
 	}
 	apus_dp_late_run(inbox, now);
-}
-
-void apus_dp_inbox_assert(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
-{
-	if (slot >= inbox->peers.capacity || !inbox->peers.peers[slot].used)
-		return;
-	apus_dp_inbox_catch_up(inbox, now);
-	apus_dp_peer_assert(&inbox->peers, &inbox->peers.peers[slot], now);
 }

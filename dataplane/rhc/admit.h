@@ -272,8 +272,6 @@ int apus_dp_inbox_match(struct apus_dp_inbox *inbox, uint32_t slot, const struct
 			struct apus_mono now);
 /** Ends the registrations and ownerships of a writer. */
 void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
-/** A writer asserts its liveliness without a sample. */
-void apus_dp_inbox_assert(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now);
 
 /** Carries out what time has done by `now`: expired leases and late samples. Each takes effect at
  *  its own instant, however late the call is. */

@@ -16,11 +16,6 @@
 /* Such a table keeps this many idle instances before it evicts one rather than grow. */
 #define IDLE_KEPT 256
 
-static uint32_t least(uint32_t a, uint32_t b)
-{
-	return a < b ? a : b;
-}
-
 /* ---- hash tables ---------------------------------------------------------------------------- */
 
 static uint32_t hash_of(const struct apus_dp_instances *t, const uint8_t key_hash[16])
@@ -147,7 +142,7 @@ bool apus_dp_instances_init(struct apus_dp_instances *t, const struct apus_dp_in
 					.keys = {.seed = o->seed, .budget = o->budget},
 					.form_count = (uint32_t)__builtin_popcount(o->hash_forms)};
 	apus_dp_deadlines_init(&t->deadlines, &t->keys);
-	resize(t, o->grows ? least(o->capacity, FIRST_CAPACITY) : o->capacity,
+	resize(t, o->grows ? (uint32_t)apus_seq_min(o->capacity, FIRST_CAPACITY) : o->capacity,
 	       o->grows ? 0 : o->key_bytes_max, arena);
 	return true;
 }
@@ -168,7 +163,7 @@ void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes)
 		return;
 	if (t->keys.count == capacity &&
 	    (t->lists[APUS_DP_IDLE].count < IDLE_KEPT || t->keeps_idle))
-		capacity = least(2 * capacity, t->options.capacity);
+		capacity = (uint32_t)apus_seq_min(2 * capacity, t->options.capacity);
 	if (capacity != t->keys.capacity || !apus_dp_keytable_fits(&t->keys, key_bytes))
 		resize(t, capacity, (uint32_t)key_bytes, NULL);
 }
@@ -301,7 +296,7 @@ bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_inst
 		*far_word(t, i, slot) |= UINT64_C(1) << slot % 64;
 		apus_dp_instance_cold(t, i)->far_writers++;
 	}
-	i->writers |= UINT32_C(1) << least(slot, APUS_DP_NEAR_WRITERS);
+	i->writers |= UINT32_C(1) << apus_seq_min(slot, APUS_DP_NEAR_WRITERS);
 	return true;
 }
 
@@ -313,6 +308,6 @@ bool apus_dp_instances_unregister(struct apus_dp_instances *t, struct apus_dp_in
 	if (slot >= APUS_DP_NEAR_WRITERS)
 		*far_word(t, i, slot) &= ~(UINT64_C(1) << slot % 64);
 	if (slot < APUS_DP_NEAR_WRITERS || --apus_dp_instance_cold(t, i)->far_writers == 0)
-		i->writers &= ~(UINT32_C(1) << least(slot, APUS_DP_NEAR_WRITERS));
+		i->writers &= ~(UINT32_C(1) << apus_seq_min(slot, APUS_DP_NEAR_WRITERS));
 	return true;
 }

@@ -162,26 +162,18 @@ uint32_t apus_dp_index_next(struct apus_dp_history *h)
 	return idx;
 }
 
-static uint32_t next_occupied(const struct apus_dp_instances *t, uint32_t idx)
-{
-	for (; idx < t->keys.used; idx = (idx | 63) + 1) {
-		uint64_t word = t->occupied[idx / 64] >> idx % 64;
-
-		if (word)
-			return idx + (uint32_t)__builtin_ctzll(word);
-	}
-	return NONE;
-}
-
 uint32_t apus_dp_index_next_instance(struct apus_dp_history *h, const struct apus_dp_select *select,
 				     uint32_t idx)
 {
 	uint64_t selected = select_classes(h, select);
+	const uint32_t used = h->instances.keys.used;
 	uint32_t lowest = NONE;
 
 	/* Many entries lie close together among the instances. Few are quicker to go through. */
-	if (selected * selected > h->instances.keys.used)
-		return next_occupied(&h->instances, idx);
+	if (selected * selected > used) {
+		idx = apus_dp_find_bit(h->instances.occupied, idx, used, true);
+		return idx < used ? idx : NONE;
+	}
 	for (unsigned left = h->index.walking; left; left &= left - 1)
 		for (uint32_t e = h->index.classes[__builtin_ctz(left)].first; e != NONE;
 		     e = h->index.links[e].next)

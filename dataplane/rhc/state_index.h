@@ -29,6 +29,18 @@ struct apus_dp_state_index {
 	} classes[APUS_DP_STATE_CLASSES];
 };
 
+/** The first bit from `k` on that is set, or that is not; `end` if there is none. */
+static inline uint32_t apus_dp_find_bit(const uint64_t *bits, uint32_t k, uint32_t end, bool is_set)
+{
+	for (; k < end; k = (k | 63) + 1) {
+		const uint64_t word = (is_set ? bits[k / 64] : ~bits[k / 64]) >> k % 64;
+
+		if (word)
+			return (uint32_t)apus_seq_min(k + (uint32_t)__builtin_ctzll(word), end);
+	}
+	return end;
+}
+
 /** An entry has entered the history, or has left it. The index is on. */
 void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx);
 void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx);

@@ -9,8 +9,6 @@
 #include "base/invariant.h"
 #include "dataplane/rhc/steps.h"
 
-#define NONE APUS_DP_NONE
-
 /* An instance that a loan pins keeps its place, and gives it up to the next new key after that. */
 static void forget_if_unwatched(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				struct apus_mono at)

@@ -66,7 +66,7 @@ void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due)
 	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->reader->resume_timer, due);
 }
 
-static uint32_t count_feeds(const struct apus_dp_resume *p, bool only_answered)
+uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p, bool only_answered)
 {
 	uint32_t count = 0;
 
@@ -76,16 +76,11 @@ static uint32_t count_feeds(const struct apus_dp_resume *p, bool only_answered)
 	return count;
 }
 
-uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p)
-{
-	return count_feeds(p, false);
-}
-
 enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p)
 {
 	if (p->is_caught_up && !apus_dp_resume_lacks(p, NULL))
 		return APUS_RESUME_LIVE;
-	return apus_dp_resume_feeds(p) ? APUS_RESUME_REPLAYING : APUS_RESUME_WAITING;
+	return apus_dp_resume_feeds(p, false) ? APUS_RESUME_REPLAYING : APUS_RESUME_WAITING;
 }
 
 /* ---- waiting -------------------------------------------------------------------------------- */
@@ -131,11 +126,12 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 			  bool is_loss, struct apus_mono now)
 {
 	struct apus_dp_resume *p = s->reader->durable.resume;
-	const uint32_t feeds = apus_dp_resume_feeds(p);
+	const uint32_t feeds = apus_dp_resume_feeds(p, false);
 	const int64_t since_ns = apus_seq_max(p->changed_at.ns, s->durable.source.woke_at.ns);
 
 	/* An earlier answer of a store may be older than the missing changes. */
-	if (!w->hole_since.ns && s->durable.is_stored && (!p->is_open || count_feeds(p, true)))
+	if (!w->hole_since.ns && s->durable.is_stored &&
+	    (!p->is_open || apus_dp_resume_feeds(p, true)))
 		apus_dp_resume_ask(p, now);
 	if (!w->hole_since.ns && !feeds && !p->lacks_store)
 		p->opened_at = now;
@@ -154,7 +150,8 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const struct apus_dp_resume *p = s->reader->durable.resume;
-	const uint32_t feeds = count_feeds(p, false), answered = count_feeds(p, true);
+	const uint32_t feeds = apus_dp_resume_feeds(p, false),
+		       answered = apus_dp_resume_feeds(p, true);
 
 	if (feeds == 0)
 		return now.ns - p->changed_at.ns < DISCOVERY_NS && block(s, now);
@@ -194,10 +191,10 @@ static void lose_ends(struct apus_dp_resume *p)
 
 void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 {
-	const uint32_t feeds = count_feeds(p, false);
+	const uint32_t feeds = apus_dp_resume_feeds(p, false);
 
 	/* An answer or a snapshot starts the timer again. */
-	if (count_feeds(p, true) < feeds || (!feeds && p->reader->durable.resumes))
+	if (apus_dp_resume_feeds(p, true) < feeds || (!feeds && p->reader->durable.resumes))
 		return;
 	if (now.ns - apus_seq_max(p->changed_at.ns, p->opened_at.ns) >= DISCOVERY_NS)
 		lose_ends(p);

@@ -8,7 +8,6 @@
  * The table is apart from the history's instances, because it also needs those that the application
  * has never seen: disposed ones, and those whose value the filter rejects.
  */
-#include "base/short_hash.h"
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/internal.h"
 

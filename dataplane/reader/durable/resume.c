@@ -119,7 +119,7 @@ static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
 	s->durable.source.lacks_position = true;
 	APUS_DP_EACH_WRITER (other, s->reader)
 		lacking += other->durable.is_log && other->durable.source.lacks_position;
-	if (lacking >= apus_dp_resume_feeds(p))
+	if (lacking >= apus_dp_resume_feeds(p, false))
 		report_gap(p, id, "its position lies beyond the end of the store");
 }
 
@@ -216,7 +216,7 @@ static enum apus_dp_admit_result screen_resuming(struct apus_dp_reader_state *s,
 		p->gap_since.ns = 0;
 	apus_dp_resume_want(p, w, seq, now);
 	/* Without a store, a standby that is ahead has the only copy of its samples. */
-	if (s->durable.is_stream && w->last && !apus_dp_resume_feeds(p) &&
+	if (s->durable.is_stream && w->last && !apus_dp_resume_feeds(p, false) &&
 	    apus_dp_resume_may_fill(s, w, now) && apus_dp_resume_waits(s, w, true, now))
 		return APUS_DP_REFUSED;
 	p->gap_since = p->gap_since.ns ? p->gap_since : now;
@@ -326,7 +326,7 @@ void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_d
 		return;
 	}
 	/* Without a store the writer has to wait, as for any reliable reader. */
-	if (!s->reader->durable.resumes || !apus_dp_resume_feeds(p)) {
+	if (!s->reader->durable.resumes || !apus_dp_resume_feeds(p, false)) {
 		if (!s->durable.is_feed)
 			s->durable.source.is_blocked = true;
 		return;

@@ -107,7 +107,7 @@ void apus_dp_resume_close(struct apus_dp_resume *p);
 void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due);
 /** That time has come: gives up what no store has, or ends a request that is no longer needed. */
 void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now);
-uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p);
+uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p, bool only_answered);
 /** True if another source may yet fill the hole in front of what `s` has offered. */
 bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
 			     const struct apus_dp_resume_writer *w, struct apus_mono now);

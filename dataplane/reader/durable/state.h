@@ -6,7 +6,6 @@
 #include <apus/store.h>
 
 #include "base/clock.h"
-#include "wire/rtps/message.h"
 
 /** A writer's changes up to a sequence number. */
 struct apus_dp_version {

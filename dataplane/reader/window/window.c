@@ -2,8 +2,6 @@
 /* The sequence window of a reliable match; see window.h. invariants.c states its rules. */
 #include "dataplane/reader/window/window.h"
 
-#include <string.h>
-
 #include "wire/rtps/message.h"
 
 /* No writer gives up so many samples between two of its messages, so such a loss is forged. */
@@ -67,11 +65,8 @@ static void appeared(struct apus_dp_window *w, apus_seq seq)
 void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *pool, bool reliable,
 			 enum apus_dp_window_start start)
 {
-	memset(w, 0, sizeof(*w));
-	w->ahead.pool = pool;
-	w->next = 1;
-	w->delivered_end = 1;
-	w->reliable = reliable;
+	*w = (struct apus_dp_window){
+		.ahead.pool = pool, .next = 1, .delivered_end = 1, .reliable = reliable};
 	w->started = reliable && start == APUS_DP_FROM_FIRST;
 }
 

@@ -605,7 +605,7 @@ static void a_lapsed_writer_leaves_its_instances(void **state)
 	admit(&f, 0, "B", 0);
 	admit(&f, 1, "B", 0);
 	assert_int_equal(made_readable(&f, 99), 0);
-	apus_dp_inbox_assert(&f.inbox, 0, ms(50));
+	apus_dp_peer_assert(&f.inbox.peers, &f.inbox.peers.peers[0], ms(50));
 	assert_int_equal(made_readable(&f, 149), 0);
 	assert_int_equal(made_readable(&f, 150), 1); /* B has writer 1 */
 	assert_int_equal(made_readable(&f, 160), 0);

@@ -373,7 +373,9 @@ static void a_million_steps(bool late)
 			int w = (int)any(WRITERS);
 
 			if (m.writers[w].matched) {
-				apus_dp_inbox_assert(&f.inbox, (uint32_t)w, at(now));
+				apus_dp_inbox_catch_up(&f.inbox, at(now));
+				apus_dp_peer_assert(&f.inbox.peers, &f.inbox.peers.peers[w],
+						    at(now));
 				revive(&m, w);
 			}
 		} else if (op < 94) {
