@@ -7,9 +7,10 @@
 
 /* A reader that stays full is sent one sample after this time (a_run_larger_than_the_history), and then in
  * each period. Refusing it raises the reader's sample-rejected status, and finds room that came without a
- * take (room/full). */
+ * take (room/full). Soon after a repair the writer may only be waiting for its turn (reader/room-in-turns). */
 #define FULL_FIRST_NS  APUS_NS_PER_MS
 #define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
+#define FULL_SOON_NS   APUS_NS_PER_SEC
 
 static bool is_of_stream(const struct apus_dp_stream *st, const struct apus_wire_checkpoint *c)
 {
@@ -22,6 +23,7 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 	struct apus_dp_writer_report *r = &s->report;
 	const bool lacks = a->report.range_count;
 	const int64_t offered_ns = lacks ? s->repairs.repaired_at.ns : st->sent_at.ns;
+	const bool is_first = !lacks && now.ns - s->repairs.repaired_at.ns >= FULL_SOON_NS;
 	int64_t under_way =
 		apus_seq_max(apus_seq_min(s->owed_last + 1, st->next.seq) - a->set.base, 0);
 
@@ -29,8 +31,8 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 	if (is_of_stream(st, &a->report.checkpoint) && !lacks && a->set.num_bits == 0)
 		under_way = apus_seq_min(under_way,
 					 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
-	r->room =
-		a->room ? a->room : now.ns - offered_ns >= (lacks ? FULL_PERIOD_NS : FULL_FIRST_NS);
+	r->room = a->room ? a->room
+			  : now.ns - offered_ns >= (is_first ? FULL_FIRST_NS : FULL_PERIOD_NS);
 	r->room_end = r->room == UINT32_MAX
 			      ? UINT64_MAX
 			      : st->sent_samples + (uint64_t)apus_seq_max(r->room - under_way, 0);
