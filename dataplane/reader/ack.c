@@ -5,8 +5,6 @@
 
 #include "wire/rtps/quirks.h"
 
-#include <stddef.h>
-
 /* Requests for the same holes are at least this far apart: what was asked for may be on its way
  * (scene reader/spaced-requests). */
 #define ASK_AGAIN_NS (2 * APUS_NS_PER_MS)
@@ -100,18 +98,6 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	if (state->assembly_count && !state->reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
 	apus_dp_reader_keep_asking(state, now); /* also if this ACKNACK could name nothing */
-}
-
-void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	struct apus_dp_reader *r = s->reader;
-	const bool any_refused = r->any_refused;
-
-	if (!apus_dp_window_has_missing(&s->window) && !apus_dp_reader_owes_room(s))
-		return;
-	r->any_refused = false; /* another match may have raised it again */
-	apus_dp_reader_send_ack(s, now);
-	r->any_refused |= any_refused;
 }
 
 /* Asks for what is missing: now, or so much later that requests keep their distance. */

@@ -27,6 +27,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (s->ack_queued)
 		APUS_LIST_REMOVE(r->worker->ack_list, s, ack_next);
 	r->worker->other_matches--;
+	r->promised -= s->promised;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->timer);
 	APUS_LIST_REMOVE(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	if (!r->config.sink)

@@ -29,6 +29,13 @@ static inline bool apus_dp_reader_is_selective(const struct apus_dp_reader *r)
 	return r->inbox.filter_generation || r->inbox.addressees;
 }
 
+/** Less room than an eighth of the history would cost an exchange for every few samples
+ *  (scene reader/room-in-portions, and little_room_is_told_once_nothing_moves). */
+static inline bool apus_dp_reader_is_little(const struct apus_dp_reader *r, uint32_t room)
+{
+	return room <= r->inbox.history.sample_count / 8;
+}
+
 /* ---- reader.c ------------------------------------------------------------------------------- */
 
 /** A free match state. NULL at match_max, and without memory. */
@@ -71,8 +78,6 @@ void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, bool is_unicast
 				 uint32_t count, struct apus_mono now);
 /** Names both endpoints in an ACKNACK, numbers it, and sends it. Counts it unless it only carries a REPORT. */
 void apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_acknack *a);
-/** True if the writer waits to be told of room, and there is enough. If not, the next take asks again. */
-bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s);
 /** The numbers from `first` to `last` have come. A hole in front of them is reported at once. */
 void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, apus_seq last);
 
@@ -110,8 +115,6 @@ void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *state);
 /** Removes from a request the samples that are being reassembled, or that cannot be begun now. */
 void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *state,
 				     struct apus_wire_seqset *set, struct apus_mono now);
-/** A HEARTBEAT says that no more fragments of the samples up to `last` are on their way. */
-void apus_dp_reader_settle_fragments(struct apus_dp_reader_state *state, apus_seq last);
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct apus_mono now);
 
 /* ---- ack.c ---------------------------------------------------------------------------------- */
@@ -135,8 +138,6 @@ static inline void apus_dp_reader_answer_by(struct apus_dp_reader_state *s, stru
 void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, int64_t delay_ns);
 /** Times a request, if something is missing and none is timed. */
 void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono now);
-/** A take has made room: tells a writer on the network that waits for it. */
-void apus_dp_reader_announce_room(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Repeats a request. Its first call sends the first ACKNACK of a match. */
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now);
 
@@ -147,8 +148,6 @@ void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in 
 			  struct apus_mono now);
 /** Admits a burst from the ring of a match. Returns how many cells it has consumed. */
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
-/** The same for a match that had no room. */
-void apus_dp_shm_retry(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 

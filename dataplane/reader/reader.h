@@ -26,7 +26,6 @@
 #include "dataplane/reader/window/window.h"
 #include "dataplane/rhc/admit.h"
 #include "dataplane/snapshot/snapshot.h"
-#include "shm/atomic.h"
 #include "wire/cdr/key_path.h"
 #include "wire/rtps/message.h"
 
@@ -206,6 +205,8 @@ struct apus_dp_reader_state {
 	uint32_t assembly_count;
 	uint32_t largest_bytes; /* of the samples that have been reassembled */
 	struct apus_dp_reports reports;
+	int64_t promised;      /* places in the history that are kept for this writer… */
+	apus_seq promised_end; /* …until its window has come so far */
 };
 
 /** One sample that the application holds. apus_sample.reserved is its token. */
@@ -280,6 +281,9 @@ struct apus_dp_reader {
 	uint32_t borrowed_count;
 	struct apus_mono taken_at; /* about when the application last took something */
 
+	int64_t promised;                  /* to all writers together… */
+	struct apus_mono promised_until;   /* …and when that lapses */
+	uint32_t turn, dealt;              /* the match that gets room first, and what it has got */
 	struct apus_dp_reader *ask_next;   /* in the worker's list */
 	struct apus_dp_reader *group_next; /* in its subscriber's list */
 	uint32_t group_head;               /* scratch of apus_dp_group_list() */
@@ -411,6 +415,15 @@ bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono no
 /** Requests refused samples again, after room was made. more: the application will take again
  *  soon, so rings may wait until there is room for several samples. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct apus_mono now);
+/** True if the reader has lately been full, and keeps its promises of room to several writers. */
+static inline bool apus_dp_reader_shares(const struct apus_dp_reader *r, struct apus_mono now)
+{
+	return APUS_UNLIKELY(apus_mono_before(now, r->promised_until));
+}
+/** The room in the history that is not promised to other writers. */
+uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now);
+/** How many samples of its backlog a writer on this host may hand over. With 0 it waits for its turn. */
+uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now);
 /** The eventfd, which is created on first use; or APUS_EIO. Each call adds 1 to event_interest,
  *  which the caller subtracts again. */
 int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now);

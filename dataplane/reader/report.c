@@ -51,25 +51,12 @@ static void add(struct ranges *r, apus_seq seq, uint32_t fragment, int64_t count
 	}
 }
 
-/* The first fragment from `k` on that has come, or that has not; `end` if there is none. */
-static uint32_t find_fragment(const struct apus_dp_assembly *a, uint32_t k, uint32_t end,
-			      bool has_come)
-{
-	for (; k < end; k = (k | 63) + 1) {
-		const uint64_t word = (has_come ? a->bits[k / 64] : ~a->bits[k / 64]) >> k % 64;
-
-		if (word)
-			return (uint32_t)apus_seq_min(k + (uint32_t)__builtin_ctzll(word), end);
-	}
-	return end;
-}
-
 static void add_fragments(struct ranges *r, const struct apus_dp_assembly *a, uint32_t end)
 {
 	for (uint32_t k = 0; k < end && !is_full(r);) {
-		const uint32_t first = find_fragment(a, k, end, false);
+		const uint32_t first = apus_dp_find_bit(a->bits, k, end, false);
 
-		k = find_fragment(a, first, end, true);
+		k = apus_dp_find_bit(a->bits, first, end, true);
 		add(r, a->seq, first + 1, k - first);
 	}
 }
@@ -191,13 +178,6 @@ void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, bool is_unicast
 	o->has_come = true;
 }
 
-/* Less room than an eighth of the history would cost an exchange for every few samples
- * (scene reader/room-in-portions, and little_room_is_told_once_nothing_moves). */
-static bool is_little(const struct apus_dp_reader *r, uint32_t room)
-{
-	return room <= r->inbox.history.sample_count / 8;
-}
-
 /* A KEEP_LAST writer replaces what it holds back, so it is told of room only once that has run out
  * (scene reader/keep-last-is-not-held-back). */
 static uint32_t room_to_report(const struct apus_dp_reader_state *s, struct apus_mono now)
@@ -209,8 +189,10 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, struct apus
 		return 0;
 	if (!apus_dp_room_limits(s) || (s->replaces && !s->tells_room))
 		return UINT32_MAX;
-	room = apus_dp_reader_room(r);
-	return is_little(r, room) && now.ns - s->reports.moved_at.ns < STILL_NS ? 0 : room;
+	room = apus_dp_reader_room_for(s, now);
+	return apus_dp_reader_is_little(r, room) && now.ns - s->reports.moved_at.ns < STILL_NS
+		       ? 0
+		       : room;
 }
 
 /* A path may silently drop a longer report, each time that the reader repeats it
@@ -250,17 +232,6 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 	s->reports.next.is_answer = false;
 	s->reports.is_full = a->room == 0;
 	s->reader->any_refused |= s->reports.is_full;
-}
-
-bool apus_dp_reader_owes_room(struct apus_dp_reader_state *s)
-{
-	struct apus_dp_reader *r = s->reader;
-
-	if (s->reports.is_full && apus_dp_room_limits(s) && is_little(r, apus_dp_reader_room(r))) {
-		r->any_refused = true;
-		return false;
-	}
-	return s->reports.is_full;
 }
 
 /* A report may be lost. It is repeated each time the numbers behind the first hole have doubled

@@ -152,14 +152,17 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 	/* A history that has refused a sample would probably refuse most of a run. */
 	bool has_runs =
 		s->refused <= s->shm->last && !(apus_dp_reader_steps(r, s, 0) & APUS_DP_STEPS_RARE);
+	const bool shares = apus_dp_reader_shares(r, now);
+	const uint32_t burst =
+		shares ? (uint32_t)apus_seq_min(apus_dp_reader_ration(s, now), BURST) : BURST;
 	bool is_over = false;
 	uint32_t taken = 0;
 
 	apus_dp_batch_begin(r, now);
-	while (!is_over && taken < BURST + taker->count &&
+	while (!is_over && taken < burst + taker->count &&
 	       (!taker->count || apus_dp_taker_next(r, taker, in_order, false)) &&
 	       apus_dp_shm_has_record(s->shm)) {
-		uint32_t max = BURST + taker->count - taken, count = 0;
+		uint32_t max = burst + taker->count - taken, count = 0;
 
 		if (in_order && max > taker->max - taker->count)
 			max = taker->max - taker->count;
@@ -173,6 +176,8 @@ static int drain(struct apus_dp_reader_state *s, struct apus_dp_taker *taker, st
 		}
 		taken += count;
 	}
+	if (shares && apus_dp_shm_has_record(s->shm) && apus_dp_reader_ration(s, now) == 0)
+		s->shm_stalled = true;
 	r->worker->shm_busy |= taken != 0;
 	apus_dp_shm_acknowledge(r, s);
 	apus_dp_batch_end(r, &batch);
@@ -184,14 +189,6 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 	apus_invariant(!s->shm_stalled);
 	s->shm->drained_at = now;
 	return drain(s, &(struct apus_dp_taker){0}, now);
-}
-
-void apus_dp_shm_retry(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	s->shm_stalled = false;
-	apus_dp_shm_drain(s, now);
-	if (!s->shm_stalled)
-		apus_dp_shm_in_resume(s->reader->worker, s->shm);
 }
 
 /* Lets a writer at full speed get a burst ahead, if that pays (core/slip.h). Returns the time. */

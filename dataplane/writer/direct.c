@@ -89,7 +89,11 @@ static bool give(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint3
 	const struct apus_dp_entry *e =
 		m ? &(struct apus_dp_entry){.seq = m->seq, .source = m->source}
 		  : &w->cache.entries[slot];
+	struct apus_dp_reader_state *end;
 
+	if (s->local && apus_dp_reader_shares(s->local, now) &&
+	    (end = apus_dp_writer_local_end(s)) && apus_dp_reader_ration(end, now) == 0)
+		return false;
 	if (s->shm && e->seq > s->cursor + 1)
 		s->shm->has_hole = true;
 	if ((m || !apus_dp_writer_is_rejected(w, slot, s->idx)) &&

@@ -378,7 +378,7 @@ static void a_refusal_means_no_room_until_a_take(void **state)
 	apus_dp_window_refuse(&s->window, 1);
 	e.reader->any_refused = true;
 	assert_int_equal(report().room, 0);
-	apus_dp_reader_announce_room(s, p.now);
+	apus_dp_reader_ask_again(e.reader, false, p.now);
 	assert_false(s->reports.is_full);
 }
 
@@ -388,8 +388,8 @@ static void room_is_told_without_waiting_for_a_ping(void **state)
 	heartbeat(1, 5);
 	ping(true);
 	report();
-	s->reports.is_full = true;
-	apus_dp_reader_announce_room(s, p.now);
+	s->reports.is_full = e.reader->any_refused = true;
+	apus_dp_reader_ask_again(e.reader, false, p.now);
 	assert_false(s->reports.is_full);
 }
 
