@@ -35,8 +35,8 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
 	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE))
 		return v;
-	/* Interop: Cyclone DDS 0.10.2 and Fast DDS 2.9.1 free their samples when a reader acknowledges a
-	 * forged jump, so they could not repeat this one (cases hostile/forged-traffic). */
+	/* Interop: Cyclone DDS 0.10.2 frees its samples when a reader acknowledges a
+	 * forged jump, so it could not repeat this one (cases hostile/forged-traffic). */
 	apus_dp_window_deny(&s->window, seq);
 	return apus_dp_window_check(&s->window, seq);
 }

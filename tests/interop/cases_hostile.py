@@ -11,6 +11,7 @@ import sys
 import time
 
 import checks
+from lib.process import Failure
 from lib.runner import case, equal, eventually, expect
 from lib.world import Paths, World
 
@@ -95,6 +96,7 @@ def stream_under_forgery(writer, reader):
     """A reliable stream while an impostor speaks to both ends under each other's GUIDs: claims of 2^40
     numbers and 4 GB cost nothing, and every sample arrives, in order, once."""
     # A reader acknowledges a forged jump, and Cyclone DDS then frees samples that are still on their way.
+    # Fast DDS 2.9.1 ignores an acknowledgement beyond its next number, and keeps them.
     durable = writer == "cyclone"
     with World() as world:
         sub = world.sub(reader, "Square", count=0 if reader == "apus" else TRAFFIC_COUNT, timeout=90,
@@ -112,7 +114,13 @@ def stream_under_forgery(writer, reader):
         sanitized = Paths.peers != Paths.build  # then memory says nothing
         after = [process.rss_kib() for process in ours if not sanitized]
         pub.finish(code=None)
-        samples = sub.stop_at(TRAFFIC_COUNT, code=None) if reader == "apus" else sub.finish(40)
+        try:
+            samples = sub.stop_at(TRAFFIC_COUNT, code=None) if reader == "apus" else sub.finish(40)
+        except Failure as failure:
+            taken = [s.x for s in sub.samples() if s.valid]
+            raise Failure(f"{failure}\nthe reader took {len(taken)} samples, the last {taken[-3:]}; the writer "
+                          f"ended with code {pub.process.child.returncode}, {pub.process.events[-1:]} and "
+                          f"{pub.process.errors[-500:]!r}") from failure
         if reader == "apus":  # `apus sub` fails if a forged sample was too large for it
             equal(sub.process.child.returncode, 3 if "refused for their size" in sub.process.errors else 0,
                   "the reader's exit code")
