@@ -183,7 +183,7 @@ static void copy_fragments(struct apus_dp_assembly *a, const struct apus_wire_da
 		size_t n = f->payload_bytes - from;
 		uint8_t *to = sample + (size_t)k * f->fragment_bytes;
 
-		if (apus_dp_assembly_has(a, k))
+		if (a->bits[k / 64] >> k % 64 & 1)
 			continue;
 		n = n < f->fragment_bytes ? n : f->fragment_bytes;
 		if (!is_all_new)

@@ -90,11 +90,6 @@ uint32_t apus_dp_assembly_fragments_max(const struct apus_dp_reader *r);
 
 /* ---- assembly.c ----------------------------------------------------------------------------- */
 
-static inline bool apus_dp_assembly_has(const struct apus_dp_assembly *a, uint32_t k)
-{
-	return a->bits[k / 64] >> k % 64 & 1;
-}
-
 /** Frees the place. An assembly that still has its slot releases it, and counts as incomplete. */
 void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a);
 /** An assembly that got no fragment for so long, and for the reader's patience, may give way. */

@@ -66,9 +66,8 @@ static void ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 	const uint32_t end_k = count_due(a, now);
 	uint32_t count = 0;
 
-	for (uint32_t k = 0; k < end_k && *budget; k++) {
-		if (apus_dp_assembly_has(a, k))
-			continue;
+	for (uint32_t k = 0; (k = apus_dp_find_bit(a->bits, k, end_k, false)) < end_k && *budget;
+	     k++) {
 		if (n.set.base == 0)
 			n.set.base = k + 1;
 		if (!apus_wire_fragset_add(&n.set, k + 1))

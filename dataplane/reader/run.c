@@ -191,8 +191,7 @@ static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s,
 
 	if (apus_dp_reader_receive(s, &a, batch) == APUS_DP_REFUSED && s->reliable)
 		return false;
-	if (a.slot_ref != NONE)
-		apus_dp_slot_release(s->reader, it->slot);
+	apus_dp_slot_release_ref(s->reader, a.slot_ref);
 	return true;
 }
 

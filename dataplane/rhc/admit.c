@@ -40,7 +40,8 @@ void apus_dp_inbox_fini(struct apus_dp_inbox *inbox)
 
 bool apus_dp_inbox_add_slots(struct apus_dp_inbox *inbox, uint32_t count)
 {
-	return apus_dp_instances_add_slots(&inbox->history.instances, count) &&
+	return apus_dp_instances_add_slots(&inbox->history.instances,
+					   inbox->history.instances.keys.capacity, count, NULL) &&
 	       resize(inbox, count, NULL);
 }
 
@@ -269,8 +270,7 @@ static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_
 
 void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
 {
-	if (slot >= inbox->peers.capacity || !inbox->peers.peers[slot].used)
-		return;
+	apus_invariant(slot < inbox->peers.capacity && inbox->peers.peers[slot].used);
 	apus_dp_inbox_catch_up(inbox, now);
 	apus_dp_sets_abandon(inbox, slot, now);
 	writer_gone(inbox, slot, now);

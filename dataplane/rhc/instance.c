@@ -92,8 +92,8 @@ struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t
 /* ---- layout and growth ---------------------------------------------------------------------- */
 
 /* This function and the next take their memory from `arena`, or with NULL from the budget. */
-static bool resize_writers(struct apus_dp_instances *t, uint32_t capacity, uint32_t slots,
-			   struct apus_shm_arena *arena)
+bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t capacity, uint32_t slots,
+				 struct apus_shm_arena *arena)
 {
 	const uint32_t words = slots > APUS_DP_NEAR_WRITERS ? (slots + 63) / 64 : 0;
 	const struct apus_dp_array array = {&t->more_writers, capacity, words * sizeof(uint64_t),
@@ -127,7 +127,7 @@ static void resize(struct apus_dp_instances *t, uint32_t n, uint32_t key_bytes,
 		return;
 	if (apus_dp_block_resize(&t->block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
 				 arena ? NULL : o->budget) == 0 &&
-	    resize_writers(t, n, o->match_count_max, arena))
+	    apus_dp_instances_add_slots(t, n, o->match_count_max, arena))
 		(void)apus_dp_keytable_reserve(&t->keys, n, key_bytes, arena);
 	t->items = t->keys.lines;
 }
@@ -166,11 +166,6 @@ void apus_dp_instances_reserve(struct apus_dp_instances *t, size_t key_bytes)
 		capacity = (uint32_t)apus_seq_min(2 * capacity, t->options.capacity);
 	if (capacity != t->keys.capacity || !apus_dp_keytable_fits(&t->keys, key_bytes))
 		resize(t, capacity, (uint32_t)key_bytes, NULL);
-}
-
-bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t count)
-{
-	return resize_writers(t, t->keys.capacity, count, NULL);
 }
 
 /* ---- adding and dropping -------------------------------------------------------------------- */

@@ -139,8 +139,9 @@ bool apus_dp_instances_init(struct apus_dp_instances *t, const struct apus_dp_in
 			    struct apus_shm_arena *arena);
 /** Frees what the table has allocated to grow. */
 void apus_dp_instances_fini(struct apus_dp_instances *t);
-/** Makes room for writers in `count` match slots. Returns false without memory. */
-bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t count);
+/** Makes room for writers in so many instances and match slots. Returns false without memory. */
+bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t capacity, uint32_t slots,
+				 struct apus_shm_arena *arena);
 
 static inline uint32_t apus_dp_instance_idx(const struct apus_dp_instance *i)
 {

@@ -6,6 +6,7 @@
 #include <apus/store.h>
 
 #include "base/clock.h"
+#include "base/guid.h"
 
 /** A writer's changes up to a sequence number. */
 struct apus_dp_version {
