@@ -23,32 +23,6 @@ static bool spares_rings(const struct apus_dp_reader *r)
 	       !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE);
 }
 
-/* Promises bind less as the history runs low, so that the application never waits for idle or distant
- * writers (scene reader/idle-promises). A writer on this host may then fill half of the history. */
-uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	const struct apus_dp_reader *r = s->reader;
-	const int64_t room = apus_dp_reader_room(r);
-	const int64_t others = apus_dp_reader_shares(r, now) ? r->promised - s->promised : 0;
-	const int64_t least = apus_seq_max(room - r->inbox.history.sample_count, 0);
-
-	return (uint32_t)apus_seq_max(room - others, s->local || s->shm ? (least + 1) / 2 : least);
-}
-
-uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	struct apus_dp_reader *r = s->reader;
-	const uint32_t room = apus_dp_reader_room_for(s, now);
-
-	if (!s->reliable || room == apus_dp_reader_room(r) || (s->shm && s->shm->ended))
-		return UINT32_MAX;
-	if (room == 0) {
-		r->any_refused = true;
-		apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer, r->promised_until);
-	}
-	return room;
-}
-
 static void promise(struct apus_dp_reader_state *s, int64_t places, struct apus_mono now)
 {
 	places = apus_dp_reader_shares(s->reader, now) ? apus_seq_max(places, 0) : 0;

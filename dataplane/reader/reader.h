@@ -420,10 +420,6 @@ static inline bool apus_dp_reader_shares(const struct apus_dp_reader *r, struct 
 {
 	return APUS_UNLIKELY(apus_mono_before(now, r->promised_until));
 }
-/** The room in the history that is not promised to other writers. */
-uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now);
-/** How many samples of its backlog a writer on this host may hand over. With 0 it waits for its turn. */
-uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now);
 /** The eventfd, which is created on first use; or APUS_EIO. Each call adds 1 to event_interest,
  *  which the caller subtracts again. */
 int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now);
@@ -443,6 +439,10 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 			       const struct apus_dp_reader_timing *timing, struct apus_mono now);
 /** How many more samples the history can store without displacing one; UINT32_MAX for KEEP_LAST. */
 uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader);
+/** The room in the history that is not promised to other writers. */
+uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now);
+/** How many samples of its backlog a writer on this host may hand over. With 0 it waits for its turn. */
+uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Something has become readable: tells the watchers and raises the eventfd. */
 void apus_dp_reader_raise(struct apus_dp_reader *reader);
 /** Carries out expired leases and late samples. Two comparisons unless one is due. */

@@ -70,6 +70,32 @@ uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
 	return limit > used ? limit - used : 0;
 }
 
+/* Promises bind less as the history runs low, so that the application never waits for idle or distant
+ * writers (scene reader/idle-promises). A writer on this host may then fill half of the history. */
+uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	const struct apus_dp_reader *r = s->reader;
+	const int64_t room = apus_dp_reader_room(r);
+	const int64_t others = apus_dp_reader_shares(r, now) ? r->promised - s->promised : 0;
+	const int64_t least = apus_seq_max(room - r->inbox.history.sample_count, 0);
+
+	return (uint32_t)apus_seq_max(room - others, s->local || s->shm ? (least + 1) / 2 : least);
+}
+
+uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	const uint32_t room = apus_dp_reader_room_for(s, now);
+
+	if (!s->reliable || room == apus_dp_reader_room(r) || (s->shm && s->shm->ended))
+		return UINT32_MAX;
+	if (room == 0) {
+		r->any_refused = true;
+		apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer, r->promised_until);
+	}
+	return room;
+}
+
 /* True the first time for a kind of warning. A built-in reader logs nothing. */
 static bool warns(struct apus_dp_reader *r, unsigned kind)
 {
