@@ -71,7 +71,7 @@ uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
 }
 
 /* Promises bind less as the history runs low, so that the application never waits for idle or distant
- * writers (scene reader/idle-promises). A writer on this host may then fill half of the history. */
+ * writers (scene reader/promises-yield). A writer on this host may then fill half of the history. */
 uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const struct apus_dp_reader *r = s->reader;

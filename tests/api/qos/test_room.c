@@ -98,26 +98,41 @@ static void test_each_writer_gets_a_share(void **state)
 	}
 }
 
-/* The far writer stops polling, so it fills none of the room that it is promised. No take follows. */
+/* The writer on the network stops polling, so it fills none of the room that it is promised. No take follows
+ * that would let the writer in shared memory go on. */
 static void test_an_unused_promise_lapses(void **state)
 {
 	const int64_t end = route_now() + 30 * SEC;
+	const struct apus_endpoint_options o = {.topic = "Room", .type = &mark_type};
 	struct apus_sample samples[PLACES];
+	struct route_pair far = {.route = ROUTE_UDP};
+	struct apus_writer *w;
 	struct fixture f;
 	int count;
 
 	(void)state;
-	begin(&f, ROUTE_UDP, true);
-	for (int i = 0; i < PLACES / 2; i++) {
+	begin(&f, ROUTE_SHM, false);
+	far.w = route_participant(&far, DOMAIN, NULL);
+	far.r = f.p.r;
+	assert_int_equal(apus_writer_create(far.w, &o, &w), 0);
+	route_match(&far, w, 1, f.r, 3);
+	assert_int_equal(apus_write(w, &(struct mark){0}), 0);
+	route_settle(&far);
+	for (int i = 0; i < PLACES; i++) {
 		assert_int_equal(apus_take(f.r, samples, 1, NULL), 1);
 		assert_int_equal(apus_return(f.r, samples, 1), 0);
 	}
+	/* A take that finds nothing ends the sparing of the rings. */
+	assert_int_equal(apus_take(f.r, samples, 1,
+				   &(struct apus_select){.instance_states = APUS_STATE_DISPOSED}),
+			 0);
 	do {
 		assert_true(route_now() < end);
-		apus_worker_poll(f.p.r, 0);
+		route_poll(&f.p);
 		count = apus_read(f.r, samples, PLACES, NULL);
 		assert_int_equal(apus_return(f.r, samples, (uint32_t)count), 0);
 	} while (count < PLACES);
+	apus_participant_destroy(far.w);
 	route_close(&f.p);
 }
 
