@@ -150,6 +150,18 @@ static void check_bytes(const struct item *topic)
 		      "%jd bytes were sent, and %jd needed", t->sent_bytes, least);
 }
 
+/* True if the node of a writer receives fragments at full speed. Its writes then wait for the worker for
+ * longer than a send takes, and each is sent at once. */
+static bool is_kept_busy(const struct item *writer)
+{
+	EACH (WRITER, w)
+		EACH_OF (w->parent, READER, r)
+			if (!w->rate && w->size > scene.all.mtu * 9 / 10 &&
+			    r->node == writer->node && w->node != writer->node)
+				return true;
+	return false;
+}
+
 static void check_packing(const struct item *topic)
 {
 	const struct traffic *t = &record_of(topic)->traffic;
@@ -162,8 +174,9 @@ static void check_packing(const struct item *topic)
 			return;
 	EACH_ITEM (item)
 		if (item->parent == topic &&
-		    ((item->kind == WRITER && item->rate) || item->max_samples || item->batch ||
-		     item->limit || item->take || item->filter < WHOLE || link_of(item)->loss ||
+		    ((item->kind == WRITER && (item->rate || is_kept_busy(item))) ||
+		     item->max_samples || item->batch || item->limit || item->take ||
+		     item->filter < WHOLE || link_of(item)->loss ||
 		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
 			return;
 	if (!topic->ends && 6 * (topic->large + OVERHEAD_BYTES) <= MIN(scene.all.mtu, 1500))
