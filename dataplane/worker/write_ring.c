@@ -103,7 +103,7 @@ bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
 
 		if (!ring->is_blocked && !apus_dp_write_ring_is_empty(ring))
 			return false;
-		if (ring->is_blocked && !ring->writer->stall.link)
+		if (ring->is_blocked && !ring->writer->stall.period_ns)
 			apus_dp_writer_stall(ring->writer, apus_mono_now());
 	}
 	return !apus_dp_write_rings_can_resume(worker);

@@ -44,7 +44,7 @@ void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now
 
 	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
 	check_within(w,
-		     w->behind_count && !w->stall.link
+		     w->behind_count && !w->stall.period_ns
 			     ? FIRST_NS
 			     : slow_ns(w) - (now.ns + phase_ns) % slow_ns(w),
 		     now);
@@ -136,17 +136,12 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 		if (end->member.taken >= wake_at)
 			check_within(w, 0, now);
 	}
+	if (!stall->period_ns)
+		APUS_LIST_PUSH(w->worker->stalled, w, stall.next);
 	stall->period_ns = is_moving || !stall->period_ns
 				   ? FIRST_NS
 				   : apus_seq_min(4 * stall->period_ns, slow_ns(w));
 	check_within(w, stall->period_ns, now);
-	if (stall->link)
-		return;
-	stall->link = &w->worker->stalled;
-	stall->next = *stall->link;
-	*stall->link = w;
-	if (stall->next)
-		stall->next->stall.link = &stall->next;
 }
 
 /* True if a reader has moved since the last call. */
@@ -164,20 +159,14 @@ static bool note_cursors(struct apus_dp_writer *w)
 void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now)
 {
 	if (w->shm_count && apus_dp_timer_armed(&w->shm_timer))
-		request_doorbells(w, note_cursors(w) || !w->stall.link, now);
+		request_doorbells(w, note_cursors(w) || !w->stall.period_ns, now);
 }
 
 void apus_dp_writer_end_stall(struct apus_dp_writer *w)
 {
-	struct apus_dp_stall *stall = &w->stall;
-
-	if (!stall->link)
-		return;
-	*stall->link = stall->next;
-	if (stall->next)
-		stall->next->stall.link = stall->link;
-	stall->link = NULL;
-	stall->period_ns = 0;
+	if (w->stall.period_ns)
+		APUS_LIST_REMOVE(w->worker->stalled, w, stall.next);
+	w->stall.period_ns = 0;
 }
 
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
@@ -195,7 +184,7 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	is_moving = note_cursors(w);
 	/* Progress wakes the sleepers, which stall the writer again if they must. In a stream, the
 	 * writes themselves serve the readers that are behind. */
-	is_awaited = (w->stall.link && before == apus_dp_writer_progress(w, 0)) ||
+	is_awaited = (w->stall.period_ns && before == apus_dp_writer_progress(w, 0)) ||
 		     (w->behind_count && !(is_writing && is_moving));
 	if (!apus_dp_timer_armed(&w->shm_timer)) {
 		apus_dp_writer_end_stall(w);

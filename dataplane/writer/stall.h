@@ -17,10 +17,10 @@
 
 /** A part of each writer; all zero at first. */
 struct apus_dp_stall {
-	struct apus_dp_writer *next, **link; /* in the worker's list; `link` NULL: not stalled */
-	int64_t period_ns;                   /* of the timer */
-	uint64_t taken;                      /* by all readers, at the last check */
-	apus_seq last;                       /* the writer's at the last check */
+	struct apus_dp_writer *next; /* in the worker's list */
+	int64_t period_ns;           /* of the timer; 0: not stalled */
+	uint64_t taken;              /* by all readers, at the last check */
+	apus_seq last;               /* the writer's at the last check */
 };
 
 /** Returns a hash of `seed` and of all that a thread may wait for: acknowledgements and room. */

@@ -121,7 +121,7 @@ static void a_reader_rings_only_for_a_stalled_writer(void **state)
 		bells.fd = p.writer->worker->bells_fd;
 		for (int stalls = 0; stalls < 2; stalls++) {
 			assert_int_equal(pair_write(&p, 0), 0);
-			while (stalls && !p.writer->dp->stall.link)
+			while (stalls && !p.writer->dp->stall.period_ns)
 				assert_int_equal(apus_writer_wait_acked(p.writer, MSEC),
 						 APUS_ETIMEDOUT);
 			apus_shm_bells_silence(bells.fd);
