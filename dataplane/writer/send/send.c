@@ -91,22 +91,16 @@ static APUS_ALWAYS_INLINE bool is_path_full(const struct apus_dp_writer *w,
 	return apus_dp_is_clocked(d) && d->stream.path->flight_bytes >= window_of(w, d);
 }
 
-static APUS_ALWAYS_INLINE bool is_backlogged(const struct apus_dp_writer *w,
-					     const struct apus_dp_destination *d)
+bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
+				  const struct apus_dp_destination *d)
 {
 	const struct apus_dp_queue *queue = w->worker->config.queue;
 
-	if (APUS_LIKELY(!queue->is_backlogged))
+	if (APUS_LIKELY(!queue->is_backlogged) || d == &w->waiting)
 		return false;
 	return w->worker->merger
 		       ? apus_dp_mirror_is_blocked(w->worker->merger->mirror, queue, &d->addr)
 		       : apus_dp_backlog_is_waiting(queue, &d->addr);
-}
-
-bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
-				  const struct apus_dp_destination *d)
-{
-	return d != &w->waiting && is_backlogged(w, d);
 }
 
 /* A turn does not exceed the burst of a rate limit (limit/history). */
@@ -379,8 +373,9 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 			APUS_CONTAINER_OF(st, struct apus_dp_destination, stream);
 		const bool may_send = has_credit(w, d, now);
 		const struct apus_mono due =
-			is_backlogged(w, d) ? apus_dp_backlog_retry_at(w->worker->config.queue, now)
-					    : path->congestion.paid_until;
+			apus_dp_writer_is_backlogged(w, d)
+				? apus_dp_backlog_retry_at(w->worker->config.queue, now)
+				: path->congestion.paid_until;
 
 		if (may_send && is_path_full(w, d))
 			return;
@@ -452,14 +447,16 @@ static APUS_ALWAYS_INLINE bool has_way(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_stream *st = &d->stream;
 
-	if (APUS_LIKELY(!st->path->queue && !is_path_full(w, d) && !is_backlogged(w, d) &&
+	if (APUS_LIKELY(!st->path->queue && !is_path_full(w, d) &&
+			!apus_dp_writer_is_backlogged(w, d) &&
 			!apus_mono_before(now, st->path->congestion.paid_until)))
 		return true;
 	/* A sparse stream goes first, as in FQ-CoDel (RFC 8290). In the queue, KEEP_LAST might replace its sample
 	 * (sparse/socket, sparse/fast). */
 	return slot != NONE && w->cache.entries[slot].payload_bytes < SPARSE_BYTES &&
 	       (now.ns - st->sent_at.ns > SPARSE_NS ||
-		(st->sent_bytes - st->released_bytes < SPARSE_BYTES && !is_backlogged(w, d)));
+		(st->sent_bytes - st->released_bytes < SPARSE_BYTES &&
+		 !apus_dp_writer_is_backlogged(w, d)));
 }
 
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
