@@ -116,15 +116,15 @@ int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer, size_t capacit
 
 int apus_wire_info_ts(struct apus_wire_builder *b, struct apus_wall timestamp)
 {
-	struct apus_wire_time t = apus_wire_time_from_wall(timestamp);
-	bool none = t.seconds == UINT32_MAX;
-	struct apus_wire_sink w =
-		reserve(b, APUS_WIRE_INFO_TS, none ? FLAG_INVALIDATE : 0, none ? 0 : 8, 0);
+	const struct apus_wire_time t = apus_wire_time_from_wall(timestamp);
+	struct apus_wire_sink w;
 
+	if (APUS_UNLIKELY(!apus_wire_time_holds(timestamp)))
+		return reserve(b, APUS_WIRE_INFO_TS, FLAG_INVALIDATE, 0, 0).failed ? APUS_ELIMIT
+										   : 0;
+	w = reserve(b, APUS_WIRE_INFO_TS, 0, 8, 0);
 	if (w.failed)
 		return APUS_ELIMIT;
-	if (none)
-		return 0;
 	apus_wire_sink_u32(&w, t.seconds);
 	apus_wire_sink_u32(&w, t.fraction);
 	return 0;

@@ -32,9 +32,9 @@ static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *ta
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run)
 {
-	struct apus_dp_writer_target target = apus_dp_writer_target_of(w, s);
+	const struct apus_dp_writer_target target = {
+		.to = to, .dest = &s->prefix, .reader = apus_guid_eid(&s->guid)};
 
-	target.to = to;
 	if (!apus_dp_is_reliable(s) || !apus_wire_peer_is_apus(&s->match->peer))
 		run.kind = APUS_DP_GAP_UNSAID;
 	else if (apus_dp_writes_replies(w) && run.start >= apus_dp_writer_relevant(w, s))

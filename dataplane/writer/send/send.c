@@ -91,8 +91,8 @@ static APUS_ALWAYS_INLINE bool is_path_full(const struct apus_dp_writer *w,
 	return apus_dp_is_clocked(d) && d->stream.path->flight_bytes >= window_of(w, d);
 }
 
-bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
-				  const struct apus_dp_destination *d)
+APUS_ALWAYS_INLINE bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
+						     const struct apus_dp_destination *d)
 {
 	const struct apus_dp_queue *queue = w->worker->config.queue;
 
