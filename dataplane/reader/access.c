@@ -73,7 +73,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 	const bool spare = more && !lapses && spares_rings(reader);
 	bool waits = false;
 
-	if (!reader->any_refused)
+	if (!reader->any_refused || (spare && reader->shm_spared && reader->match_count == 1))
 		return;
 	reader->shm_spared = false;
 	APUS_DP_EACH_WRITER (s, reader)
