@@ -79,7 +79,8 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 	else if (out->has_external)
 		apus_dp_out_flush(out);
 	if (w->filtering.has_gaps)
-		apus_dp_writer_arm(w, &w->gap_timer, now, APUS_DP_GAP_FLUSH_NS);
+		apus_dp_wheel_arm_by(&w->worker->wheel, &w->gap_timer,
+				     apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
 }
 
 void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx)
@@ -226,7 +227,8 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 		apus_dp_writer_serve(w, now);
 	} else if (batches && w->sent + 1 == w->last) {
 		w->held_since = now;
-		apus_dp_writer_arm(w, &w->batch_timer, now, w->config.batch_delay_ns);
+		apus_dp_wheel_arm_by(&w->worker->wheel, &w->batch_timer,
+				     apus_mono_add(now, w->config.batch_delay_ns));
 	}
 }
 

@@ -42,13 +42,6 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 /** Releases what is acknowledged, and starts the timers that wait for the rest. */
 void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now);
 
-static inline void apus_dp_writer_arm(struct apus_dp_writer *w, struct apus_dp_timer *timer,
-				      struct apus_mono now, int64_t delay_ns)
-{
-	if (APUS_UNLIKELY(!apus_dp_timer_armed(timer)))
-		apus_dp_wheel_arm(&w->worker->wheel, timer, apus_mono_add(now, delay_ns));
-}
-
 /** Puts a sample into the history, in place of the oldest of its instance under KEEP_LAST. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, uint32_t slot)
 {
