@@ -75,6 +75,13 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0;
 	}
+	/* A standard writer knows of no room, so it is asked for what fits (scene reader/standard-room). */
+	if (a.set.num_bits && !state->reports.is_on && apus_dp_room_limits(state) &&
+	    !apus_dp_reader_is_selective(r) &&
+	    a.set.num_bits - 1 > apus_dp_reader_room_for(state, now)) {
+		a.set.num_bits = apus_dp_reader_room_for(state, now) + 1;
+		r->any_refused = true;
+	}
 	/* Repairs that find no place would crowd out those that have one (scene assembly/few-places). */
 	if (state->lacks_place && !state->assembly_count &&
 	    !apus_dp_assembly_place(state, state->window.next, now)) {
