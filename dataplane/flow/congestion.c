@@ -497,6 +497,12 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 			MIN(c->delay_window,
 			    MAX(is_standard ? c->delay_window / 2 : 0,
 				2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS)));
+	/* On a long path the window outgrows a cap, and must fall at once when a queue is the limit (change/capped).
+	 * The rate says too little for a standard reader (standard/steady) or behind a long queue (slow/fades). */
+	if (is_growing(p) && !is_standard && c->queue_ns > 2 * TARGET_NS &&
+	    c->queue_ns < c->base_ns)
+		c->delay_window = MIN(c->delay_window,
+				      (double)c->rate * seconds_of(c->base_ns + c->queue_ns));
 	if (p->seconds > CAP_END_SECONDS)
 		p->rate = 0;
 }
