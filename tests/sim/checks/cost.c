@@ -167,10 +167,11 @@ static void check_packing(const struct item *topic)
 	const struct traffic *t = &record_of(topic)->traffic;
 	const int64_t samples = t->sent_bytes / (topic->size + ENCAPSULATION_BYTES);
 
-	/* Another thread's wait or lone sample sends what the worker holds. */
+	/* Another thread's wait, lone sample or short batch sends what the worker holds. */
 	EACH_ITEM (item)
 		if (item->wait || item->kind == CLIENT ||
-		    (item->kind == WRITER && item->rate > 50000))
+		    (item->kind == WRITER &&
+		     (item->rate > 50000 || (item->batch && item->batch_delay <= 20 * US))))
 			return;
 	EACH_ITEM (item)
 		if (item->parent == topic &&
