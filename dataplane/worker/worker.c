@@ -249,9 +249,10 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 		apus_dp_out_send(&worker->out);
 }
 
-/* The control thread looks this often, and for so long after the last held sample. */
+/* The control thread looks this often, and for so long after the last held sample. A longer watch would
+ * cost more wake-ups than it saves (found/backstop in scenes.txt). */
 #define BACKSTOP_NS       APUS_NS_PER_MS
-#define BACKSTOP_WATCH_NS (20 * APUS_NS_PER_MS)
+#define BACKSTOP_WATCH_NS (2 * APUS_NS_PER_MS)
 
 struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct apus_mono now)
 {
