@@ -461,8 +461,10 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 		     seconds = seconds_of(now.ns - c->round.began.ns);
 	/* Loss in a queue that another flow fills is no policer's (tcp/slower, tcp/not-policed). */
 	const bool is_queued = c->cubic.window > 0 && c->queue_ns > 3 * NOISE_NS;
+	/* Bursts that are soon repaired overflow a shallow port. Their mean rate is the application's (clean/port). */
+	const bool is_sparse = seconds_of(c->round.idle_ns) > 0.9 * seconds;
 	const double excess =
-		is_queued || (is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds)
+		is_queued || is_sparse || (is_standard && bytes < 1.25 * STANDARD_CAP_MIN * seconds)
 			? 0
 			: (loss - tolerated_loss(c, is_standard)) * bytes;
 	const int64_t rate = is_standard ? MAX(c->rate, STANDARD_CAP_MIN) : c->rate;
@@ -578,6 +580,8 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	r->samples += (double)bytes * f->samples_per_byte;
 	r->lost_bytes += f->lost_bytes;
 	r->is_limited |= is_limited;
+	r->idle_ns += c->settled_at.ns ? MAX(f->asked_at.ns - c->settled_at.ns, 0) : 0;
+	c->settled_at.ns = f->is_whole && f->flight_bytes == 0 ? now.ns : 0;
 	if (f->is_prompt)
 		follow_queue(c, measure_queue(c, f, now), used_bytes, f->is_standard, now);
 	/* On a very slow path, any loss is congestion (slow/standard). */

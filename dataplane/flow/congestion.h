@@ -71,6 +71,7 @@ struct apus_dp_congestion {
 	struct apus_mono congested_until, drained_at, drain_due;
 	struct apus_mono queued_since; /* all answers since then have seen a queue */
 	struct apus_mono held_since;   /* all answers since then were held up on their way back */
+	struct apus_mono settled_at;   /* the reader has had everything since then; 0: it has not */
 	uint32_t queued_answers;
 	int64_t loaded_ns; /* the round trip before the present drain */
 	bool is_filling;   /* the latest round trip was longer than a long one before it */
@@ -80,6 +81,7 @@ struct apus_dp_congestion {
 		struct apus_mono began;
 		int64_t bytes, lost_bytes;
 		double samples;
+		int64_t idle_ns;  /* in which the reader had everything */
 		int64_t queue_ns; /* the least: the standing queue */
 		bool is_limited;
 	} round;
@@ -111,6 +113,7 @@ struct apus_dp_feedback {
 	uint32_t buffer_bytes;   /* 0: not known */
 	uint32_t arrival_us;     /* of the request, on the reader's clock; 0: not known */
 	bool is_prompt;          /* the answer gives a round trip */
+	bool is_whole;           /* the reader is reliable, and lacks nothing */
 	bool is_too_late;        /* is_standard: it requests a sample that is gone */
 	bool is_standard;        /* an ACKNACK, which comes late and only for whole samples */
 };

@@ -48,6 +48,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	struct apus_dp_feedback f = {
 		.asked_at = {c->stamp},
 		.buffer_bytes = report->buffer_bytes,
+		.is_whole = apus_dp_is_reliable(s) && !report->range_count,
 		.arrival_us = apus_dp_addr_is_multicast(&d->addr) ? 0 : report->arrival_us,
 		.is_prompt = report->is_answer && c->stamp > r->echo};
 
