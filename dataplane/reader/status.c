@@ -71,7 +71,8 @@ uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
 }
 
 /* Promises bind less as the history runs low, so that the application never waits for idle or distant
- * writers (scene reader/promises-yield). A writer on this host may then fill half of the history. */
+ * writers (scene reader/promises-yield). A writer on this host may then fill half of the history,
+ * but not its only place (scene reader/one-place). */
 uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const struct apus_dp_reader *r = s->reader;
@@ -79,7 +80,8 @@ uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct ap
 	const int64_t others = apus_dp_reader_shares(r, now) ? r->promised - s->promised : 0;
 	const int64_t least = apus_seq_max(room - r->inbox.history.sample_count, 0);
 
-	return (uint32_t)apus_seq_max(room - others, s->local || s->shm ? (least + 1) / 2 : least);
+	return (uint32_t)apus_seq_max(room - others,
+				      s->local || s->shm ? (least + (room > 1)) / 2 : least);
 }
 
 uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now)
