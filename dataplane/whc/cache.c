@@ -470,14 +470,13 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	apus_dp_cache_abandon(cache, slot);
 }
 
-uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
+bool apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
-	uint32_t removed = 0;
-
 	/* Removal in order costs half of what a step of a slice may. */
-	for (; removed < 2 * APUS_DP_SLICE && cache->head != NONE &&
-	       cache->entries[cache->head].seq <= seq;
-	     removed++)
+	for (uint32_t count = 0; apus_dp_cache_first(cache, INT64_MAX) <= seq; count++) {
+		if (count == 2 * APUS_DP_SLICE)
+			return false;
 		apus_dp_cache_remove(cache, cache->head);
-	return removed;
+	}
+	return true;
 }

@@ -285,8 +285,8 @@ void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot);
 /** Adds a detached copy of a sample under the new highest number; the caller writes its inline QoS. There may
  *  be limits.repeat_slots of them. Returns the slot, or APUS_SHM_NO_SLOT without memory. */
 uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original, apus_seq seq);
-/** Removes a slice of the samples up to and including `seq`; returns how many. */
-uint32_t apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
+/** Removes a slice of the samples up to and including `seq`. Returns false if some are left. */
+bool apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
 
 /** Completes apus_dp_cache_replace(), and starts to fetch the buffer for the next sample. */
 static APUS_ALWAYS_INLINE void apus_dp_cache_free_replaced(struct apus_dp_cache *cache)

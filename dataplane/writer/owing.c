@@ -101,11 +101,8 @@ void apus_dp_writer_settle(struct apus_dp_writer *w)
 			w->min_acked = apus_seq_min(low, w->service.parked - 1);
 		return;
 	}
-	if (!w->config.transient_local && apus_dp_cache_first(&w->cache, INT64_MAX) <= low) {
-		apus_dp_cache_remove_to(&w->cache, low);
-		if (apus_dp_cache_first(&w->cache, INT64_MAX) <= low)
-			apus_dp_writer_continue(w);
-	}
+	if (!w->config.transient_local && !apus_dp_cache_remove_to(&w->cache, low))
+		apus_dp_writer_continue(w);
 }
 
 void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)

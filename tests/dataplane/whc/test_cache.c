@@ -193,7 +193,8 @@ static void a_detached_sample_keeps_its_number(void **state)
 	assert_int_equal(c.count, DEPTH);
 	assert_int_equal(apus_dp_cache_find(&c, 1), slot);
 	assert_int_equal(c.entries[apus_dp_cache_find_from(&c, 2)].seq, STEPS - DEPTH);
-	assert_int_equal(apus_dp_cache_remove_to(&c, 1), 1);
+	assert_true(apus_dp_cache_remove_to(&c, 1));
+	assert_int_equal(apus_dp_cache_find(&c, 1), APUS_SHM_NO_SLOT);
 	assert_int_equal(c.count, DEPTH);
 	apus_dp_cache_fini(&c);
 }
