@@ -29,6 +29,7 @@
 #define VELOCITY_MAX 64
 /* A download's queue may look the same at two drains by chance (tcp/long). */
 #define CALM_DRAINS   3
+#define DRAIN_SECONDS 8
 #define RETURN_MAX_NS (100 * MS)
 /* Few routers queue for longer at the full rate of their link. */
 #define USUAL_QUEUE_NS (250 * MS)
@@ -162,25 +163,30 @@ static void set_window(struct apus_dp_congestion *c)
 
 /* A long path needs a pace (alone/long). On a short one the answers pace the sender (test_flow.c). A standard
  * reader sends none within a sample, so its pace stays above the measured rate (standard/frames). */
-static void set_pace(struct apus_dp_congestion *c, bool is_standard)
+static void set_pace(struct apus_dp_congestion *c, const struct apus_dp_feedback *f)
 {
 	const struct apus_dp_policer *p = &c->policer;
 	const double growth = cube(p->seconds / CAP_DOUBLE_SECONDS);
 	const double cap = (double)p->rate * (0.97 + growth);
 	double pace = 0;
 
-	if (is_standard)
+	if (f->is_standard)
 		pace = MAX(1.15 * (double)c->peak_rate,
 			   window_of(c) / seconds_of(c->base_ns + c->queue_ns + 2 * TARGET_NS));
 	else if (c->base_ns + c->return_ns > NOISE_NS)
 		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
 	/* The sample that ends a drain must not queue behind itself (standard/frames). The rates may include a pause
-	 * of the application, and the round trip does not (standard/after-pause). */
-	if (is_standard && c->drain == APUS_DP_DRAIN_EMPTY)
-		pace = MIN(pace, MAX((double)MAX(c->rate, c->mean_rate),
-				     LEAST_BYTES / seconds_of(c->loaded_ns + 2 * TARGET_NS)) /
-					 2);
+	 * of the application, and the round trip does not (standard/after-pause). No answer corrects a rate
+	 * that is far too low before that sample has ended (standard/endless). */
+	if (f->is_standard && c->drain == APUS_DP_DRAIN_EMPTY) {
+		const double rate = MAX((double)MAX(c->rate, c->mean_rate),
+					LEAST_BYTES / seconds_of(c->loaded_ns + 2 * TARGET_NS));
+
+		pace = MIN(pace, MAX(rate / 2, f->samples_per_byte > 0
+						       ? 1 / (DRAIN_SECONDS * f->samples_per_byte)
+						       : 0));
+	}
 	if (p->rate && (pace == 0 || cap < pace))
 		pace = cap;
 	c->pace = pace > 0 ? MAX((int64_t)pace, 1) : 0;
@@ -598,7 +604,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 	if (f->flight_bytes == 0)
 		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
 	if (c->is_congested)
-		set_pace(c, f->is_standard);
+		set_pace(c, f);
 	/* A free path changes only with a round trip, a new round or another buffer. */
 	if (c->is_congested || f->is_prompt || r->began.ns == now.ns ||
 	    c->buffer_bytes != buffer_bytes)

@@ -244,7 +244,9 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	/* Copies would count as delivered, and hide the loss (standard/far-frames). */
 	a.d->stream.fed_bytes += a.d->stream.sent_bytes - sent_bytes;
 	apus_dp_repair_finish(&a);
-	if (a.d->rules == APUS_DP_RULES_STANDARD && a.lost_bytes) {
+	/* Requests for the sample that is being sent cross its fragments (standard/crossing). */
+	if (a.d->rules == APUS_DP_RULES_STANDARD && a.lost_bytes &&
+	    first.seq < a.d->stream.next.seq) {
 		adapt_burst(path, 0, a.lost_bytes / a.d->state_count);
 		apus_dp_writer_feed_back(
 			w, a.d,
