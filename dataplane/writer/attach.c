@@ -36,7 +36,6 @@ void apus_dp_attached_fini(struct apus_dp_attached *a)
 	if (a->region)
 		a->out->queue->ops->unmap(a->out->queue, a->region);
 	free(a->held);
-	*a = (struct apus_dp_attached){0};
 }
 
 struct apus_dp_ticket *apus_dp_attach(struct apus_dp_attached *a, uint32_t slot)
