@@ -11,6 +11,7 @@
 /* Repairs may run this far ahead of the pace that a policer allows (standard/full).
  * Standard requests come more rarely (standard/tunnel), and so do those of a long path (policer/far-lossy). */
 #define CAP_AHEAD_NS (6 * APUS_NS_PER_MS)
+#define UNREACHED_NS (20 * APUS_NS_PER_MS)
 
 static void flush_gap(struct apus_dp_repair *a)
 {
@@ -271,9 +272,11 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 				     .budget_samples = s->report.room,
 				     .skips_left = SKIPS_MAX};
 	a->is_unreached =
-		!c->is_congested && s->reach.meter.rtt_ns && s->reach.echo != APUS_DP_ECHO_GROUP &&
-		apus_dp_addr_is_multicast(&d->addr) &&
-		w->reach.due.ns - now.ns < APUS_DP_REACH_ROUND_NS - 2 * s->reach.meter.rtt_ns;
+		!c->is_congested && d->state_count > 1 && s->reach.meter.rtt_ns &&
+		s->reach.echo != APUS_DP_ECHO_GROUP &&
+		st->asked_at.ns - s->report.echo > UNREACHED_NS + 2 * s->reach.meter.rtt_ns;
+	if (a->is_unreached)
+		apus_dp_flights_end(&s->repairs.flights, now.ns - UNREACHED_NS);
 	if (apus_dp_position_before(a->end, st->next))
 		a->end = st->next;
 	if (s->signed_from)

@@ -25,8 +25,8 @@ struct apus_dp_repair {
 	int64_t seen;  /* the reader has had the multicast repairs up to this stamp */
 	bool is_exact; /* the request names all that the reader lacks, and only what was sent */
 	bool may_ask;  /* PINGs may go between the parts */
-	/** This member has missed the latest probe of a group that is not congested. It gets its own repairs
-	 *  (group/cut-off) and its own PINGs (group/cut-off-early). */
+	/** This member misses the probe and the PINGs of a group that is not congested. The group's repairs do not
+	 *  count for it, and it gets its own (group/cut-off, group/cut-off-early). */
 	bool is_unreached;
 	bool is_cut, has_sent, has_multicast;
 	struct apus_dp_position at, end; /* how far the answer has come, and can go */

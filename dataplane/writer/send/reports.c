@@ -135,8 +135,6 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		s->report.room_end = 0;
 	if (a.has_sent && a.may_ask)
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
-	else if (!a.has_sent && a.is_unreached && !report->is_answer)
-		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 }
 
 bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
