@@ -136,7 +136,6 @@ void apus_dp_cache_fini(struct apus_dp_cache *cache)
 	apus_dp_keytable_fini(&cache->keys);
 	apus_dp_block_fini(&cache->slot_block, cache->budget);
 	apus_dp_block_fini(&cache->instance_block, cache->budget);
-	memset(cache, 0, sizeof(*cache));
 }
 
 static struct apus_dp_pool *pool_of(struct apus_dp_cache *cache, const uint8_t *payload)
