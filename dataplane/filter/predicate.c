@@ -504,9 +504,9 @@ void apus_dp_predicate_free(struct apus_dp_predicate *predicate)
 	free(predicate);
 }
 
-bool apus_dp_predicate_locate(const struct apus_dp_predicate *predicate, const uint8_t *payload,
-			      size_t payload_bytes, struct apus_wire_slot *slots_out,
-			      bool *swap_out)
+APUS_ALWAYS_INLINE bool apus_dp_predicate_locate(const struct apus_dp_predicate *predicate,
+						 const uint8_t *payload, size_t payload_bytes,
+						 struct apus_wire_slot *slots_out, bool *swap_out)
 {
 	bool xcdr2;
 	size_t end;
