@@ -40,16 +40,17 @@ void apus_dp_out_interface(struct apus_dp_out *out, int16_t interface_idx)
 
 /* --- sending --------------------------------------------------------------------------------- */
 
-/* A queue may have a frame ready for a single datagram like the last one. Returns false if it has not. */
+/* A queue may have a frame ready for a single datagram like the last one. Returns false if it has not. Only
+ * samples, which have a timestamp, use it. An acknowledgement in between would spoil it for them. */
 static bool send_in_place(struct apus_dp_out *out)
 {
 	struct apus_dp_queue *q = out->queue;
 	const struct apus_dp_rest all = {.from = out->tx[0].iov[0].iov_base,
 					 .bytes = (uint32_t)out->tx[0].iov[0].iov_len};
 
-	if (!q->ops->tx_place || out->tx[0].iov_count != 1 ||
-	    all.bytes > APUS_DP_OUT_BUFFER_BYTES || out->tx[0].interface_idx >= 0 ||
-	    !q->ops->tx_place(q, &out->tx[0].to, all.bytes))
+	if (!q->ops->tx_place || out->waiting[0].timestamp.ns == APUS_WALL_NONE.ns ||
+	    out->tx[0].iov_count != 1 || all.bytes > APUS_DP_OUT_BUFFER_BYTES ||
+	    out->tx[0].interface_idx >= 0 || !q->ops->tx_place(q, &out->tx[0].to, all.bytes))
 		return false;
 	q->ops->tx_built(q, all, 0);
 	return true;
@@ -72,8 +73,8 @@ static void equalise(struct apus_dp_datagram *first)
 }
 
 /* Returns false if the datagram may not leave. */
-static bool describe(struct apus_dp_out *out, const struct apus_dp_datagram *d,
-		     struct apus_dp_tx *tx)
+static APUS_ALWAYS_INLINE bool describe(struct apus_dp_out *out, const struct apus_dp_datagram *d,
+					struct apus_dp_tx *tx)
 {
 	const struct apus_wire_builder *b = &d->builder;
 
@@ -100,13 +101,8 @@ static bool describe(struct apus_dp_out *out, const struct apus_dp_datagram *d,
 	return true;
 }
 
-/* What the queue drops is lost on the way: reliable streams repair it like any other loss. */
-static void transmit(struct apus_dp_out *out)
+static APUS_NOINLINE void transmit_runs(struct apus_dp_out *out)
 {
-	/* Only samples, which have a timestamp, use a ready frame. An acknowledgement in between would
-	 * spoil it for them. */
-	const bool is_lone_sample =
-		out->count == 1 && out->waiting[0].timestamp.ns != APUS_WALL_NONE.ns;
 	int n = 0;
 
 	for (struct apus_dp_datagram *first = out->waiting; first < out->waiting + out->count;
@@ -123,8 +119,17 @@ static void transmit(struct apus_dp_out *out)
 			}
 		}
 	}
-	if (n && !(is_lone_sample && send_in_place(out)))
+	if (n)
 		(void)apus_dp_queue_tx(out->queue, out->tx, n);
+}
+
+/* What the queue drops is lost on the way: reliable streams repair it like any other loss. */
+static void transmit(struct apus_dp_out *out)
+{
+	if (out->count > 1)
+		transmit_runs(out);
+	else if (describe(out, out->waiting, out->tx) && !send_in_place(out))
+		(void)apus_dp_queue_tx(out->queue, out->tx, 1);
 	out->count = 0;
 	out->current = NULL;
 	out->has_external = false;
@@ -165,22 +170,29 @@ static uint32_t path_room(const struct apus_dp_out *out, const struct apus_dp_ad
 	return apus_dp_path_bytes(&out->mtu, to) - out->mtu.added_bytes;
 }
 
-/* `before` is the open datagram of the same address, or NULL. */
-static struct apus_dp_datagram *open_datagram(struct apus_dp_out *out,
-					      const struct apus_dp_addr *to,
-					      struct apus_dp_datagram *before)
+/* Returns the buffer for a further datagram. If there is none, the output is sent and begins anew. */
+static APUS_NOINLINE uint8_t *make_room(struct apus_dp_out *out)
 {
-	uint8_t *buffer = out->count ? trim_newest(out) : out->arena;
+	uint8_t *buffer = trim_newest(out);
+
+	if (buffer + room_of(out) <= out->arena + out->arena_bytes &&
+	    out->count < (out->is_packing && !out->has_external ? APUS_DP_OUT_DATAGRAMS
+								: APUS_DP_OUT_BURST))
+		return buffer;
+	transmit(out);
+	return out->arena;
+}
+
+/* `before` is the open datagram of the same address, or NULL. */
+static APUS_ALWAYS_INLINE struct apus_dp_datagram *open_datagram(struct apus_dp_out *out,
+								 const struct apus_dp_addr *to,
+								 struct apus_dp_datagram *before)
+{
+	uint8_t *buffer = out->count ? make_room(out) : out->arena;
 	const uint32_t path_bytes = path_room(out, to);
 	struct apus_dp_datagram *d;
 
-	if (buffer + room_of(out) > out->arena + out->arena_bytes ||
-	    out->count >= (out->is_packing && !out->has_external ? APUS_DP_OUT_DATAGRAMS
-								 : APUS_DP_OUT_BURST)) {
-		transmit(out);
-		buffer = out->arena;
-		before = NULL;
-	}
+	before = out->count ? before : NULL;
 	d = out->current = &out->waiting[out->count++];
 	*d = (struct apus_dp_datagram){.timestamp = APUS_WALL_NONE,
 				       .to = *to,

@@ -455,10 +455,10 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	apus_invariant(e->seq > 0 && e->refs);
 	apus_invariant(cache->order.slots[e->position / APUS_DP_RUN_PLACES - 1]
 					 [e->position % APUS_DP_RUN_PLACES] == slot);
+	if (slot == cache->head)
+		cache->head = slot == cache->tail ? NONE : apus_dp_cache_next(cache, slot);
 	if (slot == cache->tail)
 		cache->tail = NONE;
-	if (slot == cache->head)
-		cache->head = apus_dp_cache_next(cache, slot);
 	apus_dp_order_remove(&cache->order, cache->entries, e->position);
 	if (APUS_UNLIKELY(e->detached)) {
 		cache->repeat_count -= e->is_repeat;

@@ -97,8 +97,8 @@ static void sink_locator(struct apus_wire_sink *w, const struct apus_locator *lo
 
 /* --- Header and interpreter submessages ----------------------------------------------------------- */
 
-int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer, size_t capacity,
-		    const struct apus_prefix *own)
+APUS_ALWAYS_INLINE int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer,
+				       size_t capacity, const struct apus_prefix *own)
 {
 	if (capacity < APUS_WIRE_HEADER_BYTES)
 		return APUS_ELIMIT;
@@ -114,7 +114,7 @@ int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer, size_t capacit
 	return 0;
 }
 
-int apus_wire_info_ts(struct apus_wire_builder *b, struct apus_wall timestamp)
+APUS_ALWAYS_INLINE int apus_wire_info_ts(struct apus_wire_builder *b, struct apus_wall timestamp)
 {
 	const struct apus_wire_time t = apus_wire_time_from_wall(timestamp);
 	struct apus_wire_sink w;
@@ -130,7 +130,8 @@ int apus_wire_info_ts(struct apus_wire_builder *b, struct apus_wall timestamp)
 	return 0;
 }
 
-int apus_wire_info_dst(struct apus_wire_builder *b, const struct apus_prefix *dest)
+APUS_ALWAYS_INLINE int apus_wire_info_dst(struct apus_wire_builder *b,
+					  const struct apus_prefix *dest)
 {
 	struct apus_wire_sink w = reserve(b, APUS_WIRE_INFO_DST, 0, 12, 0);
 
@@ -414,7 +415,8 @@ int apus_wire_data_frag(struct apus_wire_builder *b, const struct apus_wire_data
 
 /* --- Protocol of the reliable endpoints ----------------------------------------------------------- */
 
-int apus_wire_heartbeat(struct apus_wire_builder *b, const struct apus_wire_heartbeat *heartbeat)
+APUS_ALWAYS_INLINE int apus_wire_heartbeat(struct apus_wire_builder *b,
+					   const struct apus_wire_heartbeat *heartbeat)
 {
 	uint8_t flags =
 		(heartbeat->final ? FLAG_FINAL : 0) | (heartbeat->liveliness ? FLAG_LIVELINESS : 0);
@@ -451,7 +453,7 @@ int apus_wire_heartbeat_frag(struct apus_wire_builder *b,
 	return 0;
 }
 
-int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap)
+APUS_ALWAYS_INLINE int apus_wire_gap(struct apus_wire_builder *b, const struct apus_wire_gap *gap)
 {
 	const struct apus_wire_seqset *set = &gap->set;
 	bool counted = gap->has_filtered_count;

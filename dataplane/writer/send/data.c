@@ -196,12 +196,14 @@ static APUS_NOINLINE uint32_t put_any(struct apus_dp_writer *w, uint32_t slot,
 	return bytes;
 }
 
-/* Does what put_sample() would do for a small sample that needs nothing but its payload. The
- * description stays in registers here. */
-static APUS_ALWAYS_INLINE bool continue_batch(struct apus_dp_writer *w,
-					      const struct apus_dp_entry *e,
-					      const struct apus_dp_writer_target *target)
+/* Does what put_any() would do for a small sample that needs nothing but its payload, and continues a BATCH.
+ * The description stays in registers here. */
+static APUS_NOINLINE uint32_t put_packed(struct apus_dp_writer *w, uint32_t slot,
+					 struct apus_dp_position *at,
+					 const struct apus_dp_writer_target *target,
+					 uint32_t budget_bytes)
 {
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	const struct apus_wire_data_out d = {.reader = target->reader,
 					     .writer = w->eid,
 					     .seq = e->seq,
@@ -211,22 +213,21 @@ static APUS_ALWAYS_INLINE bool continue_batch(struct apus_dp_writer *w,
 
 	if (APUS_UNLIKELY((!target->takes_batches) | target->inline_qos | (uintptr_t)target->trial |
 			  (target->form & APUS_DP_FORMS_OF_PAYLOADS) | e->kind | e->evaluated |
-			  e->marked))
-		return false;
-	if (APUS_UNLIKELY(d.payload_bytes >= APUS_DP_ATTACH_MIN_BYTES ||
+			  e->marked) ||
+	    APUS_UNLIKELY(d.payload_bytes >= APUS_DP_ATTACH_MIN_BYTES ||
 			  d.payload_bytes > w->worker->config.fragment_bytes ||
-			  !apus_wire_may_batch(&d, e->source)))
-		return false;
-	return apus_dp_out_continue(&w->worker->out, target->to, target->dest, e->source, &d);
+			  !apus_wire_may_batch(&d, e->source)) ||
+	    !apus_dp_out_continue(&w->worker->out, target->to, target->dest, e->source, &d))
+		return put_any(w, slot, at, target, budget_bytes);
+	apus_counter_add(&w->counters.data_sent, 1);
+	*at = (struct apus_dp_position){at->seq + 1, 0};
+	return apus_wire_padded(d.payload_bytes) + APUS_WIRE_OVERHEAD_BYTES;
 }
 
 uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
 			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
 {
-	if (APUS_UNLIKELY(!w->worker->out.current || slot == APUS_SHM_NO_SLOT ||
-			  !continue_batch(w, &w->cache.entries[slot], target)))
-		return put_any(w, slot, at, target, budget_bytes);
-	apus_counter_add(&w->counters.data_sent, 1);
-	*at = (struct apus_dp_position){at->seq + 1, 0};
-	return apus_wire_padded(w->cache.entries[slot].payload_bytes) + APUS_WIRE_OVERHEAD_BYTES;
+	if (w->worker->out.current && slot != APUS_SHM_NO_SLOT)
+		return put_packed(w, slot, at, target, budget_bytes);
+	return put_any(w, slot, at, target, budget_bytes);
 }
