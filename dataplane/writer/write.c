@@ -353,8 +353,9 @@ static int64_t count_room(const struct apus_dp_writer *w)
 	const struct apus_dp_cache_limits *l = &w->cache.limits;
 	const int64_t limit = apus_seq_min(l->max_samples, l->max_samples_per_instance);
 
-	/* The bytes of large samples count. */
-	if ((w->has_large && !l->depth) || apus_dp_writes_replies(w))
+	/* Without a declared length, the bytes of large samples count. */
+	if ((w->has_large && !l->depth && l->grows & APUS_GROWS_SAMPLES) ||
+	    apus_dp_writes_replies(w))
 		return 0;
 	if (!l->depth)
 		return limit - apus_seq_max(w->cache.count, w->last - w->min_acked);
