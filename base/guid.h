@@ -57,9 +57,16 @@ static inline bool apus_guid_equal(const struct apus_guid *a, const struct apus_
 	return memcmp(a->bytes, b->bytes, 16) == 0;
 }
 
+/** The order of memcmp(), without its call. */
 static inline int apus_guid_compare(const struct apus_guid *a, const struct apus_guid *b)
 {
-	return memcmp(a->bytes, b->bytes, 16);
+	uint64_t x[2], y[2];
+
+	memcpy(x, a->bytes, sizeof(x));
+	memcpy(y, b->bytes, sizeof(y));
+	if (x[0] != y[0])
+		return be64toh(x[0]) < be64toh(y[0]) ? -1 : 1;
+	return x[1] == y[1] ? 0 : be64toh(x[1]) < be64toh(y[1]) ? -1 : 1;
 }
 
 static inline bool apus_prefix_equal(const struct apus_prefix *a, const struct apus_prefix *b)

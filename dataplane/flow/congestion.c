@@ -597,12 +597,12 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 		compete(c, f, used_bytes, now);
 	if (now.ns - r->began.ns >= round_length(c, f))
 		end_round(c, f->is_standard, now);
-	if (c->drain == APUS_DP_DRAIN_EMPTYING && f->flight_bytes == 0)
-		c->drain = APUS_DP_DRAIN_EMPTY;
-	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
-	 * (pool/start). */
-	if (f->flight_bytes == 0)
+	if (c->is_congested && f->flight_bytes == 0) {
+		c->drain = c->drain == APUS_DP_DRAIN_EMPTYING ? APUS_DP_DRAIN_EMPTY : c->drain;
+		/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
+		 * (pool/start). */
 		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
+	}
 	if (c->is_congested)
 		set_pace(c, f);
 	/* A free path changes only with a round trip, a new round or another buffer. */

@@ -83,10 +83,15 @@ uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct ap
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid)
 {
-	const uint32_t at = apus_dp_writer_place_of(w, guid);
-	struct apus_dp_writer_state *s = at < w->match_count ? &w->states[w->order[at]] : NULL;
+	uint32_t *guess = &w->by_addr[apus_guid_hash(guid) & w->by_addr_mask], at;
 
-	return s && apus_guid_equal(&s->guid, guid) ? s : NULL;
+	if (*guess < w->states_used && w->states[*guess].match_id &&
+	    apus_guid_equal(&w->states[*guess].guid, guid))
+		return &w->states[*guess];
+	at = apus_dp_writer_place_of(w, guid);
+	if (at == w->match_count || !apus_guid_equal(&w->states[w->order[at]].guid, guid))
+		return NULL;
+	return &w->states[*guess = w->order[at]];
 }
 
 void apus_dp_writer_settle(struct apus_dp_writer *w)

@@ -166,10 +166,10 @@ struct apus_dp_writer_report {
 
 /** The repairs for one reader; see send/repair.c. */
 struct apus_dp_writer_repairs {
-	struct apus_dp_flights flights;
 	struct apus_mono repaired_at;
 	uint8_t retries;
 	uint8_t halvings; /* of its budget */
+	struct apus_dp_flights flights;
 };
 
 /** How an awaited reader shows that it listens at its address; see apus_dp_writer_acknack(). */
@@ -227,12 +227,11 @@ struct apus_dp_writer_state {
 	uint32_t ack_count;
 	uint32_t frag_count; /* of its last NACK_FRAG */
 	struct apus_dp_writer_report report;
-	struct apus_dp_writer_repairs repairs;
-	struct apus_dp_writer_proof proof;
 	struct apus_dp_writer_silence silence;
 	uint8_t filter_signature[16];
-	apus_seq
-		signed_from; /* that signature holds from here on; 0: it has never announced a filter */
+	apus_seq signed_from; /* that signature holds from here on; 0: it has announced no filter */
+	struct apus_dp_writer_repairs repairs;
+	struct apus_dp_writer_proof proof;
 	struct apus_dp_writer_tallies tallies;
 	struct apus_dp_reach reach;
 };
@@ -451,7 +450,8 @@ struct apus_dp_writer {
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
 	uint32_t match_count;
-	uint32_t *by_addr; /* scratch of derivation: a hash table by address, of places + 1 */
+	uint32_t *
+		by_addr; /* derivation hashes addresses there; afterwards it caches states by GUID */
 	uint32_t by_addr_mask;
 	uint32_t local_count;   /* matches delivered directly */
 	uint32_t awaited_count; /* states that are awaited */

@@ -94,8 +94,9 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 }
 
 /* A reader sends standard ACKNACKs until its first PING has come. */
-static void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-		  const struct apus_wire_acknack *a, bool is_news, struct apus_mono now)
+static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				     const struct apus_wire_acknack *a, bool is_news,
+				     struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	const bool has_request = a->has_report && s->rules != APUS_DP_RULES_STANDARD

@@ -9,8 +9,8 @@
  */
 #include "dataplane/writer/send/sender.h"
 
-static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
-		struct apus_dp_gap_run run)
+static inline void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+		       struct apus_dp_gap_run run)
 {
 	const struct apus_wire_gap gap = {
 		.reader = target->reader,

@@ -55,8 +55,8 @@ static apus_seq first_behind(const struct apus_dp_writer *w, const struct apus_d
 	return least;
 }
 
-static void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
-		apus_seq first, apus_seq last, unsigned flags)
+static inline void put(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+		       apus_seq first, apus_seq last, unsigned flags)
 {
 	const struct apus_wire_heartbeat hb = {
 		.reader = target->reader,
@@ -108,7 +108,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 	if (flags & APUS_DP_HB_ASK && s->signed_from)
 		apus_dp_writer_tally(w, s, now);
 	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */
-	if (apus_dp_is_reliable(s) && apus_dp_writer_is_on_network(w, s))
+	if (apus_dp_is_reliable(s) && st->path && st->covered < apus_dp_stream_last(st))
 		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
 				     false);
 	if (s->awaited)

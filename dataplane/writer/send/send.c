@@ -131,7 +131,8 @@ void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream 
 
 /* --- requests for answers -------------------------------------------------------------------- */
 
-static void arm(struct apus_dp_writer *w, struct apus_dp_destination *d, struct apus_mono now)
+static inline void arm(struct apus_dp_writer *w, struct apus_dp_destination *d,
+		       struct apus_mono now)
 {
 	const struct apus_mono due = apus_dp_stream_due(w, d, now).at;
 
@@ -172,7 +173,7 @@ static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_d
 
 /* A repair may be lost with its PING. While data flows, asking again costs no wake-up
  * (repair/overdue). */
-static bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_mono now)
+static inline bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_mono now)
 {
 	const struct apus_dp_stream *st = &d->stream;
 
@@ -269,8 +270,8 @@ static bool seek(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32
 	return false;
 }
 
-static bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			 uint32_t slot)
+static inline bool is_far_ahead(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				uint32_t slot)
 {
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
 	const struct apus_dp_stream *st = &d->stream;

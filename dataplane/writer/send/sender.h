@@ -179,7 +179,7 @@ enum apus_dp_action {
 };
 struct apus_dp_due {
 	struct apus_mono at; /* INT64_MAX ns: nothing is due */
-	enum apus_dp_action action;
+	int64_t action;      /* enum apus_dp_action; a narrower store would stall the return */
 };
 /** The next action of a stream. It changes nothing. */
 struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,

@@ -56,8 +56,8 @@ static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writ
 }
 
 /* The reader knows of the numbers up to `seen`. */
-static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seen,
-		    bool is_request, struct apus_mono now)
+static inline void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seen,
+			   bool is_request, struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	struct apus_dp_stream *st = &d->stream;

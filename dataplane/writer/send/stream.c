@@ -91,7 +91,8 @@ static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 
 /* A reliable KEEP_ALL stream follows its slowest reader, and any other stream its fastest. A reader
  * that never blocks does not count beside one that does (group/never-block, group/none-blocks). */
-void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d)
+APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_writer *w,
+						      struct apus_dp_destination *d)
 {
 	struct apus_dp_stream *st = &d->stream;
 	const bool waits = d->rules >= APUS_DP_RULES_STANDARD;
