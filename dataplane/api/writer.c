@@ -83,7 +83,7 @@ static APUS_NOINLINE int acquire_after_poll(struct apus_writer *w, uint32_t byte
 		apus_dp_writer_look_at_shm(dp, now);
 	do
 		slot = apus_dp_cache_acquire(&dp->cache, bytes);
-	while (slot == APUS_SHM_NO_SLOT && apus_dp_writer_shed(dp));
+	while (slot == APUS_SHM_NO_SLOT && apus_dp_writer_give_up(dp, APUS_DP_NO_KEY));
 	if (slot != APUS_SHM_NO_SLOT)
 		return (int)slot;
 	/* Acknowledgements free the memory of a volatile KEEP_ALL history. */

@@ -88,9 +88,10 @@ void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
-	const struct apus_dp_cache_instance *inst = &c->instances[instance_idx];
-	uint32_t slot =
-		inst->count >= w->config.cache.max_samples_per_instance ? inst->oldest : c->head;
+	const bool is_instance_full =
+		instance_idx != APUS_DP_NO_KEY &&
+		c->instances[instance_idx].count >= c->limits.max_samples_per_instance;
+	uint32_t slot = is_instance_full ? c->instances[instance_idx].oldest : c->head;
 
 	if (slot != NONE && c->entries[slot].seq <= w->service.answered) {
 		apus_dp_writer_drop(w, slot);
@@ -129,13 +130,4 @@ apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w)
 	if (s)
 		return s->acked;
 	return w->may_drop ? w->sent : w->min_acked;
-}
-
-bool apus_dp_writer_shed(struct apus_dp_writer *w)
-{
-	if (!w->may_drop || w->config.transient_local ||
-	    apus_dp_cache_first(&w->cache, INT64_MAX) > apus_dp_writer_acked_enough(w))
-		return false;
-	apus_dp_writer_drop(w, w->cache.head);
-	return true;
 }

@@ -223,8 +223,6 @@ bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w);
 /** Demotes a reader if its silence is too long. Returns true then, and a derivation is due. */
 bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			   struct apus_mono now);
-/** Makes room in a full history at the cost of demoted readers; true if something was removed. */
-bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx);
 /** True if a full history need not wait for any reader that lacks this sample. */
 bool apus_dp_writer_may_give_up(const struct apus_dp_writer *w, apus_seq seq);
 /** Drops such a sample, and counts it if a demoted reader loses it. */

@@ -290,7 +290,7 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 		apus_dp_writer_look_at_shm(w, now);
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	}
-	while (idx < 0 && c->listed_count && apus_dp_writer_shed(w))
+	while (idx < 0 && c->listed_count && apus_dp_writer_give_up(w, APUS_DP_NO_KEY))
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	if (idx < 0 && w->may_drop)
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,

@@ -666,8 +666,9 @@ const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_w
 bool apus_dp_writer_holds_too_many_bytes(const struct apus_dp_writer *w);
 /** What those readers have all acknowledged. */
 apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w);
-/** Drops the oldest sample if only readers that never block lack it. Returns false otherwise. */
-bool apus_dp_writer_shed(struct apus_dp_writer *w);
+/** Drops the oldest sample, of the instance if that is full, unless the writer must wait for a reader that
+ *  lacks it. Returns false then. `instance_idx` may be APUS_DP_NO_KEY. */
+bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx);
 
 /* ---- statuses: writer/status.c -------------------------------------------------------------- */
 

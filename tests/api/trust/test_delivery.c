@@ -136,6 +136,40 @@ static void test_giving_up_is_a_choice_and_is_reported(void **state)
 	give_up(ROUTE_WORKERS, true);
 }
 
+/* Each key is written once and unregistered, so only the reader keeps its instance in use. */
+static int write_new_key(struct fixture *f)
+{
+	struct apus_shape shape = {.x = f->written};
+	int rc;
+
+	snprintf(shape.color, sizeof(shape.color), "C%d", f->written);
+	apus_worker_poll(f->p.w, 0);
+	rc = apus_write(f->w, &shape);
+	f->written += rc == 0;
+	return rc ? rc : apus_unregister(f->w, &shape);
+}
+
+static void test_giving_up_frees_instances_too(void **state)
+{
+	(void)state;
+	for (int is_chosen = 0; is_chosen < 2; is_chosen++) {
+		const int64_t end = route_now() + 30 * SEC;
+		struct fixture f;
+
+		begin(&f, ROUTE_UDP, 64 * HISTORY,
+		      (const char *[]){"history.instances", "4", is_chosen ? "demote.after" : NULL,
+				       "50ms", NULL});
+		while (route_writer_stat(f.w, "writer.demotions") == 0) {
+			assert_true(route_now() < end);
+			(void)write_new_key(&f);
+		}
+		for (int i = 0; i < 100; i++)
+			assert_int_equal(write_new_key(&f), is_chosen ? 0 : APUS_ELIMIT);
+		assert_int_equal(route_writer_stat(f.w, "writer.demoted_lost") > 0, is_chosen);
+		route_close(&f.p);
+	}
+}
+
 static const char *const short_lease[] = {"lease", "1s", "announce.period", "200ms", NULL};
 
 /* Matches a writer, and stops for good when a byte arrives on the pipe. */
@@ -340,6 +374,7 @@ int main(void)
 		cmocka_unit_test(test_a_dead_reader_is_reported),
 		cmocka_unit_test(test_keep_all_drops_nothing_by_default),
 		cmocka_unit_test(test_giving_up_is_a_choice_and_is_reported),
+		cmocka_unit_test(test_giving_up_frees_instances_too),
 		cmocka_unit_test(test_a_deleted_reader_is_no_loss),
 		cmocka_unit_test(test_deletion_waits_for_the_last_burst),
 		cmocka_unit_test(test_lost_and_received_add_up),
