@@ -312,10 +312,10 @@ void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
 	struct apus_ctl_address *a;
 
 	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
-		const bool is_large = token == (a->token | a->size.probe_bytes | 1);
+		const bool is_large = token == apus_ctl_size_token(a, false);
 
 		if (a->probes[APUS_CTL_PROBE_SIZE].sent.ns &&
-		    (is_large || (a->is_probe_small && token == (a->token | 1))))
+		    (is_large || (a->is_probe_small && token == apus_ctl_size_token(a, true))))
 			note_answer(p, a, is_large, apus_mono_now());
 	}
 }
@@ -371,8 +371,12 @@ void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct ap
 		end_round(p, a, 0, now);
 		return;
 	}
-	wait_ns = 2 * a->round_trip_ns + (ECHO_NS << probe->count++);
+	wait_ns = ECHO_NS << probe->count++;
 	a->is_probe_small = probe->sent.ns != 0;
+	/* After a loss the small probe follows closely, so that a further loss shows within one round trip
+	 * (scene size/beside-download). */
+	if (a->is_probe_small || !a->size.losses || !echoes)
+		wait_ns += 2 * a->round_trip_ns;
 	if (!apus_ctl_size_probe_send(p, peer, a, a->is_probe_small ? 0 : a->size.probe_bytes,
 				      now)) {
 		schedule(p, a, apus_mono_add(now, wait_ns));

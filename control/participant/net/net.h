@@ -111,6 +111,8 @@ int apus_ctl_peers_resolve(struct apus_participant *p, struct apus_dp_addr **pee
 void apus_ctl_peers_follow(struct apus_participant *p);
 /** True if `peers` names this host. */
 bool apus_ctl_peers_include(const struct apus_participant *p, const struct apus_dp_addr *host);
+/** The token of the probe for an address's present size, or of the small probe behind it. */
+uint64_t apus_ctl_size_token(const struct apus_ctl_address *a, bool is_small);
 /** Returns the `idx`-th host name that has not resolved yet, or NULL. */
 const char *apus_ctl_peers_unresolved(const struct apus_participant *p, uint32_t idx);
 /** Stops the retries. Does not wait for a name server. */

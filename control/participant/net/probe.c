@@ -36,6 +36,11 @@ uint64_t apus_ctl_token_of(const struct apus_participant *p, const struct apus_d
 	       ~APUS_CTL_TOKEN_SIZE_MASK;
 }
 
+uint64_t apus_ctl_size_token(const struct apus_ctl_address *a, bool is_small)
+{
+	return a->token | a->size.probe_bytes | (is_small ? 3 : 1);
+}
+
 bool apus_ctl_echoes_probes(const struct apus_ctl_participant *peer)
 {
 	return peer->record.vendor == APUS_WIRE_VENDOR &&
@@ -119,7 +124,7 @@ bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_
 	if (apus_ctl_echoes_probes(peer))
 		(void)apus_wire_probe(
 			apus_dp_out_at(out, &a->addr, &peer->record.prefix, APUS_WIRE_PROBE_BYTES),
-			&(struct apus_wire_probe){.token = a->token | bytes | 1});
+			&(struct apus_wire_probe){.token = apus_ctl_size_token(a, !bytes)});
 	else
 		is_sent = put_heartbeat(p, peer, a, now);
 	apus_dp_out_flush(out);
