@@ -166,7 +166,7 @@ static void set_window(struct apus_dp_congestion *c)
 static void set_pace(struct apus_dp_congestion *c, const struct apus_dp_feedback *f)
 {
 	const struct apus_dp_policer *p = &c->policer;
-	const double growth = cube(p->seconds / CAP_DOUBLE_SECONDS);
+	const double growth = cube(MAX(p->seconds, 0) / CAP_DOUBLE_SECONDS);
 	const double cap = (double)p->rate * (0.97 + growth);
 	double pace = 0;
 
@@ -442,8 +442,12 @@ static void find_limit_again(struct apus_dp_congestion *c, struct apus_mono now)
 {
 	const struct apus_dp_policer *p = &c->policer;
 	const int64_t lately = MAX(c->rate, c->mean_rate) * 3 / 4;
+	const int64_t before = p->rate;
 
 	set_cap(c, MAX((int64_t)(p->kept_bytes / p->used_seconds), lately), 0, now);
+	/* Each test of the limit costs whole frames, so a limit that has stayed is tested later (policer/frames). */
+	if (p->rate < before * 17 / 16)
+		c->policer.seconds = -CAP_DOUBLE_SECONDS / 2;
 }
 
 /* The random loss is that of one round, so it gets a margin (random/steady). */
