@@ -352,9 +352,11 @@ static void put_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		piece.payload_bytes =
 			whole->payload_bytes - at < step ? whole->payload_bytes - at : step;
 		piece.count = (uint16_t)((piece.payload_bytes - 1) / size + 1);
-		out->mtu.split_count += at > 0;
+		out->mtu.extra_bytes += at ? APUS_WIRE_OVERHEAD_BYTES : 0;
 		if (piece.first + piece.count > out->mtu.first_piece)
 			put_frag(out, to, dest, timestamp, &piece, NULL);
+		else
+			out->mtu.extra_bytes -= piece.payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 	}
 }
 

@@ -33,7 +33,8 @@ struct apus_dp_path_mtu {
 	uint32_t piece_count; /* in a fragment */
 	uint32_t added_bytes; /* to a packed datagram, by DDS Security and for two networks */
 	uint32_t head_bytes;  /* all that surrounds a payload and its inline QoS */
-	uint32_t split_count; /* running total of the further submessages that narrow paths cost */
+	uint32_t
+		extra_bytes; /* running total: the overhead of further pieces, less those left out */
 	uint32_t first_piece; /* during a repair: the reader has the earlier pieces of the sample */
 	struct apus_dp_path_sizes sizes;
 	/* Long datagrams, by the last byte of the address; then those to groups. */

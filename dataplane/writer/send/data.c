@@ -185,12 +185,12 @@ static APUS_NOINLINE uint32_t put_any(struct apus_dp_writer *w, uint32_t slot,
 				      const struct apus_dp_writer_target *target,
 				      uint32_t budget_bytes)
 {
-	const uint32_t splits = w->worker->out.mtu.split_count;
+	const uint32_t extra_bytes = w->worker->out.mtu.extra_bytes;
 	const struct apus_dp_position first =
 		APUS_UNLIKELY(target->trial) ? *at : (struct apus_dp_position){0};
 	uint32_t bytes = put_next(w, slot, at, target, budget_bytes);
 
-	bytes += (w->worker->out.mtu.split_count - splits) * APUS_WIRE_OVERHEAD_BYTES;
+	bytes += w->worker->out.mtu.extra_bytes - extra_bytes;
 	if (APUS_UNLIKELY(target->trial))
 		put_copy(w, slot, first, *at, *target);
 	return bytes;

@@ -217,7 +217,8 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 
 void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range)
 {
-	const uint32_t pieces = a->w->worker->out.mtu.piece_count, part_count = a->part_count;
+	struct apus_dp_path_mtu *mtu = &a->w->worker->out.mtu;
+	const uint32_t pieces = mtu->piece_count, part_count = a->part_count;
 	const struct apus_dp_position first = apus_dp_repair_start(a->w, range);
 	struct apus_dp_position end = {range.seq + range.count, 0};
 	struct apus_dp_group_request *shared;
@@ -232,8 +233,11 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	if (a->is_cut || !apus_dp_position_before(a->at, end))
 		return;
 	shared = share_request(a);
+	/* A policer may never pass all pieces of a fragment (uplink/pieces, uplink/lost-piece in paths.txt). */
+	mtu->first_piece = shared ? 0 : range.fragment;
 	while (!a->is_cut && apus_dp_position_before(a->at, end))
 		step(a, end, shared);
+	mtu->first_piece = 0;
 	if (shared && a->part_count > part_count) {
 		a->has_multicast = true;
 		shared->end = a->at;

@@ -288,9 +288,6 @@ void apus_dp_standard_nack_frag(struct apus_dp_writer *w, struct apus_dp_writer_
 	if (s->rules == APUS_DP_RULES_STANDARD)
 		measure(w, s, nack->seq - 1, true, now);
 	end_flights(w, s, first, nack->set.bitmap, now);
-	/* A policer may never pass all pieces of a large fragment at once (uplink/pieces in paths.txt). */
-	w->worker->out.mtu.first_piece = first.fragment;
 	repair(w, s, first, nack->set.bitmap, nack->set.num_bits, now);
-	w->worker->out.mtu.first_piece = 0;
 	apus_dp_writer_send_more(w, &w->destinations[s->destination], now);
 }

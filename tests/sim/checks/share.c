@@ -110,7 +110,7 @@ void check_shares(void)
 	t = &record_of(w->parent)->traffic;
 	needed = needed_bytes(w->parent) + t->lost_bytes + t->dropped_bytes;
 	EACH (READER, r) {
-		/* A fragment crosses a tunnel in two packets, and a repair repeats both. */
+		/* A fragment crosses a tunnel in two packets, and a repair may repeat both. */
 		if (link_of(r)->mtu_bytes < scene.all.mtu)
 			needed += t->lost_bytes + t->dropped_bytes;
 		check_share(w, r);
