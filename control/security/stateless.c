@@ -225,7 +225,8 @@ void stateless_repeat(struct apus_sec *s, struct peer *peer)
 	if (!payload.bytes || !spend(s, peer, bytes))
 		return;
 	memcpy(box->out.at + related_at, &related, sizeof(related));
-	if (!related.seq) /* the peer may not know us yet */
+	/* The peer may not know us yet, or may have forgotten us (scene address/final-lost). */
+	if (!related.seq || box->tries > SILENT_TRIES)
 		s->host.announce(s->host.user, &peer->addr);
 	transmit(s, peer, payload, count);
 }
