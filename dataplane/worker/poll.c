@@ -252,6 +252,11 @@ static void on_heartbeat(struct context *c, const struct apus_wire_heartbeat *hb
 	for (s = first_for(c, hb->writer, hb->reader); s;
 	     s = next_for(s->chain_next, c, hb->reader))
 		apus_dp_reader_heartbeat(s, hb, c->now);
+	/* A reader whose own first HEARTBEAT was lost misses the whole stream (scene found/greeting-lost). */
+	for (s = c->found; !hb->reader.value && !hb->final && (s = next_of(s, &c->writer));
+	     s = s->chain_next)
+		if (!hears_unnamed(s))
+			apus_dp_reader_queue_ack(s);
 }
 
 static void on_gap(struct context *c, const struct apus_wire_gap *gap)
