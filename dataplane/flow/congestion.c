@@ -47,7 +47,8 @@
 /* Loss is heavy if it exceeds this share by more than chance explains. */
 #define HEAVY_LOSS 0.1
 
-#define CHANCE_BYTES (6.0 * PACKET_BYTES)
+#define LATE_MAX_BYTES (2 * PACKET_BYTES)
+#define CHANCE_BYTES   (6.0 * PACKET_BYTES)
 /* A standard reader also requests what it has discarded behind a hole (standard/small-buffer). A cap ends that
  * allowance (standard/policer). */
 #define STANDARD_HEAVY_LOSS 0.55
@@ -68,9 +69,10 @@
 /* The pace saves so much credit, so that a late timer costs no bandwidth (policer/late-timers). */
 #define SAVED_NS (2 * MS)
 
-/* RFC 9438 §4.1.1. */
-#define CUBIC_C    (0.4 * PACKET_BYTES)
-#define CUBIC_BETA 0.7
+/* RFC 9438 §4.1.1 and §4.3. */
+#define CUBIC_C     (0.4 * PACKET_BYTES)
+#define CUBIC_BETA  0.7
+#define CUBIC_ALPHA (0.53 * PACKET_BYTES)
 
 static double seconds_of(int64_t ns)
 {
@@ -356,8 +358,8 @@ static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mon
 	/* A path drains when it has yielded (tcp/slower), unless it competes already (tcp/tunnel). */
 	if (c->has_yielded && c->cubic.window == 0)
 		return true;
-	/* A path never yields if the delay grows before its rate has risen (tcp/starved). */
-	if (c->round.queue_ns > MAX(2 * TARGET_NS, 8 * c->variation_ns) &&
+	/* A path never yields if the delay grows before its rate has risen (tcp/starved, change/a-little-longer). */
+	if (c->round.queue_ns > MAX(target_ns(c) + NOISE_NS, 8 * c->variation_ns) &&
 	    now.ns - c->drained_at.ns > SECOND + 32 * c->base_ns)
 		return true;
 	return !apus_mono_before(now, c->drain_due);
@@ -401,7 +403,9 @@ static void compete(struct apus_dp_congestion *c, const struct apus_dp_feedback 
 		k->cut_at = now;
 	}
 	k->seconds += round_trips * seconds_of(c->rtt_ns);
-	k->window = MAX(k->window, k->plateau + CUBIC_C * cube(k->seconds));
+	/* A small window grows at least as fast as Reno's (tcp/slow-rounds). */
+	k->window =
+		MAX(k->window + CUBIC_ALPHA * round_trips, k->plateau + CUBIC_C * cube(k->seconds));
 }
 
 static bool is_growing(const struct apus_dp_policer *p)
@@ -486,8 +490,8 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	p->random_loss -= p->random_loss / (p->rate && loss < p->random_loss / 3 ? 8 : 1024);
 	p->lossy_rate = excess > 0 && rate >= CAP_MIN ? rate : 0;
 	/* Earlier loss under this cap raises the threshold. A late packet or a first drop must not end the watch
-	 * (policer/reordered). */
-	if (is_growing(p) && p->kept_bytes > 0 &&
+	 * (policer/reordered). One lost packet is no limit (change/lossy-after-cap). */
+	if (is_growing(p) && p->kept_bytes > 0 && bytes * loss > 1.25 * PACKET_BYTES &&
 	    loss > HEAVY_LOSS / 4 + 8 * p->lost_bytes / p->kept_bytes) {
 		find_limit_again(c, now);
 	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
@@ -556,6 +560,15 @@ static void end_round(struct apus_dp_congestion *c, bool is_standard, struct apu
 	begin_round(c, now);
 }
 
+/* A packet that a request has overtaken counts as lost, and the next answer takes that back. Those bytes are kept
+ * as credit, so that the following late packets are no losses (tcp/reordered). */
+static int64_t excuse_late(struct apus_dp_congestion *c, int64_t lost_bytes)
+{
+	lost_bytes -= c->late_bytes;
+	c->late_bytes = MIN(MAX(-lost_bytes, 0), LATE_MAX_BYTES);
+	return lost_bytes + c->late_bytes;
+}
+
 void apus_dp_congestion_init(struct apus_dp_congestion *c)
 {
 	*c = (struct apus_dp_congestion){.buffer_bytes = BUFFER_BYTES, .velocity = VELOCITY_MAX};
@@ -571,7 +584,7 @@ void apus_dp_congestion_restart(struct apus_dp_congestion *c)
 	c->base_ns = base_ns;
 }
 
-void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_dp_feedback *f,
+void apus_dp_congestion_update(struct apus_dp_congestion *c, struct apus_dp_feedback *f,
 			       struct apus_mono now)
 {
 	/* A window that the sender does not use must not grow (RFC 7661; change/unused). Neither must one
@@ -586,6 +599,8 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, const struct apus_d
 		apus_dp_congestion_expire(c, f->asked_at);
 	if (f->buffer_bytes)
 		c->buffer_bytes = f->buffer_bytes;
+	if (f->lost_bytes)
+		f->lost_bytes = excuse_late(c, f->lost_bytes);
 	r->bytes += bytes;
 	r->samples += (double)bytes * f->samples_per_byte;
 	r->lost_bytes += f->lost_bytes;

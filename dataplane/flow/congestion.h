@@ -11,7 +11,7 @@
  * - The target is a time and not a few packets, because radios and schedulers add delay (alone/jitter).
  * - The window does not oscillate. When the delay is in doubt, the path drains its own queue once, as in
  *   BBR's ProbeRTT. What remains is another flow's queue, or a longer route (tcp/deep, change/longer).
- * - Competition starts from half of the link (tcp/deep), so CUBIC needs no Reno-friendly region.
+ * - Competition starts from half of the link (tcp/deep).
  * - The paths of a worker drain together once one has met another flow, because they would otherwise
  *   compete with each other (hosts/many). Until then each drains alone (hosts/radios).
  * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
@@ -73,10 +73,11 @@ struct apus_dp_congestion {
 	struct apus_mono held_since;   /* all answers since then were held up on their way back */
 	struct apus_mono settled_at;   /* the reader has had everything since then; 0: it has not */
 	uint32_t queued_answers;
-	int64_t loaded_ns; /* the round trip before the present drain */
-	bool is_filling;   /* the latest round trip was longer than a long one before it */
-	bool has_competed; /* a drain has found a foreign queue during this congestion */
-	bool has_yielded;  /* the present drain follows a fall of the rate */
+	int64_t late_bytes; /* that were counted as lost, and have arrived */
+	int64_t loaded_ns;  /* the round trip before the present drain */
+	bool is_filling;    /* the latest round trip was longer than a long one before it */
+	bool has_competed;  /* a drain has found a foreign queue during this congestion */
+	bool has_yielded;   /* the present drain follows a fall of the rate */
 	struct apus_dp_round {
 		struct apus_mono began;
 		int64_t bytes, lost_bytes;
@@ -121,8 +122,8 @@ struct apus_dp_feedback {
 void apus_dp_congestion_init(struct apus_dp_congestion *c);
 /* Forgets all but the delay of the empty path, which a queue may still hide (change/flooded). */
 void apus_dp_congestion_restart(struct apus_dp_congestion *c);
-void apus_dp_congestion_update(struct apus_dp_congestion *c,
-			       const struct apus_dp_feedback *feedback, struct apus_mono now);
+void apus_dp_congestion_update(struct apus_dp_congestion *c, struct apus_dp_feedback *feedback,
+			       struct apus_mono now);
 /** The empty path takes at most this round trip. */
 void apus_dp_congestion_note_rtt(struct apus_dp_congestion *c, int64_t rtt_ns);
 /** Ends the congestion of a path that has not shown its limit lately. */

@@ -117,7 +117,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
 	}
 	/* A younger flight is still on its way. A much older one is over, even if no
-	 * request names its end (standard/old-flight, standard/tunnel). */
+	 * request names its end (standard/old-flight, standard/old-congested). */
 	if (c->is_congested)
 		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
 	stamp = apus_seq_max(stamp,

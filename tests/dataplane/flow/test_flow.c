@@ -71,9 +71,9 @@ static void the_payload_share_leaves_out_the_overhead_of_each_sample(void **stat
 /* An answer at `now_ms` to a request that took `there_ms` to the reader and `back_ms` from there. */
 static void answer(struct apus_dp_congestion *c, int64_t now_ms, int64_t there_ms, int64_t back_ms)
 {
-	const struct apus_dp_feedback f = {.asked_at = {(now_ms - there_ms - back_ms) * MS},
-					   .arrival_us = (uint32_t)(now_ms - back_ms) * 1000,
-					   .is_prompt = true};
+	struct apus_dp_feedback f = {.asked_at = {(now_ms - there_ms - back_ms) * MS},
+				     .arrival_us = (uint32_t)(now_ms - back_ms) * 1000,
+				     .is_prompt = true};
 
 	apus_dp_congestion_update(c, &f, (struct apus_mono){now_ms * MS});
 }
