@@ -199,7 +199,7 @@ static bool has_room(const struct apus_dp_stream *st, const struct apus_dp_write
 }
 
 /* The members that hold a group up leave once `suspect`, the first of the last check, does so again
- * (group/short-freeze). */
+ * (group/short-freeze). A full history waits for them anyway, unless they owe nothing (group/frozen-filter). */
 static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  uint32_t suspect, struct apus_mono now)
 {
@@ -207,7 +207,7 @@ static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destina
 	int64_t lead = -1; /* the most that a member with room has answered */
 	bool has_moved = false;
 
-	if (!st->is_behind || is_history_full(w))
+	if (!st->is_behind)
 		return false;
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (has_room(st, s))
@@ -216,6 +216,7 @@ static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destina
 								    : st->answered_bytes));
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		if (!s->reach.place || lead < 0 || !apus_dp_is_reliable(s) || !has_modes(s) ||
+		    (s->owing_at && is_history_full(w)) ||
 		    (has_room(st, s) && lead - (int64_t)s->report.answered_bytes <=
 						st->path->congestion.window_bytes * 3 / 4))
 			continue;
@@ -663,11 +664,13 @@ static void probe_all(struct apus_dp_writer *w)
 	}
 }
 
-/* A backlog needs further rounds after the last write, or a trial would never end (group/flood-behind). */
+/* A backlog needs further rounds after the last write, or a trial would never end (group/flood-behind).
+ * Neither would the wait for a member that the group does not reach (group/unreached-filter). */
 static bool is_active(const struct apus_dp_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_STREAM (d, w)
-		if (d->stream.is_behind && now.ns - d->stream.sent_at.ns < TEST_NS)
+		if (d->stream.is_behind && (now.ns - d->stream.sent_at.ns < TEST_NS ||
+					    d->stream.answered_bytes < d->stream.sent_bytes))
 			return true;
 	return w->reach.round_seq != w->sent;
 }
