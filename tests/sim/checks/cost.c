@@ -114,15 +114,15 @@ static int64_t refused_bytes(const struct item *writer)
 	return samples * (writer->size + ENCAPSULATION_BYTES);
 }
 
-/* A reader with fewer places than writers cannot promise one to each. Each sample of a writer on its own
- * node may take the place that it has announced, and the sample that it then refuses is offered again. */
+/* A reader with fewer places than writers cannot promise one to each. Each sample of a writer may take the place
+ * that the reader has announced to another, and the sample that it then refuses is offered again. */
 static int64_t outrun_bytes(const struct item *writer)
 {
 	const struct item *topic = writer->parent;
 	int64_t samples = 0;
 
 	EACH_OF (topic, READER, r)
-		if (r->node == writer->node && r->reliable && !r->depth && r->max_samples &&
+		if (r->reliable && !r->depth && r->max_samples &&
 		    r->max_samples < count_of(topic, WRITER))
 			samples += record_of(writer)->written;
 	return samples * (topic->large + ENCAPSULATION_BYTES);
