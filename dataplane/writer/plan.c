@@ -89,23 +89,6 @@ static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_a
 	return has_two && is_on_link;
 }
 
-static void open_reach(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
-
-	if (s->reach.place)
-		return;
-	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo
-	 * (group/best-effort-unreached). */
-	s->reach.place = (apus_dp_is_reliable(s) || !echoes) && !s->reach.failures
-				 ? APUS_DP_MEMBER
-				 : APUS_DP_JOINING;
-	if (s->reach.failures && s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES)
-		s->reach.place = APUS_DP_APART;
-	if (echoes)
-		apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
-}
-
 /* A GAP for the whole group is true only for the readers that the group serves. */
 static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
 {
@@ -227,8 +210,8 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 	APUS_DP_EACH_MATCH (s, w)
 		if (!is_open && listens_to(s, group))
 			s->reach.place = APUS_DP_NO_GROUP;
-		else if (is_served(s) && listens_to(s, group))
-			open_reach(w, s);
+		else if (is_served(s) && listens_to(s, group) && !s->reach.place)
+			apus_dp_writer_open_reach(w, s);
 	is_used = w->reach.flood < APUS_DP_FLOOD_SPARED && is_worthwhile(w, group, true);
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_served(s) && listens_to(s, group))

@@ -7,7 +7,7 @@
  * congested, its worst member leaves as a scout. A reader that has left ignores the group, and leaves the
  * IP group too. If it still fares worse beside the group than while the group rests, the switch floods.
  *
- * A reader that only held the others up returns once it has caught up. A scout returns if unicast is
+ * A reader that only held the others up, or needs a long history, joins once it has caught up. A scout returns if unicast is
  * congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in which its own
  * stream goes on. Without members, the group gets a copy of that stream. Trials back off.
  *
@@ -165,6 +165,31 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		probe(w, s, false);
 		hurry(w, now);
 	}
+}
+
+/* True if a late reader lacks more of the history than a first window. */
+static bool lacks_history(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_cache *c = &w->cache;
+
+	return apus_dp_is_reliable(s) && s->confirmed < s->matched_after && c->count &&
+	       w->written_bytes - c->entries[c->head].offset_bytes > APUS_DP_WINDOW_FIRST_BYTES;
+}
+
+void apus_dp_writer_open_reach(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
+	struct apus_dp_reach *r = &s->reach;
+
+	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo
+	 * (group/best-effort-unreached). */
+	r->place = (apus_dp_is_reliable(s) || !echoes) && !r->failures ? APUS_DP_MEMBER
+								       : APUS_DP_JOINING;
+	/* Only a stream of its own gives a reader's repairs congestion control (group/slow-joiner). */
+	if (has_modes(s) && (r->failures || lacks_history(w, s)))
+		r->place = r->failures ? APUS_DP_APART : APUS_DP_BEHIND;
+	if (echoes)
+		apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 }
 
 /* A reader that keeps leaving and returning must not fill the log. */
@@ -481,22 +506,26 @@ static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_
 {
 	const int64_t since_ns = apus_seq_max(s->reach.since.ns, w->reach.flood_at.ns);
 
-	if (!has_modes(s) || v->now.ns - since_ns < HOLD_NS << s->reach.failures ||
+	if (!has_modes(s) || lacks_history(w, s) ||
+	    v->now.ns - since_ns < HOLD_NS << s->reach.failures ||
 	    (w->reach.flood && (is_testing(w) || w->reach.suspect != s->idx)))
 		return false;
 	return !is_limited(w, s) || (v->is_measured && !(v->has_headroom && is_history_full(w)) &&
 				     rate_of(w, s, v) > 0.9f * v->best_rate);
 }
 
+/* A scout that the others have outrun would have to request all that it lacks (group/outrun-scout). */
 static enum apus_dp_group_place
-end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, struct apus_mono now)
+end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const struct survey *v)
 {
 	if (!is_congested(apus_dp_writer_stream_of(w, s))) {
 		w->reach.good_scouts++;
 		return APUS_DP_APART;
 	}
+	if (v->has_headroom && is_history_full(w))
+		return APUS_DP_APART;
 	w->reach.good_scouts = 0;
-	w->reach.scout_due = apus_mono_add(now, SCOUT_PAUSE_NS << w->reach.vain_scouts);
+	w->reach.scout_due = apus_mono_add(v->now, SCOUT_PAUSE_NS << w->reach.vain_scouts);
 	w->reach.vain_scouts += w->reach.vain_scouts < FAILURES_MAX;
 	return APUS_DP_JOINING;
 }
@@ -505,8 +534,9 @@ static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_w
 {
 	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s), *group = group_of(w, s);
 
-	return has_room(own, s) && apus_dp_stream_last(own) >= (group ? apus_dp_stream_last(group)
-								      : w->reach.round_seq);
+	return has_room(own, s) && !lacks_history(w, s) &&
+	       apus_dp_stream_last(own) >=
+		       (group ? apus_dp_stream_last(group) : w->reach.round_seq);
 }
 
 static enum apus_dp_group_place
@@ -531,7 +561,7 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 	case APUS_DP_SCOUT:
 		if (r->strikes == STRIKES_MAX) /* group/flooded-scout */
 			return APUS_DP_APART;
-		return age_ns > TEST_NS ? end_scouting(w, s, v->now) : r->place;
+		return age_ns > TEST_NS ? end_scouting(w, s, v) : r->place;
 	case APUS_DP_APART: return may_try(w, s, v) ? APUS_DP_INVITED : r->place;
 	case APUS_DP_INVITED:
 	case APUS_DP_TRIAL:
