@@ -24,12 +24,6 @@ static void fill_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry
 	}
 }
 
-/* True if a sample is about to leave by itself, so that preparing a BATCH would only delay it. */
-static inline bool is_lone(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
-{
-	return e->seq == w->sent && !w->worker->out.is_packing && !w->worker->out.count;
-}
-
 static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slot,
 					  const struct apus_dp_writer_target *target)
 {
@@ -68,7 +62,7 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
 	ticket = formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes);
-	if (batches && !ticket && !is_lone(w, e) && apus_wire_may_batch(&d, e->source))
+	if (batches && !ticket && apus_wire_may_batch(&d, e->source))
 		apus_dp_out_batched(&w->worker->out, target->to, target->dest, e->source, &d);
 	else
 		apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d, ticket);
