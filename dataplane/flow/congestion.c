@@ -225,7 +225,9 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 	/* A path that has delivered nothing yet has had its least window in the queue (tcp/first). */
 	const double rate =
 		MAX((double)c->rate, APUS_DP_WINDOW_MIN_BYTES / seconds_of(c->loaded_ns));
-	const double half_link = 0.5 * MAX((double)c->peak_rate, rate / share);
+	/* Heavy loss shows that the link has become slower than that peak (tcp/much-slower). */
+	const double half_link =
+		0.5 * MAX(c->loss < HEAVY_LOSS ? (double)c->peak_rate : 0, rate / share);
 	/* A very long queue may be that of a link that has slowed down, so the claim grows there
 	 * (tcp/very-deep) at most to twice what the path has delivered (tcp/slower). */
 	const double most = MAX(half_link * seconds_of(c->least_ns + USUAL_QUEUE_NS),
@@ -335,8 +337,10 @@ static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t
 			 bool is_standard, struct apus_mono now)
 {
 	const int64_t standing_ns = c->round.queue_ns = MIN(c->round.queue_ns, queue_ns);
-	/* A standard reader shows a queue a whole sample late (standard/far-policer). */
-	const double velocity = is_standard && c->pace ? MIN(c->velocity, 2) : c->velocity;
+	/* A standard reader shows a queue a whole sample late (standard/far-policer). On a short
+	 * path that is several round trips (standard/near). */
+	const double most = c->least_ns > ACK_DELAY_NS ? 2 : 1;
+	const double velocity = is_standard && c->pace ? MIN(c->velocity, most) : c->velocity;
 	const double gain = velocity * (double)(target_ns(c) - standing_ns) /
 			    (double)(2 * (c->base_ns + c->queue_ns + c->return_ns));
 
