@@ -86,6 +86,7 @@ struct apus_writer {
 	uint32_t loan_count;      /* under the turn */
 	uint8_t representation;   /* enum apus_representation */
 	bool own_representations; /* its QoS names them; the rest of that is in its record */
+	bool awaits_instance;     /* the last write found no free instance; under the turn */
 	bool is_feed;             /* see <apus/store.h> */
 	_Atomic bool autodispose; /* set under control's lock */
 	bool deaf;                /* being deleted; under the listeners' lock */

@@ -326,6 +326,11 @@ static APUS_COLD int refuse(struct apus_writer *w, uint32_t slot, const void *lo
 			rc,
 			"writer \"%s\": the key of the sample is malformed or longer than %u bytes",
 			w->topic, w->plan->max_bytes);
+	/* An acknowledgement frees an unregistered instance. */
+	w->awaits_instance =
+		rc == APUS_ELIMIT && w->dp->cache.listed_count && w->dp->config.reliable;
+	if (w->awaits_instance)
+		return APUS_EAGAIN;
 	if (rc == APUS_ELIMIT)
 		return apus_fail(
 			rc,

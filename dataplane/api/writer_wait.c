@@ -74,13 +74,20 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 	const int64_t blocking_ns = w->dp->config.reliable ? w->max_blocking_ns : 0;
 	const bool has_rings = w->dp->shm_count > 0;
 	const bool is_held = w->dp->min_acked < w->dp->sent;
+	const bool awaits_instance = w->awaits_instance;
 	char text[BLAME_BYTES];
 
+	w->awaits_instance = false;
 	if (wait->deadline.ns == 0)
 		wait->deadline = apus_dp_blocking_end(blocking_ns, now);
 	if (apus_dp_writes_replies(w->dp) &&
 	    apus_dp_replies_make_way(w->dp, blocking_ns, &wait->deadline, now))
 		return 0;
+	if (awaits_instance && (apus_dp_worker_thread || !apus_mono_before(now, wait->deadline)))
+		return apus_fail(
+			APUS_ELIMIT,
+			"writer \"%s\": max_instances (%u) reached, and %s has not acknowledged the unregistered ones. Raise it or max_blocking_ns, or set demote.after",
+			w->topic, cache->limits.max_instances, blame(w->dp, text));
 	if (apus_dp_worker_thread)
 		return apus_fail(
 			APUS_EDEADLK,

@@ -88,6 +88,8 @@ void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
+	const struct apus_dp_cache_instance *first =
+		c->listed_count ? &c->instances[c->first_listed] : NULL;
 	const bool is_instance_full =
 		instance_idx != APUS_DP_NO_KEY &&
 		c->instances[instance_idx].count >= c->limits.max_samples_per_instance;
@@ -103,8 +105,10 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 	if (slot != NONE && apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
 	    apus_dp_cache_next(c, slot) != NONE)
 		slot = apus_dp_cache_next(c, slot);
-	if (w->owing_count == 0 || w->config.transient_local || slot == NONE ||
-	    c->entries[slot].seq > w->sent ||
+	/* A transient-local history keeps all but unregistered instances. */
+	if (w->config.transient_local)
+		slot = first && first->unregistered && !is_instance_full ? first->oldest : NONE;
+	if (w->owing_count == 0 || slot == NONE || c->entries[slot].seq > w->sent ||
 	    (!w->demoted_count && w->states[w->owing[0]].acked >= c->entries[slot].seq) ||
 	    !apus_dp_writer_may_give_up(w, c->entries[slot].seq))
 		return false;

@@ -390,7 +390,9 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 			      ? apus_dp_writer_add_instance(w, change, now)
 			      : APUS_ENOMEM;
 	if (idx < 0 && idx != APUS_EAGAIN) {
-		apus_counter_add(&w->counters.refused_instances, 1);
+		apus_counter_add(&w->counters.refused_instances, !change->is_retry);
+		if (w->cache.listed_count)
+			apus_dp_writer_ask_now(w, now);
 		return idx;
 	}
 	if (idx < 0 || !(apus_dp_writes_replies(w) || has_room(w, (uint32_t)idx) ||

@@ -161,7 +161,8 @@ enum apus_change {
 
 /**
  * Writes one sample (the in-memory image of the writer's type).
- * A reliable KEEP_ALL writer whose history is full waits up to max_blocking_ns.
+ * A reliable KEEP_ALL writer whose history is full waits up to max_blocking_ns. So does any reliable writer at
+ * max_instances while a reader has not acknowledged an unregistered instance.
  * With the setting send.thread = worker the sample is queued. APUS_ENOMEM, and APUS_ELIMIT for too many
  * instances, then report an earlier sample that the worker has dropped; the call writes nothing.
  * Returns 0, APUS_EENCODING (a string or sequence beyond its bound), APUS_ELIMIT (sample too large, or too
@@ -178,7 +179,7 @@ APUS_API int apus_write_as(struct apus_writer *writer, const void *sample, enum 
  * after another costs is paid once, and small samples share datagrams.
  * A reliable KEEP_ALL writer whose history is full waits up to max_blocking_ns in all.
  * Returns how many were written, in order; fewer than `count` if one was refused, for which alone the next
- * call gives the error. If the first was refused: that error, as apus_write().
+ * call gives the error. If the first was refused: that error, as apus_write(). A `count` of 0 is APUS_EINVAL.
  */
 APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count);
 /**
@@ -352,8 +353,8 @@ APUS_API const char *apus_reader_topic(const struct apus_reader *reader);
 /**
  * Takes up to `max` samples, oldest first, those of an instance one after another unless access is
  * ordered at topic or group scope (DDS 1.4 §2.2.2.5.3.8): they leave the reader's history but stay
- * valid until apus_return(). Returns their number (0 = none), APUS_ELIMIT if too many samples are
- * lent already. A reader that has none polls its matches through shared memory, and a driven
+ * valid until apus_return(). Returns their number (0 = none), APUS_EINVAL if `max` is 0, or APUS_ELIMIT if
+ * too many samples are lent already. A reader that has none polls its matches through shared memory, and a driven
  * worker's DPDK queue. Everything else comes by its worker, so a driven one is to be polled between
  * some calls. Fewer than `max` does not say that no more have come. With `max` from 64 the call
  * may spin for up to 30 us, if that speeds up a writer of millions of samples a second.

@@ -33,12 +33,13 @@ static struct apus_endpoint_options options(struct apus_qos *qos, uint32_t max_s
 		.topic = "Delivery", .type = &apus_shape_type, .qos = qos};
 }
 
-static void begin(struct fixture *f, enum route route, uint32_t max_samples,
-		  const char *const *settings)
+static void begin_durable(struct fixture *f, enum route route, uint32_t max_samples,
+			  const char *const *settings, bool is_durable)
 {
 	struct apus_qos qos;
 	struct apus_endpoint_options o = options(&qos, max_samples);
 
+	qos.durability = is_durable ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	memset(f, 0, sizeof(*f));
 	route_open(&f->p, route, DOMAIN, settings);
 	assert_int_equal(apus_writer_create(f->p.w, &o, &f->w), 0);
@@ -46,6 +47,12 @@ static void begin(struct fixture *f, enum route route, uint32_t max_samples,
 	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
 	route_match(&f->p, f->w, 1, f->r, 1);
 	route_settle(&f->p);
+}
+
+static void begin(struct fixture *f, enum route route, uint32_t max_samples,
+		  const char *const *settings)
+{
+	begin_durable(f, route, max_samples, settings, false);
 }
 
 static int write_next(struct fixture *f)
@@ -152,19 +159,23 @@ static int write_new_key(struct fixture *f)
 static void test_giving_up_frees_instances_too(void **state)
 {
 	(void)state;
-	for (int is_chosen = 0; is_chosen < 2; is_chosen++) {
+	for (int way = 0; way < 4; way++) {
 		const int64_t end = route_now() + 30 * SEC;
+		const bool is_chosen = way & 1;
 		struct fixture f;
 
-		begin(&f, ROUTE_UDP, 64 * HISTORY,
-		      (const char *[]){"history.instances", "4", is_chosen ? "demote.after" : NULL,
-				       "50ms", NULL});
+		begin_durable(&f, ROUTE_UDP, 64 * HISTORY,
+			      (const char *[]){"history.instances", "4",
+					       is_chosen ? "demote.after" : NULL, "50ms", NULL},
+			      way & 2);
 		while (route_writer_stat(f.w, "writer.demotions") == 0) {
 			assert_true(route_now() < end);
 			(void)write_new_key(&f);
 		}
-		for (int i = 0; i < 100; i++)
+		for (int i = 0; i < 20; i++)
 			assert_int_equal(write_new_key(&f), is_chosen ? 0 : APUS_ELIMIT);
+		if (!is_chosen)
+			assert_non_null(strstr(apus_last_error(APUS_ELIMIT), "reader "));
 		assert_int_equal(route_writer_stat(f.w, "writer.demoted_lost") > 0, is_chosen);
 		route_close(&f.p);
 	}
