@@ -477,9 +477,10 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 	struct apus_dp_policer *p = &c->policer;
 	const double bytes = (double)c->round.bytes,
 		     seconds = seconds_of(now.ns - c->round.began.ns);
-	/* Loss in a long queue (backup/overflow), or in one that another flow fills (tcp/slower, tcp/not-policed),
-	 * is no policer's. */
-	const bool is_queued = c->queue_ns > (c->cubic.window > 0 ? 3 * NOISE_NS : 6 * TARGET_NS);
+	/* Loss in a queue that another flow fills (tcp/slower, tcp/not-policed), or in a long one (backup/overflow,
+	 * group/beside-scout), is no policer's. A standard reader needs the cap even so (standard/shallow). */
+	const bool is_queued = c->cubic.window > 0 ? c->queue_ns > 3 * NOISE_NS
+						   : c->queue_ns > 5 * NOISE_NS && !is_standard;
 	/* Bursts that are soon repaired overflow a shallow port. Their mean rate is the application's (clean/port). */
 	const bool is_sparse = seconds_of(c->round.idle_ns) > 0.9 * seconds;
 	const double excess =
