@@ -7,9 +7,9 @@
  * congested, its worst member leaves as a scout. A reader that has left ignores the group, and leaves the
  * IP group too. If it still fares worse beside the group than while the group rests, the switch floods.
  *
- * A reader that only held the others up, or needs a long history, joins once it has caught up. A scout returns if unicast is
- * congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in which its own
- * stream goes on. Without members, the group gets a copy of that stream. Trials back off.
+ * A reader that only held the others up, or needs a long history, joins once it has caught up. A scout returns
+ * if unicast is congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in
+ * which its own stream goes on. Without members, the group gets a copy of that stream. Trials back off.
  *
  * The scenes `group/...` of tests/sim/paths.txt show each rule.
  */
@@ -188,6 +188,8 @@ void apus_dp_writer_open_reach(struct apus_dp_writer *w, struct apus_dp_writer_s
 	/* Only a stream of its own gives a reader's repairs congestion control (group/slow-joiner). */
 	if (has_modes(s) && (r->failures || lacks_history(w, s)))
 		r->place = r->failures ? APUS_DP_APART : APUS_DP_BEHIND;
+	if (r->place == APUS_DP_BEHIND)
+		r->since = apus_quick_mono(&w->worker->clock); /* its first burst is no flood */
 	if (echoes)
 		apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
 }
