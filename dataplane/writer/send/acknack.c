@@ -103,7 +103,8 @@ static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_wr
 					 ? apus_dp_reports_acknack(w, s, a, now)
 					 : apus_dp_standard_acknack(w, s, a, now);
 
-	/* An ACKNACK without the final flag is always answered: the reader may lack its first HEARTBEAT. */
+	/* An ACKNACK without the final flag is answered: the reader may lack its first HEARTBEAT. A reader that
+	 * waits for repairs would only repeat its ACKNACK (standard/awaits-tally). */
 	if (!has_request && apus_dp_is_reliable(s) && (is_news || !a->final)) {
 		const bool asks =
 			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
@@ -111,7 +112,9 @@ static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_wr
 
 		if (!asks && (s->signed_from || a->has_report))
 			apus_dp_writer_tally(w, s, now);
-		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
+		if (is_news || !asks || !s->repairs.flights.count ||
+		    s->rules != APUS_DP_RULES_STANDARD)
+			apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
 	}
 	/* The feedback of a standard reader has done this already. */
 	if (has_request || s->rules != APUS_DP_RULES_STANDARD)
