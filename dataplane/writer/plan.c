@@ -4,7 +4,7 @@
  * It is derived anew when a snapshot is applied and when a reader starts or stops answering.
  */
 #include "dataplane/writer/log.h"
-#include "dataplane/writer/send/sender.h"
+#include "dataplane/writer/send/join.h"
 
 #include <string.h>
 

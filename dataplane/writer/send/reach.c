@@ -13,8 +13,9 @@
  *
  * The scenes `group/...` of tests/sim/paths.txt show each rule.
  */
+#include "dataplane/writer/send/join.h"
+
 #include "base/log.h"
-#include "dataplane/writer/send/sender.h"
 #include "wire/rtps/group_probe.h"
 
 #include <sys/param.h>
@@ -66,11 +67,6 @@ struct survey {
 	bool has_moved;
 };
 
-static bool has_modes(const struct apus_dp_writer_state *s)
-{
-	return s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
-}
-
 static bool is_on_trial(const struct apus_dp_reach *r)
 {
 	return r->place >= APUS_DP_INVITED;
@@ -106,7 +102,7 @@ static bool is_history_full(const struct apus_dp_writer *w)
 
 static uint8_t mode_for(const struct apus_dp_writer_state *s)
 {
-	if (!has_modes(s) || s->reach.place <= APUS_DP_JOINING)
+	if (!apus_dp_has_modes(s) || s->reach.place <= APUS_DP_JOINING)
 		return APUS_WIRE_GROUP_TAKE;
 	return is_on_trial(&s->reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
 }
@@ -167,33 +163,6 @@ static void move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 }
 
-/* True if a late reader lacks more of the history than a first window. */
-static bool lacks_history(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
-{
-	const struct apus_dp_cache *c = &w->cache;
-
-	return apus_dp_is_reliable(s) && s->confirmed < s->matched_after && c->count &&
-	       w->written_bytes - c->entries[c->head].offset_bytes > APUS_DP_WINDOW_FIRST_BYTES;
-}
-
-void apus_dp_writer_open_reach(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
-	struct apus_dp_reach *r = &s->reach;
-
-	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo
-	 * (group/best-effort-unreached). */
-	r->place = (apus_dp_is_reliable(s) || !echoes) && !r->failures ? APUS_DP_MEMBER
-								       : APUS_DP_JOINING;
-	/* Only a stream of its own gives a reader's repairs congestion control (group/slow-joiner). */
-	if (has_modes(s) && (r->failures || lacks_history(w, s)))
-		r->place = r->failures ? APUS_DP_APART : APUS_DP_BEHIND;
-	if (r->place == APUS_DP_BEHIND)
-		r->since = apus_quick_mono(&w->worker->clock); /* its first burst is no flood */
-	if (echoes)
-		apus_dp_writer_check_reach(w, w->reach.due = (struct apus_mono){0});
-}
-
 /* A reader that keeps leaving and returning must not fill the log. */
 static void warn(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		 const char *verb, const char *remedy)
@@ -213,7 +182,7 @@ static bool miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8
 		return false;
 	warn(w, s, "does not reach",
 	     ", which gets unicast instead; check send.interfaces, multicast.ttl, firewalls and IGMP");
-	move(w, s, has_modes(s) ? APUS_DP_APART : APUS_DP_JOINING, now);
+	move(w, s, apus_dp_has_modes(s) ? APUS_DP_APART : APUS_DP_JOINING, now);
 	s->reach.misses = MISSES_MAX;
 	return true;
 }
@@ -242,8 +211,8 @@ static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destina
 								    ? s->report.answered_bytes
 								    : st->answered_bytes));
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		if (!s->reach.place || lead < 0 || !apus_dp_is_reliable(s) || !has_modes(s) ||
-		    (s->owing_at && is_history_full(w)) ||
+		if (!s->reach.place || lead < 0 || !apus_dp_is_reliable(s) ||
+		    !apus_dp_has_modes(s) || (s->owing_at && is_history_full(w)) ||
 		    (has_room(st, s) && lead - (int64_t)s->report.answered_bytes <=
 						st->path->congestion.window_bytes * 3 / 4))
 			continue;
@@ -363,7 +332,7 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 		return;
 	v->best.loss = MIN(v->best.loss, q.loss);
 	v->best.queue = MIN(v->best.queue, q.queue);
-	if (has_modes(s) && (!v->worst || q.loss + q.queue > v->worst_score)) {
+	if (apus_dp_has_modes(s) && (!v->worst || q.loss + q.queue > v->worst_score)) {
 		v->worst = s;
 		v->worst_score = q.loss + q.queue;
 	}
@@ -431,7 +400,7 @@ static void seek_flood(struct apus_dp_writer *w, struct survey *v)
 	APUS_DP_EACH_MATCH (s, w) {
 		if (!is_suspect(w, s) || !group_of(w, s))
 			continue;
-		if (!has_modes(s)) {
+		if (!apus_dp_has_modes(s)) {
 			note_flooded(w, s, v);
 			return;
 		}
@@ -508,7 +477,7 @@ static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_
 {
 	const int64_t since_ns = apus_seq_max(s->reach.since.ns, w->reach.flood_at.ns);
 
-	if (!has_modes(s) || lacks_history(w, s) ||
+	if (!apus_dp_has_modes(s) || apus_dp_lacks_history(w, s) ||
 	    v->now.ns - since_ns < HOLD_NS << s->reach.failures ||
 	    (w->reach.flood && (is_testing(w) || w->reach.suspect != s->idx)))
 		return false;
@@ -536,7 +505,7 @@ static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_w
 {
 	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s), *group = group_of(w, s);
 
-	return has_room(own, s) && !lacks_history(w, s) &&
+	return has_room(own, s) && !apus_dp_lacks_history(w, s) &&
 	       apus_dp_stream_last(own) >=
 		       (group ? apus_dp_stream_last(group) : w->reach.round_seq);
 }
@@ -549,7 +518,7 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 
 	switch (r->place) {
 	case APUS_DP_MEMBER:
-		if (r->strikes == STRIKES_MAX || (v->is_disbanded && has_modes(s)))
+		if (r->strikes == STRIKES_MAX || (v->is_disbanded && apus_dp_has_modes(s)))
 			return APUS_DP_APART;
 		return s == v->worst && v->is_measured && !v->scout_count &&
 				       !apus_mono_before(v->now, w->reach.scout_due)

@@ -246,8 +246,6 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 
 #define APUS_DP_REACH_ROUND_NS (200 * APUS_NS_PER_MS)
 apus_dp_timer_fn apus_dp_writer_reach_fn;
-/** Gives a reader its first place in a group. */
-void apus_dp_writer_open_reach(struct apus_dp_writer *w, struct apus_dp_writer_state *s);
 
 /** Has the writer's groups probed within one round from `now`. */
 static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct apus_mono now)
