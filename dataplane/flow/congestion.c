@@ -359,11 +359,15 @@ static void follow_queue(struct apus_dp_congestion *c, int64_t queue_ns, int64_t
 
 static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mono now)
 {
+	/* A short queue that the last drain has removed is that of the least window (the_window_fits_the_link). */
+	const int64_t usual_ns =
+		c->rtt_ns < c->loaded_ns + NOISE_NS / 2 ? 2 * TARGET_NS : target_ns(c) + NOISE_NS;
+
 	/* A path drains when it has yielded (tcp/slower), unless it competes already (tcp/tunnel). */
 	if (c->has_yielded && c->cubic.window == 0)
 		return true;
 	/* A path never yields if the delay grows before its rate has risen (tcp/starved, change/a-little-longer). */
-	if (c->round.queue_ns > MAX(target_ns(c) + NOISE_NS, 8 * c->variation_ns) &&
+	if (c->round.queue_ns > MAX(usual_ns, 8 * c->variation_ns) &&
 	    now.ns - c->drained_at.ns > SECOND + 32 * c->base_ns)
 		return true;
 	return !apus_mono_before(now, c->drain_due);
