@@ -202,6 +202,23 @@ const char *stateless_silence_cause(const struct peer *peer)
 		       : "its log may say why it refuses our certificate or permissions";
 }
 
+/* Interop: Fast DDS 2.9.1 can damage its record of a participant whose first announcements reach two of its
+ * threads at once. It then ignores the handshake until that participant leaves and is discovered again. */
+static void announce_departure(struct apus_sec *s, const struct peer *peer)
+{
+	const struct apus_guid key = apus_guid_make(&s->prefix, (struct apus_eid){EID_PARTICIPANT});
+	const struct apus_wire_data_out data = {
+		.writer = {EID_SPDP_WRITER},
+		.seq = INT32_MAX,
+		.qos = {.key_hash = key.bytes,
+			.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED}};
+	struct apus_wire_builder b;
+
+	begin_datagram(s, peer, &b);
+	if (apus_wire_data(&b, &data) == 0)
+		s->host.send(s->host.user, &peer->addr, b.bytes, b.length);
+}
+
 void stateless_repeat(struct apus_sec *s, struct peer *peer)
 {
 	struct mailbox *box = &peer->mailbox;
@@ -225,6 +242,9 @@ void stateless_repeat(struct apus_sec *s, struct peer *peer)
 	if (!payload.bytes || !spend(s, peer, bytes))
 		return;
 	memcpy(box->out.at + related_at, &related, sizeof(related));
+	if (box->tries == SILENT_TRIES + 1 && !peer->identity &&
+	    peer->vendor == APUS_WIRE_VENDOR_FASTDDS && spend(s, peer, HEAD_BYTES))
+		announce_departure(s, peer);
 	/* The peer may not know us yet, or may have forgotten us (scene address/final-lost). */
 	if (!related.seq || box->tries > SILENT_TRIES)
 		s->host.announce(s->host.user, &peer->addr);

@@ -356,6 +356,32 @@ static void lose_reply(struct datagram *d)
 		d->length = 0;
 }
 
+static void lose_all_but_count_departures(struct datagram *d)
+{
+	/* The end of the inline QoS of a DATA: disposed and unregistered, and the sentinel. */
+	static const uint8_t end[] = {0x71, 0, 4, 0, 0, 0, 0, 3, 1, 0, 0, 0};
+
+	recorded_count += memmem(d->bytes, d->length, end, sizeof(end)) != NULL;
+	d->length = 0;
+}
+
+static void a_silent_fast_dds_peer_is_told_once_to_forget_us(void **state)
+{
+	(void)state;
+	for (size_t is_fast_dds = 0; is_fast_dds < 2; is_fast_dds++) {
+		rig_start();
+		rig_meddle = lose_reply;
+		assert_false(rig_run());
+		if (is_fast_dds)
+			rig_peer(0)->vendor = APUS_WIRE_VENDOR_FASTDDS;
+		recorded_count = 0;
+		rig_meddle = lose_all_but_count_departures;
+		for (int i = 0; i < 12; i++)
+			rig_wait(1);
+		assert_int_equal(recorded_count, is_fast_dds);
+	}
+}
+
 static void answers_to_an_old_challenge_are_ignored(void **state)
 {
 	uint8_t challenge[SECRET_BYTES];
@@ -594,6 +620,7 @@ int main(void)
 		TEST(only_a_protected_message_has_a_number),
 		TEST(an_announcement_cannot_end_or_move_a_session),
 		TEST(a_restart_has_new_keys_and_a_forked_child_sends_nothing),
+		TEST(a_silent_fast_dds_peer_is_told_once_to_forget_us),
 		TEST(answers_to_an_old_challenge_are_ignored),
 		TEST(a_reflected_key_message_is_rejected),
 		TEST(the_signed_announcement_must_fit_the_peer_and_our_governance),
