@@ -55,7 +55,7 @@ void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *s)
 {
 	for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
-		if (!s->match_id ||
-		    apus_dp_window_check(&s->window, a->seq) == APUS_DP_SEQ_DUPLICATE)
+		if (!s->match_id || a->seq < s->window.next ||
+		    apus_dp_ranges_find(&s->window.ahead, a->seq))
 			apus_dp_assembly_end(s->reader, a);
 }

@@ -265,8 +265,8 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 		return;
 	}
 	apus_dp_reader_note_seen(state, f->seq, f->seq - 1);
-	if (!state->reliable)
-		apus_dp_window_begin_at(&state->window, f->seq);
+	if (apus_dp_window_begin_at(&state->window, f->seq))
+		apus_dp_reader_keep_asking(state, now);
 	if (f->sample_bytes > r->config.payload_bytes_max) {
 		if (v == APUS_DP_SEQ_NEW_IN_ORDER && f->seq >= state->window.next)
 			settle_too_large(state, f->seq, f->sample_bytes, count, now);

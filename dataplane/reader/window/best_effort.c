@@ -34,14 +34,6 @@ uint64_t apus_dp_window_skips(const struct apus_dp_window *w, apus_seq seq)
 	return (uint64_t)count;
 }
 
-void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
-{
-	if (w->started)
-		return;
-	w->started = w->start_movable = true;
-	w->first = w->next = seq;
-}
-
 /* Counts the numbers below `seq` that have not come, and moves on to `end`. */
 static void move(struct apus_dp_window *w, apus_seq seq, apus_seq end)
 {

@@ -86,6 +86,16 @@ enum apus_dp_seq_verdict apus_dp_window_check(const struct apus_dp_window *w, ap
 						      : APUS_DP_SEQ_BEYOND;
 }
 
+bool apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq)
+{
+	if (w->started ? !w->start_movable || seq >= w->delivered_end : w->reliable)
+		return false;
+	start_at(w, seq, true);
+	if (!w->reliable)
+		w->first = seq;
+	return true;
+}
+
 void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->started || seq < w->next)

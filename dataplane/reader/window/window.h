@@ -121,6 +121,9 @@ void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq);
  *  numbers sends such samples. Reliable; only for a number check() called new, or take() returned. */
 void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq);
 
+/** A part of a new sample has come. Returns true if the start moves down to it (scene found/gone-before-first). */
+bool apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq);
+
 /** Keeps the sample of a missing number above `next`. Returns false if `ahead` is full. */
 bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_held_link *held);
 
@@ -169,8 +172,6 @@ static inline void apus_dp_window_step(struct apus_dp_window *w)
 
 /** The sample `seq`, which check() called new, has come, whatever became of it: it is the newest. */
 void apus_dp_window_pass(struct apus_dp_window *w, apus_seq seq);
-/** A part of sample `seq` has come. Losses count from the first such sample, even if it stays incomplete. */
-void apus_dp_window_begin_at(struct apus_dp_window *w, apus_seq seq);
 /** Losses count from `first`, unless a sample has come already. Nothing below it is accepted. */
 void apus_dp_window_open_at(struct apus_dp_window *w, apus_seq first);
 /** What has not come below `end` will not come. It is lost, as if a sample had skipped it. */
