@@ -93,9 +93,21 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		apus_dp_stream_remind_soon(&w->destinations[s->destination].stream, now);
 }
 
+/* An ACKNACK without the final flag is answered, because the reader may lack its first HEARTBEAT. An answer to
+ * a prompt repeat would start an endless exchange (standard/awaits-tally, standard/limited-tally). */
+static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			 const struct apus_wire_acknack *a, struct apus_mono now)
+{
+	const struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+
+	return !a->final &&
+	       (!path || a->set.base <= 1 || a->set.base - 1 != s->confirmed ||
+		now.ns - s->heard.ns > 2 * path->congestion.latest_ns + APUS_DP_HB_FIRST_NS / 2);
+}
+
 /* A reader sends standard ACKNACKs until its first PING has come. */
 static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				     const struct apus_wire_acknack *a, bool is_news,
+				     const struct apus_wire_acknack *a, bool is_news, bool answers,
 				     struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
@@ -103,18 +115,14 @@ static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_wr
 					 ? apus_dp_reports_acknack(w, s, a, now)
 					 : apus_dp_standard_acknack(w, s, a, now);
 
-	/* An ACKNACK without the final flag is answered: the reader may lack its first HEARTBEAT. A reader that
-	 * waits for repairs would only repeat its ACKNACK (standard/awaits-tally). */
-	if (!has_request && apus_dp_is_reliable(s) && (is_news || !a->final)) {
+	if (!has_request && (is_news || answers)) {
 		const bool asks =
 			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
 						       apus_dp_writer_acked_by(w, s) < w->sent));
 
 		if (!asks && (s->signed_from || a->has_report))
 			apus_dp_writer_tally(w, s, now);
-		if (is_news || !asks || !s->repairs.flights.count ||
-		    s->rules != APUS_DP_RULES_STANDARD)
-			apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
+		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
 	}
 	/* The feedback of a standard reader has done this already. */
 	if (has_request || s->rules != APUS_DP_RULES_STANDARD)
@@ -129,10 +137,11 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
 	unsigned answer = APUS_DP_ANSWER_MATCHED;
 	bool is_news = false; /* it has yet to learn what was written while it was not served */
+	bool answers;
 
 	if (s && s->rules == APUS_DP_RULES_BEST_EFFORT && a->has_report &&
 	    apus_dp_writer_is_on_network(w, s)) {
-		serve(w, s, a, false, now);
+		serve(w, s, a, false, false, now);
 		return answer;
 	}
 	if (!s || !apus_dp_sends_acknacks(s))
@@ -149,6 +158,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	apus_counter_add(&w->counters.acknacks, 1);
 	apus_dp_writer_heard(w, s);
 	s->acked = apus_dp_writer_acked_by(w, s);
+	answers = wants_answer(w, s, a, now);
 	s->heard = now;
 	s->ack_count = a->count;
 	apus_dp_writer_purge(w, now);
@@ -166,7 +176,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 		return answer;
 	}
 	acknowledge(w, s, a, now);
-	serve(w, s, a, is_news, now);
+	serve(w, s, a, is_news, answers, now);
 	return answer;
 }
 

@@ -72,7 +72,7 @@ void apus_dp_repair_copy(struct apus_dp_repair *a, struct apus_dp_position at)
 
 	if (apus_dp_writer_find_change(a->w, at.seq, &slot) == at.seq &&
 	    (slot == NONE || !apus_dp_writer_is_rejected(a->w, slot, a->s->idx)))
-		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->stream.announced);
+		(void)put(a, slot, &at, a->has_shared && at.seq > a->d->stream.announced);
 }
 
 static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
@@ -98,7 +98,8 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	a->lost_bytes +=
 		flight.first.seq > apus_seq_max(st->announced, st->capped) ? flight.bytes : 0;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
-	apus_counter_add(&a->w->counters.group_repairs, to_group && flight.samples);
+	apus_counter_add(&a->w->counters.group_repairs,
+			 to_group && flight.samples && apus_dp_addr_is_multicast(&a->d->addr));
 }
 
 static bool is_past_end(const struct apus_dp_repair *a, uint32_t slot)
@@ -183,7 +184,8 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
  * A datagram that is lost near the writer is missing at every reader of a group. The first readers that
  * request it get their own repairs. The nack.group_readers-th request is answered by multicast, which
  * serves the later ones too. So is the first request after such a loss (test_group in test_answer.c).
- * A joiner's history is not for the group (test_group_of_different_age).
+ * Readers at one unicast address share all losses, and only their common repairs measure the path
+ * (repair/one-address). A joiner's history is not for the group (test_group_of_different_age).
  * Returns the record to complete in that case, or NULL.
  */
 static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
@@ -193,9 +195,10 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	struct apus_dp_group_request *r =
 		&a->w->worker->paths->requests[((uint64_t)a->at.seq + a->at.fragment) %
 					       APUS_DP_GROUP_REQUESTS];
+	const bool is_group = apus_dp_addr_is_multicast(&a->d->addr);
 	bool is_expected;
 
-	if (!apus_dp_addr_is_multicast(&a->d->addr) || !config->nack_group_readers ||
+	if ((is_group ? !config->nack_group_readers : a->d->state_count == 1) ||
 	    a->d->mixed_forms || a->is_unreached || a->at.seq <= st->announced)
 		return NULL;
 	if (r->stream != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
@@ -210,7 +213,7 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	}
 	r->reader_count += r->reader_idx != a->s->idx;
 	r->reader_idx = a->s->idx;
-	is_expected = st->shares_losses;
+	is_expected = st->shares_losses || !is_group;
 	st->shares_losses = r->reader_count >= config->nack_group_readers;
 	return is_expected || st->shares_losses ? r : NULL;
 }
@@ -239,7 +242,7 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 		step(a, end, shared);
 	mtu->first_piece = 0;
 	if (shared && a->part_count > part_count) {
-		a->has_multicast = true;
+		a->has_shared = true;
 		shared->end = a->at;
 		shared->stamp = a->stamp;
 	}
