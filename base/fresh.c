@@ -2,6 +2,7 @@
 /* Zero memory that costs pages only where it is used; see fresh.h. */
 #include "base/fresh.h"
 
+#include "base/atomics.h"
 #include "base/page.h"
 
 #include <stdatomic.h>
@@ -72,6 +73,14 @@ void *apus_fresh_alloc(size_t count, size_t item_bytes)
 	/* Relaxed: a sum, which orders nothing. */
 	atomic_fetch_add_explicit(&mapped, bytes, memory_order_relaxed);
 	return p;
+}
+
+void *apus_alloc_lines(size_t bytes)
+{
+	const size_t whole = (bytes + APUS_CACHE_LINE - 1) / APUS_CACHE_LINE * APUS_CACHE_LINE;
+	void *p = aligned_alloc(APUS_CACHE_LINE, whole);
+
+	return p ? memset(p, 0, whole) : NULL;
 }
 
 void apus_fresh_free(void *memory, size_t count, size_t item_bytes)

@@ -18,6 +18,9 @@
 void *apus_fresh_alloc(size_t count, size_t item_bytes);
 /** Gives it back; count and item_bytes as they were. NULL is allowed. Any thread. */
 void apus_fresh_free(void *memory, size_t count, size_t item_bytes);
+/** Zeroed heap memory that shares no cache line with other objects, for what one worker uses at each sample.
+ *  free() gives it back. NULL without memory. Any thread. */
+void *apus_alloc_lines(size_t bytes);
 /** Makes an array of this allocator hold at least `count` items. `array` is the address of its
  *  pointer, which may be NULL at first and may change. New items are zero. Returns false, and
  *  changes nothing, without memory. */

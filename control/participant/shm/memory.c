@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The memory of a route: the writer's pool and log, and the page of the match. */
+#include "base/fresh.h"
 #include "base/page.h"
 #include "control/participant/shm/internal.h"
 
@@ -102,7 +103,7 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 {
 	const struct apus_shm_log_shape shape = choose_shape(p, w, pool_grows, &quota);
 	struct apus_shm_segment memory = {.bytes = apus_page_round_up(apus_shm_log_bytes(shape))};
-	struct apus_ctl_shm_log *log = calloc(1, sizeof(*log));
+	struct apus_ctl_shm_log *log = apus_alloc_lines(sizeof(*log));
 
 	if (!log || !apus_budget_charge(p->shm->budget, memory.bytes)) {
 		free(log);

@@ -3,6 +3,7 @@
  * The table of routes, and what limits it. Every question about a route names its writer, so routes
  * are found by the writer's GUID.
  */
+#include "base/fresh.h"
 #include "control/participant/shm/internal.h"
 
 #include <stdio.h>
@@ -83,7 +84,7 @@ struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
 	*why_out = APUS_SHM_MEMORY;
 	if (!apus_budget_charge(s->budget, ROUTE_BYTES))
 		return NULL;
-	r = calloc(1, sizeof(*r));
+	r = apus_alloc_lines(sizeof(*r));
 	if (!r) {
 		apus_budget_refund(s->budget, ROUTE_BYTES);
 		return NULL;
