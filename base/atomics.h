@@ -73,6 +73,7 @@ static inline uint64_t apus_counter_get(const struct apus_counter *c)
 /** Starts to fetch the lines of `bytes` bytes from the start of a line, to be read; any address. */
 static inline void apus_prefetch(const void *from, size_t bytes)
 {
+#pragma GCC unroll 4
 	for (size_t at = 0; at < bytes; at += APUS_LINE_BYTES)
 		__builtin_prefetch((const char *)from + at);
 }

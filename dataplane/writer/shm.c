@@ -299,7 +299,7 @@ static APUS_NOINLINE void put_bare(struct apus_dp_writer *w, struct apus_dp_log 
 		apus_dp_shm_describe(seq, flags, length, (struct apus_wall){m.group_seq}), 0);
 }
 
-uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+APUS_ALWAYS_INLINE uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			 apus_seq seq, uint64_t mask, uint32_t flags)
 {
 	const struct apus_dp_entry *e = slot != NONE ? &w->cache.entries[slot] : NULL;
