@@ -224,7 +224,7 @@ static bool may_lend(struct apus_dp_writer *w)
 	return c->lent_count < c->limits.lent_slots;
 }
 
-static uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+static APUS_ALWAYS_INLINE uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			       uint64_t mask)
 {
 	const uint32_t quota = log->tickets.quota;
@@ -247,26 +247,17 @@ static void prefetch_next_slot(const struct apus_dp_cache *c)
 				    apus_dp_shm_warm_bytes(next->payload_bytes));
 }
 
-/* A best-effort reader without a ticket gets the record as a revoked one, and counts the loss. */
-static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
-			    uint64_t mask, uint32_t flags)
+/* Appends a sample that stays in its slot. `holders` are those readers of `mask` that get a ticket. */
+static APUS_ALWAYS_INLINE void append_slot(struct apus_dp_writer *w, struct apus_dp_log *log,
+					   uint32_t slot, uint64_t mask, uint64_t holders,
+					   uint32_t flags)
 {
 	struct apus_dp_cache *c = &w->cache;
 	struct apus_dp_entry *e = &c->entries[slot];
-	const uint64_t holders = reserve_ticket(w, log, slot, mask);
 	apus_shm_word *cell = apus_shm_log_free_cell(&log->records);
 
-	mask = reserve_cell(log, holders | (mask & ~log->records.reliable));
-	if (!mask)
-		return 0;
-	for (uint64_t rest = mask & ~holders; rest; rest &= rest - 1) {
-		struct apus_shm_member *m = apus_shm_log_member(&log->records, rest);
-
-		apus_shm_tickets_revoke(m, log->records.tail + 1);
-		apus_shm_log_displace(&log->records, m, true, 1);
-	}
-	if (mask & holders) {
-		flags |= apus_shm_tickets_issue(&log->tickets, mask & holders, slot)
+	if (holders) {
+		flags |= apus_shm_tickets_issue(&log->tickets, holders, slot)
 			 << APUS_DP_SHM_TICKET_SHIFT;
 		e->refs++;
 		c->lent_count++;
@@ -280,6 +271,32 @@ static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, u
 			   apus_dp_shm_describe(e->seq, flags, e->payload_bytes, e->source), 0);
 	apus_shm_tickets_tidy(&log->tickets);
 	prefetch_next_slot(c);
+}
+
+bool apus_dp_log_lend(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+		      uint64_t mask, uint32_t flags)
+{
+	if (reserve_ticket(w, log, slot, mask) != mask || log->records.displaced)
+		return false;
+	append_slot(w, log, slot, mask, mask, flags);
+	return true;
+}
+
+/* A best-effort reader without a ticket gets the record as a revoked one, and counts the loss. */
+static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+			    uint64_t mask, uint32_t flags)
+{
+	const uint64_t holders = reserve_ticket(w, log, slot, mask);
+
+	mask = reserve_cell(log, holders | (mask & ~log->records.reliable));
+	for (uint64_t rest = mask & ~holders; rest; rest &= rest - 1) {
+		struct apus_shm_member *m = apus_shm_log_member(&log->records, rest);
+
+		apus_shm_tickets_revoke(m, log->records.tail + 1);
+		apus_shm_log_displace(&log->records, m, true, 1);
+	}
+	if (mask)
+		append_slot(w, log, slot, mask, mask & holders, flags);
 	return mask;
 }
 
@@ -299,7 +316,7 @@ static APUS_NOINLINE void put_bare(struct apus_dp_writer *w, struct apus_dp_log 
 		apus_dp_shm_describe(seq, flags, length, (struct apus_wall){m.group_seq}), 0);
 }
 
-APUS_ALWAYS_INLINE uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
+uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			 apus_seq seq, uint64_t mask, uint32_t flags)
 {
 	const struct apus_dp_entry *e = slot != NONE ? &w->cache.entries[slot] : NULL;
