@@ -72,12 +72,13 @@ void apus_dp_repair_copy(struct apus_dp_repair *a, struct apus_dp_position at)
 
 	if (apus_dp_writer_find_change(a->w, at.seq, &slot) == at.seq &&
 	    (slot == NONE || !apus_dp_writer_is_rejected(a->w, slot, a->s->idx)))
-		(void)put(a, slot, &at, a->has_shared && at.seq > a->d->stream.announced);
+		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->stream.announced);
 }
 
 static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 {
 	const struct apus_dp_stream *st = &a->d->stream;
+	const bool is_multicast = apus_dp_addr_is_multicast(&a->d->addr);
 	struct apus_dp_flight flight = {
 		.first = a->at, .last = a->at, .samples = a->at.fragment == 0};
 
@@ -92,6 +93,11 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	flight.stamp = a->stamp;
 	flight.bytes = put(a, slot, &a->at, to_group);
 	apus_dp_flights_add(&a->s->repairs.flights, &flight);
+	if (to_group && !is_multicast) /* repair/two-ask */
+		APUS_DP_EACH_MEMBER (s, a->w, a->d)
+			if (apus_dp_is_reliable(s) &&
+			    !apus_dp_flights_find(&s->repairs.flights, flight.first))
+				apus_dp_flights_add(&s->repairs.flights, &flight);
 	a->budget_samples -= a->at.fragment == 0;
 	/* A history was never sent (standard/history). Loss before the present limits says nothing of
 	 * them (standard/large). */
@@ -99,7 +105,7 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 		flight.first.seq > apus_seq_max(st->announced, st->capped) ? flight.bytes : 0;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
 	apus_counter_add(&a->w->counters.group_repairs,
-			 to_group && flight.samples && apus_dp_addr_is_multicast(&a->d->addr));
+			 to_group && is_multicast && flight.samples);
 }
 
 static bool is_past_end(const struct apus_dp_repair *a, uint32_t slot)
@@ -184,8 +190,6 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
  * A datagram that is lost near the writer is missing at every reader of a group. The first readers that
  * request it get their own repairs. The nack.group_readers-th request is answered by multicast, which
  * serves the later ones too. So is the first request after such a loss (test_group in test_answer.c).
- * Readers at one unicast address share all losses, and only their common repairs measure the path
- * (repair/one-address). A joiner's history is not for the group (test_group_of_different_age).
  * Returns the record to complete in that case, or NULL.
  */
 static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
@@ -195,12 +199,8 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	struct apus_dp_group_request *r =
 		&a->w->worker->paths->requests[((uint64_t)a->at.seq + a->at.fragment) %
 					       APUS_DP_GROUP_REQUESTS];
-	const bool is_group = apus_dp_addr_is_multicast(&a->d->addr);
 	bool is_expected;
 
-	if ((is_group ? !config->nack_group_readers : a->d->state_count == 1) ||
-	    a->d->mixed_forms || a->is_unreached || a->at.seq <= st->announced)
-		return NULL;
 	if (r->stream != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
 	    (r->end.seq && r->stamp <= a->seen))
 		*r = (struct apus_dp_group_request){
@@ -213,7 +213,7 @@ static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 	}
 	r->reader_count += r->reader_idx != a->s->idx;
 	r->reader_idx = a->s->idx;
-	is_expected = st->shares_losses || !is_group;
+	is_expected = st->shares_losses;
 	st->shares_losses = r->reader_count >= config->nack_group_readers;
 	return is_expected || st->shares_losses ? r : NULL;
 }
@@ -224,7 +224,8 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	const uint32_t pieces = mtu->piece_count, part_count = a->part_count;
 	const struct apus_dp_position first = apus_dp_repair_start(a->w, range);
 	struct apus_dp_position end = {range.seq + range.count, 0};
-	struct apus_dp_group_request *shared;
+	struct apus_dp_group_request *shared = NULL;
+	bool to_all;
 
 	if (range.fragment)
 		end = (struct apus_dp_position){range.seq,
@@ -235,14 +236,19 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 		end = a->end;
 	if (a->is_cut || !apus_dp_position_before(a->at, end))
 		return;
-	shared = share_request(a);
+	/* Readers at one unicast address share all losses, and only their common repairs measure the path
+	 * (repair/one-address). A joiner's history is not for the others (test_group_of_different_age). */
+	to_all = a->d->state_count > 1 && !a->d->mixed_forms && !a->is_unreached &&
+		 a->at.seq > a->d->stream.announced;
+	if (to_all && apus_dp_addr_is_multicast(&a->d->addr))
+		to_all = a->w->worker->config.nack_group_readers && (shared = share_request(a));
 	/* A policer may never pass all pieces of a fragment (uplink/pieces, uplink/lost-piece in paths.txt). */
 	mtu->first_piece = shared ? 0 : range.fragment;
 	while (!a->is_cut && apus_dp_position_before(a->at, end))
-		step(a, end, shared);
+		step(a, end, to_all);
 	mtu->first_piece = 0;
 	if (shared && a->part_count > part_count) {
-		a->has_shared = true;
+		a->has_multicast = true;
 		shared->end = a->at;
 		shared->stamp = a->stamp;
 	}

@@ -28,7 +28,7 @@ struct apus_dp_repair {
 	/** This member misses the probe and the PINGs of a group that is not congested. The group's repairs do not
 	 *  count for it, and it gets its own (group/cut-off, group/cut-off-early). */
 	bool is_unreached;
-	bool is_cut, has_sent, has_shared;
+	bool is_cut, has_sent, has_multicast;
 	struct apus_dp_position at, end; /* how far the answer has come, and can go */
 	struct apus_dp_gap_run gap;
 	struct apus_dp_flight skipped; /* the first that was requested again; first.seq 0: none */
