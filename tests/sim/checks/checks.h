@@ -81,6 +81,8 @@ int64_t count_passing(const struct item *writer, const struct item *reader, int6
 		      int64_t end);
 /** How long the links, losses and applications of the scene can justify a wait. */
 int64_t patience_ns(void);
+/** The index of the first sample that may be sent as it is written. */
+int64_t first_sent(const struct item *writer);
 
 /* --- safety.c --- */
 

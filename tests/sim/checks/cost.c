@@ -29,16 +29,6 @@ static uint32_t wanted_tags(const struct item *writer, const struct item *node, 
 	return tags;
 }
 
-/* A reader that exists already can match while the writer is still preloading. */
-static int64_t first_sent(const struct item *writer)
-{
-	EACH_OF (writer->parent, READER, r)
-		if (writer->preload &&
-		    r->start <= MAX(record_of(writer)->begun_ns[writer->preload - 1], 0))
-			return 0;
-	return writer->preload;
-}
-
 static int64_t writer_bytes(const struct item *writer, bool filters, bool multicasts)
 {
 	int64_t copies[TAGS] = {0}, bytes = 0;

@@ -138,6 +138,16 @@ int64_t count_passing(const struct item *writer, const struct item *reader, int6
 	return count;
 }
 
+/* A reader that exists already can match while the writer is still preloading. */
+int64_t first_sent(const struct item *writer)
+{
+	EACH_OF (writer->parent, READER, r)
+		if (writer->preload &&
+		    r->start <= MAX(record_of(writer)->begun_ns[writer->preload - 1], 0))
+			return 0;
+	return writer->preload;
+}
+
 /* A small reader gets one history of samples in each round trip, and a small KEEP_ALL writer sends one. */
 static int64_t sample_ns(const struct item *writer, const struct item *reader)
 {
@@ -153,7 +163,8 @@ static int64_t work_ns(int64_t slowest_bps)
 	double ns = 0;
 
 	EACH (WRITER, w) {
-		const int64_t count = w->count + MIN(w->preload, w->keys * w->depth);
+		const int64_t count = w->count + w->preload - first_sent(w) +
+				      MIN(first_sent(w), w->keys * w->depth);
 		const int64_t bytes =
 			count * (w->size + 150 + (w->large - w->size) * w->large_share / WHOLE) +
 			2 * w->large;
