@@ -53,8 +53,8 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_dp_shm_ter
 	return 0;
 }
 
-static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end, uint64_t offset, uint64_t grown_bytes,
-				  size_t bytes)
+static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end, uint64_t offset,
+						     uint64_t grown_bytes, size_t bytes)
 {
 	struct apus_shm_area *area = end->area;
 

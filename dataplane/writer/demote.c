@@ -85,32 +85,48 @@ void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
 	apus_dp_writer_drop(w, slot);
 }
 
+static bool may_lose(const struct apus_dp_writer *w, uint32_t slot)
+{
+	return w->cache.entries[slot].seq <= w->sent && w->owing_count &&
+	       apus_dp_writer_may_give_up(w, w->cache.entries[slot].seq);
+}
+
+bool apus_dp_writer_give_up_instance(struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache_instance *first = &w->cache.instances[w->cache.first_listed];
+
+	if (!w->cache.listed_count || !first->unregistered || !first->count ||
+	    !may_lose(w, first->newest))
+		return false;
+	while (first->count)
+		apus_dp_writer_drop_unacked(w, first->oldest);
+	return true;
+}
+
 bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
-	const struct apus_dp_cache_instance *first =
-		c->listed_count ? &c->instances[c->first_listed] : NULL;
 	const bool is_instance_full =
 		instance_idx != APUS_DP_NO_KEY &&
 		c->instances[instance_idx].count >= c->limits.max_samples_per_instance;
 	uint32_t slot = is_instance_full ? c->instances[instance_idx].oldest : c->head;
 
-	if (slot != NONE && c->entries[slot].seq <= w->service.answered) {
+	if (slot == NONE)
+		return false;
+	if (c->entries[slot].seq <= w->service.answered) {
 		apus_dp_writer_drop(w, slot);
 		apus_counter_add(&w->counters.displaced, 1);
 		return true;
 	}
-	/* A slow link would deliver nothing if each sample gave way before its last fragment
-	 * (slow/short-history). */
-	if (slot != NONE && apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
-	    apus_dp_cache_next(c, slot) != NONE)
-		slot = apus_dp_cache_next(c, slot);
 	/* A transient-local history keeps all but unregistered instances. */
 	if (w->config.transient_local)
-		slot = first && first->unregistered && !is_instance_full ? first->oldest : NONE;
-	if (w->owing_count == 0 || slot == NONE || c->entries[slot].seq > w->sent ||
-	    (!w->demoted_count && w->states[w->owing[0]].acked >= c->entries[slot].seq) ||
-	    !apus_dp_writer_may_give_up(w, c->entries[slot].seq))
+		return !is_instance_full && apus_dp_writer_give_up_instance(w);
+	/* A slow link would deliver nothing if each sample gave way before its last fragment
+	 * (slow/short-history). */
+	if (apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
+	    apus_dp_cache_next(c, slot) != NONE)
+		slot = apus_dp_cache_next(c, slot);
+	if (!may_lose(w, slot) || c->entries[slot].seq <= w->min_acked)
 		return false;
 	apus_dp_writer_drop_unacked(w, slot);
 	return true;

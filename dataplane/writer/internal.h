@@ -225,6 +225,8 @@ bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state
 			   struct apus_mono now);
 /** True if a full history need not wait for any reader that lacks this sample. */
 bool apus_dp_writer_may_give_up(const struct apus_dp_writer *w, apus_seq seq);
+/** Drops the samples of the instance that was unregistered first, if that holds for them. */
+bool apus_dp_writer_give_up_instance(struct apus_dp_writer *w);
 /** Drops such a sample, and counts it if a demoted reader loses it. */
 void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot);
 

@@ -224,8 +224,8 @@ static bool may_lend(struct apus_dp_writer *w)
 	return c->lent_count < c->limits.lent_slots;
 }
 
-static APUS_ALWAYS_INLINE uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
-			       uint64_t mask)
+static APUS_ALWAYS_INLINE uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log,
+						  uint32_t slot, uint64_t mask)
 {
 	const uint32_t quota = log->tickets.quota;
 	const uint32_t share = apus_dp_shm_share(quota, w->cache.entries[slot].payload_bytes);

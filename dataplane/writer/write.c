@@ -290,11 +290,8 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 		apus_dp_writer_look_at_shm(w, now);
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	}
-	while (idx < 0 && c->listed_count && apus_dp_writer_give_up(w, APUS_DP_NO_KEY))
+	while (idx < 0 && apus_dp_writer_give_up_instance(w))
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
-	if (idx < 0 && w->may_drop)
-		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
-						 apus_dp_writer_acked_enough(w));
 	if (idx < 0)
 		return idx;
 	if (c->keys.count > APUS_DP_MANY_KEYS)
@@ -323,6 +320,19 @@ static uint32_t ask_every(const struct apus_dp_writer *w)
 	return fits && !w->has_unregistered && !w->config.publisher ? UINT32_MAX : ASK_EVERY;
 }
 
+/* The instance `idx` is about to have a sample again, so it stays. */
+static bool evict_others(struct apus_dp_cache *c, uint32_t idx, apus_seq acked)
+{
+	const bool was_unregistered = c->instances[idx].unregistered;
+	uint32_t count;
+
+	c->instances[idx].unregistered = false;
+	count = apus_dp_cache_evict(c, acked);
+	if (was_unregistered)
+		apus_dp_cache_unregister(c, idx);
+	return count;
+}
+
 static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono now)
 {
 	apus_dp_writer_purge(w, now);
@@ -330,19 +340,9 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 		apus_dp_writer_serve(w, now);
 	if (!has_room(w, idx) && w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
-	if (!has_room(w, idx)) {
-		/* This instance is about to have a sample again, so it must stay. */
-		const bool was_unregistered = w->cache.instances[idx].unregistered;
-
-		w->cache.instances[idx].unregistered = false;
-		(void)apus_dp_cache_evict(&w->cache, w->config.transient_local
-							     ? apus_dp_writer_acked_enough(w)
-							     : w->min_acked);
-		if (was_unregistered)
-			apus_dp_cache_unregister(&w->cache, idx);
-	}
 	while (!has_room(w, idx))
-		if (!apus_dp_writer_shed_stored(w, idx) && !apus_dp_writer_give_up(w, idx))
+		if (!evict_others(&w->cache, idx, w->min_acked) &&
+		    !apus_dp_writer_shed_stored(w, idx) && !apus_dp_writer_give_up(w, idx))
 			return false;
 	return true;
 }

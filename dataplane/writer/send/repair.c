@@ -104,8 +104,7 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	a->lost_bytes +=
 		flight.first.seq > apus_seq_max(st->announced, st->capped) ? flight.bytes : 0;
 	apus_counter_add(&a->w->counters.repairs, flight.samples);
-	apus_counter_add(&a->w->counters.group_repairs,
-			 to_group && is_multicast && flight.samples);
+	apus_counter_add(&a->w->counters.group_repairs, to_group && is_multicast && flight.samples);
 }
 
 static bool is_past_end(const struct apus_dp_repair *a, uint32_t slot)

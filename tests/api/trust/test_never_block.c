@@ -93,12 +93,18 @@ static void a_frozen_reader_keeps_no_instance(void **state)
 {
 	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_lost_status lost = {0};
 		struct fixture f;
 
 		begin(&f, route, never_block);
 		for (uint32_t id = 0; id < COUNT; id++) {
 			assert_int_equal(apus_write(f.w, &(struct order){.id = id}), 0);
 			assert_int_equal(apus_unregister(f.w, &(struct order){.id = id}), 0);
+		}
+		/* Each sample is taken, or counted as lost. */
+		for (uint32_t taken = 0; taken + lost.total < COUNT; step(&f)) {
+			taken += apus_take_next(f.slow, &(struct order){0}, NULL, NULL) == 1;
+			assert_true(apus_reader_lost_status(f.slow, NULL, &lost) >= 0);
 		}
 		route_close(&f.p);
 	}

@@ -59,7 +59,7 @@ static struct wire_pair pair;
 static struct wire_endpoints ends;
 static struct wire_options options;
 static struct apus_writer writer;
-static uint32_t ack_count;
+static uint32_t ack_count, max_samples = ROOM;
 
 static void open_writer(bool reliable, int64_t max_blocking_ns)
 {
@@ -68,7 +68,7 @@ static void open_writer(bool reliable, int64_t max_blocking_ns)
 	event_ns = 0;
 	ack_count = 100;
 	options = (struct wire_options){
-		.reliable = reliable, .keep_all = true, .depth = 1, .max_samples = ROOM};
+		.reliable = reliable, .keep_all = true, .depth = 1, .max_samples = max_samples};
 	wire_pair_init(&pair, 9);
 	wire_endpoints_init(&pair, &ends, &options);
 	wire_match(&pair, &ends, true, &options);
@@ -168,6 +168,28 @@ static void test_room_comes(void **state)
 	close_writer();
 }
 
+static void test_an_instance_comes_free(void **state)
+{
+	struct apus_shape shape = {.color = "A"};
+	int64_t begun;
+
+	(void)state;
+	max_samples = 64;
+	open_writer(true, 50 * MS);
+	max_samples = ROOM;
+	assert_int_equal(apus_unregister(&writer, &shape), 0);
+	while (ends.writer->cache.keys.count < ends.writer->cache.limits.max_instances) {
+		shape.color[0]++;
+		assert_int_equal(apus_write(&writer, &shape), 0);
+	}
+	begun = clock_ns;
+	event_ns = begun + 30 * MS;
+	event = acknowledge;
+	assert_int_equal(write_x(1), 0);
+	assert_int_equal(clock_ns - begun, 30 * MS);
+	close_writer();
+}
+
 /* Just in time: what comes within the last nap is seen by a last attempt. */
 static void test_room_comes_at_the_end(void **state)
 {
@@ -246,10 +268,15 @@ static void test_wait_acked(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_exactly),     cmocka_unit_test(test_not_at_all),
-		cmocka_unit_test(test_room_comes),  cmocka_unit_test(test_room_comes_at_the_end),
-		cmocka_unit_test(test_infinite),    cmocka_unit_test(test_many),
-		cmocka_unit_test(test_best_effort), cmocka_unit_test(test_wait_acked),
+		cmocka_unit_test(test_exactly),
+		cmocka_unit_test(test_not_at_all),
+		cmocka_unit_test(test_room_comes),
+		cmocka_unit_test(test_room_comes_at_the_end),
+		cmocka_unit_test(test_infinite),
+		cmocka_unit_test(test_many),
+		cmocka_unit_test(test_an_instance_comes_free),
+		cmocka_unit_test(test_best_effort),
+		cmocka_unit_test(test_wait_acked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
