@@ -174,10 +174,7 @@ static void copy_fragments(struct apus_dp_assembly *a, const struct apus_wire_da
 			   uint32_t first_idx, const uint8_t *payload)
 {
 	uint8_t *sample = apus_dp_slot_room(a->slot);
-	const bool is_all_new = first_idx >= a->highest;
 
-	if (is_all_new)
-		memcpy(sample + (size_t)first_idx * f->fragment_bytes, payload, f->payload_bytes);
 	for (uint32_t k = first_idx; k < first_idx + f->count; k++) {
 		size_t from = (size_t)(k - first_idx) * f->fragment_bytes;
 		size_t n = f->payload_bytes - from;
@@ -186,8 +183,7 @@ static void copy_fragments(struct apus_dp_assembly *a, const struct apus_wire_da
 		if (a->bits[k / 64] >> k % 64 & 1)
 			continue;
 		n = n < f->fragment_bytes ? n : f->fragment_bytes;
-		if (!is_all_new)
-			memcpy(to, payload + from, n);
+		memcpy(to, payload + from, n);
 		/* Interop: Fast DDS 3 declares the padding at the end of a sample in its
 		 * encapsulation header, but leaves it out of the size of a fragmented one. */
 		if (k == 0 && n >= APUS_WIRE_ENCAP_BYTES && a->sample_bytes % 4 != 0)

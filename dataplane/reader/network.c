@@ -27,7 +27,8 @@ static enum apus_dp_filter_word filter_word(const struct apus_dp_reader_state *s
 
 /* ---- samples -------------------------------------------------------------------------------- */
 
-enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, apus_seq seq)
+APUS_ALWAYS_INLINE enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s,
+								 apus_seq seq)
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
@@ -41,57 +42,38 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 	return apus_dp_window_check(&s->window, seq);
 }
 
-static APUS_ALWAYS_INLINE void admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				     struct apus_dp_batch *batch, bool may_step)
+static APUS_ALWAYS_INLINE void deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+				       const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	const struct apus_dp_origin *origin = batch->origin;
+	struct apus_dp_batch batch = {.now = now, .origin = origin};
 	struct apus_sample *direct = NULL;
 	enum apus_dp_admit_result result;
 
+	apus_dp_batch_begin(r, now);
 	if (r->taker)
 		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
 					    origin && origin->is_last &&
 						    !s->window.ahead.held_count);
-	batch->direct = direct;
-	a->refused_before = !may_step && s->window.refused == a->seq;
+	batch.direct = direct;
+	a->refused_before = s->window.refused == a->seq;
 	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
 		apus_counter_add(&r->counters.filter_info, 1);
-	result = apus_dp_reader_receive(s, a, batch);
-	if (direct != batch->direct)
+	result = apus_dp_reader_receive(s, a, &batch);
+	if (direct != batch.direct)
 		r->taker->count++;
 	apus_dp_slot_release_ref(r, a->slot_ref);
-	if (APUS_UNLIKELY(result == APUS_DP_REFUSED)) {
-		r->any_refused = true;
-		if (s->reliable) {
-			apus_dp_window_refuse(&s->window, a->seq);
-			return;
-		}
+	r->any_refused |= result == APUS_DP_REFUSED;
+	if (APUS_UNLIKELY(result == APUS_DP_REFUSED) && s->reliable) {
+		apus_dp_window_refuse(&s->window, a->seq);
+	} else {
+		if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable)
+			apus_dp_window_reject(&s->window, a->seq);
+		else
+			apus_dp_window_done(&s->window, a->seq);
+		apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
 	}
-	if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable)
-		apus_dp_window_reject(&s->window, a->seq);
-	else if (may_step && a->seq == s->window.next)
-		apus_dp_window_step(&s->window);
-	else
-		apus_dp_window_done(&s->window, a->seq);
-	apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
-}
-
-static APUS_ALWAYS_INLINE void deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				       const struct apus_dp_origin *origin, bool may_step,
-				       struct apus_mono now)
-{
-	struct apus_dp_batch batch = {.now = now, .origin = origin};
-
-	apus_dp_batch_begin(s->reader, now);
-	admit(s, a, &batch, may_step);
-	apus_dp_batch_end(s->reader, &batch);
-}
-
-static APUS_NOINLINE void deliver_any(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				      const struct apus_dp_origin *origin, struct apus_mono now)
-{
-	deliver(s, a, origin, false, now);
+	apus_dp_batch_end(r, &batch);
 }
 
 void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -100,7 +82,7 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 	     (h = (struct apus_dp_held *)apus_dp_window_take(&s->window));) {
 		s->reader->held_count--;
 		s->reader->held_bytes -= h->arrival.payload_bytes;
-		deliver_any(s, &h->arrival, NULL, now);
+		deliver(s, &h->arrival, NULL, now);
 		apus_dp_free_list_put(&s->reader->held_pool, h);
 	}
 	if (s->assemblies)
@@ -108,16 +90,21 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 	apus_dp_reader_note_lost(s);
 }
 
-void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-			   const struct apus_dp_origin *origin, struct apus_mono now)
+APUS_ALWAYS_INLINE void apus_dp_reader_arrive(struct apus_dp_reader_state *s,
+					      struct apus_dp_arrival *a,
+					      const struct apus_dp_origin *origin,
+					      struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 	enum apus_dp_seq_verdict v = apus_dp_reader_check(s, a->seq);
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
-		deliver_any(s, a, origin, now);
-		apus_dp_reader_follow_window(s, now);
-		apus_dp_reader_keep_asking(s, now); /* the start may have moved down */
+		deliver(s, a, origin, now);
+		if (s->assemblies || s->window.ahead.first ||
+		    apus_dp_window_has_missing(&s->window)) {
+			apus_dp_reader_follow_window(s, now);
+			apus_dp_reader_keep_asking(s, now); /* the start may have moved down */
+		}
 	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
 		apus_dp_reader_note_seen(s, a->seq, a->seq);
 		apus_dp_reader_hold_back(s, a);
@@ -187,11 +174,6 @@ void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
 	apus_dp_held_set(out, &a);
 }
 
-static APUS_ALWAYS_INLINE bool is_next(const struct apus_dp_reader_state *s, apus_seq seq)
-{
-	return seq == s->window.next && apus_dp_window_may_step(&s->window);
-}
-
 void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,
 			 const struct apus_dp_origin *origin, struct apus_mono now)
 {
@@ -207,15 +189,7 @@ void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_w
 	if (APUS_UNLIKELY(data->seq == state->reports.reordering.watched.seq))
 		apus_dp_reader_note_watched(state, origin->is_unicast, 1, 1, now);
 	describe(state, data, origin, &marks, &a);
-	if (APUS_LIKELY(is_next(state, data->seq))) {
-		apus_counter_add(&state->reader->counters.received, 1);
-		deliver(state, &a, origin, true, now);
-		apus_dp_reader_note_lost(state);
-	} else {
-		struct apus_dp_arrival copy = a; /* `a` stays in registers */
-
-		apus_dp_reader_arrive(state, &copy, origin, now);
-	}
+	apus_dp_reader_arrive(state, &a, origin, now);
 	if (APUS_UNLIKELY(state->window.next <= data->seq) && data->reader.value && a.has_data &&
 	    !data->qos.list)
 		infer_heartbeat(state, data->seq, now);

@@ -116,7 +116,8 @@ void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
 	w->delivered_end = w->next = seq + 1;
 	w->refused = 0;
 	w->start_movable = false;
-	settle(w, 0, 0, APUS_DP_RANGE_IRRELEVANT);
+	if (w->ahead.first)
+		settle(w, 0, 0, APUS_DP_RANGE_IRRELEVANT);
 }
 
 bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_held_link *held)

@@ -147,27 +147,6 @@ static inline struct apus_dp_held_link *apus_dp_window_take(struct apus_dp_windo
 	return apus_dp_window_is_ready(w) ? apus_dp_ranges_take(&w->ahead) : NULL;
 }
 
-/** True if `next` is new and in order, and delivering it would settle no other number.
- *  Then apus_dp_window_step() does what apus_dp_window_done() would. */
-static inline bool apus_dp_window_may_step(const struct apus_dp_window *w)
-{
-	return w->started && w->next < APUS_DP_SEQ_MAX && !w->ahead.first && !w->refused;
-}
-
-static inline void apus_dp_window_step(struct apus_dp_window *w)
-{
-	apus_seq seq = w->next;
-
-	if (!w->reliable) {
-		apus_dp_window_done(w, seq);
-		return;
-	}
-	if (w->highest < seq)
-		w->highest = seq;
-	w->start_movable = false;
-	w->delivered_end = w->next = seq + 1;
-}
-
 /* best_effort.c; for a window that is not reliable. */
 
 /** The sample `seq`, which check() called new, has come, whatever became of it: it is the newest. */
