@@ -244,6 +244,12 @@ static APUS_ALWAYS_INLINE bool has_room(const struct apus_dp_out *out,
 	       apus_wire_datagram_bytes(&d->builder) + bytes <= path_room(out, &d->to);
 }
 
+static APUS_ALWAYS_INLINE bool is_for(const struct apus_dp_datagram *d,
+				      const struct apus_prefix *dest)
+{
+	return dest ? d->has_dest && apus_prefix_equal(&d->dest, dest) : !d->has_dest;
+}
+
 /* Returns a datagram with room for `bytes`. Its first submessage may be as large as the buffer. Under
  * `may_send`, a datagram is for one participant only. */
 static APUS_ALWAYS_INLINE struct apus_dp_datagram *place(struct apus_dp_out *out,
@@ -253,8 +259,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *place(struct apus_dp_out *out
 {
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (APUS_LIKELY(d && apus_dp_datagram_is_for(d, dest) &&
-			has_room(out, d, bytes, has_payload)))
+	if (APUS_LIKELY(d && is_for(d, dest) && has_room(out, d, bytes, has_payload)))
 		return d;
 	if (!d || out->may_send || !has_room(out, d, bytes + INFO_DST_BYTES, has_payload))
 		d = open_datagram(out, to, d);
@@ -470,10 +475,11 @@ void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
 			 const struct apus_prefix *dest, struct apus_wall timestamp,
 			 struct apus_wire_data_out *data)
 {
-	const uint32_t reserved = apus_dp_out_reserved(out, data->reader);
+	/* A BATCH leaves room for its protection. */
+	const uint32_t reserved = out->seal_bytes + (data->reader.value ? 0 : out->macs_bytes);
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (!d || !apus_dp_datagram_is_for(d, dest) || reserved >= d->pack_bytes ||
+	if (!d || !is_for(d, dest) || reserved >= d->pack_bytes ||
 	    !apus_wire_batch_add(&d->builder, &d->batch, data, timestamp, d->pack_bytes - reserved))
 		begin_batch(out, to, dest, timestamp, data, reserved);
 }

@@ -114,34 +114,6 @@ void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
 			 const struct apus_prefix *dest, struct apus_wall timestamp,
 			 struct apus_wire_data_out *data);
 
-static APUS_ALWAYS_INLINE bool apus_dp_datagram_is_for(const struct apus_dp_datagram *d,
-						       const struct apus_prefix *dest)
-{
-	return dest ? d->has_dest && apus_prefix_equal(&d->dest, dest) : !d->has_dest;
-}
-
-/** The room that a BATCH leaves for its protection. */
-static inline uint32_t apus_dp_out_reserved(const struct apus_dp_out *out, struct apus_eid reader)
-{
-	return out->seal_bytes + (reader.value ? 0 : out->macs_bytes);
-}
-
-/** Tries apus_wire_batch_continue() on the current datagram, which must exist. */
-static APUS_ALWAYS_INLINE bool apus_dp_out_continue(struct apus_dp_out *out,
-						    const struct apus_dp_addr *to,
-						    const struct apus_prefix *dest,
-						    struct apus_wall timestamp,
-						    const struct apus_wire_data_out *data)
-{
-	const uint32_t reserved = apus_dp_out_reserved(out, data->reader);
-	struct apus_dp_datagram *d = out->current;
-
-	return APUS_LIKELY(apus_dp_addr_equal(&d->to, to) && apus_dp_datagram_is_for(d, dest) &&
-			   reserved < d->pack_bytes) &&
-	       apus_wire_batch_continue(&d->builder, &d->batch, data, timestamp,
-					d->pack_bytes - reserved);
-}
-
 /** Adds a DATA_FRAG likewise; frag->payload is where its fragments start in the sample. */
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,

@@ -133,6 +133,22 @@ static APUS_NOINLINE void convert(uint8_t *datagram, struct apus_wire_open_batch
 	open->end += CONVERSION_BYTES;
 }
 
+/* Ends the record whose sample belongs at `at`. The sample has usually just been written as a header
+ * and a body. A load across both stores would wait for them. */
+static void finish(struct apus_wire_builder *b, struct apus_wire_open_batch *open, uint32_t at,
+		   const uint8_t *payload, uint32_t payload_bytes)
+{
+	const uint32_t end = at + apus_wire_padded(payload_bytes), offset = open->offset;
+	uint8_t *const bytes = b->bytes;
+
+	b->length = open->end = end;
+	apus_wire_store_u16le(bytes + offset + 2,
+			      (uint16_t)(end - offset - APUS_WIRE_SUBHEADER_BYTES));
+	apus_wire_store_u32le(bytes + end - 4, 0); /* the padding */
+	memcpy(bytes + at, payload, 4);
+	apus_wire_copy_short(bytes + at + 4, payload + 4, payload_bytes - 4);
+}
+
 bool apus_wire_batch_add(struct apus_wire_builder *b, struct apus_wire_open_batch *open,
 			 const struct apus_wire_data_out *data, struct apus_wall timestamp,
 			 uint32_t limit_bytes)
@@ -166,7 +182,6 @@ bool apus_wire_batch_add(struct apus_wire_builder *b, struct apus_wire_open_batc
 		at = put_word(at, (uint32_t)step_ns);
 	open->last = data->seq;
 	open->timestamp = timestamp;
-	apus_wire_batch_finish(b, open, (uint32_t)(at - b->bytes), data->payload,
-			       data->payload_bytes);
+	finish(b, open, (uint32_t)(at - b->bytes), data->payload, data->payload_bytes);
 	return true;
 }

@@ -150,45 +150,4 @@ bool apus_wire_batch_add(struct apus_wire_builder *b, struct apus_wire_open_batc
 			 const struct apus_wire_data_out *data, struct apus_wall timestamp,
 			 uint32_t limit_bytes);
 
-/* Ends the record whose sample belongs at `at`. The sample has usually just been written as a header
- * and a body. A load across both stores would wait for them. */
-static APUS_ALWAYS_INLINE void apus_wire_batch_finish(struct apus_wire_builder *b,
-						      struct apus_wire_open_batch *open,
-						      uint32_t at, const uint8_t *payload,
-						      uint32_t payload_bytes)
-{
-	const uint32_t end = at + apus_wire_padded(payload_bytes), offset = open->offset;
-	uint8_t *const bytes = b->bytes;
-
-	b->length = open->end = end;
-	apus_wire_store_u16le(bytes + offset + 2,
-			      (uint16_t)(end - offset - APUS_WIRE_SUBHEADER_BYTES));
-	apus_wire_store_u32le(bytes + end - 4, 0); /* the padding */
-	memcpy(bytes + at, payload, 4);
-	apus_wire_copy_short(bytes + at + 4, payload + 4, payload_bytes - 4);
-}
-
-/** The usual case of apus_wire_batch_add(), with the same bytes: a sample without inline QoS follows
- *  closely on the last one of a BATCH. Returns false in any other case. */
-static APUS_ALWAYS_INLINE bool apus_wire_batch_continue(struct apus_wire_builder *b,
-							struct apus_wire_open_batch *open,
-							const struct apus_wire_data_out *data,
-							struct apus_wall timestamp,
-							uint32_t limit_bytes)
-{
-	const uint64_t step_ns = (uint64_t)(timestamp.ns - open->timestamp.ns);
-	const uint32_t at = open->end, bytes = apus_wire_padded(data->payload_bytes);
-
-	if (APUS_UNLIKELY(open->writer.value != data->writer.value || open->first == open->last ||
-			  data->seq != open->last + 1 || b->length != at ||
-			  at + 4 + bytes > limit_bytes || step_ns >= APUS_WIRE_BATCH_LONG_STEP ||
-			  open->list_bytes || open->reader.value != data->reader.value))
-		return false;
-	open->last = data->seq;
-	open->timestamp = timestamp;
-	apus_wire_store_u32le(b->bytes + at, bytes / 4 | (uint32_t)step_ns << 16);
-	apus_wire_batch_finish(b, open, at + 4, data->payload, data->payload_bytes);
-	return true;
-}
-
 #endif

@@ -174,10 +174,8 @@ static APUS_NOINLINE void put_copy(struct apus_dp_writer *w, uint32_t slot,
 }
 
 /* The reader counts the overhead of each submessage, and a narrow path makes more of them. */
-static APUS_NOINLINE uint32_t put_any(struct apus_dp_writer *w, uint32_t slot,
-				      struct apus_dp_position *at,
-				      const struct apus_dp_writer_target *target,
-				      uint32_t budget_bytes)
+uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
+			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
 {
 	const uint32_t extra_bytes = w->worker->out.mtu.extra_bytes;
 	const struct apus_dp_position first =
@@ -188,40 +186,4 @@ static APUS_NOINLINE uint32_t put_any(struct apus_dp_writer *w, uint32_t slot,
 	if (APUS_UNLIKELY(target->trial))
 		put_copy(w, slot, first, *at, *target);
 	return bytes;
-}
-
-/* Does what put_any() would do for a small sample that needs nothing but its payload, and continues a BATCH.
- * The description stays in registers here. */
-static APUS_NOINLINE uint32_t put_packed(struct apus_dp_writer *w, uint32_t slot,
-					 struct apus_dp_position *at,
-					 const struct apus_dp_writer_target *target,
-					 uint32_t budget_bytes)
-{
-	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const struct apus_wire_data_out d = {.reader = target->reader,
-					     .writer = w->eid,
-					     .seq = e->seq,
-					     .payload = e->payload,
-					     .payload_bytes = e->payload_bytes,
-					     .key_only = e->key_only};
-
-	if (APUS_UNLIKELY((!target->takes_batches) | target->inline_qos | (uintptr_t)target->trial |
-			  (target->form & APUS_DP_FORMS_OF_PAYLOADS) | e->kind | e->evaluated |
-			  e->marked) ||
-	    APUS_UNLIKELY(d.payload_bytes >= APUS_DP_ATTACH_MIN_BYTES ||
-			  d.payload_bytes > w->worker->config.fragment_bytes ||
-			  !apus_wire_may_batch(&d, e->source)) ||
-	    !apus_dp_out_continue(&w->worker->out, target->to, target->dest, e->source, &d))
-		return put_any(w, slot, at, target, budget_bytes);
-	apus_counter_add(&w->counters.data_sent, 1);
-	*at = (struct apus_dp_position){at->seq + 1, 0};
-	return apus_wire_padded(d.payload_bytes) + APUS_WIRE_OVERHEAD_BYTES;
-}
-
-uint32_t apus_dp_writer_put(struct apus_dp_writer *w, uint32_t slot, struct apus_dp_position *at,
-			    const struct apus_dp_writer_target *target, uint32_t budget_bytes)
-{
-	if (w->worker->out.current && slot != APUS_SHM_NO_SLOT)
-		return put_packed(w, slot, at, target, budget_bytes);
-	return put_any(w, slot, at, target, budget_bytes);
 }

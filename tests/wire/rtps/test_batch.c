@@ -38,9 +38,6 @@ static void put(struct datagram *d, const struct apus_wire_data_out *data, struc
 {
 	const bool may_batch = d == &batched && apus_wire_may_batch(data, time);
 
-	if (may_batch && !apus_wire_inline_bytes(&data->qos) && data->seq % 4 &&
-	    apus_wire_batch_continue(&d->b, &d->open, data, time, d->b.capacity))
-		return;
 	if (may_batch && apus_wire_batch_add(&d->b, &d->open, data, time, d->b.capacity))
 		return;
 	assert_int_equal(apus_wire_info_ts(&d->b, time) | apus_wire_data(&d->b, data), 0);
