@@ -217,11 +217,12 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
 /* CUBIC would take a minute to win back what the path has yielded, so it starts from half of the
  * link, which is at least its peak rate (tcp/slower). The delay that the drain has removed shows which
  * share of the queue was the path's own. The first claim is careful, because the cause may be a longer
- * route (change/much-longer). Later ones are bolder (tcp/starved). */
+ * route (change/much-longer). Later ones are bolder (tcp/starved), and so is that of a path which
+ * delivers next to nothing (tcp/late-start). */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
 	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
-				 c->cubic.window > 0 ? 1.0 / 6 : 0.25);
+				 c->cubic.window > 0 || c->mean_rate < CAP_MIN ? 1.0 / 8 : 0.25);
 	/* A path that has delivered nothing yet has had its least window in the queue (tcp/first). */
 	const double rate =
 		MAX((double)c->rate, APUS_DP_WINDOW_MIN_BYTES / seconds_of(c->loaded_ns));
