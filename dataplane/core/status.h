@@ -57,9 +57,9 @@ struct apus_dp_peer {
 	int64_t lifespan_ns; /* it offers */
 	int32_t strength;    /* ownership strength it offers; may change */
 	bool used;
-	bool converts;   /* its samples are converted on arrival */
-	bool is_durable; /* see reader/durable/durable.h */
-	bool is_stored;  /* its values outlive it; see rhc/last_value.c */
+	bool converts : 1;   /* its samples are converted on arrival */
+	bool is_durable : 1; /* see reader/durable/durable.h */
+	bool is_stored : 1;  /* its values outlive it; see rhc/last_value.c */
 	/* The rest belongs to dataplane/rhc. */
 	bool swept;                  /* its lapse has been carried to the instances */
 	struct apus_mono standby_at; /* its latest sample that lost to a stronger writer */
