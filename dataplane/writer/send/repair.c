@@ -75,6 +75,19 @@ void apus_dp_repair_copy(struct apus_dp_repair *a, struct apus_dp_position at)
 		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->stream.announced);
 }
 
+/* Readers at one address all get a repair (repair/two-ask). A flight that has ended for one of them has
+ * ended for all, or each would have a lost repair repeated (repair/many-large). */
+static void share_flight(const struct apus_dp_repair *a, const struct apus_dp_flight *flight)
+{
+	APUS_DP_EACH_MEMBER (s, a->w, a->d) {
+		if (a->is_exact && s->rules == a->s->rules)
+			apus_dp_flights_end(&s->repairs.flights, a->seen);
+		if (apus_dp_is_reliable(s) &&
+		    !apus_dp_flights_find(&s->repairs.flights, flight->first))
+			apus_dp_flights_add(&s->repairs.flights, flight);
+	}
+}
+
 static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 {
 	const struct apus_dp_stream *st = &a->d->stream;
@@ -93,11 +106,8 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 	flight.stamp = a->stamp;
 	flight.bytes = put(a, slot, &a->at, to_group);
 	apus_dp_flights_add(&a->s->repairs.flights, &flight);
-	if (to_group && !is_multicast) /* repair/two-ask */
-		APUS_DP_EACH_MEMBER (s, a->w, a->d)
-			if (apus_dp_is_reliable(s) &&
-			    !apus_dp_flights_find(&s->repairs.flights, flight.first))
-				apus_dp_flights_add(&s->repairs.flights, &flight);
+	if (to_group && !is_multicast)
+		share_flight(a, &flight);
 	a->budget_samples -= a->at.fragment == 0;
 	/* A history was never sent (standard/history). Loss before the present limits says nothing of
 	 * them (standard/large). */

@@ -74,8 +74,15 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 }
 
-/* The repairs for one reader of a shared stream give the path no feedback, so their budget follows
- * their own losses (group/common-loss). The window does that for a lone reader (repair/in-vain). */
+/* True if the repair of `seq` is a part of the stream, whichever reader requests it (repair/two-large). */
+static bool repairs_in_stream(const struct apus_dp_destination *d, apus_seq seq)
+{
+	return d->state_count == 1 || (!apus_dp_addr_is_multicast(&d->addr) && !d->mixed_forms &&
+				       seq > d->stream.announced);
+}
+
+/* Repairs outside the stream give the path no feedback, so their budget follows their own losses
+ * (group/common-loss). The window does that for the others (repair/in-vain). */
 static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_dp_position hole)
 {
@@ -85,7 +92,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	const uint32_t count = r->flights.count;
 
 	apus_dp_flights_end(&r->flights, s->report.echo);
-	if (is_lost && w->destinations[s->destination].state_count > 1)
+	if (is_lost && !repairs_in_stream(&w->destinations[s->destination], hole.seq))
 		r->halvings += r->halvings < APUS_DP_HALVINGS_MAX;
 	else if (r->flights.count < count)
 		r->halvings -= r->halvings > 0;
@@ -122,8 +129,8 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	a.budget_samples -= apus_dp_flights_sum(&s->repairs.flights).samples;
 	a.seen = s->report.echo;
 	a.is_exact = true;
-	/* All readers of a shared stream would answer (ask/after-repair). */
-	a.may_ask = is_quick && d->state_count == 1;
+	/* Readers that need no repair would answer too (ask/after-repair). */
+	a.may_ask = is_quick && repairs_in_stream(d, s->report.lacked);
 	for (uint32_t i = 0; i < report->range_count; i++) {
 		apus_dp_repair_range(&a, apus_wire_range_load(report->ranges, i));
 		/* An answer is not in vain while an earlier one is in flight (tcp/starved). */
