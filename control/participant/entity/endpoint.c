@@ -103,10 +103,30 @@ int apus_ctl_check_room(const struct apus_participant *p, const struct apus_endp
 		is_writer ? "writer" : "reader", o->topic, bytes, room);
 }
 
-int apus_ctl_explain(const struct apus_participant *p, const char *kind, const char *topic, int rc)
+int apus_ctl_explain(const struct apus_participant *p, const char *topic,
+		     const struct apus_qos *qos, bool is_writer, int rc)
 {
+	const char *kind = is_writer ? "writer" : "reader";
+	/* The ranges that the histories accept (dataplane/whc/cache.c, dataplane/rhc). */
+	const struct {
+		const char *name;
+		uint32_t value, least, most;
+	} limits[] = {
+		{"max_sample_bytes", qos->max_sample_bytes, 4, UINT32_C(1) << 30},
+		{"max_instances", qos->max_instances, 1, UINT32_C(1) << (is_writer ? 29 : 24)},
+		{"max_samples", qos->max_samples, 1, UINT32_C(1) << (is_writer ? 28 : 24)},
+		{"max_matches", qos->max_matches, 1, is_writer ? UINT32_MAX : UINT32_C(1) << 16},
+	};
+
 	if (apus_error_is_set(rc))
 		return rc;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(limits); i++)
+		if (limits[i].value &&
+		    (limits[i].value < limits[i].least || limits[i].value > limits[i].most))
+			return apus_fail(rc,
+					 "%s \"%s\": %s is %u; choose %u to %u, or leave it unset",
+					 kind, topic, limits[i].name, limits[i].value,
+					 limits[i].least, limits[i].most);
 	if (rc == APUS_ELIMIT &&
 	    !apus_ctl_config_follows_use(&p->config, &p->config.local_endpoints))
 		return apus_fail(

@@ -19,8 +19,9 @@ uint32_t apus_ctl_payload_bytes(const struct apus_participant *p, const struct a
 /** Refuses a type whose samples all have one size, if that is too large. */
 int apus_ctl_check_room(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			const struct apus_qos *qos, bool is_writer);
-/** Records the cause if a step of creating or changing an endpoint has not done so. */
-int apus_ctl_explain(const struct apus_participant *p, const char *kind, const char *topic, int rc);
+/** Records the cause if a step of creating an endpoint has not done so. */
+int apus_ctl_explain(const struct apus_participant *p, const char *topic,
+		     const struct apus_qos *qos, bool is_writer, int rc);
 /** Makes the endpoint's discovery record, in p->scratch. */
 int apus_ctl_make_record(struct apus_participant *p,
 			 const struct apus_wire_endpoint_source *source);

@@ -319,7 +319,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	pthread_mutex_unlock(&participant->lock);
 	if (rc != 0) {
 		free_reader(r);
-		return apus_ctl_explain(participant, "reader", options->topic, rc);
+		return apus_ctl_explain(participant, options->topic, &qos, false, rc);
 	}
 	rc = apus_ctl_domain_listen_begin(NULL, r);
 	if (rc != 0)

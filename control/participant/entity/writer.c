@@ -293,7 +293,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	pthread_mutex_unlock(&participant->lock);
 	if (rc != 0) {
 		free_writer(w);
-		return apus_ctl_explain(participant, "writer", options->topic, rc);
+		return apus_ctl_explain(participant, options->topic, &qos, true, rc);
 	}
 	rc = apus_ctl_domain_listen_begin(w, NULL);
 	if (rc != 0)

@@ -169,6 +169,12 @@ static void refused_calls_name_their_cause(void **state)
 		       "writer \"Orders\": invalid QoS, history");
 	assert_failure(filtered(pair.r, NULL, "colour = 1", &r), APUS_EFILTER, "at byte 0");
 	qos.depth = 1;
+	qos.max_samples = UINT32_MAX;
+	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EINVAL,
+		       "max_samples is 4294967295; choose 1 to 268435456");
+	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_ELIMIT,
+		       "max_samples is 4294967295; choose 1 to 16777216");
+	qos.max_samples = 0;
 	assert_int_equal(apus_writer_create(pair.w, &o, &w), 0);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	assert_failure(apus_writer_set_qos(w, &qos, NULL), APUS_EIMMUTABLE, "durability");
