@@ -249,8 +249,10 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	 * (repair/one-address). A joiner's history is not for the others (test_group_of_different_age). */
 	to_all = a->d->state_count > 1 && !a->d->mixed_forms && !a->is_unreached &&
 		 a->at.seq > a->d->stream.announced;
+	/* Multicast does not seem to reach a reader that keeps missing probes (repair/never-reached). */
 	if (to_all && apus_dp_addr_is_multicast(&a->d->addr))
-		to_all = a->w->worker->config.nack_group_readers && (shared = share_request(a));
+		to_all = a->w->worker->config.nack_group_readers && a->s->reach.misses < 2 &&
+			 (shared = share_request(a));
 	/* A policer may never pass all pieces of a fragment (uplink/pieces, uplink/lost-piece in paths.txt). */
 	mtu->first_piece = shared ? 0 : range.fragment;
 	while (!a->is_cut && apus_dp_position_before(a->at, end))

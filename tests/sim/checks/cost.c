@@ -118,6 +118,16 @@ static int64_t outrun_bytes(const struct item *writer)
 	return samples * (topic->large + ENCAPSULATION_BYTES);
 }
 
+/* A writer serves reliable readers through their group until it finds that its multicast goes nowhere. */
+static int64_t unrouted_bytes(const struct item *writer)
+{
+	const struct link *link = link_of(writer);
+
+	return uses_multicast(writer) && (link->is_routed || link->nat)
+		       ? writer_bytes(writer, false, true)
+		       : 0;
+}
+
 static void check_bytes(const struct item *topic)
 {
 	const struct traffic *t = &record_of(topic)->traffic;
@@ -130,7 +140,7 @@ static void check_bytes(const struct item *topic)
  * them all again. Readers at one address also get a repair each. */
 	slack += t->lost_bytes * (count_of(topic, READER) * MAX(scene.all.mtu / 1280, 1) - 1);
 	EACH_OF (topic, WRITER, w) {
-		slack += joiner_bytes(w) + refused_bytes(w) + outrun_bytes(w);
+		slack += joiner_bytes(w) + refused_bytes(w) + outrun_bytes(w) + unrouted_bytes(w);
 		least += writer_bytes(w, true, false);
 		needed += writer_bytes(w, w->liveliness == NEVER && !uses_multicast(w), false);
 	}
