@@ -174,9 +174,12 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 						  GREET_PAUSE_MAX_NS));
 	r.is_due = !s->silence.asks ||
 		   (silent_ns + backoff_ns) % interval_ns < now.ns - st->reminded_at.ns;
-	/* Multicast may not reach a silent reader of a group (ask/silent-member, ask/unreached-pair). */
+	/* Multicast may not reach a silent reader of a group (ask/silent-member, ask/unreached-pair), nor
+	 * one that repeats its request without a new echo (ask/stale-echo). */
 	if (d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
-	    (d->state_count == 1 || silent_ns < period_ns / 2))
+	    (d->state_count == 1 ||
+	     (s->report.lacked && !st->path->congestion.is_congested ? now.ns - s->report.echo
+								     : silent_ns) < period_ns / 2))
 		consider_reports(&ping, w, d);
 	/* A stall of the reader can make one round trip, and so the timeout, last for seconds (ask/after-stall). */
 	if (ping.at.ns - now.ns > STALL_NS && now.ns % STALL_NS < now.ns - st->reminded_at.ns)
