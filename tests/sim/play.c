@@ -7,6 +7,8 @@
 
 /* Covers a lease, several announcements, and the final tallies of a best-effort writer. */
 #define RECOVERY_NS (45 * SECOND)
+/* One period of announcements, and a trial of the private address of a node behind NAT. */
+#define REDISCOVERY_NS (4 * SECOND)
 
 static uint64_t *verdict;
 static bool has_crashed[NODES_MAX];
@@ -142,6 +144,13 @@ static void run(void)
 	}
 }
 
+/* No probe waits for a node that has no endpoints. After an outage its next announcement finds its peers. */
+static void await_rediscovery(void)
+{
+	EACH (OUTAGE, outage)
+		sleep_for(MAX(outage->at + outage->length + REDISCOVERY_NS - now(), 0));
+}
+
 static void probe_and_rest(void)
 {
 	world_mend_links();
@@ -153,6 +162,7 @@ static void probe_and_rest(void)
 	await(losses_add_up, RECOVERY_NS + patience_ns());
 	if (!world_is_real) {
 		sleep_for(MIN(patience_ns(), 10 * SECOND));
+		await_rediscovery();
 		check_silence();
 		losses_add_up(true);
 	}
