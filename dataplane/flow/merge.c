@@ -19,6 +19,7 @@ struct apus_dp_held_copy {
 	struct apus_mono due;
 	struct apus_dp_addr from;
 	uint32_t number, length;
+	bool is_sparse;
 	uint8_t bytes[];
 };
 
@@ -55,7 +56,8 @@ static void deliver_first(struct apus_dp_merger *m, struct apus_dp_received_flow
 	f->first = h->next;
 	h->flow = NULL;
 	move_past(m, f, h->number, now);
-	m->held_ns = now.ns - (h->due.ns - m->hold_ns);
+	/* A sparse copy has waited for the queue of the network that carries the flow (backup/overtaken). */
+	m->held_ns = h->is_sparse ? 0 : now.ns - (h->due.ns - m->hold_ns);
 	m->deliver(m->worker, h->bytes, h->length, &h->from, now);
 	m->held_ns = 0;
 }
@@ -92,8 +94,10 @@ static void timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 /* Keeps the datagram without its COPY. Returns false if the flow has that number already. */
 static bool hold(struct apus_dp_merger *m, struct apus_dp_received_flow *f,
-		 const struct apus_dp_rx *rx, uint32_t number, struct apus_mono now)
+		 const struct apus_dp_rx *rx, const struct apus_wire_copy *copy,
+		 struct apus_mono now)
 {
+	const uint32_t number = copy->number;
 	struct apus_dp_held_copy *h = (void *)(m->ring + m->tail % APUS_DP_MERGE_BYTES);
 	struct apus_dp_held_copy **link =
 		f->first && is_before(f->last->number, number) ? &f->last->next : &f->first;
@@ -102,8 +106,13 @@ static bool hold(struct apus_dp_merger *m, struct apus_dp_received_flow *f,
 		link = &(*link)->next;
 	if (*link && (*link)->number == number)
 		return false;
-	*h = (struct apus_dp_held_copy){f,        *link,  apus_mono_add(now, m->hold_ns),
-					rx->from, number, rx->length - APUS_WIRE_COPY_BYTES};
+	*h = (struct apus_dp_held_copy){f,
+					*link,
+					apus_mono_add(now, m->hold_ns),
+					rx->from,
+					number,
+					rx->length - APUS_WIRE_COPY_BYTES,
+					copy->is_sparse};
 	h->from.marks = rx->socket_idx ? APUS_DP_VIA_GROUP : 0;
 	memcpy(h->bytes, rx->bytes + APUS_WIRE_COPY_BYTES, h->length);
 	memcpy(h->bytes, rx->bytes, APUS_WIRE_HEADER_BYTES);
@@ -161,7 +170,7 @@ bool apus_dp_merge(struct apus_dp_merger *m, const struct apus_dp_rx *rx,
 		move_past(m, f, number, now);
 		return false;
 	}
-	m->first[path] += hold(m, f, rx, number, now);
+	m->first[path] += hold(m, f, rx, copy, now);
 	while (f->first && has_passed(f, f->first->number))
 		deliver_first(m, f, now);
 	expire(m, now);

@@ -63,8 +63,8 @@ local function octets(name, label, bytes)
     return function(cursor, tree) tree:add(f, take(cursor, bytes)) end
 end
 
-local function flag(name, label)
-    local f = field("uint8", name, label, base.DEC, nil, 0x02)
+local function flag(name, label, mask)
+    local f = field("uint8", name, label, base.DEC, nil, mask or 0x02)
     return function(cursor, tree) tree:add(f, cursor.flags) end
 end
 
@@ -183,8 +183,8 @@ local submessages = {
             uint32("missing.count", "Missing count")}, 16),
         repeated({uint32("report.arrival", "Arrival of the PING in microseconds")}, 4)},
     [0x93] = {name = "PROBE", flag("probe.echo", "Echo"), reader, writer, int64("probe.token", "Token")},
-    [0x94] = {name = "COPY", flag("copy.network", "Network"), uint32("copy.flow", "Flow"),
-        uint32("copy.number", "Datagram number")},
+    [0x94] = {name = "COPY", flag("copy.network", "Network"), flag("copy.sparse", "Only some copies", 0x04),
+        uint32("copy.flow", "Flow"), uint32("copy.number", "Datagram number")},
     [0xa0] = {name = "BATCH", samples},
 }
 

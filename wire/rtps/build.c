@@ -513,7 +513,8 @@ int apus_wire_probe(struct apus_wire_builder *b, const struct apus_wire_probe *p
 
 void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy)
 {
-	const uint8_t head[] = {APUS_WIRE_COPY, (uint8_t)(copy->path << 1 | 1),
+	const uint8_t head[] = {APUS_WIRE_COPY,
+				(uint8_t)(copy->is_sparse << 2 | copy->path << 1 | 1),
 				APUS_WIRE_COPY_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0};
 
 	memcpy(out, head, sizeof(head));

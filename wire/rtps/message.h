@@ -99,6 +99,11 @@ static inline bool apus_wire_bit_test(const uint32_t *bitmap, uint32_t bit_idx)
 	return bitmap[bit_idx / 32] >> (31 - bit_idx % 32) & 1;
 }
 
+static inline void apus_wire_bit_clear(uint32_t *bitmap, uint32_t bit_idx)
+{
+	bitmap[bit_idx / 32] &= ~(UINT32_C(1) << (31 - bit_idx % 32));
+}
+
 static inline void apus_wire_bit_set(uint32_t *bitmap, uint32_t bit_idx)
 {
 	bitmap[bit_idx / 32] |= UINT32_C(1) << (31 - bit_idx % 32);
@@ -264,7 +269,8 @@ struct apus_wire_probe {
 /** COPY: this datagram is sent on two networks. */
 struct apus_wire_copy {
 	uint32_t flow, number;
-	uint8_t path; /**< 0 or 1 */
+	uint8_t path;   /**< 0 or 1 */
+	bool is_sparse; /**< that network gets only some copies, and is not the shorter one */
 };
 
 /** PING: asks for a REPORT at once. */

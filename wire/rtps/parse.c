@@ -382,6 +382,7 @@ static bool parse_probe_or_copy(struct apus_wire_cursor *r, struct apus_wire_sub
 		s->copy.flow = apus_wire_take_u32(r);
 		s->copy.number = apus_wire_take_u32(r);
 		s->copy.path = s->flags >> 1 & 1;
+		s->copy.is_sparse = s->flags >> 2 & 1;
 		return s->bytes == APUS_WIRE_COPY_BYTES - APUS_WIRE_SUBHEADER_BYTES;
 	}
 	s->probe.reader = take_eid(r);

@@ -334,10 +334,12 @@ static uint32_t make_table(const struct apus_ctl_paths *s, struct apus_dp_twin *
 		struct apus_dp_twin twin = {.addrs = {h->addrs[0], h->addrs[1]},
 					    .rates = {rate_of(s, h, 0), rate_of(s, h, 1)}};
 
-		for (int k = 0; k < 2; k++)
+		for (int k = 0; k < 2; k++) {
 			twin.is_used[k] =
 				s->interfaces[k] >= 0 && (h->unanswered[k] <= UNUSED_PROBES ||
 							  h->unanswered[!k] > DOWN_PROBES);
+			twin.is_shorter[k] = h->base_ms[k] + CONGESTED_MS < h->base_ms[!k];
+		}
 		for (int k = 0; k < 2 && h->is_valid[0] && h->is_valid[1]; k++) {
 			twin.key = h->addrs[k];
 			table[count++] = twin;

@@ -42,7 +42,7 @@ int main(void)
 	struct apus_wire_builder b;
 
 	apus_wire_begin(&b, bytes, sizeof(bytes), &(struct apus_prefix){{1}});
-	apus_wire_copy_store(bytes + b.length, &(struct apus_wire_copy){21, 22, 1});
+	apus_wire_copy_store(bytes + b.length, &(struct apus_wire_copy){21, 22, 1, true});
 	b.length += APUS_WIRE_COPY_BYTES;
 	apus_wire_acknack(&b, &ack);
 	apus_wire_range_store(ranges, 0, (struct apus_wire_range){41, 0, 2});
