@@ -170,13 +170,15 @@ static void set_pace(struct apus_dp_congestion *c, const struct apus_dp_feedback
 	const struct apus_dp_policer *p = &c->policer;
 	const double growth = cube(MAX(p->seconds, 0) / CAP_DOUBLE_SECONDS);
 	const double cap = (double)p->rate * (0.97 + growth);
+	/* A long queue that another flow keeps full drops whatever runs ahead of the window (tcp/full-queue). */
+	const double gain = c->cubic.window > 0 && c->base_ns > 2 * USUAL_QUEUE_NS ? 0.9 : 1.25;
 	double pace = 0;
 
 	if (f->is_standard)
 		pace = MAX(1.15 * (double)c->peak_rate,
 			   window_of(c) / seconds_of(c->base_ns + c->queue_ns + 2 * TARGET_NS));
 	else if (c->base_ns + c->return_ns > NOISE_NS)
-		pace = 1.25 * (window_of(c) + arrived_bytes(c)) /
+		pace = gain * (window_of(c) + arrived_bytes(c)) /
 		       seconds_of(c->base_ns + c->queue_ns + c->return_ns + c->ask_pause_ns);
 	/* The sample that ends a drain must not queue behind itself (standard/frames). The rates may include a pause
 	 * of the application, and the round trip does not (standard/after-pause). No answer corrects a rate
