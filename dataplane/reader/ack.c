@@ -48,12 +48,29 @@ void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono
 		repeat_later(s, now);
 }
 
+/* A standard writer knows of no room, so it is asked for what fits (scene reader/standard-room). Rejected
+ * samples need none, so a filtered reader asks for more as it moves on (reader/standard-sieve). The set keeps its
+ * width, which shows the HEARTBEAT that has come (reader/standard-filter). Returns the end of the request. */
+static apus_seq fit_request(struct apus_dp_reader_state *s, struct apus_wire_seqset *set,
+			    struct apus_mono now)
+{
+	const apus_seq moved = apus_seq_min(s->window.next - s->repeat_seq, set->num_bits);
+	const int64_t count = (int64_t)apus_dp_reader_room_for(s, now) + 1 +
+			      (moved > 0 && apus_dp_reader_is_selective(s->reader) ? 2 * moved : 0);
+
+	s->reader->any_refused |= set->num_bits > count;
+	for (int64_t i = count; i < set->num_bits; i++)
+		apus_wire_bit_clear(set->bitmap, (uint32_t)i);
+	return set->base + count;
+}
+
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
 	const apus_seq uncommitted =
 		r->defers_acks ? (apus_seq)apus_dp_deferred_first(&state->durable) : 0;
 	struct apus_wire_acknack a = {0};
+	apus_seq fits_end = INT64_MAX;
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 
 	state->ack_is_held = r->holds_acks;
@@ -75,13 +92,8 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0;
 	}
-	/* A standard writer knows of no room, so it is asked for what fits (scene reader/standard-room). */
-	if (a.set.num_bits && !state->reports.is_on && apus_dp_room_limits(state) &&
-	    !apus_dp_reader_is_selective(r) &&
-	    a.set.num_bits - 1 > apus_dp_reader_room_for(state, now)) {
-		a.set.num_bits = apus_dp_reader_room_for(state, now) + 1;
-		r->any_refused = true;
-	}
+	if (a.set.num_bits && !state->reports.is_on && apus_dp_room_limits(state))
+		fits_end = fit_request(state, &a.set, now);
 	/* Repairs that find no place would crowd out those that have one (scene assembly/few-places). */
 	if (state->lacks_place && !state->assembly_count &&
 	    !apus_dp_assembly_place(state, state->window.next, now)) {
@@ -95,7 +107,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	}
 	if (a.set.num_bits) {
 		state->asked = now;
-		state->asked_end = a.set.base + a.set.num_bits;
+		state->asked_end = apus_seq_min(a.set.base + a.set.num_bits, fits_end);
 		repeat_later(state, now);
 	} else if (apus_dp_tally_is_missing(state)) {
 		a.final = false; /* every answer has a tally */

@@ -84,6 +84,8 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	if (a->set.base - 1 <= s->acked)
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
+	if (s->repairs.halvings)
+		w->destinations[s->destination].stream.progress_at = now;
 	if (apus_dp_writes_replies(w))
 		apus_dp_replies_acked(w, s, now);
 	apus_dp_writer_settle(w);

@@ -40,13 +40,13 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 
 /* True if an answer gives a round trip. It does not if it may have waited for a repair (Karn's rule). A request
  * does that only if an earlier one was too short to name the sample (standard/full), but the reader may delay it.
- * A slow path needs even those (standard/lossy). */
+ * A slow path needs even those (standard/lossy). A long history hides the first one (standard/slow-history). */
 static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s,
 		      bool is_request, const struct apus_dp_checkpoint *checkpoint)
 {
 	const struct apus_dp_congestion *c = &st->path->congestion;
 
-	if (!c->rtt_ns)
+	if (!c->rtt_ns && !checkpoint->is_hidden)
 		return true;
 	if (is_request && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested &&
 	    c->latest_ns < PAUSE_NS)
@@ -146,15 +146,18 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 }
 
 /* A copy waits for the path's round trip (slow/standard), and few follow a flight that has begun to arrive
- * (standard/full). */
+ * (standard/full). A full reader discards repairs too, so the back-off starts over when it moves on
+ * (reader/standard-filter). */
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->repairs;
 	const struct apus_dp_congestion *c = &a->d->stream.path->congestion;
-	const int64_t pause_ns = (a->w->worker->config.nack_suppression_ns << r->retries) +
-				 a->w->worker->wheel.backoff_ns +
-				 (r->halvings ? PAUSE_NS / 2 << r->halvings : 0) +
-				 (c->is_congested ? c->least_ns : 0);
+	const int64_t stuck_ns = a->now.ns - a->d->stream.progress_at.ns;
+	const int64_t pause_ns =
+		(a->w->worker->config.nack_suppression_ns << r->retries) +
+		a->w->worker->wheel.backoff_ns +
+		(r->halvings ? apus_seq_min(PAUSE_NS << r->halvings, stuck_ns) / 2 : 0) +
+		(c->is_congested ? c->least_ns : 0);
 
 	if (!a->skipped.first.seq || (r->flights.arrived && r->retries >= APUS_DP_QUICK_RETRIES) ||
 	    a->now.ns - apus_seq_max(a->skipped.stamp, r->flights.probed) < pause_ns)
