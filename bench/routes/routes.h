@@ -68,9 +68,9 @@ struct inlet {
 	int64_t last_ns;
 };
 
-/* One of the two sides. */
+/* One of the two sides. As threads of one process they must not share a cache line. */
 struct side {
-	const struct routes_options *o;
+	_Alignas(128) const struct routes_options *o;
 	const struct peer *peer;
 	struct shared *shared;
 	uint32_t idx; /* 0 leads */
