@@ -18,8 +18,8 @@ struct apus_dp_held_copy {
 	struct apus_dp_held_copy *next;
 	struct apus_mono due;
 	struct apus_dp_addr from;
-	uint32_t number, length;
-	bool is_sparse;
+	struct apus_wire_copy copy;
+	uint32_t length;
 	uint8_t bytes[];
 };
 
@@ -55,9 +55,9 @@ static void deliver_first(struct apus_dp_merger *m, struct apus_dp_received_flow
 
 	f->first = h->next;
 	h->flow = NULL;
-	move_past(m, f, h->number, now);
+	move_past(m, f, h->copy.number, now);
 	/* A sparse copy has waited for the queue of the network that carries the flow (backup/overtaken). */
-	m->held_ns = h->is_sparse ? 0 : now.ns - (h->due.ns - m->hold_ns);
+	m->held_ns = h->copy.is_sparse ? 0 : now.ns - (h->due.ns - m->hold_ns);
 	m->deliver(m->worker, h->bytes, h->length, &h->from, now);
 	m->held_ns = 0;
 }
@@ -79,8 +79,8 @@ static void expire(struct apus_dp_merger *m, struct apus_mono now)
 		}
 		/* A dead network delays only one hole (test_merge.c). */
 		for (int path = 0; f && path < 2; path++)
-			f->is_silent[path] |= is_before(f->end[path], h->number);
-		while (f && f->first && (h->flow || has_passed(f, f->first->number)))
+			f->is_silent[path] |= is_before(f->end[path], h->copy.number);
+		while (f && f->first && (h->flow || has_passed(f, f->first->copy.number)))
 			deliver_first(m, f, now);
 		m->head += room_for(h->length);
 	}
@@ -97,22 +97,17 @@ static bool hold(struct apus_dp_merger *m, struct apus_dp_received_flow *f,
 		 const struct apus_dp_rx *rx, const struct apus_wire_copy *copy,
 		 struct apus_mono now)
 {
-	const uint32_t number = copy->number;
 	struct apus_dp_held_copy *h = (void *)(m->ring + m->tail % APUS_DP_MERGE_BYTES);
-	struct apus_dp_held_copy **link =
-		f->first && is_before(f->last->number, number) ? &f->last->next : &f->first;
+	struct apus_dp_held_copy **link = f->first && is_before(f->last->copy.number, copy->number)
+						  ? &f->last->next
+						  : &f->first;
 
-	while (*link && is_before((*link)->number, number))
+	while (*link && is_before((*link)->copy.number, copy->number))
 		link = &(*link)->next;
-	if (*link && (*link)->number == number)
+	if (*link && (*link)->copy.number == copy->number)
 		return false;
-	*h = (struct apus_dp_held_copy){f,
-					*link,
-					apus_mono_add(now, m->hold_ns),
-					rx->from,
-					number,
-					rx->length - APUS_WIRE_COPY_BYTES,
-					copy->is_sparse};
+	*h = (struct apus_dp_held_copy){f,        *link, apus_mono_add(now, m->hold_ns),
+					rx->from, *copy, rx->length - APUS_WIRE_COPY_BYTES};
 	h->from.marks = rx->socket_idx ? APUS_DP_VIA_GROUP : 0;
 	memcpy(h->bytes, rx->bytes + APUS_WIRE_COPY_BYTES, h->length);
 	memcpy(h->bytes, rx->bytes, APUS_WIRE_HEADER_BYTES);
@@ -171,7 +166,7 @@ bool apus_dp_merge(struct apus_dp_merger *m, const struct apus_dp_rx *rx,
 		return false;
 	}
 	m->first[path] += hold(m, f, rx, copy, now);
-	while (f->first && has_passed(f, f->first->number))
+	while (f->first && has_passed(f, f->first->copy.number))
 		deliver_first(m, f, now);
 	expire(m, now);
 	return true;

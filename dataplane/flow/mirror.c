@@ -103,18 +103,16 @@ static void put(struct apus_dp_mirror *m, const struct apus_dp_tx *tx, struct bu
 	for (uint8_t path = 0; path < 2; path++) {
 		struct burst *b = &bursts[path];
 		struct apus_dp_tx *out = &b->tx[b->count];
-		const uint32_t rate = twin ? twin->rates[path] : 0;
 		bool is_sent;
 
 		*out = *tx;
 		is_sent = direct(m, twin, path, out);
 		if (m->last_id) {
 			f = f ? f : flow_to(m, &out->to);
-			/* A shorter network overtakes the other without any queue there (backup/overflow). */
 			add_copy(out, b->heads[b->count],
 				 &(struct apus_wire_copy){f->id, f->next, path,
-							  rate && !twin->is_shorter[path]});
-			is_sent &= pay(m, f, rate, tx);
+							  twin && twin->is_sparse[path]});
+			is_sent &= !twin || pay(m, f, twin->rates[path], tx);
 		}
 		b->count += is_sent;
 	}

@@ -24,8 +24,8 @@ struct apus_dp_twin {
 	struct apus_dp_addr key; /* one of `addrs` */
 	struct apus_dp_addr addrs[2];
 	bool is_used[2];
-	bool is_shorter[2]; /* its least round trip is clearly below the other's */
-	uint32_t rates[2];  /* bytes a second that a flow may send there; 0: all */
+	bool is_sparse[2]; /* the flag of its COPY submessages */
+	uint32_t rates[2]; /* bytes a second that a flow may send there; 0: all */
 };
 
 struct apus_dp_mirror {

@@ -338,7 +338,9 @@ static uint32_t make_table(const struct apus_ctl_paths *s, struct apus_dp_twin *
 			twin.is_used[k] =
 				s->interfaces[k] >= 0 && (h->unanswered[k] <= UNUSED_PROBES ||
 							  h->unanswered[!k] > DOWN_PROBES);
-			twin.is_shorter[k] = h->base_ms[k] + CONGESTED_MS < h->base_ms[!k];
+			/* A shorter network overtakes the other without any queue there (scene backup/overflow). */
+			twin.is_sparse[k] =
+				twin.rates[k] && h->base_ms[k] + CONGESTED_MS >= h->base_ms[!k];
 		}
 		for (int k = 0; k < 2 && h->is_valid[0] && h->is_valid[1]; k++) {
 			twin.key = h->addrs[k];
