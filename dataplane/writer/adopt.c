@@ -244,8 +244,6 @@ int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writ
 	apus_dp_registry_add(&worker->writers, writer->eid, writer);
 	writer->port.link.news = &worker->news_writers;
 	apus_dp_news_add(&writer->port.link);
-	if (writer->config.publisher && writer->config.publisher->suspended)
-		writer->holds = true;
 	apus_dp_writer_enlist(writer, apus_mono_now());
 	return 0;
 }

@@ -105,16 +105,11 @@ int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *wo
 
 /* --- suspension ------------------------------------------------------------------------------------ */
 
-int apus_dp_publisher_suspend(struct apus_dp_publisher *g, struct apus_dp_worker *worker)
+int apus_dp_publisher_suspend(struct apus_dp_publisher *g)
 {
 	if (g->suspended == UINT32_MAX)
 		return APUS_ELIMIT;
 	g->suspended++;
-	for (uint32_t i = 0; g->suspended == 1 && i < worker->writers.count; i++) {
-		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
-
-		w->holds |= w->config.publisher == g;
-	}
 	return 0;
 }
 

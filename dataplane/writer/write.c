@@ -125,11 +125,6 @@ void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot)
 
 /* --- held samples ---------------------------------------------------------------------------- */
 
-static bool is_suspended(const struct apus_dp_writer *w)
-{
-	return w->config.publisher && w->config.publisher->suspended;
-}
-
 /* A reader that was matched while samples were held must not get those. */
 static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
 {
@@ -149,7 +144,7 @@ void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 	const uint32_t first = apus_dp_cache_find_from(&w->cache, from);
 	uint32_t next = first;
 
-	w->holds = is_suspended(w) || w->config.batch_bytes;
+	w->holds = w->config.batch_bytes != 0;
 	if (w->sent == w->last)
 		return;
 	apus_counter_add(&w->counters.batches, from != w->last);
@@ -182,7 +177,7 @@ void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	writer->worker->out.is_urgent |= writer->network_count != 0;
-	if (!is_suspended(writer))
+	if (!apus_dp_writer_is_suspended(writer))
 		apus_dp_writer_serve(writer, now);
 }
 
@@ -199,7 +194,7 @@ void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, batch_timer);
 	const struct apus_mono due = apus_mono_add(w->held_since, w->config.batch_delay_ns);
 
-	if (w->sent == w->last || is_suspended(w))
+	if (w->sent == w->last || apus_dp_writer_is_suspended(w))
 		return;
 	if (apus_mono_before(now, due))
 		apus_dp_wheel_arm(&w->worker->wheel, timer, due);
@@ -221,7 +216,7 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	w->last++;
 	w->holds = true;
 	w->held_bytes += c->entries[slot].payload_bytes;
-	if (is_suspended(w))
+	if (apus_dp_writer_is_suspended(w))
 		return;
 	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
 		apus_dp_writer_serve(w, now);

@@ -42,6 +42,11 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 /** Releases what is acknowledged, and starts the timers that wait for the rest. */
 void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now);
 
+static inline bool apus_dp_writer_is_suspended(const struct apus_dp_writer *w)
+{
+	return w->config.publisher && w->config.publisher->suspended;
+}
+
 /** Puts a sample into the history, in place of the oldest of its instance under KEEP_LAST. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_store(struct apus_dp_writer *w, uint32_t slot)
 {
@@ -205,7 +210,8 @@ static APUS_ALWAYS_INLINE int apus_dp_writer_write_inline(struct apus_dp_writer 
 		w->last < w->credit_seq && change->payload_bytes <= w->largest_bytes;
 	const bool has_details = change->marks || change->to || change->kind || w->has_details;
 	/* Datagrams are better packed, so the network holds the samples of apus_write_many(). */
-	const bool holds = w->holds || (change->more && w->network_count);
+	const bool holds = w->holds || (change->more && w->network_count) ||
+			   (has_details && apus_dp_writer_is_suspended(w));
 	struct apus_dp_key key = {0};
 	struct apus_dp_write copy;
 	struct apus_dp_entry *e;

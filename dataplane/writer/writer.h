@@ -376,7 +376,7 @@ struct apus_dp_writer {
 	uint32_t behind_count;  /* states that are behind */
 	uint32_t network_count; /* destinations on the network */
 	uint32_t shm_count;     /* matches through shared memory */
-	bool holds;             /* it batches, is suspended, or has held samples */
+	bool holds;             /* it batches, or has held samples */
 	bool awaits_acks;       /* the timers run that wait for acknowledgements */
 	bool has_details;       /* it has a publisher, stream or store, or has unregistered */
 	bool has_filters;       /* each sample has to be evaluated */

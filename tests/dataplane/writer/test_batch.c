@@ -242,8 +242,8 @@ static void test_suspension(void **state)
 	(void)state;
 	open_pair(&o);
 	ends.writer->config.publisher = &publisher;
-	apus_dp_publisher_suspend(&publisher, pair.a.worker);
-	apus_dp_publisher_suspend(&publisher, pair.a.worker);
+	apus_dp_publisher_suspend(&publisher);
+	apus_dp_publisher_suspend(&publisher);
 	write_some(1, 100);
 	release();
 	wire_run(&pair, APUS_NS_PER_SEC);
