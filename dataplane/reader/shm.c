@@ -28,22 +28,6 @@ static APUS_ALWAYS_INLINE uint32_t begin_reading_ahead(const struct apus_shm_log
 	return ahead;
 }
 
-/* Copies a whole sample from its cell into an item. Returns false without a slot. */
-static APUS_ALWAYS_INLINE bool gather_one(struct apus_dp_reader *r, const apus_shm_word *cell,
-					  struct apus_shm_desc d, struct apus_dp_run_item *it)
-{
-	uint8_t *room = apus_dp_pool_get(&r->pool, d.word[1] >> 32);
-
-	if (APUS_UNLIKELY(!room))
-		return false;
-	it->seq = (apus_seq)d.word[0];
-	it->source_time.ns = (int64_t)d.word[2];
-	it->slot = apus_dp_slot_init(room, d.word[1] >> 32);
-	apus_wire_join(room, apus_wire_parts_of((const void *)(cell + APUS_SHM_HEAD_WORDS),
-						d.word[1] >> 32));
-	return true;
-}
-
 /* Copies up to `max` of the reader's next records, while they are whole samples in their cells. The cursor
  * stays. Returns the position behind the run, or 0 if the run ends before a record of another kind. */
 static APUS_NOINLINE uint64_t gather(struct apus_dp_reader_state *s, uint32_t max,
@@ -74,12 +58,15 @@ static APUS_NOINLINE uint64_t gather(struct apus_dp_reader_state *s, uint32_t ma
 						      (uint32_t)(stop - it));
 			continue;
 		}
-		if (!apus_dp_cell_read(end, cell, last, &d) || !gather_one(r, cell, d, it)) {
+		if (!apus_dp_cell_read(end, cell, last, &d) ||
+		    !(it->slot = apus_dp_slot_copy(r, (const void *)(cell + APUS_SHM_HEAD_WORDS),
+						   d.word[1] >> 32))) {
 			log.next.position = 0;
 			break;
 		}
 		flags &= d.word[1];
-		last = (apus_seq)d.word[0];
+		last = it->seq = (apus_seq)d.word[0];
+		it->source_time.ns = (int64_t)d.word[2];
 		(it++)->position = log.next.position;
 	}
 	run->count = (uint32_t)(it - run->items);

@@ -41,29 +41,23 @@ static inline uint8_t *apus_dp_slot_room(struct apus_dp_slot *slot)
 	return (uint8_t *)slot + APUS_DP_SLOT_PAYLOAD;
 }
 
-/** Makes a buffer of the pool a slot with one holder. */
-static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_init(const uint8_t *room,
-								 uint32_t bytes)
+/** A slot with one holder and room for `bytes`; NULL without memory. */
+static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r,
+								uint32_t bytes)
 {
-	struct apus_dp_slot *slot = (void *)apus_dp_buffer_of(room);
+	uint8_t *room = apus_dp_pool_get(&r->pool, bytes);
+	struct apus_dp_slot *slot;
 
+	if (APUS_UNLIKELY(!room)) {
+		apus_counter_add(&r->counters.no_slot, 1);
+		return NULL;
+	}
+	slot = (void *)apus_dp_buffer_of(room);
 	slot->payload = room;
 	slot->bytes = bytes;
 	slot->holders = 1;
 	slot->loans = 0;
 	return slot;
-}
-
-/** A slot with room for `bytes`; NULL without memory. */
-static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r,
-								uint32_t bytes)
-{
-	uint8_t *room = apus_dp_pool_get(&r->pool, bytes);
-
-	if (APUS_LIKELY(room))
-		return apus_dp_slot_init(room, bytes);
-	apus_counter_add(&r->counters.no_slot, 1);
-	return NULL;
 }
 
 /** The same with a copy of a payload. */
