@@ -61,7 +61,7 @@ static apus_seq fit_request(struct apus_dp_reader_state *s, struct apus_wire_seq
 	s->reader->any_refused |= set->num_bits > count;
 	for (int64_t i = count; i < set->num_bits; i++)
 		apus_wire_bit_clear(set->bitmap, (uint32_t)i);
-	return set->base + count;
+	return set->base + apus_seq_min(count, set->num_bits);
 }
 
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
@@ -70,7 +70,6 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	const apus_seq uncommitted =
 		r->defers_acks ? (apus_seq)apus_dp_deferred_first(&state->durable) : 0;
 	struct apus_wire_acknack a = {0};
-	apus_seq fits_end = INT64_MAX;
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 
 	state->ack_is_held = r->holds_acks;
@@ -92,8 +91,6 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0;
 	}
-	if (a.set.num_bits && !state->reports.is_on && apus_dp_room_limits(state))
-		fits_end = fit_request(state, &a.set, now);
 	/* Repairs that find no place would crowd out those that have one (scene assembly/few-places). */
 	if (state->lacks_place && !state->assembly_count &&
 	    !apus_dp_assembly_place(state, state->window.next, now)) {
@@ -107,7 +104,9 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	}
 	if (a.set.num_bits) {
 		state->asked = now;
-		state->asked_end = apus_seq_min(a.set.base + a.set.num_bits, fits_end);
+		state->asked_end = !state->reports.is_on && apus_dp_room_limits(state)
+					   ? fit_request(state, &a.set, now)
+					   : a.set.base + a.set.num_bits;
 		repeat_later(state, now);
 	} else if (apus_dp_tally_is_missing(state)) {
 		a.final = false; /* every answer has a tally */
