@@ -305,11 +305,12 @@ static void owe_answer(struct apus_ctl_discovery *d, struct peer *peer, struct a
 }
 
 /* An unvalidated peer gets no probes, so it may have let our lease expire since it last addressed us.
- * That doubt arises once in each of our periods, so that two peers do not answer each other's answers. */
+ * That doubt arises once in each of our periods, so that two peers do not answer each other's answers.
+ * The turn that hears the peer may be the one that begins a period (scene one-way-outage/in-step). */
 static bool may_have_forgotten_us(const struct apus_ctl_discovery *d, const struct peer *peer)
 {
 	return !peer->proved &&
-	       d->next_announcement.ns - peer->heard.ns > d->config.announce_period_ns;
+	       d->next_announcement.ns - peer->heard.ns >= d->config.announce_period_ns;
 }
 
 /* How many answers wait that one multicast announcement could stand for. */
