@@ -105,6 +105,7 @@ struct link worst_link(const struct item *node)
 	/* Packets on a shorter route overtake those on a longer one. */
 	EACH (CHANGE, change)
 		worst.reorder |= change->link.delay_ns >= 0;
-	worst.reorder |= network_count() > 1;
+	/* So does a duplicate, which has no jitter. */
+	worst.reorder |= network_count() > 1 || (worst.duplicate && worst.jitter_ns);
 	return worst;
 }
