@@ -218,7 +218,7 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
 		rc = await_acks(&wait, deadline);
 	is_cut_short =
-		apus_dp_writer_acked_enough(w->dp) < w->dp->sent && w->dp->cache.limits.depth == 0;
+		apus_dp_writer_acked_enough(w->dp) < w->dp->last && w->dp->cache.limits.depth == 0;
 	apus_dp_worker_end_turn(w->worker);
 	if (is_cut_short)
 		apus_warn(
