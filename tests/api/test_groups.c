@@ -197,12 +197,43 @@ static void test_misuse(void **state)
 	apus_participant_destroy(p);
 }
 
+static void count_warnings(void *user, enum apus_log_level level, const char *message)
+{
+	(void)level;
+	if (strstr(message, "unacknowledged samples"))
+		++*(int *)user;
+}
+
+static void a_writer_that_discards_held_samples_warns(void **state)
+{
+	struct apus_participant *p = participant("135");
+	struct apus_qos qos;
+	struct apus_endpoint_options options = {
+		.topic = "H", .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer *w;
+	int warnings = 0;
+
+	(void)state;
+	apus_qos_writer_default(&qos);
+	qos.history = APUS_KEEP_ALL;
+	assert_int_equal(apus_publisher_create(p, NULL, &options.publisher), 0);
+	assert_int_equal(apus_writer_create(p, &options, &w), 0);
+	assert_int_equal(apus_set_log_handler(count_warnings, &warnings, APUS_LOG_WARNING), 0);
+	assert_int_equal(apus_publisher_suspend(options.publisher), 0);
+	assert_int_equal(apus_write(w, &(struct apus_shape){.color = "RED"}), 0);
+	apus_writer_destroy(w);
+	apus_participant_destroy(p);
+	assert_int_equal(apus_set_log_handler(NULL, NULL, APUS_LOG_WARNING), 0);
+	assert_int_equal(warnings, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_refusals),
 		cmocka_unit_test(test_members),
 		cmocka_unit_test(test_misuse),
+		cmocka_unit_test(a_writer_that_discards_held_samples_warns),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
