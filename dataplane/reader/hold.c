@@ -56,6 +56,7 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 		 * (a_sample_that_cannot_be_held_is_reported_as_lost). */
 		s->reports.kept_bytes -= (uint32_t)a->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 		apus_counter_add(&r->counters.held_full, 1);
+		apus_dp_window_drop(&s->window, a->seq);
 		return;
 	}
 	apus_dp_held_set(h, a);

@@ -32,8 +32,11 @@ APUS_ALWAYS_INLINE enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_
 {
 	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
 
-	if (v == APUS_DP_SEQ_BEYOND && s->reports.is_on && seq > 0 && seq <= APUS_DP_SEQ_MAX)
-		return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
+	if (v == APUS_DP_SEQ_BEYOND && seq > 0 && seq <= APUS_DP_SEQ_MAX) {
+		if (s->reports.is_on)
+			return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
+		apus_dp_window_drop(&s->window, seq);
+	}
 	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE))
 		return v;
 	/* Interop: Cyclone DDS 0.10.2 frees its samples when a reader acknowledges a

@@ -193,6 +193,14 @@ static inline bool apus_dp_window_has_missing(const struct apus_dp_window *w)
 	return w->reliable && w->started && w->next <= w->highest;
 }
 
+/** A sample behind a missing one cannot be held. The reader requests it in its turn, because a standard
+ *  writer's next HEARTBEAT may be seconds away (a_sample_that_is_not_held_is_requested). */
+static inline void apus_dp_window_drop(struct apus_dp_window *w, apus_seq seq)
+{
+	if (apus_dp_window_has_missing(w))
+		w->highest = apus_seq_max(w->highest, seq);
+}
+
 /**
  * Fills an ACKNACK (RTPS 2.5 §8.3.7.1): base = the first missing number (all below are acknowledged), the
  * missing ones up to `highest`, at most 256, trailing zeros trimmed. `*final_out` is false while something is

@@ -309,6 +309,23 @@ static void a_sample_that_cannot_be_held_is_reported_as_lost(void **state)
 	assert_int_equal(s->reports.kept_bytes, kept_bytes);
 }
 
+static void a_sample_that_is_not_held_is_requested(void **state)
+{
+	const apus_seq far = 2 * APUS_DP_WINDOW_NUMBERS;
+	apus_seq seq = 2;
+
+	(void)state;
+	s->reports.is_on = false;
+	data(far); /* nothing else hints at a hole, so this one is probably forged */
+	assert_false(apus_dp_window_has_missing(&s->window));
+	while (apus_dp_reader_may_hold(s))
+		data(seq++);
+	data(seq);
+	assert_int_equal(s->window.highest, seq);
+	data(far);
+	assert_int_equal(s->window.highest, far);
+}
+
 static void a_held_sample_forgets_the_writers_filter_result(void **state)
 {
 	const struct apus_dp_held *held;
@@ -1090,6 +1107,7 @@ int main(void)
 		TEST(a_reader_that_reports_holds_samples_beyond_the_window),
 		TEST(a_sample_that_is_too_large_is_not_held),
 		TEST(a_sample_that_cannot_be_held_is_reported_as_lost),
+		TEST(a_sample_that_is_not_held_is_requested),
 		TEST(a_held_sample_forgets_the_writers_filter_result),
 		TEST(a_ping_before_the_first_heartbeat_is_ignored),
 		TEST(a_report_fits_the_path),
