@@ -105,7 +105,6 @@ struct link worst_link(const struct item *node)
 	/* Packets on a shorter route overtake those on a longer one. */
 	EACH (CHANGE, change)
 		worst.reorder |= change->link.delay_ns >= 0;
-	/* So does a duplicate, which has no jitter. */
-	worst.reorder |= network_count() > 1 || (worst.duplicate && worst.jitter_ns);
+	worst.reorder |= network_count() > 1;
 	return worst;
 }

@@ -203,17 +203,17 @@ static void propagate(struct event *event)
 {
 	struct packet *packet = (struct packet *)event;
 	struct port *port = port_of(packet->host, packet);
-	int64_t at_ns = sim_now + packet->delay_ns;
+	int64_t start_ns = sim_now;
 
 	/* Jitter keeps the order, so packets arrive in clumps, as from a radio. */
 	if (port->link.jitter_ns && !packet->is_late) {
 		if (sim_now > port->clump_ns)
 			port->clump_ns = sim_now + sim_random(port->link.jitter_ns);
-		at_ns = port->clump_ns + packet->delay_ns;
+		start_ns = port->clump_ns;
 	}
 	if (packet->copy_ns)
-		arrive_at(copy_of(packet), sim_now + packet->copy_ns);
-	arrive_at(packet, at_ns);
+		arrive_at(copy_of(packet), start_ns + packet->copy_ns);
+	arrive_at(packet, start_ns + packet->delay_ns);
 }
 
 void sim_forward(struct packet *packet)
