@@ -249,10 +249,10 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	 * (repair/one-address). A joiner's history is not for the others (test_group_of_different_age). */
 	to_all = a->d->state_count > 1 && !a->d->mixed_forms && !a->is_unreached &&
 		 a->at.seq > a->d->stream.announced;
-	/* Multicast may not reach a reader that answers a PING of its own, which is newer than the group's
-	 * (repair/never-reached, repair/woken). */
+	/* Multicast may not reach a reader that misses the group's probes (repair/unrouted), or that answers a
+	 * PING of its own, which is newer than the group's (repair/never-reached, repair/woken). */
 	if (to_all && apus_dp_addr_is_multicast(&a->d->addr))
-		to_all = a->w->worker->config.nack_group_readers &&
+		to_all = a->w->worker->config.nack_group_readers && !a->s->reach.misses &&
 			 a->s->report.echo <= a->d->stream.asked_at.ns + APUS_NS_PER_US &&
 			 (shared = share_request(a));
 	/* A policer may never pass all pieces of a fragment (uplink/pieces, uplink/lost-piece in paths.txt). */

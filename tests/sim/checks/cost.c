@@ -118,14 +118,21 @@ static int64_t outrun_bytes(const struct item *writer)
 	return samples * (topic->large + ENCAPSULATION_BYTES);
 }
 
-/* A writer serves reliable readers through their group until it finds that its multicast goes nowhere. */
+static bool is_unrouted(const struct item *endpoint)
+{
+	return link_of(endpoint)->is_routed || link_of(endpoint)->nat;
+}
+
+/* A writer serves reliable readers through their group until it finds that its multicast goes nowhere.
+ * A best-effort reader cannot wait for that, so it has a copy beside the repairs for its node. */
 static int64_t unrouted_bytes(const struct item *writer)
 {
-	const struct link *link = link_of(writer);
+	int64_t copies = is_unrouted(writer);
 
-	return uses_multicast(writer) && (link->is_routed || link->nat)
-		       ? writer_bytes(writer, false, true)
-		       : 0;
+	EACH_OF (writer->parent, READER, r)
+		copies += !r->reliable && r->node != writer->node &&
+			  (is_unrouted(writer) || is_unrouted(r));
+	return uses_multicast(writer) ? copies * writer_bytes(writer, false, true) : 0;
 }
 
 static void check_bytes(const struct item *topic)
