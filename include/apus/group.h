@@ -59,7 +59,7 @@ APUS_API int apus_publisher_end_coherent(struct apus_publisher *publisher);
  * Suspends the publisher: its writers hold what they are given, until apus_publisher_resume() sends it
  * together. Calls nest. A hint, as DDS has it: where a history is full, or keep last would give up a
  * sample that nobody has been sent, what is held is sent before. A writer that is deleted meanwhile
- * discards what it holds, as DDS specifies; with keep all it logs a warning. Returns 0, APUS_ECLOSED.
+ * discards what it holds; with keep all it logs a warning. Returns 0, APUS_ECLOSED.
  */
 APUS_API int apus_publisher_suspend(struct apus_publisher *publisher);
 /** Ends a suspension. Returns 0, APUS_EINVAL (it is not suspended), APUS_ECLOSED. */

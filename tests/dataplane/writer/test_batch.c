@@ -240,8 +240,8 @@ static void test_suspension(void **state)
 	struct wire_options o = batching(true);
 
 	(void)state;
+	o.publisher = &publisher;
 	open_pair(&o);
-	ends.writer->config.publisher = &publisher;
 	apus_dp_publisher_suspend(&publisher);
 	apus_dp_publisher_suspend(&publisher);
 	write_some(1, 100);
