@@ -63,12 +63,12 @@ static int write_scalars(struct apus_wire_encoder *e, const struct apus_type *ty
 	rc = apus_wire_write_align(e, bytes);
 	if (rc)
 		return rc;
-	if (count > (e->end - e->pos) / bytes)
+	if ((uint64_t)bytes * count > e->end - e->pos)
 		return APUS_ELIMIT;
 	if (e->swap && bytes > 1)
 		copy_swapped(e->base + e->pos, src, bytes, count);
 	else
-		memcpy(e->base + e->pos, src, bytes * count);
+		apus_wire_copy_short(e->base + e->pos, src, bytes * count);
 	if (type->kind == APUS_KIND_BOOL || type->kind == APUS_KIND_BITMASK)
 		rc = normalise(e, type, src, count);
 	e->pos += bytes * count;
@@ -442,14 +442,16 @@ static __attribute__((noinline)) int write_run(struct apus_wire_encoder *e,
 		gap = -(pos - origin) & ((bytes < align_max ? bytes : align_max) - 1);
 		if (gap + bytes > end - pos)
 			return APUS_ELIMIT;
-		for (; gap; gap--)
+		for (; APUS_UNLIKELY(gap); gap--)
 			base[pos++] = 0;
-		switch (bytes) {
-		case 1: memcpy(base + pos, src, 1); break;
-		case 2: memcpy(base + pos, src, 2); break;
-		case 4: memcpy(base + pos, src, 4); break;
-		default: memcpy(base + pos, src, 8); break;
-		}
+		if (APUS_LIKELY(bytes == 4))
+			memcpy(base + pos, src, 4);
+		else if (APUS_LIKELY(bytes == 8))
+			memcpy(base + pos, src, 8);
+		else if (bytes == 2)
+			memcpy(base + pos, src, 2);
+		else
+			base[pos] = *src;
 		pos += bytes;
 	}
 	e->pos = pos;
@@ -648,8 +650,8 @@ static APUS_NOINLINE int walk(const struct apus_type *type, const void *sample, 
 }
 
 /* A fixed layout without padding behind it. Such types are final. */
-static APUS_NOINLINE int copy_whole(size_t bytes, const void *sample, unsigned int encapsulation,
-				    uint8_t *out)
+static inline int copy_whole(size_t bytes, const void *sample, unsigned int encapsulation,
+			     uint8_t *out)
 {
 	apus_wire_store_u32le(out, encapsulation << 8);
 	apus_wire_copy_short(out + APUS_WIRE_ENCAP_BYTES, sample, bytes);

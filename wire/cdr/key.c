@@ -451,7 +451,8 @@ static bool emit_align(struct emitter *e, size_t align)
 
 	if (gap > e->end - e->pos)
 		return false;
-	memset(e->out + e->pos, 0, gap);
+	if (gap)
+		memset(e->out + e->pos, 0, gap);
 	e->pos += gap;
 	return true;
 }
@@ -476,7 +477,7 @@ static bool emit_leaf(struct emitter *e, const struct apus_wire_keystep *step,
 	if (width == 0) {
 		if (!emit_u32(e, ref->bytes + 1) || ref->bytes >= e->end - e->pos)
 			return false;
-		memcpy(e->out + e->pos, ref->data, ref->bytes);
+		apus_wire_copy_short(e->out + e->pos, ref->data, ref->bytes);
 		e->out[e->pos + ref->bytes] = 0;
 		e->pos += (size_t)ref->bytes + 1;
 		return true;
@@ -493,7 +494,7 @@ static bool emit_leaf(struct emitter *e, const struct apus_wire_keystep *step,
 		return true;
 	}
 	if (!e->swap || width == 1) {
-		memcpy(dst, ref->data, ref->bytes);
+		apus_wire_copy_short(dst, ref->data, ref->bytes);
 		return true;
 	}
 	for (size_t i = 0; i < ref->bytes; i += width)
@@ -538,7 +539,7 @@ static int extract_string(const struct apus_wire_keyplan *plan, struct apus_wire
 	key_out[1] = (uint8_t)(bytes >> 16);
 	key_out[2] = (uint8_t)(bytes >> 8);
 	key_out[3] = (uint8_t)bytes;
-	memcpy(key_out + 4, chars, bytes);
+	apus_wire_copy_short(key_out + 4, chars, bytes);
 	return (int)bytes + 4;
 }
 

@@ -169,7 +169,7 @@ static uint64_t pseudo_of(const struct apus_ip *ip, const struct apus_ip_send *s
 	return apus_ip_sum(apus_ip_sum(sum, ip->own6[s->source_idx].ip, 16), s->to.ip, 16);
 }
 
-static void set_udp_sum(const struct apus_ip *ip, struct apus_ip_send *s)
+static APUS_ALWAYS_INLINE void set_udp_sum(const struct apus_ip *ip, struct apus_ip_send *s)
 {
 	enum apus_ip_udp_checksum who = ip->config.udp_checksum;
 
