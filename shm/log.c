@@ -2,8 +2,9 @@
 /* The steps of the log that few records need; see log.h. */
 #include "shm/log.h"
 
-/* When a reader is in the way, the floor rises by this part of the log. */
-#define BATCHES 8
+/* When a reader is in the way, the floor rises by this part of the log. The write that spills those records
+ * pays for their page faults, so the part is small. */
+#define BATCHES 32
 /* A reader gives up for the moment if the writer overwrites its record so many times. */
 #define READ_ATTEMPTS 8
 
