@@ -250,7 +250,7 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	to_all = a->d->state_count > 1 && !a->d->mixed_forms && !a->is_unreached &&
 		 a->at.seq > a->d->stream.announced;
 	/* Multicast may not reach a reader that misses the group's probes (repair/unrouted), or that answers a
-	 * PING of its own, which is newer than the group's (repair/never-reached, repair/woken). */
+	 * PING of its own, which is newer than the group's (repair/woken). */
 	if (to_all && apus_dp_addr_is_multicast(&a->d->addr))
 		to_all = a->w->worker->config.nack_group_readers && !a->s->reach.misses &&
 			 a->s->report.echo <= a->d->stream.asked_at.ns + APUS_NS_PER_US &&
