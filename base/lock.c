@@ -5,6 +5,7 @@
 #include "base/clock.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -19,8 +20,11 @@
 #define FULL_SPIN_EVERY 16
 /* A spinning waiter needs one transfer of the cache line, under 1 us, to take a free lock. */
 #define GIVE_WAY_SPINS 64
-/* Between two attempts on a kernel without priority-inheritance futexes. */
-#define RETRY_NS 50000
+/* The kernel hands the lock to a queued waiter, which then holds it until it gets a core. With more threads
+ * than cores, every call would queue behind such a holder. So an ordinary thread that is not the only waiter
+ * takes a few naps before it queues. A kernel without priority-inheritance futexes leaves it only naps. */
+#define NAPS_MAX 4
+#define NAP_NS   50000
 
 _Thread_local struct apus_lock_thread apus_lock_thread;
 
@@ -62,11 +66,23 @@ static bool spin_for(struct apus_lock *lock)
 	return false;
 }
 
+bool apus_thread_is_real_time(void)
+{
+	const int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
+
+	return policy != SCHED_OTHER && policy != SCHED_BATCH && policy != SCHED_IDLE;
+}
+
+/* The raw calls here and below are no cancellation points, so a thread cannot end between two locks. */
+static void nap(void)
+{
+	syscall(SYS_nanosleep, &(struct timespec){0, NAP_NS}, NULL);
+}
+
 static bool sleep_for(struct apus_lock *lock)
 {
-	/* The raw call is no cancellation point, so a thread cannot end between two locks. */
 	if (syscall(SYS_futex, &lock->word, FUTEX_LOCK_PI_PRIVATE, 0, NULL, NULL, 0) < 0)
-		syscall(SYS_nanosleep, &(struct timespec){0, RETRY_NS}, NULL);
+		nap();
 	/* K1 for a lock that the kernel handed over: seq_cst, pairs with K3 and K4. */
 	return (atomic_fetch_or(&lock->word, 0) & FUTEX_TID_MASK) == apus_lock_thread.id;
 }
@@ -77,8 +93,12 @@ void apus_lock_wait(struct apus_lock *lock)
 
 	/* Relaxed: a hint for apus_lock_waiters(). */
 	atomic_fetch_add_explicit(&lock->waiters, 1, memory_order_relaxed);
-	while (!spin_for(lock) && !sleep_for(lock))
-		;
+	for (int naps = 0; !spin_for(lock); naps++) {
+		if (naps < NAPS_MAX && apus_lock_waiters(lock) > 1 && !apus_thread_is_real_time())
+			nap();
+		else if (sleep_for(lock))
+			break;
+	}
 	/* Relaxed: as above. */
 	atomic_fetch_sub_explicit(&lock->waiters, 1, memory_order_relaxed);
 	errno = error;

@@ -44,6 +44,9 @@ static inline uint32_t apus_thread_id(void)
 	return APUS_LIKELY(apus_lock_thread.id) ? apus_lock_thread.id : apus_lock_learn_thread();
 }
 
+/** Asks the kernel for the calling thread's policy. */
+bool apus_thread_is_real_time(void);
+
 /** Takes the lock if it is free. */
 static inline bool apus_lock_try(struct apus_lock *lock)
 {

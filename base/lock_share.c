@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 
-#include <sched.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -58,13 +57,6 @@ bool apus_lock_share_collide(struct apus_lock_share *share, struct apus_lock_hab
 	return false;
 }
 
-static bool is_real_time(void)
-{
-	const int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
-
-	return policy != SCHED_OTHER && policy != SCHED_BATCH && policy != SCHED_IDLE;
-}
-
 /* The threads that sleep already get their slices first. */
 static void step_aside(struct apus_lock_share *share)
 {
@@ -86,7 +78,7 @@ void apus_lock_share_wait(struct apus_lock_share *share, struct apus_lock *lock)
 	habit->calls = apus_lock_thread.shared_takes;
 	apus_lock_thread.shared_takes = 0;
 	if (apus_lock_share_collide(share, habit, apus_thread_id(), apus_mono_now().ns)) {
-		if (!is_real_time())
+		if (!apus_thread_is_real_time())
 			step_aside(share);
 		habit->slice_ns = apus_mono_now().ns;
 		show_flood(share, apus_thread_id(), habit->slice_ns);

@@ -8,7 +8,7 @@
  * slice, and collides with another that floods, sleeps for a slice without the lock.
  *
  * A thread that calls now and then or in short bursts never sleeps here, and makes no other sleep.
- * A real-time thread never sleeps here. Every wait for the lock itself keeps priority inheritance.
+ * A real-time thread never sleeps here, and waits for the lock itself with priority inheritance.
  */
 #ifndef APUS_BASE_LOCK_SHARE_H
 #define APUS_BASE_LOCK_SHARE_H

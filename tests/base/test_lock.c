@@ -160,6 +160,31 @@ static void a_timed_take_gives_up(void **state)
 	assert_true(apus_lock_is_free(&lock));
 }
 
+static void *take_once(void *unused)
+{
+	apus_lock_take(&lock);
+	apus_lock_release(&lock);
+	return unused;
+}
+
+/* A thread that only napped could starve. */
+static void a_waiter_among_others_queues_in_the_end(void **state)
+{
+	pthread_t thread;
+
+	(void)state;
+	apus_lock_take(&lock);
+	/* Seq_cst, all three: they pair with the waiter's accesses. The count stands for a second waiter. */
+	atomic_fetch_add(&lock.waiters, 1);
+	assert_int_equal(pthread_create(&thread, NULL, take_once, NULL), 0);
+	while (!(atomic_load(&lock.word) & FUTEX_WAITERS))
+		usleep(100);
+	apus_lock_release(&lock);
+	pthread_join(thread, NULL);
+	assert_int_equal(atomic_fetch_sub(&lock.waiters, 1), 1);
+	assert_true(apus_lock_is_free(&lock));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -167,6 +192,7 @@ int main(void)
 		cmocka_unit_test(a_waiter_lends_its_priority),
 		cmocka_unit_test(only_two_floods_share_by_time),
 		cmocka_unit_test(a_timed_take_gives_up),
+		cmocka_unit_test(a_waiter_among_others_queues_in_the_end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
