@@ -251,6 +251,10 @@ static int lex_operator(struct apus_ctl_filter_lexer *lx, struct apus_ctl_filter
 			return 0;
 		}
 	}
+	if ((unsigned char)lx->text[lx->at] > 127)
+		return apus_ctl_filter_fail(
+			error, t->position, 1,
+			"unexpected character: only text in straight single quotes can be other than ASCII");
 	return apus_ctl_filter_fail(error, t->position, 1, "unexpected character '%c'",
 				    lx->text[lx->at]);
 }

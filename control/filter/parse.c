@@ -303,7 +303,8 @@ int apus_ctl_filter_parse(const char *text, uint32_t bytes, uint32_t depth,
 	p.operand_count = 0;
 	result = next(&p);
 	if (result == 0 && p.token.kind == APUS_CTL_TOKEN_END)
-		return apus_ctl_filter_fail(error, 0, 0, "the expression is empty");
+		return apus_ctl_filter_fail(
+			error, 0, 0, "the expression is empty; leave it out to get all samples");
 	while (result == 0 && more) {
 		result = parse_operand(&p);
 		if (result == 0)

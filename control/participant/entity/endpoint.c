@@ -135,21 +135,30 @@ int apus_ctl_explain(const struct apus_participant *p, const char *topic,
 	return apus_fail(rc, "%s \"%s\": %s", kind, topic, apus_strerror(rc));
 }
 
+static bool is_name(const char *name)
+{
+	return name && name[0] && strlen(name) <= APUS_WIRE_NAME_BYTES;
+}
+
 int apus_ctl_make_record(struct apus_participant *p, const struct apus_wire_endpoint_source *source)
 {
+	const char *kind = source->is_writer ? "writer" : "reader";
 	int rc = apus_wire_endpoint_record_make(source, p->scratch);
 
 	if (rc == APUS_ELIMIT)
 		return apus_fail(
 			rc, "reader \"%s\": a filter with its parameters can have %d bytes at most",
 			source->topic, APUS_CTL_FILTER_BYTES_MAX);
-	if (rc != 0)
-		return apus_fail(
-			rc,
-			"%s \"%s\": a type name or filter name is empty or longer than %d bytes, the filter is empty, or the type information is damaged",
-			source->is_writer ? "writer" : "reader", source->topic,
-			APUS_WIRE_NAME_BYTES);
-	return 0;
+	if (rc == 0)
+		return 0;
+	if (!is_name(source->type))
+		return apus_fail(rc, "%s \"%s\": a type name has 1 to %d bytes", kind,
+				 source->topic, APUS_WIRE_NAME_BYTES);
+	if (source->filter_name && !is_name(source->filter_name))
+		return apus_fail(rc, "%s \"%s\": a filter name has 1 to %d bytes", kind,
+				 source->topic, APUS_WIRE_NAME_BYTES);
+	return apus_fail(rc, "%s \"%s\": %sthe type information is damaged", kind, source->topic,
+			 source->filter_name ? "the filter is empty, or " : "");
 }
 
 struct apus_guid apus_ctl_next_guid(struct apus_participant *p, uint32_t *last, uint32_t kind)

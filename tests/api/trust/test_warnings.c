@@ -162,8 +162,16 @@ static void refused_calls_name_their_cause(void **state)
 	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EINVAL, "worker.count is only 1");
 	o.worker_idx = 0;
 	o.type_name = "";
-	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "type name");
+	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "a type name has 1 to");
 	o.type_name = NULL;
+	o.filter_expression = "number > 1";
+	o.filter_name = "";
+	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "a filter name has 1 to");
+	o.filter_name = NULL;
+	o.filter_parameter_count = 1;
+	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "parameter 0 of 1 is NULL");
+	o.filter_expression = NULL;
+	o.filter_parameter_count = 0;
 	qos.depth = 0;
 	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EQOS,
 		       "writer \"Orders\": invalid QoS, history");
