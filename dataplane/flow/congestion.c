@@ -629,12 +629,15 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, struct apus_dp_feed
 		compete(c, f, used_bytes, now);
 	if (now.ns - r->began.ns >= round_length(c, f))
 		end_round(c, f->is_standard, now);
-	if (c->is_congested && f->flight_bytes == 0) {
-		c->drain = c->drain == APUS_DP_DRAIN_EMPTYING ? APUS_DP_DRAIN_EMPTY : c->drain;
-		/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
-		 * (pool/start). */
+	/* Sparse streams ignore the window, so some bytes may always be in flight (streams/sparse-drain). */
+	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
+	    (f->flight_bytes == 0 ||
+	     (f->is_shared && f->asked_at.ns - c->drained_at.ns > c->latest_ns)))
+		c->drain = APUS_DP_DRAIN_EMPTY;
+	/* Repairs do not wait for the pace. Once all have arrived, their debt would only idle the link
+	 * (pool/start). */
+	if (c->is_congested && f->flight_bytes == 0)
 		c->paid_until.ns = MIN(c->paid_until.ns, now.ns + ROUND_NS);
-	}
 	if (c->is_congested)
 		set_pace(c, f);
 	/* A free path changes only with a round trip, a new round or another buffer. */

@@ -114,6 +114,7 @@ struct apus_dp_feedback {
 	uint32_t buffer_bytes;   /* 0: not known */
 	uint32_t arrival_us;     /* of the request, on the reader's clock; 0: not known */
 	bool is_prompt;          /* the answer gives a round trip */
+	bool is_shared;          /* the path has other streams */
 	bool is_whole;           /* the reader is reliable, and lacks nothing */
 	bool is_too_late;        /* is_standard: it requests a sample that is gone */
 	bool is_standard;        /* an ACKNACK, which comes late and only for whole samples */

@@ -144,6 +144,7 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 	if (!f->is_standard)
 		f->lost_bytes = apus_seq_min(f->bytes ? f->lost_bytes : 0, f->bytes);
 	f->is_standard = d->rules == APUS_DP_RULES_STANDARD;
+	f->is_shared = st->path->stream_count > 1;
 	f->sent_bytes = (int64_t)(st->sent_bytes - st->fed_bytes);
 	f->samples_per_byte =
 		(double)(int64_t)st->sent_samples / (double)(int64_t)(st->sent_bytes | 1);
