@@ -147,18 +147,23 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			     const struct apus_wire_acknack *a, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &w->destinations[s->destination].stream;
+	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_stream *st = &d->stream;
 	const bool lacks = apus_dp_is_reliable(s) && a->report.range_count;
 	const struct apus_dp_position hole =
 		lacks ? apus_dp_repair_start(w, apus_wire_range_load(a->report.ranges, 0))
 		      : (struct apus_dp_position){0};
 	const struct apus_dp_flights *f = &s->repairs.flights;
+	/* Readers at one unicast address share flights, which may begin in front of this reader's hole although
+	 * nothing has arrived (policer/starved). */
+	const bool is_stuck = d->state_count > 1 && !apus_dp_addr_is_multicast(&d->addr) &&
+			      a->report.kept_bytes == s->report.kept_bytes;
 
 	note_room(s, st, a, now);
 	measure(w, s, &a->report, now);
 	/* A part of a large sample is progress too (policer/sparse). */
 	if (hole.seq != s->report.lacked ||
-	    (f->count && apus_dp_position_before(f->at[0].first, hole))) {
+	    (!is_stuck && f->count && apus_dp_position_before(f->at[0].first, hole))) {
 		s->report.lacked = hole.seq;
 		s->repairs.retries = 0;
 		st->progress_at = now;
