@@ -77,13 +77,20 @@ static bool repairs_follow_loss(void)
 	return !has_faults() && !has_other_vendor() && ledger->overflows == 0;
 }
 
+/* True if a queue has delayed a reader's packets beyond demote.after. It then returns like a new reader. */
+static bool seemed_silent(const struct item *reader)
+{
+	return latency_at(record_of(reader)->path.waits, WHOLE) > 3 * SECOND;
+}
+
 /* What is written before a new reader's first answer reaches each such reader as its own repair. */
 static int64_t joiner_bytes(const struct item *writer)
 {
 	int64_t bytes = 0;
 
 	EACH_OF (writer->parent, READER, r)
-		if (r->reliable && (writer->start || r->start || writer->preload) &&
+		if (r->reliable &&
+		    (writer->start || r->start || writer->preload || seemed_silent(r)) &&
 		    count_of(writer->parent, READER) > 1)
 			for (int64_t i = 0; i < record_of(writer)->written; i++)
 				bytes += sample_bytes(writer, i) + ENCAPSULATION_BYTES;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks that samples arrive, and in time; see checks.h. */
+#include "dataplane/flow/congestion.h"
 #include "tests/sim/checks/checks.h"
 
 #include <stdlib.h>
@@ -166,6 +167,18 @@ static int64_t burst_ns(const struct item *writer, const struct item *reader, bo
 	return total_ns;
 }
 
+/* A KEEP_ALL group follows its furthest member. It waits at first if that one's round trip holds more than
+ * the first window. */
+static bool waits_for_member(const struct item *w)
+{
+	EACH_OF (w->parent, READER, r)
+		if (!w->depth && r->reliable &&
+		    2 * link_of(r)->delay_ns * w->rate / SECOND * w->size >
+			    APUS_DP_WINDOW_FIRST_BYTES)
+			return strcmp(scene_setting(node_of(w), "multicast", ""), "on") == 0;
+	return false;
+}
+
 static void check_latency(const struct item *w, const struct item *r)
 {
 	const struct pair *pair = pair_of(w, r);
@@ -190,7 +203,8 @@ static void check_latency(const struct item *w, const struct item *r)
 		check(FRESHNESS,
 		      median_ns <= 8 * due_ns + SOCKET_BYTES * SECOND * 8 / link_of(w)->up_bps, r,
 		      "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
-	if (!is_idle || w->max_samples || r->max_samples || delay_ns > MS / 2)
+	if (!is_idle || w->max_samples || r->max_samples || delay_ns > MS / 2 ||
+	    waits_for_member(w))
 		return;
 	if (!loss)
 		check(LATENCY, median_ns <= due_ns + (overflows ? retry_ns : 0), r,
