@@ -338,6 +338,9 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, uint8_t *out,
 			      size_t out_bytes);
 
+/** True if a record can hold this name of a topic, type or filter: 1 to APUS_WIRE_NAME_BYTES bytes. */
+bool apus_wire_is_name(const char *name);
+
 /** Room for what apus_wire_inline_qos_encode() makes. */
 #define APUS_WIRE_INLINE_QOS_BYTES 768
 

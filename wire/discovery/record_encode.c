@@ -76,7 +76,7 @@ void apus_wire_endpoint_record_qos(const struct apus_wire_endpoint_record *recor
 
 /* --- Building a record --------------------------------------------------------------------------- */
 
-static bool name_ok(const char *name)
+bool apus_wire_is_name(const char *name)
 {
 	return name && name[0] != '\0' &&
 	       strnlen(name, APUS_WIRE_NAME_BYTES + 1) <= APUS_WIRE_NAME_BYTES;
@@ -94,8 +94,9 @@ static int check_filter(const struct apus_wire_endpoint_source *source)
 
 	if (!source->filter_name)
 		return 0;
-	if (source->is_writer || !name_ok(source->filter_name) || !name_ok(source->filter_class) ||
-	    !source->filter_expression || source->filter_expression[0] == '\0')
+	if (source->is_writer || !apus_wire_is_name(source->filter_name) ||
+	    !apus_wire_is_name(source->filter_class) || !source->filter_expression ||
+	    source->filter_expression[0] == '\0')
 		return APUS_EINVAL;
 	if (source->filter_parameter_count > APUS_WIRE_FILTER_PARAMETERS_MAX)
 		return APUS_ELIMIT;
@@ -206,7 +207,7 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 {
 	int result;
 
-	if (!name_ok(source->topic) || !name_ok(source->type))
+	if (!apus_wire_is_name(source->topic) || !apus_wire_is_name(source->type))
 		return APUS_EINVAL;
 	result = check_partitions(source->qos);
 	if (result == 0)

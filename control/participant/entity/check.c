@@ -33,7 +33,7 @@ int apus_ctl_check_options(const struct apus_participant *p, const struct apus_e
 
 	if (!o || !o->topic || !o->type)
 		return apus_fail(APUS_EINVAL, "a %s needs options with a topic and a type", kind);
-	if (!o->topic[0] || strlen(o->topic) > APUS_WIRE_NAME_BYTES)
+	if (!apus_wire_is_name(o->topic))
 		return apus_fail(APUS_EINVAL, "%s \"%.64s\": a topic name has 1 to %d bytes", kind,
 				 o->topic, APUS_WIRE_NAME_BYTES);
 	if (apus_type_check(o->type) != 0)

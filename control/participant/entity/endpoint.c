@@ -135,11 +135,6 @@ int apus_ctl_explain(const struct apus_participant *p, const char *topic,
 	return apus_fail(rc, "%s \"%s\": %s", kind, topic, apus_strerror(rc));
 }
 
-static bool is_name(const char *name)
-{
-	return name && name[0] && strlen(name) <= APUS_WIRE_NAME_BYTES;
-}
-
 int apus_ctl_make_record(struct apus_participant *p, const struct apus_wire_endpoint_source *source)
 {
 	const char *kind = source->is_writer ? "writer" : "reader";
@@ -151,10 +146,10 @@ int apus_ctl_make_record(struct apus_participant *p, const struct apus_wire_endp
 			source->topic, APUS_CTL_FILTER_BYTES_MAX);
 	if (rc == 0)
 		return 0;
-	if (!is_name(source->type))
+	if (!apus_wire_is_name(source->type))
 		return apus_fail(rc, "%s \"%s\": a type name has 1 to %d bytes", kind,
 				 source->topic, APUS_WIRE_NAME_BYTES);
-	if (source->filter_name && !is_name(source->filter_name))
+	if (source->filter_name && !apus_wire_is_name(source->filter_name))
 		return apus_fail(rc, "%s \"%s\": a filter name has 1 to %d bytes", kind,
 				 source->topic, APUS_WIRE_NAME_BYTES);
 	return apus_fail(rc, "%s \"%s\": %sthe type information is damaged", kind, source->topic,
