@@ -104,6 +104,7 @@ void check_latencies(void);
 
 /* --- cost.c --- */
 
+bool uses_multicast(const struct item *item);
 /** The payload bytes that the topic's writers must send on a perfect network. */
 int64_t needed_bytes(const struct item *topic);
 void check_costs(void);

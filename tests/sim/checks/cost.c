@@ -10,7 +10,7 @@
 #define SILENCE_SECONDS 3
 #define KIB             INT64_C(1024)
 
-static bool uses_multicast(const struct item *item)
+bool uses_multicast(const struct item *item)
 {
 	return strcmp(scene_setting(node_of(item), "multicast", ""), "on") == 0;
 }

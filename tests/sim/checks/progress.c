@@ -175,7 +175,7 @@ static bool waits_for_member(const struct item *w)
 		if (!w->depth && r->reliable &&
 		    2 * link_of(r)->delay_ns * w->rate / SECOND * w->size >
 			    APUS_DP_WINDOW_FIRST_BYTES)
-			return strcmp(scene_setting(node_of(w), "multicast", ""), "on") == 0;
+			return uses_multicast(w);
 	return false;
 }
 
