@@ -110,7 +110,7 @@ static bool exchange(void)
 
 static void *spin(void *arg)
 {
-	int before;
+	int before, last;
 
 	(void)arg;
 	if (trap_calls() != 0) {
@@ -121,10 +121,12 @@ static void *spin(void *arg)
 	(void)exchange();
 	allocated = allocations_end();
 	before = trapped;
+	last = last_trapped;
 	(void)syscall(SYS_getppid);
 	if (trapped != before + 1)
 		wrong = "the trap does not work";
 	trapped = before;
+	last_trapped = last;
 	return NULL;
 }
 
