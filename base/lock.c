@@ -21,8 +21,8 @@
 /* A spinning waiter needs one transfer of the cache line, under 1 us, to take a free lock. */
 #define GIVE_WAY_SPINS 64
 /* The kernel hands the lock to a queued waiter, which then holds it until it gets a core. With more threads
- * than cores, every call would queue behind such a holder. So an ordinary thread that is not the only waiter
- * takes a few naps before it queues. A kernel without priority-inheritance futexes leaves it only naps. */
+ * than cores, every call would queue behind such a holder. So an ordinary thread in a crowd of waiters takes
+ * a few naps before it queues. A kernel without priority-inheritance futexes leaves it only naps. */
 #define NAPS_MAX 4
 #define NAP_NS   50000
 
@@ -94,7 +94,7 @@ void apus_lock_wait(struct apus_lock *lock)
 	/* Relaxed: a hint for apus_lock_waiters(). */
 	atomic_fetch_add_explicit(&lock->waiters, 1, memory_order_relaxed);
 	for (int naps = 0; !spin_for(lock); naps++) {
-		if (naps < NAPS_MAX && apus_lock_waiters(lock) > 1 && !apus_thread_is_real_time())
+		if (naps < NAPS_MAX && apus_lock_waiters(lock) >= APUS_LOCK_CROWD && !apus_thread_is_real_time())
 			nap();
 		else if (sleep_for(lock))
 			break;

@@ -18,6 +18,11 @@
 #include <pthread.h>
 #include <stdbool.h>
 
+/** From this many waiters on, ordinary threads nap before they queue. The worker, the control thread and one
+ *  thread of the application are fewer. All three can count as waiters, because the kernel hands the lock to
+ *  a thread before that thread runs. */
+#define APUS_LOCK_CROWD 4
+
 /** All zero is a free lock. */
 struct apus_lock {
 	_Atomic uint32_t word; /* 0, or the holder's thread id and the kernel's FUTEX_WAITERS bit */

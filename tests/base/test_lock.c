@@ -174,14 +174,14 @@ static void a_waiter_among_others_queues_in_the_end(void **state)
 
 	(void)state;
 	apus_lock_take(&lock);
-	/* Seq_cst, all three: they pair with the waiter's accesses. The count stands for a second waiter. */
-	atomic_fetch_add(&lock.waiters, 1);
+	/* Seq_cst, all three: they pair with the waiter's accesses. The count stands for other waiters. */
+	atomic_fetch_add(&lock.waiters, APUS_LOCK_CROWD);
 	assert_int_equal(pthread_create(&thread, NULL, take_once, NULL), 0);
 	while (!(atomic_load(&lock.word) & FUTEX_WAITERS))
 		usleep(100);
 	apus_lock_release(&lock);
 	pthread_join(thread, NULL);
-	assert_int_equal(atomic_fetch_sub(&lock.waiters, 1), 1);
+	assert_int_equal(atomic_fetch_sub(&lock.waiters, APUS_LOCK_CROWD), APUS_LOCK_CROWD);
 	assert_true(apus_lock_is_free(&lock));
 }
 
