@@ -53,8 +53,19 @@ bool apus_dp_peer_expire(struct apus_dp_peers *p, struct apus_dp_peer *peer, str
 {
 	if (!apus_dp_lease_expire(&peer->lease, now))
 		return false;
+	p->lapsed_count++;
+	p->losses++;
 	flip(p, peer);
 	return true;
+}
+
+static void revive(struct apus_dp_peers *p, struct apus_dp_peer *peer)
+{
+	peer->lease.alive = true;
+	peer->swept = false;
+	p->lapsed_count--;
+	flip(p, peer);
+	hurry(p, peer);
 }
 
 void apus_dp_peer_assert(struct apus_dp_peers *p, struct apus_dp_peer *peer, struct apus_mono now)
@@ -62,14 +73,9 @@ void apus_dp_peer_assert(struct apus_dp_peers *p, struct apus_dp_peer *peer, str
 	if (now.ns < peer->lease.since.ns)
 		return;
 	apus_dp_peer_expire(p, peer, now);
-	if (!peer->lease.alive) {
-		peer->lease.alive = true;
-		peer->lease.since = now;
-		flip(p, peer);
-		hurry(p, peer);
-	}
 	peer->lease.since = now;
-	peer->swept = false;
+	if (!peer->lease.alive)
+		revive(p, peer);
 }
 
 int apus_dp_peers_set(struct apus_dp_peers *p, uint32_t slot, const struct apus_guid *guid,
@@ -86,6 +92,7 @@ int apus_dp_peers_set(struct apus_dp_peers *p, uint32_t slot, const struct apus_
 	if (!peer->used) {
 		apus_dp_lease_init(&peer->lease, lease_ns, now);
 		flip(p, peer);
+		p->count++;
 		p->leased += apus_dp_is_finite(lease_ns);
 	} else if (peer->lease.lease_ns != lease_ns) {
 		apus_dp_peer_expire(p, peer, now); /* under the promise it had until now */
@@ -93,10 +100,8 @@ int apus_dp_peers_set(struct apus_dp_peers *p, uint32_t slot, const struct apus_
 		p->leased += apus_dp_is_finite(lease_ns);
 	}
 	peer->lease.lease_ns = lease_ns;
-	if (!apus_dp_is_finite(lease_ns) && !peer->lease.alive) {
-		peer->lease.alive = true; /* it no longer promises anything it could break */
-		flip(p, peer);
-	}
+	if (!apus_dp_is_finite(lease_ns) && !peer->lease.alive)
+		revive(p, peer); /* it no longer promises anything it could break */
 	peer->strength = strength;
 	peer->lifespan_ns = lifespan_ns;
 	peer->used = true;
@@ -112,7 +117,8 @@ void apus_dp_peers_remove(struct apus_dp_peers *p, uint32_t slot, struct apus_mo
 		return;
 	peer = &p->peers[slot];
 	apus_dp_peer_expire(p, peer, now);
-	p->losses_gone += peer->lease.losses;
+	p->count--;
+	p->lapsed_count -= !peer->lease.alive;
 	p->leased -= apus_dp_is_finite(peer->lease.lease_ns);
 	flip(p, peer);
 	memset(peer, 0, sizeof(*peer));
@@ -128,20 +134,13 @@ bool apus_dp_peer_stronger(const struct apus_dp_peer *a, const struct apus_dp_pe
 bool apus_dp_peers_observe(struct apus_dp_peers *p, struct apus_dp_liveliness_cursor *cursor,
 			   struct apus_mono now, struct apus_dp_liveliness *out)
 {
-	uint32_t alive = 0, not_alive = 0;
-	uint64_t losses = p->losses_gone;
+	uint32_t alive, not_alive;
 
-	for (struct apus_dp_peer *peer = p->peers, *end = peer + p->capacity; peer < end; peer++) {
-		if (!peer->used)
-			continue;
-		apus_dp_peer_expire(p, peer, now);
-		if (peer->lease.alive)
-			alive++;
-		else
-			not_alive++;
-		losses += peer->lease.losses;
-	}
-	out->losses = losses;
+	for (uint32_t i = 0; now.ns >= p->due_ns && i < p->capacity; i++)
+		apus_dp_peer_expire(p, &p->peers[i], now);
+	not_alive = p->lapsed_count;
+	alive = p->count - not_alive;
+	out->losses = p->losses;
 	out->alive_count = alive;
 	out->not_alive_count = not_alive;
 	out->alive_change = (int32_t)(alive - cursor->alive);

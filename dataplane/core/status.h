@@ -74,8 +74,8 @@ struct apus_dp_peer {
  * told (remove) instead of found out by a sweep.
  */
 struct apus_dp_peers {
-	uint64_t
-		losses_gone; /* lapses of writers that have left since; keeps the total from falling */
+	uint32_t count, lapsed_count; /* writers, and those of them that are not alive */
+	uint64_t losses;              /* lapses so far, also of writers that have left */
 	struct apus_guid last; /* writer of the last of them */
 	struct apus_dp_peer *peers;
 	uint32_t capacity;
@@ -112,7 +112,8 @@ struct apus_dp_liveliness_cursor {
 	uint32_t not_alive;
 };
 
-/** Books due lapses of all writers and reports. Returns true if a change is not zero. O(capacity). */
+/** Books due lapses of all writers and reports. Returns true if a change is not zero. The call visits
+ *  the writers only from `due_ns` on. */
 bool apus_dp_peers_observe(struct apus_dp_peers *p, struct apus_dp_liveliness_cursor *cursor,
 			   struct apus_mono now, struct apus_dp_liveliness *out);
 
