@@ -94,7 +94,8 @@ void apus_lock_wait(struct apus_lock *lock)
 	/* Relaxed: a hint for apus_lock_waiters(). */
 	atomic_fetch_add_explicit(&lock->waiters, 1, memory_order_relaxed);
 	for (int naps = 0; !spin_for(lock); naps++) {
-		if (naps < NAPS_MAX && apus_lock_waiters(lock) >= APUS_LOCK_CROWD && !apus_thread_is_real_time())
+		if (naps < NAPS_MAX && apus_lock_waiters(lock) >= APUS_LOCK_CROWD &&
+		    !apus_thread_is_real_time())
 			nap();
 		else if (sleep_for(lock))
 			break;

@@ -76,7 +76,7 @@ struct apus_dp_peer {
 struct apus_dp_peers {
 	uint32_t count, lapsed_count; /* writers, and those of them that are not alive */
 	uint64_t losses;              /* lapses so far, also of writers that have left */
-	struct apus_guid last; /* writer of the last of them */
+	struct apus_guid last;        /* writer of the last of them */
 	struct apus_dp_peer *peers;
 	uint32_t capacity;
 	uint32_t leased; /* writers with a lease that can lapse */

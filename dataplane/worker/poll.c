@@ -482,21 +482,22 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 }
 
 /* Returns how many datagrams like the last `n` make a slice. One small datagram among full ones says
- * little, so the result at most doubles. */
-static int next_burst(const struct apus_dp_worker *w, int n, uint32_t largest, uint64_t submessages)
+ * little, so the result grows by about a quarter, and only after a burst that its limit has ended. */
+static int next_burst(const struct apus_dp_worker *w, int n, bool is_full, uint32_t largest,
+		      uint64_t submessages)
 {
 	const int64_t by_work = (int64_t)((uint64_t)n * APUS_DP_SLICE / (submessages + 1));
 	int64_t most = apus_seq_min(RX_BURST_BYTES / largest, by_work);
 
 	if (w->rx_burst)
-		most = apus_seq_min(most, 2 * (int64_t)w->rx_burst);
+		most = apus_seq_min(most, w->rx_burst + (is_full ? w->rx_burst / 4 + 1 : 0));
 	if (w->config.short_bursts)
 		most = apus_seq_min(most, RX_BURST_SHORT);
 	return most ? (int)most : 1;
 }
 
 static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
-			    struct apus_mono now)
+			    bool is_full, struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
 	const uint64_t before = apus_counter_get(&w->counters.rx_submessages);
@@ -516,8 +517,8 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 			i += (int)interpret(w, one, &rx[i + 1], (uint32_t)(n - 1 - i), now);
 	}
 	apus_dp_queue_release(q, rx, n);
-	w->rx_burst =
-		next_burst(w, n, largest, apus_counter_get(&w->counters.rx_submessages) - before);
+	w->rx_burst = next_burst(w, n, is_full, largest,
+				 apus_counter_get(&w->counters.rx_submessages) - before);
 }
 
 static int burst_of(const struct apus_dp_worker *w)
@@ -539,7 +540,7 @@ static int receive(struct apus_dp_worker *worker, int most, uint32_t extra_polls
 	if (n == 0 && extra_polls && !q->is_memory)
 		n = apus_dp_queue_rx(q, most, rx);
 	if (n != 0)
-		interpret_burst(worker, rx, n, now);
+		interpret_burst(worker, rx, n, n == most, now);
 	return n;
 }
 
