@@ -434,9 +434,10 @@ static APUS_NOINLINE void put_in_pieces(struct apus_dp_out *out, const struct ap
 	put_pieces(out, to, dest, timestamp, &whole);
 }
 
-void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
-		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket)
+static APUS_ALWAYS_INLINE void put_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					const struct apus_prefix *dest, struct apus_wall timestamp,
+					struct apus_wire_data_out *data, size_t list_bytes,
+					struct apus_dp_ticket *ticket)
 {
 	const uint8_t *payload = data->payload;
 	bool copy;
@@ -446,8 +447,7 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		put_in_pieces(out, to, dest, timestamp, data);
 		return;
 	}
-	copy = place_payload(out, to, dest, timestamp,
-			     APUS_WIRE_DATA_BYTES + apus_wire_inline_bytes(&data->qos),
+	copy = place_payload(out, to, dest, timestamp, APUS_WIRE_DATA_BYTES + list_bytes,
 			     data->payload_bytes, ticket);
 	if (!copy)
 		data->payload = NULL;
@@ -455,10 +455,18 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		refer_payload(out, payload, ticket);
 }
 
+void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
+		      const struct apus_prefix *dest, struct apus_wall timestamp,
+		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket)
+{
+	put_data(out, to, dest, timestamp, data, apus_wire_inline_bytes(&data->qos), ticket);
+}
+
 static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,
 				      const struct apus_prefix *dest, struct apus_wall timestamp,
 				      struct apus_wire_data_out *data, uint32_t reserved)
 {
+	const uint32_t list_bytes = (uint32_t)apus_wire_inline_bytes(&data->qos);
 	struct apus_dp_datagram *d = reserved ? find_open(out, to) : NULL;
 
 	/* A DATA in the room that a full BATCH has left for its protection would split the datagram. */
@@ -466,9 +474,10 @@ static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus
 	    !has_room(out, d, 2 * reserved + data->payload_bytes, true) &&
 	    has_room(out, d, data->payload_bytes, true))
 		(void)open_datagram(out, to, d);
-	apus_dp_out_data(out, to, dest, timestamp, data, NULL);
+	put_data(out, to, dest, timestamp, data, list_bytes, NULL);
 	if (data->payload && data->payload_bytes <= out->mtu.piece_bytes)
-		out->current->batch = apus_wire_batch_open(&out->current->builder, data, timestamp);
+		out->current->batch =
+			apus_wire_batch_open(&out->current->builder, data, list_bytes, timestamp);
 }
 
 void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,

@@ -120,13 +120,11 @@ static inline bool apus_wire_may_batch(const struct apus_wire_data_out *data,
 	       apus_wire_time_holds(timestamp);
 }
 
-/** Notes the DATA that has just been written, with a copied payload. */
+/** Notes the DATA that has just been written, with a copied payload and `list_bytes` of inline QoS. */
 static inline struct apus_wire_open_batch
 apus_wire_batch_open(const struct apus_wire_builder *b, const struct apus_wire_data_out *data,
-		     struct apus_wall timestamp)
+		     uint32_t list_bytes, struct apus_wall timestamp)
 {
-	const uint32_t list_bytes = (uint32_t)apus_wire_inline_bytes(&data->qos);
-
 	return (struct apus_wire_open_batch){.reader = data->reader,
 					     .writer = data->writer,
 					     .offset = b->length -

@@ -334,7 +334,8 @@ static void sink_payload(struct apus_wire_sink *w, const uint8_t *payload, uint3
 }
 
 /* Every sample passes here, so the fixed fields are stored without the checks of a sink. */
-int apus_wire_data(struct apus_wire_builder *b, const struct apus_wire_data_out *data)
+APUS_ALWAYS_INLINE int apus_wire_data(struct apus_wire_builder *b,
+				      const struct apus_wire_data_out *data)
 {
 	const uint32_t head_bytes = APUS_WIRE_SUBHEADER_BYTES + 4 + DATA_FIELD_BYTES,
 		       bytes = data->payload_bytes;

@@ -70,7 +70,8 @@ void apus_dp_window_init(struct apus_dp_window *w, struct apus_dp_range_pool *po
 	w->started = reliable && start == APUS_DP_FROM_FIRST;
 }
 
-enum apus_dp_seq_verdict apus_dp_window_check(const struct apus_dp_window *w, apus_seq seq)
+APUS_ALWAYS_INLINE enum apus_dp_seq_verdict apus_dp_window_check(const struct apus_dp_window *w,
+								 apus_seq seq)
 {
 	if (seq < 1 || seq > APUS_DP_SEQ_MAX)
 		return APUS_DP_SEQ_BEYOND;
@@ -104,7 +105,7 @@ void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq)
 	settle(w, seq, seq + 1, APUS_DP_RANGE_IRRELEVANT);
 }
 
-void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
+APUS_ALWAYS_INLINE void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq)
 {
 	if (!w->reliable) {
 		apus_dp_window_pass(w, seq);

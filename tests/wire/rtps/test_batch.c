@@ -42,7 +42,8 @@ static void put(struct datagram *d, const struct apus_wire_data_out *data, struc
 		return;
 	assert_int_equal(apus_wire_info_ts(&d->b, time) | apus_wire_data(&d->b, data), 0);
 	if (may_batch)
-		d->open = apus_wire_batch_open(&d->b, data, time);
+		d->open = apus_wire_batch_open(&d->b, data,
+					       (uint32_t)apus_wire_inline_bytes(&data->qos), time);
 }
 
 static void expand_data(struct apus_wire_data d, struct apus_wall time)

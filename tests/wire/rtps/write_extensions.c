@@ -31,7 +31,8 @@ static void put_batch(struct apus_wire_builder *b)
 			continue;
 		apus_wire_info_ts(b, time);
 		apus_wire_data(b, &data);
-		open = apus_wire_batch_open(b, &data, time);
+		open = apus_wire_batch_open(b, &data, (uint32_t)apus_wire_inline_bytes(&data.qos),
+					    time);
 	}
 }
 
