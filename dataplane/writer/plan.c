@@ -313,6 +313,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w)
 	apus_dp_writer_derive_logs(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
+	apus_dp_worker_notify(w->worker); /* a thread may wait for that number */
 	/* A best-effort reader that joins a stream skips its backlog (found/full-after-plan). */
 	apus_dp_writer_settle(w);
 }

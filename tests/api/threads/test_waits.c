@@ -157,6 +157,53 @@ static void a_cancelled_wait_leaves_no_sleeper(void **state)
 	route_close(&p.route);
 }
 
+static uint32_t awaited_readers(const struct apus_writer *w)
+{
+	uint32_t count;
+
+	apus_dp_writer_turn(w);
+	count = w->dp->awaited_count;
+	apus_dp_worker_end_turn(w->worker);
+	return count;
+}
+
+/* Each round of the control thread ends the sleep too, so the test holds the control lock. */
+static void a_readers_answer_ends_the_wait_for_a_match(void **state)
+{
+	struct apus_participant *late;
+	struct apus_reader *reader;
+	const int64_t end = route_now() + PATIENCE_NS;
+	bool is_asleep = true;
+	pthread_t thread;
+	struct pair p;
+	void *result;
+
+	(void)state;
+	open_case(&p, 2 * ROUTE_UDP);
+	pair_match(&p);
+	late = route_participant(&p.route, 92, NULL); /* it answers only when it is polled */
+	assert_int_equal(apus_reader_create(late, &p.options, &reader), 0);
+	while (awaited_readers(p.writer) == 0 || apus_reader_matched(reader) == 0) {
+		assert_true(route_now() < end);
+		usleep(100);
+	}
+	pthread_mutex_lock(&p.route.w->lock);
+	assert_int_equal(pthread_create(&thread, NULL, await_second_reader, p.writer), 0);
+	await_sleeper(p.writer->worker);
+	for (; is_asleep && route_now() < end; usleep(100)) {
+		apus_worker_poll(late, 0);
+		/* Seq_cst, pairs with Z1. */
+		is_asleep = apus_writer_matched(p.writer) < 2 ||
+			    atomic_load(&p.writer->worker->has_sleepers);
+	}
+	pthread_mutex_unlock(&p.route.w->lock);
+	pthread_join(thread, &result);
+	assert_non_null(result);
+	assert_false(is_asleep);
+	apus_participant_destroy(late);
+	route_close(&p.route);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -164,6 +211,7 @@ int main(void)
 		cmocka_unit_test(room_wakes_the_writer),
 		cmocka_unit_test(a_reader_rings_only_for_a_stalled_writer),
 		cmocka_unit_test(a_cancelled_wait_leaves_no_sleeper),
+		cmocka_unit_test(a_readers_answer_ends_the_wait_for_a_match),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
