@@ -22,9 +22,11 @@
 #define GIVE_WAY_SPINS 64
 /* The kernel hands the lock to a queued waiter, which then holds it until it gets a core. With more threads
  * than cores, every call would queue behind such a holder. So an ordinary thread in a crowd of waiters takes
- * a few naps before it queues. A kernel without priority-inheritance futexes leaves it only naps. */
-#define NAPS_MAX 4
-#define NAP_NS   50000
+ * a few naps before it queues. The queue must empty meanwhile, which takes a thread switch for each waiter, so
+ * a nap grows with their number. A kernel without priority-inheritance futexes leaves a thread only naps. */
+#define NAPS_MAX        4
+#define NAP_WAITER_NS   12500
+#define NAP_WAITERS_MAX 256
 
 _Thread_local struct apus_lock_thread apus_lock_thread;
 
@@ -74,15 +76,17 @@ bool apus_thread_is_real_time(void)
 }
 
 /* The raw calls here and below are no cancellation points, so a thread cannot end between two locks. */
-static void nap(void)
+static void nap(uint32_t waiters)
 {
-	syscall(SYS_nanosleep, &(struct timespec){0, NAP_NS}, NULL);
+	const long count = waiters < NAP_WAITERS_MAX ? waiters : NAP_WAITERS_MAX;
+
+	syscall(SYS_nanosleep, &(struct timespec){0, count * NAP_WAITER_NS}, NULL);
 }
 
 static bool sleep_for(struct apus_lock *lock)
 {
 	if (syscall(SYS_futex, &lock->word, FUTEX_LOCK_PI_PRIVATE, 0, NULL, NULL, 0) < 0)
-		nap();
+		nap(APUS_LOCK_CROWD);
 	/* K1 for a lock that the kernel handed over: seq_cst, pairs with K3 and K4. */
 	return (atomic_fetch_or(&lock->word, 0) & FUTEX_TID_MASK) == apus_lock_thread.id;
 }
@@ -94,9 +98,10 @@ void apus_lock_wait(struct apus_lock *lock)
 	/* Relaxed: a hint for apus_lock_waiters(). */
 	atomic_fetch_add_explicit(&lock->waiters, 1, memory_order_relaxed);
 	for (int naps = 0; !spin_for(lock); naps++) {
-		if (naps < NAPS_MAX && apus_lock_waiters(lock) >= APUS_LOCK_CROWD &&
-		    !apus_thread_is_real_time())
-			nap();
+		const uint32_t waiters = apus_lock_waiters(lock);
+
+		if (naps < NAPS_MAX && waiters >= APUS_LOCK_CROWD && !apus_thread_is_real_time())
+			nap(waiters);
 		else if (sleep_for(lock))
 			break;
 	}
