@@ -482,7 +482,8 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 }
 
 /* Returns how many datagrams like the last `n` make a slice. One small datagram among full ones says
- * little, so the result grows by about a quarter, and only after a burst that its limit has ended. */
+ * little, so the result grows by about a quarter, and only after a burst that has used most of its limit.
+ * A socket delivers whole runs of datagrams, and may never reach the limit itself. */
 static int next_burst(const struct apus_dp_worker *w, int n, bool is_full, uint32_t largest,
 		      uint64_t submessages)
 {
@@ -540,7 +541,7 @@ static int receive(struct apus_dp_worker *worker, int most, uint32_t extra_polls
 	if (n == 0 && extra_polls && !q->is_memory)
 		n = apus_dp_queue_rx(q, most, rx);
 	if (n != 0)
-		interpret_burst(worker, rx, n, n == most, now);
+		interpret_burst(worker, rx, n, 2 * n > most, now);
 	return n;
 }
 
