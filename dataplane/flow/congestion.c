@@ -220,11 +220,11 @@ static void smooth_rtt(struct apus_dp_congestion *c, int64_t ns)
  * link, which is at least its peak rate (tcp/slower). The delay that the drain has removed shows which
  * share of the queue was the path's own. The first claim is careful, because the cause may be a longer
  * route (change/much-longer). Later ones are bolder (tcp/starved), and so is that of a path which
- * delivers next to nothing (tcp/late-start). */
+ * delivers next to nothing, however much it delivered before (tcp/late-start, tcp/after-slow-link). */
 static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apus_mono now)
 {
 	const double share = MAX(1 - (double)rtt_ns / (double)c->loaded_ns,
-				 c->cubic.window > 0 || c->mean_rate < CAP_MIN ? 1.0 / 8 : 0.25);
+				 c->cubic.window > 0 || c->rate < CAP_MIN ? 1.0 / 8 : 0.25);
 	/* A path that has delivered nothing yet has had its least window in the queue (tcp/first). */
 	const double rate =
 		MAX((double)c->rate, APUS_DP_WINDOW_MIN_BYTES / seconds_of(c->loaded_ns));
