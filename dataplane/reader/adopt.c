@@ -81,6 +81,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	if (m->shm != s->shm) {
 		apus_dp_shm_set_ring(s, m->shm, now);
 		s->durable = (struct apus_dp_durable_match){0};
+		s->damaged |= r->config.sink != NULL; /* the new ring may begin behind a loss */
 	}
 	s->publisher = m->publisher;
 	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid);

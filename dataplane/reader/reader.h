@@ -40,8 +40,8 @@ struct apus_dp_worker;
 /** What a sink gets. Valid during the call. */
 struct apus_dp_sink_sample {
 	struct apus_guid writer;
-	apus_seq seq;
-	uint8_t change; /* bits of enum apus_dp_change */
+	apus_seq seq, previous; /* see apus_raw_sample_previous() */
+	uint8_t change;         /* bits of enum apus_dp_change */
 	bool key_only;
 	const uint8_t *payload; /* NULL: none */
 	uint32_t payload_bytes;
@@ -169,7 +169,7 @@ struct apus_dp_reader_state {
 	bool is_group_probed;             /* the writer has shown that it may use the group */
 	uint32_t ignored_bytes;           /* of the writer's multicast */
 
-	/* Coherent sets. */
+	/* Coherent sets and sinks. */
 	apus_seq began, last_admitted; /* the first and the last number admitted; 0: none */
 	apus_seq group_passed;         /* it has ended, or has no part in, group sets up to here */
 	apus_seq group_broken;         /* the latest group set that is broken */

@@ -66,48 +66,6 @@ enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *
 	return count(s->reader, APUS_DP_REFUSED);
 }
 
-/* ---- sinks ---------------------------------------------------------------------------------- */
-
-static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
-					 const struct apus_dp_arrival *a,
-					 const struct apus_dp_batch *batch)
-{
-	const struct apus_dp_reader_config *c = &s->reader->config;
-	const struct apus_dp_marks *marks = a->marks ? a->marks : &no_marks;
-	const struct apus_dp_sink_sample sample = {
-		.writer = s->guid,
-		.seq = a->seq,
-		.change = a->change,
-		.key_only = a->payload && !a->has_data,
-		.payload = a->payload,
-		.payload_bytes = (uint32_t)a->payload_bytes,
-		.key_hash = a->key_hash,
-		.from = batch->origin ? batch->origin->from : NULL,
-		.is_unicast = batch->origin && batch->origin->is_unicast,
-		.datagram_bytes = batch->origin ? batch->origin->datagram_bytes : 0,
-		.source = a->source_time,
-		.received = a->received.ns ? a->received : batch->now,
-		.related_writer = marks->related_writer,
-		.related_seq = marks->related_seq,
-	};
-
-	if (c->sink_accept && !c->sink_accept(c->sink_user, sample.payload_bytes)) {
-		s->reader->any_refused = true;
-		apus_dp_book_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
-		return APUS_DP_REFUSED;
-	}
-	if (s->reader->defers_acks) {
-		apus_dp_deferred_note(s, a->seq);
-		s->durable.asserted_at = batch->now;
-	} else if (s->durable.is_on) {
-		apus_dp_durable_sunk(s, a, batch->now);
-	}
-	c->sink(c->sink_user, &sample, batch->now);
-	return APUS_DP_STORED;
-}
-
-/* ---- coherent sets -------------------------------------------------------------------------- */
-
 /* True if samples were lost between the last one admitted and this one. */
 static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
@@ -136,6 +94,51 @@ static void note_admitted(struct apus_dp_reader_state *s, const struct apus_dp_a
 	s->damaged = false;
 	apus_dp_group_passed(s, a->marks ? a->marks : &no_marks, now);
 }
+
+/* ---- sinks ---------------------------------------------------------------------------------- */
+
+static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
+					 const struct apus_dp_arrival *a,
+					 const struct apus_dp_batch *batch)
+{
+	const struct apus_dp_reader_config *c = &s->reader->config;
+	const struct apus_dp_marks *marks = a->marks ? a->marks : &no_marks;
+	const struct apus_dp_sink_sample sample = {
+		.writer = s->guid,
+		.seq = a->seq,
+		.previous =
+			apus_wire_peer_is_apus(&s->peer) && !has_lost(s, a) ? s->last_admitted : 0,
+		.change = a->change,
+		.key_only = a->payload && !a->has_data,
+		.payload = a->payload,
+		.payload_bytes = (uint32_t)a->payload_bytes,
+		.key_hash = a->key_hash,
+		.from = batch->origin ? batch->origin->from : NULL,
+		.is_unicast = batch->origin && batch->origin->is_unicast,
+		.datagram_bytes = batch->origin ? batch->origin->datagram_bytes : 0,
+		.source = a->source_time,
+		.received = a->received.ns ? a->received : batch->now,
+		.related_writer = marks->related_writer,
+		.related_seq = marks->related_seq,
+	};
+
+	if (c->sink_accept && !c->sink_accept(c->sink_user, sample.payload_bytes)) {
+		s->reader->any_refused = true;
+		apus_dp_book_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
+		return APUS_DP_REFUSED;
+	}
+	if (s->reader->defers_acks) {
+		apus_dp_deferred_note(s, a->seq);
+		s->durable.asserted_at = batch->now;
+	} else if (s->durable.is_on) {
+		apus_dp_durable_sunk(s, a, batch->now);
+	}
+	note_admitted(s, a, batch->now);
+	c->sink(c->sink_user, &sample, batch->now);
+	return APUS_DP_STORED;
+}
+
+/* ---- coherent sets -------------------------------------------------------------------------- */
 
 /* The marker that ends a set. A marker behind a set that waits for its group waits, too. */
 static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,

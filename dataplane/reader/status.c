@@ -7,7 +7,6 @@
 #include "dataplane/reader/internal.h"
 
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 /* The statuses that time alone may change. An expired lease can leave instances without writers. */
 #define TIMED                                                                     \

@@ -38,6 +38,10 @@ APUS_API int apus_raw_reader_lease_left(struct apus_raw_reader *reader,
  *  The changes of a stream's writer have APUS_FEED_NEXT. Call it inside on_sample, with that pointer. */
 APUS_API unsigned apus_raw_sample_origin(const struct apus_raw_sample *sample,
 					 struct apus_sample_identity *identity_out);
+/** The sequence number of the writer's previous change for this reader. The numbers between the two were
+ *  for other readers, as when a watch list grows. Returns 0 if one of them may be lost, or if the writer is
+ *  not Apus. Call it inside on_sample, with that pointer. */
+APUS_API int64_t apus_raw_sample_previous(const struct apus_raw_sample *sample);
 /** The GUID of a writer's stream, or else its own. Call it as apus_endpoint_info_data(). */
 APUS_API struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info);
 

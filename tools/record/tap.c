@@ -397,6 +397,9 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 	      take_original(sub, s, sample))) {
 		const bool was_holding = s->sequencer.held != NULL;
 
+		if (sample->seq - 1 > s->sequencer.last_seq && s->sequencer.last_seq &&
+		    apus_raw_sample_previous(sample) == s->sequencer.last_seq)
+			s->skipped_to = sample->seq;
 		sequencer_add(&s->sequencer, sample, kind_of(sub),
 			      sub == s->home || sub == s->former_home);
 		if (s->sequencer.held && !was_holding) {

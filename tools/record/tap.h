@@ -38,6 +38,7 @@ struct source {
 	bool ended;          /**< under the lock, like the next two */
 	int64_t first_seq;   /**< the lowest that was passed on; 0: none yet */
 	int64_t last_seq;    /**< the highest */
+	int64_t skipped_to;  /**< the writer has nothing between this change and the previous one */
 	void *user;          /**< the command's */
 	struct source *next; /**< all sources, the newest first */
 	/* Private. */

@@ -21,7 +21,8 @@
 
 void intake_on_sample(void *user, struct source *source, const struct apus_raw_sample *sample)
 {
-	queue_push(&((struct store *)user)->incoming, &(struct queued){*sample, source});
+	intake_on_original(user, source, sample,
+			   sample->seq == source->skipped_to ? APUS_FEED_LATER : 0);
 }
 
 void intake_on_original(void *user, struct source *source, const struct apus_raw_sample *sample,

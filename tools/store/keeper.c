@@ -355,7 +355,7 @@ static void add(struct store *store, struct change *c, int64_t previous)
 	struct database *d = &store->database;
 	const int64_t seq = c->row.sample.seq;
 	struct origin *o = c->origin;
-	/* No store can have what a writer has skipped by its QoS. */
+	/* No store can have what a writer has skipped by its QoS, or has sent to a watch list only. */
 	const bool is_explained =
 		!c->source->is_of_store && previous && previous < seq &&
 		(log_of(c) == ROW_LOGGED || c->source->stream.qos.reliability != APUS_RELIABLE);
@@ -418,5 +418,6 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	if (w->is_guess && w->key_type && !type_fits(w->key_type, sample))
 		w->key_type = NULL;
 	w->is_guess = false;
+	w->has_skipped |= !s->is_of_store && tag == APUS_FEED_LATER;
 	keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 }

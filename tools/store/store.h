@@ -38,7 +38,7 @@ struct writer_state {
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
 	bool is_guess;        /**< key_type has yet to fit a sample */
-	bool has_skipped;     /**< the store has left out its last change */
+	bool has_skipped;     /**< the store or the writer has left out the last number */
 	int64_t ended_ns;     /**< when it left; 0: it has not */
 	int64_t silent_ns;    /**< a reader that joined after this may have had nothing from it */
 	int64_t contested_id; /**< its first row that has followed another writer's; 0: none is new */

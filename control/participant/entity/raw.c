@@ -111,6 +111,11 @@ unsigned apus_raw_sample_origin(const struct apus_raw_sample *sample,
 	return apus_wire_original_tag(s->related_seq);
 }
 
+int64_t apus_raw_sample_previous(const struct apus_raw_sample *sample)
+{
+	return sample ? ((const struct shown_sample *)sample)->whole->previous : 0;
+}
+
 static bool accept_change(void *user, uint32_t payload_bytes)
 {
 	struct apus_raw_reader *r = user;

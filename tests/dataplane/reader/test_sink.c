@@ -2,7 +2,7 @@
 /*
  * Goal: a sink gets samples that came out of order whole and in order.
  * Method: DATA of several sizes is given to a reader last first, twice over.
- * Also how it greets a writer that it had forgotten.
+ * Also what it learns of skipped numbers, and how it greets a writer that it had forgotten.
  */
 #include "tests/dataplane/support/wire_pair.h"
 
@@ -77,6 +77,62 @@ static void test_held_small_and_large(void **state)
 	wire_pair_fini(&pair);
 }
 
+static void note_previous(void *user, const struct apus_dp_sink_sample *s, struct apus_mono now)
+{
+	(void)now;
+	*(apus_seq *)user = s->previous;
+}
+
+/* A store takes the numbers between `previous` and the sample for numbers that no reader is owed. */
+static void test_previous_reaches_over_filtered_numbers_only(void **state)
+{
+	const struct {
+		struct apus_wire_gap gap;
+		bool is_loss;
+	} cases[] = {{{.has_filtered_count = true, .filtered_count = 1}, false},
+		     {{.has_filtered_count = true}, true},
+		     {{.has_filtered_count = true, .filtered_count = 1}, false},
+		     {{.has_filtered_count = false}, true}};
+	struct apus_dp_reader_snapshot *snap = calloc(1, sizeof(*snap) + sizeof(snap->match[0]));
+	apus_seq previous = -1, seq = 1;
+	const struct apus_dp_reader_config c = {.reliable = true,
+						.payload_bytes_max = 256,
+						.match_max = 1,
+						.held_max = 1,
+						.sink = note_previous,
+						.sink_user = &previous};
+	struct apus_dp_reader *r;
+
+	(void)state;
+	wire_pair_init(&pair, 1);
+	assert_int_equal(apus_dp_reader_create(pair.b.worker, &c, &r), 0);
+	snap->generation = snap->match_count = 1;
+	snap->match[0] = (struct apus_dp_writer_match){
+		.match_id = 1, .peer = apus_wire_peer_of(APUS_WIRE_VENDOR, 0, 1), .reliable = true};
+	apus_dp_worker_take_turn(pair.b.worker);
+	r->port.snapshot = snap;
+	apus_dp_reader_adopt(r, pair.now);
+	r->port.snapshot = NULL;
+	r->topic = "T"; /* a sink of discovery has none, and counts no loss */
+	give(r, seq);
+	assert_int_equal(previous, 0);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++, seq += 2) {
+		struct apus_wire_gap gap = cases[i].gap;
+
+		gap.start = seq + 1;
+		gap.set.base = seq + 2;
+		apus_dp_reader_gap(r->states[0], &gap, pair.now);
+		previous = -1;
+		give(r, seq + 2);
+		assert_int_equal(previous, cases[i].is_loss ? 0 : seq);
+	}
+	apus_dp_reader_detach(r, pair.now);
+	apus_dp_worker_end_turn(pair.b.worker);
+	apus_dp_reader_destroy(r);
+	free(snap);
+	wire_pair_fini(&pair);
+}
+
 static struct apus_wire_acknack first_acknack_of_last_datagram(void)
 {
 	const struct wire_datagram *d = &pair.b_to_a.ring[(pair.b_to_a.tail - 1) % WIRE_DATAGRAMS];
@@ -131,8 +187,10 @@ static void test_forgotten_writer_is_recalled(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_held_small_and_large),
-					   cmocka_unit_test(test_forgotten_writer_is_recalled)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_held_small_and_large),
+		cmocka_unit_test(test_previous_reaches_over_filtered_numbers_only),
+		cmocka_unit_test(test_forgotten_writer_is_recalled)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
