@@ -482,23 +482,23 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 }
 
 /* Returns how many datagrams like the last `n` make a slice. One small datagram among full ones says
- * little, so the result grows by about a quarter, and only after a burst that has used most of its limit.
+ * little, so the result grows by about a quarter, and only after a busy burst, which has used over half of its limit.
  * A socket delivers whole runs of datagrams, and may never reach the limit itself. */
-static int next_burst(const struct apus_dp_worker *w, int n, bool is_full, uint32_t largest,
+static int next_burst(const struct apus_dp_worker *w, int n, bool was_busy, uint32_t largest,
 		      uint64_t submessages)
 {
 	const int64_t by_work = (int64_t)((uint64_t)n * APUS_DP_SLICE / (submessages + 1));
 	int64_t most = apus_seq_min(RX_BURST_BYTES / largest, by_work);
 
 	if (w->rx_burst)
-		most = apus_seq_min(most, w->rx_burst + (is_full ? w->rx_burst / 4 + 1 : 0));
+		most = apus_seq_min(most, w->rx_burst + (was_busy ? w->rx_burst / 4 + 1 : 0));
 	if (w->config.short_bursts)
 		most = apus_seq_min(most, RX_BURST_SHORT);
 	return most ? (int)most : 1;
 }
 
 static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
-			    bool is_full, struct apus_mono now)
+			    bool was_busy, struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
 	const uint64_t before = apus_counter_get(&w->counters.rx_submessages);
@@ -518,7 +518,7 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 			i += (int)interpret(w, one, &rx[i + 1], (uint32_t)(n - 1 - i), now);
 	}
 	apus_dp_queue_release(q, rx, n);
-	w->rx_burst = next_burst(w, n, is_full, largest,
+	w->rx_burst = next_burst(w, n, was_busy, largest,
 				 apus_counter_get(&w->counters.rx_submessages) - before);
 }
 
