@@ -51,7 +51,8 @@ idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', idl_types_so
 idl_codec_lib = static_library('idl_codec', 'codec/decode.c', 'codec/encode.c', 'codec/function.c', 'codec/key.c',
   'codec/structure.c', 'print_python.c',
   files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c', '../../wire/cdr/program.c',
-  '../../wire/cdr/type.c'), include_directories: root, implicit_include_directories: false, pic: true,
+  '../../wire/cdr/type.c',
+  '../../wire/cdr/type_check.c'), include_directories: root, implicit_include_directories: false, pic: true,
   override_options: ['b_sanitize=none'])
 idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'print_header.c',
   'print_source.c', 'python_module.c', idl_types_sources, link_with: idl_codec_lib, c_args: idl_path_args,

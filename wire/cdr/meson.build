@@ -16,4 +16,5 @@ wire_sources += files(
   'transcode.c',
   'size.c',
   'type.c',
+  'type_check.c',
 )
