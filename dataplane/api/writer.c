@@ -792,7 +792,7 @@ static int write_cdr(struct apus_writer *writer, const void *payload, size_t pay
 	if (!is_offered(writer, payload, payload_bytes))
 		return apus_fail(
 			APUS_EENCODING,
-			"writer \"%s\": the payload is not in the representation that the writer offers",
+			"writer \"%s\": the payload must begin with the header of the representation that the writer offers",
 			writer->topic);
 	rc = check_payload(writer, payload, payload_bytes);
 	if (rc < 0)

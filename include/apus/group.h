@@ -35,7 +35,7 @@ struct apus_group_options {
 };
 
 /**
- * Creates a publisher. Writers join by apus_endpoint_options.publisher. options may be NULL (all 0).
+ * Creates a publisher. Writers join by apus_writer_options.publisher. options may be NULL (all 0).
  * Returns 0, APUS_EINVAL (scope, worker), APUS_ENOMEM, APUS_ECLOSED.
  */
 APUS_API int apus_publisher_create(struct apus_participant *participant,
@@ -66,7 +66,7 @@ APUS_API int apus_publisher_suspend(struct apus_publisher *publisher);
 APUS_API int apus_publisher_resume(struct apus_publisher *publisher);
 
 /**
- * Creates a subscriber. Readers join by apus_endpoint_options.subscriber. Otherwise as
+ * Creates a subscriber. Readers join by apus_reader_options.subscriber. Otherwise as
  * apus_publisher_create().
  */
 APUS_API int apus_subscriber_create(struct apus_participant *participant,

@@ -80,7 +80,7 @@ struct apus_reader_options {
 	/** Only samples with these keys pass, and they must pass the SQL filter too. */
 	const struct apus_watch_list *watch;
 	/** The reader resumes from a store at this place; <apus/resume.h> names the QoS for that.
-	 *  It excludes last_value. A key added to its watch list gets no earlier samples. */
+	 *  It excludes last_value and ignores_own. A key added to its watch list gets no earlier samples. */
 	const struct apus_start *resume;
 	/** Not 0: a raw reader gets the replies to all clients, each number of a stream once, and stored
 	 *  changes with their original identities. See apus_raw_sample_origin(). */

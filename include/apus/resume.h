@@ -6,6 +6,10 @@
  * sample once and in its writer's order. While it is too slow for the live stream, it reads from the
  * store again, so it does not hold up the writers.
  *
+ * Create it with the option `resume` of <apus/options.h>. Its QoS must be reliable, KEEP_ALL, TRANSIENT or
+ * PERSISTENT, in order of reception, and without coherent access or a subscriber. Apus uses the reader's
+ * GROUP_DATA, so do not set that.
+ *
  * A position is one line of printable ASCII. Keep it as it is; later releases read it too.
  */
 #ifndef APUS_RESUME_H
@@ -33,10 +37,7 @@ enum apus_resume_state {
 };
 
 /**
- * Creates a resuming reader. Its QoS must be reliable, KEEP_ALL, TRANSIENT or PERSISTENT, in order of
- * reception, and without coherent access or a subscriber.
- * Apus uses the reader's GROUP_DATA, so do not set that.
- * `data` and `start` are copied, and may be NULL.
+ * The older form of that option. `data` and `start` are copied, and may be NULL.
  * Returns as apus_reader_create_with_data(); APUS_EQOS for another QoS; APUS_EINVAL for a position that is damaged
  * or belongs to another topic. Any thread.
  */

@@ -189,7 +189,8 @@ enum apus_representation {
  * with a name. `plain_*` may only be set where memory and wire really agree: no padding, no bools,
  * bitmasks, strings, pointers, members in declaration order. `ops_*` must be the steps the library
  * itself would make of the type, or generated code.
- * Returns 0 or APUS_EINVAL. Any thread; does not block or allocate.
+ * Returns 0 or APUS_EINVAL. The error of apus_writer_new() or apus_reader_new() names the member and the
+ * rule that it breaks. Any thread; does not block or allocate.
  */
 APUS_API int apus_type_check(const struct apus_type *type);
 

@@ -16,7 +16,8 @@ extern "C" {
 #endif
 
 /**
- * Creates a reader that gets only the samples whose `member` is one of `keys`. An empty list passes nothing.
+ * The older form of the option `watch` in <apus/options.h>, which combines with other features.
+ * The reader gets only the samples whose `member` is one of `keys`. An empty list passes nothing.
  *
  * member: a path as in filters; NULL for the type's only key member. A sample must also pass the SQL filter
  * of the options, if any. apus_reader_set_filter() changes that filter and leaves the list alone.

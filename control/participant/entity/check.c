@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "control/participant/entity/writer_limits.h"
 #include "dataplane/writer/stored.h"
+#include "wire/cdr/type_check.h"
 
 #include <apus/filter_class.h>
 #include <string.h>
@@ -29,17 +30,18 @@ static const char *misplaced_option(const struct apus_endpoint_options *o, bool 
 int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			   bool is_writer)
 {
-	const char *kind = kind_name(is_writer), *misplaced;
+	const char *kind = kind_name(is_writer), *misplaced, *rule, *member;
 
 	if (!o || !o->topic || !o->type)
 		return apus_fail(APUS_EINVAL, "a %s needs options with a topic and a type", kind);
 	if (!apus_wire_is_name(o->topic))
 		return apus_fail(APUS_EINVAL, "%s \"%.64s\": a topic name has 1 to %d bytes", kind,
 				 o->topic, APUS_WIRE_NAME_BYTES);
-	if (apus_type_check(o->type) != 0)
-		return apus_fail(APUS_EINVAL,
-				 "%s \"%s\": the type descriptor is invalid; see apus_type_check()",
-				 kind, o->topic);
+	rule = apus_wire_type_fault(o->type, &member);
+	if (rule)
+		return apus_fail(
+			APUS_EINVAL, "%s \"%s\": the type descriptor is invalid%s%.80s: %s", kind,
+			o->topic, member ? " at the member " : "", member ? member : "", rule);
 	if (o->worker_idx >= p->worker_count)
 		return apus_fail(APUS_EINVAL,
 				 "%s \"%s\": worker_idx is %u, but worker.count is only %u", kind,
@@ -58,6 +60,30 @@ int apus_ctl_check_options(const struct apus_participant *p, const struct apus_e
 	return 0;
 }
 
+static int check_parameters(const char *topic, const char *const *parameters, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (!parameters || !parameters[i])
+			return apus_fail(APUS_EINVAL, "reader \"%s\": filter parameter %u is NULL",
+					 topic, i);
+	return 0;
+}
+
+int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			  const void *handle_out)
+{
+	int rc;
+
+	if (!p || !handle_out)
+		return apus_fail(APUS_EINVAL,
+				 "a new reader needs a participant and a place for its handle");
+	rc = apus_dp_alive(p->fork_count) ? apus_ctl_check_options(p, o, false) : APUS_ECLOSED;
+	if (rc != 0 || !o->filter_expression ||
+	    o->filter_parameter_count > p->config.filter_parameters)
+		return rc;
+	return check_parameters(o->topic, o->filter_parameters, o->filter_parameter_count);
+}
+
 /* The rule of a policy, as control/policy/qos.c checks it. */
 static const char *rule_of(int policy)
 {
@@ -74,7 +100,8 @@ static const char *rule_of(int policy)
 	case APUS_POLICY_TIME_BASED_FILTER:
 		return "only a reader has a time filter, which cannot be negative; time_filter_late "
 		       "needs a finite one, reliability and no coherent access";
-	case APUS_POLICY_PARTITION: return "there can be 64 names of 255 bytes";
+	case APUS_POLICY_PARTITION:
+		return "there can be 64 names of 255 bytes, and none can be NULL";
 	case APUS_POLICY_HISTORY: return "KEEP_LAST needs a depth of 1 to 2147483647";
 	case APUS_POLICY_RESOURCE_LIMITS:
 		return "depth <= max_samples_per_instance <= max_samples must hold";
@@ -123,10 +150,9 @@ int apus_ctl_check_filter_text(const struct apus_participant *p, const char *top
 	if (strlen(expression) > c->filter_expression_bytes)
 		return exceeds(topic, "the length of the filter", strlen(expression),
 			       "filter.expression_max_length", c->filter_expression_bytes);
+	if (check_parameters(topic, parameters, count) != 0)
+		return APUS_EINVAL;
 	for (uint32_t i = 0; i < count; i++) {
-		if (!parameters || !parameters[i])
-			return apus_fail(APUS_EINVAL, "reader \"%s\": filter parameter %u is NULL",
-					 topic, i);
 		if (strlen(parameters[i]) > c->filter_parameter_bytes)
 			return exceeds(topic, "the length of a filter parameter",
 				       strlen(parameters[i]), "filter.parameter_max_length",

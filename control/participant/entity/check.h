@@ -12,6 +12,11 @@ struct apus_ctl_writer_purpose;
 int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			   bool is_writer);
 
+/** The same for each step that creates a reader, with its other arguments and NULL filter parameters.
+ *  Returns 0, APUS_EINVAL or APUS_ECLOSED. */
+int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_endpoint_options *o,
+			  const void *handle_out);
+
 /** apus_qos_check() for an endpoint of `topic`. Returns 0 or APUS_EQOS. */
 int apus_ctl_check_qos(const char *topic, const struct apus_qos *qos, bool is_writer,
 		       int *policy_out);

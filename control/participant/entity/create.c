@@ -36,6 +36,13 @@ static int read_options(const void *given, size_t min_bytes, void *out, size_t o
 	return 0;
 }
 
+static bool is_reader(const struct apus_guid *guid)
+{
+	const uint8_t kind = guid->bytes[sizeof(guid->bytes) - 1];
+
+	return kind == APUS_EID_READER_KEYLESS || kind == APUS_EID_READER_KEYED;
+}
+
 int apus_writer_new(struct apus_participant *participant, const struct apus_writer_options *options,
 		    struct apus_writer **writer_out)
 {
@@ -54,7 +61,23 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 							.stores = o.stores,
 							.stream = o.stream};
 
+	if (o.sole_reader && !is_reader(o.sole_reader))
+		return apus_fail(
+			APUS_EINVAL,
+			"sole_reader is not the GUID of a reader; take it from apus_reader_guid() or from discovery");
 	return rc ? rc : apus_ctl_writer_create(participant, &common, o.data, purpose, writer_out);
+}
+
+/* The older constructors accept what they can express of these, so only the options are checked. */
+static const char *find_conflict(const struct apus_reader_options *o)
+{
+	if (o->resume && o->last_value)
+		return "resume needs KEEP_ALL and last_value needs KEEP_LAST; choose one of them";
+	if (o->resume && o->ignores_own)
+		return "a store also sends a participant's own samples; choose resume or ignores_own";
+	if (o->resume && o->data && o->data->group_data.bytes)
+		return "resume uses the reader's GROUP_DATA; put your data into user_data";
+	return NULL;
 }
 
 static int read_reader_options(const struct apus_reader_options *given,
@@ -63,6 +86,7 @@ static int read_reader_options(const struct apus_reader_options *given,
 {
 	struct apus_reader_options o = {0};
 	const int rc = read_options(given, READER_BYTES_MIN, &o, sizeof(o));
+	const char *conflict = find_conflict(&o);
 
 	*common_out =
 		(struct apus_endpoint_options){.topic = o.topic,
@@ -86,7 +110,7 @@ static int read_reader_options(const struct apus_reader_options *given,
 						  .never_blocks = o.never_blocks,
 						  .is_recorder = o.is_recorder != 0,
 						  .defers_acks = o.defers_acks};
-	return rc;
+	return conflict ? apus_fail(APUS_EINVAL, "options: %s", conflict) : rc;
 }
 
 int apus_reader_new(struct apus_participant *participant, const struct apus_reader_options *options,

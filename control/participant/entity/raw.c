@@ -3,6 +3,7 @@
  * Raw readers and writes (<apus/raw.h>). A raw reader is a reader with a sink in place of a history,
  * like the readers of discovery.
  */
+#include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
 
 #include "base/error.h"
@@ -129,13 +130,15 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 			       const struct apus_raw_handler *handler,
 			       struct apus_raw_reader **reader_out)
 {
+	struct apus_filter_error unreported,
+		*error = o && o->filter_error ? o->filter_error : &unreported;
 	struct apus_raw_reader *r;
-	int rc = 0;
+	int rc = apus_ctl_check_reader(participant, o, reader_out);
 
-	if (!participant || !reader_out)
-		return apus_fail_argument();
-	if (!o || !handler || !handler->on_sample || o->subscriber || o->filter_class)
-		return apus_fail(APUS_EINVAL, "a raw reader needs options and an on_sample "
+	if (rc != 0)
+		return rc;
+	if (!handler || !handler->on_sample || o->subscriber || o->filter_class)
+		return apus_fail(APUS_EINVAL, "a raw reader needs an on_sample "
 					      "callback, and takes no subscriber or filter class");
 	r = calloc(1, sizeof(*r));
 	if (!r)
@@ -143,7 +146,10 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 	r->handler = *handler;
 	if (o->filter_expression)
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
-				      o->filter_parameter_count, &r->filter, o->filter_error);
+				      o->filter_parameter_count, &r->filter, error);
+	if (rc == APUS_EFILTER)
+		apus_error_set(rc, "filter \"%.200s\", at byte %u: %s", o->filter_expression,
+			       error->position, error->reason);
 	kind.sink = &(struct apus_ctl_sink){deliver, accept_change, r};
 	if (rc == 0)
 		rc = apus_ctl_reader_create(participant, o, kind, &r->reader);

@@ -270,13 +270,8 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	struct apus_qos qos;
 	int rc;
 
-	if (!participant || !reader_out)
-		return apus_fail(APUS_EINVAL,
-				 "a new reader needs a participant and a place for its handle");
-	if (!apus_dp_alive(participant->fork_count))
-		return APUS_ECLOSED;
 	apus_error_clear();
-	rc = apus_ctl_check_options(participant, options, false);
+	rc = apus_ctl_check_reader(participant, options, reader_out);
 	if (rc == 0)
 		rc = apus_ctl_check_data(options->topic, kind.data);
 	if (rc == 0)

@@ -11,6 +11,7 @@
 #include "control/participant/entity/resume.h"
 
 #include "base/error.h"
+#include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
 #include "control/participant/builtin/historical.h"
 #include "dataplane/reader/durable/resume.h"
@@ -268,11 +269,19 @@ static size_t print_position(const struct apus_dp_resume *p, const char *topic, 
 
 /* ---- the public calls ---- */
 
-static bool suits(const struct apus_qos *qos)
+/* What the options lack, or NULL. */
+static const char *lacks_for_resuming(const struct apus_endpoint_options *o)
 {
-	return qos && qos->reliability == APUS_RELIABLE && qos->history == APUS_KEEP_ALL &&
-	       qos->durability >= APUS_TRANSIENT && !qos->coherent_access &&
-	       qos->destination_order != APUS_BY_SOURCE;
+	const struct apus_qos *qos = o->qos;
+
+	if (!qos || qos->reliability != APUS_RELIABLE || qos->history != APUS_KEEP_ALL)
+		return "be reliable and KEEP_ALL";
+	if (qos->durability < APUS_TRANSIENT)
+		return "be TRANSIENT or PERSISTENT";
+	if (qos->destination_order == APUS_BY_SOURCE)
+		return "take samples in the order of their reception";
+	return qos->coherent_access || o->subscriber ? "have no coherent access and no subscriber"
+						     : NULL;
 }
 
 int apus_ctl_reader_create_resuming(struct apus_participant *participant,
@@ -284,17 +293,18 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 	struct apus_dp_resume *p;
 	struct apus_endpoint_data all = kind.data ? *kind.data : (struct apus_endpoint_data){0};
 	struct request request;
-	int rc = 0;
+	const char *lack;
+	int rc;
 
 	if (!start)
 		return apus_ctl_reader_create(participant, options, kind, reader_out);
-	if (!participant || !options || !options->topic || !reader_out)
-		return apus_fail_argument();
-	if (!suits(options->qos) || options->subscriber)
-		return apus_fail(
-			APUS_EQOS,
-			"reader \"%s\": to resume, it must be reliable, KEEP_ALL, TRANSIENT or PERSISTENT, in order of reception, and without coherent access or a subscriber",
-			options->topic);
+	rc = apus_ctl_check_reader(participant, options, reader_out);
+	if (rc != 0)
+		return rc;
+	lack = lacks_for_resuming(options);
+	if (lack)
+		return apus_fail(APUS_EQOS, "reader \"%s\": to resume, it must %s", options->topic,
+				 lack);
 	p = apus_dp_resume_new(APUS_DP_RESUME_WRITERS);
 	if (!p)
 		return APUS_ENOMEM;

@@ -9,6 +9,7 @@
 #include "control/participant/entity/watch.h"
 
 #include "base/error.h"
+#include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
 #include "base/thread.h"
 #include "control/filter/keys.h"
@@ -509,11 +510,11 @@ static int choose_member(struct apus_ctl_watch_list *list, const struct apus_end
 	struct apus_wire_path path;
 	int rc;
 
-	if (!member)
-		return apus_fail(
-			APUS_EINVAL,
-			"reader \"%s\": the type has no single key member; name the member of the watch list",
-			o->topic);
+	if (!member || !*member)
+		return apus_fail(member ? APUS_EFILTER : APUS_EINVAL,
+				 "reader \"%s\": %s; name the member of the watch list", o->topic,
+				 member ? "the member is an empty string"
+					: "the type has no single key member");
 	list->takes_numbers =
 		apus_predicate_compare(o->type, member, APUS_EQUAL, &zero, &test, NULL) == 0;
 	rc = list->takes_numbers ? 0 : apus_predicate_is_null(o->type, member, &test, &error);
@@ -575,9 +576,9 @@ int apus_ctl_reader_create_watching(struct apus_participant *participant,
 
 	if (!watch)
 		return apus_ctl_reader_create_resuming(participant, options, kind, reader_out);
-	if (!participant || !options || !options->topic || !options->type || !reader_out ||
-	    apus_type_check(options->type) != 0)
-		return apus_fail_argument();
+	rc = apus_ctl_check_reader(participant, options, reader_out);
+	if (rc != 0)
+		return rc;
 	if (options->filter_class && strcmp(options->filter_class, APUS_CTL_FILTER_CLASS) != 0)
 		return apus_fail(
 			APUS_EINVAL,

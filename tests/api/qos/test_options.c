@@ -132,12 +132,89 @@ static void the_size_says_which_options_a_program_knows(void **state)
 	route_close(&pair);
 }
 
+static void refuses(struct apus_reader_options o, int expected, const char *cause)
+{
+	struct apus_reader *r;
+
+	assert_int_equal(apus_reader_new(pair.r, &o, &r), expected);
+	if (!strstr(apus_last_error(expected), cause))
+		fail_msg("no \"%s\" in: %s", cause, apus_last_error(expected));
+}
+
+static void a_wrong_option_has_the_same_cause_with_each_feature(void **state)
+{
+	struct apus_member members[2] = {{"a", &apus_type_int32, 0, 0},
+					 {"b", &apus_type_int32, 0, 1}};
+	const struct apus_type overlapping = {.name = "Two",
+					      .kind = APUS_KIND_STRUCT,
+					      .size_bytes = 8,
+					      .align_bytes = 4,
+					      .members = members,
+					      .member_count = 2};
+	const struct apus_watch_list watch = {keys, 1};
+	const struct apus_start start = {0};
+	struct apus_qos qos;
+
+	(void)state;
+	route_open(&pair, 0, 87, NULL);
+	for (int features = 0; features < 4; features++) {
+		struct apus_reader_options good = reliable_reader(&qos), o;
+
+		qos.history = APUS_KEEP_ALL;
+		qos.durability = APUS_TRANSIENT;
+		good.watch = features & 1 ? &watch : NULL;
+		good.resume = features & 2 ? &start : NULL;
+		o = good;
+		o.topic = NULL;
+		refuses(o, APUS_EINVAL, "a topic and a type");
+		o = good;
+		o.type = &overlapping;
+		refuses(o, APUS_EINVAL, "at the member b: the member overlaps");
+		o = good;
+		o.filter_parameter_count = 1;
+		o.filter_expression = "number < %0";
+		refuses(o, APUS_EINVAL, "filter parameter 0 is NULL");
+	}
+	route_close(&pair);
+}
+
+static void options_that_exclude_each_other_are_refused(void **state)
+{
+	const struct apus_guid nobody = {0};
+	const struct apus_writer_options private = {.size = sizeof(private),
+						    .topic = "T",
+						    .type = &tick_types[1],
+						    .sole_reader = &nobody};
+	const struct apus_start start = {0};
+	struct apus_reader_options o;
+	struct apus_writer *w;
+	struct apus_qos qos;
+
+	(void)state;
+	route_open(&pair, 0, 87, NULL);
+	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
+	o = reliable_reader(&qos);
+	o.resume = &start;
+	qos.history = APUS_KEEP_ALL;
+	refuses(o, APUS_EQOS, "it must be TRANSIENT or PERSISTENT");
+	qos.durability = APUS_TRANSIENT;
+	o.data = &(struct apus_endpoint_data){.group_data = {"desk", 4}};
+	refuses(o, APUS_EINVAL, "GROUP_DATA");
+	o.ignores_own = true;
+	refuses(o, APUS_EINVAL, "resume or ignores_own");
+	o.last_value = true;
+	refuses(o, APUS_EINVAL, "last_value needs KEEP_LAST");
+	route_close(&pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(last_values_go_with_a_watch_list_a_filter_and_data),
 		cmocka_unit_test(a_reader_never_blocks_from_its_creation),
 		cmocka_unit_test(the_size_says_which_options_a_program_knows),
+		cmocka_unit_test(a_wrong_option_has_the_same_cause_with_each_feature),
+		cmocka_unit_test(options_that_exclude_each_other_are_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
