@@ -325,6 +325,10 @@ static int write_stdin(struct publisher *p)
 			rc = write_sample(p);
 	}
 	lines_fini(&lines);
+	if (rc == EXIT_DONE && p->written < p->values->count)
+		complain(
+			"warning: stdin has ended after %lld of %lld samples; --count repeats only samples on the command line",
+			(long long)p->written, (long long)p->values->count);
 	return rc;
 }
 
@@ -520,6 +524,8 @@ static int run(const struct command *command, int argc, char **argv)
 		return rc < 0 ? EXIT_DONE : rc;
 	if (values.session.ros ? values.type.idl != NULL : values.msg_paths.count > 0)
 		return complain("--ros takes its types from --msg-path, and others from --idl");
+	if (values.stream && !*values.stream)
+		return complain("--stream needs a name");
 	if (values.number && !values.stream)
 		return complain("--number %s: there is no --stream", values.number);
 	if (values.session.ros && (values.stream || values.stores || values.stores_only))
