@@ -231,10 +231,10 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 	/* Heavy loss shows that the link has become slower than that peak (tcp/much-slower). */
 	const double half_link =
 		0.5 * MAX(c->loss < HEAVY_LOSS ? (double)c->peak_rate : 0, rate / share);
-	/* A very long queue may be that of a link that has slowed down, so the claim grows there
-	 * (tcp/very-deep) at most to twice what the path has delivered (tcp/slower). */
+	/* A very long queue may be that of a link that has slowed down. The claim there is at most four times
+	 * what the path has delivered (tcp/very-deep), and twice after a loss (tcp/slower). */
 	const double most = MAX(half_link * seconds_of(c->least_ns + USUAL_QUEUE_NS),
-				2 * (double)c->rate * seconds_of(c->loaded_ns));
+				seconds_of(c->loaded_ns) * (c->loss < 0.02 ? 4 : 2) * c->rate);
 	/* The queue may have grown during the drain (tcp/very-deep). */
 	const double claim = MIN(half_link * seconds_of(MAX(rtt_ns, c->loaded_ns)), most);
 
