@@ -331,8 +331,9 @@ static void put_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,
 }
 
 /* The payload that one datagram takes to an address; at least one piece. */
-static uint32_t payload_room(const struct apus_dp_out *out, const struct apus_dp_addr *to,
-			     const struct apus_wire_inline_out *qos)
+static APUS_ALWAYS_INLINE uint32_t payload_room(const struct apus_dp_out *out,
+						const struct apus_dp_addr *to,
+						const struct apus_wire_inline_out *qos)
 {
 	const int64_t bytes = (int64_t)apus_dp_path_bytes(&out->mtu, to) - out->mtu.head_bytes -
 			      (int64_t)apus_wire_inline_bytes(qos);
@@ -475,7 +476,7 @@ static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus
 	    has_room(out, d, data->payload_bytes, true))
 		(void)open_datagram(out, to, d);
 	put_data(out, to, dest, timestamp, data, list_bytes, NULL);
-	if (data->payload && data->payload_bytes <= out->mtu.piece_bytes)
+	if (data->payload)
 		out->current->batch =
 			apus_wire_batch_open(&out->current->builder, data, list_bytes, timestamp);
 }

@@ -108,7 +108,15 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
 
-/** The same for a sample that apus_wire_may_batch(), to receivers that take BATCH submessages. It joins
+/** A path with a small MTU may divide a sample above one piece, so such a sample gets a DATA of its own. */
+static inline bool apus_dp_out_may_batch(const struct apus_dp_out *out,
+					 const struct apus_wire_data_out *data,
+					 struct apus_wall timestamp)
+{
+	return data->payload_bytes <= out->mtu.piece_bytes && apus_wire_may_batch(data, timestamp);
+}
+
+/** As apus_dp_out_data(), for a sample that apus_dp_out_may_batch(), to receivers that take BATCH submessages. It joins
  *  the sample before if it can. */
 void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
 			 const struct apus_prefix *dest, struct apus_wall timestamp,

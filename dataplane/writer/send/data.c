@@ -62,7 +62,7 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
 	ticket = formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes);
-	if (batches && !ticket && apus_wire_may_batch(&d, e->source))
+	if (batches && !ticket && apus_dp_out_may_batch(&w->worker->out, &d, e->source))
 		apus_dp_out_batched(&w->worker->out, target->to, target->dest, e->source, &d);
 	else
 		apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d, ticket);
