@@ -527,11 +527,12 @@ static void follow_loss(struct apus_dp_congestion *c, double loss, bool is_stand
 			    MAX(is_standard ? c->delay_window / 2 : 0,
 				2 * (double)c->rate * seconds_of(c->base_ns + 2 * TARGET_NS)));
 	/* On a long path the window outgrows a cap, and must fall at once when a queue is the limit (change/capped).
-	 * The rate says too little for a standard reader (standard/steady) or behind a long queue (slow/fades). */
+	 * The rate says too little for a standard reader (standard/steady) or behind a long queue (slow/fades).
+	 * The mean rate covers a round that a drain has emptied (change/drained-cap). */
 	if (is_growing(p) && !is_standard && c->queue_ns > 2 * TARGET_NS &&
 	    c->queue_ns < c->base_ns)
-		c->delay_window = MIN(c->delay_window,
-				      (double)c->rate * seconds_of(c->base_ns + c->queue_ns));
+		c->delay_window = MIN(c->delay_window, seconds_of(c->base_ns + c->queue_ns) *
+							       MAX(c->rate, c->mean_rate));
 	if (p->seconds > CAP_END_SECONDS)
 		p->rate = 0;
 }
@@ -556,7 +557,6 @@ static void end_round(struct apus_dp_congestion *c, bool is_standard, struct apu
 	const double loss = (double)lost_bytes / (double)MAX(r->bytes, 1);
 
 	c->rate = (int64_t)((double)(r->bytes - lost_bytes) / seconds_of(now.ns - r->began.ns));
-
 	c->mean_rate += (c->rate - c->mean_rate) / 4;
 	c->peak_rate = MAX(c->peak_rate, c->mean_rate);
 	c->payload_share =
