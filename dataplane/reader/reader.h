@@ -169,7 +169,7 @@ struct apus_dp_reader_state {
 	bool is_group_probed;             /* the writer has shown that it may use the group */
 	uint32_t ignored_bytes;           /* of the writer's multicast */
 
-	/* Coherent sets and sinks. */
+	/* Coherent sets, sinks and readers that resume. */
 	apus_seq began, last_admitted; /* the first and the last number admitted; 0: none */
 	apus_seq group_passed;         /* it has ended, or has no part in, group sets up to here */
 	apus_seq group_broken;         /* the latest group set that is broken */

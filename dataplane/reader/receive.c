@@ -253,6 +253,10 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	a->match_slot = s->slot;
 	a->reliable = s->reliable;
 	a->may_bypass = batch->direct != NULL;
+	if (r->durable.resumes) {
+		a->lost = !apus_wire_peer_is_apus(&s->peer) || has_lost(s, a);
+		note_admitted(s, a, batch->now);
+	}
 	if (s->durable.is_on && (result = apus_dp_durable_screen(s, a, batch->now)))
 		return result;
 	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))

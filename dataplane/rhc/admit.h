@@ -92,7 +92,7 @@ struct apus_dp_arrival {
 	uint8_t hash_form;   /* of `key_hash`; see apus_dp_instances_find_hash() */
 	bool reliable;       /* the writer offers a refused sample again */
 	bool refused_before; /* that refusal has been counted */
-	bool lost;           /* step SET: samples in front of this one were lost */
+	bool lost;           /* step SET, or resuming: samples in front of it were lost */
 	bool may_bypass;     /* a take is running, and has room for this sample */
 };
 

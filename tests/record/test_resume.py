@@ -110,24 +110,33 @@ def test_a_filter_and_a_type_from_the_store(rig):
     equal((alive(sub), sub.err), ([quote(0)], ""))
 
 
+def add_a_key(rig, topic, route, red=1):
+    """The writer repeats BLUE's value under a sequence number that only the watching reader gets."""
+    keys = rig.dir / (topic + ".keys")
+    keys.write_text("RED\n")
+    watcher = rig.start("sub", topic, "--type", "ShapeType", "--json", "--qos",
+                        "reliability=reliable,durability=transient_local", "--watch", keys, *route)
+    reach(watcher, red)
+    keys.write_text("RED\nBLUE\n")
+    reach(watcher, 0).stop()
+
+
 def test_a_key_that_another_reader_adds_is_no_loss(rig):
-    """The writer repeats the key's value under a sequence number that no store gets."""
-    start_store(rig)
     for n, route in enumerate(ROUTES):
-        topic, keys = f"Square{n}", rig.dir / f"keys{n}"
-        keys.write_text("RED\n")
+        store, topic = start_store(rig), f"Square{n}"
         writer = rig.start("pub", topic, "--qos", LOG, "--wait-matched", 1, *route)
         writer.feed(shape("BLUE", 0), shape("RED", 1))
         sub = reach(resume(rig, *route, topic=topic), 1)
-        watcher = rig.start("sub", topic, "--type", "ShapeType", "--json", "--qos",
-                            "reliability=reliable,durability=transient_local", "--watch", keys, *route)
-        reach(watcher, 1)
-        keys.write_text("RED\nBLUE\n")
-        reach(watcher, 0)
+        add_a_key(rig, topic, route)
         writer.feed(shape("RED", 2))
-        equal(numbers(reach(sub, 2).stop()), [0, 1, 2])
         late = reach(rig.start("sub", topic, "--type", "ShapeType", "--json", "--since", 0, *route), 2).stop()
+        reach(sub, 2)
+        store.stop()
+        add_a_key(rig, topic, route, 2)
+        writer.feed(shape("RED", 3))
+        equal(numbers(reach(sub, 3).stop()), [0, 1, 2, 3])
         assert "lost" not in sub.err + late.err, sub.err + late.err
+        writer.kill()
 
 
 def test_a_dispose_keeps_the_log(rig):

@@ -109,7 +109,8 @@ void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_re
 				  r->config.transient_local && !r->config.inbox.coherent;
 	if (!kind->resume)
 		return;
-	apus_dp_resume_attach(r, *kind->resume);
+	r->durable.resume = *kind->resume;
+	r->durable.resume->reader = r;
 	*kind->resume = NULL;
 }
 

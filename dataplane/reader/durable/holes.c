@@ -203,9 +203,3 @@ void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 	else if (feeds && p->is_caught_up && !p->is_deserted)
 		apus_dp_resume_close(p);
 }
-
-void apus_dp_resume_attach(struct apus_dp_reader *r, struct apus_dp_resume *resume)
-{
-	resume->reader = r;
-	r->durable.resume = resume;
-}

@@ -17,11 +17,9 @@
 /* NULL without memory. */
 static struct apus_dp_resume *table_of(struct apus_dp_reader *r)
 {
-	struct apus_dp_resume *p = r->durable.resume;
-
-	if (!p && (p = apus_dp_resume_new(FIRST_STREAMS)))
-		apus_dp_resume_attach(r, p);
-	return p;
+	if (!r->durable.resume && (r->durable.resume = apus_dp_resume_new(FIRST_STREAMS)))
+		r->durable.resume->reader = r;
+	return r->durable.resume;
 }
 
 void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -199,14 +197,16 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	return APUS_DP_IGNORED;
 }
 
-/* A live change at a reader that resumes. Only a feed can make this reader skip numbers. */
+/* A live change at a reader that resumes. The writer has used the numbers between `previous`, if that is not 0,
+ * and `seq` for the watch lists of other readers. Only a feed can make this reader skip any others. */
 static enum apus_dp_admit_result screen_resuming(struct apus_dp_reader_state *s,
-						 struct apus_dp_resume_writer *w, apus_seq seq,
-						 struct apus_mono now)
+						 struct apus_dp_resume_writer *w, apus_seq previous,
+						 apus_seq seq, struct apus_mono now)
 {
 	struct apus_dp_resume *p = s->reader->durable.resume;
 
 	w->is_replaced = s->replaces;
+	w->last = previous && previous <= w->last ? seq - 1 : w->last;
 	if (seq == w->last + 1 && seq > 1 &&
 	    (p->is_caught_up || s->durable.is_stream || w->hole_since.ns))
 		return APUS_DP_STORED;
@@ -281,6 +281,8 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	struct apus_dp_resume *p = table_of(r);
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 	const uint32_t tag = apus_dp_feed_tag(s, a);
+	const apus_seq previous =
+		a->lost || s->durable.is_stream ? 0 : s->durable.source.offered.seq;
 	struct apus_dp_resume_writer *w;
 	enum apus_dp_admit_result result;
 
@@ -304,7 +306,7 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	if (s->durable.is_log)
 		result = screen_stored(s, w, tag, a, now);
 	else if (r->durable.resumes)
-		result = screen_resuming(s, w, id.seq, now);
+		result = screen_resuming(s, w, previous, id.seq, now);
 	else
 		result = screen_ordinary(s, w, id.seq, now);
 	/* The end of a coherent set and a sample that is too large never reach admission. */

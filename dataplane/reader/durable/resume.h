@@ -14,7 +14,7 @@
  * Once a feed has caught up, the live stream is still one commit ahead. The reader then refuses live changes
  * for a moment, until the feed has closed that gap.
  *
- * No sender filters for a merging reader, so a missing number is always a hole.
+ * No sender filters for a merging reader, so a missing number is a hole, unless it was a watch list's repeat.
  */
 #ifndef APUS_DATAPLANE_READER_RESUME_H
 #define APUS_DATAPLANE_READER_RESUME_H
@@ -93,8 +93,6 @@ void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp
 
 /* ---- holes.c ---- */
 
-/** Gives a reader its table. */
-void apus_dp_resume_attach(struct apus_dp_reader *r, struct apus_dp_resume *resume);
 /** Opens a new request, which each store answers from what it has by then. */
 void apus_dp_resume_ask(struct apus_dp_resume *p, struct apus_mono now);
 /** Notes that a change exists, and opens a request unless one is open. */
