@@ -23,7 +23,7 @@
  * second copy cost less than that pause (test_late_asker in test_answer.c). */
 #define LATE_BYTES      (INT64_C(192) << 10)
 #define LATE_FLIGHT_NS  (50 * APUS_NS_PER_MS)
-#define OLD_FLIGHT_NS   (500 * APUS_NS_PER_MS)
+#define OLD_NS          (500 * APUS_NS_PER_MS)
 #define BURST_MIN_BYTES (INT64_C(64) << 10)
 #define BURST_MAX_BYTES (INT64_C(1) << 20)
 
@@ -104,6 +104,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	struct apus_dp_flights *f = &s->repairs.flights;
 	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
+	const int64_t old_ns = c->is_congested ? OLD_NS : s->reach.place ? OLD_NS / 5 : 4 * OLD_NS;
 	const int64_t late_ns = apus_seq_max(LATE_FLIGHT_NS, PAUSE_NS << s->repairs.halvings);
 	int64_t stamp = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - late_ns : 0;
 	const struct apus_dp_position base = apus_dp_repair_start(w, first);
@@ -116,12 +117,11 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	} else if (count && f->arrived && now.ns - f->arrived >= PAUSE_NS) {
 		stamp = apus_seq_max(stamp, apus_seq_max(f->arrived, f->at[0].stamp));
 	}
-	/* A younger flight is still on its way. A much older one is over, even if no
-	 * request names its end (standard/old-flight, standard/old-congested). */
+	/* A younger flight is still on its way. A much older one is over, even if no request names its end
+	 * (standard/old-flight, standard/old-congested), and sooner if it may have been multicast (standard/old-group). */
 	if (c->is_congested)
 		stamp = apus_seq_min(stamp, now.ns - c->latest_ns * 5 / 4);
-	stamp = apus_seq_max(stamp,
-			     now.ns - 2 * c->latest_ns - (c->is_congested ? 1 : 4) * OLD_FLIGHT_NS);
+	stamp = apus_seq_max(stamp, now.ns - 2 * c->latest_ns - old_ns);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct apus_dp_position last = f->at[i].last;
 		const int64_t bit =
