@@ -357,8 +357,10 @@ static void call(struct actor *a, struct apus_requester *requester, struct sampl
 
 	sample_fill(item, index, a->sample);
 	pay_for_call(item, item->size);
+	/* An outage may lose a call, and the patience of a slow scene would have it wait for days. */
 	rc = apus_requester_call(requester, a->sample, reply,
-				 survives(item->parent) ? 2 * patience_ns() : GLANCE_NS);
+				 survives(item->parent) ? MIN(2 * patience_ns(), 600 * SECOND)
+							: GLANCE_NS);
 	check_call(item, begun_ns, rc);
 	check(CONTENT, rc != 0 || (reply->index == index && sample_is_intact(item, reply)), item,
 	      "call %jd got a wrong reply", index);

@@ -131,14 +131,17 @@ static bool is_unrouted(const struct item *endpoint)
 }
 
 /* A writer serves reliable readers through their group until it finds that its multicast goes nowhere.
- * A best-effort reader cannot wait for that, so it has a copy beside the repairs for its node. */
+ * A best-effort reader cannot wait for that, so it has a copy beside the repairs for its node. It has one
+ * too until its first echo, which a writer that ends within a round trip never gets. */
 static int64_t unrouted_bytes(const struct item *writer)
 {
 	int64_t copies = is_unrouted(writer);
 
 	EACH_OF (writer->parent, READER, r)
-		copies += !r->reliable && r->node != writer->node &&
-			  (is_unrouted(writer) || is_unrouted(r));
+		copies +=
+			!r->reliable && r->node != writer->node &&
+			(is_unrouted(writer) || is_unrouted(r) ||
+			 writer->duration < 2 * (link_of(writer)->delay_ns + link_of(r)->delay_ns));
 	return uses_multicast(writer) ? copies * writer_bytes(writer, false, true) : 0;
 }
 
