@@ -12,6 +12,8 @@
 #define MEMBERS_MAX 256
 #define LABELS_MAX  4096
 
+static const char too_deep[] = "types nest 16 levels deep at most, and cannot contain themselves";
+
 static const char *check_type(const struct apus_type *type, int depth, const char **member_out);
 
 static bool is_name(const char *name)
@@ -83,7 +85,7 @@ static const char *check_scalar(const struct apus_type *type)
 		return "a bitmask needs a bit_bound of 1 to 64";
 	if (type->kind == APUS_KIND_ENUM &&
 	    (type->bit_bound > 32 || type->default_label >= type->label_count))
-		return "an enum needs a bit_bound of 32 at most, and a default_label below label_count";
+		return "an enum needs labels, a default_label among them, and a bit_bound of 32 at most";
 	if (type->size_bytes != bytes || type->align_bytes > bytes)
 		return "size_bytes and align_bytes must be those of the kind";
 	return check_labels(type);
@@ -209,8 +211,6 @@ static bool case_is_good(const struct apus_type *type, uint32_t member, uint32_t
 
 static const char *check_branch(const struct apus_type *type, const struct apus_member *m)
 {
-	if (m->optional || m->key)
-		return "the member of a union cannot be optional or a key";
 	if (m->offset_bytes < type->element->size_bytes)
 		return "the member overlaps the discriminator; check offset_bytes";
 	if (m->case_count > LABELS_MAX || (m->case_count ? !m->cases : !m->is_default))
@@ -232,6 +232,8 @@ static const char *check_member(const struct apus_type *type, const struct apus_
 
 	if (rule)
 		return rule;
+	if (type->kind == APUS_KIND_UNION && (m->optional || m->key))
+		return "the member of a union cannot be optional or a key";
 	if (m->id >= APUS_WIRE_MEMBER_ID_END)
 		return "the id of a member has 28 bits";
 	if (m->optional && m->default_value)
@@ -245,7 +247,8 @@ static const char *check_member(const struct apus_type *type, const struct apus_
 	return type->kind == APUS_KIND_UNION ? check_branch(type, m) : check_field(type, m);
 }
 
-/* The innermost member that breaks a rule gives its name. */
+/* The innermost member that breaks a rule gives its name. Any member at the end of a cycle is too deep, so
+ * that rule names the outermost. */
 static const char *check_members(const struct apus_type *type, int depth, const char **member_out)
 {
 	if ((type->member_count ? !type->members : type->kind != APUS_KIND_STRUCT) ||
@@ -261,7 +264,7 @@ static const char *check_members(const struct apus_type *type, int depth, const 
 			return "each member needs a name";
 		rule = check_member(type, m, depth, member_out);
 		if (rule) {
-			*member_out = *member_out ? *member_out : m->name;
+			*member_out = *member_out && rule != too_deep ? *member_out : m->name;
 			return rule;
 		}
 	}
@@ -309,7 +312,7 @@ static const char *check_union(const struct apus_type *type, int depth, const ch
 static const char *check_type(const struct apus_type *type, int depth, const char **member_out)
 {
 	if (depth > APUS_WIRE_TYPE_DEPTH_MAX)
-		return "types nest 16 levels deep at most, and cannot contain themselves";
+		return too_deep;
 	if (type->size_bytes == 0 || type->align_bytes == 0 ||
 	    (type->align_bytes & (type->align_bytes - 1)))
 		return "size_bytes cannot be 0, and align_bytes must be a power of two";
