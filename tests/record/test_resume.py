@@ -139,6 +139,27 @@ def test_a_key_that_another_reader_adds_is_no_loss(rig):
         writer.kill()
 
 
+def test_numbers_that_a_writer_gives_up_come_from_the_store(rig):
+    """They leave a gap in the live stream too, which the reader must not take for a watch list's.
+    The reader has room for all samples, because a full one leaves the live stream anyway."""
+    start_store(rig)
+    for n, route in enumerate(ROUTES):
+        topic = f"Square{n}"
+        sub = resume(rig, "--qos", "max_samples=20000,max_samples_per_instance=20000", *route, topic=topic)
+        writer = rig.start("pub", topic, "--qos", LOG + ",max_samples=200,max_blocking=30s", "--stores-only",
+                           "--wait-matched", 2, *route).feed(shape("RED", 0))
+        reach(sub, 0)
+        rig.run("sub", "Other", "--timeout", 2.5)  # the reader closes its request meanwhile
+        writer.feed(shape("RED", 1))
+        reach(sub, 1).child.send_signal(signal.SIGSTOP)
+        writer.feed(*(shape("RED", x) for x in range(2, 10000)))
+        wait_for(lambda n=n: stored_count(rig) == 10001 * n + 10000, "whole log")
+        sub.child.send_signal(signal.SIGCONT)
+        writer.feed(shape("RED", 10000))
+        equal(numbers(reach(sub, 10000)), list(range(10001)))
+        writer.wait()
+
+
 def test_a_dispose_keeps_the_log(rig):
     start_store(rig)
     stream(rig, 0, 3, "--dispose", '{"color":"RED"}').wait()
