@@ -60,12 +60,16 @@ int apus_ctl_check_options(const struct apus_participant *p, const struct apus_e
 	return 0;
 }
 
-static int check_parameters(const char *topic, const char *const *parameters, uint32_t count)
+int apus_ctl_check_parameters(const char *topic, const char *expression,
+			      const char *const *parameters, uint32_t count)
 {
-	for (uint32_t i = 0; i < count; i++)
+	for (uint32_t i = 0; expression && count <= APUS_WIRE_FILTER_PARAMETERS_MAX && i < count;
+	     i++)
 		if (!parameters || !parameters[i])
-			return apus_fail(APUS_EINVAL, "reader \"%s\": filter parameter %u is NULL",
-					 topic, i);
+			return apus_fail(
+				APUS_EINVAL,
+				"reader \"%s\": filter parameter %u of %u is NULL; pass a string for each",
+				topic, i, count);
 	return 0;
 }
 
@@ -78,10 +82,10 @@ int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_en
 		return apus_fail(APUS_EINVAL,
 				 "a new reader needs a participant and a place for its handle");
 	rc = apus_dp_alive(p->fork_count) ? apus_ctl_check_options(p, o, false) : APUS_ECLOSED;
-	if (rc != 0 || !o->filter_expression ||
-	    o->filter_parameter_count > p->config.filter_parameters)
+	if (rc != 0)
 		return rc;
-	return check_parameters(o->topic, o->filter_parameters, o->filter_parameter_count);
+	return apus_ctl_check_parameters(o->topic, o->filter_expression, o->filter_parameters,
+					 o->filter_parameter_count);
 }
 
 /* The rule of a policy, as control/policy/qos.c checks it. */
@@ -150,7 +154,7 @@ int apus_ctl_check_filter_text(const struct apus_participant *p, const char *top
 	if (strlen(expression) > c->filter_expression_bytes)
 		return exceeds(topic, "the length of the filter", strlen(expression),
 			       "filter.expression_max_length", c->filter_expression_bytes);
-	if (check_parameters(topic, parameters, count) != 0)
+	if (apus_ctl_check_parameters(topic, expression, parameters, count) != 0)
 		return APUS_EINVAL;
 	for (uint32_t i = 0; i < count; i++) {
 		if (strlen(parameters[i]) > c->filter_parameter_bytes)

@@ -12,7 +12,11 @@ struct apus_ctl_writer_purpose;
 int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			   bool is_writer);
 
-/** The same for each step that creates a reader, with its other arguments and NULL filter parameters.
+/** Refuses a NULL parameter of a filter, unless there are too many to read. Returns 0 or APUS_EINVAL. */
+int apus_ctl_check_parameters(const char *topic, const char *expression,
+			      const char *const *parameters, uint32_t count);
+
+/** Both checks, and that of the other arguments, for each step that creates a reader.
  *  Returns 0, APUS_EINVAL or APUS_ECLOSED. */
 int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_endpoint_options *o,
 			  const void *handle_out);

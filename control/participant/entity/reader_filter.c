@@ -60,13 +60,8 @@ int apus_ctl_compile_for(struct apus_participant *p, const struct apus_reader *r
 	const struct apus_filter_source source = {expression, parameters, count, r->type,
 						  type_name};
 
-	for (uint32_t i = 0; expression && count <= APUS_WIRE_FILTER_PARAMETERS_MAX && i < count;
-	     i++)
-		if (!parameters || !parameters[i])
-			return apus_fail(
-				APUS_EINVAL,
-				"reader \"%s\": filter parameter %u of %u is NULL; pass a string for each",
-				topic, i, count);
+	if (apus_ctl_check_parameters(topic, expression, parameters, count) != 0)
+		return APUS_EINVAL;
 	if (!expression ||
 	    (!p->config.disable_builtin_sql && strcmp(r->filter_class, APUS_CTL_FILTER_CLASS) == 0))
 		return apus_ctl_domain_compile(p, r->type, expression, parameters, count,

@@ -173,7 +173,7 @@ static void a_wrong_option_has_the_same_cause_with_each_feature(void **state)
 		o = good;
 		o.filter_parameter_count = 1;
 		o.filter_expression = "number < %0";
-		refuses(o, APUS_EINVAL, "filter parameter 0 is NULL");
+		refuses(o, APUS_EINVAL, "filter parameter 0 of 1 is NULL");
 	}
 	route_close(&pair);
 }
