@@ -84,7 +84,9 @@ int64_t disturbed_until(const struct item *a, const struct item *b)
 		/* Retries back off, so they may take as long again as the fault, up to a second. */
 		const int64_t length_ns = fault->kind == CRASH ? lease_ns() : fault->length;
 
-		if (fault->at <= now() && separates(fault, a, b))
+		/* Participants that have expired find each other only by multicast. */
+		if (fault->at <= now() &&
+		    (separates(fault, a, b) || (fault->kind == NO_MULTICAST && may_expire(a, b))))
 			until_ns = MAX(until_ns, fault->at + length_ns + MIN(length_ns, SECOND));
 	}
 	return until_ns >= 0 && may_expire(a, b) ? until_ns + REDISCOVERY_NS : until_ns;
