@@ -8,7 +8,7 @@ fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=unde
 # Most targets need the serialiser, so it is compiled once.
 cdr_files = []
 foreach name : ['access', 'access_build', 'access_walk', 'cdr', 'decode', 'encode', 'key', 'key_hash', 'plain',
-                'program', 'program_decode', 'program_encode', 'transcode', 'type']
+                'program', 'program_decode', 'program_encode', 'transcode', 'type', 'type_check']
   cdr_files += files('../../wire/cdr' / name + '.c')
 endforeach
 fuzz_cdr_lib = static_library('instrumented_cdr', cdr_files, include_directories: root,
