@@ -8,7 +8,8 @@
  * are still in flight. A best-effort reader only answers PINGs, for the writer's congestion control.
  *
  * A hole may be a late packet. As in RACK (RFC 8985), the reader waits before it reports a hole. The wait
- * is zero at first, more than doubles when a reported part arrives twice, and else shrinks.
+ * is zero at first, and more than doubles when a reported part arrives twice. Else it shrinks, and slowly while
+ * late packets fill holes during it (scene reorder/far).
  */
 #include "dataplane/flow/mirror.h"
 #include "dataplane/reader/durable/resume.h"
@@ -124,6 +125,7 @@ static struct apus_dp_position end_of(const struct ranges *r, uint32_t idx)
 static void drop_young(struct ranges *r, struct apus_mono now)
 {
 	struct apus_dp_reordering *o = &r->state->reports.reordering;
+	const struct apus_dp_position was_ripe = o->ripe;
 
 	if (!apus_mono_before(now, o->ripe_at)) {
 		o->ripe = o->young;
@@ -133,6 +135,8 @@ static void drop_young(struct ranges *r, struct apus_mono now)
 	}
 	for (; r->count && !apus_dp_position_before(start_of(r, r->count - 1), o->ripe); r->count--)
 		apus_dp_reader_answer_by(r->state, o->ripe_at);
+	o->has_paid |= apus_dp_position_before(was_ripe, o->ripe) &&
+		       (!r->count || apus_dp_position_before(end_of(r, r->count - 1), o->ripe));
 }
 
 /* The older holes are mostly real losses, and would hide the late packets (scene reorder/lossy). */
@@ -152,12 +156,12 @@ static void watch_newest(const struct ranges *r, struct apus_mono now)
 	if (!is_new || (o->watched.seq && now.ns - o->watched_at.ns < o->watch_ns))
 		return;
 	if (o->watched.seq) { /* scenes reader/reordering-ends and reader/early-copies */
-		o->wait_ns = o->wait_ns > WAIT_MIN_NS ? o->wait_ns * 3 / 4 : 0;
+		o->wait_ns = o->wait_ns > WAIT_MIN_NS ? o->wait_ns * (o->has_paid ? 15 : 12) / 16 : 0;
 		o->watch_ns = apus_seq_min(2 * o->watch_ns + WATCH_NS / 16, WATCH_NS);
 	}
 	o->watched = newest;
 	o->watched_at = now;
-	o->has_come = false;
+	o->has_come = o->has_paid = false;
 }
 
 /* A second copy by multicast may be the repair for another reader of the group
