@@ -156,7 +156,8 @@ static void watch_newest(const struct ranges *r, struct apus_mono now)
 	if (!is_new || (o->watched.seq && now.ns - o->watched_at.ns < o->watch_ns))
 		return;
 	if (o->watched.seq) { /* scenes reader/reordering-ends and reader/early-copies */
-		o->wait_ns = o->wait_ns > WAIT_MIN_NS ? o->wait_ns * (o->has_paid ? 15 : 12) / 16 : 0;
+		o->wait_ns =
+			o->wait_ns > WAIT_MIN_NS ? o->wait_ns * (o->has_paid ? 15 : 12) / 16 : 0;
 		o->watch_ns = apus_seq_min(2 * o->watch_ns + WATCH_NS / 16, WATCH_NS);
 	}
 	o->watched = newest;

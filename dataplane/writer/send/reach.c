@@ -427,6 +427,13 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
+/* A download that finds the link free overshoots, and that loss does not last (group/flood-overshoot). */
+static float usual_loss(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return MIN(s->reach.alone.loss,
+		   apus_dp_writer_stream_of(w, s)->path->congestion.has_competed ? LOSS_MARGIN : 1);
+}
+
 /* A suspect is flooded if it loses more when its group runs again (group/flood-policer), or if the one that
  * has caused the test gets less (group/flood-ends). If the network limits every reader, the cause is the
  * writer's own link (group/vain-flood). */
@@ -437,7 +444,7 @@ static void expose(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_NO, v);
 	APUS_DP_EACH_MATCH (s, w)
 		if (w->reach.is_tested && !w->reach.flood && v->has_headroom && is_suspect(w, s) &&
-		    (is_lossier(quality_of(w, s, v).loss, s->reach.alone.loss, LOSS_MARGIN / 2,
+		    (is_lossier(quality_of(w, s, v).loss, usual_loss(w, s), LOSS_MARGIN / 2,
 				s->reach.meter.bytes) ||
 		     (s->idx == w->reach.suspect &&
 		      w->reach.spared_rate > FLOOD_GAIN * rate_of(w, s, v))))

@@ -493,6 +493,16 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	wait_for_turn(w, d, now);
 }
 
+void apus_dp_writer_follow_group(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+				 struct apus_mono now)
+{
+	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+
+	if (st->is_behind && st->path->congestion.has_competed && !st->path->congestion.drain &&
+	    now.ns - st->sent_at.ns > PERIOD_NS)
+		(void)send_turn(w, &w->destinations[s->destination], NONE, 1, now);
+}
+
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now)
 {

@@ -216,6 +216,10 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 /** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);
+/** A stream that a download starves slips between the bursts of a flood. This sends one packet of it right
+ *  behind a burst, where a flood leaves no room (group/flood-starved). */
+void apus_dp_writer_follow_group(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+				 struct apus_mono now);
 /** True while datagrams for a destination wait for a full socket. */
 bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
 				  const struct apus_dp_destination *d);
