@@ -57,6 +57,14 @@ static inline bool apus_guid_equal(const struct apus_guid *a, const struct apus_
 	return memcmp(a->bytes, b->bytes, 16) == 0;
 }
 
+/** The two highest bits of the kind only tell who has defined the entity (RTPS 2.5 table 9.1). */
+static inline bool apus_guid_is_reader(const struct apus_guid *guid)
+{
+	const uint8_t kind = guid->bytes[15] & 0x3f;
+
+	return kind == APUS_EID_READER_KEYED || kind == APUS_EID_READER_KEYLESS;
+}
+
 /** The order of memcmp(), without its call. */
 static inline int apus_guid_compare(const struct apus_guid *a, const struct apus_guid *b)
 {

@@ -36,13 +36,6 @@ static int read_options(const void *given, size_t min_bytes, void *out, size_t o
 	return 0;
 }
 
-static bool is_reader(const struct apus_guid *guid)
-{
-	const uint8_t kind = guid->bytes[sizeof(guid->bytes) - 1];
-
-	return kind == APUS_EID_READER_KEYLESS || kind == APUS_EID_READER_KEYED;
-}
-
 int apus_writer_new(struct apus_participant *participant, const struct apus_writer_options *options,
 		    struct apus_writer **writer_out)
 {
@@ -61,7 +54,7 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 							.stores = o.stores,
 							.stream = o.stream};
 
-	if (o.sole_reader && !is_reader(o.sole_reader))
+	if (o.sole_reader && !apus_guid_is_reader(o.sole_reader))
 		return apus_fail(
 			APUS_EINVAL,
 			"sole_reader is not the GUID of a reader; take it from apus_reader_guid() or from discovery");

@@ -51,18 +51,11 @@ struct apus_writer *apus_replier_writer(const struct apus_replier *replier)
 
 /* ---- receiving ------------------------------------------------------------------------------ */
 
-static bool is_reader(const struct apus_guid *guid)
-{
-	const uint8_t kind = guid->bytes[15] & 0x3f; /* RTPS 2.5 table 9.1 */
-
-	return kind == APUS_EID_READER_KEYED || kind == APUS_EID_READER_KEYLESS;
-}
-
 struct apus_request_id apus_request_id_of(const struct apus_sample_info *info)
 {
 	struct apus_request_id id = {.writer = info->writer, .seq = info->seq};
 
-	if (info->related_seq == APUS_SEQ_UNKNOWN && is_reader(&info->related_writer))
+	if (info->related_seq == APUS_SEQ_UNKNOWN && apus_guid_is_reader(&info->related_writer))
 		id.reader = info->related_writer;
 	return id;
 }
@@ -115,7 +108,7 @@ static int address(struct apus_replier *replier, const struct apus_request_id *i
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
 	*options_out = (struct apus_write_options){
-		.related = {is_reader(&id->reader) ? id->reader : id->writer, id->seq}};
+		.related = {apus_guid_is_reader(&id->reader) ? id->reader : id->writer, id->seq}};
 	apus_dp_writer_turn(w);
 	is_matched = apus_dp_replies_can_reach(w->dp, &options_out->related.guid);
 	if (!is_matched || !w->dp->service.parked)

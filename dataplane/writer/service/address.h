@@ -24,9 +24,7 @@ static inline struct address participant_of(const struct apus_guid *guid)
 
 static inline struct address address_of(const struct apus_guid *related)
 {
-	const uint8_t kind = related->bytes[15] & 0x3f; /* RTPS 2.5 table 9.1 */
-
-	if (kind == APUS_EID_READER_KEYED || kind == APUS_EID_READER_KEYLESS)
+	if (apus_guid_is_reader(related))
 		return (struct address){*related, sizeof(*related)};
 	return participant_of(related);
 }
