@@ -18,6 +18,14 @@ static struct apus_dp_predicate *predicate_of(struct apus_filter *filter)
 	return (struct apus_dp_predicate *)filter;
 }
 
+int apus_ctl_filter_report(int rc, const char *expression, const struct apus_filter_error *error)
+{
+	if (rc == APUS_EFILTER)
+		return apus_fail(rc, "filter \"%.200s\", at byte %u: %s", expression,
+				 error->position, error->reason);
+	return apus_fail(rc, "filter \"%.200s\": %s", expression, apus_strerror(rc));
+}
+
 int apus_filter_open(const struct apus_type *type, const char *expression,
 		     const char *const *parameters, uint32_t parameter_count,
 		     struct apus_filter **filter_out, struct apus_filter_error *error_out)

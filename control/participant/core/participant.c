@@ -64,10 +64,7 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
 	limits.predicate_count = apus_ctl_config_limit(&p->config, &p->config.filter_predicates);
 	rc = apus_ctl_filter_compile(type, expression, parameters, count, &limits, predicate_out,
 				     error);
-	if (rc == APUS_EFILTER)
-		return apus_fail(rc, "filter \"%.200s\", at byte %u: %s", expression,
-				 error->position, error->reason);
-	return rc == 0 ? 0 : apus_fail(rc, "filter \"%.200s\": %s", expression, apus_strerror(rc));
+	return rc == 0 ? 0 : apus_ctl_filter_report(rc, expression, error);
 }
 
 /* Shows a worker the present epoch by a turn of ours, so that a sleeping or driven one adopts new matches

@@ -7,6 +7,7 @@
 #include "control/participant/entity/reader_kind.h"
 
 #include "base/error.h"
+#include "control/filter/filter.h"
 #include "dataplane/reader/durable/durable.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key_hash.h"
@@ -147,9 +148,8 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 	if (o->filter_expression)
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
 				      o->filter_parameter_count, &r->filter, error);
-	if (rc == APUS_EFILTER)
-		apus_error_set(rc, "filter \"%.200s\", at byte %u: %s", o->filter_expression,
-			       error->position, error->reason);
+	if (rc != 0)
+		(void)apus_ctl_filter_report(rc, o->filter_expression, error);
 	kind.sink = &(struct apus_ctl_sink){deliver, accept_change, r};
 	if (rc == 0)
 		rc = apus_ctl_reader_create(participant, o, kind, &r->reader);
