@@ -75,7 +75,7 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 		apus_dp_writer_send(w, w->selected[i], from, first, now);
 	}
 	if (APUS_UNLIKELY(w->reach.flood == APUS_DP_FLOOD_EXPOSED))
-		apus_dp_writer_follow_group(w, &w->states[w->reach.suspect], now);
+		apus_dp_writer_follow_group(w, now);
 	if (has_begun)
 		apus_dp_pack_end(w->worker, now);
 	else if (out->has_external)

@@ -48,6 +48,8 @@
 #define RECOVERY_NS (1500 * APUS_NS_PER_MS)
 #define ONSET_NS    (300 * APUS_NS_PER_MS)
 #define EXPOSURE_NS (900 * APUS_NS_PER_MS)
+/* Only a stream that has paused for this long sends a packet beyond its window during that test. */
+#define FOLLOW_NS (2 * APUS_NS_PER_MS)
 /* The wait for a trial doubles with each failure, up to about a minute. */
 #define HOLD_NS        (500 * APUS_NS_PER_MS)
 #define FAILURES_MAX   7
@@ -425,6 +427,18 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 			s->reach.alone = quality_of(w, s, v);
 	w->reach.spared_rate = rate_of(w, &w->states[w->reach.suspect], v);
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
+}
+
+/* A stream that a download starves slips between the bursts of a flood. So one of its packets goes right
+ * behind a burst, where a flood leaves no room (group/flood-starved). */
+void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
+{
+	const struct apus_dp_writer_state *s = &w->states[w->reach.suspect];
+	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+
+	if (s->reach.place && st->is_behind && st->path->congestion.has_competed &&
+	    !st->path->congestion.drain && now.ns - st->sent_at.ns > FOLLOW_NS)
+		(void)apus_dp_writer_send_backlog(w, &w->destinations[s->destination], 1, now);
 }
 
 /* A download that finds the link free overshoots, and that loss does not last (group/flood-overshoot). */

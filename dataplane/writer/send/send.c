@@ -348,11 +348,12 @@ void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_d
 	apus_dp_writer_owing_acked(w, d->best_effort, st->is_behind ? st->next.seq - 1 : w->sent);
 }
 
-static APUS_NOINLINE uint32_t send_backlog(struct apus_dp_writer *w, struct apus_dp_destination *d,
-					   struct apus_mono now)
+APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
+						   struct apus_dp_destination *d, uint32_t quantum,
+						   struct apus_mono now)
 {
 	const apus_seq gone = d->stream.gone;
-	const uint32_t steps = send_turn(w, d, NONE, apus_dp_writer_quantum(w, d), now);
+	const uint32_t steps = send_turn(w, d, NONE, quantum, now);
 
 	if (d->stream.gone != gone)
 		d->stream.path->skipped_at = now;
@@ -390,7 +391,7 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 			continue;
 		}
 		w->worker->out.is_urgent |= w != caller;
-		steps += send_backlog(w, d, now);
+		steps += apus_dp_writer_send_backlog(w, d, apus_dp_writer_quantum(w, d), now);
 		if (st->is_behind)
 			apus_dp_stream_enqueue(st);
 		if (d->best_effort && w != caller)
@@ -493,16 +494,6 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	wait_for_turn(w, d, now);
 }
 
-void apus_dp_writer_follow_group(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-				 struct apus_mono now)
-{
-	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
-
-	if (st->is_behind && st->path->congestion.has_competed && !st->path->congestion.drain &&
-	    now.ns - st->sent_at.ns > PERIOD_NS)
-		(void)send_turn(w, &w->destinations[s->destination], NONE, 1, now);
-}
-
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now)
 {
@@ -541,7 +532,7 @@ void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 				: UINT64_MAX;
 
 		while (st->is_behind && st->sent_samples < st->room_end && st->sent_bytes < end)
-			(void)send_backlog(w, d, now);
+			(void)apus_dp_writer_send_backlog(w, d, apus_dp_writer_quantum(w, d), now);
 		if (!st->is_behind)
 			apus_dp_stream_dequeue(st);
 	}

@@ -216,10 +216,9 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 /** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);
-/** A stream that a download starves slips between the bursts of a flood. This sends one packet of it right
- *  behind a burst, where a flood leaves no room (group/flood-starved). */
-void apus_dp_writer_follow_group(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-				 struct apus_mono now);
+/** Sends up to `quantum` bytes of a backlog, whatever the stream's credit. Returns the number of steps. */
+uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w, struct apus_dp_destination *d,
+				     uint32_t quantum, struct apus_mono now);
 /** True while datagrams for a destination wait for a full socket. */
 bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
 				  const struct apus_dp_destination *d);
@@ -250,6 +249,8 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 
 #define APUS_DP_REACH_ROUND_NS (200 * APUS_NS_PER_MS)
 apus_dp_timer_fn apus_dp_writer_reach_fn;
+/** Follows each write while the test for a flood exposes its suspect. */
+void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now);
 
 /** Has the writer's groups probed within one round from `now`. */
 static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct apus_mono now)
