@@ -23,12 +23,11 @@ static void end_taking(struct apus_dp_reader *reader)
 {
 	const struct apus_dp_reader_state *s = reader->ring;
 
-	reader->is_taking = false;
-	for (uint32_t left = reader->shm_count; left > 0; left--, s = s->ring_next) {
-		s->shm->was_taking = false;
+	reader->has_taken = false;
+	reader->taken_at.ns = 0;
+	for (uint32_t left = reader->shm_count; left > 0; left--, s = s->ring_next)
 		if (s->shm->is_left)
 			apus_dp_worker_wake(reader->worker);
-	}
 }
 
 static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,

@@ -158,11 +158,10 @@ struct apus_dp_shm_in {
 	uint64_t active_round, active_ordinal; /* when a poll last saw the reader advance */
 	uint64_t assertions;                   /* of the page's, those that have been acted on */
 	bool is_polled;                        /* it is in the worker's list */
-	bool is_unsure;  /* the writer may have missed that the seat is armed */
-	bool is_left;    /* the worker's thread has left its records to the application's takes */
-	bool was_taking; /* the application was, when a poll last drained the log */
-	bool has_hole;   /* before the next sample */
-	bool ended;      /* the match has; under the worker lock */
+	bool is_unsure; /* the writer may have missed that the seat is armed */
+	bool is_left;   /* the worker's thread has left its records to the application's takes */
+	bool has_hole;  /* before the next sample */
+	bool ended;     /* the match has; under the worker lock */
 	struct apus_dp_slip slip;
 	uint32_t quota, ticket_max;
 	uint32_t lend_max; /* slots that may stay with the reader's history */

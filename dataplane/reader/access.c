@@ -339,7 +339,7 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 	if (APUS_UNLIKELY(r->event_raised) && is_exhausted)
 		apus_dp_reader_lower_event(r);
 	if (take && count)
-		r->is_taking = r->has_taken = true;
+		r->has_taken = true;
 	if (APUS_UNLIKELY(r->any_refused) && take &&
 	    (count || r->shm_spared || h->first == APUS_DP_NONE))
 		apus_dp_reader_ask_again(r, count && !is_exhausted, now);

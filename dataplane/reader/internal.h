@@ -144,6 +144,18 @@ void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in 
 /** Admits a burst from the ring of a match. Returns how many cells it has consumed. */
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 
+/** An application that has taken within this time will take again soon. */
+#define APUS_DP_TAKING_NS (100 * APUS_NS_PER_US)
+
+/** A take reads no clock, so it counts from the next call. */
+static inline bool apus_dp_reader_keeps_taking(struct apus_dp_reader *r, struct apus_mono now)
+{
+	if (r->has_taken)
+		r->taken_at = now;
+	r->has_taken = false;
+	return now.ns - r->taken_at.ns < APUS_DP_TAKING_NS;
+}
+
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 
 /** Books samples that no other writer or store can supply. Only loss.c and durable/ call it. */

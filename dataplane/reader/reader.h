@@ -236,8 +236,7 @@ struct apus_dp_reader {
 	bool event_raised; /* event_fd is readable */
 	bool is_queue;     /* keyless KEEP_ALL: a backlog may be delivered directly, in order */
 	bool defers_acks;  /* see durable/deferred.c */
-	bool is_taking;    /* the application has taken since a poll last drained a log */
-	bool has_taken;    /* the same since taken_at was set */
+	bool has_taken;    /* the application has, since taken_at was set */
 	bool has_orphans;  /* loans hold memory of a writer that has left */
 	uint64_t news;     /* how often something has become readable */
 	uint64_t flips_told, lapsed_told; /* of inbox.peers.flips and inbox.lapsed */

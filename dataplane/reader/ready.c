@@ -16,8 +16,6 @@
 #define POLLING_RECORDS 1024
 /* When it arms again, it polls on for far longer than a store stays in a store buffer. */
 #define UNSURE_NS (200 * APUS_NS_PER_US)
-/* While the application keeps taking, a poll leaves KEEP_ALL samples in the log for this long. */
-#define LEFT_NS (100 * APUS_NS_PER_US)
 
 /* ---- arming --------------------------------------------------------------------------------- */
 
@@ -132,13 +130,9 @@ static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono no
 		r->is_queue || (apus_dp_worker_thread && r->inbox.history.options.keep_all &&
 				r->inbox.options.separation_ns <= 0);
 
-	if ((r->is_taking || s->shm->was_taking) && now.ns - s->shm->drained_at.ns < LEFT_NS &&
-	    may_wait && s->reliable && apus_dp_shm_in_pushes_back(s->shm) && !r->watched.mask &&
-	    !r->event_interest)
-		return true;
-	s->shm->was_taking = r->is_taking;
-	r->is_taking = false;
-	return false;
+	return apus_dp_reader_keeps_taking(r, now) &&
+	       now.ns - s->shm->drained_at.ns < APUS_DP_TAKING_NS && may_wait && s->reliable &&
+	       apus_dp_shm_in_pushes_back(s->shm) && !r->watched.mask && !r->event_interest;
 }
 
 static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono now)

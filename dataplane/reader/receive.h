@@ -97,7 +97,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_taker_end(struct apus_dp_reader *r,
 	for (uint32_t i = 0; i + 1 < taker->count && r->is_queue; i++)
 		taker->samples[i].info.sample_rank = (int32_t)(taker->count - 1 - i);
 	apus_counter_add(&r->counters.express, taker->count);
-	r->is_taking = r->has_taken = true;
+	r->has_taken = true;
 	if (APUS_UNLIKELY(r->event_raised) && r->inbox.history.first == APUS_DP_NONE)
 		apus_dp_reader_lower_event(r);
 	return taker->count;

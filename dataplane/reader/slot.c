@@ -4,8 +4,6 @@
 
 /* A smaller payload costs less to copy than its writer would pay to wait for the buffer. */
 #define BORROW_MIN_BYTES 512
-/* An application that has taken within this time will take again soon. */
-#define TAKING_NS (100 * APUS_NS_PER_US)
 
 static uint32_t borrowed_from(const struct apus_dp_shm_in *shm)
 {
@@ -103,15 +101,9 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 {
 	struct apus_dp_reader *r = s->reader;
 
-	if (payload_bytes < BORROW_MIN_BYTES || borrowed_from(s->shm) == 0 || may_borrow_more(s) ||
-	    s->shm->ended || r->inbox.history.first == APUS_DP_NONE ||
-	    !apus_dp_shm_in_pushes_back(s->shm))
-		return false;
-	if (r->has_taken) {
-		r->has_taken = false;
-		r->taken_at = now;
-	}
-	return now.ns - r->taken_at.ns < TAKING_NS;
+	return payload_bytes >= BORROW_MIN_BYTES && borrowed_from(s->shm) && !may_borrow_more(s) &&
+	       !s->shm->ended && r->inbox.history.first != APUS_DP_NONE &&
+	       apus_dp_shm_in_pushes_back(s->shm) && apus_dp_reader_keeps_taking(r, now);
 }
 
 bool apus_dp_loans_refill(struct apus_dp_reader *r)
