@@ -46,6 +46,7 @@
 
 /* Loss is heavy if it exceeds this share by more than chance explains. */
 #define HEAVY_LOSS 0.1
+#define SOME_LOSS  0.02
 
 #define LATE_MAX_BYTES (2 * PACKET_BYTES)
 #define CHANCE_BYTES   (6.0 * PACKET_BYTES)
@@ -234,7 +235,7 @@ static void claim_share(struct apus_dp_congestion *c, int64_t rtt_ns, struct apu
 	/* A very long queue may be that of a link that has slowed down. The claim there is at most four times
 	 * what the path has delivered (tcp/very-deep), and twice after a loss (tcp/slower). */
 	const double most = MAX(half_link * seconds_of(c->least_ns + USUAL_QUEUE_NS),
-				seconds_of(c->loaded_ns) * (c->loss < 0.02 ? 4 : 2) * c->rate);
+				seconds_of(c->loaded_ns) * (c->loss < SOME_LOSS ? 4 : 2) * c->rate);
 	/* The queue may have grown during the drain (tcp/very-deep). */
 	const double claim = MIN(half_link * seconds_of(MAX(rtt_ns, c->loaded_ns)), most);
 

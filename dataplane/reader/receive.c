@@ -18,8 +18,7 @@ void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 	apus_dp_history_tick(&r->inbox.history, now);
 	if (!r->inbox.history.is_purging)
 		apus_dp_history_purge(&r->inbox.history, now);
-	if (r->inbox.history.any_expires)
-		apus_dp_history_shed(&r->inbox.history, now);
+	apus_dp_history_shed(&r->inbox.history, now);
 	apus_dp_reader_plan_sweep(r, now);
 }
 
@@ -106,8 +105,7 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 	const struct apus_dp_sink_sample sample = {
 		.writer = s->guid,
 		.seq = a->seq,
-		.previous =
-			apus_wire_peer_is_apus(&s->peer) && !has_lost(s, a) ? s->last_admitted : 0,
+		.previous = a->lost ? 0 : s->last_admitted,
 		.change = a->change,
 		.key_only = a->payload && !a->has_data,
 		.payload = a->payload,
@@ -253,10 +251,10 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	a->match_slot = s->slot;
 	a->reliable = s->reliable;
 	a->may_bypass = batch->direct != NULL;
-	if (r->durable.resumes) {
+	if (r->durable.resumes || r->config.sink)
 		a->lost = !apus_wire_peer_is_apus(&s->peer) || has_lost(s, a);
+	if (r->durable.resumes)
 		note_admitted(s, a, batch->now);
-	}
 	if (s->durable.is_on && (result = apus_dp_durable_screen(s, a, batch->now)))
 		return result;
 	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))
