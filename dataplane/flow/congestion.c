@@ -46,7 +46,8 @@
 
 /* Loss is heavy if it exceeds this share by more than chance explains. */
 #define HEAVY_LOSS 0.1
-#define SOME_LOSS  0.02
+/* Less loss than this does not show that a link has slowed down. */
+#define SOME_LOSS 0.02
 
 #define LATE_MAX_BYTES (2 * PACKET_BYTES)
 #define CHANCE_BYTES   (6.0 * PACKET_BYTES)

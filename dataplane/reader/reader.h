@@ -122,7 +122,7 @@ struct apus_dp_reports {
 		struct apus_mono watched_at;
 		int64_t watch_ns; /* a newer hole may take its place after this time */
 		bool has_come;    /* once, since that report */
-		bool has_paid;    /* since then, another hole has been filled during its wait */
+		bool has_helped;  /* since then, another hole has been filled during its wait */
 	} reordering;
 };
 

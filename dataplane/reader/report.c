@@ -135,8 +135,8 @@ static void drop_young(struct ranges *r, struct apus_mono now)
 	}
 	for (; r->count && !apus_dp_position_before(start_of(r, r->count - 1), o->ripe); r->count--)
 		apus_dp_reader_answer_by(r->state, o->ripe_at);
-	o->has_paid |= apus_dp_position_before(was_ripe, o->ripe) &&
-		       (!r->count || apus_dp_position_before(end_of(r, r->count - 1), o->ripe));
+	o->has_helped |= apus_dp_position_before(was_ripe, o->ripe) &&
+			 (!r->count || apus_dp_position_before(end_of(r, r->count - 1), o->ripe));
 }
 
 /* The older holes are mostly real losses, and would hide the late packets (scene reorder/lossy). */
@@ -157,12 +157,12 @@ static void watch_newest(const struct ranges *r, struct apus_mono now)
 		return;
 	if (o->watched.seq) { /* scenes reader/reordering-ends and reader/early-copies */
 		o->wait_ns =
-			o->wait_ns > WAIT_MIN_NS ? o->wait_ns * (o->has_paid ? 15 : 12) / 16 : 0;
+			o->wait_ns > WAIT_MIN_NS ? o->wait_ns * (o->has_helped ? 15 : 12) / 16 : 0;
 		o->watch_ns = apus_seq_min(2 * o->watch_ns + WATCH_NS / 16, WATCH_NS);
 	}
 	o->watched = newest;
 	o->watched_at = now;
-	o->has_come = o->has_paid = false;
+	o->has_come = o->has_helped = false;
 }
 
 /* A second copy by multicast may be the repair for another reader of the group

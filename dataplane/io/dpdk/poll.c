@@ -413,9 +413,10 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_
 {
 	struct apus_dp_rx *expected = expect_flow(pair, q); /* while nobody waits for it */
 	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
-	/* What the poller has no room for would take the slower way through its inbox. */
+	/* What the poller has no room for would take the slower way through its inbox. A poller that
+	 * sleeps may not come back soon, and takes all. */
 	const uint16_t max =
-		pair->direct_room
+		expected && q->set_fd < 0
 			? RTE_MIN(RTE_ALIGN_CEIL(pair->direct_room, VECTOR_FRAMES), APUS_DPDK_BURST)
 			: APUS_DPDK_BURST;
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
