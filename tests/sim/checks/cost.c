@@ -77,10 +77,15 @@ static bool repairs_follow_loss(void)
 	return !has_faults() && !has_other_vendor() && ledger->overflows == 0;
 }
 
-/* True if a queue has delayed a reader's packets beyond demote.after. It then returns like a new reader. */
-static bool seemed_silent(const struct item *reader)
+/* True if a queue has delayed a reader's packets or its answers beyond demote.after. It then returns like a
+ * new reader. */
+static bool seemed_silent(const struct item *writer, const struct item *reader)
 {
-	return latency_at(record_of(reader)->path.waits, WHOLE) > 3 * SECOND;
+	EACH (READER, r)
+		if ((r == reader || r->node == writer->node) &&
+		    latency_at(record_of(r)->path.waits, WHOLE) > 3 * SECOND)
+			return true;
+	return false;
 }
 
 /* What is written before a new reader's first answer reaches each such reader as its own repair. */
@@ -90,7 +95,7 @@ static int64_t joiner_bytes(const struct item *writer)
 
 	EACH_OF (writer->parent, READER, r)
 		if (r->reliable &&
-		    (writer->start || r->start || writer->preload || seemed_silent(r)) &&
+		    (writer->start || r->start || writer->preload || seemed_silent(writer, r)) &&
 		    count_of(writer->parent, READER) > 1)
 			for (int64_t i = 0; i < record_of(writer)->written; i++)
 				bytes += sample_bytes(writer, i) + ENCAPSULATION_BYTES;
