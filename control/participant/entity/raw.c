@@ -138,9 +138,11 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 
 	if (rc != 0)
 		return rc;
-	if (!handler || !handler->on_sample || o->subscriber || o->filter_class)
-		return apus_fail(APUS_EINVAL, "a raw reader needs an on_sample "
-					      "callback, and takes no subscriber or filter class");
+	if (!handler || !handler->on_sample)
+		return apus_fail(APUS_EINVAL, "a raw reader needs an on_sample callback");
+	if (o->subscriber || o->filter_class)
+		return apus_fail(APUS_EINVAL, "a raw reader takes no %s; call apus_reader_new()",
+				 o->subscriber ? "subscriber" : "filter class");
 	r = calloc(1, sizeof(*r));
 	if (!r)
 		return APUS_ENOMEM;

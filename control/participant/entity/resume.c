@@ -275,10 +275,9 @@ static const char *lacks_for_resuming(const struct apus_endpoint_options *o)
 {
 	const struct apus_qos *qos = o->qos;
 
-	if (!qos || qos->reliability != APUS_RELIABLE || qos->history != APUS_KEEP_ALL)
-		return "be reliable and KEEP_ALL";
-	if (qos->durability < APUS_TRANSIENT)
-		return "be TRANSIENT or PERSISTENT";
+	if (!qos || qos->reliability != APUS_RELIABLE || qos->history != APUS_KEEP_ALL ||
+	    qos->durability < APUS_TRANSIENT)
+		return "be TRANSIENT or PERSISTENT, reliable and KEEP_ALL";
 	if (qos->destination_order == APUS_BY_SOURCE)
 		return "take samples in the order of their reception";
 	return qos->coherent_access || o->subscriber ? "have no coherent access and no subscriber"
