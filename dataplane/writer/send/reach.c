@@ -38,8 +38,10 @@
 /* A reader that knows no probes is unreached if repairs bring this share of its stream
  * (group/vendors-unreached). */
 #define UNREACHED_LOSS 0.8f
-/* A reader that is so much faster without the group is flooded. */
-#define FLOOD_GAIN 1.1f
+/* A reader that is so much faster without the group is flooded. The rate under a cap varies less
+ * (group/flood-held). */
+#define FLOOD_GAIN  1.1f
+#define CAPPED_GAIN 1.05f
 /* A switch forwards a group for 2 s after the last member has left (RFC 3376 §8.10). */
 #define LEAVE_NS (2100 * APUS_NS_PER_MS)
 /* The length of a trial and of a scout's run. */
@@ -48,8 +50,8 @@
 #define RECOVERY_NS (1500 * APUS_NS_PER_MS)
 #define ONSET_NS    (300 * APUS_NS_PER_MS)
 #define EXPOSURE_NS (900 * APUS_NS_PER_MS)
-/* Only a stream that has paused for this long sends a packet beyond its window during that test. */
-#define FOLLOW_NS (2 * APUS_NS_PER_MS)
+/* During that test, a suspect gets one packet beyond its window at most this often. */
+#define FOLLOW_NS (10 * APUS_NS_PER_MS)
 /* The wait for a trial doubles with each failure, up to about a minute. */
 #define HOLD_NS        (500 * APUS_NS_PER_MS)
 #define FAILURES_MAX   7
@@ -92,6 +94,11 @@ static struct apus_dp_stream *group_of(const struct apus_dp_writer *w,
 static bool is_congested(const struct apus_dp_stream *st)
 {
 	return st && st->path->congestion.is_congested;
+}
+
+static bool is_capped(const struct apus_dp_stream *st)
+{
+	return st->path->congestion.policer.rate;
 }
 
 static bool is_history_full(const struct apus_dp_writer *w)
@@ -429,16 +436,26 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
-/* A stream that a download starves slips between the bursts of a flood. So one of its packets goes right
- * behind a burst, where a flood leaves no room (group/flood-starved). */
+/* A stream that a download starves, or that a cap paces, slips between the bursts of a flood. So one of its
+ * packets goes right behind a burst, where a flood leaves no room (group/flood-starved, group/flood-paced). */
 void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const struct apus_dp_writer_state *s = &w->states[w->reach.suspect];
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 
-	if (s->reach.place && st->is_behind && st->path->congestion.has_competed &&
-	    !st->path->congestion.drain && now.ns - st->sent_at.ns > FOLLOW_NS)
-		(void)apus_dp_writer_send_backlog(w, &w->destinations[s->destination], 1, now);
+	if (!s->reach.place || !st->is_behind || now.ns - w->reach.followed_at.ns <= FOLLOW_NS ||
+	    st->path->congestion.drain || !(st->path->congestion.has_competed || is_capped(st)))
+		return;
+	w->reach.followed_at = now;
+	(void)apus_dp_writer_send_backlog(w, &w->destinations[s->destination], 1, now);
+}
+
+static bool has_slowed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		       const struct survey *v)
+{
+	const float gain = is_capped(apus_dp_writer_stream_of(w, s)) ? CAPPED_GAIN : FLOOD_GAIN;
+
+	return s->idx == w->reach.suspect && w->reach.spared_rate > gain * rate_of(w, s, v);
 }
 
 /* A download that finds the link free overshoots, and that loss does not last (group/flood-overshoot). */
@@ -460,8 +477,7 @@ static void expose(struct apus_dp_writer *w, struct survey *v)
 		if (w->reach.is_tested && !w->reach.flood && v->has_headroom && is_suspect(w, s) &&
 		    (is_lossier(quality_of(w, s, v).loss, usual_loss(w, s), LOSS_MARGIN / 2,
 				s->reach.meter.bytes) ||
-		     (s->idx == w->reach.suspect &&
-		      w->reach.spared_rate > FLOOD_GAIN * rate_of(w, s, v))))
+		     has_slowed(w, s, v)))
 			note_flooded(w, s, v);
 }
 
@@ -612,8 +628,8 @@ static bool needs_scout(const struct apus_dp_writer *w, const struct apus_dp_wri
 {
 	const struct apus_dp_stream *group = worst ? group_of(w, worst) : NULL;
 
-	return is_congested(group) && (group->path->congestion.policer.rate ||
-				       (group->is_behind && apus_dp_is_reliable(worst)));
+	return is_congested(group) &&
+	       (is_capped(group) || (group->is_behind && apus_dp_is_reliable(worst)));
 }
 
 static void judge_all(struct apus_dp_writer *w, struct apus_mono now)

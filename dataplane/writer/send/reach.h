@@ -61,11 +61,12 @@ struct apus_dp_reach {
 /** What a writer keeps for all its groups. */
 struct apus_dp_reach_rounds {
 	struct apus_mono due, scout_due;
-	struct apus_mono metered_at; /* the present measurement began then */
-	struct apus_mono flood_at;   /* the present state of `flood` began then */
-	struct apus_mono waited_at;  /* a group has had a backlog since then; 0: none has */
-	apus_seq round_seq;          /* the writer's `sent` at the last round */
-	uint32_t blocker;            /* + 1: a state that held its group up at the last check */
+	struct apus_mono metered_at;  /* the present measurement began then */
+	struct apus_mono flood_at;    /* the present state of `flood` began then */
+	struct apus_mono followed_at; /* see apus_dp_writer_follow_group() */
+	struct apus_mono waited_at;   /* a group has had a backlog since then; 0: none has */
+	apus_seq round_seq;           /* the writer's `sent` at the last round */
+	uint32_t blocker;             /* + 1: a state that held its group up at the last check */
 	uint32_t suspect;  /* the state that has caused the test for a flood, or that is flooded */
 	float spared_rate; /* its bytes a second while the groups rested */
 	uint8_t flood, number, good_scouts, vain_scouts;
