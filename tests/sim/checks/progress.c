@@ -179,6 +179,16 @@ static bool waits_for_member(const struct item *w)
 	return false;
 }
 
+/* A KEEP_ALL stream waits for the room of each reliable reader at its address. */
+static bool waits_for_room(const struct item *w, const struct item *reader)
+{
+	EACH_OF (w->parent, READER, r)
+		if (r->max_samples &&
+		    (r == reader || (r->node == reader->node && r->reliable && !w->depth)))
+			return true;
+	return false;
+}
+
 static void check_latency(const struct item *w, const struct item *r)
 {
 	const struct pair *pair = pair_of(w, r);
@@ -203,7 +213,7 @@ static void check_latency(const struct item *w, const struct item *r)
 		check(FRESHNESS,
 		      median_ns <= 8 * due_ns + SOCKET_BYTES * SECOND * 8 / link_of(w)->up_bps, r,
 		      "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
-	if (!is_idle || w->max_samples || r->max_samples || delay_ns > MS / 2 ||
+	if (!is_idle || w->max_samples || waits_for_room(w, r) || delay_ns > MS / 2 ||
 	    waits_for_member(w))
 		return;
 	if (!loss)

@@ -6,6 +6,8 @@
 #define REDISCOVERY_NS (10 * SECOND)
 /* Without ICMP, a writer finds the size that a path carries within this time. */
 #define SIZE_SEARCH_NS (5 * SECOND)
+/* Within this time, a reader gets unicast if its port limits multicast (docs/operate/multicast.md). */
+#define FALLBACK_NS (500 * MS)
 /* Real processes have no bound on a busy host. This one only ends a run that hangs. */
 #define REAL_PATIENCE_NS (40 * SECOND)
 
@@ -185,7 +187,7 @@ int64_t patience_ns(void)
 {
 	static int64_t patience;
 	int64_t slowest_bps = NEVER, delay_ns = 0, loss = 0;
-	bool has_black_hole = false;
+	bool has_black_hole = false, limits_groups = false;
 
 	if (world_is_real)
 		return REAL_PATIENCE_NS;
@@ -198,10 +200,12 @@ int64_t patience_ns(void)
 		delay_ns = MAX(delay_ns, link->delay_ns);
 		loss = MAX(loss, link->loss);
 		has_black_hole |= link->mtu_bytes < scene.all.mtu && !link->icmp;
+		limits_groups |= link->multicast_bps && uses_multicast(node);
 	}
 	patience = 250 * MS + 30 * delay_ns + 2 * work_ns(slowest_bps);
 	if (loss)
 		patience *= 3 + loss * 50 / WHOLE;
 	patience += has_black_hole ? SIZE_SEARCH_NS : 0;
+	patience += limits_groups ? FALLBACK_NS : 0;
 	return patience;
 }
