@@ -195,6 +195,8 @@ static void options_that_exclude_each_other_are_refused(void **state)
 	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
 	o = reliable_reader(&qos);
 	o.resume = &start;
+	qos.history = APUS_KEEP_LAST;
+	refuses(o, APUS_EQOS, "TRANSIENT or PERSISTENT, reliable and KEEP_ALL");
 	qos.history = APUS_KEEP_ALL;
 	refuses(o, APUS_EQOS, "it must be TRANSIENT or PERSISTENT");
 	qos.durability = APUS_TRANSIENT;
@@ -207,6 +209,28 @@ static void options_that_exclude_each_other_are_refused(void **state)
 	route_close(&pair);
 }
 
+static void ignore(void *user, const struct apus_raw_sample *sample)
+{
+	(void)user, (void)sample;
+}
+
+static void a_raw_reader_names_the_option_that_it_refuses(void **state)
+{
+	struct apus_raw_reader *raw;
+	struct apus_qos qos;
+	struct apus_reader_options o = reliable_reader(&qos);
+
+	(void)state;
+	route_open(&pair, 0, 87, NULL);
+	o.filter_class = "Mine";
+	o.filter_expression = "anything";
+	assert_int_equal(apus_raw_reader_new(pair.r, &o,
+					     &(struct apus_raw_handler){.on_sample = ignore}, &raw),
+			 APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "takes no filter class"));
+	route_close(&pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -215,6 +239,7 @@ int main(void)
 		cmocka_unit_test(the_size_says_which_options_a_program_knows),
 		cmocka_unit_test(a_wrong_option_has_the_same_cause_with_each_feature),
 		cmocka_unit_test(options_that_exclude_each_other_are_refused),
+		cmocka_unit_test(a_raw_reader_names_the_option_that_it_refuses),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
