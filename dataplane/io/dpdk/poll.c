@@ -261,14 +261,12 @@ static bool hear_copies(struct apus_dpdk_pair *pair)
 
 /* --- received frames ------------------------------------------------------------------------------ */
 
-/* A driver that uses vector instructions needs room for a multiple of 4 or 8 frames. */
-#define VECTOR_FRAMES 8
-
-static APUS_ALWAYS_INLINE uint32_t rx_burst(const struct apus_dpdk_pair *pair, uint16_t max,
+static APUS_ALWAYS_INLINE uint32_t rx_burst(const struct apus_dpdk_pair *pair,
 					    struct rte_mbuf **frames)
 {
-	return pair->sockets ? apus_dpdk_xsk_rx(pair->sockets, pair->now, max, frames)
-			     : rte_eth_rx_burst(pair->device_id, pair->idx, frames, max);
+	return pair->sockets
+		       ? apus_dpdk_xsk_rx(pair->sockets, pair->now, APUS_DPDK_BURST, frames)
+		       : rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
 }
 
 static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbuf *m)
@@ -413,17 +411,11 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_
 {
 	struct apus_dp_rx *expected = expect_flow(pair, q); /* while nobody waits for it */
 	uint32_t looks = pair->direct ? q->q.looks_again + 1 : 1, n;
-	/* What the poller has no room for would take the slower way through its inbox. A poller that
-	 * sleeps may not come back soon, and takes all. */
-	const uint16_t max =
-		expected && q->set_fd < 0
-			? RTE_MIN(RTE_ALIGN_CEIL(pair->direct_room, VECTOR_FRAMES), APUS_DPDK_BURST)
-			: APUS_DPDK_BURST;
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 
 	if (APUS_UNLIKELY(pair->is_deaf))
 		return false;
-	while ((n = rx_burst(pair, max, frames)) == 0) {
+	while ((n = rx_burst(pair, frames)) == 0) {
 		if (--looks == 0)
 			return false;
 		apus_cpu_relax(); /* each look takes lines away from a sender that is writing them */
@@ -553,7 +545,7 @@ static uint32_t probe_burst(struct apus_dpdk_pair *pair, struct apus_ip *ip)
 {
 	struct rte_mbuf *frames[APUS_DPDK_BURST];
 	struct apus_ip_datagram unheard;
-	uint32_t n = rx_burst(pair, APUS_DPDK_BURST, frames);
+	uint32_t n = rx_burst(pair, frames);
 
 	for (uint32_t i = 0; i < n; i++) {
 		if (frames[i]->nb_segs == 1 &&
@@ -613,7 +605,7 @@ static void attend_pair(struct apus_dpdk_pair *pair)
 	advance(pair, apus_mono_now());
 	keep_house(pair);
 	for (int i = 0; i < IDLE_BURSTS && n == APUS_DPDK_BURST && !pair->is_deaf; i++) {
-		n = rx_burst(pair, APUS_DPDK_BURST, frames);
+		n = rx_burst(pair, frames);
 		apus_counter_add(&pair->counters.rx_frames, n);
 		for (uint32_t k = 0; k < n; k++)
 			on_frame(pair, frames[k]);
