@@ -54,7 +54,9 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 							.stores = o.stores,
 							.stream = o.stream};
 
-	if (o.sole_reader && !apus_guid_is_reader(o.sole_reader))
+	/* A built-in or vendor-specific reader never matches an application's writer. */
+	if (o.sole_reader &&
+	    (!apus_guid_is_reader(o.sole_reader) || apus_guid_eid(o.sole_reader).value & 0xc0))
 		return apus_fail(
 			APUS_EINVAL,
 			"sole_reader is not the GUID of a reader; take it from apus_reader_guid() or from discovery");

@@ -180,7 +180,7 @@ static void a_wrong_option_has_the_same_cause_with_each_feature(void **state)
 
 static void options_that_exclude_each_other_are_refused(void **state)
 {
-	const struct apus_guid nobody = {0};
+	struct apus_guid nobody = {0};
 	const struct apus_writer_options private = {.size = sizeof(private),
 						    .topic = "T",
 						    .type = &tick_types[1],
@@ -192,6 +192,8 @@ static void options_that_exclude_each_other_are_refused(void **state)
 
 	(void)state;
 	route_open(&pair, 0, 87, NULL);
+	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
+	nobody.bytes[15] = 0xc7; /* a built-in reader */
 	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
 	o = reliable_reader(&qos);
 	o.resume = &start;
