@@ -437,7 +437,8 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 }
 
 /* A stream that a download starves, or that a cap paces, slips between the bursts of a flood. So one of its
- * packets goes right behind a burst, where a flood leaves no room (group/flood-starved, group/flood-paced). */
+ * packets goes right behind a burst, where a flood leaves no room (group/flood-starved, group/flood-paced).
+ * A drain gets none (group/flood-drain). */
 void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const struct apus_dp_writer_state *s = &w->states[w->reach.suspect];
