@@ -12,7 +12,8 @@ void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 		end->log.lost += total - end->lost;
 		end->lost = total;
 	}
-	apus_dp_reader_lose(s->reader, end->log.lost);
+	if (end->log.lost)
+		apus_dp_reader_lose(s->reader, end->log.lost);
 	end->log.lost = 0;
 }
 

@@ -231,7 +231,8 @@ void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 		end = apus_seq_max(end, a->seq + 1);
 	end = apus_seq_max(s->tallies.announced_end,
 			   apus_dp_reader_is_selective(s->reader) ? 0 : end);
-	apus_dp_reader_lose(s->reader, s->local && s->refused); /* it is not offered again */
+	if (s->local) /* what was refused will not be offered again */
+		apus_dp_reader_lose(s->reader, s->refused != 0);
 	s->window.lost += apus_dp_window_outstanding(&s->window, end);
 	apus_dp_tally_reach(s, INT64_MAX);
 	end_tallies(s);

@@ -88,7 +88,8 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 		deliver(s, &h->arrival, NULL, now);
 		apus_dp_free_list_put(&s->reader->held_pool, h);
 	}
-	apus_dp_reader_sweep_fragments(s);
+	if (s->assemblies)
+		apus_dp_reader_sweep_fragments(s);
 	apus_dp_reader_note_lost(s);
 }
 

@@ -18,7 +18,8 @@ void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 	apus_dp_history_tick(&r->inbox.history, now);
 	if (!r->inbox.history.is_purging)
 		apus_dp_history_purge(&r->inbox.history, now);
-	apus_dp_history_shed(&r->inbox.history, now);
+	if (r->inbox.history.any_expires)
+		apus_dp_history_shed(&r->inbox.history, now);
 	apus_dp_reader_plan_sweep(r, now);
 }
 

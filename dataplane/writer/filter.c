@@ -193,6 +193,7 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 	uint32_t count = 0;
 
 	e->unsure = is_unsure;
+
 	for (uint32_t i = 0; i < passed; i++)
 		count += apus_dp_writer_follow(w, e, f->passed[i], from);
 	return count;

@@ -170,7 +170,8 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 			continue;
 		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
 		/* The repeats of this tally stand in for the first tallies that are left. */
-		s->tallies.repeat_count = apus_seq_max(s->tallies.repeat_count, 1);
+		if (s->tallies.repeat_count < 1)
+			s->tallies.repeat_count = 1;
 		repeats |= has_repeats(s);
 	}
 	st->final_ns = st->final_ns && !st->is_behind
