@@ -27,7 +27,7 @@ static struct fan fan;
 static uint8_t fate[READERS][SAMPLES + 2];
 static bool accepted[READERS][SAMPLES + 2];
 static bool heard[READERS], asked[READERS];
-static apus_seq told[READERS];
+static apus_seq told[READERS], known[READERS]; /* no fate up to `known` is UNKNOWN */
 static uint32_t acks[READERS];
 static uint32_t loss_percent, era, early_data;
 static uint64_t seed;
@@ -146,11 +146,11 @@ static void hear(struct fan *f, uint32_t address, const uint8_t *bytes, uint32_t
 /* A reader answers a HEARTBEAT if it must, or if it lacks something. */
 static void answer(uint32_t r)
 {
-	apus_seq have = 0;
+	apus_seq have = known[r];
 	uint32_t missing = 0;
 
 	while (have < told[r] && fate[r][have + 1] != UNKNOWN)
-		have++;
+		known[r] = ++have;
 	for (uint32_t i = 0; i < 32 && have + 1 + i <= told[r]; i++)
 		missing |= (uint32_t)(fate[r][have + 1 + i] == UNKNOWN) << i;
 	if (heard[r] && (asked[r] || missing) && dice(100) >= loss_percent)
@@ -171,6 +171,7 @@ static void begin(const struct fan_options *o, uint64_t with_seed)
 	memset(fate, 0, sizeof(fate));
 	memset(accepted, 0, sizeof(accepted));
 	memset(told, 0, sizeof(told));
+	memset(known, 0, sizeof(known));
 	memset(acks, 0, sizeof(acks));
 	memset(heard, 0, sizeof(heard));
 	memset(asked, 0, sizeof(asked));
