@@ -11,8 +11,6 @@
 #define KEEP_BYTES 1024
 /* A table that could grow keeps its unregistered instances for late joiners up to this size. */
 #define EVICT_FROM_INSTANCES 256
-/* A pool of up to this size moves into shared memory at once. */
-#define SHARE_AT_ONCE_BYTES 65536
 
 /* --- memory ---------------------------------------------------------------------------------- */
 
@@ -121,17 +119,11 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 	return init_payloads(cache, slots, arena, segment_flags);
 }
 
-static void free_private_pool(struct apus_dp_cache *cache)
+void apus_dp_cache_fini(struct apus_dp_cache *cache)
 {
 	if (cache->private_pool)
 		apus_dp_pool_fini(cache->private_pool);
 	free(cache->private_pool);
-	cache->private_pool = NULL;
-}
-
-void apus_dp_cache_fini(struct apus_dp_cache *cache)
-{
-	free_private_pool(cache);
 	apus_dp_pool_fini(&cache->pool);
 	apus_dp_keytable_fini(&cache->keys);
 	apus_dp_block_fini(&cache->slot_block, cache->budget);
@@ -164,16 +156,6 @@ bool apus_dp_cache_share_slot(struct apus_dp_cache *cache, uint32_t slot)
 	return true;
 }
 
-static void share_all(struct apus_dp_cache *cache)
-{
-	for (uint32_t slot = 0; slot < cache->slots_used; slot++)
-		if (cache->entries[slot].refs == 0)
-			apus_dp_cache_free_buffer(cache, &cache->entries[slot]);
-		else if (!apus_dp_cache_share_slot(cache, slot))
-			return;
-	free_private_pool(cache);
-}
-
 int apus_dp_cache_share(struct apus_dp_cache *cache)
 {
 	const struct apus_dp_cache_limits *l = &cache->limits;
@@ -193,15 +175,15 @@ int apus_dp_cache_share(struct apus_dp_cache *cache)
 						l->payload_bytes_max > KEEP_BYTES);
 	if (rc != 0)
 		return rc;
-	cache->private_pool = malloc(sizeof(*cache->private_pool));
-	if (!cache->private_pool) {
+	if (cache->slots_used == 0) {
+		apus_dp_pool_fini(&cache->pool);
+	} else if ((cache->private_pool = malloc(sizeof(cache->pool)))) {
+		*cache->private_pool = cache->pool;
+	} else {
 		apus_dp_pool_fini(&shared);
 		return APUS_ENOMEM;
 	}
-	*cache->private_pool = cache->pool;
 	cache->pool = shared;
-	if (cache->private_pool->bytes <= SHARE_AT_ONCE_BYTES)
-		share_all(cache);
 	return 0;
 }
 

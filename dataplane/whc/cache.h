@@ -123,7 +123,7 @@ void apus_dp_cache_check(struct apus_dp_cache *cache);
 /** A zeroed cache is allowed. */
 void apus_dp_cache_fini(struct apus_dp_cache *cache);
 /** Changes to a pool that other processes can map, unless the cache has one. No slot may be on loan
- *  then. A large history stays where it is. Returns 0, or APUS_ENOMEM with nothing changed. */
+ *  then. Payloads stay where they are. Returns 0, or APUS_ENOMEM with nothing changed. */
 int apus_dp_cache_share(struct apus_dp_cache *cache);
 /** Moves a payload into that pool, unless it is there. Returns false without memory. */
 bool apus_dp_cache_share_slot(struct apus_dp_cache *cache, uint32_t slot);
