@@ -379,20 +379,29 @@ static inline uint32_t apus_dpdk_length(const struct apus_dp_tx *tx)
 }
 
 /** The engine's and the data plane's notion of an address are the same bytes. */
+/* An address is copied whole, because a load across several recent stores waits for all of them. */
+_Static_assert(sizeof(struct apus_ip_endpoint) == sizeof(struct apus_dp_addr) &&
+		       offsetof(struct apus_ip_endpoint, marks) ==
+			       offsetof(struct apus_dp_addr, marks) &&
+		       offsetof(struct apus_ip_endpoint, port) ==
+			       offsetof(struct apus_dp_addr, port) &&
+		       offsetof(struct apus_ip_endpoint, ip) == offsetof(struct apus_dp_addr, ip) &&
+		       APUS_IP_DONT_FRAGMENT == APUS_DP_DONT_FRAGMENT,
+	       "both kinds of address have one layout");
+
 static inline struct apus_ip_endpoint apus_dpdk_endpoint(const struct apus_dp_addr *a)
 {
-	struct apus_ip_endpoint e = {.family = a->family, .marks = a->marks, .port = a->port};
+	struct apus_ip_endpoint e;
 
-	_Static_assert(APUS_IP_DONT_FRAGMENT == APUS_DP_DONT_FRAGMENT, "the marks have one layout");
-	memcpy(e.ip, a->ip, sizeof(e.ip));
+	memcpy(&e, a, sizeof(e));
 	return e;
 }
 
 static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *e)
 {
-	struct apus_dp_addr a = {.family = e->family, .port = e->port};
+	struct apus_dp_addr a;
 
-	memcpy(a.ip, e->ip, sizeof(a.ip));
+	memcpy(&a, e, sizeof(a));
 	return a;
 }
 

@@ -16,17 +16,10 @@
 static inline void fill_endpoint(struct apus_ip_endpoint *e, uint16_t family,
 				 const uint8_t *address, const uint8_t *port)
 {
-	/* In two stores, as whoever copies it will read it: a load that spans stores stalls. */
-	uint16_t __attribute__((vector_size(4))) head = {htole16(family), apus_ip_get16(port)};
-
-	memcpy(e, &head, sizeof(head));
-	if (family == AF_INET) {
-		uint32_t __attribute__((vector_size(16))) ip = {0, 0, 0, apus_ip_load32(address)};
-
-		memcpy(e->ip, &ip, sizeof(ip));
-	} else {
-		memcpy(e->ip, address, 16);
-	}
+	if (family == AF_INET)
+		*e = apus_ip_endpoint_v4(address, apus_ip_get16(port));
+	else
+		*e = apus_ip_endpoint_v6(address, apus_ip_get16(port));
 }
 
 /* Whether the checksum is right, or exactly what a local sender leaves for hardware. */

@@ -69,8 +69,11 @@ static inline bool apus_ip_endpoint_equal(const struct apus_ip_endpoint *a,
 /** The endpoint of IPv4 `a.b.c.d:port`. */
 static inline struct apus_ip_endpoint apus_ip_endpoint_v4(const uint8_t ipv4[4], uint16_t port)
 {
-	struct apus_ip_endpoint e = {.family = AF_INET, .port = port};
+	/* A copy need not wait if it loads the same two parts that are stored. Hosts are little-endian. */
+	const uint32_t __attribute__((vector_size(16))) head = {AF_INET | (uint32_t)port << 16};
+	struct apus_ip_endpoint e;
 
+	memcpy(&e, &head, sizeof(head));
 	memcpy(e.ip + 12, ipv4, 4);
 	return e;
 }

@@ -406,9 +406,9 @@ static void write_again(struct apus_ip *ip, const struct apus_ip_endpoint *to, u
 				 .from_port = from_port,
 				 .packet_id = packet_id,
 				 .stage = STAGE_WHOLE,
-				 .to = apus_ip_endpoint_v4(to->ip + 12, to->port)};
+				 .to = *to};
 
-	s.to.marks = to->marks;
+	s.to.family = AF_INET;
 	memcpy(s.mac, last_neighbour(ip)->mac, 6);
 	set_udp_sum(ip, &s);
 	(void)apus_ip_send_next(ip, &s, bytes_out, frame_out);
