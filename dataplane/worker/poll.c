@@ -406,20 +406,22 @@ static APUS_ALWAYS_INLINE void on_submessage(struct context *c, struct apus_wire
 					     const struct apus_wire_submessage *m,
 					     bool is_last_datagram)
 {
+	const uint8_t id = m->id;
+
 	apus_counter_add(&c->worker->counters.rx_submessages, 1);
-	if (m->id == APUS_WIRE_INFO_SRC)
+	if (id == APUS_WIRE_INFO_SRC)
 		c->writer_eid.value = 0; /* the next writer is another participant's */
-	if (m->id == APUS_WIRE_INFO_DST)
+	if (id == APUS_WIRE_INFO_DST)
 		c->is_for_another =
 			message->receiver.has_dest &&
 			!apus_prefix_equal(&message->receiver.dest, &c->worker->config.prefix);
-	if (!concerns_us(c) || m->id == APUS_WIRE_INFO_TS || m->id == APUS_WIRE_INFO_DST)
+	if (!concerns_us(c) || id == APUS_WIRE_INFO_TS || id == APUS_WIRE_INFO_DST)
 		return;
 	c->origin.timestamp = message->receiver.timestamp;
 	c->origin.is_last = is_last_datagram && is_at_end(message);
-	if (m->id == APUS_WIRE_DATA)
+	if (id == APUS_WIRE_DATA)
 		on_data(c, &m->data);
-	else if (m->id != APUS_WIRE_COPY)
+	else if (id != APUS_WIRE_COPY)
 		on_other(c, message, m);
 	else if (is_merged(c, message, m))
 		message->offset = message->length;
@@ -481,19 +483,26 @@ void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes
 	interpret(worker, &rx, NULL, 0, now);
 }
 
+static int burst_of(const struct apus_dp_worker *w)
+{
+	return w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST;
+}
+
 /* Returns how many datagrams like the last `n` make a slice. One small datagram among full ones says
  * little, so the result grows by about a quarter, and only after a busy burst, which has used over half of its limit.
  * A socket delivers whole runs of datagrams, and may never reach the limit itself. */
 static int next_burst(const struct apus_dp_worker *w, int n, bool was_busy, uint32_t largest,
 		      uint64_t submessages)
 {
-	const int64_t by_work = (int64_t)((uint64_t)n * APUS_DP_SLICE / (submessages + 1));
-	int64_t most = apus_seq_min(RX_BURST_BYTES / largest, by_work);
+	uint64_t most = (uint64_t)burst_of(w) + (was_busy ? burst_of(w) / 4 + 1 : 0);
 
-	if (w->rx_burst)
-		most = apus_seq_min(most, w->rx_burst + (was_busy ? w->rx_burst / 4 + 1 : 0));
-	if (w->config.short_bursts)
-		most = apus_seq_min(most, RX_BURST_SHORT);
+	/* A lone sample waits for this, so it divides only where a limit applies. */
+	if (most * largest > RX_BURST_BYTES)
+		most = RX_BURST_BYTES / largest;
+	if (most * (submessages + 1) > (uint64_t)n * APUS_DP_SLICE)
+		most = (uint64_t)n * APUS_DP_SLICE / (submessages + 1);
+	if (w->config.short_bursts && most > RX_BURST_SHORT)
+		most = RX_BURST_SHORT;
 	return most ? (int)most : 1;
 }
 
@@ -520,11 +529,6 @@ static void interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *r
 	apus_dp_queue_release(q, rx, n);
 	w->rx_burst = next_burst(w, n, was_busy, largest,
 				 apus_counter_get(&w->counters.rx_submessages) - before);
-}
-
-static int burst_of(const struct apus_dp_worker *w)
-{
-	return w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST;
 }
 
 /* Interprets a burst, and returns its length. An empty queue is polled up to extra_polls times more. */

@@ -36,7 +36,6 @@ static APUS_ALWAYS_INLINE enum apus_wire_verdict
 apus_wire_parse_data(const struct apus_wire_message *m, uint8_t flags, const uint8_t *body,
 		     uint32_t bytes, struct apus_wire_data *d)
 {
-	static const struct apus_wire_inline_qos none;
 	const bool little = flags & APUS_WIRE_FLAG_LITTLE,
 		   has_payload = flags & (APUS_WIRE_FLAG_DATA_D | APUS_WIRE_FLAG_DATA_K);
 	enum apus_wire_verdict verdict = APUS_WIRE_ACCEPT;
@@ -52,7 +51,7 @@ apus_wire_parse_data(const struct apus_wire_message *m, uint8_t flags, const uin
 	if (!apus_wire_seq_is_valid(d->seq) || at < APUS_WIRE_DATA_FIXED_BYTES || at > bytes ||
 	    ((flags & APUS_WIRE_FLAG_DATA_D) && (flags & APUS_WIRE_FLAG_DATA_K)))
 		return APUS_WIRE_MALFORMED;
-	d->qos = none;
+	d->qos = (struct apus_wire_inline_qos){0};
 	if (flags & APUS_WIRE_FLAG_DATA_Q) {
 		struct apus_wire_cursor r = apus_wire_cursor_make(body + at, bytes - at, little);
 
