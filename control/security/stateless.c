@@ -210,7 +210,8 @@ static void announce_departure(struct apus_sec *s, const struct peer *peer)
 	const struct apus_wire_data_out data = {
 		.writer = {EID_SPDP_WRITER},
 		.seq = INT32_MAX,
-		.qos = {.key_hash = key.bytes,
+		.qos = &(const struct apus_wire_inline_out){
+			.key_hash = key.bytes,
 			.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED}};
 	struct apus_wire_builder b;
 

@@ -83,17 +83,15 @@ static inline bool apus_dp_marks_any(const struct apus_dp_marks *marks)
 	return marks->coherent_seq || marks->group_seq || marks->related_seq;
 }
 
-/** As sent: adds them to inline QoS. `marks` must live as long as *qos. */
-static inline void apus_dp_marks_put(const struct apus_dp_marks *marks,
-				     struct apus_wire_inline_out *qos)
+/** The inline QoS that sends the marks. `marks` must live as long as the result. */
+static inline struct apus_wire_inline_out apus_dp_marks_qos(const struct apus_dp_marks *marks)
 {
-	qos->coherent_seq = marks->coherent_seq;
-	qos->group_coherent_seq = marks->group_coherent_seq;
-	qos->group_seq = marks->group_seq;
-	if (marks->related_seq) {
-		qos->related_guid = &marks->related_writer;
-		qos->related_seq = marks->related_seq;
-	}
+	return (struct apus_wire_inline_out){
+		.coherent_seq = marks->coherent_seq,
+		.group_coherent_seq = marks->group_coherent_seq,
+		.group_seq = marks->group_seq,
+		.related_guid = marks->related_seq ? &marks->related_writer : NULL,
+		.related_seq = marks->related_seq};
 }
 
 /** A DATA without payload and without a change of state that ends a coherent set. */

@@ -422,16 +422,17 @@ static APUS_NOINLINE void put_in_pieces(struct apus_dp_out *out, const struct ap
 					const struct apus_prefix *dest, struct apus_wall timestamp,
 					const struct apus_wire_data_out *data)
 {
-	const struct apus_wire_data_frag_out whole = {.reader = data->reader,
-						      .writer = data->writer,
-						      .seq = data->seq,
-						      .first = 1,
-						      .sample_bytes = data->payload_bytes,
-						      .payload = data->payload,
-						      .payload_bytes = data->payload_bytes,
-						      .key_only = data->key_only,
-						      .qos = data->qos};
+	struct apus_wire_data_frag_out whole = {.reader = data->reader,
+						.writer = data->writer,
+						.seq = data->seq,
+						.first = 1,
+						.sample_bytes = data->payload_bytes,
+						.payload = data->payload,
+						.payload_bytes = data->payload_bytes,
+						.key_only = data->key_only};
 
+	if (data->qos)
+		whole.qos = *data->qos;
 	put_pieces(out, to, dest, timestamp, &whole);
 }
 
@@ -444,7 +445,7 @@ static APUS_ALWAYS_INLINE void put_data(struct apus_dp_out *out, const struct ap
 	bool copy;
 
 	if (APUS_UNLIKELY(data->payload_bytes > out->mtu.piece_bytes) &&
-	    data->payload_bytes > payload_room(out, to, &data->qos)) {
+	    data->payload_bytes > payload_room(out, to, data->qos)) {
 		put_in_pieces(out, to, dest, timestamp, data);
 		return;
 	}
@@ -456,18 +457,19 @@ static APUS_ALWAYS_INLINE void put_data(struct apus_dp_out *out, const struct ap
 		refer_payload(out, payload, ticket);
 }
 
-void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
-		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket)
+APUS_ALWAYS_INLINE void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					 const struct apus_prefix *dest, struct apus_wall timestamp,
+					 struct apus_wire_data_out *data,
+					 struct apus_dp_ticket *ticket)
 {
-	put_data(out, to, dest, timestamp, data, apus_wire_inline_bytes(&data->qos), ticket);
+	put_data(out, to, dest, timestamp, data, apus_wire_inline_bytes(data->qos), ticket);
 }
 
 static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,
 				      const struct apus_prefix *dest, struct apus_wall timestamp,
 				      struct apus_wire_data_out *data, uint32_t reserved)
 {
-	const uint32_t list_bytes = (uint32_t)apus_wire_inline_bytes(&data->qos);
+	const uint32_t list_bytes = (uint32_t)apus_wire_inline_bytes(data->qos);
 	struct apus_dp_datagram *d = reserved ? find_open(out, to) : NULL;
 
 	/* A DATA in the room that a full BATCH has left for its protection would split the datagram. */

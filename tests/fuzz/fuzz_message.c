@@ -86,14 +86,16 @@ static struct apus_wire_submessage read_back(const struct apus_wire_builder *b)
 
 static void again_data(struct apus_wire_builder *b, const struct apus_wire_data *d)
 {
+	struct apus_wire_inline_out qos = {0};
 	struct apus_wire_data_out out = {.reader = d->reader,
 					 .writer = d->writer,
 					 .seq = d->seq,
 					 .payload = d->payload,
 					 .payload_bytes = d->payload_bytes,
-					 .key_only = d->key_only};
+					 .key_only = d->key_only,
+					 .qos = &qos};
 
-	copy_inline(&d->qos, &out.qos);
+	copy_inline(&d->qos, &qos);
 	int r = apus_wire_data(b, &out);
 
 	/* One that takes all of a submessage may not fit with the padding. */
@@ -107,7 +109,7 @@ static void again_data(struct apus_wire_builder *b, const struct apus_wire_data 
 	require(s.data.key_only == d->key_only);
 	require(s.data.payload_bytes == apus_wire_padded(d->payload_bytes));
 	require(!d->payload || memcmp(s.data.payload, d->payload, d->payload_bytes) == 0);
-	require_inline(&out.qos, &s.data.qos);
+	require_inline(&qos, &s.data.qos);
 }
 
 static void again_data_frag(struct apus_wire_builder *b, const struct apus_wire_data_frag *f)

@@ -260,7 +260,8 @@ static void depart(struct crowd *c, const struct apus_prefix *prefix)
 		.seq = 2,
 		.payload = payload,
 		.key_only = true,
-		.qos = {.key_hash = guid.bytes,
+		.qos = &(const struct apus_wire_inline_out){
+			.key_hash = guid.bytes,
 			.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED}};
 	int n = apus_wire_participant_key_encode(&guid, payload, sizeof(payload));
 

@@ -104,16 +104,17 @@ static APUS_ALWAYS_INLINE bool shares_qos(const struct apus_wire_open_batch *ope
 					  const uint8_t *list,
 					  const struct apus_wire_data_out *data)
 {
-	const uint32_t info_bytes = data->qos.filter_info_bytes;
+	uint32_t info_bytes;
 
-	if (apus_wire_inline_bytes(&data->qos) != open->list_bytes)
+	if (apus_wire_inline_bytes(data->qos) != open->list_bytes)
 		return false;
 	if (open->list_bytes == 0)
 		return true;
+	info_bytes = data->qos->filter_info_bytes;
 	if (open->list_bytes == 4 + info_bytes + 4 &&
 	    apus_wire_load_u32(list, true) == (APUS_WIRE_PID_FILTER_INFO | info_bytes << 16))
-		return memcmp(list + 4, data->qos.filter_info, info_bytes) == 0;
-	return is_written_as(&data->qos, data->seq - open->first, list, open->list_bytes);
+		return memcmp(list + 4, data->qos->filter_info, info_bytes) == 0;
+	return is_written_as(data->qos, data->seq - open->first, list, open->list_bytes);
 }
 
 static uint8_t *put_word(uint8_t *at, uint32_t word)

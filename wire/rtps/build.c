@@ -340,13 +340,13 @@ APUS_ALWAYS_INLINE int apus_wire_data(struct apus_wire_builder *b,
 	const uint32_t head_bytes = APUS_WIRE_SUBHEADER_BYTES + 4 + DATA_FIELD_BYTES,
 		       bytes = data->payload_bytes;
 	const struct payload_room room = payload_room(data->payload, bytes);
-	const size_t list_bytes = apus_wire_inline_bytes(&data->qos);
+	const size_t list_bytes = apus_wire_inline_bytes(data->qos);
 	const size_t total = head_bytes + list_bytes + room.internal_bytes;
 	const size_t length = total - APUS_WIRE_SUBHEADER_BYTES + room.external_bytes;
 	uint32_t flags = list_bytes ? FLAG_LITTLE | FLAG_DATA_Q : FLAG_LITTLE;
 	uint8_t *p = b->bytes + b->length;
 
-	if (!seq_valid(data->seq) || (list_bytes && !inline_valid(&data->qos)) ||
+	if (!seq_valid(data->seq) || (list_bytes && !inline_valid(data->qos)) ||
 	    (bytes < 4 && (bytes || data->key_only)))
 		return APUS_EINVAL;
 	if (total > b->capacity - b->length || length > UINT16_MAX)
@@ -362,7 +362,7 @@ APUS_ALWAYS_INLINE int apus_wire_data(struct apus_wire_builder *b,
 	apus_wire_store_u32le(p + 16, (uint32_t)((uint64_t)data->seq >> 32));
 	apus_wire_store_u32le(p + 20, (uint32_t)data->seq);
 	if (list_bytes)
-		put_inline(p + head_bytes, &data->qos);
+		put_inline(p + head_bytes, data->qos);
 	if (room.internal_bytes) {
 		apus_wire_store_u32le(p + total - 4, 0); /* the padding */
 		apus_wire_copy_short(p + head_bytes + list_bytes, data->payload, bytes);

@@ -467,8 +467,8 @@ struct apus_wire_data_out {
 	apus_seq seq;           /**< > 0 */
 	const uint8_t *payload; /**< copied into the buffer; NULL: the caller gathers it */
 	uint32_t payload_bytes; /**< 0: no payload at all; else ≥ 4 with its encapsulation header */
-	uint32_t key_only;      /**< 1: flag K instead of D. Padding here would misalign clearing */
-	struct apus_wire_inline_out qos;
+	bool key_only;          /**< flag K instead of D */
+	const struct apus_wire_inline_out *qos; /**< NULL: none, as with most samples */
 };
 
 /** DATA_FRAG to write: fragments first … first + count - 1. payload is where they start in the sample
@@ -562,11 +562,14 @@ static inline size_t apus_wire_identity_bytes(const struct apus_wire_inline_out 
 	return apus_wire_is_original(q->related_seq) ? APUS_WIRE_ORIGINAL_BYTES : 2 * (4 + 24);
 }
 
-/** The size of inline QoS with its sentinel; 0 if there is no list. */
+/** The size of inline QoS with its sentinel; 0 if there is no list. `q` may be NULL. */
 static APUS_ALWAYS_INLINE size_t apus_wire_inline_bytes(const struct apus_wire_inline_out *q)
 {
-	size_t bytes = q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
+	size_t bytes;
 
+	if (!q)
+		return 0;
+	bytes = q->filter_info_bytes ? 4 + (size_t)q->filter_info_bytes : 0;
 	if (APUS_UNLIKELY((uintptr_t)q->key_hash | q->status_info | q->qos_list_bytes))
 		bytes += q->qos_list_bytes + (q->key_hash ? 4 + 16 : 0) +
 			 (q->status_info ? 4 + 4 : 0);

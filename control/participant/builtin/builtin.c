@@ -486,21 +486,23 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 		     bool gone, bool to_server)
 {
 	struct apus_dp_writer *w = p->builtin->spdp_writer;
+	struct apus_wire_inline_out qos = {0};
 	struct apus_wire_data_out d = {
 		.writer = w->eid,
 		.seq = w->last + (gone ? 1 : 0),
 		.payload = payload,
 		.payload_bytes = (uint32_t)payload_bytes,
 		.key_only = gone,
+		.qos = &qos,
 	};
 
 	if (gone) {
-		d.qos.key_hash = key->bytes;
-		d.qos.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED;
+		qos.key_hash = key->bytes;
+		qos.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED;
 	}
 	if (to_server) {
-		d.qos.related_guid = &w->config.guid;
-		d.qos.related_seq = d.seq;
+		qos.related_guid = &w->config.guid;
+		qos.related_seq = d.seq;
 		if (p->security) {
 			apus_ctl_rendezvous_announce(p, to, &d);
 			return;

@@ -141,7 +141,8 @@ static void put_marker(const struct apus_participant *p, struct apus_wire_builde
 					  .writer = eid,
 					  .seq = 1,
 					  .payload = payload,
-					  .qos = {.related_guid = &writer, .related_seq = 1}};
+					  .qos = &(const struct apus_wire_inline_out){
+						  .related_guid = &writer, .related_seq = 1}};
 	struct apus_wire_plist_writer w;
 
 	apus_wire_plist_begin(&w, payload, sizeof(payload));

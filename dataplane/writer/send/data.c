@@ -5,23 +5,24 @@
 /* Sending so much takes far longer than the two system calls of apus_dp_worker_mute(). */
 #define LONG_SEND_BYTES (256 << 10)
 
-static void fill_inline_qos(struct apus_dp_writer *w, const struct apus_dp_entry *e,
-			    const struct apus_dp_writer_target *target,
-			    struct apus_wire_inline_out *qos)
+static struct apus_wire_inline_out inline_qos_of(struct apus_dp_writer *w,
+						 const struct apus_dp_entry *e,
+						 const struct apus_dp_writer_target *target)
 {
 	const struct apus_dp_cache_instance *inst = &w->cache.instances[e->instance_idx];
+	struct apus_wire_inline_out qos = apus_dp_marks_qos(apus_dp_cache_marks(e));
 
-	apus_dp_marks_put(apus_dp_cache_marks(e), qos);
-	qos->status_info = e->kind; /* the bits are those of StatusInfo_t */
+	qos.status_info = e->kind; /* the bits are those of StatusInfo_t */
 	if (inst->has_key_hash && (e->kind != APUS_ALIVE || target->inline_qos))
-		qos->key_hash =
+		qos.key_hash =
 			target->form & APUS_FORM_HASH_ONLY
 				? apus_dp_writer_fast_key_hash(w, e, target->form, inst->key_hash)
 				: inst->key_hash;
 	if (target->inline_qos) {
-		qos->qos_list = w->inline_list;
-		qos->qos_list_bytes = w->inline_bytes;
+		qos.qos_list = w->inline_list;
+		qos.qos_list_bytes = w->inline_bytes;
 	}
+	return qos;
 }
 
 static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slot,
@@ -31,7 +32,11 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	const struct apus_dp_formed formed =
 		apus_dp_writer_formed(w, slot, target->form, target->dest);
-	const bool batches = target->takes_batches && w->worker->config.batches;
+	struct apus_dp_out *out = &w->worker->out;
+	/* A sample that leaves alone need not open a BATCH. */
+	const bool batches = target->takes_batches && w->worker->config.batches &&
+			     (out->is_packing || out->count || e->seq != w->sent);
+	struct apus_wire_inline_out qos;
 	struct apus_dp_ticket *ticket;
 	struct apus_wire_data_out d = {
 		.reader = target->reader,
@@ -45,27 +50,31 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	if (APUS_UNLIKELY(formed.converted && !formed.payload))
 		return;
 	if (APUS_UNLIKELY(e->kind | e->marked | target->inline_qos)) {
-		fill_inline_qos(w, e, target, &d.qos);
+		qos = inline_qos_of(w, e, target);
+		d.qos = &qos;
 		if (e->kind != APUS_ALIVE && (target->form & APUS_FORM_HASH_ONLY) && e->key_only &&
-		    d.qos.key_hash)
+		    qos.key_hash)
 			d.payload_bytes = 0;
 		d.key_only &= d.payload_bytes != 0;
 	}
 	/* The results of several filters differ from sample to sample, and each change would end a BATCH
 	 * (batch/two-filters in scenes.txt). */
 	if (e->evaluated && target->state_count &&
-	    (target->state_count == 1 || !batches || !w->worker->out.count)) {
-		d.qos.filter_info = info;
-		d.qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,
-								     target->state_count, info);
-		apus_counter_add(&w->counters.filter_info, d.qos.filter_info_bytes > 0);
+	    (target->state_count == 1 || !batches || !out->count)) {
+		if (!d.qos)
+			qos = (struct apus_wire_inline_out){0};
+		d.qos = &qos;
+		qos.filter_info = info;
+		qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,
+								   target->state_count, info);
+		apus_counter_add(&w->counters.filter_info, qos.filter_info_bytes > 0);
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
 	ticket = formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes);
-	if (batches && !ticket && apus_dp_out_may_batch(&w->worker->out, &d, e->source))
-		apus_dp_out_batched(&w->worker->out, target->to, target->dest, e->source, &d);
+	if (batches && !ticket && apus_dp_out_may_batch(out, &d, e->source))
+		apus_dp_out_batched(out, target->to, target->dest, e->source, &d);
 	else
-		apus_dp_out_data(&w->worker->out, target->to, target->dest, e->source, &d, ticket);
+		apus_dp_out_data(out, target->to, target->dest, e->source, &d, ticket);
 }
 
 /* The payload from `offset` on, a multiple of the fragment size. */
@@ -109,7 +118,7 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 	if (!formed.payload || offset >= formed.bytes)
 		return APUS_WIRE_OVERHEAD_BYTES;
 	f.payload = payload_at(w, slot, formed.payload, offset);
-	fill_inline_qos(w, e, target, &f.qos);
+	f.qos = inline_qos_of(w, e, target);
 	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
 	if (!target->inline_qos && !offset && e->evaluated && target->state_count == 1 &&
 	    !e->marked) {
@@ -138,9 +147,9 @@ static APUS_NOINLINE void put_marker(struct apus_dp_writer *w, apus_seq seq,
 				     const struct apus_dp_writer_target *target)
 {
 	const struct apus_dp_marker *marker = apus_dp_writer_marker(w, seq, seq);
-	struct apus_wire_data_out d = {.reader = target->reader, .writer = w->eid, .seq = seq};
+	const struct apus_wire_inline_out qos = apus_dp_marks_qos(&marker->marks);
+	struct apus_wire_data_out d = {target->reader, w->eid, seq, .qos = &qos};
 
-	apus_dp_marks_put(&marker->marks, &d.qos);
 	apus_counter_add(&w->counters.data_sent, 1);
 	apus_dp_out_data(&w->worker->out, target->to, target->dest, marker->source, &d, NULL);
 }

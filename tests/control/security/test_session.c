@@ -107,9 +107,11 @@ static void only_a_protected_message_has_a_number(void **state)
 
 static void an_announcement_cannot_end_or_move_a_session(void **state)
 {
-	const struct apus_wire_data_out disposal = {.writer = {EID_SPDP_WRITER},
-						    .seq = 2,
-						    .qos.status_info = APUS_WIRE_STATUS_DISPOSED};
+	const struct apus_wire_data_out disposal = {
+		.writer = {EID_SPDP_WRITER},
+		.seq = 2,
+		.qos = &(const struct apus_wire_inline_out){.status_info =
+								    APUS_WIRE_STATUS_DISPOSED}};
 	struct apus_dp_rx moved;
 	struct apus_wire_builder b;
 	struct datagram d;

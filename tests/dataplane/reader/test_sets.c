@@ -132,7 +132,8 @@ static void say(int w, apus_seq seq, const char *color, uint32_t kind, apus_seq 
 	struct apus_wire_data_out d = {
 		.writer = writer_eid(w),
 		.seq = seq,
-		.qos = {.status_info = kind,
+		.qos = &(const struct apus_wire_inline_out){
+			.status_info = kind,
 			.key_hash = kind ? hash : NULL,
 			.coherent_seq = first == END ? APUS_WIRE_SEQ_UNKNOWN : first,
 			.group_coherent_seq = group_first,

@@ -44,18 +44,20 @@ static void write_data(uint32_t writer, apus_seq seq, const uint8_t *payload, in
 {
 	static uint8_t buffer[60000];
 	struct apus_wire_builder b;
+	struct apus_wire_inline_out qos = {0};
 	struct apus_wire_data_out data = {
 		.writer = {writer},
 		.seq = seq,
 		.payload = payload,
 		.payload_bytes = (uint32_t)count,
 		.key_only = key != NULL,
+		.qos = &qos,
 	};
 
 	require(count > 0);
 	if (key) {
-		data.qos.key_hash = key->bytes;
-		data.qos.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED;
+		qos.key_hash = key->bytes;
+		qos.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED;
 	}
 	require(apus_wire_begin(&b, buffer, sizeof(buffer), &prefix) == 0);
 	require(apus_wire_data(&b, &data) == 0);

@@ -43,24 +43,20 @@ static void put(struct datagram *d, const struct apus_wire_data_out *data, struc
 	assert_int_equal(apus_wire_info_ts(&d->b, time) | apus_wire_data(&d->b, data), 0);
 	if (may_batch)
 		d->open = apus_wire_batch_open(&d->b, data,
-					       (uint32_t)apus_wire_inline_bytes(&data->qos), time);
+					       (uint32_t)apus_wire_inline_bytes(data->qos), time);
 }
 
 static void expand_data(struct apus_wire_data d, struct apus_wall time)
 {
 	put(&expanded,
 	    &(struct apus_wire_data_out){
-		    d.reader,
-		    d.writer,
-		    d.seq,
-		    d.payload,
-		    d.payload_bytes,
-		    d.key_only,
-		    {.status_info = d.qos.status_info,
-		     .related_guid = d.qos.has_related ? &d.qos.related_guid : NULL,
-		     .related_seq = d.qos.related_seq,
-		     .filter_info = d.qos.filter_info,
-		     .filter_info_bytes = d.qos.filter_info_bytes}},
+		    d.reader, d.writer, d.seq, d.payload, d.payload_bytes, d.key_only,
+		    &(const struct apus_wire_inline_out){
+			    .status_info = d.qos.status_info,
+			    .related_guid = d.qos.has_related ? &d.qos.related_guid : NULL,
+			    .related_seq = d.qos.related_seq,
+			    .filter_info = d.qos.filter_info,
+			    .filter_info_bytes = d.qos.filter_info_bytes}},
 	    time);
 }
 
@@ -116,7 +112,7 @@ static void put_gap(const struct apus_wire_data_out *d, int64_t count)
 	apus_wire_gap(&batched.b, &gap);
 }
 
-static void vary(struct apus_wire_data_out *d)
+static void vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos)
 {
 	static const struct apus_guid origin = {{7}};
 
@@ -126,11 +122,12 @@ static void vary(struct apus_wire_data_out *d)
 	switch (draw(40)) {
 	case 0: d->reader.value ^= 1; break;
 	case 1: d->writer.value ^= 1; break;
-	case 2: d->qos.filter_info = noise + draw(2); break;
-	case 3: d->qos.filter_info_bytes ^= 28; break;
-	case 4: d->qos.related_guid = d->qos.related_guid ? NULL : &origin; break;
-	case 5: d->qos.related_seq++; break;
-	case 6: d->qos.status_info ^= APUS_WIRE_STATUS_DISPOSED; break;
+	case 2: qos->filter_info = noise + draw(2); break;
+	case 3: qos->filter_info_bytes ^= 28; break;
+	case 4: qos->related_guid = qos->related_guid ? NULL : &origin; break;
+	case 5: qos->related_seq++; break;
+	case 6: qos->status_info ^= APUS_WIRE_STATUS_DISPOSED; break;
+	case 7: d->qos = d->qos ? NULL : qos; break;
 	default: break;
 	}
 }
@@ -156,10 +153,9 @@ static void a_batch_means_what_it_replaces(void **state)
 	for (size_t i = 0; i < sizeof(noise); i++)
 		noise[i] = (uint8_t)draw(256);
 	for (int round = 0; round < 1000; round++) {
-		struct apus_wire_data_out d = {
-			.seq = 100,
-			.qos = {.related_seq = apus_wire_original_pack(900, 3),
-				.filter_info = noise}};
+		struct apus_wire_inline_out qos = {.related_seq = apus_wire_original_pack(900, 3),
+						   .filter_info = noise};
+		struct apus_wire_data_out d = {.seq = 100, .qos = &qos};
 		struct apus_wall time = {APUS_NS_PER_SEC};
 
 		begin(&plain);
@@ -167,9 +163,9 @@ static void a_batch_means_what_it_replaces(void **state)
 		for (int i = 0; i < 30; i++) {
 			const int64_t skipped = draw(3) ? 0 : edges[draw(APUS_ARRAY_LENGTH(edges))];
 
-			vary(&d);
+			vary(&d, &qos);
 			d.seq += skipped + 1;
-			d.qos.related_seq += skipped + 1;
+			qos.related_seq += skipped + 1;
 			time.ns += draw(3) ? 200 : edges[draw(APUS_ARRAY_LENGTH(edges))];
 			for (uint32_t k = skipped > 0 ? draw(3) : 0; k > 0; k--)
 				put_gap(&d, skipped);

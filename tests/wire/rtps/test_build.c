@@ -129,7 +129,8 @@ static void test_build_bytes(void **state)
 				       .seq = 0x100000002,
 				       .payload = payload,
 				       .payload_bytes = 7,
-				       .qos.status_info = APUS_WIRE_STATUS_DISPOSED};
+				       .qos = &(const struct apus_wire_inline_out){
+					       .status_info = APUS_WIRE_STATUS_DISPOSED}};
 	struct apus_wire_heartbeat h = {
 		.writer = {0x102}, .first = 1, .last = 0x100000002, .count = 9, .final = true};
 
@@ -157,21 +158,22 @@ static int build_all(struct apus_wire_builder *b)
 	static const struct apus_guid related = {{0xe0, [15] = 0xe1}};
 	static const struct apus_locator unicast = {1, 7411, {[12] = 127, [15] = 1}};
 	static const struct apus_locator multicast = {1, 7401, {[12] = 239, [13] = 255, [15] = 1}};
-	struct apus_wire_data_out data = {.reader = {0x107},
-					  .writer = {0x102},
-					  .seq = 5,
-					  .payload = payload,
-					  .payload_bytes = 21,
-					  .key_only = true,
-					  .qos = {.key_hash = hash,
-						  .status_info = 3,
-						  .related_guid = &related,
-						  .related_seq = 77,
-						  .filter_info = filter_info,
-						  .filter_info_bytes = 8,
-						  .coherent_seq = 4,
-						  .group_coherent_seq = 3,
-						  .group_seq = 2}};
+	struct apus_wire_data_out data = {
+		.reader = {0x107},
+		.writer = {0x102},
+		.seq = 5,
+		.payload = payload,
+		.payload_bytes = 21,
+		.key_only = true,
+		.qos = &(const struct apus_wire_inline_out){.key_hash = hash,
+							    .status_info = 3,
+							    .related_guid = &related,
+							    .related_seq = 77,
+							    .filter_info = filter_info,
+							    .filter_info_bytes = 8,
+							    .coherent_seq = 4,
+							    .group_coherent_seq = 3,
+							    .group_seq = 2}};
 	struct apus_wire_data_frag_out frag = {.reader = {0x107},
 					       .writer = {0x102},
 					       .seq = 6,
@@ -474,7 +476,7 @@ static void test_build_refusals(void **state)
 	d.key_only = true;
 	assert_int_equal(apus_wire_data(&b, &d), APUS_EINVAL);
 	d.key_only = false;
-	d.qos.filter_info_bytes = 6;
+	d.qos = &(const struct apus_wire_inline_out){.filter_info_bytes = 6};
 	assert_int_equal(apus_wire_data(&b, &d), APUS_EINVAL);
 	f.payload_bytes = 96; /* less than the fragment */
 	assert_int_equal(apus_wire_data_frag(&b, &f), APUS_EINVAL);
@@ -515,8 +517,8 @@ static void test_build_stray_bits(void **state)
 /* The end of a coherent set: no payload, PID_COHERENT_SET = SEQUENCENUMBER_UNKNOWN. */
 static void test_end_of_set(void **state)
 {
-	struct apus_wire_data_out data = {
-		.writer = {0x102}, .seq = 9, .qos.coherent_seq = APUS_WIRE_SEQ_UNKNOWN};
+	struct apus_wire_inline_out qos = {.coherent_seq = APUS_WIRE_SEQ_UNKNOWN};
+	const struct apus_wire_data_out data = {.writer = {0x102}, .seq = 9, .qos = &qos};
 	struct apus_prefix own = {{1, 0xee}};
 	struct apus_wire_submessage s;
 	struct apus_wire_builder b;
@@ -533,7 +535,7 @@ static void test_end_of_set(void **state)
 	assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_ACCEPT);
 	assert_int_equal(s.data.qos.coherent_seq, APUS_WIRE_SEQ_UNKNOWN);
 	assert_null(s.data.payload);
-	data.qos.coherent_seq = -1;
+	qos.coherent_seq = -1;
 	assert_int_equal(apus_wire_data(&b, &data), APUS_EINVAL);
 }
 

@@ -21,7 +21,8 @@ static void put_batch(struct apus_wire_builder *b)
 			seqs[i],
 			(const uint8_t[]){0, 1, 0, 0, i, 0, 0, 0},
 			8,
-			.qos = {.related_guid = &origin,
+			.qos = &(const struct apus_wire_inline_out){
+				.related_guid = &origin,
 				.related_seq = apus_wire_original_pack(seqs[i] + 500, 1)}};
 
 		if (i == 2)
@@ -31,7 +32,7 @@ static void put_batch(struct apus_wire_builder *b)
 			continue;
 		apus_wire_info_ts(b, time);
 		apus_wire_data(b, &data);
-		open = apus_wire_batch_open(b, &data, (uint32_t)apus_wire_inline_bytes(&data.qos),
+		open = apus_wire_batch_open(b, &data, (uint32_t)apus_wire_inline_bytes(data.qos),
 					    time);
 	}
 }
