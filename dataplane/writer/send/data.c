@@ -5,10 +5,12 @@
 /* Sending so much takes far longer than the two system calls of apus_dp_worker_mute(). */
 #define LONG_SEND_BYTES (256 << 10)
 
-static struct apus_wire_inline_out inline_qos_of(struct apus_dp_writer *w,
-						 const struct apus_dp_entry *e,
-						 const struct apus_dp_writer_target *target)
+/* `info` is room for the results of the target's filters, or NULL to leave those out. */
+static APUS_ALWAYS_INLINE struct apus_wire_inline_out
+inline_qos_of(struct apus_dp_writer *w, uint32_t slot, const struct apus_dp_writer_target *target,
+	      uint8_t *info)
 {
+	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	const struct apus_dp_cache_instance *inst = &w->cache.instances[e->instance_idx];
 	struct apus_wire_inline_out qos = apus_dp_marks_qos(apus_dp_cache_marks(e));
 
@@ -21,6 +23,12 @@ static struct apus_wire_inline_out inline_qos_of(struct apus_dp_writer *w,
 	if (target->inline_qos) {
 		qos.qos_list = w->inline_list;
 		qos.qos_list_bytes = w->inline_bytes;
+	}
+	if (info) {
+		qos.filter_info = info;
+		qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,
+								   target->state_count, info);
+		apus_counter_add(&w->counters.filter_info, qos.filter_info_bytes > 0);
 	}
 	return qos;
 }
@@ -36,6 +44,10 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	/* A sample that leaves alone need not open a BATCH. */
 	const bool batches = target->takes_batches && w->worker->config.batches &&
 			     (out->is_packing || out->count || e->seq != w->sent);
+	/* The results of several filters differ from sample to sample, and each change would end a BATCH
+	 * (batch/two-filters in scenes.txt). */
+	const bool has_results = e->evaluated && target->state_count &&
+				 (target->state_count == 1 || !batches || !out->count);
 	struct apus_wire_inline_out qos;
 	struct apus_dp_ticket *ticket;
 	struct apus_wire_data_out d = {
@@ -49,25 +61,13 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 
 	if (APUS_UNLIKELY(formed.converted && !formed.payload))
 		return;
-	if (APUS_UNLIKELY(e->kind | e->marked | target->inline_qos)) {
-		qos = inline_qos_of(w, e, target);
+	if (has_results || APUS_UNLIKELY(e->kind | e->marked | target->inline_qos)) {
+		qos = inline_qos_of(w, slot, target, has_results ? info : NULL);
 		d.qos = &qos;
 		if (e->kind != APUS_ALIVE && (target->form & APUS_FORM_HASH_ONLY) && e->key_only &&
 		    qos.key_hash)
 			d.payload_bytes = 0;
 		d.key_only &= d.payload_bytes != 0;
-	}
-	/* The results of several filters differ from sample to sample, and each change would end a BATCH
-	 * (batch/two-filters in scenes.txt). */
-	if (e->evaluated && target->state_count &&
-	    (target->state_count == 1 || !batches || !out->count)) {
-		if (!d.qos)
-			qos = (struct apus_wire_inline_out){0};
-		d.qos = &qos;
-		qos.filter_info = info;
-		qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,
-								   target->state_count, info);
-		apus_counter_add(&w->counters.filter_info, qos.filter_info_bytes > 0);
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
 	ticket = formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes);
@@ -99,6 +99,9 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 	const uint32_t size = w->worker->config.fragment_bytes,
 		       each = size + APUS_WIRE_OVERHEAD_BYTES, offset = at->fragment * size,
 		       left = formed.bytes - offset;
+	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
+	const bool has_results = e->evaluated && target->state_count == 1 && !offset &&
+				 !target->inline_qos && !e->marked;
 	/* The last fragment may be shorter, so it is no part of a run. */
 	uint32_t count = (uint32_t)apus_seq_min((left - 1) / size,
 						((int64_t)budget_bytes + each - 1) / each);
@@ -118,15 +121,7 @@ static APUS_NOINLINE uint32_t put_large(struct apus_dp_writer *w, uint32_t slot,
 	if (!formed.payload || offset >= formed.bytes)
 		return APUS_WIRE_OVERHEAD_BYTES;
 	f.payload = payload_at(w, slot, formed.payload, offset);
-	f.qos = inline_qos_of(w, e, target);
-	/* Once a sample, and of one reader: with more the datagram could be longer than the network's packets. */
-	if (!target->inline_qos && !offset && e->evaluated && target->state_count == 1 &&
-	    !e->marked) {
-		f.qos.filter_info = info;
-		f.qos.filter_info_bytes =
-			apus_dp_writer_filter_info(w, slot, target->states, 1, info);
-		apus_counter_add(&w->counters.filter_info, f.qos.filter_info_bytes > 0);
-	}
+	f.qos = inline_qos_of(w, slot, target, has_results ? info : NULL);
 	apus_dp_out_frag(&w->worker->out, target->to, target->dest, e->source, &f,
 			 formed.converted ? NULL : apus_dp_writer_ticket(w, slot, f.payload_bytes));
 	if (count < 2 ||
