@@ -27,7 +27,7 @@
 #define ASK_SAMPLES     16
 #define NACK_FRAG_BYTES 72
 
-/* How long a request has for its answer. */
+/* How long a request has for its answer (scenes uplink/late-asker and standard/large). */
 static int64_t time_to_answer(const struct apus_dp_assembly *a)
 {
 	const int64_t known_ns = a->state->frag_answer_ns;
