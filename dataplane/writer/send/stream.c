@@ -185,13 +185,16 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 
 static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
+	const struct apus_dp_stream *first = paused_of(w, d->state);
+	struct apus_dp_path *path = first ? first->path : NULL;
 	struct apus_dp_position furthest[2] = {{0}}, next; /* by reliability */
 
-	d->stream = (struct apus_dp_stream){.path = path,
-					    .writer = w,
-					    .began = ++w->stamp,
-					    .timer.fn = w->waiting.stream.timer.fn};
+	/* A search would pass the paths to all processes of that host. */
+	if (!path || path->is_pooled || !apus_dp_addr_equal(&path->addr, &d->addr))
+		path = apus_dp_path_to(w->worker->paths, &d->addr);
+	d->stream.writer = w;
+	d->stream.began = ++w->stamp;
+	d->stream.timer.fn = w->waiting.stream.timer.fn;
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		struct apus_dp_stream *old = paused_of(w, s);
 
