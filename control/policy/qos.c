@@ -152,10 +152,11 @@ static bool history_ok(const struct apus_qos *qos, bool is_writer)
 /* 0 is "as configured" and contradicts nothing here. */
 static bool resource_limits_ok(const struct apus_qos *qos, bool is_writer)
 {
+	const uint32_t most =
+		qos->max_samples_per_instance ? qos->max_samples_per_instance : qos->max_samples;
+
 	(void)is_writer;
-	if (qos->max_samples_per_instance == 0)
-		return true;
-	if (qos->history == APUS_KEEP_LAST && qos->depth > qos->max_samples_per_instance)
+	if (most && qos->history == APUS_KEEP_LAST && qos->depth > most)
 		return false;
 	return qos->max_samples == 0 || qos->max_samples >= qos->max_samples_per_instance;
 }

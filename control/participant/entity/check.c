@@ -92,7 +92,7 @@ int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_en
 static const char *rule_of(int policy)
 {
 	switch (policy) {
-	case APUS_POLICY_DURABILITY: return "Apus supports volatile and transient local";
+	case APUS_POLICY_DURABILITY: return "durability must be a value of enum apus_durability";
 	case APUS_POLICY_DEADLINE:
 		return "deadline_ns must be positive, and not below a reader's time_filter_ns";
 	case APUS_POLICY_BATCH:

@@ -36,7 +36,10 @@ static void complete(struct endpoint *e, const struct apus_service_options *o, b
  * from it that the replies to other clients have replaced its own. */
 static uint32_t take_depth(struct endpoint *e)
 {
-	if (e->options.qos->history != APUS_KEEP_LAST || apus_qos_check(e->options.qos, true, NULL))
+	struct apus_qos of_client = *e->options.qos;
+
+	of_client.max_samples = 0; /* it limits all clients together, and may be below the depth */
+	if (of_client.history != APUS_KEEP_LAST || apus_qos_check(&of_client, true, NULL))
 		return 0;
 	e->qos = *e->options.qos;
 	e->qos.history = APUS_KEEP_ALL;

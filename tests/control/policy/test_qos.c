@@ -122,6 +122,9 @@ static void test_depth_and_limits(void **state)
 	REFUSES(depth, (uint32_t)INT32_MAX + 1, APUS_POLICY_HISTORY);
 	reset(NULL);
 	w.depth = 5;
+	w.max_samples = 4;
+	assert_int_equal(offends(&w, true), APUS_POLICY_RESOURCE_LIMITS);
+	w.max_samples = 0;
 	w.max_samples_per_instance = 5;
 	assert_int_equal(offends(&w, true), APUS_POLICY_NONE);
 	w.max_samples_per_instance = 4;
