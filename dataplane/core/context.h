@@ -32,6 +32,9 @@ struct apus_dp_sleeper;
 struct apus_dp_write_ring;
 struct apus_wire_tally;
 
+/** A worker reads from so many peers in shared memory. Further peers use the network. */
+#define APUS_DP_BITMAPS_MAX 4096
+
 /** How a spawned worker waits. */
 enum apus_dp_idle { APUS_DP_IDLE_POLL, APUS_DP_IDLE_PAUSE, APUS_DP_IDLE_BLOCK };
 
@@ -176,8 +179,6 @@ struct apus_dp_worker {
 	uint32_t by_writer_mask;
 
 	/* Matches of readers through shared memory; see reader/ready.c. */
-	struct apus_dp_shm_bitmap *shm_first;
-	struct apus_dp_shm_bitmap *shm_rest; /* of that list, behind those in `shm_index` */
 	uint32_t shm_index_count;
 	struct apus_dp_shm_in *shm_polled;
 	uint64_t shm_round;
@@ -243,12 +244,12 @@ struct apus_dp_worker {
 	enum apus_dp_idle idle; /* of that thread */
 	bool spawned;
 
-	/* Each bitmap has pages of its own. After a sleep, a walk of their list would wait for two cache
-	 * misses per peer; the loads from this copy of its start overlap. */
+	/* The ready bitmaps that have matches. Each has pages of its own, so after a sleep a list of them
+	 * would wait for a cache miss per peer. */
 	struct {
 		struct apus_shm_ready *shared;
 		struct apus_dp_shm_bitmap *bitmap;
-	} shm_index[64];
+	} shm_index[APUS_DP_BITMAPS_MAX];
 };
 
 /** The list that has the readers' matches with a writer, among others. */

@@ -137,7 +137,6 @@ static inline uint32_t apus_dp_shm_warm_bytes(uint32_t payload_bytes)
 /** A worker's end of a ready bitmap. All but `shared` is zero at first, and needs the worker lock. */
 struct apus_dp_shm_bitmap {
 	struct apus_shm_ready *shared;
-	struct apus_dp_shm_bitmap *next; /* in the worker's list, while it has matches */
 	uint32_t match_count;
 	struct apus_dp_shm_in *by_bit[APUS_SHM_READY_BITS];
 };

@@ -76,10 +76,7 @@ bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		if (!apus_shm_ready_doze(worker->shm_index[i].shared))
 			return false;
-	for (struct apus_dp_shm_bitmap *b = worker->shm_rest; b; b = b->next)
-		if (!apus_shm_ready_doze(b->shared))
-			return false;
-	worker->shm_dozing = worker->shm_first != NULL;
+	worker->shm_dozing = worker->shm_index_count > 0;
 	return true;
 }
 
@@ -171,9 +168,6 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		if (APUS_UNLIKELY(apus_shm_ready_has_bits(worker->shm_index[i].shared)))
 			list_ready(worker, worker->shm_index[i].bitmap, now);
-	for (struct apus_dp_shm_bitmap *b = worker->shm_rest; b; b = b->next)
-		if (APUS_UNLIKELY(apus_shm_ready_has_bits(b->shared)))
-			list_ready(worker, b, now);
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
 		apus_invariant(end->is_polled && end->state->shm == end && !end->ended);
 		end->is_left = false;
@@ -189,19 +183,6 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
-static void index_bitmaps(struct apus_dp_worker *worker)
-{
-	struct apus_dp_shm_bitmap *b = worker->shm_first;
-	uint32_t count = 0;
-
-	for (; b && count < APUS_ARRAY_LENGTH(worker->shm_index); b = b->next, count++) {
-		worker->shm_index[count].shared = b->shared;
-		worker->shm_index[count].bitmap = b;
-	}
-	worker->shm_index_count = count;
-	worker->shm_rest = b;
-}
-
 static void join(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
@@ -214,8 +195,8 @@ static void join(struct apus_dp_reader_state *s)
 	s->ring_next = r->ring->ring_next;
 	r->ring->ring_next = s;
 	if (b->match_count++ == 0) {
-		APUS_LIST_PUSH(worker->shm_first, b, next);
-		index_bitmaps(worker);
+		worker->shm_index[worker->shm_index_count].shared = b->shared;
+		worker->shm_index[worker->shm_index_count++].bitmap = b;
 	}
 	APUS_LIST_PUSH(b->by_bit[end->ready_bit], end, next_of_bit);
 	end->state = s;
@@ -246,21 +227,22 @@ static void read_rest(struct apus_dp_reader_state *s, struct apus_mono now)
 static void leave(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_worker *worker = r->worker;
 	struct apus_dp_reader_state *before = s;
 	struct apus_dp_shm_in *end = s->shm;
 
 	if (end->is_polled)
-		(void)unlist(&r->worker->shm_polled, end);
+		(void)unlist(&worker->shm_polled, end);
 	APUS_LIST_REMOVE(end->bitmap->by_bit[end->ready_bit], end, next_of_bit);
-	if (--end->bitmap->match_count == 0) {
-		APUS_LIST_REMOVE(r->worker->shm_first, end->bitmap, next);
-		index_bitmaps(r->worker);
-	}
+	end->bitmap->match_count--;
+	for (uint32_t i = 0; i < worker->shm_index_count; i++)
+		if (worker->shm_index[i].bitmap->match_count == 0)
+			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
 	while (before->ring_next != s)
 		before = before->ring_next;
 	before->ring_next = s->ring_next;
 	r->ring = --r->shm_count ? before : NULL;
-	r->worker->other_matches++;
+	worker->other_matches++;
 	s->shm_stalled = false;
 }
 

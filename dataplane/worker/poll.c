@@ -577,7 +577,7 @@ static int64_t net_look_ns(const struct apus_dp_worker *w)
 {
 	if (w->has_shared && w->other_matches == 0)
 		return NET_LOOK_UNUSED_NS;
-	if (!w->shm_first)
+	if (!w->shm_index_count)
 		return 0;
 	return w->shm_busy ? NET_LOOK_BUSY_NS : NET_LOOK_NS;
 }
@@ -602,7 +602,7 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 	if (worker->shm_dozing)
 		worker->shm_dozing = false;
 	work = is_net_due(worker, now) ? receive(worker, burst_of(worker), polls_twice, now) : 0;
-	if (worker->shm_first)
+	if (worker->shm_index_count)
 		work += apus_dp_shm_receive(worker, now);
 	if (APUS_UNLIKELY(worker->stalled))
 		work += apus_dp_stalls_poll(worker, now);

@@ -67,7 +67,7 @@ static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 
 bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *w)
 {
-	return (!w->shm_first || apus_dp_shm_doze(w)) && apus_dp_write_rings_unwatch(w) &&
+	return (!w->shm_index_count || apus_dp_shm_doze(w)) && apus_dp_write_rings_unwatch(w) &&
 	       !apus_dp_stalls_are_answered(w);
 }
 

@@ -19,19 +19,23 @@ void apus_ctl_shm_release_bitmaps(struct apus_ctl_shm_bitmap **refs, size_t coun
 			continue;
 		apus_invariant(!b->dp || b->dp->match_count == 0);
 		apus_shm_segment_destroy(&b->memory);
+		if (b->count)
+			--*b->count;
 		if (b->dp)
 			apus_fresh_free(b->dp, 1, sizeof(*b->dp));
 		free(b);
 	}
 }
 
-static struct apus_ctl_shm_bitmap *create(void)
+static struct apus_ctl_shm_bitmap *create(uint32_t *count)
 {
-	struct apus_ctl_shm_bitmap *b = calloc(1, sizeof(*b));
+	struct apus_ctl_shm_bitmap *b = *count < APUS_DP_BITMAPS_MAX ? calloc(1, sizeof(*b)) : NULL;
 
 	if (!b)
 		return NULL;
 	b->refs = 1;
+	b->count = count;
+	++*count;
 	b->dp = apus_fresh_alloc(1, sizeof(*b->dp));
 	if (b->dp && apus_shm_segment_create(sizeof(struct apus_shm_ready),
 					     APUS_SHM_OWN | APUS_SHM_TOUCH, &b->memory) == 0)
@@ -50,7 +54,7 @@ int apus_ctl_shm_give_bit(struct apus_participant *p, struct apus_ctl_shm_route 
 	struct apus_ctl_shm_bitmap *b = r->peer->our_bitmaps[m.worker];
 
 	if (!b) {
-		b = create();
+		b = create(&p->shm->bitmap_counts[m.worker]);
 		if (!b)
 			return APUS_SHM_MEMORY;
 		if (r->peer != &p->shm->own &&

@@ -60,6 +60,7 @@ struct apus_ctl_shm_queued;
 struct apus_ctl_shm_bitmap {
 	struct apus_shm_segment memory;
 	struct apus_dp_shm_bitmap *dp; /* in the reader's process */
+	uint32_t *count;               /* likewise: of all bitmaps of its worker */
 	uint32_t refs;                 /* of routes, and of the peer while new routes get it */
 	uint32_t next_bit;
 };
@@ -168,6 +169,7 @@ struct apus_ctl_shm {
 	struct apus_ctl_shm_route **buckets; /* by writer */
 	uint32_t bucket_mask;
 	uint32_t peer_count, connection_count, route_count, route_max, queued_count;
+	uint32_t bitmap_counts[APUS_CTL_CORES_MAX]; /* by worker */
 	struct apus_budget *budget; /* pays for routes; NULL: shm.matches is declared */
 	bool for_group;             /* other users may connect */
 	bool fell_back;             /* a match went to the network, and no NONE could be sent */
