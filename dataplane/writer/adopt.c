@@ -228,7 +228,7 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->inline_list = snap->inline_list;
 	writer->inline_bytes = snap->inline_bytes;
 	apus_counter_add(&writer->worker->counters.adoptions, 1);
-	apus_dp_writer_derive(writer);
+	apus_dp_writer_derive(writer, NULL);
 	writer->worker->other_matches += writer->match_count - writer->shm_count;
 	writer->worker->has_shared |= writer->shm_count > 0;
 	greet(writer, now);

@@ -23,7 +23,7 @@ void apus_dp_writer_heard(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		return;
 	s->demoted = false;
 	apus_counter_add(&w->counters.returns, 1);
-	apus_dp_writer_derive(w);
+	apus_dp_writer_derive(w, s);
 }
 
 bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,

@@ -214,14 +214,14 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 			apus_dp_writer_open_reach(w, s);
 	is_used = w->reach.flood < APUS_DP_FLOOD_SPARED && is_worthwhile(w, group, true);
 	APUS_DP_EACH_MATCH (s, w)
-		if (is_served(s) && listens_to(s, group))
+		if (is_served(s) && listens_to(s, group) && s->destination == UINT32_MAX)
 			add_to_address(w, s, is_used);
 }
 
 static void derive_network(struct apus_dp_writer *w)
 {
 	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
-	w->destination_count = 0;
+	w->destination_count = w->network_count;
 	APUS_DP_EACH_MATCH (s, w) {
 		if (!is_served(s) || s->destination != UINT32_MAX)
 			continue;
@@ -246,9 +246,10 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	if (apus_dp_is_reliable(s))
 		s->acked = apus_dp_writer_acked_by(w, s);
 	/* A reader without a stream learns by HEARTBEATs of all there is. */
-	if (s->destination >= w->paused_count)
+	if (s->destination >= w->paused_count + w->network_count)
 		s->owed_last = w->sent;
-	s->destination = UINT32_MAX;
+	if (s->destination >= w->network_count)
+		s->destination = UINT32_MAX;
 	if (!is_served(s) || !s->match->multicast.family)
 		s->reach.place = APUS_DP_NO_GROUP;
 	s->owing_at = 0;
@@ -284,13 +285,23 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 	       (l->depth == 0 && l->key_bytes_max && l->max_samples_per_instance < l->max_samples);
 }
 
-void apus_dp_writer_derive(struct apus_dp_writer *w)
+/* A reader with a stream of its own leaves the others as they are (a_newcomer_leaves_other_streams_alone). */
+static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
+{
+	APUS_DP_EACH_MATCH (s, w)
+		if (s != newcomer && apus_dp_addr_equal(&s->addr, &newcomer->addr))
+			return false;
+	return is_served(newcomer) && !is_worthwhile(w, &newcomer->match->multicast, false);
+}
+
+void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
 {
 	/* An index that names more filters than there is room for matches cannot be used. */
 	if (apus_dp_writes_replies(w) ||
 	    (w->filtering.index && w->filtering.index->filter_count > w->match_capacity))
 		w->filtering.index = NULL;
-	apus_dp_writer_pause_streams(w);
+	if (!newcomer || !is_apart(w, newcomer))
+		apus_dp_writer_pause_streams(w);
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
 	w->awaited_count = w->demoted_count = w->behind_count = w->owing_count = 0;
 	w->needs_slot = w->may_drop = false;

@@ -87,7 +87,7 @@ static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		apus_dp_shm_out_wake(s->shm);
 	}
 	if (apus_dp_writer_demote(w, s, now))
-		apus_dp_writer_derive(w);
+		apus_dp_writer_derive(w, NULL);
 }
 
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)

@@ -618,8 +618,9 @@ void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp
 /** A reader of this worker goes away before the writer's snapshot says so. */
 void apus_dp_writer_forget_local(struct apus_dp_writer *writer,
 				 const struct apus_dp_reader *reader);
-/** Derives destinations and counts from the states: after adoption, and when an awaited reader answers. */
-void apus_dp_writer_derive(struct apus_dp_writer *writer);
+/** Derives destinations and counts from the states. `newcomer` is NULL unless the only change is
+ *  that this reader has begun to answer. */
+void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer);
 /** Recomputes what is acknowledged after matches changed. */
 void apus_dp_writer_settle(struct apus_dp_writer *writer);
 /** A HEARTBEAT to a reliable reader that is reached over the network, as when it has just matched; nothing to others. */

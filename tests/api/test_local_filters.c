@@ -244,7 +244,7 @@ static void outdate(void)
 	for (uint32_t i = 0; i < dp->match_count; i += 2)
 		((struct apus_dp_reader_match *)(uintptr_t)dp->states[dp->order[i]].match)
 			->local_generation += 5;
-	apus_dp_writer_derive(dp);
+	apus_dp_writer_derive(dp, NULL);
 	apus_dp_worker_end_turn(w->worker);
 }
 

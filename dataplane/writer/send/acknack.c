@@ -166,7 +166,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	apus_dp_writer_purge(w, now);
 	if (s->awaited && has_answered(w, s, a, from)) {
 		s->awaited = false;
-		apus_dp_writer_derive(w);
+		apus_dp_writer_derive(w, s);
 		is_news = s->acked < w->sent;
 		if (w->config.proof_secret)
 			answer |= APUS_DP_ANSWER_PROVED;

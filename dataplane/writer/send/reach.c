@@ -251,7 +251,7 @@ static void check_backlogs(struct apus_dp_writer *w, struct apus_mono now)
 	if (waits)
 		apus_dp_writer_group_waits(w, now);
 	if (has_moved)
-		apus_dp_writer_derive(w);
+		apus_dp_writer_derive(w, NULL);
 }
 
 /* --- quality --------------------------------------------------------------------------------- */
@@ -658,7 +658,7 @@ static void judge_all(struct apus_dp_writer *w, struct apus_mono now)
 	if (v.is_measured)
 		restart_meters(w, 1, now);
 	if (v.has_moved)
-		apus_dp_writer_derive(w);
+		apus_dp_writer_derive(w, NULL);
 }
 
 static const struct apus_dp_stream *trial_stream(const struct apus_dp_writer *w,
@@ -787,5 +787,5 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 		r->echo = APUS_DP_ECHO_NONE;
 	}
 	if (has_moved)
-		apus_dp_writer_derive(w);
+		apus_dp_writer_derive(w, NULL);
 }

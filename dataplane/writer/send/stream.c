@@ -185,13 +185,9 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 
 static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *first = paused_of(w, d->state);
-	struct apus_dp_path *path = first ? first->path : NULL;
+	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
 	struct apus_dp_position furthest[2] = {{0}}, next; /* by reliability */
 
-	/* A search would pass the paths to all processes of that host. */
-	if (!path || path->is_pooled || !apus_dp_addr_equal(&path->addr, &d->addr))
-		path = apus_dp_path_to(w->worker->paths, &d->addr);
 	d->stream.writer = w;
 	d->stream.began = ++w->stamp;
 	d->stream.timer.fn = w->waiting.stream.timer.fn;
@@ -246,7 +242,10 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
 {
 	APUS_DP_EACH_STREAM (d, w)
-		resume_stream(w, d);
+		if (d->stream.path)
+			apus_dp_writer_keep_unsent(w, d);
+		else
+			resume_stream(w, d);
 	set_timer(w, &w->waiting);
 	w->paused_count = 0;
 }

@@ -72,7 +72,7 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	APUS_DP_EACH_OWING (s, w)
 		if (!s->shm)
 			(void)apus_dp_writer_demote(w, s, now);
-	apus_dp_writer_derive(w);
+	apus_dp_writer_derive(w, NULL);
 }
 
 void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)

@@ -84,7 +84,7 @@ static void compare(void)
 
 	apus_dp_worker_take_turn(fan.worker);
 	note(&before);
-	apus_dp_writer_derive(fan.writer);
+	apus_dp_writer_derive(fan.writer, NULL);
 	note(&after);
 	assert_memory_equal(&before, &after, sizeof(before));
 	apus_dp_worker_end_turn(fan.worker);

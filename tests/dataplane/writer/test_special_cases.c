@@ -541,6 +541,30 @@ static void readers_that_fall_silent_together_cost_one_plan(void **state)
 	assert_in_range(fan.writer->stamp - stamp, 0, fan.count);
 }
 
+/* A new plan moves the streams through `paused`, which costs several cache misses for each. */
+static void a_newcomer_leaves_other_streams_alone(void **state)
+{
+	(void)state;
+	for (uint32_t per_address = 1; per_address <= 2; per_address++) {
+		begin(4, no_filter,
+		      (struct fan_options){.reliable = true, .per_address = per_address});
+		fan.writer->states[3].awaited = true;
+		apus_dp_writer_derive(fan.writer, NULL);
+		write_x(1);
+		fan.writer->paused[0].writer = NULL;
+		fan_ack(&fan, 3, 0, 0, 2);
+		assert_int_equal(fan.writer->paused[0].writer == NULL, per_address == 1);
+		assert_int_equal(fan.writer->network_count, 4 / per_address);
+		assert_int_equal(fan.writer->owing_count, 4);
+		sent_count = 0;
+		write_x(2);
+		for (uint32_t address = 0; address < 4 / per_address; address++)
+			assert_int_equal(count_sent(APUS_WIRE_DATA, address), 1);
+		if (per_address == 1)
+			fan_fini(&fan);
+	}
+}
+
 /* The sample's own HEARTBEAT has asked already, and in a crowd the answer takes that long. */
 static void the_first_reminder_waits_for_the_back_off(void **state)
 {
@@ -576,6 +600,7 @@ int main(void)
 		TEST(the_last_tally_also_goes_to_the_control_thread_of_a_reader_that_lags),
 		TEST(replies_to_others_count_as_filtered),
 		TEST(a_heartbeat_begins_at_the_replies_to_others),
+		TEST(a_newcomer_leaves_other_streams_alone),
 		TEST(readers_that_fall_silent_together_cost_one_plan),
 		TEST(the_first_reminder_waits_for_the_back_off),
 	};
