@@ -235,8 +235,8 @@ static void leave(struct apus_dp_reader_state *s)
 		(void)unlist(&worker->shm_polled, end);
 	APUS_LIST_REMOVE(end->bitmap->by_bit[end->ready_bit], end, next_of_bit);
 	end->bitmap->match_count--;
-	for (uint32_t i = 0; i < worker->shm_index_count; i++)
-		if (worker->shm_index[i].bitmap->match_count == 0)
+	for (uint32_t i = 0; !end->bitmap->match_count && i < worker->shm_index_count; i++)
+		if (worker->shm_index[i].bitmap == end->bitmap)
 			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
 	while (before->ring_next != s)
 		before = before->ring_next;
