@@ -83,8 +83,13 @@ int64_t disturbed_until(const struct item *a, const struct item *b)
 	int64_t until_ns = -1;
 
 	EACH_FAULT (fault) {
+		/* A participant whose goodbye is lost looks like one that has crashed. */
+		const bool hides_end = fault->kind == OUTAGE && b->leave >= fault->at &&
+				       b->leave - fault->at <= fault->length &&
+				       fault->length < lease_ns();
 		/* Retries back off, so they may take as long again as the fault, up to a second. */
-		const int64_t length_ns = fault->kind == CRASH ? lease_ns() : fault->length;
+		const int64_t length_ns =
+			fault->kind == CRASH || hides_end ? lease_ns() : fault->length;
 
 		/* Participants that have expired find each other only by multicast. */
 		if (fault->at <= now() &&
