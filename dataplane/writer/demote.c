@@ -128,7 +128,11 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = apus_dp_cache_next(c, slot);
 	if (!may_lose(w, slot) || c->entries[slot].seq <= w->min_acked)
 		return false;
-	apus_dp_writer_drop_unacked(w, slot);
+	/* A history of one place finishes the sample outside (slow/one-place). */
+	if (c->limits.depth || c->entries[slot].detached || w->demoted_count)
+		apus_dp_writer_drop_unacked(w, slot);
+	else
+		apus_dp_writer_replace(w, slot);
 	return true;
 }
 

@@ -32,8 +32,6 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 				const struct apus_dp_marks *marks, const struct apus_prefix *to);
 /** Stores a sample to be transmitted with others, and transmits them if their time has come. */
 void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now);
-/** KEEP_LAST replaces a sample. If its fragments are under way, the sample is only detached. */
-void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot);
 /** Lets the selected readers that are behind catch up. */
 void apus_dp_writer_to_behind(struct apus_dp_writer *w, apus_seq from, struct apus_mono now);
 /** Offers the numbers from `from` on to the selected destinations on the network. */

@@ -95,8 +95,10 @@ void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_
 	}
 	if (c->role == APUS_DP_WRITES_REPLIES)
 		divide_among_clients(l);
-	if (l->depth && l->payload_bytes_max > w->worker->config.fragment_bytes)
-		l->detached_slots = APUS_DP_DETACHED_MAX;
+	/* A longer KEEP_ALL history has another sample to give up than the one that is being sent. */
+	if (l->payload_bytes_max > w->worker->config.fragment_bytes)
+		l->detached_slots =
+			l->depth ? APUS_DP_DETACHED_MAX : l->max_samples_per_instance == 1;
 	/* With a declared history the repeats are preallocated, and go out in portions. */
 	if (c->transient_local && c->reliable && l->key_bytes_max)
 		l->repeat_slots = l->grows & APUS_GROWS_SAMPLES ? 32768 : 2 + l->max_samples / 32;
