@@ -197,11 +197,12 @@ static inline bool apus_dp_writer_unproved(const struct apus_dp_writer *w,
 
 /** writer/write.c: transmits the held samples, also of a suspended writer. */
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now);
-/** A newer sample replaces this one. If its fragments are under way, the sample is only detached. */
+void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now);
+
+/** writer/detach.c: drops a sample for a newer one, or detaches it while its fragments are under way. */
 void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot);
 /** Frees a place of `detached`. */
 void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx);
-void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now);
 
 /** writer/sets.c: what the publisher has to say of change `seq`; counts it. */
 void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks);

@@ -3,6 +3,7 @@ dataplane_sources += files(
   'adopt.c',
   'attach.c',
   'demote.c',
+  'detach.c',
   'direct.c',
   'filter.c',
   'form.c',

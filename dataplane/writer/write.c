@@ -85,46 +85,6 @@ void apus_dp_writer_to_network(struct apus_dp_writer *w, apus_seq from, uint32_t
 				     apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
 }
 
-void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx)
-{
-	const uint32_t slot =
-		w->detached[idx] ? apus_dp_cache_find(&w->cache, w->detached[idx]) : NONE;
-
-	if (slot != NONE)
-		apus_dp_writer_drop(w, slot);
-	w->detached[idx] = 0;
-}
-
-/* True if a stream has begun a sample, and its readers may still need fragments of it. */
-static bool is_under_way(const struct apus_dp_writer *w, apus_seq seq)
-{
-	APUS_DP_EACH_STREAM (d, w)
-		if (d->rules >= APUS_DP_RULES_STANDARD && d->acked < seq &&
-		    seq < d->stream.next.seq)
-			return true;
-	return apus_dp_writer_is_sending(w, seq);
-}
-
-void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot)
-{
-	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const bool is_needed =
-		e->payload_bytes > w->worker->config.fragment_bytes && is_under_way(w, e->seq);
-	uint32_t oldest = NONE;
-
-	for (uint32_t i = 0; is_needed && i < w->cache.limits.detached_slots; i++)
-		if ((oldest == NONE || w->detached[i] < w->detached[oldest]) &&
-		    !apus_dp_writer_is_sending(w, w->detached[i]))
-			oldest = i;
-	if (oldest == NONE) {
-		apus_dp_writer_drop(w, slot);
-		return;
-	}
-	apus_dp_writer_drop_detached(w, oldest);
-	apus_dp_cache_detach(&w->cache, slot);
-	w->detached[oldest] = e->seq;
-}
-
 /* --- held samples ---------------------------------------------------------------------------- */
 
 /* A reader that was matched while samples were held must not get those. */
