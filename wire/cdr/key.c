@@ -521,26 +521,36 @@ static int emit_canonical(const struct apus_wire_keyplan *plan,
 	return (int)e.pos;
 }
 
+/* The same for the common key that is one string. */
+static inline int emit_string(const void *chars, uint32_t length, uint8_t *key_out,
+			      size_t key_bytes_max)
+{
+	const uint32_t bytes = length + 1;
+
+	if ((size_t)bytes + 4 > key_bytes_max)
+		return APUS_ELIMIT;
+	key_out[0] = (uint8_t)(bytes >> 24);
+	key_out[1] = (uint8_t)(bytes >> 16);
+	key_out[2] = (uint8_t)(bytes >> 8);
+	key_out[3] = (uint8_t)bytes;
+	apus_wire_copy_short(key_out + 4, chars, length);
+	key_out[4 + length] = 0;
+	return (int)bytes + 4;
+}
+
 /* The common case of a string at the start and no DHEADER before it. */
 static int extract_string(const struct apus_wire_keyplan *plan, struct apus_wire_cdr *c,
 			  bool key_only, uint8_t *key_out, size_t key_bytes_max)
 {
 	const struct apus_wire_keystep *step = &plan->steps[plan->step_count - 1];
 	const char *chars;
-	uint32_t length, bytes;
+	uint32_t length;
 
 	if (!apus_wire_cdr_string(c, step->type->bound, &chars, &length) ||
 	    (key_only && apus_wire_cdr_left(c) >= 4))
 		return APUS_EENCODING;
-	bytes = length + 1;
-	if ((size_t)bytes + 4 > key_bytes_max || (size_t)bytes + 4 > plan->max_bytes)
-		return APUS_ELIMIT;
-	key_out[0] = (uint8_t)(bytes >> 24);
-	key_out[1] = (uint8_t)(bytes >> 16);
-	key_out[2] = (uint8_t)(bytes >> 8);
-	key_out[3] = (uint8_t)bytes;
-	apus_wire_copy_short(key_out + 4, chars, bytes);
-	return (int)bytes + 4;
+	return emit_string(chars, length, key_out,
+			   key_bytes_max < plan->max_bytes ? key_bytes_max : plan->max_bytes);
 }
 
 int apus_wire_key_extract(const struct apus_wire_keyplan *plan, const uint8_t *payload,
@@ -606,6 +616,8 @@ int apus_wire_key_from_sample(const struct apus_wire_keyplan *plan, const void *
 		return apus_wire_cdr_encode_key(plan->type, sample, key_out, key_bytes_max);
 	if (!leaves_from_sample(plan, sample, refs))
 		return APUS_EENCODING;
+	if (plan->string_only)
+		return emit_string(refs[0].data, refs[0].bytes, key_out, key_bytes_max);
 	return emit_canonical(plan, refs, __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__, key_out,
 			      key_bytes_max);
 }
