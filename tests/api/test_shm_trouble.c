@@ -383,6 +383,24 @@ static void test_fallbacks_count_once(void **state)
 	assert_int_equal(apus_counter_get(&pair.r->shm_status->counters.by_memory), 0);
 }
 
+/* The count stands in for that many processes. */
+static void test_one_peer_too_many(void **state)
+{
+	(void)state;
+	route_open(&pair, ROUTE_SHM, 11, NULL);
+	lock_both();
+	pair.r->shm->bitmap_counts[0] = APUS_DP_BITMAPS_MAX;
+	unlock_both();
+	match_on("Crowded");
+	await_flow();
+	assert_int_equal(shared_matches(pair.r), 0);
+	assert_int_equal(apus_counter_get(&pair.r->shm_status->counters.by_matches), 1);
+	lock_both();
+	pair.r->shm->bitmap_counts[0]--;
+	unlock_both();
+	expect_shared_match();
+}
+
 /* --- what a match does not wait for ----------------------------------------------------------- */
 
 static void test_lone_record_is_not_held(void **state)
@@ -417,6 +435,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_no_descriptor_to_listen, tear_down),
 		cmocka_unit_test_teardown(test_no_descriptor_at_all, tear_down),
 		cmocka_unit_test_teardown(test_a_link_leaves_the_spare, tear_down),
+		cmocka_unit_test_teardown(test_one_peer_too_many, tear_down),
 		cmocka_unit_test_setup_teardown(test_fallbacks_count_once, set_up, tear_down),
 	};
 

@@ -29,7 +29,7 @@ void apus_ctl_shm_release_bitmaps(struct apus_ctl_shm_bitmap **refs, size_t coun
 
 static struct apus_ctl_shm_bitmap *create(uint32_t *count)
 {
-	struct apus_ctl_shm_bitmap *b = *count < APUS_DP_BITMAPS_MAX ? calloc(1, sizeof(*b)) : NULL;
+	struct apus_ctl_shm_bitmap *b = calloc(1, sizeof(*b));
 
 	if (!b)
 		return NULL;
@@ -54,6 +54,8 @@ int apus_ctl_shm_give_bit(struct apus_participant *p, struct apus_ctl_shm_route 
 	struct apus_ctl_shm_bitmap *b = r->peer->our_bitmaps[m.worker];
 
 	if (!b) {
+		if (p->shm->bitmap_counts[m.worker] == APUS_DP_BITMAPS_MAX)
+			return APUS_SHM_MATCHES;
 		b = create(&p->shm->bitmap_counts[m.worker]);
 		if (!b)
 			return APUS_SHM_MEMORY;

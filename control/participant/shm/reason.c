@@ -19,7 +19,8 @@ const char *apus_shm_reason_text(int reason)
 	case APUS_SHM_UNREACHABLE: return "the other participant does not answer in shm.directory";
 	case APUS_SHM_READERS:
 		return "the writer's slots are divided up among other readers (shm.readers)";
-	case APUS_SHM_MATCHES: return "there are too many such matches already (shm.matches)";
+	case APUS_SHM_MATCHES:
+		return "there are too many such matches already (shm.matches), or peers of one worker";
 	case APUS_SHM_SIZE: return "what would be shared is too large";
 	case APUS_SHM_MEMORY: return "there is no memory for it";
 	case APUS_SHM_SILENT: return "the writer has offered nothing in time";

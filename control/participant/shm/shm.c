@@ -574,16 +574,17 @@ static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 {
 	struct apus_ctl_shm_message m;
 	struct apus_shm_message raw;
-	int why;
+	int why, bit_why;
 
 	if (!make_offer(p, out, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
 	why = apus_ctl_shm_attach(in, &m, &raw);
 	apus_ctl_shm_end_offer(out);
 	out->out.bell_fd = apus_ctl_shm_own_doorbell(p, reader->worker);
-	if (out->out.bell_fd < 0 ||
-	    apus_ctl_shm_give_bit(p, in, reader->worker) != APUS_SHM_POSSIBLE)
-		return APUS_SHM_MEMORY;
+	bit_why = out->out.bell_fd < 0 ? APUS_SHM_MEMORY
+				       : apus_ctl_shm_give_bit(p, in, reader->worker);
+	if (bit_why != APUS_SHM_POSSIBLE)
+		return bit_why;
 	(void)apus_ctl_shm_use_bit(out, in->bitmap, in->in.ready_bit);
 	in->in.bell_fd = apus_ctl_shm_own_doorbell(p, out->owner->worker);
 	out->state = in->state = APUS_CTL_SHM_READY;

@@ -378,7 +378,6 @@ static inline uint32_t apus_dpdk_length(const struct apus_dp_tx *tx)
 	return bytes;
 }
 
-/** The engine's and the data plane's notion of an address are the same bytes. */
 /* An address is copied whole, because a load across several recent stores waits for all of them. */
 _Static_assert(sizeof(struct apus_ip_endpoint) == sizeof(struct apus_dp_addr) &&
 		       offsetof(struct apus_ip_endpoint, marks) ==
@@ -389,6 +388,7 @@ _Static_assert(sizeof(struct apus_ip_endpoint) == sizeof(struct apus_dp_addr) &&
 		       APUS_IP_DONT_FRAGMENT == APUS_DP_DONT_FRAGMENT,
 	       "both kinds of address have one layout");
 
+/** The engine's and the data plane's notion of an address are the same bytes. */
 static inline struct apus_ip_endpoint apus_dpdk_endpoint(const struct apus_dp_addr *a)
 {
 	struct apus_ip_endpoint e;
