@@ -100,6 +100,7 @@ struct apus_ctl_publisher {
 	uint32_t published_capacity, filter_capacity, put_off_capacity;
 	struct generation *retired_first, *retired_last;
 	uint32_t retired_count;
+	int default_dscp; /* of priority 0, which spares most matches the parsing of the rules */
 };
 
 static void on_match_end(void *user, const struct apus_ctl_match *match);
@@ -133,6 +134,7 @@ int apus_ctl_publisher_create(const struct apus_ctl_publisher_config *config,
 		return APUS_ENOMEM;
 	p->config = *config;
 	p->graph = graph;
+	p->default_dscp = config->dscp_rules ? apus_ctl_dscp_of(config->dscp_rules, 0) : 0;
 	p->turns = calloc(config->turn_count + 1, sizeof(*p->turns));
 	if (!p->turns || !apus_ctl_publisher_reserve(p, &slots) ||
 	    apus_ctl_filter_pool_init(&p->pool, config->filter_unique, &config->filter_limits)) {
@@ -585,10 +587,13 @@ static void keep_multicast_on_host(struct apus_dp_writer_snapshot *snapshot)
 static struct apus_dp_addr marked(const struct apus_ctl_publisher *p,
 				  const struct apus_ctl_endpoint *writer, struct apus_dp_addr addr)
 {
-	if (addr.family && !writer->is_builtin && p->config.dscp_rules)
-		addr.marks = (uint8_t)(apus_ctl_dscp_of(p->config.dscp_rules,
-							writer->record->qos.transport_priority)
+	if (addr.family && !writer->is_builtin && p->config.dscp_rules) {
+		const int32_t priority = writer->record->qos.transport_priority;
+
+		addr.marks = (uint8_t)((priority ? apus_ctl_dscp_of(p->config.dscp_rules, priority)
+						 : p->default_dscp)
 				       << 2);
+	}
 	return addr;
 }
 
