@@ -228,7 +228,6 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 	if (reader->config.subscriber)
 		APUS_LIST_REMOVE(reader->config.subscriber->first, reader, group_next);
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
-	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->resume_timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
 

@@ -56,15 +56,9 @@ static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
 	apus_dp_history_shed(&r->inbox.history, now);
 	if (apus_dp_reader_sweep(r, now))
 		apus_dp_reader_ask_again(r, false, now);
+	if (r->durable.resume)
+		apus_dp_resume_review(r->durable.resume, now);
 	apus_dp_reader_plan_sweep(r, now);
-}
-
-static void retry_resume(struct apus_dp_timer *timer, struct apus_mono now)
-{
-	struct apus_dp_reader *r = APUS_CONTAINER_OF(timer, struct apus_dp_reader, resume_timer);
-
-	apus_dp_reader_ask_again(r, false, now);
-	apus_dp_resume_review(r->durable.resume, now);
 }
 
 static uint32_t first_count(const struct apus_dp_reader *r, enum apus_grows limit, uint32_t first,
@@ -215,7 +209,6 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->plan = plan;
 	r->alarm.fn = apus_dp_reader_alarm;
 	r->sweep_timer.fn = sweep;
-	r->resume_timer.fn = retry_resume;
 	r->event_fd = -1;
 	r->loan_free = APUS_DP_NONE;
 	if (config->match_max == 0 || config->payload_bytes_max < 4)

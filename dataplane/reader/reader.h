@@ -250,7 +250,7 @@ struct apus_dp_reader {
 	struct apus_dp_reader_config config;
 	struct apus_dp_pool pool;
 
-	struct apus_dp_timer sweep_timer;
+	struct apus_dp_timer sweep_timer; /* continues slices, and retries what waits */
 	struct apus_dp_reader_port port;
 	uint64_t adopted_generation; /* of the snapshot that has been applied; 0: none */
 	_Atomic uint32_t matched;
@@ -293,7 +293,6 @@ struct apus_dp_reader {
 	int last_refusal; /* enum apus_dp_refusal */
 	apus_instance last_refused;
 	struct apus_dp_durable durable;
-	struct apus_dp_timer resume_timer;
 	struct apus_shm_reserve memory;
 	struct apus_dp_block match_block, loan_block;
 	struct apus_budget backlog; /* its part of config.backlog_budget */

@@ -63,7 +63,7 @@ void apus_dp_resume_close(struct apus_dp_resume *p)
 
 void apus_dp_resume_retry_at(struct apus_dp_resume *p, struct apus_mono due)
 {
-	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->reader->resume_timer, due);
+	apus_dp_wheel_arm_by(&p->reader->worker->wheel, &p->reader->sweep_timer, due);
 }
 
 uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p, bool only_answered)
