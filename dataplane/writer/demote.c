@@ -67,7 +67,7 @@ bool apus_dp_writer_may_give_up(const struct apus_dp_writer *w, apus_seq seq)
 	return true;
 }
 
-void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
+static void count_loss(struct apus_dp_writer *w, uint32_t slot)
 {
 	bool is_lost = false;
 
@@ -82,6 +82,11 @@ void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
 		w->has_given_up |= !s->awaited;
 	}
 	apus_counter_add(&w->counters.demoted_lost, is_lost);
+}
+
+void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
+{
+	count_loss(w, slot);
 	apus_dp_writer_drop(w, slot);
 }
 
@@ -122,17 +127,15 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 	if (w->config.transient_local)
 		return !is_instance_full && apus_dp_writer_give_up_instance(w);
 	/* A slow link would deliver nothing if each sample gave way before its last fragment
-	 * (slow/short-history). */
+	 * (slow/short-history). A history of one place detaches it (slow/one-place). */
 	if (apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
 	    apus_dp_cache_next(c, slot) != NONE)
 		slot = apus_dp_cache_next(c, slot);
 	if (!may_lose(w, slot) || c->entries[slot].seq <= w->min_acked)
 		return false;
-	/* A history of one place finishes the sample outside (slow/one-place). */
-	if (c->limits.depth || c->entries[slot].detached || w->demoted_count)
-		apus_dp_writer_drop_unacked(w, slot);
-	else
-		apus_dp_writer_replace(w, slot);
+	if (!c->entries[slot].detached)
+		count_loss(w, slot);
+	apus_dp_writer_replace(w, slot);
 	return true;
 }
 

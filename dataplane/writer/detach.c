@@ -27,8 +27,8 @@ static bool is_under_way(const struct apus_dp_writer *w, apus_seq seq)
 void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const bool is_needed =
-		e->payload_bytes > w->worker->config.fragment_bytes && is_under_way(w, e->seq);
+	const bool is_needed = e->payload_bytes > w->worker->config.fragment_bytes &&
+			       !e->detached && is_under_way(w, e->seq);
 	uint32_t oldest = NONE;
 
 	for (uint32_t i = 0; is_needed && i < w->cache.limits.detached_slots; i++)

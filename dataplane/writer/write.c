@@ -150,17 +150,11 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono no
 	apus_dp_writer_flush_logs(writer);
 }
 
-/* The timer is not stopped when a batch leaves, so it may find a younger batch. */
 void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, batch_timer);
-	const struct apus_mono due = apus_mono_add(w->held_since, w->config.batch_delay_ns);
 
-	if (w->sent == w->last || apus_dp_writer_is_suspended(w))
-		return;
-	if (apus_mono_before(now, due))
-		apus_dp_wheel_arm(&w->worker->wheel, timer, due);
-	else
+	if (!apus_dp_writer_is_suspended(w))
 		apus_dp_writer_serve(w, now);
 }
 
@@ -183,9 +177,8 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
 		apus_dp_writer_serve(w, now);
 	} else if (batches && w->sent + 1 == w->last) {
-		w->held_since = now;
-		apus_dp_wheel_arm_by(&w->worker->wheel, &w->batch_timer,
-				     apus_mono_add(now, w->config.batch_delay_ns));
+		apus_dp_wheel_arm(&w->worker->wheel, &w->batch_timer,
+				  apus_mono_add(now, w->config.batch_delay_ns));
 	}
 }
 

@@ -402,12 +402,11 @@ struct apus_dp_writer {
 	uint64_t adopted_generation; /* of the snapshot the states stand for; 0 = none */
 	struct apus_dp_writer_config config;
 	struct apus_eid eid;
-	apus_seq first;      /* of the first sample: 1, but for writers that ask for proof */
-	uint32_t held_bytes; /* payload of sent + 1 … last */
-	struct apus_mono held_since; /* begin of a batch */
-	bool may_drop;               /* some reader never blocks it */
-	bool needs_slot;             /* some reader's form is made of the whole payload */
-	bool has_unregistered;       /* some instance, at some time */
+	apus_seq first;        /* of the first sample: 1, but for writers that ask for proof */
+	uint32_t held_bytes;   /* payload of sent + 1 … last */
+	bool may_drop;         /* some reader never blocks it */
+	bool needs_slot;       /* some reader's form is made of the whole payload */
+	bool has_unregistered; /* some instance, at some time */
 	/* While a large sample is written, memory of the application's that has what its slot does not have yet: all
 	 * but the first fragment. Byte i of the payload is outside[i - 4]. NULL: the slot has it all. */
 	const uint8_t *outside;
