@@ -288,8 +288,10 @@ static bool is_predicted(const struct apus_ip *ip, const uint8_t *frame, uint32_
 	const uint8_t *packet = frame + APUS_IP_LINK_BYTES;
 	uint32_t total = apus_ip_get16(packet + 2);
 
-	return memcmp(frame, ip->sender.head, 16) == 0 &&
-	       memcmp(packet + 12, ip->sender.addresses, 8) == 0 &&
+	/* In words, because gcc calls memcmp() here. */
+	return apus_ip_load64(frame) == apus_ip_load64(ip->sender.head) &&
+	       apus_ip_load64(frame + 8) == apus_ip_load64(ip->sender.head + 8) &&
+	       apus_ip_load64(packet + 12) == apus_ip_load64(ip->sender.addresses) &&
 	       packet[9] == APUS_IP_PROTO_UDP && !(apus_ip_get16(packet + 6) & ~DONT_FRAGMENT) &&
 	       total >= APUS_IP_IPV4_BYTES && total <= frame_bytes - APUS_IP_LINK_BYTES &&
 	       total <= ip->config.mtu_bytes && apus_ip_fold(apus_ip_sum20(packet)) == UINT16_MAX;
