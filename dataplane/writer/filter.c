@@ -193,9 +193,19 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 	uint32_t count = 0;
 
 	e->unsure = is_unsure;
+	for (uint32_t i = 0; i < passed; i++) {
+		const struct apus_dp_writer_follower *it = &f->followers[f->first[f->passed[i]]];
 
-	for (uint32_t i = 0; i < passed; i++)
+		/* Among so many readers, each line that the send needs would miss the cache in turn. */
+		if (it < &f->followers[f->first[f->passed[i] + 1]] && it->state &&
+		    it->destination) {
+			apus_prefetch(it->destination,
+				      offsetof(struct apus_dp_destination, stream.checkpoints));
+			apus_prefetch(it->state, offsetof(struct apus_dp_writer_state, repairs));
+			__builtin_prefetch(&it->state->match->peer);
+		}
 		count += apus_dp_writer_follow(w, e, f->passed[i], from);
+	}
 	return count;
 }
 
