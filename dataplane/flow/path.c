@@ -33,9 +33,11 @@ static struct apus_dp_path *open_path(struct apus_dp_paths *paths, const struct 
 	if (paths->count < APUS_DP_PATHS_MAX) {
 		path = &paths->at[paths->count++];
 	} else {
-		/* A path in use keeps its address (test_flow.c). */
-		for (uint32_t i = 0; i == 0 || (i < APUS_DP_PATHS_MAX && path->stream_count); i++)
+		/* A path in use keeps its address, and further addresses spread over all (test_flow.c). */
+		do
 			path = &paths->at[paths->reuse_idx++ % APUS_DP_PATHS_MAX];
+		while (path->stream_count && ++paths->busy_count < APUS_DP_PATHS_MAX);
+		paths->busy_count = path->stream_count ? APUS_DP_PATHS_MAX : 0;
 		if (path->stream_count)
 			return path;
 		*find(paths, &path->addr) = path->chain;

@@ -27,6 +27,7 @@ static void leave_path(const struct apus_dp_writer *w, struct apus_dp_destinatio
 	apus_dp_stream_dequeue(st);
 	st->path->flight_bytes -= st->sent_bytes - st->released_bytes;
 	st->path->stream_count--;
+	w->worker->paths->busy_count = 0;
 	st->path->best_effort_count -= d->best_effort != NULL;
 	if (st->path->queue)
 		apus_dp_wheel_arm(&w->worker->wheel, &st->path->timer, (struct apus_mono){0});

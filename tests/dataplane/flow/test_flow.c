@@ -208,6 +208,18 @@ static void a_path_in_use_keeps_its_address(void **state)
 	assert_ptr_equal(apus_dp_path_to(&paths, &first), kept);
 }
 
+static void addresses_beyond_the_table_spread_over_its_paths(void **state)
+{
+	static struct apus_dp_paths paths;
+	struct apus_dp_addr addr = apus_dp_addr_v4((uint8_t[]){127, 0, 0, 1}, 0);
+
+	(void)state;
+	while (++addr.port <= 3 * APUS_DP_PATHS_MAX)
+		apus_dp_path_to(&paths, &addr)->stream_count++;
+	for (uint32_t i = 0; i < APUS_DP_PATHS_MAX; i++)
+		assert_int_equal(paths.at[i].stream_count, 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -221,6 +233,7 @@ int main(void)
 		cmocka_unit_test(merged_flights_end_with_the_later_one),
 		cmocka_unit_test(streams_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),
+		cmocka_unit_test(addresses_beyond_the_table_spread_over_its_paths),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
