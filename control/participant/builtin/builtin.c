@@ -664,6 +664,29 @@ static void greet(void *user, const struct apus_prefix *participant)
 	}
 }
 
+static void repeat_opening(void *user, const struct apus_prefix *participant)
+{
+	struct apus_participant *p = user;
+
+	for (int i = 0; i < topic_count(p); i++) {
+		const struct apus_ctl_builtin_pair *own = &p->builtin->pairs[i];
+		const struct apus_guid reader =
+			apus_guid_make(participant, (struct apus_eid){topics[i].reader});
+		const struct apus_guid writer =
+			apus_guid_make(participant, (struct apus_eid){topics[i].writer});
+		const struct apus_dp_writer_state *to =
+			apus_dp_writer_find_state(own->writer, &reader);
+
+		if (to && to->awaited)
+			apus_dp_writer_greet(own->writer, &reader);
+		/* In a crowd, the peer would repeat its HEARTBEAT only after a long pause. */
+		for (struct apus_dp_reader_state *s = *apus_dp_writer_bucket(p->control, &writer);
+		     s; s = s->chain_next)
+			if (apus_guid_equal(&s->guid, &writer))
+				apus_dp_reader_send_ack(s, apus_mono_now());
+	}
+}
+
 static struct apus_mono answered(void *user, const struct apus_prefix *participant)
 {
 	struct apus_participant *p = user;
@@ -691,6 +714,7 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p)
 		.announce_client = announce_client,
 		.heard = heard,
 		.greet = greet,
+		.repeat_opening = repeat_opening,
 		.authorise = p->security ? apus_ctl_security_authorise : NULL,
 		.answered = answered};
 }

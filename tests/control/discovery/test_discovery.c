@@ -107,9 +107,13 @@ static void open_world_as(struct world *w, uint32_t self, bool multicast,
 {
 	struct apus_ctl_graph_config gc = fixture_config();
 	struct apus_wire_participant_record record = fixture_participant(self);
-	struct apus_ctl_discovery_ops ops = {record_announcement, record_write,
-					     record_request,      w,
-					     .heard = traffic,    .greet = record_greeting};
+	struct apus_ctl_discovery_ops ops = {record_announcement,
+					     record_write,
+					     record_request,
+					     w,
+					     .heard = traffic,
+					     .greet = record_greeting,
+					     .repeat_opening = record_greeting};
 	struct apus_ctl_discovery_config dc = {.announce_period_ns = 3 * SEC,
 					       .burst_period_ns = 100 * MS,
 					       .burst_count = 3,
@@ -429,7 +433,7 @@ static void all_traffic_counts_until_there_is_proof(void **state)
 }
 
 /* What could not be sent to a newcomer, for too little had come from it, is sent when more has: not by a timer. */
-static void a_greeting_withheld_follows_the_next_announcement(void **state)
+static void a_greeting_withheld_follows_the_next_announcement_or_the_proof(void **state)
 {
 	struct apus_prefix one = fixture_prefix(1);
 	struct world w;
@@ -442,15 +446,16 @@ static void a_greeting_withheld_follows_the_next_announcement(void **state)
 	assert_int_equal(w.greeted, 0);
 	hear_bytes(&w, 1, false, 100, at(1 * MS));
 	assert_int_equal(w.greeted, 1);
-	/* Once; and not if nothing was withheld, or when it has proved itself. */
+	/* Once, and not if nothing was withheld. Its proof ends the limit, so the rest follows at once. */
 	hear_bytes(&w, 1, false, 500, at(2 * MS));
 	assert_int_equal(w.greeted, 1);
 	assert_true(apus_ctl_discovery_may_send(w.d, &one, 336));
 	hear_bytes(&w, 1, false, 100, at(3 * MS));
 	assert_false(apus_ctl_discovery_may_send(w.d, &one, 60000));
 	apus_ctl_discovery_on_evidence(w.d, &one, 0, true, at(4 * MS));
+	assert_int_equal(w.greeted, 2);
 	hear_bytes(&w, 1, false, 100, at(5 * MS));
-	assert_int_equal(w.greeted, 1);
+	assert_int_equal(w.greeted, 2);
 	close_world(&w);
 }
 
@@ -1037,7 +1042,7 @@ int main(void)
 		cmocka_unit_test(an_unproved_address_gets_less_than_three_times_its_bytes),
 		cmocka_unit_test(a_new_address_has_to_prove_itself_again),
 		cmocka_unit_test(all_traffic_counts_until_there_is_proof),
-		cmocka_unit_test(a_greeting_withheld_follows_the_next_announcement),
+		cmocka_unit_test(a_greeting_withheld_follows_the_next_announcement_or_the_proof),
 		cmocka_unit_test(endpoints_match_only_after_proof),
 		cmocka_unit_test(a_restart_under_the_same_prefix_is_recognised),
 		cmocka_unit_test(an_announcement_overtaken_by_the_good_bye_is_ignored),
