@@ -15,14 +15,6 @@
 #define REPEAT_FIRST_NS (4 * APUS_NS_PER_MS)
 #define REPEAT_MAX_NS   (256 * REPEAT_FIRST_NS)
 
-void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now)
-{
-	reader->holds_acks = false;
-	APUS_DP_EACH_WRITER (s, reader)
-		if (s->ack_is_held)
-			apus_dp_reader_send_ack(s, now);
-}
-
 /*
  * Times the repetition of a request. The reader never gives up while the match lasts: after a
  * one-sided expiry the writer believes that all is acknowledged, and sends no HEARTBEAT (scenes
@@ -72,8 +64,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	struct apus_wire_acknack a = {0};
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 
-	state->ack_is_held = r->holds_acks;
-	if (state->addr.family == 0 || r->holds_acks) {
+	if (state->addr.family == 0) {
 		apus_dp_reader_keep_asking(state, now);
 		return;
 	}

@@ -189,8 +189,7 @@ struct apus_dp_reader_state {
 	bool tells_room;       /* the history has been full, so ACKNACKs say how much room it has */
 	bool answer_due;       /* a HEARTBEAT waits for its answer */
 	bool lacks_place;      /* its latest fragmented sample has found no place */
-	bool ack_is_held;
-	bool ack_queued; /* it is in the worker's ack_list */
+	bool ack_queued;       /* it is in the worker's ack_list */
 	struct apus_dp_reader_state *ack_next;
 	struct apus_dp_timer timer;     /* repeats a request */
 	struct apus_mono asked;         /* when something missing was last requested… */
@@ -257,7 +256,6 @@ struct apus_dp_reader {
 	struct apus_eid eid;
 	const char *topic; /* for warnings; NULL for a built-in reader */
 	uint32_t warned;   /* mask of the warnings that have been logged */
-	bool holds_acks;   /* until apus_dp_reader_release_acks() */
 	/* Where the ACKNACK and NACK_FRAG counts of a new match begin. Its writer may not have
 	 * noticed the end of an earlier match, and ignores old counts (RTPS 2.5 §8.4.15.7). */
 	uint32_t spent_count;
@@ -388,8 +386,6 @@ bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *
 			    uint32_t payload_bytes);
 /** Counts such samples. */
 void apus_dp_reader_skipped(struct apus_dp_reader *reader, uint64_t count);
-/** Ends `holds_acks`, and sends the ACKNACKs that were due meanwhile. */
-void apus_dp_reader_release_acks(struct apus_dp_reader *reader, struct apus_mono now);
 /** Has all its local writers call apus_dp_reader_skipped(), and learn its present filter. */
 void apus_dp_reader_count_skipped(struct apus_dp_reader *reader);
 /** Counts a sample that the writer has dropped before the reader accepted it. */

@@ -126,14 +126,14 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		apus_dp_book_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
 		return APUS_DP_REFUSED;
 	}
-	if (s->reader->defers_acks) {
-		apus_dp_deferred_note(s, a->seq);
-		s->durable.asserted_at = batch->now;
-	} else if (s->durable.is_on) {
+	if (s->durable.is_on)
 		apus_dp_durable_sunk(s, a, batch->now);
-	}
 	note_admitted(s, a, batch->now);
 	c->sink(c->sink_user, &sample, batch->now);
+	if (s->reader->defers_acks) { /* the sink may just have set that */
+		apus_dp_deferred_note(s, a->seq);
+		s->durable.asserted_at = batch->now;
+	}
 	return APUS_DP_STORED;
 }
 

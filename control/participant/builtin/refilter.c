@@ -8,7 +8,7 @@
 #include "control/filter/keys.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/security.h"
-#include "dataplane/reader/reader.h"
+#include "dataplane/reader/durable/durable.h"
 #include "dataplane/writer/internal.h"
 
 #include <apus/watch.h>
@@ -105,9 +105,9 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 	    p->builtin->refilter.since.ns)
 		return;
 	p->builtin->refilter.since = apus_mono_now();
-	p->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].reader->holds_acks = true;
+	p->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].reader->defers_acks = true;
 	if (p->security)
-		p->builtin->pairs[APUS_CTL_SECURE_SUBSCRIPTIONS].reader->holds_acks = true;
+		p->builtin->pairs[APUS_CTL_SECURE_SUBSCRIPTIONS].reader->defers_acks = true;
 }
 
 static enum apus_dp_repeat_state run_job(struct apus_participant *p,
@@ -128,14 +128,20 @@ static enum apus_dp_repeat_state run_job(struct apus_participant *p,
 	return state;
 }
 
+static void end_deferral(struct apus_dp_reader *r, struct apus_mono now)
+{
+	apus_dp_deferred_mark(r);
+	apus_dp_deferred_acknowledge(r, now);
+	r->defers_acks = false;
+}
+
 static void acknowledge(struct apus_participant *p, struct apus_mono now)
 {
 	p->builtin->refilter.since.ns = 0;
 	apus_dp_worker_take_turn(p->control);
-	apus_dp_reader_release_acks(p->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].reader, now);
+	end_deferral(p->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].reader, now);
 	if (p->security)
-		apus_dp_reader_release_acks(p->builtin->pairs[APUS_CTL_SECURE_SUBSCRIPTIONS].reader,
-					    now);
+		end_deferral(p->builtin->pairs[APUS_CTL_SECURE_SUBSCRIPTIONS].reader, now);
 	apus_dp_worker_end_turn(p->control);
 }
 
