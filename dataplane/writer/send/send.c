@@ -357,6 +357,8 @@ APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
 
 	if (d->stream.gone != gone)
 		d->stream.path->skipped_at = now;
+	if (!d->stream.is_behind)
+		apus_dp_stream_dequeue(&d->stream);
 	/* Each turn leaves by itself, so that a full socket stops the next one (socket/full). */
 	if (d->stream.is_behind || w->worker->out.has_external)
 		apus_dp_out_flush(&w->worker->out);
@@ -533,8 +535,6 @@ void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 
 		while (st->is_behind && st->sent_samples < st->room_end && st->sent_bytes < end)
 			(void)apus_dp_writer_send_backlog(w, d, apus_dp_writer_quantum(w, d), now);
-		if (!st->is_behind)
-			apus_dp_stream_dequeue(st);
 	}
 	apus_dp_out_flush(&w->worker->out);
 }
