@@ -552,16 +552,6 @@ static int end_former_life(struct apus_ctl_discovery *d, const struct apus_ctl_p
 	return 0;
 }
 
-/* There may be room now for what began the conversation: no need to wait for a timer. */
-static void repeat_withheld(struct apus_ctl_discovery *d, struct peer *peer,
-			    const struct apus_prefix *prefix)
-{
-	if (!peer->withheld || !d->ops.repeat_opening)
-		return;
-	peer->withheld = false;
-	d->ops.repeat_opening(d->ops.user, prefix);
-}
-
 static int on_own_word(struct apus_ctl_discovery *d,
 		       const struct apus_wire_participant_record *record,
 		       const struct apus_ctl_heard *heard, struct apus_mono now)
@@ -605,8 +595,11 @@ static int on_own_word(struct apus_ctl_discovery *d,
 	}
 	if ((!peer->knows_us || in_doubt) && is_peer(p))
 		owe_answer(d, peer, now);
-	if (!peer->proved)
-		repeat_withheld(d, peer, &heard->source);
+	/* There may be room now for what began the conversation: no need to wait for a timer. */
+	if (peer->withheld && !peer->proved && d->ops.greet) {
+		peer->withheld = false;
+		d->ops.greet(d->ops.user, &heard->source);
+	}
 	return result;
 }
 
@@ -705,7 +698,9 @@ void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *d, const struct a
 		apus_ctl_graph_prove(d->graph, p);
 		if (apus_ctl_discovery_server_of(d, p))
 			apus_ctl_discovery_on_server_proved(d, p);
-		repeat_withheld(d, peer, source);
+		if (peer->has_withheld_any && d->ops.repeat_opening)
+			d->ops.repeat_opening(d->ops.user, source);
+		peer->has_withheld_any = false;
 	}
 	if (apus_mono_before(peer->heard, now))
 		peer->heard = now;

@@ -74,8 +74,8 @@ struct apus_ctl_discovery_ops {
 	/** Sends a participant's built-in readers a HEARTBEAT each, as to readers just matched: what was sent
 	 *  before did not reach them. May be NULL. */
 	void (*greet)(void *user, const struct apus_prefix *participant);
-	/** Repeats the first HEARTBEATs and ACKNACKs for a participant's built-in endpoints, because the
-	 *  rule of three has withheld some. May be NULL. */
+	/** A participant has proved its address, and may lack first HEARTBEATs and ACKNACKs that the rule
+	 *  of three has withheld. May be NULL. */
 	void (*repeat_opening)(void *user, const struct apus_prefix *participant);
 	/** Returns when a built-in reader of the participant last sent an ACKNACK; 0: never. May be
 	 *  NULL: then a validated address is not probed. */

@@ -48,8 +48,9 @@ struct peer {
 	uint64_t sent_bytes;           /* to unvalidated addresses */
 	bool knows_us;                 /* traffic of it for us has been seen */
 	bool proved;                   /* and it was an answer that only its address could give */
-	bool tells_readers; /* a server has introduced it, and it announces its readers itself */
-	bool withheld;      /* something was not sent to it, for it could have amplified */
+	bool tells_readers;    /* a server has introduced it, and it announces its readers itself */
+	bool withheld;         /* something was not sent to it, for it could have amplified */
+	bool has_withheld_any; /* likewise, but only its proof ends this */
 	apus_seq refused
 		[2]; /* [is_writer] lowest number of a record there was no room for; 0: none */
 	struct apus_mono regressed; /* servers: first said to have written less; 0: never */

@@ -68,7 +68,7 @@ bool apus_ctl_discovery_may_send(struct apus_ctl_discovery *d, const struct apus
 	if (p && (p->local || book(d, p, bytes, peer->answer_due.ns ? answer_bytes(d) : 0)))
 		return true;
 	if (p)
-		peer->withheld = true;
+		peer->withheld = peer->has_withheld_any = true;
 	apus_counter_add(&d->counters.datagrams_withheld, 1);
 	return false;
 }

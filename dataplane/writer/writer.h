@@ -86,6 +86,8 @@ struct apus_dp_writer_config {
 /** First heartbeat after a write that nobody has acknowledged yet; doubles up to the configured
  *  period. */
 #define APUS_DP_HB_FIRST_NS (4 * APUS_NS_PER_MS)
+/** With more readers, the first HEARTBEATs pause longer; see send/due.c. */
+#define APUS_DP_GREET_FEW_READERS 8
 
 /** What an ACKNACK came to (bits). */
 enum apus_dp_answer {

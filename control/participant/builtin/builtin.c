@@ -664,10 +664,14 @@ static void greet(void *user, const struct apus_prefix *participant)
 	}
 }
 
+/* Among few participants the peer asks again within milliseconds. In a crowd it pauses for long. */
 static void repeat_opening(void *user, const struct apus_prefix *participant)
 {
 	struct apus_participant *p = user;
 
+	if (p->builtin->pairs[APUS_CTL_PUBLICATIONS].writer->match_count <=
+	    APUS_DP_GREET_FEW_READERS)
+		return;
 	for (int i = 0; i < topic_count(p); i++) {
 		const struct apus_ctl_builtin_pair *own = &p->builtin->pairs[i];
 		const struct apus_guid reader =
@@ -679,7 +683,6 @@ static void repeat_opening(void *user, const struct apus_prefix *participant)
 
 		if (to && to->awaited)
 			apus_dp_writer_greet(own->writer, &reader);
-		/* In a crowd, the peer would repeat its HEARTBEAT only after a long pause. */
 		for (struct apus_dp_reader_state *s = *apus_dp_writer_bucket(p->control, &writer);
 		     s; s = s->chain_next)
 			if (apus_guid_equal(&s->guid, &writer))

@@ -21,7 +21,6 @@
 #define AFTER_FRAGMENTS_NS (100 * APUS_NS_PER_MS)
 /* The more readers a writer has, the more of them tend to start at once and to answer late. Each
  * reader beyond the first few adds this much to the pause between first HEARTBEATs (ask/crowd). */
-#define GREET_FEW_READERS   8
 #define GREET_PER_READER_NS (20 * APUS_NS_PER_MS)
 #define GREET_PAUSE_MAX_NS  (2 * APUS_NS_PER_SEC)
 
@@ -170,7 +169,7 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	if (s->awaited && s->acked >= w->sent)
 		interval_ns = apus_seq_max(
 			interval_ns, apus_seq_min(GREET_PER_READER_NS * ((int64_t)w->match_count -
-									 GREET_FEW_READERS),
+									 APUS_DP_GREET_FEW_READERS),
 						  GREET_PAUSE_MAX_NS));
 	r.is_due = !s->silence.asks ||
 		   (silent_ns + backoff_ns) % interval_ns < now.ns - st->reminded_at.ns;
