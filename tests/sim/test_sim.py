@@ -63,6 +63,10 @@ class Simulator(unittest.TestCase):
         self.assertAlmostEqual(figure("max", feed + "freeze node=1 at=100ms for=300ms"), 300000, delta=10000)
         self.assertAlmostEqual(figure("received", feed + "crash node=0 at=250ms"), 250, delta=2)
 
+    def test_a_crowd_repeats_a_withheld_opening_without_being_asked_again(self):
+        report = run("seed=4 --report readers=24 count=1 delay=30ms").stdout
+        self.assertLess(int(re.search(r"with (\d+) packets", report)[1]), 5000)
+
     def test_broken_promises_fail(self):
         for check, words in [
             ("holes", "demote.after=100ms max_samples=8 rate=1k count=3000 outage node=0 at=1ms for=2s"),
