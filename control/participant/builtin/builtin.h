@@ -91,7 +91,7 @@ struct apus_ctl_builtins {
 	struct apus_ctl_historical *historicals;
 
 	struct apus_ctl_alive alive;
-	struct {
+	struct apus_ctl_refilter {
 		struct apus_mono since; /* acknowledgements are held; 0: they are not */
 		struct apus_ctl_repeat_job *jobs;
 		uint32_t bytes;

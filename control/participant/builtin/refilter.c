@@ -8,6 +8,7 @@
 #include "control/filter/keys.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/security.h"
+#include "control/participant/shm/shm.h"
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/writer/internal.h"
 
@@ -22,7 +23,7 @@
 #define JOBS_BYTES (UINT32_C(16) << 20)
 #define JOB_BYTES  1024
 
-/* The current values that one writer owes to one reader. */
+/* The current values that one writer owes to one reader. Without keys, it owes the match's first route. */
 struct apus_ctl_repeat_job {
 	struct apus_ctl_repeat_job *next;
 	struct apus_guid writer;
@@ -77,6 +78,36 @@ static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *
 	p->builtin->refilter.bytes += bytes;
 }
 
+/* A new reader counts a match in shared memory before its writer has the route, and so before that
+ * writer keeps samples for it. */
+static void add_route_job(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+			  const struct apus_ctl_endpoint *reader)
+{
+	struct apus_ctl_refilter *f = &p->builtin->refilter;
+	struct apus_ctl_repeat_job *job =
+		f->bytes + sizeof(*job) <= JOBS_BYTES / 2 ? malloc(sizeof(*job)) : NULL;
+
+	if (!job)
+		return;
+	*job = (struct apus_ctl_repeat_job){
+		f->jobs, writer->guid, {.reader = reader->guid}, sizeof(*job), apus_mono_now()};
+	f->jobs = job;
+	f->bytes += job->bytes;
+}
+
+static bool awaits_route(const struct apus_participant *p, const struct apus_ctl_repeat_job *job)
+{
+	const struct apus_ctl_endpoint *reader =
+		apus_ctl_graph_endpoint(p->graph, &job->repeat.reader);
+	const struct apus_ctl_match *m = NULL;
+
+	while (reader && (m = apus_ctl_graph_next_match(p->graph, reader, m)))
+		if (apus_guid_equal(&apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid,
+				    &job->writer))
+			return apus_ctl_domain_shm_is_pending(p, m);
+	return false;
+}
+
 static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **link)
 {
 	struct apus_ctl_repeat_job *job = *link;
@@ -94,12 +125,15 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 	const bool has_added = apus_ctl_refilter_additions(reader) > additions;
 	const struct apus_ctl_match *m = NULL;
 
-	while (has_added && (m = apus_ctl_graph_next_match(p->graph, reader, m))) {
+	while ((has_added || p->shm) && (m = apus_ctl_graph_next_match(p->graph, reader, m))) {
 		const struct apus_ctl_endpoint *writer =
 			apus_ctl_graph_endpoint_at(p->graph, m->writer);
 
-		if (writer->is_local)
+		if (writer->is_local && has_added)
 			add_job(p, writer, reader);
+		if (writer->is_local && !reader->is_local && p->shm &&
+		    !apus_ctl_domain_shm_has(p, m))
+			add_route_job(p, writer, reader);
 	}
 	if ((reader->is_local ? !p->builtin->refilter.jobs : !reader->match_count) ||
 	    p->builtin->refilter.since.ns)
@@ -120,6 +154,8 @@ static enum apus_dp_repeat_state run_job(struct apus_participant *p,
 
 	if (!w || w->is_feed)
 		return APUS_DP_REPEAT_DONE;
+	if (!job->repeat.keys)
+		return awaits_route(p, job) ? APUS_DP_REPEAT_BLOCKED : APUS_DP_REPEAT_DONE;
 	apus_dp_worker_take_turn(w->worker);
 	state = apus_dp_writer_repeat(w->dp, &job->repeat, apus_mono_now());
 	apus_dp_worker_end_turn(w->worker);

@@ -3,8 +3,8 @@
  * The moment at which a reader's new filter takes effect at its writers.
  *
  * The writers' participant holds back its acknowledgement of the reader's SEDP record until it has
- * published the filter, and its writers have repeated the current values of added keys. So the reader's
- * participant needs to wait for that acknowledgement only.
+ * published the filter and the match's route, and its writers have repeated the current values of added
+ * keys. So the reader's participant needs to wait for that acknowledgement only.
  */
 #ifndef APUS_CONTROL_PARTICIPANT_BUILTIN_REFILTER_H
 #define APUS_CONTROL_PARTICIPANT_BUILTIN_REFILTER_H

@@ -193,6 +193,13 @@ void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apu
 	atomic_store_explicit(&writer->before_write, before_first_write, memory_order_relaxed);
 }
 
+bool apus_ctl_domain_shm_is_pending(const struct apus_participant *p,
+				    const struct apus_ctl_match *match)
+{
+	return p->shm && p->shm->matches[match->idx].pending_id == match->id &&
+	       p->shm->matches[match->idx].counted_id != match->id;
+}
+
 uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
 				       const struct apus_ctl_endpoint *e)
 {
@@ -200,7 +207,6 @@ uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
 	uint32_t count = 0;
 
 	while (p->shm && !e->is_builtin && (m = apus_ctl_graph_next_match(p->graph, e, m)))
-		count += p->shm->matches[m->idx].pending_id == m->id &&
-			 p->shm->matches[m->idx].counted_id != m->id;
+		count += apus_ctl_domain_shm_is_pending(p, m);
 	return count;
 }

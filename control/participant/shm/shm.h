@@ -70,6 +70,9 @@ void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match);
 bool apus_ctl_domain_shm_lives(const struct apus_participant *p, const struct apus_prefix *prefix);
 /** Whether a match takes this route. */
 bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus_ctl_match *match);
+/** True while a match waits for its first route, and is not idle. */
+bool apus_ctl_domain_shm_is_pending(const struct apus_participant *p,
+				    const struct apus_ctl_match *match);
 /** Matches of a local endpoint that wait for their first route, and that statuses leave out. */
 uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
 				       const struct apus_ctl_endpoint *endpoint);

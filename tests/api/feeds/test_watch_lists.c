@@ -120,6 +120,32 @@ static void an_added_key_brings_its_value_and_then_its_updates(void **state)
 	}
 }
 
+/* A new reader counts its match before the writer has the route. The moment must come after that. */
+static void a_new_reader_misses_nothing_behind_its_first_wait(void **state)
+{
+	const char *const spawned[] = {"worker.mode", "spawned", NULL};
+	struct apus_qos qos;
+	struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type};
+
+	(void)state;
+	route_open(&pair, ROUTE_SHM, 7, spawned);
+	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	quote("A", 0);
+	apus_qos_reader_default(&qos);
+	qos.reliability = APUS_RELIABLE;
+	o.qos = &qos;
+	for (int x = 1; x <= 100; x++) {
+		assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, KEYS("A"), &watcher),
+				 0);
+		assert_int_equal(apus_reader_wait_matched(watcher, 1, PATIENCE), 0);
+		assert_int_equal(apus_reader_wait_filter(watcher, PATIENCE), 0);
+		quote("A", x);
+		assert_int_equal(next_x(watcher), x);
+		apus_reader_destroy(watcher);
+	}
+	route_close(&pair);
+}
+
 static void watch_many(enum route route, uint32_t max_samples)
 {
 	static char names[MANY][24];
@@ -329,6 +355,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_added_key_brings_its_value_and_then_its_updates),
+		cmocka_unit_test(a_new_reader_misses_nothing_behind_its_first_wait),
 		cmocka_unit_test(ten_thousand_keys_work_with_any_limits),
 		cmocka_unit_test(a_busy_key_has_no_duplicate),
 		cmocka_unit_test(a_wider_filter_has_a_moment),
