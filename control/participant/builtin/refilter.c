@@ -95,17 +95,13 @@ static void add_route_job(struct apus_participant *p, const struct apus_ctl_endp
 	f->bytes += job->bytes;
 }
 
-static bool awaits_route(const struct apus_participant *p, const struct apus_ctl_repeat_job *job)
+static bool awaits_route(const struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+			 const struct apus_guid *reader)
 {
-	const struct apus_ctl_endpoint *reader =
-		apus_ctl_graph_endpoint(p->graph, &job->repeat.reader);
-	const struct apus_ctl_match *m = NULL;
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, reader);
+	const struct apus_ctl_match *m = e ? apus_ctl_graph_match(p->graph, writer, e) : NULL;
 
-	while (reader && (m = apus_ctl_graph_next_match(p->graph, reader, m)))
-		if (apus_guid_equal(&apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid,
-				    &job->writer))
-			return apus_ctl_domain_shm_is_pending(p, m);
-	return false;
+	return m && apus_ctl_domain_shm_is_pending(p, m);
 }
 
 static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **link)
@@ -155,7 +151,8 @@ static enum apus_dp_repeat_state run_job(struct apus_participant *p,
 	if (!w || w->is_feed)
 		return APUS_DP_REPEAT_DONE;
 	if (!job->repeat.keys)
-		return awaits_route(p, job) ? APUS_DP_REPEAT_BLOCKED : APUS_DP_REPEAT_DONE;
+		return awaits_route(p, e, &job->repeat.reader) ? APUS_DP_REPEAT_BLOCKED
+							       : APUS_DP_REPEAT_DONE;
 	apus_dp_worker_take_turn(w->worker);
 	state = apus_dp_writer_repeat(w->dp, &job->repeat, apus_mono_now());
 	apus_dp_worker_end_turn(w->worker);
