@@ -205,6 +205,43 @@ static void every_size_arrives_whole(void **state)
 	apus_dp_queue_close(b);
 }
 
+/* Neighbours in a burst share their headers if they have one address and length. */
+static void a_burst_of_runs_arrives_whole(void **state)
+{
+	static const uint32_t sizes[] = {1100, 1100, 1100, 1104, 64,   64, 33,
+					 33,   1472, 1472, 1476, 1476, 4};
+	struct apus_dp_queue *a = open_queue(0, 7411, 0);
+	struct apus_dp_queue *b[2] = {open_queue(1, 7411, 0), open_queue(1, 7412, 0)};
+	struct apus_dp_tx tx[APUS_DP_BURST_MAX];
+	uint8_t bytes[1476 + APUS_DP_BURST_MAX];
+	uint64_t total;
+	struct apus_dp_rx rx;
+
+	(void)state;
+	meet(a, b[0]);
+	for (uint32_t i = 0; i < sizeof(bytes); i++)
+		bytes[i] = (uint8_t)(i * 31 + i / 251);
+	total = apus_counter_get(&a->counters.tx_bytes);
+	for (uint32_t i = 0; i < APUS_DP_BURST_MAX; i++) {
+		tx[i] = (struct apus_dp_tx){.to = address_of(1, b[i / 7 % 2]->unicast_port),
+					    .interface_idx = -1,
+					    .iov_count = 1};
+		tx[i].iov[0] = (struct iovec){bytes + i, sizes[i % APUS_ARRAY_LENGTH(sizes)]};
+		total += tx[i].iov[0].iov_len;
+	}
+	assert_int_equal(apus_dp_queue_tx(a, tx, APUS_DP_BURST_MAX), APUS_DP_BURST_MAX);
+	assert_int_equal(apus_counter_get(&a->counters.tx_bytes), total);
+	for (uint32_t i = 0; i < APUS_DP_BURST_MAX; i++) {
+		assert_int_equal(await(b[i / 7 % 2], a, &rx), 1);
+		assert_int_equal(rx.length, tx[i].iov[0].iov_len);
+		assert_memory_equal(rx.bytes, bytes + i, rx.length);
+		apus_dp_queue_release(b[i / 7 % 2], &rx, 1);
+	}
+	apus_dp_queue_close(a);
+	apus_dp_queue_close(b[0]);
+	apus_dp_queue_close(b[1]);
+}
+
 /* Whether or not the headers that were made ready fit, and between ordinary sends. */
 static void what_is_built_in_place_arrives(void **state)
 {
@@ -496,6 +533,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(flows_are_kept_apart),
 		cmocka_unit_test(every_size_arrives_whole),
+		cmocka_unit_test(a_burst_of_runs_arrives_whole),
 		cmocka_unit_test(what_is_built_in_place_arrives),
 		cmocka_unit_test(a_group_reaches_all_members),
 		cmocka_unit_test(our_own_address_is_local),
