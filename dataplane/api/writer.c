@@ -276,8 +276,8 @@ static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, struct apus_dp_cache *
 	change->payload_bytes = bytes;
 	if (src->encoder)
 		return run_encoder(w, src->encoder, now);
-	if (!src->sample ||
-	    APUS_UNLIKELY(bytes > APUS_SHM_INLINE_MAX || bytes > cache->limits.payload_bytes_max))
+	if (!src->sample || APUS_UNLIKELY(bytes > w->worker->config.fragment_bytes ||
+					  bytes > cache->limits.payload_bytes_max))
 		return src->sample ? copy(w, src->sample, w->fixed.header, bytes, now)
 				   : copy(w, NULL, src->payload, bytes, now);
 	slot = acquire(w, cache, bytes, now);

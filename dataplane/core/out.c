@@ -171,7 +171,7 @@ static uint32_t path_room(const struct apus_dp_out *out, const struct apus_dp_ad
 }
 
 /* Returns the buffer for a further datagram. If there is none, the output is sent and begins anew. */
-static APUS_NOINLINE uint8_t *make_room(struct apus_dp_out *out)
+static inline uint8_t *make_room(struct apus_dp_out *out)
 {
 	uint8_t *buffer = trim_newest(out);
 
