@@ -100,7 +100,7 @@ enum apus_ip_verdict apus_ip_arp_input(struct apus_ip *ip, const uint8_t *packet
 		return apus_ip_drop(ip, APUS_IP_DROP_ARP);
 	uint16_t operation = apus_ip_get16(packet + 6);
 	const uint8_t *sender = packet + 14, *sender_mac = packet + 8;
-	struct apus_ip_endpoint from = apus_ip_endpoint_v4(sender, 0);
+	const struct apus_ip_key from = {{0, (uint64_t)apus_ip_load32(sender) << 32}};
 	bool for_us = apus_ip_load32(packet + 24) == ip->ipv4;
 
 	if (!is_sender(ip, sender, operation))
@@ -112,16 +112,16 @@ enum apus_ip_verdict apus_ip_arp_input(struct apus_ip *ip, const uint8_t *packet
 		conflict(ip, sender_mac, now);
 	} else if (operation == ARP_REPLY) {
 		apus_ip_note_neighbour(ip, for_us ? APUS_IP_NOTICE_ANSWER : APUS_IP_NOTICE_CLAIM,
-				       AF_INET, from.ip, sender_mac, now);
+				       AF_INET, from, sender_mac, now);
 	} else if (for_us) {
 		/* A router may ask from its address in another network. It gets an answer, and no entry. */
 		if (((apus_ip_load32(sender) ^ ip->ipv4) & ip->ipv4_mask) == 0 &&
 		    apus_ip_load32(sender))
-			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET, from.ip,
+			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET, from,
 					       sender_mac, now);
 		answer(ip, packet, now);
 	} else if (apus_ip_load32(sender)) {
-		apus_ip_note_neighbour(ip, APUS_IP_NOTICE_CLAIM, AF_INET, from.ip, sender_mac, now);
+		apus_ip_note_neighbour(ip, APUS_IP_NOTICE_CLAIM, AF_INET, from, sender_mac, now);
 	}
 	return APUS_IP_CONSUMED;
 }

@@ -345,7 +345,7 @@ bool apus_ip_park(struct apus_ip *ip, uint32_t neighbour_idx, const struct apus_
 
 /* sibling.c: both act on what a frame has said, and keep it as the notice. */
 void apus_ip_note_neighbour(struct apus_ip *ip, enum apus_ip_notice_kind kind, uint16_t family,
-			    const uint8_t *ip16, const uint8_t mac[6], struct apus_mono now);
+			    struct apus_ip_key address, const uint8_t mac[6], struct apus_mono now);
 void apus_ip_note_query(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, uint8_t version,
 			int64_t max_ns, struct apus_mono now);
 

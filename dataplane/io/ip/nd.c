@@ -176,8 +176,8 @@ static enum apus_ip_verdict solicitation(struct apus_ip *ip, const uint8_t *pack
 		conflict(ip, find_own(ip, packet + 8), source_mac, now);
 	} else if (own) {
 		if (mac && own->usable && !ip->probing && is_on_link(ip, packet + 8))
-			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET6, packet + 8,
-					       mac, now);
+			apus_ip_note_neighbour(ip, APUS_IP_NOTICE_REQUEST, AF_INET6,
+					       apus_ip_key_of(packet + 8), mac, now);
 		solicited(ip, packet, mac ? mac : source_mac, own, now);
 	}
 	return APUS_IP_CONSUMED;
@@ -206,7 +206,7 @@ static enum apus_ip_verdict advertisement(struct apus_ip *ip, const uint8_t *pac
 	else if (mac)
 		apus_ip_note_neighbour(
 			ip, solicited_flag ? APUS_IP_NOTICE_ANSWER : APUS_IP_NOTICE_CLAIM, AF_INET6,
-			target, mac, now);
+			apus_ip_key_of(target), mac, now);
 	return APUS_IP_CONSUMED;
 }
 

@@ -30,10 +30,11 @@ static void apply(struct apus_ip *ip, const struct apus_ip_notice *n, struct apu
 }
 
 void apus_ip_note_neighbour(struct apus_ip *ip, enum apus_ip_notice_kind kind, uint16_t family,
-			    const uint8_t *ip16, const uint8_t mac[6], struct apus_mono now)
+			    struct apus_ip_key address, const uint8_t mac[6], struct apus_mono now)
 {
 	ip->notice = (struct apus_ip_notice){.kind = (uint8_t)kind, .family = family};
-	memcpy(ip->notice.ip, ip16, 16);
+	memcpy(ip->notice.ip, &address.word[0], 8);
+	memcpy(ip->notice.ip + 8, &address.word[1], 8);
 	memcpy(ip->notice.mac, mac, 6);
 	apply(ip, &ip->notice, now);
 }
