@@ -5,7 +5,7 @@
 #include <apus/core.h>
 
 /* Buckets that an addition carries over. */
-#define CARRIED 16
+#define CARRIED 8
 
 static uint32_t idx_at(const struct apus_dp_buckets *b, uint32_t at)
 {
@@ -28,20 +28,18 @@ static void put(struct apus_dp_buckets *b, int64_t hash, uint32_t idx)
 		b->at[locate(b, (uint32_t)hash, idx)] = (uint32_t)hash << b->idx_bits | (idx + 1);
 }
 
-/* The hashes come from all over the owner's memory. A loop of their own lets those misses overlap. */
+/* The hashes come from all over the owner's memory, so each call prefetches those of the next. */
 static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner)
 {
-	uint32_t items[CARRIED], count = 0;
-	int64_t hashes[CARRIED];
-
 	for (uint32_t n = 0; n < CARRIED && t->unmoved; n++) {
-		items[count] = idx_at(&t->now, --t->unmoved);
-		count += t->now.at[t->unmoved] != 0;
+		const uint32_t at = --t->unmoved, idx = idx_at(&t->now, at);
+
+		if (at >= CARRIED && t->now.at[at - CARRIED])
+			__builtin_prefetch((const uint8_t *)owner.items +
+					   idx_at(&t->now, at - CARRIED) * owner.item_bytes);
+		if (t->now.at[at])
+			put(&t->next, owner.hash_of(owner.context, idx), idx);
 	}
-	for (uint32_t i = 0; i < count; i++)
-		hashes[i] = owner.hash_of(owner.context, items[i]);
-	for (uint32_t i = 0; i < count; i++)
-		put(&t->next, hashes[i], items[i]);
 	if (t->unmoved == 0) {
 		apus_dp_block_fini(&t->now.block, owner.budget);
 		*t = (struct apus_dp_hash){.now = t->next};

@@ -35,6 +35,8 @@ struct apus_dp_hash_owner {
 	int64_t (*hash_of)(const void *context, uint32_t idx);
 	const void *context;
 	struct apus_budget *budget;
+	const void *items; /* the array that hash_of() reads, to be prefetched */
+	size_t item_bytes;
 };
 
 /** Makes room for `capacity` items. The first call takes its

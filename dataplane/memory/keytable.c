@@ -28,7 +28,7 @@ static int64_t hash_of(const void *table, uint32_t idx)
 
 static struct apus_dp_hash_owner owner(const struct apus_dp_keytable *t)
 {
-	return (struct apus_dp_hash_owner){hash_of, t, t->budget};
+	return (struct apus_dp_hash_owner){hash_of, t, t->budget, t->lines, APUS_LINE_BYTES};
 }
 
 int apus_dp_keytable_reserve(struct apus_dp_keytable *t, uint32_t capacity, uint32_t key_bytes,

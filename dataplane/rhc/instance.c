@@ -35,7 +35,8 @@ static int64_t stored_hash(const void *table, uint32_t item)
 
 static struct apus_dp_hash_owner owner_of(const struct apus_dp_instances *t)
 {
-	return (struct apus_dp_hash_owner){stored_hash, t, t->options.budget};
+	return (struct apus_dp_hash_owner){stored_hash, t, t->options.budget, t->hashes,
+					   sizeof(uint32_t)};
 }
 
 static void compute_key_hash(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
