@@ -55,11 +55,10 @@ const uint8_t *apus_wire_value_bytes(struct apus_wire_value *value, size_t count
 
 static void align(struct apus_wire_value *value, size_t alignment)
 {
-	const size_t bytes = -(size_t)(value->cursor.at - value->start) & (alignment - 1);
-	const uint8_t *padding = apus_wire_take(&value->cursor, bytes);
-
-	if (padding && value->clears_padding)
-		memset((uint8_t *)padding, 0, bytes);
+	for (uint8_t *padding; (size_t)(value->cursor.at - value->start) & (alignment - 1) &&
+			       (padding = (uint8_t *)apus_wire_take(&value->cursor, 1));)
+		if (value->clears_padding)
+			*padding = 0;
 }
 
 uint8_t apus_wire_value_u8(struct apus_wire_value *value)

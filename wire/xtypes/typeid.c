@@ -12,17 +12,14 @@
 static bool enter_bytes(struct apus_wire_value *outer, size_t bytes,
 			struct apus_wire_value *inner_out)
 {
-	const uint8_t *at;
+	const uint8_t *at = apus_wire_take(&outer->cursor, bytes);
 
-	*inner_out = *outer;
-	at = apus_wire_take(&outer->cursor, bytes);
-	if (!at) {
-		inner_out->cursor.failed = true;
-		return false;
-	}
-	inner_out->cursor.at = at;
-	inner_out->cursor.end = at + bytes;
-	return true;
+	/* Field by field: a copy of the whole would wait for the store to its cursor. */
+	*inner_out =
+		(struct apus_wire_value){{at, at ? at + bytes : NULL, outer->cursor.little, !at},
+					 outer->start,
+					 outer->clears_padding};
+	return at != NULL;
 }
 
 bool apus_wire_value_enter(struct apus_wire_value *outer, struct apus_wire_value *inner_out)
@@ -46,15 +43,11 @@ bool apus_wire_value_member(struct apus_wire_value *object, uint32_t *id_out,
 	*id_out = header & EMHEADER_ID;
 	if (code < 4)
 		return enter_bytes(object, (size_t)1 << code, inner_out);
+	if (code == 4)
+		return apus_wire_value_enter(object, inner_out);
 	ahead = *object;
 	bytes = apus_wire_value_u32(&ahead);
-	if (code == 4) {
-		*object = ahead;
-	} else {
-		bytes *= code == 5 ? 1 : code == 6 ? 4 : 8;
-		bytes += 4;
-	}
-	return enter_bytes(object, bytes, inner_out);
+	return enter_bytes(object, 4 + bytes * (code == 5 ? 1 : code == 6 ? 4 : 8), inner_out);
 }
 
 /* TypeIdentifierWithDependencies: of TypeIdentifierWithSize only the identifier is wanted. */
