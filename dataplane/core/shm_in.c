@@ -69,6 +69,9 @@ static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end,
 	return apus_shm_area_find(area, offset, bytes);
 }
 
+/* A core waits for about ten lines at a time. A further prefetch would stall the reader until one has come. */
+#define IN_FLIGHT_BYTES (10 * APUS_LINE_BYTES)
+
 void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *cell)
 {
 	/* Relaxed, both: they only choose the lines to prefetch. */
@@ -78,7 +81,7 @@ void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *ce
 		find_buffer(end, apus_shm_load(&cell[APUS_SHM_HEAD_WORDS], relaxed), 0, bytes);
 
 	if (buffer)
-		apus_prefetch(buffer, bytes);
+		apus_prefetch(buffer, bytes < IN_FLIGHT_BYTES ? bytes : IN_FLIGHT_BYTES);
 	/* The writer reads these lines when it collects its slots, and the reader is about to change them. */
 	apus_prefetch_owned(&end->page->seat.cursor, 1);
 	apus_prefetch_owned(end->page->pins, 1);
