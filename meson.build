@@ -14,6 +14,12 @@ hidden = ['-fvisibility=hidden', '-D_GNU_SOURCE', '-Wno-missing-field-initialize
 add_project_arguments(hidden, language: 'c')
 if get_option('invariants') or get_option('b_sanitize') != 'none'
   add_project_arguments('-DAPUS_INVARIANTS=1', language: 'c')
+else
+  # Intel processors from Skylake to Cascade Lake decode a jump anew each time if it touches a 32-byte boundary
+  # (erratum SKX102). The assembler pads such jumps. The link-time optimiser needs the option in every object.
+  padded_jumps = ['-mbranches-within-32B-boundaries', '-Wa,-mbranches-within-32B-boundaries']
+  add_project_arguments(cc.first_supported_argument(padded_jumps), language: 'c')
+  add_project_arguments(cxx.first_supported_argument(padded_jumps), language: 'cpp')
 endif
 # GCC clears and copies structs of 128 bytes and more by "rep stos", which takes some 30 cycles to begin: several
 # times a sample. Vector stores save an eighth of what a sample costs.
@@ -21,7 +27,6 @@ endif
 add_project_arguments(cc.get_supported_arguments('-mtune=skylake',
   '-mmemset-strategy=vector_loop:1024:noalign,libcall:-1:noalign',
   '-mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign'), language: 'c')
-
 # A release build optimises the libraries across files. Meson's b_lto would also do that for each of
 # the 200 test programs, which takes many minutes. So the objects hold machine code as well, and
 # only the targets that add `lto_link_args` use the link-time optimiser.
