@@ -42,66 +42,22 @@ uint64_t apus_ctl_refilter_additions(const struct apus_ctl_endpoint *reader)
 			10);
 }
 
-static void add_job(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
-		    const struct apus_ctl_endpoint *reader)
-{
-	const struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
-	const char *text = apus_wire_record_text(reader->record, reader->record->filter.added);
-	const uint32_t bytes = JOB_BYTES + reader->record->filter.added.bytes;
-	struct apus_ctl_repeat_job *job =
-		p->builtin->refilter.bytes + bytes <= JOBS_BYTES ? malloc(sizeof(*job)) : NULL;
-	struct apus_filter_error error = {.reason = "too many such requests wait"};
-	struct apus_dp_predicate *keys;
-
-	if (!job || apus_ctl_filter_compile(writer->own->local.type, text + strcspn(text, " "),
-					    NULL, 0, &limits, &keys, &error) != 0) {
-		apus_warn(
-			"writer \"%s\" cannot send the current values of the keys that reader " APUS_GUID_FORMAT
-			" has added: %s",
-			apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid),
-			error.reason);
-		free(job);
-		return;
-	}
-	*job = (struct apus_ctl_repeat_job){p->builtin->refilter.jobs,
-					    writer->guid,
-					    {.reader = reader->guid, .keys = keys},
-					    bytes,
-					    apus_mono_now()};
-	if (writer->record->qos.ownership == APUS_EXCLUSIVE &&
-	    apus_ctl_filter_compile_for_keys(writer->own->local.type, text + strcspn(text, " "),
-					     &limits, &job->repeat.disposed) != 0)
-		apus_warn("writer \"%s\" has no memory to tell reader " APUS_GUID_FORMAT
-			  " which of its added keys are disposed",
-			  apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid));
-	p->builtin->refilter.jobs = job;
-	p->builtin->refilter.bytes += bytes;
-}
-
-/* A new reader counts a match in shared memory before its writer has the route, and so before that
- * writer keeps samples for it. */
-static void add_route_job(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
-			  const struct apus_ctl_endpoint *reader)
+/* Returns NULL if there is no memory, or if the jobs would then take more than `most_bytes`. */
+static struct apus_ctl_repeat_job *add_job(struct apus_participant *p,
+					   const struct apus_ctl_endpoint *writer,
+					   const struct apus_ctl_endpoint *reader, uint32_t bytes,
+					   uint32_t most_bytes)
 {
 	struct apus_ctl_refilter *f = &p->builtin->refilter;
 	struct apus_ctl_repeat_job *job =
-		f->bytes + sizeof(*job) <= JOBS_BYTES / 2 ? malloc(sizeof(*job)) : NULL;
+		f->bytes + bytes <= most_bytes ? malloc(sizeof(*job)) : NULL;
 
 	if (!job)
-		return;
+		return NULL;
 	*job = (struct apus_ctl_repeat_job){
-		f->jobs, writer->guid, {.reader = reader->guid}, sizeof(*job), apus_mono_now()};
-	f->jobs = job;
-	f->bytes += job->bytes;
-}
-
-static bool awaits_route(const struct apus_participant *p, const struct apus_ctl_endpoint *writer,
-			 const struct apus_guid *reader)
-{
-	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, reader);
-	const struct apus_ctl_match *m = e ? apus_ctl_graph_match(p->graph, writer, e) : NULL;
-
-	return m && apus_ctl_domain_shm_is_pending(p, m);
+		f->jobs, writer->guid, {.reader = reader->guid}, bytes, apus_mono_now()};
+	f->bytes += bytes;
+	return f->jobs = job;
 }
 
 static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **link)
@@ -115,6 +71,57 @@ static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **lin
 	free(job);
 }
 
+static void owe_values(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+		       const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
+	const char *text = apus_wire_record_text(reader->record, reader->record->filter.added);
+	struct apus_ctl_repeat_job *job = add_job(
+		p, writer, reader, JOB_BYTES + reader->record->filter.added.bytes, JOBS_BYTES);
+	struct apus_filter_error error = {.reason = "too many such requests wait"};
+	struct apus_dp_predicate *keys;
+
+	if (!job || apus_ctl_filter_compile(writer->own->local.type, text + strcspn(text, " "),
+					    NULL, 0, &limits, &keys, &error) != 0) {
+		apus_warn(
+			"writer \"%s\" cannot send the current values of the keys that reader " APUS_GUID_FORMAT
+			" has added: %s",
+			apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid),
+			error.reason);
+		if (job)
+			end_job(p, &p->builtin->refilter.jobs);
+		return;
+	}
+	job->repeat.keys = keys;
+	if (writer->record->qos.ownership == APUS_EXCLUSIVE &&
+	    apus_ctl_filter_compile_for_keys(writer->own->local.type, text + strcspn(text, " "),
+					     &limits, &job->repeat.disposed) != 0)
+		apus_warn("writer \"%s\" has no memory to tell reader " APUS_GUID_FORMAT
+			  " which of its added keys are disposed",
+			  apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid));
+}
+
+/* A new reader counts a match in shared memory before its writer has the route, and so before that
+ * writer keeps samples for it. */
+static void owe_route(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+		      const struct apus_ctl_endpoint *reader)
+{
+	if (!add_job(p, writer, reader, sizeof(struct apus_ctl_repeat_job), JOBS_BYTES / 2))
+		apus_warn(
+			"writer \"%s\" confirms the filter of reader " APUS_GUID_FORMAT
+			" early, because too many readers are joining; that reader may miss its first samples",
+			apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid));
+}
+
+static bool awaits_route(const struct apus_participant *p, const struct apus_ctl_endpoint *writer,
+			 const struct apus_guid *reader)
+{
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, reader);
+	const struct apus_ctl_match *m = e ? apus_ctl_graph_match(p->graph, writer, e) : NULL;
+
+	return m && apus_ctl_domain_shm_is_pending(p, m);
+}
+
 void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_endpoint *reader,
 			     uint64_t additions)
 {
@@ -126,10 +133,10 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 			apus_ctl_graph_endpoint_at(p->graph, m->writer);
 
 		if (writer->is_local && has_added)
-			add_job(p, writer, reader);
+			owe_values(p, writer, reader);
 		if (writer->is_local && !reader->is_local && p->shm &&
 		    !apus_ctl_domain_shm_has(p, m))
-			add_route_job(p, writer, reader);
+			owe_route(p, writer, reader);
 	}
 	if ((reader->is_local ? !p->builtin->refilter.jobs : !reader->match_count) ||
 	    p->builtin->refilter.since.ns)
