@@ -72,6 +72,11 @@ static int fail_path(struct apus_ctl_filter_operands *o, const struct apus_ctl_f
 	int length = e->length < 40 ? (int)e->length : 40;
 	const char *name = o->expression + position;
 
+	if (result == APUS_ENOENT && e->type->name && !strcmp(e->type->name, "apus::Opaque"))
+		return apus_ctl_filter_fail(
+			o->error, position, (uint32_t)e->length,
+			"the opaque type has no member '%.*s'; a filter needs the topic's own type",
+			length, name);
 	if (result == APUS_ENOENT)
 		return apus_ctl_filter_fail(
 			o->error, position, (uint32_t)e->length, "%.64s has no member '%.*s'",

@@ -161,7 +161,7 @@ static int fail_layout(const struct apus_writer *w, int rc)
 			? "the elements of a sequence cannot be filled in place in this representation"
 		: rc == APUS_ELIMIT
 			? "the sample is larger than max_sample_bytes"
-			: "a string, sequence or bitmask of the sample exceeds its bound or is malformed";
+			: "a string, sequence or bitmask of the sample exceeds its bound or is malformed; check its lengths and pointers against the type";
 
 	return apus_fail(rc, "writer \"%s\": %s", w->topic, cause);
 }

@@ -161,7 +161,7 @@ static APUS_NOINLINE int encode_again(struct apus_writer *w, const void *sample,
 	if (slot == APUS_EENCODING)
 		return apus_fail(
 			slot,
-			"writer \"%s\": a string, sequence or bitmask of the sample exceeds its bound or is malformed",
+			"writer \"%s\": a string, sequence or bitmask of the sample exceeds its bound or is malformed; check its lengths and pointers against the type",
 			w->topic);
 	if (slot < 0)
 		return slot;
@@ -324,7 +324,7 @@ static APUS_COLD int refuse(struct apus_writer *w, uint32_t slot, const void *lo
 	if (is_key)
 		return apus_fail(
 			rc,
-			"writer \"%s\": the key of the sample is malformed or longer than %u bytes",
+			"writer \"%s\": the key of the sample is malformed or longer than %u bytes; shorten its key members, or use a hash of them as the key",
 			w->topic, w->plan->max_bytes);
 	/* An acknowledgement frees an unregistered instance. */
 	w->awaits_instance =

@@ -31,7 +31,8 @@ struct apus_writer_options {
 	struct apus_publisher *publisher;      /**< the group to join; see <apus/group.h> */
 	uint32_t worker_idx;                   /**< the worker that owns the writer */
 	uint32_t loans; /**< how many samples apus_loan() lends at a time, up to 65,536 */
-	/** The writer sends to this reader only. Other readers discover the writer but get nothing. */
+	/** The writer sends to this reader only. Other readers discover the writer but get nothing.
+	 *  A known reader of another topic is refused. */
 	const struct apus_guid *sole_reader;
 
 	/** A sample counts as stored when so many stores have synced it; 0: one. The history keeps it

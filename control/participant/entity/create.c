@@ -36,11 +36,35 @@ static int read_options(const void *given, size_t min_bytes, void *out, size_t o
 	return 0;
 }
 
+/* A reader that has not been discovered yet passes. */
+static int check_sole_reader(struct apus_participant *p, const struct apus_writer_options *o)
+{
+	const struct apus_ctl_endpoint *e;
+	int rc = 0;
+
+	/* A built-in or vendor-specific reader never matches an application's writer. */
+	if (!apus_guid_is_reader(o->sole_reader) || apus_guid_eid(o->sole_reader).value & 0xc0)
+		return apus_fail(
+			APUS_EINVAL,
+			"sole_reader is not the GUID of a reader; take it from apus_reader_guid() or from discovery");
+	if (!p || !o->topic || !apus_dp_alive(p->fork_count))
+		return 0;
+	pthread_mutex_lock(&p->lock);
+	e = apus_ctl_graph_endpoint(p->graph, o->sole_reader);
+	if (e && strcmp(apus_ctl_graph_topic(p->graph, e), o->topic) != 0)
+		rc = apus_fail(
+			APUS_EINVAL,
+			"writer \"%s\": sole_reader reads the topic \"%s\"; name a reader of the writer's topic",
+			o->topic, apus_ctl_graph_topic(p->graph, e));
+	pthread_mutex_unlock(&p->lock);
+	return rc;
+}
+
 int apus_writer_new(struct apus_participant *participant, const struct apus_writer_options *options,
 		    struct apus_writer **writer_out)
 {
 	struct apus_writer_options o = {0};
-	const int rc = read_options(options, WRITER_BYTES_MIN, &o, sizeof(o));
+	int rc = read_options(options, WRITER_BYTES_MIN, &o, sizeof(o));
 	const struct apus_endpoint_options common = {.topic = o.topic,
 						     .type = o.type,
 						     .type_name = o.type_name,
@@ -54,12 +78,8 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 							.stores = o.stores,
 							.stream = o.stream};
 
-	/* A built-in or vendor-specific reader never matches an application's writer. */
-	if (o.sole_reader &&
-	    (!apus_guid_is_reader(o.sole_reader) || apus_guid_eid(o.sole_reader).value & 0xc0))
-		return apus_fail(
-			APUS_EINVAL,
-			"sole_reader is not the GUID of a reader; take it from apus_reader_guid() or from discovery");
+	if (rc == 0 && o.sole_reader)
+		rc = check_sole_reader(participant, &o);
 	return rc ? rc : apus_ctl_writer_create(participant, &common, o.data, purpose, writer_out);
 }
 

@@ -187,6 +187,7 @@ static void options_that_exclude_each_other_are_refused(void **state)
 						    .sole_reader = &nobody};
 	const struct apus_start start = {0};
 	struct apus_reader_options o;
+	struct apus_reader *other;
 	struct apus_writer *w;
 	struct apus_qos qos;
 
@@ -195,6 +196,15 @@ static void options_that_exclude_each_other_are_refused(void **state)
 	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
 	nobody.bytes[15] = 0xc7; /* a built-in reader */
 	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
+	o = reliable_reader(&qos);
+	o.topic = "Other";
+	assert_int_equal(apus_reader_new(pair.w, &o, &other), 0);
+	nobody = apus_reader_guid(other);
+	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "reads the topic \"Other\""));
+	o.type = apus_type_opaque(false);
+	o.filter_expression = "number > 3";
+	refuses(o, APUS_EFILTER, "a filter needs the topic's own type");
 	o = reliable_reader(&qos);
 	o.resume = &start;
 	qos.history = APUS_KEEP_LAST;
