@@ -327,7 +327,9 @@ static int join(const struct apus_predicate *a, const struct apus_predicate *b,
 	struct writing w = {.text = NULL};
 
 	if (!a || !b || !predicate_out || a->type != b->type)
-		return apus_fail_argument();
+		return apus_fail(
+			APUS_EINVAL,
+			"joining needs two predicates of one type, and a place for the result");
 	put_operand(&w, a, binding);
 	put(&w, binding == BINDS_AND ? " AND " : " OR ");
 	put_operand(&w, b, binding);

@@ -324,7 +324,7 @@ static APUS_COLD int refuse(struct apus_writer *w, uint32_t slot, const void *lo
 	if (is_key)
 		return apus_fail(
 			rc,
-			"writer \"%s\": the key of the sample is malformed or longer than %u bytes; shorten its key members, or use a hash of them as the key",
+			"writer \"%s\": the key of the sample is malformed, or longer than %u bytes as CDR with its lengths and padding; shorten its key members, or use a hash of them as the key",
 			w->topic, w->plan->max_bytes);
 	/* An acknowledgement frees an unregistered instance. */
 	w->awaits_instance =

@@ -273,7 +273,7 @@ int apus_ctl_historical_follow(struct apus_reader *r)
 	int state;
 
 	if (!r)
-		return apus_fail_argument();
+		return apus_fail(APUS_EINVAL, "the reader is NULL");
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
 	if (!r->dp->config.reliable || !r->dp->config.transient_local)

@@ -47,7 +47,7 @@ static int check_sole_reader(struct apus_participant *p, const struct apus_write
 		return apus_fail(
 			APUS_EINVAL,
 			"sole_reader is not the GUID of a reader; take it from apus_reader_guid() or from discovery");
-	if (!p || !o->topic || !apus_dp_alive(p->fork_count))
+	if (!p || !o->topic || !*o->topic || !apus_dp_alive(p->fork_count))
 		return 0;
 	pthread_mutex_lock(&p->lock);
 	e = apus_ctl_graph_endpoint(p->graph, o->sole_reader);

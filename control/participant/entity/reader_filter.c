@@ -207,7 +207,7 @@ int64_t apus_ctl_reader_set_filter(struct apus_reader *reader, const char *expre
 	int rc;
 
 	if (!reader)
-		return apus_fail_argument();
+		return apus_fail(APUS_EINVAL, "the reader is NULL");
 	p = reader->participant;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;

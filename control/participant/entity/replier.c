@@ -104,7 +104,7 @@ static int address(struct apus_replier *replier, const struct apus_request_id *i
 	bool is_matched;
 
 	if (!w || !id)
-		return apus_fail_argument();
+		return apus_fail(APUS_EINVAL, "the replier or the request id is NULL");
 	if (!apus_dp_alive(w->fork_count))
 		return APUS_ECLOSED;
 	*options_out = (struct apus_write_options){

@@ -221,7 +221,7 @@ static int begin_request(struct apus_requester *rq, struct apus_write_options *o
 	struct apus_writer *w = apus_requester_writer(rq);
 
 	if (!w)
-		return apus_fail_argument();
+		return apus_fail(APUS_EINVAL, "the requester is NULL");
 	if (rq->count == rq->capacity)
 		return apus_fail(
 			APUS_ELIMIT,

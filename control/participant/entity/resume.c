@@ -326,7 +326,7 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 static int check_reader(const struct apus_reader *reader)
 {
 	if (!reader)
-		return apus_fail_argument();
+		return apus_fail(APUS_EINVAL, "the reader is NULL");
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	if (reader->resumes)
