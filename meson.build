@@ -27,6 +27,7 @@ endif
 add_project_arguments(cc.get_supported_arguments('-mtune=skylake',
   '-mmemset-strategy=vector_loop:1024:noalign,libcall:-1:noalign',
   '-mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign'), language: 'c')
+
 # A release build optimises the libraries across files. Meson's b_lto would also do that for each of
 # the 200 test programs, which takes many minutes. So the objects hold machine code as well, and
 # only the targets that add `lto_link_args` use the link-time optimiser.

@@ -55,10 +55,14 @@ const uint8_t *apus_wire_value_bytes(struct apus_wire_value *value, size_t count
 
 static void align(struct apus_wire_value *value, size_t alignment)
 {
-	for (uint8_t *padding; (size_t)(value->cursor.at - value->start) & (alignment - 1) &&
-			       (padding = (uint8_t *)apus_wire_take(&value->cursor, 1));)
+	while ((size_t)(value->cursor.at - value->start) & (alignment - 1)) {
+		uint8_t *padding = (uint8_t *)apus_wire_take(&value->cursor, 1);
+
+		if (!padding)
+			return;
 		if (value->clears_padding)
 			*padding = 0;
+	}
 }
 
 uint8_t apus_wire_value_u8(struct apus_wire_value *value)
