@@ -3,7 +3,7 @@
  * What a stream waits for: its next action, and what limits it. Nothing here changes any state.
  *
  * While a reliable reader lags, its stream *reminds* it with HEARTBEATs of its own. Their pause doubles up
- * to heartbeat.period, and starts over with a new sample. Unanswered reminders demote a reader (../demote.c).
+ * to heartbeat.period, and starts over with an answer and a new sample. Silence demotes a reader (../demote.c).
  */
 #include "dataplane/writer/send/sender.h"
 
@@ -163,9 +163,9 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	struct apus_dp_reminder r = {.longest_ns = period_ns};
 	struct apus_dp_due ping = {.at = {INT64_MAX}};
 
-	/* New samples do not shorten the pause for a reader that stays silent (silent/standard). */
-	if (s->demoted || silent_ns > 2 * period_ns)
-		interval_ns = apus_seq_max(interval_ns, period_ns);
+	/* The pause doubles with the silence, whatever is written (silent/standard). */
+	while (interval_ns < period_ns && (s->demoted || 2 * interval_ns < silent_ns))
+		interval_ns = apus_seq_min(2 * interval_ns, period_ns);
 	if (s->awaited && s->acked >= w->sent)
 		interval_ns = apus_seq_max(
 			interval_ns, apus_seq_min(GREET_PER_READER_NS * ((int64_t)w->match_count -
