@@ -10,6 +10,8 @@
 #define SAMPLES_MIN 30
 /* The first burst on a slow link fills the default socket.send_bytes, where nothing replaces it. */
 #define SOCKET_BYTES 524288
+/* A filtered reader's discovery record, with all headers. */
+#define RECORD_BYTES 466
 
 /* Returns the index of a sample that the reader still has to get, or -1. */
 static int64_t find_missing(const struct item *writer, const struct item *reader, int64_t end)
@@ -102,10 +104,24 @@ bool all_are_probed(bool insists)
 	return true;
 }
 
+/* The time that the filter changes of a host have taken on its uplink. Each goes to all other participants. */
+static int64_t filter_changes_ns(const struct item *item)
+{
+	const int64_t host = node_of(item)->host;
+	int64_t bytes = 0;
+
+	EACH (READER, r)
+		EACH (NODE, node)
+			if (node_of(r)->host == host && node->host != host)
+				bytes += record_of(r)->filter_changes * RECORD_BYTES;
+	return bytes * 8 * SECOND / link_of(item)->up_bps;
+}
+
 void check_stall(const struct item *writer, const struct item *reader)
 {
 	const struct pair *pair = pair_of(writer, reader);
 	int64_t index = MAX(pair->next_index, first_owed(writer, reader)), since_ns = pair->last_ns;
+	int64_t allowed_ns;
 
 	if (world_is_real || now() - since_ns <= patience_ns() || !gets_newest(writer, reader))
 		return;
@@ -122,9 +138,10 @@ void check_stall(const struct item *writer, const struct item *reader)
 	EACH_OF (writer->parent, READER, other)
 		if (other == reader || (!writer->depth && other->reliable))
 			since_ns = MAX(since_ns, disturbed_until(writer, other));
-	check(STALLS, now() - since_ns <= patience_ns(), reader,
+	allowed_ns = patience_ns() + filter_changes_ns(writer);
+	check(STALLS, now() - since_ns <= allowed_ns, reader,
 	      "sample %jd of writer %d was due for %jd ms; %jd ms are allowed", index, writer->idx,
-	      (now() - since_ns) / MS, patience_ns() / MS);
+	      (now() - since_ns) / MS, allowed_ns / MS);
 }
 
 void check_call(const struct item *client, int64_t begun_ns, int result)
