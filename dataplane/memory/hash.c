@@ -6,6 +6,8 @@
 
 /* Buckets that an addition carries over. */
 #define CARRIED 8
+/* So many buckets spread over less than a page of the next table. */
+#define AHEAD 256
 
 static uint32_t idx_at(const struct apus_dp_buckets *b, uint32_t at)
 {
@@ -28,12 +30,24 @@ static void put(struct apus_dp_buckets *b, int64_t hash, uint32_t idx)
 		b->at[locate(b, (uint32_t)hash, idx)] = (uint32_t)hash << b->idx_bits | (idx + 1);
 }
 
+/* A fresh page that is read first faults again at its first write, and that fault interrupts the process's
+ * other cores. This access counts as a write, and changes nothing. */
+static void touch(uint32_t *bucket)
+{
+	/* Relaxed: no other thread uses the table. */
+	(void)__atomic_compare_exchange_n(bucket, &(uint32_t){0}, 0, false, __ATOMIC_RELAXED,
+					  __ATOMIC_RELAXED);
+}
+
 /* The hashes come from all over the owner's memory, so each call prefetches those of the next. */
 static void carry(struct apus_dp_hash *t, struct apus_dp_hash_owner owner)
 {
 	for (uint32_t n = 0; n < CARRIED && t->unmoved; n++) {
 		const uint32_t at = --t->unmoved, idx = idx_at(&t->now, at);
 
+		if (at % AHEAD == 0 && at >= 2 * AHEAD)
+			touch(t->next.at +
+			      (uint64_t)(at - 2 * AHEAD) * t->next.count / t->now.count);
 		if (at >= CARRIED && t->now.at[at - CARRIED])
 			__builtin_prefetch((const uint8_t *)owner.items +
 					   idx_at(&t->now, at - CARRIED) * owner.item_bytes);
