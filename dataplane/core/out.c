@@ -259,7 +259,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *place(struct apus_dp_out *out
 {
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (APUS_LIKELY(d && is_for(d, dest) && has_room(out, d, bytes, has_payload)))
+	if (d && is_for(d, dest) && has_room(out, d, bytes, has_payload))
 		return d;
 	if (!d || out->may_send || !has_room(out, d, bytes + INFO_DST_BYTES, has_payload))
 		d = open_datagram(out, to, d);
@@ -294,8 +294,9 @@ static APUS_ALWAYS_INLINE bool place_payload(struct apus_dp_out *out, const stru
 	const uint32_t bytes =
 		INFO_TS_BYTES + (uint32_t)head_bytes + apus_wire_padded(payload_bytes);
 	/* The longest inline QoS leaves no room to copy the longest payload. */
-	const bool copy = !has_ticket && payload_bytes <= out->copy_bytes &&
-			  APUS_WIRE_HEADER_BYTES + INFO_DST_BYTES + bytes <= room_of(out);
+	const bool copy =
+		APUS_LIKELY(!has_ticket && payload_bytes <= out->copy_bytes &&
+			    APUS_WIRE_HEADER_BYTES + INFO_DST_BYTES + bytes <= room_of(out));
 	struct apus_dp_datagram *d = place(out, to, dest, copy ? bytes : out->pack_bytes, true);
 
 	if (d->timestamp.ns != timestamp.ns)
@@ -420,19 +421,19 @@ bool apus_dp_out_frag_run(struct apus_dp_out *out, const struct apus_wire_data_f
 
 static APUS_NOINLINE void put_in_pieces(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					const struct apus_prefix *dest, struct apus_wall timestamp,
-					const struct apus_wire_data_out *data)
+					struct apus_wire_data_out data)
 {
-	struct apus_wire_data_frag_out whole = {.reader = data->reader,
-						.writer = data->writer,
-						.seq = data->seq,
+	struct apus_wire_data_frag_out whole = {.reader = data.reader,
+						.writer = data.writer,
+						.seq = data.seq,
 						.first = 1,
-						.sample_bytes = data->payload_bytes,
-						.payload = data->payload,
-						.payload_bytes = data->payload_bytes,
-						.key_only = data->key_only};
+						.sample_bytes = data.payload_bytes,
+						.payload = data.payload,
+						.payload_bytes = data.payload_bytes,
+						.key_only = data.key_only};
 
-	if (data->qos)
-		whole.qos = *data->qos;
+	if (data.qos)
+		whole.qos = *data.qos;
 	put_pieces(out, to, dest, timestamp, &whole);
 }
 
@@ -446,7 +447,7 @@ static APUS_ALWAYS_INLINE void put_data(struct apus_dp_out *out, const struct ap
 
 	if (APUS_UNLIKELY(data->payload_bytes > out->mtu.piece_bytes) &&
 	    data->payload_bytes > payload_room(out, to, data->qos)) {
-		put_in_pieces(out, to, dest, timestamp, data);
+		put_in_pieces(out, to, dest, timestamp, *data);
 		return;
 	}
 	copy = place_payload(out, to, dest, timestamp, APUS_WIRE_DATA_BYTES + list_bytes,
@@ -457,12 +458,26 @@ static APUS_ALWAYS_INLINE void put_data(struct apus_dp_out *out, const struct ap
 		refer_payload(out, payload, ticket);
 }
 
+static APUS_NOINLINE void put_any_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
+				       const struct apus_prefix *dest, struct apus_wall timestamp,
+				       struct apus_wire_data_out data,
+				       struct apus_dp_ticket *ticket)
+{
+	put_data(out, to, dest, timestamp, &data, apus_wire_inline_bytes(data.qos), ticket);
+}
+
+/* No call gets the address of the copy, so the usual sample's fields stay in registers. */
 APUS_ALWAYS_INLINE void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					 const struct apus_prefix *dest, struct apus_wall timestamp,
-					 struct apus_wire_data_out *data,
+					 const struct apus_wire_data_out *data,
 					 struct apus_dp_ticket *ticket)
 {
-	put_data(out, to, dest, timestamp, data, apus_wire_inline_bytes(data->qos), ticket);
+	struct apus_wire_data_out copy = *data;
+
+	if (APUS_UNLIKELY(copy.qos || copy.key_only || ticket))
+		put_any_data(out, to, dest, timestamp, *data, ticket);
+	else
+		put_data(out, to, dest, timestamp, &copy, 0, NULL);
 }
 
 static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,

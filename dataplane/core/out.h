@@ -102,11 +102,10 @@ struct apus_wire_builder *apus_dp_out_among_samples(struct apus_dp_out *out,
 /**
  * Adds a DATA whose payload (data->payload, payload_bytes) lies in a slot; see the head of this
  * file for when it is copied. timestamp is what INFO_TS must say; ticket is the slot's, or NULL.
- * Afterwards data->payload may be NULL.
  */
 void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
-		      struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
+		      const struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
 
 /** A path with a small MTU may divide a sample above one piece, so such a sample gets a DATA of its own. */
 static inline bool apus_dp_out_may_batch(const struct apus_dp_out *out,

@@ -57,11 +57,12 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 		.payload = formed.payload,
 		.payload_bytes = formed.bytes,
 		.key_only = e->key_only,
+		.qos = NULL, /* else GCC clears it by unaligned stores, which stall its load */
 	};
 
 	if (APUS_UNLIKELY(formed.converted && !formed.payload))
 		return;
-	if (has_results || APUS_UNLIKELY(e->kind | e->marked | target->inline_qos)) {
+	if (APUS_UNLIKELY(has_results || e->kind | e->marked | target->inline_qos)) {
 		qos = inline_qos_of(w, slot, target, has_results ? info : NULL);
 		d.qos = &qos;
 		if (e->kind != APUS_ALIVE && (target->form & APUS_FORM_HASH_ONLY) && e->key_only &&
