@@ -158,13 +158,14 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	const int64_t period_ns = w->worker->config.heartbeat_ns;
 	const int64_t backoff_ns = w->worker->wheel.backoff_ns;
 	const int64_t silent_ns = now.ns - s->silence.since.ns;
+	const int64_t overdue_ns = silent_ns - (w->has_large ? AFTER_FRAGMENTS_NS : 0);
 	/* The reader gets one reminder in each such interval: after 1, 3, 7, 11 ... of the worker's back-offs. */
 	int64_t interval_ns = 1 + backoff_ns * (s->silence.asks > 1 ? 4 : 2);
 	struct apus_dp_reminder r = {.longest_ns = period_ns};
 	struct apus_dp_due ping = {.at = {INT64_MAX}};
 
 	/* The pause doubles with the silence, whatever is written (silent/standard). */
-	while (interval_ns < period_ns && (s->demoted || 2 * interval_ns < silent_ns))
+	while (interval_ns < period_ns && (s->demoted || 2 * interval_ns < overdue_ns))
 		interval_ns = apus_seq_min(2 * interval_ns, period_ns);
 	if (s->awaited && s->acked >= w->sent)
 		interval_ns = apus_seq_max(
