@@ -178,7 +178,8 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
 	const bool is_rejected =
 		!is_gone && slot != NONE && apus_dp_writer_is_rejected(a->w, slot, a->s->idx);
 
-	if (flight)
+	/* The flight of a rejected sample is a neighbour's (a_lost_repair_for_a_neighbour_delays_no_gap). */
+	if (flight && !is_rejected)
 		skip_flight(a, flight, end);
 	else if (is_gone && a->at.seq == a->end.seq)
 		a->at = end;

@@ -273,6 +273,9 @@ static void drop_filters(struct fan *fan)
 	fan->index = NULL;
 }
 
+/* A multiple of a second and of the timer wheel's span, so that each run meets all timers in the same phase. */
+#define CYCLE_NS (APUS_NS_PER_SEC << 19)
+
 void fan_init(struct fan *fan, uint32_t count, fan_expression_fn *expression, void *user,
 	      const struct fan_options *options)
 {
@@ -288,7 +291,7 @@ void fan_init(struct fan *fan, uint32_t count, fan_expression_fn *expression, vo
 	fan->unaware = options->unaware;
 	/* Relaxed: one thread. */
 	atomic_store_explicit(&fan->epoch.current, 1, memory_order_relaxed);
-	fan->now.ns = ((apus_mono_now().ns + APUS_NS_PER_SEC) >> 28 << 28) + (INT64_C(1) << 28);
+	fan->now.ns = ((apus_mono_now().ns + APUS_NS_PER_SEC) / CYCLE_NS + 1) * CYCLE_NS;
 	if (apus_wire_keyplan_init(&fan->plan, &apus_shape_type, 0) != 0)
 		abort();
 	make_worker(fan, count, options);

@@ -343,6 +343,23 @@ static void rejected_samples_cost_nothing(void **state)
 	fan_fini(&fan);
 }
 
+static void a_lost_repair_for_a_neighbour_delays_no_gap(void **state)
+{
+	const struct fan_options o = {.reliable = true, .max_samples = 16, .per_address = 3};
+
+	(void)state;
+	begin(&o, 1);
+	loss_percent = 100;
+	assert_int_equal(fan_write(&fan, color_of(1), 1), 0); /* for reader 1 */
+	assert_int_equal(fan_write(&fan, color_of(0), 0), 0); /* for reader 0 */
+	fan_ack(&fan, 1, 0, 1, 2);
+	loss_percent = 0;
+	fan_ack(&fan, 0, 0, 3, 2);
+	assert_int_equal(fate[0][1], GAP);
+	assert_int_equal(fate[0][2], DATA);
+	fan_fini(&fan);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -352,6 +369,7 @@ int main(void)
 		cmocka_unit_test(with_changes),
 		cmocka_unit_test(in_batches),
 		cmocka_unit_test(sharing_addresses),
+		cmocka_unit_test(a_lost_repair_for_a_neighbour_delays_no_gap),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
