@@ -51,9 +51,9 @@ struct thread {
 		released; /* for fences: the views of its reads; its own at the last one */
 	struct op op;     /* what it wants to do next */
 	uint64_t history; /* hash of what it has seen: its local state follows from it */
-	bool started, ended;
+	bool started, ended, has_entry;
 	ucontext_t context;
-	jmp_buf at;
+	jmp_buf at, entry;
 	char *stack;
 };
 
@@ -91,11 +91,10 @@ static uint64_t mix(uint64_t h, uint64_t x)
 	return h ^ (h >> 29);
 }
 
-static void join(struct view *v, const struct view *other)
+static void join(struct view *restrict v, const struct view *other)
 {
-	for (uint32_t i = 0; i < word_count; i++)
-		if (v->seen[i] < other->seen[i])
-			v->seen[i] = other->seen[i];
+	for (uint32_t i = 0; i < WORDS; i++)
+		v->seen[i] = v->seen[i] < other->seen[i] ? other->seen[i] : v->seen[i];
 	for (int i = 0; i < EXPLORE_THREADS; i++)
 		if (v->clock[i] < other->clock[i])
 			v->clock[i] = other->clock[i];
@@ -103,10 +102,12 @@ static void join(struct view *v, const struct view *other)
 
 static uint64_t hash_view(const struct view *v)
 {
-	uint64_t h = 1;
+	uint64_t h = mix(1, word_count), eight;
 
-	for (uint32_t i = 0; i < word_count; i++)
-		h = mix(h, v->seen[i]);
+	for (uint32_t i = 0; i < word_count; i += sizeof(eight)) {
+		memcpy(&eight, v->seen + i, sizeof(eight));
+		h = mix(h, eight);
+	}
 	for (int i = 0; i < EXPLORE_THREADS; i++)
 		h = mix(h, v->clock[i]);
 	return h;
@@ -342,8 +343,11 @@ uint64_t explore_op(const char *function, enum explore_kind kind, const apus_shm
 	return t->op.result;
 }
 
+/* A new context costs two system calls, so later executions jump back here. */
 static void entry(void)
 {
+	threads[running].has_entry = true;
+	(void)_setjmp(threads[running].entry);
 	starting();
 	threads[running].ended = true;
 	_longjmp(scheduler, 1);
@@ -360,6 +364,8 @@ static void resume(int i, const struct explore_program *p)
 			_longjmp(t->at, 1);
 		t->started = true;
 		starting = p->thread[i];
+		if (t->has_entry)
+			_longjmp(t->entry, 1);
 		getcontext(&t->context);
 		t->context.uc_stack.ss_sp = t->stack;
 		t->context.uc_stack.ss_size = STACK_BYTES;
@@ -485,7 +491,7 @@ struct explore_result explore(const struct explore_program *program)
 	if (!visited)
 		die("no memory");
 	for (int i = 0; i < EXPLORE_THREADS; i++)
-		threads[i].stack = malloc(STACK_BYTES);
+		threads[i] = (struct thread){.stack = malloc(STACK_BYTES)};
 	trail_count = 0;
 	do {
 		execute(program);
