@@ -106,7 +106,8 @@ static const char *rule_of(int policy)
 		       "needs a finite one, reliability and no coherent access";
 	case APUS_POLICY_PARTITION:
 		return "there can be 64 names of 255 bytes, and none can be NULL";
-	case APUS_POLICY_HISTORY: return "KEEP_LAST needs a depth of 1 to 2147483647";
+	case APUS_POLICY_HISTORY:
+		return "the kind must be KEEP_ALL, or KEEP_LAST with a depth of 1 to 2147483647";
 	case APUS_POLICY_RESOURCE_LIMITS:
 		return "depth <= max_samples_per_instance <= max_samples must hold";
 	case APUS_POLICY_READER_DATA_LIFECYCLE:

@@ -23,7 +23,7 @@ static int read_options(const void *given, size_t min_bytes, void *out, size_t o
 		return apus_fail(APUS_EINVAL,
 				 "options is NULL; pass options with a topic and a type");
 	memcpy(&bytes, given, sizeof(bytes));
-	if (bytes < min_bytes || bytes > BYTES_MAX)
+	if (bytes < min_bytes || bytes > BYTES_MAX || bytes % sizeof(void *))
 		return apus_fail(APUS_EINVAL, "options.size is %zu; set it to sizeof(options)",
 				 bytes);
 	for (size_t i = out_bytes; i < bytes; i++)

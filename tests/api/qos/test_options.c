@@ -118,6 +118,8 @@ static void the_size_says_which_options_a_program_knows(void **state)
 	o.known = reliable_reader(&qos);
 	assert_int_equal(apus_reader_new(pair.r, NULL, &r), APUS_EINVAL);
 	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "options is NULL"));
+	o.known.size = sizeof(o) - 1;
+	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), APUS_EINVAL);
 	o.known.size = 0;
 	assert_int_equal(apus_reader_new(pair.r, &o.known, &r), APUS_EINVAL);
 	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "sizeof(options)"));
