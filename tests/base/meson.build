@@ -10,3 +10,5 @@ test('lock', executable('test_lock', 'test_lock.c', dependencies: [apus_internal
   suite: ['unit', 'stress'], timeout: 120)
 test('thread', executable('test_thread', 'test_thread.c', dependencies: [apus_internal_dep, cmocka]),
   suite: 'unit')
+test('range_sets', executable('test_range_sets', 'test_ranges.c', include_directories: root, dependencies: cmocka),
+  suite: 'unit')
