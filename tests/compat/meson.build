@@ -5,7 +5,8 @@ if get_option('b_sanitize') != 'none' or meson.is_cross_build()
   subdir_done()
 endif
 public_headers = meson.project_source_root() / 'include'
-foreach release : ['0.1', '0.2', '0.3']
+releases = ['0.1', '0.2', '0.3', '0.4']
+foreach release : releases
   common = {'env': {'COMPAT_RELEASE': release}, 'timeout': 240}
   test('compat-abi-' + release, find_program('test_abi.py'), args: [libapus, public_headers],
     suite: 'compat', kwargs: common)
@@ -16,7 +17,12 @@ foreach release : ['0.1', '0.2', '0.3']
     test('compat-commands-' + release, find_program('test_commands.py'),
       args: [apus, shape_main, dpdk_dep.found() ? libapus_dpdk : []], suite: 'compat', kwargs: common)
     test('compat-binaries-' + release, find_program('test_binaries.py'), args: [libapus, public_headers],
-      suite: 'releases', kwargs: common)
+      suite: ['releases'] + (release == releases[-1] ? [] : ['release']), kwargs: common)
+  endif
+  if have_python and release.version_compare('>=0.4')
+    test('compat-python-' + release, find_program(get_option('python_program')), args: files('test_python.py'),
+      env: {'COMPAT_RELEASE': release, 'PYTHONPATH': meson.project_build_root() / 'python'},
+      depends: python_package, suite: 'compat', timeout: 240)
   endif
 endforeach
 test('compat-loading', find_program('test_loading.py'), suite: 'compat', timeout: 120,

@@ -35,7 +35,7 @@ def source_assertions():
     """What source code may rely on, and abidiff does not see or takes for harmless."""
     macros = run("gcc", "-dM", "-E", "-I", RELEASE / "include", "-xc", "-",
                  input=interface.include_all(RELEASE / "include"))
-    for name, value in re.findall(r"^#define (APUS_(?!API|VERSION_)\w+) (.+)$", macros, re.M):
+    for name, value in re.findall(r"^#define (APUS_(?!API|VERSION_)\w+) (?!static )(.+)$", macros, re.M):
         # A mask of all statuses may gain a new status.
         holds = f"({name} & {value}) == {value}" if name.endswith("_MASK") else f"{name} == {value}"
         yield f'_Static_assert({holds}, "{name}");'
@@ -74,6 +74,17 @@ def check_library(library, include, scratch):
     print(f"{len(released)} symbols of release {VERSION} are compatible")
 
 
+def check_includes(include):
+    """A declaration may move to another header, if its old header includes that one."""
+    def names(folder, header):
+        text = run("gcc", "-E", "-P", "-dD", "-I", folder, folder / "apus" / header.name)
+        return set(re.findall(r"\b(?:apus_\w+(?:\(| \{)|APUS_\w+)", text))
+
+    for header in (RELEASE / "include/apus").glob("*.h"):
+        lost = names(RELEASE / "include", header) - names(include, header)
+        assert not lost, f"<apus/{header.name}> no longer declares {sorted(lost)}"
+
+
 def check_the_check(scratch):
     for number, (header, text, altered) in enumerate(BREAKS):
         include = shutil.copytree(RELEASE / "include", scratch / f"include{number}")
@@ -92,6 +103,7 @@ def main():
                       "--no-elf-needed", stub), end="")
             return
         check_library(library, include, scratch)
+        check_includes(include)
         if RELEASE == interface.FIRST_RELEASE:
             check_the_check(scratch)
 

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a durability service such as `apus store` is built from: raw readers that acknowledge after a
+ * commit, and feeds, which give stored changes to one reader under their original identities.
+ */
+#ifndef APUS_STORE_H
+#define APUS_STORE_H
+
+#include <apus/identity.h>
+#include <apus/raw.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- acknowledging after a commit ---- */
+
+/** As apus_raw_reader_create_with_data(), for a reader that acknowledges only when it is told to. It
+ *  announces its max_sample_bytes, for apus_writer_wait_stored(). Writers of its own worker do not wait. */
+APUS_API int apus_raw_reader_create_deferred(struct apus_participant *participant,
+					     const struct apus_endpoint_options *options,
+					     const struct apus_endpoint_data *data,
+					     const struct apus_raw_handler *handler,
+					     struct apus_raw_reader **reader_out);
+/** Marks the changes that has_room has accepted so far. NULL is allowed. Any thread. */
+APUS_API void apus_raw_reader_mark(struct apus_raw_reader *reader);
+/** Acknowledges the marked changes. NULL is allowed. Any thread. */
+APUS_API void apus_raw_reader_acknowledge(struct apus_raw_reader *reader);
+/** Acknowledges no further change of a writer while its match lasts. NULL is allowed. Any thread. */
+APUS_API void apus_raw_reader_reject(struct apus_raw_reader *reader,
+				     const struct apus_guid *writer);
+/** Gives the time until a writer's liveliness lease ends at a reader that defers: negative once it has
+ *  ended, and APUS_INFINITE_NS without a lease or a match. Returns 0, APUS_EINVAL or APUS_ECLOSED. Any thread. */
+APUS_API int apus_raw_reader_lease_left(struct apus_raw_reader *reader,
+					const struct apus_guid *writer, int64_t *left_ns_out);
+
+/** Gives the original identity of a change, and returns its enum apus_feed_tag, or 0 for a plain change.
+ *  The changes of a stream's writer have APUS_FEED_NEXT. Call it inside on_sample, with that pointer. */
+APUS_API unsigned apus_raw_sample_origin(const struct apus_raw_sample *sample,
+					 struct apus_sample_identity *identity_out);
+/** The sequence number of the writer's previous change for this reader. The numbers between the two were
+ *  for other readers, as when a watch list grows. Returns 0 if one of them may be lost, or if the writer is
+ *  not Apus. Call it inside on_sample, with that pointer. */
+APUS_API int64_t apus_raw_sample_previous(const struct apus_raw_sample *sample);
+/** The GUID of a writer's stream, or else its own. Call it as apus_endpoint_info_data(). */
+APUS_API struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info);
+
+/* ---- questions to a store ---- */
+
+/** In a store's participant USER_DATA, followed by 16 hex digits that name its file. Such a store
+ *  answers questions, and exchanges samples with other stores. */
+#define APUS_STORE_FILE_KEY "apus.store="
+
+enum apus_store_question {
+	/** Of a reader: 1 once it has been served, 0 if the store has nothing of its topic. The
+	 *  question's detail is the reader's count of additions to its watch list. */
+	APUS_STORE_HAS_SERVED = 1,
+	/** Of a stream's writer: the highest stored number. The detail is new for each call. */
+	APUS_STORE_LAST_NUMBER = 2,
+	/** Of a stream's writer: a number that the store has with another sample. */
+	APUS_STORE_CONFLICT = 3,
+};
+
+/** Returns the answer, or a negative number to be asked again. It runs as a graph watch's callback. */
+typedef int64_t apus_store_answer_fn(void *user, enum apus_store_question question,
+				     const struct apus_guid *endpoint, uint64_t detail);
+/** Sets or, with NULL, removes the callback. Returns 0, APUS_EINVAL or APUS_ECLOSED. Any thread. */
+APUS_API int apus_store_set_answers(struct apus_participant *participant,
+				    apus_store_answer_fn *answer, void *user);
+
+/* ---- feeds ---- */
+
+/** How many other writers of its instance a stored value can name. */
+#define APUS_FEED_HEARD_MAX 4
+
+/** What a change of a feed means. The tags up to APUS_FEED_CAUGHT_UP, and those from APUS_FEED_REPEATS
+ *  to just below APUS_FEED_VALUE, are notes, which use only `writer`, `seq` and `source_time_ns`. */
+enum apus_feed_tag {
+	/** Plus an index below APUS_FEED_HEARD_MAX: the store had heard `writer` up to `seq` when it
+	 *  got the values that follow. Each index holds until it is sent again. */
+	APUS_FEED_HEARD = 1,
+	APUS_FEED_REMOVED = 5,   /**< retention has removed that writer's changes up to this one */
+	APUS_FEED_PROGRESS = 6,  /**< this is the last change that the store has of that writer */
+	APUS_FEED_CAUGHT_UP = 7, /**< request number `seq` has had all that is stored */
+	APUS_FEED_NEXT = 8,      /**< for a resuming reader; skipped sequence numbers are lost */
+	APUS_FEED_LATER = 9,     /**< the same, where the QoS explains skipped numbers */
+	APUS_FEED_REPEATS = 10,  /**< the values that follow are those of keys that it has added */
+	APUS_FEED_STANDBY = 11,  /**< as APUS_FEED_NEXT, for a change that lost to the owner's */
+	APUS_FEED_LACKS = 12,    /**< the request names this change, and the store ends before it */
+	APUS_FEED_RESTORED = 13, /**< the file was restored from a backup before this change came */
+	APUS_FEED_STANDBY_LATER = 14, /**< APUS_FEED_STANDBY in place of APUS_FEED_LATER */
+	APUS_FEED_PRIVATE = 16,       /**< the first of the notes that only stores exchange */
+	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
+	APUS_FEED_VALUE = 32,
+	APUS_FEED_FLAG_EVENT = 8, /**< it is never delivered twice, not even to restore the order */
+	APUS_FEED_FLAG_LIVE = 16, /**< its writer is alive, and sends the value itself */
+};
+
+/**
+ * As apus_writer_create_for(), for a writer that keeps a sample only until it is acknowledged, whatever
+ * durability it offers. Write once apus_writer_matched() is 1. Other Apus readers do not match it.
+ * The GUID of another store's participant stands for that store's reliable readers.
+ */
+APUS_API int apus_feed_create(struct apus_participant *participant,
+			      const struct apus_endpoint_options *options,
+			      const struct apus_guid *reader, struct apus_writer **feed_out);
+/** As apus_write_raw(), with the sample's `writer` and `seq` as its original identity. */
+APUS_API int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *sample,
+			     unsigned tag);
+/** True if a reader understands apus_feed_write(). Others get apus_write_raw(). Call it as
+ *  apus_endpoint_info_data(). */
+APUS_API bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info);
+/** An SQL expression for the keys whose values a reader with a watch list awaits; "" if there are none.
+ *  `*additions_out` grows each time it adds keys. Call it as apus_endpoint_info_data(). */
+APUS_API const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,
+						   uint64_t *additions_out);
+
+/** The most writers that a request names. */
+#define APUS_FEED_REQUEST_WRITERS 160
+
+/** What a resuming reader wants. The reader drops what it gets beyond that. */
+struct apus_feed_request {
+	uint32_t number; /**< grows with each request */
+	bool is_open;    /**< false: the reader is live, and wants only APUS_FEED_PROGRESS */
+	/** Where other writers start. INT64_MIN: at their oldest change. INT64_MAX: nowhere, because
+	 *  an ordinary reader asks for the holes of its streams. */
+	int64_t time_ns;
+	uint32_t count;
+	struct apus_sample_identity last[APUS_FEED_REQUEST_WRITERS]; /**< that it has */
+};
+
+/** Reads a reader's GROUP_DATA. Returns false if the reader does not resume. Any thread, also inside
+ *  the callback of a graph watch. */
+APUS_API bool apus_feed_request_read(struct apus_bytes group_data,
+				     struct apus_feed_request *request_out);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
