@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SECOND  INT64_C(1000000000)
 #define SAMPLES 10
 
 /* A compiled expression. */
@@ -113,7 +112,7 @@ static int receive(struct apus_reader *reader, int count)
 	struct apus_shape shape;
 	int total = 0;
 
-	while (count > 0 && apus_reader_wait(reader, SECOND) == 0) {
+	while (count > 0 && apus_reader_wait(reader, APUS_SECOND_NS) == 0) {
 		while (apus_take(reader, &sample, 1, NULL) == 1) {
 			if (sample.info.valid_data &&
 			    apus_type_decode(&apus_shape_type, sample.payload, sample.payload_bytes,
@@ -132,8 +131,15 @@ int main(int argc, char **argv)
 {
 	const char *interface = argc > 1 ? argv[1] : "lo", *domain = argc > 2 ? argv[2] : "77";
 	struct apus_participant *here = join(interface, domain), *there = join(interface, domain);
-	struct apus_endpoint_options options = {.topic = "Square", .type = &apus_shape_type};
 	struct apus_qos reader_qos;
+	const struct apus_writer_options out = {
+		.size = sizeof(out), .topic = "Square", .type = &apus_shape_type};
+	const struct apus_reader_options in = {.size = sizeof(in),
+					       .topic = "Square",
+					       .type = &apus_shape_type,
+					       .qos = &reader_qos,
+					       .filter_class = "SUM",
+					       .filter_expression = "12"};
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	int total;
@@ -141,14 +147,10 @@ int main(int argc, char **argv)
 	apus_qos_reader_default(&reader_qos);
 	reader_qos.reliability = APUS_RELIABLE;
 	reader_qos.history = APUS_KEEP_ALL;
-	if (apus_writer_create(here, &options, &writer) != 0)
-		return 1;
-	options.qos = &reader_qos;
-	options.filter_class = "SUM";
-	options.filter_expression = "12";
-	if (apus_reader_create(there, &options, &reader) != 0 ||
-	    apus_reader_wait_matched(reader, 1, 10 * SECOND) != 0 ||
-	    apus_writer_wait_matched(writer, 1, 10 * SECOND) != 0)
+	if (apus_writer_new(here, &out, &writer) != 0 ||
+	    apus_reader_new(there, &in, &reader) != 0 ||
+	    apus_reader_wait_matched(reader, 1, 10 * APUS_SECOND_NS) != 0 ||
+	    apus_writer_wait_matched(writer, 1, 10 * APUS_SECOND_NS) != 0)
 		return 1;
 	for (int i = 0; i < SAMPLES; i++) {
 		struct apus_shape shape = {.color = "RED", .x = i, .y = i, .shapesize = 30};

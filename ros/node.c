@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Contexts, their nodes and endpoints, and the sample that lists them in the graph. */
+/* Contexts, their nodes, and the sample that lists them in the graph. */
 #include "ros/node.h"
 
 #include <ctype.h>
@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include <apus/log.h>
-#include <apus/raw.h>
 
 #include "ros/error.h"
 
@@ -152,124 +151,6 @@ void apus_ros_delist(struct apus_ros_node *node, const struct apus_writer *write
 	pthread_mutex_unlock(&context->lock);
 }
 
-/* ---- publishers and subscriptions ---- */
-
-int apus_ros_user_data(const char *label, const struct apus_endpoint_options *options,
-		       struct apus_ros_user_data *data_out)
-{
-	const bool is_opaque = options->type == apus_type_opaque(false);
-	char hash[APUS_ROS_HASH_BYTES] = "opaque";
-	int rc;
-
-	if (!options->type || apus_type_check(options->type) != 0)
-		return apus_ros_fail(APUS_EINVAL, "%s: the type is missing or invalid",
-				     options->topic);
-	rc = is_opaque ? 0 : apus_ros_type_hash(options->type, hash);
-	/* Jazzy on Cyclone DDS warns of an endpoint without USER_DATA. */
-	snprintf(data_out->text, sizeof(data_out->text), "%.63s%s=%s;", label,
-		 is_opaque ? "apus.type" : "typehash", hash);
-	data_out->data = (struct apus_endpoint_data){
-		.user_data = {.data = data_out->text, .bytes = (uint32_t)strlen(data_out->text)}};
-	return rc;
-}
-
-/* Creates an endpoint by its DDS name, with the hash of its type. */
-static int create_hashed(struct apus_participant *participant,
-			 const struct apus_endpoint_options *options, unsigned flags,
-			 struct apus_writer **writer_out, struct apus_reader **reader_out)
-{
-	struct apus_ros_user_data user;
-	int rc = apus_ros_user_data("", options, &user);
-
-	if (rc != 0)
-		return rc;
-	if (writer_out)
-		rc = apus_writer_create_with_data(participant, options, &user.data, writer_out);
-	else if (flags & APUS_ROS_IGNORE_LOCAL)
-		rc = apus_reader_create_ignoring_own(participant, options, &user.data, reader_out);
-	else
-		rc = apus_reader_create_with_data(participant, options, &user.data, reader_out);
-	return apus_ros_forward(rc);
-}
-
-static int create_endpoint(struct apus_ros_node *node, const struct apus_endpoint_options *options,
-			   unsigned flags, struct apus_writer **writer_out,
-			   struct apus_reader **reader_out)
-{
-	char topic[APUS_ROS_NAME_BYTES];
-	struct apus_endpoint_options dds;
-	struct apus_writer *writer = NULL;
-	struct apus_reader *reader = NULL;
-	struct apus_qos qos;
-	int rc;
-
-	if (!node || !options || (!writer_out && !reader_out))
-		return apus_ros_fail(APUS_EINVAL, "an argument is NULL");
-	apus_ros_qos(APUS_ROS_DEFAULT, writer_out != NULL, &qos);
-	dds = *options;
-	dds.topic = topic;
-	dds.qos = options->qos ? options->qos : &qos;
-	rc = apus_ros_node_topic(node, APUS_ROS_TOPIC, options->topic, flags, topic);
-	if (rc == 0)
-		rc = create_hashed(node->context->participant, &dds, flags,
-				   writer_out ? &writer : NULL, &reader);
-	if (rc == 0)
-		rc = apus_ros_enlist(node, writer, reader);
-	if (rc != 0) {
-		apus_ros_publisher_destroy(node, writer);
-		apus_ros_subscription_destroy(node, reader);
-	} else if (writer_out) {
-		*writer_out = writer;
-	} else {
-		*reader_out = reader;
-	}
-	return rc;
-}
-
-int apus_ros_publisher_create(struct apus_ros_node *node,
-			      const struct apus_endpoint_options *options,
-			      struct apus_writer **writer_out)
-{
-	return create_endpoint(node, options, 0, writer_out, NULL);
-}
-
-int apus_ros_subscription_create(struct apus_ros_node *node,
-				 const struct apus_endpoint_options *options,
-				 struct apus_reader **reader_out)
-{
-	return create_endpoint(node, options, 0, NULL, reader_out);
-}
-
-int apus_ros_publisher_create_with(struct apus_ros_node *node,
-				   const struct apus_endpoint_options *options, unsigned flags,
-				   struct apus_writer **writer_out)
-{
-	return create_endpoint(node, options, flags, writer_out, NULL);
-}
-
-int apus_ros_subscription_create_with(struct apus_ros_node *node,
-				      const struct apus_endpoint_options *options, unsigned flags,
-				      struct apus_reader **reader_out)
-{
-	return create_endpoint(node, options, flags, NULL, reader_out);
-}
-
-void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *writer)
-{
-	if (!node || !writer)
-		return;
-	apus_ros_delist(node, writer, NULL);
-	apus_writer_destroy(writer);
-}
-
-void apus_ros_subscription_destroy(struct apus_ros_node *node, struct apus_reader *reader)
-{
-	if (!node || !reader)
-		return;
-	apus_ros_delist(node, NULL, reader);
-	apus_reader_destroy(reader);
-}
-
 /* ---- contexts ---- */
 
 /* Distributions are named in alphabetical order, and Iron shortened the Gid. */
@@ -321,15 +202,22 @@ static int join_by_default(struct apus_ros_context *context,
 static int enter_graph(struct apus_ros_context *context)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = APUS_ROS_GRAPH_TOPIC, .type = context->graph_type, .qos = &qos};
+	struct apus_ros_user_data user;
+	const struct apus_writer_options options = {.size = sizeof(options),
+						    .topic = APUS_ROS_GRAPH_TOPIC,
+						    .type = context->graph_type,
+						    .qos = &qos,
+						    .data = &user.data};
 	int rc;
 
 	context->vendors = apus_ros_vendors_create(context->participant);
 	if (!context->vendors)
 		return apus_ros_fail(APUS_ENOMEM, "no memory");
 	apus_ros_qos(APUS_ROS_LATCHED, true, &qos);
-	rc = create_hashed(context->participant, &options, 0, &context->graph_writer, NULL);
+	rc = apus_ros_user_data("", options.topic, options.type, &user);
+	if (rc == 0)
+		rc = apus_ros_forward(
+			apus_writer_new(context->participant, &options, &context->graph_writer));
 	return rc == APUS_EPERM ? 0
 				: rc; /* the library has warned; topics work without the graph */
 }

@@ -41,10 +41,10 @@ int apus_ros_check_path(const char *what, const char *path);
 int apus_ros_node_topic(const struct apus_ros_node *node, enum apus_ros_channel channel,
 			const char *name, unsigned flags, char topic_out[APUS_ROS_NAME_BYTES]);
 
-/** node.c: `label`, of up to 63 bytes, and the hash of the endpoint's type. */
-int apus_ros_user_data(const char *label, const struct apus_endpoint_options *options,
+/** topic.c: `label`, of up to 63 bytes, and the hash of the endpoint's type. */
+int apus_ros_user_data(const char *label, const char *topic, const struct apus_type *type,
 		       struct apus_ros_user_data *data_out);
-/** Lists a writer, a reader or both under their node, with one announcement. Delist after a failure. */
+/** node.c: lists a writer, a reader or both under their node, with one announcement. Delist after a failure. */
 int apus_ros_enlist(struct apus_ros_node *node, const struct apus_writer *writer,
 		    const struct apus_reader *reader);
 void apus_ros_delist(struct apus_ros_node *node, const struct apus_writer *writer,

@@ -214,7 +214,7 @@ static int complete(struct endpoint *e, const char *label, const struct apus_end
 	e->qos = *options->qos;
 	options->qos = &e->qos;
 	options->topic = e->topic;
-	rc = apus_ros_user_data(label, options, &e->user);
+	rc = apus_ros_user_data(label, options->topic, options->type, &e->user);
 	if (rc == 0 && more)
 		add_pairs(&e->user, &more->user_data);
 	bound = rc == 0 ? apus_type_max_bytes(options->type, APUS_XCDR1) : 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Samples that the application fills where they will be read (include/apus/participant.h).
+ * Samples that the application fills where they will be read (include/apus/writer.h).
  *
  * A loan is a slot of the writer's cache that is in no list, and is found by the address of the sample.
  * That sample is either in the slot, or the application's own with sequences that point into the slot.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The public data calls of a reader (include/apus/participant.h). */
+/* The public data calls of a reader (include/apus/reader.h). */
 #include <apus/status.h>
 
 #include "base/error.h"

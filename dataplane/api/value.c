@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The calls of a reader that give values instead of payloads (include/apus/participant.h). The arena is
+ * The calls of a reader that give values instead of payloads (include/apus/reader.h). The arena is
  * the caller's for as long as the value is in use, so the turn is not held while it is filled.
  */
 #include "base/error.h"

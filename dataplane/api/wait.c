@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The calls that wait for a reader (include/apus/participant.h). */
+/* The calls that wait for a reader (include/apus/reader.h). */
 #include "base/error.h"
 #include "dataplane/api/entity.h"
 #include "dataplane/core/shm_match.h"

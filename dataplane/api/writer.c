@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The public data calls of a writer (include/apus/participant.h). */
+/* The public data calls of a writer (include/apus/writer.h). */
 #include "base/error.h"
 #include "dataplane/api/write.h"
 #include "dataplane/writer/unkept.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The calls in which a writer waits for its readers (include/apus/participant.h). */
+/* The calls in which a writer waits for its readers (include/apus/writer.h). */
 #include "base/error.h"
 #include "base/log.h"
 #include "dataplane/api/write.h"

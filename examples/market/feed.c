@@ -64,8 +64,8 @@ static void report(struct apus_writer *writer, uint64_t written, int64_t writing
 int main(int argc, char **argv)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
+	struct apus_writer_options options = {
+		.size = sizeof(options), .topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
 	struct apus_participant *participant;
 	struct apus_writer *writer;
 	int64_t start, end, next_report, period_ns, writing_ns = 0;
@@ -80,7 +80,7 @@ int main(int argc, char **argv)
 	set_market_qos(&qos);
 	qos.strength = number_of(argv[3]);
 	qos.autodispose = false; /* a symbol lives on when its feed ends */
-	must(apus_writer_create(participant, &options, &writer));
+	must(apus_writer_new(participant, &options, &writer));
 	list_symbols(qos.strength);
 
 	period_ns = SECOND / number_of(argv[4]);

@@ -14,8 +14,8 @@ static struct meter meter;
 int main(int argc, char **argv)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
+	struct apus_reader_options options = {
+		.size = sizeof(options), .topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
 	struct apus_participant *participant;
 	struct apus_reader *reader;
 	int64_t end;
@@ -28,7 +28,7 @@ int main(int argc, char **argv)
 	apus_qos_reader_default(&qos);
 	set_market_qos(&qos);
 	options.filter_expression = argv[3];
-	must(apus_reader_create(participant, &options, &reader));
+	must(apus_reader_new(participant, &options, &reader));
 
 	end = now_ns() + number_of(argv[2]) * SECOND;
 	for (int64_t now = 0; now < end; now = now_ns()) {

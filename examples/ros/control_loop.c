@@ -19,7 +19,7 @@
 
 #define JOINTS_MAX    32
 #define MESSAGE_BYTES 4096
-#define PERIOD_NS     1000000
+#define PERIOD_NS     APUS_MILLISECOND_NS
 #define STIFFNESS     20.0
 
 static volatile sig_atomic_t is_stopped;
@@ -64,8 +64,8 @@ static void run(struct apus_reader *states, struct apus_writer *commands, long c
 
 		if (rc != 0)
 			fprintf(stderr, "control_loop: %s\n", apus_last_error(rc));
-		next.tv_sec += (next.tv_nsec + PERIOD_NS) / 1000000000;
-		next.tv_nsec = (next.tv_nsec + PERIOD_NS) % 1000000000;
+		next.tv_sec += (next.tv_nsec + PERIOD_NS) / APUS_SECOND_NS;
+		next.tv_nsec = (next.tv_nsec + PERIOD_NS) % APUS_SECOND_NS;
 		clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
 	}
 }
@@ -88,13 +88,15 @@ int main(int argc, char **argv)
 	const struct apus_qos requested = latest(APUS_ROS_SENSOR_DATA, false);
 	const struct apus_qos offered = latest(APUS_ROS_DEFAULT, true);
 	const struct apus_ros_node_options self = {.name = "control_loop"};
-	const struct apus_endpoint_options in = {.topic = "joint_states",
-						 .type = &sensor_msgs_msg_JointState_type,
-						 .qos = &requested,
-						 .value_bytes = 2 * MESSAGE_BYTES};
-	const struct apus_endpoint_options out = {.topic = "joint_commands",
-						  .type = &sensor_msgs_msg_JointState_type,
-						  .qos = &offered};
+	const struct apus_reader_options in = {.size = sizeof(in),
+					       .topic = "joint_states",
+					       .type = &sensor_msgs_msg_JointState_type,
+					       .qos = &requested,
+					       .value_bytes = 2 * MESSAGE_BYTES};
+	const struct apus_writer_options out = {.size = sizeof(out),
+						.topic = "joint_commands",
+						.type = &sensor_msgs_msg_JointState_type,
+						.qos = &offered};
 	struct apus_ros_node *node = NULL;
 	struct apus_reader *states;
 	struct apus_writer *commands;
@@ -103,9 +105,9 @@ int main(int argc, char **argv)
 	signal(SIGINT, stop);
 	signal(SIGTERM, stop);
 	if (rc == 0)
-		rc = apus_ros_subscription_create(node, &in, &states);
+		rc = apus_ros_subscription_new(node, &in, 0, &states);
 	if (rc == 0)
-		rc = apus_ros_publisher_create(node, &out, &commands);
+		rc = apus_ros_publisher_new(node, &out, 0, &commands);
 	if (rc == 0)
 		run(states, commands, argc > 1 ? strtol(argv[1], NULL, 10) : 0);
 	else

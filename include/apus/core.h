@@ -38,6 +38,10 @@ extern "C" {
 
 /** A duration that never ends, in every field and argument that ends in `_ns`. */
 #define APUS_INFINITE_NS INT64_MAX
+/** One second, for those fields and arguments. */
+#define APUS_SECOND_NS INT64_C(1000000000)
+/** One millisecond. */
+#define APUS_MILLISECOND_NS INT64_C(1000000)
 
 /** Result codes. 0 is success; all failures are negative and stable across versions. */
 enum apus_result {

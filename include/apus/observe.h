@@ -12,16 +12,6 @@ extern "C" {
 /** A participant whose name starts with this is a durability service. */
 #define APUS_STORE_NAME "apus store"
 
-/**
- * Waits until a store has synced all samples written before the call to its disk, or as many stores as the
- * writer's option `stores` says. A new writer first waits for a store to match it. Returns 0, also for a writer
- * below TRANSIENT; APUS_ENOENT if no store has matched the writer, or the writer is best-effort; APUS_ELOST
- * if its stores have all left or died; APUS_ELIMIT, once, if a sample was too large for them; APUS_EEXIST
- * if the writer's stream has other samples under its numbers; APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or
- * APUS_ECLOSED. Any thread.
- */
-APUS_API int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns);
-
 enum apus_graph_change {
 	APUS_GRAPH_APPEARED = 0,
 	APUS_GRAPH_CHANGED = 1, /**< its QoS, filter, name or addresses */

@@ -66,22 +66,15 @@ struct apus_raw_losses {
 };
 
 /**
- * Creates a raw reader. The options are those of apus_reader_create(), without a subscriber or a
- * filter class; a filter needs the real type. Of the QoS, only the policies that decide matching,
- * max_sample_bytes and max_matches have an effect. The handler is copied, and may be called before
- * this call returns. Destroy the reader before its participant.
- * Returns as apus_reader_create(). Any thread.
+ * Creates a raw reader; destroy it before its participant. It has no history, so it takes
+ * no subscriber, filter_class, last_value, watch or resume. The handler is copied, and may be called before
+ * this call returns. A filter needs the real type. Of the QoS, only the policies that decide matching,
+ * max_sample_bytes and max_matches have an effect. Any thread. Returns as apus_reader_new().
  */
-APUS_API int apus_raw_reader_create(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
-				    const struct apus_raw_handler *handler,
-				    struct apus_raw_reader **reader_out);
-/** The same with data in the first announcement, as in apus_reader_create_with_data(). */
-APUS_API int apus_raw_reader_create_with_data(struct apus_participant *participant,
-					      const struct apus_endpoint_options *options,
-					      const struct apus_endpoint_data *data,
-					      const struct apus_raw_handler *handler,
-					      struct apus_raw_reader **reader_out);
+APUS_API int apus_raw_reader_new(struct apus_participant *participant,
+				 const struct apus_reader_options *options,
+				 const struct apus_raw_handler *handler,
+				 struct apus_raw_reader **reader_out);
 /** Deletes the reader; no callback runs afterwards. NULL is allowed. Any thread. */
 APUS_API void apus_raw_reader_destroy(struct apus_raw_reader *reader);
 /** Asks for the changes that has_room refused. Any thread; may run the callbacks. */
@@ -100,16 +93,6 @@ APUS_API int apus_raw_reader_losses(struct apus_raw_reader *reader,
  * Blocks and returns as apus_write(); APUS_EINVAL if the change names nothing. Any thread.
  */
 APUS_API int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *sample);
-
-/**
- * Creates a writer that sends to one reader only, to give that reader samples that the others have
- * already. The other readers discover the writer but never hear from it, so delete it soon.
- * Otherwise as apus_writer_create().
- */
-APUS_API int apus_writer_create_for(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
-				    const struct apus_guid *reader,
-				    struct apus_writer **writer_out);
 
 /** The identity of an instance, in the forms in which writers send it. */
 struct apus_raw_key_forms {

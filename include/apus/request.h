@@ -36,10 +36,20 @@ struct apus_service_options {
 
 /* ---- requesters ---- */
 
-/** Creates a requester. Returns as apus_writer_create(), and APUS_EQOS for coherent access. */
+/** Creates a requester. Returns as apus_writer_new(), and APUS_EQOS for coherent access. */
 APUS_API int apus_requester_create(struct apus_participant *participant,
 				   const struct apus_service_options *options,
 				   struct apus_requester **requester_out);
+/**
+ * Creates a requester from the options of its two endpoints. `name`, `max_pending` and a NULL `topic` or `qos`
+ * mean the same as in struct apus_service_options. A service has no use for the options about stores, streams,
+ * raw readers, sole_reader and last_value, and refuses them.
+ * Returns as apus_requester_create() and apus_reader_new().
+ */
+APUS_API int apus_requester_new(struct apus_participant *participant, const char *name,
+				const struct apus_writer_options *requests,
+				const struct apus_reader_options *replies, uint32_t max_pending,
+				struct apus_requester **requester_out);
 /** Deletes a requester and its endpoints. NULL is allowed. */
 APUS_API void apus_requester_destroy(struct apus_requester *requester);
 /** Waits until a replier is matched on both topics. No replier gets a request that was sent before.
@@ -112,10 +122,16 @@ struct apus_request_id {
 	struct apus_guid reader; /**< for the reply; all zero if the request named none */
 };
 
-/** Creates a replier. Returns as apus_writer_create(). */
+/** Creates a replier. Returns as apus_writer_new(). */
 APUS_API int apus_replier_create(struct apus_participant *participant,
 				 const struct apus_service_options *options,
 				 struct apus_replier **replier_out);
+/** Creates a replier from the options of its two endpoints. With a watch list, it answers only the requests for
+ *  those keys. The rules and the errors are as for apus_requester_new(). */
+APUS_API int apus_replier_new(struct apus_participant *participant, const char *name,
+			      const struct apus_reader_options *requests,
+			      const struct apus_writer_options *replies,
+			      struct apus_replier **replier_out);
 /** Deletes a replier and its endpoints. NULL is allowed. */
 APUS_API void apus_replier_destroy(struct apus_replier *replier);
 

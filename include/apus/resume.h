@@ -6,7 +6,7 @@
  * sample once and in its writer's order. While it is too slow for the live stream, it reads from the
  * store again, so it does not hold up the writers.
  *
- * Create it with the option `resume` of <apus/options.h>. Its QoS must be reliable, KEEP_ALL, TRANSIENT or
+ * Create it with the option `resume` of <apus/reader.h>. Its QoS must be reliable, KEEP_ALL, TRANSIENT or
  * PERSISTENT, in order of reception, and without coherent access or a subscriber. Apus uses the reader's
  * GROUP_DATA, so do not set that.
  *
@@ -35,17 +35,6 @@ enum apus_resume_state {
 	APUS_RESUME_REPLAYING = 1, /**< it reads from a store */
 	APUS_RESUME_LIVE = 2,      /**< it has caught up */
 };
-
-/**
- * The older form of that option. `data` and `start` are copied, and may be NULL.
- * Returns as apus_reader_create_with_data(); APUS_EQOS for another QoS; APUS_EINVAL for a position that is damaged
- * or belongs to another topic. Any thread.
- */
-APUS_API int apus_reader_create_resuming(struct apus_participant *participant,
-					 const struct apus_endpoint_options *options,
-					 const struct apus_endpoint_data *data,
-					 const struct apus_start *start,
-					 struct apus_reader **reader_out);
 
 /**
  * Writes the position of a resuming reader: for each writer, the place in front of the first sample that

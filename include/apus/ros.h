@@ -3,7 +3,7 @@
  * A node of a ROS 2 graph, without ROS's libraries.
  *
  * A node owns one participant. Its publishers and subscriptions are ordinary writers and readers,
- * so all data calls of <apus/participant.h> apply to them. After a failure of a call of this
+ * so all data calls of writers and readers apply to them. After a failure of a call of this
  * header, apus_ros_error() gives the cause. Any thread may call, unless a call says otherwise.
  */
 #ifndef APUS_ROS_H
@@ -61,17 +61,24 @@ enum apus_ros_profile {
 APUS_API void apus_ros_qos(enum apus_ros_profile profile, bool is_publisher,
 			   struct apus_qos *qos_out);
 
+/** Flags for creating endpoints. */
+enum apus_ros_flag {
+	APUS_ROS_DDS_NAME = 1,    /**< the name is not resolved, and gets no prefix */
+	APUS_ROS_IGNORE_LOCAL = 2 /**< a subscription matches no publisher of its context */
+};
+
 /**
  * Creates a writer of the node. In the options, `topic` is a ROS name, and a NULL `qos` means
- * APUS_ROS_DEFAULT. Returns as apus_writer_create() and apus_ros_type_hash().
+ * APUS_ROS_DEFAULT. ROS uses the USER_DATA, so leave that empty. `flags` is 0 or a mask of enum apus_ros_flag.
+ * Returns as apus_writer_new() and apus_ros_type_hash().
  */
-APUS_API int apus_ros_publisher_create(struct apus_ros_node *node,
-				       const struct apus_endpoint_options *options,
-				       struct apus_writer **writer_out);
-/** The same for a reader. */
-APUS_API int apus_ros_subscription_create(struct apus_ros_node *node,
-					  const struct apus_endpoint_options *options,
-					  struct apus_reader **reader_out);
+APUS_API int apus_ros_publisher_new(struct apus_ros_node *node,
+				    const struct apus_writer_options *options, unsigned flags,
+				    struct apus_writer **writer_out);
+/** The same for a reader. It also fails as apus_reader_new(). */
+APUS_API int apus_ros_subscription_new(struct apus_ros_node *node,
+				       const struct apus_reader_options *options, unsigned flags,
+				       struct apus_reader **reader_out);
 /** Deletes a writer of the node and takes it out of the graph. A NULL writer is allowed. */
 APUS_API void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *writer);
 /** The same for a reader. */
@@ -110,7 +117,7 @@ struct apus_ros_request_id {
 	int layout;
 };
 
-/** Creates a server. Returns as apus_ros_publisher_create(). */
+/** Creates a server. Returns as apus_ros_publisher_new(). */
 APUS_API int apus_ros_service_create(struct apus_ros_node *node,
 				     const struct apus_ros_service_options *options,
 				     struct apus_ros_service **service_out);
@@ -129,7 +136,7 @@ APUS_API int apus_ros_service_take(struct apus_ros_service *service, void *reque
 APUS_API int apus_ros_service_respond(struct apus_ros_service *service,
 				      const struct apus_ros_request_id *id, const void *response);
 
-/** Creates a client. Returns as apus_ros_publisher_create(). */
+/** Creates a client. Returns as apus_ros_publisher_new(). */
 APUS_API int apus_ros_client_create(struct apus_ros_node *node,
 				    const struct apus_ros_service_options *options,
 				    struct apus_ros_client **client_out);

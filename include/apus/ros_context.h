@@ -58,21 +58,6 @@ APUS_API const char *apus_ros_dds_topic(enum apus_ros_channel channel, const cha
 /** The reverse. Returns the channel, or APUS_ENOENT if the topic is not one of ROS. */
 APUS_API int apus_ros_topic_name(const char *topic, char name_out[APUS_ROS_NAME_BYTES]);
 
-/** Flags for creating endpoints. */
-enum apus_ros_flag {
-	APUS_ROS_DDS_NAME = 1,    /**< the name is not resolved, and gets no prefix */
-	APUS_ROS_IGNORE_LOCAL = 2 /**< a subscription matches no publisher of its context */
-};
-
-/** apus_ros_publisher_create() with flags. */
-APUS_API int apus_ros_publisher_create_with(struct apus_ros_node *node,
-					    const struct apus_endpoint_options *options,
-					    unsigned flags, struct apus_writer **writer_out);
-/** apus_ros_subscription_create() with flags. */
-APUS_API int apus_ros_subscription_create_with(struct apus_ros_node *node,
-					       const struct apus_endpoint_options *options,
-					       unsigned flags, struct apus_reader **reader_out);
-
 /* ---- services ---- */
 
 /** A loaned request or response. Pass `sample` to apus_return() on the reader of its service or client. */

@@ -13,15 +13,10 @@
 extern "C" {
 #endif
 
-/* ---- acknowledging after a commit ---- */
+/* ---- acknowledging after a commit ----
+ * A raw reader with the option `defers_acks` acknowledges only when it is told to. It announces its
+ * max_sample_bytes, for apus_writer_wait_stored(). Writers of its own worker do not wait. */
 
-/** As apus_raw_reader_create_with_data(), for a reader that acknowledges only when it is told to. It
- *  announces its max_sample_bytes, for apus_writer_wait_stored(). Writers of its own worker do not wait. */
-APUS_API int apus_raw_reader_create_deferred(struct apus_participant *participant,
-					     const struct apus_endpoint_options *options,
-					     const struct apus_endpoint_data *data,
-					     const struct apus_raw_handler *handler,
-					     struct apus_raw_reader **reader_out);
 /** Marks the changes that has_room has accepted so far. NULL is allowed. Any thread. */
 APUS_API void apus_raw_reader_mark(struct apus_raw_reader *reader);
 /** Acknowledges the marked changes. NULL is allowed. Any thread. */

@@ -57,22 +57,6 @@ APUS_API int apus_config_set_user_data(struct apus_config *config, const void *d
 APUS_API int apus_participant_set_user_data(struct apus_participant *participant, const void *data,
 					    size_t bytes);
 
-/** apus_writer_create() with data in the first announcement. `data` may be NULL. Also returns
- *  APUS_ELIMIT for a policy above APUS_ENDPOINT_DATA_BYTES_MAX. */
-APUS_API int apus_writer_create_with_data(struct apus_participant *participant,
-					  const struct apus_endpoint_options *options,
-					  const struct apus_endpoint_data *data,
-					  struct apus_writer **writer_out);
-/** The same for apus_reader_create(). */
-APUS_API int apus_reader_create_with_data(struct apus_participant *participant,
-					  const struct apus_endpoint_options *options,
-					  const struct apus_endpoint_data *data,
-					  struct apus_reader **reader_out);
-/** The same for a reader that matches no writer of its own participant. */
-APUS_API int apus_reader_create_ignoring_own(struct apus_participant *participant,
-					     const struct apus_endpoint_options *options,
-					     const struct apus_endpoint_data *data,
-					     struct apus_reader **reader_out);
 /** Replaces all three policies of a writer and announces them. Its matches stay. Returns 0,
  *  APUS_EINVAL, APUS_ELIMIT, APUS_ENOMEM or APUS_ECLOSED; a refused call changes nothing. */
 APUS_API int apus_writer_set_data(struct apus_writer *writer,

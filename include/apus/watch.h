@@ -16,19 +16,6 @@ extern "C" {
 #endif
 
 /**
- * The older form of the option `watch` in <apus/options.h>, which combines with other features.
- * The reader gets only the samples whose `member` is one of `keys`. An empty list passes nothing.
- *
- * member: a path as in filters; NULL for the type's only key member. A sample must also pass the SQL filter
- * of the options, if any. apus_reader_set_filter() changes that filter and leaves the list alone.
- * Returns as apus_reader_create(). APUS_EFILTER also means that a key does not fit the member.
- */
-APUS_API int apus_reader_create_watching(struct apus_participant *participant,
-					 const struct apus_endpoint_options *options,
-					 const char *member, const char *const *keys,
-					 uint32_t key_count, struct apus_reader **reader_out);
-
-/**
  * Adds keys to the list. If the reader is reliable and durable, Apus writers and stores send it the current
  * value of each new key, and then the updates.
  * Returns 0; APUS_EINVAL if the reader has no watch list or a key is NULL; APUS_EFILTER if a key does not

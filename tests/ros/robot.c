@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <apus/ros.h>
+#include <apus/user_data.h>
 
 #include "AddTwoInts.h"
 #include "Everything.h"
@@ -210,6 +211,32 @@ static void gather_latched(struct apus_ros_node *node)
 		CHECK(apus_take_next(reader, &part, NULL, NULL) == 1);
 }
 
+/* A subscription takes the options of any reader, here a watch list. */
+static void watch_parts(struct apus_ros_node *node)
+{
+	const struct apus_watch_list watch = {(const char *const[]){"2"}, 1, "n"};
+	const struct apus_endpoint_data data = {.user_data = {"mine", 4}};
+	struct apus_reader_options in = {
+		.topic = "/parts", .type = &demo_msg_Part_type, .watch = &watch};
+	struct apus_writer_options out = {
+		.size = sizeof(out), .topic = in.topic, .type = in.type, .data = &data};
+	struct demo_msg_Part part = {0};
+	struct apus_reader *reader;
+	struct apus_writer *writer;
+
+	CHECK(apus_ros_subscription_new(node, &in, 0, &reader) == APUS_EINVAL);
+	CHECK(apus_ros_publisher_new(node, &out, 0, &writer) == APUS_EINVAL);
+	in.size = sizeof(in);
+	out.data = NULL;
+	CHECK(apus_ros_subscription_new(node, &in, 0, &reader) == 0);
+	CHECK(apus_ros_publisher_new(node, &out, 0, &writer) == 0);
+	CHECK(apus_writer_wait_matched(writer, 1, PATIENCE_NS) == 0);
+	for (part.n = 1; part.n <= 2; part.n++)
+		CHECK(apus_write(writer, &part) == 0);
+	CHECK(apus_reader_wait(reader, PATIENCE_NS) == 0);
+	CHECK(apus_take_next(reader, &part, NULL, NULL) == 1 && part.n == 2);
+}
+
 int main(int argc, char **argv)
 {
 	const struct apus_ros_node_options options = {.name = "robot", .name_space = "arm"};
@@ -229,6 +256,8 @@ int main(int argc, char **argv)
 		bounce_frames(node);
 	else if (strcmp(argv[1], "latch") == 0)
 		gather_latched(node);
+	else if (strcmp(argv[1], "watch") == 0)
+		watch_parts(node);
 	else
 		print_generated();
 	apus_ros_node_destroy(node);

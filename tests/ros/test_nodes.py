@@ -133,6 +133,10 @@ def test_a_latched_subscription_keeps_a_message_of_each_publisher(rig):
     program(rig, "robot", "latch").wait()
 
 
+def test_a_subscription_takes_the_options_of_any_reader(rig):
+    program(rig, "robot", "watch").wait()
+
+
 def test_another_definition_gets_a_warning(rig):
     (rig.dir / "std_msgs/msg").mkdir(parents=True)
     (rig.dir / "std_msgs/msg/String.msg").write_text("string text")

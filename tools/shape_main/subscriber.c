@@ -117,7 +117,7 @@ static int print_all(struct subscriber *s, uint32_t topic, struct apus_sample *s
 /* What is in the history stays there with -R; only what has not been read yet is new to a round. */
 static const struct apus_select *selection(const struct subscriber *s)
 {
-	static const struct apus_select unread = {.sample_states = 2};
+	static const struct apus_select unread = {.sample_states = APUS_SAMPLE_NOT_READ};
 
 	return s->options->keep_samples ? &unread : NULL;
 }

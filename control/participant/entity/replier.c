@@ -12,19 +12,17 @@ struct apus_replier {
 	struct apus_ctl_service service;
 };
 
-int apus_replier_create(struct apus_participant *participant,
-			const struct apus_service_options *options,
-			struct apus_replier **replier_out)
+int apus_ctl_replier_create(struct apus_participant *participant,
+			    const struct apus_service_options *options,
+			    struct apus_ctl_reader_kind kind, struct apus_replier **replier_out)
 {
 	struct apus_replier *replier;
 	int rc;
 
-	if (!participant || !options || !replier_out)
-		return apus_fail_argument();
 	replier = calloc(1, sizeof(*replier));
 	if (!replier)
 		return apus_fail(APUS_ENOMEM, "there is no memory for a replier");
-	rc = apus_ctl_service_init(&replier->service, participant, options, false);
+	rc = apus_ctl_service_init(&replier->service, participant, options, kind, false);
 	if (rc != 0)
 		free(replier);
 	else

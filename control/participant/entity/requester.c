@@ -47,16 +47,15 @@ static void admit_only_own_replies(struct apus_requester *rq)
 	apus_dp_worker_end_turn(r->worker);
 }
 
-int apus_requester_create(struct apus_participant *participant,
-			  const struct apus_service_options *options,
-			  struct apus_requester **requester_out)
+int apus_ctl_requester_create(struct apus_participant *participant,
+			      const struct apus_service_options *options,
+			      struct apus_ctl_reader_kind kind,
+			      struct apus_requester **requester_out)
 {
 	struct apus_requester *rq;
 	uint32_t capacity;
 	int rc;
 
-	if (!participant || !options || !requester_out)
-		return apus_fail_argument();
 	if (options->max_pending > PENDING_MAX)
 		return apus_fail(APUS_EINVAL, "max_pending is %u, and can be %d at most",
 				 options->max_pending, PENDING_MAX);
@@ -69,7 +68,7 @@ int apus_requester_create(struct apus_participant *participant,
 		return apus_fail(APUS_ENOMEM, "there is no memory for a requester");
 	rq->capacity = capacity;
 	rq->replies = (struct apus_sample *)(rq->pending + capacity);
-	rc = apus_ctl_service_init(&rq->service, participant, options, true);
+	rc = apus_ctl_service_init(&rq->service, participant, options, kind, true);
 	if (rc != 0) {
 		free(rq);
 		return rc;

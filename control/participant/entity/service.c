@@ -48,11 +48,11 @@ static uint32_t take_depth(struct endpoint *e)
 }
 
 int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
-			  const struct apus_service_options *options, bool is_requester)
+			  const struct apus_service_options *options,
+			  struct apus_ctl_reader_kind kind, bool is_requester)
 {
 	struct apus_ctl_writer_purpose purpose = {.role = is_requester ? APUS_DP_WRITES_REQUESTS
 								       : APUS_DP_WRITES_REPLIES};
-	struct apus_ctl_reader_kind kind = {.is_of_service = true};
 	struct endpoint in, out;
 	int rc;
 
@@ -72,7 +72,8 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 	if (rc != 0)
 		return rc;
 	kind.data = is_requester ? options->reply_data : options->request_data;
-	rc = apus_ctl_reader_create(participant, &in.options, kind, &service->reader);
+	kind.is_of_service = true;
+	rc = apus_ctl_reader_create_watching(participant, &in.options, kind, &service->reader);
 	if (rc != 0)
 		apus_writer_destroy(service->writer);
 	return rc;

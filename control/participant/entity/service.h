@@ -3,7 +3,7 @@
 #ifndef APUS_CONTROL_ENTITY_SERVICE_H
 #define APUS_CONTROL_ENTITY_SERVICE_H
 
-#include "control/participant/core/participant.h"
+#include "control/participant/entity/reader_kind.h"
 
 #include <apus/request.h>
 
@@ -14,8 +14,18 @@ struct apus_ctl_service {
 
 /** Creates both endpoints of one side, or neither. Returns as apus_writer_create(). */
 int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
-			  const struct apus_service_options *options, bool is_requester);
+			  const struct apus_service_options *options,
+			  struct apus_ctl_reader_kind kind, bool is_requester);
 void apus_ctl_service_fini(struct apus_ctl_service *service);
+
+/** The public constructors, with further options for the side's reader. */
+int apus_ctl_requester_create(struct apus_participant *participant,
+			      const struct apus_service_options *options,
+			      struct apus_ctl_reader_kind kind,
+			      struct apus_requester **requester_out);
+int apus_ctl_replier_create(struct apus_participant *participant,
+			    const struct apus_service_options *options,
+			    struct apus_ctl_reader_kind kind, struct apus_replier **replier_out);
 
 /** The end of a time-out that starts now. */
 static inline struct apus_mono apus_ctl_service_deadline(int64_t timeout_ns)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Typed readers and the samples that they lend. <apus/participant.h> documents the calls. */
+/* Typed readers and the samples that they lend. <apus/reader.h> documents the calls. */
 #ifndef APUS_CPP_READER_HPP
 #define APUS_CPP_READER_HPP
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Typed writers and their loans. <apus/participant.h> documents the calls. */
+/* Typed writers and their loans. <apus/writer.h> documents the calls. */
 #ifndef APUS_CPP_WRITER_HPP
 #define APUS_CPP_WRITER_HPP
 

@@ -67,7 +67,7 @@ Graph::Graph(apus_ros_context *context)
 					       static_cast<Graph *>(graph)->on_nodes(*sample);
 				       },
 				       nullptr, this};
-	apus_endpoint_options options{};
+	apus_reader_options options{};
 	apus_endpoint_data data{};
 	apus_graph_watch *watch;
 	apus_raw_reader *reader = nullptr;
@@ -86,11 +86,12 @@ Graph::Graph(apus_ros_context *context)
 
 	data.user_data = {text.data(), static_cast<uint32_t>(text.size()), false};
 	apus_ros_qos(APUS_ROS_LATCHED, false, &qos);
+	options.size = sizeof(options);
+	options.data = &data;
 	options.topic = APUS_ROS_GRAPH_TOPIC;
 	options.type = type_;
 	options.qos = &qos;
-	const int rc =
-		apus_raw_reader_create_with_data(participant_, &options, &data, &handler, &reader);
+	const int rc = apus_raw_reader_new(participant_, &options, &handler, &reader);
 
 	if (rc !=
 	    APUS_EPERM) /* without that grant the graph only lacks the names of other contexts' nodes */

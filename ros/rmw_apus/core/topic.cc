@@ -14,11 +14,12 @@ Publisher::Publisher(std::shared_ptr<Node> node, Layout layout, const char *name
     : Endpoint(std::move(node)), layout_(std::move(layout))
 {
 	constexpr uint32_t loans_max = 64;
-	apus_endpoint_options options = node_->options_for(name, layout_, qos);
+	const auto topic = node_->options_for(name, layout_, qos);
+	apus_writer_options options = apus_writer_options_of(&topic);
 
 	loans_ = can_loan(layout_, options.type);
 	options.loans = loans_ ? loans_max : 0;
-	check_ros(apus_ros_publisher_create_with(node_->handle.get(), &options, flags, &writer_));
+	check_ros(apus_ros_publisher_new(node_->handle.get(), &options, flags, &writer_));
 }
 
 Publisher::~Publisher()
@@ -81,7 +82,8 @@ Subscription::Subscription(std::shared_ptr<Node> node, Layout layout, const char
 {
 	const std::string expression = filter_.adapted(layout_);
 	const std::vector<const char *> parameters = filter_.parameter_pointers();
-	apus_endpoint_options options = node_->options_for(name, layout_, qos);
+	const auto topic = node_->options_for(name, layout_, qos);
+	apus_reader_options options = apus_reader_options_of(&topic);
 	apus_ros_node *handle = node_->handle.get();
 	apus_filter_error error{};
 	apus_reader *reader;
@@ -94,7 +96,7 @@ Subscription::Subscription(std::shared_ptr<Node> node, Layout layout, const char
 		options.filter_parameter_count = static_cast<uint32_t>(parameters.size());
 		options.filter_error = &error;
 	}
-	const int result = apus_ros_subscription_create_with(handle, &options, flags, &reader);
+	const int result = apus_ros_subscription_new(handle, &options, flags, &reader);
 
 	check_filter(result, filter_, error);
 	check_ros(result);

@@ -403,9 +403,51 @@ static void a_recorder_gets_or_counts_each_reply(void **state)
 	}
 }
 
+static void repliers_divide_the_keys_by_watch_lists(void **state)
+{
+	static const char *const keys[] = {"0", "1"};
+	struct apus_writer_options out = {.size = sizeof(out), .type = &tick_types[0]};
+	struct apus_reader_options in = {.size = sizeof(in), .type = &tick_types[0]};
+	struct apus_watch_list watch = {.key_count = 1, .member = "id"};
+	struct apus_replier *repliers[2];
+	struct apus_request_id id;
+	struct apus_requester *rq;
+	struct route_pair p;
+	struct tick tick;
+
+	(void)state;
+	route_open(&p, ROUTE_SAME, DOMAIN, spawned);
+	assert_int_equal(apus_requester_new(p.r, "Double", &out, &in, 2, &rq), 0);
+	in.watch = &watch;
+	for (int i = 0; i < 2; i++) {
+		watch.keys = &keys[i];
+		assert_int_equal(apus_replier_new(p.w, "Double", &in, &out, &repliers[i]), 0);
+	}
+	assert_int_equal(apus_writer_wait_matched(apus_requester_writer(rq), 2, PATIENT), 0);
+	for (uint32_t i = 0; i < 2; i++)
+		assert_int_equal(apus_requester_send(rq, &(struct tick){i, 21}), i + 1);
+	assert_int_equal(apus_requester_send(rq, &(struct tick){0, 21}), APUS_ELIMIT);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(apus_replier_receive(repliers[i], &tick, &id, PATIENT), 0);
+		assert_int_equal(tick.id, i);
+		assert_int_equal(apus_replier_receive(repliers[i], &tick, &id, 0), APUS_ETIMEDOUT);
+		apus_replier_destroy(repliers[i]);
+	}
+	apus_requester_destroy(rq);
+
+	assert_int_equal(apus_replier_new(p.w, "Double", NULL, &out, repliers), APUS_EINVAL);
+	in.last_value = true;
+	assert_int_equal(apus_replier_new(p.w, "Double", &in, &out, repliers), APUS_EINVAL);
+	in.last_value = false;
+	out.stream = "replies";
+	assert_int_equal(apus_replier_new(p.w, "Double", &in, &out, repliers), APUS_EINVAL);
+	route_close(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(repliers_divide_the_keys_by_watch_lists),
 		cmocka_unit_test(many_clients_and_an_idle_one),
 		cmocka_unit_test(replies_are_received_in_any_order),
 		cmocka_unit_test(late_and_repeated_replies_are_discarded),
