@@ -113,6 +113,18 @@ static struct slot *claim(uint64_t *filled_out)
 	}
 }
 
+/* Waits for up to 0.1 s, unless an earlier wait has shown that the handler is stuck. */
+static struct slot *claim_patiently(const struct apus_log_site *site, uint64_t *filled_out)
+{
+	/* Relaxed: the count only shortens the wait. */
+	int tries = atomic_load_explicit(&site->suppressed, memory_order_relaxed) ? 0 : 100;
+	struct slot *slot;
+
+	while (!(slot = claim(filled_out)) && tries-- > 0)
+		nanosleep(&(struct timespec){0, APUS_NS_PER_MS}, NULL);
+	return slot;
+}
+
 void apus_log_at(struct apus_log_site *site, enum apus_log_level level, const char *format, ...)
 {
 	struct slot *slot;
@@ -121,7 +133,10 @@ void apus_log_at(struct apus_log_site *site, enum apus_log_level level, const ch
 
 	if (!is_wanted(level))
 		return;
-	slot = is_within_rate(site) ? claim(&filled) : NULL;
+	if (site->keeps_all)
+		slot = claim_patiently(site, &filled);
+	else
+		slot = is_within_rate(site) ? claim(&filled) : NULL;
 	if (!slot) {
 		suppress(site, level, format);
 		return;

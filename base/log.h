@@ -21,7 +21,7 @@
 
 #include <stdatomic.h>
 
-/** The rate limit of one place in the source. Static storage; private to log.c. */
+/** The rate limit of one place in the source. Static storage. Only `keeps_all` is for callers. */
 struct apus_log_site {
 	_Atomic int64_t period_end_ns;
 	_Atomic uint32_t count;      /* messages in this period */
@@ -32,6 +32,8 @@ struct apus_log_site {
 	enum apus_log_level level;
 	const char *format;
 	char example[120]; /* the start of its last message; under the delivery lock */
+	/* Constant. Such a site has no rate limit, and waits briefly for room, so it holds no lock. */
+	bool keeps_all;
 };
 
 /** Queues a message. Use apus_log(). */

@@ -9,7 +9,7 @@
 #include "base/atomics.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "control/config/internal.h"
+#include "control/config/profiles.h"
 #include "control/policy/dscp.h"
 
 #include <ctype.h>
@@ -641,6 +641,8 @@ void apus_config_destroy(struct apus_config *config)
 		config->names = name->next;
 		free(name);
 	}
+	if (config)
+		apus_ctl_profiles_release(config->profiles);
 	free(config);
 }
 

@@ -176,6 +176,8 @@ struct apus_ctl_config {
 	bool shm_keeps_stopped;
 	bool reader_never_blocks;
 	bool reader_has_ros_rules;
+	bool dispose_on_delete;
+	bool qos_overrides;
 	int64_t demote_ns;     /**< writer: a reader silent for so long is waited for no more */
 	int64_t linger_ns;     /**< writer: longest wait for acknowledgements at its deletion */
 	int64_t ack_delay_ns;  /**< reader: from a HEARTBEAT to the ACKNACK that answers it */

@@ -22,6 +22,7 @@ struct apus_config {
 	struct apus_ctl_config parsed;
 	struct apus_ctl_origin origin[APUS_CTL_SETTINGS_MAX];
 	struct apus_ctl_source_name *names; /**< owns what the origins point to */
+	struct apus_profiles *profiles;     /**< one reference, or NULL */
 };
 
 /** Where an error message goes; `text` may be NULL. */
@@ -54,5 +55,11 @@ const char *apus_ctl_setting_respell(const struct apus_ctl_setting *setting, con
 /** The setting whose name differs from `name` by two letters at most, ignoring case and taking
  *  '_' for '.'; NULL if there is none. */
 const struct apus_ctl_setting *apus_ctl_setting_near(const char *name);
+
+/** True if `given` differs from `known` by two letters at most. */
+bool apus_ctl_is_near(const char *given, const char *known);
+
+/** Cuts the blanks off both ends of a part of a line, in place. */
+char *apus_ctl_trim(char *text);
 
 #endif

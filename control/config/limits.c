@@ -377,6 +377,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	WORD("announce_types", "auto", "auto | always | never", announce_words, announce_types,
 	     "Which peers get the type information of local endpoints. auto leaves out peers "
 	     "that would misread it. A peer without it matches by type name."),
+	SWITCH("qos.overrides", "on", qos_overrides,
+	       "The rules under [qos overrides] change the QoS of this participant's endpoints."),
 	SWITCH("filtering", "on", filtering,
 	       "Allow content filters. With off, creating a filtered reader fails."),
 	SWITCH("filter.disable_writer_filtering", "off", disable_writer_filtering,

@@ -5,7 +5,7 @@
  * Each public call works on a draft of the configuration and commits it only if everything was
  * accepted. The origin of each value is kept for apus_config_origin().
  */
-#include "control/config/internal.h"
+#include "control/config/profiles.h"
 #include "base/error.h"
 
 #include "base/log.h"
@@ -17,10 +17,8 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
-#define FILE_BYTES_MAX 65536
+#define FILE_BYTES_MAX (1 << 20)
 #define BOM            "\xef\xbb\xbf"
-#define BLANKS         " \t\f\v"
-#define NO_BREAK_SPACE "\xc2\xa0"
 #define PREFIX         "APUS_"
 #define PREFIX_BYTES   (sizeof(PREFIX) - 1)
 #define VARIABLE_BYTES 80
@@ -29,8 +27,7 @@ struct draft {
 	struct apus_config config;
 	/* Receives the lines of the other side's section, which are checked but not applied. */
 	struct apus_ctl_config unwanted;
-	char file[FILE_BYTES_MAX + 2];
-	char converted[FILE_BYTES_MAX / 2 * 3 + 1]; /* the file in UTF-8, if it is UTF-16 */
+	char *file, *converted; /* the second has the file in UTF-8, if it is UTF-16 */
 };
 
 /* The file that is being read. */
@@ -39,17 +36,20 @@ struct reading {
 	enum apus_config_section section;
 	bool is_wanted; /* the current section is everybody's or the reader's */
 	struct apus_ctl_origin at;
-	uint32_t section_line; /* where the current section began */
+	uint32_t section_line;                     /* where the current section began */
+	enum { SETTINGS, PROFILE, RULES } content; /* of the current section */
+	struct apus_profiles *profiles;            /* the layer of this file, if it has one */
 };
 
 /* --- drafts ------------------------------------------------------------------------------------ */
 
 static struct draft *begin(const struct apus_config *config)
 {
-	struct draft *d = malloc(sizeof(*d));
+	struct draft *d = calloc(1, sizeof(*d));
 
 	if (d) {
 		d->config = *config;
+		apus_ctl_profiles_acquire(config->profiles);
 		d->unwanted = config->parsed;
 	}
 	return d;
@@ -58,10 +58,13 @@ static struct draft *begin(const struct apus_config *config)
 /* Commits the draft if `result` is 0, and frees it. Returns `result`. */
 static int finish(struct draft *d, struct apus_config *config, int result)
 {
+	apus_ctl_profiles_release(result == 0 ? config->profiles : d->config.profiles);
 	if (result == 0)
 		*config = d->config;
 	else
 		config->names = d->config.names;
+	free(d->file);
+	free(d->converted);
 	free(d);
 	return result;
 }
@@ -127,11 +130,13 @@ static size_t from_utf16(const uint8_t *in, size_t bytes, char *out)
 static int read_text(struct draft *d, const char *path, char **text_out,
 		     struct apus_ctl_complaint to)
 {
-	FILE *file = fopen(path, "re");
-	char *text = d->file;
+	char *text = d->file = malloc(FILE_BYTES_MAX + 2);
+	FILE *file = text ? fopen(path, "re") : NULL;
 	size_t bytes;
 	int error;
 
+	if (!text)
+		return out_of_memory(to);
 	if (!file)
 		return apus_ctl_complain(to, APUS_ENOENT, "%.200s: cannot be opened: %s", path,
 					 strerror(errno));
@@ -145,6 +150,9 @@ static int read_text(struct draft *d, const char *path, char **text_out,
 		return apus_ctl_complain(to, APUS_EINVAL, "%.200s: exceeds %d bytes", path,
 					 FILE_BYTES_MAX);
 	if (bytes >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
+		d->converted = malloc(bytes / 2 * 3 + 1);
+		if (!d->converted)
+			return out_of_memory(to);
 		bytes = from_utf16((const uint8_t *)text, bytes, d->converted);
 		text = d->converted;
 	}
@@ -169,31 +177,17 @@ static char *next_line(char **rest)
 	return strncmp(line, BOM, 3) == 0 ? line + 3 : line;
 }
 
-/* Text that was copied from a web page has no-break spaces. */
-static char *trim(char *text)
-{
-	char *end = text + strlen(text);
-
-	while (*text && (strchr(BLANKS, *text) || strncmp(text, NO_BREAK_SPACE, 2) == 0))
-		text += *text == NO_BREAK_SPACE[0] ? 2 : 1;
-	while (end > text && (strchr(BLANKS, end[-1]) ||
-			      (end - text >= 2 && strncmp(end - 2, NO_BREAK_SPACE, 2) == 0)))
-		end -= end[-1] == NO_BREAK_SPACE[1] ? 2 : 1;
-	*end = 0;
-	return text;
-}
-
 static char *without_comment(char *text)
 {
 	text[strcspn(text, "#")] = 0;
-	return trim(text);
+	return apus_ctl_trim(text);
 }
 
 /* The value behind an equals sign, without quotes or comment. Inside quotes, two quotes stand for
  * one. NULL if a quote is not closed, or more than a comment follows it. */
 static char *unquote(char *text)
 {
-	char *value = trim(text), *in = value + 1, *out = value, quote = *value;
+	char *value = apus_ctl_trim(text), *in = value + 1, *out = value, quote = *value;
 
 	if (quote != '"' && quote != '\'')
 		return without_comment(value);
@@ -209,6 +203,44 @@ static char *unquote(char *text)
 
 /* --- the lines of a file ----------------------------------------------------------------------- */
 
+/* NAME in the line "[word NAME]", which is then cut; else NULL. */
+static char *section_name(char *line, const char *word)
+{
+	char *last = line + strlen(line) - 1, *start = apus_ctl_trim(line + 1);
+
+	if (*last != ']' || strncasecmp(start, word, strlen(word)) != 0 ||
+	    !strchr(" \t]", start[strlen(word)]))
+		return NULL;
+	*last = 0;
+	return apus_ctl_trim(start + strlen(word));
+}
+
+static int enter_qos_section(struct reading *r, char *line, struct apus_ctl_complaint to)
+{
+	char *profile = section_name(line, "profile");
+	const char *rules = profile ? NULL : section_name(line, "qos");
+	const bool is_defaults = rules && strcasecmp(rules, "defaults") == 0;
+	const char *name = profile ? unquote(profile) : NULL;
+
+	if (!profile && !is_defaults && !(rules && strcasecmp(rules, "overrides") == 0))
+		return apus_ctl_complain(
+			to, APUS_EINVAL,
+			"'%.64s%s' is no section: there are [application], [worker], "
+			"[profile NAME], [qos defaults] and [qos overrides]",
+			line, rules ? "]" : "");
+	if (!r->profiles)
+		r->profiles = apus_ctl_profiles_begin(r->draft->config.profiles, r->at.name);
+	if (!r->profiles)
+		return out_of_memory(to);
+	r->content = profile ? PROFILE : RULES;
+	if (profile)
+		return apus_ctl_profiles_enter_profile(r->profiles, name ? name : "", r->at.line,
+						       to);
+	apus_ctl_profiles_enter_rules(r->profiles,
+				      is_defaults ? APUS_QOS_DEFAULTS : APUS_QOS_OVERRIDES);
+	return 0;
+}
+
 static int enter_section(struct reading *r, char *line, struct apus_ctl_complaint to)
 {
 	static const char *const names[] = {
@@ -219,13 +251,12 @@ static int enter_section(struct reading *r, char *line, struct apus_ctl_complain
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		if (strcasecmp(line, names[i]) != 0)
 			continue;
+		r->content = SETTINGS;
 		r->is_wanted = i == r->section;
 		r->section_line = r->at.line;
 		return 0;
 	}
-	return apus_ctl_complain(to, APUS_EINVAL,
-				 "'%.64s' is no section: there are [application] and [worker]",
-				 line);
+	return enter_qos_section(r, line, to);
 }
 
 static int refuse_name(const char *name, struct apus_ctl_complaint to)
@@ -262,21 +293,49 @@ static int assign(struct reading *r, const char *name, const char *value,
 	return apus_ctl_setting_store(&r->draft->config.parsed, s, value, to);
 }
 
+/* Without quotes, commas separate the words of a profile as in --qos, and the names of its bases. */
+static int add_qos(struct reading *r, char *name, char *text, struct apus_ctl_complaint to)
+{
+	const bool is_list = r->content == PROFILE && !strchr("\"'", *text);
+	char *rest = unquote(text);
+	int rc = 0;
+
+	name = unquote(name);
+	if (!name || !rest)
+		return apus_ctl_complain(to, APUS_EINVAL,
+					 "put one pair of quotes around a whole pattern or value");
+	while (rest && rc == 0) {
+		rc = apus_ctl_profiles_add(r->profiles, name,
+					   apus_ctl_trim(strsep(&rest, is_list ? "," : "")),
+					   r->at.line, to);
+		if (rest && rest[strcspn(rest, ",=")] == '=')
+			name = apus_ctl_trim(strsep(&rest, "="));
+		else if (rest && strcasecmp(name, "inherit") != 0)
+			return apus_ctl_complain(
+				to, APUS_EINVAL,
+				"%.64s: a comma begins another word=value; separate the parts of a value with ;",
+				name);
+	}
+	return rc;
+}
+
 static int apply_line(struct reading *r, char *line, struct apus_ctl_complaint to)
 {
 	char *equals;
 
-	line = trim(line);
+	line = apus_ctl_trim(line);
 	if (!*line || *line == '#' || *line == ';')
 		return 0;
-	if (*line == '[')
-		return enter_section(r, without_comment(line), to);
 	equals = line + strcspn(line, "=#");
+	if (*line == '[' && (r->content != RULES || *equals != '='))
+		return enter_section(r, without_comment(line), to);
 	if (*equals != '=')
 		return apus_ctl_complain(to, APUS_EINVAL, "'%.64s' is not of the form name = value",
 					 without_comment(line));
 	*equals = 0;
-	return assign(r, trim(line), unquote(equals + 1), to);
+	if (r->content != SETTINGS)
+		return add_qos(r, line, apus_ctl_trim(equals + 1), to);
+	return assign(r, apus_ctl_trim(line), unquote(equals + 1), to);
 }
 
 static int apply_file(struct draft *d, enum apus_config_section section, const char *path,
@@ -292,7 +351,11 @@ static int apply_file(struct draft *d, enum apus_config_section section, const c
 		if (result != 0)
 			apus_ctl_complain(to, result, "%.200s:%u: %s", path, r.at.line, reason);
 	}
-	return result;
+	if (!r.profiles)
+		return result;
+	apus_ctl_profiles_release(d->config.profiles);
+	d->config.profiles = r.profiles;
+	return result ? result : apus_ctl_profiles_seal(r.profiles, to);
 }
 
 int apus_config_load_section(struct apus_config *config, enum apus_config_section section,

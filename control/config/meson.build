@@ -5,6 +5,8 @@ control_sources += files(
   'idle.c',
   'limits.c',
   'load.c',
+  'profiles.c',
+  'qos_words.c',
   'ros_security.c',
   'spelling.c',
 )

@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DIGITS "0123456789"
+#define BLANKS         " \t\f\v"
+#define NO_BREAK_SPACE "\xc2\xa0"
+#define DIGITS         "0123456789"
 /* Longer than the name of any setting. */
 #define NAME_BYTES 64
 
@@ -16,6 +18,20 @@ static const char *const no_words[] = {"off", "false", "no", "0", NULL};
 static char lower(char c)
 {
 	return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
+
+/* Text that was copied from a web page has no-break spaces. */
+char *apus_ctl_trim(char *text)
+{
+	char *end = text + strlen(text);
+
+	while (*text && (strchr(BLANKS, *text) || strncmp(text, NO_BREAK_SPACE, 2) == 0))
+		text += *text == NO_BREAK_SPACE[0] ? 2 : 1;
+	while (end > text && (strchr(BLANKS, end[-1]) ||
+			      (end - text >= 2 && strncmp(end - 2, NO_BREAK_SPACE, 2) == 0)))
+		end -= end[-1] == NO_BREAK_SPACE[1] ? 2 : 1;
+	*end = 0;
+	return text;
 }
 
 static bool is_among(const char *const *words, const char *word)
@@ -151,6 +167,11 @@ static size_t distance(const char *given, const char *known)
 		}
 	}
 	return row[length];
+}
+
+bool apus_ctl_is_near(const char *given, const char *known)
+{
+	return strlen(given) < NAME_BYTES && distance(given, known) <= 2;
 }
 
 const struct apus_ctl_setting *apus_ctl_setting_near(const char *name)

@@ -4,6 +4,7 @@
 #include "control/participant/builtin/durability.h"
 #include "control/participant/builtin/refilter.h"
 #include "control/participant/builtin/security.h"
+#include "control/config/profiles.h"
 #include "control/participant/entity/entities.h"
 #include "control/participant/entity/resume.h"
 #include "control/participant/net/feeds.h"
@@ -803,6 +804,7 @@ static void close_parts(struct apus_participant *p)
 	apus_dp_netwatch_close(p->netwatch_fd);
 	apus_ctl_refilter_close(p);
 	apus_fresh_free(p->scratch, 1, sizeof(*p->scratch));
+	apus_ctl_profiles_release(p->entities->profiles);
 	free(p->epoch);
 	apus_ctl_domain_listen_close(p);
 	pthread_mutex_destroy(&p->lock);
@@ -831,6 +833,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	}
 	apus_ctl_config_warn_idle(config);
 	p->config = *apus_ctl_config_of(config);
+	p->entities->profiles = apus_ctl_profiles_acquire(config->profiles);
 	p->fork_count = apus_dp_fork_count;
 	p->netwatch_fd = -1;
 	apus_ctl_reclaim_open(p);

@@ -28,6 +28,7 @@
 #include <apus/stream.h>     /* redundant writers */
 
 /* Other patterns. */
+#include <apus/profile.h>   /* QoS from the settings file */
 #include <apus/request.h>   /* request and reply */
 #include <apus/identity.h>  /* samples that answer other samples */
 #include <apus/group.h>     /* coherent sets */

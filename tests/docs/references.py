@@ -67,9 +67,9 @@ def unlisted_pages():
 
 
 def unlisted_qos_words():
-    words = re.findall(r'^\t\{"(\w+)",', read(ROOT / "tools" / "apus" / "qos_words.c"), re.M)
+    words = re.findall(r'^\t\{"(\w+)",', read(ROOT / "control" / "config" / "qos_words.c"), re.M)
     if "reliability" not in words:
-        yield "tools/apus/qos_words.c: the table of words was not found"
+        yield "control/config/qos_words.c: the table of words was not found"
     for word in words:
         if f"`{word}=" not in read(ROOT / "docs/reference/qos.md"):
             yield f"docs/reference/qos.md lacks the command-line word {word}"

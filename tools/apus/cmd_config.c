@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <apus/profile.h>
+
 #include "tools/apus/commands.h"
 #include "tools/json/json.h"
 #include "tools/common/session.h"
@@ -107,6 +109,8 @@ static int print_all(const struct apus_config *config, const struct values *v)
 		else if (print_json(&e) != EXIT_DONE)
 			return EXIT_FAILED;
 	}
+	if (!v->json)
+		fputs(apus_profiles_text(apus_config_profiles(config)), stdout);
 	return EXIT_DONE;
 }
 

@@ -150,7 +150,7 @@ static void json_endpoint(const struct apus_endpoint_info *e)
 	json_field("topic", e->topic);
 	json_field("type", e->type_name);
 	printf(",\"local\":%s,\"qos\":{", e->local ? "true" : "false");
-	qos_visit_words(e->qos, e->is_writer, json_word, NULL);
+	apus_qos_visit_words(e->qos, e->is_writer, json_word, NULL);
 	json_list("partition", e->qos->partitions, e->qos->partition_count);
 	putchar('}');
 	json_filter(e);

@@ -443,17 +443,17 @@ static int publish(struct publisher *p, const struct apus_qos *qos)
 
 /* Nothing written is to be lost between writer and reader unless somebody asks for less: a reliable
  * volatile writer keeps what is not acknowledged. Late joiners of a durable one get the last value. */
-static void complete_qos(struct qos_words *words)
+static void complete_qos(struct qos_words *words, const struct apus_qos *qos)
 {
-	struct apus_qos *qos = &words->qos;
-
 	if (!words->history_given && qos->reliability == APUS_RELIABLE &&
 	    qos->durability == APUS_VOLATILE)
-		qos->history = APUS_KEEP_ALL;
+		words->qos.history = APUS_KEEP_ALL;
 }
 
-static int open_and_publish(struct publisher *p, const char *topic, const struct qos_words *words)
+static int open_and_publish(struct publisher *p, const char *topic, struct qos_words *words)
 {
+	const struct apus_qos actual =
+		endpoint_overridden(&p->values->session, topic, true, words->qos);
 	struct apus_endpoint_options endpoint = {.type_name = p->values->type.wire_name,
 						 .topic = topic,
 						 .type = p->type,
@@ -462,6 +462,7 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 
 	if (rc != EXIT_DONE)
 		return rc;
+	complete_qos(words, &actual);
 	if (!p->session.node) {
 		struct apus_writer_options o = apus_writer_options_of(&endpoint);
 
@@ -480,7 +481,7 @@ static int open_and_publish(struct publisher *p, const char *topic, const struct
 		rc = endpoint_complain_create("writer", rc);
 	} else {
 		session_report(&p->session, &p->values->session);
-		rc = publish(p, &words->qos);
+		rc = publish(p, &actual);
 	}
 	session_close(&p->session);
 	return rc;
@@ -492,7 +493,8 @@ static int check_and_run(struct publisher *p, const char *topic)
 	int rc = endpoint_check_topic(topic);
 
 	if (rc == EXIT_DONE)
-		rc = endpoint_qos(p->values->qos, &p->values->partitions, true, &words);
+		rc = endpoint_qos(&p->values->session, topic, p->values->qos,
+				  &p->values->partitions, true, &words);
 	if (rc != EXIT_DONE)
 		return rc;
 	if (p->values->session.ros)
@@ -501,7 +503,6 @@ static int check_and_run(struct publisher *p, const char *topic)
 		p->type = endpoint_type(&p->values->type, true);
 	if (!p->type)
 		return EXIT_USAGE;
-	complete_qos(&words);
 	p->sample = calloc(1, p->type->size_bytes);
 	rc = p->sample ? check_words(p) : complain_failed("no memory");
 	if (rc == EXIT_DONE)

@@ -416,8 +416,9 @@ static uint64_t count_unprinted(struct subscriber *s)
 /* Reports all that was not printed. It is a failure if a limit cut into a reliable stream. */
 static int report_losses(struct subscriber *s)
 {
-	const struct reader_losses losses =
-		losses_of_reader(s->reader, s->words->qos.reliability == APUS_RELIABLE);
+	const struct reader_losses losses = losses_of_reader(
+		s->reader, endpoint_overridden(&s->values->session, s->topic, false, s->words->qos)
+					   .reliability == APUS_RELIABLE);
 	const uint64_t refused = s->printer.too_large + losses.too_large + losses.no_instance;
 	const uint64_t unprinted = count_unprinted(s);
 
@@ -552,13 +553,12 @@ static int check_filter(struct subscriber *s)
 		return v->parameters.count ? complain("--param %s: there is no --filter",
 						      v->parameters.items[0])
 					   : EXIT_DONE;
-	rc = session_configure(&v->session, NULL, &config);
+	rc = session_settings(&v->session, &config);
 	if (rc != EXIT_DONE)
 		return rc;
 	rc = apus_filter_open_with(config, s->type, v->filter, v->parameters.items,
 				   v->parameters.count, &filter, &error);
 	apus_filter_close(filter);
-	apus_config_destroy(config);
 	if (rc == APUS_EFILTER && is_guess(s) && error.length > 0) {
 		s->filter_error = error;
 		return EXIT_DONE;
@@ -600,7 +600,8 @@ static int check_and_run(struct subscriber *s)
 	int rc = endpoint_check_topic(s->topic);
 
 	if (rc == EXIT_DONE)
-		rc = endpoint_qos(s->values->qos, &s->values->partitions, false, &words);
+		rc = endpoint_qos(&s->values->session, s->topic, s->values->qos,
+				  &s->values->partitions, false, &words);
 	if (rc == EXIT_DONE && s->values->session.ros)
 		rc = follow_publishers(s, &words.qos);
 	if (rc != EXIT_DONE)

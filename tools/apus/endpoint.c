@@ -2,6 +2,7 @@
 /* Topics, types, QoS and filters from the command line; see endpoint.h. */
 #include "tools/apus/endpoint.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include <apus/log.h>
@@ -72,13 +73,18 @@ int endpoint_check_topic(const char *topic)
 	return EXIT_DONE;
 }
 
-int endpoint_qos(const char *text, const struct option_list *partitions, bool is_writer,
-		 struct qos_words *words)
+int endpoint_qos(const struct session_options *session, const char *topic, const char *text,
+		 const struct option_list *partitions, bool is_writer, struct qos_words *words)
 {
 	struct qos_error error;
+	struct apus_config *settings;
+	const int rc = session_settings(session, &settings);
 
+	if (rc != EXIT_DONE)
+		return rc;
 	qos_words_init(words, is_writer);
-	if (qos_words_parse(words, text, is_writer, &error) != 0) {
+	if (qos_words_parse_for(words, apus_config_profiles(settings), session->ros ? NULL : topic,
+				text, is_writer, &error) != 0) {
 		complain("--qos, position %zu: %s", error.position, error.reason);
 		point_at(text, error.position, error.length);
 		return EXIT_USAGE;
@@ -92,6 +98,29 @@ int endpoint_qos(const char *text, const struct option_list *partitions, bool is
 					partitions->items[i], QOS_PARTITIONS_MAX);
 	}
 	return EXIT_DONE;
+}
+
+struct apus_qos endpoint_overridden(const struct session_options *session, const char *topic,
+				    bool is_writer, struct apus_qos qos)
+{
+	const struct apus_profiles *profiles;
+	struct apus_config *settings;
+	char dds_topic[2 * TOPIC_BYTES_MAX], overrides[4] = "";
+	const char *name;
+
+	if (session_settings(session, &settings) != EXIT_DONE)
+		return qos;
+	profiles = apus_config_profiles(settings);
+	snprintf(dds_topic, sizeof(dds_topic), "%s%s",
+		 !session->ros   ? ""
+		 : *topic == '/' ? "rt"
+				 : "rt/",
+		 topic);
+	name = apus_profile_of_topic(profiles, APUS_QOS_OVERRIDES, dds_topic);
+	(void)apus_config_get(settings, "qos.overrides", overrides, sizeof(overrides));
+	if (name && strcmp(overrides, "on") == 0)
+		(void)apus_profile_apply(profiles, name, is_writer, &qos);
+	return qos;
 }
 
 int endpoint_complain_filter(const char *expression, const struct apus_filter_error *error)

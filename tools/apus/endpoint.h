@@ -9,12 +9,13 @@
 #include <apus/filter.h>
 #include <apus/type.h>
 
-#include "tools/common/options.h"
+#include "tools/common/session.h"
 #include "tools/apus/qos_words.h"
 
 /** What help says of QoS. */
 #define ENDPOINT_QOS_HELP                                                                           \
 	"QoS words, separated by commas:\n"                                                         \
+	"  profile=NAME (of the settings file; other words change it)\n"                            \
 	"  reliability=reliable|best_effort\n"                                                      \
 	"  durability=volatile|transient_local|transient|persistent\n"                              \
 	"  history=keep_last:N|keep_all  deadline=100ms  liveliness=automatic:2s\n"                 \
@@ -48,9 +49,14 @@ const struct apus_type *endpoint_type(const struct type_choice *choice, bool ann
 /** Complains about a topic name if it is unfit; returns an exit code. */
 int endpoint_check_topic(const char *topic);
 
-/** Builds the QoS of words ("" = defaults) and --partition options; returns an exit code. */
-int endpoint_qos(const char *text, const struct option_list *partitions, bool is_writer,
-		 struct qos_words *words);
+/** Builds the QoS of words ("" = defaults) and --partition options; returns an exit code.
+ *  `topic` selects the default profile, and may be NULL. */
+int endpoint_qos(const struct session_options *session, const char *topic, const char *text,
+		 const struct option_list *partitions, bool is_writer, struct qos_words *words);
+
+/** The QoS as the topic's override will leave it, for a command that acts on its own QoS. */
+struct apus_qos endpoint_overridden(const struct session_options *session, const char *topic,
+				    bool is_writer, struct apus_qos qos);
 
 /** Complains about a filter: reason, position, and a mark below the expression. Returns EXIT_USAGE. */
 int endpoint_complain_filter(const char *expression, const struct apus_filter_error *error);

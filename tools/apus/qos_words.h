@@ -2,8 +2,7 @@
 /*
  * QoS as words, "reliability=reliable,history=keep_last:5", and back.
  *
- * One table names every word, its values and whom it is for. A word that has no effect in this version
- * is refused, not ignored: whoever writes it relies on it.
+ * The library has the table of words (<apus/profile.h>). This adds what the commands share.
  */
 #ifndef APUS_TOOLS_QOS_WORDS_H
 #define APUS_TOOLS_QOS_WORDS_H
@@ -12,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include <apus/qos.h>
+#include <apus/profile.h>
 
 /** Most partition names of one endpoint, and bytes of all names in words together. */
 #define QOS_PARTITIONS_MAX      64
@@ -23,9 +22,7 @@
 struct qos_words {
 	struct apus_qos qos;
 	bool history_given; /**< a word has set the history */
-	const char *partitions[QOS_PARTITIONS_MAX];
-	char names[QOS_PARTITION_BYTES_MAX];
-	size_t names_bytes;
+	struct apus_qos_names names;
 };
 
 /** Where and why words were refused. */
@@ -46,6 +43,12 @@ void qos_words_init(struct qos_words *words, bool is_writer);
 int qos_words_parse(struct qos_words *words, const char *text, bool is_writer,
 		    struct qos_error *error_out);
 
+/** The same with the word profile=NAME. Without that word, the topic's default profile comes first,
+ *  unless `topic` is NULL. The QoS may point into `profiles`. */
+int qos_words_parse_for(struct qos_words *words, const struct apus_profiles *profiles,
+			const char *topic, const char *text, bool is_writer,
+			struct qos_error *error_out);
+
 /** Adds one partition name, which must stay valid; "" is the default partition. Returns 0 or
  *  APUS_ELIMIT. */
 int qos_words_add_partition(struct qos_words *words, const char *name);
@@ -56,9 +59,5 @@ int qos_words_add_partition(struct qos_words *words, const char *name);
  * Returns 0 or APUS_ELIMIT (cut off, but terminated).
  */
 int qos_to_words(const struct apus_qos *qos, bool is_writer, char *text_out, size_t text_bytes);
-
-/** Calls `visit` for each word of qos_to_words() except partition, as name and value. */
-void qos_visit_words(const struct apus_qos *qos, bool is_writer,
-		     void (*visit)(const char *name, const char *value, void *user), void *user);
 
 #endif

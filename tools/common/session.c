@@ -29,7 +29,7 @@ void session_options_default(struct session_options *options)
 	options->domain = -1;
 	options->config_path = NULL;
 	options->settings.count = 0;
-	options->verbose = options->never_block = options->takes_times = false;
+	options->verbose = options->never_block = options->takes_times = options->keeps_qos = false;
 	options->section = APUS_CONFIG_APPLICATION;
 }
 
@@ -133,6 +133,16 @@ int session_configure(const struct session_options *options, const char *name,
 	return rc;
 }
 
+static struct apus_config *early_config;
+
+int session_settings(const struct session_options *options, struct apus_config **config_out)
+{
+	const int rc = early_config ? EXIT_DONE : session_configure(options, NULL, &early_config);
+
+	*config_out = early_config;
+	return rc;
+}
+
 /* A file shared with an application may ask for driven workers; a command has no loop to drive them. */
 static void spawn_workers(struct apus_config *config)
 {
@@ -221,11 +231,15 @@ static int join_as_node(struct session *session, struct apus_config *config)
 
 int session_open(struct session *session, const struct session_options *options, const char *name)
 {
-	struct apus_config *config;
-	int rc = session_configure(options, name, &config);
+	struct apus_config *config = early_config;
+	int rc = config ? EXIT_DONE : session_configure(options, name, &config);
 
 	if (rc != EXIT_DONE)
 		return rc;
+	if (apus_config_origin(config, "participant.name", NULL, 0) == APUS_ORIGIN_DEFAULT)
+		apus_config_set(config, "participant.name", name, NULL, 0);
+	if (options->keeps_qos)
+		apus_config_set(config, "qos.overrides", "off", NULL, 0);
 	if (options->drives)
 		apus_config_set(config, "worker.mode", "driven", NULL, 0);
 	else
@@ -243,7 +257,8 @@ int session_open(struct session *session, const struct session_options *options,
 		rc = complain_failed("cannot catch signals: %s", strerror(errno));
 	else
 		rc = options->ros ? join_as_node(session, config) : join(session, config);
-	apus_config_destroy(config);
+	if (config != early_config)
+		apus_config_destroy(config);
 	if (rc != EXIT_DONE && session->signal_fd >= 0)
 		close(session->signal_fd);
 	return rc;

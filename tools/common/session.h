@@ -26,6 +26,7 @@ struct session_options {
 	bool ros;                         /**< the participant is that of a ROS 2 node */
 	enum apus_config_section section; /**< not an option: whose part of a file counts */
 	bool drives;                      /**< not an option: the command polls worker 0 itself */
+	bool keeps_qos;                   /**< not an option: qos.overrides is off */
 	bool takes_times;                 /**< not an option: rx.timestamps = off becomes nic */
 	bool see_all; /**< not an option: Discovery Servers, if any, are to tell all they know */
 };
@@ -83,6 +84,10 @@ void session_options_default(struct session_options *options);
  */
 int session_configure(const struct session_options *options, const char *name,
 		      struct apus_config **config_out);
+
+/** The configuration that session_open() will use, for a command that needs it earlier. The file is
+ *  read once, and the configuration lives as long as the process. Returns as session_configure(). */
+int session_settings(const struct session_options *options, struct apus_config **config_out);
 
 /** Joins the domain. Returns EXIT_DONE or an exit code after a complaint; then nothing is open. */
 int session_open(struct session *session, const struct session_options *options, const char *name);

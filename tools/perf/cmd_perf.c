@@ -99,18 +99,23 @@ static int read_qos(const struct perf *p, const struct role *role, bool for_writ
 	static struct qos_words words;
 	struct qos_error error;
 	bool is_writer = role->writes != NULL;
+	struct apus_config *settings;
+	const int rc = session_settings(&p->values.session, &settings);
 
+	if (rc != EXIT_DONE)
+		return rc;
 	qos_words_init(&words, is_writer);
 	words.qos.reliability = APUS_RELIABLE;
 	words.qos.history = APUS_KEEP_ALL;
-	if (qos_words_parse(&words, p->values.qos, is_writer, &error) != 0) {
+	if (qos_words_parse_for(&words, apus_config_profiles(settings), NULL, p->values.qos,
+				is_writer, &error) != 0) {
 		complain("--qos, position %zu: %s", error.position, error.reason);
 		point_at(p->values.qos, error.position, error.length);
 		return EXIT_USAGE;
 	}
 	*qos_out = words.qos;
 	if (is_writer && !for_writer) {
-		qos_out->strength = 0;
+		qos_out->strength = qos_out->transport_priority = 0;
 		qos_out->autodispose = true;
 		qos_out->batch_bytes = 0;
 		qos_out->batch_delay_ns = 0;
@@ -131,7 +136,9 @@ static int create_endpoint(struct perf *p, const struct role *role, bool is_writ
 		rc = endpoint_check_topic(topic);
 	if (rc != EXIT_DONE)
 		return rc;
-	p->is_reliable = qos.reliability == APUS_RELIABLE;
+	p->is_reliable =
+		endpoint_overridden(&p->values.session, topic, is_writer, qos).reliability ==
+		APUS_RELIABLE;
 	if (!is_writer) {
 		o.filter_expression = p->values.filter;
 		o.filter_parameters = p->values.parameters.items;

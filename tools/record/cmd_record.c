@@ -424,7 +424,7 @@ static int run(const struct command *command, int argc, char **argv)
 	int word_count, rc;
 
 	session_options_default(&r.values.session);
-	r.values.session.see_all = true;
+	r.values.session.see_all = r.values.session.keeps_qos = true;
 	rc = options_parse(command, argc, argv, &r.values, &word_count);
 	r.values.session.ros = r.values.archive.ros;
 	if (rc == EXIT_DONE)

@@ -507,7 +507,9 @@ static int read_words(struct replay *r)
 		return complain(
 			"--rate %s: not a factor above 0, such as 2 or 0.5; --fast sets no limit",
 			v->rate);
-	return rc == EXIT_DONE ? endpoint_qos(v->qos, &(struct option_list){0}, true, &words) : rc;
+	return rc == EXIT_DONE ? endpoint_qos(&v->session, NULL, v->qos, &(struct option_list){0},
+					      true, &words)
+			       : rc;
 }
 
 static int open_and_play(struct replay *r)

@@ -114,7 +114,8 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 	qos_words_init(&words, true);
 	words.qos = t->stream.qos;
 	words.qos.partition_count = 0;
-	if (qos_words_parse(&words, o->qos_words, true, &error) != 0)
+	if (qos_words_parse_for(&words, apus_participant_profiles(participant), NULL, o->qos_words,
+				true, &error) != 0)
 		return complain("--qos does not fit topic %s: %s", shown(t->name), error.reason);
 	if (words.qos.partition_count == 0) {
 		words.qos.partitions = t->stream.qos.partitions;

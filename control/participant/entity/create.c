@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "control/participant/entity/reader_kind.h"
 #include "control/participant/entity/service.h"
+#include "control/participant/entity/rules.h"
 #include "control/participant/entity/writer_limits.h"
 
 #include <apus/store.h>
@@ -14,6 +15,39 @@
 #define WRITER_BYTES_MIN (offsetof(struct apus_writer_options, sole_reader) + sizeof(void *))
 #define READER_BYTES_MIN (offsetof(struct apus_reader_options, resume) + sizeof(void *))
 #define BYTES_MAX        1024
+
+static int create_writer(struct apus_participant *p, const struct apus_endpoint_options *o,
+			 const struct apus_endpoint_data *data,
+			 struct apus_ctl_writer_purpose purpose, struct apus_writer **writer_out)
+{
+	struct apus_ctl_ruled ruled;
+	const int rc = purpose.is_feed ? 0 : apus_ctl_rules_apply(p, &o, true, &ruled);
+
+	return rc ? rc : apus_ctl_writer_create(p, o, data, purpose, writer_out);
+}
+
+static int create_reader(struct apus_participant *p, const struct apus_endpoint_options *o,
+			 struct apus_ctl_reader_kind kind, struct apus_reader **reader_out)
+{
+	struct apus_ctl_ruled ruled;
+	const int rc = apus_ctl_rules_apply(p, &o, false, &ruled);
+
+	return rc ? rc : apus_ctl_reader_create_watching(p, o, kind, reader_out);
+}
+
+/* Stores and recorders take their QoS from the writers, so no rule applies to them. */
+static int create_raw_reader(struct apus_participant *p, const struct apus_endpoint_options *o,
+			     struct apus_ctl_reader_kind kind,
+			     const struct apus_raw_handler *handler,
+			     struct apus_raw_reader **reader_out)
+{
+	struct apus_ctl_ruled ruled;
+	const int rc = kind.defers_acks || kind.is_recorder
+			       ? 0
+			       : apus_ctl_rules_apply(p, &o, false, &ruled);
+
+	return rc ? rc : apus_ctl_raw_reader_create(p, o, kind, handler, reader_out);
+}
 
 /* Copies the options of a program of any release into a zeroed struct of this one. */
 static int read_options(const void *given, size_t min_bytes, void *out, size_t out_bytes)
@@ -86,7 +120,7 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 
 	if (rc == 0 && o.sole_reader)
 		rc = check_sole_reader(participant, &o);
-	return rc ? rc : apus_ctl_writer_create(participant, &common, o.data, purpose, writer_out);
+	return rc ? rc : create_writer(participant, &common, o.data, purpose, writer_out);
 }
 
 /* The older constructors accept what they can express of these, so only the options are checked. */
@@ -144,7 +178,7 @@ int apus_reader_new(struct apus_participant *participant, const struct apus_read
 	if (kind.defers_acks || kind.is_recorder)
 		return apus_fail(APUS_EINVAL, "%s needs a raw reader; call apus_raw_reader_new()",
 				 kind.defers_acks ? "defers_acks" : "is_recorder");
-	return rc ? rc : apus_ctl_reader_create_watching(participant, &common, kind, reader_out);
+	return rc ? rc : create_reader(participant, &common, kind, reader_out);
 }
 
 int apus_raw_reader_new(struct apus_participant *participant,
@@ -159,8 +193,7 @@ int apus_raw_reader_new(struct apus_participant *participant,
 		return apus_fail(
 			APUS_EINVAL,
 			"last_value, watch and resume need a history; call apus_reader_new()");
-	return rc ? rc
-		  : apus_ctl_raw_reader_create(participant, &common, kind, handler, reader_out);
+	return rc ? rc : create_raw_reader(participant, &common, kind, handler, reader_out);
 }
 
 /* ---- services ---- */
@@ -264,9 +297,8 @@ int apus_writer_create_for(struct apus_participant *participant,
 			   const struct apus_endpoint_options *options,
 			   const struct apus_guid *reader, struct apus_writer **writer_out)
 {
-	return apus_ctl_writer_create(participant, options, NULL,
-				      (struct apus_ctl_writer_purpose){.sole_reader = reader},
-				      writer_out);
+	return create_writer(participant, options, NULL,
+			     (struct apus_ctl_writer_purpose){.sole_reader = reader}, writer_out);
 }
 
 int apus_feed_create(struct apus_participant *participant,
@@ -276,7 +308,7 @@ int apus_feed_create(struct apus_participant *participant,
 	const struct apus_endpoint_data data = {.group_data = {reader, sizeof(*reader)}};
 	const struct apus_ctl_writer_purpose purpose = {.sole_reader = reader, .is_feed = true};
 
-	return reader ? apus_ctl_writer_create(participant, options, &data, purpose, feed_out)
+	return reader ? create_writer(participant, options, &data, purpose, feed_out)
 		      : apus_fail_argument();
 }
 
@@ -285,8 +317,8 @@ int apus_writer_create_with_data(struct apus_participant *participant,
 				 const struct apus_endpoint_data *data,
 				 struct apus_writer **writer_out)
 {
-	return apus_ctl_writer_create(participant, options, data,
-				      (struct apus_ctl_writer_purpose){0}, writer_out);
+	return create_writer(participant, options, data, (struct apus_ctl_writer_purpose){0},
+			     writer_out);
 }
 
 int apus_reader_create(struct apus_participant *participant,
@@ -294,7 +326,7 @@ int apus_reader_create(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {0};
 
-	return apus_ctl_reader_create(participant, options, kind, reader_out);
+	return create_reader(participant, options, kind, reader_out);
 }
 
 int apus_reader_create_with_data(struct apus_participant *participant,
@@ -304,7 +336,7 @@ int apus_reader_create_with_data(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {.data = data};
 
-	return apus_ctl_reader_create(participant, options, kind, reader_out);
+	return create_reader(participant, options, kind, reader_out);
 }
 
 int apus_reader_create_ignoring_own(struct apus_participant *participant,
@@ -314,7 +346,7 @@ int apus_reader_create_ignoring_own(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {.data = data, .ignores_own = true};
 
-	return apus_ctl_reader_create(participant, options, kind, reader_out);
+	return create_reader(participant, options, kind, reader_out);
 }
 
 int apus_reader_create_last_value(struct apus_participant *participant,
@@ -323,7 +355,7 @@ int apus_reader_create_last_value(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {.keeps_last_values = true};
 
-	return apus_ctl_reader_create(participant, options, kind, reader_out);
+	return create_reader(participant, options, kind, reader_out);
 }
 
 int apus_reader_create_watching(struct apus_participant *participant,
@@ -334,7 +366,7 @@ int apus_reader_create_watching(struct apus_participant *participant,
 	const struct apus_watch_list watch = {keys, key_count, member};
 	const struct apus_ctl_reader_kind kind = {.watch = &watch};
 
-	return apus_ctl_reader_create_watching(participant, options, kind, reader_out);
+	return create_reader(participant, options, kind, reader_out);
 }
 
 int apus_reader_create_resuming(struct apus_participant *participant,
@@ -345,7 +377,7 @@ int apus_reader_create_resuming(struct apus_participant *participant,
 	const struct apus_start oldest = {0};
 	const struct apus_ctl_reader_kind kind = {.data = data, .start = start ? start : &oldest};
 
-	return apus_ctl_reader_create_resuming(participant, options, kind, reader_out);
+	return create_reader(participant, options, kind, reader_out);
 }
 
 int apus_raw_reader_create(struct apus_participant *participant,
@@ -355,7 +387,7 @@ int apus_raw_reader_create(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {0};
 
-	return apus_ctl_raw_reader_create(participant, options, kind, handler, reader_out);
+	return create_raw_reader(participant, options, kind, handler, reader_out);
 }
 
 int apus_raw_reader_create_with_data(struct apus_participant *participant,
@@ -366,7 +398,7 @@ int apus_raw_reader_create_with_data(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {.data = data};
 
-	return apus_ctl_raw_reader_create(participant, options, kind, handler, reader_out);
+	return create_raw_reader(participant, options, kind, handler, reader_out);
 }
 
 int apus_raw_reader_create_deferred(struct apus_participant *participant,
@@ -377,5 +409,5 @@ int apus_raw_reader_create_deferred(struct apus_participant *participant,
 {
 	const struct apus_ctl_reader_kind kind = {.data = data, .defers_acks = true};
 
-	return apus_ctl_raw_reader_create(participant, options, kind, handler, reader_out);
+	return create_raw_reader(participant, options, kind, handler, reader_out);
 }

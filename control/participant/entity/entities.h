@@ -14,7 +14,8 @@ struct apus_ctl_entities {
 	struct apus_publisher *publishers;
 	struct apus_subscriber *subscribers;
 	struct apus_ctl_filter_class *filter_classes;
-	_Atomic bool has_new_request; /* resume.c; workers set it */
+	struct apus_profiles *profiles; /* one reference, or NULL; constant, so it needs no lock */
+	_Atomic bool has_new_request;   /* resume.c; workers set it */
 };
 
 /** filter.c: compiles for a class of the application; `user` is the participant. Under lock. Returns 0,

@@ -14,6 +14,7 @@ control_sources += files(
   'replier.c',
   'requester.c',
   'resume.c',
+  'rules.c',
   'service.c',
   'user_data.c',
   'watch.c',

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/resume.h"
+#include "control/participant/entity/rules.h"
 #include "control/participant/entity/user_data.h"
 #include "wire/discovery/form.h"
 #include "dataplane/api/write.h"
@@ -197,11 +198,21 @@ static int change_writer(struct apus_writer *w, const struct apus_qos *next)
 	return rc;
 }
 
+static int keep_override(const struct apus_writer *w, struct apus_qos *qos)
+{
+	const uint8_t history = qos->history;
+	const int rc = w->is_feed ? 0 : apus_ctl_rules_reapply(w->participant, w->topic, true, qos);
+
+	if (w->dp->config.directed)
+		qos->history = history; /* a replier shows KEEP_ALL at any depth (service.c) */
+	return rc;
+}
+
 int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, int *policy_out)
 {
-	struct apus_endpoint_options o = {.qos = qos};
+	struct apus_qos wanted, next;
+	struct apus_endpoint_options o = {.qos = &wanted};
 	int unused = APUS_POLICY_NONE, rc;
-	struct apus_qos next;
 
 	if (!writer || !qos)
 		return apus_fail_argument();
@@ -211,7 +222,11 @@ int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, 
 	o.type = writer->type;
 	o.publisher = writer->publisher;
 	o.worker_idx = writer->publisher ? writer->publisher->worker_idx : 0;
-	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0}); /* they keep their partition */
+	wanted = *qos;
+	rc = keep_override(writer, &wanted);
+	if (rc == 0)
+		rc = apus_dp_dequeue_all(writer,
+					 (struct apus_mono){0}); /* they keep their partition */
 	if (rc != 0)
 		return rc;
 	apus_ctl_domain_await_room(writer->participant, true);
@@ -242,9 +257,10 @@ int apus_writer_set_strength(struct apus_writer *writer, int32_t strength)
 	next.partition_count =
 		apus_wire_endpoint_record_partitions(writer->endpoint->record, names);
 	next.partitions = names;
-	if (next.ownership == APUS_EXCLUSIVE)
+	rc = keep_override(writer, &next);
+	if (rc == 0 && next.ownership == APUS_EXCLUSIVE)
 		rc = change_writer(writer, &next);
-	else
+	else if (rc == 0)
 		rc = apus_fail(APUS_EINVAL, "writer \"%s\": a strength needs exclusive ownership",
 			       writer->topic);
 	pthread_mutex_unlock(&writer->participant->lock);
@@ -277,9 +293,9 @@ static int change_reader(struct apus_reader *r, const struct apus_qos *next)
 
 int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, int *policy_out)
 {
-	struct apus_endpoint_options o = {.qos = qos};
+	struct apus_qos wanted, next;
+	struct apus_endpoint_options o = {.qos = &wanted};
 	int unused = APUS_POLICY_NONE, rc;
-	struct apus_qos next;
 
 	if (!reader || !qos)
 		return apus_fail_argument();
@@ -289,6 +305,10 @@ int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, 
 	o.type = reader->type;
 	o.subscriber = reader->subscriber;
 	o.worker_idx = reader->subscriber ? reader->subscriber->worker_idx : 0;
+	wanted = *qos;
+	rc = apus_ctl_rules_reapply(reader->participant, reader->topic, false, &wanted);
+	if (rc != 0)
+		return rc;
 	apus_ctl_domain_await_room(reader->participant, false);
 	pthread_mutex_lock(&reader->participant->lock);
 	rc = check(reader->participant, &o, false,

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "control/participant/entity/reader_kind.h"
+#include "control/participant/entity/rules.h"
 #include "control/participant/entity/writer_limits.h"
 
 #include <stdio.h>
@@ -12,12 +13,16 @@
 struct endpoint {
 	struct apus_endpoint_options options;
 	struct apus_qos qos;
+	struct apus_ctl_ruled ruled;
 	char topic[APUS_WIRE_NAME_BYTES + 2]; /* a name that is cut here is still refused */
 };
 
-static void complete(struct endpoint *e, const struct apus_service_options *o, bool is_request,
-		     bool is_writer)
+static int complete(struct endpoint *e, const struct apus_participant *p,
+		    const struct apus_service_options *o, bool is_request, bool is_writer)
 {
+	const struct apus_endpoint_options *ruled = &e->options;
+	int rc;
+
 	e->options = is_request ? o->request : o->reply;
 	if (!e->options.topic) {
 		snprintf(e->topic, sizeof(e->topic), "%s_%s", o->name,
@@ -30,6 +35,9 @@ static void complete(struct endpoint *e, const struct apus_service_options *o, b
 		e->qos.history = APUS_KEEP_ALL;
 		e->options.qos = &e->qos;
 	}
+	rc = apus_ctl_rules_apply(p, &ruled, is_writer, &e->ruled);
+	e->options.qos = ruled->qos;
+	return rc;
 }
 
 /* The depth of a replier applies to each client. It is not announced, because a reader would infer
@@ -62,8 +70,11 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 	if (options->request.worker_idx != options->reply.worker_idx)
 		return apus_fail(APUS_EINVAL,
 				 "both endpoints of a service need the same worker_idx");
-	complete(&out, options, is_requester, true);
-	complete(&in, options, !is_requester, false);
+	rc = complete(&out, participant, options, is_requester, true);
+	if (rc == 0)
+		rc = complete(&in, participant, options, !is_requester, false);
+	if (rc != 0)
+		return rc;
 	if (!is_requester)
 		purpose.reply_depth = take_depth(&out);
 	rc = apus_ctl_writer_create(participant, &out.options,

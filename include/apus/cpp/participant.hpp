@@ -15,6 +15,7 @@
 #include <apus/cpp/type.hpp>
 #include <apus/options.h>
 #include <apus/group.h>
+#include <apus/profile.h>
 #include <apus/status.h>
 
 #include <memory>
@@ -167,6 +168,17 @@ public:
 	Result<Counters> counters() const
 	{
 		return detail::counters_of(apus_visit_stats, native());
+	}
+	/** A profile of the settings file, as a QoS that can be changed further. */
+	Result<Qos> profile(const std::string &name) const
+	{
+		apus_qos sides[2];
+
+		for (bool is_writer : {false, true})
+			if (int code = apus_qos_from_profile(native(), name.c_str(), is_writer,
+							     &sides[is_writer]))
+				return Error(code);
+		return Qos::copy_of(sides[true], sides[false]);
 	}
 	/** Runs a driven worker once. The code is the amount of work done. */
 	Status poll(uint32_t worker_idx = 0) const noexcept

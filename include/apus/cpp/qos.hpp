@@ -69,14 +69,30 @@ public:
 
 	/** Starts from two C structs, without their partitions. */
 	Qos(const apus_qos &writer, const apus_qos &reader) noexcept
-	    : writer_(writer), reader_(reader)
+	    : writer_(writer), reader_(reader), is_given_(true)
 	{
 	}
+
+	/** The same with copies of their partitions. */
+	static Qos copy_of(const apus_qos &writer, const apus_qos &reader)
+	{
+		Qos qos(writer, reader);
+
+		qos.partitions_.assign(writer.partitions,
+				       writer.partitions + writer.partition_count);
+		qos.reader_partitions_.assign(reader.partitions,
+					      reader.partitions + reader.partition_count);
+		return qos;
+	}
+
+	/** False until something is set. Such a QoS leaves the choice to the topic's default profile. */
+	bool is_given() const noexcept { return is_given_; }
 
 	/** Sets any field but the partitions, as in set(&apus_qos::time_filter_late, true). */
 	template <class Field, class Value> Qos &set(Field apus_qos::*field, Value value) noexcept
 	{
 		writer_.*field = reader_.*field = static_cast<Field>(value);
+		is_given_ = true;
 		return *this;
 	}
 
@@ -109,7 +125,8 @@ public:
 	Qos &max_matches(uint32_t count) { return set(&apus_qos::max_matches, count); }
 	Qos &partitions(std::vector<std::string> names)
 	{
-		partitions_ = std::move(names);
+		reader_partitions_ = partitions_ = std::move(names);
+		is_given_ = true;
 		return *this;
 	}
 	Qos &representation(int16_t only)
@@ -161,11 +178,12 @@ public:
 	};
 
 	Native for_writer() const { return {writer_, partitions_}; }
-	Native for_reader() const { return {reader_, partitions_}; }
+	Native for_reader() const { return {reader_, reader_partitions_}; }
 
 private:
 	apus_qos writer_, reader_;
-	std::vector<std::string> partitions_;
+	std::vector<std::string> partitions_, reader_partitions_;
+	bool is_given_ = false;
 };
 
 } // namespace apus

@@ -395,6 +395,8 @@ public:
 		detail::FilterCall call(filter);
 		apus_reader *handle;
 
+		if (!qos.is_given() && std::is_same_v<Parent, Participant>)
+			native.qos = nullptr;
 		native.value_bytes = options.value_bytes;
 		native.filter_name = options.filter_name;
 		native.filter_class = options.filter_class;

@@ -216,6 +216,8 @@ public:
 			detail::endpoint_options<T>(topic, native_qos, options);
 		apus_writer *handle;
 
+		if (!qos.is_given() && std::is_same_v<Parent, Participant>)
+			native.qos = nullptr;
 		native.loans = options.loans;
 		if (options.publisher)
 			native.publisher = options.publisher->native();

@@ -202,6 +202,18 @@ void Endpoint::set_callback(Callback callback)
 	report_samples();
 }
 
+apus_qos Endpoint::actual_qos() const
+{
+	std::array<const char *, 64> names;
+	apus_qos qos;
+
+	check(writer_ ? apus_writer_qos(writer_, &qos, names.data(), names.size())
+		      : apus_reader_qos(reader_, &qos, names.data(), names.size()));
+	qos.partitions = nullptr;
+	qos.partition_count = 0;
+	return qos;
+}
+
 void Endpoint::set_reader(apus_reader *reader)
 {
 	apus_condition *has_samples;

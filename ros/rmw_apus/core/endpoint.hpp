@@ -72,6 +72,9 @@ class Endpoint : public Waitable
 	Event &event(Event::Kind kind);
 	/** Reports new samples, and first those that are waiting. When the call returns, the old callback has ended. */
 	void set_callback(Callback callback);
+	/** The QoS in force, which a rule of the settings file may have changed. Without partitions.
+	 *  A service or client reports that of its reader. */
+	apus_qos actual_qos() const;
 	Context &context() const
 	{
 		return *node_->context;

@@ -107,18 +107,24 @@ template <class Rmw, class Core> struct Handle : Rmw {
 	Core core;
 };
 
+/** qos.cc */
+rmw_qos_profile_t to_rmw(const apus_qos &qos);
+
 /** An endpoint with what rmw can ask of it later. */
 template <class Core> struct Named : Core {
 	template <class Type, class... Rest>
 	Named(const rmw_qos_profile_t &profile, const std::shared_ptr<Node> &node, Type type,
 	      const char *ros_name, Rest &&...rest)
 	    : Core(node, std::move(type), ros_name, std::forward<Rest>(rest)...), name(ros_name),
-	      qos(profile)
+	      qos(to_rmw(Core::actual_qos()))
 	{
+		qos.avoid_ros_namespace_conventions = profile.avoid_ros_namespace_conventions;
+		if (!this->writer_)
+			qos.lifespan = profile.lifespan; /* to_apus() gives a reader none */
 	}
 
 	const std::string name;
-	const rmw_qos_profile_t qos;
+	rmw_qos_profile_t qos;
 };
 
 struct NodeData {
@@ -176,7 +182,6 @@ enum class Role { publisher, subscription, service };
 rmw_qos_profile_t resolve_qos(const rmw_node_t *node, const char *name,
 			      const rmw_qos_profile_t *wanted, Role role);
 apus_qos to_apus(const rmw_qos_profile_t &profile, bool is_writer);
-rmw_qos_profile_t to_rmw(const apus_qos &qos);
 unsigned flags_of(const rmw_qos_profile_t &profile);
 void check_flows(rmw_unique_network_flow_endpoints_requirement_t requirement);
 

@@ -436,7 +436,7 @@ static void a_file_serves_both_sides_of_a_worker_process(void **state)
 static void unreadable_files_are_refused(void **state)
 {
 	struct apus_config *config = make(state);
-	static char big[70000];
+	static char big[(1 << 20) + 1];
 	char path[64];
 
 	memset(big, '\n', sizeof(big));
