@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # One folder a module. unit tests: tests/<folder>/test_<file>.c, one cmocka program each.
 # A test that takes more than 5 s of CPU time also names the suite 'slow', as in suite: ['unit', 'slow'].
-# scripts/test leaves that suite out of --quick and of the aarch64 build. The suite 'extended' needs --all.
+# scripts/test leaves that suite out of --quick and of the aarch64 build. The suite 'extended' needs --all,
+# and the suite 'release' needs --release.
 if not get_option('tests')
   subdir_done()
 endif

@@ -31,7 +31,7 @@ BOUNDED = ("setpriv", "--pdeathsig", "TERM", "timeout", "--kill-after", "2", "90
 
 def need_emulator(model):
     if platform.machine() != "x86_64" or not shutil.which(QEMU):
-        raise Skip(f"needs {QEMU} on such a machine (scripts/setup --all)")
+        raise Skip(f"needs {QEMU} on such a machine (scripts/setup --release)")
     if f'name "{model}"' not in subprocess.check_output([QEMU, "-device", "help"], text=True):
         raise Skip(f"this QEMU has no {model}")
 

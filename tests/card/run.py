@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Runs Apus on PCI cards that QEMU emulates, with Cyclone DDS and Fast DDS at the other end.
-Needs root and the packages of `scripts/setup --all`; downloads Debian's kernel into BUILD/card."""
+Needs root and the packages of `scripts/setup --release`; downloads Debian's kernel into BUILD/card."""
 
 import os
 import sys

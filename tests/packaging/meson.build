@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Apus as its users get it. scripts/test --long also runs test_debian.py.
+# Apus as its users get it. scripts/test --release also runs test_debian.py.
 if get_option('b_sanitize') != 'none' or meson.is_cross_build()
   subdir_done()
 endif
@@ -17,5 +17,5 @@ if have_idl
   test('consumers-installed', consumers, args: [meson.project_build_root(), 'Installed'],
     depends: [libapus_static, manual_pages], suite: 'packaging', timeout: 300)
   test('consumers-from-source', consumers, args: [meson.project_build_root(), 'FromSource'],
-    suite: ['packaging', 'slow'], timeout: 600, priority: 1)
+    suite: ['packaging', 'slow', 'release'], timeout: 600, priority: 1)
 endif

@@ -8,7 +8,7 @@ foreach name : ['qos_words', 'text']
 endforeach
 # The command as scripts see it, in a network namespace of its own; here to run under the sanitizers too.
 test('tools_cli', find_program('test_cli.py'), args: [apus], suite: 'unit', timeout: 120)
-# Many processes on one host; scripts/test --long runs it with 100.
+# Many processes on one host; scripts/test --release runs it with 100.
 test('tools_crowd', find_program('test_crowd.py'), args: [apus, '12'], suite: 'unit', timeout: 180)
 test('tools_shm', find_program('test_shm.py'), args: [apus], suite: 'unit', timeout: 120)
 test('tools_host', find_program('test_host.py'), args: [apus, meson.project_source_root() / 'scripts'],
