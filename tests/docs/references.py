@@ -29,7 +29,7 @@ def resolves(folder, target, page=None):
 
 
 def broken_links():
-    for page in manual.pages():
+    for page in [*manual.pages(), ROOT / "CONTRIBUTING.md", ROOT / "SECURITY.md"]:
         for target in re.findall(r"\]\(([^)\s]+)\)", prose(page)):
             if "://" not in target and not resolves(page.parent, target, page):
                 yield f"{page}: the link {target} leads nowhere"
