@@ -33,6 +33,11 @@ page = rendered(pages / "man3/apus_config_set.3")
 for part in ("#include <apus/config.h>", "int apus_config_set(struct apus_config *config,", "RETURN VALUE Returns 0"):
     assert part in page, f"apus_config_set(3) lacks {part!r}: {page}"
 
+usual = set(re.findall(r"(apus_\w+)\(3\)", rendered(pages / "man7/apus.7")))
+assert len(usual) == 10, usual
+for name in usual:
+    assert f"{name}(" in rendered(pages / f"man3/{name}.3").partition("EXAMPLES")[2], f"{name}(3) has no example"
+
 commands = re.findall(r"^  ([a-z]+)  ", output_of(apus, "--help"), re.M)
 assert "pub" in commands
 for command in commands:

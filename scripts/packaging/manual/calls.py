@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Optional
 
+from overview import add_markdown
 from roff import Page
 
 COMMENT = r"/\*(?:(?!\*/).)*\*/"
@@ -64,7 +65,7 @@ def synopsis_of(call: Call) -> str:
     return f"#include <apus/{call.header.name}>\n\n" + wrapped.replace("\0", " ")
 
 
-def page_of(call: Call, names: set[str], definitions: dict[str, str]) -> Page:
+def page_of(call: Call, names: set[str], definitions: dict[str, str], example: str) -> Page:
     page = Page(call.name, 3, summary_of(call))
     page.section("LIBRARY")
     page.text("libapus (`pkg-config --cflags --libs apus`)")
@@ -86,15 +87,19 @@ def page_of(call: Call, names: set[str], definitions: dict[str, str]) -> Page:
         page.verbatim("\n\n".join(types).expandtabs(4))
     page.section("NOTES")
     page.text(header_comment(call.header.read_text(encoding="utf-8")))
+    if example:
+        page.section("EXAMPLES")
+        add_markdown(page, example)
     mentioned = [name for name in re.findall(r"\bapus_\w+", text) if name in names and name != call.name]
-    page.see_also([f"{name}(3)" for name in [*mentioned, "apus_strerror"] if name != call.name] + ["apus.conf(5)"])
+    page.see_also([f"{name}(3)" for name in [*mentioned, "apus_strerror"] if name != call.name]
+                  + ["apus.conf(5)", "apus(7)"])
     return page
 
 
-def call_pages(include: Path) -> Iterator[Page]:
+def call_pages(include: Path, examples: dict[str, str]) -> Iterator[Page]:
     headers = sorted(include.glob("apus/*.h"))
     calls = [call for header in headers for call in calls_of(header)]
     definitions = {found[1]: found[0] for header in headers
                    for found in DEFINITION.finditer(header.read_text(encoding="utf-8"))}
     names = {call.name for call in calls}
-    return (page_of(call, names, definitions) for call in calls)
+    return (page_of(call, names, definitions, examples.get(call.name, "")) for call in calls)

@@ -52,7 +52,7 @@ def command_pages(apus: Path, others: list[Path]) -> Iterator[Page]:
     overview = output_of(str(apus), "--help")
     commands = [term for term, _, _ in ITEM.findall(overview.partition("Commands:")[2].split("\n\n")[0])]
     names = [f"apus-{command}" for command in commands] + [program.name for program in others]
-    yield help_page("apus", overview, [f"{name}(1)" for name in names] + ["apus.conf(5)"])
+    yield help_page("apus", overview, [f"{name}(1)" for name in names] + ["apus.conf(5)", "apus(7)"])
     for command in commands:
         yield help_page(f"apus-{command}", output_of(str(apus), command, "--help"), ["apus(1)", "apus.conf(5)"])
     for program in others:

@@ -21,6 +21,9 @@ class Page:
     def section(self, title: str) -> None:
         self.lines.append(f".SH {title}")
 
+    def subsection(self, title: str) -> None:
+        self.lines.append(f".SS {escaped(title)}")
+
     def text(self, text: str) -> None:
         """Blank lines divide paragraphs. Indented lines keep their layout."""
         for paragraph in re.split(r"\n\s*\n", text.strip("\n")):
