@@ -23,7 +23,7 @@ MARKER = "<!-- Generated from control/config/limits.c by `ninja -C build update-
 
 # The page leads with these.
 FIRST = ("domain", "participant.name", "interfaces", "peers", "multicast", "lease", "shm", "worker.idle",
-         "memory.budget_mib", "security.enclave")
+         "worker.cores", "transport", "memory.budget_mib", "security.enclave")
 # The first setting of each section. A new setting joins the section of its place in the table.
 SECTIONS = {
     "domain": "Participant and addresses",
@@ -69,7 +69,7 @@ def tables(apus: str) -> str:
     listing = subprocess.run([apus, "config", "--json"], env=environment, check=True, stdout=subprocess.PIPE)
     settings = {setting["name"]: setting for setting in map(json.loads, listing.stdout.splitlines())}
     idle = [name for name, setting in settings.items() if setting["help"].startswith("No effect")]
-    text = heading("The first ten") + "".join(row(settings[name]) for name in FIRST)
+    text = heading("The settings that most users need") + "".join(row(settings[name]) for name in FIRST)
     for name, setting in settings.items():
         if name in SECTIONS:
             text += heading(SECTIONS[name])
