@@ -47,5 +47,7 @@ struct link {
 __attribute__((noreturn, format(printf, 1, 2))) void die(const char *format, ...);
 /** Returns zeroed memory, or dies. */
 void *allocate(size_t bytes);
+/** Returns a bit for each name of a list with commas, or dies. `name_of` returns NULL past the last name. */
+uint64_t parse_names(const char *option, const char *list, const char *(*name_of)(int));
 
 #endif

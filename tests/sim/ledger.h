@@ -70,8 +70,7 @@ struct record {
 
 struct ledger {
 	_Atomic enum phase phase;
-	_Atomic uint64_t failed; /* a bit for each check */
-	int64_t zero_ns;         /* when RUNNING began */
+	int64_t zero_ns; /* when RUNNING began */
 	int64_t downloads_end_ns;
 	int64_t packets, wire_bytes, lost_packets, overflows;
 	uint64_t digest; /* of all packets and their times */

@@ -1,37 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The command line of the simulator. Each scene runs in a process of its own. */
+/* The command line of the simulator. */
 #include "tests/sim/checks/checks.h"
+#include "tests/sim/judge.h"
 #include "tests/sim/security/keystore.h"
 
+#include <fnmatch.h>
 #include <getopt.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define TEXT_BYTES (1 << 18)
 #define ALL_CHECKS ((UINT64_C(1) << CHECKS) - 1)
+/* The general bounds do not fit every scene that a seed can draw, so one in this many may miss a goal. */
+#define DRAWN_PER_MISS 200
 
-struct options options = {.checks = ALL_CHECKS};
+struct options options = {.checks = ALL_CHECKS, .timing = -1, .cpu_seconds = 120};
 
 static char command[4096]; /* the program and the options that a failure repeats */
 static char text[TEXT_BYTES];
-static bool prints_only, stays_in_process;
+static bool prints_only;
 static uint32_t networks = (1u << UNMET_GOALS) - 1;
-static rlim_t cpu_seconds = 120;
-static int run_count, failed_count, failures[CHECKS];
+static int scene_count, outcomes[OUTCOMES];
 
 static void usage(const char *program)
 {
 	printf("usage: %s [OPTION...] WORD...          run the scene that the words state\n"
 	       "       %s [OPTION...] --seed N[-M[/S]] run the scenes that seeds draw, in steps of S\n"
-	       "       %s [OPTION...] --file F [NAME]  run the scenes of a file\n",
+	       "       %s [OPTION...] --file F [NAME]  run the scenes of a file; NAME may be a pattern\n",
 	       program, program, program);
-	puts("  --trace         print each packet\n"
+	puts("  --runs N        judge each scene over at least N seeds, and more while it misses a goal\n"
+	     "  --timing SEED   replace the scene's seed; with --runs, the first seed (101)\n"
+	     "  --margins       print the goals that are met too\n"
+	     "  --trace         print each packet\n"
 	     "  --log           print the library's messages\n"
 	     "  --counters      print the library's counters at the end\n"
 	     "  --report        print the figures of each scene, as for a single one\n"
@@ -49,9 +51,13 @@ static void usage(const char *program)
 	printf("\nKinds of network; seeds draw those in brackets only on request:\n ");
 	for (int i = 0; i < NETWORK_KINDS; i++)
 		printf(networks >> i & 1 ? " %s" : " [%s]", network_kind_names[i]);
-	puts("\n\nChecks:");
+	puts("\n\nChecks of safety, which hold in every run:");
 	for (int i = 0; i < CHECKS; i++)
-		printf("  %-16s %s\n", check_names[i].name, check_names[i].promise);
+		printf("%s  %-16s %s\n",
+		       i == FIRST_GOAL
+			       ? "\nGoals, which the median run meets unless known=GOAL,... lists them:\n"
+			       : "",
+		       check_names[i].name, check_names[i].promise);
 }
 
 static void append(char *to, size_t bytes, const char *word)
@@ -62,68 +68,35 @@ static void append(char *to, size_t bytes, const char *word)
 		die("the scene or command is longer than %zu bytes", bytes);
 }
 
-static const char *check_name(int idx)
-{
-	return idx < CHECKS ? check_names[idx].name : NULL;
-}
-
 static const char *network_name(int idx)
 {
 	return idx < NETWORK_KINDS ? network_kind_names[idx] : NULL;
 }
 
-/* Returns a bit for each name of the list. */
-static uint64_t parse_names(const char *option, char *list, const char *(*name_of)(int))
+static uint64_t parse_option(const char *option, const char *list, const char *(*name_of)(int))
 {
-	uint64_t bits = 0;
-
 	append(command, sizeof(command), option);
 	append(command, sizeof(command), list);
-	for (const char *name; (name = strsep(&list, ","));) {
-		uint64_t named = 0;
-
-		for (int i = 0; name_of(i); i++)
-			if (strcmp(name, name_of(i)) == 0 || strcmp(name, "all") == 0)
-				named |= UINT64_C(1) << i;
-		if (!named)
-			die("%s does not know \"%s\"; see --help", option, name);
-		bits |= named;
-	}
-	return bits;
+	return parse_names(option, list, name_of);
 }
 
-/* Runs the scene in `text`. Returns whether it has passed. */
-static bool run_scene(void)
+/* Judges the scene in `text`. The option and its value select that scene again. */
+static void run_scene(const char *option, const char *value, const char *name)
 {
-	static uint64_t *failed;
-	int status;
-	pid_t child;
+	const bool is_drawn = strcmp(option, "--seed") == 0;
+	const size_t length = strlen(command);
 
-	if (prints_only)
-		return puts(text) >= 0;
-	if (!failed)
-		failed = mmap(NULL, sizeof(*failed), PROT_READ | PROT_WRITE,
-			      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (strstr(text, "secure=1"))
-		world_prepare_security();
-	fflush(stdout);
-	child = failed == MAP_FAILED ? -1 : stays_in_process ? 0 : fork();
-	if (child == 0) {
-		setrlimit(RLIMIT_CPU, &(struct rlimit){cpu_seconds, cpu_seconds + 1});
-		scene_parse(text);
-		play(failed);
+	if (prints_only) {
+		puts(text);
+		return;
 	}
-	if (child < 0 || waitpid(child, &status, 0) != child)
-		die("cannot start a process");
-	if (WIFSIGNALED(status))
-		printf("FAIL crashes: %s\n", strsignal(WTERMSIG(status)));
-	if (status != 0)
-		*failed = 1 << CRASHES;
-	for (int i = 0; i < CHECKS; i++)
-		failures[i] += (int)(*failed >> i & 1);
-	run_count++;
-	failed_count += *failed != 0;
-	return *failed == 0;
+	append(command, sizeof(command), option);
+	append(command, sizeof(command), value);
+	if (name)
+		append(command, sizeof(command), name);
+	outcomes[judge(&(struct trial){text, name ? name : value, command, is_drawn})]++;
+	scene_count++;
+	command[length] = 0;
 }
 
 static void run_seeds(char *steps)
@@ -135,11 +108,13 @@ static void run_seeds(char *steps)
 
 	if (last < first || step < 1)
 		die("the range of seeds is empty");
-	options.report |= first == last;
+	options.report |= first == last && !options.runs;
 	for (int64_t seed = first; seed <= last; seed += step) {
+		char number[24];
+
+		snprintf(number, sizeof(number), "%jd", seed);
 		scene_draw((uint64_t)seed, world_is_real, networks, text, sizeof(text));
-		if (!run_scene())
-			printf("  repeat with: %s--seed %jd\n", command, seed);
+		run_scene("--seed", number, NULL);
 	}
 }
 
@@ -152,7 +127,7 @@ static void run_file(const char *path, const char *wanted)
 
 	if (!file)
 		die("cannot read %s", path);
-	options.report |= wanted != NULL;
+	options.report |= wanted && !options.runs;
 	for (bool has_line = true; has_line;) {
 		size_t length = 0;
 
@@ -165,11 +140,11 @@ static void run_file(const char *path, const char *wanted)
 			append(text, sizeof(text), line);
 			continue;
 		}
-		if (*name && (!wanted || strncmp(name, wanted, strlen(wanted)) == 0)) {
+		if (*name &&
+		    (!wanted || fnmatch(wanted, name, FNM_LEADING_DIR | FNM_EXTMATCH) == 0)) {
 			if (options.report)
 				printf("--- %s\n", name);
-			if (!run_scene())
-				printf("  repeat with: %s--file %s %s\n", command, path, name);
+			run_scene("--file", path, name);
 		}
 		if (has_line) {
 			snprintf(name, sizeof(name), "%.*s", (int)length, line);
@@ -179,28 +154,29 @@ static void run_file(const char *path, const char *wanted)
 	}
 	free(line);
 	fclose(file);
-	if (run_count == 0 && !prints_only)
+	if (scene_count == 0 && !prints_only)
 		die("%s has no such scene", path);
-}
-
-static void print_summary(void)
-{
-	printf("%d of %d scenes failed", failed_count, run_count);
-	for (int i = 0; i < CHECKS; i++)
-		if (failures[i])
-			printf(", %s %d", check_names[i].name, failures[i]);
-	putchar('\n');
 }
 
 int main(int argc, char **argv)
 {
-	static const struct option known[] = {{"seed", 1, NULL, 's'},     {"file", 1, NULL, 'f'},
-					      {"trace", 0, NULL, 't'},    {"log", 0, NULL, 'l'},
-					      {"counters", 0, NULL, 'c'}, {"report", 0, NULL, 'r'},
-					      {"print", 0, NULL, 'p'},    {"with", 1, NULL, 'w'},
-					      {"without", 1, NULL, 'o'},  {"draw", 1, NULL, 'd'},
-					      {"cpu", 1, NULL, 'u'},      {"no-fork", 0, NULL, 'n'},
-					      {"help", 0, NULL, 'h'},     {0}};
+	static const struct option known[] = {{"seed", 1, NULL, 's'},
+					      {"file", 1, NULL, 'f'},
+					      {"trace", 0, NULL, 't'},
+					      {"log", 0, NULL, 'l'},
+					      {"counters", 0, NULL, 'c'},
+					      {"report", 0, NULL, 'r'},
+					      {"print", 0, NULL, 'p'},
+					      {"with", 1, NULL, 'w'},
+					      {"without", 1, NULL, 'o'},
+					      {"draw", 1, NULL, 'd'},
+					      {"cpu", 1, NULL, 'u'},
+					      {"no-fork", 0, NULL, 'n'},
+					      {"runs", 1, NULL, 'R'},
+					      {"timing", 1, NULL, 'T'},
+					      {"margins", 0, NULL, 'm'},
+					      {"help", 0, NULL, 'h'},
+					      {0}};
 	static char output[BUFSIZ];
 	char *seeds = NULL, *path = NULL;
 
@@ -216,15 +192,20 @@ int main(int argc, char **argv)
 		case 'c': options.counters = true; break;
 		case 'r': options.report = true; break;
 		case 'p': prints_only = true; break;
-		case 'w': options.checks |= parse_names("--with", optarg, check_name); break;
-		case 'o': options.checks &= ~parse_names("--without", optarg, check_name); break;
-		case 'd': networks = (uint32_t)parse_names("--draw", optarg, network_name); break;
-		case 'u': cpu_seconds = (rlim_t)scene_number(optarg); break;
-		case 'n': stays_in_process = true; break;
+		case 'w': options.checks |= parse_option("--with", optarg, check_name); break;
+		case 'o': options.checks &= ~parse_option("--without", optarg, check_name); break;
+		case 'd': networks = (uint32_t)parse_option("--draw", optarg, network_name); break;
+		case 'u': options.cpu_seconds = scene_number(optarg); break;
+		case 'n': options.stays_in_process = true; break;
+		case 'R': options.runs = scene_number(optarg); break;
+		case 'T': options.timing = scene_number(optarg); break;
+		case 'm': options.margins = true; break;
 		case 'h': usage(argv[0]); _exit(0);
 		default: die("see --help");
 		}
 	}
+	if (options.runs < 0 || options.runs > RUNS_MAX)
+		die("--runs takes at most %d", RUNS_MAX);
 	if (seeds && (path || optind < argc))
 		die("--seed takes no other scene; --print gives words that you can change");
 	if (seeds) {
@@ -234,12 +215,14 @@ int main(int argc, char **argv)
 	} else {
 		while (optind < argc)
 			append(text, sizeof(text), argv[optind++]);
-		options.report = true;
-		run_scene();
+		options.report |= !options.runs;
+		run_scene("the same", "words", NULL);
 	}
-	if (run_count > 1)
-		print_summary();
+	if (scene_count > 1)
+		printf("%d scenes: %d failed, %d missed a goal, %d missed a known goal\n",
+		       scene_count, outcomes[FAILED], outcomes[MISSED], outcomes[KNOWN]);
 	keystore_remove();
 	/* A sanitizer's check at exit would call the wrappers outside any scene. */
-	_exit(failed_count > 0);
+	_exit(outcomes[FAILED] ||
+	      outcomes[MISSED] > (seeds ? howmany(scene_count - 1, DRAWN_PER_MISS) : 0));
 }

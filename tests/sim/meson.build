@@ -14,7 +14,7 @@ sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
   link_whole: static_library('sim_scenes',
     'checks/checks.c', 'checks/cost.c', 'checks/progress.c', 'checks/promises.c', 'checks/report.c',
     'checks/safety.c', 'checks/share.c', 'common.c', 'draw.c', 'draw_network.c', 'first_seq.c', 'ledger.c', 'links.c',
-    'main.c', 'node.c', 'play.c', 'sample.c', 'scene.c', 'security/keystore.c',
+    'judge.c', 'main.c', 'node.c', 'play.c', 'sample.c', 'scene.c', 'security/keystore.c',
     include_directories: root, c_args: sim_args, dependencies: sim_security))
 
 sim_wraps = []

@@ -10,15 +10,8 @@
 /* One period of announcements, and a trial of the private address of a node behind NAT. */
 #define REDISCOVERY_NS (4 * SECOND)
 
-static uint64_t *verdict;
 static bool has_crashed[NODES_MAX];
 static enum state awaited_state;
-
-static void finish(void)
-{
-	*verdict = ledger->failed;
-	world_end();
-}
 
 static bool await(bool (*holds)(bool insists), int64_t limit_ns)
 {
@@ -56,7 +49,7 @@ static void await_state(enum state state, int64_t limit_ns)
 {
 	awaited_state = state;
 	if (!await(all_are_in_state, limit_ns + RECOVERY_NS + 2 * patience_ns()))
-		finish();
+		world_end();
 }
 
 static int64_t next_moment(int64_t after_ns)
@@ -186,13 +179,12 @@ static void *conduct(void *unused)
 		sleep_for(RECOVERY_NS); /* for the last packets */
 		check_leaks();
 	}
-	finish();
+	world_end();
 	return NULL;
 }
 
-void play(uint64_t *failed_out)
+void play(void)
 {
-	verdict = failed_out;
 	if (scene.all.secure)
 		keystore_govern(scene.all.protect_messages, scene.all.protect_submessages,
 				scene.all.protect_payloads, scene.all.protect_discovery);

@@ -39,6 +39,7 @@ static const struct key {
 	 "pause between the first matches and time 0"},
 	{"saturates", AT(saturates), 0, "0", 0, 1,
 	 "the one feed is steady from `after` to `until`, and its use of the path is checked"},
+	{"worst", AT(worst), 0, "5", 1, NEVER, "factor by which a single run may miss a goal"},
 	{"secure", AT(secure), 0, "0", 0, 1, "all nodes use DDS Security"},
 	{"protect_messages", AT(protect_messages), 0, "2", 0, 4,
 	 "0: none; 1: sign; 2: encrypt; 3 and 4: those with origin authentication"},
@@ -236,7 +237,9 @@ static struct item *parse_word(struct item *item, const char *word)
 			return item;
 		}
 	}
-	if (strpbrk(word, "<>") && OF(item->kind) & (OF(SCENE) | READERS))
+	if (value_of(word, "known"))
+		scene.known = value_of(word, "known");
+	else if (strpbrk(word, "<>") && OF(item->kind) & (OF(SCENE) | READERS))
 		add_word(&item->expectations, word);
 	else if (strchr(word, '=') && item->kind <= NODE)
 		add_word(&item->settings, word);

@@ -47,7 +47,7 @@ struct item {
 	const struct item *parent;
 	struct words settings, expectations;
 
-	int64_t seed, mtu, wake, first_seq, settle, after, until, saturates;
+	int64_t seed, mtu, wake, first_seq, settle, after, until, saturates, worst;
 	int64_t secure, protect_messages, protect_submessages, protect_payloads, protect_discovery;
 	struct link link, worst_link;
 	int64_t host, enclave, vendor, node, start, leave;
@@ -60,7 +60,8 @@ struct item {
 };
 
 struct scene {
-	struct item all; /* the words before the first item */
+	struct item all;   /* the words before the first item */
+	const char *known; /* the goals that Apus is known to miss here, or NULL */
 	struct item *first[KINDS], *last[KINDS];
 	int count[KINDS], item_count;
 	struct item *nodes[NODES_MAX];

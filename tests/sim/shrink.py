@@ -35,7 +35,7 @@ def main():
         sys.exit(__doc__)
     command = sys.argv[1:-2]
     lines = [line.split() for line in output(sys.argv[1:] + ["--print"]).splitlines()]
-    failure = re.search(r"^(FAIL [\w-]+).*", output(sys.argv[1:]), re.M)
+    failure = re.search(r"^((?:FAIL|MISS) [\w-]+).*", output(sys.argv[1:]), re.M)
     if not failure:
         sys.exit("this seed fails no check")
     at = len(lines) - 1

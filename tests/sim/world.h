@@ -8,7 +8,10 @@
 #include <stdatomic.h>
 
 extern struct options {
-	bool report, trace, log, counters;
+	bool report, trace, log, counters, margins, stays_in_process;
+	int64_t runs;   /* 0: exactly one */
+	int64_t timing; /* -1: the default */
+	int64_t cpu_seconds;
 	uint64_t checks; /* a bit for each check that is on */
 } options;
 
@@ -39,8 +42,8 @@ int64_t world_wakeups(const struct item *node);
 int64_t world_descriptors(const struct item *node);
 int64_t world_heap_bytes(void);
 
-/** Plays the parsed scene and exits. Sets a bit in `*failed_out` for each check that fails. */
-__attribute__((noreturn)) void play(uint64_t *failed_out);
+/** Plays the parsed scene and exits. The checks fill `verdict`. */
+__attribute__((noreturn)) void play(void);
 /** The main function of a node's process. */
 void *node_main(void *node);
 

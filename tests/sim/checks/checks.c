@@ -43,21 +43,45 @@ const struct check_name check_names[CHECKS] = {
 	[STRAY_MULTICAST] = {"stray-multicast", "a feed stays on its host if all its readers do"},
 };
 
+struct verdict *verdict;
+
+__attribute__((format(printf, 4, 0))) static void
+describe(char *text, size_t bytes, const struct item *item, const char *format, va_list arguments)
+{
+	const int length =
+		item ? snprintf(text, bytes, "%s %d: ", kind_names[item->kind], item->idx) : 0;
+
+	vsnprintf(text + length, bytes - (size_t)length, format, arguments);
+}
+
 bool fail(enum check check, const struct item *item, const char *format, ...)
 {
 	const uint64_t bit = UINT64_C(1) << check;
-	char where[64] = "", what[512];
 	va_list arguments;
+	char text[512];
 
 	/* Sequentially consistent, as all of the ledger. */
-	if (!is_on(check) || atomic_fetch_or(&ledger->failed, bit) & bit)
+	if (!is_on(check) || atomic_fetch_or(&verdict->failed, bit) & bit)
 		return false;
-	if (item)
-		snprintf(where, sizeof(where), "%s %d: ", kind_names[item->kind], item->idx);
 	va_start(arguments, format);
-	vsnprintf(what, sizeof(what), format, arguments);
+	describe(text, sizeof(text), item, format, arguments);
 	va_end(arguments);
-	printf("FAIL %s at %jd us: %s%s\n", check_names[check].name, now() / US, where, what);
+	printf("FAIL %s at %jd us: %s\n", check_names[check].name, now() / US, text);
 	fflush(stdout);
 	return false;
+}
+
+bool aim(int goal, int64_t low, int64_t high, const struct item *item, const char *format, ...)
+{
+	const double ratio = (double)low / MAX((double)high, 0.5);
+	struct goal *g = &verdict->goals[MIN(goal, GOALS - 1)];
+	va_list arguments;
+
+	if (is_on(MIN(goal, EXPECTATIONS)) && ratio > g->ratio) {
+		g->ratio = ratio;
+		va_start(arguments, format);
+		describe(g->text, sizeof(g->text), item, format, arguments);
+		va_end(arguments);
+	}
+	return ratio <= 1;
 }

@@ -18,6 +18,12 @@ enum check {
 	CURRENT,
 	STALLS,
 	PROBES,
+	MEMORY,
+	SICK_CLIENTS,
+	MULTICAST_STOPS,
+	BYSTANDERS,
+	SECRECY,
+	STRAY_MULTICAST,
 	LATENCY,
 	REPAIR_TIME,
 	FRESHNESS,
@@ -26,25 +32,41 @@ enum check {
 	CONTROL,
 	WAKEUPS,
 	SILENCE,
-	MEMORY,
-	EXPECTATIONS,
-	SICK_CLIENTS,
 	REPLY_ONCE,
-	MULTICAST_STOPS,
 	FILTER_COST,
-	BYSTANDERS,
-	SECRECY,
 	SHARES,
 	OVERRUNS,
 	QUEUES,
 	REPEATS,
-	STRAY_MULTICAST,
+	EXPECTATIONS,
 	CHECKS
 };
+
+/** The checks from here on are goals of speed or cost; see judge.h. */
+#define FIRST_GOAL LATENCY
+/** Each expectation of a scene is a goal of its own, from EXPECTATIONS on. */
+#define GOALS (EXPECTATIONS + 16)
+
+/** The result of the present run. All its processes share it with the judge. */
+extern struct verdict {
+	_Atomic uint64_t failed; /* a bit for each check of safety */
+	uint64_t known;          /* a bit for each goal of the word `known` */
+	int64_t seed;
+	double worst;
+	struct goal {
+		double ratio; /* to the bound, of the worst item; above 1 the goal is missed */
+		char text[160];
+	} goals[GOALS];
+} * verdict;
 
 extern const struct check_name {
 	const char *name, *promise;
 } check_names[CHECKS];
+
+static inline const char *check_name(int idx)
+{
+	return idx < CHECKS ? check_names[idx].name : NULL;
+}
 
 static inline bool is_on(enum check check)
 {
@@ -56,6 +78,9 @@ __attribute__((format(printf, 3, 4))) bool fail(enum check check, const struct i
 						const char *format, ...);
 /** Returns `holds`. */
 #define check(which, holds, ...) ({ (holds) ? true : fail(which, __VA_ARGS__); })
+/** Records the goal that `low` is at most `high`. Returns whether it is met. */
+__attribute__((format(printf, 5, 6))) bool aim(int goal, int64_t low, int64_t high,
+					       const struct item *item, const char *format, ...);
 
 /* --- what a scene promises: promises.c --- */
 

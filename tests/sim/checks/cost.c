@@ -166,10 +166,10 @@ static void check_bytes(const struct item *topic)
 		least += writer_bytes(w, true, false);
 		needed += writer_bytes(w, w->liveliness == NEVER && !uses_multicast(w), false);
 	}
-	if (check(BYTES, t->sent_bytes <= needed * 115 / 100 + slack, topic,
-		  "%jd bytes were sent, and %jd needed", t->sent_bytes, needed))
-		check(FILTER_COST, t->sent_bytes <= least * 115 / 100 + slack, topic,
-		      "%jd bytes were sent, and %jd needed", t->sent_bytes, least);
+	if (aim(BYTES, t->sent_bytes, needed * 115 / 100 + slack, topic,
+		"%jd bytes were sent, and %jd needed", t->sent_bytes, needed))
+		aim(FILTER_COST, t->sent_bytes, least * 115 / 100 + slack, topic,
+		    "%jd bytes were sent, and %jd needed", t->sent_bytes, least);
 }
 
 /* True if the node of a writer receives fragments at full speed. Its writes then wait for the worker for
@@ -203,10 +203,9 @@ static void check_packing(const struct item *topic)
 		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
 			return;
 	if (!topic->ends && 6 * (topic->large + OVERHEAD_BYTES) <= MIN(scene.all.mtu, 1500))
-		check(PACKING,
-		      t->datagrams <=
-			      samples / 3 + 40 * count_of(topic, WRITER) * count_of(topic, READER),
-		      topic, "%jd samples took %jd datagrams", samples, t->datagrams);
+		aim(PACKING, t->datagrams,
+		    samples / 3 + 40 * count_of(topic, WRITER) * count_of(topic, READER), topic,
+		    "%jd samples took %jd datagrams", samples, t->datagrams);
 }
 
 static void check_control(const struct item *topic)
@@ -225,9 +224,9 @@ static void check_control(const struct item *topic)
 			    (has_small_reader ? 16 : 4) *
 				    MAX(record_of(w)->written - first_sent(w), 0) +
 			    now() / (20 * MS));
-	check(CONTROL, t->control + t->requests <= allowed, topic,
-	      "%jd datagrams of writers and %jd of readers carried no data; %jd are allowed",
-	      t->control, t->requests, allowed);
+	aim(CONTROL, t->control + t->requests, allowed, topic,
+	    "%jd datagrams of writers and %jd of readers carried no data; %jd are allowed",
+	    t->control, t->requests, allowed);
 }
 
 static void check_replies(const struct item *service)
@@ -236,8 +235,8 @@ static void check_replies(const struct item *service)
 	const int64_t needed =
 		record_of(service)->written * (service->size + ENCAPSULATION_BYTES) + t->lost_bytes;
 
-	check(REPLY_ONCE, t->sent_bytes <= needed * 3 / 2 + 4 * service->size, service,
-	      "%jd bytes were sent, and %jd needed", t->sent_bytes, needed);
+	aim(REPLY_ONCE, t->sent_bytes, needed * 3 / 2 + 4 * service->size, service,
+	    "%jd bytes were sent, and %jd needed", t->sent_bytes, needed);
 }
 
 static int64_t items_on(const struct item *node)
@@ -258,9 +257,9 @@ static void check_node(const struct item *node)
 		(3 + is_driven * items_on(node)) * (record->packets + record->calls) +
 		items_on(node) * (100 + now() / (50 * MS));
 
-	check(WAKEUPS, world_wakeups(node) <= allowed, node,
-	      "%jd wake-ups for %jd packets and %jd calls", world_wakeups(node), record->packets,
-	      record->calls);
+	aim(WAKEUPS, world_wakeups(node), allowed, node,
+	    "%jd wake-ups for %jd packets and %jd calls", world_wakeups(node), record->packets,
+	    record->calls);
 	check(BYSTANDERS, record->foreign_bytes == 0, node, "%jd bytes of other topics came",
 	      record->foreign_bytes);
 }
@@ -347,8 +346,8 @@ void check_silence(void)
 	count = activity();
 	sleep_for(SILENCE_SECONDS * SECOND);
 	count = (activity() - count) / SILENCE_SECONDS;
-	check(SILENCE, count <= each_second, NULL,
-	      "%jd packets and wake-ups a second; %jd are allowed", count, each_second);
+	aim(SILENCE, count, each_second, NULL, "%jd packets and wake-ups a second; %jd are allowed",
+	    count, each_second);
 }
 
 void check_leaks(void)

@@ -227,23 +227,22 @@ static void check_latency(const struct item *w, const struct item *r)
 
 	if (w->depth == 1 && !w->keys && !loss && !r->take && !w->limit &&
 	    link_of(w)->up_bps <= link_of(r)->down_bps)
-		check(FRESHNESS,
-		      median_ns <= 8 * due_ns + SOCKET_BYTES * SECOND * 8 / link_of(w)->up_bps, r,
-		      "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
+		aim(FRESHNESS, median_ns,
+		    8 * due_ns + SOCKET_BYTES * SECOND * 8 / link_of(w)->up_bps, r,
+		    "samples of writer %d are %jd ms old", w->idx, median_ns / MS);
 	if (!is_idle || w->max_samples || waits_for_room(w, r) || delay_ns > MS / 2 ||
 	    waits_for_member(w))
 		return;
 	if (!loss)
-		check(LATENCY, median_ns <= due_ns + (overflows ? retry_ns : 0), r,
-		      "samples of writer %d take %jd us; %jd us are allowed", w->idx,
-		      median_ns / US, due_ns / US);
+		aim(LATENCY, median_ns, due_ns + (overflows ? retry_ns : 0), r,
+		    "samples of writer %d take %jd us; %jd us are allowed", w->idx, median_ns / US,
+		    due_ns / US);
 	/* Few samples need more than two retries, and none waits for the repair of another. */
 	if (gets_all(w, r) && loss <= WHOLE / 16 && pair->received >= 300 && w->large <= 1000 &&
 	    w->burst == 1 && w->rate * retry_ns < SECOND && link_of(w)->loss_run == 1 &&
 	    link_of(r)->loss_run == 1)
-		check(REPAIR_TIME, latency_at(pair->latencies, WHOLE * 98 / 100) <= 3 * retry_ns, r,
-		      "2 %% of the samples of writer %d take over %jd us", w->idx,
-		      3 * retry_ns / US);
+		aim(REPAIR_TIME, latency_at(pair->latencies, WHOLE * 98 / 100), 3 * retry_ns, r,
+		    "2 %% of the samples of writer %d take over %jd us", w->idx, 3 * retry_ns / US);
 }
 
 void check_latencies(void)

@@ -121,17 +121,17 @@ static const char *format(enum figure figure, int64_t value)
 	return text;
 }
 
-static void expect(const struct item *item, const char *word, const int64_t *values)
+static void expect(int goal, const struct item *item, const char *word, const int64_t *values)
 {
 	const size_t length = strcspn(word, "<>");
 	const int64_t bound = scene_number(word + length + 1);
+	const bool is_upper = word[length] == '<';
 
 	for (enum figure f = 0; f < FIGURES; f++) {
 		if (strlen(figures[f].name) == length &&
 		    strncmp(word, figures[f].name, length) == 0) {
-			check(EXPECTATIONS,
-			      word[length] == '<' ? values[f] < bound : values[f] > bound, item,
-			      "expected %s, but %s", word, format(f, values[f]));
+			aim(goal, (is_upper ? values[f] : bound) + 1, is_upper ? bound : values[f],
+			    item, "expected %s, but %s", word, format(f, values[f]));
 			return;
 		}
 	}
@@ -160,6 +160,7 @@ void report(void)
 {
 	const bool lists_readers =
 		scene.count[READER] > scene.count[TOPIC] && scene.count[READER] <= 8;
+	int goal = EXPECTATIONS;
 
 	EACH_ITEM (item) {
 		const bool prints = options.report && (item->kind == TOPIC ||
@@ -174,7 +175,7 @@ void report(void)
 			printf("client %d: %jd of %jd calls were answered\n", item->idx,
 			       (int64_t)record_of(item)->written, (int64_t)record_of(item)->begun);
 		for (int i = 0; i < item->expectations.count; i++)
-			expect(item, item->expectations.word[i], values);
+			expect(goal++, item, item->expectations.word[i], values);
 	}
 	if (options.report && !world_is_real)
 		printf("network: %jd packets, %jd lost, %jd dropped by queues, policers or MTUs; digest %016jx\n",

@@ -80,10 +80,11 @@ static void check_share(const struct item *w, const struct item *reader)
 		if (r == reader || !w->depth)
 			owed = MIN(owed,
 				   fair_bytes(w, r) - (r != reader) * w->max_samples * w->size);
-	check(SHARES, taken + w->size >= owed, reader,
-	      "the feed has brought %jd kB; its share is %jd kB", taken / 1000, owed / 1000);
-	check(SHARES, !downloads_of(reader) || tcp_share(reader) >= WHOLE / 4, reader,
-	      "the download has got %jd %% of the path", tcp_share(reader) * 100 / WHOLE);
+	aim(SHARES, owed, taken + w->size, reader,
+	    "the feed has brought %jd kB; its share is %jd kB", taken / 1000, owed / 1000);
+	if (downloads_of(reader))
+		aim(SHARES, WHOLE / 4, tcp_share(reader), reader,
+		    "the download has got %jd %% of the path", tcp_share(reader) * 100 / WHOLE);
 }
 
 /* A sender sees a queue one round trip late, so a longer path may queue more. */
@@ -94,8 +95,9 @@ static void check_queue(const struct item *w, const struct item *r)
 		MAX(QUEUE_BYTES * (r->until - r->after) / room_bytes(w, r), 20 * MS) +
 		link_of(r)->delay_ns;
 
-	check(QUEUES, downloads_of(r) || wait_ns <= allowed_ns, r,
-	      "datagrams wait for %jd ms; %jd ms are allowed", wait_ns / MS, allowed_ns / MS);
+	if (!downloads_of(r))
+		aim(QUEUES, wait_ns, allowed_ns, r, "datagrams wait for %jd ms; %jd ms are allowed",
+		    wait_ns / MS, allowed_ns / MS);
 }
 
 void check_shares(void)
@@ -115,16 +117,15 @@ void check_shares(void)
 			needed += t->lost_bytes + t->dropped_bytes;
 		check_share(w, r);
 		check_queue(w, r);
-		check(OVERRUNS, overrun(r) <= WHOLE * 5 / 4, r,
-		      "%jd bytes were sent for 100 that passed", overrun(r) * 100 / WHOLE);
+		aim(OVERRUNS, overrun(r), WHOLE * 5 / 4, r,
+		    "%jd bytes were sent for 100 that passed", overrun(r) * 100 / WHOLE);
 		is_local &= node_of(r)->host == node_of(w)->host;
 	}
 	check(STRAY_MULTICAST, !is_local || t->unheard == 0, w, "%jd datagrams have left the host",
 	      t->unheard);
 	/* A standard ACKNACK does not say whether a repair could have arrived yet. */
 	if (scene.count[READER] == 1 && network_count() == 1)
-		check(REPEATS,
-		      t->sent_bytes <=
-			      needed * (has_other_vendor() ? 125 : 102) / 100 + QUEUE_BYTES,
-		      w, "%jd bytes were sent, and %jd needed", t->sent_bytes, needed);
+		aim(REPEATS, t->sent_bytes,
+		    needed * (has_other_vendor() ? 125 : 102) / 100 + QUEUE_BYTES, w,
+		    "%jd bytes were sent, and %jd needed", t->sent_bytes, needed);
 }
