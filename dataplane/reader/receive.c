@@ -66,6 +66,15 @@ enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *
 	return count(s->reader, APUS_DP_REFUSED);
 }
 
+/* The sequence number from which the match has lost nothing, given the first one that arrives. A writer that
+ * applies the reader's filter may have left out the beginning of a coherent set. */
+static apus_seq first_intact(const struct apus_dp_reader_state *s, apus_seq seq)
+{
+	if (!s->reliable || !s->tallies.is_used || !s->window.first || s->damaged)
+		return seq;
+	return apus_seq_min(apus_seq_max(s->window.first, s->window.lost_end), seq);
+}
+
 /* True if samples were lost between the last one admitted and this one. */
 static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
@@ -268,7 +277,7 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 		return count(r, to_sink(s, a, batch));
 	steps = r->inbox.peers.peers[s->slot].steps;
 	if (steps & APUS_DP_STEP_SET) {
-		s->began = s->began ? s->began : a->seq;
+		s->began = s->began ? s->began : first_intact(s, a->seq);
 		a->began = s->began;
 		a->lost = has_lost(s, a);
 	}

@@ -49,6 +49,16 @@ static void break_set(struct apus_dp_inbox *inbox, struct apus_dp_set *set)
 	}
 }
 
+/* True if a stronger writer has taken the instance over while the set was withheld. */
+static bool is_displaced(const struct apus_dp_inbox *inbox, const struct apus_dp_instance *i,
+			 uint32_t slot)
+{
+	const struct apus_dp_peer *peers = inbox->peers.peers;
+
+	return inbox->options.exclusive && i->owner != NONE && i->owner != slot &&
+	       apus_dp_peer_stronger(&peers[i->owner], &peers[slot]);
+}
+
 /* Makes the first withheld change visible. Its room was reserved when it came. */
 static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 			  struct apus_mono now)
@@ -57,8 +67,13 @@ static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 	const struct apus_dp_sample e = h->entries[set->head];
 	/* The entry pins its instance. */
 	struct apus_dp_instance *i = apus_dp_inbox_current(inbox, apus_dp_history_instance(h, &e));
+	const bool is_late = is_displaced(inbox, i, e.record.match_slot);
 
-	if (!apus_dp_history_in_order(h, i, &e.record, e.valid_data)) {
+	/* Only the owner writes or disposes, but every writer ends its own registration. */
+	if (is_late)
+		h->entries[set->head].record.change &= (uint8_t)~APUS_DP_DISPOSE;
+	if ((is_late && (e.valid_data || e.record.change == APUS_DP_DISPOSE)) ||
+	    !apus_dp_history_in_order(h, i, &e.record, e.valid_data)) {
 		apus_dp_history_remove(h, take_first(h, set));
 		return false;
 	}
