@@ -73,7 +73,7 @@ static void draw_node(int64_t idx)
 
 struct topic {
 	int64_t bytes, keys, depth, strength;
-	bool is_fixed, is_reliable, is_durable, is_exclusive;
+	bool is_fixed, is_reliable, is_durable, is_exclusive, is_coherent;
 };
 
 static void draw_life(int start_percent)
@@ -91,7 +91,7 @@ static void draw_writer(struct topic *t)
 
 	if (chance(70))
 		number("rate", count * SECOND / draw.span_ns + 1);
-	if (chance(30))
+	if (chance(t->is_coherent ? 90 : 30))
 		number("burst", PICK(2, 17, 100));
 	if (t->is_exclusive)
 		number("strength", t->strength = (t->strength + 3) % 7);
@@ -117,18 +117,25 @@ static void draw_writer(struct topic *t)
 static void draw_reader(struct topic *t)
 {
 	const int64_t depth = chance(25) ? number("depth", PICK(0, 0, 1, 8)) : t->depth;
+	const bool watches = t->keys && with(VIEWS, 50);
+	const bool keeps_values = depth && !t->is_coherent && with(VIEWS, 40);
 
 	if (chance(15))
 		word("reliable=0 durable=0");
 	else if (t->is_durable && chance(20))
 		word("durable=0");
-	if (!depth && with(LIMITS, 50))
+	/* A reader drops a coherent set that it has no room for. */
+	if (!depth && !t->is_coherent && with(LIMITS, 50))
 		number("max_samples", t->keys + PICK(1, 16, 100));
 	if (with(SLOW_READERS, 60))
 		span("take", PICK(5 * US, 50 * US, draw.is_real ? 100 * US : MS));
 	if (with(FILTERS, 70))
-		percent("filter", PICK(5, 10, 50, 90));
-	if (with(FILTERS, 20))
+		percent("filter", watches ? 90 : PICK(5, 10, 50, 90));
+	if (watches)
+		percent("watch", PICK(20, 60));
+	if (keeps_values)
+		word("last_value=1");
+	if (watches || keeps_values ? chance(60) : with(FILTERS, 20))
 		span("refilter", draw.span_ns / PICK(2, 10));
 	draw_life(40);
 }
@@ -182,6 +189,13 @@ static void draw_topic(void)
 		t.is_durable ? " durable=1" : "", t.is_exclusive ? " exclusive=1" : "");
 	if (chance(t.is_exclusive ? 50 : 5))
 		span("liveliness", draw.span_ns < SECOND ? 2 * SECOND : 10 * SECOND);
+	if (with(TIME_LIMITS, 40))
+		span("deadline", PICK(20 * MS, 300 * MS, 2 * SECOND));
+	if (with(TIME_LIMITS, 25))
+		span("lifespan", t.bytes < 5000 && chance(60) ? 200 * MS : 2 * SECOND);
+	t.is_coherent = with(SETS, t.depth ? 10 : 30);
+	if (t.is_coherent)
+		word("coherent=1");
 	if (t.bytes < 5000 && with(LIMITS, 40))
 		word("declared=1");
 	place("writer", home, draw_writer, &t);

@@ -24,6 +24,9 @@ enum feature {
 	THREADS,
 	SHAPING,
 	RIVALS,
+	VIEWS, /* watch lists and last-value readers */
+	TIME_LIMITS,
+	SETS,
 	FEATURES
 };
 

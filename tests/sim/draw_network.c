@@ -11,8 +11,8 @@
 #define LONE_KINDS (1u << VENDORS | 1u << BOTTLENECKS | 1u << BACKUPS)
 
 const char *const network_kind_names[NETWORK_KINDS] = {
-	"bottlenecks", "radios", "downloads", "policers", "changes",    "tunnels", "nat",
-	"backups",     "groups", "vendors",   "outages",  "saturation", "unmet"};
+	"bottlenecks", "radios",  "downloads", "policers", "changes", "tunnels",
+	"nat",         "backups", "groups",    "vendors",  "outages", "saturation"};
 
 static bool is_drawn(enum network_kind kind)
 {
@@ -128,13 +128,22 @@ void draw_network_events(void)
 
 /* --- a saturated path, to node 1 --- */
 
-/* Returns true if the path loses packets by itself. */
-static bool draw_narrow_link(int64_t bps, bool may_lose)
+/* docs/reference/limits.md states each of these cases, and known.txt has a scene for each. */
+static void expect_misses(bool is_known)
 {
-	const bool has_download = has(DOWNLOADS, 100),
-		   is_lossy = !has_download && chance(30) && may_lose;
+	if (is_known)
+		word("known=shares,overruns,queues,repeats");
+}
 
-	if (!has_download && has(POLICERS, 100)) {
+/* Returns true if the path loses packets by itself. */
+static bool draw_narrow_link(int64_t bps)
+{
+	const bool is_lossy = chance(30);
+
+	expect_misses(is_drawn(DOWNLOADS) && (is_lossy || is_drawn(POLICERS)));
+	expect_misses(draw.networks & LONE_KINDS &&
+		      (is_lossy || __builtin_popcount(draw.networks) > 1));
+	if (has(POLICERS, 100)) {
 		number("police", bps);
 	} else {
 		number("down", bps);
@@ -163,14 +172,16 @@ static bool draw_narrow_link(int64_t bps, bool may_lose)
 }
 
 /* A camera offers 1.5 times the path's best rate. Any other feed waits for its readers. */
-static void draw_feed(int64_t bps, bool may_be_best_effort)
+static void draw_feed(int64_t bps, bool is_lossy)
 {
 	word("\ntopic");
 	if (chance(has(GROUP_PORTS, 100) ? 80 : 30)) {
 		number("size", bps * 3 / 2 / 8 / 30);
 		word("rate=30 depth=1");
-		if (may_be_best_effort && chance(50))
+		if (chance(50)) {
 			word("reliable=0");
+			expect_misses(is_lossy || is_drawn(VENDORS));
+		}
 	} else {
 		number("max_samples", bps / 10 / number("size", PICK(1200, 8000, 8000, 30000)));
 	}
@@ -202,12 +213,8 @@ void draw_saturated(uint32_t allowed)
 	const int64_t bps = PICK(5, 10, 10, 20) * MEGA;
 	bool is_lossy, is_local;
 	int64_t flood_ns;
-	uint32_t lone;
 
 	choose_kinds(allowed, PICK(1, 1, 2));
-	lone = allowed >> UNMET_GOALS & 1 ? 0 : draw.networks & LONE_KINDS;
-	if (lone)
-		draw.networks = 1u << __builtin_ctz(lone);
 	flood_ns = is_drawn(GROUP_PORTS) ? FLOOD_NS : 0;
 	draw.span_ns = (has(DOWNLOADS, 100) ? 9 : 5) * SECOND;
 	draw.span_ns += flood_ns;
@@ -223,12 +230,11 @@ void draw_saturated(uint32_t allowed)
 	if (is_drawn(BACKUPS))
 		word("send.paths=2");
 	word("\nnode \nnode");
-	is_lossy = draw_narrow_link(bps, !lone);
+	is_lossy = draw_narrow_link(bps);
 	is_local = has(GROUP_PORTS, 30);
 	if (is_local)
 		word("\nnode host=0 \nnode host=0");
-	/* Another vendor's best-effort reader gives no feedback. */
-	draw_feed(bps, !is_lossy && !has(VENDORS, 100));
+	draw_feed(bps, is_lossy);
 	if (is_local)
 		word("rate=30");
 	item("reader", is_local ? 3 : 1);

@@ -25,9 +25,14 @@ static size_t lay_out(char *base)
 
 	EACH (WRITER, w) {
 		int64_t *times = carve(base, &used, w->preload + w->count + PROBES_MAX, 8);
+		bool *sets =
+			carve(base, &used, w->preload + w->count + PROBES_MAX + 1, sizeof(bool));
 
 		if (base)
-			*record_of(w) = (struct record){.begun_ns = times, .first_probe = NEVER};
+			*record_of(w) = (struct record){.begun_ns = times,
+							.first_probe = NEVER,
+							.continues_set = sets,
+							.open_set = NEVER};
 	}
 	EACH (READER, r) {
 		struct pair *pairs = carve(base, &used, scene.count[WRITER], sizeof(*pairs));
@@ -41,6 +46,12 @@ static size_t lay_out(char *base)
 			if (base)
 				pair_of(w, r)->next_by_key = indexes;
 		}
+	}
+	EACH_ITEM (item) {
+		void *times = carve(base, &used, item->keys + 1, sizeof(struct range));
+
+		if (base)
+			record_of(item)->renewed = times;
 	}
 	return used;
 }

@@ -24,13 +24,33 @@ enum phase {
 
 enum state { UNBORN, READY, FINISHED, PROBED, GONE };
 
+struct range {
+	int64_t least, most;
+};
+
+/** A match as one of its endpoints has it. That endpoint's worker writes it; see matches.c. */
+struct side {
+	uint64_t match_id;
+	_Atomic int64_t ends;
+	_Atomic int64_t first_index; /* written since the match began again; NEVER until it does */
+};
+
 /** A writer and a reader of one topic; the reader's thread writes it. */
 struct pair {
 	_Atomic int64_t received;
 	_Atomic int64_t next_index; /* one past the highest index received */
 	_Atomic uint32_t *next_by_key;
 	int64_t unmatched_end; /* a standard writer wrote the samples below before its match */
-	int64_t first_index, bytes, last_ns;
+	int64_t first_index, bytes, first_ns, last_ns;
+	int64_t order_index; /* one past the latest index received */
+	struct side at_writer, at_reader;
+	_Atomic int64_t rewinds; /* each new match at the reader may go back once */
+	_Atomic int64_t resumed_count,
+		resumed_index; /* of the samples written and received in a new match */
+	_Atomic int64_t
+		failover_index; /* the first that was written after a stronger writer had gone */
+	_Atomic int64_t
+		filter_index; /* the first that the writer surely tests with the present filter */
 	uint32_t latencies[LATENCY_BUCKETS];
 };
 
@@ -51,16 +71,21 @@ struct path {
 struct record {
 	_Atomic enum state state;
 	struct apus_guid guid; /* of an endpoint, or of a service's writer */
-			       /* Writers, services and clients. */
+	struct range
+		*renewed;    /* by key: when the present deadline period began, by monotonic_ns() */
+	struct range misses; /* of deadlines before then */
+			     /* Writers, services and clients. */
 	_Atomic int64_t begun, written;
 	_Atomic int64_t first_probe;
 	int64_t *begun_ns; /* by index */
 	int64_t acknowledged;
+	bool *continues_set; /* by index: the sample is in the coherent set of the one before */
+	_Atomic int64_t open_set; /* the first index of a set that has not ended, or NEVER */
 	/* Readers. */
 	struct pair *pairs;     /* see pair_of() */
 	_Atomic bool *is_alive; /* by key, as the latest take has shown it */
 	_Atomic int64_t lost;
-	int64_t filter_changes;
+	_Atomic int64_t filter_changes;
 	struct path path;
 	/* Topics and services. */
 	struct traffic traffic;

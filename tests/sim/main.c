@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define TEXT_BYTES (1 << 18)
@@ -21,7 +22,7 @@ struct options options = {.checks = ALL_CHECKS, .timing = -1, .cpu_seconds = 120
 static char command[4096]; /* the program and the options that a failure repeats */
 static char text[TEXT_BYTES];
 static bool prints_only;
-static uint32_t networks = (1u << UNMET_GOALS) - 1;
+static uint32_t networks = (1u << NETWORK_KINDS) - 1;
 static int scene_count, outcomes[OUTCOMES];
 
 static void usage(const char *program)
@@ -32,6 +33,8 @@ static void usage(const char *program)
 	       program, program, program);
 	puts("  --runs N        judge each scene over at least N seeds, and more while it misses a goal\n"
 	     "  --timing SEED   replace the scene's seed; with --runs, the first seed (101)\n"
+	     "  --fresh         --timing with $APUS_TEST_SEED, or else with the time\n"
+	     "  --safety        turn all goals off\n"
 	     "  --margins       print the goals that are met too\n"
 	     "  --trace         print each packet\n"
 	     "  --log           print the library's messages\n"
@@ -40,7 +43,8 @@ static void usage(const char *program)
 	     "  --print         print the words of the scene instead of running it\n"
 	     "  --without C,... turn checks off, or \"all\"\n"
 	     "  --with C,...    turn checks on again\n"
-	     "  --draw K,...    let seeds draw these kinds of network, or \"all\"\n"
+	     "  --draw K,...    let seeds draw only these kinds of network\n"
+	     "  --plant C[@T]   plant a fault that this check of safety must find, from the time T on\n"
 	     "  --cpu SECONDS   end a scene that computes for longer (120)\n"
 	     "  --no-fork       run one scene in this process, for a debugger; the status is 0\n\n"
 	     "A word starts an item, or is KEY=VALUE for the current item. Keys before the first\n"
@@ -48,9 +52,9 @@ static void usage(const char *program)
 	scene_print_keys();
 	puts("\nFigures, for FIGURE<VALUE or FIGURE>VALUE on a topic or a reader:");
 	report_print_figures();
-	printf("\nKinds of network; seeds draw those in brackets only on request:\n ");
+	printf("\nKinds of network:\n ");
 	for (int i = 0; i < NETWORK_KINDS; i++)
-		printf(networks >> i & 1 ? " %s" : " [%s]", network_kind_names[i]);
+		printf(" %s", network_kind_names[i]);
 	puts("\n\nChecks of safety, which hold in every run:");
 	for (int i = 0; i < CHECKS; i++)
 		printf("%s  %-16s %s\n",
@@ -160,24 +164,18 @@ static void run_file(const char *path, const char *wanted)
 
 int main(int argc, char **argv)
 {
-	static const struct option known[] = {{"seed", 1, NULL, 's'},
-					      {"file", 1, NULL, 'f'},
-					      {"trace", 0, NULL, 't'},
-					      {"log", 0, NULL, 'l'},
-					      {"counters", 0, NULL, 'c'},
-					      {"report", 0, NULL, 'r'},
-					      {"print", 0, NULL, 'p'},
-					      {"with", 1, NULL, 'w'},
-					      {"without", 1, NULL, 'o'},
-					      {"draw", 1, NULL, 'd'},
-					      {"cpu", 1, NULL, 'u'},
-					      {"no-fork", 0, NULL, 'n'},
-					      {"runs", 1, NULL, 'R'},
-					      {"timing", 1, NULL, 'T'},
-					      {"margins", 0, NULL, 'm'},
-					      {"help", 0, NULL, 'h'},
-					      {0}};
+	static const struct option known[] = {{"seed", 1, NULL, 's'},     {"file", 1, NULL, 'f'},
+					      {"trace", 0, NULL, 't'},    {"log", 0, NULL, 'l'},
+					      {"counters", 0, NULL, 'c'}, {"report", 0, NULL, 'r'},
+					      {"print", 0, NULL, 'p'},    {"with", 1, NULL, 'w'},
+					      {"without", 1, NULL, 'o'},  {"draw", 1, NULL, 'd'},
+					      {"cpu", 1, NULL, 'u'},      {"no-fork", 0, NULL, 'n'},
+					      {"runs", 1, NULL, 'R'},     {"timing", 1, NULL, 'T'},
+					      {"margins", 0, NULL, 'm'},  {"plant", 1, NULL, 'P'},
+					      {"fresh", 0, NULL, 'F'},    {"safety", 0, NULL, 'S'},
+					      {"help", 0, NULL, 'h'},     {0}};
 	static char output[BUFSIZ];
+	const char *fresh = getenv("APUS_TEST_SEED");
 	char *seeds = NULL, *path = NULL;
 
 	/* A crash must not swallow the end of the trace. */
@@ -199,6 +197,12 @@ int main(int argc, char **argv)
 		case 'n': options.stays_in_process = true; break;
 		case 'R': options.runs = scene_number(optarg); break;
 		case 'T': options.timing = scene_number(optarg); break;
+		case 'P':
+			options.planted = parse_names("--plant", strsep(&optarg, "@"), check_name);
+			options.planted_ns = optarg ? scene_number(optarg) : -1;
+			break;
+		case 'F': options.timing = fresh ? scene_number(fresh) : (int64_t)time(NULL); break;
+		case 'S': options.checks &= (UINT64_C(1) << FIRST_GOAL) - 1; break;
 		case 'm': options.margins = true; break;
 		case 'h': usage(argv[0]); _exit(0);
 		default: die("see --help");

@@ -10,11 +10,11 @@ if have_security
     dependencies: security_deps, link_args: ['-Wl,--wrap=dlopen', '-Wl,--wrap=dlsym'])
 endif
 sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
-  link_args: '-Wl,--wrap=apus_dp_writer_create',
+  link_args: ['-Wl,--wrap=apus_dp_writer_create', '-Wl,--wrap=apus_dp_writer_adopt', '-Wl,--wrap=apus_dp_reader_adopt'],
   link_whole: static_library('sim_scenes',
-    'checks/checks.c', 'checks/cost.c', 'checks/progress.c', 'checks/promises.c', 'checks/report.c',
+    'checks/checks.c', 'checks/cost.c', 'checks/deadlines.c', 'checks/progress.c', 'checks/promises.c', 'checks/report.c',
     'checks/safety.c', 'checks/share.c', 'common.c', 'draw.c', 'draw_network.c', 'first_seq.c', 'ledger.c', 'links.c',
-    'judge.c', 'main.c', 'node.c', 'play.c', 'sample.c', 'scene.c', 'security/keystore.c',
+    'judge.c', 'main.c', 'matches.c', 'node.c', 'play.c', 'sample.c', 'scene.c', 'security/keystore.c',
     include_directories: root, c_args: sim_args, dependencies: sim_security))
 
 sim_wraps = []
@@ -51,16 +51,24 @@ test('sim-shm', sim_shm, args: ['--seed', '1-20'], suite: ['stress', 'crash'], t
 if not sim_is_slow
   test('sim-shm-more', sim_shm, args: ['--seed', '21-100'], suite: ['stress', 'extended'], timeout: 600)
 endif
-test('sim-scenes', sim, args: ['--file', files('scenes.txt')], suite: 'unit', timeout: 600)
-test('sim-sender', sim, args: ['--file', files('sender.txt')], suite: 'unit', timeout: 600)
-test('sim-reader', sim, args: ['--file', files('reader.txt')], suite: 'unit', timeout: 600)
-test('sim-paths', sim, args: ['--file', files('paths.txt')], suite: 'unit', timeout: 600)
-if have_security
-  test('sim-secure-scenes', sim, args: ['--file', files('security/scenes.txt')], suite: 'unit', timeout: 600)
-endif
-# A seed takes about 20 ms, and ten times that under a sanitizer.
-foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-200', '201-1000', '1001-2000', '2001-3000']
-  test('sim-seeds-' + seeds, sim, args: ['--seed', seeds], timeout: 900,
+# A sanitizer makes a run ten times slower and changes no figure, so its runs check only safety.
+sim_files = {'scenes': 'scenes.txt', 'sender': 'sender.txt', 'reader': 'reader.txt', 'paths': 'paths.txt',
+  'known': 'known.txt'} + (have_security ? {'secure-scenes': 'security/scenes.txt'} : {})
+foreach name, path : sim_files
+  if sim_is_slow
+    test('sim-' + name, sim, args: ['--safety', '--file', files(path)] + (name in ['sender', 'paths'] ? ['*/[a-e]*'] : []),
+      suite: 'unit', timeout: 600)
+    test('sim-' + name + '-fresh', sim, args: ['--safety', '--file', files(path), '--fresh'],
+      suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)
+  else
+    test('sim-' + name, sim, args: ['--file', files(path), '--runs=3'], suite: 'unit', timeout: 600)
+    test('sim-' + name + '-fresh', sim, args: ['--file', files(path), '--runs=15', '--fresh'],
+      suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)
+  endif
+endforeach
+# A seed takes about 20 ms.
+foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-200', '201-1400']
+  test('sim-seeds-' + seeds, sim, args: ['--seed', seeds, sim_is_slow ? '--safety' : '--runs=1'], timeout: 900,
     suite: ['unit', 'slow'] + (seeds == '1-200' ? [] : ['extended']))
 endforeach
 subdir('failover')

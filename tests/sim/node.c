@@ -3,13 +3,17 @@
 #include "tests/sim/checks/checks.h"
 #include "tests/sim/security/keystore.h"
 
+#include <apus/group.h>
+#include <apus/options.h>
 #include <apus/request.h>
+#include <apus/watch.h>
 
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 /* The virtual time of a write or take beside its system calls, and of copying the sample. */
@@ -26,6 +30,7 @@ struct actor {
 	pthread_t thread;
 	struct sample *sample;
 	char topic[16];
+	struct apus_publisher *publisher; /* of a writer of coherent sets */
 };
 
 static void must(const struct item *item, int64_t result)
@@ -57,12 +62,20 @@ static struct apus_endpoint_options endpoint_options(const struct actor *a, stru
 
 	qos->reliability = (uint8_t)item->reliable;
 	qos->durability = (uint8_t)item->durable;
-	qos->ownership = (uint8_t)item->exclusive;
+	qos->ownership = item->exclusive && !is_planted(OWNERSHIP);
 	qos->history = item->depth ? APUS_KEEP_LAST : APUS_KEEP_ALL;
 	qos->depth = (uint32_t)MAX(item->depth, 1);
 	qos->max_samples = qos->max_samples_per_instance = (uint32_t)item->max_samples;
 	if (item->liveliness != NEVER)
 		qos->lease_ns = item->liveliness;
+	if (item->deadline != NEVER && !is_planted(DEADLINES))
+		qos->deadline_ns = item->deadline;
+	if (item->lifespan != NEVER && item->kind == WRITER && !is_planted(LIFESPANS))
+		qos->lifespan_ns = item->lifespan;
+	if (item->coherent && !is_planted(COHERENCE)) {
+		qos->access_scope = APUS_SCOPE_TOPIC;
+		qos->coherent_access = true;
+	}
 	if (item->declared) {
 		qos->max_sample_bytes = (uint32_t)MAX(item->large + 4, 64);
 		qos->max_instances = (uint32_t)item->keys;
@@ -146,12 +159,13 @@ static void note_unmatched(const struct actor *a, int64_t index)
 static bool write_next(struct actor *a, struct apus_writer *writer, int64_t until_ns)
 {
 	const struct item *item = a->item;
-	const int64_t index = a->record->written;
+	const int64_t index = a->record->written, begun_ns = monotonic_ns();
 	int rc;
 
 	note_unmatched(a, index);
 	sample_fill(item, index, a->sample);
 	a->record->begun_ns[index] = now();
+	a->record->continues_set[index] = index > a->record->open_set;
 	a->record->begun = index + 1;
 	do {
 		pay_for_call(item, sample_bytes(item, index));
@@ -161,9 +175,29 @@ static bool write_next(struct actor *a, struct apus_writer *writer, int64_t unti
 	check(CALLS, rc == 0 || (rc == APUS_ETIMEDOUT && !item->depth), item, "%s",
 	      apus_last_error(rc));
 	a->record->begun = a->record->written = index + (rc == 0);
+	a->record->continues_set[index] &= rc == 0;
+	if (rc == 0 && item->deadline != NEVER)
+		renew_deadline(item, a->sample->key, (struct range){begun_ns, monotonic_ns()});
 	if (rc == 0 && sample_ends(item, index))
 		end_instance(a, writer);
 	return rc == 0;
+}
+
+/* Returns true if it has written all samples. */
+static bool write_burst(struct actor *a, struct apus_writer *writer, int64_t count,
+			int64_t until_ns)
+{
+	if (a->publisher) {
+		a->record->open_set = a->record->written;
+		must(a->item, apus_publisher_begin_coherent(a->publisher));
+	}
+	while (write_next(a, writer, until_ns) && --count > 0 && now() < until_ns)
+		;
+	if (a->publisher) {
+		a->record->open_set = NEVER;
+		must(a->item, apus_publisher_end_coherent(a->publisher));
+	}
+	return count == 0;
 }
 
 static void write_feed(struct actor *a, struct apus_writer *writer)
@@ -171,14 +205,13 @@ static void write_feed(struct actor *a, struct apus_writer *writer)
 	const struct item *item = a->item;
 	const int64_t until_ns = MIN(item->duration, item->leave);
 
-	for (int64_t i = 0; i < item->count && now() < until_ns; i++) {
+	for (int64_t i = 0; i < item->count && now() < until_ns; i += item->burst) {
 		int64_t left_ns;
 
-		if (i % item->burst == 0)
-			keep_pace(item, i);
-		if (!write_next(a, writer, until_ns))
+		keep_pace(item, i);
+		if (!write_burst(a, writer, MIN(item->burst, item->count - i), until_ns))
 			return;
-		left_ns = item->wait && (i + 1) % item->burst == 0 ? until_ns - now() : 0;
+		left_ns = item->wait && i + item->burst <= item->count ? until_ns - now() : 0;
 		if (left_ns > 0 && apus_writer_wait_acked(writer, left_ns) == 0)
 			a->record->acknowledged = a->record->written;
 	}
@@ -213,6 +246,20 @@ static void check_routes(const struct actor *a)
 			      "not in shared memory: %s", apus_shm_reason_text(route.shm_reason));
 }
 
+/* One of the endpoints is NULL. */
+static void read_deadlines(const struct item *item, struct apus_writer *writer,
+			   struct apus_reader *reader)
+{
+	const int64_t begun_ns = monotonic_ns();
+	struct apus_deadline_status status;
+
+	if (item->deadline == NEVER)
+		return;
+	must(item, writer ? apus_writer_deadline_status(writer, NULL, &status)
+			  : apus_reader_deadline_status(reader, NULL, &status));
+	check_deadlines(item, (int64_t)status.total, (struct range){begun_ns, monotonic_ns()});
+}
+
 static void run_writer(struct actor *a)
 {
 	const struct item *item = a->item;
@@ -227,6 +274,13 @@ static void run_writer(struct actor *a)
 	qos.transport_priority = (int32_t)item->priority;
 	qos.batch_bytes = (uint32_t)item->batch;
 	qos.batch_delay_ns = item->batch_delay;
+	if (item->coherent) {
+		const struct apus_group_options group = {APUS_SCOPE_TOPIC, true,
+							 .worker_idx = endpoint.worker_idx};
+
+		must(item, apus_publisher_create(a->participant, &group, &a->publisher));
+		endpoint.publisher = a->publisher;
+	}
 	must(item, apus_writer_create(a->participant, &endpoint, &writer));
 	a->record->guid = apus_writer_guid(writer);
 	if (item->limit)
@@ -248,6 +302,7 @@ static void run_writer(struct actor *a)
 		a->record->state = PROBED;
 	}
 	world_await(ENDING, item->leave);
+	read_deadlines(item, writer, NULL);
 	if (options.counters)
 		apus_visit_writer_stats(writer, print_counter, (void *)item);
 	apus_writer_destroy(writer);
@@ -260,13 +315,91 @@ static const char *filter_text(const struct actor *a, char text_out[64])
 	const struct tags tags = filter_tags(a->item, a->record->filter_changes);
 
 	snprintf(text_out, 64, FILTER, tags.first, tags.last);
-	return tags.last - tags.first + 1 < TAGS ? text_out : NULL;
+	return tags.last - tags.first + 1 < TAGS && !is_planted(FILTERS) ? text_out : NULL;
+}
+
+/* The caller frees `keys`, which holds their text too. */
+static struct apus_watch_list watch_list(const struct item *item)
+{
+	const char **keys =
+		allocate((size_t)(item->keys + 1) * (sizeof(*keys) + sizeof("1000000")));
+	char *text = (char *)(keys + item->keys);
+	uint32_t count = 0;
+
+	for (uint32_t key = 0; key < item->keys; key++) {
+		if (!is_watched(item, key) && !is_planted(FILTERS))
+			continue;
+		keys[count++] = text;
+		text += sprintf(text, "%u", key) + 1;
+	}
+	return (struct apus_watch_list){keys, count};
+}
+
+static void change_filter(struct actor *a, struct apus_reader *reader)
+{
+	const struct item *item = a->item;
+	struct apus_filter_error error;
+	char filter[64];
+
+	a->record->filter_changes++;
+	EACH_OF (item->parent, WRITER, w) {
+		pair_of(w, item)->filter_index = NEVER;
+		for (uint32_t key = 0; key < item->keys; key++)
+			if (fetches_values(item) && !is_watched(item, key))
+				pair_of(w, item)->next_by_key[key] = 0;
+	}
+	if (item->watch) {
+		const struct apus_watch_list list = watch_list(item);
+
+		must(item, apus_reader_set_watch_list(reader, list.keys, list.key_count));
+		free((void *)list.keys);
+	} else {
+		must(item, apus_reader_set_filter(reader, filter_text(a, filter), NULL, 0, &error));
+	}
+}
+
+/* apus_reader_wait_filter() speaks only for Apus writers that are matched and alive. */
+static void confirm_filter(const struct item *item, struct apus_reader *reader)
+{
+	EACH_OF (item->parent, WRITER, w) {
+		struct pair *pair = pair_of(w, item);
+
+		if (pair->filter_index == NEVER && pair->resumed_count && !node_of(w)->vendor &&
+		    !node_of(item)->vendor &&
+		    now() - record_of(w)->begun_ns[pair->next_index - 1] < w->liveliness / 2 &&
+		    apus_reader_wait_filter(reader, 0) == 0 && pair->resumed_count)
+			pair->filter_index = record_of(w)->begun;
+	}
+}
+
+/* Passes a sample to the checks, unless a planted fault damages, repeats or drops it. */
+static void deliver(struct actor *a, const struct apus_sample_info *info)
+{
+	if (is_planted(CRASHES))
+		abort();
+	a->sample->tag ^= is_planted(CONTENT);
+	if (is_planted(ORDER))
+		check_sample(a->item, a->sample, info);
+	if (!is_planted(CURRENT) && !is_planted(PROBES) &&
+	    !(is_planted(HOLES) && a->sample->index % 2))
+		check_sample(a->item, a->sample, info);
+}
+
+static int64_t wall_ns(void)
+{
+	struct timespec time;
+
+	clock_gettime(CLOCK_REALTIME, &time);
+	return time.tv_sec * SECOND + time.tv_nsec;
 }
 
 static void take_or_wait(struct actor *a, struct apus_reader *reader, int64_t until_ns)
 {
 	struct apus_sample_info info;
 	struct apus_lost_status lost;
+	const int64_t expired_ns = a->item->lifespan == NEVER || world_is_real
+					   ? INT64_MIN
+					   : wall_ns() - a->item->lifespan - CLOCK_SLACK_NS;
 	const int rc = apus_take_next(reader, a->sample, &info, NULL);
 	const int64_t left_ns = until_ns - now();
 
@@ -275,14 +408,18 @@ static void take_or_wait(struct actor *a, struct apus_reader *reader, int64_t un
 	if (rc > 0 && check(CONTENT, a->sample->key <= a->item->keys, a->item, "a key is wrong"))
 		a->record->is_alive[a->sample->key] = info.instance_state == APUS_STATE_ALIVE;
 	if (rc > 0 && info.valid_data) {
-		check_sample(a->item, a->sample, &info);
+		check(LIFESPANS, info.source_time_ns >= expired_ns, a->item,
+		      "sample %u has expired", a->sample->index);
+		deliver(a, &info);
 		if (a->item->take > MS)
 			world_await(PROBING, MIN(now() + a->item->take, a->item->leave));
 		else
 			world_spend(a->item->take);
 	} else if (rc == 0) {
 		if (ledger->phase >= PROBING && apus_reader_lost_status(reader, NULL, &lost) >= 0)
-			a->record->lost = (int64_t)lost.total;
+			a->record->lost = (int64_t)lost.total + is_planted(LOSS_COUNTS);
+		if (ledger->phase == RESTING)
+			read_deadlines(a->item, NULL, reader);
 		apus_reader_wait(reader, MAX(MIN(left_ns, GLANCE_NS), 0));
 	}
 }
@@ -292,7 +429,8 @@ static void run_reader(struct actor *a)
 	const struct item *item = a->item;
 	int64_t change_ns = item->start + item->refilter;
 	struct apus_endpoint_options endpoint;
-	struct apus_filter_error error;
+	const struct apus_watch_list list = watch_list(item);
+	struct apus_reader_options extended;
 	struct apus_reader *reader;
 	struct apus_qos qos;
 	char filter[64];
@@ -300,20 +438,24 @@ static void run_reader(struct actor *a)
 	apus_qos_reader_default(&qos);
 	endpoint = endpoint_options(a, &qos);
 	endpoint.filter_expression = filter_text(a, filter);
-	must(item, apus_reader_create(a->participant, &endpoint, &reader));
+	extended = apus_reader_options_of(&endpoint);
+	extended.last_value = item->last_value;
+	extended.watch = item->watch ? &list : NULL;
+	must(item, apus_reader_new(a->participant, &extended, &reader));
+	free((void *)list.keys);
 	a->record->guid = apus_reader_guid(reader);
 	must(item, apus_reader_wait_matched(reader, first_peers(item, WRITER), APUS_INFINITE_NS));
 	a->record->state = PROBED;
 	world_await(RUNNING, NEVER);
 	while (ledger->phase < ENDING && now() < item->leave) {
 		if (now() >= change_ns) {
-			a->record->filter_changes++;
-			must(item, apus_reader_set_filter(reader, filter_text(a, filter), NULL, 0,
-							  &error));
+			change_filter(a, reader);
 			change_ns = ledger->phase == RUNNING && now() < item->duration
 					    ? now() + item->refilter
 					    : NEVER;
 		}
+		if (a->record->filter_changes)
+			confirm_filter(item, reader);
 		take_or_wait(a, reader, MIN(change_ns, item->leave));
 	}
 	if (options.counters)

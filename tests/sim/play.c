@@ -186,8 +186,9 @@ static void *conduct(void *unused)
 void play(void)
 {
 	if (scene.all.secure)
-		keystore_govern(scene.all.protect_messages, scene.all.protect_submessages,
-				scene.all.protect_payloads, scene.all.protect_discovery);
+		keystore_govern(options.planted >> SECRECY & 1 ? NONE : scene.all.protect_messages,
+				scene.all.protect_submessages, scene.all.protect_payloads,
+				scene.all.protect_discovery);
 	samples_init();
 	ledger_init();
 	world_run(conduct);

@@ -135,3 +135,11 @@ struct tags filter_tags(const struct item *reader, int64_t changes)
 
 	return (struct tags){(uint32_t)first, (uint32_t)(first + width - 1)};
 }
+
+/* The last key is always on the list, so that probes arrive. */
+bool is_watched(const struct item *reader, uint32_t key)
+{
+	return !reader->watch || key + 1 == reader->keys ||
+	       (int64_t)(hash(reader, record_of(reader)->filter_changes << 20 | key, 7) % WHOLE) <
+		       reader->watch;
+}

@@ -37,6 +37,9 @@ struct tags {
 /** Returns the reader's filter after that many changes. */
 struct tags filter_tags(const struct item *reader, int64_t changes);
 
+/** Whether the key is on the reader's present watch list, or the reader has none. */
+bool is_watched(const struct item *reader, uint32_t key);
+
 static inline bool passes(struct tags filter, uint32_t tag)
 {
 	return tag >= filter.first && tag <= filter.last;

@@ -55,7 +55,8 @@ struct item {
 	int64_t reliable, durable, depth, max_samples, declared;
 	int64_t count, rate, burst, duration, preload, batch, batch_delay, strength, priority,
 		limit, wait, loan;
-	int64_t take, filter, refilter;
+	int64_t take, filter, refilter, watch, last_value;
+	int64_t deadline, lifespan, coherent;
 	int64_t at, length, to, network;
 };
 
@@ -105,7 +106,6 @@ enum network_kind {
 	VENDORS,
 	LONG_OUTAGES,
 	SATURATION,
-	UNMET_GOALS, /* saturated paths with the combinations in which the library still misses a bound */
 	NETWORK_KINDS
 };
 

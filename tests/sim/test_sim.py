@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the simulator itself: runs repeat exactly, the network does what a scene says, and checks can fail."""
 import re
+import statistics
 import subprocess
 import sys
 import unittest
@@ -64,8 +65,39 @@ class Simulator(unittest.TestCase):
         self.assertAlmostEqual(figure("received", feed + "crash node=0 at=250ms"), 250, delta=2)
 
     def test_a_crowd_repeats_a_withheld_opening_without_being_asked_again(self):
-        report = run("seed=4 --report readers=24 count=1 delay=30ms").stdout
-        self.assertLess(int(re.search(r"with (\d+) packets", report)[1]), 5000)
+        reports = run("--runs 5 --report readers=24 count=1 delay=30ms").stdout
+        self.assertLess(statistics.median(map(int, re.findall(r"with (\d+) packets", reports))), 5000)
+
+    def test_each_kind_of_safety_finds_a_planted_fault(self):
+        scenes = dict.fromkeys(["crashes", "content", "order", "holes", "loss-counts", "current", "probes"], "")
+        scenes |= {"filters": "keys=10 watch=50%", "deadlines": "deadline=100ms", "lifespans": "lifespan=9ms take=5ms",
+                   "coherence": "coherent=1 burst=10 size=1k reliable=0 node node loss=10%",
+                   "ownership": "exclusive=1 rate=1k writer strength=1 writer"}
+        if "secure=1" in run("--print --seed 8").stdout:
+            scenes["secrecy"] = "secure=1"
+        for check, words in scenes.items():
+            with self.subTest(check):
+                self.assertEqual(run(f"--safety count=100 {words}").returncode, 0)
+                self.assertIn(f"FAIL {check}", run(f"--plant {check} count=100 {words}").stdout)
+
+    def test_checks_resume_after_an_outage_a_failover_and_a_new_filter(self):
+        for words in ["outage at=1s for=6s", "outage node=0 at=1s for=25s", "outage node=1 at=1s for=25s", "refilter=20s",
+                      "exclusive=1 writer writer node=2 strength=1 crash node=2 at=1s"]:
+            scene = "--safety count=380 rate=10 " + words
+            self.assertEqual(run(scene).returncode, 0, words)
+            for check in ["order", "holes", "current"]:
+                self.assertIn(f"FAIL {check}", run(f"--plant {check}@35s {scene}").stdout, words)
+
+    def test_the_median_decides_within_a_wide_bound(self):
+        scene = "--runs 21 reliable=0 rate=1k count=100 loss=10% "
+        counts = sorted(map(int, re.findall(r"received=(\d+)", run("--report " + scene).stdout)))
+        self.assertLess(counts[0], counts[10])
+        for words, start, status in [(f"received>{counts[10] - 1}", "", 0), (f"received>{counts[10]}", "MISS", 1),
+                                     (f"received>{counts[10] - 1} worst=1", "FAIL", 1),
+                                     ("received>1k known=expectations", "KNOW", 0)]:
+            result = run(scene + words)
+            self.assertEqual((result.stdout[:4], result.returncode), (start, status), words)
+        self.assertIn("FAIL holes", run("--runs 3 --plant holes known=all").stdout)
 
     def test_broken_promises_fail(self):
         for check, words in [
@@ -80,7 +112,7 @@ class Simulator(unittest.TestCase):
             ("expectations", "p50<1us"),
         ]:
             result = run(words)
-            self.assertIn(f"FAIL {check} ", result.stdout)
+            self.assertRegex(result.stdout, f"(FAIL|MISS) {check} ")
             self.assertEqual(result.returncode, 1)
 
     def test_wrong_words_are_named(self):

@@ -12,7 +12,9 @@ extern struct options {
 	int64_t runs;   /* 0: exactly one */
 	int64_t timing; /* -1: the default */
 	int64_t cpu_seconds;
-	uint64_t checks; /* a bit for each check that is on */
+	uint64_t checks;  /* a bit for each check that is on */
+	uint64_t planted; /* likewise; see is_planted() */
+	int64_t planted_ns;
 } options;
 
 extern const bool world_is_real;

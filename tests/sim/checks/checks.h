@@ -5,6 +5,9 @@
 
 #include "tests/sim/world.h"
 
+/** The library may use a time that it read this long ago. */
+#define CLOCK_SLACK_NS (2 * MS)
+
 enum check {
 	CRASHES,
 	CALLS,
@@ -14,6 +17,9 @@ enum check {
 	OWNERSHIP,
 	HOLES,
 	LOSS_COUNTS,
+	DEADLINES,
+	LIFESPANS,
+	COHERENCE,
 	MATCHES,
 	CURRENT,
 	STALLS,
@@ -73,6 +79,12 @@ static inline bool is_on(enum check check)
 	return options.checks >> check & 1;
 }
 
+/** Whether the run has to show now that this check can fail. The checks themselves never ask. */
+static inline bool is_planted(enum check check)
+{
+	return options.planted >> check & 1 && now() >= options.planted_ns;
+}
+
 /** Prints the first failure of each check that is on. `item` may be NULL. Returns false. */
 __attribute__((format(printf, 3, 4))) bool fail(enum check check, const struct item *item,
 						const char *format, ...);
@@ -86,6 +98,8 @@ __attribute__((format(printf, 5, 6))) bool aim(int goal, int64_t low, int64_t hi
 
 /** False if the item's node crashes or the item leaves. */
 bool survives(const struct item *item);
+/** Whether that has happened by now. */
+bool is_gone(const struct item *item);
 bool has_faults(void);
 /** Whether all hosts are on one switch that does not change, with no policer or other traffic. */
 bool is_one_switch(void);
@@ -94,6 +108,13 @@ bool has_other_vendor(void);
 bool has_rival(const struct item *writer, int64_t strength);
 /** Whether faults last long enough that one node's lease can expire at the other. */
 bool may_expire(const struct item *a, const struct item *b);
+/** Whether either side has really ended the match, at any time so far. */
+bool has_ended(const struct item *writer, const struct item *reader);
+/** The first index that was written in the present match of both sides; NEVER while one has none. */
+int64_t first_of_match(const struct item *writer, const struct item *reader);
+bool is_filtered(const struct item *reader);
+/** Whether writers send the reader the current value of each key that it adds to its watch list. */
+bool fetches_values(const struct item *reader);
 /** Until when the faults that have begun may keep two endpoints apart; -1 if there are none. */
 int64_t disturbed_until(const struct item *a, const struct item *b);
 /** Whether the reader must get the writer's newest samples, or else all of them. */
@@ -101,7 +122,9 @@ bool gets_newest(const struct item *writer, const struct item *reader);
 bool gets_all(const struct item *writer, const struct item *reader);
 /** The first index that those promises cover; NEVER while that is unknown. */
 int64_t first_owed(const struct item *writer, const struct item *reader);
-/** How many samples from `first` up to `end` pass the reader's first filter. */
+/** The same for the newest sample of each key, which some readers get back. */
+int64_t first_value_owed(const struct item *writer, const struct item *reader);
+/** How many samples from `first` up to `end` pass the reader's present filter and watch list. */
 int64_t count_passing(const struct item *writer, const struct item *reader, int64_t first,
 		      int64_t end);
 /** How long the links, losses and applications of the scene can justify a wait. */
@@ -116,6 +139,11 @@ void check_sample(const struct item *reader, const struct sample *sample,
 		  const struct apus_sample_info *info);
 /* This and the next conditions are polled. With `insists`, a false one fails its check. */
 bool losses_add_up(bool insists);
+
+/* --- deadlines.c; `time` encloses an event, by monotonic_ns() --- */
+
+void renew_deadline(const struct item *endpoint, uint32_t key, struct range time);
+void check_deadlines(const struct item *endpoint, int64_t reported, struct range time);
 
 /* --- progress.c --- */
 

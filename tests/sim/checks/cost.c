@@ -23,7 +23,7 @@ static uint32_t wanted_tags(const struct item *writer, const struct item *node, 
 	EACH_OF (writer->parent, READER, r)
 		for (uint32_t tag = 0;
 		     r->node == node->idx && r->node != writer->node && tag < TAGS; tag++)
-			tags |= (uint32_t)(!filters || r->refilter != NEVER ||
+			tags |= (uint32_t)(!filters || r->last_value || r->refilter != NEVER ||
 					   passes(filter_tags(r, 0), tag))
 				<< tag;
 	return tags;
@@ -43,8 +43,10 @@ static int64_t writer_bytes(const struct item *writer, bool filters, bool multic
 		bytes += copies[sample_tag(writer, i)] *
 			 (sample_bytes(writer, i) + ENCAPSULATION_BYTES);
 	EACH_OF (writer->parent, READER, r)
-		if (r->durable && (r->start || writer->start || writer->preload))
-			bytes += MIN(record_of(writer)->written,
+		if (r->durable &&
+		    (r->start || writer->start || writer->preload || fetches_values(r)))
+			bytes += (1 + fetches_values(r) * record_of(r)->filter_changes) *
+				 MIN(record_of(writer)->written,
 				     writer->depth ? MAX(writer->keys, 1) * writer->depth : NEVER) *
 				 (writer->large + ENCAPSULATION_BYTES);
 	return bytes;
@@ -77,15 +79,12 @@ static bool repairs_follow_loss(void)
 	return !has_faults() && !has_other_vendor() && ledger->overflows == 0;
 }
 
-/* True if a queue has delayed a reader's packets or its answers beyond demote.after. It then returns like a
- * new reader. */
-static bool seemed_silent(const struct item *writer, const struct item *reader)
+static bool is_joining(const struct item *writer, const struct item *reader, int64_t at_ns)
 {
-	EACH (READER, r)
-		if ((r == reader || r->node == writer->node) &&
-		    latency_at(record_of(r)->path.waits, WHOLE) > 3 * SECOND)
-			return true;
-	return false;
+	const struct pair *pair = pair_of(writer, reader);
+
+	return !pair->received ||
+	       at_ns <= pair->first_ns + link_of(writer)->delay_ns + link_of(reader)->delay_ns;
 }
 
 /* What is written before a new reader's first answer reaches each such reader as its own repair. */
@@ -94,11 +93,11 @@ static int64_t joiner_bytes(const struct item *writer)
 	int64_t bytes = 0;
 
 	EACH_OF (writer->parent, READER, r)
-		if (r->reliable &&
-		    (writer->start || r->start || writer->preload || seemed_silent(writer, r)) &&
+		if (r->reliable && (writer->start || r->start || writer->preload) &&
 		    count_of(writer->parent, READER) > 1)
 			for (int64_t i = 0; i < record_of(writer)->written; i++)
-				bytes += sample_bytes(writer, i) + ENCAPSULATION_BYTES;
+				if (is_joining(writer, r, record_of(writer)->begun_ns[i]))
+					bytes += sample_bytes(writer, i) + ENCAPSULATION_BYTES;
 	return bytes;
 }
 
@@ -199,7 +198,7 @@ static void check_packing(const struct item *topic)
 		if (item->parent == topic &&
 		    ((item->kind == WRITER && (item->rate || is_kept_busy(item))) ||
 		     item->max_samples || item->batch || item->limit || item->take ||
-		     item->filter < WHOLE || link_of(item)->loss ||
+		     item->filter < WHOLE || item->watch || item->coherent || link_of(item)->loss ||
 		     strcmp(scene_setting(node_of(item), "send.coalesce", ""), "off") == 0))
 			return;
 	if (!topic->ends && 6 * (topic->large + OVERHEAD_BYTES) <= MIN(scene.all.mtu, 1500))

@@ -17,7 +17,7 @@
 static int64_t find_missing(const struct item *writer, const struct item *reader, int64_t end)
 {
 	const struct pair *pair = pair_of(writer, reader);
-	const int64_t first = first_owed(writer, reader);
+	const int64_t first = first_value_owed(writer, reader);
 	const bool wants_all = gets_all(writer, reader);
 	bool *is_replaced = allocate((size_t)writer->keys + 1);
 	int64_t index = end - 1;
@@ -41,7 +41,8 @@ static int64_t find_unended(const struct item *writer, const struct item *reader
 	bool *is_seen = allocate((size_t)writer->keys + 1);
 	int64_t found = -1;
 
-	for (int64_t index = record_of(writer)->written; index-- > 0;) {
+	for (int64_t index = record_of(writer)->written;
+	     index-- > pair_of(writer, reader)->at_writer.first_index;) {
 		const uint32_t key = sample_key(writer, index);
 
 		if (!is_seen[key] && sample_ends(writer, index) && record_of(reader)->is_alive[key])
@@ -63,8 +64,8 @@ static bool is_current(const struct item *writer, const struct item *reader, boo
 		end = gets_all(writer, reader) && !writer->start && !reader->start
 			      ? record_of(writer)->acknowledged
 			      : 0;
-	else if (writer->ends && !has_rival(writer, 0) &&
-		 (missing = find_unended(writer, reader)) >= 0)
+	else if (writer->ends && !has_rival(writer, 0) && reader->refilter == NEVER &&
+		 writer->lifespan == NEVER && (missing = find_unended(writer, reader)) >= 0)
 		return insists && fail(CURRENT, reader, "key %jd has not ended", missing);
 	missing = find_missing(writer, reader, end);
 	return missing < 0 ||
@@ -126,10 +127,9 @@ void check_stall(const struct item *writer, const struct item *reader)
 	if (world_is_real || now() - since_ns <= patience_ns() || !gets_newest(writer, reader))
 		return;
 	if ((!pair->received && (writer->start || reader->start)) ||
-	    (writer->depth && reader->filter < WHOLE) ||
-	    (writer->ends && !gets_all(writer, reader)))
+	    (writer->depth && is_filtered(reader)) || (writer->ends && !gets_all(writer, reader)))
 		return;
-	while (!count_passing(writer, reader, index, index + 1))
+	while (index < record_of(writer)->begun && !count_passing(writer, reader, index, index + 1))
 		index++;
 	if (index >= record_of(writer)->begun)
 		return;

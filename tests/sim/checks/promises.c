@@ -24,6 +24,14 @@ bool survives(const struct item *item)
 	return item->leave == NEVER && !crashes(item);
 }
 
+bool is_gone(const struct item *item)
+{
+	EACH (CRASH, fault)
+		if (fault->node == item->node && now() >= fault->at)
+			return true;
+	return now() >= item->leave;
+}
+
 bool has_faults(void)
 {
 	return scene.first[FREEZE] || scene.first[CRASH] || scene.first[OUTAGE] ||
@@ -78,6 +86,29 @@ bool may_expire(const struct item *a, const struct item *b)
 	return total_ns > 0 && total_ns > lease_ns() / 4;
 }
 
+bool has_ended(const struct item *writer, const struct item *reader)
+{
+	return pair_of(writer, reader)->at_writer.ends || pair_of(writer, reader)->at_reader.ends;
+}
+
+int64_t first_of_match(const struct item *writer, const struct item *reader)
+{
+	const struct pair *pair = pair_of(writer, reader);
+
+	return MAX(pair->at_writer.first_index, pair->at_reader.first_index);
+}
+
+bool is_filtered(const struct item *reader)
+{
+	return reader->filter < WHOLE || reader->watch || reader->refilter != NEVER;
+}
+
+bool fetches_values(const struct item *reader)
+{
+	return reader->watch && reader->refilter != NEVER && reader->reliable && reader->durable &&
+	       !reader->last_value;
+}
+
 int64_t disturbed_until(const struct item *a, const struct item *b)
 {
 	int64_t until_ns = -1;
@@ -107,12 +138,24 @@ bool has_rival(const struct item *writer, int64_t strength)
 	return false;
 }
 
+/* Whether no other writer hides or replaces this writer's samples at the reader. */
+static bool is_unrivalled(const struct item *writer, const struct item *reader)
+{
+	const bool keeps_instances = writer->exclusive && writer->liveliness == NEVER &&
+				     writer->deadline == NEVER && !has_ended(writer, reader);
+
+	EACH_OF (writer->parent, WRITER, w)
+		if (writer->exclusive && w != writer && w->strength >= writer->strength &&
+		    !(is_gone(w) && pair_of(w, reader)->at_reader.first_index == NEVER))
+			return false;
+	return !reader->depth || keeps_instances || !has_rival(writer, 0);
+}
+
 bool gets_newest(const struct item *writer, const struct item *reader)
 {
-	/* In a KEEP_LAST reader, another writer's sample can replace this writer's. */
-	return reader->reliable && reader->refilter == NEVER && !may_expire(writer, reader) &&
-	       !(writer->exclusive && has_rival(writer, writer->strength)) &&
-	       !(reader->depth && has_rival(writer, 0));
+	/* A sample that is replaced or expires takes its whole coherent set with it. */
+	return reader->reliable && is_unrivalled(writer, reader) &&
+	       !(writer->coherent && (writer->depth || writer->lifespan != NEVER));
 }
 
 bool gets_all(const struct item *writer, const struct item *reader)
@@ -120,28 +163,73 @@ bool gets_all(const struct item *writer, const struct item *reader)
 	return !writer->depth && !reader->depth && gets_newest(writer, reader);
 }
 
-int64_t first_owed(const struct item *writer, const struct item *reader)
+static bool is_standard(const struct item *writer, const struct item *reader)
+{
+	return node_of(writer)->vendor || node_of(reader)->vendor;
+}
+
+static int64_t first_matched(const struct item *writer, const struct item *reader)
 {
 	const struct pair *pair = pair_of(writer, reader);
 
 	if (reader->durable)
 		return 0;
+	/* The reader drops an open coherent set with the match, although it has acknowledged the samples. */
+	if (has_ended(writer, reader) && (is_standard(writer, reader) || writer->coherent))
+		return pair->resumed_count ? pair->resumed_index : NEVER;
+	/* A writer that has kept the match still has all that the reader lacks. */
+	if (pair->at_writer.ends)
+		return pair->at_writer.first_index;
 	if (!writer->start && !reader->start)
 		return writer->preload;
 	return pair->received ? MAX(pair->first_index, pair->unmatched_end) : NEVER;
 }
 
+/* Skips the samples that may have expired, and the rest of a coherent set. */
+static int64_t first_deliverable(const struct item *writer, int64_t index)
+{
+	const struct record *w = record_of(writer);
+
+	while (index < w->begun &&
+	       (w->continues_set[index] ||
+		(writer->lifespan != NEVER &&
+		 (w->begun_ns[index] < 0 ||
+		  now() + CLOCK_SLACK_NS > w->begun_ns[index] + writer->lifespan))))
+		index++;
+	return index;
+}
+
+int64_t first_owed(const struct item *writer, const struct item *reader)
+{
+	const struct pair *pair = pair_of(writer, reader);
+	const int64_t first = first_matched(writer, reader);
+
+	return first_deliverable(writer, MAX(first, MAX(pair->failover_index, pair->filter_index)));
+}
+
+int64_t first_value_owed(const struct item *writer, const struct item *reader)
+{
+	/* A last-value reader forgets the values of a writer whose match ends. */
+	if (reader->last_value && (reader->durable || !has_ended(writer, reader)))
+		return first_deliverable(writer, first_matched(writer, reader));
+	if (fetches_values(reader) && !is_standard(writer, reader) && !gets_all(writer, reader))
+		return first_deliverable(writer, pair_of(writer, reader)->failover_index);
+	return first_owed(writer, reader);
+}
+
 int64_t count_passing(const struct item *writer, const struct item *reader, int64_t first,
 		      int64_t end)
 {
-	const struct tags filter = filter_tags(reader, 0);
+	const struct tags filter =
+		filter_tags(reader, reader->watch ? 0 : record_of(reader)->filter_changes);
 	int64_t count = 0;
 
 	while (first < end) {
-		const int64_t runs = first % TAGS ? 0 : (end - first) / TAGS;
+		const int64_t runs = first % TAGS || reader->watch ? 0 : (end - first) / TAGS;
 
 		count += runs ? runs * (filter.last - filter.first + 1)
-			      : passes(filter, sample_tag(writer, first));
+			      : passes(filter, sample_tag(writer, first)) &&
+					 is_watched(reader, sample_key(writer, first));
 		first += runs ? runs * TAGS : 1;
 	}
 	return count;

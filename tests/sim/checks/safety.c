@@ -10,13 +10,15 @@ static void check_owner(const struct item *writer, const struct item *reader, ui
 		writer->liveliness != NEVER &&
 		(world_is_real || has_faults() || writer->liveliness < 3 * patience_ns());
 
-	if (may_lose_liveliness || writer->ends || reader->refilter != NEVER)
+	if (may_lose_liveliness || writer->deadline != NEVER || writer->ends ||
+	    reader->refilter != NEVER)
 		return;
 	/* Once an owner has gone, the next sample of any writer takes the instance. */
 	EACH_OF (reader->parent, WRITER, w)
 		if (w->strength > writer->strength &&
-		    (may_expire(w, reader) || now() >= w->leave ||
-		     (!survives(w) && disturbed_until(w, w) >= 0)))
+		    (is_gone(w) ||
+		     (pair_of(w, reader)->at_reader.ends &&
+		      pair_of(w, reader)->next_by_key[key] <= first_of_match(w, reader))))
 			return;
 	EACH_OF (reader->parent, WRITER, w)
 		check(OWNERSHIP,
@@ -24,12 +26,53 @@ static void check_owner(const struct item *writer, const struct item *reader, ui
 		      reader, "writer %d displaced writer %d at key %u", writer->idx, w->idx, key);
 }
 
-static void check_sequence(const struct item *writer, const struct item *reader, int64_t index)
+static void check_set(const struct item *writer, const struct item *reader, int64_t index)
+{
+	const int64_t next = pair_of(writer, reader)->order_index;
+	const bool *continues = record_of(writer)->continues_set;
+	const bool sees_losses =
+		!is_filtered(reader) ||
+		(reader->reliable && reader->refilter == NEVER && !has_other_vendor());
+	int64_t first = index, end = next;
+
+	check(COHERENCE, index < record_of(writer)->open_set, reader,
+	      "sample %jd of writer %d came before its set had ended", index, writer->idx);
+	if (index == next || reader->depth || !sees_losses || writer->lifespan != NEVER ||
+	    writer->exclusive)
+		return;
+	while (first != next && continues[first])
+		first--;
+	while (end != index && continues[end])
+		end++;
+	check(COHERENCE,
+	      !count_passing(writer, reader, first, index) &&
+		      !count_passing(writer, reader, next, end),
+	      reader, "sample %jd of writer %d came after %jd, which splits a set", index,
+	      writer->idx, next - 1);
+}
+
+static void check_order(const struct item *writer, const struct item *reader, int64_t index)
+{
+	struct pair *pair = pair_of(writer, reader);
+	const bool restores = (record_of(reader)->filter_changes &&
+			       (fetches_values(reader) || reader->last_value)) ||
+			      (reader->last_value && reader->exclusive);
+
+	/* A value that comes back is older than those of other keys, but not than those of its own. */
+	if (index >= pair->order_index ||
+	    (restores &&
+	     (pair->rewinds || index + 1 >= pair->next_by_key[sample_key(writer, index)])))
+		return;
+	check(ORDER, pair->rewinds-- > 0, reader, "sample %jd of writer %d came after %jd", index,
+	      writer->idx, pair->order_index - 1);
+}
+
+static void check_holes(const struct item *writer, const struct item *reader, int64_t index)
 {
 	const int64_t next = pair_of(writer, reader)->next_index;
 
-	check(ORDER, index >= next || may_expire(writer, reader), reader,
-	      "sample %jd of writer %d came after %jd", index, writer->idx, next - 1);
+	if (index <= next)
+		return;
 	check(HOLES,
 	      count_passing(writer, reader, MAX(next, first_owed(writer, reader)), index) == 0 ||
 		      !gets_all(writer, reader) ||
@@ -44,8 +87,13 @@ static void enter(const struct item *writer, const struct item *reader, const st
 
 	pair->last_ns = now();
 	pair->bytes += sample_bytes(writer, sample->index);
-	if (pair->received == 0)
+	if (pair->received == 0) {
 		pair->first_index = sample->index;
+		pair->first_ns = pair->last_ns;
+	}
+	if (sample->index >= first_of_match(writer, reader) && pair->resumed_count++ == 0)
+		pair->resumed_index = sample->index;
+	pair->order_index = sample->index + 1;
 	if (is_measuring(reader))
 		record_of(reader)->path.taken_bytes += sample_bytes(writer, sample->index);
 	if (begun_ns >= MAX(reader->after, reader->start) && begun_ns < reader->until)
@@ -55,10 +103,22 @@ static void enter(const struct item *writer, const struct item *reader, const st
 	pair->received++;
 }
 
+/* How many sequence numbers the writer may have used for other things than new samples. */
+static int64_t extra_seqs(const struct item *writer)
+{
+	int64_t count = record_of(writer)->begun * ((writer->ends > 0) + writer->coherent);
+
+	if (writer->durable)
+		EACH_OF (writer->parent, READER, r)
+			count += fetches_values(r) * record_of(r)->filter_changes * r->keys;
+	return count;
+}
+
 void check_sample(const struct item *reader, const struct sample *sample,
 		  const struct apus_sample_info *info)
 {
 	const struct item *writer = &scene.items[sample->writer % ITEMS_MAX];
+	const int64_t skipped = info->seq - scene.all.first_seq - sample->index;
 
 	if (!check(CONTENT,
 		   writer->kind == WRITER && writer->parent == reader->parent &&
@@ -67,13 +127,19 @@ void check_sample(const struct item *reader, const struct sample *sample,
 		   reader, "sample %u is damaged", sample->index))
 		return;
 	check(CONTENT,
-	      (writer->ends || info->seq == scene.all.first_seq + sample->index) &&
+	      skipped >= 0 && skipped <= extra_seqs(writer) &&
 		      memcmp(&info->writer, &record_of(writer)->guid, sizeof(info->writer)) == 0,
 	      reader, "sample %u of writer %d has a wrong identity, with the number %jd",
 	      sample->index, writer->idx, info->seq);
-	check(FILTERS, passes(filter_tags(reader, record_of(reader)->filter_changes), sample->tag),
-	      reader, "sample %u of writer %d does not pass", sample->index, writer->idx);
-	check_sequence(writer, reader, sample->index);
+	check(FILTERS, count_passing(writer, reader, sample->index, sample->index + 1), reader,
+	      "sample %u of writer %d does not pass", sample->index, writer->idx);
+	check_order(writer, reader, sample->index);
+	check_holes(writer, reader, sample->index);
+	if (writer->coherent)
+		check_set(writer, reader, sample->index);
+	if (writer->deadline != NEVER)
+		renew_deadline(reader, sample->key,
+			       (struct range){info->reception_time_ns, info->reception_time_ns});
 	if (reader->exclusive && ledger->phase < ENDING)
 		check_owner(writer, reader, sample->key);
 	check_stall(writer, reader);
@@ -90,11 +156,36 @@ static bool counts_exactly(const struct item *writer, const struct item *reader)
 				link_of(reader)->nat || !scene.all.settle))
 		return false;
 	/* A late sample can take the reader back behind a tally that it has counted. */
-	if (reader->filter < WHOLE && writer->depth && link_of(reader)->reorder)
+	if (is_filtered(reader) && writer->depth && link_of(reader)->reorder)
 		return false;
 	return survives(writer) && !writer->start && !reader->start && !writer->preload &&
-	       !reader->exclusive && !writer->ends && reader->refilter == NEVER &&
-	       (reader->filter == WHOLE || reader->liveliness == NEVER);
+	       !reader->exclusive && !extra_seqs(writer) && reader->refilter == NEVER &&
+	       writer->lifespan == NEVER &&
+	       (!is_filtered(reader) || (reader->liveliness == NEVER && !reader->last_value));
+}
+
+/* The bounds of lost + received. */
+static struct range accountable(const struct item *writer, const struct item *reader)
+{
+	const struct pair *pair = pair_of(writer, reader);
+	const int64_t begun = record_of(writer)->begun,
+		      passing = count_passing(writer, reader, 0, begun);
+	/* Each new match at the reader may count the samples again. */
+	struct range count = {pair->received,
+			      (begun + extra_seqs(writer)) * (1 + pair->at_reader.ends)};
+
+	/* A last-value reader may show each value again, whenever its filter or the owner changes. */
+	if (reader->last_value && (reader->exclusive || reader->refilter != NEVER))
+		count.most += pair->received +
+			      MAX(reader->keys, 1) * (1 + record_of(reader)->filter_changes);
+	if (!counts_exactly(writer, reader))
+		return count;
+	if (!has_ended(writer, reader))
+		return (struct range){passing, passing};
+	if (pair->resumed_count)
+		count.least += count_passing(writer, reader, pair->resumed_index, begun) -
+			       pair->resumed_count;
+	return count;
 }
 
 static bool reader_losses_add_up(const struct item *reader, bool insists)
@@ -103,14 +194,11 @@ static bool reader_losses_add_up(const struct item *reader, bool insists)
 	int64_t received = 0, least = 0, most = 0;
 
 	EACH_OF (reader->parent, WRITER, w) {
-		const int64_t begun = record_of(w)->begun,
-			      passing = count_passing(w, reader, 0, begun);
+		const struct range count = accountable(w, reader);
 
-		if (may_expire(w, reader))
-			return true;
 		received += pair_of(w, reader)->received;
-		least += counts_exactly(w, reader) ? passing : pair_of(w, reader)->received;
-		most += counts_exactly(w, reader) ? passing : begun * (w->ends ? 2 : 1);
+		least += count.least;
+		most += count.most;
 	}
 	if (lost + received >= least && lost + received <= most)
 		return true;
