@@ -15,6 +15,7 @@
 
 #include <apus/observe.h>
 #include <apus/store.h>
+#include <apus/stream.h>
 
 #include <string.h>
 
@@ -398,6 +399,11 @@ static bool admits(const struct apus_ctl_endpoint *endpoint, const struct apus_c
 	const struct apus_guid *sole = endpoint->own ? &endpoint->own->local.sole_peer : NULL;
 
 	if (endpoint->own && endpoint->own->local.ignores_own && other->is_local)
+		return false;
+	/* A store before 0.4 takes a stream's writers for separate ones, and would repeat their samples. */
+	if (apus_guid_is_stream(&endpoint->record->stream) &&
+	    apus_ctl_participant_is_store(other->participant) &&
+	    !(other->participant->record.features & APUS_WIRE_FEATURE_QUESTIONS))
 		return false;
 	if (apus_ctl_endpoint_has_trait(endpoint, APUS_TRAIT_FEED)) {
 		const struct apus_bytes reader =

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A participant's life: configuration to sockets, workers and discovery, and the control thread. */
 #include "control/participant/builtin/builtin.h"
-#include "control/participant/builtin/durability.h"
+#include "control/participant/durability/durability.h"
 #include "control/participant/builtin/refilter.h"
 #include "control/participant/builtin/security.h"
 #include "control/config/profiles.h"
 #include "control/participant/entity/entities.h"
-#include "control/participant/entity/resume.h"
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 #include "control/participant/net/times.h"
@@ -48,6 +47,7 @@ struct whole {
 	struct apus_ctl_builtins builtin;
 	struct apus_ctl_net net;
 	struct apus_ctl_monitor status;
+	struct apus_ctl_durability durability;
 	struct apus_ctl_entities entities;
 
 	pthread_t thread;
@@ -72,6 +72,7 @@ static struct apus_participant *allocate(void)
 	w->shared.builtin = &w->builtin;
 	w->shared.net = &w->net;
 	w->shared.status = &w->status;
+	w->shared.durability = &w->durability;
 	w->shared.entities = &w->entities;
 	return &w->shared;
 }
@@ -583,7 +584,7 @@ static void control_round(struct apus_participant *p)
 	alive = apus_ctl_reclaim_retry(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
-	alive = apus_ctl_resume_poll(p, now);
+	alive = apus_ctl_request_poll(p, apus_ctl_reader_set_group_data, now);
 	if (alive.ns < next.ns)
 		next = alive;
 	alive = apus_ctl_durability_poll(p, now);

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'common.c',
+  'durable_reader.c',
+  'durable_writer.c',
   'group.c',
   'loan.c',
   'publisher.c',

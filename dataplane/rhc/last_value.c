@@ -37,6 +37,12 @@ static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, u
 	return i->pins != pins;
 }
 
+void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			       uint32_t slot)
+{
+	remove_kept(&inbox->history, i, slot);
+}
+
 /* Restores the value of an instance after a writer has given up its own. Disposes that hide no sample
  * go, because they would pin a disposed instance for good. */
 static void fall_back(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, struct apus_mono now)

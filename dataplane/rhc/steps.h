@@ -72,6 +72,9 @@ void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp
 /** Another writer takes the instance over. If the owner has disposed it, the reader keeps that dispose. */
 void apus_dp_last_value_yield(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 			      struct apus_mono now);
+/** Forgets a writer's kept value, which a change from another match replaces. */
+void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+			       uint32_t slot);
 /** Stores the value that the application should have, unless it has been given that. */
 void apus_dp_last_value_restore(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				struct apus_mono now);

@@ -38,7 +38,8 @@ enum apus_resume_state {
 
 /**
  * Writes the position of a resuming reader: for each writer, the place in front of the first sample that
- * has not been taken. Returns its length without the NUL. If that is `bytes` or more, `text_out` is
+ * has not been taken, and as many of the ranges that were taken beyond it as fit into `bytes`.
+ * Returns its length without the NUL. If that is `bytes` or more, `text_out` is
  * empty; it may be NULL if `bytes` is 0. Fails with APUS_EINVAL or APUS_ECLOSED. Any thread.
  */
 APUS_API int apus_reader_position(struct apus_reader *reader, char *text_out, size_t bytes);

@@ -63,6 +63,14 @@ typedef int64_t apus_store_answer_fn(void *user, enum apus_store_question questi
 APUS_API int apus_store_set_answers(struct apus_participant *participant,
 				    apus_store_answer_fn *answer, void *user);
 
+/**
+ * Stops all work of the participant while `wait` runs, which must not call Apus. To its peers it is a
+ * stopped process, so they do without it when its lease ends. A store calls this while its disk hangs.
+ * Returns 0, APUS_EINVAL or APUS_ECLOSED. Any thread, but not in a callback.
+ */
+APUS_API int apus_store_suspend(struct apus_participant *participant, void (*wait)(void *user),
+				void *user);
+
 /* ---- feeds ---- */
 
 /** How many other writers of its instance a stored value can name. */
@@ -85,6 +93,13 @@ enum apus_feed_tag {
 	APUS_FEED_RESTORED = 13, /**< the file was restored from a backup before this change came */
 	APUS_FEED_STANDBY_LATER = 14, /**< APUS_FEED_STANDBY in place of APUS_FEED_LATER */
 	APUS_FEED_PRIVATE = 16,       /**< the first of the notes that only stores exchange */
+	/** For readers that answer apus_feed_holdings(). It precedes each of the next four notes, and
+	 *  gives the first change of the range that such a note ends. */
+	APUS_FEED_OPERAND = 28,
+	APUS_FEED_COVERED = 15,  /**< the feed has sent all of the range that the reader is owed */
+	APUS_FEED_MISSING = 29,  /**< the range exists, but the store cannot supply it */
+	APUS_FEED_UNSUITED = 30, /**< its type or QoS does not match the reader's */
+	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
 	APUS_FEED_VALUE = 32,
 	APUS_FEED_FLAG_EVENT = 8, /**< it is never delivered twice, not even to restore the order */
@@ -110,7 +125,22 @@ APUS_API bool apus_endpoint_info_takes_identities(const struct apus_endpoint_inf
 APUS_API const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,
 						   uint64_t *additions_out);
 
-/** The most writers that a request names. */
+/** Changes of a writer or a stream that a reader has. Both ends belong to the range. */
+struct apus_feed_range {
+	struct apus_guid origin;
+	int64_t first, last;
+	int64_t time_ns; /**< the latest source time that the reader has of the origin */
+};
+
+/**
+ * Asks a feed's reader what it has. Call it until it returns the number of ranges; the next call asks anew.
+ * The ranges belong to the feed, and are valid until that call. The reader may have more than it says.
+ * Fails with APUS_EAGAIN until the answer is whole, APUS_ENOTSUP for a reader before 0.5 or of another
+ * vendor, APUS_EINVAL, APUS_ENOMEM or APUS_ECLOSED. Does not block. One thread for each feed.
+ */
+APUS_API int apus_feed_holdings(struct apus_writer *feed, const struct apus_feed_range **ranges_out);
+
+/** The most writers that a request names. apus_feed_holdings() gives all. */
 #define APUS_FEED_REQUEST_WRITERS 160
 
 /** What a resuming reader wants. The reader drops what it gets beyond that. */

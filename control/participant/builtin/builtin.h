@@ -77,18 +77,11 @@ struct apus_ctl_builtins {
 	uint32_t types_found_count;
 	struct apus_ctl_type_lookup_counters type_counters;
 
-	/* durability.c */
-	struct apus_mono store_search_due; /* 0: no search is due */
-	bool store_warned;
-
 	struct apus_ctl_rendezvous *rendezvous; /* only with DDS Security and Discovery Servers */
 
-	/* question.c and historical.c */
-	struct apus_ctl_question *questions; /* that have come and are not handled yet */
-	uint32_t question_count, question_capacity;
-	apus_store_answer_fn *answer; /* NULL unless this is a store */
-	void *answer_user;
-	struct apus_ctl_historical *historicals;
+	/* question.c */
+	struct apus_ctl_message *questions, *last_question; /* have come, and are not handled yet */
+	size_t question_bytes;
 
 	struct apus_ctl_alive alive;
 	struct apus_ctl_refilter {

@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'alive.c',
-  'answer.c',
   'builtin.c',
-  'durability.c',
-  'historical.c',
   'introduction.c',
   'lookup.c',
   'question.c',

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-/* Messages beyond this many in one poll are dropped, and their questions are asked again. */
-#define QUEUED_MAX   4096
+/* Messages beyond this size in one poll are dropped, and their questions are asked again. */
+#define QUEUED_BYTES (1 << 19)
 #define PAUSE_MIN_NS APUS_NS_PER_MS
 #define PAUSE_MAX_NS (250 * APUS_NS_PER_MS)
 
@@ -14,6 +14,7 @@ _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ && sizeof(struct apus_c
 
 /* An encapsulation header, and a text where a TypeLookup reply has the GUID of its request. */
 static const char mark[20] = "\0\1\0\0apus.question=1";
+#define HEAD_BYTES (sizeof(mark) + sizeof(struct apus_ctl_question))
 
 int apus_ctl_send_directed(struct apus_dp_writer *w, const struct apus_prefix *to,
 			   const uint8_t *payload, int payload_bytes)
@@ -44,31 +45,49 @@ bool apus_ctl_takes_questions(const struct apus_ctl_participant *peer)
 			       peer->record.features & APUS_WIRE_FEATURE_QUESTIONS);
 }
 
-static void queue(struct apus_ctl_builtins *b, const struct apus_ctl_question *q)
+static void queue(struct apus_ctl_builtins *b, const struct apus_ctl_question *q,
+		  const void *attachment, size_t bytes)
 {
-	if (b->question_count == b->question_capacity) {
-		const uint32_t capacity = b->question_capacity ? 2 * b->question_capacity : 8;
-		struct apus_ctl_question *more =
-			capacity <= QUEUED_MAX ? reallocarray(b->questions, capacity, sizeof(*q))
-					       : NULL;
+	struct apus_ctl_message *m =
+		b->question_bytes < QUEUED_BYTES && bytes <= APUS_CTL_ATTACHMENT_BYTES
+			? malloc(sizeof(*m) + bytes)
+			: NULL;
 
-		if (!more)
-			return;
-		b->questions = more;
-		b->question_capacity = capacity;
+	if (!m)
+		return;
+	*m = (struct apus_ctl_message){NULL, *q, bytes};
+	memcpy(m->attachment, attachment, bytes);
+	*(b->questions ? &b->last_question->next : &b->questions) = m;
+	b->last_question = m;
+	b->question_bytes += sizeof(*m) + bytes;
+}
+
+struct apus_ctl_message *apus_ctl_question_next(struct apus_participant *p)
+{
+	struct apus_ctl_message *m = p->builtin->questions;
+
+	if (m) {
+		p->builtin->questions = m->next;
+		p->builtin->question_bytes -= sizeof(*m) + m->bytes;
 	}
-	b->questions[b->question_count++] = *q;
+	return m;
 }
 
 void apus_ctl_question_send(struct apus_participant *p, const struct apus_ctl_question *q)
 {
+	apus_ctl_question_send_with(p, q, "", 0);
+}
+
+void apus_ctl_question_send_with(struct apus_participant *p, const struct apus_ctl_question *q,
+				 const void *attachment, size_t bytes)
+{
 	const struct apus_prefix to =
 		apus_guid_prefix(q->step == APUS_CTL_ASKS ? &q->asked : &q->asker);
 	struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, &to);
-	uint8_t payload[sizeof(mark) + sizeof(*q)];
+	uint8_t payload[HEAD_BYTES + APUS_CTL_ATTACHMENT_BYTES];
 
 	if (apus_prefix_equal(&to, &p->prefix)) {
-		queue(p->builtin, q);
+		queue(p->builtin, q, attachment, bytes);
 		apus_dp_worker_wake(p->control);
 		return;
 	}
@@ -77,9 +96,10 @@ void apus_ctl_question_send(struct apus_participant *p, const struct apus_ctl_qu
 		return;
 	memcpy(payload, mark, sizeof(mark));
 	memcpy(payload + sizeof(mark), q, sizeof(*q));
+	memcpy(payload + HEAD_BYTES, attachment, bytes);
 	apus_dp_worker_take_turn(p->control);
 	(void)apus_ctl_send_directed(p->builtin->pairs[APUS_CTL_TYPE_REPLY].writer, &to, payload,
-				     sizeof(payload));
+				     (int)(HEAD_BYTES + bytes));
 	apus_dp_worker_end_turn(p->control);
 }
 
@@ -87,14 +107,14 @@ bool apus_ctl_question_take(struct apus_participant *p, const struct apus_dp_sin
 {
 	struct apus_ctl_question q;
 
-	if (sample->payload_bytes < sizeof(mark) + sizeof(q) ||
-	    memcmp(sample->payload, mark, sizeof(mark)) != 0)
+	if (sample->payload_bytes < HEAD_BYTES || memcmp(sample->payload, mark, sizeof(mark)) != 0)
 		return false;
 	memcpy(&q, sample->payload + sizeof(mark), sizeof(q));
 	/* A participant speaks only for its own endpoints. */
 	if (memcmp(q.step == APUS_CTL_ASKS ? &q.asker : &q.asked, &sample->writer,
 		   sizeof(struct apus_prefix)) == 0)
-		queue(p->builtin, &q);
+		queue(p->builtin, &q, sample->payload + HEAD_BYTES,
+		      sample->payload_bytes - HEAD_BYTES);
 	else
 		apus_counter_add(&p->builtin->malformed_records, 1);
 	return true;

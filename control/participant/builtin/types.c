@@ -80,7 +80,8 @@ void apus_ctl_domain_close_types(struct apus_participant *p)
 	apus_fresh_free(p->builtin->type_credit, p->builtin->type_credit_capacity,
 			sizeof(*p->builtin->type_credit));
 	free(p->builtin->type_reply);
-	free(p->builtin->questions);
+	while (p->builtin->questions)
+		free(apus_ctl_question_next(p));
 	free(p->builtin->type_verdicts);
 }
 

@@ -60,6 +60,7 @@ struct apus_participant {
 	struct apus_ctl_builtins *builtin;
 	struct apus_ctl_net *net;
 	struct apus_ctl_monitor *status;
+	struct apus_ctl_durability *durability;
 	struct apus_ctl_entities *entities;
 
 	pthread_mutex_t lock;   /* guards everything below */

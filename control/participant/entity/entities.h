@@ -5,7 +5,7 @@
 
 #include "control/participant/core/participant.h"
 
-/** The state of this folder. The participant's lock guards all but the atomic. */
+/** The state of this folder. The participant's lock guards it. */
 struct apus_ctl_entities {
 	/* The last entity key of each kind. A kind counts by itself, so its keys are dense. */
 	uint32_t group_key, reader_key, writer_key;
@@ -15,7 +15,6 @@ struct apus_ctl_entities {
 	struct apus_subscriber *subscribers;
 	struct apus_ctl_filter_class *filter_classes;
 	struct apus_profiles *profiles; /* one reference, or NULL; constant, so it needs no lock */
-	_Atomic bool has_new_request;   /* resume.c; workers set it */
 };
 
 /** filter.c: compiles for a class of the application; `user` is the participant. Under lock. Returns 0,
@@ -33,6 +32,8 @@ void apus_ctl_domain_drop_classes(struct apus_participant *p);
 int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 				 const struct apus_endpoint_options *o, bool is_writer,
 				 struct apus_qos *qos);
+/** qos.c: announces a reader with other GROUP_DATA. Under the control lock. */
+int apus_ctl_reader_set_group_data(struct apus_reader *reader, struct apus_bytes group_data);
 /** writer.c: deletes all writers and readers that are left. */
 void apus_ctl_domain_delete_entities(struct apus_participant *p);
 

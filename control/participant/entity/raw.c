@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "control/filter/filter.h"
-#include "dataplane/reader/durable/durable.h"
+#include "dataplane/api/durable.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key_hash.h"
 
@@ -171,74 +171,46 @@ void apus_raw_reader_destroy(struct apus_raw_reader *reader)
 	free(reader);
 }
 
-/* Takes the worker lock. Returns NULL, without the lock, for a handle that is NULL or dead. */
-static struct apus_dp_reader *lock(struct apus_raw_reader *reader)
+static bool is_open(const struct apus_raw_reader *reader)
 {
-	if (!reader || !apus_dp_alive(reader->reader->fork_count))
-		return NULL;
-	apus_dp_reader_turn(reader->reader);
-	return reader->reader->dp;
+	return reader && apus_dp_alive(reader->reader->fork_count);
 }
 
 void apus_raw_reader_resume(struct apus_raw_reader *reader)
 {
-	struct apus_dp_reader *r = lock(reader);
-
-	if (!r)
+	if (!is_open(reader))
 		return;
-	apus_dp_reader_ask_again(r, false, apus_mono_now());
-	apus_dp_worker_end_turn(r->worker);
+	apus_dp_reader_turn(reader->reader);
+	apus_dp_reader_ask_again(reader->reader->dp, false, apus_mono_now());
+	apus_dp_worker_end_turn(reader->reader->worker);
 }
 
 void apus_raw_reader_mark(struct apus_raw_reader *reader)
 {
-	struct apus_dp_reader *r = lock(reader);
-
-	if (!r)
-		return;
-	apus_dp_deferred_mark(r);
-	apus_dp_worker_end_turn(r->worker);
+	if (is_open(reader))
+		apus_dp_durable_mark(reader->reader);
 }
 
 void apus_raw_reader_acknowledge(struct apus_raw_reader *reader)
 {
-	struct apus_dp_reader *r = lock(reader);
-
-	if (!r)
-		return;
-	apus_dp_deferred_acknowledge(r, apus_mono_now());
-	apus_dp_worker_end_turn(r->worker);
+	if (is_open(reader))
+		apus_dp_durable_acknowledge(reader->reader);
 }
 
 void apus_raw_reader_reject(struct apus_raw_reader *reader, const struct apus_guid *writer)
 {
-	struct apus_dp_reader *r = writer ? lock(reader) : NULL;
-	struct apus_dp_reader_state *s =
-		r && r->defers_acks ? apus_dp_durable_match_of(r, writer) : NULL;
-
-	if (s)
-		s->durable.is_rejected = true;
-	if (r)
-		apus_dp_worker_end_turn(r->worker);
+	if (writer && is_open(reader))
+		apus_dp_durable_reject(reader->reader, writer);
 }
 
 int apus_raw_reader_lease_left(struct apus_raw_reader *reader, const struct apus_guid *writer,
 			       int64_t *left_ns_out)
 {
-	const struct apus_dp_reader_state *s;
-	struct apus_dp_reader *r;
-
 	if (!reader || !writer || !left_ns_out)
 		return apus_fail_argument();
-	r = lock(reader);
-	if (!r)
+	if (!is_open(reader))
 		return APUS_ECLOSED;
-	s = r->defers_acks ? apus_dp_durable_match_of(r, writer) : NULL;
-	*left_ns_out = APUS_INFINITE_NS;
-	if (s && apus_dp_is_finite(s->durable.lease_ns))
-		*left_ns_out = apus_mono_add(s->durable.asserted_at, s->durable.lease_ns).ns -
-			       apus_mono_now().ns;
-	apus_dp_worker_end_turn(r->worker);
+	*left_ns_out = apus_dp_durable_lease_left(reader->reader, writer);
 	return 0;
 }
 

@@ -37,6 +37,9 @@ typedef int apus_ctl_reader_step(struct apus_participant *participant,
 apus_ctl_reader_step apus_ctl_reader_create_watching, apus_ctl_reader_create_resuming,
 	apus_ctl_reader_create;
 
+/** Tells the data plane of a new reader how to treat stores. It takes `*kind->resume` over. */
+void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_reader_kind *kind);
+
 /** Adds a sink, and calls the last step. */
 int apus_ctl_raw_reader_create(struct apus_participant *participant,
 			       const struct apus_endpoint_options *options,

@@ -13,7 +13,7 @@
 #include "control/participant/entity/reader_kind.h"
 #include "base/thread.h"
 #include "control/filter/keys.h"
-#include "control/participant/builtin/historical.h"
+#include "control/participant/durability/durability.h"
 #include "control/participant/builtin/refilter.h"
 #include "wire/cdr/access.h"
 #include "wire/cdr/cdr.h"
@@ -551,7 +551,7 @@ static int create(struct apus_participant *p, struct apus_endpoint_options o,
 	kind.watch_list = list->by_key;
 	if (rc == 0)
 		rc = apus_ctl_reader_create_resuming(p, &o, kind, reader_out);
-	if (rc == 0 && (*reader_out)->dp->durable.awaits_owner &&
+	if (rc == 0 && apus_dp_durable_awaits_owner(*reader_out) &&
 	    apus_ctl_historical_follow(*reader_out) < 0) {
 		apus_reader_destroy(*reader_out);
 		*reader_out = NULL;

@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "control/participant/builtin/builtin.h"
-#include "control/participant/builtin/durability.h"
+#include "control/participant/durability/durability.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/entity/check.h"
@@ -212,6 +212,7 @@ static void free_writer(struct apus_writer *w)
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
 	free(w->answers);
+	free(w->holdings);
 	free(w->lent);
 	free(w);
 }

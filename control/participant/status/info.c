@@ -361,6 +361,7 @@ static const struct named reader_counters[] = {
 	COUNTER(apus_dp_reader_counters, received, "reader.received"),
 	COUNTER(apus_dp_reader_counters, delivered, "reader.delivered"),
 	COUNTER(apus_dp_reader_counters, duplicates, "reader.duplicates"),
+	COUNTER(apus_dp_reader_counters, stored_late, "reader.stored_late"),
 	COUNTER(apus_dp_reader_counters, beyond, "reader.beyond_window"),
 	COUNTER(apus_dp_reader_counters, held, "reader.held"),
 	COUNTER(apus_dp_reader_counters, held_full, "reader.held_full"),

@@ -11,7 +11,7 @@
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
-#include "control/participant/builtin/historical.h"
+#include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
 
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "control/participant/status/status.h"
 
 #include "base/error.h"
-#include "control/participant/builtin/historical.h"
+#include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
 
 #include "control/filter/filter.h"

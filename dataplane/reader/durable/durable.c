@@ -4,6 +4,7 @@
 
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
+#include "dataplane/rhc/steps.h"
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
@@ -17,6 +18,7 @@ void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_
 		d->lease_ns = m->lease_ns;
 		d->asserted_at = d->asserted_at.ns ? d->asserted_at : now;
 	}
+	d->expires = m->lifespan_ns != APUS_INFINITE_NS;
 	if (d->is_on || r->defers_acks || (r->config.sink && !r->durable.is_recorder))
 		return;
 	d->is_stored = m->is_stored;
@@ -175,7 +177,10 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 						 struct apus_mono now)
 {
 	const uint32_t tag = apus_dp_feed_tag(s, a);
+	enum apus_dp_admit_result result;
 
+	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_OPERAND && tag < APUS_FEED_VALUE))
+		return apus_dp_notes_take(s, a, now);
 	if (tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS &&
 	    !s->durable.is_log) {
 		s->durable.is_log = true;
@@ -183,15 +188,16 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	}
 	if (s->durable.is_stream && apus_dp_tag_of(a))
 		apus_dp_resume_compare(s, a);
+	if ((result = apus_dp_runs_screen(s, a, now)))
+		return result;
 	if (is_merged(s, a)) {
-		const enum apus_dp_admit_result result = apus_dp_resume_screen(s, a, now);
-
+		result = apus_dp_resume_screen(s, a, now);
 		if (result == APUS_DP_IGNORED && s->durable.is_stream && !s->reader->config.sink)
 			note_copy(s, *a, now);
 		return result;
 	}
 	if (tag == 0 || tag & APUS_FEED_VALUE)
-		return apus_dp_runs_screen(s, a, now);
+		return APUS_DP_STORED;
 	s->durable.repeats |= tag == APUS_FEED_REPEATS;
 	if (tag - APUS_FEED_HEARD < APUS_FEED_HEARD_MAX)
 		apus_dp_latest_note_heard(s, tag - APUS_FEED_HEARD,
@@ -204,12 +210,40 @@ void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_a
 {
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, &(struct apus_dp_admission){APUS_DP_STORED});
+	/* The recorder leaves such a change to its writer. */
+	else if (!(apus_dp_feed_tag(s, a) & APUS_FEED_FLAG_LIVE))
+		apus_dp_runs_admitted(s, a, APUS_DP_STORED, now);
 }
 
-static bool is_overruled(enum apus_dp_admit_result result)
+/* A last-value reader keeps a value for each match. The writers of a stream share one, and a feed's lasts
+ * until the next change. Otherwise a departure would bring an older value back, even after a dispose. */
+static void forget_replaced(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			    struct apus_dp_instance *i)
 {
-	return result == APUS_DP_REFUSED || result == APUS_DP_MALFORMED ||
-	       result == APUS_DP_REJECTED_OWNERSHIP || result == APUS_DP_REJECTED_ORDER;
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+
+	APUS_DP_EACH_WRITER (other, s->reader)
+		if (other->slot != a->match_slot &&
+		    (other->durable.is_feed || apus_dp_writes_origin(other, &id.guid)))
+			apus_dp_last_value_forget(&s->reader->inbox, i, other->slot);
+}
+
+/* Admits a change that is next in its origin, or the latest of its instance. `i` may be NULL. */
+static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+		  struct apus_dp_instance *i, struct apus_mono now, struct apus_dp_admission *out)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	if (i && (a->has_data || a->change & APUS_DP_DISPOSE)) {
+		if (r->inbox.options.last_value && r->inbox.options.exclusive)
+			forget_replaced(s, a, i);
+		if (i->owner < r->states_used && a->filter_word != APUS_DP_FILTER_REJECTED &&
+		    owner_yields(r->states[i->owner], s, a))
+			i->owner = APUS_DP_NONE;
+	}
+	apus_dp_admit(&r->inbox, a, now, out);
+	if (a->change & APUS_DP_UNREGISTER && apus_dp_tag_of(a) && out->result != APUS_DP_REFUSED)
+		unregister_stream(r, *a, now, out);
 }
 
 enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
@@ -223,6 +257,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_instance *i = find_instance(r, &keyed, key);
 	struct apus_dp_latest *latest = NULL;
 	const struct apus_dp_reader_state *original;
+	const bool is_late = apus_dp_notes_is_late(s, a);
+	bool is_stale;
 
 	/* A stored change counts for its original writer while that is matched. */
 	if (is_stored && !r->inbox.sets &&
@@ -248,17 +284,19 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
-	if (i && i->owner < r->states_used && (a->has_data || a->change & APUS_DP_DISPOSE) &&
-	    a->filter_word != APUS_DP_FILTER_REJECTED && owner_yields(r->states[i->owner], s, a))
-		i->owner = APUS_DP_NONE;
-	apus_dp_admit(&r->inbox, a, now, out);
-	if (a->change & APUS_DP_UNREGISTER && apus_dp_tag_of(a) && out->result != APUS_DP_REFUSED)
-		unregister_stream(r, *a, now, out);
-	if (latest && !is_overruled(out->result))
+	is_stale = latest && is_merged(s, a) && apus_dp_latest_is_stale(latest, s, a, is_late);
+	if (is_stale && (!apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
+		apus_dp_runs_dropped(s, a);
+		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
+	} else {
+		admit(s, a, i, now, out);
+	}
+	if (is_late && out->result <= APUS_DP_NOTICE && apus_dp_wants_all(r))
+		apus_dp_notes_report_late(r, &a->marks->related_writer);
+	if (latest && !is_stale && !apus_dp_is_overruled(out->result))
 		apus_dp_latest_note(latest, s, a, true);
+	apus_dp_runs_admitted(s, a, out->result, now);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, out);
-	else
-		apus_dp_runs_admitted(s, a, out->result, now);
 	return out->result;
 }

@@ -5,6 +5,7 @@
  *     latest.c    chooses between the values of stores and of live writers, for each instance
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     runs.c      puts the stored runs of a restarted writer in front of its live run
+ *     notes.c     takes what a store says of lost ranges, and of the order of origins
  *     deferred.c  holds back the acknowledgements of a store's own readers
  *
  * Only the matches with such writers come here. All calls but init and fini need the worker lock.
@@ -76,6 +77,19 @@ static inline bool apus_dp_match_is_alive(const struct apus_dp_reader_state *s)
 	return s->reader->config.sink || s->reader->inbox.peers.peers[s->slot].lease.alive;
 }
 
+/** True if the reader expects every sample, and not only the latest values. */
+static inline bool apus_dp_wants_all(const struct apus_dp_reader *r)
+{
+	return r->config.reliable && (r->config.sink || r->inbox.options.history.keep_all);
+}
+
+/** True if admission has not let a change become the state of its instance. */
+static inline bool apus_dp_is_overruled(enum apus_dp_admit_result result)
+{
+	return result == APUS_DP_REFUSED || result == APUS_DP_MALFORMED ||
+	       result == APUS_DP_REJECTED_OWNERSHIP || result == APUS_DP_REJECTED_ORDER;
+}
+
 /** Counts a change that the reader has had, or that a later one replaces. Returns its result. */
 static inline enum apus_dp_admit_result apus_dp_durable_drop(struct apus_dp_reader *r)
 {
@@ -96,6 +110,11 @@ struct apus_dp_latest *apus_dp_latest_find(struct apus_dp_reader *r, const uint8
 /** True if a value or dispose is to be admitted. `instance` may be NULL. */
 bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			  const struct apus_dp_arrival *a, const struct apus_dp_instance *instance);
+/** True if a merged change is older than the value or the end that another origin has given its instance.
+ *  A KEEP_ALL reader wants it all the same, unless the instance has ended. */
+bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			     const struct apus_dp_arrival *a, bool is_late);
+bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
 /** Records that change. is_current: it is now the instance's value. */
 void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, bool is_current);
@@ -103,7 +122,7 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 /* ---- runs.c ---- */
 
 void apus_dp_runs_match(struct apus_dp_reader_state *s);
-/** As apus_dp_durable_screen(), for a change that is not merged. */
+/** As apus_dp_durable_screen(), for any change. */
 enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 					      const struct apus_dp_arrival *a,
 					      struct apus_mono now);
@@ -116,6 +135,20 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 			   enum apus_dp_admit_result result, struct apus_mono now);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. */
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+
+/** Takes a feed's note on a range of a writer without a stream. */
+void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
+			     apus_seq first, apus_seq last);
+
+/* ---- notes.c ---- */
+
+/** As apus_dp_durable_screen(), for APUS_FEED_OPERAND and the notes that follow it. */
+enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
+					     const struct apus_dp_arrival *a, struct apus_mono now);
+/** True for a stored change whose origin precedes one of which the reader has had samples. */
+bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** Counts and logs the delivery of such a change. */
+void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin);
 
 /* ---- deferred.c ---- */
 

@@ -161,20 +161,34 @@ bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mo
 
 /* ---- giving up ------------------------------------------------------------------------------ */
 
-void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq)
+void apus_dp_durable_report(struct apus_dp_reader *r, struct apus_dp_resume_writer *w,
+			    struct apus_range range, int64_t count, uint32_t tag)
+{
+	/* The recorder has another reader for such samples. */
+	if (tag == APUS_FEED_UNSUITED && r->durable.is_recorder)
+		return;
+	apus_dp_reader_count_lost(r, (uint64_t)count);
+	if (r->config.reliable)
+		apus_warn_once(
+			&w->has_warned_lost,
+			"reader \"%s\": samples %lld to %lld of " APUS_GUID_FORMAT
+			" are lost, because %s",
+			r->topic, (long long)range.first, (long long)range.last,
+			APUS_GUID_ARGS(w->guid),
+			tag == APUS_FEED_UNSUITED
+				? "the reader does not match their type or QoS; read them with those of their writer"
+				: "no reachable writer or store has them");
+}
+
+void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
+			 uint32_t tag)
 {
 	const apus_seq after = apus_seq_max(w->last, w->reported);
 
 	if (seq <= after)
 		return;
 	w->reported = seq;
-	apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - after));
-	if (p->reader->config.reliable)
-		apus_warn_once(&p->has_warned,
-			       "reader \"%s\": samples %lld to %lld of " APUS_GUID_FORMAT
-			       " are lost, because no reachable writer or store has them",
-			       p->reader->topic, (long long)after + 1, (long long)seq,
-			       APUS_GUID_ARGS(w->guid));
+	apus_dp_durable_report(p->reader, w, (struct apus_range){after + 1, seq}, seq - after, tag);
 }
 
 /* What a departed writer has given to no store will never come. */
@@ -184,7 +198,7 @@ static void lose_ends(struct apus_dp_resume *p)
 		if (w->wanted <= w->last || apus_dp_durable_match_of(p->reader, &w->guid))
 			continue;
 		if (!w->is_replaced)
-			apus_dp_resume_lose(p, w, w->wanted);
+			apus_dp_resume_lose(p, w, w->wanted, 0);
 		w->wanted = w->last;
 	}
 }

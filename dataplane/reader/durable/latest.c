@@ -186,6 +186,7 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 	if (is_current) {
 		v.is_stored = tag != 0;
 		v.is_received = true;
+		v.is_end = a->change & APUS_DP_DISPOSE || (!a->has_data && l->versions[0].is_end);
 		put(l, 0, v);
 		l->source_time = a->source_time;
 	}
@@ -235,7 +236,8 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
 		return follows && known != present && known->seq == v.seq &&
-		       !(tag & APUS_FEED_FLAG_EVENT) && (!known->is_stored || is_newer);
+		       (!(tag & APUS_FEED_FLAG_EVENT) || (!a->has_data && !present->is_end)) &&
+		       (!known->is_stored || is_newer);
 	if (tag & APUS_FEED_FLAG_LIVE)
 		return false;
 	if (follows || present->seq == 0 || present->writer == v.writer)
@@ -264,5 +266,23 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 	/* Only a sample tells the application that the instance has a writer again. */
 	if (known == l->versions)
 		return known->seq == v.seq && instance && instance->state == APUS_STATE_NO_WRITERS;
-	return !known->is_received && (o->exclusive || (o->history.keep_all && !s->replaces));
+	return !known->is_received && !l->versions[0].is_end &&
+	       (o->exclusive || (o->history.keep_all && !s->replaces));
+}
+
+bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			     const struct apus_dp_arrival *a, bool is_late)
+{
+	const struct apus_dp_version v =
+		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+	const struct apus_dp_version *present = l->versions;
+
+	return present->seq && present->writer != v.writer &&
+	       (covering(l->versions, VERSIONS, v) ||
+		(is_late && a->source_time.ns < l->source_time.ns));
+}
+
+bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)
+{
+	return l->versions[0].is_end;
 }

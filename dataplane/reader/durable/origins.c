@@ -12,9 +12,10 @@
 /* The changes that a reader can compare. Each entry has a hash of the identity and one of the content. */
 #define RECENT 4096
 
-struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity)
+struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 {
-	struct apus_dp_resume *p = calloc(1, sizeof(*p) + RECENT * sizeof(p->recent[0]));
+	struct apus_dp_resume *p =
+		calloc(1, sizeof(*p) + (compares ? RECENT : 0) * sizeof(p->recent[0]));
 
 	if (!p)
 		return NULL;
@@ -24,31 +25,39 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity)
 	p->writers = calloc(capacity, sizeof(*p->writers));
 	if (p->writers)
 		return p;
-	apus_dp_resume_free(p);
+	free(p);
 	return NULL;
 }
 
 void apus_dp_resume_free(struct apus_dp_resume *p)
 {
-	if (p)
-		free(p->writers);
+	if (!p)
+		return;
+	for (uint32_t i = 0; i < p->count; i++)
+		apus_ranges_fini(&p->writers[i].ahead);
+	free(p->writers);
 	free(p);
 }
 
 struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
 						  const struct apus_guid *guid)
 {
+	if (p->found < p->count && apus_guid_equal(&p->writers[p->found].guid, guid))
+		return &p->writers[p->found];
 	/* The origins that were added last are the likeliest. */
-	for (uint32_t i = p->count; i > 0; i--)
-		if (apus_guid_equal(&p->writers[i - 1].guid, guid))
-			return &p->writers[i - 1];
+	for (uint32_t i = p->count; i > 0; i--) {
+		if (apus_guid_equal(&p->writers[i - 1].guid, guid)) {
+			p->found = i - 1;
+			return &p->writers[p->found];
+		}
+	}
 	return NULL;
 }
 
 static bool grow(struct apus_dp_resume *p)
 {
 	struct apus_dp_resume_writer *more =
-		p->capacity < APUS_DP_RESUME_WRITERS
+		!p->is_fixed && p->capacity < APUS_DP_RESUME_WRITERS
 			? reallocarray(p->writers, 2 * (size_t)p->capacity, sizeof(*more))
 			: NULL;
 
@@ -68,6 +77,7 @@ static void forget_oldest(struct apus_dp_resume *p)
 			oldest = &p->writers[i];
 	if (oldest->last && oldest->time_ns >= p->since_ns && oldest->time_ns < INT64_MAX)
 		p->since_ns = oldest->time_ns + 1;
+	apus_ranges_fini(&oldest->ahead);
 	p->count--;
 	memmove(oldest, oldest + 1, (size_t)(p->writers + p->count - oldest) * sizeof(*oldest));
 }
@@ -95,20 +105,55 @@ bool apus_dp_resume_lacks(const struct apus_dp_resume *p,
 	return false;
 }
 
-void apus_dp_resume_find_taken(struct apus_dp_resume *p)
+/* ---- positions ------------------------------------------------------------------------------ */
+
+/* A number that never entered the history was not taken, and a wider filter may yet want it. */
+static void visit_further(const struct apus_dp_resume_writer *w, apus_seq after, apus_seq last,
+			  apus_dp_taken_fn *visit, void *user)
+{
+	after = apus_seq_max(after, w->skipped);
+	if (after < last)
+		visit(user, &(struct apus_feed_range){w->guid, after + 1, last});
+}
+
+/* Without `visit`, lowers each origin's `taken` to just below its first change in the history. With it,
+ * raises `taken` to its last such change, and visits the numbers in between. */
+static void scan_history(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void *user)
 {
 	const struct apus_dp_history *h = &p->reader->inbox.history;
 
-	for (uint32_t i = 0; i < p->count; i++)
-		p->writers[i].taken = p->writers[i].last;
 	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next) {
 		const struct apus_dp_sample *e = &h->entries[idx];
 		const struct apus_sample_identity id = apus_dp_identity_of(
 			&e->record.writer, e->record.seq, &apus_dp_history_extra(h, e)->marks);
 		struct apus_dp_resume_writer *w = apus_dp_resume_find(p, &id.guid);
 
-		if (w && id.seq > 0 && id.seq <= w->taken)
-			w->taken = id.seq - 1;
+		if (!w || id.seq < 1 || id.seq > w->last)
+			continue;
+		if (visit)
+			visit_further(w, w->taken, id.seq - 1, visit, user);
+		w->taken =
+			visit ? apus_seq_max(w->taken, id.seq) : apus_seq_min(w->taken, id.seq - 1);
+	}
+}
+
+void apus_dp_resume_visit_taken(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void *user)
+{
+	struct apus_dp_resume_writer *const end = p->writers + p->count;
+
+	for (struct apus_dp_resume_writer *w = p->writers; w < end; w++)
+		w->taken = w->last;
+	scan_history(p, NULL, NULL);
+	for (const struct apus_dp_resume_writer *w = p->writers; w < end; w++)
+		if (w->taken)
+			visit(user, &(struct apus_feed_range){w->guid, 1, w->taken, w->time_ns});
+	scan_history(p, visit, user);
+	for (const struct apus_dp_resume_writer *w = p->writers; w < end; w++) {
+		visit_further(w, w->taken, w->last, visit, user);
+		for (uint32_t i = apus_ranges_search(&w->ahead, w->last + 1); i < w->ahead.count;
+		     i++)
+			visit_further(w, w->ahead.at[i].first - 1, w->ahead.at[i].last, visit,
+				      user);
 	}
 }
 

@@ -14,10 +14,9 @@
 
 /* ---- sources -------------------------------------------------------------------------------- */
 
-/* NULL without memory. */
-static struct apus_dp_resume *table_of(struct apus_dp_reader *r)
+struct apus_dp_resume *apus_dp_resume_table(struct apus_dp_reader *r)
 {
-	if (!r->durable.resume && (r->durable.resume = apus_dp_resume_new(FIRST_STREAMS)))
+	if (!r->durable.resume && (r->durable.resume = apus_dp_resume_new(FIRST_STREAMS, true)))
 		r->durable.resume->reader = r;
 	return r->durable.resume;
 }
@@ -25,7 +24,7 @@ static struct apus_dp_resume *table_of(struct apus_dp_reader *r)
 void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_resume *p = table_of(r);
+	struct apus_dp_resume *p = apus_dp_resume_table(r);
 
 	if (!p || (s->replaces && apus_dp_latest_init(r) != 0))
 		apus_warn("reader \"%s\" has no memory to merge the writers of a stream", r->topic);
@@ -146,12 +145,20 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 
 /* ---- changes -------------------------------------------------------------------------------- */
 
-/* True if the reader is owed the numbers that a feed leaves out. */
-static bool is_loss(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
+/* A stream starts at 1, and its stores keep all of it. Only a lifespan explains a later start. */
+static bool is_owed_start(const struct apus_dp_reader_state *s)
+{
+	return s->durable.has_values && s->reliable && !s->durable.expires;
+}
+
+/* True if the reader is owed the numbers that a source leaves out. */
+static bool is_loss(const struct apus_dp_reader_state *s, const struct apus_dp_resume_writer *w,
 		    uint32_t tag)
 {
+	const struct apus_dp_resume *p = s->reader->durable.resume;
+
 	if (!p->reader->durable.resumes)
-		return w->last != 0;
+		return w->last || (tag != APUS_FEED_REMOVED && is_owed_start(s));
 	if (tag == APUS_FEED_REMOVED)
 		return !p->starts_anywhere;
 	return p->since_ns <= INT64_MIN + 1 || w->time_ns >= p->since_ns;
@@ -175,9 +182,9 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	o->offered.seq += tag == APUS_FEED_REMOVED;
 	if (tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY_LATER &&
 	    o->offered.seq > w->last + 1) {
-		if (apus_dp_resume_waits(s, w, is_loss(p, w, tag), now))
+		if (apus_dp_resume_waits(s, w, is_loss(s, w, tag), now))
 			return APUS_DP_REFUSED;
-		if (tag == APUS_FEED_REMOVED && is_loss(p, w, tag) && s->reader->durable.resumes) {
+		if (tag == APUS_FEED_REMOVED && is_loss(s, w, tag) && s->reader->durable.resumes) {
 			p->has_aged_out = true;
 			apus_dp_resume_close(p);
 			apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - w->last));
@@ -186,8 +193,8 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 				p->reader->topic);
 			return APUS_DP_IGNORED;
 		}
-		if (is_loss(p, w, tag))
-			apus_dp_resume_lose(p, w, o->offered.seq - 1);
+		if (is_loss(s, w, tag))
+			apus_dp_resume_lose(p, w, o->offered.seq - 1, 0);
 	}
 	p->starts_anywhere &= tag == APUS_FEED_REMOVED;
 	w->last = seq - 1;
@@ -239,6 +246,16 @@ static enum apus_dp_admit_result screen_ordinary(struct apus_dp_reader_state *s,
 	const struct apus_dp_reader *r = s->reader;
 	struct apus_dp_resume *p = r->durable.resume;
 
+	/* A stream does not begin while the stores are completing one that may precede it. */
+	if (!w->last && s->durable.is_stored && !s->replaces && r->durable.may_request &&
+	    apus_dp_resume_lacks(p, w)) {
+		if (s->durable.is_feed) {
+			apus_dp_resume_want(p, w, seq, now);
+			return APUS_DP_IGNORED;
+		}
+		if (apus_dp_resume_awaits_stores(s, now))
+			return APUS_DP_REFUSED;
+	}
 	if (seq == w->last + 1 || s->replaces || (!w->last && !r->config.transient_local) ||
 	    (s->durable.is_feed && !r->durable.may_request))
 		return APUS_DP_STORED;
@@ -247,10 +264,10 @@ static enum apus_dp_admit_result screen_ordinary(struct apus_dp_reader_state *s,
 	w->wanted = apus_seq_max(w->wanted, seq);
 	if (s->durable.is_feed)
 		return APUS_DP_IGNORED;
-	if (s->reliable && apus_dp_resume_waits(s, w, w->last != 0, now))
+	if (s->reliable && apus_dp_resume_waits(s, w, is_loss(s, w, 0), now))
 		return APUS_DP_REFUSED;
-	if (w->last)
-		apus_dp_resume_lose(p, w, seq - 1);
+	if (is_loss(s, w, 0))
+		apus_dp_resume_lose(p, w, seq - 1, 0);
 	w->last = seq - 1;
 	return APUS_DP_STORED;
 }
@@ -273,12 +290,19 @@ static void note_offer(struct apus_dp_reader_state *s, struct apus_sample_identi
 	o->is_blocked = o->is_silent = false;
 }
 
+static bool is_before_start(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,
+			    const struct apus_dp_arrival *a)
+{
+	return (!w || w->time_ns < p->since_ns) && a->source_time.ns < p->since_ns &&
+	       a->source_time.ns != APUS_WALL_NONE.ns;
+}
+
 enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 						const struct apus_dp_arrival *a,
 						struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_resume *p = table_of(r);
+	struct apus_dp_resume *p = apus_dp_resume_table(r);
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 	const uint32_t tag = apus_dp_feed_tag(s, a);
 	const apus_seq previous =
@@ -298,9 +322,7 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	w = apus_dp_resume_find(p, &id.guid);
 	if (id.seq <= (w ? w->last : 0))
 		return apus_dp_durable_drop(r);
-	/* The change lies before the reader's start. */
-	if ((!w || w->time_ns < p->since_ns) && a->source_time.ns < p->since_ns &&
-	    a->source_time.ns != APUS_WALL_NONE.ns)
+	if (is_before_start(p, w, a))
 		return APUS_DP_IGNORED;
 	w = w ? w : apus_dp_resume_find_or_add(p, &id.guid);
 	if (s->durable.is_log)
@@ -309,11 +331,46 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 		result = screen_resuming(s, w, previous, id.seq, now);
 	else
 		result = screen_ordinary(s, w, id.seq, now);
+	if (result == APUS_DP_STORED && apus_ranges_has(&w->ahead, id.seq)) {
+		advance(p, w, id.seq, a, now);
+		return apus_dp_durable_drop(r);
+	}
 	/* The end of a coherent set and a sample that is too large never reach admission. */
 	if (result == APUS_DP_STORED &&
 	    ((!a->has_data && !a->change) || a->payload_bytes > r->config.payload_bytes_max))
 		advance(p, w, id.seq, a, now);
 	return result;
+}
+
+enum apus_dp_admit_result apus_dp_resume_lose_range(struct apus_dp_reader_state *feed,
+						    const struct apus_dp_arrival *a, apus_seq first,
+						    struct apus_mono now)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&feed->guid, a->seq, a->marks);
+	struct apus_dp_resume *p = apus_dp_resume_table(feed->reader);
+	struct apus_dp_resume_writer *w = p ? apus_dp_resume_find(p, &id.guid) : NULL;
+	const uint32_t tag = apus_dp_tag_of(a);
+	bool needs_others;
+
+	if (!p || p->has_aged_out || id.seq <= (w ? w->last : 0) || is_before_start(p, w, a))
+		return APUS_DP_IGNORED;
+	w = w ? w : apus_dp_resume_find_or_add(p, &id.guid);
+	/* Another store may have what this one lacks, or what lies in front of the range. */
+	needs_others = tag == APUS_FEED_MISSING || first > w->last + 1;
+	if (feed->durable.is_log) {
+		note_offer(feed, (struct apus_sample_identity){id.guid, id.seq + 1}, now);
+		feed->durable.source.answered = 0;
+		if (needs_others && apus_dp_resume_waits(feed, w, true, now))
+			return APUS_DP_REFUSED;
+	} else if (needs_others && feed->reader->durable.may_request) {
+		apus_dp_resume_want(p, w, id.seq, now);
+		return APUS_DP_IGNORED;
+	}
+	if (!is_loss(feed, w, tag))
+		w->last = apus_seq_max(w->last, first - 1);
+	apus_dp_resume_lose(p, w, id.seq, tag);
+	advance(p, w, id.seq, a, now);
+	return APUS_DP_IGNORED;
 }
 
 void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
@@ -324,6 +381,7 @@ void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_d
 	struct apus_dp_resume_writer *w = apus_dp_resume_find_or_add(p, &id.guid);
 
 	if (out->result != APUS_DP_REFUSED || !s->reliable) {
+		w->skipped = out->result == APUS_DP_STORED ? w->skipped : id.seq;
 		advance(p, w, id.seq, a, now);
 		return;
 	}

@@ -21,19 +21,37 @@
 
 #include <apus/resume.h>
 
+#include "base/ranges.h"
 #include "dataplane/reader/durable/durable.h"
 
 /** A further origin replaces the one with the oldest sample, and `since_ns` moves behind that sample. */
 #define APUS_DP_RESUME_WRITERS 4096
 
-/** An origin. */
+_Static_assert(APUS_DP_RESUME_WRITERS * 75 + 80 < APUS_POSITION_BYTES_MAX,
+	       "a position has them all");
+
+#define APUS_DP_ORIGIN_RANGES 4
+
+/** Room for a struct apus_ranges that never allocates. */
+struct apus_dp_few_ranges {
+	struct apus_range at[APUS_DP_ORIGIN_RANGES];
+	uint32_t count;
+};
+
+/** An origin. A merged one is delivered in order, and its holes are reported, so one range ends at `last`. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;
-	apus_seq last;     /* the reader has had all that it will get up to here */
-	int64_t time_ns;   /* the latest source time among those; INT64_MIN: none */
-	apus_seq wanted;   /* the highest that is known to exist */
-	apus_seq reported; /* those above `last` and up to here have been counted as lost */
-	apus_seq taken;    /* see apus_dp_resume_find_taken() */
+	apus_seq last;            /* the reader has had all that it will get up to here */
+	int64_t time_ns;          /* the latest source time among those; INT64_MIN: none */
+	apus_seq wanted;          /* the highest that is known to exist */
+	apus_seq reported;        /* those above `last` and up to here have been counted as lost */
+	apus_seq skipped;         /* the highest that did not enter the history */
+	apus_seq taken;           /* scratch of apus_dp_resume_visit_taken() */
+	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
+	/* runs.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
+	struct apus_dp_few_ranges had, excused;
+	bool has_warned_lost, has_warned_late;
+	bool is_late; /* the reader has had samples of an origin that began after this one */
 	struct apus_mono hole_since; /* a change waits behind a hole; 0: none does */
 	bool is_replaced;            /* it has KEEP_LAST, so a store may leave numbers out */
 	/* Of the changes that a stream's live writers have offered: */
@@ -53,7 +71,8 @@ struct apus_dp_resume {
 	bool lacks_store; /* no store came for the last hole, so the next does not wait for one */
 	bool is_deserted; /* a stream's writer has left, and no writer has offered a change since */
 	bool has_blocked; /* some source may be blocked */
-	bool has_warned;  /* of a hole */
+	bool has_warned;  /* of samples that came too late */
+	bool is_fixed;    /* the table does not grow */
 	struct apus_mono gap_since;  /* live changes are refused; 0: they are not */
 	struct apus_mono opened_at;  /* since when the stores have had time to bring a feed */
 	struct apus_mono asked_at;   /* when the request got its number */
@@ -63,6 +82,7 @@ struct apus_dp_resume {
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
 	uint32_t count, capacity;
+	uint32_t found; /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;
 	uint64_t recent[]; /* origins.c */
 };
@@ -75,8 +95,8 @@ static inline bool apus_dp_room_limits(const struct apus_dp_reader_state *s)
 
 /* ---- origins.c ---- */
 
-/** An empty table with room for so many origins, or NULL. */
-struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity);
+/** An empty table with room for so many origins, or NULL. Only one that `compares` has `recent`. */
+struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares);
 void apus_dp_resume_free(struct apus_dp_resume *p);
 struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
 						  const struct apus_guid *guid);
@@ -86,8 +106,9 @@ struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *
 /** True if changes are due of any origin but `except`, which may be NULL. */
 bool apus_dp_resume_lacks(const struct apus_dp_resume *p,
 			  const struct apus_dp_resume_writer *except);
-/** Sets each origin's `taken`: the number in front of its first change in the history. */
-void apus_dp_resume_find_taken(struct apus_dp_resume *p);
+typedef void apus_dp_taken_fn(void *user, const struct apus_feed_range *taken);
+/** Visits what the application has taken: each origin's range from 1, and then the further ranges. */
+void apus_dp_resume_visit_taken(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void *user);
 /** Reports a stream's writer whose change differs from an earlier one with that number. */
 void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
@@ -115,11 +136,17 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 /** True while the first change of a live origin waits for what the stores have of its predecessors. */
 bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Counts the numbers above w->last and up to `seq` as lost. */
-void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq);
+void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
+			 uint32_t tag);
+/** Counts and logs a loss within a range. `tag` is APUS_FEED_UNSUITED if that is the cause. */
+void apus_dp_durable_report(struct apus_dp_reader *r, struct apus_dp_resume_writer *w,
+			    struct apus_range range, int64_t count, uint32_t tag);
 enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p);
 
 /* ---- resume.c ---- */
 
+/** The reader's table, which the first call creates. NULL without memory. */
+struct apus_dp_resume *apus_dp_resume_table(struct apus_dp_reader *r);
 /** A source has matched, or is about to go. */
 void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now);
 void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now);
@@ -127,6 +154,10 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 						const struct apus_dp_arrival *a,
 						struct apus_mono now);
+/** The same for APUS_FEED_MISSING or APUS_FEED_UNSUITED, whose range begins at `first`. */
+enum apus_dp_admit_result apus_dp_resume_lose_range(struct apus_dp_reader_state *feed,
+						    const struct apus_dp_arrival *a, apus_seq first,
+						    struct apus_mono now);
 /** Follows the admission of such a change, and may turn its refusal into a drop. */
 void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			     struct apus_mono now, struct apus_dp_admission *out);

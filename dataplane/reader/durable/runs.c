@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The runs of a restarted writer, at a reliable KEEP_ALL reader that does not resume; see durable.h.
+ * The runs of a restarted writer, at a durable reader that does not resume; see durable.h.
  *
- * latest.c drops a stored sample that arrives after a later writer's. A new reader therefore refuses the
- * changes of live writers until the stores have served it, which the control thread finds out. A stored
- * sample that still arrives too late counts as lost.
+ * latest.c drops a stored sample that arrives after a later writer's. A new reliable KEEP_ALL reader therefore
+ * refuses the changes of live writers until the stores have served it, which the control thread finds out. A
+ * stored sample that still arrives too late counts as lost.
+ *
+ * The reader notes which ranges it has of each writer without a stream. Stores do not send those again.
  */
 #include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
@@ -21,28 +23,36 @@ void apus_dp_runs_match(struct apus_dp_reader_state *s)
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_runs *runs = &r->durable.runs;
 
-	if (runs->seen || !s->durable.has_values || !s->reliable || r->config.sink ||
-	    r->durable.resumes || !r->inbox.options.history.keep_all)
+	if (runs->seen || !s->durable.has_values || !s->reliable || r->durable.resumes)
 		return;
-	runs->seen = apus_dp_resume_new(r->config.grows ? FIRST_WRITERS : APUS_DP_RESUME_WRITERS);
-	if (!runs->seen)
+	runs->seen = apus_dp_resume_new(
+		r->config.grows || !apus_dp_wants_all(r) ? FIRST_WRITERS : APUS_DP_RESUME_WRITERS,
+		false);
+	if (runs->seen)
+		runs->seen->is_fixed = !r->config.grows;
+	else
 		apus_warn("reader \"%s\" has no memory to order the runs of its writers", r->topic);
 }
+
+/* ---- joining -------------------------------------------------------------------------------- */
 
 static bool is_joining(const struct apus_dp_runs *runs, struct apus_mono now)
 {
 	return !runs->has_joined && now.ns - runs->progress_at.ns < SILENCE_NS;
 }
 
-/* True for a change of a KEEP_ALL writer without a stream, from that writer or from a store. */
+/* True if the reader expects every change of this change's writer, which has KEEP_ALL. */
 static bool is_of_run(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
-	if (!s->reader->durable.runs.seen)
+	const uint32_t event = APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT;
+
+	if (!s->reader->durable.runs.seen || s->reader->config.sink ||
+	    !apus_dp_wants_all(s->reader))
 		return false;
 	if (!s->durable.is_feed)
-		return s->durable.has_values && !s->durable.is_stream && !s->replaces;
-	return apus_dp_tag_of(a) & APUS_FEED_FLAG_EVENT && !s->durable.repeats &&
-	       !apus_guid_is_stream(&a->marks->related_writer);
+		return s->durable.has_values && !s->replaces;
+	return s->durable.is_log ? apus_dp_tag_of(a) != 0
+				 : (apus_dp_tag_of(a) & event) == event && !s->durable.repeats;
 }
 
 /* The match with the writer of a stored change, or NULL unless that writer is alive. */
@@ -63,12 +73,14 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 
 	if (!is_of_run(s, a))
 		return APUS_DP_STORED;
-	/* A store leaves out what a dispose hides, so it must not overtake a writer that was held. */
+	/* A store of 0.4 leaves out what a dispose hides, so it must not overtake a writer that was held. */
 	if (s->durable.is_feed) {
-		const struct apus_dp_reader_state *original = live_original(r, a);
+		const struct apus_dp_reader_state *original =
+			s->peer.features & APUS_WIRE_FEATURE_HOLDINGS ? NULL : live_original(r, a);
 
-		return original && original->durable.was_held ? apus_dp_durable_drop(r)
-							      : APUS_DP_STORED;
+		return original && original->durable.was_held && !original->durable.is_stream
+			       ? apus_dp_durable_drop(r)
+			       : APUS_DP_STORED;
 	}
 	if (!is_joining(runs, now) || s->local || r->inbox.sets || !r->durable.announce ||
 	    !apus_wire_peer_is_apus(&s->peer))
@@ -85,6 +97,7 @@ void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_stor
 {
 	struct apus_dp_runs *runs = &r->durable.runs;
 
+	is_served &= !r->durable.resume || !apus_dp_resume_lacks(r->durable.resume, NULL);
 	if (!is_joining(runs, now) ||
 	    (is_served && (has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS))) {
 		runs->has_joined = true;
@@ -92,26 +105,97 @@ void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_stor
 	}
 }
 
-/* True unless the reader has had a change or counted it. is_done: from now on it has. */
-static bool note_if_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			bool is_done)
+/* ---- what the reader has -------------------------------------------------------------------- */
+
+static struct apus_ranges set_of(struct apus_dp_few_ranges *few)
+{
+	return (struct apus_ranges){few->at, few->count, APUS_DP_ORIGIN_RANGES,
+				    APUS_DP_ORIGIN_RANGES};
+}
+
+static bool add(struct apus_dp_few_ranges *few, apus_seq first, apus_seq last)
+{
+	struct apus_ranges set = set_of(few);
+	const bool fits = apus_ranges_add(&set, first, last);
+
+	few->count = set.count;
+	return fits;
+}
+
+/* A full set joins the numbers to its highest range, because a sample must not count as lost twice. */
+static void excuse(struct apus_dp_resume_writer *w, apus_seq first, apus_seq last)
+{
+	const apus_seq top = w->excused.at[APUS_DP_ORIGIN_RANGES - 1].first;
+
+	if (!add(&w->excused, first, last))
+		add(&w->excused, apus_seq_min(first, top), apus_seq_max(last, top));
+}
+
+static void note_had(struct apus_dp_resume_writer *w, apus_seq first, apus_seq last)
+{
+	if (!add(&w->had, first, last))
+		excuse(w, first, last);
+}
+
+/* How many numbers of a range the reader has neither had nor counted. */
+static int64_t count_new(struct apus_dp_resume_writer *w, apus_seq first, apus_seq last)
+{
+	const struct apus_ranges had = set_of(&w->had), excused = set_of(&w->excused);
+	int64_t count = 0;
+
+	for (struct apus_range r; (r = apus_ranges_gap(&had, first, last)).first;
+	     first = r.last + 1)
+		count += apus_ranges_lacked(&excused, r.first, r.last);
+	return count;
+}
+
+/* A live writer has filtered the numbers that it skips, or the route has counted them as lost. */
+static void note_skipped(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
+			 apus_seq seq)
+{
+	const apus_seq previous = s->durable.source.offered.seq;
+
+	s->durable.source.offered.seq = seq;
+	if (!previous || seq <= previous + 1)
+		return;
+	if (s->reader->inbox.filter && !s->replaces && !s->damaged && !s->local &&
+	    apus_wire_peer_is_apus(&s->peer) && !apus_dp_window_has_hole(&s->window, previous))
+		note_had(w, previous + 1, seq - 1);
+	else
+		excuse(w, previous + 1, seq - 1);
+}
+
+/* Returns true if the change is new. resume.c keeps the streams, and passes on only their new changes. */
+static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			enum apus_dp_admit_result result)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	struct apus_dp_resume_writer *w =
-		apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &id.guid);
-	const bool is_new = id.seq > w->last;
+	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
+	struct apus_dp_resume_writer *w;
+	bool is_new;
 
-	if (is_new && is_done) {
-		w->last = id.seq;
-		w->time_ns = a->source_time.ns;
-	}
+	if (!seen || !s->durable.has_values || s->durable.is_stream ||
+	    apus_guid_is_stream(&id.guid))
+		return true;
+	w = apus_dp_resume_find_or_add(seen, &id.guid);
+	is_new = s->durable.is_feed && count_new(w, id.seq, id.seq);
+	if (result == APUS_DP_REFUSED)
+		return is_new;
+	if (!s->durable.is_feed)
+		note_skipped(s, w, id.seq);
+	/* A store may yet make a standby's change the instance's value, or complete a coherent set. */
+	if (apus_dp_is_overruled(result) || s->reader->inbox.sets)
+		excuse(w, id.seq, id.seq);
+	else
+		note_had(w, id.seq, id.seq);
+	w->time_ns = apus_seq_max(w->time_ns, a->source_time.ns);
 	return is_new;
 }
 
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now)
 {
-	if (is_of_run(s, a) && note_if_new(s, a, result != APUS_DP_REFUSED) && s->durable.is_feed &&
+	if (note_change(s, a, result) && s->durable.is_feed && is_of_run(s, a) &&
 	    is_joining(&s->reader->durable.runs, now))
 		s->reader->durable.runs.progress_at = now;
 }
@@ -119,15 +203,35 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_reader *r = s->reader;
+	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
-	if (!s->durable.is_feed || !is_of_run(s, a) || a->filter_word == APUS_DP_FILTER_REJECTED ||
-	    apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE || live_original(r, a) ||
-	    !note_if_new(s, a, true))
+	/* The writer itself will bring such a change. */
+	if (s->durable.is_feed && !apus_guid_is_stream(&origin) &&
+	    (!is_of_run(s, a) || apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE || live_original(r, a)))
+		return;
+	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_run(s, a) || !apus_dp_tag_of(a) ||
+	    a->filter_word == APUS_DP_FILTER_REJECTED)
 		return;
 	apus_dp_reader_count_lost(r, 1);
 	apus_warn_once(
 		&r->durable.runs.seen->has_warned,
 		"reader \"%s\": stored samples of " APUS_GUID_FORMAT
 		" are lost, because a later writer's samples came first; resume to get every sample",
-		r->topic, APUS_GUID_ARGS(a->marks->related_writer));
+		r->topic, APUS_GUID_ARGS(origin));
+}
+
+void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
+			     apus_seq first, apus_seq last)
+{
+	const uint32_t tag = apus_dp_tag_of(note);
+	struct apus_dp_resume_writer *w;
+	int64_t count;
+
+	if (!r->durable.runs.seen || (tag != APUS_FEED_UNSUITED && live_original(r, note)))
+		return;
+	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &note->marks->related_writer);
+	count = tag == APUS_FEED_COVERED ? 0 : count_new(w, first, last);
+	if (count)
+		apus_dp_durable_report(r, w, (struct apus_range){first, last}, count, tag);
+	(tag == APUS_FEED_MISSING ? excuse : note_had)(w, first, last);
 }

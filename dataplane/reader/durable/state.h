@@ -11,7 +11,8 @@
 /** A writer's changes up to a sequence number. */
 struct apus_dp_version {
 	uint64_t writer; /* a hash of its GUID */
-	uint64_t seq : 62;
+	uint64_t seq : 61;
+	uint64_t is_end : 1;    /* the change `seq` has disposed of the instance */
 	uint64_t is_stored : 1; /* a store has sent these changes, or a value that replaces them */
 	uint64_t is_received : 1; /* the reader has had the change `seq` itself */
 };
@@ -33,12 +34,14 @@ struct apus_dp_durable_match {
 	bool is_on;      /* its changes go through durable.h */
 	bool is_stored;  /* the writer is TRANSIENT or PERSISTENT */
 	bool has_values; /* and the reader wants the values of stores */
+	bool expires;    /* the writer has a lifespan */
 	bool is_feed;
-	bool is_log;      /* a feed that answers requests */
-	bool is_stream;   /* a live writer of a stream */
-	bool repeats;     /* see APUS_FEED_REPEATS */
-	bool owes_values; /* of the keys on the reader's watch list */
-	bool was_held;    /* runs.c has refused a change of this live writer */
+	bool is_log;                         /* a feed that answers requests */
+	bool is_stream;                      /* a live writer of a stream */
+	bool repeats;                        /* see APUS_FEED_REPEATS */
+	bool owes_values;                    /* of the keys on the reader's watch list */
+	bool was_held;                       /* runs.c has refused a change of this live writer */
+	struct apus_sample_identity operand; /* of a feed's next note */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
 		struct apus_dp_merge_source source;
@@ -55,7 +58,8 @@ struct apus_dp_durable_match {
 
 /** See runs.c. */
 struct apus_dp_runs {
-	struct apus_dp_resume *seen;  /* only a table of each writer's last change; may be NULL */
+	struct apus_dp_resume
+		*seen; /* only the table of the writers that are not merged; may be NULL */
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
 	bool is_holding;              /* a live writer waits for apus_dp_runs_review() */
 	bool has_joined;              /* no writer is held again */
@@ -72,6 +76,7 @@ struct apus_dp_durable {
 	bool resumes;
 	bool may_request; /* Apus may use the reader's GROUP_DATA */
 	bool is_recorder;
+	bool has_late;     /* some origin has come out of order */
 	bool counts_holes; /* the merge counts the losses, and not the routes */
 	bool awaits_owner; /* a new instance waits for the stronger writers that owe values */
 };

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writers and their durability service; see durability.h. */
-#include "control/participant/builtin/builtin.h"
-#include "control/participant/builtin/durability.h"
+#include "control/participant/durability/internal.h"
 
 #include "base/error.h"
 #include "base/log.h"
 #include "dataplane/api/write.h"
-#include "dataplane/writer/internal.h"
 
 #include <apus/observe.h>
 
@@ -62,7 +60,7 @@ void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_wr
 {
 	if (!needs_store(w))
 		return;
-	p->builtin->store_search_due = apus_mono_add(
+	p->durability->store_search_due = apus_mono_add(
 		apus_mono_now(), p->config.server_count ? SERVER_PATIENCE_NS : PATIENCE_NS);
 	apus_dp_worker_wake(p->control);
 }
@@ -70,7 +68,7 @@ void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_wr
 /* True while a store may yet come for a writer that has had none. */
 static bool is_searching(const struct apus_participant *p, const struct apus_writer *w)
 {
-	int64_t left_ns = p->builtin->store_search_due.ns - apus_mono_now().ns;
+	int64_t left_ns = p->durability->store_search_due.ns - apus_mono_now().ns;
 
 	return needs_store(w) && !w->endpoint->own->met_store && left_ns > skipped_ns(p);
 }
@@ -81,7 +79,7 @@ static struct apus_mono search_limit(struct apus_participant *p, struct apus_mon
 	struct apus_mono end;
 
 	pthread_mutex_lock(&p->lock);
-	end.ns = p->builtin->store_search_due.ns - skipped_ns(p);
+	end.ns = p->durability->store_search_due.ns - skipped_ns(p);
 	pthread_mutex_unlock(&p->lock);
 	return apus_mono_before(end, deadline) ? end : deadline;
 }
@@ -144,10 +142,7 @@ int apus_writer_set_next_number(struct apus_writer *writer, int64_t number)
 					 apus_mono_add(apus_mono_now(), writer->max_blocking_ns));
 	if (rc != 0)
 		return rc;
-	apus_dp_writer_turn(writer);
-	next = writer->dp->number + 1;
-	writer->dp->number = apus_seq_max(next, number) - 1;
-	apus_dp_worker_end_turn(writer->worker);
+	next = apus_dp_durable_skip_to(writer, number);
 	if (number >= next)
 		return 0;
 	return apus_fail(
@@ -192,8 +187,7 @@ int64_t apus_writer_stored_number(struct apus_writer *writer, uint32_t stores, i
 	rc = check_stream(writer);
 	if (rc != 0)
 		return rc;
-	if (!writer->dp->config.is_stored || !writer->dp->config.reliable || stores < 1 ||
-	    stores > APUS_STORES_MAX)
+	if (!apus_dp_durable_quorum(writer) || stores < 1 || stores > APUS_STORES_MAX)
 		return apus_fail(
 			APUS_EINVAL,
 			"writer \"%s\": only a reliable TRANSIENT or PERSISTENT writer can ask stores, from 1 to %d of them",
@@ -228,33 +222,30 @@ static int check_conflict(struct apus_writer *w, int rc)
 
 /* One call of apus_writer_wait_stored(). */
 struct inquiry {
-	apus_seq target;
-	uint32_t largest_bytes;       /* of the samples up to there */
+	struct apus_dp_unconfirmed samples;
 	uint32_t limit_bytes;         /* of a store that has skipped that sample */
 	struct apus_dp_stores stores; /* that have them all */
 };
 
 /* Returns 0 if enough stores have all samples, APUS_ELIMIT if the others have skipped one, APUS_ETIMEDOUT if a
- * store may yet acknowledge, and APUS_ELOST without a store. Under both locks. */
-static int ask_stores(const struct apus_writer *w, struct inquiry *q)
+ * store may yet acknowledge, and APUS_ELOST without a store. Under the lock. */
+static int ask_stores(struct apus_writer *w, struct inquiry *q)
 {
 	int rc = APUS_ELOST;
 
 	for (const struct apus_ctl_match *m = NULL; (m = next_store(w, m));) {
 		const struct apus_ctl_endpoint *e =
 			apus_ctl_graph_endpoint_at(w->participant->graph, m->reader);
-		/* NULL until the worker applies the match. */
-		const struct apus_dp_writer_state *s = apus_dp_writer_find_state(w->dp, &e->guid);
 		const uint32_t limit_bytes = e->record->max_sample_bytes;
 
 		/* A store's best-effort reader is for other writers, and a reliable one follows it. */
 		if (!apus_ctl_endpoint_is_reliable(e)) {
 			rc = rc == APUS_ELOST ? APUS_EAGAIN : rc;
-		} else if (!s || apus_dp_writer_acked_by(w->dp, s) < q->target) {
+		} else if (!apus_dp_durable_is_acked(w, &e->guid, q->samples.last)) {
 			rc = APUS_ETIMEDOUT;
-		} else if (limit_bytes == 0 || q->largest_bytes <= limit_bytes) {
+		} else if (limit_bytes == 0 || q->samples.largest_bytes <= limit_bytes) {
 			if (apus_dp_stores_add(&q->stores, apus_ctl_store_id(e->participant)) >=
-			    w->dp->config.stores)
+			    apus_dp_durable_quorum(w))
 				return 0;
 			rc = rc == APUS_ELOST ? APUS_EAGAIN : rc;
 		} else if (rc != APUS_ETIMEDOUT) {
@@ -265,29 +256,19 @@ static int ask_stores(const struct apus_writer *w, struct inquiry *q)
 	return rc == APUS_EAGAIN ? APUS_ETIMEDOUT : rc;
 }
 
-/* As ask_stores(), or APUS_EAGAIN while the writer searches a store, or APUS_ENOENT. The first call sends
- * what waits in a batch, and sets the target, which is negative until then. Takes both locks. */
+/* As ask_stores(), or APUS_EAGAIN while the writer searches a store, or APUS_ENOENT. Takes the lock. */
 static int inquire(struct apus_writer *w, struct inquiry *q)
 {
 	struct apus_participant *p = w->participant;
 	int rc;
 
 	pthread_mutex_lock(&p->lock);
-	apus_dp_writer_turn(w);
-	if (q->target < 0) {
-		apus_dp_writer_release(w->dp, apus_mono_now());
-		apus_dp_writer_ask_now(w->dp, apus_mono_now());
-		*q = (struct inquiry){w->dp->last, w->dp->unchecked_bytes};
-	}
-	if (w->dp->shm_count)
-		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
 	if (!w->endpoint->own->met_store)
 		rc = is_searching(p, w) ? APUS_EAGAIN : APUS_ENOENT;
 	else
-		rc = w->dp->config.reliable ? ask_stores(w, q) : APUS_ENOENT;
-	if ((rc == 0 || rc == APUS_ELIMIT) && q->target == w->dp->last)
-		w->dp->unchecked_bytes = 0;
-	apus_dp_worker_end_turn(w->worker);
+		rc = apus_dp_durable_quorum(w) ? ask_stores(w, q) : APUS_ENOENT;
+	if (rc == 0 || rc == APUS_ELIMIT)
+		apus_dp_durable_confirm(w, q->samples);
 	if (w->answers)
 		rc = check_conflict(w, rc);
 	pthread_mutex_unlock(&p->lock);
@@ -299,8 +280,10 @@ static int explain(const struct apus_writer *w, int rc)
 	const char *cause =
 		"its store has left or died, and may lack samples; start it and write them again";
 
-	if (rc == APUS_ENOENT && !w->dp->config.reliable)
+	if (rc == APUS_ENOENT && !apus_dp_durable_quorum(w))
 		cause = "a store cannot confirm best-effort samples; make the writer reliable";
+	else if (rc == APUS_ENOENT && w->answers)
+		cause = "no store keeps this topic; run `apus store --db FILE` in this domain, of release 0.4 or later for a stream";
 	else if (rc == APUS_ENOENT)
 		cause = "no store keeps this topic; run `apus store --db FILE` in this domain";
 	else if (rc == APUS_EDEADLK)
@@ -311,7 +294,7 @@ static int explain(const struct apus_writer *w, int rc)
 int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 {
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
-	struct inquiry q = {.target = -1};
+	struct inquiry q = {0};
 	struct apus_dp_wait wait;
 	bool is_needed;
 	int queued;
@@ -329,6 +312,8 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 	is_needed = needs_store(writer);
 	pthread_mutex_unlock(&writer->participant->lock);
 	wait = apus_dp_writer_wait(writer);
+	if (is_needed)
+		q.samples = apus_dp_durable_flush(writer);
 	while (is_needed) {
 		const int rc = inquire(writer, &q);
 		const struct apus_mono until = {
@@ -342,14 +327,14 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 			return apus_fail(
 				rc,
 				"writer \"%s\": the store has skipped a sample of %u bytes; raise its --max-sample (%u)",
-				writer->topic, q.largest_bytes, q.limit_bytes);
+				writer->topic, q.samples.largest_bytes, q.limit_bytes);
 		if (rc != APUS_ETIMEDOUT && rc != APUS_EAGAIN)
 			return explain(writer, rc);
 		if (!apus_mono_before(apus_mono_now(), deadline))
 			return apus_fail(
 				APUS_ETIMEDOUT,
 				"writer \"%s\": %u of %u stores have acknowledged all samples",
-				writer->topic, q.stores.count, writer->dp->config.stores);
+				writer->topic, q.stores.count, apus_dp_durable_quorum(writer));
 		apus_dp_wait(&wait,
 			     rc == APUS_EAGAIN ? search_limit(writer->participant, until) : until);
 	}
@@ -364,7 +349,7 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 	if (apus_dp_worker_thread)
 		return;
 	pthread_mutex_lock(&p->lock);
-	is_young = needs_store(w) && p->builtin->store_search_due.ns;
+	is_young = needs_store(w) && p->durability->store_search_due.ns;
 	while (is_searching(p, w)) {
 		pthread_mutex_unlock(&p->lock);
 		apus_dp_wait(&wait, search_limit(p, (struct apus_mono){INT64_MAX}));
@@ -377,26 +362,27 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *w)
 {
-	if (!needs_store(w) || p->builtin->store_warned || next_store(w, NULL))
+	if (!needs_store(w) || p->durability->store_warned || next_store(w, NULL))
 		return;
-	apus_warn_once(&p->builtin->store_warned,
+	apus_warn_once(&p->durability->store_warned,
 		       "writer \"%s\" is %s but finds no store, so its samples end with it; "
-		       "run `apus store --db FILE` in this domain",
+		       "run `apus store --db FILE` in this domain%s",
 		       w->topic,
 		       w->endpoint->record->qos.durability == APUS_TRANSIENT ? "TRANSIENT"
-									     : "PERSISTENT");
+									     : "PERSISTENT",
+		       w->answers ? ", of release 0.4 or later for a stream" : "");
 }
 
 struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apus_mono now)
 {
-	if (p->builtin->store_search_due.ns &&
-	    !apus_mono_before(now, p->builtin->store_search_due)) {
-		p->builtin->store_search_due.ns = 0;
+	if (p->durability->store_search_due.ns &&
+	    !apus_mono_before(now, p->durability->store_search_due)) {
+		p->durability->store_search_due.ns = 0;
 		/* A store that is known may still be busy with other topics. */
 		for (const struct apus_writer *w = knows_store(p) ? NULL : p->writers; w;
 		     w = w->next)
 			apus_ctl_durability_check(p, w);
 	}
-	return p->builtin->store_search_due.ns ? p->builtin->store_search_due
-					       : (struct apus_mono){INT64_MAX};
+	return p->durability->store_search_due.ns ? p->durability->store_search_due
+						  : (struct apus_mono){INT64_MAX};
 }

@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether a reader has the current state; see historical.h. */
-#include "control/participant/builtin/historical.h"
+/*
+ * Whether a reader has the current state (<apus/historical.h>).
+ *
+ * The control thread asks each matched Apus writer whether the reader has acknowledged its history, and each
+ * store whether it has served the reader. For other writers, the first HEARTBEAT marks the end of the history.
+ */
+#include "control/participant/durability/internal.h"
 
 #include "base/error.h"
 #include "control/participant/builtin/refilter.h"
 #include "dataplane/api/observe.h"
-#include "dataplane/reader/durable/resume.h"
 
 #include <stdlib.h>
 
 /* A matched writer, or a store. */
 struct source {
 	struct source *next;
-	struct apus_guid guid;
+	struct apus_dp_history_source history;
 	uint64_t match_id; /* 0 for a store */
-	int64_t value;     /* of its latest answer; -1: none has come */
-	bool is_done, is_listed;
+	bool is_listed;
 };
 
 struct apus_ctl_historical {
@@ -25,13 +28,15 @@ struct apus_ctl_historical {
 	uint64_t additions, transitions; /* of the reader, at the last survey */
 	struct apus_mono since, due;     /* of the questions */
 	enum apus_historical_state state;
+	uint32_t completions;
 	bool has_news, has_had_source;
 };
 
 /* One pass over the sources. */
 struct survey {
 	struct apus_ctl_historical *h;
-	bool asks, is_pending, has_store, awaits_store;
+	bool asks; /* the questions are due */
+	struct apus_dp_history_survey found;
 };
 
 /* NULL without memory. */
@@ -40,10 +45,10 @@ static struct source *list_source(struct apus_ctl_historical *h, struct apus_gui
 {
 	struct source *s = h->sources;
 
-	while (s && (s->match_id != match_id || !apus_guid_equal(&s->guid, &guid)))
+	while (s && (s->match_id != match_id || !apus_guid_equal(&s->history.guid, &guid)))
 		s = s->next;
 	if (!s && (s = malloc(sizeof(*s)))) {
-		*s = (struct source){h->sources, guid, match_id, -1};
+		*s = (struct source){h->sources, {guid, -1}, match_id};
 		h->sources = s;
 	}
 	if (s)
@@ -69,20 +74,12 @@ static void ask(struct survey *v, const struct source *s, uint32_t kind)
 {
 	const struct apus_reader *r = v->h->reader;
 
-	v->is_pending = true;
+	v->found.is_pending = true;
 	if (s && v->asks)
 		apus_ctl_question_send(r->participant,
-				       &(struct apus_ctl_question){r->endpoint->guid, s->guid, kind,
-								   APUS_CTL_ASKS, v->h->additions,
-								   s->value});
-}
-
-/* For a writer that takes no questions. */
-static bool has_reached_heartbeat(const struct apus_dp_reader_state *match, struct source *s)
-{
-	if (s->value < 0 && match->window.heartbeat_seen)
-		s->value = apus_seq_max(match->window.highest, 0);
-	return match->shm || (s->value >= 0 && match->window.next > s->value);
+				       &(struct apus_ctl_question){
+					       r->endpoint->guid, s->history.guid, kind,
+					       APUS_CTL_ASKS, v->h->additions, s->history.end});
 }
 
 static void survey_writer(struct survey *v, const struct apus_ctl_endpoint *writer,
@@ -91,29 +88,19 @@ static void survey_writer(struct survey *v, const struct apus_ctl_endpoint *writ
 	struct apus_reader *r = v->h->reader;
 	const bool answers = apus_ctl_takes_questions(writer->participant);
 	struct source *s = list_source(v->h, writer->guid, match_id);
-	struct apus_dp_reader_state *match;
 
 	v->h->has_had_source = true;
-	apus_dp_reader_turn(r);
-	apus_dp_reader_expire(r->dp, apus_mono_now());
-	match = apus_dp_durable_match_of(r->dp, &writer->guid);
-	if (s && match) {
-		s->is_done |= !apus_dp_match_is_alive(match) ||
-			      (!answers && has_reached_heartbeat(match, s));
-		match->durable.owes_values &= !s->is_done;
-	}
-	apus_dp_worker_end_turn(r->worker);
-	if (!s || !s->is_done || !match)
-		ask(v, answers && s && !s->is_done ? s : NULL, APUS_CTL_HAS_DELIVERED);
+	if (!s || !apus_dp_durable_survey(r, &s->history, answers) || !s->history.is_done)
+		ask(v, answers && s && !s->history.is_done ? s : NULL, APUS_CTL_HAS_DELIVERED);
 }
 
 static void survey_store(struct survey *v, const struct apus_ctl_participant *store)
 {
 	const struct source *s = list_source(v->h, apus_ctl_guid_of(store), 0);
 
-	v->awaits_store |= !s || !s->is_done;
-	if (s && s->is_done)
-		v->has_store |= s->value > 0;
+	v->found.awaits_store |= !s || !s->history.is_done;
+	if (s && s->history.is_done)
+		v->found.has_store |= s->history.end > 0;
 	else
 		ask(v, s, APUS_STORE_HAS_SERVED);
 }
@@ -131,8 +118,8 @@ static void survey_sources(struct survey *v)
 		if (!apus_ctl_participant_is_store(writer->participant)) {
 			survey_writer(v, writer, m->id);
 		} else if (!apus_ctl_store_file(writer->participant)) {
-			v->has_store = v->awaits_store = true;
-			v->is_pending |= !r->resumes;
+			v->found.has_store = v->found.awaits_store = true;
+			v->found.is_pending |= !r->resumes;
 		}
 	}
 	for (const struct apus_ctl_participant *peer = NULL;
@@ -142,36 +129,19 @@ static void survey_sources(struct survey *v)
 	sweep_sources(v->h);
 }
 
-/* A merging reader may have acknowledged changes that it has yet to get from a store. */
 static void conclude(struct survey *v, struct apus_mono now)
 {
 	struct apus_ctl_historical *h = v->h;
-	struct apus_dp_reader *r = h->reader->dp;
-	const enum apus_historical_state before = h->state;
-	const struct apus_dp_resume *merge;
 
-	apus_dp_reader_turn(h->reader);
-	merge = r->durable.resume;
-	if (r->durable.awaits_owner && (h->has_news || v->asks))
-		apus_dp_reader_ask_again(r, false, now);
-	if (r->durable.runs.is_holding) {
-		apus_dp_runs_review(r, !v->awaits_store, v->has_store, now);
-		/* A feed that waits for room shows by its next offer that its store still runs. */
-		apus_dp_reader_ask_again(r, false, now);
-		v->is_pending = true;
-	}
-	if (merge && (before != APUS_HISTORICAL_COMPLETE || v->is_pending))
-		v->is_pending |= apus_dp_resume_lacks(merge, NULL) ||
-				 (r->durable.resumes && v->has_store && !merge->is_caught_up);
-	h->has_had_source |= v->has_store;
-	h->state = h->has_had_source ? APUS_HISTORICAL_COMPLETE : APUS_HISTORICAL_NO_SOURCE;
-	if (v->is_pending)
+	v->found.was_complete = h->state == APUS_HISTORICAL_COMPLETE;
+	v->found.has_news = h->has_news || v->asks;
+	h->has_had_source |= v->found.has_store;
+	if (!apus_dp_durable_conclude(h->reader, &v->found, now))
 		h->state = APUS_HISTORICAL_PENDING;
-	if (h->state == APUS_HISTORICAL_COMPLETE && before != h->state) {
-		r->durable.completions++;
-		apus_dp_watched_tell(&r->watched, APUS_STATUS_HISTORICAL_DATA);
-	}
-	apus_dp_worker_end_turn(r->worker);
+	else
+		h->state = h->has_had_source ? APUS_HISTORICAL_COMPLETE : APUS_HISTORICAL_NO_SOURCE;
+	if (h->state == APUS_HISTORICAL_COMPLETE && !v->found.was_complete)
+		h->completions = apus_dp_durable_complete(h->reader);
 }
 
 static void update(struct apus_ctl_historical *h, struct apus_mono now)
@@ -196,7 +166,7 @@ struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apu
 {
 	struct apus_mono next = {INT64_MAX};
 
-	for (struct apus_ctl_historical *h = p->builtin->historicals; h; h = h->next) {
+	for (struct apus_ctl_historical *h = p->durability->historicals; h; h = h->next) {
 		if (h->has_news || !apus_mono_before(now, h->due) ||
 		    h->transitions != h->reader->endpoint->own->transitions)
 			update(h, now);
@@ -217,20 +187,16 @@ void apus_ctl_historical_expect(struct apus_reader *r, uint64_t additions)
 		h->state = APUS_HISTORICAL_PENDING;
 		h->since = apus_mono_now();
 		h->due = apus_ctl_question_due(h->since, h->since);
-		apus_dp_reader_turn(r);
-		for (uint32_t i = 0; r->dp->durable.awaits_owner && i < r->dp->match_count; i++)
-			r->dp->matches[i]->durable.owes_values =
-				!r->dp->matches[i]->durable.is_feed;
-		apus_dp_worker_end_turn(r->worker);
+		apus_dp_durable_expect_values(r);
 		apus_dp_worker_wake(r->participant->control);
 	}
 	pthread_mutex_unlock(&r->participant->lock);
 }
 
 /* Returns the state, which counts the sources that are known by now. */
-static int follow(struct apus_reader *r)
+int apus_ctl_historical_begin(struct apus_reader *r)
 {
-	struct apus_ctl_builtins *b = r->participant->builtin;
+	struct apus_ctl_durability *d = r->participant->durability;
 	struct apus_ctl_historical *h = r->historical;
 
 	if (!h) {
@@ -238,8 +204,8 @@ static int follow(struct apus_reader *r)
 		if (!h)
 			return APUS_ENOMEM;
 		*h = (struct apus_ctl_historical){
-			b->historicals, r, .additions = apus_ctl_refilter_additions(r->endpoint)};
-		b->historicals = r->historical = h;
+			d->historicals, r, .additions = apus_ctl_refilter_additions(r->endpoint)};
+		d->historicals = r->historical = h;
 	}
 	if (h->state == APUS_HISTORICAL_PENDING)
 		return h->state;
@@ -249,22 +215,17 @@ static int follow(struct apus_reader *r)
 	return h->state;
 }
 
-/* Without `q`, the news is that the reader holds a live writer back, and needs the stores' answers. */
 void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_question *q)
 {
 	struct apus_ctl_historical *h = r->historical;
 
-	if (!q) {
-		(void)follow(r);
-		return;
-	}
 	for (struct source *s = h && q->detail == h->additions ? h->sources : NULL; s;
 	     s = s->next) {
-		if (s->is_done || !apus_guid_equal(&s->guid, &q->asked))
+		if (s->history.is_done || !apus_guid_equal(&s->history.guid, &q->asked))
 			continue;
-		s->value = q->value;
-		s->is_done = q->step == APUS_CTL_ANSWERS;
-		h->has_news |= s->is_done;
+		s->history.end = q->value;
+		s->history.is_done = q->step == APUS_CTL_ANSWERS;
+		h->has_news |= s->history.is_done;
 	}
 }
 
@@ -276,20 +237,22 @@ int apus_ctl_historical_follow(struct apus_reader *r)
 		return apus_fail(APUS_EINVAL, "the reader is NULL");
 	if (!apus_dp_alive(r->fork_count))
 		return APUS_ECLOSED;
-	if (!r->dp->config.reliable || !r->dp->config.transient_local)
-		return apus_fail(
+	pthread_mutex_lock(&r->participant->lock);
+	if (apus_ctl_endpoint_is_reliable(r->endpoint) &&
+	    r->endpoint->record->qos.durability != APUS_VOLATILE)
+		state = apus_ctl_historical_begin(r);
+	else
+		state = apus_fail(
 			APUS_EINVAL,
 			"reader \"%s\" cannot know when it has the historical data; make it reliable, and TRANSIENT_LOCAL or more",
 			r->topic);
-	pthread_mutex_lock(&r->participant->lock);
-	state = follow(r);
 	pthread_mutex_unlock(&r->participant->lock);
 	return state;
 }
 
 void apus_ctl_historical_forget(struct apus_reader *r)
 {
-	struct apus_ctl_historical **link = &r->participant->builtin->historicals;
+	struct apus_ctl_historical **link = &r->participant->durability->historicals;
 
 	if (!r->historical)
 		return;
@@ -343,10 +306,9 @@ int apus_reader_historical_status(struct apus_reader *reader, struct apus_observ
 		return rc;
 	if (!reader || !status_out)
 		return apus_fail_argument();
-	/* conclude() holds this lock too. */
 	pthread_mutex_lock(&reader->participant->lock);
 	status_out->state = reader->historical->state;
-	status_out->total = reader->dp->durable.completions;
+	status_out->total = reader->historical->completions;
 	pthread_mutex_unlock(&reader->participant->lock);
 	status_out->change =
 		status_out->total - (observer ? observer->seen[APUS_DP_AT_HISTORICAL] : 0);

@@ -1,11 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Answers the questions of other participants, and passes their answers on; see question.h. */
+/* Answers the questions of other participants, and passes their answers on; see durability.h. */
+#include "control/participant/durability/internal.h"
+
 #include "base/error.h"
 #include "base/log.h"
-#include "control/participant/builtin/durability.h"
-#include "control/participant/builtin/historical.h"
 #include "control/participant/builtin/refilter.h"
-#include "dataplane/writer/internal.h"
+
+#include <stdlib.h>
+
+int apus_store_suspend(struct apus_participant *participant, void (*wait)(void *user), void *user)
+{
+	if (!participant || !wait)
+		return apus_fail_argument();
+	if (!apus_dp_alive(participant->fork_count))
+		return APUS_ECLOSED;
+	pthread_mutex_lock(&participant->lock);
+	for (uint32_t i = 0; i < participant->worker_count; i++)
+		apus_dp_worker_take_turn(participant->workers[i]);
+	wait(user);
+	for (uint32_t i = participant->worker_count; i > 0; i--)
+		apus_dp_worker_end_turn(participant->workers[i - 1]);
+	pthread_mutex_unlock(&participant->lock);
+	return 0;
+}
 
 int apus_store_set_answers(struct apus_participant *participant, apus_store_answer_fn *answer,
 			   void *user)
@@ -15,8 +32,8 @@ int apus_store_set_answers(struct apus_participant *participant, apus_store_answ
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	pthread_mutex_lock(&participant->lock);
-	participant->builtin->answer = answer;
-	participant->builtin->answer_user = user;
+	participant->durability->answer = answer;
+	participant->durability->answer_user = user;
 	pthread_mutex_unlock(&participant->lock);
 	return 0;
 }
@@ -31,32 +48,17 @@ static void *own_endpoint(const struct apus_participant *p, const struct apus_gu
 									  : NULL;
 }
 
-/* A reader has acknowledged only what is in its history, on every route. */
-static bool has_delivered(struct apus_writer *w, struct apus_ctl_question *q)
-{
-	const struct apus_dp_writer_state *s;
-	bool is_done;
-
-	apus_dp_writer_turn(w);
-	if (q->value < 0)
-		q->value = w->dp->sent;
-	if (w->dp->shm_count)
-		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
-	s = apus_dp_writer_find_state(w->dp, &q->asker);
-	is_done = q->value == 0 || (s && apus_dp_writer_acked_by(w->dp, s) >= q->value);
-	if (s && !is_done)
-		apus_dp_writer_greet(w->dp, &q->asker);
-	apus_dp_worker_end_turn(w->worker);
-	return is_done;
-}
-
 static void answer(struct apus_participant *p, struct apus_ctl_question q)
 {
 	const struct apus_ctl_endpoint *asker = apus_ctl_graph_endpoint(p->graph, &q.asker);
 	struct apus_writer *w = own_endpoint(p, &q.asked, true);
+	struct apus_reader *r = own_endpoint(p, &q.asked, false);
 
 	if (!asker || asker->is_builtin)
 		return;
+	if (r && q.kind == APUS_CTL_WHAT_IS_HELD &&
+	    apus_ctl_graph_match(p->graph, asker, r->endpoint))
+		apus_ctl_holdings_answer(r, q);
 	if (w && q.kind == APUS_CTL_HAS_CONFLICT)
 		apus_warn(
 			"writer \"%s\": reader " APUS_GUID_FORMAT
@@ -65,10 +67,12 @@ static void answer(struct apus_participant *p, struct apus_ctl_question q)
 	if (w && q.kind == APUS_CTL_HAS_DELIVERED &&
 	    apus_ctl_refilter_additions(asker) >= q.detail &&
 	    !apus_ctl_refilter_owes(p, &q.asked, &q.asker))
-		q.step = has_delivered(w, &q) ? APUS_CTL_ANSWERS : APUS_CTL_NOT_YET;
-	if (p->builtin->answer && q.kind >= APUS_STORE_HAS_SERVED &&
+		q.step = apus_dp_durable_has_delivered(w, &q.asker, &q.value) ? APUS_CTL_ANSWERS
+									      : APUS_CTL_NOT_YET;
+	if (p->durability->answer && q.kind >= APUS_STORE_HAS_SERVED &&
 	    q.kind <= APUS_STORE_CONFLICT) {
-		q.value = p->builtin->answer(p->builtin->answer_user, q.kind, &q.asker, q.detail);
+		q.value = p->durability->answer(p->durability->answer_user, q.kind, &q.asker,
+						q.detail);
 		q.step = q.value < 0 ? APUS_CTL_ASKS : APUS_CTL_ANSWERS;
 	}
 	if (q.step != APUS_CTL_ASKS)
@@ -77,8 +81,8 @@ static void answer(struct apus_participant *p, struct apus_ctl_question q)
 
 struct apus_mono apus_ctl_answer_poll(struct apus_participant *p, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < p->builtin->question_count; i++) {
-		const struct apus_ctl_question q = p->builtin->questions[i];
+	for (struct apus_ctl_message *m; (m = apus_ctl_question_next(p)); free(m)) {
+		const struct apus_ctl_question q = m->question;
 		struct apus_reader *r = own_endpoint(p, &q.asker, false);
 		struct apus_writer *w = own_endpoint(p, &q.asker, true);
 
@@ -86,9 +90,10 @@ struct apus_mono apus_ctl_answer_poll(struct apus_participant *p, struct apus_mo
 			answer(p, q);
 		else if (r)
 			apus_ctl_historical_answered(r, &q);
+		else if (w && q.kind == APUS_CTL_WHAT_IS_HELD)
+			apus_ctl_holdings_answered(w, m);
 		else if (w)
 			apus_ctl_durability_answered(w, &q);
 	}
-	p->builtin->question_count = 0;
 	return apus_ctl_historical_poll(p, now);
 }

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the durability module asks of a writer; see durable.h. */
+#include "dataplane/api/durable.h"
+
+#include "dataplane/writer/internal.h"
+
+uint32_t apus_dp_durable_quorum(const struct apus_writer *w)
+{
+	return w->dp->config.is_stored && w->dp->config.reliable ? w->dp->config.stores : 0;
+}
+
+struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w)
+{
+	struct apus_dp_unconfirmed samples;
+
+	apus_dp_writer_turn(w);
+	apus_dp_writer_release(w->dp, apus_mono_now());
+	apus_dp_writer_ask_now(w->dp, apus_mono_now());
+	samples = (struct apus_dp_unconfirmed){w->dp->last, w->dp->unchecked_bytes};
+	apus_dp_worker_end_turn(w->worker);
+	return samples;
+}
+
+void apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples)
+{
+	apus_dp_writer_turn(w);
+	if (samples.last == w->dp->last)
+		w->dp->unchecked_bytes = 0;
+	apus_dp_worker_end_turn(w->worker);
+}
+
+/* A reader has acknowledged only what is in its history, on every route. */
+static bool is_acked(struct apus_dp_writer *w, const struct apus_guid *reader, apus_seq seq)
+{
+	const struct apus_dp_writer_state *s;
+
+	if (w->shm_count)
+		apus_dp_writer_look_at_shm(w, apus_mono_now());
+	s = apus_dp_writer_find_state(w, reader);
+	return s && apus_dp_writer_acked_by(w, s) >= seq;
+}
+
+bool apus_dp_durable_is_acked(struct apus_writer *w, const struct apus_guid *reader, apus_seq seq)
+{
+	bool is_done;
+
+	apus_dp_writer_turn(w);
+	is_done = is_acked(w->dp, reader, seq);
+	apus_dp_worker_end_turn(w->worker);
+	return is_done;
+}
+
+bool apus_dp_durable_has_delivered(struct apus_writer *w, const struct apus_guid *reader,
+				   apus_seq *seq)
+{
+	bool is_done;
+
+	apus_dp_writer_turn(w);
+	if (*seq < 0)
+		*seq = w->dp->sent;
+	is_done = is_acked(w->dp, reader, *seq) || *seq == 0;
+	if (!is_done && apus_dp_writer_find_state(w->dp, reader))
+		apus_dp_writer_greet(w->dp, reader);
+	apus_dp_worker_end_turn(w->worker);
+	return is_done;
+}
+
+int64_t apus_dp_durable_skip_to(struct apus_writer *w, int64_t number)
+{
+	int64_t next;
+
+	apus_dp_writer_turn(w);
+	next = w->dp->number + 1;
+	w->dp->number = apus_seq_max(next, number) - 1;
+	apus_dp_worker_end_turn(w->worker);
+	return next;
+}

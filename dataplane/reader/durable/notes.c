@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a store says of whole ranges and origins: that they are lost, or out of order; see durable.h. */
+#include "base/log.h"
+#include "dataplane/reader/durable/resume.h"
+
+/* The table that has or will have an origin. May be NULL. */
+static struct apus_dp_resume *table_of(const struct apus_dp_reader *r,
+				       const struct apus_guid *origin)
+{
+	return r->durable.resumes || apus_guid_is_stream(origin) ? r->durable.resume
+								 : r->durable.runs.seen;
+}
+
+static struct apus_dp_resume_writer *find(const struct apus_dp_reader *r,
+					  const struct apus_guid *origin)
+{
+	return table_of(r, origin) ? apus_dp_resume_find(table_of(r, origin), origin) : NULL;
+}
+
+static void note_order(struct apus_dp_reader *r, const struct apus_guid *earlier,
+		       const struct apus_guid *later)
+{
+	const struct apus_dp_resume_writer *w = find(r, later);
+	struct apus_dp_resume *p;
+
+	if (!w || !(w->last || w->had.count))
+		return;
+	p = apus_guid_is_stream(earlier) ? apus_dp_resume_table(r) : table_of(r, earlier);
+	if (p)
+		apus_dp_resume_find_or_add(p, earlier)->is_late = r->durable.has_late = true;
+}
+
+enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
+					     const struct apus_dp_arrival *a, struct apus_mono now)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&feed->guid, a->seq, a->marks);
+	const struct apus_sample_identity operand = feed->durable.operand;
+	const uint32_t tag = apus_dp_tag_of(a);
+
+	if (tag == APUS_FEED_OPERAND)
+		feed->durable.operand = id;
+	else if (tag == APUS_FEED_PRECEDES)
+		note_order(feed->reader, &id.guid, &operand.guid);
+	else if (!apus_guid_equal(&id.guid, &operand.guid) || operand.seq < 1 ||
+		 operand.seq > id.seq)
+		return APUS_DP_IGNORED;
+	else if (!feed->reader->durable.resumes && !apus_guid_is_stream(&id.guid))
+		apus_dp_runs_take_range(feed->reader, a, operand.seq, id.seq);
+	else if (tag != APUS_FEED_COVERED)
+		return apus_dp_resume_lose_range(feed, a, operand.seq, now);
+	return APUS_DP_IGNORED;
+}
+
+bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_dp_resume_writer *w =
+		s->reader->durable.has_late && apus_dp_feed_tag(s, a)
+			? find(s->reader, &a->marks->related_writer)
+			: NULL;
+
+	return w && w->is_late && !apus_dp_durable_match_of(s->reader, &w->guid);
+}
+
+void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin)
+{
+	apus_counter_add(&r->counters.stored_late, 1);
+	apus_warn_once(
+		&find(r, origin)->has_warned_late,
+		"reader \"%s\": stored samples of " APUS_GUID_FORMAT
+		" come out of order, after a later writer's, because their store was out of reach; read the topic anew if the order matters",
+		r->topic, APUS_GUID_ARGS(*origin));
+}
