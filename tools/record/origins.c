@@ -6,13 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Further gaps stay missed. */
-#define GAPS_MAX 4096
-
-struct origin_gap {
-	int64_t first, last;
-	bool is_loss;
-};
+/* Beyond this, a change that comes again may be recorded again. */
+#define RANGES_MAX 8192
 
 static int compare_guids(const void *a, const void *b)
 {
@@ -27,53 +22,41 @@ struct recorded_origin *origins_find(void **tree, const struct apus_guid *guid)
 		return *node;
 	o = calloc(1, sizeof(*o));
 	if (o)
-		o->guid = *guid;
+		*o = (struct recorded_origin){*guid, .had.limit = RANGES_MAX,
+					      .lost.limit = RANGES_MAX};
 	if (o && tsearch(o, tree, compare_guids))
 		return o;
 	free(o);
 	return NULL;
 }
 
-static void add_gap(struct recorded_origin *o, struct origin_gap gap)
-{
-	struct origin_gap *gaps = gap.first <= gap.last && o->gap_count < GAPS_MAX
-					  ? reallocarray(o->gaps, o->gap_count + 1, sizeof(gap))
-					  : NULL;
-
-	if (!gaps)
-		return;
-	o->gaps = gaps;
-	gaps[o->gap_count++] = gap;
-}
-
 void origin_advance(struct recorded_origin *o, int64_t seq, bool is_loss)
 {
-	add_gap(o, (struct origin_gap){o->last_seq + 1, seq - 1, is_loss});
-	o->missed += is_loss ? (uint64_t)(seq - 1 - o->last_seq) : 0;
+	if (is_loss && seq - 1 > o->last_seq) {
+		apus_ranges_add(&o->lost, o->last_seq + 1, seq - 1);
+		o->missed += (uint64_t)(seq - 1 - o->last_seq);
+	}
+	apus_ranges_add(&o->had, seq, seq);
 	o->last_seq = seq;
 }
 
 bool origin_fill(struct recorded_origin *o, int64_t seq)
 {
-	for (size_t i = 0; i < o->gap_count; i++) {
-		const struct origin_gap gap = o->gaps[i];
-
-		if (seq < gap.first || seq > gap.last)
-			continue;
-		o->gaps[i].first = seq + 1;
-		if (seq == gap.last)
-			o->gaps[i] = o->gaps[--o->gap_count];
-		add_gap(o, (struct origin_gap){gap.first, seq - 1, gap.is_loss});
-		o->missed -= gap.is_loss;
-		return true;
-	}
-	return false;
+	if (seq == o->last_seq || apus_ranges_has(&o->had, seq))
+		return false;
+	apus_ranges_add(&o->had, seq, seq);
+	o->missed -= apus_ranges_has(&o->lost, seq);
+	apus_ranges_remove(&o->lost, seq, seq);
+	return true;
 }
 
 static void free_origin(void *origin)
 {
-	free(((struct recorded_origin *)origin)->gaps);
-	free(origin);
+	struct recorded_origin *o = origin;
+
+	apus_ranges_fini(&o->had);
+	apus_ranges_fini(&o->lost);
+	free(o);
 }
 
 void origins_free(void *tree)

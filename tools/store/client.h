@@ -3,16 +3,21 @@
  * A durable reader, as the store sees it. values.c chooses the rows for an ordinary reader, and log.c
  * those for a request. Both get them in order from walk.c. added.c keeps what a reader has added to its
  * watch list. courier.c sends the rows. An ordinary reader that asks for holes is a second client meanwhile.
+ *
+ * holdings.c knows what the reader has, and versions.c which shelves it can read. reports.c tells the reader
+ * of rows that it does not get, or gets out of order.
  */
 #ifndef APUS_TOOLS_STORE_CLIENT_H
 #define APUS_TOOLS_STORE_CLIENT_H
 
+#include "base/ranges.h"
 #include "tools/store/feed.h"
 
 #define ADDED_WHY_BYTES 256
 
 enum phase {
 	IDLE,
+	PROBING,   /* whether the reader matches a type */
 	SEARCHING, /* for a first row that is worth a feed */
 	MATCHING,
 	SETTLING,
@@ -26,12 +31,21 @@ struct round {
 	int64_t from_ns, to_ns; /**< it serves the departures in between; from_ns 0: all */
 	bool repeats;           /**< instead, it serves the current values of the client's `keys` */
 	bool is_whole;          /**< it serves the rows of live writers too */
+	int64_t last_shelf_id;  /**< later shelves are not part of it */
 };
 
 /** The rows of an origin that were stored late, and are sent ahead of their ids. */
 struct detour {
 	struct apus_guid origin;
 	struct span span; /**< what is left of it; first_seq 0: there is no detour */
+};
+
+#define SUCCESSORS_MAX 16
+
+/** An origin of which the reader has or may have samples. Those of earlier origins are then out of order. */
+struct successor {
+	struct apus_guid origin;
+	int64_t since; /**< its first era; 0: there is none */
 };
 
 struct client {
@@ -42,8 +56,10 @@ struct client {
 	struct apus_qos requested; /**< borrows the partitions of `stream` */
 	int64_t joined_ns;
 	bool takes_identities, resumes;
-	bool repairs; /**< it resumes only the streams that it names */
-	bool left;    /**< under the tap's lock, like the rest of this group */
+	bool keeps_all; /**< it is owed every logged row, of each version that it matches */
+	bool has_type;  /**< it announces a TypeObject */
+	bool repairs;   /**< it resumes only streams */
+	bool left;      /**< under the tap's lock, like the rest of this group */
 	bool has_announced;
 	struct apus_feed_request *announced;
 	struct added *added; /**< to its watch list, since `keys` were taken */
@@ -68,6 +84,22 @@ struct client {
 	bool has_jumped;             /**< the feed has a row behind a hole */
 	struct heard heard;          /**< as the feed has sent it */
 
+	/* holdings.c */
+	void *holdings;          /**< a tsearch() tree */
+	int64_t holdings_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
+	bool has_asked;          /**< through this feed */
+	bool takes_ranges;       /**< the reader answers, and takes APUS_FEED_OPERAND */
+
+	/* versions.c */
+	struct verdict *verdicts;
+
+	/* reports.c */
+	struct apus_feed_range unsuited; /**< that is yet to be reported; first 0: none */
+	struct successor successors[SUCCESSORS_MAX]; /**< the latest that it has, and live ones */
+	struct apus_feed_range
+		unknown;  /**< its latest origin that the store lacks; first 0: none */
+	uint32_t surveys; /**< counts the calls of reports_begin() */
+
 	/* walk.c */
 	int64_t after_id;
 	void *cursors; /**< a tsearch() tree */
@@ -78,8 +110,9 @@ struct client {
 	/* log.c */
 	struct apus_feed_request *request;
 	bool has_sought;
-	bool owes_end;      /**< APUS_FEED_CAUGHT_UP is due */
-	int64_t removed_id; /**< of the file, when the reader was last told */
+	bool owes_end;       /**< APUS_FEED_CAUGHT_UP is due */
+	int64_t reported_id; /**< reports_end() has covered the origins that end up to here */
+	int64_t removed_id;  /**< of the file, when the reader was last told */
 };
 
 /** True if the reader's QoS matches the shelf's. A reader of another type never matches, but a program
@@ -92,6 +125,8 @@ struct cursor {
 	int64_t seq;
 	bool has_begun;   /**< the origins that precede it have been sent */
 	bool was_standby; /**< the last row had ROW_STANDBY */
+	uint32_t survey;  /**< the last in which reports.c has checked the origin's order */
+	struct apus_range covered; /**< see APUS_FEED_COVERED */
 };
 
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */
@@ -106,8 +141,42 @@ const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *
 struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin);
 /** Forgets the cursors, and goes on behind a row. */
 void walk_reset(struct client *c, int64_t after_id);
-/** The last number of an origin that the request names; 0 or, for a repair, INT64_MAX if it names none. */
+
+/** The number of an origin up to which the reader wants no row. */
 int64_t walk_requested(const struct client *c, const struct apus_guid *origin);
+/** Asks the reader what it has, through the feed. Returns false while the answer is awaited. */
+bool holdings_update(struct client *c);
+bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_t seq);
+/** Visits the first range of each origin that the reader has. */
+void holdings_visit(struct client *c,
+		    void (*visit)(struct client *c, const struct apus_feed_range *range));
+/** True if a repair covers every stream, and not only those that the reader has begun. */
+bool holdings_wants_all_streams(const struct client *c);
+void holdings_free(struct client *c);
+
+/** A shelf whose type has yet to be compared with the reader's, or NULL. */
+const struct shelf *versions_unknown(const struct client *c);
+/** Compares that type, with c->feed. Returns 0, APUS_EAGAIN while the reader's type is awaited, or an error. */
+int versions_probe(struct client *c);
+/** True if the reader matches the shelf's QoS and, as far as is known, its type. */
+bool versions_fit(const struct client *c, const struct shelf *shelf);
+/** True if a round of an ordinary reader has a feed for this shelf. */
+bool versions_has_feed(const struct client *c, const struct shelf *shelf);
+/** True for a shelf of the reader's topic and partitions. */
+bool versions_concern(const struct client *c, const struct shelf *shelf);
+void versions_free(struct client *c);
+
+/** Finds the successors, once holdings_update() is done. */
+void reports_begin(struct client *c);
+/** Queues the notes that precede a row. Returns false if the reader cannot read the row. */
+bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row);
+/** The reader of a round has got that row or is not owed it, and no later round need offer it. */
+void reports_cover(struct client *c, const struct row *row);
+/** Ends a step. */
+void reports_flush(struct client *c);
+/** Queues the notes that follow the last row, for the origins with rows above `after_id`. Returns false
+ *  while other stores may yet supply missing rows. */
+bool reports_end(struct client *c, int64_t after_id);
 
 /** Keeps the keys that a reader's announcement adds, if it is new. Under the tap's lock. */
 void added_note(struct client *c, const struct apus_endpoint_info *reader);

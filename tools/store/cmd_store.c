@@ -10,7 +10,7 @@
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/record/words.h"
-#include "tools/store/store.h"
+#include "tools/store/watchdog.h"
 
 #define DISPOSED_NS (86400000 * NS_PER_MS)
 /* With its indices, a file needs some room before it holds any sample. */
@@ -52,6 +52,7 @@ struct service {
 	struct store store;
 	struct values values;
 	struct session session;
+	struct watchdog watchdog;
 };
 
 static int serve(struct service *s, uint32_t max_sample_bytes)
@@ -70,11 +71,16 @@ static int serve(struct service *s, uint32_t max_sample_bytes)
 	rc = store_start(store, max_sample_bytes, s->session.has_servers);
 	if (rc != EXIT_DONE)
 		return rc;
+	if (watchdog_start(&s->watchdog, store) != EXIT_DONE) {
+		store_stop(store);
+		return EXIT_FAILED;
+	}
 	session_report(&s->session, &s->values.session);
 	fprintf(stderr, "serving %s with %" PRId64 " sample%s\n", s->values.path, count,
 		count == 1 ? "" : "s");
 	while (!store->database.failed && !s->session.stopped)
 		session_wait(&s->session, tap_fd(store->tap), store_poll(store));
+	watchdog_stop(&s->watchdog);
 	if (store->database.failed)
 		complain("the store stops; its file holds what it has acknowledged");
 	return store_stop(store);

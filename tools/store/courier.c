@@ -4,7 +4,7 @@
  *
  * An ordinary reader is served in rounds: when it joins, when a writer leaves, and when writers have
  * stopped replacing each other's values. Keys that it adds to its watch list get a round of their own. It
- * gets a feed for each shelf, until it has acknowledged the rows. A reader that resumes keeps one feed.
+ * gets the feeds of versions.c, each until it has acknowledged the rows. A reader that resumes keeps one feed.
  * A slow reader holds up only its own feed.
  *
  * A reader that gets nothing because its QoS is incompatible is shown a feed for a moment: a *notice*.
@@ -38,6 +38,8 @@
 static void free_client(struct client *c)
 {
 	walk_reset(c, 0);
+	holdings_free(c);
+	versions_free(c);
 	added_free(&c->added);
 	added_free(&c->keys);
 	stream_fini(&c->stream);
@@ -64,6 +66,9 @@ static struct client *make_client(struct store *store, const struct apus_graph_e
 	c->joined_ns = session_now_ns();
 	c->takes_identities = resumes || apus_endpoint_info_takes_identities(e);
 	c->repairs = resumes && request->time_ns == INT64_MAX;
+	c->keeps_all = resumes || (c->takes_identities && e->qos->reliability == APUS_RELIABLE &&
+				   e->qos->history == APUS_KEEP_ALL);
+	c->has_type = e->minimal_hash != NULL;
 	c->served = -1;
 	c->resumes = c->has_announced = resumes;
 	c->due_ns = resumes ? 0 : store->discovered_ns;
@@ -194,7 +199,7 @@ void courier_on_writer(struct store *store, const struct writer_state *w)
 
 	tap_lock(store->tap);
 	for (struct client *c = store->clients; c; c = c->next) {
-		if (!client_suits(c, w->shelf))
+		if (c->keeps_all ? !versions_concern(c, w->shelf) : !client_suits(c, w->shelf))
 			continue;
 		if (w->late_seq)
 			note_filled(c, &w->last.guid, w->late_seq);
@@ -210,12 +215,7 @@ void courier_on_writer(struct store *store, const struct writer_state *w)
 /* Partitions keep endpoints apart on purpose, so only other policies are worth a notice. */
 static bool conflicts(const struct client *c, const struct shelf *shelf)
 {
-	struct apus_qos placed = shelf->stream.qos;
-
-	placed.partitions = c->requested.partitions;
-	placed.partition_count = c->requested.partition_count;
-	return strcmp(shelf->stream.topic, c->stream.topic) == 0 && !client_suits(c, shelf) &&
-	       apus_qos_mismatch(&shelf->stream.qos, &placed) != APUS_POLICY_PARTITION;
+	return versions_concern(c, shelf) && !client_suits(c, shelf);
 }
 
 static bool has_type_of(const struct client *c, const struct shelf *shelf)
@@ -234,7 +234,7 @@ static void enter(struct client *c, enum phase phase, int64_t duration_ns)
 
 static const struct shelf *shelf_from(const struct client *c, const struct shelf *shelf)
 {
-	while (shelf && !(c->is_notice ? conflicts(c, shelf) : client_suits(c, shelf)))
+	while (shelf && !(c->is_notice ? conflicts(c, shelf) : versions_has_feed(c, shelf)))
 		shelf = shelf->next;
 	return shelf;
 }
@@ -267,15 +267,29 @@ static void search_from(struct client *c, const struct shelf *shelf)
 	enter(c, c->shelf ? SEARCHING : IDLE, 0);
 }
 
-/* The one feed of a reader that resumes has the newest version of the reader's type. */
-static const struct shelf *first_shelf(const struct client *c)
+/* The first shelf that the reader matches, or NULL. */
+static const struct shelf *first_fitting(const struct client *c)
+{
+	const struct shelf *shelf = c->store->database.shelves;
+
+	while (shelf && !versions_fit(c, shelf))
+		shelf = shelf->next;
+	return shelf;
+}
+
+/* Probes the next type that is not known, or else searches the shelves. */
+static void open_round(struct client *c)
 {
 	const struct shelf *first = c->store->database.shelves;
 
-	for (const struct shelf *s = first; s && c->resumes; s = s->next)
-		if (client_suits(c, s) && has_type_of(c, s))
-			first = s;
-	return first;
+	for (const struct shelf *s = first; s; s = s->next)
+		c->round.last_shelf_id = s->id;
+	feed_close(&c->feed);
+	c->shelf = c->round.repeats ? NULL : versions_unknown(c);
+	if (c->shelf)
+		enter(c, PROBING, 0);
+	else
+		search_from(c, first);
 }
 
 static void begin_round(struct client *c)
@@ -287,8 +301,8 @@ static void begin_round(struct client *c)
 	c->due_ns = INT64_MAX;
 	c->due_id = c->resumes ? 0 : INT64_MAX;
 	c->is_urgent = c->is_notice = c->has_sought = c->must_restart = false;
-	c->removed_id = 0;
-	search_from(c, first_shelf(c));
+	c->removed_id = c->reported_id = 0;
+	open_round(c);
 }
 
 static void begin_repeats(struct client *c)
@@ -296,7 +310,7 @@ static void begin_repeats(struct client *c)
 	c->round =
 		(struct round){0, c->store->database.last_id, c->round.to_ns, c->round.to_ns, true};
 	c->is_notice = false;
-	search_from(c, c->store->database.shelves);
+	open_round(c);
 }
 
 /* A reader that drops duplicates gets the round again. */
@@ -316,7 +330,7 @@ static void give_up(struct client *c, const char *why)
 			plan_round(c, c->round.after_id, RETRY_NS, true);
 		}
 	}
-	search_from(c, c->is_notice || c->resumes ? NULL : c->shelf->next);
+	search_from(c, c->is_notice || c->resumes || c->phase == PROBING ? NULL : c->shelf->next);
 }
 
 /* ---- feeds ---- */
@@ -327,7 +341,8 @@ static void create_feed(struct client *c)
 
 	queue_clear(&c->feed.outbox);
 	c->heard = (struct heard){0};
-	c->has_jumped = false;
+	c->has_jumped = c->has_asked = false;
+	c->holdings_due_ns = 0;
 	c->is_answered = true;
 	if (c->round.repeats)
 		feed_note(&c->feed, APUS_FEED_REPEATS, (struct apus_sample_identity){c->guid, 1},
@@ -345,7 +360,7 @@ static void create_feed(struct client *c)
 
 static void search(struct client *c)
 {
-	if (!c->resumes && values_fill(c))
+	if (!c->resumes && values_fill(c) && queue_is_empty(&c->feed.outbox))
 		search_from(c, c->shelf->next);
 	else if (c->resumes || !queue_is_empty(&c->feed.outbox))
 		create_feed(c);
@@ -389,13 +404,22 @@ static int64_t step(struct client *c)
 	const bool is_over = session_now_ns() >= c->phase_end_ns;
 	int rc;
 
-	if (c->must_restart)
+	if (c->must_restart || (c->resumes && c->phase > PROBING && versions_unknown(c)))
 		begin_round(c);
 	if (c->phase >= SENDING && feed_is_interrupted(&c->feed))
 		give_up(c, "its match was interrupted");
 	switch (c->phase) {
 	case IDLE:
 		return added_take(c) && c->keys_due_ns < c->due_ns ? c->keys_due_ns + 1 : c->due_ns;
+	case PROBING:
+		rc = versions_probe(c);
+		if (rc == APUS_EAGAIN)
+			return feed_soon(&c->feed);
+		if (rc == 0)
+			open_round(c);
+		else
+			give_up(c, apus_last_error(rc));
+		break;
 	case SEARCHING:
 		search(c);
 		return c->phase == SEARCHING && c->is_held ? feed_soon(&c->feed) : 0;
@@ -430,24 +454,19 @@ static int64_t step(struct client *c)
 /* A reader that resumes waits for the first shelf of its topic and type. */
 static bool is_due(const struct client *c)
 {
-	const struct shelf *shelf;
-
 	if (c->due_ns != INT64_MAX || !c->resumes)
 		return session_now_ns() >= c->due_ns;
-	shelf = first_shelf(c);
-	return shelf && client_suits(c, shelf) && has_type_of(c, shelf);
+	return first_fitting(c);
 }
 
 /* The reader itself sees when a request has been answered. */
 static void publish_served(struct client *c)
 {
-	const struct shelf *shelf = c->store->database.shelves;
+	const struct shelf *shelf = first_fitting(c);
 	const bool is_done = (c->resumes || (c->has_had_all && !c->is_urgent && !c->keys &&
 					     (c->phase == IDLE || c->is_notice))) &&
 			     mirror_safe_id(c->store, c->stream.topic) == INT64_MAX;
 
-	while (shelf && !(client_suits(c, shelf) && has_type_of(c, shelf)))
-		shelf = shelf->next;
 	tap_lock(c->store->tap);
 	c->served = is_done ? shelf != NULL : -1;
 	tap_unlock(c->store->tap);

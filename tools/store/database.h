@@ -13,6 +13,7 @@
 
 #include <apus/store.h>
 
+#include "base/ranges.h"
 #include "tools/record/catalog.h"
 #include "tools/record/stream.h"
 
@@ -129,6 +130,8 @@ struct database {
 	int64_t file_id;         /**< random */
 	int64_t removed_id;      /**< retention has passed the rows up to here */
 	int64_t locked_since_ns; /* monotonic; 0: the last transaction could begin */
+	_Atomic int64_t
+		busy_since_ns; /**< monotonic: the start of a call into SQLite; 0: none runs */
 	bool has_warned, failed;
 };
 
@@ -152,6 +155,8 @@ int database_back_up(const char *path, const char *copy_path);
 /** The shelf for a stream; a new one if need be. `type` may be NULL. NULL after a complaint. */
 struct shelf *database_shelf(struct database *d, const struct stream *stream,
 			     const struct apus_type *type);
+/** Either type may be NULL. */
+bool database_same_type(const struct apus_type *a, const struct apus_type *b);
 void database_set_gap(struct database *d, struct shelf *shelf, int64_t gap_id);
 
 /* ---- origins.c ---- */
@@ -168,6 +173,9 @@ bool database_holds(struct database *d, struct origin *edited, int64_t seq);
 bool database_cover(struct database *d, struct origin *edited, int64_t from, int64_t seq);
 /** An origin's first span that ends above `seq`. */
 struct span database_span_above(struct database *d, const struct origin *origin, int64_t seq);
+/** The first range above `after_seq` that exists, and that the store cannot serve. */
+struct apus_range database_missing(struct database *d, const struct origin *origin,
+				   int64_t after_seq);
 /** Visits the origins of a shelf's place that have had a row above `after_id`, by their first eras. */
 void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
 			    void (*visit)(void *user, const struct origin *origin), void *user);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -102,9 +103,20 @@ static bool fail(struct database *d)
 	return false;
 }
 
+static void set_busy(struct database *d, int64_t since_ns)
+{
+	/* Relaxed: watchdog.c reads nothing else. */
+	atomic_store_explicit(&d->busy_since_ns, since_ns, memory_order_relaxed);
+}
+
 static bool execute(struct database *d, const char *sql)
 {
-	return sqlite3_exec(d->db, sql, NULL, NULL, NULL) == SQLITE_OK || fail(d);
+	int rc;
+
+	set_busy(d, session_now_ns());
+	rc = sqlite3_exec(d->db, sql, NULL, NULL, NULL);
+	set_busy(d, 0);
+	return rc == SQLITE_OK || fail(d);
 }
 
 sqlite3_stmt *sql_statement(struct database *d, const char *sql, const int64_t *numbers,
@@ -142,8 +154,11 @@ void sql_read_id(sqlite3_stmt *s, int column, void *id_out)
 
 bool sql_next(struct database *d, sqlite3_stmt *s)
 {
-	const int rc = d->failed ? SQLITE_DONE : sqlite3_step(s);
+	int rc;
 
+	set_busy(d, session_now_ns());
+	rc = d->failed ? SQLITE_DONE : sqlite3_step(s);
+	set_busy(d, 0);
 	if (rc == SQLITE_ROW)
 		return true;
 	if (rc != SQLITE_DONE)

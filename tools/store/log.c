@@ -77,13 +77,18 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	const bool follows = id.seq - 1 == cursor->seq;
 	const bool is_gapless = row->log == ROW_GAPLESS && !(follows && cursor->was_standby);
 
+	if (c->repairs && !row->log && !c->store->depth)
+		return true;
 	if (row->log && !follows) {
 		const struct origin o = database_origin(&c->store->database, shelf, &id.guid);
 
+		reports_flush(c);
 		c->has_jumped |= id.seq - 1 > o.removed_seq;
 		if (o.removed_seq > cursor->seq)
 			note_removed(c, &o);
 	}
+	if (!reports_row(c, shelf, row))
+		return true;
 	if (row->id == shelf->gap_id)
 		feed_note(&c->feed, APUS_FEED_RESTORED, id, INT64_MIN);
 	if (row->flags & ROW_STANDBY)
@@ -108,20 +113,24 @@ static bool has_heard(const struct client *c, struct apus_sample_identity id)
 	return keeper_is_live(keeper_find(c->store, &id.guid));
 }
 
-/* Skips what a new request has. A repair may name another stream than before. */
+static void skip_held(struct client *c, const struct apus_feed_range *held)
+{
+	const struct apus_sample_identity id = {held->origin, held->last};
+	struct cursor *cursor = walk_cursor(c, &id.guid);
+
+	if (cursor)
+		raise_to(&cursor->seq, walk_requested(c, &id.guid));
+	if (!c->repairs && !c->after_id && !has_heard(c, id))
+		feed_note(&c->feed, APUS_FEED_LACKS, id, INT64_MIN);
+}
+
+/* Skips what the reader has at a new request. A repair may name another stream than before. */
 static void seek(struct client *c)
 {
-	if (c->repairs)
+	if (c->repairs && !(holdings_wants_all_streams(c) && c->after_id))
 		walk_reset(c, 0);
-	for (uint32_t i = 0; i < c->request->count; i++) {
-		const struct apus_sample_identity id = c->request->last[i];
-		struct cursor *cursor = walk_cursor(c, &id.guid);
-
-		if (cursor)
-			raise_to(&cursor->seq, id.seq);
-		if (!c->repairs && !c->after_id && !has_heard(c, id))
-			feed_note(&c->feed, APUS_FEED_LACKS, id, INT64_MIN);
-	}
+	holdings_visit(c, skip_held);
+	reports_begin(c);
 	if (c->repairs || !c->after_id)
 		survey(c, 0, tell_removed);
 	raise_to(&c->after_id, survey(c, c->after_id, find_start));
@@ -131,10 +140,12 @@ static void seek(struct client *c)
 static bool replay(struct client *c)
 {
 	struct database *d = &c->store->database;
+	bool is_done;
 
 	/* The other stores may have what the request names. */
-	c->is_held = !c->has_sought && (session_now_ns() < c->store->mature_ns ||
-					mirror_safe_id(c->store, c->stream.topic) == 0);
+	c->is_held = !c->has_sought &&
+		     (session_now_ns() < c->store->mature_ns ||
+		      mirror_safe_id(c->store, c->stream.topic) == 0 || !holdings_update(c));
 	if (c->is_held)
 		return false;
 	if (c->after_id && d->removed_id > c->removed_id && d->removed_id > c->after_id)
@@ -143,9 +154,11 @@ static bool replay(struct client *c)
 	if (!c->has_sought)
 		seek(c);
 	c->owes_end |= walk_shelf_from(c, d->shelves, c->after_id) != NULL;
-	if (!walk_step(c, d->last_id, add_row))
+	is_done = walk_step(c, d->last_id, add_row);
+	reports_flush(c);
+	if (!is_done || (c->owes_end && !reports_end(c, c->reported_id)))
 		return false;
-	c->after_id = d->last_id;
+	c->after_id = c->reported_id = d->last_id;
 	if (c->owes_end || c->due_id != INT64_MAX)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP,
 			  (struct apus_sample_identity){.seq = c->request->number}, INT64_MIN);

@@ -108,6 +108,19 @@ struct span database_span_above(struct database *d, const struct origin *origin,
 	return span.last_seq > seq ? span : select_span(d, span_after, origin, seq);
 }
 
+struct apus_range database_missing(struct database *d, const struct origin *origin,
+				   int64_t after_seq)
+{
+	struct span span;
+
+	raise_to(&after_seq, origin->removed_seq);
+	while ((span = database_span_above(d, origin, after_seq)).first_seq &&
+	       span.first_seq - 1 <= after_seq)
+		after_seq = span.last_seq;
+	return span.first_seq ? apus_range_of(after_seq + 1, span.first_seq - 1)
+			      : (struct apus_range){0};
+}
+
 /* ---- origins ---- */
 
 /* The numbers of struct origin, in the order of the columns behind the GUID. */

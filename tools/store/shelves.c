@@ -100,7 +100,7 @@ static bool save_shelf(struct database *d, const struct shelf *shelf)
 	return !d->failed;
 }
 
-static bool same_type(const struct apus_type *a, const struct apus_type *b)
+bool database_same_type(const struct apus_type *a, const struct apus_type *b)
 {
 	return a == b ||
 	       (a && b && a->type_information_bytes == b->type_information_bytes &&
@@ -114,7 +114,7 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 	struct shelf *shelf;
 
 	for (shelf = d->shelves; shelf; shelf = shelf->next) {
-		if (same_type(shelf->type, type) && stream_equal(&shelf->stream, stream))
+		if (database_same_type(shelf->type, type) && stream_equal(&shelf->stream, stream))
 			return shelf;
 		/* TRANSIENT samples must not displace those that are to outlast the store. */
 		if (stream_same_place(&shelf->stream, stream) &&

@@ -2,7 +2,7 @@
 /*
  * What an ordinary durable reader gets in one round; see client.h.
  *
- * A reader that takes identities drops what it has, so it gets the rows of every writer that has left.
+ * A reader that takes identities gets the rows of every writer that has left, except for those that it has.
  * It also gets the values that have replaced another writer's, to put live writers in order. Any other
  * reader gets only the instances whose latest writer was gone, or already silent, when it joined.
  */
@@ -18,7 +18,8 @@ static bool is_owed_by_identity(const struct client *c, const struct row *row,
 				const struct source *own)
 {
 	if (!own || c->round.is_whole || (keeper_is_live(own) && !sends_itself(c, own)) ||
-	    (row->heard.count && row->log == ROW_VALUE && c->requested.ownership != APUS_EXCLUSIVE))
+	    (row->heard.count && (!row->log || row->sample.kind & APUS_DISPOSE) &&
+	     c->requested.ownership != APUS_EXCLUSIVE))
 		return true;
 	/* The stream's only writer may be frozen or dead, and a new reader waits for no lease. */
 	if (row->log && c->round.from_ns == 0 && apus_guid_is_stream(&row->sample.writer))
@@ -41,19 +42,52 @@ static bool is_owed_by_time(const struct client *c, const struct row *row, const
 	       w->silent_ns <= c->joined_ns;
 }
 
-/* An instance is served from the shelf of its latest row, and from its last dispose on. */
-static bool is_owed(const struct client *c, const struct row *row, const struct source *own)
+/* A reliable reader would take any row of a stream's log that is left out for a hole. */
+static bool is_of_whole_stream(const struct client *c, const struct row *row)
 {
-	struct database *d = &c->store->database;
+	return row->log && c->takes_identities && c->requested.reliability == APUS_RELIABLE &&
+	       apus_guid_is_stream(&row->sample.writer);
+}
+
+/* True if a row that the reader has comes again, because it replaces what another writer may yet send. */
+static bool restores_order(const struct client *c, const struct shelf *shelf, const struct row *row)
+{
 	const struct row *latest;
 
-	if ((row->sample.key_only && !(row->sample.kind & APUS_DISPOSE)) ||
-	    (c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)))
+	if (!row->heard.count || !row->log)
+		return row->heard.count;
+	if (c->round.from_ns || (c->keeps_all && !(row->sample.kind & APUS_DISPOSE)) ||
+	    is_of_whole_stream(c, row))
 		return false;
-	latest = database_latest(d, c->shelf, row->instance);
-	return latest && latest->shelf == row->shelf &&
+	latest = database_latest(&c->store->database, shelf, row->instance);
+	return latest && latest->id == row->id;
+}
+
+/* An instance is served from its last dispose on. Only a log spans the versions of a topic. */
+static bool is_owed(const struct client *c, const struct shelf *shelf, const struct row *row,
+		    const struct source *own)
+{
+	struct database *d = &c->store->database;
+	const bool is_logged = row->log && c->keeps_all;
+	const struct row *latest;
+
+	if ((c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)) ||
+	    (holdings_has(c, &row->sample.writer, row->sample.seq) &&
+	     !restores_order(c, shelf, row)))
+		return false;
+	if (is_of_whole_stream(c, row))
+		return true;
+	if (row->sample.key_only && !(row->sample.kind & APUS_DISPOSE))
+		return false;
+	/* These rows overtake the writer's own history, which hides nothing. */
+	if (is_logged && c->takes_ranges && keeper_is_live(own))
+		return true;
+	latest = database_latest(d, shelf, row->instance);
+	return latest &&
+	       (latest->shelf == row->shelf ||
+		(row->log && c->requested.history == APUS_KEEP_ALL)) &&
 	       (c->takes_identities || is_owed_by_time(c, row, latest, own)) &&
-	       (latest->id == row->id || !database_is_disposed(d, c->shelf, row));
+	       (latest->id == row->id || !database_is_disposed(d, shelf, row));
 }
 
 /* A live writer repeats its own values, but it may die first. The reader drops the second copy. */
@@ -86,12 +120,16 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
 	struct queued item = {row->sample};
 
-	(void)shelf;
 	(void)cursor;
+	if (!reports_row(c, shelf, row))
+		return c->phase != SEARCHING || !c->unsuited.first;
+	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
+		reports_cover(c, row);
 	if (row->flags & ROW_STANDBY ||
-	    (c->round.repeats ? !is_repeated(c, row) : !is_owed(c, row, own)))
+	    (c->round.repeats ? !is_repeated(c, row) : !is_owed(c, shelf, row, own)))
 		return true;
-	item.sample.kind &= APUS_DISPOSE;
+	if (!is_of_whole_stream(c, row))
+		item.sample.kind &= APUS_DISPOSE;
 	if (c->takes_identities) {
 		send_heard(c, &row->heard);
 		item.detail = APUS_FEED_VALUE + row->heard.count +
@@ -105,5 +143,17 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 
 bool values_fill(struct client *c)
 {
-	return walk_step(c, c->round.last_id, add_row);
+	bool is_done;
+
+	if (c->phase != SEARCHING && !c->has_asked && !c->round.repeats) {
+		c->is_held = !holdings_update(c);
+		if (c->is_held)
+			return false;
+		reports_begin(c);
+		/* The cursors begin anew, behind what the reader has. */
+		walk_reset(c, c->after_id);
+	}
+	is_done = walk_step(c, c->round.last_id, add_row);
+	reports_flush(c);
+	return is_done && (c->round.repeats || reports_end(c, c->round.after_id));
 }

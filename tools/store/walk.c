@@ -27,25 +27,11 @@ struct step {
 	uint32_t rows_left;
 };
 
-bool client_suits(const struct client *c, const struct shelf *shelf)
-{
-	return strcmp(shelf->stream.topic, c->stream.topic) == 0 &&
-	       apus_qos_mismatch(&shelf->stream.qos, &c->requested) == APUS_POLICY_NONE;
-}
-
 /* ---- cursors ---- */
 
 static int compare_guids(const void *a, const void *b)
 {
 	return memcmp(a, b, sizeof(struct apus_guid));
-}
-
-int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
-{
-	for (uint32_t i = 0; c->request && i < c->request->count; i++)
-		if (same_guid(&c->request->last[i].guid, origin))
-			return c->request->last[i].seq;
-	return c->repairs ? INT64_MAX : 0;
 }
 
 struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
@@ -74,18 +60,6 @@ void walk_reset(struct client *c, int64_t after_id)
 }
 
 /* ---- rows by id ---- */
-
-const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *shelf,
-				    int64_t after_id)
-{
-	for (; shelf; shelf = shelf->next)
-		if (shelf->last_id > after_id &&
-		    (shelf == c->shelf ||
-		     (c->resumes && client_suits(c, shelf) &&
-		      strcmp(shelf->stream.type_name, c->shelf->stream.type_name) == 0)))
-			break;
-	return shelf;
-}
 
 static bool take_id(void *id_out, const struct row *row)
 {

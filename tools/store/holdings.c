@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a reader has, by its request and by its answer to apus_feed_holdings(); see client.h. */
+#include "tools/store/client.h"
+
+#include <search.h>
+#include <stdlib.h>
+
+#include "tools/common/session.h"
+
+/* A reader that has not answered by then gets samples again, which it drops. */
+#define ANSWER_NS (1500 * NS_PER_MS)
+
+struct holding {
+	struct apus_guid origin;
+	struct apus_ranges ranges;
+	int64_t time_ns;
+};
+
+static int compare_origins(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct apus_guid));
+}
+
+static struct holding *find(const struct client *c, const struct apus_guid *origin)
+{
+	struct holding **node = tfind(origin, &c->holdings, compare_origins);
+
+	return node ? *node : NULL;
+}
+
+/* Without memory the range is left out. */
+static void add(struct client *c, const struct apus_feed_range *range)
+{
+	struct holding *h = find(c, &range->origin);
+
+	if (!h && (h = malloc(sizeof(*h)))) {
+		*h = (struct holding){range->origin, .time_ns = INT64_MIN};
+		if (!tsearch(h, &c->holdings, compare_origins)) {
+			free(h);
+			return;
+		}
+	}
+	if (h && apus_ranges_add(&h->ranges, range->first, range->last))
+		raise_to(&h->time_ns, range->time_ns);
+}
+
+static void free_holding(void *holding)
+{
+	apus_ranges_fini(&((struct holding *)holding)->ranges);
+	free(holding);
+}
+
+void holdings_free(struct client *c)
+{
+	tdestroy(c->holdings, free_holding);
+	c->holdings = NULL;
+}
+
+bool holdings_update(struct client *c)
+{
+	const struct apus_feed_range *ranges = NULL;
+	int count = 0;
+
+	/* A request with room left names all that the reader has. */
+	if (c->takes_identities &&
+	    (!c->has_asked || c->request->count == APUS_FEED_REQUEST_WRITERS)) {
+		count = apus_feed_holdings(c->feed.writer, &ranges);
+		c->takes_ranges = count != APUS_ENOTSUP;
+		if (!c->holdings_due_ns)
+			c->holdings_due_ns = session_deadline(ANSWER_NS);
+		if (count == APUS_EAGAIN && session_now_ns() < c->holdings_due_ns)
+			return false;
+	}
+	c->holdings_due_ns = 0;
+	c->has_asked = true;
+	holdings_free(c);
+	for (int i = 0; i < count; i++)
+		add(c, &ranges[i]);
+	for (uint32_t i = 0; c->request && i < c->request->count; i++)
+		add(c, &(struct apus_feed_range){c->request->last[i].guid, 1,
+						 c->request->last[i].seq, INT64_MIN});
+	return true;
+}
+
+bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_t seq)
+{
+	const struct holding *h = find(c, origin);
+
+	return h && apus_ranges_has(&h->ranges, seq);
+}
+
+bool holdings_wants_all_streams(const struct client *c)
+{
+	return c->takes_ranges && c->requested.durability != APUS_VOLATILE;
+}
+
+int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
+{
+	const struct holding *h = find(c, origin);
+	struct origin o;
+
+	if (c->repairs && !(apus_guid_is_stream(origin) && (h || holdings_wants_all_streams(c))))
+		return INT64_MAX;
+	if (!h || !apus_ranges_has(&h->ranges, 1))
+		return 0;
+	if (c->resumes)
+		return h->ranges.at[0].last;
+	/* values.c may send a row again, to put writers in order. */
+	o = database_origin(&c->store->database, c->shelf, origin);
+	return c->round.from_ns && !c->round.repeats && o.heard_seq && !o.depth
+		       ? h->ranges.at[0].last
+		       : 0;
+}
+
+struct visitor {
+	struct client *client;
+	void (*visit)(struct client *c, const struct apus_feed_range *range);
+};
+
+static void visit_node(const void *node, VISIT order, void *visitor)
+{
+	const struct holding *h = *(const struct holding *const *)node;
+	const struct visitor *v = visitor;
+
+	if ((order == postorder || order == leaf) && h->ranges.count)
+		v->visit(v->client, &(struct apus_feed_range){h->origin, h->ranges.at[0].first,
+							      h->ranges.at[0].last, h->time_ns});
+}
+
+void holdings_visit(struct client *c,
+		    void (*visit)(struct client *c, const struct apus_feed_range *range))
+{
+	twalk_r(c->holdings, visit_node, &(struct visitor){c, visit});
+}

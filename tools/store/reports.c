@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What a reader is told beside the rows; see client.h. The store names the ranges that it lacks or that the
+ * reader cannot read, and the origins that come out of order. The reader knows what it has had from
+ * elsewhere, and so decides what to report.
+ */
+#include "tools/store/client.h"
+
+#include "tools/store/mirror.h"
+
+static void note_pair(struct client *c, unsigned tag, struct apus_sample_identity operand,
+		      struct apus_sample_identity id, int64_t time_ns)
+{
+	/* A search only finds out whether a feed is needed. */
+	if (c->takes_ranges || c->phase == SEARCHING) {
+		feed_note(&c->feed, APUS_FEED_OPERAND, operand, INT64_MIN);
+		feed_note(&c->feed, tag, id, time_ns);
+	} else if (c->resumes && tag != APUS_FEED_PRECEDES) {
+		/* An older reader counts what it has heard of, and has not got, as lost. */
+		feed_note(&c->feed, APUS_FEED_PROGRESS, id, time_ns);
+	}
+}
+
+static void note_range(struct client *c, unsigned tag, struct apus_feed_range r)
+{
+	note_pair(c, tag, (struct apus_sample_identity){r.origin, r.first},
+		  (struct apus_sample_identity){r.origin, r.last}, r.time_ns);
+}
+
+/* ---- the order of origins ---- */
+
+/* The record of an origin in a place of the reader's. Its heard_seq is 0 if there is none. */
+static struct origin find_origin(const struct client *c, const struct apus_guid *guid)
+{
+	struct database *d = &c->store->database;
+	struct origin o = {0};
+
+	for (const struct shelf *s = d->shelves; s && !o.heard_seq; s = s->next)
+		if (versions_concern(c, s))
+			o = database_origin(d, s, guid);
+	return o;
+}
+
+static void note_latest(struct client *c, const struct origin *o)
+{
+	if (!o->depth && o->first_era > c->successors[0].since)
+		c->successors[0] = (struct successor){o->guid, o->first_era};
+}
+
+static void note_held(struct client *c, const struct apus_feed_range *held)
+{
+	const struct origin o = find_origin(c, &held->origin);
+
+	if (o.heard_seq)
+		note_latest(c, &o);
+	else if (!c->unknown.first || held->time_ns > c->unknown.time_ns)
+		c->unknown = *held;
+}
+
+/* The reader may get a live writer's first sample at any time after its answer. */
+void reports_begin(struct client *c)
+{
+	const struct source *s;
+	size_t count = 1;
+
+	if (!c->takes_ranges)
+		return;
+	c->surveys++;
+	c->unknown.first = 0;
+	memset(c->successors, 0, sizeof(c->successors));
+	holdings_visit(c, note_held);
+	tap_lock(c->store->tap);
+	s = tap_sources(c->store->tap);
+	tap_unlock(c->store->tap);
+	for (; s && count < SUCCESSORS_MAX; s = s->next)
+		if (!s->is_of_store && keeper_is_live(s) &&
+		    s->stream.qos.history == APUS_KEEP_ALL &&
+		    strcmp(s->stream.topic, c->stream.topic) == 0)
+			c->successors[count++] =
+				(struct successor){s->origin, find_origin(c, &s->origin).first_era};
+}
+
+static void note_precedes(struct client *c, const struct origin *o, struct apus_guid later)
+{
+	if (!same_guid(&o->guid, &later))
+		note_pair(c, APUS_FEED_PRECEDES, (struct apus_sample_identity){later, 1},
+			  (struct apus_sample_identity){o->guid, 1}, INT64_MIN);
+}
+
+/* Only source times can place an origin that this store has never heard. */
+static void check_order(struct client *c, const struct origin *o)
+{
+	for (const struct successor *s = c->successors; s < c->successors + SUCCESSORS_MAX; s++)
+		if (s->since > o->last_era)
+			note_precedes(c, o, s->origin);
+	if (c->unknown.first && c->unknown.time_ns > o->last_time_ns)
+		note_precedes(c, o, c->unknown.origin);
+	note_latest(c, o);
+}
+
+/* ---- ranges ---- */
+
+/* A writer's samples may have expired before any store has heard it. */
+static struct apus_range first_missing(struct client *c, const struct shelf *shelf,
+				       const struct origin *o, int64_t after_seq)
+{
+	if (!c->takes_identities || c->requested.reliability != APUS_RELIABLE || o->depth ||
+	    after_seq >= o->heard_seq || shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+		return (struct apus_range){0};
+	return database_missing(&c->store->database, o, after_seq);
+}
+
+static void note_missing(struct client *c, const struct shelf *shelf, const struct origin *o,
+			 int64_t after_seq, int64_t end_seq, int64_t time_ns)
+{
+	for (struct apus_range r = {.last = after_seq};
+	     (r = first_missing(c, shelf, o, r.last)).first && r.last < end_seq;) {
+		note_range(c, APUS_FEED_MISSING,
+			   (struct apus_feed_range){o->guid, r.first, r.last, time_ns});
+		c->has_jumped = true;
+	}
+}
+
+void reports_flush(struct client *c)
+{
+	if (c->unsuited.first)
+		note_range(c, APUS_FEED_UNSUITED, c->unsuited);
+	c->unsuited.first = 0;
+}
+
+static void add_unsuited(struct client *c, const struct apus_raw_sample *s)
+{
+	struct apus_feed_range *r = &c->unsuited;
+
+	if (!same_guid(&r->origin, &s->writer) || r->last != s->seq - 1)
+		reports_flush(c);
+	*r = (struct apus_feed_range){s->writer, r->first ? r->first : s->seq, s->seq,
+				      s->source_time_ns};
+}
+
+bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	const bool fits = shelf == c->shelf || versions_fit(c, shelf);
+	const struct apus_raw_sample *s = &row->sample;
+	struct cursor *cursor = walk_cursor(c, &s->writer);
+	struct origin o;
+
+	if (fits)
+		reports_flush(c);
+	else if (row->log && !holdings_has(c, &s->writer, s->seq))
+		add_unsuited(c, s);
+	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
+	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
+		return fits;
+	o = database_origin(&c->store->database, shelf, &s->writer);
+	if (cursor->survey != c->surveys)
+		check_order(c, &o);
+	cursor->survey = c->surveys;
+	/* APUS_FEED_NEXT shows the hole by itself. */
+	if (s->seq - 1 > cursor->seq && !(c->resumes && row->log == ROW_GAPLESS))
+		note_missing(c, shelf, &o, cursor->seq, s->seq, s->source_time_ns);
+	return true;
+}
+
+void reports_cover(struct client *c, const struct row *row)
+{
+	struct cursor *cursor = walk_cursor(c, &row->sample.writer);
+
+	if (cursor && !cursor->covered.first)
+		cursor->covered = (struct apus_range){row->sample.seq, row->sample.seq};
+	else if (cursor && cursor->covered.last == row->sample.seq - 1)
+		cursor->covered.last++;
+}
+
+struct ending {
+	struct client *client;
+	const struct shelf *shelf;
+};
+
+static void end_origin(void *ending, const struct origin *o)
+{
+	const struct shelf *shelf = ((struct ending *)ending)->shelf;
+	struct client *c = ((struct ending *)ending)->client;
+	struct cursor *cursor = walk_cursor(c, &o->guid);
+
+	if (!cursor)
+		return;
+	if (cursor->covered.first && c->phase != SEARCHING) {
+		note_range(c, APUS_FEED_COVERED,
+			   (struct apus_feed_range){o->guid, cursor->covered.first,
+						    cursor->covered.last, INT64_MIN});
+		cursor->covered.first = 0;
+	}
+	if (!first_missing(c, shelf, o, cursor->seq).first)
+		return;
+	c->is_held |= mirror_safe_id(c->store, c->stream.topic) != INT64_MAX;
+	if (!c->is_held)
+		note_missing(c, shelf, o, cursor->seq, INT64_MAX, o->last_time_ns);
+}
+
+bool reports_end(struct client *c, int64_t after_id)
+{
+	struct database *d = &c->store->database;
+
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, after_id)); s = s->next)
+		if (versions_fit(c, s))
+			database_visit_origins(d, s, after_id, end_origin, &(struct ending){c, s});
+	return !c->is_held;
+}
