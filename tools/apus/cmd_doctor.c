@@ -14,8 +14,7 @@
 #include "tools/observe/findings.h"
 
 /* JSON may need six bytes for each byte of a finding's text. */
-#define JSON_TEXT_BYTES 8192
-#define EXIT_PROBLEMS   1
+#define EXIT_PROBLEMS 1
 
 struct values {
 	struct session_options session;
@@ -24,22 +23,14 @@ struct values {
 	const char *area; /* of the last finding */
 };
 
-static void print_member(const char *name, const char *text)
-{
-	char json[JSON_TEXT_BYTES];
-
-	printf(",\"%s\":%s", name, text_to_json(text, json, sizeof(json)) < 0 ? "null" : json);
-}
-
 static void print_json(const struct apus_finding *finding, void *user)
 {
 	(void)user;
 	printf("{\"event\":\"finding\",\"ok\":%s", finding->fix ? "false" : "true");
-	print_member("area", finding->area);
-	print_member("subject", finding->subject);
-	print_member("text", finding->text);
-	if (finding->fix)
-		print_member("fix", finding->fix);
+	json_print_member(stdout, "area", finding->area);
+	json_print_member(stdout, "subject", finding->subject);
+	json_print_member(stdout, "text", finding->text);
+	json_print_member(stdout, "fix", finding->fix);
 	puts("}");
 }
 

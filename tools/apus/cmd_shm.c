@@ -163,17 +163,14 @@ static bool print_text(const struct apus_host_row *row, void *user)
 
 static bool print_json(const struct apus_host_row *row, void *user)
 {
-	char name[6 * 256 + 3], program[32], program_json[6 * 32 + 3];
+	char program[32];
 
 	(void)user;
-	if (text_to_json(row->name, name, sizeof(name)) < 0 ||
-	    text_to_json(program_of(row->pid, program, sizeof(program)), program_json,
-			 sizeof(program_json)) < 0)
-		return true;
-	printf("{\"kind\":\"%s\",\"state\":\"%s\",\"%s\":%s,\"pid\":%u,\"program\":%s,\"bytes\":%" PRIu64,
-	       kinds[row->kind], states[row->state],
-	       row->kind == APUS_HOST_PROCESS ? "name" : "topic", name, row->pid, program_json,
-	       row->bytes);
+	printf("{\"kind\":\"%s\",\"state\":\"%s\"", kinds[row->kind], states[row->state]);
+	json_print_member(stdout, row->kind == APUS_HOST_PROCESS ? "name" : "topic", row->name);
+	printf(",\"pid\":%u", row->pid);
+	json_print_member(stdout, "program", program_of(row->pid, program, sizeof(program)));
+	printf(",\"bytes\":%" PRIu64, row->bytes);
 	if (row->kind != APUS_HOST_PROCESS)
 		print_guid(",\"writer\":\"", &row->writer);
 	if (row->kind >= APUS_HOST_LENT)
@@ -197,14 +194,15 @@ static bool print_json(const struct apus_host_row *row, void *user)
 static void print_removed(const char *name, void *user)
 {
 	const struct values *v = user;
-	char json[6 * 256 + 3];
 
 	if (!v->json) {
 		fputs(v->dry_run ? "would remove " : "removed ", stdout);
 		print_foreign(name);
 		putchar('\n');
-	} else if (text_to_json(name, json, sizeof(json)) >= 0) {
-		printf("{\"name\":%s,\"removed\":%s}\n", json, v->dry_run ? "false" : "true");
+	} else {
+		fputs("{\"name\":", stdout);
+		json_print_text(stdout, name);
+		printf(",\"removed\":%s}\n", v->dry_run ? "false" : "true");
 	}
 }
 

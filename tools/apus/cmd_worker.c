@@ -36,12 +36,10 @@ static const char *const event_words[] = {
 
 static void print_json(const struct apus_relay_event *e)
 {
-	char text[6 * 128 + 3];
-
-	if (text_to_json(e->text, text, sizeof(text)) < 0)
-		return;
-	printf("{\"event\":\"%s\",\"pid\":%u,\"port\":%u,\"thread\":%u,\"text\":%s}\n",
-	       event_words[e->kind], e->pid, e->port, e->thread, text);
+	printf("{\"event\":\"%s\",\"pid\":%u,\"port\":%u,\"thread\":%u", event_words[e->kind],
+	       e->pid, e->port, e->thread);
+	json_print_member(stdout, "text", e->text);
+	puts("}");
 }
 
 static void print_text(const struct apus_relay_event *e)

@@ -155,16 +155,11 @@ static bool find_value(const char *root, const struct point *p, char value[VALUE
 
 static void print_json(FILE *to, const struct point *p, const char *value, bool well)
 {
-	char text[6 * VALUE_BYTES + 3], mend[512], cost[512];
-
-	if (text_to_json(value, text, sizeof(text)) < 0 ||
-	    text_to_json(p->mend, mend, sizeof(mend)) < 0 ||
-	    text_to_json(p->cost, cost, sizeof(cost)) < 0)
-		return;
-	fprintf(to, "{\"event\":\"check\",\"name\":\"%s\",\"value\":%s,\"ok\":%s", p->name, text,
-		well ? "true" : "false");
-	if (!well)
-		fprintf(to, ",\"cost\":%s,\"mend\":%s", cost, mend);
+	fprintf(to, "{\"event\":\"check\",\"name\":\"%s\"", p->name);
+	json_print_member(to, "value", value);
+	fprintf(to, ",\"ok\":%s", well ? "true" : "false");
+	json_print_member(to, "cost", well ? NULL : p->cost);
+	json_print_member(to, "mend", well ? NULL : p->mend);
 	fputs("}\n", to);
 }
 

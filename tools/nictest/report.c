@@ -78,14 +78,6 @@ static void print_check(FILE *to, const struct apus_nic_check *c)
 			c->fix);
 }
 
-static void print_member(const char *name, const char *text)
-{
-	char json[8192];
-
-	if (text && text_to_json(text, json, sizeof(json)) >= 0)
-		printf(",\"%s\":%s", name, json);
-}
-
 void report_check(const struct apus_nic_check *check, void *nictest)
 {
 	struct nictest *n = nictest;
@@ -96,11 +88,11 @@ void report_check(const struct apus_nic_check *check, void *nictest)
 		return;
 	if (n->values.json) {
 		printf("{\"event\":\"check\"");
-		print_member("transport", n->pass->transport);
-		print_member("name", check->name);
-		print_member("result", results[check->result].word);
-		print_member("text", check->text);
-		print_member("fix", check->fix);
+		json_print_member(stdout, "transport", n->pass->transport);
+		json_print_member(stdout, "name", check->name);
+		json_print_member(stdout, "result", results[check->result].word);
+		json_print_member(stdout, "text", check->text);
+		json_print_member(stdout, "fix", check->fix);
 		puts("}");
 	} else {
 		print_check(stdout, check);
@@ -151,7 +143,7 @@ int report_close(struct nictest *n)
 	if (n->values.json) {
 		printf("{\"event\":\"summary\",\"passed\":%u,\"failed\":%u,\"untested\":%u", passed,
 		       failed, untested);
-		print_member("report", n->values.report);
+		json_print_member(stdout, "report", n->values.report);
 		puts("}");
 	} else {
 		printf("%u passed, %u failed, %u untested. The report is in %s\n", passed, failed,
