@@ -7,12 +7,10 @@
 
 #include "dataplane/filter/predicate.h"
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/key.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* The longest key that an endpoint accepts. */
-#define KEY_BYTES_MAX 1024
 
 struct key_struct {
 	struct key_struct *next;
@@ -67,9 +65,9 @@ static enum apus_dp_verdict evaluate(void *context, const uint8_t *key, size_t k
 {
 	static const uint8_t cdr2_be[APUS_WIRE_ENCAP_BYTES] = {0, 6, 0, 0};
 	const struct key_filter *f = context;
-	uint8_t payload[sizeof(cdr2_be) + KEY_BYTES_MAX];
+	uint8_t payload[sizeof(cdr2_be) + APUS_WIRE_KEY_BYTES_MAX];
 
-	if (key_bytes > KEY_BYTES_MAX)
+	if (key_bytes > APUS_WIRE_KEY_BYTES_MAX)
 		return APUS_DP_ERROR;
 	memcpy(payload, cdr2_be, sizeof(cdr2_be));
 	memcpy(payload + sizeof(cdr2_be), key, key_bytes);

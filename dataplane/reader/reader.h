@@ -30,7 +30,7 @@
 #include "wire/rtps/message.h"
 
 /** Longest canonical key that a reader handles, in bytes. */
-#define APUS_DP_KEY_BYTES_MAX 1024
+#define APUS_DP_KEY_BYTES_MAX APUS_WIRE_KEY_BYTES_MAX
 
 struct apus_dp_entry;
 struct apus_dp_slot;

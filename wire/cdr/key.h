@@ -30,6 +30,8 @@
 /** Steps of a plan: a skip before each leaf or a search around it, an entry and an exit for each
  *  nested struct. */
 #define APUS_WIRE_KEY_STEPS_MAX 128
+/** The longest canonical key that an endpoint accepts, in bytes. */
+#define APUS_WIRE_KEY_BYTES_MAX 1024
 /** Default longest canonical key in bytes, where a string without bound leaves it open. */
 #define APUS_WIRE_KEY_LIMIT_DEFAULT 512
 

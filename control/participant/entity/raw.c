@@ -18,8 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEY_BYTES_MAX 1024
-
 /* ---- opaque types ---- */
 
 /* The only key is the key hash, so an opaque writer's canonical key is that hash. */
@@ -302,7 +300,7 @@ int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,
 {
 	struct apus_wire_keyplan plan;
 	struct apus_wire_cdr cdr;
-	uint8_t key[KEY_BYTES_MAX];
+	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
 	int bytes, rc = apus_wire_keyplan_init(&plan, type, sizeof(key));
 
 	if (rc != 0)

@@ -477,6 +477,35 @@ static int report(const struct named *table, size_t n, const void *const *struct
 #define REPORT(table, structs, count) \
 	report(table, APUS_ARRAY_LENGTH(table), structs, count, visit, user)
 
+static const struct named relay_counters[] = {
+	COUNTER(apus_dp_relay_counters, attached, "relay.attached"),
+	COUNTER(apus_dp_relay_counters, closed, "relay.closed"),
+	COUNTER(apus_dp_relay_counters, reclaimed, "relay.reclaimed"),
+	COUNTER(apus_dp_relay_counters, refused, "relay.refused"),
+	COUNTER(apus_dp_relay_counters, taken, "relay.taken"),
+	COUNTER(apus_dp_relay_counters, broken, "relay.broken"),
+};
+
+static const struct named relay_thread_counters[] = {
+	COUNTER(apus_dp_relay_thread_counters, in, "relay.in"),
+	COUNTER(apus_dp_relay_thread_counters, out, "relay.out"),
+	COUNTER(apus_dp_relay_thread_counters, bad, "relay.bad"),
+	COUNTER(apus_dp_relay_thread_counters, stalls, "relay.stalls"),
+	COUNTER(apus_dp_relay_thread_counters, bells_in, "relay.bells"),
+};
+
+void apus_ctl_visit_relay(struct apus_dp_relay *relay, visit_fn *visit, void *user)
+{
+	const void *one = apus_dp_relay_counters(relay), *threads[APUS_DP_RELAY_THREADS_MAX];
+	uint32_t count = 0;
+
+	while (count < APUS_ARRAY_LENGTH(threads) &&
+	       (threads[count] = apus_dp_relay_thread_counters(relay, count)))
+		count++;
+	REPORT(relay_counters, &one, 1);
+	REPORT(relay_thread_counters, threads, count);
+}
+
 int apus_ctl_domain_visit_port(const struct apus_dp_plugin *plugin, struct apus_dp_port *port,
 			       visit_fn *visit, void *user)
 {

@@ -73,6 +73,10 @@ void apus_ctl_domain_stats_close(struct apus_participant *p);
 /** Brings it up to date if it is time; returns when to call again. Under lock, no turn held. */
 struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct apus_mono now);
 
+struct apus_dp_relay;
+/** info.c: visits the counters of an I/O daemon, with its threads summed. */
+void apus_ctl_visit_relay(struct apus_dp_relay *relay,
+			  void (*visit)(const struct apus_stat *, void *), void *user);
 /** info.c: visits the counters of a port of our own, which all participants on it share; NULL: it has none.
  *  Returns their number. */
 int apus_ctl_domain_visit_port(const struct apus_dp_plugin *plugin, struct apus_dp_port *port,
