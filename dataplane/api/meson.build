@@ -11,5 +11,5 @@ dataplane_sources += files(
   'value.c',
   'wait.c',
   'write_ring.c',
-  'writer.c', 'writer_wait.c',
+  'writer.c', 'writer_wait.c', 'notifier.c',
 )

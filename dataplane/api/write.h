@@ -3,6 +3,8 @@
 #ifndef APUS_DATAPLANE_API_WRITE_H
 #define APUS_DATAPLANE_API_WRITE_H
 
+#include <apus/progress.h>
+
 #include "dataplane/api/entity.h"
 #include "dataplane/worker/write_ring.h"
 
@@ -40,5 +42,11 @@ int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *paylo
 /** Moves all queued samples into the history. A deadline of 0 stands for max_blocking_ns. Returns 0,
  *  also without a ring, or APUS_ETIMEDOUT, APUS_EDEADLK or the refusal of a queued sample. */
 int apus_dp_dequeue_all(struct apus_writer *w, struct apus_mono deadline);
+/** The same for the samples that were queued at the first step of a wait. */
+int apus_dp_dequeue_step(struct apus_writer *w, struct apus_wait_state *state,
+			 struct apus_mono deadline);
+/** The deadline, or the earlier instant at which a sample expires. Needs the worker lock. */
+struct apus_mono apus_dp_sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
+				     struct apus_mono now);
 
 #endif

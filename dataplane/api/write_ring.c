@@ -271,13 +271,22 @@ int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *paylo
 
 int apus_dp_dequeue_all(struct apus_writer *w, struct apus_mono deadline)
 {
+	return apus_dp_dequeue_step(w, &(struct apus_wait_state){0}, deadline);
+}
+
+int apus_dp_dequeue_step(struct apus_writer *w, struct apus_wait_state *state,
+			 struct apus_mono deadline)
+{
 	int rc = 0;
 
-	if (!w->ring)
+	if (!w->ring || state->has_seq)
 		return 0;
 	if (!apus_dp_write_ring_is_empty(w->ring)) {
 		apus_dp_writer_turn(w);
-		rc = drain_to(w, apus_dp_write_ring_tail(w->ring),
+		if (!state->has_begun)
+			state->queued_bytes = apus_dp_write_ring_tail(w->ring);
+		state->has_begun = true;
+		rc = drain_to(w, state->queued_bytes,
 			      &(struct apus_dp_room_wait){.deadline = deadline});
 		apus_dp_worker_end_turn(w->worker);
 	}

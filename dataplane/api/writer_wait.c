@@ -32,8 +32,8 @@ struct apus_mono apus_dp_blocking_end(int64_t blocking_ns, struct apus_mono now)
 }
 
 /* A sample that expires makes room without any event. */
-static struct apus_mono sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
-				    struct apus_mono now)
+struct apus_mono apus_dp_sleep_limit(const struct apus_dp_writer *dp, struct apus_mono deadline,
+				     struct apus_mono now)
 {
 	struct apus_mono expiry;
 
@@ -109,7 +109,7 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 	if (!has_rings || wait->polls++ >= POLLS_BEFORE_NAP) {
 		if (!wait->sleep.worker)
 			wait->sleep = apus_dp_writer_wait(w);
-		apus_dp_wait_locked(&wait->sleep, sleep_limit(w->dp, wait->deadline, now));
+		apus_dp_wait_locked(&wait->sleep, apus_dp_sleep_limit(w->dp, wait->deadline, now));
 		return 0;
 	}
 	apus_dp_worker_end_turn(w->worker);
@@ -174,6 +174,12 @@ static int report_loss(struct apus_writer *w)
 
 int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 {
+	return apus_writer_wait_acked_step(writer, &(struct apus_wait_state){0}, timeout_ns);
+}
+
+int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_state *state,
+				int64_t timeout_ns)
+{
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	struct apus_dp_writer *dp = writer ? writer->dp : NULL;
 	apus_seq target;
@@ -185,12 +191,15 @@ int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns)
 		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	rc = apus_dp_dequeue_all(writer, deadline);
+	if (!state)
+		return apus_fail_argument();
+	rc = apus_dp_dequeue_step(writer, state, deadline);
 	if (rc != 0)
 		return rc;
 	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(dp, apus_mono_now());
-	target = dp->last;
+	target = state->seq = state->has_seq ? state->seq : dp->last;
+	state->has_seq = true;
 	wait = apus_dp_writer_wait(writer);
 	while (rc == 0 && apus_dp_writer_acked_enough(dp) < target)
 		rc = await_acks(&wait, deadline);

@@ -171,6 +171,22 @@ void apus_dp_sleeper_end(struct apus_dp_sleeper *s)
 		end_driving(w);
 }
 
+void apus_dp_sleeper_rearm(struct apus_dp_sleeper *s, struct apus_dp_wait *wait)
+{
+	const uint64_t summary = summary_of(wait);
+	struct pollfd unused[APUS_DP_SLEEPER_FDS];
+
+	if (wait->has_seen)
+		apus_dp_sleeper_end(s);
+	s->is_woken = false;
+	if (!wait->has_seen)
+		wait->seen = ~summary;
+	apus_dp_sleeper_begin(s, unused);
+	apus_dp_worker_wake_sleepers(s->worker);
+	wait->has_seen = true;
+	wait->seen = summary;
+}
+
 static void on_cancel(void *sleeper)
 {
 	struct apus_dp_sleeper *s = sleeper;

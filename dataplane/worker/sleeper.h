@@ -56,6 +56,9 @@ bool apus_dp_worker_spin(struct apus_dp_worker *worker);
 /** Registers a sleeper, and may bring its `until` forward. */
 void apus_dp_sleeper_begin(struct apus_dp_sleeper *sleeper,
 			   struct pollfd fds_out[APUS_DP_SLEEPER_FDS]);
+/** Registers a sleeper without a thread, or renews it. Its eventfd is signalled where apus_dp_wait()
+ *  would return. `wait` is the sleeper's own, and never polls. */
+void apus_dp_sleeper_rearm(struct apus_dp_sleeper *sleeper, struct apus_dp_wait *wait);
 /** Unregisters the sleeper. */
 void apus_dp_sleeper_end(struct apus_dp_sleeper *sleeper);
 /** Begins with an eventfd of its own, sleeps without the lock, and ends. A readable `other_fd` ends

@@ -4,7 +4,10 @@
 
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
+#include "base/error.h"
 #include "dataplane/writer/writer.h"
+
+#include <apus/progress.h>
 
 #define WAIT_MAX_NS (500 * APUS_NS_PER_MS)
 
@@ -69,6 +72,23 @@ void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadlin
 		}
 	}
 	pthread_mutex_unlock(&p->lock);
+}
+
+int apus_writer_wait_discovered(struct apus_writer *writer, int64_t timeout_ns)
+{
+	bool is_discovered;
+
+	if (!writer)
+		return apus_fail_argument();
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (apus_dp_worker_thread)
+		return APUS_EDEADLK;
+	apus_ctl_introduction_await(writer, apus_mono_add(apus_mono_now(), timeout_ns));
+	pthread_mutex_lock(&writer->participant->lock);
+	is_discovered = writer->introduced == writer->endpoint->own->matched_total;
+	pthread_mutex_unlock(&writer->participant->lock);
+	return is_discovered ? 0 : APUS_ETIMEDOUT;
 }
 
 int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count, int64_t timeout_ns)

@@ -151,14 +151,17 @@ int apus_writer_set_next_number(struct apus_writer *writer, int64_t number)
 		writer->topic, (long long)number, (long long)next);
 }
 
-static int64_t await_number(struct apus_writer *w, uint32_t stores, struct apus_mono deadline)
+static int64_t await_number(struct apus_writer *w, uint32_t stores, struct apus_wait_state *state,
+			    struct apus_mono deadline)
 {
 	struct apus_mono since = apus_mono_now(), due = since;
 	struct apus_dp_wait wait = {.worker = w->worker};
 	struct apus_ctl_answers *a = w->answers, copy;
 
 	pthread_mutex_lock(&w->participant->lock);
-	*a = (struct apus_ctl_answers){a->conflict, a->conflict_due, a->call + 1};
+	if (!state->has_begun)
+		*a = (struct apus_ctl_answers){a->conflict, a->conflict_due, a->call + 1};
+	state->has_begun = true;
 	while (a->stores.count < stores && apus_mono_before(apus_mono_now(), deadline)) {
 		if (!apus_mono_before(apus_mono_now(), due)) {
 			ask_each_store(w, APUS_STORE_LAST_NUMBER);
@@ -180,6 +183,13 @@ static int64_t await_number(struct apus_writer *w, uint32_t stores, struct apus_
 
 int64_t apus_writer_stored_number(struct apus_writer *writer, uint32_t stores, int64_t timeout_ns)
 {
+	return apus_writer_stored_number_step(writer, stores, &(struct apus_wait_state){0},
+					      timeout_ns);
+}
+
+int64_t apus_writer_stored_number_step(struct apus_writer *writer, uint32_t stores,
+				       struct apus_wait_state *state, int64_t timeout_ns)
+{
 	int rc;
 
 	if (!writer)
@@ -195,7 +205,9 @@ int64_t apus_writer_stored_number(struct apus_writer *writer, uint32_t stores, i
 	if (apus_dp_worker_thread)
 		return apus_fail(APUS_EDEADLK, "writer \"%s\": the worker's own thread cannot wait",
 				 writer->topic);
-	return await_number(writer, stores, apus_mono_add(apus_mono_now(), timeout_ns));
+	if (!state)
+		return apus_fail_argument();
+	return await_number(writer, stores, state, apus_mono_add(apus_mono_now(), timeout_ns));
 }
 
 /* A store does not acknowledge a conflicting sample, so a writer that waits long asks for the cause. */
@@ -293,6 +305,12 @@ static int explain(const struct apus_writer *w, int rc)
 
 int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 {
+	return apus_writer_wait_stored_step(writer, &(struct apus_wait_state){0}, timeout_ns);
+}
+
+int apus_writer_wait_stored_step(struct apus_writer *writer, struct apus_wait_state *state,
+				 int64_t timeout_ns)
+{
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 	struct inquiry q = {0};
 	struct apus_dp_wait wait;
@@ -305,15 +323,22 @@ int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout_ns)
 		return APUS_ECLOSED;
 	if (apus_dp_worker_thread)
 		return explain(writer, APUS_EDEADLK);
-	queued = apus_dp_dequeue_all(writer, deadline);
+	if (!state)
+		return apus_fail_argument();
+	queued = apus_dp_dequeue_step(writer, state, deadline);
 	if (queued != 0)
 		return queued;
 	pthread_mutex_lock(&writer->participant->lock);
 	is_needed = needs_store(writer);
 	pthread_mutex_unlock(&writer->participant->lock);
 	wait = apus_dp_writer_wait(writer);
-	if (is_needed)
+	if (state->has_seq)
+		q.samples = (struct apus_dp_unconfirmed){.last = state->seq,
+							 .largest_bytes = state->largest_bytes};
+	else if (is_needed)
 		q.samples = apus_dp_durable_flush(writer);
+	*state = (struct apus_wait_state){
+		.seq = q.samples.last, .largest_bytes = q.samples.largest_bytes, .has_seq = true};
 	while (is_needed) {
 		const int rc = inquire(writer, &q);
 		const struct apus_mono until = {

@@ -12,7 +12,7 @@ DATA_PATH = re.compile(r'apus_(write(_.*)?|dispose|unregister|loan.*|discard_loa
 # NULL means the default configuration, or that there is nothing to destroy.
 ALLOWED = re.compile(r'apus_(participant_create|relay_create|filter_.*_with|.*_destroy|.*_close|.*_free)')
 HANDLES = {
-    'condition', 'config', 'filter', 'graph_watch', 'participant', 'predicate', 'publisher',
+    'condition', 'config', 'filter', 'graph_watch', 'notifier', 'participant', 'predicate', 'publisher',
     'raw_reader', 'reader', 'relay', 'replier', 'requester', 'ros_client', 'ros_context', 'ros_node',
     'ros_service', 'ros_types', 'stats', 'subscriber', 'waitset', 'writer',
 }
