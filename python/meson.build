@@ -11,6 +11,7 @@ if not have_python
   subdir_done()
 endif
 python_lib = static_library('apus_python', 'native/endpoint.c', 'native/from_python.c', 'native/handle.c',
+  'native/event.c', 'native/loan.c', 'native/process.c',
   'native/module.c', 'native/node.c', 'native/participant.c', 'native/recording.c', 'native/status.c',
   'native/take.c', 'native/to_python.c', 'native/write.c', '../tools/apus/qos_words.c', '../tools/common/text.c',
   c_args: '-fno-plt', include_directories: root, implicit_include_directories: false, dependencies: python_headers)
@@ -31,4 +32,8 @@ endforeach
 wheel_parts = [shared_module('wheel_native', objects: wheel_objects, dependencies: wheel_deps, link_language: 'c',
   link_args: python_link_args + stay_loaded, build_by_default: false)]
 wheel_parts += [get_variable('libapus_security', []), get_variable('idlc_plugin', [])]
+# The wheel puts the command's libraries beside it. Unlike DT_RUNPATH, DT_RPATH also finds their dependencies.
+wheel_parts += executable('wheel_apus', objects: apus.extract_all_objects(recursive: false),
+  dependencies: [command_deps, idl_deps, apus_dep, jansson, threads], link_with: [json_lib, words_lib],
+  link_language: 'c', link_args: '-Wl,--disable-new-dtags', build_rpath: '$ORIGIN', build_by_default: false)
 alias_target('wheel-parts', wheel_parts)

@@ -5,11 +5,11 @@ from ._arrays import Batch, Sample, State
 from ._declare import (Bound, Case, DefaultCase, External, Id, Key, MustUnderstand, Shape, char, default, deserialize,
                        dtype, enum, float32, float64, int8, int16, int32, int64, octet, ros_wstring, serialize, struct,
                        uint8, uint16, uint32, uint64, union, wstring)
-from ._entity import Status
+from ._entity import EndpointInfo, Mismatch, Status
 from ._errors import ClosedError, DeniedError, Error, InvalidError, LimitError, LostError, NotFoundError, Timeout
 from ._load import load_idl, load_msg
 from ._model import Kind
-from ._participant import EndpointInfo, Participant, ParticipantInfo
+from ._participant import Participant, ParticipantInfo
 from ._reader import Reader
 from ._recording import Recording, read_recording
 from ._service import Replier, Request, Requester
@@ -18,9 +18,9 @@ from ._writer import Writer
 __version__ = _native.VERSION
 __all__ = [
     "Batch", "Bound", "Case", "ClosedError", "DefaultCase", "DeniedError", "EndpointInfo", "Error", "External", "Id",
-    "InvalidError", "Key", "Kind", "LimitError", "LostError", "MustUnderstand", "NotFoundError", "Participant",
-    "ParticipantInfo", "Reader", "Recording", "Replier", "Request", "Requester", "Sample", "Shape", "State", "Status",
-    "Timeout", "Writer", "char", "default", "deserialize", "dtype", "enum", "float32", "float64", "int8", "int16",
-    "int32", "int64", "load_idl", "load_msg", "octet", "read_recording", "ros_wstring", "serialize", "struct", "uint8",
-    "uint16", "uint32", "uint64", "union", "wstring",
+    "InvalidError", "Key", "Kind", "LimitError", "LostError", "Mismatch", "MustUnderstand", "NotFoundError",
+    "Participant", "ParticipantInfo", "Reader", "Recording", "Replier", "Request", "Requester", "Sample", "Shape",
+    "State", "Status", "Timeout", "Writer", "char", "default", "deserialize", "dtype", "enum", "float32", "float64",
+    "int8", "int16", "int32", "int64", "load_idl", "load_msg", "octet", "read_recording", "ros_wstring", "serialize",
+    "struct", "uint8", "uint16", "uint32", "uint64", "union", "wstring",
 ]

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import enum
 import importlib
-import types
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
 
-from . import _native
-from ._cast import check_fields, refuse
-from ._model import Kind, Type
+from . import _arrow, _native, _times
+from ._cast import cast_array, check_fields
+from ._model import Form, Kind, Type
+from ._pickling import Portable
+from ._values import Row, text_of
 
 T = TypeVar("T")
 INFO = np.dtype([("source_time", "i8"), ("reception_time", "i8"), ("seq", "i8"), ("writer", "V16")])
@@ -54,7 +55,7 @@ def _columns(values: NDArray[Any], name: str = "") -> Iterator[tuple[str, NDArra
         for field in values.dtype.names:
             yield from _columns(values[field], f"{name}.{field}" if name else field)
     elif values.dtype.kind == "S":
-        yield name, np.array([text.decode(errors="replace") for text in values.tolist()], object)
+        yield name, np.array([text_of(text, values.itemsize == 1) for text in values.tolist()], object)
     else:
         yield name, values
 
@@ -68,12 +69,14 @@ class Batch(Generic[T]):
     """For each row: source_time, reception_time, seq and writer, as in Sample."""
     ended: list[Sample[T]]
     """The disposes and unregisters, which have no row."""
+    _type = None  # a Portable, which gives object columns their Arrow types
 
     def __len__(self) -> int:
         return len(self.data)
 
     @property
     def source_time(self) -> NDArray[np.datetime64]:
+        """The source time of each row, in UTC."""
         return self.info["source_time"].view("datetime64[ns]")
 
     def flat(self) -> NDArray[Any]:
@@ -84,10 +87,49 @@ class Batch(Generic[T]):
             table[name] = values
         return table
 
-    def to_pandas(self) -> Any:
-        """The columns of flat() as a DataFrame whose index is the source time."""
-        pandas = importlib.import_module("pandas")
-        return pandas.DataFrame(dict(_columns(self.data)), pandas.DatetimeIndex(self.source_time, name="source_time"))
+    def sort(self) -> None:
+        """Puts `data` and `info` into the order of the source times. A take groups its rows by instance."""
+        order = np.lexsort((self.info["seq"], self.info["source_time"]))
+        if (order[1:] < order[:-1]).any():
+            self.data, self.info = self.data[order], self.info[order]
+
+    def _table(self, times: Iterable[str]) -> dict[str, NDArray[Any]]:
+        self.sort()
+        columns = dict(_columns(self.data))
+        for name in [times] if isinstance(times, str) else times:
+            if all(f"{name}.{part}" in columns for part in _times.ROS_FIELDS):
+                seconds, rest = (columns.pop(f"{name}.{part}").astype(np.int64) for part in _times.ROS_FIELDS)
+                columns[name] = seconds * 10**9 + rest
+            if name not in columns:
+                raise ValueError(f"times names {name!r}, but the columns are {', '.join(columns)}")
+            columns[name] = cast_array(columns[name], np.dtype("M8[ns]"), name)
+        return columns
+
+    def to_pandas(self, *, times: Iterable[str] = ()) -> Any:
+        """The columns of flat() as a DataFrame whose index is the source time.
+
+        It calls sort(), so the rows of `data` and `info` match those of the frame. `times` names further fields that
+        become datetime columns: integers of nanoseconds since 1970, or ROS stamps such as "header.stamp".
+        """
+        pandas, columns = importlib.import_module("pandas"), self._table(times)
+        index = pandas.DatetimeIndex(self.source_time, name="source_time")
+        try:
+            return pandas.DataFrame(columns, index)
+        except UnicodeEncodeError:  # The strings of pandas 3 cannot hold invalid UTF-8.
+            return pandas.DataFrame({name: pandas.Series(values, index, values.dtype)
+                                     for name, values in columns.items()})
+
+    def to_arrow(self, *, times: Iterable[str] = ()) -> Any:
+        """As to_pandas(), but a pyarrow.Table. Its last column is source_time, unless a field has that name."""
+        columns = self._table(times)
+        columns.setdefault("source_time", self.source_time)
+        return _arrow.table_of(columns, self._type and self._type.model)
+
+
+def batch_of(model: Type, data: NDArray[Any], info: NDArray[Any], ended: list[Any]) -> Batch[Any]:
+    batch: Batch[Any] = Batch(data, info, samples_of(ended))
+    vars(batch)["_type"] = Portable(model)
+    return batch
 
 
 def _fill(out: NDArray[Any], model: Type, values: list[Any]) -> None:
@@ -97,7 +139,7 @@ def _fill(out: NDArray[Any], model: Type, values: list[Any]) -> None:
     elif model.kind == Kind.STRUCT:
         for m in model.members:
             _fill(out[m.attribute], m.type, [getattr(value, m.attribute) for value in values])
-    elif model.kind == Kind.ARRAY and out.dtype.kind in "SV":
+    elif model.kind == Kind.ARRAY and model.form == Form.LIST:
         for _ in model.dims:
             values = [element for value in values for element in value]
         elements = np.zeros(len(values), model.element.dtype)
@@ -105,18 +147,23 @@ def _fill(out: NDArray[Any], model: Type, values: list[Any]) -> None:
         out[:] = elements.reshape(out.shape)
     elif out.dtype.kind == "S":
         out[:] = [text.encode("latin-1" if model.kind == Kind.CHAR else "utf-8", "surrogateescape") for text in values]
+    elif model.form == Form.TIME:
+        out.view(np.int64)[:] = list(map(_times.number_of, values))
     elif values:
         out[:] = np.frombuffer(b"".join(values), out.dtype).reshape(out.shape) if type(values[0]) is bytes else values
+
+
+def batch_of_rows(model: Type, taken: list[Any]) -> Batch[Any]:
+    rows = [row for row in taken if row[1]]
+    data = np.zeros(len(rows), model.dtype)
+    _fill(data, model, [row[0] for row in rows])
+    return batch_of(model, data, np.array([row[3:7] for row in rows], INFO), [row for row in taken if not row[1]])
 
 
 def take_batch(handle: _native.Handle, model: Type, limit: int) -> Batch[Any]:
     limit = min(limit, BATCH_BYTES_MAX // (model.size + INFO.itemsize) + 1)
     if not model.is_flat:
-        taken = _native.take(handle, limit, True)
-        rows = [row for row in taken if row[1]]
-        data = np.zeros(len(rows), model.dtype)
-        _fill(data, model, [row[0] for row in rows])
-        return Batch(data, np.array([row[3:7] for row in rows], INFO), samples_of([r for r in taken if not r[1]]))
+        return batch_of_rows(model, _native.take(handle, limit, True))
     # Arrays of bytes spare NumPy from describing all fields for the buffer protocol.
     data, info = np.empty(limit * model.size, np.uint8), np.empty(limit * INFO.itemsize, np.uint8)
     ended: list[Any] = []
@@ -124,36 +171,17 @@ def take_batch(handle: _native.Handle, model: Type, limit: int) -> Batch[Any]:
     data, info = data[:count * model.size], info[:count * INFO.itemsize]
     if count < limit // 2:
         data, info = data.copy(), info.copy()
-    return Batch(np.frombuffer(data, model.dtype), np.frombuffer(info, INFO), samples_of(ended))
+    return batch_of(model, np.frombuffer(data, model.dtype), np.frombuffer(info, INFO), ended)
 
 
 def objects_of(values: NDArray[Any], model: Type, path: str) -> list[Any]:
     """One object for each row, for a type whose rows are not native samples."""
-    if values.dtype == object and values.ndim == 1:
+    if values.dtype.kind in "OMm" and values.ndim == 1:
         return list(values)
     if model.kind == Kind.STRUCT and values.ndim == 1:
         check_fields(values, model.dtype, path)
         columns = {m.attribute: objects_of(values[m.attribute], m.type, f"{path}.{m.attribute}") for m in model.members}
-        return [types.SimpleNamespace(**{name: column[i] for name, column in columns.items()})
-                for i in range(len(values))]
+        return [Row(**{name: column[i] for name, column in columns.items()}) for i in range(len(values))]
     if values.dtype.kind == "S" and values.ndim == 1 and not model.inner:
-        return [text.decode("latin-1") or "\0" if model.kind == Kind.CHAR else text.decode(errors="surrogateescape")
-                for text in values.tolist()]
+        return [text_of(text, model.kind == Kind.CHAR) for text in values.tolist()]
     return list(values)
-
-
-def check_rows(values: NDArray[Any], model: Type, path: str) -> None:
-    """Refuses the values that fit their dtype, but not their type."""
-    if model.kind == Kind.STRING:
-        if (index := _native.find_unpadded(values.reshape(-1))) >= 0:
-            refuse(np.arange(values.size).reshape(values.shape) == index, values, path,
-                   "is not a string without NUL" if 0 in values.item(index) else f"has more than {model.bound} bytes")
-    elif model.kind == Kind.ENUM:
-        refuse(~np.isin(values, [value for _, value in model.labels]), values, path, f"is no value of {model.name}")
-    elif model.kind == Kind.BITMASK:
-        refuse(values > (1 << model.bit_bound) - 1, values, path, f"has more than {model.bit_bound} bits")
-    elif model.kind == Kind.ARRAY:
-        check_rows(values, model.element, path)
-    for m in model.members:
-        if m.type.kind >= Kind.ENUM:
-            check_rows(values[m.attribute], m.type, f"{path}.{m.attribute}")

@@ -7,6 +7,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from ._times import in_nanoseconds
+
 
 def refuse(wrong: NDArray[Any], given: NDArray[Any], path: str, reason: str) -> None:
     """Raises for the first value that `wrong` marks."""
@@ -27,19 +29,23 @@ def check_fields(given: NDArray[Any], dtype: np.dtype[Any], path: str) -> None:
         raise TypeError(f"{path}.{name}: the {'array' if name in (dtype.names or ()) else 'type'} lacks this field")
 
 
-def _cast_fields(given: NDArray[Any], dtype: np.dtype[Any], path: str) -> NDArray[Any]:
+def _cast_fields(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field: bool) -> NDArray[Any]:
     check_fields(given, dtype, path)
     result = np.zeros(given.shape, dtype)
     for name in dtype.names or ():
         if given[name].shape != result[name].shape:
             raise ValueError(f"{path}.{name}: expected the shape {dtype[name].shape}, got {given.dtype[name].shape}")
-        result[name] = cast_array(given[name], dtype[name].base, f"{path}.{name}")
+        result[name] = cast_array(given[name], dtype[name].base, f"{path}.{name}", is_field or dtype[name].ndim > 0)
     return result
 
 
 def _cast_text(given: NDArray[Any], dtype: np.dtype[Any], path: str) -> NDArray[Any]:
     if given.dtype.kind != "S":
-        values = [v.encode(errors="surrogateescape") if isinstance(v, str) else v for v in given.ravel().tolist()]
+        values = given.ravel().tolist()
+        if dtype.itemsize == 1:  # a char
+            values = [v.encode("latin-1").strip(b"\0") if isinstance(v, str) and len(v) == 1 and v <= "\xff" else v
+                      for v in values]
+        values = [v.encode(errors="surrogateescape") if isinstance(v, str) else v for v in values]
         is_wrong = np.array([not isinstance(value, bytes) or b"\0" in value for value in values], bool)
         refuse(is_wrong.reshape(given.shape), given, path, "is not a string without NUL")
         given = np.array(values, bytes).reshape(given.shape)
@@ -48,18 +54,42 @@ def _cast_text(given: NDArray[Any], dtype: np.dtype[Any], path: str) -> NDArray[
     return given.astype(dtype, order="C")
 
 
-def cast_array(given: NDArray[Any], dtype: np.dtype[Any], path: str = "") -> NDArray[Any]:
-    """Returns a contiguous, aligned array. Only floating-point numbers may be rounded."""
+def _cast_numbers(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field: bool) -> NDArray[Any]:
+    with np.errstate(all="ignore"):
+        result = given.astype(dtype, order="C")
+        if given.dtype.kind == dtype.kind == "f":
+            refuse(np.isinf(result) != np.isinf(given), given, path, f"does not fit {dtype}")
+            return result
+        # A comparison of an integer with a float rounds, and a conversion may saturate.
+        is_wrong = (result != given) | (result.astype(given.dtype) != given)
+        for floats, integers in ((given, result), (result, given)):
+            if floats.dtype.kind == "f" and integers.dtype.kind in "iu":
+                is_wrong |= floats >= float(np.iinfo(integers.dtype).max + 1)
+    if is_field and given.size and not np.can_cast(given.dtype, dtype):
+        rule = (f"a field of {dtype} takes no array of {given.dtype}, whatever its values; convert them with astype()"
+                + ", or send their bytes with view(np.uint8)" * (dtype == np.uint8))
+        refuse(is_wrong, given, path, f"does not fit; {rule}")
+        raise ValueError(f"{path}{': ' * bool(path)}{rule}")
+    refuse(is_wrong, given, path, f"does not fit {dtype}")
+    return result
+
+
+def cast_array(given: NDArray[Any], dtype: np.dtype[Any], path: str = "", is_field: bool = False) -> NDArray[Any]:
+    """Returns a contiguous, aligned array. Only floating-point numbers may be rounded.
+
+    The array of a field fits by its dtype. A column of a table holds single values, which fit or not one by one.
+    """
     if given.dtype == dtype:
         return given if given.flags.c_contiguous and given.flags.aligned else given.copy()
     if dtype.names is not None:
-        return _cast_fields(given, dtype, path)
+        return _cast_fields(given, dtype, path, is_field)
     if dtype.kind == "S":
         return _cast_text(given, dtype, path)
-    if given.dtype.kind not in "biuf":
-        raise TypeError(f"{path}{': ' * bool(path)}expected numbers, got an array of {given.dtype}")
-    with np.errstate(all="ignore"):
-        result = given.astype(dtype, order="C")
-    refuse(np.isinf(result) != np.isinf(given) if dtype.kind == "f" else result != given, given, path,
-           f"does not fit {dtype}")
-    return result
+    if given.dtype.kind in "Mm" and dtype.kind in (given.dtype.kind, "i", "u") and dtype.itemsize == 8:
+        given = in_nanoseconds(given, path).view(np.int64)
+    if dtype.kind in "Mm" and given.dtype.kind in "iu":
+        return cast_array(given, np.dtype(np.int64), path, is_field).view(dtype)
+    if given.dtype.kind not in "biuf" or dtype.kind in "Mm":
+        wanted = dtype if dtype.kind in "Mm" else "numbers"
+        raise TypeError(f"{path}{': ' * bool(path)}expected {wanted}, got an array of {given.dtype}")
+    return _cast_numbers(given, dtype, path, is_field)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
+import functools
 import keyword
 import math
-import sys
 import types
 import typing
 from collections.abc import Callable, Sequence
@@ -15,16 +15,21 @@ from typing import Annotated, Any, Literal, TypeVar, dataclass_transform, overlo
 
 import numpy as np
 
-from . import _native
+from . import _native, _times
 from ._model import EXTENSIBILITIES, PRIMITIVES, WSTRING_BITS, Form, Kind, Member, Type
-from ._typeobject import identity_of
+from ._pickling import equal_fields, register
+from ._scope import Undefined, hints_of
+from ._typeobject import corrects, identity_of
 
 T = TypeVar("T")
 Extensibility = Literal["final", "appendable", "mutable"]
 Identity = tuple[bytes | None, bytes | None]
+_postponed: dict[type, Callable[[], None]] = {}
 
 
 class Mark(Enum):
+    """Marks a field in Annotated[...], as @key, @external, @must_understand and a union's default do in IDL."""
+
     KEY = 1
     EXTERNAL = 2
     MUST_UNDERSTAND = 3
@@ -60,6 +65,7 @@ class _Numbers:
 
     @classmethod
     def among(cls, marks: Sequence[object]) -> tuple[int, ...]:
+        """The numbers of the first mark of this class."""
         return next((mark.values for mark in marks if isinstance(mark, cls)), ())
 
 
@@ -87,11 +93,14 @@ class _Default:
     """A default factory that learns its member once the class is complete."""
 
     member: Member
+    cls: type
 
     def __init__(self, value: object) -> None:
         self.value = value
 
     def __call__(self) -> Any:
+        if not hasattr(self, "member") and hasattr(self, "cls"):
+            model_of(self.cls)
         return self.member.initial()
 
 
@@ -104,20 +113,6 @@ def wire_name(attribute: str) -> str:
     return attribute[:-1] if attribute.endswith("_") and keyword.iskeyword(attribute[:-1]) else attribute
 
 
-def equal(left: Any, right: Any) -> bool:
-    if isinstance(left, np.ndarray) or isinstance(right, np.ndarray):
-        return np.array_equal(left, right)
-    if isinstance(left, list) and isinstance(right, list):
-        return len(left) == len(right) and all(map(equal, left, right))
-    return bool(left == right)
-
-
-def equal_fields(left: Any, right: Any) -> bool:
-    """The comparison of a dataclass, which fails by itself if a field is an array."""
-    return type(left) is type(right) and all(
-        equal(getattr(left, field.name), getattr(right, field.name)) for field in dataclasses.fields(left))
-
-
 def _unwrap(hint: Any) -> tuple[Any, list[object], bool]:
     """Returns the bare type, its marks, and whether it may be None."""
     origin, arguments = typing.get_origin(hint), typing.get_args(hint)
@@ -128,6 +123,8 @@ def _unwrap(hint: Any) -> tuple[Any, list[object], bool]:
         return *_unwrap(arguments[1 - arguments.index(types.NoneType)])[:2], True
     if hasattr(hint, "__supertype__"):  # a NewType
         return _unwrap(hint.__supertype__)
+    if type(hint).__name__ == "TypeAliasType":
+        return _unwrap(hint.__value__)
     return hint, [], False
 
 
@@ -144,6 +141,8 @@ def _element_of(hint: Any, kind: Kind | None, levels: int) -> tuple[Type, Form] 
         return _type_of(bare, marks), Form.LIST
     if origin is np.ndarray or getattr(origin, "__name__", "") == "NDArray":
         scalar = (typing.get_args(arguments[-1]) or arguments)[0]
+        if scalar in _times.DTYPES:
+            return _type_of(scalar, ()), Form.ARRAY
         for found, dtype in PRIMITIVES.items():
             if dtype.type is scalar and found != Kind.CHAR:
                 return Type(kind or found), Form.ARRAY
@@ -162,26 +161,20 @@ def _type_of(hint: Any, marks: Sequence[object]) -> Type:
         return Type(Kind.SEQUENCE, bit_bound=WSTRING_BITS, bound=2 * bound, inner=Type(Kind.OCTET), form=Form.TEXT)
     if Mark.ROS_WIDE in marks:
         return Type(Kind.SEQUENCE, "wstring", bound=bound, inner=Type(Kind.UINT32), form=Form.TEXT)
+    if hint in _times.DTYPES:
+        return Type(Kind.INT64, form=Form.TIME, cls=hint)
     plain: dict[Any, Kind] = {bool: Kind.BOOL, int: Kind.INT64, float: Kind.FLOAT64, str: Kind.STRING}
     return Type(kind or plain[hint], bound=bound) if hint in plain else model_of(hint)
 
 
-def _hint_of(cls: type, field: dataclasses.Field[Any]) -> Any:
-    """Resolves an annotation in its module. In the class, a field could hide a type of the same name."""
-    owner = next(base for base in reversed(cls.__mro__) if field in vars(base).get("__dataclass_fields__", {}).values())
-    holder: Any = types.SimpleNamespace(__annotations__={"hint": field.type})
-    scope = getattr(sys.modules.get(owner.__module__), "__dict__", {})
-    return typing.get_type_hints(holder, scope, {}, include_extras=True)["hint"]
-
-
-def _member_of(cls: type, field: dataclasses.Field[Any], id: int, is_case: bool) -> Member:
+def _member_of(cls: type, field: dataclasses.Field[Any], hint: Any, id: int, is_case: bool) -> Member:
     try:
-        hint, marks, optional = _unwrap(_hint_of(cls, field))
+        hint, marks, optional = _unwrap(hint)
         member = Member(wire_name(field.name), field.name, _type_of(hint, marks), (*Id.among(marks), id)[0],
                         Key in marks, optional and not is_case, External in marks, MustUnderstand in marks,
                         DefaultCase in marks, Case.among(marks))
-    except (TypeError, NameError) as error:
-        raise TypeError(f"{cls.__name__}.{field.name}: {error}") from None
+    except TypeError as error:
+        raise type(error)(f"{cls.__name__}.{field.name}: {error}") from None
     if isinstance(field.default_factory, _Default):
         field.default_factory.member, member.default = member, field.default_factory.value
     elif field.default is not dataclasses.MISSING:
@@ -192,19 +185,22 @@ def _member_of(cls: type, field: dataclasses.Field[Any], id: int, is_case: bool)
 def _declare(cls: Any, kind: Kind, name: str | None, extensibility: str, identity: Identity | None) -> None:
     if extensibility not in EXTENSIBILITIES:
         raise ValueError(f"extensibility is one of {EXTENSIBILITIES}, not {extensibility!r}")
-    fields, discriminator = list(dataclasses.fields(cls)), None
+    fields, hints, discriminator = list(dataclasses.fields(cls)), hints_of(cls), None
     if kind == Kind.UNION:
         if not fields or fields[0].name != "discriminator" or any(field.default is not None for field in fields[1:]):
             raise TypeError(f"{cls.__name__}: a union has the field `discriminator`, then cases that default to None")
-        discriminator = _member_of(cls, fields.pop(0), 0, False).type
+        discriminator = _member_of(cls, fields.pop(0), hints["discriminator"], 0, False).type
     members: list[Member] = []
     for field in fields:
-        members.append(_member_of(cls, field, members[-1].id + 1 if members else 0, kind == Kind.UNION))
+        id = members[-1].id + 1 if members else 0
+        members.append(_member_of(cls, field, hints[field.name], id, kind == Kind.UNION))
     model = Type(kind, name or cls.__name__, EXTENSIBILITIES.index(extensibility), inner=discriminator,
                  members=members, cls=cls)
     if kind == Kind.STRUCT:
-        model.identity = identity or identity_of(model)
-    cls.__apus_type__ = model
+        if not identity or identity[1] and corrects(model, identity[1]):
+            identity = identity_of(model)
+        model.identity = identity
+    register(model)
 
 
 def _decorator(kind: Kind, name: str | None, extensibility: str, identity: Identity | None) -> Callable[[Any], Any]:
@@ -213,7 +209,14 @@ def _decorator(kind: Kind, name: str | None, extensibility: str, identity: Ident
             cls.__eq__ = equal_fields
         if "__dataclass_fields__" not in vars(cls):
             cls = dataclass(slots=True)(cls)
-        _declare(cls, kind, name, extensibility, identity)
+        declare = functools.partial(_declare, cls, kind, name, extensibility, identity)
+        try:
+            declare()
+        except Undefined:  # The first use tries again.
+            _postponed[cls] = declare
+            for field in dataclasses.fields(cls):
+                if isinstance(field.default_factory, _Default):
+                    field.default_factory.cls = cls
         return cls
     return decorate
 
@@ -252,8 +255,8 @@ def enum(*, name: str | None = None, bits: int = 32, default: int = 0) -> Callab
         allowed = range(bits) if is_mask else range(-1 << bits - 1, 1 << bits - 1)
         if not 0 < bits <= 32 << is_mask or not labels or not all(value in allowed for _, value in labels):
             raise TypeError(f"{cls.__name__} needs labels that fit {bits} bits; an enum has up to 32, flags 64")
-        cls.__apus_type__ = Type(Kind.BITMASK if is_mask else Kind.ENUM, name or cls.__name__, bit_bound=bits,
-                                 default_label=default, labels=labels, cls=cls)
+        register(Type(Kind.BITMASK if is_mask else Kind.ENUM, name or cls.__name__, bit_bound=bits,
+                      default_label=default, labels=labels, cls=cls))
         return cls
     return decorate
 
@@ -267,6 +270,8 @@ def model_of(cls: Any) -> Type:
         try:
             if issubclass(cls, Enum):
                 enum()(cls)
+            elif cls in _postponed:
+                _postponed[cls]()
             else:
                 _declare(cls, Kind.STRUCT, None, "final", None)
         except RecursionError:
@@ -286,5 +291,6 @@ def serialize(sample: object, *, xcdr2: bool = False) -> bytes:
 
 
 def deserialize(cls: type[T], payload: bytes) -> T:
+    """The sample in a CDR payload with its encapsulation header."""
     sample: T = _native.deserialize(model_of(cls).node, bytes(payload))
     return sample

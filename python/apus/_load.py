@@ -16,14 +16,16 @@ import tempfile
 import threading
 import types
 import warnings
+import zlib
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
 from . import _native
-from ._declare import Identity, equal_fields
+from ._declare import Identity
 from ._errors import InvalidError, NotFoundError
 from ._model import PRIMITIVES, WSTRING_BITS, Form, Kind, Member, Type
+from ._pickling import equal_fields
 
 StrPath = str | os.PathLike[str]
 _imported: dict[object, Type] = {}
@@ -138,12 +140,24 @@ def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = ()) -> Any:
         _compile(Path(file).resolve(strict=True), _folders(include), folder)
         source = next(Path(folder).glob("*.py"))
         name = f"apus_idl_{_identifier(source.stem, set())}_{hashlib.sha256(source.read_bytes()).hexdigest()[:16]}"
-        with _loading:
-            if name not in sys.modules:
-                module = sys.modules[name] = types.ModuleType(name)
-                try:
-                    exec(compile(source.read_bytes(), source.name, "exec"), vars(module))
-                except BaseException:
-                    del sys.modules[name]
-                    raise
-            return sys.modules[name]
+        return _module_of(name, zlib.compress(source.read_bytes()))
+
+
+class _Origin(tuple[str, bytes]):
+    """Stands for a module of load_idl() in a pickle, and carries its source."""
+
+    def __reduce__(self) -> Any:
+        return _module_of, tuple(self)
+
+
+def _module_of(name: str, source: bytes) -> types.ModuleType:
+    with _loading:
+        if name not in sys.modules:
+            module = sys.modules[name] = types.ModuleType(name)
+            vars(module)["__apus_origin__"] = _Origin((name, source))
+            try:
+                exec(compile(zlib.decompress(source), name, "exec"), vars(module))
+            except BaseException:
+                del sys.modules[name]
+                raise
+        return sys.modules[name]

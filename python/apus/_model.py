@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import array
 import enum
+import os
 import sys
-from collections.abc import Callable
 from dataclasses import dataclass, field
-from functools import cached_property, partial
+from functools import cached_property
 from typing import Any
 
 import numpy as np
 
-from . import _native
-from ._cast import cast_array, plain_array
+from . import _native, _times
 
 EXTENSIBILITIES = ("final", "appendable", "mutable")
 WSTRING_BITS = 16
@@ -47,16 +46,16 @@ class Kind(enum.IntEnum):
 
 
 class Form(enum.IntEnum):
-    """How an array or a sequence appears in Python."""
+    """How an array, a sequence or an int64 appears in Python."""
 
     LIST = 0
     ARRAY = 1
     BYTES = 2
     TEXT = 3
+    TIME = 4
 
 
 PRIMITIVES: dict[Kind, np.dtype[Any]] = dict(zip(Kind, map(np.dtype, "? u1 S1 i1 u1 i2 u2 i4 u4 i8 u8 f4 f8".split())))
-_UTF16 = "utf-16-le" if sys.byteorder == "little" else "utf-16-be"
 
 
 def _aligned(size: int, align: int) -> int:
@@ -103,11 +102,17 @@ class Type:
     identity: tuple[bytes | None, bytes | None] = (None, None)
     form: Form = Form.LIST
     cls: Any = object
+    token: bytes = field(default_factory=lambda: os.urandom(12))
+    """Identifies the model in pickles."""
 
     def __post_init__(self) -> None:
         self.size, self.align = self._lay_out()
         if self.size > SIZE_MAX:
             raise TypeError("the type is larger than 1 GiB; use a sequence")
+
+    def __getstate__(self) -> dict[str, Any]:
+        """cloudpickle sends a class with its model."""
+        return {name: value for name, value in vars(self).items() if name != "node"}
 
     @property
     def element(self) -> Type:
@@ -142,6 +147,8 @@ class Type:
 
     @cached_property
     def dtype(self) -> np.dtype[Any]:
+        if self.form == Form.TIME:
+            return _times.DTYPES[self.cls]
         if self.kind in PRIMITIVES:
             return PRIMITIVES[self.kind]
         if self.kind < Kind.STRING:
@@ -165,7 +172,10 @@ class Type:
         if self.kind in (Kind.ARRAY, Kind.SEQUENCE):
             if self.form == Form.LIST:
                 return self._initial_list(self.dims or (0,)) if default is None else list(default)
-            values = np.array(np.zeros(self.dims or 0, bool) if default is None else default, self.element.dtype)
+            if isinstance(default, bytes):
+                default = np.frombuffer(default, np.uint8)
+            dtype = self.element.dtype
+            values = np.zeros(self.dims or 0, dtype) if default is None else np.array(default, dtype)
             return values if self.form == Form.ARRAY else values.tobytes()
         if self.kind == Kind.ENUM:
             return self.cls(self.labels[self.default_label][1] if default is None else default)
@@ -177,6 +187,8 @@ class Type:
             return self.cls(**{m.attribute: m.initial() for m in self.members})
         if self.kind == Kind.UNION:
             return self._initial_union()
+        if self.form == Form.TIME:
+            return _times.time_of(self.cls, 0)
         return "\0" if self.kind == Kind.CHAR else self.dtype.type(0).item()
 
     def _initial_list(self, dims: tuple[int, ...]) -> Any:
@@ -192,29 +204,9 @@ class Type:
         if not hasattr(self.cls, name):
             setattr(self.cls, name, value)
 
-    def _pack(self, value: Any) -> memoryview:
-        """The elements of a collection as bytes, in place if their layout is right."""
-        if self.form == Form.TEXT:
-            unit = np.uint32 if self.element.kind == Kind.UINT32 else np.uint16
-            return np.frombuffer(str.encode(value, _UTF16, "surrogatepass"), np.uint16).astype(unit).data
-        given = np.frombuffer(value, np.uint8) if isinstance(value, bytes) else plain_array(value)
-        if isinstance(value, (bytes, bytearray)) and self.element.size > 1 or given.ndim == 0:
-            raise TypeError(f"expected an array of {self.element.dtype}, got {type(value).__name__}")
-        if len(self.dims) > 1 and given.shape != self.dims:
-            raise ValueError(f"expected the shape {self.dims}, got {given.shape}")
-        return cast_array(given, self.element.dtype).reshape(-1).view(np.uint8).data
-
-    def _unpacker(self) -> Callable[[Any], Any] | None:
-        if not self.inner:
-            return None
-        if self.form == Form.TEXT:
-            unit = np.uint32 if self.inner.kind == Kind.UINT32 else np.uint16
-            return lambda data: np.frombuffer(data, unit).astype(np.uint16).tobytes().decode(_UTF16, "surrogatepass")
-        view: Callable[[Any], Any] = partial(np.frombuffer, dtype=np.dtype((self.inner.dtype, self.dims[1:])))
-        return view if self.form == Form.ARRAY else lambda data: view(data).view(np.recarray)
-
     @cached_property
     def node(self) -> _native.Node:
+        from ._values import packer, unpacker
         members = tuple((m.name, sys.intern(m.attribute), m.type.node, m.offset, m.id, m.key, m.optional, m.external,
                          m.must_understand, m.is_default, array.array("q", m.cases).tobytes(), m.default)
                         for m in self.members)
@@ -223,4 +215,4 @@ class Type:
         return _native.make_node(
             (self.name, self.kind, self.extensibility, self.bit_bound, self.size, self.align, self.bound,
              self.default_label, dims), (self.inner and self.inner.node, members, tuple(self.labels)), self.identity,
-            (self.form, self.is_flat, self.cls, labels, self._pack, self._unpacker()))
+            (self.form, self.is_flat, self.cls, labels, packer(self), unpacker(self)))

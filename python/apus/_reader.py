@@ -6,20 +6,20 @@ import asyncio
 import contextlib
 import functools
 import itertools
+import time
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator
 from typing import Any, TypeVar
 
 from . import _native
-from ._arrays import Batch, Sample, samples_of, take_batch
+from ._arrays import Batch, Sample, batch_of_rows, samples_of, take_batch
 from ._entity import Endpoint
 from ._errors import NotFoundError, Timeout
-from ._waiting import Deadline
+from ._selection import Selection
+from ._waiting import RECHECK, Deadline, Turn
 from ._words import Parameter, keys, literals
 
 T = TypeVar("T")
 R = TypeVar("R")
-# How many samples a coroutine or a callback gets before others have their turn.
-FAIR_SHARE = 256
 LIVE = 2
 
 
@@ -36,7 +36,13 @@ def _has_changes(batch: Batch[Any]) -> bool:
 class Reader(Endpoint[T]):
     """A take waits up to `timeout` seconds for the first sample, and returns nothing if none comes.
 
-    Only take_samples() and Batch.ended show the ends of instances.
+    Only take_samples() and Batch.ended show the ends of instances. These keywords select what a take or read()
+    returns, and leave the rest in the history:
+
+    instance: a sample or a dict with the key fields, or the value of the only key, or a tuple of all keys.
+    state: a State of the instance, or several joined by |.
+    was_read: whether read() has returned the sample before.
+    is_new: whether no sample of the instance has been taken or read since it came alive.
     """
 
     _resumes = False
@@ -57,49 +63,85 @@ class Reader(Endpoint[T]):
             pass
         return slice_ns > 0
 
-    def _take(self, attempt: Callable[[], R], timeout: float | None, has: Callable[[R], bool] = bool) -> R:
+    def _take(self, attempt: Callable[[], R], timeout: float | None, selects: bool = False,
+              has: Callable[[R], bool] = bool) -> R:
         deadline = Deadline(timeout)
-        while not has(result := attempt()) and self._wait(deadline):
-            pass
+        while not has(result := attempt()):
+            if selects and deadline.left():
+                return self._await_selected(attempt, deadline, has)
+            if not self._wait(deadline):
+                break
         return result
 
-    async def _take_async(self, attempt: Callable[[], R], timeout: float | None, has: Callable[[R], bool] = bool) -> R:
+    def _await_selected(self, attempt: Callable[[], R], deadline: Deadline, has: Callable[[R], bool]) -> R:
+        with self._arrival.waiter() as waiter:
+            while not has(result := attempt()) and deadline.left():
+                self._check_resuming()
+                waiter.wait(Deadline(deadline.left(RECHECK)))
+        return result
+
+    async def _take_async(self, attempt: Callable[[], R], timeout: float | None, selects: bool = False,
+                          has: Callable[[R], bool] = bool) -> R:
         deadline = Deadline(timeout)
         await asyncio.sleep(0)
         if has(result := attempt()):
             return result
-        with self._waiter() as waiter:
+        with (self._arrival if selects else self._ready).watch() as watch:
             while not has(result := attempt()) and deadline.left():
                 self._check_resuming()
-                await waiter.wait_async(Deadline(deadline.left(1)) if self._resumes else deadline)
+                await (watch.wait(deadline, RECHECK) if self._resumes or selects else watch.wait(deadline))
         return result
 
-    def take(self, limit: int = 4096, timeout: float | None = 0) -> list[T]:
-        return self._take(lambda: _native.take(self._handle, _checked(limit), False), timeout)
+    def _selected(self, limit: int, select: dict[str, Any], needs_data: bool = False) -> list[Any]:
+        try:
+            return Selection(self._handle, self._model, **select).take(_checked(limit), needs_data)
+        finally:
+            self._ready.wake()  # The take may have lowered the descriptor, although samples remain.
 
-    async def take_async(self, limit: int = 4096, timeout: float | None = None) -> list[T]:
-        return await self._take_async(lambda: _native.take(self._handle, _checked(limit), False), timeout)
+    def _objects(self, limit: int, select: dict[str, Any]) -> list[T]:
+        if select:
+            return [row[0] for row in self._selected(limit, select, True)]
+        return _native.take(self._handle, _checked(limit), False)
 
-    def take_samples(self, limit: int = 4096, timeout: float | None = 0) -> list[Sample[T]]:
+    def _samples(self, limit: int, select: dict[str, Any]) -> list[Sample[T]]:
+        rows = self._selected(limit, select) if select else _native.take(self._handle, _checked(limit), True)
+        return samples_of(rows)
+
+    def _batch(self, limit: int, select: dict[str, Any]) -> Batch[T]:
+        if select:
+            return batch_of_rows(self._model, self._selected(limit, select))
+        return take_batch(self._handle, self._model, _checked(limit))
+
+    def take(self, limit: int = 4096, timeout: float | None = 0, **select: Any) -> list[T]:
+        """Takes up to `limit` samples, oldest first, and grouped by instance."""
+        return self._take(lambda: self._objects(limit, select), timeout, bool(select))
+
+    async def take_async(self, limit: int = 4096, timeout: float | None = None, **select: Any) -> list[T]:
+        """As take(), for asyncio. By default it waits for a sample."""
+        return await self._take_async(lambda: self._objects(limit, select), timeout, bool(select))
+
+    def take_samples(self, limit: int = 4096, timeout: float | None = 0, **select: Any) -> list[Sample[T]]:
         """Takes samples with their information, and the ends of instances."""
-        return samples_of(self._take(lambda: _native.take(self._handle, _checked(limit), True), timeout))
+        return self._take(lambda: self._samples(limit, select), timeout, bool(select))
 
-    async def take_samples_async(self, limit: int = 4096, timeout: float | None = None) -> list[Sample[T]]:
-        return samples_of(await self._take_async(lambda: _native.take(self._handle, _checked(limit), True), timeout))
+    async def take_samples_async(self, limit: int = 4096, timeout: float | None = None,
+                                 **select: Any) -> list[Sample[T]]:
+        """As take_samples(), for asyncio. By default it waits for a sample."""
+        return await self._take_async(lambda: self._samples(limit, select), timeout, bool(select))
 
-    def take_array(self, limit: int = 4096, timeout: float | None = 0) -> Batch[T]:
-        return self._take(lambda: take_batch(self._handle, self._model, _checked(limit)), timeout, _has_changes)
+    def take_array(self, limit: int = 4096, timeout: float | None = 0, **select: Any) -> Batch[T]:
+        """Takes samples as the rows of a structured array."""
+        return self._take(lambda: self._batch(limit, select), timeout, bool(select), _has_changes)
 
-    async def take_array_async(self, limit: int = 4096, timeout: float | None = None) -> Batch[T]:
-        return await self._take_async(lambda: take_batch(self._handle, self._model, _checked(limit)), timeout,
-                                      _has_changes)
+    async def take_array_async(self, limit: int = 4096, timeout: float | None = None, **select: Any) -> Batch[T]:
+        """As take_array(), for asyncio. By default it waits for a sample."""
+        return await self._take_async(lambda: self._batch(limit, select), timeout, bool(select), _has_changes)
 
-    def read(self) -> list[Sample[T]]:
+    def read(self, **select: Any) -> list[Sample[T]]:
         """The history, which stays as it is: up to 1,024 samples of each instance."""
-        instance, rows = _native.read_instance(self._handle, 0, 1024)
-        while instance:
-            instance, more = _native.read_instance(self._handle, instance, 1024)
-            rows += more
+        rows = Selection(self._handle, self._model, **select).read()
+        self._ready.wake()
+        self._arrival.wake()
         return samples_of(rows)
 
     @contextlib.contextmanager
@@ -108,8 +150,8 @@ class Reader(Endpoint[T]):
 
         A list of structs of numbers is a record array. The payload stays lent until its last view is deleted.
         """
-        sample: Any = self._take(functools.partial(_native.take_loan, self._handle), timeout,
-                                 lambda got: got is not None)
+        sample: Any = self._take(functools.partial(_native.take_loan, self._handle, self), timeout,
+                                 has=lambda got: got is not None)
         if sample is None:
             raise Timeout(f'reader "{self.topic}": no sample came within {timeout} s')
         yield sample
@@ -124,9 +166,15 @@ class Reader(Endpoint[T]):
         return itertools.chain.from_iterable(self._runs(timeout))
 
     async def samples_async(self, timeout: float | None = None) -> AsyncIterator[T]:
+        """As samples(), for `async for`. Other tasks get their turn also while samples keep coming."""
+        turn = Turn()
         while first := await self.take_async(1, timeout):
-            for sample in itertools.chain(first, itertools.islice(self._handle, FAIR_SHARE)):
+            end = turn.begin()
+            for sample in itertools.chain(first, self._handle):
                 yield sample
+                if time.monotonic() > end:
+                    turn.give_way()
+                    break
 
     def __iter__(self) -> Iterator[T]:
         return self.samples()
@@ -135,18 +183,8 @@ class Reader(Endpoint[T]):
         return self.samples_async()
 
     def on_data(self, callback: Callable[[T], object] | None) -> None:
-        """Participant.spin() takes each sample and calls back with it."""
-        self._on_data = callback
-        _native.listen(self._handle, callback is not None)
-
-    def _report_data(self) -> bool:
-        """Returns whether more samples may be there."""
-        for _ in range(FAIR_SHARE):
-            callback = self._on_data
-            if not callback or id(self._handle) not in self._siblings or (sample := next(self._handle, None)) is None:
-                return False
-            callback(sample)
-        return True
+        """Participant.spin() takes each sample and calls back with it. An `async def` needs spin_async()."""
+        self._listen(callback, self._on_status)
 
     @property
     def lost(self) -> int:
@@ -154,6 +192,7 @@ class Reader(Endpoint[T]):
         return self.status.samples_lost
 
     def set_filter(self, expression: str | None, parameters: Iterable[Parameter] = ()) -> None:
+        """Replaces the filter, and drops the samples in the history that it excludes. None removes it."""
         _native.select(self._handle, "filter", literals(parameters), expression)
 
     def watch(self, values: Iterable[Parameter]) -> None:
@@ -161,21 +200,28 @@ class Reader(Endpoint[T]):
         _native.select(self._handle, "watch", keys(values))
 
     def unwatch(self, values: Iterable[Parameter]) -> None:
+        """Removes keys from the watch list."""
         _native.select(self._handle, "unwatch", keys(values))
 
     def set_watch_list(self, values: Iterable[Parameter]) -> None:
+        """Replaces the watch list."""
         _native.select(self._handle, "replace", keys(values))
 
     def wait_filter(self, timeout: float | None = None) -> None:
         """Waits until all Apus writers apply the current filter and watch list."""
         Deadline(timeout).block(self._handle, "wait_filter")
 
+    async def wait_filter_async(self, timeout: float | None = None) -> None:
+        """As wait_filter(), for asyncio."""
+        await self._wait_async("wait_filter", Deadline(timeout), most=RECHECK)
+
     def wait_for_historical_data(self, timeout: float | None = None) -> None:
         """Waits until a durable reader has the current state. Raises NotFoundError if there is no source."""
         Deadline(timeout).block(self._handle, "wait_for_historical_data", early=NotFoundError)
 
     async def wait_for_historical_data_async(self, timeout: float | None = None) -> None:
-        await Deadline(timeout).retry(lambda: self.wait_for_historical_data(0), NotFoundError)
+        """As wait_for_historical_data(), for asyncio."""
+        await self._wait_async("wait_for_historical_data", Deadline(timeout), early=NotFoundError)
 
     @property
     def position(self) -> str:

@@ -7,7 +7,7 @@ import os
 import re
 import warnings
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -16,9 +16,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from . import _native
-from ._arrays import INFO, Batch, Sample, samples_of, take_batch
+from ._arrays import INFO, Batch, Sample, batch_of, samples_of, take_batch
+from ._compare import differences
 from ._declare import model_of
-from ._errors import InvalidError, NotFoundError
+from ._errors import Error, InvalidError, NotFoundError
 from ._load import StrPath, import_type
 from ._model import Type
 
@@ -41,6 +42,15 @@ class _Channel:
                                       base64.b64decode(self.metadata["dds.type_mapping"]), import_type)
         return _native.builtin_type(self.type_name, import_type)
 
+    def check(self, model: Type) -> None:
+        """Refuses a type that would read other values. Without a usable definition, the caller's type counts."""
+        try:
+            recorded = self.model() if self.schema or "dds.type_mapping" in self.metadata else None
+        except Error:
+            return
+        if recorded and recorded is not model and (why := next(differences(model, recorded, model.cls.__name__), "")):
+            raise InvalidError(f'"{self.topic}" was recorded with another type: {why}. Pass no type to use that one')
+
     def row(self) -> tuple[int, bytes]:
         """As struct channel_row."""
         writer = re.sub("[^0-9a-f]", "", self.metadata.get("dds.writer", "")).ljust(32, "0")[:32]
@@ -50,7 +60,8 @@ class _Channel:
 class Recording:
     """The samples of one or more files, without disposes. Damage gives a warning, and is skipped.
 
-    `topic` may be left out if there is only one, and `type` if the recording has it.
+    `topic` may be left out if there is only one, and `type` if the recording has it. A `type` that would
+    read other values than the recorded one raises InvalidError.
     """
 
     def __init__(self, files: list[Path]) -> None:
@@ -73,6 +84,7 @@ class Recording:
         return topic
 
     def find_type(self, topic: str | None = None) -> Any:
+        """A class for the recorded type of a topic."""
         topic = self._topic(topic)
         models = {c.model() for channels in self._parts.values() for c in channels if c.topic == topic}
         classes = [model.cls for model in models if model]
@@ -82,6 +94,8 @@ class Recording:
 
     def _sources(self, topic: str | None, model: Type) -> Iterator[_native.Handle]:
         topic = self._topic(topic)
+        for channel in (each for channels in self._parts.values() for each in channels if each.topic == topic):
+            channel.check(model)
         for file, channels in self._parts.items():
             rows = {channel.id: channel.row() for channel in channels if channel.topic == topic}
             if rows:
@@ -92,6 +106,7 @@ class Recording:
                     warnings.warn(f"{file}: {problem}", stacklevel=3)
 
     def samples(self, topic: str | None = None, type: type | None = None) -> Iterator[Sample[Any]]:
+        """The samples of a topic one by one, in the order of their recording."""
         for handle in self._sources(topic, model_of(type or self.find_type(topic))):
             while rows := _native.take(handle, 1, True):
                 yield from samples_of(rows)
@@ -104,18 +119,24 @@ class Recording:
                 yield batch
 
     def load(self, topic: str | None = None, type: type | None = None) -> Batch[Any]:
+        """A whole topic as one batch, in the order of its recording."""
         type = type or self.find_type(topic)
         dtype = model_of(type).dtype
         parts = [Batch[Any](np.empty(0, dtype), np.empty(0, INFO), []), *self.batches(topic, type)]
-        return Batch(np.concatenate([part.data for part in parts], dtype=dtype),
-                     np.concatenate([part.info for part in parts]), [])
+        return batch_of(model_of(type), np.concatenate([part.data for part in parts], dtype=dtype),
+                        np.concatenate([part.info for part in parts]), [])
 
     def to_array(self, topic: str | None = None, type: type | None = None) -> NDArray[Any]:
         """As Batch.flat(), which pandas.DataFrame() accepts for any type."""
         return self.load(topic, type).flat()
 
-    def to_pandas(self, topic: str | None = None, type: type | None = None) -> Any:
-        return self.load(topic, type).to_pandas()
+    def to_pandas(self, topic: str | None = None, type: type | None = None, *, times: Iterable[str] = ()) -> Any:
+        """A whole topic, as Batch.to_pandas()."""
+        return self.load(topic, type).to_pandas(times=times)
+
+    def to_arrow(self, topic: str | None = None, type: type | None = None, *, times: Iterable[str] = ()) -> Any:
+        """A whole topic, as Batch.to_arrow()."""
+        return self.load(topic, type).to_arrow(times=times)
 
 
 def read_recording(path: StrPath, *more: StrPath) -> Recording:

@@ -11,9 +11,9 @@ from typing import Any, Generic, TypeVar
 from . import _native
 from ._declare import deserialize, model_of
 from ._entity import Entity
-from ._errors import ClosedError, NotFoundError, Timeout
+from ._errors import ClosedError, Error, NotFoundError, Timeout
 from ._reader import Reader
-from ._waiting import PAUSE_MAX, Deadline
+from ._waiting import PAUSE_MAX, Deadline, Source, Waiter
 from ._writer import Writer
 
 Q = TypeVar("Q")
@@ -28,15 +28,32 @@ class _Service(Entity):
                                                  is_requester)
         super().__init__(handle, participant._children)
         self.name = name
+        """The name of the service."""
         self._writer: Writer[Any] = Writer(writer, self, name, models[not is_requester], {})
         self._reader: Reader[Any] = Reader(reader, self, name, models[is_requester], {})
-        # The library allows one thread at a time in a requester. No holder of this lock waits.
-        self._lock = threading.RLock()
-        self._replies: dict[int, bytes] = {}
+
+    def __repr__(self) -> str:
+        return f"<apus.{type(self).__name__} {self.name!r}>"
 
 
 class Requester(_Service, Generic[Q, R]):
     """The client of a service. Any number of threads and tasks may call at the same time."""
+
+    def __init__(self, participant: Entity, name: str, request: type, reply: type) -> None:
+        # The library allows one thread at a time in a requester. No holder of this lock waits.
+        self._lock = threading.RLock()
+        self._replies: dict[int, bytes] = {}
+        # The first of the waiting threads watches the descriptor, and the others wait for their event.
+        self._threads: dict[int, threading.Event] = {}
+        self._waiter: Waiter | None = None
+        super().__init__(participant, name, request, reply)
+
+    def close(self) -> None:
+        """Ends the requester. Its pending calls raise ClosedError."""
+        super().close()
+        waiter, self._waiter = self._waiter, None
+        if waiter:
+            waiter.wake()
 
     def _send(self, request: Q) -> int:
         if not _native.call(self._handle, "repliers"):
@@ -44,18 +61,35 @@ class Requester(_Service, Generic[Q, R]):
         with self._lock:
             return _native.write(self._writer._handle, request, 0, None, 0)
 
-    def _has_reply(self, seq: int, deadline: Deadline) -> bool:
+    def _collect(self) -> None:
+        """Takes all replies, and wakes only their callers."""
         with self._lock:
-            arrived = dict(iter(lambda: _native.take_reply(self._handle), None))
-            self._replies.update(arrived)
-        if arrived.keys() - {seq}:
-            self._reader._wake()
+            while reply := _native.take_reply(self._handle):
+                seq, self._replies[reply[0]] = reply
+                if seq not in self._threads:
+                    self._reader._ready.wake(seq)
+                elif seq == next(iter(self._threads)) and (waiter := self._waiter):
+                    waiter.wake()
+                else:
+                    self._threads[seq].set()
+
+    def _on_ready(self) -> None:
+        try:
+            self._collect()
+        except Error:
+            self._reader._ready.wake()  # Each task then meets the error itself.
+
+    def _has_reply(self, seq: int, deadline: Deadline) -> bool:
+        if seq not in self._replies:
+            self._collect()
         if seq not in self._replies and not deadline.left():
             raise Timeout(f'service "{self.name}" has not replied; it may still execute the request')
         return seq in self._replies
 
     def _finish(self, seq: int) -> bytes:
         with self._lock, contextlib.suppress(NotFoundError, ClosedError):
+            if self._threads.pop(seq, None) and self._threads:
+                next(iter(self._threads.values())).set()
             if seq not in self._replies:
                 _native.call(self._handle, "cancel", seq)
         return self._replies.pop(seq, b"")
@@ -63,6 +97,8 @@ class Requester(_Service, Generic[Q, R]):
     def call(self, request: Q, timeout: float | None = None) -> R:
         """Waits for a replier, sends the request, and returns the first reply."""
         deadline, seq = Deadline(timeout), 0
+        with self._lock:
+            waiter = self._waiter = self._waiter or Waiter(self._reader._handle, Source.READY)
         while not seq:
             try:
                 seq = self._send(request)
@@ -71,8 +107,11 @@ class Requester(_Service, Generic[Q, R]):
                     raise
                 time.sleep(deadline.left(PAUSE_MAX))
         try:
-            with self._reader._waiter() as waiter:
-                while not self._has_reply(seq, deadline):
+            with self._lock:
+                event = self._threads[seq] = threading.Event()
+                next(iter(self._threads.values())).set()
+            while not self._has_reply(seq, deadline):
+                if event.wait(deadline.left()) and not self._has_reply(seq, deadline):
                     waiter.wait(deadline)
         finally:
             payload = self._finish(seq)
@@ -80,14 +119,16 @@ class Requester(_Service, Generic[Q, R]):
         return reply
 
     async def call_async(self, request: Q, timeout: float | None = None) -> R:
+        """As call(), for asyncio."""
         deadline = Deadline(timeout)
-        seq = await deadline.retry(lambda: self._send(request))
-        try:
-            with self._reader._waiter() as waiter:
+        # The descriptor is opened first, so that no request is sent whose reply cannot be awaited.
+        with self._reader._ready.watch(self._on_ready) as watch:
+            seq = await self._writer._progress.retry(lambda: self._send(request), deadline)
+            try:
                 while not self._has_reply(seq, deadline):
-                    await waiter.wait_async(deadline)
-        finally:
-            payload = self._finish(seq)
+                    await watch.wait(deadline, key=seq)
+            finally:
+                payload = self._finish(seq)
         reply: R = deserialize(self._reader.type, payload)
         return reply
 
@@ -95,9 +136,10 @@ class Requester(_Service, Generic[Q, R]):
 class Request(Generic[Q, R]):
     """One request. It can be answered later, and in any order."""
 
-    def __init__(self, writer: Writer[R], row: tuple[Any, ...]) -> None:
+    def __init__(self, replier: Replier[Q, R], row: tuple[Any, ...]) -> None:
         self.data: Q = row[0]
-        self._writer, self._id = writer, row[-1]
+        """The request's sample."""
+        self._replier, self._writer, self._id = replier, replier._writer, row[-1]
 
     def reply(self, sample: R) -> bool:
         """Returns False if the requester has gone, or has stopped taking its replies."""
@@ -114,7 +156,7 @@ class Replier(_Service, Generic[Q, R]):
     def _next(self) -> Request[Q, R] | None:
         while rows := _native.take(self._reader._handle, 1, True):
             if rows[0][1]:
-                return Request(self._writer, rows[0])
+                return Request(self, rows[0])
         return None
 
     def requests(self, timeout: float | None = None) -> Iterator[Request[Q, R]]:

@@ -2,25 +2,25 @@
 """Turns the tables that a writer accepts into structured arrays. This undoes Batch.flat() and Batch.to_pandas()."""
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
+from . import _arrow
 from ._cast import plain_array
 from ._model import Kind, Type
+from ._values import optional_value
 
 
-def _optional(column: Any, model: Type) -> NDArray[Any]:
-    """pandas marks a missing value with NA or NaN, and turns the integers beside a NaN into floats."""
-    def restore(value: Any, is_missing: bool) -> Any:
-        if isinstance(value, float) and model.dtype.kind == "f":
-            return value
-        if is_missing:
-            return None
-        return int(value) if isinstance(value, float) and value.is_integer() else value
-
-    return np.fromiter(map(restore, column.tolist(), column.isna()), object, len(column))
+def column_of(column: Any) -> NDArray[Any]:
+    """A list keeps its objects, because NumPy would round or stringify them to find one dtype."""
+    if isinstance(column, (list, tuple)):
+        return np.fromiter(column, object, len(column))
+    if getattr(column, "hasnans", False) and not isinstance(column.dtype, np.dtype) and column.dtype.kind in "iu":
+        return column_of(column.tolist())
+    return plain_array(column.values if hasattr(getattr(column, "dtype", None), "tz") else column)
 
 
 def _nested(columns: dict[str, Any], model: Type, count: int) -> NDArray[Any]:
@@ -28,23 +28,41 @@ def _nested(columns: dict[str, Any], model: Type, count: int) -> NDArray[Any]:
     for member in model.members:
         name, prefix = member.attribute, member.attribute + "."
         if member.optional and hasattr(columns.get(name), "isna"):
-            columns[name] = _optional(columns[name], member.type)
+            columns[name] = [optional_value(value, member.type) for value in columns[name].astype(object)]
         elif name not in columns and member.type.kind == Kind.STRUCT:
             inner = {key.removeprefix(prefix): columns.pop(key) for key in list(columns) if key.startswith(prefix)}
             columns[name] = _nested(inner, member.type, count)
-    arrays = {name: np.asarray(column) for name, column in columns.items()}
+    arrays = {name: column_of(column) for name, column in columns.items()}
     rows = np.empty(count, [(name, values.dtype, values.shape[1:]) for name, values in arrays.items()])
     for name, values in arrays.items():
+        if values.shape[:1] != (count,):
+            raise ValueError(f"the column {name} needs {count} rows, and has the shape {values.shape}")
         rows[name] = values
     return rows
 
 
-def rows_of(table: Any, model: Type) -> NDArray[Any]:
+def _columns(table: Any, model: Type) -> dict[str, Any] | None:
     if hasattr(table, "to_records"):
-        return _nested({str(name): table[name] for name in table.columns}, model, len(table))
+        # set_index() may have made a field the index. The index of to_pandas() is no field.
+        levels = {name: table.index.get_level_values(name) for name in table.index.names
+                  if name in (model.dtype.names or ()) and name != "source_time"}
+        return levels | {str(name): table[name] for name in table.columns}
+    if not hasattr(table, "iloc") and (hasattr(table, "__arrow_c_stream__") or hasattr(table, "column_names")):
+        return _arrow.columns_of(table, model)
+    return dict(table) if isinstance(table, Mapping) else None
+
+
+def rows_of(table: Any, model: Type) -> NDArray[Any]:
+    if type(table) is not np.ndarray and (columns := _columns(table, model)) is not None:
+        count = len(next(iter(columns.values()), table))
+        if "source_time" not in (model.dtype.names or ()):
+            columns.pop("source_time", None)
+        return _nested(columns, model, count)
+    if isinstance(table, (list, tuple)) and not (table and isinstance(table[0], (np.void, np.ndarray))):
+        return column_of(table)
     rows = plain_array(table).reshape(-1)
     if rows.dtype.names is None and np.ndim(table) != 1:
-        raise TypeError(f"expected a structured array, a DataFrame or a list of samples, got {type(table).__name__}")
+        raise TypeError(f"expected a structured array, a table or a list of samples, got {type(table).__name__}")
     if rows.dtype.names is None:
         return rows.astype(object)
     if rows.dtype.names == model.dtype.names:
@@ -53,7 +71,7 @@ def rows_of(table: Any, model: Type) -> NDArray[Any]:
 
 
 def has_objects(given: np.dtype[Any], wanted: np.dtype[Any]) -> bool:
-    """Whether rows hold objects other than strings, so that each must be converted by itself."""
-    if given.hasobject and given.names and wanted.names:
+    """Whether rows hold objects other than strings, or times for structs, so that each is converted by itself."""
+    if given is not wanted and given.names and wanted.names:
         return any(has_objects(given[name], wanted[name]) for name in given.names if name in wanted.names)
-    return given == object and wanted.kind != "S"
+    return given.base == object and wanted.kind != "S" or given.kind in "Mm" and wanted.kind == "V"

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import re
 import struct
 from collections.abc import Iterator
 
 from ._model import WSTRING_BITS, Kind, Member, Type
 
 MINIMAL, COMPLETE, BOTH = 0xf1, 0xf2, 0xf3
-# Interop: Cyclone DDS 0.10 has no int8 and uint8. Its idlc describes them as char and octet, and so does Apus.
+# Interop: Cyclone DDS 0.10 has no int8 and uint8. Its idlc describes them as char and octet. A char is text, so a
+# type with an int8 gets the standard objects, which the library hides from that version (control/types/traits.c).
 CODES = {Kind.BOOL: 0x01, Kind.OCTET: 0x02, Kind.UINT8: 0x02, Kind.INT16: 0x03, Kind.INT32: 0x04, Kind.INT64: 0x05,
          Kind.UINT16: 0x06, Kind.UINT32: 0x07, Kind.UINT64: 0x08, Kind.FLOAT32: 0x09, Kind.FLOAT64: 0x0a,
-         Kind.CHAR: 0x10, Kind.INT8: 0x10}
+         Kind.CHAR: 0x10, Kind.INT8: 0x0c}
+STANDARD_UINT8 = 0x0d
 NAMED = {Kind.ENUM: 0x40, Kind.BITMASK: 0x41, Kind.STRUCT: 0x51, Kind.UNION: 0x52}
 STRING8, STRING16, SEQUENCE, ARRAY = 0x70, 0x72, 0x80, 0x90
 DISCARD, EXTERNAL, OPTIONAL, MUST_UNDERSTAND, KEY, DEFAULT = 0x01, 0x04, 0x08, 0x10, 0x20, 0x40
@@ -21,6 +24,20 @@ DISCARD, EXTERNAL, OPTIONAL, MUST_UNDERSTAND, KEY, DEFAULT = 0x01, 0x04, 0x08, 0
 
 def _md5(data: bytes | bytearray) -> bytes:
     return hashlib.md5(data, usedforsecurity=False).digest()
+
+
+def _parts(type: Type) -> set[Type]:
+    found, pending = {type}, [type]
+    while pending:
+        outer = pending.pop()
+        new = {outer.inner or outer, *(m.type for m in outer.members)} - found
+        found |= new
+        pending += new
+    return found
+
+
+def _has_int8(type: Type) -> bool:
+    return any(part.kind == Kind.INT8 for part in _parts(type))
 
 
 class _Cdr(bytearray):
@@ -49,7 +66,8 @@ class _Objects:
     """The minimal or the complete objects of a type and of those that it uses."""
 
     def __init__(self, top: Type, equivalence: int) -> None:
-        self.equivalence = equivalence
+        self.equivalence, self.is_standard = equivalence, _has_int8(top)
+        self.codes = CODES | {Kind.UINT8: STANDARD_UINT8} if self.is_standard else CODES
         self.ids: dict[Type, bytes] = {}
         self.objects: dict[bytes, bytes] = {}
         self.id_of(top)
@@ -69,7 +87,7 @@ class _Objects:
 
     def put_id(self, out: _Cdr, type: Type) -> None:
         if type.kind in CODES or type.kind in NAMED:
-            out.extend(self.id_of(type) if type.kind in NAMED else [CODES[type.kind]])
+            out.extend(self.id_of(type) if type.kind in NAMED else [self.codes[type.kind]])
             return
         is_wide = type.bit_bound == WSTRING_BITS
         bounds = type.dims or (type.bound >> is_wide,)
@@ -100,7 +118,7 @@ class _Objects:
 
     def put_member(self, out: _Cdr, m: Member, is_case: bool) -> None:
         out.put("IH", m.id, DISCARD | EXTERNAL * m.external | OPTIONAL * m.optional | KEY * m.key
-                | MUST_UNDERSTAND * (m.must_understand or m.key) | DEFAULT * m.is_default)
+                | MUST_UNDERSTAND * (m.must_understand or m.key and not self.is_standard) | DEFAULT * m.is_default)
         self.put_id(out, m.type)
         if is_case:
             out.put("I" * (1 + len(m.cases)), len(m.cases), *(case & 0xffffffff for case in m.cases))
@@ -112,7 +130,7 @@ class _Objects:
             out.put("HH", value, 0)
         else:
             with out.delimited():
-                out.put("iH", value, DEFAULT * (0 < index == type.default_label))
+                out.put("iH", value, DEFAULT * (index == type.default_label and (index > 0 or self.is_standard)))
         self.put_name(out, name)
 
     def put_object(self, out: _Cdr, type: Type) -> None:
@@ -157,6 +175,16 @@ class _Objects:
         with out.delimited(len(self.order)):
             for id in self.order:
                 out.extend(id + bytes(-(len(out) + len(id)) % 4) + self.objects[id])
+
+
+def corrects(type: Type, mapping: bytes) -> bool:
+    """Whether identity_of() should replace the objects of idlc, which may call an int8 a char.
+
+    The model lacks base structs, appendable enums and the typedefs inside an array, so those types keep their objects.
+    """
+    if not _has_int8(type) or re.search(rb"\xf2(\x51.\0.{4}\xf2|\x40\x02\0|\x41\0\0.{4}\x02\0)", mapping, re.S):
+        return False
+    return b"\xf2\x30\0\0" not in mapping or all(len(part.dims) < 2 for part in _parts(type))
 
 
 def identity_of(type: Type) -> tuple[bytes, bytes]:

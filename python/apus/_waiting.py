@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import enum
 import io
 import math
 import os
 import select
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 from . import _native
-from ._errors import Error, Timeout
+from ._errors import ClosedError, Error, LimitError, Timeout
 
 T = TypeVar("T")
-PAUSE_FIRST, PAUSE_MAX = 0.0005, 0.02
+PAUSE_MAX = 0.02
+TURN_MIN, TURN_MAX = 0.001, 0.01
+RECHECK = 1.0
+"""Seconds between looks at what no event reports: the end of a lease or of the search for a store."""
 linux: Any = os  # The stubs of mypy 1.0 lack eventfd.
 
 
@@ -33,70 +38,176 @@ class Deadline:
 
     def block(self, handle: _native.Handle, name: str, count: int = 0, early: type[Error] = Timeout) -> int:
         """Makes a waiting call of the library in slices. Only the last one raises Timeout or `early`."""
+        state = bytearray(_native.WAIT_STATE_BYTES)
         while True:
             try:
-                return _native.call(handle, name, self.slice_ns(), count)
+                return _native.call(handle, name, self.slice_ns(), count, state)
             except (Timeout, early):
                 if not self.left():
                     raise
 
-    async def retry(self, attempt: Callable[[], T], early: type[Error] = Timeout) -> T:
-        """Repeats a call that does not wait, for events that have no descriptor."""
-        pause = PAUSE_FIRST
-        while True:
-            try:
-                return attempt()
-            except (Timeout, early):
-                if not self.left():
-                    raise
-            await asyncio.sleep(self.left(pause))
-            pause = min(2 * pause, PAUSE_MAX)
+
+class Turn:
+    """Limits how long a reader with samples keeps its thread. After a long wait for others, it gets longer."""
+
+    def __init__(self) -> None:
+        self.waits_since = math.inf
+
+    def begin(self, least: float = 0) -> float:
+        """Returns the end of the turn."""
+        now, since, self.waits_since = time.monotonic(), self.waits_since, math.inf
+        return now + max(least, TURN_MIN, min((now - since) / 2, TURN_MAX))
+
+    def give_way(self) -> None:
+        self.waits_since = time.monotonic()
 
 
-class Waiter:
-    """Waits for the descriptor of an entity, or for wake(). Enter it before looking at the entity."""
+class Source(enum.Enum):
+    READY = "a reader has samples, or a participant has callbacks to run"
+    ARRIVAL = "a reader has got a new sample"
+    PROGRESS = "a wait for a match, an acknowledgement or room may have ended"
 
-    def __init__(self, handle: _native.Handle, waiters: set[Waiter]) -> None:
-        self.waiters = waiters
-        self.source = io.FileIO(_native.open_fd(handle))
+
+class _Descriptor:
+    def __init__(self, handle: _native.Handle, source: Source) -> None:
+        self.event = None if source == Source.READY else _native.open_event(handle, source == Source.ARRIVAL)
+        self.file = io.FileIO(_native.open_fd(self.event or handle))
+
+    def reset(self) -> None:
+        if self.event:
+            with contextlib.suppress(ClosedError):
+                _native.reset_event(self.event)
+
+    def release(self) -> None:
+        """Lets the endpoint be deleted. The descriptor stays open for its user."""
+        if self.event:
+            self.event.close()
+
+
+class Waiter(_Descriptor):
+    """Lets one thread wait for the descriptor, or for wake()."""
+
+    def __init__(self, handle: _native.Handle, source: Source) -> None:
         self.bell = linux.eventfd(0, linux.EFD_CLOEXEC | linux.EFD_NONBLOCK)
-
-    def __enter__(self) -> Waiter:
-        self.waiters.add(self)
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.waiters.discard(self)
-        self.source.close()
+        super().__init__(handle, source)
 
     def __del__(self, close: Callable[[int], None] = os.close) -> None:
         # Another thread may be inside wake() when the wait ends, so the last reference closes the eventfd.
         if hasattr(self, "bell"):
             close(self.bell)
+        if hasattr(self, "file"):
+            self.file.close()
 
-    def wake(self) -> None:
+    def wake(self, key: object = None) -> None:
         linux.eventfd_write(self.bell, 1)
-
-    def _clear(self) -> None:
-        self.wake()
-        linux.eventfd_read(self.bell)
 
     def wait(self, deadline: Deadline) -> None:
         poll = select.poll()
-        poll.register(self.source, select.POLLIN)
+        poll.register(self.file, select.POLLIN)
         poll.register(self.bell, select.POLLIN)
         poll.poll(deadline.left() * 1000)
-        self._clear()
+        self.wake()
+        linux.eventfd_read(self.bell)
+        self.reset()
 
-    async def wait_async(self, deadline: Deadline) -> None:
-        loop, ready = asyncio.get_running_loop(), asyncio.Event()
-        timer = loop.call_later(deadline.left(), ready.set)
-        loop.add_reader(self.source, ready.set)
-        loop.add_reader(self.bell, ready.set)
+
+class Watch(_Descriptor):
+    """Lets all tasks of one event loop wait for the descriptor, or for wake()."""
+
+    def __init__(self, handle: _native.Handle, source: Source, on_ready: Callable[[], None] | None) -> None:
+        super().__init__(handle, source)
+        self.loop, self.users = asyncio.get_running_loop(), 0
+        self.futures: dict[object, asyncio.Future[None]] = {}
+        self.loop.add_reader(self.file, on_ready or self._on_ready)
+
+    def _on_ready(self) -> None:
+        self.reset()
+        self._resolve(None)
+
+    def _resolve(self, key: object) -> None:
+        for each in list(self.futures) if key is None else [key]:
+            if (future := self.futures.pop(each, None)) and not future.done():
+                future.set_result(None)
+
+    def wake(self, key: object = None) -> None:
+        """Ends the wait with this key, or all. Any thread may call it, also after the loop has closed."""
+        if asyncio._get_running_loop() is self.loop:
+            return self._resolve(key)
+        with contextlib.suppress(RuntimeError):
+            self.loop.call_soon_threadsafe(self._resolve, key)
+
+    async def wait(self, deadline: Deadline, most: float = 86400, key: object = None) -> None:
+        if self.event:
+            most = min(most, _native.arm_event(self.event) / 1e9)
+        key = key or object()
+        future = self.futures[key] = self.loop.create_future()
+        timer = self.loop.call_later(deadline.left(most), self._resolve, key)
         try:
-            await ready.wait()
+            await future
         finally:
             timer.cancel()
-            loop.remove_reader(self.source)
-            loop.remove_reader(self.bell)
-        self._clear()
+            self.futures.pop(key, None)
+
+
+class Signal:
+    """One source of events of an entity. Enter waiter() or watch() before looking at the entity."""
+
+    def __init__(self, handle: _native.Handle, source: Source) -> None:
+        self.handle, self.source = handle, source
+        self.users: dict[object, Waiter | Watch] = {}
+
+    def wake(self, key: object = None) -> None:
+        for user in self.users.copy().values():
+            user.wake(key)
+
+    def close(self) -> None:
+        for user in self.users.copy().values():
+            user.release()
+            user.wake()
+
+    @contextlib.contextmanager
+    def waiter(self) -> Iterator[Waiter]:
+        waiter = Waiter(self.handle, self.source)
+        self.users[waiter] = waiter
+        try:
+            yield waiter
+        finally:
+            self.users.pop(waiter).release()
+
+    @contextlib.contextmanager
+    def watch(self, on_ready: Callable[[], None] | None = None) -> Iterator[Watch]:
+        """With `on_ready`, the descriptor wakes no task by itself."""
+        loop = asyncio.get_running_loop()
+        if not isinstance(watch := self.users.get(loop), Watch):
+            watch = self.users[loop] = Watch(self.handle, self.source, on_ready)
+        watch.users += 1
+        try:
+            yield watch
+        finally:
+            watch.users -= 1
+            if not watch.users:
+                self.users.pop(loop).release()
+                loop.remove_reader(watch.file)
+                watch.file.close()
+
+    async def retry(self, attempt: Callable[[], T], deadline: Deadline, early: type[Error] = Timeout,
+                    most: float = 86400) -> T:
+        """Repeats a call that does not wait, after each PROGRESS. Only the last attempt raises Timeout or `early`."""
+        try:
+            return attempt()
+        except Error as error:
+            if not _would_wait(error, early) or not deadline.left():
+                raise
+        with self.watch() as watch:
+            while True:
+                await watch.wait(deadline, most)
+                try:
+                    return attempt()
+                except Error as error:
+                    if not _would_wait(error, early) or not deadline.left():
+                        raise
+
+
+def _would_wait(error: Error, early: type[Error]) -> bool:
+    """As would_wait() in write.c."""
+    return isinstance(error, (Timeout, early)) or isinstance(error, LimitError) and "max_blocking_ns" in str(error)

@@ -11,12 +11,22 @@ from typing import Any
 
 import numpy as np
 
+from . import _native
 from ._errors import InvalidError
 
 Value = bool | int | float | str | os.PathLike[str] | datetime.timedelta | Sequence[str] | Sequence[int] | None
 Parameter = bool | int | float | str | bytes
 DURATIONS = {"deadline", "lifespan", "time_filter", "latency_budget", "max_blocking", "autopurge_no_writers",
              "autopurge_disposed"}
+ROS_PROFILES = {"default": 0, "services": 0, "sensor_data": 1, "latched": 2, "parameters": 3, "parameter_events": 3,
+                "rosout": 4}  # as enum apus_ros_profile
+
+
+def ros_qos(profile: str, is_writer: bool) -> dict[str, Value]:
+    if profile not in ROS_PROFILES:
+        raise InvalidError(f"there is no ROS profile {profile!r}; choose from {', '.join(ROS_PROFILES)}")
+    words = _native.ros_qos(ROS_PROFILES[profile], is_writer).split(",")
+    return {name: value for name, _, value in (each.partition("=") for each in words)}
 
 
 def word(value: Value, is_duration: bool = False, separator: str = ",") -> str:

@@ -5,30 +5,25 @@
 #include "tools/apus/qos_words.h"
 
 /* A QoS comes as a tuple of its words and its partitions. */
-static int parse_qos(PyObject *tuple, bool is_writer, struct qos_words *out)
+static bool parse_qos(const struct handle *h, const char *topic, PyObject *tuple,
+		      struct qos_words *out)
 {
+	const struct apus_profiles *profiles = apus_participant_profiles(h->parent->entity);
+	const bool is_writer = h->kind == WRITER;
 	struct qos_error error;
 	struct texts texts;
 	bool is_good = texts_of(tuple, &texts) && (texts.count || PyErr_BadArgument());
 
 	qos_words_init(out, is_writer);
-	if (is_good && texts.at && qos_words_parse(out, texts.at[0], is_writer, &error) != 0)
+	if (is_good && texts.at &&
+	    qos_words_parse_for(out, profiles, h->parent->ros ? NULL : topic, texts.at[0],
+				is_writer, &error) != 0)
 		is_good = raise_error(APUS_EQOS, error.reason);
 	for (uint32_t i = 1; is_good && i < texts.count; i++)
 		if (qos_words_add_partition(out, texts.at[i]) != 0)
 			is_good = raise_error(APUS_EQOS, "an endpoint has up to 64 partitions");
 	free(texts.at);
 	return is_good;
-}
-
-static int as_writer_qos(PyObject *tuple, void *out)
-{
-	return parse_qos(tuple, true, out);
-}
-
-static int as_reader_qos(PyObject *tuple, void *out)
-{
-	return parse_qos(tuple, false, out);
 }
 
 static int as_texts(PyObject *tuple, void *out)
@@ -73,10 +68,21 @@ static struct handle *child_of(PyObject *participant, int kind, struct node *nod
 	return h;
 }
 
-static PyObject *open_writer(struct handle *h, const struct apus_writer_options *o)
+static struct handle *endpoint_of(PyObject *participant, int kind, struct node *node,
+				  const char *topic, PyObject *words, struct qos_words *qos_out)
 {
-	const struct apus_endpoint_options common = {o->topic, o->type, o->type_name, o->qos,
-						     o->worker_idx};
+	struct handle *h = child_of(participant, kind, node);
+
+	if (!h || parse_qos(h, topic, words, qos_out))
+		return h;
+	Py_DECREF((PyObject *)h);
+	return NULL;
+}
+
+static int create_writer(struct handle *h, const struct apus_writer_options *o)
+{
+	const struct apus_endpoint_options common = {o->topic, o->type,       o->type_name,
+						     o->qos,   o->worker_idx, .loans = o->loans};
 	struct apus_ros_node *ros = h->parent->ros;
 	struct apus_writer *writer = NULL;
 	int rc;
@@ -84,7 +90,19 @@ static PyObject *open_writer(struct handle *h, const struct apus_writer_options 
 	WITHOUT_GIL(rc = ros ? apus_ros_publisher_create(ros, &common, &writer)
 			     : apus_writer_new(h->parent->entity, o, &writer));
 	h->entity = writer;
-	return handle_finish(h, rc, ros ? apus_ros_error() : NULL);
+	return rc;
+}
+
+/* Writer.loan() also works with ordinary memory, so loans are no reason to fail. */
+static PyObject *open_writer(struct handle *h, struct apus_writer_options *o)
+{
+	int rc = create_writer(h, o);
+
+	if (o->loans && (rc == APUS_ENOTSUP || rc == APUS_ENOMEM)) {
+		o->loans = 0;
+		rc = create_writer(h, o);
+	}
+	return handle_finish(h, rc, h->parent->ros ? apus_ros_error() : NULL);
 }
 
 static PyObject *writer(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -92,14 +110,14 @@ static PyObject *writer(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct apus_endpoint_data data = {0};
 	struct qos_words qos;
 	struct apus_writer_options o = {.size = sizeof(o), .qos = &qos.qos, .data = &data};
-	PyObject *participant;
+	PyObject *participant, *words;
 	struct handle *h;
 	struct node *n;
 
-	if (!PyArg_ParseTuple(arguments, "OsO&zO&O&i(zib)", &participant, &o.topic, as_topic_node,
-			      &n, &o.type_name, as_writer_qos, &qos, as_user_data, &data,
-			      &o.worker_idx, &o.stream, &o.stores, &o.waits_for_stores_only) ||
-	    !(h = child_of(participant, WRITER, n)))
+	if (!PyArg_ParseTuple(arguments, "OsO&zOO&i(zib)i", &participant, &o.topic, as_topic_node,
+			      &n, &o.type_name, &words, as_user_data, &data, &o.worker_idx,
+			      &o.stream, &o.stores, &o.waits_for_stores_only, &o.loans) ||
+	    !(h = endpoint_of(participant, WRITER, n, o.topic, words, &qos)))
 		return NULL;
 	o.type = &n->type;
 	return open_writer(h, &o);
@@ -123,7 +141,6 @@ static PyObject *open_reader(struct handle *h, const struct apus_reader_options 
 	WITHOUT_GIL(rc = ros ? apus_ros_subscription_create(ros, &common, &reader)
 			     : apus_reader_new(h->parent->entity, o, &reader));
 	h->entity = reader;
-	h->resumes = o->resume;
 	return handle_finish(h, rc, ros ? apus_ros_error() : NULL);
 }
 
@@ -133,19 +150,19 @@ static PyObject *reader(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct qos_words qos;
 	struct apus_reader_options o = {.size = sizeof(o), .qos = &qos.qos, .data = &data};
 	struct texts parameters = {0}, keys = {0};
-	PyObject *participant, *result = NULL;
+	PyObject *participant, *words, *result = NULL;
 	struct apus_watch_list watch;
 	struct apus_start start;
 	struct handle *h;
 	struct node *n;
 	int watches;
 
-	if (PyArg_ParseTuple(arguments, "OsO&zO&O&i(zO&)(pO&z)(zL)(bbb)", &participant, &o.topic,
-			     as_topic_node, &n, &o.type_name, as_reader_qos, &qos, as_user_data,
-			     &data, &o.worker_idx, &o.filter_expression, as_texts, &parameters,
-			     &watches, as_texts, &keys, &watch.member, &start.position,
-			     &start.time_ns, &o.last_value, &o.ignores_own, &o.never_blocks) &&
-	    (h = child_of(participant, READER, n))) {
+	if (PyArg_ParseTuple(arguments, "OsO&zOO&i(zO&)(pO&z)(zL)(bbb)", &participant, &o.topic,
+			     as_topic_node, &n, &o.type_name, &words, as_user_data, &data,
+			     &o.worker_idx, &o.filter_expression, as_texts, &parameters, &watches,
+			     as_texts, &keys, &watch.member, &start.position, &start.time_ns,
+			     &o.last_value, &o.ignores_own, &o.never_blocks) &&
+	    (h = endpoint_of(participant, READER, n, o.topic, words, &qos))) {
 		watch.keys = keys.at;
 		watch.key_count = keys.count;
 		o.type = &n->type;
@@ -209,14 +226,15 @@ static PyObject *service(PyObject *Py_UNUSED(module), PyObject *arguments)
 static PyObject *set_qos(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
 	PyObject *handle, *words;
+	const char *topic;
 	struct qos_words qos;
 	struct handle *h;
 	int rc;
 
-	if (!PyArg_ParseTuple(arguments, "OO", &handle, &words) ||
+	if (!PyArg_ParseTuple(arguments, "OsO", &handle, &topic, &words) ||
 	    !(h = pin(handle, WRITER | READER)))
 		return NULL;
-	if (!parse_qos(words, h->kind == WRITER, &qos))
+	if (!parse_qos(h, topic, words, &qos))
 		return unpinned(h, NULL);
 	WITHOUT_GIL(rc = h->kind == WRITER ? apus_writer_set_qos(h->entity, &qos.qos, NULL)
 					   : apus_reader_set_qos(h->entity, &qos.qos, NULL));
@@ -267,12 +285,22 @@ static PyObject *position(PyObject *Py_UNUSED(module), PyObject *handle)
 	return unpinned(h, result);
 }
 
+static PyObject *ros_qos(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	int profile, is_writer;
+	struct apus_qos qos;
+	char words[512];
+
+	if (!PyArg_ParseTuple(arguments, "ip", &profile, &is_writer))
+		return NULL;
+	apus_ros_qos((enum apus_ros_profile)profile, is_writer, &qos);
+	(void)qos_to_words(&qos, is_writer, words, sizeof(words));
+	return text_of(words);
+}
+
 PyMethodDef endpoint_functions[] = {
-	{"writer", writer, METH_VARARGS},
-	{"reader", reader, METH_VARARGS},
-	{"service", service, METH_VARARGS},
-	{"set_qos", set_qos, METH_VARARGS},
-	{"select", select_samples, METH_VARARGS},
-	{"position", position, METH_O},
-	{0},
+	{"ros_qos", ros_qos, METH_VARARGS}, {"writer", writer, METH_VARARGS},
+	{"reader", reader, METH_VARARGS},   {"service", service, METH_VARARGS},
+	{"set_qos", set_qos, METH_VARARGS}, {"select", select_samples, METH_VARARGS},
+	{"position", position, METH_O},     {0},
 };

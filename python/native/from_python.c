@@ -14,6 +14,7 @@ struct place {
 struct conversion {
 	struct scratch *scratch;
 	const char *type_name;
+	bool is_key;    /* only the key members of the sample count */
 	bool is_blamed; /* the exception names its field already */
 };
 
@@ -47,6 +48,13 @@ static void *take_zeros(struct scratch *s, size_t bytes)
 	void *memory = scratch_take(s, bytes);
 
 	return memory ? memset(memory, 0, bytes) : NULL;
+}
+
+/* Lets _values.py check an object of an unusual class, and simplify it. Returns a borrowed reference. */
+static PyObject *packed(struct scratch *s, const struct node *n, PyObject *object)
+{
+	object = PyObject_CallFunctionObjArgs(n->pack, object, NULL);
+	return keep(s, object) ? object : NULL;
 }
 
 /* ---- errors ---- */
@@ -126,10 +134,25 @@ static bool convert_enum(const struct node *n, PyObject *object, void *out)
 	       PyErr_Format(PyExc_ValueError, "%.80R is no value of %s", object, n->type.name);
 }
 
-static bool convert_float(const struct apus_type *type, PyObject *object, void *out)
+/* Both kinds of float hold every integer up to 2^24. */
+static bool is_small_integer(PyObject *object)
 {
-	const double value = PyFloat_AsDouble(object);
+	int overflow = 1;
+	const long value =
+		PyLong_CheckExact(object) ? PyLong_AsLongAndOverflow(object, &overflow) : 0;
 
+	return !overflow && value >= -(1 << 24) && value <= 1 << 24;
+}
+
+static bool convert_float(struct scratch *s, const struct apus_type *type, PyObject *object,
+			  void *out)
+{
+	double value;
+
+	if (!PyFloat_Check(object) && !is_small_integer(object) &&
+	    !(object = packed(s, node_of(type), object)))
+		return false;
+	value = PyFloat_AsDouble(object);
 	if (value == -1 && PyErr_Occurred())
 		return false;
 	if (type->kind == APUS_KIND_FLOAT64)
@@ -209,15 +232,14 @@ static bool check_length(const struct apus_type *type, size_t count, uint32_t bo
 			    count, bound);
 }
 
-/* `pack` checks the values and returns a contiguous memoryview. A sequence points into that. */
+/* A sequence points into the memoryview, which the scratch memory keeps. */
 static bool convert_buffer(struct scratch *s, const struct node *n, PyObject *object, void *out)
 {
-	PyObject *packed = PyObject_CallFunctionObjArgs(n->pack, object, NULL);
 	Py_buffer buffer;
 	size_t count;
 	void *data;
 
-	if (!keep(s, packed) || PyObject_GetBuffer(packed, &buffer, PyBUF_SIMPLE) != 0)
+	if (PyObject_GetBuffer(object, &buffer, PyBUF_SIMPLE) != 0)
 		return false;
 	data = buffer.buf;
 	count = (size_t)buffer.len / n->type.element->size_bytes;
@@ -225,34 +247,30 @@ static bool convert_buffer(struct scratch *s, const struct node *n, PyObject *ob
 	PyBuffer_Release(&buffer);
 	if (!check_length(&n->type, count, n->type.bound))
 		return false;
-	if (n->type.kind == APUS_KIND_ARRAY)
-		memcpy(out, data, n->type.size_bytes);
-	else
+	if (n->type.kind == APUS_KIND_SEQUENCE)
 		*(struct apus_sequence *)out = (struct apus_sequence){(uint32_t)count, 0, data};
+	else if (out != data) /* a loaned array is in its place */
+		memcpy(out, data, n->type.size_bytes);
 	return true;
-}
-
-/* pandas indexes by label, so a sorted Series would lose its order. Returns a borrowed reference. */
-static PyObject *by_position(struct scratch *s, PyObject *object)
-{
-	if (PyList_Check(object) || PyTuple_Check(object) ||
-	    !PyObject_HasAttr(object, to_numpy_name))
-		return object;
-	object = PyObject_CallMethodObjArgs(object, to_numpy_name, NULL);
-	return keep(s, object) ? object : NULL;
 }
 
 /* Converts one dimension. A conversion may change the list, so each access is checked. */
 static bool convert_list(struct conversion *c, const struct apus_type *type, uint32_t level,
 			 PyObject *object, void *out, const struct place *place)
 {
+	const struct node *n = node_of(type);
 	size_t stride = type->element->size_bytes;
 	Py_ssize_t count;
 
-	if (PyUnicode_Check(object) || !PySequence_Check(object))
-		return wrong_type("a list", object);
-	object = by_position(c->scratch, object);
-	count = object ? PySequence_Size(object) : -1;
+	/* `pack` gives a list, or at level 0 the checked elements as a contiguous memoryview. */
+	if (n->form == FORM_TEXT || !(PyList_Check(object) || PyTuple_Check(object))) {
+		object = PyObject_CallFunction(n->pack, "OI", object, level);
+		if (!keep(c->scratch, object))
+			return false;
+		if (level == 0 && PyMemoryView_Check(object))
+			return convert_buffer(c->scratch, n, object, out);
+	}
+	count = PySequence_Size(object);
 	if (count < 0 ||
 	    !check_length(type, (size_t)count, type->dim_count ? type->dims[level] : type->bound))
 		return false;
@@ -303,7 +321,6 @@ static bool convert_discriminator(struct conversion *c, const struct node *n, Py
 	return is_good;
 }
 
-/* Any object with the right attributes will do, such as one of the same type from another source. */
 static bool convert_members(struct conversion *c, const struct node *n, PyObject *object, void *out,
 			    const struct place *place)
 {
@@ -313,9 +330,13 @@ static bool convert_members(struct conversion *c, const struct node *n, PyObject
 	for (uint32_t i = 0; i < n->type.member_count; i++) {
 		const struct apus_member *m = &n->type.members[i];
 		const struct place at = {place, n->fields[i].attribute};
-		PyObject *value = PyObject_GetAttr(object, at.attribute);
-		bool is_good = value;
+		PyObject *value;
+		bool is_good;
 
+		if (c->is_key && !place && !m->key)
+			continue;
+		value = PyObject_GetAttr(object, at.attribute);
+		is_good = value;
 		if (value && (!is_union || m == selected))
 			is_good = convert_member(c, m, value, out, &at);
 		else if (value && value != Py_None)
@@ -338,27 +359,45 @@ static bool convert(struct conversion *c, const struct apus_type *type, PyObject
 	case APUS_KIND_BOOL: return convert_bool(object, out);
 	case APUS_KIND_CHAR: return convert_char(object, out);
 	case APUS_KIND_FLOAT32:
-	case APUS_KIND_FLOAT64: return convert_float(type, object, out);
+	case APUS_KIND_FLOAT64: return convert_float(c->scratch, type, object, out);
 	case APUS_KIND_ENUM: return convert_enum(n, object, out);
 	case APUS_KIND_STRING: return convert_string(c->scratch, type, object, out);
 	case APUS_KIND_ARRAY:
-	case APUS_KIND_SEQUENCE:
-		if (n->form == FORM_TEXT ||
-		    (node_of(type->element)->is_flat && PyObject_CheckBuffer(object)))
-			return convert_buffer(c->scratch, n, object, out);
-		return convert_list(c, type, 0, object, out, place);
+	case APUS_KIND_SEQUENCE: return convert_list(c, type, 0, object, out, place);
 	case APUS_KIND_UNION:
-		return convert_discriminator(c, n, object, out) &&
+	case APUS_KIND_STRUCT:
+		if ((PyObject *)Py_TYPE(object) != n->cls &&
+		    !(object = packed(c->scratch, n, object)))
+			return false;
+		return (type->kind == APUS_KIND_STRUCT ||
+			convert_discriminator(c, n, object, out)) &&
 		       convert_members(c, n, object, out, place);
-	case APUS_KIND_STRUCT: return convert_members(c, n, object, out, place);
-	default: return convert_integer(type, object, out);
+	default:
+		if (!PyIndex_Check(object) && !(object = packed(c->scratch, n, object)))
+			return false;
+		return convert_integer(type, object, out);
 	}
+}
+
+static void *convert_sample(const struct apus_type *type, PyObject *object, struct scratch *s,
+			    bool is_key, void *out)
+{
+	struct conversion c = {s, type->name ? type->name : "the default", is_key};
+
+	return out && (convert(&c, type, object, out, NULL) || blame(&c, NULL)) ? out : NULL;
+}
+
+void *from_python_into(const struct apus_type *type, PyObject *object, struct scratch *s, void *out)
+{
+	return convert_sample(type, object, s, false, out);
 }
 
 void *from_python(const struct apus_type *type, PyObject *object, struct scratch *s)
 {
-	struct conversion c = {s, type->name ? type->name : "the default"};
-	void *value = take_zeros(s, type->size_bytes);
+	return convert_sample(type, object, s, false, take_zeros(s, type->size_bytes));
+}
 
-	return value && (convert(&c, type, object, value, NULL) || blame(&c, NULL)) ? value : NULL;
+void *key_from_python(const struct apus_type *type, PyObject *object, struct scratch *s)
+{
+	return convert_sample(type, object, s, true, take_zeros(s, type->size_bytes));
 }

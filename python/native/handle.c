@@ -2,6 +2,8 @@
 /* The lifetime of entities; see struct handle. */
 #include "python/native/native.h"
 
+#define LINGER_NS INT64_C(500000000) /* the default of writer.linger */
+
 static unsigned fork_count;
 
 void handle_after_fork(void)
@@ -96,13 +98,23 @@ static void close_handle(struct handle *h)
 	/* A view may keep the reader for a long time, and its writers must not wait for it. */
 	if (h->pins++ && h->kind == READER)
 		WITHOUT_GIL((void)apus_reader_set_never_block(h->entity, true));
+	/* A view also delays the deletion of a writer, and thus its wait for acknowledgements. */
+	if (h->loan_count && h->kind == WRITER)
+		WITHOUT_GIL((void)apus_writer_wait_acked(h->entity, LINGER_NS));
 	unpin(h);
 }
 
 static PyObject *close_method(PyObject *self, PyObject *Py_UNUSED(arguments))
 {
 	close_handle((struct handle *)self);
-	Py_RETURN_NONE;
+	return Py_NewRef(Py_None);
+}
+
+static PyObject *is_open_method(PyObject *self, PyObject *Py_UNUSED(arguments))
+{
+	const struct handle *h = (struct handle *)self;
+
+	return PyBool_FromLong(h->fork_count == fork_count && !is_closed(h));
 }
 
 static void deallocate(struct handle *h)
@@ -114,7 +126,8 @@ static void deallocate(struct handle *h)
 	free_object(h);
 }
 
-static PyMethodDef methods[] = {{"close", close_method, METH_NOARGS}, {0}};
+static PyMethodDef methods[] = {
+	{"close", close_method, METH_NOARGS}, {"is_open", is_open_method, METH_NOARGS}, {0}};
 static PyType_Slot slots[] = {{Py_tp_dealloc, deallocate},
 			      {Py_tp_methods, methods},
 			      {Py_tp_iter, PyObject_SelfIter},

@@ -5,7 +5,7 @@
 #include <pthread.h>
 
 PyTypeObject *handle_class, *node_class, *loan_class;
-PyObject *to_numpy_name, *discriminator_name;
+PyObject *discriminator_name;
 static PyObject *error_of;
 
 PyObject *text_of(const char *text)
@@ -70,9 +70,17 @@ static bool add_class(PyObject *module, PyType_Spec *spec, PyTypeObject **class_
 
 static bool fill(PyObject *module)
 {
-	PyMethodDef *const tables[] = {
-		node_functions, participant_functions, endpoint_functions,  status_functions,
-		take_functions, write_functions,       recording_functions, NULL};
+	PyMethodDef *const tables[] = {node_functions,
+				       participant_functions,
+				       endpoint_functions,
+				       status_functions,
+				       take_functions,
+				       write_functions,
+				       recording_functions,
+				       event_functions,
+				       loan_functions,
+				       process_functions,
+				       NULL};
 	PyObject *errors = PyImport_ImportModule("apus._errors");
 
 	error_of = errors ? PyObject_GetAttrString(errors, "error_of") : NULL;
@@ -82,12 +90,13 @@ static bool fill(PyObject *module)
 			return false;
 	if (pthread_atfork(NULL, NULL, handle_after_fork) != 0)
 		return PyErr_NoMemory();
-	return (to_numpy_name = PyUnicode_InternFromString("to_numpy")) &&
-	       (discriminator_name = PyUnicode_InternFromString("discriminator")) &&
+	return (discriminator_name = PyUnicode_InternFromString("discriminator")) &&
 	       add_class(module, &handle_spec, &handle_class) &&
 	       add_class(module, &node_spec, &node_class) &&
 	       add_class(module, &loan_spec, &loan_class) &&
 	       PyModule_AddStringConstant(module, "VERSION", apus_version()) == 0 &&
+	       PyModule_AddIntConstant(module, "WAIT_STATE_BYTES",
+				       sizeof(struct apus_wait_state)) == 0 &&
 	       PyModule_AddIntConstant(module, "SLICE_NS", SLICE_NS) == 0;
 }
 

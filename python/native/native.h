@@ -5,7 +5,7 @@
  *
  * The GIL guards all state. Almost any call into Python can run other code, which may close a handle or
  * take from the same reader. So a function pins the handles that it uses, and keeps its scratch memory to
- * itself. No Python code runs on a thread of the library or under one of its locks.
+ * itself. No Python code runs under a lock of the library, or on any of its threads but the log thread.
  */
 #ifndef APUS_PYTHON_NATIVE_H
 #define APUS_PYTHON_NATIVE_H
@@ -14,12 +14,20 @@
 #define PY_SSIZE_T_CLEAN
 #include <Python.h>
 
+/* In the headers of 3.12 and later these take no reference, which Python 3.11 needs. */
+#undef Py_RETURN_NONE
+#undef Py_RETURN_TRUE
+#undef Py_RETURN_FALSE
+#undef Py_RETURN_NOTIMPLEMENTED
+
 #include <apus/apus.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdalign.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 /** The longest time for which a call blocks before it checks for signals and for close(). */
 #define SLICE_NS INT64_C(50000000)
@@ -35,7 +43,7 @@
 
 extern PyTypeObject *handle_class, *node_class, *loan_class;
 /** Made once, because the attribute cache of the interpreter keeps each new string of a name. */
-extern PyObject *to_numpy_name, *discriminator_name;
+extern PyObject *discriminator_name;
 
 /** Raises the exception of a result code, with apus_last_error() if `text` is NULL. Returns NULL. */
 PyObject *raise_error(int code, const char *text);
@@ -56,8 +64,8 @@ bool texts_of(PyObject *tuple, struct texts *out);
 
 /* ---- node.c: types ---- */
 
-/** How an array or a sequence appears in Python; as Form in _model.py. */
-enum form { FORM_LIST, FORM_ARRAY, FORM_BYTES, FORM_TEXT };
+/** How an array, a sequence or an int64 appears in Python; as Form in _model.py. */
+enum form { FORM_LIST, FORM_ARRAY, FORM_BYTES, FORM_TEXT, FORM_TIME };
 
 struct field {
 	PyObject *attribute;
@@ -75,7 +83,8 @@ struct node {
 	bool has_strings; /* it holds a bounded string */
 	bool is_topic;    /* apus_type_check() has accepted it */
 	PyObject *kept;   /* owns all objects that the node points into */
-	PyObject *cls, *labels, *pack, *unpack;
+	PyObject *cls, *labels;
+	PyObject *pack, *unpack; /* the conversions of _values.py; `unpack` may be None */
 };
 
 static inline const struct node *node_of(const struct apus_type *type)
@@ -130,9 +139,17 @@ void *scratch_take(struct scratch *s, size_t bytes);
 /** A sample that stays lent while its payload has views. */
 struct loan {
 	PyObject ob_base;
-	struct handle *reader;
-	struct apus_sample sample;
+	struct handle *endpoint;
+	PyObject *owner;           /* the Reader, which ends when nothing refers to it */
+	struct apus_sample sample; /* a writer's loan sets only the payload: the memory to fill */
+	void *value;               /* a writer's loaned sample, until it is written */
+	void *own_value;           /* its memory, if only sequences are loaned */
+	void *copy;                /* of the payload's pages, during a fork */
+	LIST_ENTRY(loan) link;
 };
+
+/** loan.c: an empty loan, which pins its endpoint. Runs no Python code. */
+struct loan *loan_create(struct handle *endpoint, PyObject *owner);
 
 /** The member of a union that its discriminator selects, or NULL. */
 const struct apus_member *selected_case(const struct apus_type *type, const void *value);
@@ -143,6 +160,11 @@ const void *decode(const struct apus_type *type, const struct apus_sample *sampl
 		   struct scratch *s);
 /** Checks and converts an object. Returns NULL with an exception that names the field. */
 void *from_python(const struct apus_type *type, PyObject *object, struct scratch *s);
+/** The same into `out`, which is zeroed unless the type is plain. */
+void *from_python_into(const struct apus_type *type, PyObject *object, struct scratch *s,
+		       void *out);
+/** Converts only the key members, and leaves the others zero. */
+void *key_from_python(const struct apus_type *type, PyObject *object, struct scratch *s);
 
 /* ---- handle.c ---- */
 
@@ -152,7 +174,8 @@ enum handle_kind {
 	READER = 4,
 	REQUESTER = 8,
 	REPLIER = 16,
-	RECORDING = 32
+	RECORDING = 32,
+	EVENT = 64
 };
 
 /** An entity of the library. It is deleted once it is closed and no call, child or loan pins it. */
@@ -164,10 +187,9 @@ struct handle {
 		struct handle *); /* runs without the GIL; NULL: the parent owns the entity */
 	struct handle *parent;
 	struct node *node;
-	Py_ssize_t pins;
+	Py_ssize_t pins, loan_count;
 	unsigned fork_count;
 	bool is_closed;
-	bool resumes; /* the reader takes no sample ahead, because its position would pass that sample */
 	struct apus_ros_node *ros; /* of a participant, or NULL */
 	PyObject *nodes;           /* a participant's set of the types that must outlive it */
 	PyObject *postponed;       /* an exception for the next take */
@@ -190,7 +212,7 @@ PyObject *unpinned(struct handle *h, PyObject *result);
 
 #define BATCH_SAMPLES 256
 
-/** The samples that a reader has taken ahead. Every kind of take draws from them, so they stay in order. */
+/** The samples that a take is converting. Only an error leaves some behind, which the next take gets. */
 struct batch {
 	uint32_t at, count;
 	struct apus_sample samples[BATCH_SAMPLES];
@@ -200,7 +222,8 @@ struct batch {
 
 extern PyType_Spec loan_spec;
 extern PyMethodDef participant_functions[], endpoint_functions[], status_functions[],
-	take_functions[], write_functions[], recording_functions[];
+	take_functions[], write_functions[], recording_functions[], event_functions[],
+	loan_functions[], process_functions[];
 /** take.c: the next sample with data; NULL without an exception if there is none now. */
 PyObject *take_one(PyObject *handle);
 /** recording.c: the next selected message, which is valid until the next call. */

@@ -168,7 +168,7 @@ static PyObject *import_default(const void *value, PyObject *model)
 	PyObject *n, *result;
 
 	if (!value)
-		Py_RETURN_NONE;
+		return Py_NewRef(Py_None);
 	n = PyObject_GetAttrString(model, "node");
 	result = n ? to_python(&((struct node *)n)->type, value, NULL) : NULL;
 	Py_XDECREF(n);

@@ -183,10 +183,33 @@ static PyObject *fetch_type(PyObject *Py_UNUSED(module), PyObject *arguments)
 	return unpinned(h, model);
 }
 
+/* Returns the policy in which a writer and a reader differ, and a sentence about their types; or None. */
+static PyObject *mismatch(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	const struct apus_guid *pair;
+	char why[WHY_BYTES] = "";
+	int rc = APUS_EINVAL;
+	PyObject *handle;
+	struct handle *h;
+	Py_ssize_t bytes;
+
+	if (!PyArg_ParseTuple(arguments, "Oy#", &handle, &pair, &bytes) ||
+	    !(h = pin(handle, PARTICIPANT)))
+		return NULL;
+	if (bytes == 2 * sizeof(*pair))
+		WITHOUT_GIL(rc = apus_pair_mismatch(h->entity, pair, pair + 1, why, sizeof(why)));
+	if (rc == APUS_EAGAIN) {
+		rc = APUS_POLICY_TYPE;
+		snprintf(why, sizeof(why), "the peer has not sent its version of the type yet");
+	}
+	if (rc == 0 || rc == APUS_ENOENT)
+		return unpinned(h, Py_NewRef(Py_None));
+	return unpinned(h, rc < 0 ? raise_error(rc, NULL)
+				  : Py_BuildValue("sN", apus_policy_name(rc), text_of(why)));
+}
+
 PyMethodDef participant_functions[] = {
-	{"settings", list_settings, METH_NOARGS},
-	{"participant", participant, METH_VARARGS},
-	{"listing", listing, METH_VARARGS},
-	{"fetch_type", fetch_type, METH_VARARGS},
-	{0},
+	{"mismatch", mismatch, METH_VARARGS},       {"settings", list_settings, METH_NOARGS},
+	{"participant", participant, METH_VARARGS}, {"listing", listing, METH_VARARGS},
+	{"fetch_type", fetch_type, METH_VARARGS},   {0},
 };

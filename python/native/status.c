@@ -9,19 +9,22 @@ static bool is(const char *name, const char *other)
 	return strcmp(name, other) == 0;
 }
 
-static int64_t call_writer(struct apus_writer *w, const char *name, int64_t value, uint32_t count)
+static int64_t call_writer(struct apus_writer *w, const char *name, int64_t value, uint32_t count,
+			   struct apus_wait_state *state)
 {
 	const char *partitions[64];
 	struct apus_qos qos;
 
 	if (is(name, "wait_matched"))
 		return apus_writer_wait_matched(w, count, value);
+	if (is(name, "wait_discovered"))
+		return apus_writer_wait_discovered(w, value);
 	if (is(name, "wait_acked"))
-		return apus_writer_wait_acked(w, value);
+		return apus_writer_wait_acked_step(w, state, value);
 	if (is(name, "wait_stored"))
-		return apus_writer_wait_stored(w, value);
+		return apus_writer_wait_stored_step(w, state, value);
 	if (is(name, "stored_number"))
-		return apus_writer_stored_number(w, count, value);
+		return apus_writer_stored_number_step(w, count, state, value);
 	if (is(name, "set_next_number"))
 		return apus_writer_set_next_number(w, value);
 	if (is(name, "flush"))
@@ -50,10 +53,11 @@ static int64_t call_reader(struct apus_reader *r, const char *name, int64_t valu
 	return is(name, "matched") ? (int64_t)apus_reader_matched(r) : APUS_EINVAL;
 }
 
-static int64_t call_entity(const struct handle *h, const char *name, int64_t value, uint32_t count)
+static int64_t call_entity(const struct handle *h, const char *name, int64_t value, uint32_t count,
+			   struct apus_wait_state *state)
 {
 	if (h->kind == WRITER)
-		return call_writer(h->entity, name, value, count);
+		return call_writer(h->entity, name, value, count, state);
 	if (h->kind == READER)
 		return call_reader(h->entity, name, value, count);
 	if (is(name, "cancel"))
@@ -66,30 +70,19 @@ static PyObject *call(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
 	long long value = 0;
 	unsigned count = 0;
-	PyObject *handle;
+	struct apus_wait_state *state = NULL;
+	PyObject *handle, *memory = NULL;
 	const char *name;
 	struct handle *h;
 	int64_t result;
 
-	if (!PyArg_ParseTuple(arguments, "Os|LI", &handle, &name, &value, &count) ||
+	if (!PyArg_ParseTuple(arguments, "Os|LIY", &handle, &name, &value, &count, &memory) ||
 	    !(h = pin(handle, WRITER | READER | REQUESTER)))
 		return NULL;
-	WITHOUT_GIL(result = call_entity(h, name, value, count));
+	if (memory && PyByteArray_Size(memory) == sizeof(*state))
+		state = (void *)PyByteArray_AsString(memory);
+	WITHOUT_GIL(result = call_entity(h, name, value, count, state));
 	return unpinned(h, result_of(result));
-}
-
-/* Returns a duplicate, which stays valid if another thread closes the entity. */
-static PyObject *open_fd(PyObject *Py_UNUSED(module), PyObject *handle)
-{
-	struct handle *h = pin(handle, PARTICIPANT | READER);
-	int fd;
-
-	if (!h)
-		return NULL;
-	fd = h->kind == READER ? apus_reader_fd(h->entity) : apus_participant_fd(h->entity);
-	if (fd >= 0 && (fd = fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
-		return unpinned(h, PyErr_SetFromErrno(PyExc_OSError));
-	return unpinned(h, result_of(fd));
 }
 
 static PyObject *guid(PyObject *Py_UNUSED(module), PyObject *handle)
@@ -240,11 +233,7 @@ static PyObject *dispatch(PyObject *Py_UNUSED(module), PyObject *handle)
 }
 
 PyMethodDef status_functions[] = {
-	{"call", call, METH_VARARGS},
-	{"open_fd", open_fd, METH_O},
-	{"guid", guid, METH_O},
-	{"status", status, METH_O},
-	{"listen", listen_to, METH_VARARGS},
-	{"dispatch", dispatch, METH_O},
-	{0},
+	{"call", call, METH_VARARGS},   {"guid", guid, METH_O},
+	{"status", status, METH_O},     {"listen", listen_to, METH_VARARGS},
+	{"dispatch", dispatch, METH_O}, {0},
 };

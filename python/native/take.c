@@ -154,7 +154,7 @@ PyObject *take_one(PyObject *handle)
 {
 	struct handle *h = pin_source(handle, SOURCES);
 
-	return h ? unpinned(h, next_object(h, h->resumes ? 1 : BATCH_SAMPLES, false)) : NULL;
+	return h ? unpinned(h, next_object(h, 1, false)) : NULL;
 }
 
 static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -176,32 +176,67 @@ static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
 	return unpinned(h, list);
 }
 
-/* Reads the samples of the instance behind `previous`, and leaves them in the history. */
-static PyObject *read_instance(PyObject *Py_UNUSED(module), PyObject *arguments)
+/* A sample that cannot be converted costs no other: the next take raises its exception. */
+static PyObject *rows_of(struct handle *h, const struct apus_sample *samples, int count,
+			 bool is_take)
 {
+	PyObject *list = PyList_New(0);
+
+	for (int i = 0; list && i < count; i++) {
+		if (append_new(list, with_info(h, object_of(h->node, &samples[i], NULL, NULL),
+					       &samples[i].info)))
+			continue;
+		if (is_take && h->postponed && PyErr_ExceptionMatches(PyExc_Exception))
+			PyErr_Clear();
+		else if (!is_take || !postpone_error(h, (size_t)count))
+			Py_CLEAR(list);
+	}
+	return list;
+}
+
+/* Takes or reads what a struct apus_select names. Returns the first sample's instance, and the rows. */
+static PyObject *access_selected(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct apus_select select = {0};
 	struct apus_sample *samples;
-	unsigned long long previous;
+	unsigned long long instance;
 	PyObject *handle, *list;
+	int count, is_take, is_first;
 	struct handle *h;
 	unsigned max;
-	int count;
 
-	if (!PyArg_ParseTuple(arguments, "OKI", &handle, &previous, &max) ||
-	    !(h = pin(handle, READER)))
+	if (!PyArg_ParseTuple(arguments, "OppI(bbb)Kb", &handle, &is_take, &is_first, &max,
+			      &select.instance_states, &select.sample_states, &select.view_states,
+			      &instance, &select.next_instance) ||
+	    !(h = is_first ? pin_source(handle, READER) : pin(handle, READER)))
 		return NULL;
+	select.instance = instance;
 	samples = malloc(max * sizeof(*samples));
-	count = samples ? apus_read_next_instance(h->entity, samples, max, previous, NULL)
+	count = samples ? (is_take ? apus_take : apus_read)(h->entity, samples, max, &select)
 			: APUS_ENOMEM;
-	list = count < 0 ? raise_error(count, NULL) : PyList_New(0);
-	previous = count > 0 ? samples->info.instance : APUS_INSTANCE_NONE;
-	for (int i = 0; list && i < count; i++)
-		if (!append_new(list, with_info(h, object_of(h->node, &samples[i], NULL, NULL),
-						&samples[i].info)))
-			Py_CLEAR(list);
+	list = count < 0 ? raise_error(count, NULL) : rows_of(h, samples, count, is_take);
+	instance = count > 0 ? samples->info.instance : APUS_INSTANCE_NONE;
 	if (count > 0)
 		(void)apus_return(h->entity, samples, (uint32_t)count);
 	free(samples);
-	return unpinned(h, Py_BuildValue("KN", previous, list));
+	return unpinned(h, Py_BuildValue("KN", instance, list));
+}
+
+static PyObject *lookup_instance(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	PyObject *handle, *object, *result = NULL;
+	const void *value;
+	struct handle *h;
+	struct scratch s;
+
+	if (!PyArg_ParseTuple(arguments, "OO", &handle, &object) || !(h = pin(handle, READER)))
+		return NULL;
+	scratch_init(&s);
+	value = key_from_python(&h->node->type, object, &s);
+	if (value)
+		result = PyLong_FromUnsignedLongLong(apus_reader_lookup_instance(h->entity, value));
+	scratch_fini(&s);
+	return unpinned(h, result);
 }
 
 static PyObject *take_reply(PyObject *Py_UNUSED(module), PyObject *handle)
@@ -311,21 +346,20 @@ static PyObject *take_rows(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 /* ---- loans ---- */
 
-static PyObject *take_loan(PyObject *Py_UNUSED(module), PyObject *handle)
+static PyObject *take_loan(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
-	struct handle *h = pin_source(handle, READER);
-	PyObject *object = NULL;
+	PyObject *handle, *owner, *object = NULL;
+	struct handle *h;
 
-	if (!h)
+	if (!PyArg_ParseTuple(arguments, "OO", &handle, &owner) ||
+	    !(h = pin_source(handle, READER)))
 		return NULL;
 	while (!object && !PyErr_Occurred() && fill(h, 1) > 0) {
-		struct loan *loan = PyObject_New(struct loan, loan_class);
+		struct loan *loan = loan_create(h, owner);
 
 		if (!loan)
 			break;
 		loan->sample = h->batch->samples[h->batch->at++];
-		loan->reader = (struct handle *)Py_NewRef(handle);
-		h->pins++;
 		return_done(h);
 		if (loan->sample.info.valid_data)
 			object =
@@ -335,29 +369,13 @@ static PyObject *take_loan(PyObject *Py_UNUSED(module), PyObject *handle)
 	return unpinned(h, object || PyErr_Occurred() ? object : Py_NewRef(Py_None));
 }
 
-static int view_loan(struct loan *loan, Py_buffer *view, int flags)
-{
-	return PyBuffer_FillInfo(view, (PyObject *)loan, (void *)loan->sample.payload,
-				 loan->sample.payload_bytes, true, flags);
-}
-
-static void end_loan(struct loan *loan)
-{
-	(void)apus_return(loan->reader->entity, &loan->sample, 1);
-	unpin(loan->reader);
-	Py_DECREF((PyObject *)loan->reader);
-	free_object(loan);
-}
-
-static PyType_Slot slots[] = {{Py_tp_dealloc, end_loan}, {Py_bf_getbuffer, view_loan}, {0}};
-PyType_Spec loan_spec = {"apus._native.Loan", sizeof(struct loan), 0,
-			 Py_TPFLAGS_DISALLOW_INSTANTIATION, slots};
 PyMethodDef take_functions[] = {
 	{"take", take, METH_VARARGS},
 	{"take_rows", take_rows, METH_VARARGS},
-	{"take_loan", take_loan, METH_O},
+	{"take_loan", take_loan, METH_VARARGS},
 	{"take_reply", take_reply, METH_O},
-	{"read_instance", read_instance, METH_VARARGS},
+	{"lookup_instance", lookup_instance, METH_VARARGS},
+	{"access", access_selected, METH_VARARGS},
 	{"deserialize", deserialize, METH_VARARGS},
 	{0},
 };

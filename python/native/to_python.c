@@ -125,10 +125,24 @@ static inline bool store(PyObject *object, const struct field *field, PyObject *
 	return is_good;
 }
 
+/* A class that derives from a built-in class, such as dict, needs that class's constructor. */
+static PyObject *construct(const struct node *n, const void *value, struct loan *loan)
+{
+	PyObject *values = PyList_New(0);
+
+	for (uint32_t i = 0; values && i < n->type.member_count; i++)
+		if (!append_new(values, member_of(&n->type.members[i], value, loan)))
+			Py_CLEAR(values);
+	return values ? PyObject_CallFunction(n->unpack, "N", values) : NULL;
+}
+
 static PyObject *struct_of(const struct node *n, const void *value, struct loan *loan)
 {
-	PyObject *object = PyType_GenericAlloc((PyTypeObject *)n->cls, 0);
+	PyObject *object;
 
+	if (n->unpack != Py_None)
+		return construct(n, value, loan);
+	object = PyType_GenericAlloc((PyTypeObject *)n->cls, 0);
 	for (uint32_t i = 0; object && i < n->type.member_count; i++)
 		if (!store(object, &n->fields[i], member_of(&n->type.members[i], value, loan)))
 			Py_CLEAR(object);
@@ -154,6 +168,11 @@ PyObject *to_python(const struct apus_type *type, const void *value, struct loan
 	switch (type->kind) {
 	case APUS_KIND_BOOL: return PyBool_FromLong(LOAD(uint8_t, value));
 	case APUS_KIND_CHAR: return PyUnicode_FromOrdinal(LOAD(uint8_t, value));
+	case APUS_KIND_INT64:
+		if (node_of(type)->form == FORM_TIME)
+			return PyObject_CallFunction(node_of(type)->unpack, "L",
+						     LOAD(long long, value));
+		return PyLong_FromLongLong(LOAD(int64_t, value));
 	case APUS_KIND_UINT64: return PyLong_FromUnsignedLongLong(LOAD(uint64_t, value));
 	case APUS_KIND_FLOAT32: return PyFloat_FromDouble(LOAD(float, value));
 	case APUS_KIND_FLOAT64: return PyFloat_FromDouble(LOAD(double, value));

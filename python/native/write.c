@@ -10,6 +10,7 @@ struct write {
 	struct handle *handle;
 	const char *value;
 	uint32_t row_count; /* 0: one sample */
+	bool is_loaned;
 	enum apus_change kind;
 	int64_t source_time_ns;
 	const struct apus_request_id *request;
@@ -25,6 +26,8 @@ static int64_t attempt(const struct write *w, int64_t blocking_ns)
 		result = apus_requester_send(parent->entity, w->value);
 	else if (parent->kind == REPLIER)
 		result = apus_replier_send(parent->entity, w->request, w->value, 0);
+	else if (w->is_loaned)
+		result = apus_write_loaned(h->entity, (void *)w->value);
 	else if (w->row_count)
 		result = apus_write_many(h->entity, w->value, w->row_count);
 	else
@@ -33,11 +36,19 @@ static int64_t attempt(const struct write *w, int64_t blocking_ns)
 	return result;
 }
 
+/* At max_instances a write may wait too, and then fails with APUS_ELIMIT. Only the remedy tells that limit
+ * from the others. */
+static bool would_wait(int64_t result)
+{
+	return result == APUS_ETIMEDOUT ||
+	       (result == APUS_ELIMIT && strstr(apus_last_error(APUS_ELIMIT), "max_blocking_ns"));
+}
+
 static PyObject *write_patiently(const struct write *w, size_t bytes, int64_t patience_ns)
 {
 	int64_t result = bytes < SHORT_WRITE_BYTES ? attempt(w, 0) : APUS_EAGAIN;
 
-	while (result == APUS_EAGAIN || (result == APUS_ETIMEDOUT && patience_ns > 0)) {
+	while (result == APUS_EAGAIN || (patience_ns > 0 && would_wait(result))) {
 		const int64_t slice_ns = patience_ns < SLICE_NS ? patience_ns : SLICE_NS;
 
 		if (PyErr_CheckSignals() != 0 || !pin((PyObject *)w->handle, WRITER))
@@ -71,8 +82,32 @@ static PyObject *write_sample(PyObject *Py_UNUSED(module), PyObject *const *argu
 	if (PyErr_Occurred() || !(w.handle = pin(arguments[0], WRITER)))
 		return NULL;
 	scratch_init(&s);
-	w.value = from_python(&w.handle->node->type, arguments[1], &s);
+	w.value = (w.kind == APUS_ALIVE ? from_python : key_from_python)(&w.handle->node->type,
+									 arguments[1], &s);
 	result = w.value ? write_patiently(&w, s.borrowed_bytes, patience_ns) : NULL;
+	scratch_fini(&s);
+	return unpinned(w.handle, result);
+}
+
+/* The arrays of the sample are the only views of the loan. */
+static PyObject *write_loan(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	struct write w = {.is_loaned = true};
+	PyObject *sample, *result;
+	long long patience_ns;
+	struct loan *loan;
+	struct scratch s;
+
+	if (!PyArg_ParseTuple(arguments, "O!OL", loan_class, &loan, &sample, &patience_ns) ||
+	    !(w.handle = pin((PyObject *)loan->endpoint, WRITER)))
+		return NULL;
+	if (loan->own_value)
+		memset(loan->own_value, 0, w.handle->node->type.size_bytes);
+	scratch_init(&s);
+	w.value = from_python_into(&w.handle->node->type, sample, &s, loan->value);
+	result = w.value ? write_patiently(&w, s.borrowed_bytes, patience_ns) : NULL;
+	if (result)
+		loan->value = NULL;
 	scratch_fini(&s);
 	return unpinned(w.handle, result);
 }
@@ -176,6 +211,7 @@ static PyObject *serialize(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 PyMethodDef write_functions[] = {
 	{"write", (PyCFunction)(void (*)(void))write_sample, METH_FASTCALL},
+	{"write_loan", write_loan, METH_VARARGS},
 	{"write_rows", write_rows, METH_VARARGS},
 	{"find_unpadded", find_unpadded, METH_O},
 	{"serialize", serialize, METH_VARARGS},

@@ -21,7 +21,10 @@ VERSION = re.findall(r"^  version: '(.*)'", (ROOT / "meson.build").read_text(enc
 TAG = f"cp311-abi3-linux_{platform.machine()}"
 BINARIES = {"_native.abi3.so": "python/libwheel_native.so",
             "libapus-security.so": "control/security/libapus-security.so",
+            "bin/apus": "python/wheel_apus",
+            "bin/libapus-security.so": "control/security/libapus-security.so",
             "libcycloneddsidlapus.so": "tools/idlc/libcycloneddsidlapus.so"}
+GLIBC = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so|.*ld-linux")
 Settings = dict[str, str] | None
 
 
@@ -37,6 +40,12 @@ def metadata() -> bytes:
     return "\n".join(lines).encode() + b"\n"
 
 
+def libraries_of(program: Path) -> dict[str, Path]:
+    """The shared libraries that a host with the same C library may lack."""
+    listed = subprocess.check_output(["ldd", program], text=True)
+    return {name: Path(path) for name, path in re.findall(r"(\S+) => (.+) \(0x", listed) if not GLIBC.match(name)}
+
+
 def compile_binaries(build: Path) -> dict[str, bytes]:
     # pip hides the installed Python packages through these variables, and Debian's Meson is one of them.
     clean = ["env", "-u", "PYTHONPATH", "-u", "PYTHONNOUSERSITE"] * ("pip-build-env" not in str(shutil.which("meson")))
@@ -45,7 +54,9 @@ def compile_binaries(build: Path) -> dict[str, bytes]:
     if not (build / "build.ninja").exists() and subprocess.run([*clean, *setup]).returncode:
         sys.exit("Apus lacks a package to build with; on Debian, run: sudo scripts/setup --build-only")
     subprocess.run([*clean, "ninja", "-C", build, "wheel-parts"], check=True)
-    return {f"apus/{name}": (build / path).read_bytes() for name, path in BINARIES.items() if (build / path).exists()}
+    paths = {name: build / path for name, path in BINARIES.items() if (build / path).exists()}
+    paths |= {f"bin/{name}": path for name, path in libraries_of(paths["bin/apus"]).items()}
+    return {f"apus/{name}": path.read_bytes() for name, path in paths.items()}
 
 
 def build_wheel(wheel_directory: str, config_settings: Settings = None, metadata_directory: str | None = None) -> str:
@@ -55,13 +66,17 @@ def build_wheel(wheel_directory: str, config_settings: Settings = None, metadata
               if path.suffix in (".py", ".pyi", ".typed")}
     info, name = f"apus-{VERSION}.dist-info", f"apus-{VERSION}-{TAG}.whl"
     files |= {f"{info}/METADATA": metadata(), f"{info}/LICENSE": (ROOT / "LICENSE").read_bytes(),
+              "_apus_command.py": Path(__file__).with_name("apus_command.py").read_bytes(),
+              f"{info}/entry_points.txt": b"[console_scripts]\napus = _apus_command:main\n",
               f"{info}/WHEEL": f"Wheel-Version: 1.0\nGenerator: apus\nRoot-Is-Purelib: false\nTag: {TAG}\n".encode()}
     record = [f"{path},sha256={base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode()[:-1]},{len(data)}\n"
               for path, data in files.items()]
     files[f"{info}/RECORD"] = "".join([*record, f"{info}/RECORD,,\n"]).encode()
-    with zipfile.ZipFile(Path(wheel_directory, name), "w", zipfile.ZIP_DEFLATED) as wheel:
+    with zipfile.ZipFile(Path(wheel_directory, name), "w") as wheel:
         for path, data in files.items():
-            wheel.writestr(path, data)
+            entry = zipfile.ZipInfo(path)
+            entry.external_attr = (0o100755 if data.startswith(b"\x7fELF") else 0o100644) << 16
+            wheel.writestr(entry, data, zipfile.ZIP_DEFLATED)
     return name
 
 

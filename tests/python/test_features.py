@@ -2,8 +2,10 @@
 """Goal: settings, statuses, services, stores, recordings, security and ROS nodes work from Python."""
 import asyncio
 import concurrent.futures
+import dataclasses
 import json
 import subprocess
+import sys
 from pathlib import Path
 
 import pandas
@@ -144,3 +146,39 @@ def test_a_ros_node_publishes(start):
         sub = start("apus", "sub", "--ros", "/robot/chatter", "--msg-path", share, "--json", "--count", "1")
         until(lambda: writer.write(text("hello")) or sub.poll() is not None)
         assert json.loads(sub.stdout.read())["data"] == {"data": "hello"}
+
+
+def test_profiles_are_the_base_of_the_keywords():
+    Path("apus.conf").write_text("[profile orders]\nreliability = reliable\nhistory = keep_all\n"
+                                 "[qos defaults]\nOrders* = orders\n")
+    with apus.Participant(config="apus.conf", keep_readers=True) as desk:
+        desk.reader("Orders", Point).set_qos(deadline=1)
+        desk.reader("Named", Point, profile="orders", history=3)
+        desk.reader("Scan", Point, ros_profile="sensor_data")
+        desk.writer("Map", Point, ros_profile="latched", history=2)
+        qos = {each.topic: set(each.qos.split(",")) for each in desk.endpoints()}
+        assert qos["Orders"] > {"reliability=reliable", "history=keep_all"}
+        assert qos["Named"] > {"reliability=reliable", "history=keep_last:3"}
+        assert qos["Scan"] > {"reliability=best_effort", "history=keep_last:5"}
+        assert qos["Map"] > {"durability=transient_local", "history=keep_last:2"}
+        for keyword in ("profile", "ros_profile"):
+            with pytest.raises(apus.Error, match="nope"):
+                desk.reader("T", Point, **{keyword: "nope"})
+
+
+def test_an_endpoint_says_why_it_does_not_match(pair):
+    reader = pair[1].reader("T", Point, reliable=True)
+    lax = pair[0].writer("T", Point, reliable=False)
+    changed = pair[0].writer("T", dataclasses.make_dataclass("Point", [("x", int), ("y", int)]))
+    until(lambda: any("int64" in each.reason or "long" in each.reason for each in reader.mismatches()))
+    assert {m.endpoint.guid: m.policy for m in reader.mismatches()} == {lax.guid: "reliability", changed.guid: "type"}
+    with pytest.raises(TimeoutError, match="differs in reliability: .*best_effort"):
+        reader.wait_matched(1, 0)
+
+
+def test_messages_go_to_logging(caplog):
+    with apus.Participant(shm="off", shm_lend="all"):
+        record, *_ = until(lambda: [each for each in caplog.records if "has no effect" in each.getMessage()])
+    assert (record.name, record.levelname) == ("apus", "WARNING")
+    program = "import apus; apus.Participant(shm='off', shm_lend='all')"
+    assert b"apus: warning: " in subprocess.run([sys.executable, "-c", program], capture_output=True).stderr

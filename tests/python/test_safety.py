@@ -17,8 +17,7 @@ import apus
 
 
 def when_stuck(desk, call):
-    with apus.Participant(shm="off") as other:
-        other.reader("Full", Point, max_samples=1, **ALL)
+    with apus.Participant(shm="off") as other, other.reader("Full", Point, max_samples=1, **ALL):
         writer = desk.writer("Full", Point, max_samples=1, max_blocking=float("inf"), **ALL)
         writer.wait_matched()
         writer.write_array(np.zeros(2, writer.dtype))
@@ -26,8 +25,8 @@ def when_stuck(desk, call):
 
 
 def unanswered_call(desk):
-    desk.replier("S", Point, Point)
-    desk.requester("S", Point, Point).call(Point(0, 0))
+    with desk.replier("S", Point, Point):
+        desk.requester("S", Point, Point).call(Point(0, 0))
 
 
 WAITS = {
@@ -37,6 +36,8 @@ WAITS = {
     "match": lambda desk: desk.writer("T", Point).wait_matched(),
     "write": lambda desk: when_stuck(desk, lambda writer: writer.write(Point(0, 0))),
     "acks": lambda desk: when_stuck(desk, apus.Writer.wait_acked),
+    "async acks": lambda desk: when_stuck(desk, lambda writer: asyncio.run(writer.wait_acked_async())),
+    "instance": lambda desk: desk.reader("T", Quote).take(timeout=None, instance="A"),
     "call": unanswered_call,
     "type": lambda desk: desk.find_type("T", None),
 }

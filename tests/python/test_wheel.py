@@ -20,6 +20,10 @@ def test_the_wheel_is_enough(python, monkeypatch):
                     *Path().glob("*.whl")], check=True)
     dynamic = subprocess.check_output(["readelf", "-d", site / "apus/_native.abi3.so"], text=True)
     assert set(re.findall(r"NEEDED.*\[lib(\w+)", dynamic)) <= {"c", "m"}
+    assert "domain" in subprocess.check_output([site / "bin/apus", "config"], text=True)
+    libraries = subprocess.check_output(["ldd", site / "apus/bin/apus"], text=True)
+    assert {name for name, path in re.findall(r"lib(\S+)\.so\S* => (\S+)", libraries)
+            if not path.startswith(str(site))} <= {"c", "m"}
     chosen = "announces or secured or recording or long_array" if python == sys.executable else "not (wheel or hints)"
     subprocess.run([python, "-m", "pytest", "-q", "-p", "no:cacheprovider", ROOT / "tests/python", "-k", chosen],
                    check=True)

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The descriptors that event loops wait for; see _waiting.py. */
+#include "python/native/native.h"
+
+#include <sys/eventfd.h>
+
+/* Either an endpoint's notifier, or a waitset for new samples. A take that selects needs the waitset,
+ * because the reader's own descriptor also stands for the samples that the take leaves. */
+struct event {
+	struct apus_notifier *notifier;
+	struct apus_waitset *waitset;
+	struct apus_condition *condition;
+	struct apus_observer observer;
+};
+
+static void destroy(struct handle *h)
+{
+	struct event *e = h->entity;
+
+	apus_notifier_destroy(e->notifier);
+	apus_waitset_destroy(e->waitset);
+	apus_condition_destroy(e->condition);
+	free(e);
+}
+
+static int watch_arrivals(struct event *e, struct apus_reader *reader)
+{
+	int rc = apus_waitset_create(&e->waitset);
+
+	if (rc == 0)
+		rc = apus_reader_status_condition(reader, APUS_STATUS_DATA_AVAILABLE, &e->observer,
+						  &e->condition);
+	return rc == 0 ? apus_waitset_attach(e->waitset, e->condition) : rc;
+}
+
+static PyObject *open_event(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	int is_arrival, rc = APUS_ENOMEM;
+	struct handle *parent, *h;
+	PyObject *endpoint;
+	struct event *e;
+
+	if (!PyArg_ParseTuple(arguments, "Op", &endpoint, &is_arrival) ||
+	    !(parent = pin(endpoint, is_arrival ? READER : WRITER | READER)))
+		return NULL;
+	h = handle_create(EVENT, parent, NULL);
+	if (!h)
+		return unpinned(parent, NULL);
+	h->destroy = destroy;
+	h->entity = e = calloc(1, sizeof(*e));
+	if (e && is_arrival)
+		rc = watch_arrivals(e, parent->entity);
+	else if (e && parent->kind == WRITER)
+		rc = apus_writer_notifier_create(parent->entity, &e->notifier);
+	else if (e)
+		rc = apus_reader_notifier_create(parent->entity, &e->notifier);
+	return unpinned(parent, handle_finish(h, rc, NULL));
+}
+
+static PyObject *arm_event(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, EVENT);
+	const struct event *e;
+
+	if (!h)
+		return NULL;
+	e = h->entity;
+	return unpinned(h, result_of(e->notifier ? apus_notifier_arm(e->notifier) : INT64_MAX));
+}
+
+static PyObject *reset_event(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, EVENT);
+	struct event *e;
+
+	if (!h)
+		return NULL;
+	e = h->entity;
+	if (e->notifier) {
+		(void)eventfd_read(apus_notifier_fd(e->notifier), &(eventfd_t){0});
+	} else {
+		(void)apus_reader_available_status(h->parent->entity, &e->observer,
+						   &(struct apus_available_status){0});
+		(void)apus_waitset_wait(e->waitset, NULL, 0, 0);
+	}
+	return unpinned(h, Py_NewRef(Py_None));
+}
+
+static int fd_of(const struct handle *h)
+{
+	const struct event *e = h->entity;
+
+	if (h->kind == EVENT)
+		return e->notifier ? apus_notifier_fd(e->notifier) : apus_waitset_fd(e->waitset);
+	return h->kind == READER ? apus_reader_fd(h->entity) : apus_participant_fd(h->entity);
+}
+
+/* Returns a duplicate, which stays valid if another thread closes the entity. */
+static PyObject *open_fd(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, PARTICIPANT | READER | EVENT);
+	int fd;
+
+	if (!h)
+		return NULL;
+	fd = fd_of(h);
+	if (fd >= 0 && (fd = fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
+		return unpinned(h, PyErr_SetFromErrno(PyExc_OSError));
+	return unpinned(h, result_of(fd));
+}
+
+PyMethodDef event_functions[] = {
+	{"open_event", open_event, METH_VARARGS},
+	{"arm_event", arm_event, METH_O},
+	{"reset_event", reset_event, METH_O},
+	{"open_fd", open_fd, METH_O},
+	{0},
+};

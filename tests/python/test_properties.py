@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: a value arrives unchanged or the call raises, for random types in every container. The seed is fixed."""
+import collections
+import dataclasses
+import itertools
+import os
+import pickle
+from typing import Annotated
+
+import hypothesis
+import numpy as np
+import pytest
+from common import Side, connect
+from hypothesis import strategies as st
+from numpy.typing import NDArray
+
+import apus
+
+try:
+    import pyarrow
+except ImportError:
+    pyarrow = None
+
+INTEGERS = "int8 uint8 int16 uint16 int32 uint32 int64 uint64".split()
+NUMBERS = [*INTEGERS, "float32", "float64"]
+# Containers have attributes of these names.
+NAMES = "size name shape values count index ndim real data items T bid".split()
+
+
+def seeded(examples):
+    settings = hypothesis.settings(max_examples=examples, deadline=None, database=None,
+                                   suppress_health_check=list(hypothesis.HealthCheck))
+    seed = hypothesis.seed(int(os.environ.get("APUS_TEST_SEED", 1)))
+    return lambda test: seed(settings(hypothesis.given(data=st.data())(test)))
+
+
+def numbers(name):
+    if name not in INTEGERS:
+        return st.floats(width=int(name[5:]), allow_nan=False)
+    least, most = int(np.iinfo(name).min), int(np.iinfo(name).max)
+    return st.integers(least, most) | st.sampled_from([least, most])
+
+
+def array_field(name, shape):
+    hint, count = NDArray[getattr(np, name)], int(np.prod(shape or 0))
+    values = st.lists(numbers(name), min_size=count, max_size=count or 3)
+    return (Annotated[hint, apus.Shape(*shape)] if shape else hint,
+            values.map(lambda each: np.array(each, name).reshape(shape or -1)))
+
+
+def struct_of(fields):
+    cls = apus.struct(dataclasses.make_dataclass("Random", [(n, hint) for n, (hint, _) in fields.items()], eq=False))
+    return cls, st.tuples(*(values for _, values in fields.values())).map(lambda values: cls(*values))
+
+
+def structs(fields):
+    optional = fields.map(lambda field: (field[0] | None, st.none() | field[1]))
+    return st.dictionaries(st.sampled_from(NAMES), fields | optional, min_size=1, max_size=4).map(struct_of)
+
+
+# A field is an annotation with a strategy for its values.
+TEXT = st.text("aZ é😀", max_size=3)
+SCALARS = st.sampled_from([
+    *((getattr(apus, name), numbers(name)) for name in NUMBERS), (bool, st.booleans()), (Side, st.sampled_from(Side)),
+    (str, TEXT), (Annotated[str, apus.Bound(12)], TEXT), (apus.char, st.sampled_from("a\0é")), (bytes, st.binary()),
+    (np.datetime64, st.integers(-2**62, 2**62).map(lambda n: np.datetime64(n, "ns")))])
+FIELDS = st.recursive(
+    SCALARS | st.builds(array_field, st.sampled_from(NUMBERS), st.sampled_from([(), (3,), (2, 3)])),
+    lambda inner: structs(inner) | inner.map(lambda f: (list[f[0]], st.lists(f[1], max_size=3)))
+    | SCALARS.map(lambda f: (Annotated[list[f[0]], apus.Shape(2)], st.lists(f[1], min_size=2, max_size=2))),
+    max_leaves=3)
+
+
+@pytest.fixture(scope="module")
+def one():
+    with apus.Participant(writer_linger=0) as participant:
+        yield participant, participant
+
+
+@seeded(100)
+def test_every_container_carries_every_type(one, data):
+    cls, values = data.draw(structs(FIELDS))
+    samples = data.draw(st.lists(values, min_size=1, max_size=3))
+    writer, reader = connect(one, cls)
+    with writer, reader:
+        writer.write_array(samples, source_time=1)
+        batch, dicts = pickle.loads(pickle.dumps(reader.take_array())), list(map(vars, samples))
+        frame, record = batch.to_pandas(), collections.namedtuple("Record", dicts[0])
+        tables = [batch.data, batch.flat(), frame, dicts, [record(**each) for each in dicts],
+                  {name: [each[name] for each in dicts] for name in dicts[0]}]
+        for table in tables + ([batch.to_arrow()] if pyarrow else []):
+            writer.write_array(table)
+            assert reader.take() == samples
+        for rows in (batch.data, batch.data.view(np.recarray)):
+            for row in rows:
+                writer.write(row)
+            assert reader.take() == samples
+        # These may lose a column's dtype or name, and then they are refused.
+        for rows in ([row for _, row in frame.iterrows()], frame.itertuples(index=False), frame.to_dict("records")):
+            for row, sample in zip(rows, samples):
+                try:
+                    writer.write(row)
+                except (TypeError, ValueError):
+                    assert reader.take() == []
+                else:
+                    assert reader.take() == [sample]
+
+
+HOLDERS = {name: dataclasses.make_dataclass("One", [("x", getattr(apus, name))]) for name in NUMBERS}
+
+
+@seeded(300)
+def test_a_number_arrives_exactly_or_raises(one, data):
+    given, wanted = data.draw(st.tuples(*[st.sampled_from(NUMBERS)] * 2).filter(lambda p: p != ("float64", "float32")))
+    value = data.draw(numbers(given))
+    writer, reader = connect(one, HOLDERS[wanted])
+    with writer, reader:
+        for column in ([value], [np.dtype(given).type(value)], np.array([value], given)):
+            try:
+                writer.write_array({"x": column})
+            except (TypeError, ValueError):
+                assert given != wanted and reader.take() == []
+            else:
+                assert [each.x for each in reader.take()] == [value]
+
+
+@pytest.mark.parametrize("wanted", INTEGERS)
+def test_only_dtype_and_shape_decide_whether_an_array_fits(wanted):
+    hint = NDArray[getattr(np, wanted)]
+    fields = {hint: {(3,), (6,)}, Annotated[hint, apus.Shape(6)]: {(6,)}, Annotated[hint, apus.Shape(2, 3)]: {(2, 3)},
+              list[Annotated[hint, apus.Shape(3)]]: {(2, 3), (3, 3)}}
+    for field, shapes in fields.items():
+        cls = dataclasses.make_dataclass("Holder", [("x", field)])
+        is_buffer = field is hint and wanted == "uint8"
+        for given, shape, scale in itertools.product(NUMBERS, [(3,), (6,), (2, 3), (3, 3), (3, 1)], [0, 1, -4099]):
+            values = (np.arange(np.prod(shape)) * scale).astype(given).reshape(shape, order="F")
+            if np.can_cast(given, wanted) and (shape in shapes or is_buffer):
+                got = apus.deserialize(cls, apus.serialize(cls(values))).x
+                assert np.array_equal(got, values.ravel() if is_buffer else values)
+            else:
+                with pytest.raises(ValueError, match="Holder.x"):
+                    apus.serialize(cls(values))

@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: everyday classes, tables, times and loans keep their values. All annotations here are postponed."""
+from __future__ import annotations
+
+import collections
+import datetime
+import enum
+import inspect
+import io
+import threading
+from dataclasses import dataclass, make_dataclass
+from pathlib import Path
+from typing import Annotated
+
+import numpy as np
+import pandas
+import pytest
+from common import ALL, PATIENCE, Point, Quote, Scan, Side, connect, take
+from numpy.typing import NDArray
+
+import apus
+
+NOON = datetime.datetime(2026, 1, 1, 12, tzinfo=datetime.timezone.utc)
+
+
+def echo(sample):
+    return apus.deserialize(type(sample), apus.serialize(sample))
+
+
+def test_a_row_gives_its_items_and_not_its_attributes(desk):
+    writer, reader = connect((desk, desk), Quote)
+    table = pandas.DataFrame({"symbol": "A", "bid": 1.5, "size": [300, 500], "side": 1})
+    for _, row in table.iterrows():
+        writer.write(row)
+    assert [quote.size for quote in reader.take()] == [300, 500]
+    with pytest.raises(TypeError, match="Quote.size"):
+        writer.write(row.drop("size"))
+
+
+@pytest.mark.parametrize("value", [2**53 + 1, np.complex64(1j), np.ma.masked, np.datetime64(1, "ns"), np.str_("1")])
+def test_a_float_field_refuses_what_it_would_change(value):
+    with pytest.raises((TypeError, ValueError), match="Quote.bid"):
+        apus.serialize(Quote("A", value))
+
+
+@pytest.mark.parametrize("base", [dict, list, set, int, str, bytes, tuple, float, Exception, OSError, io.BytesIO,
+                                  collections.deque, collections.OrderedDict, threading.local, np.ndarray, type,
+                                  datetime.date])
+def test_a_class_may_derive_from_anything(base):
+    cls = make_dataclass("Odd", [("x", apus.float32, 0), ("y", apus.float32, 0)], bases=(base,))
+    if base in (np.ndarray, type, datetime.date):
+        with pytest.raises(TypeError, match="derives from"):
+            apus.deserialize(cls, apus.serialize(Point(1, 2)))
+    else:
+        got = apus.deserialize(cls, apus.serialize(Point(1, 2)))
+        assert base.__repr__(got) and (got.x, echo(got).y) == (1, 2)
+
+
+@apus.struct
+class Order:
+    class Side(enum.IntEnum):
+        SHORT = 5
+
+    @apus.struct
+    class Leg:
+        side: Order.Side
+
+    side: Side
+    legs: list[Leg]
+    stamp: Stamp = apus.default()
+
+
+@dataclass
+class Stamp:
+    sec: apus.int32
+    nanosec: apus.uint32
+
+
+def test_annotations_see_inner_local_and_later_classes():
+    def factory():
+        @dataclass(slots=True)
+        class Point:
+            z: int
+
+        @dataclass
+        class Line:
+            end: Point
+        return Line(Point(1))
+
+    length = 3
+
+    @dataclass
+    class Local:
+        text: Annotated[str, apus.Bound(length)]
+
+    for sample in (Order(Order.Side.SHORT, [Order.Leg(5)]), factory(), Local("abc")):
+        assert echo(sample) == sample
+    with pytest.raises(TypeError, match="Lost.x: name 'Nowhere'"):
+        apus.dtype(make_dataclass("Lost", [("x", "Nowhere")]))
+
+
+def test_an_int8_stays_a_number(pair):
+    Path("t.idl").write_text("typedef int8 S; struct T { @key S side; sequence<int8> more; char mark; };")
+    declared = make_dataclass("T", [("side", Annotated[apus.int8, apus.Key]), ("more", list[apus.int8]),
+                                    ("mark", apus.char)])
+    for topic, cls in {"A": declared, "B": apus.load_idl("t.idl").T}.items():
+        pair[0].writer(topic, cls, durability="transient_local").write(cls(-2, [-1], "x"))
+        got, = take(pair[1].reader(topic, pair[1].find_type(topic, PATIENCE), durability="transient_local", **ALL), 1)
+        assert (got.side, got.more.tolist(), got.mark) == (-2, [-1], "x")
+
+
+def test_a_recording_refuses_a_type_that_would_misread_it(desk, start):
+    def kind(**fields):
+        return make_dataclass("Q", fields.items())
+
+    recorder = start("apus", "record", "T", "-o", "run.mcap", "--count", "1")
+    writer = desk.writer("T", kind(bid=float, side=Side, at=Point))
+    writer.wait_matched(1, PATIENCE)
+    writer.write({"bid": 1, "side": 1, "at": Point(2, 3)})
+    assert recorder.wait(PATIENCE) == 0
+    recording = apus.read_recording("run.mcap")
+    assert recording.to_array("T", kind(bid=float, side=apus.int32, at=Point)).tolist() == [(1, 1, 2, 3)]
+    for cls in (kind(ask=float, side=Side, at=Point), kind(bid=int, side=Side, at=Point),
+                kind(bid=float | None, side=Side, at=Point), kind(bid=float, at=Point),
+                kind(bid=float, side=enum.IntEnum("Side", "SELL BUY", start=0), at=Point),
+                kind(bid=float, side=Side, at=kind(y=apus.float32, x=apus.float32))):
+        with pytest.raises(apus.InvalidError, match="another type: Q"):
+            recording.load("T", cls)
+
+
+def test_a_frame_is_in_the_order_of_its_times(desk):
+    writer, reader = connect((desk, desk), Quote)
+    table = pandas.DataFrame({"symbol": list("ABAB"), "bid": 0, "size": range(4), "side": 0})
+    for times, order in ((None, [0, 1, 2, 3]), (pandas.to_datetime([4, 1, 3, 2], unit="s", utc=True), [1, 3, 2, 0])):
+        writer.write_array(table, times)
+        batch = reader.take_array()
+        assert batch.to_pandas()["size"].tolist() == batch.data["size"].tolist() == order
+    writer.write(Quote("\udcff"), NOON)
+    assert reader.take_array().to_pandas().symbol.to_dict() == {pandas.Timestamp("2026-01-01 12:00"): "\udcff"}
+
+
+@dataclass
+class Timed:
+    at: datetime.datetime
+    took: np.timedelta64
+    plain: int
+    stamp: Stamp
+
+
+def test_times_travel_in_both_directions(desk):
+    writer, reader = connect((desk, desk), Timed)
+    times = pandas.Series([NOON]).dt.tz_convert("Asia/Tokyo")
+    table = pandas.DataFrame({"at": times, "took": pandas.to_timedelta([2], "s"), "plain": times, "stamp": times})
+    seconds = int(NOON.timestamp())
+    wanted = Timed(NOON, np.timedelta64(2, "s"), seconds * 10**9, Stamp(seconds, 0))
+    writer.write_array(table.set_index("at"))
+    writer.write_array(reader.take_array().to_pandas(times=["plain"]))
+    frame = reader.take_array().to_pandas(times=["plain", "stamp"])
+    assert [dtype.kind for dtype in frame.dtypes] == list("MmMM")
+    writer.write(frame.iloc[0])
+    assert reader.take() == [wanted]
+    for wrong in (NOON.replace(tzinfo=None), NOON.replace(year=3000), np.datetime64("3000"), np.timedelta64(1, "s")):
+        with pytest.raises((TypeError, ValueError), match="Timed.at"):
+            writer.write(vars(wanted) | {"at": wrong})
+
+
+def test_arrow_tables_travel_in_both_directions(desk):
+    arrow = pytest.importorskip("pyarrow")
+    writer, reader = connect((desk, desk), Scan)
+    empty = reader.take_array().to_arrow()
+    row = {"name": "a", "origin": {"x": 1, "y": 2}, "pixels": [1], "points": [], "matrix": [[1, 2]] * 2, "note": None}
+    writer.write_array(arrow.RecordBatch.from_pylist([row]))
+    table = reader.take_array().to_arrow()
+    assert table.schema == empty.schema and table["origin.y"].to_pylist() == [2] and table["note"].null_count == 1
+    with pytest.raises(TypeError, match="row 1: Point.x"):
+        desk.writer("P", Point).write_array(arrow.table({"x": [1.0, None], "y": [1, 2]}))
+
+
+@dataclass
+class Frame:
+    number: apus.int32
+    pixels: Annotated[NDArray[np.uint8], apus.Shape(48, 64)]
+
+
+@pytest.mark.parametrize("cls", [Frame, Scan])
+def test_a_loaned_array_is_written_in_place(pair, cls, monkeypatch):
+    writer, reader = connect(pair, cls)
+    with monkeypatch.context() as patch:
+        patch.delattr(apus._native, "write")
+        for value in range(5):
+            with pytest.raises(KeyError), writer.loan(pixels=(48, 64)):
+                raise KeyError
+            with writer.loan(pixels=(48, 64)) as sample:
+                sample.pixels[:] = value
+                setattr(sample, *(("number", value) if cls is Frame else ("name", "x" * 5 * value)))
+            got, = take(reader, 1)
+            assert got.pixels.sum() == value * 48 * 64 and (got.number if cls is Frame else len(got.name) / 5) == value
+    kept = []
+    for value in range(5):
+        with writer.loan(pixels=(48, 64)) as sample:
+            sample.pixels[:] = value
+            kept.append(sample.pixels[3])
+        kept[-1][:] = 99
+    assert [got.pixels.max() for got in take(reader, 5)] == list(range(5))
+    pair[0].close()
+    assert (np.array(kept) == 99).all()
+
+
+def test_every_public_member_has_a_docstring():
+    members = {name: getattr(apus, name) for name in apus.__all__}
+    for cls in list(filter(inspect.isclass, members.values())):
+        members |= {f"{cls.__name__}.{name}": member for base in cls.__mro__ if base.__module__.startswith("apus")
+                    for name, member in vars(base).items() if name[0] != "_"}
+    assert [name for name, member in members.items() if (inspect.isfunction(member) or isinstance(
+        member, (type, property))) and (not member.__doc__ or member.__doc__.startswith(name + "("))] == []

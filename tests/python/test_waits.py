@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Goal: loops, takes and waits mean what they do in C, wait for events, and leave other readers their turn."""
+import asyncio
+import concurrent.futures
+import os
+import time
+
+import pytest
+from common import ALL, PATIENCE, Point, Quote, connect, until
+
+import apus
+
+
+def run(coroutine):
+    """A wait without a timeout of its own has no timer that could end it."""
+    return asyncio.run(asyncio.wait_for(coroutine, PATIENCE))
+
+
+@pytest.fixture
+def calls(monkeypatch):
+    """The names of the library's calls that have returned."""
+    def call(handle, name, *rest, real=apus._native.call):
+        try:
+            return real(handle, name, *rest)
+        finally:
+            names.append(name)
+
+    names = []
+    monkeypatch.setattr(apus._native, "call", call)
+    return names
+
+
+def test_a_loop_takes_nothing_ahead(desk):
+    writer, reader = desk.writer("T", Quote), desk.reader("T", Quote, history=1)
+    writer.write_array([Quote(str(n), 100) for n in range(9)])
+    quotes = reader.samples(0)
+    next(quotes), next(quotes)
+    writer.write_array([Quote(str(n), 90) for n in range(9)])
+    assert [quote.bid for quote in quotes] == [90] * 9
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_wait_ignores_later_samples(desk, calls, is_async):
+    with apus.Participant(shm="off") as other, concurrent.futures.ThreadPoolExecutor() as pool:
+        writer, reader = connect((desk, other), Point, max_samples=1)
+        writer.write_array([Point(0, 0)] * 2)
+        waiting = pool.submit(lambda: run(writer.wait_acked_async()) if is_async else writer.wait_acked(PATIENCE))
+        until(lambda: "wait_acked" in calls)
+        writer.write_array([Point(1, 0)] * 5)
+        time.sleep(0.2)
+        assert not waiting.done() and reader.take(1, PATIENCE)
+        waiting.result()
+        with pytest.raises(TimeoutError):
+            writer.wait_acked(0)
+
+
+def test_asynchronous_waits_end_by_events(pair, start):
+    async def main():
+        writer = pair[0].writer("T", Point, durability="persistent", **ALL)
+        reader = pair[1].reader("U", Point, durability="transient_local", filter="x > 0", **ALL)
+        waits = asyncio.gather(writer.wait_matched_async(), reader.wait_matched_async(),
+                               reader.wait_for_historical_data_async())
+        await asyncio.sleep(0.05)
+        start("apus", "store", "--db", "store.db")
+        pair[0].writer("U", Point, durability="transient_local")
+        await waits
+        for _ in range(3):
+            await writer.write_async(Point(1, 2))
+            await asyncio.gather(writer.wait_stored_async(), writer.wait_acked_async(), reader.wait_filter_async())
+        assert (writer.matched, reader.matched) >= (1, 1)
+
+    run(main())
+
+
+def test_an_idle_wait_does_not_poll(desk, calls):
+    with pytest.raises(TimeoutError):
+        run(desk.writer("T", Point).wait_matched_async(1, 0.6))
+    assert calls.count("wait_matched") < 20
+
+
+def test_takes_select_by_instance_and_state(desk):
+    writer, reader = connect((desk, desk), Quote)
+    writer.write_array([Quote(symbol, size=n) for n, symbol in enumerate("ABCDAB")])
+    writer.dispose({"symbol": "C"})
+    assert reader.take(instance="Z") == [] and [quote.size for quote in reader.take(instance="B")] == [1, 5]
+    assert reader.take_array(state=apus.State.DISPOSED | apus.State.NO_WRITERS).data["size"].tolist() == [2]
+    assert len(reader.read(instance=Quote("A"))) == 2
+    assert [sample.data.size for sample in reader.take_samples(was_read=False)] == [3]
+    assert reader.take(is_new=True) == [] and len(reader.take()) == 2
+    with pytest.raises(apus.InvalidError, match="no key"), desk.reader("P", Point) as keyless:
+        keyless.take(instance=1)
+
+
+def test_a_take_waits_for_its_instance(pair, monkeypatch):
+    async def main():
+        takes = asyncio.gather(reader.take_async(instance="B"), reader.take_async(state=apus.State.DISPOSED),
+                               asyncio.to_thread(reader.take, timeout=2 * PATIENCE, instance="C"))
+        for symbol in "ACB":
+            writer.write(Quote(symbol))
+            await asyncio.sleep(0.03)
+        writer.dispose(Quote("A"))
+        assert await takes == [[Quote(symbol)] for symbol in "BAC"]
+
+    monkeypatch.setattr(apus._reader, "RECHECK", 2 * PATIENCE)
+    writer, reader = connect(pair, Quote)
+    run(main())
+
+
+@pytest.mark.parametrize("way", ["spin", "spin_async", "async for"])
+def test_a_slow_reader_starves_no_other(desk, way):
+    (camera, frames), (button, stops) = (connect((desk, desk), Point, topic) for topic in "AB")
+    camera.write_array([Point(0, 0)] * 100)
+    handled = []
+
+    def on_frame(frame):
+        handled.append(frame)
+        button.write(frame)
+        time.sleep(0.02)
+
+    async def serve(reader, handler):
+        async for sample in reader:
+            handler(sample)
+
+    async def both():
+        await asyncio.gather(serve(frames, on_frame), serve(stops, lambda _: 1 / 0))
+
+    frames.on_data(on_frame)
+    stops.on_data(lambda _: 1 / 0)
+    with pytest.raises(ZeroDivisionError):
+        desk.spin(PATIENCE) if way == "spin" else run(both() if way == "async for" else desk.spin_async())
+    assert len(handled) < 15
+
+
+def test_async_callbacks_run_in_order_beside_others(desk):
+    (first, slow), (second, quick) = (connect((desk, desk), Point, topic) for topic in "AB")
+    answers, got = asyncio.Queue(), []
+
+    async def ask(point):
+        second.write(point)
+        got.append(1 / (await answers.get()).x)
+
+    slow.on_data(ask)
+    quick.on_data(answers.put_nowait)
+    first.write_array([Point(x, 0) for x in (1, 2, 4, 0)])
+    with pytest.raises(TypeError, match="spin_async"):
+        desk.spin(PATIENCE)
+    with pytest.raises(ZeroDivisionError):
+        run(desk.spin_async())
+    assert got == [1, 0.5, 0.25]
+
+
+def test_many_calls_share_their_descriptors(pair):
+    client, server = pair[0].requester("S", Point, Point), pair[1].replier("S", Point, Point)
+    points, before = [Point(x, 0) for x in range(400)], len(os.listdir("/proc/self/fd"))
+
+    async def main(pool):
+        loop, requests = asyncio.get_running_loop(), aiter(server)
+        replies = asyncio.gather(*(loop.run_in_executor(pool, client.call, each, PATIENCE) for each in points[:100]),
+                                 *map(client.call_async, points[100:]))
+        pending = [await anext(requests) for _ in points]
+        assert len(os.listdir("/proc/self/fd")) < before + 60
+        for request in pending[::2] + pending[::-2]:
+            assert request.reply(request.data)
+            await asyncio.sleep(0)
+        assert await replies == points
+
+    with concurrent.futures.ThreadPoolExecutor(100) as pool:
+        run(main(pool))
