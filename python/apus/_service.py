@@ -136,10 +136,10 @@ class Requester(_Service, Generic[Q, R]):
 class Request(Generic[Q, R]):
     """One request. It can be answered later, and in any order."""
 
-    def __init__(self, replier: Replier[Q, R], row: tuple[Any, ...]) -> None:
+    def __init__(self, writer: Writer[R], row: tuple[Any, ...], replier: Entity | None = None) -> None:
         self.data: Q = row[0]
         """The request's sample."""
-        self._replier, self._writer, self._id = replier, replier._writer, row[-1]
+        self._replier, self._writer, self._id = replier, writer, row[-1]
 
     def reply(self, sample: R) -> bool:
         """Returns False if the requester has gone, or has stopped taking its replies."""
@@ -156,7 +156,7 @@ class Replier(_Service, Generic[Q, R]):
     def _next(self) -> Request[Q, R] | None:
         while rows := _native.take(self._reader._handle, 1, True):
             if rows[0][1]:
-                return Request(self, rows[0])
+                return Request(self._writer, rows[0], self)
         return None
 
     def requests(self, timeout: float | None = None) -> Iterator[Request[Q, R]]:
