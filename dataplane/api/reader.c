@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "dataplane/api/entity.h"
-#include "dataplane/reader/cell.h"
+#include "dataplane/reader/express.h"
 
 struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {
@@ -47,31 +47,31 @@ static inline bool polls_queue(const struct apus_dp_reader *r)
 	       w->event_fd < 0;
 }
 
-/* A take of anything, after the rings have delivered nothing directly. */
-static APUS_NOINLINE int take_other(struct apus_dp_reader *r, struct apus_sample *samples_out,
-				    uint32_t max, bool was_empty)
+/* A take of anything, after the logs have been polled. `now` is 0 unless the clock has been read. */
+static APUS_NOINLINE int take_stored(struct apus_dp_reader *r, struct apus_sample *samples_out,
+				     uint32_t max, bool was_empty, struct apus_mono now)
 {
 	if (was_empty) {
-		const uint32_t count =
-			polls_queue(r) ? apus_dp_worker_receive_into(r, samples_out, max) : 0;
-
-		if (count || is_idle(r))
-			return (int)count;
+		if (polls_queue(r)) {
+			now = apus_quick_mono(&r->worker->clock);
+			apus_dp_worker_receive_for(r, now);
+		}
+		if (is_idle(r))
+			return 0;
 	}
-	return apus_dp_reader_access_where(r, NULL, NULL, true, apus_dp_access_time(r), samples_out,
-					   max);
+	return apus_dp_reader_take(r, now.ns ? now : apus_dp_access_time(r), samples_out, max);
 }
 
 /* An application that takes in a loop need not poll the worker in between. */
 static APUS_ALWAYS_INLINE int take_any(struct apus_dp_reader *r, struct apus_sample *samples_out,
 				       uint32_t max)
 {
-	uint32_t count;
+	const bool is_empty = r->inbox.history.first == APUS_DP_NONE;
+	struct apus_mono now = {0};
 
-	if (r->inbox.history.first != APUS_DP_NONE)
-		return take_other(r, samples_out, max, false);
-	count = r->ring ? apus_dp_reader_fetch_into(r, samples_out, max) : 0;
-	return count ? (int)count : take_other(r, samples_out, max, true);
+	if (is_empty && r->ring && apus_dp_reader_poll_logs(r, max, samples_out, &now))
+		return 1;
+	return take_stored(r, samples_out, max, is_empty, now);
 }
 
 static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, struct apus_sample *samples_out,

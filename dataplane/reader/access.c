@@ -269,6 +269,34 @@ static APUS_NOINLINE struct apus_dp_slot *key_payload(struct apus_dp_reader *r,
 	return NULL;
 }
 
+#define SAME_PLACE(in_info, in_record) \
+	(offsetof(struct apus_sample_info, in_info) == offsetof(struct apus_dp_record, in_record))
+_Static_assert(SAME_PLACE(writer, writer) && SAME_PLACE(seq, seq) &&
+		       SAME_PLACE(source_time_ns, source_time) &&
+		       SAME_PLACE(reception_time_ns, reception_time),
+	       "a record begins as a sample's info does");
+
+/* Describes an entry, apart from its ranks and its view state. */
+static APUS_ALWAYS_INLINE void describe(const struct apus_dp_history *h,
+					const struct apus_dp_sample *e, apus_instance handle,
+					uint8_t state, struct apus_sample_info *restrict info)
+{
+	apus_dp_info_clear(info);
+	memcpy(info, &e->record, offsetof(struct apus_sample_info, instance));
+	info->instance = handle;
+	info->instance_state = state;
+	info->valid_data = e->valid_data;
+	info->read_before = e->read;
+	info->filter_generation = e->record.filter_generation;
+	if (APUS_UNLIKELY(e->has_extra)) {
+		const struct apus_dp_sample_extra *extra = apus_dp_history_extra(h, e);
+
+		info->disposed_generation_count = extra->generations.disposed;
+		info->no_writers_generation_count = extra->generations.no_writers;
+		apus_dp_marks_show(&extra->marks, info);
+	}
+}
+
 /* Returns true if the walk has yet to finish the entry. Until then sample_rank is its index + 1. */
 static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_walk *walk,
 				    uint32_t idx, struct apus_sample *restrict out)
@@ -280,24 +308,10 @@ static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_wal
 	struct apus_sample_info *info = &out->info;
 	const bool is_unfinished = apus_dp_walk_lend(h, walk, i, idx);
 
-	apus_dp_info_clear(info);
-	info->writer = e->record.writer;
-	info->seq = e->record.seq;
-	info->source_time_ns = e->record.source_time.ns;
-	info->reception_time_ns = e->record.reception_time.ns;
-	info->instance = apus_dp_history_handle(i);
-	info->instance_state = i->state;
-	info->valid_data = e->valid_data;
-	info->read_before = e->read;
-	info->filter_generation = e->record.filter_generation;
+	describe(h, e, apus_dp_history_handle(i), i->state, info);
 	if (is_unfinished) {
 		info->view_new = i->view_new;
 		info->sample_rank = (int32_t)idx + 1;
-	}
-	if (APUS_UNLIKELY(e->has_extra)) {
-		info->disposed_generation_count = h->extras[idx].generations.disposed;
-		info->no_writers_generation_count = h->extras[idx].generations.no_writers;
-		apus_dp_marks_show(&h->extras[idx].marks, info);
 	}
 	if (APUS_UNLIKELY(!e->valid_data))
 		slot = key_payload(r, i);
@@ -307,15 +321,34 @@ static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_wal
 	return is_unfinished;
 }
 
+/* Ends an access that has loaned `count` entries. is_exhausted: it has searched for more in vain. */
+static APUS_ALWAYS_INLINE void conclude(struct apus_dp_reader *r, bool take, uint32_t count,
+					bool is_exhausted, struct apus_mono now)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+
+	if (APUS_INVARIANTS)
+		apus_dp_history_check(h);
+	if (APUS_UNLIKELY(r->event_raised) && is_exhausted)
+		apus_dp_reader_lower_event(r);
+	if (take && count)
+		r->has_taken = true;
+	if (APUS_UNLIKELY(r->any_refused) && take &&
+	    (count || r->shm_spared || h->first == APUS_DP_NONE))
+		apus_dp_reader_ask_again(r, count && !is_exhausted, now);
+}
+
+/* Walks the history. `out` has `count` samples already, which are of other instances. */
 static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 					     const struct apus_dp_select *select, bool take,
 					     struct apus_mono now, struct apus_sample *out,
-					     uint32_t max)
+					     uint32_t count, uint32_t max)
 {
 	struct apus_dp_history *h = &r->inbox.history;
+	const uint32_t first = count;
 	struct apus_dp_walk walk;
 	bool is_exhausted = false;
-	uint32_t count = 0, unfinished = 0, idx;
+	uint32_t unfinished = 0, idx;
 
 	if (apus_dp_inbox_is_sweeping(&r->inbox))
 		max = refresh(r, select, take && !select, now, out, max);
@@ -328,21 +361,13 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 		}
 		unfinished += lend(r, &walk, idx, &out[count++]);
 	}
-	for (; unfinished; out++) {
+	for (out += first; unfinished; out++) {
 		if (out->info.sample_rank == 0)
 			continue;
 		unfinished--;
 		apus_dp_walk_finish(h, &walk, (uint32_t)out->info.sample_rank - 1, &out->info);
 	}
-	if (APUS_INVARIANTS)
-		apus_dp_history_check(h);
-	if (APUS_UNLIKELY(r->event_raised) && is_exhausted)
-		apus_dp_reader_lower_event(r);
-	if (take && count)
-		r->has_taken = true;
-	if (APUS_UNLIKELY(r->any_refused) && take &&
-	    (count || r->shm_spared || h->first == APUS_DP_NONE))
-		apus_dp_reader_ask_again(r, count && !is_exhausted, now);
+	conclude(r, take, count, is_exhausted, now);
 	return count || is_exhausted || max == 0 ? (int)count : APUS_ELIMIT;
 }
 
@@ -357,17 +382,106 @@ static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, const struct 
 	/* A sample of another reader of the group may be next (DDS 1.4 §2.2.2.5.3.8). */
 	if (g && g->ordered_access && g->access_scope == APUS_SCOPE_GROUP)
 		max = 1;
-	return access_history(r, select_of(r, select, query, &s), take, now, out, max);
+	return access_history(r, select_of(r, select, query, &s), take, now, out, 0, max);
+}
+
+/* ---- taking everything ---------------------------------------------------------------------- */
+
+/* True if a take needs only to unlink the oldest `count` entries of the instance, and to count them down. */
+static APUS_ALWAYS_INLINE bool is_plain_run(const struct apus_dp_history *h,
+					    const struct apus_dp_instance *i, uint32_t count,
+					    struct apus_mono now)
+{
+	if (APUS_UNLIKELY(i->state != APUS_STATE_ALIVE || i->is_reborn || i->view_new))
+		return false;
+	if (APUS_UNLIKELY(h->any_expires))
+		for (uint32_t idx = i->first; count--; idx = h->entries[idx].instance_next)
+			if (now.ns >= h->entries[idx].record.expires_at.ns)
+				return false;
+	return true;
+}
+
+/* Takes the oldest instances, each as one run, until one needs the walk. Returns the number of samples.
+ * `max` loans are reserved. */
+static APUS_ALWAYS_INLINE uint32_t take_runs(struct apus_dp_reader *r, struct apus_mono now,
+					     struct apus_sample *restrict out, uint32_t max)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+	struct apus_dp_sample *const all = h->entries;
+	uint32_t left = max;
+
+	while (left) {
+		uint32_t idx = h->first;
+		struct apus_dp_instance *i = apus_dp_history_instance(h, &all[idx]);
+		uint32_t count = max > 1 && i->sample_count < left ? i->sample_count : left;
+		const apus_instance handle = apus_dp_history_handle(i);
+
+		if (!is_plain_run(h, i, count, now))
+			break;
+		left -= count;
+		i->sample_count -= count;
+		i->pins += count;
+		do {
+			struct apus_dp_sample *e = &all[idx];
+			const uint32_t prev = e->prev, next = e->next;
+
+			describe(h, e, handle, APUS_STATE_ALIVE, &out->info);
+			out->info.sample_rank = (int32_t)--count;
+			apus_dp_loan_open(r, apus_dp_slot_of(e->record.slot_ref), e->instance_idx,
+					  out++);
+			*(APUS_LIKELY(prev == APUS_DP_NONE) ? &h->first : &all[prev].next) = next;
+			*(next == APUS_DP_NONE ? &h->last : &all[next].prev) = prev;
+			apus_dp_history_free_entry(h, e, idx);
+			idx = e->instance_next;
+		} while (count);
+		i->first = idx;
+		*(idx == APUS_DP_NONE ? &i->last : &all[idx].instance_prev) = APUS_DP_NONE;
+	}
+	h->sample_count -= max - left;
+	h->loan_count += max - left;
+	return max - left;
+}
+
+static APUS_NOINLINE int take_rest(struct apus_dp_reader *r, struct apus_mono now,
+				   struct apus_sample *out, uint32_t count, uint32_t max)
+{
+	return access_history(r, NULL, true, now, out, count, max);
+}
+
+int apus_dp_reader_take(struct apus_dp_reader *r, struct apus_mono now,
+			struct apus_sample *samples_out, uint32_t max)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+	uint32_t count;
+
+	if (APUS_UNLIKELY(r->config.sink))
+		return 0;
+	catch_up(r, now);
+	if (APUS_UNLIKELY(r->config.subscriber))
+		return access_selected(r, NULL, NULL, true, now, samples_out, max);
+	count = h->sample_count < max ? h->sample_count : max;
+	if (APUS_UNLIKELY(count == 0 || count > r->loans_used - h->loan_count || h->is_indexed ||
+			  h->options.by_source ||
+			  (!h->options.by_instance && h->instances.keys.count > 1) ||
+			  apus_dp_inbox_is_sweeping(&r->inbox)))
+		return take_rest(r, now, samples_out, 0, max);
+	apus_dp_history_tick(h, now);
+	count = count == 1 ? take_runs(r, now, samples_out, 1)
+			   : take_runs(r, now, samples_out, count);
+	if (APUS_UNLIKELY(count < max && h->first != APUS_DP_NONE))
+		return take_rest(r, now, samples_out, count, max);
+	conclude(r, true, count, count < max, now);
+	return (int)count;
 }
 
 int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus_select *select,
 				const struct apus_dp_predicate *query, bool take,
 				struct apus_mono now, struct apus_sample *samples_out, uint32_t max)
 {
-	if (APUS_UNLIKELY(reader->config.sink))
+	if (take && !select && !query)
+		return apus_dp_reader_take(reader, now, samples_out, max);
+	if (reader->config.sink)
 		return 0;
 	catch_up(reader, now);
-	if (select || query || !take || reader->config.subscriber)
-		return access_selected(reader, select, query, take, now, samples_out, max);
-	return access_history(reader, NULL, true, now, samples_out, max);
+	return access_selected(reader, select, query, take, now, samples_out, max);
 }

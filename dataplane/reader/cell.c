@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Taking any record of a shared-memory log, from a copy of its cell; see cell.h. */
-#include "dataplane/reader/cell.h"
+#include "dataplane/reader/express.h"
 
 void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 {
@@ -55,12 +55,14 @@ static bool is_readable(const struct apus_dp_reader *r, const struct apus_dp_arr
 
 /* Moves the payload out of its writer's reach unless it is borrowed, and admits the change. */
 static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				     struct apus_dp_batch *batch)
+				     struct apus_shm_desc d, struct apus_dp_batch *batch,
+				     struct apus_sample *express_out)
 {
 	struct apus_dp_reader *r = s->reader;
 	const apus_seq seq = a->seq;
 	const bool is_borrowed = a->slot_ref != APUS_DP_NONE;
-	enum apus_dp_admit_result result;
+	struct apus_dp_lone_run lone;
+	bool is_refused = false;
 
 	if (s->shm->fast_bytes == 0)
 		close_hole(s, seq);
@@ -71,15 +73,26 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 		struct apus_dp_slot *slot =
 			apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
 
-		if (!slot)
-			return apus_dp_cell_conclude(
-				r, s, a, seq, apus_dp_reader_lack_slot(s, seq, a->refused_before));
+		if (!slot) {
+			apus_dp_reader_lack_slot(s, seq, a->refused_before);
+			return apus_dp_cell_conclude(r, s, seq, true);
+		}
 		a->payload = apus_dp_slot_room(slot);
 		a->slot_ref = (uintptr_t)slot;
 	}
-	result = apus_dp_reader_receive(s, a, batch);
-	apus_counter_add(&r->counters.lent, is_borrowed && a->slot_ref == APUS_DP_NONE);
-	return apus_dp_cell_conclude(r, s, a, seq, result);
+	if (express_out && a->has_data && !a->change &&
+	    apus_dp_express_lend(r, s, d, apus_dp_slot_of(a->slot_ref), &a->filter_word, batch->now,
+				 express_out)) {
+		if (a->marks)
+			apus_dp_marks_show(a->marks, &express_out->info);
+		batch->news++;
+	} else {
+		is_refused = apus_dp_reader_receive(s, apus_dp_run_of(a, &lone), batch).has_refused;
+	}
+	/* A borrowed slot that the reader has kept is still the first of its list. */
+	apus_counter_add(&r->counters.lent,
+			 is_borrowed && r->borrowed == apus_dp_slot_of(a->slot_ref));
+	return apus_dp_cell_conclude(r, s, seq, is_refused);
 }
 
 static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apus_dp_marks *marks)
@@ -126,17 +139,28 @@ static bool read_record(struct apus_dp_reader_state *s, uint64_t *cell)
 	return is_there;
 }
 
+static inline struct apus_shm_desc desc_of(const uint64_t *cell)
+{
+	return (struct apus_shm_desc){
+		{cell[APUS_SHM_DESC], cell[APUS_SHM_DESC + 1], cell[APUS_SHM_DESC + 2]}};
+}
+
 /* Checks a record, and finds its payload and marks. Returns false if the record is nonsense. */
 static APUS_ALWAYS_INLINE bool describe(struct apus_dp_reader_state *s, const uint64_t *cell,
 					struct apus_dp_marks *marks, struct apus_dp_arrival *a)
 {
-	const struct apus_shm_desc d = {
-		{cell[APUS_SHM_DESC], cell[APUS_SHM_DESC + 1], cell[APUS_SHM_DESC + 2]}};
+	const struct apus_shm_desc d = desc_of(cell);
 	const uint32_t flags = (uint32_t)d.word[1], bytes = (uint32_t)(d.word[1] >> 32);
 
-	*a = apus_dp_cell_arrival(s->reader, s, d, s->reader->inbox.filter != NULL);
-	a->change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
-	a->has_data = !(flags & APUS_DP_SHM_KEY_ONLY);
+	*a = (struct apus_dp_arrival){
+		.seq = (apus_seq)d.word[0],
+		.source_time = {(int64_t)d.word[2]},
+		.payload_bytes = bytes,
+		.slot_ref = APUS_DP_NONE,
+		.change = flags & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER),
+		.filter_word = apus_dp_cell_filter_word(s, flags, (apus_seq)d.word[0]),
+		.has_data = !(flags & APUS_DP_SHM_KEY_ONLY),
+		.refused_before = s->refused == (apus_seq)d.word[0]};
 	if (flags & APUS_DP_SHM_IN_SLOT) {
 		a->payload = apus_dp_shm_in_payload(s->shm, cell + APUS_SHM_HEAD_WORDS, bytes);
 		if (a->payload && flags & APUS_DP_SHM_MARKED)
@@ -154,7 +178,8 @@ static APUS_ALWAYS_INLINE bool describe(struct apus_dp_reader_state *s, const ui
 	return a->seq > s->shm->last && (a->payload || a->marks);
 }
 
-bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch *batch)
+bool apus_dp_cell_take(struct apus_dp_reader_state *s, struct apus_dp_batch *batch,
+		       struct apus_sample *express_out)
 {
 	struct apus_dp_shm_in *end = s->shm;
 	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
@@ -188,8 +213,26 @@ bool apus_dp_cell_take_any(struct apus_dp_reader_state *s, struct apus_dp_batch 
 	if (is_in_slot && a.has_data && is_readable(s->reader, &a) &&
 	    (borrowed = apus_dp_slot_borrow(s, ticket, a.payload, (uint32_t)a.payload_bytes)))
 		a.slot_ref = (uintptr_t)borrowed;
-	goes_on = admit(s, &a, batch);
+	goes_on = admit(s, &a, desc_of(cell), batch, express_out);
 	if (is_in_slot && !s->reliable && !borrowed)
 		apus_shm_pin(&end->log, ticket, false);
 	return goes_on;
+}
+
+APUS_NOINLINE uint32_t apus_dp_cell_store(struct apus_dp_reader_state *s, apus_seq seq,
+					  struct apus_wall source_time, struct apus_dp_slot *slot,
+					  uint8_t filter_word, struct apus_mono now)
+{
+	const struct apus_wire_sample sample = {seq, source_time, slot->payload, slot->bytes};
+	const struct apus_dp_sample_run run = {.samples = &sample,
+					       .slots = &slot,
+					       .count = 1,
+					       .filter_word = filter_word,
+					       .has_data = true,
+					       .refused = s->refused};
+	struct apus_dp_batch batch = {.now = now};
+
+	apus_dp_cell_conclude(s->reader, s, seq,
+			      apus_dp_reader_receive(s, &run, &batch).has_refused);
+	return batch.news;
 }

@@ -54,7 +54,7 @@ static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint3
 		apus_dp_window_skip(&s->window, seq, seq + 1, APUS_DP_RANGE_IRRELEVANT);
 	else
 		apus_dp_window_done(&s->window, seq);
-	apus_dp_reader_note_arrived(s, seq, false);
+	apus_dp_reader_note_arrived(s, seq, 1, 0);
 	apus_dp_reader_follow_window(s, now);
 }
 

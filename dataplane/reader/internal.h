@@ -181,16 +181,16 @@ static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 		s->window.lost = 0;
 	}
 }
-/** The change `seq` has arrived in its order and will not come again. is_rejected: by the filter.
- *  The writer has not counted such a sample if it was sent for another reader. */
+/** So many changes from `seq` on have arrived in their order and will not come again. No tally ends among
+ *  them. The writer has not counted a `filtered` sample if it was sent for another reader. */
 static inline void apus_dp_reader_note_arrived(struct apus_dp_reader_state *s, apus_seq seq,
-					       bool is_rejected)
+					       uint32_t count, uint32_t filtered)
 {
 	if (APUS_LIKELY(!s->tallies.is_used))
 		return;
 	if (s->tallies.next.end)
 		apus_dp_tally_reach(s, seq);
-	s->tallies.arrived += !(is_rejected && s->tallies.is_shared);
+	s->tallies.arrived += count - (s->tallies.is_shared ? filtered : 0);
 }
 
 /* ---- status.c ------------------------------------------------------------------------------- */

@@ -17,6 +17,7 @@ dataplane_sources += files(
   'group.c',
   'hold.c',
   'invariants.c',
+  'lookup.c',
   'loss.c',
   'nack_frag.c',
   'network.c',

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* DATA, BATCH, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
-#include "dataplane/reader/receive.h"
+#include "dataplane/reader/run.h"
 #include "wire/rtps/quirks.h"
 
 /* Apus sends one word of results (RTPS 2.5 §9.6.4.1). */
@@ -45,47 +45,87 @@ APUS_ALWAYS_INLINE enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_
 	return apus_dp_window_check(&s->window, seq);
 }
 
-static APUS_ALWAYS_INLINE void deliver(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
-				       const struct apus_dp_origin *origin, struct apus_mono now)
+/* Counts the GAPs between samples. Returns the sequence number behind the last GAP. */
+static apus_seq count_gaps(struct apus_dp_reader *r, const struct apus_wire_sample *samples,
+			   uint32_t count)
 {
+	apus_seq end = 0;
+	uint32_t gaps = 0;
+
+	for (uint32_t k = 1; k < count; k++) {
+		gaps += samples[k].skip != APUS_WIRE_SKIP_NO_GAP;
+		end = samples[k].skip ? samples[k].seq : end;
+	}
+	apus_counter_add(&r->counters.gaps, gaps);
+	return end;
+}
+
+/* Tells a reliable window of the malformed samples at the end of a run, and of the refused one. */
+static APUS_NOINLINE void note_undelivered(struct apus_dp_reader_state *s,
+					   const struct apus_wire_sample *samples,
+					   struct apus_dp_receipt receipt)
+{
+	for (int k = receipt.count - receipt.malformed; k < receipt.count + receipt.has_refused;
+	     k++) {
+		if (k > 0 && samples[k].skip) {
+			apus_counter_add(&s->reader->counters.gaps, 1);
+			apus_dp_window_skip(&s->window, samples[k - 1].seq + 1, samples[k].seq,
+					    APUS_DP_RANGE_IRRELEVANT);
+		}
+		if (k < receipt.count)
+			apus_dp_window_reject(&s->window, samples[k].seq);
+		else
+			apus_dp_window_refuse(&s->window, samples[k].seq);
+	}
+}
+
+/* Admits a run that is next in order, and moves the window. Returns how many samples the reader has
+ * examined, which includes a refused one. */
+static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
+					   struct apus_dp_sample_run *run,
+					   const struct apus_dp_origin *origin,
+					   struct apus_mono now)
+{
+	const struct apus_wire_sample *samples = run->samples;
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_batch batch = {.now = now, .origin = origin};
-	struct apus_sample *direct = NULL;
-	enum apus_dp_admit_result result;
+	struct apus_dp_receipt receipt;
+	uint32_t done, examined;
 
 	apus_dp_batch_begin(r, now);
-	if (r->taker)
-		direct = apus_dp_taker_next(r, r->taker, r->is_queue,
-					    origin && origin->is_last &&
-						    !s->window.ahead.held_count);
-	batch.direct = direct;
-	a->refused_before = s->window.refused == a->seq;
-	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
-		apus_counter_add(&r->counters.filter_info, 1);
-	result = apus_dp_reader_receive(s, a, &batch);
-	if (direct != batch.direct)
-		r->taker->count++;
-	apus_dp_slot_release_ref(r, a->slot_ref);
-	r->any_refused |= result == APUS_DP_REFUSED;
-	if (APUS_UNLIKELY(result == APUS_DP_REFUSED) && s->reliable) {
-		apus_dp_window_refuse(&s->window, a->seq);
-	} else {
-		if (APUS_UNLIKELY(result == APUS_DP_MALFORMED) && s->reliable)
-			apus_dp_window_reject(&s->window, a->seq);
-		else
-			apus_dp_window_done(&s->window, a->seq);
-		apus_dp_reader_note_arrived(s, a->seq, result == APUS_DP_REJECTED_FILTER);
+	run->refused = s->window.refused;
+	receipt = apus_dp_reader_receive(s, run, &batch);
+	done = examined = receipt.count;
+	if (APUS_UNLIKELY(receipt.malformed || receipt.has_refused)) {
+		r->any_refused |= receipt.has_refused;
+		done -= s->reliable ? receipt.malformed : 0;
+		examined += s->reliable && receipt.has_refused;
 	}
+	if (APUS_LIKELY(done)) {
+		const apus_seq first = samples[0].seq, last = samples[done - 1].seq;
+
+		apus_dp_window_done_run(&s->window, first, last,
+					last - first < done ? 0 : count_gaps(r, samples, done));
+	}
+	if (APUS_UNLIKELY(done < examined))
+		note_undelivered(s, samples, receipt);
+	if (APUS_LIKELY(receipt.count))
+		apus_dp_reader_note_arrived(s, samples[0].seq, receipt.count, receipt.filtered);
+	if (run->filter_word != APUS_DP_FILTER_UNKNOWN)
+		apus_counter_add(&r->counters.filter_info, examined);
 	apus_dp_batch_end(r, &batch);
+	return examined;
 }
 
 void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	for (struct apus_dp_held *h;
 	     (h = (struct apus_dp_held *)apus_dp_window_take(&s->window));) {
+		struct apus_dp_lone_run lone;
+
 		s->reader->held_count--;
 		s->reader->held_bytes -= h->arrival.payload_bytes;
-		deliver(s, &h->arrival, NULL, now);
+		deliver(s, apus_dp_run_of(&h->arrival, &lone), NULL, now);
 		apus_dp_free_list_put(&s->reader->held_pool, h);
 	}
 	if (s->assemblies)
@@ -93,32 +133,55 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 	apus_dp_reader_note_lost(s);
 }
 
-APUS_ALWAYS_INLINE void apus_dp_reader_arrive(struct apus_dp_reader_state *s,
-					      struct apus_dp_arrival *a,
-					      const struct apus_dp_origin *origin,
-					      struct apus_mono now)
+/* Holds back or drops the first sample of a run. */
+static APUS_NOINLINE void set_aside(struct apus_dp_reader_state *s,
+				    const struct apus_dp_sample_run *run,
+				    enum apus_dp_seq_verdict v, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	enum apus_dp_seq_verdict v = apus_dp_reader_check(s, a->seq);
+	struct apus_dp_marks marks;
+	const struct apus_dp_arrival a = apus_dp_run_arrival(run, 0, &marks);
+
+	if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
+		apus_dp_reader_note_seen(s, a.seq, a.seq);
+		apus_dp_reader_hold_back(s, &a);
+		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
+	} else {
+		apus_counter_add(
+			v == APUS_DP_SEQ_BEYOND ? &r->counters.beyond : &r->counters.duplicates, 1);
+		apus_dp_slot_release_ref(r, a.slot_ref);
+	}
+}
+
+/* The window judges a run by its first sample. Returns how many samples are dealt with, at least one. */
+static APUS_ALWAYS_INLINE uint32_t arrive(struct apus_dp_reader_state *s,
+					  struct apus_dp_sample_run *run,
+					  const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	const enum apus_dp_seq_verdict v = apus_dp_reader_check(s, run->samples[0].seq);
+	uint32_t count = 1;
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
-		deliver(s, a, origin, now);
+		count = deliver(s, run, origin, now);
 		if (s->assemblies || s->window.ahead.first ||
 		    apus_dp_window_has_missing(&s->window)) {
 			apus_dp_reader_follow_window(s, now);
 			apus_dp_reader_keep_asking(s, now); /* the start may have moved down */
 		}
-	} else if (v == APUS_DP_SEQ_NEW_OUT_OF_ORDER) {
-		apus_dp_reader_note_seen(s, a->seq, a->seq);
-		apus_dp_reader_hold_back(s, a);
-		apus_dp_reader_ask(s, now, APUS_DP_HOLE_NS);
 	} else {
-		apus_counter_add(
-			v == APUS_DP_SEQ_BEYOND ? &r->counters.beyond : &r->counters.duplicates, 1);
-		apus_dp_slot_release_ref(r, a->slot_ref);
+		set_aside(s, run, v, now);
 	}
-	apus_counter_add(&r->counters.received, 1);
+	apus_counter_add(&s->reader->counters.received, count);
 	apus_dp_reader_note_lost(s);
+	return count;
+}
+
+void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
+			   const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_dp_lone_run lone;
+
+	arrive(s, apus_dp_run_of(a, &lone), origin, now);
 }
 
 /* The DATA of a writer that keeps only its last numbers also says what is gone. The sample then need
@@ -136,32 +199,35 @@ static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_s
 	apus_dp_reader_keep_asking(s, now);
 }
 
+/* Describes what the samples of a DATA or BATCH share. `run` may then point to `marks`. */
 static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 					const struct apus_wire_data *data,
 					const struct apus_dp_origin *origin,
-					struct apus_dp_marks *marks, struct apus_dp_arrival *a)
+					struct apus_dp_marks *marks, struct apus_dp_sample_run *run)
 {
-	*a = (struct apus_dp_arrival){
-		.seq = data->seq,
-		.source_time = origin->timestamp,
-		.received = origin->received,
-		.payload = data->payload,
-		.payload_bytes = data->payload ? data->payload_bytes : 0,
-		.slot_ref = APUS_DP_NONE,
-		.has_data = data->payload && !data->key_only,
-	};
+	*run = (struct apus_dp_sample_run){.count = 1,
+					   .received = origin->received,
+					   .has_data = data->payload && !data->key_only};
 	if (!data->qos.list)
 		return;
 	if (APUS_UNLIKELY(data->qos.coherent_seq | data->qos.group_coherent_seq |
 			  data->qos.group_seq | data->qos.has_related)) {
 		*marks = (struct apus_dp_marks){0};
 		apus_dp_marks_read(&data->qos, marks);
-		a->marks = marks;
+		run->marks = marks;
+		run->marks_seq = data->seq;
 	}
-	a->change = data->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
-	a->key_hash = data->qos.has_key_hash ? data->qos.key_hash : NULL;
-	if (a->has_data)
-		a->filter_word = filter_word(s, &data->qos);
+	run->change = data->qos.status_info & (APUS_DP_DISPOSE | APUS_DP_UNREGISTER);
+	run->key_hash = data->qos.has_key_hash ? data->qos.key_hash : NULL;
+	if (run->has_data)
+		run->filter_word = filter_word(s, &data->qos);
+}
+
+static inline struct apus_wire_sample sample_of(const struct apus_wire_data *data,
+						const struct apus_dp_origin *origin)
+{
+	return (struct apus_wire_sample){data->seq, origin->timestamp, data->payload,
+					 data->payload ? data->payload_bytes : 0};
 }
 
 void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
@@ -170,66 +236,76 @@ void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
 {
 	const struct apus_wire_data data = {f->reader,       f->writer,   f->seq, f->payload,
 					    f->sample_bytes, f->key_only, f->qos};
-	struct apus_dp_marks marks;
+	const struct apus_wire_sample sample = sample_of(&data, origin);
+	struct apus_dp_marks marks, own_marks;
+	struct apus_dp_sample_run run;
 	struct apus_dp_arrival a;
 
-	describe(s, &data, origin, &marks, &a);
+	describe(s, &data, origin, &marks, &run);
+	run.samples = &sample;
+	a = apus_dp_run_arrival(&run, 0, &own_marks);
 	apus_dp_held_set(out, &a);
+}
+
+/* Counts the samples of a DATA or BATCH. Returns false if the match has another route. */
+static inline bool count_samples(struct apus_dp_reader_state *s, const struct apus_wire_data *head,
+				 uint32_t count, uint32_t payload_bytes)
+{
+	if (APUS_UNLIKELY(s->local || s->shm)) {
+		apus_counter_add(&s->reader->counters.other_route, count);
+		return false;
+	}
+	s->tallies.is_shared |= head->reader.value == 0;
+	s->reports.kept_bytes += payload_bytes + count * APUS_WIRE_OVERHEAD_BYTES;
+	return true;
+}
+
+/* As arrive(), for a run from the DATA or BATCH `head`. */
+static APUS_ALWAYS_INLINE uint32_t take_run(struct apus_dp_reader_state *s,
+					    const struct apus_wire_data *head,
+					    struct apus_dp_sample_run *run,
+					    const struct apus_dp_origin *origin,
+					    struct apus_mono now)
+{
+	uint32_t count;
+
+	if (APUS_UNLIKELY(run->samples[0].seq == s->reports.reordering.watched.seq))
+		apus_dp_reader_note_watched(s, origin->is_unicast, 1, 1, now);
+	count = arrive(s, run, origin, now);
+	if (APUS_UNLIKELY(s->window.next <= run->samples[count - 1].seq) && head->reader.value &&
+	    run->has_data && !head->qos.list)
+		infer_heartbeat(s, run->samples[count - 1].seq, now);
+	return count;
 }
 
 void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,
 			 const struct apus_dp_origin *origin, struct apus_mono now)
 {
+	const struct apus_wire_sample sample = sample_of(data, origin);
+	struct apus_dp_sample_run run;
 	struct apus_dp_marks marks;
-	struct apus_dp_arrival a;
 
-	if (APUS_UNLIKELY(state->local || state->shm)) {
-		apus_counter_add(&state->reader->counters.other_route, 1);
+	if (!count_samples(state, data, 1, data->payload_bytes))
 		return;
-	}
-	state->tallies.is_shared |= data->reader.value == 0;
-	state->reports.kept_bytes += data->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
-	if (APUS_UNLIKELY(data->seq == state->reports.reordering.watched.seq))
-		apus_dp_reader_note_watched(state, origin->is_unicast, 1, 1, now);
-	describe(state, data, origin, &marks, &a);
-	apus_dp_reader_arrive(state, &a, origin, now);
-	if (APUS_UNLIKELY(state->window.next <= data->seq) && data->reader.value && a.has_data &&
-	    !data->qos.list)
-		infer_heartbeat(state, data->seq, now);
-}
-
-void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_batch *samples,
-			  const struct apus_dp_origin *origin, struct apus_mono now)
-{
-	struct apus_wire_record record = apus_wire_batch_begin(samples, origin->timestamp);
-	struct apus_dp_origin own = *origin;
-
-	own.is_last = false;
-	while (apus_wire_batch_next(&record)) {
-		const struct apus_wire_data data = apus_wire_batch_data(samples, record);
-
-		own.timestamp = record.timestamp;
-		if (APUS_UNLIKELY(record.skip)) {
-			const struct apus_wire_gap gap = apus_wire_batch_gap(samples, record);
-
-			apus_dp_reader_gap(state, &gap, now);
-		}
-		apus_dp_reader_data(state, &data, &own, now);
-	}
+	describe(state, data, origin, &marks, &run);
+	run.samples = &sample;
+	take_run(state, data, &run, origin, now);
 }
 
 void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			      const struct apus_wire_data *data,
 			      const struct apus_dp_origin *origin, struct apus_mono now)
 {
+	const struct apus_wire_sample sample = sample_of(data, origin);
 	struct apus_dp_reader_state anybody = {.guid = *writer, .reader = reader};
 	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	struct apus_dp_sample_run run;
 	struct apus_dp_marks marks;
-	struct apus_dp_arrival a;
 
-	describe(&anybody, data, origin, &marks, &a);
+	describe(&anybody, data, origin, &marks, &run);
+	run.samples = &sample;
 	apus_counter_add(&reader->counters.received, 1);
-	apus_dp_reader_receive_any(&anybody, &a, &batch);
+	apus_dp_reader_receive(&anybody, &run, &batch);
 }
 
 /* ---- HEARTBEAT and GAP ---------------------------------------------------------------------- */
@@ -298,20 +374,110 @@ static enum apus_dp_range_state state_of(const struct apus_dp_reader_state *s,
 	return gap->has_filtered_count ? APUS_DP_RANGE_LOST : APUS_DP_RANGE_UNKNOWN;
 }
 
+/* What the filters of a group rejected before this reader joined may be history that it wants.
+ * A best-effort reader without a filter overhears such GAPs while it joins (scene reader/overheard-gaps). */
+static bool ignores_shared_gap(const struct apus_dp_reader_state *s, apus_seq start,
+			       bool is_filtered)
+{
+	return (is_filtered && start <= s->shared_after) ||
+	       (!s->reliable && apus_wire_peer_is_apus(&s->peer) &&
+		!apus_dp_reader_is_selective(s->reader));
+}
+
 void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wire_gap *gap,
 			struct apus_mono now)
 {
-	if (state->local || state->shm)
-		return;
-	/* What the filters of a group rejected before this reader joined may be history that it wants.
-	 * A best-effort reader without a filter overhears such GAPs while it joins (scene reader/overheard-gaps). */
-	if (!gap->reader.value && ((gap->filtered_count && gap->start <= state->shared_after) ||
-				   (!state->reliable && apus_wire_peer_is_apus(&state->peer) &&
-				    !apus_dp_reader_is_selective(state->reader))))
+	if (state->local || state->shm ||
+	    (!gap->reader.value && ignores_shared_gap(state, gap->start, gap->filtered_count)))
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
 	apus_dp_window_gap(&state->window, gap->start, &gap->set, state_of(state, gap));
 	apus_dp_reader_follow_window(state, now);
 	apus_dp_reader_keep_asking(state, now);
+}
+
+/* ---- BATCH ---------------------------------------------------------------------------------- */
+
+/* True if admission reads or moves the window, which therefore has to follow each sample. */
+static inline bool admits_singly(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_reader *r = s->reader;
+
+	return r->inbox.sets ||
+	       ((r->config.sink || r->durable.resumes) && (!s->reliable || !r->topic));
+}
+
+/* How many samples from an index on form a run. A run ends in front of a number that the window knows
+ * already or that a tally or a report waits for, and at skipped numbers unless they were filtered. */
+static inline uint32_t run_length(const struct apus_dp_reader_state *s,
+				  const struct apus_wire_data *head,
+				  const struct apus_wire_records *records, uint32_t from)
+{
+	const struct apus_wire_sample *samples = records->samples;
+	const apus_seq first = samples[from].seq, watched = s->reports.reordering.watched.seq;
+	apus_seq end = apus_dp_window_run_end(&s->window, first);
+	uint32_t crossed = 0, k = from + 1;
+
+	if (APUS_UNLIKELY(admits_singly(s) ||
+			  (first != s->window.next && (s->reliable || first < s->window.next))))
+		return 1;
+	if (APUS_UNLIKELY(s->tallies.next.end))
+		end = apus_seq_min(end, s->tallies.next.end);
+	if (APUS_UNLIKELY(watched > first))
+		end = apus_seq_min(end, watched);
+	if (records->skips && (head->reader.value || !ignores_shared_gap(s, first + 1, true)))
+		crossed = 1u << APUS_WIRE_SKIP_FILTERED;
+	if (APUS_LIKELY(records->rest.seq < end && !(records->skips & ~crossed)))
+		return records->count - from;
+	while (k < records->count && samples[k].seq < end &&
+	       (samples[k].seq == samples[k - 1].seq + 1 || crossed >> samples[k].skip & 1))
+		k++;
+	return k - from;
+}
+
+/* Handles the GAP that a record stands for. */
+static APUS_NOINLINE void take_skip(struct apus_dp_reader_state *s,
+				    const struct apus_wire_data *head, apus_seq start,
+				    const struct apus_wire_sample *sample, struct apus_mono now)
+{
+	const struct apus_wire_gap gap = {.reader = head->reader,
+					  .writer = head->writer,
+					  .start = start,
+					  .set.base = sample->seq,
+					  .has_filtered_count = sample->skip != APUS_WIRE_SKIP_GAP,
+					  .filtered_count = sample->skip == APUS_WIRE_SKIP_FILTERED
+								    ? sample->seq - start
+								    : 0};
+
+	apus_dp_reader_gap(s, &gap, now);
+}
+
+void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_data *head,
+			  const struct apus_wire_records *records,
+			  const struct apus_dp_origin *origin, struct apus_mono now)
+{
+	struct apus_wire_records more;
+	struct apus_dp_sample_run run;
+	struct apus_dp_marks marks;
+	apus_seq next = head->seq;
+
+	describe(state, head, origin, &marks, &run);
+	for (;; records = &more) {
+		const bool is_wanted =
+			count_samples(state, head, records->count, records->payload_bytes);
+
+		for (uint32_t k = 0; is_wanted && k < records->count;
+		     next = records->samples[k - 1].seq + 1) {
+			run.samples = &records->samples[k];
+			if (APUS_UNLIKELY(run.samples->skip))
+				take_skip(state, head, next, run.samples, now);
+			run.count = run_length(state, head, records, k);
+			k += take_run(state, head, &run, origin, now);
+		}
+		if (APUS_LIKELY(records->count < APUS_WIRE_RUN_MAX))
+			return;
+		more.rest = records->rest;
+		apus_wire_batch_read(&more);
+	}
 }

@@ -4,8 +4,8 @@
  * history (dataplane/rhc).
  *
  *     network.c (frag.c, hold.c)  \
- *     shm.c                        >  receive.h  ->  rhc/steps.h  ->  history  ->  access.c
- *     a writer of the same worker /                               \->  a running take
+ *     shm.c (cell.c)               >  run.h  ->  history  ->  access.c
+ *     a writer of the same worker /
  *
  * A payload is copied once, into a slot (slot.h), or stays in its writer's shared memory. A reader
  * with a sink has no history: it hands each change to the sink, in order and at once.
@@ -36,6 +36,7 @@ struct apus_dp_entry;
 struct apus_dp_slot;
 struct apus_dp_subscriber;
 struct apus_dp_worker;
+struct apus_wire_records;
 
 /** What a sink gets. Valid during the call. */
 struct apus_dp_sink_sample {
@@ -218,12 +219,6 @@ struct apus_dp_loan {
 	struct apus_dp_slot *slot; /* held by the loan; NULL: no payload */
 };
 
-/** A running take, to which samples may be delivered directly. */
-struct apus_dp_taker {
-	struct apus_sample *samples;
-	uint32_t count, max;
-};
-
 struct apus_dp_reader {
 	struct apus_dp_worker *worker;
 	struct apus_dp_reader_state *ring; /* the match in shared memory that a take polls first */
@@ -234,7 +229,7 @@ struct apus_dp_reader {
 	bool any_refused;  /* a sample waits for room, and is requested again after a take */
 	bool shm_spared;   /* rings wait until there is room for several samples */
 	bool event_raised; /* event_fd is readable */
-	bool is_queue;     /* keyless KEEP_ALL: a backlog may be delivered directly, in order */
+	bool is_queue;     /* keyless KEEP_ALL: a backlog may as well wait in its log */
 	bool defers_acks;  /* see durable/deferred.c */
 	bool has_taken;    /* the application has, since taken_at was set */
 	bool has_orphans;  /* loans hold memory of a writer that has left */
@@ -262,7 +257,6 @@ struct apus_dp_reader {
 	uint32_t spent_count;
 	struct apus_mono unmatched; /* when it last lost a best-effort writer that may return */
 	uint8_t filter_signature[16];
-	struct apus_dp_taker *taker; /* while a take polls the worker's queue */
 
 	struct apus_dp_reader_state **states;  /* by slot, up to states_used */
 	struct apus_dp_reader_state **matches; /* by GUID */
@@ -332,14 +326,15 @@ struct apus_dp_origin {
 	const struct apus_dp_addr *from;
 	uint32_t datagram_bytes;
 	bool is_unicast;
-	bool is_last; /* no other sample waits behind this one */
 	struct apus_wall timestamp;
 	struct apus_mono received; /* 0: now */
 };
 
 void apus_dp_reader_data(struct apus_dp_reader_state *state, const struct apus_wire_data *data,
 			 const struct apus_dp_origin *origin, struct apus_mono now);
-void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_batch *samples,
+/** `records` are the first ones of the BATCH, as the parser has decoded them. */
+void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_data *head,
+			  const struct apus_wire_records *records,
 			  const struct apus_dp_origin *origin, struct apus_mono now);
 /** Takes a run of `count` DATA_FRAGs. `frag` is the first. The others differ from it only in their
  *  payloads and their fragment numbers, which are consecutive. */
@@ -403,6 +398,9 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 				const struct apus_dp_predicate *query, bool take,
 				struct apus_mono now, struct apus_sample *samples_out,
 				uint32_t max);
+/** The same for a take without conditions. */
+int apus_dp_reader_take(struct apus_dp_reader *reader, struct apus_mono now,
+			struct apus_sample *samples_out, uint32_t max);
 /** True if a read with these conditions would return something. */
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
 			const struct apus_dp_predicate *query, struct apus_mono now);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reception of any kind of change (see receive.h), and from writers of the same worker. */
-#include "dataplane/reader/receive.h"
+#include "dataplane/reader/run.h"
 
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/group.h"
@@ -31,7 +31,7 @@ static enum apus_dp_admit_result count(struct apus_dp_reader *r, enum apus_dp_ad
 	return result;
 }
 
-enum apus_dp_admit_result apus_dp_reader_bad_key(struct apus_dp_reader_state *s)
+static enum apus_dp_admit_result bad_key(struct apus_dp_reader_state *s)
 {
 	apus_counter_add(&s->reader->counters.bad_key, 1);
 	s->damaged = true;
@@ -248,9 +248,42 @@ static bool is_addressed_to(const struct apus_dp_arrival *a, const struct apus_d
 	       to->correlate(to->user, a->payload, a->payload_bytes) > 0;
 }
 
-enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state *s,
-						     struct apus_dp_arrival *a,
-						     struct apus_dp_batch *batch)
+/* Filter, key and copy, for a sample with data. Returns APUS_DP_STORED if admission follows. */
+static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_dp_reader_state *s,
+					 struct apus_dp_arrival *a, uint32_t steps,
+					 struct apus_mono now, uint8_t key[APUS_DP_KEY_BYTES_MAX])
+{
+	a->key = a->key ? a->key : key;
+	a->key_is_padded = true;
+	if (steps & APUS_DP_STEP_FILTER) {
+		a->filter_word = apus_dp_inbox_filter(&r->inbox, a);
+		if (a->filter_word == APUS_DP_FILTER_REJECTED && !(steps & APUS_DP_STEP_LAST_VALUE))
+			return APUS_DP_STORED; /* admission needs no more to reject it */
+	}
+	if (steps & APUS_DP_STEP_KEY && !a->key_bytes) {
+		int bytes = apus_wire_key_path_padded(&r->key_path, r->plan, a->payload,
+						      a->payload_bytes, key);
+
+		if (APUS_UNLIKELY(bytes < 0))
+			return bad_key(s);
+		a->key_bytes = (size_t)bytes;
+	}
+	if (APUS_UNLIKELY(steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_ORDER)))
+		a->wall_now = apus_quick_wall_at(&r->worker->clock, now);
+	if (a->slot_ref == APUS_DP_NONE) {
+		struct apus_dp_slot *slot =
+			apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
+
+		if (APUS_UNLIKELY(!slot))
+			return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
+		a->slot_ref = (uintptr_t)slot;
+	}
+	return APUS_DP_STORED;
+}
+
+enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
+					       struct apus_dp_arrival *a,
+					       struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
@@ -260,7 +293,6 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 
 	a->match_slot = s->slot;
 	a->reliable = s->reliable;
-	a->may_bypass = batch->direct != NULL;
 	if (r->durable.resumes || r->config.sink)
 		a->lost = !apus_wire_peer_is_apus(&s->peer) || has_lost(s, a);
 	if (r->durable.resumes)
@@ -284,24 +316,27 @@ enum apus_dp_admit_result apus_dp_reader_receive_any(struct apus_dp_reader_state
 	if (a->has_data) {
 		if ((steps & APUS_DP_STEP_CONVERT) && (result = convert(s, a)))
 			return result;
-		if ((result = apus_dp_reader_prepare(r, s, a, steps, batch->now, key)))
+		if ((result = prepare(r, s, a, steps, batch->now, key)))
 			return result;
 	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {
 		return count(r, end_set(s, a, batch));
 	} else if (!a->change || !name_instance(s, a, key)) {
-		return apus_dp_reader_bad_key(s);
+		return bad_key(s);
 	}
 	/* The reader orders such a sample as if it was written on arrival
 	 * (a_sample_without_a_source_time_is_as_new_as_its_arrival). */
 	if (steps & APUS_DP_STEP_ORDER && a->source_time.ns == APUS_WALL_NONE.ns)
 		a->source_time = apus_quick_wall(&r->worker->clock);
-	a->may_bypass &= !a->change;
 	result = s->durable.is_on ? apus_dp_durable_admit(s, a, batch->now, &out)
 				  : apus_dp_admit(&r->inbox, a, batch->now, &out);
 	if (steps & APUS_DP_STEP_SET && result != APUS_DP_REFUSED)
 		note_admitted(s, a, batch->now);
 	apus_dp_reader_note_flips(r);
-	return apus_dp_reader_conclude(r, s, a, result, &out, batch);
+	apus_dp_reader_note_trouble(s, a->seq, result, out.refusal, out.instance);
+	if (out.keeps_slot)
+		a->slot_ref = APUS_DP_NONE;
+	batch->news += out.available;
+	return count(r, result);
 }
 
 /* ---- writers of the same worker ------------------------------------------------------------- */
@@ -311,12 +346,13 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 {
 	struct apus_dp_reader *reader = s->reader;
 	struct apus_dp_batch batch = {.now = now};
-	struct apus_dp_arrival a = {
-		.seq = e->seq,
-		.source_time = e->source,
-		.payload = e->payload_bytes ? e->payload : NULL,
-		.payload_bytes = e->payload_bytes,
-		.slot_ref = APUS_DP_NONE,
+	const struct apus_wire_sample sample = {
+		e->seq, e->source, e->payload_bytes ? e->payload : NULL, e->payload_bytes};
+	const struct apus_dp_sample_run run = {
+		.samples = &sample,
+		.count = 1,
+		.refused = s->refused,
+		.marks_seq = e->seq,
 		.marks = marks,
 		.change = e->kind,
 		.filter_word = has_passed ? APUS_DP_FILTER_PASSED : APUS_DP_FILTER_UNKNOWN,
@@ -324,11 +360,9 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 	};
 	bool is_refused;
 
-	a.refused_before = s->refused == a.seq;
 	apus_counter_add(&reader->counters.received, 1);
 	apus_dp_batch_begin(reader, now);
-	is_refused = apus_dp_reader_receive(s, &a, &batch) == APUS_DP_REFUSED;
-	apus_dp_slot_release_ref(reader, a.slot_ref);
+	is_refused = apus_dp_reader_receive(s, &run, &batch).has_refused;
 	if (is_refused)
 		reader->any_refused = true;
 	else

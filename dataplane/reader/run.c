@@ -1,252 +1,457 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Receiving a run of samples in stages; see run.h. */
+/* The stages of a run; see run.h. */
 #include "dataplane/reader/run.h"
+
+#include "dataplane/reader/lookup.h"
 
 #define NONE APUS_DP_NONE
 
-static APUS_ALWAYS_INLINE struct apus_dp_arrival arrival_of(const struct apus_dp_reader_state *s,
-							    const struct apus_dp_run_item *it)
+/* With these steps the stages cannot read a payload, or have no use for it. */
+#define STEPS_OPAQUE (APUS_DP_STEP_SINK | APUS_DP_STEP_CONVERT | APUS_DP_STEP_ADDRESSEE)
+/* With these steps no sample is routine. */
+#define STEPS_SINGLE (STEPS_OPAQUE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET | APUS_DP_STEP_DURABLE)
+/* These steps use the cold part of an instance. */
+#define STEPS_COLD (APUS_DP_STEP_RATE | APUS_DP_STEP_LAST_VALUE)
+
+/* A run on its way through the stages. Each mask has a bit for each sample. */
+struct pass {
+	struct apus_dp_reader_state *state;
+	const struct apus_dp_sample_run *run;
+	struct apus_dp_batch *batch;
+	struct apus_dp_slot *const *slots; /* the run's, or `copies` */
+	uint32_t steps;                    /* of the plan, those that this run needs */
+	uint64_t excluded;                 /* a stage has found that the sample is not routine */
+	uint64_t uncopied;                 /* it has no slot */
+	struct apus_dp_slot *copies[APUS_WIRE_RUN_MAX];
+	uint8_t filter_words[APUS_WIRE_RUN_MAX];          /* with the step FILTER */
+	struct apus_mono expiries[APUS_WIRE_RUN_MAX];     /* with the step LIFESPAN */
+	struct apus_dp_lookup lookups[APUS_WIRE_RUN_MAX]; /* with the step KEY */
+};
+
+/* The first index from `k` on whose bit is set, or `count`. */
+static inline size_t next_bit(uint64_t mask, size_t k, size_t count)
 {
-	return (struct apus_dp_arrival){.seq = it->seq,
-					.source_time = it->source_time,
-					.payload = apus_dp_slot_room(it->slot),
-					.payload_bytes = it->slot->bytes,
-					.slot_ref = (uintptr_t)it->slot,
-					.match_slot = s->slot,
-					.filter_word = it->filter_word,
-					.has_data = true,
-					.refused_before = s->refused == it->seq};
+	return mask >> k ? k + (size_t)__builtin_ctzll(mask >> k) : count;
 }
 
-/* ---- finding the routine samples ------------------------------------------------------------ */
-
-/* A key that is too long for an item is searched at once. So is any that needs memory to extract. */
-static APUS_NOINLINE uint32_t find_any_key(const struct apus_dp_reader *r,
-					   struct apus_dp_slot *slot)
+/* The instance of a sample, or NULL if the stages have not found it. */
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+instance_of(const struct apus_dp_instances *t, const struct pass *p, size_t k, uint32_t steps)
 {
-	uint8_t key[APUS_DP_KEY_BYTES_MAX];
-	const int bytes =
-		apus_wire_key_path_extract(&r->key_path, r->plan, slot->payload, slot->bytes, key);
-
-	return bytes < 0 ? NONE
-			 : apus_dp_keytable_find(&r->inbox.history.instances.keys, key,
-						 (uint32_t)bytes);
+	if (steps & APUS_DP_STEP_KEY)
+		return apus_dp_lookup_instance(t, &p->lookups[k]);
+	return t->keys.count ? t->items : NULL;
 }
 
-/* Leaves key_bytes 0 where instance_idx is the result already. */
-static void hash_keys(const struct apus_dp_reader *r, struct apus_dp_sample_run *restrict run)
+/* ---- in front of the history ---------------------------------------------------------------- */
+
+static APUS_NOINLINE void filter(const struct apus_dp_inbox *inbox, struct pass *p)
 {
-	const struct apus_dp_keytable *keys = &r->inbox.history.instances.keys;
+	const struct apus_dp_sample_run *run = p->run;
 
-	for (struct apus_dp_run_item *it = run->items, *end = it + run->count; it < end; it++) {
-		struct apus_key_words words;
-		int bytes;
+	for (size_t k = 0; k < run->count; k++) {
+		p->filter_words[k] =
+			run->filter_word
+				? run->filter_word
+				: 1 + inbox->filter(inbox->filter_context, run->samples[k].payload,
+						    run->samples[k].payload_bytes);
+		if (p->filter_words[k] != APUS_DP_FILTER_PASSED)
+			p->excluded |= UINT64_C(1) << k;
+	}
+}
 
-		it->key_bytes = 0;
-		if (APUS_UNLIKELY(it->instance_idx == NONE))
-			continue;
-		bytes = apus_wire_key_path_short(&r->key_path, apus_dp_slot_room(it->slot),
-						 it->slot->bytes, &words);
-		if (APUS_UNLIKELY(bytes <= 0 || bytes > APUS_SHORT_KEY_BYTES)) {
-			it->instance_idx = find_any_key(r, it->slot);
-			continue;
+static APUS_NOINLINE void find_expiries(struct pass *p)
+{
+	for (size_t k = 0; k < p->run->count; k++) {
+		p->expiries[k] = apus_dp_reader_expiry(p->state, p->run->samples[k].timestamp,
+						       p->batch->now);
+		if (!apus_mono_before(p->batch->now, p->expiries[k]))
+			p->excluded |= UINT64_C(1) << k;
+	}
+}
+
+/* Copies the payloads, except those of the `skipped` samples. */
+static APUS_ALWAYS_INLINE void copy(struct apus_dp_reader *r, struct pass *p, size_t count,
+				    uint64_t skipped, bool is_lone)
+{
+	for (size_t k = 0; k < count; k++) {
+		const size_t end = next_bit(skipped, k, count);
+
+		if (is_lone)
+			k += !skipped && apus_dp_slot_copy_sample(r, p->run->samples, p->copies);
+		else if (end > k)
+			k += apus_dp_slots_copy(r, p->run->samples + k, end - k, p->copies + k);
+		if (APUS_LIKELY(k == count))
+			break;
+		p->uncopied |= UINT64_C(1) << k;
+		p->excluded |= UINT64_C(1) << k;
+	}
+}
+
+/* ---- routine samples ------------------------------------------------------------------------ */
+
+static APUS_NOINLINE void keep_last_value(struct pass *p, size_t k, struct apus_dp_instance *i,
+					  enum apus_dp_admit_result result)
+{
+	struct apus_dp_reader *r = p->state->reader;
+	struct apus_dp_marks marks;
+	struct apus_dp_arrival a = apus_dp_run_arrival(p->run, k, &marks);
+	struct apus_dp_admission out = {.result = result};
+
+	a.match_slot = p->state->slot;
+	a.slot_ref = (uintptr_t)p->slots[k];
+	if (p->steps & APUS_DP_STEP_LIFESPAN)
+		a.wall_now = apus_quick_wall_at(&r->worker->clock, p->batch->now);
+	apus_dp_last_value_update(&r->inbox, &a, i, p->batch->now, &out);
+	if (out.refusal)
+		apus_dp_reader_note_trouble(p->state, a.seq, result, out.refusal, out.instance);
+}
+
+/* Does what few samples need, for the entries from `idx` on. The first of them has sample `k`. */
+static APUS_NOINLINE void complete(struct pass *p, size_t k, uint32_t idx)
+{
+	struct apus_dp_inbox *inbox = &p->state->reader->inbox;
+	struct apus_dp_history *h = &inbox->history;
+	const bool has_marks = p->run->marks && apus_dp_marks_any(p->run->marks);
+	const uint32_t steps = p->steps;
+
+	for (; idx != NONE; idx = h->entries[idx].next, k++) {
+		struct apus_dp_sample *e = &h->entries[idx];
+		struct apus_dp_instance *i = apus_dp_history_instance(h, e);
+
+		if (has_marks || i->is_reborn) {
+			h->extras[idx].marks = has_marks ? apus_dp_run_marks(p->run, k)
+							 : (struct apus_dp_marks){0};
+			h->extras[idx].generations = apus_dp_instance_generations(&h->instances, i);
+			e->has_extra = true;
 		}
-		it->key_words = words;
-		it->key_bytes = (uint32_t)bytes;
-		it->hash = apus_key_hash(NULL, (size_t)bytes, words, keys->seed);
-		apus_dp_keytable_prefetch(keys, it->hash);
-	}
-	for (struct apus_dp_run_item *it = run->items, *end = it + run->count; it < end; it++)
-		if (APUS_LIKELY(it->key_bytes))
-			it->instance_idx = apus_dp_keytable_prefetch_line(keys, it->hash);
-}
-
-static APUS_ALWAYS_INLINE bool is_routine(const struct apus_dp_instances *t,
-					  const struct apus_dp_instance *i,
-					  const struct apus_dp_peer *peer, uint32_t slot)
-{
-	return i->state == APUS_STATE_ALIVE && i->epoch == t->epoch &&
-	       (APUS_LIKELY(i->writers & peer->bit) ||
-		apus_dp_instances_is_registered(t, i, slot)) &&
-	       (i->owner == slot || !(peer->steps & APUS_DP_STEP_OWNERSHIP));
-}
-
-/* Sets filter_word and instance_idx. Returns true if all samples are routine. */
-static bool classify(const struct apus_dp_reader_state *s, const struct apus_dp_peer *peer,
-		     struct apus_dp_sample_run *restrict run, struct apus_mono now)
-{
-	const struct apus_dp_inbox *inbox = &s->reader->inbox;
-	const struct apus_dp_instances *t = &inbox->history.instances;
-	struct apus_dp_run_item *it, *const end = run->items + run->count;
-	const bool has_key = peer->steps & APUS_DP_STEP_KEY;
-	bool are_all = t->keys.count && (has_key || is_routine(t, t->items, peer, s->slot));
-
-	for (it = run->items; it < end; it++) {
-		it->filter_word = APUS_DP_FILTER_PASSED;
-		it->instance_idx = are_all ? 0 : NONE;
-	}
-	for (it = run->items; peer->steps & APUS_DP_STEP_FILTER && !run->has_passed && it < end;
-	     it++) {
-		it->filter_word = 1 + inbox->filter(inbox->filter_context, it->slot->payload,
-						    it->slot->bytes);
-		if (it->filter_word != APUS_DP_FILTER_PASSED) {
-			it->instance_idx = NONE;
-			are_all = false;
+		if (h->is_indexed)
+			apus_dp_index_add(h, idx);
+		if (steps & APUS_DP_STEP_LIFESPAN) {
+			e->record.expires_at = p->expiries[k];
+			h->any_expires = true;
 		}
+		if (steps & APUS_DP_STEP_RATE)
+			apus_dp_late_restart(
+				inbox, i,
+				(struct apus_sample_identity){e->record.writer, e->record.seq},
+				p->batch->now);
+		if (steps & APUS_DP_STEP_LAST_VALUE)
+			keep_last_value(p, k, i, APUS_DP_STORED);
 	}
-	for (it = run->items; peer->steps & APUS_DP_STEP_LIFESPAN && it < end; it++) {
-		struct apus_dp_arrival a = arrival_of(s, it);
-
-		a.wall_now = apus_quick_wall_at(&s->reader->worker->clock, now);
-		it->expires_at = apus_dp_inbox_expiry(inbox, &a, now);
-		if (!apus_mono_before(now, it->expires_at)) {
-			it->instance_idx = NONE;
-			are_all = false;
-		}
-	}
-	if (!has_key)
-		return are_all;
-	hash_keys(s->reader, run);
-	for (it = run->items; it < end; it++) {
-		const uint32_t idx = it->instance_idx;
-
-		if (APUS_LIKELY(idx != NONE &&
-				(!it->key_bytes ||
-				 apus_dp_key_line_has(apus_dp_keytable_line(&t->keys, idx),
-						      it->key_words, it->key_bytes)) &&
-				is_routine(t, &t->items[idx], peer, s->slot)))
-			continue;
-		it->instance_idx = NONE;
-		are_all = false;
-	}
-	return are_all;
 }
 
-/* ---- bypassing the history ------------------------------------------------------------------ */
-
-static bool has_room_to_lend(struct apus_dp_reader *r, const struct apus_dp_sample_run *run,
-			     const struct apus_dp_taker *taker)
+/* KEEP_LAST: each of these samples replaces the oldest of its instance. Returns how many they are. */
+static APUS_NOINLINE uint32_t displace(struct apus_dp_reader *r, const struct pass *p,
+				       uint64_t mask)
 {
-	const struct apus_dp_history *h = &r->inbox.history;
-
-	if (h->first != NONE || run->count > taker->max - taker->count ||
-	    (!run->is_in_order && run->count > h->options.max_samples))
-		return false;
-	while (r->loans_used - h->loan_count < run->count)
-		if (!apus_dp_loans_refill(r))
-			return false;
-	return true;
-}
-
-/* Pins the instance of each sample. Fails if a take from the history would show a new view, or if two
- * samples may be of one instance, where they would displace each other or come together. */
-static bool try_pin(struct apus_dp_history *h, const struct apus_dp_sample_run *run)
-{
-	struct apus_dp_instance *all = h->instances.items;
-	const struct apus_dp_run_item *it = run->items, *end = it + run->count;
-
-	if (run->is_in_order && !all->view_new) {
-		all->pins += run->count;
-		it = end;
-	}
-	for (; it < end && !all[it->instance_idx].pins && !all[it->instance_idx].view_new; it++)
-		all[it->instance_idx].pins = 1;
-	if (it == end) {
-		h->loan_count += run->count;
-		return true;
-	}
-	while (it > run->items)
-		all[(--it)->instance_idx].pins = 0;
-	return false;
-}
-
-static void lend(struct apus_dp_reader_state *s, struct apus_dp_peer *peer,
-		 const struct apus_dp_sample_run *run, struct apus_sample *restrict out,
-		 struct apus_mono now)
-{
-	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_instances *t = &r->inbox.history.instances;
-	const struct apus_dp_run_item *it, *const end = run->items + run->count;
-
-	for (it = run->items; it < end; it++, out++) {
-		const struct apus_dp_arrival a = arrival_of(s, it);
-
-		apus_dp_reader_describe(r, s, &a, &t->items[it->instance_idx], now, &out->info);
-		apus_dp_loan_open(r, it->slot, it->instance_idx, out);
-	}
-	for (it = run->items; peer->steps & APUS_DP_STEP_DEADLINE && it < end; it++)
-		apus_dp_deadlines_activity(&t->deadlines, it->instance_idx, now);
-	apus_dp_admit_renew(&r->inbox, peer, now);
-	r->inbox.counters.available += run->count;
-	apus_counter_add(&r->counters.results[APUS_DP_STORED], run->count);
-}
-
-/* ---- storing -------------------------------------------------------------------------------- */
-
-/* Returns false if a reliable reader refuses the sample, whose slot the run then keeps. */
-static APUS_NOINLINE bool admit_any(struct apus_dp_reader_state *s,
-				    const struct apus_dp_run_item *it, struct apus_dp_batch *batch)
-{
-	struct apus_dp_arrival a = arrival_of(s, it);
-
-	if (apus_dp_reader_receive(s, &a, batch) == APUS_DP_REFUSED && s->reliable)
-		return false;
-	apus_dp_slot_release_ref(s->reader, a.slot_ref);
-	return true;
-}
-
-/* Only idle instances are evicted, so no sample of the run can keep another from being routine. */
-static APUS_NOINLINE uint32_t store(struct apus_dp_reader_state *s, struct apus_dp_peer *peer,
-				    const struct apus_dp_sample_run *run,
-				    struct apus_dp_batch *batch)
-{
-	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_history *h = &r->inbox.history;
-	const uint32_t steps = peer->steps & (APUS_DP_STEP_DEADLINE | APUS_DP_STEP_LIFESPAN);
-	const struct apus_dp_run_item *it, *const end = run->items + run->count;
+	uint32_t count = 0;
 
-	for (it = run->items; it < end; it++) {
-		struct apus_dp_instance *i =
-			it->instance_idx == NONE ? NULL : &h->instances.items[it->instance_idx];
-		const struct apus_dp_arrival a = arrival_of(s, it);
-		struct apus_dp_admission out = {0};
-		enum apus_dp_admit_result result;
+	/* A run needs its entries before it frees any, so the next one gets a spare entry more. */
+	if (h->free_first == NONE && h->entries_used < h->entry_count)
+		apus_dp_history_reserve(h);
+	for (; mask; mask &= mask - 1, count++) {
+		const uint32_t own = p->steps & APUS_DP_STEP_KEY
+					     ? p->lookups[__builtin_ctzll(mask)].instance_idx
+					     : 0;
+		const uint32_t oldest = h->instances.items[own].first;
 
-		if (APUS_UNLIKELY(!i || apus_dp_history_room(h, i, 0) ||
-				  !apus_dp_history_reserve(h))) {
-			if (!admit_any(s, it, batch))
-				break;
-			continue;
-		}
-		apus_invariant(is_routine(&h->instances, i, peer, s->slot));
-		result = apus_dp_admit_store(&r->inbox, &a, i, true, steps, batch->now,
-					     steps & APUS_DP_STEP_LIFESPAN
-						     ? it->expires_at
-						     : (struct apus_mono){INT64_MAX},
-					     &out);
-		apus_dp_admit_activity(&r->inbox, &a, peer, i, steps, batch->now);
-		if (result == APUS_DP_DISPLACED)
-			apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
-		apus_counter_add(&r->counters.results[result], 1);
-		batch->news++;
+		apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_REPLACED,
+				  !h->entries[oldest].read);
+		apus_dp_history_remove(h, oldest);
 	}
-	return (uint32_t)(it - run->items);
+	apus_counter_add(&r->counters.results[APUS_DP_DISPLACED], count);
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	return count;
 }
 
-uint32_t apus_dp_reader_receive_run(struct apus_dp_reader_state *s, struct apus_dp_sample_run *run,
-				    struct apus_dp_taker *taker, struct apus_dp_batch *batch)
+/* Samples that have been appended. */
+struct stretch {
+	size_t end;
+	uint64_t displacing;
+	bool has_reborn;
+};
+
+/* Adds entries for the samples of [from, end) while their instances are routine and have room. This loop
+ * makes no call, so that its state stays in registers. */
+static APUS_ALWAYS_INLINE struct stretch add_entries(struct apus_dp_inbox *inbox,
+						     const struct pass *p,
+						     struct apus_dp_appender *appender, size_t from,
+						     size_t end, uint32_t limit, uint32_t steps)
+{
+	const uint32_t match_slot = p->state->slot;
+	const struct apus_dp_peer *peer = &inbox->peers.peers[match_slot];
+	const struct apus_dp_instances *t = &inbox->history.instances;
+	const struct apus_wire_sample *samples = p->run->samples;
+	struct apus_dp_slot *const *slots = p->slots;
+	const uint32_t bit = (uint32_t)peer->bit;
+	const struct apus_dp_record shared = {
+		.writer = peer->guid,
+		.reception_time = p->run->received.ns ? p->run->received : p->batch->now,
+		.expires_at = {INT64_MAX},
+		.filter_generation = inbox->filter_generation,
+		.publisher = peer->publisher,
+		.match_slot = (uint16_t)match_slot};
+	struct stretch s = {from};
+	struct apus_dp_instance *i = NULL;
+
+	do {
+		struct apus_dp_record *record;
+
+		if (steps & APUS_DP_STEP_KEY || !i) {
+			i = instance_of(t, p, s.end, steps);
+			if (APUS_UNLIKELY(!i || !apus_dp_is_routine(t, i, bit, match_slot, steps)))
+				break;
+			s.has_reborn |= i->is_reborn;
+		}
+		if (APUS_UNLIKELY(i->sample_count >= limit)) {
+			if (inbox->history.options.keep_all || i->sample_count == 0)
+				break;
+			s.displacing |= UINT64_C(1) << s.end;
+		}
+		record = apus_dp_append(
+			appender, i, steps & APUS_DP_STEP_KEY ? p->lookups[s.end].instance_idx : 0);
+		record->writer = shared.writer;
+		record->seq = samples[s.end].seq;
+		record->source_time = samples[s.end].timestamp;
+		record->reception_time = shared.reception_time;
+		record->expires_at = shared.expires_at;
+		record->filter_generation = shared.filter_generation;
+		record->publisher = shared.publisher;
+		record->match_slot = shared.match_slot;
+		record->change = APUS_DP_ALIVE;
+		record->slot_ref = (uintptr_t)slots[s.end];
+	} while (++s.end < end && appender->free != NONE);
+	return s;
+}
+
+/* Appends routine samples of [from, end) to the history. Returns the index behind them. */
+static APUS_ALWAYS_INLINE size_t append(struct apus_dp_reader *r, struct pass *p, size_t from,
+					size_t end, uint32_t steps)
+{
+	struct apus_dp_inbox *inbox = &r->inbox;
+	struct apus_dp_history *h = &inbox->history;
+	const struct apus_mono now = p->batch->now;
+	const uint32_t room = h->options.max_samples - h->sample_count;
+	uint32_t limit =
+		h->options.keep_all ? h->options.max_samples_per_instance : h->options.depth;
+	struct apus_dp_appender appender;
+	struct stretch s;
+	uint32_t first, count;
+
+	if (APUS_UNLIKELY(!apus_dp_history_reserve(h)))
+		return from;
+	if (APUS_UNLIKELY(room <
+			  end - from)) { /* in a full history, one sample may displace another */
+		end = from + (room ? room : 1);
+		limit = room ? limit : 0;
+	}
+	appender = apus_dp_append_begin(h);
+	s = add_entries(inbox, p, &appender, from, end, limit, steps);
+	count = (uint32_t)(s.end - from);
+	if (APUS_UNLIKELY(count == 0))
+		return from;
+	first = apus_dp_append_end(h, &appender, count);
+	apus_dp_history_tick(h, now);
+	apus_dp_admit_renew(inbox, &inbox->peers.peers[p->state->slot], now);
+	inbox->counters.available += count;
+	p->batch->news += count;
+	if (steps & APUS_DP_STEP_DEADLINE)
+		for (size_t k = from; k < (steps & APUS_DP_STEP_KEY ? s.end : from + 1); k++)
+			apus_dp_deadlines_activity(
+				&h->instances.deadlines,
+				steps & APUS_DP_STEP_KEY ? p->lookups[k].instance_idx : 0, now);
+	if (APUS_UNLIKELY(steps & (STEPS_COLD | APUS_DP_STEP_LIFESPAN) || s.has_reborn ||
+			  h->is_indexed || p->run->marks))
+		complete(p, from, first);
+	if (s.displacing)
+		count -= displace(r, p, s.displacing);
+	apus_counter_add(&r->counters.results[APUS_DP_STORED], count);
+	return s.end;
+}
+
+static APUS_NOINLINE size_t append_keyed(struct apus_dp_reader *r, struct pass *p, size_t from,
+					 size_t end)
+{
+	return append(r, p, from, end, p->steps | APUS_DP_STEP_KEY);
+}
+
+static APUS_NOINLINE size_t append_keyless(struct apus_dp_reader *r, struct pass *p, size_t from,
+					   size_t end)
+{
+	return append(r, p, from, end, p->steps & ~APUS_DP_STEP_KEY);
+}
+
+/* Appends the routine samples from an index on, or some of them. Returns the index behind those. */
+static inline size_t append_some(struct apus_dp_reader *r, struct pass *p, size_t from)
+{
+	const size_t end = next_bit(p->excluded, from, p->run->count);
+
+	if (end == from)
+		return from;
+	return (p->steps & APUS_DP_STEP_KEY ? append_keyed : append_keyless)(r, p, from, end);
+}
+
+/* ---- other changes -------------------------------------------------------------------------- */
+
+static uintptr_t slot_ref_of(const struct pass *p, size_t k)
+{
+	return p->uncopied >> k & 1 ? NONE : (uintptr_t)p->slots[k];
+}
+
+/* Drops a sample that the filter or a stronger writer suppresses, as may happen to most samples of a
+ * feed. Returns APUS_DP_STORED if the sample goes on. */
+static enum apus_dp_admit_result suppress(struct apus_dp_reader *r, struct pass *p, size_t k)
+{
+	const uint8_t word =
+		p->steps & APUS_DP_STEP_FILTER ? p->filter_words[k] : APUS_DP_FILTER_PASSED;
+	const enum apus_dp_admit_result result = word == APUS_DP_FILTER_PASSED
+							 ? APUS_DP_REJECTED_OWNERSHIP
+							 : APUS_DP_REJECTED_FILTER;
+
+	if (word == APUS_DP_FILTER_FAILED ||
+	    (word == APUS_DP_FILTER_PASSED && !(p->steps & APUS_DP_STEP_OWNERSHIP)) ||
+	    p->run->samples[k].payload_bytes > r->config.payload_bytes_max)
+		return APUS_DP_STORED;
+	if (word == APUS_DP_FILTER_PASSED || p->steps & APUS_DP_STEP_LAST_VALUE) {
+		struct apus_dp_instance *i =
+			instance_of(&r->inbox.history.instances, p, k, p->steps);
+
+		if (!i || apus_dp_history_is_stale(&r->inbox.history, i) || p->uncopied >> k & 1)
+			return APUS_DP_STORED;
+		/* A first owner is for admission to choose. */
+		if (word == APUS_DP_FILTER_PASSED &&
+		    (i->owner == p->state->slot || i->owner == NONE ||
+		     apus_dp_inbox_contest(&r->inbox, i, p->state->slot, p->batch->now)))
+			return APUS_DP_STORED;
+		if (p->steps & APUS_DP_STEP_LAST_VALUE)
+			keep_last_value(p, k, i, result);
+	}
+	apus_dp_slot_release_ref(r, slot_ref_of(p, k));
+	apus_counter_add(&r->counters.results[result], 1);
+	return result;
+}
+
+static enum apus_dp_admit_result admit(struct apus_dp_reader *r, struct pass *p, size_t k)
+{
+	uint8_t key[APUS_SHORT_KEY_BYTES];
+	struct apus_dp_marks marks;
+	struct apus_dp_arrival a = apus_dp_run_arrival(p->run, k, &marks);
+	enum apus_dp_admit_result result;
+
+	a.slot_ref = slot_ref_of(p, k);
+	if (p->steps & APUS_DP_STEP_FILTER)
+		a.filter_word = p->filter_words[k];
+	if (p->steps & APUS_DP_STEP_KEY && apus_dp_lookup_has_key(&p->lookups[k])) {
+		apus_key_of_words(p->lookups[k].key_words, key);
+		a.key = key;
+		a.key_bytes = p->lookups[k].key_bytes;
+	}
+	result = apus_dp_reader_admit(p->state, &a, p->batch);
+	apus_dp_slot_release_ref(r, a.slot_ref);
+	return result;
+}
+
+/* Takes the samples from an index on, of which some may not be routine. */
+static APUS_NOINLINE struct apus_dp_receipt receive_rest(struct apus_dp_reader *r, struct pass *p,
+							 size_t k, bool may_be_routine)
+{
+	struct apus_dp_receipt receipt = {0};
+	size_t next;
+
+	for (; k < p->run->count; k = next) {
+		enum apus_dp_admit_result result =
+			may_be_routine ? suppress(r, p, k) : APUS_DP_STORED;
+
+		next = may_be_routine && result == APUS_DP_STORED ? append_some(r, p, k) : k;
+		if (next == k) {
+			result = result == APUS_DP_STORED ? admit(r, p, k) : result;
+			next++;
+		}
+		receipt.has_refused |= result == APUS_DP_REFUSED;
+		if (result == APUS_DP_REFUSED && p->state->reliable) {
+			for (; next < p->run->count; next++)
+				apus_dp_slot_release_ref(r, slot_ref_of(p, next));
+			break;
+		}
+		receipt.filtered += result == APUS_DP_REJECTED_FILTER;
+		receipt.malformed = result == APUS_DP_MALFORMED ? receipt.malformed + 1 : 0;
+	}
+	receipt.count = (uint8_t)k;
+	return receipt;
+}
+
+/* ---- a run ---------------------------------------------------------------------------------- */
+
+/* Without a separation, the step RATE only rejects the repeats for a watch list, which have marks. */
+static inline bool may_be_routine(const struct apus_dp_reader *r,
+				  const struct apus_dp_sample_run *run, uint32_t steps)
+{
+	if (!run->has_data || run->change)
+		return false;
+	if (APUS_LIKELY(!(steps & (STEPS_SINGLE | APUS_DP_STEP_RATE))))
+		return true;
+	return !(steps & STEPS_SINGLE) && !run->marks && r->inbox.options.separation_ns <= 0;
+}
+
+/* Every sample takes all steps of admission. The stages only fetch the instances. */
+static APUS_NOINLINE struct apus_dp_receipt receive_singly(struct apus_dp_reader *r, struct pass *p)
+{
+	const struct apus_dp_sample_run *run = p->run;
+
+	p->steps &= run->has_data && run->count > 1 && !(p->steps & STEPS_OPAQUE) ? APUS_DP_STEP_KEY
+										  : 0;
+	p->uncopied = run->slots ? 0 : UINT64_MAX;
+	if (p->steps)
+		apus_dp_lookup_run(r, run->samples, run->count, 0, p->lookups);
+	return receive_rest(r, p, 0, false);
+}
+
+static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_state *s,
+							 const struct apus_dp_sample_run *run,
+							 struct apus_dp_batch *batch, bool is_lone)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_peer *peer = &r->inbox.peers.peers[s->slot];
+	uint32_t steps = r->config.sink ? APUS_DP_STEP_SINK : r->inbox.peers.peers[s->slot].steps;
+	const size_t count = is_lone ? 1 : run->count;
+	uint64_t unwanted = 0;
+	struct pass p;
+	size_t k;
 
-	apus_invariant(!(peer->steps & APUS_DP_STEPS_RARE) && !batch->direct);
-	if (classify(s, peer, run, batch->now) && taker && has_room_to_lend(r, run, taker) &&
-	    try_pin(&r->inbox.history, run)) {
-		lend(s, peer, run, taker->samples + taker->count, batch->now);
-		taker->count += run->count;
-		batch->news += run->count;
-	} else {
-		apus_dp_run_drop(r, run, store(s, peer, run, batch));
+	apus_invariant(run->count >= 1 && run->count <= APUS_WIRE_RUN_MAX);
+	if (run->filter_word == APUS_DP_FILTER_PASSED)
+		steps &= ~APUS_DP_STEP_FILTER;
+	p.state = s;
+	p.run = run;
+	p.batch = batch;
+	p.slots = run->slots ? run->slots : p.copies;
+	p.steps = steps;
+	p.excluded = p.uncopied = 0;
+	if (APUS_UNLIKELY(!may_be_routine(r, run, steps)))
+		return receive_singly(r, &p);
+	if (steps & APUS_DP_STEP_FILTER) {
+		filter(&r->inbox, &p);
+		unwanted = steps & APUS_DP_STEP_LAST_VALUE ? 0 : p.excluded;
 	}
-	return run->count;
+	if (steps & APUS_DP_STEP_KEY) {
+		apus_dp_lookup_run(r, run->samples, run->count, unwanted, p.lookups);
+		if (steps & STEPS_COLD)
+			apus_dp_lookup_prefetch_cold(&r->inbox, p.lookups, run->count);
+	}
+	if (steps & APUS_DP_STEP_LIFESPAN)
+		find_expiries(&p);
+	if (!run->slots)
+		copy(r, &p, count, unwanted, is_lone);
+	k = is_lone && !p.excluded ? append(r, &p, 0, 1, steps) : append_some(r, &p, 0);
+	return APUS_LIKELY(k == count) ? (struct apus_dp_receipt){(uint8_t)k}
+				       : receive_rest(r, &p, k, true);
+}
+
+/* The compiler drops the loops from its copy for a run of one. */
+struct apus_dp_receipt apus_dp_reader_receive(struct apus_dp_reader_state *s,
+					      const struct apus_dp_sample_run *run,
+					      struct apus_dp_batch *batch)
+{
+	return run->count == 1 ? receive(s, run, batch, true) : receive(s, run, batch, false);
 }

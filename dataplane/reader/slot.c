@@ -1,9 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Borrowed payloads and the table of loans; see slot.h. */
+/* Copied and borrowed payloads, and the table of loans; see slot.h. */
 #include "dataplane/reader/internal.h"
 
 /* A smaller payload costs less to copy than its writer would pay to wait for the buffer. */
 #define BORROW_MIN_BYTES 512
+
+struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r, uint32_t bytes)
+{
+	struct apus_dp_slot *slot = apus_dp_slot_try_new(r, bytes);
+
+	if (!slot)
+		apus_counter_add(&r->counters.no_slot, 1);
+	return slot;
+}
+
+struct apus_dp_slot *apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload,
+				       uint32_t bytes)
+{
+	struct apus_dp_slot *slot = apus_dp_slot_try_copy(r, payload, bytes);
+
+	if (!slot)
+		apus_counter_add(&r->counters.no_slot, 1);
+	return slot;
+}
+
+/* Samples of one size come from one free list, and are copied alike. */
+APUS_NOINLINE size_t apus_dp_slots_copy(struct apus_dp_reader *r,
+					const struct apus_wire_sample *samples, size_t count,
+					struct apus_dp_slot **slots_out)
+{
+	const struct apus_wire_sample *s = samples, *const end = samples + count;
+
+	while (s < end) {
+		const uint32_t bytes = s->payload_bytes;
+		struct apus_dp_buffer **list, *buffer;
+		struct apus_dp_slot *slot;
+
+		if (!apus_dp_slot_copy_sample(r, s, &slot))
+			break;
+		*slots_out++ = slot;
+		if (++s == end || s->payload_bytes != bytes || bytes < APUS_WIRE_ENCAP_BYTES)
+			continue;
+		list = &r->pool.free[apus_dp_buffer_of(slot->payload)->size_class];
+		for (buffer = *list; buffer && s < end && s->payload_bytes == bytes; s++) {
+			uint8_t *room = buffer->payload;
+
+			buffer = buffer->next;
+			*slots_out++ = apus_dp_slot_init(room, bytes);
+			apus_wire_join(room, apus_wire_parts_of(s->payload, bytes));
+		}
+		*list = buffer;
+	}
+	return (size_t)(s - samples);
+}
 
 static uint32_t borrowed_from(const struct apus_dp_shm_in *shm)
 {

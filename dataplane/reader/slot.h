@@ -14,6 +14,7 @@
 #define APUS_DATAPLANE_READER_SLOT_H
 
 #include "dataplane/reader/reader.h"
+#include "wire/rtps/batch.h"
 
 #define APUS_DP_LOAN_OUT (APUS_DP_NONE - 1)
 
@@ -41,18 +42,10 @@ static inline uint8_t *apus_dp_slot_room(struct apus_dp_slot *slot)
 	return (uint8_t *)slot + APUS_DP_SLOT_PAYLOAD;
 }
 
-/** A slot with one holder and room for `bytes`; NULL without memory. */
-static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r,
-								uint32_t bytes)
+static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_init(uint8_t *room, uint32_t bytes)
 {
-	uint8_t *room = apus_dp_pool_get(&r->pool, bytes);
-	struct apus_dp_slot *slot;
+	struct apus_dp_slot *slot = (void *)apus_dp_buffer_of(room);
 
-	if (APUS_UNLIKELY(!room)) {
-		apus_counter_add(&r->counters.no_slot, 1);
-		return NULL;
-	}
-	slot = (void *)apus_dp_buffer_of(room);
 	slot->payload = room;
 	slot->bytes = bytes;
 	slot->holders = 1;
@@ -60,11 +53,20 @@ static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_r
 	return slot;
 }
 
+/** A slot with one holder and room for `bytes`; NULL without memory. */
+static APUS_ALWAYS_INLINE struct apus_dp_slot *apus_dp_slot_try_new(struct apus_dp_reader *r,
+								    uint32_t bytes)
+{
+	uint8_t *room = apus_dp_pool_get(&r->pool, bytes);
+
+	return APUS_LIKELY(room) ? apus_dp_slot_init(room, bytes) : NULL;
+}
+
 /** The same with a copy of a payload. */
 static APUS_ALWAYS_INLINE struct apus_dp_slot *
-apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
+apus_dp_slot_try_copy(struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
 {
-	struct apus_dp_slot *slot = apus_dp_slot_new(r, bytes);
+	struct apus_dp_slot *slot = apus_dp_slot_try_new(r, bytes);
 
 	if (APUS_UNLIKELY(!slot))
 		return NULL;
@@ -74,6 +76,24 @@ apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload, uint32_t byt
 		memcpy(apus_dp_slot_room(slot), payload, bytes);
 	return slot;
 }
+
+/** Copies a payload into a slot. Returns false if the payload is too large, and without memory. */
+static APUS_ALWAYS_INLINE bool apus_dp_slot_copy_sample(struct apus_dp_reader *r,
+							const struct apus_wire_sample *sample,
+							struct apus_dp_slot **slot_out)
+{
+	return APUS_LIKELY(sample->payload_bytes <= r->config.payload_bytes_max) &&
+	       (*slot_out = apus_dp_slot_try_copy(r, sample->payload, sample->payload_bytes));
+}
+
+/** The same for several, until one fails. Returns how many. */
+size_t apus_dp_slots_copy(struct apus_dp_reader *r, const struct apus_wire_sample *samples,
+			  size_t count, struct apus_dp_slot **slots_out);
+
+/** As apus_dp_slot_try_new() and apus_dp_slot_try_copy(), but a lack of memory is counted. */
+struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r, uint32_t bytes);
+struct apus_dp_slot *apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload,
+				       uint32_t bytes);
 
 /** A borrowed slot for a payload of the match; NULL if the payload has to be copied. */
 struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_t ticket,

@@ -149,6 +149,94 @@ bool apus_dp_inbox_release(struct apus_dp_inbox *inbox, uint32_t idx, struct apu
 	return true;
 }
 
+/* ---- samples -------------------------------------------------------------------------------- */
+
+/* The last steps: room, store, deadline and liveliness. `i` is NULL for a new instance. */
+static enum apus_dp_admit_result store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+				       struct apus_dp_instance *i, struct apus_mono expires_at,
+				       struct apus_mono now, struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
+	const enum apus_dp_refusal why = apus_dp_history_room(h, i, a->key_bytes);
+	bool displaces;
+	uint32_t idx;
+
+	if (why || a->slot_ref == NONE || !apus_dp_history_reserve(h)) {
+		out->instance = i ? apus_dp_history_handle(i) : APUS_INSTANCE_NONE;
+		return apus_dp_inbox_refuse(inbox, a, why ? why : APUS_DP_REFUSED_SLOTS, out);
+	}
+	if (!i)
+		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
+	idx = apus_dp_history_new_entry(h, a->marks);
+	apus_dp_inbox_fill(inbox, a, now, expires_at, &h->entries[idx].record);
+	apus_dp_history_tick(h, now);
+	if (peer->steps & APUS_DP_STEP_LIFESPAN)
+		h->any_expires = true;
+	displaces = apus_dp_history_store(
+		h, i, idx, i->state == APUS_STATE_ALIVE && i->writers & peer->bit,
+		h->options.by_source, &inbox->counters.lost[APUS_DP_LOST_REPLACED]);
+	out->keeps_slot = out->available = true;
+	apus_dp_admit_renew(inbox, peer, now);
+	if (peer->steps & APUS_DP_STEP_RATE)
+		apus_dp_late_restart(inbox, i, apus_dp_identity_of(&peer->guid, a->seq, a->marks),
+				     now);
+	if (peer->steps & APUS_DP_STEP_DEADLINE)
+		apus_dp_deadlines_activity(&h->instances.deadlines, apus_dp_instance_idx(i), now);
+	inbox->counters.available++;
+	return displaces ? APUS_DP_DISPLACED : APUS_DP_STORED;
+}
+
+/* Takes a sample with data through the `steps` of its writer's plan. */
+static enum apus_dp_admit_result admit_data(struct apus_dp_inbox *inbox,
+					    const struct apus_dp_arrival *a, uint32_t steps,
+					    struct apus_mono now, struct apus_dp_admission *out)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+	struct apus_mono expires_at = {INT64_MAX};
+	enum apus_dp_admit_result result;
+	struct apus_dp_instance *i;
+	uint32_t idx = t->keys.count - 1;
+
+	if (steps & APUS_DP_STEP_FILTER) {
+		const enum apus_dp_filter_word word = apus_dp_inbox_filter(inbox, a);
+
+		if (word != APUS_DP_FILTER_PASSED)
+			return word == APUS_DP_FILTER_FAILED ? APUS_DP_MALFORMED
+							     : APUS_DP_REJECTED_FILTER;
+	}
+	if (steps & APUS_DP_STEP_KEY)
+		idx = apus_dp_keytable_search(&t->keys, apus_dp_key_for(&t->keys, a->key,
+									(uint32_t)a->key_bytes,
+									a->key_is_padded));
+	i = idx != APUS_DP_NO_KEY ? apus_dp_inbox_current(inbox, &t->items[idx]) : NULL;
+	if (!i)
+		apus_dp_instances_reserve(t, a->key_bytes);
+	if (steps & APUS_DP_STEP_OWNERSHIP && (!i || i->owner != a->match_slot)) {
+		if (!i && !(i = apus_dp_instances_insert(t, a->key, a->key_bytes)))
+			return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
+		if (!apus_dp_inbox_contest(inbox, i, a->match_slot, now))
+			return APUS_DP_REJECTED_OWNERSHIP;
+	}
+	if (steps & APUS_DP_STEP_RATE && i && (result = apus_dp_late_screen(inbox, a, i, now, out)))
+		return result;
+	if (steps & APUS_DP_STEP_LIFESPAN) {
+		expires_at = apus_dp_inbox_expiry(inbox, a, now);
+		if (!apus_mono_before(now, expires_at))
+			return APUS_DP_EXPIRED;
+	}
+	if (steps & (APUS_DP_STEP_ORDER | APUS_DP_STEP_SET)) {
+		const struct apus_dp_record record =
+			apus_dp_inbox_record(inbox, a, now, expires_at);
+
+		if (!apus_dp_history_in_order(&inbox->history, i, &record, true))
+			return APUS_DP_REJECTED_ORDER;
+		if (steps & APUS_DP_STEP_SET && apus_dp_arrival_is_in_set(a))
+			return apus_dp_sets_withhold(inbox, a, i, &record, out);
+	}
+	return store(inbox, a, i, expires_at, now, out);
+}
+
 /* ---- any change ----------------------------------------------------------------------------- */
 
 static struct apus_dp_instance *instance_of(struct apus_dp_inbox *inbox,
@@ -247,8 +335,8 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 		apus_dp_history_purge(&inbox->history, now);
 	if (steps & APUS_DP_STEP_SET && (out->result = apus_dp_sets_follow(inbox, a, now, out)))
 		return out->result;
-	out->result = APUS_LIKELY(a->has_data) ? apus_dp_admit_data(inbox, a, steps, now, out)
-					       : APUS_DP_NOTICE;
+	out->result =
+		APUS_LIKELY(a->has_data) ? admit_data(inbox, a, steps, now, out) : APUS_DP_NOTICE;
 	if (APUS_UNLIKELY(a->change) &&
 	    (out->result <= APUS_DP_NOTICE || out->result == APUS_DP_REJECTED_OWNERSHIP))
 		out->result = change_state(inbox, a, out->result, now, out);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Admission: the only way into a reader's history, for every route and every QoS.
+ * Admission: the rules for entering a reader's history, for every route and every QoS.
  *
  *     content filter -> ownership -> time-based filter -> lifespan -> destination order
- *     -> coherent set -> room -> store or deliver -> deadline, liveliness
+ *     -> coherent set -> room -> store -> deadline, liveliness
  *
  * The QoS selects steps of this one path. Each matched writer has a plan, a mask of the steps that
- * its samples need, which is worked out when the match or the QoS changes. steps.h has the code.
+ * its samples need, which is worked out when the match or the QoS changes.
+ * reader/run.h leaves out the steps that cannot affect a routine sample.
  *
  * A rejected sample changes nothing but ownership. A stronger writer owns the instance even if a
  * later step rejects its sample. A weaker writer becomes a registered standby.
@@ -93,7 +94,6 @@ struct apus_dp_arrival {
 	bool reliable;       /* the writer offers a refused sample again */
 	bool refused_before; /* that refusal has been counted */
 	bool lost;           /* step SET, or resuming: samples in front of it were lost */
-	bool may_bypass;     /* a take is running, and has room for this sample */
 };
 
 struct apus_dp_admission {
@@ -102,8 +102,6 @@ struct apus_dp_admission {
 	bool available;               /* there is something new to read */
 	bool keeps_slot;              /* the history has taken the arrival's slot_ref over */
 	apus_instance instance;       /* with REFUSED, if known */
-	/** Not NULL: the sample is STORED but has bypassed the history. The caller lends it. */
-	struct apus_dp_instance *direct;
 };
 
 typedef enum apus_dp_verdict apus_dp_filter_fn(const void *context, const uint8_t *payload,

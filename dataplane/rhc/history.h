@@ -67,10 +67,10 @@ struct apus_dp_record {
 	struct apus_mono reception_time;
 	struct apus_mono expires_at; /* INT64_MAX: never */
 	uint64_t filter_generation;
-	uintptr_t slot_ref;        /* APUS_DP_NONE: no payload */
 	struct apus_eid publisher; /* the writer's; 0: not known */
 	uint16_t match_slot;
-	uint16_t change; /* enum apus_dp_change */
+	uint16_t change;    /* enum apus_dp_change */
+	uintptr_t slot_ref; /* APUS_DP_NONE: no payload */
 };
 
 enum apus_dp_entry_place { APUS_DP_ENTRY_FREE, APUS_DP_ENTRY_STORED, APUS_DP_ENTRY_WITHHELD };
@@ -235,6 +235,62 @@ static APUS_ALWAYS_INLINE void apus_dp_history_link(struct apus_dp_history *h,
 	}
 	if (APUS_UNLIKELY(h->is_indexed))
 		apus_dp_index_add(h, idx);
+}
+
+/** Appends a run of samples. The free list links their entries already, so the history takes a piece of
+ *  that list over. Nothing else may use the history between begin and end. */
+struct apus_dp_appender {
+	struct apus_dp_sample *entries;
+	uint32_t last, free; /* free is APUS_DP_NONE if no entry is left */
+	uint64_t stamp;
+};
+
+static inline struct apus_dp_appender apus_dp_append_begin(const struct apus_dp_history *h)
+{
+	return (struct apus_dp_appender){h->entries, h->last, h->free_first, *h->stamp};
+}
+
+/** Adds an entry with data to an instance that is alive. The caller sets its record. */
+static APUS_ALWAYS_INLINE struct apus_dp_record *
+apus_dp_append(struct apus_dp_appender *a, struct apus_dp_instance *i, uint32_t instance_idx)
+{
+	const uint32_t idx = a->free, own_older = i->last;
+	struct apus_dp_sample *e = &a->entries[idx];
+
+	apus_invariant(e->place == APUS_DP_ENTRY_FREE && !i->has_invalid && !i->selected);
+	a->free = e->next;
+	e->stamp = ++a->stamp;
+	e->instance_idx = instance_idx;
+	e->prev = a->last;
+	e->instance_prev = own_older;
+	e->instance_next = APUS_DP_NONE;
+	e->valid_data = true;
+	e->read = e->has_extra = false;
+	e->place = APUS_DP_ENTRY_STORED;
+	if (own_older == APUS_DP_NONE)
+		i->first = idx;
+	else
+		a->entries[own_older].instance_next = idx;
+	a->last = i->last = idx;
+	i->sample_count++;
+	return &e->record;
+}
+
+/** Ends a run of at least one entry, and returns its first. The caller sets the entries' extras, adds
+ *  them to the index, and removes what they displace. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_append_end(struct apus_dp_history *h,
+						      const struct apus_dp_appender *a,
+						      uint32_t count)
+{
+	const uint32_t first = h->free_first;
+
+	*(h->last == APUS_DP_NONE ? &h->first : &a->entries[h->last].next) = first;
+	a->entries[a->last].next = APUS_DP_NONE;
+	h->last = a->last;
+	h->free_first = a->free;
+	h->sample_count += count;
+	*h->stamp = a->stamp;
+	return first;
 }
 
 /** Takes an entry out of the lists. The caller frees the entry and settles the instance. */

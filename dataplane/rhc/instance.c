@@ -279,8 +279,7 @@ bool apus_dp_instances_is_registered(const struct apus_dp_instances *t,
 {
 	if (slot < APUS_DP_NEAR_WRITERS)
 		return i->writers >> slot & 1;
-	return i->writers & FAR_WRITERS && slot < t->options.match_count_max &&
-	       *far_word(t, i, slot) >> slot % 64 & 1;
+	return slot < t->options.match_count_max && apus_dp_instances_has_far_writer(t, i, slot);
 }
 
 bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_instance *i,

@@ -201,6 +201,16 @@ bool apus_dp_instances_unregister(struct apus_dp_instances *t, struct apus_dp_in
 bool apus_dp_instances_is_registered(const struct apus_dp_instances *t,
 				     const struct apus_dp_instance *instance, uint32_t slot);
 
+/** The same for a slot from APUS_DP_NEAR_WRITERS up to match_count_max. */
+static inline bool apus_dp_instances_has_far_writer(const struct apus_dp_instances *t,
+						    const struct apus_dp_instance *i, uint32_t slot)
+{
+	return i->writers >> APUS_DP_NEAR_WRITERS &&
+	       t->more_writers[(size_t)apus_dp_instance_idx(i) * t->more_words + slot / 64] >>
+			       slot % 64 &
+		       1;
+}
+
 /** Appends an instance to a list, or takes it out. Does nothing if `is_listed` holds already. */
 void apus_dp_instances_list(struct apus_dp_instances *t, struct apus_dp_instance *i,
 			    enum apus_dp_list list, bool is_listed);

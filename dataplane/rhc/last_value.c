@@ -103,17 +103,44 @@ void apus_dp_last_value_yield(struct apus_dp_inbox *inbox, struct apus_dp_instan
 		keep(h, i, &record, NULL);
 }
 
+/* Overwrites the writer's previous value, which is the usual case. Returns false if there is none. */
+static bool try_replace(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
+			struct apus_dp_instance_cold *c, bool is_shown, struct apus_mono now)
+{
+	struct apus_dp_history *h = &inbox->history;
+	uint32_t idx = c->kept;
+	struct apus_dp_sample *e;
+
+	while (idx != NONE && h->entries[idx].record.match_slot != a->match_slot)
+		idx = h->entries[idx].next;
+	if (idx == NONE || a->marks || a->slot_ref == NONE)
+		return false;
+	e = &h->entries[idx];
+	if (!e->valid_data)
+		return false;
+	inbox->options.retain(h->options.release_context, a->slot_ref);
+	h->options.release(h->options.release_context, e->record.slot_ref);
+	apus_dp_inbox_fill(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now), &e->record);
+	e->has_extra = false;
+	if (is_shown || c->kept_current == idx)
+		c->kept_current = is_shown ? idx : NONE;
+	return true;
+}
+
 void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			       struct apus_dp_instance *i, struct apus_mono now,
 			       struct apus_dp_admission *out)
 {
 	struct apus_dp_history *h = &inbox->history;
+	const bool is_shown =
+		out->result != APUS_DP_REJECTED_FILTER && out->result != APUS_DP_REJECTED_OWNERSHIP;
 	struct apus_dp_record record;
 	uint32_t idx;
 
 	if (i && a->change)
 		change_state(inbox, a, i, now);
-	if (a->change)
+	if (a->change ||
+	    (i && try_replace(inbox, a, apus_dp_instance_cold(&h->instances, i), is_shown, now)))
 		return;
 	if (!i)
 		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
@@ -127,7 +154,7 @@ void apus_dp_last_value_update(struct apus_dp_inbox *inbox, const struct apus_dp
 	record = apus_dp_inbox_record(inbox, a, now, apus_dp_inbox_expiry(inbox, a, now));
 	idx = keep(h, i, &record, a->marks);
 	inbox->options.retain(h->options.release_context, a->slot_ref);
-	if (out->result != APUS_DP_REJECTED_FILTER && out->result != APUS_DP_REJECTED_OWNERSHIP)
+	if (is_shown)
 		apus_dp_instance_cold(&h->instances, i)->kept_current = idx;
 }
 

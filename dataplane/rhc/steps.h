@@ -1,20 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The steps of admission for a sample with data; see admit.h. apus_dp_admit_data() is compiled into
- * its callers, so that the steps which a caller masks out cost nothing. Rare work is out of line.
- * Only the rare steps pass the address of the arrival on, so the others keep it in registers.
- */
+/* The steps of admission (admit.h) that the files of the RHC and the reader share. */
 #ifndef APUS_DATAPLANE_RHC_STEPS_H
 #define APUS_DATAPLANE_RHC_STEPS_H
 
 #include <apus/stream.h>
 
 #include "dataplane/rhc/admit.h"
-
-/** The steps that only apus_dp_admit() prepares. */
-#define APUS_DP_STEPS_RARE                                                                     \
-	(APUS_DP_STEP_RATE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET | APUS_DP_STEP_LAST_VALUE | \
-	 APUS_DP_STEP_SINK | APUS_DP_STEP_ADDRESSEE | APUS_DP_STEP_CONVERT | APUS_DP_STEP_DURABLE)
 
 /* ---- admit.c. A result of APUS_DP_STORED means that the sample goes on. --------------------- */
 
@@ -154,27 +145,7 @@ apus_dp_inbox_record(const struct apus_dp_inbox *inbox, const struct apus_dp_arr
 	return record;
 }
 
-/* Puts an accepted sample into the history. Its instance is alive and registered, or is made so. */
-static APUS_ALWAYS_INLINE enum apus_dp_admit_result
-apus_dp_admit_store(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
-		    struct apus_dp_instance *i, bool is_active, uint32_t steps,
-		    struct apus_mono now, struct apus_mono expires_at,
-		    struct apus_dp_admission *out)
-{
-	struct apus_dp_history *h = &inbox->history;
-	const uint32_t idx = apus_dp_history_new_entry(h, a->marks);
-	bool displaces;
-
-	apus_dp_inbox_fill(inbox, a, now, expires_at, &h->entries[idx].record);
-	apus_dp_history_tick(h, now);
-	if (steps & APUS_DP_STEP_LIFESPAN)
-		h->any_expires = true;
-	displaces = apus_dp_history_store(h, i, idx, is_active, steps & APUS_DP_STEP_ORDER,
-					  &inbox->counters.lost[APUS_DP_LOST_REPLACED]);
-	out->keeps_slot = out->available = true;
-	return displaces ? APUS_DP_DISPLACED : APUS_DP_STORED;
-}
-
+/** A sample of the writer has been accepted. */
 static APUS_ALWAYS_INLINE void apus_dp_admit_renew(struct apus_dp_inbox *inbox,
 						   struct apus_dp_peer *peer, struct apus_mono now)
 {
@@ -183,102 +154,6 @@ static APUS_ALWAYS_INLINE void apus_dp_admit_renew(struct apus_dp_inbox *inbox,
 		apus_dp_peer_assert(&inbox->peers, peer, now);
 	else if (APUS_LIKELY(apus_mono_before(peer->lease.since, now)))
 		peer->lease.since = now;
-}
-
-/* What follows from a sample that the application can see, stored or delivered directly. */
-static APUS_ALWAYS_INLINE void apus_dp_admit_activity(struct apus_dp_inbox *inbox,
-						      const struct apus_dp_arrival *a,
-						      struct apus_dp_peer *peer,
-						      struct apus_dp_instance *i, uint32_t steps,
-						      struct apus_mono now)
-{
-	apus_dp_admit_renew(inbox, peer, now);
-	if (steps & APUS_DP_STEP_RATE)
-		apus_dp_late_restart(inbox, i, apus_dp_identity_of(&peer->guid, a->seq, a->marks),
-				     now);
-	if (steps & APUS_DP_STEP_DEADLINE)
-		apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
-					   apus_dp_instance_idx(i), now);
-	inbox->counters.available++;
-}
-
-/**
- * Takes a sample with data through the `steps` of its writer's plan. The caller has zeroed `out`
- * and caught up with the time. Afterwards it counts the result and applies a->change.
- */
-static APUS_ALWAYS_INLINE enum apus_dp_admit_result
-apus_dp_admit_data(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a, uint32_t steps,
-		   struct apus_mono now, struct apus_dp_admission *out)
-{
-	struct apus_dp_history *h = &inbox->history;
-	struct apus_dp_peer *peer = &inbox->peers.peers[a->match_slot];
-	const struct apus_dp_keytable *keys = &h->instances.keys;
-	struct apus_mono expires_at = {INT64_MAX};
-	enum apus_dp_admit_result result;
-	enum apus_dp_refusal why;
-	struct apus_dp_instance *i;
-	bool is_active;
-	uint32_t idx;
-
-	if (steps & APUS_DP_STEP_FILTER) {
-		enum apus_dp_filter_word word = apus_dp_inbox_filter(inbox, a);
-
-		if (word != APUS_DP_FILTER_PASSED)
-			return word == APUS_DP_FILTER_FAILED ? APUS_DP_MALFORMED
-							     : APUS_DP_REJECTED_FILTER;
-	}
-	idx = steps & APUS_DP_STEP_KEY
-		      ? apus_dp_keytable_search(keys, apus_dp_key_for(keys, a->key,
-								      (uint32_t)a->key_bytes,
-								      a->key_is_padded))
-		      : keys->count - 1;
-	i = APUS_LIKELY(idx != APUS_DP_NO_KEY)
-		    ? apus_dp_inbox_current(inbox, &h->instances.items[idx])
-		    : NULL;
-	if (APUS_UNLIKELY(!i))
-		apus_dp_instances_reserve(&h->instances, a->key_bytes);
-	if (steps & APUS_DP_STEP_OWNERSHIP && APUS_UNLIKELY(!i || i->owner != a->match_slot)) {
-		if (!i && !(i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes)))
-			return apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
-		if (!apus_dp_inbox_contest(inbox, i, a->match_slot, now))
-			return APUS_DP_REJECTED_OWNERSHIP;
-	}
-	if (steps & APUS_DP_STEP_RATE && i && (result = apus_dp_late_screen(inbox, a, i, now, out)))
-		return result;
-	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN)) {
-		expires_at = apus_dp_inbox_expiry(inbox, a, now);
-		if (!apus_mono_before(now, expires_at))
-			return APUS_DP_EXPIRED;
-	}
-	if (steps & (APUS_DP_STEP_ORDER | APUS_DP_STEP_SET)) {
-		const struct apus_dp_record record =
-			apus_dp_inbox_record(inbox, a, now, expires_at);
-
-		if (!apus_dp_history_in_order(h, i, &record, true))
-			return APUS_DP_REJECTED_ORDER;
-		if (steps & APUS_DP_STEP_SET && apus_dp_arrival_is_in_set(a))
-			return apus_dp_sets_withhold(inbox, a, i, &record, out);
-	}
-	is_active = APUS_LIKELY(i && i->state == APUS_STATE_ALIVE) &&
-		    (APUS_LIKELY(i->writers & peer->bit) ||
-		     apus_dp_instances_is_registered(&h->instances, i, a->match_slot));
-	/* Stored and taken at once, such a sample would change nothing in the history. */
-	if (a->may_bypass && APUS_LIKELY(is_active && !i->view_new && h->first == APUS_DP_NONE) &&
-	    !(steps & APUS_DP_STEP_ORDER)) {
-		apus_dp_admit_activity(inbox, a, peer, i, steps, now);
-		out->direct = i;
-		return APUS_DP_STORED;
-	}
-	why = apus_dp_history_room(h, i, a->key_bytes);
-	if (APUS_UNLIKELY(why || a->slot_ref == APUS_DP_NONE || !apus_dp_history_reserve(h))) {
-		out->instance = i ? apus_dp_history_handle(i) : APUS_INSTANCE_NONE;
-		return apus_dp_inbox_refuse(inbox, a, why ? why : APUS_DP_REFUSED_SLOTS, out);
-	}
-	if (APUS_UNLIKELY(!i))
-		i = apus_dp_instances_insert(&h->instances, a->key, a->key_bytes);
-	result = apus_dp_admit_store(inbox, a, i, is_active, steps, now, expires_at, out);
-	apus_dp_admit_activity(inbox, a, peer, i, steps, now);
-	return result;
 }
 
 #endif

@@ -115,8 +115,8 @@ static inline void apus_dp_history_pin(struct apus_dp_history *h, struct apus_dp
 static inline void apus_dp_history_unpin(struct apus_dp_history *h, struct apus_dp_instance *i)
 {
 	h->loan_count--;
-	i->pins--;
-	apus_dp_instances_settle(&h->instances, i);
+	if (--i->pins == 0)
+		apus_dp_instances_settle(&h->instances, i);
 }
 
 static inline uint32_t apus_dp_generation(struct apus_dp_generations g)

@@ -5,7 +5,7 @@
  * the announcement of a participant (SPDP), which goes to the stateless reader.
  */
 #include "base/invariant.h"
-#include "dataplane/reader/receive.h"
+#include "dataplane/reader/internal.h"
 #include "dataplane/core/shm_match.h"
 #include "dataplane/flow/mirror.h"
 #include "dataplane/worker/worker.h"
@@ -186,14 +186,15 @@ static void on_data(struct context *c, const struct apus_wire_data *data)
 		apus_dp_reader_data(s, data, &c->origin, c->now);
 }
 
-static void on_batch(struct context *c, const struct apus_wire_batch *batch)
+static void on_batch(struct context *c, const struct apus_wire_batch *batch,
+		     const struct apus_wire_records *records)
 {
 	const struct apus_wire_data *head = &batch->head;
 
 	apus_counter_add(&c->worker->counters.rx_submessages, batch->count - 1);
 	for (struct apus_dp_reader_state *s = first_for(c, head->writer, head->reader); s;
 	     s = next_for(s->chain_next, c, head->reader))
-		apus_dp_reader_batch(s, batch, &c->origin, c->now);
+		apus_dp_reader_batch(s, head, records, &c->origin, c->now);
 }
 
 /* Also takes the datagrams of the burst that continue this fragment. */
@@ -385,7 +386,6 @@ static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_mes
 	case APUS_WIRE_GAP: on_gap(c, &m->gap); break;
 	case APUS_WIRE_ACKNACK: on_acknack(c, &m->acknack); break;
 	case APUS_WIRE_DATA_FRAG: on_data_frag(c, message, m); break;
-	case APUS_WIRE_BATCH: on_batch(c, &m->batch); break;
 	case APUS_WIRE_NACK_FRAG: on_nack_frag(c, &m->nack_frag); break;
 	case APUS_WIRE_TALLY: on_tally(c, &m->tally); break;
 	case APUS_WIRE_PROBE: on_probe(c, &m->probe); break;
@@ -394,17 +394,9 @@ static APUS_NOINLINE void on_other(struct context *c, const struct apus_wire_mes
 	}
 }
 
-/* True if at most a HEARTBEAT follows in the datagram. */
-static inline bool is_at_end(const struct apus_wire_message *m)
-{
-	const uint32_t heartbeat_bytes = 32, left = m->length - m->offset;
-
-	return left == 0 || (left == heartbeat_bytes && m->bytes[m->offset] == APUS_WIRE_HEARTBEAT);
-}
-
 static APUS_ALWAYS_INLINE void on_submessage(struct context *c, struct apus_wire_message *message,
 					     const struct apus_wire_submessage *m,
-					     bool is_last_datagram)
+					     const struct apus_wire_records *records)
 {
 	const uint8_t id = m->id;
 
@@ -418,9 +410,10 @@ static APUS_ALWAYS_INLINE void on_submessage(struct context *c, struct apus_wire
 	if (!concerns_us(c) || id == APUS_WIRE_INFO_TS || id == APUS_WIRE_INFO_DST)
 		return;
 	c->origin.timestamp = message->receiver.timestamp;
-	c->origin.is_last = is_last_datagram && is_at_end(message);
 	if (id == APUS_WIRE_DATA)
 		on_data(c, &m->data);
+	else if (id == APUS_WIRE_BATCH)
+		on_batch(c, &m->batch, records);
 	else if (id != APUS_WIRE_COPY)
 		on_other(c, message, m);
 	else if (is_merged(c, message, m))
@@ -433,6 +426,7 @@ static uint32_t interpret(struct apus_dp_worker *worker, const struct apus_dp_rx
 {
 	struct apus_wire_message m;
 	struct apus_wire_submessage sub;
+	struct apus_wire_records records;
 	struct context c = {.worker = worker,
 			    .receiver = &m.receiver,
 			    .submessage = &sub,
@@ -459,9 +453,9 @@ static uint32_t interpret(struct apus_dp_worker *worker, const struct apus_dp_rx
 		return 0;
 	}
 	while (m.offset < m.length) {
-		v = apus_wire_next_inline(&m, &sub);
+		v = apus_wire_next_inline(&m, &sub, &records);
 		if (v == APUS_WIRE_ACCEPT)
-			on_submessage(&c, &m, &sub, rest && rest_count == 0);
+			on_submessage(&c, &m, &sub, &records);
 		else
 			apus_counter_add(v == APUS_WIRE_SKIP ? &worker->counters.rx_skipped
 							     : &worker->counters.rx_malformed,
@@ -549,21 +543,15 @@ static int receive(struct apus_dp_worker *worker, int most, uint32_t extra_polls
 	return n;
 }
 
-uint32_t apus_dp_worker_receive_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
-				     uint32_t max)
+void apus_dp_worker_receive_for(struct apus_dp_reader *reader, struct apus_mono now)
 {
-	struct apus_dp_taker taker = apus_dp_taker_begin(reader, samples_out, max);
 	struct apus_dp_worker *w = reader->worker;
 	const int most = reader->inbox.history.options.keep_all
 				 ? (burst_of(w) - 1) / TAKE_BURST_DIVISOR + 1
 				 : burst_of(w);
-	int datagrams;
+	const int datagrams = receive(w, most, TAKE_POLLS, now);
 
-	reader->taker = &taker;
-	datagrams = receive(w, most, TAKE_POLLS, apus_quick_mono(&w->clock));
-	reader->taker = NULL;
-	w->has_untold_work |= (uint32_t)datagrams > taker.count;
-	return apus_dp_taker_end(reader, &taker);
+	w->has_untold_work |= (uint32_t)datagrams > (reader->inbox.history.first != APUS_DP_NONE);
 }
 
 /* A worker that polls for readers in shared memory looks at the network so often, and where samples come through shared

@@ -154,10 +154,8 @@ void apus_dp_worker_apply_pulse(struct apus_dp_worker *worker, const struct apus
 void apus_dp_worker_remove_reader(struct apus_dp_worker *worker, struct apus_dp_reader *reader);
 void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_writer *writer);
 
-/** Receives a burst of datagrams for a take of anything from an empty history. Returns how many
- *  samples it has delivered directly. Under the turn. */
-uint32_t apus_dp_worker_receive_into(struct apus_dp_reader *reader, struct apus_sample *samples_out,
-				     uint32_t max);
+/** Receives a burst of datagrams for a take from an empty history. Needs the worker lock. */
+void apus_dp_worker_receive_for(struct apus_dp_reader *reader, struct apus_mono now);
 /** Interprets one datagram as if it had been received; under the turn. For tests and fuzzers, too. */
 void apus_dp_worker_datagram(struct apus_dp_worker *worker, const uint8_t *bytes, size_t length,
 			     const struct apus_dp_addr *from, struct apus_mono now);

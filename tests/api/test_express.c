@@ -165,7 +165,7 @@ static void a_loan_outlives_its_writer_and_comes_back_once(void **state)
 		begin(is_large, APUS_RELIABLE, APUS_VOLATILE);
 		assert_true(write_next() == 0 && write_next() == 0);
 		assert_int_equal(apus_take(r, s, 2, NULL), 2);
-		assert_int_equal(route_reader_stat(r, "reader.express"), written - 1);
+		assert_int_equal(route_reader_stat(r, "reader.express"), written - 3);
 		apus_writer_destroy(w);
 		route_match(&p, NULL, 0, r, 0);
 		route_settle(&p);

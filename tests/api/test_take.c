@@ -181,7 +181,7 @@ static void runs_are_received_as_single_samples_are(void **state)
 			route_match(&p, w[k], 2, r[k], 2);
 		compare_bursts(w, r, variant & 16);
 		apus_visit_reader_stats(r[0], same_counter, r[1]);
-		assert_true(variant & 2 || route_reader_stat(r[0], "reader.express") > 100);
+		assert_true(route_reader_stat(r[0], "reader.express") > 5);
 	}
 	route_close(&p);
 }

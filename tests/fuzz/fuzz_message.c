@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/rtps/batch.h"
+#include "tests/wire/rtps/unbatch.h"
 
 static const struct apus_prefix own = {{1}};
 

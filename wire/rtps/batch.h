@@ -70,19 +70,25 @@ static APUS_ALWAYS_INLINE bool apus_wire_batch_next(struct apus_wire_record *r)
 	word = apus_wire_load_u32(at, true);
 	at += 4;
 	bytes = (word & 0x3ff) * 4;
-	r->skip = (enum apus_wire_skip)(word >> 10 & 3);
-	r->skipped = word >> 12 & 15;
 	step_ns = (int32_t)(word >> 16);
-	if (APUS_UNLIKELY(r->skipped == APUS_WIRE_BATCH_LONG_SKIP)) {
-		r->skipped = apus_wire_load_u32(at, true);
-		at += 4;
+	r->skip = APUS_WIRE_SKIP_NO_GAP;
+	r->skipped = 0;
+	if (APUS_UNLIKELY(word & 0xfc00)) {
+		r->skip = (enum apus_wire_skip)(word >> 10 & 3);
+		r->skipped = word >> 12 & 15;
+		if (r->skipped == APUS_WIRE_BATCH_LONG_SKIP) {
+			r->skipped = apus_wire_load_u32(at, true);
+			at += 4;
+		}
+		if ((r->skip && !r->skipped) || r->skipped >= APUS_WIRE_SEQ_MAX - r->seq)
+			return false;
 	}
 	if (APUS_UNLIKELY(step_ns == APUS_WIRE_BATCH_LONG_STEP) && r->end - at >= 4) {
 		step_ns = (int32_t)apus_wire_load_u32(at, true);
 		at += 4;
 	}
-	if (APUS_UNLIKELY(bytes == 0 || bytes > r->end - at ||
-			  r->skipped >= APUS_WIRE_SEQ_MAX - r->seq))
+	if (APUS_UNLIKELY(bytes == 0 || bytes > r->end - at || r->seq >= APUS_WIRE_SEQ_MAX ||
+			  !apus_wire_time_holds((struct apus_wall){r->timestamp.ns + step_ns})))
 		return false;
 	r->seq += (apus_seq)r->skipped + 1;
 	r->timestamp.ns += step_ns;
@@ -91,14 +97,32 @@ static APUS_ALWAYS_INLINE bool apus_wire_batch_next(struct apus_wire_record *r)
 	return true;
 }
 
-/** The DATA that a record stands for. */
-struct apus_wire_data apus_wire_batch_data(const struct apus_wire_batch *batch,
-					   struct apus_wire_record record);
-/** The GAP in front of that DATA. Only for a record whose `skip` names one. */
-struct apus_wire_gap apus_wire_batch_gap(const struct apus_wire_batch *batch,
-					 struct apus_wire_record record);
-/** For the parser: checks and counts the records behind `head`. Returns false if one is malformed. */
-bool apus_wire_batch_check(struct apus_wire_batch *batch, struct apus_wall timestamp);
+#define APUS_WIRE_RUN_MAX 64
+
+/** What differs between the samples of a run. */
+struct apus_wire_sample {
+	apus_seq seq;
+	struct apus_wall timestamp;
+	const uint8_t *payload;
+	uint32_t payload_bytes;
+	enum apus_wire_skip skip; /**< of the sequence numbers since the previous sample */
+};
+
+/** Consecutive records of a BATCH, decoded. */
+struct apus_wire_records {
+	uint32_t count;
+	uint32_t payload_bytes;       /**< of all samples */
+	uint32_t skips;               /**< a bit for each enum apus_wire_skip that skips a number */
+	struct apus_wire_record rest; /**< stands at the last sample */
+	struct apus_wire_sample samples[APUS_WIRE_RUN_MAX];
+};
+
+/** Decodes the records behind `out->rest`, as many as fit. */
+void apus_wire_batch_read(struct apus_wire_records *out);
+/** For the parser: checks and counts the records behind `head`, and decodes the first ones. Returns
+ *  false if a record is malformed. */
+bool apus_wire_batch_check(struct apus_wire_batch *batch, struct apus_wall timestamp,
+			   struct apus_wire_records *first_out);
 
 /* --- Sending --------------------------------------------------------------------------------- */
 

@@ -4,7 +4,6 @@
  * ends in the validity rules of RTPS 2.5 §8.3.8; the iterator around them knows only headers and
  * lengths. Bytes behind the fields we know are passed over: later minor versions append there.
  */
-#include "wire/rtps/batch.h"
 #include "wire/rtps/next.h"
 
 #define FLAG_FRAG_Q     0x02u
@@ -282,19 +281,6 @@ static enum apus_wire_verdict parse_data_frag(const struct apus_wire_message *m,
 	f->key_only = (flags & FLAG_FRAG_K) != 0;
 	f->payload = r->at;
 	return flags & FLAG_FRAG_N ? APUS_WIRE_SKIP : verdict;
-}
-
-static enum apus_wire_verdict parse_batch(const struct apus_wire_message *m, const uint8_t *body,
-					  struct apus_wire_submessage *s)
-{
-	enum apus_wire_verdict verdict;
-
-	if (m->receiver.vendor != APUS_WIRE_VENDOR || !(s->flags & APUS_WIRE_FLAG_LITTLE))
-		return APUS_WIRE_SKIP;
-	verdict = apus_wire_parse_data(m, s->flags, body, s->bytes, &s->batch.head);
-	if (verdict == APUS_WIRE_ACCEPT && !apus_wire_batch_check(&s->batch, m->receiver.timestamp))
-		return APUS_WIRE_MALFORMED;
-	return verdict;
 }
 
 /* --- Protocol of the reliable endpoints ----------------------------------------------------------- */
@@ -604,7 +590,6 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 
 	switch (s->id) {
 	case APUS_WIRE_PAD: return APUS_WIRE_ACCEPT;
-	case APUS_WIRE_BATCH: return parse_batch(m, body, s);
 	case APUS_WIRE_DATA_FRAG: return parse_data_frag(m, s->flags, r, &s->data_frag);
 	case APUS_WIRE_HEARTBEAT:
 		return malformed_unless(parse_heartbeat(s->flags, r, &s->heartbeat));
@@ -638,7 +623,9 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 
 enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m, struct apus_wire_submessage *out)
 {
-	return apus_wire_next_inline(m, out);
+	struct apus_wire_records records;
+
+	return apus_wire_next_inline(m, out, &records);
 }
 
 bool apus_wire_frag_is_continued(const struct apus_wire_message *m,

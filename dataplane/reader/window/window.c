@@ -121,6 +121,18 @@ APUS_ALWAYS_INLINE void apus_dp_window_done(struct apus_dp_window *w, apus_seq s
 		settle(w, 0, 0, APUS_DP_RANGE_IRRELEVANT);
 }
 
+APUS_ALWAYS_INLINE void apus_dp_window_done_run(struct apus_dp_window *w, apus_seq first,
+						apus_seq last, apus_seq jump_end)
+{
+	apus_dp_window_done(w, first);
+	if (last == first)
+		return;
+	if (jump_end && w->reliable)
+		w->jump_end = jump_end;
+	w->next = last;
+	apus_dp_window_done(w, last);
+}
+
 bool apus_dp_window_hold(struct apus_dp_window *w, apus_seq seq, struct apus_dp_held_link *held)
 {
 	*held = (struct apus_dp_held_link){.seq = seq};

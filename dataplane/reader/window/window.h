@@ -117,6 +117,21 @@ void apus_dp_window_deny(struct apus_dp_window *w, apus_seq seq);
  *  wanted again. Only for a number check() called new, or take() returned. */
 void apus_dp_window_done(struct apus_dp_window *w, apus_seq seq);
 
+/** If `seq` is new and in order, so are the numbers that follow it up to this one, exclusive. */
+static inline apus_seq apus_dp_window_run_end(const struct apus_dp_window *w, apus_seq seq)
+{
+	const struct apus_dp_range *r = w->ahead.first;
+
+	if (r && r->end <= seq) /* a best-effort window keeps the GAP in front of the sample */
+		r = r->next;
+	return r ? r->first : APUS_DP_SEQ_MAX + 1;
+}
+
+/** done() for the samples from `first` to `last`, which is below run_end(). Other numbers between them are
+ *  irrelevant. jump_end: the sample that follows the last such number; 0: there is none. */
+void apus_dp_window_done_run(struct apus_dp_window *w, apus_seq first, apus_seq last,
+			     apus_seq jump_end);
+
 /** The sample has come and is of no use: it is settled, but is no proof that its number exists, for whoever forges
  *  numbers sends such samples. Reliable; only for a number check() called new, or take() returned. */
 void apus_dp_window_reject(struct apus_dp_window *w, apus_seq seq);

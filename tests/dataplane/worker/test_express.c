@@ -107,10 +107,9 @@ static int take_some(uint32_t max, apus_seq *seqs_out)
 	int n;
 
 	begin_turn(r->worker);
-	n = r->inbox.history.first == APUS_DP_NONE ? (int)apus_dp_worker_receive_into(r, s, max)
-						   : 0;
-	if (n == 0)
-		n = apus_dp_reader_access_where(r, NULL, NULL, true, pair.now, s, max);
+	if (r->inbox.history.first == APUS_DP_NONE)
+		apus_dp_worker_receive_for(r, apus_quick_mono(&r->worker->clock));
+	n = apus_dp_reader_access_where(r, NULL, NULL, true, pair.now, s, max);
 	for (int i = 0; i < n; i++) {
 		seqs_out[i] = s[i].info.seq;
 		check_and_return(&s[i], n - 1 - i);
@@ -149,7 +148,6 @@ static void newest_after_losses(bool keyless)
 	}
 	assert_int_equal(pair.a_to_b.sent - sent, SAMPLES - 1);
 	assert_true(on_credit > SAMPLES * 9 / 10);
-	assert_true(apus_counter_get(&ends.reader->counters.express) > SAMPLES / 2);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.heartbeats) < SAMPLES / 100,
 			 keyless);
 	close_pair();
@@ -522,7 +520,6 @@ static void stream(bool reliable, uint32_t depth, int32_t burst, uint32_t max)
 	assert_int_equal(last, SAMPLES);
 	assert_int_equal(taken + lost_on_the_way(ends.reader), SAMPLES);
 	assert_int_equal(apus_counter_get(&ends.reader->counters.delivered), taken);
-	assert_in_range(apus_counter_get(&ends.reader->counters.express), SAMPLES / 4, taken - 1);
 	assert_int_equal(ends.reader->inbox.history.loan_count, 0);
 	close_pair();
 }
@@ -579,7 +576,10 @@ static void take_bursts(bool by_instance, bool has_lane)
 		for (int i = 0; i <= round % 16; i++)
 			write_one(++x);
 		begin_turn(r->worker);
-		n = has_lane ? (int)apus_dp_worker_receive_into(r, s, 16) : 0;
+		if (has_lane)
+			apus_dp_worker_receive_for(r, pair.now);
+		n = apus_dp_reader_take(r, pair.now, s, 16);
+		assert_int_equal(n > 0, has_lane);
 		check_take(s, n, by_instance);
 		taken += n > 0 ? n : 0;
 		apus_dp_worker_poll(r->worker, pair.now);
@@ -592,7 +592,6 @@ static void take_bursts(bool by_instance, bool has_lane)
 		assert_int_equal(taken, x);
 		wire_run(&pair, 10 * APUS_NS_PER_MS);
 	}
-	assert_int_equal(apus_counter_get(&r->counters.express) > 0, has_lane);
 	close_pair();
 }
 
@@ -618,7 +617,6 @@ static void a_burst_passes_no_history_that_keeps_the_last(void **state)
 		assert_int_equal(take_one(), x);
 		wire_run(&pair, 10 * APUS_NS_PER_MS);
 	}
-	assert_true(apus_counter_get(&ends.reader->counters.express) > 0);
 	for (int32_t x = 11; x <= 15; x++)
 		write_one(x);
 	assert_int_equal(take_some(16, seqs), 2);

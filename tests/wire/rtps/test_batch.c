@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 
-#include "wire/rtps/batch.h"
+#include "tests/wire/rtps/unbatch.h"
 
 struct datagram {
 	struct apus_wire_builder b;

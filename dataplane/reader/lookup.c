@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finding the instances of a run; see lookup.h. */
+#include "dataplane/reader/lookup.h"
+
+#define NONE APUS_DP_NONE
+
+/* A key that needs memory to extract. A long key is searched at once, because its words do not identify
+ * it. Its instance counts only if no earlier sample of the run can evict that instance. */
+static APUS_NOINLINE void extract_any_key(const struct apus_dp_reader *r,
+					  const struct apus_wire_sample *sample,
+					  struct apus_dp_lookup *l)
+{
+	const struct apus_dp_instances *t = &r->inbox.history.instances;
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	const int bytes = apus_wire_key_path_extract(&r->key_path, r->plan, sample->payload,
+						     sample->payload_bytes, key);
+	const struct apus_dp_key k =
+		apus_dp_key_for(&t->keys, key, bytes < 0 ? 0 : (uint32_t)bytes, false);
+	const uint32_t idx =
+		bytes > APUS_SHORT_KEY_BYTES ? apus_dp_keytable_search(&t->keys, k) : NONE;
+	const bool stays = idx != NONE && t->items[idx].state == APUS_STATE_ALIVE &&
+			   t->items[idx].writers && t->items[idx].epoch == t->epoch;
+
+	l->key_words = k.words;
+	l->key_bytes = k.bytes;
+	l->hash = k.hash;
+	l->instance_idx = stays ? idx : NONE;
+	apus_dp_keytable_prefetch(&t->keys, k.hash);
+}
+
+static APUS_ALWAYS_INLINE void extract_key(const struct apus_dp_reader *r,
+					   const struct apus_wire_sample *sample,
+					   struct apus_dp_lookup *l)
+{
+	const struct apus_dp_keytable *keys = &r->inbox.history.instances.keys;
+	struct apus_key_words words;
+	const int bytes = apus_wire_key_path_short(&r->key_path, sample->payload,
+						   sample->payload_bytes, &words);
+
+	if (APUS_UNLIKELY(bytes <= 0 || bytes > APUS_SHORT_KEY_BYTES)) {
+		extract_any_key(r, sample, l);
+		return;
+	}
+	l->key_words = words;
+	l->key_bytes = (uint32_t)bytes;
+	l->hash = apus_key_hash(NULL, (size_t)bytes, words, keys->seed);
+	apus_dp_keytable_prefetch(keys, l->hash);
+}
+
+APUS_NOINLINE void apus_dp_lookup_run(const struct apus_dp_reader *r,
+				      const struct apus_wire_sample *samples, size_t count,
+				      uint64_t skipped, struct apus_dp_lookup *restrict out)
+{
+	const struct apus_dp_keytable *keys = &r->inbox.history.instances.keys;
+
+	for (struct apus_dp_lookup *l = out; l < out + count; l++, samples++, skipped >>= 1) {
+		if (APUS_UNLIKELY(skipped & 1))
+			*l = (struct apus_dp_lookup){.instance_idx = NONE};
+		else
+			extract_key(r, samples, l);
+	}
+	for (struct apus_dp_lookup *l = out; l < out + count; l++)
+		if (APUS_LIKELY(apus_dp_lookup_has_key(l)))
+			l->instance_idx = apus_dp_keytable_prefetch_line(keys, l->hash);
+}
+
+void apus_dp_lookup_prefetch_cold(const struct apus_dp_inbox *inbox,
+				  const struct apus_dp_lookup *lookups, size_t count)
+{
+	const struct apus_dp_history *h = &inbox->history;
+	const struct apus_dp_instances *t = &h->instances;
+	const struct apus_dp_lookup *l;
+
+	for (l = lookups; l < lookups + count; l++)
+		if (l->instance_idx != NONE)
+			__builtin_prefetch(&t->cold[l->instance_idx].kept);
+	for (l = lookups; inbox->options.last_value && l < lookups + count; l++)
+		if (l->instance_idx != NONE && t->items[l->instance_idx].has_cold &&
+		    t->cold[l->instance_idx].kept != NONE)
+			apus_prefetch(&h->entries[t->cold[l->instance_idx].kept],
+				      sizeof(*h->entries));
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The stages of a run (run.h) that find its instances: all keys, then all buckets, then all instances. */
+#ifndef APUS_DATAPLANE_READER_LOOKUP_H
+#define APUS_DATAPLANE_READER_LOOKUP_H
+
+#include "dataplane/reader/reader.h"
+#include "wire/rtps/batch.h"
+
+/** The key of a sample, and its probable instance. */
+struct apus_dp_lookup {
+	struct apus_key_words key_words;
+	uint32_t key_bytes; /* 0: the key is not known */
+	uint32_t hash;
+	uint32_t instance_idx; /* or APUS_DP_NONE */
+};
+
+/** Looks the samples up, and begins to fetch their instances. `skipped` has a bit for each that needs none. */
+void apus_dp_lookup_run(const struct apus_dp_reader *r, const struct apus_wire_sample *samples,
+			size_t count, uint64_t skipped, struct apus_dp_lookup *out);
+/** Fetches the cold parts of those instances, and then their last values. */
+void apus_dp_lookup_prefetch_cold(const struct apus_dp_inbox *inbox,
+				  const struct apus_dp_lookup *lookups, size_t count);
+
+/** True if `key_words` hold the whole key. */
+static inline bool apus_dp_lookup_has_key(const struct apus_dp_lookup *l)
+{
+	return l->key_bytes - 1 < APUS_SHORT_KEY_BYTES;
+}
+
+/** The instance of a sample. NULL if the lookup has not found it, although it may exist by now. */
+static APUS_ALWAYS_INLINE struct apus_dp_instance *
+apus_dp_lookup_instance(const struct apus_dp_instances *t, const struct apus_dp_lookup *l)
+{
+	if (APUS_UNLIKELY(l->instance_idx == APUS_DP_NONE) ||
+	    APUS_UNLIKELY(!apus_dp_key_line_has((const void *)&t->items[l->instance_idx],
+						l->key_words, l->key_bytes)))
+		return NULL;
+	return &t->items[l->instance_idx];
+}
+
+#endif
