@@ -71,6 +71,38 @@ APUS_API int apus_store_set_answers(struct apus_participant *participant,
 APUS_API int apus_store_suspend(struct apus_participant *participant, void (*wait)(void *user),
 				void *user);
 
+/* ---- key hashes ---- */
+
+/** Computes the `hash` of apus_raw_key() alone, which is several times faster. */
+struct apus_key_hasher;
+
+/** Borrows a keyed type. Returns 0, APUS_EINVAL, APUS_ELIMIT (the key exceeds 1,024 bytes) or APUS_ENOMEM.
+ *  Any thread. */
+APUS_API int apus_key_hasher_create(const struct apus_type *type,
+				    struct apus_key_hasher **hasher_out);
+/** Frees a hasher that no thread uses. NULL is allowed. */
+APUS_API void apus_key_hasher_destroy(struct apus_key_hasher *hasher);
+/** Returns 0 or an error of apus_raw_key(). Any thread; does not block or allocate. */
+APUS_API int apus_key_hasher_hash(const struct apus_key_hasher *hasher,
+				  const struct apus_raw_sample *sample,
+				  uint8_t hash_out[APUS_KEY_HASH_BYTES]);
+
+/* ---- counters ---- */
+
+/** The counters whose names start with "store.". */
+enum apus_store_counter {
+	APUS_STORE_CAUGHT_UP,
+	APUS_STORE_PEERS,
+	APUS_STORE_DAMAGED,
+	APUS_STORE_DIFFERENCES,
+	APUS_STORE_WAL_BYTES,
+};
+
+/** Sets a counter. The participant reports these counters from the first call on. Returns 0 or APUS_EINVAL.
+ *  One thread at a time; does not block. */
+APUS_API int apus_store_set_counter(struct apus_participant *participant,
+				    enum apus_store_counter counter, uint64_t value);
+
 /* ---- feeds ---- */
 
 /** How many other writers of its instance a stored value can name. */
@@ -138,7 +170,8 @@ struct apus_feed_range {
  * Fails with APUS_EAGAIN until the answer is whole, APUS_ENOTSUP for a reader before 0.5 or of another
  * vendor, APUS_EINVAL, APUS_ENOMEM or APUS_ECLOSED. Does not block. One thread for each feed.
  */
-APUS_API int apus_feed_holdings(struct apus_writer *feed, const struct apus_feed_range **ranges_out);
+APUS_API int apus_feed_holdings(struct apus_writer *feed,
+				const struct apus_feed_range **ranges_out);
 
 /** The most writers that a request names. apus_feed_holdings() gives all. */
 #define APUS_FEED_REQUEST_WRITERS 160

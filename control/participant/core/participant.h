@@ -43,6 +43,9 @@ struct apus_participant {
 	int netwatch_fd; /* tells that interfaces may have changed; -1: the kernel refused */
 	struct apus_sec *security; /* NULL: DDS Security is off */
 
+	/* By enum apus_store_counter. Only the caller of apus_store_set_counter() writes them. */
+	struct apus_counter store_counters[5], store_updates;
+
 	struct apus_budget budget;
 	/* The part of `budget` that the readers' arenas of values take. */
 	struct apus_budget value_budget;

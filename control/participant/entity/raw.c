@@ -14,6 +14,7 @@
 
 #include <apus/raw.h>
 #include <apus/status.h>
+#include <apus/store.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -293,6 +294,47 @@ int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *samp
 				 ? &note
 				 : sample,
 			 &marks);
+}
+
+struct apus_key_hasher {
+	struct apus_wire_keyplan plan;
+};
+
+int apus_key_hasher_create(const struct apus_type *type, struct apus_key_hasher **hasher_out)
+{
+	struct apus_key_hasher hasher;
+	const int rc = apus_wire_keyplan_init(&hasher.plan, type, KEY_BYTES_MAX);
+
+	if (rc != 0)
+		return rc;
+	if (!hasher_out || hasher.plan.max_bytes == 0)
+		return apus_fail_argument();
+	*hasher_out = malloc(sizeof(hasher));
+	if (!*hasher_out)
+		return APUS_ENOMEM;
+	**hasher_out = hasher;
+	return 0;
+}
+
+void apus_key_hasher_destroy(struct apus_key_hasher *hasher)
+{
+	free(hasher);
+}
+
+int apus_key_hasher_hash(const struct apus_key_hasher *hasher, const struct apus_raw_sample *s,
+			 uint8_t hash_out[APUS_KEY_HASH_BYTES])
+{
+	uint8_t key[KEY_BYTES_MAX];
+	int bytes;
+
+	if (!hasher || !s || !s->payload || !hash_out)
+		return apus_fail_argument();
+	bytes = apus_wire_key_extract(&hasher->plan, s->payload, s->payload_bytes, s->key_only, key,
+				      sizeof(key));
+	if (bytes < 0)
+		return bytes;
+	apus_wire_key_hash(&hasher->plan, key, (size_t)bytes, hash_out);
+	return 0;
 }
 
 int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,

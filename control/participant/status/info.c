@@ -9,6 +9,8 @@
 #include "control/graph/visit.h"
 #include "dataplane/io/relay/relay.h"
 
+#include <apus/store.h>
+
 #include <arpa/inet.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -260,6 +262,14 @@ static const struct named security_gauges[] = {
 	COUNTER(apus_sec_time_left, grant, "security.seconds_left.grant"),
 	COUNTER(apus_sec_time_left, ca, "security.seconds_left.ca"),
 	COUNTER(apus_sec_time_left, crl, "security.seconds_left.crl"),
+};
+
+static const struct named store_counters[] = {
+	COUNTER(apus_participant, store_counters[APUS_STORE_CAUGHT_UP], "store.caught_up"),
+	COUNTER(apus_participant, store_counters[APUS_STORE_PEERS], "store.peers"),
+	COUNTER(apus_participant, store_counters[APUS_STORE_DAMAGED], "store.damaged"),
+	COUNTER(apus_participant, store_counters[APUS_STORE_DIFFERENCES], "store.differences"),
+	COUNTER(apus_participant, store_counters[APUS_STORE_WAL_BYTES], "store.wal_bytes"),
 };
 
 static const struct named graph_counters[] = {
@@ -519,6 +529,19 @@ int apus_ctl_domain_visit_port(const struct apus_dp_plugin *plugin, struct apus_
 	return (int)n;
 }
 
+int apus_store_set_counter(struct apus_participant *participant, enum apus_store_counter counter,
+			   uint64_t value)
+{
+	struct apus_counter *c;
+
+	if (!participant || (size_t)counter >= sizeof(participant->store_counters) / sizeof(*c))
+		return apus_fail_argument();
+	c = &participant->store_counters[counter];
+	apus_counter_add(c, value - apus_counter_get(c));
+	apus_counter_add(&participant->store_updates, 1);
+	return 0;
+}
+
 int apus_visit_stats(struct apus_participant *participant,
 		     void (*visit)(const struct apus_stat *, void *), void *user)
 {
@@ -565,6 +588,7 @@ int apus_visit_stats(struct apus_participant *participant,
 	n += REPORT(net_counters, &one, 1);
 	one = p;
 	n += REPORT(memory_counters, &one, 1);
+	n += apus_counter_get(&p->store_updates) ? REPORT(store_counters, &one, 1) : 0;
 	one = &p->shm_status->counters;
 	n += REPORT(shm_counters, &one, 1);
 	if (p->control->config.queue->kind == APUS_DP_QUEUE_WORKER) {
