@@ -3,3 +3,4 @@
 tap_sources = files('catalog.c', 'origins.c', 'ros.c', 'sequencer.c', 'stream.c', 'tap.c')
 command_sources += tap_sources + files('archive.c', 'backlog.c', 'cmd_record.c', 'steady.c', 'words.c')
 command_deps += mcap_dep
+command_sources += files('change_json.c')

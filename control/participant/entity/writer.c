@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and deletes writers: in the graph, in discovery and in the data plane. */
 #include "base/error.h"
+#include "base/stream_guid.h"
 #include "base/log.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/durability/durability.h"
@@ -24,9 +25,6 @@
 #include <apus/raw.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 			     const struct apus_endpoint_options *o, const struct apus_qos *qos,
@@ -101,19 +99,6 @@ static bool needs_write_ring(const struct apus_participant *p, const struct apus
 	       !(group && (group->coherent_access || group->ordered_access));
 }
 
-/* Stores and saved positions depend on this hash. */
-static struct apus_guid stream_guid(const char *topic, const char *name)
-{
-	XXH128_canonical_t hash;
-	struct apus_guid guid;
-
-	XXH128_canonicalFromHash(&hash, XXH3_128bits_withSeed(name, strlen(name),
-							      XXH3_64bits(topic, strlen(topic))));
-	memcpy(&guid, &hash, sizeof(guid));
-	guid.bytes[15] = APUS_STREAM_KIND;
-	return guid;
-}
-
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_endpoint_options *o, const struct apus_qos *qos,
 			  struct apus_ctl_writer_purpose purpose)
@@ -125,7 +110,7 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 	int rc;
 
 	if (purpose.stream) {
-		c.stream = stream_guid(o->topic, purpose.stream);
+		c.stream = apus_stream_guid(o->topic, purpose.stream);
 		w->answers = calloc(1, sizeof(*w->answers));
 		if (!w->answers)
 			return APUS_ENOMEM;
