@@ -5,8 +5,13 @@ test('record_raw', executable('test_raw', 'test_raw.c', dependencies: [apus_dep,
   suite: 'unit', timeout: 120)
 test('record_order', executable('test_order', 'test_order.c', '../../tools/record/sequencer.c',
   '../../tools/record/steady.c', include_directories: root, dependencies: cmocka), suite: 'unit')
+test('record_database', executable('test_database', 'test_database.c',
+  objects: apus.extract_objects(store_sources, tap_sources, 'common/display.c', 'common/session.c', 'common/terminal.c'),
+  include_directories: root, dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_dep, cmocka],
+  link_with: [json_lib, words_lib]), suite: ['unit', 'slow'], timeout: 400)
+test('record_store_releases', find_program('test_store_releases.py'), args: [apus], suite: 'releases', timeout: 900)
 # The commands, each test with a DDS domain of its own.
-foreach name : ['bags', 'failover', 'observe', 'oracles', 'recording', 'resume', 'store', 'store_model']
+foreach name : ['bags', 'failover', 'observe', 'oracles', 'recording', 'resume', 'store', 'store_disk', 'store_model', 'store_peers']
   test('record_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit',
     timeout: 180)
 endforeach

@@ -19,7 +19,7 @@ def start(rig, name, *words):
 
 
 def holds(rig, count, name="store.db"):
-    wait_for(lambda: ask(rig, "SELECT count(*) FROM samples", name) == count, f"{count} rows in {name}")
+    wait_for(lambda: stored_count(rig, name) == count, f"{count} rows in {name}")
 
 
 def test_a_standby_is_kept_and_shown_once_it_owns(rig):

@@ -8,7 +8,7 @@ import threading
 
 from rig import equal, main, shape, wait_for
 from test_recording import QUOTE, quote
-from test_store import BRIEF_LEASE, LOG, PERSISTENT, ROUTES, alive, ask, start_store, stored_count
+from test_store import BRIEF_LEASE, LOG, PERSISTENT, ROUTES, alive, start_store, stored_count
 
 
 def stream(rig, first, count, *words, qos=LOG, topic="Square", readers=1):
@@ -174,8 +174,9 @@ def test_a_start_from_a_time(rig):
     start_store(rig)
     stream(rig, 0, 5).wait()
     stream(rig, 5, 2500).wait()
-    time_ns = ask(rig, "SELECT source_time FROM samples WHERE seq = 2100")
-    first = ask(rig, f"SELECT count(*) FROM samples WHERE source_time < {time_ns}")
+    times = [line["source_time"] for line in rig.run("store", "--db", "store.db", "--print").lines()]
+    time_ns = times[2104]
+    first = sum(time < time_ns for time in times)
     subs = [resume(rig, "--since", time_ns, "--count", 2).wait() for _ in range(2)]
     equal(numbers(*subs), list(range(first, first + 4)))
     equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", "--since", "2001-02-03T04:05:06Z").wait()), [0])
@@ -202,10 +203,10 @@ def test_a_position_that_has_aged_out(rig):
 
 def test_retention_by_size(rig):
     store = start_store(rig, "--max-size", "1M")
-    stream(rig, 0, 20000, qos=LOG + ",max_samples=1000").wait()
+    stream(rig, 0, 50000, qos=LOG + ",max_samples=1000").wait()
     kept = stored_count(rig)
-    assert 3000 < kept < 10000, kept
-    equal(numbers(resume(rig, "--count", kept).wait()), list(range(20000 - kept, 20000)))
+    assert 3000 < kept < 2**20 / 24, kept
+    equal(numbers(resume(rig, "--count", kept).wait()), list(range(50000 - kept, 50000)))
     store.stop()
     assert (rig.dir / "store.db").stat().st_size < 1.3 * 2**20
 

@@ -6,6 +6,7 @@ To show that a reader gets nothing more, a test lets a later reader be served an
 """
 
 import contextlib
+import ctypes
 import json
 import re
 import shutil
@@ -243,8 +244,27 @@ def ask(rig, sql, name="store.db"):
         return db.execute(sql).fetchone()[0]
 
 
-def stored_count(rig):
-    return ask(rig, "SELECT count(*) FROM samples")
+def stored_count(rig, name="store.db"):
+    return ask(rig, "SELECT (SELECT count(*) FROM samples) + coalesce(sum(count), 0) FROM blocks", name)
+
+
+def checksum(*values):
+    """That of a table row, as docs/internals/stores.md defines it."""
+    xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed
+    xxh3.argtypes, xxh3.restype = (ctypes.c_char_p, ctypes.c_size_t, ctypes.c_int64), ctypes.c_int64
+    total = 0
+    for value in values:
+        data = value.to_bytes(8, "little", signed=True) if isinstance(value, int) else value or b""
+        total = xxh3(data, len(data), total + {int: 1, bytes: 4, type(None): 5}[type(value)])
+    return total
+
+
+def put_clock_ahead(rig, name="store.db"):
+    """Makes the source times of a stopped store's values an hour later."""
+    with contextlib.closing(sqlite3.connect(rig.dir / name)) as db, db:
+        db.execute("UPDATE samples SET source_time = source_time + 3600000000000")
+        for row in db.execute("SELECT * FROM samples").fetchall():
+            db.execute("UPDATE samples SET checksum = ? WHERE id = ?", (checksum(*row[:-2]), row[0]))
 
 
 def test_nothing_is_acknowledged_while_another_program_has_the_lock(rig):
@@ -270,7 +290,7 @@ def test_a_backup_under_traffic(rig):
     rig.run("store", "--db", "store.db", "--backup", "copy.db")
     equal((rig.dir / "copy.db").stat().st_mode & 0o777, 0o600)
     writer.kill()
-    assert ask(rig, "SELECT count(*) >= 1000 AND count(*) = (SELECT heard_seq FROM writers) FROM samples", "copy.db")
+    assert 1000 <= stored_count(rig, "copy.db") == ask(rig, "SELECT heard_seq FROM writers", "copy.db")
     assert "exists" in rig.run("store", "--db", "store.db", "--backup", "copy.db", code=3).err
     rig.start("store", "--db", "copy.db").says("serving")
 
@@ -325,8 +345,7 @@ def test_a_value_from_a_clock_that_was_ahead_is_replaced(rig):
     store = start_store(rig)
     rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
     store.stop()
-    with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db, db:
-        db.execute("UPDATE samples SET source_time = source_time + 3600000000000")
+    put_clock_ahead(rig)
     writer = rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 2)).says("finds no store")
     start_store(rig)
     wait_for(lambda: ask(rig, "SELECT count(*) FROM writers") == 2, "history")

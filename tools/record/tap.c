@@ -375,6 +375,9 @@ static bool take_original(struct subscription *sub, struct source *s,
 		return tag || !s->is_of_store;
 	original.writer = id.guid;
 	original.seq = id.seq;
+	if (!s->is_of_store && s->number_offset == id.seq - sample->seq)
+		s->in_step_seq = id.seq;
+	s->number_offset = id.seq - sample->seq;
 	if (sub->stream.qos.reliability != s->stream.qos.reliability)
 		return true;
 	if (!handler->on_original)

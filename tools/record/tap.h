@@ -41,6 +41,8 @@ struct source {
 	int64_t skipped_to;  /**< the writer has nothing between this change and the previous one */
 	void *user;          /**< the command's */
 	struct source *next; /**< all sources, the newest first */
+	int64_t number_offset; /**< a stream's number minus its writer's own, at the last change */
+	int64_t in_step_seq;   /**< the writer has not skipped ahead in front of this number */
 	/* Private. */
 	struct sequencer sequencer;
 	struct recorded_origin *recorded;

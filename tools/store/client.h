@@ -110,9 +110,9 @@ struct client {
 	/* log.c */
 	struct apus_feed_request *request;
 	bool has_sought;
-	bool owes_end;       /**< APUS_FEED_CAUGHT_UP is due */
-	int64_t reported_id; /**< reports_end() has covered the origins that end up to here */
-	int64_t removed_id;  /**< of the file, when the reader was last told */
+	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
+	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
+	int64_t removed_rows; /**< of the file, when the reader was last told */
 };
 
 /** True if the reader's QoS matches the shelf's. A reader of another type never matches, but a program
@@ -123,9 +123,11 @@ bool client_suits(const struct client *c, const struct shelf *shelf);
 struct cursor {
 	struct apus_guid origin;
 	int64_t seq;
-	bool has_begun;   /**< the origins that precede it have been sent */
-	bool was_standby; /**< the last row had ROW_STANDBY */
-	uint32_t survey;  /**< the last in which reports.c has checked the origin's order */
+	int64_t sound_seq; /**< no value up to here is missing, */
+	uint64_t damages;  /**< as of this count of the file */
+	bool has_begun;    /**< the origins that precede it have been sent */
+	bool was_standby;  /**< the last row had ROW_STANDBY */
+	uint32_t survey;   /**< the last in which reports.c has checked the origin's order */
 	struct apus_range covered; /**< see APUS_FEED_COVERED */
 };
 

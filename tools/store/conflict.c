@@ -8,21 +8,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define READ_AHEAD   1024
-#define HEADER_BYTES 4
-
-/* Routes differ in their padding, which the encapsulation header counts. The store rewrites keys. */
-static uint32_t content_hash(const struct apus_raw_sample *c)
-{
-	const uint8_t *payload = c->payload;
-	size_t bytes = c->key_only ? 0 : c->payload_bytes;
-
-	while (bytes > HEADER_BYTES && payload[bytes - 1] == 0)
-		bytes--;
-	if (bytes <= HEADER_BYTES)
-		return 1U + c->kind;
-	return (uint32_t)XXH3_64bits(payload + HEADER_BYTES, bytes - HEADER_BYTES) | 8;
-}
+#define READ_AHEAD 1024
 
 struct search {
 	uint64_t *table;
@@ -39,7 +25,7 @@ static uint64_t *entry_of(const struct search *s, int64_t seq)
 static uint64_t value_of(const struct search *s, const struct apus_raw_sample *c)
 {
 	return (s->base + (uint64_t)c->seq) / STORE_RECENT << 33 | UINT64_C(1) << 32 |
-	       content_hash(c);
+	       database_hash(c);
 }
 
 static bool remember(void *user, const struct row *row)
@@ -49,7 +35,7 @@ static bool remember(void *user, const struct row *row)
 
 	if (ahead >= 0 && ahead <= READ_AHEAD)
 		*entry_of(s, row->sample.seq) = value_of(s, &row->sample);
-	return ahead != READ_AHEAD;
+	return ahead < READ_AHEAD;
 }
 
 bool conflict_find(struct store *store, struct origin *o, const struct apus_raw_sample *change,
@@ -68,8 +54,7 @@ bool conflict_find(struct store *store, struct origin *o, const struct apus_raw_
 		return o->first_hash != (uint32_t)value;
 	}
 	if (*entry >> 32 != value >> 32 && is_held && change->seq > o->removed_seq)
-		database_visit_span(d, o, database_span_above(d, o, change->seq - 1), change->seq,
-				    remember, &s);
+		database_visit_log(d, o, change->seq, remember, &s);
 	if (*entry >> 32 != value >> 32)
 		*entry = value;
 	return *entry != value;

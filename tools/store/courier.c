@@ -301,7 +301,7 @@ static void begin_round(struct client *c)
 	c->due_ns = INT64_MAX;
 	c->due_id = c->resumes ? 0 : INT64_MAX;
 	c->is_urgent = c->is_notice = c->has_sought = c->must_restart = false;
-	c->removed_id = c->reported_id = 0;
+	c->removed_rows = c->reported_id = 0;
 	open_round(c);
 }
 
@@ -496,8 +496,11 @@ int64_t courier_poll(struct store *store)
 			else
 				begin_repeats(c);
 		}
-		for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++)
+		for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++) {
 			due_ns = step(c);
+			if (c->phase != IDLE && due_ns != INT64_MAX)
+				intake_interpose(store);
+		}
 		if (c->is_asking)
 			publish_served(c);
 		next_ns = due_ns < next_ns ? due_ns : next_ns;

@@ -5,11 +5,11 @@
 
 #include "tools/store/store.h"
 
-/** One step for one reader reads at most so much, and then commits and other readers have their turn. */
+/** One step for one reader reads about so much, and then commits have their turn. */
 #define STEP_ROWS  1024
 #define STEP_BYTES ((size_t)1 << 20)
-/** Steps for one reader between two commits. A reader must be able to gain on the writers. */
-#define STEPS_MAX 16
+/** Steps for one reader, before the next has its turn. */
+#define STEPS_MAX 4
 /** A feed that has not matched by then is deleted. */
 #define MATCH_NS (5000 * NS_PER_MS)
 

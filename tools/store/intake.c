@@ -9,11 +9,16 @@
 
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/store/feed.h"
+#include "tools/store/mirror.h"
 
 /* Beyond this, reliable writers wait and best-effort samples are lost. */
 #define QUEUE_BYTES ((size_t)16 << 20)
 /* A writer that leaves in order has served every reader that it had time to discover. */
 #define DISCOVERY_SKEW_NS (50 * NS_PER_MS)
+/* For this long after a commit, the steps of feeds are about as short as a sync. */
+#define BUSY_NS           (1000 * NS_PER_MS)
+#define BUSY_ROWS         128
 #define MAINTAIN_NS       (500 * NS_PER_MS)
 #define MAINTAIN_ROWS     4096
 #define FORGET_SOURCE_NS  (10000 * NS_PER_MS)
@@ -28,6 +33,7 @@ void intake_on_sample(void *user, struct source *source, const struct apus_raw_s
 void intake_on_original(void *user, struct source *source, const struct apus_raw_sample *sample,
 			unsigned tag)
 {
+	tag |= sample->seq == source->in_step_seq ? INTAKE_IN_STEP : 0;
 	queue_push(&((struct store *)user)->incoming, &(struct queued){*sample, source, tag});
 }
 
@@ -97,6 +103,7 @@ static void maintain(struct store *store)
 	const int64_t added = d->last_id - store->maintained_id;
 	const bool is_behind = database_expire(d, wall_now_ns(), MAINTAIN_ROWS + 2 * added);
 
+	health_note_contact(store);
 	store->maintained_id = d->last_id;
 	store->maintain_ns = session_deadline(is_behind ? 0 : MAINTAIN_NS);
 	tap_lock(store->tap);
@@ -110,6 +117,8 @@ static void maintain(struct store *store)
 
 static bool commit_group(struct store *store, bool maintains)
 {
+	const int64_t last_id = store->database.last_id;
+	const struct shelf *damaged;
 	struct queued item;
 
 	if (!database_begin(&store->database))
@@ -122,6 +131,12 @@ static bool commit_group(struct store *store, bool maintains)
 			keeper_end(store, item.source, item.detail);
 	}
 	keeper_save(store);
+	if (store->database.last_id > last_id) {
+		store->group_rows = store->database.last_id - last_id;
+		store->busy_until_ns = session_deadline(BUSY_NS);
+	}
+	if (store->database.damaged_id && (damaged = database_drop_damage(&store->database)))
+		mirror_refetch(store, damaged);
 	if (maintains || store->database.retention.bytes)
 		maintain(store);
 	return database_commit(&store->database);
@@ -130,7 +145,7 @@ static bool commit_group(struct store *store, bool maintains)
 int64_t intake_poll(struct store *store)
 {
 	const bool is_retry = !queue_is_empty(&store->group);
-	const bool maintains = session_now_ns() >= store->maintain_ns;
+	const bool maintains = session_now_ns() >= store->maintain_ns || store->database.damaged_id;
 
 	if (!is_retry)
 		take_group(store);
@@ -138,5 +153,24 @@ int64_t intake_poll(struct store *store)
 	    ((maintains || !queue_is_empty(&store->group)) && !commit_group(store, maintains)))
 		return 0;
 	tap_acknowledge(store->tap);
+	database_checkpoint(&store->database);
 	return is_retry ? 0 : store->maintain_ns;
+}
+
+uint32_t intake_step_rows(const struct store *store)
+{
+	return session_now_ns() < store->busy_until_ns ? BUSY_ROWS + 2 * (uint32_t)store->group_rows
+						       : STEP_ROWS;
+}
+
+void intake_interpose(struct store *store)
+{
+	bool waits;
+
+	tap_lock(store->tap);
+	waits = !queue_is_empty(&store->incoming);
+	tap_unlock(store->tap);
+	/* A group that is left over waits for another program's lock. */
+	if (waits && queue_is_empty(&store->group))
+		intake_poll(store);
 }

@@ -173,6 +173,25 @@ static void complete_key(struct database *d, const struct shelf *shelf, struct r
 		database_visit(d, latest->shelf, latest->id - 1, latest->id, take_key, k);
 }
 
+/* A whole sample of a known instance needs only the standard hash. */
+static bool find_known_instance(struct database *d, const struct writer_state *w, struct row *row)
+{
+	struct apus_raw_sample *c = &row->sample;
+	struct shelf *shelf = w->shelf;
+
+	if (!shelf->key_type) {
+		shelf->key_type = w->key_type;
+		apus_key_hasher_create(w->key_type, &shelf->hasher);
+	}
+	if (c->kind || c->key_only || !shelf->hasher || shelf->key_type != w->key_type ||
+	    apus_key_hasher_hash(shelf->hasher, c, row->instance) != 0 ||
+	    !database_latest(d, shelf, row->instance))
+		return false;
+	if (c->key_hash && memcmp(c->key_hash, row->instance, APUS_KEY_HASH_BYTES) == 0)
+		c->key_hash = NULL;
+	return true;
+}
+
 /* Sets the row's instance and alias. Returns false if the change does not name its instance. */
 static bool find_instance(struct database *d, const struct source *s, struct row *row,
 			  struct key_search *k)
@@ -181,6 +200,9 @@ static bool find_instance(struct database *d, const struct source *s, struct row
 	const uint8_t *hash = row->sample.key_hash;
 
 	k->type = s->stream.keyed ? w->key_type : NULL;
+	k->is_found = false;
+	if (k->type && find_known_instance(d, w, row))
+		return true;
 	take_key(k, row);
 	row->sample.key_hash = NULL;
 	if (!s->stream.keyed)
@@ -217,7 +239,8 @@ struct change {
 	const struct source *source;
 	struct origin *origin;
 	unsigned tag;
-	uint32_t depth; /* 0: it belongs to a log */
+	uint32_t depth;   /* 0: it belongs to a log */
+	int64_t from_seq; /* it settles the numbers from this one to its own */
 	struct row row;
 };
 
@@ -286,7 +309,12 @@ static bool put(struct store *store, struct change *change)
 		row_hide(row);
 	else if (is_known && !only_unregisters && !order_row(store, s, row))
 		return false;
-	database_put(&store->database, w->shelf, row, replaces_all ? 1 : depth);
+	if (depth)
+		database_put(&store->database, w->shelf, row, replaces_all ? 1 : depth);
+	else if (!change->depth || !database_holds(&store->database, change->origin, c->seq))
+		database_append(&store->database, w->shelf, change->origin, row, change->from_seq);
+	else
+		return false;
 	return true;
 }
 
@@ -296,11 +324,13 @@ static bool is_duplicate(struct store *store, const struct change *c)
 	const struct writer_state *w = c->source->user;
 	const int64_t seq = c->row.sample.seq;
 
-	if (!c->depth)
+	if (!c->depth || c->source->is_of_store)
 		return database_holds(&store->database, c->origin, seq);
-	if (c->source->is_of_store)
-		return seq <= c->origin->heard_seq;
-	return seq <= w->known_seq && !apus_guid_is_stream(&c->origin->guid);
+	if (seq > w->known_seq)
+		return false;
+	return apus_guid_is_stream(&c->origin->guid)
+		       ? database_holds(&store->database, c->origin, seq)
+		       : !database_has_lost(c->origin, seq);
 }
 
 static void reject(struct store *store, const struct source *s, int64_t seq)
@@ -312,6 +342,7 @@ static void reject(struct store *store, const struct source *s, int64_t seq)
 		"give a new run a new stream name",
 		s->is_of_store ? "another store" : "a writer", shown(s->stream.topic),
 		(long long)seq);
+	store->health.differences += s->is_of_store;
 	if (s->is_of_store)
 		return;
 	tap_lock(store->tap);
@@ -348,6 +379,36 @@ static void note_copied(struct store *store, const struct change *c)
 		raise_to(&((struct writer_state *)own->user)->known_seq, c->row.sample.seq);
 }
 
+/* True if no store needs the numbers that the sender has skipped in front of a change. */
+static bool is_explained(const struct change *c)
+{
+	const struct writer_state *w = c->source->user;
+
+	if (c->source->is_of_store)
+		return false;
+	/* A writer skips numbers of a log by its QoS, or sends them to a watch list only. */
+	if (!c->depth)
+		return log_of(c) == ROW_LOGGED ||
+		       c->source->stream.qos.reliability != APUS_RELIABLE;
+	/* It skips the values that it has replaced. Its history also lacks those that it has unregistered. */
+	return c->row.sample.source_time_ns >= w->appeared_wall_ns &&
+	       (c->tag & INTAKE_IN_STEP || !apus_guid_is_stream(&c->origin->guid));
+}
+
+/* A store of 0.4 does not say when it got a row. That was not before it first heard the origin. */
+static int64_t stored_time(const struct change *c)
+{
+	const struct writer_state *w = c->source->user;
+	const struct apus_raw_sample *sample = &c->row.sample;
+	int64_t time_ns = w->stored_ns;
+
+	if (!c->source->is_of_store)
+		return sample->reception_time_ns;
+	if (!time_ns && !__builtin_mul_overflow(c->origin->first_era, 1000, &time_ns))
+		raise_to(&time_ns, sample->source_time_ns);
+	return time_ns < sample->reception_time_ns ? time_ns : sample->reception_time_ns;
+}
+
 /* `previous` is the number that the same sender had before, or 0. */
 static void add(struct store *store, struct change *c, int64_t previous)
 {
@@ -355,21 +416,32 @@ static void add(struct store *store, struct change *c, int64_t previous)
 	struct database *d = &store->database;
 	const int64_t seq = c->row.sample.seq;
 	struct origin *o = c->origin;
-	/* No store can have what a writer has skipped by its QoS, or has sent to a watch list only. */
-	const bool is_explained =
-		!c->source->is_of_store && previous && previous < seq &&
-		(log_of(c) == ROW_LOGGED || c->source->stream.qos.reliability != APUS_RELIABLE);
+	const bool skips = previous && previous < seq - 1;
 
+	c->from_seq = skips && is_explained(c) ? previous + 1 : seq;
+	c->row.stored_ns = stored_time(c);
+	if (!c->depth && !c->source->is_of_store && c->from_seq - 1 > o->removed_seq &&
+	    !database_holds(d, o, c->from_seq - 1))
+		mirror_plan(store, w->shelf, d->last_id);
+	/* A damaged block may have spanned numbers that never had a sample. */
+	if (skips && !c->depth && log_of(c) == ROW_LOGGED && c->source->is_of_store)
+		database_clear_lost(o, previous + 1, seq);
+	/* Only another store's retention has removed this number. */
+	if (seq <= o->removed_seq)
+		o->removed_seq = seq - 1;
 	raise_to(&o->heard_seq, seq);
 	w->has_skipped = !put(store, c);
-	if (!c->depth && database_cover(d, o, is_explained ? previous + 1 : seq, seq) &&
-	    !c->source->is_of_store)
-		mirror_plan(store, w->shelf, d->last_id - 1);
+	if (c->depth && (w->has_skipped || c->row.log == ROW_VALUE))
+		database_settle(o, c->from_seq, seq);
+	else if (w->has_skipped)
+		database_cover(d, o, c->from_seq, seq);
 	if (w->has_skipped)
 		return;
 	if (!c->depth && seq < o->last_seq && (!w->late_seq || seq < w->late_seq))
 		w->late_seq = seq;
 	o->first_id = o->first_id ? o->first_id : c->row.id;
+	if (!o->first_value_id && c->row.log == ROW_VALUE)
+		o->first_value_id = c->row.id;
 	o->last_id = c->row.id;
 	raise_to(&o->last_seq, seq);
 	raise_to(&o->last_time_ns, c->row.sample.source_time_ns);
@@ -379,7 +451,7 @@ static void keep_change(struct store *store, struct change *c)
 {
 	struct apus_raw_sample *sample = &c->row.sample;
 	struct writer_state *w = c->source->user;
-	const int64_t previous = w->last.seq;
+	const int64_t previous = same_guid(&w->last.guid, &sample->writer) ? w->last.seq : 0;
 	bool is_held;
 
 	if (w->is_unsaved && !same_guid(&w->last.guid, &sample->writer))
@@ -418,6 +490,7 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	if (w->is_guess && w->key_type && !type_fits(w->key_type, sample))
 		w->key_type = NULL;
 	w->is_guess = false;
-	w->has_skipped |= !s->is_of_store && tag == APUS_FEED_LATER;
+	w->has_skipped |= !s->is_of_store && (tag & ~INTAKE_IN_STEP) == APUS_FEED_LATER;
 	keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
+	w->replaced.count = 0;
 }

@@ -148,9 +148,9 @@ static bool replay(struct client *c)
 		      mirror_safe_id(c->store, c->stream.topic) == 0 || !holdings_update(c));
 	if (c->is_held)
 		return false;
-	if (c->after_id && d->removed_id > c->removed_id && d->removed_id > c->after_id)
+	if (c->after_id && d->removed_rows != c->removed_rows)
 		survey(c, c->after_id, tell_removed);
-	c->removed_id = d->removed_id;
+	c->removed_rows = d->removed_rows;
 	if (!c->has_sought)
 		seek(c);
 	c->owes_end |= walk_shelf_from(c, d->shelves, c->after_id) != NULL;

@@ -19,6 +19,10 @@
 /* A store that does not keep a topic never answers, so the attempts get rarer, up to 17 minutes. */
 #define RETRY_NS      (1000 * NS_PER_MS)
 #define DOUBLINGS_MAX 10
+/* A store opens its feeds together, so the others follow this soon after the first. */
+#define FEEDS_NS (500 * NS_PER_MS)
+/* The precision of a copied row's age. */
+#define AGE_STEP_NS (100 * NS_PER_MS)
 
 /* The flags of a summary. */
 enum {
@@ -33,7 +37,7 @@ struct link {
 	struct feed feed;
 	int64_t retry_ns;
 	unsigned failures;
-	bool has_warned;
+	bool has_warned, has_heard;
 
 	/* Asking. */
 	bool is_due, is_fresh;
@@ -47,7 +51,9 @@ struct link {
 	int64_t flags, owed; /* of that summary; number 0: none is complete */
 	bool has_begun;
 	int64_t after_id, last_id; /* the rows up to after_id have been offered */
-	uint32_t step_rows;
+	int64_t compared_id;       /* the origins without later rows have had their digests sent */
+	int64_t stored_ns;         /* of the last MIRROR_STORED */
+	uint32_t rows_left;
 };
 
 struct peer {
@@ -56,6 +62,8 @@ struct peer {
 	bool has_left; /* under the tap's lock */
 	struct link *links;
 	struct shelf *linked; /* the last shelf that has been considered */
+	int64_t quiet_ns;     /* by then it has opened a feed for each of its shelves */
+	int64_t forgotten_ns; /* its MIRROR_FORGOTTEN; 0: none */
 };
 
 /* ---- stores ---- */
@@ -83,7 +91,8 @@ void mirror_on_store(struct store *store, const struct apus_graph_event *event)
 		complain("another store is not followed: no memory");
 		return;
 	}
-	*p = (struct peer){store->peers, event->participant->guid};
+	*p = (struct peer){store->peers, event->participant->guid,
+			   .quiet_ns = session_deadline(MATCH_NS)};
 	store->peers = p;
 }
 
@@ -92,7 +101,7 @@ static void free_peer(struct peer *p)
 	for (struct link *l; (l = p->links);) {
 		p->links = l->next;
 		feed_close(&l->feed);
-		free(l->summary.ranges);
+		summary_fini(&l->summary);
 		free(l);
 	}
 	free(p);
@@ -171,6 +180,47 @@ void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id
 	}
 }
 
+void mirror_refetch(struct store *store, const struct shelf *shelf)
+{
+	mirror_plan(store, shelf, 0);
+	for (struct peer *p = peers_of(store); p; p = p->next) {
+		for (struct link *l = p->links; l; l = l->next) {
+			if (l->shelf->place == shelf->place) {
+				l->is_fresh = true;
+				l->awaited = 0;
+			}
+		}
+	}
+}
+
+/* True if another store has a feed for this one whose first note is yet to come. */
+static bool awaits_feed(struct store *store)
+{
+	bool awaits = false;
+
+	tap_lock(store->tap);
+	for (const struct source *s = tap_sources(store->tap); s && !awaits; s = s->next)
+		awaits = s->is_of_store && !s->ended &&
+			 !(s->user && ((struct writer_state *)s->user)->shelf);
+	tap_unlock(store->tap);
+	return awaits;
+}
+
+/* A store that does not keep a topic never answers for it. */
+struct mirror_state mirror_state(struct store *store)
+{
+	struct mirror_state state = {0};
+
+	for (struct peer *p = peers_of(store); p; p = p->next, state.peer_count++) {
+		if (p->quiet_ns && session_now_ns() >= p->quiet_ns && !awaits_feed(store))
+			p->quiet_ns = 0;
+		state.is_behind |= p->quiet_ns != 0;
+		for (const struct link *l = p->links; l; l = l->next)
+			state.is_behind |= l->is_fresh && (l->has_heard || !l->failures);
+	}
+	return state;
+}
+
 int64_t mirror_safe_id(struct store *store, const char *topic)
 {
 	int64_t id = INT64_MAX;
@@ -192,6 +242,7 @@ static void send_number(struct link *l, unsigned tag, int64_t number)
 static void ask(struct store *store, struct link *l, unsigned flags)
 {
 	send_number(l, MIRROR_BEGIN, 1 + (flags | (l->is_fresh ? IS_FRESH : 0)));
+	send_number(l, MIRROR_FORGOTTEN, 1 + store->database.file.forgotten_ns / 1000);
 	summary_send(&store->database, l->shelf, &l->feed);
 	l->awaited = ++store->exchanges;
 	send_number(l, MIRROR_END, l->awaited);
@@ -217,41 +268,80 @@ static void take_done(struct store *store, struct peer *p, int64_t number)
 	}
 }
 
+static int64_t time_of(const struct apus_raw_sample *note)
+{
+	return note->seq < INT64_MAX / 1000 ? note->seq * 1000 : INT64_MAX;
+}
+
+static void take_note(struct store *store, struct peer *p, struct link *l,
+		      const struct apus_raw_sample *note, unsigned tag)
+{
+	switch (tag) {
+	case MIRROR_BEGIN:
+		/* A summary replaces the one that is being answered, but not its wish for a reply. */
+		l->flags = l->owed && !l->has_begun ? (note->seq - 1) & (l->flags | IS_FRESH)
+						    : note->seq - 1;
+		l->after_id = l->flags & IS_FRESH ? 0 : l->after_id;
+		l->compared_id = lower(l->compared_id, l->after_id);
+		summary_clear(&l->summary);
+		l->owed = 0;
+		break;
+	case MIRROR_END:
+		l->owed = note->seq;
+		l->has_begun = false;
+		health_compare_disposes(store, p->forgotten_ns);
+		break;
+	case MIRROR_DONE: take_done(store, p, note->seq); break;
+	case MIRROR_FORGOTTEN: p->forgotten_ns = time_of(note); break;
+	case MIRROR_DIGEST:
+		store->health.differences +=
+			summary_compare(&l->summary, &store->database, l->shelf, note);
+		break;
+	default: summary_take(&l->summary, &store->database, l->shelf, note, tag);
+	}
+}
+
 bool mirror_take(struct store *store, const struct source *source,
 		 const struct apus_raw_sample *note, unsigned tag)
 {
-	const struct shelf *shelf = ((const struct writer_state *)source->user)->shelf;
+	struct writer_state *w = source->user;
 	struct peer *p = peers_of(store);
 	struct link *l;
 
 	while (p && memcmp(&p->guid, &source->guid, PREFIX_BYTES) != 0)
 		p = p->next;
-	for (l = p ? p->links : NULL; l && l->shelf != shelf;)
+	for (l = p ? p->links : NULL; l && l->shelf != w->shelf;)
 		l = l->next;
 	if (!l)
 		return tag < MIRROR_ROW;
 	l->heard_ns = session_now_ns();
 	l->retry_ns = 0;
-	if (tag == MIRROR_BEGIN) {
-		/* A summary replaces the one that is being answered, but not its wish for a reply. */
-		l->flags = l->owed && !l->has_begun ? (note->seq - 1) & (l->flags | IS_FRESH)
-						    : note->seq - 1;
-		l->after_id = l->flags & IS_FRESH ? 0 : l->after_id;
-		l->summary.count = 0;
-		l->owed = 0;
-	} else if (tag == MIRROR_END) {
-		l->owed = note->seq;
-		l->has_begun = false;
-	} else if (tag == MIRROR_DONE) {
-		take_done(store, p, note->seq);
-	} else if (tag < MIRROR_ROW) {
-		summary_take(&l->summary, &store->database, shelf, note, tag);
-	}
+	if (!l->has_heard && p->quiet_ns)
+		p->quiet_ns = session_deadline(FEEDS_NS);
+	l->has_heard = true;
+	if (tag == MIRROR_STORED)
+		w->stored_ns = time_of(note);
+	else if (tag == APUS_FEED_HEARD && w->replaced.count < APUS_FEED_HEARD_MAX)
+		w->replaced.writers[w->replaced.count++] =
+			(struct apus_sample_identity){note->writer, note->seq};
+	else if (tag < MIRROR_ROW)
+		take_note(store, p, l, note, tag);
 	l->has_copied |= tag >= MIRROR_ROW;
 	return tag < MIRROR_ROW;
 }
 
 /* ---- answering ---- */
+
+/* A copy is as old as its original. A dispose ends the same values there, whatever the writers' clocks say. */
+static void introduce_row(struct link *l, const struct row *row)
+{
+	if (row->log && row->stored_ns / AGE_STEP_NS != l->stored_ns / AGE_STEP_NS) {
+		l->stored_ns = row->stored_ns;
+		send_number(l, MIRROR_STORED, 1 + row->stored_ns / 1000);
+	}
+	for (uint32_t i = 0; row->sample.kind & APUS_DISPOSE && i < row->heard.count; i++)
+		feed_note(&l->feed, APUS_FEED_HEARD, row->heard.writers[i], INT64_MIN);
+}
 
 static bool add_row(void *user, const struct row *row)
 {
@@ -261,6 +351,7 @@ static bool add_row(void *user, const struct row *row)
 	if ((row->log || !(row->flags & ROW_STANDBY)) && summary_lacks(&l->summary, row)) {
 		struct row shown = *row;
 
+		introduce_row(l, row);
 		if (row->flags & ROW_STANDBY)
 			row_hide(&shown);
 		/* Without a type, only the hash tells the instance. All ones means that none is known. */
@@ -273,7 +364,7 @@ static bool add_row(void *user, const struct row *row)
 					    MIRROR_ROW + row->log + (row->flags & ROW_STANDBY)});
 	}
 	l->after_id = row->id;
-	return ++l->step_rows < STEP_ROWS && l->feed.outbox.buffer.bytes < STEP_BYTES;
+	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
 }
 
 /* The eras and depths of the origins travel in front of their rows. */
@@ -286,9 +377,11 @@ static void answer(struct store *store, struct link *l)
 		if (!(l->flags & IS_REPLY))
 			ask(store, l, IS_REPLY);
 		l->after_id = summary_find_start(&l->summary, d, l->shelf, l->after_id);
-		l->last_id = d->last_id;
+		summary_send_digests(&l->summary, d, l->shelf, l->compared_id, &l->feed);
+		l->last_id = l->compared_id = d->last_id;
+		l->stored_ns = -AGE_STEP_NS;
 	}
-	l->step_rows = 0;
+	l->rows_left = intake_step_rows(store);
 	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
@@ -310,7 +403,7 @@ static int64_t start_again(struct link *l)
 {
 	feed_close(&l->feed);
 	l->is_due = l->is_fresh = true;
-	l->awaited = l->owed = l->after_id = 0;
+	l->awaited = l->owed = l->after_id = l->compared_id = 0;
 	l->retry_ns = session_deadline(RETRY_NS << l->failures);
 	l->failures += l->failures < DOUBLINGS_MAX;
 	return l->retry_ns;
@@ -376,8 +469,11 @@ int64_t mirror_poll(struct store *store)
 		for (struct link *l = p->links; l; l = l->next) {
 			int64_t due_ns = 0;
 
-			for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++)
+			for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++) {
 				due_ns = step(store, p, l);
+				if (due_ns == 0)
+					intake_interpose(store);
+			}
 			next_ns = lower(next_ns, due_ns);
 		}
 	}

@@ -23,6 +23,11 @@ enum mirror_tag {
 	MIRROR_TO,   /**< the sender has the numbers from MIRROR_FROM to this one */
 	MIRROR_END,  /**< of the summary with this number */
 	MIRROR_DONE, /**< all rows for that summary have been sent */
+	/* Release 0.4 ignores the following notes. */
+	MIRROR_STORED,    /**< when the sender got the logged rows that follow, in microseconds */
+	MIRROR_DIGEST_TO, /**< the next digest is of the numbers from MIRROR_FROM to this one */
+	MIRROR_DIGEST,    /**< database_digest() */
+	MIRROR_FORGOTTEN, /**< 1 plus the file's forgotten_ns, in microseconds */
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
 };
@@ -31,7 +36,16 @@ enum mirror_tag {
 void mirror_on_store(struct store *store, const struct apus_graph_event *event);
 /** Has the other stores asked about a shelf. Readers get no logged row above `safe_id` meanwhile. */
 void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id);
-/** The lowest such id of a topic; INT64_MAX if no answer is awaited. */
+/** The same after damage, for all rows that the shelf lacks. */
+void mirror_refetch(struct store *store, const struct shelf *shelf);
+
+struct mirror_state {
+	unsigned peer_count;
+	bool is_behind; /**< another store has yet to complete its first answer, or the one after damage */
+};
+
+struct mirror_state mirror_state(struct store *store);
+/** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
 int64_t mirror_safe_id(struct store *store, const char *topic);
 /** Takes a change of another store's feed, in the open transaction. Returns false for a row. */
 bool mirror_take(struct store *store, const struct source *source,

@@ -166,6 +166,14 @@ static bool is_old_history(struct store *store, const struct writer_state *w,
 	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
 }
 
+static bool has_heard(const struct heard *h, const struct apus_raw_sample *change)
+{
+	for (uint32_t i = 0; i < h->count; i++)
+		if (same_guid(&h->writers[i].guid, &change->writer))
+			return h->writers[i].seq >= change->seq;
+	return false;
+}
+
 /* Source times decide only between origins that no store has seen one after the other. */
 static bool is_old_copy(struct database *d, const struct shelf *shelf, const struct row *row,
 			const struct row *latest)
@@ -188,7 +196,9 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	const struct writer_state *w = s->user;
 
 	if (s->is_of_store)
-		return is_old_copy(&store->database, w->shelf, row, latest);
+		return has_heard(&latest->heard, &row->sample) ||
+		       (!has_heard(&w->replaced, &latest->sample) &&
+			is_old_copy(&store->database, w->shelf, row, latest));
 	if (row->log || row->sample.source_time_ns >= latest->sample.source_time_ns ||
 	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
@@ -213,7 +223,10 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	if (!latest)
 		return true;
 	if (same_guid(&latest->sample.writer, &row->sample.writer)) {
-		row->flags |= row->sample.seq > latest->sample.seq ? 0 : ROW_LATE;
+		/* A log takes a number twice only in place of a damaged row. */
+		if (row->log ? row->sample.seq < latest->sample.seq
+			     : row->sample.seq <= latest->sample.seq)
+			row->flags |= ROW_LATE;
 		row->heard = latest->heard;
 		return row->log || !(row->flags & ROW_LATE);
 	}

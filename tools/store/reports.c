@@ -104,7 +104,7 @@ static void check_order(struct client *c, const struct origin *o)
 static struct apus_range first_missing(struct client *c, const struct shelf *shelf,
 				       const struct origin *o, int64_t after_seq)
 {
-	if (!c->takes_identities || c->requested.reliability != APUS_RELIABLE || o->depth ||
+	if (!c->takes_identities || c->requested.reliability != APUS_RELIABLE ||
 	    after_seq >= o->heard_seq || shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
 		return (struct apus_range){0};
 	return database_missing(&c->store->database, o, after_seq);
@@ -138,6 +138,22 @@ static void add_unsuited(struct client *c, const struct apus_raw_sample *s)
 				      s->source_time_ns};
 }
 
+/* A reader that resumes ignores the numbers that it has passed, so it learns of a damaged value in time. */
+static void note_missing_values(struct client *c, const struct shelf *shelf,
+				const struct apus_raw_sample *s, struct cursor *cursor)
+{
+	struct database *d = &c->store->database;
+
+	if (s->seq > cursor->sound_seq || cursor->damages != d->damages) {
+		const struct origin o = database_origin(d, shelf, &s->writer);
+		const int64_t next_seq = first_missing(c, shelf, &o, s->seq).first;
+
+		note_missing(c, shelf, &o, cursor->seq, s->seq, s->source_time_ns);
+		cursor->sound_seq = next_seq ? next_seq - 1 : INT64_MAX;
+		cursor->damages = d->damages;
+	}
+}
+
 bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
 {
 	const bool fits = shelf == c->shelf || versions_fit(c, shelf);
@@ -149,6 +165,8 @@ bool reports_row(struct client *c, const struct shelf *shelf, const struct row *
 		reports_flush(c);
 	else if (row->log && !holdings_has(c, &s->writer, s->seq))
 		add_unsuited(c, s);
+	if (fits && cursor && !row->log && c->resumes)
+		note_missing_values(c, shelf, s, cursor);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
 		return fits;

@@ -16,7 +16,7 @@
 void store_file_tag(const struct store *store, char text_out[STORE_TAG_BYTES])
 {
 	snprintf(text_out, STORE_TAG_BYTES, APUS_STORE_FILE_KEY "%016" PRIx64 ";",
-		 (uint64_t)store->database.file_id);
+		 (uint64_t)store->database.file.id);
 }
 
 /* ---- the graph ---- */
@@ -154,15 +154,22 @@ int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers
 int64_t store_poll(struct store *store)
 {
 	int64_t next_ns, due_ns;
+	uint64_t groups;
 
 	tap_poll(store->tap);
 	next_ns = intake_poll(store);
 	if (store->database.failed)
 		return 0;
+	groups = store->groups;
 	find_last_numbers(store);
 	due_ns = mirror_poll(store);
 	next_ns = due_ns < next_ns ? due_ns : next_ns;
 	due_ns = courier_poll(store);
+	next_ns = due_ns < next_ns ? due_ns : next_ns;
+	due_ns = health_poll(store);
+	/* A commit between the steps has news for the feeds that had their turn before it. */
+	if (store->groups != groups)
+		return 0;
 	return due_ns < next_ns ? due_ns : next_ns;
 }
 

@@ -16,7 +16,7 @@
 #include <apus/stream.h>
 
 #include "tools/record/tap.h"
-#include "tools/store/database.h"
+#include "tools/store/database/database.h"
 #include "tools/store/queue.h"
 
 #define NS_PER_MS INT64_C(1000000)
@@ -35,6 +35,9 @@ struct writer_state {
 	int64_t late_seq; /**< the lowest number of last.guid that has newly filled a hole; 0: none */
 	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
+	/* What another store has said about the rows that follow. */
+	int64_t stored_ns;     /**< when it got them; 0: it does not say */
+	struct heard replaced; /**< the `heard` of the next row, which is a dispose */
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
 	bool is_guess;        /**< key_type has yet to fit a sample */
@@ -46,6 +49,17 @@ struct writer_state {
 	int64_t conflict; /**< a number that the store has with another sample; 0: none */
 	uint64_t asked, answered;
 	int64_t stored_seq;
+};
+
+/** health.c's. Times are monotonic unless their names say otherwise. */
+struct health {
+	struct audit audit;
+	int64_t audit_ns, report_ns;
+	int64_t saved_wall_ns; /**< file.met_ns on the disk */
+	int64_t parted_wall_ns,
+		back_wall_ns; /**< the start and the end of the last long time without other stores */
+	uint64_t differences;
+	unsigned caught_up_peers; /**< with which it has caught up */
 };
 
 struct store {
@@ -71,6 +85,9 @@ struct store {
 	struct queue group;           /**< intake.c's, as are the next three */
 	int64_t maintain_ns, forget_ns;
 	int64_t maintained_id;
+	int64_t busy_until_ns; /**< a commit was so recent that the next is likely */
+	int64_t group_rows;    /**< of the last commit with changes */
+	struct health health;
 	/* Under the tap's lock. */
 	struct queue incoming;
 	bool has_refused;
@@ -108,6 +125,22 @@ void intake_on_end(void *store, struct source *source, const struct apus_graph_e
 bool intake_has_room(void *store);
 /** Commits and acknowledges one group. Returns when it is due again without a new change. */
 int64_t intake_poll(struct store *store);
+/** The rows of a feed's next step: few while writers wait for confirmations, yet more than they add. */
+uint32_t intake_step_rows(const struct store *store);
+/** Commits between two steps of a feed, if changes wait. */
+void intake_interpose(struct store *store);
+/** In the tag of a stream's change: its writer has written all numbers since its previous change. */
+#define INTAKE_IN_STEP 0x10000
+
+/* health.c */
+
+/** Verifies a part of the file, and reports the store's state. Returns when it is due again. */
+int64_t health_poll(struct store *store);
+/** Notes in the open transaction that the store is in touch with others, if it is. */
+void health_note_contact(struct store *store);
+/** Takes the time of the newest dispose that another store has forgotten; 0 if it does not say.
+ *  Warns if this store may have missed one. */
+void health_compare_disposes(struct store *store, int64_t forgotten_wall_ns);
 
 /** Notes that a writer has appeared. */
 void keeper_begin(struct store *store, struct source *source);

@@ -2,31 +2,69 @@
 /* The summaries that stores exchange; see summary.h. */
 #include "tools/store/summary.h"
 
+#include <inttypes.h>
+#include <search.h>
 #include <stdlib.h>
 
+#include "tools/apus/guid.h"
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
 
 /* Further ranges are ignored, which only makes the other store get duplicates. */
 #define RANGES_MAX 262144
 
-struct summary_range {
+/* What the other store has of an origin. */
+struct claim {
 	struct apus_guid origin;
-	int64_t first_seq, last_seq;
+	int64_t removed_seq;
+	struct apus_ranges settled;
 };
 
-/* The first of an origin's ranges that ends above `seq`. The numbers of values have no holes that matter. */
-static struct span range_above(struct database *d, const struct origin *o, int64_t seq)
+static int compare_origins(const void *a, const void *b)
 {
-	struct span range = {1, o->depth ? o->heard_seq : o->removed_seq}, next;
+	return memcmp(a, b, sizeof(struct apus_guid));
+}
 
-	if (range.last_seq <= seq)
-		range = database_span_above(d, o, seq);
-	if (!range.first_seq)
-		return seq < o->heard_seq ? (struct span){seq + 1, o->heard_seq} : range;
-	while ((next = database_span_above(d, o, range.last_seq)).first_seq &&
-	       next.first_seq - 1 <= range.last_seq)
-		range.last_seq = next.last_seq;
-	return range;
+static const struct claim *find(const struct summary *s, const struct apus_guid *origin)
+{
+	static const struct claim nothing;
+	const struct claim *const *node = tfind(origin, &s->origins, compare_origins);
+
+	return node ? *node : &nothing;
+}
+
+/* Returns NULL without memory. */
+static struct claim *enter(void **tree, const struct apus_guid *origin)
+{
+	struct claim **node = tfind(origin, tree, compare_origins);
+	struct claim *e = node ? *node : malloc(sizeof(*e));
+
+	if (node || !e)
+		return e;
+	*e = (struct claim){*origin};
+	if (tsearch(e, tree, compare_origins))
+		return e;
+	free(e);
+	return NULL;
+}
+
+static void free_claim(void *claim)
+{
+	apus_ranges_fini(&((struct claim *)claim)->settled);
+	free(claim);
+}
+
+void summary_clear(struct summary *s)
+{
+	tdestroy(s->origins, free_claim);
+	*s = (struct summary){.reported = s->reported};
+}
+
+void summary_fini(struct summary *s)
+{
+	summary_clear(s);
+	tdestroy(s->reported, free_claim);
 }
 
 /* ---- sending ---- */
@@ -34,6 +72,7 @@ static struct span range_above(struct database *d, const struct origin *o, int64
 struct sending {
 	struct database *d;
 	struct feed *feed;
+	const struct summary *theirs;
 };
 
 static void send_number(const struct sending *s, unsigned tag, const struct origin *o,
@@ -47,6 +86,7 @@ static void send_number(const struct sending *s, unsigned tag, const struct orig
 static void send_origin(void *user, const struct origin *o)
 {
 	const struct sending *s = user;
+	struct apus_ranges own = {0};
 
 	/* Such a record only repeats what another store has said. */
 	if (!o->heard_seq)
@@ -55,10 +95,12 @@ static void send_origin(void *user, const struct origin *o)
 	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
 	send_number(s, MIRROR_DEPTH, o, o->depth);
 	send_number(s, APUS_FEED_REMOVED, o, o->removed_seq);
-	for (struct span r = {0}; (r = range_above(s->d, o, r.last_seq)).first_seq;) {
-		send_number(s, MIRROR_FROM, o, r.first_seq);
-		send_number(s, MIRROR_TO, o, r.last_seq);
+	database_ranges(s->d, o, &own);
+	for (uint32_t i = 0; i < own.count; i++) {
+		send_number(s, MIRROR_FROM, o, own.at[i].first);
+		send_number(s, MIRROR_TO, o, own.at[i].last);
 	}
+	apus_ranges_fini(&own);
 }
 
 void summary_send(struct database *d, const struct shelf *shelf, struct feed *feed)
@@ -67,22 +109,6 @@ void summary_send(struct database *d, const struct shelf *shelf, struct feed *fe
 }
 
 /* ---- receiving ---- */
-
-static void add_range(struct summary *s, struct summary_range range)
-{
-	if (s->count == s->capacity) {
-		const size_t capacity = s->capacity ? 2 * s->capacity : 16;
-		struct summary_range *more =
-			capacity <= RANGES_MAX ? reallocarray(s->ranges, capacity, sizeof(range))
-					       : NULL;
-
-		if (!more)
-			return;
-		s->ranges = more;
-		s->capacity = capacity;
-	}
-	s->ranges[s->count++] = range;
-}
 
 /* A store that never had those rows can only tell its readers that they are gone. */
 static void take_removal(struct database *d, struct origin *o, const struct apus_raw_sample *note)
@@ -98,6 +124,9 @@ static void take_removal(struct database *d, struct origin *o, const struct apus
 void summary_take(struct summary *s, struct database *d, const struct shelf *shelf,
 		  const struct apus_raw_sample *note, unsigned tag)
 {
+	const bool is_kept =
+		(tag == MIRROR_TO || tag == APUS_FEED_REMOVED) && s->count++ < RANGES_MAX;
+	struct claim *e = is_kept ? enter(&s->origins, &note->writer) : NULL;
 	struct origin *o = database_edit_origin(d, shelf, &note->writer);
 
 	/* Unless rows follow, the record is forgotten like that of a writer that has left. */
@@ -107,10 +136,16 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 	case MIRROR_FIRST_ERA: raise_to(&o->first_era, note->seq); break;
 	case MIRROR_LAST_ERA: raise_to(&o->last_era, note->seq); break;
 	case MIRROR_DEPTH: o->depth = o->heard_seq ? o->depth : note->seq & INT32_MAX; break;
-	case APUS_FEED_REMOVED: take_removal(d, o, note); break;
-	case MIRROR_FROM: s->from_seq = note->seq; break;
+	case APUS_FEED_REMOVED:
+		take_removal(d, o, note);
+		if (e)
+			e->removed_seq = note->seq;
+		break;
+	case MIRROR_FROM: s->range.first = note->seq; break;
+	case MIRROR_DIGEST_TO: s->range.last = note->seq; break;
 	case MIRROR_TO:
-		add_range(s, (struct summary_range){o->guid, s->from_seq, note->seq});
+		if (e)
+			apus_ranges_add(&e->settled, s->range.first, note->seq);
 		break;
 	default: break;
 	}
@@ -119,34 +154,9 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 
 /* ---- comparing ---- */
 
-static int compare_starts(const void *a, const void *b)
-{
-	const struct summary_range *x = a, *y = b;
-	const int order = memcmp(&x->origin, &y->origin, sizeof(x->origin));
-
-	return order ? order : (x->first_seq > y->first_seq) - (x->first_seq < y->first_seq);
-}
-
-static int compare_number(const void *number, const void *range)
-{
-	const struct summary_range *x = number, *y = range;
-
-	return same_guid(&x->origin, &y->origin) && x->first_seq >= y->first_seq
-		       ? x->first_seq > y->last_seq
-		       : compare_starts(x, y);
-}
-
-static const struct summary_range *find(const struct summary *s, const struct apus_guid *origin,
-					int64_t seq)
-{
-	return s->count ? bsearch(&(struct summary_range){*origin, seq}, s->ranges, s->count,
-				  sizeof(*s->ranges), compare_number)
-			: NULL;
-}
-
 bool summary_lacks(const struct summary *s, const struct row *row)
 {
-	return !find(s, &row->sample.writer, row->sample.seq);
+	return !apus_ranges_has(&find(s, &row->sample.writer)->settled, row->sample.seq);
 }
 
 struct comparison {
@@ -158,18 +168,15 @@ struct comparison {
 static void compare_origin(void *user, const struct origin *o)
 {
 	struct comparison *c = user;
+	const struct apus_ranges *theirs = &find(c->summary, &o->guid)->settled;
+	/* Values belong to no span. */
+	int64_t seq = o->first_value_id ? apus_ranges_gap(theirs, 1, o->last_seq).first : 0;
+	int64_t id;
 
-	for (struct span r = {.last_seq = o->removed_seq};
-	     (r = range_above(c->d, o, r.last_seq)).first_seq;) {
-		const struct summary_range *theirs = find(c->summary, &o->guid, r.first_seq);
-		int64_t id;
-
-		if (theirs && theirs->last_seq >= r.last_seq)
-			continue;
-		id = database_seek(c->d, o, theirs ? theirs->last_seq : r.first_seq - 1, INT64_MIN);
-		c->start_id = id < c->start_id ? id : c->start_id;
-		return;
-	}
+	for (struct span s = {0}; !seq && (s = database_span_above(c->d, o, s.last_seq)).first_seq;)
+		seq = apus_ranges_gap(theirs, s.first_seq, s.last_seq).first;
+	id = seq ? database_seek(c->d, o, seq - 1, INT64_MIN) : INT64_MAX;
+	c->start_id = id < c->start_id ? id : c->start_id;
 }
 
 int64_t summary_find_start(struct summary *s, struct database *d, const struct shelf *shelf,
@@ -177,9 +184,67 @@ int64_t summary_find_start(struct summary *s, struct database *d, const struct s
 {
 	struct comparison c = {s, d, d->last_id};
 
-	if (s->count)
-		qsort(s->ranges, s->count, sizeof(*s->ranges), compare_starts);
 	database_visit_origins(d, shelf, after_id, compare_origin, &c);
 	raise_to(&c.start_id, after_id);
 	return c.start_id;
+}
+
+/* ---- digests ---- */
+
+static void send_digest(const struct sending *s, const struct origin *o, struct apus_range range)
+{
+	const int64_t digest = range.first <= range.last ? database_digest(s->d, o, range) : 0;
+
+	if (!digest)
+		return;
+	send_number(s, MIRROR_FROM, o, range.first);
+	send_number(s, MIRROR_DIGEST_TO, o, range.last);
+	send_number(s, MIRROR_DIGEST, o, digest);
+}
+
+/* Only the writers of a stream can give one number to two samples. */
+static void send_digests(void *user, const struct origin *o)
+{
+	const struct sending *s = user;
+	const struct claim *e = find(s->theirs, &o->guid);
+	struct span own = {.last_seq = e->removed_seq};
+
+	while (apus_guid_is_stream(&o->guid) &&
+	       (own = database_span_above(s->d, o, own.last_seq)).first_seq) {
+		if (own.first_seq <= e->removed_seq)
+			own.first_seq = e->removed_seq + 1;
+		for (uint32_t i = apus_ranges_search(&e->settled, own.first_seq);
+		     i < e->settled.count && e->settled.at[i].first <= own.last_seq; i++) {
+			struct apus_range both = e->settled.at[i];
+
+			raise_to(&both.first, own.first_seq);
+			both.last = both.last < own.last_seq ? both.last : own.last_seq;
+			send_digest(s, o, both);
+		}
+	}
+}
+
+void summary_send_digests(const struct summary *s, struct database *d, const struct shelf *shelf,
+			  int64_t after_id, struct feed *feed)
+{
+	database_visit_origins(d, shelf, after_id, send_digests, &(struct sending){d, feed, s});
+}
+
+bool summary_compare(struct summary *s, struct database *d, const struct shelf *shelf,
+		     const struct apus_raw_sample *note)
+{
+	const struct origin o = {note->writer, shelf->place};
+	const struct apus_range range = apus_range_of(s->range.first, s->range.last);
+	const int64_t own = range.first ? database_digest(d, &o, range) : 0;
+	char stream[GUID_TEXT_BYTES];
+
+	if (!own || own == note->seq || tfind(&o.guid, &s->reported, compare_origins))
+		return false;
+	enter(&s->reported, &o.guid);
+	complain(
+		"warning: %s and another store differ within numbers %" PRId64 " to %" PRId64
+		" of stream %s on topic %s; compare their --print, and start the wrong one with an empty file",
+		d->path, range.first, range.last, guid_to_text(&o.guid, stream),
+		shown(shelf->stream.topic));
+	return true;
 }

@@ -5,22 +5,32 @@
 
 #include "tools/store/feed.h"
 
-/** All zero: empty. Free `ranges`. */
+/** All zero: empty. */
 struct summary {
-	struct summary_range *ranges;
-	size_t count, capacity;
-	int64_t from_seq; /* of the range that is arriving */
+	void *origins;  /* a tsearch() tree */
+	void *reported; /* another, of the origins that differ; it outlasts summary_clear() */
+	size_t count;   /* of the notes that it keeps */
+	struct apus_range range; /* that is arriving */
 };
+
+void summary_clear(struct summary *summary);
+void summary_fini(struct summary *summary);
 
 /** Queues the notes about the origins of a shelf's place. */
 void summary_send(struct database *d, const struct shelf *shelf, struct feed *feed);
 /** Takes such a note, in the open transaction. */
 void summary_take(struct summary *summary, struct database *d, const struct shelf *shelf,
 		  const struct apus_raw_sample *note, unsigned tag);
-/** Sorts a complete summary. Returns a row id in front of the rows above `after_id` that it lacks. */
+/** A row id in front of the rows above `after_id` that a complete summary lacks. */
 int64_t summary_find_start(struct summary *summary, struct database *d, const struct shelf *shelf,
 			   int64_t after_id);
-/** True if a sorted summary lacks a row. */
+/** True if a summary lacks a row. */
 bool summary_lacks(const struct summary *summary, const struct row *row);
+/** Queues a digest of each range that both stores hold, of the streams with rows above `after_id`. */
+void summary_send_digests(const struct summary *summary, struct database *d,
+			  const struct shelf *shelf, int64_t after_id, struct feed *feed);
+/** Takes such a digest. Returns true after a warning that the stores differ, which comes once for a stream. */
+bool summary_compare(struct summary *summary, struct database *d, const struct shelf *shelf,
+		     const struct apus_raw_sample *note);
 
 #endif

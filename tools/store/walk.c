@@ -61,12 +61,6 @@ void walk_reset(struct client *c, int64_t after_id)
 
 /* ---- rows by id ---- */
 
-static bool take_id(void *id_out, const struct row *row)
-{
-	*(int64_t *)id_out = row->id;
-	return false;
-}
-
 /* The shelf that has the next row, or NULL. No other shelf has a row up to the new *last_id. */
 static const struct shelf *next_shelf(const struct client *c, int64_t after_id, int64_t *last_id)
 {
@@ -76,16 +70,17 @@ static const struct shelf *next_shelf(const struct client *c, int64_t after_id, 
 
 	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, after_id));
 	     shelf = shelf->next) {
-		int64_t id = second;
+		const bool is_alone = !found && !walk_shelf_from(c, shelf->next, after_id);
+		const int64_t id = is_alone ? after_id + 1 : database_next_id(d, shelf, after_id);
 
-		database_visit(d, shelf->id, after_id, second, take_id, &id);
-		second = id < first ? first : id;
+		if (id < second)
+			second = id < first ? first : id;
 		if (id < first) {
 			first = id;
 			found = shelf;
 		}
 	}
-	*last_id = second - 1;
+	*last_id = second > first ? second - 1 : first;
 	return found;
 }
 
@@ -218,7 +213,7 @@ static bool on_row(void *step, const struct row *row)
 bool walk_step(struct client *c, int64_t last_id, walk_fn *offer)
 {
 	const bool is_paced = c->feed.writer && c->requested.reliability != APUS_RELIABLE;
-	struct step s = {c, offer, .rows_left = is_paced ? BURST_ROWS : STEP_ROWS};
+	struct step s = {c, offer, .rows_left = is_paced ? BURST_ROWS : intake_step_rows(c->store)};
 
 	s.safe_id = session_now_ns() < c->store->mature_ns
 			    ? 0

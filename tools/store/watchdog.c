@@ -13,10 +13,10 @@
 #define CHECK_NS (500 * NS_PER_MS)
 #define WAIT_NS  (10 * NS_PER_MS)
 
-static int64_t busy_since(struct watchdog *w)
+static int64_t disk_call(struct watchdog *w)
 {
 	/* Relaxed: the main thread publishes nothing else with it. */
-	return atomic_load_explicit(&w->store->database.busy_since_ns, memory_order_relaxed);
+	return atomic_load_explicit(&w->store->database.disk_call, memory_order_relaxed);
 }
 
 static struct timespec timespec_of(int64_t ns)
@@ -33,7 +33,7 @@ static void await_disk(void *watchdog)
 	complain(
 		"warning: the disk of %s does not answer; until it does, the store is silent, and counts as dead once its lease ends",
 		w->store->database.path);
-	while (busy_since(w) == w->hung_since_ns)
+	while (disk_call(w) == w->hung_call)
 		nanosleep(&pause, NULL);
 }
 
@@ -43,12 +43,12 @@ static void *watch(void *watchdog)
 
 	for (int checks = 0;;) {
 		const struct timespec due = timespec_of(session_deadline(CHECK_NS));
-		const int64_t before_ns = w->hung_since_ns;
+		const int64_t before = w->hung_call;
 
 		if (sem_clockwait(&w->stop, CLOCK_MONOTONIC, &due) == 0)
 			return NULL;
-		w->hung_since_ns = busy_since(w);
-		checks = before_ns && before_ns == w->hung_since_ns ? checks + 1 : 0;
+		w->hung_call = disk_call(w);
+		checks = before && before == w->hung_call ? checks + 1 : 0;
 		if (checks == CHECKS &&
 		    apus_store_suspend(w->store->participant, await_disk, w) == 0)
 			fprintf(stderr, "the disk of %s answers again\n", w->store->database.path);

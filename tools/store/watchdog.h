@@ -13,7 +13,7 @@
 
 struct watchdog {
 	struct store *store;
-	int64_t hung_since_ns;
+	int64_t hung_call;
 	pthread_t thread;
 	sem_t stop;
 };

@@ -8,7 +8,7 @@
  */
 #include "tests/sim/failover/model.h"
 
-#include "tools/store/sql.h"
+#include "tools/store/database/sql.h"
 #include "tools/store/store.h"
 
 #include <string.h>
@@ -39,12 +39,22 @@ static bool is_recent(int64_t since_ns)
 	return now() - since_ns < RECOVERY_NS;
 }
 
-/* A bit for each. An order's first byte follows the header and a string of one letter. */
+/* An order's first byte follows the header and a string of one letter. */
+static bool note_order(void *orders, const struct row *row)
+{
+	*(int64_t *)orders |= INT64_C(1) << ((const uint8_t *)row->sample.payload)[12];
+	return true;
+}
+
+/* A bit for each. */
 static int64_t stored_orders(const struct actor *store)
 {
-	static const char sql[] = "SELECT sum(1 << unicode(substr(payload, 13, 1))) FROM samples";
+	struct database *d = store->store ? &store->store->database : NULL;
+	int64_t orders = 0;
 
-	return store->store ? sql_number(&store->store->database, sql) : 0;
+	for (const struct shelf *shelf = d ? d->shelves : NULL; shelf; shelf = shelf->next)
+		database_visit(d, shelf->id, 0, d->last_id, note_order, &orders);
+	return orders;
 }
 
 /* The order of runs also needs the stores to reach each other. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The shelves of the store's file; see database.h. */
-#include "tools/store/sql.h"
+#include "tools/store/database/sql.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +18,10 @@ static struct shelf *append_shelf(struct database *d, const struct stream *s)
 		d->failed = true;
 		return NULL;
 	}
-	while (*link)
-		link = &(*link)->next;
+	shelf->first_of_topic = shelf;
+	for (; *link; link = &(*link)->next)
+		if (strcmp((*link)->stream.topic, s->topic) == 0)
+			shelf->first_of_topic = (*link)->first_of_topic;
 	return *link = shelf;
 }
 
@@ -33,50 +35,70 @@ static char *text_at(sqlite3_stmt *s, int column)
 static bool load_shelf(struct database *d, sqlite3_stmt *s, struct catalog *catalog)
 {
 	static struct qos_words words;
-	const char *names = text_at(s, 6);
-	const void *information = sqlite3_column_blob(s, 7), *mapping = sqlite3_column_blob(s, 8);
+	const char *names = text_at(s, 7);
+	const void *information = sqlite3_column_blob(s, 8), *mapping = sqlite3_column_blob(s, 9);
 	struct qos_error error;
 	struct shelf *shelf;
 
 	qos_words_init(&words, true);
-	if (qos_words_parse(&words, text_at(s, 5), true, &error) != 0) {
-		complain("%s: the QoS of topic %s is damaged", d->path, shown(text_at(s, 2)));
+	if (qos_words_parse(&words, text_at(s, 6), true, &error) != 0) {
+		complain("%s: the QoS of topic %s is damaged", d->path, shown(text_at(s, 3)));
 		return false;
 	}
-	for (int at = 0; at < sqlite3_column_bytes(s, 6); at += (int)strlen(names + at) + 1)
+	for (int at = 0; at < sqlite3_column_bytes(s, 7); at += (int)strlen(names + at) + 1)
 		qos_words_add_partition(&words, names + at);
-	shelf = append_shelf(d, &(struct stream){text_at(s, 2), text_at(s, 3),
-						 sqlite3_column_int(s, 4), words.qos});
+	shelf = append_shelf(d, &(struct stream){text_at(s, 3), text_at(s, 4),
+						 sqlite3_column_int(s, 5), words.qos});
 	if (!shelf)
 		return false;
 	shelf->id = sqlite3_column_int64(s, 0);
 	shelf->last_id = d->last_id;
-	shelf->gap_id = sqlite3_column_int64(s, 9);
+	shelf->gap_id = sqlite3_column_int64(s, 10);
 	shelf->place = sqlite3_column_int64(s, 1);
-	shelf->type = catalog_from_objects(catalog, information, (size_t)sqlite3_column_bytes(s, 7),
-					   mapping, (size_t)sqlite3_column_bytes(s, 8));
+	shelf->last_value_id =
+		sql_run(d, STATEMENT(d, "SELECT 1 FROM samples WHERE shelf = ?", shelf->id))
+			? d->last_id
+			: 0;
+	if (catalog)
+		shelf->type = catalog_from_objects(catalog, information,
+						   (size_t)sqlite3_column_bytes(s, 8), mapping,
+						   (size_t)sqlite3_column_bytes(s, 9));
 	return true;
 }
 
 bool shelves_load(struct database *d, struct catalog *catalog)
 {
-	sqlite3_stmt *s =
-		sql_statement(d,
-			      "SELECT id, place, topic, type_name, keyed, qos, partitions,"
-			      " type_information, type_mapping, gap_id FROM shelves ORDER BY id",
-			      NULL, 0);
+	sqlite3_stmt *s = sql_statement(d, "SELECT * FROM shelves ORDER BY id", NULL, 0);
 
-	while (sql_next(d, s))
+	while (sql_next_sound(d, s, SHELF_CHECKSUM))
 		d->failed |= !load_shelf(d, s, catalog);
 	return !d->failed;
+}
+
+void shelves_free(struct database *d)
+{
+	for (struct shelf *shelf; (shelf = d->shelves);) {
+		d->shelves = shelf->next;
+		apus_key_hasher_destroy(shelf->hasher);
+		stream_fini(&shelf->stream);
+		free(shelf);
+	}
+}
+
+struct shelf *database_find_shelf(const struct database *d, int64_t id)
+{
+	struct shelf *shelf = d->shelves;
+
+	while (shelf && shelf->id != id)
+		shelf = shelf->next;
+	return shelf;
 }
 
 static bool save_shelf(struct database *d, const struct shelf *shelf)
 {
 	char qos[STREAM_QOS_BYTES], names[QOS_PARTITIONS_MAX * 256], *end = names;
-	sqlite3_stmt *s =
-		STATEMENT(d, "INSERT INTO shelves VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)",
-			  shelf->id, shelf->place);
+	sqlite3_stmt *s = STATEMENT(d, "INSERT INTO shelves VALUES (" SUMMED(SQL_9 ", ?10, 0") ")",
+				    shelf->id, shelf->place);
 	const struct stream *stream = &shelf->stream;
 
 	/* Each name ends with a NUL. */
@@ -133,6 +155,10 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 
 void database_set_gap(struct database *d, struct shelf *shelf, int64_t gap_id)
 {
+	static const char sql[] =
+		"UPDATE shelves SET gap_id = ?1, checksum = checksum(" SHELF_COLUMNS ", ?1)"
+		" WHERE id = ?2 AND checksum = checksum(" SHELF_COLUMNS ", gap_id)";
+
 	shelf->gap_id = gap_id;
-	sql_run(d, STATEMENT(d, "UPDATE shelves SET gap_id = ? WHERE id = ?", gap_id, shelf->id));
+	sql_run(d, STATEMENT(d, sql, gap_id, shelf->id));
 }

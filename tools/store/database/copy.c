@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Backups, restores and repairs; see database.h. Each writes a draft beside its target. The draft takes the
+ * target's name only when it is whole and synced, and a file that it replaces is kept under another name.
+ */
+#include "tools/store/database/sql.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tools/common/terminal.h"
+
+#define NAME_BYTES (PATH_MAX + 32)
+
+/* Fills a new file from another. */
+typedef bool fill_fn(struct database *from, struct database *to);
+
+/* ---- drafts ---- */
+
+static bool fail_on(const char *path)
+{
+	complain("%s: %s", path, strerror(errno));
+	return false;
+}
+
+/* Leaves no draft after a failure. The copy of a private file is private. */
+static bool make_draft(const char *source, const char *target, fill_fn *fill,
+		       char draft[NAME_BYTES])
+{
+	struct database from = {.path = source, .lock_fd = -1}, to = {.path = target};
+	struct stat status;
+	bool good;
+
+	if (stat(source, &status) != 0)
+		return fail_on(source);
+	snprintf(draft, NAME_BYTES, "%s.draft-%d", target, (int)getpid());
+	to.lock_fd =
+		open(draft, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | (status.st_mode & 0066));
+	if (to.lock_fd < 0)
+		return fail_on(draft);
+	good = sql_connect(&from, source, SQLITE_OPEN_READONLY) &&
+	       sql_connect(&to, draft, SQLITE_OPEN_READWRITE) && fill(&from, &to);
+	database_close(&from);
+	database_close(&to);
+	if (!good)
+		unlink(draft);
+	return good;
+}
+
+static bool publish(char *draft, const char *target)
+{
+	int fd;
+
+	if (rename(draft, target) != 0)
+		return fail_on(target);
+	fd = open(dirname(draft), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd >= 0) {
+		fsync(fd);
+		close(fd);
+	}
+	return true;
+}
+
+/* The file gets a second name first, so that a kill never leaves the path empty. Its log goes with it. */
+static bool set_aside(const char *path)
+{
+	char kept[NAME_BYTES], from[NAME_BYTES], to[NAME_BYTES + 8];
+	unsigned number = 1;
+
+	do
+		snprintf(kept, sizeof(kept), "%s.old-%u", path, number++);
+	while (access(kept, F_OK) == 0);
+	snprintf(from, sizeof(from), "%s-wal", path);
+	snprintf(to, sizeof(to), "%s-wal", kept);
+	if ((link(path, kept) != 0 && rename(path, kept) != 0) ||
+	    (link(from, to) != 0 && rename(from, to) != 0 && errno != ENOENT))
+		return fail_on(kept);
+	fprintf(stderr, "the previous file is kept as %s\n", kept);
+	return true;
+}
+
+static void remove_companion(const char *path, const char *suffix)
+{
+	char name[NAME_BYTES];
+
+	snprintf(name, sizeof(name), "%s%s", path, suffix);
+	unlink(name);
+}
+
+static int replace(const char *path, const char *source, fill_fn *fill)
+{
+	char real[PATH_MAX], draft[NAME_BYTES];
+	const int fd = access(source, R_OK) == 0 || fail_on(source) ? file_lock(path) : -1;
+	struct stat old = {0};
+	bool good;
+
+	if (fd < 0)
+		return EXIT_FAILED;
+	good = ((realpath(path, real) && fstat(fd, &old) == 0) || fail_on(path)) &&
+	       make_draft(source, real, fill, draft);
+	/* An operator may run this as root, for a store that is not. */
+	if (good && old.st_size &&
+	    (chown(draft, old.st_uid, old.st_gid) != 0 || chmod(draft, old.st_mode & 0777) != 0))
+		complain("warning: %s changes its owner: %s", path, strerror(errno));
+	good = good && (!old.st_size || set_aside(real)) && publish(draft, real);
+	if (good && old.st_size) {
+		remove_companion(real, "-wal");
+		remove_companion(real, "-shm");
+	}
+	close(fd);
+	return good ? EXIT_DONE : EXIT_FAILED;
+}
+
+/* ---- backups ---- */
+
+/* One step copies all pages from one snapshot. In several steps, each commit would restart the copy. */
+static bool copy_pages(struct database *from, struct database *to)
+{
+	sqlite3_backup *backup = sqlite3_backup_init(to->db, "main", from->db, "main");
+
+	if (!backup)
+		return sql_fail(to);
+	sqlite3_backup_step(backup, -1);
+	return sqlite3_backup_finish(backup) == SQLITE_OK || sql_fail(to);
+}
+
+/* The copy is another file, and lacks what the original gets from now on. */
+static bool mark_copy(struct database *d, int64_t version)
+{
+	sql_execute(d, "BEGIN");
+	if (version == 3)
+		sql_execute(d, "UPDATE file SET id = random(); UPDATE shelves SET gap_id = -1");
+	if (version == DATABASE_VERSION && file_load(d, NULL)) {
+		d->file.id = sql_number(d, "SELECT random()");
+		d->file.is_open = false;
+		database_save_file(d);
+		for (struct shelf *shelf = d->shelves; shelf; shelf = shelf->next)
+			database_set_gap(d, shelf, -1);
+	}
+	return sql_execute(d, "COMMIT");
+}
+
+/* Checking the copy keeps the query on the original short. disk.c says why the copy leaves WAL mode. */
+static bool fill_copy(struct database *from, struct database *to)
+{
+	const int64_t version = schema_version(from);
+
+	return !from->failed && copy_pages(from, to) &&
+	       sql_execute(to, "PRAGMA user_version; PRAGMA journal_mode = DELETE") &&
+	       database_check(to->real_path, from->path) && mark_copy(to, version);
+}
+
+int database_back_up(const char *path, const char *copy_path)
+{
+	char draft[NAME_BYTES];
+	struct stat status;
+
+	if (lstat(copy_path, &status) == 0)
+		return complain_failed("%s: %s", copy_path, strerror(EEXIST));
+	return make_draft(path, copy_path, fill_copy, draft) && publish(draft, copy_path)
+		       ? EXIT_DONE
+		       : EXIT_FAILED;
+}
+
+int database_restore(const char *path, const char *copy_path)
+{
+	return replace(path, copy_path, fill_copy);
+}
+
+/* ---- repairs ---- */
+
+static bool fill_sound(struct database *from, struct database *to)
+{
+	/* With this, SQLite reads a file that is cut off, or whose list of tables is damaged. */
+	sql_execute(from, "PRAGMA writable_schema = ON; BEGIN");
+	if (schema_version(from) == DATABASE_VERSION && !from->failed && origins_init(to)) {
+		sql_execute(to, "PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
+		schema_upgrade(to, 0);
+		salvage(from, to);
+		if (sql_execute(to, "COMMIT"))
+			return true;
+	}
+	complain(
+		"%s cannot be repaired; restore a backup, or move the file away to start with no samples",
+		from->path);
+	return false;
+}
+
+int database_repair(const char *path)
+{
+	fprintf(stderr, "repairing %s\n", path);
+	return replace(path, path, fill_sound);
+}

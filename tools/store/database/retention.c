@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Removes rows from the store's file; see database.h. Retention takes the oldest blocks of all topics, and
+ * each origin's in the order of their numbers. A reader that needs such a row is told so.
+ */
+#include "tools/store/database/sql.h"
+
+/* The size of the file is measured again after at most this much. */
+#define STEP_BYTES 262144
+/* The steps of database_make_room(), whose pages must fit into a small write-ahead log. */
+#define ROOM_ROWS 256
+
+static int64_t pragma(struct database *d, const char *sql)
+{
+	return sql_run(d, sql_statement(d, sql, NULL, 0));
+}
+
+static int64_t excess_bytes(struct database *d)
+{
+	if (!d->retention.bytes)
+		return 0;
+	return (pragma(d, "PRAGMA page_count") - pragma(d, "PRAGMA freelist_count")) *
+		       d->page_bytes -
+	       (int64_t)d->retention.bytes;
+}
+
+/* A lower number is older, even if it came later. For the same reason, no hole below is worth filling. */
+static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b)
+{
+	static const char sql[] = "SELECT * FROM blocks WHERE stored_time < ? ORDER BY stored_time";
+	struct origin *o;
+
+	if (!blocks_first(d, STATEMENT(d, sql, before_ns), b))
+		return false;
+	o = origins_edit(d, b->place, &b->origin);
+	if (!blocks_first(d, blocks_from(d, o, 0), b))
+		return sql_corrupt(d, "an index lacks a block");
+	database_settle(o, 1, origins_cut(d, o, b).last);
+	raise_to(&o->removed_seq, b->last_seq);
+	raise_to(&o->removed_id, b->id);
+	raise_to(&o->removed_time_ns, b->own_time_ns);
+	d->removed_rows += b->count;
+	return true;
+}
+
+static bool retain(struct database *d, int64_t now_wall_ns, int64_t count)
+{
+	const int64_t end_rows = d->removed_rows + count;
+	struct block b;
+
+	while (d->retention.age_ns != APUS_INFINITE_NS && d->removed_rows < end_rows &&
+	       remove_oldest(d, now_wall_ns - d->retention.age_ns, &b))
+		;
+	for (int64_t bytes = 0; d->removed_rows < end_rows;
+	     bytes -= b.data_bytes + BLOCK_COST_BYTES) {
+		if (bytes <= 0) {
+			instances_sweep(d);
+			bytes = excess_bytes(d);
+			bytes = bytes < STEP_BYTES ? bytes : STEP_BYTES;
+		}
+		if (bytes <= 0 || !remove_oldest(d, INT64_MAX, &b))
+			return false;
+	}
+	return true;
+}
+
+static bool expire_blocks(struct database *d, int64_t now_wall_ns, int64_t count)
+{
+	static const char sql[] = "SELECT * FROM blocks WHERE expires <= ? ORDER BY expires";
+
+	for (struct block b; count > 0 && blocks_first(d, STATEMENT(d, sql, now_wall_ns), &b);
+	     count -= b.count) {
+		struct origin *o = origins_edit(d, b.place, &b.origin);
+		const struct apus_range cut = origins_cut(d, o, &b);
+
+		database_settle(o, cut.first, cut.last);
+		d->removed_rows += b.count;
+	}
+	return count <= 0;
+}
+
+static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count)
+{
+	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM samples WHERE expires <= ? LIMIT ?",
+				    now_wall_ns, count);
+	const int64_t forgotten_ns = d->file.forgotten_ns;
+
+	for (struct row row; sql_next_sound(d, s, VALUE_CHECKSUM); count--) {
+		samples_read(s, &row);
+		if (row.sample.kind & APUS_DISPOSE)
+			raise_to(&d->file.forgotten_ns, row.stored_ns);
+		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", row.id));
+		instances_invalidate(d);
+	}
+	if (d->file.forgotten_ns != forgotten_ns)
+		database_save_file(d);
+	return count == 0;
+}
+
+bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
+{
+	bool is_behind;
+
+	samples_flush(d);
+	blocks_close_all(d);
+	is_behind = expire_values(d, now_wall_ns, count);
+	is_behind |= expire_blocks(d, now_wall_ns, count);
+	return retain(d, now_wall_ns, count) || is_behind;
+}
+
+/* Only a file that was created with version 4 or later can give pages back. */
+static bool shrink(struct database *d)
+{
+	const int64_t pages = pragma(d, "PRAGMA page_count");
+
+	return pages * d->page_bytes > (int64_t)d->retention.bytes &&
+	       sql_execute(d, "PRAGMA incremental_vacuum(8)") &&
+	       pragma(d, "PRAGMA page_count") < pages;
+}
+
+/* The steps confirm nothing, so only their checkpoints sync. */
+void database_make_room(struct database *d, int64_t now_wall_ns)
+{
+	bool more = sql_execute(d, "PRAGMA synchronous = NORMAL");
+
+	while (more && database_begin(d)) {
+		more = retain(d, now_wall_ns, ROOM_ROWS) || (d->retention.bytes && shrink(d));
+		database_commit(d);
+		database_checkpoint(d);
+	}
+	sql_execute(d, "PRAGMA synchronous = FULL; PRAGMA wal_checkpoint");
+}
+
+void database_forget_origins(struct database *d, int64_t now_wall_ns)
+{
+	static const char sql[] =
+		"DELETE FROM writers AS w WHERE ended BETWEEN 1 AND ? AND removed_id = 0 AND lost IS NULL"
+		" AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)"
+		" AND NOT EXISTS (SELECT 1 FROM samples WHERE id BETWEEN first_id AND last_id AND writer = guid)"
+		" AND last_id < ?"; /* the next start must not use an id again */
+
+	origins_save(d);
+	sql_run(d, STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns, d->last_id));
+	sql_number(
+		d,
+		"DELETE FROM spans WHERE first_position = end_position AND NOT EXISTS"
+		" (SELECT 1 FROM writers w WHERE w.place = spans.place AND w.guid = spans.guid)");
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What an operator needs to know about a running store; see store.h. */
+#include "tools/common/session.h"
+#include "tools/common/terminal.h"
+#include "tools/store/mirror.h"
+
+#define REPORT_NS (100 * NS_PER_MS)
+/* The audit reads about 5 MB a second, in steps that delay a commit by well under a millisecond. */
+#define AUDIT_BYTES    (256 << 10)
+#define AUDIT_STEP_NS  (50 * NS_PER_MS)
+#define AUDIT_PAUSE_NS (86400000 * NS_PER_MS)
+/* The contact with other stores is noted twice a second, and saved at least this often. */
+#define SAVE_NS      (60000 * NS_PER_MS)
+#define APART_MIN_NS (1500 * NS_PER_MS)
+/* The first store that a returning one meets may have been away too, so later ones are asked for this long. */
+#define RETURN_NS (600000 * NS_PER_MS)
+
+/* ---- absences ---- */
+
+static bool has_been_apart(const struct database *d)
+{
+	const int64_t apart_ns = wall_now_ns() - d->file.met_ns;
+
+	return apart_ns > APART_MIN_NS && apart_ns > d->retention.disposed_ns / 2;
+}
+
+void health_note_contact(struct store *store)
+{
+	struct database *d = &store->database;
+
+	/* Only health_compare_disposes() ends a long absence. */
+	if (mirror_state(store).peer_count && !has_been_apart(d))
+		d->file.met_ns = wall_now_ns();
+	if (llabs(d->file.met_ns - store->health.saved_wall_ns) < SAVE_NS)
+		return;
+	store->health.saved_wall_ns = d->file.met_ns;
+	database_save_file(d);
+}
+
+void health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
+{
+	struct database *d = &store->database;
+	struct health *h = &store->health;
+	int64_t missed_ns;
+
+	if (has_been_apart(d)) {
+		h->parted_wall_ns = d->file.met_ns;
+		h->back_wall_ns = wall_now_ns();
+	}
+	d->file.met_ns = wall_now_ns();
+	/* A store of 0.4 is taken to keep disposes as long as this one. */
+	missed_ns =
+		forgotten_wall_ns ? forgotten_wall_ns : h->back_wall_ns - d->retention.disposed_ns;
+	if (d->file.met_ns - h->back_wall_ns > RETURN_NS || missed_ns <= h->parted_wall_ns ||
+	    missed_ns > h->back_wall_ns || !database_has_value_before(d, missed_ns))
+		return;
+	complain(
+		"warning: %s has been apart from another store for longer than --keep-disposed, and may "
+		"serve instances that have been disposed of; start this store with an empty file, or "
+		"dispose of them again",
+		d->path);
+	h->back_wall_ns = 0;
+	h->differences++;
+}
+
+/* ---- reports ---- */
+
+static void report(struct store *store)
+{
+	const struct mirror_state state = mirror_state(store);
+	const bool is_caught_up = session_now_ns() >= store->mature_ns && !state.is_behind;
+	const uint64_t counters[] = {
+		[APUS_STORE_CAUGHT_UP] = is_caught_up,
+		[APUS_STORE_PEERS] = state.peer_count,
+		[APUS_STORE_DAMAGED] = store->database.damages,
+		[APUS_STORE_DIFFERENCES] = store->health.differences,
+		[APUS_STORE_WAL_BYTES] = store->database.wal_bytes,
+	};
+
+	for (unsigned i = 0; i < sizeof(counters) / sizeof(counters[0]); i++)
+		apus_store_set_counter(store->participant, i, counters[i]);
+	store->health.caught_up_peers = is_caught_up ? state.peer_count : 0;
+}
+
+int64_t health_poll(struct store *store)
+{
+	const int64_t now_ns = session_now_ns();
+	struct health *h = &store->health;
+
+	if (now_ns >= h->audit_ns) {
+		const bool is_done = database_audit(&store->database, &h->audit, AUDIT_BYTES);
+
+		h->audit_ns = now_ns + (is_done ? AUDIT_PAUSE_NS : AUDIT_STEP_NS);
+		if (is_done)
+			h->audit = (struct audit){0};
+	}
+	if (now_ns >= h->report_ns) {
+		h->report_ns = now_ns + REPORT_NS;
+		report(store);
+	}
+	return store->database.damaged_id || store->database.failed ? 0 : h->audit_ns;
+}
