@@ -176,6 +176,7 @@ if have_idl
     link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, threads])
   test('bench_failover', executable('failover', 'failover/failover.c', link_with: e2e_lib, include_directories: root,
     dependencies: apus_dep), args: ['udp', 'kill', 'stream'], suite: 'bench')
+  executable('store_desk', 'store/desk.c', apus_idl.process('store/order.idl'), dependencies: apus_dep)
   test('bench_stalls', stalls, args: ['shm', '2000', '1'], suite: 'bench')
   test('bench_cache_size', cache_size, args: ['shm', '50'], suite: 'bench')
 endif
