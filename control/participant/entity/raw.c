@@ -303,7 +303,7 @@ struct apus_key_hasher {
 int apus_key_hasher_create(const struct apus_type *type, struct apus_key_hasher **hasher_out)
 {
 	struct apus_key_hasher hasher;
-	const int rc = apus_wire_keyplan_init(&hasher.plan, type, KEY_BYTES_MAX);
+	const int rc = apus_wire_keyplan_init(&hasher.plan, type, APUS_WIRE_KEY_BYTES_MAX);
 
 	if (rc != 0)
 		return rc;
@@ -324,7 +324,7 @@ void apus_key_hasher_destroy(struct apus_key_hasher *hasher)
 int apus_key_hasher_hash(const struct apus_key_hasher *hasher, const struct apus_raw_sample *s,
 			 uint8_t hash_out[APUS_KEY_HASH_BYTES])
 {
-	uint8_t key[KEY_BYTES_MAX];
+	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
 	int bytes;
 
 	if (!hasher || !s || !s->payload || !hash_out)
