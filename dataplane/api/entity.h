@@ -10,7 +10,6 @@
 #include <apus/participant.h>
 #include <apus/status.h>
 
-#include "dataplane/api/batch_time.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/reader.h"
 #include "dataplane/worker/sleeper.h"
@@ -80,6 +79,7 @@ struct apus_writer {
 	const struct apus_type *type;
 	const struct apus_wire_keyplan *plan;      /* shared */
 	const struct apus_wire_key_path *key_path; /* of that plan; NULL: its type has none */
+	bool has_short_keys;                       /* see apus_wire_key_path_is_short() */
 	uint32_t last_bytes;                       /* of the last payload; under the turn */
 	int64_t max_blocking_ns;
 	uint32_t loan_max;
@@ -105,7 +105,6 @@ struct apus_writer {
 		*lent;       /* loan_max, if its type has sequences; under the turn */
 	uint32_t lent_idx;   /* the record that was used last; under the turn */
 	uint64_t introduced; /* so many matches know it; under control's lock */
-	struct apus_dp_batch_time batch_time[]; /* one, if it gathers samples */
 };
 
 /** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */
@@ -186,7 +185,7 @@ static inline bool apus_dp_reader_is_unused(const struct apus_reader *r)
  *  of the matches. The first such call has the idle matches set up. */
 static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
 {
-	apus_dp_worker_take_turn(r->worker);
+	apus_dp_worker_take_data_turn(r->worker);
 	if (APUS_LIKELY(!apus_dp_reader_is_unused(r)))
 		return;
 	/* Relaxed: the release in reader_used() publishes it. */

@@ -107,12 +107,12 @@ static APUS_ALWAYS_INLINE int access_where(struct apus_reader *r, struct apus_sa
 		return APUS_ECLOSED;
 	if (APUS_UNLIKELY(max == 0))
 		return fail_no_room();
-	apus_dp_worker_take_turn(r->worker);
+	apus_dp_worker_take_data_turn(r->worker);
 	if (is_any)
 		n = take_any(r->dp, samples_out, max);
 	else
 		n = access_selected(r->dp, samples_out, max, select, query, take);
-	if (n == 0 && APUS_UNLIKELY(r->worker->out.count))
+	if (n == 0 && APUS_UNLIKELY(r->worker->pack.is_holding))
 		apus_dp_pack_idle(r->worker);
 	apus_dp_worker_end_turn(r->worker);
 	return n;
@@ -272,7 +272,7 @@ int apus_return(struct apus_reader *reader, struct apus_sample *samples, uint32_
 		return count ? apus_fail_argument() : 0;
 	worker = reader->worker;
 	r = reader->dp;
-	apus_dp_worker_take_turn(worker);
+	apus_dp_worker_take_data_turn(worker);
 	if (APUS_LIKELY(count == 1 && !r->any_refused))
 		rc = apus_dp_loan_return(r, samples);
 	else

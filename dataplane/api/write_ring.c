@@ -91,7 +91,7 @@ static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
 		return 0;
 	/* Release: pairs with apus_dp_write_ring_head(); the history has its own copies. */
 	atomic_store_explicit(&ring->head, head, memory_order_release);
-	apus_dp_writer_many_done(ring->writer, now);
+	apus_dp_writer_many_done(ring->writer, (uint32_t)count, now);
 	return count;
 }
 

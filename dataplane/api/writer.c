@@ -9,7 +9,6 @@
 #include <apus/identity.h>
 #include <string.h>
 
-#define KEY_BYTES_MAX 1024
 /* Samples that apus_write_many() writes without releasing the worker lock. */
 #define MANY_AT_ONCE 256
 /* Beside a sample of this size, a poll for acknowledgements costs nothing. */
@@ -78,7 +77,12 @@ static APUS_NOINLINE int acquire_after_poll(struct apus_writer *w, uint32_t byte
 	struct apus_dp_writer *dp = w->dp;
 	uint32_t slot;
 
-	apus_dp_writer_complete_history(dp);
+	/* The samples that the open run replaces free their slots. */
+	if (dp->run.count) {
+		apus_dp_writer_close_run(dp, now);
+		if ((slot = apus_dp_cache_acquire(&dp->cache, bytes)) != APUS_SHM_NO_SLOT)
+			return (int)slot;
+	}
 	if (dp->shm_count)
 		apus_dp_writer_look_at_shm(dp, now);
 	do
@@ -290,21 +294,29 @@ static APUS_ALWAYS_INLINE int fill(struct apus_writer *w, struct apus_dp_cache *
 	return slot;
 }
 
+/* True if the slot has the whole sample, in the encoding that the writer's key path is made for. */
+static APUS_ALWAYS_INLINE bool has_key_path(const struct apus_writer *w, const struct source *src,
+					    const struct apus_dp_write *change)
+{
+	return (src->sample || src->is_own) && w->key_path && !change->key_only && !w->dp->outside;
+}
+
 /* Returns the bytes of the canonical key, which is padded, or an error. */
 static APUS_ALWAYS_INLINE int find_key(const struct apus_writer *w, const struct source *src,
 				       uint32_t slot, const struct apus_dp_write *change,
-				       uint8_t key[KEY_BYTES_MAX])
+				       uint8_t key[APUS_WIRE_KEY_BYTES_MAX])
 {
 	const void *payload = src->encoder ? w->dp->cache.entries[slot].payload : src->payload;
 	int bytes;
 
-	if ((src->sample || src->is_own) && w->key_path && !change->key_only && !w->dp->outside)
+	if (has_key_path(w, src, change))
 		return apus_wire_key_path_own(w->key_path, w->plan, w->representation == APUS_XCDR2,
 					      w->dp->cache.entries[slot].payload,
 					      change->payload_bytes, key);
-	bytes = src->sample ? apus_wire_key_from_sample(w->plan, src->sample, key, KEY_BYTES_MAX)
+	bytes = src->sample ? apus_wire_key_from_sample(w->plan, src->sample, key,
+							APUS_WIRE_KEY_BYTES_MAX)
 			    : apus_wire_key_extract(w->plan, payload, src->payload_bytes,
-						    change->key_only, key, KEY_BYTES_MAX);
+						    change->key_only, key, APUS_WIRE_KEY_BYTES_MAX);
 	if (bytes >= 0)
 		apus_key_of_words(apus_key_words_of(key, (size_t)bytes), key);
 	return bytes;
@@ -356,15 +368,18 @@ static APUS_ALWAYS_INLINE int try_write(struct apus_writer *w, struct apus_dp_wr
 {
 	const void *loan = src.is_loan ? src.sample : NULL;
 	const int slot = fill(w, &dp->cache, &src, &change, now);
-	uint8_t key[KEY_BYTES_MAX];
+	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
 	int rc;
 
 	if (APUS_UNLIKELY(slot < 0))
 		return slot;
-	if (w->plan->max_bytes && !src.has_key) {
+	change.is_key_postponed = has_key_path(w, &src, &change) && dp->keeps_all_samples &&
+				  !loan && apus_dp_writer_may_postpone(dp, &change, 0);
+	if (!(change.is_key_postponed && w->has_short_keys) && w->plan->max_bytes && !src.has_key) {
 		rc = find_key(w, &src, (uint32_t)slot, &change, key);
 		if (APUS_UNLIKELY(rc < 0))
 			return refuse(w, (uint32_t)slot, loan, rc, true);
+		change.is_key_postponed &= rc <= APUS_SHORT_KEY_BYTES;
 		change.key = key;
 		change.key_is_padded = true;
 		change.key_bytes = (uint32_t)rc;
@@ -403,7 +418,7 @@ static APUS_NOINLINE int write_or_wait(struct apus_writer *w, struct source src,
 	wait->polls = 0;
 	do {
 		if (change.more)
-			apus_dp_writer_many_done(w->dp, apus_quick_mono(&w->worker->clock));
+			apus_dp_writer_many_done(w->dp, 0, apus_quick_mono(&w->worker->clock));
 		rc = apus_dp_await_room(w, wait);
 		if (rc == 0)
 			rc = try_write(w, w->dp, src, change, apus_quick_mono(&w->worker->clock));
@@ -421,43 +436,24 @@ static APUS_ALWAYS_INLINE int write_locked(struct apus_writer *w, struct source 
 		       : write_or_wait(w, src, change, &(struct apus_dp_room_wait){0});
 }
 
+/* This call is apart, so that the first attempt does not build the arguments of the later ones. */
+static APUS_NOINLINE int wait_and_write(struct apus_writer *w, const void *sample,
+					struct apus_wall source)
+{
+	return write_or_wait(w, (struct source){.sample = sample},
+			     (struct apus_dp_write){.source = source, .ends_turn = true},
+			     &(struct apus_dp_room_wait){0});
+}
+
 static APUS_NOINLINE __attribute__((nonnull)) int write_by_slot(struct apus_writer *w,
 								const void *sample,
 								struct apus_wall source,
 								struct apus_mono now)
 {
-	return write_locked(w, (struct source){.sample = sample},
-			    (struct apus_dp_write){.source = source, .ends_turn = true}, now);
-}
+	const int rc = try_write(w, w->dp, (struct source){.sample = sample},
+				 (struct apus_dp_write){.source = source, .ends_turn = true}, now);
 
-/* Encodes on the stack. Returns false if the sample needs a slot, or is refused. */
-static APUS_NOINLINE bool try_unkept(struct apus_writer *w, const void *sample,
-				     struct apus_wall source, struct apus_mono now)
-{
-	_Alignas(16) uint8_t room[16 + APUS_SHM_INLINE_MAX], key[KEY_BYTES_MAX];
-	uint8_t *payload = room + 16 - APUS_WIRE_ENCAP_BYTES;
-	int bytes = (int)w->fixed.payload_bytes, key_bytes = 0;
-
-	if (bytes == 0 && apus_dp_writer_fits_unkept(w->dp, w->last_bytes))
-		bytes = apus_wire_encode_checked(w->type, sample, w->representation, false, payload,
-						 APUS_SHM_INLINE_MAX);
-	if (!apus_dp_writer_fits_unkept(w->dp, (uint32_t)bytes))
-		return false;
-	if (w->fixed.payload_bytes)
-		apus_wire_join(payload, apus_wire_fixed_parts(&w->fixed, sample));
-	if (w->plan->max_bytes)
-		key_bytes = w->key_path ? apus_wire_key_path_own(w->key_path, w->plan,
-								 w->representation == APUS_XCDR2,
-								 payload, (size_t)bytes, key)
-					: -1;
-	return key_bytes >= 0 &&
-	       apus_dp_writer_try_unkept(w->dp, payload,
-					 &(struct apus_dp_write){.source = source,
-								 .payload_bytes = (uint32_t)bytes,
-								 .key = key,
-								 .key_bytes = (uint32_t)key_bytes,
-								 .plan = w->plan},
-					 now);
+	return APUS_LIKELY(rc != APUS_EAGAIN) ? rc : wait_and_write(w, sample, source);
 }
 
 /* apus_write() under the worker lock. */
@@ -465,35 +461,10 @@ static APUS_ALWAYS_INLINE int write_sample(struct apus_writer *w, struct apus_dp
 					   const void *sample, struct apus_wall source,
 					   struct apus_mono now)
 {
-	if (w->fixed.payload_bytes > APUS_SHM_INLINE_MAX || !apus_dp_writer_may_skip_history(dp))
+	if (!apus_dp_writer_needs_no_slot(dp, w->fixed.payload_bytes))
 		return write_by_slot(w, sample, source, now);
-	if (dp->has_filters || w->plan->max_bytes ||
-	    !apus_dp_writer_fits_unkept(dp, w->fixed.payload_bytes))
-		return try_unkept(w, sample, source, now) ? 0
-							  : write_by_slot(w, sample, source, now);
-	apus_dp_writer_publish_unkept(dp, apus_wire_fixed_parts(&w->fixed, sample), dp->logs->open,
-				      0, source);
-	apus_dp_writer_finish_unkept(dp, 0, now);
+	apus_dp_writer_write_unkept(dp, apus_wire_fixed_parts(&w->fixed, sample), source, now);
 	return 0;
-}
-
-/* The source time of a sample that is given none, and the monotonic time from the same reading of the
- * clock. The samples of a fast batch share one reading. */
-static APUS_ALWAYS_INLINE struct apus_wall
-read_clock(struct apus_writer *w, const struct apus_dp_writer *dp, struct apus_mono *now_out)
-{
-	struct apus_quick_clock *clock = &w->worker->clock;
-
-	if (APUS_LIKELY(!dp->holds) || !dp->config.batch_bytes ||
-	    dp->config.batch_delay_ns == APUS_INFINITE_NS)
-		return apus_quick_both(clock, now_out);
-	if (dp->sent != dp->last && !dp->has_status &&
-	    apus_dp_batch_time_serves(w->batch_time, w->worker->wheel.tick))
-		*now_out = clock->told;
-	else
-		apus_dp_batch_time_set(w->batch_time, apus_quick_both(clock, now_out),
-				       w->worker->wheel.tick);
-	return w->batch_time->time;
 }
 
 /* A loan, a given key and a sequence number to return all need the history. The copy of the change
@@ -535,11 +506,11 @@ static APUS_ALWAYS_INLINE int write_change(struct apus_writer *w, struct source 
 		apus_prefetch_owned(cell + APUS_LINE_BYTES / 2, 1);
 	}
 	has_collided = apus_lock_share_take(&w->worker->share, &w->worker->turn.lock);
-	apus_dp_worker_begin_write(w->worker, dp);
-	wall = read_clock(w, dp, &now);
+	apus_dp_worker_begin_data_turn(w->worker);
+	wall = apus_quick_both(&w->worker->clock, &now);
 	if (change.source.ns == INT64_MIN)
 		change.source = wall;
-	change.ends_turn = !src.has_key;
+	change.ends_turn = true;
 	rc = src.is_plain ? write_sample(w, dp, src.sample, wall, now)
 			  : write_locked(w, src, change, now);
 	apus_dp_worker_end_turn(w->worker);
@@ -703,6 +674,7 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 	while (rc == 0 && done < count) {
 		/* Other threads get the lock in between; what has been written leaves first. */
 		const uint32_t end = count - done > MANY_AT_ONCE ? done + MANY_AT_ONCE : count;
+		const uint32_t begin = done;
 		struct apus_mono now;
 
 		apus_dp_writer_turn(writer);
@@ -716,7 +688,7 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 			rc = write_or_wait(writer, src, change, &wait);
 			now = apus_quick_mono(&writer->worker->clock);
 		}
-		apus_dp_writer_many_done(writer->dp, now);
+		apus_dp_writer_many_done(writer->dp, done - begin, now);
 		apus_dp_worker_end_turn(writer->worker);
 	}
 	return done ? (int)done : rc;
@@ -731,7 +703,7 @@ int apus_writer_flush(struct apus_writer *writer)
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0});
-	apus_dp_writer_turn(writer);
+	apus_dp_worker_take_data_turn(writer->worker);
 	apus_dp_writer_release(writer->dp, apus_mono_now());
 	apus_dp_worker_end_turn(writer->worker);
 	return rc;

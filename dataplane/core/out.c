@@ -170,6 +170,14 @@ static uint32_t path_room(const struct apus_dp_out *out, const struct apus_dp_ad
 	return apus_dp_path_bytes(&out->mtu, to) - out->mtu.added_bytes;
 }
 
+/* The length at which a datagram to an address takes no more submessages. */
+static uint32_t pack_room(const struct apus_dp_out *out, const struct apus_dp_addr *to)
+{
+	const uint32_t path_bytes = path_room(out, to);
+
+	return path_bytes < out->pack_bytes ? path_bytes : out->pack_bytes;
+}
+
 /* Returns the buffer for a further datagram. If there is none, the output is sent and begins anew. */
 static inline uint8_t *make_room(struct apus_dp_out *out)
 {
@@ -189,15 +197,14 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *open_datagram(struct apus_dp_
 								 struct apus_dp_datagram *before)
 {
 	uint8_t *buffer = out->count ? make_room(out) : out->arena;
-	const uint32_t path_bytes = path_room(out, to);
+	const uint32_t pack_bytes = pack_room(out, to);
 	struct apus_dp_datagram *d;
 
 	before = out->count ? before : NULL;
 	d = out->current = &out->waiting[out->count++];
 	*d = (struct apus_dp_datagram){.timestamp = APUS_WALL_NONE,
 				       .to = *to,
-				       .pack_bytes = path_bytes < out->pack_bytes ? path_bytes
-										  : out->pack_bytes,
+				       .pack_bytes = pack_bytes,
 				       .is_open = true,
 				       .follows = before != NULL,
 				       .interface_idx = out->interface_idx};
@@ -285,6 +292,13 @@ struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *out, const struct a
 	return apus_dp_out_among_samples(out, to, dest, bytes);
 }
 
+static APUS_ALWAYS_INLINE void stamp(struct apus_dp_datagram *d, struct apus_wall timestamp)
+{
+	if (d->timestamp.ns != timestamp.ns)
+		apus_wire_info_ts(&d->builder, timestamp);
+	d->timestamp = timestamp;
+}
+
 /* Makes `current` the datagram for a payload behind `head_bytes`. Returns true if it is to be copied. */
 static APUS_ALWAYS_INLINE bool place_payload(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					     const struct apus_prefix *dest,
@@ -297,11 +311,8 @@ static APUS_ALWAYS_INLINE bool place_payload(struct apus_dp_out *out, const stru
 	const bool copy =
 		APUS_LIKELY(!has_ticket && payload_bytes <= out->copy_bytes &&
 			    APUS_WIRE_HEADER_BYTES + INFO_DST_BYTES + bytes <= room_of(out));
-	struct apus_dp_datagram *d = place(out, to, dest, copy ? bytes : out->pack_bytes, true);
 
-	if (d->timestamp.ns != timestamp.ns)
-		apus_wire_info_ts(&d->builder, timestamp);
-	d->timestamp = timestamp;
+	stamp(place(out, to, dest, copy ? bytes : out->pack_bytes, true), timestamp);
 	return copy;
 }
 
@@ -437,76 +448,59 @@ static APUS_NOINLINE void put_in_pieces(struct apus_dp_out *out, const struct ap
 	put_pieces(out, to, dest, timestamp, &whole);
 }
 
-static APUS_ALWAYS_INLINE void put_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
-					const struct apus_prefix *dest, struct apus_wall timestamp,
-					struct apus_wire_data_out *data, size_t list_bytes,
-					struct apus_dp_ticket *ticket)
-{
-	const uint8_t *payload = data->payload;
-	bool copy;
-
-	if (APUS_UNLIKELY(data->payload_bytes > out->mtu.piece_bytes) &&
-	    data->payload_bytes > payload_room(out, to, data->qos)) {
-		put_in_pieces(out, to, dest, timestamp, *data);
-		return;
-	}
-	copy = place_payload(out, to, dest, timestamp, APUS_WIRE_DATA_BYTES + list_bytes,
-			     data->payload_bytes, ticket);
-	if (!copy)
-		data->payload = NULL;
-	if (apus_wire_data(&out->current->builder, data) == 0 && !copy)
-		refer_payload(out, payload, ticket);
-}
-
-static APUS_NOINLINE void put_any_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
-				       const struct apus_prefix *dest, struct apus_wall timestamp,
-				       struct apus_wire_data_out data,
-				       struct apus_dp_ticket *ticket)
-{
-	put_data(out, to, dest, timestamp, &data, apus_wire_inline_bytes(data.qos), ticket);
-}
-
-/* No call gets the address of the copy, so the usual sample's fields stay in registers. */
 APUS_ALWAYS_INLINE void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 					 const struct apus_prefix *dest, struct apus_wall timestamp,
 					 const struct apus_wire_data_out *data,
 					 struct apus_dp_ticket *ticket)
 {
-	struct apus_wire_data_out copy = *data;
+	struct apus_wire_data_out head = *data;
+	bool copy;
 
-	if (APUS_UNLIKELY(copy.qos || copy.key_only || ticket))
-		put_any_data(out, to, dest, timestamp, *data, ticket);
-	else
-		put_data(out, to, dest, timestamp, &copy, 0, NULL);
+	if (APUS_UNLIKELY(head.payload_bytes > out->mtu.piece_bytes) &&
+	    head.payload_bytes > payload_room(out, to, head.qos)) {
+		put_in_pieces(out, to, dest, timestamp, head);
+		return;
+	}
+	copy = place_payload(out, to, dest, timestamp,
+			     APUS_WIRE_DATA_BYTES + apus_wire_inline_bytes(head.qos),
+			     head.payload_bytes, ticket);
+	out->current->reader = head.reader;
+	out->current->writer = head.writer;
+	if (!copy)
+		head.payload = NULL;
+	if (apus_wire_data(&out->current->builder, &head) == 0 && !copy)
+		refer_payload(out, data->payload, ticket);
 }
 
-static APUS_NOINLINE void begin_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,
-				      const struct apus_prefix *dest, struct apus_wall timestamp,
-				      struct apus_wire_data_out *data, uint32_t reserved)
+struct apus_dp_datagram *apus_dp_out_open(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					  const struct apus_prefix *dest)
 {
-	const uint32_t list_bytes = (uint32_t)apus_wire_inline_bytes(data->qos);
-	struct apus_dp_datagram *d = reserved ? find_open(out, to) : NULL;
-
-	/* A DATA in the room that a full BATCH has left for its protection would split the datagram. */
-	if (d && d->batch.first != d->batch.last &&
-	    !has_room(out, d, 2 * reserved + data->payload_bytes, true) &&
-	    has_room(out, d, data->payload_bytes, true))
-		(void)open_datagram(out, to, d);
-	put_data(out, to, dest, timestamp, data, list_bytes, NULL);
-	if (data->payload)
-		out->current->batch =
-			apus_wire_batch_open(&out->current->builder, data, list_bytes, timestamp);
-}
-
-void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
-			 const struct apus_prefix *dest, struct apus_wall timestamp,
-			 struct apus_wire_data_out *data)
-{
-	/* A BATCH leaves room for its protection. */
-	const uint32_t reserved = out->seal_bytes + (data->reader.value ? 0 : out->macs_bytes);
 	struct apus_dp_datagram *d = find_open(out, to);
 
-	if (!d || !is_for(d, dest) || reserved >= d->pack_bytes ||
-	    !apus_wire_batch_add(&d->builder, &d->batch, data, timestamp, d->pack_bytes - reserved))
-		begin_batch(out, to, dest, timestamp, data, reserved);
+	return d && is_for(d, dest) ? d : NULL;
+}
+
+struct apus_dp_datagram *apus_dp_out_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					   const struct apus_prefix *dest,
+					   struct apus_wall timestamp,
+					   const struct apus_wire_data_out *first)
+{
+	/* A BATCH leaves room for its protection, and for that of the BATCH before it. */
+	const uint32_t reserved = out->seal_bytes + (first->reader.value ? 0 : out->macs_bytes);
+	const uint32_t bytes = INFO_TS_BYTES + APUS_WIRE_DATA_BYTES + APUS_WIRE_BATCH_EXTRA_BYTES +
+			       (uint32_t)apus_wire_inline_bytes(first->qos) +
+			       apus_wire_padded(first->payload_bytes) + reserved;
+	struct apus_dp_datagram *d = find_open(out, to);
+
+	if (APUS_WIRE_HEADER_BYTES + INFO_DST_BYTES + bytes > pack_room(out, to) ||
+	    !apus_wire_time_holds(timestamp))
+		return NULL;
+	d = place(out, to, dest, bytes + (d && d->batch.end ? reserved : 0), true);
+	stamp(d, timestamp);
+	d->reader = first->reader;
+	d->writer = first->writer;
+	return apus_wire_batch_open(&d->batch, &d->builder, *first, timestamp,
+				    d->pack_bytes - reserved) == 0
+		       ? d
+		       : NULL;
 }

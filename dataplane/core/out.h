@@ -16,7 +16,7 @@
 
 #include "dataplane/core/path_mtu.h"
 #include "dataplane/io/transport.h"
-#include "wire/rtps/batch.h"
+#include "wire/rtps/batch_out.h"
 
 /** Datagrams of one burst: what one system call takes. */
 #define APUS_DP_OUT_BURST 64
@@ -36,9 +36,19 @@
  *  receive buffer. */
 #define APUS_DP_OUT_PACK_LARGE_BYTES 16384
 
+/** What the inline QoS of a BATCH stands for. A sample joins only a BATCH with its own values. */
+struct apus_dp_batch_qos {
+	apus_seq results_from;   /* identifies the filter that the samples have passed; 0: none */
+	apus_seq coherent_seq;   /* as in struct apus_dp_marks */
+	uint64_t original;       /* the packed original number less the sample's own; 0: none */
+	struct apus_guid origin; /* valid if `original` */
+};
+
 struct apus_dp_datagram {
 	struct apus_wire_builder builder;
-	struct apus_wire_open_batch batch;
+	struct apus_eid reader, writer;   /* of the latest sample */
+	struct apus_wire_batch_out batch; /* the latest; `end` NULL: none */
+	struct apus_dp_batch_qos batch_qos;
 	struct apus_wall timestamp; /* INFO_TS in force */
 	struct apus_dp_addr to;
 	struct apus_prefix dest; /* INFO_DST in force */
@@ -107,19 +117,16 @@ void apus_dp_out_data(struct apus_dp_out *out, const struct apus_dp_addr *to,
 		      const struct apus_prefix *dest, struct apus_wall timestamp,
 		      const struct apus_wire_data_out *data, struct apus_dp_ticket *ticket);
 
-/** A path with a small MTU may divide a sample above one piece, so such a sample gets a DATA of its own. */
-static inline bool apus_dp_out_may_batch(const struct apus_dp_out *out,
-					 const struct apus_wire_data_out *data,
-					 struct apus_wall timestamp)
-{
-	return data->payload_bytes <= out->mtu.piece_bytes && apus_wire_may_batch(data, timestamp);
-}
+/** Returns the open datagram of an address if its INFO_DST says `dest`, and else NULL. */
+struct apus_dp_datagram *apus_dp_out_open(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					  const struct apus_prefix *dest);
 
-/** As apus_dp_out_data(), for a sample that apus_dp_out_may_batch(), to receivers that take BATCH submessages. It joins
- *  the sample before if it can. */
-void apus_dp_out_batched(struct apus_dp_out *out, const struct apus_dp_addr *to,
-			 const struct apus_prefix *dest, struct apus_wall timestamp,
-			 struct apus_wire_data_out *data);
+/** Begins a BATCH with room for the sample `first`, which the caller adds next. Returns the datagram, or NULL
+ *  if the sample needs a DATA. */
+struct apus_dp_datagram *apus_dp_out_batch(struct apus_dp_out *out, const struct apus_dp_addr *to,
+					   const struct apus_prefix *dest,
+					   struct apus_wall timestamp,
+					   const struct apus_wire_data_out *first);
 
 /** Adds a DATA_FRAG likewise; frag->payload is where its fragments start in the sample. */
 void apus_dp_out_frag(struct apus_dp_out *out, const struct apus_dp_addr *to,

@@ -36,13 +36,12 @@ static bool is_prompt(const struct apus_dp_pack *p, struct apus_mono since, stru
 	return now.ns - since.ns < p->send_ns / 2;
 }
 
-void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
+/* Counts a write. Returns true if it belongs to a busy spell. */
+static inline bool is_busy(struct apus_dp_pack *p, struct apus_mono now)
 {
-	struct apus_dp_pack *p = &w->pack;
 	int64_t gap_ns = now.ns - p->returned.ns;
 
-	if (!w->config.coalesces)
-		return;
+	p->returned = now;
 	if (APUS_UNLIKELY(p->idled.ns)) {
 		p->polls_between = is_prompt(p, p->idled, now);
 		gap_ns = p->polls_between ? now.ns - p->idled.ns : gap_ns;
@@ -51,8 +50,7 @@ void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 	if (APUS_LIKELY(gap_ns < p->send_ns)) {
 		p->streak += p->streak < STREAK_MAX;
 		p->spell += p->spell < SPELL_MAX;
-		w->out.is_packing |= p->streak >= APUS_DP_PACK_AFTER;
-		return;
+		return p->streak >= APUS_DP_PACK_AFTER;
 	}
 	if (p->streak > APUS_DP_PACK_AFTER && gap_ns < APUS_DP_PACK_NS) {
 		p->streak -= STREAK_PENALTY;
@@ -63,14 +61,16 @@ void apus_dp_pack_begin(struct apus_dp_worker *w, struct apus_mono now)
 		p->spell = 0;
 	}
 	p->polls_between = false;
-	w->out.is_urgent = true;
+	return false;
 }
 
 static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
 
-	p->burst = w->out.bursts + 1;
+	p->is_holding = true;
+	/* Relaxed: the release of the worker lock orders it for S3 in snapshot.h. */
+	atomic_store_explicit(&w->turn.is_pinned, true, memory_order_relaxed);
 	p->due = apus_mono_add(now, MIN(MAX(p->send_ns, APUS_DP_PACK_NS), HOLD_MAX_NS));
 	p->thread = apus_thread_id();
 	p->timer.fn = on_timer;
@@ -82,49 +82,61 @@ static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mo
 		apus_dp_worker_wake(w->config.backstop);
 }
 
-static APUS_NOINLINE void send_now(struct apus_dp_worker *w, struct apus_mono began)
+APUS_ALWAYS_INLINE bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
-	const bool is_alone = !w->out.is_packing && w->out.count;
-	const int64_t most_ns = SEND_MAX_NS * w->out.count;
-	int64_t took_ns;
 
+	if (APUS_UNLIKELY(!is_busy(p, now) || (p->is_holding && !apus_mono_before(now, p->due))))
+		return false;
+	if (APUS_UNLIKELY(!p->is_holding) && w->config.coalesces)
+		begin_holding(w, now);
+	return p->is_holding;
+}
+
+void apus_dp_pack_send(struct apus_dp_worker *w, struct apus_mono now)
+{
+	w->out.is_urgent = true;
+	if (w->runs.first)
+		w->upcalls->close_runs(w, now);
 	apus_dp_out_send(&w->out);
+	w->pack.is_holding = false;
+	/* Release: pairs with S3 in snapshot.h. The runs are done with their snapshots. */
+	atomic_store_explicit(&w->turn.is_pinned, false, memory_order_release);
+}
+
+void apus_dp_pack_end(struct apus_dp_worker *w, struct apus_mono began)
+{
+	struct apus_dp_pack *p = &w->pack;
+	const uint64_t bursts = w->out.bursts, datagrams = apus_counter_get(&w->out.datagrams);
+	const bool is_alone = !p->is_holding;
+	int64_t most_ns;
+
+	apus_dp_pack_send(w, began);
 	if (!w->config.coalesces)
 		return;
 	p->returned = apus_quick_mono(&w->clock);
-	took_ns = p->returned.ns - began.ns;
-	if (is_alone)
-		p->send_ns += (MIN(took_ns, most_ns) - p->send_ns) / 4;
-}
-
-void apus_dp_pack_end(struct apus_dp_worker *w, struct apus_mono now)
-{
-	struct apus_dp_pack *p = &w->pack;
-
-	p->returned = now;
-	if (w->out.is_urgent || (p->burst > w->out.bursts && !apus_mono_before(now, p->due)))
-		send_now(w, now);
-	else if (p->burst <= w->out.bursts && w->out.count)
-		begin_holding(w, now);
+	most_ns = SEND_MAX_NS *
+		  (int64_t)MIN(apus_counter_get(&w->out.datagrams) - datagrams, APUS_DP_OUT_BURST);
+	if (is_alone && w->out.bursts != bursts)
+		p->send_ns += (MIN(p->returned.ns - began.ns, most_ns) - p->send_ns) / 4;
 }
 
 void apus_dp_pack_idle(struct apus_dp_worker *w)
 {
 	struct apus_dp_pack *p = &w->pack;
 
-	if (!w->out.count || p->thread != apus_thread_id())
+	if (!p->is_holding || p->thread != apus_thread_id())
 		return;
 	/* An application that has the worker's descriptor sleeps after an empty poll. */
 	if (p->polls_between && w->event_fd < 0 &&
 	    is_prompt(p, p->returned, apus_quick_mono(&w->clock)))
 		return;
-	apus_dp_out_send(&w->out);
+	apus_dp_pack_send(w, apus_quick_mono(&w->clock));
 	p->idled = apus_quick_mono(&w->clock);
 }
 
 void apus_dp_pack_sleep(struct apus_dp_worker *w)
 {
-	if (w->out.count && w->pack.thread == apus_thread_id())
-		apus_dp_out_send(&w->out);
+	if (w->pack.is_holding && w->pack.thread == apus_thread_id())
+		apus_dp_pack_send(w, apus_quick_mono(&w->clock));
 }

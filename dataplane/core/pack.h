@@ -4,7 +4,8 @@
  *
  * The measure of load is the gap between one write's return and the next write's entry. While the
  * gaps are longer than a send takes, each write sends. After APUS_DP_PACK_AFTER writes with shorter
- * gaps, the datagrams (out.h) stay open. They leave
+ * gaps, the worker holds the samples: in their writers' open runs (writer/run.h), and then in the
+ * datagrams (out.h) that those runs have become. They leave
  *
  *   - after APUS_DP_PACK_NS or the time of a send, by a later write, a poll or a timer;
  *   - with anything urgent, such as a request for an acknowledgement;
@@ -41,16 +42,19 @@ struct apus_dp_pack {
 	uint32_t streak;    /* short gaps in a row */
 	uint32_t spell;     /* likewise, less what interruptions have used up */
 	uint32_t thread;    /* that has written the held samples */
-	uint64_t burst;     /* of the output, + 1, for which `due` stands */
+	bool is_holding;    /* samples wait until `due` */
 	struct apus_dp_timer timer;
 	/* Of a driven worker: `due` for the control thread. 0 while that thread does not watch. */
 	_Atomic int64_t watched_ns;
 };
 
-/** A write that began at `now` is about to put a sample into the output. */
-void apus_dp_pack_begin(struct apus_dp_worker *worker, struct apus_mono now);
-/** That write is complete. Sends the output, or holds it. */
-void apus_dp_pack_end(struct apus_dp_worker *worker, struct apus_mono now);
+/** A write that began at `now` has a sample for the network. Returns true if the sample is to wait.
+ *  Otherwise the write calls apus_dp_pack_end(). */
+bool apus_dp_pack_holds(struct apus_dp_worker *worker, struct apus_mono now);
+/** Sends everything for that write, and measures the time. */
+void apus_dp_pack_end(struct apus_dp_worker *worker, struct apus_mono began);
+/** Closes the open runs, and sends the output. */
+void apus_dp_pack_send(struct apus_dp_worker *worker, struct apus_mono now);
 /** The calling thread has polled or taken, and found nothing. */
 void apus_dp_pack_idle(struct apus_dp_worker *worker);
 /** The calling thread is about to sleep, so no sample will join those that it has written. */

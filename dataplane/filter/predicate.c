@@ -427,10 +427,15 @@ static inline bool is_plain(const struct apus_dp_predicate *p, const uint8_t *pa
 		return false;
 	memcpy(&id, payload, sizeof(id));
 	padding = payload[3] & 3u;
-	*xcdr2_out = id != p->plain_id[0];
 	*end_out = payload_bytes - APUS_WIRE_ENCAP_BYTES - padding;
-	return APUS_LIKELY(id != 0 && id == p->plain_id[*xcdr2_out] &&
-			   payload_bytes - APUS_WIRE_ENCAP_BYTES >= padding);
+	if (APUS_UNLIKELY(id == 0 || payload_bytes - APUS_WIRE_ENCAP_BYTES < padding))
+		return false;
+	/* With a branch, the loads of the program need not wait for a header that has just been stored. */
+	*xcdr2_out = false;
+	if (id == p->plain_id[0])
+		return true;
+	*xcdr2_out = true;
+	return id == p->plain_id[1];
 }
 
 static inline bool find_fields_plain(const struct apus_dp_predicate *p, bool xcdr2,

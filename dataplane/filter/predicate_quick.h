@@ -113,15 +113,18 @@ static APUS_ALWAYS_INLINE enum apus_dp_verdict apus_dp_quick_eval(const struct a
 			return APUS_DP_ERROR;
 		tail = q->tail_bytes ? body + at : body;
 	}
-	do {
-		const struct apus_dp_quick_test *t = &q->test[i];
+	/* Jumps lead forward. Walking to their targets lets the processor load a test before the last is decided. */
+	for (uint32_t k = 0; i < APUS_DP_TO_REJECT; k++) {
+		const struct apus_dp_quick_test *t = &q->test[k];
 
-		i = apus_dp_quick_holds(t, has_string,
-					(has_string && t->is_behind ? tail : body) + t->offset,
-					text_end, length)
-			    ? t->on_true
-			    : t->on_false;
-	} while (i < APUS_DP_TO_REJECT);
+		if (k >= i)
+			i = apus_dp_quick_holds(t, has_string,
+						(has_string && t->is_behind ? tail : body) +
+							t->offset,
+						text_end, length)
+				    ? t->on_true
+				    : t->on_false;
+	}
 	return i == APUS_DP_TO_PASS ? APUS_DP_PASS : APUS_DP_REJECT;
 }
 

@@ -172,6 +172,9 @@ struct apus_dp_epoch {
 struct apus_dp_turn {
 	struct apus_lock lock APUS_CACHE_ALIGNED;
 	_Atomic uint64_t epoch; /* the latest that the worker has applied; written under the lock */
+	/** Samples wait for packing. They will leave by the snapshots under which they were written, so
+	 *  the lock counts as held. */
+	_Atomic bool is_pinned;
 };
 
 /** Enters a port in the list of its worker, unless it stands there. */
@@ -253,8 +256,9 @@ apus_dp_reader_publish(struct apus_dp_epoch *epoch, struct apus_dp_reader_port *
 /** True if what was retired at `retire_epoch` can be freed as far as this worker is concerned. */
 static inline bool apus_dp_turn_passed(const struct apus_dp_turn *turn, uint64_t retire_epoch)
 {
-	/* S3: seq_cst, pairs with T1 and T2. */
-	return apus_lock_is_free(&turn->lock) || atomic_load(&turn->epoch) >= retire_epoch;
+	/* S3: seq_cst, pairs with T1 and T2, and with the stores to `is_pinned` in core/pack.c. */
+	return (apus_lock_is_free(&turn->lock) && !atomic_load(&turn->is_pinned)) ||
+	       atomic_load(&turn->epoch) >= retire_epoch;
 }
 
 #endif

@@ -59,9 +59,12 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
-	const uint32_t late = l->max_instances > APUS_DP_MANY_KEYS ? 1 + APUS_DP_DEFERRED_MAX : 0;
+	/* The samples of an open run need slots beside those that they replace. A small cache has shorter runs. */
+	const uint32_t open = !l->depth                                  ? 0
+			      : l->max_samples < 16 * APUS_DP_RUN_PLACES ? l->max_samples / 16
+									 : APUS_DP_RUN_PLACES;
 
-	return l->max_samples + 1 + late + l->lent_slots + l->loaned_slots + l->attached_slots +
+	return l->max_samples + 1 + open + l->lent_slots + l->loaned_slots + l->attached_slots +
 	       l->detached_slots + l->repeat_slots;
 }
 
@@ -103,7 +106,6 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 					.head = NONE,
 					.tail = NONE,
 					.first_free = NONE,
-					.replaced = NONE,
 					.keys.budget = budget};
 	apus_dp_deadlines_init(&cache->deadlines, &cache->keys);
 	if (!are_valid(limits))
@@ -237,10 +239,7 @@ uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload
 			return apus_dp_cache_acquire(cache, 0);
 		}
 	}
-	if (cache->replaced == NONE)
-		return NONE;
-	apus_dp_cache_free_replaced(cache);
-	return apus_dp_cache_acquire(cache, payload_bytes);
+	return NONE;
 }
 
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
@@ -368,8 +367,6 @@ uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq
 	if (cache->tail != NONE && cache->entries[cache->tail].seq <= seq)
 		return cache->entries[cache->tail].seq == seq ? cache->tail : NONE;
 	slot = apus_dp_order_find(&cache->order, cache->entries, seq);
-	if (slot != NONE && slot == cache->replaced)
-		slot = apus_dp_cache_next(cache, slot);
 	apus_invariant(slot == NONE || cache->entries[slot].seq >= seq);
 	return slot;
 }
@@ -417,7 +414,8 @@ uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original
 				    .marked = true,
 				    .detached = true,
 				    .is_repeat = true};
-	e->position = apus_dp_order_add(&cache->order, cache->entries, slot, seq);
+	e->position = apus_dp_order_add(&cache->order, cache->entries, seq, &(uint32_t){1});
+	*apus_dp_order_place(&cache->order, e->position) = slot;
 	if (from.expires)
 		apus_dp_cache_set_expiry(cache, slot, cache->expiries[original]);
 	cache->repeat_count++;
@@ -430,18 +428,12 @@ void apus_dp_cache_detach(struct apus_dp_cache *cache, uint32_t slot)
 	cache->entries[slot].detached = true;
 }
 
-void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
+/* Frees a sample, but for its place in the order. */
+static APUS_ALWAYS_INLINE void forget(struct apus_dp_cache *cache, uint32_t slot)
 {
 	struct apus_dp_entry *e = &cache->entries[slot];
 
 	apus_invariant(e->seq > 0 && e->refs);
-	apus_invariant(cache->order.slots[e->position / APUS_DP_RUN_PLACES - 1]
-					 [e->position % APUS_DP_RUN_PLACES] == slot);
-	if (slot == cache->head)
-		cache->head = slot == cache->tail ? NONE : apus_dp_cache_next(cache, slot);
-	if (slot == cache->tail)
-		cache->tail = NONE;
-	apus_dp_order_remove(&cache->order, cache->entries, e->position);
 	if (APUS_UNLIKELY(e->detached)) {
 		cache->repeat_count -= e->is_repeat;
 		e->detached = e->is_repeat = false;
@@ -451,13 +443,96 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	apus_dp_cache_abandon(cache, slot);
 }
 
+void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
+{
+	const uint32_t position = cache->entries[slot].position;
+
+	apus_invariant(*apus_dp_order_place(&cache->order, position) == slot);
+	if (slot == cache->head)
+		cache->head = slot == cache->tail ? NONE : apus_dp_cache_next(cache, slot);
+	if (slot == cache->tail)
+		cache->tail = NONE;
+	forget(cache, slot);
+	apus_dp_order_remove(&cache->order, cache->entries, position / APUS_DP_RUN_PLACES,
+			     UINT64_C(1) << position % APUS_DP_RUN_PLACES, 1);
+}
+
+/* Removes samples that have left their instances, and starts to fetch their buffers for the next writes. */
+static void remove_replaced(struct apus_dp_cache *cache, const uint32_t *slots, uint32_t count)
+{
+	struct apus_dp_entry *const entries = cache->entries;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct apus_dp_entry *e = &entries[slots[i]];
+
+		__builtin_prefetch(e->payload);
+		__builtin_prefetch(e->payload + e->payload_bytes - 1);
+		apus_dp_order_remove(&cache->order, entries, e->position / APUS_DP_RUN_PLACES,
+				     UINT64_C(1) << e->position % APUS_DP_RUN_PLACES, 1);
+	}
+	for (uint32_t i = count; i-- > 0;)
+		apus_dp_cache_abandon(cache, slots[i]);
+	cache->count -= count;
+	cache->head = apus_dp_order_next(&cache->order, 0);
+}
+
+uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
+			    const uint32_t *instances, uint32_t count)
+{
+	const uint32_t depth = cache->limits.depth ? cache->limits.depth : UINT32_MAX;
+	struct apus_dp_cache_instance *const all = cache->instances;
+	struct apus_dp_entry *const entries = cache->entries;
+	uint32_t replaced[APUS_DP_RUN_PLACES], replaced_count = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint32_t slot = slots[i], idx = instances[i];
+		struct apus_dp_cache_instance *inst = &all[idx];
+		uint32_t kept = inst->count;
+
+		if (kept >= depth) {
+			replaced[replaced_count++] = inst->oldest;
+			if (--kept)
+				inst->oldest = entries[inst->oldest].link;
+		}
+		if (kept)
+			entries[inst->newest].link = slot;
+		else
+			inst->oldest = slot;
+		entries[slot].instance_idx = idx;
+		inst->newest = slot;
+		inst->count = kept + 1;
+	}
+	if (replaced_count)
+		remove_replaced(cache, replaced, replaced_count);
+	return replaced_count;
+}
+
+/* Removes the samples up to `seq` from the first run of the order. Returns how many. */
+static APUS_NOINLINE uint32_t remove_from_first_run(struct apus_dp_cache *cache, apus_seq seq)
+{
+	struct apus_dp_order *o = &cache->order;
+	const uint32_t run = cache->entries[cache->head].position / APUS_DP_RUN_PLACES,
+		       *slots = o->slots[run - 1];
+	uint64_t left = o->runs[run].live;
+	uint32_t count = 0;
+
+	for (; left && cache->entries[slots[__builtin_ctzll(left)]].seq <= seq;
+	     left &= left - 1, count++)
+		forget(cache, slots[__builtin_ctzll(left)]);
+	apus_dp_order_remove(o, cache->entries, run, ~left, count);
+	cache->head = apus_dp_order_next(o, 0);
+	if (cache->head == NONE)
+		cache->tail = NONE;
+	return count;
+}
+
 bool apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
 	/* Removal in order costs half of what a step of a slice may. */
-	for (uint32_t count = 0; apus_dp_cache_first(cache, INT64_MAX) <= seq; count++) {
-		if (count == 2 * APUS_DP_SLICE)
+	for (uint32_t count = 0; apus_dp_cache_first(cache, INT64_MAX) <= seq;) {
+		if (count + APUS_DP_RUN_PLACES > 2 * APUS_DP_SLICE)
 			return false;
-		apus_dp_cache_remove(cache, cache->head);
+		count += remove_from_first_run(cache, seq);
 	}
 	return true;
 }

@@ -26,9 +26,6 @@
 
 #include <apus/participant.h>
 
-/** A writer with many instances keeps so many samples in front of its history (writer/write.h). */
-#define APUS_DP_DEFERRED_MAX 4
-
 /** Sizes of a cache. */
 struct apus_dp_cache_limits {
 	uint32_t max_samples;
@@ -95,8 +92,8 @@ struct apus_dp_cache {
 	uint32_t tail; /* the sample that was added last; APUS_SHM_NO_SLOT once that is removed */
 	uint32_t count;
 	uint32_t first_free;
-	uint32_t replaced;   /* see apus_dp_cache_replace(); APUS_SHM_NO_SLOT: none */
 	uint32_t keep_bytes; /* a free slot keeps a buffer of up to this size */
+	uint64_t end_bytes;  /* payload of all samples in the history, ever */
 	struct apus_dp_cache_limits limits;
 	struct apus_dp_keytable keys;
 	struct apus_dp_deadlines deadlines; /* by instance */
@@ -136,7 +133,7 @@ uint32_t apus_dp_cache_slots_in_use(const struct apus_dp_cache *cache);
 uint32_t apus_dp_cache_acquire_new(struct apus_dp_cache *cache, uint32_t payload_bytes);
 void apus_dp_cache_free_buffer(struct apus_dp_cache *cache, struct apus_dp_entry *entry);
 
-/** A slot for a payload of at most limits.payload_bytes_max, to be passed to add() or abandon().
+/** A slot for a payload of at most limits.payload_bytes_max, to be passed to append() or abandon().
  *  Returns APUS_SHM_NO_SLOT if memory is refused. A cache with declared limits always has a slot. */
 static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache, uint32_t payload_bytes)
 {
@@ -256,21 +253,38 @@ static inline bool apus_dp_cache_would_replace(const struct apus_dp_cache *cache
 	return cache->limits.depth && cache->instances[instance_idx].count >= cache->limits.depth;
 }
 
-/** Adds a sample whose entry is filled in. Its sequence number is above all others. */
-static APUS_ALWAYS_INLINE void apus_dp_cache_add(struct apus_dp_cache *cache, uint32_t slot)
+/** Appends samples whose entries are filled in, and whose numbers rise above all others. They can then be
+ *  found, but must not be removed before apus_dp_cache_link(). */
+static APUS_ALWAYS_INLINE void apus_dp_cache_append(struct apus_dp_cache *cache,
+						    const uint32_t *slots, uint32_t count)
 {
-	struct apus_dp_entry *entries = cache->entries, *e = &entries[slot];
-	struct apus_dp_cache_instance *inst = &cache->instances[e->instance_idx];
+	struct apus_dp_entry *const entries = cache->entries;
+	uint64_t offset_bytes = cache->end_bytes;
 
-	e->position = apus_dp_order_add(&cache->order, entries, slot, e->seq);
 	if (cache->head == APUS_SHM_NO_SLOT)
-		cache->head = slot;
-	*(inst->count++ ? &entries[inst->newest].link : &inst->oldest) = slot;
-	cache->tail = inst->newest = slot;
-	cache->count++;
-	if (APUS_INVARIANTS)
-		apus_dp_cache_check(cache);
+		cache->head = slots[0];
+	cache->tail = slots[count - 1];
+	cache->count += count;
+	while (count) {
+		uint32_t n = count, position = apus_dp_order_add(&cache->order, entries,
+								 entries[*slots].seq, &n);
+		uint32_t *place = apus_dp_order_place(&cache->order, position);
+
+		for (count -= n; n; n--) {
+			struct apus_dp_entry *e = &entries[ *place++ = *slots++];
+
+			e->position = position++;
+			e->offset_bytes = offset_bytes;
+			offset_bytes += e->payload_bytes;
+		}
+	}
+	cache->end_bytes = offset_bytes;
 }
+
+/** Makes up to 64 appended samples the newest of their instances. Returns how many samples KEEP_LAST has
+ *  removed for them. */
+uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
+			    const uint32_t *instances, uint32_t count);
 
 /** Notes that an instance has been unregistered. */
 void apus_dp_cache_unregister(struct apus_dp_cache *cache, uint32_t instance_idx);
@@ -288,50 +302,10 @@ uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original
 /** Removes a slice of the samples up to and including `seq`. Returns false if some are left. */
 bool apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
 
-/** Completes apus_dp_cache_replace(), and starts to fetch the buffer for the next sample. */
-static APUS_ALWAYS_INLINE void apus_dp_cache_free_replaced(struct apus_dp_cache *cache)
-{
-	const uint32_t slot = cache->replaced;
-	const struct apus_dp_entry *e = &cache->entries[slot];
-
-	__builtin_prefetch(e->payload);
-	__builtin_prefetch(e->payload + e->payload_bytes - 1);
-	cache->replaced = APUS_SHM_NO_SLOT;
-	apus_dp_order_remove(&cache->order, cache->entries, e->position);
-	apus_dp_cache_abandon(cache, slot);
-}
-
-/** Removes the oldest sample of an instance. In a large cache the call does not wait for that sample's
- *  entry to come from memory. The sample is only hidden, and the next write frees its slot. */
-static APUS_ALWAYS_INLINE void apus_dp_cache_replace(struct apus_dp_cache *cache,
-						     struct apus_dp_cache_instance *inst)
-{
-	const uint32_t slot = inst->oldest;
-
-	if (cache->keys.count <= APUS_DP_MANY_KEYS || slot == cache->tail ||
-	    cache->replaced != APUS_SHM_NO_SLOT) {
-		apus_dp_cache_remove(cache, slot);
-		return;
-	}
-	__builtin_prefetch(&cache->entries[slot]);
-	/* Instances that are written in turn always replace the head. */
-	if (slot == cache->head) {
-		cache->head = apus_dp_order_next(&cache->order, cache->entries[slot].position);
-		__builtin_prefetch(&cache->entries[cache->head]);
-	}
-	if (--inst->count)
-		inst->oldest = cache->entries[slot].link;
-	cache->count--;
-	cache->replaced = slot;
-}
-
 /** The next newer sample of the history, or APUS_SHM_NO_SLOT. */
 static inline uint32_t apus_dp_cache_next(const struct apus_dp_cache *cache, uint32_t slot)
 {
-	do
-		slot = apus_dp_order_next(&cache->order, cache->entries[slot].position);
-	while (slot == cache->replaced && slot != APUS_SHM_NO_SLOT);
-	return slot;
+	return apus_dp_order_next(&cache->order, cache->entries[slot].position);
 }
 
 /** The lowest sequence number in the history, or `otherwise` if that is empty. */

@@ -49,31 +49,42 @@ static inline uint32_t apus_dp_order_runs(uint32_t samples)
 void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, apus_seq from);
 void apus_dp_order_shrink(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t run);
 
-/** Appends a sample, and returns its position. Merging updates the positions in `entries`. */
+/** Takes places for up to *count samples, the first of which has the number `seq`. Returns the first position,
+ *  and sets *count to the places taken. The caller fills them. Merging updates the positions in `entries`. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_order_add(struct apus_dp_order *o,
-						     struct apus_dp_entry *entries, uint32_t slot,
-						     apus_seq seq)
+						     struct apus_dp_entry *entries, apus_seq seq,
+						     uint32_t *count)
 {
-	uint32_t run, place;
+	const uint32_t place = o->end % APUS_DP_RUN_PLACES;
+	struct apus_dp_run *r;
 
-	if (APUS_UNLIKELY(o->end % APUS_DP_RUN_PLACES == 0))
+	if (APUS_UNLIKELY(place == 0))
 		apus_dp_order_open(o, entries, seq);
-	run = o->end / APUS_DP_RUN_PLACES;
-	place = o->end % APUS_DP_RUN_PLACES;
-	o->runs[run].live |= UINT64_C(1) << place;
-	o->runs[run].count++;
-	o->slots[run - 1][place] = slot;
-	return o->end++;
+	if (*count > APUS_DP_RUN_PLACES - place)
+		*count = APUS_DP_RUN_PLACES - place;
+	r = &o->runs[o->end / APUS_DP_RUN_PLACES];
+	r->live |= UINT64_MAX >> (APUS_DP_RUN_PLACES - *count) << place;
+	r->count += *count;
+	o->end += *count;
+	return o->end - *count;
 }
 
-static APUS_ALWAYS_INLINE void
-apus_dp_order_remove(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t position)
+static inline uint32_t *apus_dp_order_place(const struct apus_dp_order *o, uint32_t position)
 {
-	struct apus_dp_run *r = &o->runs[position / APUS_DP_RUN_PLACES];
+	return &o->slots[position / APUS_DP_RUN_PLACES - 1][position % APUS_DP_RUN_PLACES];
+}
 
-	r->live &= ~(UINT64_C(1) << position % APUS_DP_RUN_PLACES);
-	if (--r->count < APUS_DP_RUN_SPARSE && r->next)
-		apus_dp_order_shrink(o, entries, position / APUS_DP_RUN_PLACES);
+/** Removes the `count` samples of a run whose places are the bits of `mask`. */
+static APUS_ALWAYS_INLINE void apus_dp_order_remove(struct apus_dp_order *o,
+						    struct apus_dp_entry *entries, uint32_t run,
+						    uint64_t mask, uint32_t count)
+{
+	struct apus_dp_run *r = &o->runs[run];
+
+	r->live &= ~mask;
+	r->count -= count;
+	if (r->count < APUS_DP_RUN_SPARSE && r->next)
+		apus_dp_order_shrink(o, entries, run);
 }
 
 /** The slot after a position, or APUS_SHM_NO_SLOT. Position 0 lies in front of all. */

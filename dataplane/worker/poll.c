@@ -229,10 +229,20 @@ static void on_data_frag(struct context *c, const struct apus_wire_message *mess
 		apus_dp_reader_frags(s, frag, payloads, count, &c->origin, c->now);
 }
 
+/* Returns the writer that an answer is for, with its run closed, or NULL. */
+static struct apus_dp_writer *writer_for(const struct context *c, struct apus_eid eid)
+{
+	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, eid);
+
+	if (w)
+		apus_dp_writer_close_run(w, c->now);
+	return w;
+}
+
 static void on_nack_frag(struct context *c, const struct apus_wire_nack_frag *nack)
 {
 	struct apus_guid reader = source_guid(c, nack->reader);
-	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, nack->writer);
+	struct apus_dp_writer *w = writer_for(c, nack->writer);
 
 	if (w && apus_dp_writer_nack_frag(w, &reader, nack, c->now))
 		note_evidence(c, false);
@@ -303,7 +313,7 @@ static void on_probe(struct context *c, const struct apus_wire_probe *probe)
 {
 	const struct apus_dp_worker_config *config = &c->worker->config;
 	const struct apus_guid reader = source_guid(c, probe->reader);
-	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, probe->writer);
+	struct apus_dp_writer *w = writer_for(c, probe->writer);
 	struct apus_dp_reader_state *s = NULL;
 
 	if (config->probe)
@@ -350,7 +360,7 @@ static void on_tally(struct context *c, const struct apus_wire_tally *tally)
 static void on_acknack(struct context *c, const struct apus_wire_acknack *acknack)
 {
 	struct apus_guid reader = source_guid(c, acknack->reader);
-	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, acknack->writer);
+	struct apus_dp_writer *w = writer_for(c, acknack->writer);
 	unsigned answer = APUS_DP_ANSWER_NONE;
 
 	if (w)
@@ -596,11 +606,13 @@ int apus_dp_worker_poll(struct apus_dp_worker *worker, struct apus_mono now)
 		work += apus_dp_stalls_poll(worker, now);
 	if (worker->write_rings)
 		work += apus_dp_write_rings_poll(worker, now);
+	if (worker->runs.first && !apus_mono_before(now, apus_dp_wheel_next(&worker->wheel)))
+		apus_dp_writers_close_runs(worker, now);
 	work += apus_dp_wheel_run(&worker->wheel, now);
 	apus_dp_worker_finish(worker, now);
 	if (APUS_INVARIANTS && work)
 		apus_dp_writers_check(worker);
-	if (worker->out.count && work == 0)
+	if (work == 0 && worker->pack.is_holding)
 		apus_dp_pack_idle(worker);
 	return work;
 }

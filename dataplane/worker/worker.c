@@ -35,6 +35,7 @@ static struct apus_dp_worker *map_worker(bool lazy)
 static const struct apus_dp_upcalls upcalls = {
 	.retry_local = apus_dp_writer_retry_local,
 	.refilter = apus_dp_writer_refilter,
+	.close_runs = apus_dp_writers_close_runs,
 };
 
 static bool allocate_tables(struct apus_dp_worker *w)
@@ -208,15 +209,15 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 
 /* --- the turn ------------------------------------------------------------------------------------ */
 
-void apus_dp_worker_store_deferred(struct apus_dp_worker *worker)
+void apus_dp_worker_close_runs(struct apus_dp_worker *worker)
 {
-	apus_dp_writer_store_deferred(worker->deferring);
+	apus_dp_writers_close_runs(worker, apus_quick_mono(&worker->clock));
 }
 
 void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 {
-	if (worker->deferring)
-		apus_dp_worker_store_deferred(worker);
+	if (worker->runs.first)
+		apus_dp_worker_close_runs(worker);
 	/* T2: release, pairs with S3: earlier holders are done with older snapshots. */
 	atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
 	adopt_news(worker, apus_mono_now());
@@ -245,8 +246,8 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 	if (worker->ack_list)
 		send_acks(worker, now);
 	if (worker->out.is_urgent ||
-	    (worker->out.count && !apus_mono_before(now, worker->pack.due)))
-		apus_dp_out_send(&worker->out);
+	    (worker->pack.is_holding && !apus_mono_before(now, worker->pack.due)))
+		apus_dp_pack_send(worker, now);
 }
 
 /* The control thread looks this often, and for so long after the last held sample. A longer watch would
@@ -262,7 +263,7 @@ struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct a
 	if (due_ns == 0)
 		return (struct apus_mono){INT64_MAX};
 	if (now.ns - due_ns > BACKSTOP_NS / 2 && apus_dp_worker_try_turn(worker)) {
-		apus_dp_out_flush(&worker->out);
+		apus_dp_pack_send(worker, now);
 		/* Relaxed: as above. */
 		if (now.ns - worker->pack.due.ns > BACKSTOP_WATCH_NS)
 			atomic_store_explicit(&worker->pack.watched_ns, 0, memory_order_relaxed);
@@ -290,7 +291,7 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 	if (worker->ack_list)
 		send_acks(worker, apus_quick_mono(&worker->clock));
 	if (worker->out.is_urgent)
-		apus_dp_out_send(&worker->out);
+		apus_dp_pack_send(worker, apus_quick_mono(&worker->clock));
 	if (APUS_UNLIKELY(worker->event_fd >= 0))
 		apus_dp_worker_fd_arm(worker);
 	if (worker->sleepers)
@@ -310,7 +311,7 @@ static void one_turn(struct apus_dp_worker *w, enum apus_dp_idle idle)
 {
 	int work;
 
-	apus_dp_worker_take_turn(w);
+	apus_dp_worker_take_data_turn(w);
 	(void)apus_dp_write_rings_watch(w);
 	/* Who sleeps in between would mostly find the quick clock too old, and read two. */
 	work = apus_dp_worker_poll(w, idle == APUS_DP_IDLE_BLOCK ? apus_mono_now()

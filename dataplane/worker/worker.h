@@ -38,13 +38,12 @@ void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, bool is_wanted)
 
 /** The rare halves of the calls below, which every sample pays for several times. */
 APUS_COLD void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch);
-void apus_dp_worker_store_deferred(struct apus_dp_worker *worker);
+void apus_dp_worker_close_runs(struct apus_dp_worker *worker);
 void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker);
 
-/** Applies what control has published since the lock was last held, for a write of `writer`. The
- *  deferred stores of that writer may stay. */
-static APUS_ALWAYS_INLINE void apus_dp_worker_begin_write(struct apus_dp_worker *worker,
-							  const struct apus_dp_writer *writer)
+/** Applies what control has published since the lock was last held. The writers' runs (writer/run.h) may
+ *  stay open, which is enough for writes, polls and the calls of readers. */
+static APUS_ALWAYS_INLINE void apus_dp_worker_begin_data_turn(struct apus_dp_worker *worker)
 {
 	/* T3 for all ports at once: seq_cst, pairs with S2. */
 	uint64_t epoch = atomic_load(&worker->config.epoch->current);
@@ -52,23 +51,23 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_begin_write(struct apus_dp_worker 
 	/* Relaxed: only lock holders write the recorded epoch. */
 	if (APUS_UNLIKELY(epoch != atomic_load_explicit(&worker->turn.epoch, memory_order_relaxed)))
 		apus_dp_worker_catch_up(worker, epoch);
-	if (worker->deferring != writer && APUS_UNLIKELY(worker->deferring))
-		apus_dp_worker_store_deferred(worker);
 }
 
-/** The same for any other work. */
+/** The same for any other work, which finds all runs closed. */
 static APUS_ALWAYS_INLINE void apus_dp_worker_begin_turn(struct apus_dp_worker *worker)
 {
-	apus_dp_worker_begin_write(worker, NULL);
+	apus_dp_worker_begin_data_turn(worker);
+	if (APUS_UNLIKELY(worker->runs.first))
+		apus_dp_worker_close_runs(worker);
 }
 
-/** Takes the worker lock if it is free. */
+/** Takes the worker lock if it is free, as apus_dp_worker_take_data_turn() does. */
 static APUS_ALWAYS_INLINE bool apus_dp_worker_try_turn(struct apus_dp_worker *worker)
 {
 	/* The first test keeps a thread that tries in a loop from taking the holder's cache line. */
 	if (!apus_lock_is_free(&worker->turn.lock) || !apus_lock_try(&worker->turn.lock))
 		return false;
-	apus_dp_worker_begin_turn(worker);
+	apus_dp_worker_begin_data_turn(worker);
 	return true;
 }
 
@@ -77,6 +76,13 @@ static APUS_ALWAYS_INLINE void apus_dp_worker_take_turn(struct apus_dp_worker *w
 {
 	apus_lock_take(&worker->turn.lock);
 	apus_dp_worker_begin_turn(worker);
+}
+
+/** The same for the work that apus_dp_worker_begin_data_turn() names. */
+static APUS_ALWAYS_INLINE void apus_dp_worker_take_data_turn(struct apus_dp_worker *worker)
+{
+	apus_lock_take(&worker->turn.lock);
+	apus_dp_worker_begin_data_turn(worker);
 }
 
 /** Releases the worker lock, and does nothing else. */

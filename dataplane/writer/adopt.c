@@ -75,7 +75,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->destination = UINT32_MAX;
 	s->rules = (uint8_t)rules_for(w, m);
 	s->report.room = UINT32_MAX;
-	s->tallies.repeat_count = -APUS_DP_FIRST_TALLIES;
+	s->tallies.first_left = APUS_DP_FIRST_TALLIES;
 	s->matched_after = last;
 	s->acked = history ? 0 : last;
 	s->confirmed = s->cursor = s->acked;
@@ -125,7 +125,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
 		s->signed_from = w->sent + 1;
-		s->tallies.repeat_count = -APUS_DP_FIRST_TALLIES;
+		s->tallies.first_left = APUS_DP_FIRST_TALLIES;
+		s->tallies.repeat_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
@@ -141,7 +142,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		s->behind = (s->local || s->shm) && s->cursor < w->sent;
 }
 
-/* Merges the snapshot with the present states. `scratch` receives the states in snapshot order; states
+/* Merges the snapshot with the present states. `next_order` receives the states in snapshot order; states
  * of the old order that were not taken over end. A match beyond match_max is left out, counted. */
 static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
 {
@@ -172,7 +173,7 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 			begin_state(w, s, m);
 		}
 		refresh_state(w, s, m);
-		w->scratch[n++] = s->idx;
+		w->next_order[n++] = s->idx;
 		w->has_recorder |= m->is_recorder;
 	}
 	while (old < w->match_count)
@@ -222,7 +223,7 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->worker->other_matches -= writer->match_count - writer->shm_count;
 	apus_dp_writer_pause_streams(writer);
 	writer->match_count = merge(writer, snap);
-	memcpy(writer->order, writer->scratch, writer->match_count * sizeof(*writer->order));
+	memcpy(writer->order, writer->next_order, writer->match_count * sizeof(*writer->order));
 	writer->adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
 	writer->inline_list = snap->inline_list;

@@ -173,7 +173,7 @@ void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
 	     w->behind_count && w->local_count && i < w->destination_count; i++)
 		if (w->destinations[i].state->local && w->destinations[i].state->behind)
 			count_lost(w, w->destinations[i].state, slot);
-	for (const struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (const struct apus_dp_log *log = w->logs; w->behind_count && log; log = log->next)
 		for (uint64_t rest = log->behind; rest; rest &= rest - 1)
 			count_lost(w, apus_dp_log_end(log, rest)->state, slot);
 	apus_dp_cache_remove(&w->cache, slot);
@@ -221,7 +221,7 @@ static struct apus_dp_writer_state *find_local(struct apus_dp_writer *w,
 
 	if (!s || s->local != reader)
 		return NULL;
-	apus_dp_writer_skip_to(s, w->sent);
+	apus_dp_writer_skip_to(s, w->handed);
 	return s;
 }
 

@@ -78,13 +78,15 @@ static void group_by_filter(struct apus_dp_writer *w)
 
 static void open_destination(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	d->open_at = w->open_count;
-	w->selected[w->open_count++] = d;
+	struct apus_dp_selection *s = d->kind == APUS_DP_TO_NETWORK ? &w->streams : &w->locals;
+
+	d->open_at = s->open_count;
+	s->at[s->open_count++] = d;
 }
 
 static void note_selection(struct apus_dp_writer *w)
 {
-	w->selected_count = w->open_count;
+	w->locals.count = w->locals.open_count;
 	w->has_filters = w->filtered_count || w->indexed_count || apus_dp_writes_replies(w);
 }
 
@@ -92,8 +94,8 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 				 bool filtered)
 {
 	if (filtered && !d->filtered) {
-		w->selected[d->open_at] = w->selected[--w->open_count];
-		w->selected[d->open_at]->open_at = d->open_at;
+		w->locals.at[d->open_at] = w->locals.at[--w->locals.open_count];
+		w->locals.at[d->open_at]->open_at = d->open_at;
 	} else if (!filtered && d->filtered) {
 		open_destination(w, d);
 	}
@@ -105,7 +107,7 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	group_by_filter(w);
 	w->filtering.has_gaps = false;
-	w->open_count = w->filtering.remote_count = 0;
+	w->locals.open_count = w->streams.open_count = w->filtering.remote_count = 0;
 	for (uint32_t i = 0; i < w->destination_count; i++) {
 		struct apus_dp_destination *d = &w->destinations[i];
 
@@ -117,6 +119,7 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 		else if (d->kind != APUS_DP_TO_LOG)
 			open_destination(w, d);
 	}
+	w->streams.count = w->streams.open_count;
 	note_selection(w);
 }
 
@@ -168,23 +171,22 @@ bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 	return !f->lacks_room;
 }
 
-void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot)
 {
-	const apus_seq seq = slot != APUS_SHM_NO_SLOT ? w->cache.entries[slot].seq : w->last;
+	const apus_seq seq = w->handed + 1;
 
 	if (apus_dp_writes_replies(w) && slot != APUS_SHM_NO_SLOT) {
-		apus_dp_replies_select(w, slot, from);
+		apus_dp_replies_select(w, slot);
 		return;
 	}
 	for (struct apus_dp_log *log = w->logs; log; log = log->next)
 		log->selected = log->matched;
 	for (uint32_t i = 0; w->destination_count > w->shm_count && i < w->destination_count; i++)
 		if (w->destinations[i].kind != APUS_DP_TO_LOG)
-			(void)apus_dp_writer_pass(w, &w->destinations[i], seq, from);
+			(void)apus_dp_writer_pass(w, &w->destinations[i], seq);
 }
 
-uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e,
-				     apus_seq from)
+uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e)
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
 	bool is_unsure;
@@ -204,7 +206,7 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 			apus_prefetch(it->state, offsetof(struct apus_dp_writer_state, repairs));
 			__builtin_prefetch(&it->state->match->peer);
 		}
-		count += apus_dp_writer_follow(w, e, f->passed[i], from);
+		count += apus_dp_writer_follow(w, e, f->passed[i]);
 	}
 	return count;
 }

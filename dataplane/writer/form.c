@@ -8,7 +8,6 @@
 #include "wire/discovery/record.h"
 
 /* The longest key with the headers of all its members and structs. */
-#define KEY_BYTES_MAX     1024
 #define KEY_PAYLOAD_BYTES 4096
 
 static int resize(struct apus_dp_writer *w, size_t bytes, struct apus_shm_arena *arena,
@@ -129,7 +128,7 @@ const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const stru
 					    uint16_t form, const uint8_t *otherwise)
 {
 	const struct apus_wire_keyplan *plan = w->config.plan;
-	uint8_t key[KEY_BYTES_MAX];
+	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
 	int bytes;
 
 	if (!(form & APUS_FORM_KEY_HASHES))

@@ -97,16 +97,21 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 				 bool filtered);
 /** Part of apus_dp_writer_derive(): groups the readers by filter, and selects the other destinations. */
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w);
-/** Selects a filtered destination. Returns true if the sample is news there. */
+/** Selects a filtered destination for the change `seq`. Returns true if the change is news there. */
 static inline bool apus_dp_writer_pass(struct apus_dp_writer *w, struct apus_dp_destination *d,
-				       apus_seq seq, apus_seq from)
+				       apus_seq seq)
 {
 	if (!d || !d->filtered || d->passed == seq)
 		return false;
-	if (d->selection)
+	if (d->kind == APUS_DP_TO_NETWORK) {
+		if (!d->wanted)
+			w->streams.at[w->streams.count++] = d;
+		d->wanted |= UINT64_C(1) << (seq - w->sent - 1);
+	} else if (d->kind == APUS_DP_TO_LOG) {
 		*d->selection |= d->bit;
-	else if (d->passed < from)
-		w->selected[w->selected_count++] = d;
+	} else {
+		w->locals.at[w->locals.count++] = d;
+	}
 	d->passed = seq;
 	return true;
 }
@@ -195,7 +200,7 @@ static inline bool apus_dp_writer_unproved(const struct apus_dp_writer *w,
 	return w->config.proof_secret && s->awaited;
 }
 
-/** writer/write.c: transmits the held samples, also of a suspended writer. */
+/** writer/hold.c: transmits the held samples, also of a suspended writer. */
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now);
 void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now);
 

@@ -77,9 +77,6 @@ void apus_dp_writer_trim_logs(struct apus_dp_writer *w);
  *  have no room for it. */
 uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			 apus_seq seq, uint64_t mask, uint32_t flags);
-/** Appends a whole sample that stays in its slot, if all readers of `mask` get a ticket. The log has room. */
-bool apus_dp_log_lend(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
-		      uint64_t mask, uint32_t flags);
 /** apus_dp_log_put() for one reader that is behind. Returns false if it has no room. The number of its
  *  cursor gives an empty record, which makes the reader count its losses. */
 bool apus_dp_writer_push(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
@@ -176,20 +173,17 @@ static APUS_ALWAYS_INLINE void apus_dp_log_hand_over(struct apus_dp_writer *w,
 						     bool more)
 {
 	const uint64_t mask = apus_dp_log_take_selection(log);
-	const bool fits = APUS_LIKELY(apus_dp_log_fits(log, e));
 
 	if (!mask)
 		return;
-	if (APUS_UNLIKELY(!is_data || mask & log->behind ||
-			  !apus_shm_log_has_room(&log->records, mask)) ||
-	    (!fits && !apus_dp_log_lend(w, log, slot, mask, apus_dp_log_filter_flag(e)))) {
+	if (APUS_UNLIKELY(!is_data || !apus_dp_log_fits(log, e) || mask & log->behind ||
+			  !apus_shm_log_has_room(&log->records, mask))) {
 		apus_dp_writer_offer_log(w, log, slot, e->seq, mask);
 		if (!more)
 			apus_dp_writer_flush_logs(w);
 		return;
 	}
-	if (fits)
-		apus_dp_log_put_inline(w, log, e, mask, apus_dp_log_filter_flag(e));
+	apus_dp_log_put_inline(w, log, e, mask, apus_dp_log_filter_flag(e));
 	apus_counter_add(&w->counters.express, apus_dp_count_readers(mask));
 	if (more)
 		log->unsignalled |= mask;

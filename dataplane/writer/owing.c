@@ -83,7 +83,7 @@ uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct ap
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid)
 {
-	uint32_t *guess = &w->by_addr[apus_guid_hash(guid) & w->by_addr_mask], at;
+	uint32_t *guess = &w->by_guid[apus_guid_hash(guid) & w->bucket_mask], at;
 
 	if (*guess < w->states_used && w->states[*guess].match_id &&
 	    apus_guid_equal(&w->states[*guess].guid, guid))

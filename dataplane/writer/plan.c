@@ -22,13 +22,16 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 	const struct apus_dp_array arrays[] = {
 		APUS_DP_ARRAY(w->states, capacity, old),
 		APUS_DP_ARRAY(w->order, capacity, old),
-		APUS_DP_ARRAY(w->scratch, capacity, old),
+		APUS_DP_ARRAY(w->next_order, capacity, old),
+		APUS_DP_ARRAY(w->paused_at, capacity, old),
 		APUS_DP_ARRAY(w->owing, capacity, old),
 		APUS_DP_ARRAY(w->destinations, capacity, old),
 		APUS_DP_ARRAY(w->paused, capacity, w->paused_count),
-		{&w->selected, capacity, sizeof(void *), 0, 0},
+		{&w->locals.at, capacity, sizeof(void *), 0, 0},
+		{&w->streams.at, capacity, sizeof(void *), 0, 0},
 		APUS_DP_ARRAY(w->by_destination, capacity, 0),
 		APUS_DP_ARRAY(w->by_addr, buckets, 0),
+		APUS_DP_ARRAY(w->by_guid, buckets, 0),
 		APUS_DP_ARRAY(f->first, (size_t)capacity + 1, 0),
 		APUS_DP_ARRAY(f->passed, capacity, 0),
 		APUS_DP_ARRAY(f->followers, capacity, 0),
@@ -38,7 +41,7 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 				 budget) != 0)
 		return APUS_ENOMEM;
 	w->match_capacity = capacity;
-	w->by_addr_mask = buckets - 1;
+	w->bucket_mask = buckets - 1;
 	return 0;
 }
 
@@ -52,11 +55,11 @@ static bool is_served(const struct apus_dp_writer_state *s)
 /* The place of a destination in `by_addr`, or a free one. */
 static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr)
 {
-	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->by_addr_mask;
+	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->bucket_mask;
 
 	while (w->by_addr[at] &&
 	       !apus_dp_addr_equal(&w->destinations[w->by_addr[at] - 1].addr, addr))
-		at = (at + 1) & w->by_addr_mask;
+		at = (at + 1) & w->bucket_mask;
 	return &w->by_addr[at];
 }
 
@@ -220,7 +223,7 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 
 static void derive_network(struct apus_dp_writer *w)
 {
-	memset(w->by_addr, 0, ((size_t)w->by_addr_mask + 1) * sizeof(*w->by_addr));
+	memset(w->by_addr, 0, ((size_t)w->bucket_mask + 1) * sizeof(*w->by_addr));
 	w->destination_count = w->network_count;
 	APUS_DP_EACH_MATCH (s, w) {
 		if (!is_served(s) || s->destination != UINT32_MAX)
@@ -263,6 +266,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 		s->filtered_to = w->sent + 1;
 		s->rejected += w->filtering.evaluated;
 	}
+	s->is_filtered = has_filter;
 	w->local_count += s->local != NULL;
 	w->shm_count += s->shm != NULL;
 	w->filtered_count += has_filter;
@@ -270,6 +274,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	w->demoted_count += s->demoted;
 	w->behind_count += s->behind;
 	w->may_drop |= s->match->never_blocks && apus_dp_is_reliable(s);
+	w->needs_instance |= s->match->inline_qos; /* for the key hash */
 	w->needs_slot |= (apus_dp_writer_own_form(w, s->match->form) &
 			  (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
@@ -296,6 +301,7 @@ static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer
 
 void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
 {
+	apus_invariant(w->sent == w->handed);
 	/* An index that names more filters than there is room for matches cannot be used. */
 	if (apus_dp_writes_replies(w) ||
 	    (w->filtering.index && w->filtering.index->filter_count > w->match_capacity))
@@ -305,6 +311,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
 	w->awaited_count = w->demoted_count = w->behind_count = w->owing_count = 0;
 	w->needs_slot = w->may_drop = false;
+	w->needs_instance = w->config.is_stored || w->has_unregistered;
 	APUS_DP_EACH_MATCH (s, w)
 		count_reader(w, s);
 	derive_network(w);
@@ -318,10 +325,9 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 	w->credit_seq = 0;
 	w->awaits_acks = false;
 	w->keeps_all_samples = keeps_all_samples(w);
-	w->may_defer = w->match_count == w->shm_count && !w->config.role && w->config.plan &&
-		       (w->config.transient_local || !w->keeps_all_samples);
 	apus_dp_writer_filter_derive(w);
 	apus_dp_writer_derive_logs(w);
+	w->is_log_only = !w->keeps_all_samples && !w->local_count && w->logs && !w->logs->next;
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
 	apus_dp_worker_notify(w->worker); /* a thread may wait for that number */

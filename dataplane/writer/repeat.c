@@ -106,7 +106,7 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 			apus_dp_stream_remind_soon(&w->destinations[s->destination].stream, now);
 		}
 	}
-	w->sent = w->last;
+	w->sent = w->handed = w->last;
 	for (uint32_t i = 0; i < w->network_count; i++) {
 		struct apus_dp_destination *d = &w->destinations[i];
 		struct apus_dp_stream *st = &d->stream;

@@ -24,7 +24,7 @@ bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_wr
 int apus_dp_replies_prepare(struct apus_dp_writer *w, const struct apus_dp_marks *marks,
 			    struct apus_mono now);
 /** As apus_dp_writer_select_inline(). */
-void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from);
+void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot);
 /** The first number that concerns a reader that is being matched. */
 apus_seq apus_dp_replies_first_for(const struct apus_dp_writer *w, const struct apus_guid *reader);
 /** Releases the replies that a reader has acknowledged. */

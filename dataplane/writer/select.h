@@ -12,10 +12,9 @@
 bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot);
 void apus_dp_writer_note_passed(struct apus_dp_writer *w, struct apus_dp_entry *e, uint32_t idx);
 /** Selects the destinations of a change that no filter is evaluated for. */
-void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot, apus_seq from);
+void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot);
 /** apus_dp_writer_follow() for each filter that the index finds. */
-uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e,
-				     apus_seq from);
+uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e);
 
 /** Notes that a sample has passed the filter of a reader. */
 static inline void apus_dp_writer_keep_result(struct apus_dp_writer *w, struct apus_dp_entry *e,
@@ -30,8 +29,7 @@ static inline void apus_dp_writer_keep_result(struct apus_dp_writer *w, struct a
 /** Selects the destinations of a filter that the sample has passed. Returns for how many remote
  *  destinations the sample is news. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow(struct apus_dp_writer *w,
-							 struct apus_dp_entry *e, size_t id,
-							 apus_seq from)
+							 struct apus_dp_entry *e, size_t id)
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
 	const struct apus_dp_writer_follower *it = f->followers + f->first[id],
@@ -40,7 +38,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow(struct apus_dp_writer *
 
 	for (; it != end; it++) {
 		struct apus_dp_writer_state *s = it->state;
-		const bool is_news = apus_dp_writer_pass(w, it->destination, e->seq, from);
+		const bool is_news = apus_dp_writer_pass(w, it->destination, e->seq);
 
 		count += is_news && (s || it->destination->selection);
 		if (APUS_UNLIKELY(!s))
@@ -53,8 +51,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow(struct apus_dp_writer *
 
 /** The same for a set of filters, and for the readers of logs. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow_set(struct apus_dp_writer *w,
-							     struct apus_dp_entry *e, uint64_t set,
-							     apus_seq from)
+							     struct apus_dp_entry *e, uint64_t set)
 {
 	uint32_t count = 0;
 
@@ -67,15 +64,14 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow_set(struct apus_dp_writ
 		count += apus_dp_count_readers(mask);
 	}
 	for (set &= w->filtering.followed; set; set &= set - 1)
-		count += apus_dp_writer_follow(w, e, (size_t)__builtin_ctzll(set), from);
+		count += apus_dp_writer_follow(w, e, (size_t)__builtin_ctzll(set));
 	return count;
 }
 
-/** Evaluates the filters for a sample, and adds the destinations that want it to `selected`. `from` is
- *  the first number of the transmission. A filter that cannot be evaluated passes. */
+/** Evaluates the filters for a sample, and selects the destinations that want it.
+ *  A filter that cannot be evaluated passes. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_writer *w, uint32_t slot,
-							    struct apus_dp_entry *e, uint8_t kind,
-							    apus_seq from)
+							    struct apus_dp_entry *e, uint8_t kind)
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
 	const struct apus_dp_filter_index *index = f->index;
@@ -83,22 +79,24 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_write
 	uint32_t news = 0;
 
 	if (APUS_UNLIKELY(kind != APUS_ALIVE || !index ||
-			  (w->states_used > APUS_DP_RESULTS_IN_ENTRY && slot != APUS_SHM_NO_SLOT &&
+			  (w->states_used > APUS_DP_RESULTS_IN_ENTRY &&
 			   !apus_dp_writer_has_room_for_result(w, slot)))) {
-		apus_dp_writer_select_all(w, slot, from);
+		apus_dp_writer_select_all(w, slot);
 		return;
 	}
 	e->passed = 0;
 	e->evaluated = true;
 	w->filtering.evaluated++;
-	if (index->filter_count <= APUS_DP_INDEX_SET_MAX)
+	if (index->filter_count == 1 && !index->column_count)
+		apus_dp_filter_set_try(&set, index, 0, e->payload, e->payload_bytes);
+	else if (index->filter_count <= APUS_DP_INDEX_SET_MAX)
 		set = apus_dp_filter_index_match_set(index, e->payload, e->payload_bytes);
 	else
-		news = apus_dp_writer_follow_index(w, e, from);
+		news = apus_dp_writer_follow_index(w, e);
 	if (APUS_UNLIKELY(set.is_unsure))
 		e->unsure = true;
 	if (set.passed)
-		news = apus_dp_writer_follow_set(w, e, set.passed, from);
+		news = apus_dp_writer_follow_set(w, e, set.passed);
 	apus_counter_add(&w->counters.filtered, f->remote_count - news);
 }
 

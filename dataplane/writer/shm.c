@@ -273,15 +273,6 @@ static APUS_ALWAYS_INLINE void append_slot(struct apus_dp_writer *w, struct apus
 	prefetch_next_slot(c);
 }
 
-bool apus_dp_log_lend(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
-		      uint64_t mask, uint32_t flags)
-{
-	if (reserve_ticket(w, log, slot, mask) != mask || log->records.displaced)
-		return false;
-	append_slot(w, log, slot, mask, mask, flags);
-	return true;
-}
-
 /* A best-effort reader without a ticket gets the record as a revoked one, and counts the loss. */
 static uint64_t put_in_slot(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			    uint64_t mask, uint32_t flags)

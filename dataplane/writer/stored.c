@@ -59,7 +59,7 @@ void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_e
 	/* Two for one, so that the history shrinks again after a store's outage. */
 	for (int n = 0; n < 2 && instance->count > 1; n++)
 		if ((c->count > KEPT_SAMPLES ||
-		     w->written_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES) &&
+		     w->cache.end_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES) &&
 		    may_go(w, instance->oldest))
 			apus_dp_writer_drop_unacked(w, instance->oldest);
 }

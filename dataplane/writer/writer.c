@@ -66,7 +66,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	if (config->proof_secret)
 		w->first = ((apus_seq)1 << config->proof_bits) +
 			   (apus_seq)(config->proof_secret >> (64 - config->proof_bits));
-	w->last = w->sent = w->min_acked = w->first - 1;
+	w->last = w->handed = w->sent = w->min_acked = w->first - 1;
 	rc = init_memory(w, arena);
 	if (rc != 0)
 		return rc;
@@ -74,6 +74,9 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->holds = config->batch_bytes != 0;
 	w->has_details =
 		config->publisher || config->is_stored || apus_guid_is_stream(&config->stream);
+	w->needs_instance = config->is_stored;
+	w->keeps_order = config->publisher &&
+			 (config->publisher->ordered_access || config->publisher->coherent_access);
 	w->keeps_all_samples = config->transient_local || config->role;
 	w->has_filters = apus_dp_writes_replies(w);
 	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;

@@ -5,13 +5,14 @@
  *
  * Applying a snapshot turns the matches into destinations (plan.c): a reader of the same worker, a
  * reader of a shared-memory log, or a network address with the readers behind it. Every write takes one path
- * (write.h): find the instance, check for room, evaluate the filters, hand the sample to local readers
- * and logs (direct.c), do the bookkeeping, and offer it to the network (send/send.c). A sample enters
- * the history only if a reader may need it later.
+ * (write.h): check for room, evaluate the filters, hand the sample to local readers and logs (direct.c), and
+ * add it to the writer's open run. Closing that run (run.h) offers it to the network (send/send.c), and does
+ * the bookkeeping. A sample enters the history only if a reader may need it later.
  *
- * `sent` is the last sequence number that was offered to the destinations. A batch, a suspended
- * publisher and apus_write_many() hold samples in the history and transmit them together. HEARTBEATs
- * do not announce held samples, and no sample is replaced or refused because samples are held.
+ *	... sent | the open run ... handed | held samples ... last
+ *
+ * A batch and a suspended publisher hold samples back from all readers (hold.c). HEARTBEATs announce nothing
+ * behind `sent`, and no sample is replaced or refused because samples wait there.
  *
  * A reliable network reader requests what it lacks, also the history of a transient-local writer. A GAP
  * answers a request for what it will never get. All calls need the worker lock.
@@ -38,6 +39,7 @@
 struct apus_dp_worker;
 struct apus_dp_publisher;
 struct apus_wire_keyplan;
+struct apus_wire_key_path;
 
 /** The writers of services give each reader a stream of its own, so that none waits for another. */
 enum apus_dp_writer_role { APUS_DP_WRITES_TOPIC, APUS_DP_WRITES_REQUESTS, APUS_DP_WRITES_REPLIES };
@@ -78,6 +80,7 @@ struct apus_dp_writer_config {
 	bool may_transcode;                   /* some peer may get its samples in another form */
 	uint8_t representation;               /* of what it stores */
 	const struct apus_wire_keyplan *plan; /* of its type; NULL: it has none */
+	const struct apus_wire_key_path *key_path; /* of that plan, or NULL */
 };
 
 /** Guessing a challenge is stopped after so many attempts. */
@@ -143,8 +146,9 @@ struct apus_dp_writer_counters {
 
 /** What a reader has been told, so that it can count its losses; see writer/send/tally.c. */
 struct apus_dp_writer_tallies {
-	int8_t repeat_count; /* of `passed`; negative: first tallies that are still to come */
-	int64_t passed;      /* the count in its latest tally */
+	uint8_t first_left;          /* of the first tallies */
+	uint8_t repeat_count;        /* of `passed`, after those */
+	int64_t passed;              /* the count in its latest tally */
 	struct apus_mono first_sent; /* when its first sample left */
 };
 
@@ -178,7 +182,8 @@ struct apus_dp_writer_repairs {
 struct apus_dp_writer_proof {
 	apus_seq challenge;            /* its HEARTBEATs end here, as no other reader's do */
 	struct apus_dp_addr validated; /* where it last answered a challenge; family 0: nowhere */
-	uint8_t wrong_answers;         /* without a challenge: pre-emptive ACKNACKs */
+	uint8_t wrong_answers;         /* to the challenge */
+	uint8_t preemptive_count;      /* ACKNACKs that may have come before any HEARTBEAT */
 };
 
 /** The reminders that a reader has left unanswered; see demote.c. */
@@ -211,6 +216,7 @@ struct apus_dp_writer_state {
 	bool awaited;
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
+	bool is_filtered; /* the writer evaluates a filter for it; never for a local reader */
 	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it. */
 	apus_seq cursor;
 	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
@@ -220,7 +226,8 @@ struct apus_dp_writer_state {
 	int64_t rejected;       /* by its filters; less filtering.evaluated while it has one */
 	apus_seq confirmed;     /* up to here it has said itself that it is done */
 	apus_seq matched_after; /* the writer's last number when it was matched */
-	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. */
+	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. The range has no end
+	 *  (INT64_MAX) while that goes on. */
 	apus_seq filtered_from, filtered_to;
 	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
 	uint64_t match_id;            /* 0 = free */
@@ -246,7 +253,7 @@ static inline bool apus_dp_is_reliable(const struct apus_dp_writer_state *s)
 /** True while the writer evaluates a filter for a reader of another worker. */
 static inline bool apus_dp_is_filtered(const struct apus_dp_writer_state *s)
 {
-	return s->filtered_to == INT64_MAX;
+	return s->is_filtered;
 }
 
 /** The receivers of a DATA or DATA_FRAG, and the form that they need. */
@@ -269,12 +276,13 @@ struct apus_dp_destination {
 	uint8_t kind;     /* enum apus_dp_route_kind */
 	bool filtered;    /* it gets only samples that pass some reader's filter */
 	bool reliable;    /* some reader is */
-	uint32_t open_at; /* not filtered: its place in `selected` */
+	uint32_t open_at; /* not filtered: its place in its selection */
 	struct apus_dp_writer_state *state; /* of its first reader */
 	uint64_t *selection, bit;  /* a reader of a log: that log's `selected`, and its bit there */
 	apus_seq passed;           /* the latest sample that passed one of its filters */
 	uint64_t local_generation; /* as in the match of a local reader, which may be freed first */
 				   /* The network only. */
+	uint64_t wanted; /* filtered: the samples of the open run that have passed, as bits */
 	struct apus_dp_writer_state *best_effort; /* one such reader, or NULL */
 	uint8_t rules;                            /* enum apus_dp_rules */
 	bool has_reports;                         /* some reliable reader answers PINGs */
@@ -351,28 +359,35 @@ struct apus_dp_writer_service {
 	uint32_t full_share; /* + 1, if the latest write was refused for its own share */
 };
 
-/** A sample that has reached its readers, and has yet to reach its instance; see write.h. */
-struct apus_dp_deferred_store {
-	struct apus_key_words words;
-	struct apus_mono written;
-	uint32_t key_bytes, hash;
-	uint32_t slot;  /* APUS_SHM_NO_SLOT: the history does not keep the sample */
-	uint32_t guess; /* of its instance, or APUS_DP_NO_KEY */
+/** The samples from `sent` + 1 to `handed`; see run.h. */
+struct apus_dp_open_run {
+	uint32_t count;
+	uint32_t bytes;
+	bool is_listed; /* in the worker's `runs`, by `next` */
+	struct apus_dp_writer *next;
+	struct apus_mono written; /* the time of the latest write that was not for the network */
+	uint32_t slots[APUS_DP_RUN_PLACES];
+	struct apus_mono times[APUS_DP_RUN_PLACES]; /* only with a deadline */
+};
+
+/** Destinations that get something. The first `open_count` take every sample. */
+struct apus_dp_selection {
+	struct apus_dp_destination **at;
+	uint32_t open_count, count;
 };
 
 struct apus_dp_writer {
 	/* What each write needs comes first. */
 	struct apus_dp_worker *worker;
-	/** The destinations of the present transmission. The first open_count take every sample. */
-	struct apus_dp_destination **selected;
-	uint32_t open_count, selected_count;
-	struct apus_dp_log *logs; /* log.h; their readers are not in `selected` */
-	apus_seq last;            /* the last sequence number written; first - 1: none */
-	apus_seq sent;            /* the last one that was offered to the destinations */
-	apus_seq min_acked;       /* the lowest `acked` in `owing`; `sent` if that is empty */
+	struct apus_dp_selection locals;  /* of the present sample */
+	struct apus_dp_selection streams; /* of the open run */
+	struct apus_dp_log *logs;         /* log.h; each has a selection of its own */
+	apus_seq last;                    /* the last sequence number written; first - 1: none */
+	apus_seq handed; /* the last one that has met the filters, and the readers on this host */
+	apus_seq sent;   /* the last one that was offered to all destinations */
+	apus_seq min_acked;     /* the lowest `acked` in `owing`; `sent` if that is empty */
 	apus_seq credit_seq;    /* the history is sure to have room for samples up to this number */
 	apus_seq unkept;        /* the last sample that did not enter the history */
-	uint64_t written_bytes; /* payload of all samples in the history, ever */
 	uint32_t largest_bytes; /* of all payloads so far */
 	uint32_t owing_count;   /* of `owing` */
 	uint32_t behind_count;  /* states that are behind */
@@ -384,8 +399,9 @@ struct apus_dp_writer {
 	bool has_filters;       /* each sample has to be evaluated */
 	bool has_status;        /* it has a deadline or a lease of its own */
 	bool has_lease;         /* a write asserts its manual liveliness */
-	bool may_defer;         /* no reader needs the history while it keeps up */
-	uint8_t deferred_count; /* the samples up to `last` that are in `deferred` */
+	bool needs_instance;    /* a write must find its instance at once */
+	bool is_log_only;       /* it is volatile, and all its readers are in one log */
+	bool keeps_order;       /* its samples must not change places with those of other writers */
 	bool keeps_all_samples; /* also those that all local readers and rings have taken */
 	bool has_large;         /* some sample has needed fragments */
 	bool needs_poll;        /* a stream waits, and only a poll of the worker moves it */
@@ -395,7 +411,7 @@ struct apus_dp_writer {
 	struct apus_dp_alarm alarm;
 	struct apus_dp_writer_counters counters;
 	struct apus_dp_timer shm_timer; /* polls rings whose readers have not acknowledged */
-	struct apus_dp_deferred_store deferred[APUS_DP_DEFERRED_MAX]; /* by sequence number */
+	struct apus_dp_open_run run;
 	struct apus_dp_cache cache;
 
 	struct apus_dp_writer_port port;
@@ -445,15 +461,15 @@ struct apus_dp_writer {
 	struct apus_dp_stream *paused; /* the streams of the last plan, while the next is derived */
 	uint32_t *by_destination;      /* states on the network, grouped */
 	uint32_t *order;               /* states in snapshot order (by GUID) */
-	uint32_t
-		*scratch; /* the next `order` in an adoption; then each state's place in `paused` */
-	uint32_t *owing;  /* states that owe an acknowledgement: a heap, lowest `acked` first */
+	uint32_t *next_order;          /* while a snapshot is applied */
+	uint32_t *paused_at;           /* by state: the place of its stream in `paused` */
+	uint32_t *owing;      /* states that owe an acknowledgement: a heap, lowest `acked` first */
 	uint32_t states_used; /* those behind have never had a match */
 	uint32_t free_state;  /* no state before it is free */
 	uint32_t match_count;
-	uint32_t *
-		by_addr; /* derivation hashes addresses there; afterwards it caches states by GUID */
-	uint32_t by_addr_mask;
+	uint32_t *by_addr;      /* hash table of the destinations on the network */
+	uint32_t *by_guid;      /* a cache of states, by the hash of their GUIDs */
+	uint32_t bucket_mask;   /* of both */
 	uint32_t local_count;   /* matches delivered directly */
 	uint32_t awaited_count; /* states that are awaited */
 	uint32_t demoted_count; /* states that are demoted */
@@ -520,9 +536,10 @@ static inline bool apus_dp_writer_takes_outside(const struct apus_dp_writer *wri
 struct apus_dp_write {
 	uint8_t kind; /* enum apus_change */
 	bool key_only;
-	bool more;              /* apus_dp_writer_many_done() follows before the lock is released */
-	bool key_is_padded;     /* see base/short_hash.h */
-	bool ends_turn;         /* the worker lock is released next; `plan` is the writer's */
+	bool more;          /* apus_dp_writer_many_done() follows before the lock is released */
+	bool key_is_padded; /* see base/short_hash.h */
+	bool ends_turn;     /* the worker lock is released next, so the run may stay open */
+	bool is_key_postponed; /* the run takes the key from the payload; see apus_dp_writer_may_postpone() */
 	bool is_retry;          /* a refusal of this change has been counted */
 	uint32_t payload_bytes; /* the payload is in the slot */
 	uint32_t key_bytes;
@@ -554,12 +571,14 @@ int apus_dp_writer_init(struct apus_dp_writer *writer, struct apus_dp_worker *wo
 int apus_dp_writer_write(struct apus_dp_writer *writer, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now);
 
-/** Completes the history of a writer that has deferred stores. */
-void apus_dp_writer_store_deferred(struct apus_dp_writer *writer);
+/** Closes the writer's open run, if it has one; see run.h. */
+void apus_dp_writer_close_run(struct apus_dp_writer *writer, struct apus_mono now);
+/** The same for all writers of a worker. An urgent output leaves before the last run's bookkeeping. */
+void apus_dp_writers_close_runs(struct apus_dp_worker *worker, struct apus_mono now);
 /** Sends what is held, unless the writer is suspended. Part of the turn: the datagrams leave with it. */
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now);
-/** After writes with `more`: sends what is held unless the batch has room and time left. */
-void apus_dp_writer_many_done(struct apus_dp_writer *writer, struct apus_mono now);
+/** After `count` writes with `more`: sends what is held unless the batch has room and time left. */
+void apus_dp_writer_many_done(struct apus_dp_writer *writer, uint32_t count, struct apus_mono now);
 /** Looks how far they have come, takes slots back, and serves those that are behind. Costs a line
  *  of each that it writes, so not at each write. */
 void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now);

@@ -125,9 +125,7 @@ struct apus_qos {
 	 *  only samples written in fast succession share datagrams), at most for batch_delay_ns;
 	 *  APUS_INFINITE_NS: until apus_writer_flush(). Both or neither. A batch also ends where keep last or
 	 *  a full history would give up a sample that has not been sent: keep at least as many samples as
-	 *  are to be gathered. Samples gathered in fast succession share a source time: it
-	 *  may be that of a sample before it in the batch, some microseconds older, and batch_delay_ns at
-	 *  the very most. */
+	 *  are to be gathered. */
 	uint32_t batch_bytes;
 	int64_t batch_delay_ns; /**< see above */
 

@@ -218,7 +218,7 @@ static uint32_t visited_always(void)
 {
 	put(0, 999);
 	assert_int_equal(apus_writer_flush(w) < 0, 0);
-	return w->dp->open_count;
+	return w->dp->locals.open_count;
 }
 
 static void refilter(struct model *m)

@@ -140,7 +140,18 @@ static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_k
 	return length;
 }
 
-/** The same for a payload that this process has encoded, and that therefore needs no checks. */
+/** True if each payload that this process encodes has a valid key of at most APUS_SHORT_KEY_BYTES. */
+static inline bool apus_wire_key_path_is_short(const struct apus_wire_key_path *path,
+					       const struct apus_wire_keyplan *plan, bool xcdr2)
+{
+	const struct apus_wire_key_step *step = path->xcdr[xcdr2].step;
+	const uint64_t bytes = step->size + (step->op == APUS_WIRE_KEY_STRING ? UINT64_C(4) : 0);
+
+	return path->xcdr[xcdr2].count == 1 && bytes <= APUS_SHORT_KEY_BYTES &&
+	       bytes <= plan->max_bytes;
+}
+
+/** As apus_wire_key_path_padded(), for a payload that this process has encoded, and that therefore needs no checks. */
 static APUS_ALWAYS_INLINE int apus_wire_key_path_own(const struct apus_wire_key_path *path,
 						     const struct apus_wire_keyplan *plan,
 						     bool xcdr2, const uint8_t *payload,

@@ -34,8 +34,6 @@ enum apus_wire_skip {
 	APUS_WIRE_SKIP_GONE,     /**< a GAP with a filtered count of 0 */
 };
 
-/* --- Receiving ------------------------------------------------------------------------------- */
-
 /** One sample of a BATCH, and the iterator over all. */
 struct apus_wire_record {
 	const uint8_t *payload, *end;
@@ -123,53 +121,5 @@ void apus_wire_batch_read(struct apus_wire_records *out);
  *  false if a record is malformed. */
 bool apus_wire_batch_check(struct apus_wire_batch *batch, struct apus_wall timestamp,
 			   struct apus_wire_records *first_out);
-
-/* --- Sending --------------------------------------------------------------------------------- */
-
-/** The latest DATA or BATCH of a builder that more samples may join. All zero: there is none. */
-struct apus_wire_open_batch {
-	struct apus_eid reader, writer;
-	uint32_t offset, end; /* in the builder */
-	uint32_t list_bytes;  /* of its inline QoS */
-	apus_seq first, last;
-	struct apus_wall timestamp; /* of the last sample */
-};
-
-/** True for a sample with data that a record can describe. */
-static inline bool apus_wire_may_batch(const struct apus_wire_data_out *data,
-				       struct apus_wall timestamp)
-{
-	return data->payload_bytes >= 4 &&
-	       data->payload_bytes <= APUS_WIRE_BATCH_SAMPLE_BYTES_MAX && !data->key_only &&
-	       apus_wire_time_holds(timestamp);
-}
-
-/** Notes the DATA that has just been written, with a copied payload and `list_bytes` of inline QoS. */
-static inline struct apus_wire_open_batch
-apus_wire_batch_open(const struct apus_wire_builder *b, const struct apus_wire_data_out *data,
-		     uint32_t list_bytes, struct apus_wall timestamp)
-{
-	return (struct apus_wire_open_batch){.reader = data->reader,
-					     .writer = data->writer,
-					     .offset = b->length -
-						       apus_wire_padded(data->payload_bytes) -
-						       list_bytes - APUS_WIRE_DATA_BYTES,
-					     .end = b->length,
-					     .list_bytes = list_bytes,
-					     .first = data->seq,
-					     .last = data->seq,
-					     .timestamp = timestamp};
-}
-
-/**
- * Adds a sample that may batch to the open submessage. A DATA becomes a BATCH by that. A GAP behind it
- * is absorbed if it names exactly the numbers between the two samples.
- *
- * Returns false, and changes nothing, if the sample needs a DATA of its own, or the datagram would
- * exceed `limit_bytes`. That limit is at most the builder's capacity, and below 64 KiB.
- */
-bool apus_wire_batch_add(struct apus_wire_builder *b, struct apus_wire_open_batch *open,
-			 const struct apus_wire_data_out *data, struct apus_wall timestamp,
-			 uint32_t limit_bytes);
 
 #endif

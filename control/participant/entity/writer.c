@@ -55,6 +55,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.key_bytes_max = w->plan->max_bytes;
 	/* The key of an opaque type is its key hash, which no payload holds. */
 	c->plan = w->type == apus_type_opaque(true) ? NULL : w->plan;
+	c->key_path = w->key_path;
 	c->representation = w->representation;
 	c->may_transcode =
 		(!w->own_representations && apus_ctl_type_is_extensible(w->type)) ||
@@ -115,7 +116,11 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 		if (!w->answers)
 			return APUS_ENOMEM;
 	}
-	w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
+	if (w->type != apus_type_opaque(true))
+		w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
+	w->has_short_keys =
+		w->key_path &&
+		apus_wire_key_path_is_short(w->key_path, w->plan, w->representation == APUS_XCDR2);
 	configure_writer(p, w, o, qos, &c);
 	rc = apus_ctl_check_writer_fits(w->worker, o->topic, &c);
 	if (rc != 0)
@@ -234,7 +239,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 		rc = apus_ctl_check_room(participant, options, &qos, true);
 	if (rc != 0)
 		return rc;
-	w = calloc(1, sizeof(*w) + (qos.batch_bytes ? sizeof(w->batch_time[0]) : 0));
+	w = calloc(1, sizeof(*w));
 	if (!w)
 		return APUS_ENOMEM;
 	w->participant = participant;

@@ -309,9 +309,6 @@ void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold 
 /** send.c, all under the claim. Puts a datagram of q straight into frames. False, and nothing is
  *  done: it is too long, or a queue of this port hears it, too. */
 bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
-/** Sends the first of `n` datagrams, and those behind it that have its address and length, with headers
- *  that are computed once. Returns how many; 0 if the first is one for apus_dpdk_send_gathered(). */
-int apus_dpdk_send_run(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx, int n);
 /** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
 /** A datagram that is built in place is mostly followed by one as long to the same address. Its

@@ -277,12 +277,11 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 		return 0;
 	if (APUS_UNLIKELY(q->home->is_full))
 		apus_dpdk_send_pending(q->home);
-	for (int run; sent < n; sent += run ? run : 1) {
+	for (; sent < n; sent++) {
 		*is_full_out = q->home->is_full && q->q.backlog;
 		if (APUS_UNLIKELY(*is_full_out))
 			break;
-		run = apus_dpdk_send_run(q, &tx[sent], n - sent);
-		if (run || apus_dpdk_send_gathered(q, &tx[sent]))
+		if (apus_dpdk_send_gathered(q, &tx[sent]))
 			continue;
 		if (!compose(q, &tx[sent], q->home->pool, &s))
 			break;

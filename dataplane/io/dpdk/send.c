@@ -268,40 +268,6 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	return true;
 }
 
-static bool has_same_headers(const struct apus_dp_tx *a, const struct apus_dp_tx *b)
-{
-	return b->iov_count == 1 && a->iov[0].iov_len == b->iov[0].iov_len &&
-	       apus_dp_addr_equal(&a->to, &b->to);
-}
-
-__attribute__((flatten)) int apus_dpdk_send_run(struct apus_dpdk_queue *q,
-						const struct apus_dp_tx *tx, int n)
-{
-	struct apus_dpdk_pair *pair = q->home;
-	const struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
-	const size_t bytes = tx->iov[0].iov_len;
-	struct apus_ip_prepared headers;
-	struct rte_mbuf *m;
-	int sent = 0;
-
-	if (n < 2 || !has_same_headers(tx + 1, tx) || bytes > SHORT_MAX_BYTES || bytes % 4 ||
-	    !apus_ip_prepare(pair->ip, &to, q->q.unicast_port, bytes, &headers))
-		return 0;
-	for (; sent < n && has_same_headers(tx, tx + sent) && !pair->is_full &&
-	       (m = take_frame(pair));
-	     sent++) {
-		uint8_t *frame = rte_pktmbuf_mtod(m, uint8_t *);
-
-		apus_ip_stamp(pair->ip, &headers, pair->now, frame);
-		apus_ip_complete(pair->ip, &headers, frame + headers.frame.header_bytes,
-				 tx[sent].iov[0].iov_base, 0, (uint32_t)bytes, 0);
-		describe_frame(m, &headers.frame);
-		tx_frame(pair, m);
-	}
-	apus_counter_add(&q->q.counters.tx_bytes, (uint64_t)sent * bytes);
-	return sent;
-}
-
 static void stamp_spare(struct apus_dpdk_pair *pair)
 {
 	uint8_t *frame = rte_pktmbuf_mtod(pair->spare, uint8_t *);

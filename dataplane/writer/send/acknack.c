@@ -59,7 +59,7 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 	 * (RTPS 2.5 §8.4.15.5). One that never sets that flag is believed at its third ACKNACK. */
 	if (!w->config.proof_secret)
 		return a->final || a->set.num_bits || a->set.base > 1 ||
-		       ++s->proof.wrong_answers >= 3;
+		       ++s->proof.preemptive_count >= 3;
 	if (s->proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
 	if (a->set.base != s->proof.challenge + 1 && a->set.base < w->first) {

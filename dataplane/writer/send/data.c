@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The DATA, BATCH and DATA_FRAG submessages of the changes in a history. */
+/* The DATA and DATA_FRAG submessages of the changes in a history. */
 #include "dataplane/writer/send/sender.h"
 
 /* Sending so much takes far longer than the two system calls of apus_dp_worker_mute(). */
@@ -11,11 +11,14 @@ inline_qos_of(struct apus_dp_writer *w, uint32_t slot, const struct apus_dp_writ
 	      uint8_t *info)
 {
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
-	const struct apus_dp_cache_instance *inst = &w->cache.instances[e->instance_idx];
+	/* The instance of any other sample may not be known yet. */
+	const struct apus_dp_cache_instance *inst = e->kind != APUS_ALIVE || target->inline_qos
+							    ? &w->cache.instances[e->instance_idx]
+							    : NULL;
 	struct apus_wire_inline_out qos = apus_dp_marks_qos(apus_dp_cache_marks(e));
 
 	qos.status_info = e->kind; /* the bits are those of StatusInfo_t */
-	if (inst->has_key_hash && (e->kind != APUS_ALIVE || target->inline_qos))
+	if (inst && inst->has_key_hash)
 		qos.key_hash =
 			target->form & APUS_FORM_HASH_ONLY
 				? apus_dp_writer_fast_key_hash(w, e, target->form, inst->key_hash)
@@ -41,13 +44,10 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	const struct apus_dp_formed formed =
 		apus_dp_writer_formed(w, slot, target->form, target->dest);
 	struct apus_dp_out *out = &w->worker->out;
-	/* A sample that leaves alone need not open a BATCH. */
-	const bool batches = target->takes_batches && w->worker->config.batches &&
-			     (out->is_packing || out->count || e->seq != w->sent);
-	/* The results of several filters differ from sample to sample, and each change would end a BATCH
-	 * (batch/two-filters in scenes.txt). */
-	const bool has_results = e->evaluated && target->state_count &&
-				 (target->state_count == 1 || !batches || !out->count);
+	/* Among packed samples, the results of several filters would take more room than they save time. */
+	const bool has_results =
+		e->evaluated && target->state_count &&
+		(target->state_count == 1 || !out->count || !apus_dp_writer_batches(w, target));
 	struct apus_wire_inline_out qos;
 	struct apus_dp_ticket *ticket;
 	struct apus_wire_data_out d = {
@@ -72,10 +72,7 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 	}
 	apus_counter_add(&w->counters.data_sent, 1);
 	ticket = formed.converted ? NULL : apus_dp_writer_ticket(w, slot, d.payload_bytes);
-	if (batches && !ticket && apus_dp_out_may_batch(out, &d, e->source))
-		apus_dp_out_batched(out, target->to, target->dest, e->source, &d);
-	else
-		apus_dp_out_data(out, target->to, target->dest, e->source, &d, ticket);
+	apus_dp_out_data(out, target->to, target->dest, e->source, &d, ticket);
 }
 
 /* The payload from `offset` on, a multiple of the fragment size. */

@@ -29,16 +29,35 @@ static inline void put(struct apus_dp_writer *w, const struct apus_dp_writer_tar
 }
 
 /* A client has lost nothing by the replies to others (replies_to_others_count_as_filtered). */
+static enum apus_dp_gap_kind kind_told(const struct apus_dp_writer *w,
+				       const struct apus_dp_writer_state *s,
+				       struct apus_dp_gap_run run)
+{
+	if (!apus_dp_is_reliable(s) || !apus_wire_peer_is_apus(&s->match->peer))
+		return APUS_DP_GAP_UNSAID;
+	if (apus_dp_writes_replies(w) && run.start >= apus_dp_writer_relevant(w, s))
+		return s->match->is_recorder ? APUS_DP_GAP_GONE : APUS_DP_GAP_FILTERED;
+	return run.kind;
+}
+
+static const enum apus_wire_skip skips[] = {[APUS_DP_GAP_UNSAID] = APUS_WIRE_SKIP_GAP,
+					    [APUS_DP_GAP_FILTERED] = APUS_WIRE_SKIP_FILTERED,
+					    [APUS_DP_GAP_GONE] = APUS_WIRE_SKIP_GONE};
+
+enum apus_wire_skip apus_dp_writer_skip_for(const struct apus_dp_writer *w,
+					    const struct apus_dp_writer_state *s,
+					    struct apus_dp_gap_run run)
+{
+	return skips[kind_told(w, s, run)];
+}
+
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run)
 {
 	const struct apus_dp_writer_target target = {
 		.to = to, .dest = &s->prefix, .reader = apus_guid_eid(&s->guid)};
 
-	if (!apus_dp_is_reliable(s) || !apus_wire_peer_is_apus(&s->match->peer))
-		run.kind = APUS_DP_GAP_UNSAID;
-	else if (apus_dp_writes_replies(w) && run.start >= apus_dp_writer_relevant(w, s))
-		run.kind = s->match->is_recorder ? APUS_DP_GAP_GONE : APUS_DP_GAP_FILTERED;
+	run.kind = kind_told(w, s, run);
 	put(w, &target, run);
 }
 
@@ -83,12 +102,44 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 {
 	const struct apus_dp_stream *st = &d->stream;
 
+	/* A member may still want a number up to `announced`
+	 * (a_common_gap_names_no_history_of_a_joiner). */
+	if (st->covered < st->announced)
+		return false;
 	/* A reader without a filter has no tallies, and must be told that samples are gone
 	 * (gap/filtered-group). */
 	if (d->shares_gaps && ((d->filtered && !d->best_effort) || st->covered >= st->gone))
 		return true;
 	return !w->config.reliable || (d->rules == APUS_DP_RULES_REPORTS && !d->best_effort &&
 				       !w->filtering.has_evaluated && !w->config.directed);
+}
+
+static struct apus_dp_gap_run run_for_all(const struct apus_dp_writer *w,
+					  const struct apus_dp_destination *d, apus_seq last)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
+
+	if (d->shares_gaps && w->config.reliable)
+		run.kind = st->covered < st->gone ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED;
+	return run;
+}
+
+int apus_dp_stream_skip(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_gap_run run;
+
+	if (is_for_all(w, d)) {
+		run = run_for_all(w, d, st->next.seq - 1);
+	} else if (d->state_count == 1) {
+		run = run_for(w, st, d->state, apus_seq_max(d->state->cursor, st->covered),
+			      st->next.seq - 1);
+		run.kind = kind_told(w, d->state, run);
+	} else {
+		return APUS_DP_NO_SKIP;
+	}
+	return run.start == st->covered + 1 ? (int)skips[run.kind] : APUS_DP_NO_SKIP;
 }
 
 void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
@@ -98,15 +149,8 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *
 
 	if (st->covered >= last)
 		return;
-	/* A member may still want a number up to `announced`
-	 * (a_common_gap_names_no_history_of_a_joiner). */
-	if (st->covered >= st->announced && is_for_all(w, d)) {
-		struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
-
-		if (d->shares_gaps && w->config.reliable)
-			run.kind =
-				st->covered < st->gone ? APUS_DP_GAP_UNSAID : APUS_DP_GAP_FILTERED;
-		put(w, &d->target, run);
+	if (is_for_all(w, d)) {
+		put(w, &d->target, run_for_all(w, d, last));
 	} else {
 		APUS_DP_EACH_MEMBER (s, w, d) {
 			if (!apus_dp_is_reliable(s) && !has_sample)

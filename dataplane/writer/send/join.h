@@ -18,7 +18,7 @@ static inline bool apus_dp_lacks_history(const struct apus_dp_writer *w,
 	const struct apus_dp_cache *c = &w->cache;
 
 	return apus_dp_is_reliable(s) && s->confirmed < s->matched_after && c->count &&
-	       w->written_bytes - c->entries[c->head].offset_bytes > APUS_DP_WINDOW_FIRST_BYTES;
+	       w->cache.end_bytes - c->entries[c->head].offset_bytes > APUS_DP_WINDOW_FIRST_BYTES;
 }
 
 /** Gives a reader its first place in a group. */

@@ -42,17 +42,44 @@ static void add_gap(struct apus_dp_repair *a, apus_seq end)
 	a->has_sent = true;
 }
 
+/* Tries to put a sample into a BATCH, together with the GAP in front of it. Returns its bytes, or 0. */
+static uint32_t put_batched(struct apus_dp_repair *a, uint32_t slot, apus_seq seq,
+			    const struct apus_dp_writer_target *target)
+{
+	struct apus_dp_span span = {&slot, seq, seq + 1, 1};
+	struct apus_dp_portion one = {a->gap.start - 1, APUS_DP_NO_SKIP, UINT32_MAX, 1};
+
+	if (a->gap.end == seq && target != &a->d->target) {
+		one.skip = (int)apus_dp_writer_skip_for(a->w, a->s, a->gap);
+		if (apus_dp_writer_put_batch(a->w, target, &span, &one)) {
+			a->gap = (struct apus_dp_gap_run){0};
+			return one.bytes;
+		}
+	}
+	flush_gap(a);
+	one.covered = seq - 1;
+	(void)apus_dp_writer_put_batch(a->w, target, &span, &one);
+	return one.bytes;
+}
+
 /* Sends the part at *at, and moves on. Returns its bytes. */
 static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_position *at,
 		    bool to_group)
 {
 	const struct apus_dp_writer_target own = apus_dp_writer_target_of(a->w, a->s);
+	const struct apus_dp_writer_target *target;
 	uint32_t bytes;
 
-	flush_gap(a);
 	/* The others must not get a repeat (a_value_that_is_repeated_for_one_reader_is_not_multicast). */
 	to_group &= slot == NONE || !a->w->cache.entries[slot].is_repeat;
-	bytes = apus_dp_writer_put(a->w, slot, at, to_group ? &a->d->target : &own, 0);
+	target = to_group ? &a->d->target : &own;
+	if (apus_dp_writer_batches(a->w, target) &&
+	    (bytes = put_batched(a, slot, at->seq, target))) {
+		*at = (struct apus_dp_position){at->seq + 1, 0};
+	} else {
+		flush_gap(a);
+		bytes = apus_dp_writer_put(a->w, slot, at, target, 0);
+	}
 	if (to_group || a->d->state_count == 1)
 		apus_dp_writer_count_sent(a->d, bytes, a->now);
 	else

@@ -4,7 +4,7 @@
  *
  *	write -> history -> stream (cursor, readers' room, rate limit) -> path (window) -> output
  *
- * send_turn() sends up to one quantum of a stream. A write calls it directly if the stream has credit.
+ * send_turn() sends up to one quantum of a stream. A run that closes goes there directly if the stream has credit.
  * Otherwise the stream waits in its path's queue, which an acknowledgement or a timer serves by priority
  * and in turn. Repairs (repair.c) take their credit first.
  *
@@ -16,6 +16,8 @@
 #include "dataplane/flow/mirror.h"
 #include "dataplane/io/backlog.h"
 #include "dataplane/writer/send/sender.h"
+
+#include <sys/param.h>
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -65,23 +67,27 @@ static APUS_ALWAYS_INLINE uint64_t window_of(const struct apus_dp_writer *w,
 	return d->rules == APUS_DP_RULES_STANDARD ? st->path->burst_bytes : c->window_bytes;
 }
 
+/* The part of that window that a stream has used. */
+static uint64_t used_bytes(const struct apus_dp_destination *d)
+{
+	return d->stream.sent_bytes - (d->rules == APUS_DP_RULES_REPORTS ? d->stream.answered_bytes
+									 : d->stream.period_bytes);
+}
+
 /* The stream's own credit. A reliable reader that reports gets one window, however long it is silent. */
 static APUS_ALWAYS_INLINE bool has_credit(const struct apus_dp_writer *w,
 					  struct apus_dp_destination *d, struct apus_mono now)
 {
 	struct apus_dp_stream *st = &d->stream;
-	uint64_t from = st->answered_bytes;
 
 	if (APUS_UNLIKELY(st->path->congestion.is_congested))
 		apus_dp_congestion_expire(&st->path->congestion, now);
-	if (d->rules != APUS_DP_RULES_REPORTS) {
-		if (!apus_mono_before(now, st->period_end) || apus_dp_is_clocked(d)) {
-			st->period_bytes = st->sent_bytes;
-			st->period_end = apus_mono_add(now, PERIOD_NS);
-		}
-		from = st->period_bytes;
+	if (d->rules != APUS_DP_RULES_REPORTS &&
+	    (!apus_mono_before(now, st->period_end) || apus_dp_is_clocked(d))) {
+		st->period_bytes = st->sent_bytes;
+		st->period_end = apus_mono_add(now, PERIOD_NS);
 	}
-	return st->sent_bytes - from < window_of(w, d) && st->sent_samples < st->room_end &&
+	return used_bytes(d) < window_of(w, d) && st->sent_samples < st->room_end &&
 	       !apus_mono_before(now, st->not_before);
 }
 
@@ -140,17 +146,21 @@ static inline void arm(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		apus_dp_wheel_arm_by(&w->worker->wheel, &d->stream.timer, due);
 }
 
+static uint32_t ask_bytes(const struct apus_dp_destination *d)
+{
+	return apus_dp_is_clocked(d) ? d->stream.path->congestion.ask_bytes
+				     : d->stream.path->burst_bytes / 4;
+}
+
 /* True if the window, the readers' room or the history is about to need an answer (ask/room). */
 static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 					    const struct apus_dp_destination *d)
 {
 	const struct apus_dp_stream *st = &d->stream;
 	const uint64_t samples = st->sent_samples - st->asked_samples;
-	const uint32_t ask_bytes =
-		apus_dp_is_clocked(d) ? st->path->congestion.ask_bytes : st->path->burst_bytes / 4;
 
 	/* Many streams fill a window before any of them has sent that much (streams/many). */
-	if (samples >= w->ask_every || st->sent_bytes - st->asked_bytes >= ask_bytes ||
+	if (samples >= w->ask_every || st->sent_bytes - st->asked_bytes >= ask_bytes(d) ||
 	    st->path->queue)
 		return true;
 	/* A filtered stream may get no further sample before the history is full
@@ -288,52 +298,131 @@ static inline bool is_far_ahead(const struct apus_dp_writer *w, const struct apu
 	       ahead >= (is_repairing ? AHEAD_SAMPLES / 3 : AHEAD_SAMPLES);
 }
 
-/* Sends up to `quantum` bytes. `slot` is the wanted sample at the cursor, or NONE if the caller does not
- * know it. Returns the number of steps. */
-static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
-					     struct apus_dp_destination *d, uint32_t slot,
-					     uint32_t quantum, struct apus_mono now)
+/* Makes a span of the next wanted change of a backlog, and of the samples that follow it without a hole, up to
+ * about `budget_bytes`. The span is empty if the cursor has only passed over something. */
+static APUS_NOINLINE struct apus_dp_span gather(struct apus_dp_writer *w,
+						struct apus_dp_destination *d,
+						uint32_t slots[APUS_DP_RUN_PLACES],
+						uint32_t budget_bytes)
+{
+	const struct apus_dp_entry *entries = w->cache.entries;
+	const bool is_wanted = seek(w, d, &slots[0]);
+	struct apus_dp_span span = {slots, d->stream.next.seq, d->stream.next.seq + is_wanted,
+				    is_wanted};
+	uint32_t bytes =
+		is_wanted && slots[0] != NONE ? entries[slots[0]].payload_bytes : UINT32_MAX;
+
+	for (uint32_t i = 1; i < APUS_DP_RUN_PLACES && bytes < budget_bytes && span.end <= w->sent;
+	     i++, span.end++) {
+		const uint32_t slot = slots[i] = apus_dp_cache_next(&w->cache, slots[i - 1]);
+
+		if (slot == NONE || entries[slot].seq != span.end || entries[slot].detached)
+			break;
+		if (!apus_dp_writer_wanted(w, slot, d))
+			continue;
+		span.wanted |= UINT64_C(1) << i;
+		bytes += entries[slot].payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+	}
+	return span;
+}
+
+/* Puts the samples at the cursor into BATCH submessages, as far as they allow it. Returns their bytes. */
+static uint32_t put_batches(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			    struct apus_dp_span *span, uint32_t budget_bytes)
 {
 	struct apus_dp_stream *st = &d->stream;
-	uint32_t bytes = 0, steps = 0;
+	const bool has_gap = st->covered + 1 < st->next.seq;
+	const uint64_t room = st->room_end - st->sent_samples;
+	/* A GAP for samples that are gone is of another kind than those within the span. */
+	struct apus_dp_portion p = {
+		.covered = st->covered,
+		.skip = has_gap || d->filtered ? apus_dp_stream_skip(w, d) : APUS_DP_NO_SKIP,
+		.budget_bytes = budget_bytes,
+		.budget_samples = st->covered < st->gone && d->filtered
+					  ? 1
+					  : (uint32_t)MIN(room, APUS_DP_RUN_PLACES)};
+
+	if (apus_dp_writer_put_batch(w, &d->target, span, &p)) {
+		st->sent_samples += p.samples;
+		st->covered = p.covered;
+	}
+	return p.bytes;
+}
+
+/* Puts what comes next at the cursor: BATCHes, a GAP, or one change or some of its fragments. Returns the bytes. */
+static APUS_ALWAYS_INLINE uint32_t put_next(struct apus_dp_writer *w, struct apus_dp_destination *d,
+					    struct apus_dp_span *span, uint32_t slot,
+					    uint32_t budget_bytes)
+{
+	struct apus_dp_stream *st = &d->stream;
+	uint32_t bytes;
+
+	if ((w->worker->out.count || span->wanted & (span->wanted - 1)) && !d->mixed_forms &&
+	    apus_dp_writer_batches(w, &d->target) &&
+	    (bytes = put_batches(w, d, span, budget_bytes)))
+		return bytes;
+	if (APUS_UNLIKELY(st->covered + 1 < st->next.seq)) {
+		apus_dp_writer_cover(w, d, st->next.seq - 1, true);
+		return 0;
+	}
+	if (APUS_UNLIKELY(d->mixed_forms) && slot != NONE && apus_dp_writer_needs_each(w, d, slot))
+		bytes = put_to_each(w, d, slot);
+	else
+		bytes = apus_dp_writer_put(w, slot, &st->next, &d->target, budget_bytes);
+	st->covered = st->next.seq - 1;
+	if (!st->next.fragment) {
+		st->sent_samples++;
+		span->wanted &= span->wanted - 1;
+	}
+	return bytes;
+}
+
+/* Sends up to `quantum` bytes: first a span, which begins at the cursor or is empty, and then the backlog.
+ * Returns the number of steps. */
+static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
+					     struct apus_dp_destination *d,
+					     struct apus_dp_span span, uint32_t quantum,
+					     struct apus_mono now)
+{
+	struct apus_dp_stream *st = &d->stream;
+	const uint64_t samples_before = st->sent_samples;
+	uint32_t slots[APUS_DP_RUN_PLACES], bytes = 0, gathered = 0;
 	bool had_fragments = st->next.fragment;
 
 	st->is_behind = true;
 	watch_path(w, d, now);
-	for (bool is_found = slot != NONE; st->next.seq <= w->sent && bytes < quantum &&
-					   st->sent_samples < st->room_end && steps < SLICE_STEPS;
-	     steps++) {
-		if (!is_found && !seek(w, d, &slot))
+	while (st->next.seq <= w->sent && bytes < quantum && st->sent_samples < st->room_end) {
+		uint32_t slot;
+
+		if (!span.wanted) {
+			if (gathered + APUS_DP_RUN_PLACES > SLICE_STEPS)
+				break;
+			span = gather(w, d, slots, quantum - bytes);
+			gathered += (uint32_t)(span.end - span.first) + !span.wanted;
 			continue;
+		}
+		slot = span.slots[st->next.seq - span.first];
 		if (d->rules == APUS_DP_RULES_STANDARD && is_far_ahead(w, d, slot)) {
 			st->room_end = st->sent_samples;
 			break;
 		}
-		if (APUS_UNLIKELY(st->covered + 1 < st->next.seq))
-			apus_dp_writer_cover(w, d, st->next.seq - 1, true);
-		if (APUS_UNLIKELY(d->mixed_forms) && slot != NONE &&
-		    apus_dp_writer_needs_each(w, d, slot))
-			bytes += put_to_each(w, d, slot);
-		else
-			bytes +=
-				apus_dp_writer_put(w, slot, &st->next, &d->target, quantum - bytes);
-		is_found = st->next.fragment;
-		had_fragments |= is_found;
-		st->sent_samples += !is_found;
-		st->covered = st->next.seq - 1;
-		/* A further sample would escape the window (standard/frames); see window_of(). */
-		if (had_fragments && !is_found && d->rules == APUS_DP_RULES_STANDARD &&
+		bytes += put_next(w, d, &span, slot, quantum - bytes);
+		st->next.seq = apus_dp_span_next(&span);
+		had_fragments |= st->next.fragment != 0;
+		/* A further sample would escape the window; see window_of(). */
+		if (had_fragments && !st->next.fragment && d->rules == APUS_DP_RULES_STANDARD &&
 		    apus_dp_is_clocked(d))
-			quantum = 0;
+			break;
 	}
 	st->is_behind = st->next.seq <= w->sent;
 	st->sent_at = now;
 	apus_dp_writer_count_sent(d, bytes, now);
 	if (APUS_UNLIKELY(w->rate_limit) && bytes)
 		apus_dp_writer_charge_rate(w, st, bytes, now);
-	if (steps && (d->reliable || apus_dp_is_clocked(d)))
+	if ((bytes || (gathered && !span.wanted)) && (d->reliable || apus_dp_is_clocked(d)))
 		follow_up(w, d, had_fragments, now);
-	return steps + (had_fragments ? bytes / w->worker->config.fragment_bytes : 0);
+	return MAX(gathered, (uint32_t)(st->sent_samples - samples_before)) +
+	       (had_fragments ? bytes / w->worker->config.fragment_bytes : 0);
 }
 
 void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d)
@@ -353,7 +442,7 @@ APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
 						   struct apus_mono now)
 {
 	const apus_seq gone = d->stream.gone;
-	const uint32_t steps = send_turn(w, d, NONE, quantum, now);
+	const uint32_t steps = send_turn(w, d, (struct apus_dp_span){0}, quantum, now);
 
 	if (d->stream.gone != gone)
 		d->stream.path->skipped_at = now;
@@ -401,33 +490,46 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 	}
 }
 
-/* The reliable readers that want the change `seq` have to acknowledge it. */
+static bool rejects(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		    uint32_t slot)
+{
+	return slot != NONE && apus_dp_writer_is_rejected(w, slot, s->idx);
+}
+
+/* A reliable reader has to acknowledge a span from the first change that it wants to the last. */
 static APUS_ALWAYS_INLINE void note_offered(struct apus_dp_writer *w,
-					    const struct apus_dp_destination *d, apus_seq seq,
-					    uint32_t slot)
+					    const struct apus_dp_destination *d,
+					    const struct apus_dp_span *span)
 {
 	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
 		struct apus_dp_writer_state *s = i ? &w->states[d->target.states[i]] : d->state;
+		int first = __builtin_ctzll(span->wanted),
+		    last = 63 - __builtin_clzll(span->wanted);
 
-		if (apus_dp_is_reliable(s) && (d->state_count == 1 || slot == NONE ||
-					       !apus_dp_writer_is_rejected(w, slot, s->idx)))
-			apus_dp_writer_owes(w, s, seq);
+		while (d->state_count > 1 && first <= last && rejects(w, s, span->slots[last]))
+			last--;
+		if (!apus_dp_is_reliable(s) || first > last)
+			continue;
+		while (d->state_count > 1 && !s->owing_at && first < last &&
+		       rejects(w, s, span->slots[first]))
+			first++;
+		apus_dp_writer_owes(w, s, span->first + first);
+		s->owed_last = span->first + last;
 	}
 }
 
-/* Returns the first number from `seq` on that the destination wants, or 0. */
-static APUS_NOINLINE apus_seq offer_several(struct apus_dp_writer *w,
-					    const struct apus_dp_destination *d, apus_seq seq)
+/* The changes of a directed writer that are for a destination. */
+static APUS_NOINLINE uint64_t addressed(const struct apus_dp_writer *w,
+					const struct apus_dp_destination *d,
+					const struct apus_dp_span *span)
 {
-	apus_seq first = 0;
+	uint64_t wanted = 0;
 
-	for (uint32_t slot; (seq = apus_dp_writer_find_change(w, seq, &slot)) <= w->sent; seq++) {
-		if (slot != NONE && !apus_dp_writer_wanted(w, slot, d))
-			continue;
-		note_offered(w, d, seq, slot);
-		first = first ? first : seq;
-	}
-	return first;
+	for (int64_t i = 0; i < span->end - span->first; i++)
+		wanted |= (uint64_t)(span->slots[i] == NONE ||
+				     apus_dp_writer_wanted(w, span->slots[i], d))
+			  << i;
+	return wanted;
 }
 
 static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp_destination *d,
@@ -444,53 +546,71 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp
 		apus_dp_writer_group_waits(w, now);
 }
 
-/* True if a stream that has credit need not queue for its path. */
-static APUS_ALWAYS_INLINE bool has_way(const struct apus_dp_writer *w,
-				       const struct apus_dp_destination *d, uint32_t slot,
-				       struct apus_mono now)
+/* The bytes that a stream with credit may send without queueing for its path. */
+static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
+					     const struct apus_dp_destination *d, uint32_t slot,
+					     struct apus_mono now)
 {
 	const struct apus_dp_stream *st = &d->stream;
 
 	if (APUS_LIKELY(!st->path->queue && !is_path_full(w, d) &&
 			!apus_dp_writer_is_backlogged(w, d) &&
 			!apus_mono_before(now, st->path->congestion.paid_until)))
-		return true;
+		return apus_dp_writer_quantum(w, d);
 	/* A sparse stream goes first, as in FQ-CoDel (RFC 8290). In the queue, KEEP_LAST might replace its sample
 	 * (sparse/socket, sparse/fast). */
-	return slot != NONE && w->cache.entries[slot].payload_bytes < SPARSE_BYTES &&
-	       (now.ns - st->sent_at.ns > SPARSE_NS ||
-		(st->sent_bytes - st->released_bytes < SPARSE_BYTES &&
-		 !apus_dp_writer_is_backlogged(w, d)));
+	if (slot == NONE || w->cache.entries[slot].payload_bytes >= SPARSE_BYTES)
+		return 0;
+	if (st->sent_bytes - st->released_bytes < SPARSE_BYTES &&
+	    !apus_dp_writer_is_backlogged(w, d))
+		return MIN(SPARSE_BYTES - (uint32_t)(st->sent_bytes - st->released_bytes),
+			   apus_dp_writer_quantum(w, d));
+	return now.ns - st->sent_at.ns > SPARSE_NS; /* one byte admits one sample */
 }
 
-void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
-			 uint32_t slot, struct apus_mono now)
+/* A run stops where single samples would: at the end of the window, and where a standard reader is asked,
+ * whose answers are the only measure of its path. */
+static uint64_t run_bytes(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	const uint64_t left = window_of(w, d) - used_bytes(d),
+		       unasked = d->stream.sent_bytes - d->stream.asked_bytes;
+
+	return d->rules == APUS_DP_RULES_STANDARD && unasked < ask_bytes(d)
+		       ? MIN(left, ask_bytes(d) - unasked)
+		       : left;
+}
+
+void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			 struct apus_dp_span *span, struct apus_mono now)
 {
 	struct apus_dp_stream *st = &d->stream;
 
 	if (APUS_UNLIKELY(d->is_tallied) && !apus_mono_before(now, d->tally_due))
 		apus_dp_writer_tally_destination(w, d, now);
-	/* A destination that was selected for a single sample wants that sample. */
-	if (APUS_LIKELY(from == w->sent && !w->config.directed)) {
-		note_offered(w, d, from, slot);
-	} else {
-		from = offer_several(w, d, from);
-		slot = NONE;
-		if (from == 0)
-			return;
-	}
+	if (APUS_UNLIKELY(w->config.directed) && !(span->wanted = addressed(w, d, span)))
+		return;
+	note_offered(w, d, span);
 	if (d->reliable)
 		apus_dp_stream_remind_soon(st, now);
 	if (APUS_LIKELY(!st->is_behind)) {
-		/* Another stream of this writer may have served their path (pool/one-writer). */
+		const apus_seq from = apus_dp_span_next(span);
+		uint32_t bytes;
+
+		/* Another stream of this writer may have served their path. */
 		if (APUS_UNLIKELY(st->next.seq > from) && st->sent_at.ns == now.ns)
 			return;
 		st->next.seq = from;
-		if (APUS_LIKELY(has_credit(w, d, now) && has_way(w, d, slot, now))) {
-			apus_counter_add(&w->counters.express,
-					 send_turn(w, d, slot, apus_dp_writer_quantum(w, d), now));
+		while (APUS_LIKELY(
+			has_credit(w, d, now) &&
+			(bytes = way_bytes(w, d, span->slots[st->next.seq - span->first], now)))) {
+			if (span->wanted & (span->wanted - 1))
+				bytes = (uint32_t)MIN(bytes, run_bytes(w, d));
+			apus_counter_add(&w->counters.express, send_turn(w, d, *span, bytes, now));
 			if (APUS_LIKELY(!st->is_behind))
 				return;
+			if (st->next.fragment)
+				break;
+			span->wanted &= UINT64_MAX << (st->next.seq - span->first);
 		}
 	}
 	wait_for_turn(w, d, now);

@@ -126,6 +126,44 @@ static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint
 		apus_dp_congestion_charge(&st->path->congestion, bytes, now);
 }
 
+/** A run as one receiver sees it: the changes with the numbers from `first` to before `end`, at most 64. */
+struct apus_dp_span {
+	const uint32_t *slots; /* by number - first; APUS_SHM_NO_SLOT: the end of a set */
+	apus_seq first, end;
+	uint64_t wanted; /* as bits, the changes that the receiver wants and has yet to get */
+};
+
+/** The number of the next wanted change, or `end`. */
+static inline apus_seq apus_dp_span_next(const struct apus_dp_span *span)
+{
+	return span->wanted ? span->first + __builtin_ctzll(span->wanted) : span->end;
+}
+
+/* batch.c */
+
+/** In place of an enum apus_wire_skip: no record can stand for the GAPs, which differ between the readers. */
+#define APUS_DP_NO_SKIP (-1)
+
+/** What apus_dp_writer_put_batch() may put, and what it has put. */
+struct apus_dp_portion {
+	apus_seq covered; /* the receiver needs no GAP up to here; moves to the last sample */
+	int skip; /* what a record says of the numbers behind `covered` that are not wanted */
+	uint32_t budget_bytes, budget_samples; /* both above 0 */
+	uint32_t bytes, samples;               /* out: what they take of a window */
+};
+
+/** Puts the next wanted samples of a span into BATCH submessages, and clears their bits. It stops at a change
+ *  that needs a submessage of its own, or a GAP in front. Returns true if it has put any. */
+bool apus_dp_writer_put_batch(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+			      struct apus_dp_span *span, struct apus_dp_portion *portion);
+
+static inline bool apus_dp_writer_batches(const struct apus_dp_writer *w,
+					  const struct apus_dp_writer_target *target)
+{
+	return target->takes_batches && w->worker->config.batches && !target->inline_qos &&
+	       !(target->form & APUS_DP_FORMS_OF_SAMPLES);
+}
+
 /* data.c */
 
 /** Puts the sample or fragment at a position, and moves the position on. Further fragments may follow
@@ -148,6 +186,12 @@ enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
 /** Puts a GAP for one reader, unless the run is empty. */
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run);
+/** What the record of a BATCH says in place of that GAP. */
+enum apus_wire_skip apus_dp_writer_skip_for(const struct apus_dp_writer *w,
+					    const struct apus_dp_writer_state *s,
+					    struct apus_dp_gap_run run);
+/** The same in place of apus_dp_writer_cover() in front of the stream's next sample; or APUS_DP_NO_SKIP. */
+int apus_dp_stream_skip(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
 /** Puts GAPs for what a stream has passed over, up to `last`. Best-effort readers get theirs only in
  *  front of a sample. */
 void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
@@ -209,10 +253,9 @@ apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* send.c */
 
-/** Offers the changes from number `from` to `sent` to a destination. `slot` has the first sample among
- *  them, or is APUS_SHM_NO_SLOT. */
-void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq from,
-			 uint32_t slot, struct apus_mono now);
+/** Offers a destination the run that ends at `sent`. */
+void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			 struct apus_dp_span *span, struct apus_mono now);
 /** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);

@@ -60,7 +60,7 @@ void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
 			s->cursor = apus_seq_max(s->cursor, d->stream.covered);
 	}
 	APUS_DP_EACH_MATCH (s, w)
-		w->scratch[s->idx] = s->destination;
+		w->paused_at[s->idx] = s->destination;
 	w->network_count = 0;
 }
 
@@ -68,7 +68,7 @@ void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
 static struct apus_dp_stream *paused_of(const struct apus_dp_writer *w,
 					const struct apus_dp_writer_state *s)
 {
-	return w->scratch[s->idx] < w->paused_count ? &w->paused[w->scratch[s->idx]] : NULL;
+	return w->paused_at[s->idx] < w->paused_count ? &w->paused[w->paused_at[s->idx]] : NULL;
 }
 
 static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)

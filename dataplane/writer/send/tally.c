@@ -28,10 +28,10 @@
  * (the_last_tally_of_a_filter_survives_a_lost_datagram). */
 #define LAST_COPIES 3
 
-/* How many of the numbers up to `sent` the reader's filters have not rejected. */
+/* How many of the numbers up to `handed` the reader's filters have not rejected. */
 static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return w->sent - s->rejected - (apus_dp_is_filtered(s) ? w->filtering.evaluated : 0);
+	return w->handed - s->rejected - (apus_dp_is_filtered(s) ? w->filtering.evaluated : 0);
 }
 
 /* No change from tally.end on has passed. */
@@ -81,7 +81,7 @@ void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state 
 			  struct apus_mono now)
 {
 	if (s->heard.ns && !s->awaited ? apus_dp_writer_tallies_for(w, s) : has_tally(w, s))
-		put_present(w, s, &s->addr, w->sent + 1, false, now);
+		put_present(w, s, &s->addr, w->handed + 1, false, now);
 }
 
 /* ---- on the way of the samples, so that neither overtakes the other ------------------------- */
@@ -107,11 +107,14 @@ static bool take_repeat(const struct apus_dp_writer *w, struct apus_dp_writer_st
 {
 	struct apus_dp_writer_tallies *t = &s->tallies;
 
-	if (t->passed != count_passed(w, s) && t->repeat_count > 0)
+	if (t->passed != count_passed(w, s))
 		t->repeat_count = 0;
 	if (!has_repeats(s))
 		return false;
-	t->repeat_count++;
+	if (t->first_left)
+		t->first_left--;
+	else
+		t->repeat_count++;
 	return true;
 }
 
@@ -122,14 +125,13 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 {
 	struct apus_dp_writer_tallies *t = &s->tallies;
 
-	if (!has_tally(w, s) ||
-	    (!s->signed_from && (apus_dp_is_reliable(s) || t->repeat_count >= 0)) ||
+	if (!has_tally(w, s) || (!s->signed_from && (apus_dp_is_reliable(s) || !t->first_left)) ||
 	    !take_repeat(w, s))
 		return false;
 	if (t->first_sent.ns == 0)
 		t->first_sent = now;
 	put_present(w, s, &d->addr, end_of(w, d, s), false, now);
-	return s->signed_from && t->repeat_count < 0;
+	return s->signed_from && t->first_left;
 }
 
 /* The time is rounded, so that many streams share a wake-up (tally/many-writers). */
@@ -170,6 +172,7 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 			continue;
 		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
 		/* The repeats of this tally stand in for the first tallies that are left. */
+		s->tallies.first_left = 0;
 		if (s->tallies.repeat_count < 1)
 			s->tallies.repeat_count = 1;
 		repeats |= has_repeats(s);

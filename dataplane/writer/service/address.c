@@ -16,7 +16,7 @@ bool apus_dp_reply_is_for(const struct apus_dp_entry *e, const struct apus_dp_wr
 	return s->match->is_recorder || memcmp(&s->guid, &a.guid, a.bytes) == 0;
 }
 
-void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq from)
+void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot)
 {
 	struct apus_dp_entry *e = &w->cache.entries[slot];
 	const struct address a = address_in(apus_dp_cache_marks(e)), all = {0};
@@ -28,8 +28,7 @@ void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot, apus_seq fr
 	for (at = w->has_recorder ? 0 : at; (s = reader_at(w, w->has_recorder ? &all : &a, at));
 	     at++)
 		if (s->destination != UINT32_MAX && (s->match->is_recorder || reader_at(w, &a, at)))
-			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq,
-						  from);
+			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq);
 	if (!e->passed)
 		note_parked(w, e->seq);
 }

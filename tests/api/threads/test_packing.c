@@ -87,9 +87,10 @@ static bool is_held_after_poll(struct apus_dp_worker *w)
 
 	w->pack.send_ns = PATIENCE_NS;
 	w->pack.due.ns = INT64_MAX;
-	apus_dp_pack_begin(w, now);
+	w->out.is_packing = apus_dp_pack_holds(w, now);
 	apus_dp_out_among_samples(&w->out, &own, NULL, 4);
-	apus_dp_pack_end(w, now);
+	if (!w->out.is_packing)
+		apus_dp_pack_end(w, now);
 	apus_dp_pack_idle(w);
 	return w->out.count != 0;
 }
@@ -147,8 +148,8 @@ static void samples_for_many_readers_wait_as_long_as_their_send(void **state)
 	began = apus_mono_add(apus_quick_mono(&w->clock), -APUS_NS_PER_SEC);
 	write_to_many(w, began);
 	assert_true(w->pack.send_ns > 2 * APUS_DP_PACK_NS && w->pack.send_ns < APUS_NS_PER_MS);
-	w->out.is_packing = true;
-	write_to_many(w, began);
+	w->pack.streak = APUS_DP_PACK_AFTER;
+	assert_true(apus_dp_pack_holds(w, began));
 	assert_int_equal(w->pack.due.ns - began.ns, w->pack.send_ns);
 	apus_dp_worker_end_turn(w);
 	route_close(&p.route);

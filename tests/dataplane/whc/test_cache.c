@@ -62,12 +62,12 @@ static uint32_t put(struct apus_dp_cache *c, uint32_t key, apus_seq seq, uint32_
 	assert_int_not_equal(slot, NONE);
 	if (apus_dp_cache_would_replace(c, idx)) {
 		sizes[c->entries[c->instances[idx].oldest].seq] = 0;
-		apus_dp_cache_replace(c, &c->instances[idx]);
 	}
 	c->entries[slot].seq = seq;
-	c->entries[slot].instance_idx = idx;
 	c->entries[slot].payload_bytes = sizes[seq] = bytes;
-	apus_dp_cache_add(c, slot);
+	apus_dp_cache_append(c, &slot, 1);
+	apus_dp_cache_link(c, &slot, &idx, 1);
+	apus_dp_cache_check(c);
 	return slot;
 }
 
@@ -92,7 +92,7 @@ static void compare(const struct apus_dp_cache *c, apus_seq last)
 	}
 	assert_int_equal(c->head, next);
 	assert_int_equal(c->count, count);
-	assert_int_equal(apus_dp_cache_slots_in_use(c), count + (c->replaced != NONE));
+	assert_int_equal(apus_dp_cache_slots_in_use(c), count);
 }
 
 static void agrees_with_an_array(void **state)
@@ -199,7 +199,6 @@ static void a_detached_sample_keeps_its_number(void **state)
 	apus_dp_cache_fini(&c);
 }
 
-/* A large cache hides a replaced sample until the next write frees it. */
 static void a_replaced_sample_is_gone_at_once(void **state)
 {
 	const uint32_t keys = APUS_DP_MANY_KEYS + 9;
@@ -213,13 +212,10 @@ static void a_replaced_sample_is_gone_at_once(void **state)
 	(void)state;
 	assert_int_equal(apus_dp_cache_init(&c, &limits, NULL, NULL, 0), 0);
 	for (apus_seq seq = 1; seq <= STEPS; seq++) {
-		if (c.replaced != NONE && seq % 5)
-			apus_dp_cache_free_replaced(&c);
 		put(&c, seq < STEPS / 3 ? (uint32_t)seq % keys : below(keys), seq, 8);
 		if (seq % 97 == 0)
 			compare(&c, seq);
 	}
-	assert_int_not_equal(c.replaced, NONE);
 	apus_dp_cache_fini(&c);
 }
 

@@ -53,7 +53,7 @@ static void note(struct table *out)
 
 	memset(out, 0, sizeof(*out));
 	out->indexed_count = w->indexed_count;
-	out->open_count = w->open_count;
+	out->open_count = w->locals.open_count;
 	out->owing_count = w->owing_count;
 	out->local_count = w->local_count;
 	apus_dp_writer_settle(w);
@@ -72,8 +72,8 @@ static void note(struct table *out)
 				    w->states[w->owing[(s->owing_at - 1 - (s->owing_at > 1)) / 2]]
 					    .acked);
 		}
-		for (uint32_t k = 0; k < w->open_count; k++)
-			out->open[i] |= w->selected[k]->state == s;
+		for (uint32_t k = 0; k < w->locals.open_count; k++)
+			out->open[i] |= w->locals.at[k]->state == s;
 		assert_int_equal(out->open[i], s->local && !out->indexed[i]);
 	}
 }

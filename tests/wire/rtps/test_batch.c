@@ -12,10 +12,11 @@
 #include <cmocka.h>
 
 #include "tests/wire/rtps/unbatch.h"
+#include "wire/rtps/batch_out.h"
 
 struct datagram {
 	struct apus_wire_builder b;
-	struct apus_wire_open_batch open;
+	struct apus_wire_batch_out open;
 	uint8_t bytes[60000];
 };
 
@@ -30,20 +31,29 @@ static uint32_t draw(uint32_t below)
 
 static void begin(struct datagram *d)
 {
-	d->open = (struct apus_wire_open_batch){0};
+	d->open = (struct apus_wire_batch_out){0};
 	apus_wire_begin(&d->b, d->bytes, sizeof(d->bytes), &(struct apus_prefix){{1}});
 }
 
 static void put(struct datagram *d, const struct apus_wire_data_out *data, struct apus_wall time)
 {
-	const bool may_batch = d == &batched && apus_wire_may_batch(data, time);
-
-	if (may_batch && apus_wire_batch_add(&d->b, &d->open, data, time, d->b.capacity))
-		return;
 	assert_int_equal(apus_wire_info_ts(&d->b, time) | apus_wire_data(&d->b, data), 0);
-	if (may_batch)
-		d->open = apus_wire_batch_open(&d->b, data,
-					       (uint32_t)apus_wire_inline_bytes(data->qos), time);
+}
+
+static bool add(const struct apus_wire_data_out *d, enum apus_wire_skip skip, struct apus_wall time)
+{
+	if (!apus_wire_batch_add(&batched.open, d->seq, skip, time, d->payload, d->payload_bytes))
+		return false;
+	apus_wire_batch_commit(&batched.open, &batched.b);
+	return true;
+}
+
+static void open_batch(const struct apus_wire_data_out *d, struct apus_wall time)
+{
+	assert_int_equal(apus_wire_info_ts(&batched.b, time), 0);
+	assert_int_equal(
+		apus_wire_batch_open(&batched.open, &batched.b, *d, time, batched.b.capacity), 0);
+	assert_true(add(d, APUS_WIRE_SKIP_NO_GAP, time));
 }
 
 static void expand_data(struct apus_wire_data d, struct apus_wall time)
@@ -95,30 +105,27 @@ static int expand(void)
 	return verdict == APUS_WIRE_END ? count : -1;
 }
 
-static void put_gap(const struct apus_wire_data_out *d, int64_t count)
+static void put_gap(struct datagram *to, const struct apus_wire_data_out *d, int64_t count,
+		    enum apus_wire_skip skip)
 {
-	struct apus_wire_gap gap = {d->reader, d->writer, d->seq - count,
-				    {d->seq},  draw(2),   draw(2) * count};
+	const struct apus_wire_gap gap = {d->reader,
+					  d->writer,
+					  d->seq - count,
+					  {d->seq},
+					  skip != APUS_WIRE_SKIP_GAP,
+					  skip == APUS_WIRE_SKIP_FILTERED ? count : 0};
 
-	switch (draw(15)) {
-	case 0: gap.reader.value++; break;
-	case 1: gap.start--; break;
-	case 2: gap.set.base--; break;
-	case 3: gap.set.num_bits = 64; break;
-	case 4: gap.filtered_count = 1; break;
-	default: break;
-	}
-	apus_wire_gap(&plain.b, &gap);
-	apus_wire_gap(&batched.b, &gap);
+	if (skip && count > 0)
+		apus_wire_gap(&to->b, &gap);
 }
 
-static void vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos)
+/* Returns true if the sample needs another head than the one before. */
+static bool vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos)
 {
 	static const struct apus_guid origin = {{7}};
 
 	d->payload = noise + draw(100);
-	d->payload_bytes = draw(50) ? 4 + draw(100) : 4088 + draw(8);
-	d->key_only = draw(50) == 0;
+	d->payload_bytes = draw(50) ? 4 + draw(100) : 4088 + draw(5);
 	switch (draw(40)) {
 	case 0: d->reader.value ^= 1; break;
 	case 1: d->writer.value ^= 1; break;
@@ -128,8 +135,9 @@ static void vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos)
 	case 5: qos->related_seq++; break;
 	case 6: qos->status_info ^= APUS_WIRE_STATUS_DISPOSED; break;
 	case 7: d->qos = d->qos ? NULL : qos; break;
-	default: break;
+	default: return false;
 	}
+	return true;
 }
 
 static void a_batch_means_what_it_replaces(void **state)
@@ -162,30 +170,36 @@ static void a_batch_means_what_it_replaces(void **state)
 		begin(&batched);
 		for (int i = 0; i < 30; i++) {
 			const int64_t skipped = draw(3) ? 0 : edges[draw(APUS_ARRAY_LENGTH(edges))];
+			const enum apus_wire_skip skip = (enum apus_wire_skip)draw(4);
+			const bool differs = vary(&d, &qos) || i == 0;
 
-			vary(&d, &qos);
 			d.seq += skipped + 1;
 			qos.related_seq += skipped + 1;
 			time.ns += draw(3) ? 200 : edges[draw(APUS_ARRAY_LENGTH(edges))];
-			for (uint32_t k = skipped > 0 ? draw(3) : 0; k > 0; k--)
-				put_gap(&d, skipped);
+			put_gap(&plain, &d, skipped, skip);
 			put(&plain, &d, time);
-			put(&batched, &d, time);
+			if (!differs && add(&d, skip, time)) {
+				count++;
+				continue;
+			}
+			put_gap(&batched, &d, skipped, skip);
+			open_batch(&d, time);
 		}
-		count += expand();
+		assert_int_equal(expand(), 30);
 		assert_int_equal(expanded.b.length, plain.b.length);
 		assert_memory_equal(expanded.bytes, plain.bytes, plain.b.length);
 	}
-	assert_in_range(count, 20000, 30000);
+	assert_in_range(count, 15000, 30000);
 }
 
 /* The BATCH begins at byte 32, and its marker at 56. */
 static void put_three(apus_seq first)
 {
 	begin(&batched);
-	for (int i = 0; i < 3; i++)
-		put(&batched, &(struct apus_wire_data_out){.seq = first + i, noise, 8},
-		    (struct apus_wall){1});
+	open_batch(&(struct apus_wire_data_out){.seq = first, noise, 8}, (struct apus_wall){1});
+	for (int i = 1; i < 3; i++)
+		assert_true(add(&(struct apus_wire_data_out){.seq = first + i, noise, 8},
+				APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
 }
 
 static void a_sample_adds_one_word_within_the_limit(void **state)
@@ -195,10 +209,11 @@ static void a_sample_adds_one_word_within_the_limit(void **state)
 	(void)state;
 	put_three(1);
 	assert_int_equal(batched.b.length, 96);
-	assert_false(
-		apus_wire_batch_add(&batched.b, &batched.open, &d, (struct apus_wall){1}, 107));
+	batched.open.limit = batched.bytes + 107;
+	assert_false(add(&d, APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
 	assert_int_equal(expand(), 3);
-	assert_true(apus_wire_batch_add(&batched.b, &batched.open, &d, (struct apus_wall){1}, 108));
+	batched.open.limit++;
+	assert_true(add(&d, APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
 	assert_int_equal(expand(), 4);
 }
 

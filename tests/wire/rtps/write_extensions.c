@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes one datagram with each of Apus's own submessages to stdout, for check_dissector.py. */
-#include "wire/rtps/batch.h"
+#include "wire/rtps/batch_out.h"
 
 #include <stdio.h>
 
@@ -11,7 +11,7 @@ static void put_batch(struct apus_wire_builder *b)
 {
 	static const struct apus_guid origin = {{9}};
 	static const int64_t seqs[] = {10, 11, 14, 100}, times_ns[] = {5, 6, -1, 1000000007};
-	struct apus_wire_open_batch open = {0};
+	struct apus_wire_batch_out open = {0};
 
 	for (uint8_t i = 0; i < 4; i++) {
 		const struct apus_wall time = {1000 * APUS_NS_PER_SEC + times_ns[i]};
@@ -25,16 +25,14 @@ static void put_batch(struct apus_wire_builder *b)
 				.related_guid = &origin,
 				.related_seq = apus_wire_original_pack(seqs[i] + 500, 1)}};
 
-		if (i == 2)
-			apus_wire_gap(b,
-				      &(struct apus_wire_gap){reader, writer, 12, {14}, true, 2});
-		if (apus_wire_batch_add(b, &open, &data, time, b->capacity))
-			continue;
-		apus_wire_info_ts(b, time);
-		apus_wire_data(b, &data);
-		open = apus_wire_batch_open(b, &data, (uint32_t)apus_wire_inline_bytes(data.qos),
-					    time);
+		if (i == 0 && (apus_wire_info_ts(b, time) ||
+			       apus_wire_batch_open(&open, b, data, time, b->capacity)))
+			return;
+		apus_wire_batch_add(&open, data.seq,
+				    i == 2 ? APUS_WIRE_SKIP_FILTERED : APUS_WIRE_SKIP_NO_GAP, time,
+				    data.payload, data.payload_bytes);
 	}
+	apus_wire_batch_commit(&open, b);
 }
 
 int main(void)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: no caller can tell that a writer with many instances defers its stores (dataplane/writer/write.h).
+ * Goal: no caller can tell that a writer has an open run (dataplane/writer/run.h).
  * Method: over shared memory and with driven workers, a run of writes is followed directly by the call
- * under test, so that the last two samples are still deferred. Each case runs with declared limits and
+ * under test, so that the run is still open. Each case runs with declared limits and
  * with limits that follow use.
  */
 #include "dataplane/api/entity.h"
@@ -22,13 +22,17 @@ static uint32_t latest[KEYS], written;
 
 static void write_key(struct apus_writer *w, uint32_t id)
 {
+	/* The write counts as close behind the last one, however slow the test is. */
+	apus_dp_worker_take_data_turn(w->worker);
+	w->dp->run.written.ns = INT64_MAX;
+	apus_dp_worker_end_turn(w->worker);
 	latest[id] = ++written;
 	assert_int_equal(apus_write(w, &(struct tick){id, written}), 0);
 }
 
-static uint32_t deferred_count(const struct apus_writer *w)
+static uint32_t open_count(const struct apus_writer *w)
 {
-	return w->dp->deferred_count;
+	return w->dp->run.count;
 }
 
 static void await_received(uint64_t count)
@@ -63,6 +67,10 @@ static int set_up(void **state)
 	}
 	await_received(written);
 	route_settle(&pair);
+	/* These writes start the timers, and leave free slots for a run. */
+	for (uint32_t id = 0; id < 20; id++)
+		write_key(writers[0], id);
+	assert_int_equal(apus_writer_flush(writers[0]), 0);
 	return 0;
 }
 
@@ -104,11 +112,11 @@ static void a_joiner_gets_the_last_writes(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++)
 		write_key(writers[0], ids[i]);
-	assert_int_equal(deferred_count(writers[0]), APUS_DP_DEFERRED_MAX);
+	assert_int_equal(open_count(writers[0]), sizeof(ids) / sizeof(*ids));
 	check_history();
 }
 
-static void a_dispose_follows_the_deferred_sample(void **state)
+static void a_dispose_follows_the_open_run(void **state)
 {
 	struct apus_reader *joiner;
 	struct apus_sample sample;
@@ -116,9 +124,8 @@ static void a_dispose_follows_the_deferred_sample(void **state)
 
 	(void)state;
 	write_key(writers[0], KEYS - 1);
-	assert_int_equal(deferred_count(writers[0]), 1);
+	assert_int_equal(open_count(writers[0]), 1);
 	assert_int_equal(apus_dispose(writers[0], &(struct tick){KEYS - 1}), 0);
-	assert_int_equal(deferred_count(writers[0]), 0);
 	assert_int_equal(apus_reader_create(pair.r, &options, &joiner), 0);
 	for (const int64_t end = route_now() + 60 * SEC;
 	     route_reader_stat(joiner, "reader.received") < KEYS - 9; route_poll(&pair))
@@ -142,14 +149,15 @@ static void the_write_beyond_max_instances_is_refused(void **state)
 	check_history();
 }
 
-static void another_writer_completes_the_history(void **state)
+static void two_writers_take_turns(void **state)
 {
 	(void)state;
 	write_key(writers[0], 1);
 	write_key(writers[0], 2);
-	assert_int_equal(deferred_count(writers[0]), 2);
+	assert_int_equal(open_count(writers[0]), 2);
 	write_key(writers[1], KEYS - 1);
-	assert_int_equal(deferred_count(writers[0]), 0);
+	write_key(writers[0], 1);
+	assert_int_equal(open_count(writers[0]), 3);
 	check_history();
 }
 
@@ -162,13 +170,13 @@ static void a_full_ring_loses_no_last_value(void **state)
 	check_history();
 }
 
-static void the_deadline_of_a_deferred_instance_runs(void **state)
+static void the_deadline_of_a_new_instance_runs(void **state)
 {
 	struct apus_deadline_status status;
 
 	(void)state;
 	write_key(writers[0], KEYS - 1);
-	assert_int_equal(deferred_count(writers[0]), 1);
+	assert_int_equal(open_count(writers[0]), 1);
 	assert_int_equal(apus_writer_deadline_status(writers[0], NULL, &status), 0);
 	assert_int_equal(status.total, 0);
 	apus_dp_writer_turn(writers[0]);
@@ -185,11 +193,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		BOTH(a_joiner_gets_the_last_writes),
-		BOTH(a_dispose_follows_the_deferred_sample),
+		BOTH(a_dispose_follows_the_open_run),
 		BOTH(the_write_beyond_max_instances_is_refused),
-		BOTH(another_writer_completes_the_history),
+		BOTH(two_writers_take_turns),
 		BOTH(a_full_ring_loses_no_last_value),
-		BOTH(the_deadline_of_a_deferred_instance_runs),
+		BOTH(the_deadline_of_a_new_instance_runs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The BATCH submessages of a run: the loop that every small sample of a fast stream takes for each address. */
+#include "dataplane/writer/send/sender.h"
+
+#include <sys/param.h>
+
+/* What is the same for all samples to one target. */
+struct terms {
+	const struct apus_dp_entry *entries;
+	uint32_t most_bytes;
+	apus_seq
+		results_from; /* a BATCH may say that the samples from here on have passed; 0: never */
+};
+
+static struct terms terms_for(const struct apus_dp_writer *w,
+			      const struct apus_dp_writer_target *target)
+{
+	const struct apus_dp_worker *worker = w->worker;
+	const struct apus_dp_writer_state *s = &w->states[target->states[0]];
+	/* A path with a small MTU may divide a sample above one piece, and a device may send one in place. */
+	const uint32_t copied =
+		w->attached.region ? APUS_DP_OUT_COPY_BYTES : APUS_WIRE_BATCH_SAMPLE_BYTES_MAX;
+	const uint32_t whole = MIN(worker->out.mtu.piece_bytes, worker->config.fragment_bytes);
+	/* The results of several filters differ from sample to sample, so those readers evaluate their own. */
+	const bool has_results = target->state_count == 1 && apus_dp_is_filtered(s);
+
+	return (struct terms){w->cache.entries, MIN(copied, whole),
+			      has_results ? apus_seq_max(s->filtered_from, s->signed_from) : 0};
+}
+
+/* Returns the entry of the next wanted change if a record can describe it, and else NULL. */
+static APUS_ALWAYS_INLINE const struct apus_dp_entry *
+next_record(struct terms t, const uint32_t *slots, uint64_t wanted)
+{
+	const uint32_t slot = slots[__builtin_ctzll(wanted)];
+	const struct apus_dp_entry *e;
+
+	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT))
+		return NULL;
+	e = &t.entries[slot];
+	return APUS_LIKELY(e->payload_bytes - 4 <= t.most_bytes - 4 && !e->kind && !e->key_only)
+		       ? e
+		       : NULL;
+}
+
+static APUS_ALWAYS_INLINE apus_seq results_of(struct terms t, const struct apus_dp_entry *e)
+{
+	return t.results_from && e->evaluated && !e->unsure && e->seq >= t.results_from
+		       ? t.results_from
+		       : 0;
+}
+
+/* Returns false if the sample's inline QoS is its alone. */
+static APUS_ALWAYS_INLINE bool describe(struct terms t, const struct apus_dp_entry *e,
+					struct apus_dp_batch_qos *out)
+{
+	const struct apus_dp_marks *m = apus_dp_cache_marks(e);
+
+	*out = (struct apus_dp_batch_qos){
+		results_of(t, e), m->coherent_seq,
+		m->related_seq ? (uint64_t)m->related_seq - (uint64_t)e->seq : 0,
+		m->related_writer};
+	return !m->group_seq && (!m->related_seq || apus_wire_is_original(m->related_seq));
+}
+
+static APUS_ALWAYS_INLINE bool shares(struct terms t, const struct apus_dp_entry *e,
+				      const struct apus_dp_batch_qos *qos, bool is_marked)
+{
+	struct apus_dp_batch_qos own;
+
+	if (!is_marked)
+		return !e->marked && results_of(t, e) == qos->results_from;
+	return describe(t, e, &own) && own.results_from == qos->results_from &&
+	       own.coherent_seq == qos->coherent_seq && own.original == qos->original &&
+	       apus_guid_equal(&own.origin, &qos->origin);
+}
+
+/* Adds records to a datagram's BATCH. Returns the bits of `wanted` that are left. */
+static APUS_NOINLINE uint64_t add_records(struct apus_dp_writer *w, struct terms t,
+					  struct apus_dp_datagram *d, const uint32_t *slots,
+					  uint64_t wanted, struct apus_dp_portion *p)
+{
+	struct apus_wire_batch_out batch = d->batch;
+	const bool is_marked = d->batch_qos.coherent_seq || d->batch_qos.original;
+	int64_t left_bytes = (int64_t)p->budget_bytes - p->bytes;
+	/* Numbers up to `covered` are merely not in this BATCH. */
+	int skip = batch.last == p->covered ? p->skip : APUS_WIRE_SKIP_NO_GAP;
+	uint32_t count = 0, gaps = 0;
+
+	for (; wanted && left_bytes > 0; wanted &= wanted - 1, count++, skip = p->skip) {
+		const struct apus_dp_entry *e = next_record(t, slots, wanted);
+		const apus_seq before = batch.last;
+		uint32_t bytes;
+
+		if (!e || !shares(t, e, &d->batch_qos, is_marked))
+			break;
+		bytes = e->payload_bytes;
+		if ((e->seq != before + 1 && skip == APUS_DP_NO_SKIP) ||
+		    !apus_wire_batch_add(&batch, e->seq, (enum apus_wire_skip)skip, e->source,
+					 e->payload, bytes))
+			break;
+		if (batch.last != before + 1)
+			gaps += skip != APUS_WIRE_SKIP_NO_GAP;
+		left_bytes -= apus_wire_padded(bytes) + APUS_WIRE_OVERHEAD_BYTES;
+	}
+	if (!count)
+		return wanted;
+	apus_wire_batch_commit(&batch, &d->builder);
+	d->batch = batch;
+	p->covered = batch.last;
+	p->bytes = (uint32_t)(p->budget_bytes - left_bytes);
+	p->samples += count;
+	apus_counter_add(&w->counters.gaps, gaps);
+	apus_counter_add(&w->counters.filter_info, d->batch_qos.results_from ? count : 0);
+	return wanted;
+}
+
+/* Begins a BATCH for a sample. Returns its datagram, or NULL if the sample needs a DATA. */
+static struct apus_dp_datagram *begin(struct apus_dp_writer *w, struct terms t,
+				      const struct apus_dp_writer_target *target,
+				      const struct apus_dp_entry *e)
+{
+	struct apus_wire_data_out first = {target->reader, w->eid, e->seq, NULL, e->payload_bytes};
+	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
+	struct apus_wire_inline_out qos;
+	struct apus_dp_batch_qos shared;
+	struct apus_dp_datagram *d;
+
+	if (!describe(t, e, &shared))
+		return NULL;
+	if (e->marked || shared.results_from) {
+		qos = apus_dp_marks_qos(apus_dp_cache_marks(e));
+		qos.filter_info = info;
+		qos.filter_info_bytes =
+			apus_dp_writer_filter_info(w, (uint32_t)(e - t.entries), target->states,
+						   shared.results_from != 0, info);
+		first.qos = &qos;
+	}
+	d = apus_dp_out_batch(&w->worker->out, target->to, target->dest, e->source, &first);
+	if (d)
+		d->batch_qos = shared;
+	return d;
+}
+
+/* The lowest `count` bits that are set in a mask. */
+static uint64_t lowest_bits(uint64_t mask, uint32_t count)
+{
+	uint64_t rest = count < APUS_DP_RUN_PLACES ? mask : 0;
+
+	for (; rest && count; count--)
+		rest &= rest - 1;
+	return mask ^ rest;
+}
+
+/* A group on trial gets a copy of the samples, without the GAPs. */
+static APUS_NOINLINE void put_copy(struct apus_dp_writer *w, struct apus_dp_writer_target target,
+				   struct apus_dp_span span)
+{
+	target.to = target.trial;
+	target.trial = NULL;
+	while (span.wanted) {
+		struct apus_dp_position at = {apus_dp_span_next(&span), 0};
+		struct apus_dp_portion all = {at.seq - 1, APUS_WIRE_SKIP_NO_GAP, UINT32_MAX,
+					      UINT32_MAX};
+
+		if (apus_dp_writer_put_batch(w, &target, &span, &all))
+			continue;
+		(void)apus_dp_writer_put(w, span.slots[at.seq - span.first], &at, &target, 0);
+		span.wanted &= span.wanted - 1;
+	}
+}
+
+bool apus_dp_writer_put_batch(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+			      struct apus_dp_span *span, struct apus_dp_portion *p)
+{
+	struct apus_dp_datagram *d = apus_dp_out_open(&w->worker->out, target->to, target->dest);
+	const bool follows =
+		d && d->writer.value == w->eid.value && d->reader.value == target->reader.value;
+	const uint64_t allowed = lowest_bits(span->wanted, p->budget_samples);
+	const struct terms t = terms_for(w, target);
+	uint64_t left = allowed;
+
+	if (follows && d->batch.end == d->builder.bytes + d->builder.length &&
+	    (d->batch.last == p->covered || apus_dp_span_next(span) == p->covered + 1))
+		left = add_records(w, t, d, span->slots, left, p);
+	/* A sample stays a DATA unless it has a neighbour of its writer, which makes a further one likely. */
+	while (left && p->bytes < p->budget_bytes &&
+	       (follows || span->wanted & (span->wanted - 1))) {
+		const struct apus_dp_entry *e = next_record(t, span->slots, left);
+
+		if (!e || e->seq != p->covered + 1 || !(d = begin(w, t, target, e)))
+			break;
+		left = add_records(w, t, d, span->slots, left, p);
+		apus_invariant(p->covered >= e->seq);
+	}
+	span->wanted ^= allowed ^ left;
+	apus_counter_add(&w->counters.data_sent, p->samples);
+	if (APUS_UNLIKELY(target->trial))
+		put_copy(
+			w, *target,
+			(struct apus_dp_span){span->slots, span->first, span->end, allowed ^ left});
+	return p->samples != 0;
+}
