@@ -548,6 +548,32 @@ static void run_time_lists_and_algorithms_work()
 	CHECK(requester.send({1, 1}) && requester.send({2, 2}).code() == APUS_ELIMIT);
 }
 
+static void qos_comes_from_the_settings_file()
+{
+	FILE *file = std::tmpfile();
+
+	std::fputs(
+		"[profile deep]\nhistory = keep_last:7\nreader.partition = R\n[qos defaults]\n* = deep\n",
+		file);
+	std::fflush(file);
+	setenv("APUS_CONFIG", ("/proc/self/fd/" + std::to_string(fileno(file))).c_str(), 1);
+	const Participant participant;
+	const auto depth_with = [&](const Qos &qos) {
+		apus_qos actual;
+
+		CHECK(!apus_writer_qos(Writer<test_Tick>(participant, "Deep", qos).native(),
+				       &actual, nullptr, 0));
+		return actual.depth;
+	};
+	const Qos deep = participant.profile("deep").value();
+
+	unsetenv("APUS_CONFIG");
+	std::fclose(file);
+	CHECK(depth_with(deep) == 7 && depth_with({}) == 7 && depth_with(Qos().reliable()) == 1);
+	CHECK(deep.for_reader().get()->partition_count == 1);
+	CHECK(participant.profile("shallow").error().code() == APUS_ENOENT);
+}
+
 int main()
 {
 	alarm(110);
@@ -556,6 +582,7 @@ int main()
 	a_constructor_raises_the_sentence();
 	set_up_errors_have_their_sentence();
 	qos_keeps_the_defaults_of_each_kind();
+	qos_comes_from_the_settings_file();
 	filter_parameters_keep_their_values();
 	samples_have_values_and_states();
 	loans_return_themselves_without_allocating();

@@ -16,3 +16,4 @@ test('tools_host', find_program('test_host.py'), args: [apus, meson.project_sour
 # Large samples, input as people write it, and what the commands say when something is lost.
 test('tools_honest', find_program('../../scripts/lib/alone'), args: [files('test_honest.py'), apus, shape_main],
   suite: 'unit', timeout: 120)
+test('tools_qos', find_program('../../scripts/lib/alone'), args: [files('test_qos.py'), apus], suite: 'unit', timeout: 120)

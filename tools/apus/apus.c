@@ -15,9 +15,9 @@
 #include "tools/ros/ros.h"
 
 static const struct command *const commands[] = {
-	&cmd_pub, &cmd_sub,    &cmd_ls,     &cmd_call,   &cmd_filter,  &cmd_stats,
-	&cmd_top, &cmd_record, &cmd_replay, &cmd_info,   &cmd_store,   &cmd_perf,
-	&cmd_shm, &cmd_worker, &cmd_config, &cmd_doctor, &cmd_nictest, &cmd_keys};
+	&cmd_pub,    &cmd_sub,    &cmd_ls,     &cmd_call,    &cmd_filter, &cmd_stats, &cmd_top,
+	&cmd_record, &cmd_replay, &cmd_info,   &cmd_store,   &cmd_perf,   &cmd_shm,   &cmd_worker,
+	&cmd_config, &cmd_qos,    &cmd_doctor, &cmd_nictest, &cmd_keys};
 
 #define COMMAND_COUNT (sizeof(commands) / sizeof(commands[0]))
 

@@ -587,12 +587,30 @@ static void threads_leave_a_real_time_creator(void **)
 	}
 }
 
+static void a_rule_overrides_the_qos(void **)
+{
+	FILE *file = tmpfile();
+
+	fputs("[profile latched]\ndurability = transient_local\n[qos overrides]\n/t = latched\n",
+	      file);
+	fflush(file);
+	setenv("APUS_CONFIG", ("/proc/self/fd/" + std::to_string(fileno(file))).c_str(), 1);
+	Pair<Cloud> pair;
+
+	unsetenv("APUS_CONFIG");
+	fclose(file);
+	assert_int_equal(pair.publisher.actual_qos().durability, APUS_TRANSIENT_LOCAL);
+	assert_int_equal(pair.subscription.actual_qos().durability, APUS_TRANSIENT_LOCAL);
+	assert_int_equal(pair.subscription.actual_qos().depth, 10);
+}
+
 int main()
 {
 	const CMUnitTest tests[] = {
 		cmocka_unit_test(large_serialised_and_malformed_messages),
 		cmocka_unit_test(a_type_that_only_idl_can_express),
 		cmocka_unit_test(loans),
+		cmocka_unit_test(a_rule_overrides_the_qos),
 		cmocka_unit_test(write_cdr_takes_long_sequences),
 		cmocka_unit_test(a_context_needs_the_keys_that_ros_names),
 		cmocka_unit_test(a_traced_message_has_the_given_time),
