@@ -190,6 +190,7 @@ struct apus_ctl_config {
 	int64_t nack_suppression_ns; /**< writer: what was asked for and sent is not sent again within it */
 
 	uint32_t type_matching;        /**< enum apus_ctl_type_matching */
+	uint32_t fast_dds_wchar;       /**< enum apus_wire_wchar */
 	uint32_t announce_types;       /**< enum apus_ctl_announce_types */
 	bool filtering;                /**< false: creating a filtered reader fails */
 	bool disable_writer_filtering; /**< do not evaluate remote readers' filters at our writers */

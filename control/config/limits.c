@@ -27,6 +27,7 @@ static const char *const timestamp_words[] = {"off", "kernel", "nic", NULL};
 static const char *const send_thread_words[] = {"caller", "worker", NULL};
 static const char *const idle_words[] = {"poll", "pause", "block", NULL};
 static const char *const announce_words[] = {"auto", "always", "never", NULL};
+static const char *const wchar_words[] = {"auto", "2", "4", NULL};
 static const char *const type_words[] = {"names", "strict", NULL};
 
 #define NUMBER(name, unit, def, range, lo, hi, field, help)                                   \
@@ -341,6 +342,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	DURATION("writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
 		 "Longest time that deleting a writer, or its participant, waits for "
 		 "acknowledgements."),
+	SWITCH("dispose_on_delete", "off", dispose_on_delete,
+	       "Deleting a writer with autodispose disposes its instances, also in stores. Readers "
+	       "assume the same of Cyclone DDS's writers. See docs/reference/qos.md."),
 	DURATION("ack.delay", "0ns", "0ns…1s", 0, SEC, ack_delay_ns,
 		 "Time that a reader waits before it answers a heartbeat, so that answers "
 		 "merge. Loss reports to Apus writers do not wait."),
@@ -374,6 +378,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	WORD("type_matching", "names", "names | strict", type_words, type_matching,
 	     "How to match a peer that announces no type hash. names accepts an equal type "
 	     "name; strict refuses."),
+	WORD("fast_dds.wchar_bytes", "auto", "auto | 2 | 4", wchar_words, fast_dds_wchar,
+	     "Size of a character in a wstring of Fast DDS 2: 4 with Fast CDR 1, and 2 with Fast CDR 2. "
+	     "auto assumes 4, and warns."),
 	WORD("announce_types", "auto", "auto | always | never", announce_words, announce_types,
 	     "Which peers get the type information of local endpoints. auto leaves out peers "
 	     "that would misread it. A peer without it matches by type name."),

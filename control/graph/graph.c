@@ -102,6 +102,8 @@ void apus_ctl_graph_destroy(struct apus_ctl_graph *g)
 
 		apus_ctl_graph_let_go(g, &kept);
 	}
+	for (uint32_t i = 0; i < g->own_free.unused; i++)
+		apus_ctl_graph_free_counted(own_at(g, i));
 	for (uint32_t i = 0; i < g->group_free.unused; i++)
 		free(g->groups[i].topic);
 	apus_ctl_graph_close_tables(g);
@@ -385,6 +387,7 @@ static void unlink_group(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 	struct apus_ctl_group *group = &g->groups[e->group];
 	bool w = e->is_writer, l = e->is_local;
 
+	apus_ctl_graph_forget_counted(g, e);
 	*(e->group_prev == APUS_CTL_NONE ? &group->first[w][l]
 					 : &endpoint_at(g, e->group_prev)->group_next) =
 		e->group_next;

@@ -69,6 +69,7 @@ struct apus_ctl_type_rule {
 	/** Why `assignable` refused a pair, in APUS_CTL_EXPLAIN_BYTES. False while it cannot tell. */
 	bool (*explain)(void *user, const struct apus_wire_endpoint_record *writer,
 			const struct apus_wire_endpoint_record *reader, char *why_out);
+	uint8_t fast_dds_wchar; /**< enum apus_wire_wchar */
 };
 
 /** The limits of the graph's tables. */
@@ -211,6 +212,8 @@ struct apus_ctl_own {
 	bool starved; /**< a match was refused for want of room; looked at again when one ends */
 	int16_t incompatible_policy; /**< the last one, enum apus_policy */
 	uint32_t warned; /**< causes of refused matches that were logged; see report.c */
+	uint32_t counted_bytes;
+	uint8_t *counted; /**< see inconsistent.c */
 };
 
 /** An endpoint's own locators, and where they lead. */
@@ -226,6 +229,7 @@ struct apus_ctl_endpoint {
 	bool is_writer;
 	bool is_local;
 	bool is_builtin;          /**< has no record; reliable and transient-local */
+	bool is_counted;          /**< some local endpoint has its bit; see inconsistent.c */
 	struct apus_ctl_own *own; /**< if is_local, else NULL */
 	struct apus_ctl_participant *participant; /**< never NULL */
 	/** Compact, and shared: without topic and locators, and the entity id of its GUID is 0. NULL: built-in.
@@ -473,5 +477,10 @@ const char *apus_ctl_store_file(const struct apus_ctl_participant *participant);
 uint32_t apus_ctl_store_id(const struct apus_ctl_participant *participant);
 /** True for a user endpoint of Apus that has one of APUS_TRAITS_FOR_PEERS. */
 bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *endpoint, uint16_t trait);
+
+/** Why a writer and a reader, in either order, do not match because only one has a key; else NULL.
+ *  Apus accepts such a pair, and some vendors do not. */
+const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *graph,
+					const struct apus_guid *a, const struct apus_guid *b);
 
 #endif

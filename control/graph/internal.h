@@ -219,9 +219,22 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 				  const struct apus_ctl_endpoint *other, int policy);
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				   const struct apus_wire_endpoint_record *other);
-/** Warns once if `e` is local and announces another ROS type hash than its new match. */
-void apus_ctl_graph_warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-				   const struct apus_ctl_endpoint *other);
+/** Warns once for each sign that `e`, if it is local, and its new match may misread each other. */
+void apus_ctl_graph_warn_doubts(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				const struct apus_ctl_endpoint *other);
+
+/* ---- graph/inconsistent.c ---- */
+
+/** Says which of a writer and a reader alone has a key, by the kinds of their entity ids; else NULL. */
+const char *apus_ctl_key_difference(const struct apus_guid *a, const struct apus_guid *b);
+/** In these two `e` is local, and `other` is a counterpart with the same type name. */
+bool apus_ctl_graph_has_counted(const struct apus_ctl_endpoint *e,
+				const struct apus_ctl_endpoint *other);
+void apus_ctl_graph_count_inconsistent(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				       const struct apus_ctl_endpoint *other);
+/** `e` is about to leave its group. */
+void apus_ctl_graph_forget_counted(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e);
+void apus_ctl_graph_free_counted(struct apus_ctl_own *own);
 
 /* ---- graph/keep.c ---- */
 

@@ -93,6 +93,14 @@ int apus_ctl_graph_peer_mismatch(const struct apus_ctl_graph *g,
 				apus_wire_sample_form(quirks, writer->traits));
 }
 
+/* A kept record has no entity id, so the keys are compared apart. */
+static int or_keys(const struct apus_ctl_graph *g, int policy, const struct apus_guid *a,
+		   const struct apus_guid *b)
+{
+	return policy == APUS_POLICY_NONE && apus_ctl_graph_key_mismatch(g, a, b) ? APUS_POLICY_TYPE
+										  : policy;
+}
+
 int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 				 const struct apus_ctl_endpoint *writer,
 				 const struct apus_ctl_endpoint *reader,
@@ -100,7 +108,8 @@ int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 {
 	if (strcmp(apus_ctl_graph_topic(g, writer), apus_ctl_graph_topic(g, reader)) != 0)
 		return APUS_POLICY_TOPIC;
-	return apus_ctl_graph_peer_mismatch(g, writer->record, reader->record, types);
+	return or_keys(g, apus_ctl_graph_peer_mismatch(g, writer->record, reader->record, types),
+		       &writer->guid, &reader->guid);
 }
 
 /* ---- candidates --------------------------------------------------------------------------------- */
@@ -120,14 +129,17 @@ uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 
 		for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->group_next) {
 			const struct apus_ctl_endpoint *other = endpoint_at(g, idx);
+			int policy;
 
 			if (self &&
 			    apus_ctl_graph_match(g, writer ? self : other, writer ? other : self))
 				continue;
+			policy = apus_ctl_graph_peer_mismatch(g, writer ? record : other->record,
+							      writer ? other->record : record,
+							      &g->config.types);
 			g->verdicts[count].idx = idx;
-			g->verdicts[count++].policy = apus_ctl_graph_peer_mismatch(
-				g, writer ? record : other->record, writer ? other->record : record,
-				&g->config.types);
+			g->verdicts[count++].policy = or_keys(
+				g, policy, self ? &self->guid : &record->guid, &other->guid);
 		}
 	}
 	return count;
@@ -443,8 +455,8 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 		if (room == APUS_CTL_HAS_ROOM && has_room(endpoint) && has_room(other)) {
 			make(g, endpoint->is_writer ? endpoint : other,
 			     endpoint->is_writer ? other : endpoint);
-			apus_ctl_graph_warn_type_hash(g, endpoint, other);
-			apus_ctl_graph_warn_type_hash(g, other, endpoint);
+			apus_ctl_graph_warn_doubts(g, endpoint, other);
+			apus_ctl_graph_warn_doubts(g, other, endpoint);
 			continue;
 		}
 		apus_counter_add(&g->counters.unmatched_full, 1);

@@ -2,6 +2,7 @@
 control_sources += files(
   'admit.c',
   'graph.c',
+  'inconsistent.c',
   'keep.c',
   'match.c',
   'observer.c',

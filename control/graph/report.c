@@ -10,13 +10,21 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "wire/cdr/transcode.h"
+#include "wire/discovery/form.h"
 
 #include <apus/type.h>
 #include <stdio.h>
 #include <string.h>
 
 /* Bits of apus_ctl_own.warned. The bits below APUS_POLICY_COUNT stand for the QoS policies. */
-enum { WARNED_TYPE = APUS_POLICY_COUNT, WARNED_TYPE_NAME, WARNED_LIMIT };
+enum {
+	WARNED_TYPE = APUS_POLICY_COUNT,
+	WARNED_TYPE_NAME,
+	WARNED_KEY,
+	WARNED_DIALECT,
+	WARNED_LIMIT
+};
 _Static_assert(WARNED_LIMIT < 32, "a bit for each cause");
 
 #define ROS_HASH_DIGITS 64
@@ -167,13 +175,17 @@ static void warn_qos(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 	char offered[VALUE_BYTES], requested[VALUE_BYTES];
 
 	if (is_first(e, policy))
-		apus_warn("%s \"%s\" does not match %s " APUS_GUID_FORMAT
-			  ": incompatible QoS, %s: the writer offers %s, the reader requests %s",
-			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
-			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid),
-			  apus_policy_name(policy),
-			  policy_value(&writer->record->qos, policy, offered),
-			  policy_value(&reader->record->qos, policy, requested));
+		apus_warn(
+			"%s \"%s\" does not match %s " APUS_GUID_FORMAT
+			": incompatible QoS, %s: the writer offers %s, the reader requests %s%s",
+			kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
+			kind_name(other->is_writer), APUS_GUID_ARGS(other->guid),
+			apus_policy_name(policy),
+			policy_value(&writer->record->qos, policy, offered),
+			policy_value(&reader->record->qos, policy, requested),
+			policy == APUS_POLICY_DATA_REPRESENTATION
+				? "; set the representation, or check that the types have the same extensibility"
+				: "");
 }
 
 /* Why two types of one name do not match. NULL while their TypeObjects are being fetched. */
@@ -191,16 +203,26 @@ static const char *type_problem(const struct apus_ctl_type_rule *rule,
 	return rule->explain(rule->user, writer, reader, why) ? why : NULL;
 }
 
+static bool is_guess(const struct apus_wire_endpoint_record *record)
+{
+	return apus_endpoint_data_is_guess(apus_wire_endpoint_record_data(record));
+}
+
+/* counts: the pair also raises the inconsistent-topic status, as soon as its cause is known. */
 static void warn_type(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-		      const struct apus_ctl_endpoint *other)
+		      const struct apus_ctl_endpoint *other, bool counts)
 {
 	char why[APUS_CTL_EXPLAIN_BYTES];
 	const char *problem;
 
-	if (has_warned(e, WARNED_TYPE))
+	if (!e->own || (counts ? apus_ctl_graph_has_counted(e, other) : has_warned(e, WARNED_TYPE)))
 		return;
-	problem = type_problem(&g->config.types, (e->is_writer ? e : other)->record,
-			       (e->is_writer ? other : e)->record, why);
+	problem = apus_ctl_graph_key_mismatch(g, &e->guid, &other->guid);
+	if (!problem)
+		problem = type_problem(&g->config.types, (e->is_writer ? e : other)->record,
+				       (e->is_writer ? other : e)->record, why);
+	if (problem && counts)
+		apus_ctl_graph_count_inconsistent(g, e, other);
 	if (problem && is_first(e, WARNED_TYPE))
 		apus_warn("%s \"%s\" does not match %s " APUS_GUID_FORMAT
 			  ": incompatible type %s: %s",
@@ -214,7 +236,7 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 {
 	/* Partitions are how applications keep endpoints apart on purpose. */
 	if (policy == APUS_POLICY_TYPE || policy == APUS_POLICY_TYPE_CONSISTENCY)
-		warn_type(g, e, other);
+		warn_type(g, e, other, policy == APUS_POLICY_TYPE && !is_guess(other->record));
 	else if (policy != APUS_POLICY_PARTITION && policy < APUS_POLICY_COUNT)
 		warn_qos(g, e, other, policy);
 }
@@ -222,8 +244,7 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				   const struct apus_wire_endpoint_record *other)
 {
-	if (apus_endpoint_data_is_guess(apus_wire_endpoint_record_data(e->record)) ||
-	    apus_endpoint_data_is_guess(apus_wire_endpoint_record_data(other)))
+	if (is_guess(e->record) || is_guess(other))
 		return;
 	if (is_first(e, WARNED_TYPE_NAME))
 		apus_warn(
@@ -248,10 +269,10 @@ static const char *ros_type_hash(const struct apus_ctl_endpoint *e)
 }
 
 /* ROS matches by type name alone, so the match stays. */
-void apus_ctl_graph_warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-				   const struct apus_ctl_endpoint *other)
+static void warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+			   const struct apus_ctl_endpoint *other)
 {
-	const char *ours = e->own ? ros_type_hash(e) : NULL;
+	const char *ours = ros_type_hash(e);
 	const char *theirs = ours ? ros_type_hash(other) : NULL;
 
 	if (theirs && memcmp(ours, theirs, ROS_HASH_DIGITS) != 0 && is_first(e, WARNED_TYPE))
@@ -261,4 +282,30 @@ void apus_ctl_graph_warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_end
 			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
 			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid),
 			  apus_wire_record_text(e->record, e->record->type));
+}
+
+static void warn_doubt(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+		       const struct apus_ctl_endpoint *other, int cause, const char *doubt)
+{
+	if (doubt && is_first(e, cause))
+		apus_warn("%s \"%s\" matches %s " APUS_GUID_FORMAT
+			  ", but samples may be misread or lost: %s",
+			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
+			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid), doubt);
+}
+
+void apus_ctl_graph_warn_doubts(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+				const struct apus_ctl_endpoint *other)
+{
+	const struct apus_wire_participant_record *peer = &other->participant->record;
+	const enum apus_wire_dialect dialect =
+		apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product));
+
+	if (!e->own)
+		return;
+	warn_type_hash(g, e, other);
+	warn_doubt(g, e, other, WARNED_KEY, apus_ctl_key_difference(&e->guid, &other->guid));
+	warn_doubt(g, e, other, WARNED_DIALECT,
+		   apus_wire_dialect_doubt(e->own->local.type, dialect,
+					   g->config.types.fast_dds_wchar));
 }

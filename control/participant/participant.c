@@ -396,7 +396,8 @@ static struct apus_ctl_graph_config graph_config(struct apus_participant *p)
 		.types = {.strict = p->config.type_matching == APUS_CTL_TYPES_STRICT,
 			  .assignable = apus_ctl_domain_assignable,
 			  .user = p,
-			  .explain = apus_ctl_domain_explain_types},
+			  .explain = apus_ctl_domain_explain_types,
+			  .fast_dds_wchar = (uint8_t)c->fast_dds_wchar},
 	};
 }
 
@@ -505,6 +506,8 @@ static int create_publisher(struct apus_participant *p)
 		.filter_limits = apus_ctl_domain_filter_limits(p),
 		.custom_filter = apus_ctl_domain_compile_custom,
 		.no_builtin_filter = p->config.disable_builtin_sql,
+		.infers_disposes = p->config.dispose_on_delete,
+		.fast_dds_wchar = (uint8_t)p->config.fast_dds_wchar,
 		.published = apus_ctl_domain_published,
 		.route_out = p->shm ? apus_ctl_domain_shm_out : NULL,
 		.route_in = p->shm ? apus_ctl_domain_shm_in : NULL,

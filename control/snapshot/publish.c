@@ -8,6 +8,7 @@
 #include "control/snapshot/publish.h"
 
 #include "wire/cdr/transcode.h"
+#include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
 
@@ -513,19 +514,20 @@ static uint32_t quirks_of(const struct apus_ctl_endpoint *e)
 	return peer_of(e).quirks;
 }
 
-/* The bit of a form that translates a writer's samples between `own` and `peer`, or 0. */
-static uint16_t translation_of(const struct apus_ctl_endpoint *own,
-			       const struct apus_ctl_endpoint *peer,
-			       const struct apus_ctl_endpoint *writer)
+/* The dialect in which a writer's samples travel between `own` and `peer`. */
+static enum apus_wire_dialect translation_of(const struct apus_ctl_publisher *p,
+					     const struct apus_ctl_endpoint *own,
+					     const struct apus_ctl_endpoint *peer,
+					     const struct apus_ctl_endpoint *writer)
 {
 	const bool xcdr2 = writer->record->qos.representation_count > 0 &&
 			   writer->record->qos.representations[0] == APUS_XCDR2;
 
-	return apus_wire_translation_form(quirks_of(peer), own->own->local.type,
-					  xcdr2 ? APUS_XCDR2 : APUS_XCDR1);
+	return apus_wire_sample_dialect(own->own->local.type, apus_wire_dialect_of(quirks_of(peer)),
+					xcdr2 ? APUS_XCDR2 : APUS_XCDR1, p->config.fast_dds_wchar);
 }
 
-static uint16_t form_of(const struct apus_ctl_endpoint *writer,
+static uint16_t form_of(const struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 			const struct apus_ctl_endpoint *reader)
 {
 	const uint32_t eid = apus_guid_eid(&writer->guid).value;
@@ -538,7 +540,7 @@ static uint16_t form_of(const struct apus_ctl_endpoint *writer,
 	if (writer->is_builtin || reader->is_local)
 		return 0;
 	return apus_wire_sample_form(quirks_of(reader), writer->record->traits) |
-	       translation_of(writer, reader, writer);
+	       apus_wire_translation_form(translation_of(p, writer, reader, writer));
 }
 
 /* Interop: Fast DDS leaves stale bytes around a short string in a hash in clear. Its readers would
@@ -645,7 +647,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.store_id = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES)
 				    ? apus_ctl_store_id(reader->participant)
 				    : 0,
-		.form = form_of(writer, reader),
+		.form = form_of(p, writer, reader),
 		.inline_qos = wants_inline_qos(reader) || needs_key_hashes(writer, reader),
 		.unicast = unicast_of(p, writer, reader),
 		.multicast = marked(p, writer, apus_ctl_endpoint_path(reader)->multicast),
@@ -712,7 +714,11 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 		out->xtypes_keys =
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));
-		out->translated = translation_of(reader, writer, writer) != 0;
+		out->sample_dialect = (uint8_t)translation_of(p, reader, writer, writer);
+		out->is_unverified = !writer->is_local && !apus_wire_peer_is_apus(&out->peer);
+		out->disposes = p->config.infers_disposes &&
+				(quirks_of(writer) & APUS_QUIRK_IMPLIES_DISPOSE) &&
+				!(writer->record->traits & APUS_TRAIT_NO_AUTODISPOSE);
 		out->is_stored = writer->record->qos.durability >= APUS_TRANSIENT;
 		if (apus_wire_peer_is_apus(&out->peer))
 			out->stream = writer->record->stream;

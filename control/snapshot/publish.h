@@ -46,6 +46,8 @@ struct apus_ctl_publisher_config {
 	struct apus_ctl_filter_limits filter_limits;
 	apus_ctl_compile_custom_fn
 		*custom_filter; /**< classes of the application, with `user`; NULL: none */
+	bool infers_disposes;   /**< see APUS_QUIRK_IMPLIES_DISPOSE */
+	uint8_t fast_dds_wchar; /**< enum apus_wire_wchar */
 	bool no_builtin_filter; /**< DDSSQL is not built in */
 	/** Called after each publication and status change (dirty: APUS_CTL_DIRTY_… bits): to kick a worker
 	 *  and wake waiters. May be NULL. */

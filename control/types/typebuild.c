@@ -149,12 +149,13 @@ static const struct apus_type *build_sequence(struct build *b, uint32_t bound,
 	return sized(b, type, sizeof(struct apus_sequence), _Alignof(struct apus_sequence));
 }
 
-static const struct apus_type *build_wstring(struct build *b, uint32_t bound)
+static const struct apus_type *build_wstring(struct build *b, uint32_t bound, const char *name)
 {
 	struct apus_type *type = part(b, APUS_KIND_SEQUENCE);
 
 	if (!type || bound > INT32_MAX / 2)
 		return fail(b, APUS_ELIMIT);
+	type->name = name;
 	type->bit_bound = APUS_WSTRING_BITS;
 	type->bound = 2 * bound;
 	type->element = &apus_type_octet;
@@ -486,6 +487,27 @@ static const struct apus_type *build_hash(struct build *b, const struct apus_wir
 	return n->type;
 }
 
+/* The commands describe a wstring as a sequence of this alias (IDL_WSTRING_UNIT). */
+static const char wstring_unit[] = "apus_wstring_unit";
+
+static bool is_wstring_unit(const struct build *b, const struct apus_wire_type_ref *ref)
+{
+	const struct apus_wire_type_object *o = ref->kind == APUS_WIRE_EK_COMPLETE
+							? apus_ctl_types_get(b->types, &ref->hash)
+							: NULL;
+
+	return o && o->kind == APUS_TK_ALIAS && o->name && strcmp(o->name, wstring_unit) == 0;
+}
+
+bool apus_ctl_type_has_stand_in(const struct apus_type *type)
+{
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (apus_ctl_type_has_stand_in(type->members[i].type))
+			return true;
+	return type->name == wstring_unit ||
+	       (type->element && apus_ctl_type_has_stand_in(type->element));
+}
+
 static const struct apus_type *build_deeper(struct build *b, const struct apus_wire_type_ref *ref)
 {
 	const struct apus_type *type = primitive(ref->kind);
@@ -494,8 +516,11 @@ static const struct apus_type *build_deeper(struct build *b, const struct apus_w
 		return type;
 	switch (ref->kind) {
 	case APUS_TK_STRING8: return build_string(b, ref->bound);
-	case APUS_TK_STRING16: return build_wstring(b, ref->bound);
-	case APUS_TK_SEQUENCE: return build_sequence(b, ref->bound, ref->element);
+	case APUS_TK_STRING16: return build_wstring(b, ref->bound, NULL);
+	case APUS_TK_SEQUENCE:
+		return is_wstring_unit(b, ref->element)
+			       ? build_wstring(b, ref->bound, wstring_unit)
+			       : build_sequence(b, ref->bound, ref->element);
 	case APUS_TK_ARRAY: return build_array(b, ref->dims, ref->dim_count, ref->element);
 	case APUS_WIRE_EK_COMPLETE: return build_hash(b, &ref->hash);
 	default: return fail(b, APUS_ENOTSUP);

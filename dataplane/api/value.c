@@ -4,6 +4,7 @@
  * the caller's for as long as the value is in use, so the turn is not held while it is filled.
  */
 #include "base/error.h"
+#include "wire/cdr/transcode.h"
 #include "dataplane/api/entity.h"
 #include "wire/cdr/cdr.h"
 
@@ -53,8 +54,10 @@ static bool grow(struct apus_reader *r, uint64_t least_bytes)
 	return r->values != NULL;
 }
 
-static int refuse(struct apus_reader *r, int rc)
+static int refuse(struct apus_reader *r, const struct apus_sample *s, int rc)
 {
+	const char *theirs = apus_wire_other_extensibility(r->type, s->payload, s->payload_bytes);
+
 	apus_dp_reader_turn(r); /* counters belong to who has the turn */
 	apus_counter_add(&r->dp->counters.values_refused, 1);
 	apus_dp_worker_end_turn(r->worker);
@@ -71,6 +74,9 @@ static int refuse(struct apus_reader *r, int rc)
 			"reader \"%s\": the strings and sequences of a sample need more than "
 			"value_bytes (%u); raise it in the options of the reader",
 			r->topic, r->value_bytes);
+	if (theirs)
+		return apus_fail(rc, "reader \"%s\": " APUS_WIRE_EXTENSIBILITY_FORMAT, r->topic,
+				 theirs);
 	return apus_fail(
 		rc, "reader \"%s\": a sample is no value of its type; compare the writer's type",
 		r->topic);
@@ -93,7 +99,7 @@ static APUS_COLD int grow_or_refuse(struct apus_reader *r, const struct apus_sam
 
 	while (rc == APUS_ELIMIT && r->value_budget && grow(r, least_bytes))
 		rc = decode_once(r, s, value_out, decode);
-	return rc < 0 ? refuse(r, rc) : 0;
+	return rc < 0 ? refuse(r, s, rc) : 0;
 }
 
 static APUS_ALWAYS_INLINE int decode_with(struct apus_reader *r, const struct apus_sample *s,

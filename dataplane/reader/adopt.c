@@ -46,6 +46,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	}
 	s->match_id = m->match_id;
 	s->guid = m->guid;
+	s->is_unverified = m->is_unverified;
 	s->prefix = apus_guid_prefix(&m->guid);
 	s->eid = apus_guid_eid(&m->guid);
 	s->ack_count = s->frag_count = r->spent_count;
@@ -89,6 +90,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;
 	s->dialect = m->dialect;
+	s->sample_dialect = m->sample_dialect;
 	apus_dp_tally_expect(s, m->sends_tallies && !m->shm, m->transient_local);
 	apus_dp_durable_match(s, m, now);
 	if (r->config.sink)
@@ -97,7 +99,8 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	is_changed = peer->strength != m->strength;
 	peer->is_durable = s->durable.is_on;
 	peer->is_stored = s->durable.has_values;
-	peer->converts = m->translated; /* before the match is planned */
+	peer->disposes = m->disposes;
+	peer->converts = m->sample_dialect || s->is_unverified; /* before the match is planned */
 	apus_dp_inbox_match(&r->inbox, s->slot, &s->guid, m->strength,
 			    is_immortal ? APUS_INFINITE_NS : m->lease_ns, m->lifespan_ns, now);
 	peer->publisher = m->publisher;

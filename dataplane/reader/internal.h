@@ -197,6 +197,9 @@ static inline void apus_dp_reader_note_arrived(struct apus_dp_reader_state *s, a
 
 /** Counts and reports a sample that is larger than the reader accepts. */
 void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes);
+/** Warns once if a sample's header shows that its writer's type has another extensibility. */
+void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *payload,
+				 size_t payload_bytes);
 /** Reports a sample that does not fit the type in its writer's dialect. */
 void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s);
 /** Records and reports that a limit has been reached. is_dropped: a sample was lost by it. */

@@ -44,6 +44,7 @@ struct apus_dp_sink_sample {
 	apus_seq seq, previous; /* see apus_raw_sample_previous() */
 	uint8_t change;         /* bits of enum apus_dp_change */
 	bool key_only;
+	uint8_t dialect;        /* enum apus_wire_dialect of the writer */
 	const uint8_t *payload; /* NULL: none */
 	uint32_t payload_bytes;
 	const uint8_t *key_hash;         /* 16 bytes or NULL */
@@ -167,7 +168,7 @@ struct apus_dp_reader_state {
 	struct apus_eid publisher;        /* 0: the writer is in no group */
 	uint8_t liveliness;               /* enum apus_liveliness of the writer */
 	bool filter_trusted, xtypes_keys; /* see apus_dp_writer_match */
-	uint8_t dialect;                  /* likewise */
+	uint8_t dialect, sample_dialect;  /* likewise */
 	uint8_t group_mode;               /* enum apus_wire_group_mode */
 	bool is_group_probed;             /* the writer has shown that it may use the group */
 	uint32_t ignored_bytes;           /* of the writer's multicast */
@@ -187,6 +188,7 @@ struct apus_dp_reader_state {
 	apus_seq shared_after; /* the last number of its first HEARTBEAT */
 	uint32_t kept;         /* the writer keeps at most so many last numbers; 0: not known */
 	bool replaces;         /* the writer is known to have KEEP_LAST */
+	bool is_unverified;    /* no header of a sample has been checked yet */
 	bool is_deleted;       /* the writer has said so */
 	bool tells_room;       /* the history has been full, so ACKNACKs say how much room it has */
 	bool answer_due;       /* a HEARTBEAT waits for its answer */

@@ -31,8 +31,11 @@ static enum apus_dp_admit_result count(struct apus_dp_reader *r, enum apus_dp_ad
 	return result;
 }
 
-static enum apus_dp_admit_result bad_key(struct apus_dp_reader_state *s)
+static enum apus_dp_admit_result bad_key(struct apus_dp_reader_state *s,
+					 const struct apus_dp_arrival *a)
 {
+	if (a->has_data)
+		apus_dp_reader_check_header(s, a->payload, a->payload_bytes);
 	apus_counter_add(&s->reader->counters.bad_key, 1);
 	s->damaged = true;
 	return count(s->reader, APUS_DP_MALFORMED);
@@ -117,6 +120,7 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		.seq = a->seq,
 		.previous = a->lost ? 0 : s->last_admitted,
 		.change = a->change,
+		.dialect = s->dialect,
 		.key_only = a->payload && !a->has_data,
 		.payload = a->payload,
 		.payload_bytes = (uint32_t)a->payload_bytes,
@@ -213,13 +217,22 @@ static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct 
 	struct apus_dp_slot *slot;
 	int bytes;
 
+	if (s->is_unverified) {
+		apus_dp_reader_check_header(s, a->payload, a->payload_bytes);
+		s->is_unverified = false;
+		r->inbox.peers.peers[s->slot].converts = s->sample_dialect;
+		apus_dp_inbox_plan(&r->inbox);
+	}
+	if (!s->sample_dialect)
+		return APUS_DP_STORED;
 	for (size_t room = a->payload_bytes + a->payload_bytes / 3 + 8;; room *= 2) {
 		room = room < room_max ? room : room_max;
 		slot = apus_dp_slot_new(r, (uint32_t)room);
 		if (!slot)
 			return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
-		bytes = apus_wire_translate(r->plan->type, a->payload, a->payload_bytes, s->dialect,
-					    APUS_WIRE_STANDARD, apus_dp_slot_room(slot), room);
+		bytes = apus_wire_translate(r->plan->type, a->payload, a->payload_bytes,
+					    s->sample_dialect, APUS_WIRE_STANDARD,
+					    apus_dp_slot_room(slot), room);
 		if (bytes != APUS_ELIMIT || room == room_max)
 			break;
 		apus_dp_slot_release(r, slot);
@@ -265,7 +278,7 @@ static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_d
 						      a->payload_bytes, key);
 
 		if (APUS_UNLIKELY(bytes < 0))
-			return bad_key(s);
+			return bad_key(s, a);
 		a->key_bytes = (size_t)bytes;
 	}
 	if (APUS_UNLIKELY(steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_ORDER)))
@@ -302,6 +315,8 @@ enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
 	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))
 		return count(r, APUS_DP_REJECTED_FILTER);
 	if (a->payload_bytes > r->config.payload_bytes_max) {
+		if (!r->config.sink)
+			apus_dp_reader_check_header(s, a->payload, a->payload_bytes);
 		apus_dp_reader_too_large(s, a->payload_bytes);
 		return APUS_DP_MALFORMED;
 	}
@@ -321,7 +336,7 @@ enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
 	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {
 		return count(r, end_set(s, a, batch));
 	} else if (!a->change || !name_instance(s, a, key)) {
-		return bad_key(s);
+		return bad_key(s, a);
 	}
 	/* The reader orders such a sample as if it was written on arrival
 	 * (a_sample_without_a_source_time_is_as_new_as_its_arrival). */

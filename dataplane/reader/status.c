@@ -4,6 +4,7 @@
  * the application asks, and by an alarm for an application that waits.
  */
 #include "base/log.h"
+#include "wire/cdr/transcode.h"
 #include "dataplane/reader/internal.h"
 
 #include <sys/eventfd.h>
@@ -117,8 +118,24 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
 			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "
-			"(%u); raise it in the QoS or set sample.bytes",
-			r->topic, bytes, r->config.payload_bytes_max);
+			"(%u); raise it in the QoS or set sample.bytes%s",
+			r->topic, bytes, r->config.payload_bytes_max,
+			r->config.type && r->config.payload_bytes_max ==
+						  apus_wire_longest_payload(r->config.type)
+				? ". No sample of this reader's type is so long, so the types differ in extensibility or members"
+				: "");
+}
+
+void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *payload,
+				 size_t payload_bytes)
+{
+	const char *theirs =
+		apus_wire_other_extensibility(s->reader->plan->type, payload, payload_bytes);
+
+	if (theirs && warns(s->reader, APUS_DP_REFUSAL_KINDS + 1))
+		apus_warn("reader \"%s\" cannot read the samples of writer " APUS_GUID_FORMAT
+			  ": " APUS_WIRE_EXTENSIBILITY_FORMAT,
+			  s->reader->topic, APUS_GUID_ARGS(s->guid), theirs);
 }
 
 void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s)
@@ -128,7 +145,7 @@ void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s)
 		apus_warn(
 			"reader \"%s\": dropped a sample of the Fast DDS writer " APUS_GUID_FORMAT
 			" that does not fit the type as Fast DDS-Gen lays it out; give both sides "
-			"the same IDL, without @bit_bound on enums",
+			"the same IDL, without @bit_bound on enums; for a wstring, check fast_dds.wchar_bytes",
 			s->reader->topic, APUS_GUID_ARGS(s->guid));
 }
 

@@ -348,12 +348,14 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 
 /* ---- writers that leave --------------------------------------------------------------------- */
 
-static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
+static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now,
+			bool disposes)
 {
 	apus_dp_late_run(inbox, now);
-	apus_dp_inbox_post(inbox, (struct apus_dp_event){APUS_DP_EVENT_DEPARTURE, slot,
-							 inbox->peers.peers[slot].guid, now,
-							 inbox->peers.peers[slot].is_stored});
+	apus_dp_inbox_post(inbox,
+			   (struct apus_dp_event){APUS_DP_EVENT_DEPARTURE, slot,
+						  inbox->peers.peers[slot].guid, now,
+						  inbox->peers.peers[slot].is_stored, disposes});
 }
 
 void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)
@@ -361,7 +363,7 @@ void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct ap
 	apus_invariant(slot < inbox->peers.capacity && inbox->peers.peers[slot].used);
 	apus_dp_inbox_catch_up(inbox, now);
 	apus_dp_sets_abandon(inbox, slot, now);
-	writer_gone(inbox, slot, now);
+	writer_gone(inbox, slot, now, inbox->peers.peers[slot].disposes);
 	apus_dp_peers_remove(&inbox->peers, slot, now);
 }
 
@@ -402,7 +404,7 @@ void apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now)
 
 	while (checks_leases && (peer = next_to_sweep(&inbox->peers, now))) {
 		peer->swept = true;
-		writer_gone(inbox, (uint32_t)(peer - inbox->peers.peers), sweep_time(peer));
+		writer_gone(inbox, (uint32_t)(peer - inbox->peers.peers), sweep_time(peer), false);
 	}
 	apus_dp_late_run(inbox, now);
 }

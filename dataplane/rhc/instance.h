@@ -84,6 +84,7 @@ struct apus_dp_event {
 	struct apus_guid writer;
 	struct apus_mono at;
 	bool is_stored; /* the values of that writer outlive it */
+	bool disposes;  /* the instances that lose their last writer */
 };
 
 /** Vendors hash a key in different ways. A table can find its instances by this many of them. */

@@ -29,15 +29,21 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 	} else if (event->kind == APUS_DP_EVENT_UNWATCH) {
 		forget_if_unwatched(inbox, i, event->at);
 	} else {
-		const struct apus_dp_record record = {.writer = event->writer,
-						      .source_time = APUS_WALL_NONE,
-						      .reception_time = event->at,
-						      .filter_generation = inbox->filter_generation,
-						      .match_slot = (uint16_t)event->slot,
-						      .change = APUS_DP_UNREGISTER};
+		struct apus_dp_record record = {.writer = event->writer,
+						.source_time = APUS_WALL_NONE,
+						.reception_time = event->at,
+						.filter_generation = inbox->filter_generation,
+						.match_slot = (uint16_t)event->slot,
+						.change = APUS_DP_UNREGISTER};
+		bool was_last;
 
 		apus_dp_late_flush(inbox, i, event->slot, event->at);
-		inbox->lapsed += apus_dp_history_change(&inbox->history, i, &record, NULL);
+		was_last = apus_dp_history_change(&inbox->history, i, &record, NULL);
+		inbox->lapsed += was_last;
+		record.change = APUS_DP_DISPOSE;
+		record.slot_ref = APUS_DP_NONE;
+		if (was_last && event->disposes)
+			(void)apus_dp_history_change(&inbox->history, i, &record, NULL);
 		if (inbox->options.last_value)
 			apus_dp_last_value_depart(inbox, i, event);
 	}

@@ -108,8 +108,10 @@ struct apus_dp_writer_match {
 	bool is_stored;          /**< TRANSIENT or PERSISTENT */
 	struct apus_guid stream; /**< see <apus/stream.h>; all 0: none */
 	bool xtypes_keys; /**< its key-only payloads are as XTypes has them, not by member id */
-	uint8_t dialect;  /**< enum apus_wire_dialect of its key hashes and samples */
-	bool translated;  /**< that dialect changes its samples */
+	uint8_t dialect;  /**< enum apus_wire_dialect of its key hashes */
+	uint8_t sample_dialect; /**< the same, if its samples need a translation */
+	bool is_unverified; /**< of another vendor, so the header of its first sample is checked */
+	bool disposes;      /**< its end disposes the instances that it leaves without a writer */
 	bool local;
 	/** What it says of our filter it has found by our program over the very same type. */
 	bool filter_trusted;

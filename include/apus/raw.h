@@ -47,8 +47,9 @@ struct apus_raw_reader;
 
 /**
  * The callbacks of a raw reader. They run one at a time under the worker lock, on the thread that
- * receives. They must not call into the library, except for apus_raw_key(). Receiving waits for
- * them, and a reliable writer gets its acknowledgement after on_sample has returned.
+ * receives. They must not call into the library, except for apus_raw_key() and the calls
+ * that describe a sample. Receiving waits for them,
+ * and a reliable writer gets its acknowledgement after on_sample has returned.
  */
 struct apus_raw_handler {
 	/** Gets one change, which is valid during the call. */
@@ -82,6 +83,15 @@ APUS_API void apus_raw_reader_resume(struct apus_raw_reader *reader);
 /** Fills in the totals since creation. Returns 0 or APUS_ECLOSED. Any thread. */
 APUS_API int apus_raw_reader_losses(struct apus_raw_reader *reader,
 				    struct apus_raw_losses *losses_out);
+
+/**
+ * Returns a sample in the layout of XTypes. That is the sample itself, unless Fast DDS has sent it and
+ * lays `type` out differently. A converted copy lacks the members that the type lacks. If the sample
+ * does not fit the type, or the type is NULL, the call returns the sample itself, and the reader warns once.
+ * Call it only inside on_sample, with that callback's sample; the result lasts as long. May allocate.
+ */
+APUS_API const struct apus_raw_sample *
+apus_raw_sample_standard(const struct apus_raw_sample *sample, const struct apus_type *type);
 
 /* ---- writing ---- */
 

@@ -21,6 +21,7 @@ import cases_keys  # noqa: F401
 import cases_keystore  # noqa: F401
 import cases_large  # noqa: F401
 import cases_links  # noqa: F401
+import cases_migration  # noqa: F401
 import cases_network  # noqa: F401
 import cases_nictest  # noqa: F401
 import cases_peers  # noqa: F401

@@ -55,6 +55,8 @@ const struct apus_type *idl_load(const struct idl_input *input, const char *name
 		return NULL;
 	}
 	node = find(name, error, error_bytes);
+	if (node && input->describes_wstrings)
+		node->wide = false;
 	if (node && announce)
 		idl_load_identity(&unit.outline, node);
 	return node ? &node->type : NULL;

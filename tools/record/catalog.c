@@ -167,10 +167,12 @@ const struct apus_type *catalog_from_ros(struct catalog *c, const char *name, co
 /* Writes the length of the TypeInformation, the TypeInformation and the TypeMapping to `out`. */
 static bool compile_to(int out, const struct catalog *c, const char *path, const char *name)
 {
-	const struct idl_input input = {path, c->include_dirs.items, c->include_dirs.count};
+	struct idl_input input = {path, c->include_dirs.items, c->include_dirs.count};
 	char error[256];
-	const struct apus_type *t = idl_load(&input, name, true, error, sizeof(error));
+	const struct apus_type *t;
 
+	input.describes_wstrings = true;
+	t = idl_load(&input, name, true, error, sizeof(error));
 	return t && write(out, &t->type_information_bytes, 4) == 4 &&
 	       write(out, t->type_information, t->type_information_bytes) >= 0 &&
 	       write(out, t->type_mapping, t->type_mapping_bytes) >= 0;

@@ -37,7 +37,8 @@ struct subscription {
 	struct stream stream; /* of the first writer */
 	bool has_hash;        /* with a filter, each version of a type has its own reader */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
-	bool has_unmarked; /* under the lock */
+	bool has_unmarked;            /* under the lock */
+	const struct apus_type *type; /* likewise; stands in while a new writer's type is sought */
 	/* The rest belongs to the polling thread. */
 	bool has_marked;
 	struct apus_raw_reader *reader;
@@ -236,6 +237,9 @@ static struct source *make_source(const struct apus_graph_event *event)
 	s->origin = apus_endpoint_info_origin(e);
 	s->is_of_store =
 		strncmp(event->participant->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+	/* Fast DDS lays the types of ROS out as everyone does. */
+	s->has_dialect =
+		strcmp(event->participant->vendor, "Fast DDS") == 0 && !ros_owns_topic(e->topic);
 	s->sequencer = (struct sequencer){deliver, s};
 	ros_find_hash(data.user_data.data, s->ros_hash);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
@@ -395,6 +399,8 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 
 	tap_lock(t);
 	s = tap_find(t, &sample->writer);
+	if (s && s->has_dialect)
+		sample = apus_raw_sample_standard(sample, s->resolved ? s->type : sub->type);
 	if (s && (sub == s->former_home || filters_alike(t, sub, s)) &&
 	    !((s->is_of_store || apus_guid_is_stream(&s->origin)) &&
 	      take_original(sub, s, sample))) {
@@ -573,6 +579,7 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
 	tap_lock(t);
 	s->type = type && apus_type_is_keyed(type) == s->stream.keyed ? type : NULL;
 	s->guessed = guessed;
+	s->home->type = s->type;
 	s->resolved = true;
 	pthread_cond_broadcast(&t->resolved);
 	tap_unlock(t);
@@ -599,7 +606,7 @@ static void advance_fetches(struct tap *t)
 			continue;
 		}
 		*link = s->next_pending;
-		if (!types_first)
+		if (!types_first && !s->has_dialect)
 			subscribe(t, s); /* before the slow search in IDL files */
 		resolve(t, s, type);
 		subscribe(t, s);

@@ -67,12 +67,85 @@ static int copy_string(struct transcoder *t, const struct apus_type *type)
 	return copy_bytes(t, chars, (size_t)length + 1);
 }
 
+/* ---- wide strings ---- */
+
+static size_t wchar_bytes(enum apus_wire_dialect dialect, bool xcdr2)
+{
+	return dialect == APUS_WIRE_FAST_DDS_2 && !xcdr2 ? 4 : 2;
+}
+
+/* A surrogate without its partner passes as it is. */
+static uint32_t read_character(struct apus_wire_cdr *in, size_t width, size_t end)
+{
+	const uint8_t *at = in->base + in->pos;
+	uint32_t high, low;
+
+	in->pos += width;
+	if (width == 4)
+		return apus_wire_load_u32(at, !in->big);
+	high = apus_wire_load_u16(at, !in->big);
+	low = in->pos < end ? apus_wire_load_u16(at + 2, !in->big) : 0;
+	if ((high & 0xfc00) != 0xd800 || (low & 0xfc00) != 0xdc00)
+		return high;
+	in->pos += width;
+	return 0x10000 + ((high & 0x3ff) << 10 | (low & 0x3ff));
+}
+
+static int write_unit(struct transcoder *t, uint32_t unit)
+{
+	const uint16_t ordered = t->out.swap ? __builtin_bswap16((uint16_t)unit) : (uint16_t)unit;
+
+	return copy_bytes(t, &ordered, sizeof(ordered));
+}
+
+static int write_character(struct transcoder *t, size_t width, uint32_t code)
+{
+	if (code > 0x10ffff)
+		return APUS_EENCODING;
+	if (width == 4)
+		return apus_wire_write_u32(&t->out, code);
+	if (code < 0x10000)
+		return write_unit(t, code);
+	return write_unit(t, 0xd800 | (code - 0x10000) >> 10)
+		       ? APUS_ELIMIT
+		       : write_unit(t, 0xdc00 | (code & 0x3ff));
+}
+
+static int translate_wstring(struct transcoder *t, const struct apus_type *type)
+{
+	const size_t from = wchar_bytes(t->from, t->in.xcdr2),
+		     to = wchar_bytes(t->to, t->out.xcdr2);
+	size_t bytes, start;
+	uint32_t length;
+	int rc;
+
+	if (!apus_wire_cdr_u32(&t->in, &length))
+		return APUS_EENCODING;
+	bytes = t->from == APUS_WIRE_STANDARD ? length : length * from;
+	if (bytes % from || bytes > apus_wire_cdr_left(&t->in))
+		return APUS_EENCODING;
+	rc = apus_wire_write_u32(&t->out, 0);
+	start = t->out.pos;
+	for (const size_t end = t->in.pos + bytes; t->in.pos < end && rc == 0;)
+		rc = write_character(t, to, read_character(&t->in, from, end));
+	if (rc != 0)
+		return rc;
+	bytes = t->out.pos - start;
+	apus_wire_store_u32(&t->out, start - 4,
+			    (uint32_t)(t->to == APUS_WIRE_STANDARD ? bytes : bytes / to));
+	return type->bound && bytes / to * 2 > type->bound ? APUS_EENCODING : 0;
+}
+
+/* ---- collections and unions ---- */
+
 static int copy_collection(struct transcoder *t, const struct apus_type *type, int depth)
 {
 	const size_t scalar = apus_wire_scalar_bytes(type->element);
 	uint32_t count = type->bound;
 	int rc = 0;
 
+	if (t->from != t->to && apus_type_is_wstring(type))
+		return translate_wstring(t, type);
 	if (type->kind == APUS_KIND_SEQUENCE) {
 		if (!apus_wire_cdr_length(&t->in, type, &count))
 			return APUS_EENCODING;
@@ -112,6 +185,8 @@ static int begin_member(struct transcoder *t, const struct apus_member *m,
 		return apus_wire_begin_member(&t->out, m, open_out);
 	type = *seen_in(t->to, m->type);
 	type.element = type.element ? seen_in(t->to, type.element) : NULL;
+	if (apus_type_is_wstring(&type))
+		type.element = &apus_type_uint16;
 	member = *m;
 	member.type = &type;
 	return apus_wire_begin_member(&t->out, &member, open_out);
@@ -243,6 +318,8 @@ static int copy_mutable(struct transcoder *t, const struct apus_type *type, int 
 enum feature {
 	INNER_HEADERS = 1 << 0,    /* XCDR1: member headers that something else may follow */
 	ENUM_COLLECTIONS = 1 << 1, /* arrays or sequences of enums or bitmasks */
+	WIDE_STRINGS = 1 << 2,
+	NARROW_ENUMS = 1 << 3, /* enums of fewer than 32 bits */
 };
 
 static unsigned features_of(const struct apus_type *type, bool is_nested)
@@ -251,6 +328,10 @@ static unsigned features_of(const struct apus_type *type, bool is_nested)
 		type->kind == APUS_KIND_STRUCT && type->extensibility == APUS_MUTABLE;
 	unsigned features = is_listed && is_nested ? INNER_HEADERS : 0;
 
+	if (apus_type_is_wstring(type))
+		return WIDE_STRINGS;
+	if (type->kind == APUS_KIND_ENUM)
+		return type->size_bytes < 4 ? NARROW_ENUMS : 0;
 	for (uint32_t i = 0; i < type->member_count; i++)
 		features |= (type->members[i].optional && !is_listed ? INNER_HEADERS : 0) |
 			    features_of(type->members[i].type, true);
@@ -267,12 +348,52 @@ bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_di
 {
 	/* For XCDR1, and for XCDR2. */
 	static const unsigned differences[APUS_WIRE_DIALECTS][2] = {
-		[APUS_WIRE_FAST_DDS_2] = {INNER_HEADERS, 0},
-		[APUS_WIRE_FAST_DDS_3] = {INNER_HEADERS, ENUM_COLLECTIONS},
+		[APUS_WIRE_FAST_DDS_2] = {INNER_HEADERS | WIDE_STRINGS, WIDE_STRINGS},
+		[APUS_WIRE_FAST_DDS_3] = {INNER_HEADERS | WIDE_STRINGS,
+					  ENUM_COLLECTIONS | WIDE_STRINGS},
 	};
 	const unsigned wanted = differences[dialect][representation == APUS_XCDR2];
 
 	return wanted && (features_of(type, false) & wanted);
+}
+
+enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
+						enum apus_wire_dialect peer, int representation,
+						enum apus_wire_wchar wchar)
+{
+	if (!type || !apus_wire_needs_translation(type, peer, representation))
+		return APUS_WIRE_STANDARD;
+	/* In XCDR1 the two versions differ only in their wide characters. */
+	return wchar == APUS_WIRE_WCHAR_2 && representation != APUS_XCDR2 ? APUS_WIRE_FAST_DDS_3
+									  : peer;
+}
+
+const char *apus_wire_dialect_doubt(const struct apus_type *type, enum apus_wire_dialect peer,
+				    enum apus_wire_wchar wchar)
+{
+	const unsigned features = type && peer != APUS_WIRE_STANDARD ? features_of(type, false) : 0;
+
+	if (features & NARROW_ENUMS)
+		return "the type has an enum with @bit_bound, which Fast DDS-Gen ignores; remove that "
+		       "annotation on both sides, or use int8 or int16";
+	if (features & WIDE_STRINGS && peer == APUS_WIRE_FAST_DDS_2 &&
+	    wchar == APUS_WIRE_WCHAR_UNKNOWN)
+		return "the type has a wstring, and Apus assumes the 4-byte characters of Fast CDR 1; set "
+		       "fast_dds.wchar_bytes to 4 to confirm that, or to 2 for Fast CDR 2";
+	return NULL;
+}
+
+const char *apus_wire_other_extensibility(const struct apus_type *type, const uint8_t *payload,
+					  size_t payload_bytes)
+{
+	struct apus_wire_cdr c;
+
+	if (!payload || apus_wire_cdr_open(&c, payload, payload_bytes) ||
+	    apus_wire_cdr_fits(&c, type))
+		return NULL;
+	if (c.members)
+		return "mutable";
+	return !c.xcdr2 ? "final or appendable" : c.delimited ? "appendable" : "final";
 }
 
 size_t apus_wire_longest_payload(const struct apus_type *type)
@@ -285,6 +406,8 @@ size_t apus_wire_longest_payload(const struct apus_type *type)
 		return 0;
 	if (features_of(type, false) & INNER_HEADERS)
 		body += body / 12 * 4; /* a header and an 8-byte value gain at most 4 bytes */
+	if (features_of(type, false) & WIDE_STRINGS)
+		body *= 2;
 	return APUS_WIRE_ENCAP_BYTES + body;
 }
 

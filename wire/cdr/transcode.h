@@ -36,6 +36,23 @@ int apus_wire_translate(const struct apus_type *type, const uint8_t *payload, si
 bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_dialect dialect,
 				 int representation);
 
+/** The dialect into which samples for a peer are translated; APUS_WIRE_STANDARD if they need none. */
+enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
+						enum apus_wire_dialect peer, int representation,
+						enum apus_wire_wchar wchar);
+
+/** Why a peer's layout of the type is not certain, with the remedy; else NULL. */
+const char *apus_wire_dialect_doubt(const struct apus_type *type, enum apus_wire_dialect peer,
+				    enum apus_wire_wchar wchar);
+
+/** The extensibility that a payload's header shows, if it is not that of the type; else NULL. */
+const char *apus_wire_other_extensibility(const struct apus_type *type, const uint8_t *payload,
+					  size_t payload_bytes);
+/** The message for that result. */
+#define APUS_WIRE_EXTENSIBILITY_FORMAT                                                               \
+	"the types differ in extensibility, and the writer's is %s; annotate the IDL alike on both " \
+	"sides, or choose the default with `apus-idlc -x` or --extensibility"
+
 /** The longest payload of a type in any representation and dialect, with its header; 0 if the type
  *  has no bound. */
 size_t apus_wire_longest_payload(const struct apus_type *type);

@@ -33,14 +33,10 @@ enum apus_wire_dialect apus_wire_hash_dialect(uint16_t form)
 	return form & APUS_FORM_FAST_2_HASHES ? APUS_WIRE_FAST_DDS_2 : APUS_WIRE_STANDARD;
 }
 
-uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *type,
-				    int representation)
+uint16_t apus_wire_translation_form(enum apus_wire_dialect dialect)
 {
-	const enum apus_wire_dialect dialect = apus_wire_dialect_of(quirks);
-
-	if (!type || !apus_wire_needs_translation(type, dialect, representation))
-		return 0;
-	return APUS_FORM_FAST_SAMPLES;
+	return (dialect != APUS_WIRE_STANDARD ? APUS_FORM_FAST_SAMPLES : 0) |
+	       (dialect == APUS_WIRE_FAST_DDS_2 ? APUS_FORM_FAST_2_SAMPLES : 0);
 }
 
 uint16_t apus_wire_sample_form(uint32_t quirks, uint16_t traits)
@@ -156,10 +152,11 @@ int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, 
 
 	if (!plan)
 		return adapt_record(form, payload, payload_bytes, out, out_bytes);
-	/* Version 2 needs a translation only in XCDR1, where both versions have the same layout. */
 	if (!key_only && (form & APUS_FORM_FAST_SAMPLES))
 		return apus_wire_translate(plan->type, payload, payload_bytes, APUS_WIRE_STANDARD,
-					   APUS_WIRE_FAST_DDS_3, out, out_bytes);
+					   form & APUS_FORM_FAST_2_SAMPLES ? APUS_WIRE_FAST_DDS_2
+									   : APUS_WIRE_FAST_DDS_3,
+					   out, out_bytes);
 	if (apus_wire_cdr_open(&stored, payload, payload_bytes) != 0)
 		return APUS_EENCODING;
 	if (key_only)

@@ -29,14 +29,16 @@ enum apus_wire_trait {
 	APUS_TRAIT_STORES = 1 << 6,           /**< a reader that acknowledges after a commit */
 	/** Readers: writers drop its samples rather than wait. */
 	APUS_TRAIT_NEVER_BLOCKS = 1 << 7,
-	APUS_TRAIT_RECORDS = 1 << 8,     /**< a reader that wants the replies to all clients */
-	APUS_TRAIT_STORES_ONLY = 1 << 9, /**< a writer that only stores can hold up */
+	APUS_TRAIT_RECORDS = 1 << 8,         /**< a reader that wants the replies to all clients */
+	APUS_TRAIT_STORES_ONLY = 1 << 9,     /**< a writer that only stores can hold up */
+	APUS_TRAIT_NO_AUTODISPOSE = 1 << 15, /**< from APUS_PID_CYCLONE_AUTODISPOSE */
 };
 
 /** The traits that Apus peers read. */
-#define APUS_TRAITS_FOR_PEERS                                                \
-	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES | \
-	 APUS_TRAIT_NEVER_BLOCKS | APUS_TRAIT_RECORDS | APUS_TRAIT_STORES_ONLY)
+#define APUS_TRAITS_FOR_PEERS                                                    \
+	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES |     \
+	 APUS_TRAIT_NEVER_BLOCKS | APUS_TRAIT_RECORDS | APUS_TRAIT_STORES_ONLY | \
+	 APUS_TRAIT_NO_AUTODISPOSE)
 
 /** Begins the GROUP_DATA of a reader that asks the stores for the holes of its streams. */
 #define APUS_WIRE_REPAIR_MARK "apus.repair=1;"
@@ -51,8 +53,9 @@ enum apus_wire_form {
 	APUS_FORM_HASH_ONLY = 1 << 2,     /**< no key-only payloads */
 	APUS_FORM_FAST_2_HASHES = 1 << 3, /**< key hashes in a dialect */
 	APUS_FORM_FAST_3_HASHES = 1 << 4,
-	APUS_FORM_FAST_SAMPLES = 1 << 5, /**< samples are translated for Fast DDS */
-	APUS_FORM_NO_PARTS = 1 << 7,     /**< SEDP: without APUS_PID_FILTER_PART */
+	APUS_FORM_FAST_SAMPLES = 1 << 5,   /**< samples are translated for Fast DDS */
+	APUS_FORM_FAST_2_SAMPLES = 1 << 6, /**< with that bit: for its version 2 */
+	APUS_FORM_NO_PARTS = 1 << 7,       /**< SEDP: without APUS_PID_FILTER_PART */
 	APUS_FORM_RECORDS =
 		0xf80, /**< SEDP: that, and the traits that matter to the peer, shifted */
 	APUS_FORM_NO_FILTER = 1 << 12, /**< SEDP: without a filter of either kind */
@@ -61,7 +64,7 @@ enum apus_wire_form {
 /** The bits for key hashes in any dialect. */
 #define APUS_FORM_KEY_HASHES (APUS_FORM_FAST_2_HASHES | APUS_FORM_FAST_3_HASHES)
 /** The bits that lay a user writer's whole samples out anew. */
-#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_FAST_SAMPLES)
+#define APUS_FORM_LAYOUTS (APUS_FORM_XCDR2 | APUS_FORM_FAST_SAMPLES | APUS_FORM_FAST_2_SAMPLES)
 
 /** The dialect of a peer with these quirks. */
 enum apus_wire_dialect apus_wire_dialect_of(uint32_t quirks);
@@ -69,9 +72,8 @@ enum apus_wire_dialect apus_wire_dialect_of(uint32_t quirks);
 /** The dialect of the key hashes of a form. */
 enum apus_wire_dialect apus_wire_hash_dialect(uint16_t form);
 
-/** APUS_FORM_FAST_SAMPLES if a peer with these quirks needs samples translated, else 0. */
-uint16_t apus_wire_translation_form(uint32_t quirks, const struct apus_type *type,
-				    int representation);
+/** The bits of a form that translate samples into a dialect. */
+uint16_t apus_wire_translation_form(enum apus_wire_dialect dialect);
 
 /** The form of a user writer with these traits for a peer with these quirks. */
 uint16_t apus_wire_sample_form(uint32_t quirks, uint16_t traits);

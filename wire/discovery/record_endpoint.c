@@ -378,6 +378,14 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 		apus_wire_record_guid(&copy, &record->stream);
 		return APUS_WIRE_ACCEPT;
 	}
+	case APUS_PID_CYCLONE_AUTODISPOSE: {
+		/* The flag means something only with APUS_QUIRK_IMPLIES_DISPOSE. */
+		struct apus_wire_value copy = *value;
+
+		if (record->is_writer && apus_wire_value_u8(&copy) == 0)
+			record->traits |= APUS_TRAIT_NO_AUTODISPOSE;
+		return APUS_WIRE_ACCEPT;
+	}
 	case APUS_PID_TRAITS:
 	case APUS_PID_BUILTIN_TYPE: {
 		/* A copy: another vendor may use this id for a value of any length. */

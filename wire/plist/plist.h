@@ -76,8 +76,9 @@ enum apus_wire_pid {
 	APUS_PID_TYPE_INFORMATION = 0x0075,
 	APUS_PID_BUILTIN_ENDPOINT_QOS = 0x0077,
 	APUS_PID_RELATED_SAMPLE_IDENTITY = 0x0083,
-	APUS_PID_FASTDDS_VERSION = 0x8000, /* four octets, the major version first */
-	APUS_PID_CYCLONE_VERSION = 0x8007, /* five uint32, then "host/version/system/system" */
+	APUS_PID_FASTDDS_VERSION = 0x8000,     /* four octets, the major version first */
+	APUS_PID_CYCLONE_AUTODISPOSE = 0x8003, /* of writers: a boolean, true if absent */
+	APUS_PID_CYCLONE_VERSION = 0x8007,     /* five uint32, then "host/version/system/system" */
 	APUS_PID_SHM = 0x8e01, /* ours, of participants of our vendor only: struct apus_wire_shm */
 	APUS_PID_VERSION = 0x8e02,      /* ours, of participants: as APUS_PID_FASTDDS_VERSION */
 	APUS_PID_TRAITS = 0x8e03,       /* ours, of endpoints: enum apus_wire_trait */

@@ -48,4 +48,14 @@ bool apus_ctl_type_is_final(const struct apus_type *type);
 int apus_ctl_check_purpose(const char *topic, const struct apus_qos *qos,
 			   const struct apus_ctl_writer_purpose *purpose);
 
+/** user_data.c: checks USER_DATA, TOPIC_DATA and GROUP_DATA, which may be NULL. Returns 0 or an error. */
+int apus_ctl_check_data(const char *topic, const struct apus_endpoint_data *data);
+
+/** fit.c: these refuse declared limits that cannot fit the machine, before anything is allocated.
+ *  They return 0 or APUS_ENOMEM. An invalid configuration passes: creating the endpoint reports it. */
+int apus_ctl_check_writer_fits(struct apus_dp_worker *worker, const char *topic,
+			       const struct apus_dp_writer_config *config);
+int apus_ctl_check_reader_fits(struct apus_dp_worker *worker, const char *topic,
+			       const struct apus_dp_reader_config *config);
+
 #endif

@@ -37,6 +37,12 @@ void apus_ctl_note_created(struct apus_participant *p, const struct apus_ctl_end
 /** True if the matches of a worker may wait for their first sample without shared memory. */
 bool apus_ctl_allows_idle(const struct apus_participant *p, const struct apus_dp_worker *worker);
 
+/* dispose.c */
+
+/** Disposes the instances of a writer that is being deleted, if it has autodispose. The time of each
+ *  successful dispose is added to `*linger_until`. The caller holds no lock. */
+void apus_ctl_dispose_instances(struct apus_writer *w, struct apus_mono *linger_until);
+
 /* reader_filter.c */
 
 /** The filter of a reader, by its class; the name of another class needs the lock. NULL: no filter. */

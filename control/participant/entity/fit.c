@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The memory of an endpoint against the machine; see fit.h. An arena without memory makes the
+ * The memory of an endpoint against the machine; see check.h. An arena without memory makes the
  * endpoint's own initialisation add up its sizes, so no formula here can fall out of date.
  */
-#include "control/participant/entity/fit.h"
+#include "control/participant/entity/check.h"
 
 #include "base/error.h"
 #include "base/machine.h"

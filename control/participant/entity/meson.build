@@ -2,6 +2,7 @@
 control_sources += files(
   'check.c',
   'create.c',
+  'dispose.c',
   'endpoint.c',
   'filter.c',
   'fit.c',

@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/rules.h"
-#include "control/participant/entity/user_data.h"
 #include "wire/discovery/form.h"
 #include "dataplane/api/write.h"
 

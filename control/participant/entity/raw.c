@@ -7,10 +7,13 @@
 #include "control/participant/entity/reader_kind.h"
 
 #include "base/error.h"
+#include "base/fresh.h"
+#include "base/log.h"
 #include "control/filter/filter.h"
 #include "dataplane/api/durable.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key_hash.h"
+#include "wire/cdr/transcode.h"
 
 #include <apus/raw.h>
 #include <apus/status.h>
@@ -54,20 +57,101 @@ const struct apus_type *apus_type_opaque(bool keyed)
 
 /* ---- reading ---- */
 
-struct apus_raw_reader {
-	struct apus_reader *reader;
-	struct apus_raw_handler handler;
-	struct apus_filter *filter; /* NULL: none */
-	/* Under the worker lock. The clocks are compared once for all samples of one instant. */
-	struct apus_mono received;
-	int64_t received_wall_ns;
-};
-
 /* A callback gets the first member. */
 struct shown_sample {
 	struct apus_raw_sample sample;
 	const struct apus_dp_sink_sample *whole;
+	struct apus_raw_reader *reader;
 };
+
+struct apus_raw_reader {
+	struct apus_reader *reader;
+	struct apus_raw_handler handler;
+	struct apus_filter *filter; /* NULL: none */
+	/* Copies, because a sample can arrive before `reader` is set. */
+	const struct apus_type *type;
+	enum apus_wire_wchar wchar;
+	char topic[APUS_WIRE_NAME_BYTES + 1];
+	/* Under the worker lock. The clocks are compared once for all samples of one instant. */
+	struct apus_mono received;
+	int64_t received_wall_ns;
+	struct shown_sample converted; /* its payload is in the buffer */
+	uint8_t *buffer;
+	uint32_t buffer_bytes;
+	bool warned_of_type, warned_of_sample;
+};
+
+/* Translates a payload into the reader's buffer. Returns its new length, or an error. */
+static int translate(struct apus_raw_reader *r, const struct apus_raw_sample *s,
+		     const struct apus_type *type, enum apus_wire_dialect dialect)
+{
+	int bytes = APUS_ELIMIT;
+
+	/* A header for each array of one small enum is the most that a translation adds. */
+	for (uint64_t factor = 2; factor <= 16 && bytes == APUS_ELIMIT; factor *= 2) {
+		const uint64_t room = factor * s->payload_bytes;
+
+		if (room > INT32_MAX ||
+		    !APUS_FRESH_RESERVE(r->buffer, r->buffer_bytes, (uint32_t)room))
+			return APUS_ENOMEM;
+		bytes = apus_wire_translate(type, s->payload, s->payload_bytes, dialect,
+					    APUS_WIRE_STANDARD, r->buffer, r->buffer_bytes);
+	}
+	return bytes;
+}
+
+static void warn_of_layout(struct apus_raw_reader *r, bool *has_warned,
+			   const struct apus_raw_sample *s, const char *cause)
+{
+	if (cause)
+		apus_warn_once(has_warned,
+			       "reader \"%s\": the samples of the Fast DDS writer " APUS_GUID_FORMAT
+			       " may be misread later: %s",
+			       r->topic, APUS_GUID_ARGS(s->writer), cause);
+}
+
+const struct apus_raw_sample *apus_raw_sample_standard(const struct apus_raw_sample *sample,
+						       const struct apus_type *type)
+{
+	const struct shown_sample *shown = (const struct shown_sample *)sample;
+	struct apus_raw_reader *r = shown ? shown->reader : NULL;
+	enum apus_wire_dialect dialect = r ? shown->whole->dialect : APUS_WIRE_STANDARD;
+	struct apus_wire_cdr cdr;
+	int bytes;
+
+	if (dialect == APUS_WIRE_STANDARD || shown == &r->converted || !sample->payload ||
+	    sample->key_only || apus_wire_cdr_open(&cdr, sample->payload, sample->payload_bytes))
+		return sample;
+	warn_of_layout(
+		r, &r->warned_of_type, sample,
+		type ? apus_wire_dialect_doubt(type, dialect, r->wchar)
+		     : "without their type they keep its layout, which differs for a wstring, optional "
+		       "and mutable members and collections of enums; pass --idl FILE");
+	dialect = apus_wire_sample_dialect(type, dialect, cdr.xcdr2 ? APUS_XCDR2 : APUS_XCDR1,
+					   r->wchar);
+	if (dialect == APUS_WIRE_STANDARD)
+		return sample;
+	bytes = translate(r, sample, type, dialect);
+	if (bytes < 0) {
+		warn_of_layout(
+			r, &r->warned_of_sample, sample,
+			bytes == APUS_EENCODING
+				? "one does not fit the type, and keeps its layout; give both sides the same IDL"
+				: "there is no memory to convert one");
+		return sample;
+	}
+	r->converted = *shown;
+	r->converted.sample.payload = r->buffer;
+	r->converted.sample.payload_bytes = (uint32_t)bytes;
+	return &r->converted.sample;
+}
+
+static bool passes_filter(const struct apus_raw_reader *r, const struct apus_raw_sample *sample)
+{
+	const struct apus_raw_sample *s = apus_raw_sample_standard(sample, r->type);
+
+	return apus_filter_match(r->filter, s->payload, s->payload_bytes) == 1;
+}
 
 static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus_mono received)
 {
@@ -81,12 +165,12 @@ static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus
 				      .kind = s->change,
 				      .key_only = s->key_only,
 				      .key_hash = s->key_hash},
-				     s};
+				     s,
+				     r};
 
 	if (!has_data && s->change == APUS_ALIVE)
 		return; /* the end marker of a coherent set */
-	if (has_data && r->filter &&
-	    apus_filter_match(r->filter, s->payload, s->payload_bytes) != 1)
+	if (has_data && r->filter && !passes_filter(r, &shown.sample))
 		return;
 	if (received.ns != r->received.ns) {
 		r->received = received;
@@ -146,6 +230,9 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 	if (!r)
 		return APUS_ENOMEM;
 	r->handler = *handler;
+	r->type = o->type;
+	r->wchar = participant->config.fast_dds_wchar;
+	memcpy(r->topic, o->topic, strlen(o->topic));
 	if (o->filter_expression)
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
 				      o->filter_parameter_count, &r->filter, error);
@@ -167,6 +254,7 @@ void apus_raw_reader_destroy(struct apus_raw_reader *reader)
 		return;
 	apus_reader_destroy(reader->reader);
 	apus_filter_close(reader->filter);
+	apus_fresh_free(reader->buffer, reader->buffer_bytes, 1);
 	free(reader);
 }
 

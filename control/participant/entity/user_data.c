@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* USER_DATA of participants, and the checks for endpoints. qos.c changes an endpoint's data. */
-#include "control/participant/entity/user_data.h"
+#include "control/participant/entity/check.h"
 
 #include "base/error.h"
 #include "control/participant/net/net.h"

@@ -9,8 +9,6 @@
 #include "control/participant/builtin/security.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"
-#include "control/participant/entity/fit.h"
-#include "control/participant/entity/user_data.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
@@ -299,23 +297,32 @@ static struct apus_mono linger_deadline(const struct apus_participant *p)
 	return apus_mono_add(apus_mono_now(), p->config.linger_ns);
 }
 
-static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_until)
+/* The instances of a stream belong to all its writers, and a writer for one reader only repeats others. */
+static bool disposes_on_delete(const struct apus_writer *w)
+{
+	return w->participant->config.dispose_on_delete && !w->dp->config.role &&
+	       !w->dp->config.stream.bytes[15] && !w->endpoint->own->local.sole_peer.bytes[15];
+}
+
+static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_until)
 {
 	struct apus_participant *p = writer->participant;
 
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
-	if (apus_dp_dequeue_all(writer, linger_until) != 0)
+	if (apus_dp_dequeue_all(writer, *linger_until) != 0)
 		apus_warn(
 			"writer \"%s\" is deleted, and queued samples are lost; call apus_writer_wait_acked() first, or raise writer.linger",
 			writer->topic);
 	apus_dp_write_ring_destroy(writer);
 	apus_ctl_durability_await(p, writer);
+	if (disposes_on_delete(writer))
+		apus_ctl_dispose_instances(writer, linger_until);
 	/* A store that does not linger repeats an unfinished feed, so that is worth no warning. */
 	if (!writer->is_feed || p->config.linger_ns)
-		apus_dp_linger(writer, linger_until);
+		apus_dp_linger(writer, *linger_until);
 	if (writer->publisher || writer->dp->last > 0) /* it may have sent something */
-		apus_ctl_introduction_await(writer, linger_until);
+		apus_ctl_introduction_await(writer, *linger_until);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;
@@ -339,16 +346,20 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono linger_u
 
 void apus_writer_destroy(struct apus_writer *writer)
 {
-	if (writer && apus_dp_alive(writer->fork_count))
-		destroy_writer(writer, linger_deadline(writer->participant));
+	struct apus_mono linger_until;
+
+	if (!writer || !apus_dp_alive(writer->fork_count))
+		return;
+	linger_until = linger_deadline(writer->participant);
+	destroy_writer(writer, &linger_until);
 }
 
 void apus_ctl_domain_delete_entities(struct apus_participant *p)
 {
-	const struct apus_mono linger_until = linger_deadline(p);
+	struct apus_mono linger_until = linger_deadline(p);
 
 	while (p->writers)
-		destroy_writer(p->writers, linger_until);
+		destroy_writer(p->writers, &linger_until);
 	while (p->readers)
 		apus_reader_destroy(p->readers);
 	while (p->entities->publishers)

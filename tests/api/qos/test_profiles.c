@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: the profiles and rules of a settings file reach every kind of endpoint, and no other.
  * Method: files are loaded into one participant on loopback, whose endpoints report their QoS. */
-#include "tests/api/support/log_text.h"
+#include "tests/api/trust/support.h"
 #include "tests/api/support/tick_type.h"
 
 static const char *const file = "[profile orders]\n"
@@ -51,7 +51,8 @@ static int join(void **state)
 {
 	struct apus_config *config = apus_config_create();
 
-	log_text_begin();
+	begin_logging(NULL);
+	apus_set_log_rate(10, 10 * SEC);
 	assert_int_equal(load(config, file), 0);
 	assert_int_equal(load(config, *state ? *state : ""), 0);
 	assert_int_equal(apus_participant_create(config, &participant, NULL, 0), 0);
@@ -117,7 +118,7 @@ static void a_default_yields_to_the_program(void **state)
 	apus_qos_writer_default(&qos);
 	assert_int_equal(qos_of(writer_of("Plain", &qos)).depth, 1);
 	assert_int_equal(qos_of(writer).depth, 5);
-	assert_int_equal(log_text_count("the profile"), 0);
+	assert_int_equal(times_logged("the profile"), 0);
 	/* A limit from a rule is a declared one. */
 	for (uint32_t id = 0; id < 4; id++)
 		assert_int_equal(apus_write(writer, &(struct tick){id}), id < 3 ? 0 : APUS_ELIMIT);
@@ -132,8 +133,8 @@ static void an_override_wins_and_stays(void **state)
 	apus_qos_writer_default(&qos);
 	qos.ownership = APUS_EXCLUSIVE;
 	writer = writer_of("Orders_1", &qos);
-	assert_int_equal(log_text_count(":19) overrides the program's QoS: "
-					"history=keep_all,deadline=1s,strength=7,partition=A; B\n"),
+	assert_int_equal(times_logged(":19) overrides the program's QoS: "
+				      "history=keep_all,deadline=1s,strength=7,partition=A; B"),
 			 1);
 	qos.lifespan_ns = qos.deadline_ns = 9 * SEC;
 	assert_int_equal(apus_writer_set_qos(writer, &qos, NULL), 0);
@@ -142,10 +143,10 @@ static void an_override_wins_and_stays(void **state)
 	assert_true(qos.lifespan_ns == 9 * SEC && qos.deadline_ns == SEC && qos.strength == 7);
 	assert_int_equal(qos.ownership, APUS_EXCLUSIVE);
 	writer_of("Orders_2", &qos);
-	assert_int_equal(log_text_count("Orders_2"), 0); /* nothing has changed */
+	assert_int_equal(times_logged("Orders_2"), 0); /* nothing has changed */
 	for (int i = 0; i < 40; i++)
 		assert_int_equal(qos_of(writer_of("rt/scan", NULL)).history, APUS_KEEP_ALL);
-	assert_int_equal(log_text_count("\"rt/scan\": the profile strict"), 40);
+	assert_int_equal(times_logged("\"rt/scan\": the profile strict"), 40);
 }
 
 static void rules_come_before_the_checks_of_options(void **state)
@@ -168,7 +169,7 @@ static void rules_come_before_the_checks_of_options(void **state)
 	assert_non_null(
 		strstr(apus_last_error(APUS_EQOS), ":19), deadline: it must not be shorter"));
 	assert_int_equal(apus_replier_create(participant, &service, &replier), 0);
-	assert_int_equal(log_text_count("\"Sum_Re"), 2);
+	assert_int_equal(times_logged("\"Sum_Re"), 2);
 	apus_replier_destroy(replier);
 }
 
@@ -191,7 +192,7 @@ static void own_endpoints_keep_their_qos(void **state)
 							 &reader),
 			 0);
 	apus_raw_reader_destroy(reader);
-	assert_int_equal(log_text_count("the profile"), 0);
+	assert_int_equal(times_logged("the profile"), 0);
 }
 
 static void orders_keep_their_qos(void **state)

@@ -52,6 +52,72 @@ static void another_type_is_logged(void **state)
 	route_close(&pair);
 }
 
+static void await_inconsistent(struct route_pair *pair, struct apus_reader *r, uint64_t total)
+{
+	const int64_t end = route_now() + 60 * SEC;
+	struct apus_inconsistent_status status = {0};
+
+	while (apus_reader_inconsistent_status(r, NULL, &status) >= 0 && status.total < total &&
+	       route_now() < end)
+		route_settle(pair);
+	route_settle(pair);
+	assert_true(apus_reader_inconsistent_status(r, NULL, &status) >= 0);
+	assert_int_equal(status.total, total);
+}
+
+/* Each pair counts once, also if its QoS changes or its writer gets the slot of an earlier one. */
+static void a_changed_type_raises_a_status(void **state)
+{
+	struct apus_qos qos = reliable_qos();
+	const struct apus_endpoint_options changed = {"Changed", apus_type_builtin("Blob"),
+						      "ShapeType", &qos};
+	struct route_pair pair;
+	struct apus_reader *r;
+	struct apus_writer *w;
+
+	(void)state;
+	route_open(&pair, ROUTE_UDP, DOMAIN,
+		   (const char *const[]){"type_matching", "strict", NULL});
+	r = make_reader(&pair, "Changed", &apus_shape_type, qos);
+	for (uint64_t total = 1; total <= 2; total++) {
+		assert_int_equal(apus_writer_create(pair.w, &changed, &w), 0);
+		await_inconsistent(&pair, r, total);
+		qos.lifespan_ns = (int64_t)total * SEC;
+		assert_int_equal(apus_writer_set_qos(w, &qos, NULL), 0);
+		await_inconsistent(&pair, r, total);
+		apus_writer_destroy(w);
+	}
+	assert_int_equal(times_logged("reader \"Changed\" does not match"), 1);
+	route_close(&pair);
+}
+
+/* Apus peers without type information still match. */
+static void a_lost_key_and_another_extensibility_are_logged(void **state)
+{
+	const struct apus_member keyless[] = {{"id", &apus_type_uint32}};
+	const struct apus_type other = {
+		"Order",          APUS_KIND_STRUCT, .extensibility = APUS_MUTABLE,
+		.size_bytes = 4,  .align_bytes = 4, .members = keyless,
+		.member_count = 1};
+	struct route_pair pair;
+	struct apus_writer *w;
+
+	(void)state;
+	for (enum route route = 0; route <= ROUTE_UDP; route++) {
+		begin_logging(NULL);
+		route_open(&pair, route, DOMAIN, NULL);
+		w = make_writer(pair.w, "Orders", &other, reliable_qos());
+		route_match(&pair, w, 1, make_reader(&pair, "Orders", &order_type, reliable_qos()),
+			    1);
+		await_warning(&pair, "may be misread or lost: only the reader's type has a key");
+		assert_int_equal(apus_write(w, &(uint32_t){1}), 0);
+		await_warning(&pair, "the types differ in extensibility");
+		/* A sample in shared memory that is too large stays unread. */
+		assert_int_equal(times_logged("the writer's is mutable"), route != ROUTE_SHM);
+		route_close(&pair);
+	}
+}
+
 static int filtered(struct apus_participant *p, const char *name, const char *expression,
 		    struct apus_reader **reader_out)
 {
@@ -198,6 +264,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(incompatible_qos_is_logged_once, begin_logging),
 		cmocka_unit_test_setup(another_type_is_logged, begin_logging),
+		cmocka_unit_test_setup(a_changed_type_raises_a_status, begin_logging),
+		cmocka_unit_test_setup(a_lost_key_and_another_extensibility_are_logged,
+				       begin_logging),
 		cmocka_unit_test_setup(a_filter_that_the_writer_cannot_apply_is_logged,
 				       begin_logging),
 		cmocka_unit_test_setup(leaving_shared_memory_is_logged, begin_logging),

@@ -39,3 +39,14 @@ if fastdds.found()
   executable('blob-fastdds', 'blob_fastdds.cc', link_with: blob_lib,
     dependencies: [fastdds, threads])
 endif
+
+# Peers with their vendors' own defaults, for cases_migration.py.
+if cyclone.found() and idlc.found()
+  track_idl = custom_target('track-idl', input: 'track.idl', output: ['track.c', 'track.h'],
+    command: [idlc, '-t', '-x', 'appendable', '-o', '@OUTDIR@', '@INPUT@'])
+  executable('track-cyclone', 'track_cyclone.c', track_idl[1], dependencies: cyclone,
+    link_with: static_library('track-type', track_idl, dependencies: cyclone, c_args: '-w'))
+endif
+if fastdds.found()
+  executable('note-fastdds', 'note_fastdds.cc', dependencies: [fastdds, threads])
+endif

@@ -9,6 +9,7 @@ foreach name : [
   'key_path',
   'members',
   'type',
+  'wstring',
 ]
   test('wire-cdr-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [zoo_dep, cmocka]), suite: 'unit')

@@ -12,6 +12,8 @@ struct idl_input {
 	uint32_t include_dir_count;
 	const char *const *macros; /* -D */
 	uint32_t macro_count;
+	/** For idl_load(): a type with a wstring gets TypeObjects too, which only apus_type_build() may read. */
+	bool describes_wstrings;
 };
 
 /** An `#include` of the main file. */

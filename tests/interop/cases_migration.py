@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One program of another vendor's system has moved to Apus: nothing is misread or lost in silence."""
+
+import os
+from pathlib import Path
+
+import checks
+from cases_types import CYCLONE
+from lib.runner import case, equal, eventually, expect
+from lib.world import Paths, World
+
+DURABLE = ("--qos", "reliability=reliable,durability=transient_local")
+DISPOSING = ("--set", "dispose_on_delete=on")
+NOTE = {"text": "5 €", "number": 500}
+NOTE_IDL = "@appendable struct Note { wstring text; long number; };"
+TRACK_IDL = "@appendable struct Track { @key long number; long speed; };"
+
+
+def peer(world, name, *words):
+    return world.start([os.path.join(Paths.peers, "tests/interop/peers", name), *words, world.directory], name,
+                       stdin=True, env={**os.environ, "CYCLONEDDS_URI": CYCLONE})
+
+
+def idl(world, text):
+    path = Path(world.directory, f"type{len(os.listdir(world.directory))}.idl")
+    path.write_text(text + "\n")
+    return "--idl", path
+
+
+def sub(world, topic, text, *words):
+    return world.apus("sub", topic, *idl(world, text), *DURABLE, "--json", "--timeout", 90, *words)
+
+
+def first(process):
+    return process.wait_event(lambda event: "data" in event, "a sample", 40)["data"]
+
+
+def last_state(process):
+    return process.wait_event(lambda event: event.get("state", "alive") != "alive", "a state change", 40)["state"]
+
+
+@case("migration/wstring")
+def wstring():
+    """Fast DDS's wide string reaches Apus live, and both vendors from a recording and from a store."""
+    with World() as world:
+        recording = os.path.join(world.directory, "a.mcap")
+        store = world.apus("store", "--db", os.path.join(world.directory, "db"), *idl(world, NOTE_IDL))
+        store.wait_error("serving")
+        writer = peer(world, "note-fastdds", "pub")
+        live = sub(world, "Notes", NOTE_IDL, "--filter", "number = 500")
+        equal(first(live), NOTE, "live")
+        recorder = world.apus("record", "-o", recording, "--filter", "number = 500", *idl(world, NOTE_IDL))
+        writer.wait_event(lambda event: event.get("acknowledged") == 3, "the acknowledgements", 40)
+        for process in (writer, live, recorder):
+            process.stop()
+        readers = [sub(world, "Notes", NOTE_IDL), peer(world, "note-fastdds", "sub")]
+        equal([first(reader) for reader in readers], [NOTE, NOTE], "from the store")
+        for process in (store, *readers):
+            process.stop()
+        readers = [sub(world, "Notes", NOTE_IDL), peer(world, "note-fastdds", "sub")]
+        world.apus("replay", recording, "--wait-matched", 2, *DURABLE)
+        equal([first(reader) for reader in readers], [NOTE, NOTE], "from the recording")
+
+
+@case("migration/unknown-layout")
+def unknown_layout():
+    """A narrow enum, and a recording without a type, get a warning."""
+    with World() as world:
+        peer(world, "note-fastdds", "pub")
+        reader = sub(world, "Notes", "@bit_bound(8) enum Kind { A }; @appendable struct Note { Kind kind; };")
+        world.apus("record", "-o", os.path.join(world.directory, "a.mcap")).wait_error("may be misread later")
+        reader.wait_error("may be misread or lost: the type has an enum with @bit_bound")
+
+
+@case("migration/causes")
+def causes():
+    """Without type information, a lost key and another extensibility are still named."""
+    with World() as world:
+        peer(world, "track-cyclone")
+        peer(world, "note-fastdds", "pub")
+        readers = {"only the writer's type has a key": sub(world, "Tracks", TRACK_IDL.replace("@key", "")),
+                   "only the reader's type has a key": sub(world, "Notes", NOTE_IDL.replace("long", "@key long")),
+                   "the writer's is appendable": sub(world, "Tracks", TRACK_IDL.replace("appendable", "final")),
+                   "is final or appendable": sub(world, "Notes", "@mutable struct Note { long number; };")}
+        for cause, reader in readers.items():
+            reader.wait_error(cause)
+        expect("only the writer's type has a key" in str(world.ls()), "apus ls does not name the key")
+
+
+@case("migration/changed-type")
+def changed_type():
+    """The status rises for the version that does not fit, once its definition has been fetched, and not for another."""
+    with World() as world:
+        stats = os.path.join(world.directory, "stats")
+        reader = sub(world, "Tracks", TRACK_IDL, "--set", "stats.file=" + stats)
+        world.apus("pub", "Tracks", *idl(world, TRACK_IDL.replace("long speed", "double speed")), *DURABLE, stdin=True)
+        reader.wait_error("incompatible type Track")
+        world.apus("pub", "Tracks", *idl(world, TRACK_IDL.replace("speed;", "speed; long more;")), *DURABLE,
+                   stdin=True).write_line('{"number":1,"speed":2,"more":3}')
+        first(reader)
+        counted = "'status.inconsistent': 1,"
+        expect(eventually(lambda: counted in str(world.apus("stats", stats, "--json").wait())), "not counted once")
+
+
+@case("migration/dispose-from-cyclone")
+def dispose_from_cyclone():
+    """The end of a writer disposes only with the reader's setting and the writer's autodispose."""
+    with World() as world:
+        writer = peer(world, "track-cyclone")
+        plain = world.pub("cyclone", "Square", transient_local=True, linger=60)
+        readers = [sub(world, "Tracks", TRACK_IDL, *DISPOSING), sub(world, "Tracks", TRACK_IDL),
+                   world.apus("sub", "Square", "--json", *DURABLE, *DISPOSING)]
+        for reader in readers:
+            first(reader)
+        writer.close_input()
+        plain.process.stop()
+        equal([last_state(reader) for reader in readers], ["disposed", "no_writers", "no_writers"], "states")
+
+
+@case("migration/dispose-to-peers")
+def dispose_to_peers():
+    """All three vendors see the disposes of an Apus writer that is deleted."""
+    with World() as world:
+        traffic = world.capture()
+        readers = [world.sub(impl, "Square", count=2, not_alive=2) for impl in ("apus", "cyclone", "fastdds")]
+        world.pub("apus", "Square", count=2, colors=("RED", "BLUE"), matched=3, extra=DISPOSING).finish()
+        for reader in readers:
+            reader.wait_states({"RED": "disposed", "BLUE": "disposed"})
+        checks.traffic_is_clean(world, traffic)
