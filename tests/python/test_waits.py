@@ -6,7 +6,7 @@ import os
 import time
 
 import pytest
-from common import ALL, PATIENCE, Point, Quote, connect, until
+from common import ALL, PATIENCE, Point, Quote, connect, take, until
 
 import apus
 
@@ -166,3 +166,30 @@ def test_many_calls_share_their_descriptors(pair):
 
     with concurrent.futures.ThreadPoolExecutor(100) as pool:
         run(main(pool))
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_write_waits_for_an_unregistered_instance(desk, is_async):
+    with apus.Participant(shm="off") as other, concurrent.futures.ThreadPoolExecutor() as pool:
+        writer = desk.writer("T", Quote, max_instances=1, max_blocking=PATIENCE, **ALL)
+        reader = other.reader("T", Quote, max_samples=1, **ALL)
+        writer.wait_matched(1, PATIENCE)
+        writer.write_array([Quote("A")] * 2)
+        writer.unregister(Quote("A"))
+        writing = pool.submit(lambda: run(writer.write_async(Quote("B"))) if is_async else writer.write(Quote("B")))
+        time.sleep(0.1)
+        assert not writing.done() and take(reader, 3)[2] == Quote("B")
+
+
+def test_an_event_loop_writes_through_the_send_ring(desk):
+    async def main():
+        reading = asyncio.create_task(asyncio.to_thread(take, reader, len(points)))
+        await writer.write_array_async(points)
+        await writer.wait_acked_async()
+        assert await reading == points
+
+    with apus.Participant(send_thread="worker", send_ring_bytes=4096) as other:
+        writer = other.writer("T", Point, max_samples=64, max_blocking=2 * PATIENCE, **ALL)
+        reader, points = desk.reader("T", Point, max_samples=64, **ALL), [Point(x, 0) for x in range(2000)]
+        writer.wait_matched(1, PATIENCE)
+        run(main())
