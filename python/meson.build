@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # The Python package. In a build tree, PYTHONPATH=BUILD/python finds it.
-python = import('python').find_installation(get_option('python_program'), required: get_option('python'))
-have_python = python.found() and python.language_version().version_compare('>=3.11') and not meson.is_cross_build()
+# The Python module of Meson 1.0 needs distutils, which Python 3.12 lacks. It serves only for the default python_dir.
+python = find_program(get_option('python_program'), version: '>=3.11', required: get_option('python'))
+have_python = python.found() and not meson.is_cross_build()
 if have_python
-  python_headers = declare_dependency(compile_args: ['-isystem', python.get_path('include')])
+  python_include = run_command(python, '-c', 'import sysconfig; print(sysconfig.get_path("include"))', check: true)
+  python_headers = declare_dependency(compile_args: ['-isystem', python_include.stdout().strip()])
   have_python = cc.has_header('Python.h', dependencies: python_headers)
 endif
 if not have_python
@@ -33,7 +35,9 @@ wheel_parts = [shared_module('wheel_native', objects: wheel_objects, dependencie
   link_args: python_link_args + stay_loaded, build_by_default: false)]
 wheel_parts += [get_variable('libapus_security', []), get_variable('idlc_plugin', [])]
 # The wheel puts the command's libraries beside it. Unlike DT_RUNPATH, DT_RPATH also finds their dependencies.
+# libapus has a search path of its own, so the command itself names what libapus needs.
 wheel_parts += executable('wheel_apus', objects: apus.extract_all_objects(recursive: false),
-  dependencies: [command_deps, idl_deps, apus_dep, jansson, threads], link_with: [json_lib, words_lib],
-  link_language: 'c', link_args: '-Wl,--disable-new-dtags', build_rpath: '$ORIGIN', build_by_default: false)
+  dependencies: [command_deps, idl_deps, apus_dep, jansson, libapus_deps], link_with: [json_lib, words_lib],
+  override_options: ['b_asneeded=false'], link_language: 'c',
+  link_args: '-Wl,--no-as-needed,--disable-new-dtags', build_rpath: '$ORIGIN', build_by_default: false)
 alias_target('wheel-parts', wheel_parts)

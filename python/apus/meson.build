@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-python_dir = get_option('python_dir') == '' ? python.get_install_dir(pure: false) : get_option('python_dir')
+python_dir = get_option('python_dir')
+if python_dir == ''
+  python_installation = import('python').find_installation(python.full_path(), required: false)
+  python_dir = python_installation.found() ? python_installation.get_install_dir(pure: false) : 'lib/python3/dist-packages'
+endif
 python_package = [shared_module('_native', name_prefix: '', name_suffix: 'abi3.so', link_whole: python_lib,
   dependencies: [apus_dep, mcap_dep], link_args: python_link_args, install: true, install_dir: python_dir / 'apus',
   install_rpath: get_option('prefix') == '/usr' ? '' : get_option('prefix') / get_option('libdir'))]

@@ -50,7 +50,8 @@ def compile_binaries(build: Path) -> dict[str, bytes]:
     # pip hides the installed Python packages through these variables, and Debian's Meson is one of them.
     clean = ["env", "-u", "PYTHONPATH", "-u", "PYTHONNOUSERSITE"] * ("pip-build-env" not in str(shutil.which("meson")))
     setup = ["meson", "setup", str(build), str(ROOT), "-Dpython=enabled", f"-Dpython_program={sys.executable}",
-             "-Db_lto=true", "-Dtests=false", "-Dbench=disabled", "-Dpeers=disabled", "-Ddpdk=disabled"]
+             "-Db_lto=true", "-Dtests=false", "-Dbench=disabled", "-Dpeers=disabled", "-Ddpdk=disabled",
+             "-Dpython_dir=python"]
     if not (build / "build.ninja").exists() and subprocess.run([*clean, *setup]).returncode:
         sys.exit("Apus lacks a package to build with; on Debian, run: sudo scripts/setup --build-only")
     subprocess.run([*clean, "ninja", "-C", build, "wheel-parts"], check=True)
