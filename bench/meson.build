@@ -174,6 +174,8 @@ if have_idl
   endforeach
   routes_programs += executable('wire_cost', 'wire/cost.c', apus_idl.process('wire/cost.idl'),
     link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, threads])
+  test('bench_runs', executable('wire_runs', 'wire/runs.c', link_with: e2e_lib, include_directories: root,
+    dependencies: apus_dep), args: '1', suite: 'bench', timeout: 90)
   test('bench_failover', executable('failover', 'failover/failover.c', link_with: e2e_lib, include_directories: root,
     dependencies: apus_dep), args: ['udp', 'kill', 'stream'], suite: 'bench')
   executable('store_desk', 'store/desk.c', apus_idl.process('store/order.idl'), dependencies: apus_dep)
