@@ -26,7 +26,7 @@ static void on_data(dds_entity_t reader, void *unused)
 	(void)unused;
 	while (dds_take(reader, samples, &info, 1, 1) == 1)
 		if (info.valid_data)
-			meter_add(&meter, quote.sent_ns, quote.strength);
+			meter_add(&meter, quote.sent_ns, quote.strength, now_ns());
 	meter_report(&meter, now_ns());
 }
 

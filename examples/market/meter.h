@@ -21,9 +21,8 @@ struct meter {
 	int64_t symbol_ns[MARKET_SYMBOLS];  /* when the latest quote of each symbol was sent */
 };
 
-static inline void meter_add(struct meter *meter, int64_t sent_ns, int strength)
+static inline void meter_add(struct meter *meter, int64_t sent_ns, int strength, int64_t now)
 {
-	int64_t now = now_ns();
 	uint32_t at = meter->latency_count++;
 
 	if (strength < meter->strength)
@@ -40,8 +39,10 @@ static inline void meter_add(struct meter *meter, int64_t sent_ns, int strength)
 /** Notes how current a symbol is. The symbols are A000 to E999. */
 static inline void meter_note_symbol(struct meter *meter, const char *symbol, int64_t sent_ns)
 {
-	uint32_t idx = (uint32_t)(symbol[0] - 'A') * 1000 + (uint32_t)number_of(symbol + 1);
+	uint32_t idx = (uint32_t)(symbol[0] - 'A');
 
+	for (int i = 1; i < 4; i++)
+		idx = 10 * idx + (uint32_t)(symbol[i] - '0');
 	if (idx < MARKET_SYMBOLS)
 		meter->symbol_ns[idx] = sent_ns;
 }

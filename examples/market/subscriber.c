@@ -9,7 +9,31 @@
 #include "quote.h"
 #include "setup.h"
 
+#define QUOTES_PER_TAKE 64
+
 static struct meter meter;
+
+/* Returns how many samples it has taken. One call for many is what keeps up with a fast feed. */
+static int take_quotes(struct apus_reader *reader)
+{
+	struct apus_sample samples[QUOTES_PER_TAKE];
+	const int count = apus_take(reader, samples, QUOTES_PER_TAKE, NULL);
+	const int64_t now = now_ns();
+
+	must(count);
+	for (int i = 0; i < count; i++) {
+		struct Quote quote;
+
+		if (!samples[i].info.valid_data)
+			continue;
+		must(apus_sample_value(reader, &samples[i], &quote));
+		meter_add(&meter, quote.sent_ns, quote.strength, now);
+		meter_note_symbol(&meter, quote.symbol, quote.sent_ns);
+	}
+	if (count)
+		must(apus_return(reader, samples, (uint32_t)count));
+	return count;
+}
 
 int main(int argc, char **argv)
 {
@@ -31,20 +55,11 @@ int main(int argc, char **argv)
 	must(apus_reader_new(participant, &options, &reader));
 
 	end = now_ns() + number_of(argv[2]) * SECOND;
-	for (int64_t now = 0; now < end; now = now_ns()) {
-		struct apus_sample_info info;
-		struct Quote quote;
-		int taken;
+	for (int64_t now = now_ns(); now < end; now = now_ns()) {
+		const int taken = take_quotes(reader);
 
-		while ((taken = apus_take_next(reader, &quote, &info, NULL)) == 1) {
-			if (!info.valid_data)
-				continue;
-			meter_add(&meter, quote.sent_ns, quote.strength);
-			meter_note_symbol(&meter, quote.symbol, quote.sent_ns);
-		}
-		must(taken);
-		meter_report(&meter, now_ns());
-		if (apus_worker_poll(participant, 0) <= 0)
+		meter_report(&meter, now);
+		if (taken < QUOTES_PER_TAKE && apus_worker_poll(participant, 0) <= 0)
 			sched_yield(); /* not needed on a core that no other subscriber shares */
 	}
 	return apus_participant_destroy(participant);

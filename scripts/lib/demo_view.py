@@ -5,6 +5,7 @@
 A primary and a standby feed publish 5,000 symbols. Two Apus subscribers filter them over shared
 memory, and a Cyclone DDS subscriber takes all of them over UDP. Half-way, the primary is killed.
 Next a fast feed serves one subscribing process and then 16, each with its own filter.
+Then the feed runs at the highest rate that five subscribers keep up with, over shared memory and over UDP.
 The script then restarts itself in a network namespace that loses packets, and runs a fast feed over UDP.
 Exit codes: 0 every subscriber went over to the standby and the last one was current, 1 not, 130 interrupted.
 """
@@ -37,6 +38,9 @@ LOSSY_PATH = ["unshare", "--net", *["--map-root-user"] * (os.geteuid() != 0), "s
 PRIMARY, STANDBY = 10, 5  # ownership strengths
 FILTERS = ("symbol LIKE 'A%'", "bid > 400 AND size >= 500")
 FAN_OUT_FILTERS = [f"bid BETWEEN {low} AND {low + 59}" for low in range(10, 458, 28)]  # an eighth of the symbols each
+# A rate counts as sustained if each subscriber gets this part of its quotes. KEEP_LAST replaces the rest.
+SUSTAINED_SHARE = 0.99
+UNPACED_RATE, RATE_TRIALS = 10**9, 5
 PATIENCE_S = 20
 FRAME_S = 0.5
 BOLD, GREEN, RED, PLAIN = "\033[1m", "\033[32m", "\033[31m", "\033[0m"
@@ -78,12 +82,13 @@ class Demo:
         self.feeds: list[Program] = []
         self.subscribers: list[Program] = []
         self.drawn_lines = 0
+        self.uses_udp = options.lossy
 
     def start(self, name: str, note: str, program: str, *arguments: object) -> Program:
         path = os.path.join(self.options.build, "examples", "market", program)
         process = subprocess.Popen([path, *map(str, arguments)], stdout=subprocess.PIPE, text=True,
                                    env={**os.environ, "XDG_RUNTIME_DIR": self.directory,
-                                        **({"MARKET_UDP": "1"} if self.options.lossy else {})})
+                                        **({"MARKET_UDP": "1"} if self.uses_udp else {})})
         started = Program(name, note, process)
         threading.Thread(target=started.listen, daemon=True).start()
         return started
@@ -244,6 +249,46 @@ class FanOut(Demo):
         return True
 
 
+class TopRate(Demo):
+    """Slows an unpaced feed down until five subscribers, which share the symbols, keep up with it."""
+
+    def trial(self, rate: int) -> tuple[float, float]:
+        """Returns the rate that the feed reaches, and the least part of its quotes that a subscriber gets."""
+        cores = sorted(os.sched_getaffinity(0))
+        spare = cores[1:] or cores
+        seconds = round(self.options.seconds + PATIENCE_S)
+        self.feeds = [self.start("primary", "", "feed", cores[0], seconds, PRIMARY, rate)]
+        self.subscribers = [self.start(letter, "", "subscriber", spare[number % len(spare)], seconds,
+                                       f"symbol LIKE '{letter}%'") for number, letter in enumerate("ABCDE")]
+        if not self.await_feed(PRIMARY, "Waiting for the subscribers."):
+            return 0, 0
+        programs = self.feeds + self.subscribers
+        firsts = [each.reports[-1] for each in programs]
+        time.sleep(self.options.seconds / 4)
+        written, *received = ((each.last("count") - first.get("count", 0)) * 1e9
+                              / max(1, each.last("time_ns") - first.get("time_ns", 0))
+                              for each, first in zip(programs, firsts))
+        self.stop_all()
+        return max(1, written), min(1, len(received) * min(received) / max(1, written))
+
+    def run(self) -> bool:
+        print("\nThe same topic at the highest rate that five processes keep up with, each with 1,000 symbols\n")
+        self.live = False
+        for route in ("shared memory", "UDP on loopback"):
+            self.uses_udp, rate = route != "shared memory", UNPACED_RATE
+            for _ in range(RATE_TRIALS):
+                written, share = self.trial(rate)
+                if not written:
+                    return False
+                if share >= SUSTAINED_SHARE:
+                    break
+                rate = max(RATE, round(0.85 * share * written))
+            verdict = "" if share >= SUSTAINED_SHARE else " (not sustained: is the host busy?)"
+            print(f"{route:<19}{written:>11,.0f} quotes/s; the slowest subscriber got {share:.1%} of its quotes{verdict}",
+                  flush=True)
+        return True
+
+
 def continue_on_lossy_path() -> None:
     """Returns only if this host does not allow such a path."""
     trial = subprocess.run([*LOSSY_PATH, "true"], stderr=subprocess.PIPE, text=True)
@@ -263,7 +308,7 @@ def main() -> int:
     options = parser.parse_args()
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    for part in (Demo,) if options.lossy else (Demo, FanOut):
+    for part in (Demo,) if options.lossy else (Demo, FanOut, TopRate):
         with tempfile.TemporaryDirectory() as directory:
             demo = part(options, directory)
             try:
