@@ -654,9 +654,28 @@ int apus_unregister(struct apus_writer *writer, const void *sample)
 			     INT64_MIN);
 }
 
+/* Attempts the samples from index *done to before `end`, and counts those that succeed. Under the worker lock. */
+static APUS_NOINLINE __attribute__((nonnull)) int try_many(struct apus_writer *w,
+							   const uint8_t *samples, uint32_t *done,
+							   uint32_t end, struct apus_wall source)
+{
+	const struct apus_mono now = apus_quick_mono(&w->worker->clock);
+	const size_t size = w->type->size_bytes;
+	struct apus_dp_writer *dp = w->dp;
+	uint32_t i = *done;
+	int rc = 0;
+
+	while (i < end &&
+	       (rc = try_write(w, dp, (struct source){.sample = samples + i * size},
+			       (struct apus_dp_write){.more = true, .source = source}, now)) == 0)
+		i++;
+	*done = i;
+	return rc;
+}
+
 int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count)
 {
-	struct apus_dp_write change = {.more = true, .source = apus_wall_now()};
+	const struct apus_dp_write change = {.more = true, .source = apus_wall_now()};
 	struct source src = {0};
 	struct apus_dp_room_wait wait = {0};
 	uint32_t done = 0;
@@ -675,20 +694,16 @@ int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t co
 		/* Other threads get the lock in between; what has been written leaves first. */
 		const uint32_t end = count - done > MANY_AT_ONCE ? done + MANY_AT_ONCE : count;
 		const uint32_t begin = done;
-		struct apus_mono now;
 
 		apus_dp_writer_turn(writer);
-		now = apus_quick_mono(&writer->worker->clock);
-		for (; rc == 0 && done < end; done += rc == 0) {
+		while (rc == 0 &&
+		       (rc = try_many(writer, samples, &done, end, change.source)) == APUS_EAGAIN) {
 			src.sample =
 				(const uint8_t *)samples + (size_t)done * writer->type->size_bytes;
-			rc = try_write(writer, writer->dp, src, change, now);
-			if (APUS_LIKELY(rc != APUS_EAGAIN))
-				continue;
 			rc = write_or_wait(writer, src, change, &wait);
-			now = apus_quick_mono(&writer->worker->clock);
+			done += rc == 0;
 		}
-		apus_dp_writer_many_done(writer->dp, done - begin, now);
+		apus_dp_writer_many_done(writer->dp, done - begin, writer->worker->clock.told);
 		apus_dp_worker_end_turn(writer->worker);
 	}
 	return done ? (int)done : rc;

@@ -147,6 +147,8 @@ static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_writer *w, uint32_t
 
 		if (APUS_UNLIKELY(found[i] == APUS_DP_NO_KEY || !has_key(c, found[i], keys[i])))
 			found[i] = find_or_add(w, &keys[i], now);
+	}
+	for (uint32_t i = 0; c->keys.count > APUS_DP_MANY_KEYS && i < count; i++) {
 		__builtin_prefetch(c->entries + c->instances[found[i]].oldest);
 		__builtin_prefetch(c->entries + c->instances[found[i]].newest);
 	}
