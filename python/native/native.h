@@ -12,6 +12,12 @@
 
 #define Py_LIMITED_API 0x030b0000
 #define PY_SSIZE_T_CLEAN
+/* The headers of 3.13 and later ignore that macro, but older Pythons take "#" formats only under these names. */
+#define PyArg_Parse           _PyArg_Parse_SizeT
+#define PyArg_ParseTuple      _PyArg_ParseTuple_SizeT
+#define Py_BuildValue         _Py_BuildValue_SizeT
+#define PyObject_CallFunction _PyObject_CallFunction_SizeT
+#define PyObject_CallMethod   _PyObject_CallMethod_SizeT
 #include <Python.h>
 
 /* In the headers of 3.12 and later these take no reference, which Python 3.11 needs. */

@@ -9,13 +9,15 @@ from pathlib import Path
 import pytest
 from common import BUILD, ROOT
 
+OWN, OTHER = sys.executable, os.environ.get("APUS_TEST_PYTHON")
 
-@pytest.mark.parametrize("python", filter(None, [sys.executable, os.environ.get("APUS_TEST_PYTHON")]))
-def test_the_wheel_is_enough(python, monkeypatch):
+
+@pytest.mark.parametrize("builder, python", [(OWN, OWN)] + [(OWN, OTHER), (OTHER, OWN)] * bool(OTHER))
+def test_the_wheel_is_enough(builder, python, monkeypatch):
     site = Path("site").resolve()
     monkeypatch.setenv("PYTHONPATH", str(site))
-    subprocess.run([sys.executable, "-m", "pip", "wheel", "--no-index", "--no-deps", "--config-settings",
-                    f"build-dir={BUILD}", ROOT], check=True)
+    subprocess.run([builder, "-m", "pip", "wheel", "--no-index", "--no-deps", "--config-settings",
+                    f"build-dir={BUILD if builder == OWN else Path('build').resolve()}", ROOT], check=True)
     subprocess.run([python, "-m", "pip", "install", "--no-index", "--no-deps", "--target", site,
                     *Path().glob("*.whl")], check=True)
     dynamic = subprocess.check_output(["readelf", "-d", site / "apus/_native.abi3.so"], text=True)
@@ -24,6 +26,6 @@ def test_the_wheel_is_enough(python, monkeypatch):
     libraries = subprocess.check_output(["ldd", site / "apus/bin/apus"], text=True)
     assert {name for name, path in re.findall(r"lib(\S+)\.so\S* => (\S+)", libraries)
             if not path.startswith(str(site))} <= {"c", "m"}
-    chosen = "announces or secured or recording or long_array" if python == sys.executable else "not (wheel or hints)"
+    chosen = "announces or secured or recording or long_array" if python == builder else "not (wheel or hints)"
     subprocess.run([python, "-m", "pytest", "-q", "-p", "no:cacheprovider", ROOT / "tests/python", "-k", chosen],
                    check=True)
