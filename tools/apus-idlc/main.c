@@ -18,9 +18,10 @@
 #include <unistd.h>
 
 #include "tools/apus-idlc/msg.h"
+#include "tools/idlc/locate.h"
+#include "tools/idlc/names.h"
 #include "tools/idlc/print_python.h"
 
-#define PLUGIN    "libcycloneddsidlapus.so"
 #define FILES_MAX 4096
 
 static const char help[] =
@@ -30,8 +31,13 @@ static const char help[] =
 	"std_msgs/msg/String. Types are found through --msg-path, -I and AMENT_PREFIX_PATH.\n\n"
 	"Options:\n"
 	"  -I DIRECTORY             look for included files there too\n"
+	"  -D NAME[=VALUE]          define a macro\n"
+	"  -x, --extensibility KIND  of types that state none: final (default), appendable, mutable\n"
+	"  --legacy-idl             read as release 0.4, which ignored //@key and similar notations\n"
+	"  --qualified-labels       put the name of its enum before each label in C\n"
 	"  --msg-path DIRECTORY     look for PKG/msg/NAME.msg there\n"
 	"  -o DIRECTORY             write there (default: the current directory)\n"
+	"  --cpp                    also write FILE.hpp, with C++ types that own their data\n"
 	"  --python                 write the typed Python module FILE.py in place of C\n"
 	"  --package-folders        write a ROS type to PKG/msg/FILE.h and .c below it\n"
 	"  --output PATH/FILE.c     write to the directory of this file\n"
@@ -43,7 +49,7 @@ static const char help[] =
 struct job {
 	const char *input, *output, *depfile;
 	const char *directory;
-	bool package_folders, python;
+	bool package_folders, python, cpp;
 	const char **include_directories;
 	size_t include_count;
 	char *files[FILES_MAX]; /* the input and what it includes, as canonical paths */
@@ -149,18 +155,10 @@ static void write_depfile(const struct job *job)
 		quit(3, job->depfile, strerror(errno));
 }
 
-/* The installed tree may have been moved, so the back-end is found from this program's place. */
-static const char *find_plugin(void)
+static bool is_back_end_flag(const char *word)
 {
-	const char *self = realpath("/proc/self/exe", NULL);
-	const char *here = self ? directory_of(self) : ".";
-	const char *plugin = find(here, "../idlc/" PLUGIN); /* in a build tree */
-
-	if (!plugin)
-		plugin = find(here, APUS_LIBDIR_FROM_BINDIR "/" PLUGIN);
-	if (!plugin)
-		quit(3, PLUGIN, "not found beside libapus; install Apus again");
-	return plugin;
+	return strcmp(word, "--cpp") == 0 || strcmp(word, "--python") == 0 ||
+	       strcmp(word, "--legacy-idl") == 0 || strcmp(word, "--qualified-labels") == 0;
 }
 
 /* Copies the words that are for idlc to `passed`, and returns their number. */
@@ -175,9 +173,14 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 			job->package_folders = true;
 			continue;
 		}
-		if (strcmp(word, "--python") == 0) {
-			job->python = true;
-			passed[count++] = "-fpython";
+		if (is_back_end_flag(word)) {
+			job->python |= strcmp(word, "--python") == 0;
+			job->cpp |= strcmp(word, "--cpp") == 0;
+			passed[count++] = idl_printf("-f%s", word + 2);
+			continue;
+		}
+		if (strcmp(word, "--extensibility") == 0) {
+			passed[count++] = "-x";
 			continue;
 		}
 		if (strcmp(word, "--output") == 0)
@@ -200,6 +203,8 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 		*value = argv[i];
 	}
 	job->input = argv[argc - 1];
+	if (job->cpp && job->python)
+		quit(2, "--cpp", "does not go with --python; run the program twice");
 	if (job->depfile && !job->output)
 		quit(2, "--depfile", "needs --output, the target of its rule");
 	if (job->package_folders && job->output)
@@ -357,8 +362,11 @@ int main(int argc, char **argv)
 		scan_input(&job);
 		write_depfile(&job);
 	}
+#ifdef APUS_IDLC_PATH
 	words[count++] = "-l";
-	words[count++] = find_plugin();
+	words[count] = idl_locate_back_end();
+	if (!words[count++])
+		quit(3, IDL_BACK_END, "not found beside libapus; install Apus again");
 	words[count++] = "-o";
 	words[count++] = job.output ? directory_of(job.output) : job.directory;
 	words[count] = job.input;
@@ -366,4 +374,9 @@ int main(int argc, char **argv)
 	execv(APUS_IDLC_PATH, (char *const *)words);
 	execvp(words[0], (char *const *)words);
 	quit(3, "idlc", "cannot be run; install Cyclone DDS's tools (Debian: cyclonedds-tools)");
+#else
+	quit(3, job.input,
+	     "this build reads only the files of ROS 2; for IDL, install Cyclone DDS 0.10 or later "
+	     "(Debian: cyclonedds-dev, cyclonedds-tools) and build Apus again");
+#endif
 }

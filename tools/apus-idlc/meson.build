@@ -1,12 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-if not have_idl
-  subdir_done()
-endif
+# Without Cyclone DDS, the program compiles the files of ROS 2 only.
 # It leaves its few allocations to the end of the process, so it gets no sanitizer.
-apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', ros_type_sources, link_with: idl_codec_lib,
-  include_directories: root, dependencies: libmd,
-  c_args: [idl_path_args, '-DAPUS_LIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)],
-  link_depends: idlc_plugin, override_options: ['b_sanitize=none'], install: not meson.is_subproject())
+apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', '../idlc/locate.c', '../idlc/names.c', ros_type_sources,
+  link_with: idl_codec_lib, include_directories: root, dependencies: libmd, c_args: idl_path_args,
+  link_depends: have_idl ? idlc_plugin : [], override_options: ['b_sanitize=none'], install: not meson.is_subproject())
 meson.override_find_program('apus-idlc', apus_idlc)
 apus_msg = generator(apus_idlc, output: ['@BASENAME@.c', '@BASENAME@.h'], depfile: '@BASENAME@.d',
   arguments: ['@EXTRA_ARGS@', '--output', '@OUTPUT0@', '--depfile', '@DEPFILE@', '@INPUT@'])

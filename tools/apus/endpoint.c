@@ -19,9 +19,7 @@
 #ifdef APUS_HAVE_IDL
 static const struct apus_type *type_from_file(const struct type_choice *choice, bool announce)
 {
-	const struct idl_input input = {.path = choice->idl,
-					.include_dirs = choice->include_dirs.items,
-					.include_dir_count = choice->include_dirs.count};
+	const struct idl_input input = idl_input_of(choice->idl, &choice->idl_options);
 	char reason[256];
 	const struct apus_type *type =
 		idl_load(&input, choice->name, announce, reason, sizeof(reason));

@@ -11,6 +11,7 @@
 
 #include "tools/common/session.h"
 #include "tools/apus/qos_words.h"
+#include "tools/idlc/options.h"
 
 /** What help says of QoS. */
 #define ENDPOINT_QOS_HELP                                                                           \
@@ -29,13 +30,11 @@ struct type_choice {
 	const char *name;      /* --type; NULL: the only topic type of the file, or ShapeType */
 	const char *idl;       /* --idl; NULL: a built-in type */
 	const char *wire_name; /* --type-name; NULL: the type's own */
-	struct option_list include_dirs;
+	struct idl_options idl_options;
 };
 
 /** Rows of an option table, for a `struct type_choice` at `offset` of the command's values. */
-#define ENDPOINT_INCLUDE_OPTION(offset)                                                         \
-	OPTION_ROW("include", "DIR", "look here for the files that FILE includes", OPTION_LIST, \
-		   'I', (offset) + offsetof(struct type_choice, include_dirs), 0, 0)
+#define ENDPOINT_INCLUDE_OPTION(offset) IDL_OPTIONS((offset) + offsetof(struct type_choice, idl_options))
 #define ENDPOINT_TYPE_NAME_OPTION(offset)                                                  \
 	OPTION_ROW("type-name", "NAME", "name of the type on the wire (default: its own)", \
 		   OPTION_TEXT, 0, (offset) + offsetof(struct type_choice, wire_name), 0, 0)

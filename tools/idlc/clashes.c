@@ -28,6 +28,7 @@ struct entry {
 struct names {
 	struct entry *entries; /* NULL while they are counted */
 	uint32_t count;
+	const struct idl_types *types;
 };
 
 static void add(struct names *names, enum name_kind kind, const char *text, const void *scope,
@@ -53,7 +54,7 @@ static void add_labels(struct names *names, const struct idl_type_node *n)
 
 	if (n->type.kind == APUS_KIND_ENUM) {
 		IDL_FOREACH(e, ((const idl_enum_t *)n->node)->enumerators)
-		add(names, NAME_ORDINARY, idl_c_name(e), NULL, e);
+		add(names, NAME_ORDINARY, idl_c_label(names->types, e), NULL, e);
 	} else {
 		IDL_FOREACH(bit, ((const idl_bitmask_t *)n->node)->bit_values)
 		add(names, NAME_MACRO, idl_printf("%s_%s", n->c_name, idl_identifier(bit)), NULL,
@@ -138,7 +139,7 @@ static bool refuse_taken(struct idl_types *types, const struct names *names)
 
 bool idl_names_distinct(struct idl_types *types)
 {
-	struct names names = {0};
+	struct names names = {.types = types};
 	const struct entry *first;
 
 	add_all(&names, types);

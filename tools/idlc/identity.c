@@ -3,9 +3,13 @@
  * Reading type information from Cyclone's generated C; see identity.h. The bytes stand there as
  *   #define TYPE_INFO_CDR_m_T (unsigned char []){ 0x60, 0x00, … }
  * with TYPE_MAP_CDR_ for the mapping. Version 11 adds a `const`.
+ *
+ * Only the Apus back-end can undo IDL_MARK, so it compiles the types that have one. It is not used
+ * for all types, because the commands can be installed without it.
  */
 #include "tools/idlc/identity.h"
 
+#include "tools/idlc/locate.h"
 #include "tools/idlc/names.h"
 #include "tools/idlc/source/idlc.h"
 
@@ -14,16 +18,19 @@
 #include <string.h>
 
 /* Returns the C file that idlc makes of `idl`; NULL with the reason in `*why_out`. */
-static const char *generate(const char *directory, const char *idl, const char **why_out)
+static const char *generate(const char *directory, const char *idl, const char *extensibility, const char **why_out)
 {
 	const char *path = idl_printf("%s/type.idl", directory);
-	const char *const arguments[] = {"idlc",           "-l", "c",     "-f",
-					 "case-sensitive", "-x", "final", "-o",
+	const char *back_end = idl && strstr(idl, IDL_MARK) ? idl_locate_back_end() : "c";
+	const char *const arguments[] = {"idlc",           "-l", back_end,     "-f",
+					 "case-sensitive", "-x", extensibility ? extensibility : "final", "-o",
 					 directory,        path, NULL};
 	char *output, *messages;
 	int status;
 
-	if (!idl || !idl_write_file(path, idl))
+	if (!back_end)
+		*why_out = "the IDL back-end is missing; install libapus-dev";
+	if (!idl || !back_end || !idl_write_file(path, idl))
 		return NULL;
 	status = idl_run_idlc(directory, arguments, &output, &messages);
 	if (status < 0)
@@ -32,10 +39,14 @@ static const char *generate(const char *directory, const char *idl, const char *
 }
 
 /* The bytes of one array; NULL if it is not there. */
-static const uint8_t *find_bytes(const char *text, const char *what, const char *c_name,
+static const uint8_t *find_bytes(const char *text, const char *macro, const char *array,
+const struct idl_type_node *node,
 				 uint32_t *count_out)
 {
-	const char *at = strstr(text, idl_printf("#define %s_%s (", what, c_name));
+	/* Without the "_" that node->c_name has after a keyword of C. */
+	const char *c_name = idl_scoped_text(node->node, "_");
+	const char *own = strstr(text, idl_printf(" %s_%s[] = ", node->symbol, array));
+	const char *at = own ? own : strstr(text, idl_printf("#define %s_%s (", macro, c_name));
 	const char *end = at ? strchr(at, '}') : NULL;
 	uint8_t *bytes;
 	uint32_t count = 0;
@@ -51,11 +62,9 @@ static const uint8_t *find_bytes(const char *text, const char *what, const char 
 
 static bool set_identity(const char *text, struct idl_type_node *node)
 {
-	/* Without the "_" that node->c_name has after a keyword of C. */
-	const char *c_name = idl_scoped_text(node->node, "_");
 	uint32_t information_bytes, mapping_bytes;
-	const uint8_t *information = find_bytes(text, "TYPE_INFO_CDR", c_name, &information_bytes);
-	const uint8_t *mapping = find_bytes(text, "TYPE_MAP_CDR", c_name, &mapping_bytes);
+	const uint8_t *information = find_bytes(text, "TYPE_INFO_CDR", "information", node, &information_bytes);
+	const uint8_t *mapping = find_bytes(text, "TYPE_MAP_CDR", "mapping", node, &mapping_bytes);
 
 	if (!information || !mapping)
 		return false;
@@ -66,7 +75,7 @@ static bool set_identity(const char *text, struct idl_type_node *node)
 	return true;
 }
 
-void idl_load_identity(struct idl_outline *outline, struct idl_type_node *node)
+void idl_load_identity(struct idl_outline *outline, const char *extensibility, struct idl_type_node *node)
 {
 	const char *why = "idlc makes none for it", *directory, *text = NULL;
 
@@ -74,7 +83,7 @@ void idl_load_identity(struct idl_outline *outline, struct idl_type_node *node)
 		return;
 	directory = idl_scratch_create();
 	if (directory) {
-		text = generate(directory, idl_outline_text(outline, node->type.name), &why);
+		text = generate(directory, idl_outline_text(outline, node->type.name), extensibility, &why);
 		idl_scratch_remove(directory);
 	}
 	if (!text || !set_identity(text, node))

@@ -37,23 +37,25 @@ else
 endif
 summary('IDL support', idl_state)
 have_idl = not idl_state.startswith('off')
-if not have_idl
-  subdir_done()
-endif
-idl_front = declare_dependency(dependencies: [idl_library, idl_headers])
-idl_rpath = idl_library_dirs.length() > 0 and not idl_library_dirs[0].startswith('/usr/lib') ? idl_library_dirs[0] : ''
-idl_path_args = ['-DAPUS_IDLC_PATH="' + idlc.full_path() + '"']
-idl_types_sources = files('names.c', 'refuse.c', 'types.c', 'unit.c', 'source/annotations.c', 'source/idlc.c',
-  'source/lexer.c', 'source/outline.c', 'source/preprocess.c')
-idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', idl_types_sources, c_args: idl_path_args,
-  include_directories: root, implicit_include_directories: false, dependencies: idl_headers)
-# Never with sanitizers: idlc, which loads it, has none.
+# The printers that need no Cyclone DDS. Never with sanitizers: idlc, which loads them, has none.
 idl_codec_lib = static_library('idl_codec', 'codec/decode.c', 'codec/encode.c', 'codec/function.c', 'codec/key.c',
   'codec/structure.c', 'print_python.c',
   files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c', '../../wire/cdr/program.c',
   '../../wire/cdr/type.c',
   '../../wire/cdr/type_check.c'), include_directories: root, implicit_include_directories: false, pic: true,
   override_options: ['b_sanitize=none'])
+idl_path_args = ['-DAPUS_LIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)]
+if not have_idl
+  subdir_done()
+endif
+idl_front = declare_dependency(dependencies: [idl_library, idl_headers])
+idl_rpath = idl_library_dirs.length() > 0 and not idl_library_dirs[0].startswith('/usr/lib') ? idl_library_dirs[0] : ''
+idl_path_args += ['-DAPUS_IDLC_PATH="' + idlc.full_path() + '"']
+idl_types_sources = files('names.c', 'refuse.c', 'tree.c', 'types.c', 'unit.c', 'source/annotations.c',
+  'source/comments.c', 'source/dialect.c', 'source/expression.c', 'source/idlc.c', 'source/lexer.c', 'source/outline.c',
+  'source/pragmas.c', 'source/preprocess.c', 'source/symbols.c', 'source/text.c', 'source/values.c')
+idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', 'locate.c', idl_types_sources, c_args: idl_path_args,
+  include_directories: root, implicit_include_directories: false, dependencies: idl_headers)
 idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'print_header.c',
   'print_source.c', 'python_module.c', idl_types_sources, link_with: idl_codec_lib, c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Names: from IDL's scopes to C identifiers and registered type names. */
 #include "tools/idlc/names.h"
-#include "tools/idlc/types.h"
+#include <search.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,6 +52,16 @@ void idl_free_all(void)
 		free(all_kept);
 		all_kept = next;
 	}
+}
+
+static void keep_key(void *key)
+{
+	(void)key;
+}
+
+void idl_forget_tree(void *tree)
+{
+	tdestroy(tree, keep_key);
 }
 
 static int compare(const void *a, const void *b)
@@ -143,28 +154,4 @@ const char *idl_c_identifier(const char *name)
 				      sizeof(reserved[0]), compare))
 		return idl_printf("%s_", name);
 	return name;
-}
-
-char *idl_scoped_text(const void *node, const char *separator)
-{
-	const char *name = idl_identifier(node);
-	char *text = idl_printf("%s", name ? name : "");
-
-	for (const idl_node_t *up = idl_parent(node); up; up = idl_parent(up))
-		if (idl_is_module(up))
-			text = idl_printf("%s%s%s", idl_identifier(up), separator, text);
-	return text;
-}
-
-const char *idl_c_name(const void *node)
-{
-	return idl_c_identifier(idl_scoped_text(node, "_"));
-}
-
-bool idl_in_main_file(const struct idl_types *types, const void *node)
-{
-	const idl_location_t *location = idl_location(node);
-
-	return location && location->first.file &&
-	       strcmp(location->first.file->name, types->main_file) == 0;
 }

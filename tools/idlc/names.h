@@ -15,7 +15,10 @@ __attribute__((format(printf, 1, 2))) char *idl_printf(const char *format, ...);
 /** Frees everything the helpers gave, and with it all types built. */
 void idl_free_all(void);
 
-/** A declaration's name behind those of its modules. */
-char *idl_scoped_text(const void *node, const char *separator);
+/** Frees a tree of tsearch() whose keys are kept until idl_free_all(). */
+void idl_forget_tree(void *tree);
+
+/** C identifier of a member: its own name, with "_" behind where C or C++ reserve that. */
+const char *idl_c_identifier(const char *name);
 
 #endif

@@ -27,7 +27,7 @@ __attribute__((visibility("default"))) int generate(const idl_pstate_t *pstate,
 						    const idlc_generator_config_t *config);
 
 static struct idl_input input;
-static int wants_python;
+static int wants_python, wants_cpp, wants_legacy, wants_qualified_labels;
 
 /* Without -b, an absolute path keeps the directories of the input out of the output's name. */
 static const char *output_name(const idlc_generator_config_t *config, const char *extension)
@@ -163,7 +163,8 @@ static bool translate(struct idl_unit *unit, const idlc_generator_config_t *conf
 	if (idl_unit_print_problems(unit, NULL, "is left out") > 0 &&
 	    !has_topic_type(&unit->types) && !is_usable_helper(unit))
 		return false;
-	if (!idl_names_distinct(&unit->types)) {
+	unit->types.qualifies_labels = wants_qualified_labels;
+	if (!wants_python && !idl_names_distinct(&unit->types)) {
 		fprintf(stderr, "%s\n", unit->types.problem);
 		return false;
 	}
@@ -172,10 +173,13 @@ static bool translate(struct idl_unit *unit, const idlc_generator_config_t *conf
 
 const idlc_option_t **generator_options(void)
 {
-	static const idlc_option_t python = {IDLC_FLAG, {.flag = &wants_python},
-					     'f',       "python",
-					     "",        "Write a Python module in place of C."};
-	static const idlc_option_t *options[] = {&python, NULL};
+	static const idlc_option_t flags[] = {
+		{IDLC_FLAG, {.flag = &wants_python}, 'f', "python", "", "Write a Python module in place of C."},
+		{IDLC_FLAG, {.flag = &wants_cpp}, 'f', "cpp", "", "Also write C++ types."},
+		{IDLC_FLAG, {.flag = &wants_legacy}, 'f', "legacy-idl", "", "Read the file as Apus 0.4 did."},
+		{IDLC_FLAG, {.flag = &wants_qualified_labels}, 'f', "qualified-labels", "", "Put the name of its enum before each label in C."},
+	};
+	static const idlc_option_t *options[] = {&flags[0], &flags[1], &flags[2], &flags[3], NULL};
 
 	idl_require_own_version();
 	idl_take_input(&input);
@@ -185,9 +189,10 @@ const idlc_option_t **generator_options(void)
 int generate(const idl_pstate_t *pstate, const idlc_generator_config_t *config)
 {
 	struct idl_unit unit = {0};
-	const bool good =
-		input.path && idl_unit_compile(&unit, &input, pstate) && translate(&unit, config);
+	bool good;
 
+	input.legacy = wants_legacy;
+	good = input.path && idl_unit_compile(&unit, &input, pstate) && translate(&unit, config);
 	idl_unit_fini(&unit);
 	if (good)
 		return IDL_RETCODE_OK;

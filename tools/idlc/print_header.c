@@ -107,13 +107,13 @@ static void print_union(FILE *out, const struct idl_type_node *n)
 	fputs("\t} _u;\n};\n", out);
 }
 
-static void print_enum(FILE *out, const idl_enum_t *node)
+static void print_enum(FILE *out, const struct idl_types *t, const idl_enum_t *node)
 {
 	const idl_enumerator_t *e;
 
 	fprintf(out, "\nenum %s {\n", idl_c_name(node));
 	IDL_FOREACH(e, node->enumerators)
-	fprintf(out, "\t%s = %" PRIu32 ",\n", idl_c_name(e), e->value.value);
+	fprintf(out, "\t%s = %" PRId32 ",\n", idl_c_label(t, e), (int32_t)e->value.value);
 	fputs("};\n", out);
 }
 
@@ -185,11 +185,11 @@ static void print_literal(FILE *out, const idl_literal_t *literal)
 	}
 }
 
-static void print_const(FILE *out, const idl_const_t *node)
+static void print_const(FILE *out, const struct idl_types *t, const idl_const_t *node)
 {
 	fprintf(out, "\n#define %s ", idl_c_name(node));
 	if (idl_is_enumerator(node->const_expr))
-		fputs(idl_c_name(node->const_expr), out);
+		fputs(idl_c_label(t, node->const_expr), out);
 	else
 		print_literal(out, node->const_expr);
 	fputc('\n', out);
@@ -208,13 +208,13 @@ static void print_definitions(FILE *out, struct idl_types *t, const void *list)
 		else if (!idl_in_main_file(t, node))
 			continue;
 		else if (idl_is_const(node))
-			print_const(out, (const idl_const_t *)node);
+			print_const(out, t, (const idl_const_t *)node);
 		else if (n && n->type.kind == APUS_KIND_STRUCT)
 			print_struct(out, n);
 		else if (n && n->type.kind == APUS_KIND_UNION)
 			print_union(out, n);
 		else if (n && n->type.kind == APUS_KIND_ENUM)
-			print_enum(out, (const idl_enum_t *)node);
+			print_enum(out, t, (const idl_enum_t *)node);
 		else if (n && n->type.kind == APUS_KIND_BITMASK)
 			print_bitmask(out, (const idl_bitmask_t *)node, n);
 	}

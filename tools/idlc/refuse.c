@@ -74,7 +74,7 @@ bool idl_annotations_known(struct idl_types *types, const void *node)
 					    "@%s is not enforced", name);
 			continue;
 		}
-		idl_refuse(types, node, idl_printf("@%s not supported", name));
+		idl_refuse(types, node, idl_printf("@%s not supported: remove it", name));
 		return false;
 	}
 	return true;

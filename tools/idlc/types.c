@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Building descriptors: see types.h. A declared type is built when it is first met, its own parts
- * before it, so the list is in dependency order and recursion shows as a type met while building.
+ * before it, so the list is in dependency order. The outline has left out recursive types.
  */
 #include "tools/idlc/types.h"
 #include "tools/idlc/names.h"
 #include "tools/idlc/refuse.h"
 #include "tools/idlc/source/outline.h"
+#include <math.h>
 #include <string.h>
 
 /* apus_type_check() allows 16 levels below the topic type. */
@@ -263,14 +264,16 @@ static struct idl_type_node *build_enum(struct idl_types *t, const idl_enum_t *n
 	labels = idl_zalloc(idl_degree(node->enumerators) * sizeof(*labels));
 	IDL_FOREACH(e, node->enumerators)
 	{
-		if ((uint64_t)e->value.value >> (bits - 1)) {
+		const int32_t value = (int32_t)e->value.value;
+
+		if ((value < 0 ? ~value : value) >> (bits - 1)) {
 			idl_refuse(t, e, "value does not fit the enum's bit_bound as signed");
 			return NULL;
 		}
 		if (e == node->default_enumerator)
 			n->type.default_label = i;
 		labels[i].name = idl_identifier(e);
-		labels[i++].value = (int32_t)e->value.value;
+		labels[i++].value = value;
 	}
 	n->type.bit_bound = bits == 32 ? 0 : (uint8_t)bits;
 	n->type.labels = labels;
@@ -340,13 +343,12 @@ static bool is_key_kind(const struct apus_type *type)
 
 /* The image of a default string: the characters themselves, or a pointer to them. */
 static const void *default_string(struct idl_types *t, const struct apus_type *type,
-				  const idl_literal_t *literal)
+				  const char *text, const void *where)
 {
-	const char *text = literal->value.str;
 	char **held, *image;
 
-	if (idl_type(literal) != IDL_STRING || (type->bound && strlen(text) > type->bound)) {
-		idl_refuse(t, literal, "@default does not fit the string");
+	if (!text || (type->bound && strlen(text) > type->bound)) {
+		idl_refuse(t, where, "@default does not fit the string");
 		return NULL;
 	}
 	if (type->bound) {
@@ -359,22 +361,48 @@ static const void *default_string(struct idl_types *t, const struct apus_type *t
 	return held;
 }
 
+static bool can_hold(const struct apus_type *type, const struct idl_value *value)
+{
+	if (type->kind == APUS_KIND_FLOAT32 || type->kind == APUS_KIND_FLOAT64)
+		return value->kind == IDL_REAL_VALUE &&
+		       (type->kind == APUS_KIND_FLOAT64 || isfinite((float)value->real));
+	if (value->kind != IDL_INTEGER_VALUE)
+		return false;
+	switch (type->kind) {
+	case APUS_KIND_BOOL: return value->integer >> 1 == 0;
+	case APUS_KIND_CHAR: return value->integer >> 8 == 0;
+	case APUS_KIND_BITMASK: return value->integer >> type->bit_bound == 0;
+	case APUS_KIND_ENUM:
+		for (uint32_t i = 0; i < type->label_count; i++)
+			if (type->labels[i].value == value->integer)
+				return true;
+		return false;
+	default: return type->kind < APUS_KIND_ENUM; /* the outline has checked the range */
+	}
+}
+
 /* The image of a default value, as wide as the type. */
 static const void *default_image(struct idl_types *t, const struct apus_type *type,
-				 const idl_literal_t *literal)
+				 const struct idl_value *value, const void *where)
 {
-	void *image;
+	void *image = idl_zalloc(sizeof(uint64_t));
 
 	if (type->kind == APUS_KIND_STRING)
-		return default_string(t, type, literal);
-	if (type->kind > APUS_KIND_FLOAT64) {
-		idl_refuse(t, literal,
-			   "@default is supported for primitive types and strings only");
-		return NULL;
-	}
-	image = idl_zalloc(8);
-	memcpy(image, &literal->value, type->size_bytes);
+		return default_string(t, type, value->text, where);
+	if (!can_hold(type, value))
+		idl_refuse(t, where, "@default does not fit its type");
+	else if (type->kind == APUS_KIND_FLOAT32)
+		*(float *)image = (float)value->real;
+	else if (type->kind == APUS_KIND_FLOAT64)
+		*(double *)image = value->real;
+	else
+		*(uint64_t *)image = (uint64_t)value->integer; /* little-endian */
 	return image;
+}
+
+static const struct idl_item *item_of(const struct idl_types *t, const void *node)
+{
+	return idl_outline_find(t->outline, NULL, idl_printf("::%s", idl_scoped_text(node, "::")));
 }
 
 static bool build_member(struct idl_types *t, const idl_member_t *member,
@@ -382,6 +410,9 @@ static bool build_member(struct idl_types *t, const idl_member_t *member,
 			 struct apus_member *out)
 {
 	struct idl_type_node *type = build_array(t, declarator, spec);
+	const struct idl_field *field =
+		idl_outline_field(item_of(t, idl_parent(member)), idl_identifier(declarator));
+	const bool has_default = field && field->default_value.kind != IDL_NO_VALUE;
 
 	if (!type)
 		return false;
@@ -398,11 +429,11 @@ static bool build_member(struct idl_types *t, const idl_member_t *member,
 		idl_refuse(t, declarator, "type of a key member not supported");
 		return false;
 	}
-	if (member->value.annotation && apus_type_is_wstring(out->type))
+	if (has_default && apus_type_is_wstring(out->type))
 		idl_warning(t->pstate, IDL_WARN_GENERIC, idl_location(declarator),
 			    "@default of a wstring is not applied");
-	else if (member->value.annotation && !out->optional)
-		out->default_value = default_image(t, out->type, member->value.value);
+	else if (has_default && !out->optional)
+		out->default_value = default_image(t, out->type, &field->default_value, declarator);
 	return !t->problem;
 }
 
@@ -504,22 +535,17 @@ static struct idl_type_node *build_struct(struct idl_types *t, const idl_struct_
 
 	if (!limits_kept(t, node, n, count))
 		return NULL;
-	if (node->keylist) {
-		idl_refuse(t, node, "#pragma keylist not supported, mark members with @key");
-		return NULL;
-	}
-	n->building = true;
 	remember(t, n);
 	members = idl_zalloc(count * sizeof(*members));
 	n->type.members = members;
 	n->type.extensibility = (uint8_t)node->extensibility.value;
+	n->type.bit_bound = item_of(t, node) ? item_of(t, node)->only_xcdr : 0;
 	n->topic = !node->nested.value;
 	if (!build_members(t, node, n, members, &end) || !limits_kept(t, node, n, count))
 		return NULL;
 	if (count == 0) /* C needs a member, so the header gives it one of a byte */
 		end = n->type.align_bytes = 1;
 	n->type.size_bytes = round_up((uint32_t)end, n->type.align_bytes);
-	n->building = false;
 	if (apus_type_check(&n->type)) {
 		idl_refuse(t, node, "not a type Apus can handle");
 		return NULL;
@@ -541,6 +567,9 @@ static bool build_labels(struct idl_types *t, const idl_case_t *node, struct apu
 	{
 		if (idl_mask(label) == IDL_DEFAULT_CASE_LABEL)
 			m->is_default = true;
+		else if (idl_is_enumerator(label->const_expr))
+			values[m->case_count++] =
+				(int32_t)((const idl_enumerator_t *)label->const_expr)->value.value;
 		else
 			values[m->case_count++] = idl_case_label_intvalue(label);
 	}
@@ -607,7 +636,6 @@ static struct idl_type_node *build_union(struct idl_types *t, const idl_union_t 
 				   : "mutable unions not supported");
 		return NULL;
 	}
-	n->building = true;
 	remember(t, n);
 	discriminator = build_spec(t, node->switch_type_spec->type_spec, node);
 	if (!discriminator)
@@ -625,7 +653,6 @@ static struct idl_type_node *build_union(struct idl_types *t, const idl_union_t 
 	}
 	if (!place_cases(t, n, members) || !limits_kept(t, node, n, count))
 		return NULL;
-	n->building = false;
 	return append(t, n);
 }
 
@@ -650,12 +677,8 @@ static struct idl_type_node *build_declared(struct idl_types *t, const void *nod
 		t->problem = n->problem;
 		return NULL;
 	}
-	if (n) {
-		if (!n->building)
-			return n;
-		idl_refuse(t, node, "recursive types not supported");
-		return NULL;
-	}
+	if (n)
+		return n;
 	if (!idl_annotations_known(t, node))
 		return remember_problem(t, node);
 	n = idl_is_struct(node)  ? build_struct(t, node)
@@ -672,12 +695,6 @@ static struct idl_type_node *build_declared(struct idl_types *t, const void *nod
 /* A type as a member or element names it. where: the declaration to report errors at. */
 static struct idl_type_node *build_spec(struct idl_types *t, const void *spec, const void *where)
 {
-	if (idl_is_forward(spec))
-		spec = ((const idl_forward_t *)spec)->type_spec;
-	if (!spec) {
-		idl_refuse(t, where, "type is declared but not defined");
-		return NULL;
-	}
 	if (idl_is_declarator(spec)) /* the name a typedef gives */
 		return build_array(t, spec, build_spec(t, idl_type_spec(spec), where));
 	if (idl_is_struct(spec) || idl_is_union(spec) || idl_is_enum(spec) || idl_is_bitmask(spec))
@@ -698,16 +715,26 @@ static void build_definitions(struct idl_types *t, const void *list)
 	{
 		if (idl_is_module(node))
 			build_definitions(t, ((const idl_module_t *)node)->definitions);
-		else if (!idl_is_forward(node) && idl_is_constr_type(node))
+		else if (idl_is_constr_type(node))
 			build_declared(t, node);
 		t->problem = NULL;
 	}
 }
 
-void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate, const char *main_file)
+void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate,
+		     const struct idl_outline *outline, const char *main_file)
 {
-	*types = (struct idl_types){.pstate = pstate, .main_file = main_file};
+	*types = (struct idl_types){.pstate = pstate, .outline = outline, .main_file = main_file};
+	idl_restore_names(types, pstate->root);
 	build_definitions(types, pstate->root);
+}
+
+const struct apus_type *idl_types_of_spec(struct idl_types *types, const void *spec)
+{
+	const struct idl_type_node *n = build_spec(types, spec, spec);
+
+	types->problem = NULL;
+	return n ? &n->type : NULL;
 }
 
 const struct idl_type_node *idl_types_of_node(const struct idl_types *types, const void *node)

@@ -9,6 +9,8 @@
 #ifndef APUS_IDLC_TYPES_H
 #define APUS_IDLC_TYPES_H
 
+#include "tools/idlc/source/outline.h"
+
 #include <apus/type.h>
 #include <idl/processor.h>
 
@@ -27,7 +29,6 @@ struct idl_type_node {
 	uint32_t weight;     /* members below, counted at each place where they stand */
 	bool foreign;        /* declared in an included file */
 	bool predefined;     /* one of libapus's own descriptors */
-	bool building;       /* its members are being visited: meeting it again is recursion */
 	bool topic;          /* not @nested: carries type information */
 	bool wide;           /* it holds a wstring */
 	const char *problem; /* why it has no descriptor; such a type is in `declared` only */
@@ -39,6 +40,9 @@ struct idl_type_node {
 /** All types of one translation unit. */
 struct idl_types {
 	const idl_pstate_t *pstate;
+	const struct idl_outline *outline;
+	struct idl_shared_label *shared_labels;
+	bool qualifies_labels; /* treat every label as shared */
 	struct idl_type_node *first, *last;
 	struct idl_type_node *declared;
 	uint32_t anonymous_count;
@@ -59,7 +63,11 @@ static inline bool idl_has_identity(const struct idl_type_node *n)
 }
 
 /** Builds descriptors for everything that is declared, in included files too. */
-void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate, const char *main_file);
+void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate,
+		     const struct idl_outline *outline, const char *main_file);
+
+/** Builds the type that a typedef or constant names; NULL if Apus does not support it. */
+const struct apus_type *idl_types_of_spec(struct idl_types *types, const void *spec);
 
 /** The built type of a declaration; NULL if it is none. */
 const struct idl_type_node *idl_types_of_node(const struct idl_types *types, const void *node);
@@ -67,8 +75,17 @@ const struct idl_type_node *idl_types_of_node(const struct idl_types *types, con
 /** C identifier of a declaration: the names of its modules and its own, joined by "_". */
 const char *idl_c_name(const void *node);
 
-/** C identifier of a member: its own name, with "_" behind where C or C++ reserve that. */
-const char *idl_c_identifier(const char *name);
+/** A declaration's name behind those of its modules. */
+char *idl_scoped_text(const void *node, const char *separator);
+
+/** True if an earlier declaration in its module has the name of this enumerator or flag. */
+bool idl_is_shared_label(const struct idl_types *types, const void *label);
+
+/** C identifier of an enumerator. That of a shared one includes the name of its enum. */
+const char *idl_c_label(const struct idl_types *types, const void *label);
+
+/** Undoes IDL_MARK in a list of definitions. */
+void idl_restore_names(struct idl_types *types, void *list);
 
 /** True if a declaration is in the file being compiled, not in an included one. */
 bool idl_in_main_file(const struct idl_types *types, const void *node);

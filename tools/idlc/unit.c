@@ -16,9 +16,20 @@
 	(IDL_FLAG_EXTENDED_DATA_TYPES | IDL_FLAG_ANONYMOUS_TYPES | IDL_FLAG_ANNOTATIONS | \
 	 IDL_FLAG_CASE_SENSITIVE)
 
-static void configure(idl_pstate_t *pstate, const idl_pstate_t *settings)
+int idl_default_extensibility(const struct idl_input *input)
 {
-	pstate->config.default_extensibility = IDL_FINAL;
+	static const char *const names[] = {
+		[IDL_FINAL] = "final", [IDL_APPENDABLE] = "appendable", [IDL_MUTABLE] = "mutable"};
+
+	for (int i = IDL_FINAL; i <= IDL_MUTABLE; i++)
+		if (!input->extensibility || strcmp(input->extensibility, names[i]) == 0)
+			return i;
+	return -1;
+}
+
+static void configure(idl_pstate_t *pstate, const struct idl_input *input, const idl_pstate_t *settings)
+{
+	pstate->config.default_extensibility = idl_default_extensibility(input);
 	if (!settings)
 		return;
 	pstate->config = settings->config;
@@ -37,19 +48,21 @@ bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 	*unit = (struct idl_unit){0};
 	if (!idl_preprocess(input, &tokens, &unit->includes))
 		return false;
-	idl_outline_build(&unit->outline, &tokens);
+	if (!idl_outline_build(&unit->outline, &tokens, input->legacy))
+		return false;
 	text = idl_outline_text(&unit->outline, NULL);
 	if (!text || idl_create_pstate(FLAGS, NULL, &unit->pstate) != IDL_RETCODE_OK)
 		return false;
-	configure(unit->pstate, settings);
+	configure(unit->pstate, input, settings);
 	if (idl_parse_string(unit->pstate, idl_printf(OPENING_MARKER "%s", text)) != IDL_RETCODE_OK)
 		return false;
-	idl_types_build(&unit->types, unit->pstate, input->path);
+	idl_types_build(&unit->types, unit->pstate, &unit->outline, input->path);
 	return true;
 }
 
 void idl_unit_fini(struct idl_unit *unit)
 {
+	idl_outline_fini(&unit->outline);
 	idl_free_all();
 	if (unit->pstate)
 		idl_delete_pstate(unit->pstate);

@@ -22,6 +22,9 @@ struct idl_unit {
 bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 		      const idl_pstate_t *settings);
 
+/** The front end's number for `input->extensibility`; -1 if there is no such word. */
+int idl_default_extensibility(const struct idl_input *input);
+
 /** Frees the unit, and everything else that idl_zalloc() gave. */
 void idl_unit_fini(struct idl_unit *unit);
 

@@ -167,7 +167,7 @@ const struct apus_type *catalog_from_ros(struct catalog *c, const char *name, co
 /* Writes the length of the TypeInformation, the TypeInformation and the TypeMapping to `out`. */
 static bool compile_to(int out, const struct catalog *c, const char *path, const char *name)
 {
-	struct idl_input input = {path, c->include_dirs.items, c->include_dirs.count};
+	struct idl_input input = idl_input_of(path, &c->idl_options);
 	char error[256];
 	const struct apus_type *t;
 

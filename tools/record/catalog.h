@@ -9,11 +9,12 @@
 
 #include <apus/raw.h>
 
-#include "tools/common/options.h"
+#include "tools/idlc/options.h"
 
 /** Zero-initialise. */
 struct catalog {
-	struct option_list idl_files, include_dirs; /**< --idl and -I */
+	struct option_list idl_files; /**< --idl */
+	struct idl_options idl_options;
 	struct option_list msg_directories;         /**< --msg-path */
 	struct catalog_entry *entries;
 	size_t schema_bytes; /**< memory that the types of untrusted schemas take */
@@ -24,8 +25,7 @@ struct catalog {
 #define CATALOG_OPTIONS(type)                                                                      \
 	OPTION_ROW("idl", "FILE", "declares types that their writers do not provide", OPTION_LIST, \
 		   0, offsetof(type, catalog.idl_files), 0, 0),                                    \
-		OPTION_ROW("include", "DIR", "look here for the files that an IDL file includes",  \
-			   OPTION_LIST, 'I', offsetof(type, catalog.include_dirs), 0, 0)
+		IDL_OPTIONS(offsetof(type, catalog.idl_options))
 
 /** The row of --msg-path, likewise. */
 #define CATALOG_ROS_OPTION(type)                                                               \

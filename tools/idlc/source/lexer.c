@@ -5,8 +5,10 @@
 #include "tools/idlc/names.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Bounds memory (choice: 50 times what the largest public data model has with all its includes). */
 #define TOKENS_MAX (UINT32_C(1) << 21)
@@ -24,6 +26,33 @@ bool idl_token_in(const struct idl_lexeme *token, const char *const *words)
 	return *words != NULL;
 }
 
+bool idl_is_among(const char *word, const char *const *words)
+{
+	while (*words && strcasecmp(word, *words) != 0)
+		words++;
+	return *words != NULL;
+}
+
+void idl_replace_tokens(struct idl_lexeme *first, struct idl_lexeme *end, const char *text)
+{
+	for (struct idl_lexeme *t = first; t < end; t++) {
+		t->text = t == first ? text : "";
+		t->symbol = NULL;
+	}
+	first->glued = end->glued = false;
+}
+
+void idl_warn(const struct idl_lexeme *token, const char *format, ...)
+{
+	va_list arguments;
+
+	fprintf(stderr, "%s:%u: warning: ", token->file, token->line);
+	va_start(arguments, format);
+	vfprintf(stderr, format, arguments);
+	va_end(arguments);
+	fputc('\n', stderr);
+}
+
 const char *idl_skip_literal(const char *text)
 {
 	const char quote = *text++;
@@ -33,7 +62,7 @@ const char *idl_skip_literal(const char *text)
 	return text + (*text == quote);
 }
 
-static size_t comment_bytes(const char *text)
+size_t idl_comment_bytes(const char *text)
 {
 	const char *end;
 
@@ -48,7 +77,7 @@ static size_t comment_bytes(const char *text)
 void idl_blank_comments(char *text)
 {
 	while (*text) {
-		size_t bytes = comment_bytes(text);
+		size_t bytes = idl_comment_bytes(text);
 
 		if (bytes == 0 && text[0] == '/' && text[1] == '*')
 			return; /* the preprocessor reports that it has no end */

@@ -12,6 +12,7 @@
 #include "tools/idlc/source/preprocess.h"
 
 #include "tools/idlc/names.h"
+#include "tools/idlc/source/comments.h"
 #include "tools/idlc/source/idlc.h"
 
 #include <errno.h>
@@ -140,21 +141,7 @@ static void copy_lines(struct stage *s, const struct copy *c, char *text, FILE *
 	}
 }
 
-/* Other compilers take this comment for a key. Without a word the type would silently have none. */
-static void warn_of_key_comment(const char *path, const char *text)
-{
-	const char *comment = strcasestr(text, "//@key");
-	uint32_t line = 1;
-
-	if (!comment)
-		return;
-	for (; text < comment; text++)
-		line += *text == '\n';
-	fprintf(stderr, "%s:%u: warning: //@key is a comment; write @key before the member\n", path,
-		line);
-}
-
-static char *read_source(const char *path)
+static char *read_source(const char *path, bool legacy)
 {
 	static const char byte_order_mark[] = "\xef\xbb\xbf";
 	size_t bytes;
@@ -172,14 +159,15 @@ static char *read_source(const char *path)
 		text += strlen(byte_order_mark);
 	for (char *at = text; (at = strchr(at, '\r')); at++)
 		*at = at[1] == '\n' ? '\r' : '\n';
-	warn_of_key_comment(path, text);
+	if (!legacy)
+		idl_expose_comments(path, text);
 	idl_blank_comments(text);
 	return text;
 }
 
 static bool write_copy(struct stage *s, const struct copy *c)
 {
-	char *text = read_source(c->path), *copied = NULL;
+	char *text = read_source(c->path, s->input->legacy), *copied = NULL;
 	size_t bytes;
 	FILE *out = text ? open_memstream(&copied, &bytes) : NULL;
 	bool good;
