@@ -3,7 +3,8 @@
  * The C++17 interface of Apus: inline wrappers of the C API. docs/guides/cpp.md is its guide.
  *
  * Each member has the thread rule and the error codes of the C call that it wraps. Members that
- * are noexcept do not allocate either. A moved-from object can only be assigned to or destroyed.
+ * are noexcept do not allocate either, except to grow a value of `apus-idlc --cpp` or the room for
+ * converting one. A moved-from object can only be assigned to or destroyed.
  */
 #ifndef APUS_APUS_HPP
 #define APUS_APUS_HPP

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# apus_add_types(<target> FILES <file>... [INCLUDE_DIRS <directory>...] [OPTIONS <idlc option>...])
+# apus_add_types(<target> [CPP] FILES <file>... [INCLUDE_DIRS <directory>...] [OPTIONS <idlc option>...])
 #
 # Generates the C types of IDL files and compiles them into a target of the current directory. The
 # target and its users include "X.h" for X.idl. A file is generated again when a file that it
 # includes changes. List an included file under FILES too if it declares types.
+# CPP also generates "X.hpp", with C++ types that own their data.
 #
 # A file may also be a .msg, .srv or .action file of ROS 2. The types that it uses come with it, from
 # INCLUDE_DIRS or AMENT_PREFIX_PATH. The header of PKG/msg/X.msg is "PKG/msg/X.h", or "X.h" for short.
@@ -26,14 +27,16 @@ endif()
 cmake_policy(PUSH)
 cmake_policy(VERSION 3.20)
 function(_apus_add_types target)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FILES;INCLUDE_DIRS;OPTIONS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "CPP" "" "FILES;INCLUDE_DIRS;OPTIONS")
   if(NOT TARGET "${target}" OR NOT arg_FILES OR arg_UNPARSED_ARGUMENTS)
-    message(FATAL_ERROR "usage: apus_add_types(<target> FILES <file>... [INCLUDE_DIRS ...] [OPTIONS ...])")
+    message(FATAL_ERROR "usage: apus_add_types(<target> [CPP] FILES <file>... [INCLUDE_DIRS ...] [OPTIONS ...])")
   endif()
   get_property(compiler GLOBAL PROPERTY APUS_IDLC)
   if(NOT EXISTS "${compiler}")
-    message(FATAL_ERROR "apus_add_types: Apus was built without its IDL compiler. "
-                        "Install cyclonedds-dev and cyclonedds-tools, and build Apus again.")
+    message(FATAL_ERROR "apus_add_types: ${compiler} is missing. Install Apus again.")
+  endif()
+  if(arg_CPP)
+    list(APPEND arg_OPTIONS --cpp)
   endif()
   # The generated tree mirrors the absolute paths, so relative includes hold there too.
   set(mirror "${CMAKE_CURRENT_BINARY_DIR}/apus_types/${target}")
@@ -47,12 +50,16 @@ function(_apus_add_types target)
     get_filename_component(directory "${file}" DIRECTORY)
     get_filename_component(name "${file}" NAME_WLE)
     set(stem "${mirror}${directory}/${name}")
-    add_custom_command(OUTPUT "${stem}.c" "${stem}.h"
+    set(outputs "${stem}.c" "${stem}.h")
+    if("--cpp" IN_LIST arg_OPTIONS)
+      list(APPEND outputs "${stem}.hpp")
+    endif()
+    add_custom_command(OUTPUT ${outputs}
       COMMAND "${CMAKE_COMMAND}" -E make_directory "${mirror}${directory}"
       COMMAND "${compiler}" ${arg_OPTIONS} --output "${stem}.c" --depfile "${stem}.d" "${file}"
       DEPENDS "${file}" "${compiler}" DEPFILE "${stem}.d"
       COMMENT "Generating the types of ${name}" VERBATIM)
-    target_sources(${target} PRIVATE "${stem}.c" "${stem}.h")
+    target_sources(${target} PRIVATE ${outputs})
     target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${mirror}${directory}>")
     if(file MATCHES "\\.(msg|srv|action)$")
       string(REGEX REPLACE "/${CMAKE_MATCH_1}/[^/]+$" "/${CMAKE_MATCH_1}" folder "${directory}")

@@ -37,7 +37,7 @@ if not meson.is_cross_build()
   manual_pages = custom_target('manual-pages', output: ['man1', 'man3', 'man5', 'man7'],
     command: [find_program('manual/generate.py'), '--version', meson.project_version(), '--output', '@OUTDIR@',
               '--guide', files('../../docs/start/calls.md'),
-              '--include', meson.project_source_root() / 'include', apus, shape_main, have_idl ? apus_idlc : []],
+              '--include', meson.project_source_root() / 'include', apus, shape_main, apus_idlc],
     depends: libapus, depend_files: files('manual/calls.py', 'manual/commands.py', 'manual/overview.py', 'manual/roff.py'),
     install: true, install_dir: [get_option('mandir'), get_option('mandir'), get_option('mandir'), get_option('mandir')])
 endif

@@ -290,6 +290,8 @@ static void write_ros_file(const struct job *job, const struct apus_ros_types *t
 		quit(3, path, strerror(errno));
 	if (job->python)
 		print_ros_python(out, types);
+	else if (strcmp(extension, "hpp") == 0)
+		msg_print_cpp(out, types);
 	else if (*extension == 'h')
 		msg_print_header(out, types);
 	else
@@ -328,6 +330,8 @@ static int generate_ros(struct job *job, const struct ros_kind *kind)
 	}
 	if (job->package_folders)
 		enter_package_folders(job, name);
+	if (job->cpp)
+		write_ros_file(job, types, strrchr(name, '/') + 1, "hpp");
 	if (!job->python)
 		write_ros_file(job, types, strrchr(name, '/') + 1, "h");
 	write_ros_file(job, types, strrchr(name, '/') + 1, job->python ? "py" : "c");

@@ -7,3 +7,5 @@ apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', '../idlc/locate.c', '../i
 meson.override_find_program('apus-idlc', apus_idlc)
 apus_msg = generator(apus_idlc, output: ['@BASENAME@.c', '@BASENAME@.h'], depfile: '@BASENAME@.d',
   arguments: ['@EXTRA_ARGS@', '--output', '@OUTPUT0@', '--depfile', '@DEPFILE@', '@INPUT@'])
+apus_cpp = generator(apus_idlc, output: ['@BASENAME@.c', '@BASENAME@.h', '@BASENAME@.hpp'], depfile: '@BASENAME@.d',
+  arguments: ['--cpp', '@EXTRA_ARGS@', '--output', '@OUTPUT0@', '--depfile', '@DEPFILE@', '@INPUT@'])

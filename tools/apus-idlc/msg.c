@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Prints ROS types as C. Each output also holds the types that it uses. Structs have include guards
+ * Prints ROS types as C and C++. Each output also holds the types that it uses. Structs have include guards
  * and descriptors are weak symbols, so that one program can combine any outputs.
  */
 #include "tools/apus-idlc/msg.h"
 #include "tools/idlc/codec/codec.h"
+#include "tools/idlc/cpp/cpp.h"
+#include "tools/idlc/names.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -286,4 +288,35 @@ void msg_print_source(FILE *out, const struct apus_ros_types *types, const char 
 	fprintf(out, "#include \"%s.h\"\n", stem);
 	for (size_t i = 0; apus_ros_types_at(types, i); i++)
 		print_descriptor(out, apus_ros_types_at(types, i)->type);
+}
+
+static const char *ros_name_of(const struct apus_type *type)
+{
+	char *name = idl_zalloc(APUS_ROS_NAME_BYTES);
+
+	apus_ros_type_name(type->name, name);
+	return name;
+}
+
+void msg_print_cpp(FILE *out, const struct apus_ros_types *types)
+{
+	struct cpp_file file = {.out = out, .name_of = ros_name_of};
+	const struct apus_ros_definition *d;
+
+	fputs(BANNER "#include <apus/cpp/value.hpp>\n", out);
+	for (size_t i = 0; (d = apus_ros_types_at(types, i)); i++) {
+		const struct name name = struct_name(d->type);
+
+		fprintf(out, "\n#ifndef APUS_CPP_DEFINED_%s\n#define APUS_CPP_DEFINED_%s\n", name.text,
+			name.text);
+		cpp_begin_struct(&file, d->type);
+		for (uint32_t j = 0; j < d->constant_count; j++)
+			fprintf(out, "\tstatic inline %s;\n",
+				cpp_constant(&file, cpp_identifier(d->constants[j].name),
+					     d->constants[j].type, d->constants[j].value));
+		cpp_end_struct(&file, d->type);
+		cpp_print_mapping(&file, d->type, idl_printf("%s_type", name.text));
+		cpp_leave(&file);
+		fputs("#endif\n", out);
+	}
 }

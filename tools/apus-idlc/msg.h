@@ -12,4 +12,7 @@ void msg_print_header(FILE *out, const struct apus_ros_types *types);
 /** Prints their descriptors. `stem` is the header's name without ".h". */
 void msg_print_source(FILE *out, const struct apus_ros_types *types, const char *stem);
 
+/** Prints the C++ header, whose descriptors are in the C source. */
+void msg_print_cpp(FILE *out, const struct apus_ros_types *types);
+
 #endif

@@ -39,7 +39,7 @@ summary('IDL support', idl_state)
 have_idl = not idl_state.startswith('off')
 # The printers that need no Cyclone DDS. Never with sanitizers: idlc, which loads them, has none.
 idl_codec_lib = static_library('idl_codec', 'codec/decode.c', 'codec/encode.c', 'codec/function.c', 'codec/key.c',
-  'codec/structure.c', 'print_python.c',
+  'codec/structure.c', 'cpp/declarations.c', 'cpp/spelling.c', 'print_python.c',
   files('../../wire/cdr/cdr.c', '../../wire/cdr/plain.c', '../../wire/cdr/program.c',
   '../../wire/cdr/type.c',
   '../../wire/cdr/type_check.c'), include_directories: root, implicit_include_directories: false, pic: true,
@@ -56,7 +56,7 @@ idl_types_sources = files('names.c', 'refuse.c', 'tree.c', 'types.c', 'unit.c', 
   'source/pragmas.c', 'source/preprocess.c', 'source/symbols.c', 'source/text.c', 'source/values.c')
 idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', 'locate.c', idl_types_sources, c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false, dependencies: idl_headers)
-idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'print_header.c',
+idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'cpp_header.c', 'print_header.c',
   'print_source.c', 'python_module.c', idl_types_sources, link_with: idl_codec_lib, c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false,
   override_options: ['b_sanitize=none'], dependencies: [idl_front, dependency('dl')], install: true,

@@ -134,6 +134,19 @@ static bool is_usable_helper(const struct idl_unit *unit)
 	return usable > 0;
 }
 
+static bool write_header(struct idl_unit *unit, const char *name, bool is_cpp)
+{
+	FILE *out = fopen(name, "we");
+
+	if (!out) {
+		fprintf(stderr, "cannot write %s\n", name);
+		return false;
+	}
+	(is_cpp ? idl_print_cpp : idl_print_header)(out, &unit->types, unit->includes,
+						    guard_of(unit, name));
+	return finish(out, name, true);
+}
+
 static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *config)
 {
 	const char *header = output_name(config, "h"),
@@ -148,14 +161,11 @@ static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *co
 		return finish(out, source, idl_print_python(out, &unit->types, config));
 	if (!finish(out, source, idl_print_source(out, &unit->types, base_name(header), config)))
 		return false;
-	out = fopen(header, "we");
-	if (!out) {
-		fprintf(stderr, "cannot write %s\n", header);
-		unlink(source);
-		return false;
-	}
-	idl_print_header(out, &unit->types, unit->includes, guard_of(unit, header));
-	return finish(out, header, true);
+	if (write_header(unit, header, false) &&
+	    (!wants_cpp || write_header(unit, idl_printf("%spp", header), true)))
+		return true;
+	unlink(source);
+	return false;
 }
 
 static bool translate(struct idl_unit *unit, const idlc_generator_config_t *config)

@@ -12,6 +12,13 @@
 void idl_print_header(FILE *out, struct idl_types *types, const struct idl_include *includes,
 		      const char *guard);
 
+/** Writes the C++ header likewise. It builds more types, so call it last. */
+void idl_print_cpp(FILE *out, struct idl_types *types, const struct idl_include *includes,
+		   const char *guard);
+
+/** Writes the #include of the header that is generated from the IDL file `path`. */
+void idl_print_include(FILE *out, const char *path, const char *extension);
+
 /**
  * Writes the source file. header: name to include.
  * Returns false if the type information of some type cannot be had.

@@ -222,12 +222,12 @@ static void print_definitions(FILE *out, struct idl_types *t, const void *list)
 
 /* "dir/shape.idl" becomes "dir/shape.h". A build that puts all headers into one directory has only
  * "shape.h". */
-static void print_include(FILE *out, const char *path)
+void idl_print_include(FILE *out, const char *path, const char *extension)
 {
 	const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
 	const char *dot = strrchr(base, '.');
 	const char *header =
-		idl_printf("%.*s.h", (int)(dot ? (size_t)(dot - path) : strlen(path)), path);
+		idl_printf("%.*s.%s", (int)(dot ? (size_t)(dot - path) : strlen(path)), path, extension);
 	const char *flat = header + (base - path);
 
 	if (slash)
@@ -260,7 +260,7 @@ void idl_print_header(FILE *out, struct idl_types *types, const struct idl_inclu
 		"#ifndef %s\n#define %s\n\n#include <apus/type.h>\n",
 		guard, guard);
 	for (; includes; includes = includes->next)
-		print_include(out, includes->name);
+		idl_print_include(out, includes->name, "h");
 	fputs("\n#ifdef __cplusplus\nextern \"C\" {\n#endif\n", out);
 	print_definitions(out, types, types->pstate->root);
 	fputc('\n', out);

@@ -451,13 +451,22 @@ static bool count_weight(struct idl_types *t, struct idl_type_node *n,
 	return false;
 }
 
+static const idl_struct_t *base_of(const idl_struct_t *node)
+{
+	const void *base = node->inherit_spec ? node->inherit_spec->base : NULL;
+
+	while (base && idl_is_declarator(base))
+		base = idl_type_spec(base);
+	return base;
+}
+
 /* Number of members of a struct, those of its bases included. */
 static uint32_t count_members(const idl_struct_t *node)
 {
 	uint32_t count = 0;
 	const idl_member_t *member;
 
-	for (; node; node = node->inherit_spec ? node->inherit_spec->base : NULL)
+	for (; node; node = base_of(node))
 		IDL_FOREACH(member, node->members)
 	count += (uint32_t)idl_degree(member->declarators);
 	return count;
@@ -471,7 +480,7 @@ static bool build_members(struct idl_types *t, const idl_struct_t *node, struct 
 	const idl_member_t *member;
 	struct idl_type_node *spec;
 
-	if (node->inherit_spec && !build_members(t, node->inherit_spec->base, n, members, end))
+	if (base_of(node) && !build_members(t, base_of(node), n, members, end))
 		return false;
 	IDL_FOREACH(member, node->members)
 	{
@@ -535,6 +544,13 @@ static struct idl_type_node *build_struct(struct idl_types *t, const idl_struct_
 
 	if (!limits_kept(t, node, n, count))
 		return NULL;
+	if (base_of(node)) {
+		const struct idl_type_node *base = build_spec(t, base_of(node), node);
+
+		if (!base)
+			return NULL;
+		n->base = &base->type;
+	}
 	remember(t, n);
 	members = idl_zalloc(count * sizeof(*members));
 	n->type.members = members;

@@ -21,10 +21,35 @@ namespace detail
 
 template <class T> const T *image_of(const apus_reader *reader, const apus_sample &sample) noexcept
 {
-	const void *image = apus_sample_image(reader, &sample);
+	const void *image = is_converted<T> ? nullptr : apus_sample_image(reader, &sample);
 
 	return reinterpret_cast<uintptr_t>(image) % alignof(T) == 0 ? static_cast<const T *>(image)
 								    : nullptr;
+}
+
+template <class T> int decode(apus_reader *reader, const apus_sample &sample, T &value_out) noexcept
+{
+	return detail::into_value(value_out, [&](void *out) { return apus_sample_value(reader, &sample, out); });
+}
+
+/** As apus_take_next(). A C++ value is copied straight from the loan, and not through the arena. */
+template <class T>
+int take_next(apus_reader *reader, T &value_out, apus_sample_info &info_out, const apus_select *select) noexcept
+{
+	if constexpr (is_converted<T>) {
+		apus_sample sample;
+		const int count = apus_take(reader, &sample, 1, select);
+
+		if (count <= 0)
+			return count;
+		const int code = detail::decode(reader, sample, value_out);
+
+		info_out = sample.info;
+		apus_return(reader, &sample, 1);
+		return code < 0 ? code : 1;
+	} else {
+		return apus_take_next(reader, &value_out, &info_out, select);
+	}
 }
 
 } // namespace detail
@@ -33,6 +58,7 @@ template <class T> const T *image_of(const apus_reader *reader, const apus_sampl
  * One lent sample. Its value is used in place where the type allows that, and is otherwise decoded
  * on first use. Strings and sequences may lie in the reader's arena: they last until the reader
  * decodes its next value, so only one thread at a time may use the values of such a reader.
+ * A value of `apus-idlc --cpp` owns its strings and sequences, and lasts as long as this object.
  */
 template <class T> class Sample
 {
@@ -60,6 +86,8 @@ public:
 		value();
 		return Status(code_);
 	}
+	/** Decodes into a value of the caller, whose strings and vectors keep their capacity. */
+	Status get(T &value_out) const noexcept { return Status(detail::decode(reader_, sample_, value_out)); }
 	const apus_sample_info &info() const noexcept { return sample_.info; }
 	const apus_sample &native() const noexcept { return sample_; }
 
@@ -69,8 +97,10 @@ private:
 		if (!value_)
 			value_ = detail::image_of<T>(reader_, sample_);
 		if (!value_) {
-			code_ = apus_sample_value(reader_, &sample_, &decoded_);
-			value_ = &decoded_;
+			T &decoded = decoded_.emplace();
+
+			code_ = detail::decode(reader_, sample_, decoded);
+			value_ = &decoded;
 		}
 		return value_;
 	}
@@ -79,7 +109,7 @@ private:
 	const apus_sample &sample_;
 	mutable const T *value_ = nullptr;
 	mutable int code_ = 0;
-	mutable T decoded_;
+	mutable detail::Lazy<T> decoded_;
 };
 
 /** Up to `N` lent samples, as a range of Sample<T>. It returns them when it ends, which must be
@@ -205,13 +235,19 @@ public:
 	Status take_next(T &value_out, apus_sample_info &info_out,
 			 const apus_select *select = nullptr) const noexcept
 	{
-		const int count = apus_take_next(reader_, &value_out, &info_out, select);
+		const int count = detail::take_next(reader_, value_out, info_out, select);
 
 		return Status(count == 0 ? APUS_EAGAIN : count);
 	}
 	apus_instance lookup_instance(const T &key) const noexcept
 	{
-		return apus_reader_lookup_instance(reader_, &key);
+		apus_instance instance = APUS_INSTANCE_NONE;
+
+		detail::with_native(key, [&](const void *in) {
+			instance = apus_reader_lookup_instance(reader_, in);
+			return 0;
+		});
+		return instance;
 	}
 
 	Status wait(Duration timeout = forever) const noexcept

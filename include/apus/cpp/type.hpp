@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The tie between a struct and its descriptor. A generated header declares apus_type_of() for each
- * of its structs, and argument-dependent lookup finds it.
+ * of its structs, and argument-dependent lookup finds it. <apus/cpp/value.hpp> has it for C++ types.
  */
 #ifndef APUS_CPP_TYPE_HPP
 #define APUS_CPP_TYPE_HPP
 
+#include <apus/cpp/convert.hpp>
 #include <apus/type.h>
 
 #include <type_traits>

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Passes generated C++ values to C calls, and back. Applications call nothing in this file.
+ *
+ * The C struct for a write points into the value's strings and vectors wherever their elements have
+ * the C layout. A take assigns to the value's members, which keep their capacity. Types that have
+ * the C layout themselves, C structs among them, pass straight through.
+ */
+#ifndef APUS_CPP_CONVERT_HPP
+#define APUS_CPP_CONVERT_HPP
+
+#include <apus/cpp/value.hpp>
+
+#include <cstdlib>
+#include <cstring>
+#include <new>
+#include <utility>
+
+namespace apus::detail
+{
+
+template <class T> inline constexpr bool is_converted = !std::is_same_v<T, Native<T>>;
+
+/** Memory for one call: first the stack, then the heap. A thread keeps its largest block. */
+class Scratch
+{
+public:
+	Scratch() noexcept : next_(first_), left_bytes_(sizeof(first_)) {}
+	Scratch(const Scratch &) = delete;
+	Scratch &operator=(const Scratch &) = delete;
+	~Scratch()
+	{
+		if (blocks_)
+			release();
+	}
+
+	/** Returns NULL if there is no memory. */
+	template <class T> T *take(size_t count) noexcept
+	{
+		const size_t bytes = (count * sizeof(T) + 7) / 8 * 8;
+
+		if (bytes > left_bytes_ && !grow(bytes))
+			return nullptr;
+		left_bytes_ -= bytes;
+		return static_cast<T *>(static_cast<void *>(std::exchange(next_, next_ + bytes)));
+	}
+
+private:
+	struct Block {
+		Block *older;
+		size_t bytes;
+	};
+	/* It has no destructor, so a destructor that runs late in its thread can still write. */
+	struct Spare {
+		Block *block;
+		bool has_ended;
+	};
+	struct Reaper {
+		~Reaper()
+		{
+			std::free(spare_.block);
+			spare_ = {nullptr, true};
+		}
+	};
+
+	[[gnu::noinline]] bool grow(size_t bytes) noexcept
+	{
+		Block *block = std::exchange(spare_.block, nullptr);
+
+		if (!block || block->bytes < bytes) {
+			std::free(block);
+			/* The block has room for all that this call has needed so far. */
+			bytes = 2 * (bytes + (blocks_ ? blocks_->bytes : sizeof(first_)));
+			block = static_cast<Block *>(std::malloc(sizeof(Block) + bytes));
+			if (!block)
+				return false;
+			block->bytes = bytes;
+		}
+		block->older = std::exchange(blocks_, block);
+		next_ = reinterpret_cast<unsigned char *>(block + 1);
+		left_bytes_ = block->bytes;
+		return true;
+	}
+	[[gnu::noinline]] void release() noexcept
+	{
+		if (!spare_.has_ended) {
+			static thread_local const Reaper reaper;
+
+			std::free(spare_.block); /* from a call inside this one */
+			spare_.block = std::exchange(blocks_, blocks_->older);
+		}
+		while (blocks_)
+			std::free(std::exchange(blocks_, blocks_->older));
+	}
+
+	static inline thread_local Spare spare_;
+	unsigned char *next_;
+	size_t left_bytes_;
+	Block *blocks_ = nullptr;
+	alignas(8) unsigned char first_[4096];
+};
+
+/** Makes C structs of values. They are valid as long as the values and this object. */
+class ToNative
+{
+public:
+	/** 0, or why a value could not be converted. */
+	int code() const noexcept { return code_; }
+	template <class N> N *take(size_t count) noexcept
+	{
+		N *room = scratch_.take<N>(count);
+
+		if (!room)
+			code_ = APUS_ENOMEM;
+		return room;
+	}
+	template <class T, class N> const N *one(const T &value) noexcept
+	{
+		if constexpr (std::is_same_v<T, N>) {
+			return &value;
+		} else {
+			N *native = take<N>(1);
+
+			if (native)
+				(*this)(value, *native);
+			return native;
+		}
+	}
+
+	template <class T, class N> void operator()(const T &value, N &native) noexcept
+	{
+		if constexpr (std::is_same_v<T, N>)
+			native = value;
+		else
+			Mapping<T>::each(value, native, *this);
+	}
+	/* CDR has no NUL inside a string, and C would cut the string there. */
+	void operator()(const std::string &value, const char *&native) noexcept
+	{
+		native = value.c_str();
+		if (std::strlen(native) != value.size())
+			code_ = APUS_EENCODING;
+	}
+	/* A string that is too long loses its NUL, so the library refuses it with its own message. */
+	template <size_t bound>
+	void operator()(const std::string &value, Chars<bound> &native) noexcept
+	{
+		const char *text;
+		size_t bytes = (value.size() < bound ? value.size() : bound) + 1;
+
+		(*this)(value, text);
+		__asm__("" : "+r"(bytes)); /* with a known range, GCC would use the slow `rep movs` */
+		std::memcpy(native.text, text, bytes);
+	}
+	void operator()(const std::wstring &value, Elements<char16_t> &native) noexcept
+	{
+		char16_t *units = take<char16_t>(2 * value.size());
+		size_t count = 0;
+
+		for (size_t i = 0; units && i < value.size(); i++) {
+			auto point = std::char_traits<wchar_t>::to_int_type(value[i]);
+
+			if (point > 0x10ffff)
+				code_ = APUS_EENCODING;
+			if (point > 0xffff) {
+				units[count++] = static_cast<char16_t>(0xd7c0 + (point >> 10));
+				point = 0xdc00 | (point & 0x3ff);
+			}
+			units[count++] = static_cast<char16_t>(point);
+		}
+		native = {length_of(2 * count), 0, units};
+	}
+	template <class T, class N, size_t count>
+	void operator()(const std::array<T, count> &value, std::array<N, count> &native) noexcept
+	{
+		if constexpr (std::is_same_v<T, N>)
+			native = value;
+		else
+			for (size_t i = 0; i < count; i++)
+				(*this)(value[i], native[i]);
+	}
+	template <class T, class N>
+	void operator()(const std::vector<T> &value, Elements<N> &native) noexcept
+	{
+		if constexpr (std::is_same_v<T, N> && !std::is_same_v<T, bool>) {
+			native = {length_of(value.size()), 0, value.data()};
+		} else {
+			N *elements = take<N>(value.size());
+
+			for (size_t i = 0; elements && i < value.size(); i++)
+				(*this)(static_cast<const T &>(value[i]), elements[i]);
+			native = {length_of(value.size()), 0, elements};
+		}
+	}
+	template <class T, class N>
+	void operator()(const std::optional<T> &value, const N *&native) noexcept
+	{
+		native = nullptr;
+		if (value)
+			point(*value, native);
+	}
+	template <class T, class N>
+	void operator()(const std::shared_ptr<T> &value, const N *&native) noexcept
+	{
+		point(pointee(value), native);
+	}
+
+private:
+	template <class T, class N> void point(const T &value, const N *&native) noexcept
+	{
+		native = one<T, N>(value);
+	}
+	void point(const std::string &value, const char *&native) noexcept { (*this)(value, native); }
+	uint32_t length_of(size_t size) noexcept
+	{
+		if (size > INT32_MAX)
+			code_ = APUS_ELIMIT;
+		return static_cast<uint32_t>(size);
+	}
+
+	int code_ = 0;
+	Scratch scratch_;
+};
+
+/** Assigns C structs to values. A sample without data has null pointers in its other members. */
+class FromNative
+{
+public:
+	template <class T, class N> void operator()(T &value, const N &native) const
+	{
+		if constexpr (std::is_same_v<T, N>)
+			value = native;
+		else
+			Mapping<T>::each(value, native, *this);
+	}
+	void operator()(std::string &value, const char *native) const
+	{
+		value.clear();
+		if (native)
+			value.append(native, std::strlen(native));
+	}
+	template <size_t bound> void operator()(std::string &value, const Chars<bound> &native) const
+	{
+		(*this)(value, &native.text[0]);
+	}
+	void operator()(std::wstring &value, const Elements<char16_t> &native) const
+	{
+		value.clear();
+		for (size_t i = 0; i < native.length / 2; i++) {
+			const auto unit = static_cast<wchar_t>(native.data[i]);
+
+			if (unit >> 10 == 0x37 && i > 0 && value.back() >> 10 == 0x36)
+				value.back() = (value.back() - 0xd7c0) << 10 | (unit & 0x3ff);
+			else
+				value.push_back(unit);
+		}
+	}
+	template <class T, class N, size_t count>
+	void operator()(std::array<T, count> &value, const std::array<N, count> &native) const
+	{
+		if constexpr (std::is_same_v<T, N>)
+			value = native;
+		else
+			for (size_t i = 0; i < count; i++)
+				(*this)(value[i], native[i]);
+	}
+	template <class T, class N>
+	void operator()(std::vector<T> &value, const Elements<N> &native) const
+	{
+		if constexpr (std::is_same_v<T, N>) {
+			value.clear(); /* so that assign() makes one copy, not two */
+			value.assign(native.data, native.data + native.length);
+		} else {
+			value.resize(native.length);
+			for (size_t i = 0; i < native.length; i++)
+				(*this)(value[i], native.data[i]);
+		}
+	}
+	template <class T, class N> void operator()(std::optional<T> &value, const N *native) const
+	{
+		if (native)
+			follow(value ? *value : value.emplace(), native);
+		else
+			value.reset();
+	}
+	/* A copy of the value shares the member, and must not change. */
+	template <class T, class N> void operator()(std::shared_ptr<T> &value, const N *native) const
+	{
+		if (!native || value.use_count() != 1)
+			value = std::make_shared<T>();
+		if (native)
+			follow(*value, native);
+	}
+
+private:
+	template <class T, class N> void follow(T &value, const N *native) const
+	{
+		(*this)(value, *native);
+	}
+	void follow(std::string &value, const char *native) const { (*this)(value, native); }
+};
+
+/** Returns `call(the C struct of value)`, or `APUS_E…` if there is no such struct. */
+template <class T, class Call>
+auto with_native(const T &value, Call call) noexcept -> decltype(call(nullptr))
+{
+	if constexpr (is_converted<T>) {
+		ToNative convert;
+		const void *native = convert.one<T, Native<T>>(value);
+
+		return convert.code() ? convert.code() : call(native);
+	} else {
+		return call(&value);
+	}
+}
+
+/** The same for `call(structs, count)`, with the values before the first that has no C struct. */
+template <class T, class Call> int with_natives(const T *values, uint32_t count, Call call) noexcept
+{
+	if constexpr (is_converted<T>) {
+		ToNative convert;
+		Native<T> *natives = values ? convert.take<Native<T>>(count) : nullptr;
+		uint32_t done = 0;
+
+		for (; natives && done < count; done++) {
+			convert(values[done], natives[done]);
+			if (convert.code())
+				break;
+		}
+		return done == 0 && convert.code() ? convert.code() : call(natives, done);
+	} else {
+		return call(values, count);
+	}
+}
+
+/** Returns false if there is no memory. */
+template <class T> bool assign(T &value, const Native<T> &native) noexcept
+{
+#ifdef __cpp_exceptions
+	try {
+		FromNative()(value, native);
+	} catch (const std::bad_alloc &) {
+		return false;
+	}
+#else
+	FromNative()(value, native);
+#endif
+	return true;
+}
+
+/** Returns `call(room for a C struct)`, and unless that is negative assigns the struct to the value. */
+template <class T, class Call>
+auto into_value(T &value_out, Call call) noexcept -> decltype(call(nullptr))
+{
+	if constexpr (is_converted<T>) {
+		Scratch scratch;
+		Native<T> *native = scratch.take<Native<T>>(1);
+
+		if (!native)
+			return APUS_ENOMEM;
+		const auto result = call(native);
+
+		return result < 0 || detail::assign(value_out, *native) ? result : APUS_ENOMEM;
+	} else {
+		return call(&value_out);
+	}
+}
+
+/** Room for a value that costs nothing until emplace(). */
+template <class T> union Uninitialised {
+	Uninitialised() noexcept {} // NOLINT(modernize-use-equals-default): that would be deleted
+	T &emplace() noexcept { return value; }
+
+	T value;
+};
+template <class T>
+using Lazy = std::conditional_t<std::is_trivially_copyable_v<T> && !is_converted<T>,
+				Uninitialised<T>, std::optional<T>>;
+
+} // namespace apus::detail
+
+#endif
