@@ -55,6 +55,12 @@ struct apus_codec {
 #define APUS_CODEC_INLINE static inline
 #endif
 #define APUS_CODEC_SHARED static __attribute__((noinline, unused))
+/* The code of a large type is mostly calls and copies, which gain little from GCC's slower passes. */
+#if defined(__OPTIMIZE__) && __GNUC__ >= 12 && !defined(__clang__)
+#define APUS_CODEC_COMPACT static __attribute__((noinline, optimize("O1")))
+#else
+#define APUS_CODEC_COMPACT static __attribute__((noinline))
+#endif
 
 /** Returns `result` from the calling function unless the condition holds. */
 #define APUS_CODEC_CHECK(condition, result)            \
@@ -447,6 +453,22 @@ APUS_CODEC_SHARED ptrdiff_t apus_codec_skip_added(const uint8_t *body, size_t at
 	}
 	return (ptrdiff_t)at;
 }
+
+/* ---- in the library, so that the code of large types compiles quickly ---- */
+
+/** For generated code: aligns, and writes a bounded string or `count` unbounded ones that are adjacent
+ *  in memory. Returns the new position, APUS_ELIMIT or APUS_EENCODING. Any thread. */
+APUS_API ptrdiff_t apus_codec_put_strings(uint8_t *body, size_t at, size_t end,
+					  const uint8_t *first, size_t count, size_t bound);
+
+/** For generated code: reads such strings. Returns the new position, or declines. Any thread. */
+APUS_API ptrdiff_t apus_codec_get_strings(const uint8_t *body, size_t at, size_t end,
+					  uint8_t *first, size_t count, size_t bound,
+					  struct apus_codec_arena *arena);
+
+/** For generated code: reads a member header. A malformed one has the id APUS_CODEC_NO_MEMBER. Any thread. */
+APUS_API struct apus_codec_member apus_codec_shared_header(const uint8_t *body, size_t at,
+							   size_t end, int version);
 
 /* ---- keys: each function returns false if the key has no room ---- */
 

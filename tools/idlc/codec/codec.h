@@ -15,7 +15,8 @@
 /** One output file. */
 struct codec_file {
 	FILE *out;
-	const char *name;         /* of the topic type being printed */
+	const char *name; /* of the topic type being printed */
+	bool is_compact;  /* that type is large, so its code calls where other code is inlined */
 	struct codec_part *parts; /* the functions for large nested types, which all codecs share */
 };
 

@@ -52,6 +52,14 @@ static int get_checked(struct codec_function *f, const struct apus_type *type,
 	return n;
 }
 
+static void call_for_strings(struct codec_function *f, struct codec_place first, uint32_t count,
+			     uint32_t bound)
+{
+	codec_advance(f, "apus_codec_get_strings(body, at, end, %s, %u, %u, arena)",
+		      codec_address(first).text, count, bound);
+	f->phase = CODEC_ALIGNED(1);
+}
+
 static void get_string(struct codec_function *f, const struct apus_type *type,
 		       struct codec_place place)
 {
@@ -160,8 +168,8 @@ static void get_member(struct codec_function *f, const struct apus_member *m,
 int codec_read_header(struct codec_function *f, const char *end)
 {
 	f->variables++;
-	codec_flow(f, "const struct apus_codec_member m%d = apus_codec_header(body, at, %s, %d);",
-		   f->variables, end, f->version);
+	codec_flow(f, "const struct apus_codec_member m%d = apus_codec_%sheader(body, at, %s, %d);",
+		   f->variables, f->file->is_compact ? "shared_" : "", end, f->version);
 	return f->variables;
 }
 
@@ -277,6 +285,21 @@ static void get_mutable(struct codec_function *f, const struct apus_type *type,
 	f->phase = CODEC_ALIGNED(stop ? 1 : 4);
 }
 
+static void get_in_order(struct codec_function *f, const struct apus_type *type,
+			 struct codec_place place)
+{
+	for (uint32_t i = 0; i < type->member_count;) {
+		const struct apus_member *m = &type->members[i];
+		const uint32_t strings = codec_string_run(f, type, i);
+
+		if (strings)
+			call_for_strings(f, codec_inside(place, m->offset_bytes), strings, 0);
+		else
+			(m->optional ? get_optional : get_member)(f, m, place);
+		i += strings ? strings : 1;
+	}
+}
+
 static void get_constructed(struct codec_function *f, const struct apus_type *type,
 			    struct codec_place place)
 {
@@ -293,9 +316,7 @@ static void get_constructed(struct codec_function *f, const struct apus_type *ty
 			get_mutable(f, type, place, stop);
 			return;
 		}
-		for (uint32_t i = 0; i < type->member_count; i++)
-			(type->members[i].optional ? get_optional
-						   : get_member)(f, &type->members[i], place);
+		get_in_order(f, type, place);
 	}
 	if (stop && type->extensibility == APUS_APPENDABLE) {
 		codec_flow(f, "APUS_CODEC_EXPECT(apus_codec_leave(&at, s%d, end - at));", stop);
@@ -315,6 +336,8 @@ static void get_value(struct codec_function *f, const struct apus_type *type,
 		codec_copy(f, place, type->size_bytes);
 	} else if (apus_wire_scalar_bytes(type)) {
 		get_checked(f, type, place);
+	} else if (type->kind == APUS_KIND_STRING && f->file->is_compact) {
+		call_for_strings(f, place, 1, type->bound);
 	} else if (type->kind == APUS_KIND_STRING) {
 		get_string(f, type, place);
 	} else {

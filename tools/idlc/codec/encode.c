@@ -55,9 +55,21 @@ static int put_checked(struct codec_function *f, const struct apus_type *type,
 	return n;
 }
 
+static void call_for_strings(struct codec_function *f, struct codec_place first, uint32_t count,
+			     uint32_t bound)
+{
+	codec_advance(f, "apus_codec_put_strings(body, at, end, %s, %u, %u)",
+		      codec_address(first).text, count, bound);
+	f->phase = (struct codec_phase){.modulus = 1, .is_padded = true};
+}
+
 static void put_string(struct codec_function *f, const struct apus_type *type,
 		       struct codec_place place)
 {
+	if (f->file->is_compact) {
+		call_for_strings(f, place, 1, type->bound);
+		return;
+	}
 	codec_align(f, 4);
 	if (type->bound)
 		codec_advance(f, "apus_codec_put_bounded(body, at, end, %s, %u)",
@@ -202,8 +214,14 @@ static void put_struct(struct codec_function *f, const struct apus_type *type,
 	for (uint32_t i = 0; i < type->member_count; i++) {
 		const struct apus_member *m = &type->members[i];
 		const struct codec_phase before = f->phase;
+		const uint32_t strings = codec_string_run(f, type, i);
 		struct codec_phase present;
 
+		if (strings) {
+			call_for_strings(f, codec_inside(place, m->offset_bytes), strings, 0);
+			i += strings - 1;
+			continue;
+		}
 		if (!m->optional) {
 			put_framed(f, m, place, is_mutable, true);
 			continue;

@@ -137,7 +137,7 @@ void codec_end(struct codec_function *f, const char *format, ...)
 	FILE *out = f->file->out;
 	va_list arguments;
 
-	fputs("\nstatic ", out);
+	fputs(f->file->is_compact ? "\nAPUS_CODEC_COMPACT " : "\nstatic ", out);
 	va_start(arguments, format);
 	vfprintf(out, format, arguments);
 	va_end(arguments);

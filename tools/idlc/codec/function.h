@@ -102,6 +102,9 @@ bool codec_has_dheader(const struct codec_function *f, const struct apus_type *t
 size_t codec_block_align(const struct codec_function *f, const struct apus_type *element);
 /** The bits that a boolean or bitmask may use; 0 if every value of the scalar is valid. */
 unsigned int codec_valid_bits(const struct apus_type *type);
+/** How many members from `idx` on are unbounded strings that one call handles. */
+uint32_t codec_string_run(const struct codec_function *f, const struct apus_type *type,
+			  uint32_t idx);
 /** Loops over n`count` elements. */
 void codec_loop(struct codec_function *f, const struct apus_type *element, struct codec_place first,
 		int count, codec_value_fn *print);

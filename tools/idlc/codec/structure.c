@@ -10,12 +10,18 @@
  * in the size of the definitions. A number weighs 1. (Choice: a call costs about as much as 5.) */
 #define INLINE_WEIGHT   40
 #define VARIABLE_WEIGHT 6
+/* A topic type that weighs more, or has more strings, gets compact code, which compiles several times
+ * as fast. It calls a function for strings, member headers and all but the lightest nested types. */
+#define COMPACT_STRINGS       3
+#define COMPACT_WEIGHT        60
+#define COMPACT_INLINE_WEIGHT 6
 
 struct codec_part {
 	struct codec_part *next;
 	const struct apus_type *type;
 	enum codec_job job;
 	int version, number;
+	bool is_compact;
 	struct codec_phase phase; /* at its end */
 	char name[];              /* of the topic type that needed it first */
 };
@@ -122,17 +128,27 @@ void codec_switch(struct codec_function *f, const struct apus_type *type, struct
 	codec_flow(f, "}");
 }
 
-/* Estimates the size of a type's code. Stops counting above INLINE_WEIGHT. */
+/* Estimates the size of a type's code. Stops counting above COMPACT_WEIGHT. */
 static size_t weight_of(const struct apus_type *type)
 {
 	size_t weight = type->element ? weight_of(type->element) : 0;
 
 	weight += type->kind >= APUS_KIND_STRING && type->kind != APUS_KIND_STRUCT ? VARIABLE_WEIGHT
 										   : 1;
-	for (uint32_t i = 0; i < type->member_count && weight <= INLINE_WEIGHT; i++)
+	for (uint32_t i = 0; i < type->member_count && weight <= COMPACT_WEIGHT; i++)
 		weight += weight_of(type->members[i].type) +
 			  (type->members[i].optional ? VARIABLE_WEIGHT : 0);
 	return weight;
+}
+
+static size_t count_strings(const struct apus_type *type)
+{
+	size_t count =
+		type->element ? count_strings(type->element) : type->kind == APUS_KIND_STRING;
+
+	for (uint32_t i = 0; i < type->member_count; i++)
+		count += count_strings(type->members[i].type);
+	return count;
 }
 
 static const struct codec_part *print_part(const struct codec_function *caller,
@@ -155,6 +171,7 @@ static const struct codec_part *print_part(const struct codec_function *caller,
 				    .job = f.job,
 				    .version = f.version,
 				    .number = file->parts ? file->parts->number + 1 : 0,
+				    .is_compact = file->is_compact,
 				    .phase = f.phase};
 	memcpy(part->name, file->name, name_bytes);
 	file->parts = part;
@@ -163,17 +180,46 @@ static const struct codec_part *print_part(const struct codec_function *caller,
 	return part;
 }
 
+/* Each `sequence<T>` of a file has a descriptor of its own. */
+static bool is_same(const struct apus_type *a, const struct apus_type *b)
+{
+	if (a == b || a->kind != b->kind || a->kind < APUS_KIND_STRING ||
+	    a->kind >= APUS_KIND_STRUCT)
+		return a == b;
+	return a->bound == b->bound && a->bit_bound == b->bit_bound &&
+	       (a->kind == APUS_KIND_STRING || is_same(a->element, b->element));
+}
+
+static bool serves(const struct codec_part *part, const struct codec_function *f,
+		   const struct apus_type *type)
+{
+	return part->job == f->job && part->version == f->version &&
+	       part->is_compact == f->file->is_compact && is_same(part->type, type);
+}
+
+uint32_t codec_string_run(const struct codec_function *f, const struct apus_type *type,
+			  uint32_t idx)
+{
+	uint32_t end = idx;
+
+	while (f->file->is_compact && type->extensibility != APUS_MUTABLE &&
+	       end < type->member_count && !type->members[end].optional &&
+	       apus_wire_is_open_string(type->members[end].type))
+		end++;
+	return end - idx;
+}
+
 void codec_nested(struct codec_function *f, const struct apus_type *type, struct codec_place place,
 		  codec_value_fn *print)
 {
 	const struct codec_part *part = f->file->parts;
 	char value[2 * sizeof(struct codec_text)] = "";
 
-	if (weight_of(type) <= INLINE_WEIGHT) {
+	if (weight_of(type) <= (f->file->is_compact ? COMPACT_INLINE_WEIGHT : INLINE_WEIGHT)) {
 		print(f, type, place);
 		return;
 	}
-	while (part && (part->type != type || part->job != f->job || part->version != f->version))
+	while (part && !serves(part, f, type))
 		part = part->next;
 	if (!part)
 		part = print_part(f, type, print);
@@ -218,6 +264,8 @@ void codec_end_file(struct codec_file *file)
 void codec_print_functions(struct codec_file *file, const struct apus_type *type, const char *name)
 {
 	file->name = name;
+	file->is_compact =
+		weight_of(type) > COMPACT_WEIGHT || count_strings(type) > COMPACT_STRINGS;
 	for (int version = 1; version <= 2; version++) {
 		codec_print_encoder(file, type, version);
 		codec_print_decoder(file, type, version);
