@@ -60,6 +60,8 @@ endif
 if have_idl
   test('bench_codec_ratio', executable('codec_ratio', 'micro/codec_ratio.c', apus_idl.process('micro/codec_book.idl'),
     include_directories: root, dependencies: apus_dep), args: '1', suite: 'bench')
+  test('bench_cpp_ratio', executable('cpp_ratio', 'micro/cpp_ratio.cc', apus_cpp.process('micro/codec_book.idl'),
+    dependencies: apus_dep), args: '1', suite: 'bench', timeout: 120)
 endif
 
 # The public API only; what plain sockets do stands beside it in the same run.

@@ -18,6 +18,7 @@
  *                A `wstring` is a SEQUENCE of OCTET with `bit_bound` APUS_WSTRING_BITS: UTF-16 in
  *                host byte order without a terminator. `length` and `bound` count bytes.
  *   STRUCT       the members at their `offset_bytes`; those of a base struct come first
+ *                A `bit_bound` of 1 or 2 is the only version of XCDR that @data_representation allows.
  *   UNION        the discriminator at offset 0, the cases overlapping behind it
  *
  * An `optional` or `external` member is a pointer to such an image, NULL where an optional member is
@@ -134,10 +135,10 @@ struct apus_type {
 	const char *name;      /**< registered name ("ShapeType", "pkg::Type"); topic types only */
 	uint8_t kind;          /**< enum apus_kind */
 	uint8_t extensibility; /**< STRUCT, UNION: enum apus_extensibility */
-	uint8_t bit_bound;    /**< BITMASK: 1…64; ENUM: 0…32, 0 means 32; SEQUENCE: see above */
-	uint32_t size_bytes;  /**< sizeof the in-memory image */
-	uint32_t align_bytes; /**< its alignment */
-	uint32_t bound;       /**< STRING, ARRAY, SEQUENCE: see the head of this file */
+	uint8_t bit_bound;     /**< BITMASK: 1…64; ENUM: 0…32, 0 means 32; others: see above */
+	uint32_t size_bytes;   /**< sizeof the in-memory image */
+	uint32_t align_bytes;  /**< its alignment */
+	uint32_t bound;        /**< STRING, ARRAY, SEQUENCE: see the head of this file */
 	const struct apus_type *element;   /**< ARRAY, SEQUENCE; UNION: the discriminator */
 	const struct apus_member *members; /**< STRUCT, UNION: in declaration order */
 	uint32_t member_count;

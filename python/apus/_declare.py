@@ -182,9 +182,11 @@ def _member_of(cls: type, field: dataclasses.Field[Any], hint: Any, id: int, is_
     return member
 
 
-def _declare(cls: Any, kind: Kind, name: str | None, extensibility: str, identity: Identity | None) -> None:
+def _declare(cls: Any, kind: Kind, name: str | None, extensibility: str, identity: Identity | None, xcdr: int) -> None:
     if extensibility not in EXTENSIBILITIES:
         raise ValueError(f"extensibility is one of {EXTENSIBILITIES}, not {extensibility!r}")
+    if xcdr not in (0, 1, 2):
+        raise ValueError(f"xcdr is 1, 2, or 0 for either, not {xcdr!r}")
     fields, hints, discriminator = list(dataclasses.fields(cls)), hints_of(cls), None
     if kind == Kind.UNION:
         if not fields or fields[0].name != "discriminator" or any(field.default is not None for field in fields[1:]):
@@ -195,7 +197,7 @@ def _declare(cls: Any, kind: Kind, name: str | None, extensibility: str, identit
         id = members[-1].id + 1 if members else 0
         members.append(_member_of(cls, field, hints[field.name], id, kind == Kind.UNION))
     model = Type(kind, name or cls.__name__, EXTENSIBILITIES.index(extensibility), inner=discriminator,
-                 members=members, cls=cls)
+                 members=members, cls=cls, bit_bound=xcdr)
     if kind == Kind.STRUCT:
         if not identity or identity[1] and corrects(model, identity[1]):
             identity = identity_of(model)
@@ -203,13 +205,14 @@ def _declare(cls: Any, kind: Kind, name: str | None, extensibility: str, identit
     register(model)
 
 
-def _decorator(kind: Kind, name: str | None, extensibility: str, identity: Identity | None) -> Callable[[Any], Any]:
+def _decorator(kind: Kind, name: str | None, extensibility: str, identity: Identity | None,
+               xcdr: int = 0) -> Callable[[Any], Any]:
     def decorate(cls: Any) -> Any:
         if "__eq__" not in vars(cls):
             cls.__eq__ = equal_fields
         if "__dataclass_fields__" not in vars(cls):
             cls = dataclass(slots=True)(cls)
-        declare = functools.partial(_declare, cls, kind, name, extensibility, identity)
+        declare = functools.partial(_declare, cls, kind, name, extensibility, identity, xcdr)
         try:
             declare()
         except Undefined:  # The first use tries again.
@@ -227,17 +230,18 @@ def struct(cls: type[T], /) -> type[T]: ...
 
 @overload
 def struct(*, name: str | None = None, extensibility: Extensibility = "final",
-           identity: Identity | None = None) -> Callable[[type[T]], type[T]]: ...
+           identity: Identity | None = None, xcdr: int = 0) -> Callable[[type[T]], type[T]]: ...
 
 
 @dataclass_transform()
 def struct(cls: Any = None, /, *, name: str | None = None, extensibility: Extensibility = "final",
-           identity: Identity | None = None) -> Any:
+           identity: Identity | None = None, xcdr: int = 0) -> Any:
     """Makes a class a dataclass with slots and a DDS struct. `name` is its scoped name, such as "market::Quote".
 
     Generated modules pass the `identity` of their IDL. (None, None) announces no type information.
+    `xcdr` is IDL's @data_representation: the version that writers use unless their QoS names one.
     """
-    decorate = _decorator(Kind.STRUCT, name, extensibility, identity)
+    decorate = _decorator(Kind.STRUCT, name, extensibility, identity, xcdr)
     return decorate(cls) if cls else decorate
 
 

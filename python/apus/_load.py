@@ -22,9 +22,9 @@ from pathlib import Path
 from typing import Any
 
 from . import _native
-from ._declare import Identity
+from ._declare import Extensibility, Identity
 from ._errors import InvalidError, NotFoundError
-from ._model import PRIMITIVES, WSTRING_BITS, Form, Kind, Member, Type
+from ._model import EXTENSIBILITIES, PRIMITIVES, WSTRING_BITS, Form, Kind, Member, Type
 from ._pickling import equal_fields
 
 StrPath = str | os.PathLike[str]
@@ -118,11 +118,11 @@ def load_msg(name: StrPath, path: StrPath | Iterable[StrPath] = ()) -> Any:
     return _native.ros_type(name, None, folders, import_type).cls
 
 
-def _compile(file: Path, folders: tuple[str, ...], output: str) -> None:
+def _compile(file: Path, options: list[str], output: str) -> None:
     back_end = Path(_native.__file__).with_name("libcycloneddsidlapus.so")
     command = ["idlc", "-l", str(back_end), "-f", "python"] if back_end.exists() else ["apus-idlc", "--python"]
     try:
-        done = subprocess.run([*command, "-xfinal", *(f"-I{folder}" for folder in folders), "-o", output, file],
+        done = subprocess.run([*command, *options, "-o", output, file],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
     except FileNotFoundError:
         packages = "cyclonedds-tools" if back_end.exists() else "cyclonedds-tools libapus-dev"
@@ -134,10 +134,19 @@ def _compile(file: Path, folders: tuple[str, ...], output: str) -> None:
         warnings.warn(done.stderr.strip(), stacklevel=3)
 
 
-def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = ()) -> Any:
-    """The types and constants of an IDL file, as the module that `apus-idlc --python` would write."""
+def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = (), *, define: str | Iterable[str] = (),
+             extensibility: Extensibility = "final", legacy: bool = False) -> Any:
+    """The types and constants of an IDL file, as the module that `apus-idlc --python` would write.
+
+    `define` has macros, as "NAME" or "NAME=VALUE". `extensibility` is for the types that state none. `legacy` reads
+    the file as release 0.4, which ignored //@key and similar notations.
+    """
+    if extensibility not in EXTENSIBILITIES:
+        raise ValueError(f"extensibility is one of {EXTENSIBILITIES}, not {extensibility!r}")
+    options = ["-x", extensibility, *(f"-I{folder}" for folder in _folders(include)), *["-flegacy-idl"] * legacy,
+               *(f"-D{macro}" for macro in ([define] if isinstance(define, str) else define) if macro)]
     with tempfile.TemporaryDirectory() as folder:
-        _compile(Path(file).resolve(strict=True), _folders(include), folder)
+        _compile(Path(file).resolve(strict=True), options, folder)
         source = next(Path(folder).glob("*.py"))
         name = f"apus_idl_{_identifier(source.stem, set())}_{hashlib.sha256(source.read_bytes()).hexdigest()[:16]}"
         return _module_of(name, zlib.compress(source.read_bytes()))

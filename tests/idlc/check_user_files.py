@@ -39,7 +39,7 @@ STYLES = {
     "keywords in another case": ("Module m { Struct S { @Key(true) Long x; String s; }; };", "x = 1",
                                  {"x": 1, "s": ""}),
     "annotations": ('@annotation hint { long level; };\nmodule m { @verbatim (language="comment", text="a" "\\n" "b")\n'
-                    '@vendor::speed(FAST) @hint(level=1) @extensibility(EXTENSIBLE_EXTENSIBILITY) struct S {\n'
+                    '@transfer_mode(INBAND) @hint(level=1) @extensibility(EXTENSIBLE_EXTENSIBILITY) struct S {\n'
                     '@default (value="(1, 2)") long a[2]; @copy long x; }; };', "x = 1", {"a": [0, 0], "x": 1}),
     "enum values": ("module m { enum E { A = 3, B, C = 7 }; struct S { E e; }; };", "e = 4", {"e": "B"}),
     "nested templates": ("module m { struct S { sequence<sequence<string<(8>>1)>>> x; }; };", "x.length = 1",
@@ -162,6 +162,18 @@ class UserFiles(unittest.TestCase):
         env = {**os.environ, "PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
         sample = {"x": 1, "A": 2}
         self.assertEqual(self.stream(["--idl", "s.idl", "--type", "S"], [], sample, env), sample)
+
+    def test_type_of_another_dialect_is_announced(self):
+        self.write("s.idl", "enum A { X }; enum B { @value(-1) X }; struct Base { A a; }; struct S : Base { B b[N]; };\n"
+                            "#pragma keylist S b\n")
+        sample = {"a": "X", "b": ["X", "X"]}
+        self.assertEqual(self.stream(["--idl", "s.idl", "-D", "N=2"], [], sample), sample)
+
+    def test_default_extensibility_and_old_reading(self):
+        self.write("a.idl", "struct S { long x; //@key\n};")
+        self.write("b.idl", "@mutable struct S { long x; };")
+        self.assertEqual(self.stream(["--idl", "a.idl", "--extensibility", "mutable", "--legacy-idl"],
+                                     ["--idl", "b.idl"], {"x": 1}), {"x": 1})
 
     def test_name_on_the_wire(self):
         self.write("a.idl", "module std_msgs { module msg { struct String { string data; }; }; };")

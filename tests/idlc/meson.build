@@ -36,6 +36,8 @@ test('idlc-output', find_program('check_idlc.py'),
   args: [idlc.full_path(), idlc_plugin, meson.project_source_root() / 'include'], suite: 'unit', timeout: 120)
 test('idlc-user-files', find_program('check_user_files.py'),
   args: [apus, idlc.full_path(), idlc_plugin, meson.project_source_root() / 'include'], suite: 'unit', timeout: 120)
+test('idlc-dialects', find_program('check_dialects.py'), args: [apus_idlc, meson.project_source_root() / 'include'],
+  suite: 'unit', timeout: 120)
 # The longest of all under sanitizers: begun first.
 # Each shape has the IDL of all compiled anew: one build tries them all, the others a sample.
 every = cc.get_id() == 'gcc' and get_option('b_sanitize') == 'none' ? '1' : '8'

@@ -8,8 +8,7 @@ test('manual-pages', find_program('test_manual_pages.py'),
   suite: 'packaging', timeout: 120)
 if have_idl
   # The tests build the application outside the checkout. This build is for warnings and linters.
-  app_types = generator(apus_idlc, output: ['@BASENAME@.c', '@BASENAME@.h'],
-    arguments: ['--output', '@OUTPUT0@', '@INPUT@']).process(
+  app_types = apus_cpp.process(
     'app/idl/area.idl', 'app/idl/geometry/point.idl', 'app/idl/limits.idl',
     preserve_path_from: meson.current_source_dir() / 'app/idl')
   executable('consumer', 'app/app.cpp', app_types, dependencies: apus_dep)

@@ -70,7 +70,7 @@ class Installed(Consumer):
         (self.out / "geometry").mkdir(parents=True)
         names = ("area", "limits", "geometry/point")
         for name in names:
-            run("apus-idlc", "-o", (self.out / name).parent, self.app / f"idl/{name}.idl")
+            run("apus-idlc", "--cpp", "-o", (self.out / name).parent, self.app / f"idl/{name}.idl")
         flags = run("pkg-config", "--cflags", "apus").split()
         run("gcc", "-c", *flags, *(f"{name}.c" for name in names), cwd=self.out)
         run("g++", "-I.", *flags, self.app / "app.cpp", "area.o", "point.o", *link, "-o", "app", cwd=self.out)

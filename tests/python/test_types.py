@@ -116,6 +116,20 @@ def test_ros_messages_load_and_generate_alike():
         apus.load_msg("demo/msg/Nope")
 
 
+def test_idl_of_another_vendor_loads_with_its_options():
+    Path("new.idl").write_text("@appendable struct T { @key long id; long v[2]; };")
+    Path("old.idl").write_text("struct T { long id; //@key\n long v[N]; };\n"
+                               "enum A { X }; enum B { @value(-1) Y, @value(4) X }; bitmask M { P, Q };\n"
+                               "const M BOTH = P | Q;\n"
+                               "@data_representation(XCDR2) struct U { @default(X) B b; @default(BOTH) M m; };")
+    identity = apus.load_idl("new.idl").T.__apus_type__.identity
+    for legacy in (True, False):
+        module = apus.load_idl("old.idl", define="N=2", extensibility="appendable", legacy=legacy)
+        assert (module.T.__apus_type__.identity == identity) != legacy
+    value = apus.deserialize(module.U, apus.serialize(module.U()))
+    assert (module.B.Y, module.BOTH, value.b, value.m) == (-1, 3, module.B.X, 3)
+
+
 def test_a_missing_or_failing_compiler_says_why(monkeypatch):
     Path("t.idl").write_text("struct T {\n long; };")
     with pytest.raises(ValueError, match="t.idl:2"):

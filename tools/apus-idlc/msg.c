@@ -307,8 +307,8 @@ void msg_print_cpp(FILE *out, const struct apus_ros_types *types)
 	for (size_t i = 0; (d = apus_ros_types_at(types, i)); i++) {
 		const struct name name = struct_name(d->type);
 
-		fprintf(out, "\n#ifndef APUS_CPP_DEFINED_%s\n#define APUS_CPP_DEFINED_%s\n", name.text,
-			name.text);
+		fprintf(out, "\n#ifndef APUS_CPP_DEFINED_%s\n#define APUS_CPP_DEFINED_%s\n",
+			name.text, name.text);
 		cpp_begin_struct(&file, d->type);
 		for (uint32_t j = 0; j < d->constant_count; j++)
 			fprintf(out, "\tstatic inline %s;\n",

@@ -34,7 +34,8 @@ struct type_choice {
 };
 
 /** Rows of an option table, for a `struct type_choice` at `offset` of the command's values. */
-#define ENDPOINT_INCLUDE_OPTION(offset) IDL_OPTIONS((offset) + offsetof(struct type_choice, idl_options))
+#define ENDPOINT_INCLUDE_OPTION(offset) \
+	IDL_OPTIONS((offset) + offsetof(struct type_choice, idl_options))
 #define ENDPOINT_TYPE_NAME_OPTION(offset)                                                  \
 	OPTION_ROW("type-name", "NAME", "name of the type on the wire (default: its own)", \
 		   OPTION_TEXT, 0, (offset) + offsetof(struct type_choice, wire_name), 0, 0)

@@ -18,13 +18,22 @@
 #include <string.h>
 
 /* Returns the C file that idlc makes of `idl`; NULL with the reason in `*why_out`. */
-static const char *generate(const char *directory, const char *idl, const char *extensibility, const char **why_out)
+static const char *generate(const char *directory, const char *idl, const char *extensibility,
+			    const char **why_out)
 {
 	const char *path = idl_printf("%s/type.idl", directory);
 	const char *back_end = idl && strstr(idl, IDL_MARK) ? idl_locate_back_end() : "c";
-	const char *const arguments[] = {"idlc",           "-l", back_end,     "-f",
-					 "case-sensitive", "-x", extensibility ? extensibility : "final", "-o",
-					 directory,        path, NULL};
+	const char *const arguments[] = {"idlc",
+					 "-l",
+					 back_end,
+					 "-f",
+					 "case-sensitive",
+					 "-x",
+					 extensibility ? extensibility : "final",
+					 "-o",
+					 directory,
+					 path,
+					 NULL};
 	char *output, *messages;
 	int status;
 
@@ -40,8 +49,7 @@ static const char *generate(const char *directory, const char *idl, const char *
 
 /* The bytes of one array; NULL if it is not there. */
 static const uint8_t *find_bytes(const char *text, const char *macro, const char *array,
-const struct idl_type_node *node,
-				 uint32_t *count_out)
+				 const struct idl_type_node *node, uint32_t *count_out)
 {
 	/* Without the "_" that node->c_name has after a keyword of C. */
 	const char *c_name = idl_scoped_text(node->node, "_");
@@ -63,7 +71,8 @@ const struct idl_type_node *node,
 static bool set_identity(const char *text, struct idl_type_node *node)
 {
 	uint32_t information_bytes, mapping_bytes;
-	const uint8_t *information = find_bytes(text, "TYPE_INFO_CDR", "information", node, &information_bytes);
+	const uint8_t *information =
+		find_bytes(text, "TYPE_INFO_CDR", "information", node, &information_bytes);
 	const uint8_t *mapping = find_bytes(text, "TYPE_MAP_CDR", "mapping", node, &mapping_bytes);
 
 	if (!information || !mapping)
@@ -75,7 +84,8 @@ static bool set_identity(const char *text, struct idl_type_node *node)
 	return true;
 }
 
-void idl_load_identity(struct idl_outline *outline, const char *extensibility, struct idl_type_node *node)
+void idl_load_identity(struct idl_outline *outline, const char *extensibility,
+		       struct idl_type_node *node)
 {
 	const char *why = "idlc makes none for it", *directory, *text = NULL;
 
@@ -83,7 +93,8 @@ void idl_load_identity(struct idl_outline *outline, const char *extensibility, s
 		return;
 	directory = idl_scratch_create();
 	if (directory) {
-		text = generate(directory, idl_outline_text(outline, node->type.name), extensibility, &why);
+		text = generate(directory, idl_outline_text(outline, node->type.name),
+				extensibility, &why);
 		idl_scratch_remove(directory);
 	}
 	if (!text || !set_identity(text, node))

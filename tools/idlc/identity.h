@@ -11,6 +11,7 @@
  * end 0.10, so this function runs idlc with its C back-end and reads the result. Where that fails
  * it prints a warning, and the type is matched by name.
  */
-void idl_load_identity(struct idl_outline *outline, const char *extensibility, struct idl_type_node *node);
+void idl_load_identity(struct idl_outline *outline, const char *extensibility,
+		       struct idl_type_node *node);
 
 #endif

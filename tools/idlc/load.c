@@ -29,7 +29,8 @@ static struct idl_type_node *find(const char *name, char *error, size_t error_by
 		has_pragmas |= i->keylist && strcmp(i->head->file, unit.types.main_file) == 0;
 	for (struct idl_type_node *n = unit.types.first; n; n = n->next) {
 		if (n->type.kind != APUS_KIND_STRUCT ||
-		    (name ? strcmp(n->type.name, name) != 0 : !n->topic || n->foreign || (has_pragmas && !is_listed(n))))
+		    (name ? strcmp(n->type.name, name) != 0
+			  : !n->topic || n->foreign || (has_pragmas && !is_listed(n))))
 			continue;
 		if (found) {
 			snprintf(error, error_bytes, "there are %s, %s and perhaps more: name one",

@@ -184,10 +184,25 @@ static bool translate(struct idl_unit *unit, const idlc_generator_config_t *conf
 const idlc_option_t **generator_options(void)
 {
 	static const idlc_option_t flags[] = {
-		{IDLC_FLAG, {.flag = &wants_python}, 'f', "python", "", "Write a Python module in place of C."},
+		{IDLC_FLAG,
+		 {.flag = &wants_python},
+		 'f',
+		 "python",
+		 "",
+		 "Write a Python module in place of C."},
 		{IDLC_FLAG, {.flag = &wants_cpp}, 'f', "cpp", "", "Also write C++ types."},
-		{IDLC_FLAG, {.flag = &wants_legacy}, 'f', "legacy-idl", "", "Read the file as Apus 0.4 did."},
-		{IDLC_FLAG, {.flag = &wants_qualified_labels}, 'f', "qualified-labels", "", "Put the name of its enum before each label in C."},
+		{IDLC_FLAG,
+		 {.flag = &wants_legacy},
+		 'f',
+		 "legacy-idl",
+		 "",
+		 "Read the file as Apus 0.4 did."},
+		{IDLC_FLAG,
+		 {.flag = &wants_qualified_labels},
+		 'f',
+		 "qualified-labels",
+		 "",
+		 "Put the name of its enum before each label in C."},
 	};
 	static const idlc_option_t *options[] = {&flags[0], &flags[1], &flags[2], &flags[3], NULL};
 

@@ -226,8 +226,8 @@ void idl_print_include(FILE *out, const char *path, const char *extension)
 {
 	const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
 	const char *dot = strrchr(base, '.');
-	const char *header =
-		idl_printf("%.*s.%s", (int)(dot ? (size_t)(dot - path) : strlen(path)), path, extension);
+	const char *header = idl_printf("%.*s.%s", (int)(dot ? (size_t)(dot - path) : strlen(path)),
+					path, extension);
 	const char *flat = header + (base - path);
 
 	if (slash)

@@ -252,6 +252,8 @@ static void print_class(const struct module *m, const struct apus_type *t)
 
 	fprintf(m->out, "\n\n@_apus.%s(name=\"%s\", extensibility=\"%s\"",
 		is_union ? "union" : "struct", t->name, extensibilities[t->extensibility]);
+	if (t->bit_bound)
+		fprintf(m->out, ", xcdr=%u", t->bit_bound);
 	if (!is_union) {
 		fputs(", identity=(", m->out);
 		print_bytes(m->out, t->type_information, t->type_information_bytes);

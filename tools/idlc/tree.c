@@ -74,6 +74,36 @@ static void restore_label(struct idl_types *types, void *node)
 	}
 }
 
+static void restore_keys(idl_struct_t *node)
+{
+	for (const char *mark = idl_identifier(node); (mark = strstr(mark, IDL_MARK_KEY)); mark++) {
+		unsigned long idx = strtoul(mark + strlen(IDL_MARK_KEY), NULL, 10);
+
+		for (idl_member_t *member = node->members; member; member = idl_next(member))
+			member->key.value |= idx-- == 0;
+	}
+}
+
+/* The front end reads the value of an enumerator as unsigned, so a negative case gets a literal. */
+static void restore_cases(idl_union_t *node)
+{
+	for (idl_case_t *c = node->cases; c; c = idl_next(c))
+		for (idl_case_label_t *label = c->labels; label; label = idl_next(label)) {
+			idl_enumerator_t *e = label->const_expr;
+			idl_literal_t *literal;
+
+			if (!idl_is_enumerator(e) || (int32_t)e->value.value >= 0)
+				continue;
+			literal = idl_zalloc(sizeof(*literal));
+			literal->node = (idl_node_t){.mask = IDL_LITERAL | IDL_LONG,
+						     .references = 1,
+						     .parent = &label->node};
+			literal->value.int32 = (int32_t)e->value.value;
+			label->const_expr = literal;
+			e->node.references--;
+		}
+}
+
 void idl_restore_names(struct idl_types *types, void *list)
 {
 	for (idl_node_t *node = list; node; node = idl_next(node)) {
@@ -81,6 +111,10 @@ void idl_restore_names(struct idl_types *types, void *list)
 			idl_restore_names(types, ((idl_module_t *)node)->definitions);
 		else if (idl_is_typedef(node))
 			idl_restore_names(types, ((idl_typedef_t *)node)->declarators);
+		else if (idl_is_struct(node))
+			restore_keys((idl_struct_t *)node);
+		else if (idl_is_union(node))
+			restore_cases((idl_union_t *)node);
 		else if (idl_is_enum(node))
 			idl_restore_names(types, ((idl_enum_t *)node)->enumerators);
 		else if (idl_is_bitmask(node))

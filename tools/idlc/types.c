@@ -583,9 +583,6 @@ static bool build_labels(struct idl_types *t, const idl_case_t *node, struct apu
 	{
 		if (idl_mask(label) == IDL_DEFAULT_CASE_LABEL)
 			m->is_default = true;
-		else if (idl_is_enumerator(label->const_expr))
-			values[m->case_count++] =
-				(int32_t)((const idl_enumerator_t *)label->const_expr)->value.value;
 		else
 			values[m->case_count++] = idl_case_label_intvalue(label);
 	}

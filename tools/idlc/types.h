@@ -22,8 +22,8 @@ struct idl_type_node {
 	struct apus_type type;  /* first: members and elements point here */
 	const idl_node_t *node; /* declaration of a struct, union, enum or bitmask; else NULL */
 	const struct apus_type *base; /* of a derived struct; else NULL */
-	const char *symbol;     /* C name of the descriptor, "apus_type_int32", "m_T_type" */
-	const char *c_name;     /* C name of a declared type without its keyword, "m_T" */
+	const char *symbol;           /* C name of the descriptor, "apus_type_int32", "m_T_type" */
+	const char *c_name;           /* C name of a declared type without its keyword, "m_T" */
 	uint32_t dims[IDL_DIMENSIONS_MAX]; /* ARRAY: their product is type.bound */
 	uint32_t dim_count;
 	uint32_t depth;      /* levels of nesting below, 0 for scalars and strings */

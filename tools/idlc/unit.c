@@ -27,7 +27,8 @@ int idl_default_extensibility(const struct idl_input *input)
 	return -1;
 }
 
-static void configure(idl_pstate_t *pstate, const struct idl_input *input, const idl_pstate_t *settings)
+static void configure(idl_pstate_t *pstate, const struct idl_input *input,
+		      const idl_pstate_t *settings)
 {
 	pstate->config.default_extensibility = idl_default_extensibility(input);
 	if (!settings)
@@ -63,9 +64,9 @@ bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 void idl_unit_fini(struct idl_unit *unit)
 {
 	idl_outline_fini(&unit->outline);
-	idl_free_all();
 	if (unit->pstate)
 		idl_delete_pstate(unit->pstate);
+	idl_free_all();
 	*unit = (struct idl_unit){0};
 }
 

@@ -15,7 +15,7 @@
 struct catalog {
 	struct option_list idl_files; /**< --idl */
 	struct idl_options idl_options;
-	struct option_list msg_directories;         /**< --msg-path */
+	struct option_list msg_directories; /**< --msg-path */
 	struct catalog_entry *entries;
 	size_t schema_bytes; /**< memory that the types of untrusted schemas take */
 	int64_t text_ns;     /**< time spent on compiling untrusted text */

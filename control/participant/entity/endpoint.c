@@ -46,6 +46,9 @@ int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 		rc = apus_ctl_check_qos(o->topic, qos, is_writer, NULL);
 	if (rc != 0)
 		return rc;
+	if (is_writer && qos->representation_count == 0 && o->type->bit_bound) /* see type.h */
+		qos->representations[qos->representation_count++] =
+			o->type->bit_bound == 2 ? APUS_XCDR2 : APUS_XCDR1;
 	if (!apus_type_is_keyed(o->type))
 		qos->max_instances = 1;
 	else if (qos->max_instances == 0)

@@ -149,7 +149,8 @@ public:
 		size_t bytes = (value.size() < bound ? value.size() : bound) + 1;
 
 		(*this)(value, text);
-		__asm__("" : "+r"(bytes)); /* with a known range, GCC would use the slow `rep movs` */
+		__asm__(""
+			: "+r"(bytes)); /* with a known range, GCC would use the slow `rep movs` */
 		std::memcpy(native.text, text, bytes);
 	}
 	void operator()(const std::wstring &value, Elements<char16_t> &native) noexcept
@@ -210,7 +211,10 @@ private:
 	{
 		native = one<T, N>(value);
 	}
-	void point(const std::string &value, const char *&native) noexcept { (*this)(value, native); }
+	void point(const std::string &value, const char *&native) noexcept
+	{
+		(*this)(value, native);
+	}
 	uint32_t length_of(size_t size) noexcept
 	{
 		if (size > INT32_MAX)
@@ -239,7 +243,8 @@ public:
 		if (native)
 			value.append(native, std::strlen(native));
 	}
-	template <size_t bound> void operator()(std::string &value, const Chars<bound> &native) const
+	template <size_t bound>
+	void operator()(std::string &value, const Chars<bound> &native) const
 	{
 		(*this)(value, &native.text[0]);
 	}
@@ -284,7 +289,8 @@ public:
 			value.reset();
 	}
 	/* A copy of the value shares the member, and must not change. */
-	template <class T, class N> void operator()(std::shared_ptr<T> &value, const N *native) const
+	template <class T, class N>
+	void operator()(std::shared_ptr<T> &value, const N *native) const
 	{
 		if (!native || value.use_count() != 1)
 			value = std::make_shared<T>();
@@ -360,7 +366,7 @@ auto into_value(T &value_out, Call call) noexcept -> decltype(call(nullptr))
 			return APUS_ENOMEM;
 		const auto result = call(native);
 
-		return result < 0 || detail::assign(value_out, *native) ? result : APUS_ENOMEM;
+		return result < 0 || detail::assign(value_out, *native) ? result : int{APUS_ENOMEM};
 	} else {
 		return call(&value_out);
 	}

@@ -29,12 +29,14 @@ template <class T> const T *image_of(const apus_reader *reader, const apus_sampl
 
 template <class T> int decode(apus_reader *reader, const apus_sample &sample, T &value_out) noexcept
 {
-	return detail::into_value(value_out, [&](void *out) { return apus_sample_value(reader, &sample, out); });
+	return detail::into_value(
+		value_out, [&](void *out) { return apus_sample_value(reader, &sample, out); });
 }
 
 /** As apus_take_next(). A C++ value is copied straight from the loan, and not through the arena. */
 template <class T>
-int take_next(apus_reader *reader, T &value_out, apus_sample_info &info_out, const apus_select *select) noexcept
+int take_next(apus_reader *reader, T &value_out, apus_sample_info &info_out,
+	      const apus_select *select) noexcept
 {
 	if constexpr (is_converted<T>) {
 		apus_sample sample;
@@ -87,7 +89,10 @@ public:
 		return Status(code_);
 	}
 	/** Decodes into a value of the caller, whose strings and vectors keep their capacity. */
-	Status get(T &value_out) const noexcept { return Status(detail::decode(reader_, sample_, value_out)); }
+	Status get(T &value_out) const noexcept
+	{
+		return Status(detail::decode(reader_, sample_, value_out));
+	}
 	const apus_sample_info &info() const noexcept { return sample_.info; }
 	const apus_sample &native() const noexcept { return sample_; }
 

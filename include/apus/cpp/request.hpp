@@ -128,17 +128,24 @@ public:
 	/** Waits for a replier, sends the request and waits for its reply. */
 	Status call(const Request &request, Reply &reply_out, Duration timeout) const noexcept
 	{
-		return Status(detail::with_native(request, [&](const void *in) { return detail::into_value(reply_out, [&](void *out) { return apus_requester_call(native(), in, out, timeout.ns()); }); }));
+		return Status(detail::with_native(request, [&](const void *in) {
+			return detail::into_value(reply_out, [&](void *out) {
+				return apus_requester_call(native(), in, out, timeout.ns());
+			});
+		}));
 	}
 	RequestStatus send(const Request &request) const noexcept
 	{
-		return RequestStatus(detail::with_native(request, [&](const void *in) { return apus_requester_send(native(), in); }));
+		return RequestStatus(detail::with_native(request, [&](const void *in) {
+			return apus_requester_send(native(), in);
+		}));
 	}
 	/** Waits for the reply to request `seq`, or to any open request if `seq` is 0. */
 	RequestStatus receive(int64_t seq, Reply &reply_out, Duration timeout) const noexcept
 	{
-		return RequestStatus(
-			detail::into_value(reply_out, [&](void *out) { return apus_requester_receive(native(), seq, out, timeout.ns()); }));
+		return RequestStatus(detail::into_value(reply_out, [&](void *out) {
+			return apus_requester_receive(native(), seq, out, timeout.ns());
+		}));
 	}
 	Status cancel(int64_t seq) const noexcept
 	{
@@ -178,13 +185,17 @@ public:
 	Status receive(Request &request_out, apus_request_id &id_out,
 		       Duration timeout = forever) const noexcept
 	{
-		return Status(detail::into_value(request_out, [&](void *out) { return apus_replier_receive(native(), out, &id_out, timeout.ns()); }));
+		return Status(detail::into_value(request_out, [&](void *out) {
+			return apus_replier_receive(native(), out, &id_out, timeout.ns());
+		}));
 	}
 	/** Waits up to `timeout` if the requester's reader is not matched yet. */
 	Status send(const apus_request_id &id, const Reply &reply,
 		    Duration timeout = std::chrono::seconds(1)) const noexcept
 	{
-		return Status(detail::with_native(reply, [&](const void *in) { return apus_replier_send(native(), &id, in, timeout.ns()); }));
+		return Status(detail::with_native(reply, [&](const void *in) {
+			return apus_replier_send(native(), &id, in, timeout.ns());
+		}));
 	}
 	/** Receives one request and sends what `answer(request)` returns. Throws only what
 	 *  `answer` throws. */

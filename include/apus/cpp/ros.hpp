@@ -62,16 +62,24 @@ public:
 
 	RosStatus call(const Request &request, Response &response_out, Duration timeout) const
 	{
-		return RosStatus(detail::with_native(request, [&](const void *in) { return detail::into_value(response_out, [&](void *out) { return apus_ros_call(native(), in, out, timeout.ns()); }); }));
+		return RosStatus(detail::with_native(request, [&](const void *in) {
+			return detail::into_value(response_out, [&](void *out) {
+				return apus_ros_call(native(), in, out, timeout.ns());
+			});
+		}));
 	}
 	/** Waits up to `timeout` for a server. */
 	RosStatus send(const Request &request, Duration timeout) const
 	{
-		return RosStatus(detail::with_native(request, [&](const void *in) { return apus_ros_client_send(native(), in, timeout.ns()); }));
+		return RosStatus(detail::with_native(request, [&](const void *in) {
+			return apus_ros_client_send(native(), in, timeout.ns());
+		}));
 	}
 	RosStatus take(Response &response_out, Duration timeout) const
 	{
-		return RosStatus(detail::into_value(response_out, [&](void *out) { return apus_ros_client_take(native(), out, timeout.ns()); }));
+		return RosStatus(detail::into_value(response_out, [&](void *out) {
+			return apus_ros_client_take(native(), out, timeout.ns());
+		}));
 	}
 	/** A descriptor that is readable while there may be responses, or a negative code. */
 	int fd() const noexcept { return apus_reader_fd(apus_ros_client_reader(native())); }
@@ -86,12 +94,15 @@ public:
 	RosStatus take(Request &request_out, apus_ros_request_id &id_out,
 		       Duration timeout = forever) const
 	{
-		return RosStatus(
-			detail::into_value(request_out, [&](void *out) { return apus_ros_service_take(native(), out, &id_out, timeout.ns()); }));
+		return RosStatus(detail::into_value(request_out, [&](void *out) {
+			return apus_ros_service_take(native(), out, &id_out, timeout.ns());
+		}));
 	}
 	RosStatus respond(const apus_ros_request_id &id, const Response &response) const
 	{
-		return RosStatus(detail::with_native(response, [&](const void *in) { return apus_ros_service_respond(native(), &id, in); }));
+		return RosStatus(detail::with_native(response, [&](const void *in) {
+			return apus_ros_service_respond(native(), &id, in);
+		}));
 	}
 	/** Takes one request and responds with what `answer(request)` returns. */
 	template <class Answer> RosStatus serve(Answer &&answer, Duration timeout = forever) const

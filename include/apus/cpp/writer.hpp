@@ -17,13 +17,17 @@ template <class T> class Loan
 {
 public:
 	explicit Loan(apus_writer *writer) noexcept
-	    : writer_(writer), code_(detail::is_converted<T> ? APUS_ENOTSUP : apus_loan(writer, &sample_))
+	    : writer_(writer),
+	      code_(detail::is_converted<T> ? APUS_ENOTSUP : apus_loan(writer, &sample_))
 	{
 	}
 	Loan(apus_writer *writer, T &sample,
 	     std::initializer_list<apus_sequence *> sequences) noexcept
-	    : writer_(writer), code_(detail::is_converted<T> ? APUS_ENOTSUP : apus_loan_sequences(writer, &sample, sequences.begin(),
-							 static_cast<uint32_t>(sequences.size())))
+	    : writer_(writer),
+	      code_(detail::is_converted<T>
+			    ? APUS_ENOTSUP
+			    : apus_loan_sequences(writer, &sample, sequences.begin(),
+						  static_cast<uint32_t>(sequences.size())))
 	{
 		if (code_ == 0)
 			sample_ = &sample;
@@ -82,24 +86,35 @@ public:
 
 	Status write(const T &sample) const noexcept
 	{
-		return Status(detail::with_native(sample, [&](const void *in) { return apus_write(writer_, in); }));
+		return Status(detail::with_native(
+			sample, [&](const void *in) { return apus_write(writer_, in); }));
 	}
 	Status write(const T &sample,
 		     std::chrono::system_clock::time_point source_time) const noexcept
 	{
 		const int64_t time_ns = Duration(source_time.time_since_epoch()).ns();
 
-return Status(detail::with_native(sample, [&](const void *in) { return apus_write_as(writer_, in, APUS_ALIVE, time_ns); }));
+		return Status(detail::with_native(sample, [&](const void *in) {
+			return apus_write_as(writer_, in, APUS_ALIVE, time_ns);
+		}));
 	}
 	/** The code is the number written, which is below `count` if a later sample was refused. */
 	Status write_many(const T *samples, uint32_t count) const noexcept
 	{
-		return Status(detail::with_natives(samples, count, [&](const void *in, uint32_t in_count) { return apus_write_many(writer_, in, in_count); }));
+		return Status(detail::with_natives(
+			samples, count, [&](const void *in, uint32_t in_count) {
+				return apus_write_many(writer_, in, in_count);
+			}));
 	}
-	Status dispose(const T &key) const noexcept { return Status(detail::with_native(key, [&](const void *in) { return apus_dispose(writer_, in); })); }
+	Status dispose(const T &key) const noexcept
+	{
+		return Status(detail::with_native(
+			key, [&](const void *in) { return apus_dispose(writer_, in); }));
+	}
 	Status unregister(const T &key) const noexcept
 	{
-		return Status(detail::with_native(key, [&](const void *in) { return apus_unregister(writer_, in); }));
+		return Status(detail::with_native(
+			key, [&](const void *in) { return apus_unregister(writer_, in); }));
 	}
 	/** Needs WriterOptions::loans. */
 	[[nodiscard]] Loan<T> loan() const noexcept { return Loan<T>(writer_); }

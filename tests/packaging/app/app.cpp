@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `app pub` writes one area. `app sub` prints its id, its last x and its number of corners. */
-#include "area.h"
+#include "area.hpp"
 
 #include <apus/apus.hpp>
 
@@ -8,7 +8,7 @@
 #include <cstring>
 
 static constexpr std::chrono::seconds patience(60);
-static const int corners = sizeof(Area::corners) / sizeof(geometry_Point);
+static const int corners = sizeof(Area::corners) / sizeof(geometry::Point);
 
 static void publish(const apus::Participant &participant)
 {

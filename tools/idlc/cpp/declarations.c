@@ -21,7 +21,8 @@ const char *cpp_enter(struct cpp_file *file, const char *name)
 {
 	const char *whole = cpp_qualified(name), *last = strrchr(whole, ':') + 1;
 	const char *scope = last == whole + 2 ? "inline namespace apus_values"
-					      : idl_printf("namespace %.*s", (int)(last - whole - 4), whole + 2);
+					      : idl_printf("namespace %.*s",
+							   (int)(last - whole - 4), whole + 2);
 
 	if (!file->scope || strcmp(file->scope, scope) != 0) {
 		cpp_leave(file);
@@ -62,8 +63,9 @@ void cpp_print_bitmask(struct cpp_file *file, const struct apus_type *type, bool
 static const char *equality_of(const struct apus_member *m, const char *access)
 {
 	if (m->external && !m->optional)
-		return idl_printf("::apus::detail::pointee(_a.%s) == ::apus::detail::pointee(_b.%s)",
-				  access, access);
+		return idl_printf(
+			"::apus::detail::pointee(_a.%s) == ::apus::detail::pointee(_b.%s)", access,
+			access);
 	return idl_printf("_a.%s == _b.%s", access, access);
 }
 
@@ -71,8 +73,9 @@ static void begin_equality(const struct cpp_file *file, const struct apus_type *
 {
 	const char *name = cpp_type(file, type);
 
-	fprintf(file->out, "\n\tfriend bool operator==(const %s &%s, const %s &%s)\n\t{\n\t\treturn ",
-		name, type->member_count ? "_a" : "", name, type->member_count ? "_b" : "");
+	fprintf(file->out,
+		"\n\tfriend bool operator==(const %s &%s, const %s &%s)\n\t{\n\t\treturn ", name,
+		type->member_count ? "_a" : "", name, type->member_count ? "_b" : "");
 }
 
 static void end_equality(const struct cpp_file *file, const struct apus_type *type)
@@ -98,7 +101,8 @@ void cpp_begin_struct(struct cpp_file *file, const struct apus_type *type)
 		const char *value = m->optional ? "{}" : cpp_value(file, m->type, m->default_value);
 
 		if (m->external && strcmp(value, "{}") != 0)
-			value = idl_printf("::std::make_shared<%s>(%s)", cpp_type(file, m->type), value);
+			value = idl_printf("::std::make_shared<%s>(%s)", cpp_type(file, m->type),
+					   value);
 		fprintf(file->out, "\t%s %s = %s;%s\n", cpp_member_type(file, m),
 			cpp_identifier(m->name), value, m->key ? " // key" : "");
 	}
@@ -121,7 +125,8 @@ static bool is_listed(const struct apus_type *type, int64_t value)
 {
 	for (uint32_t i = 0; i < type->member_count; i++)
 		for (uint32_t j = 0; j < type->members[i].case_count; j++)
-			if (memcmp(&type->members[i].cases[j], &value, type->element->size_bytes) == 0)
+			if (memcmp(&type->members[i].cases[j], &value, type->element->size_bytes) ==
+			    0)
 				return true;
 	return false;
 }
@@ -130,9 +135,10 @@ static bool is_listed(const struct apus_type *type, int64_t value)
 static const char *unlisted_value(const struct cpp_file *file, const struct apus_type *type)
 {
 	const struct apus_type *d = type->element;
-	const int64_t count = d->kind == APUS_KIND_ENUM   ? d->label_count
-			      : d->kind == APUS_KIND_BOOL ? 2
-							  : INT64_C(1) << (d->size_bytes > 1 ? 16 : 8);
+	const int64_t count = d->kind == APUS_KIND_ENUM ? d->label_count
+			      : d->kind == APUS_KIND_BOOL
+				      ? 2
+				      : INT64_C(1) << (d->size_bytes > 1 ? 16 : 8);
 
 	for (int64_t i = 0; i < count; i++) {
 		const int64_t value = d->kind == APUS_KIND_ENUM ? d->labels[i].value : i;
@@ -183,7 +189,8 @@ static bool print_selection(const struct cpp_file *file, const struct apus_type 
 		for (uint32_t j = 0; j < m->case_count; j++)
 			fprintf(file->out, "%s_label == %s", j ? " || " : "if (",
 				cpp_value(file, type->element, &m->cases[j]));
-		fprintf(file->out, ")\n\t\t\t::apus::detail::select_case<%u>(_cases);\n\t\telse ", i + 1);
+		fprintf(file->out, ")\n\t\t\t::apus::detail::select_case<%u>(_cases);\n\t\telse ",
+			i + 1);
 	}
 	fprintf(file->out, "::apus::detail::select_case<%u>(_cases);\n\t\t_tag = _label;\n\t}\n",
 		fallback);
@@ -192,7 +199,8 @@ static bool print_selection(const struct cpp_file *file, const struct apus_type 
 
 void cpp_print_union(struct cpp_file *file, const struct apus_type *type)
 {
-	const char *name = cpp_enter(file, file->name_of(type)), *tag = cpp_type(file, type->element);
+	const char *name = cpp_enter(file, file->name_of(type)),
+		   *tag = cpp_type(file, type->element);
 
 	fprintf(file->out, "\nclass %s {\npublic:\n\t%s() { _d(%s); }\n\n", name, name,
 		cpp_value(file, type->element, NULL));
@@ -240,7 +248,8 @@ static void print_each(const struct cpp_file *file, const struct apus_type *type
 		type->member_count ? "V &_v, N &_n, F &_f" : "V &, N &, F &");
 	if (type->kind == APUS_KIND_STRUCT) {
 		for (uint32_t i = 0; i < type->member_count; i++)
-			fprintf(out, "\t\t_f(_v.%s, _n._m%u);\n", cpp_identifier(type->members[i].name), i);
+			fprintf(out, "\t\t_f(_v.%s, _n._m%u);\n",
+				cpp_identifier(type->members[i].name), i);
 	} else {
 		fputs("\t\tif constexpr (::std::is_const_v<V>)\n\t\t\t_n._d = _v._d();\n"
 		      "\t\telse\n\t\t\t_v._d(_n._d);\n",

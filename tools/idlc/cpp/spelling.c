@@ -18,9 +18,10 @@ static const char *const primitives[] = {
 };
 
 /* Macros that the standard headers bring, and that look like a user's labels or members. */
-static const char macros[] = " BIG_ENDIAN BUFSIZ BYTE_ORDER CLOCK_MONOTONIC CLOCK_REALTIME CLOCK_TAI "
-			     "EXIT_FAILURE EXIT_SUCCESS INFINITY LITTLE_ENDIAN NAN SCHED_FIFO SCHED_OTHER "
-			     "SCHED_RR SEEK_CUR SEEK_END SEEK_SET TIME_UTC assert ";
+static const char macros[] =
+	" BIG_ENDIAN BUFSIZ BYTE_ORDER CLOCK_MONOTONIC CLOCK_REALTIME CLOCK_TAI "
+	"EXIT_FAILURE EXIT_SUCCESS INFINITY LITTLE_ENDIAN NAN SCHED_FIFO SCHED_OTHER "
+	"SCHED_RR SEEK_CUR SEEK_END SEEK_SET TIME_UTC assert ";
 
 const char *cpp_identifier(const char *name)
 {
@@ -202,7 +203,8 @@ const char *cpp_value(const struct cpp_file *file, const struct apus_type *type,
 	case APUS_KIND_ARRAY:
 		return idl_printf("{{%s}}", list_of(file, type->element, image, type->bound));
 	case APUS_KIND_SEQUENCE:
-		return idl_printf("{%s}", list_of(file, type->element, sequence->data, sequence->length));
+		return idl_printf("{%s}",
+				  list_of(file, type->element, sequence->data, sequence->length));
 	default: return integer_text(file, type, image);
 	}
 }

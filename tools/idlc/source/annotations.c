@@ -41,10 +41,25 @@ static const char *const meaningful[] = {
 };
 
 /* Annotations of IDL 4.2, XTypes and the vendors that change neither keys nor bytes. */
-static const char *const harmless[] = {
-	"ami", "copy", "copy_c", "copy_c_declaration", "copy_declaration", "copy_java", "cpp_mapping", "csharp_mapping",
-	"ignore_literal_names", "java_mapping", "language_binding", "oneway", "resolve_name", "service", "shared",
-	"transfer_mode", "use_vector", "verbatim", NULL};
+static const char *const harmless[] = {"ami",
+				       "copy",
+				       "copy_c",
+				       "copy_c_declaration",
+				       "copy_declaration",
+				       "copy_java",
+				       "cpp_mapping",
+				       "csharp_mapping",
+				       "ignore_literal_names",
+				       "java_mapping",
+				       "language_binding",
+				       "oneway",
+				       "resolve_name",
+				       "service",
+				       "shared",
+				       "transfer_mode",
+				       "use_vector",
+				       "verbatim",
+				       NULL};
 
 /* Names in XTypes 1.1, Connext and OpenDDS, and the standard ones. */
 static const char *const other_names[][2] = {
@@ -58,10 +73,8 @@ static const char *const other_names[][2] = {
 
 /* Arguments of @extensibility in XTypes 1.1, and today. */
 static const char *const old_spellings[][2] = {
-	{"FINAL_EXTENSIBILITY", "FINAL"},
-	{"EXTENSIBLE_EXTENSIBILITY", "APPENDABLE"},
-	{"APPENDABLE_EXTENSIBILITY", "APPENDABLE"},
-	{"EXTENSIBLE", "APPENDABLE"},
+	{"FINAL_EXTENSIBILITY", "FINAL"},           {"EXTENSIBLE_EXTENSIBILITY", "APPENDABLE"},
+	{"APPENDABLE_EXTENSIBILITY", "APPENDABLE"}, {"EXTENSIBLE", "APPENDABLE"},
 	{"MUTABLE_EXTENSIBILITY", "MUTABLE"},
 };
 
@@ -244,7 +257,8 @@ static struct idl_lexeme *last_declaration(const struct cleaner *c, bool *is_typ
 	is_label = !idl_token_is(t - 1, ";") && !idl_token_is(t - 1, "}");
 	t -= idl_token_is(t - 1, ";") || idl_token_is(t - 1, ",");
 	for (; t > c->start; t--) {
-		const char before = (char)(t[-1].in_annotation || t[-1].text[1] ? ' ' : *t[-1].text);
+		const char before =
+			(char)(t[-1].in_annotation || t[-1].text[1] ? ' ' : *t[-1].text);
 
 		if (depth == 0 && (t[-1].kind == IDL_DIRECTIVE || before == ';' || before == '{' ||
 				   (before == ',' && is_label) || (before == ':' && !*is_type_out)))
@@ -273,7 +287,8 @@ static struct idl_lexeme *place_of_comment(const struct cleaner *c, struct idl_l
 	const bool for_type = idl_extensibility_of(at) || idl_token_is(at + 1, "nested");
 
 	if (!place || idl_token_in(place, others) || (is_type ? for_member : for_type)) {
-		idl_warn(at, "//@%s follows nothing that it can apply to, and is ignored", at[1].text);
+		idl_warn(at, "//@%s follows nothing that it can apply to, and is ignored",
+			 at[1].text);
 		return NULL;
 	}
 	if (for_member && at->line != c->to[-1].line)
@@ -288,14 +303,31 @@ static struct idl_lexeme *place_of_comment(const struct cleaner *c, struct idl_l
 static void insert(struct cleaner *c, struct idl_lexeme *place, const struct idl_lexeme *first,
 		   size_t count)
 {
-	const void *copy = memcpy(idl_zalloc(count * sizeof(*first)), first, count * sizeof(*first));
+	const void *copy =
+		memcpy(idl_zalloc(count * sizeof(*first)), first, count * sizeof(*first));
 
 	place->glued = false;
 	memmove(place + count, place, (size_t)(c->to - place) * sizeof(*place));
 	memcpy(place, copy, count * sizeof(*place));
-	for (size_t i = 0; i < count; i++)
-		place[i].in_annotation = true;
 	c->to += count;
+}
+
+/* Fast DDS writes the annotations of a case before its label. The last token kept is a colon. */
+static void move_behind_label(struct cleaner *c)
+{
+	static const char *const stops[] = {"case", "default", ";", "{", ":", NULL};
+	struct idl_lexeme *label = c->to - 1, *first;
+	size_t count;
+
+	while (label > c->start && !idl_token_in(--label, stops))
+		;
+	for (first = label; first > c->start && first[-1].in_annotation;)
+		first--;
+	if (label->kind != IDL_WORD || label->in_annotation || first == label)
+		return;
+	count = (size_t)(c->to - label);
+	c->to = label;
+	insert(c, first, label, count);
 }
 
 /* Returns the token after the annotation, or after the declaration of one. */
@@ -315,6 +347,8 @@ static struct idl_lexeme *read_annotation(struct cleaner *c, struct idl_lexeme *
 		place = place_of_comment(c, at);
 	else if (place > c->start && idl_token_is(place - 1, "typedef"))
 		place--;
+	for (struct idl_lexeme *t = at; t < end; t++)
+		t->in_annotation = true;
 	/* The front end takes no empty brackets. */
 	if (place)
 		insert(c, place, at, end - at == 4 ? 2 : (size_t)(end - at));
@@ -335,6 +369,8 @@ void idl_clean_annotations(struct idl_tokens *tokens, bool legacy)
 			from->glued = false;
 		} else {
 			*c.to++ = *from++;
+			if (idl_token_is(c.to - 1, ":"))
+				move_behind_label(&c);
 		}
 	}
 	idl_forget_tree(c.quiet);

@@ -68,7 +68,8 @@ static char *expose(const struct idl_lexeme *place, char *comment, bool follows_
 	rest = end + strspn(end, BLANKS);
 	if (!follows_code && idl_changes_type(name) &&
 	    (!idl_is_among(name, of_connext) || group || (*rest && *rest != '/'))) {
-		idl_warn(place, "//@%s is read as a comment; to apply it, remove the slashes", name);
+		idl_warn(place, "//@%s is read as a comment; to apply it, remove the slashes",
+			 name);
 		return NULL;
 	}
 	for (; comment < end; comment++)
@@ -92,9 +93,10 @@ static void read_comment(const struct idl_lexeme *place, char *comment, bool fol
 	}
 	for (; follows_code && (comment = strchr(comment, '@')); comment++)
 		if (idl_is_among(word_at(comment + 1), of_connext))
-			idl_warn(place,
-				 "@%s is read as a comment; to apply it, start the comment with //@",
-				 word_at(comment + 1));
+			idl_warn(
+				place,
+				"@%s is read as a comment; to apply it, start the comment with //@",
+				word_at(comment + 1));
 }
 
 void idl_expose_comments(const char *path, char *text)

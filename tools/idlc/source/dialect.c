@@ -2,7 +2,7 @@
 /* Annotations that other compilers allow in more places, or with more meanings, than the front end. */
 #include "tools/idlc/source/passes.h"
 
-#include <string.h>
+#include <strings.h>
 
 /* The bits of DataRepresentationMask (XTypes 1.3, annex A). */
 #define ALLOWS_XCDR1 1U
@@ -44,28 +44,45 @@ static void read_representations(struct idl_item *item)
 	item->only_xcdr = mask == ALLOWS_XCDR1 ? 1 : mask == ALLOWS_XCDR2 ? 2 : 0;
 }
 
-/* The front end takes limits and units only on members of a primitive type. */
-static bool keeps_limits(const struct idl_item *item, struct idl_lexeme *at)
+/* A derived struct that states no extensibility has that of its base. No enum can be mutable. */
+static void read_extensibility(struct idl_item *item)
 {
-	const struct idl_lexeme *type = idl_skip_annotations(at);
+	for (struct idl_lexeme *t = item->first; t < item->head; t++) {
+		const char *kind = idl_token_is(t, "@") ? idl_extensibility_of(t) : NULL;
 
-	return item->fields && at > item->head &&
-	       (idl_token_is(at + 1, "unit") ||
-		(!type->symbol && !idl_token_is(type, "sequence") && !strstr(type->text, "string")));
+		if (kind && item->is_enum && strcasecmp(kind, "mutable") == 0)
+			idl_replace_tokens(t, idl_annotation_end(t), IDL_AT "appendable");
+		else if (kind)
+			item->extensibility = kind;
+	}
+	if (!item->extensibility && item->base && item->base->extensibility) {
+		item->extensibility = item->base->extensibility;
+		item->head->prefix = idl_printf(
+			*item->extensibility >= 'a' ? IDL_AT "%s " : IDL_AT "extensibility(%s) ",
+			item->extensibility);
+	}
 }
 
-static bool is_needless(const struct idl_item *item, struct idl_lexeme *at)
+/* `type` is that of the member which has the annotation; NULL if it stands anywhere else. */
+static bool is_needless(const struct idl_item *item, struct idl_lexeme *at, struct idl_lexeme *type)
 {
-	static const char *const limits[] = {"max", "min", "range", "unit", NULL};
+	static const char *const limits[] = {"max", "min", "range", NULL};
 	static const char *const roles[] = {"nested", "topic", NULL};
 	static const char *const aggregates[] = {"struct", "union", NULL};
 	const struct idl_lexeme *name = at + 1, *argument = idl_annotation_argument(at);
 
-	if (idl_token_in(name, limits) && !keeps_limits(item, at)) {
-		if (!idl_token_is(name, "unit"))
-			idl_warn(at, "@%s is not enforced", name->text);
+	if (idl_token_in(name, limits) && !(type && idl_limits_fit(at, type))) {
+		idl_warn(at, "@%s is not enforced", name->text);
 		return true;
 	}
+	if (idl_token_is(name, "value") && !item->is_enum) {
+		idl_warn(at, "@value is for the labels of an enum, and is ignored here");
+		return true;
+	}
+	if (idl_token_is(name, "unit") || idl_token_is(name, "external"))
+		return !type;
+	if (idl_token_is(name, "must_understand"))
+		return item->extensibility && strcasecmp(item->extensibility, "mutable") != 0;
 	if (idl_token_in(name, roles))
 		return !idl_token_in(item->head, aggregates);
 	if (idl_token_is(name, "try_construct"))
@@ -75,18 +92,36 @@ static bool is_needless(const struct idl_item *item, struct idl_lexeme *at)
 	return idl_token_is(name, "default");
 }
 
+static const char *remedy_for(const struct idl_outline *o, struct idl_lexeme *at)
+{
+	if (idl_token_is(at + 1, "bit_set"))
+		return "declare a bitmask";
+	if (idl_token_is(at + 1, "try_construct"))
+		return "remove it, so that a sample that does not fit is discarded";
+	if (idl_token_is(at + 1, "non_serialized") && idl_is_annotated(at, "non_serialized"))
+		return o->legacy ? NULL : "remove the member";
+	return NULL;
+}
+
 void idl_adapt_annotations(const struct idl_outline *o, struct idl_item *item)
 {
+	const struct idl_field *next = item->fields;
+
 	read_representations(item);
+	read_extensibility(item);
 	for (struct idl_lexeme *t = item->first; t < item->end; t++) {
+		const struct idl_field *field = next && t >= next->first ? next : NULL;
+
+		if (next && t == next->declarator)
+			next = next->next;
 		if (!t->in_annotation || !idl_token_is(t, "@"))
 			continue;
-		if (is_needless(item, t))
+		if (is_needless(item, t, field && t < field->type ? field->type : NULL))
 			idl_drop_annotation(t);
-		else if (idl_token_is(t + 1, "bit_set"))
-			idl_leave_out(item, t, "@BitSet is not supported: declare a bitmask");
-		else if (idl_token_is(t + 1, "non_serialized") && !o->legacy &&
-			 idl_is_annotated(t, "non_serialized"))
-			idl_leave_out(item, t, "@non_serialized is not supported: remove the member");
+		else if (remedy_for(o, t))
+			idl_leave_out(item, t,
+				      idl_printf("%s%s@%s not supported: %s",
+						 field ? field->name : "", field ? ": " : "",
+						 t[1].text, remedy_for(o, t)));
 	}
 }

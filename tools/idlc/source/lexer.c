@@ -118,7 +118,7 @@ static const char *skip_token(const char *at, enum idl_token_kind *kind_out)
 			at++;
 		return at;
 	}
-	if (*at == '#') {
+	if (*at == '#' || (at[0] == '@' && at[1] == '"')) {
 		*kind_out = IDL_DIRECTIVE;
 		return at + strcspn(at, "\n");
 	}

@@ -12,7 +12,7 @@ enum idl_token_kind {
 	IDL_WORD,
 	IDL_VALUE, /* a number, character or string */
 	IDL_PUNCTUATION,
-	IDL_DIRECTIVE, /* a whole line that the preprocessor left */
+	IDL_DIRECTIVE, /* a whole line that the preprocessor left, or a pragma as @"…" */
 };
 
 struct idl_item;
@@ -24,9 +24,9 @@ struct idl_lexeme {
 	const char *file;
 	uint32_t line, column;
 	enum idl_token_kind kind;
-	bool glued;            /* no white space separates it from the token before */
-	bool in_annotation;    /* set by idl_clean_annotations() */
-	struct idl_item *item; /* the declaration or module it belongs to; see outline.h */
+	bool glued;                /* no white space separates it from the token before */
+	bool in_annotation;        /* set by idl_clean_annotations() */
+	struct idl_item *item;     /* the declaration or module it belongs to; see outline.h */
 	struct idl_entity *symbol; /* what it declares or refers to, or NULL */
 };
 

@@ -74,7 +74,8 @@ static struct idl_item *add_item(struct idl_outline *o, struct idl_item *module,
 {
 	struct idl_item *item = idl_zalloc(sizeof(*item));
 
-	*item = (struct idl_item){.first = first, .end = end, .head = idl_skip_annotations(first), .module = module};
+	*item = (struct idl_item){
+		.first = first, .end = end, .head = idl_skip_annotations(first), .module = module};
 	*(o->last ? &o->last->next : &o->first) = item;
 	o->last = item;
 	for (struct idl_lexeme *t = first; t < end; t++)
@@ -136,8 +137,9 @@ static void sort(struct idl_outline *o, struct idl_item *item, int depth)
 		const struct idl_item *blamed = used->fields ? used : item;
 
 		if (used->is_sorting)
-			idl_leave_out(item, blamed->head,
-				      idl_printf("%s: recursive types not supported", blamed->name));
+			idl_leave_out(
+				item, blamed->head,
+				idl_printf("%s: recursive types not supported", blamed->name));
 		else if (!used->is_sorted && depth == DEPTH_MAX)
 			idl_leave_out(item, item->head, "nested deeper than supported");
 		else if (!used->is_sorted)
@@ -175,12 +177,12 @@ bool idl_outline_build(struct idl_outline *o, const struct idl_tokens *tokens, b
 			continue;
 		idl_compute_values(o, item);
 		idl_adapt_annotations(o, item);
-		idl_spell(item);
 	}
 	if (!idl_apply_pragmas(o))
 		return false;
 	for (item = o->first_sorted; item; item = item->next_sorted)
-		inherit_problem(item);
+		if (!inherit_problem(item))
+			idl_spell(item);
 	return true;
 }
 

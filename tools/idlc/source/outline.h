@@ -19,11 +19,13 @@
 
 /**
  * Suffixes of names, each followed by a number, which idl_restore_names() removes after parsing.
- * They carry what the front end would refuse: a name that is taken, and a negative label.
+ * They carry what the front end would refuse: a name that is taken, a negative label, and the
+ * index of a key among the members that a derived struct adds.
  */
 #define IDL_MARK       "__apus_"
 #define IDL_MARK_TAKEN IDL_MARK "n"
 #define IDL_MARK_VALUE IDL_MARK "v"
+#define IDL_MARK_KEY   IDL_MARK "k"
 
 /** A declared type, constant, enumerator or flag. */
 struct idl_entity {
@@ -60,9 +62,10 @@ struct idl_item {
 	struct idl_use *uses;
 	struct idl_field *fields;
 	struct idl_item *base;          /* of a struct */
-	struct idl_key_paths *keylist;    /* of a struct that a pragma makes a topic type */
+	struct idl_key_paths *keylist;  /* of a struct that a pragma makes a topic type */
 	struct idl_lexeme *target;      /* of a typedef: the type at the end of its chain */
 	struct idl_value default_value; /* of a typedef */
+	const char *extensibility;      /* that a struct states or inherits, or NULL */
 	uint8_t only_xcdr;              /* 1 or 2 if @data_representation allows no other */
 	bool is_module;
 	bool is_enum; /* or a bitmask */

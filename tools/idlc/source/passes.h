@@ -7,17 +7,25 @@
 #include "tools/idlc/source/annotations.h"
 #include "tools/idlc/source/outline.h"
 
+/**
+ * Starts the absolute name of an annotation. Otherwise a member `id` would hide @id, and a module
+ * `Optional` would hide @optional. The scanners of 0.10 and 11 need the space.
+ */
+#define IDL_AT "@:: "
+
 /** symbols.c: finds the symbols and fields of each item, and what each name refers to. */
 void idl_resolve_names(struct idl_outline *outline);
 /** values.c: computes an item's constants, labels, bounds and defaults. Those it uses come first. */
 void idl_compute_values(const struct idl_outline *outline, struct idl_item *item);
 /** dialect.c: honours, hides or refuses the annotations that the front end cannot take. */
 void idl_adapt_annotations(const struct idl_outline *outline, struct idl_item *item);
-/** text.c: gives names and wide strings their text for the front end. */
-void idl_spell(struct idl_item *item);
-/** pragmas.c: turns pragmas into @key. Returns false after a message. */
+/** pragmas.c: sets `is_key` of the fields that pragmas name. Returns false after a message. */
 bool idl_apply_pragmas(struct idl_outline *outline);
+/** text.c: gives names, keys and wide strings their text for the front end. */
+void idl_spell(struct idl_item *item);
 
+/** True if the arguments of @min, @max or @range are numbers that the front end takes for `type`. */
+bool idl_limits_fit(struct idl_lexeme *annotation, struct idl_lexeme *type);
 bool idl_is_keyword(const struct idl_lexeme *t);
 /** Names a module whose keyword is `module->head`. */
 void idl_name_module(struct idl_item *module);

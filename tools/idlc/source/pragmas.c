@@ -76,8 +76,9 @@ static void mark_path(const struct idl_key_paths *list, const char *path)
 		struct idl_field *field = idl_outline_field(item, name + (*name == '_'));
 
 		if (!field) {
-			idl_leave_out(list->item, list->line,
-				      idl_printf("the key %s is no member: name a whole member", path));
+			idl_leave_out(
+				list->item, list->line,
+				idl_printf("the key %s is no member: name a whole member", path));
 			return;
 		}
 		field->is_key |= may_mark(list, field->owner);
@@ -140,7 +141,8 @@ static bool verify(const struct idl_key_paths *list)
 		return true;
 	if (has_field(item, is_annotated)) {
 		if (list->paths || strstr(list->line->text, "keylist"))
-			idl_warn(list->line, "the pragma and @key give %s different keys; @key counts",
+			idl_warn(list->line,
+				 "the pragma and @key give %s different keys; @key counts",
 				 item->name);
 	} else if (may_mark(list, item)) {
 		idl_leave_out(item, list->line,
@@ -148,31 +150,12 @@ static bool verify(const struct idl_key_paths *list)
 			      "from another file: mark the members with @key, and give each such "
 			      "key a struct of its own");
 	} else {
-		fprintf(stderr, "%s:%u: the key of %s is set outside its file; move the pragma to %s\n",
+		fprintf(stderr,
+			"%s:%u: the key of %s is set outside its file; move the pragma to %s\n",
 			list->line->file, list->line->line, item->name, item->head->file);
 		return false;
 	}
 	return true;
-}
-
-/* `long a, b;` becomes two members, because only one of them may be a key. */
-static void write_annotations(const struct idl_item *item)
-{
-	const struct idl_field *leader = NULL;
-
-	for (struct idl_field *f = item->fields; f; f = f->next) {
-		const char *text = f->is_key ? "@key " : "";
-
-		if (!leader || leader->first != f->first) {
-			leader = f;
-			f->type->prefix = idl_printf("%s%s", text, f->type->prefix ? f->type->prefix : "");
-			continue;
-		}
-		for (const struct idl_lexeme *t = f->first; t < leader->declarator; t++)
-			text = idl_printf("%s%s%s", text, t->text, idl_token_is(t, "@") ? "" : " ");
-		f->declarator[-1].text = ";";
-		f->declarator->prefix = text;
-	}
 }
 
 static struct idl_item *struct_named(const struct idl_outline *o, const struct idl_pragma *pragma,
@@ -207,10 +190,18 @@ static void read_pragma(const struct idl_outline *o, const struct idl_pragma *pr
 {
 	static const char *const of_types[] = {"keylist", "DCPS_DATA_KEY", "DCPS_DATA_TYPE", "cats",
 					       NULL};
-	static const char *const harmless[] = {"DCPS_DATA_SEQUENCE_TYPE", "DCPS_GEN_ZERO_COPY_READ",
-		"DCPS_SUPPORT_ZERO_COPY_READ", "ID", "once", "prefix", "stac", "version", NULL};
+	static const char *const harmless[] = {"DCPS_DATA_SEQUENCE_TYPE",
+					       "DCPS_GEN_ZERO_COPY_READ",
+					       "DCPS_SUPPORT_ZERO_COPY_READ",
+					       "ID",
+					       "once",
+					       "prefix",
+					       "stac",
+					       "version",
+					       NULL};
 	char *rest;
-	const char *directive = strtok_r(idl_printf("%s", pragma->line.text + 1), SEPARATORS, &rest);
+	const char *directive =
+		strtok_r(idl_printf("%s", pragma->line.text + 1), SEPARATORS, &rest);
 	const char *name = directive ? strtok_r(NULL, SEPARATORS, &rest) : NULL;
 	const bool is_whole = name && strcmp(name, "keylist") == 0;
 	struct idl_item *item;
@@ -225,8 +216,9 @@ static void read_pragma(const struct idl_outline *o, const struct idl_pragma *pr
 	if (!item)
 		return;
 	if (strcmp(name, "cats") == 0) {
-		idl_leave_out(item, &pragma->line,
-			      "#pragma cats is not supported: declare the arrays as bounded strings");
+		idl_leave_out(
+			item, &pragma->line,
+			"#pragma cats is not supported: declare the arrays as bounded strings");
 		return;
 	}
 	if (is_whole || !item->keylist) {
@@ -247,13 +239,11 @@ bool idl_apply_pragmas(struct idl_outline *o)
 	for (const struct idl_pragma *pragma = o->pragmas; pragma; pragma = pragma->next)
 		read_pragma(o, pragma, &lists);
 	for (const struct idl_key_paths *list = lists; list; list = list->next)
-		for (const struct path *p = list->paths; p && may_mark(list, list->item); p = p->next)
+		for (const struct path *p = list->paths; p && may_mark(list, list->item);
+		     p = p->next)
 			mark_path(list, p->text);
 	for (const struct idl_key_paths *list = lists; list; list = list->next)
 		if (!verify(list))
 			return false;
-	for (const struct idl_item *item = o->first; lists && item; item = item->next)
-		if (!has_field(item, is_annotated) && has_field(item, is_key))
-			write_annotations(item);
 	return true;
 }

@@ -121,6 +121,28 @@ static int brace_balance(const char *line)
 	return balance;
 }
 
+static bool is_vendor_pragma(const char *line)
+{
+	char name[8];
+
+	return sscanf(line, " # pragma %7s", name) == 1 && strcmp(name, "once") != 0;
+}
+
+/* `idlc -E` moves a pragma to another line, so it travels as @"pragma …". `*rest` has the lines that
+ * may continue it. */
+static void copy_pragma(const char *line, char **rest, FILE *out)
+{
+	uint32_t lines = 0;
+
+	fputs("@\"", out);
+	for (char last = '\0'; line; line = last == '\\' ? strsep(rest, "\n") : NULL, lines++)
+		for (last = '\0'; *line && *line != '\r'; last = *line++)
+			fputc(strchr("#\"\\", *line) ? ' ' : *line, out);
+	fputc('"', out);
+	while (lines-- > 0)
+		fputc('\n', out);
+}
+
 /* An include that is not found stays: a condition may leave it out, else idlc reports it. */
 static void copy_lines(struct stage *s, const struct copy *c, char *text, FILE *out)
 {
@@ -135,6 +157,8 @@ static void copy_lines(struct stage *s, const struct copy *c, char *text, FILE *
 			found->included_as = name;
 		if (found)
 			fprintf(out, "#include \"%s\"\n", found->copy_path);
+		else if (is_vendor_pragma(line))
+			copy_pragma(line, &text, out);
 		else
 			fprintf(out, "%.*s\n", (int)strcspn(line, "\r"), line);
 		depth += brace_balance(line);

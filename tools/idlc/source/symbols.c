@@ -26,8 +26,9 @@ static const char *const keywords[] = {
 
 /* Types and declarations that the front end cannot parse. */
 static const char *const unparsed[] = {"any", "bitset", "fixed", "map", "native", NULL};
-static const char *const unparsed_heads[] = {"abstract", "exception", "interface",
-					     "local",    "valuetype", "component", "eventtype", "import", "typeid", "typeprefix", NULL};
+static const char *const unparsed_heads[] = {"abstract",  "exception",  "interface", "local",
+					     "valuetype", "component",  "eventtype", "import",
+					     "typeid",    "typeprefix", NULL};
 
 static bool is_word(const struct idl_lexeme *t, const char *word)
 {
@@ -136,7 +137,8 @@ static bool repeats_scope(const struct idl_item *scope, const struct idl_lexeme 
 {
 	const char *colon = scope && scope->name ? strrchr(scope->name, ':') : NULL;
 
-	return scope && scope->name && strcmp(colon ? colon + 1 : scope->name, plain_name(name)) == 0;
+	return scope && scope->name &&
+	       strcmp(colon ? colon + 1 : scope->name, plain_name(name)) == 0;
 }
 
 static void mark_taken(const struct idl_outline *o, struct idl_entity *symbol)
@@ -154,7 +156,8 @@ void idl_name_module(struct idl_item *module)
 	module->head->text = "module";
 	escape(name);
 	if (repeats_scope(module->module, name))
-		name->text = idl_printf("%s" IDL_MARK_TAKEN "%zu", name->text, strlen(module->name));
+		name->text =
+			idl_printf("%s" IDL_MARK_TAKEN "%zu", name->text, strlen(module->name));
 	module->path = idl_printf("%s::%s", module->module ? module->module->path : "", name->text);
 }
 
@@ -224,11 +227,6 @@ static struct idl_field *declare_field(const struct idl_outline *o, struct idl_l
 				    .owner = item};
 	if (repeats_scope(item, name) && item->head[1].symbol)
 		mark_taken(o, item->head[1].symbol);
-	/* Connext writes @external as a pointer. */
-	if (idl_token_is(name - 1, "*")) {
-		idl_replace_tokens(name - 1, name, "");
-		field->type->prefix = "@external ";
-	}
 	return field;
 }
 

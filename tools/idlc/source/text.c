@@ -6,15 +6,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A struct with more is refused later. */
+#define FIELDS_MAX 256
+
 struct printer {
 	FILE *out;
 	const struct idl_item *module; /* the innermost that is open */
 	const struct idl_lexeme *last;
 	int column;
-	bool markers;
+	bool markers, legacy;
 };
 
-void idl_spell(struct idl_item *item)
+static const char *text_of(const struct idl_lexeme *t)
+{
+	return t->in_annotation && idl_token_is(t, "@") ? IDL_AT : t->text;
+}
+
+static void spell_names(struct idl_item *item)
 {
 	for (struct idl_lexeme *t = item->first; t < item->end; t++) {
 		const struct idl_entity *symbol = t->symbol;
@@ -24,7 +32,8 @@ void idl_spell(struct idl_item *item)
 		} else if (symbol) {
 			const struct idl_item *module = symbol->item->module;
 
-			t->text = idl_printf("%s::%s", module ? module->path : "", symbol->spelling);
+			t->text =
+				idl_printf("%s::%s", module ? module->path : "", symbol->spelling);
 			t->glued = false;
 		} else if (idl_token_is(t, "wstring") && idl_token_is(t + 1, "<")) {
 			idl_replace_tokens(t, t + 2, "sequence< ::" IDL_WSTRING_UNIT ",");
@@ -32,6 +41,54 @@ void idl_spell(struct idl_item *item)
 			t->text = "sequence< ::" IDL_WSTRING_UNIT " > ";
 		}
 	}
+}
+
+/* The front end allows no @key in a derived struct. */
+static void mark_added_keys(struct idl_item *item, struct idl_entity *symbol)
+{
+	uint32_t idx = 0;
+
+	for (const struct idl_field *f = item->fields; f && idx < FIELDS_MAX; f = f->next, idx++)
+		if (f->is_key || idl_is_annotated(f->first, "key"))
+			symbol->spelling =
+				idl_printf("%s" IDL_MARK_KEY "%u", symbol->spelling, idx);
+	for (struct idl_field *f = item->fields; f; f = f->next) {
+		idl_drop_annotation(idl_find_annotation(f->first, "key"));
+		f->is_key = false;
+	}
+}
+
+/* `long a, b;` becomes two members, because only one of them may be a key or a pointer. */
+static void spell_fields(const struct idl_item *item)
+{
+	const struct idl_field *leader = NULL;
+
+	for (const struct idl_field *f = item->fields; f; f = f->next) {
+		struct idl_lexeme *before = f->declarator - 1;
+		const bool is_pointer = idl_token_is(before, "*"); /* Connext's @external */
+		const char *text = idl_printf("%s%s", f->is_key ? IDL_AT "key " : "",
+					      is_pointer ? IDL_AT "external " : "");
+
+		if (is_pointer)
+			idl_replace_tokens(before--, f->declarator, "");
+		if (!leader || leader->first != f->first || !idl_token_is(before, ",")) {
+			leader = f;
+			f->type->prefix = text;
+			continue;
+		}
+		for (const struct idl_lexeme *t = f->first; t < leader->declarator; t++)
+			text = idl_printf("%s%s%s", text, text_of(t), t[1].glued ? "" : " ");
+		before->text = ";";
+		f->declarator->prefix = text;
+	}
+}
+
+void idl_spell(struct idl_item *item)
+{
+	if (item->base && item->head[1].symbol)
+		mark_added_keys(item, item->head[1].symbol);
+	spell_names(item);
+	spell_fields(item);
 }
 
 /* Returns whether the item was not marked before. */
@@ -99,7 +156,8 @@ static void print_tokens(struct printer *p, const struct idl_item *item)
 			p->column += fprintf(p->out, "%*s", (int)t->column - p->column, "");
 		else if (p->column > 1 && !t->glued)
 			p->column += fprintf(p->out, " ");
-		p->column += fprintf(p->out, "%s%s", t->prefix ? t->prefix : "", t->text);
+		p->column += fprintf(p->out, "%s%s", t->prefix ? t->prefix : "",
+				     p->legacy ? t->text : text_of(t));
 	}
 }
 
@@ -121,7 +179,7 @@ static void enter_module(struct printer *p, const struct idl_item *module)
 
 static void print_items(FILE *out, const struct idl_outline *o, bool markers)
 {
-	struct printer p = {.out = out, .markers = markers};
+	struct printer p = {.out = out, .markers = markers, .legacy = o->legacy};
 
 	for (const struct idl_item *item = o->first_sorted; item; item = item->next_sorted)
 		if (item->is_printed) {

@@ -12,7 +12,7 @@
 struct scalar {
 	const struct idl_item *labels; /* the enum or bitmask */
 	unsigned int bits;             /* of an integer or bitmask; else 0 */
-	bool is_signed, is_real;
+	bool is_signed, is_real, is_char;
 };
 
 static struct idl_value argument_of(struct idl_lexeme *annotation)
@@ -50,6 +50,7 @@ static struct scalar scalar_of(struct idl_lexeme *type)
 	}
 	s.is_signed = *t->text != 'u' && !idl_token_is(t, "octet");
 	t += idl_token_is(t, "unsigned");
+	s.is_char = idl_token_is(t, "char");
 	s.is_real = idl_token_is(t, "float") || idl_token_is(t, "double") ||
 		    idl_token_is(t + 1, "double");
 	for (size_t i = 0; !s.is_real && i < sizeof(integers) / sizeof(integers[0]); i++)
@@ -64,12 +65,13 @@ static struct idl_value evaluate(const struct idl_outline *o, struct idl_lexeme 
 {
 	static const char *const ends[] = {";", ":", "@", NULL};
 
-	for (struct idl_lexeme *t = first; type.labels && t < first->item->end &&
-					   t->in_annotation == first->in_annotation &&
-					   !idl_token_in(t, ends);
+	for (struct idl_lexeme *t = first;
+	     type.labels && t < first->item->end && t->in_annotation == first->in_annotation &&
+	     !idl_token_in(t, ends);
 	     t++) {
 		const char *colon = strrchr(t->text, ':');
-		struct idl_entity *label = idl_find_label(o, type.labels, colon ? colon + 1 : t->text);
+		struct idl_entity *label =
+			idl_find_label(o, type.labels, colon ? colon + 1 : t->text);
 
 		if (label && (!t->symbol || t->symbol->item->is_enum))
 			t->symbol = label;
@@ -99,6 +101,8 @@ static struct idl_value fold(const struct idl_outline *o, struct idl_lexeme *fir
 		first->kind = IDL_VALUE;
 	} else if (value.kind == IDL_REAL_VALUE) {
 		idl_replace_tokens(first, end, idl_printf("%.17e", value.real));
+	} else if (type.is_char && idl_convert_integer(&value, 8, false)) {
+		idl_replace_tokens(first, end, idl_printf("'\\%03o'", (unsigned int)value.integer));
 	} else if (value.label) {
 		idl_replace_tokens(first, end, value.label->spelling);
 		first->symbol = value.label;
@@ -125,6 +129,29 @@ static void fold_numbers(const struct idl_outline *o, struct idl_item *item)
 	}
 }
 
+bool idl_limits_fit(struct idl_lexeme *annotation, struct idl_lexeme *type)
+{
+	const struct scalar scalar = scalar_of(type);
+	struct idl_lexeme *end, *stop = idl_annotation_end(annotation);
+	bool fits = !type->symbol && (scalar.bits || scalar.is_real);
+
+	for (struct idl_lexeme *t = annotation + 3; fits && t + 1 < stop; t = end + 1) {
+		struct idl_value value, converted;
+
+		t += idl_token_is(t + 1, "=") ? 2 : 0;
+		value = converted = idl_evaluate_tokens(t, false, &end);
+		if (value.kind == IDL_REAL_VALUE)
+			fits = scalar.is_real &&
+			       (end[-1].symbol || !strpbrk(end[-1].text, "fFdDlL"));
+		else /* it computes in 32 bits */
+			fits = (end == t + 1 || value.integer == (int32_t)value.integer) &&
+			       idl_convert_integer(&converted, scalar.is_real ? 64 : scalar.bits,
+						   scalar.is_signed) &&
+			       converted.integer == value.integer;
+	}
+	return fits;
+}
+
 static void compute_constant(const struct idl_outline *o, struct idl_item *item)
 {
 	struct idl_lexeme *type = item->head + 1, *name = type;
@@ -137,7 +164,8 @@ static void compute_constant(const struct idl_outline *o, struct idl_item *item)
 	name->symbol->value = fold(o, name + 2, scalar);
 	/* The front end computes `int64` in 32 bits, and has no literals of a bitmask. */
 	if (scalar.bits == 64)
-		idl_replace_tokens(type, name, scalar.is_signed ? "long long" : "unsigned long long");
+		idl_replace_tokens(type, name,
+				   scalar.is_signed ? "long long" : "unsigned long long");
 	else if (scalar.bits && scalar.labels)
 		idl_replace_tokens(type, name, idl_printf("uint%u", scalar.bits));
 }
@@ -187,7 +215,8 @@ static void compute_labels(struct idl_item *item)
 			return;
 		}
 		if (number.integer != next)
-			t->prefix = idl_printf("@%s(%s) ", annotation, integer_text(number.integer));
+			t->prefix = idl_printf(IDL_AT "%s(%s) ", annotation,
+					       integer_text(number.integer));
 		t->symbol->value.kind = IDL_INTEGER_VALUE;
 		t->symbol->value.integer =
 			is_mask ? (idl_integer)1 << number.integer : number.integer;
@@ -198,8 +227,9 @@ static void compute_labels(struct idl_item *item)
 		if (!declares_label(t))
 			continue;
 		t->prefix = NULL;
-		t->symbol->spelling = idl_printf("%s" IDL_MARK_VALUE "%" PRIu32, t->symbol->spelling,
-						 (uint32_t)t->symbol->value.integer);
+		t->symbol->spelling =
+			idl_printf("%s" IDL_MARK_VALUE "%" PRIu32, t->symbol->spelling,
+				   (uint32_t)t->symbol->value.integer);
 	}
 }
 
