@@ -277,7 +277,7 @@ def model_of(cls: Any) -> Type:
             elif cls in _postponed:
                 _postponed[cls]()
             else:
-                _declare(cls, Kind.STRUCT, None, "final", None)
+                _declare(cls, Kind.STRUCT, None, "final", None, 0)
         except RecursionError:
             raise ValueError(f"{cls.__name__} contains itself; Apus has no recursive types") from None
     model: Type = getattr(cls, "__apus_type__")

@@ -143,8 +143,9 @@ def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = (), *, define
     """
     if extensibility not in EXTENSIBILITIES:
         raise ValueError(f"extensibility is one of {EXTENSIBILITIES}, not {extensibility!r}")
-    options = ["-x", extensibility, *(f"-I{folder}" for folder in _folders(include)), *["-flegacy-idl"] * legacy,
-               *(f"-D{macro}" for macro in ([define] if isinstance(define, str) else define) if macro)]
+    options = ["-x", extensibility, *["-flegacy-idl"] * legacy]
+    for flag, values in ("-I", _folders(include)), ("-D", [define] if isinstance(define, str) else define):
+        options += [word for value in values for word in (flag, value)]  # idlc 0.10 crashes on many joined ones
     with tempfile.TemporaryDirectory() as folder:
         _compile(Path(file).resolve(strict=True), options, folder)
         source = next(Path(folder).glob("*.py"))

@@ -156,6 +156,20 @@ static void what_does_not_fit_is_refused(const Participant &participant)
 	CHECK(pair.reader.take().empty() && pair.writer.loan().status().code() == APUS_ENOTSUP);
 }
 
+static void strings_of_each_length_follow_each_other(const Participant &participant)
+{
+	Pair<Names> pair(participant, "Names");
+	const std::string letters = "abcdefghijklmnopqrst";
+
+	for (size_t i = 0; i <= 20; i++) {
+		Names names = {letters.substr(0, i % 8), letters.substr(0, i)};
+
+		CHECK(pair.carries(names) && pair.carries({"xyz", letters.substr(i)}));
+		names.last.insert(i / 2, 1, '\0');
+		CHECK(pair.writer.write(names).code() == APUS_EENCODING);
+	}
+}
+
 static void a_fixed_layout_is_used_in_place(const Participant &participant)
 {
 	const Writer<shop::Solid> writer(participant, "Solids", {}, {1});
@@ -221,6 +235,7 @@ int main()
 	each_member_reaches_the_wire(participant);
 	a_reused_value_needs_no_memory_and_keeps_nothing(participant);
 	what_does_not_fit_is_refused(participant);
+	strings_of_each_length_follow_each_other(participant);
 	a_fixed_layout_is_used_in_place(participant);
 	conditions_and_services_take_values(participant);
 	ros_takes_values();

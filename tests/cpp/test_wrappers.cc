@@ -193,7 +193,7 @@ static void filter_parameters_keep_their_values()
 	      Filter("price BETWEEN %0 AND %1 AND id > %2", 1e-300, 1e21, -5)}) {
 		pair.reader.set_filter(filter).check();
 		CHECK(pair.writer.write(other) && pair.writer.write(wanted));
-		check(pair.take_ids() == Ids{2}, filter.expression(), __LINE__);
+		check(pair.take_ids() == Ids{2}, filter.expression(), __FILE__, __LINE__);
 	}
 	CHECK(pair.reader.set_filter({}) && pair.writer.write(other) && pair.take_ids() == Ids{1});
 }

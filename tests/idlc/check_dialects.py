@@ -145,6 +145,10 @@ class Dialects(unittest.TestCase):
                        "@bit_bound(64) bitmask B { P, @position(40) Q, R }; const B BOTH = P | B::R;")
         self.holds_in_c([f"K{i} == ({kind}_t)({text})" for i, (kind, text) in rows] + ["BOTH == (B_P | B_R)"])
 
+    def test_many_options(self):
+        self.assertIn(".bound = 29", self.source_of("struct S { long a[N29]; };",
+                                                    *(word for i in range(30) for word in (f"-I{i}", f"-DN{i}={i}"))))
+
     def test_shared_labels(self):
         idl = "module m { enum A { X, Y }; enum B { Y, Z }; const B K = Y; const A L = A::Y; };"
         self.source_of(idl)

@@ -194,6 +194,11 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 		else if (strncmp(word, "-I", 2) == 0)
 			job->include_directories[job->include_count++] =
 				word[2] ? word + 2 : argv[i + 1];
+		/* idlc 0.10 overruns an array if several of these are joined to their values. */
+		if ((strncmp(word, "-I", 2) == 0 || strncmp(word, "-D", 2) == 0) && word[2]) {
+			passed[count++] = idl_printf("%.2s", word);
+			word += 2;
+		}
 		if (!value) {
 			passed[count++] = word;
 			continue;
@@ -345,7 +350,7 @@ static int generate_ros(struct job *job, const struct ros_kind *kind)
 int main(int argc, char **argv)
 {
 	static struct job job = {.directory = "."};
-	const char **words = allocated(calloc((size_t)argc + 8, sizeof(*words)));
+	const char **words = allocated(calloc(2 * (size_t)argc + 8, sizeof(*words)));
 	const struct ros_kind *kind;
 	int count = 0;
 

@@ -7,6 +7,7 @@
  * fails leaves the sample all zero, so no pointer into the arena survives.
  */
 #include "wire/cdr/program.h"
+#include "wire/cdr/codec.h"
 #include <limits.h>
 
 static int decode_value(struct apus_wire_decoder *d, const struct apus_type *type, void *value,
@@ -796,4 +797,33 @@ int apus_type_view(const struct apus_type *type, const void *payload, size_t pay
 {
 	return decode_or_view(type, payload, payload_bytes, key_only, sample, arena, arena_bytes,
 			      true);
+}
+
+/* ---- for generated code; see <apus/codec.h> ---- */
+
+ptrdiff_t apus_codec_get_strings(const uint8_t *body, size_t at, size_t end, uint8_t *first,
+				 size_t count, size_t bound, struct apus_codec_arena *arena)
+{
+	for (; count > 0; count--, first += sizeof(char *)) {
+		const size_t start = apus_codec_align(at, 4) + 4;
+		size_t bytes;
+
+		APUS_CODEC_EXPECT(start <= end);
+		bytes = apus_codec_load(body + start - 4, 4);
+		at = start + bytes;
+		APUS_CODEC_EXPECT(bytes && at <= end);
+		if (bound)
+			APUS_CODEC_EXPECT(bytes - 1 <= bound &&
+					  apus_codec_get_text(first, body + start, bytes));
+		else
+			APUS_CODEC_EXPECT(
+				apus_codec_get_unbounded(first, body + start, bytes, arena));
+	}
+	return (ptrdiff_t)at;
+}
+
+struct apus_codec_member apus_codec_shared_header(const uint8_t *body, size_t at, size_t end,
+						  int version)
+{
+	return apus_codec_header(body, at, end, version);
 }

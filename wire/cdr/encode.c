@@ -8,6 +8,7 @@
  */
 #include "wire/cdr/in_place.h"
 #include "wire/cdr/program.h"
+#include "wire/cdr/codec.h"
 #include <limits.h>
 
 /* The state of either pass of in_place.h. */
@@ -693,4 +694,17 @@ int apus_type_encode(const struct apus_type *type, const void *sample, int repre
 			return encode_whole(type, sample, true, out, out_bytes);
 	}
 	return walk(type, sample, representation, key_only, out, out_bytes);
+}
+
+/* ---- for generated code; see <apus/codec.h> ---- */
+
+ptrdiff_t apus_codec_put_strings(uint8_t *body, size_t at, size_t end, const uint8_t *first,
+				 size_t count, size_t bound)
+{
+	APUS_CODEC_CHECK(at + 4 <= end, APUS_ELIMIT);
+	apus_codec_store(body + at, 0, 4);
+	for (; count > 0 && (ptrdiff_t)at >= 0; count--, first += sizeof(char *))
+		at = (size_t)apus_codec_put_string(body, apus_codec_align(at, 4), end,
+						   bound ? first : apus_codec_text(first), bound);
+	return (ptrdiff_t)at;
 }

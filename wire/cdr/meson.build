@@ -3,7 +3,7 @@ wire_sources += files(
   'access.c',
   'access_build.c',
   'access_walk.c',
-  'cdr.c', 'codec.c',
+  'cdr.c',
   'decode.c',
   'encode.c',
   'key.c',

@@ -21,6 +21,30 @@ namespace apus::detail
 
 template <class T> inline constexpr bool is_converted = !std::is_same_v<T, Native<T>>;
 
+/* Every string of libstdc++ has room for 16 bytes. So a short one can be moved in words, which
+ * saves two calls of the C library. This is the number of such bytes in a string<bound>. */
+#if defined(__GLIBCXX__) && _GLIBCXX_USE_CXX11_ABI && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+template <size_t bound> inline constexpr size_t word_bytes = bound < 7 ? 0 : bound < 15 ? 8 : 16;
+#else
+template <size_t bound> inline constexpr size_t word_bytes = 0;
+#endif
+
+/** Copies the words of a string, up to `bytes`. Returns its length, or `bytes` if it is longer. */
+[[gnu::always_inline]] inline size_t copy_words(char *to, const char *from, size_t bytes) noexcept
+{
+	for (size_t i = 0; i < bytes; i += 8) {
+		uint64_t word;
+
+		std::memcpy(&word, from + i, 8);
+		std::memcpy(to + i, &word, 8);
+		/* The lowest bit of `zeros` lies in the first zero byte. */
+		if (const uint64_t zeros =
+			    (word - 0x0101010101010101U) & ~word & 0x8080808080808080U)
+			return i + static_cast<unsigned>(__builtin_ctzll(zeros)) / 8;
+	}
+	return bytes;
+}
+
 /** Memory for one call: first the stack, then the heap. A thread keeps its largest block. */
 class Scratch
 {
@@ -148,9 +172,12 @@ public:
 		const char *text;
 		size_t bytes = (value.size() < bound ? value.size() : bound) + 1;
 
+		if (value.size() + 1 <= word_bytes<bound> &&
+		    copy_words(native.text, value.data(), word_bytes<bound>) == value.size())
+			return;
 		(*this)(value, text);
-		__asm__(""
-			: "+r"(bytes)); /* with a known range, GCC would use the slow `rep movs` */
+		/* With a known range, GCC would use the slow `rep movs`. */
+		__asm__("" : "+r"(bytes));
 		std::memcpy(native.text, text, bytes);
 	}
 	void operator()(const std::wstring &value, Elements<char16_t> &native) noexcept
@@ -246,7 +273,15 @@ public:
 	template <size_t bound>
 	void operator()(std::string &value, const Chars<bound> &native) const
 	{
-		(*this)(value, &native.text[0]);
+		char words[16];
+		const size_t length = copy_words(words, native.text, word_bytes<bound>);
+
+		if (length == word_bytes<bound>)
+			return (*this)(value, &native.text[0]);
+		while (value.size() < length)
+			value.push_back(' ');
+		value.erase(length);
+		copy_words(value.data(), native.text, word_bytes<bound>);
 	}
 	void operator()(std::wstring &value, const Elements<char16_t> &native) const
 	{
@@ -273,7 +308,6 @@ public:
 	void operator()(std::vector<T> &value, const Elements<N> &native) const
 	{
 		if constexpr (std::is_same_v<T, N>) {
-			value.clear(); /* so that assign() makes one copy, not two */
 			value.assign(native.data, native.data + native.length);
 		} else {
 			value.resize(native.length);
@@ -308,7 +342,7 @@ private:
 
 /** Returns `call(the C struct of value)`, or `APUS_E…` if there is no such struct. */
 template <class T, class Call>
-auto with_native(const T &value, Call call) noexcept -> decltype(call(nullptr))
+inline auto with_native(const T &value, Call call) noexcept -> decltype(call(nullptr))
 {
 	if constexpr (is_converted<T>) {
 		ToNative convert;
@@ -321,7 +355,8 @@ auto with_native(const T &value, Call call) noexcept -> decltype(call(nullptr))
 }
 
 /** The same for `call(structs, count)`, with the values before the first that has no C struct. */
-template <class T, class Call> int with_natives(const T *values, uint32_t count, Call call) noexcept
+template <class T, class Call>
+inline int with_natives(const T *values, uint32_t count, Call call) noexcept
 {
 	if constexpr (is_converted<T>) {
 		ToNative convert;
@@ -340,7 +375,7 @@ template <class T, class Call> int with_natives(const T *values, uint32_t count,
 }
 
 /** Returns false if there is no memory. */
-template <class T> bool assign(T &value, const Native<T> &native) noexcept
+template <class T> inline bool assign(T &value, const Native<T> &native) noexcept
 {
 #ifdef __cpp_exceptions
 	try {
@@ -356,7 +391,7 @@ template <class T> bool assign(T &value, const Native<T> &native) noexcept
 
 /** Returns `call(room for a C struct)`, and unless that is negative assigns the struct to the value. */
 template <class T, class Call>
-auto into_value(T &value_out, Call call) noexcept -> decltype(call(nullptr))
+inline auto into_value(T &value_out, Call call) noexcept -> decltype(call(nullptr))
 {
 	if constexpr (is_converted<T>) {
 		Scratch scratch;

@@ -27,7 +27,8 @@ template <class T> const T *image_of(const apus_reader *reader, const apus_sampl
 								    : nullptr;
 }
 
-template <class T> int decode(apus_reader *reader, const apus_sample &sample, T &value_out) noexcept
+template <class T>
+inline int decode(apus_reader *reader, const apus_sample &sample, T &value_out) noexcept
 {
 	return detail::into_value(
 		value_out, [&](void *out) { return apus_sample_value(reader, &sample, out); });
@@ -35,8 +36,8 @@ template <class T> int decode(apus_reader *reader, const apus_sample &sample, T 
 
 /** As apus_take_next(). A C++ value is copied straight from the loan, and not through the arena. */
 template <class T>
-int take_next(apus_reader *reader, T &value_out, apus_sample_info &info_out,
-	      const apus_select *select) noexcept
+inline int take_next(apus_reader *reader, T &value_out, apus_sample_info &info_out,
+		     const apus_select *select) noexcept
 {
 	if constexpr (is_converted<T>) {
 		apus_sample sample;
@@ -246,7 +247,7 @@ public:
 	}
 	apus_instance lookup_instance(const T &key) const noexcept
 	{
-		apus_instance instance = APUS_INSTANCE_NONE;
+		apus_instance instance = 0; /* APUS_INSTANCE_NONE */
 
 		detail::with_native(key, [&](const void *in) {
 			instance = apus_reader_lookup_instance(reader_, in);

@@ -200,7 +200,9 @@ const char *idl_outline_text(struct idl_outline *o, const char *only)
 	if (!out)
 		return NULL;
 	choose(o, only);
-	fputs("typedef octet " IDL_WSTRING_UNIT ";", out);
+	/* identity.c has this text read a second time. */
+	if (!idl_outline_find(o, NULL, IDL_WSTRING_UNIT))
+		fputs("typedef octet " IDL_WSTRING_UNIT ";", out);
 	print_items(out, o, !only);
 	text = fclose(out) == 0 ? idl_printf("%s", printed) : NULL;
 	free(printed);
