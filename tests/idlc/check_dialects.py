@@ -67,6 +67,7 @@ REPORTED = [
     ("struct S {\nlong a; //@packed\n};", True, "unknown annotation @packed"),
     ("struct S {\nlong a; // @key\n};", True, "@key is read as a comment"),
     ("struct S { long a;\n//@key long b;\n};", True, "//@key is read as a comment"),
+    ("struct S {\nlong a; //@id of the tank\n};", True, "//@id is read as a comment"),
     ("struct S {\n//@key\nlong a; };", True, "follows nothing"),
     ("struct S { long a;\n//@key\nlong b; };", True, "the member before it"),
     (INNER + "\n#pragma pack(1)", True, "unknown #pragma pack"),

@@ -156,7 +156,8 @@ static struct idl_type_node *build_sequence(struct idl_types *t, const void *spe
 			idl_refuse(t, where, "bound of a string not supported");
 			return NULL;
 		}
-		n->wide = true;
+		/* Text from identity.c declares the unit itself, and asks for type information. */
+		n->wide = !idl_outline_find(t->outline, NULL, IDL_WSTRING_UNIT);
 		n->type.bit_bound = APUS_WSTRING_BITS;
 		n->type.bound *= 2;
 	}

@@ -20,6 +20,8 @@ static const char *const of_connext[] = {"extensibility", "id",        "key",
 					 "optional",      "top_level", NULL};
 static const char *const with_argument[] = {"autoid", "bit_bound", "bitbound", "extensibility",
 					    "id",     "position",  "value",    NULL};
+static const char *const with_brackets[] = {
+	"data_representation", "default", "max", "min", "range", "unit", NULL};
 static const char *const booleans[] = {"false", "true", NULL};
 
 static char *word_at(const char *text)
@@ -46,6 +48,18 @@ static size_t group_bytes(const char *text)
 	return depth == 0 ? (size_t)(at - text) : 0;
 }
 
+/* As in `//@id of the tank` or `//@unit metres`. */
+static bool is_prose(const char *name, const char *argument)
+{
+	static const char *const kinds[] = {"appendable", "extensible", "final", "hash",
+					    "mutable",    "sequential", NULL};
+
+	if (!idl_is_among(name, with_argument))
+		return idl_is_among(name, with_brackets);
+	return !*argument || (islower((unsigned char)*argument) && !strchr(argument, '_') &&
+			      !idl_is_among(argument, kinds));
+}
+
 /* `comment` starts with "//@". Returns the end of the annotation, or NULL if it is none. */
 static char *expose(const struct idl_lexeme *place, char *comment, bool follows_code)
 {
@@ -60,6 +74,12 @@ static char *expose(const struct idl_lexeme *place, char *comment, bool follows_
 	end += strspn(end, BLANKS);
 	group = group_bytes(end);
 	argument = word_at(end);
+	if (!group && is_prose(name, argument)) {
+		idl_warn(place,
+			 "//@%s is read as a comment; to apply it, put its argument in brackets",
+			 name);
+		return NULL;
+	}
 	if (!idl_is_among(name, with_argument) && !idl_is_among(argument, booleans))
 		argument = "";
 	exposed = *argument ? idl_printf("@@%s(%s)", name, argument)
