@@ -189,6 +189,9 @@ struct apus_ctl_config {
 		nack_group_readers; /**< that ask for a sample before it goes to the group; 0: never */
 	int64_t nack_suppression_ns; /**< writer: what was asked for and sent is not sent again within it */
 
+	int32_t send_window_bytes; /**< APUS_CTL_AUTO: congestion control adapts the window */
+	bool multicast_is_fixed;   /**< healthy readers never leave their group */
+
 	uint32_t type_matching;        /**< enum apus_ctl_type_matching */
 	uint32_t fast_dds_wchar;       /**< enum apus_wire_wchar */
 	uint32_t announce_types;       /**< enum apus_ctl_announce_types */

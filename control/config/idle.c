@@ -11,7 +11,7 @@ static const struct {
 	const char *pattern, *other, *value;
 	bool must_have;
 } conditions[] = {
-	{"multicast.groups", "multicast", "on", true},
+	{"multicast.@(groups|fixed)", "multicast", "on", true},
 	{"multicast.ttl", "multicast", "off"},
 	{"send.ring_bytes", "send.thread", "worker", true},
 	{"shm.@(group|lend|keep_stopped|slots|readers|matches)", "shm", "off"},

@@ -124,6 +124,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "With 2, send each datagram on two networks, and merge the copies that arrive."),
 	DURATION("receive.path_skew", "50ms", "0ns…1s", 0, SEC, path_skew_ns,
 		 "Longest wait for the slower of two networks to bring what the faster has lost."),
+	SWITCH("multicast.fixed", "off", multicast_is_fixed,
+	       "Writers keep healthy readers on multicast, and never test whether unicast would be better. "
+	       "Only a reader that falls behind or is not reached gets unicast."),
 	NUMBER("multicast.ttl", "hops", "1", "0…255", 0, 255, multicast_ttl,
 	       "Time to live of multicast datagrams. 1 keeps them on the local network."),
 	TEXT("discovery.servers", "", "host[:port],…, up to 16", APUS_CTL_KIND_SERVERS, servers,
@@ -368,6 +371,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("send.batch_submessage", "on", batch_submessage,
 	       "Send a run of small samples to Apus peers under one shared header. With off, this "
 	       "participant sends standard RTPS, and its peers send it the same."),
+	AUTO("send.window_bytes", "bytes", "auto", "auto | 12288…16777216", 12288, 16777216,
+	     send_window_bytes,
+	     "Bytes in flight to one address or group. auto adapts to the network. A number turns "
+	     "congestion control off, for a network with reserved capacity."),
 	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
 	       "Bytes of a large sample sent to best-effort readers every 2 ms. Lower it "
 	       "if their socket buffers overflow. The next write flushes the rest."),

@@ -156,6 +156,10 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.backstop = p->control,
 		.nack_group_delay_ns = is_control ? 0 : p->config.nack_group_delay_ns,
 		.nack_group_readers = p->config.nack_group_readers,
+		.fixed_window_bytes = is_control || p->config.send_window_bytes == APUS_CTL_AUTO
+					      ? 0
+					      : (uint32_t)p->config.send_window_bytes,
+		.has_fixed_groups = p->config.multicast_is_fixed,
 		.nack_suppression_ns = p->config.nack_suppression_ns,
 		.segment_flags = (is_control ? 0 : APUS_SHM_HUGE | APUS_SHM_TOUCH) |
 				 (is_lazy(p, is_control) ? APUS_SHM_LAZY : 0),

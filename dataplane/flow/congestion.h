@@ -2,26 +2,11 @@
 /*
  * Congestion control of one path. Feedback and times go in; a window and a pace come out.
  *
- * It has the two modes of Copa (Arun and Balakrishnan, NSDI 2018). While the queue is the path's own,
- * the window steers the standing queue to a target, with a velocity that doubles while the queue stays
- * empty. While another flow fills the queue, the window is at least that of CUBIC (RFC 9438).
+ *     feedback -> congestion/estimator.c -+-> congestion/window.c  (mode, drain) -+-> congestion.c
+ *                                         +-> congestion/policer.c (cap)         -+
  *
- * Each departure from Copa names the scene of tests/sim/sender.txt that needs it:
- *
- * - The target is a time and not a few packets, because radios and schedulers add delay (alone/jitter).
- * - The window does not oscillate. When the delay is in doubt, the path drains its own queue once, as in
- *   BBR's ProbeRTT. What remains is another flow's queue, or a longer route (tcp/deep, change/longer).
- * - Competition starts from half of the link (tcp/deep).
- * - The paths of a worker drain together once one has met another flow, because they would otherwise
- *   compete with each other (hosts/many). Until then each drains alone (hosts/radios).
- * - Only the delay toward the reader counts, as in LEDBAT, RFC 6817 (return/lossy, backup/longer).
- * - Heavy loss at a steady delivery rate caps the pace, as in BBR's policer detection (policer/large).
- *   Loss that persists under the cap is random, and is tolerated (random/heavy).
- * - Answers may be rare, so loss behind a growing queue is congestion at once (return/shallow). So is
- *   a request for a sample that is gone, which no repair would count as lost
- *   (group/lagging-vendor in paths.txt).
- * - Only a path that has lately shown a limit is *congested*. No other path is paced, or has less than
- *   the first window (clean/burst-after-congestion).
+ * docs/internals/sender.md has the diagram of the states. The scenes of tests/sim/sender.txt measure the
+ * controller; docs/internals/simulator.md shows how to compare two versions of a rule.
  */
 #ifndef APUS_DATAPLANE_FLOW_CONGESTION_H
 #define APUS_DATAPLANE_FLOW_CONGESTION_H
@@ -34,6 +19,20 @@
 #define APUS_DP_WINDOW_MIN_BYTES (INT64_C(12) << 10)
 /** What a reader keeps behind a hole. */
 #define APUS_DP_WINDOW_MAX_BYTES (INT64_C(16) << 20)
+
+enum apus_dp_path_mode {
+	APUS_DP_PATH_FREE, /* no limit has shown lately: no pace, and at least the first window */
+	APUS_DP_PATH_STEERING,  /* congested: the window keeps the path's own queue short */
+	APUS_DP_PATH_COMPETING, /* congested: another flow fills the queue, so CUBIC applies */
+	APUS_DP_PATH_FIXED,     /* send.window_bytes: only the estimates change */
+};
+
+enum apus_dp_cap_state {
+	APUS_DP_CAP_NONE,
+	APUS_DP_CAP_HOLDING,   /* the pace stays just below the rate that was delivered */
+	APUS_DP_CAP_PROBING,   /* the cap grows until loss shows the limit again */
+	APUS_DP_CAP_RELEASING, /* the loss was random, so the cap grows in spite of it */
+};
 
 enum apus_dp_drain {
 	APUS_DP_DRAIN_NONE,
@@ -49,7 +48,8 @@ struct apus_dp_congestion {
 	uint32_t turn_bytes;   /* that leave back to back */
 	uint32_t ask_bytes;    /* between two requests for an answer */
 	uint32_t buffer_bytes; /* of the receiver */
-	bool is_congested;     /* until `congested_until` */
+	bool is_congested;     /* follows from the mode; until `congested_until` */
+	uint8_t mode;          /* enum apus_dp_path_mode */
 	uint8_t drain;         /* enum apus_dp_drain */
 	int64_t ask_pause_ns;  /* between routine requests, so that their answers do not queue */
 	int64_t pace;          /* 0: none */
@@ -67,17 +67,10 @@ struct apus_dp_congestion {
 	double payload_share;    /* of those rates; a BATCH does not send the rest */
 	double loss;             /* smoothed, from 0 to 1 */
 
-	double delay_window, velocity;
-	struct apus_mono congested_until, drained_at, drain_due;
-	struct apus_mono queued_since; /* all answers since then have seen a queue */
-	struct apus_mono held_since;   /* all answers since then were held up on their way back */
-	struct apus_mono settled_at;   /* the reader has had everything since then; 0: it has not */
-	uint32_t queued_answers;
-	int64_t late_bytes; /* that were counted as lost, and have arrived */
-	int64_t loaded_ns;  /* the round trip before the present drain */
-	bool is_filling;    /* the latest round trip was longer than a long one before it */
-	bool has_competed;  /* a drain has found a foreign queue during this congestion */
-	bool has_yielded;   /* the present drain follows a fall of the rate */
+	struct apus_mono held_since; /* all answers since then were held up on their way back */
+	struct apus_mono settled_at; /* the reader has had everything since then; 0: it has not */
+	int64_t late_bytes;          /* that were counted as lost, and have arrived */
+	bool is_filling; /* the latest round trip was longer than a long one before it */
 	struct apus_dp_round {
 		struct apus_mono began;
 		int64_t bytes, lost_bytes;
@@ -86,20 +79,31 @@ struct apus_dp_congestion {
 		int64_t queue_ns; /* the least: the standing queue */
 		bool is_limited;
 	} round;
+
+	/* The window rule. */
+	double delay_window, velocity;
+	struct apus_mono congested_until, drained_at, drain_due;
+	struct apus_mono queued_since; /* all answers since then have seen a queue */
+	uint32_t queued_answers;
+	int64_t loaded_ns; /* the round trip before the present drain */
+	bool has_competed; /* a drain has found a foreign queue during this congestion */
+	bool has_yielded;  /* the present drain follows a fall of the rate */
 	struct apus_dp_cubic {
-		double window;           /* 0: the path does not compete */
+		double window;
 		double plateau, seconds; /* W_max and t - K of RFC 9438 */
 		struct apus_mono cut_at;
 		uint32_t calm_drains; /* in a row that have shown no other flow */
 	} cubic;
+
 	struct apus_dp_policer {
-		int64_t rate;       /* 0: the pace has no cap */
-		int64_t lossy_rate; /* of the last round, if its loss was heavy */
-		double seconds;     /* of use since the cap was set */
+		enum apus_dp_cap_state state;
+		int64_t rate;        /* that the cap grows from; 0 without a cap */
+		int64_t lossy_rate;  /* of the last round, if its loss was heavy */
+		double seconds;      /* for which the cap has grown */
+		double rest_seconds; /* until it begins to grow */
 		double excess_bytes, random_loss;
-		double kept_bytes, lost_bytes,
-			used_seconds; /* under this cap; -1 kept: it is void */
-		double loss;          /* that has caused the cap */
+		double kept_bytes, lost_bytes, used_seconds; /* under this cap */
+		double loss;                                 /* that has caused the cap */
 	} policer;
 };
 
@@ -121,15 +125,20 @@ struct apus_dp_feedback {
 };
 
 void apus_dp_congestion_init(struct apus_dp_congestion *c);
-/* Forgets all but the delay of the empty path, which a queue may still hide (change/flooded). */
-void apus_dp_congestion_restart(struct apus_dp_congestion *c);
+/** Gives a new path this window for good. */
+void apus_dp_congestion_fix(struct apus_dp_congestion *c, uint32_t window_bytes);
+/** Forgets what an adaptive path has learnt. `base_ns` is the round trip of the empty path, or 0. */
+void apus_dp_congestion_restart(struct apus_dp_congestion *c, int64_t base_ns);
+/** Other traffic has left the path, which therefore lifts its cap and drains soon. */
+void apus_dp_congestion_relieve(struct apus_dp_congestion *c);
 void apus_dp_congestion_update(struct apus_dp_congestion *c, struct apus_dp_feedback *feedback,
 			       struct apus_mono now);
 /** The empty path takes at most this round trip. */
 void apus_dp_congestion_note_rtt(struct apus_dp_congestion *c, int64_t rtt_ns);
 /** Ends the congestion of a path that has not shown its limit lately. */
 void apus_dp_congestion_expire(struct apus_dp_congestion *c, struct apus_mono now);
-/** The path `first` has just begun to drain. This path does so too if it may share that queue. */
+/** The path `first` has just begun to drain. This path does so too if it may share that queue,
+ *  because the paths of a worker would otherwise take each other for foreign flows. */
 void apus_dp_congestion_join_drain(struct apus_dp_congestion *c, struct apus_dp_congestion *first,
 				   struct apus_mono now);
 /** The sender has given up waiting for an answer. The path keeps its present limits. */
@@ -138,7 +147,7 @@ void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono
 void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now);
 /** The sender has sent on a path that has a pace. */
 void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now);
-/** True if timeouts have let a stream run so far ahead that it crowds out its repairs (standard/holes). */
+/** True if timeouts have let a stream run so far ahead that it crowds out its repairs. */
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes);
 /** How long an answer may take (RFC 9002 §6.2.1), and at least `least_ns`. */
 int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns);

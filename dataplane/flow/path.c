@@ -47,6 +47,10 @@ static struct apus_dp_path *open_path(struct apus_dp_paths *paths, const struct 
 	path->is_pooled = false;
 	path->burst_bytes = APUS_DP_WINDOW_FIRST_BYTES;
 	apus_dp_congestion_init(&path->congestion);
+	if (paths->fixed_window_bytes) {
+		path->burst_bytes = paths->fixed_window_bytes;
+		apus_dp_congestion_fix(&path->congestion, paths->fixed_window_bytes);
+	}
 	*find(paths, addr) = path;
 	return path;
 }

@@ -99,6 +99,7 @@ struct apus_dp_group_request {
 /** The paths of a worker. A zeroed struct is empty, and is touched only as far as it is used. */
 struct apus_dp_paths {
 	uint32_t count, reuse_idx;
+	uint32_t fixed_window_bytes; /* of each path; 0: windows adapt */
 	uint32_t busy_count; /* paths in a row that were not idle, since a stream has left one */
 	uint32_t unchecked_polls; /* that apus_dp_writers_check() is still to skip */
 	struct apus_dp_path *buckets[APUS_DP_PATH_BUCKETS];

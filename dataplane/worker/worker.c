@@ -45,6 +45,8 @@ static bool allocate_tables(struct apus_dp_worker *w)
 
 	w->by_writer = apus_fresh_alloc(buckets, sizeof(void *));
 	w->paths = apus_fresh_alloc(1, sizeof(*w->paths));
+	if (w->paths && w->config.fixed_window_bytes)
+		w->paths->fixed_window_bytes = w->config.fixed_window_bytes;
 	return w->by_writer && w->paths && apus_dp_registry_init(&w->readers, capacity) == 0 &&
 	       apus_dp_registry_init(&w->writers, capacity) == 0;
 }

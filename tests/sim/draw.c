@@ -268,6 +268,11 @@ static void draw_defaults(void)
 		span("wake", PICK(US, 60 * US));
 	if (chance(25))
 		word("multicast=on");
+	/* A fixed window needs a network that carries it. */
+	if (!draw.networks && !draw.has[SLOW_LINKS] && !draw.has[FAR_LINKS] && chance(20))
+		number("send.window_bytes", PICK(131072, 1000000));
+	if (chance(20))
+		word("multicast.fixed=on");
 	draw_network_defaults();
 }
 

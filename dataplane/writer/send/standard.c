@@ -31,6 +31,8 @@
  * what they lose (standard/small-buffer). */
 static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_bytes)
 {
+	if (path->congestion.mode == APUS_DP_PATH_FIXED)
+		return;
 	path->burst_bytes = (uint32_t)apus_seq_min(
 		apus_seq_max(path->burst_bytes + apus_seq_min(bytes, path->burst_bytes) / 32 -
 				     lost_bytes,
