@@ -115,6 +115,8 @@ int64_t first_of_match(const struct item *writer, const struct item *reader);
 bool is_filtered(const struct item *reader);
 /** Whether writers send the reader the current value of each key that it adds to its watch list. */
 bool fetches_values(const struct item *reader);
+/** Whether the reader may show old values, after a change of its filter or of the owner. */
+bool restores_values(const struct item *reader);
 /** Until when the faults that have begun may keep two endpoints apart; -1 if there are none. */
 int64_t disturbed_until(const struct item *a, const struct item *b);
 /** Whether the reader must get the writer's newest samples, or else all of them. */

@@ -252,6 +252,6 @@ void check_latencies(void)
 	EACH (WRITER, w)
 		EACH_OF (w->parent, READER, r)
 			if (pair_of(w, r)->received >= SAMPLES_MIN && !w->start && !r->start &&
-			    !w->preload)
+			    !w->preload && !restores_values(r))
 				check_latency(w, r);
 }

@@ -6,7 +6,7 @@
 #define REDISCOVERY_NS (10 * SECOND)
 /* Without ICMP, a writer finds the size that a path carries within this time. */
 #define SIZE_SEARCH_NS (5 * SECOND)
-/* Within this time, a reader gets unicast if its port limits multicast (docs/operate/multicast.md). */
+/* Within this time, a reader gets unicast if multicast is limited or stops (docs/reference/multicast.md). */
 #define FALLBACK_NS (500 * MS)
 /* Real processes have no bound on a busy host. This one only ends a run that hangs. */
 #define REAL_PATIENCE_NS (40 * SECOND)
@@ -109,6 +109,12 @@ bool fetches_values(const struct item *reader)
 	       !reader->last_value;
 }
 
+bool restores_values(const struct item *reader)
+{
+	return fetches_values(reader) ||
+	       (reader->last_value && (reader->exclusive || reader->refilter != NEVER));
+}
+
 int64_t disturbed_until(const struct item *a, const struct item *b)
 {
 	int64_t until_ns = -1;
@@ -172,6 +178,9 @@ static int64_t first_matched(const struct item *writer, const struct item *reade
 {
 	const struct pair *pair = pair_of(writer, reader);
 
+	/* Only an Apus writer tells a filtered beginning of the first coherent set from a missed one. */
+	if (writer->coherent && is_filtered(reader) && is_standard(writer, reader))
+		return pair->resumed_count ? MAX(pair->resumed_index, pair->unmatched_end) : NEVER;
 	if (reader->durable)
 		return 0;
 	/* The reader drops an open coherent set with the match, although it has acknowledged the samples. */
@@ -189,12 +198,15 @@ static int64_t first_matched(const struct item *writer, const struct item *reade
 static int64_t first_deliverable(const struct item *writer, int64_t index)
 {
 	const struct record *w = record_of(writer);
+	int64_t slack_ns = CLOCK_SLACK_NS;
 
-	while (index < w->begun &&
-	       (w->continues_set[index] ||
-		(writer->lifespan != NEVER &&
-		 (w->begun_ns[index] < 0 ||
-		  now() + CLOCK_SLACK_NS > w->begun_ns[index] + writer->lifespan))))
+	/* A process that freezes between reading its two clocks counts that time twice. */
+	EACH (FREEZE, fault)
+		slack_ns += fault->at <= now() ? fault->length : 0;
+	while (index < w->begun && (w->continues_set[index] ||
+				    (writer->lifespan != NEVER &&
+				     (w->begun_ns[index] < 0 ||
+				      now() + slack_ns > w->begun_ns[index] + writer->lifespan))))
 		index++;
 	return index;
 }
@@ -293,7 +305,8 @@ int64_t patience_ns(void)
 		delay_ns = MAX(delay_ns, link->delay_ns);
 		loss = MAX(loss, link->loss);
 		has_black_hole |= link->mtu_bytes < scene.all.mtu && !link->icmp;
-		limits_groups |= link->multicast_bps && uses_multicast(node);
+		limits_groups |=
+			(link->multicast_bps || scene.first[NO_MULTICAST]) && uses_multicast(node);
 	}
 	patience = 250 * MS + 30 * delay_ns + 2 * work_ns(slowest_bps);
 	if (loss)

@@ -54,13 +54,10 @@ static void check_set(const struct item *writer, const struct item *reader, int6
 static void check_order(const struct item *writer, const struct item *reader, int64_t index)
 {
 	struct pair *pair = pair_of(writer, reader);
-	const bool restores = (record_of(reader)->filter_changes &&
-			       (fetches_values(reader) || reader->last_value)) ||
-			      (reader->last_value && reader->exclusive);
 
 	/* A value that comes back is older than those of other keys, but not than those of its own. */
 	if (index >= pair->order_index ||
-	    (restores &&
+	    (restores_values(reader) &&
 	     (pair->rewinds || index + 1 >= pair->next_by_key[sample_key(writer, index)])))
 		return;
 	check(ORDER, pair->rewinds-- > 0, reader, "sample %jd of writer %d came after %jd", index,
