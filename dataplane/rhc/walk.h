@@ -76,6 +76,9 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_step(struct apus_dp_history *h,
 			idx = APUS_DP_NONE;
 			continue;
 		}
+		/* An expired entry must not bring later samples of its instance to the front. */
+		if (APUS_UNLIKELY(w->now.ns >= h->entries[idx].record.expires_at.ns))
+			return idx;
 		if (w->by_index && h->options.by_source)
 			idx = i->first; /* the oldest by arrival need not be the first by source */
 	}
