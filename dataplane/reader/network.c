@@ -46,8 +46,8 @@ APUS_ALWAYS_INLINE enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_
 }
 
 /* Counts the GAPs between samples. Returns the sequence number behind the last GAP. */
-static apus_seq count_gaps(struct apus_dp_reader *r, const struct apus_wire_sample *samples,
-			   uint32_t count)
+static APUS_NOINLINE apus_seq count_gaps(struct apus_dp_reader *r,
+					 const struct apus_wire_sample *samples, uint32_t count)
 {
 	apus_seq end = 0;
 	uint32_t gaps = 0;
