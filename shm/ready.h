@@ -88,6 +88,13 @@ static inline bool apus_shm_ready_set(struct apus_shm_ready *ready, uint32_t bit
 	       APUS_SHM_ASLEEP;
 }
 
+/** True if the worker has yet to wake up. */
+static inline bool apus_shm_ready_is_asleep(const struct apus_shm_ready *ready)
+{
+	/* Relaxed: pairs with apus_shm_ready_take(). A stale value costs a needless ring. */
+	return apus_shm_load(&ready->summary, relaxed) & APUS_SHM_ASLEEP;
+}
+
 /* --- the reader ------------------------------------------------------------------------------ */
 
 static inline void apus_shm_seat_attend(struct apus_shm_seat *seat, uint64_t attention)

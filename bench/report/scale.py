@@ -96,6 +96,7 @@ def main(chosen: argparse.Namespace, build: str) -> int:
     results = {name: measure(name, chosen, build) for name in WORKLOADS if compare.is_chosen(name, chosen)}
     table = [[name, part, *(bench_page.time_text(size[key]) for size in sizes), f"{sizes[1][key] / sizes[0][key]:.1f}"]
              for name, sizes in results.items()
-             for key, part in (("write_ns", "the write"), ("total_ns", "both sides")) if sizes and key in sizes[0]]
-    compare.report(chosen, ("Workload", "CPU time of", "With one", "With all", "Ratio"), table, results)
+             for key, part in (("write_ns", "CPU time of the write"), ("total_ns", "CPU time of both sides"),
+                               ("last_ns", "time until the last reader has it")) if sizes and sizes[0].get(key)]
+    compare.report(chosen, ("Workload", "Figure", "With one", "With all", "Ratio"), table, results)
     return 0 if results and all(results.values()) else 1

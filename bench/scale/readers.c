@@ -6,7 +6,8 @@
  *   plain      64 bytes without a key; the readers take after each burst of writes
  *   market     the last values of 5,000 symbols; each reader's filter selects a different half
  *   selective  the same, with filters that select 1 %
- *   sleeping   plain, but each sample finds each reader's thread asleep in apus_reader_wait()
+ *   sleeping   plain, but each sample finds each reader's thread asleep in apus_reader_wait(). It also gives
+ *              the time until the last reader has the sample, which needs idle cores
  */
 #include "scale.h"
 
@@ -28,11 +29,12 @@ struct topic {
 	struct apus_writer *writer;
 	struct apus_reader *readers[READERS_MAX];
 	pthread_t threads[READERS_MAX];
-	struct histogram writing, total;
+	struct histogram writing, total, last;
 };
 
 static struct apus_participant *publisher, *subscribers[READERS_MAX];
 static sem_t taken;
+static _Atomic int64_t taken_ns; /* by the latest reader */
 
 static uint32_t selected_symbols(void)
 {
@@ -49,8 +51,10 @@ static void *sleep_and_take(void *reader)
 {
 	for (struct bench_Plain sample = {.size = 1}; sample.size;) {
 		must(apus_reader_wait(reader, PATIENCE_S * NS_PER_SEC));
-		if (must(apus_take_next(reader, &sample, NULL, NULL)))
-			sem_post(&taken);
+		if (!must(apus_take_next(reader, &sample, NULL, NULL)))
+			continue;
+		taken_ns = now_ns(); /* the semaphore orders it for run_burst() */
+		sem_post(&taken);
 	}
 	return NULL;
 }
@@ -81,7 +85,8 @@ static void open_topic(struct topic *t, int number)
 		while (apus_writer_matched(t->writer) < t->reader_count ||
 		       !apus_reader_matched(t->readers[i]) ||
 		       !uses_shm(publisher, t->writer, t->readers[i])) {
-			apus_worker_poll(publisher, 0);
+			if (kind != SLEEPING)
+				apus_worker_poll(publisher, 0);
 			for (uint32_t k = 0; k < t->reader_count && kind != SLEEPING; k++)
 				apus_worker_poll(subscribers[k], 0);
 			usleep(1000);
@@ -112,7 +117,7 @@ static void run_burst(struct topic *t, uint32_t count)
 	static struct bench_Named samples[BURST];
 	const clockid_t all = kind == SLEEPING ? CLOCK_PROCESS_CPUTIME_ID : CLOCK_THREAD_CPUTIME_ID;
 	int expected[READERS_MAX] = {0};
-	int64_t start_all, start;
+	int64_t start_all, start, written_ns;
 
 	for (struct bench_Named *s = samples; s < samples + count; s++) {
 		*s = (struct bench_Named){.id = t->written++ * 1237 % SYMBOLS, .size = 100};
@@ -121,6 +126,7 @@ static void run_burst(struct topic *t, uint32_t count)
 			expected[i] += s->id - first_symbol(i) < selected_symbols();
 	}
 	start_all = cpu_ns(all);
+	written_ns = now_ns();
 	start = cpu_ns(CLOCK_THREAD_CPUTIME_ID);
 	for (uint32_t i = 0; i < count; i++)
 		must(apus_write(t->writer, &samples[i]));
@@ -130,9 +136,12 @@ static void run_burst(struct topic *t, uint32_t count)
 			sem_wait(&taken);
 		else
 			take(t, i, expected[i]);
-	if (kind == SLEEPING)
+	if (kind == SLEEPING) {
+		histogram_add(&t->last, (uint64_t)(taken_ns - written_ns));
 		usleep(SETTLE_US);
-	apus_worker_poll(publisher, 0);
+	} else {
+		apus_worker_poll(publisher, 0);
+	}
 	histogram_add(&t->total, (uint64_t)(cpu_ns(all) - start_all));
 }
 
@@ -170,7 +179,7 @@ int main(int argc, char **argv)
 	kind = choose(argv[2], kinds);
 	burst = kind == SLEEPING ? 1 : BURST;
 	sem_init(&taken, 0, 0);
-	publisher = join(NULL);
+	publisher = join(kind == SLEEPING ? "worker.mode=spawned" : NULL);
 	for (int i = 0; i < count; i++) {
 		topics[i].reader_count = count_of(argv[3 + i], READERS_MAX);
 		open_topic(&topics[i], i);
@@ -178,8 +187,9 @@ int main(int argc, char **argv)
 	for (uint32_t i = 0; i < rounds * count; i++)
 		run_round(&topics[i % count], burst);
 	for (const struct topic *t = topics; t < topics + count; t++)
-		printf("{\"count\":%u,\"write_ns\":%.1f,\"total_ns\":%.1f}\n", t->reader_count,
-		       median(&t->writing, burst), median(&t->total, burst));
+		printf("{\"count\":%u,\"write_ns\":%.1f,\"total_ns\":%.1f,\"last_ns\":%.1f}\n",
+		       t->reader_count, median(&t->writing, burst), median(&t->total, burst),
+		       kind == SLEEPING ? median(&t->last, 1) : 0);
 	apus_participant_destroy(publisher);
 	for (int i = 0; i < READERS_MAX; i++)
 		apus_participant_destroy(subscribers[i]);

@@ -182,6 +182,7 @@ struct apus_ctl_config {
 	int64_t linger_ns;     /**< writer: longest wait for acknowledgements at its deletion */
 	int64_t ack_delay_ns;  /**< reader: from a HEARTBEAT to the ACKNACK that answers it */
 	bool coalesce;         /**< writer: samples share datagrams under load */
+	bool worker_wakes;     /**< the worker thread wakes readers for a write */
 	bool batch_submessage; /**< BATCH is sent and announced */
 	int64_t nack_delay_ns; /**< accepted without effect */
 	int64_t nack_group_delay_ns; /**< the same, if longer, for readers sent to in a group */

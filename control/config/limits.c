@@ -368,6 +368,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("send.coalesce", "on", coalesce,
 	       "Let samples share datagrams while they are written faster than they can be sent one by one. "
 	       "off sends each write at once."),
+	SWITCH("send.wake_by_worker", "on", worker_wakes,
+	       "Let the worker thread wake the readers in shared memory if a write finds more than three asleep. "
+	       "off wakes them all inside the write."),
 	SWITCH("send.batch_submessage", "on", batch_submessage,
 	       "Send a run of small samples to Apus peers under one shared header. With off, this "
 	       "participant sends standard RTPS, and its peers send it the same."),

@@ -153,6 +153,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.ack_delay_ns = p->config.ack_delay_ns,
 		.coalesces = !is_control && p->config.coalesce,
 		.batches = !is_control && p->config.batch_submessage,
+		.wakes_readers = p->config.worker_wakes,
 		.backstop = p->control,
 		.nack_group_delay_ns = is_control ? 0 : p->config.nack_group_delay_ns,
 		.nack_group_readers = p->config.nack_group_readers,

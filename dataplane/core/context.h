@@ -13,6 +13,7 @@
 #include "base/lock_share.h"
 #include "base/quick_clock.h"
 #include "dataplane/core/alarm.h"
+#include "dataplane/core/bells.h"
 #include "dataplane/core/heard.h"
 #include "dataplane/io/transport.h"
 #include "dataplane/core/out.h"
@@ -69,6 +70,7 @@ struct apus_dp_worker_config {
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
 	bool coalesces;          /* samples share datagrams under load; see pack.h */
 	bool batches;            /* its writers may send BATCH submessages */
+	bool wakes_readers;      /* its thread takes that over from writes; see bells.h */
 	struct apus_dp_worker *backstop; /* the control thread's worker, or NULL */
 	int64_t nack_group_delay_ns; /* a multicast repair serves the standard requests of this time */
 	/* Readers of a group that ask for a sample, from which on it goes to the group; 0: never. */
@@ -212,6 +214,7 @@ struct apus_dp_worker {
 	int64_t manual_lease_ns;       /* shortest lease among them; 0 = there are none */
 	_Atomic uint64_t manual_count; /* assertions so far, for control */
 
+	struct apus_dp_bells bells;
 	struct apus_dp_alarms alarms;
 	struct apus_dp_target listeners; /* watches of the listeners this worker calls */
 	bool listen_missed; /* it could not call them, and will be woken when it can; its thread's */

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'alarm.c',
+  'bells.c',
   'context.c',
   'deadlines.c',
   'keyplan.c',

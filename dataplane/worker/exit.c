@@ -48,6 +48,7 @@ static bool has_blocked_ring(const struct apus_dp_worker *w)
 /* The exiting thread keeps the lock, so that no endpoint is deleted, and runs the worker itself. */
 static void flush_worker(struct apus_dp_worker *w, struct apus_mono deadline)
 {
+	apus_dp_bells_set_away(&w->bells, true);
 	apus_dp_write_rings_flush(w);
 	while (has_blocked_ring(w) && apus_mono_before(apus_mono_now(), deadline)) {
 		if (apus_dp_worker_poll(w, apus_mono_now()) == 0)

@@ -334,8 +334,11 @@ static void one_turn(struct apus_dp_worker *w, enum apus_dp_idle idle)
 
 static void call_listeners(struct apus_dp_worker *w)
 {
-	if (apus_dp_target_is_pending(&w->listeners) && w->config.listen)
-		w->config.listen(w->config.listen_user, w);
+	if (!apus_dp_target_is_pending(&w->listeners) || !w->config.listen)
+		return;
+	apus_dp_bells_set_away(&w->bells, true);
+	w->config.listen(w->config.listen_user, w);
+	apus_dp_bells_set_away(&w->bells, false);
 }
 
 static void *thread_main(void *arg)
@@ -348,8 +351,10 @@ static void *thread_main(void *arg)
 	/* Acquire: pairs with the release in apus_dp_worker_stop(). */
 	while (!atomic_load_explicit(&w->stop, memory_order_acquire)) {
 		one_turn(w, w->idle);
+		apus_dp_bells_finish(&w->bells);
 		call_listeners(w);
 	}
+	apus_dp_bells_set_away(&w->bells, true);
 	return NULL;
 }
 

@@ -29,7 +29,8 @@ struct apus_dp_log {
 	uint64_t unsignalled; /* they have records, and may not know */
 	uint64_t left_out;    /* they are behind, and want a sample of the present transmission */
 	uint64_t by_filter[APUS_DP_INDEX_SET_MAX];
-	apus_seq joined_after; /* no reader starts behind a later number */
+	apus_seq joined_after;         /* no reader starts behind a later number */
+	struct apus_dp_worker *worker; /* NULL until it has had a reader */
 	struct apus_shm_tickets tickets;
 	struct apus_shm_reserve ticket_memory;
 };

@@ -67,6 +67,8 @@ int apus_dp_shm_out_init(struct apus_dp_shm_out *end, struct apus_dp_log *log,
 
 void apus_dp_shm_out_drop(struct apus_dp_shm_out *end)
 {
+	if (end->log->worker)
+		apus_dp_bells_finish(&end->log->worker->bells);
 	apus_shm_log_leave(&end->log->records, &end->member);
 	apus_shm_tickets_collect(&end->log->tickets);
 }
@@ -108,6 +110,7 @@ static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_sta
 	struct apus_dp_shm_out *end = s->shm;
 
 	apus_shm_log_join(&end->log->records, &end->member, apus_dp_is_reliable(s));
+	end->log->worker = w->worker;
 	end->log->joined_after = w->last;
 	/* Relaxed, both: the stamp of the reader's first record orders them. */
 	apus_shm_store(&end->page->keeps_all, w->config.cache.depth == 0, relaxed);
@@ -173,8 +176,19 @@ void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end)
 
 void apus_dp_log_wake(const struct apus_dp_log *log, uint64_t mask)
 {
-	for (mask = apus_shm_log_disarm(&log->records, mask); mask; mask &= mask - 1)
-		apus_dp_shm_out_wake(apus_dp_log_end(log, mask));
+	int fds[8 * sizeof(mask)];
+	uint32_t count = 0;
+
+	for (mask = apus_shm_log_disarm(&log->records, mask); mask; mask &= mask - 1) {
+		const struct apus_dp_shm_out *end = apus_dp_log_end(log, mask);
+
+		if ((apus_shm_ready_set(end->ready, end->ready_bit) ||
+		     (apus_shm_ready_is_asleep(end->ready) && apus_dp_bells_must_repeat())) &&
+		    end->bell_fd >= 0)
+			fds[count++] = end->bell_fd;
+	}
+	if (count)
+		apus_dp_bells_ring(log->worker, fds, count);
 }
 
 void apus_dp_writer_flush_logs(struct apus_dp_writer *w)

@@ -284,7 +284,7 @@ class TopRate(Demo):
                     break
                 rate = max(RATE, round(0.85 * share * written))
             verdict = "" if share >= SUSTAINED_SHARE else " (not sustained: is the host busy?)"
-            print(f"{route:<19}{written:>11,.0f} quotes/s; the slowest subscriber got {share:.1%} of its quotes{verdict}",
+            print(f"{route:<19}{written:>11,.0f} quotes/s; each subscriber got {share:.1%} of its part{verdict}",
                   flush=True)
         return True
 
