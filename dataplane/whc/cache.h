@@ -38,7 +38,7 @@ struct apus_dp_cache_limits {
 	bool shares_later;       /* the pool is private until apus_dp_cache_share() */
 	uint32_t loaned_slots;   /* that the application may be filling */
 	uint32_t lent_slots;     /* that shared-memory readers may use, beyond the history */
-	uint32_t attached_slots; /* that a device may use (writer/attach.h) */
+	uint32_t attached_slots; /* that a device may use (writer/send/attach.h) */
 	uint32_t repeat_slots;   /* see apus_dp_cache_add_repeat() */
 	uint32_t detached_slots; /* see apus_dp_cache_detach() */
 };

@@ -7,7 +7,7 @@
 
 #include "dataplane/core/context.h"
 #include "dataplane/reader/reader.h"
-#include "dataplane/writer/form.h"
+#include "dataplane/writer/send/form.h"
 #include "dataplane/writer/writer.h"
 #include "wire/cdr/cdr.h"
 
@@ -170,6 +170,12 @@ static inline void apus_dp_writer_owes(struct apus_dp_writer *w, struct apus_dp_
 /** A reader acknowledges up to `seq`, more than before. */
 void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				apus_seq seq);
+
+/** The cursors of readers in shared memory are checked at periods between these two. */
+#define APUS_DP_CURSORS_FIRST_NS APUS_NS_PER_MS
+#define APUS_DP_CURSORS_SLOW_NS  (50 * APUS_NS_PER_MS)
+/** The longest such period for a writer. */
+int64_t apus_dp_writer_cursor_ns(const struct apus_dp_writer *w);
 
 /** The target of a message for one reader. */
 static inline struct apus_dp_writer_target

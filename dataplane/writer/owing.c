@@ -120,3 +120,28 @@ void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
 	w->next_overdue = w->sent;
 	w->overdue_since = now;
 }
+
+/* The timer also finds unresponsive readers, which takes several checks. */
+int64_t apus_dp_writer_cursor_ns(const struct apus_dp_writer *w)
+{
+	const int64_t ns = apus_dp_writer_demote_ns(w) / 8;
+
+	return ns <= 0 || ns > APUS_DP_CURSORS_SLOW_NS ? APUS_DP_CURSORS_SLOW_NS
+						       : apus_seq_max(ns, APUS_DP_CURSORS_FIRST_NS);
+}
+
+/* The writers of a participant check at the same instants, so that one wake-up serves them all. The
+ * phase comes from the GUID prefix, or the workers of all processes would wake at once. */
+void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
+{
+	uint32_t phase_ns;
+
+	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
+	apus_dp_wheel_arm_by(
+		&w->worker->wheel, &w->shm_timer,
+		apus_mono_add(now,
+			      w->behind_count && !w->stall.period_ns
+				      ? APUS_DP_CURSORS_FIRST_NS
+				      : apus_dp_writer_cursor_ns(w) -
+						(now.ns + phase_ns) % apus_dp_writer_cursor_ns(w)));
+}

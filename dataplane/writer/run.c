@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The closing of a writer's run; see run.h. */
 #include "dataplane/writer/write.h"
+#include "wire/cdr/key_hash.h"
 #include "wire/cdr/key_path.h"
 
 #include <sys/param.h>
@@ -105,9 +106,18 @@ static bool has_key(const struct apus_dp_cache *c, uint32_t idx, struct apus_dp_
 	return apus_dp_key_line_has(apus_dp_keytable_line(&c->keys, idx), key.words, key.bytes);
 }
 
+void apus_dp_writer_hash_key(struct apus_dp_cache_instance *inst,
+			     const struct apus_dp_write *change)
+{
+	inst->has_key_hash = change->key_bytes && (change->key_hash || change->plan);
+	if (inst->has_key_hash && change->key_hash)
+		memcpy(inst->key_hash, change->key_hash, sizeof(inst->key_hash));
+	else if (inst->has_key_hash)
+		apus_wire_key_hash(change->plan, change->key, change->key_bytes, inst->key_hash);
+}
+
 /* The write has made sure that the table has room. */
-static APUS_NOINLINE uint32_t find_or_add(struct apus_dp_writer *w, const struct apus_dp_key *key,
-					  struct apus_mono now)
+static APUS_NOINLINE uint32_t find_or_add(struct apus_dp_writer *w, const struct apus_dp_key *key)
 {
 	uint8_t bytes[APUS_SHORT_KEY_BYTES];
 	const struct apus_dp_write change = {.key = bytes,
@@ -119,12 +129,17 @@ static APUS_NOINLINE uint32_t find_or_add(struct apus_dp_writer *w, const struct
 	idx = apus_dp_keytable_search(
 		&w->cache.keys,
 		(struct apus_dp_key){key->words, bytes, change.key_bytes, key->hash});
-	return idx != APUS_DP_NO_KEY ? idx : (uint32_t)apus_dp_writer_add_instance(w, &change, now);
+	if (idx != APUS_DP_NO_KEY)
+		return idx;
+	idx = (uint32_t)apus_dp_cache_add_instance(&w->cache, bytes, change.key_bytes, 0);
+	apus_invariant(idx < w->cache.keys.capacity);
+	apus_dp_writer_hash_key(&w->cache.instances[idx], &change);
+	return idx;
 }
 
 /* Each loop prefetches for the next: the hash buckets, the instances, and the samples that those have. */
 static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_writer *w, uint32_t count,
-					      uint32_t *found, struct apus_mono now)
+					      uint32_t *found)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	struct apus_dp_key keys[APUS_DP_RUN_PLACES];
@@ -146,7 +161,7 @@ static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_writer *w, uint32_t
 		const int i = __builtin_ctzll(left);
 
 		if (APUS_UNLIKELY(found[i] == APUS_DP_NO_KEY || !has_key(c, found[i], keys[i])))
-			found[i] = find_or_add(w, &keys[i], now);
+			found[i] = find_or_add(w, &keys[i]);
 	}
 	for (uint32_t i = 0; c->keys.count > APUS_DP_MANY_KEYS && i < count; i++) {
 		__builtin_prefetch(c->entries + c->instances[found[i]].oldest);
@@ -189,7 +204,7 @@ static APUS_ALWAYS_INLINE void close_samples(struct apus_dp_writer *w, uint32_t 
 	apus_dp_writer_transmit(w, slots, now);
 	if (may_flush && w->worker->out.is_urgent)
 		apus_dp_out_send(&w->worker->out);
-	find_instances(w, count, instances, now);
+	find_instances(w, count, instances);
 	for (uint32_t i = 0; apus_dp_deadlines_are_set(&c->deadlines) && i < count; i++)
 		apus_dp_writer_touch(w, instances[i], c->entries[slots[i]].kind, w->run.times[i]);
 	if (APUS_UNLIKELY(w->behind_count || w->has_large))

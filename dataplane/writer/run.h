@@ -41,6 +41,10 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now);
 /** Closes the run within a write that began at `now`. The datagrams may still wait for packing. */
 void apus_dp_writer_cut_run(struct apus_dp_writer *w, struct apus_mono now);
 
+/** Gives a new instance the key hash of its first change. */
+void apus_dp_writer_hash_key(struct apus_dp_cache_instance *inst,
+			     const struct apus_dp_write *change);
+
 /** Makes room in an instance under KEEP_LAST. */
 static APUS_ALWAYS_INLINE void apus_dp_writer_displace(struct apus_dp_writer *w,
 						       uint32_t instance_idx)

@@ -4,9 +4,6 @@
 
 #include "dataplane/writer/log.h"
 
-#define FIRST_NS APUS_NS_PER_MS
-#define SLOW_NS  (50 * APUS_NS_PER_MS)
-
 static uint64_t mix(uint64_t hash, uint64_t value)
 {
 	return hash * UINT64_C(0x9e3779b97f4a7c15) + value;
@@ -23,31 +20,9 @@ uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 	return hash;
 }
 
-/* The timer also finds unresponsive readers, which takes several checks. */
-static int64_t slow_ns(const struct apus_dp_writer *w)
-{
-	const int64_t ns = apus_dp_writer_demote_ns(w) / 8;
-
-	return ns <= 0 || ns > SLOW_NS ? SLOW_NS : apus_seq_max(ns, FIRST_NS);
-}
-
 static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono now)
 {
 	apus_dp_wheel_arm_by(&w->worker->wheel, &w->shm_timer, apus_mono_add(now, ns));
-}
-
-/* The writers of a participant check at the same instants, so that one wake-up serves them all. The
- * phase comes from the GUID prefix, or the workers of all processes would wake at once. */
-void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
-{
-	uint32_t phase_ns;
-
-	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
-	check_within(w,
-		     w->behind_count && !w->stall.period_ns
-			     ? FIRST_NS
-			     : slow_ns(w) - (now.ns + phase_ns) % slow_ns(w),
-		     now);
 }
 
 /* A reader acknowledges a sample by passing its record. */
@@ -139,9 +114,10 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 	}
 	if (!stall->period_ns)
 		APUS_LIST_PUSH(w->worker->stalled, w, stall.next);
-	stall->period_ns = is_moving || !stall->period_ns
-				   ? FIRST_NS
-				   : apus_seq_min(4 * stall->period_ns, slow_ns(w));
+	stall->period_ns =
+		is_moving || !stall->period_ns
+			? APUS_DP_CURSORS_FIRST_NS
+			: apus_seq_min(4 * stall->period_ns, apus_dp_writer_cursor_ns(w));
 	check_within(w, stall->period_ns, now);
 }
 

@@ -3,7 +3,6 @@
 #include "dataplane/writer/write.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
-#include "wire/cdr/key_hash.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -61,7 +60,6 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 				struct apus_mono now)
 {
 	struct apus_dp_cache *c = &w->cache;
-	struct apus_dp_cache_instance *inst;
 	int idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 
 	if (idx < 0 && w->shm_count) {
@@ -72,12 +70,7 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
 	if (idx < 0)
 		return idx;
-	inst = &c->instances[idx];
-	inst->has_key_hash = change->key_bytes && (change->key_hash || change->plan);
-	if (inst->has_key_hash && change->key_hash)
-		memcpy(inst->key_hash, change->key_hash, sizeof(inst->key_hash));
-	else if (inst->has_key_hash)
-		apus_wire_key_hash(change->plan, change->key, change->key_bytes, inst->key_hash);
+	apus_dp_writer_hash_key(&c->instances[idx], change);
 	return idx;
 }
 

@@ -24,7 +24,7 @@
 #include <apus/stream.h>
 
 #include "dataplane/core/alarm.h"
-#include "dataplane/writer/attach.h"
+#include "dataplane/writer/send/attach.h"
 #include "dataplane/flow/path.h"
 #include "dataplane/writer/group.h"
 #include "dataplane/whc/cache.h"
@@ -71,7 +71,7 @@ struct apus_dp_writer_config {
 	 *  begin at a random place above the challenges. Random; keeps strangers from guessing. */
 	uint64_t proof_secret;
 	uint8_t proof_bits; /* with a secret: challenges are below 2 to this power; 8 … 30 */
-	/* What converting for a peer needs; see writer/form.h. */
+	/* What converting for a peer needs; see writer/send/form.h. */
 	bool writes_records; /* its samples are SEDP records */
 	/* If set, each peer is sent its own copy of a record, with the filter only if this returns true. */
 	bool (*shows_filter)(void *user, const struct apus_prefix *peer, apus_seq seq,
@@ -336,7 +336,7 @@ struct apus_dp_marker {
 	struct apus_dp_marks marks;
 };
 
-/** The sample that was converted last; see writer/form.h. */
+/** The sample that was converted last; see writer/send/form.h. */
 struct apus_dp_writer_forms {
 	struct apus_dp_block block;
 	uint8_t *buffer;

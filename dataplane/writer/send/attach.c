@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Slots that a device sends from; see attach.h. */
-#include "dataplane/writer/attach.h"
+#include "dataplane/writer/send/attach.h"
 
 #include <apus/core.h>
 
