@@ -45,8 +45,8 @@ FAST = """<profiles><data_writer profile_name="/scan" is_default_profile="true">
   <topic><historyQos><depth>9</depth></historyQos><resourceLimitsQos><max_samples>3</max_samples></resourceLimitsQos></topic>
   <qos><ownershipStrength><value>4</value></ownershipStrength><publishMode><kind>ASYNCHRONOUS</kind></publishMode></qos>
 </data_writer>
-<subscriber profile_name="/scan"><qos><partition><names><name>A</name><name>B</name></names></partition></qos></subscriber>
-</profiles>"""
+<subscriber profile_name="/scan"><qos><partition><names><name>A</name><name>B</name></names></partition></qos>
+</subscriber></profiles>"""
 
 
 def run(*words):
@@ -95,7 +95,8 @@ class Profiles(unittest.TestCase):
 
     def test_omg(self):
         self.assertEqual(self.convert(OMG, options=["--strict"]), ({"[profile Groups]": [
-            "writer.presentation = topic;ordered", 'writer.partition = "a,""b#;"', "deadline = inf", "max_samples = auto"]}, ""))
+            "writer.presentation = topic;ordered", 'writer.partition = "a,""b#;"', "deadline = inf",
+            "max_samples = auto"]}, ""))
 
     def test_fast_dds(self):
         sections, report = self.convert(FAST, options=["--strict"], code=3)
@@ -107,13 +108,16 @@ class Profiles(unittest.TestCase):
         self.assertIn("max_samples is too small", report)
 
     def test_names_stay_names(self):
-        sections, report = self.convert('<dds><qos_profile name="a]&#10;[worker"/><qos_profile name="a___worker"/></dds>')
+        sections, report = self.convert(
+            '<dds><qos_profile name="a]&#10;[worker"/><qos_profile name="a___worker"/></dds>')
         self.assertEqual(list(sections), ["[profile a___worker]", "[profile a___worker_2]"])
         self.assertEqual(report.count("is now called"), 2)
 
     def test_bad_files(self):
-        for text, cause in (("<dds>\n<a></dds>", "0.xml:2: cannot read"), ("<dds/>", "found no"), ("<a>" * 999, "nested"),
-                            ('<dds><qos_profile name="a" base_name="b"/><qos_profile name="b" base_name="a"/></dds>', "itself"),
+        for text, cause in (("<dds>\n<a></dds>", "0.xml:2: cannot read"), ("<dds/>", "found no"),
+                            ("<a>" * 999, "nested"),
+                            ('<dds><qos_profile name="a" base_name="b"/>'
+                             '<qos_profile name="b" base_name="a"/></dds>', "itself"),
                             ('<!DOCTYPE dds [<!ENTITY e SYSTEM "qos.conf">]><dds>&e;</dds>', "external entity")):
             self.assertIn(cause, self.convert(text, code=2)[1])
 
@@ -126,11 +130,14 @@ class Profiles(unittest.TestCase):
         with subprocess.Popen([APUS, "pub", "Square", "--config", "overrides"], stdin=subprocess.PIPE,
                               stderr=subprocess.PIPE, text=True) as writer:
             print('{"color":"RED","x":7,"y":0,"shapesize":1}', file=writer.stdin, flush=True)
-            for words in (["defaults"], ["overrides", "--qos", "durability=volatile"], ["named", "--qos", "profile=state"]):
+            for words in (["defaults"], ["overrides", "--qos", "durability=volatile"],
+                          ["named", "--qos", "profile=state"]):
                 done = run("sub", "Square", "--type", "ShapeType", "--json", "--count", "1", "--config", *words)
                 self.assertEqual(json.loads(done.stdout)["data"]["x"], 7)
-            self.assertIn("overrides the program's QoS: durability=transient_local,partition=P", writer.communicate()[1])
-        self.assertIn("named has no [profile stat]", run("sub", "T", "--config", "named", "--qos", "profile=stat").stderr)
+            self.assertIn("overrides the program's QoS: durability=transient_local,partition=P",
+                          writer.communicate()[1])
+        self.assertIn("named has no [profile stat]",
+                      run("sub", "T", "--config", "named", "--qos", "profile=stat").stderr)
 
 
 unittest.main()
