@@ -171,9 +171,9 @@ uint32_t apus_dp_durable_holdings(struct apus_reader *r, uint32_t page,
 
 static bool has_reached_heartbeat(const struct apus_dp_reader_state *match, int64_t *end)
 {
-	if (*end < 0 && match->window.heartbeat_seen)
-		*end = apus_seq_max(match->window.highest, 0);
-	return match->shm || (*end >= 0 && match->window.next > *end);
+	if (*end < 0 && match->net.window.heartbeat_seen)
+		*end = apus_seq_max(match->net.window.highest, 0);
+	return match->shm || (*end >= 0 && match->net.window.next > *end);
 }
 
 bool apus_dp_durable_survey(struct apus_reader *r, struct apus_dp_history_source *writer,

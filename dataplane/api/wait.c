@@ -25,7 +25,7 @@ static void end_taking(struct apus_dp_reader *reader)
 
 	reader->has_taken = false;
 	reader->taken_at.ns = 0;
-	for (uint32_t left = reader->shm_count; left > 0; left--, s = s->ring_next)
+	for (uint32_t left = reader->shm_count; left > 0; left--, s = s->shm->ring_next)
 		if (s->shm->is_left)
 			apus_dp_worker_wake(reader->worker);
 }

@@ -148,8 +148,10 @@ struct apus_dp_shm_in {
 	apus_seq last; /* the last sequence number out of the log */
 	/* A sample takes the fast path if its body has fewer bytes. 0: the next sample may not. */
 	uint32_t fast_bytes;
-	uint32_t acknowledged;       /* the low bits of that ordinal */
-	struct apus_mono drained_at; /* when what waited was last admitted */
+	uint32_t acknowledged;                  /* the low bits of that ordinal */
+	struct apus_mono drained_at;            /* when what waited was last admitted */
+	struct apus_dp_reader_state *ring_next; /* in the reader's circular list of logs */
+	bool is_stalled;                        /* the next record waits for room in the history */
 	/* reader/ready.c */
 	uint64_t polls_from; /* the ordinal from which the seat says that the reader polls */
 	struct apus_dp_reader_state *state;

@@ -28,7 +28,7 @@ static void promise(struct apus_dp_reader_state *s, int64_t places, struct apus_
 	places = apus_dp_reader_shares(s->reader, now) ? apus_seq_max(places, 0) : 0;
 	s->reader->promised += places - s->promised;
 	s->promised = places;
-	s->promised_end = s->window.next + places;
+	s->promised_end = s->net.window.next + places;
 }
 
 /* Gives a waiting writer its room. What it cannot fill at once is promised to it, or a nearer writer would take
@@ -37,20 +37,20 @@ static bool serve(struct apus_dp_reader_state *s, bool spare, bool gathers, stru
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_writer *local = s->local ? apus_dp_worker_writer(r->worker, s->eid) : NULL;
-	const bool lacks = apus_dp_window_has_missing(&s->window);
+	const bool lacks = apus_dp_window_has_missing(&s->net.window);
 
 	r->any_refused = false;
 	if (local) {
 		r->worker->upcalls->retry_local(local, now);
-	} else if (s->shm_stalled) {
+	} else if (s->shm && s->shm->is_stalled) {
 		promise(s, spare ? apus_dp_reader_room_for(s, now) : 0, now);
 		if (spare)
 			return r->shm_spared = true;
-		s->shm_stalled = false;
+		s->shm->is_stalled = false;
 		apus_dp_shm_drain(s, now);
-		if (!s->shm_stalled)
+		if (!s->shm->is_stalled)
 			apus_dp_shm_in_resume(r->worker, s->shm);
-	} else if (s->reliable && (lacks || s->reports.is_full)) {
+	} else if (s->reliable && (lacks || s->net.reports.is_full)) {
 		if (apus_dp_room_limits(s)) {
 			const uint32_t room = apus_dp_reader_room_for(s, now);
 
@@ -77,7 +77,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 		return;
 	reader->shm_spared = false;
 	APUS_DP_EACH_WRITER (s, reader)
-		promise(s, apus_seq_min(s->promised_end - s->window.next, s->promised), now);
+		promise(s, apus_seq_min(s->promised_end - s->net.window.next, s->promised), now);
 	if (lapses)
 		reader->promised_until = apus_mono_add(now, PROMISE_NS);
 	for (uint32_t i = reader->turn, end = i + reader->match_count; i < end; i++) {

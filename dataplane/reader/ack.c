@@ -24,19 +24,19 @@ static void repeat_later(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_wheel *wheel = &s->reader->worker->wheel;
 
-	if (s->window.next != s->repeat_seq) {
-		s->repeat_seq = s->window.next;
-		s->repeat_ns = REPEAT_FIRST_NS;
-	} else if (s->repeat_ns < REPEAT_MAX_NS) {
-		s->repeat_ns *= 2;
+	if (s->net.window.next != s->net.repeat_seq) {
+		s->net.repeat_seq = s->net.window.next;
+		s->net.repeat_ns = REPEAT_FIRST_NS;
+	} else if (s->net.repeat_ns < REPEAT_MAX_NS) {
+		s->net.repeat_ns *= 2;
 	}
-	apus_dp_wheel_arm_by(wheel, &s->timer,
-			     apus_mono_add(now, s->repeat_ns + wheel->backoff_ns));
+	apus_dp_wheel_arm_by(wheel, &s->net.timer,
+			     apus_mono_add(now, s->net.repeat_ns + wheel->backoff_ns));
 }
 
 void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	if (!apus_dp_timer_armed(&s->timer) && apus_dp_window_has_missing(&s->window))
+	if (!apus_dp_timer_armed(&s->net.timer) && apus_dp_window_has_missing(&s->net.window))
 		repeat_later(s, now);
 }
 
@@ -46,7 +46,7 @@ void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono
 static apus_seq fit_request(struct apus_dp_reader_state *s, struct apus_wire_seqset *set,
 			    struct apus_mono now)
 {
-	const apus_seq moved = apus_seq_min(s->window.next - s->repeat_seq, set->num_bits);
+	const apus_seq moved = apus_seq_min(s->net.window.next - s->net.repeat_seq, set->num_bits);
 	const int64_t count = (int64_t)apus_dp_reader_room_for(s, now) + 1 +
 			      (moved > 0 && apus_dp_reader_is_selective(s->reader) ? 2 * moved : 0);
 
@@ -64,47 +64,49 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 	struct apus_wire_acknack a = {0};
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 
-	if (state->addr.family == 0) {
+	if (state->net.addr.family == 0) {
 		apus_dp_reader_keep_asking(state, now);
 		return;
 	}
-	apus_dp_window_acknack(&state->window, &a.set, &a.final);
-	if (apus_mono_before(now, state->reports.quiet_until) && !state->reports.next.is_answer &&
-	    !state->reports.is_full && (a.set.num_bits || state->assembly_count)) {
-		apus_dp_wheel_arm_by(&r->worker->wheel, &state->timer, state->reports.quiet_until);
+	apus_dp_window_acknack(&state->net.window, &a.set, &a.final);
+	if (apus_mono_before(now, state->net.reports.quiet_until) &&
+	    !state->net.reports.next.is_answer && !state->net.reports.is_full &&
+	    (a.set.num_bits || state->net.assembly_count)) {
+		apus_dp_wheel_arm_by(&r->worker->wheel, &state->net.timer,
+				     state->net.reports.quiet_until);
 		return;
 	}
 	/* Scene reader/full-tells-keep-last. */
-	state->tells_room |= r->any_refused && apus_dp_room_limits(state);
-	if (state->reports.is_on) {
+	state->net.tells_room |= r->any_refused && apus_dp_room_limits(state);
+	if (state->net.reports.is_on) {
 		apus_dp_reader_report(state, &a, ranges, now);
-	} else if (state->assembly_count) {
+	} else if (state->net.assembly_count) {
 		apus_dp_reader_spare_fragmented(state, &a.set, now);
 		a.final = a.set.num_bits == 0;
 	}
 	/* Repairs that find no place would crowd out those that have one (scene assembly/few-places). */
-	if (state->lacks_place && !state->assembly_count &&
-	    !apus_dp_assembly_place(state, state->window.next, now)) {
+	if (state->net.lacks_place && !state->net.assembly_count &&
+	    !apus_dp_assembly_place(state, state->net.window.next, now)) {
 		a.set.num_bits = a.report.range_count = 0;
-		a.final = state->window.heartbeat_seen;
+		a.final = state->net.window.heartbeat_seen;
 	}
 	/* Without a REPORT, a hole is requested once the changes in front of it are acknowledged. */
 	if (uncommitted && uncommitted < a.set.base) {
 		a.set = (struct apus_wire_seqset){.base = uncommitted};
-		a.final = state->window.heartbeat_seen;
+		a.final = state->net.window.heartbeat_seen;
 	}
 	if (a.set.num_bits) {
-		state->asked = now;
-		state->asked_end = !state->reports.is_on && apus_dp_room_limits(state)
-					   ? fit_request(state, &a.set, now)
-					   : a.set.base + a.set.num_bits;
+		state->net.asked = now;
+		state->net.asked_end = !state->net.reports.is_on && apus_dp_room_limits(state)
+					       ? fit_request(state, &a.set, now)
+					       : a.set.base + a.set.num_bits;
 		repeat_later(state, now);
 	} else if (apus_dp_tally_is_missing(state)) {
 		a.final = false; /* every answer has a tally */
 		repeat_later(state, now);
 	}
 	apus_dp_reader_put_ack(state, &a);
-	if (state->assembly_count && !state->reports.is_on)
+	if (state->net.assembly_count && !state->net.reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);
 	apus_dp_reader_keep_asking(state, now); /* also if this ACKNACK could name nothing */
 }
@@ -114,17 +116,17 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 {
 	struct apus_mono due = apus_mono_add(now, delay_ns);
 	/* Without a take since, a refused sample would be refused again. */
-	const bool is_full = s->reader->any_refused && s->window.refused;
+	const bool is_full = s->reader->any_refused && s->net.window.refused;
 	struct apus_mono spaced =
-		apus_mono_add(s->asked, is_full ? REFUSED_AGAIN_NS : ASK_AGAIN_NS);
+		apus_mono_add(s->net.asked, is_full ? REFUSED_AGAIN_NS : ASK_AGAIN_NS);
 
 	/* When all that was asked for has come, what lies beyond has not been asked for yet
 	 * (scene reader/history-without-pauses). */
-	if (!s->reports.is_on && s->asked.ns && s->window.next < s->asked_end &&
+	if (!s->net.reports.is_on && s->net.asked.ns && s->net.window.next < s->net.asked_end &&
 	    apus_mono_before(due, spaced))
 		due = spaced;
 	if (apus_mono_before(now, due))
-		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
+		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->net.timer, due);
 	else
 		apus_dp_reader_queue_ack(s);
 }
@@ -142,9 +144,9 @@ void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 {
 	APUS_DP_EACH_WRITER (s, reader) {
 		if (!apus_guid_equal(&s->guid, writer) || !s->reliable || from < 1 ||
-		    from >= s->window.next)
+		    from >= s->net.window.next)
 			continue;
-		apus_dp_window_go_back(&s->window, from);
+		apus_dp_window_go_back(&s->net.window, from);
 		recall(s);
 		apus_dp_reader_ask(s, now, 0);
 	}
@@ -153,21 +155,22 @@ void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_gu
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s =
-		APUS_CONTAINER_OF(timer, struct apus_dp_reader_state, timer);
+		APUS_CONTAINER_OF(timer, struct apus_dp_reader_state, net.timer);
 	struct apus_dp_wheel *wheel = &s->reader->worker->wheel;
 
-	if (!s->window.heartbeat_seen) {
+	if (!s->net.window.heartbeat_seen) {
 		/* The writer has not been heard: it may not know us yet. Keep asking, ever rarer. */
-		s->greet_ns = s->greet_ns ? apus_seq_min(2 * s->greet_ns, APUS_DP_GREET_MAX_NS)
+		s->net.greet_ns = s->net.greet_ns
+					  ? apus_seq_min(2 * s->net.greet_ns, APUS_DP_GREET_MAX_NS)
 					  : APUS_DP_GREET_FIRST_NS + wheel->backoff_ns;
-		apus_dp_wheel_arm(wheel, timer, apus_mono_add(now, s->greet_ns));
+		apus_dp_wheel_arm(wheel, timer, apus_mono_add(now, s->net.greet_ns));
 		/* A writer of discovery may still know us from before its lease ran out here. */
 		if (s->reader->config.sink)
 			recall(s);
 		apus_dp_reader_queue_ack(s);
-	} else if (s->answer_due || s->assembly_count || apus_dp_window_has_missing(&s->window) ||
-		   apus_dp_tally_is_missing(s)) {
+	} else if (s->net.answer_due || s->net.assembly_count ||
+		   apus_dp_window_has_missing(&s->net.window) || apus_dp_tally_is_missing(s)) {
 		apus_dp_reader_queue_ack(s);
 	}
-	s->answer_due = false;
+	s->net.answer_due = false;
 }

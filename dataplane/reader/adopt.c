@@ -15,20 +15,22 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 
 	apus_dp_shm_set_ring(s, NULL, now);
 	apus_dp_resume_unmatch(s, now);
-	if (!s->reliable && s->window.started && !s->is_deleted && apus_wire_peer_is_apus(&s->peer))
+	if (!s->reliable && s->net.window.started && !s->net.is_deleted &&
+	    apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
 	apus_dp_reader_count_outstanding(s);
-	apus_dp_ranges_remove(&s->window.ahead, 1, INT64_MAX);
-	r->spent_count = apus_seq_max(r->spent_count, apus_seq_max(s->ack_count, s->frag_count));
+	apus_dp_ranges_remove(&s->net.window.ahead, 1, INT64_MAX);
+	r->spent_count =
+		apus_seq_max(r->spent_count, apus_seq_max(s->net.ack_count, s->net.frag_count));
 	r->spent_count %= UINT32_C(1) << 30; /* counts are signed: leave a new match room */
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
 	apus_dp_reader_sweep_fragments(s);
-	if (s->ack_queued)
+	if (s->net.ack_queued)
 		APUS_LIST_REMOVE(r->worker->ack_list, s, ack_next);
 	r->worker->other_matches--;
 	r->promised -= s->promised;
-	apus_dp_wheel_cancel(&r->worker->wheel, &s->timer);
+	apus_dp_wheel_cancel(&r->worker->wheel, &s->net.timer);
 	APUS_LIST_REMOVE(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	if (!r->config.sink)
 		apus_dp_inbox_unmatch(&r->inbox, s->slot, now);
@@ -49,19 +51,19 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->is_unverified = m->is_unverified;
 	s->prefix = apus_guid_prefix(&m->guid);
 	s->eid = apus_guid_eid(&m->guid);
-	s->ack_count = s->frag_count = r->spent_count;
+	s->net.ack_count = s->net.frag_count = r->spent_count;
 	s->reliable = m->reliable && r->config.reliable;
 	/* What a filter leaves out is not lost, and only the writer can tell the two apart
 	 * (a_filter_keeps_numbers_from_telling). */
 	if (apus_dp_keeps_last_numbers(s->eid, m->publisher.value) && !r->inbox.filter)
-		s->kept = m->depth;
+		s->net.kept = m->depth;
 	/* Other vendors may leave their history out of their records
 	 * (a_store_replaces_no_sample_of_another_vendor). */
 	s->replaces = m->depth && apus_wire_peer_is_apus(&m->peer);
-	s->timer.fn = apus_dp_reader_timer;
-	apus_dp_window_init(&s->window, &r->range_pool, s->reliable,
+	s->net.timer.fn = apus_dp_reader_timer;
+	apus_dp_window_init(&s->net.window, &r->range_pool, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
-	s->tallies.matched = published;
+	s->net.tallies.matched = published;
 	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	r->worker->other_matches++;
 	return s;
@@ -78,7 +80,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	struct apus_dp_peer *peer;
 
 	s->peer = m->peer;
-	s->addr = m->unicast;
+	s->net.addr = m->unicast;
 	if (m->shm != s->shm) {
 		apus_dp_shm_set_ring(s, m->shm, now);
 		s->durable = (struct apus_dp_durable_match){0};
@@ -148,7 +150,7 @@ static bool merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot
 			*has_new_local |= s->local;
 			/* A reliable writer elsewhere may be waiting for the first ACKNACK. */
 			if (s->reliable && !s->local && !s->shm)
-				apus_dp_reader_timer(&s->timer, now);
+				apus_dp_reader_timer(&s->net.timer, now);
 		}
 	}
 	return is_changed;
@@ -170,12 +172,12 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	apus_dp_inbox_set_filter(&r->inbox, snap->filter ? apply : NULL, snap->filter,
 				 snap->filter_generation);
 	APUS_DP_EACH_WRITER (s, r) {
-		s->kept = 0; /* see begin_match(); so_does_one_that_is_set_later */
-		s->window.is_excused = true;
+		s->net.kept = 0; /* see begin_match(); so_does_one_that_is_set_later */
+		s->net.window.is_excused = true;
 		apus_dp_tally_refilter(s);
 		/* The writer has judged by the old filter
 		 * (a_partial_sample_meets_the_new_filter). */
-		for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
+		for (struct apus_dp_assembly *a = s->net.assemblies; a; a = a->next)
 			a->sample.arrival.filter_word = APUS_DP_FILTER_UNKNOWN;
 	}
 	return true;

@@ -15,7 +15,8 @@ static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apu
 
 		if (apus_mono_before(a->last, oldest->last))
 			oldest = a;
-		if (a->state == s ? a->seq > seq : !s->assembly_count && a->state->assemblies != a)
+		if (a->state == s ? a->seq > seq
+				  : !s->net.assembly_count && a->state->net.assemblies != a)
 			latest = !latest || a->seq > latest->seq ? a : latest;
 	}
 	return !oldest->state->reliable || apus_dp_assembly_is_stale(oldest, now) ? oldest : latest;
@@ -27,7 +28,7 @@ struct apus_dp_assembly *apus_dp_assembly_place(const struct apus_dp_reader_stat
 						struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	const bool may_add = s->reliable || s->assembly_count < r->config.assembly_max;
+	const bool may_add = s->reliable || s->net.assembly_count < r->config.assembly_max;
 	const uint32_t places = may_add && apus_dp_reader_may_hold(s) ? r->assembly_capacity
 								      : r->config.assembly_max;
 
@@ -43,8 +44,8 @@ void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 		apus_dp_slot_release(r, a->slot);
 		apus_counter_add(&r->counters.incomplete, 1);
 	}
-	APUS_LIST_REMOVE(a->state->assemblies, a, next);
-	a->state->assembly_count--;
+	APUS_LIST_REMOVE(a->state->net.assemblies, a, next);
+	a->state->net.assembly_count--;
 	a->state = NULL;
 	if (a >= r->assemblies + r->config.assembly_max) {
 		r->held_count--;
@@ -54,8 +55,8 @@ void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 
 void apus_dp_reader_sweep_fragments(struct apus_dp_reader_state *s)
 {
-	for (struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
-		if (!s->match_id || a->seq < s->window.next ||
-		    apus_dp_ranges_find(&s->window.ahead, a->seq))
+	for (struct apus_dp_assembly *a = s->net.assemblies; a; a = a->next)
+		if (!s->match_id || a->seq < s->net.window.next ||
+		    apus_dp_ranges_find(&s->net.window.ahead, a->seq))
 			apus_dp_assembly_end(s->reader, a);
 }

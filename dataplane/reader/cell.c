@@ -95,7 +95,7 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 	return apus_dp_cell_conclude(r, s, seq, is_refused);
 }
 
-static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apus_dp_marks *marks)
+const struct apus_dp_marks *apus_dp_cell_marks(const uint8_t *payload, struct apus_dp_marks *marks)
 {
 	memcpy(marks, payload - APUS_DP_SLOT_PAYLOAD, sizeof(*marks));
 	if (!apus_dp_is_related(&marks->related_writer, marks->related_seq)) {
@@ -103,21 +103,6 @@ static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apu
 		marks->related_writer = (struct apus_guid){0};
 	}
 	return marks;
-}
-
-/* As apus_shm_log_read(), but the record of a sample in a slot needs only the head of its cell. */
-static APUS_ALWAYS_INLINE bool read_cell(struct apus_shm_log_reader *log, uint64_t *copy)
-{
-	const apus_shm_word *cell = apus_shm_log_cell(log, 0);
-	const bool is_next = !log->broken && apus_shm_log_is_next(log, cell);
-
-#pragma GCC unroll 5
-	for (int i = APUS_SHM_DESC; i < APUS_SHM_HEAD_WORDS + 2; i++)
-		/* Relaxed: the stamp orders these words, and the floor validates them. */
-		copy[i] = apus_shm_load(&cell[i], relaxed);
-	return (is_next && copy[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT &&
-		apus_shm_log_is_intact(log)) ||
-	       apus_shm_log_read(log, copy);
 }
 
 /* Reads the next record that has something for the reader. A run of revoked records can be as long as
@@ -128,7 +113,7 @@ static bool read_record(struct apus_dp_reader_state *s, uint64_t *cell)
 	uint32_t skipped = 0;
 	bool is_there;
 
-	while ((is_there = read_cell(log, cell)) && !s->reliable &&
+	while ((is_there = apus_shm_log_read(log, cell)) && !s->reliable &&
 	       cell[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT && apus_shm_is_revoked(log) &&
 	       ++skipped <= 2 * log->shape.last_cell) {
 		log->lost++;
@@ -164,7 +149,7 @@ static APUS_ALWAYS_INLINE bool describe(struct apus_dp_reader_state *s, const ui
 	if (flags & APUS_DP_SHM_IN_SLOT) {
 		a->payload = apus_dp_shm_in_payload(s->shm, cell + APUS_SHM_HEAD_WORDS, bytes);
 		if (a->payload && flags & APUS_DP_SHM_MARKED)
-			a->marks = copy_marks(a->payload, marks);
+			a->marks = apus_dp_cell_marks(a->payload, marks);
 	} else if (flags & APUS_DP_SHM_END) { /* `bytes` is the length of the group's set */
 		*marks = (struct apus_dp_marks){
 			.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,

@@ -16,6 +16,8 @@
 
 /** Counts the samples that the reader has missed since the last call. */
 void apus_dp_cell_count_lost(struct apus_dp_reader_state *s);
+/** Copies the marks in front of a payload that lies in its writer's slot. Returns `marks`. */
+const struct apus_dp_marks *apus_dp_cell_marks(const uint8_t *payload, struct apus_dp_marks *marks);
 /** Takes the reader's next record. Returns false if there is none, or if the reader cannot go on.
  *  A routine sample is loaned into `express_out` unless that is NULL; see express.h. */
 bool apus_dp_cell_take(struct apus_dp_reader_state *s, struct apus_dp_batch *batch,
@@ -61,7 +63,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_cell_conclude(struct apus_dp_reader *r,
 {
 	apus_counter_add(&r->counters.received, 1);
 	if (APUS_UNLIKELY(is_refused) && s->reliable) {
-		s->shm_stalled = r->any_refused = true;
+		s->shm->is_stalled = r->any_refused = true;
 		return false;
 	}
 	s->shm->last = seq;

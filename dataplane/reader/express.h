@@ -24,7 +24,7 @@ apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cel
 {
 	uint32_t polls = 0;
 
-	for (struct apus_dp_reader_state *s = r->ring;; s = s->ring_next) {
+	for (struct apus_dp_reader_state *s = r->ring;; s = s->shm->ring_next) {
 		const struct apus_shm_log_reader *log = &s->shm->log;
 		const apus_shm_word *cell = apus_shm_log_cell(log, 0),
 				    *next = apus_shm_log_cell(log, 1);
@@ -36,7 +36,7 @@ apus_dp_shm_find_ready(const struct apus_dp_reader *r, const apus_shm_word **cel
 			__builtin_prefetch(cell + (size_t)2 * APUS_SHM_CELL_ALIGN);
 		__builtin_prefetch(next);
 		/* Relaxed, both: hints. The stamp is read again, with acquire. */
-		if (APUS_LIKELY(apus_shm_load(cell, relaxed) > position && !s->shm_stalled)) {
+		if (APUS_LIKELY(apus_shm_load(cell, relaxed) > position && !s->shm->is_stalled)) {
 			*has_more_out = apus_shm_load(next, relaxed) > position + 1;
 			*cell_out = cell;
 			return s;
@@ -226,7 +226,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_reader_poll_logs(struct apus_dp_reader *r
 	/* A group orders samples across readers, and a refused sample may be due before any other. */
 	if (APUS_LIKELY(!has_more && !r->config.subscriber && !r->any_refused &&
 			r->loan_free != APUS_DP_NONE)) {
-		r->ring = s->ring_next;
+		r->ring = s->shm->ring_next;
 		if (APUS_LIKELY(apus_dp_express_take(r, s, cell, now, sample_out)))
 			return true;
 	}

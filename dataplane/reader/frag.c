@@ -32,7 +32,7 @@ static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_sta
 			apus_seq_min(2 * r->patience_ns + APUS_DP_STALE_NS, PATIENCE_MAX_NS);
 	/* No later sample may ever be complete, and show this loss. */
 	if (!a->state->reliable && (a->state != s || a->seq < seq)) {
-		apus_dp_window_give_up_below(&a->state->window, a->seq + 1);
+		apus_dp_window_give_up_below(&a->state->net.window, a->seq + 1);
 		apus_dp_reader_note_lost(a->state);
 	}
 	apus_dp_assembly_end(r, a);
@@ -43,17 +43,17 @@ static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_sta
 static void settle_too_large(struct apus_dp_reader_state *s, apus_seq seq, uint32_t bytes,
 			     uint32_t count, struct apus_mono now)
 {
-	if (s->reliable && count == 1 && s->too_large_seq != seq) {
-		s->too_large_seq = seq;
+	if (s->reliable && count == 1 && s->net.too_large_seq != seq) {
+		s->net.too_large_seq = seq;
 		return;
 	}
-	s->too_large_seq = 0;
+	s->net.too_large_seq = 0;
 	apus_dp_reader_too_large(s, bytes);
 	/* As irrelevant, not as delivered: a forged one must not count as proof that the number exists. */
 	if (s->reliable)
-		apus_dp_window_skip(&s->window, seq, seq + 1, APUS_DP_RANGE_IRRELEVANT);
+		apus_dp_window_skip(&s->net.window, seq, seq + 1, APUS_DP_RANGE_IRRELEVANT);
 	else
-		apus_dp_window_done(&s->window, seq);
+		apus_dp_window_done(&s->net.window, seq);
 	apus_dp_reader_note_arrived(s, seq, 1, 0);
 	apus_dp_reader_follow_window(s, now);
 }
@@ -78,7 +78,7 @@ uint32_t apus_dp_assembly_slot_bytes(uint32_t room_bytes, uint32_t fragment_coun
 static bool make_room(struct apus_dp_reader *r, struct apus_dp_assembly *a, uint64_t end)
 {
 	uint64_t room = ROOM_FREE_BYTES + (uint64_t)a->have * a->fragment_bytes * ROOM_PER_ARRIVED +
-			2 * (uint64_t)a->state->largest_bytes;
+			2 * (uint64_t)a->state->net.largest_bytes;
 	struct apus_dp_slot *slot, *old = a->slot;
 	uint64_t *bits;
 
@@ -107,7 +107,7 @@ static bool make_room(struct apus_dp_reader *r, struct apus_dp_assembly *a, uint
 /* The link of a match's list that has the assembly of `seq`, or would have it. */
 static struct apus_dp_assembly **link_of(struct apus_dp_reader_state *s, apus_seq seq)
 {
-	struct apus_dp_assembly **link = &s->assemblies;
+	struct apus_dp_assembly **link = &s->net.assemblies;
 
 	while (*link && (*link)->seq < seq)
 		link = &(*link)->next;
@@ -128,7 +128,7 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 		return NULL;
 	}
 	a = apus_dp_assembly_place(s, f->seq, now);
-	s->lacks_place = !a;
+	s->net.lacks_place = !a;
 	apus_counter_add(&r->counters.assembly_full, !a);
 	if (!a)
 		return NULL;
@@ -150,7 +150,7 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 	}
 	apus_dp_reader_describe_frag(s, f, origin, &a->sample);
 	APUS_LIST_PUSH(*link_of(s, f->seq), a, next);
-	s->assembly_count++;
+	s->net.assembly_count++;
 	if (a >= r->assemblies + r->config.assembly_max) {
 		r->held_count++;
 		r->held_bytes += a->sample_bytes;
@@ -165,7 +165,8 @@ static void note_answer(struct apus_dp_assembly *a, struct apus_mono now)
 	int64_t took_ns = now.ns - a->asked_at.ns;
 
 	if (a->wait_ns && !a->answered)
-		s->frag_answer_ns = apus_seq_max(took_ns, (7 * s->frag_answer_ns + took_ns) / 8);
+		s->net.frag_answer_ns =
+			apus_seq_max(took_ns, (7 * s->net.frag_answer_ns + took_ns) / 8);
 	a->answered = true;
 }
 
@@ -211,7 +212,7 @@ static void fill(struct apus_dp_reader *r, struct apus_dp_assembly *a,
 	}
 	if (k < f->first)
 		return;
-	if (f->first - 1 > a->highest && a->state->reports.is_on)
+	if (f->first - 1 > a->highest && a->state->net.reports.is_on)
 		apus_dp_reader_queue_ack(a->state); /* scene reader/hole-among-fragments */
 	if (k > a->highest)
 		a->highest = k;
@@ -229,8 +230,8 @@ static void complete(struct apus_dp_reader_state *s, struct apus_dp_assembly *a,
 	arrival->received = origin->received;
 	arrival->payload = a->slot->payload;
 	arrival->slot_ref = (uintptr_t)a->slot;
-	if (s->largest_bytes < a->sample_bytes)
-		s->largest_bytes = a->sample_bytes;
+	if (s->net.largest_bytes < a->sample_bytes)
+		s->net.largest_bytes = a->sample_bytes;
 	r->patience_ns -= r->patience_ns / 16;
 	a->slot = NULL;
 	apus_dp_assembly_end(r, a);
@@ -248,12 +249,12 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 	apus_counter_add(&r->counters.fragments, count);
 	if (state->local || state->shm)
 		return;
-	state->tallies.is_shared |= f->reader.value == 0;
+	state->net.tallies.is_shared |= f->reader.value == 0;
 	v = apus_dp_reader_check(state, f->seq);
 	if (v == APUS_DP_SEQ_BEYOND)
 		return;
-	state->reports.kept_bytes += count * (f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
-	if (APUS_UNLIKELY(f->seq == state->reports.reordering.watched.seq))
+	state->net.reports.kept_bytes += count * (f->payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
+	if (APUS_UNLIKELY(f->seq == state->net.reports.reordering.watched.seq))
 		apus_dp_reader_note_watched(state, origin->is_unicast, f->first, count * f->count,
 					    now);
 	if (v == APUS_DP_SEQ_DUPLICATE) {
@@ -261,10 +262,10 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 		return;
 	}
 	apus_dp_reader_note_seen(state, f->seq, f->seq - 1);
-	if (apus_dp_window_begin_at(&state->window, f->seq))
+	if (apus_dp_window_begin_at(&state->net.window, f->seq))
 		apus_dp_reader_keep_asking(state, now);
 	if (f->sample_bytes > r->config.payload_bytes_max) {
-		if (v == APUS_DP_SEQ_NEW_IN_ORDER && f->seq >= state->window.next)
+		if (v == APUS_DP_SEQ_NEW_IN_ORDER && f->seq >= state->net.window.next)
 			settle_too_large(state, f->seq, f->sample_bytes, count, now);
 		return;
 	}
@@ -282,7 +283,8 @@ void apus_dp_reader_frags(struct apus_dp_reader_state *state, const struct apus_
 		complete(state, a, origin, now);
 	else if (state->reliable && a->wait_ns && a->asked_left == 0)
 		apus_dp_reader_queue_ack(state); /* the_next_request_follows_a_complete_answer */
-	else if (state->reliable && !state->reports.is_on && !apus_dp_timer_armed(&state->timer))
-		apus_dp_wheel_arm(&r->worker->wheel, &state->timer,
+	else if (state->reliable && !state->net.reports.is_on &&
+		 !apus_dp_timer_armed(&state->net.timer))
+		apus_dp_wheel_arm(&r->worker->wheel, &state->net.timer,
 				  apus_mono_add(now, APUS_DP_HOLE_NS));
 }

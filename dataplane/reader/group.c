@@ -56,10 +56,11 @@ static void settle(struct apus_dp_reader_state *s, bool is_broken, struct apus_m
 	}
 	/* What came behind the set had to wait: it is asked for again
 	 * (a_marker_behind_a_waiting_set_is_requested_again). */
-	if (s->shm_stalled)
+	if (s->shm && s->shm->is_stalled) {
 		apus_dp_shm_in_resume(s->reader->worker, s->shm);
-	s->shm_stalled = false;
-	if (s->reliable && !s->local && !s->shm && apus_dp_window_has_missing(&s->window))
+		s->shm->is_stalled = false;
+	}
+	if (s->reliable && !s->local && !s->shm && apus_dp_window_has_missing(&s->net.window))
 		apus_dp_reader_ask(s, now, 0);
 }
 

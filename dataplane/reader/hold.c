@@ -18,7 +18,7 @@ void apus_dp_held_set(struct apus_dp_held *h, const struct apus_dp_arrival *a)
 bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_reader *r = s->reader;
-	const bool grows = s->reports.is_on && !r->pool.fixed_bytes;
+	const bool grows = s->net.reports.is_on && !r->pool.fixed_bytes;
 
 	return r->held_count < (grows ? HELD_COUNT_MAX : r->config.held_max) &&
 	       r->held_bytes < HELD_BYTES_MAX;
@@ -47,16 +47,16 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 	h = apus_dp_reader_may_hold(s) ? apus_dp_free_list_get(&r->held_pool) : NULL;
 	if (h && a->payload && !slot)
 		slot = apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
-	if (!h || (a->payload && !slot) || !apus_dp_window_hold(&s->window, a->seq, &h->link)) {
+	if (!h || (a->payload && !slot) || !apus_dp_window_hold(&s->net.window, a->seq, &h->link)) {
 		if (h)
 			apus_dp_free_list_put(&r->held_pool, h);
 		if (slot)
 			apus_dp_slot_release(r, slot);
 		/* The writer takes this for a loss, and narrows its window
 		 * (a_sample_that_cannot_be_held_is_reported_as_lost). */
-		s->reports.kept_bytes -= (uint32_t)a->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+		s->net.reports.kept_bytes -= (uint32_t)a->payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 		apus_counter_add(&r->counters.held_full, 1);
-		apus_dp_window_drop(&s->window, a->seq);
+		apus_dp_window_drop(&s->net.window, a->seq);
 		return;
 	}
 	apus_dp_held_set(h, a);

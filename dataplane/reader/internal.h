@@ -117,16 +117,16 @@ void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *state, struct a
 /** An ACKNACK leaves at the end of the burst. */
 static inline void apus_dp_reader_queue_ack(struct apus_dp_reader_state *s)
 {
-	if (!s->ack_queued)
+	if (!s->net.ack_queued)
 		APUS_LIST_PUSH(s->reader->worker->ack_list, s, ack_next);
-	s->ack_queued = true;
+	s->net.ack_queued = true;
 }
 
 /** An ACKNACK leaves by `due`, also if nothing is missing then. Several such calls get one. */
 static inline void apus_dp_reader_answer_by(struct apus_dp_reader_state *s, struct apus_mono due)
 {
-	s->answer_due = true;
-	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer, due);
+	s->net.answer_due = true;
+	apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->net.timer, due);
 }
 
 /** Requests what is missing after delay_ns, or later, so that requests keep their distance. */
@@ -173,12 +173,12 @@ static inline void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t 
 /** Adds what a writer's window has given up to the reader's total. */
 static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 {
-	if (APUS_UNLIKELY(s->tallies.is_used)) {
-		if (s->tallies.next.end)
-			apus_dp_tally_reach(s, s->window.next);
-	} else if (APUS_UNLIKELY(s->window.lost)) {
-		apus_dp_reader_lose(s->reader, s->window.lost);
-		s->window.lost = 0;
+	if (APUS_UNLIKELY(s->net.tallies.is_used)) {
+		if (s->net.tallies.next.end)
+			apus_dp_tally_reach(s, s->net.window.next);
+	} else if (APUS_UNLIKELY(s->net.window.lost)) {
+		apus_dp_reader_lose(s->reader, s->net.window.lost);
+		s->net.window.lost = 0;
 	}
 }
 /** So many changes from `seq` on have arrived in their order and will not come again. No tally ends among
@@ -186,11 +186,11 @@ static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 static inline void apus_dp_reader_note_arrived(struct apus_dp_reader_state *s, apus_seq seq,
 					       uint32_t count, uint32_t filtered)
 {
-	if (APUS_LIKELY(!s->tallies.is_used))
+	if (APUS_LIKELY(!s->net.tallies.is_used))
 		return;
-	if (s->tallies.next.end)
+	if (s->net.tallies.next.end)
 		apus_dp_tally_reach(s, seq);
-	s->tallies.arrived += count - (s->tallies.is_shared ? filtered : 0);
+	s->net.tallies.arrived += count - (s->net.tallies.is_shared ? filtered : 0);
 }
 
 /* ---- status.c ------------------------------------------------------------------------------- */

@@ -67,8 +67,8 @@ static void check_totals(const struct apus_dp_reader *r)
 		held_count += i >= r->config.assembly_max;
 	}
 	APUS_DP_EACH_WRITER (s, r) {
-		held_count += s->window.ahead.held_count;
-		assembly_count += s->assembly_count;
+		held_count += s->net.window.ahead.held_count;
+		assembly_count += s->net.assembly_count;
 	}
 	apus_invariant(assembly_count == used_places);
 	apus_invariant(held_count == r->held_count);
@@ -77,10 +77,10 @@ static void check_totals(const struct apus_dp_reader *r)
 
 void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s)
 {
-	check_window(&s->window);
+	check_window(&s->net.window);
 	if (s->reader->match_count <= WALK_MAX)
 		check_totals(s->reader);
 	/* A reader that lacks a number and has room has a request queued or timed. */
-	apus_invariant(!apus_dp_window_has_missing(&s->window) || s->reader->any_refused ||
-		       s->ack_queued || apus_dp_timer_armed(&s->timer));
+	apus_invariant(!apus_dp_window_has_missing(&s->net.window) || s->reader->any_refused ||
+		       s->net.ack_queued || apus_dp_timer_armed(&s->net.timer));
 }

@@ -27,9 +27,9 @@ void apus_dp_reader_lost_local(struct apus_dp_reader_state *s)
 /* The losses between the tally that was reached and the next one. */
 static uint64_t count_lost(const struct apus_dp_reader_state *s)
 {
-	const struct apus_dp_tallies *t = &s->tallies;
+	const struct apus_dp_tallies *t = &s->net.tallies;
 	const apus_seq span = t->next.end - t->reached.end;
-	const uint64_t given_up = s->window.lost;
+	const uint64_t given_up = s->net.window.lost;
 	/* The count of a new match at the writer, or of a forged tally, need not continue the last. */
 	const bool continues = t->reached.passed >= 0 && t->next.passed >= t->reached.passed &&
 			       t->next.passed - t->reached.passed <= span;
@@ -43,11 +43,11 @@ static uint64_t count_lost(const struct apus_dp_reader_state *s)
 
 void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 {
-	struct apus_dp_tallies *t = &s->tallies;
+	struct apus_dp_tallies *t = &s->net.tallies;
 
 	while (t->next.end && t->next.end <= end) {
 		apus_dp_reader_lose(s->reader, count_lost(s));
-		s->window.lost = 0;
+		s->net.window.lost = 0;
 		t->arrived = 0;
 		t->reached = t->next;
 		t->next = t->latest.end > t->reached.end ? t->latest : (struct apus_dp_tally){0};
@@ -59,8 +59,8 @@ void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
  * (a_filter_that_is_set_within_the_history_loses_nothing). */
 static void begin(struct apus_dp_reader_state *s, bool has_history)
 {
-	struct apus_dp_tallies *t = &s->tallies;
-	struct apus_dp_window *w = &s->window;
+	struct apus_dp_tallies *t = &s->net.tallies;
+	struct apus_dp_window *w = &s->net.window;
 
 	apus_dp_reader_note_lost(s);
 	t->is_used = true;
@@ -76,8 +76,8 @@ static void begin(struct apus_dp_reader_state *s, bool has_history)
 /* Returns to the window's count, from the last tally that was reached. */
 static void end_tallies(struct apus_dp_reader_state *s)
 {
-	s->tallies = (struct apus_dp_tallies){.is_shared = s->tallies.is_shared,
-					      .matched = s->tallies.matched};
+	s->net.tallies = (struct apus_dp_tallies){.is_shared = s->net.tallies.is_shared,
+						  .matched = s->net.tallies.matched};
 	apus_dp_reader_note_lost(s);
 }
 
@@ -85,9 +85,9 @@ static void end_tallies(struct apus_dp_reader_state *s)
  * (a_filter_that_the_writer_never_saw_holds_back_no_loss). */
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history)
 {
-	if (is_expected && !s->tallies.is_used && !s->reader->inbox.addressees)
+	if (is_expected && !s->net.tallies.is_used && !s->reader->inbox.addressees)
 		begin(s, has_history && s->reliable);
-	else if (!is_expected && s->tallies.is_used && !s->tallies.is_regular)
+	else if (!is_expected && s->net.tallies.is_used && !s->net.tallies.is_regular)
 		end_tallies(s);
 }
 
@@ -96,8 +96,8 @@ void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool
  * the previous one (a_waiting_tally_does_not_count_what_a_new_filter_rejects). */
 void apus_dp_tally_refilter(struct apus_dp_reader_state *s)
 {
-	s->tallies.filter_from = s->window.next;
-	s->tallies.next.agreed_from = s->tallies.latest.agreed_from = INT64_MAX;
+	s->net.tallies.filter_from = s->net.window.next;
+	s->net.tallies.next.agreed_from = s->net.tallies.latest.agreed_from = INT64_MAX;
 }
 
 static apus_seq agreed_from(const struct apus_dp_reader_state *s,
@@ -108,21 +108,22 @@ static apus_seq agreed_from(const struct apus_dp_reader_state *s,
 	if (!tally->applied_from || !r->inbox.filter ||
 	    memcmp(tally->signature, r->filter_signature, sizeof(tally->signature)) != 0)
 		return INT64_MAX;
-	return apus_seq_max(tally->applied_from, s->tallies.filter_from);
+	return apus_seq_max(tally->applied_from, s->net.tallies.filter_from);
 }
 
 static void note_count(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally)
 {
-	struct apus_dp_tallies *t = &s->tallies;
+	struct apus_dp_tallies *t = &s->net.tallies;
 
 	/* The reader can no longer tell how many changes below the tally's end have arrived. */
-	if (tally->end < s->window.next &&
-	    (!s->reliable || tally->end < s->window.delivered_end || tally->end < t->reached.end))
+	if (tally->end < s->net.window.next &&
+	    (!s->reliable || tally->end < s->net.window.delivered_end ||
+	     tally->end < t->reached.end))
 		return;
 	t->latest = (struct apus_dp_tally){tally->end, tally->passed, agreed_from(s, tally)};
 	if (t->next.end == 0 || t->latest.end <= t->next.end)
 		t->next = t->latest;
-	apus_dp_tally_reach(s, s->window.next);
+	apus_dp_tally_reach(s, s->net.window.next);
 }
 
 /* True if the reader counts from where the match began at the writer. A reliable reader has been
@@ -134,11 +135,12 @@ static bool counts_from_first(const struct apus_dp_reader_state *s,
 			      const struct apus_wire_tally *tally, struct apus_mono now)
 {
 	const struct apus_mono since =
-		tally->first == 1 ? s->reader->unmatched : s->tallies.matched;
+		tally->first == 1 ? s->reader->unmatched : s->net.tallies.matched;
 
-	if (s->tallies.matched.ns == 0 || tally->first == 0)
+	if (s->net.tallies.matched.ns == 0 || tally->first == 0)
 		return false;
-	return s->reliable ? tally->first == s->window.first : tally->age_ns <= now.ns - since.ns;
+	return s->reliable ? tally->first == s->net.window.first
+			   : tally->age_ns <= now.ns - since.ns;
 }
 
 /* Moves the beginning of the count to tally->first. Samples below it were sent for other readers at
@@ -146,8 +148,8 @@ static bool counts_from_first(const struct apus_dp_reader_state *s,
  * (the_count_begins_behind_overheard_samples, overheard_samples_make_up_for_no_loss). */
 static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally)
 {
-	struct apus_dp_tallies *t = &s->tallies;
-	struct apus_dp_window *w = &s->window;
+	struct apus_dp_tallies *t = &s->net.tallies;
+	struct apus_dp_window *w = &s->net.window;
 
 	if (!s->reliable)
 		apus_dp_window_open_at(w, tally->first);
@@ -169,7 +171,7 @@ static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire_tally *tally,
 			  struct apus_mono now)
 {
-	struct apus_dp_tallies *t = &s->tallies;
+	struct apus_dp_tallies *t = &s->net.tallies;
 	const bool is_filtered = tally->applied_from || tally->passed != tally->end - 1;
 
 	/* The count of a replier includes the replies to other clients
@@ -188,7 +190,7 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 	else
 		t->announced_end = tally->end;
 	if (tally->is_final && !s->reliable) {
-		apus_dp_window_give_up_below(&s->window, tally->end);
+		apus_dp_window_give_up_below(&s->net.window, tally->end);
 		apus_dp_reader_sweep_fragments(s);
 		apus_dp_reader_note_lost(s);
 	}
@@ -196,10 +198,10 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 
 bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 {
-	const struct apus_dp_window *w = &s->window;
+	const struct apus_dp_window *w = &s->net.window;
 
-	return s->tallies.is_used && s->reliable &&
-	       apus_dp_window_has_hole(w, apus_seq_max(s->tallies.reached.end, w->first) - 1);
+	return s->net.tallies.is_used && s->reliable &&
+	       apus_dp_window_has_hole(w, apus_seq_max(s->net.tallies.reached.end, w->first) - 1);
 }
 
 /* ---- the end of a match --------------------------------------------------------------------- */
@@ -212,11 +214,11 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 	for (; s; s = s->chain_next) {
 		if (!apus_guid_equal(&s->guid, writer))
 			continue;
-		s->is_deleted = true;
+		s->net.is_deleted = true;
 		if (last->reader.value == s->reader->eid.value)
 			apus_dp_reader_tally(s, last, now);
 		else if (last->reader.value == 0 && !apus_dp_reader_is_selective(s->reader))
-			s->tallies.announced_end = last->end;
+			s->net.tallies.announced_end = last->end;
 	}
 }
 
@@ -225,15 +227,15 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 {
 	/* One above the highest sequence number that is known to be meant for the reader. */
-	apus_seq end = s->window.highest + 1;
+	apus_seq end = s->net.window.highest + 1;
 
-	for (const struct apus_dp_assembly *a = s->assemblies; a; a = a->next)
+	for (const struct apus_dp_assembly *a = s->net.assemblies; a; a = a->next)
 		end = apus_seq_max(end, a->seq + 1);
-	end = apus_seq_max(s->tallies.announced_end,
+	end = apus_seq_max(s->net.tallies.announced_end,
 			   apus_dp_reader_is_selective(s->reader) ? 0 : end);
 	if (s->local) /* what was refused will not be offered again */
 		apus_dp_reader_lose(s->reader, s->refused != 0);
-	s->window.lost += apus_dp_window_outstanding(&s->window, end);
+	s->net.window.lost += apus_dp_window_outstanding(&s->net.window, end);
 	apus_dp_tally_reach(s, INT64_MAX);
 	end_tallies(s);
 }

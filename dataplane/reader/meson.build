@@ -9,6 +9,7 @@ dataplane_sources += files(
   'durable/durable.c',
   'durable/holes.c',
   'durable/latest.c',
+  'durable/live.c',
   'durable/notes.c',
   'durable/origins.c',
   'durable/resume.c',

@@ -30,7 +30,7 @@
 /* How long a request has for its answer (scenes uplink/late-asker and standard/large). */
 static int64_t time_to_answer(const struct apus_dp_assembly *a)
 {
-	const int64_t known_ns = a->state->frag_answer_ns;
+	const int64_t known_ns = a->state->net.frag_answer_ns;
 	const int64_t ns = known_ns ? known_ns * 3 / 2 + APUS_NS_PER_MS : AGAIN_FIRST_NS;
 
 	if (a->wait_ns && !a->answered)
@@ -44,10 +44,10 @@ static uint32_t count_due(const struct apus_dp_assembly *a, struct apus_mono now
 	const int64_t pause_ns = now.ns - a->last.ns;
 	/* Until a HEARTBEAT names the sample, its end may be unsent or queued (scene standard/paced). */
 	const bool is_sent = a->highest == a->fragment_count ||
-			     a->seq <= a->state->window.highest || pause_ns >= AGAIN_FIRST_NS;
+			     a->seq <= a->state->net.window.highest || pause_ns >= AGAIN_FIRST_NS;
 	/* All samples wait for the oldest, so a HEARTBEAT cuts its back-off short (scene standard/tunnel). */
-	const int64_t wait_ns = apus_seq_min(a->wait_ns, a == a->state->assemblies ? WHOLE_AGAIN_NS
-										   : SILENT_MAX_NS);
+	const int64_t wait_ns = apus_seq_min(
+		a->wait_ns, a == a->state->net.assemblies ? WHOLE_AGAIN_NS : SILENT_MAX_NS);
 
 	if (a->asked_left && (now.ns - a->asked_at.ns < wait_ns ||
 			      pause_ns < apus_seq_max(wait_ns / 2, BROKEN_OFF_NS)))
@@ -81,9 +81,9 @@ static void ask_for(struct apus_dp_reader_state *s, struct apus_dp_assembly *a, 
 	a->answered = false;
 	a->asked_left = count;
 	a->asked_at = now;
-	n.count = ++s->frag_count;
+	n.count = ++s->net.frag_count;
 	if (!apus_wire_nack_frag(
-		    apus_dp_out_at(&r->worker->out, &s->addr, &s->prefix, NACK_FRAG_BYTES), &n))
+		    apus_dp_out_at(&r->worker->out, &s->net.addr, &s->prefix, NACK_FRAG_BYTES), &n))
 		apus_counter_add(&r->counters.nack_frags_sent, 1);
 }
 
@@ -91,10 +91,11 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus
 				     struct apus_mono now)
 {
 	const struct apus_wire_seqset missing = *set;
-	const struct apus_dp_assembly *a = s->assemblies;
-	uint32_t left = s->lacks_place ? 1 : ASK_SAMPLES;
-	uint32_t places =
-		now.ns - s->whole_asked.ns < WHOLE_AGAIN_NS ? 0 : s->reader->config.assembly_max;
+	const struct apus_dp_assembly *a = s->net.assemblies;
+	uint32_t left = s->net.lacks_place ? 1 : ASK_SAMPLES;
+	uint32_t places = now.ns - s->net.whole_asked.ns < WHOLE_AGAIN_NS
+				  ? 0
+				  : s->reader->config.assembly_max;
 
 	*set = (struct apus_wire_seqset){.base = missing.base};
 	for (apus_seq seq = set->base; seq < set->base + missing.num_bits && left && places;
@@ -106,16 +107,16 @@ void apus_dp_reader_spare_fragmented(struct apus_dp_reader_state *s, struct apus
 			places -= apus_wire_seqset_add(set, seq);
 	}
 	if (set->num_bits)
-		s->whole_asked = now;
+		s->net.whole_asked = now;
 }
 
 void apus_dp_reader_send_nack_frags(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	uint32_t budget = ASK_BYTES, left = ASK_SAMPLES;
 
-	for (struct apus_dp_assembly *a = s->assemblies; a && left--; a = a->next) {
+	for (struct apus_dp_assembly *a = s->net.assemblies; a && left--; a = a->next) {
 		ask_for(s, a, &budget, now);
-		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->timer,
+		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->net.timer,
 				     apus_mono_add(now, a->wait_ns ? a->wait_ns : AGAIN_FIRST_NS));
 	}
 }

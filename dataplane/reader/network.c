@@ -30,19 +30,19 @@ static enum apus_dp_filter_word filter_word(const struct apus_dp_reader_state *s
 APUS_ALWAYS_INLINE enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s,
 								 apus_seq seq)
 {
-	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->window, seq);
+	enum apus_dp_seq_verdict v = apus_dp_window_check(&s->net.window, seq);
 
 	if (v == APUS_DP_SEQ_BEYOND && seq > 0 && seq <= APUS_DP_SEQ_MAX) {
-		if (s->reports.is_on)
+		if (s->net.reports.is_on)
 			return APUS_DP_SEQ_NEW_OUT_OF_ORDER;
-		apus_dp_window_drop(&s->window, seq);
+		apus_dp_window_drop(&s->net.window, seq);
 	}
 	if (APUS_LIKELY(v != APUS_DP_SEQ_DUPLICATE))
 		return v;
 	/* Interop: Cyclone DDS 0.10.2 frees its samples when a reader acknowledges a
 	 * forged jump, so it could not repeat this one (cases hostile/forged-traffic). */
-	apus_dp_window_deny(&s->window, seq);
-	return apus_dp_window_check(&s->window, seq);
+	apus_dp_window_deny(&s->net.window, seq);
+	return apus_dp_window_check(&s->net.window, seq);
 }
 
 /* Counts the GAPs between samples. Returns the sequence number behind the last GAP. */
@@ -69,13 +69,13 @@ static APUS_NOINLINE void note_undelivered(struct apus_dp_reader_state *s,
 	     k++) {
 		if (k > 0 && samples[k].skip) {
 			apus_counter_add(&s->reader->counters.gaps, 1);
-			apus_dp_window_skip(&s->window, samples[k - 1].seq + 1, samples[k].seq,
+			apus_dp_window_skip(&s->net.window, samples[k - 1].seq + 1, samples[k].seq,
 					    APUS_DP_RANGE_IRRELEVANT);
 		}
 		if (k < receipt.count)
-			apus_dp_window_reject(&s->window, samples[k].seq);
+			apus_dp_window_reject(&s->net.window, samples[k].seq);
 		else
-			apus_dp_window_refuse(&s->window, samples[k].seq);
+			apus_dp_window_refuse(&s->net.window, samples[k].seq);
 	}
 }
 
@@ -93,7 +93,7 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 	uint32_t done, examined;
 
 	apus_dp_batch_begin(r, now);
-	run->refused = s->window.refused;
+	run->refused = s->net.window.refused;
 	receipt = apus_dp_reader_receive(s, run, &batch);
 	done = examined = receipt.count;
 	if (APUS_UNLIKELY(receipt.malformed || receipt.has_refused)) {
@@ -104,7 +104,7 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 	if (APUS_LIKELY(done)) {
 		const apus_seq first = samples[0].seq, last = samples[done - 1].seq;
 
-		apus_dp_window_done_run(&s->window, first, last,
+		apus_dp_window_done_run(&s->net.window, first, last,
 					last - first < done ? 0 : count_gaps(r, samples, done));
 	}
 	if (APUS_UNLIKELY(done < examined))
@@ -120,7 +120,7 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	for (struct apus_dp_held *h;
-	     (h = (struct apus_dp_held *)apus_dp_window_take(&s->window));) {
+	     (h = (struct apus_dp_held *)apus_dp_window_take(&s->net.window));) {
 		struct apus_dp_lone_run lone;
 
 		s->reader->held_count--;
@@ -128,7 +128,7 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 		deliver(s, apus_dp_run_of(&h->arrival, &lone), NULL, now);
 		apus_dp_free_list_put(&s->reader->held_pool, h);
 	}
-	if (s->assemblies)
+	if (s->net.assemblies)
 		apus_dp_reader_sweep_fragments(s);
 	apus_dp_reader_note_lost(s);
 }
@@ -163,8 +163,8 @@ static APUS_ALWAYS_INLINE uint32_t arrive(struct apus_dp_reader_state *s,
 
 	if (APUS_LIKELY(v == APUS_DP_SEQ_NEW_IN_ORDER)) {
 		count = deliver(s, run, origin, now);
-		if (s->assemblies || s->window.ahead.first ||
-		    apus_dp_window_has_missing(&s->window)) {
+		if (s->net.assemblies || s->net.window.ahead.first ||
+		    apus_dp_window_has_missing(&s->net.window)) {
 			apus_dp_reader_follow_window(s, now);
 			apus_dp_reader_keep_asking(s, now); /* the start may have moved down */
 		}
@@ -189,12 +189,12 @@ void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arriva
 static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_seq last,
 					  struct apus_mono now)
 {
-	struct apus_dp_window *w = &s->window;
+	struct apus_dp_window *w = &s->net.window;
 
-	if (!s->kept || !apus_wire_peer_is_apus(&s->peer) || !w->heartbeat_seen ||
+	if (!s->net.kept || !apus_wire_peer_is_apus(&s->peer) || !w->heartbeat_seen ||
 	    last > APUS_DP_SEQ_MAX || last - w->next >= APUS_DP_WINDOW_NUMBERS)
 		return;
-	apus_dp_window_believe(w, last - s->kept + 1, apus_seq_max(last, w->highest));
+	apus_dp_window_believe(w, last - s->net.kept + 1, apus_seq_max(last, w->highest));
 	apus_dp_reader_follow_window(s, now);
 	apus_dp_reader_keep_asking(s, now);
 }
@@ -255,8 +255,8 @@ static inline bool count_samples(struct apus_dp_reader_state *s, const struct ap
 		apus_counter_add(&s->reader->counters.other_route, count);
 		return false;
 	}
-	s->tallies.is_shared |= head->reader.value == 0;
-	s->reports.kept_bytes += payload_bytes + count * APUS_WIRE_OVERHEAD_BYTES;
+	s->net.tallies.is_shared |= head->reader.value == 0;
+	s->net.reports.kept_bytes += payload_bytes + count * APUS_WIRE_OVERHEAD_BYTES;
 	return true;
 }
 
@@ -269,11 +269,11 @@ static APUS_ALWAYS_INLINE uint32_t take_run(struct apus_dp_reader_state *s,
 {
 	uint32_t count;
 
-	if (APUS_UNLIKELY(run->samples[0].seq == s->reports.reordering.watched.seq))
+	if (APUS_UNLIKELY(run->samples[0].seq == s->net.reports.reordering.watched.seq))
 		apus_dp_reader_note_watched(s, origin->is_unicast, 1, 1, now);
 	count = arrive(s, run, origin, now);
-	if (APUS_UNLIKELY(s->window.next <= run->samples[count - 1].seq) && head->reader.value &&
-	    run->has_data && !head->qos.list)
+	if (APUS_UNLIKELY(s->net.window.next <= run->samples[count - 1].seq) &&
+	    head->reader.value && run->has_data && !head->qos.list)
 		infer_heartbeat(s, run->samples[count - 1].seq, now);
 	return count;
 }
@@ -317,7 +317,7 @@ static bool precedes_share(const struct apus_dp_reader_state *s,
 			   const struct apus_wire_heartbeat *heartbeat)
 {
 	return s->reliable && !heartbeat->reader.value &&
-	       heartbeat->last < apus_seq_max(s->window.first, s->window.jump_end) - 1 &&
+	       heartbeat->last < apus_seq_max(s->net.window.first, s->net.window.jump_end) - 1 &&
 	       !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
 }
 
@@ -325,7 +325,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
 {
 	const int64_t delay_ns = state->reader->worker->config.ack_delay_ns;
-	struct apus_dp_window *w = &state->window;
+	struct apus_dp_window *w = &state->net.window;
 	struct apus_mono ask_at;
 
 	/* To a best-effort match it can only say that the writer is alive. */
@@ -342,7 +342,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	if (APUS_INVARIANTS)
 		apus_dp_reader_check_invariants(state);
 	if (!w->heartbeat_seen)
-		state->shared_after = heartbeat->last;
+		state->net.shared_after = heartbeat->last;
 	if ((ask_at = apus_dp_window_heartbeat(w, heartbeat->first, heartbeat->last, now)).ns) {
 		apus_dp_reader_answer_by(state, ask_at);
 		return;
@@ -351,11 +351,11 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 	if (heartbeat->final && !apus_dp_window_has_missing(w))
 		return;
 	/* A HEARTBEAT says that no more fragments of the samples up to `last` are on their way. */
-	if (!heartbeat->final && !state->reports.is_on)
-		for (struct apus_dp_assembly *a = state->assemblies; a && a->seq <= heartbeat->last;
-		     a = a->next)
+	if (!heartbeat->final && !state->net.reports.is_on)
+		for (struct apus_dp_assembly *a = state->net.assemblies;
+		     a && a->seq <= heartbeat->last; a = a->next)
 			a->settled = !(state->peer.quirks & APUS_QUIRK_HEARTBEATS_ASIDE);
-	if (apus_dp_window_has_missing(&state->window))
+	if (apus_dp_window_has_missing(&state->net.window))
 		apus_dp_reader_ask(state, now, delay_ns);
 	else if (delay_ns == 0)
 		apus_dp_reader_queue_ack(state);
@@ -379,7 +379,7 @@ static enum apus_dp_range_state state_of(const struct apus_dp_reader_state *s,
 static bool ignores_shared_gap(const struct apus_dp_reader_state *s, apus_seq start,
 			       bool is_filtered)
 {
-	return (is_filtered && start <= s->shared_after) ||
+	return (is_filtered && start <= s->net.shared_after) ||
 	       (!s->reliable && apus_wire_peer_is_apus(&s->peer) &&
 		!apus_dp_reader_is_selective(s->reader));
 }
@@ -392,7 +392,7 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 		return;
 	apus_counter_add(&state->reader->counters.gaps, 1);
 	apus_dp_reader_note_seen(state, gap->start, gap->set.base - 1);
-	apus_dp_window_gap(&state->window, gap->start, &gap->set, state_of(state, gap));
+	apus_dp_window_gap(&state->net.window, gap->start, &gap->set, state_of(state, gap));
 	apus_dp_reader_follow_window(state, now);
 	apus_dp_reader_keep_asking(state, now);
 }
@@ -415,15 +415,15 @@ static inline uint32_t run_length(const struct apus_dp_reader_state *s,
 				  const struct apus_wire_records *records, uint32_t from)
 {
 	const struct apus_wire_sample *samples = records->samples;
-	const apus_seq first = samples[from].seq, watched = s->reports.reordering.watched.seq;
-	apus_seq end = apus_dp_window_run_end(&s->window, first);
+	const apus_seq first = samples[from].seq, watched = s->net.reports.reordering.watched.seq;
+	apus_seq end = apus_dp_window_run_end(&s->net.window, first);
 	uint32_t crossed = 0, k = from + 1;
 
-	if (APUS_UNLIKELY(admits_singly(s) ||
-			  (first != s->window.next && (s->reliable || first < s->window.next))))
+	if (APUS_UNLIKELY(admits_singly(s) || (first != s->net.window.next &&
+					       (s->reliable || first < s->net.window.next))))
 		return 1;
-	if (APUS_UNLIKELY(s->tallies.next.end))
-		end = apus_seq_min(end, s->tallies.next.end);
+	if (APUS_UNLIKELY(s->net.tallies.next.end))
+		end = apus_seq_min(end, s->net.tallies.next.end);
 	if (APUS_UNLIKELY(watched > first))
 		end = apus_seq_min(end, watched);
 	if (records->skips && (head->reader.value || !ignores_shared_gap(s, first + 1, true)))

@@ -148,69 +148,83 @@ struct apus_dp_assembly {
 	bool settled;    /* nothing is on its way, so what is missing may be requested */
 };
 
-/** One matched writer. It never moves. */
-struct apus_dp_reader_state {
-	struct apus_dp_shm_in *shm;             /* NULL: the match has another route */
-	struct apus_dp_reader_state *ring_next; /* in the reader's circular list */
+/** A match over the network. With another route it stays idle, so its window lacks nothing. */
+struct apus_dp_net_in {
+	struct apus_dp_addr addr;
+	struct apus_dp_window window;
+	struct apus_dp_tallies tallies;
+	struct apus_dp_reports reports;
+	uint32_t kept;   /* the writer keeps at most so many last numbers; 0: not known */
+	bool is_deleted; /* the writer has said so */
 
+	/* Multicast. */
+	uint8_t group_mode;     /* enum apus_wire_group_mode */
+	bool is_group_probed;   /* the writer has shown that it may use the group */
+	uint32_t ignored_bytes; /* of what the writer has sent to the group */
+	apus_seq shared_after;  /* the last number of the writer's first HEARTBEAT */
+
+	/* Acknowledgements and requests; ack.c. */
+	bool tells_room; /* the history has been full, so ACKNACKs say how much room it has */
+	bool answer_due; /* a HEARTBEAT waits for its answer */
+	bool ack_queued; /* the match is in the worker's ack_list */
+	uint32_t ack_count;
+	struct apus_dp_timer timer; /* repeats a request */
+	struct apus_mono asked;     /* when something missing was last requested… */
+	apus_seq asked_end;         /* …and one above the highest number in that request */
+	int64_t greet_ns;           /* back-off of requests before the first HEARTBEAT */
+	apus_seq repeat_seq;        /* the first number missing at the last request… */
+	int64_t repeat_ns;          /* …and the back-off of its repetition */
+
+	/* Fragments; frag.c and nack_frag.c. */
+	struct apus_dp_assembly *assemblies; /* a list, by number */
+	uint32_t assembly_count;
+	uint32_t largest_bytes;       /* of the samples that have been reassembled */
+	bool lacks_place;             /* the latest fragmented sample has found no place */
+	uint32_t frag_count;          /* of NACK_FRAGs */
+	int64_t frag_answer_ns;       /* how long a NACK_FRAG's answer takes; 0: not known */
+	struct apus_mono whole_asked; /* when whole samples were requested beside fragments */
+	apus_seq too_large_seq;       /* a fragment has claimed that this one is; 0: none */
+};
+
+/** One matched writer. It never moves. Its route is `shm`, `local` or else `net`. */
+struct apus_dp_reader_state {
+	struct apus_dp_shm_in *shm; /* NULL: the match has another route */
 	struct apus_dp_reader *reader;
 	uint32_t slot; /* its index in the reader and in the inbox */
 	bool reliable;
-	bool local;       /* the writer is on the same worker */
-	bool shm_stalled; /* the ring waits for room in the history */
-	bool damaged;     /* since last_admitted a sample was lost or not understood */
+	bool local;       /* the writer is on the same worker, and keeps the state of that route */
 	apus_seq refused; /* without a window: the sequence number that waits for room; 0: none */
+
+	/* The writer, as discovery describes it. */
 	struct apus_guid guid;
 	uint64_t match_id; /* 0: free */
 	struct apus_wire_peer peer;
 	struct apus_prefix prefix;
 	struct apus_eid eid;
 	struct apus_eid publisher;        /* 0: the writer is in no group */
-	uint8_t liveliness;               /* enum apus_liveliness of the writer */
+	uint8_t liveliness;               /* enum apus_liveliness */
+	bool replaces;                    /* the writer is known to have KEEP_LAST */
 	bool filter_trusted, xtypes_keys; /* see apus_dp_writer_match */
 	uint8_t dialect, sample_dialect;  /* likewise */
-	uint8_t group_mode;               /* enum apus_wire_group_mode */
-	bool is_group_probed;             /* the writer has shown that it may use the group */
-	uint32_t ignored_bytes;           /* of the writer's multicast */
+	bool is_unverified;               /* no header of a sample has been checked yet */
 
 	/* Coherent sets, sinks and readers that resume. */
+	bool damaged;                  /* since last_admitted a sample was lost or not understood */
 	apus_seq began, last_admitted; /* the first and the last number admitted; 0: none */
 	apus_seq group_passed;         /* it has ended, or has no part in, group sets up to here */
 	apus_seq group_broken;         /* the latest group set that is broken */
 
+	/* A full history shares its room among the writers; access.c. */
+	int64_t promised;      /* places that are kept for this writer… */
+	apus_seq promised_end; /* …until its window has come so far */
+
 	struct apus_dp_durable_match durable;
 
-	/* The network. */
-	struct apus_dp_reader_state *chain_next; /* same bucket of worker->by_writer */
-	struct apus_dp_addr addr;
-	struct apus_dp_window window;
-	struct apus_dp_tallies tallies;
-	apus_seq shared_after; /* the last number of its first HEARTBEAT */
-	uint32_t kept;         /* the writer keeps at most so many last numbers; 0: not known */
-	bool replaces;         /* the writer is known to have KEEP_LAST */
-	bool is_unverified;    /* no header of a sample has been checked yet */
-	bool is_deleted;       /* the writer has said so */
-	bool tells_room;       /* the history has been full, so ACKNACKs say how much room it has */
-	bool answer_due;       /* a HEARTBEAT waits for its answer */
-	bool lacks_place;      /* its latest fragmented sample has found no place */
-	bool ack_queued;       /* it is in the worker's ack_list */
-	struct apus_dp_reader_state *ack_next;
-	struct apus_dp_timer timer;     /* repeats a request */
-	struct apus_mono asked;         /* when something missing was last requested… */
-	apus_seq asked_end;             /* …and one above the highest number in that request */
-	int64_t greet_ns;               /* back-off of requests before the first HEARTBEAT */
-	apus_seq repeat_seq;            /* the first number missing at the last request… */
-	int64_t repeat_ns;              /* …and the back-off of its repetition */
-	uint32_t ack_count, frag_count; /* of ACKNACKs and NACK_FRAGs */
-	int64_t frag_answer_ns;         /* how long a NACK_FRAG's answer takes; 0: not known */
-	struct apus_mono whole_asked;   /* when whole samples were requested beside fragments */
-	apus_seq too_large_seq;         /* a fragment has claimed that this one is; 0: none */
-	struct apus_dp_assembly *assemblies; /* a list, by number */
-	uint32_t assembly_count;
-	uint32_t largest_bytes; /* of the samples that have been reassembled */
-	struct apus_dp_reports reports;
-	int64_t promised;      /* places in the history that are kept for this writer… */
-	apus_seq promised_end; /* …until its window has come so far */
+	/* The worker's lists. */
+	struct apus_dp_reader_state *chain_next; /* in a bucket of by_writer */
+	struct apus_dp_reader_state *ack_next;   /* in ack_list */
+
+	struct apus_dp_net_in net;
 };
 
 /** One sample that the application holds. apus_sample.reserved is its token. */

@@ -40,7 +40,7 @@ static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 {
 	bool is_empty;
 
-	if (end->state->shm_stalled)
+	if (end->is_stalled)
 		return true;
 	is_empty = apus_shm_log_arm(&end->log);
 	if (end->polls_from == UINT64_MAX) {
@@ -136,7 +136,7 @@ static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono n
 {
 	struct apus_dp_reader_state *s = end->state;
 
-	if (s->shm_stalled)
+	if (s->shm->is_stalled)
 		return 0;
 	if (!apus_dp_shm_has_record(end)) {
 		apus_dp_shm_acknowledge(s->reader, s);
@@ -191,9 +191,9 @@ static void join(struct apus_dp_reader_state *s)
 	struct apus_dp_shm_bitmap *b = end->bitmap;
 
 	if (r->shm_count++ == 0)
-		r->ring = s->ring_next = s;
-	s->ring_next = r->ring->ring_next;
-	r->ring->ring_next = s;
+		r->ring = s->shm->ring_next = s;
+	s->shm->ring_next = r->ring->shm->ring_next;
+	r->ring->shm->ring_next = s;
 	if (b->match_count++ == 0) {
 		worker->shm_index[worker->shm_index_count].shared = b->shared;
 		worker->shm_index[worker->shm_index_count++].bitmap = b;
@@ -215,7 +215,7 @@ static void read_rest(struct apus_dp_reader_state *s, struct apus_mono now)
 	const struct apus_shm_log_reader *log = &s->shm->log;
 
 	s->shm->ended = true;
-	for (uint32_t n = 0; n < 4 * log->shape.last_cell && !s->shm_stalled && !log->broken &&
+	for (uint32_t n = 0; n < 4 * log->shape.last_cell && !s->shm->is_stalled && !log->broken &&
 			     apus_shm_log_exceeds(log, 0);)
 		n += 1 + (uint32_t)apus_dp_shm_drain(s, now);
 	apus_dp_cell_count_lost(s);
@@ -238,12 +238,12 @@ static void leave(struct apus_dp_reader_state *s)
 	for (uint32_t i = 0; !end->bitmap->match_count && i < worker->shm_index_count; i++)
 		if (worker->shm_index[i].bitmap == end->bitmap)
 			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
-	while (before->ring_next != s)
-		before = before->ring_next;
-	before->ring_next = s->ring_next;
+	while (before->shm->ring_next != s)
+		before = before->shm->ring_next;
+	before->shm->ring_next = s->shm->ring_next;
 	r->ring = --r->shm_count ? before : NULL;
 	worker->other_matches++;
-	s->shm_stalled = false;
+	s->shm->is_stalled = false;
 }
 
 void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in *shm,

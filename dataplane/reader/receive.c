@@ -73,16 +73,16 @@ enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *
  * applies the reader's filter may have left out the beginning of a coherent set. */
 static apus_seq first_intact(const struct apus_dp_reader_state *s, apus_seq seq)
 {
-	if (!s->reliable || !s->tallies.is_used || !s->window.first || s->damaged)
+	if (!s->reliable || !s->net.tallies.is_used || !s->net.window.first || s->damaged)
 		return seq;
-	return apus_seq_min(apus_seq_max(s->window.first, s->window.lost_end), seq);
+	return apus_seq_min(apus_seq_max(s->net.window.first, s->net.window.lost_end), seq);
 }
 
 /* True if samples were lost between the last one admitted and this one. */
 static bool has_lost(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const struct apus_dp_inbox *inbox = &s->reader->inbox;
-	const struct apus_dp_window *w = &s->window;
+	const struct apus_dp_window *w = &s->net.window;
 	const bool skips = a->seq != s->last_admitted + 1;
 
 	if (s->damaged || s->last_admitted == 0 || s->shm)

@@ -78,7 +78,7 @@ static void add_samples(struct ranges *r, apus_seq seq, apus_seq end)
 /* The sample that is still arriving lacks only the fragments that are known to have been sent. */
 static void add_partial(struct ranges *r, apus_seq seq)
 {
-	const struct apus_dp_reports *reports = &r->state->reports;
+	const struct apus_dp_reports *reports = &r->state->net.reports;
 	const struct apus_dp_assembly *a = r->assembly;
 	const uint32_t sent = reports->partial_seq == seq ? reports->partial_fragments : 0;
 
@@ -92,7 +92,7 @@ static void add_partial(struct ranges *r, apus_seq seq)
 
 static void add_all(struct ranges *r)
 {
-	const struct apus_dp_window *w = &r->state->window;
+	const struct apus_dp_window *w = &r->state->net.window;
 	const apus_seq end = apus_seq_max(w->highest + 1, w->next);
 	apus_seq seq = w->next;
 
@@ -124,7 +124,7 @@ static struct apus_dp_position end_of(const struct ranges *r, uint32_t idx)
 /* Leaves out the holes that are too young, and has the timer report them. */
 static void drop_young(struct ranges *r, struct apus_mono now)
 {
-	struct apus_dp_reordering *o = &r->state->reports.reordering;
+	struct apus_dp_reordering *o = &r->state->net.reports.reordering;
 	const struct apus_dp_position was_ripe = o->ripe;
 
 	if (!apus_mono_before(now, o->ripe_at)) {
@@ -142,7 +142,7 @@ static void drop_young(struct ranges *r, struct apus_mono now)
 /* The older holes are mostly real losses, and would hide the late packets (scene reorder/lossy). */
 static void watch_newest(const struct ranges *r, struct apus_mono now)
 {
-	struct apus_dp_reordering *o = &r->state->reports.reordering;
+	struct apus_dp_reordering *o = &r->state->net.reports.reordering;
 	const struct apus_dp_position newest = start_of(r, r->count - 1);
 	const bool is_new = apus_dp_position_before(o->newest, newest);
 
@@ -170,7 +170,7 @@ static void watch_newest(const struct ranges *r, struct apus_mono now)
 void apus_dp_reader_note_watched(struct apus_dp_reader_state *s, bool is_unicast, uint32_t first,
 				 uint32_t count, struct apus_mono now)
 {
-	struct apus_dp_reordering *o = &s->reports.reordering;
+	struct apus_dp_reordering *o = &s->net.reports.reordering;
 	/* One stall of a thread must not set the wait (one_stall_sets_no_long_wait_for_holes). */
 	const int64_t step_ns = apus_seq_min(4 * (now.ns - o->watched_at.ns), WAIT_STEP_NS);
 
@@ -190,12 +190,12 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, struct apus
 	const struct apus_dp_reader *r = s->reader;
 	uint32_t room;
 
-	if (r->any_refused && s->window.refused) /* a_refusal_means_no_room_until_a_take */
+	if (r->any_refused && s->net.window.refused) /* a_refusal_means_no_room_until_a_take */
 		return 0;
-	if (!apus_dp_room_limits(s) || (s->replaces && !s->tells_room))
+	if (!apus_dp_room_limits(s) || (s->replaces && !s->net.tells_room))
 		return UINT32_MAX;
 	room = apus_dp_reader_room_for(s, now);
-	return apus_dp_reader_is_little(r, room) && now.ns - s->reports.moved_at.ns < STILL_NS
+	return apus_dp_reader_is_little(r, room) && now.ns - s->net.reports.moved_at.ns < STILL_NS
 		       ? 0
 		       : room;
 }
@@ -205,7 +205,7 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, struct apus
 static uint32_t ranges_that_fit(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_path_mtu *mtu = &s->reader->worker->out.mtu;
-	const int64_t bytes = (int64_t)apus_dp_path_bytes(mtu, &s->addr) - mtu->head_bytes -
+	const int64_t bytes = (int64_t)apus_dp_path_bytes(mtu, &s->net.addr) - mtu->head_bytes -
 			      APUS_DP_ACKNACK_BYTES - APUS_WIRE_REPORT_BYTES;
 
 	return (uint32_t)apus_seq_min(apus_seq_max(bytes / APUS_WIRE_RANGE_BYTES, 1),
@@ -216,27 +216,27 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 			   uint8_t *bytes, struct apus_mono now)
 {
 	struct ranges ranges = {
-		.state = s, .assembly = s->assemblies, .capacity = ranges_that_fit(s)};
+		.state = s, .assembly = s->net.assemblies, .capacity = ranges_that_fit(s)};
 
 	ranges.bytes = bytes;
 	add_all(&ranges);
-	if (ranges.count && s->reports.reordering.wait_ns) {
+	if (ranges.count && s->net.reports.reordering.wait_ns) {
 		drop_young(&ranges, now);
 		a->final |= ranges.count == 0; /* scene reader/young-holes-ask-nothing */
 	}
 	if (ranges.count)
 		watch_newest(&ranges, now);
 	a->has_report = a->has_room = true;
-	if (a->set.base != s->reports.base)
-		s->reports.moved_at = now;
-	s->reports.base = a->set.base;
+	if (a->set.base != s->net.reports.base)
+		s->net.reports.moved_at = now;
+	s->net.reports.base = a->set.base;
 	a->room = room_to_report(s, now);
-	a->report = s->reports.next;
+	a->report = s->net.reports.next;
 	a->report.ranges = bytes;
 	a->report.range_count = ranges.count;
-	s->reports.next.is_answer = false;
-	s->reports.is_full = a->room == 0;
-	s->reader->any_refused |= s->reports.is_full;
+	s->net.reports.next.is_answer = false;
+	s->net.reports.is_full = a->room == 0;
+	s->reader->any_refused |= s->net.reports.is_full;
 }
 
 /* A report may be lost. It is repeated each time the numbers behind the first hole have doubled
@@ -248,9 +248,9 @@ static bool has_doubled(apus_seq before, apus_seq after)
 
 void apus_dp_reader_note_seen(struct apus_dp_reader_state *s, apus_seq first, apus_seq last)
 {
-	struct apus_dp_window *w = &s->window;
+	struct apus_dp_window *w = &s->net.window;
 
-	if (!s->reports.is_on || last > APUS_DP_SEQ_MAX)
+	if (!s->net.reports.is_on || last > APUS_DP_SEQ_MAX)
 		return;
 	/* Scenes reader/hole-at-once and reader/gap-shows-hole. */
 	if (first > apus_seq_max(w->highest + 1, w->next) ||
@@ -267,9 +267,9 @@ void apus_dp_reader_put_ack(struct apus_dp_reader_state *s, struct apus_wire_ack
 
 	a->reader = s->reader->eid;
 	a->writer = s->eid;
-	a->count = ++s->ack_count;
-	if (s->addr.family &&
-	    !apus_wire_acknack(apus_dp_out_at(out, &s->addr, &s->prefix, bytes), a))
+	a->count = ++s->net.ack_count;
+	if (s->net.addr.family &&
+	    !apus_wire_acknack(apus_dp_out_at(out, &s->net.addr, &s->prefix, bytes), a))
 		apus_counter_add(&s->reader->counters.acknacks_sent, s->reliable);
 }
 
@@ -282,9 +282,9 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 	const int64_t arrival_ns = now.ns - (worker->merger ? worker->merger->held_ns : 0);
 	/* The ACKNACK of a best-effort reader only carries the REPORT. */
 	struct apus_wire_acknack carrier = {.set.base = 1, .final = true, .has_report = true};
-	struct apus_dp_reports *r = &s->reports;
+	struct apus_dp_reports *r = &s->net.reports;
 
-	if (s->local || s->shm || (s->reliable && !s->window.heartbeat_seen) ||
+	if (s->local || s->shm || (s->reliable && !s->net.window.heartbeat_seen) ||
 	    !apus_wire_may_ping(&s->peer, s->eid))
 		return;
 	r->is_on = s->reliable;

@@ -2,6 +2,7 @@
 /* The stages of a run; see run.h. */
 #include "dataplane/reader/run.h"
 
+#include "dataplane/reader/durable/live.h"
 #include "dataplane/reader/lookup.h"
 
 #define NONE APUS_DP_NONE
@@ -9,7 +10,7 @@
 /* With these steps the stages cannot read a payload, or have no use for it. */
 #define STEPS_OPAQUE (APUS_DP_STEP_SINK | APUS_DP_STEP_CONVERT | APUS_DP_STEP_ADDRESSEE)
 /* With these steps no sample is routine. */
-#define STEPS_SINGLE (STEPS_OPAQUE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET | APUS_DP_STEP_DURABLE)
+#define STEPS_SINGLE (STEPS_OPAQUE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET)
 /* These steps use the cold part of an instance. */
 #define STEPS_COLD (APUS_DP_STEP_RATE | APUS_DP_STEP_LAST_VALUE)
 
@@ -22,6 +23,7 @@ struct pass {
 	uint32_t steps;                    /* of the plan, those that this run needs */
 	uint64_t excluded;                 /* a stage has found that the sample is not routine */
 	uint64_t uncopied;                 /* it has no slot */
+	size_t new_end; /* of a stream: the samples in front of this index have been judged */
 	struct apus_dp_slot *copies[APUS_WIRE_RUN_MAX];
 	uint8_t filter_words[APUS_WIRE_RUN_MAX];          /* with the step FILTER */
 	struct apus_mono expiries[APUS_WIRE_RUN_MAX];     /* with the step LIFESPAN */
@@ -131,6 +133,9 @@ static APUS_NOINLINE void complete(struct pass *p, size_t k, uint32_t idx)
 			e->record.expires_at = p->expiries[k];
 			h->any_expires = true;
 		}
+		if (steps & APUS_DP_STEP_DURABLE)
+			apus_dp_live_note(p->state, p->run, k, i, APUS_DP_NOVELTY_NEW,
+					  e->next == NONE, p->batch->now);
 		if (steps & APUS_DP_STEP_RATE)
 			apus_dp_late_restart(
 				inbox, i,
@@ -283,11 +288,9 @@ static APUS_NOINLINE size_t append_keyless(struct apus_dp_reader *r, struct pass
 	return append(r, p, from, end, p->steps & ~APUS_DP_STEP_KEY);
 }
 
-/* Appends the routine samples from an index on, or some of them. Returns the index behind those. */
-static inline size_t append_some(struct apus_dp_reader *r, struct pass *p, size_t from)
+/* Appends the routine samples of [from, end), or some of them. Returns the index behind those. */
+static inline size_t append_some(struct apus_dp_reader *r, struct pass *p, size_t from, size_t end)
 {
-	const size_t end = next_bit(p->excluded, from, p->run->count);
-
 	if (end == from)
 		return from;
 	return (p->steps & APUS_DP_STEP_KEY ? append_keyed : append_keyless)(r, p, from, end);
@@ -353,6 +356,45 @@ static enum apus_dp_admit_result admit(struct apus_dp_reader *r, struct pass *p,
 	return result;
 }
 
+/* The writers of a stream are one owner, so only a new sample needs its own writer to be the owner. */
+static enum apus_dp_novelty judge(struct apus_dp_reader *r, struct pass *p, size_t k,
+				  size_t pending)
+{
+	const struct apus_dp_instances *t = &r->inbox.history.instances;
+	const struct apus_dp_instance *i = instance_of(t, p, k, p->steps);
+	const uint32_t slot = p->state->slot;
+	enum apus_dp_novelty novelty;
+
+	if (p->excluded >> k & 1 || !i ||
+	    !apus_dp_is_routine(t, i, (uint32_t)r->inbox.peers.peers[slot].bit, slot, 0))
+		return APUS_DP_NOVELTY_UNKNOWN;
+	novelty = apus_dp_live_judge(p->state, p->run, k, i, pending);
+	if (novelty == APUS_DP_NOVELTY_NEW && p->steps & APUS_DP_STEP_OWNERSHIP && i->owner != slot)
+		return APUS_DP_NOVELTY_UNKNOWN;
+	return novelty;
+}
+
+/* Appends the new samples of a stream from an index on, or drops its copies. Returns the next index. */
+static APUS_NOINLINE size_t merge(struct apus_dp_reader *r, struct pass *p, size_t from)
+{
+	if (from >= p->new_end) {
+		const enum apus_dp_novelty novelty = judge(r, p, from, 0);
+		size_t end = from + 1;
+
+		if (novelty == APUS_DP_NOVELTY_UNKNOWN)
+			return from;
+		while (end < p->run->count && judge(r, p, end, end - from) == novelty)
+			end++;
+		for (; novelty == APUS_DP_NOVELTY_COPY && from < end; from++) {
+			apus_dp_live_note(p->state, p->run, from, NULL, novelty, from + 1 == end,
+					  p->batch->now);
+			apus_dp_slot_release(r, p->slots[from]);
+		}
+		p->new_end = end;
+	}
+	return append_some(r, p, from, p->new_end);
+}
+
 /* Takes the samples from an index on, of which some may not be routine. */
 static APUS_NOINLINE struct apus_dp_receipt receive_rest(struct apus_dp_reader *r, struct pass *p,
 							 size_t k, bool may_be_routine)
@@ -360,11 +402,15 @@ static APUS_NOINLINE struct apus_dp_receipt receive_rest(struct apus_dp_reader *
 	struct apus_dp_receipt receipt = {0};
 	size_t next;
 
+	p->new_end = 0;
 	for (; k < p->run->count; k = next) {
-		enum apus_dp_admit_result result =
-			may_be_routine ? suppress(r, p, k) : APUS_DP_STORED;
+		enum apus_dp_admit_result result = APUS_DP_STORED;
 
-		next = may_be_routine && result == APUS_DP_STORED ? append_some(r, p, k) : k;
+		next = k;
+		if (p->steps & APUS_DP_STEP_DURABLE)
+			next = merge(r, p, k);
+		else if (may_be_routine && (result = suppress(r, p, k)) == APUS_DP_STORED)
+			next = append_some(r, p, k, next_bit(p->excluded, k, p->run->count));
 		if (next == k) {
 			result = result == APUS_DP_STORED ? admit(r, p, k) : result;
 			next++;
@@ -384,15 +430,15 @@ static APUS_NOINLINE struct apus_dp_receipt receive_rest(struct apus_dp_reader *
 
 /* ---- a run ---------------------------------------------------------------------------------- */
 
-/* Without a separation, the step RATE only rejects the repeats for a watch list, which have marks. */
-static inline bool may_be_routine(const struct apus_dp_reader *r,
-				  const struct apus_dp_sample_run *run, uint32_t steps)
+/* True if samples with this plan may be routine. Without a separation, the step RATE only rejects the
+ * repeats for a watch list, which have marks. */
+static APUS_NOINLINE bool allows_routine(const struct apus_dp_reader_state *s,
+					 const struct apus_dp_sample_run *run, uint32_t steps)
 {
-	if (!run->has_data || run->change)
+	if (steps & STEPS_SINGLE || (steps & APUS_DP_STEP_RATE &&
+				     (run->marks || s->reader->inbox.options.separation_ns > 0)))
 		return false;
-	if (APUS_LIKELY(!(steps & (STEPS_SINGLE | APUS_DP_STEP_RATE))))
-		return true;
-	return !(steps & STEPS_SINGLE) && !run->marks && r->inbox.options.separation_ns <= 0;
+	return !(steps & APUS_DP_STEP_DURABLE) || apus_dp_live_applies(s, run);
 }
 
 /* Every sample takes all steps of admission. The stages only fetch the instances. */
@@ -410,26 +456,29 @@ static APUS_NOINLINE struct apus_dp_receipt receive_singly(struct apus_dp_reader
 
 static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_state *s,
 							 const struct apus_dp_sample_run *run,
-							 struct apus_dp_batch *batch, bool is_lone)
+							 struct apus_dp_batch *batch,
+							 uint32_t steps, bool is_lone)
 {
-	struct apus_dp_reader *r = s->reader;
-	uint32_t steps = r->config.sink ? APUS_DP_STEP_SINK : r->inbox.peers.peers[s->slot].steps;
 	const size_t count = is_lone ? 1 : run->count;
+	struct apus_dp_reader *r = s->reader;
 	uint64_t unwanted = 0;
 	struct pass p;
 	size_t k;
 
-	apus_invariant(run->count >= 1 && run->count <= APUS_WIRE_RUN_MAX);
-	if (run->filter_word == APUS_DP_FILTER_PASSED)
-		steps &= ~APUS_DP_STEP_FILTER;
 	p.state = s;
 	p.run = run;
 	p.batch = batch;
 	p.slots = run->slots ? run->slots : p.copies;
 	p.steps = steps;
 	p.excluded = p.uncopied = 0;
-	if (APUS_UNLIKELY(!may_be_routine(r, run, steps)))
+	if (APUS_UNLIKELY(!run->has_data || run->change))
 		return receive_singly(r, &p);
+	if (APUS_UNLIKELY(steps & (STEPS_SINGLE | APUS_DP_STEP_RATE | APUS_DP_STEP_DURABLE))) {
+		if (!allows_routine(s, run, steps))
+			return receive_singly(r, &p);
+		if (!s->durable.is_stream)
+			p.steps = steps &= ~APUS_DP_STEP_DURABLE;
+	}
 	if (steps & APUS_DP_STEP_FILTER) {
 		filter(&r->inbox, &p);
 		unwanted = steps & APUS_DP_STEP_LAST_VALUE ? 0 : p.excluded;
@@ -443,15 +492,25 @@ static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_s
 		find_expiries(&p);
 	if (!run->slots)
 		copy(r, &p, count, unwanted, is_lone);
-	k = is_lone && !p.excluded ? append(r, &p, 0, 1, steps) : append_some(r, &p, 0);
+	if (APUS_UNLIKELY(p.excluded || steps & APUS_DP_STEP_DURABLE))
+		return receive_rest(r, &p, 0, true);
+	k = is_lone ? append(r, &p, 0, 1, steps) : append_some(r, &p, 0, count);
 	return APUS_LIKELY(k == count) ? (struct apus_dp_receipt){(uint8_t)k}
 				       : receive_rest(r, &p, k, true);
 }
 
-/* The compiler drops the loops from its copy for a run of one. */
+/* The compiler drops the loops and the needless stages from its copies for a run of one. */
 struct apus_dp_receipt apus_dp_reader_receive(struct apus_dp_reader_state *s,
 					      const struct apus_dp_sample_run *run,
 					      struct apus_dp_batch *batch)
 {
-	return run->count == 1 ? receive(s, run, batch, true) : receive(s, run, batch, false);
+	const struct apus_dp_reader *r = s->reader;
+	uint32_t steps = r->config.sink ? APUS_DP_STEP_SINK : r->inbox.peers.peers[s->slot].steps;
+
+	apus_invariant(run->count >= 1 && run->count <= APUS_WIRE_RUN_MAX);
+	if (run->filter_word == APUS_DP_FILTER_PASSED)
+		steps &= ~APUS_DP_STEP_FILTER;
+	if (run->count > 1)
+		return receive(s, run, batch, steps, false);
+	return steps ? receive(s, run, batch, steps, true) : receive(s, run, batch, 0, true);
 }

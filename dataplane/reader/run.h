@@ -52,10 +52,10 @@ static inline struct apus_dp_marks apus_dp_run_marks(const struct apus_dp_sample
 	struct apus_dp_marks marks = *run->marks;
 
 	if (apus_wire_is_original(marks.related_seq))
-		marks.related_seq =
-			apus_wire_original_pack(apus_wire_original_seq(marks.related_seq) +
-							(run->samples[idx].seq - run->marks_seq),
-						apus_wire_original_tag(marks.related_seq));
+		marks.related_seq = apus_wire_original_pack(
+			apus_wire_original_seq(marks.related_seq) +
+				apus_wire_original_seq(run->samples[idx].seq - run->marks_seq),
+			apus_wire_original_tag(marks.related_seq));
 	return marks;
 }
 

@@ -16,6 +16,7 @@ struct gathered {
 	struct apus_dp_sample_run run;
 	struct apus_wire_sample samples[BURST];
 	struct apus_dp_slot *slots[BURST];
+	struct apus_dp_marks marks;
 	uint64_t positions[BURST + 1];
 	uint64_t
 		behind; /* the position behind the run; 0: it ends before a record of another kind */
@@ -75,8 +76,6 @@ static APUS_NOINLINE size_t list_records(const struct apus_dp_shm_in *end, size_
 	apus_seq last = end->last;
 	size_t count = 0;
 
-	g->flags = APUS_DP_SHM_PASSED;
-	g->behind = 0;
 	for (; count < max; g->positions[count++] = log.next.position++) {
 		const apus_shm_word *cell = apus_shm_log_cell(&log, 0);
 
@@ -100,15 +99,77 @@ static APUS_NOINLINE size_t list_records(const struct apus_dp_shm_in *end, size_
 	return count;
 }
 
-/* Copies up to `max` of the reader's next records, while they are whole samples in their cells. The cursor
- * stays. */
-static void gather(struct apus_dp_reader_state *s, uint32_t max, struct gathered *restrict g)
+/* True if the marks of a sample continue those of the run, as in a stream. */
+static bool continues_marks(struct gathered *g, size_t idx)
+{
+	struct apus_dp_marks own, expected;
+
+	if (idx == 0) {
+		g->run.marks = apus_dp_cell_marks(g->samples[0].payload, &g->marks);
+		g->run.marks_seq = g->samples[0].seq;
+		return true;
+	}
+	expected = apus_dp_run_marks(&g->run, idx);
+	return memcmp(apus_dp_cell_marks(g->samples[idx].payload, &own), &expected, sizeof(own)) ==
+	       0;
+}
+
+/* As list_records(), for small samples with marks. They lie in slots, which the writer keeps until a
+ * reliable reader has acknowledged them. */
+static APUS_NOINLINE size_t list_marked(struct apus_dp_shm_in *end, size_t max, struct gathered *g)
+{
+	const uint32_t kinds = ((1u << APUS_DP_SHM_TICKET_SHIFT) - 1) & ~APUS_DP_SHM_PASSED;
+	struct apus_shm_log_reader log = end->log;
+	uint64_t cell[APUS_SHM_HEAD_WORDS + 2];
+	size_t count = 0;
+
+	for (apus_seq last = end->last; count < max; g->positions[count++] = log.next.position++) {
+		const uint64_t *word = cell + APUS_SHM_DESC;
+		const apus_shm_word *shared = apus_shm_log_cell(&log, 0);
+		struct apus_wire_sample *sample = &g->samples[count];
+
+		if (!apus_shm_log_is_next(&log, shared))
+			break;
+		for (int i = APUS_SHM_DESC; i < APUS_SHM_HEAD_WORDS + 2; i++)
+			/* Relaxed: the stamp orders these words, and the floor validates them. */
+			cell[i] = apus_shm_load(&shared[i], relaxed);
+		*sample = (struct apus_wire_sample){
+			(apus_seq)word[0], {(int64_t)word[2]}, NULL, (uint32_t)(word[1] >> 32)};
+		if ((word[1] & kinds) != (APUS_DP_SHM_IN_SLOT | APUS_DP_SHM_MARKED) ||
+		    (uint32_t)word[1] >> APUS_DP_SHM_TICKET_SHIFT >= end->ticket_max ||
+		    sample->seq <= last || sample->payload_bytes == 0 ||
+		    sample->payload_bytes >= APUS_DP_BORROW_MIN_BYTES ||
+		    !apus_shm_log_is_intact(&log))
+			break;
+		sample->payload = apus_dp_shm_in_payload(end, cell + APUS_SHM_HEAD_WORDS,
+							 sample->payload_bytes);
+		if (!sample->payload || !continues_marks(g, count))
+			break;
+		g->flags &= word[1];
+		last = sample->seq;
+	}
+	return count;
+}
+
+/* Copies up to `max` of the reader's next records, while they form a run. The cursor stays. */
+static void gather(struct apus_dp_reader_state *s, uint32_t max, struct gathered *g)
 {
 	struct apus_dp_reader *r = s->reader;
-	const struct apus_dp_shm_in *end = s->shm;
-	const size_t listed = list_records(end, max, g);
-	size_t count = apus_dp_slots_copy(r, g->samples, listed, g->slots);
+	struct apus_dp_shm_in *end = s->shm;
+	struct apus_shm_desc d;
+	size_t listed = 0, count;
 
+	g->run = (struct apus_dp_sample_run){
+		.samples = g->samples, .slots = g->slots, .has_data = true, .refused = s->refused};
+	g->flags = APUS_DP_SHM_PASSED;
+	g->behind = 0;
+	if (apus_dp_cell_read(end, apus_shm_log_cell(&end->log, 0), end->last, &d))
+		listed = list_records(end, max, g);
+	else if (s->durable.is_stream && s->reliable)
+		listed = list_marked(end, max, g);
+	if (listed == 0)
+		return;
+	count = apus_dp_slots_copy(r, g->samples, listed, g->slots);
 	if (count < listed)
 		g->behind = 0;
 	for (size_t k = 0; k < count; k++)
@@ -116,11 +177,7 @@ static void gather(struct apus_dp_reader_state *s, uint32_t max, struct gathered
 	if (APUS_UNLIKELY(!apus_shm_log_is_intact(&end->log)))
 		while (count)
 			apus_dp_slot_release(r, g->slots[--count]);
-	g->run = (struct apus_dp_sample_run){.samples = g->samples,
-					     .slots = g->slots,
-					     .count = (uint32_t)count,
-					     .has_data = true,
-					     .refused = s->refused};
+	g->run.count = (uint32_t)count;
 	if (count)
 		g->run.filter_word = apus_dp_cell_filter_word(s, g->flags, g->samples[0].seq);
 }
@@ -145,9 +202,9 @@ static uint32_t take_run(struct apus_dp_reader_state *s, uint32_t max, struct ap
 		end->log.next.ordinal += count;
 	}
 	if (count < g.run.count)
-		s->shm_stalled = r->any_refused = true;
-	apus_counter_add(&r->counters.received, count + s->shm_stalled);
-	*is_over_out = s->shm_stalled || (g.behind && g.run.count < max);
+		s->shm->is_stalled = r->any_refused = true;
+	apus_counter_add(&r->counters.received, count + s->shm->is_stalled);
+	*is_over_out = s->shm->is_stalled || (g.behind && g.run.count < max);
 	return count;
 }
 
@@ -156,12 +213,10 @@ static uint32_t take_run(struct apus_dp_reader_state *s, uint32_t max, struct ap
 static bool may_gather(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_shm_in *end = s->shm;
-	const apus_shm_word *cell = apus_shm_log_cell(&end->log, 0);
-	struct apus_shm_desc d;
 
-	return apus_shm_log_is_next(&end->log, cell) &&
-	       apus_dp_cell_read(end, cell, end->last, &d) && s->refused <= end->last &&
-	       !s->reader->config.sink && !s->reader->inbox.sets;
+	return end->fast_bytes &&
+	       apus_shm_log_is_next(&end->log, apus_shm_log_cell(&end->log, 0)) &&
+	       s->refused <= end->last && !s->reader->config.sink && !s->reader->inbox.sets;
 }
 
 /* Admits up to `burst` records, and returns how many it has consumed. It begins no further run once the
@@ -193,7 +248,7 @@ static int drain(struct apus_dp_reader_state *s, uint32_t burst, uint32_t enough
 		taken += count;
 	}
 	if (shares && apus_dp_shm_has_record(s->shm) && apus_dp_reader_ration(s, now) == 0)
-		s->shm_stalled = true;
+		s->shm->is_stalled = true;
 	r->worker->shm_busy |= taken != 0;
 	apus_dp_shm_acknowledge(r, s);
 	apus_dp_batch_end(r, &batch);
@@ -202,7 +257,7 @@ static int drain(struct apus_dp_reader_state *s, uint32_t burst, uint32_t enough
 
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	apus_invariant(!s->shm_stalled);
+	apus_invariant(!s->shm->is_stalled);
 	s->shm->drained_at = now;
 	return drain(s, BURST, UINT32_MAX, now);
 }
@@ -242,8 +297,8 @@ struct apus_mono apus_dp_shm_fetch(struct apus_dp_reader *r, uint32_t max, struc
 		struct apus_dp_reader_state *s = r->ring;
 		uint32_t room;
 
-		r->ring = s->ring_next;
-		if (!apus_shm_log_exceeds(&s->shm->log, 0) || s->shm_stalled)
+		r->ring = s->shm->ring_next;
+		if (!apus_shm_log_exceeds(&s->shm->log, 0) || s->shm->is_stalled)
 			continue;
 		if (max >= BURST)
 			now = slip(r->worker, s->shm, now);

@@ -2,9 +2,6 @@
 /* Copied and borrowed payloads, and the table of loans; see slot.h. */
 #include "dataplane/reader/internal.h"
 
-/* A smaller payload costs less to copy than its writer would pay to wait for the buffer. */
-#define BORROW_MIN_BYTES 512
-
 struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r, uint32_t bytes)
 {
 	struct apus_dp_slot *slot = apus_dp_slot_try_new(r, bytes);
@@ -81,8 +78,8 @@ struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_slot *slot;
 
-	if (bytes < BORROW_MIN_BYTES || !may_borrow_more(s) || !may_stay(r, payload, bytes) ||
-	    !(slot = apus_dp_slot_new(r, 0)))
+	if (bytes < APUS_DP_BORROW_MIN_BYTES || !may_borrow_more(s) ||
+	    !may_stay(r, payload, bytes) || !(slot = apus_dp_slot_new(r, 0)))
 		return NULL;
 	*slot = (struct apus_dp_slot){.payload = payload,
 				      .bytes = bytes,
@@ -150,8 +147,8 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 {
 	struct apus_dp_reader *r = s->reader;
 
-	return payload_bytes >= BORROW_MIN_BYTES && borrowed_from(s->shm) && !may_borrow_more(s) &&
-	       !s->shm->ended && r->inbox.history.first != APUS_DP_NONE &&
+	return payload_bytes >= APUS_DP_BORROW_MIN_BYTES && borrowed_from(s->shm) &&
+	       !may_borrow_more(s) && !s->shm->ended && r->inbox.history.first != APUS_DP_NONE &&
 	       apus_dp_shm_in_pushes_back(s->shm) && apus_dp_reader_keeps_taking(r, now);
 }
 

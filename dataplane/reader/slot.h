@@ -18,6 +18,9 @@
 
 #define APUS_DP_LOAN_OUT (APUS_DP_NONE - 1)
 
+/* A smaller payload costs less to copy than its writer would pay to wait for the buffer. */
+#define APUS_DP_BORROW_MIN_BYTES 512
+
 /** Lies in apus_dp_buffer.user. */
 struct apus_dp_slot {
 	const uint8_t *payload;

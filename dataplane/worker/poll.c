@@ -89,7 +89,7 @@ static struct apus_dp_reader_state *next_of(struct apus_dp_reader_state *s,
  * What names no reader before that is for others at this address. */
 static inline bool hears_unnamed(const struct apus_dp_reader_state *s)
 {
-	return s->window.heartbeat_seen || !s->reliable || s->local || s->shm ||
+	return s->net.window.heartbeat_seen || !s->reliable || s->local || s->shm ||
 	       s->reader->config.sink || !apus_wire_peer_is_apus(&s->peer);
 }
 
@@ -101,13 +101,13 @@ static APUS_NOINLINE bool ignores(const struct context *c, struct apus_dp_reader
 	if (c->origin.is_unicast || m->id == APUS_WIRE_PROBE)
 		return false;
 	if (m->id == APUS_WIRE_DATA)
-		s->ignored_bytes += m->data.payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
+		s->net.ignored_bytes += m->data.payload_bytes + APUS_WIRE_OVERHEAD_BYTES;
 	else if (m->id == APUS_WIRE_DATA_FRAG)
-		s->ignored_bytes += (c->run_count + 1) *
-				    (m->data_frag.payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
+		s->net.ignored_bytes += (c->run_count + 1) *
+					(m->data_frag.payload_bytes + APUS_WIRE_OVERHEAD_BYTES);
 	else if (m->id == APUS_WIRE_BATCH) /* a sample has 4 bytes more there than in a DATA */
-		s->ignored_bytes += m->batch.head.payload_bytes +
-				    m->batch.count * (APUS_WIRE_OVERHEAD_BYTES - 4);
+		s->net.ignored_bytes += m->batch.head.payload_bytes +
+					m->batch.count * (APUS_WIRE_OVERHEAD_BYTES - 4);
 	return true;
 }
 
@@ -117,7 +117,7 @@ next_for(struct apus_dp_reader_state *s, const struct context *c, struct apus_ei
 {
 	for (; (s = next_of(s, &c->writer)); s = s->chain_next)
 		if ((reader.value ? s->reader->eid.value == reader.value : hears_unnamed(s)) &&
-		    !(APUS_UNLIKELY(s->group_mode) && ignores(c, s)))
+		    !(APUS_UNLIKELY(s->net.group_mode) && ignores(c, s)))
 			return s;
 	return NULL;
 }
@@ -258,7 +258,8 @@ static void on_heartbeat(struct context *c, const struct apus_wire_heartbeat *hb
 	s = config->regressed ? first_for(c, hb->writer, hb->reader) : NULL;
 	/* A writer that has restarted may soon have its old numbers, but counts its HEARTBEATs anew. */
 	if (s && hb->last >= 0 &&
-	    (hb->last + 1 < s->window.next || (int64_t)hb->count < s->window.heartbeat_count.last))
+	    (hb->last + 1 < s->net.window.next ||
+	     (int64_t)hb->count < s->net.window.heartbeat_count.last))
 		config->regressed(config->control_user, &c->receiver->source, c->now);
 	for (s = first_for(c, hb->writer, hb->reader); s;
 	     s = next_for(s->chain_next, c, hb->reader))
@@ -296,16 +297,16 @@ static uint64_t follow_probe(struct apus_dp_worker *w, struct apus_dp_reader_sta
 
 	if (!(s->peer.features & APUS_WIRE_FEATURE_GROUP_MODES))
 		return token;
-	if (!probe.is_multicast && (probe.mode != s->group_mode || !s->is_group_probed)) {
-		s->group_mode = probe.mode;
+	if (!probe.is_multicast && (probe.mode != s->net.group_mode || !s->net.is_group_probed)) {
+		s->net.group_mode = probe.mode;
 		/* Relaxed: apus_ctl_membership_poll() reads the modes under the worker lock. */
 		atomic_store_explicit(&w->has_group_news, true, memory_order_relaxed);
 		if (w->config.backstop)
 			apus_dp_worker_wake(w->config.backstop);
 	}
-	s->is_group_probed = true;
-	probe.mode = s->group_mode;
-	probe.ignored_bytes = s->ignored_bytes;
+	s->net.is_group_probed = true;
+	probe.mode = s->net.group_mode;
+	probe.ignored_bytes = s->net.ignored_bytes;
 	return apus_wire_group_token(probe);
 }
 
@@ -322,9 +323,9 @@ static void on_probe(struct context *c, const struct apus_wire_probe *probe)
 		s = first_for(c, probe->writer, probe->reader);
 	else if (w)
 		apus_dp_writer_echo(w, &reader, probe->token, c->now);
-	for (; s && s->addr.family; s = next_for(s->chain_next, c, probe->reader))
+	for (; s && s->net.addr.family; s = next_for(s->chain_next, c, probe->reader))
 		(void)apus_wire_probe(
-			apus_dp_out_at(&c->worker->out, &s->addr, NULL, APUS_WIRE_PROBE_BYTES),
+			apus_dp_out_at(&c->worker->out, &s->net.addr, NULL, APUS_WIRE_PROBE_BYTES),
 			&(struct apus_wire_probe){s->reader->eid, s->eid,
 						  follow_probe(c->worker, s, probe->token), true});
 }

@@ -236,7 +236,7 @@ static int send_acks(struct apus_dp_worker *w, struct apus_mono now)
 		struct apus_dp_reader_state *s = w->ack_list;
 
 		w->ack_list = s->ack_next;
-		s->ack_queued = false;
+		s->net.ack_queued = false;
 		apus_dp_reader_send_ack(s, now);
 		n++;
 	}

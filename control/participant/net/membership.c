@@ -129,9 +129,9 @@ static bool may_stay_away(const struct apus_participant *p, const struct apus_ct
 
 			if (!s || !s->match_id || s->local || s->shm)
 				continue;
-			if (s->group_mode == APUS_WIRE_GROUP_LEAVE)
+			if (s->net.group_mode == APUS_WIRE_GROUP_LEAVE)
 				is_asked = true;
-			else if (s->is_group_probed ||
+			else if (s->net.is_group_probed ||
 				 !(s->peer.features & APUS_WIRE_FEATURE_GROUP_MODES))
 				return false;
 		}

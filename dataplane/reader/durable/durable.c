@@ -217,8 +217,8 @@ void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_a
 
 /* A last-value reader keeps a value for each match. The writers of a stream share one, and a feed's lasts
  * until the next change. Otherwise a departure would bring an older value back, even after a dispose. */
-static void forget_replaced(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			    struct apus_dp_instance *i)
+void apus_dp_durable_forget_replaced(struct apus_dp_reader_state *s,
+				     const struct apus_dp_arrival *a, struct apus_dp_instance *i)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 
@@ -236,7 +236,7 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
 
 	if (i && (a->has_data || a->change & APUS_DP_DISPOSE)) {
 		if (r->inbox.options.last_value && r->inbox.options.exclusive)
-			forget_replaced(s, a, i);
+			apus_dp_durable_forget_replaced(s, a, i);
 		if (i->owner < r->states_used && a->filter_word != APUS_DP_FILTER_REJECTED &&
 		    owner_yields(r->states[i->owner], s, a))
 			i->owner = APUS_DP_NONE;

@@ -3,6 +3,7 @@
  * A reader's part in streams, and in TRANSIENT and PERSISTENT topics (docs/guides/durability.md).
  *
  *     latest.c    chooses between the values of stores and of live writers, for each instance
+ *     live.h      decides on a whole run of a live writer, in the usual cases
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     runs.c      puts the stored runs of a restarted writer in front of its live run
  *     notes.c     takes what a store says of lost ranges, and of the order of origins
@@ -48,6 +49,9 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 						struct apus_dp_arrival *a, struct apus_mono now,
 						struct apus_dp_admission *out);
+/** An exclusive last-value reader forgets the values of other matches that a change replaces. */
+void apus_dp_durable_forget_replaced(struct apus_dp_reader_state *s,
+				     const struct apus_dp_arrival *a, struct apus_dp_instance *i);
 /** A sink has taken a change that passed the screen. */
 void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			  struct apus_mono now);

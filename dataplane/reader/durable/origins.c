@@ -164,6 +164,8 @@ static uint32_t content_hash(const struct apus_dp_arrival *a)
 {
 	size_t bytes = a->payload ? a->payload_bytes : 0;
 
+	while (bytes >= APUS_WIRE_ENCAP_BYTES + 8 && apus_key_load(a->payload + bytes - 8, 8) == 0)
+		bytes -= 8;
 	while (bytes > APUS_WIRE_ENCAP_BYTES && a->payload[bytes - 1] == 0)
 		bytes--;
 	if (bytes <= APUS_WIRE_ENCAP_BYTES)

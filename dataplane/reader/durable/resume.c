@@ -55,10 +55,12 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 		return;
 	w = apus_dp_resume_find(p, &o->offered.guid);
 	/* A stream's numbers advance with the sequence numbers that its writer has announced. */
-	if (w && o->offered.seq && s->durable.is_stream && s->window.highest >= s->window.next)
+	if (w && o->offered.seq && s->durable.is_stream &&
+	    s->net.window.highest >= s->net.window.next)
 		w->wanted = apus_seq_max(
-			w->wanted, o->offered.seq + apus_seq_min(s->window.highest - o->offered_seq,
-								 INT32_MAX));
+			w->wanted,
+			o->offered.seq +
+				apus_seq_min(s->net.window.highest - o->offered_seq, INT32_MAX));
 	if (!w || !s->durable.is_stored)
 		return;
 	/* The writer may still reach a store, which tells a volatile reader nothing unasked. */

@@ -159,7 +159,7 @@ static void note_skipped(struct apus_dp_reader_state *s, struct apus_dp_resume_w
 	if (!previous || seq <= previous + 1)
 		return;
 	if (s->reader->inbox.filter && !s->replaces && !s->damaged && !s->local &&
-	    apus_wire_peer_is_apus(&s->peer) && !apus_dp_window_has_hole(&s->window, previous))
+	    apus_wire_peer_is_apus(&s->peer) && !apus_dp_window_has_hole(&s->net.window, previous))
 		note_had(w, previous + 1, seq - 1);
 	else
 		excuse(w, previous + 1, seq - 1);

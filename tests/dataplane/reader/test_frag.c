@@ -305,7 +305,7 @@ static void test_displaced_on_the_way(void **state)
 	assert_int_equal(taken[taken_count - 1], MB);
 	for (uint32_t i = 1; i < taken_count; i++)
 		assert_true(taken[i] > taken[i - 1]);
-	assert_int_equal(e.reader->states[0]->assembly_count, 0);
+	assert_int_equal(e.reader->states[0]->net.assembly_count, 0);
 	finish();
 }
 
@@ -345,7 +345,7 @@ static void test_a_claim_takes_no_memory(void **state)
 		forge(seq, 1, 1344, claimed);
 		forge(seq, claimed / 1344, 1344, claimed);
 	}
-	assert_true(e.reader->matches[0]->assembly_count > 0);
+	assert_true(e.reader->matches[0]->net.assembly_count > 0);
 	assert_in_range(e.reader->pool.bytes, 1, 4 * MB);
 	finish();
 }
@@ -368,18 +368,18 @@ static void test_forged(void **state)
 	forge(900, 2, 1344, UINT32_MAX);
 	forge(2, 1, 1344, UINT32_MAX);
 	assert_int_equal(apus_counter_get(&c->too_large), 0);
-	assert_int_equal(e.reader->states[0]->window.next, 2);
+	assert_int_equal(e.reader->states[0]->net.window.next, 2);
 	forge(2, 1, 4, MB); /* more fragments than anybody sends */
 	assert_int_equal(apus_counter_get(&c->bad_fragment), 1);
-	assert_int_equal(e.reader->states[0]->assembly_count, 0);
+	assert_int_equal(e.reader->states[0]->net.assembly_count, 0);
 	forge(INT64_MAX - 5, 1, 1344, 5012);
-	assert_int_equal(e.reader->states[0]->assembly_count, 0);
+	assert_int_equal(e.reader->states[0]->net.assembly_count, 0);
 
 	/* Six begun samples in four places: the last two have to wait, and drop nothing. */
 	e.reader->assembly_capacity = 4;
 	for (apus_seq seq = 3; seq < 9; seq++)
 		forge(seq, 1, 1344, 5012);
-	assert_int_equal(e.reader->states[0]->assembly_count, 4);
+	assert_int_equal(e.reader->states[0]->net.assembly_count, 4);
 	assert_int_equal(apus_counter_get(&c->assembly_full), 2);
 	assert_int_equal(apus_counter_get(&c->incomplete), 0);
 	forge(3, 2, 1340, 5012);
@@ -390,12 +390,12 @@ static void test_forged(void **state)
 
 	/* A lower number takes the place of the highest. */
 	forge(2, 1, 1344, 5012);
-	assert_int_equal(e.reader->states[0]->assembly_count, 4);
+	assert_int_equal(e.reader->states[0]->net.assembly_count, 4);
 	assert_int_equal(apus_counter_get(&c->incomplete), 1);
 	forge(2, 3, 1344, UINT32_MAX);
 	assert_int_equal(apus_counter_get(&c->too_large), 1);
 	assert_int_equal(apus_dp_lost_total(&e.reader->inbox.counters), 1);
-	assert_int_equal(e.reader->states[0]->window.next, 3);
+	assert_int_equal(e.reader->states[0]->net.window.next, 3);
 	finish();
 }
 

@@ -52,7 +52,7 @@ static void match(int r, unsigned writers, bool reliable)
 	snapshot[r] = s;
 	/* As if greeted by name: the submessages below name no reader. */
 	for (uint32_t i = 0; i < reader[r]->match_count; i++)
-		reader[r]->matches[i]->window.heartbeat_seen = true;
+		reader[r]->matches[i]->net.window.heartbeat_seen = true;
 }
 
 struct setting {
@@ -493,7 +493,7 @@ static void a_marker_behind_a_waiting_set_is_requested_again(void **state)
 	say(0, 1, "RED", 0, 1, 1, 1);
 	say(0, 2, NULL, 0, END, 1, 2);
 	say(0, 3, NULL, 0, END, 4, 5);
-	assert_int_equal(s->window.next, 3);
+	assert_int_equal(s->net.window.next, 3);
 	wire_run(&p, 600 * APUS_NS_PER_MS); /* the repetition of requests backs off */
 	requests = apus_counter_get(&reader[0]->counters.acknacks_sent);
 	say(1, 1, NULL, 0, END, 1, 3);

@@ -175,7 +175,7 @@ static void test_forgotten_writer_is_recalled(void **state)
 		apus_dp_worker_end_turn(pair.b.worker);
 		assert_int_equal(first_acknack_of_last_datagram().set.base, 0);
 		assert_true(first_acknack_of_last_datagram().count > seen);
-		seen = r->states[0]->ack_count;
+		seen = r->states[0]->net.ack_count;
 	}
 	apus_dp_worker_take_turn(pair.b.worker);
 	apus_dp_reader_detach(r, pair.now);

@@ -103,7 +103,7 @@ static uint64_t delivered(void)
 static void one_far_sample_is_not_delivered_from_a_short_history(void **state)
 {
 	(void)state;
-	s->kept = 1;
+	s->net.kept = 1;
 	heartbeat(1, 0);
 	apus_dp_reader_ping(s, &(struct apus_wire_ping){0}, (struct apus_mono){0});
 	data(1000000);
@@ -115,7 +115,7 @@ static void one_far_sample_is_not_delivered_from_a_short_history(void **state)
 static void an_overtaken_sample_is_not_both_lost_and_delivered(void **state)
 {
 	(void)state;
-	s->kept = 2;
+	s->net.kept = 2;
 	heartbeat(1, 0);
 	data(4);
 	heartbeat(1, 1);
@@ -150,11 +150,11 @@ static void a_heartbeat_ends_the_hole_of_a_forged_gap(void **state)
 	(void)state;
 	heartbeat(1, 0);
 	gap(1, 1000000, false);
-	assert_true(apus_dp_window_has_hole(&s->window, 6000));
+	assert_true(apus_dp_window_has_hole(&s->net.window, 6000));
 	heartbeat(1, 0);
 	p.now = apus_mono_add(p.now, APUS_DP_DENIAL_NS);
 	heartbeat(1, 0);
-	assert_false(apus_dp_window_has_hole(&s->window, 6000));
+	assert_false(apus_dp_window_has_hole(&s->net.window, 6000));
 }
 
 static void a_heartbeat_with_an_old_count_is_ignored(void **state)
@@ -163,23 +163,23 @@ static void a_heartbeat_with_an_old_count_is_ignored(void **state)
 	heartbeat(1, 0);
 	apus_dp_reader_heartbeat(s, &(struct apus_wire_heartbeat){e.reader->eid, s->eid, 1, 5},
 				 p.now);
-	assert_int_equal(s->window.highest, 0);
+	assert_int_equal(s->net.window.highest, 0);
 }
 
 static void a_sample_tells_what_is_gone(void **state)
 {
 	(void)state;
-	s->kept = 2;
+	s->net.kept = 2;
 	/* Only a HEARTBEAT says where the reader's share begins. */
 	data(9);
-	assert_int_equal(s->window.next, 1);
+	assert_int_equal(s->net.window.next, 1);
 	heartbeat(1, 20);
 	data(5);
 	data(APUS_DP_SEQ_MAX + 1);
-	assert_int_equal(s->window.next, 4);
+	assert_int_equal(s->net.window.next, 4);
 	assert_int_equal(lost_on_the_way(e.reader), 3);
 	/* A repair does not make the numbers above it unknown. */
-	assert_int_equal(s->window.highest, 20);
+	assert_int_equal(s->net.window.highest, 20);
 }
 
 static void only_numbers_that_are_done_with_are_requested_again(void **state)
@@ -188,9 +188,9 @@ static void only_numbers_that_are_done_with_are_requested_again(void **state)
 	data(1);
 	apus_dp_reader_ask_from(e.reader, &s->guid, 0, p.now);
 	apus_dp_reader_ask_from(e.reader, &s->guid, 3, p.now);
-	assert_int_equal(s->window.next, 2);
+	assert_int_equal(s->net.window.next, 2);
 	apus_dp_reader_ask_from(e.reader, &s->guid, 1, p.now);
-	assert_int_equal(s->window.next, 1);
+	assert_int_equal(s->net.window.next, 1);
 }
 
 static void going_back_loses_nothing_from_before_the_match(void **state)
@@ -230,7 +230,7 @@ static void whole_samples_are_requested_rarely_beside_fragments(void **state)
 	heartbeat(1, 2);
 	apus_dp_reader_send_ack(s, p.now);
 	apus_dp_reader_send_ack(s, apus_mono_add(p.now, 10 * APUS_NS_PER_MS));
-	assert_int_equal(s->asked.ns, p.now.ns);
+	assert_int_equal(s->net.asked.ns, p.now.ns);
 }
 
 static void a_sample_takes_a_forged_jump_back(void **state)
@@ -250,21 +250,21 @@ static void only_a_plain_sample_for_this_reader_tells_what_is_gone(void **state)
 	(void)state;
 	with_qos.reader = e.reader->eid;
 	with_qos.qos.list = payload;
-	s->kept = 1;
+	s->net.kept = 1;
 	heartbeat(1, 0);
 	apus_dp_reader_data(s, &for_all, &(struct apus_dp_origin){0}, p.now);
 	apus_dp_reader_data(s, &with_qos, &(struct apus_dp_origin){0}, p.now);
-	assert_int_equal(s->window.next, 1);
+	assert_int_equal(s->net.window.next, 1);
 }
 
 static void a_start_that_moves_down_is_followed_by_a_request(void **state)
 {
 	(void)state;
-	apus_dp_window_init(&s->window, &e.reader->range_pool, true, APUS_DP_FROM_MATCH);
+	apus_dp_window_init(&s->net.window, &e.reader->range_pool, true, APUS_DP_FROM_MATCH);
 	heartbeat(1, 10);
-	apus_dp_wheel_cancel(&p.b.worker->wheel, &s->timer);
+	apus_dp_wheel_cancel(&p.b.worker->wheel, &s->net.timer);
 	data(8);
-	assert_true(apus_dp_timer_armed(&s->timer));
+	assert_true(apus_dp_timer_armed(&s->net.timer));
 }
 
 /* ---- held samples --------------------------------------------------------------------------- */
@@ -304,9 +304,9 @@ static void a_sample_that_cannot_be_held_is_reported_as_lost(void **state)
 	(void)state;
 	for (apus_seq seq = 2; apus_dp_reader_may_hold(s); seq++)
 		data(seq);
-	kept_bytes = s->reports.kept_bytes;
+	kept_bytes = s->net.reports.kept_bytes;
 	data(100);
-	assert_int_equal(s->reports.kept_bytes, kept_bytes);
+	assert_int_equal(s->net.reports.kept_bytes, kept_bytes);
 }
 
 static void a_sample_that_is_not_held_is_requested(void **state)
@@ -315,15 +315,15 @@ static void a_sample_that_is_not_held_is_requested(void **state)
 	apus_seq seq = 2;
 
 	(void)state;
-	s->reports.is_on = false;
+	s->net.reports.is_on = false;
 	data(far); /* nothing else hints at a hole, so this one is probably forged */
-	assert_false(apus_dp_window_has_missing(&s->window));
+	assert_false(apus_dp_window_has_missing(&s->net.window));
 	while (apus_dp_reader_may_hold(s))
 		data(seq++);
 	data(seq);
-	assert_int_equal(s->window.highest, seq);
+	assert_int_equal(s->net.window.highest, seq);
 	data(far);
-	assert_int_equal(s->window.highest, far);
+	assert_int_equal(s->net.window.highest, far);
 }
 
 static void a_held_sample_forgets_the_writers_filter_result(void **state)
@@ -335,7 +335,7 @@ static void a_held_sample_forgets_the_writers_filter_result(void **state)
 				 &(struct apus_dp_arrival){.seq = 2,
 							   .slot_ref = APUS_DP_NONE,
 							   .filter_word = APUS_DP_FILTER_PASSED});
-	held = (const struct apus_dp_held *)s->window.ahead.first->held_first;
+	held = (const struct apus_dp_held *)s->net.window.ahead.first->held_first;
 	assert_int_equal(held->arrival.filter_word, APUS_DP_FILTER_UNKNOWN);
 }
 
@@ -344,7 +344,7 @@ static void a_held_sample_forgets_the_writers_filter_result(void **state)
 static struct apus_wire_acknack report(void)
 {
 	static uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
-	struct apus_wire_acknack a = {.set.base = s->window.next};
+	struct apus_wire_acknack a = {.set.base = s->net.window.next};
 
 	apus_dp_reader_report(s, &a, ranges, p.now);
 	return a;
@@ -354,7 +354,7 @@ static void a_ping_before_the_first_heartbeat_is_ignored(void **state)
 {
 	(void)state;
 	ping(false);
-	assert_false(s->reports.is_on);
+	assert_false(s->net.reports.is_on);
 }
 
 static void a_report_fits_the_path(void **state)
@@ -366,7 +366,7 @@ static void a_report_fits_the_path(void **state)
 	heartbeat(1, 0);
 	for (apus_seq seq = 2; seq <= 12; seq += 2)
 		data(seq);
-	mtu->head_bytes = apus_dp_path_bytes(mtu, &s->addr) - APUS_DP_ACKNACK_BYTES -
+	mtu->head_bytes = apus_dp_path_bytes(mtu, &s->net.addr) - APUS_DP_ACKNACK_BYTES -
 			  APUS_WIRE_REPORT_BYTES - 3 * APUS_WIRE_RANGE_BYTES;
 	assert_int_equal(report().report.range_count, 3);
 	mtu->head_bytes = head_bytes;
@@ -392,11 +392,11 @@ static void a_refusal_means_no_room_until_a_take(void **state)
 	(void)state;
 	heartbeat(1, 1);
 	ping(false);
-	apus_dp_window_refuse(&s->window, 1);
+	apus_dp_window_refuse(&s->net.window, 1);
 	e.reader->any_refused = true;
 	assert_int_equal(report().room, 0);
 	apus_dp_reader_ask_again(e.reader, false, p.now);
-	assert_false(s->reports.is_full);
+	assert_false(s->net.reports.is_full);
 }
 
 static void room_is_told_without_waiting_for_a_ping(void **state)
@@ -405,9 +405,9 @@ static void room_is_told_without_waiting_for_a_ping(void **state)
 	heartbeat(1, 5);
 	ping(true);
 	report();
-	s->reports.is_full = e.reader->any_refused = true;
+	s->net.reports.is_full = e.reader->any_refused = true;
 	apus_dp_reader_ask_again(e.reader, false, p.now);
-	assert_false(s->reports.is_full);
+	assert_false(s->net.reports.is_full);
 }
 
 static void copy_after(int64_t ns)
@@ -422,7 +422,7 @@ static void one_stall_sets_no_long_wait_for_holes(void **state)
 	report();
 	copy_after(30 * APUS_NS_PER_MS);
 	copy_after(30 * APUS_NS_PER_MS);
-	assert_in_range(s->reports.reordering.wait_ns, 1, 2 * APUS_NS_PER_MS);
+	assert_in_range(s->net.reports.reordering.wait_ns, 1, 2 * APUS_NS_PER_MS);
 }
 
 static void a_copy_by_multicast_was_not_late(void **state)
@@ -432,7 +432,7 @@ static void a_copy_by_multicast_was_not_late(void **state)
 	report();
 	copy_after(APUS_NS_PER_MS);
 	apus_dp_reader_note_watched(s, false, 1, 1, apus_mono_add(p.now, 2 * APUS_NS_PER_MS));
-	assert_int_equal(s->reports.reordering.wait_ns, 0);
+	assert_int_equal(s->net.reports.reordering.wait_ns, 0);
 }
 
 static void a_part_that_found_no_room_was_not_late(void **state)
@@ -443,7 +443,7 @@ static void a_part_that_found_no_room_was_not_late(void **state)
 	copy_after(APUS_NS_PER_MS);
 	report();
 	copy_after(2 * APUS_NS_PER_MS);
-	assert_int_equal(s->reports.reordering.wait_ns, 0);
+	assert_int_equal(s->net.reports.reordering.wait_ns, 0);
 }
 
 /* ---- reassembly ----------------------------------------------------------------------------- */
@@ -451,7 +451,7 @@ static void a_part_that_found_no_room_was_not_late(void **state)
 static void make_best_effort(void)
 {
 	s->reliable = false;
-	apus_dp_window_init(&s->window, &e.reader->range_pool, false, APUS_DP_FROM_MATCH);
+	apus_dp_window_init(&s->net.window, &e.reader->range_pool, false, APUS_DP_FROM_MATCH);
 }
 
 /* Fast DDS 3 declares padding that it leaves out. */
@@ -461,7 +461,7 @@ static void a_fragmented_sample_of_odd_size_has_no_padding(void **state)
 
 	(void)state;
 	fragment(1, 1, 2 * sizeof(payload) + 1, padded);
-	assert_int_equal(s->assemblies->slot->payload[3], 0);
+	assert_int_equal(s->net.assemblies->slot->payload[3], 0);
 }
 
 static void the_next_request_follows_a_complete_answer(void **state)
@@ -469,9 +469,9 @@ static void the_next_request_follows_a_complete_answer(void **state)
 	(void)state;
 	fragment(1, 2, 4 * sizeof(payload), payload);
 	apus_dp_reader_send_ack(s, p.now);
-	assert_false(s->ack_queued);
+	assert_false(s->net.ack_queued);
 	fragment(1, 1, 4 * sizeof(payload), payload);
-	assert_true(s->ack_queued);
+	assert_true(s->net.ack_queued);
 }
 
 static void a_stalled_sample_gives_way(void **state)
@@ -482,10 +482,10 @@ static void a_stalled_sample_gives_way(void **state)
 	(void)state;
 	for (apus_seq seq = 1; seq <= last; seq++)
 		first_fragment(seq);
-	assert_true(s->lacks_place);
+	assert_true(s->net.lacks_place);
 	p.now = apus_mono_add(p.now, APUS_DP_STALE_NS);
 	first_fragment(last);
-	assert_false(s->lacks_place);
+	assert_false(s->net.lacks_place);
 	patience_ns = e.reader->patience_ns;
 	fragment(last, 2, 2 * sizeof(payload), payload);
 	assert_true(e.reader->patience_ns < patience_ns);
@@ -497,7 +497,7 @@ static void a_best_effort_writer_gets_no_further_places(void **state)
 	make_best_effort();
 	for (apus_seq seq = 1; seq <= 8; seq++)
 		first_fragment(seq);
-	assert_int_equal(s->assembly_count, 4);
+	assert_int_equal(s->net.assembly_count, 4);
 }
 
 /* ---- losses --------------------------------------------------------------------------------- */
@@ -662,10 +662,10 @@ static void a_partial_sample_meets_the_new_filter(void **state)
 	(void)state;
 	set_filter(passes_all);
 	first_fragment(1);
-	s->assemblies->sample.arrival.filter_word = APUS_DP_FILTER_PASSED; /* says the writer */
+	s->net.assemblies->sample.arrival.filter_word = APUS_DP_FILTER_PASSED; /* says the writer */
 	set_filter(rejects_all);
 	fragment(1, 2, 2 * sizeof(payload), payload);
-	assert_int_equal(s->window.next, 2);
+	assert_int_equal(s->net.window.next, 2);
 	assert_int_equal(delivered(), 0);
 }
 
@@ -787,7 +787,7 @@ static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
 	apus_dp_worker_end_turn(p.a.worker);
 	assert_int_equal(wire_write(&p, &e, "RED", 2, APUS_ALIVE), 0);
 	run(1);
-	assert_true(s->shm_stalled);
+	assert_true(s->shm->is_stalled);
 
 	apus_dp_group_passed(e.reader->matches[1], &(struct apus_dp_marks){.group_seq = 9}, p.now);
 	run(1);
@@ -827,7 +827,7 @@ static void a_reader_of_discovery_loses_nothing_by_a_gap(void **state)
 	renew_reader(&config);
 	heartbeat(1, 2);
 	apus_dp_reader_gap(s, &gone, p.now);
-	assert_int_equal(s->window.next, 3);
+	assert_int_equal(s->net.window.next, 3);
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
@@ -873,7 +873,7 @@ static void an_uncommitted_sample_is_not_acknowledged(void **state)
 	do
 		assert_int_equal(apus_wire_next(&message, &sub), APUS_WIRE_ACCEPT);
 	while (sub.id != APUS_WIRE_ACKNACK);
-	assert_int_equal(s->window.next, 3);
+	assert_int_equal(s->net.window.next, 3);
 	assert_int_equal(sub.acknack.set.base, 2);
 }
 
@@ -896,7 +896,7 @@ static void requests_for_fragments_share_one_budget(void **state)
 	fragment(1, 301, 301 * sizeof(payload), payload);
 	fragment(2, 301, 301 * sizeof(payload), payload);
 	apus_dp_reader_send_nack_frags(s, p.now);
-	assert_int_equal(s->assembly_count, 2);
+	assert_int_equal(s->net.assembly_count, 2);
 	assert_int_equal(apus_counter_get(&e.reader->counters.nack_frags_sent), 1);
 }
 
@@ -922,12 +922,12 @@ static void a_writer_without_a_place_takes_one_from_another(void **state)
 {
 	(void)state;
 	match_second_writer();
-	for (apus_seq seq = 1; !s->lacks_place; seq++)
+	for (apus_seq seq = 1; !s->net.lacks_place; seq++)
 		first_fragment(seq);
 	s = e.reader->matches[1];
 	first_fragment(1);
-	assert_int_equal(s->assembly_count, 1);
-	assert_int_equal(e.reader->matches[0]->assemblies->seq, 1);
+	assert_int_equal(s->net.assembly_count, 1);
+	assert_int_equal(e.reader->matches[0]->net.assemblies->seq, 1);
 }
 
 /* ---- tallies -------------------------------------------------------------------------------- */
@@ -970,7 +970,7 @@ static void a_filter_that_is_set_within_the_history_loses_nothing(void **state)
 	set_filter(rejects_all);
 	filtered_gap(2, 6);
 	tally(0, 6, 5);
-	assert_int_equal(s->tallies.reached.end, 6);
+	assert_int_equal(s->net.tallies.reached.end, 6);
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
@@ -983,7 +983,7 @@ static void samples_from_before_the_filter_are_not_lost(void **state)
 	set_filter(passes_all);
 	data(2);
 	tally(1, 3, 2);
-	assert_int_equal(s->tallies.reached.end, 3);
+	assert_int_equal(s->net.tallies.reached.end, 3);
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
@@ -1007,7 +1007,7 @@ static void a_filter_that_returns_has_not_lost_what_another_rejected(void **stat
 	data_for_all(1);
 	set_filter(passes_all);
 	tally(0, 2, 1);
-	assert_int_equal(s->tallies.reached.end, 2);
+	assert_int_equal(s->net.tallies.reached.end, 2);
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
@@ -1019,7 +1019,7 @@ static void a_waiting_tally_does_not_count_what_a_new_filter_rejects(void **stat
 	tally(0, 2, 1);
 	set_filter(rejects_all);
 	data_for_all(1);
-	assert_int_equal(s->tallies.reached.end, 2);
+	assert_int_equal(s->net.tallies.reached.end, 2);
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
@@ -1039,7 +1039,7 @@ static void the_count_begins_behind_overheard_samples(void **state)
 	overhear_two_samples();
 	tally(7, 10, 7);
 	data_for_all(9);
-	assert_int_equal(s->tallies.reached.end, 10);
+	assert_int_equal(s->net.tallies.reached.end, 10);
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 

@@ -263,7 +263,7 @@ static void catch_up(void)
 {
 	if (!o.reliable)
 		return;
-	while (m.applied + 1 < match()->window.next)
+	while (m.applied + 1 < match()->net.window.next)
 		apply(m.applied + 1);
 }
 
@@ -483,7 +483,7 @@ static void drain(void)
 		catch_up();
 	}
 	assert_int_equal(m.applied, e.writer->last);
-	assert_int_equal(match()->window.lost + lost_on_the_way(match()->reader), 0);
+	assert_int_equal(match()->net.window.lost + lost_on_the_way(match()->reader), 0);
 }
 
 static void run(uint64_t seed, uint64_t steps)

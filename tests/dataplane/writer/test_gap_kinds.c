@@ -146,7 +146,7 @@ static void rejected_is_not_lost(bool is_set_later)
 	assert_int_equal(taken(), 2);
 	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	/* A tally corrects the count, but a hole would still break a coherent set. */
-	assert_false(apus_dp_window_has_hole(&ends.reader->matches[0]->window, 1));
+	assert_false(apus_dp_window_has_hole(&ends.reader->matches[0]->net.window, 1));
 }
 
 static void a_filter_keeps_numbers_from_telling(void **state)

@@ -277,7 +277,7 @@ static void incomplete_samples_are_lost(void **state)
 	wire_set(&pair, 0, 0, 0);
 	run(300 * MS);
 	assert_int_equal(count_lost(), passed);
-	assert_int_equal(ends.reader->matches[0]->assembly_count, 0);
+	assert_int_equal(ends.reader->matches[0]->net.assembly_count, 0);
 	wire_match(&pair, &ends, false, &options);
 	assert_sum();
 	finish();
