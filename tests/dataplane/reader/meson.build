@@ -4,6 +4,7 @@ foreach name : [
   'frag',
   'lifespan',
   'run',
+  'run_model',
   'sets',
   'shm_hostile',
   'sink',
