@@ -31,7 +31,8 @@ SAME = [
      "struct I { long x; @key long y; }; typedef I J; struct S { @key J i; string<4> s; @key string<4> t; };"),
     ("struct S { long a; //@ID 10 //@key\nlong b; //@Optional\n};\n//@Extensibility MUTABLE_EXTENSIBILITY\n"
      "//@copy x\nstruct N : S { long c; //@id(20)\n}; //@top-level FALSE",
-     "@mutable struct S { @id(10) @key long a; @optional long b; }; @mutable @nested struct N : S { @id(20) long c; };"),
+     "@mutable struct S { @id(10) @key long a; @optional long b; };"
+     "@mutable @nested struct N : S { @id(20) long c; };"),
     ("@BitBound(8) enum E { A, //@value 4\nB = A + 2, }; //@Extensibility MUTABLE_EXTENSIBILITY\nstruct S { E e; };",
      "@bit_bound(8) @appendable enum E { @value(4) A, @value(6) B }; struct S { E e; };"),
     ("@default(2.5f) @unit(\"K\") typedef float T; typedef T U; struct S { U a; @default(1) U b; };",

@@ -164,8 +164,8 @@ class UserFiles(unittest.TestCase):
         self.assertEqual(self.stream(["--idl", "s.idl", "--type", "S"], [], sample, env), sample)
 
     def test_type_of_another_dialect_is_announced(self):
-        self.write("s.idl", "enum A { X }; enum B { @value(-1) X }; struct Base { A a; }; struct S : Base { B b[N]; };\n"
-                            "#pragma keylist S b\n")
+        self.write("s.idl", "enum A { X }; enum B { @value(-1) X }; struct Base { A a; };\n"
+                            "struct S : Base { B b[N]; };\n#pragma keylist S b\n")
         sample = {"a": "X", "b": ["X", "X"]}
         self.assertEqual(self.stream(["--idl", "s.idl", "-D", "N=2"], [], sample), sample)
 
