@@ -607,9 +607,6 @@ static void control_round(struct apus_participant *p)
 		alive = apus_mono_add(apus_mono_now(), RETRY_NS);
 	if (alive.ns < next.ns)
 		next = alive;
-	alive = apus_mono_add(apus_mono_now(), RETRY_NS);
-	if (!apus_ctl_domain_shm_deliver(p) && alive.ns < next.ns)
-		next = alive;
 	apus_ctl_membership_poll(p);
 	alive = apus_ctl_refilter_turn(p, now);
 	if (alive.ns < next.ns)

@@ -659,9 +659,6 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	out->is_off_link = (reader->is_local || reader->participant->same_host) &&
 			   !apus_ctl_graph_policy(p->graph)->loopback_only;
 	out->never_blocks = never_blocks(writer, reader);
-	out->is_unrouted = route == APUS_CTL_ROUTE_OVERDUE;
-	if (out->is_unrouted)
-		out->unicast = out->multicast = (struct apus_dp_addr){0};
 	if (says_filter(reader))
 		out->filter_generation = (uint64_t)reader->generation;
 	if (filter && reader->is_local) {

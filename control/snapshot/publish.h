@@ -26,8 +26,7 @@ struct apus_dp_shm_out;
 enum apus_ctl_route {
 	APUS_CTL_ROUTE_NETWORK,
 	APUS_CTL_ROUTE_PENDING, /**< not settled yet: the match is in no snapshot; the endpoint becomes dirty then */
-	APUS_CTL_ROUTE_SHM,
-	APUS_CTL_ROUTE_OVERDUE /**< pending, but the writer's history keeps the reader's samples */
+	APUS_CTL_ROUTE_SHM
 };
 
 /** What a publisher needs. */

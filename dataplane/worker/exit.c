@@ -3,7 +3,7 @@
 #include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/worker/write_ring.h"
-#include "dataplane/writer/writer.h"
+#include "dataplane/writer/log.h"
 
 /* Bounds the wait for locks and for room in the histories, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
@@ -62,6 +62,33 @@ static void flush_worker(struct apus_dp_worker *w, struct apus_mono deadline)
 	}
 }
 
+static bool has_unaccepted_log(const struct apus_dp_worker *w)
+{
+	for (uint32_t i = 0; i < w->writers.count; i++) {
+		const struct apus_dp_writer *writer = w->writers.at[i].endpoint;
+
+		for (const struct apus_dp_log *log = writer->logs; log; log = log->next)
+			for (uint64_t rest = log->matched; rest && writer->last; rest &= rest - 1)
+				if (apus_dp_log_end(log, rest)->bell_fd < 0)
+					return true;
+	}
+	return false;
+}
+
+/* Returns false if the control thread has yet to hand a log with samples to its reader. */
+static bool try_flush(struct apus_dp_worker *w, struct apus_mono deadline)
+{
+	bool is_done;
+
+	if (!apus_lock_take_within(&w->turn.lock, PATIENCE_NS / 4))
+		return true;
+	apus_dp_worker_begin_turn(w);
+	flush_worker(w, deadline);
+	is_done = !has_unaccepted_log(w);
+	apus_dp_worker_end_turn(w);
+	return is_done;
+}
+
 /* A signal handler may call exit() while its thread holds a lock, so neither lock is awaited for ever. */
 __attribute__((destructor)) static void flush_workers(void)
 {
@@ -71,12 +98,8 @@ __attribute__((destructor)) static void flush_workers(void)
 		return;
 	if (workers)
 		deadline = apus_mono_add(apus_mono_now(), PATIENCE_NS);
-	for (struct apus_dp_worker *w = workers; w; w = w->exit_next) {
-		if (!apus_lock_take_within(&w->turn.lock, PATIENCE_NS / 4))
-			continue;
-		apus_dp_worker_begin_turn(w);
-		flush_worker(w, deadline);
-		apus_dp_worker_end_turn(w);
-	}
+	for (struct apus_dp_worker *w = workers; w; w = w->exit_next)
+		while (!try_flush(w, deadline) && apus_mono_before(apus_mono_now(), deadline))
+			apus_dp_poll_until(NULL, 0, apus_mono_add(apus_mono_now(), APUS_NS_PER_MS));
 	apus_lock_release(&list_lock);
 }

@@ -83,21 +83,12 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->owing_at = UINT32_MAX; /* no place yet, but `acked` is valid */
 }
 
-/* A late reader has got its route. It catches up from the history, and loses what has left that. */
-static void begin_route(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			const struct apus_dp_reader_match *m)
+/* A reader has got an address, or has refused its log. The network repairs it from the history. */
+static void begin_route(struct apus_dp_writer_state *s, const struct apus_dp_reader_match *m)
 {
-	uint32_t slot = apus_dp_cache_find_from(&w->cache, s->matched_after + 1);
-	apus_seq gone = w->last - s->matched_after;
-
-	s->demoted = false;
+	s->demoted = s->behind = false;
 	s->awaited = apus_dp_is_reliable(s) && !m->transient_local;
 	s->cursor = s->acked;
-	s->behind = m->shm && s->cursor < w->sent;
-	for (; slot != APUS_SHM_NO_SLOT; slot = apus_dp_cache_next(&w->cache, slot))
-		gone--;
-	if (m->shm && gone > 0 && !m->predicate && !w->config.directed)
-		apus_dp_shm_out_lose(m->shm, (uint64_t)gone);
 }
 
 /* What a refreshed match may change: where it is reached. */
@@ -106,13 +97,13 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 {
 	const bool is_new = !s->match, was_direct = s->local || s->shm;
 	const bool is_routed =
-		!is_new && !was_direct && !s->addr.family && (m->shm || m->unicast.family);
+		!is_new && !s->local && !m->shm && (s->shm || (!s->addr.family && m->unicast.family));
 	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
 	if (has_moved || is_routed)
 		s->silence = (struct apus_dp_writer_silence){0};
 	if (is_routed)
-		begin_route(w, s, m);
+		begin_route(s, m);
 	s->match = m;
 	s->addr = m->unicast;
 	if (has_moved && w->config.proof_secret) {
@@ -131,7 +122,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
 	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
 	s->shm = m->shm;
-	if (s->local || s->shm || m->is_unrouted) {
+	if (s->local || s->shm) {
 		s->awaited = false;
 	} else if (!apus_dp_is_reliable(s) && (is_new || is_routed || was_direct)) {
 		/* Its tallies count from the first sample that the network brings. */

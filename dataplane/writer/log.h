@@ -40,7 +40,7 @@ struct apus_dp_shm_out {
 	struct apus_dp_log *log;
 	struct apus_dp_shm_page *page;
 	struct apus_dp_writer_state *state; /* while the log has it as `matched` */
-	/* The control plane sets these three when the reader accepts. */
+	/* The control plane sets these three when the reader accepts. Until then bell_fd is -1. */
 	struct apus_shm_ready *ready;
 	uint32_t ready_bit;
 	int bell_fd;

@@ -127,7 +127,7 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 	rc = prepare_writer(p, w, &c);
 	if (rc != 0)
 		return rc;
-	/* A first write waits for idle matches, and a service must not wait for a frozen peer. */
+	/* The first call of a service should not pay for the set-up of idle matches. */
 	if (c.cache.shares_later && !c.role)
 		apus_ctl_domain_shm_allow_idle(p, w, NULL);
 	apus_dp_worker_take_turn(w->worker);
@@ -323,6 +323,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 		apus_dp_linger(writer, *linger_until);
 	if (writer->publisher || writer->dp->last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, *linger_until);
+	apus_ctl_domain_shm_await(writer);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;

@@ -6,9 +6,12 @@
  * sample. With shm = auto, the match of an endpoint that is not in use therefore begins idle: it
  * counts as matched, and is in no snapshot. Any of these starts the usual set-up (shm.c):
  *
- *   - The writer's first write, which waits until the match has a route.
+ *   - The writer's first write.
  *   - The reader's first wait or listener. The reader then sends WAITS, which the writer answers.
  *   - A message about the match from the other side, where the match is not idle.
+ *
+ * The writer has been told of the match, so its samples must arrive. Its route is therefore *early*: it
+ * enters the snapshot at once, and samples wait in the log until the reader has accepted the offer.
  *
  * An idle reader sends nothing, so it must learn when a writer has chosen the network. A writer says
  * so with NONE, which may arrive before the reader knows the match. After any NONE, and after any
@@ -16,8 +19,8 @@
  */
 #include "control/participant/shm/internal.h"
 
-/* The longest time for which a first write waits for the reader's process. */
-#define FIRST_WRITE_NS (250 * APUS_NS_PER_MS)
+/* The longest wait for a publication that is put off, or for a peer that reads no message. */
+#define PATIENCE_NS (500 * APUS_NS_PER_MS)
 
 static struct apus_dp_idle_matches *idle_of(const struct apus_ctl_endpoint *e)
 {
@@ -129,45 +132,18 @@ void apus_ctl_shm_start_used_readers(struct apus_participant *p)
 			apus_ctl_shm_start_endpoint(p, r->endpoint);
 }
 
-/* Lets the samples of idle matches wait in the history: of all, or of those with slow peers. */
-static void stop_waiting(struct apus_participant *p, struct apus_ctl_endpoint *writer, bool all)
-{
-	const struct apus_ctl_match *m = NULL;
-
-	while ((m = apus_ctl_graph_next_match(p->graph, writer, m))) {
-		const struct apus_prefix prefix =
-			apus_guid_prefix(&apus_ctl_graph_endpoint_at(p->graph, m->reader)->guid);
-		struct apus_ctl_shm_peer *peer = apus_ctl_shm_find_peer(p->shm, &prefix);
-
-		if (!p->shm->matches[m->idx].is_idle || !peer || !(all || peer->is_overdue))
-			continue;
-		peer->is_overdue = true;
-		p->shm->matches[m->idx].overdue_id = m->id;
-		apus_ctl_graph_mark_dirty(p->graph, writer, APUS_CTL_DIRTY_MATCHES);
-	}
-}
-
 static void before_first_write(struct apus_writer *w)
 {
 	struct apus_participant *p = w->participant;
-	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), FIRST_WRITE_NS);
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), PATIENCE_NS);
 	struct apus_dp_wait wait = {.worker = w->worker};
-	bool has_woken_control = false;
 
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_shm_start_endpoint(p, w->endpoint);
 	/* A match that control has not published yet must not miss this write either. */
 	apus_ctl_domain_changed(p);
-	while (idle_count(w->endpoint) > 0) {
-		stop_waiting(p, w->endpoint, !apus_mono_before(apus_mono_now(), deadline));
-		apus_ctl_domain_changed(p);
-		if (idle_count(w->endpoint) == 0)
-			break;
-		/* Control keeps trying by itself, and each of its rounds ends the sleep below. */
-		if (!apus_ctl_domain_shm_deliver(p) && !has_woken_control) {
-			apus_dp_worker_wake(p->control);
-			has_woken_control = true;
-		}
+	/* Only a worker of this participant that still uses old snapshots can cause this wait. */
+	while (idle_count(w->endpoint) > 0 && apus_mono_before(apus_mono_now(), deadline)) {
 		pthread_mutex_unlock(&p->lock);
 		apus_dp_wait(&wait, deadline);
 		pthread_mutex_lock(&p->lock);
@@ -175,6 +151,36 @@ static void before_first_write(struct apus_writer *w)
 	/* Release: pairs with the acquire in apus_dp_before_write(); the snapshot is published. */
 	atomic_store_explicit(&w->before_write, NULL, memory_order_release);
 	pthread_mutex_unlock(&p->lock);
+}
+
+/* Until when the acceptance of an early route is worth waiting for; 0 if there is none. */
+static struct apus_mono acceptance_due(const struct apus_ctl_shm *s, const struct apus_writer *w)
+{
+	const struct apus_guid guid = apus_writer_guid(w);
+	struct apus_mono due = {0};
+
+	for (const struct apus_ctl_shm_route *r = NULL; (r = apus_ctl_shm_next_route(s, &guid, r));)
+		if (r->is_early && r->state == APUS_CTL_SHM_OFFERED && !r->ended && !r->let_go &&
+		    r->peer->queue_moved.ns + PATIENCE_NS > due.ns)
+			due = apus_mono_add(r->peer->queue_moved, PATIENCE_NS);
+	return due;
+}
+
+void apus_ctl_domain_shm_await(struct apus_writer *w)
+{
+	struct apus_participant *p = w->participant;
+	struct apus_dp_wait wait = {.worker = w->worker};
+
+	while (p->shm && w->dp->last > 0 && !apus_dp_worker_thread) {
+		struct apus_mono due;
+
+		pthread_mutex_lock(&p->lock);
+		due = acceptance_due(p->shm, w);
+		pthread_mutex_unlock(&p->lock);
+		if (!apus_mono_before(apus_mono_now(), due))
+			return;
+		apus_dp_wait(&wait, due);
+	}
 }
 
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,

@@ -90,7 +90,14 @@ struct apus_ctl_shm_peer {
 	bool told;    /* pidfd came with its HELLO; else it is of who listened */
 	bool is_same_sandbox; /* see shm/area.h */
 	bool is_eager;        /* no reader is idle for it; see idle.c */
-	bool is_overdue; /* a first write has waited for it in vain, and it has said nothing since */
+	bool is_watched; /* the control thread wakes when the peer reads a message */
+	bool has_read; /* it has done so in this round */
+	bool is_throttled; /* Linux has refused the descriptors of its first letter */
+	bool is_buried; /* its death has been acted on */
+	struct apus_mono retry_due; /* of its letters, while it is not watched */
+	struct apus_mono queue_moved; /* when its queue began, or last moved */
+	struct apus_mono hung_up; /* when its connection ended */
+	int64_t check_after_ns; /* when to check next, from then, whether it listens; 0: never */
 	struct apus_mono greet_due; /* when its HELLO should have come */
 	uint32_t route_count;
 	struct apus_ctl_shm_queued *queue, **queue_end; /* queue.c */
@@ -124,12 +131,14 @@ struct apus_ctl_shm_route {
 	enum apus_ctl_shm_state state;
 	bool is_writer;
 	bool ended;     /* the match is not in the graph any more */
+	bool is_early; /* writer: it is in a snapshot before the reader accepts; see idle.c */
 	bool let_go;    /* writer: the reader has unmapped, or is dead */
 	uint64_t epoch; /* when no worker can see it any more; 0: not published yet */
 	struct apus_mono deadline;
 	struct apus_writer *owner; /* writer */
 	struct apus_ctl_shm_bitmap *bitmap;
 	/* Writer. */
+	struct apus_ctl_shm_queued *queued; /* its offer, until that is sent */
 	struct apus_ctl_shm_log *log;
 	uint64_t bit; /* in the log */
 	struct apus_shm_segment page;
@@ -148,8 +157,6 @@ struct apus_ctl_shm_match {
 	uint64_t pending_id;  /* it had no route when it was last published */
 	uint64_t counted_id;  /* the matched status includes it */
 	uint64_t promised_id; /* it has been idle */
-	uint64_t overdue_id;  /* the first write has stopped waiting for its route */
-	uint64_t queued_id;   /* it waits to be offered */
 	bool is_idle;         /* it is promised, and has no route yet */
 	uint8_t why;          /* enum apus_shm_reason, of that match */
 };
@@ -177,6 +184,8 @@ struct apus_ctl_shm {
 	_Atomic bool has_used_readers;
 	struct apus_mono scan_due; /* the routes are not all visited again before this */
 	uint64_t offers;
+	struct apus_mono throttled; /* since when Linux refuses our descriptors; 0: it does not */
+	struct apus_shm_ready no_bitmap; /* of early routes; no worker reads it */
 	struct apus_ctl_shm_match *matches; /* by the graph's match slot */
 	uint32_t match_capacity;
 	struct apus_shm_place place;
@@ -205,6 +214,12 @@ struct apus_ctl_shm_peer *apus_ctl_shm_find_peer(const struct apus_ctl_shm *s,
 bool apus_ctl_shm_is_there(const struct apus_ctl_shm_peer *peer);
 /** True if it has hung up without a HELLO and listens all the same: it could not answer. */
 bool apus_ctl_shm_is_mute(const struct apus_ctl_shm *s, const struct apus_ctl_shm_peer *peer);
+/** True if no message of ours waits for the peer. */
+bool apus_ctl_shm_has_read_all(const struct apus_ctl_shm_peer *peer);
+/** Watches the peer's reads for as long as letters or offers wait. Returns false if that fails. */
+bool apus_ctl_shm_watch_reads(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer);
+/** Sends what waits for a peer, and acts on its deadlines. Returns the next one. */
+struct apus_mono apus_ctl_shm_serve_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer, struct apus_mono now);
 /** Reads all that has come, and looks who is dead. */
 void apus_ctl_shm_serve_all(struct apus_participant *p);
 /** Forgets peers that are gone and of whom nothing is left. */
@@ -256,13 +271,12 @@ void apus_ctl_shm_release_bitmaps(struct apus_ctl_shm_bitmap **refs, size_t coun
 
 /* ---- shm/queue.c ---------------------------------------------------------------------------- */
 
-/** True if a match has to wait before it is offered. Its writer becomes dirty in its turn. */
-bool apus_ctl_shm_must_queue(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer,
-			     const struct apus_ctl_match *match, const struct apus_guid *writer,
-			     const struct apus_guid *reader);
-/** Lets the next matches go on, if the peer has caught up. */
+/** Queues the offer of a writer's route. Returns APUS_SHM_POSSIBLE, or why not. */
+int apus_ctl_shm_enqueue(struct apus_participant *p, struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *offer);
+/** Forgets the route's offer, if that is queued. */
+void apus_ctl_shm_dequeue(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
+/** Sends the next offers, if the peer has caught up. */
 void apus_ctl_shm_serve_queue(struct apus_participant *p, struct apus_ctl_shm_peer *peer);
-void apus_ctl_shm_drop_queue(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer);
 
 /* ---- shm/idle.c ----------------------------------------------------------------------------- */
 
@@ -299,6 +313,8 @@ struct apus_ctl_match *apus_ctl_shm_match_of(const struct apus_participant *p,
 /** True for a writer and a reader of this participant that different workers serve. */
 bool apus_ctl_shm_crosses_workers(const struct apus_ctl_endpoint *writer,
 				  const struct apus_ctl_endpoint *reader);
+/** Gives the match of a writer's route to the network, and tells the reader. May free the route. */
+void apus_ctl_shm_fail_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, int why);
 /** What a peer says. Descriptors of the message that are taken become -1 there. */
 void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			   const struct apus_ctl_shm_message *m,

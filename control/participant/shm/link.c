@@ -5,7 +5,8 @@
  *
  * A connection that ends says that its maker has closed; that it is dead its pidfd says, a moment later, which came with
  * its first message. Whoever is destroyed in good order says BYE first, so a death is the end of a process that has not;
- * all that a dead process has said is read before it is judged.
+ * all that a dead process has said is read before it is judged. After exec() the process lives on, so a peer that has
+ * hung up and listens no more counts as dead too.
  *
  * A lack of descriptors costs the matches that are made meanwhile their route, and no more: a
  * message counts without its descriptors, and who could not return a HELLO is connected to again.
@@ -15,6 +16,7 @@
 #include "base/fresh.h"
 #include "base/log.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
@@ -32,6 +34,13 @@
 #define LETTERS     4096 /* kept for one peer, besides three for each of its routes */
 #define GREET_NS    APUS_NS_PER_SEC /* until a peer returns our HELLO */
 #define LAST_ROUNDS 32 /* of a dead process's connections: more than a socket's buffer holds */
+
+/* Between two attempts to pass descriptors that Linux has refused, and until messages go without. */
+#define THROTTLED_RETRY_NS (10 * APUS_NS_PER_MS)
+#define THROTTLED_MAX_NS (2 * APUS_NS_PER_SEC)
+/* The first and the last check whether a peer that has hung up still listens. */
+#define FIRST_CHECK_NS (100 * APUS_NS_PER_MS)
+#define LAST_CHECK_NS (32 * FIRST_CHECK_NS)
 
 static void name_of(const struct apus_prefix *prefix, char out[2 * sizeof(*prefix) + 1])
 {
@@ -131,28 +140,51 @@ static int keep(struct apus_ctl_shm_peer *peer, const struct apus_ctl_shm_messag
 	return 0;
 }
 
-/* Sends what is kept for a peer; false: something is left. */
-static bool deliver(struct apus_ctl_shm_peer *peer)
+/* Other programs of the user may keep too many descriptors in flight for good. A message then goes
+ * without its own, and the peer answers as if it had had no room for them. */
+static int transmit(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer,
+		    const struct apus_ctl_shm_message *m, const int *fds, uint32_t fd_count)
 {
-	while (peer->letters) {
-		struct apus_ctl_shm_letter *l = peer->letters;
+	const int rc = apus_shm_send(peer->out, m, sizeof(*m), fds, fd_count);
 
-		if (peer->out >= 0 && apus_shm_send(peer->out, &l->message, sizeof(l->message),
-						    l->fds, l->fd_count) == APUS_EAGAIN)
-			return false;
-		drop_first(peer);
-	}
-	return true;
+	peer->is_throttled = rc == APUS_EAGAIN && errno != EAGAIN;
+	if (rc == 0 && fd_count)
+		s->throttled.ns = 0;
+	if (!peer->is_throttled || !fd_count)
+		return rc;
+	if (!s->throttled.ns)
+		s->throttled = apus_mono_now();
+	if (apus_mono_now().ns - s->throttled.ns < THROTTLED_MAX_NS)
+		return rc;
+	apus_warn("new matches use the network, because programs of this user have too many file descriptors in flight; end or continue the stopped ones, or raise ulimit -n");
+	peer->bells_sent = 0;
+	return apus_shm_send(peer->out, m, sizeof(*m), NULL, 0);
 }
 
-bool apus_ctl_domain_shm_deliver(struct apus_participant *p)
+static void deliver(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
 {
-	bool done = true;
+	for (const struct apus_ctl_shm_letter *l; (l = peer->letters); drop_first(peer))
+		if (peer->out >= 0 && transmit(s, peer, &l->message, l->fds, l->fd_count) == APUS_EAGAIN)
+			return;
+}
 
-	for (struct apus_ctl_shm_peer *peer = p->shm ? p->shm->peers : NULL; peer;
-	     peer = peer->next)
-		done &= deliver(peer);
-	return done && !(p->shm && p->shm->queued_count);
+/* While the kernel wakes us for the last message, it still counts one byte of it. */
+bool apus_ctl_shm_has_read_all(const struct apus_ctl_shm_peer *peer)
+{
+	return !peer->letters && apus_shm_unread_bytes(peer->out) < sizeof(struct apus_ctl_shm_message);
+}
+
+/* A refused message causes an event as well, so a throttled peer has a timer instead. */
+bool apus_ctl_shm_watch_reads(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
+{
+	struct epoll_event edge = {.events = EPOLLOUT | EPOLLET, .data.fd = peer->out};
+	const bool is_wanted = peer->letters ? !peer->is_throttled : peer->queue != NULL;
+
+	if (peer->out >= 0 && is_wanted != peer->is_watched &&
+	    epoll_ctl(s->epoll, is_wanted ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, peer->out, &edge) != 0)
+		return false;
+	peer->is_watched = is_wanted && peer->out >= 0;
+	return true;
 }
 
 int apus_ctl_shm_say(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -163,8 +195,9 @@ int apus_ctl_shm_say(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 	apus_ctl_shm_sign(p, m);
 	if (peer->out < 0)
 		return APUS_ECLOSED;
-	if (!peer->letters)
-		rc = apus_shm_send(peer->out, m, sizeof(*m), fds, fd_count);
+	if (!peer->letters && (rc = transmit(p->shm, peer, m, fds, fd_count)) == APUS_EAGAIN &&
+	    m->kind != APUS_CTL_SHM_BYE)
+		apus_dp_worker_wake(p->control);
 	return rc == APUS_EAGAIN ? keep(peer, m, fds, fd_count) : rc;
 }
 
@@ -328,7 +361,9 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 	s->peers = peer;
 	s->peer_count++;
 	peer->greet_due = apus_mono_add(apus_mono_now(), GREET_NS);
-	if (apus_ctl_shm_say(p, peer, &hello, &s->self, s->self >= 0) != 0) {
+	/* A kernel that gives us the peer's pidfd also gives the peer ours. */
+	watch_listener(s, peer);
+	if (apus_ctl_shm_say(p, peer, &hello, &s->self, s->self >= 0 && peer->pidfd < 0) != 0) {
 		close(fd);
 		peer->out = -1;
 		*why_out = APUS_SHM_GONE;
@@ -336,7 +371,6 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 	}
 	*why_out = APUS_SHM_POSSIBLE;
 	apus_counter_add(&p->shm_status->counters.links, 1);
-	watch_listener(s, peer);
 	return peer;
 }
 
@@ -435,6 +469,8 @@ static void lose(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 {
 	drop_fd(p->shm, peer->out);
 	peer->out = -1;
+	peer->hung_up = apus_mono_now();
+	peer->check_after_ns = peer->left || peer->is_buried ? 0 : FIRST_CHECK_NS;
 	if (!peer->left)
 		apus_ctl_shm_start_peer(p, peer);
 	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
@@ -479,7 +515,6 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 	}
 	if (!speaks_for_itself(&m))
 		return false;
-	c->peer->is_overdue = false;
 	switch (m.kind) {
 	case APUS_CTL_SHM_OFFER: apus_ctl_shm_on_offer(p, c->peer, &m, raw); return true;
 	case APUS_CTL_SHM_NONE: apus_ctl_shm_on_none(p, c->peer, &m); return true;
@@ -575,6 +610,7 @@ static void bury(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 	(void)apus_shm_clear(p->shm->directory, name);
 	drop_fd(p->shm, peer->pidfd);
 	peer->pidfd = -1;
+	peer->is_buried = true;
 	lose(p, peer);
 	if (!peer->left)
 		apus_counter_add(&p->shm_status->counters.deaths, 1);
@@ -632,6 +668,7 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 		admit_connections(s);
 	(void)serve_connections(p, NULL);
 	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
+		peer->has_read = peer->is_watched && is_among(events, count, peer->out);
 		if (peer->pidfd < 0 || !is_among(events, count, peer->pidfd) ||
 		    !apus_shm_is_dead(peer->pidfd))
 			continue;
@@ -641,6 +678,43 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 			;
 		bury(p, peer);
 	}
+}
+
+/* exec() closes the connections and the listener in any order, so one check is not enough. */
+static void check_listener(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
+{
+	char name[sizeof(p->shm->name)];
+	int fd;
+
+	peer->check_after_ns = peer->check_after_ns < LAST_CHECK_NS ? 2 * peer->check_after_ns : 0;
+	name_of(&peer->prefix, name);
+	fd = apus_shm_connect(p->shm->directory, name);
+	if (fd >= 0)
+		close(fd);
+	else if (fd == APUS_ENOENT && apus_ctl_graph_participant(p->graph, &peer->prefix))
+		bury(p, peer);
+}
+
+struct apus_mono apus_ctl_shm_serve_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer, struct apus_mono now)
+{
+	const bool awaits_hello = !peer->greeted && apus_mono_before(now, peer->greet_due);
+
+	if (peer->has_read || peer->out < 0 || (!peer->is_watched && !apus_mono_before(now, peer->retry_due))) {
+		peer->has_read = false;
+		deliver(p->shm, peer);
+		apus_ctl_shm_serve_queue(p, peer);
+		peer->retry_due = apus_mono_add(now, THROTTLED_RETRY_NS);
+	}
+	if (!peer->greeted && !awaits_hello)
+		apus_ctl_shm_start_peer(p, peer);
+	if (peer->check_after_ns && now.ns - peer->hung_up.ns >= peer->check_after_ns)
+		check_listener(p, peer);
+	(void)apus_ctl_shm_watch_reads(p->shm, peer);
+	if (!peer->is_watched && (peer->letters || peer->queue))
+		return peer->retry_due;
+	if (peer->check_after_ns)
+		return apus_mono_add(peer->hung_up, peer->check_after_ns);
+	return awaits_hello ? peer->greet_due : (struct apus_mono){INT64_MAX};
 }
 
 static void close_bells(struct apus_ctl_shm_peer *peer)
@@ -658,7 +732,6 @@ static void free_peer(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
 	release_spare(s, peer);
 	while (peer->letters)
 		drop_first(peer);
-	apus_ctl_shm_drop_queue(s, peer);
 	close_bells(peer);
 	s->peer_count--;
 	free(peer);
@@ -671,10 +744,10 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p)
 
 	for (struct apus_ctl_shm_peer **link = &s->peers, *peer; (peer = *link);) {
 		/* One that has closed may yet turn out to be dead, as long as discovery knows it. */
-		bool used = peer->out >= 0 || (peer->pidfd >= 0 &&
-					       apus_ctl_graph_participant(p->graph, &peer->prefix));
+		bool used = peer->out >= 0 || ((peer->pidfd >= 0 || peer->check_after_ns) &&
+ apus_ctl_graph_participant(p->graph, &peer->prefix));
 
-		used |= peer->route_count > 0 || peer->queue;
+		used |= peer->route_count > 0;
 		for (const struct apus_ctl_shm_connection *c = s->connections; c && !used;
 		     c = c->next)
 			used = c->peer == peer;

@@ -1,86 +1,154 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Matches that wait to be offered.
+ * Offers that wait for their peer.
  *
- * An offer carries descriptors, and Linux counts those in flight against ulimit -n. A writer's side
- * therefore offers only while the peer keeps up with reading. The other matches wait here, without
- * memory or descriptors, and are published again when it is their turn.
+ * An offer carries descriptors. Linux counts those in flight for the whole user, and beyond ulimit -n
+ * no program of that user can pass another. A peer therefore gets a few offers only when it has just
+ * read all that we have sent. The first offer waits behind a probe, which has no descriptors.
+ *
+ * The route of a waiting offer has its memory, so the writer can use it. Only the first few routes
+ * keep their descriptors meanwhile. The memory of the others moves to a new file when it is offered.
  */
+#include "base/page.h"
 #include "control/participant/shm/internal.h"
 
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
-/* Unread bytes, as the kernel counts them, up to which a peer gets offers: about 16 messages. */
-#define UNREAD_BYTES_MAX 12288
-/* Matches that leave the queue at a time. */
-#define BURST 16
+#define BURST    4  /* offers in flight to one peer */
+#define OPEN_MAX 64 /* waiting offers that keep their descriptors */
 
 struct apus_ctl_shm_queued {
-	struct apus_ctl_shm_queued *next;
-	struct apus_guid writer, reader;
+	struct apus_ctl_shm_queued *next, **link;
+	struct apus_ctl_shm_route *route;
+	struct apus_ctl_shm_message offer;
 };
 
-static bool is_behind(const struct apus_ctl_shm_peer *peer)
+/* The probe withdraws no offer, so every release ignores it. */
+static bool probe(struct apus_participant *p, const struct apus_ctl_shm_route *r)
 {
-	return peer->out >= 0 &&
-	       (peer->letters || apus_shm_unread_bytes(peer->out) > UNREAD_BYTES_MAX);
+	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_WITHDRAW, .writer = r->writer};
+
+	r->peer->queue_moved = apus_mono_now();
+	return !apus_ctl_shm_has_read_all(r->peer) || apus_ctl_shm_say(p, r->peer, &m, NULL, 0) == 0;
 }
 
-bool apus_ctl_shm_must_queue(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer,
-			     const struct apus_ctl_match *match, const struct apus_guid *writer,
-			     const struct apus_guid *reader)
+int apus_ctl_shm_enqueue(struct apus_participant *p, struct apus_ctl_shm_route *r,
+			 const struct apus_ctl_shm_message *offer)
 {
-	struct apus_ctl_shm_queued *q;
+	struct apus_ctl_shm_peer *peer = r->peer;
 
-	if (s->matches[match->idx].queued_id == match->id)
-		return true;
-	q = is_behind(peer) ? malloc(sizeof(*q)) : NULL;
+	if (!peer->queue && !probe(p, r))
+		return APUS_SHM_UNREACHABLE;
+	r->queued = malloc(sizeof(*r->queued));
+	if (!r->queued)
+		return APUS_SHM_MEMORY;
+	*r->queued = (struct apus_ctl_shm_queued){
+		.link = peer->queue ? peer->queue_end : &peer->queue, .route = r, .offer = *offer};
+	*r->queued->link = r->queued;
+	peer->queue_end = &r->queued->next;
+	if (++p->shm->queued_count > OPEN_MAX)
+		apus_ctl_shm_end_offer(r);
+	return apus_ctl_shm_watch_reads(p->shm, peer) ? APUS_SHM_POSSIBLE : APUS_SHM_MEMORY;
+}
+
+void apus_ctl_shm_dequeue(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+{
+	struct apus_ctl_shm_queued *q = r->queued;
+
 	if (!q)
-		return false;
-	*q = (struct apus_ctl_shm_queued){.writer = *writer, .reader = *reader};
-	if (!peer->queue)
-		peer->queue_end = &peer->queue;
-	*peer->queue_end = q;
-	peer->queue_end = &q->next;
-	s->matches[match->idx].queued_id = match->id;
-	s->queued_count++;
-	return true;
-}
-
-static void drop_first(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
-{
-	struct apus_ctl_shm_queued *q = peer->queue;
-
-	peer->queue = q->next;
+		return;
+	*q->link = q->next;
+	if (q->next)
+		q->next->link = q->link;
+	else
+		r->peer->queue_end = q->link;
 	s->queued_count--;
+	r->queued = NULL;
 	free(q);
 }
 
-/* Returns false if the first match of the queue has ended meanwhile. */
-static bool release_first(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
+/* Puts a new file behind a region, at the same address. Only its first `used_bytes` have contents. */
+static bool move_to_new_file(struct apus_shm_segment *region, size_t used_bytes, unsigned flags)
 {
-	const struct apus_ctl_match *match =
-		apus_ctl_shm_match_of(p, &peer->queue->writer, &peer->queue->reader);
+	const size_t page = apus_page_bytes();
+	const uint8_t *from = region->base;
+	struct apus_shm_segment file;
 
-	drop_first(p->shm, peer);
-	if (!match)
+	if (apus_shm_segment_create(region->bytes, APUS_SHM_OWN | flags, &file) != 0)
 		return false;
-	p->shm->matches[match->idx].queued_id = 0;
-	apus_ctl_graph_mark_dirty(p->graph, apus_ctl_graph_endpoint_at(p->graph, match->writer),
-				  APUS_CTL_DIRTY_MATCHES);
+	for (size_t at = 0; at < used_bytes; at += page)
+		if (from[at] || memcmp(from + at, from + at + 1, page - 1) != 0)
+			memcpy((uint8_t *)file.base + at, from + at, page);
+	if (mremap(file.base, file.bytes, file.bytes, MREMAP_MAYMOVE | MREMAP_FIXED,
+		   region->base) == MAP_FAILED) {
+		apus_shm_segment_destroy(&file);
+		return false;
+	}
+	file.base = region->base;
+	*region = file;
 	return true;
+}
+
+static bool reopen(struct apus_ctl_shm_route *r)
+{
+	struct apus_dp_worker *worker = r->owner->worker;
+	struct apus_shm_segment *log = &r->log->alone;
+	size_t used_bytes = r->page.bytes;
+	bool is_open;
+
+	apus_dp_worker_take_turn(worker);
+	if (!r->out.member.has_spilled && !r->out.has_spill_pages)
+		used_bytes -= apus_shm_spill_bytes(r->log->dp.records.shape);
+	is_open = move_to_new_file(&r->page, used_bytes, 0);
+	if (is_open && log->base) {
+		is_open = move_to_new_file(log, r->log->dp.records.tail ? log->bytes : 1,
+					   worker->config.lazy_memory ? 0 : APUS_SHM_TOUCH) &&
+			  apus_shm_seal(log) == 0;
+		r->log->fd = log->fd;
+	}
+	apus_dp_worker_end_turn(worker);
+	return is_open;
+}
+
+/* Returns APUS_SHM_POSSIBLE, or why not. */
+static int send_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
+		      struct apus_ctl_shm_message *m)
+{
+	const struct apus_dp_pool *pool = &r->owner->dp->cache.pool;
+	int fd, rc;
+
+	if (r->page.fd < 0 && !reopen(r))
+		return APUS_SHM_MEMORY;
+	/* Without this doorbell the match still works, by the writer's timer. */
+	m->kind = APUS_CTL_SHM_DOORBELL;
+	(void)apus_ctl_shm_say_with_doorbell(p, r->peer, r->owner->worker, m);
+	m->kind = APUS_CTL_SHM_OFFER;
+	fd = m->pool_grows ? apus_shm_area_export(&pool->area, r->peer->is_same_sandbox)
+			   : pool->segment.fd;
+	if (fd < 0)
+		return APUS_SHM_MEMORY;
+	rc = apus_ctl_shm_say(p, r->peer, m, (int[]){fd, r->log->fd, r->page.fd}, 3);
+	if (fd != pool->segment.fd)
+		close(fd);
+	apus_ctl_shm_end_offer(r);
+	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
 }
 
 void apus_ctl_shm_serve_queue(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 {
-	if (!peer->queue || is_behind(peer))
+	if (!peer->queue || !apus_ctl_shm_has_read_all(peer))
 		return;
-	for (int count = 0; peer->queue && (count < BURST || peer->out < 0);)
-		count += release_first(p, peer);
-}
+	peer->queue_moved = apus_mono_now();
+	for (int count = 0; peer->queue && !peer->letters && count < BURST;) {
+		struct apus_ctl_shm_route *r = peer->queue->route;
+		const int why = send_offer(p, r, &peer->queue->offer);
 
-void apus_ctl_shm_drop_queue(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
-{
-	while (peer->queue)
-		drop_first(s, peer);
+		apus_ctl_shm_dequeue(p->shm, r);
+		if (why == APUS_SHM_POSSIBLE)
+			count++;
+		else
+			apus_ctl_shm_fail_offer(p, r, why);
+	}
 }

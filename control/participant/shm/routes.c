@@ -108,6 +108,7 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 {
 	struct apus_ctl_shm_route **link = bucket_of(s, &r->writer);
 
+	apus_ctl_shm_dequeue(s, r);
 	while (*link != r)
 		link = &(*link)->chain_next;
 	*link = r->chain_next;

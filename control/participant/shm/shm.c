@@ -11,7 +11,7 @@
  *              <------------ ACCEPT, eventfd --------   publishes the match
  *              publishes the match                      (REFUSE: both take the network)
  *
- * Until it is settled the match is in no snapshot. A reader waits for an offer while the link lasts; a writer that will not make one
+ * Until it is settled the match is in no snapshot, unless it has been idle (idle.c). A reader waits for an offer while the link lasts; a writer that will not make one
  * says so (NONE). When a match ends, the reader unmaps once no worker can look at it any more and sends DETACH; only
  * then, or when the reader's process is dead, the writer uses the slots again that were out. An application that has not
  * returned what it was lent in place delays that: the memory stays mapped, and the match counts against shm.matches.
@@ -65,7 +65,7 @@ static struct apus_ctl_shm_route *offered_route(const struct apus_ctl_shm *s,
 	struct apus_ctl_shm_route *r = NULL;
 
 	while ((r = apus_ctl_shm_next_route(s, &m->writer, r)))
-		if (r->is_writer && r->offer == m->offer && r->peer == peer)
+		if (r->is_writer && r->offer == m->offer && r->peer == peer && !r->queued)
 			break;
 	return r;
 }
@@ -73,6 +73,8 @@ static struct apus_ctl_shm_route *offered_route(const struct apus_ctl_shm *s,
 static void end_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
 {
 	r->ended = s->has_ended_routes = true;
+	r->let_go |= r->queued != NULL;
+	apus_ctl_shm_dequeue(s, r);
 }
 
 static void mark_dirty(struct apus_participant *p, const struct apus_guid *guid)
@@ -175,7 +177,11 @@ static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, in
 		keep_network(p, match, why);
 		mark_dirty(p, r->is_writer ? &r->writer : &r->reader);
 	}
-	apus_ctl_shm_free_route(p->shm, r);
+	r->let_go = true;
+	if (r->is_early)
+		end_route(p->shm, r);
+	else
+		apus_ctl_shm_free_route(p->shm, r);
 }
 
 /* --- the writer's side --------------------------------------------------------------------------- */
@@ -208,7 +214,7 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	/* An ended match may still have slots, unless it never began. */
 	for (const struct apus_ctl_shm_route *r = NULL;
 	     (r = apus_ctl_shm_next_route(p->shm, &w->dp->config.guid, r));)
-		readers += r->owner == w && (!r->ended || r->state == APUS_CTL_SHM_READY);
+		readers += r->owner == w && (!r->ended || r->is_early || r->state == APUS_CTL_SHM_READY);
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
 
@@ -231,26 +237,13 @@ static bool make_offer(struct apus_participant *p, struct apus_ctl_shm_route *r,
 /* Returns APUS_SHM_POSSIBLE, or why not. */
 static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota)
 {
-	const struct apus_dp_pool *pool = &r->owner->dp->cache.pool;
 	struct apus_ctl_shm_message m;
 	struct apus_shm_message raw;
-	int rc;
 
 	if (!make_offer(p, r, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
-	/* Without this doorbell the match still works, by the writer's timer. */
-	m.kind = APUS_CTL_SHM_DOORBELL;
-	(void)apus_ctl_shm_say_with_doorbell(p, r->peer, r->owner->worker, &m);
-	m.kind = APUS_CTL_SHM_OFFER;
-	if (m.pool_grows)
-		raw.fds[0] = apus_shm_area_export(&pool->area, r->peer->is_same_sandbox);
-	if (raw.fds[0] < 0)
-		return APUS_SHM_MEMORY;
-	rc = apus_ctl_shm_say(p, r->peer, &m, raw.fds, raw.fd_count);
-	if (raw.fds[0] != pool->segment.fd)
-		close(raw.fds[0]);
-	apus_ctl_shm_end_offer(r);
-	return rc == 0 ? APUS_SHM_POSSIBLE : APUS_SHM_UNREACHABLE;
+	r->out.ready = &p->shm->no_bitmap;
+	return apus_ctl_shm_enqueue(p, r, &m);
 }
 
 static void say_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -262,6 +255,12 @@ static void say_none(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 					 .reason = (uint32_t)why};
 
 	(void)apus_ctl_shm_say(p, peer, &m, NULL, 0);
+}
+
+void apus_ctl_shm_fail_offer(struct apus_participant *p, struct apus_ctl_shm_route *r, int why)
+{
+	say_none(p, r->peer, &r->writer, &r->reader, why);
+	give_up(p, r, why);
 }
 
 static enum apus_ctl_route first_out(struct apus_participant *p, const struct apus_ctl_match *match,
@@ -281,8 +280,7 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 		p->shm->fell_back |= why == APUS_SHM_UNREACHABLE || why == APUS_SHM_MEMORY;
 		return to_network(p, match, why);
 	}
-	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer) ||
-	    apus_ctl_shm_must_queue(p->shm, peer, match, &writer->guid, &reader->guid))
+	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer))
 		return APUS_CTL_ROUTE_PENDING;
 	quota = w->dp->config.cache.lent_slots ? quota_of(p, w) : 0;
 	why = APUS_SHM_READERS;
@@ -290,6 +288,7 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	if (r) {
 		r->match_id = match->id;
 		r->owner = w;
+		r->is_early = p->shm->matches[match->idx].is_idle;
 		why = offer(p, r, quota);
 		if (why == APUS_SHM_POSSIBLE)
 			return APUS_CTL_ROUTE_PENDING;
@@ -301,6 +300,25 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	return to_network(p, match, why);
 }
 
+/* Returns false if there was no room for the descriptors of the reader's worker. */
+static bool connect_signals(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m)
+{
+	const int bell_fd = apus_ctl_shm_doorbell_of(r->peer, m->worker);
+	struct apus_ctl_shm_bitmap *bitmap = r->peer->its_bitmaps[m->worker % APUS_CTL_CORES_MAX];
+
+	if (bell_fd < 0 || !bitmap)
+		return false;
+	if (r->is_early)
+		apus_dp_worker_take_turn(r->owner->worker);
+	r->out.bell_fd = bell_fd;
+	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
+	if (r->is_early) {
+		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */
+		apus_dp_worker_end_turn(r->owner->worker);
+	}
+	return true;
+}
+
 /* The reader has what it needs, and has told where its worker sleeps. */
 void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m, struct apus_shm_message *raw)
@@ -310,18 +328,14 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 	apus_ctl_shm_on_doorbell(peer, m, raw);
 	if (!r || r->state != APUS_CTL_SHM_OFFERED || r->ended)
 		return;
-	r->out.bell_fd = apus_ctl_shm_doorbell_of(peer, m->worker);
-	/* There may have been no room for their descriptors. */
-	if (r->out.bell_fd < 0 ||
-	    !apus_ctl_shm_use_bit(r, peer->its_bitmaps[m->worker % APUS_CTL_CORES_MAX],
-				  m->ready_bit)) {
-		say_none(p, peer, &r->writer, &r->reader, APUS_SHM_MEMORY);
-		give_up(p, r, APUS_SHM_MEMORY);
+	if (!connect_signals(r, m)) {
+		apus_ctl_shm_fail_offer(p, r, APUS_SHM_MEMORY);
 		return;
 	}
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_status->counters.matches, 1);
-	mark_dirty(p, &r->writer);
+	if (!r->is_early)
+		mark_dirty(p, &r->writer);
 }
 
 void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -367,7 +381,8 @@ void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_wr
 		if (!r->is_writer)
 			continue;
 		/* The reader keeps its own mapping of what it is looking at. */
-		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
+		if (!r->queued)
+			apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
 		apus_dp_shm_out_drop(&r->out);
 		apus_ctl_shm_free_route(p->shm, r);
 	}
@@ -644,8 +659,6 @@ static enum apus_ctl_route publish_as(struct apus_participant *p,
 {
 	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
 
-	if (route == APUS_CTL_ROUTE_PENDING && m->overdue_id == match->id)
-		route = APUS_CTL_ROUTE_OVERDUE;
 	if (route == APUS_CTL_ROUTE_PENDING) {
 		m->pending_id = match->id;
 	} else if (m->pending_id == match->id) {
@@ -663,12 +676,11 @@ enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_ma
 	struct apus_participant *p = user;
 	struct apus_ctl_shm_route *r;
 
-	if (!may_share(p, match, writer, reader))
+	if (!may_share(p, match, writer, reader) ||
+	    (!route_of(p, match, true) && first_out(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK))
 		return publish_as(p, match, APUS_CTL_ROUTE_NETWORK);
 	r = route_of(p, match, true);
-	if (!r)
-		return publish_as(p, match, first_out(p, match, writer, reader));
-	if (r->state != APUS_CTL_SHM_READY)
+	if (!r || (r->state != APUS_CTL_SHM_READY && !r->is_early))
 		return publish_as(p, match, APUS_CTL_ROUTE_PENDING);
 	*out = &r->out;
 	return publish_as(p, match, APUS_CTL_ROUTE_SHM);
@@ -758,9 +770,9 @@ static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 		apus_ctl_shm_free_route(p->shm, r);
 		return true;
 	}
-	if (!r->let_go && r->state == APUS_CTL_SHM_READY)
+	if (!r->let_go && (r->state == APUS_CTL_SHM_READY || r->is_early))
 		return false;
-	if (r->state == APUS_CTL_SHM_OFFERED)
+	if (!r->let_go)
 		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
 	apus_dp_worker_take_turn(r->owner->worker);
 	apus_dp_shm_out_drop(&r->out);
@@ -814,13 +826,8 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	apus_ctl_shm_serve_all(p);
 	if (s->is_deaf) /* nothing tells when a descriptor is free again */
 		next = apus_mono_add(now, LOOK_NS);
-	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next) {
-		apus_ctl_shm_serve_queue(p, peer);
-		if (!peer->greeted && !apus_mono_before(now, peer->greet_due))
-			apus_ctl_shm_start_peer(p, peer);
-		else if (!peer->greeted)
-			next = earlier(next, peer->greet_due);
-	}
+	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next)
+		next = earlier(next, apus_ctl_shm_serve_peer(p, peer, now));
 	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
 		return earlier(next, s->scan_due);
 	s->scan_due = apus_mono_add(now, s->route_count * SCAN_PAUSE_NS);
@@ -856,5 +863,5 @@ bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus
 	if (p->shm)
 		r = route_of(p, match,
 			     apus_ctl_graph_endpoint_at(p->graph, match->writer)->is_local);
-	return r && r->state == APUS_CTL_SHM_READY;
+	return r && (r->state == APUS_CTL_SHM_READY || r->is_early);
 }

@@ -39,8 +39,6 @@ void apus_ctl_domain_shm_restore(struct apus_participant *p);
 bool apus_ctl_domain_shm_reserve(struct apus_participant *p, uint32_t match_slots);
 /** Frees everything; no worker and no endpoint is left. */
 void apus_ctl_domain_shm_close(struct apus_participant *p);
-/** Sends what other participants of this host are to be told and there was no room for; false: something is left. */
-bool apus_ctl_domain_shm_deliver(struct apus_participant *participant);
 /** A descriptor that becomes readable when apus_ctl_domain_shm_turn() has something to do, which includes what
  *  netwatch_fd tells; -1 if not configured. */
 int apus_ctl_domain_shm_fd(const struct apus_participant *p);
@@ -51,6 +49,9 @@ bool apus_ctl_domain_shm_reclaim(struct apus_participant *p);
 
 /** Slots a writer of such payloads is to have for readers of other processes; 0 if not configured. */
 uint32_t apus_ctl_domain_shm_lent(const struct apus_participant *p, uint32_t payload_bytes);
+/** Before a writer is deleted: waits until running readers have the memory of its first samples.
+ *  The caller holds no lock. */
+void apus_ctl_domain_shm_await(struct apus_writer *w);
 /** A writer is about to be destroyed; its worker knows it no more. */
 void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_writer *writer);
 

@@ -52,7 +52,7 @@ static void a_match_is_idle_until_the_first_write(void **state)
 		expect_sample(readers[i], i);
 		assert_int_equal(apus_reader_matched(readers[i]), 1);
 	}
-	assert_int_equal(participant_stat(sender, "shm.matches"), 2);
+	AWAIT(participant_stat(sender, "shm.matches") == 2);
 	assert_int_equal(route_writer_stat(writers[0], "writer.data"), 0);
 
 	apus_reader_destroy(readers[5]);
@@ -211,7 +211,7 @@ static void a_reader_that_is_stopped_at_the_first_write_gets_its_ring(void **sta
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_int_equal(status, 0);
 	assert_int_equal(participant_stat(sender, "shm.fallbacks"), 0);
-	assert_int_equal(participant_stat(sender, "shm.matches"), 2);
+	AWAIT(participant_stat(sender, "shm.matches") == 2);
 	apus_participant_destroy(sender);
 }
 
