@@ -493,6 +493,13 @@ static void on_match_ended(void *user, const struct apus_ctl_match *match)
 		apus_ctl_domain_shm_ended(p, match);
 }
 
+static void on_published(void *user, struct apus_ctl_endpoint *endpoint, uint32_t dirty)
+{
+	if (endpoint->is_writer && !endpoint->is_builtin)
+		apus_ctl_host_groups_join(user, endpoint);
+	apus_ctl_domain_published(user, endpoint, dirty);
+}
+
 static int create_publisher(struct apus_participant *p)
 {
 	const struct apus_dp_turn *turns[APUS_CTL_CORES_MAX + 1] = {&p->control->turn};
@@ -513,7 +520,7 @@ static int create_publisher(struct apus_participant *p)
 		.no_builtin_filter = p->config.disable_builtin_sql,
 		.infers_disposes = p->config.dispose_on_delete,
 		.fast_dds_wchar = (uint8_t)p->config.fast_dds_wchar,
-		.published = apus_ctl_domain_published,
+		.published = on_published,
 		.route_out = p->shm ? apus_ctl_domain_shm_out : NULL,
 		.route_in = p->shm ? apus_ctl_domain_shm_in : NULL,
 		.dscp_rules = p->config.send_dscp,
@@ -803,6 +810,7 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_bundle_close(p);
 	apus_ctl_mtu_close(p);
 	apus_ctl_paths_close(p);
+	apus_ctl_host_groups_prune(p);
 	apus_ctl_nat_close(p);
 	apus_ctl_peers_close(p);
 	apus_ctl_domain_shm_close(p);

@@ -287,6 +287,23 @@ case("feeds/unreached-reliable-readers")(functools.partial(unreached, True))
 case("feeds/unreached-best-effort-readers")(functools.partial(unreached, False))
 
 
+@case("feeds/crashed-local-readers")
+def crashed_local_readers():
+    """Linux sends a datagram with a TTL of 0 onto the link unless the host is in its group."""
+    with Network() as net:
+        net.link("lan", {"a": "192.168.1.1/24", "b": "192.168.1.2/24"})
+        subs = [net.sub("apus", "Feed", host="a", count=0, reliable=False, extra=[*SHAPE, *options("multicast=on")])
+                for _ in range(2)]
+        net.pub("apus", "Feed", count=20000, rate=500, matched=2, reliable=False, extra=options("multicast=on"))
+        expect(eventually(lambda: all(len(sub.samples()) > 500 for sub in subs), 30), "no samples")
+        for sub in subs:
+            sub.process.kill()
+        counter = ("cat", "/sys/class/net/lan/statistics/tx_packets")
+        before, sent = int(net.on("a", *counter)), net.sent_datagrams("a")
+        eventually(lambda: net.sent_datagrams("a") > sent + 300)
+        expect(int(net.on("a", *counter)) < before + 100, "the feed has left the host")
+
+
 def foreign_readers(impl):
     """They skip the COPY submessage, and drop the second copy. Without multicast they get unicast."""
     with Network() as net:

@@ -17,6 +17,13 @@ void apus_ctl_membership_leave(const struct apus_reader *r);
 /** Leaves and joins groups as the writers have asked. Call it after the matches are published. */
 void apus_ctl_membership_poll(struct apus_participant *p);
 
+/* ---- host_groups.c ---- */
+
+/** Joins the groups to which a local writer's snapshot sends with a TTL of 0. */
+void apus_ctl_host_groups_join(struct apus_participant *p, const struct apus_ctl_endpoint *writer);
+/** Leaves those that no writer needs any more. */
+void apus_ctl_host_groups_prune(struct apus_participant *p);
+
 /* ---- paths.c ---- */
 
 /** Sets up send.paths and send.interfaces. Returns 0, APUS_EINVAL (with `why`) or APUS_ENOMEM. */

@@ -145,6 +145,8 @@ void apus_ctl_membership_poll(struct apus_participant *p)
 	bool has_news = false;
 
 	p->net->membership_epoch = p->settled_epoch;
+	if (has_new_matches)
+		apus_ctl_host_groups_prune(p);
 	for (uint32_t i = 0; p->net->memberships && i < p->worker_count; i++)
 		/* Relaxed: see follow_probe() in dataplane/worker/poll.c. */
 		has_news |= atomic_exchange_explicit(&p->workers[i]->has_group_news, false,

@@ -2,6 +2,7 @@
 control_sources += files(
   'backlog.c',
   'bundle.c',
+  'host_groups.c',
   'membership.c',
   'mtu.c',
   'nat.c',

@@ -32,6 +32,7 @@ struct apus_ctl_net {
 	struct apus_ctl_resolver *resolver;
 	struct apus_ctl_bundler *bundler;              /* NULL until the first crowd */
 	struct apus_ctl_backlog_timer *backlog_timers; /* one for each worker, and for control */
+	struct apus_ctl_host_group *host_groups;
 	struct apus_ctl_membership *memberships;
 	uint64_t membership_epoch;    /* of the matches that they were last checked against */
 	struct apus_ctl_mtu *mtu;     /* NULL: every host gets datagrams of one size */
