@@ -13,6 +13,8 @@ if not cmocka.found()
 endif
 # Optimising a test's own code takes longer than running it. A test that computes a lot adds c_args: '-O2'.
 cmocka = declare_dependency(dependencies: cmocka, compile_args: ['-O0', '-U_FORTIFY_SOURCE'])
+# For `env`: scripts/lib/alone runs the test as an ordinary user with ulimit -n 1024.
+as_user = {'TEST_AS_USER': '1'}
 subdir('base')
 subdir('bench')
 subdir('wire')

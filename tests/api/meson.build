@@ -52,10 +52,10 @@ test('api-large', executable('test_large', 'test_large.c',
 test('api-loan', executable('test_loan', 'test_loan.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-routes', executable('test_routes', 'test_routes.c',
-  dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 240)
+  dependencies: [apus_internal_dep, cmocka]), env: as_user, suite: 'unit', timeout: 240)
 foreach name : ['express', 'fan_out', 'growth', 'keys', 'newcomer', 'receive', 'resident', 'shm_log', 'shm_trouble', 'slices', 'take']
   test('api-' + name, executable('test_' + name, 'test_' + name + '.c',
-    dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
+    dependencies: [apus_internal_dep, cmocka]), env: as_user, suite: 'unit', timeout: 120)
 endforeach
 # A sanitizer calls the kernel on its own account.
 if get_option('b_sanitize') == 'none'

@@ -47,7 +47,7 @@ class Shm:
             words += ("--directory", directory or self.directory)
         else:
             words += ("-s", "interfaces=lo", "-s", f"shm.directory={directory or self.directory}")
-        argv = self.world.prefix() + [Paths.program("apus"), *words, "--json"]
+        argv = self.world.prefix() + self.world.as_user() + [Paths.program("apus"), *words, "--json"]
         done = subprocess.run(argv, capture_output=True, text=True, timeout=30)
         if done.returncode != 0:
             raise Failure(f"{words}: {done.stderr.strip()}")

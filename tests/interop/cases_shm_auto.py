@@ -47,6 +47,7 @@ def unusable_directory():
     with World() as world:
         os.mkdir(os.path.join(world.directory, "apus"))
         os.chmod(os.path.join(world.directory, "apus"), 0o755)
+        os.chown(os.path.join(world.directory, "apus"), Paths.user, Paths.user)
         for said in _exchange(world):
             equal(said.count("warning"), 1, f"warnings in {said}")
             expect("shared memory is unavailable" in said and "chmod 700" in said, said)

@@ -3,5 +3,6 @@
 foreach name : ['budget', 'growth', 'host', 'shm_auto', 'stopped', 'value_arena']
   test('api-defaults-' + name, executable('test_' + name, 'test_' + name + '.c',
     '../support/allocations.c', dependencies: [apus_internal_dep, cmocka], link_args: wrap),
+    env: name == 'growth' ? {} : as_user, # mlockall() needs a privilege
     suite: 'unit', timeout: 240)
 endforeach

@@ -10,6 +10,7 @@ import argparse
 import concurrent.futures
 import multiprocessing
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -20,6 +21,9 @@ from .process import Failure, Process
 from .world import Paths
 
 _cases = []
+# These cases drive a NIC, run the I/O daemon, test privileges, or give their programs mounts of their own.
+NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(deployment|doctor|nictest)/|"
+                        r"^shm/(why/directory|namespaces)")
 
 
 class Skip(Exception):
@@ -82,6 +86,8 @@ def _arguments(description):
 def _run_one(index):
     """Returns (verdict, text, the time it took) of the case at that index."""
     begun, cpu_before = time.monotonic(), sum(os.times()[:4])
+    # Linux has limits for each user, so cases that run at the same time have different users.
+    Paths.user = None if NEEDS_ROOT.search(_cases[index][0]) else 20000 + os.getpid() % 30000
     try:
         _cases[index][1]()
         verdict, text = "ok", ""

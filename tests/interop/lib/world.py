@@ -11,6 +11,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -29,6 +30,7 @@ class Paths:
     peers = None  # build directory of the peers; usually the same
     source = None
     keep = None  # directory in which captures survive, or None
+    user = None  # the ID of the ordinary user of the present case; None: its programs need root
     shm = False  # Apus publishers and subscribers share memory, those of a host with each other
 
     @classmethod
@@ -188,6 +190,8 @@ class World:
         self._id = f"{os.getpid()}.{next(_ids)}"
         self._netns = os.path.join(Paths.source, "scripts", "lib", "netns")
         self.directory = tempfile.mkdtemp(prefix="apus-interop-", dir=Paths.keep)
+        if Paths.user:
+            os.chown(self.directory, Paths.user, Paths.user)
         if faults:
             self._bad_wire(loss, packets_per_ms)
             return
@@ -215,7 +219,7 @@ class World:
         program = os.path.join(Paths.build, "tests", "interop", "lossy_wire")
         self._run([self._netns, "up", self._id, "--unwired"])
         wire = self.start([program, f"apus-{self._id}-a", f"apus-{self._id}-b", str(loss), "5", "10",
-                           str(packets_per_ms)], "lossy_wire")
+                           str(packets_per_ms)], "lossy_wire", root=True)
         wire.wait_event(lambda event: event.get("ready"), "ready", 60)
         self._run([self._netns, "wire", self._id])
 
@@ -237,7 +241,17 @@ class World:
         return {"a": "10.77.0.1", "b": "10.77.0.2"} if self.two_hosts else {"a": "127.0.0.1",
                                                                            "b": "127.0.0.1"}
 
-    def start(self, argv, name, host="a", stdin=False, env=None):
+    def as_user(self):
+        """What a command line starts with to run as the case's ordinary user."""
+        if not Paths.user:
+            return []
+        return [os.path.join(Paths.source, "scripts", "lib", "as-user"), str(Paths.user),
+                "env", "XDG_RUNTIME_DIR=" + self.directory]
+
+    def start(self, argv, name, host="a", stdin=False, env=None, root=False):
+        """A program that is named by its path runs as the case's user. Scripts and the system's tools stay root."""
+        if not root and os.path.isabs(argv[0]) and argv[0] != sys.executable:
+            argv = self.as_user() + argv
         process = Process(self.prefix(host) + argv, name, stdin, env or self.environment)
         self._processes.append(process)
         return process
