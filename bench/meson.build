@@ -114,7 +114,10 @@ routes_programs += executable('delay_line', 'routes/delay_line.c', link_with: e2
 # Discovery in bulk: a program each, so that memory is what one implementation takes.
 executable('discovery_apus', 'discovery/apus.c', dependencies: apus_dep,
   include_directories: root)
+executable('discovery_robot_apus', 'discovery/robot_apus.c', dependencies: apus_dep)
 if bench_cyclone.found() and bench_idlc.found()
+  executable('discovery_robot_cyclone', 'discovery/robot_cyclone.c', bench_peer_idl,
+    c_args: '-Wno-unused-parameter', dependencies: bench_cyclone)
   executable('discovery_cyclone', 'discovery/cyclone.c', bench_peer_idl,
     c_args: '-Wno-unused-parameter', dependencies: bench_cyclone,
     include_directories: root)

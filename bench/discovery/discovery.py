@@ -11,6 +11,8 @@ Prints the seconds of the slowest process, and the CPU time and packets for each
 
 Then processes that share no topic, with ten endpoints each. Prints the bytes of their first seconds, and of the idle
 time after that.
+
+Then the start of a robot; see robot.h.
 """
 
 import argparse
@@ -28,6 +30,8 @@ import enclaves  # noqa: E402
 
 PROGRAMS = ("apus", "cyclone", "fastdds")
 START_SECONDS, IDLE_SECONDS = 10, 60
+ROBOT_TOPICS, ROBOT_SIZES = 1000, (15, 60)
+AS_USER = Path(__file__).resolve().parents[2] / "scripts" / "lib" / "as-user"
 FAILED = {"complete": False, "seconds": 0, "cpu_seconds": 0, "memory_kib": 0, "anonymous_kib": 0}
 
 
@@ -37,7 +41,7 @@ def packets(namespace, unit="packets"):
                               capture_output=True, text=True).stdout)
 
 
-def run(program, arguments, keystore, count=packets):
+def run(program, arguments, keystore, count=packets, wrapper=()):
     """One run, with a process for each list of arguments; returns their figures and the packets."""
     namespace = f"apus-bulk-{os.getpid()}"
     subprocess.run(["ip", "netns", "add", namespace], check=True)
@@ -48,7 +52,8 @@ def run(program, arguments, keystore, count=packets):
         subprocess.run(["ip", "-n", namespace, "route", "add", "224.0.0.0/4", "dev", "lo"], check=True)
         for number, words in enumerate(arguments):
             secured = enclaves.environment(keystore, f"node{number}") if keystore else {}
-            processes.append(subprocess.Popen(["ip", "netns", "exec", namespace, program, "0", *map(str, words)],
+            processes.append(subprocess.Popen(["ip", "netns", "exec", namespace, *wrapper, program, "0",
+                                               *map(str, words)],
                                               stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                               stderr=subprocess.DEVNULL, text=True, env=os.environ | secured))
         for process in processes:
@@ -97,12 +102,52 @@ def apart(programs: dict[str, str], count: int, keystore: Path | None) -> None:
               f"{'' if all(one['complete'] for one in figures) else '  NOT COMPLETE'}", flush=True)
 
 
+def usage(namespace: str, idle_seconds: float) -> dict[str, float]:
+    """Of all processes in a namespace. Shared pages count once."""
+    def cpu_ns() -> int:
+        return sum(time.clock_gettime_ns(~int(pid) << 3 | 2) for pid in pids)  # as clock_getcpuclockid()
+
+    pids = subprocess.check_output(["ip", "netns", "pids", namespace], text=True).split()
+    start_ns = cpu_ns()
+    time.sleep(idle_seconds / 2)  # the last acknowledgements
+    settled_ns = cpu_ns()
+    time.sleep(idle_seconds)
+    idle_percent = (cpu_ns() - settled_ns) / idle_seconds / 1e7
+    kib = sum(int(Path(f"/proc/{pid}/smaps_rollup").read_text().split("Pss:")[1].split()[0]) for pid in pids)
+    return {"cpu_ns": start_ns, "idle_percent": idle_percent, "memory_mib": kib / 1024}
+
+
+def robot(program: str, count: int, idle_seconds: float = 6) -> dict[str, float]:
+    """Returns the figures of one start, or none if a match has not delivered."""
+    with tempfile.TemporaryDirectory() as folder:
+        figures, used = run(program, [[ROBOT_TOPICS, count, idx] for idx in range(count)], None,
+                            lambda namespace: usage(namespace, idle_seconds),
+                            (AS_USER, str(20000 + os.getpid() % 30000), "env", "XDG_RUNTIME_DIR=" + folder))
+    if not all(one["complete"] for one in figures):
+        return {}
+    return {"start_ns": 1e9 * max(one["seconds"] for one in figures),
+            "match_cpu_ns": used["cpu_ns"] / (3 * count * count + ROBOT_TOPICS - 3), **used}
+
+
+def robots(build: Path, names: list[str], count: int) -> None:
+    for name in names:
+        program = build / "bench" / f"discovery_robot_{name}"
+        if not program.exists():
+            continue
+        got = robot(str(program), count)
+        print(f"{count:4d} in a robot   {name:8s}",
+              f"{got['start_ns'] / 1e9:7.2f} s {got['cpu_ns'] / 1e9:7.2f} CPU s "
+              f"({got['match_cpu_ns'] / 1000:.0f} us a match) {got['memory_mib']:6.0f} MiB, "
+              f"idle {got['idle_percent']:.1f} % of a core" if got else "NOT COMPLETE", flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", default="build")
     parser.add_argument("--endpoints", type=int, nargs="*", default=[500, 2000])
     parser.add_argument("--participants", type=int, nargs="*", default=[25, 100, 250], help="sizes of crowds")
     parser.add_argument("--apart", type=int, nargs="*", default=[30], help="numbers of processes that share no topic")
+    parser.add_argument("--robots", type=int, nargs="*", default=ROBOT_SIZES, help="numbers of processes, up to 100")
     parser.add_argument("--crowd-rounds", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", action="append")
@@ -137,6 +182,8 @@ def measure(options, keystore):
         crowd(programs, count, options.crowd_rounds, keystore)
     for count in options.apart:
         apart(programs, count, keystore)
+    for count in () if keystore else options.robots:
+        robots(Path(options.build), list(options.only or PROGRAMS), count)
 
 
 if __name__ == "__main__":

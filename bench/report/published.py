@@ -169,6 +169,17 @@ def discovery_jobs(bench: Bench) -> list[Job]:
             if os.path.exists(bench.program("discovery_" + name))]
 
 
+def robot_jobs(bench: Bench) -> list[Job]:
+    def run(name: str, count: int) -> Result:
+        figures: Result = discovery.robot(bench.program("discovery_robot_" + name), count, 60 * bench.chosen.time)
+        return figures or {"failure": "a match has not delivered"}
+
+    return [Job(f"{count} processes", PEERS.get(name, "Apus"), partial(run, name, count),
+                (PEERS["cyclone"],) * (name == "apus"))
+            for count in discovery.ROBOT_SIZES for name in ("cyclone", "apus")
+            if os.path.exists(bench.program("discovery_robot_" + name))]
+
+
 def ros_jobs(bench: Bench) -> list[Job]:
     def run(middleware: str) -> Result:
         said = output(*shlex.split(bench.chosen.ros), middleware, str(max(1, round(50 * bench.chosen.time))))
@@ -183,6 +194,7 @@ def ros_jobs(bench: Bench) -> list[Job]:
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "discovery": (discovery_jobs, 25, 1),
+    "robot": (robot_jobs, 55, 1),
     "paths": (path_jobs, 150, 2),
     "ros": (ros_jobs, 70, 4),
     "codecs": (codec_jobs, 3, 9),

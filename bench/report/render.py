@@ -65,6 +65,10 @@ TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
                                  Column("With all", "all_ns", has_ratio=True, base="one_ns"))),
     "codecs": (("Type",), (Column("Straight C", "straight_ns"),
                            Column("Generated", "generated_ns", has_ratio=True, base="straight_ns"))),
+    "robot": (("Robot", "Implementation"), (Column("Start", "start_ns", has_ratio=True),
+                                            Column("CPU time", "cpu_ns", has_ratio=True),
+                                            Column("For a match", "match_cpu_ns"), Column("MiB", "memory_mib", WHOLE),
+                                            Column("Idle, % of a core", "idle_percent", TENTHS))),
     "discovery": (("Implementation",), (Column("Bytes", "bytes", WHOLE),)),
 }
 
