@@ -25,7 +25,8 @@ static void robot_join(const char *domain)
 static void robot_create(uint32_t topic, const char *name, bool is_writer)
 {
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {.topic = name, .type = &apus_shape_type, .qos = &qos};
+	const struct apus_endpoint_options o = {
+		.topic = name, .type = &apus_shape_type, .qos = &qos};
 
 	(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(&qos);
 	qos.reliability = APUS_RELIABLE;

@@ -28,7 +28,8 @@ static void robot_join(const char *domain)
 
 static void robot_create(uint32_t topic, const char *name, bool is_writer)
 {
-	const dds_entity_t entity = must(dds_create_topic(participant, &Bench16_desc, name, NULL, NULL));
+	const dds_entity_t entity =
+		must(dds_create_topic(participant, &Bench16_desc, name, NULL, NULL));
 	dds_qos_t *qos = dds_create_qos();
 
 	dds_qset_reliability(qos, DDS_RELIABILITY_RELIABLE, DDS_SECS(1));
@@ -45,7 +46,8 @@ static bool robot_write(uint32_t topic, uint32_t matches)
 	dds_publication_matched_status_t status;
 
 	must(dds_get_publication_matched_status(writer_of[topic], &status));
-	return status.current_count >= matches && must(dds_write(writer_of[topic], &(Bench16){0})) == 0;
+	return status.current_count >= matches &&
+	       must(dds_write(writer_of[topic], &(Bench16){0})) == 0;
 }
 
 static bool robot_take(uint32_t topic)

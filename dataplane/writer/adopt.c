@@ -96,8 +96,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 			  const struct apus_dp_reader_match *m)
 {
 	const bool is_new = !s->match, was_direct = s->local || s->shm;
-	const bool is_routed =
-		!is_new && !s->local && !m->shm && (s->shm || (!s->addr.family && m->unicast.family));
+	const bool is_routed = !is_new && !s->local && !m->shm &&
+			       (s->shm || (!s->addr.family && m->unicast.family));
 	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
 
 	if (has_moved || is_routed)

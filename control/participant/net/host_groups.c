@@ -31,8 +31,10 @@ static bool set_member(const struct apus_ctl_host_group *g, bool joins)
 	memcpy(&v6.ipv6mr_multiaddr, g->group.ip, 16);
 	memcpy(&v4.imr_multiaddr, g->group.ip + 12, 4);
 	if (g->group.family == AF_INET6)
-		return setsockopt(g->fd, IPPROTO_IPV6, joins ? IPV6_JOIN_GROUP : IPV6_LEAVE_GROUP, &v6, sizeof(v6)) == 0;
-	return setsockopt(g->fd, IPPROTO_IP, joins ? IP_ADD_MEMBERSHIP : IP_DROP_MEMBERSHIP, &v4, sizeof(v4)) == 0;
+		return setsockopt(g->fd, IPPROTO_IPV6, joins ? IPV6_JOIN_GROUP : IPV6_LEAVE_GROUP,
+				  &v6, sizeof(v6)) == 0;
+	return setsockopt(g->fd, IPPROTO_IP, joins ? IP_ADD_MEMBERSHIP : IP_DROP_MEMBERSHIP, &v4,
+			  sizeof(v4)) == 0;
 }
 
 static void use(struct apus_ctl_net *net, const struct apus_dp_addr *group, uint32_t ifindex)
@@ -64,7 +66,8 @@ static void use(struct apus_ctl_net *net, const struct apus_dp_addr *group, uint
 void apus_ctl_host_groups_join(struct apus_participant *p, const struct apus_ctl_endpoint *writer)
 {
 	/* Relaxed: only holders of the participant's lock write it. */
-	const struct apus_dp_writer_snapshot *s = atomic_load_explicit(&writer->own->local.writer_port->snapshot, memory_order_relaxed);
+	const struct apus_dp_writer_snapshot *s = atomic_load_explicit(
+		&writer->own->local.writer_port->snapshot, memory_order_relaxed);
 
 	for (uint32_t i = 0; s && !p->net->port && i < s->match_count; i++) {
 		if (!(s->match[i].multicast.marks & APUS_DP_HOST_ONLY))

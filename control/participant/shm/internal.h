@@ -88,15 +88,15 @@ struct apus_ctl_shm_peer {
 	int spare;    /* keeps a place for its connection to us until it has greeted; else -1 */
 	bool greeted; /* its HELLO has come */
 	bool told;    /* pidfd came with its HELLO; else it is of who listened */
-	bool is_same_sandbox; /* see shm/area.h */
-	bool is_eager;        /* no reader is idle for it; see idle.c */
-	bool is_watched; /* the control thread wakes when the peer reads a message */
-	bool has_read; /* it has done so in this round */
-	bool is_throttled; /* Linux has refused the descriptors of its first letter */
-	bool is_buried; /* its death has been acted on */
-	struct apus_mono retry_due; /* of its letters, while it is not watched */
+	bool is_same_sandbox;         /* see shm/area.h */
+	bool is_eager;                /* no reader is idle for it; see idle.c */
+	bool is_watched;              /* the control thread wakes when the peer reads a message */
+	bool has_read;                /* it has done so in this round */
+	bool is_throttled;            /* Linux has refused the descriptors of its first letter */
+	bool is_buried;               /* its death has been acted on */
+	struct apus_mono retry_due;   /* of its letters, while it is not watched */
 	struct apus_mono queue_moved; /* when its queue began, or last moved */
-	struct apus_mono hung_up; /* when its connection ended */
+	struct apus_mono hung_up;     /* when its connection ended */
 	int64_t check_after_ns; /* when to check next, from then, whether it listens; 0: never */
 	struct apus_mono greet_due; /* when its HELLO should have come */
 	uint32_t route_count;
@@ -131,7 +131,7 @@ struct apus_ctl_shm_route {
 	enum apus_ctl_shm_state state;
 	bool is_writer;
 	bool ended;     /* the match is not in the graph any more */
-	bool is_early; /* writer: it is in a snapshot before the reader accepts; see idle.c */
+	bool is_early;  /* writer: it is in a snapshot before the reader accepts; see idle.c */
 	bool let_go;    /* writer: the reader has unmapped, or is dead */
 	uint64_t epoch; /* when no worker can see it any more; 0: not published yet */
 	struct apus_mono deadline;
@@ -185,7 +185,7 @@ struct apus_ctl_shm {
 	struct apus_mono scan_due; /* the routes are not all visited again before this */
 	uint64_t offers;
 	struct apus_mono throttled; /* since when Linux refuses our descriptors; 0: it does not */
-	struct apus_shm_ready no_bitmap; /* of early routes; no worker reads it */
+	struct apus_shm_ready no_bitmap;    /* of early routes; no worker reads it */
 	struct apus_ctl_shm_match *matches; /* by the graph's match slot */
 	uint32_t match_capacity;
 	struct apus_shm_place place;
@@ -219,7 +219,8 @@ bool apus_ctl_shm_has_read_all(const struct apus_ctl_shm_peer *peer);
 /** Watches the peer's reads for as long as letters or offers wait. Returns false if that fails. */
 bool apus_ctl_shm_watch_reads(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer);
 /** Sends what waits for a peer, and acts on its deadlines. Returns the next one. */
-struct apus_mono apus_ctl_shm_serve_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer, struct apus_mono now);
+struct apus_mono apus_ctl_shm_serve_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+					 struct apus_mono now);
 /** Reads all that has come, and looks who is dead. */
 void apus_ctl_shm_serve_all(struct apus_participant *p);
 /** Forgets peers that are gone and of whom nothing is left. */
@@ -272,7 +273,8 @@ void apus_ctl_shm_release_bitmaps(struct apus_ctl_shm_bitmap **refs, size_t coun
 /* ---- shm/queue.c ---------------------------------------------------------------------------- */
 
 /** Queues the offer of a writer's route. Returns APUS_SHM_POSSIBLE, or why not. */
-int apus_ctl_shm_enqueue(struct apus_participant *p, struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *offer);
+int apus_ctl_shm_enqueue(struct apus_participant *p, struct apus_ctl_shm_route *r,
+			 const struct apus_ctl_shm_message *offer);
 /** Forgets the route's offer, if that is queued. */
 void apus_ctl_shm_dequeue(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
 /** Sends the next offers, if the peer has caught up. */

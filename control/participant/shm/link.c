@@ -37,10 +37,10 @@
 
 /* Between two attempts to pass descriptors that Linux has refused, and until messages go without. */
 #define THROTTLED_RETRY_NS (10 * APUS_NS_PER_MS)
-#define THROTTLED_MAX_NS (2 * APUS_NS_PER_SEC)
+#define THROTTLED_MAX_NS   (2 * APUS_NS_PER_SEC)
 /* The first and the last check whether a peer that has hung up still listens. */
 #define FIRST_CHECK_NS (100 * APUS_NS_PER_MS)
-#define LAST_CHECK_NS (32 * FIRST_CHECK_NS)
+#define LAST_CHECK_NS  (32 * FIRST_CHECK_NS)
 
 static void name_of(const struct apus_prefix *prefix, char out[2 * sizeof(*prefix) + 1])
 {
@@ -156,7 +156,8 @@ static int transmit(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer,
 		s->throttled = apus_mono_now();
 	if (apus_mono_now().ns - s->throttled.ns < THROTTLED_MAX_NS)
 		return rc;
-	apus_warn("new matches use the network, because programs of this user have too many file descriptors in flight; end or continue the stopped ones, or raise ulimit -n");
+	apus_warn(
+		"new matches use the network, because programs of this user have too many file descriptors in flight; end or continue the stopped ones, or raise ulimit -n");
 	peer->bells_sent = 0;
 	return apus_shm_send(peer->out, m, sizeof(*m), NULL, 0);
 }
@@ -164,14 +165,16 @@ static int transmit(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer,
 static void deliver(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer)
 {
 	for (const struct apus_ctl_shm_letter *l; (l = peer->letters); drop_first(peer))
-		if (peer->out >= 0 && transmit(s, peer, &l->message, l->fds, l->fd_count) == APUS_EAGAIN)
+		if (peer->out >= 0 &&
+		    transmit(s, peer, &l->message, l->fds, l->fd_count) == APUS_EAGAIN)
 			return;
 }
 
 /* While the kernel wakes us for the last message, it still counts one byte of it. */
 bool apus_ctl_shm_has_read_all(const struct apus_ctl_shm_peer *peer)
 {
-	return !peer->letters && apus_shm_unread_bytes(peer->out) < sizeof(struct apus_ctl_shm_message);
+	return !peer->letters &&
+	       apus_shm_unread_bytes(peer->out) < sizeof(struct apus_ctl_shm_message);
 }
 
 /* A refused message causes an event as well, so a throttled peer has a timer instead. */
@@ -695,11 +698,13 @@ static void check_listener(struct apus_participant *p, struct apus_ctl_shm_peer 
 		bury(p, peer);
 }
 
-struct apus_mono apus_ctl_shm_serve_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer, struct apus_mono now)
+struct apus_mono apus_ctl_shm_serve_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
+					 struct apus_mono now)
 {
 	const bool awaits_hello = !peer->greeted && apus_mono_before(now, peer->greet_due);
 
-	if (peer->has_read || peer->out < 0 || (!peer->is_watched && !apus_mono_before(now, peer->retry_due))) {
+	if (peer->has_read || peer->out < 0 ||
+	    (!peer->is_watched && !apus_mono_before(now, peer->retry_due))) {
 		peer->has_read = false;
 		deliver(p->shm, peer);
 		apus_ctl_shm_serve_queue(p, peer);
@@ -745,7 +750,7 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p)
 	for (struct apus_ctl_shm_peer **link = &s->peers, *peer; (peer = *link);) {
 		/* One that has closed may yet turn out to be dead, as long as discovery knows it. */
 		bool used = peer->out >= 0 || ((peer->pidfd >= 0 || peer->check_after_ns) &&
- apus_ctl_graph_participant(p->graph, &peer->prefix));
+					       apus_ctl_graph_participant(p->graph, &peer->prefix));
 
 		used |= peer->route_count > 0;
 		for (const struct apus_ctl_shm_connection *c = s->connections; c && !used;

@@ -31,7 +31,8 @@ static bool probe(struct apus_participant *p, const struct apus_ctl_shm_route *r
 	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_WITHDRAW, .writer = r->writer};
 
 	r->peer->queue_moved = apus_mono_now();
-	return !apus_ctl_shm_has_read_all(r->peer) || apus_ctl_shm_say(p, r->peer, &m, NULL, 0) == 0;
+	return !apus_ctl_shm_has_read_all(r->peer) ||
+	       apus_ctl_shm_say(p, r->peer, &m, NULL, 0) == 0;
 }
 
 int apus_ctl_shm_enqueue(struct apus_participant *p, struct apus_ctl_shm_route *r,

@@ -214,7 +214,8 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	/* An ended match may still have slots, unless it never began. */
 	for (const struct apus_ctl_shm_route *r = NULL;
 	     (r = apus_ctl_shm_next_route(p->shm, &w->dp->config.guid, r));)
-		readers += r->owner == w && (!r->ended || r->is_early || r->state == APUS_CTL_SHM_READY);
+		readers += r->owner == w &&
+			   (!r->ended || r->is_early || r->state == APUS_CTL_SHM_READY);
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
 
@@ -677,7 +678,8 @@ enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_ma
 	struct apus_ctl_shm_route *r;
 
 	if (!may_share(p, match, writer, reader) ||
-	    (!route_of(p, match, true) && first_out(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK))
+	    (!route_of(p, match, true) &&
+	     first_out(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK))
 		return publish_as(p, match, APUS_CTL_ROUTE_NETWORK);
 	r = route_of(p, match, true);
 	if (!r || (r->state != APUS_CTL_SHM_READY && !r->is_early))
