@@ -8,6 +8,7 @@
  */
 #include "base/log.h"
 
+#include "base/cancel.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/thread.h"
@@ -116,6 +117,7 @@ static struct slot *claim(uint64_t *filled_out)
 /* Waits for up to 0.1 s, unless an earlier wait has shown that the handler is stuck. */
 static struct slot *claim_patiently(const struct apus_log_site *site, uint64_t *filled_out)
 {
+	APUS_DEFER_CANCEL;
 	/* Relaxed: the count only shortens the wait. */
 	int tries = atomic_load_explicit(&site->suppressed, memory_order_relaxed) ? 0 : 100;
 	struct slot *slot;
@@ -216,6 +218,7 @@ static int64_t report_suppressed(int64_t now_ns)
 
 static int64_t deliver(int64_t now_ns)
 {
+	APUS_DEFER_CANCEL;
 	int64_t due_ns;
 
 	pthread_mutex_lock(&delivery_lock);

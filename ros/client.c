@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Clients of ROS services; see service.h. */
 #include <stdlib.h>
+#include "base/cancel.h"
 #include <string.h>
 
 #include "ros/error.h"
@@ -45,6 +46,7 @@ int apus_ros_client_create_with(struct apus_ros_node *node,
 				const struct apus_service_options *options, unsigned flags,
 				struct apus_ros_client **client_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ros_client *client;
 	int rc;
 
@@ -75,6 +77,8 @@ int apus_ros_client_create(struct apus_ros_node *node,
 
 void apus_ros_client_destroy(struct apus_ros_client *client)
 {
+	APUS_DEFER_CANCEL;
+
 	if (client)
 		apus_ros_end_close(&client->end);
 	free(client);

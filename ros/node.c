@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Contexts, their nodes, and the sample that lists them in the graph. */
 #include "ros/node.h"
+#include "base/cancel.h"
 
 #include <ctype.h>
 #include <pthread.h>
@@ -225,6 +226,7 @@ static int enter_graph(struct apus_ros_context *context)
 int apus_ros_context_create(const struct apus_ros_context_options *options,
 			    struct apus_ros_context **context_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ros_context *context;
 	int rc;
 
@@ -260,6 +262,8 @@ static void remove_node(struct apus_ros_context *context, struct apus_ros_node *
 
 void apus_ros_context_destroy(struct apus_ros_context *context)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!context)
 		return;
 	apus_ros_vendors_destroy(context->vendors);
@@ -299,6 +303,7 @@ static struct apus_ros_node **link_to(struct apus_ros_context *context,
 int apus_ros_context_add_node(struct apus_ros_context *context, const char *name,
 			      const char *name_space, struct apus_ros_node **node_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ros_node *node, **link;
 	int rc;
 
@@ -326,6 +331,7 @@ int apus_ros_context_add_node(struct apus_ros_context *context, const char *name
 int apus_ros_node_create(const struct apus_ros_node_options *options,
 			 struct apus_ros_node **node_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ros_context *context = NULL;
 	struct apus_ros_node_info names;
 	int rc;
@@ -352,6 +358,7 @@ int apus_ros_node_create(const struct apus_ros_node_options *options,
 
 void apus_ros_node_destroy(struct apus_ros_node *node)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ros_context *context = node ? node->context : NULL;
 
 	if (!node || node->owns_context) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Servers of ROS services; see service.h. */
 #include <stdlib.h>
+#include "base/cancel.h"
 #include <string.h>
 
 #include "ros/error.h"
@@ -14,6 +15,7 @@ int apus_ros_service_create_with(struct apus_ros_node *node,
 				 const struct apus_service_options *options, unsigned flags,
 				 struct apus_ros_service **service_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ros_service *service;
 	int rc;
 
@@ -42,6 +44,8 @@ int apus_ros_service_create(struct apus_ros_node *node,
 
 void apus_ros_service_destroy(struct apus_ros_service *service)
 {
+	APUS_DEFER_CANCEL;
+
 	if (service)
 		apus_ros_end_close(&service->end);
 	free(service);

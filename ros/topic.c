@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The publishers and subscriptions of a node. */
 #include "ros/node.h"
+#include "base/cancel.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -72,6 +73,7 @@ static int translate(struct apus_ros_node *node, const void *options, size_t byt
 int apus_ros_publisher_new(struct apus_ros_node *node, const struct apus_writer_options *options,
 			   unsigned flags, struct apus_writer **writer_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_writer *writer = NULL;
 	struct endpoint e = {.options.bytes = {0}};
 	int rc;
@@ -94,6 +96,7 @@ int apus_ros_publisher_new(struct apus_ros_node *node, const struct apus_writer_
 int apus_ros_subscription_new(struct apus_ros_node *node, const struct apus_reader_options *options,
 			      unsigned flags, struct apus_reader **reader_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_reader *reader = NULL;
 	struct endpoint e = {.options.bytes = {0}};
 	int rc;
@@ -117,6 +120,8 @@ int apus_ros_subscription_new(struct apus_ros_node *node, const struct apus_read
 
 void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *writer)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!node || !writer)
 		return;
 	apus_ros_delist(node, writer, NULL);
@@ -125,6 +130,8 @@ void apus_ros_publisher_destroy(struct apus_ros_node *node, struct apus_writer *
 
 void apus_ros_subscription_destroy(struct apus_ros_node *node, struct apus_reader *reader)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!node || !reader)
 		return;
 	apus_ros_delist(node, NULL, reader);

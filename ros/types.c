@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A set of ROS types: finds their files, and owns their memory. */
 #include <errno.h>
+#include "base/cancel.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -238,6 +239,7 @@ static int load(struct apus_ros_types *types, struct apus_ros_name *name,
 int apus_ros_types_load(struct apus_ros_types *types, const char *name,
 			const struct apus_type **type_out)
 {
+	APUS_DEFER_CANCEL;
 	const struct apus_type *loaded;
 	struct apus_ros_name parsed;
 
@@ -276,12 +278,16 @@ static int add(struct apus_ros_types *types, const char *name, const char *text,
 int apus_ros_types_add(struct apus_ros_types *types, const char *name, const char *text,
 		       const struct apus_type **type_out)
 {
+	APUS_DEFER_CANCEL;
+
 	return add(types, name, text, false, type_out);
 }
 
 int apus_ros_types_add_schema(struct apus_ros_types *types, const char *name, const char *schema,
 			      const struct apus_type **type_out)
 {
+	APUS_DEFER_CANCEL;
+
 	return add(types, name, schema, true, type_out);
 }
 

@@ -2,6 +2,7 @@
 /* Shared memory that grows; see area.h. */
 #include "shm/area.h"
 
+#include "base/cancel.h"
 #include "base/page.h"
 #include "base/process_lock.h"
 #include "shm/atomic.h"
@@ -38,6 +39,8 @@ static struct apus_shm_file *files;
 
 static void free_file(struct apus_shm_file *f)
 {
+	APUS_DEFER_CANCEL;
+
 	for (uint32_t i = f->given_count; i < f->window_count; i++)
 		munmap(f->first_pages[i], apus_page_bytes());
 	if (f->fd >= 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The descriptors behind bells: see bell.h. */
 #include "shm/bell.h"
+#include "base/cancel.h"
 
 #include <apus/core.h>
 
@@ -37,6 +38,7 @@ int apus_shm_bells_add(int bells_fd)
 
 void apus_shm_bells_silence(int bells_fd)
 {
+	APUS_DEFER_CANCEL;
 	struct epoll_event rung[SILENCED_MAX];
 
 	(void)epoll_wait(bells_fd, rung, SILENCED_MAX, 0);
@@ -44,6 +46,7 @@ void apus_shm_bells_silence(int bells_fd)
 
 bool apus_shm_bell_ring(int fd)
 {
+	APUS_DEFER_CANCEL;
 	uint64_t one;
 	struct iovec into = {&one, sizeof(one)};
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Connections between processes of one host; see link.h. */
 #include "shm/link.h"
+#include "base/cancel.h"
 #include "base/process_lock.h"
 #include "base/page.h"
 #include "shm/atomic.h"
@@ -321,6 +322,7 @@ union control {
 
 int apus_shm_send(int fd, const void *bytes, uint32_t length, const int *fds, uint32_t fd_count)
 {
+	APUS_DEFER_CANCEL;
 	struct iovec iov = {.iov_base = (void *)(uintptr_t)bytes, .iov_len = length};
 	union control c;
 	struct msghdr m = {.msg_iov = &iov, .msg_iovlen = 1};
@@ -368,6 +370,7 @@ static void take_descriptors(struct msghdr *m, struct apus_shm_message *out)
 
 int apus_shm_receive(int fd, struct apus_shm_message *message_out)
 {
+	APUS_DEFER_CANCEL;
 	struct iovec iov = {.iov_base = message_out->bytes, .iov_len = sizeof(message_out->bytes)};
 	union control c;
 	struct msghdr m = {

@@ -2,6 +2,7 @@
 /* Memory for slots; see segment.h. */
 #include "shm/segment.h"
 
+#include "base/cancel.h"
 #include "base/page.h"
 #include "shm/reserve.h"
 
@@ -39,6 +40,7 @@ static size_t round_up(size_t bytes, size_t unit)
  * can never be made to fault by a truncation. */
 static int map_region(size_t bytes, bool huge, struct apus_shm_segment *out)
 {
+	APUS_DEFER_CANCEL;
 	int fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING | (huge ? HUGE_FLAGS : 0));
 	void *base;
 
@@ -142,6 +144,8 @@ void apus_shm_segment_close_fd(struct apus_shm_segment *segment)
 
 void apus_shm_segment_destroy(struct apus_shm_segment *segment)
 {
+	APUS_DEFER_CANCEL;
+
 	if (segment->shelf) {
 		apus_shm_unreserve(
 			&(struct apus_shm_reserve){.base = segment->base, .shelf = segment->shelf});

@@ -6,6 +6,7 @@
  */
 #include "control/config/config.h"
 
+#include "base/cancel.h"
 #include "base/atomics.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -635,6 +636,8 @@ struct apus_config *apus_config_create(void)
 
 void apus_config_destroy(struct apus_config *config)
 {
+	APUS_DEFER_CANCEL;
+
 	while (config && config->names) {
 		struct apus_ctl_source_name *name = config->names;
 

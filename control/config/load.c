@@ -6,6 +6,7 @@
  * accepted. The origin of each value is kept for apus_config_origin().
  */
 #include "control/config/profiles.h"
+#include "base/cancel.h"
 #include "base/error.h"
 
 #include "base/log.h"
@@ -361,6 +362,7 @@ static int apply_file(struct draft *d, enum apus_config_section section, const c
 int apus_config_load_section(struct apus_config *config, enum apus_config_section section,
 			     const char *path, char *error, size_t error_bytes)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ctl_complaint to = {error, error_bytes};
 	struct draft *d;
 
@@ -373,6 +375,8 @@ int apus_config_load_section(struct apus_config *config, enum apus_config_sectio
 
 int apus_config_load(struct apus_config *config, const char *path, char *error, size_t error_bytes)
 {
+	APUS_DEFER_CANCEL;
+
 	return apus_config_load_section(config, APUS_CONFIG_APPLICATION, path, error, error_bytes);
 }
 
@@ -457,11 +461,15 @@ static int load_environment(struct apus_config *config, bool reads_file,
 
 int apus_config_load_environment(struct apus_config *config, char *error, size_t error_bytes)
 {
+	APUS_DEFER_CANCEL;
+
 	return load_environment(config, true, (struct apus_ctl_complaint){error, error_bytes});
 }
 
 int apus_config_load_variables(struct apus_config *config, char *error, size_t error_bytes)
 {
+	APUS_DEFER_CANCEL;
+
 	return load_environment(config, false, (struct apus_ctl_complaint){error, error_bytes});
 }
 

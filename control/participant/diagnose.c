@@ -2,6 +2,7 @@
 /* Explains a participant's interfaces, sockets, multicast, peers and shared memory. */
 #include <apus/diagnose.h>
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "base/message.h"
 #include "control/participant/builtin/builtin.h"
@@ -533,6 +534,7 @@ static void check_shm(struct diagnosis *d)
 int apus_participant_diagnose(struct apus_participant *participant, int64_t listen_ns,
 			      void (*visit)(const struct apus_finding *, void *), void *user)
 {
+	APUS_DEFER_CANCEL;
 	struct diagnosis d = {.p = participant, .visit = visit, .user = user};
 
 	if (!participant || !visit || listen_ns < 0 || listen_ns == APUS_INFINITE_NS)

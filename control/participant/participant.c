@@ -13,6 +13,7 @@
 #include "control/participant/status/stats_socket.h"
 #include "control/participant/status/status.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"
@@ -888,6 +889,7 @@ static int create_from_environment(struct apus_participant **participant_out, ch
 int apus_participant_create(const struct apus_config *config,
 			    struct apus_participant **participant_out, char *why, size_t why_bytes)
 {
+	APUS_DEFER_CANCEL;
 	char reason[640] = "";
 	int rc;
 
@@ -902,6 +904,8 @@ int apus_participant_create(const struct apus_config *config,
 
 int apus_participant_destroy(struct apus_participant *participant)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!participant)
 		return 0;
 	if (!apus_dp_alive(participant->fork_count))

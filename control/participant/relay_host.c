@@ -3,6 +3,7 @@
  * The worker process made of a configuration; see <apus/relay.h> and dataplane/io/relay/relay.h. Its queues are sockets, or of a
  * port that it drives without the kernel: then applications share that port's address.
  */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/net/net.h"
 #include "control/participant/status/status.h"
@@ -239,6 +240,7 @@ static int create(const struct apus_config *config, struct apus_relay *r, char *
 int apus_relay_create(const struct apus_config *config, struct apus_relay **relay_out, char *why,
 		      size_t why_bytes)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_relay *r = config && relay_out ? calloc(1, sizeof(*r)) : NULL;
 	char unread[1];
 	int rc;
@@ -314,6 +316,7 @@ static bool follow_port(struct apus_relay *r)
 int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 		    void (*event)(const struct apus_relay_event *event, void *user), void *user)
 {
+	APUS_DEFER_CANCEL;
 	static const enum apus_relay_event_kind kinds[] = {
 		[APUS_DP_RELAY_THREAD] = APUS_RELAY_THREAD,
 		[APUS_DP_RELAY_ATTACHED] = APUS_RELAY_ATTACHED,
@@ -363,6 +366,8 @@ int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 void apus_relay_visit(struct apus_relay *relay,
 		      void (*visit)(const struct apus_stat *stat, void *user), void *user)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!relay)
 		return;
 	apus_ctl_visit_relay(relay->relay, visit, user);
@@ -371,6 +376,8 @@ void apus_relay_visit(struct apus_relay *relay,
 
 void apus_relay_destroy(struct apus_relay *relay)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!relay)
 		return;
 	apus_ctl_stats_drop(relay->stats, relay->stats_keeper);

@@ -2,6 +2,7 @@
 /* A notifier (include/apus/progress.h) is a sleeper without a thread. The worker lock guards its state. */
 #include <apus/progress.h>
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "dataplane/api/write.h"
 
@@ -56,6 +57,8 @@ int apus_reader_notifier_create(struct apus_reader *reader, struct apus_notifier
 
 void apus_notifier_destroy(struct apus_notifier *notifier)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!notifier)
 		return;
 	if (notifier->wait.has_seen && apus_dp_alive(notifier->fork_count)) {

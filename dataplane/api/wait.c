@@ -30,8 +30,8 @@ static void end_taking(struct apus_dp_reader *reader)
 			apus_dp_worker_wake(reader->worker);
 }
 
-static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
-			  struct apus_mono until)
+static APUS_NOINLINE int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
+					struct apus_mono until)
 {
 	int fd = apus_dp_reader_watch_fd(reader, now);
 
@@ -48,6 +48,23 @@ static int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
 	return 0;
 }
 
+static void on_cancel(void *reader)
+{
+	struct apus_dp_worker *worker = ((struct apus_dp_reader *)reader)->worker;
+
+	apus_dp_worker_take_turn(worker);
+	on_awake(reader);
+	apus_dp_worker_end_turn(worker);
+}
+
+static void sleep_cancellably(struct apus_dp_reader *reader, struct apus_mono now,
+			      struct apus_mono until, int *rc_out)
+{
+	pthread_cleanup_push(on_cancel, reader);
+	*rc_out = sleep_for_data(reader, now, until);
+	pthread_cleanup_pop(false);
+}
+
 int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 {
 	struct apus_mono now = apus_mono_now(), deadline = apus_mono_add(now, timeout_ns);
@@ -59,6 +76,8 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 	worker = reader->worker;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
+	if (timeout_ns > 0)
+		pthread_testcancel(); /* a busy reader never sleeps */
 	apus_dp_reader_turn(reader);
 	while (rc == 0 && !has_data(reader->dp, now)) {
 		if (!apus_mono_before(now, deadline)) {
@@ -66,7 +85,7 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 		} else if (apus_dp_worker_thread) {
 			rc = APUS_EDEADLK;
 		} else if (!apus_dp_worker_spin(worker)) {
-			rc = sleep_for_data(reader->dp, now, deadline);
+			sleep_cancellably(reader->dp, now, deadline, &rc);
 		} else {
 			apus_dp_worker_end_turn(worker);
 			apus_dp_worker_take_turn(worker);

@@ -2,6 +2,7 @@
 /* What endpoints ask of their worker; see context.h. */
 #include "dataplane/core/context.h"
 
+#include "base/cancel.h"
 #include "base/fresh.h"
 
 #include <apus/core.h>
@@ -28,6 +29,7 @@ int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes)
 
 void apus_dp_worker_wake(struct apus_dp_worker *worker)
 {
+	APUS_DEFER_CANCEL;
 	uint64_t one = 1;
 
 	(void)!write(worker->wake_fd, &one, sizeof(one));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Watches and targets; see watch.h for who may call what, and for the order that loses no wake-up. */
 #include "dataplane/core/watch.h"
+#include "base/cancel.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -107,11 +108,12 @@ void apus_dp_target_raise(struct apus_dp_target *target)
 
 	/* F3: seq_cst, pairs with L2. */
 	if (!atomic_exchange(&target->raised, true))
-		(void)!write(target->fd, &one, sizeof(one));
+		(void)!APUS_UNCANCELLED(write(target->fd, &one, sizeof(one)));
 }
 
 void apus_dp_target_lower(struct apus_dp_target *target)
 {
+	APUS_DEFER_CANCEL;
 	uint64_t count;
 
 	/* L1; the descriptor never blocks. */

@@ -3,6 +3,7 @@
  * What a reader tells others: watchers, its eventfd and the log. Timed statuses are derived when
  * the application asks, and by an alarm for an application that waits.
  */
+#include "base/cancel.h"
 #include "base/log.h"
 #include "wire/cdr/transcode.h"
 #include "dataplane/reader/internal.h"
@@ -26,7 +27,7 @@ void apus_dp_reader_raise_event(struct apus_dp_reader *r)
 	if (!r->event_interest || r->event_raised || r->inbox.history.first == APUS_DP_NONE)
 		return;
 	r->event_raised = true;
-	(void)eventfd_write(r->event_fd, 1);
+	(void)APUS_UNCANCELLED(eventfd_write(r->event_fd, 1));
 }
 
 void apus_dp_reader_raise(struct apus_dp_reader *reader)
@@ -41,7 +42,7 @@ void apus_dp_reader_lower_event(struct apus_dp_reader *r)
 	eventfd_t count;
 
 	if (r->event_raised)
-		(void)eventfd_read(r->event_fd, &count);
+		(void)APUS_UNCANCELLED(eventfd_read(r->event_fd, &count));
 	r->event_raised = false;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Sends what workers still hold when the process calls exit() without destroying them. */
 #include "dataplane/worker/sleeper.h"
+#include "base/cancel.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/log.h"
@@ -48,6 +49,8 @@ static bool has_blocked_ring(const struct apus_dp_worker *w)
 /* The exiting thread keeps the lock, so that no endpoint is deleted, and runs the worker itself. */
 static void flush_worker(struct apus_dp_worker *w, struct apus_mono deadline)
 {
+	APUS_DEFER_CANCEL;
+
 	apus_dp_bells_set_away(&w->bells, true);
 	apus_dp_write_rings_flush(w);
 	while (has_blocked_ring(w) && apus_mono_before(apus_mono_now(), deadline)) {

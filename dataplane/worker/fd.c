@@ -9,6 +9,7 @@
  * one that is too late.
  */
 #include "dataplane/core/shm_match.h"
+#include "base/cancel.h"
 #include "dataplane/worker/worker.h"
 
 #include <sys/epoll.h>
@@ -24,6 +25,7 @@ static int join(int set, int fd)
 
 int apus_dp_worker_fd(struct apus_dp_worker *worker)
 {
+	APUS_DEFER_CANCEL;
 	int set, timer;
 
 	if (worker->event_fd >= 0)
@@ -77,6 +79,6 @@ void apus_dp_worker_fd_lower(struct apus_dp_worker *worker, struct apus_mono now
 		apus_shm_bells_silence(worker->bells_fd);
 	if (now.ns < worker->timer_due_ns)
 		return;
-	(void)!read(worker->timer_fd, &count, sizeof(count));
+	(void)!APUS_UNCANCELLED(read(worker->timer_fd, &count, sizeof(count)));
 	worker->timer_due_ns = INT64_MAX; /* armed anew when the turn ends */
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Application threads that sleep until a worker's state changes; see sleeper.h. */
 #include "dataplane/worker/sleeper.h"
+#include "base/cancel.h"
 
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/worker.h"
@@ -39,14 +40,10 @@ static bool has_reason(const struct apus_dp_sleeper *s)
 void apus_dp_worker_wake_sleepers(struct apus_dp_worker *worker)
 {
 	for (struct apus_dp_sleeper *s = worker->sleepers; s; s = s->next) {
-		int state;
-
 		if (s->is_woken || !has_reason(s))
 			continue;
 		s->is_woken = true;
-		pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &state);
-		eventfd_write(s->fd, 1);
-		pthread_setcancelstate(state, NULL);
+		APUS_UNCANCELLED(eventfd_write(s->fd, 1));
 	}
 }
 

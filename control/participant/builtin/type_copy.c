@@ -169,6 +169,14 @@ static int try_mapping(struct apus_participant *p, const struct apus_guid *guid,
 	return m->bytes <= MAPPING_BYTES_MAX ? 0 : APUS_ELIMIT;
 }
 
+/* Frees `buffer` only if the thread is cancelled. */
+static void wait_or_free(struct apus_dp_wait *wait, struct apus_mono end, void *buffer)
+{
+	pthread_cleanup_push(free, buffer);
+	apus_dp_wait(wait, end);
+	pthread_cleanup_pop(false);
+}
+
 int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint,
 		    int64_t timeout_ns, const struct apus_type **type_out)
 {
@@ -192,7 +200,7 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 		pthread_mutex_unlock(&p->lock);
 		if (rc != APUS_EAGAIN || !apus_mono_before(apus_mono_now(), end))
 			break;
-		apus_dp_wait(&wait, end);
+		wait_or_free(&wait, end, m.data);
 	}
 	if (rc == 0)
 		rc = apus_type_build(

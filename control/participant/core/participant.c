@@ -2,6 +2,7 @@
 /* What several parts of a participant need; see participant.h. */
 #include "control/participant/core/participant.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/filter/filter.h"
 
@@ -80,6 +81,7 @@ static void show(struct apus_dp_worker *worker)
 
 bool apus_ctl_domain_settle(struct apus_participant *p)
 {
+	APUS_DEFER_CANCEL;
 	bool deferred;
 	uint64_t epoch;
 

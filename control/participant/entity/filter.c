@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/filter/filter.h"
 #include "dataplane/filter/predicate_program.h"
@@ -42,6 +43,7 @@ struct compiled {
 
 static enum apus_dp_verdict evaluate(void *context, const uint8_t *payload, size_t payload_bytes)
 {
+	APUS_DEFER_CANCEL;
 	struct compiled *k = context;
 	int result = k->class->c.evaluate(k->instance, k->form, k->type, payload, payload_bytes);
 
@@ -253,6 +255,7 @@ static int try_unregister(struct apus_participant *p, const char *name,
 
 int apus_filter_class_unregister(struct apus_participant *participant, const char *name)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ctl_filter_class *class = NULL;
 	int result = APUS_EAGAIN;
 

@@ -2,6 +2,7 @@
 /* Publishers and subscribers: their life, and how endpoints join them (include/apus/group.h). */
 #include "control/participant/entity/entities.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 
 #include <stdlib.h>
@@ -59,6 +60,7 @@ int apus_publisher_create(struct apus_participant *participant,
 
 int apus_publisher_destroy(struct apus_publisher *publisher)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p;
 	int rc = APUS_EINVAL;
 
@@ -119,6 +121,7 @@ int apus_subscriber_create(struct apus_participant *participant,
 
 int apus_subscriber_destroy(struct apus_subscriber *subscriber)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p;
 	int rc = APUS_EINVAL;
 

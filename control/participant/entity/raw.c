@@ -6,6 +6,7 @@
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"
@@ -177,7 +178,7 @@ static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus
 		r->received_wall_ns = received.ns + (apus_wall_now().ns - apus_mono_now().ns);
 	}
 	shown.sample.reception_time_ns = r->received_wall_ns;
-	r->handler.on_sample(r->handler.user, &shown.sample);
+	APUS_UNCANCELLED(r->handler.on_sample(r->handler.user, &shown.sample));
 }
 
 unsigned apus_raw_sample_origin(const struct apus_raw_sample *sample,
@@ -205,7 +206,8 @@ static bool accept_change(void *user, uint32_t payload_bytes)
 {
 	struct apus_raw_reader *r = user;
 
-	return !r->handler.has_room || r->handler.has_room(r->handler.user, payload_bytes);
+	return !r->handler.has_room ||
+	       APUS_UNCANCELLED(r->handler.has_room(r->handler.user, payload_bytes));
 }
 
 int apus_ctl_raw_reader_create(struct apus_participant *participant,
@@ -214,6 +216,7 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 			       const struct apus_raw_handler *handler,
 			       struct apus_raw_reader **reader_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_filter_error unreported,
 		*error = o && o->filter_error ? o->filter_error : &unreported;
 	struct apus_raw_reader *r;
@@ -250,6 +253,8 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 
 void apus_raw_reader_destroy(struct apus_raw_reader *reader)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!reader)
 		return;
 	apus_reader_destroy(reader->reader);

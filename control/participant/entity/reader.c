@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and deletes readers: in the graph, in discovery and in the data plane. */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/filter/filter.h"
 #include "control/participant/builtin/builtin.h"
@@ -323,6 +324,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 
 void apus_reader_destroy(struct apus_reader *reader)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p;
 
 	if (!reader || !apus_dp_alive(reader->fork_count))

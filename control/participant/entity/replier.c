@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Repliers (include/apus/request.h). dataplane/writer/replies.h does the addressing. */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/entity/service.h"
 #include "dataplane/writer/replies.h"
@@ -16,6 +17,7 @@ int apus_ctl_replier_create(struct apus_participant *participant,
 			    const struct apus_service_options *options,
 			    struct apus_ctl_reader_kind kind, struct apus_replier **replier_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_replier *replier;
 	int rc;
 
@@ -32,6 +34,8 @@ int apus_ctl_replier_create(struct apus_participant *participant,
 
 void apus_replier_destroy(struct apus_replier *replier)
 {
+	APUS_DEFER_CANCEL;
+
 	if (replier)
 		apus_ctl_service_fini(&replier->service);
 	free(replier);

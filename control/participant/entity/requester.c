@@ -10,6 +10,7 @@
  * Interop: a request names the reply reader in its related identity, with an unknown sequence
  * number, as ROS 2 does on Fast DDS. A reply may name that reader or the request's writer.
  */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/entity/service.h"
 
@@ -52,6 +53,7 @@ int apus_ctl_requester_create(struct apus_participant *participant,
 			      struct apus_ctl_reader_kind kind,
 			      struct apus_requester **requester_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_requester *rq;
 	uint32_t capacity;
 	int rc;
@@ -80,6 +82,8 @@ int apus_ctl_requester_create(struct apus_participant *participant,
 
 void apus_requester_destroy(struct apus_requester *requester)
 {
+	APUS_DEFER_CANCEL;
+
 	if (requester)
 		apus_ctl_service_fini(&requester->service);
 	free(requester);
@@ -376,6 +380,28 @@ int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq, vo
 	return rc < 0 ? rc : seq;
 }
 
+struct call {
+	struct apus_requester *requester;
+	int64_t seq, result;
+};
+
+static void end_call(void *call)
+{
+	const struct call *c = call;
+
+	if (c->result < 0 && find(c->requester, c->seq) != NOT_FOUND)
+		apus_requester_cancel(c->requester, c->seq);
+}
+
+/* The request is closed afterwards, also if the thread is cancelled. */
+static int finish_call(struct call *c, void *reply_out, int64_t timeout_ns)
+{
+	pthread_cleanup_push(end_call, c);
+	c->result = apus_requester_receive(c->requester, c->seq, reply_out, timeout_ns);
+	pthread_cleanup_pop(true);
+	return c->result < 0 ? (int)c->result : 0;
+}
+
 int apus_requester_call(struct apus_requester *requester, const void *request, void *reply_out,
 			int64_t timeout_ns)
 {
@@ -388,8 +414,6 @@ int apus_requester_call(struct apus_requester *requester, const void *request, v
 	seq = rc == 0 ? apus_requester_send(requester, request) : rc;
 	if (seq < 0)
 		return (int)seq;
-	rc = apus_requester_receive(requester, seq, reply_out, apus_ctl_service_left_ns(deadline));
-	if (rc < 0 && find(requester, seq) != NOT_FOUND)
-		apus_requester_cancel(requester, seq);
-	return rc < 0 ? (int)rc : 0;
+	return finish_call(&(struct call){requester, seq, APUS_EAGAIN}, reply_out,
+			   apus_ctl_service_left_ns(deadline));
 }

@@ -8,6 +8,7 @@
  */
 #include "control/participant/entity/watch.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
@@ -445,17 +446,23 @@ static int change(struct apus_reader *r, const char *const *keys, uint32_t count
 
 int apus_reader_watch(struct apus_reader *reader, const char *const *keys, uint32_t key_count)
 {
+	APUS_DEFER_CANCEL;
+
 	return change(reader, keys, key_count, ADD);
 }
 
 int apus_reader_unwatch(struct apus_reader *reader, const char *const *keys, uint32_t key_count)
 {
+	APUS_DEFER_CANCEL;
+
 	return change(reader, keys, key_count, REMOVE);
 }
 
 int apus_reader_set_watch_list(struct apus_reader *reader, const char *const *keys,
 			       uint32_t key_count)
 {
+	APUS_DEFER_CANCEL;
+
 	return change(reader, keys, key_count, REPLACE);
 }
 
@@ -463,6 +470,7 @@ int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expressio
 			       const char *const *parameters, uint32_t parameter_count,
 			       struct apus_filter_error *error_out)
 {
+	APUS_DEFER_CANCEL;
 	struct condition condition;
 	int64_t result;
 
@@ -570,6 +578,7 @@ int apus_ctl_reader_create_watching(struct apus_participant *participant,
 				    struct apus_ctl_reader_kind kind,
 				    struct apus_reader **reader_out)
 {
+	APUS_DEFER_CANCEL;
 	const struct apus_watch_list *watch = kind.watch;
 	struct apus_ctl_watch_list *list;
 	int rc;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and deletes writers: in the graph, in discovery and in the data plane. */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "base/stream_guid.h"
 #include "base/log.h"
@@ -210,6 +211,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 			   const struct apus_endpoint_data *data,
 			   struct apus_ctl_writer_purpose purpose, struct apus_writer **writer_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_writer *w;
 	struct apus_qos qos;
 	int rc;
@@ -347,6 +349,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 
 void apus_writer_destroy(struct apus_writer *writer)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_mono linger_until;
 
 	if (!writer || !apus_dp_alive(writer->fork_count))

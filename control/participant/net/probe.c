@@ -7,6 +7,7 @@
  * a writer that has nothing to say to that reader, and counts only if it has sent no other since.
  */
 #include "control/participant/builtin/builtin.h"
+#include "base/cancel.h"
 #include "control/participant/net/net.h"
 
 #include "dataplane/writer/internal.h"
@@ -28,6 +29,7 @@ struct padder {
 
 uint64_t apus_ctl_token_of(const struct apus_participant *p, const struct apus_dp_addr *host)
 {
+	APUS_DEFER_CANCEL;
 	uint64_t *secret = &p->net->token_secret;
 
 	if (!*secret)

@@ -2,6 +2,7 @@
 /* See times.h. */
 #include "control/participant/net/times.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/core/participant.h"
 #include "wire/rtps/batch.h"
@@ -41,7 +42,7 @@ static void announce(const struct times *t, const struct apus_wire_message *m,
 	const struct apus_transmission sent = {apus_guid_make(&m->receiver.source, writer), seq,
 					       time.ns};
 
-	t->on_transmit(&sent, t->user);
+	APUS_UNCANCELLED(t->on_transmit(&sent, t->user));
 }
 
 static bool ends_sample(const struct apus_wire_data_frag *f)

@@ -2,6 +2,7 @@
 /* apus_nic_test(): the order of the checks; see nictest.h. */
 #include "control/participant/nictest/nictest.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 
 #include <arpa/inet.h>
@@ -143,6 +144,7 @@ static int run(struct apus_nt *t)
 
 int apus_nic_test(const struct apus_config *config, const struct apus_nic_test_options *options)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_nt *t;
 	int rc;
 

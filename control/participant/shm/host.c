@@ -4,6 +4,7 @@
  * a group at the same time, so that a hundred stopped processes take no longer than a few.
  */
 #include "control/participant/shm/internal.h"
+#include "base/cancel.h"
 #include "control/participant/shm/report.h"
 
 #include <apus/host.h>
@@ -43,6 +44,8 @@ struct visit {
 
 int apus_host_directory(const char *directory, char *path_out, size_t path_bytes)
 {
+	APUS_DEFER_CANCEL;
+
 	return apus_shm_group_directory(directory, APUS_SHM_ANY_GROUP, path_out, path_bytes);
 }
 
@@ -274,6 +277,7 @@ static void visit_group(const char *path, const struct names *n, uint32_t first,
 int apus_host_visit(const char *directory, int64_t timeout_ns,
 		    bool (*visit)(const struct apus_host_row *row, void *user), void *user)
 {
+	APUS_DEFER_CANCEL;
 	struct visit v = {visit, user, false};
 	struct names n = {0};
 	char path[108];
@@ -313,6 +317,7 @@ static void note_dead(void *user, const char *name, bool alive)
 int apus_host_clean(const char *directory, bool dry_run,
 		    void (*removed)(const char *name, void *user), void *user)
 {
+	APUS_DEFER_CANCEL;
 	struct cleaning c = {removed, user, 0};
 	char path[108];
 	int rc = apus_shm_group_directory(directory, APUS_SHM_ANY_GROUP, path, sizeof(path));

@@ -18,6 +18,7 @@
  * trouble with the link, no reader stays idle for that peer.
  */
 #include "control/participant/shm/internal.h"
+#include "base/cancel.h"
 
 /* The longest wait for a publication that is put off, or for a peer that reads no message. */
 #define PATIENCE_NS (500 * APUS_NS_PER_MS)
@@ -134,6 +135,7 @@ void apus_ctl_shm_start_used_readers(struct apus_participant *p)
 
 static void before_first_write(struct apus_writer *w)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p = w->participant;
 	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), PATIENCE_NS);
 	struct apus_dp_wait wait = {.worker = w->worker};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a participant tells about itself and its domain: reports, visits, counters. */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/net/net.h"
@@ -125,6 +126,7 @@ static void report_shm(struct text *t, const struct apus_participant *p)
 int apus_participant_report(const struct apus_participant *participant, char *text_out,
 			    size_t text_bytes)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p = (struct apus_participant *)participant;
 	struct text t = {text_out, text_bytes, false};
 	char warning[256];
@@ -162,6 +164,7 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 int apus_visit_participants(struct apus_participant *participant,
 			    bool (*visit)(const struct apus_participant_info *, void *), void *user)
 {
+	APUS_DEFER_CANCEL;
 	int n;
 
 	if (!participant || !visit)
@@ -177,6 +180,7 @@ int apus_visit_participants(struct apus_participant *participant,
 int apus_visit_endpoints(struct apus_participant *participant,
 			 bool (*visit)(const struct apus_endpoint_info *, void *), void *user)
 {
+	APUS_DEFER_CANCEL;
 	int n;
 
 	if (!participant || !visit)
@@ -545,6 +549,7 @@ int apus_store_set_counter(struct apus_participant *participant, enum apus_store
 int apus_visit_stats(struct apus_participant *participant,
 		     void (*visit)(const struct apus_stat *, void *), void *user)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p = participant;
 	const void *workers[APUS_CTL_CORES_MAX + 1], *queues[APUS_CTL_CORES_MAX + 1];
 	struct kernel_counters kernel = {0};
@@ -612,6 +617,8 @@ int apus_ctl_domain_visit_reader(struct apus_reader *reader, visit_fn *visit, vo
 int apus_visit_reader_stats(struct apus_reader *reader,
 			    void (*visit)(const struct apus_stat *, void *), void *user)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!reader || !visit)
 		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
@@ -625,6 +632,7 @@ int apus_visit_reader_stats(struct apus_reader *reader,
 int apus_visit_writer_stats(struct apus_writer *writer,
 			    void (*visit)(const struct apus_stat *, void *), void *user)
 {
+	APUS_DEFER_CANCEL;
 	const void *one;
 
 	if (!writer || !visit)

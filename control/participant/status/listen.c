@@ -10,6 +10,7 @@
 #include "control/participant/status/status.h"
 #include "control/participant/shm/shm.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
@@ -470,6 +471,7 @@ static void call_reader(struct apus_participant *p, struct apus_dp_listening *l,
 /* Calls what the ready watches of a target stand for. Under the listeners' lock. */
 static int run(struct apus_participant *p, struct apus_dp_target *target)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_dp_watch *w;
 	int calls = 0;
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Graph watches and wall-clock reception times (<apus/observe.h>). */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/graph/observer.h"
 #include "control/graph/visit.h"
@@ -60,6 +61,7 @@ int apus_graph_watch_create(struct apus_participant *p,
 			    void (*on_change)(const struct apus_graph_event *, void *user),
 			    void *user, struct apus_graph_watch **watch_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ctl_participant *participant = NULL;
 	struct apus_ctl_endpoint *e = NULL;
 	struct apus_graph_watch *w;

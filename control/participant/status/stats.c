@@ -9,6 +9,7 @@
  * Neither side maps the file: others may cut it short and its disk may be full, which a mapping answers with SIGBUS.
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
  */
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/status/status.h"
 #include "control/participant/status/stats_socket.h"
@@ -849,6 +850,7 @@ static bool read_head(int fd, struct apus_ctl_stats_file *head)
 
 int apus_stats_open(const char *path, struct apus_stats **stats_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_ctl_stats_file head;
 	struct apus_stats *s;
 	struct stat st;
@@ -881,6 +883,8 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 
 void apus_stats_close(struct apus_stats *stats)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!stats)
 		return;
 	close(stats->fd);
@@ -905,6 +909,7 @@ uint32_t apus_stats_pid(const struct apus_stats *stats)
 
 int64_t apus_stats_time_ns(const struct apus_stats *stats)
 {
+	APUS_DEFER_CANCEL;
 	int64_t mono_ns = 0;
 
 	if (!stats)
@@ -1003,6 +1008,7 @@ static bool show(const struct row *r, uint32_t rows,
 int apus_stats_visit(struct apus_stats *stats, bool (*visit)(const struct apus_stats_row *, void *),
 		     void *user)
 {
+	APUS_DEFER_CANCEL;
 	uint32_t count;
 	int shown = 0;
 

@@ -3,6 +3,7 @@
 #include "control/participant/status/stats_socket.h"
 #include "control/participant/status/status.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "shm/link.h"
@@ -181,6 +182,7 @@ static int is_participant(const struct dirent *entry)
 int apus_stats_find(const char *directory, bool (*visit)(const char *path, uint32_t pid, void *),
 		    void *user)
 {
+	APUS_DEFER_CANCEL;
 	char found[DIRECTORY_BYTES], path[DIRECTORY_BYTES + NAME_MAX + 2];
 	int count = 0, total, rc = visit ? find_directory(directory, found) : APUS_EINVAL;
 	struct dirent **entries;

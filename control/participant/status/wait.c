@@ -9,6 +9,7 @@
  */
 #include "control/participant/status/status.h"
 
+#include "base/cancel.h"
 #include "base/error.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
@@ -169,6 +170,7 @@ int apus_reader_query_condition(struct apus_reader *reader, const struct apus_se
 				uint32_t parameter_count, struct apus_filter_error *error_out,
 				struct apus_condition **condition_out)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_dp_predicate *query = NULL;
 	struct apus_filter_error unused;
 	struct apus_condition *c;
@@ -482,6 +484,7 @@ static void delist(struct apus_condition *c)
 
 void apus_condition_destroy(struct apus_condition *condition)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_participant *p;
 
 	if (!condition || !apus_dp_alive(condition->fork_count))
@@ -548,6 +551,8 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 
 void apus_waitset_destroy(struct apus_waitset *waitset)
 {
+	APUS_DEFER_CANCEL;
+
 	if (!waitset || !apus_dp_alive(waitset->fork_count))
 		return;
 	pthread_mutex_lock(&life);
@@ -720,7 +725,7 @@ static bool sleep_as_receiver(struct apus_waitset *ws, struct apus_dp_worker *wo
 }
 
 /* Sleeps, or polls driven workers, with the waitset unlocked. */
-static void pass(struct apus_waitset *ws, struct apus_mono deadline)
+static APUS_NOINLINE void pass(struct apus_waitset *ws, struct apus_mono deadline)
 {
 	struct driven d;
 
@@ -742,6 +747,23 @@ static void pass(struct apus_waitset *ws, struct apus_mono deadline)
 	add_interest(ws, -1);
 }
 
+static void on_cancel(void *waitset)
+{
+	struct apus_waitset *ws = waitset;
+
+	pthread_mutex_lock(&ws->lock);
+	add_interest(ws, -1);
+	ws->waiting = false;
+	pthread_mutex_unlock(&ws->lock);
+}
+
+static void pass_cancellably(struct apus_waitset *ws, struct apus_mono deadline)
+{
+	pthread_cleanup_push(on_cancel, ws);
+	pass(ws, deadline);
+	pthread_cleanup_pop(false);
+}
+
 /* Under the waitset's lock. */
 static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out, uint32_t max,
 			    int64_t timeout_ns)
@@ -758,7 +780,7 @@ static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out
 			deadline = apus_mono_add(apus_mono_now(), timeout_ns);
 		else if (!apus_mono_before(apus_mono_now(), deadline))
 			break;
-		pass(ws, deadline);
+		pass_cancellably(ws, deadline);
 	}
 	if (ws->fd_used && count)
 		apus_dp_target_raise(&ws->target); /* a level: true until a wait finds nothing */
@@ -776,6 +798,8 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 		return APUS_ECLOSED;
 	if (timeout_ns && apus_dp_worker_thread)
 		return APUS_EDEADLK;
+	if (timeout_ns)
+		pthread_testcancel();
 	pthread_mutex_lock(&waitset->lock);
 	if (waitset->waiting) {
 		pthread_mutex_unlock(&waitset->lock);

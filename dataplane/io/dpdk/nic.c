@@ -9,6 +9,7 @@
  */
 #include "dataplane/io/dpdk/port.h"
 
+#include "base/cancel.h"
 #include "base/thread.h"
 #include "dataplane/io/dpdk/memif.h"
 
@@ -178,6 +179,7 @@ static bool has_link(const struct apus_dpdk_device *d)
 
 bool apus_dpdk_nic_has_carrier(struct apus_dp_port *port)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_dpdk_nic *nic = &port->nic;
 
 	/* Relaxed, both: the flag publishes nothing. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the holder of a pair's claim does: receives and steers. See port.h for who owns what. */
 #include "dataplane/io/dpdk/port.h"
+#include "base/cancel.h"
 
 #include <apus/core.h>
 
@@ -190,7 +191,7 @@ static void wake(struct apus_dpdk_pair *pair)
 		/* A1: seq_cst, after R1; pairs with the owner's store before it looks at the inbox. */
 		if (atomic_load(&q->armed) == 0 || atomic_exchange(&q->armed, 0) == 0)
 			continue;
-		(void)!write(q->event_fd, &(uint64_t){1}, sizeof(uint64_t));
+		(void)!APUS_UNCANCELLED(write(q->event_fd, &(uint64_t){1}, sizeof(uint64_t)));
 		/* Release: A2, pairs with the acquire of who reads event_fd: there is something to read. */
 		atomic_store_explicit(&q->raised, 1, memory_order_release);
 		apus_counter_add(&pair->counters.wakes, 1);
@@ -476,6 +477,8 @@ static void advance(struct apus_dpdk_pair *pair, struct apus_mono now)
 /* In ascending order, so that two callers cannot wait for each other. */
 void apus_dpdk_port_take(struct apus_dp_port *port)
 {
+	APUS_DEFER_CANCEL;
+
 	for (uint32_t i = 0; i < port->device.queue_count; i++) {
 		/* A real-time thread that only yielded would keep a preempted holder from running. */
 		for (int tries = 0; !try_claim(&port->pair[i]); tries++) {

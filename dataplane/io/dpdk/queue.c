@@ -8,6 +8,7 @@
  * timer slows down while others poll, that of a patient queue further.
  */
 #include "dataplane/io/dpdk/port.h"
+#include "base/cancel.h"
 
 #include <apus/core.h>
 
@@ -112,7 +113,7 @@ static void awake(struct apus_dpdk_queue *q)
 		return;
 	/* Relaxed: written again only after `armed` is set again. */
 	atomic_store_explicit(&q->raised, 0, memory_order_relaxed);
-	(void)!read(q->event_fd, &count, sizeof(count));
+	(void)!APUS_UNCANCELLED(read(q->event_fd, &count, sizeof(count)));
 	apus_counter_add(&q->q.counters.syscalls, 1);
 }
 

@@ -2,6 +2,7 @@
 /* What an application asks a worker process before it has a queue there: where it listens, its interfaces. See relay.h. */
 #include "dataplane/io/relay/client.h"
 
+#include "base/cancel.h"
 #include "base/clock.h"
 
 #include <arpa/inet.h>
@@ -47,6 +48,7 @@ int apus_dp_relay_directory(const char *configured, char *path_out, size_t path_
 
 int apus_dp_relay_await(int fd, struct apus_shm_message *message)
 {
+	APUS_DEFER_CANCEL;
 	int64_t until_ns = apus_mono_now().ns + ANSWER_NS;
 
 	for (;;) {

@@ -14,6 +14,7 @@
  */
 #include "dataplane/io/relay/client.h"
 
+#include "base/cancel.h"
 #include "base/clock.h"
 #include "dataplane/io/members.h"
 #include "dataplane/io/relay/ledger.h"
@@ -117,6 +118,8 @@ static void note_outage(struct relay_queue *r, int outage)
 
 static void lose(struct relay_queue *r)
 {
+	APUS_DEFER_CANCEL;
+
 	if (r->state == OPEN) {
 		apus_counter_add(&r->q.counters.detached, 1);
 		note_outage(r, APUS_ENOENT);
@@ -156,6 +159,7 @@ static void renew_request(struct relay_queue *r)
 /* Connects and asks. 0, or what was refused; nothing is left then. */
 static int ask(struct relay_queue *r)
 {
+	APUS_DEFER_CANCEL;
 	int rc;
 
 	r->fd = apus_shm_connect(r->directory, r->name);
@@ -279,6 +283,7 @@ static bool come_back(struct relay_queue *r, struct apus_shm_message *m, struct 
 /* One step towards being open again. True: it is. */
 static bool recover(struct relay_queue *r)
 {
+	APUS_DEFER_CANCEL;
 	struct apus_mono now = apus_mono_now();
 	struct apus_shm_message m;
 	uint64_t ticks;

@@ -11,6 +11,7 @@
  * discard port only so that the kernel delivers nothing to it.
  */
 #include "dataplane/io/udp/udp.h"
+#include "base/cancel.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
@@ -44,6 +45,7 @@ static bool bind_beside(int fd, int shared_fd)
 
 static int open_lane(const struct apus_dp_udp *u, struct apus_dp_addr host)
 {
+	APUS_DEFER_CANCEL;
 	int fd = apus_dp_udp_socket_open(u->family);
 	union apus_dp_sockaddr to;
 	socklen_t to_bytes;
@@ -66,6 +68,7 @@ static int open_lane(const struct apus_dp_udp *u, struct apus_dp_addr host)
 
 bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane)
 {
+	APUS_DEFER_CANCEL;
 	int queued_bytes;
 
 	if (ioctl(lane->fd, SIOCOUTQ, &queued_bytes) == 0 && queued_bytes > 0)

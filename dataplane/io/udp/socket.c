@@ -13,6 +13,7 @@
  * option when the first run arrives. It keeps the option, or the kernel would not describe queued runs.
  */
 #include "dataplane/io/udp/calls.h"
+#include "base/cancel.h"
 #include "dataplane/io/udp/udp.h"
 
 #include <errno.h>
@@ -263,13 +264,11 @@ int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, str
 static bool find_ready(struct apus_dp_udp *u)
 {
 	struct epoll_event ready[APUS_DP_UDP_SOCKET_MAX];
-	int count, cancel_state;
+	int count;
 
 	if (u->socket_count <= 3 || apus_dp_udp_fd(&u->q) < 0)
 		return false;
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
-	count = epoll_wait(u->epoll_fd, ready, APUS_DP_UDP_SOCKET_MAX, 0);
-	pthread_setcancelstate(cancel_state, NULL);
+	count = APUS_UNCANCELLED(epoll_wait(u->epoll_fd, ready, APUS_DP_UDP_SOCKET_MAX, 0));
 	apus_counter_add(&u->q.counters.syscalls, 1);
 	for (int i = 0; i < count; i++)
 		u->socket[ready[i].data.u32].hot = true;

@@ -11,3 +11,5 @@ test('api-threads-packing', executable('test_packing', 'test_packing.c',
 test('api-threads-wake', executable('test_wake', 'test_wake.c',
   link_args: '-Wl,--wrap=apus_shm_bell_ring,--wrap=apus_thread_is_real_time',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
+test('api-threads-cancel', executable('test_cancel', 'test_cancel.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)

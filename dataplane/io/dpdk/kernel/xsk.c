@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* AF_XDP sockets over an mbuf pool; see xsk.h. */
 #include "dataplane/io/dpdk/kernel/xsk.h"
+#include "base/cancel.h"
 
 #include <errno.h>
 #include <linux/if_xdp.h>
@@ -95,7 +96,9 @@ static void kick(struct apus_dpdk_xsk *set, uint32_t tries)
 	int error = EAGAIN;
 
 	for (; tries > 0 && (error == EAGAIN || error == EBUSY) && needs_wakeup(&set->tx); tries--)
-		error = send(set->sockets[0].fd, NULL, 0, MSG_DONTWAIT) < 0 ? errno : 0;
+		error = APUS_UNCANCELLED(send(set->sockets[0].fd, NULL, 0, MSG_DONTWAIT)) < 0
+				? errno
+				: 0;
 	set->is_down = error == ENETDOWN || error == ENXIO;
 }
 
@@ -173,7 +176,7 @@ static inline void supply(const struct apus_dpdk_xsk *set, struct receiver *s)
 		s->may_wake = true;
 	} else if (s->may_wake) {
 		s->may_wake = false;
-		poll(&(struct pollfd){s->fd, POLLIN}, 1, 0);
+		APUS_UNCANCELLED(poll(&(struct pollfd){s->fd, POLLIN}, 1, 0));
 	}
 }
 
@@ -242,7 +245,7 @@ uint32_t apus_dpdk_xsk_rx(struct apus_dpdk_xsk *set, struct apus_mono now, uint3
 		n += taken;
 	}
 	if (n == 0 && set->config.busy_budget)
-		(void)!recv(set->sockets[set->latest].fd, NULL, 0, MSG_DONTWAIT);
+		(void)!APUS_UNCANCELLED(recv(set->sockets[set->latest].fd, NULL, 0, MSG_DONTWAIT));
 	return n;
 }
 
