@@ -72,7 +72,7 @@ static bool has_unaccepted_log(const struct apus_dp_worker *w)
 
 		for (const struct apus_dp_log *log = writer->logs; log; log = log->next)
 			for (uint64_t rest = log->matched; rest && writer->last; rest &= rest - 1)
-				if (apus_dp_log_end(log, rest)->bell_fd < 0)
+				if (apus_dp_log_end(log, rest)->is_unaccepted)
 					return true;
 	}
 	return false;

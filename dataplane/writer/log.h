@@ -40,7 +40,7 @@ struct apus_dp_shm_out {
 	struct apus_dp_log *log;
 	struct apus_dp_shm_page *page;
 	struct apus_dp_writer_state *state; /* while the log has it as `matched` */
-	/* The control plane sets these three when the reader accepts. Until then bell_fd is -1. */
+	/* The control plane sets these three when the reader accepts. */
 	struct apus_shm_ready *ready;
 	uint32_t ready_bit;
 	int bell_fd;
@@ -49,6 +49,7 @@ struct apus_dp_shm_out {
 	apus_seq owed_to;    /* the last number that `owed` includes */
 	uint64_t refused_at; /* member.taken + 1 when it last had no room */
 	bool has_spill_pages;
+	bool is_unaccepted;  /* the reader has yet to map the log, and may refuse it */
 	bool has_hole;       /* before its next record */
 	_Atomic bool failed; /* its cursor is impossible; for the control plane */
 	/* writer/stall.c */

@@ -248,6 +248,8 @@ static void lose_descriptors(bool of_offer)
 	pair.w->shm->routes->out.failed = true;
 	(void)apus_ctl_domain_shm_turn(pair.w, apus_mono_now());
 	(void)apus_ctl_domain_settle(pair.w);
+	apus_ctl_shm_serve_all(pair.r); /* the probe */
+	apus_ctl_shm_serve_queue(pair.w, pair.w->shm->peers);
 	if (!of_offer) {
 		/* Only the first ACCEPT of a worker brings a descriptor. */
 		pair.r->shm->peers->bells_sent = pair.w->shm->peers->bells_held = 0;

@@ -244,6 +244,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 	if (!make_offer(p, r, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
 	r->out.ready = &p->shm->no_bitmap;
+	r->out.is_unaccepted = true;
 	return apus_ctl_shm_enqueue(p, r, &m);
 }
 
@@ -312,6 +313,7 @@ static bool connect_signals(struct apus_ctl_shm_route *r, const struct apus_ctl_
 	if (r->is_early)
 		apus_dp_worker_take_turn(r->owner->worker);
 	r->out.bell_fd = bell_fd;
+	r->out.is_unaccepted = false;
 	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
 	if (r->is_early) {
 		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */
@@ -335,8 +337,7 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 	}
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_status->counters.matches, 1);
-	if (!r->is_early)
-		mark_dirty(p, &r->writer);
+	mark_dirty(p, &r->writer);
 }
 
 void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
