@@ -96,6 +96,15 @@ void apus_dp_writer_flush_logs(struct apus_dp_writer *w);
 void apus_dp_writer_offer_log(struct apus_dp_writer *w, struct apus_dp_log *log, uint32_t slot,
 			      apus_seq seq, uint64_t mask);
 
+/** True if a reliable reader may yet refuse its log. The network then repairs it from the history. */
+static inline bool apus_dp_writer_may_be_refused(const struct apus_dp_writer *w)
+{
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->shm && s->shm->is_unaccepted && apus_dp_is_reliable(s))
+			return true;
+	return false;
+}
+
 /** The end of the lowest bit of a mask. */
 static inline struct apus_dp_shm_out *apus_dp_log_end(const struct apus_dp_log *log, uint64_t mask)
 {

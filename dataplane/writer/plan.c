@@ -285,11 +285,8 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache_limits *l = &w->cache.limits;
 
-	/* The network repairs a reader that refuses its log. */
-	APUS_DP_EACH_MATCH (s, w)
-		if (s->shm && s->shm->is_unaccepted && apus_dp_is_reliable(s))
-			return true;
-	return w->config.transient_local || w->config.publisher || w->config.role ||
+	return apus_dp_writer_may_be_refused(w) || w->config.transient_local ||
+	       w->config.publisher || w->config.role ||
 	       w->match_count > w->local_count + w->shm_count ||
 	       (l->depth == 0 && l->key_bytes_max && l->max_samples_per_instance < l->max_samples);
 }

@@ -128,6 +128,7 @@ struct apus_ctl_shm_route {
 	struct apus_guid writer, reader;
 	uint64_t match_id; /* 0: not known yet */
 	uint64_t offer;
+	uint32_t match_idx; /* of the slot that may point to it */
 	enum apus_ctl_shm_state state;
 	bool is_writer;
 	bool ended;     /* the match is not in the graph any more */
@@ -152,6 +153,8 @@ struct apus_ctl_shm_route {
 
 /* What is known of the match in one slot of the graph. */
 struct apus_ctl_shm_match {
+	struct apus_ctl_shm_route
+		*route;      /* the last one that was looked up for this slot, or NULL */
 	uint64_t network_id; /* the id of the match that has been given to the network */
 	/* Each of these is the id of the match for which it holds. */
 	uint64_t pending_id;  /* it had no route when it was last published */
@@ -182,7 +185,8 @@ struct apus_ctl_shm {
 	bool fell_back;             /* a match went to the network, and no NONE could be sent */
 	bool has_ended_routes;
 	_Atomic bool has_used_readers;
-	struct apus_mono scan_due; /* the routes are not all visited again before this */
+	struct apus_mono scan_due;  /* the routes are not all visited again before this */
+	struct apus_mono peers_due; /* no peer needs serving before this; 0 after a change */
 	uint64_t offers;
 	struct apus_mono throttled; /* since when Linux refuses our descriptors; 0: it does not */
 	struct apus_shm_ready no_bitmap;    /* of early routes; no worker reads it */

@@ -201,7 +201,10 @@ int apus_ctl_shm_say(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 	if (!peer->letters && (rc = transmit(p->shm, peer, m, fds, fd_count)) == APUS_EAGAIN &&
 	    m->kind != APUS_CTL_SHM_BYE)
 		apus_dp_worker_wake(p->control);
-	return rc == APUS_EAGAIN ? keep(peer, m, fds, fd_count) : rc;
+	if (rc != APUS_EAGAIN)
+		return rc;
+	p->shm->peers_due.ns = 0;
+	return keep(peer, m, fds, fd_count);
 }
 
 void apus_ctl_shm_say_of(struct apus_participant *p, const struct apus_ctl_shm_route *r,
@@ -363,12 +366,14 @@ static struct apus_ctl_shm_peer *add_peer(struct apus_participant *p,
 	peer->is_same_sandbox = apus_shm_is_same_sandbox(fd);
 	s->peers = peer;
 	s->peer_count++;
+	s->peers_due.ns = 0;
 	peer->greet_due = apus_mono_add(apus_mono_now(), GREET_NS);
 	/* A kernel that gives us the peer's pidfd also gives the peer ours. */
 	watch_listener(s, peer);
 	if (apus_ctl_shm_say(p, peer, &hello, &s->self, s->self >= 0 && peer->pidfd < 0) != 0) {
 		close(fd);
-		peer->out = -1;
+		drop_fd(s, peer->pidfd);
+		peer->out = peer->pidfd = -1;
 		*why_out = APUS_SHM_GONE;
 		return NULL;
 	}
@@ -404,6 +409,9 @@ struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 	struct apus_ctl_shm_peer *peer = apus_ctl_shm_find_peer(s, prefix);
 	char name[sizeof(s->name)];
 
+	*why_out = APUS_SHM_POSSIBLE;
+	if (peer && peer->greeted && peer->out >= 0 && peer->pidfd >= 0)
+		return peer;
 	name_of(prefix, name);
 	if (!peer) {
 		int fd = meet(p, prefix, name, why_out);
@@ -665,6 +673,7 @@ void apus_ctl_shm_serve_all(struct apus_participant *p)
 	count = epoll_wait(s->epoll, events, EVENTS, 0);
 	if (!s->is_deaf && count <= 0)
 		return;
+	s->peers_due.ns = 0;
 	for (struct apus_ctl_shm_connection *c = s->connections; c; c = c->next)
 		c->is_ready = is_among(events, count, c->fd);
 	if (s->is_deaf || is_among(events, count, s->listener))

@@ -109,6 +109,8 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 	struct apus_ctl_shm_route **link = bucket_of(s, &r->writer);
 
 	apus_ctl_shm_dequeue(s, r);
+	if (r->match_id && s->matches[r->match_idx].route == r)
+		s->matches[r->match_idx].route = NULL;
 	while (*link != r)
 		link = &(*link)->chain_next;
 	*link = r->chain_next;

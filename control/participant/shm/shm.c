@@ -42,18 +42,32 @@
 /* From so many routes on, control pauses between two visits of all, this long for each. */
 #define PACED_ROUTES  256
 #define SCAN_PAUSE_NS INT64_C(50000)
+/* The pause is this much longer while no route has ended and no reader has come into use. */
+#define QUIET_PAUSE_NS (250 * APUS_NS_PER_MS)
 
 /* --- routes -------------------------------------------------------------------------------------- */
+
+static bool serves(const struct apus_ctl_shm_route *r, const struct apus_ctl_match *match,
+		   bool is_writer)
+{
+	return r->match_id == match->id && r->is_writer == is_writer && !r->ended;
+}
 
 static struct apus_ctl_shm_route *route_of(const struct apus_participant *p,
 					   const struct apus_ctl_match *match, bool is_writer)
 {
 	const struct apus_guid *writer = &apus_ctl_graph_endpoint_at(p->graph, match->writer)->guid;
-	struct apus_ctl_shm_route *r = NULL;
+	struct apus_ctl_shm_route *r = p->shm->matches[match->idx].route;
 
-	while ((r = apus_ctl_shm_next_route(p->shm, writer, r)))
-		if (r->match_id == match->id && r->is_writer == is_writer && !r->ended)
-			break;
+	if (r && serves(r, match, is_writer))
+		return r;
+	r = apus_ctl_shm_next_route(p->shm, writer, NULL);
+	while (r && !serves(r, match, is_writer))
+		r = apus_ctl_shm_next_route(p->shm, writer, r);
+	if (r) {
+		r->match_idx = match->idx;
+		p->shm->matches[match->idx].route = r;
+	}
 	return r;
 }
 
@@ -303,7 +317,8 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 }
 
 /* Returns false if there was no room for the descriptors of the reader's worker. */
-static bool connect_signals(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m)
+static bool connect_signals(struct apus_participant *p, struct apus_ctl_shm_route *r,
+			    const struct apus_ctl_shm_message *m)
 {
 	const int bell_fd = apus_ctl_shm_doorbell_of(r->peer, m->worker);
 	struct apus_ctl_shm_bitmap *bitmap = r->peer->its_bitmaps[m->worker % APUS_CTL_CORES_MAX];
@@ -315,6 +330,9 @@ static bool connect_signals(struct apus_ctl_shm_route *r, const struct apus_ctl_
 	r->out.bell_fd = bell_fd;
 	r->out.is_unaccepted = false;
 	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
+	/* For early routes a new snapshot only ends the copies in the history, so one is enough. */
+	if (!r->is_early || !apus_dp_writer_may_be_refused(r->owner->dp))
+		mark_dirty(p, &r->writer);
 	if (r->is_early) {
 		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */
 		apus_dp_worker_end_turn(r->owner->worker);
@@ -331,13 +349,12 @@ void apus_ctl_shm_on_accept(struct apus_participant *p, struct apus_ctl_shm_peer
 	apus_ctl_shm_on_doorbell(peer, m, raw);
 	if (!r || r->state != APUS_CTL_SHM_OFFERED || r->ended)
 		return;
-	if (!connect_signals(r, m)) {
+	if (!connect_signals(p, r, m)) {
 		apus_ctl_shm_fail_offer(p, r, APUS_SHM_MEMORY);
 		return;
 	}
 	r->state = APUS_CTL_SHM_READY;
 	apus_counter_add(&p->shm_status->counters.matches, 1);
-	mark_dirty(p, &r->writer);
 }
 
 void apus_ctl_shm_on_refuse(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
@@ -819,6 +836,15 @@ static struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
 	return apus_mono_before(a, b) ? a : b;
 }
 
+static void serve_peers(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_mono due = {INT64_MAX};
+
+	for (struct apus_ctl_shm_peer *peer = p->shm->peers; peer; peer = peer->next)
+		due = earlier(due, apus_ctl_shm_serve_peer(p, peer, now));
+	p->shm->peers_due = due;
+}
+
 struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apus_mono now)
 {
 	struct apus_ctl_shm *s = p->shm;
@@ -829,8 +855,14 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	apus_ctl_shm_serve_all(p);
 	if (s->is_deaf) /* nothing tells when a descriptor is free again */
 		next = apus_mono_add(now, LOOK_NS);
-	for (struct apus_ctl_shm_peer *peer = s->peers; peer; peer = peer->next)
-		next = earlier(next, apus_ctl_shm_serve_peer(p, peer, now));
+	if (!apus_mono_before(now, s->peers_due))
+		serve_peers(p, now);
+	next = earlier(next, s->peers_due);
+	/* Relaxed: the thread that sets the flag then wakes this one. */
+	if (s->route_count >= PACED_ROUTES && !s->has_ended_routes &&
+	    !atomic_load_explicit(&s->has_used_readers, memory_order_relaxed) &&
+	    now.ns < s->scan_due.ns + QUIET_PAUSE_NS)
+		return earlier(next, apus_mono_add(s->scan_due, QUIET_PAUSE_NS));
 	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
 		return earlier(next, s->scan_due);
 	s->scan_due = apus_mono_add(now, s->route_count * SCAN_PAUSE_NS);
