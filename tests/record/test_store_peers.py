@@ -39,7 +39,8 @@ def test_stores_that_differ_say_so(rig):
 
 def miss_a_dispose(rig, *words):
     first, second = start_store(rig, *words), start(rig, "second.db", *words)
-    rig.publish("Square", [shape("RED", 1), shape("BLUE", 2)], qos=PERSISTENT, readers=2)
+    for sample in (shape("RED", 1), shape("BLUE", 2)):
+        rig.publish("Square", [sample], qos=PERSISTENT, readers=2)
     second.stop()
     rig.publish("Square", [], "--dispose", '{"color":"RED"}', qos=PERSISTENT)
     return first
@@ -48,9 +49,12 @@ def miss_a_dispose(rig, *words):
 def test_a_store_that_has_missed_a_forgotten_dispose_says_so(rig):
     first = miss_a_dispose(rig, "--keep-disposed", 2)
     holds(rig, 1)
+    first.stop()
+    first = start_store(rig, "--keep-disposed", 2)
     start(rig, "second.db", "--keep-disposed", 2).says("--keep-disposed").says("caught up")
     for store in (start(rig, "new.db").says("caught up"), first):
         assert "--keep-disposed" not in store.err, store.err
+    equal(printed(rig), [2])
 
 
 def test_a_copied_dispose_ends_a_value_whose_clock_was_ahead(rig):

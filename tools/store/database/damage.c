@@ -124,7 +124,7 @@ static void audit_span(struct database *d, struct audit *at, const struct origin
 			*bytes_left -= b.data_bytes + ROW_COST_BYTES;
 			d->damaged_id = sql_has_sound_data(s, BLOCK_CHECKSUM) ? 0 : b.id;
 		}
-		position = b.position + b.count;
+		position = b.id > at->last_id ? span->end_position : b.position + b.count;
 		at->seq = b.last_seq;
 	}
 	sqlite3_reset(s);

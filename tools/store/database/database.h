@@ -133,7 +133,7 @@ struct file_record {
 struct audit {
 	int64_t place, seq;
 	struct apus_guid origin;
-	int64_t value_id, last_id; /**< the pass leaves out later values */
+	int64_t value_id, last_id; /**< the pass leaves out later rows */
 	bool has_done_logs;
 };
 

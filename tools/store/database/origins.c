@@ -362,7 +362,7 @@ static struct apus_range missing_part(struct database *d, const struct open_orig
 	const uint32_t idx = apus_ranges_search(&o->lost, gap.first);
 	struct block next;
 
-	if (gap.last < o->origin.last_seq && !o->origin.first_value_id &&
+	if (gap.last < o->origin.last_seq && !o->origin.depth && !o->origin.first_value_id &&
 	    blocks_first(d, blocks_from(d, &o->origin, gap.last), &next) && next.is_gapless)
 		return gap;
 	if (idx == o->lost.count)

@@ -9,6 +9,9 @@
 #define STEP_BYTES 262144
 /* The steps of database_make_room(), whose pages must fit into a small write-ahead log. */
 #define ROOM_ROWS 256
+/* The ranges of so many KEEP_LAST writers outlast their values. They keep a store that has missed a dispose
+ * from copying the old value to this one. */
+#define KEPT_ORIGINS 1024
 
 static int64_t pragma(struct database *d, const char *sql)
 {
@@ -137,10 +140,12 @@ void database_forget_origins(struct database *d, int64_t now_wall_ns)
 		"DELETE FROM writers AS w WHERE ended BETWEEN 1 AND ? AND removed_id = 0 AND lost IS NULL"
 		" AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)"
 		" AND NOT EXISTS (SELECT 1 FROM samples WHERE id BETWEEN first_id AND last_id AND writer = guid)"
+		" AND last_id NOT IN (SELECT last_id FROM writers WHERE first_value_id ORDER BY 1 DESC LIMIT ?)"
 		" AND last_id < ?"; /* the next start must not use an id again */
 
 	origins_save(d);
-	sql_run(d, STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns, d->last_id));
+	sql_run(d, STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns, KEPT_ORIGINS,
+			     d->last_id));
 	sql_number(
 		d,
 		"DELETE FROM spans WHERE first_position = end_position AND NOT EXISTS"
