@@ -179,6 +179,7 @@ int store_stop(struct store *store)
 
 	apus_store_set_answers(store->participant, NULL, NULL);
 	tap_stop(store->tap);
+	store->gathering = (struct gathering){0};
 	intake_poll(store);
 	courier_fini(store);
 	mirror_fini(store);

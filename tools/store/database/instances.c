@@ -17,7 +17,9 @@
 
 struct instances {
 	uint32_t count, dirty_count;
-	uint32_t epoch; /* advances when values are deleted */
+	unsigned
+		slot_bits; /* few instances use few slots, which then stay in the processor's cache */
+	uint32_t epoch;    /* advances when values are deleted */
 	bool has_dirty_alias;
 	int64_t saved_count; /* about the size of the table */
 	int64_t swept_rows;  /* d->removed_rows at the last sweep */
@@ -30,6 +32,8 @@ struct instances {
 bool instances_init(struct database *d)
 {
 	d->instances = sql_allocate(d, sizeof(*d->instances));
+	if (d->instances)
+		d->instances->slot_bits = 8;
 	return d->instances;
 }
 
@@ -49,25 +53,32 @@ static uint32_t *slot_of(struct instances *all, int64_t place, const uint8_t *ke
 	memcpy(words, key, sizeof(words));
 	idx = (words[0] + (uint64_t)place) * golden;
 	idx = ((idx ^ idx >> 32) + words[1]) * golden;
-	idx = (idx ^ idx >> 32) * golden >> (64 - SLOT_BITS);
+	idx = (idx ^ idx >> 32) * golden >> (64 - all->slot_bits);
+	/* A new row changes all of its instance, so those cache misses may as well overlap. */
+	for (size_t at = 0; all->slots[idx] && at < sizeof(struct instance); at += 64)
+		__builtin_prefetch((const char *)&all->at[all->slots[idx] - 1] + at, 1);
 	while (all->slots[idx] && !is_named(&all->at[all->slots[idx] - 1], place, key))
-		idx = (idx + 1) % SLOT_COUNT;
+		idx = (idx + 1) & ((1U << all->slot_bits) - 1);
 	return &all->slots[idx];
 }
 
-static void evict_clean(struct database *d)
+/* Doubles the slots, or at the limit drops the instances that the file has. */
+static void make_room(struct database *d)
 {
 	struct instances *all = d->instances;
 
-	samples_flush(d);
-	memset(all->slots, 0, sizeof(all->slots));
-	all->count = 0;
-	for (const struct instance *i = all->at; i < all->at + INSTANCES_MAX; i++) {
-		if (i->is_dirty) {
-			all->at[all->count++] = *i;
-			*slot_of(all, i->shelf->place, i->latest.instance) = all->count;
-		}
+	if (all->slot_bits < SLOT_BITS) {
+		all->slot_bits++;
+	} else {
+		samples_flush(d);
+		all->count = 0;
+		for (const struct instance *i = all->at; i < all->at + INSTANCES_MAX; i++)
+			if (i->is_dirty)
+				all->at[all->count++] = *i;
 	}
+	memset(all->slots, 0, sizeof(all->slots[0]) << all->slot_bits);
+	for (uint32_t i = 0; i < all->count; i++)
+		*slot_of(all, all->at[i].shelf->place, all->at[i].latest.instance) = i + 1;
 }
 
 static void take_row(struct instance *i, const struct row *row)
@@ -124,8 +135,8 @@ struct instance *instances_find(struct database *d, const struct shelf *shelf, c
 
 	if (i && is_named(i, shelf->place, key))
 		return i;
-	if (all->count == INSTANCES_MAX)
-		evict_clean(d);
+	if (all->count == 1U << (all->slot_bits - 1))
+		make_room(d);
 	slot = slot_of(all, shelf->place, key);
 	i = &all->at[*slot ? *slot - 1 : all->count];
 	if (!*slot || (!i->logged_id && i->epoch != all->epoch))
