@@ -100,7 +100,8 @@ class Desk:
             if readers:
                 readers[0].wait()
                 gateway.stdin.close()
-            return float(line_of(gateway))
+            figure = line_of(gateway)
+        return float(figure)
 
     def log(self, count: int, words: tuple[str, ...]) -> dict[str, float]:
         lone_count = min(LONE_COUNT, count // 100)

@@ -396,11 +396,14 @@ struct apus_key_hasher {
 int apus_key_hasher_create(const struct apus_type *type, struct apus_key_hasher **hasher_out)
 {
 	struct apus_key_hasher hasher;
-	const int rc = apus_wire_keyplan_init(&hasher.plan, type, APUS_WIRE_KEY_BYTES_MAX);
+	int rc;
 
+	if (!type || !hasher_out)
+		return apus_fail_argument();
+	rc = apus_wire_keyplan_init(&hasher.plan, type, APUS_WIRE_KEY_BYTES_MAX);
 	if (rc != 0)
 		return rc;
-	if (!hasher_out || hasher.plan.max_bytes == 0)
+	if (hasher.plan.max_bytes == 0)
 		return apus_fail_argument();
 	*hasher_out = malloc(sizeof(hasher));
 	if (!*hasher_out)
