@@ -21,9 +21,9 @@ from .process import Failure, Process
 from .world import Paths
 
 _cases = []
-# These cases drive a NIC, run the I/O daemon, test privileges, or give their programs mounts of their own.
+# These cases drive a NIC, run the I/O daemon, test privileges, make mounts, or connect to a program as its own user.
 NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(deployment|doctor|nictest)/|"
-                        r"^shm/(why/directory|namespaces)")
+                        r"^shm/(why/directory|namespaces|goodbyes|pestered)")
 
 
 class Skip(Exception):

@@ -190,8 +190,6 @@ class World:
         self._id = f"{os.getpid()}.{next(_ids)}"
         self._netns = os.path.join(Paths.source, "scripts", "lib", "netns")
         self.directory = tempfile.mkdtemp(prefix="apus-interop-", dir=Paths.keep)
-        if Paths.user:
-            os.chown(self.directory, Paths.user, Paths.user)
         if faults:
             self._bad_wire(loss, packets_per_ms)
             return
