@@ -99,6 +99,7 @@ void apus_dp_durable_set_up(struct apus_reader *r, const struct apus_dp_durable_
 	d->may_request = o->start || (c->reliable && !o->has_group_data);
 	d->awaits_owner = o->watches && !o->start && c->inbox.exclusive && c->reliable &&
 			  c->transient_local && !c->inbox.coherent;
+	d->has_past = o->start && o->start->count;
 	d->resume = o->start;
 	if (d->resume)
 		d->resume->reader = r->dp;

@@ -14,6 +14,7 @@ struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w)
 	struct apus_dp_unconfirmed samples;
 
 	apus_dp_writer_turn(w);
+	w->dp->confirms = true;
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	apus_dp_writer_ask_now(w->dp, apus_mono_now());
 	samples = (struct apus_dp_unconfirmed){w->dp->last, w->dp->unchecked_bytes};

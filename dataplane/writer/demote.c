@@ -10,6 +10,7 @@
  * the writer may give up on the reader; see may_give_up_on().
  */
 #include "dataplane/writer/send/sender.h"
+#include "dataplane/writer/stored.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -101,7 +102,8 @@ bool apus_dp_writer_give_up_instance(struct apus_dp_writer *w)
 	const struct apus_dp_cache_instance *first = &w->cache.instances[w->cache.first_listed];
 
 	if (!w->cache.listed_count || !first->unregistered || !first->count ||
-	    !may_lose(w, first->newest))
+	    !may_lose(w, first->newest) ||
+	    apus_dp_writer_owes_stores(w, w->cache.entries[first->newest].seq))
 		return false;
 	while (first->count)
 		apus_dp_writer_drop_unacked(w, first->oldest);

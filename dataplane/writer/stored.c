@@ -37,6 +37,20 @@ static bool is_stored(struct apus_dp_writer *w, apus_seq seq)
 	return seq <= w->stored;
 }
 
+/* Other writers work without any store, so they must not fill up with unregistered instances. */
+bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq)
+{
+	const struct apus_dp_writer_config *c = &w->config;
+
+	return c->is_stored && c->reliable &&
+	       (w->confirms || c->stores > 1 || c->waits_for_stores_only) && !is_stored(w, seq);
+}
+
+apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w)
+{
+	return apus_dp_writer_owes_stores(w, w->min_acked) ? w->stored : w->min_acked;
+}
+
 static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 {
 	const apus_seq seq = slot == APUS_SHM_NO_SLOT ? 0 : w->cache.entries[slot].seq;
@@ -47,11 +61,16 @@ static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 	       apus_dp_writer_may_give_up(w, seq);
 }
 
-void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e)
+void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *e)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	const struct apus_dp_cache_instance *instance = &c->instances[e->instance_idx];
 
+	/* An unregister carries the dispose that it replaces, unless that is stored. The writers of a stream
+	 * must send equal changes, whatever each has had confirmed. */
+	if (e->kind == APUS_UNREGISTER && c->limits.depth && instance->count && !w->number &&
+	    !is_stored(w, c->entries[instance->newest].seq))
+		e->kind |= c->entries[instance->newest].kind & APUS_DISPOSE;
 	if (e->payload_bytes > w->unchecked_bytes)
 		w->unchecked_bytes = e->payload_bytes;
 	if (!(c->limits.grows & APUS_GROWS_SAMPLES))

@@ -18,8 +18,12 @@ struct apus_dp_stores {
 
 /** Adds a store, and returns the size of the set. */
 uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id);
+/** True if a sample is not stored yet, and the application relies on the stores. */
+bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq);
+/** The history may forget the unregistered instances that end at or below this number. */
+apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w);
 /** Notes a sample that is about to enter the history. */
-void apus_dp_writer_note_stored(struct apus_dp_writer *w, const struct apus_dp_entry *e);
+void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *e);
 /** Drops one sample of a full history, for a write to that instance. Returns false if none may go. */
 bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx);
 

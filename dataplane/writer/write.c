@@ -60,14 +60,17 @@ int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_w
 				struct apus_mono now)
 {
 	struct apus_dp_cache *c = &w->cache;
-	int idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
+	int idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
+					     apus_dp_writer_evictable(w));
 
 	if (idx < 0 && w->shm_count) {
 		apus_dp_writer_look_at_shm(w, now);
-		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
+		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
+						 apus_dp_writer_evictable(w));
 	}
 	while (idx < 0 && apus_dp_writer_give_up_instance(w))
-		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes, w->min_acked);
+		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
+						 apus_dp_writer_evictable(w));
 	if (idx < 0)
 		return idx;
 	apus_dp_writer_hash_key(&c->instances[idx], change);
@@ -110,7 +113,7 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 	if (!has_room(w, idx) && w->shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	while (!has_room(w, idx))
-		if (!evict_others(&w->cache, idx, w->min_acked) &&
+		if (!evict_others(&w->cache, idx, apus_dp_writer_evictable(w)) &&
 		    !apus_dp_writer_shed_stored(w, idx) && !apus_dp_writer_give_up(w, idx))
 			return false;
 	return true;

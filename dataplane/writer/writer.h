@@ -425,6 +425,7 @@ struct apus_dp_writer {
 	bool may_drop;         /* some reader never blocks it */
 	bool needs_slot;       /* some reader's form is made of the whole payload */
 	bool has_unregistered; /* some instance, at some time */
+	bool confirms;         /* the application has called apus_writer_wait_stored() */
 	/* While a large sample is written, memory of the application's that has what its slot does not have yet: all
 	 * but the first fragment. Byte i of the payload is outside[i - 4]. NULL: the slot has it all. */
 	const uint8_t *outside;

@@ -3,6 +3,9 @@ test('record_mcap', executable('test_mcap', 'test_mcap.c', dependencies: [mcap_d
   suite: 'unit')
 test('record_raw', executable('test_raw', 'test_raw.c', dependencies: [apus_dep, cmocka]),
   suite: 'unit', timeout: 120)
+test('record_history', find_program('test_history.py'), args: [apus], suite: 'unit', timeout: 180,
+  depends: [executable('desk', 'desk.c', dependencies: apus_dep),
+    shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none'])])
 test('record_order', executable('test_order', 'test_order.c', '../../tools/record/sequencer.c',
   '../../tools/record/steady.c', include_directories: root, dependencies: cmocka), suite: 'unit')
 test('record_database', executable('test_database', 'test_database.c',

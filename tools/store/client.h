@@ -94,7 +94,11 @@ struct client {
 	struct verdict *verdicts;
 
 	/* reports.c */
-	struct apus_feed_range unsuited; /**< that is yet to be reported; first 0: none */
+	struct apus_feed_range skipped; /**< that is yet to be reported; first 0: none */
+	unsigned skipped_tag;
+	uint64_t
+		checked_damages; /**< 1 plus the file's count when `has_missing` was set; 0: never */
+	bool has_missing;        /**< the store lacks rows that the reader lacks too */
 	struct successor successors[SUCCESSORS_MAX]; /**< the latest that it has, and live ones */
 	struct apus_feed_range
 		unknown;  /**< its latest origin that the store lacks; first 0: none */
@@ -170,7 +174,7 @@ void versions_free(struct client *c);
 
 /** Finds the successors, once holdings_update() is done. */
 void reports_begin(struct client *c);
-/** Queues the notes that precede a row. Returns false if the reader cannot read the row. */
+/** Queues the notes that precede a row. Returns false if the reader is not to get the row. */
 bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row);
 /** The reader of a round has got that row or is not owed it, and no later round need offer it. */
 void reports_cover(struct client *c, const struct row *row);

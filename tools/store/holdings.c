@@ -107,7 +107,8 @@ int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
 		return h->ranges.at[0].last;
 	/* values.c may send a row again, to put writers in order. */
 	o = database_origin(&c->store->database, c->shelf, origin);
-	return c->round.from_ns && !c->round.repeats && o.heard_seq && !o.depth
+	return c->round.from_ns && (c->keeps_all || !c->round.is_whole) && !c->round.repeats &&
+			       o.heard_seq && !o.depth
 		       ? h->ranges.at[0].last
 		       : 0;
 }

@@ -366,7 +366,8 @@ static void note_heard(struct store *store, const struct change *c)
 	/* A known origin shows by its numbers what a restored file lacks. */
 	if (shelf->gap_id < 0 && !c->origin->heard_seq)
 		database_set_gap(d, shelf, d->last_id + 1);
-	c->origin->last_era = d->era;
+	if (c->row.sample.seq > c->origin->heard_seq)
+		c->origin->last_era = d->era;
 	c->origin->depth = c->depth;
 }
 
@@ -456,6 +457,7 @@ static void keep_change(struct store *store, struct change *c)
 
 	if (w->is_unsaved && !same_guid(&w->last.guid, &sample->writer))
 		keeper_save(store);
+	w->first_seq = w->first_seq ? w->first_seq : sample->seq;
 	w->last = (struct apus_sample_identity){sample->writer, sample->seq};
 	w->heard_wall_ns = sample->reception_time_ns;
 	sample->key_only |= !sample->payload;

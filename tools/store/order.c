@@ -199,10 +199,16 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		return has_heard(&latest->heard, &row->sample) ||
 		       (!has_heard(&w->replaced, &latest->sample) &&
 			is_old_copy(&store->database, w->shelf, row, latest));
-	if (row->log || row->sample.source_time_ns >= latest->sample.source_time_ns ||
+	if (row->sample.source_time_ns >= latest->sample.source_time_ns ||
 	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
 		return false;
+	/* A log follows source times only among the writers that were running at the store's start. */
+	if (row->log)
+		return w->appeared_wall_ns < store->started_wall_ns + LATE_NS &&
+		       w->appeared_wall_ns <= latest->sample.reception_time_ns &&
+		       keeper_is_live(keeper_find(store, &latest->sample.writer)) &&
+		       is_old_history(store, w, &row->sample, &latest->sample);
 	return s->stream.qos.destination_order == APUS_BY_SOURCE ||
 	       is_old_history(store, w, &row->sample, &latest->sample);
 }

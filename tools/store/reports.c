@@ -84,7 +84,7 @@ static void note_precedes(struct client *c, const struct origin *o, struct apus_
 {
 	if (!same_guid(&o->guid, &later))
 		note_pair(c, APUS_FEED_PRECEDES, (struct apus_sample_identity){later, 1},
-			  (struct apus_sample_identity){o->guid, 1}, INT64_MIN);
+			  (struct apus_sample_identity){o->guid, o->heard_seq}, INT64_MIN);
 }
 
 /* Only source times can place an origin that this store has never heard. */
@@ -121,21 +121,73 @@ static void note_missing(struct client *c, const struct shelf *shelf, const stru
 	}
 }
 
-void reports_flush(struct client *c)
+struct ending {
+	struct client *client;
+	const struct shelf *shelf;
+};
+
+static void find_missing(void *ending, const struct origin *o)
 {
-	if (c->unsuited.first)
-		note_range(c, APUS_FEED_UNSUITED, c->unsuited);
-	c->unsuited.first = 0;
+	const struct ending *e = ending;
+
+	if (first_missing(e->client, e->shelf, o, walk_requested(e->client, &o->guid)).first)
+		e->client->has_missing = true;
 }
 
-static void add_unsuited(struct client *c, const struct apus_raw_sample *s)
+static bool note_missing_end(void *ending, const struct origin *o)
 {
-	struct apus_feed_range *r = &c->unsuited;
+	const struct ending *e = ending;
+	const struct cursor *cursor = walk_cursor(e->client, &o->guid);
 
-	if (!same_guid(&r->origin, &s->writer) || r->last != s->seq - 1)
+	if (cursor && !o->depth)
+		note_missing(e->client, e->shelf, o, cursor->seq, INT64_MAX, o->last_time_ns);
+	return true;
+}
+
+/* A reader that resumes learns of a lost day before it gets the next one. Most files have none. */
+static void end_predecessors(struct client *c, const struct shelf *shelf, const struct origin *o)
+{
+	struct database *d = &c->store->database;
+	struct ending e = {c, shelf};
+
+	if (c->checked_damages != d->damages + 1) {
+		c->checked_damages = d->damages + 1;
+		c->has_missing = false;
+		database_visit_origins(d, shelf, c->reported_id, find_missing, &e);
+	}
+	if (c->has_missing)
+		database_visit_earlier(d, o, c->reported_id, note_missing_end, &e);
+}
+
+void reports_flush(struct client *c)
+{
+	if (c->skipped.first)
+		note_range(c, c->skipped_tag, c->skipped);
+	c->skipped.first = 0;
+}
+
+static void skip(struct client *c, const struct apus_raw_sample *s, unsigned tag)
+{
+	struct apus_feed_range *r = &c->skipped;
+
+	if (!same_guid(&r->origin, &s->writer) || r->last != s->seq - 1 || tag != c->skipped_tag)
 		reports_flush(c);
 	*r = (struct apus_feed_range){s->writer, r->first ? r->first : s->seq, s->seq,
 				      s->source_time_ns};
+	c->skipped_tag = tag;
+}
+
+/* A KEEP_LAST reader takes each stream as it comes, so it gets no row that another origin has replaced. */
+static bool is_replaced(const struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	const struct row *latest;
+
+	if (!row->log || !c->takes_ranges || c->requested.history == APUS_KEEP_ALL ||
+	    c->requested.durability == APUS_VOLATILE || !apus_guid_is_stream(&row->sample.writer))
+		return false;
+	latest = database_latest(&c->store->database, shelf, row->instance);
+	return latest && !same_guid(&latest->sample.writer, &row->sample.writer) &&
+	       (c->requested.depth == 1 || latest->sample.kind & APUS_DISPOSE);
 }
 
 /* A reader that resumes ignores the numbers that it has passed, so it learns of a damaged value in time. */
@@ -161,16 +213,22 @@ bool reports_row(struct client *c, const struct shelf *shelf, const struct row *
 	struct cursor *cursor = walk_cursor(c, &s->writer);
 	struct origin o;
 
+	if (fits && is_replaced(c, shelf, row)) {
+		skip(c, s, APUS_FEED_COVERED);
+		return false;
+	}
 	if (fits)
 		reports_flush(c);
 	else if (row->log && !holdings_has(c, &s->writer, s->seq))
-		add_unsuited(c, s);
+		skip(c, s, APUS_FEED_UNSUITED);
 	if (fits && cursor && !row->log && c->resumes)
 		note_missing_values(c, shelf, s, cursor);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
 		return fits;
 	o = database_origin(&c->store->database, shelf, &s->writer);
+	if (cursor->survey != c->surveys && c->resumes)
+		end_predecessors(c, shelf, &o);
 	if (cursor->survey != c->surveys)
 		check_order(c, &o);
 	cursor->survey = c->surveys;
@@ -184,16 +242,13 @@ void reports_cover(struct client *c, const struct row *row)
 {
 	struct cursor *cursor = walk_cursor(c, &row->sample.writer);
 
+	if (apus_guid_is_stream(&row->sample.writer))
+		return;
 	if (cursor && !cursor->covered.first)
 		cursor->covered = (struct apus_range){row->sample.seq, row->sample.seq};
 	else if (cursor && cursor->covered.last == row->sample.seq - 1)
 		cursor->covered.last++;
 }
-
-struct ending {
-	struct client *client;
-	const struct shelf *shelf;
-};
 
 static void end_origin(void *ending, const struct origin *o)
 {

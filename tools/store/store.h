@@ -27,6 +27,7 @@
 struct writer_state {
 	struct shelf *shelf; /**< NULL before its first change */
 	const struct apus_type *key_type;
+	int64_t first_seq; /**< of its first change that the store has had; 0: none */
 	struct apus_sample_identity last; /**< its latest change */
 	int64_t heard_wall_ns;            /**< when that came */
 	int64_t alive_wall_ns;            /**< its liveliness lease lasts until then, */

@@ -121,6 +121,13 @@ static void take_removal(struct database *d, struct origin *o, const struct apus
 	o->removed_time_ns = note->source_time_ns;
 }
 
+/* A store that was stopped or absent hears a change late, but no store hears one early. */
+static void take_earlier(int64_t *era, int64_t theirs)
+{
+	if (theirs && (!*era || theirs < *era))
+		*era = theirs;
+}
+
 void summary_take(struct summary *s, struct database *d, const struct shelf *shelf,
 		  const struct apus_raw_sample *note, unsigned tag)
 {
@@ -133,8 +140,11 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 	if (!o->heard_seq && !o->ended_ns)
 		o->ended_ns = wall_now_ns();
 	switch (tag) {
-	case MIRROR_FIRST_ERA: raise_to(&o->first_era, note->seq); break;
-	case MIRROR_LAST_ERA: raise_to(&o->last_era, note->seq); break;
+	case MIRROR_FIRST_ERA:
+		take_earlier(&o->first_era, note->seq);
+		s->last_era = 0;
+		break;
+	case MIRROR_LAST_ERA: s->last_era = note->seq; break;
 	case MIRROR_DEPTH: o->depth = o->heard_seq ? o->depth : note->seq & INT32_MAX; break;
 	case APUS_FEED_REMOVED:
 		take_removal(d, o, note);
@@ -144,12 +154,16 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 	case MIRROR_FROM: s->range.first = note->seq; break;
 	case MIRROR_DIGEST_TO: s->range.last = note->seq; break;
 	case MIRROR_TO:
+		if (note->seq > o->heard_seq)
+			raise_to(&o->last_era, s->last_era);
+		else if (note->seq == o->heard_seq)
+			take_earlier(&o->last_era, s->last_era);
 		if (e)
 			apus_ranges_add(&e->settled, s->range.first, note->seq);
 		break;
 	default: break;
 	}
-	raise_to(&d->era, o->last_era);
+	raise_to(&d->era, s->last_era);
 }
 
 /* ---- comparing ---- */

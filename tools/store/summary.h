@@ -11,6 +11,7 @@ struct summary {
 	void *reported; /* another, of the origins that differ; it outlasts summary_clear() */
 	size_t count;   /* of the notes that it keeps */
 	struct apus_range range; /* that is arriving */
+	int64_t last_era;        /* of its origin; 0: not known */
 };
 
 void summary_clear(struct summary *summary);

@@ -8,16 +8,21 @@
  */
 #include "tools/store/client.h"
 
-/* True if the reader can count on a live writer for its rows. */
-static bool sends_itself(const struct client *c, const struct source *own)
+/* True if the reader can count on a live writer for a row. A stream's writer may have begun behind it. */
+static bool sends_itself(const struct client *c, const struct row *row, const struct source *own)
 {
+	const struct writer_state *w = own ? own->user : NULL;
+
+	if (!row->log && apus_guid_is_stream(&row->sample.writer) &&
+	    !(w && w->first_seq && w->first_seq <= row->sample.seq))
+		return false;
 	return !c->round.is_whole && keeper_is_alive(c->store, own, wall_now_ns());
 }
 
 static bool is_owed_by_identity(const struct client *c, const struct row *row,
 				const struct source *own)
 {
-	if (!own || c->round.is_whole || (keeper_is_live(own) && !sends_itself(c, own)) ||
+	if (!own || c->round.is_whole || (keeper_is_live(own) && !sends_itself(c, row, own)) ||
 	    (row->heard.count && (!row->log || row->sample.kind & APUS_DISPOSE) &&
 	     c->requested.ownership != APUS_EXCLUSIVE))
 		return true;
@@ -49,6 +54,14 @@ static bool is_of_whole_stream(const struct client *c, const struct row *row)
 	       apus_guid_is_stream(&row->sample.writer);
 }
 
+static bool has_live_writer(const struct client *c, const struct heard *heard)
+{
+	for (uint32_t i = 0; i < heard->count; i++)
+		if (keeper_is_live(keeper_find(c->store, &heard->writers[i].guid)))
+			return true;
+	return false;
+}
+
 /* True if a row that the reader has comes again, because it replaces what another writer may yet send. */
 static bool restores_order(const struct client *c, const struct shelf *shelf, const struct row *row)
 {
@@ -56,8 +69,8 @@ static bool restores_order(const struct client *c, const struct shelf *shelf, co
 
 	if (!row->heard.count || !row->log)
 		return row->heard.count;
-	if (c->round.from_ns || (c->keeps_all && !(row->sample.kind & APUS_DISPOSE)) ||
-	    is_of_whole_stream(c, row))
+	if ((c->round.from_ns && !c->round.is_whole) || !has_live_writer(c, &row->heard) ||
+	    (c->keeps_all && (!(row->sample.kind & APUS_DISPOSE) || is_of_whole_stream(c, row))))
 		return false;
 	latest = database_latest(&c->store->database, shelf, row->instance);
 	return latest && latest->id == row->id;
@@ -77,7 +90,8 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 		return false;
 	if (is_of_whole_stream(c, row))
 		return true;
-	if (row->sample.key_only && !(row->sample.kind & APUS_DISPOSE))
+	if ((row->sample.key_only && !(row->sample.kind & APUS_DISPOSE)) ||
+	    (row->flags & ROW_LATE && c->requested.history != APUS_KEEP_ALL))
 		return false;
 	/* These rows overtake the writer's own history, which hides nothing. */
 	if (is_logged && c->takes_ranges && keeper_is_live(own))
@@ -122,7 +136,7 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 
 	(void)cursor;
 	if (!reports_row(c, shelf, row))
-		return c->phase != SEARCHING || !c->unsuited.first;
+		return c->phase != SEARCHING || !c->skipped.first;
 	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
 		reports_cover(c, row);
 	if (row->flags & ROW_STANDBY ||
@@ -134,9 +148,15 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		send_heard(c, &row->heard);
 		item.detail = APUS_FEED_VALUE + row->heard.count +
 			      (row->log ? APUS_FEED_FLAG_EVENT : 0) +
-			      (sends_itself(c, own) ? APUS_FEED_FLAG_LIVE : 0);
+			      (sends_itself(c, row, own) ? APUS_FEED_FLAG_LIVE : 0);
 	}
 	queue_push(&c->feed.outbox, &item);
+	/* A KEEP_LAST reader drops an event that it has, but orders a value among the other writers'. */
+	if (row->log && c->takes_ranges && !c->round.repeats &&
+	    c->requested.history != APUS_KEEP_ALL && restores_order(c, shelf, row)) {
+		item.detail -= APUS_FEED_FLAG_EVENT;
+		queue_push(&c->feed.outbox, &item);
+	}
 	/* The row is chosen again once the feed is matched, because a writer may replace it meanwhile. */
 	return c->phase != SEARCHING;
 }

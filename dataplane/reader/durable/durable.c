@@ -216,16 +216,35 @@ void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_a
 }
 
 /* A last-value reader keeps a value for each match. The writers of a stream share one, and a feed's lasts
- * until the next change. Otherwise a departure would bring an older value back, even after a dispose. */
+ * until the next change. A stored writer's dispose ends those of weaker writers, as it does at the store.
+ * Otherwise a departure would bring an older value back. */
 void apus_dp_durable_forget_replaced(struct apus_dp_reader_state *s,
 				     const struct apus_dp_arrival *a, struct apus_dp_instance *i)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+	const struct apus_dp_peer *peers = s->reader->inbox.peers.peers;
+	const bool ends = s->durable.has_values && a->change & APUS_DP_DISPOSE;
 
 	APUS_DP_EACH_WRITER (other, s->reader)
 		if (other->slot != a->match_slot &&
-		    (other->durable.is_feed || apus_dp_writes_origin(other, &id.guid)))
+		    (other->durable.is_feed || apus_dp_writes_origin(other, &id.guid) ||
+		     (ends && apus_dp_peer_stronger(&peers[a->match_slot], &peers[other->slot]))))
 			apus_dp_last_value_forget(&s->reader->inbox, i, other->slot);
+}
+
+/* Admission ignores the dispose of an unknown instance, but the application may have had that instance before
+ * its restart. Returns false if there is no room for it. */
+static bool recall_instance(struct apus_dp_reader *r, const struct apus_dp_arrival *a,
+			    struct apus_dp_instance *i)
+{
+	if (!r->durable.has_past || a->has_data || !(a->change & APUS_DP_DISPOSE) ||
+	    (i && i->ever_stored) || (!a->key && r->plan->max_bytes) ||
+	    apus_dp_inbox_is_unwatched(&r->inbox, a->key, a->key_bytes))
+		return true;
+	i = i ? i : apus_dp_instances_insert(&r->inbox.history.instances, a->key, a->key_bytes);
+	if (i)
+		apus_dp_history_activate(&r->inbox.history, i, a->match_slot);
+	return i != NULL;
 }
 
 /* Admits a change that is next in its origin, or the latest of its instance. `i` may be NULL. */
@@ -234,6 +253,11 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
 {
 	struct apus_dp_reader *r = s->reader;
 
+	if (!recall_instance(r, a, i)) {
+		*out = (struct apus_dp_admission){.result = APUS_DP_REFUSED};
+		apus_dp_inbox_refuse(&r->inbox, a, APUS_DP_REFUSED_INSTANCES, out);
+		return;
+	}
 	if (i && (a->has_data || a->change & APUS_DP_DISPOSE)) {
 		if (r->inbox.options.last_value && r->inbox.options.exclusive)
 			apus_dp_durable_forget_replaced(s, a, i);
@@ -257,7 +281,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_instance *i = find_instance(r, &keyed, key);
 	struct apus_dp_latest *latest = NULL;
 	const struct apus_dp_reader_state *original;
-	const bool is_late = apus_dp_notes_is_late(s, a);
+	struct apus_guid successor;
+	const bool is_late = apus_dp_notes_is_late(s, a, &successor);
 	bool is_stale;
 
 	/* A stored change counts for its original writer while that is matched. */
@@ -274,7 +299,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
-	if (latest && !is_merged(s, a) && !apus_dp_latest_wants(latest, s, a, i)) {
+	if (latest && !is_merged(s, a) &&
+	    (!apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
 		apus_dp_latest_note(latest, s, a, false);
 		apus_dp_runs_dropped(s, a);
 		if (s->durable.is_stream)
@@ -284,7 +310,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
-	is_stale = latest && is_merged(s, a) && apus_dp_latest_is_stale(latest, s, a, is_late);
+	is_stale = latest && is_merged(s, a) &&
+		   apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL);
 	if (is_stale && (!apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
 		apus_dp_runs_dropped(s, a);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};

@@ -115,9 +115,9 @@ struct apus_dp_latest *apus_dp_latest_find(struct apus_dp_reader *r, const uint8
 bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			  const struct apus_dp_arrival *a, const struct apus_dp_instance *instance);
 /** True if a merged change is older than the value or the end that another origin has given its instance.
- *  A KEEP_ALL reader wants it all the same, unless the instance has ended. */
+ *  A KEEP_ALL reader wants it all the same, unless the instance has ended. `successor` may be NULL. */
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
-			     const struct apus_dp_arrival *a, bool is_late);
+			     const struct apus_dp_arrival *a, const struct apus_guid *successor);
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
 /** Records that change. is_current: it is now the instance's value. */
 void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
@@ -137,6 +137,8 @@ void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_stor
 /** Follows the admission of a change. */
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now);
+/** True for a live KEEP_ALL writer's change that a KEEP_ALL reader has had, from a store or an earlier match. */
+bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. */
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
@@ -150,7 +152,8 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 					     const struct apus_dp_arrival *a, struct apus_mono now);
 /** True for a stored change whose origin precedes one of which the reader has had samples. */
-bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			   struct apus_guid *successor_out);
 /** Counts and logs the delivery of such a change. */
 void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin);
 

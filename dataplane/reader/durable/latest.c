@@ -26,6 +26,7 @@
 struct apus_dp_latest {
 	uint64_t key_hash;                         /* 0: free */
 	struct apus_wall source_time;              /* of the present value */
+	uint64_t match_id;                         /* that has brought it */
 	struct apus_dp_version versions[VERSIONS]; /* the present value's first; seq 0: none */
 };
 
@@ -186,9 +187,13 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 	if (is_current) {
 		v.is_stored = tag != 0;
 		v.is_received = true;
+		v.is_notice = !a->has_data &&
+			      (a->change & APUS_DP_DISPOSE || l->versions[0].writer != v.writer ||
+			       l->versions[0].is_notice);
 		v.is_end = a->change & APUS_DP_DISPOSE || (!a->has_data && l->versions[0].is_end);
 		put(l, 0, v);
 		l->source_time = a->source_time;
+		l->match_id = s->match_id;
 	}
 	for (uint32_t i = heard_count(tag); i > 0; i--)
 		note_replaced(l, s->durable.heard[i - 1]);
@@ -233,14 +238,22 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	/* The watch list may have rejected or removed the present value. Admission knows if it has. */
 	if (s->durable.repeats && known == present && known->seq == v.seq)
 		return true;
+	/* In the history of a stream's writer, an unregister has taken the place of this dispose. */
+	if (known == present && known->is_notice && !known->is_end && a->change & APUS_DP_DISPOSE)
+		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
-		return follows && known != present && known->seq == v.seq &&
+		return follows && known != present &&
+		       (known->seq == v.seq || (known->is_notice && !a->has_data)) &&
 		       (!(tag & APUS_FEED_FLAG_EVENT) || (!a->has_data && !present->is_end)) &&
 		       (!known->is_stored || is_newer);
 	if (tag & APUS_FEED_FLAG_LIVE)
 		return false;
 	if (follows || present->seq == 0 || present->writer == v.writer)
+		return true;
+	/* A feed has the logs in order, also those that its store got in another order. */
+	if (tag & APUS_FEED_FLAG_EVENT && l->match_id == s->match_id &&
+	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS)
 		return true;
 	/* The store has yet to hear the present value, or has missed its writer for good. */
 	return is_newer && !is_matched(s->reader, present->writer);
@@ -263,23 +276,30 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 	if ((s->reader->inbox.sets && a->marks && a->marks->coherent_seq) || !known ||
 	    !known->is_stored)
 		return true;
-	/* Only a sample tells the application that the instance has a writer again. */
+	/* Only a sample tells the application that the instance has a writer again. No event comes twice. */
 	if (known == l->versions)
-		return known->seq == v.seq && instance && instance->state == APUS_STATE_NO_WRITERS;
+		return known->seq == v.seq && instance &&
+		       instance->state == APUS_STATE_NO_WRITERS &&
+		       (s->replaces || !o->history.keep_all);
 	return !known->is_received && !l->versions[0].is_end &&
 	       (o->exclusive || (o->history.keep_all && !s->replaces));
 }
 
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
-			     const struct apus_dp_arrival *a, bool is_late)
+			     const struct apus_dp_arrival *a, const struct apus_guid *successor)
 {
 	const struct apus_dp_version v =
 		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
 	const struct apus_dp_version *present = l->versions;
 
-	return present->seq && present->writer != v.writer &&
-	       (covering(l->versions, VERSIONS, v) ||
-		(is_late && a->source_time.ns < l->source_time.ns));
+	if (!present->seq || present->writer == v.writer)
+		return false;
+	if (covering(l->versions, VERSIONS, v))
+		return true;
+	/* The store names one successor. Source times stand in for the others. */
+	return successor &&
+	       (present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)) ||
+		(l->match_id != s->match_id && a->source_time.ns < l->source_time.ns));
 }
 
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)

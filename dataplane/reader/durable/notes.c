@@ -17,17 +17,25 @@ static struct apus_dp_resume_writer *find(const struct apus_dp_reader *r,
 	return table_of(r, origin) ? apus_dp_resume_find(table_of(r, origin), origin) : NULL;
 }
 
-static void note_order(struct apus_dp_reader *r, const struct apus_guid *earlier,
+static bool has_begun(const struct apus_dp_reader *r, const struct apus_guid *origin)
+{
+	const struct apus_dp_resume_writer *w = find(r, origin);
+
+	return w && (w->last || w->had.count);
+}
+
+/* A live successor may begin while the earlier origin's changes are arriving. */
+static void note_order(struct apus_dp_reader *r, struct apus_sample_identity earlier,
 		       const struct apus_guid *later)
 {
-	const struct apus_dp_resume_writer *w = find(r, later);
-	struct apus_dp_resume *p;
+	struct apus_dp_resume *p = apus_guid_is_stream(&earlier.guid) ? apus_dp_resume_table(r)
+								      : table_of(r, &earlier.guid);
+	struct apus_dp_resume_writer *w = p ? apus_dp_resume_find_or_add(p, &earlier.guid) : NULL;
 
-	if (!w || !(w->last || w->had.count))
+	if (!w || (has_begun(r, &w->precedes.guid) && !has_begun(r, later)))
 		return;
-	p = apus_guid_is_stream(earlier) ? apus_dp_resume_table(r) : table_of(r, earlier);
-	if (p)
-		apus_dp_resume_find_or_add(p, earlier)->is_late = r->durable.has_late = true;
+	w->precedes = (struct apus_sample_identity){*later, earlier.seq};
+	r->durable.has_successors = true;
 }
 
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
@@ -40,25 +48,29 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
 	else if (tag == APUS_FEED_PRECEDES)
-		note_order(feed->reader, &id.guid, &operand.guid);
+		note_order(feed->reader, id, &operand.guid);
 	else if (!apus_guid_equal(&id.guid, &operand.guid) || operand.seq < 1 ||
 		 operand.seq > id.seq)
 		return APUS_DP_IGNORED;
 	else if (!feed->reader->durable.resumes && !apus_guid_is_stream(&id.guid))
 		apus_dp_runs_take_range(feed->reader, a, operand.seq, id.seq);
-	else if (tag != APUS_FEED_COVERED)
-		return apus_dp_resume_lose_range(feed, a, operand.seq, now);
+	else
+		return apus_dp_resume_skip_range(feed, a, operand.seq, now);
 	return APUS_DP_IGNORED;
 }
 
-bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			   struct apus_guid *successor_out)
 {
 	const struct apus_dp_resume_writer *w =
-		s->reader->durable.has_late && apus_dp_feed_tag(s, a)
+		s->reader->durable.has_successors && apus_dp_feed_tag(s, a)
 			? find(s->reader, &a->marks->related_writer)
 			: NULL;
 
-	return w && w->is_late && !apus_dp_durable_match_of(s->reader, &w->guid);
+	if (!w || apus_dp_identity_of(&s->guid, a->seq, a->marks).seq > w->precedes.seq)
+		return false;
+	*successor_out = w->precedes.guid;
+	return has_begun(s->reader, successor_out);
 }
 
 void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin)
@@ -67,6 +79,6 @@ void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid 
 	apus_warn_once(
 		&find(r, origin)->has_warned_late,
 		"reader \"%s\": stored samples of " APUS_GUID_FORMAT
-		" come out of order, after a later writer's, because their store was out of reach; read the topic anew if the order matters",
+		" come out of order, after a later writer's, because they were out of reach; read the topic anew if the order matters",
 		r->topic, APUS_GUID_ARGS(*origin));
 }

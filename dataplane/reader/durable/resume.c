@@ -344,7 +344,7 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	return result;
 }
 
-enum apus_dp_admit_result apus_dp_resume_lose_range(struct apus_dp_reader_state *feed,
+enum apus_dp_admit_result apus_dp_resume_skip_range(struct apus_dp_reader_state *feed,
 						    const struct apus_dp_arrival *a, apus_seq first,
 						    struct apus_mono now)
 {
@@ -370,7 +370,7 @@ enum apus_dp_admit_result apus_dp_resume_lose_range(struct apus_dp_reader_state 
 	}
 	if (!is_loss(feed, w, tag))
 		w->last = apus_seq_max(w->last, first - 1);
-	apus_dp_resume_lose(p, w, id.seq, tag);
+	apus_dp_resume_lose(p, w, tag == APUS_FEED_COVERED ? first - 1 : id.seq, tag);
 	advance(p, w, id.seq, a, now);
 	return APUS_DP_IGNORED;
 }

@@ -51,7 +51,8 @@ struct apus_dp_resume_writer {
 	/* runs.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
 	bool has_warned_lost, has_warned_late;
-	bool is_late; /* the reader has had samples of an origin that began after this one */
+	/* The changes up to that number precede this other origin; seq 0: none is known. */
+	struct apus_sample_identity precedes;
 	struct apus_mono hole_since; /* a change waits behind a hole; 0: none does */
 	bool is_replaced;            /* it has KEEP_LAST, so a store may leave numbers out */
 	/* Of the changes that a stream's live writers have offered: */
@@ -154,8 +155,8 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 						const struct apus_dp_arrival *a,
 						struct apus_mono now);
-/** The same for APUS_FEED_MISSING or APUS_FEED_UNSUITED, whose range begins at `first`. */
-enum apus_dp_admit_result apus_dp_resume_lose_range(struct apus_dp_reader_state *feed,
+/** The same for a note on a range that the feed leaves out, and that begins at `first`. */
+enum apus_dp_admit_result apus_dp_resume_skip_range(struct apus_dp_reader_state *feed,
 						    const struct apus_dp_arrival *a, apus_seq first,
 						    struct apus_mono now);
 /** Follows the admission of such a change, and may turn its refusal into a drop. */

@@ -200,6 +200,17 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 		s->reader->durable.runs.progress_at = now;
 }
 
+bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	struct apus_dp_resume_writer *w =
+		!s->durable.is_feed && is_of_run(s, a)
+			? apus_dp_resume_find(s->reader->durable.runs.seen, &s->guid)
+			: NULL;
+	const struct apus_ranges had = w ? set_of(&w->had) : (struct apus_ranges){0};
+
+	return apus_ranges_has(&had, a->seq);
+}
+
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_reader *r = s->reader;

@@ -11,8 +11,9 @@
 /** A writer's changes up to a sequence number. */
 struct apus_dp_version {
 	uint64_t writer; /* a hash of its GUID */
-	uint64_t seq : 61;
-	uint64_t is_end : 1;    /* the change `seq` has disposed of the instance */
+	uint64_t seq : 60;
+	uint64_t is_notice : 1; /* the reader has no value of this writer for the instance */
+	uint64_t is_end : 1;    /* it has left the instance disposed */
 	uint64_t is_stored : 1; /* a store has sent these changes, or a value that replaces them */
 	uint64_t is_received : 1; /* the reader has had the change `seq` itself */
 };
@@ -74,11 +75,12 @@ struct apus_dp_durable {
 	struct apus_dp_runs runs;
 	uint32_t completions; /* see <apus/historical.h> */
 	bool resumes;
+	bool has_past; /* it has started from a position, so the application knows more instances */
 	bool may_request; /* Apus may use the reader's GROUP_DATA */
 	bool is_recorder;
-	bool has_late;     /* some origin has come out of order */
-	bool counts_holes; /* the merge counts the losses, and not the routes */
-	bool awaits_owner; /* a new instance waits for the stronger writers that owe values */
+	bool has_successors; /* a store has sent APUS_FEED_PRECEDES */
+	bool counts_holes;   /* the merge counts the losses, and not the routes */
+	bool awaits_owner;   /* a new instance waits for the stronger writers that owe values */
 };
 
 /** The place of the first change whose acknowledgement waits for a commit, or 0. */

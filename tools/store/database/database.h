@@ -107,7 +107,7 @@ struct origin {
 	int64_t removed_id, removed_seq; /**< the highest that retention has removed */
 	int64_t removed_time_ns;
 	/** The era advances when a store first hears an origin. One origin precedes another if its
-	 *  last era is below the other's first. Stores take the highest of their values. */
+	 *  last era is below the other's first. Stores take the lowest of their values. */
 	int64_t first_era, last_era;
 	int64_t depth;          /**< of a KEEP_LAST origin */
 	int64_t first_hash;     /**< of a stream's number 1; 0: not known */
