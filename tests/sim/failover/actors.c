@@ -6,6 +6,21 @@
 
 #include <stdio.h>
 
+#ifdef APUS_HAVE_IDL
+#include "order.h"
+#else
+#define first_Order_type  apus_shape_type
+#define second_Order_type apus_shape_type
+#endif
+
+/* The built-in type has no TypeObject, which is another path through the store. */
+static const struct apus_type *type_of(int release)
+{
+	if (!model.changes_type)
+		return &apus_shape_type;
+	return release % 2 ? &second_Order_type : &first_Order_type;
+}
+
 static void must(const struct actor *a, int64_t rc)
 {
 	if (rc < 0)
@@ -36,7 +51,7 @@ static void complete_qos(struct apus_qos *qos)
 {
 	qos->reliability = APUS_RELIABLE;
 	qos->durability = APUS_PERSISTENT;
-	qos->history = APUS_KEEP_ALL;
+	qos->history = model.keeps_last ? APUS_KEEP_LAST : APUS_KEEP_ALL;
 	qos->ownership = model.is_exclusive ? APUS_EXCLUSIVE : APUS_SHARED;
 }
 
@@ -59,7 +74,7 @@ static void *run_store(void *actor)
 	if (!database_open(&store->database, a->path, store->catalog))
 		fail(a, "cannot open %s", a->path);
 	a->store = store;
-	store->database.retention = (struct retention){APUS_INFINITE_NS, 86400 * SECOND};
+	store->database.retention = (struct retention){model.max_age_ns, 86400 * SECOND};
 	database_skip_syncs(&store->database);
 	store_file_tag(store, tag);
 	store->participant = join(a, tag);
@@ -73,24 +88,26 @@ static void *run_store(void *actor)
 
 /* ---- gateways ---- */
 
-/* A writer of a stream goes on from the stores' number, replays all, or joins at the present order. */
-static int first_order(const struct actor *a, struct apus_writer *w)
+/* A writer of a stream goes on from the stores' number, replays its day, or joins at the present order. */
+static int first_order(const struct actor *a, struct apus_writer *w, int base)
 {
 	const int64_t how = a->starts == 1 && now() < OPENING_NS ? 0 : draw(4);
 	int64_t stored;
-	int confirmed = ORDERS;
+	int confirmed = base + model.day_orders;
 
 	if (!model.is_stream || how == 1)
 		return model.written + 1;
 	if (how == 0)
-		return 1;
+		return base + 1;
 	while (confirmed && !model.confirmed_ns[confirmed])
 		confirmed--;
 	/* One more store must answer where one may have lost its disk. */
 	stored = apus_writer_stored_number(
 		w, (uint32_t)MIN(model.stores - model.quorum + 2, model.stores), 60 * SECOND);
 	must(a, stored);
-	if (stored < confirmed || stored > model.written)
+	stored += base;
+	if ((stored < confirmed && !(model.has_damage && model.quorum == 1)) ||
+	    stored > model.written)
 		fail(a, "is told %jd, with %d confirmed and %d written", stored, confirmed,
 		     model.written);
 	return (int)stored + 1;
@@ -98,19 +115,22 @@ static int first_order(const struct actor *a, struct apus_writer *w)
 
 static void write_order(const struct actor *a, struct apus_writer *w, int order)
 {
-	/* Some instances are rare, so a short history has holes. */
-	const struct apus_shape sample = {{order % 23 ? 'A' : 'B'}, order, order % 3};
+	const struct apus_shape sample = {{(char)('A' + key_of(order))}, order, order % 3};
+	/* Source times order the values that stores copy from each other. */
+	const int64_t behind_ns = a->lag_ns && !model.keeps_last ? 60 * SECOND * a->starts : 0;
+	const uint8_t end = order % 2 ? APUS_DISPOSE : APUS_DISPOSE_UNREGISTER;
 	const struct apus_write_options options = {
 		.has_source_time = true,
 		.source_time_ns =
-			sim_now + WALL_OFFSET_NS - a->starts * (a->lag_ns ? 60 * SECOND : 0)};
+			(sim_now + WALL_OFFSET_NS - behind_ns) / 1000 * 1000 + 10L * order + 5,
+		.kind = is_dispose(order) ? end : APUS_ALIVE};
 	int64_t rc;
 
-	model.written = MAX(model.written, order);
+	ledger_write(order);
 	while ((rc = apus_write_with(w, &sample, &options)) == APUS_ETIMEDOUT)
 		continue;
 	must(a, rc);
-	trace(a, "writes %d", order);
+	trace(a, "%s %d of key %d", options.kind ? "disposes" : "writes", order, key_of(order));
 }
 
 static bool confirm(const struct actor *a, struct apus_writer *w, int first, int last,
@@ -125,44 +145,77 @@ static bool confirm(const struct actor *a, struct apus_writer *w, int first, int
 	return rc == 0;
 }
 
-static void *run_gateway(void *actor)
+/* Each day has a writer of its own. Releases of the type and the QoS come, and are rolled back. */
+static struct apus_writer *open_day(const struct actor *a, struct apus_participant *p, int day)
 {
-	struct actor *a = actor;
+	char name[16];
 	struct apus_qos qos;
 	const struct apus_writer_options options = {sizeof(options),
 						    "Orders",
-						    &apus_shape_type,
-						    .qos = &qos,
+						    type_of(day),
+						    "ShapeType",
+						    &qos,
 						    .stores = (uint32_t)model.quorum,
 						    .waits_for_stores_only =
 							    model.waits_for_stores_only,
-						    .stream = model.is_stream ? "day" : NULL};
+						    .stream = model.is_stream ? name : NULL};
 	struct apus_writer *w;
-	int first;
 
+	snprintf(name, sizeof(name), "day%d", day);
 	apus_qos_writer_default(&qos);
 	complete_qos(&qos);
 	qos.strength = model.is_exclusive ? ACTORS_MAX - a->idx : 0;
-	qos.max_samples = qos.max_samples_per_instance = (uint32_t)model.history;
+	qos.max_samples = qos.max_samples_per_instance =
+		model.history ? (uint32_t)(model.history + model.keys - 2) : 0;
 	qos.max_blocking_ns = SECOND;
-	must(a, apus_writer_new(join(a, NULL), &options, &w));
-	first = first_order(a, w);
+	qos.autodispose = false;
+	if (model.changes_qos && day % 3 == 1)
+		qos.deadline_ns = 3600 * SECOND;
+	must(a, apus_writer_new(p, &options, &w));
+	return w;
+}
+
+static void write_day(const struct actor *a, struct apus_writer *w, int first, int last)
+{
 	if (model.is_stream)
-		must(a, apus_writer_set_next_number(w, first));
-	for (int order = first; order <= ORDERS; order++) {
+		must(a, apus_writer_set_next_number(w, first - (last - model.day_orders)));
+	for (int order = first; order <= last; order++) {
 		/* Orders come in bursts of three. */
 		pause_for(OPENING_NS + (order - 1) / 3 * ORDER_NS * 3 + a->lag_ns - now());
 		write_order(a, w, order);
 		if (order % 3 == 0)
 			confirm(a, w, first, order, 20 * MS);
 	}
-	while (!confirm(a, w, first, ORDERS, SECOND))
+	while (!confirm(a, w, first, last, SECOND))
 		pause_for(100 * MS);
+}
+
+static void *run_gateway(void *actor)
+{
+	struct actor *a = actor;
+	struct apus_participant *p = join(a, NULL);
+	struct apus_writer *w = NULL;
+
+	for (int day = day_of(MAX(model.written, 1)); day <= day_of(ORDERS); day++) {
+		const int base = day * model.day_orders;
+		const bool has_started = w != NULL;
+
+		apus_writer_destroy(w);
+		w = open_day(a, p, day);
+		write_day(a, w, has_started ? base + 1 : first_order(a, w, base),
+			  base + model.day_orders);
+	}
 	a->is_done = true;
 	return NULL;
 }
 
 /* ---- readers ---- */
+
+static void note_late(const struct apus_stat *stat, void *actor)
+{
+	if (strcmp(stat->name, "reader.stored_late") == 0 && stat->value)
+		((struct actor *)actor)->has_reported_late = true;
+}
 
 /* The order and the position behind it are saved in one step, which no kill can split. */
 static void take_all(struct actor *a, struct apus_reader *r)
@@ -178,11 +231,21 @@ static void take_all(struct actor *a, struct apus_reader *r)
 			must(a, apus_reader_position(r, position, sizeof(position)));
 		must(a, apus_reader_lost_status(r, NULL, &lost));
 		a->has_reported |= lost.total > 0;
-		if (!has_more || !info.valid_data)
+		if (!has_more)
 			continue;
+		if (info.instance_state == APUS_STATE_DISPOSED) {
+			a->values[*sample.color - 'A'] = 0;
+			trace(a, "sees the end of key %d", *sample.color - 'A');
+		} else if (info.valid_data) {
+			a->values[*sample.color - 'A'] = sample.x;
+		}
 		memcpy(a->position, position, sizeof(position));
-		ledger_deliver(a, sample.x);
+		if (info.valid_data)
+			ledger_deliver(a, sample.x);
+		if (a->has_swapped && !a->has_reported_late)
+			apus_visit_reader_stats(r, note_late, a);
 	}
+	a->has_aged_out = a->role == RESUMER && apus_reader_resume_state(r) == APUS_ELOST;
 }
 
 static void *run_reader(void *actor)
@@ -190,22 +253,27 @@ static void *run_reader(void *actor)
 	struct actor *a = actor;
 	const struct apus_start start = {a->position};
 	struct apus_qos qos;
-	const struct apus_reader_options options = {sizeof(options),
-						    "Orders",
-						    &apus_shape_type,
-						    .qos = &qos,
-						    .filter_expression =
-							    model.is_filtered ? "y <> 1" : NULL,
-						    .resume = a->role == RESUMER ? &start : NULL};
+	const struct apus_reader_options options = {
+		sizeof(options),
+		"Orders",
+		type_of(a->idx),
+		"ShapeType",
+		.qos = &qos,
+		.filter_expression = model.is_filtered && a->role != VIEWER ? "y <> 1" : NULL,
+		.last_value = a->role == VIEWER,
+		.resume = a->role == RESUMER ? &start : NULL};
 	const bool is_slow = draw(4) == 0;
 	struct apus_reader *r;
 
 	apus_qos_reader_default(&qos);
 	complete_qos(&qos);
-	if (a->role == LISTENER && a->starts == 1 && draw(2))
+	if (a->role == LISTENER && a->starts == 1 && draw(2) && model.is_stream)
 		qos.durability = APUS_VOLATILE;
 	a->is_volatile = qos.durability == APUS_VOLATILE;
-	qos.max_samples = qos.max_samples_per_instance = is_slow ? 4 : 0;
+	if (a->role == VIEWER)
+		qos.history = APUS_KEEP_LAST;
+	else
+		qos.max_samples = qos.max_samples_per_instance = is_slow ? 4 : 0;
 	must(a, apus_reader_new(join(a, NULL), &options, &r));
 	for (;;) {
 		apus_reader_wait(r, SECOND);
@@ -226,11 +294,8 @@ static void on_source(void *actor, struct source *source)
 
 static void record(void *actor, struct source *source, const struct apus_raw_sample *sample)
 {
-	int32_t order;
-
-	/* `x` follows the header and a string of one letter. */
-	memcpy(&order, (const char *)sample->payload + 12, sizeof(order));
-	ledger_deliver(actor, order);
+	if (!sample->key_only)
+		ledger_deliver(actor, order_at(sample->source_time_ns));
 }
 
 static void *run_recorder(void *actor)
@@ -255,8 +320,8 @@ static void *run_recorder(void *actor)
 
 void actor_start(struct actor *a)
 {
-	static void *(*const mains[])(void *) = {run_store, run_gateway, run_reader, run_reader,
-						 run_recorder};
+	static void *(*const mains[])(void *) = {run_store,  run_gateway,  run_reader,
+						 run_reader, run_recorder, run_reader};
 	static int process_count;
 
 	trace(a, "starts");

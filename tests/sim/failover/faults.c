@@ -3,7 +3,7 @@
 #include "tests/sim/failover/model.h"
 #include "tests/sim/kernel/network.h"
 
-#include "tools/store/database/database.h"
+#include "tools/store/database/sql.h"
 
 #include <stdio.h>
 
@@ -53,6 +53,45 @@ static void restart(struct actor *a)
 	pause_for(draw_duration());
 	actor_start(a);
 	a->well_ns = now();
+}
+
+/* A store that is down loses some blocks or values. It finds that out when it reads them. */
+static void damage(struct actor *a)
+{
+	char sql[256];
+	sqlite3 *db;
+
+	a->well_ns = NEVER;
+	actor_kill(a);
+	snprintf(
+		sql, sizeof(sql),
+		model.keeps_last
+			? "UPDATE samples SET payload = zeroblob(length(payload)) WHERE id %% 4 = %d"
+			: "UPDATE blocks SET data = zeroblob(length(data)) WHERE id %% 4 = %d",
+		(int)draw(4));
+	if (sqlite3_open(a->path, &db) != SQLITE_OK ||
+	    sqlite3_exec(db, sql, NULL, NULL, NULL) != SQLITE_OK)
+		fail(a, "cannot be damaged: %s", sqlite3_errmsg(db));
+	trace(a, "has %d damaged rows", sqlite3_changes(db));
+	sqlite3_close(db);
+	a->has_lost_disk = true;
+	actor_start(a);
+	a->well_ns = now();
+}
+
+static void *play_damage(void *actor)
+{
+	struct actor *a = actor;
+
+	pause_for(OPENING_NS + draw(ORDERS * ORDER_NS + SECOND));
+	while (a->is_busy || !a->store)
+		pause_for(100 * MS);
+	a->is_busy = true;
+	totals->faults++;
+	damage(a);
+	a->is_busy = false;
+	running--;
+	return NULL;
 }
 
 static void set_partition(struct actor *a, int64_t others, int64_t directions, int step)
@@ -131,6 +170,11 @@ void faults_play(void)
 	}
 	for (int64_t left = 2 + draw(9); left > 0; left--, running++)
 		sim_spawn(sim_self->process, play_fault, NULL);
+	if (model.has_damage) {
+		has_lost_disk = true;
+		running++;
+		sim_spawn(sim_self->process, play_damage, &model.actors[draw(model.stores)]);
+	}
 	while (running)
 		pause_for(100 * MS);
 }

@@ -4,11 +4,14 @@
  *
  * No order comes twice, a stream never goes back, and no hole goes unreported. A reader passes over an order
  * only if that is not confirmed yet, or if as many stores as confirm an order are out of its reach
- * or have lost it with their disk. In the end each store has each confirmed order once.
+ * or have lost it with their disk. In the end each store has each confirmed order.
+ *
+ * A reader reports days that it gets out of order. Unless it has reported that or a loss, it ends with the last
+ * confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no store has
+ * any more, but the reader must report them.
  */
 #include "tests/sim/failover/model.h"
 
-#include "tools/store/database/sql.h"
 #include "tools/store/store.h"
 
 #include <string.h>
@@ -17,6 +20,14 @@
 #define RECOVERY_NS (3 * SECOND)
 /* The longest that a slow reader leaves an order in its history. */
 #define TAKE_NS (600 * MS)
+
+void ledger_write(int order)
+{
+	model.written = MAX(model.written, order);
+	model.written_ns[order] = model.written_ns[order] ? model.written_ns[order] : now();
+	if (day_of(order) < day_of(model.written))
+		model.has_overlap = model.is_contested[key_of(order)] = true;
+}
 
 void ledger_confirm(int first, int last)
 {
@@ -31,7 +42,35 @@ void ledger_confirm(int first, int last)
 
 static bool wants(const struct actor *reader, int order)
 {
-	return !model.is_filtered || reader->role == RECORDER || order % 3 != 1;
+	return !is_dispose(order) &&
+	       (!model.is_filtered || reader->role >= RECORDER || order % 3 != 1);
+}
+
+/* A dispose hides the earlier samples of a plain writer from readers that do not resume. */
+static bool is_hidden(const struct actor *reader, int order)
+{
+	for (int later = order + 1; later <= model.written && !model.is_stream; later++)
+		if (is_dispose(later) && key_of(later) == key_of(order) && reader->role != RESUMER)
+			return true;
+	return false;
+}
+
+static bool has_expired(int order)
+{
+	return !model.keeps_last && model.max_age_ns != APUS_INFINITE_NS &&
+	       now() - model.written_ns[order] > model.max_age_ns;
+}
+
+/* A volatile reader starts each stream at the first number that it hears, and others behind retention. */
+static bool is_before_start(const struct actor *reader, int order)
+{
+	for (int earlier = day_of(order) * model.day_orders + 1; earlier < order; earlier++)
+		if (reader->has[earlier])
+			return false;
+	for (int earlier = 1; earlier < order && reader->role == RESUMER; earlier++)
+		if (reader->has[earlier])
+			return false;
+	return reader->is_volatile || has_expired(order);
 }
 
 static bool is_recent(int64_t since_ns)
@@ -39,10 +78,9 @@ static bool is_recent(int64_t since_ns)
 	return now() - since_ns < RECOVERY_NS;
 }
 
-/* An order's first byte follows the header and a string of one letter. */
 static bool note_order(void *orders, const struct row *row)
 {
-	*(int64_t *)orders |= INT64_C(1) << ((const uint8_t *)row->sample.payload)[12];
+	*(int64_t *)orders |= INT64_C(1) << order_at(row->sample.source_time_ns);
 	return true;
 }
 
@@ -57,6 +95,17 @@ static int64_t stored_orders(const struct actor *store)
 	return orders;
 }
 
+/* True if damage may have taken the only copy. */
+static bool is_destroyed(int order)
+{
+	if (!model.has_damage || model.quorum > 1)
+		return false;
+	EACH_ACTOR (a)
+		if (stored_orders(a) >> order & 1)
+			return false;
+	return true;
+}
+
 /* The order of runs also needs the stores to reach each other. */
 static bool lacks_stores(const struct actor *reader, int order)
 {
@@ -66,7 +115,8 @@ static bool lacks_stores(const struct actor *reader, int order)
 		bool is_missing =
 			is_recent(store->well_ns) || is_recent(store->linked_ns[reader->idx]);
 
-		for (int other = 0; other < model.stores && !model.is_stream; other++)
+		for (int other = 0; other < model.stores && (!model.is_stream || day_of(ORDERS));
+		     other++)
 			is_missing |= is_recent(store->linked_ns[other]);
 		missing += is_missing ||
 			   (store->has_lost_disk && !(stored_orders(store) >> order & 1));
@@ -74,34 +124,48 @@ static bool lacks_stores(const struct actor *reader, int order)
 	return missing >= model.quorum;
 }
 
-static void pass_over(struct actor *reader, int order)
+static void pass_over(struct actor *reader, int order, int next)
 {
 	const int64_t confirmed_ns = model.confirmed_ns[order];
+	const bool is_hole = model.is_stream && day_of(order) == day_of(next);
 
-	/* A recorder takes the runs of plain writers as they come. */
-	if (!wants(reader, order) || (!model.is_stream && reader->role == RECORDER))
+	if (!wants(reader, order) || is_hidden(reader, order) || is_before_start(reader, order))
 		return;
-	reader->has_skipped |= model.is_stream && (reader->last || reader->role == RESUMER);
-	reader->is_excused[order] = true;
-	if (!confirmed_ns || now() - confirmed_ns < TAKE_NS ||
-	    (reader->is_volatile && !reader->last))
+	reader->has_skipped |= is_hole;
+	if (model.audits && reader->role == RESUMER && confirmed_ns && !reader->has_reported &&
+	    !has_expired(order) && !model.has_overlap)
+		fail(reader, "passes over order %d before it reports a loss", order);
+	/* Only a reader that resumes waits for the stores whenever a writer follows another. */
+	if (!confirmed_ns || now() - confirmed_ns < TAKE_NS || has_expired(order) ||
+	    (!is_hole && reader->role != RESUMER && !(model.audits && reader->role == LISTENER)))
 		return;
-	if (!lacks_stores(reader, order))
+	if (!lacks_stores(reader, order) && !is_destroyed(order))
 		fail(reader, "passes over the confirmed order %d", order);
 	totals->excused++;
 }
 
 void ledger_deliver(struct actor *reader, int order)
 {
+	const int base = day_of(order) * model.day_orders;
+
 	trace(reader, "gets %d", order);
 	if (order < 1 || order > model.written || !wants(reader, order))
 		fail(reader, "gets the wrong order %d", order);
+	if (reader->role == VIEWER)
+		return;
 	if (reader->has[order])
 		fail(reader, "gets order %d twice", order);
-	if (order < reader->last && model.is_stream)
-		fail(reader, "gets order %d after %d", order, reader->last);
-	for (int skipped = reader->last + 1; skipped < order; skipped++)
-		pass_over(reader, skipped);
+	for (int later = order; model.is_stream && later <= base + model.day_orders; later++)
+		if (reader->has[later])
+			fail(reader, "gets order %d after %d", order, later);
+	for (int skipped = reader->last + 1; skipped < order; skipped++) {
+		pass_over(reader, skipped, order);
+		reader->is_excused[skipped] = true;
+	}
+	/* A recorder takes the writers as they come. */
+	reader->has_swapped |= reader->role != RECORDER && !reader->is_volatile &&
+			       day_of(order) < day_of(reader->last) && !model.has_overlap &&
+			       model.confirmed_ns[order];
 	reader->has[order] = true;
 	reader->last = MAX(reader->last, order);
 	totals->delivered++;
@@ -111,45 +175,91 @@ void ledger_forget(struct actor *reader)
 {
 	memset(reader->has, 0, sizeof(reader->has));
 	memset(reader->is_excused, 0, sizeof(reader->is_excused));
-	reader->last = 0;
-	reader->has_reported = reader->has_skipped = false;
+	memset(reader->values, 0, sizeof(reader->values));
+	reader->last = *reader->position = 0;
+	reader->has_reported = reader->has_skipped = reader->has_aged_out = false;
+	reader->has_reported_late = reader->has_swapped = false;
 }
+
+/* ---- the end ---- */
 
 /* The first confirmed order that must still come, or 0. */
 static int first_owed(const struct actor *reader)
 {
-	for (int order = 1; order <= ORDERS && (reader->last || !reader->is_volatile); order++)
-		if (model.confirmed_ns[order] && wants(reader, order) && !reader->has[order] &&
-		    !(reader->is_excused[order] && (model.is_stream || reader->has_reported)))
+	for (int order = 1; order <= ORDERS && reader->role != VIEWER && !reader->has_aged_out;
+	     order++) {
+		if (!model.confirmed_ns[order] || !wants(reader, order) || reader->has[order] ||
+		    is_hidden(reader, order) || is_before_start(reader, order) ||
+		    (has_expired(order) && reader->role != RESUMER))
+			continue;
+		if (!reader->has_reported ||
+		    !(reader->is_excused[order] || has_expired(order) || is_destroyed(order)))
 			return order;
+	}
 	return 0;
+}
+
+static bool is_replaced(int order)
+{
+	for (int later = order + 1; later <= ORDERS; later++)
+		if (key_of(later) == key_of(order) && model.written_ns[later])
+			return true;
+	return model.is_contested[key_of(order)];
 }
 
 static int first_unstored(const struct actor *store)
 {
 	const int64_t stored = stored_orders(store);
 
-	for (int order = 1; order <= ORDERS; order++)
-		if (model.confirmed_ns[order] && !(stored >> order & 1))
+	for (int order = 1; order <= ORDERS && store->process; order++)
+		if (model.confirmed_ns[order] && !(stored >> order & 1) && !has_expired(order) &&
+		    !(model.keeps_last && is_replaced(order)) && !is_destroyed(order))
 			return order;
 	return 0;
 }
 
+/* The first confirmed order that is the last of its key, and not the reader's state; or 0. */
+static int first_unapplied(const struct actor *reader)
+{
+	if (reader->role == RECORDER || reader->is_volatile || reader->has_reported_late ||
+	    (reader->has_reported && !model.keeps_last))
+		return 0;
+	for (int order = 1; order <= ORDERS; order++)
+		if (model.confirmed_ns[order] && !is_replaced(order) && !has_expired(order) &&
+		    (is_dispose(order) || wants(reader, order)) &&
+		    reader->values[key_of(order)] != (is_dispose(order) ? 0 : order) &&
+		    !is_destroyed(order))
+			return order;
+	return 0;
+}
+
+/* Returns what an actor has yet to do, or NULL. */
+static const char *shortfall(const struct actor *a, int *order_out)
+{
+	if (a->role == GATEWAY)
+		return NULL;
+	if ((*order_out = a->role == STORE ? first_unstored(a) : first_owed(a)))
+		return "never gets the confirmed order";
+	if (a->role != STORE && (*order_out = first_unapplied(a)))
+		return "does not end with the state of order";
+	*order_out = a->last;
+	if (a->has_skipped && !a->has_reported)
+		return "has skipped orders in silence, below";
+	if (a->has_swapped && !a->has_reported_late && !a->has_reported)
+		return "has swapped days in silence, below order";
+	return NULL;
+}
+
 bool ledger_is_settled(bool is_final)
 {
-	bool is_settled = true;
-
 	EACH_ACTOR (a) {
-		const int owed = a->role == STORE     ? first_unstored(a)
-				 : a->role == GATEWAY ? 0
-						      : first_owed(a);
-		const bool is_silent = a->has_skipped && !a->has_reported;
+		int order = 0;
+		const char *what = shortfall(a, &order);
 
-		if (is_final && owed)
-			fail(a, "never gets the confirmed order %d", owed);
-		if (is_final && is_silent)
-			fail(a, "has skipped orders in silence");
-		is_settled &= !owed && !is_silent;
+		if (what && is_final)
+			fail(a, "%s %d", what, order);
+		if (what)
+			return false;
 	}
-	return is_settled;
+	return true;
 }

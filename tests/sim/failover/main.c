@@ -22,7 +22,8 @@ struct totals *totals;
 
 static void print(const struct actor *a, const char *format, va_list arguments)
 {
-	static const char *const roles[] = {"store", "gateway", "resumer", "listener", "recorder"};
+	static const char *const roles[] = {"store",    "gateway",  "resumer",
+					    "listener", "recorder", "viewer"};
 
 	printf("%9.4f ", (double)now() / SECOND);
 	if (a)
@@ -76,12 +77,36 @@ static void add_actors(enum role role, int64_t count, int64_t loss)
 	}
 }
 
+/* Every third seed stays young: one KEEP_ALL day with two keys. */
+static void draw_age(uint64_t seed)
+{
+	static const int keys[] = {2, 6, KEYS_MAX}, day_orders[] = {3, 12, 30, ORDERS};
+
+	model.ages = seed % 3 != 2;
+	model.keys = model.ages ? keys[draw(3)] : 2;
+	model.day_orders = model.ages ? day_orders[draw(4)] : ORDERS;
+	model.max_age_ns = APUS_INFINITE_NS;
+	if (!model.ages)
+		return;
+	model.keeps_last = draw(4) == 0;
+	model.disposes = draw(2);
+	model.changes_type = draw(2);
+	model.changes_qos = draw(2);
+	model.has_damage = draw(4) == 0;
+	if (draw(5) == 0)
+		model.max_age_ns = 4 * SECOND + draw(10 * SECOND);
+	trace(NULL, "keep_last=%d keys=%d day=%d disposes=%d types=%d qos=%d damage=%d max_age=%jd",
+	      model.keeps_last, model.keys, model.day_orders, model.disposes, model.changes_type,
+	      model.changes_qos, model.has_damage, model.max_age_ns);
+}
+
 static void draw_model(void)
 {
 	const int64_t loss = draw(3) ? 0 : WHOLE / 50;
 
 	model.is_stream = draw(3);
-	model.is_exclusive = model.is_stream && draw(2);
+	/* Two days are two owners, of which one would hide the other. */
+	model.is_exclusive = model.is_stream && draw(2) && model.day_orders == ORDERS;
 	model.is_filtered = draw(4) == 0;
 	model.waits_for_stores_only = draw(3);
 	model.stores = draw(2) ? 2 : 1 + (int)draw(3);
@@ -89,15 +114,45 @@ static void draw_model(void)
 	model.history = draw(4) ? 6 : 0;
 	add_actors(STORE, model.stores, loss);
 	add_actors(GATEWAY, model.is_stream && draw(4) ? 2 : 1, loss);
-	add_actors(RESUMER, 1, loss);
-	add_actors(draw(2) ? RECORDER : model.is_stream ? LISTENER : RESUMER, 1, loss);
+	add_actors(VIEWER, model.ages, loss);
+	add_actors(RESUMER, !model.keeps_last, loss);
+	add_actors(draw(2)                         ? RECORDER
+		   : model.is_stream || model.ages ? LISTENER
+						   : RESUMER,
+		   !model.keeps_last, loss);
 	trace(NULL,
 	      "stream=%d exclusive=%d filtered=%d stores_only=%d quorum=%d/%d history=%d loss=%jd",
 	      model.is_stream, model.is_exclusive, model.is_filtered, model.waits_for_stores_only,
 	      model.quorum, model.stores, model.history, loss);
 }
 
-/* A recorder gets what a plain writer has dropped from its history only once that writer is gone. */
+static void settle(int64_t end_ns)
+{
+	while (!ledger_is_settled(now() > end_ns))
+		pause_for(100 * MS);
+	pause_for(SECOND); /* for duplicates */
+}
+
+/* New readers get the whole history from a single store. */
+static void audit(void)
+{
+	const int64_t kept = draw(model.stores);
+
+	model.audits = true;
+	trace(NULL, "the audit begins");
+	EACH_ACTOR (a)
+		if (a->process && a->idx != kept)
+			actor_kill(a);
+	pause_for(4 * SECOND);
+	EACH_ACTOR (a) {
+		ledger_forget(a);
+		if (a->role >= RESUMER)
+			actor_start(a);
+	}
+	settle(now() + PATIENCE_NS);
+}
+
+/* A recorder or listener gets what a plain writer has dropped from its history only once that writer is gone. */
 static void *conduct(void *unused)
 {
 	int64_t end_ns;
@@ -111,13 +166,12 @@ static void *conduct(void *unused)
 		if (a->role == GATEWAY && !a->is_done)
 			fail(a, "does not get its orders confirmed");
 		if (a->role == GATEWAY &&
-		    (draw(2) ||
-		     (!model.is_stream && model.actors[model.count - 1].role == RECORDER)))
+		    (draw(2) || (!model.is_stream && model.actors[model.count - 1].role > RESUMER)))
 			actor_kill(a);
 	}
-	while (!ledger_is_settled(now() > end_ns))
-		pause_for(100 * MS);
-	pause_for(SECOND); /* for duplicates */
+	settle(end_ns);
+	if (model.ages)
+		audit();
 	_exit(0);
 }
 
@@ -126,6 +180,7 @@ static void play(uint64_t seed)
 	setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_SECONDS, CPU_SECONDS + 1});
 	model.random = mix(seed);
 	model.zero_ns = sim_now;
+	draw_age(seed);
 	draw_model();
 	sim_network.host_count = model.count;
 	sim_network.network_count = 1;

@@ -5,6 +5,9 @@
  * Gateways publish numbered orders: as redundant writers of one stream, or as successive runs of a plain
  * writer. faults.c kills, freezes, partitions and restarts every kind of actor, and replaces disks. ledger.c
  * checks that each confirmed order reaches each reader once and in order.
+ *
+ * Most seeds also *age*: they draw KEEP_LAST, many keys, disposes, retention, a new writer each day, changes of
+ * the type and the QoS, and damage to the files. At their end all readers start anew, and audit the stores.
  */
 #ifndef APUS_TESTS_SIM_FAILOVER_MODEL_H
 #define APUS_TESTS_SIM_FAILOVER_MODEL_H
@@ -19,7 +22,10 @@
 /** The first order is due then, and the faults begin. */
 #define OPENING_NS (1200 * MS)
 
-enum role { STORE, GATEWAY, RESUMER, LISTENER, RECORDER };
+#define KEYS_MAX 40
+
+/** A listener is an ordinary KEEP_ALL reader, and a viewer is a last-value reader. */
+enum role { STORE, GATEWAY, RESUMER, LISTENER, RECORDER, VIEWER };
 
 /** A host, whose process may be started many times. */
 struct actor {
@@ -33,7 +39,7 @@ struct actor {
 
 	struct store *store;
 	char path[256];
-	bool has_lost_disk;
+	bool has_lost_disk; /* or a part of it */
 
 	/* A gateway. With a lag, each of its runs also has a clock that is a minute further behind. */
 	int64_t lag_ns;
@@ -45,6 +51,10 @@ struct actor {
 	bool has[ORDERS + 1], is_excused[ORDERS + 1];
 	bool has_reported; /* a loss */
 	bool has_skipped, is_volatile;
+	bool has_swapped, has_reported_late; /* two days or runs */
+	bool has_aged_out;
+	int values
+		[KEYS_MAX]; /* the order that each instance has; 0: it has ended, or has had none */
 };
 
 extern struct model {
@@ -54,9 +64,15 @@ extern struct model {
 	int64_t zero_ns;
 	bool is_stream, is_exclusive, is_filtered, waits_for_stores_only;
 	int stores, quorum, history;
+	bool ages, keeps_last, disposes, changes_type, changes_qos, has_damage;
+	bool audits, has_overlap;
+	int keys, day_orders;
+	int64_t max_age_ns;
 	int count;
 	struct actor actors[ACTORS_MAX];
 	int written;                      /* the highest order so far */
+	int64_t written_ns[ORDERS + 1];   /* the first time; 0: never */
+	bool is_contested[KEYS_MAX];      /* the writers of two days have overlapped on it */
 	int64_t confirmed_ns[ORDERS + 1]; /* 0: not confirmed */
 } model;
 
@@ -85,6 +101,28 @@ static inline void pause_for(int64_t ns)
 		sim_sleep(NULL, end_ns);
 }
 
+static inline int day_of(int order)
+{
+	return (order - 1) / model.day_orders;
+}
+
+/** Key 0 is rare, so a short history has holes. */
+static inline int key_of(int order)
+{
+	return order % 23 ? 1 + order % (model.keys - 1) : 0;
+}
+
+static inline bool is_dispose(int order)
+{
+	return model.disposes && order % 7 < 2 && order > model.keys;
+}
+
+/** A change has its order in the last digits of its source time, because a dispose has no data. */
+static inline int order_at(int64_t source_time_ns)
+{
+	return (int)(source_time_ns % 1000 / 10);
+}
+
 /** Prints a line with --log. */
 __attribute__((format(printf, 2, 3))) void trace(const struct actor *a, const char *format, ...);
 /** Ends the seed. */
@@ -99,6 +137,7 @@ void actor_kill(struct actor *a);
 void faults_play(void);
 
 /* ledger.c */
+void ledger_write(int order);
 void ledger_confirm(int first, int last);
 void ledger_deliver(struct actor *reader, int order);
 /** A reader that does not resume starts anew. */
