@@ -351,16 +351,21 @@ static void reject(struct store *store, const struct source *s, int64_t seq)
 	tap_reject(store->tap, s);
 }
 
+static void begin_era(struct database *d, struct origin *o)
+{
+	if (o->first_era)
+		return;
+	raise_to(&d->era, wall_now_ns() / 1000);
+	o->first_era = o->last_era = ++d->era;
+}
+
 /* A writer's own change sets its eras. Another store may have the last changes of a new origin's predecessor. */
 static void note_heard(struct store *store, const struct change *c)
 {
 	struct shelf *shelf = ((struct writer_state *)c->source->user)->shelf;
 	struct database *d = &store->database;
 
-	if (!c->origin->first_era) {
-		raise_to(&d->era, wall_now_ns() / 1000);
-		c->origin->first_era = ++d->era;
-	}
+	begin_era(d, c->origin);
 	if (!c->origin->heard_seq && !c->depth)
 		mirror_plan(store, shelf, d->last_id);
 	/* A known origin shows by its numbers what a restored file lacks. */
@@ -376,6 +381,8 @@ static void note_copied(struct store *store, const struct change *c)
 {
 	const struct source *own = c->depth ? keeper_find(store, &c->origin->guid) : NULL;
 
+	/* An origin without an era has begun since the other store's summary. */
+	begin_era(&store->database, c->origin);
 	if (own && own->user)
 		raise_to(&((struct writer_state *)own->user)->known_seq, c->row.sample.seq);
 }
