@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import sqlite3
 import subprocess
 
@@ -44,13 +45,29 @@ def test_damage_is_fetched_again_while_the_store_runs(rig):
         change(rig, sql)
         assert "damaged" in on_file(rig, "--backup", "copy.db", code=3).err
         equal(list(rig.dir.glob("copy.db*")), [])
+        # The first store must be the one that serves, or it would not read the damaged row.
+        second.child.send_signal(signal.SIGSTOP)
+        reports = store.err.count("is damaged")
         subs = rig.subscribe("Square", 99, "--type", "ShapeType", "--since", 0), listen(rig, topic="Values")
+        wait_for(lambda: store.err.count("is damaged") > reports, "report")
+        second.child.send_signal(signal.SIGCONT)
         wait_for(lambda: rig.start("store", "--db", "store.db", "--check").child.wait() == 0, "sound file")
         holds(rig, 31)
-        equal(numbers(reach(subs[0], 30).kill(), reach(subs[1], 31).kill()), list(range(1, 32)))
+        equal(printed(rig), list(range(1, 32)))
+        for sub in subs:
+            sub.kill()
     equal(store.err.count("repairing"), 1)
     second.stop()
     equal(numbers(resume(rig, "--count", 30).wait()), list(range(1, 31)))
+
+
+def test_a_reader_loses_nothing_to_damage_at_one_store(rig):
+    store, _ = start_store(rig), start(rig, "second.db")
+    store_thirty(rig, 2)
+    store.says("caught up")
+    change(rig, "UPDATE blocks SET data = zeroblob(length(data))" + HAS_15)
+    for sub in (resume(rig), listen(rig, LOG)):
+        equal(numbers(reach(sub, 30)), list(range(1, 31)))
 
 
 def test_damage_that_no_store_can_mend_is_reported(rig):
