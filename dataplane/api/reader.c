@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "dataplane/api/entity.h"
-#include "dataplane/reader/express.h"
+#include "dataplane/reader/shm/express.h"
 
 struct apus_guid apus_reader_guid(const struct apus_reader *reader)
 {

@@ -191,7 +191,7 @@ struct apus_dp_worker {
 	struct apus_dp_reader_state **by_writer;
 	uint32_t by_writer_mask;
 
-	/* Matches of readers through shared memory; see reader/ready.c. */
+	/* Matches of readers through shared memory; see reader/shm/ready.c. */
 	uint32_t shm_index_count;
 	struct apus_dp_shm_in *shm_polled;
 	uint64_t shm_round;

@@ -152,7 +152,7 @@ struct apus_dp_shm_in {
 	struct apus_mono drained_at;            /* when what waited was last admitted */
 	struct apus_dp_reader_state *ring_next; /* in the reader's circular list of logs */
 	bool is_stalled;                        /* the next record waits for room in the history */
-	/* reader/ready.c */
+	/* reader/shm/ready.c */
 	uint64_t polls_from; /* the ordinal from which the seat says that the reader polls */
 	struct apus_dp_reader_state *state;
 	struct apus_dp_shm_in *next_polled, *next_of_bit;
@@ -228,7 +228,7 @@ void apus_dp_shm_in_keep_polling(struct apus_dp_worker *worker, struct apus_dp_s
 /** A match that had no room may go on. Wakes the worker if it sleeps. */
 void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in *end);
 
-/* ---- reader/ready.c, under the worker lock -------------------------------------------------- */
+/* ---- reader/shm/ready.c, under the worker lock ---------------------------------------------- */
 
 /** Takes a burst of records from each log that has some for a worker. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);

@@ -4,8 +4,8 @@
  * history (dataplane/rhc).
  *
  *     network.c (frag.c, hold.c)  \
- *     shm.c (cell.c)               >  run.h  ->  history  ->  access.c
- *     a writer of the same worker /
+ *     shm/                         >  run.h  ->  history  ->  access.c
+ *     local.c                     /
  *
  * A payload is copied once, into a slot (slot.h), or stays in its writer's shared memory. A reader
  * with a sink has no history: it hands each change to the sink, in order and at once.
@@ -374,7 +374,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 void apus_dp_reader_ask_from(struct apus_dp_reader *reader, const struct apus_guid *writer,
 			     apus_seq from, struct apus_mono now);
 
-/* ---- receive.c: writers of the same worker -------------------------------------------------- */
+/* ---- local.c: writers of the same worker ---------------------------------------------------- */
 
 /** NULL until the reader has applied a snapshot with this match. */
 static inline struct apus_dp_reader_state *apus_dp_reader_find_match(const struct apus_dp_reader *r,

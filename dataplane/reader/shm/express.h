@@ -7,7 +7,7 @@
 #ifndef APUS_DATAPLANE_READER_EXPRESS_H
 #define APUS_DATAPLANE_READER_EXPRESS_H
 
-#include "dataplane/reader/cell.h"
+#include "dataplane/reader/shm/cell.h"
 
 /* A take that finds nothing polls this many logs more: that is quicker than the next call. */
 #define APUS_DP_SHM_SPINS 48

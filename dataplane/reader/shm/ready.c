@@ -7,7 +7,7 @@
  * Time counts in rounds, one for each log in which a poll has found progress. An idle worker thus
  * keeps its list, and the list has at most about QUIET_ROUNDS logs.
  */
-#include "dataplane/reader/cell.h"
+#include "dataplane/reader/shm/cell.h"
 
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
 #define BUSY_ROUNDS  48

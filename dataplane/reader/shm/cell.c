@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Taking any record of a shared-memory log, from a copy of its cell; see cell.h. */
-#include "dataplane/reader/express.h"
+#include "dataplane/reader/shm/express.h"
 
 void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 {

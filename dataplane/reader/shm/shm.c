@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Taking a burst of records out of a shared-memory log. Small samples form runs; cell.c takes any other record. */
-#include "dataplane/reader/cell.h"
+#include "dataplane/reader/shm/cell.h"
 
 /* Records taken from one log before the next log is polled. */
 #define BURST APUS_WIRE_RUN_MAX
