@@ -7,6 +7,7 @@
 #include "base/process_lock.h"
 #include "shm/atomic.h"
 #include "shm/link.h"
+#include "shm/sparse.h"
 
 #include <apus/core.h>
 
@@ -174,7 +175,7 @@ int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t file_offset,
 	const size_t page = apus_page_bytes();
 	struct stat st;
 	void *first;
-	int rc = apus_shm_map_at(fd, file_offset, page, false, &first);
+	int rc = apus_shm_map_at(fd, file_offset, page, false, false, &first);
 
 	if (rc != 0)
 		return rc;
@@ -210,6 +211,12 @@ uint8_t *apus_shm_area_grow(struct apus_shm_area *area, size_t bytes)
 	area->mapped_bytes += bytes;
 	area->next_page = base + bytes;
 	return base;
+}
+
+uint8_t *apus_shm_area_grow_sparse(struct apus_shm_area *area, size_t bytes)
+{
+	apus_shm_sparse_mark(area->next_page, apus_page_bytes());
+	return apus_shm_area_grow(area, bytes);
 }
 
 const uint8_t *apus_shm_area_find(const struct apus_shm_area *area, uint64_t offset, size_t bytes)

@@ -69,6 +69,8 @@ int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t file_offset,
 /** Maps the next `bytes`, a multiple of the page size. Returns NULL, and changes nothing, if the
  *  area or the system has no room. */
 uint8_t *apus_shm_area_grow(struct apus_shm_area *area, size_t bytes);
+/** The same, for memory that mlockall() need not touch (sparse.h). */
+uint8_t *apus_shm_area_grow_sparse(struct apus_shm_area *area, size_t bytes);
 
 /** The address of a range of the file, or NULL if no single extent contains the range. */
 const uint8_t *apus_shm_area_find(const struct apus_shm_area *area, uint64_t offset, size_t bytes);

@@ -5,6 +5,7 @@
 #include "base/process_lock.h"
 #include "base/page.h"
 #include "shm/atomic.h"
+#include "shm/sparse.h"
 
 #include <apus/core.h>
 
@@ -462,11 +463,13 @@ bool apus_shm_is_dead(int pidfd)
 
 int apus_shm_map(int fd, size_t bytes, bool writable, void **base_out)
 {
-	return apus_shm_map_at(fd, 0, bytes, writable, base_out);
+	return apus_shm_map_at(fd, 0, bytes, writable, false, base_out);
 }
 
-int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, void **base_out)
+int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, bool is_sparse,
+		    void **base_out)
 {
+	const int access = writable ? PROT_READ | PROT_WRITE : PROT_READ;
 	int seals = fcntl(fd, F_GET_SEALS);
 	struct stat st;
 	void *base;
@@ -476,8 +479,8 @@ int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, void *
 	if (bytes == 0 || fstat(fd, &st) != 0 || st.st_size < 0 || (uint64_t)st.st_size < offset ||
 	    (uint64_t)st.st_size - offset < bytes || offset % apus_page_bytes())
 		return APUS_EINVAL;
-	base = mmap(NULL, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd,
-		    (off_t)offset);
+	base = is_sparse ? apus_shm_sparse_map(bytes, access, MAP_SHARED, fd, (off_t)offset)
+			 : mmap(NULL, bytes, access, MAP_SHARED, fd, (off_t)offset);
 	if (base == MAP_FAILED)
 		return errno == EPERM ? APUS_EPERM : APUS_ENOMEM;
 	APUS_SHM_POINT(true);

@@ -120,7 +120,8 @@ bool apus_shm_is_same_sandbox(int fd);
  */
 int apus_shm_map(int fd, size_t bytes, bool writable, void **base_out);
 /** The same from an offset in the file, which must be a multiple of the page size. */
-int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, void **base_out);
+int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, bool is_sparse,
+		    void **base_out);
 void apus_shm_unmap(void *base, size_t bytes);
 
 /** From now on the owner writes a region, and whoever receives its descriptor can only read it. Returns 0 or

@@ -8,6 +8,7 @@
 #include "base/process_lock.h"
 #include "base/fresh.h"
 #include "base/page.h"
+#include "shm/sparse.h"
 
 #include <apus/core.h>
 
@@ -27,21 +28,23 @@
 /* Lazy pieces below this size stay untouched, because a process may have thousands. */
 #define LAZY_BYTES APUS_SHM_HUGE_MIN_BYTES
 
+enum kind { TOUCHED, LAZY, SPARSE, KINDS };
+
 struct apus_shm_shelf {
 	char *base;
 	size_t piece_bytes;
-	bool is_lazy;
+	enum kind kind;
 	uint64_t used;                      /* a bit for each piece */
 	uint64_t ever;                      /* those that were used at some time */
 	struct apus_shm_shelf *next, *prev; /* in the list of its size while it has room */
 };
 
 /* Under the process lock. Lazy pieces lie apart: touched neighbours would bring their pages in. */
-static struct apus_shm_shelf *with_room[2][SIZES];
+static struct apus_shm_shelf *with_room[KINDS][SIZES];
 
 static struct apus_shm_shelf **list_of(const struct apus_shm_shelf *s)
 {
-	return &with_room[s->is_lazy][s->piece_bytes / UNIT_BYTES - 1];
+	return &with_room[s->kind][s->piece_bytes / UNIT_BYTES - 1];
 }
 
 static void link_shelf(struct apus_shm_shelf *s)
@@ -61,9 +64,9 @@ static void unlink_shelf(struct apus_shm_shelf *s)
 }
 
 /* With room for one piece more; NULL without memory. Under lock. */
-static struct apus_shm_shelf *shelf_of(size_t piece_bytes, bool is_lazy)
+static struct apus_shm_shelf *shelf_of(size_t piece_bytes, enum kind kind)
 {
-	struct apus_shm_shelf *s = with_room[is_lazy][piece_bytes / UNIT_BYTES - 1];
+	struct apus_shm_shelf *s = with_room[kind][piece_bytes / UNIT_BYTES - 1];
 
 	if (s)
 		return s;
@@ -71,10 +74,12 @@ static struct apus_shm_shelf *shelf_of(size_t piece_bytes, bool is_lazy)
 	if (!s)
 		return NULL;
 	s->piece_bytes = piece_bytes;
-	s->is_lazy = is_lazy;
+	s->kind = kind;
 	/* Private, or a forked child would hand out the same pieces as its parent. */
-	s->base = mmap(NULL, piece_bytes * PIECES, PROT_READ | PROT_WRITE,
-		       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	s->base = kind == SPARSE ? apus_shm_sparse_map(piece_bytes * PIECES, PROT_READ | PROT_WRITE,
+						       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+				 : mmap(NULL, piece_bytes * PIECES, PROT_READ | PROT_WRITE,
+					MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (s->base == MAP_FAILED) {
 		free(s);
 		return NULL;
@@ -85,14 +90,14 @@ static struct apus_shm_shelf *shelf_of(size_t piece_bytes, bool is_lazy)
 	return s;
 }
 
-static int take_piece(size_t piece_bytes, bool is_lazy, struct apus_shm_reserve *out)
+static int take_piece(size_t piece_bytes, enum kind kind, struct apus_shm_reserve *out)
 {
 	struct apus_shm_shelf *s;
 	bool is_zero = false;
 	uint32_t piece = 0;
 
 	apus_process_lock();
-	s = shelf_of(piece_bytes, is_lazy);
+	s = shelf_of(piece_bytes, kind);
 	if (s) {
 		piece = (uint32_t)__builtin_ctzll(~s->used);
 		is_zero = !(s->ever >> piece & 1);
@@ -110,7 +115,26 @@ static int take_piece(size_t piece_bytes, bool is_lazy, struct apus_shm_reserve 
 	return 0;
 }
 
-static int take_whole(size_t bytes, struct apus_shm_reserve *out)
+/* A mapping begins small, because what is added to a sparse one stays untouched. */
+static char *allocate_sparse(size_t bytes)
+{
+	const size_t page = apus_page_bytes();
+	uint32_t pages = 2;
+	char *whole;
+
+	if (bytes <= pages * page || !apus_fresh_remaps(pages * page))
+		return apus_fresh_alloc(1, bytes);
+	whole = apus_fresh_alloc(pages, page);
+	if (!whole)
+		return NULL;
+	apus_shm_sparse_mark(whole, pages * page);
+	if (apus_fresh_reserve(&whole, &pages, (uint32_t)(apus_page_round_up(bytes) / page), page))
+		return whole;
+	apus_fresh_free(whole, pages, page);
+	return NULL;
+}
+
+static int take_whole(size_t bytes, enum kind kind, struct apus_shm_reserve *out)
 {
 	char *whole;
 
@@ -119,7 +143,7 @@ static int take_whole(size_t bytes, struct apus_shm_reserve *out)
 	/* The kernel aligns a multiple of the huge page size. */
 	if (bytes > HUGE_BYTES)
 		bytes += -bytes % HUGE_BYTES;
-	whole = apus_fresh_alloc(1, bytes);
+	whole = kind == SPARSE ? allocate_sparse(bytes) : apus_fresh_alloc(1, bytes);
 
 	if (!whole)
 		return APUS_ENOMEM;
@@ -147,15 +171,18 @@ void apus_shm_reserve_touch(const struct apus_shm_reserve *reserve, unsigned fla
 
 int apus_shm_reserve(size_t bytes, unsigned flags, struct apus_shm_reserve *reserve_out)
 {
+	const enum kind kind = flags & APUS_SHM_SPARSE ? SPARSE
+			       : flags & APUS_SHM_LAZY ? LAZY
+						       : TOUCHED;
 	int rc;
 
 	*reserve_out = (struct apus_shm_reserve){0};
 	if (bytes == 0 || bytes > BYTES_MAX)
 		return APUS_ENOMEM;
 	rc = bytes <= APUS_SHM_SHELVED_MAX_BYTES
-		     ? take_piece((bytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES,
-				  flags & APUS_SHM_LAZY, reserve_out)
-		     : take_whole(bytes, reserve_out);
+		     ? take_piece((bytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES, kind,
+				  reserve_out)
+		     : take_whole(bytes, kind, reserve_out);
 	apus_shm_reserve_touch(reserve_out, flags);
 	return rc;
 }

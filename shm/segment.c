@@ -5,6 +5,7 @@
 #include "base/cancel.h"
 #include "base/page.h"
 #include "shm/reserve.h"
+#include "shm/sparse.h"
 
 #include <apus/core.h>
 
@@ -38,7 +39,7 @@ static size_t round_up(size_t bytes, size_t unit)
 
 /* One attempt with one page size. The size is fixed by seals, so that a peer that will map the region
  * can never be made to fault by a truncation. */
-static int map_region(size_t bytes, bool huge, struct apus_shm_segment *out)
+static int map_region(size_t bytes, bool huge, bool is_sparse, struct apus_shm_segment *out)
 {
 	APUS_DEFER_CANCEL;
 	int fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING | (huge ? HUGE_FLAGS : 0));
@@ -51,7 +52,8 @@ static int map_region(size_t bytes, bool huge, struct apus_shm_segment *out)
 	/* A cgroup may refuse huge pages that the host has free. At a page fault that means SIGBUS. */
 	if (huge && TEMP_FAILURE_RETRY(fallocate(fd, 0, 0, (off_t)bytes)) != 0)
 		goto close_fd;
-	base = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	base = is_sparse ? apus_shm_sparse_map(bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)
+			 : mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (base == MAP_FAILED)
 		goto close_fd;
 	(void)fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW);
@@ -116,9 +118,10 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 	if (flags == APUS_SHM_LAZY)
 		return map_private(apus_page_round_up(bytes), segment_out);
 	if ((flags & APUS_SHM_HUGE) && bytes >= APUS_SHM_HUGE_MIN_BYTES)
-		rc = map_region(round_up(bytes, HUGE_BYTES), true, segment_out);
+		rc = map_region(round_up(bytes, HUGE_BYTES), true, false, segment_out);
 	if (rc != 0)
-		rc = map_region(apus_page_round_up(bytes), false, segment_out);
+		rc = map_region(apus_page_round_up(bytes), false, flags & APUS_SHM_SPARSE,
+				segment_out);
 	if (rc == 0 && (flags & APUS_SHM_TOUCH))
 		apus_shm_segment_touch(segment_out);
 	return rc;

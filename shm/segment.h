@@ -20,9 +20,10 @@
 /** How to back a region; bits. */
 #define APUS_SHM_HUGE \
 	1u /* reserved 2 MiB pages where there are any and the region is at least 1 MiB */
-#define APUS_SHM_TOUCH 2u /* write every page now */
-#define APUS_SHM_OWN   4u /* no piece of a common region, however small */
-#define APUS_SHM_LAZY  8u /* a piece that nobody has had before is not touched; alone: no memfd */
+#define APUS_SHM_TOUCH  2u  /* write every page now */
+#define APUS_SHM_OWN    4u  /* no piece of a common region, however small */
+#define APUS_SHM_LAZY   8u  /* a piece that nobody has had before is not touched; alone: no memfd */
+#define APUS_SHM_SPARSE 16u /* mlockall() does not touch it either (sparse.h) */
 
 /** Smaller regions get no huge pages. */
 #define APUS_SHM_HUGE_MIN_BYTES ((size_t)1 << 20)

@@ -4,7 +4,11 @@
 
 /* A collection follows after at least so many tickets, so that slots return while they are cached. */
 #define COLLECT_EVERY 32
-/* A best-effort reader that has no room loses this part of its window at once. */
+/* It also follows after two or more tickets with so many bytes. */
+#define COLLECT_BYTES 2000000
+/* So many samples may be unread, whatever their size. */
+#define UNREAD_MIN 4
+/* A best-effort reader that has no room loses this part of its unread tickets at once. */
 #define REVOKED_PART 8
 
 static struct apus_shm_ticket *of_age(const struct apus_shm_tickets *t, uint32_t age)
@@ -28,18 +32,23 @@ static uint32_t age_at(const struct apus_shm_tickets *t, uint64_t position)
 	return low;
 }
 
-static uint32_t count_from(const struct apus_shm_tickets *t, uint32_t age, uint64_t bit)
+static struct apus_shm_amount held_from(const struct apus_shm_tickets *t, uint32_t age,
+					uint64_t bit)
 {
-	uint32_t count = 0;
+	struct apus_shm_amount held = {0};
 
-	for (; age < t->count; age++)
-		count += (of_age(t, age)->holders & bit) != 0;
-	return count;
+	for (; age < t->count; age++) {
+		if (!(of_age(t, age)->holders & bit))
+			continue;
+		held.count++;
+		held.bytes += of_age(t, age)->bytes;
+	}
+	return held;
 }
 
 uint32_t apus_shm_tickets_held(const struct apus_shm_tickets *t, const struct apus_shm_member *m)
 {
-	return count_from(t, 0, m->bit);
+	return held_from(t, 0, m->bit).count;
 }
 
 /* Before this position a reader holds only what it pins. It may be reading a record that it has lost. */
@@ -83,17 +92,15 @@ static void note_reader(struct apus_shm_tickets *t, const struct apus_shm_member
 	const uint32_t age = age_at(t, position), idx = (uint32_t)__builtin_ctzll(m->bit);
 
 	t->pinned[idx] = note_pins(t, m, position);
-	t->unread[idx] = t->count - age;
-	if (age == t->count)
-		return;
-	of_age(t, age)->oldest_of |= m->bit;
-	if (t->unread[idx] + t->pinned[idx] >= t->window - t->window / 4)
-		t->unread[idx] = count_from(t, age, m->bit);
+	t->unread[idx] = held_from(t, age, m->bit);
+	if (age < t->count)
+		of_age(t, age)->oldest_of |= m->bit;
 }
 
 void apus_shm_tickets_collect(struct apus_shm_tickets *t)
 {
 	uint64_t unread;
+	uint32_t kept = 0;
 
 	if (t->count == 0)
 		return;
@@ -101,24 +108,38 @@ void apus_shm_tickets_collect(struct apus_shm_tickets *t)
 		if (apus_shm_log_refresh(t->log, apus_shm_log_member(t->log, rest)))
 			note_reader(t, apus_shm_log_member(t->log, rest));
 	unread = t->log->broken; /* such a reader keeps its tickets until it leaves */
-	t->kept = 0;
 	for (uint32_t age = 0; age < t->count; age++) {
 		const uint32_t ticket = t->items[age].by_age;
 		struct apus_shm_ticket *item = &t->items[ticket];
 
 		apus_invariant(item->holders && item->position < t->log->tail);
-		apus_invariant(t->kept == 0 || of_age(t, t->kept - 1)->position < item->position);
+		apus_invariant(kept == 0 || of_age(t, kept - 1)->position < item->position);
 		unread |= item->oldest_of;
 		item->holders &= unread | item->pins;
 		item->oldest_of = item->pins = 0;
 		if (item->holders) {
-			t->items[age].by_age = t->items[t->kept].by_age;
-			t->items[t->kept++].by_age = ticket;
+			t->items[age].by_age = t->items[kept].by_age;
+			t->items[kept++].by_age = ticket;
 		} else {
+			t->bytes -= item->bytes;
 			t->release(t->user, item->slot);
 		}
 	}
-	t->count = t->kept;
+	t->count = kept;
+	t->kept = (struct apus_shm_amount){kept, t->bytes};
+}
+
+static inline bool is_at_limit(const struct apus_shm_tickets *t, uint32_t unread,
+			       uint64_t unread_bytes, uint32_t pinned)
+{
+	const uint32_t taken = t->count + t->elsewhere;
+
+	if (t->window_bytes && unread_bytes >= t->window_bytes && unread >= UNREAD_MIN)
+		return true;
+	if (!t->window)
+		return unread + pinned >= t->quota;
+	return pinned >= t->quota || unread >= t->window ||
+	       (unread && taken >= t->max / 2 && taken + 4 * unread >= t->max);
 }
 
 /* Those readers of `mask` that may be at a limit. After a collection they are. */
@@ -128,11 +149,13 @@ static inline uint64_t find_full(const struct apus_shm_tickets *t, uint64_t mask
 
 	if (t->count == t->max)
 		return mask;
-	for (uint64_t rest = t->count < t->window ? 0 : mask; rest; rest &= rest - 1) {
+	if (t->count < t->quota && !is_at_limit(t, t->count, t->bytes, 0))
+		return 0;
+	for (uint64_t rest = mask; rest; rest &= rest - 1) {
 		const int idx = __builtin_ctzll(rest);
-		const uint32_t unread = t->unread[idx] + t->count - t->kept;
 
-		if (unread >= t->window || unread + t->pinned[idx] >= t->quota)
+		if (is_at_limit(t, t->unread[idx].count + t->count - t->kept.count,
+				t->unread[idx].bytes + t->bytes - t->kept.bytes, t->pinned[idx]))
 			full |= rest & -rest;
 	}
 	return full;
@@ -147,10 +170,16 @@ void apus_shm_tickets_revoke(struct apus_shm_member *m, uint64_t position)
 	apus_shm_fence(seq_cst);
 }
 
+/* Of the lowest bit of a mask. */
+static uint32_t unread_of(const struct apus_shm_tickets *t, uint64_t mask)
+{
+	return t->unread[__builtin_ctzll(mask)].count;
+}
+
 /* Returns false if the reader has no unread ticket. */
 static bool revoke_oldest(struct apus_shm_tickets *t, struct apus_shm_member *m)
 {
-	uint32_t left = 1 + (t->window - 1) / REVOKED_PART;
+	uint32_t left = (unread_of(t, m->bit) + REVOKED_PART - 1) / REVOKED_PART;
 	uint64_t position = 0;
 
 	for (uint32_t age = age_at(t, first_unread(t->log, m)); left && age < t->count; age++) {
@@ -165,39 +194,50 @@ static bool revoke_oldest(struct apus_shm_tickets *t, struct apus_shm_member *m)
 	return position != 0;
 }
 
+/* The readers that lag most lose first, because that may make room for the others. */
+static bool revoke_from_slowest(struct apus_shm_tickets *t, uint64_t mask)
+{
+	bool has_revoked = false;
+	uint32_t most = 0;
+
+	for (uint64_t rest = mask; rest; rest &= rest - 1)
+		most = unread_of(t, rest) > most ? unread_of(t, rest) : most;
+	for (uint64_t rest = mask; rest; rest &= rest - 1)
+		if (unread_of(t, rest) >= most - most / REVOKED_PART)
+			has_revoked |= revoke_oldest(t, apus_shm_log_member(t->log, rest));
+	return has_revoked;
+}
+
 static APUS_NOINLINE uint64_t make_room(struct apus_shm_tickets *t, uint64_t mask)
 {
-	bool has_revoked = true;
-	uint64_t full = 0;
+	uint64_t full;
 
-	while (has_revoked) {
+	do {
 		apus_shm_tickets_collect(t);
 		mask &= ~t->log->broken;
 		full = find_full(t, mask);
-		has_revoked = false;
-		for (uint64_t rest = full & ~t->log->reliable; rest; rest &= rest - 1)
-			has_revoked |= revoke_oldest(t, apus_shm_log_member(t->log, rest));
-	}
+	} while (revoke_from_slowest(t, full & ~t->log->reliable));
 	return mask & ~full;
 }
 
-uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window)
+uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask)
 {
-	apus_invariant(t->kept <= t->count && t->count <= t->used && t->used <= t->max);
-	apus_invariant(window >= 1 && window <= t->quota);
-	t->window = window;
+	apus_invariant(t->kept.count <= t->count && t->count <= t->used && t->used <= t->max);
 	return find_full(t, mask) ? make_room(t, mask) : mask;
 }
 
 void apus_shm_tickets_tidy(struct apus_shm_tickets *t)
 {
-	const uint32_t issued = t->count - t->kept;
+	const uint32_t issued = t->count - t->kept.count;
 
-	if (issued >= t->kept + COLLECT_EVERY || issued >= t->window / 2)
+	if (issued >= t->kept.count + COLLECT_EVERY ||
+	    (issued >= t->quota / 2 && issued >= t->kept.count / 4) ||
+	    (issued > 1 && t->bytes - t->kept.bytes >= COLLECT_BYTES))
 		apus_shm_tickets_collect(t);
 }
 
-uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot)
+uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot,
+				uint32_t bytes)
 {
 	struct apus_shm_ticket *item;
 
@@ -209,5 +249,7 @@ uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, ui
 	item->position = t->log->tail;
 	item->holders = holders;
 	item->slot = slot;
+	item->bytes = bytes;
+	t->bytes += bytes;
 	return t->items[t->count++].by_age;
 }

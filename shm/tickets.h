@@ -5,7 +5,11 @@
  * A record whose payload lies in a slot has one *ticket* for all its readers. A reader holds the ticket
  * until its cursor has passed the record, and then for as long as it *pins* the ticket by a bit in its
  * own memory. The holders are the writer's private knowledge. A pin can only keep what its reader was
- * given, and a reader gets no ticket beyond its quota. A killed reader leaves nothing to repair.
+ * given, and a reader that pins its whole quota gets no more. A killed reader leaves nothing to repair.
+ *
+ * A reader's unread tickets are limited in bytes, as a socket's buffer is. Without a `window` they also
+ * count against its quota. With one, the readers share the tickets. Any reader may use the first half
+ * for a burst. After that a reader may have a quarter of the free ones, so stopped readers leave some.
  *
  * The writer *revokes* the oldest tickets of a slow best-effort reader. It names a position, fences, and
  * reads the pins. Such a reader pins, fences, and reads that position before it uses a slot. A reliable
@@ -26,33 +30,42 @@ struct apus_shm_ticket {
 	/* By ticket. */
 	uint64_t position, holders;
 	uint64_t pins, oldest_of; /* masks of readers during a collection; otherwise 0 */
-	uint32_t slot;
+	uint32_t slot, bytes;
 	/* By age: the issued tickets, and behind them the free ones. */
 	uint32_t by_age;
 };
 
-/** The owner sets the first six fields, and zeroes the rest. */
+/** Tickets, and the bytes of their payloads. */
+struct apus_shm_amount {
+	uint32_t count;
+	uint64_t bytes;
+};
+
+/** The owner sets the fields up to `elsewhere`, and zeroes the rest. */
 struct apus_shm_tickets {
 	struct apus_shm_log *log;
 	struct apus_shm_ticket *items; /* `max`, zeroed */
 	uint32_t max, quota;
 	void (*release)(void *user, uint32_t slot);
 	void *user;
+	uint32_t window, window_bytes; /* what a reader may have unread; 0: only the quota counts */
+	uint32_t elsewhere;   /* the part of `max` that other logs of the same pool use now */
 	uint32_t count, used; /* tickets that are issued; that have ever been */
-	uint32_t window;      /* of the latest reservation */
-	/* At the latest collection. `unread` is an upper bound, and exact near a limit. */
-	uint32_t kept;
-	uint32_t unread[APUS_SHM_LOG_READERS], pinned[APUS_SHM_LOG_READERS];
+	uint64_t bytes;       /* of the issued ones */
+	/* At the latest collection. */
+	struct apus_shm_amount kept, unread[APUS_SHM_LOG_READERS];
+	uint32_t pinned[APUS_SHM_LOG_READERS];
 };
 
 /** Releases the slots that no reader holds, also those of readers that have left the log. Takes time
  *  for each reader and for each issued ticket. */
 void apus_shm_tickets_collect(struct apus_shm_tickets *t);
-/** Returns those readers of `mask` that can hold the next ticket. A reader may have `window` unread
- *  tickets, from 1 to the quota. Best-effort readers lose their oldest ones to make room. */
-uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask, uint32_t window);
+/** Returns those readers of `mask` that can hold the next ticket. Best-effort readers lose their
+ *  oldest ones to make room. */
+uint64_t apus_shm_tickets_reserve(struct apus_shm_tickets *t, uint64_t mask);
 /** Returns the ticket for the log's next record. `holders` are reserved, and not 0. */
-uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot);
+uint32_t apus_shm_tickets_issue(struct apus_shm_tickets *t, uint64_t holders, uint32_t slot,
+				uint32_t bytes);
 /** Follows a record with a ticket. Collects now and then, so that the next record need not wait for that. */
 void apus_shm_tickets_tidy(struct apus_shm_tickets *t);
 /** Takes the tickets of the records before `position` from a best-effort reader, unless it pins them. */

@@ -323,11 +323,12 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "For debugging: a peer that is connected by shared memory does not expire while its "
 	       "process exists. A stopped peer then keeps its instances, and can hold writers up."),
 	NUMBER("shm.slots", "samples", "1024", "16…65536", 16, 65536, shm_slots,
-	       "Samples per writer that shared-memory readers may hold beyond its history. "
-	       "Large samples get as many as fit 8 MiB, at least 16. Setting it also keeps "
-	       "every writer's log short."),
+	       "Samples that shared-memory readers may hold beyond a writer's declared history. "
+	       "Large samples get as many as fit 8 MiB, at least 16. Setting it limits "
+	       "other writers too, and keeps every log short."),
 	LIMIT("shm.readers", "readers", "8", "1…1024", 1, 1024, shm_readers,
-	      "Shared-memory readers per writer. Further readers use the network."),
+	      "Shared-memory readers per writer. If it is set, they divide shm.slots, and "
+	      "further readers use the network."),
 	LIMIT("shm.matches", "matches", "256", "1…65536", 1, 65536, shm_matches,
 	      "Shared-memory matches per participant. Further matches use the network."),
 

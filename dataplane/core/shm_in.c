@@ -65,7 +65,7 @@ static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end,
 			       ? end->pool + offset
 			       : NULL;
 	if (offset >= area->mapped_bytes && grown_bytes > offset)
-		(void)apus_shm_area_grow(area, grown_bytes - area->mapped_bytes);
+		(void)apus_shm_area_grow_sparse(area, grown_bytes - area->mapped_bytes);
 	return apus_shm_area_find(area, offset, bytes);
 }
 
@@ -87,6 +87,16 @@ void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *ce
 	apus_prefetch_owned(end->page->pins, 1);
 }
 
+/* A reader keeps half of its quota in place. Of large samples it keeps 4 MiB, but at least four. */
+static uint32_t lend_max_for(uint32_t quota, uint32_t payload_bytes)
+{
+	const uint32_t bytes = UINT32_C(4) << 20, least = 4, half = quota / 2;
+
+	if ((uint64_t)half * payload_bytes <= bytes || half <= least)
+		return half;
+	return bytes / payload_bytes > least ? bytes / payload_bytes : least;
+}
+
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],
 				      uint32_t payload_bytes)
 {
@@ -95,7 +105,7 @@ const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t
 
 	if (!buffer)
 		return NULL;
-	end->lend_max = apus_dp_shm_share(end->quota, payload_bytes) / 2;
+	end->lend_max = lend_max_for(end->quota, payload_bytes);
 	return buffer + APUS_DP_SLOT_PAYLOAD;
 }
 

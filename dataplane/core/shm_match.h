@@ -116,17 +116,6 @@ static inline bool apus_dp_shm_is_judged(const struct apus_dp_shm_page *page,
 	       apus_shm_load(&page->filter_from, relaxed) <= (uint64_t)seq;
 }
 
-/** The part of its quota that a reader gets for samples of this size: about 8 MiB, but at least eight
- *  samples. Half of them may wait in the log, and half may stay with the reader. */
-static inline uint32_t apus_dp_shm_share(uint32_t quota, uint32_t payload_bytes)
-{
-	const uint32_t bytes = UINT32_C(8) << 20, least = 8;
-
-	if ((uint64_t)quota * payload_bytes <= bytes || quota <= least)
-		return quota;
-	return bytes / payload_bytes > least ? bytes / payload_bytes : least;
-}
-
 /** Bytes at the start of a slot that are fetched from the other core before they are needed: its
  *  head and up to 1 KiB of the payload. The processor fetches what follows by itself. */
 static inline uint32_t apus_dp_shm_warm_bytes(uint32_t payload_bytes)

@@ -4,6 +4,7 @@
 
 #include "base/page.h"
 #include "shm/link.h"
+#include "shm/sparse.h"
 
 #include <apus/core.h>
 
@@ -21,6 +22,8 @@
 #define POPULATE_MIN_BYTES 65536
 /* An idle pool keeps a buffer of up to this size, so that other endpoints cannot starve it. */
 #define IDLE_SPARE_BYTES 65536
+/* Free buffers from this size on go back at once when the samples have outgrown them. */
+#define OUTGROWN_MIN_BYTES (UINT32_C(256) << 10)
 
 struct apus_dp_pool_chunk {
 	struct apus_dp_pool_chunk *next;
@@ -31,8 +34,9 @@ struct apus_dp_pool_chunk {
 	struct apus_dp_pool_chunk *next_vacated;
 	_Atomic bool is_hole;
 	/* In any pool. */
-	size_t cut_bytes;  /* of its buffers */
-	size_t free_bytes; /* of the buffers in `free` */
+	uint32_t top_class; /* of its largest buffer */
+	size_t cut_bytes;   /* of its buffers */
+	size_t free_bytes;  /* of the buffers in `free` */
 	struct apus_dp_buffer *free[APUS_DP_POOL_CLASSES];
 };
 
@@ -156,7 +160,7 @@ void apus_dp_pool_free_chunks(struct apus_dp_pool_chunk *chunks)
 	for (struct apus_dp_pool_chunk *next; chunks; chunks = next) {
 		next = chunks->next;
 		if (chunks->extent.base) {
-			(void)madvise(chunks->extent.base, chunks->bytes, MADV_REMOVE);
+			apus_shm_sparse_remove(chunks->extent.base, chunks->bytes);
 			/* Release, pairs with reuse_hole(): this thread has finished with the chunk. */
 			atomic_store_explicit(&chunks->is_hole, true, memory_order_release);
 		} else {
@@ -191,7 +195,8 @@ static struct apus_dp_pool_chunk *allocate_private(size_t bytes)
 {
 	struct apus_dp_pool_chunk *chunk = calloc(1, sizeof(*chunk));
 
-	if (!chunk || apus_shm_reserve(bytes, APUS_SHM_LAZY, &chunk->memory) != 0) {
+	if (!chunk ||
+	    apus_shm_reserve(bytes, APUS_SHM_LAZY | APUS_SHM_SPARSE, &chunk->memory) != 0) {
 		free(chunk);
 		return NULL;
 	}
@@ -228,7 +233,7 @@ static struct apus_dp_pool_chunk *allocate_shared(struct apus_dp_pool *pool, siz
 
 	if (chunk || !(chunk = calloc(1, sizeof(*chunk))))
 		return chunk;
-	chunk->memory.base = apus_shm_area_grow(&pool->area, bytes);
+	chunk->memory.base = apus_shm_area_grow_sparse(&pool->area, bytes);
 	if (!chunk->memory.base) {
 		free(chunk);
 		return reuse_hole(pool, bytes, SIZE_MAX);
@@ -318,6 +323,8 @@ static uint32_t uncut_line(const struct apus_dp_pool *pool)
 	return chunk ? (uint32_t)((chunk->extent.offset + chunk->cut_bytes) / APUS_LINE_BYTES) : 0;
 }
 
+static void free_outgrown(struct apus_dp_pool *pool, uint32_t size_class);
+
 uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 {
 	const uint32_t size_class = pool->fixed_bytes ? 0 : apus_dp_pool_class(payload_bytes);
@@ -328,6 +335,8 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 
 	if (sorted)
 		return sorted;
+	if (size_class > apus_dp_pool_class(OUTGROWN_MIN_BYTES))
+		free_outgrown(pool, size_class);
 	if (pool->uncut_bytes < stride && (pool->is_capped || !grow(pool, stride)))
 		return reuse(pool, size_class, APUS_DP_POOL_CLASSES);
 	buffer = (void *)pool->uncut;
@@ -339,6 +348,8 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 	buffer->line = apus_dp_pool_is_shared(pool) ? uncut_line(pool) : APUS_DP_PRIVATE_LINE;
 	buffer->room_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
 	buffer->size_class = size_class;
+	if (pool->chunks && pool->chunks->top_class < size_class)
+		pool->chunks->top_class = size_class;
 	if (pool->chunks)
 		pool->chunks->cut_bytes += stride;
 	pool->uncut += stride;
@@ -356,9 +367,9 @@ static struct apus_dp_pool_chunk *chunk_of(const struct apus_dp_pool *pool, cons
 	return chunk;
 }
 
-bool apus_dp_pool_sort(struct apus_dp_pool *pool, size_t count)
+static bool sort_from(struct apus_dp_pool *pool, uint32_t size_class, size_t count)
 {
-	for (uint32_t size_class = 0; size_class < APUS_DP_POOL_CLASSES; size_class++)
+	for (; size_class < APUS_DP_POOL_CLASSES; size_class++)
 		for (struct apus_dp_buffer **link = &pool->free[size_class], *b; (b = *link);) {
 			struct apus_dp_pool_chunk *chunk = chunk_of(pool, b);
 			const size_t bytes = (size_t)b->room_bytes + APUS_DP_SLOT_PAYLOAD;
@@ -379,6 +390,11 @@ bool apus_dp_pool_sort(struct apus_dp_pool *pool, size_t count)
 	return true;
 }
 
+bool apus_dp_pool_sort(struct apus_dp_pool *pool, size_t count)
+{
+	return sort_from(pool, 0, count);
+}
+
 /* KEEP_LAST stores a sample before it frees the one that it replaces, so one of the largest free
  * buffers stays. Returns its chunk, or NULL. */
 static const struct apus_dp_pool_chunk *find_spare(const struct apus_dp_pool *pool)
@@ -394,9 +410,9 @@ static const struct apus_dp_pool_chunk *find_spare(const struct apus_dp_pool *po
 	return NULL;
 }
 
-struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t kept_bytes)
+static struct apus_dp_pool_chunk *detach(struct apus_dp_pool *pool, size_t kept_bytes,
+					 const struct apus_dp_pool_chunk *spare)
 {
-	const struct apus_dp_pool_chunk *spare = find_spare(pool);
 	struct apus_dp_pool_chunk **link = &pool->chunks, *chunk, *unused = NULL;
 
 	if (pool->area.next_page && !apus_shm_area_may_shrink(&pool->area))
@@ -419,6 +435,22 @@ struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t
 		apus_budget_refund(pool->budget, chunk->bytes);
 	}
 	return unused;
+}
+
+struct apus_dp_pool_chunk *apus_dp_pool_detach(struct apus_dp_pool *pool, size_t kept_bytes)
+{
+	return detach(pool, kept_bytes, find_spare(pool));
+}
+
+/* A sample that grows would leave buffers in each class. Only a new buffer of the pool's largest class
+ * frees them, so a steady mix of sizes soon stops allocating. */
+static void free_outgrown(struct apus_dp_pool *pool, uint32_t size_class)
+{
+	for (const struct apus_dp_pool_chunk *chunk = pool->chunks; chunk; chunk = chunk->next)
+		if (chunk->top_class > size_class)
+			return;
+	(void)sort_from(pool, apus_dp_pool_class(OUTGROWN_MIN_BYTES), SIZE_MAX);
+	apus_dp_pool_free_chunks(detach(pool, 0, NULL));
 }
 
 void apus_dp_pool_trim(struct apus_dp_pool *pool)

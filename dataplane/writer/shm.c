@@ -2,7 +2,7 @@
 /* The writer's end of matches through shared memory; see log.h. */
 #include "dataplane/writer/log.h"
 
-#include <sys/mman.h>
+#include "shm/sparse.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -29,7 +29,8 @@ int apus_dp_log_init(struct apus_dp_log *log, const struct apus_dp_shm_terms *te
 	*log = (struct apus_dp_log){0};
 	if (!apus_dp_shm_lay_out(terms, &layout))
 		return APUS_EINVAL;
-	if (apus_shm_reserve(terms->ticket_max * sizeof(struct apus_shm_ticket), APUS_SHM_LAZY,
+	if (apus_shm_reserve(terms->ticket_max * sizeof(struct apus_shm_ticket),
+			     APUS_SHM_LAZY | (cache->pool.fixed_bytes ? 0 : APUS_SHM_SPARSE),
 			     &log->ticket_memory) != 0)
 		return APUS_ENOMEM;
 	apus_shm_log_init(&log->records, memory, layout.shape);
@@ -87,7 +88,7 @@ static bool trim_spill(struct apus_dp_shm_out *end)
 	if (!end->has_spill_pages || !apus_shm_log_refresh(log, m) || m->taken < m->next.ordinal)
 		return false;
 	end->has_spill_pages = false;
-	(void)madvise(m->at.spill, apus_shm_spill_bytes(log->shape), MADV_REMOVE);
+	apus_shm_sparse_remove(m->at.spill, apus_shm_spill_bytes(log->shape));
 	return true;
 }
 
@@ -241,10 +242,9 @@ static bool may_lend(struct apus_dp_writer *w)
 static APUS_ALWAYS_INLINE uint64_t reserve_ticket(struct apus_dp_writer *w, struct apus_dp_log *log,
 						  uint32_t slot, uint64_t mask)
 {
-	const uint32_t quota = log->tickets.quota;
-	const uint32_t share = apus_dp_shm_share(quota, w->cache.entries[slot].payload_bytes);
-
-	mask = apus_shm_tickets_reserve(&log->tickets, mask, share == quota ? quota : share / 2);
+	if (w->cache.pool.fixed_bytes)
+		log->tickets.elsewhere = w->cache.lent_count - log->tickets.count;
+	mask = apus_shm_tickets_reserve(&log->tickets, mask);
 	if (!mask || !may_lend(w))
 		return 0;
 	return !w->cache.private_pool || apus_dp_cache_share_slot(&w->cache, slot) ? mask : 0;
@@ -271,7 +271,7 @@ static APUS_ALWAYS_INLINE void append_slot(struct apus_dp_writer *w, struct apus
 	apus_shm_word *cell = apus_shm_log_free_cell(&log->records);
 
 	if (holders) {
-		flags |= apus_shm_tickets_issue(&log->tickets, holders, slot)
+		flags |= apus_shm_tickets_issue(&log->tickets, holders, slot, e->payload_bytes)
 			 << APUS_DP_SHM_TICKET_SHIFT;
 		e->refs++;
 		c->lent_count++;

@@ -189,7 +189,8 @@ static int set_up_best_effort(void **state)
 	struct apus_qos q;
 	struct apus_endpoint_options o = {.topic = TOPIC, .type = &tick_types[0], .qos = &q};
 
-	route_open(&pair, ROUTE_SHM, 10, NULL);
+	/* The setting keeps the log shorter than the readers' histories. */
+	route_open(&pair, ROUTE_SHM, 10, (const char *[]){"shm.slots", "1024", NULL});
 	apus_qos_writer_default(&q);
 	q.reliability = *state ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);

@@ -118,14 +118,13 @@ static uint64_t fill_slot(uint64_t holders)
 	run.used_slots |= 1u << slot;
 	/* Relaxed: plain memory, which the protocol orders. */
 	apus_shm_store(&payload[slot], run.sent + 1, relaxed);
-	return apus_shm_tickets_issue(&run.tickets, OWN, slot) << 8 | (slot + 1);
+	return apus_shm_tickets_issue(&run.tickets, OWN, slot, 1) << 8 | (slot + 1);
 }
 
 static void write_one(char kind)
 {
 	const uint64_t mask = kind == '-' ? OTHER : OWN;
-	const uint64_t holders =
-		kind == 's' ? apus_shm_tickets_reserve(&run.tickets, OWN, QUOTA) : mask;
+	const uint64_t holders = kind == 's' ? apus_shm_tickets_reserve(&run.tickets, OWN) : mask;
 	struct apus_shm_desc desc = {{mask == OWN ? (run.sent + 1) << 16 : 0}};
 
 	if ((!holders && scene->is_reliable) ||

@@ -70,12 +70,12 @@ static inline uint64_t log_put(struct log_writer *w, uint64_t mask, uint64_t num
 	if (slot != LOG_NO_SLOT) {
 		/* This follows the previous record, because a caller holds its slot only afterwards. */
 		apus_shm_tickets_tidy(&w->tickets);
-		mask = apus_shm_tickets_reserve(&w->tickets, mask, w->tickets.quota);
+		mask = apus_shm_tickets_reserve(&w->tickets, mask);
 	}
 	if (!apus_shm_log_has_room(&w->log, mask))
 		mask = apus_shm_log_reserve(&w->log, mask);
 	if (mask && slot != LOG_NO_SLOT)
-		desc.word[2] = apus_shm_tickets_issue(&w->tickets, mask, slot);
+		desc.word[2] = apus_shm_tickets_issue(&w->tickets, mask, slot, 1);
 	if (mask)
 		apus_shm_log_append(&w->log, apus_shm_log_free_cell(&w->log), mask, desc);
 	return mask;

@@ -119,6 +119,9 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 	} else if (r->dp->config.transient_local && !r->dp->config.sink) {
 		source.traits = APUS_TRAIT_TAKES_IDENTITIES;
 	}
+	if (p->shm && qos->history == APUS_KEEP_ALL &&
+	    r->dp->config.inbox.history.max_samples > APUS_WIRE_KEEP_ALL_SAMPLES)
+		source.traits |= APUS_TRAIT_LONG_HISTORY;
 	if (o->filter_expression && apus_ctl_announces_filter(r)) {
 		source.filter_name = o->filter_name;
 		if (!o->filter_name) {

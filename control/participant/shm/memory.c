@@ -3,6 +3,7 @@
 #include "base/fresh.h"
 #include "base/page.h"
 #include "control/participant/shm/internal.h"
+#include "wire/discovery/form.h"
 
 #include <stdlib.h>
 
@@ -12,6 +13,10 @@
 #define LONG_SHARE 8
 /* The payload in a cell of a type without a size: what four cache lines have room for. */
 #define INLINE_TYPICAL 216u
+/* What may wait for a reader. Linux grants this much for the default socket.receive_bytes. */
+#define WINDOW_BYTES (UINT32_C(8) << 20)
+/* A growing pool has tickets for at least so many whole logs. */
+#define WINDOWS_MIN 8
 
 enum { POOL, LOG, PAGE, PARTS };
 
@@ -48,13 +53,59 @@ static uint32_t wanted_records(const struct apus_dp_writer_config *c, uint32_t o
 	return c->cache.depth ? 0 : c->cache.max_samples;
 }
 
+/* The longest burst that the route's reader could keep, and that only the log can hold for it. */
+static uint64_t burst_of(const struct apus_participant *p, const struct apus_ctl_shm_route *r)
+{
+	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(p->graph, &r->reader);
+	const struct apus_dp_cache_limits *l = &r->owner->dp->config.cache;
+
+	if (!reader || !reader->record || (!l->depth && apus_ctl_endpoint_is_reliable(reader)))
+		return 0;
+	if (reader->record->qos.history == APUS_KEEP_LAST)
+		return (uint64_t)reader->record->qos.depth *
+		       (l->key_bytes_max ? l->max_instances : 1);
+	return reader->record->traits & APUS_TRAIT_LONG_HISTORY ? APUS_SHM_CAPACITY_MAX
+								: APUS_WIRE_KEEP_ALL_SAMPLES;
+}
+
+static bool may_be_long(const struct apus_participant *p, struct apus_shm_log_shape shape)
+{
+	const struct apus_budget *budget = p->shm->budget;
+
+	return budget && !apus_ctl_config_is_set(&p->config, &p->config.shm_slots) &&
+	       apus_counter_get(&budget->used_bytes) + apus_shm_log_bytes(shape) <=
+		       budget->limit_bytes / LONG_SHARE;
+}
+
+/* The shortest log that the route's reader should get. A fixed pool has few slots, and each log needs
+ * its own ticket for one. Its first log is therefore long enough for every reader. */
+static struct apus_shm_log_shape least_shape(const struct apus_participant *p,
+					     const struct apus_ctl_shm_route *r)
+{
+	const struct apus_dp_cache_limits *l = &r->owner->dp->config.cache;
+	const bool has_fixed_slots = !(l->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES)) &&
+				     l->payload_bytes_max > APUS_SHM_INLINE_MAX;
+	struct apus_shm_log_shape shape = shape_for(
+		has_fixed_slots ? l->lent_slots / 2 : burst_of(p, r), inline_bytes_of(r->owner));
+
+	if (!may_be_long(p, shape))
+		shape.last_cell = 1;
+	return shape;
+}
+
+/* A declared number of readers divides the slots. Otherwise the readers share them (shm/tickets.h). */
+static bool shares_slots(const struct apus_participant *p)
+{
+	return p->config.memory_growth &&
+	       !apus_ctl_config_is_set(&p->config, &p->config.shm_readers);
+}
+
 /* The readers of a long log need not divide the slots of a growing pool, which they mostly share. */
 static struct apus_shm_log_shape choose_shape(const struct apus_participant *p,
 					      const struct apus_writer *w, bool pool_grows,
 					      uint32_t *quota)
 {
 	const uint32_t inline_bytes = inline_bytes_of(w);
-	const struct apus_budget *budget = p->shm->budget;
 	struct apus_shm_log_shape shape = shape_for((inline_bytes ? 1 : 2) * (uint64_t)*quota,
 						    inline_bytes),
 				  longer;
@@ -62,10 +113,8 @@ static struct apus_shm_log_shape choose_shape(const struct apus_participant *p,
 	while (inline_bytes && 2 * apus_shm_spill_bytes(shape) <= ORDINARY_BYTES)
 		shape.last_cell = 2 * shape.last_cell + 1;
 	longer = shape_for(wanted_records(&w->dp->config, shape.last_cell + 1), inline_bytes);
-	if (longer.last_cell < shape.last_cell || (!inline_bytes && !pool_grows) || !budget ||
-	    apus_ctl_config_is_set(&p->config, &p->config.shm_slots) ||
-	    apus_counter_get(&budget->used_bytes) + apus_shm_log_bytes(longer) >
-		    budget->limit_bytes / LONG_SHARE)
+	if (longer.last_cell < shape.last_cell || (!inline_bytes && !pool_grows) ||
+	    !may_be_long(p, longer))
 		return shape;
 	if (pool_grows && w->dp->config.cache.payload_bytes_max > APUS_SHM_INLINE_MAX &&
 	    !apus_ctl_config_is_set(&p->config, &p->config.shm_readers))
@@ -85,23 +134,38 @@ static void destroy_log(struct apus_ctl_shm *s, struct apus_ctl_shm_log *log)
 /* A shared log shows what each reader selects: in its masks, and in the history and current values that
  * a reader gets. A mapping also outlasts its reader's permission. Under DDS Security each match therefore
  * has a log in a file of its own. */
-static void *map_log(struct apus_participant *p, struct apus_ctl_shm_log *log, size_t bytes)
+static void *map_log(struct apus_participant *p, struct apus_ctl_shm_log *log, size_t bytes,
+		     bool is_sparse)
 {
 	if (!p->security) {
 		log->fd = apus_dp_area_create(&log->area, &p->budget, bytes, false);
-		return log->fd < 0 ? NULL : apus_shm_area_grow(&log->area, bytes);
+		if (log->fd < 0)
+			return NULL;
+		return is_sparse ? apus_shm_area_grow_sparse(&log->area, bytes)
+				 : apus_shm_area_grow(&log->area, bytes);
 	}
-	if (apus_shm_segment_create(bytes, APUS_SHM_OWN, &log->alone) != 0 ||
+	if (apus_shm_segment_create(bytes, APUS_SHM_OWN | (is_sparse ? APUS_SHM_SPARSE : 0),
+				    &log->alone) != 0 ||
 	    apus_shm_seal(&log->alone) != 0)
 		return NULL;
 	log->fd = log->alone.fd;
 	return log->alone.base;
 }
 
-static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct apus_writer *w,
-					   uint32_t quota, bool pool_grows)
+static uint32_t larger(uint32_t a, uint32_t b)
 {
-	const struct apus_shm_log_shape shape = choose_shape(p, w, pool_grows, &quota);
+	return a > b ? a : b;
+}
+
+static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct apus_writer *w,
+					   struct apus_shm_log_shape least, uint32_t quota,
+					   bool pool_grows)
+{
+	const struct apus_shm_log_shape own = choose_shape(p, w, pool_grows, &quota);
+	const struct apus_shm_log_shape shape = own.last_cell < least.last_cell ? least : own;
+	const bool is_short = apus_ctl_config_is_set(&p->config, &p->config.shm_slots);
+	const uint32_t window = larger(quota, is_short ? 0 : shape.last_cell + 1);
+	const uint64_t share_bytes = p->budget.limit_bytes / LONG_SHARE;
 	struct apus_shm_segment memory = {.bytes = apus_page_round_up(apus_shm_log_bytes(shape))};
 	struct apus_ctl_shm_log *log = apus_alloc_lines(sizeof(*log));
 
@@ -110,18 +174,22 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 		return NULL;
 	}
 	log->charged_bytes = memory.bytes;
-	log->terms = (struct apus_dp_shm_terms){.capacity = shape.last_cell + 1,
-						.inline_bytes = inline_bytes_of(w),
-						.ticket_max =
-							pool_grows ? quota * APUS_SHM_LOG_READERS
-								   : w->dp->config.cache.lent_slots,
-						.quota = quota};
-	memory.base = map_log(p, log, memory.bytes);
+	log->terms = (struct apus_dp_shm_terms){
+		.capacity = shape.last_cell + 1,
+		.inline_bytes = inline_bytes_of(w),
+		.ticket_max = pool_grows
+				      ? larger(quota * APUS_SHM_LOG_READERS, window * WINDOWS_MIN)
+				      : w->dp->config.cache.lent_slots,
+		.quota = quota};
+	memory.base = map_log(p, log, memory.bytes, pool_grows);
 	if (!memory.base ||
 	    apus_dp_log_init(&log->dp, &log->terms, memory.base, &w->dp->cache) != 0) {
 		destroy_log(p->shm, log);
 		return NULL;
 	}
+	log->dp.tickets.window = shares_slots(p) ? window : 0;
+	log->dp.tickets.window_bytes =
+		pool_grows && share_bytes < WINDOW_BYTES ? (uint32_t)share_bytes : WINDOW_BYTES;
 	if (w->worker->config.lazy_memory)
 		return log;
 	apus_shm_segment_touch(&memory);
@@ -130,24 +198,39 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 	return log;
 }
 
-/* A shared log of the route's writer that has a free bit, or NULL. */
+/* A shared log of the route's writer that is long enough and has a free bit, or NULL. */
 static struct apus_ctl_shm_log *find_log(const struct apus_ctl_shm *s,
-					 const struct apus_ctl_shm_route *r)
+					 const struct apus_ctl_shm_route *r,
+					 struct apus_shm_log_shape least)
 {
 	for (const struct apus_ctl_shm_route *other = NULL;
 	     (other = apus_ctl_shm_next_route(s, &r->writer, other));)
-		if (other->log && !other->log->alone.base && other->log->bits != UINT64_MAX)
+		if (other->log && !other->log->alone.base && other->log->bits != UINT64_MAX &&
+		    other->log->terms.capacity > least.last_cell)
 			return other->log;
 	return NULL;
 }
 
 /* --- routes ---------------------------------------------------------------------------------- */
 
+/* The first readers may keep half of a fixed pool's spare slots in place. Further readers copy. */
+static bool must_copy(const struct apus_participant *p, const struct apus_ctl_shm_route *r)
+{
+	uint32_t others = 0;
+
+	for (const struct apus_ctl_shm_route *other = NULL;
+	     others < p->config.shm_readers &&
+	     (other = apus_ctl_shm_next_route(p->shm, &r->writer, other));)
+		others += other != r && other->log;
+	return shares_slots(p) && others == p->config.shm_readers;
+}
+
 bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r, uint32_t quota,
 			struct apus_ctl_shm_message *offer, struct apus_shm_message *raw_out)
 {
 	const struct apus_dp_pool *pool = &r->owner->dp->cache.pool;
-	struct apus_ctl_shm_log *log = find_log(p->shm, r);
+	const struct apus_shm_log_shape least = least_shape(p, r);
+	struct apus_ctl_shm_log *log = find_log(p->shm, r, least);
 	struct apus_dp_shm_layout layout;
 	uint64_t start;
 	int rc;
@@ -161,17 +244,21 @@ bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r
 	apus_dp_worker_end_turn(r->owner->worker);
 	if (rc != 0 || (!offer->pool_grows && apus_shm_seal(&pool->segment) != 0))
 		return false;
-	r->log = log = log ? log : create_log(p, r->owner, quota, offer->pool_grows);
+	r->log = log = log ? log : create_log(p, r->owner, least, quota, offer->pool_grows);
 	if (!log)
 		return false;
 	r->bit = ~log->bits & (log->bits + 1);
 	log->bits |= r->bit;
 	offer->log_offset = log->area.file_offset;
 	offer->terms = log->terms;
+	if (!offer->pool_grows && must_copy(p, r))
+		offer->terms.quota = 1;
 	offer->terms.start = start;
 	offer->terms.bit_idx = (uint64_t)__builtin_ctzll(r->bit);
 	if (!apus_dp_shm_lay_out(&offer->terms, &layout) ||
-	    apus_shm_segment_create(layout.bytes, APUS_SHM_OWN, &r->page) != 0)
+	    apus_shm_segment_create(layout.bytes,
+				    APUS_SHM_OWN | (offer->pool_grows ? APUS_SHM_SPARSE : 0),
+				    &r->page) != 0)
 		return false;
 	raw_out->fds[POOL] = pool->segment.fd;
 	raw_out->fds[LOG] = log->fd;
@@ -189,8 +276,11 @@ void apus_ctl_shm_end_offer(struct apus_ctl_shm_route *r)
 static int map_part(struct apus_ctl_shm_route *r, const struct apus_shm_message *raw, int part,
 		    uint64_t offset, size_t bytes)
 {
+	const bool pool_grows = r->pool.next_page != NULL;
+
 	r->mapped_bytes[part] = bytes;
-	return apus_shm_map_at(raw->fds[part], offset, bytes, part == PAGE, &r->mapped[part]);
+	return apus_shm_map_at(raw->fds[part], offset, bytes, part == PAGE, pool_grows,
+			       &r->mapped[part]);
 }
 
 int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,

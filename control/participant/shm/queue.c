@@ -96,16 +96,17 @@ static bool reopen(struct apus_ctl_shm_route *r)
 {
 	struct apus_dp_worker *worker = r->owner->worker;
 	struct apus_shm_segment *log = &r->log->alone;
+	const unsigned flags = r->queued->offer.pool_grows ? APUS_SHM_SPARSE : 0;
 	size_t used_bytes = r->page.bytes;
 	bool is_open;
 
 	apus_dp_worker_take_turn(worker);
 	if (!r->out.member.has_spilled && !r->out.has_spill_pages)
 		used_bytes -= apus_shm_spill_bytes(r->log->dp.records.shape);
-	is_open = move_to_new_file(&r->page, used_bytes, 0);
+	is_open = move_to_new_file(&r->page, used_bytes, flags);
 	if (is_open && log->base) {
 		is_open = move_to_new_file(log, r->log->dp.records.tail ? log->bytes : 1,
-					   worker->config.lazy_memory ? 0 : APUS_SHM_TOUCH) &&
+					   worker->config.lazy_memory ? flags : APUS_SHM_TOUCH) &&
 			  apus_shm_seal(log) == 0;
 		r->log->fd = log->fd;
 	}

@@ -215,14 +215,15 @@ uint32_t apus_ctl_domain_shm_lent(const struct apus_participant *p, uint32_t pay
 static uint32_t quota_of(const struct apus_participant *p, const struct apus_writer *w)
 {
 	const struct apus_dp_cache *c = &w->dp->cache;
+	const bool is_declared = !p->config.memory_growth ||
+				 apus_ctl_config_is_set(&p->config, &p->config.shm_readers);
 	uint32_t lent = c->limits.lent_slots, readers = 0;
 	uint32_t quota = lent / p->config.shm_readers;
 
 	quota = quota ? quota : 1;
-	/* More readers need more slots, unless their samples travel in cells. */
-	if (p->config.memory_growth &&
-	    !apus_ctl_config_is_set(&p->config, &p->config.shm_readers) &&
-	    (c->limits.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES) ||
+	/* The readers of one log share a ticket. Under DDS Security each needs one of a fixed pool. */
+	if (!is_declared &&
+	    (!p->security || c->limits.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES) ||
 	     c->limits.payload_bytes_max <= APUS_SHM_INLINE_MAX))
 		return quota;
 	/* An ended match may still have slots, unless it never began. */
@@ -230,6 +231,8 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	     (r = apus_ctl_shm_next_route(p->shm, &w->dp->config.guid, r));)
 		readers += r->owner == w &&
 			   (!r->ended || r->is_early || r->state == APUS_CTL_SHM_READY);
+	if (!is_declared)
+		return readers < lent / 2 ? quota : 0;
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
 }
 

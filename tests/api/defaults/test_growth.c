@@ -83,7 +83,7 @@ static void participants_follow_use(void **state)
 	put(w, 3);
 	for (int i = 0; i < COUNT; i++)
 		expect_sample(readers[i], 3);
-	assert_int_equal(participant_stat(p[0], "shm.matches"), COUNT - 1);
+	AWAIT(participant_stat(p[0], "shm.matches") == COUNT - 1);
 	for (int i = 0; i < COUNT; i++)
 		apus_participant_destroy(p[i]);
 }
