@@ -13,6 +13,7 @@ test('record_database', executable('test_database', 'test_database.c',
   include_directories: root, dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_dep, cmocka],
   link_with: [json_lib, words_lib]), suite: ['unit', 'slow'], timeout: 400)
 test('record_store_releases', find_program('test_store_releases.py'), args: [apus], suite: 'releases', timeout: 900)
+test('record_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
 foreach name : ['bags', 'failover', 'observe', 'oracles', 'recording', 'resume', 'store', 'store_disk', 'store_model', 'store_peers']
   test('record_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit',
