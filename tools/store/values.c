@@ -97,6 +97,10 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 	if (is_logged && c->takes_ranges && keeper_is_live(own))
 		return true;
 	latest = database_latest(d, shelf, row->instance);
+	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
+	if (is_logged && row->flags & ROW_LATE && !row->sample.kind && latest &&
+	    !latest->sample.kind)
+		return true;
 	return latest &&
 	       (latest->shelf == row->shelf ||
 		(row->log && c->requested.history == APUS_KEEP_ALL)) &&

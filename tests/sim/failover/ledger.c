@@ -46,10 +46,15 @@ static bool wants(const struct actor *reader, int order)
 	       (!model.is_filtered || reader->role >= RECORDER || order % 3 != 1);
 }
 
-/* A dispose hides the earlier samples of a plain writer from readers that do not resume. */
+/* A dispose hides the earlier samples of a plain writer from readers that do not resume. A slow listener
+ * reports a stream's sample as lost if a later day's dispose has overtaken it. */
 static bool is_hidden(const struct actor *reader, int order)
 {
-	for (int later = order + 1; later <= model.written && !model.is_stream; later++)
+	const int next_day = (day_of(order) + 1) * model.day_orders + 1;
+
+	if (model.is_stream && (reader->role != LISTENER || !reader->has_reported || model.audits))
+		return false;
+	for (int later = model.is_stream ? next_day : order + 1; later <= model.written; later++)
 		if (is_dispose(later) && key_of(later) == key_of(order) && reader->role != RESUMER)
 			return true;
 	return false;
@@ -176,7 +181,8 @@ void ledger_forget(struct actor *reader)
 	memset(reader->has, 0, sizeof(reader->has));
 	memset(reader->is_excused, 0, sizeof(reader->is_excused));
 	memset(reader->values, 0, sizeof(reader->values));
-	reader->last = *reader->position = 0;
+	reader->last = 0;
+	*reader->position = '\0';
 	reader->has_reported = reader->has_skipped = reader->has_aged_out = false;
 	reader->has_reported_late = reader->has_swapped = false;
 }
