@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 
-#include "base/ranges.h"
+#include "base/shared/ranges.h"
 
 #include <cmocka.h>
 

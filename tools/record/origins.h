@@ -8,7 +8,7 @@
 
 #include <apus/participant.h>
 
-#include "base/ranges.h"
+#include "base/shared/ranges.h"
 
 struct recorded_origin {
 	struct apus_guid guid;

@@ -10,7 +10,7 @@
 #ifndef APUS_TOOLS_STORE_CLIENT_H
 #define APUS_TOOLS_STORE_CLIENT_H
 
-#include "base/ranges.h"
+#include "base/shared/ranges.h"
 #include "tools/store/feed.h"
 
 #define ADDED_WHY_BYTES 256

@@ -2,7 +2,7 @@
 /* Creates and deletes writers: in the graph, in discovery and in the data plane. */
 #include "base/cancel.h"
 #include "base/error.h"
-#include "base/stream_guid.h"
+#include "base/shared/stream_guid.h"
 #include "base/log.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/durability/durability.h"

@@ -21,7 +21,7 @@
 
 #include <apus/resume.h>
 
-#include "base/ranges.h"
+#include "base/shared/ranges.h"
 #include "dataplane/reader/durable/durable.h"
 
 /** A further origin replaces the one with the oldest sample, and `since_ns` moves behind that sample. */

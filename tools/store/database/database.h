@@ -13,7 +13,7 @@
 
 #include <apus/store.h>
 
-#include "base/ranges.h"
+#include "base/shared/ranges.h"
 #include "tools/record/catalog.h"
 #include "tools/record/stream.h"
 

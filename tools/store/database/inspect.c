@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-#include "base/stream_guid.h"
+#include "base/shared/stream_guid.h"
 #include "tools/apus/guid.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
