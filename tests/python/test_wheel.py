@@ -26,6 +26,10 @@ def test_the_wheel_is_enough(builder, python, monkeypatch):
     libraries = subprocess.check_output(["ldd", site / "apus/bin/apus"], text=True)
     assert {name for name, path in re.findall(r"lib(\S+)\.so\S* => (\S+)", libraries)
             if not path.startswith(str(site))} <= {"c", "m"}
+    licences = next(site.glob("apus-*.dist-info/licenses"))
+    assert {text.parent.name for text in licences.glob("*/SOURCE")} == {
+        library.name for library in site.glob("apus/bin/lib*") if not library.name.startswith("libapus")}
+    assert any(b"Permission is hereby granted" in text.read_bytes() for text in licences.glob("libjansson*/*"))
     chosen = "announces or secured or recording or long_array" if python == builder else "not (wheel or hints)"
     subprocess.run([python, "-m", "pytest", "-q", "-p", "no:cacheprovider", ROOT / "tests/python", "-k", chosen],
                    check=True)
