@@ -59,10 +59,10 @@ class Profiles(unittest.TestCase):
         self.addCleanup(scratch.cleanup)
         os.chdir(scratch.name)
 
-    def convert(self, *texts, code=0, options=()):
+    def convert(self, *texts, code=0, options=(), encoding="utf-8"):
         """Returns the lines of each section as the library has read them, and the report."""
         for i, text in enumerate(texts):
-            Path(f"{i}.xml").write_text(text)
+            Path(f"{i}.xml").write_text(text, encoding)
         done = run("qos", "import", *options, *(f"{i}.xml" for i in range(len(texts))))
         if "cannot read XML" in done.stderr:
             self.skipTest("built without Expat")
@@ -112,6 +112,16 @@ class Profiles(unittest.TestCase):
             '<dds><qos_profile name="a]&#10;[worker"/><qos_profile name="a___worker"/></dds>')
         self.assertEqual(list(sections), ["[profile a___worker]", "[profile a___worker_2]"])
         self.assertEqual(report.count("is now called"), 2)
+
+    def test_a_file_may_declare_a_code_page(self):
+        text = '<?xml version="1.0" encoding="%s"?>' + OMG.replace("Groups", "Süd€")
+        self.assertIn("[profile Süd€]", self.convert(text % "windows-1252", encoding="cp1252")[0])
+        self.assertIn("unknown encoding", self.convert(text % "none", code=2)[1])
+
+    def test_a_replaced_default_is_reported(self):
+        sections, report = self.convert(CONNEXT, BASE, FAST)
+        self.assertEqual(sections["[qos defaults]"], ["* = fast_dds_default"])
+        self.assertRegex(report, "0.xml:2: .*another default replaces it")
 
     def test_bad_files(self):
         for text, cause in (("<dds>\n<a></dds>", "0.xml:2: cannot read"), ("<dds/>", "found no"),

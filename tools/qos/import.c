@@ -40,7 +40,7 @@ struct import {
 	struct profile *first, **end;
 	void *by_name, *printed; /* tsearch() trees */
 	const char *defaults;    /* the lines of [qos defaults] */
-	struct node *fast_defaults[2];
+	struct node *standard_default, *fast_defaults[2];
 };
 
 /* The search for the fields of one kind of entity. */
@@ -282,6 +282,16 @@ static const char *print(struct import *im, struct node *n, const char *wanted,
 	return *name;
 }
 
+static void set_defaults(struct import *im, struct node *profile, const char *rules)
+{
+	if (im->standard_default)
+		node_remark(
+			im->standard_default,
+			"not carried over: is_default_qos, because another default replaces it");
+	im->standard_default = profile;
+	im->defaults = rules;
+}
+
 static void print_standard(struct import *im, const struct profile *p)
 {
 	const struct search general = search(im, p->node, NULL);
@@ -298,7 +308,7 @@ static void print_standard(struct import *im, const struct profile *p)
 				    variant);
 	}
 	if (is_default)
-		im->defaults = tree_format("%s* = %s\n", rules, name);
+		set_defaults(im, p->node, tree_format("%s* = %s\n", rules, name));
 	else if (general.filters)
 		node_remark(
 			p->node,
@@ -346,8 +356,9 @@ static void print_all(struct import *im)
 			print_standard(im, p);
 	}
 	if (im->fast_defaults[0] || im->fast_defaults[1])
-		im->defaults = tree_format("* = %s\n",
-					   print_fast(im, "fast_dds_default", im->fast_defaults));
+		set_defaults(im, NULL,
+			     tree_format("* = %s\n",
+					 print_fast(im, "fast_dds_default", im->fast_defaults)));
 	if (im->defaults)
 		printf("[qos defaults]\n%s", im->defaults);
 }

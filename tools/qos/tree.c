@@ -5,7 +5,9 @@
 #include <ctype.h>
 #include <errno.h>
 #include <expat.h>
+#include <iconv.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -116,11 +118,33 @@ static int refuse_entity(XML_Parser parser, const char *context, const char *bas
 	return XML_STATUS_ERROR;
 }
 
+/* Teaches Expat an encoding of one byte for each character, such as windows-1252. */
+static int on_encoding(void *user, const char *name, XML_Encoding *out)
+{
+	iconv_t converter = iconv_open("WCHAR_T", name);
+
+	(void)user;
+	if ((intptr_t)converter == -1)
+		return XML_STATUS_ERROR;
+	for (int i = 0; i < 256; i++) {
+		wchar_t wide = -1; /* stays so for a byte that is no character */
+		char byte = (char)i, *from = &byte, *to = (char *)&wide;
+		size_t room = sizeof(wide);
+
+		iconv(converter, &from, &(size_t){1}, &to, &room);
+		iconv(converter, NULL, NULL, &to, &room);
+		out->map[i] = wide;
+	}
+	iconv_close(converter);
+	return XML_STATUS_OK;
+}
+
 static int parse(struct loader *l, FILE *file)
 {
 	char chunk[1 << 16];
 
 	XML_SetUserData(l->parser, l);
+	XML_SetUnknownEncodingHandler(l->parser, on_encoding, NULL);
 	XML_SetElementHandler(l->parser, open_element, close_element);
 	XML_SetCharacterDataHandler(l->parser, add_text);
 	XML_SetExternalEntityRefHandler(l->parser, refuse_entity);
