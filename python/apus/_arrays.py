@@ -15,7 +15,7 @@ from . import _arrow, _native, _times
 from ._cast import cast_array, check_fields
 from ._model import Form, Kind, Type
 from ._pickling import Portable
-from ._values import Row, text_of
+from ._values import Row, text_of, whole_value
 
 T = TypeVar("T")
 INFO = np.dtype([("source_time", "i8"), ("reception_time", "i8"), ("seq", "i8"), ("writer", "V16")])
@@ -184,4 +184,6 @@ def objects_of(values: NDArray[Any], model: Type, path: str) -> list[Any]:
         return [Row(**{name: column[i] for name, column in columns.items()}) for i in range(len(values))]
     if values.dtype.kind == "S" and values.ndim == 1 and not model.inner:
         return [text_of(text, model.kind == Kind.CHAR) for text in values.tolist()]
+    if values.dtype.kind == "f" and model.dtype.kind in "iu":
+        return [whole_value(value, model) for value in values]
     return list(values)

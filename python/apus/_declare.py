@@ -269,7 +269,7 @@ def model_of(cls: Any) -> Type:
     """An ordinary dataclass or enum gets its model at its first use."""
     if not isinstance(cls, type) or not (dataclasses.is_dataclass(cls) or issubclass(cls, (IntEnum, IntFlag))):
         raise TypeError(f"{cls!r} is no DDS type; use a dataclass of bool, int, float, str, bytes, list[...], "
-                        "NDArray[...], IntEnum, IntFlag and other dataclasses")
+                        "NDArray[...], np.datetime64, IntEnum, IntFlag and other dataclasses")
     if "__apus_type__" not in vars(cls):
         try:
             if issubclass(cls, Enum):

@@ -44,6 +44,12 @@ def endpoints_of(participant: _native.Handle) -> list[EndpointInfo]:
             for guid, data, local, writer, *rest in listing(participant, "endpoints", 8)]
 
 
+def _policy_of(endpoint: EndpointInfo, policy: str) -> str:
+    """The word for that policy, or all words if it has none."""
+    words = (word for word in endpoint.qos.split(",") if word.startswith(policy + "="))
+    return endpoint.type_name if policy == "type" else next(words, endpoint.qos)
+
+
 @dataclass(frozen=True)
 class Mismatch:
     """An endpoint that does not match, the first policy that differs, such as "type", and the reason as a sentence."""
@@ -197,7 +203,7 @@ class Endpoint(Announced, Generic[T]):
             writer, reader = (own, other) if own.is_writer else (other, own)
             if result := _native.mismatch(self._participant, writer.guid + reader.guid):
                 policy, reason = result
-                offered, requested = (each.type_name if policy == "type" else each.qos for each in (writer, reader))
+                offered, requested = _policy_of(writer, policy), _policy_of(reader, policy)
                 found.append(Mismatch(other, policy, reason or f"the writer has {offered!r}, the reader {requested!r}"))
         return found
 

@@ -11,6 +11,7 @@ import dataclasses
 import enum
 import functools
 import importlib
+import inspect
 import pickle
 import sys
 from typing import Any
@@ -131,6 +132,10 @@ def _new(portable: Portable, *arguments: Any) -> Any:
 def _reduce(value: Any) -> Any:
     cls, usual = type(value), value.__reduce_ex__(4)
     module = sys.modules.get(cls.__module__)
+    if isinstance(value, BaseException) and not inspect.isfunction(cls.__reduce__):
+        # The usual way passes `args` to __init__(), and a received sample has none.
+        state = {name: getattr(value, name) for name in _names(cls)}
+        return _new, (Portable(cls.__apus_type__), *value.args), vars(value) | state
     # A generated module, which imports apus as _apus, may lie in a folder that only this process knows.
     is_ordinary = getattr(module, "__spec__", None) and cls.__module__ != "__main__" and not hasattr(module, "_apus")
     if is_ordinary and _named(module, cls.__qualname__) is cls:

@@ -123,7 +123,7 @@ class Requester(_Service, Generic[Q, R]):
         deadline = Deadline(timeout)
         # The descriptor is opened first, so that no request is sent whose reply cannot be awaited.
         with self._reader._ready.watch(self._on_ready) as watch:
-            seq = await self._writer._progress.retry(lambda: self._send(request), deadline)
+            seq = await self._writer._progress.retry_in_order(lambda: self._send(request), deadline)
             try:
                 while not self._has_reply(seq, deadline):
                     await watch.wait(deadline, key=seq)

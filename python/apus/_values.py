@@ -46,14 +46,21 @@ def check_rows(values: NDArray[Any], model: Type, path: str) -> None:
             check_rows(values[m.attribute], m.type, f"{path}.{m.attribute}")
 
 
+def whole_value(value: Any, model: Type) -> Any:
+    """Restores an integer that pandas has made a float. One that it may have rounded stays a float, and is refused."""
+    if (isinstance(value, (float, np.floating)) and model.dtype.kind in "iu" and float(value).is_integer()
+            and abs(float(value)) < 2 << np.finfo(type(value)).nmant):
+        return int(value)
+    return value
+
+
 def optional_value(value: Any, model: Type) -> Any:
     """pandas marks a missing value with NA, NaT or NaN, and turns the integers beside a NaN into floats."""
     if type(value).__name__ in ("NAType", "NaTType"):
         return None
     if not isinstance(value, float) or model.dtype.kind == "f":
         return value
-    # pandas may have rounded a larger integer. It stays a float, which the field refuses.
-    return None if value != value else int(value) if value.is_integer() and abs(value) < 2**53 else value
+    return None if value != value else whole_value(value, model)
 
 
 def _field_of(value: Any, member: Member) -> Any:
@@ -64,14 +71,16 @@ def _field_of(value: Any, member: Member) -> Any:
 
 def _row_of(model: Type, value: Any, keys: Iterable[Any]) -> Row:
     names, row = {key for key in keys if isinstance(key, str)}, {}
+    is_series = hasattr(value, "iloc")
     if "discriminator" in names and model.kind == Kind.UNION:
         row = {"discriminator": value["discriminator"], **{m.attribute: None for m in model.members}}
     for m in model.members:
         prefix = m.attribute + "."
         if m.attribute in names:
-            row[m.attribute] = _field_of(value[m.attribute], m)
+            field = _field_of(value[m.attribute], m)
+            row[m.attribute] = whole_value(field, m.type) if is_series else field
         elif inner := {name.removeprefix(prefix): value[name] for name in names if name.startswith(prefix)}:
-            row[m.attribute] = inner
+            row[m.attribute] = type(value)(inner, dtype=object) if is_series and value.ndim == 1 else inner
         elif not hasattr(value, "__array__") and hasattr(value, m.attribute):
             row[m.attribute] = getattr(value, m.attribute)
     return Row(**row)

@@ -118,6 +118,7 @@ class Watch(_Descriptor):
         super().__init__(handle, source)
         self.loop, self.users = asyncio.get_running_loop(), 0
         self.futures: dict[object, asyncio.Future[None]] = {}
+        self.queue = asyncio.Lock()
         self.loop.add_reader(self.file, on_ready or self._on_ready)
 
     def _on_ready(self) -> None:
@@ -206,6 +207,21 @@ class Signal:
                 except Error as error:
                     if not _would_wait(error, early) or not deadline.left():
                         raise
+
+    async def retry_in_order(self, attempt: Callable[[], T], deadline: Deadline) -> T:
+        """As retry(), for calls that wait for the same room. An event wakes only the oldest, however many wait."""
+        with contextlib.suppress(Timeout, LimitError):
+            return attempt()
+        with self.watch() as watch:
+            try:
+                async with asyncio.timeout(deadline.left(math.inf)):
+                    await watch.queue.acquire()
+            except TimeoutError:
+                return attempt()
+            try:
+                return await self.retry(attempt, deadline)
+            finally:
+                watch.queue.release()
 
 
 def _would_wait(error: Error, early: type[Error]) -> bool:

@@ -41,9 +41,9 @@ def word(value: Value, is_duration: bool = False, separator: str = ",") -> str:
 
 
 def qos_words(qos: Mapping[str, Value]) -> tuple[str, ...]:
-    """The words of `apus pub --qos`, followed by the partitions."""
+    """The words of `apus pub --qos`, then "partition" and the names if that keyword is given."""
     words: dict[str, str] = {}
-    partitions: Any = ()
+    partitions: Any = None
     for name, value in qos.items():
         if value is None:
             continue
@@ -57,7 +57,8 @@ def qos_words(qos: Mapping[str, Value]) -> tuple[str, ...]:
             words[name] = word(value, name in DURATIONS, ";")
             if "," in words[name]:
                 raise InvalidError(f"the QoS {name}={value!r} has a comma; give each policy its own keyword")
-    return ",".join(f"{name}={text}" for name, text in words.items()), *partitions
+    line = ",".join(f"{name}={text}" for name, text in words.items())
+    return (line,) if partitions is None else (line, "partition", *partitions)
 
 
 def _text(value: Any) -> str:

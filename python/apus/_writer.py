@@ -24,6 +24,15 @@ from ._waiting import RECHECK, Deadline
 T = TypeVar("T")
 ALIVE, DISPOSE, UNREGISTER = range(3)
 INTRODUCTION = 0.5
+SOURCE_TIME_END = (2**32 - 1) * 10**9  # RTPS has 32 bits for the seconds.
+
+
+def _source_time(given: Any) -> Any:
+    """A number means what it means in C. A time must be one that the network carries."""
+    number = number_of(given, "M")
+    if number is not given and not 0 <= number < SOURCE_TIME_END:
+        raise ValueError(f"source_time: {given} is no time from 1970 to 2105; send it in a field")
+    return number
 
 
 def _source_times(given: Any, count: int) -> list[int]:
@@ -32,7 +41,10 @@ def _source_times(given: Any, count: int) -> list[int]:
         raise ValueError(f"source_time has {len(times)} values for {count} rows")
     if isinstance(times, list) or times.dtype == object:
         times = np.array([operator.index(number_of(time, "M")) for time in times], np.int64)
-    return list(cast_array(times, np.dtype("M8[ns]"), "source_time").view(np.int64).tolist())
+    times = cast_array(times, np.dtype("M8[ns]"), "source_time")
+    for extreme in (times.min(), times.max()) if count else ():
+        _source_time(extreme)
+    return list(times.view(np.int64).tolist())
 
 
 class Writer(Endpoint[T]):
@@ -42,19 +54,24 @@ class Writer(Endpoint[T]):
     def _patience_ns(self) -> int:
         return _native.call(self._handle, "max_blocking")
 
+    @functools.cached_property
+    def _has_key(self) -> bool:
+        return any(member.key for member in self._model.members)
+
     def write(self, sample: T, source_time: Time | None = None) -> None:
         """Writes a sample, or a dict or a table's row with its fields.
 
         `source_time` is a datetime, or nanoseconds since 1970.
         """
-        time = None if source_time is None else number_of(source_time, "M")
+        time = None if source_time is None else _source_time(source_time)
         _native.write(self._handle, sample, self._patience_ns, time, ALIVE)
 
     async def write_async(self, sample: T, source_time: Time | None = None) -> None:
         """As write(), for asyncio. Other tasks run only if the write has to wait."""
-        time = number_of(source_time, "M")
-        await self._progress.retry(lambda: _native.write(self._handle, sample, 0, time, ALIVE),
-                                   Deadline(self._patience_ns / 1e9))
+        time = _source_time(source_time)
+        # One instance may have room while another waits.
+        retry: Any = self._progress.retry if self._has_key else self._progress.retry_in_order
+        await retry(lambda: _native.write(self._handle, sample, 0, time, ALIVE), Deadline(self._patience_ns / 1e9))
 
     @contextlib.contextmanager
     def loan(self, sample: T | None = None, /, **shapes: Shape) -> Iterator[T]:
@@ -75,11 +92,11 @@ class Writer(Endpoint[T]):
 
     def dispose(self, sample: T, source_time: Time | None = None) -> None:
         """Ends the instance that has the keys of `sample`. Its other fields are ignored."""
-        _native.write(self._handle, sample, self._patience_ns, number_of(source_time, "M"), DISPOSE)
+        _native.write(self._handle, sample, self._patience_ns, _source_time(source_time), DISPOSE)
 
     def unregister(self, sample: T, source_time: Time | None = None) -> None:
         """Declares that this writer no longer updates the instance that has the keys of `sample`."""
-        _native.write(self._handle, sample, self._patience_ns, number_of(source_time, "M"), UNREGISTER)
+        _native.write(self._handle, sample, self._patience_ns, _source_time(source_time), UNREGISTER)
 
     def _steps(self, rows: Any, source_time: Any, patience_ns: int) -> Iterator[Callable[[], None]]:
         """Checks all rows, and then yields the calls that write them. A call that fails can be repeated."""

@@ -4,7 +4,7 @@
 
 #include "tools/apus/qos_words.h"
 
-/* A QoS comes as a tuple of its words and its partitions. */
+/* A QoS comes as the tuple of qos_words() in _words.py. */
 static bool parse_qos(const struct handle *h, const char *topic, PyObject *tuple,
 		      struct qos_words *out)
 {
@@ -19,7 +19,9 @@ static bool parse_qos(const struct handle *h, const char *topic, PyObject *tuple
 	    qos_words_parse_for(out, profiles, h->parent->ros ? NULL : topic, texts.at[0],
 				is_writer, &error) != 0)
 		is_good = raise_error(APUS_EQOS, error.reason);
-	for (uint32_t i = 1; is_good && i < texts.count; i++)
+	if (is_good && texts.count > 1)
+		out->qos.partition_count = 0; /* also an empty list replaces that of a profile */
+	for (uint32_t i = 2; is_good && i < texts.count; i++)
 		if (qos_words_add_partition(out, texts.at[i]) != 0)
 			is_good = raise_error(APUS_EQOS, "an endpoint has up to 64 partitions");
 	free(texts.at);

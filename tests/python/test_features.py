@@ -172,7 +172,7 @@ def test_an_endpoint_says_why_it_does_not_match(pair):
     changed = pair[0].writer("T", dataclasses.make_dataclass("Point", [("x", int), ("y", int)]))
     until(lambda: any("int64" in each.reason or "long" in each.reason for each in reader.mismatches()))
     assert {m.endpoint.guid: m.policy for m in reader.mismatches()} == {lax.guid: "reliability", changed.guid: "type"}
-    with pytest.raises(TimeoutError, match="differs in reliability: .*best_effort"):
+    with pytest.raises(TimeoutError, match="differs in reliability: the writer has 'reliability=best_effort', the"):
         reader.wait_matched(1, 0)
 
 
@@ -182,3 +182,12 @@ def test_messages_go_to_logging(caplog):
     assert (record.name, record.levelname) == ("apus", "WARNING")
     program = "import apus; apus.Participant(shm='off', shm_lend='all')"
     assert b"apus: warning: " in subprocess.run([sys.executable, "-c", program], capture_output=True).stderr
+
+
+def test_no_partition_replaces_those_of_a_profile():
+    Path("apus.conf").write_text("[profile north]\npartition = north\n")
+    with apus.Participant(config="apus.conf") as desk:
+        desk.writer("A", Point, profile="north", partition=[])
+        desk.writer("B", Point, profile="north").set_qos(partition=[])
+        desk.writer("C", Point, profile="north", partition="south")
+        assert {e.topic: e.qos.partition("partition=")[2] for e in desk.endpoints()} == {"A": "", "B": "", "C": "south"}

@@ -7,6 +7,7 @@ import datetime
 import enum
 import inspect
 import io
+import pickle
 import threading
 from dataclasses import dataclass, make_dataclass
 from pathlib import Path
@@ -213,3 +214,32 @@ def test_every_public_member_has_a_docstring():
                     for name, member in vars(base).items() if name[0] != "_"}
     assert [name for name, member in members.items() if (inspect.isfunction(member) or isinstance(
         member, (type, property))) and (not member.__doc__ or member.__doc__.startswith(name + "("))] == []
+
+
+def test_integers_that_pandas_has_made_floats_arrive(desk):
+    cls = make_dataclass("Fill", [("price", float), ("size", int), ("at", Stamp), ("fee", float | None)])
+    writer, reader = connect((desk, desk), cls)
+    table = pandas.DataFrame({"price": 1.5, "size": [300, 2**53 + 1, 0.5], "at.sec": 1, "at.nanosec": 2, "fee": 0.5})
+    writer.write(table.iloc[0])
+    writer.write_array(table[:1])
+    for row in (1, 2):
+        with pytest.raises(TypeError, match="Fill.size"):
+            writer.write(table.iloc[row])
+        with pytest.raises(TypeError, match="Fill.size"):
+            writer.write_array(table.iloc[[0, row]])
+    assert reader.take() == [cls(1.5, 300, Stamp(1, 2), 0.5)] * 2
+
+
+@pytest.mark.parametrize("time", [pandas.NaT, pandas.Timestamp("1969-12-31"), pandas.Timestamp("2110-01-01")])
+def test_a_source_time_that_the_network_would_drop_is_refused(desk, time):
+    writer, reader = connect((desk, desk), Point)
+    with pytest.raises(ValueError, match="source_time"):
+        writer.write(Point(1, 2), time)
+    with pytest.raises(ValueError, match="source_time"):
+        writer.write_array([Point(1, 2)] * 2, pandas.DatetimeIndex(["2026-01-01", time]))
+    assert not reader.take()
+
+
+def test_a_sample_that_is_an_exception_can_be_pickled():
+    cls = make_dataclass("Rejected", [("code", int)], bases=(Exception,))
+    assert pickle.loads(pickle.dumps([echo(cls(7)), cls(8)])) == [cls(7), cls(8)]

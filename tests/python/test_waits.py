@@ -193,3 +193,24 @@ def test_an_event_loop_writes_through_the_send_ring(desk):
         reader, points = desk.reader("T", Point, max_samples=64, **ALL), [Point(x, 0) for x in range(2000)]
         writer.wait_matched(1, PATIENCE)
         run(main())
+
+
+def test_calls_beyond_the_history_wait_in_a_queue(calls):
+    async def serve():
+        async for request in server:
+            request.reply(request.data)
+
+    async def main():
+        replies = asyncio.gather(*map(client.call_async, points))
+        await asyncio.sleep(0)
+        with pytest.raises(apus.Timeout):
+            await client.call_async(points[0], 0.01)
+        serving = asyncio.create_task(serve())
+        assert await replies == points
+        serving.cancel()
+
+    points = [Point(x, 0) for x in range(3000)]
+    with apus.Participant() as desk:
+        client, server = desk.requester("S", Point, Point), desk.replier("S", Point, Point)
+        run(main())
+    assert calls.count("repliers") < 10 * len(points)
