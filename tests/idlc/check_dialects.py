@@ -79,6 +79,7 @@ REPORTED = [
     (INNER + "\n#pragma keylist I z", False, "z is no member"),
     (INNER + "\n#pragma keylist I x\n#pragma keylist I x y", False, "conflicts"),
     ("@nested " + INNER + "struct S { I i; I j; };\n#pragma keylist S i.x j.y", False, "conflicts"),
+    (INNER + "struct S { I i; };\nstruct T { @key I i; };\n#pragma keylist S i.x", True, "a pragma only a part"),
     ('#include "inner.idl"\n#pragma keylist I x', False, "move the pragma"),
     ("struct S { char c[4]; };\n#pragma cats S c", False, "bounded strings"),
     ("struct S {\n@non_serialized long a; };", False, "remove the member"),

@@ -115,6 +115,11 @@ static bool is_narrowed(const struct idl_item *item)
 	       has_field(item, is_key) && has_field(item, is_no_key);
 }
 
+static bool has_narrowed_key(const struct idl_field *field)
+{
+	return is_annotated(field) && is_narrowed(declaration_of(field));
+}
+
 static bool has_exactly(const struct idl_item *item, const struct path *paths, bool is_nested)
 {
 	const bool all_count = is_nested && !has_field(item, is_key);
@@ -245,5 +250,10 @@ bool idl_apply_pragmas(struct idl_outline *o)
 	for (const struct idl_key_paths *list = lists; list; list = list->next)
 		if (!verify(list))
 			return false;
+	for (struct idl_item *item = o->first; item && lists && !o->legacy; item = item->next)
+		if (has_field(item, has_narrowed_key))
+			idl_leave_out(item, item->head,
+				      "@key takes a whole struct, and a pragma only a part of it: "
+				      "give each key a struct of its own");
 	return true;
 }
