@@ -23,6 +23,7 @@ dataplane_sources += files(
   'send/reach.c',
   'send/reach/blockers.c',
   'send/reach/flood.c',
+  'send/reach/moves.c',
   'send/reach/probes.c',
   'send/reach/quality.c',
   'send/repair.c',

@@ -11,58 +11,14 @@
  * if unicast is congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in
  * which its own stream goes on. Without members, the group gets a copy of that stream. Trials back off.
  *
- * This file moves readers between the places of enum apus_dp_group_place, once in each round. The files in
+ * This file chooses the place of each reader, an enum apus_dp_group_place, once in each round. The files in
  * reach/ supply the evidence. docs/internals/sender.md has the diagram.
  */
 #include "dataplane/writer/send/reach/parts.h"
 
-#include "base/log.h"
-
 /* A reader that knows no probes is unreached if repairs bring this share of its stream. */
 #define UNREACHED_LOSS 0.8f
 #define SCOUT_PAUSE_NS (10 * APUS_NS_PER_SEC)
-
-/* The caller derives a new plan afterwards. */
-void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			enum apus_dp_group_place to, struct apus_mono now)
-{
-	struct apus_dp_reach *r = &s->reach;
-	const uint8_t mode = mode_for(s);
-
-	if (r->place == APUS_DP_MEMBER) {
-		apus_counter_add(&w->counters.multicast_fallbacks, 1);
-		if (now.ns - r->since.ns > HOLD_NS << FAILURES_MAX)
-			r->failures = 0;
-		/* The limits that a group has learnt from its slowest member go with that member. */
-		if ((!w->cache.limits.depth || to == APUS_DP_APART) && group_of(w, s))
-			apus_dp_congestion_restart(&group_of(w, s)->path->congestion, 0);
-		/* The reader's own path begins behind the queue of the group. */
-		if (r->meter.base_ns)
-			apus_dp_congestion_note_rtt(
-				&apus_dp_path_to(w->worker->paths, &s->addr)->congestion,
-				r->meter.base_ns);
-	}
-	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
-		r->failures += r->failures < FAILURES_MAX;
-	if (to == APUS_DP_APART && !is_on_trial(r))
-		w->reach.is_tested = false;
-	r->place = (uint8_t)to;
-	r->since = now;
-	r->strikes = r->misses = 0;
-	r->meter.bytes = r->meter.lost_bytes = 0;
-	if (mode != mode_for(s))
-		apus_dp_reach_announce_mode(w, s, now);
-}
-
-/* A reader that keeps leaving and returning must not fill the log. */
-void apus_dp_reach_warn(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
-			const char *verb, const char *remedy)
-{
-	if (s->reach.failures < FAILURES_MAX / 2 || w->reach.flood == APUS_DP_FLOOD_YES)
-		apus_warn("multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT
-			  "%s",
-			  APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);
-}
 
 /* A trial must not harm a reader that is flooded or at its limit, unless that limit may be the
  * writer's link. After a flood, its path needs time to show that limit. */

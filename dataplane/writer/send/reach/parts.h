@@ -100,8 +100,6 @@ static inline bool is_testing(const struct apus_dp_writer *w)
 
 bool apus_dp_reach_miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
 			struct apus_mono now);
-void apus_dp_reach_announce_mode(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				 struct apus_mono now);
 void apus_dp_reach_probe_all(struct apus_dp_writer *w);
 
 /* --- quality.c --- */
@@ -126,7 +124,12 @@ void apus_dp_reach_drop_blockers(struct apus_dp_writer *w, struct apus_mono now)
 
 void apus_dp_reach_test_flood(struct apus_dp_writer *w, struct survey *v);
 
-/* --- reach.c --- */
+/* --- moves.c --- */
+
+void apus_dp_reach_probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			 bool to_group);
+/** Brings the next round forward. */
+void apus_dp_reach_hurry(struct apus_dp_writer *w, struct apus_mono now);
 
 void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			enum apus_dp_group_place to, struct apus_mono now);

@@ -3,37 +3,6 @@
  * unicast tells a reader whether to take the group's samples, to count them in a trial, or to leave the group. */
 #include "dataplane/writer/send/reach/parts.h"
 
-/* Rounds follow each other this fast while a reader misses probes, or changes its mode. */
-#define HURRY_NS (10 * APUS_NS_PER_MS)
-
-static void probe(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, bool to_group)
-{
-	const struct apus_wire_probe probe = {
-		.reader.value = to_group ? 0 : apus_guid_eid(&s->guid).value,
-		.writer = w->eid,
-		.token = apus_wire_group_token((struct apus_wire_group_probe){
-			to_group, to_group ? 0 : mode_for(s), w->reach.number})};
-
-	(void)apus_wire_probe(apus_dp_out_at(&w->worker->out,
-					     to_group ? &s->match->multicast : &s->addr,
-					     to_group ? NULL : &s->prefix, APUS_WIRE_PROBE_BYTES),
-			      &probe);
-}
-
-static void hurry(struct apus_dp_writer *w, struct apus_mono now)
-{
-	w->reach.due.ns = apus_seq_min(w->reach.due.ns, now.ns + HURRY_NS);
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer, w->reach.due);
-}
-
-void apus_dp_reach_announce_mode(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-				 struct apus_mono now)
-{
-	s->reach.echo = APUS_DP_ECHO_STALE;
-	probe(w, s, false);
-	hurry(w, now);
-}
-
 /* Returns true if the reader has moved. A reader without modes can only return by an echo. */
 bool apus_dp_reach_miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
 			struct apus_mono now)
@@ -70,7 +39,7 @@ void apus_dp_reach_probe_all(struct apus_dp_writer *w)
 			continue;
 		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
 		    (!probed || !apus_dp_addr_equal(probed, &s->match->multicast))) {
-			probe(w, s, true);
+			apus_dp_reach_probe(w, s, true);
 			probed = &s->match->multicast;
 		}
 		if (r->echo != APUS_DP_ECHO_STALE)
@@ -79,7 +48,7 @@ void apus_dp_reach_probe_all(struct apus_dp_writer *w)
 					  ? APUS_DP_ECHO_ASKED
 					  : APUS_DP_ECHO_NONE;
 		if (r->echo != APUS_DP_ECHO_NONE)
-			probe(w, s, false);
+			apus_dp_reach_probe(w, s, false);
 		if (r->place == APUS_DP_TRIAL) {
 			r->heard_bytes += sent_in_round(trial_stream(w, s));
 			r->meter.bytes += sent_in_round(trial_stream(w, s));
@@ -136,7 +105,7 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 	} else if (r->echo == APUS_DP_ECHO_ASKED) {
 		r->echo = APUS_DP_ECHO_NONE;
 		has_moved = apus_dp_reach_miss(w, s, 1, now);
-		hurry(w, now);
+		apus_dp_reach_hurry(w, now);
 	} else if (r->echo == APUS_DP_ECHO_STALE) {
 		r->echo = APUS_DP_ECHO_NONE;
 	}
