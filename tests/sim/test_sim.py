@@ -81,8 +81,8 @@ class Simulator(unittest.TestCase):
                 self.assertIn(f"FAIL {check}", run(f"--plant {check} count=100 {words}").stdout)
 
     def test_checks_resume_after_an_outage_a_failover_and_a_new_filter(self):
-        for words in ["outage at=1s for=6s", "outage node=0 at=1s for=25s", "outage node=1 at=1s for=25s", "refilter=20s",
-                      "exclusive=1 writer writer node=2 strength=1 crash node=2 at=1s"]:
+        for words in ["outage at=1s for=6s", "outage node=0 at=1s for=25s", "outage node=1 at=1s for=25s",
+                      "refilter=20s", "exclusive=1 writer writer node=2 strength=1 crash node=2 at=1s"]:
             scene = "--safety count=380 rate=10 " + words
             self.assertEqual(run(scene).returncode, 0, words)
             for check in ["order", "holes", "current"]:
