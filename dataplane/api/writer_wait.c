@@ -55,13 +55,15 @@ static const char *blame(const struct apus_dp_writer *w, char text[BLAME_BYTES])
 	if (!s)
 		return "the network";
 	memcpy(&pid, s->prefix.bytes + 2, sizeof(pid));
-	if (!s->local && !s->shm && s->addr.family)
-		inet_ntop(s->addr.family, s->addr.ip + (s->addr.family == AF_INET ? 12 : 0), host,
+	if (!s->host.local && !s->host.shm && s->net.addr.family)
+		inet_ntop(s->net.addr.family,
+			  s->net.addr.ip + (s->net.addr.family == AF_INET ? 12 : 0), host,
 			  sizeof(host));
 	if (apus_wire_peer_is_apus(&s->match->peer))
 		snprintf(process, sizeof(process), "process %u", pid);
 	else
-		snprintf(process, sizeof(process), "the process with UDP port %u", s->addr.port);
+		snprintf(process, sizeof(process), "the process with UDP port %u",
+			 s->net.addr.port);
 	snprintf(text, BLAME_BYTES, "reader " APUS_GUID_FORMAT " of %s on %s",
 		 APUS_GUID_ARGS(s->guid), process, host);
 	return text;

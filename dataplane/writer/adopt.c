@@ -32,7 +32,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
 
-	if (died && apus_dp_is_reliable(s) && !s->awaited && !s->local &&
+	if (died && apus_dp_is_reliable(s) && !s->net.awaited && !s->host.local &&
 	    !w->config.waits_for_stores_only) {
 		if (apus_counter_get(&w->counters.first_missed) == 0)
 			apus_counter_add(&w->counters.first_missed,
@@ -42,7 +42,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 	}
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
-	s->reach.place = APUS_DP_NO_GROUP;
+	s->net.reach.place = APUS_DP_NO_GROUP;
 	if (idx < w->free_state)
 		w->free_state = idx;
 }
@@ -74,20 +74,20 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->guid = m->guid;
 	s->destination = UINT32_MAX;
 	s->rules = (uint8_t)rules_for(w, m);
-	s->report.room = UINT32_MAX;
-	s->tallies.first_left = APUS_DP_FIRST_TALLIES;
+	s->net.report.room = UINT32_MAX;
+	s->net.tallies.first_left = APUS_DP_FIRST_TALLIES;
 	s->matched_after = last;
 	s->acked = history ? 0 : last;
-	s->confirmed = s->cursor = s->acked;
-	s->awaited = apus_dp_is_reliable(s) && !history;
+	s->net.confirmed = s->cursor = s->acked;
+	s->net.awaited = apus_dp_is_reliable(s) && !history;
 	s->owing_at = UINT32_MAX; /* no place yet, but `acked` is valid */
 }
 
 /* A reader has got an address, or has refused its log. The network repairs it from the history. */
 static void begin_route(struct apus_dp_writer_state *s, const struct apus_dp_reader_match *m)
 {
-	s->demoted = s->behind = false;
-	s->awaited = apus_dp_is_reliable(s) && !m->transient_local;
+	s->demoted = s->host.behind = false;
+	s->net.awaited = apus_dp_is_reliable(s) && !m->transient_local;
 	s->cursor = s->acked;
 }
 
@@ -95,42 +95,42 @@ static void begin_route(struct apus_dp_writer_state *s, const struct apus_dp_rea
 static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  const struct apus_dp_reader_match *m)
 {
-	const bool is_new = !s->match, was_direct = s->local || s->shm;
-	const bool is_routed = !is_new && !s->local && !m->shm &&
-			       (s->shm || (!s->addr.family && m->unicast.family));
-	const bool has_moved = !apus_dp_addr_equal(&s->addr, &m->unicast);
+	const bool is_new = !s->match, was_direct = s->host.local || s->host.shm;
+	const bool is_routed = !is_new && !s->host.local && !m->shm &&
+			       (s->host.shm || (!s->net.addr.family && m->unicast.family));
+	const bool has_moved = !apus_dp_addr_equal(&s->net.addr, &m->unicast);
 
 	if (has_moved || is_routed)
 		s->silence = (struct apus_dp_writer_silence){0};
 	if (is_routed)
 		begin_route(s, m);
 	s->match = m;
-	s->addr = m->unicast;
+	s->net.addr = m->unicast;
 	if (has_moved && w->config.proof_secret) {
 		/* A reader never goes back to a lower number, so its first challenge has to stay. */
-		if (s->proof.challenge == 0)
-			s->proof.challenge = apus_dp_writer_challenge(w, s);
-		s->awaited = apus_dp_is_reliable(s) &&
-			     !apus_dp_addr_equal(&s->addr, &s->proof.validated);
+		if (s->net.proof.challenge == 0)
+			s->net.proof.challenge = apus_dp_writer_challenge(w, s);
+		s->net.awaited = apus_dp_is_reliable(s) &&
+				 !apus_dp_addr_equal(&s->net.addr, &s->net.proof.validated);
 	}
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
 		s->signed_from = w->sent + 1;
-		s->tallies.first_left = APUS_DP_FIRST_TALLIES;
-		s->tallies.repeat_count = 0;
+		s->net.tallies.first_left = APUS_DP_FIRST_TALLIES;
+		s->net.tallies.repeat_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
-	s->local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
-	s->shm = m->shm;
-	if (s->local || s->shm) {
-		s->awaited = false;
+	s->host.local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
+	s->host.shm = m->shm;
+	if (s->host.local || s->host.shm) {
+		s->net.awaited = false;
 	} else if (!apus_dp_is_reliable(s) && (is_new || is_routed || was_direct)) {
 		/* Its tallies count from the first sample that the network brings. */
-		s->tallies.passed = s->matched_after = w->sent;
+		s->net.tallies.passed = s->matched_after = w->sent;
 		s->rejected = apus_dp_is_filtered(s) ? -w->filtering.evaluated : 0;
 	}
 	if (is_new)
-		s->behind = (s->local || s->shm) && s->cursor < w->sent;
+		s->host.behind = (s->host.local || s->host.shm) && s->cursor < w->sent;
 }
 
 /* Merges the snapshot with the present states. `next_order` receives the states in snapshot order; states

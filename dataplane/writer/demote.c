@@ -34,7 +34,7 @@ bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state
 	    now.ns - s->silence.since.ns < apus_dp_writer_demote_ns(w))
 		return false;
 	s->demoted = true;
-	if (s->shm)
+	if (s->host.shm)
 		apus_dp_writer_fall_behind(w, s, w->sent + 1);
 	apus_counter_add(&w->counters.demotions, 1);
 	return true;
@@ -56,7 +56,7 @@ static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_
 					    : !w->worker->config.keeps_for_demoted;
 
 	return !apus_dp_is_reliable(s) || s->match->never_blocks ||
-	       (s->demoted && (s->awaited || w->cache.limits.depth || is_chosen ||
+	       (s->demoted && (s->net.awaited || w->cache.limits.depth || is_chosen ||
 			       (w->config.is_stored && s->match->store_id)));
 }
 
@@ -80,7 +80,7 @@ static void count_loss(struct apus_dp_writer *w, uint32_t slot)
 		    (w->config.is_stored && s->match->store_id))
 			continue;
 		is_lost = !w->config.waits_for_stores_only;
-		w->has_given_up |= !s->awaited;
+		w->has_given_up |= !s->net.awaited;
 	}
 	apus_counter_add(&w->counters.demoted_lost, is_lost);
 }

@@ -29,10 +29,10 @@ static bool deliver(struct apus_dp_writer_state *s, const struct apus_dp_entry *
 
 void apus_dp_writer_skip_to(struct apus_dp_writer_state *s, apus_seq seq)
 {
-	if (s->behind || s->cursor >= seq || !(s->local || s->shm))
+	if (s->host.behind || s->cursor >= seq || !(s->host.local || s->host.shm))
 		return;
-	if (s->local)
-		apus_dp_reader_skipped(s->local, (uint64_t)(seq - s->cursor));
+	if (s->host.local)
+		apus_dp_reader_skipped(s->host.local, (uint64_t)(seq - s->cursor));
 	s->cursor = seq;
 }
 
@@ -40,10 +40,10 @@ void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_
 				apus_seq seq)
 {
 	apus_dp_writer_skip_to(s, seq - 1);
-	w->behind_count += !s->behind;
-	s->behind = true;
-	if (s->shm)
-		s->shm->log->behind |= s->shm->member.bit;
+	w->behind_count += !s->host.behind;
+	s->host.behind = true;
+	if (s->host.shm)
+		s->host.shm->log->behind |= s->host.shm->member.bit;
 }
 
 void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
@@ -52,7 +52,7 @@ void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destina
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 	struct apus_dp_writer_state *s = d->state;
 
-	if (s->behind || !s->local)
+	if (s->host.behind || !s->host.local)
 		return;
 	apus_dp_writer_skip_to(s, e->seq - 1);
 	if (deliver(s, e, NULL, d->filtered && e->evaluated && !e->unsure, now))
@@ -91,14 +91,14 @@ static bool give(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint3
 		  : &w->cache.entries[slot];
 	struct apus_dp_reader_state *end;
 
-	if (s->local && apus_dp_reader_shares(s->local, now) &&
+	if (s->host.local && apus_dp_reader_shares(s->host.local, now) &&
 	    (end = apus_dp_writer_local_end(s)) && apus_dp_reader_ration(end, now) == 0)
 		return false;
-	if (s->shm && e->seq > s->cursor + 1)
-		s->shm->has_hole = true;
+	if (s->host.shm && e->seq > s->cursor + 1)
+		s->host.shm->has_hole = true;
 	if ((m || !apus_dp_writer_is_rejected(w, slot, s->idx)) &&
-	    !(s->shm ? apus_dp_writer_push(w, s, m ? NONE : slot, e->seq)
-		     : deliver(s, e, m ? &m->marks : NULL, false, now)))
+	    !(s->host.shm ? apus_dp_writer_push(w, s, m ? NONE : slot, e->seq)
+			  : deliver(s, e, m ? &m->marks : NULL, false, now)))
 		return false;
 	s->cursor = e->seq;
 	return true;
@@ -108,7 +108,7 @@ static bool give(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint3
 static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t *left,
 			 struct apus_mono now)
 {
-	if (s->shm && apus_dp_writer_is_stuck(w, s, s->cursor + 1))
+	if (s->host.shm && apus_dp_writer_is_stuck(w, s, s->cursor + 1))
 		return false;
 	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);;) {
 		const apus_seq seq = slot != NONE ? w->cache.entries[slot].seq : INT64_MAX;
@@ -123,10 +123,10 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 			return false;
 		slot = m ? slot : apus_dp_cache_next(&w->cache, slot);
 	}
-	if (s->shm && (s->cursor < w->sent || s->shm->lost_shown != s->shm->lost))
-		s->shm->has_hole = true;
+	if (s->host.shm && (s->cursor < w->sent || s->host.shm->lost_shown != s->host.shm->lost))
+		s->host.shm->has_hole = true;
 	s->cursor = apus_seq_max(s->cursor, w->sent);
-	return !s->shm || !s->shm->has_hole || apus_dp_writer_push(w, s, NONE, s->cursor);
+	return !s->host.shm || !s->host.shm->has_hole || apus_dp_writer_push(w, s, NONE, s->cursor);
 }
 
 bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -134,18 +134,18 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 {
 	uint32_t left = apus_dp_writer_slice(w) + 1;
 
-	if (give_backlog(w, s, &left, now) && s->behind) {
-		s->behind = false;
+	if (give_backlog(w, s, &left, now) && s->host.behind) {
+		s->host.behind = false;
 		w->behind_count--;
-		if (s->shm)
-			s->shm->log->behind &= ~s->shm->member.bit;
+		if (s->host.shm)
+			s->host.shm->log->behind &= ~s->host.shm->member.bit;
 	}
 	if (left == 0)
 		apus_dp_writer_continue(w);
 	/* A local reader acknowledges what it takes. The cursor of a log is polled for that. */
-	if (!s->local || !apus_dp_is_reliable(s))
+	if (!s->host.local || !apus_dp_is_reliable(s))
 		return left == 0;
-	if (s->behind)
+	if (s->host.behind)
 		apus_dp_writer_owes(w, s, s->cursor + 1);
 	s->owed_last = w->sent;
 	apus_dp_writer_owing_acked(w, s, s->cursor);
@@ -158,11 +158,11 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 	if (s->cursor >= e->seq || (e->detached && e->seq <= s->matched_after))
 		return;
-	if (s->shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
-		apus_dp_shm_out_lose(s->shm, 1);
-	else if (s->local && e->kind == APUS_ALIVE &&
-		 apus_dp_reader_rejects(s->local, e->payload, e->payload_bytes))
-		apus_dp_reader_skipped(s->local, 1);
+	if (s->host.shm && !apus_dp_writer_is_rejected(w, slot, s->idx))
+		apus_dp_shm_out_lose(s->host.shm, 1);
+	else if (s->host.local && e->kind == APUS_ALIVE &&
+		 apus_dp_reader_rejects(s->host.local, e->payload, e->payload_bytes))
+		apus_dp_reader_skipped(s->host.local, 1);
 	else if (apus_dp_writer_local_end(s) && !apus_dp_writer_is_rejected(w, slot, s->idx))
 		apus_dp_reader_lost_local(apus_dp_writer_local_end(s));
 }
@@ -171,7 +171,7 @@ void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
 {
 	for (uint32_t i = w->network_count;
 	     w->behind_count && w->local_count && i < w->destination_count; i++)
-		if (w->destinations[i].state->local && w->destinations[i].state->behind)
+		if (w->destinations[i].state->host.local && w->destinations[i].state->host.behind)
 			count_lost(w, w->destinations[i].state, slot);
 	for (const struct apus_dp_log *log = w->logs; w->behind_count && log; log = log->next)
 		for (uint64_t rest = log->behind; rest; rest &= rest - 1)
@@ -181,7 +181,7 @@ void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
 
 void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	uint32_t slot = s->behind ? apus_dp_cache_find_from(&w->cache, s->cursor + 1) : NONE;
+	uint32_t slot = s->host.behind ? apus_dp_cache_find_from(&w->cache, s->cursor + 1) : NONE;
 
 	for (; slot != NONE; slot = apus_dp_cache_next(&w->cache, slot))
 		count_lost(w, s, slot);
@@ -198,7 +198,7 @@ void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono 
 	for (uint32_t i = writer->network_count; i < writer->destination_count; i++) {
 		struct apus_dp_writer_state *s = writer->destinations[i].state;
 
-		if (s->local && s->behind)
+		if (s->host.local && s->host.behind)
 			apus_dp_writer_catch_up(writer, s, now);
 	}
 	apus_dp_writer_settle(writer);
@@ -206,9 +206,9 @@ void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono 
 
 bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	return w->filtering.index && d->state->local && d->local_generation &&
+	return w->filtering.index && d->state->host.local && d->local_generation &&
 	       !w->config.directed &&
-	       apus_dp_reader_may_be_skipped(d->state->local, d->state->match_id,
+	       apus_dp_reader_may_be_skipped(d->state->host.local, d->state->match_id,
 					     d->local_generation,
 					     w->config.cache.payload_bytes_max);
 }
@@ -219,7 +219,7 @@ static struct apus_dp_writer_state *find_local(struct apus_dp_writer *w,
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &reader->config.guid);
 
-	if (!s || s->local != reader)
+	if (!s || s->host.local != reader)
 		return NULL;
 	apus_dp_writer_skip_to(s, w->handed);
 	return s;
@@ -230,7 +230,7 @@ static void reindex(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	const bool indexed = apus_dp_writer_may_index(w, d);
 
 	w->indexed_count += indexed - (d->filtered && !w->config.directed);
-	apus_dp_writer_set_filtered(w, d, indexed || !d->state->local || w->config.directed);
+	apus_dp_writer_set_filtered(w, d, indexed || !d->state->host.local || w->config.directed);
 }
 
 void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)
@@ -249,13 +249,13 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apu
 		return;
 	/* The state neither gets nor acknowledges anything until its match ends. */
 	apus_dp_writer_owing_acked(writer, s, apus_seq_max(s->owed_last, s->acked));
-	writer->behind_count -= s->behind;
+	writer->behind_count -= s->host.behind;
 	writer->local_count--;
 	writer->destinations[s->destination].kind = APUS_DP_TO_NOBODY;
-	s->local = NULL;
+	s->host.local = NULL;
 	s->rules = APUS_DP_RULES_NONE;
-	s->behind = false;
-	s->addr.family = 0;
+	s->host.behind = false;
+	s->net.addr.family = 0;
 	reindex(writer, &writer->destinations[s->destination]);
 	apus_dp_writer_settle(writer);
 }

@@ -45,8 +45,8 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
  * The readers of a log are selected by its masks, if the index gives sets. */
 static bool is_follower(const struct apus_dp_writer_state *s, uint32_t filters)
 {
-	return (apus_dp_is_filtered(s) || (s->local && s->match->local_generation)) &&
-	       (!s->shm || filters > APUS_DP_INDEX_SET_MAX);
+	return (apus_dp_is_filtered(s) || (s->host.local && s->match->local_generation)) &&
+	       (!s->host.shm || filters > APUS_DP_INDEX_SET_MAX);
 }
 
 /* A counting sort: the readers of a filter are followers[first[id] … first[id + 1]). */
@@ -203,7 +203,8 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 		    it->destination) {
 			apus_prefetch(it->destination,
 				      offsetof(struct apus_dp_destination, stream.checkpoints));
-			apus_prefetch(it->state, offsetof(struct apus_dp_writer_state, repairs));
+			apus_prefetch(it->state,
+				      offsetof(struct apus_dp_writer_state, net.repairs));
 			__builtin_prefetch(&it->state->match->peer);
 		}
 		count += apus_dp_writer_follow(w, e, f->passed[i]);

@@ -28,7 +28,7 @@ static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
 
 static inline bool apus_dp_sends_acknacks(const struct apus_dp_writer_state *s)
 {
-	return apus_dp_is_reliable(s) && !s->local && !s->shm;
+	return apus_dp_is_reliable(s) && !s->host.local && !s->host.shm;
 }
 
 /** The first number that concerns a reader. */
@@ -63,7 +63,7 @@ static inline void apus_dp_writer_continue(struct apus_dp_writer *w)
 static inline struct apus_dp_reader_state *
 apus_dp_writer_local_end(const struct apus_dp_writer_state *s)
 {
-	return s->local ? apus_dp_reader_find_match(s->local, s->match_id) : NULL;
+	return s->host.local ? apus_dp_reader_find_match(s->host.local, s->match_id) : NULL;
 }
 /** Hands a new sample to a local reader. The reader falls behind if it has no room. */
 void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,
@@ -133,8 +133,8 @@ bool apus_dp_writer_wanted(const struct apus_dp_writer *w, uint32_t slot,
 static inline bool apus_dp_writer_tallies_for(const struct apus_dp_writer *w,
 					      const struct apus_dp_writer_state *s)
 {
-	return !w->config.directed && !w->config.proof_secret && !s->local && !s->shm &&
-	       s->addr.family && apus_wire_peer_is_apus(&s->match->peer);
+	return !w->config.directed && !w->config.proof_secret && !s->host.local && !s->host.shm &&
+	       s->net.addr.family && apus_wire_peer_is_apus(&s->match->peer);
 }
 /** Tells an Apus reader how many samples were meant for it so far. */
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -153,7 +153,7 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 
 static inline bool apus_dp_is_pinned(const struct apus_dp_writer_state *s)
 {
-	return s->destination == UINT32_MAX || s->shm;
+	return s->destination == UINT32_MAX || s->host.shm;
 }
 /** Puts a state into the heap. */
 void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx);
@@ -181,7 +181,7 @@ int64_t apus_dp_writer_cursor_ns(const struct apus_dp_writer *w);
 static inline struct apus_dp_writer_target
 apus_dp_writer_target_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return (struct apus_dp_writer_target){.to = &s->addr,
+	return (struct apus_dp_writer_target){.to = &s->net.addr,
 					      .dest = &s->prefix,
 					      .reader = apus_guid_eid(&s->guid),
 					      .form = apus_dp_writer_own_form(w, s->match->form),
@@ -203,7 +203,7 @@ apus_seq apus_dp_writer_challenge(const struct apus_dp_writer *w,
 static inline bool apus_dp_writer_unproved(const struct apus_dp_writer *w,
 					   const struct apus_dp_writer_state *s)
 {
-	return w->config.proof_secret && s->awaited;
+	return w->config.proof_secret && s->net.awaited;
 }
 
 /** writer/hold.c: transmits the held samples, also of a suspended writer. */

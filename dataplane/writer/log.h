@@ -100,7 +100,7 @@ void apus_dp_writer_offer_log(struct apus_dp_writer *w, struct apus_dp_log *log,
 static inline bool apus_dp_writer_may_be_refused(const struct apus_dp_writer *w)
 {
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->shm && s->shm->is_unaccepted && apus_dp_is_reliable(s))
+		if (s->host.shm && s->host.shm->is_unaccepted && apus_dp_is_reliable(s))
 			return true;
 	return false;
 }

@@ -62,7 +62,7 @@ bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct ap
 
 	if (!s || (s->silence.asks && apus_mono_before(s->silence.since, silent_since)))
 		return false;
-	return s->awaited || apus_dp_writer_acked_by(writer, s) < seq;
+	return s->net.awaited || apus_dp_writer_acked_by(writer, s) < seq;
 }
 
 uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct apus_guid *guid)

@@ -49,7 +49,8 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 
 static bool is_served(const struct apus_dp_writer_state *s)
 {
-	return !s->local && !s->shm && s->addr.family && !s->awaited && !s->demoted;
+	return !s->host.local && !s->host.shm && s->net.addr.family && !s->net.awaited &&
+	       !s->demoted;
 }
 
 /* The place of a destination in `by_addr`, or a free one. */
@@ -65,7 +66,7 @@ static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *
 
 static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
 {
-	return !s->local && !s->shm && group->family &&
+	return !s->host.local && !s->host.shm && group->family &&
 	       apus_dp_addr_equal(&s->match->multicast, group);
 }
 
@@ -81,13 +82,13 @@ static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_a
 		if (!listens_to(s, group))
 			continue;
 		/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
-		if (s->awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS)
+		if (s->net.awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS)
 			return false;
-		if (of_members ? s->reach.place != APUS_DP_MEMBER : !is_served(s))
+		if (of_members ? s->net.reach.place != APUS_DP_MEMBER : !is_served(s))
 			continue;
-		has_two |= last && !apus_dp_addr_equal(last, &s->addr);
+		has_two |= last && !apus_dp_addr_equal(last, &s->net.addr);
 		is_on_link |= !s->match->is_off_link;
-		last = &s->addr;
+		last = &s->net.addr;
 	}
 	return has_two && is_on_link;
 }
@@ -120,7 +121,7 @@ static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
 	*d = (struct apus_dp_destination){.kind = (uint8_t)kind,
 					  .state = s,
 					  .local_generation =
-						  s->local ? s->match->local_generation : 0};
+						  s->host.local ? s->match->local_generation : 0};
 	d->filtered = apus_dp_writer_may_index(w, d);
 	w->indexed_count += d->filtered;
 	d->filtered |= apus_dp_is_filtered(s) || w->config.directed;
@@ -130,8 +131,9 @@ static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
 static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			   bool uses_group)
 {
-	const struct apus_dp_addr *addr =
-		uses_group && s->reach.place == APUS_DP_MEMBER ? &s->match->multicast : &s->addr;
+	const struct apus_dp_addr *addr = uses_group && s->net.reach.place == APUS_DP_MEMBER
+						  ? &s->match->multicast
+						  : &s->net.addr;
 	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
 	uint32_t *place = find_addr(w, addr);
 	struct apus_dp_destination *d;
@@ -152,7 +154,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 			d->mixed_forms = APUS_FORM_RECORDS;
 	}
 	d->state_count++;
-	if (s->reach.place == APUS_DP_TRIAL && !uses_group)
+	if (s->net.reach.place == APUS_DP_TRIAL && !uses_group)
 		d->target.trial = &s->match->multicast;
 	d->filtered &= apus_dp_is_filtered(s) || w->config.directed;
 	d->reliable |= apus_dp_is_reliable(s);
@@ -163,7 +165,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->is_tallied |=
 		apus_dp_writer_tallies_for(w, s) && (s->signed_from || !apus_dp_is_reliable(s));
 	d->is_tallied |=
-		s->reach.place != APUS_DP_NO_GROUP; /* that timer also keeps the probes going */
+		s->net.reach.place != APUS_DP_NO_GROUP; /* that timer also keeps the probes going */
 	d->mixed_forms |= d->target.form ^ own.form;
 	d->target.form &= own.form;
 	d->target.inline_qos |= s->match->inline_qos;
@@ -212,8 +214,8 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 
 	APUS_DP_EACH_MATCH (s, w)
 		if (!is_open && listens_to(s, group))
-			s->reach.place = APUS_DP_NO_GROUP;
-		else if (is_served(s) && listens_to(s, group) && !s->reach.place)
+			s->net.reach.place = APUS_DP_NO_GROUP;
+		else if (is_served(s) && listens_to(s, group) && !s->net.reach.place)
 			apus_dp_writer_open_reach(w, s);
 	is_used = w->reach.flood < APUS_DP_FLOOD_SPARED && is_worthwhile(w, group, true);
 	APUS_DP_EACH_MATCH (s, w)
@@ -243,7 +245,7 @@ static void derive_network(struct apus_dp_writer *w)
 static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	/* A local reader's own test is just as near. */
-	const bool has_filter = s->match->predicate && !s->local && !apus_dp_writes_replies(w);
+	const bool has_filter = s->match->predicate && !s->host.local && !apus_dp_writes_replies(w);
 
 	apus_dp_writer_skip_to(s, w->sent);
 	if (apus_dp_is_reliable(s))
@@ -254,7 +256,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	if (s->destination >= w->network_count)
 		s->destination = UINT32_MAX;
 	if (!is_served(s) || !s->match->multicast.family)
-		s->reach.place = APUS_DP_NO_GROUP;
+		s->net.reach.place = APUS_DP_NO_GROUP;
 	s->owing_at = 0;
 	/* Samples that are not sent yet meet the filters of then. */
 	if (has_filter && !apus_dp_is_filtered(s)) {
@@ -267,12 +269,12 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 		s->rejected += w->filtering.evaluated;
 	}
 	s->is_filtered = has_filter;
-	w->local_count += s->local != NULL;
-	w->shm_count += s->shm != NULL;
+	w->local_count += s->host.local != NULL;
+	w->shm_count += s->host.shm != NULL;
 	w->filtered_count += has_filter;
-	w->awaited_count += s->awaited;
+	w->awaited_count += s->net.awaited;
 	w->demoted_count += s->demoted;
-	w->behind_count += s->behind;
+	w->behind_count += s->host.behind;
 	w->may_drop |= s->match->never_blocks && apus_dp_is_reliable(s);
 	w->needs_instance |= s->match->inline_qos; /* for the key hash */
 	w->needs_slot |= (apus_dp_writer_own_form(w, s->match->form) &
@@ -295,7 +297,7 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
 {
 	APUS_DP_EACH_MATCH (s, w)
-		if (s != newcomer && apus_dp_addr_equal(&s->addr, &newcomer->addr))
+		if (s != newcomer && apus_dp_addr_equal(&s->net.addr, &newcomer->net.addr))
 			return false;
 	return is_served(newcomer) && !is_worthwhile(w, &newcomer->match->multicast, false);
 }
@@ -317,8 +319,8 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 		count_reader(w, s);
 	derive_network(w);
 	APUS_DP_EACH_MATCH (s, w) {
-		if (s->local || s->shm)
-			add_destination(w, s, s->local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
+		if (s->host.local || s->host.shm)
+			add_destination(w, s, s->host.local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
 		if (apus_dp_is_reliable(s) && (apus_dp_is_pinned(s) || s->acked < w->sent))
 			apus_dp_writer_owing_enter(w, s->idx);
 	}

@@ -118,7 +118,7 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 		if (i == to->destination)
 			apus_dp_writer_heartbeat_all(w, d, 0, now);
 	}
-	if (to->local || to->shm) {
+	if (to->host.local || to->host.shm) {
 		apus_dp_writer_fall_behind(w, to, from);
 		apus_dp_writer_catch_up(w, to, now);
 	}

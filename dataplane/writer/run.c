@@ -26,7 +26,7 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_writer_to_behind(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			      apus_seq from, struct apus_mono now)
 {
-	if (!s->behind)
+	if (!s->host.behind)
 		return;
 	while (apus_dp_writer_catch_up(w, s, now) && s->cursor >= from)
 		continue;

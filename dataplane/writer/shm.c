@@ -108,7 +108,7 @@ void apus_dp_writer_trim_logs(struct apus_dp_writer *w)
 
 static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	struct apus_dp_shm_out *end = s->shm;
+	struct apus_dp_shm_out *end = s->host.shm;
 
 	apus_shm_log_join(&end->log->records, &end->member, apus_dp_is_reliable(s));
 	end->log->worker = w->worker;
@@ -124,31 +124,31 @@ static void name_filter(const struct apus_dp_writer *w, const struct apus_dp_wri
 	const uint64_t word =
 		apus_dp_is_filtered(s) ? apus_dp_shm_filter_word(s->filter_signature) : 0;
 
-	if (word == s->shm->filter)
+	if (word == s->host.shm->filter)
 		return;
-	s->shm->filter = word;
+	s->host.shm->filter = word;
 	/* Release, pairs with apus_dp_shm_is_judged(), and orders the relaxed store. */
-	apus_shm_store(&s->shm->page->filter_from, (uint64_t)w->sent + 1, relaxed);
-	apus_shm_store(&s->shm->page->filter, word, release);
+	apus_shm_store(&s->host.shm->page->filter_from, (uint64_t)w->sent + 1, relaxed);
+	apus_shm_store(&s->host.shm->page->filter, word, release);
 }
 
 static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_writer_state *s = d->state;
-	struct apus_dp_log *log = s->shm->log;
-	const uint64_t bit = s->shm->member.bit;
+	struct apus_dp_log *log = s->host.shm->log;
+	const uint64_t bit = s->host.shm->member.bit;
 
 	if (!log->matched)
 		APUS_LIST_PUSH(w->logs, log, next);
 	if (!(log->records.present & bit))
 		join(w, s);
-	apus_invariant(!(log->matched & bit) && apus_dp_log_end(log, bit) == s->shm);
-	s->shm->state = s;
+	apus_invariant(!(log->matched & bit) && apus_dp_log_end(log, bit) == s->host.shm);
+	s->host.shm->state = s;
 	d->selection = &log->selected;
 	d->bit = bit;
 	name_filter(w, s);
 	log->matched |= bit;
-	log->behind |= s->behind ? bit : 0;
+	log->behind |= s->host.behind ? bit : 0;
 	log->selected = log->open |= d->filtered ? 0 : bit;
 	if (apus_dp_is_filtered(s) && s->match->filter_id < APUS_DP_INDEX_SET_MAX)
 		log->by_filter[s->match->filter_id] |= bit;
@@ -212,8 +212,8 @@ void apus_dp_writer_flush_logs(struct apus_dp_writer *w)
 void apus_dp_writer_assert_shm(struct apus_dp_writer_state *s)
 {
 	/* Relaxed: the ready bit orders it. */
-	apus_shm_store(&s->shm->page->assertions, ++s->shm->assertions, relaxed);
-	apus_dp_shm_out_wake(s->shm);
+	apus_shm_store(&s->host.shm->page->assertions, ++s->host.shm->assertions, relaxed);
+	apus_dp_shm_out_wake(s->host.shm);
 }
 
 /* --- records --------------------------------------------------------------------------------- */
@@ -358,7 +358,7 @@ static void set_owed(struct apus_dp_shm_out *end, uint64_t owed)
 static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 apus_seq first)
 {
-	struct apus_dp_shm_out *end = s->shm;
+	struct apus_dp_shm_out *end = s->host.shm;
 	const struct apus_dp_entry *entries = w->cache.entries;
 	uint64_t owed = end->owed;
 	uint32_t slot, left = apus_dp_writer_slice(w);
@@ -397,9 +397,9 @@ static bool is_below_share(struct apus_dp_shm_out *end)
 bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			     apus_seq seq)
 {
-	struct apus_dp_shm_out *end = s->shm;
+	struct apus_dp_shm_out *end = s->host.shm;
 
-	apus_invariant(s->behind && end->log->behind & end->member.bit);
+	apus_invariant(s->host.behind && end->log->behind & end->member.bit);
 	/* The samples of an unresponsive reader wait in a KEEP_ALL history, where its limits apply. */
 	if ((!s->demoted || w->cache.limits.depth || w->config.role) &&
 	    (!apus_dp_is_reliable(s) || is_below_share(end) ||
@@ -412,7 +412,7 @@ bool apus_dp_writer_is_stuck(struct apus_dp_writer *w, const struct apus_dp_writ
 bool apus_dp_writer_push(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint32_t slot,
 			 apus_seq seq)
 {
-	struct apus_dp_shm_out *end = s->shm;
+	struct apus_dp_shm_out *end = s->host.shm;
 	const bool is_empty = seq == s->cursor;
 	const uint32_t flags =
 		(end->has_hole ? APUS_DP_SHM_AFTER_HOLE : 0) | (is_empty ? APUS_DP_SHM_EMPTY : 0);

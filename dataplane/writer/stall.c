@@ -28,12 +28,12 @@ static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono 
 /* A reader acknowledges a sample by passing its record. */
 static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	const struct apus_shm_log *log = &s->shm->log->records;
-	const apus_shm_word *oldest = apus_shm_log_oldest(log, &s->shm->member);
-	const uint64_t given = (uint64_t)(s->behind ? s->cursor : w->sent);
+	const struct apus_shm_log *log = &s->host.shm->log->records;
+	const apus_shm_word *oldest = apus_shm_log_oldest(log, &s->host.shm->member);
+	const uint64_t given = (uint64_t)(s->host.behind ? s->cursor : w->sent);
 	uint64_t before;
 
-	if (!oldest || log->broken & s->shm->member.bit)
+	if (!oldest || log->broken & s->host.shm->member.bit)
 		return (apus_seq)given;
 	/* Relaxed: the writer's own word. The reader can forge it in its spill ring. */
 	before = apus_shm_load(&oldest[APUS_SHM_DESC], relaxed) - 1;
@@ -48,8 +48,8 @@ static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	struct apus_dp_writer_silence *q = &s->silence;
 
 	/* Relaxed: a number, and nothing goes with it. */
-	if (further ||
-	    (q->asks && apus_shm_load(&s->shm->page->answered, relaxed) == (uint64_t)q->since.ns))
+	if (further || (q->asks && apus_shm_load(&s->host.shm->page->answered, relaxed) ==
+					   (uint64_t)q->since.ns))
 		apus_dp_writer_heard(w, s);
 	if (s->acked >= w->sent || apus_dp_writer_demote_ns(w) <= 0)
 		return;
@@ -58,8 +58,8 @@ static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	} else if ((now.ns - q->since.ns) / q->asks >= apus_dp_writer_demote_ns(w) / 4) {
 		q->asks++;
 		/* Relaxed: as above; the ready bit orders it. */
-		apus_shm_store(&s->shm->page->asked, (uint64_t)q->since.ns, relaxed);
-		apus_dp_shm_out_wake(s->shm);
+		apus_shm_store(&s->host.shm->page->asked, (uint64_t)q->since.ns, relaxed);
+		apus_dp_shm_out_wake(s->host.shm);
 	}
 	if (apus_dp_writer_demote(w, s, now))
 		apus_dp_writer_derive(w, NULL);
@@ -75,12 +75,12 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 	APUS_DP_EACH_MATCH (s, w) {
 		const apus_seq before = s->acked;
 
-		if (!s->shm)
+		if (!s->host.shm)
 			continue;
-		s->shm->refused_at = 0; /* it may have unpinned a slot */
-		if (s->behind)
+		s->host.shm->refused_at = 0; /* it may have unpinned a slot */
+		if (s->host.behind)
 			apus_dp_writer_catch_up(w, s, now);
-		(void)apus_shm_log_refresh(&s->shm->log->records, &s->shm->member);
+		(void)apus_shm_log_refresh(&s->host.shm->log->records, &s->host.shm->member);
 		if (!apus_dp_is_reliable(s))
 			continue;
 		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
@@ -99,7 +99,7 @@ static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct a
 	struct apus_dp_stall *stall = &w->stall;
 
 	APUS_DP_EACH_MATCH (s, w) {
-		struct apus_dp_shm_out *end = s->shm;
+		struct apus_dp_shm_out *end = s->host.shm;
 		uint64_t backlog, wake_at;
 
 		if (!end || !apus_dp_is_reliable(s))
@@ -128,8 +128,8 @@ static bool note_cursors(struct apus_dp_writer *w)
 
 	w->stall.taken = 0;
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->shm && apus_dp_is_reliable(s))
-			w->stall.taken += s->shm->member.taken;
+		if (s->host.shm && apus_dp_is_reliable(s))
+			w->stall.taken += s->host.shm->member.taken;
 	return w->stall.taken != before;
 }
 
@@ -179,8 +179,8 @@ static struct apus_dp_writer *first_answered(struct apus_dp_writer *w)
 	for (; w; w = w->stall.next)
 		APUS_DP_EACH_MATCH (s, w)
 			/* Acquire: pairs with the release in apus_dp_shm_in_acknowledge(). */
-			if (s->shm && s->shm->awaits_doorbell &&
-			    apus_shm_load(&s->shm->page->wake_at, acquire) == 0)
+			if (s->host.shm && s->host.shm->awaits_doorbell &&
+			    apus_shm_load(&s->host.shm->page->wake_at, acquire) == 0)
 				return w;
 	return NULL;
 }

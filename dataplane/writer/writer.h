@@ -192,13 +192,39 @@ struct apus_dp_writer_silence {
 	struct apus_mono since; /* the first; 0: the reader has yet to be greeted */
 };
 
+/** The part of a match that serves a reader on the network. */
+struct apus_dp_writer_net {
+	struct apus_dp_addr addr;
+	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets
+	 *  no samples until it has shown that it listens. Interop: a Cyclone DDS 0.10.2 reader starts behind
+	 *  the `last` of the first HEARTBEAT it understands, so it must not hear of samples earlier. */
+	bool awaited;
+	apus_seq confirmed;     /* up to here it has said itself that it is done */
+	struct apus_mono heard; /* last accepted ACKNACK; 0 = never */
+	uint32_t ack_count;
+	uint32_t frag_count; /* of its last NACK_FRAG */
+	struct apus_dp_writer_report report;
+	struct apus_dp_writer_repairs repairs;
+	struct apus_dp_writer_proof proof;
+	struct apus_dp_writer_tallies tallies;
+	struct apus_dp_reach reach;
+};
+
+/** The part that serves a reader on this host: directly, or through shared memory. */
+struct apus_dp_writer_host {
+	struct apus_dp_reader *local; /* same worker: delivered directly */
+	struct apus_dp_shm_out *shm;  /* delivered through shared memory */
+	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
+	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
+	bool behind;
+};
+
 /** Mutable state of one matched reader. What a sample needs comes first: of many readers few are looked at, and
  *  what is not looked at is in no cache. */
 struct apus_dp_writer_state {
-	struct apus_dp_addr addr APUS_CACHE_ALIGNED;
 	union {
 		struct apus_guid guid;
-		struct apus_prefix prefix; /* its first bytes */
+		struct apus_prefix prefix APUS_CACHE_ALIGNED; /* its first bytes */
 	};
 	/** Its entry in the adopted snapshot. Control may free that as soon as there is a newer snapshot, so
 	 *  the state has a copy of what the next adoption, or a local reader before it, needs. */
@@ -207,42 +233,27 @@ struct apus_dp_writer_state {
 	uint32_t destination; /* its index; UINT32_MAX: nothing is sent to this reader */
 	uint32_t owing_at;    /* its place in the writer's `owing`, + 1; 0: it owes nothing */
 	uint8_t rules;        /* enum apus_dp_rules */
-	/** Local and shared-memory readers: samples behind `cursor` wait for room. If the reader is not
-	 *  behind, its filter has rejected all samples between `cursor` and `sent`. */
-	bool behind;
-	/** A volatile reliable reader that has not answered yet: it is told where its share begins, and gets
-	 *  no samples until it has shown that it listens. Interop: a Cyclone DDS 0.10.2 reader starts behind
-	 *  the `last` of the first HEARTBEAT it understands, so it must not hear of samples earlier. */
-	bool awaited;
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	bool is_filtered; /* the writer evaluates a filter for it; never for a local reader */
-	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it. */
+	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it.
+	 *  All routes share the cursor, because a reader that changes its route continues from there. */
 	apus_seq cursor;
 	/** Everything up to here is acknowledged (local: delivered). Kept only while it owes an
 	 *  acknowledgement: see apus_dp_writer_acked_by(). */
 	apus_seq acked;
 	apus_seq owed_last;     /* the newest number it has to acknowledge */
 	int64_t rejected;       /* by its filters; less filtering.evaluated while it has one */
-	apus_seq confirmed;     /* up to here it has said itself that it is done */
 	apus_seq matched_after; /* the writer's last number when it was matched */
 	/** Samples from `filtered_from` to before `filtered_to` were judged by its filter. The range has no end
 	 *  (INT64_MAX) while that goes on. */
 	apus_seq filtered_from, filtered_to;
-	struct apus_mono heard;       /* last accepted ACKNACK; 0 = never */
-	uint64_t match_id;            /* 0 = free */
-	struct apus_dp_reader *local; /* same worker: delivered directly */
-	struct apus_dp_shm_out *shm;  /* delivered through shared memory */
-	uint32_t ack_count;
-	uint32_t frag_count; /* of its last NACK_FRAG */
-	struct apus_dp_writer_report report;
+	struct apus_dp_writer_host host;
+	uint64_t match_id; /* 0 = free */
 	struct apus_dp_writer_silence silence;
 	uint8_t filter_signature[16];
 	apus_seq signed_from; /* that signature holds from here on; 0: it has announced no filter */
-	struct apus_dp_writer_repairs repairs;
-	struct apus_dp_writer_proof proof;
-	struct apus_dp_writer_tallies tallies;
-	struct apus_dp_reach reach;
+	struct apus_dp_writer_net net;
 };
 
 static inline bool apus_dp_is_reliable(const struct apus_dp_writer_state *s)

@@ -332,7 +332,7 @@ static bool has_proved(struct apus_participant *p, const struct apus_prefix *pre
 		struct apus_dp_writer *w = p->builtin->pairs[i].writer;
 
 		if (w && apus_dp_writer_has_proof(w, &reader) &&
-		    apus_dp_addr_equal(&apus_dp_writer_find_state(w, &reader)->addr,
+		    apus_dp_addr_equal(&apus_dp_writer_find_state(w, &reader)->net.addr,
 				       &peer->metatraffic))
 			bits += w->config.proof_bits;
 	}
@@ -681,7 +681,7 @@ static void repeat_opening(void *user, const struct apus_prefix *participant)
 		const struct apus_dp_writer_state *to =
 			apus_dp_writer_find_state(own->writer, &reader);
 
-		if (to && to->awaited)
+		if (to && to->net.awaited)
 			apus_dp_writer_greet(own->writer, &reader);
 		for (struct apus_dp_reader_state *s = *apus_dp_writer_bucket(p->control, &writer);
 		     s; s = s->chain_next)
@@ -701,8 +701,8 @@ static struct apus_mono answered(void *user, const struct apus_prefix *participa
 		const struct apus_dp_writer_state *s =
 			apus_dp_writer_find_state(p->builtin->pairs[i].writer, &reader);
 
-		if (s && apus_mono_before(latest, s->heard))
-			latest = s->heard;
+		if (s && apus_mono_before(latest, s->net.heard))
+			latest = s->net.heard;
 	}
 	return latest;
 }

@@ -243,7 +243,7 @@ static bool has_confirmed(const struct apus_ctl_participant *peer,
 	    !(peer->record.features & APUS_WIRE_FEATURE_WATCH_LISTS))
 		return true;
 	s = apus_dp_writer_find_state(sedp->writer, &reader);
-	return s && s->confirmed >= seq;
+	return s && s->net.confirmed >= seq;
 }
 
 /* When a writer's liveliness lease ends at the reader, unless it is renewed; 0 if it has ended. The caller

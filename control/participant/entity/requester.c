@@ -122,7 +122,7 @@ static bool is_served(const struct apus_dp_writer *w, const struct apus_guid *pa
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		if (!s->awaited && memcmp(&s->prefix, participant, sizeof(s->prefix)) == 0)
+		if (!s->net.awaited && memcmp(&s->prefix, participant, sizeof(s->prefix)) == 0)
 			return true;
 	}
 	return false;

@@ -94,9 +94,9 @@ static bool put_heartbeat(struct apus_participant *p, const struct apus_ctl_part
 		const struct apus_dp_writer_state *s = reader_of(p, peer, i);
 
 		w = p->builtin->pairs[i].writer;
-		if (!s || s->awaited || !apus_dp_addr_same_host(&s->addr, &a->addr) ||
+		if (!s || s->net.awaited || !apus_dp_addr_same_host(&s->net.addr, &a->addr) ||
 		    apus_dp_writer_acked_by(w, s) < w->last ||
-		    s->heard.ns > (best ? best->heard.ns : now.ns - QUIET_NS))
+		    s->net.heard.ns > (best ? best->net.heard.ns : now.ns - QUIET_NS))
 			continue;
 		best = s;
 		a->writer_idx = i;
@@ -140,7 +140,7 @@ enum apus_ctl_answer apus_ctl_size_probe_answer(const struct apus_participant *p
 {
 	const struct apus_dp_writer_state *s = reader_of(p, peer, a->writer_idx);
 
-	if (!s || !apus_mono_before(a->probes[APUS_CTL_PROBE_SIZE].sent, s->heard))
+	if (!s || !apus_mono_before(a->probes[APUS_CTL_PROBE_SIZE].sent, s->net.heard))
 		return APUS_CTL_NO_ANSWER;
 	return other_heartbeats(p, a->writer_idx) == a->heartbeat_count ? APUS_CTL_ANSWERED
 									: APUS_CTL_MAYBE_ANSWERED;

@@ -573,7 +573,7 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 	/* A slow feed's rounds take up to a second, so their mean would lag. */
 	const int64_t rate = c->rate < SLOW_FEED_BYTES ? c->rate : c->mean_rate;
 	/* A group's path has the figures of the one member that its stream follows. */
-	const struct apus_dp_meter *own = &s->reach.meter;
+	const struct apus_dp_meter *own = &s->net.reach.meter;
 	const bool has_own = apus_dp_addr_is_multicast(&path->addr) && own->base_ns;
 	const int64_t rtt_ns = has_own ? own->rtt_ns : c->rtt_ns;
 
@@ -595,7 +595,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 	const struct apus_dp_writer_state *brake = find_brake(w->dp);
 
 	APUS_DP_EACH_MATCH (s, w->dp) {
-		apus_seq behind = apus_dp_is_reliable(s) && !s->awaited
+		apus_seq behind = apus_dp_is_reliable(s) && !s->net.awaited
 					  ? w->dp->last - apus_dp_writer_acked_by(w->dp, s)
 					  : 0;
 		struct row *r = begin_match(p, APUS_STATS_MATCHED_READER, &s->guid, w->topic);
@@ -604,7 +604,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 			continue;
 		put(r, "match.behind", behind > 0 ? (uint64_t)behind : 0);
 		put(r, "match.silent", s->demoted);
-		put(r, "match.awaited", s->awaited);
+		put(r, "match.awaited", s->net.awaited);
 		if (s->destination < w->dp->network_count)
 			put_path(r, w->dp, s, brake && brake != s);
 		else if (s->demoted || s == brake)

@@ -17,7 +17,7 @@ apus_seq apus_dp_writer_challenge(const struct apus_dp_writer *w,
 	const struct {
 		struct apus_guid reader;
 		struct apus_dp_addr addr;
-	} key = {s->guid, s->addr};
+	} key = {s->guid, s->net.addr};
 	const uint64_t hash = XXH3_64bits_withSeed(&key, sizeof(key), w->config.proof_secret);
 
 	return (apus_seq)(2 + hash % ((UINT64_C(1) << w->config.proof_bits) - 4));
@@ -27,7 +27,7 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 {
 	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(writer, reader);
 
-	return writer->config.proof_secret && s && apus_dp_is_reliable(s) && !s->awaited;
+	return writer->config.proof_secret && s && apus_dp_is_reliable(s) && !s->net.awaited;
 }
 
 /* Judges a request that names `seq`. The last one had `last_count`, and was served at `heard` (0: never). */
@@ -59,32 +59,32 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 	 * (RTPS 2.5 §8.4.15.5). One that never sets that flag is believed at its third ACKNACK. */
 	if (!w->config.proof_secret)
 		return a->final || a->set.num_bits || a->set.base > 1 ||
-		       ++s->proof.preemptive_count >= 3;
-	if (s->proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
+		       ++s->net.proof.preemptive_count >= 3;
+	if (s->net.proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
-	if (a->set.base != s->proof.challenge + 1 && a->set.base < w->first) {
+	if (a->set.base != s->net.proof.challenge + 1 && a->set.base < w->first) {
 		/* Repeating an answer is not another guess. */
-		s->proof.wrong_answers += s->confirmed != a->set.base - 1;
-		s->confirmed = a->set.base - 1;
+		s->net.proof.wrong_answers += s->net.confirmed != a->set.base - 1;
+		s->net.confirmed = a->set.base - 1;
 		return false;
 	}
 	/* Only a challenge made for this address shows by itself that the reader is there. */
-	if ((a->set.base >= w->first || s->proof.challenge != apus_dp_writer_challenge(w, s)) &&
-	    (!from || !(apus_dp_addr_same_host(from, &s->addr) ||
+	if ((a->set.base >= w->first || s->net.proof.challenge != apus_dp_writer_challenge(w, s)) &&
+	    (!from || !(apus_dp_addr_same_host(from, &s->net.addr) ||
 			apus_dp_addr_same_host(from, &s->match->metatraffic))))
 		return false;
-	s->proof.validated = s->addr;
+	s->net.proof.validated = s->net.addr;
 	return true;
 }
 
 static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			const struct apus_wire_acknack *a, struct apus_mono now)
 {
-	s->confirmed = apus_seq_max(s->confirmed, a->set.base - 1);
+	s->net.confirmed = apus_seq_max(s->net.confirmed, a->set.base - 1);
 	if (a->set.base - 1 <= s->acked)
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
-	if (s->repairs.halvings)
+	if (s->net.repairs.halvings)
 		w->destinations[s->destination].stream.progress_at = now;
 	if (apus_dp_writes_replies(w))
 		apus_dp_replies_acked(w, s, now);
@@ -102,9 +102,9 @@ static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_wr
 {
 	const struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 
-	return !a->final &&
-	       (!path || a->set.base <= 1 || a->set.base - 1 != s->confirmed ||
-		now.ns - s->heard.ns > 2 * path->congestion.latest_ns + APUS_DP_HB_FIRST_NS / 2);
+	return !a->final && (!path || a->set.base <= 1 || a->set.base - 1 != s->net.confirmed ||
+			     now.ns - s->net.heard.ns >
+				     2 * path->congestion.latest_ns + APUS_DP_HB_FIRST_NS / 2);
 }
 
 /* A reader sends standard ACKNACKs until its first PING has come. */
@@ -149,23 +149,23 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	if (!s || !apus_dp_sends_acknacks(s))
 		return APUS_DP_ANSWER_NONE;
 	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
-		s->proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
+		s->net.proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
 	/* Over two networks an answer comes twice, and the second copy may be the one from the challenged
 	 * host (one-way-outage/faster-backup). */
-	if (!is_fresh(w, a->set.base - 1, a->count, s->ack_count,
+	if (!is_fresh(w, a->set.base - 1, a->count, s->net.ack_count,
 		      apus_dp_writer_unproved(w, s) && a->set.base > 1 ? (struct apus_mono){0}
-								       : s->heard,
+								       : s->net.heard,
 		      now))
 		return answer;
 	apus_counter_add(&w->counters.acknacks, 1);
 	apus_dp_writer_heard(w, s);
 	s->acked = apus_dp_writer_acked_by(w, s);
 	answers = wants_answer(w, s, a, now);
-	s->heard = now;
-	s->ack_count = a->count;
+	s->net.heard = now;
+	s->net.ack_count = a->count;
 	apus_dp_writer_purge(w, now);
-	if (s->awaited && has_answered(w, s, a, from)) {
-		s->awaited = false;
+	if (s->net.awaited && has_answered(w, s, a, from)) {
+		s->net.awaited = false;
 		apus_dp_writer_derive(w, s);
 		is_news = s->acked < w->sent;
 		if (w->config.proof_secret)
@@ -190,11 +190,11 @@ bool apus_dp_writer_nack_frag(struct apus_dp_writer *writer, const struct apus_g
 	if (!s || !apus_dp_sends_acknacks(s))
 		return false;
 	if (apus_dp_writer_unproved(writer, s) ||
-	    !is_fresh(writer, nack->seq, nack->count, s->frag_count,
-		      s->frag_count ? s->repairs.repaired_at : (struct apus_mono){0}, now))
+	    !is_fresh(writer, nack->seq, nack->count, s->net.frag_count,
+		      s->net.frag_count ? s->net.repairs.repaired_at : (struct apus_mono){0}, now))
 		return true;
 	apus_dp_writer_heard(writer, s);
-	s->frag_count = nack->count;
+	s->net.frag_count = nack->count;
 	apus_counter_add(&writer->counters.nack_frags, 1);
 	if (apus_dp_writer_is_on_network(writer, s))
 		apus_dp_standard_nack_frag(writer, s, nack, now);

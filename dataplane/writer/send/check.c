@@ -24,11 +24,11 @@ static void check_matches(const struct apus_dp_writer *w)
 
 		apus_invariant(i == 0 ||
 			       apus_guid_compare(&w->states[w->order[i - 1]].guid, &s->guid) < 0);
-		apus_invariant(s->confirmed <= w->last &&
-			       (!s->reach.place || apus_dp_writer_is_on_network(w, s)));
-		check_flights(&s->repairs.flights);
-		behind += s->behind;
-		awaited += s->awaited;
+		apus_invariant(s->net.confirmed <= w->last &&
+			       (!s->net.reach.place || apus_dp_writer_is_on_network(w, s)));
+		check_flights(&s->net.repairs.flights);
+		behind += s->host.behind;
+		awaited += s->net.awaited;
 		demoted += s->demoted;
 	}
 	apus_invariant(behind == w->behind_count);
@@ -43,7 +43,7 @@ static void check_owing(const struct apus_dp_writer *w)
 
 		apus_invariant(s->owing_at == i + 1 && s->acked >= w->min_acked);
 		apus_invariant(i == 0 || w->states[w->owing[(i - 1) / 2]].acked <= s->acked);
-		if (apus_dp_writer_lags(w, s) && !s->local && !s->shm)
+		if (apus_dp_writer_lags(w, s) && !s->host.local && !s->host.shm)
 			apus_invariant(apus_dp_timer_armed(&apus_dp_writer_stream_of(w, s)->timer));
 	}
 }
@@ -55,7 +55,7 @@ static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_de
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		apus_invariant(&w->destinations[s->destination] == d);
-		apus_invariant(s->report.answered_bytes <= st->sent_bytes);
+		apus_invariant(s->net.report.answered_bytes <= st->sent_bytes);
 	}
 	apus_invariant(st->answered_bytes <= st->released_bytes &&
 		       st->released_bytes <= st->sent_bytes);

@@ -167,7 +167,7 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	/* The pause doubles with the silence, whatever is written (silent/standard). */
 	while (interval_ns < period_ns && (s->demoted || 2 * interval_ns < overdue_ns))
 		interval_ns = apus_seq_min(2 * interval_ns, period_ns);
-	if (s->awaited && s->acked >= w->sent)
+	if (s->net.awaited && s->acked >= w->sent)
 		interval_ns = apus_seq_max(
 			interval_ns, apus_seq_min(GREET_PER_READER_NS * ((int64_t)w->match_count -
 									 APUS_DP_GREET_FEW_READERS),
@@ -176,10 +176,10 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 		   (silent_ns + backoff_ns) % interval_ns < now.ns - st->reminded_at.ns;
 	/* Multicast may not reach a silent reader of a group (ask/silent-member, ask/unreached-pair), nor
 	 * one that repeats its request without a new echo (ask/stale-echo). */
-	if (d->rules == APUS_DP_RULES_REPORTS && s->report.echo &&
-	    (d->state_count == 1 ||
-	     (s->report.lacked && !st->path->congestion.is_congested ? now.ns - s->report.echo
-								     : silent_ns) < period_ns / 2))
+	if (d->rules == APUS_DP_RULES_REPORTS && s->net.report.echo &&
+	    (d->state_count == 1 || (s->net.report.lacked && !st->path->congestion.is_congested
+					     ? now.ns - s->net.report.echo
+					     : silent_ns) < period_ns / 2))
 		consider_reports(&ping, w, d);
 	/* A stall of the reader can make one round trip, and so the timeout, last for seconds (ask/after-stall). */
 	if (ping.at.ns - now.ns > STALL_NS && now.ns % STALL_NS < now.ns - st->reminded_at.ns)
@@ -193,12 +193,13 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 		       now.ns % period_ns < now.ns - st->reminded_at.ns);
 	/* On a congested path, more HEARTBEATs or answers would only fill its queues (assembly/six-writers). */
 	if (d != &w->waiting && s->rules == APUS_DP_RULES_STANDARD && w->has_large &&
-	    now.ns - apus_seq_max(s->repairs.repaired_at.ns, st->sent_at.ns) < AFTER_FRAGMENTS_NS) {
+	    now.ns - apus_seq_max(s->net.repairs.repaired_at.ns, st->sent_at.ns) <
+		    AFTER_FRAGMENTS_NS) {
 		const struct apus_dp_congestion *c = &st->path->congestion;
 
-		r.longest_ns =
-			apus_seq_min(period_ns, (2 * APUS_DP_HB_FIRST_NS << s->repairs.halvings) +
-							(c->is_congested ? c->latest_ns / 4 : 0));
+		r.longest_ns = apus_seq_min(period_ns,
+					    (2 * APUS_DP_HB_FIRST_NS << s->net.repairs.halvings) +
+						    (c->is_congested ? c->latest_ns / 4 : 0));
 	}
 	return r;
 }
@@ -212,8 +213,8 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
 	    now.ns - s->silence.since.ns >
 		    w->worker->config.heartbeat_ns + 2 * st->path->congestion.rtt_ns)
 		return APUS_DP_LIMIT_READER;
-	if (s->report.lacked && !s->report.room_end &&
-	    s->report.room > apus_dp_flights_sum(&s->repairs.flights).samples)
+	if (s->net.report.lacked && !s->net.report.room_end &&
+	    s->net.report.room > apus_dp_flights_sum(&s->net.repairs.flights).samples)
 		return APUS_DP_LIMIT_NETWORK;
 	if (st->sent_samples >= st->room_end)
 		return APUS_DP_LIMIT_READER;

@@ -23,7 +23,7 @@ static apus_seq first_offered(const struct apus_dp_writer *w, const struct apus_
 	const apus_seq first = apus_seq_max(first_kept(w), apus_dp_writer_relevant(w, s));
 
 	if (s->rules != APUS_DP_RULES_REPORTS || !w->config.transient_local ||
-	    !s->match->transient_local || s->confirmed > s->matched_after)
+	    !s->match->transient_local || s->net.confirmed > s->matched_after)
 		return first;
 	return apus_seq_min(first, s->matched_after + 1);
 }
@@ -34,11 +34,12 @@ static apus_seq first_offered(const struct apus_dp_writer *w, const struct apus_
 static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	const apus_seq first = first_offered(w, s);
-	const bool lacks_only_rejected = s->confirmed + 1 < apus_seq_min(first, s->filtered_to) &&
-					 !(s->owing_at && s->acked + 1 < first);
+	const bool lacks_only_rejected =
+		s->net.confirmed + 1 < apus_seq_min(first, s->filtered_to) &&
+		!(s->owing_at && s->acked + 1 < first);
 
 	return apus_dp_is_reliable(s) && (lacks_only_rejected || apus_dp_writes_replies(w))
-		       ? s->confirmed + 1
+		       ? s->net.confirmed + 1
 		       : first;
 }
 
@@ -97,13 +98,13 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 			      unsigned flags, struct apus_mono now)
 {
 	const struct apus_dp_writer_target target = {
-		.to = &s->addr, .dest = &s->prefix, .reader = apus_guid_eid(&s->guid)};
+		.to = &s->net.addr, .dest = &s->prefix, .reader = apus_guid_eid(&s->guid)};
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	/* A reader that has matched while samples were held begins behind those. A lower number would take
 	 * it back among them (found/joiner-during-batch). */
 	apus_seq last = apus_seq_max(apus_dp_writer_told(w, s), apus_dp_writer_relevant(w, s) - 1);
 
-	if (!s->addr.family)
+	if (!s->net.addr.family)
 		return;
 	if (flags & APUS_DP_HB_ASK && s->signed_from)
 		apus_dp_writer_tally(w, s, now);
@@ -111,8 +112,8 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 	if (apus_dp_is_reliable(s) && st->path && st->covered < apus_dp_stream_last(st))
 		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
 				     false);
-	if (s->awaited)
-		last = apus_dp_writer_unproved(w, s) ? s->proof.challenge
+	if (s->net.awaited)
+		last = apus_dp_writer_unproved(w, s) ? s->net.proof.challenge
 						     : apus_dp_writer_relevant(w, s) - 1;
 	put(w, &target, first_for(w, s), last, flags);
 	if (flags & APUS_DP_HB_ASK && s->rules == APUS_DP_RULES_REPORTS)
@@ -167,9 +168,9 @@ void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 	APUS_DP_EACH_MATCH (s, w) {
 		if (apus_dp_writer_local_end(s))
 			apus_dp_reader_assert_writer(apus_dp_writer_local_end(s), now);
-		else if (s->shm)
+		else if (s->host.shm)
 			apus_dp_writer_assert_shm(s);
-		else if (!s->local)
+		else if (!s->host.local)
 			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ALIVE, now);
 	}
 }

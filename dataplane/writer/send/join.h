@@ -17,7 +17,7 @@ static inline bool apus_dp_lacks_history(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_cache *c = &w->cache;
 
-	return apus_dp_is_reliable(s) && s->confirmed < s->matched_after && c->count &&
+	return apus_dp_is_reliable(s) && s->net.confirmed < s->matched_after && c->count &&
 	       w->cache.end_bytes - c->entries[c->head].offset_bytes > APUS_DP_WINDOW_FIRST_BYTES;
 }
 
@@ -26,7 +26,7 @@ static inline void apus_dp_writer_open_reach(struct apus_dp_writer *w,
 					     struct apus_dp_writer_state *s)
 {
 	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = &s->net.reach;
 
 	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo
 	 * (group/best-effort-unreached). */

@@ -25,10 +25,10 @@
 static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		    const struct survey *v)
 {
-	const int64_t since_ns = apus_seq_max(s->reach.since.ns, w->reach.flood_at.ns);
+	const int64_t since_ns = apus_seq_max(s->net.reach.since.ns, w->reach.flood_at.ns);
 
 	if (!apus_dp_has_modes(s) || apus_dp_lacks_history(w, s) ||
-	    v->now.ns - since_ns < HOLD_NS << s->reach.failures ||
+	    v->now.ns - since_ns < HOLD_NS << s->net.reach.failures ||
 	    (w->reach.flood && (is_testing(w) || w->reach.suspect != s->idx)))
 		return false;
 	return !apus_dp_reach_is_limited(w, s) ||
@@ -64,7 +64,7 @@ static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_w
 static enum apus_dp_group_place
 next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const struct survey *v)
 {
-	const struct apus_dp_reach *r = &s->reach;
+	const struct apus_dp_reach *r = &s->net.reach;
 	const int64_t age_ns = v->now.ns - r->since.ns;
 
 	switch (r->place) {
@@ -99,7 +99,7 @@ next_place(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const
 
 static void evaluate(struct apus_dp_writer *w, struct apus_dp_writer_state *s, struct survey *v)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = &s->net.reach;
 	enum apus_dp_group_place place;
 
 	if (v->is_measured && r->meter.bytes)
@@ -147,7 +147,7 @@ static void evaluate_all(struct apus_dp_writer *w, struct apus_mono now)
 	if (!w->worker->config.has_fixed_groups)
 		apus_dp_reach_test_flood(w, &v);
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->reach.place)
+		if (s->net.reach.place)
 			evaluate(w, s, &v);
 	if (v.is_measured)
 		apus_dp_reach_restart_meters(w, 1, now);

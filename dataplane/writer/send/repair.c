@@ -16,7 +16,7 @@
 static void flush_gap(struct apus_dp_repair *a)
 {
 	if (a->gap.start)
-		apus_dp_writer_gap(a->w, a->s, &a->s->addr, a->gap);
+		apus_dp_writer_gap(a->w, a->s, &a->s->net.addr, a->gap);
 	a->gap = (struct apus_dp_gap_run){0};
 }
 
@@ -83,7 +83,7 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 	if (to_group || a->d->state_count == 1)
 		apus_dp_writer_count_sent(a->d, bytes, a->now);
 	else
-		a->s->report.kept_bytes += bytes; /* they are no part of the stream */
+		a->s->net.report.kept_bytes += bytes; /* they are no part of the stream */
 	if (a->w->rate_limit)
 		apus_dp_writer_charge_rate(a->w, &a->d->stream, bytes, a->now);
 	a->d->stream.repaired_bytes += to_group ? bytes : 0;
@@ -108,10 +108,10 @@ static void share_flight(const struct apus_dp_repair *a, const struct apus_dp_fl
 {
 	APUS_DP_EACH_MEMBER (s, a->w, a->d) {
 		if (a->is_exact && s->rules == a->s->rules)
-			apus_dp_flights_end(&s->repairs.flights, a->seen);
+			apus_dp_flights_end(&s->net.repairs.flights, a->seen);
 		if (apus_dp_is_reliable(s) &&
-		    !apus_dp_flights_find(&s->repairs.flights, flight->first))
-			apus_dp_flights_add(&s->repairs.flights, flight);
+		    !apus_dp_flights_find(&s->net.repairs.flights, flight->first))
+			apus_dp_flights_add(&s->net.repairs.flights, flight);
 	}
 }
 
@@ -132,7 +132,7 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 		a->parts[a->part_count++] = a->at;
 	flight.stamp = a->stamp;
 	flight.bytes = put(a, slot, &a->at, to_group);
-	apus_dp_flights_add(&a->s->repairs.flights, &flight);
+	apus_dp_flights_add(&a->s->net.repairs.flights, &flight);
 	if (to_group && !is_multicast)
 		share_flight(a, &flight);
 	a->budget_samples -= a->at.fragment == 0;
@@ -196,7 +196,8 @@ static void skip_rejected(struct apus_dp_repair *a, uint32_t slot, struct apus_d
  * in front of that sample and would deny the GAP (gap/begun). */
 static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_group)
 {
-	const struct apus_dp_flight *flight = apus_dp_flights_find(&a->s->repairs.flights, a->at);
+	const struct apus_dp_flight *flight =
+		apus_dp_flights_find(&a->s->net.repairs.flights, a->at);
 	const struct apus_dp_position gap_end = a->is_exact ? end : a->end;
 	uint32_t slot;
 	const apus_seq seq = apus_dp_writer_find_change(
@@ -280,8 +281,8 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	/* Multicast may not reach a reader that misses the group's probes (repair/unrouted), or that answers a
 	 * PING of its own, which is newer than the group's (repair/woken). */
 	if (to_all && apus_dp_addr_is_multicast(&a->d->addr))
-		to_all = a->w->worker->config.nack_group_readers && !a->s->reach.misses &&
-			 a->s->report.echo <= a->d->stream.asked_at.ns + APUS_NS_PER_US &&
+		to_all = a->w->worker->config.nack_group_readers && !a->s->net.reach.misses &&
+			 a->s->net.report.echo <= a->d->stream.asked_at.ns + APUS_NS_PER_US &&
 			 (shared = share_request(a));
 	/* A policer may never pass all pieces of a fragment (uplink/pieces, uplink/lost-piece in paths.txt). */
 	mtu->first_piece = shared ? 0 : range.fragment;
@@ -323,14 +324,14 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 				     .stamp = apus_dp_writer_stamp(w, now),
 				     .end = {apus_dp_writer_told(w, s) + 1, 0},
 				     .budget_bytes = budget_bytes,
-				     .budget_samples = s->report.room,
+				     .budget_samples = s->net.report.room,
 				     .skips_left = SKIPS_MAX};
 	a->is_unreached =
-		!c->is_congested && d->state_count > 1 && s->reach.meter.rtt_ns &&
-		s->reach.echo != APUS_DP_ECHO_GROUP &&
-		st->asked_at.ns - s->report.echo > UNREACHED_NS + 2 * s->reach.meter.rtt_ns;
+		!c->is_congested && d->state_count > 1 && s->net.reach.meter.rtt_ns &&
+		s->net.reach.echo != APUS_DP_ECHO_GROUP &&
+		st->asked_at.ns - s->net.report.echo > UNREACHED_NS + 2 * s->net.reach.meter.rtt_ns;
 	if (a->is_unreached)
-		apus_dp_flights_end(&s->repairs.flights, now.ns - UNREACHED_NS);
+		apus_dp_flights_end(&s->net.repairs.flights, now.ns - UNREACHED_NS);
 	if (apus_dp_position_before(a->end, st->next))
 		a->end = st->next;
 	if (s->signed_from)
@@ -341,14 +342,14 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 {
 	struct apus_dp_out *out = &a->w->worker->out;
 
-	if (a->s->reach.place && a->s->rules == APUS_DP_RULES_STANDARD)
-		a->s->reach.meter.lost_bytes += a->lost_bytes;
+	if (a->s->net.reach.place && a->s->rules == APUS_DP_RULES_STANDARD)
+		a->s->net.reach.meter.lost_bytes += a->lost_bytes;
 	flush_gap(a);
 	/* The sample may be freed in this turn (a_repair_that_refers_to_its_payload_leaves_at_once). */
 	if (out->has_external)
 		apus_dp_out_flush(out);
 	if (a->has_sent) {
-		a->s->repairs.repaired_at = a->now;
+		a->s->net.repairs.repaired_at = a->now;
 		a->d->stream.repair_at = a->w->paid_until;
 	}
 }

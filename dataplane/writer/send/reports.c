@@ -20,10 +20,10 @@ static bool is_of_stream(const struct apus_dp_stream *st, const struct apus_wire
 static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_stream *st,
 		      const struct apus_wire_acknack *a, struct apus_mono now)
 {
-	struct apus_dp_writer_report *r = &s->report;
+	struct apus_dp_writer_report *r = &s->net.report;
 	const bool lacks = a->report.range_count;
-	const int64_t offered_ns = lacks ? s->repairs.repaired_at.ns : st->sent_at.ns;
-	const bool is_first = !lacks && now.ns - s->repairs.repaired_at.ns >= FULL_SOON_NS;
+	const int64_t offered_ns = lacks ? s->net.repairs.repaired_at.ns : st->sent_at.ns;
+	const bool is_first = !lacks && now.ns - s->net.repairs.repaired_at.ns >= FULL_SOON_NS;
 	int64_t under_way =
 		apus_seq_max(apus_seq_min(s->owed_last + 1, st->next.seq) - a->set.base, 0);
 
@@ -43,7 +43,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	const struct apus_wire_checkpoint *c = &report->checkpoint;
-	struct apus_dp_writer_report *r = &s->report;
+	struct apus_dp_writer_report *r = &s->net.report;
 	/* The readers of a group have different clocks (the_clock_of_a_member_hides_no_queue). */
 	struct apus_dp_feedback f = {
 		.asked_at = {c->stamp},
@@ -59,9 +59,9 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
 		f.lost_bytes = (int32_t)((uint32_t)(c->bytes - r->answered_bytes) -
 					 (report->kept_bytes - r->kept_bytes));
-		if (s->reach.place)
-			apus_dp_meter_add(&s->reach.meter, (int64_t)(c->bytes - r->answered_bytes),
-					  &f, now);
+		if (s->net.reach.place)
+			apus_dp_meter_add(&s->net.reach.meter,
+					  (int64_t)(c->bytes - r->answered_bytes), &f, now);
 		r->kept_bytes = report->kept_bytes;
 		r->answered_bytes = c->bytes;
 	}
@@ -86,12 +86,12 @@ static bool repairs_in_stream(const struct apus_dp_destination *d, apus_seq seq)
 static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_dp_position hole)
 {
-	struct apus_dp_writer_repairs *r = &s->repairs;
+	struct apus_dp_writer_repairs *r = &s->net.repairs;
 	const struct apus_dp_flight *flight = apus_dp_flights_find(&r->flights, hole);
-	const bool is_lost = flight && flight->stamp <= s->report.echo;
+	const bool is_lost = flight && flight->stamp <= s->net.report.echo;
 	const uint32_t count = r->flights.count;
 
-	apus_dp_flights_end(&r->flights, s->report.echo);
+	apus_dp_flights_end(&r->flights, s->net.report.echo);
 	if (is_lost && !repairs_in_stream(&w->destinations[s->destination], hole.seq))
 		r->halvings += r->halvings < APUS_DP_HALVINGS_MAX;
 	else if (r->flights.count < count)
@@ -110,9 +110,9 @@ static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_
 	/* Other streams keep half of the window (repair/beside-feed). */
 	if (path->queue && path->queue != &d->stream)
 		window /= 2;
-	return apus_seq_min(window - apus_dp_flights_sum(&s->repairs.flights).bytes,
+	return apus_seq_min(window - apus_dp_flights_sum(&s->net.repairs.flights).bytes,
 			    apus_seq_min(window / 2, APUS_DP_WINDOW_FIRST_BYTES) >>
-				    s->repairs.halvings);
+				    s->net.repairs.halvings);
 }
 
 static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -120,26 +120,26 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	struct apus_dp_destination *d = &w->destinations[s->destination];
 	/* A narrow way back has no room for an answer to each repair (return/shallow). */
-	const bool is_quick =
-		s->repairs.retries <= APUS_DP_QUICK_RETRIES && !apus_dp_spares_reports(&d->stream);
+	const bool is_quick = s->net.repairs.retries <= APUS_DP_QUICK_RETRIES &&
+			      !apus_dp_spares_reports(&d->stream);
 	struct apus_dp_repair a;
 
 	apus_dp_repair_begin(&a, w, s, budget_of(d, s), now);
 	/* The repairs in flight will take some of the room (room/history). */
-	a.budget_samples -= apus_dp_flights_sum(&s->repairs.flights).samples;
-	a.seen = s->report.echo;
+	a.budget_samples -= apus_dp_flights_sum(&s->net.repairs.flights).samples;
+	a.seen = s->net.report.echo;
 	a.is_exact = true;
 	/* Readers that need no repair would answer too (ask/after-repair). */
-	a.may_ask = is_quick && repairs_in_stream(d, s->report.lacked);
+	a.may_ask = is_quick && repairs_in_stream(d, s->net.report.lacked);
 	for (uint32_t i = 0; i < report->range_count; i++) {
 		apus_dp_repair_range(&a, apus_wire_range_load(report->ranges, i));
 		/* An answer is not in vain while an earlier one is in flight (tcp/starved). */
-		s->repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
+		s->net.repairs.retries += i == 0 && is_quick && a.has_sent && !a.skipped.first.seq;
 	}
 	apus_dp_repair_finish(&a);
 	/* New samples would take the credit of the remaining repairs (policer/large). */
 	if (a.is_cut)
-		s->report.room_end = 0;
+		s->net.report.room_end = 0;
 	if (a.has_sent && a.may_ask)
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 }
@@ -153,19 +153,19 @@ bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	const struct apus_dp_position hole =
 		lacks ? apus_dp_repair_start(w, apus_wire_range_load(a->report.ranges, 0))
 		      : (struct apus_dp_position){0};
-	const struct apus_dp_flights *f = &s->repairs.flights;
+	const struct apus_dp_flights *f = &s->net.repairs.flights;
 	/* Readers at one unicast address share flights, which may begin in front of this reader's hole although
 	 * nothing has arrived (policer/starved). */
 	const bool is_stuck = d->state_count > 1 && !apus_dp_addr_is_multicast(&d->addr) &&
-			      a->report.kept_bytes == s->report.kept_bytes;
+			      a->report.kept_bytes == s->net.report.kept_bytes;
 
 	note_room(s, st, a, now);
 	measure(w, s, &a->report, now);
 	/* A part of a large sample is progress too (policer/sparse). */
-	if (hole.seq != s->report.lacked ||
+	if (hole.seq != s->net.report.lacked ||
 	    (!is_stuck && f->count && apus_dp_position_before(f->at[0].first, hole))) {
-		s->report.lacked = hole.seq;
-		s->repairs.retries = 0;
+		s->net.report.lacked = hole.seq;
+		s->net.repairs.retries = 0;
 		st->progress_at = now;
 	}
 	end_flights(w, s, hole);

@@ -176,7 +176,7 @@ static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	return w->expires || (w->cache.limits.depth &&
-			      apus_dp_cache_first(&w->cache, 0) > d->state->confirmed + 1 &&
+			      apus_dp_cache_first(&w->cache, 0) > d->state->net.confirmed + 1 &&
 			      (d->state_count > 1 || d->filtered ||
 			       !apus_dp_keeps_last_numbers(w->eid, w->config.publisher)));
 }
@@ -287,7 +287,7 @@ static inline bool is_far_ahead(const struct apus_dp_writer *w, const struct apu
 	const struct apus_dp_stream *st = &d->stream;
 	const apus_seq ahead = w->cache.limits.depth ? 0 : st->covered - d->acked;
 	/* Others reassemble fewer, which matters behind a hole (standard/ahead-of-hole). */
-	const bool is_repairing = d->state->repairs.flights.count &&
+	const bool is_repairing = d->state->net.repairs.flights.count &&
 				  !(d->state->match->peer.quirks & APUS_QUIRK_ASKS_LATE);
 
 	if (ahead > 2 && !st->next.fragment &&

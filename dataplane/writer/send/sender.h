@@ -19,7 +19,8 @@ apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_wr
 static inline bool apus_dp_writer_lags(const struct apus_dp_writer *w,
 				       const struct apus_dp_writer_state *s)
 {
-	return apus_dp_is_reliable(s) && (s->awaited || apus_dp_writer_acked_by(w, s) < w->sent);
+	return apus_dp_is_reliable(s) &&
+	       (s->net.awaited || apus_dp_writer_acked_by(w, s) < w->sent);
 }
 
 /** True while samples wait for a local reader, for the end of their lifespan, or for their client. */

@@ -53,7 +53,7 @@ static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writ
 	if (is_request && s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !c->is_congested &&
 	    c->latest_ns < PAUSE_NS)
 		return false;
-	return apus_mono_before(s->repairs.repaired_at, checkpoint->asked_at) ||
+	return apus_mono_before(s->net.repairs.repaired_at, checkpoint->asked_at) ||
 	       (is_request && !checkpoint->is_hidden);
 }
 
@@ -69,21 +69,21 @@ static inline void measure(struct apus_dp_writer *w, struct apus_dp_writer_state
 	uint8_t kept = 0;
 
 	for (uint32_t i = 0; i < st->checkpoint_count && st->checkpoints[i].last <= seen; i++) {
-		if (st->checkpoints[i].sent_bytes <= s->report.answered_bytes)
+		if (st->checkpoints[i].sent_bytes <= s->net.report.answered_bytes)
 			continue;
-		s->report.answered_bytes = st->checkpoints[i].sent_bytes;
+		s->net.report.answered_bytes = st->checkpoints[i].sent_bytes;
 		f.asked_at = st->checkpoints[i].asked_at;
 		f.is_prompt = is_prompt(st, s, is_request, &st->checkpoints[i]);
 	}
 	/* Repairs have no checkpoint of their own (standard/large). */
-	if (s->confirmed >= st->covered && !st->next.fragment)
-		s->report.answered_bytes = st->sent_bytes;
+	if (s->net.confirmed >= st->covered && !st->next.fragment)
+		s->net.report.answered_bytes = st->sent_bytes;
 	apus_dp_writer_feed_back(w, d, &f, now);
 	if (st->is_behind || st->path->burst_bytes < APUS_DP_WINDOW_FIRST_BYTES)
 		adapt_burst(st->path, f.bytes, 0);
 	for (uint32_t i = 0; i < st->checkpoint_count; i++) {
 		st->checkpoints[i].is_hidden |=
-			is_request && st->checkpoints[i].last - s->confirmed >
+			is_request && st->checkpoints[i].last - s->net.confirmed >
 					      (w->has_large ? NAMED_LARGE : APUS_WIRE_SET_BITS);
 		if (st->checkpoints[i].sent_bytes > st->answered_bytes)
 			st->checkpoints[kept++] = st->checkpoints[i];
@@ -103,15 +103,17 @@ static bool is_fragmented(const struct apus_dp_writer *w, apus_seq seq)
 static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_wire_range first, const uint32_t *bitmap, struct apus_mono now)
 {
-	struct apus_dp_flights *f = &s->repairs.flights;
+	struct apus_dp_flights *f = &s->net.repairs.flights;
 	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
-	const int64_t old_ns = c->is_congested ? OLD_NS : s->reach.place ? OLD_NS / 5 : 4 * OLD_NS;
-	const int64_t late_ns = apus_seq_max(LATE_FLIGHT_NS, PAUSE_NS << s->repairs.halvings);
+	const int64_t old_ns = c->is_congested      ? OLD_NS
+			       : s->net.reach.place ? OLD_NS / 5
+						    : 4 * OLD_NS;
+	const int64_t late_ns = apus_seq_max(LATE_FLIGHT_NS, PAUSE_NS << s->net.repairs.halvings);
 	int64_t stamp = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE ? now.ns - late_ns : 0;
 	const struct apus_dp_position base = apus_dp_repair_start(w, first);
 
-	if (count && first.seq == s->confirmed + 1 &&
+	if (count && first.seq == s->net.confirmed + 1 &&
 	    apus_dp_position_before(f->at[0].first, base) &&
 	    apus_dp_flights_find(f, base) == f->at) {
 		f->at[0].first = base;
@@ -142,7 +144,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	}
 	apus_dp_flights_end(f, w->worker->config.nack_suppression_ns ? stamp : INT64_MAX);
 	if (f->count < count) {
-		s->repairs.retries /= 2;
+		s->net.repairs.retries /= 2;
 		f->arrived = 0;
 	}
 }
@@ -152,7 +154,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
  * (reader/standard-filter). */
 static void repeat_ends(struct apus_dp_repair *a)
 {
-	struct apus_dp_writer_repairs *r = &a->s->repairs;
+	struct apus_dp_writer_repairs *r = &a->s->net.repairs;
 	const struct apus_dp_congestion *c = &a->d->stream.path->congestion;
 	const int64_t stuck_ns = a->now.ns - a->d->stream.progress_at.ns;
 	const int64_t pause_ns =
@@ -201,7 +203,7 @@ static void back_off(const struct apus_dp_repair *a, int64_t bytes)
 	}
 	vain = apus_seq_min(vain, is_exempt ? 0 : (APUS_DP_HALVINGS_MAX + 1) * VAIN_BYTES - 1);
 	st->vain_bytes = (int32_t)apus_seq_max(vain, -BURST_MAX_BYTES);
-	a->s->repairs.halvings = (uint8_t)(apus_seq_max(vain, 0) / VAIN_BYTES);
+	a->s->net.repairs.halvings = (uint8_t)(apus_seq_max(vain, 0) / VAIN_BYTES);
 }
 
 /* `first` is the range of bit 0. */
@@ -211,7 +213,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 {
 	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
 	struct apus_dp_congestion *c = &path->congestion;
-	const uint8_t halvings = s->repairs.halvings;
+	const uint8_t halvings = s->net.repairs.halvings;
 	const bool is_limited = c->is_congested || halvings;
 	const bool asks_late = s->match->peer.quirks & APUS_QUIRK_ASKS_LATE && !is_limited;
 	/* A drain ends only when the holes are filled, so it must not hold repairs back (slow/standard). */
@@ -224,8 +226,8 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	/* Later samples must not take all credit from the first hole (uplink/first-hole in paths.txt). */
 	if (is_limited)
 		budget_bytes = apus_seq_max(
-			budget_bytes - apus_dp_flights_sum(&s->repairs.flights).bytes,
-			!halvings || (first.fragment && first.seq == s->confirmed + 1));
+			budget_bytes - apus_dp_flights_sum(&s->net.repairs.flights).bytes,
+			!halvings || (first.fragment && first.seq == s->net.confirmed + 1));
 	else
 		budget_bytes = apus_seq_max(path->burst_bytes,
 					    asks_late ? LATE_BYTES : APUS_DP_WINDOW_FIRST_BYTES);
@@ -265,7 +267,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		apus_dp_stream_remind_soon(&a.d->stream, now);
 	/* On a slow path, requests and their answers alone could fill the link (slow/standard). */
 	if (a.has_sent ||
-	    (!first.fragment && s->repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut &&
+	    (!first.fragment && s->net.repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut &&
 	     !halvings && c->latest_ns <= 5 * PAUSE_NS && !w->worker->wheel.backoff_ns))
 		apus_dp_writer_heartbeat(
 			w, s, apus_dp_writer_acked_by(w, s) < w->sent ? APUS_DP_HB_ASK : 0, now);
@@ -278,7 +280,7 @@ bool apus_dp_standard_acknack(struct apus_dp_writer *w, struct apus_dp_writer_st
 
 	if (s->rules == APUS_DP_RULES_STANDARD)
 		measure(w, s, a->set.base + a->set.num_bits - 1, a->set.num_bits, now);
-	if (s->repairs.flights.count)
+	if (s->net.repairs.flights.count)
 		end_flights(w, s, first, a->set.bitmap, now);
 	if (a->set.num_bits)
 		repair(w, s, first, a->set.bitmap, a->set.num_bits, now);

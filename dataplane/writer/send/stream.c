@@ -107,10 +107,10 @@ APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_write
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		if (waits && (!apus_dp_is_reliable(s) || (is_mixed && s->match->never_blocks)))
 			continue;
-		answered = pick(fastest, answered, s->report.answered_bytes);
-		st->room_end = pick(fastest, st->room_end, s->report.room_end);
-		if (waits && s->report.lacked) {
-			const int64_t ns = s->reach.place ? s->reach.meter.rtt_ns : 0;
+		answered = pick(fastest, answered, s->net.report.answered_bytes);
+		st->room_end = pick(fastest, st->room_end, s->net.report.room_end);
+		if (waits && s->net.report.lacked) {
+			const int64_t ns = s->net.reach.place ? s->net.reach.meter.rtt_ns : 0;
 
 			d->lacking_ns = st->is_lacked ? apus_seq_min(d->lacking_ns, ns) : ns;
 			st->is_lacked = true;
@@ -179,9 +179,10 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		st->final_at = old->final_at;
 	if (old && old->began == st->began)
 		return;
-	s->report.answered_bytes = st->sent_bytes;
-	s->report.room_end =
-		s->report.room == UINT32_MAX ? UINT64_MAX : st->sent_samples + s->report.room;
+	s->net.report.answered_bytes = st->sent_bytes;
+	s->net.report.room_end = s->net.report.room == UINT32_MAX
+					 ? UINT64_MAX
+					 : st->sent_samples + s->net.report.room;
 }
 
 static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)

@@ -54,16 +54,16 @@ static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			const struct apus_dp_addr *to, apus_seq end, bool is_final,
 			struct apus_mono now)
 {
-	if (apus_dp_is_reliable(s) && s->signed_from && s->confirmed <= s->matched_after)
+	if (apus_dp_is_reliable(s) && s->signed_from && s->net.confirmed <= s->matched_after)
 		put(w, s, to,
 		    (struct apus_wire_tally){.end = s->matched_after + 1,
 					     .passed = s->matched_after});
-	s->tallies.passed = count_passed(w, s);
+	s->net.tallies.passed = count_passed(w, s);
 	put(w, s, to,
 	    (struct apus_wire_tally){.end = end,
-				     .passed = s->tallies.passed,
+				     .passed = s->net.tallies.passed,
 				     .is_final = is_final,
-				     .age_ns = now.ns - s->tallies.first_sent.ns});
+				     .age_ns = now.ns - s->net.tallies.first_sent.ns});
 }
 
 /* No tally is sent before there is a sample for that reader. */
@@ -80,8 +80,8 @@ static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_write
 void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  struct apus_mono now)
 {
-	if (s->heard.ns && !s->awaited ? apus_dp_writer_tallies_for(w, s) : has_tally(w, s))
-		put_present(w, s, &s->addr, w->handed + 1, false, now);
+	if (s->net.heard.ns && !s->net.awaited ? apus_dp_writer_tallies_for(w, s) : has_tally(w, s))
+		put_present(w, s, &s->net.addr, w->handed + 1, false, now);
 }
 
 /* ---- on the way of the samples, so that neither overtakes the other ------------------------- */
@@ -99,13 +99,13 @@ static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_dest
 
 static bool has_repeats(const struct apus_dp_writer_state *s)
 {
-	return s->tallies.repeat_count < (apus_dp_is_reliable(s) ? 1 : REPEATS);
+	return s->net.tallies.repeat_count < (apus_dp_is_reliable(s) ? 1 : REPEATS);
 }
 
 /* Returns true if the reader may not know the present count yet. The caller then sends that count. */
 static bool take_repeat(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
-	struct apus_dp_writer_tallies *t = &s->tallies;
+	struct apus_dp_writer_tallies *t = &s->net.tallies;
 
 	if (t->passed != count_passed(w, s))
 		t->repeat_count = 0;
@@ -123,7 +123,7 @@ static bool take_repeat(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			     struct apus_dp_writer_state *s, struct apus_mono now)
 {
-	struct apus_dp_writer_tallies *t = &s->tallies;
+	struct apus_dp_writer_tallies *t = &s->net.tallies;
 
 	if (!has_tally(w, s) || (!s->signed_from && (apus_dp_is_reliable(s) || !t->first_left)) ||
 	    !take_repeat(w, s))
@@ -148,7 +148,7 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 
 	APUS_DP_EACH_MEMBER (s, w, d)
 		repeats |= put_with_samples(w, d, s, now);
-	if (d->state->reach.place)
+	if (d->state->net.reach.place)
 		apus_dp_writer_check_reach(w, now);
 	d->tally_due = apus_mono_add(now, repeats ? 0 : PERIOD_NS);
 	if (!d->best_effort)
@@ -172,9 +172,9 @@ void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destina
 			continue;
 		put_present(w, s, &d->addr, end_of(w, d, s), true, now);
 		/* The repeats of this tally stand in for the first tallies that are left. */
-		s->tallies.first_left = 0;
-		if (s->tallies.repeat_count < 1)
-			s->tallies.repeat_count = 1;
+		s->net.tallies.first_left = 0;
+		if (s->net.tallies.repeat_count < 1)
+			s->net.tallies.repeat_count = 1;
 		repeats |= has_repeats(s);
 	}
 	st->final_ns = st->final_ns && !st->is_behind
@@ -191,8 +191,8 @@ static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	/* The count includes the history from before the match whole, because the filter has not
 	 * been evaluated for it. This tally makes the reader count the unacknowledged part that
 	 * passes (the_last_tallies_count_the_history_that_passes). */
-	if (apus_dp_is_reliable(s) && s->signed_from && s->confirmed < s->matched_after) {
-		struct apus_wire_tally history = {.end = s->confirmed + 1,
+	if (apus_dp_is_reliable(s) && s->signed_from && s->net.confirmed < s->matched_after) {
+		struct apus_wire_tally history = {.end = s->net.confirmed + 1,
 						  .passed = s->matched_after};
 
 		for (uint32_t slot = apus_dp_cache_find_from(&w->cache, history.end);
@@ -214,9 +214,9 @@ void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now)
 		APUS_DP_EACH_MATCH (s, w) {
 			const bool may_lack = !apus_dp_is_reliable(s) || apus_dp_writer_lags(w, s);
 
-			if (!has_tally(w, s) || s->awaited || !(may_lack || s->signed_from))
+			if (!has_tally(w, s) || s->net.awaited || !(may_lack || s->signed_from))
 				continue;
-			put_last(w, s, &s->addr, now);
+			put_last(w, s, &s->net.addr, now);
 			if (may_lack && s->match->metatraffic.family)
 				put_last(w, s, &s->match->metatraffic, now);
 		}

@@ -70,7 +70,7 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	/* One new plan serves all readers that have fallen silent together
 	 * (readers_that_fall_silent_together_cost_one_plan). */
 	APUS_DP_EACH_OWING (s, w)
-		if (!s->shm)
+		if (!s->host.shm)
 			(void)apus_dp_writer_demote(w, s, now);
 	apus_dp_writer_derive(w, NULL);
 }

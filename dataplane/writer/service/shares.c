@@ -30,8 +30,8 @@ apus_seq apus_dp_replies_first_for(const struct apus_dp_writer *w, const struct 
 static bool lacks(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		  apus_seq seq)
 {
-	return s->local || s->shm ? s->behind && s->cursor < seq
-				  : apus_dp_writer_acked_by(w, s) < seq;
+	return s->host.local || s->host.shm ? s->host.behind && s->cursor < seq
+					    : apus_dp_writer_acked_by(w, s) < seq;
 }
 
 /* Recorders may use half of the limits. Beyond that they lose replies, so that no client waits. */

@@ -450,8 +450,8 @@ static void test_group_unproved(void **state)
 	pass(4 * MS);
 	assert_string_equal(sent(), "");
 	/* Two prove themselves. */
-	request(0, state_of(0)->proof.challenge + 1, NULL);
-	request(1, state_of(1)->proof.challenge + 1, NULL);
+	request(0, state_of(0)->net.proof.challenge + 1, NULL);
+	request(1, state_of(1)->net.proof.challenge + 1, NULL);
 	assert_false(apus_dp_writer_unproved(w, state_of(0)));
 	assert_false(apus_dp_writer_unproved(w, state_of(1)));
 	assert_true(apus_dp_writer_unproved(w, state_of(2)));
@@ -464,7 +464,7 @@ static void test_group_unproved(void **state)
 	assert_null(strstr(sent(), "@7401"));
 	assert_int_equal(group_repairs(), 0);
 	/* The last one as well. */
-	request(2, state_of(2)->proof.challenge + 1, NULL);
+	request(2, state_of(2)->net.proof.challenge + 1, NULL);
 	assert_false(apus_dp_writer_unproved(w, state_of(2)));
 	assert_int_equal(wire_write(&pair, &ends, "RED", 101, APUS_ALIVE), 0);
 	pass(MS);

@@ -61,8 +61,8 @@ static void note(struct table *out)
 	for (uint32_t i = 0; i < w->match_count; i++) {
 		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
 
-		out->indexed[i] =
-			s->local && apus_dp_writer_may_index(w, &w->destinations[s->destination]);
+		out->indexed[i] = s->host.local &&
+				  apus_dp_writer_may_index(w, &w->destinations[s->destination]);
 		out->owes[i] = s->owing_at != 0;
 		if (apus_dp_is_reliable(s))
 			out->acked[i] = apus_dp_writer_acked_by(w, s);
@@ -74,7 +74,7 @@ static void note(struct table *out)
 		}
 		for (uint32_t k = 0; k < w->locals.open_count; k++)
 			out->open[i] |= w->locals.at[k]->state == s;
-		assert_int_equal(out->open[i], s->local && !out->indexed[i]);
+		assert_int_equal(out->open[i], s->host.local && !out->indexed[i]);
 	}
 }
 

@@ -111,8 +111,9 @@ static void the_challenge_is_proof_from_anywhere(void **state)
 	wire_set(&p, 100, 0, 0);
 	wire_match(&p, &e, true, &options);
 	wire_run(&p, APUS_NS_PER_MS);
-	assert_in_range(state_of(&e)->proof.challenge, 2, (1 << e.writer->config.proof_bits) - 2);
-	assert_int_equal(answer(&p, &e, state_of(&e)->proof.challenge + 1, 9),
+	assert_in_range(state_of(&e)->net.proof.challenge, 2,
+			(1 << e.writer->config.proof_bits) - 2);
+	assert_int_equal(answer(&p, &e, state_of(&e)->net.proof.challenge + 1, 9),
 			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
 	/* Once is enough; what follows is an ordinary request. */
 	assert_int_equal(answer(&p, &e, e.writer->first, 9), APUS_DP_ANSWER_MATCHED);
@@ -132,7 +133,7 @@ static void a_written_number_is_proof_from_its_host_only(void **state)
 	wire_set(&p, 100, 0, 0);
 	wire_match(&p, &e, true, &options);
 	wire_run(&p, APUS_NS_PER_MS);
-	host = state_of(&e)->addr.ip[15];
+	host = state_of(&e)->net.addr.ip[15];
 	assert_int_equal(answer(&p, &e, e.writer->first + 1, host + 1), APUS_DP_ANSWER_MATCHED);
 	assert_int_equal(answer(&p, &e, e.writer->first + 1, host),
 			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
@@ -153,7 +154,7 @@ static void written_numbers_are_guessed_once(void **state)
 		wire_set(&p, 100, 0, 0);
 		wire_match(&p, &e, true, &options);
 		wire_run(&p, APUS_NS_PER_MS);
-		host = state_of(&e)->addr.ip[15];
+		host = state_of(&e)->net.addr.ip[15];
 		answer(&p, &e, above ? e.writer->last + 2 : e.writer->first - 1, host);
 		assert_int_equal(answer(&p, &e, e.writer->first, host), APUS_DP_ANSWER_MATCHED);
 		wire_endpoints_fini(&p, &e);
@@ -172,7 +173,7 @@ static void guessing_ends_soon(void **state)
 	wire_set(&p, 100, 0, 0);
 	wire_match(&p, &e, true, &options);
 	wire_run(&p, APUS_NS_PER_MS);
-	challenge = state_of(&e)->proof.challenge;
+	challenge = state_of(&e)->net.proof.challenge;
 	for (apus_seq guess = 0; guess < APUS_DP_WRONG_ANSWERS; guess++)
 		assert_int_equal(answer(&p, &e, challenge + 2 + guess, 9), APUS_DP_ANSWER_MATCHED);
 	assert_int_equal(answer(&p, &e, challenge + 1, 9), APUS_DP_ANSWER_MATCHED);
@@ -193,7 +194,7 @@ static void a_repeated_answer_is_one_guess(void **state)
 	wire_set(&p, 100, 0, 0);
 	wire_match(&p, &e, true, &options);
 	wire_run(&p, APUS_NS_PER_MS);
-	challenge = state_of(&e)->proof.challenge;
+	challenge = state_of(&e)->net.proof.challenge;
 	heartbeats = count(&e.writer->counters.heartbeats);
 	for (int i = 0; i < 2 * APUS_DP_WRONG_ANSWERS; i++)
 		assert_int_equal(answer(&p, &e, challenge + 2, 9), APUS_DP_ANSWER_MATCHED);

@@ -548,7 +548,7 @@ static void a_newcomer_leaves_other_streams_alone(void **state)
 	for (uint32_t per_address = 1; per_address <= 2; per_address++) {
 		begin(4, no_filter,
 		      (struct fan_options){.reliable = true, .per_address = per_address});
-		fan.writer->states[3].awaited = true;
+		fan.writer->states[3].net.awaited = true;
 		apus_dp_writer_derive(fan.writer, NULL);
 		write_x(1);
 		fan.writer->paused[0].writer = NULL;

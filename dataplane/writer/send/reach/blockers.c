@@ -16,12 +16,12 @@ static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destina
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (has_room(st, s))
 			lead = apus_seq_max(lead, (int64_t)(apus_dp_is_reliable(s)
-								    ? s->report.answered_bytes
+								    ? s->net.report.answered_bytes
 								    : st->answered_bytes));
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		if (!s->reach.place || lead < 0 || !apus_dp_is_reliable(s) ||
+		if (!s->net.reach.place || lead < 0 || !apus_dp_is_reliable(s) ||
 		    !apus_dp_has_modes(s) || (s->owing_at && is_history_full(w)) ||
-		    (has_room(st, s) && lead - (int64_t)s->report.answered_bytes <=
+		    (has_room(st, s) && lead - (int64_t)s->net.report.answered_bytes <=
 						st->path->congestion.window_bytes * 3 / 4))
 			continue;
 		has_moved |= suspect == s->idx + 1;

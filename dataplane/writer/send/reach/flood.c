@@ -14,7 +14,7 @@
 
 static bool is_suspect(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->reach.place == APUS_DP_APART && apus_dp_reach_is_limited(w, s);
+	return s->net.reach.place == APUS_DP_APART && apus_dp_reach_is_limited(w, s);
 }
 
 static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct survey *v)
@@ -57,8 +57,8 @@ static void seek_flood(struct apus_dp_writer *w, struct survey *v)
 			note_flooded(w, s, v);
 			return;
 		}
-		if ((!w->reach.is_tested || (is_old && s->reach.strikes)) &&
-		    (!newest || apus_mono_before(newest->reach.since, s->reach.since)))
+		if ((!w->reach.is_tested || (is_old && s->net.reach.strikes)) &&
+		    (!newest || apus_mono_before(newest->net.reach.since, s->net.reach.since)))
 			newest = s;
 	}
 	if (!newest)
@@ -74,8 +74,8 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	if (v->now.ns - w->reach.flood_at.ns <= LEAVE_NS)
 		return;
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->reach.place == APUS_DP_APART)
-			s->reach.alone = apus_dp_reach_quality(w, s, v);
+		if (s->net.reach.place == APUS_DP_APART)
+			s->net.reach.alone = apus_dp_reach_quality(w, s, v);
 	w->reach.spared_rate = apus_dp_reach_rate(w, &w->states[w->reach.suspect], v);
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
@@ -87,8 +87,9 @@ void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 	const struct apus_dp_writer_state *s = &w->states[w->reach.suspect];
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 
-	if (!s->reach.place || !st->is_behind || now.ns - w->reach.followed_at.ns <= FOLLOW_NS ||
-	    st->path->congestion.drain || !(st->path->congestion.has_competed || is_capped(st)))
+	if (!s->net.reach.place || !st->is_behind ||
+	    now.ns - w->reach.followed_at.ns <= FOLLOW_NS || st->path->congestion.drain ||
+	    !(st->path->congestion.has_competed || is_capped(st)))
 		return;
 	w->reach.followed_at = now;
 	(void)apus_dp_writer_send_backlog(w, &w->destinations[s->destination], 1, now);
@@ -104,7 +105,7 @@ static bool has_slowed(const struct apus_dp_writer *w, const struct apus_dp_writ
 /* A download that finds the link free overshoots, and that loss does not last. */
 static float usual_loss(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return MIN(s->reach.alone.loss,
+	return MIN(s->net.reach.alone.loss,
 		   apus_dp_writer_stream_of(w, s)->path->congestion.has_competed ? LOSS_MARGIN : 1);
 }
 
@@ -118,7 +119,7 @@ static void expose(struct apus_dp_writer *w, struct survey *v)
 	APUS_DP_EACH_MATCH (s, w)
 		if (w->reach.is_tested && !w->reach.flood && v->has_headroom && is_suspect(w, s) &&
 		    (apus_dp_reach_is_lossier(apus_dp_reach_quality(w, s, v).loss, usual_loss(w, s),
-					      LOSS_MARGIN / 2, s->reach.meter.bytes) ||
+					      LOSS_MARGIN / 2, s->net.reach.meter.bytes) ||
 		     has_slowed(w, s, v)))
 			note_flooded(w, s, v);
 }
@@ -132,7 +133,7 @@ void apus_dp_reach_test_flood(struct apus_dp_writer *w, struct survey *v)
 		spare(w, v);
 	else if (w->reach.flood == APUS_DP_FLOOD_EXPOSED)
 		expose(w, v);
-	else if (w->states[w->reach.suspect].reach.place <= APUS_DP_JOINING) {
+	else if (w->states[w->reach.suspect].net.reach.place <= APUS_DP_JOINING) {
 		set_flood(w, APUS_DP_FLOOD_NO, v);
 		w->reach.is_tested = false;
 	}

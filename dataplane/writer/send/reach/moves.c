@@ -17,7 +17,7 @@ void apus_dp_reach_probe(struct apus_dp_writer *w, const struct apus_dp_writer_s
 			to_group, to_group ? 0 : mode_for(s), w->reach.number})};
 
 	(void)apus_wire_probe(apus_dp_out_at(&w->worker->out,
-					     to_group ? &s->match->multicast : &s->addr,
+					     to_group ? &s->match->multicast : &s->net.addr,
 					     to_group ? NULL : &s->prefix, APUS_WIRE_PROBE_BYTES),
 			      &probe);
 }
@@ -32,7 +32,7 @@ void apus_dp_reach_hurry(struct apus_dp_writer *w, struct apus_mono now)
 void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			enum apus_dp_group_place to, struct apus_mono now)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = &s->net.reach;
 	const uint8_t mode = mode_for(s);
 
 	if (r->place == APUS_DP_MEMBER) {
@@ -45,7 +45,7 @@ void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		/* The reader's own path begins behind the queue of the group. */
 		if (r->meter.base_ns)
 			apus_dp_congestion_note_rtt(
-				&apus_dp_path_to(w->worker->paths, &s->addr)->congestion,
+				&apus_dp_path_to(w->worker->paths, &s->net.addr)->congestion,
 				r->meter.base_ns);
 	}
 	if (to == APUS_DP_APART || to == APUS_DP_BEHIND || r->misses >= MISSES_MAX)
@@ -67,7 +67,7 @@ void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 void apus_dp_reach_warn(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const char *verb, const char *remedy)
 {
-	if (s->reach.failures < FAILURES_MAX / 2 || w->reach.flood == APUS_DP_FLOOD_YES)
+	if (s->net.reach.failures < FAILURES_MAX / 2 || w->reach.flood == APUS_DP_FLOOD_YES)
 		apus_warn("multicast of writer " APUS_GUID_FORMAT " %s reader " APUS_GUID_FORMAT
 			  "%s",
 			  APUS_GUID_ARGS(w->config.guid), verb, APUS_GUID_ARGS(s->guid), remedy);

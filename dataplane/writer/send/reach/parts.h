@@ -45,7 +45,8 @@ static inline bool is_on_trial(const struct apus_dp_reach *r)
 
 static inline bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->reach.place && apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
+	return s->net.reach.place &&
+	       apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
 }
 
 /* The stream of a reader's group, whether the reader is in it or not. NULL: the group rests. */
@@ -76,14 +77,14 @@ static inline bool is_history_full(const struct apus_dp_writer *w)
 
 static inline uint8_t mode_for(const struct apus_dp_writer_state *s)
 {
-	if (!apus_dp_has_modes(s) || s->reach.place <= APUS_DP_JOINING)
+	if (!apus_dp_has_modes(s) || s->net.reach.place <= APUS_DP_JOINING)
 		return APUS_WIRE_GROUP_TAKE;
-	return is_on_trial(&s->reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
+	return is_on_trial(&s->net.reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
 }
 
 static inline bool has_room(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s)
 {
-	return s->report.room_end > st->sent_samples;
+	return s->net.report.room_end > st->sent_samples;
 }
 
 static inline uint32_t sent_in_round(const struct apus_dp_stream *st)

@@ -7,14 +7,14 @@
 bool apus_dp_reach_miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
 			struct apus_mono now)
 {
-	s->reach.misses += weight;
-	if (s->reach.misses < MISSES_MAX)
+	s->net.reach.misses += weight;
+	if (s->net.reach.misses < MISSES_MAX)
 		return false;
 	apus_dp_reach_warn(
 		w, s, "does not reach",
 		", which gets unicast instead; check send.interfaces, multicast.ttl, firewalls and IGMP");
 	apus_dp_reach_move(w, s, apus_dp_has_modes(s) ? APUS_DP_APART : APUS_DP_JOINING, now);
-	s->reach.misses = MISSES_MAX;
+	s->net.reach.misses = MISSES_MAX;
 	return true;
 }
 
@@ -33,9 +33,9 @@ void apus_dp_reach_probe_all(struct apus_dp_writer *w)
 
 	w->reach.number++;
 	APUS_DP_EACH_MATCH (s, w) {
-		struct apus_dp_reach *r = &s->reach;
+		struct apus_dp_reach *r = &s->net.reach;
 
-		if (!s->reach.place || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
+		if (!s->net.reach.place || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
 			continue;
 		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
 		    (!probed || !apus_dp_addr_equal(probed, &s->match->multicast))) {
@@ -64,7 +64,7 @@ void apus_dp_reach_probe_all(struct apus_dp_writer *w)
 static bool score_trial(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			uint32_t heard_bytes, struct apus_mono now)
 {
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = &s->net.reach;
 
 	if (r->place == APUS_DP_TRIAL) {
 		r->meter.lost_bytes += (int32_t)(r->heard_bytes - heard_bytes);
@@ -86,9 +86,9 @@ void apus_dp_writer_echo(struct apus_dp_writer *w, const struct apus_guid *reade
 	bool has_moved = false;
 	struct apus_dp_reach *r;
 
-	if (!s || !s->reach.place)
+	if (!s || !s->net.reach.place)
 		return;
-	r = &s->reach;
+	r = &s->net.reach;
 	if (echo.mode != mode_for(s)) {
 		r->echo = APUS_DP_ECHO_STALE;
 	} else if (echo.is_multicast) {

@@ -13,15 +13,15 @@
 float apus_dp_reach_rate(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 const struct survey *v)
 {
-	return (float)s->reach.meter.bytes * (1 - apus_dp_meter_loss(&s->reach.meter)) * 1e9f /
-	       (float)(v->now.ns - w->reach.metered_at.ns + 1);
+	return (float)s->net.reach.meter.bytes * (1 - apus_dp_meter_loss(&s->net.reach.meter)) *
+	       1e9f / (float)(v->now.ns - w->reach.metered_at.ns + 1);
 }
 
 struct apus_dp_quality apus_dp_reach_quality(const struct apus_dp_writer *w,
 					     const struct apus_dp_writer_state *s,
 					     const struct survey *v)
 {
-	const struct apus_dp_meter *m = &s->reach.meter;
+	const struct apus_dp_meter *m = &s->net.reach.meter;
 	struct apus_dp_quality q = {.loss = apus_dp_meter_loss(m),
 				    .queue = (float)(m->rtt_ns - m->base_ns) / 1e9f};
 
@@ -29,7 +29,7 @@ struct apus_dp_quality apus_dp_reach_quality(const struct apus_dp_writer *w,
 	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth &&
 	    !apus_dp_is_filtered(s) && w->sent > w->reach.round_seq)
 		q.queue = APUS_DP_REACH_ROUND_NS / 1e9f *
-			  (float)apus_seq_max(v->confirmed - s->confirmed - 1, 0) /
+			  (float)apus_seq_max(v->confirmed - s->net.confirmed - 1, 0) /
 			  (float)(w->sent - w->reach.round_seq);
 	return q;
 }
@@ -40,10 +40,10 @@ void apus_dp_reach_restart_meters(struct apus_dp_writer *w, int64_t quarters, st
 	w->reach.metered_at.ns =
 		now.ns - apus_seq_min(now.ns - w->reach.metered_at.ns, TEST_NS) * quarters / 4;
 	APUS_DP_EACH_MATCH (s, w) {
-		if (!s->reach.place)
+		if (!s->net.reach.place)
 			continue;
-		s->reach.meter.bytes = s->reach.meter.bytes * quarters / 4;
-		s->reach.meter.lost_bytes = s->reach.meter.lost_bytes * quarters / 4;
+		s->net.reach.meter.bytes = s->net.reach.meter.bytes * quarters / 4;
+		s->net.reach.meter.lost_bytes = s->net.reach.meter.lost_bytes * quarters / 4;
 	}
 }
 
@@ -63,7 +63,7 @@ static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_qual
 	const float margin =
 		s->rules == APUS_DP_RULES_STANDARD ? STANDARD_LOSS_MARGIN : LOSS_MARGIN;
 
-	if (apus_dp_reach_is_lossier(q.loss, than.loss, margin, s->reach.meter.bytes))
+	if (apus_dp_reach_is_lossier(q.loss, than.loss, margin, s->net.reach.meter.bytes))
 		return STRIKES_MAX / 2;
 	return q.queue > than.queue + QUEUE_MARGIN;
 }
@@ -73,7 +73,7 @@ static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_
 {
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 	const int64_t metered_ns = v->now.ns - w->reach.metered_at.ns;
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = &s->net.reach;
 	struct apus_dp_quality q;
 
 	/* A standard reader reports no bytes, so those of its stream stand in. */
@@ -100,9 +100,9 @@ struct survey apus_dp_reach_survey(const struct apus_dp_writer *w, struct apus_m
 
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_in_group(w, s))
-			v.confirmed = apus_seq_max(v.confirmed, s->confirmed);
+			v.confirmed = apus_seq_max(v.confirmed, s->net.confirmed);
 	APUS_DP_EACH_MATCH (s, w)
-		if (s->reach.place)
+		if (s->net.reach.place)
 			survey_reader(w, s, &v);
 	return v;
 }
@@ -120,7 +120,7 @@ void apus_dp_reach_add_strikes(const struct apus_dp_writer *w, struct apus_dp_wr
 			       const struct survey *v)
 {
 	const struct apus_dp_quality q = apus_dp_reach_quality(w, s, v);
-	struct apus_dp_reach *r = &s->reach;
+	struct apus_dp_reach *r = &s->net.reach;
 	int strikes = strikes_for(s, q, is_on_trial(r) ? r->alone : v->best);
 
 	/* What a reader has also suffered by unicast is no reason to leave. */
