@@ -221,8 +221,10 @@ int64_t first_owed(const struct item *writer, const struct item *reader)
 
 int64_t first_value_owed(const struct item *writer, const struct item *reader)
 {
-	/* A last-value reader forgets the values of a writer whose match ends. */
-	if (reader->last_value && (reader->durable || !has_ended(writer, reader)))
+	/* A last-value reader forgets the values of a writer whose match or liveliness ends. */
+	if (reader->last_value &&
+	    (writer->liveliness == NEVER || disturbed_until(writer, reader) < 0) &&
+	    (reader->durable || !has_ended(writer, reader)))
 		return first_deliverable(writer, first_matched(writer, reader));
 	if (fetches_values(reader) && !is_standard(writer, reader) && !gets_all(writer, reader))
 		return first_deliverable(writer, pair_of(writer, reader)->failover_index);
