@@ -259,10 +259,12 @@ def refusals():
         equal(recording.stat().st_mode & 0o777, 0o600, "mode of the recording")
         old = Path(world.directory, "old.mcap")
         old.touch(0o644)
+        os.chown(old, Paths.user, Paths.user)
         store.use("a").apus("record", "--force", "-o", old, "Square")
         expect(eventually(lambda: old.stat().st_mode & 0o777 == 0o600, PATIENCE), "an overwritten file is not private")
         old = Path(world.directory, "old.db")
         old.touch(0o644)
+        os.chown(old, Paths.user, Paths.user)
         store.use("a").apus("store", "--db", old).wait_error("expires on")
         equal({path.stat().st_mode & 0o777 for path in old.parent.glob("old.db*")}, {0o600}, "modes of a reused store")
 

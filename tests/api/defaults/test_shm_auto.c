@@ -174,7 +174,7 @@ static void a_refused_idle_match_uses_the_network(void **state)
 			put(writers[i], i);
 			expect_sample(readers[i], i);
 		}
-		assert_int_equal(participant_stat(sender, "shm.matches"), 1);
+		AWAIT(participant_stat(sender, "shm.matches") == 1);
 		assert_in_range(times_logged("not through shared memory: there are too many"), 1,
 				2);
 		close_pair(state);

@@ -22,7 +22,7 @@ from .world import Paths
 
 _cases = []
 # These cases drive a NIC, run the I/O daemon, test privileges, make mounts, or connect to a program as its own user.
-NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(deployment|doctor|nictest)/|"
+NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(card|deployment|doctor|nictest)/|"
                         r"^shm/(why/directory|namespaces|goodbyes|pestered)")
 
 
