@@ -66,9 +66,9 @@ static void follow_reader(struct apus_dp_reader *reader)
 	EACH_OF (r->parent, WRITER, w) {
 		uint64_t id = 0;
 
-		APUS_DP_EACH_WRITER(s, reader)
-		if (apus_guid_compare(&s->guid, &record_of(w)->guid) == 0)
-			id = s->match_id;
+		APUS_DP_EACH_WRITER (s, reader)
+			if (apus_guid_compare(&s->guid, &record_of(w)->guid) == 0)
+				id = s->match_id;
 		follow(w, r, &pair_of(w, r)->at_reader, id);
 	}
 }
