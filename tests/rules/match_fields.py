@@ -11,7 +11,7 @@ import re
 import sys
 from pathlib import Path
 
-MOST_FIELDS = 60
+MOST_FIELDS = 63
 
 
 def read_structs(root):
