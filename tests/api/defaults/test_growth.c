@@ -220,7 +220,7 @@ static void steady_traffic_allocates_nothing(void **state)
 				  participant_stat(b, "memory.growths");
 			quiet = growths == before ? quiet : 0;
 		}
-		AWAIT(participant_stat(a, "shm.matches") == shares);
+		AWAIT(participant_stat(a, "shm.matches") == (uint64_t)shares);
 		apus_participant_destroy(a);
 		apus_participant_destroy(b);
 	}
