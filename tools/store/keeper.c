@@ -381,7 +381,7 @@ static void note_copied(struct store *store, const struct change *c)
 {
 	const struct source *own = c->depth ? keeper_find(store, &c->origin->guid) : NULL;
 
-	/* An origin without an era has begun since the other store's summary. */
+	/* A store of 0.4 may send no era for an origin that has begun since its summary. */
 	begin_era(&store->database, c->origin);
 	if (own && own->user)
 		raise_to(&((struct writer_state *)own->user)->known_seq, c->row.sample.seq);

@@ -377,6 +377,8 @@ static void answer(struct store *store, struct link *l)
 		if (!(l->flags & IS_REPLY))
 			ask(store, l, IS_REPLY);
 		l->after_id = summary_find_start(&l->summary, d, l->shelf, l->after_id);
+		if (l->flags & IS_REPLY)
+			summary_send_eras(d, l->shelf, l->after_id, &l->feed);
 		summary_send_digests(&l->summary, d, l->shelf, l->compared_id, &l->feed);
 		l->last_id = l->compared_id = d->last_id;
 		l->stored_ns = -AGE_STEP_NS;

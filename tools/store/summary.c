@@ -83,6 +83,15 @@ static void send_number(const struct sending *s, unsigned tag, const struct orig
 			  tag == APUS_FEED_REMOVED ? o->removed_time_ns : INT64_MIN);
 }
 
+static void send_eras(void *user, const struct origin *o)
+{
+	const struct sending *s = user;
+
+	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
+	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
+	send_number(s, MIRROR_DEPTH, o, o->depth);
+}
+
 static void send_origin(void *user, const struct origin *o)
 {
 	const struct sending *s = user;
@@ -91,9 +100,7 @@ static void send_origin(void *user, const struct origin *o)
 	/* Such a record only repeats what another store has said. */
 	if (!o->heard_seq)
 		return;
-	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
-	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
-	send_number(s, MIRROR_DEPTH, o, o->depth);
+	send_eras(user, o);
 	send_number(s, APUS_FEED_REMOVED, o, o->removed_seq);
 	database_ranges(s->d, o, &own);
 	for (uint32_t i = 0; i < own.count; i++) {
@@ -106,6 +113,12 @@ static void send_origin(void *user, const struct origin *o)
 void summary_send(struct database *d, const struct shelf *shelf, struct feed *feed)
 {
 	database_visit_origins(d, shelf, -1, send_origin, &(struct sending){d, feed});
+}
+
+void summary_send_eras(struct database *d, const struct shelf *shelf, int64_t after_id,
+		       struct feed *feed)
+{
+	database_visit_origins(d, shelf, after_id, send_eras, &(struct sending){d, feed});
 }
 
 /* ---- receiving ---- */
@@ -144,7 +157,11 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 		take_earlier(&o->first_era, note->seq);
 		s->last_era = 0;
 		break;
-	case MIRROR_LAST_ERA: s->last_era = note->seq; break;
+	case MIRROR_LAST_ERA:
+		s->last_era = note->seq;
+		if (!o->heard_seq)
+			raise_to(&o->last_era, note->seq);
+		break;
 	case MIRROR_DEPTH: o->depth = o->heard_seq ? o->depth : note->seq & INT32_MAX; break;
 	case APUS_FEED_REMOVED:
 		take_removal(d, o, note);

@@ -19,6 +19,9 @@ void summary_fini(struct summary *summary);
 
 /** Queues the notes about the origins of a shelf's place. */
 void summary_send(struct database *d, const struct shelf *shelf, struct feed *feed);
+/** The same for only the eras and depths of the origins with rows above `after_id`. */
+void summary_send_eras(struct database *d, const struct shelf *shelf, int64_t after_id,
+		       struct feed *feed);
 /** Takes such a note, in the open transaction. */
 void summary_take(struct summary *summary, struct database *d, const struct shelf *shelf,
 		  const struct apus_raw_sample *note, unsigned tag);
