@@ -8,7 +8,7 @@
  */
 #include "base/log.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/thread.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Clients of ROS services; see service.h. */
 #include <stdlib.h>
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include <string.h>
 
 #include "ros/error.h"

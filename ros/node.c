@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Contexts, their nodes, and the sample that lists them in the graph. */
 #include "ros/node.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <ctype.h>
 #include <pthread.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The publishers and subscriptions of a node. */
 #include "ros/node.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <stdio.h>
 #include <string.h>

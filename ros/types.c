@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A set of ROS types: finds their files, and owns their memory. */
 #include <errno.h>
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>

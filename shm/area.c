@@ -2,7 +2,7 @@
 /* Shared memory that grows; see area.h. */
 #include "shm/area.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/page.h"
 #include "base/process_lock.h"
 #include "shm/atomic.h"

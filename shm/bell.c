@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The descriptors behind bells: see bell.h. */
 #include "shm/bell.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <apus/core.h>
 

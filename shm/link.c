@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Connections between processes of one host; see link.h. */
 #include "shm/link.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/process_lock.h"
 #include "base/page.h"
 #include "shm/atomic.h"

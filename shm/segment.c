@@ -2,7 +2,7 @@
 /* Memory for slots; see segment.h. */
 #include "shm/segment.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/page.h"
 #include "shm/reserve.h"
 #include "shm/sparse.h"

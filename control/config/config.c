@@ -6,7 +6,7 @@
  */
 #include "control/config/config.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/atomics.h"
 #include "base/clock.h"
 #include "base/error.h"

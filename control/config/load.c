@@ -6,7 +6,7 @@
  * accepted. The origin of each value is kept for apus_config_origin().
  */
 #include "control/config/profiles.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 
 #include "base/log.h"

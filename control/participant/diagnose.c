@@ -2,7 +2,7 @@
 /* Explains a participant's interfaces, sockets, multicast, peers and shared memory. */
 #include <apus/diagnose.h>
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "base/message.h"
 #include "control/participant/builtin/builtin.h"

@@ -13,7 +13,7 @@
 #include "control/participant/status/stats_socket.h"
 #include "control/participant/status/status.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"

@@ -3,7 +3,7 @@
  * The worker process made of a configuration; see <apus/relay.h> and dataplane/io/relay/relay.h. Its queues are sockets, or of a
  * port that it drives without the kernel: then applications share that port's address.
  */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/net/net.h"
 #include "control/participant/status/status.h"

@@ -2,7 +2,7 @@
 /* A notifier (include/apus/progress.h) is a sleeper without a thread. The worker lock guards its state. */
 #include <apus/progress.h>
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "dataplane/api/write.h"
 

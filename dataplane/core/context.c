@@ -2,7 +2,7 @@
 /* What endpoints ask of their worker; see context.h. */
 #include "dataplane/core/context.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/fresh.h"
 
 #include <apus/core.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Watches and targets; see watch.h for who may call what, and for the order that loses no wake-up. */
 #include "dataplane/core/watch.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <string.h>
 #include <unistd.h>

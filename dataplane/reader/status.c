@@ -3,7 +3,7 @@
  * What a reader tells others: watchers, its eventfd and the log. Timed statuses are derived when
  * the application asks, and by an alarm for an application that waits.
  */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/log.h"
 #include "wire/cdr/transcode.h"
 #include "dataplane/reader/internal.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Sends what workers still hold when the process calls exit() without destroying them. */
 #include "dataplane/worker/sleeper.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/log.h"

@@ -9,7 +9,7 @@
  * one that is too late.
  */
 #include "dataplane/core/shm_match.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "dataplane/worker/worker.h"
 
 #include <sys/epoll.h>

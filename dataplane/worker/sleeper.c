@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Application threads that sleep until a worker's state changes; see sleeper.h. */
 #include "dataplane/worker/sleeper.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/worker.h"

@@ -2,7 +2,7 @@
 /* What several parts of a participant need; see participant.h. */
 #include "control/participant/core/participant.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/filter/filter.h"
 

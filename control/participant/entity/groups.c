@@ -2,7 +2,7 @@
 /* Publishers and subscribers: their life, and how endpoints join them (include/apus/group.h). */
 #include "control/participant/entity/entities.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and deletes readers: in the graph, in discovery and in the data plane. */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/filter/filter.h"
 #include "control/participant/builtin/builtin.h"

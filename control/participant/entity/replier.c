@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Repliers (include/apus/request.h). dataplane/writer/replies.h does the addressing. */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/entity/service.h"
 #include "dataplane/writer/replies.h"

@@ -10,7 +10,7 @@
  * Interop: a request names the reply reader in its related identity, with an unknown sequence
  * number, as ROS 2 does on Fast DDS. A reply may name that reader or the request's writer.
  */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/entity/service.h"
 

@@ -8,7 +8,7 @@
  */
 #include "control/participant/entity/watch.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"

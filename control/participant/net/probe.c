@@ -7,7 +7,7 @@
  * a writer that has nothing to say to that reader, and counts only if it has sent no other since.
  */
 #include "control/participant/builtin/builtin.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "control/participant/net/net.h"
 
 #include "dataplane/writer/internal.h"

@@ -2,7 +2,7 @@
 /* See times.h. */
 #include "control/participant/net/times.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/core/participant.h"
 #include "wire/rtps/batch.h"

@@ -2,7 +2,7 @@
 /* apus_nic_test(): the order of the checks; see nictest.h. */
 #include "control/participant/nictest/nictest.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 
 #include <arpa/inet.h>

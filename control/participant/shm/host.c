@@ -4,7 +4,7 @@
  * a group at the same time, so that a hundred stopped processes take no longer than a few.
  */
 #include "control/participant/shm/internal.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "control/participant/shm/report.h"
 
 #include <apus/host.h>

@@ -18,7 +18,7 @@
  * trouble with the link, no reader stays idle for that peer.
  */
 #include "control/participant/shm/internal.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 /* The longest wait for a publication that is put off, or for a peer that reads no message. */
 #define PATIENCE_NS (500 * APUS_NS_PER_MS)

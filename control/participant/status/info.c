@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a participant tells about itself and its domain: reports, visits, counters. */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/net/net.h"

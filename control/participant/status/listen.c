@@ -10,7 +10,7 @@
 #include "control/participant/status/status.h"
 #include "control/participant/shm/shm.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Graph watches and wall-clock reception times (<apus/observe.h>). */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/graph/observer.h"
 #include "control/graph/visit.h"

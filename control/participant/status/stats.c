@@ -9,7 +9,7 @@
  * Neither side maps the file: others may cut it short and its disk may be full, which a mapping answers with SIGBUS.
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
  */
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/status/status.h"
 #include "control/participant/status/stats_socket.h"

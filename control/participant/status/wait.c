@@ -9,7 +9,7 @@
  */
 #include "control/participant/status/status.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"

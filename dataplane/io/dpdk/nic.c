@@ -9,7 +9,7 @@
  */
 #include "dataplane/io/dpdk/port.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/thread.h"
 #include "dataplane/io/dpdk/memif.h"
 

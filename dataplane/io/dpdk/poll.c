@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the holder of a pair's claim does: receives and steers. See port.h for who owns what. */
 #include "dataplane/io/dpdk/port.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <apus/core.h>
 

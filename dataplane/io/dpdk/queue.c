@@ -8,7 +8,7 @@
  * timer slows down while others poll, that of a patient queue further.
  */
 #include "dataplane/io/dpdk/port.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <apus/core.h>
 

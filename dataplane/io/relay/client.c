@@ -2,7 +2,7 @@
 /* What an application asks a worker process before it has a queue there: where it listens, its interfaces. See relay.h. */
 #include "dataplane/io/relay/client.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/clock.h"
 
 #include <arpa/inet.h>

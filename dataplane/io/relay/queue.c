@@ -14,7 +14,7 @@
  */
 #include "dataplane/io/relay/client.h"
 
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "base/clock.h"
 #include "dataplane/io/members.h"
 #include "dataplane/io/relay/ledger.h"

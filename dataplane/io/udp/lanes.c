@@ -11,7 +11,7 @@
  * discard port only so that the kernel delivers nothing to it.
  */
 #include "dataplane/io/udp/udp.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>

@@ -13,7 +13,7 @@
  * option when the first run arrives. It keeps the option, or the kernel would not describe queued runs.
  */
 #include "dataplane/io/udp/calls.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 #include "dataplane/io/udp/udp.h"
 
 #include <errno.h>

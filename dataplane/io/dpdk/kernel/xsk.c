@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* AF_XDP sockets over an mbuf pool; see xsk.h. */
 #include "dataplane/io/dpdk/kernel/xsk.h"
-#include "base/cancel.h"
+#include "base/shared/cancel.h"
 
 #include <errno.h>
 #include <linux/if_xdp.h>

@@ -6,8 +6,8 @@
  * such as close() and write(), and so may a callback. A public call that creates, changes, visits or
  * deletes something therefore defers cancellation as a whole. The data path defers it around each such call.
  */
-#ifndef APUS_BASE_CANCEL_H
-#define APUS_BASE_CANCEL_H
+#ifndef APUS_BASE_SHARED_CANCEL_H
+#define APUS_BASE_SHARED_CANCEL_H
 
 #include <pthread.h>
 
