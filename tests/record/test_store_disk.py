@@ -3,6 +3,7 @@
 """apus store on a disk that fails, and with an operator who errs. See rig.py for the usage."""
 
 import contextlib
+import fcntl
 import json
 import os
 import shutil
@@ -137,6 +138,7 @@ def test_plain_copies_and_links_are_noticed(rig):
     store.stop()
     os.link(rig.dir / "store.db", rig.dir / "link.db")
     assert "has no write-ahead log" not in start_store(rig).says("hard link").stop().err
+    on_file(rig, "--check", name="copy.db")
     start(rig, "copy.db").says("has no write-ahead log")
 
 
@@ -156,6 +158,59 @@ def test_a_restore_keeps_the_previous_file(rig):
     assert ask(rig, "SELECT id FROM file") != ask(rig, "SELECT id FROM file", "copy.db")
     on_file(rig, "--restore", shutil.copy(HERE / "data" / "log-2.db", rig.dir))
     start_store(rig).says("with 10 samples")
+
+
+def test_the_log_of_a_deleted_file_is_not_read_into_a_backup(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    on_file(rig, "--backup", "copy.db")
+    stream(rig, 4, 3).wait()
+    store.kill()
+    (rig.dir / "store.db").unlink()
+    on_file(rig, "--restore", "copy.db")
+    on_file(rig, "--backup", "next.db")
+    equal((printed(rig), printed(rig, name="next.db")), ([1, 2, 3], [1, 2, 3]))
+
+
+def test_reading_needs_no_write_permission_and_leaves_no_log(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    store.stop()
+    (rig.dir / "disk").mkdir()
+    path = (rig.dir / "store.db").rename(rig.dir / "disk" / "store.db")
+    plain = ("setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override") if os.geteuid() == 0 else ()
+    for n, protected in enumerate((path, path.parent)):
+        protected.chmod(0o555)
+        rig.run("store", "--db", path, "--backup", f"{n}.db", prefix=plain)
+        protected.chmod(0o755)
+        equal((printed(rig, name=f"{n}.db"), list(path.parent.iterdir())), ([1, 2, 3], [path]))
+    with path.open() as reader:
+        fcntl.flock(reader, fcntl.LOCK_SH)
+        store = rig.start("store", "--db", path).says("finish reading")
+    store.says("with 3 samples")
+
+
+def test_a_failed_action_names_the_cause_and_leaves_no_file(rig):
+    shutil.copy(HERE / "data" / "store-4.db", rig.dir / "store.db")
+    os.mkfifo(rig.dir / "pipe")
+    for name in (".", "pipe"):
+        assert "not a regular file" in on_file(rig, "--restore", name, name="new.db", code=3).err
+    assert "is empty" in on_file(rig, "--backup", "", code=2).err
+    full = rig.run("store", "--db", "store.db", "--repair", prefix=("prlimit", "--fsize=40000"), code=3)
+    assert "needs free space" in full.err
+    equal([*rig.dir.glob("new.db*"), *rig.dir.glob("*draft*")], [])
+
+
+def test_an_older_file_is_printed_and_stays_as_it_is(rig):
+    for name in ("store-1.db", "log-2.db", "store-3.db"):
+        shutil.copy(HERE / "data" / name, rig.dir / name)
+        before = on_file(rig, "--print", name=name).lines()
+        assert "start a store" in on_file(rig, "--repair", name=name, code=3).err
+        equal((rig.dir / name).read_bytes(), (HERE / "data" / name).read_bytes())
+        start(rig, name).stop()
+        after = on_file(rig, "--print", name=name).lines()
+        # A start drops TRANSIENT samples and old disposes.
+        assert after and all(line in before for line in after)
 
 
 def test_an_open_query_is_named(rig):

@@ -220,6 +220,8 @@ static int check_words(const struct values *v)
 	const struct inspection *i = &v->inspection;
 	const int on_file = !!v->backup + !!v->restore + v->check + v->repair;
 
+	if (!*v->path || (v->backup && !*v->backup) || (v->restore && !*v->restore))
+		return complain("the name of a file is empty; check --db, --backup and --restore");
 	if (on_file + v->list + v->print > 1)
 		return complain(
 			"give only one of --backup, --restore, --check, --repair, --list and --print");

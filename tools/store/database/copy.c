@@ -41,7 +41,7 @@ static bool make_draft(const char *source, const char *target, fill_fn *fill,
 	to.lock_fd =
 		open(draft, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | (status.st_mode & 0066));
 	if (to.lock_fd < 0)
-		return fail_on(draft);
+		return fail_on(target);
 	good = sql_connect(&from, source, SQLITE_OPEN_READONLY) &&
 	       sql_connect(&to, draft, SQLITE_OPEN_READWRITE) && fill(&from, &to);
 	database_close(&from);
@@ -55,8 +55,11 @@ static bool publish(char *draft, const char *target)
 {
 	int fd;
 
-	if (rename(draft, target) != 0)
-		return fail_on(target);
+	if (rename(draft, target) != 0) {
+		fail_on(target);
+		unlink(draft);
+		return false;
+	}
 	fd = open(dirname(draft), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd >= 0) {
 		fsync(fd);
@@ -94,8 +97,9 @@ static void remove_companion(const char *path, const char *suffix)
 static int replace(const char *path, const char *source, fill_fn *fill)
 {
 	char real[PATH_MAX], draft[NAME_BYTES];
-	const int fd = access(source, R_OK) == 0 || fail_on(source) ? file_lock(path) : -1;
 	struct stat old = {0};
+	const bool is_new = lstat(path, &old) != 0;
+	const int fd = access(source, R_OK) == 0 || fail_on(source) ? file_lock(path) : -1;
 	bool good;
 
 	if (fd < 0)
@@ -111,22 +115,13 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 		remove_companion(real, "-wal");
 		remove_companion(real, "-shm");
 	}
+	if (!good && is_new)
+		unlink(path);
 	close(fd);
 	return good ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* ---- backups ---- */
-
-/* One step copies all pages from one snapshot. In several steps, each commit would restart the copy. */
-static bool copy_pages(struct database *from, struct database *to)
-{
-	sqlite3_backup *backup = sqlite3_backup_init(to->db, "main", from->db, "main");
-
-	if (!backup)
-		return sql_fail(to);
-	sqlite3_backup_step(backup, -1);
-	return sqlite3_backup_finish(backup) == SQLITE_OK || sql_fail(to);
-}
 
 /* The copy is another file, and lacks what the original gets from now on. */
 static bool mark_copy(struct database *d, int64_t version)
@@ -149,7 +144,7 @@ static bool fill_copy(struct database *from, struct database *to)
 {
 	const int64_t version = schema_version(from);
 
-	return !from->failed && copy_pages(from, to) &&
+	return !from->failed && sql_copy(from, to) &&
 	       sql_execute(to, "PRAGMA user_version; PRAGMA journal_mode = DELETE") &&
 	       database_check(to->real_path, from->path) && mark_copy(to, version);
 }
@@ -175,18 +170,32 @@ int database_restore(const char *path, const char *copy_path)
 
 static bool fill_sound(struct database *from, struct database *to)
 {
+	int64_t version;
+
 	/* With this, SQLite reads a file that is cut off, or whose list of tables is damaged. */
 	sql_execute(from, "PRAGMA writable_schema = ON; BEGIN");
-	if (schema_version(from) == DATABASE_VERSION && !from->failed && origins_init(to)) {
+	version = schema_version(from);
+	if (!from->failed && version > 0 && version < DATABASE_VERSION) {
+		complain(
+			"%s has schema version %d, and a repair needs checksums. If --check finds "
+			"damage, restore a backup; otherwise start a store, which upgrades the file",
+			from->path, (int)version);
+		return false;
+	}
+	if (version == DATABASE_VERSION && !from->failed && origins_init(to)) {
 		sql_execute(to, "PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
 		schema_upgrade(to, 0);
 		salvage(from, to);
 		if (sql_execute(to, "COMMIT"))
 			return true;
 	}
-	complain(
-		"%s cannot be repaired; restore a backup, or move the file away to start with no samples",
-		from->path);
+	if (to->failed && !to->is_corrupt)
+		complain("%s is unchanged; a repair needs free space of the file's size",
+			 from->path);
+	else
+		complain(
+			"%s cannot be repaired; restore a backup, or move the file away to start with no samples",
+			from->path);
 	return false;
 }
 

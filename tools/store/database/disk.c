@@ -10,8 +10,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <linux/magic.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
@@ -40,6 +42,15 @@ struct disk {
 };
 
 /* ---- the start ---- */
+
+/* Neither a new file nor a backup is in WAL mode, so a log beside one is another file's. */
+static bool has_no_wal_mode(const struct database *d)
+{
+	uint8_t write_version = 1;
+
+	return pread(d->lock_fd, &write_version, 1, WRITE_VERSION_OFFSET) >= 0 &&
+	       write_version == 1;
+}
 
 static bool set_wal_aside(struct database *d)
 {
@@ -81,8 +92,7 @@ bool disk_open(struct database *d)
 {
 	static const char *const suffixes[FILE_COUNT] = {"", "-wal", "-shm"};
 	struct disk *k = d->disk = sql_allocate(d, sizeof(*k));
-	uint8_t write_version = 1;
-	struct stat wal = {0};
+	struct stat wal;
 
 	if (!k)
 		return false;
@@ -90,12 +100,35 @@ bool disk_open(struct database *d)
 		snprintf(k->files[i].name, sizeof(k->files[i].name), "%s%s", d->real_path,
 			 suffixes[i]);
 	warn_of_place(d);
-	k->had_wal = stat(k->files[WAL].name, &wal) == 0;
-	/* Neither a new file nor a backup is in WAL mode, so a log beside one is another file's. */
-	if (wal.st_size && pread(d->lock_fd, &write_version, 1, WRITE_VERSION_OFFSET) >= 0 &&
-	    write_version == 1)
-		return set_wal_aside(d);
-	return true;
+	/* Any program that reads the file may leave an empty log. */
+	k->had_wal = stat(k->files[WAL].name, &wal) == 0 && wal.st_size;
+	return !k->had_wal || !has_no_wal_mode(d) || set_wal_aside(d);
+}
+
+/*
+ * SQLite creates a missing log even to read. That fails in a read-only directory, and a log with another
+ * owner or without write permission would keep the store from starting. Such a reader locks the file instead.
+ */
+bool disk_reads_alone(struct database *d)
+{
+	char name[PATH_MAX + 8], directory[PATH_MAX];
+	struct stat file, wal;
+
+	d->lock_fd = open(d->real_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (d->lock_fd < 0 || fstat(d->lock_fd, &file) != 0 || !S_ISREG(file.st_mode)) {
+		complain("%s: %s", d->path,
+			 d->lock_fd < 0 ? strerror(errno) : "not a regular file");
+		d->failed = true;
+		return false;
+	}
+	snprintf(name, sizeof(name), "%s-wal", d->real_path);
+	snprintf(directory, sizeof(directory), "%s", d->real_path);
+	if (stat(name, &wal) == 0)
+		return wal.st_size && has_no_wal_mode(d);
+	if (file.st_mode & S_IWUSR && (geteuid() == 0 || geteuid() == file.st_uid) &&
+	    access(dirname(directory), W_OK) == 0)
+		return false;
+	return flock(d->lock_fd, LOCK_SH | LOCK_NB) == 0 && access(name, F_OK) != 0;
 }
 
 bool disk_had_wal(const struct database *d)
@@ -174,7 +207,7 @@ static int64_t read_revision(const struct database *d)
 	char uri[64];
 	sqlite3 *db;
 
-	snprintf(uri, sizeof(uri), "file:/proc/self/fd/%d?immutable=1", d->lock_fd);
+	snprintf(uri, sizeof(uri), ALONE_URI, d->lock_fd);
 	if (sqlite3_open_v2(uri, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL) == SQLITE_OK) {
 		sqlite3_prepare_v2(db, "SELECT revision FROM file WHERE id = ?", -1, &s, NULL);
 		sqlite3_bind_int64(s, 1, d->file.id);

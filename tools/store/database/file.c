@@ -10,6 +10,8 @@
 #include "tools/common/private_file.h"
 #include "tools/common/terminal.h"
 
+#define LOCK_PAUSE_US 50000
+
 /* ---- transactions ---- */
 
 void database_skip_syncs(struct database *d)
@@ -46,6 +48,20 @@ bool database_commit(struct database *d)
 
 /* ---- opening ---- */
 
+/* Only disk_reads_alone() shares the lock, and it must not make the start of a store fail. */
+static bool take_lock(int fd, const char *path)
+{
+	for (bool has_said = false; flock(fd, LOCK_EX | LOCK_NB) != 0; has_said = true) {
+		if (errno != EWOULDBLOCK || flock(fd, LOCK_SH | LOCK_NB) != 0)
+			return false;
+		flock(fd, LOCK_UN);
+		if (!has_said)
+			complain("waiting for another program to finish reading %s", path);
+		usleep(LOCK_PAUSE_US);
+	}
+	return true;
+}
+
 int file_lock(const char *path)
 {
 	const int opened = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
@@ -54,7 +70,7 @@ int file_lock(const char *path)
 
 	if (fd != opened)
 		close(opened);
-	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0 && keep_private(fd) == 0)
+	if (fd >= 0 && take_lock(fd, path) && keep_private(fd) == 0)
 		return fd;
 	complain("%s: %s", path,
 		 errno == EWOULDBLOCK ? "another store is using it" : strerror(errno));
@@ -140,7 +156,7 @@ static bool open_once(struct database *d, const char *path, struct catalog *cata
 	if (is_old)
 		fprintf(stderr, "upgrading %s to schema version %d\n", path, DATABASE_VERSION);
 	if (!prepare(d, version, catalog)) {
-		if (is_old)
+		if (is_old && !d->is_corrupt)
 			complain(
 				"%s keeps schema version %d; the upgrade needs free space of up to "
 				"twice its size",
@@ -164,17 +180,46 @@ bool database_open(struct database *d, const char *path, struct catalog *catalog
 	return is_open;
 }
 
-bool database_inspect(struct database *d, const char *path, struct catalog *catalog)
+/* The file stays as it is, because an older release may be using it. SQLite deletes the copy. */
+static bool upgrade_copy(struct database *d, struct database *old, int64_t version)
+{
+	if (sql_open(d, "", SQLITE_OPEN_READWRITE) && sql_copy(old, d)) {
+		database_close(old);
+		sql_execute(d, "PRAGMA secure_delete = OFF; BEGIN");
+		schema_upgrade(d, version);
+	}
+	if (d->failed && !d->is_corrupt)
+		complain(
+			"%s has schema version %d; reading it needs free space of up to three times "
+			"its size in TMPDIR",
+			d->path, (int)version);
+	return !d->failed;
+}
+
+static int64_t begin_reading(struct database *d, const char *path)
 {
 	*d = (struct database){.path = path, .lock_fd = -1};
-	if (!sql_connect(d, path, SQLITE_OPEN_READONLY) || !sql_execute(d, "BEGIN"))
-		return false;
-	if (schema_version(d) != DATABASE_VERSION && !d->failed) {
-		complain("%s is empty or has an older schema; a store upgrades it when it starts",
-			 path);
-		return false;
-	}
-	return samples_init(d) && origins_init(d) && file_load(d, catalog);
+	return sql_connect(d, path, SQLITE_OPEN_READONLY) && sql_execute(d, "BEGIN")
+		       ? schema_version(d)
+		       : 0;
+}
+
+bool database_inspect(struct database *d, const char *path, struct catalog *catalog)
+{
+	const int64_t version = begin_reading(d, path);
+	struct database old;
+	bool good;
+
+	if (d->failed || version == 0)
+		return sql_corrupt(d, "it is empty");
+	if (version == DATABASE_VERSION)
+		return samples_init(d) && origins_init(d) && file_load(d, catalog);
+	old = *d;
+	*d = (struct database){.path = path, .lock_fd = -1};
+	good = samples_init(d) && instances_init(d) && origins_init(d) &&
+	       upgrade_copy(d, &old, version) && file_load(d, catalog);
+	database_close(&old);
+	return good;
 }
 
 /* ---- closing ---- */

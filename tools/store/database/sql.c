@@ -25,6 +25,8 @@ static const char *remedy(int error)
 {
 	switch (error) {
 	case SQLITE_NOTADB: return "; choose another file, or restore a backup if it is damaged";
+	case SQLITE_READONLY:
+		return "; this user must be able to write the file, its -wal and -shm files, and their directory";
 	case SQLITE_FULL:
 		return "; free some space, or start the store again with a smaller --max-size";
 	default: return "";
@@ -267,18 +269,11 @@ bool database_begin(struct database *d)
 	return rc == SQLITE_DONE || sql_fail(d);
 }
 
-bool sql_connect(struct database *d, const char *file, int mode)
+bool sql_open(struct database *d, const char *name, int mode)
 {
-	/* SQLite gives names such as ":memory:" and "file:..." a meaning of their own. */
-	d->real_path = realpath(file, NULL);
-	if (!d->real_path) {
-		complain("%s: %s", file, strerror(errno));
-		d->failed = true;
-		return false;
-	}
 	/* SQLite's counters cost a mutex for each allocation. */
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-	if (sqlite3_open_v2(d->real_path, &d->db, mode | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK ||
+	if (sqlite3_open_v2(name, &d->db, mode | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK ||
 	    sqlite3_create_function(d->db, "checksum", -1, SQLITE_UTF8, NULL, checksum, NULL, NULL))
 		return sql_fail(d);
 	sqlite3_busy_handler(d->db, wait_for_lock, d);
@@ -286,4 +281,32 @@ bool sql_connect(struct database *d, const char *file, int mode)
 	sqlite3_db_config(d->db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
 	sqlite3_db_config(d->db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
 	return sql_execute(d, "PRAGMA cell_size_check = ON");
+}
+
+bool sql_connect(struct database *d, const char *file, int mode)
+{
+	char uri[64];
+
+	/* SQLite gives names such as ":memory:" and "file:..." a meaning of their own. */
+	d->real_path = realpath(file, NULL);
+	if (!d->real_path) {
+		complain("%s: %s", file, strerror(errno));
+		d->failed = true;
+		return false;
+	}
+	if (mode != SQLITE_OPEN_READONLY || !disk_reads_alone(d))
+		return !d->failed && sql_open(d, d->real_path, mode);
+	snprintf(uri, sizeof(uri), ALONE_URI, d->lock_fd);
+	return sql_open(d, uri, mode | SQLITE_OPEN_URI);
+}
+
+/* One step copies all pages from one snapshot. In several steps, each commit would restart the copy. */
+bool sql_copy(struct database *from, struct database *to)
+{
+	sqlite3_backup *backup = sqlite3_backup_init(to->db, "main", from->db, "main");
+
+	if (!backup)
+		return sql_fail(to);
+	sqlite3_backup_step(backup, -1);
+	return sqlite3_backup_finish(backup) == SQLITE_OK || sql_fail(to);
 }

@@ -35,6 +35,9 @@ bool sql_execute(struct database *d, const char *sql);
 void sql_set_busy(struct database *d, bool is_busy);
 /** Opens a connection to `file`, with the SQL function checksum(). */
 bool sql_connect(struct database *d, const char *file, int mode);
+/** The same for a name as SQLite reads it: a URI, or "" for a temporary file. */
+bool sql_open(struct database *d, const char *name, int mode);
+bool sql_copy(struct database *from, struct database *to);
 /** Each complains once, sets `failed` and returns false: for SQLite's last error, and for damaged metadata. */
 bool sql_fail(struct database *d);
 bool sql_corrupt(struct database *d, const char *what);
@@ -92,6 +95,11 @@ bool file_load(struct database *d, struct catalog *catalog);
 
 /* ---- disk.c ---- */
 
+/** Under this name SQLite reads a descriptor's file alone: it takes no lock, and ignores the log. */
+#define ALONE_URI "file:/proc/self/fd/%d?immutable=1"
+
+/** Opens d->lock_fd for a connection that only reads. True if that connection must use ALONE_URI. */
+bool disk_reads_alone(struct database *d);
 /** Looks at the locked file and its neighbours, before SQLite does. */
 bool disk_open(struct database *d);
 /** Notes which files the connection uses. Inside its first transaction. */
