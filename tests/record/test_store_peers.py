@@ -7,9 +7,9 @@ import time
 
 from rig import equal, main, shape, wait_for
 from test_failover import DAY, holds, start
-from test_resume import stream
-from test_store import LOG, PERSISTENT, ask, put_clock_ahead, start_store, stored_count
-from test_store_disk import printed
+from test_resume import numbers, reach, resume, stream
+from test_store import LOG, PERSISTENT, ask, listen, put_clock_ahead, start_store, stored_count
+from test_store_disk import on_file, printed
 
 
 def test_a_new_store_gets_quiet_keys_and_says_when(rig):
@@ -83,6 +83,57 @@ def test_the_retention_of_one_store_does_not_bind_another(rig):
     start(rig, "archive.db")
     holds(rig, 10, "new.db")
     equal(stored_count(rig), 0)
+
+
+def write_day(rig, name, color, xs):
+    rig.publish("Square", [shape(color, x) for x in xs], "--stream", name, qos=LOG)
+
+
+def replace_disk_twice(rig, store):
+    for name in ("second.db", "third.db"):
+        previous, store = store, start(rig, name).says("caught up")
+        previous.stop()
+    return store
+
+
+def test_a_new_disk_knows_of_a_damaged_day_until_it_ages_out(rig):
+    store = start_store(rig)
+    for name, color, xs in (("monday", "RED", [1]), ("tuesday", "GREEN", [2, 3]), ("wednesday", "RED", [4])):
+        write_day(rig, name, color, xs)
+    store.stop()
+    on_file(rig, "--backup", "sound.db")
+    (rig.dir / "store.db").write_bytes((rig.dir / "store.db").read_bytes().replace(b"GREEN", b"GREED"))
+    on_file(rig, "--repair")
+    third = replace_disk_twice(rig, start_store(rig))
+    for sub in (resume(rig), listen(rig, LOG)):
+        equal(numbers(reach(sub, 4).says("1 to 2")), [1, 4])
+    third.stop()
+    start(rig, "third.db", "--max-age", 0.01).stop()
+    days = on_file(rig, "--list", "--json", name="third.db").lines()
+    equal([(day["removed_seq"], day["missing"]) for day in days], [(1, []), (2, []), (1, [])])
+    start(rig, "sound.db")
+    start(rig, "second.db")
+    holds(rig, 4, "second.db")
+    equal(printed(rig, name="second.db"), [1, 2, 3, 4])
+
+
+def test_a_new_disk_knows_of_a_removed_day(rig):
+    store = start_store(rig)
+    write_day(rig, "monday", "RED", [1])
+    resume(rig, "--count", 1).wait()
+    position = rig.dir / "Square.position"
+    monday = position.read_text()
+    write_day(rig, "tuesday", "RED", [2])
+    resume(rig, "--count", 1).wait()
+    store.stop()
+    start_store(rig, "--max-age", 0.01).stop()
+    store = start_store(rig)
+    write_day(rig, "wednesday", "RED", [3])
+    replace_disk_twice(rig, store)
+    for sub in (resume(rig, "--count", 1).wait(), reach(listen(rig, LOG), 3)):
+        equal((numbers(sub), "lost" in sub.err), ([3], False))
+    position.write_text(monday)
+    assert "aged out" in resume(rig).wait(3).err
 
 
 if __name__ == "__main__":

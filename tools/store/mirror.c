@@ -293,6 +293,11 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		break;
 	case MIRROR_DONE: take_done(store, p, note->seq); break;
 	case MIRROR_FORGOTTEN: p->forgotten_ns = time_of(note); break;
+	case MIRROR_GONE:
+		/* A live writer may yet bring the numbers. Its end causes another exchange. */
+		if (!store->depth && !keeper_is_live(keeper_find(store, &note->writer)))
+			summary_take_gone(&l->summary, &store->database, l->shelf, note);
+		break;
 	case MIRROR_DIGEST:
 		store->health.differences +=
 			summary_compare(&l->summary, &store->database, l->shelf, note);
@@ -387,6 +392,7 @@ static void answer(struct store *store, struct link *l)
 	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
+	summary_send_gone(&l->summary, d, l->shelf, &l->feed);
 	send_number(l, MIRROR_DONE, l->owed);
 	l->owed = 0;
 }

@@ -28,6 +28,7 @@ enum mirror_tag {
 	MIRROR_DIGEST_TO, /**< the next digest is of the numbers from MIRROR_FROM to this one */
 	MIRROR_DIGEST,    /**< database_digest() */
 	MIRROR_FORGOTTEN, /**< 1 plus the file's forgotten_ns, in microseconds */
+	MIRROR_GONE, /**< the sender has lost or removed the numbers from MIRROR_FROM to this one */
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
 };

@@ -220,6 +220,56 @@ int64_t summary_find_start(struct summary *s, struct database *d, const struct s
 	return c.start_id;
 }
 
+/* ---- numbers that neither store has ---- */
+
+static void send_gone_range(const struct sending *s, const struct origin *o,
+			    struct apus_range range)
+{
+	if (!range.last || apus_ranges_has(&find(s->theirs, &o->guid)->settled, range.last))
+		return;
+	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
+	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
+	send_number(s, APUS_FEED_REMOVED, o, o->removed_seq);
+	send_number(s, MIRROR_FROM, o, range.first);
+	feed_note(s->feed, MIRROR_GONE, (struct apus_sample_identity){o->guid, range.last},
+		  o->last_time_ns);
+}
+
+/* A later row shows a hole by itself, so only the end of a log needs a note. */
+static void send_gone(void *user, const struct origin *o)
+{
+	const struct sending *s = user;
+
+	if (o->depth || o->first_value_id ||
+	    apus_ranges_has(&find(s->theirs, &o->guid)->settled, o->last_seq) ||
+	    database_span_above(s->d, o, o->last_seq - 1).first_seq)
+		return;
+	send_gone_range(s, o, (struct apus_range){1, o->removed_seq});
+	for (struct apus_range r = {0}; (r = database_missing(s->d, o, r.last)).first;)
+		send_gone_range(s, o, r);
+}
+
+void summary_send_gone(const struct summary *s, struct database *d, const struct shelf *shelf,
+		       struct feed *feed)
+{
+	database_visit_origins(d, shelf, 0, send_gone, &(struct sending){d, feed, s});
+}
+
+void summary_take_gone(const struct summary *s, struct database *d, struct shelf *shelf,
+		       const struct apus_raw_sample *note)
+{
+	const struct origin known = database_origin(d, shelf, &note->writer);
+	struct origin *o;
+
+	if (note->seq <= known.heard_seq || note->seq < s->range.first || note->seq == INT64_MAX ||
+	    known.depth)
+		return;
+	o = database_add_gone(d, shelf, &note->writer,
+			      (struct apus_range){s->range.first, note->seq});
+	raise_to(&o->last_time_ns, note->source_time_ns);
+	raise_to(&o->last_era, s->last_era);
+}
+
 /* ---- digests ---- */
 
 static void send_digest(const struct sending *s, const struct origin *o, struct apus_range range)

@@ -86,6 +86,26 @@ struct shelf *database_drop_damage(struct database *d)
 	return shelf;
 }
 
+/* The range takes a row id, as if this store had had the rows, because readers find news by id. */
+struct origin *database_add_gone(struct database *d, struct shelf *shelf,
+				 const struct apus_guid *guid, struct apus_range range)
+{
+	struct origin *o;
+
+	samples_flush(d);
+	blocks_close_all(d);
+	o = database_edit_origin(d, shelf, guid);
+	o->last_id = shelf->last_id = ++d->last_id;
+	o->first_id = o->first_id ? o->first_id : o->last_id;
+	raise_to(&range.first, o->heard_seq + 1);
+	o->heard_seq = o->last_seq = range.last;
+	if (range.last <= o->removed_seq)
+		o->removed_id = o->last_id;
+	else
+		origins_lose(o, range);
+	return o;
+}
+
 /* ---- the audit ---- */
 
 static bool may_go_on(const struct database *d, int64_t bytes_left)

@@ -234,6 +234,9 @@ bool database_holds(struct database *d, struct origin *edited, int64_t seq);
 bool database_has_lost(const struct origin *edited, int64_t seq);
 /** Ends that state for some numbers. */
 void database_clear_lost(struct origin *edited, int64_t from, int64_t seq);
+/** Extends a log, beyond its heard_seq, by numbers whose samples are gone. Returns the edited origin. */
+struct origin *database_add_gone(struct database *d, struct shelf *shelf,
+				 const struct apus_guid *guid, struct apus_range range);
 /** Settles numbers that belong to no span. */
 void database_settle(struct origin *edited, int64_t from, int64_t seq);
 /** Adds the numbers from `from` to `seq` to a span, which is valid as long as `edited`. */

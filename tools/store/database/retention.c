@@ -27,22 +27,47 @@ static int64_t excess_bytes(struct database *d)
 	       (int64_t)d->retention.bytes;
 }
 
+/* A lost end of a log has no block that could age. It goes when retention reaches a later origin. */
+static void remove_lost_ends(struct database *d, struct origin later)
+{
+	static const char sql[] =
+		"SELECT guid FROM writers w WHERE place = ? AND last_era < ? AND lost IS NOT NULL"
+		" AND NOT first_value_id AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)";
+	struct apus_guid guid;
+
+	origins_save(d);
+	for (sqlite3_stmt *s = STATEMENT(d, sql, later.place, later.first_era); sql_next(d, s);) {
+		struct origin *o;
+
+		sql_read_id(s, 0, &guid);
+		o = origins_edit(d, later.place, &guid);
+		database_settle(o, 1, o->heard_seq);
+		raise_to(&o->removed_seq, o->last_seq);
+		raise_to(&o->removed_id, o->last_id);
+		raise_to(&o->removed_time_ns, o->last_time_ns);
+	}
+}
+
 /* A lower number is older, even if it came later. For the same reason, no hole below is worth filling. */
 static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b)
 {
 	static const char sql[] = "SELECT * FROM blocks WHERE stored_time < ? ORDER BY stored_time";
 	struct origin *o;
+	bool is_first;
 
 	if (!blocks_first(d, STATEMENT(d, sql, before_ns), b))
 		return false;
 	o = origins_edit(d, b->place, &b->origin);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
 		return sql_corrupt(d, "an index lacks a block");
+	is_first = !o->removed_id;
 	database_settle(o, 1, origins_cut(d, o, b).last);
 	raise_to(&o->removed_seq, b->last_seq);
 	raise_to(&o->removed_id, b->id);
 	raise_to(&o->removed_time_ns, b->own_time_ns);
 	d->removed_rows += b->count;
+	if (is_first)
+		remove_lost_ends(d, *o);
 	return true;
 }
 
