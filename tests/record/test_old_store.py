@@ -15,8 +15,9 @@ def test_a_store_of_0_3_keeps_plain_writers_and_no_stream(rig):
     if built.returncode == 77:
         raise Skip("this clone lacks release 0.3")
     built.check_returncode()
-    rig.spawn(built.stdout.strip() + "/tools/apus", "store", "--db", "store.db", "--domain", rig.domain,
-              "--set", "interfaces=lo").says("serving")
+    # Meson's LD_LIBRARY_PATH would give the old program today's library.
+    rig.spawn("env", "-u", "LD_LIBRARY_PATH", built.stdout.strip() + "/tools/apus", "store", "--db", "store.db",
+              "--domain", rig.domain, "--set", "interfaces=lo").says("serving")
     stream(rig, 7, 1).wait()
     assert "0.4 or later for a stream" in stream(rig, 1, 3, *DAY, readers=0).wait().err
     stream(rig, 8, 1).wait()
