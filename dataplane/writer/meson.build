@@ -40,6 +40,7 @@ dataplane_sources += files(
   'stall.c',
   'status.c',
   'stored.c',
+  'stores.c',
   'write.c',
   'writer.c',
 )

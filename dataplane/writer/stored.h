@@ -20,6 +20,8 @@ struct apus_dp_stores {
 uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id);
 /** True if a sample is not stored yet, and the application relies on the stores. */
 bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq);
+/** Whether as many stores as the writer needs have confirmed everything up to `seq`. */
+bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq);
 /** The history may forget the unregistered instances that end at or below this number. */
 apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w);
 /** Notes a sample that is about to enter the history. */
