@@ -191,8 +191,10 @@ static void draw_topic(void)
 		span("liveliness", draw.span_ns < SECOND ? 2 * SECOND : 10 * SECOND);
 	if (with(TIME_LIMITS, 40))
 		span("deadline", PICK(20 * MS, 300 * MS, 2 * SECOND));
+	/* In real time a busy host can delay a thread for much of a short lifespan. */
 	if (with(TIME_LIMITS, 25))
-		span("lifespan", t.bytes < 5000 && chance(60) ? 200 * MS : 2 * SECOND);
+		span("lifespan",
+		     t.bytes < 5000 && chance(60) && !draw.is_real ? 200 * MS : 2 * SECOND);
 	t.is_coherent = with(SETS, t.depth ? 10 : 30);
 	if (t.is_coherent)
 		word("coherent=1");
