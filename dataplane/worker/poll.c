@@ -111,12 +111,14 @@ static APUS_NOINLINE bool ignores(const struct context *c, struct apus_dp_reader
 	return true;
 }
 
-/* The next state, from `s` on, of a reader that this submessage of c->writer is for. */
+/* The next state, from `s` on, of a reader that this submessage of c->writer is for. A group's probe
+ * is for every reader, or one that has lost its first HEARTBEAT would count as unreached. */
 static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
 next_for(struct apus_dp_reader_state *s, const struct context *c, struct apus_eid reader)
 {
 	for (; (s = next_of(s, &c->writer)); s = s->chain_next)
-		if ((reader.value ? s->reader->eid.value == reader.value : hears_unnamed(s)) &&
+		if ((reader.value ? s->reader->eid.value == reader.value
+				  : hears_unnamed(s) || c->submessage->id == APUS_WIRE_PROBE) &&
 		    !(APUS_UNLIKELY(s->net.group_mode) && ignores(c, s)))
 			return s;
 	return NULL;

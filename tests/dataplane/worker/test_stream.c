@@ -5,6 +5,7 @@
  * generator and injected time; every sample's contents and order are compared.
  */
 #include "tests/dataplane/support/wire_pair.h"
+#include "wire/rtps/group_probe.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -391,6 +392,38 @@ static void test_forged_acknacks(void **state)
 	wire_pair_fini(&p);
 }
 
+/* Without the echo, the writer would conclude that multicast does not reach the reader. */
+static void test_group_probe_is_echoed_before_first_heartbeat(void **state)
+{
+	struct wire_options o = {.reliable = true, .depth = 1, .max_samples = 16};
+	struct apus_wire_probe probe = {0};
+	static struct wire_pair p;
+	struct wire_endpoints e;
+	uint64_t sent;
+
+	(void)state;
+	wire_pair_init(&p, 1);
+	wire_endpoints_init(&p, &e, &o);
+	wire_set(&p, 100, 0, 0);
+	wire_match(&p, &e, true, &o);
+	wire_run(&p, 200 * APUS_NS_PER_US);
+	p.a_to_b.loss_percent = 0;
+	sent = p.b_to_a.sent;
+
+	probe.writer = e.writer->eid;
+	probe.token = apus_wire_group_token((struct apus_wire_group_probe){.is_multicast = true});
+	apus_dp_worker_take_turn(p.a.worker);
+	(void)apus_wire_probe(apus_dp_out_at(&p.a.worker->out, &e.writer_snapshot->match[0].unicast,
+					     NULL, APUS_WIRE_PROBE_BYTES),
+			      &probe);
+	apus_dp_worker_end_turn(p.a.worker);
+	wire_run(&p, 100 * APUS_NS_PER_US);
+	assert_false(e.reader->states[0]->net.window.heartbeat_seen);
+	assert_int_equal(p.b_to_a.sent, sent + 1);
+	wire_endpoints_fini(&p, &e);
+	wire_pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -405,6 +438,7 @@ int main(void)
 		cmocka_unit_test(test_life_cycle),
 		cmocka_unit_test(test_best_effort),
 		cmocka_unit_test(test_forged_acknacks),
+		cmocka_unit_test(test_group_probe_is_echoed_before_first_heartbeat),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
