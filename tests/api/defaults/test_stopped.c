@@ -108,6 +108,18 @@ static void a_match_without_descriptors_uses_the_network(void **state)
 		skip();
 }
 
+static bool leaves_a_participant;
+
+/* LeakSanitizer calls this at exit. One child exits with a live participant on purpose. */
+/* NOLINTNEXTLINE */
+int __lsan_is_turned_off(void);
+
+/* NOLINTNEXTLINE */
+__attribute__((visibility("default"))) int __lsan_is_turned_off(void)
+{
+	return leaves_a_participant;
+}
+
 static void write_and_leave(struct apus_participant *p)
 {
 	for (uint32_t i = 1; i <= 3; i += 2) {
@@ -117,6 +129,7 @@ static void write_and_leave(struct apus_participant *p)
 	put(writers[1], 1);
 	apus_writer_destroy(writers[1]);
 	put(writers[3], 3);
+	leaves_a_participant = true;
 	exit(0);
 }
 
