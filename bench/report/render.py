@@ -15,7 +15,6 @@ import bench_page
 import network
 import results
 import scale
-import topics
 from compare import Result
 from results import Figures
 
@@ -103,16 +102,6 @@ def core_tables(figures: Figures) -> str:
     return "\n\n".join(row_table("cores", one) for one in placements(figures.rows)) or NOT_MEASURED
 
 
-def core_headline(figures: Figures) -> str:
-    def say(one: Figures) -> str:
-        ours, theirs = (one.values("market data", label, "p50_ns") for label in (topics.APUS_SHM, topics.HAND_SHM))
-        return f"{results.ratio(ours, theirs)}× the hand-written time on {one.placement} cores"
-
-    found = " and ".join(map(say, placements(figures.rows)))
-    return ("The two virtual cores are sometimes *near* each other and sometimes *far* apart, which hides a library's "
-            f"cost. For market data over shared memory, Apus took {found}.") if found else NOT_MEASURED
-
-
 def default_headline(figures: Figures) -> str:
     took = cell(figures, "default settings", "Apus", ONE_WAY)
     return f"**By default a reader sleeps**, and one way over shared memory takes {took}." if took else NOT_MEASURED
@@ -130,15 +119,6 @@ def subscriber_table(figures: Figures) -> str:
                    cell(figures, f"{topic} to 16", label, RATE, [scale.HAND] * (label != scale.HAND))]
                   for topic in network.TOPICS for label in scale.CONTENDERS
                   if (f"{topic} to 1", label) in figures.runs])
-
-
-def headline(figures: Figures) -> str:
-    names = ("Apus", "Cyclone DDS", "Fast DDS")
-    return table(figures, ("Market data", "Hand-written code", *names),
-                 [[f"{column.title}, {route}", *(cell(figures, "market data", label, column) or "not run"
-                                                 for label in (hand, *(f"{name}, {route}" for name in names)))]
-                  for route, hand in (("shared memory", topics.HAND_SHM), ("UDP", topics.HAND_OFFLOADS))
-                  for column in (ONE_WAY, RATE)])
 
 
 def setup(data: dict[str, Result]) -> str:
@@ -169,8 +149,8 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
     figures = results.by_placement(data[benchmark]["rows"])[0]
     if view == "plot":
         return f"![{PLOTS[benchmark][1]}]({os.path.relpath(plot_path(benchmark), page.parent)})\n\n{figures.caption()}"
-    special = {"topics.headline": headline, "cores": core_tables, "topics.placements": core_headline,
-               "topics.defaults": default_headline, "scale.headline": sleeper_headline, "subscribers": subscriber_table}
+    special = {"cores": core_tables, "subscribers": subscriber_table,
+               "topics.defaults": default_headline, "scale.headline": sleeper_headline}
     return special[name](figures) if name in special else row_table(name, figures)
 
 
