@@ -456,14 +456,52 @@ static APUS_NOINLINE __attribute__((nonnull)) int write_by_slot(struct apus_writ
 	return APUS_LIKELY(rc != APUS_EAGAIN) ? rc : wait_and_write(w, sample, source);
 }
 
+/* Returns false if the sample needs a slot, or will be refused. */
+static APUS_NOINLINE bool write_by_stack(struct apus_writer *w, const void *sample,
+					 struct apus_wall source, struct apus_mono now)
+{
+	_Alignas(16) uint8_t room[16 + APUS_SHM_INLINE_MAX], key[APUS_WIRE_KEY_BYTES_MAX];
+	uint8_t *payload = room + 16 - APUS_WIRE_ENCAP_BYTES;
+	int bytes = (int)w->fixed.payload_bytes, key_bytes = 0;
+
+	if (bytes > (int)APUS_SHM_INLINE_MAX || (w->plan->max_bytes && !w->key_path))
+		return false;
+	if (bytes)
+		apus_wire_join(payload, apus_wire_fixed_parts(&w->fixed, sample));
+	else
+		bytes = apus_wire_encode_checked(w->type, sample, w->representation, false, payload,
+						 APUS_SHM_INLINE_MAX);
+	if ((uint32_t)bytes - APUS_WIRE_ENCAP_BYTES >= w->dp->logs->body_limit)
+		return false;
+	if (w->plan->max_bytes)
+		key_bytes = apus_wire_key_path_own(w->key_path, w->plan,
+						   w->representation == APUS_XCDR2, payload,
+						   (size_t)bytes, key);
+	return key_bytes >= 0 &&
+	       apus_dp_writer_try_unkept(w->dp, payload,
+					 &(struct apus_dp_write){.source = source,
+								 .payload_bytes = (uint32_t)bytes,
+								 .key = key,
+								 .key_bytes = (uint32_t)key_bytes,
+								 .plan = w->plan},
+					 now);
+}
+
 /* apus_write() under the worker lock. */
 static APUS_ALWAYS_INLINE int write_sample(struct apus_writer *w, struct apus_dp_writer *dp,
 					   const void *sample, struct apus_wall source,
 					   struct apus_mono now)
 {
-	if (!apus_dp_writer_needs_no_slot(dp, w->fixed.payload_bytes))
+	const uint32_t fixed_bytes = w->fixed.payload_bytes;
+
+	if (!apus_dp_writer_needs_no_slot(dp, fixed_bytes ? fixed_bytes : w->last_bytes))
 		return write_by_slot(w, sample, source, now);
-	apus_dp_writer_write_unkept(dp, apus_wire_fixed_parts(&w->fixed, sample), source, now);
+	if (!fixed_bytes || dp->cache.limits.key_bytes_max)
+		return write_by_stack(w, sample, source, now)
+			       ? 0
+			       : write_by_slot(w, sample, source, now);
+	apus_dp_writer_publish_unkept(dp, apus_wire_fixed_parts(&w->fixed, sample), source);
+	apus_dp_writer_finish_unkept(dp, 0, now);
 	return 0;
 }
 
