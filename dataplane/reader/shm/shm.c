@@ -208,15 +208,15 @@ static uint32_t take_run(struct apus_dp_reader_state *s, uint32_t max, struct ap
 	return count;
 }
 
-/* True if the next record may begin a run of several. A history that has refused a sample would probably
- * refuse most of a run. Sinks and coherent sets need the log's cursor to follow each sample. */
+/* True if the next record may begin a run of several. Sinks and coherent sets need the log's cursor to
+ * follow each sample. */
 static bool may_gather(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_shm_in *end = s->shm;
 
 	return end->fast_bytes &&
 	       apus_shm_log_is_next(&end->log, apus_shm_log_cell(&end->log, 0)) &&
-	       s->refused <= end->last && !s->reader->config.sink && !s->reader->inbox.sets;
+	       !s->reader->config.sink && !s->reader->inbox.sets;
 }
 
 /* Admits up to `burst` records, and returns how many it has consumed. It begins no further run once the
@@ -227,6 +227,7 @@ static int drain(struct apus_dp_reader_state *s, uint32_t burst, uint32_t enough
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_batch batch = {.now = now};
 	const bool shares = apus_dp_reader_shares(r, now);
+	const bool was_full = s->refused > s->shm->last;
 	bool is_over = false;
 	uint32_t taken = 0;
 
@@ -235,10 +236,13 @@ static int drain(struct apus_dp_reader_state *s, uint32_t burst, uint32_t enough
 	apus_dp_batch_begin(r, now);
 	while (!is_over && taken < burst && r->inbox.history.sample_count < enough &&
 	       apus_dp_shm_has_record(s->shm)) {
+		/* A history that was full may have little room, so its runs begin short and double.
+		 * Otherwise each single take would copy a whole run in vain. */
+		const uint32_t length = was_full && taken < BURST ? taken : BURST;
 		uint32_t count = 0;
 
-		if (may_gather(s))
-			count = take_run(s, (uint32_t)apus_seq_min(burst - taken, BURST), &batch,
+		if (length > 1 && may_gather(s))
+			count = take_run(s, (uint32_t)apus_seq_min(burst - taken, length), &batch,
 					 &is_over);
 		if (count == 0 && !is_over) {
 			apus_dp_cell_prefetch(s->shm, apus_shm_log_cell(&s->shm->log, 0));
