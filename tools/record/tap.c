@@ -566,6 +566,16 @@ static const struct apus_type *fetch(struct tap *t, struct source *s, int64_t ti
 	return type;
 }
 
+const struct apus_type *tap_fetch_type(struct tap *t, const struct source *s, int64_t timeout_ns)
+{
+	const struct apus_type *type = NULL;
+
+	if (s->has_hash)
+		catalog_from_writer(t->options->catalog, t->participant, &s->guid, s->hash,
+				    timeout_ns, &type);
+	return type && apus_type_is_keyed(type) == s->stream.keyed ? type : NULL;
+}
+
 /* Settles the type of a source. `type` is what its writer has provided, or NULL. */
 static void resolve(struct tap *t, struct source *s, const struct apus_type *type)
 {

@@ -105,6 +105,9 @@ int tap_fd(const struct tap *tap);
 void tap_wake(struct tap *tap);
 /** Finds the types of new sources, and subscribes to them. Waits a few milliseconds at most. */
 void tap_poll(struct tap *tap);
+/** Waits for the type that an unresolved source's writer provides, or returns NULL. On the thread of tap_poll(). */
+const struct apus_type *tap_fetch_type(struct tap *tap, const struct source *source,
+				       int64_t timeout_ns);
 /** Asks all writers for what has_room refused. The thread of tap_poll() only. */
 void tap_resume(struct tap *tap);
 /** With defers_acks: marks the changes so far. tap_fd() becomes readable at the next one. The thread

@@ -10,6 +10,9 @@
 #include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
 
+/* The longest wait for the type of a writer that is sending already. Confirmations pause meanwhile. */
+#define FETCH_NS (1000 * NS_PER_MS)
+
 /* ---- writers ---- */
 
 static struct writer_state *state_of(struct store *store, struct source *s)
@@ -35,24 +38,36 @@ void keeper_begin(struct store *store, struct source *s)
 	state_of(store, s);
 }
 
-/* A second writer's samples can arrive before its type is settled. It has the first one's then. */
-static const struct source *typed_like(const struct store *store, const struct source *s)
+static bool announce_same_type(const struct source *a, const struct source *b)
 {
-	const struct source *other;
+	return a->has_hash == b->has_hash && memcmp(a->hash, b->hash, sizeof(a->hash)) == 0;
+}
+
+/* A second writer's samples can arrive before its type is settled. It may have another version of the
+ * type than the first, so only an equal hash saves the wait. */
+static void find_type(const struct store *store, const struct source *s, struct writer_state *w)
+{
+	const struct source *other, *like = s;
 
 	tap_lock(store->tap);
 	other = tap_sources(store->tap);
 	tap_unlock(store->tap);
 	for (; other && !s->resolved; other = other->next)
-		if (other->resolved && other->type && stream_same_place(&other->stream, &s->stream))
-			return other;
-	return s;
+		if (other->resolved && stream_same_place(&other->stream, &s->stream) &&
+		    (other->type ? !like->type || announce_same_type(other, s)
+				 : like == s && announce_same_type(other, s)))
+			like = other;
+	w->key_type = like->resolved && announce_same_type(like, s)
+			      ? NULL
+			      : tap_fetch_type(store->tap, s, FETCH_NS);
+	w->is_guess = !w->key_type && like->guessed;
+	if (!w->key_type)
+		w->key_type = like->type;
 }
 
 static bool find_shelf(struct store *store, const struct source *s, struct writer_state *w,
 		       const struct apus_raw_sample *first)
 {
-	const struct source *typed = typed_like(store, s);
 	struct stream stream = s->stream;
 	struct origin origin;
 
@@ -61,9 +76,8 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	stream.qos.history = APUS_KEEP_ALL;
 	if (!s->is_of_store)
 		stream_offer_representation(&stream.qos, first->payload, first->payload_bytes);
-	w->key_type = typed->type;
-	w->is_guess = typed->guessed;
-	w->shelf = database_shelf(&store->database, &stream, typed->guessed ? NULL : typed->type);
+	find_type(store, s, w);
+	w->shelf = database_shelf(&store->database, &stream, w->is_guess ? NULL : w->key_type);
 	if (!w->shelf)
 		return false;
 	origin = database_origin(&store->database, w->shelf, &s->origin);
