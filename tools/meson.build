@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # JSON forms of samples, over the public API alone; the tests link it too.
-json_lib = static_library('apus_json', ['json/base64.c', 'json/json.c', 'json/out.c'],
+json_lib = static_library('apus_json', ['json/base64.c', 'json/emit.c', 'json/json.c', 'json/out.c'],
   include_directories: root, dependencies: [jansson])
 # Words of the command line, likewise.
 words_lib = static_library('apus_words', ['apus/qos_words.c', 'common/text.c'],

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-test('tools_json', executable('test_json', 'test_json.c', link_with: json_lib,
+test('tools_json', executable('test_json', 'test_json.c', '../../tools/common/display.c', link_with: json_lib,
     dependencies: [zoo_dep, jansson, cmocka]), suite: 'unit')
 foreach name : ['qos_words', 'text']
   test('tools_' + name, executable('test_' + name, 'test_' + name + '.c',

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "tools/json/base64.h"
+#include "tools/json/emit.h"
 #include "tools/json/json.h"
 #include "tests/wire/cdr/zoo.h"
 
@@ -353,6 +354,28 @@ static void base64_vectors(void **state)
 	assert_false(base64_decode("Zm 9", 4, out, &n));
 }
 
+static void lines_nest_and_escape(void **state)
+{
+	FILE *to = fmemopen(text, sizeof(text), "w");
+
+	(void)state;
+	emit_begin(to);
+	emit_text("absent", NULL);
+	emit_text("a\"", "\xff\n");
+	emit_array("b");
+	emit_object(NULL);
+	emit_close();
+	emit_uint(NULL, UINT64_MAX);
+	emit_real(NULL, NAN, 1);
+	emit_base64(NULL, (const uint8_t *)"f", 1);
+	emit_end();
+	emit_begin(to);
+	emit_end();
+	fclose(to);
+	assert_string_equal(text, "{\"a\\\"\":\"\\ufffd\\u000a\","
+				  "\"b\":[{},18446744073709551615,null,\"Zg==\"]}\n{}\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -366,6 +389,7 @@ int main(void)
 		cmocka_unit_test(key_fields_suffice_for_keys),
 		cmocka_unit_test(arena_too_small_is_a_limit),
 		cmocka_unit_test(base64_vectors),
+		cmocka_unit_test(lines_nest_and_escape),
 	};
 
 	return cmocka_run_group_tests_name("json", tests, NULL, NULL);

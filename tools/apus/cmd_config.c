@@ -10,7 +10,7 @@
 #include <apus/profile.h>
 
 #include "tools/apus/commands.h"
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
@@ -73,22 +73,20 @@ static void print_text(const struct entry *e)
 	printf("%s\n\n", ink(stdout, INK_NONE));
 }
 
-static int print_json(const struct entry *e)
+static void print_json(const struct entry *e)
 {
-	static const char *const names[] = {"name", "value", "default", "range",
-					    "unit", "help",  "origin"};
 	const struct apus_setting *s = e->setting;
-	const char *texts[] = {s->name, e->value, s->default_value, s->range,
-			       s->unit, s->help,  e->place};
-	char json[6 * VALUE_BYTES_MAX];
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		if (text_to_json(texts[i], json, sizeof(json)) < 0)
-			return complain_failed("%s is too long to print", s->name);
-		printf("%s\"%s\":%s", i ? "," : "{", names[i], json);
-	}
-	printf(",\"undeclared\":%s}\n", e->is_undeclared ? "true" : "false");
-	return EXIT_DONE;
+	emit_begin(stdout);
+	emit_text("name", s->name);
+	emit_text("value", e->value);
+	emit_text("default", s->default_value);
+	emit_text("range", s->range);
+	emit_text("unit", s->unit);
+	emit_text("help", s->help);
+	emit_text("origin", e->place);
+	emit_bool("undeclared", e->is_undeclared);
+	emit_end();
 }
 
 static int print_all(const struct apus_config *config, const struct values *v)
@@ -106,8 +104,8 @@ static int print_all(const struct apus_config *config, const struct values *v)
 			continue;
 		if (!v->json)
 			print_text(&e);
-		else if (print_json(&e) != EXIT_DONE)
-			return EXIT_FAILED;
+		else
+			print_json(&e);
 	}
 	if (!v->json)
 		fputs(apus_profiles_text(apus_config_profiles(config)), stdout);

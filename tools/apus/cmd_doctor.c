@@ -10,7 +10,7 @@
 #include "tools/apus/host_check.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 #include "tools/observe/findings.h"
 
 /* JSON may need six bytes for each byte of a finding's text. */
@@ -26,12 +26,14 @@ struct values {
 static void print_json(const struct apus_finding *finding, void *user)
 {
 	(void)user;
-	printf("{\"event\":\"finding\",\"ok\":%s", finding->fix ? "false" : "true");
-	json_print_member(stdout, "area", finding->area);
-	json_print_member(stdout, "subject", finding->subject);
-	json_print_member(stdout, "text", finding->text);
-	json_print_member(stdout, "fix", finding->fix);
-	puts("}");
+	emit_begin(stdout);
+	emit_text("event", "finding");
+	emit_bool("ok", !finding->fix);
+	emit_text("area", finding->area);
+	emit_text("subject", finding->subject);
+	emit_text("text", finding->text);
+	emit_text("fix", finding->fix);
+	emit_end();
 }
 
 /* A peer's name must not control the terminal. Returns the number of characters printed. */

@@ -15,7 +15,7 @@
 #include "tools/apus/commands.h"
 #include "tools/apus/guid.h"
 #include "tools/apus/host_routes.h"
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 #include "tools/apus/listing.h"
 #include "tools/apus/qos_words.h"
 #include "tools/common/session.h"
@@ -58,39 +58,19 @@ static const char *shm_text(const struct apus_endpoint_info *writer,
 
 /* ---- JSON --------------------------------------------------------------------------------------- */
 
-static void json_text(const char *text)
-{
-	size_t bytes = 6 * strlen(text) + 3;
-	char *json = malloc(bytes);
-
-	if (json && text_to_json(text, json, bytes) >= 0)
-		fputs(json, stdout);
-	else
-		fputs("null", stdout);
-	free(json);
-}
-
-static void json_field(const char *name, const char *text)
-{
-	printf(",\"%s\":", name);
-	json_text(text);
-}
-
 static void json_list(const char *name, const char *const *texts, uint32_t count)
 {
-	printf("\"%s\":[", name);
-	for (uint32_t i = 0; i < count; i++) {
-		fputs(i ? "," : "", stdout);
-		json_text(texts[i]);
-	}
-	putchar(']');
+	emit_array(name);
+	for (uint32_t i = 0; i < count; i++)
+		emit_text(NULL, texts[i]);
+	emit_close();
 }
 
 static void json_guid(const char *name, const struct apus_guid *guid)
 {
 	char text[GUID_TEXT_BYTES];
 
-	printf(",\"%s\":\"%s\"", name, guid_to_text(guid, text));
+	emit_text(name, guid_to_text(guid, text));
 }
 
 /* Both are indexed by enum apus_known. */
@@ -101,15 +81,16 @@ static void json_participant(const struct apus_participant_info *p)
 {
 	char lease[DURATION_TEXT_BYTES];
 
-	fputs("{\"kind\":\"participant\"", stdout);
+	emit_begin(stdout);
+	emit_text("kind", "participant");
 	json_guid("guid", &p->guid);
-	json_field("name", p->name);
-	json_field("vendor", p->vendor);
-	json_field("lease", duration_to_text(p->lease_ns, lease));
-	printf(",\"local\":%s,\"known\":\"%s\",", p->local ? "true" : "false",
-	       known_words[p->known]);
+	emit_text("name", p->name);
+	emit_text("vendor", p->vendor);
+	emit_text("lease", duration_to_text(p->lease_ns, lease));
+	emit_bool("local", p->local);
+	emit_text("known", known_words[p->known]);
 	json_list("locators", p->locators, p->locator_count);
-	fputs("}\n", stdout);
+	emit_end();
 }
 
 static void json_topic(const struct apus_endpoint_info *endpoints, size_t count)
@@ -118,91 +99,95 @@ static void json_topic(const struct apus_endpoint_info *endpoints, size_t count)
 
 	for (size_t i = 0; i < count; i++)
 		writers += endpoints[i].is_writer;
-	fputs("{\"kind\":\"topic\"", stdout);
-	json_field("topic", endpoints->topic);
-	printf(",\"writers\":%zu,\"readers\":%zu}\n", writers, count - writers);
+	emit_begin(stdout);
+	emit_text("kind", "topic");
+	emit_text("topic", endpoints->topic);
+	emit_uint("writers", writers);
+	emit_uint("readers", count - writers);
+	emit_end();
 }
 
 static void json_word(const char *name, const char *value, void *user)
 {
 	(void)user;
-	printf("\"%s\":", name);
-	json_text(value);
-	putchar(',');
+	emit_text(name, value);
 }
 
 static void json_filter(const struct apus_endpoint_info *e)
 {
 	if (!e->filter_expression && !e->filter_class)
 		return;
-	fputs(",\"filter\":{\"class\":", stdout);
-	json_text(e->filter_class ? e->filter_class : "");
-	json_field("expression", e->filter_expression ? e->filter_expression : "");
-	putchar(',');
+	emit_object("filter");
+	emit_text("class", e->filter_class ? e->filter_class : "");
+	emit_text("expression", e->filter_expression ? e->filter_expression : "");
 	json_list("parameters", e->filter_parameters, e->filter_parameter_count);
-	putchar('}');
+	emit_close();
 }
 
 static void json_endpoint(const struct apus_endpoint_info *e)
 {
-	printf("{\"kind\":\"%s\"", e->is_writer ? "writer" : "reader");
+	emit_begin(stdout);
+	emit_text("kind", e->is_writer ? "writer" : "reader");
 	json_guid("guid", &e->guid);
-	json_field("topic", e->topic);
-	json_field("type", e->type_name);
-	printf(",\"local\":%s,\"qos\":{", e->local ? "true" : "false");
+	emit_text("topic", e->topic);
+	emit_text("type", e->type_name);
+	emit_bool("local", e->local);
+	emit_object("qos");
 	apus_qos_visit_words(e->qos, e->is_writer, json_word, NULL);
 	json_list("partition", e->qos->partitions, e->qos->partition_count);
-	putchar('}');
+	emit_close();
 	json_filter(e);
-	putchar(',');
 	json_list("locators", e->locators, e->locator_count);
-	fputs("}\n", stdout);
+	emit_end();
 }
 
 static void json_mismatch(const struct apus_endpoint_info *writer,
 			  const struct apus_endpoint_info *reader, const char *policy,
 			  const char *why)
 {
-	fputs("{\"kind\":\"mismatch\"", stdout);
-	json_field("topic", writer->topic);
+	emit_begin(stdout);
+	emit_text("kind", "mismatch");
+	emit_text("topic", writer->topic);
 	json_guid("writer", &writer->guid);
 	json_guid("reader", &reader->guid);
-	json_field("policy", policy);
+	emit_text("policy", policy);
 	if (*why)
-		json_field("why", why);
-	fputs("}\n", stdout);
+		emit_text("why", why);
+	emit_end();
 }
 
 static void json_way(const char *name, const char *address, int reason)
 {
-	printf(",\"%s\":{\"address\":", name);
-	json_text(address);
-	json_field("why", apus_route_reason_text(reason));
-	putchar('}');
+	emit_object(name);
+	emit_text("address", address);
+	emit_text("why", apus_route_reason_text(reason));
+	emit_close();
 }
 
 static void json_route(const struct apus_endpoint_info *writer,
 		       const struct apus_endpoint_info *reader, const struct apus_route *route)
 {
-	fputs("{\"kind\":\"route\"", stdout);
-	json_field("topic", writer->topic);
+	emit_begin(stdout);
+	emit_text("kind", "route");
+	emit_text("topic", writer->topic);
 	json_guid("writer", &writer->guid);
 	json_guid("reader", &reader->guid);
 	json_way("data", route->data, route->data_reason);
 	if (*route->multicast)
-		json_field("multicast", route->multicast);
+		emit_text("multicast", route->multicast);
 	json_way("acknowledgements", route->acks, route->acks_reason);
-	json_field("shm", shm_text(writer, reader, route));
-	fputs("}\n", stdout);
+	emit_text("shm", shm_text(writer, reader, route));
+	emit_end();
 }
 
 static void json_type(const struct apus_endpoint_info *e, const char *idl, const char *why)
 {
-	fputs("{\"kind\":\"type\"", stdout);
-	json_field("topic", e->topic);
-	json_field("type", e->type_name);
-	json_field(idl ? "idl" : "why", idl ? idl : why);
-	fputs("}\n", stdout);
+	emit_begin(stdout);
+	emit_text("kind", "type");
+	emit_text("topic", e->topic);
+	emit_text("type", e->type_name);
+	emit_text(idl ? "idl" : "why", idl ? idl : why);
+	emit_end();
 }
 
 /* ---- text --------------------------------------------------------------------------------------- */

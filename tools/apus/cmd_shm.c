@@ -19,7 +19,7 @@
 
 #include "tools/apus/commands.h"
 #include "tools/apus/guid.h"
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
@@ -163,29 +163,31 @@ static bool print_text(const struct apus_host_row *row, void *user)
 
 static bool print_json(const struct apus_host_row *row, void *user)
 {
-	char program[32];
+	char program[32], guid[GUID_TEXT_BYTES];
 
 	(void)user;
-	printf("{\"kind\":\"%s\",\"state\":\"%s\"", kinds[row->kind], states[row->state]);
-	json_print_member(stdout, row->kind == APUS_HOST_PROCESS ? "name" : "topic", row->name);
-	printf(",\"pid\":%u", row->pid);
-	json_print_member(stdout, "program", program_of(row->pid, program, sizeof(program)));
-	printf(",\"bytes\":%" PRIu64, row->bytes);
+	emit_begin(stdout);
+	emit_text("kind", kinds[row->kind]);
+	emit_text("state", states[row->state]);
+	emit_text(row->kind == APUS_HOST_PROCESS ? "name" : "topic", row->name);
+	emit_uint("pid", row->pid);
+	emit_text("program", program_of(row->pid, program, sizeof(program)));
+	emit_uint("bytes", row->bytes);
 	if (row->kind != APUS_HOST_PROCESS)
-		print_guid(",\"writer\":\"", &row->writer);
+		emit_text("writer", guid_to_text(&row->writer, guid));
 	if (row->kind >= APUS_HOST_LENT)
-		print_guid("\",\"reader\":\"", &row->reader);
-	if (row->kind == APUS_HOST_POOL || row->kind == APUS_HOST_LENT)
-		printf("\",\"slots\":%u,\"slots_used\":%u", row->slots, row->slots_used);
-	else if (row->kind == APUS_HOST_BORROWED)
-		putchar('"');
-	else if (row->kind == APUS_HOST_NETWORK)
-		printf("\",\"why\":\"%s\"", apus_shm_reason_text(row->reason));
+		emit_text("reader", guid_to_text(&row->reader, guid));
+	if (row->kind == APUS_HOST_POOL || row->kind == APUS_HOST_LENT) {
+		emit_uint("slots", row->slots);
+		emit_uint("slots_used", row->slots_used);
+	}
+	if (row->kind == APUS_HOST_NETWORK)
+		emit_text("why", apus_shm_reason_text(row->reason));
 	if (row->kind == APUS_HOST_POOL)
-		printf(",\"slot_bytes\":%u", row->slot_bytes);
+		emit_uint("slot_bytes", row->slot_bytes);
 	if (row->kind == APUS_HOST_LENT)
-		printf(",\"waiting\":%u", row->waiting);
-	puts("}");
+		emit_uint("waiting", row->waiting);
+	emit_end();
 	return true;
 }
 
@@ -200,9 +202,10 @@ static void print_removed(const char *name, void *user)
 		print_foreign(name);
 		putchar('\n');
 	} else {
-		fputs("{\"name\":", stdout);
-		json_print_text(stdout, name);
-		printf(",\"removed\":%s}\n", v->dry_run ? "false" : "true");
+		emit_begin(stdout);
+		emit_text("name", name);
+		emit_bool("removed", !v->dry_run);
+		emit_end();
 	}
 }
 

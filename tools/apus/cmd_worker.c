@@ -14,7 +14,7 @@
 
 #include "tools/apus/commands.h"
 #include "tools/apus/host_check.h"
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 
@@ -36,10 +36,13 @@ static const char *const event_words[] = {
 
 static void print_json(const struct apus_relay_event *e)
 {
-	printf("{\"event\":\"%s\",\"pid\":%u,\"port\":%u,\"thread\":%u", event_words[e->kind],
-	       e->pid, e->port, e->thread);
-	json_print_member(stdout, "text", e->text);
-	puts("}");
+	emit_begin(stdout);
+	emit_text("event", event_words[e->kind]);
+	emit_uint("pid", e->pid);
+	emit_uint("port", e->port);
+	emit_uint("thread", e->thread);
+	emit_text("text", e->text);
+	emit_end();
 }
 
 static void print_text(const struct apus_relay_event *e)
@@ -75,31 +78,44 @@ static void print_stat(const struct apus_stat *stat, void *user)
 	const struct values *v = user;
 
 	if (v->json)
-		printf(",\"%s\":%" PRIu64, stat->name, stat->value);
+		emit_uint(stat->name, stat->value);
 	else if (stat->value)
 		printf("  %s %" PRIu64, stat->name, stat->value);
 }
 
 static void print_end(struct apus_relay *relay, struct values *v)
 {
-	fputs(v->json ? "{\"event\":\"end\"" : "end     ", stdout);
+	if (v->json) {
+		emit_begin(stdout);
+		emit_text("event", "end");
+	} else {
+		fputs("end     ", stdout);
+	}
 	apus_relay_visit(relay, print_stat, v);
-	fputs(v->json ? "}\n" : "\n", stdout);
+	if (v->json)
+		emit_end();
+	else
+		putchar('\n');
 }
 
 static void print_ready(const struct apus_config *config, const struct values *v)
 {
-	char name[64] = "", transport[32] = "", json[6 * 64 + 3];
+	char name[64] = "", transport[32] = "";
 
 	(void)apus_config_get(config, "worker.name", name, sizeof(name));
 	(void)apus_config_get(config, "transport", transport, sizeof(transport));
-	if (!v->json)
+	if (!v->json) {
 		printf("%sready%s     pid %d  worker.name = %s, transport %s\n",
 		       ink(stdout, INK_STRONG), ink(stdout, INK_NONE), (int)getpid(), name,
 		       transport);
-	else if (text_to_json(name, json, sizeof(json)) >= 0)
-		printf("{\"event\":\"ready\",\"pid\":%d,\"name\":%s,\"transport\":\"%s\"}\n",
-		       (int)getpid(), json, transport);
+		return;
+	}
+	emit_begin(stdout);
+	emit_text("event", "ready");
+	emit_int("pid", getpid());
+	emit_text("name", name);
+	emit_text("transport", transport);
+	emit_end();
 }
 
 static int serve(const struct apus_config *config, struct values *v)

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 #include "tools/common/terminal.h"
 
 #define VALUE_BYTES 128
@@ -155,12 +155,14 @@ static bool find_value(const char *root, const struct point *p, char value[VALUE
 
 static void print_json(FILE *to, const struct point *p, const char *value, bool well)
 {
-	fprintf(to, "{\"event\":\"check\",\"name\":\"%s\"", p->name);
-	json_print_member(to, "value", value);
-	fprintf(to, ",\"ok\":%s", well ? "true" : "false");
-	json_print_member(to, "cost", well ? NULL : p->cost);
-	json_print_member(to, "mend", well ? NULL : p->mend);
-	fputs("}\n", to);
+	emit_begin(to);
+	emit_text("event", "check");
+	emit_text("name", p->name);
+	emit_text("value", value);
+	emit_bool("ok", well);
+	emit_text("cost", well ? NULL : p->cost);
+	emit_text("mend", well ? NULL : p->mend);
+	emit_end();
 }
 
 static void print_text(FILE *to, const struct point *p, const char *value, bool well)

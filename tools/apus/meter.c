@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "tools/json/emit.h"
+
 void meter_add(struct meter *meter, uint32_t bytes)
 {
 	if (meter->samples++ == 0 || bytes < meter->min_bytes)
@@ -35,12 +37,18 @@ void meter_print(struct meter *meter, int64_t now_ns, uint64_t lost_total, const
 	double seconds = (double)(now_ns > meter->begun_ns ? now_ns - meter->begun_ns : 1) / 1e9;
 	uint64_t lost = lost_total > meter->lost_before ? lost_total - meter->lost_before : 0;
 
-	if (topic_json)
-		printf("{\"topic\":%s,\"seconds\":%.6f,\"samples\":%" PRIu64 ",\"bytes\":%" PRIu64
-		       ",\"min_bytes\":%u,\"max_bytes\":%u,\"lost\":%" PRIu64 "}\n",
-		       topic_json, seconds, meter->samples, meter->bytes, meter->min_bytes,
-		       meter->max_bytes, lost);
-	else
+	if (topic_json) {
+		emit_begin(stdout);
+		emit_json("topic", topic_json);
+		emit_real("seconds", seconds, 6);
+		emit_uint("samples", meter->samples);
+		emit_uint("bytes", meter->bytes);
+		emit_uint("min_bytes", meter->min_bytes);
+		emit_uint("max_bytes", meter->max_bytes);
+		emit_uint("lost", lost);
+		emit_end();
+	} else {
 		print_text(meter, seconds, lost);
+	}
 	*meter = (struct meter){.begun_ns = now_ns, .lost_before = lost_total};
 }

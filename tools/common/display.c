@@ -81,7 +81,8 @@ const char *shown_bytes(uint64_t bytes)
 
 void print_json_text(FILE *to, const char *text)
 {
-	fputc('"', to);
+	flockfile(to);
+	putc_unlocked('"', to);
 	while (*text) {
 		size_t length = utf8_length(text);
 
@@ -91,11 +92,14 @@ void print_json_text(FILE *to, const char *text)
 			fprintf(to, "\\u%04x", (uint8_t)text[length - 1]);
 		else if (*text == '"' || *text == '\\')
 			fprintf(to, "\\%c", *text);
+		else if (length == 1)
+			putc_unlocked(*text, to);
 		else
 			fwrite(text, 1, length, to);
 		text += length ? length : 1;
 	}
-	fputc('"', to);
+	putc_unlocked('"', to);
+	funlockfile(to);
 }
 
 bool text_to_size(const char *text, uint64_t *bytes_out)

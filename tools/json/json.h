@@ -70,9 +70,5 @@ int sample_to_short_text(const struct apus_type *type, const void *sample, bool 
  * around a sample. Same results as sample_to_json().
  */
 int text_to_json(const char *text, char *out, size_t out_bytes);
-/** Prints text of any length as a JSON string. Unlike Jansson, it accepts names that are no UTF-8. */
-void json_print_text(FILE *to, const char *text);
-/** Prints a comma and a member with that text, or nothing if `text` is NULL. */
-void json_print_member(FILE *to, const char *name, const char *text);
 
 #endif

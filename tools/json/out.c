@@ -27,7 +27,6 @@ struct text_out {
 	size_t end;
 	bool full;
 	bool shortens;
-	FILE *stream; /* takes the place of `text` */
 };
 
 static void print_value(struct text_out *o, const struct apus_type *type, const void *value,
@@ -35,10 +34,6 @@ static void print_value(struct text_out *o, const struct apus_type *type, const 
 
 static void put(struct text_out *o, const char *text, size_t length)
 {
-	if (o->stream) {
-		fwrite(text, 1, length, o->stream);
-		return;
-	}
 	if (o->full || length >= o->end - o->pos) {
 		o->full = true;
 		return;
@@ -359,17 +354,4 @@ int text_to_json(const char *text, char *out, size_t out_bytes)
 
 	print_string(&o, text, strlen(text));
 	return finish(&o);
-}
-
-void json_print_text(FILE *to, const char *text)
-{
-	print_string(&(struct text_out){.stream = to}, text, strlen(text));
-}
-
-void json_print_member(FILE *to, const char *name, const char *text)
-{
-	if (!text)
-		return;
-	fprintf(to, ",\"%s\":", name);
-	json_print_text(to, text);
 }

@@ -11,7 +11,7 @@
 
 #include "tools/apus/host_check.h"
 #include "tools/common/terminal.h"
-#include "tools/json/json.h"
+#include "tools/json/emit.h"
 
 static const struct {
 	const char *word;
@@ -87,13 +87,14 @@ void report_check(const struct apus_nic_check *check, void *nictest)
 	if (check->result == APUS_NIC_DETAIL)
 		return;
 	if (n->values.json) {
-		printf("{\"event\":\"check\"");
-		json_print_member(stdout, "transport", n->pass->transport);
-		json_print_member(stdout, "name", check->name);
-		json_print_member(stdout, "result", results[check->result].word);
-		json_print_member(stdout, "text", check->text);
-		json_print_member(stdout, "fix", check->fix);
-		puts("}");
+		emit_begin(stdout);
+		emit_text("event", "check");
+		emit_text("transport", n->pass->transport);
+		emit_text("name", check->name);
+		emit_text("result", results[check->result].word);
+		emit_text("text", check->text);
+		emit_text("fix", check->fix);
+		emit_end();
 	} else {
 		print_check(stdout, check);
 	}
@@ -141,10 +142,13 @@ int report_close(struct nictest *n)
 		return complain_failed("cannot write %s; name another file with --report",
 				       n->values.report);
 	if (n->values.json) {
-		printf("{\"event\":\"summary\",\"passed\":%u,\"failed\":%u,\"untested\":%u", passed,
-		       failed, untested);
-		json_print_member(stdout, "report", n->values.report);
-		puts("}");
+		emit_begin(stdout);
+		emit_text("event", "summary");
+		emit_uint("passed", passed);
+		emit_uint("failed", failed);
+		emit_uint("untested", untested);
+		emit_text("report", n->values.report);
+		emit_end();
 	} else {
 		printf("%u passed, %u failed, %u untested. The report is in %s\n", passed, failed,
 		       untested, n->values.report);

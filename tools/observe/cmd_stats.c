@@ -6,6 +6,7 @@
 #include "tools/apus/guid.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
+#include "tools/json/emit.h"
 #include "tools/observe/survey.h"
 
 struct values {
@@ -20,23 +21,23 @@ static void print_json(const struct subject *all, const struct subject *s,
 	const struct subject *peer = r->endpoint ? survey_owner(all, &row->guid) : NULL;
 	char guid[GUID_TEXT_BYTES];
 
-	printf("{\"kind\":\"%s\",\"guid\":\"%s\",\"%s\":", row_kind(row),
-	       guid_to_text(&row->guid, guid), row_is_head(row) ? "name" : "topic");
-	print_json_text(stdout, row->topic);
-	printf(",\"pid\":%u,\"process\":", s->pid);
-	print_json_text(stdout, s->process);
+	emit_begin(stdout);
+	emit_text("kind", row_kind(row));
+	emit_text("guid", guid_to_text(&row->guid, guid));
+	emit_text(row_is_head(row) ? "name" : "topic", row->topic);
+	emit_uint("pid", s->pid);
+	emit_text("process", s->process);
 	if (peer) {
-		printf(",\"peer_pid\":%u,\"peer_process\":", peer->pid);
-		print_json_text(stdout, peer->process);
+		emit_uint("peer_pid", peer->pid);
+		emit_text("peer_process", peer->process);
 	}
-	printf(",\"matched\":%u,\"problem\":\"%s\",\"age\":%.3f,\"counters\":{", row->matched,
-	       row_problem(s, row), s->age);
-	for (uint32_t i = 0; i < row->stat_count; i++) {
-		fputs(i ? "," : "", stdout);
-		print_json_text(stdout, row->stats[i].name);
-		printf(":%" PRIu64, row->stats[i].value);
-	}
-	puts("}}");
+	emit_uint("matched", row->matched);
+	emit_text("problem", row_problem(s, row));
+	emit_real("age", s->age, 3);
+	emit_object("counters");
+	for (uint32_t i = 0; i < row->stat_count; i++)
+		emit_uint(row->stats[i].name, row->stats[i].value);
+	emit_end();
 }
 
 static void print_text(const struct subject *all, const struct subject *s,

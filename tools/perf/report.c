@@ -7,6 +7,7 @@
 
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
+#include "tools/json/emit.h"
 
 static const struct {
 	const char *name;
@@ -53,10 +54,11 @@ static void print_points(const char *label, const struct histogram *h)
 
 static void print_points_json(const char *key, const struct histogram *h)
 {
-	printf(",\"%s\":{\"count\":%" PRIu64, key, h->count);
+	emit_object(key);
+	emit_uint("count", h->count);
 	for (size_t i = 0; i < POINT_COUNT; i++)
-		printf(",\"%s\":%" PRIu64, points[i].name, quantile(h, points[i].share));
-	putchar('}');
+		emit_uint(points[i].name, quantile(h, points[i].share));
+	emit_close();
 }
 
 static void print_split(const struct perf *p)
@@ -77,17 +79,21 @@ static void print_split(const struct perf *p)
 
 static void print_json(const struct perf *p, double seconds, double per_second)
 {
-	printf("{\"role\":\"%s\",\"seconds\":%.6f,\"sent\":%" PRIu64 ",\"received\":%" PRIu64
-	       ",\"lost\":%" PRIu64 ",\"samples_per_second\":%.1f,\"bytes_per_second\":%.0f",
-	       p->role, seconds, p->sent, p->received, p->lost, (double)samples_of(p) * per_second,
-	       (double)p->bytes * per_second);
+	emit_begin(stdout);
+	emit_text("role", p->role);
+	emit_real("seconds", seconds, 6);
+	emit_uint("sent", p->sent);
+	emit_uint("received", p->received);
+	emit_uint("lost", p->lost);
+	emit_real("samples_per_second", (double)samples_of(p) * per_second, 1);
+	emit_real("bytes_per_second", (double)p->bytes * per_second, 0);
 	if (p->corrected.count) {
-		printf(",\"latency\":\"%s\"", p->writer ? "round_trip" : "one_way");
+		emit_text("latency", p->writer ? "round_trip" : "one_way");
 		print_points_json("latency_ns", &p->corrected);
 		print_points_json("uncorrected_ns", &p->uncorrected);
 		print_split(p);
 	}
-	puts("}");
+	emit_end();
 }
 
 static void print_text(const struct perf *p, double seconds, double per_second)

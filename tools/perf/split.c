@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "tools/common/terminal.h"
+#include "tools/json/emit.h"
 #include "tools/perf/perf.h"
 
 #define MAGIC   0x74696c70u
@@ -146,13 +147,18 @@ void split_print_clocks(const struct split *split, struct apus_participant *part
 			"warning: the wire is left out, because samples seem to arrive before they leave; "
 			"synchronise the hosts with ptp4l and phc2sys");
 	if (json) {
-		printf(",\"clocks\":{\"transmission\":\"%s\",\"one_host\":%s,\"reception\":{\"nic\":%" PRIu64
-		       ",\"kernel\":%" PRIu64 ",\"poll\":%" PRIu64 "}}",
-		       split->sender.count ? "system" : "none",
-		       split->sender.count == 0 ? "null"
-		       : split->has_two_clocks  ? "false"
-						: "true",
-		       n.nic, n.kernel, n.poll);
+		emit_object("clocks");
+		emit_text("transmission", split->sender.count ? "system" : "none");
+		if (split->sender.count)
+			emit_bool("one_host", !split->has_two_clocks);
+		else
+			emit_json("one_host", "null");
+		emit_object("reception");
+		emit_uint("nic", n.nic);
+		emit_uint("kernel", n.kernel);
+		emit_uint("poll", n.poll);
+		emit_close();
+		emit_close();
 		return;
 	}
 	if (split->sender.count)

@@ -4,8 +4,7 @@
 
 #include <inttypes.h>
 
-#include "tools/common/display.h"
-#include "tools/json/base64.h"
+#include "tools/json/emit.h"
 #include "tools/json/json.h"
 
 /* The most that one sample may take as a value or as JSON text. */
@@ -40,39 +39,27 @@ static bool to_json(struct change_printer *p, const struct apus_type *type,
 	return false;
 }
 
-static void print_base64(const char *key, const uint8_t *data, size_t bytes)
-{
-	char text[4096];
-
-	printf(",\"%s\":\"", key);
-	for (size_t at = 0, step; at < bytes; at += step) {
-		step = bytes - at < 3072 ? bytes - at : 3072;
-		base64_encode(data + at, step, text);
-		fwrite(text, 1, base64_length(step), stdout);
-	}
-	putchar('"');
-}
-
 void change_print(struct change_printer *p, const char *topic, const char *writer,
 		  const struct apus_type *type, const struct apus_raw_sample *s)
 {
 	static const char *const states[] = {"alive", "disposed", "unregistered", "disposed"};
 
-	fputs("{\"topic\":", stdout);
-	print_json_text(stdout, topic);
-	fputs(",\"writer\":", stdout);
-	print_json_text(stdout, writer);
-	printf(",\"seq\":%" PRId64 ",\"source_time\":%" PRId64 ",\"reception_time\":%" PRId64
-	       ",\"state\":\"%s\"%s",
-	       s->seq, s->source_time_ns, s->reception_time_ns, states[s->kind],
-	       s->kind & APUS_UNREGISTER ? ",\"unregistered\":true" : "");
+	emit_begin(stdout);
+	emit_text("topic", topic);
+	emit_text("writer", writer);
+	emit_int("seq", s->seq);
+	emit_int("source_time", s->source_time_ns);
+	emit_int("reception_time", s->reception_time_ns);
+	emit_text("state", states[s->kind]);
+	if (s->kind & APUS_UNREGISTER)
+		emit_bool("unregistered", true);
 	if (s->payload && type && to_json(p, type, s))
-		printf(",\"data\":%s", (const char *)p->text.data);
+		emit_json("data", (const char *)p->text.data);
 	else if (s->payload)
-		print_base64("payload", s->payload, s->payload_bytes);
+		emit_base64("payload", s->payload, s->payload_bytes);
 	if (s->key_hash && !(s->payload && type))
-		print_base64("key_hash", s->key_hash, APUS_KEY_HASH_BYTES);
-	puts("}");
+		emit_base64("key_hash", s->key_hash, APUS_KEY_HASH_BYTES);
+	emit_end();
 }
 
 void change_printer_fini(struct change_printer *p)

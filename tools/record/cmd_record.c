@@ -15,6 +15,7 @@
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
+#include "tools/json/emit.h"
 #include "tools/record/archive.h"
 #include "tools/record/backlog.h"
 #include "tools/record/layout.h"
@@ -277,8 +278,7 @@ static const char *next_topic(const struct recorder *r, const char *previous)
 	return next;
 }
 
-static void print_topic(const struct recorder *r, const char *topic, const struct topic_summary *t,
-			bool first)
+static void print_topic(const struct recorder *r, const char *topic, const struct topic_summary *t)
 {
 	if (!r->values.json) {
 		printf("%s: %" PRIu64 " recorded (%s), %" PRIu64 " missed", shown(topic),
@@ -288,12 +288,14 @@ static void print_topic(const struct recorder *r, const char *topic, const struc
 		puts(t->losses.unsubscribed ? "; the subscription failed" : "");
 		return;
 	}
-	printf("%s{\"topic\":", first ? "" : ",");
-	print_json_text(stdout, topic);
-	printf(",\"recorded\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"missed\":%" PRIu64
-	       ",\"before_match\":%" PRIu64 ",\"subscribed\":%s}",
-	       t->recorded, t->bytes, t->missed, t->before_match,
-	       t->losses.unsubscribed ? "false" : "true");
+	emit_object(NULL);
+	emit_text("topic", topic);
+	emit_uint("recorded", t->recorded);
+	emit_uint("bytes", t->bytes);
+	emit_uint("missed", t->missed);
+	emit_uint("before_match", t->before_match);
+	emit_bool("subscribed", !t->losses.unsubscribed);
+	emit_close();
 }
 
 /* Returns an exit code: a limit of the recorder's own that cost samples is a failure. */
@@ -304,20 +306,25 @@ static int print_summary(struct recorder *r)
 	int rc;
 
 	clear_progress();
-	if (r->values.json)
-		fputs("{\"topics\":[", stdout);
+	if (r->values.json) {
+		emit_begin(stdout);
+		emit_array("topics");
+	}
 	for (const char *topic = first; topic; topic = next_topic(r, topic)) {
 		struct topic_summary t = summarise(r, topic);
 
-		print_topic(r, name_of(r, topic), &t, topic == first);
+		print_topic(r, name_of(r, topic), &t);
 	}
-	if (r->values.json)
-		printf("],\"files\":%u,\"file_bytes\":%" PRIu64 "}\n", files,
-		       archive_file_bytes(r->archive));
-	else
+	if (r->values.json) {
+		emit_close();
+		emit_uint("files", files);
+		emit_uint("file_bytes", archive_file_bytes(r->archive));
+		emit_end();
+	} else {
 		printf("%s%s in %u file%s\n",
 		       first ? "" : "no writer of a selected topic was found; ",
 		       shown_bytes(archive_file_bytes(r->archive)), files, files == 1 ? "" : "s");
+	}
 	fflush(stdout);
 	if (r->clock.stepped_ns)
 		complain(

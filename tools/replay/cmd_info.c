@@ -6,6 +6,7 @@
 #include "tools/apus/commands.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
+#include "tools/json/emit.h"
 #include "tools/record/change_json.h"
 #include "tools/mcap/codec.h"
 #include "tools/record/layout.h"
@@ -146,63 +147,62 @@ static void print_text(const struct values *v, const struct recording *r)
 		puts("no topics");
 }
 
-/* Prints `before`, which holds a key, and a string value. */
-static void print_field(const char *before, const char *value)
-{
-	fputs(before, stdout);
-	print_json_text(stdout, value);
-}
-
 static void print_topic_json(const struct values *v, const struct track *t, const struct row *sum)
 {
 	char qos[QOS_PARTITION_BYTES_MAX];
 
-	print_field("{\"topic\":", t->name);
-	print_field(",\"type\":", t->stream.type_name);
-	print_field(",\"encoding\":", t->encoding);
-	print_field(",\"schema\":", t->schema_encoding);
-	printf(",\"samples\":%" PRIu64 ",\"events\":%" PRIu64, sum->samples, sum->events);
+	emit_object(NULL);
+	emit_text("topic", t->name);
+	emit_text("type", t->stream.type_name);
+	emit_text("encoding", t->encoding);
+	emit_text("schema", t->schema_encoding);
+	emit_uint("samples", sum->samples);
+	emit_uint("events", sum->events);
 	if (!v->quick)
-		printf(",\"bytes\":%" PRIu64, sum->bytes);
+		emit_uint("bytes", sum->bytes);
+	emit_array("writers");
 	for (const struct track *w = t; w; w = w->next) {
 		if (!same_topic(t, w))
 			continue;
 		qos_to_words(&w->stream.qos, true, qos, sizeof(qos));
-		print_field(w == t ? ",\"writers\":[{\"guid\":" : ",{\"guid\":", w->writer);
-		print_field(",\"qos\":", qos);
-		printf(",\"samples\":%" PRIu64 "}", ((const struct row *)w->user)->samples);
+		emit_object(NULL);
+		emit_text("guid", w->writer);
+		emit_text("qos", qos);
+		emit_uint("samples", ((const struct row *)w->user)->samples);
+		emit_close();
 	}
-	fputs("]}", stdout);
+	emit_close();
+	emit_close();
 }
 
 static void print_json(const struct values *v, const struct recording *r)
 {
-	const char *comma = "";
 	struct row sum;
 
-	printf("{\"start_time\":%" PRIu64 ",\"end_time\":%" PRIu64 ",\"problems\":%" PRIu64
-	       ",\"files\":[",
-	       r->start_ns, r->end_ns, r->problem_count);
+	emit_begin(stdout);
+	emit_uint("start_time", r->start_ns);
+	emit_uint("end_time", r->end_ns);
+	emit_uint("problems", r->problem_count);
+	emit_array("files");
 	for (size_t i = 0; i < r->part_count; i++) {
 		const struct recording_part *p = r->parts[i];
 
-		print_field(i ? ",{\"path\":" : "{\"path\":", p->path);
-		print_field(",\"profile\":", p->profile);
-		print_field(",\"library\":", p->library);
-		print_field(",\"compression\":", compression_of(&p->contents));
-		printf(",\"bytes\":%" PRIu64 ",\"chunks\":%" PRIu64 ",\"indexed\":%s}",
-		       p->contents.file_bytes, p->contents.chunk_count,
-		       p->contents.indexed ? "true" : "false");
+		emit_object(NULL);
+		emit_text("path", p->path);
+		emit_text("profile", p->profile);
+		emit_text("library", p->library);
+		emit_text("compression", compression_of(&p->contents));
+		emit_uint("bytes", p->contents.file_bytes);
+		emit_uint("chunks", p->contents.chunk_count);
+		emit_bool("indexed", p->contents.indexed);
+		emit_close();
 	}
-	fputs("],\"topics\":[", stdout);
-	for (const struct track *t = r->tracks; t; t = t->next) {
-		if (!sum_topic(r, t, &sum))
-			continue;
-		fputs(comma, stdout);
-		print_topic_json(v, t, &sum);
-		comma = ",";
-	}
-	puts("]}");
+	emit_close();
+	emit_array("topics");
+	for (const struct track *t = r->tracks; t; t = t->next)
+		if (sum_topic(r, t, &sum))
+			print_topic_json(v, t, &sum);
+	emit_end();
 }
 
 /* ---- running ---- */
