@@ -74,25 +74,37 @@ def table_of(columns: dict[str, NDArray[Any]], model: Type | None) -> Any:
     return pyarrow().table({name: convert(values, _model_at(model, name)) for name, values in columns.items()})
 
 
-def _values(column: Any, model: Type | None) -> Any:
+def cell_of(cell: Any) -> Any:
+    """As as_py(), but a list of numbers stays an array, which fits a field by its dtype."""
+    arrow = pyarrow()
+    if cell.is_valid and isinstance(cell, arrow.StructScalar):
+        return {name: cell_of(cell[name]) for name in cell}
+    if cell.is_valid and isinstance(cell, arrow.TimestampScalar):
+        return np.datetime64(cell.value, cell.type.unit)
+    if not cell.is_valid or not isinstance(cell, arrow.ListScalar):
+        return cell.as_py()
+    values = cell.values
+    is_numeric = arrow.types.is_integer(values.type) or arrow.types.is_floating(values.type)
+    return values if is_numeric else list(map(cell_of, values))
+
+
+def _values(column: Any) -> Any:
     """A null becomes None, which only an optional field accepts."""
     kinds = pyarrow().types
     if kinds.is_primitive(column.type) and not column.null_count:
         return column.to_numpy()
-    if kinds.is_temporal(column.type):
+    if kinds.is_temporal(column.type) and not kinds.is_time(column.type):
         values = [None if np.isnat(time) else time for time in column.to_numpy()]
-    elif (model and model.form == Form.ARRAY and column.type == _type_of(model) and len(model.dims) < 2
-          and model.element.form != Form.TIME):
-        values = [row.values for row in column]
+    elif kinds.is_nested(column.type):
+        values = list(map(cell_of, column))
     else:
         values = column.to_pylist()
     return np.fromiter(values, object, len(values))
 
 
-def columns_of(table: Any, model: Type) -> dict[str, Any]:
+def columns_of(table: Any) -> dict[str, Any]:
     """The columns of a Table, a RecordBatch or anything with Arrow's stream interface."""
     table = pyarrow().table(table)
     if len(set(table.column_names)) < table.num_columns:
         raise TypeError(f"the table has two columns of one name: {table.column_names}")
-    return {name: _values(table[name], _model_at(model, name)) for name in table.column_names
-            if not name.startswith("__index_level_")}
+    return {name: _values(table[name]) for name in table.column_names if not name.startswith("__index_level_")}

@@ -9,6 +9,27 @@ from numpy.typing import NDArray
 
 from ._times import in_nanoseconds
 
+_is_by_value = False
+
+
+def fit_arrays_by_value(enabled: bool = True) -> None:
+    """Lets a field take an array of any numeric dtype whose values fit, as release 0.4 did, in the whole process.
+
+    A float64 array is then rounded for a float32 field. A program that passes its tests may raise on other data.
+    """
+    global _is_by_value
+    _is_by_value = enabled
+
+
+def misfit(given: np.dtype[Any], dtype: np.dtype[Any]) -> str:
+    """Why a field of numbers refuses all arrays of the `given` numbers, or "" if it holds each of their values."""
+    # NumPy calls the cast from int64 to float64 safe, although it rounds.
+    rounds = given.kind in "iu" and dtype.kind == "f" and given.itemsize >= dtype.itemsize
+    if _is_by_value or not {given.kind, dtype.kind} <= set("biuf") or np.can_cast(given, dtype) and not rounds:
+        return ""
+    return (f"a field of {dtype} takes no array of {given}, whatever its values; convert them with astype('{dtype}')"
+            + ", or send their bytes with view(np.uint8)" * (dtype == np.uint8))
+
 
 def refuse(wrong: NDArray[Any], given: NDArray[Any], path: str, reason: str) -> None:
     """Raises for the first value that `wrong` marks."""
@@ -58,16 +79,13 @@ def _cast_numbers(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field
     with np.errstate(all="ignore"):
         result = given.astype(dtype, order="C")
         if given.dtype.kind == dtype.kind == "f":
-            refuse(np.isinf(result) != np.isinf(given), given, path, f"does not fit {dtype}")
-            return result
-        # A comparison of an integer with a float rounds, and a conversion may saturate.
-        is_wrong = (result != given) | (result.astype(given.dtype) != given)
+            is_wrong = np.isinf(result) != np.isinf(given)
+        else:  # A comparison of an integer with a float rounds, and a conversion may saturate.
+            is_wrong = (result != given) | (result.astype(given.dtype) != given)
         for floats, integers in ((given, result), (result, given)):
             if floats.dtype.kind == "f" and integers.dtype.kind in "iu":
                 is_wrong |= floats >= float(np.iinfo(integers.dtype).max + 1)
-    if is_field and given.size and not np.can_cast(given.dtype, dtype):
-        rule = (f"a field of {dtype} takes no array of {given.dtype}, whatever its values; convert them with astype()"
-                + ", or send their bytes with view(np.uint8)" * (dtype == np.uint8))
+    if is_field and given.size and (rule := misfit(given.dtype, dtype)):
         refuse(is_wrong, given, path, f"does not fit; {rule}")
         raise ValueError(f"{path}{': ' * bool(path)}{rule}")
     refuse(is_wrong, given, path, f"does not fit {dtype}")
@@ -75,7 +93,7 @@ def _cast_numbers(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field
 
 
 def cast_array(given: NDArray[Any], dtype: np.dtype[Any], path: str = "", is_field: bool = False) -> NDArray[Any]:
-    """Returns a contiguous, aligned array. Only floating-point numbers may be rounded.
+    """Returns a contiguous, aligned array. Only the floats of a column may be rounded.
 
     The array of a field fits by its dtype. A column of a table holds single values, which fit or not one by one.
     """

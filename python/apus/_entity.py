@@ -72,7 +72,8 @@ class Entity:
         """The children that live as long as this entity."""
         self._loose_children: dict[int, weakref.ref[Entity]] = {}
         self._loose_siblings: dict[int, weakref.ref[Entity]] = {}
-        self._ready, self._arrival, self._progress = (Signal(handle, source) for source in Source)
+        self._ready, self._arrival = Signal(handle, Source.READY), Signal(handle, Source.ARRIVAL)
+        self._progress = Signal(handle, Source.PROGRESS)
         siblings[id(handle)] = self
 
     def _let_go(self, child: Entity) -> None:
@@ -215,11 +216,11 @@ class Endpoint(Announced, Generic[T]):
             error.args = ("; ".join(map(str, [error, *self.mismatches()[:3]])),)
             raise
 
-    async def _wait_async(self, name: str, deadline: Deadline, count: int = 0, early: builtins.type[Error] = Timeout,
-                          most: float = 86400) -> None:
+    async def _wait_async(self, name: str, deadline: Deadline, count: int = 0,
+                          early: builtins.type[Error] = Timeout) -> None:
         """As Deadline.block()."""
         state = bytearray(_native.WAIT_STATE_BYTES)
-        await self._progress.retry(lambda: _native.call(self._handle, name, 0, count, state), deadline, early, most)
+        await self._progress.retry(lambda: _native.call(self._handle, name, 0, count, state), deadline, early)
 
     def wait_matched(self, count: int = 1, timeout: float | None = None) -> None:
         """Waits until `count` endpoints are matched. Its Timeout says why others do not match."""

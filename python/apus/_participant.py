@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, TypeVar, overload
 
-from . import _native, _process
+from . import _cycles, _native, _process
 from ._callbacks import Callbacks
 from ._declare import model_of
 from ._entity import Announced, EndpointInfo, endpoints_of, listing
@@ -19,12 +19,13 @@ from ._load import StrPath, import_type
 from ._loan import loanable
 from ._reader import Reader
 from ._service import Replier, Requester
-from ._waiting import PAUSE_MAX, Deadline
+from ._waiting import Deadline, Source
 from ._words import Parameter, Value, keys, literals, qos_words, ros_qos, word
 from ._writer import Writer
 
 T = TypeVar("T")
 R = TypeVar("R")
+PAUSE_MAX = 0.02
 SETTINGS = {name.replace(".", "_"): (name, unit == "duration") for name, unit in _native.settings()}
 RESUMING_QOS: dict[str, Value] = {"reliable": True, "history": "all", "durability": "transient"}
 
@@ -118,9 +119,11 @@ class Participant(Announced):
                                 (watch is not None, () if watch is None else keys(watch), watch_field), start,
                                 (bool(last_value), bool(ignore_own), bool(never_block)))
         reader: Reader[T] = Reader(handle, self, topic, model, qos)
-        reader._resumes = resume is not None
+        if resume is not None:
+            reader._resumes, reader._ready.source = True, Source.READY_OR_LOSS
         if not self._keeps_readers:
             self._let_go(reader)
+            _cycles.note(topic, reader)
         return reader
 
     def requester(self, name: str, request: type[T], reply: type[R]) -> Requester[T, R]:
@@ -134,6 +137,7 @@ class Participant(Announced):
         replier: Replier[T, R] = Replier(self, name, request, reply)
         if not self._keeps_readers:
             self._let_go(replier)
+            _cycles.note(name, replier)
         return replier
 
     def participants(self) -> list[ParticipantInfo]:

@@ -10,12 +10,12 @@ import time
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator
 from typing import Any, TypeVar
 
-from . import _native
+from . import _cycles, _native
 from ._arrays import Batch, Sample, batch_of_rows, samples_of, take_batch
 from ._entity import Endpoint
 from ._errors import NotFoundError, Timeout
 from ._selection import Selection
-from ._waiting import RECHECK, Deadline, Turn
+from ._waiting import Deadline, Turn
 from ._words import Parameter, keys, literals
 
 T = TypeVar("T")
@@ -65,6 +65,8 @@ class Reader(Endpoint[T]):
 
     def _take(self, attempt: Callable[[], R], timeout: float | None, selects: bool = False,
               has: Callable[[R], bool] = bool) -> R:
+        if _cycles.is_due:
+            _cycles.collect()
         deadline = Deadline(timeout)
         while not has(result := attempt()):
             if selects and deadline.left():
@@ -77,11 +79,13 @@ class Reader(Endpoint[T]):
         with self._arrival.waiter() as waiter:
             while not has(result := attempt()) and deadline.left():
                 self._check_resuming()
-                waiter.wait(Deadline(deadline.left(RECHECK)))
+                waiter.wait(deadline)
         return result
 
     async def _take_async(self, attempt: Callable[[], R], timeout: float | None, selects: bool = False,
                           has: Callable[[R], bool] = bool) -> R:
+        if _cycles.is_due:
+            _cycles.collect()
         deadline = Deadline(timeout)
         await asyncio.sleep(0)
         if has(result := attempt()):
@@ -89,7 +93,7 @@ class Reader(Endpoint[T]):
         with (self._arrival if selects else self._ready).watch() as watch:
             while not has(result := attempt()) and deadline.left():
                 self._check_resuming()
-                await (watch.wait(deadline, RECHECK) if self._resumes or selects else watch.wait(deadline))
+                await watch.wait(deadline)
         return result
 
     def _selected(self, limit: int, select: dict[str, Any], needs_data: bool = False) -> list[Any]:
@@ -213,7 +217,7 @@ class Reader(Endpoint[T]):
 
     async def wait_filter_async(self, timeout: float | None = None) -> None:
         """As wait_filter(), for asyncio."""
-        await self._wait_async("wait_filter", Deadline(timeout), most=RECHECK)
+        await self._wait_async("wait_filter", Deadline(timeout))
 
     def wait_for_historical_data(self, timeout: float | None = None) -> None:
         """Waits until a durable reader has the current state. Raises NotFoundError if there is no source."""

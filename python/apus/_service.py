@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import threading
-import time
 from collections.abc import AsyncIterator, Iterator
 from typing import Any, Generic, TypeVar
 
@@ -13,7 +12,7 @@ from ._declare import deserialize, model_of
 from ._entity import Entity
 from ._errors import ClosedError, Error, NotFoundError, Timeout
 from ._reader import Reader
-from ._waiting import PAUSE_MAX, Deadline, Source, Waiter
+from ._waiting import Deadline, Source, Waiter
 from ._writer import Writer
 
 Q = TypeVar("Q")
@@ -96,16 +95,10 @@ class Requester(_Service, Generic[Q, R]):
 
     def call(self, request: Q, timeout: float | None = None) -> R:
         """Waits for a replier, sends the request, and returns the first reply."""
-        deadline, seq = Deadline(timeout), 0
+        deadline = Deadline(timeout)
         with self._lock:
             waiter = self._waiter = self._waiter or Waiter(self._reader._handle, Source.READY)
-        while not seq:
-            try:
-                seq = self._send(request)
-            except Timeout:
-                if not deadline.left():
-                    raise
-                time.sleep(deadline.left(PAUSE_MAX))
+        seq = self._writer._progress.retry_blocking(lambda: self._send(request), deadline)
         try:
             with self._lock:
                 event = self._threads[seq] = threading.Event()

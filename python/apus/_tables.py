@@ -48,7 +48,7 @@ def _columns(table: Any, model: Type) -> dict[str, Any] | None:
                   if name in (model.dtype.names or ()) and name != "source_time"}
         return levels | {str(name): table[name] for name in table.columns}
     if not hasattr(table, "iloc") and (hasattr(table, "__arrow_c_stream__") or hasattr(table, "column_names")):
-        return _arrow.columns_of(table, model)
+        return _arrow.columns_of(table)
     return dict(table) if isinstance(table, Mapping) else None
 
 

@@ -19,6 +19,8 @@ Time = int | np.datetime64 | datetime.datetime
 
 def in_nanoseconds(times: NDArray[Any], path: str = "") -> NDArray[Any]:
     """NumPy's own conversion overflows in silence."""
+    if times.dtype.kind == "m" and np.datetime_data(times.dtype)[0] in ("Y", "M"):
+        raise ValueError(f"{path}{': ' * bool(path)}months and years have no fixed length; give the duration in days")
     try:
         result = times.astype(f"{times.dtype.kind}8[ns]", order="C")
         if result.dtype == times.dtype or np.array_equal(result.astype(times.dtype), times, equal_nan=True):

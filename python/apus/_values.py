@@ -12,8 +12,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from . import _native, _times
-from ._cast import cast_array, plain_array, refuse
+from . import _arrow, _native, _times
+from ._cast import cast_array, misfit, plain_array, refuse
 from ._model import Form, Kind, Member, Type
 
 UTF16 = "utf-16-le" if sys.byteorder == "little" else "utf-16-be"
@@ -103,7 +103,7 @@ def _pack_struct(model: Type, value: Any) -> Any:
     if isinstance(value, (np.ndarray, np.void)) and value.dtype.names is not None:
         return _row_of(model, plain_array(value)[()], value.dtype.names)
     if hasattr(value, "keys"):
-        return _row_of(model, cls.as_py(value) if hasattr(cls, "as_py") else value, value.keys())
+        return _row_of(model, _arrow.cell_of(value) if hasattr(cls, "as_py") else value, value.keys())
     if isinstance(value, _times.CLASSES):
         is_stamp = model.dtype.names == _times.ROS_FIELDS
         return Row(**dict(zip(_times.ROS_FIELDS, divmod(_times.number_of(value), 10**9)))) if is_stamp else value
@@ -126,6 +126,8 @@ def _pack_float(model: Type, value: Any) -> Any:
 
 
 def _pack_integer(model: Type, value: Any) -> Any:
+    if isinstance(value, np.ndarray):
+        value = plain_array(value)
     return _times.number_of(value, model.dtype.kind if model.form == Form.TIME else "Mm") if model.size == 8 else value
 
 
@@ -158,19 +160,35 @@ def _array_of(value: Any) -> NDArray[Any] | None:
         return None
 
 
+def _numpy_dtype(dtype: Any) -> np.dtype[Any]:
+    """The dtype of the values behind a categorical, nullable or sparse dtype of pandas."""
+    dtype = dtype.categories.dtype if hasattr(dtype, "categories") else dtype
+    dtype = getattr(dtype, "numpy_dtype", getattr(dtype, "subtype", dtype))
+    return dtype if isinstance(dtype, np.dtype) else np.dtype(object)
+
+
+def _innermost(model: Type) -> Type:
+    return _innermost(model.element) if model.kind in (Kind.ARRAY, Kind.SEQUENCE) else model
+
+
 def _pack_collection(model: Type, value: Any, level: int) -> Any:
     """A list for the extension to convert, or a memoryview of the elements. `level` counts the outer dimensions."""
     element = model.element
     if model.form == Form.TEXT:
         unit = np.uint32 if element.kind == Kind.UINT32 else np.uint16
         return np.frombuffer(str.encode(value, UTF16, "surrogatepass"), np.uint16).astype(unit).data
-    # pandas stores Python's integers as int64, so such a Series counts as their list. Labels do not reorder it.
-    if hasattr(value, "iloc"):
+    if hasattr(value, "isna"):
         if value.ndim > 1 and element.kind == Kind.STRUCT:
             return value.to_dict("records")
+        # NumPy's view of mixed or nullable columns may round. Labels do not reorder the values.
         dtypes = set(value.dtypes) if value.ndim > 1 else {value.dtype}
-        if len(dtypes) != 1 or not isinstance(dtype := dtypes.pop(), np.dtype) or dtype == np.int64:
-            return value.astype(object).values.tolist()
+        if len(dtypes) != 1 or not all(isinstance(dtype, np.dtype) for dtype in dtypes):
+            for dtype in dtypes if value.size else ():
+                if reason := misfit(_numpy_dtype(dtype), _innermost(element).dtype):
+                    raise ValueError(reason)
+            return np.asarray(value.astype(object)).tolist()
+    elif hasattr(value, "as_py"):
+        value = _arrow.cell_of(value)
     if isinstance(value, (bytes, bytearray)) and element.size > 1:
         raise TypeError(f"expected an array of {element.dtype}, got {type(value).__name__}")
     given = _array_of(value[:] if isinstance(value, np.bytes_) else value)

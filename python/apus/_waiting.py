@@ -9,6 +9,7 @@ import io
 import math
 import os
 import select
+import threading
 import time
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
@@ -17,10 +18,9 @@ from . import _native
 from ._errors import ClosedError, Error, LimitError, Timeout
 
 T = TypeVar("T")
-PAUSE_MAX = 0.02
+DAY = 86400
+"""The longest sleep. poll() takes no more than 24 days."""
 TURN_MIN, TURN_MAX = 0.001, 0.01
-RECHECK = 1.0
-"""Seconds between looks at what no event reports: the end of a lease or of the search for a store."""
 linux: Any = os  # The stubs of mypy 1.0 lack eventfd.
 
 
@@ -30,7 +30,7 @@ class Deadline:
             raise ValueError(f"a timeout is None or a number of seconds from 0, not {timeout}")
         self.end = math.inf if timeout is None else time.monotonic() + timeout
 
-    def left(self, most: float = 86400) -> float:
+    def left(self, most: float = DAY) -> float:
         return max(0, min(self.end - time.monotonic(), most))
 
     def slice_ns(self) -> int:
@@ -62,16 +62,25 @@ class Turn:
         self.waits_since = time.monotonic()
 
 
-class Source(enum.Enum):
-    READY = "a reader has samples, or a participant has callbacks to run"
-    ARRIVAL = "a reader has got a new sample"
-    PROGRESS = "a wait for a match, an acknowledgement or room may have ended"
+class Source(enum.IntEnum):
+    READY = 0
+    """A reader has samples, or a participant has callbacks to run."""
+    READY_OR_LOSS = 1
+    """A reader has samples, or has lost one."""
+    ARRIVAL = 2
+    """A reader has got or lost a sample, or the state of an instance has changed."""
+    PROGRESS = 3
+    """A wait for a match, an acknowledgement or room may have ended."""
 
 
 class _Descriptor:
     def __init__(self, handle: _native.Handle, source: Source) -> None:
-        self.event = None if source == Source.READY else _native.open_event(handle, source == Source.ARRIVAL)
+        self.event = None if source == Source.READY else _native.open_event(handle, source)
         self.file = io.FileIO(_native.open_fd(self.event or handle))
+
+    def arm(self, deadline: Deadline) -> float:
+        """Returns the seconds until the deadline, or until an expiring sample makes room."""
+        return deadline.left(min(_native.arm_event(self.event) / 1e9, DAY) if self.event else DAY)
 
     def reset(self) -> None:
         if self.event:
@@ -105,7 +114,7 @@ class Waiter(_Descriptor):
         poll = select.poll()
         poll.register(self.file, select.POLLIN)
         poll.register(self.bell, select.POLLIN)
-        poll.poll(deadline.left() * 1000)
+        poll.poll(self.arm(deadline) * 1000)
         self.wake()
         linux.eventfd_read(self.bell)
         self.reset()
@@ -137,12 +146,10 @@ class Watch(_Descriptor):
         with contextlib.suppress(RuntimeError):
             self.loop.call_soon_threadsafe(self._resolve, key)
 
-    async def wait(self, deadline: Deadline, most: float = 86400, key: object = None) -> None:
-        if self.event:
-            most = min(most, _native.arm_event(self.event) / 1e9)
-        key = key or object()
+    async def wait(self, deadline: Deadline, key: object = None) -> None:
+        key, seconds = key or object(), self.arm(deadline)
         future = self.futures[key] = self.loop.create_future()
-        timer = self.loop.call_later(deadline.left(most), self._resolve, key)
+        timer = self.loop.call_later(seconds, self._resolve, key)
         try:
             await future
         finally:
@@ -156,6 +163,7 @@ class Signal:
     def __init__(self, handle: _native.Handle, source: Source) -> None:
         self.handle, self.source = handle, source
         self.users: dict[object, Waiter | Watch] = {}
+        self.queue = threading.Lock()
 
     def wake(self, key: object = None) -> None:
         for user in self.users.copy().values():
@@ -191,8 +199,7 @@ class Signal:
                 loop.remove_reader(watch.file)
                 watch.file.close()
 
-    async def retry(self, attempt: Callable[[], T], deadline: Deadline, early: type[Error] = Timeout,
-                    most: float = 86400) -> T:
+    async def retry(self, attempt: Callable[[], T], deadline: Deadline, early: type[Error] = Timeout) -> T:
         """Repeats a call that does not wait, after each PROGRESS. Only the last attempt raises Timeout or `early`."""
         try:
             return attempt()
@@ -201,7 +208,7 @@ class Signal:
                 raise
         with self.watch() as watch:
             while True:
-                await watch.wait(deadline, most)
+                await watch.wait(deadline)
                 try:
                     return attempt()
                 except Error as error:
@@ -222,6 +229,21 @@ class Signal:
                 return await self.retry(attempt, deadline)
             finally:
                 watch.queue.release()
+
+    def retry_blocking(self, attempt: Callable[[], T], deadline: Deadline) -> T:
+        """As retry_in_order(), for threads. Only one of them holds descriptors."""
+        with contextlib.suppress(Timeout):
+            return attempt()
+        if self.queue.acquire(timeout=deadline.left(threading.TIMEOUT_MAX)):
+            try:
+                with self.waiter() as waiter:
+                    while deadline.left():
+                        waiter.wait(deadline)
+                        with contextlib.suppress(Timeout):
+                            return attempt()
+            finally:
+                self.queue.release()
+        return attempt()
 
 
 def _would_wait(error: Error, early: type[Error]) -> bool:

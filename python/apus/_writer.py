@@ -19,7 +19,7 @@ from ._loan import Draft, Shape
 from ._tables import column_of, has_objects, rows_of
 from ._times import Time, number_of
 from ._values import check_rows
-from ._waiting import RECHECK, Deadline
+from ._waiting import Deadline
 
 T = TypeVar("T")
 ALIVE, DISPOSE, UNREGISTER = range(3)
@@ -184,7 +184,7 @@ class Writer(Endpoint[T]):
 
     async def wait_stored_async(self, timeout: float | None = None) -> None:
         """As wait_stored(), for asyncio."""
-        await self._wait_async("wait_stored", Deadline(timeout), most=RECHECK)
+        await self._wait_async("wait_stored", Deadline(timeout))
 
     def stored_number(self, stores: int = 1, timeout: float | None = None) -> int:
         """Asks so many stores for the highest number of the writer's stream; 0 if it is new."""

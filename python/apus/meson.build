@@ -7,7 +7,7 @@ endif
 python_package = [shared_module('_native', name_prefix: '', name_suffix: 'abi3.so', link_whole: python_lib,
   dependencies: [apus_dep, mcap_dep], link_args: python_link_args, install: true, install_dir: python_dir / 'apus',
   install_rpath: get_option('prefix') == '/usr' ? '' : get_option('prefix') / get_option('libdir'))]
-foreach name : ['__init__.py', '_arrays.py', '_arrow.py', '_callbacks.py', '_cast.py', '_compare.py', '_declare.py',
+foreach name : ['__init__.py', '_arrays.py', '_arrow.py', '_callbacks.py', '_cast.py', '_compare.py', '_cycles.py', '_declare.py',
                 '_entity.py', '_errors.py', '_load.py', '_loan.py', '_model.py', '_native.pyi', '_participant.py',
                 '_pickling.py', '_process.py', '_reader.py', '_recording.py', '_scope.py', '_selection.py',
                 '_service.py', '_tables.py', '_times.py', '_typeobject.py', '_values.py', '_waiting.py',

@@ -4,12 +4,15 @@
 
 #include <sys/eventfd.h>
 
-/* Either an endpoint's notifier, or a waitset for new samples. A take that selects needs the waitset,
- * because the reader's own descriptor also stands for the samples that the take leaves. */
+/* As Source in _waiting.py. READY needs no event, because the entity has a descriptor for it. */
+enum source { READY, READY_OR_LOSS, ARRIVAL, PROGRESS };
+
+/* An endpoint's notifier for PROGRESS, or else a waitset. A take that selects needs ARRIVAL, because
+ * the reader's own descriptor also stands for the samples that the take leaves. */
 struct event {
 	struct apus_notifier *notifier;
 	struct apus_waitset *waitset;
-	struct apus_condition *condition;
+	struct apus_condition *statuses, *samples;
 	struct apus_observer observer;
 };
 
@@ -19,37 +22,45 @@ static void destroy(struct handle *h)
 
 	apus_notifier_destroy(e->notifier);
 	apus_waitset_destroy(e->waitset);
-	apus_condition_destroy(e->condition);
+	apus_condition_destroy(e->statuses);
+	apus_condition_destroy(e->samples);
 	free(e);
 }
 
-static int watch_arrivals(struct event *e, struct apus_reader *reader)
+static int watch_reader(struct event *e, struct handle *reader, bool is_arrival)
 {
+	const uint32_t mask =
+		APUS_STATUS_SAMPLE_LOST | (is_arrival ? APUS_STATUS_DATA_AVAILABLE : 0);
 	int rc = apus_waitset_create(&e->waitset);
 
 	if (rc == 0)
-		rc = apus_reader_status_condition(reader, APUS_STATUS_DATA_AVAILABLE, &e->observer,
-						  &e->condition);
-	return rc == 0 ? apus_waitset_attach(e->waitset, e->condition) : rc;
+		rc = apus_reader_status_condition(reader->entity, mask, &e->observer, &e->statuses);
+	if (rc == 0 && !is_arrival)
+		rc = apus_reader_read_condition(reader->entity, NULL, &e->samples);
+	else if (rc == 0 && !reader->viewed)
+		rc = apus_guard_condition(&reader->viewed);
+	if (rc == 0)
+		rc = apus_waitset_attach(e->waitset, is_arrival ? reader->viewed : e->samples);
+	return rc == 0 ? apus_waitset_attach(e->waitset, e->statuses) : rc;
 }
 
 static PyObject *open_event(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
-	int is_arrival, rc = APUS_ENOMEM;
+	int source, rc = APUS_ENOMEM;
 	struct handle *parent, *h;
 	PyObject *endpoint;
 	struct event *e;
 
-	if (!PyArg_ParseTuple(arguments, "Op", &endpoint, &is_arrival) ||
-	    !(parent = pin(endpoint, is_arrival ? READER : WRITER | READER)))
+	if (!PyArg_ParseTuple(arguments, "Oi", &endpoint, &source) ||
+	    !(parent = pin(endpoint, source == PROGRESS ? WRITER | READER : READER)))
 		return NULL;
 	h = handle_create(EVENT, parent, NULL);
 	if (!h)
 		return unpinned(parent, NULL);
 	h->destroy = destroy;
 	h->entity = e = calloc(1, sizeof(*e));
-	if (e && is_arrival)
-		rc = watch_arrivals(e, parent->entity);
+	if (e && source != PROGRESS)
+		rc = watch_reader(e, parent, source == ARRIVAL);
 	else if (e && parent->kind == WRITER)
 		rc = apus_writer_notifier_create(parent->entity, &e->notifier);
 	else if (e)
@@ -81,6 +92,8 @@ static PyObject *reset_event(PyObject *Py_UNUSED(module), PyObject *handle)
 	} else {
 		(void)apus_reader_available_status(h->parent->entity, &e->observer,
 						   &(struct apus_available_status){0});
+		(void)apus_reader_lost_status(h->parent->entity, &e->observer,
+					      &(struct apus_lost_status){0});
 		(void)apus_waitset_wait(e->waitset, NULL, 0, 0);
 	}
 	return unpinned(h, Py_NewRef(Py_None));

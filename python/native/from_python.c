@@ -373,7 +373,10 @@ static bool convert(struct conversion *c, const struct apus_type *type, PyObject
 			convert_discriminator(c, n, object, out)) &&
 		       convert_members(c, n, object, out, place);
 	default:
-		if (!PyIndex_Check(object) && !(object = packed(c->scratch, n, object)))
+		/* An array has __index__() too, which ignores its mask. */
+		if (!PyLong_CheckExact(object) &&
+		    (!PyIndex_Check(object) || PySequence_Check(object)) &&
+		    !(object = packed(c->scratch, n, object)))
 			return false;
 		return convert_integer(type, object, out);
 	}

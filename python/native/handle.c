@@ -45,6 +45,8 @@ static void delete_entity(struct handle *h)
 
 	if (h->entity && h->destroy && h->fork_count == fork_count)
 		WITHOUT_GIL(h->destroy(h));
+	apus_condition_destroy(h->viewed);
+	h->viewed = NULL;
 	free(h->batch);
 	h->entity = h->batch = NULL;
 	h->parent = NULL;

@@ -196,10 +196,11 @@ struct handle {
 	Py_ssize_t pins, loan_count;
 	unsigned fork_count;
 	bool is_closed;
-	struct apus_ros_node *ros; /* of a participant, or NULL */
-	PyObject *nodes;           /* a participant's set of the types that must outlive it */
-	PyObject *postponed;       /* an exception for the next take */
-	struct batch *batch;       /* of a reader or a recording */
+	struct apus_ros_node *ros;     /* of a participant, or NULL */
+	PyObject *nodes;               /* a participant's set of the types that must outlive it */
+	PyObject *postponed;           /* an exception for the next take */
+	struct batch *batch;           /* of a reader or a recording */
+	struct apus_condition *viewed; /* a reader's guard for note_views(), or NULL */
 };
 
 extern PyType_Spec handle_spec;

@@ -19,6 +19,19 @@ static void return_done(struct handle *h)
 	h->batch->done_count = 0;
 }
 
+/* The first access to an instance changes its view state, for which a take that selects may wait. The
+ * library has no status for that. Setting the guard raises the descriptors of those waits. */
+static void note_views(const struct handle *h, const struct apus_sample *samples, int count)
+{
+	for (int i = 0; h->viewed && i < count; i++) {
+		if (samples[i].info.view_new) {
+			(void)apus_guard_set(h->viewed, true);
+			(void)apus_guard_set(h->viewed, false);
+			return;
+		}
+	}
+}
+
 /* Returns how many samples the batch has, after taking up to `wanted` into an empty one. -1: an exception. */
 static int fill(struct handle *h, size_t wanted)
 {
@@ -44,6 +57,7 @@ static int fill(struct handle *h, size_t wanted)
 				: NULL);
 		return -1;
 	}
+	note_views(h, b->samples, count);
 	b->at = 0;
 	b->count = (uint32_t)count;
 	return count;
@@ -214,6 +228,7 @@ static PyObject *access_selected(PyObject *Py_UNUSED(module), PyObject *argument
 	samples = malloc(max * sizeof(*samples));
 	count = samples ? (is_take ? apus_take : apus_read)(h->entity, samples, max, &select)
 			: APUS_ENOMEM;
+	note_views(h, samples, count);
 	list = count < 0 ? raise_error(count, NULL) : rows_of(h, samples, count, is_take);
 	instance = count > 0 ? samples->info.instance : APUS_INSTANCE_NONE;
 	if (count > 0)

@@ -2,6 +2,7 @@
 """Goal: notebooks and worker pools work: dropped readers end, workers deliver, and views and pickles keep values."""
 import copy
 import enum
+import gc
 import multiprocessing
 import pickle
 import subprocess
@@ -35,6 +36,17 @@ def test_a_reader_ends_with_its_last_reference(desk, hold):
     with pytest.warns(ResourceWarning, match="Reader 'T'"):
         holder.clear()
     assert [each.is_writer for each in desk.endpoints() if each.is_local] == [True]
+
+
+def test_a_replaced_reader_ends_inside_a_cycle(desk, monkeypatch):
+    monkeypatch.setattr(apus._cycles, "_allowed_at", 0)
+    with pytest.warns(ResourceWarning, match="Reader 'T'"):
+        for _ in range(2):
+            gc.collect()  # Python rarely looks at the survivors again.
+            node = [desk.reader("T", Point, **ALL)]
+            node.append(node)
+        node[0].take()
+    assert readers(desk) == 1
 
 
 def test_a_callback_or_the_participant_keeps_a_reader(desk):

@@ -9,6 +9,7 @@ from typing import Annotated
 
 import hypothesis
 import numpy as np
+import pandas
 import pytest
 from common import Side, connect
 from hypothesis import strategies as st
@@ -124,7 +125,47 @@ def test_a_number_arrives_exactly_or_raises(one, data):
                 assert [each.x for each in reader.take()] == [value]
 
 
-@pytest.mark.parametrize("wanted", INTEGERS)
+def holds(wanted, given):
+    """Whether the extremes of one dtype, and so all its values, exist in another."""
+    if given not in INTEGERS:
+        return wanted in (given, "float64")
+    extremes = [int(np.iinfo(given).min), int(np.iinfo(given).max)]
+    return np.array(extremes, given).astype(wanted).tolist() == extremes
+
+
+SEQUENCES = {name: [dataclasses.make_dataclass("Many", [("x", hint)])
+                    for hint in (NDArray[getattr(np, name)], list[getattr(apus, name)])] for name in NUMBERS}
+
+
+@seeded(120)
+def test_an_array_fits_if_the_field_holds_its_whole_dtype(data):
+    given, wanted = data.draw(st.tuples(*[st.sampled_from(NUMBERS)] * 2))
+    cls = data.draw(st.sampled_from(SEQUENCES[wanted]))
+    for values in (np.ones(2, given), np.array(data.draw(st.lists(numbers(given), min_size=1, max_size=3)), given)):
+        arrays = [values, values.astype(values.dtype.newbyteorder()), values.data, np.ma.array(values),
+                  pandas.Series(values), pandas.array(values), pandas.Series(pandas.array(values))]
+        for array in arrays + ([pyarrow.array(values), pyarrow.scalar(values)] if pyarrow else []):
+            if holds(wanted, given):
+                got = apus.deserialize(cls, apus.serialize(cls(array))).x
+                assert np.array(got, object).tolist() == values.tolist()
+            else:
+                with pytest.raises(ValueError, match="Many.x: .* whatever its values"):
+                    apus.serialize(cls(array))
+
+
+def test_a_program_can_go_back_to_fitting_by_value():
+    cls = SEQUENCES["float32"][0]
+    apus.fit_arrays_by_value()
+    try:
+        for values in (np.arange(2), np.arange(2.0), pandas.Series([0, 1])):
+            assert apus.deserialize(cls, apus.serialize(cls(values))).x.tolist() == [0, 1]
+        with pytest.raises(ValueError, match="does not fit"):
+            apus.serialize(cls(np.array([1e39])))
+    finally:
+        apus.fit_arrays_by_value(False)
+
+
+@pytest.mark.parametrize("wanted", NUMBERS)
 def test_only_dtype_and_shape_decide_whether_an_array_fits(wanted):
     hint = NDArray[getattr(np, wanted)]
     fields = {hint: {(3,), (6,)}, Annotated[hint, apus.Shape(6)]: {(6,)}, Annotated[hint, apus.Shape(2, 3)]: {(2, 3)},
@@ -134,7 +175,7 @@ def test_only_dtype_and_shape_decide_whether_an_array_fits(wanted):
         is_buffer = field is hint and wanted == "uint8"
         for given, shape, scale in itertools.product(NUMBERS, [(3,), (6,), (2, 3), (3, 3), (3, 1)], [0, 1, -4099]):
             values = (np.arange(np.prod(shape)) * scale).astype(given).reshape(shape, order="F")
-            if np.can_cast(given, wanted) and (shape in shapes or is_buffer):
+            if holds(wanted, given) and (shape in shapes or is_buffer):
                 got = apus.deserialize(cls, apus.serialize(cls(values))).x
                 assert np.array_equal(got, values.ravel() if is_buffer else values)
             else:

@@ -44,6 +44,13 @@ def test_a_float_field_refuses_what_it_would_change(value):
         apus.serialize(Quote("A", value))
 
 
+@pytest.mark.parametrize("hint, value", [(int, np.ma.array(3, mask=True)), (np.timedelta64, np.timedelta64(1, "M")),
+                                         (NDArray[np.float64], pandas.array([2**53 + 1, None]))])
+def test_what_numpy_would_change_is_refused(hint, value):
+    with pytest.raises(ValueError, match="One.x"):
+        apus.serialize(make_dataclass("One", [("x", hint)])(value))
+
+
 @pytest.mark.parametrize("base", [dict, list, set, int, str, bytes, tuple, float, Exception, OSError, io.BytesIO,
                                   collections.deque, collections.OrderedDict, threading.local, np.ndarray, type,
                                   datetime.date])
@@ -169,10 +176,15 @@ def test_arrow_tables_travel_in_both_directions(desk):
     arrow = pytest.importorskip("pyarrow")
     writer, reader = connect((desk, desk), Scan)
     empty = reader.take_array().to_arrow()
-    row = {"name": "a", "origin": {"x": 1, "y": 2}, "pixels": [1], "points": [], "matrix": [[1, 2]] * 2, "note": None}
+    row = {"name": "a", "origin": {"x": 1, "y": 2}, "pixels": np.ones(1, "u1"), "points": [],
+           "matrix": [[1.0, 2.0]] * 2, "note": None}
+    with pytest.raises(ValueError, match="pixels: .* no array of uint16"):
+        writer.write_array(arrow.Table.from_pylist([row | {"pixels": np.ones(1, "u2")}]))
     writer.write_array(arrow.RecordBatch.from_pylist([row]))
     table = reader.take_array().to_arrow()
     assert table.schema == empty.schema and table["origin.y"].to_pylist() == [2] and table["note"].null_count == 1
+    times = np.array([1500], "M8[us]")
+    assert echo(make_dataclass("Times", [("x", list[np.datetime64])])(arrow.scalar(times))).x == list(times)
     with pytest.raises(TypeError, match="row 1: Point.x"):
         desk.writer("P", Point).write_array(arrow.table({"x": [1.0, None], "y": [1, 2]}))
 

@@ -3,6 +3,8 @@
 import asyncio
 import concurrent.futures
 import os
+import signal
+import sys
 import time
 
 import pytest
@@ -78,6 +80,112 @@ def test_an_idle_wait_does_not_poll(desk, calls):
     assert calls.count("wait_matched") < 20
 
 
+async def after(waiting, event):
+    """Causes the event once the call sleeps."""
+    task = asyncio.ensure_future(waiting)
+    await asyncio.sleep(0.05)
+    assert not task.done()
+    event()
+    return await task
+
+
+@pytest.fixture
+def quiet():
+    """A participant whose periodic announcements end no wait by chance."""
+    with apus.Participant(writer_linger=0, announce_period=1000, announce_burst_count=1, lease=3000) as participant:
+        yield participant
+
+
+def test_the_end_of_the_search_for_a_store_ends_a_wait(quiet):
+    with pytest.raises(apus.NotFoundError, match="no store"):
+        run(quiet.writer("T", Point, durability="persistent", **ALL).wait_stored_async())
+
+
+def test_a_conflict_in_a_stream_ends_a_wait(quiet, start):
+    def publish(x):
+        with quiet.writer("T", Point, stream="day", durability="persistent", **ALL) as writer:
+            writer.wait_matched(1, PATIENCE)
+            writer.write(Point(x, 0))
+            run(writer.wait_stored_async())
+
+    start("apus", "store", "--db", "store.db")
+    publish(1)
+    with pytest.raises(apus.Error, match="another sample"):
+        publish(2)
+
+
+def test_the_end_of_a_lease_ends_waits(quiet, start):
+    async def main():
+        await reader.wait_filter_async()
+        assert reader.status.writers_not_alive == 1
+
+    reader = quiet.reader("T", Point, **ALL)
+    peer = start(sys.executable, "-c", f"""if True:
+        import sys, time
+        sys.path[:] = {sys.path}
+        import apus, common
+        apus.Participant(shm="off").writer("T", common.Point, liveliness="automatic:500ms")
+        time.sleep(600)""")
+    until(lambda: reader.status.writers_alive)
+    peer.send_signal(signal.SIGSTOP)
+    os.waitpid(peer.pid, os.WUNTRACED)
+    reader.set_filter("x > 0")
+    run(main())
+
+
+def test_a_change_of_state_ends_a_take(pair):
+    writer, reader = connect(pair, Quote)
+    writer.write_array([Quote("A", size=size) for size in range(4)])
+    writer.wait_acked(PATIENCE)
+    assert run(after(reader.take_async(1, is_new=False), lambda: reader.take(1)))[0].size == 1
+    assert run(after(reader.take_async(1, was_read=True), reader.read))[0].size == 2
+    assert run(after(reader.take_async(state=apus.State.NO_WRITERS | apus.State.DISPOSED), writer.close))[0].size == 3
+    lapsing = pair[0].writer("T", Quote, liveliness="manual_by_topic:200ms")
+    lapsing.wait_matched(1, PATIENCE)
+    lapsing.write(Quote("B"))
+    assert run(reader.take_async(instance="B", state=apus.State.NO_WRITERS)) == [Quote("B")]
+
+
+def test_a_resuming_take_ends_by_a_sample_or_a_lost_position(desk, start):
+    async def main():
+        takes = asyncio.gather(late.take_async(), late.take_async(is_new=True), return_exceptions=True)
+        return await after(takes, lambda: start(*command))
+
+    store = start(*(command := ("apus", "store", "--db", "store.db")))
+    with desk.writer("T", Point, durability="persistent", **ALL) as writer:
+        writer.wait_matched(1, PATIENCE)
+        with desk.reader("T", Point, resume="") as reader:
+            assert run(after(reader.take_async(1), lambda: writer.write_array([Point(1, 2)] * 5))) == [Point(1, 2)]
+            position = reader.position
+        writer.wait_stored(PATIENCE)
+    store.terminate(), store.wait()
+    store = start(*command, "--max-age", "0.01")
+    until(lambda: (printer := start(*command, "--print")).stdout.read().count("alive") < 2 and not printer.wait())
+    store.terminate(), store.wait()
+    late = desk.reader("T", Point, resume=position)
+    assert list(map(type, run(main()))) == [apus.LostError] * 2
+
+
+def test_a_blocking_call_wakes_for_a_replier_or_its_end(pair):
+    async def serve():
+        await asyncio.sleep(0.05)
+        async for request in pair[1].replier("S", Point, Point):
+            request.reply(request.data)
+
+    def three_calls(client):
+        return asyncio.gather(*(asyncio.to_thread(client.call, Point(1, 2), 2 * PATIENCE) for _ in range(3)),
+                              return_exceptions=True)
+
+    async def main():
+        serving = asyncio.create_task(serve())
+        assert await three_calls(served) == [Point(1, 2)] * 3
+        assert list(map(type, await after(three_calls(lonely), lonely.close))) == [apus.ClosedError] * 3
+        serving.cancel()
+
+    served, lonely = (pair[0].requester(name, Point, Point) for name in "SL")
+    run(main())
+
+
 def test_takes_select_by_instance_and_state(desk):
     writer, reader = connect((desk, desk), Quote)
     writer.write_array([Quote(symbol, size=n) for n, symbol in enumerate("ABCDAB")])
@@ -91,7 +199,7 @@ def test_takes_select_by_instance_and_state(desk):
         keyless.take(instance=1)
 
 
-def test_a_take_waits_for_its_instance(pair, monkeypatch):
+def test_a_take_waits_for_its_instance(pair):
     async def main():
         takes = asyncio.gather(reader.take_async(instance="B"), reader.take_async(state=apus.State.DISPOSED),
                                asyncio.to_thread(reader.take, timeout=2 * PATIENCE, instance="C"))
@@ -101,7 +209,6 @@ def test_a_take_waits_for_its_instance(pair, monkeypatch):
         writer.dispose(Quote("A"))
         assert await takes == [[Quote(symbol)] for symbol in "BAC"]
 
-    monkeypatch.setattr(apus._reader, "RECHECK", 2 * PATIENCE)
     writer, reader = connect(pair, Quote)
     run(main())
 

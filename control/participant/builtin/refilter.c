@@ -8,6 +8,7 @@
 #include "control/filter/keys.h"
 #include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/security.h"
+#include "control/participant/recheck.h"
 #include "control/participant/shm/shm.h"
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/writer/internal.h"
@@ -331,5 +332,7 @@ int apus_reader_wait_filter(struct apus_reader *reader, int64_t timeout_ns)
 	while ((rc = check_writers(reader, &due)) == APUS_ETIMEDOUT &&
 	       apus_mono_before(apus_mono_now(), deadline))
 		apus_dp_wait(&wait, apus_mono_before(due, deadline) ? due : deadline);
+	if (rc == APUS_ETIMEDOUT)
+		apus_ctl_recheck_by(reader->participant, due);
 	return rc;
 }

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "control/participant/recheck.h"
 #include "dataplane/api/write.h"
 
 #include <apus/observe.h>
@@ -341,10 +342,8 @@ int apus_writer_wait_stored_step(struct apus_writer *writer, struct apus_wait_st
 		.seq = q.samples.last, .largest_bytes = q.samples.largest_bytes, .has_seq = true};
 	while (is_needed) {
 		const int rc = inquire(writer, &q);
-		const struct apus_mono until = {
-			writer->answers
-				? apus_seq_min(deadline.ns, apus_mono_now().ns + CONFLICT_NS)
-				: deadline.ns};
+		struct apus_mono due = {writer->answers ? apus_mono_now().ns + CONFLICT_NS
+							: INT64_MAX};
 
 		if (rc == 0 || rc == APUS_EEXIST)
 			return rc;
@@ -355,13 +354,16 @@ int apus_writer_wait_stored_step(struct apus_writer *writer, struct apus_wait_st
 				writer->topic, q.samples.largest_bytes, q.limit_bytes);
 		if (rc != APUS_ETIMEDOUT && rc != APUS_EAGAIN)
 			return explain(writer, rc);
-		if (!apus_mono_before(apus_mono_now(), deadline))
+		if (rc == APUS_EAGAIN)
+			due = search_limit(writer->participant, due);
+		if (!apus_mono_before(apus_mono_now(), deadline)) {
+			apus_ctl_recheck_by(writer->participant, due);
 			return apus_fail(
 				APUS_ETIMEDOUT,
 				"writer \"%s\": %u of %u stores have acknowledged all samples",
 				writer->topic, q.stores.count, apus_dp_durable_quorum(writer));
-		apus_dp_wait(&wait,
-			     rc == APUS_EAGAIN ? search_limit(writer->participant, until) : until);
+		}
+		apus_dp_wait(&wait, apus_mono_before(due, deadline) ? due : deadline);
 	}
 	return 0;
 }
