@@ -40,7 +40,7 @@ APUS_API int64_t apus_writer_stored_number_step(struct apus_writer *writer, uint
 APUS_API int apus_writer_wait_discovered(struct apus_writer *writer, int64_t timeout_ns);
 
 /** Signals that a wait of one endpoint may have ended: for a match, an acknowledgement, room, a store, a
- *  filter or historical data. It does not signal samples, or the end of a lease or of the search for a store. */
+ *  filter or historical data. That includes the end of a lease or of the search for a store, but no samples. */
 struct apus_notifier;
 
 /** Creates a notifier, which the caller destroys before the writer. Any thread.
