@@ -3,13 +3,13 @@
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/durability/durability.h"
 #include "control/participant/builtin/refilter.h"
+#include "control/participant/builtin/recheck.h"
 #include "control/participant/builtin/security.h"
 #include "control/config/profiles.h"
 #include "control/participant/entity/entities.h"
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 #include "control/participant/net/times.h"
-#include "control/participant/recheck.h"
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/stats_socket.h"
 #include "control/participant/status/status.h"
@@ -57,35 +57,11 @@ struct whole {
 	_Atomic bool stop;
 	struct apus_mono sockets_due; /* the next check of the Unix sockets */
 	uint32_t sockets_peer_count;  /* participants at the last check */
-	struct apus_mono recheck_due; /* see recheck.h; 0: none */
 };
 
 static struct whole *whole_of(struct apus_participant *p)
 {
 	return (struct whole *)p;
-}
-
-void apus_ctl_recheck_by(struct apus_participant *p, struct apus_mono due)
-{
-	struct apus_mono *earliest = &whole_of(p)->recheck_due;
-
-	pthread_mutex_lock(&p->lock);
-	if (due.ns < (earliest->ns ? earliest->ns : INT64_MAX)) {
-		*earliest = due;
-		apus_dp_worker_wake(p->control);
-	}
-	pthread_mutex_unlock(&p->lock);
-}
-
-/* Returns `next`, or the earlier instant that a wait has asked for. Every round signals the notifiers. */
-static struct apus_mono recheck_turn(struct apus_participant *p, struct apus_mono now,
-				     struct apus_mono next)
-{
-	struct apus_mono *due = &whole_of(p)->recheck_due;
-
-	if (!apus_mono_before(now, *due))
-		due->ns = 0;
-	return due->ns && apus_mono_before(*due, next) ? *due : next;
 }
 
 static struct apus_participant *allocate(void)
@@ -654,7 +630,7 @@ static void control_round(struct apus_participant *p)
 		if (alive.ns < next.ns)
 			next = alive;
 	}
-	next = p->goodbyes.count ? now : recheck_turn(p, now, next);
+	next = p->goodbyes.count ? now : apus_ctl_recheck_turn(p, now, next);
 	apus_dp_worker_announce(p->control);
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		apus_dp_worker_announce(p->workers[i]);

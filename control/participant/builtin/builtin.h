@@ -53,7 +53,8 @@ struct apus_ctl_builtins {
 	struct apus_dp_reader *spdp_server_reader; /* reliable; NULL without Discovery Servers */
 	struct apus_shm_segment blocks[3 + 2 * APUS_CTL_BUILTINS]; /* each endpoint's memory */
 	uint32_t block_count;
-	struct apus_mono round_began;             /* the time of the datagrams being handled */
+	struct apus_mono round_began; /* the time of the datagrams being handled */
+	struct apus_mono recheck_due; /* see recheck.h; 0: none. Under the participant's lock. */
 	struct apus_counter malformed_records;    /* discovery samples that did not decode */
 	char other_tag[APUS_WIRE_NAME_BYTES + 1]; /* the last domain tag heard that is not ours */
 	bool has_other_tag;

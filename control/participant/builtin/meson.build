@@ -5,7 +5,7 @@ control_sources += files(
   'introduction.c',
   'lookup.c',
   'question.c',
-  'refilter.c',
+  'recheck.c', 'refilter.c',
   'rendezvous.c',
   'security.c',
   'security_rights.c',

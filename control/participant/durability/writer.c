@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "control/participant/recheck.h"
+#include "control/participant/builtin/recheck.h"
 #include "dataplane/api/write.h"
 
 #include <apus/observe.h>
