@@ -101,13 +101,13 @@ static inline struct apus_wall apus_quick_wall(struct apus_quick_clock *clock)
 	return (struct apus_wall){clock->wall.ns + since};
 }
 
-/** The wall time at a monotonic time that the caller has just read. It seldom needs another reading. */
+/** The wall time at a monotonic time that the caller has read, also if the thread has paused since. */
 static inline struct apus_wall apus_quick_wall_at(struct apus_quick_clock *clock,
 						  struct apus_mono now)
 {
-	if (APUS_LIKELY(now.ns == clock->told.ns && clock->span_ticks))
-		return apus_quick_wall_of(clock, now);
-	return apus_quick_wall(clock);
+	if (APUS_UNLIKELY(now.ns != clock->told.ns || !clock->span_ticks))
+		(void)apus_quick_clock_since(clock);
+	return apus_quick_wall_of(clock, now);
 }
 
 #endif

@@ -38,6 +38,11 @@ static inline struct apus_mono apus_dp_expiry(int64_t lifespan_ns, struct apus_w
 	if (source.ns != APUS_WALL_NONE.ns && wall_now.ns > source.ns &&
 	    __builtin_sub_overflow(wall_now.ns, source.ns, &age_ns))
 		return now;
+	/* The thread may have paused between reading `now` and receiving the sample. */
+	if (wall_now.ns > 0 && source.ns > wall_now.ns + APUS_NS_PER_MS)
+		now = apus_mono_add(now, apus_seq_max(apus_seq_min(source.ns - wall_now.ns,
+								   apus_mono_now().ns - now.ns),
+						      0));
 	return apus_mono_add(now, apus_seq_max(lifespan_ns - age_ns, 0));
 }
 

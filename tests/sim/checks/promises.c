@@ -198,15 +198,12 @@ static int64_t first_matched(const struct item *writer, const struct item *reade
 static int64_t first_deliverable(const struct item *writer, int64_t index)
 {
 	const struct record *w = record_of(writer);
-	int64_t slack_ns = CLOCK_SLACK_NS;
 
-	/* A process that freezes between reading its two clocks counts that time twice. */
-	EACH (FREEZE, fault)
-		slack_ns += fault->at <= now() ? fault->length : 0;
-	while (index < w->begun && (w->continues_set[index] ||
-				    (writer->lifespan != NEVER &&
-				     (w->begun_ns[index] < 0 ||
-				      now() + slack_ns > w->begun_ns[index] + writer->lifespan))))
+	while (index < w->begun &&
+	       (w->continues_set[index] ||
+		(writer->lifespan != NEVER &&
+		 (w->begun_ns[index] < 0 ||
+		  now() + CLOCK_SLACK_NS > w->begun_ns[index] + writer->lifespan))))
 		index++;
 	return index;
 }
