@@ -260,9 +260,15 @@ static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w, struct apus_
 static bool seek(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t *slot_out)
 {
 	struct apus_dp_stream *st = &d->stream;
-	const apus_seq seq = apus_dp_writer_find_change(w, st->next.seq, slot_out);
+	apus_seq seq = apus_dp_writer_find_change(w, st->next.seq, slot_out);
 
 	if (seq != st->next.seq) {
+		/* Once the lifespan has overtaken a backlog, each next sample would expire on its way.
+		 * A best-effort stream therefore gives up the older half. */
+		if (w->expires && !d->reliable && !w->cache.limits.depth &&
+		    *slot_out == w->cache.head)
+			seq = apus_dp_writer_find_change(w, seq + (w->sent + 1 - seq) / 2,
+							 slot_out);
 		st->gone = seq - 1;
 		st->next = (struct apus_dp_position){seq, 0};
 	}
