@@ -26,7 +26,8 @@
 #include "base/log.h"
 
 /* A trial lasts this long, plus up to as much again at random so that two peers do not stay in
- * step. The time doubles with each round of the candidates, up to TRIAL_DOUBLINGS times. */
+ * step. The time doubles with each round of the candidates, up to TRIAL_DOUBLINGS times. The further
+ * periods for an address that is heard do not double, because the peer's answers may take another. */
 #define TRIAL_NS        (300 * APUS_NS_PER_MS)
 #define TRIAL_DOUBLINGS 3
 /* Unanswered probes, or periods of a trial in which the address was heard, before it fails. */
@@ -107,7 +108,7 @@ static void check_after(struct apus_ctl_discovery *d, struct path *path, int64_t
 
 static void await_validation(struct apus_ctl_discovery *d, struct path *path, struct apus_mono now)
 {
-	int64_t ns = TRIAL_NS << path->rounds;
+	int64_t ns = TRIAL_NS << (choice_of(path)->count ? 0 : path->rounds);
 
 	if (path->count > 1)
 		ns += random_below(d, ns / APUS_NS_PER_US) * APUS_NS_PER_US;
