@@ -390,6 +390,21 @@ static struct apus_mono look_again(const struct apus_ctl_discovery *d,
 	return expiry(p, peer);
 }
 
+static uint8_t hash_of(const struct apus_ctl_participant *p)
+{
+	uint8_t hash = 0;
+
+	for (size_t i = 0; i < sizeof(p->record.prefix.bytes); i++)
+		hash = (uint8_t)(hash * 31 + p->record.prefix.bytes[i]);
+	return hash;
+}
+
+bool apus_ctl_discovery_may_have_expired(const struct apus_ctl_discovery *d,
+					 const struct apus_ctl_participant *participant)
+{
+	return d->has_expired[hash_of(participant)];
+}
+
 static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_next_participant(d->graph, NULL), *next;
@@ -407,7 +422,7 @@ static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 			apus_ctl_discovery_await_silence(d, p);
 			continue;
 		}
-		p->expired = true;
+		p->expired = d->has_expired[hash_of(p)] = true;
 		apus_ctl_discovery_forget(d, p);
 		apus_counter_add(&d->counters.lapsed, 1);
 		any = true;

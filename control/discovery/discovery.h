@@ -272,6 +272,9 @@ int apus_ctl_discovery_change_local(struct apus_ctl_discovery *discovery,
 int apus_ctl_discovery_remove_local(struct apus_ctl_discovery *discovery,
 				    const struct apus_guid *guid);
 
+/** False if the participant's lease has never expired here. Otherwise it may have kept matches that we have ended. */
+bool apus_ctl_discovery_may_have_expired(const struct apus_ctl_discovery *discovery,
+					 const struct apus_ctl_participant *participant);
 /** Counts the times that an address was validated. */
 uint64_t apus_ctl_discovery_validations(const struct apus_ctl_discovery *discovery);
 /** True once the participant has proved that it receives at its address. */

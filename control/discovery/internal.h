@@ -117,6 +117,7 @@ struct apus_ctl_discovery {
 	int64_t backoff_ns;                          /* for that crowd, as of the last turn */
 	struct departure departures[DEPARTURES_MAX]; /* a ring of the latest */
 	uint32_t departure_count;
+	bool has_expired[256]; /* by a hash of the participant's prefix */
 	uint64_t validation_count;
 	uint32_t burst_left;
 	uint64_t random;

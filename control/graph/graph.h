@@ -275,6 +275,7 @@ struct apus_ctl_match {
 	uint32_t writer_next, writer_prev; /**< matches of the writer */
 	uint32_t reader_next,
 		reader_prev; /**< matches of the reader; the first also of free slots */
+	bool is_noted;       /**< by apus_ctl_refilter_note_matches() */
 };
 
 /** Counters: what was refused, and why. One write each, under control's lock. */

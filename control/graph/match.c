@@ -346,6 +346,7 @@ static void make(struct apus_ctl_graph *g, struct apus_ctl_endpoint *writer,
 	m = &g->matches[idx];
 	m->idx = idx;
 	m->id = ++g->match_last_id;
+	m->is_noted = false;
 	if (reader->is_local && !apus_ctl_endpoint_is_reliable(reader))
 		g->best_effort_last_id = m->id;
 	m->writer = writer->idx;
@@ -382,6 +383,7 @@ void apus_ctl_graph_renew_match(struct apus_ctl_graph *g, struct apus_ctl_match 
 	if (g->match_end)
 		g->match_end(g->match_end_user, m);
 	m->id = ++g->match_last_id;
+	m->is_noted = false;
 	for (int i = 0; i < 2; i++)
 		if (ends[i]->is_local)
 			apus_ctl_graph_mark_dirty(g, ends[i], APUS_CTL_DIRTY_MATCHES);

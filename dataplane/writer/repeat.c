@@ -61,13 +61,15 @@ static bool is_wanted(const struct apus_dp_cache *c, uint32_t slot,
 	if (e->kind == APUS_DISPOSE && job->disposed) {
 		uint8_t short_key[APUS_SHORT_KEY_BYTES];
 
-		return apus_dp_predicate_eval(
+		return job->is_for_all ||
+		       apus_dp_predicate_eval(
 			       job->disposed,
 			       apus_dp_keytable_key(&c->keys, e->instance_idx, short_key),
 			       c->instances[e->instance_idx].key_bytes) == APUS_DP_PASS;
 	}
 	return e->kind == APUS_ALIVE &&
-	       apus_dp_predicate_eval(job->keys, e->payload, e->payload_bytes) == APUS_DP_PASS &&
+	       (job->is_for_all ||
+		apus_dp_predicate_eval(job->keys, e->payload, e->payload_bytes) == APUS_DP_PASS) &&
 	       (!filter ||
 		apus_dp_predicate_eval(filter, e->payload, e->payload_bytes) != APUS_DP_REJECT);
 }

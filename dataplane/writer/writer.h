@@ -624,6 +624,7 @@ struct apus_dp_repeat {
 	struct apus_dp_predicate *keys;
 	struct apus_dp_predicate *disposed; /* the same for canonical keys; NULL: no disposes */
 	apus_seq next, end;                 /* what is left to examine; 0 at first */
+	bool is_for_all;                    /* every key counts as passing those two */
 };
 enum apus_dp_repeat_state { APUS_DP_REPEAT_DONE, APUS_DP_REPEAT_MORE, APUS_DP_REPEAT_BLOCKED };
 /** Does a slice of that work. */

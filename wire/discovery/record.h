@@ -162,7 +162,8 @@ struct apus_wire_filter {
 	struct apus_wire_text related; /**< relatedTopicName */
 	struct apus_wire_text class_name; /**< filterClassName */
 	struct apus_wire_text expression;
-	/** Watch lists: a count of additions, a space, and an expression for the keys that lack their value. */
+	/** Watch lists: "N/M EXPRESSION". The expression selects the keys of the additions after M, up to N,
+	 *  which lack their value. Releases up to 0.4 send no "/M", and ignore it. */
 	struct apus_wire_text added;
 };
 

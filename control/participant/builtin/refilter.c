@@ -72,8 +72,18 @@ static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **lin
 	free(job);
 }
 
+/* A reader that has let its matches expire waits for nobody, so its record may no longer list all the keys
+ * that it has added since the `known` additions. */
+static bool has_missed_additions(const struct apus_ctl_endpoint *reader, uint64_t known)
+{
+	const char *text = apus_wire_record_text(reader->record, reader->record->filter.added);
+
+	text += strcspn(text, "/ ");
+	return *text == '/' && strtoull(text + 1, NULL, 10) > known;
+}
+
 static void owe_values(struct apus_participant *p, const struct apus_ctl_endpoint *writer,
-		       const struct apus_ctl_endpoint *reader)
+		       const struct apus_ctl_endpoint *reader, bool is_for_all)
 {
 	const struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
 	const char *text = apus_wire_record_text(reader->record, reader->record->filter.added);
@@ -94,12 +104,29 @@ static void owe_values(struct apus_participant *p, const struct apus_ctl_endpoin
 		return;
 	}
 	job->repeat.keys = keys;
+	job->repeat.is_for_all = is_for_all;
 	if (writer->record->qos.ownership == APUS_EXCLUSIVE &&
 	    apus_ctl_filter_compile_for_keys(writer->own->local.type, text + strcspn(text, " "),
 					     &limits, &job->repeat.disposed) != 0)
 		apus_warn("writer \"%s\" has no memory to tell reader " APUS_GUID_FORMAT
 			  " which of its added keys are disposed",
 			  apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid));
+}
+
+void apus_ctl_refilter_note_matches(struct apus_participant *p,
+				    const struct apus_ctl_endpoint *writer)
+{
+	for (struct apus_ctl_match *m = NULL;
+	     (m = apus_ctl_graph_next_match(p->graph, writer, m));) {
+		const struct apus_ctl_endpoint *reader =
+			apus_ctl_graph_endpoint_at(p->graph, m->reader);
+
+		if (!m->is_noted && !reader->is_local &&
+		    apus_ctl_discovery_may_have_expired(p->discovery, reader->participant) &&
+		    apus_ctl_refilter_additions(reader))
+			owe_values(p, writer, reader, true);
+		m->is_noted = true;
+	}
 }
 
 /* A new reader counts a match in shared memory before its writer has the route, and so before that
@@ -134,7 +161,7 @@ void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_e
 			apus_ctl_graph_endpoint_at(p->graph, m->writer);
 
 		if (writer->is_local && has_added)
-			owe_values(p, writer, reader);
+			owe_values(p, writer, reader, has_missed_additions(reader, additions));
 		if (writer->is_local && !reader->is_local && p->shm &&
 		    !apus_ctl_domain_shm_has(p, m))
 			owe_route(p, writer, reader);

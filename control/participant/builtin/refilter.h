@@ -16,6 +16,10 @@ uint64_t apus_ctl_refilter_additions(const struct apus_ctl_endpoint *reader);
 /** A reader's filter may have changed. `additions` is from before. Needs both locks of the control thread. */
 void apus_ctl_refilter_begin(struct apus_participant *p, const struct apus_ctl_endpoint *reader,
 			     uint64_t additions);
+/** A writer's matches are published. A reader whose lease has expired here may have kept its match, and then
+ *  asks for no history, so the writer repeats the values of all its keys. Needs the participant's lock. */
+void apus_ctl_refilter_note_matches(struct apus_participant *p,
+				    const struct apus_ctl_endpoint *writer);
 /** Goes on once snapshots are published. Returns when to call again. Needs the participant's lock only. */
 struct apus_mono apus_ctl_refilter_turn(struct apus_participant *p, struct apus_mono now);
 /** Returns 0 if all writers and stores have the current filter, else APUS_ETIMEDOUT. The caller holds no lock. */

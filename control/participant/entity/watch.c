@@ -52,6 +52,7 @@ struct apus_ctl_watch_list {
 	const struct apus_type *type; /* of the member */
 	bool takes_numbers, wants_values;
 	uint64_t additions;
+	uint64_t confirmed; /* the additions whose keys no longer count as added */
 	struct apus_mono
 		removed[REMOVAL_BUCKETS]; /* when a key with that hash last left the list */
 	struct keys keys;
@@ -269,7 +270,7 @@ static char *make_text(const struct apus_ctl_watch_list *list, struct keys keys,
 	if (!file)
 		return NULL;
 	if (!condition)
-		fprintf(file, "%ju ", (uintmax_t)list->additions);
+		fprintf(file, "%ju/%ju ", (uintmax_t)list->additions, (uintmax_t)list->confirmed);
 	fputs(list->member, file);
 	for (size_t i = 0; i < keys.count; i++)
 		if (condition || keys.at[i].is_added)
@@ -404,9 +405,11 @@ static int apply(struct apus_reader *r, struct keys given, enum edit edit)
 
 	if (!next.at)
 		return APUS_ENOMEM;
-	if (list->additions && apus_ctl_refilter_poll(r) != APUS_ETIMEDOUT)
+	if (list->additions && apus_ctl_refilter_poll(r) != APUS_ETIMEDOUT) {
+		list->confirmed = list->additions;
 		for (size_t i = 0; i < list->keys.count; i++)
 			list->keys.at[i].is_added = false;
+	}
 	added = merge(list->keys, given, edit, &next);
 	if (added && list->wants_values)
 		expect_values(r, given);
