@@ -2,7 +2,7 @@
 """Apus, a DDS data plane for Linux. Begin with Participant; docs/guides/python.md is the guide."""
 from . import _native
 from ._arrays import Batch, Sample, State
-from ._cast import fit_arrays_by_value
+from ._cast import DtypeWarning, fit_arrays_by_value
 from ._declare import (Bound, Case, DefaultCase, External, Id, Key, MustUnderstand, Shape, char, default, deserialize,
                        dtype, enum, float32, float64, int8, int16, int32, int64, octet, ros_wstring, serialize, struct,
                        uint8, uint16, uint32, uint64, union, wstring)
@@ -18,10 +18,10 @@ from ._writer import Writer
 
 __version__ = _native.VERSION
 __all__ = [
-    "Batch", "Bound", "Case", "ClosedError", "DefaultCase", "DeniedError", "EndpointInfo", "Error", "External", "Id",
-    "InvalidError", "Key", "Kind", "LimitError", "LostError", "Mismatch", "MustUnderstand", "NotFoundError",
-    "Participant", "ParticipantInfo", "Reader", "Recording", "Replier", "Request", "Requester", "Sample", "Shape",
-    "State", "Status", "Timeout", "Writer", "char", "default", "deserialize", "dtype", "enum", "fit_arrays_by_value",
-    "float32", "float64", "int8", "int16", "int32", "int64", "load_idl", "load_msg", "octet", "read_recording",
-    "ros_wstring", "serialize", "struct", "uint8", "uint16", "uint32", "uint64", "union", "wstring",
+    "Batch", "Bound", "Case", "ClosedError", "DefaultCase", "DeniedError", "DtypeWarning", "EndpointInfo", "Error",
+    "External", "Id", "InvalidError", "Key", "Kind", "LimitError", "LostError", "Mismatch", "MustUnderstand",
+    "NotFoundError", "Participant", "ParticipantInfo", "Reader", "Recording", "Replier", "Request", "Requester",
+    "Sample", "Shape", "State", "Status", "Timeout", "Writer", "char", "default", "deserialize", "dtype", "enum",
+    "fit_arrays_by_value", "float32", "float64", "int8", "int16", "int32", "int64", "load_idl", "load_msg", "octet",
+    "read_recording", "ros_wstring", "serialize", "struct", "uint8", "uint16", "uint32", "uint64", "union", "wstring",
 ]

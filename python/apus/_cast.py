@@ -2,6 +2,8 @@
 """Converts NumPy arrays to another dtype, and refuses any value that would be truncated."""
 from __future__ import annotations
 
+import inspect
+import warnings
 from typing import Any
 
 import numpy as np
@@ -10,6 +12,10 @@ from numpy.typing import NDArray
 from ._times import in_nanoseconds
 
 _is_by_value = False
+
+
+class DtypeWarning(UserWarning, ValueError):
+    """An int64 or float64 array is accepted for a field that cannot hold all values of that dtype."""
 
 
 def fit_arrays_by_value(enabled: bool = True) -> None:
@@ -21,11 +27,23 @@ def fit_arrays_by_value(enabled: bool = True) -> None:
     _is_by_value = enabled
 
 
-def misfit(given: np.dtype[Any], dtype: np.dtype[Any]) -> str:
-    """Why a field of numbers refuses all arrays of the `given` numbers, or "" if it holds each of their values."""
+def _warn_caller(warning: Warning) -> None:
+    level, frame = 1, inspect.currentframe()
+    while frame and frame.f_globals.get("__package__") == __package__:
+        level, frame = level + 1, frame.f_back
+    warnings.warn(warning, stacklevel=level)
+
+
+def misfit(given: np.dtype[Any], dtype: np.dtype[Any], is_pandas: bool = False) -> str:
+    """Why a field of numbers refuses all arrays of the `given` numbers, or "" if it takes them."""
     # NumPy calls the cast from int64 to float64 safe, although it rounds.
     rounds = given.kind in "iu" and dtype.kind == "f" and given.itemsize >= dtype.itemsize
     if _is_by_value or not {given.kind, dtype.kind} <= set("biuf") or np.can_cast(given, dtype) and not rounds:
+        return ""
+    # Programs for release 0.4 pass these default dtypes everywhere, and have to keep working.
+    if given.name in ("int64", "float64") and (dtype.kind == "f" or is_pandas):
+        _warn_caller(DtypeWarning(f"an array of {given} is too wide for a field of {dtype}, whatever its values, so a "
+                                  f"write may round or raise; convert it with astype('{dtype}')"))
         return ""
     return (f"a field of {dtype} takes no array of {given}, whatever its values; convert them with astype('{dtype}')"
             + ", or send their bytes with view(np.uint8)" * (dtype == np.uint8))
@@ -93,7 +111,7 @@ def _cast_numbers(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field
 
 
 def cast_array(given: NDArray[Any], dtype: np.dtype[Any], path: str = "", is_field: bool = False) -> NDArray[Any]:
-    """Returns a contiguous, aligned array. Only the floats of a column may be rounded.
+    """Returns a contiguous, aligned array. Only floating-point numbers may be rounded.
 
     The array of a field fits by its dtype. A column of a table holds single values, which fit or not one by one.
     """

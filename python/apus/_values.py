@@ -182,11 +182,14 @@ def _pack_collection(model: Type, value: Any, level: int) -> Any:
             return value.to_dict("records")
         # NumPy's view of mixed or nullable columns may round. Labels do not reorder the values.
         dtypes = set(value.dtypes) if value.ndim > 1 else {value.dtype}
+        wanted = _innermost(element).dtype
+        for dtype in dtypes if value.size else ():
+            if reason := misfit(_numpy_dtype(dtype), wanted, is_pandas=True):
+                raise ValueError(reason)
         if len(dtypes) != 1 or not all(isinstance(dtype, np.dtype) for dtype in dtypes):
-            for dtype in dtypes if value.size else ():
-                if reason := misfit(_numpy_dtype(dtype), _innermost(element).dtype):
-                    raise ValueError(reason)
             return np.asarray(value.astype(object)).tolist()
+        if {dtypes.pop().kind, wanted.kind} <= set("biuf"):
+            value = cast_array(np.asarray(value), wanted)
     elif hasattr(value, "as_py"):
         value = _arrow.cell_of(value)
     if isinstance(value, (bytes, bytearray)) and element.size > 1:

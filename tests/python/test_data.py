@@ -174,8 +174,7 @@ def test_missing_values_of_pandas_are_absent_fields(desk):
 
 
 def test_the_labels_of_pandas_do_not_reorder_a_field():
-    sent = Scan(pixels=pandas.Series([3, 1, 2], dtype="u1").sort_values(),
-                matrix=pandas.DataFrame([[1.0, 2.0], [3.0, 4.0]]))
+    sent = Scan(pixels=pandas.Series([3, 1, 2]).sort_values(), matrix=pandas.DataFrame([[1, 2], [3, 4]]))
     got = apus.deserialize(Scan, apus.serialize(sent))
     assert (got.pixels.tolist(), got.matrix.tolist()) == ([1, 2, 3], [[1, 2], [3, 4]])
 

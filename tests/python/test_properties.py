@@ -137,6 +137,7 @@ SEQUENCES = {name: [dataclasses.make_dataclass("Many", [("x", hint)])
                     for hint in (NDArray[getattr(np, name)], list[getattr(apus, name)])] for name in NUMBERS}
 
 
+@pytest.mark.filterwarnings("error::apus.DtypeWarning")
 @seeded(120)
 def test_an_array_fits_if_the_field_holds_its_whole_dtype(data):
     given, wanted = data.draw(st.tuples(*[st.sampled_from(NUMBERS)] * 2))
@@ -153,6 +154,18 @@ def test_an_array_fits_if_the_field_holds_its_whole_dtype(data):
                     apus.serialize(cls(array))
 
 
+@pytest.mark.parametrize("wanted, make, beyond", [("float32", np.array, 1e39), ("float64", np.array, 2**53 + 1),
+                                                  ("uint8", pandas.Series, 256)])
+def test_a_default_dtype_always_warns_and_never_wraps(wanted, make, beyond):
+    cls = SEQUENCES[wanted][0]
+    with pytest.warns(apus.DtypeWarning) as caught:
+        assert apus.deserialize(cls, apus.serialize(cls(make([type(beyond)(7)])))).x.tolist() == [7]
+        with pytest.raises(ValueError, match="does not fit"):
+            apus.serialize(cls(make([beyond])))
+    assert [each.filename for each in caught] == [__file__] * 2
+
+
+@pytest.mark.filterwarnings("error::apus.DtypeWarning")
 def test_a_program_can_go_back_to_fitting_by_value():
     cls = SEQUENCES["float32"][0]
     apus.fit_arrays_by_value()
@@ -166,6 +179,7 @@ def test_a_program_can_go_back_to_fitting_by_value():
 
 
 @pytest.mark.parametrize("wanted", NUMBERS)
+@pytest.mark.filterwarnings("error::apus.DtypeWarning")
 def test_only_dtype_and_shape_decide_whether_an_array_fits(wanted):
     hint = NDArray[getattr(np, wanted)]
     fields = {hint: {(3,), (6,)}, Annotated[hint, apus.Shape(6)]: {(6,)}, Annotated[hint, apus.Shape(2, 3)]: {(2, 3)},
