@@ -81,6 +81,8 @@ def cell_of(cell: Any) -> Any:
         return {name: cell_of(cell[name]) for name in cell}
     if cell.is_valid and isinstance(cell, arrow.TimestampScalar):
         return np.datetime64(cell.value, cell.type.unit)
+    if cell.is_valid and isinstance(cell, arrow.DurationScalar):
+        return np.timedelta64(cell.value, cell.type.unit)
     if not cell.is_valid or not isinstance(cell, arrow.ListScalar):
         return cell.as_py()
     values = cell.values
@@ -88,13 +90,16 @@ def cell_of(cell: Any) -> Any:
     return values if is_numeric else list(map(cell_of, values))
 
 
-def _values(column: Any) -> Any:
-    """A null becomes None, which only an optional field accepts."""
+def values_of(column: Any, has_nat: bool) -> Any:
+    """A null becomes None, which only an optional field accepts. With `has_nat`, a null time becomes NaT."""
     kinds = pyarrow().types
+    column = column if hasattr(column, "chunks") else pyarrow().chunked_array([column])
     if kinds.is_primitive(column.type) and not column.null_count:
         return column.to_numpy()
     if kinds.is_temporal(column.type) and not kinds.is_time(column.type):
-        values = [None if np.isnat(time) else time for time in column.to_numpy()]
+        if has_nat:
+            return column.to_numpy()
+        values = [None if is_null else time for time, is_null in zip(column.to_numpy(), column.is_null().to_numpy())]
     elif kinds.is_nested(column.type):
         values = list(map(cell_of, column))
     else:
@@ -107,4 +112,4 @@ def columns_of(table: Any) -> dict[str, Any]:
     table = pyarrow().table(table)
     if len(set(table.column_names)) < table.num_columns:
         raise TypeError(f"the table has two columns of one name: {table.column_names}")
-    return {name: _values(table[name]) for name in table.column_names if not name.startswith("__index_level_")}
+    return {name: table[name] for name in table.column_names if not name.startswith("__index_level_")}

@@ -122,6 +122,8 @@ def cast_array(given: NDArray[Any], dtype: np.dtype[Any], path: str = "", is_fie
     if dtype.kind == "S":
         return _cast_text(given, dtype, path)
     if given.dtype.kind in "Mm" and dtype.kind in (given.dtype.kind, "i", "u") and dtype.itemsize == 8:
+        if dtype.kind in "iu" and (gaps := np.isnat(given)).any():
+            refuse(gaps, given.astype(str), path, "has no number of nanoseconds; replace it or leave it out")
         given = in_nanoseconds(given, path).view(np.int64)
     if dtype.kind in "Mm" and given.dtype.kind in "iu":
         return cast_array(given, np.dtype(np.int64), path, is_field).view(dtype)

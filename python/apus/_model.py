@@ -146,6 +146,10 @@ class Type:
         return self.kind < Kind.STRING or self.kind == Kind.STRING and self.bound > 0
 
     @cached_property
+    def has_optionals(self) -> bool:
+        return any(m.optional for m in self.members)
+
+    @cached_property
     def dtype(self) -> np.dtype[Any]:
         if self.form == Form.TIME:
             return _times.DTYPES[self.cls]

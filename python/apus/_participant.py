@@ -20,7 +20,7 @@ from ._loan import loanable
 from ._reader import Reader
 from ._service import Replier, Requester
 from ._waiting import Deadline, Source
-from ._words import Parameter, Value, keys, literals, qos_words, ros_qos, word
+from ._words import Parameter, Value, keys, literals, qos_words, ros_qos, watched_field, word
 from ._writer import Writer
 
 T = TypeVar("T")
@@ -114,11 +114,13 @@ class Participant(Announced):
         model = model_of(type)
         qos = self._qos(qos if resume is None else RESUMING_QOS | qos, ros_profile, False)
         start = ("", round(resume.timestamp() * 1e6) * 1000) if isinstance(resume, datetime.datetime) else (resume, 0)
+        watched = watched_field(model, watch_field)
         handle = _native.reader(self._handle, topic, model.node, type_name, qos_words(qos), user_data, worker,
                                 (filter, literals(parameters)),
-                                (watch is not None, () if watch is None else keys(watch), watch_field), start,
+                                (watch is not None, () if watch is None else keys(watch, watched), watch_field), start,
                                 (bool(last_value), bool(ignore_own), bool(never_block)))
         reader: Reader[T] = Reader(handle, self, topic, model, qos)
+        reader._watched = watched
         if resume is not None:
             reader._resumes, reader._ready.source = True, Source.READY_OR_LOSS
         if not self._keeps_readers:

@@ -14,6 +14,7 @@ from . import _cycles, _native
 from ._arrays import Batch, Sample, batch_of_rows, samples_of, take_batch
 from ._entity import Endpoint
 from ._errors import NotFoundError, Timeout
+from ._model import Member
 from ._selection import Selection
 from ._waiting import Deadline, Turn
 from ._words import Parameter, keys, literals
@@ -46,6 +47,7 @@ class Reader(Endpoint[T]):
     """
 
     _resumes = False
+    _watched: Member | None = None
 
     def _check_resuming(self) -> None:
         """Raises LostError if the store has lost what the reader needs, because no more samples would come."""
@@ -201,15 +203,15 @@ class Reader(Endpoint[T]):
 
     def watch(self, values: Iterable[Parameter]) -> None:
         """Adds keys to the watch list."""
-        _native.select(self._handle, "watch", keys(values))
+        _native.select(self._handle, "watch", keys(values, self._watched))
 
     def unwatch(self, values: Iterable[Parameter]) -> None:
         """Removes keys from the watch list."""
-        _native.select(self._handle, "unwatch", keys(values))
+        _native.select(self._handle, "unwatch", keys(values, self._watched))
 
     def set_watch_list(self, values: Iterable[Parameter]) -> None:
         """Replaces the watch list."""
-        _native.select(self._handle, "replace", keys(values))
+        _native.select(self._handle, "replace", keys(values, self._watched))
 
     def wait_filter(self, timeout: float | None = None) -> None:
         """Waits until all Apus writers apply the current filter and watch list."""
@@ -220,7 +222,10 @@ class Reader(Endpoint[T]):
         await self._wait_async("wait_filter", Deadline(timeout))
 
     def wait_for_historical_data(self, timeout: float | None = None) -> None:
-        """Waits until a durable reader has the current state. Raises NotFoundError if there is no source."""
+        """Waits until a durable reader has the current state. Raises NotFoundError if there is no source.
+
+        A writer or store that leaves or dies is no longer waited for, so the call can succeed without its data.
+        """
         Deadline(timeout).block(self._handle, "wait_for_historical_data", early=NotFoundError)
 
     async def wait_for_historical_data_async(self, timeout: float | None = None) -> None:

@@ -10,14 +10,29 @@ from numpy.typing import NDArray
 
 from . import _arrow
 from ._cast import plain_array
-from ._model import Kind, Type
+from ._model import Form, Kind, Type
 from ._values import optional_value
 
 
-def column_of(column: Any) -> NDArray[Any]:
+def check_indexes(table: Any, source_time: Any) -> None:
+    """Columns are paired by position, so the labels of pandas must not suggest other pairs."""
+    columns = table.items() if isinstance(table, Mapping) else [("the table", table)]
+    seen: dict[str, Any] = {}
+    for name, column in (*columns, ("source_time", source_time)):
+        if hasattr(column, "iloc") and not any(map(column.index.equals, seen.values())):
+            for other, index in seen.items():
+                if not set(index).isdisjoint(column.index):
+                    raise ValueError(f"the indexes of {other} and {name} differ; pair the rows by label with "
+                                     "reindex(), or by position with to_numpy()")
+            seen[name] = column.index
+
+
+def column_of(column: Any, has_nat: bool = False) -> NDArray[Any]:
     """A list keeps its objects, because NumPy would round or stringify them to find one dtype."""
     if isinstance(column, (list, tuple)):
         return np.fromiter(column, object, len(column))
+    if hasattr(column, "to_pylist"):
+        return plain_array(_arrow.values_of(column, has_nat))
     if getattr(column, "hasnans", False) and not isinstance(column.dtype, np.dtype) and column.dtype.kind in "iu":
         return column_of(column.tolist())
     return plain_array(column.values if hasattr(getattr(column, "dtype", None), "tz") else column)
@@ -32,7 +47,8 @@ def _nested(columns: dict[str, Any], model: Type, count: int) -> NDArray[Any]:
         elif name not in columns and member.type.kind == Kind.STRUCT:
             inner = {key.removeprefix(prefix): columns.pop(key) for key in list(columns) if key.startswith(prefix)}
             columns[name] = _nested(inner, member.type, count)
-    arrays = {name: column_of(column) for name, column in columns.items()}
+    times = {m.attribute for m in model.members if m.type.form == Form.TIME and not m.optional}
+    arrays = {name: column_of(column, name in times) for name, column in columns.items()}
     rows = np.empty(count, [(name, values.dtype, values.shape[1:]) for name, values in arrays.items()])
     for name, values in arrays.items():
         if values.shape[:1] != (count,):

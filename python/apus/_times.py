@@ -14,6 +14,7 @@ DTYPES: dict[Any, np.dtype[Any]] = {np.datetime64: np.dtype("M8[ns]"), datetime.
                                     np.timedelta64: np.dtype("m8[ns]"), datetime.timedelta: np.dtype("m8[ns]")}
 CLASSES = tuple(DTYPES)
 ROS_FIELDS = ("sec", "nanosec")
+NAT = -2**63
 Time = int | np.datetime64 | datetime.datetime
 
 
@@ -45,6 +46,14 @@ def number_of(value: Any, kinds: str = "Mm") -> Any:
     if isinstance(value, datetime.timedelta):
         return value // MICROSECOND * 1000
     return in_nanoseconds(np.asarray(value)).view(np.int64).item()
+
+
+def integer_of(value: Any) -> Any:
+    """As number_of(), for a place where NaT would pass for an ordinary number."""
+    number = number_of(value)
+    if number is not value and number == NAT:
+        raise ValueError("NaT has no number of nanoseconds; replace it or leave it out")
+    return number
 
 
 def time_of(cls: Any, number: int) -> Any:

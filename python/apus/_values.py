@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import enum
 import functools
 import sys
 import types
@@ -99,6 +100,8 @@ def _pack_struct(model: Type, value: Any) -> Any:
     """Any object with the right attributes will do. The fields of a mapping or a table's row are its items."""
     cls: Any = type(value)
     if not _is_container(cls):
+        if isinstance(value, tuple) and model.has_optionals and cls.__module__.startswith("pandas."):  # itertuples()
+            return _row_of(model, dict(zip(cls._fields, value)), cls._fields)
         return value
     if isinstance(value, (np.ndarray, np.void)) and value.dtype.names is not None:
         return _row_of(model, plain_array(value)[()], value.dtype.names)
@@ -106,7 +109,7 @@ def _pack_struct(model: Type, value: Any) -> Any:
         return _row_of(model, _arrow.cell_of(value) if hasattr(cls, "as_py") else value, value.keys())
     if isinstance(value, _times.CLASSES):
         is_stamp = model.dtype.names == _times.ROS_FIELDS
-        return Row(**dict(zip(_times.ROS_FIELDS, divmod(_times.number_of(value), 10**9)))) if is_stamp else value
+        return Row(**dict(zip(_times.ROS_FIELDS, divmod(_times.integer_of(value), 10**9)))) if is_stamp else value
     raise TypeError(f"expected the fields of {model.name}, got a {cls.__name__} without names")
 
 
@@ -125,10 +128,31 @@ def _pack_float(model: Type, value: Any) -> Any:
     return result
 
 
+def _labels(cls: Any, number: int) -> set[str]:
+    """The names of a number in an enum, spelled so that Side.Buy and Side.SIDE_BUY are equal."""
+    names = {name.replace("_", "").lower() for name, member in cls.__members__.items() if member == number}
+    return names | {name.removeprefix(cls.__name__.replace("_", "").lower()) for name in names}
+
+
+@functools.lru_cache(typed=True)
+def _check_label(cls: Any, value: Any) -> None:
+    """A member of another enum must mean the same, as it does if a notebook has defined the class again."""
+    number = int(value)
+    for part in [1 << bit for bit in range(64) if number >> bit & 1] if issubclass(cls, enum.Flag) else [number]:
+        given, wanted = _labels(type(value), part), _labels(cls, part)
+        if given and wanted and not given & wanted:
+            raise TypeError(f"{value!r} belongs to another enum, and would arrive as {cls(number)!r}; "
+                            "use the field's enum, or send the number with int()")
+
+
 def _pack_integer(model: Type, value: Any) -> Any:
+    if model.labels and isinstance(value, enum.Enum) and isinstance(value, int):
+        _check_label(model.cls, value)
     if isinstance(value, np.ndarray):
         value = plain_array(value)
-    return _times.number_of(value, model.dtype.kind if model.form == Form.TIME else "Mm") if model.size == 8 else value
+    if model.form == Form.TIME:
+        return _times.number_of(value, model.dtype.kind)
+    return _times.integer_of(value) if model.size == 8 else value
 
 
 def _pack_array(model: Type, given: NDArray[Any]) -> memoryview:

@@ -11,11 +11,12 @@ from typing import Any
 
 import numpy as np
 
-from . import _native
+from . import _arrow, _native, _times
 from ._errors import InvalidError
+from ._model import Kind, Member, Type
 
 Value = bool | int | float | str | os.PathLike[str] | datetime.timedelta | Sequence[str] | Sequence[int] | None
-Parameter = bool | int | float | str | bytes
+Parameter = bool | int | float | str | bytes | np.generic | datetime.datetime | datetime.timedelta
 DURATIONS = {"deadline", "lifespan", "time_filter", "latency_budget", "max_blocking", "autopurge_no_writers",
              "autopurge_disposed"}
 ROS_PROFILES = {"default": 0, "services": 0, "sensor_data": 1, "latched": 2, "parameters": 3, "parameter_events": 3,
@@ -64,19 +65,45 @@ def qos_words(qos: Mapping[str, Value]) -> tuple[str, ...]:
 def _text(value: Any) -> str:
     if isinstance(value, enum.Enum):
         return str(value.value)
+    if isinstance(value, np.floating):
+        value = float(value)  # The shortest digits of a float32 denote another number as a double.
     return value.decode() if isinstance(value, bytes) else str(value)
 
 
-def _listed(values: Iterable[Parameter]) -> Iterable[Parameter]:
-    return [values] if isinstance(values, (str, bytes)) else values
+def _single(value: Any) -> Any:
+    if hasattr(value, "as_py"):
+        value = _arrow.cell_of(value)
+    elif isinstance(value, np.ndarray):
+        value = value[()]
+    if hasattr(value, "__len__") and not isinstance(value, (str, bytes, enum.Enum)):
+        raise TypeError(f"expected single values, got a {type(value).__name__} among them; pass one list or column")
+    return value
 
 
-def keys(values: Iterable[Parameter]) -> tuple[str, ...]:
-    return tuple(map(_text, _listed(values)))
+def _listed(values: Any, field: Member | None = None) -> Iterable[Any]:
+    # A DataFrame iterates over the names of its columns, which suits only a table with a column for each key.
+    if hasattr(values, "to_records") and (not field or values.shape[1] == 1 or field.attribute in values):
+        raise TypeError("expected single values, got a DataFrame; pass one column, or its `columns` for their names")
+    return [values] if isinstance(values, (str, bytes)) else map(_single, values)
+
+
+def watched_field(model: Type, path: str | None) -> Member | None:
+    """The field at `path`, or else the key. The library reports a wrong path."""
+    name, _, rest = (path or "").partition(".")
+    members = [m for m in model.members if (m.name == name if name else m.key)] or model.members
+    if members and members[0].type.kind == Kind.STRUCT:
+        return watched_field(members[0].type, rest)
+    return members[0] if members else None
+
+
+def keys(values: Iterable[Parameter], field: Member | None) -> tuple[str, ...]:
+    """The keys of a watch list. A time is its nanoseconds, unless the field is a string."""
+    is_text = field and field.type.kind == Kind.STRING
+    return tuple(_text(value if is_text else _times.integer_of(value)) for value in _listed(values, field))
 
 
 def literals(values: Iterable[Parameter]) -> tuple[str, ...]:
     """The parameters of a filter. A string is always a string, and never SQL."""
     return tuple("'" + _text(value).replace("'", "''") + "'" if isinstance(value, (str, bytes))
                  else str(value).upper() if isinstance(value, (bool, np.bool_)) else _text(value)
-                 for value in _listed(values))
+                 for value in map(_times.integer_of, _listed(values)))

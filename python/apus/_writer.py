@@ -16,7 +16,7 @@ from ._cast import cast_array
 from ._entity import Endpoint
 from ._errors import Error, Timeout
 from ._loan import Draft, Shape
-from ._tables import column_of, has_objects, rows_of
+from ._tables import check_indexes, column_of, has_objects, rows_of
 from ._times import Time, number_of
 from ._values import check_rows
 from ._waiting import Deadline
@@ -36,7 +36,7 @@ def _source_time(given: Any) -> Any:
 
 
 def _source_times(given: Any, count: int) -> list[int]:
-    times: Any = [given] * count if np.ndim(given) == 0 else column_of(given)
+    times: Any = [given] * count if np.ndim(given) == 0 else column_of(given, has_nat=True)
     if len(times) != count:
         raise ValueError(f"source_time has {len(times)} values for {count} rows")
     if isinstance(times, list) or times.dtype == object:
@@ -101,6 +101,8 @@ class Writer(Endpoint[T]):
     def _steps(self, rows: Any, source_time: Any, patience_ns: int) -> Iterator[Callable[[], None]]:
         """Checks all rows, and then yields the calls that write them. A call that fails can be repeated."""
         model, name, written = self._model, str(self._model.name), 0
+        if type(rows) is not np.ndarray:
+            check_indexes(rows, source_time)
         rows = rows_of(rows, model)
         is_flat = model.is_flat and not has_objects(rows.dtype, model.dtype)
         times = None if source_time is None else _source_times(source_time, len(rows))
@@ -134,6 +136,7 @@ class Writer(Endpoint[T]):
         """Writes a structured array, a DataFrame, an Arrow table, a dict of columns, or a list of samples.
 
         Fields are found by name. `source_time` is one time, or one for each row, such as a DataFrame's index.
+        Columns are paired by position. Series whose indexes share labels must have the same index.
         After a wrong value nothing is written. After an apus.Error, its `written` counts the rows that were.
         """
         for step in self._steps(rows, source_time, self._patience_ns):
@@ -171,7 +174,11 @@ class Writer(Endpoint[T]):
         _native.call(self._handle, "set_rate_limit", bytes_per_second)
 
     def wait_acked(self, timeout: float | None = None) -> None:
-        """Waits until all reliable readers have the samples written so far. Raises LostError if one died first."""
+        """Waits until all reliable readers have the samples written so far.
+
+        Raises LostError if a reader died first, or if samples were dropped for an unresponsive one. Each loss is
+        reported once: the next call succeeds, although that reader never got the samples.
+        """
         Deadline(timeout).block(self._handle, "wait_acked")
 
     async def wait_acked_async(self, timeout: float | None = None) -> None:

@@ -126,9 +126,18 @@ static bool convert_integer(const struct apus_type *type, PyObject *object, void
 	return true;
 }
 
-static bool convert_enum(const struct node *n, PyObject *object, void *out)
+/* Whether the object may be a member of another enum than the field's. */
+static bool is_foreign_label(const struct node *n, PyObject *object)
 {
-	if (!convert_integer(&n->type, object, out))
+	return (n->type.kind == APUS_KIND_ENUM || n->type.kind == APUS_KIND_BITMASK) &&
+	       (PyObject *)Py_TYPE(object) != n->cls && !PyLong_CheckExact(object) &&
+	       PyLong_Check(object);
+}
+
+static bool convert_enum(struct scratch *s, const struct node *n, PyObject *object, void *out)
+{
+	if ((is_foreign_label(n, object) && !packed(s, n, object)) ||
+	    !convert_integer(&n->type, object, out))
 		return false;
 	return PyDict_GetItem(n->labels, object) ||
 	       PyErr_Format(PyExc_ValueError, "%.80R is no value of %s", object, n->type.name);
@@ -360,7 +369,7 @@ static bool convert(struct conversion *c, const struct apus_type *type, PyObject
 	case APUS_KIND_CHAR: return convert_char(object, out);
 	case APUS_KIND_FLOAT32:
 	case APUS_KIND_FLOAT64: return convert_float(c->scratch, type, object, out);
-	case APUS_KIND_ENUM: return convert_enum(n, object, out);
+	case APUS_KIND_ENUM: return convert_enum(c->scratch, n, object, out);
 	case APUS_KIND_STRING: return convert_string(c->scratch, type, object, out);
 	case APUS_KIND_ARRAY:
 	case APUS_KIND_SEQUENCE: return convert_list(c, type, 0, object, out, place);
@@ -375,7 +384,8 @@ static bool convert(struct conversion *c, const struct apus_type *type, PyObject
 	default:
 		/* An array has __index__() too, which ignores its mask. */
 		if (!PyLong_CheckExact(object) &&
-		    (!PyIndex_Check(object) || PySequence_Check(object)) &&
+		    (!PyIndex_Check(object) || PySequence_Check(object) ||
+		     is_foreign_label(n, object)) &&
 		    !(object = packed(c->scratch, n, object)))
 			return false;
 		return convert_integer(type, object, out);

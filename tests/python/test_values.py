@@ -255,3 +255,113 @@ def test_a_source_time_that_the_network_would_drop_is_refused(desk, time):
 def test_a_sample_that_is_an_exception_can_be_pickled():
     cls = make_dataclass("Rejected", [("code", int)], bases=(Exception,))
     assert pickle.loads(pickle.dumps([echo(cls(7)), cls(8)])) == [cls(7), cls(8)]
+
+
+def endpoints(desk, topic="T", **fields):
+    return connect((desk, desk), make_dataclass(topic, fields.items()), topic)
+
+
+def taken(reader):
+    return [sample.x for sample in reader.take()]
+
+
+def test_series_are_not_paired_against_their_labels(desk):
+    writer, reader = connect((desk, desk), Point)
+    x = pandas.Series({"A": 1, "B": 2})
+    for rows, times in (({"x": x, "y": x[::-1]}, None), ({"x": x, "y": x.set_axis(["B", "C"])}, None),
+                        ({"x": [1, 2], "y": x}, x[::-1]), (pandas.DataFrame({"x": x, "y": x}), x[::-1])):
+        with pytest.raises(ValueError, match="indexes of .* differ"):
+            writer.write_array(rows, times)
+    writer.write_array({"x": x, "y": x[::-1].reindex(x.index)}, pandas.Series([5, 6]))
+    assert reader.take() == [Point(1, 1), Point(2, 2)]
+
+
+@pytest.mark.parametrize("hint, value, other", [
+    (apus.float32, np.float32(1.1), 1), (float, np.array(1.1, "f4"), 1.1), (datetime.datetime, NOON, 0),
+    (np.datetime64, pandas.Timestamp(1001), 1000), (np.timedelta64, np.timedelta64(2, "s"), 2)])
+def test_a_filter_parameter_equals_the_written_value(desk, hint, value, other):
+    writer, reader = endpoints(desk, x=int, v=hint)
+    reader.set_filter("v = %0", [value])
+    writer.write_array({"x": [1, 2], "v": [value, other]})
+    assert taken(reader) == [1]
+    with pytest.raises(ValueError, match="NaT"):
+        reader.set_filter("v > %0", [pandas.NaT])
+
+
+def test_a_watch_list_takes_a_column_and_no_rows(desk):
+    table = pandas.DataFrame({"symbol": ["A"]})
+    for wrong in (table, table.assign(bid=1), pandas.DataFrame(["A"]), table.values, table.to_records(), [("A",)]):
+        with pytest.raises(TypeError, match="single values"):
+            desk.reader("T", Quote, watch=wrong)
+    for right in (table.symbol, pandas.DataFrame(columns=["A", "C"])):
+        writer, reader = connect((desk, desk), Quote, watch=right)
+        with writer, reader:
+            writer.write_array([Quote("A"), Quote("B")])
+            assert reader.take() == [Quote("A")]
+
+
+@pytest.mark.parametrize("hint", [str, np.datetime64])
+def test_a_watch_list_takes_times(desk, hint):
+    days = np.arange(3).astype("M8[D]")
+    writer, reader = connect((desk, desk), make_dataclass("Day", [("x", Annotated[hint, apus.Key])]), watch=days[:1])
+    reader.watch(days[1:2])
+    writer.write_array({"x": list(map(hint, days))})
+    assert taken(reader) == list(map(hint, days[:2]))
+
+
+def test_an_arrow_column_keeps_its_nulls(desk):
+    arrow = pytest.importorskip("pyarrow")
+    for hint, value in ((int, 2**53 + 1), (bool, True), (datetime.datetime, NOON), (float, 1.5)):
+        writer, reader = endpoints(desk, hint.__name__, x=hint | None)
+        for column in (arrow.array([value, None]), arrow.chunked_array([[value], [None]], arrow.scalar(value).type),
+                       arrow.array([value])):
+            writer.write_array({"x": column})
+            assert taken(reader) == column.to_pylist()
+    with pytest.raises(ValueError, match="exactly"):
+        writer.write_array({"x": arrow.array([2**53 + 1, None])})
+    with pytest.raises(TypeError, match="row 1: Point.x"):
+        desk.writer("P", Point).write_array({"x": arrow.array([1.0, None]), "y": [1, 2]})
+
+
+@pytest.mark.parametrize("hint", [np.datetime64, np.timedelta64])
+def test_nat_returns_from_arrow(desk, hint):
+    pytest.importorskip("pyarrow")
+    writer, reader = endpoints(desk, x=hint, maybe=hint | None, many=list[hint])
+    nat, one = hint("NaT", "ns"), hint(1, "ns")
+    writer.write_array({"x": [nat, one], "maybe": [None, nat], "many": [[nat], [one]]})
+    wanted = [apus.serialize(sample.data) for sample in reader.read()]
+    writer.write_array(reader.take_array().to_arrow())
+    assert list(map(apus.serialize, reader.take())) == wanted and len(wanted) == 2
+
+
+def test_nat_fits_only_a_time_field(desk):
+    times = pandas.to_datetime(["2020", None])
+    for hint in (int, make_dataclass("Wide", [("sec", int), ("nanosec", int)])):
+        writer, reader = endpoints(desk, hint.__name__, x=hint)
+        for column in (times, times - times, list(times), list(times.values)):
+            with pytest.raises(ValueError, match=r"\.x.*NaT"):
+                writer.write_array({"x": column})
+        assert not reader.take()
+    cls = make_dataclass("One", [("x", datetime.datetime)])
+    assert np.isnat(echo(cls(pandas.NaT)).x) and type(echo(cls(pandas.Timestamp(1001))).x) is np.datetime64
+
+
+@pytest.mark.parametrize("base", [enum.IntEnum, enum.IntFlag])
+def test_a_member_of_another_enum_must_have_the_same_label(desk, base):
+    own = base("Side", "BUY SELL")
+    writer, reader = endpoints(desk, x=own)
+    for wrong in (base("Side", "SELL BUY").SELL, base("Colour", "RED").RED):
+        with pytest.raises(TypeError, match="T.x: .* another enum"):
+            writer.write({"x": wrong})
+    writer.write_array({"x": [1, own.BUY, base("Mine", "Buy").Buy, base("Side", "SIDE_BUY").SIDE_BUY]})
+    assert taken(reader) == [own.BUY] * 4
+
+
+def test_itertuples_keeps_gaps(desk):
+    writer, reader = endpoints(desk, x=int | None)
+    for dtype in ("float64", "Int64"):
+        for row in pandas.DataFrame({"x": [1, None]}, dtype=dtype).itertuples():
+            writer.write(row)
+        assert taken(reader) == [1, None]
+    with pytest.raises(TypeError, match="T.x"):
+        writer.write(next(pandas.DataFrame({"x": [2**53 + 1, None]}).itertuples()))
