@@ -31,8 +31,12 @@ static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
+	/* A reader that never answers may have refused the match, unless it is of Apus. That one is also
+	 * awaited if its death has broken the set-up of its shared memory. */
+	const bool was_owed = !s->net.awaited || (s->rules == APUS_DP_RULES_REPORTS &&
+						  apus_dp_writer_acked_by(w, s) < w->sent);
 
-	if (died && apus_dp_is_reliable(s) && !s->net.awaited && !s->host.local &&
+	if (died && apus_dp_is_reliable(s) && was_owed && !s->host.local &&
 	    !w->config.waits_for_stores_only) {
 		if (apus_counter_get(&w->counters.first_missed) == 0)
 			apus_counter_add(&w->counters.first_missed,

@@ -182,9 +182,11 @@ static void test_giving_up_frees_instances_too(void **state)
 }
 
 static const char *const short_lease[] = {"lease", "1s", "announce.period", "200ms", NULL};
+static const char *const idle_matches[] = {
+	"lease", "1s", "announce.period", "200ms", "shm", "auto", "worker.mode", "spawned", NULL};
 
 /* Matches a writer, and stops for good when a byte arrives on the pipe. */
-static void be_reader(struct route_pair *p, int domain, int pipe_fd)
+static void be_reader(struct route_pair *p, int domain, int pipe_fd, const char *const *settings)
 {
 	struct apus_qos qos;
 	const struct apus_endpoint_options o = options(&qos, HISTORY);
@@ -192,7 +194,7 @@ static void be_reader(struct route_pair *p, int domain, int pipe_fd)
 	char byte;
 
 	/* route_participant() adds a number that depends on the process. */
-	p->r = route_participant(p, domain - 12 * (getpid() % 11), short_lease);
+	p->r = route_participant(p, domain - 12 * (getpid() % 11), settings);
 	if (apus_reader_create(p->r, &o, &r) != 0)
 		_exit(1);
 	for (int64_t end = route_now() + 60 * SEC; read(pipe_fd, &byte, 1) < 0 && route_now() < end;
@@ -202,29 +204,33 @@ static void be_reader(struct route_pair *p, int domain, int pipe_fd)
 	_exit(0);
 }
 
-static void lose_reader(enum route route)
+static void lose_reader(enum route route, const char *const *settings)
 {
 	struct fixture f = {.p.route = route};
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = options(&qos, HISTORY);
+	const struct apus_endpoint_options o =
+		options(&qos, settings == idle_matches ? 0 : HISTORY);
 	const int domain = DOMAIN + 12 * (getpid() % 11);
-	int fds[2];
+	int fds[2], rc;
 	pid_t child;
 
 	snprintf(f.p.directory, sizeof(f.p.directory), "/tmp/apus-test-delivery-%d", (int)getpid());
 	assert_int_equal(pipe2(fds, O_NONBLOCK), 0);
 	child = fork();
 	if (child == 0)
-		be_reader(&f.p, domain, fds[0]);
-	f.p.w = f.p.r = route_participant(&f.p, DOMAIN, short_lease);
+		be_reader(&f.p, domain, fds[0], settings);
+	f.p.w = f.p.r = route_participant(&f.p, DOMAIN, settings);
 	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
 	assert_int_equal(apus_writer_wait_matched(f.w, 1, 30 * SEC), 0);
 	assert_int_equal(write(fds[1], "", 1), 1);
 	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);
 	assert_int_equal(write_next(&f), 0);
+	rc = apus_writer_wait_acked(f.w, 50 * MSEC);
 	kill(child, SIGKILL);
+	if (rc == APUS_ETIMEDOUT)
+		rc = apus_writer_wait_acked(f.w, 30 * SEC);
 	waitpid(child, NULL, 0);
-	assert_int_equal(apus_writer_wait_acked(f.w, 30 * SEC), APUS_ELOST);
+	assert_int_equal(rc, APUS_ELOST);
 	assert_int_equal(route_writer_stat(f.w, "writer.left_behind"), 1);
 	route_close(&f.p);
 	close(fds[0]);
@@ -234,8 +240,11 @@ static void lose_reader(enum route route)
 static void test_a_dead_reader_is_reported(void **state)
 {
 	(void)state;
-	lose_reader(ROUTE_SHM);
-	lose_reader(ROUTE_UDP);
+	lose_reader(ROUTE_SHM, short_lease);
+	lose_reader(ROUTE_UDP, short_lease);
+	/* The reader dies while the first write sets the match up, in one of several steps. */
+	for (int i = 0; i < 6; i++)
+		lose_reader(ROUTE_SHM, idle_matches);
 }
 
 static void test_a_deleted_reader_is_no_loss(void **state)
