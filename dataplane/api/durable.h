@@ -113,6 +113,7 @@ void apus_dp_durable_expect_values(struct apus_reader *r);
 /* ---- the readers of a store; see <apus/store.h> ---- */
 
 void apus_dp_durable_mark(struct apus_reader *r);
+void apus_dp_durable_unmark(struct apus_reader *r, const struct apus_guid *writer);
 void apus_dp_durable_acknowledge(struct apus_reader *r);
 void apus_dp_durable_reject(struct apus_reader *r, const struct apus_guid *writer);
 int64_t apus_dp_durable_lease_left(struct apus_reader *r, const struct apus_guid *writer);

@@ -162,6 +162,9 @@ uint32_t apus_dp_durable_holdings(struct apus_reader *r, uint32_t page,
 		for (uint32_t k = 0; !w->last && k < w->had.count; k++)
 			out[count++] = (struct apus_feed_range){w->guid, w->had.at[k].first,
 								w->had.at[k].last, w->time_ns};
+		if (w->takeovers.first && w->had.count < APUS_DP_ORIGIN_RANGES)
+			out[count++] = (struct apus_feed_range){w->guid, -w->takeovers.first,
+								-w->takeovers.last, w->time_ns};
 	}
 	*is_last_out = !w;
 	apus_dp_worker_end_turn(r->worker);
@@ -242,6 +245,19 @@ void apus_dp_durable_mark(struct apus_reader *r)
 {
 	apus_dp_reader_turn(r);
 	apus_dp_deferred_mark(r->dp);
+	apus_dp_worker_end_turn(r->worker);
+}
+
+void apus_dp_durable_unmark(struct apus_reader *r, const struct apus_guid *writer)
+{
+	struct apus_dp_reader_state *s;
+
+	apus_dp_reader_turn(r);
+	s = r->dp->defers_acks ? apus_dp_durable_match_of(r->dp, writer) : NULL;
+	if (s) {
+		s->durable.unmarked = apus_dp_deferred_first(&s->durable);
+		s->durable.marked = 0;
+	}
 	apus_dp_worker_end_turn(r->worker);
 }
 

@@ -19,6 +19,9 @@ extern "C" {
 
 /** Marks the changes that has_room has accepted so far. NULL is allowed. Any thread. */
 APUS_API void apus_raw_reader_mark(struct apus_raw_reader *reader);
+/** Takes the marks off one writer's changes, until the next call above. NULL is allowed. Any thread. */
+APUS_API void apus_raw_reader_unmark(struct apus_raw_reader *reader,
+				     const struct apus_guid *writer);
 /** Acknowledges the marked changes. NULL is allowed. Any thread. */
 APUS_API void apus_raw_reader_acknowledge(struct apus_raw_reader *reader);
 /** Acknowledges no further change of a writer while its match lasts. NULL is allowed. Any thread. */
@@ -125,10 +128,11 @@ enum apus_feed_tag {
 	APUS_FEED_RESTORED = 13, /**< the file was restored from a backup before this change came */
 	APUS_FEED_STANDBY_LATER = 14, /**< APUS_FEED_STANDBY in place of APUS_FEED_LATER */
 	APUS_FEED_PRIVATE = 16,       /**< the first of the notes that only stores exchange */
-	/** For readers that answer apus_feed_holdings(). It precedes each of the next four notes, and
+	/** For readers that answer apus_feed_holdings(). It precedes each of the next five notes, and
 	 *  gives the first change of the range that such a note ends. */
 	APUS_FEED_OPERAND = 28,
 	APUS_FEED_COVERED = 15,  /**< the feed has sent all of the range that the reader is owed */
+	APUS_FEED_REPLACES = 27, /**< the values of the range have replaced APUS_FEED_HEARD */
 	APUS_FEED_MISSING = 29,  /**< the range exists, but the store cannot supply it */
 	APUS_FEED_UNSUITED = 30, /**< its type or QoS does not match the reader's */
 	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */
@@ -157,7 +161,8 @@ APUS_API bool apus_endpoint_info_takes_identities(const struct apus_endpoint_inf
 APUS_API const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,
 						   uint64_t *additions_out);
 
-/** Changes of a writer or a stream that a reader has. Both ends belong to the range. */
+/** Changes of a writer or a stream that a reader has. Both ends belong to the range. An entry with negative
+ *  ends says when the origin first and last became an instance's latest writer, on a count that falls. */
 struct apus_feed_range {
 	struct apus_guid origin;
 	int64_t first, last;

@@ -70,6 +70,26 @@ def test_restarts_send_nothing_again(rig):
     equal(numbers(subs[0]), list(range(1, 2002)))
 
 
+def test_values_that_replace_others_are_not_sent_again(rig):
+    """Two plain writers and two streams follow each other. The last sample is stored in another domain, as above."""
+    store = start_store(rig)
+    sub = follow(rig, qos=LATEST)
+    for run, words in enumerate(((), (), ("--stream", "monday"), ("--stream", "tuesday"))):
+        writer = rig.start("pub", "Square", "--qos", LATEST, "--wait-matched", 2, *words)
+        writer.feed(*(shape(f"S{n}", 100 * run + n) for n in range(100)))
+        wait_for(lambda: len(numbers(sub)) >= 100 * (run + 1), "values")
+        writer.wait()
+    store.stop()
+    home, rig.domain = rig.domain, rig.domain + 40
+    store = start_store(rig)
+    rig.publish("Square", [shape("LAST", 400)], qos=LATEST)
+    store.stop()
+    rig.domain = home
+    start_store(rig)
+    assert counter(reach(sub, 400).stop(), "duplicates") < 100, sub.err
+    equal(sorted(numbers(sub)), list(range(401)))
+
+
 def test_a_position_has_ranges(rig):
     start_store(rig)
     assert desk(rig, "positions").out.startswith("apus-position-2 ")

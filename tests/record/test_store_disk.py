@@ -273,7 +273,9 @@ def test_a_dispose_outlasts_its_row_across_histories(rig):
         store = start(rig, topic, limit, 0.01)
         rig.publish(topic, [shape("RED", 1), shape("BLUE", 2)], qos=first)
         rig.publish(topic, [], "--dispose", '{"color":"RED"}', qos=second)
-        wait_for(lambda: stored_count(rig, topic) == (2 if first == LOG else 1), "end of the dispose")
+        rig.publish("Later", [shape("RED", 1)], "--dispose", '{"color":"RED"}', qos=second)
+        # The file keeps a KEEP_LAST writer's dispose while it has the log, for stores that copy it.
+        wait_for(lambda: stored_count(rig, topic) == (3 if first == LOG else 1), "end of the disposes")
         store.kill()
         store = start(rig, topic)
         equal(alive(reach(listen(rig, LOG, topic), 2)), [shape("BLUE", 2)])

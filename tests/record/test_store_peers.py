@@ -3,13 +3,14 @@
 """What stores copy from each other, and what they say when they differ. See rig.py for the usage."""
 
 import re
+import shutil
 import time
 
-from rig import equal, main, shape, wait_for
+from rig import HERE, equal, main, shape, wait_for
 from test_failover import DAY, holds, start
 from test_resume import numbers, reach, resume, stream
 from test_store import LOG, PERSISTENT, ask, listen, put_clock_ahead, start_store, stored_count
-from test_store_disk import on_file, printed
+from test_store_disk import change, on_file, printed
 
 
 def test_a_new_store_gets_quiet_keys_and_says_when(rig):
@@ -46,15 +47,56 @@ def miss_a_dispose(rig, *words):
     return first
 
 
-def test_a_store_that_has_missed_a_forgotten_dispose_says_so(rig):
+def values_in(rig, name):
+    return sorted(line["data"]["x"] for line in on_file(rig, "--print", name=name).lines() if line["state"] == "alive")
+
+
+def test_a_forgotten_dispose_still_ends_its_instance(rig):
+    """The store that had the dispose has been replaced too. A reader has had the value from the absent store."""
+    first = miss_a_dispose(rig, "--keep-disposed", 0.01)
+    holds(rig, 1)
+    heir = start(rig, "heir.db").says("caught up")
+    first.stop()
+    heir.stop()
+    second = start(rig, "second.db")
+    sub = reach(listen(rig), 1)
+    start(rig, "heir.db")
+    wait_for(lambda: "disposed" in sub.out, "dispose")
+    equal([line["data"]["color"] for line in sub.lines() if line["state"] == "disposed"], ["RED"])
+    equal((values_in(rig, "second.db"), values_in(rig, "heir.db")), ([2], [2]))
+    assert "warning" not in second.err, second.err
+    rig.publish("Square", [shape("RED", 3)], "--stores", 2, qos=PERSISTENT, readers=3)
+    equal(values_in(rig, "second.db"), [2, 3])
+
+
+def test_a_removed_dispose_of_a_log_still_ends_a_value(rig):
+    start_store(rig, "--max-age", 0.01)
+    rig.publish("Square", [shape("RED", 1), shape("BLUE", 2)], qos=PERSISTENT)
+    on_file(rig, "--backup", "second.db")
+    rig.publish("Square", [], "--dispose", '{"color":"RED"}', qos=LOG)
+    holds(rig, 1)
+    start(rig, "second.db")
+    wait_for(lambda: values_in(rig, "second.db") == [2], "end of the value")
+
+
+def test_a_store_that_cannot_learn_what_has_ended_says_so(rig):
+    """The other store has forgotten the value's writer too."""
     first = miss_a_dispose(rig, "--keep-disposed", 2)
     holds(rig, 1)
     first.stop()
+    change(rig, "DELETE FROM writers WHERE first_id = 1")
     first = start_store(rig, "--keep-disposed", 2)
     start(rig, "second.db", "--keep-disposed", 2).says("--keep-disposed").says("caught up")
     for store in (start(rig, "new.db").says("caught up"), first):
         assert "--keep-disposed" not in store.err, store.err
-    equal(printed(rig), [2])
+
+
+def test_a_value_that_was_too_large_to_copy_has_not_ended(rig):
+    start_store(rig)
+    rig.publish("Square", [shape("A", 1), shape("B" * 120, 2), shape("C", 3)], qos=PERSISTENT)
+    start(rig, "second.db", "--max-sample", 100).says("caught up").stop(3)
+    start(rig, "second.db")
+    holds(rig, 3, "second.db")
 
 
 def test_a_copied_dispose_ends_a_value_whose_clock_was_ahead(rig):
@@ -62,6 +104,18 @@ def test_a_copied_dispose_ends_a_value_whose_clock_was_ahead(rig):
     put_clock_ahead(rig, "second.db")
     assert "warning" not in start(rig, "second.db").says("caught up").err
     equal(ask(rig, "SELECT count(*) FROM samples WHERE NOT kind & 1", "second.db"), 1)
+
+
+def test_a_copied_value_replaces_one_whose_clock_was_ahead(rig):
+    store = start_store(rig)
+    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
+    on_file(rig, "--backup", "old.db")
+    put_clock_ahead(rig, "old.db")
+    rig.publish("Square", [shape("RED", 2)], qos=PERSISTENT)
+    start(rig, "heir.db").says("caught up")
+    store.stop()
+    start(rig, "old.db").says("caught up")
+    equal((printed(rig, name="old.db"), printed(rig, name="heir.db")), ([2], [2]))
 
 
 def test_a_copy_is_as_old_as_its_original(rig):
@@ -134,6 +188,73 @@ def test_a_new_disk_knows_of_a_removed_day(rig):
         equal((numbers(sub), "lost" in sub.err), ([3], False))
     position.write_text(monday)
     assert "aged out" in resume(rig).wait(3).err
+
+
+def test_a_new_disk_knows_of_a_restore_until_a_witness_returns(rig):
+    store = start_store(rig)
+    write_day(rig, "monday", "RED", [1])
+    on_file(rig, "--backup", "copy.db")
+    write_day(rig, "tuesday", "RED", [2])
+    store.stop()
+    store = start(rig, "copy.db")
+    write_day(rig, "wednesday", "RED", [3])
+    replace_disk_twice(rig, store)
+    for sub in (rig.subscribe("Square", 9, "--type", "ShapeType", "--since", 0), listen(rig, LOG)):
+        equal(numbers(reach(sub, 3).says("restored from a backup").kill()), [1, 3])
+    start_store(rig)
+    wait_for(lambda: ask(rig, "SELECT gap_id FROM shelves", "third.db") == 0, "end of the gap")
+    sub = resume(rig, "--count", 3).wait()
+    equal((numbers(sub), sub.err), ([1, 2, 3], ""))
+
+
+def test_an_earlier_backup_keeps_its_gap(rig):
+    """The file is a backup of store-4.db."""
+    shutil.copy(HERE / "data" / "backup-4.db", rig.dir / "store.db")
+    start_store(rig)
+    write_day(rig, "later", "RED", [7])
+    reach(resume(rig), 7).says("restored from a backup")
+
+
+def test_a_new_disk_knows_of_lost_values_until_they_return(rig):
+    """One topic loses a value, and the other a page of them, among numbers that have been replaced."""
+    store = start_store(rig)
+    rig.publish("One", [shape("GREEN", 1), shape("BLUE", 300)], qos=PERSISTENT)
+    rig.publish("Page", [shape(f"KEY{x // 2:03}", x) for x in range(1, 301)], qos=PERSISTENT)
+    store.stop()
+    on_file(rig, "--backup", "sound.db")
+    data = (rig.dir / "store.db").read_bytes().replace(b"\0GREEN", b"\0GREED")
+    pages = (data[at:at + 4096] for at in range(0, len(data), 4096))
+    table_leaf = 13
+    (rig.dir / "store.db").write_bytes(b"".join(
+        bytes(4096) if page[0] == table_leaf and b"KEY075" in page else page for page in pages))
+    on_file(rig, "--repair")
+    replace_disk_twice(rig, start_store(rig))
+    one, page = sorted(on_file(rig, "--list", "--json", name="third.db").lines(), key=lambda line: line["topic"])
+    equal(one["missing"], [[1, 1]])
+    missing = {x for first, last in page["missing"] for x in range(first, last + 1)}
+    equal(missing & set(range(1, 301, 2)), set(range(1, 301, 2)) - set(printed(rig, "Page", name="third.db")))
+    for sub in [reader(rig, topic=topic) for topic in ("One", "Page") for reader in (listen, resume)]:
+        wait_for(lambda: 300 in numbers(sub.says("are lost")), "last value")
+    start(rig, "sound.db")
+    wait_for(lambda: "missing" not in on_file(rig, "--list", name="third.db").out, "mended file")
+    holds(rig, 153, "third.db")
+
+
+def test_a_day_that_only_others_had_and_removed_is_a_loss(rig):
+    archive = start(rig, "archive.db")
+    write_day(rig, "monday", "RED", [1])
+    archive.stop()
+    store = start_store(rig, "--max-age", 0.01)
+    write_day(rig, "tuesday", "RED", [2, 3])
+    holds(rig, 0)
+    start(rig, "archive.db").says("caught up")
+    rig.publish("Square", [shape("RED", 4)], "--stream", "wednesday", "--stores", 2, qos=LOG, readers=2)
+    holds(rig, 0)
+    for is_alone in (False, True):
+        if is_alone:
+            store.stop()
+        for sub in (rig.subscribe("Square", 9, "--type", "ShapeType", "--since", 0), listen(rig, LOG)):
+            equal(numbers(reach(sub, 4).says("1 to 2").kill()), [1, 4])
 
 
 if __name__ == "__main__":

@@ -2,25 +2,59 @@
 # SPDX-License-Identifier: Apache-2.0
 """A store of release 0.4 beside one of this release, and the upgrade of its file. See rig.py for the usage."""
 
+import functools
 import subprocess
+import threading
 
 from rig import HERE, Skip, equal, main, shape, wait_for
 from test_failover import DAY, holds, start
 from test_resume import numbers, resume, stream
 from test_store import LOG, PERSISTENT, ask, start_store
-from test_store_disk import on_file
+from test_store_disk import on_file, printed
+from test_store_peers import write_day
+
+BUILDING = threading.Lock()
 
 
-def test_both_catch_up_and_the_old_file_is_upgraded(rig):
+@functools.cache
+def build_old():
     built = subprocess.run([HERE / "../../scripts/lib/release", "0.4"], stdout=subprocess.PIPE, text=True)
     if built.returncode == 77:
         raise Skip("this clone lacks release 0.4")
     built.check_returncode()
+    return built.stdout.strip() + "/tools/apus"
 
-    def start_old():
-        return rig.spawn(built.stdout.strip() + "/tools/apus", "store", "--db", "old.db", "--domain", rig.domain,
-                         "--set", "interfaces=lo", env={"LD_LIBRARY_PATH": ""}).says("serving")
 
+def start_old(rig):
+    with BUILDING:
+        apus = build_old()
+    return rig.spawn(apus, "store", "--db", "old.db", "--domain", rig.domain, "--set", "interfaces=lo",
+                     env={"LD_LIBRARY_PATH": ""}).says("serving")
+
+
+def test_an_old_store_ignores_the_notes_on_what_is_gone(rig):
+    """The file has a lost day, a lost value, a replaced value and the gap of a restore."""
+    store = start_store(rig)
+    write_day(rig, "monday", "RED", [1])
+    write_day(rig, "tuesday", "GREEN", [2, 3])
+    rig.publish("Values", [shape("RED", 0), shape("RED", 4), shape("GREEN", 5)], qos=PERSISTENT)
+    store.stop()
+    on_file(rig, "--backup", "copy.db")
+    (rig.dir / "copy.db").write_bytes((rig.dir / "copy.db").read_bytes().replace(b"GREEN", b"GREED"))
+    on_file(rig, "--repair", name="copy.db")
+    old = start_old(rig)
+    for name, wanted in (("copy.db", [1, 4]), ("store.db", [1, 2, 3, 4, 5])):
+        store = start(rig, name).says("caught up")
+        wait_for(lambda: ask(rig, "SELECT count(*) FROM samples", "old.db") == len(wanted), "copies in the old store")
+        store.stop()
+        equal(sorted(printed(rig, name="old.db")), wanted)
+    start(rig, "copy.db")
+    holds(rig, 5, "copy.db")
+    assert "missing" not in on_file(rig, "--list", name="copy.db").out
+    assert "warning" not in old.stop().err, old.err
+
+
+def test_both_catch_up_and_the_old_file_is_upgraded(rig):
     def contents(name):
         return sorted(str({**line, "reception_time": 0}) for line in on_file(rig, "--print", name=name).lines())
 
@@ -29,7 +63,7 @@ def test_both_catch_up_and_the_old_file_is_upgraded(rig):
     rig.publish("Values", [shape("RED", 1), shape("GONE", 1)], qos=PERSISTENT)
     rig.publish("Values", [], "--dispose", '{"color":"GONE"}', qos=PERSISTENT)
     store.stop()
-    old = start_old()
+    old = start_old(rig)
     rig.publish("Square", [shape(f"S{x % 50}", x) for x in range(1001, 2001)], *DAY, qos=LOG)
     rig.publish("Values", [shape("BLUE", 2)], qos=PERSISTENT)
     store = start_store(rig)

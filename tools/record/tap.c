@@ -40,7 +40,7 @@ struct subscription {
 	bool has_unmarked;            /* under the lock */
 	const struct apus_type *type; /* likewise; stands in while a new writer's type is sought */
 	/* The rest belongs to the polling thread. */
-	bool has_marked;
+	bool has_marked, has_held;
 	struct apus_raw_reader *reader;
 	struct apus_reader *placeholder; /* see introduce() */
 	bool tried;
@@ -566,16 +566,6 @@ static const struct apus_type *fetch(struct tap *t, struct source *s, int64_t ti
 	return type;
 }
 
-const struct apus_type *tap_fetch_type(struct tap *t, const struct source *s, int64_t timeout_ns)
-{
-	const struct apus_type *type = NULL;
-
-	if (s->has_hash)
-		catalog_from_writer(t->options->catalog, t->participant, &s->guid, s->hash,
-				    timeout_ns, &type);
-	return type && apus_type_is_keyed(type) == s->stream.keyed ? type : NULL;
-}
-
 /* Settles the type of a source. `type` is what its writer has provided, or NULL. */
 static void resolve(struct tap *t, struct source *s, const struct apus_type *type)
 {
@@ -600,10 +590,9 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
  * fetched any more. So each source gets its reader after the fetch. All fetches run at the same
  * time, and a slow one delays no other source.
  */
-static void advance_fetches(struct tap *t)
+static void advance_fetches(struct tap *t, int64_t wait_ns)
 {
 	const bool types_first = t->options->types_first || t->options->filter;
-	int64_t wait_ns = SLICE_NS;
 
 	for (struct source **link = &t->untyped, *s; (s = *link);) {
 		const struct apus_type *type = fetch(t, s, wait_ns);
@@ -624,13 +613,11 @@ static void advance_fetches(struct tap *t)
 	}
 }
 
-void tap_poll(struct tap *t)
+static void poll_sources(struct tap *t, int64_t wait_ns)
 {
 	struct source **end = &t->untyped;
 	bool short_of_memory;
-	eventfd_t count;
 
-	eventfd_read(t->event_fd, &count);
 	while (*end)
 		end = &(*end)->next_pending;
 	tap_lock(t);
@@ -643,9 +630,17 @@ void tap_poll(struct tap *t)
 	tap_unlock(t);
 	if (short_of_memory)
 		complain("a writer is not followed: no memory");
-	advance_fetches(t);
+	advance_fetches(t, wait_ns);
 	if (t->untyped)
 		tap_wake(t);
+}
+
+void tap_poll(struct tap *t)
+{
+	eventfd_t count;
+
+	eventfd_read(t->event_fd, &count);
+	poll_sources(t, SLICE_NS);
 }
 
 void tap_await_type(struct tap *t, const struct source *s)
@@ -677,13 +672,31 @@ void tap_mark(struct tap *t)
 {
 	tap_lock(t);
 	for (struct subscription *sub = t->subscriptions; sub; sub = sub->next) {
-		sub->has_marked |= sub->has_unmarked;
-		sub->has_unmarked = false;
+		sub->has_marked |= sub->has_unmarked || sub->has_held;
+		sub->has_unmarked = sub->has_held = false;
 	}
 	tap_unlock(t);
 	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next)
 		if (sub->has_marked)
 			apus_raw_reader_mark(sub->reader);
+}
+
+bool tap_hold_untyped(struct tap *t)
+{
+	if (t->stopped)
+		return true;
+	poll_sources(t, 0);
+	for (struct subscription *sub = t->untyped ? subscriptions_of(t) : NULL; sub;
+	     sub = sub->next) {
+		for (const struct source *s = t->untyped; s && sub->has_marked;
+		     s = s->next_pending) {
+			if (strcmp(s->stream.topic, sub->stream.topic) != 0)
+				continue;
+			apus_raw_reader_unmark(sub->reader, &s->guid);
+			sub->has_held = true;
+		}
+	}
+	return t->untyped;
 }
 
 void tap_acknowledge(struct tap *t)

@@ -105,14 +105,14 @@ int tap_fd(const struct tap *tap);
 void tap_wake(struct tap *tap);
 /** Finds the types of new sources, and subscribes to them. Waits a few milliseconds at most. */
 void tap_poll(struct tap *tap);
-/** Waits for the type that an unresolved source's writer provides, or returns NULL. On the thread of tap_poll(). */
-const struct apus_type *tap_fetch_type(struct tap *tap, const struct source *source,
-				       int64_t timeout_ns);
 /** Asks all writers for what has_room refused. The thread of tap_poll() only. */
 void tap_resume(struct tap *tap);
 /** With defers_acks: marks the changes so far. tap_fd() becomes readable at the next one. The thread
- *  of tap_poll() only, as for the next three calls. */
+ *  of tap_poll() only, as for the next four calls. */
 void tap_mark(struct tap *tap);
+/** Takes the marks off the sources whose types are still not settled. Returns false if there is none.
+ *  The caller keeps their changes until they are `resolved`. Does not wait. */
+bool tap_hold_untyped(struct tap *tap);
 /** Acknowledges the marked changes. */
 void tap_acknowledge(struct tap *tap);
 /** Acknowledges no further change of a source. */

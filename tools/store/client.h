@@ -48,6 +48,15 @@ struct successor {
 	int64_t since; /**< its first era; 0: there is none */
 };
 
+/** In one feed. The reader looks at all its instances for each. */
+#define REPLACEMENTS_MAX 64
+
+/** Values that the reader has, and that have replaced another writer's; see APUS_FEED_REPLACES. */
+struct replacement {
+	struct apus_sample_identity first, heard;
+	int64_t last_seq;
+};
+
 struct client {
 	struct client *next;
 	struct store *store;
@@ -84,6 +93,10 @@ struct client {
 	bool has_jumped;             /**< the feed has a row behind a hole */
 	struct heard heard;          /**< as the feed has sent it */
 
+	/* values.c */
+	struct replacement replacements[REPLACEMENTS_MAX];
+	uint32_t replacement_count;
+
 	/* holdings.c */
 	void *holdings;          /**< a tsearch() tree */
 	int64_t holdings_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
@@ -101,8 +114,9 @@ struct client {
 	bool has_missing;        /**< the store lacks rows that the reader lacks too */
 	struct successor successors[SUCCESSORS_MAX]; /**< the latest that it has, and live ones */
 	struct apus_feed_range
-		unknown;  /**< its latest origin that the store lacks; first 0: none */
-	uint32_t surveys; /**< counts the calls of reports_begin() */
+		unknown;    /**< its latest origin that the store lacks; first 0: none */
+	struct origin sent; /**< whose rows it has been sent last; heard_seq 0: none */
+	uint32_t surveys;   /**< counts the calls of reports_begin() */
 
 	/* walk.c */
 	int64_t after_id;
@@ -127,11 +141,12 @@ bool client_suits(const struct client *c, const struct shelf *shelf);
 struct cursor {
 	struct apus_guid origin;
 	int64_t seq;
-	int64_t sound_seq; /**< no value up to here is missing, */
-	uint64_t damages;  /**< as of this count of the file */
-	bool has_begun;    /**< the origins that precede it have been sent */
-	bool was_standby;  /**< the last row had ROW_STANDBY */
-	uint32_t survey;   /**< the last in which reports.c has checked the origin's order */
+	int64_t sound_seq;   /**< no value up to here is missing, */
+	uint64_t damages;    /**< as of this count of the file */
+	bool has_begun;      /**< the origins that precede it have been sent */
+	bool was_standby;    /**< the last row had ROW_STANDBY */
+	bool has_passed_gap; /**< reports.c has looked for a restore's gap in front of it */
+	uint32_t survey;     /**< the last in which reports.c has checked the origin's order */
 	struct apus_range covered; /**< see APUS_FEED_COVERED */
 };
 
@@ -153,6 +168,9 @@ int64_t walk_requested(const struct client *c, const struct apus_guid *origin);
 /** Asks the reader what it has, through the feed. Returns false while the answer is awaited. */
 bool holdings_update(struct client *c);
 bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_t seq);
+/** True if no change of `earlier` has displaced a value of `origin` at the reader. */
+bool holdings_came_after(const struct client *c, const struct apus_guid *origin,
+			 const struct apus_guid *earlier);
 /** Visits the first range of each origin that the reader has. */
 void holdings_visit(struct client *c,
 		    void (*visit)(struct client *c, const struct apus_feed_range *range));

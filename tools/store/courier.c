@@ -264,6 +264,7 @@ static void search_from(struct client *c, const struct shelf *shelf)
 		c->shelf = shelf_from(c, c->store->database.shelves);
 	}
 	walk_reset(c, c->round.after_id);
+	c->replacement_count = 0;
 	enter(c, c->shelf ? SEARCHING : IDLE, 0);
 }
 

@@ -37,7 +37,7 @@ void health_note_contact(struct store *store)
 	database_save_file(d);
 }
 
-void health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
+bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
 {
 	struct database *d = &store->database;
 	struct health *h = &store->health;
@@ -52,14 +52,25 @@ void health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
 	missed_ns =
 		forgotten_wall_ns ? forgotten_wall_ns : h->back_wall_ns - d->retention.disposed_ns;
 	if (d->file.met_ns - h->back_wall_ns > RETURN_NS || missed_ns <= h->parted_wall_ns ||
-	    missed_ns > h->back_wall_ns || !database_has_value_before(d, missed_ns))
+	    !database_has_value_before(d, missed_ns))
+		return false;
+	if (!forgotten_wall_ns)
+		health_warn_of_disposes(store);
+	return true;
+}
+
+void health_warn_of_disposes(struct store *store)
+{
+	struct health *h = &store->health;
+
+	if (h->warned_wall_ns == h->back_wall_ns)
 		return;
 	complain(
 		"warning: %s has been apart from another store for longer than --keep-disposed, and may "
 		"serve instances that have been disposed of; start this store with an empty file, or "
 		"dispose of them again",
-		d->path);
-	h->back_wall_ns = 0;
+		store->database.path);
+	h->warned_wall_ns = h->back_wall_ns;
 	h->differences++;
 }
 

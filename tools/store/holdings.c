@@ -13,6 +13,7 @@
 struct holding {
 	struct apus_guid origin;
 	struct apus_ranges ranges;
+	struct apus_range takeovers; /* as the reader sends them; first 0: it does not say */
 	int64_t time_ns;
 };
 
@@ -40,7 +41,9 @@ static void add(struct client *c, const struct apus_feed_range *range)
 			return;
 		}
 	}
-	if (h && apus_ranges_add(&h->ranges, range->first, range->last))
+	if (h && range->last < 0)
+		h->takeovers = (struct apus_range){range->first, range->last};
+	else if (h && apus_ranges_add(&h->ranges, range->first, range->last))
 		raise_to(&h->time_ns, range->time_ns);
 }
 
@@ -87,6 +90,15 @@ bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_
 	const struct holding *h = find(c, origin);
 
 	return h && apus_ranges_has(&h->ranges, seq);
+}
+
+bool holdings_came_after(const struct client *c, const struct apus_guid *origin,
+			 const struct apus_guid *earlier)
+{
+	const struct holding *h = find(c, origin), *other = find(c, earlier);
+
+	return h && h->takeovers.first &&
+	       (!other || (other->takeovers.first && other->takeovers.last > h->takeovers.first));
 }
 
 bool holdings_wants_all_streams(const struct client *c)

@@ -60,7 +60,7 @@ bool intake_has_room(void *user)
 {
 	struct store *store = user;
 
-	store->has_refused |= store->incoming.buffer.bytes >= QUEUE_BYTES;
+	store->has_refused |= store->incoming.buffer.bytes + store->held_bytes >= QUEUE_BYTES;
 	return !store->has_refused;
 }
 
@@ -83,6 +83,25 @@ static bool is_long_gone(void *user, struct source *s)
 	return true;
 }
 
+/* A second writer's changes can arrive before its type. They wait, in order, and hold up no other writer. */
+static void hold_untyped(struct store *store)
+{
+	struct queue sorted[2] = {0}, *const unsorted[] = {&store->held, &store->group};
+
+	for (size_t i = 0; i < 2; i++) {
+		for (struct queued item; queue_peek(unsorted[i], &item);
+		     queue_pop(unsorted[i], &item))
+			queue_push(&sorted[item.source->resolved], &item);
+		sorted[true].buffer.failed |= unsorted[i]->buffer.failed;
+		free(unsorted[i]->buffer.data);
+	}
+	tap_lock(store->tap);
+	store->held_bytes = sorted[false].buffer.bytes;
+	tap_unlock(store->tap);
+	store->held = sorted[false];
+	store->group = sorted[true];
+}
+
 /* The marks come first, so each marked change is in this group or in an earlier one. */
 static void take_group(struct store *store)
 {
@@ -96,9 +115,11 @@ static void take_group(struct store *store)
 	has_refused = store->has_refused;
 	store->has_refused = false;
 	tap_unlock(store->tap);
+	if (tap_hold_untyped(store->tap) || !queue_is_empty(&store->held))
+		hold_untyped(store);
 	if (has_refused)
 		tap_resume(store->tap);
-	if (store->group.buffer.failed) {
+	if (store->group.buffer.failed || store->held.buffer.failed) {
 		complain("no memory");
 		store->database.failed = true;
 	}

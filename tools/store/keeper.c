@@ -10,9 +10,6 @@
 #include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
 
-/* The longest wait for the type of a writer that is sending already. Confirmations pause meanwhile. */
-#define FETCH_NS (1000 * NS_PER_MS)
-
 /* ---- writers ---- */
 
 static struct writer_state *state_of(struct store *store, struct source *s)
@@ -38,33 +35,6 @@ void keeper_begin(struct store *store, struct source *s)
 	state_of(store, s);
 }
 
-static bool announce_same_type(const struct source *a, const struct source *b)
-{
-	return a->has_hash == b->has_hash && memcmp(a->hash, b->hash, sizeof(a->hash)) == 0;
-}
-
-/* A second writer's samples can arrive before its type is settled. It may have another version of the
- * type than the first, so only an equal hash saves the wait. */
-static void find_type(const struct store *store, const struct source *s, struct writer_state *w)
-{
-	const struct source *other, *like = s;
-
-	tap_lock(store->tap);
-	other = tap_sources(store->tap);
-	tap_unlock(store->tap);
-	for (; other && !s->resolved; other = other->next)
-		if (other->resolved && stream_same_place(&other->stream, &s->stream) &&
-		    (other->type ? !like->type || announce_same_type(other, s)
-				 : like == s && announce_same_type(other, s)))
-			like = other;
-	w->key_type = like->resolved && announce_same_type(like, s)
-			      ? NULL
-			      : tap_fetch_type(store->tap, s, FETCH_NS);
-	w->is_guess = !w->key_type && like->guessed;
-	if (!w->key_type)
-		w->key_type = like->type;
-}
-
 static bool find_shelf(struct store *store, const struct source *s, struct writer_state *w,
 		       const struct apus_raw_sample *first)
 {
@@ -76,7 +46,8 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	stream.qos.history = APUS_KEEP_ALL;
 	if (!s->is_of_store)
 		stream_offer_representation(&stream.qos, first->payload, first->payload_bytes);
-	find_type(store, s, w);
+	w->key_type = s->type;
+	w->is_guess = s->guessed;
 	w->shelf = database_shelf(&store->database, &stream, w->is_guess ? NULL : w->key_type);
 	if (!w->shelf)
 		return false;
@@ -316,6 +287,12 @@ static bool put(struct store *store, struct change *change)
 		c->kind = APUS_ALIVE;
 	if (is_known && only_unregisters)
 		release(&store->database, w->shelf, row);
+	/* The unregister may have displaced a value that only another store got. */
+	if (depth && only_unregisters &&
+	    !database_latest(&store->database, w->shelf, row->instance)) {
+		database_unsettle(change->origin, w->skipped);
+		change->from_seq = c->seq;
+	}
 	if ((c->key_only && !is_known) || (only_unregisters && depth) ||
 	    (!c->payload && s->stream.keyed && w->shelf->type))
 		return false;
@@ -382,10 +359,8 @@ static void note_heard(struct store *store, const struct change *c)
 	begin_era(d, c->origin);
 	if (!c->origin->heard_seq && !c->depth)
 		mirror_plan(store, shelf, d->last_id);
-	/* A known origin shows by its numbers what a restored file lacks. */
-	if (shelf->gap_id < 0 && !c->origin->heard_seq)
-		database_set_gap(d, shelf, d->last_id + 1);
-	if (c->row.sample.seq > c->origin->heard_seq)
+	if (c->row.sample.seq > c->origin->heard_seq && c->origin->last_era != d->era &&
+	    !mirror_has(store, shelf, &c->row))
 		c->origin->last_era = d->era;
 	c->origin->depth = c->depth;
 }
@@ -442,6 +417,9 @@ static void add(struct store *store, struct change *c, int64_t previous)
 
 	c->from_seq = skips && is_explained(c) ? previous + 1 : seq;
 	c->row.stored_ns = stored_time(c);
+	if (c->from_seq < seq)
+		w->skipped = (struct apus_range){w->skipped.first ? w->skipped.first : c->from_seq,
+						 seq - 1};
 	if (!c->depth && !c->source->is_of_store && c->from_seq - 1 > o->removed_seq &&
 	    !database_holds(d, o, c->from_seq - 1))
 		mirror_plan(store, w->shelf, d->last_id);
@@ -497,6 +475,32 @@ static void keep_change(struct store *store, struct change *c)
 	}
 }
 
+/* Another store serves a value that this one has settled. If its instance has ended, a new dispose says so. */
+static void review(struct store *store, struct source *s, const struct apus_raw_sample *value)
+{
+	struct writer_state *w = s->user;
+	struct row row = {.sample = *value};
+	struct apus_raw_sample dispose = *value;
+	const struct row *removed;
+	struct key_search k;
+
+	if (!find_instance(&store->database, s, &row, &k) ||
+	    !ended_is_proven(&store->database, w->shelf, &row))
+		return;
+	removed = database_latest(&store->database, w->shelf, row.instance);
+	w->replaced = (struct heard){1, {{value->writer, value->seq}}};
+	if (removed)
+		w->replaced.writers[w->replaced.count++] =
+			(struct apus_sample_identity){removed->sample.writer, removed->sample.seq};
+	/* No writer has the GUID of the feed, and no other store gets this feed. */
+	dispose.writer = s->guid;
+	dispose.seq = database_origin(&store->database, w->shelf, &s->guid).heard_seq + 1;
+	dispose.source_time_ns += value->source_time_ns < INT64_MAX;
+	dispose.kind = APUS_DISPOSE;
+	database_edit_origin(&store->database, w->shelf, &s->guid)->depth = 1;
+	keep_change(store, &(struct change){s, .tag = MIRROR_ROW, .row.sample = dispose});
+}
+
 void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample,
 		 unsigned tag)
 {
@@ -514,6 +518,9 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 		w->key_type = NULL;
 	w->is_guess = false;
 	w->has_skipped |= !s->is_of_store && (tag & ~INTAKE_IN_STEP) == APUS_FEED_LATER;
-	keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
+	if (s->is_of_store && tag & MIRROR_DOUBTED)
+		review(store, s, sample);
+	else
+		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;
 }

@@ -40,7 +40,8 @@ static void tell_removed(void *user, const struct origin *o)
 {
 	struct client *c = ((struct survey *)user)->client;
 
-	if (o->removed_id > c->after_id && o->removed_seq > walk_requested(c, &o->guid))
+	if (o->removed_id > c->after_id &&
+	    database_removed(&c->store->database, o) > walk_requested(c, &o->guid))
 		note_removed(c, o);
 }
 
@@ -81,16 +82,15 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		return true;
 	if (row->log && !follows) {
 		const struct origin o = database_origin(&c->store->database, shelf, &id.guid);
+		const int64_t removed_seq = database_removed(&c->store->database, &o);
 
 		reports_flush(c);
-		c->has_jumped |= id.seq - 1 > o.removed_seq;
-		if (o.removed_seq > cursor->seq)
+		c->has_jumped |= id.seq - 1 > removed_seq;
+		if (removed_seq > cursor->seq)
 			note_removed(c, &o);
 	}
 	if (!reports_row(c, shelf, row))
 		return true;
-	if (row->id == shelf->gap_id)
-		feed_note(&c->feed, APUS_FEED_RESTORED, id, INT64_MIN);
 	if (row->flags & ROW_STANDBY)
 		feed_note(&c->feed,
 			  row->log == ROW_GAPLESS ? APUS_FEED_STANDBY : APUS_FEED_STANDBY_LATER, id,

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # apus store, and the position file of apus sub.
-store_sources = files('added.c', 'conflict.c', 'courier.c', 'feed.c', 'health.c', 'holdings.c', 'intake.c',
+store_sources = files('added.c', 'conflict.c', 'courier.c', 'ended.c', 'feed.c', 'health.c', 'holdings.c', 'intake.c',
   'keeper.c', 'log.c', 'mirror.c', 'order.c', 'reports.c', 'service.c', 'summary.c', 'values.c', 'versions.c',
   'walk.c', 'watchdog.c')
 subdir('database')

@@ -23,11 +23,14 @@
 #define FEEDS_NS (500 * NS_PER_MS)
 /* The precision of a copied row's age. */
 #define AGE_STEP_NS (100 * NS_PER_MS)
+/* The MIRROR_FORGOTTEN of a store that has all its disposes. */
+#define NEVER_FORGOT_NS 1000
 
 /* The flags of a summary. */
 enum {
-	IS_REPLY = 1, /* it is not to be asked back */
-	IS_FRESH = 2, /* the sender may have missed rows of earlier exchanges */
+	IS_REPLY = 1,  /* it is not to be asked back */
+	IS_FRESH = 2,  /* the sender may have missed rows of earlier exchanges */
+	HAS_DEPTH = 4, /* the sender has --depth */
 };
 
 /* One shelf and one other store. Times are monotonic. */
@@ -41,8 +44,11 @@ struct link {
 
 	/* Asking. */
 	bool is_due, is_fresh;
-	bool has_copied; /* the other store has had rows that this one lacked */
-	int64_t awaited; /* the number of the latest summary; 0: it has been answered */
+	bool has_copied;   /* the other store has had rows that this one lacked */
+	bool has_witness;  /* it has sent MIRROR_WITNESS */
+	int64_t answer;    /* the number of its last MIRROR_ANSWER */
+	bool has_all_rows; /* of that answer */
+	int64_t awaited;   /* the number of the latest summary; 0: it has been answered */
 	int64_t safe_id, due_safe_id; /* until that answer, and until the one after it */
 	int64_t heard_ns; /* the start of the wait, or the last change from the other store */
 
@@ -53,7 +59,15 @@ struct link {
 	int64_t after_id, last_id; /* the rows up to after_id have been offered */
 	int64_t compared_id;       /* the origins without later rows have had their digests sent */
 	int64_t stored_ns;         /* of the last MIRROR_STORED */
+	int64_t row_count;         /* since MIRROR_ANSWER; -1: the answer has none */
+	bool is_witness;           /* of the summary's gap */
 	uint32_t rows_left;
+
+	/* Showing the values that may have ended. */
+	bool has_doubts;
+	int64_t parted_wall_ns; /* the start of an absence that has caused them; 0: none */
+	bool has_unproven;      /* the other store has no record of a value from before then */
+	int64_t shown_id;       /* the last value so far; 0 once the disposes have come */
 };
 
 struct peer {
@@ -61,9 +75,11 @@ struct peer {
 	struct apus_guid guid;
 	bool has_left; /* under the tap's lock */
 	struct link *links;
-	struct shelf *linked; /* the last shelf that has been considered */
-	int64_t quiet_ns;     /* by then it has opened a feed for each of its shelves */
-	int64_t forgotten_ns; /* its MIRROR_FORGOTTEN; 0: none */
+	struct shelf *linked;    /* the last shelf that has been considered */
+	int64_t quiet_ns;        /* by then it has opened a feed for each of its shelves */
+	int64_t forgotten_ns;    /* its MIRROR_FORGOTTEN; 0: none */
+	bool has_forgotten_more; /* than this store */
+	int64_t met_id; /* the rows up to here are from before the stores met; -1: not set */
 };
 
 /* ---- stores ---- */
@@ -92,7 +108,7 @@ void mirror_on_store(struct store *store, const struct apus_graph_event *event)
 		return;
 	}
 	*p = (struct peer){store->peers, event->participant->guid,
-			   .quiet_ns = session_deadline(MATCH_NS)};
+			   .quiet_ns = session_deadline(MATCH_NS), .met_id = -1};
 	store->peers = p;
 }
 
@@ -131,6 +147,9 @@ static void forget_left(struct store *store)
 /* Best-effort samples are confirmed to nobody, and a best-effort feed could lose the notes. */
 static void add_links(struct store *store, struct peer *p)
 {
+	if (p->met_id < 0)
+		p->met_id = session_now_ns() < store->mature_ns ? store->started_id
+								: store->database.last_id;
 	for (struct shelf *shelf; (shelf = p->linked ? p->linked->next : store->database.shelves);
 	     p->linked = shelf) {
 		struct link *l;
@@ -216,7 +235,8 @@ struct mirror_state mirror_state(struct store *store)
 			p->quiet_ns = 0;
 		state.is_behind |= p->quiet_ns != 0;
 		for (const struct link *l = p->links; l; l = l->next)
-			state.is_behind |= l->is_fresh && (l->has_heard || !l->failures);
+			state.is_behind |= (l->is_fresh || l->has_doubts || l->shown_id) &&
+					   (l->has_heard || !l->failures);
 	}
 	return state;
 }
@@ -234,6 +254,15 @@ int64_t mirror_safe_id(struct store *store, const char *topic)
 	return id;
 }
 
+bool mirror_has(struct store *store, const struct shelf *shelf, const struct row *row)
+{
+	for (const struct peer *p = peers_of(store); p; p = p->next)
+		for (const struct link *l = p->links; l; l = l->next)
+			if (l->shelf->place == shelf->place && !summary_lacks(&l->summary, row))
+				return true;
+	return false;
+}
+
 static void send_number(struct link *l, unsigned tag, int64_t number)
 {
 	feed_note(&l->feed, tag, (struct apus_sample_identity){.seq = number}, INT64_MIN);
@@ -241,36 +270,119 @@ static void send_number(struct link *l, unsigned tag, int64_t number)
 
 static void ask(struct store *store, struct link *l, unsigned flags)
 {
-	send_number(l, MIRROR_BEGIN, 1 + (flags | (l->is_fresh ? IS_FRESH : 0)));
+	const struct origin gap = database_before_gap(&store->database, l->shelf);
+
+	flags |= (l->is_fresh ? IS_FRESH : 0) | (store->depth ? HAS_DEPTH : 0);
+	send_number(l, MIRROR_BEGIN, 1 + flags);
 	send_number(l, MIRROR_FORGOTTEN, 1 + store->database.file.forgotten_ns / 1000);
 	summary_send(&store->database, l->shelf, &l->feed);
+	if (gap.heard_seq)
+		feed_note(&l->feed, MIRROR_GAP, (struct apus_sample_identity){gap.guid, 1},
+			  INT64_MIN);
 	l->awaited = ++store->exchanges;
 	send_number(l, MIRROR_END, l->awaited);
 	l->safe_id = lower(l->safe_id, l->due_safe_id);
 	/* Only the answer to a first summary is preceded by the other store's present eras. */
-	if (flags & IS_REPLY)
+	if (flags & IS_REPLY || l->has_doubts)
 		return;
 	l->due_safe_id = INT64_MAX;
 	l->is_due = false;
 }
 
-/* The other store may keep two of our shelves as one, so any of its feeds can end the wait. */
-static void take_done(struct store *store, struct peer *p, int64_t number)
+/* The other store may keep two of our shelves as one, so any of its feeds can bring an answer. */
+static struct link *awaiting(const struct peer *p, int64_t number)
 {
-	for (struct link *l = p->links; l; l = l->next) {
-		if (l->awaited != number)
-			continue;
-		l->awaited = l->failures = 0;
-		l->is_fresh = false;
-		l->safe_id = INT64_MAX;
-		if (l->shelf->gap_id && l->has_copied)
-			database_set_gap(&store->database, l->shelf, 0);
+	struct link *l = p->links;
+
+	while (l && l->awaited != number)
+		l = l->next;
+	return l;
+}
+
+/* A store shares a gap unless it has had the origin in front of it from elsewhere. It keeps its latest gap. */
+static void take_gap(struct store *store, const struct peer *p, struct link *l,
+		     const struct apus_raw_sample *note)
+{
+	struct database *d = &store->database;
+	const struct origin o = database_origin(d, l->shelf, &note->writer);
+
+	if (o.first_era <= database_gap(d, l->shelf))
+		return;
+	l->is_witness = o.heard_seq && o.first_id <= p->met_id;
+	if (!l->is_witness && l->is_fresh) {
+		database_set_gap(d, l->shelf, o.first_era);
+		mirror_plan(store, l->shelf, INT64_MAX);
 	}
+}
+
+/* From now on this store is a witness to those that have shared its gap. */
+static void close_gap(struct store *store, const struct shelf *shelf)
+{
+	database_set_gap(&store->database, shelf, 0);
+	mirror_plan(store, shelf, INT64_MAX);
+	for (struct peer *p = peers_of(store); p; p = p->next)
+		p->met_id = store->database.last_id;
+}
+
+/* A witness that has nothing new may have stopped before the gap. A store of 0.4 counts as a witness. */
+static void take_done(struct store *store, struct peer *p, struct link *from, int64_t number)
+{
+	struct link *l = awaiting(p, number);
+	const bool has_witness = from->has_witness || !p->forgotten_ns;
+
+	from->has_witness = from->has_all_rows = false;
+	if (!l)
+		return;
+	l->awaited = l->failures = 0;
+	l->is_fresh = false;
+	l->safe_id = INT64_MAX;
+	if (!l->has_doubts && l->due_safe_id)
+		l->shown_id = 0;
+	if (has_witness && from->has_copied && database_gap(&store->database, l->shelf))
+		close_gap(store, l->shelf);
+}
+
+/* This store has missed changes that the other no longer has, and they may include disposes. */
+static void doubt(struct peer *p, const struct shelf *shelf)
+{
+	for (struct link *l = p->links; l && p->forgotten_ns > NEVER_FORGOT_NS; l = l->next) {
+		if (l->shelf->place == shelf->place && l->shelf->last_value_id) {
+			l->has_doubts = l->is_due = true;
+			l->shown_id = l->due_safe_id = 0;
+		}
+	}
+}
+
+/* A live writer may yet bring the numbers. Its end causes another exchange. With --depth, a store needs
+ * no whole log. */
+static bool takes_losses(struct store *store, const struct link *l, const struct apus_guid *origin)
+{
+	return (!store->depth || l->flags & HAS_DEPTH) &&
+	       !keeper_is_live(keeper_find(store, origin));
+}
+
+/* A row that was too large for this store must not count as replaced. */
+static void count_rows(struct link *l, struct writer_state *w, int64_t number, unsigned tag)
+{
+	l->has_all_rows = tag == MIRROR_COUNT && w->copied_rows == number - 1;
+	l->answer = tag == MIRROR_ANSWER ? number : l->answer;
+	w->copied_rows = 0;
 }
 
 static int64_t time_of(const struct apus_raw_sample *note)
 {
 	return note->seq < INT64_MAX / 1000 ? note->seq * 1000 : INT64_MAX;
+}
+
+/* The file inherits the time with the settled numbers. */
+static void take_forgotten(struct database *d, struct peer *p, const struct apus_raw_sample *note)
+{
+	p->forgotten_ns = time_of(note);
+	if (p->forgotten_ns - NEVER_FORGOT_NS > d->file.forgotten_ns) {
+		d->file.forgotten_ns = p->forgotten_ns - NEVER_FORGOT_NS;
+		p->has_forgotten_more = true;
+		database_save_file(d);
+	}
 }
 
 static void take_note(struct store *store, struct peer *p, struct link *l,
@@ -285,18 +397,30 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->compared_id = lower(l->compared_id, l->after_id);
 		summary_clear(&l->summary);
 		l->owed = 0;
+		l->is_witness = false;
 		break;
 	case MIRROR_END:
 		l->owed = note->seq;
 		l->has_begun = false;
-		health_compare_disposes(store, p->forgotten_ns);
+		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_more &&
+		    !l->parted_wall_ns) {
+			l->parted_wall_ns = store->health.parted_wall_ns + 1;
+			doubt(p, l->shelf);
+		}
 		break;
-	case MIRROR_DONE: take_done(store, p, note->seq); break;
-	case MIRROR_FORGOTTEN: p->forgotten_ns = time_of(note); break;
+	case MIRROR_DONE: take_done(store, p, l, note->seq); break;
+	case MIRROR_FORGOTTEN: take_forgotten(&store->database, p, note); break;
+	case MIRROR_GAP: take_gap(store, p, l, note); break;
+	case MIRROR_WITNESS: l->has_witness = true; break;
+	case MIRROR_SETTLED:
+		if (l->has_all_rows && awaiting(p, l->answer) &&
+		    summary_take_settled(&l->summary, &store->database, l->shelf, note))
+			doubt(p, l->shelf);
+		break;
 	case MIRROR_GONE:
-		/* A live writer may yet bring the numbers. Its end causes another exchange. */
-		if (!store->depth && !keeper_is_live(keeper_find(store, &note->writer)))
-			summary_take_gone(&l->summary, &store->database, l->shelf, note);
+		if (takes_losses(store, l, &note->writer) &&
+		    summary_take_gone(&l->summary, &store->database, l->shelf, note))
+			doubt(p, l->shelf);
 		break;
 	case MIRROR_DIGEST:
 		store->health.differences +=
@@ -329,23 +453,41 @@ bool mirror_take(struct store *store, const struct source *source,
 	else if (tag == APUS_FEED_HEARD && w->replaced.count < APUS_FEED_HEARD_MAX)
 		w->replaced.writers[w->replaced.count++] =
 			(struct apus_sample_identity){note->writer, note->seq};
+	else if (tag == MIRROR_ANSWER || tag == MIRROR_COUNT)
+		count_rows(l, w, note->seq, tag);
 	else if (tag < MIRROR_ROW)
 		take_note(store, p, l, note, tag);
-	l->has_copied |= tag >= MIRROR_ROW;
+	l->has_copied |= tag >= MIRROR_ROW && !(tag & MIRROR_DOUBTED);
+	w->copied_rows += tag >= MIRROR_ROW;
 	return tag < MIRROR_ROW;
 }
 
 /* ---- answering ---- */
 
-/* A copy is as old as its original. A dispose ends the same values there, whatever the writers' clocks say. */
+/* A copy is as old as its original. It replaces the same values there, whatever the writers' clocks say. */
 static void introduce_row(struct link *l, const struct row *row)
 {
 	if (row->log && row->stored_ns / AGE_STEP_NS != l->stored_ns / AGE_STEP_NS) {
 		l->stored_ns = row->stored_ns;
 		send_number(l, MIRROR_STORED, 1 + row->stored_ns / 1000);
 	}
-	for (uint32_t i = 0; row->sample.kind & APUS_DISPOSE && i < row->heard.count; i++)
+	for (uint32_t i = 0; (!row->log || row->sample.kind & APUS_DISPOSE) && i < row->heard.count;
+	     i++)
 		feed_note(&l->feed, APUS_FEED_HEARD, row->heard.writers[i], INT64_MIN);
+}
+
+static void send_row(struct link *l, const struct row *row, unsigned tag)
+{
+	struct row shown = *row;
+
+	if (row->flags & ROW_STANDBY)
+		row_hide(&shown);
+	/* Without a type, only the hash tells the instance. All ones means that none is known. */
+	if (!l->shelf->type && l->shelf->stream.keyed &&
+	    (shown.instance[0] != 0xff ||
+	     memcmp(shown.instance, shown.instance + 1, sizeof(shown.instance) - 1) != 0))
+		shown.sample.key_hash = shown.instance;
+	queue_push(&l->feed.outbox, &(struct queued){shown.sample, NULL, tag});
 }
 
 static bool add_row(void *user, const struct row *row)
@@ -354,19 +496,11 @@ static bool add_row(void *user, const struct row *row)
 
 	/* A standby's values end with their writer, which gives them to each store itself. */
 	if ((row->log || !(row->flags & ROW_STANDBY)) && summary_lacks(&l->summary, row)) {
-		struct row shown = *row;
-
 		introduce_row(l, row);
-		if (row->flags & ROW_STANDBY)
-			row_hide(&shown);
-		/* Without a type, only the hash tells the instance. All ones means that none is known. */
-		if (!l->shelf->type && l->shelf->stream.keyed &&
-		    (shown.instance[0] != 0xff ||
-		     memcmp(shown.instance, shown.instance + 1, sizeof(shown.instance) - 1) != 0))
-			shown.sample.key_hash = shown.instance;
-		queue_push(&l->feed.outbox,
-			   &(struct queued){shown.sample, NULL,
-					    MIRROR_ROW + row->log + (row->flags & ROW_STANDBY)});
+		send_row(l, row, MIRROR_ROW + row->log + (row->flags & ROW_STANDBY));
+		l->row_count += l->row_count >= 0;
+		l->has_unproven |=
+			!row->log && !row->sample.kind && row->stored_ns < l->parted_wall_ns;
 	}
 	l->after_id = row->id;
 	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
@@ -381,6 +515,11 @@ static void answer(struct store *store, struct link *l)
 		l->has_begun = true;
 		if (!(l->flags & IS_REPLY))
 			ask(store, l, IS_REPLY);
+		/* What --depth has replaced may be part of another store's log. */
+		l->row_count =
+			l->flags & IS_FRESH && (!store->depth || l->flags & HAS_DEPTH) ? 0 : -1;
+		if (l->row_count == 0)
+			send_number(l, MIRROR_ANSWER, l->owed);
 		l->after_id = summary_find_start(&l->summary, d, l->shelf, l->after_id);
 		if (l->flags & IS_REPLY)
 			summary_send_eras(d, l->shelf, l->after_id, &l->feed);
@@ -392,9 +531,45 @@ static void answer(struct store *store, struct link *l)
 	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
+	if (l->row_count >= 0) {
+		send_number(l, MIRROR_COUNT, 1 + l->row_count);
+		summary_send_settled(&l->summary, d, l->shelf, l->last_id, &l->feed);
+	}
+	if (l->has_unproven)
+		health_warn_of_disposes(store);
+	if (l->is_witness)
+		send_number(l, MIRROR_WITNESS, 1);
 	summary_send_gone(&l->summary, d, l->shelf, &l->feed);
 	send_number(l, MIRROR_DONE, l->owed);
 	l->owed = 0;
+}
+
+/* ---- values that may have ended ---- */
+
+struct showing {
+	struct store *store;
+	const struct peer *peer;
+	struct link *link;
+};
+
+static bool show_value(void *showing, const struct row *row)
+{
+	const struct showing *s = showing;
+	struct link *l = s->link;
+
+	if (ended_is_possible(&s->store->database, l->shelf, row, s->peer->forgotten_ns))
+		send_row(l, row, MIRROR_ROW + MIRROR_DOUBTED);
+	l->shown_id = row->id;
+	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* A summary follows, and the answer brings the disposes. */
+static void show_doubts(struct store *store, const struct peer *p, struct link *l)
+{
+	l->heard_ns = session_now_ns();
+	l->rows_left = intake_step_rows(store);
+	l->has_doubts = !database_visit_values(&store->database, l->shelf, l->shown_id, show_value,
+					       &(struct showing){store, p, l});
 }
 
 /* ---- the feed ---- */
@@ -411,6 +586,8 @@ static int64_t start_again(struct link *l)
 {
 	feed_close(&l->feed);
 	l->is_due = l->is_fresh = true;
+	l->has_doubts |= l->shown_id > 0;
+	l->shown_id = 0;
 	l->awaited = l->owed = l->after_id = l->compared_id = 0;
 	l->retry_ns = session_deadline(RETRY_NS << l->failures);
 	l->failures += l->failures < DOUBLINGS_MAX;
@@ -461,6 +638,8 @@ static int64_t step(struct store *store, const struct peer *p, struct link *l)
 		warn(l, rc);
 	else if (l->owed)
 		answer(store, l);
+	else if (l->has_doubts && !l->awaited && !l->is_fresh)
+		show_doubts(store, p, l);
 	else if (l->is_due && !l->awaited)
 		ask(store, l, 0);
 	else

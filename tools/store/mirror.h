@@ -29,8 +29,15 @@ enum mirror_tag {
 	MIRROR_DIGEST,    /**< database_digest() */
 	MIRROR_FORGOTTEN, /**< 1 plus the file's forgotten_ns, in microseconds */
 	MIRROR_GONE, /**< the sender has lost or removed the numbers from MIRROR_FROM to this one */
+	MIRROR_ANSWER,  /**< all rows that the summary with this number lacks follow */
+	MIRROR_COUNT,   /**< 1 plus the number of those rows, behind them */
+	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
+	MIRROR_GAP = APUS_FEED_RESTORED, /**< a restore has left a gap behind this origin */
+	MIRROR_WITNESS =
+		APUS_FEED_COVERED,    /**< the sender has had that origin, and has no such gap */
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
+	MIRROR_DOUBTED = 4, /**< added to MIRROR_ROW: the value may have ended; see ended.c */
 };
 
 /** Notes that another store has appeared or left. Under the lock. */
@@ -48,6 +55,8 @@ struct mirror_state {
 struct mirror_state mirror_state(struct store *store);
 /** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
 int64_t mirror_safe_id(struct store *store, const char *topic);
+/** True if another store has said that it has a row. This store then hears that row late. */
+bool mirror_has(struct store *store, const struct shelf *shelf, const struct row *row);
 /** Takes a change of another store's feed, in the open transaction. Returns false for a row. */
 bool mirror_take(struct store *store, const struct source *source,
 		 const struct apus_raw_sample *note, unsigned tag);

@@ -2,6 +2,8 @@
 /* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
 #include "tools/store/store.h"
 
+#include "tools/store/mirror.h"
+
 /* How long the histories of live writers take to reach a store that starts. */
 #define HISTORY_NS (3000 * NS_PER_MS)
 /* A sample that took longer than this has come from a history. */
@@ -174,19 +176,24 @@ static bool has_heard(const struct heard *h, const struct apus_raw_sample *chang
 	return false;
 }
 
-/* Source times decide only between origins that no store has seen one after the other. */
-static bool is_old_copy(struct database *d, const struct shelf *shelf, const struct row *row,
+/* Negative if the origin of a logged row precedes that of the latest, positive if it follows, and otherwise 0.
+ * A value may have come from a history, long after it was written. */
+static int compare_eras(struct database *d, const struct shelf *shelf, const struct row *row,
 			const struct row *latest)
 {
 	const struct origin own = database_origin(d, shelf, &row->sample.writer),
 			    other = database_origin(d, shelf, &latest->sample.writer);
-	const bool is_earlier = own.last_era < other.first_era,
-		   is_later = other.last_era < own.first_era;
 
-	/* A value may have come from a history, long after it was written. */
-	if (row->log && is_earlier != is_later)
-		return is_earlier;
-	return row->sample.source_time_ns < latest->sample.source_time_ns;
+	return row->log ? (other.last_era < own.first_era) - (own.last_era < other.first_era) : 0;
+}
+
+/* Source times decide only between origins that no store has seen one after the other. */
+static bool is_old_copy(struct database *d, const struct shelf *shelf, const struct row *row,
+			const struct row *latest)
+{
+	const int order = compare_eras(d, shelf, row, latest);
+
+	return order ? order < 0 : row->sample.source_time_ns < latest->sample.source_time_ns;
 }
 
 /* True if the instance's latest row, which is another origin's, is newer than this one. */
@@ -194,11 +201,15 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		     const struct row *latest)
 {
 	const struct writer_state *w = s->user;
+	int order;
 
 	if (s->is_of_store)
 		return has_heard(&latest->heard, &row->sample) ||
 		       (!has_heard(&w->replaced, &latest->sample) &&
 			is_old_copy(&store->database, w->shelf, row, latest));
+	if (row->log && mirror_has(store, w->shelf, row) &&
+	    (order = compare_eras(&store->database, w->shelf, row, latest)))
+		return order < 0;
 	if (row->sample.source_time_ns >= latest->sample.source_time_ns ||
 	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
@@ -226,8 +237,10 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	struct writer_state *w = s->user;
 	const struct row *latest = database_latest(d, w->shelf, row->instance);
 
-	if (!latest)
+	if (!latest) {
+		row->heard = w->replaced;
 		return true;
+	}
 	if (same_guid(&latest->sample.writer, &row->sample.writer)) {
 		/* A log takes a number twice only in place of a damaged row. */
 		if (row->log ? row->sample.seq < latest->sample.seq

@@ -41,8 +41,21 @@ static struct origin find_origin(const struct client *c, const struct apus_guid 
 	return o;
 }
 
+static void note_precedes(struct client *c, const struct origin *o, struct apus_guid later)
+{
+	if (!same_guid(&o->guid, &later))
+		note_pair(c, APUS_FEED_PRECEDES, (struct apus_sample_identity){later, 1},
+			  (struct apus_sample_identity){o->guid, o->heard_seq}, INT64_MIN);
+}
+
+/* The reader may have had this origin from elsewhere before the previous one of this feed reached it. */
 static void note_latest(struct client *c, const struct origin *o)
 {
+	if (!o->depth && c->sent.heard_seq && c->sent.last_era < o->first_era) {
+		c->sent = find_origin(c, &c->sent.guid);
+		if (c->sent.last_era < o->first_era)
+			note_precedes(c, &c->sent, o->guid);
+	}
 	if (!o->depth && o->first_era > c->successors[0].since)
 		c->successors[0] = (struct successor){o->guid, o->first_era};
 }
@@ -69,6 +82,8 @@ void reports_begin(struct client *c)
 	c->unknown.first = 0;
 	memset(c->successors, 0, sizeof(c->successors));
 	holdings_visit(c, note_held);
+	if (c->sent.last_era < c->successors[0].since)
+		c->sent.heard_seq = 0;
 	tap_lock(c->store->tap);
 	s = tap_sources(c->store->tap);
 	tap_unlock(c->store->tap);
@@ -80,13 +95,6 @@ void reports_begin(struct client *c)
 				(struct successor){s->origin, find_origin(c, &s->origin).first_era};
 }
 
-static void note_precedes(struct client *c, const struct origin *o, struct apus_guid later)
-{
-	if (!same_guid(&o->guid, &later))
-		note_pair(c, APUS_FEED_PRECEDES, (struct apus_sample_identity){later, 1},
-			  (struct apus_sample_identity){o->guid, o->heard_seq}, INT64_MIN);
-}
-
 /* Only source times can place an origin that this store has never heard. */
 static void check_order(struct client *c, const struct origin *o)
 {
@@ -96,6 +104,7 @@ static void check_order(struct client *c, const struct origin *o)
 	if (c->unknown.first && c->unknown.time_ns > o->last_time_ns)
 		note_precedes(c, o, c->unknown.origin);
 	note_latest(c, o);
+	c->sent = *o;
 }
 
 /* ---- ranges ---- */
@@ -190,7 +199,7 @@ static bool is_replaced(const struct client *c, const struct shelf *shelf, const
 	       (c->requested.depth == 1 || latest->sample.kind & APUS_DISPOSE);
 }
 
-/* A reader that resumes ignores the numbers that it has passed, so it learns of a damaged value in time. */
+/* A reader may ignore the numbers that it has passed, so it learns of a damaged value in time. */
 static void note_missing_values(struct client *c, const struct shelf *shelf,
 				const struct apus_raw_sample *s, struct cursor *cursor)
 {
@@ -204,6 +213,22 @@ static void note_missing_values(struct client *c, const struct shelf *shelf,
 		cursor->sound_seq = next_seq ? next_seq - 1 : INT64_MAX;
 		cursor->damages = d->damages;
 	}
+}
+
+/* Only a reader that resumes takes APUS_FEED_RESTORED. To others the gap is one sample of no origin. */
+static void note_gap(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	const struct origin o = database_behind_gap(&c->store->database, shelf);
+
+	if (!same_guid(&o.guid, &row->sample.writer) ||
+	    (row->log && o.first_id < row->id && row->sample.seq > 1))
+		return;
+	if (c->resumes && !(c->repairs && c->takes_ranges))
+		feed_note(&c->feed, APUS_FEED_RESTORED,
+			  (struct apus_sample_identity){o.guid, row->sample.seq}, INT64_MIN);
+	else if (row->log && c->requested.history == APUS_KEEP_ALL &&
+		 !holdings_has(c, &o.guid, row->sample.seq))
+		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
 }
 
 bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
@@ -221,7 +246,11 @@ bool reports_row(struct client *c, const struct shelf *shelf, const struct row *
 		reports_flush(c);
 	else if (row->log && !holdings_has(c, &s->writer, s->seq))
 		skip(c, s, APUS_FEED_UNSUITED);
-	if (fits && cursor && !row->log && c->resumes)
+	if (cursor && !cursor->seq && !cursor->has_passed_gap && c->phase != SEARCHING) {
+		cursor->has_passed_gap = true;
+		note_gap(c, shelf, row);
+	}
+	if (fits && cursor && !row->log && c->phase != SEARCHING && !c->round.repeats)
 		note_missing_values(c, shelf, s, cursor);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))

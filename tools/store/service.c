@@ -136,7 +136,7 @@ int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers
 		(struct tap_handler){on_event,  intake_on_end, intake_on_sample,  intake_has_room,
 				     on_source, store,         intake_on_original};
 	store->guid = apus_participant_guid(store->participant);
-	store->maintained_id = store->database.last_id;
+	store->started_id = store->maintained_id = store->database.last_id;
 	store->started_wall_ns = wall_now_ns();
 	store->mature_ns = session_deadline(DISCOVERY_NS);
 	store->discovered_ns = store->database.shelves ? store->mature_ns : 0;
@@ -189,6 +189,7 @@ int store_stop(struct store *store)
 	tap_destroy(store->tap);
 	free(store->incoming.buffer.data);
 	free(store->group.buffer.data);
+	free(store->held.buffer.data);
 	free(store->recent);
 	return store->database.failed ? EXIT_FAILED : rc;
 }

@@ -36,9 +36,12 @@ struct writer_state {
 	int64_t late_seq; /**< the lowest number of last.guid that has newly filled a hole; 0: none */
 	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
+	struct apus_range
+		skipped;     /**< covers the numbers that it has settled without sending them */
+	int64_t copied_rows; /**< of another store, since its MIRROR_ANSWER */
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;     /**< when it got them; 0: it does not say */
-	struct heard replaced; /**< the `heard` of the next row, which is a dispose */
+	struct heard replaced; /**< the `heard` of the next row */
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
 	bool is_guess;        /**< key_type has yet to fit a sample */
@@ -59,6 +62,7 @@ struct health {
 	int64_t saved_wall_ns; /**< file.met_ns on the disk */
 	int64_t parted_wall_ns,
 		back_wall_ns; /**< the start and the end of the last long time without other stores */
+	int64_t warned_wall_ns; /**< the back_wall_ns of the last warning */
 	uint64_t differences;
 	unsigned caught_up_peers; /**< with which it has caught up */
 };
@@ -80,6 +84,7 @@ struct store {
 	struct catalog *catalog;
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
+	int64_t started_id; /**< the last row at the start */
 	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive; 0: new file */
 	int64_t mature_ns; /**< monotonic: by then it knows the other stores */
 	const char *const *patterns;
@@ -92,7 +97,7 @@ struct store {
 	int64_t exchanges;            /**< mirror.c's */
 	uint64_t groups;              /**< that have been committed */
 	struct writer_state *unsaved; /**< keeper.c's */
-	struct queue group;           /**< intake.c's, as are the next three */
+	struct queue group, held;     /**< intake.c's, as are the next three */
 	int64_t maintain_ns, forget_ns;
 	int64_t maintained_id;
 	int64_t busy_until_ns; /**< a commit was so recent that the next is likely */
@@ -101,6 +106,7 @@ struct store {
 	struct health health;
 	/* Under the tap's lock. */
 	struct queue incoming;
+	size_t held_bytes;
 	bool has_refused;
 	struct client *clients;
 	struct peer *peers;
@@ -150,8 +156,20 @@ int64_t health_poll(struct store *store);
 /** Notes in the open transaction that the store is in touch with others, if it is. */
 void health_note_contact(struct store *store);
 /** Takes the time of the newest dispose that another store has forgotten; 0 if it does not say.
- *  Warns if this store may have missed one. */
-void health_compare_disposes(struct store *store, int64_t forgotten_wall_ns);
+ *  Returns true if this store has been away since before that dispose. */
+bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns);
+/** Warns, once for an absence, that no store can tell which instances have ended meanwhile. */
+void health_warn_of_disposes(struct store *store);
+
+/* ended.c */
+
+/** True if a value is its instance's latest, and a dispose up to that time may have ended it. */
+bool ended_is_possible(struct database *d, const struct shelf *shelf, const struct row *value,
+		       int64_t forgotten_wall_ns);
+/** True if a dispose that the file no longer has must have ended such a value of another store. */
+bool ended_is_proven(struct database *d, const struct shelf *shelf, const struct row *value);
+
+/* keeper.c */
 
 /** Notes that a writer has appeared. */
 void keeper_begin(struct store *store, struct source *source);

@@ -73,6 +73,7 @@ struct sending {
 	struct database *d;
 	struct feed *feed;
 	const struct summary *theirs;
+	struct summary unsent; /* the values that an answer has left out */
 };
 
 static void send_number(const struct sending *s, unsigned tag, const struct origin *o,
@@ -222,29 +223,26 @@ int64_t summary_find_start(struct summary *s, struct database *d, const struct s
 
 /* ---- numbers that neither store has ---- */
 
-static void send_gone_range(const struct sending *s, const struct origin *o,
-			    struct apus_range range)
+static void send_gone_range(struct sending *s, const struct origin *o, struct apus_range range)
 {
-	if (!range.last || apus_ranges_has(&find(s->theirs, &o->guid)->settled, range.last))
+	if (!apus_ranges_gap(&find(s->theirs, &o->guid)->settled, range.first, range.last).first)
 		return;
-	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
-	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
+	send_eras(s, o);
 	send_number(s, APUS_FEED_REMOVED, o, o->removed_seq);
 	send_number(s, MIRROR_FROM, o, range.first);
 	feed_note(s->feed, MIRROR_GONE, (struct apus_sample_identity){o->guid, range.last},
 		  o->last_time_ns);
 }
 
-/* A later row shows a hole by itself, so only the end of a log needs a note. */
+/* APUS_FEED_REMOVED and a later row show a removal by themselves. */
 static void send_gone(void *user, const struct origin *o)
 {
-	const struct sending *s = user;
+	struct sending *s = user;
 
-	if (o->depth || o->first_value_id ||
-	    apus_ranges_has(&find(s->theirs, &o->guid)->settled, o->last_seq) ||
-	    database_span_above(s->d, o, o->last_seq - 1).first_seq)
+	if (!apus_ranges_gap(&find(s->theirs, &o->guid)->settled, 1, o->last_seq).first)
 		return;
-	send_gone_range(s, o, (struct apus_range){1, o->removed_seq});
+	if (o->removed_seq && !o->depth && !database_span_above(s->d, o, o->removed_seq).first_seq)
+		send_gone_range(s, o, (struct apus_range){1, o->removed_seq});
 	for (struct apus_range r = {0}; (r = database_missing(s->d, o, r.last)).first;)
 		send_gone_range(s, o, r);
 }
@@ -255,19 +253,76 @@ void summary_send_gone(const struct summary *s, struct database *d, const struct
 	database_visit_origins(d, shelf, 0, send_gone, &(struct sending){d, feed, s});
 }
 
-void summary_take_gone(const struct summary *s, struct database *d, struct shelf *shelf,
+bool summary_take_gone(const struct summary *s, struct database *d, struct shelf *shelf,
 		       const struct apus_raw_sample *note)
 {
-	const struct origin known = database_origin(d, shelf, &note->writer);
-	struct origin *o;
+	const struct apus_range range = apus_range_of(s->range.first, note->seq);
+	struct origin *o = database_edit_origin(d, shelf, &note->writer);
 
-	if (note->seq <= known.heard_seq || note->seq < s->range.first || note->seq == INT64_MAX ||
-	    known.depth)
+	if (range.last > o->heard_seq) {
+		raise_to(&o->last_time_ns, note->source_time_ns);
+		raise_to(&o->last_era, s->last_era);
+	}
+	return range.first && database_add_gone(d, shelf, o, range);
+}
+
+/* ---- numbers that no store needs ---- */
+
+static bool note_unsent(void *summary, const struct row *row)
+{
+	struct claim *e = enter(&((struct summary *)summary)->origins, &row->sample.writer);
+
+	return e && apus_ranges_add(&e->settled, row->sample.seq, row->sample.seq);
+}
+
+static void send_settled(void *user, const struct origin *o)
+{
+	struct sending *s = user;
+	const struct apus_ranges *unsent = &find(&s->unsent, &o->guid)->settled,
+				 *theirs = &find(s->theirs, &o->guid)->settled;
+	struct apus_ranges own = {0};
+
+	if (!o->depth || o->removed_seq || database_span_above(s->d, o, 0).first_seq)
 		return;
-	o = database_add_gone(d, shelf, &note->writer,
-			      (struct apus_range){s->range.first, note->seq});
-	raise_to(&o->last_time_ns, note->source_time_ns);
-	raise_to(&o->last_era, s->last_era);
+	database_ranges(s->d, o, &own);
+	for (uint32_t i = 0; i < own.count; i++) {
+		for (struct apus_range r = {.last = own.at[i].first - 1};
+		     (r = apus_ranges_gap(unsent, r.last + 1, own.at[i].last)).first;) {
+			if (!apus_ranges_gap(theirs, r.first, r.last).first)
+				continue;
+			send_number(s, MIRROR_FROM, o, r.first);
+			send_number(s, MIRROR_SETTLED, o, r.last);
+		}
+	}
+	apus_ranges_fini(&own);
+}
+
+void summary_send_settled(const struct summary *s, struct database *d, const struct shelf *shelf,
+			  int64_t last_id, struct feed *feed)
+{
+	struct sending sending = {d, feed, s};
+
+	if (database_visit_other_values(d, shelf, last_id, note_unsent, &sending.unsent))
+		database_visit_origins(d, shelf, -1, send_settled, &sending);
+	summary_fini(&sending.unsent);
+}
+
+bool summary_take_settled(const struct summary *s, struct database *d, const struct shelf *shelf,
+			  const struct apus_raw_sample *note)
+{
+	const struct apus_range range = apus_range_of(s->range.first, note->seq);
+	struct origin *o = database_edit_origin(d, shelf, &note->writer);
+	struct apus_ranges own = {0};
+	bool is_news;
+
+	database_ranges(d, o, &own);
+	is_news = o->depth && apus_ranges_gap(&own, range.first, range.last).first;
+	apus_ranges_fini(&own);
+	if (is_news) {
+		database_settle(o, range.first, range.last);
+		raise_to(&o->heard_seq, range.last);
+	}
+	return is_news;
 }
 
 /* ---- digests ---- */

@@ -8,6 +8,8 @@
  */
 #include "tools/store/client.h"
 
+#include "tools/store/mirror.h"
+
 /* True if the reader can count on a live writer for a row. A stream's writer may have begun behind it. */
 static bool sends_itself(const struct client *c, const struct row *row, const struct source *own)
 {
@@ -132,6 +134,61 @@ static void send_heard(struct client *c, const struct heard *heard)
 	}
 }
 
+/* True if the reader has a value, and no older one has come after it or is about to. */
+static bool is_in_order(const struct client *c, const struct row *row,
+			const struct apus_sample_identity *heard)
+{
+	const struct source *s = keeper_find(c->store, &heard->guid);
+
+	return holdings_came_after(c, &row->sample.writer, &heard->guid) &&
+	       (holdings_has(c, &heard->guid, heard->seq) || !s ||
+		(!keeper_is_live(s) &&
+		 ((const struct writer_state *)s->user)->ended_ns < c->joined_ns));
+}
+
+static bool add_replacement(struct client *c, const struct apus_raw_sample *value,
+			    const struct apus_sample_identity *heard)
+{
+	struct replacement *r = c->replacements, *end = r + c->replacement_count;
+
+	while (r < end && !(same_guid(&r->first.guid, &value->writer) && r->last_seq < value->seq &&
+			    same_guid(&r->heard.guid, &heard->guid) && r->heard.seq == heard->seq))
+		r++;
+	if (r == c->replacements + REPLACEMENTS_MAX)
+		return false;
+	if (r == end)
+		c->replacements[c->replacement_count++] =
+			(struct replacement){{value->writer, value->seq}, *heard};
+	r->last_seq = value->seq;
+	return true;
+}
+
+/* True if a note can stand for a value that the reader has. The reader needs it in case the other writer
+ * returns with its history. */
+static bool is_noted(struct client *c, const struct row *row)
+{
+	bool fits = !row->log && c->phase != SEARCHING &&
+		    holdings_has(c, &row->sample.writer, row->sample.seq);
+
+	for (uint32_t i = 0; fits && i < row->heard.count; i++)
+		fits = is_in_order(c, row, &row->heard.writers[i]);
+	for (uint32_t i = row->heard.count; fits && i > 0; i--)
+		fits = add_replacement(c, &row->sample, &row->heard.writers[i - 1]);
+	return fits;
+}
+
+/* The notes come last, since a range may span a value that a row of this round has yet to correct. */
+static void send_replacements(struct client *c)
+{
+	for (const struct replacement *r = c->replacements; c->replacement_count;
+	     c->replacement_count--, r++) {
+		send_heard(c, &(struct heard){1, {r->heard}});
+		feed_note(&c->feed, APUS_FEED_OPERAND, r->first, INT64_MIN);
+		feed_note(&c->feed, APUS_FEED_REPLACES,
+			  (struct apus_sample_identity){r->first.guid, r->last_seq}, INT64_MIN);
+	}
+}
+
 static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
 		    const struct cursor *cursor)
 {
@@ -144,7 +201,8 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
 		reports_cover(c, row);
 	if (row->flags & ROW_STANDBY ||
-	    (c->round.repeats ? !is_repeated(c, row) : !is_owed(c, shelf, row, own)))
+	    (c->round.repeats ? !is_repeated(c, row)
+			      : !is_owed(c, shelf, row, own) || is_noted(c, row)))
 		return true;
 	if (!is_of_whole_stream(c, row))
 		item.sample.kind &= APUS_DISPOSE;
@@ -169,6 +227,10 @@ bool values_fill(struct client *c)
 {
 	bool is_done;
 
+	/* A store that this one has just met may know that a value has been disposed of. */
+	c->is_held = mirror_safe_id(c->store, c->stream.topic) == 0;
+	if (c->is_held)
+		return false;
 	if (c->phase != SEARCHING && !c->has_asked && !c->round.repeats) {
 		c->is_held = !holdings_update(c);
 		if (c->is_held)
@@ -179,5 +241,7 @@ bool values_fill(struct client *c)
 	}
 	is_done = walk_step(c, c->round.last_id, add_row);
 	reports_flush(c);
+	if (is_done)
+		send_replacements(c);
 	return is_done && (c->round.repeats || reports_end(c, c->round.after_id));
 }

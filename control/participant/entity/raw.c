@@ -283,6 +283,12 @@ void apus_raw_reader_mark(struct apus_raw_reader *reader)
 		apus_dp_durable_mark(reader->reader);
 }
 
+void apus_raw_reader_unmark(struct apus_raw_reader *reader, const struct apus_guid *writer)
+{
+	if (writer && is_open(reader))
+		apus_dp_durable_unmark(reader->reader, writer);
+}
+
 void apus_raw_reader_acknowledge(struct apus_raw_reader *reader)
 {
 	if (is_open(reader))

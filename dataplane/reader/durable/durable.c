@@ -179,7 +179,7 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	const uint32_t tag = apus_dp_feed_tag(s, a);
 	enum apus_dp_admit_result result;
 
-	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_OPERAND && tag < APUS_FEED_VALUE))
+	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_REPLACES && tag < APUS_FEED_VALUE))
 		return apus_dp_notes_take(s, a, now);
 	if (tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS &&
 	    !s->durable.is_log) {
@@ -320,8 +320,9 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	}
 	if (is_late && out->result <= APUS_DP_NOTICE && apus_dp_wants_all(r))
 		apus_dp_notes_report_late(r, &a->marks->related_writer);
-	if (latest && !is_stale && !apus_dp_is_overruled(out->result))
-		apus_dp_latest_note(latest, s, a, true);
+	if (latest && !is_stale && !apus_dp_is_overruled(out->result) &&
+	    apus_dp_latest_note(latest, s, a, true))
+		apus_dp_runs_took_over(s, a);
 	apus_dp_runs_admitted(s, a, out->result, now);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, out);

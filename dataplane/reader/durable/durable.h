@@ -108,6 +108,9 @@ int apus_dp_latest_init(struct apus_dp_reader *r);
 void apus_dp_latest_fini(struct apus_dp_reader *r);
 void apus_dp_latest_note_heard(struct apus_dp_reader_state *feed, uint32_t idx,
 			       struct apus_sample_identity heard);
+/** Takes APUS_FEED_REPLACES for the numbers from `first` to `last`. */
+void apus_dp_latest_note_range(const struct apus_dp_reader_state *feed, apus_seq first,
+			       struct apus_sample_identity last);
 /** What is known of an instance. The pointer is valid until the next call. NULL without memory. */
 struct apus_dp_latest *apus_dp_latest_find(struct apus_dp_reader *r, const uint8_t *key,
 					   size_t key_bytes);
@@ -119,8 +122,9 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a, const struct apus_guid *successor);
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
-/** Records that change. is_current: it is now the instance's value. */
-void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+/** Records that change. is_current: it is now the instance's value.
+ *  Returns true if the instance has another latest writer now. */
+bool apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, bool is_current);
 
 /* ---- runs.c ---- */
@@ -145,6 +149,9 @@ void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_a
 /** Takes a feed's note on a range of a writer without a stream. */
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
 			     apus_seq first, apus_seq last);
+/** A change has made its origin the latest writer of an instance. The order of these events tells a store
+ *  whether an old value may have come after the one that replaces it. */
+void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- notes.c ---- */
 

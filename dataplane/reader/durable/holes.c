@@ -168,7 +168,11 @@ void apus_dp_durable_report(struct apus_dp_reader *r, struct apus_dp_resume_writ
 	if (tag == APUS_FEED_UNSUITED && r->durable.is_recorder)
 		return;
 	apus_dp_reader_count_lost(r, (uint64_t)count);
-	if (r->config.reliable)
+	if (apus_guid_equal(&w->guid, &(struct apus_guid){{0}}))
+		apus_warn(
+			"reader \"%s\" may have lost samples: the store was restored from a backup; start a store that has them",
+			r->topic);
+	else if (r->config.reliable)
 		apus_warn_once(
 			&w->has_warned_lost,
 			"reader \"%s\": samples %lld to %lld of " APUS_GUID_FORMAT

@@ -177,12 +177,25 @@ void apus_dp_latest_note_heard(struct apus_dp_reader_state *feed, uint32_t idx,
 	feed->durable.heard[idx] = version_of(feed->reader, heard);
 }
 
-void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+void apus_dp_latest_note_range(const struct apus_dp_reader_state *feed, apus_seq first,
+			       struct apus_sample_identity last)
+{
+	const struct apus_dp_durable *d = &feed->reader->durable;
+	const struct apus_dp_version v = version_of(feed->reader, last);
+
+	for (uint32_t i = 0; i < d->capacity && !feed->durable.is_log; i++)
+		if (covering(&v, 1, d->latest[i].versions[0]) &&
+		    (apus_seq)d->latest[i].versions[0].seq >= first)
+			note_replaced(&d->latest[i], feed->durable.heard[0]);
+}
+
+bool apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, bool is_current)
 {
 	const uint32_t tag = apus_dp_feed_tag(s, a);
 	struct apus_dp_version v =
 		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+	const bool takes_over = is_current && l->versions[0].writer != v.writer;
 
 	if (is_current) {
 		v.is_stored = tag != 0;
@@ -199,6 +212,7 @@ void apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 		note_replaced(l, s->durable.heard[i - 1]);
 	if (!is_current && tag && !(tag & APUS_FEED_FLAG_LIVE))
 		note_replaced(l, v);
+	return takes_over;
 }
 
 /* ---- the choice ----------------------------------------------------------------------------- */

@@ -31,7 +31,12 @@ static void note_order(struct apus_dp_reader *r, struct apus_sample_identity ear
 	struct apus_dp_resume *p = apus_guid_is_stream(&earlier.guid) ? apus_dp_resume_table(r)
 								      : table_of(r, &earlier.guid);
 	struct apus_dp_resume_writer *w = p ? apus_dp_resume_find_or_add(p, &earlier.guid) : NULL;
+	const struct apus_dp_resume_writer *next = w ? apus_dp_resume_find(p, later) : NULL;
 
+	/* Another store may have brought the successor while this feed was held up. */
+	if (next && next->began && next->began < w->fed && w->last <= earlier.seq &&
+	    !w->has_warned_late && apus_dp_wants_all(r) && !r->config.sink)
+		apus_dp_notes_report_late(r, &earlier.guid);
 	if (!w || (has_begun(r, &w->precedes.guid) && !has_begun(r, later)))
 		return;
 	w->precedes = (struct apus_sample_identity){*later, earlier.seq};
@@ -52,6 +57,8 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	else if (!apus_guid_equal(&id.guid, &operand.guid) || operand.seq < 1 ||
 		 operand.seq > id.seq)
 		return APUS_DP_IGNORED;
+	else if (tag == APUS_FEED_REPLACES)
+		apus_dp_latest_note_range(feed, operand.seq, id);
 	else if (!feed->reader->durable.resumes && !apus_guid_is_stream(&id.guid))
 		apus_dp_runs_take_range(feed->reader, a, operand.seq, id.seq);
 	else

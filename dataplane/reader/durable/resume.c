@@ -160,7 +160,7 @@ static bool is_loss(const struct apus_dp_reader_state *s, const struct apus_dp_r
 	const struct apus_dp_resume *p = s->reader->durable.resume;
 
 	if (!p->reader->durable.resumes)
-		return w->last || (tag != APUS_FEED_REMOVED && is_owed_start(s));
+		return w->last || ((tag != APUS_FEED_REMOVED || w->missing) && is_owed_start(s));
 	if (tag == APUS_FEED_REMOVED)
 		return !p->starts_anywhere;
 	return p->since_ns <= INT64_MIN + 1 || w->time_ns >= p->since_ns;
@@ -182,11 +182,14 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	p->needed_at = now;
 	o->answered = 0;
 	o->offered.seq += tag == APUS_FEED_REMOVED;
+	if (tag == APUS_FEED_NEXT && seq > w->last + 1)
+		w->missing = seq - 1;
 	if (tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY_LATER &&
 	    o->offered.seq > w->last + 1) {
 		if (apus_dp_resume_waits(s, w, is_loss(s, w, tag), now))
 			return APUS_DP_REFUSED;
-		if (tag == APUS_FEED_REMOVED && is_loss(s, w, tag) && s->reader->durable.resumes) {
+		if (tag == APUS_FEED_REMOVED && seq > w->missing && is_loss(s, w, tag) &&
+		    s->reader->durable.resumes) {
 			p->has_aged_out = true;
 			apus_dp_resume_close(p);
 			apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - w->last));
@@ -357,6 +360,8 @@ enum apus_dp_admit_result apus_dp_resume_skip_range(struct apus_dp_reader_state 
 	if (!p || p->has_aged_out || id.seq <= (w ? w->last : 0) || is_before_start(p, w, a))
 		return APUS_DP_IGNORED;
 	w = w ? w : apus_dp_resume_find_or_add(p, &id.guid);
+	if (tag == APUS_FEED_MISSING && first <= w->last + 1)
+		w->missing = id.seq;
 	/* Another store may have what this one lacks, or what lies in front of the range. */
 	needs_others = tag == APUS_FEED_MISSING || first > w->last + 1;
 	if (feed->durable.is_log) {
@@ -383,6 +388,9 @@ void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_d
 	struct apus_dp_resume_writer *w = apus_dp_resume_find_or_add(p, &id.guid);
 
 	if (out->result != APUS_DP_REFUSED || !s->reliable) {
+		w->began = w->began ? w->began : ++p->events;
+		if (s->durable.is_feed && out->result <= APUS_DP_NOTICE)
+			w->fed = ++p->events;
 		w->skipped = out->result == APUS_DP_STORED ? w->skipped : id.seq;
 		advance(p, w, id.seq, a, now);
 		return;

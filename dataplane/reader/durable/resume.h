@@ -41,15 +41,18 @@ struct apus_dp_few_ranges {
 /** An origin. A merged one is delivered in order, and its holes are reported, so one range ends at `last`. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;
-	apus_seq last;            /* the reader has had all that it will get up to here */
-	int64_t time_ns;          /* the latest source time among those; INT64_MIN: none */
-	apus_seq wanted;          /* the highest that is known to exist */
-	apus_seq reported;        /* those above `last` and up to here have been counted as lost */
-	apus_seq skipped;         /* the highest that did not enter the history */
-	apus_seq taken;           /* scratch of apus_dp_resume_visit_taken() */
+	apus_seq last;     /* the reader has had all that it will get up to here */
+	int64_t time_ns;   /* the latest source time among those; INT64_MIN: none */
+	apus_seq wanted;   /* the highest that is known to exist */
+	apus_seq reported; /* those above `last` and up to here have been counted as lost */
+	apus_seq missing;  /* the end of a hole in a store, which retention does not explain */
+	apus_seq skipped;  /* the highest that did not enter the history */
+	apus_seq taken;    /* scratch of apus_dp_resume_visit_taken() */
 	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
 	/* runs.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
+	struct apus_range takeovers; /* its first and last; see apus_dp_runs_took_over() */
+	int64_t began, fed; /* the events of its first merged change, and of its last from a feed */
 	bool has_warned_lost, has_warned_late;
 	/* The changes up to that number precede this other origin; seq 0: none is known. */
 	struct apus_sample_identity precedes;
@@ -82,6 +85,7 @@ struct apus_dp_resume {
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
+	int64_t events; /* counts those that the origins note, to give their order */
 	uint32_t count, capacity;
 	uint32_t found; /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;

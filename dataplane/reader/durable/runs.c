@@ -6,7 +6,7 @@
  * refuses the changes of live writers until the stores have served it, which the control thread finds out. A
  * stored sample that still arrives too late counts as lost.
  *
- * The reader notes which ranges it has of each writer without a stream. Stores do not send those again.
+ * The reader notes which ranges it has of each origin but KEEP_ALL streams. Stores do not send those again.
  */
 #include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
@@ -165,23 +165,48 @@ static void note_skipped(struct apus_dp_reader_state *s, struct apus_dp_resume_w
 		excuse(w, previous + 1, seq - 1);
 }
 
-/* Returns true if the change is new. resume.c keeps the streams, and passes on only their new changes. */
+/* The record of a change's origin, or NULL. resume.c keeps the KEEP_ALL streams. */
+static struct apus_dp_resume_writer *record_of(const struct apus_dp_reader_state *s,
+					       const struct apus_dp_arrival *a)
+{
+	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
+	const bool is_value =
+		s->durable.is_feed ? (apus_dp_tag_of(a) &
+				      (APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT)) == APUS_FEED_VALUE
+				   : s->replaces;
+	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
+
+	if (!seen || !s->durable.has_values ||
+	    (apus_guid_is_stream(&origin) ? !is_value || s->reader->config.sink
+					  : s->durable.is_stream))
+		return NULL;
+	return apus_dp_resume_find_or_add(seen, &origin);
+}
+
+void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	struct apus_dp_resume_writer *w = record_of(s, a);
+
+	if (!w)
+		return;
+	w->takeovers.last = ++s->reader->durable.runs.seen->events;
+	w->takeovers.first = w->takeovers.first ? w->takeovers.first : w->takeovers.last;
+}
+
+/* Returns true if the change is new. resume.c passes on only new changes. */
 static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			enum apus_dp_admit_result result)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
-	struct apus_dp_resume_writer *w;
+	struct apus_dp_resume_writer *w = record_of(s, a);
 	bool is_new;
 
-	if (!seen || !s->durable.has_values || s->durable.is_stream ||
-	    apus_guid_is_stream(&id.guid))
+	if (!w)
 		return true;
-	w = apus_dp_resume_find_or_add(seen, &id.guid);
 	is_new = s->durable.is_feed && count_new(w, id.seq, id.seq);
 	if (result == APUS_DP_REFUSED)
 		return is_new;
-	if (!s->durable.is_feed)
+	if (!s->durable.is_feed && !s->durable.is_stream)
 		note_skipped(s, w, id.seq);
 	/* A store may yet make a standby's change the instance's value, or complete a coherent set. */
 	if (apus_dp_is_overruled(result) || s->reader->inbox.sets)
@@ -217,8 +242,9 @@ void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_a
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
 	/* The writer itself will bring such a change. */
-	if (s->durable.is_feed && !apus_guid_is_stream(&origin) &&
-	    (!is_of_run(s, a) || apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE || live_original(r, a)))
+	if (s->durable.is_feed && (!is_of_run(s, a) || (!apus_guid_is_stream(&origin) &&
+							(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE ||
+							 live_original(r, a)))))
 		return;
 	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_run(s, a) || !apus_dp_tag_of(a) ||
 	    a->filter_word == APUS_DP_FILTER_REJECTED)

@@ -245,6 +245,8 @@ static void take_all(struct actor *a, struct apus_reader *r)
 		if (a->has_swapped && !a->has_reported_late)
 			apus_visit_reader_stats(r, note_late, a);
 	}
+	if (a->has_swapped && !a->has_reported_late)
+		apus_visit_reader_stats(r, note_late, a);
 	a->has_aged_out = a->role == RESUMER && apus_reader_resume_state(r) == APUS_ELOST;
 }
 

@@ -133,8 +133,7 @@ static bool mark_copy(struct database *d, int64_t version)
 		d->file.id = sql_number(d, "SELECT random()");
 		d->file.is_open = false;
 		database_save_file(d);
-		for (struct shelf *shelf = d->shelves; shelf; shelf = shelf->next)
-			database_set_gap(d, shelf, -1);
+		gaps_open(d);
 	}
 	return sql_execute(d, "COMMIT");
 }

@@ -86,24 +86,43 @@ struct shelf *database_drop_damage(struct database *d)
 	return shelf;
 }
 
-/* The range takes a row id, as if this store had had the rows, because readers find news by id. */
-struct origin *database_add_gone(struct database *d, struct shelf *shelf,
-				 const struct apus_guid *guid, struct apus_range range)
+/* Returns true if the origin had neither the numbers, nor knew that they are missing. */
+static bool lose_unknown(struct database *d, struct origin *o, struct apus_range range)
 {
-	struct origin *o;
+	struct apus_ranges known = {0};
+	bool is_news = false;
 
+	database_ranges(d, o, &known);
+	apus_ranges_add(&known, 1, o->removed_seq);
+	for (struct apus_range r = {.last = range.first - 1};
+	     r.last < range.last && (r = database_missing(d, o, r.last)).first;)
+		apus_ranges_add(&known, r.first, r.last);
+	for (struct apus_range r; (r = apus_ranges_gap(&known, range.first, range.last)).first;
+	     range.first = r.last + 1) {
+		origins_lose(o, r);
+		is_news = true;
+	}
+	apus_ranges_fini(&known);
+	return is_news;
+}
+
+/* The range takes a row id, as if this store had had the rows, because readers find news by id. */
+bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
+		       struct apus_range range)
+{
+	struct origin *o = edited;
+
+	if (!lose_unknown(d, o, range) && range.last <= o->heard_seq)
+		return false;
 	samples_flush(d);
 	blocks_close_all(d);
-	o = database_edit_origin(d, shelf, guid);
 	o->last_id = shelf->last_id = ++d->last_id;
 	o->first_id = o->first_id ? o->first_id : o->last_id;
-	raise_to(&range.first, o->heard_seq + 1);
-	o->heard_seq = o->last_seq = range.last;
+	raise_to(&o->heard_seq, range.last);
+	raise_to(&o->last_seq, range.last);
 	if (range.last <= o->removed_seq)
 		o->removed_id = o->last_id;
-	else
-		origins_lose(o, range);
-	return o;
+	return true;
 }
 
 /* ---- the audit ---- */

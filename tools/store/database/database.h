@@ -24,8 +24,7 @@ struct shelf {
 	struct shelf *next; /**< shelves are only ever added, at the end */
 	int64_t id, place;
 	int64_t last_id, last_value_id; /**< it has no later row, and no later value */
-	/** After a restore, the first row that may follow lost ones. -1: it is yet to come; 0: none. */
-	int64_t gap_id;
+	int64_t gap_id;                 /* gaps.c */
 	struct stream stream;
 	const struct apus_type *type;     /**< what its writers announced, or NULL */
 	const struct apus_type *key_type; /**< that `hasher` was made for */
@@ -125,7 +124,7 @@ struct file_record {
 	int64_t revision;     /**< grows with each change of this row */
 	int64_t indexed_id;   /**< the table `instances` reflects the blocks up to this one */
 	int64_t met_ns;       /**< when the store was last in touch with another */
-	int64_t forgotten_ns; /**< when it got the newest dispose that it no longer has */
+	int64_t forgotten_ns; /**< when a store got the newest dispose that it no longer has */
 	int64_t is_open;      /**< its store has not stopped in order */
 };
 
@@ -218,7 +217,15 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 /** Either type may be NULL. */
 bool database_same_type(const struct apus_type *a, const struct apus_type *b);
 struct shelf *database_find_shelf(const struct database *d, int64_t id);
-void database_set_gap(struct database *d, struct shelf *shelf, int64_t gap_id);
+
+/* ---- gaps.c ---- */
+
+/** The origins in front of and behind the gap that a restore has left. heard_seq 0: there is none. */
+struct origin database_before_gap(struct database *d, const struct shelf *shelf);
+struct origin database_behind_gap(struct database *d, const struct shelf *shelf);
+/** The era behind which a shelf's place has that gap; 0: it has none. */
+int64_t database_gap(struct database *d, const struct shelf *shelf);
+void database_set_gap(struct database *d, const struct shelf *shelf, int64_t era);
 
 /* ---- origins.c ---- */
 
@@ -234,9 +241,16 @@ bool database_holds(struct database *d, struct origin *edited, int64_t seq);
 bool database_has_lost(const struct origin *edited, int64_t seq);
 /** Ends that state for some numbers. */
 void database_clear_lost(struct origin *edited, int64_t from, int64_t seq);
-/** Extends a log, beyond its heard_seq, by numbers whose samples are gone. Returns the edited origin. */
-struct origin *database_add_gone(struct database *d, struct shelf *shelf,
-				 const struct apus_guid *guid, struct apus_range range);
+/** Notes numbers whose samples are gone, unless the file has them. Returns true if that is news. */
+bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
+		       struct apus_range range);
+/** The removed_seq of an origin, or 0 if those numbers are a hole: another store has removed them, and this
+ *  file has older ones. */
+int64_t database_removed(struct database *d, const struct origin *origin);
+/** True if damage may have taken a value of a shelf's place from that source time on. */
+bool database_has_lost_value(struct database *d, const struct shelf *shelf, int64_t time_ns);
+/** Makes numbers that no span has unsettled, so that other stores send them again. */
+void database_unsettle(struct origin *edited, struct apus_range range);
 /** Settles numbers that belong to no span. */
 void database_settle(struct origin *edited, int64_t from, int64_t seq);
 /** Adds the numbers from `from` to `seq` to a span, which is valid as long as `edited`. */
@@ -288,6 +302,12 @@ void database_drop_standby(struct database *d, const struct origin *origin);
  *  of damage. */
 bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
 		    row_fn *visit, void *user);
+/** The same for only the values. */
+bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
+			   row_fn *visit, void *user);
+/** Visits, without payloads, the values of a shelf's place that are another shelf's, a standby's, or above `last_id`. */
+bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
+				 row_fn *visit, void *user);
 /** Where a shelf's next value or block starts, above `after_id`; INT64_MAX if it has neither. */
 int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id);
 /** The number of logged changes and of values in the file. */

@@ -184,15 +184,27 @@ static void count_saved(struct database *d)
 	d->instances->saved_count = sql_number(d, "SELECT count(*) FROM instances");
 }
 
-static void find_floors(struct database *d)
+static int64_t floor_of(struct database *d, const struct shelf *shelf)
 {
 	static const char sql[] =
 		"SELECT coalesce(min((SELECT first_id FROM blocks WHERE shelf = +s.id ORDER BY id)), ?)"
 		" FROM shelves s WHERE place = ?";
 
 	blocks_close_all(d);
+	return sql_run(d, STATEMENT(d, sql, d->last_id + 1, shelf->place));
+}
+
+static void find_floors(struct database *d)
+{
 	for (struct shelf *shelf = d->shelves; shelf; shelf = shelf->next)
-		shelf->floor_id = sql_run(d, STATEMENT(d, sql, d->last_id + 1, shelf->place));
+		shelf->floor_id = floor_of(d, shelf);
+}
+
+bool instances_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *key)
+{
+	const int64_t id = instances_find(d, shelf, key)->logged_id;
+
+	return id && id >= floor_of(d, shelf);
 }
 
 /* A sweep reads the whole table, so it waits until it can pay for that. */

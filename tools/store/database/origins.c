@@ -10,6 +10,8 @@
 #define OPEN_MAX 128
 /* Of the sets in an origin's row, which each commit writes whole. */
 #define RANGES_MAX 128
+/* Retention cannot tell which of two origins that began within these microseconds is older. */
+#define SAME_AGE_US 2000000
 
 #define ORIGINS   "SELECT * FROM writers WHERE place = ?"
 #define OF_ORIGIN " FROM spans WHERE place = ?1 AND guid = ?3"
@@ -28,7 +30,8 @@ struct open_origin {
 
 struct open_origins {
 	size_t count, recent;
-	struct open_origin spare; /* for one that is only read */
+	int64_t horizon_place, horizon_era; /* the last result of horizon_of(); place 0: none */
+	struct open_origin spare;           /* for one that is only read */
 	struct open_origin at[OPEN_MAX];
 };
 
@@ -95,7 +98,7 @@ void database_settle(struct origin *edited, int64_t from, int64_t seq)
 	apus_ranges_add(set, from, seq);
 }
 
-void origins_unsettle(struct origin *edited, struct apus_range range)
+void database_unsettle(struct origin *edited, struct apus_range range)
 {
 	apus_ranges_remove(&((struct open_origin *)edited)->settled, range.first, range.last);
 }
@@ -106,7 +109,7 @@ void origins_lose(struct origin *edited, struct apus_range range)
 	struct apus_ranges *lost = &((struct open_origin *)edited)->lost;
 	const uint32_t next = apus_ranges_search(lost, range.first);
 
-	origins_unsettle(edited, range);
+	database_unsettle(edited, range);
 	if (apus_ranges_add(lost, range.first, range.last))
 		return;
 	if (next < lost->count)
@@ -264,10 +267,20 @@ static struct origin origin_at(sqlite3_stmt *s)
 	return o;
 }
 
+struct origin origins_first(struct database *d, sqlite3_stmt *s)
+{
+	const struct origin o =
+		sql_next_sound(d, s, ORIGIN_CHECKSUM) ? origin_at(s) : (struct origin){0};
+
+	sqlite3_reset(s);
+	return o;
+}
+
 void origins_save(struct database *d)
 {
 	static const char sql[] = "REPLACE INTO writers VALUES (" SUMMED(SQL_18) ")";
 
+	d->origins->horizon_place = 0;
 	for (; d->origins->count; d->origins->count--) {
 		struct open_origin *o = &d->origins->at[d->origins->count - 1];
 		const int64_t *const numbers[] = {NUMBERS(o->origin), NULL};
@@ -355,6 +368,37 @@ void database_ranges(struct database *d, const struct origin *origin, struct apu
 		apus_ranges_add(set, sqlite3_column_int64(s, 1), sqlite3_column_int64(s, 2));
 }
 
+/* The place has a block that is older than all origins which begin behind this era. */
+static int64_t horizon_of(struct database *d, int64_t place)
+{
+	static const char sql[] =
+		"SELECT coalesce(min(iif(removed_seq, last_era, min(last_era, first_era + ?))), ?) FROM writers w"
+		" WHERE place = ? AND EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)";
+
+	if (d->origins->horizon_place != place)
+		d->origins->horizon_era =
+			sql_run(d, STATEMENT(d, sql, SAME_AGE_US, INT64_MAX, place));
+	d->origins->horizon_place = place;
+	return d->origins->horizon_era;
+}
+
+int64_t database_removed(struct database *d, const struct origin *origin)
+{
+	const struct origin *o = origin;
+
+	if (!o->removed_seq || o->first_era <= horizon_of(d, o->place) ||
+	    apus_ranges_has(&find(d, o->place, &o->guid, &d->origins->spare)->settled, 1))
+		return o->removed_seq;
+	return 0;
+}
+
+bool database_has_lost_value(struct database *d, const struct shelf *shelf, int64_t time_ns)
+{
+	static const char sql[] = ORIGINS " AND last_time >= ? AND lost IS NOT NULL";
+
+	return sql_run(d, STATEMENT(d, sql, shelf->place, time_ns));
+}
+
 /* The part of a gap that is known to have had samples. */
 static struct apus_range missing_part(struct database *d, const struct open_origin *o,
 				      struct apus_range gap)
@@ -362,6 +406,8 @@ static struct apus_range missing_part(struct database *d, const struct open_orig
 	const uint32_t idx = apus_ranges_search(&o->lost, gap.first);
 	struct block next;
 
+	if (gap.first <= o->origin.removed_seq)
+		return gap;
 	if (gap.last < o->origin.last_seq && !o->origin.depth && !o->origin.first_value_id &&
 	    blocks_first(d, blocks_from(d, &o->origin, gap.last), &next) && next.is_gapless)
 		return gap;
@@ -377,8 +423,9 @@ struct apus_range database_missing(struct database *d, const struct origin *orig
 {
 	const struct open_origin *o = find(d, origin->place, &origin->guid, &d->origins->spare);
 	struct apus_range missing = {0};
-	int64_t seq = after_seq > origin->removed_seq ? after_seq : origin->removed_seq;
+	int64_t seq = database_removed(d, origin);
 
+	raise_to(&seq, after_seq);
 	if (origin->first_value_id && !o->lost.count)
 		return missing;
 	while (!missing.first && seq < origin->last_seq && !d->failed) {

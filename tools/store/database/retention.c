@@ -10,8 +10,10 @@
 /* The steps of database_make_room(), whose pages must fit into a small write-ahead log. */
 #define ROOM_ROWS 256
 /* The ranges of so many KEEP_LAST writers outlast their values. They keep a store that has missed a dispose
- * from copying the old value to this one. */
+ * from serving the old value; see ended.c. */
 #define KEPT_ORIGINS 1024
+/* How often a dispose is looked at that has to outlast --keep-disposed. */
+#define REVIEW_NS (3600 * NS_PER_SEC)
 
 static int64_t pragma(struct database *d, const char *sql)
 {
@@ -32,7 +34,7 @@ static void remove_lost_ends(struct database *d, struct origin later)
 {
 	static const char sql[] =
 		"SELECT guid FROM writers w WHERE place = ? AND last_era < ? AND lost IS NOT NULL"
-		" AND NOT first_value_id AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)";
+		" AND NOT first_value_id AND NOT depth AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)";
 	struct apus_guid guid;
 
 	origins_save(d);
@@ -107,6 +109,19 @@ static bool expire_blocks(struct database *d, int64_t now_wall_ns, int64_t count
 	return count <= 0;
 }
 
+/* A store that copies the logged rows of an instance needs the dispose that has ended them. */
+static bool keep_longer(struct database *d, const struct row *dispose, int64_t now_wall_ns)
+{
+	static const char sql[] = "UPDATE samples SET expires = ?1,"
+				  " checksum = checksum(" ROW_COLUMNS ", ?1, hash) WHERE id = ?2";
+	const struct shelf *shelf = database_find_shelf(d, dispose->shelf);
+
+	if (!shelf || !instances_is_logged(d, shelf, dispose->instance))
+		return false;
+	sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, dispose->id));
+	return true;
+}
+
 static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count)
 {
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM samples WHERE expires <= ? LIMIT ?",
@@ -115,6 +130,8 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 
 	for (struct row row; sql_next_sound(d, s, VALUE_CHECKSUM); count--) {
 		samples_read(s, &row);
+		if (row.sample.kind & APUS_DISPOSE && keep_longer(d, &row, now_wall_ns))
+			continue;
 		if (row.sample.kind & APUS_DISPOSE)
 			raise_to(&d->file.forgotten_ns, row.stored_ns);
 		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", row.id));
@@ -159,16 +176,33 @@ void database_make_room(struct database *d, int64_t now_wall_ns)
 	sql_execute(d, "PRAGMA synchronous = FULL; PRAGMA wal_checkpoint");
 }
 
+/* The age of a KEEP_LAST origin counts from about the end of its last value. */
+static void renew_origins(struct database *d, int64_t now_wall_ns)
+{
+	static const char sql[] =
+		"SELECT place, guid FROM writers WHERE ended BETWEEN 1 AND ? AND first_value_id AND EXISTS"
+		" (SELECT 1 FROM samples WHERE id BETWEEN first_id AND last_id AND writer = guid) ORDER BY last_id";
+	sqlite3_stmt *s = STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns);
+
+	for (struct apus_guid guid; sql_next(d, s);) {
+		sql_read_id(s, 1, &guid);
+		origins_edit(d, sqlite3_column_int64(s, 0), &guid)->ended_ns = now_wall_ns;
+	}
+	origins_save(d);
+}
+
 void database_forget_origins(struct database *d, int64_t now_wall_ns)
 {
 	static const char sql[] =
 		"DELETE FROM writers AS w WHERE ended BETWEEN 1 AND ? AND removed_id = 0 AND lost IS NULL"
 		" AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)"
 		" AND NOT EXISTS (SELECT 1 FROM samples WHERE id BETWEEN first_id AND last_id AND writer = guid)"
-		" AND last_id NOT IN (SELECT last_id FROM writers WHERE first_value_id ORDER BY 1 DESC LIMIT ?)"
+		" AND (place, guid) NOT IN (SELECT place, guid FROM writers"
+		" WHERE (first_value_id OR depth) AND heard_seq AND ended <= ?1 ORDER BY ended DESC LIMIT ?)"
 		" AND last_id < ?"; /* the next start must not use an id again */
 
 	origins_save(d);
+	renew_origins(d, now_wall_ns);
 	sql_run(d, STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns, KEPT_ORIGINS,
 			     d->last_id));
 	sql_number(

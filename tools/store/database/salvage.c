@@ -16,8 +16,10 @@ struct table {
 	const char *insert;
 	enum checksum_column checksum;
 	bool has_data;
-	/* May be NULL. Gets each row that is left out. */
+	/* May be NULL. Gets each row whose data alone is damaged. */
 	void (*on_damage)(struct database *to, sqlite3_stmt *s);
+	/* May be NULL. Gets the ids between which other rows are missing, once the rest is copied. */
+	void (*on_hole)(struct database *to, struct apus_range ids);
 };
 
 /* ---- rows ---- */
@@ -26,7 +28,7 @@ static bool copy_row(struct database *to, const struct table *t, sqlite3_stmt *s
 {
 	sqlite3_stmt *insert = sql_statement(to, t->insert, NULL, 0);
 
-	if (!sql_is_sound(s, t->checksum) || (t->has_data && !sql_has_sound_data(s, t->checksum))) {
+	if (t->has_data && !sql_has_sound_data(s, t->checksum)) {
 		if (t->on_damage)
 			t->on_damage(to, s);
 		return false;
@@ -40,29 +42,44 @@ static bool copy_row(struct database *to, const struct table *t, sqlite3_stmt *s
 /* Returns false if a row may be missing. */
 static bool copy_table(struct database *from, struct database *to, const struct table *t)
 {
+	struct apus_ranges holes = {0};
 	sqlite3_stmt *s = NULL;
+	int64_t sound_id = 0;
 	bool is_whole = true;
-	int rc = sqlite3_prepare_v2(from->db, t->select, -1, &s, NULL);
+	bool is_in_hole = sqlite3_prepare_v2(from->db, t->select, -1, &s, NULL) != SQLITE_OK;
 
 	for (int64_t id = 0, stride = 1; s && id < ID_MAX && !to->failed;
 	     id += stride, stride += stride / 64 + 1) {
 		const bool can_seek = sqlite3_bind_int64(s, 1, id) == SQLITE_OK;
+		int rc;
 
 		while ((rc = sqlite3_step(s)) == SQLITE_ROW) {
-			if (!copy_row(to, t, s)) {
-				is_whole = false;
-			} else if (sqlite3_column_int64(s, 0) > id) {
-				id = sqlite3_column_int64(s, 0);
-				stride = 1;
-			}
+			const bool is_sound = sql_is_sound(s, t->checksum);
+
+			is_whole &= is_sound && copy_row(to, t, s);
+			is_in_hole |= !is_sound;
+			if (!is_sound || sqlite3_column_int64(s, 0) <= id)
+				continue;
+			id = sqlite3_column_int64(s, 0);
+			if (is_in_hole)
+				apus_ranges_add(&holes, sound_id + 1, id - 1);
+			is_in_hole = false;
+			sound_id = id;
+			stride = 1;
 		}
 		sqlite3_reset(s);
+		is_in_hole |= rc != SQLITE_DONE;
+		is_whole &= rc == SQLITE_DONE;
 		if (rc == SQLITE_DONE || !can_seek)
 			break;
-		is_whole = false;
 	}
 	sqlite3_finalize(s);
-	return is_whole && rc == SQLITE_DONE;
+	if (is_in_hole)
+		apus_ranges_add(&holes, sound_id + 1, ID_MAX);
+	for (uint32_t i = 0; t->on_hole && i < holes.count; i++)
+		t->on_hole(to, holes.at[i]);
+	apus_ranges_fini(&holes);
+	return is_whole && !is_in_hole;
 }
 
 /* ---- origins ---- */
@@ -132,7 +149,6 @@ static void restore_spans(struct database *d)
 	}
 }
 
-/* The row's identity is not proven. If it is the damaged part, readers learn of the loss under a wrong number. */
 static void lose_value(struct database *d, sqlite3_stmt *s)
 {
 	const struct shelf shelf = {.place = sqlite3_column_int64(s, 2)};
@@ -143,6 +159,47 @@ static void lose_value(struct database *d, sqlite3_stmt *s)
 	    row.sample.seq <= database_origin(d, &shelf, &row.sample.writer).last_seq)
 		origins_lose(database_edit_origin(d, &shelf, &row.sample.writer),
 			     (struct apus_range){row.sample.seq, row.sample.seq});
+}
+
+/* The numbers between an origin's values on both sides of some ids. All, if the values came out of order. */
+static struct apus_range numbers_between(struct database *d, const struct origin *o,
+					 struct apus_range ids)
+{
+	static const char sql[] =
+		"SELECT id, seq FROM samples WHERE id BETWEEN ? AND ? AND +place = ? AND writer = ? ORDER BY id";
+	sqlite3_stmt *s = sql_bind_id(STATEMENT(d, sql, o->first_value_id, o->last_id, o->place), 4,
+				      &o->guid);
+	const struct apus_range all = {1, o->last_seq};
+	struct apus_range range = all;
+	bool rises = true;
+
+	for (int64_t seq = 0; sql_next(d, s);) {
+		rises &= sqlite3_column_int64(s, 1) > seq;
+		seq = sqlite3_column_int64(s, 1);
+		if (sqlite3_column_int64(s, 0) < ids.first)
+			range.first = seq + 1;
+		else if (seq <= range.last)
+			range.last = seq - 1;
+	}
+	/* The origin's last row may have brought a lower number late. */
+	rises &= range.first <= range.last || o->last_id > ids.last;
+	return rises ? range : all;
+}
+
+/* Nothing tells which of those numbers had been replaced. Another store that knows it settles them. */
+static void lose_values(struct database *d, struct apus_range ids)
+{
+	static const char sql[] =
+		"SELECT place, guid FROM writers WHERE last_id >= ? AND first_value_id BETWEEN 1 AND ? ORDER BY first_id";
+	sqlite3_stmt *s = STATEMENT(d, sql, ids.first, ids.last);
+
+	for (struct apus_guid guid; sql_next(d, s);) {
+		struct origin *o;
+
+		sql_read_id(s, 1, &guid);
+		o = origins_edit(d, sqlite3_column_int64(s, 0), &guid);
+		origins_lose(o, numbers_between(d, o, ids));
+	}
 }
 
 /* Any value may be the missing one, so other stores are to send all that this file lacks. */
@@ -157,7 +214,7 @@ static void unsettle_values(struct database *d)
 
 		sql_read_id(s, 1, &guid);
 		o = origins_edit(d, sqlite3_column_int64(s, 0), &guid);
-		origins_unsettle(o, (struct apus_range){o->removed_seq + 1, INT64_MAX});
+		database_unsettle(o, (struct apus_range){o->removed_seq + 1, INT64_MAX});
 	}
 }
 
@@ -192,7 +249,7 @@ static const struct table instances = {TABLE("instances", "", SQL_14 ", ?"), INS
 static const struct table blocks = {TABLE("blocks", " WHERE rowid > ?", SQL_17 ", ?, ?"),
 				    BLOCK_CHECKSUM, true};
 static const struct table values = {TABLE("samples", " WHERE rowid > ?", SQL_13 ", ?, ?"),
-				    VALUE_CHECKSUM, true, lose_value};
+				    VALUE_CHECKSUM, true, lose_value, lose_values};
 
 void salvage(struct database *from, struct database *to)
 {

@@ -176,6 +176,10 @@ void database_append(struct database *d, struct shelf *shelf, struct origin *edi
 	if (i->disposed_id == row->id && had_other_writer) {
 		samples_flush(d);
 		trim(d, i, 0);
+		if (sqlite3_changes(d->db) > 0) {
+			raise_to(&d->file.forgotten_ns, row->stored_ns);
+			database_save_file(d);
+		}
 		if (shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
 			instances_save(d, i);
 	}
@@ -276,6 +280,30 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 		more = visit_values(d, &v, b.first_id - 1) && blocks_decode(d, s, &b, show, &v);
 	sqlite3_reset(s);
 	return more && !d->failed && visit_values(d, &v, last_id);
+}
+
+bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
+			   row_fn *visit, void *user)
+{
+	return visit_values(d, &(struct visit){shelf, after_id, d->last_id, INT64_MIN, visit, user},
+			    d->last_id);
+}
+
+bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
+				 row_fn *visit, void *user)
+{
+	static const char sql[] =
+		"SELECT " ROW_COLUMNS ", expires, hash, checksum FROM samples WHERE shelf IN"
+		" (SELECT id FROM shelves WHERE place = ?) AND (shelf <> ? OR id > ? OR kind & ?)";
+	sqlite3_stmt *s = STATEMENT(d, sql, shelf->place, shelf->id, last_id, ROW_STANDBY);
+	bool more = true;
+
+	for (struct row row; more && sql_next_sound(d, s, VALUE_CHECKSUM);) {
+		samples_read(s, &row);
+		more = visit(user, &row);
+	}
+	sqlite3_reset(s);
+	return more && !d->failed;
 }
 
 int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id)

@@ -152,13 +152,3 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 	shelf->type = type;
 	return save_shelf(d, shelf) ? shelf : NULL;
 }
-
-void database_set_gap(struct database *d, struct shelf *shelf, int64_t gap_id)
-{
-	static const char sql[] =
-		"UPDATE shelves SET gap_id = ?1, checksum = checksum(" SHELF_COLUMNS ", ?1)"
-		" WHERE id = ?2 AND checksum = checksum(" SHELF_COLUMNS ", gap_id)";
-
-	shelf->gap_id = gap_id;
-	sql_run(d, STATEMENT(d, sql, gap_id, shelf->id));
-}

@@ -120,6 +120,13 @@ void disk_verify(struct database *d);
 bool shelves_load(struct database *d, struct catalog *catalog);
 void shelves_free(struct database *d);
 
+/* ---- gaps.c ---- */
+
+/** Gives each place of a backup a gap behind its last origin. */
+void gaps_open(struct database *d);
+/** Converts the gaps that older releases have noted, in the open transaction. */
+void gaps_convert(struct database *d);
+
 /* ---- blocks.c ---- */
 
 /* What it costs to read a block beside its data, as a size. */
@@ -172,9 +179,9 @@ struct span origins_read_span(sqlite3_stmt *s, struct origin *origin_out);
 void origins_put_span(struct database *d, struct origin *edited, const struct span *span);
 /** Deletes a block and takes it out of its span. Returns the numbers that the span has given up. */
 struct apus_range origins_cut(struct database *d, struct origin *edited, const struct block *block);
-/** Makes numbers that no span has unsettled, so that other stores send them again. */
-void origins_unsettle(struct origin *edited, struct apus_range range);
-/** The same, and database_missing() reports them until they come. */
+/** The first origin that a query for all columns of `writers` gives; all zero if there is none. */
+struct origin origins_first(struct database *d, sqlite3_stmt *s);
+/** As database_unsettle(), and database_missing() reports the numbers until they come. */
 void origins_lose(struct origin *edited, struct apus_range range);
 
 /* ---- instances.c ---- */
@@ -204,6 +211,8 @@ void instances_save(struct database *d, struct instance *instance);
 void instances_checkpoint(struct database *d);
 /** Deletes the instances whose logged rows have gone, if enough rows have gone since the last time. */
 void instances_sweep(struct database *d);
+/** True if the file may have logged rows of an instance. */
+bool instances_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *key);
 /** Notes that values have been deleted. */
 void instances_invalidate(struct database *d);
 
