@@ -71,15 +71,17 @@ static void end_origin(struct store *store, const struct source *s, struct shelf
 {
 	struct writer_state earlier = *(struct writer_state *)s->user;
 	struct database *d = &store->database;
+	const struct origin o = database_origin(d, shelf, &s->origin);
+	const bool goes_on = keeper_is_live(keeper_find(store, &s->origin));
 
 	mirror_plan(store, shelf, INT64_MAX);
-	if (keeper_is_live(keeper_find(store, &s->origin)) ||
-	    !database_origin(d, shelf, &s->origin).heard_seq)
+	/* A stream's other writers may lack the values for which readers have counted on this one. */
+	if (!o.heard_seq || (goes_on && !o.depth))
 		return;
-	database_edit_origin(d, shelf, &s->origin)->ended_ns = earlier.ended_wall_ns;
-	if (s->stream.qos.ownership == APUS_EXCLUSIVE &&
-	    database_origin(d, shelf, &s->origin).depth)
-		database_drop_standby(d, database_edit_origin(d, shelf, &s->origin));
+	if (!goes_on)
+		database_edit_origin(d, shelf, &s->origin)->ended_ns = earlier.ended_wall_ns;
+	if (!goes_on && o.depth && s->stream.qos.ownership == APUS_EXCLUSIVE)
+		database_drop_standby(d, &o);
 	earlier.shelf = shelf;
 	earlier.last.guid = s->origin;
 	courier_on_writer(store, &earlier);

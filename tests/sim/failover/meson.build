@@ -16,6 +16,8 @@ sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'm
 test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', timeout: 120)
 # A writer stores its last orders and dies, unseen by a volatile reader.
 test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
+# A reader joins during the lease of a KEEP_LAST stream's dead writer, whose successor lacks its values.
+test('sim-failover-dead-writer', sim_failover, args: '72', suite: 'unit', timeout: 120)
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite: ['unit', 'slow'], timeout: 900)
 if not sim_is_slow
   test('sim-failover-more', sim_failover, args: '31-300', suite: ['unit', 'slow', 'extended'], timeout: 900)
