@@ -49,7 +49,7 @@ static bool shares_flags(const struct idl_types *types, const idl_bitmask_t *nod
 	return false;
 }
 
-static void print_type(struct cpp_file *file, const struct idl_types *types, const void *node)
+static void print_cpp_type(struct cpp_file *file, const struct idl_types *types, const void *node)
 {
 	const struct idl_type_node *n = idl_types_of_node(types, node);
 
@@ -77,7 +77,7 @@ static void print_definitions(struct cpp_file *file, struct idl_types *types, co
 		else if (idl_is_typedef(node))
 			print_aliases(file, types, node);
 		else
-			print_type(file, types, node);
+			print_cpp_type(file, types, node);
 	}
 }
 
