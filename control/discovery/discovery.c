@@ -13,6 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 /* Longest random delay of an answer: spreads the answers of a domain's participants to one newcomer. So much
  * for each participant known, since each of them answers, too. */
 #define ANSWER_JITTER_NS     (APUS_NS_PER_MS / 2)
@@ -392,11 +395,7 @@ static struct apus_mono look_again(const struct apus_ctl_discovery *d,
 
 static uint8_t hash_of(const struct apus_ctl_participant *p)
 {
-	uint8_t hash = 0;
-
-	for (size_t i = 0; i < sizeof(p->record.prefix.bytes); i++)
-		hash = (uint8_t)(hash * 31 + p->record.prefix.bytes[i]);
-	return hash;
+	return (uint8_t)XXH3_64bits(&p->record.prefix, sizeof(p->record.prefix));
 }
 
 bool apus_ctl_discovery_may_have_expired(const struct apus_ctl_discovery *d,

@@ -2,8 +2,6 @@
 /* A change as a line of JSON; see change_json.h. */
 #include "tools/record/change_json.h"
 
-#include <inttypes.h>
-
 #include "tools/json/emit.h"
 #include "tools/json/json.h"
 
