@@ -66,9 +66,9 @@ void health_warn_of_disposes(struct store *store)
 	if (h->warned_wall_ns == h->back_wall_ns)
 		return;
 	complain(
-		"warning: %s has been apart from another store for longer than --keep-disposed, and may "
-		"serve instances that have been disposed of; start this store with an empty file, or "
-		"dispose of them again",
+		"warning: %s and another store have been apart for longer than --keep-disposed, so "
+		"either may serve instances that have been disposed of; keep both files, and dispose "
+		"of those instances again",
 		store->database.path);
 	h->warned_wall_ns = h->back_wall_ns;
 	h->differences++;
