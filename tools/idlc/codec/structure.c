@@ -10,7 +10,7 @@
  * in the size of the definitions. A number weighs 1. (Choice: a call costs about as much as 5.) */
 #define INLINE_WEIGHT   40
 #define VARIABLE_WEIGHT 6
-/* A topic type that weighs more, or has more strings, gets compact code, which compiles several times
+/* A topic type that weighs more, or has more unbounded strings, gets compact code, which compiles several times
  * as fast. It calls a function for strings, member headers and all but the lightest nested types. */
 #define COMPACT_STRINGS       3
 #define COMPACT_WEIGHT        60
@@ -141,10 +141,11 @@ static size_t weight_of(const struct apus_type *type)
 	return weight;
 }
 
+/* Bounded strings do not count, because a call makes their copy much slower. */
 static size_t count_strings(const struct apus_type *type)
 {
 	size_t count =
-		type->element ? count_strings(type->element) : type->kind == APUS_KIND_STRING;
+		type->element ? count_strings(type->element) : apus_wire_is_open_string(type);
 
 	for (uint32_t i = 0; i < type->member_count; i++)
 		count += count_strings(type->members[i].type);
