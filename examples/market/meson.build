@@ -13,6 +13,9 @@ market_cyclone_idl = generator(idlc, output: ['@BASENAME@.h', '@BASENAME@.c'],
   arguments: ['-o', '@BUILD_DIR@', '@INPUT@'])
 market_programs += executable('cyclone', 'cyclone.c', market_cyclone_idl.process('quote.idl'),
   dependencies: market_cyclone, build_by_default: get_option('tests'))
+market_programs += executable('failover', '../../bench/failover/failover.c', '../../bench/common/common.c',
+  '../../bench/common/apus.c', include_directories: root, dependencies: apus_dep,
+  build_by_default: get_option('tests'))
 alias_target('market', market_programs)
 
 if get_option('tests')

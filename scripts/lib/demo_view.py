@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the programs of examples/market for scripts/demo, and shows what they report.
 
+First an order gateway is killed, with standard ownership and with a redundant stream (bench/failover).
 A primary and a standby feed publish 5,000 symbols. Two Apus subscribers filter them over shared
 memory, and a Cyclone DDS subscriber takes all of them over UDP. Half-way, the primary is killed.
+Those five processes may share cores, so latency is measured afterwards, with one feed and one subscriber.
 Next a fast feed serves one subscribing process and then 16, each with its own filter.
 Then the feed runs at the highest rate that five subscribers keep up with, over shared memory and over UDP.
 The script then restarts itself in a network namespace that loses packets, and runs a fast feed over UDP.
@@ -41,6 +43,7 @@ FAN_OUT_FILTERS = [f"bid BETWEEN {low} AND {low + 59}" for low in range(10, 458,
 # A rate counts as sustained if each subscriber gets this part of its quotes. KEEP_LAST replaces the rest.
 SUSTAINED_SHARE = 0.99
 UNPACED_RATE, RATE_TRIALS = 10**9, 5
+ROUTES = ("shared memory", "UDP on loopback")
 PATIENCE_S = 20
 FRAME_S = 0.5
 BOLD, GREEN, RED, PLAIN = "\033[1m", "\033[32m", "\033[31m", "\033[0m"
@@ -62,6 +65,12 @@ class Program:
 
     def last(self, key: str) -> int:
         return self.reports[-1].get(key, 0)
+
+    def typical_rate(self, key: str, first: int) -> float:
+        """The median since report `first`, which one pause of the host does not move."""
+        reports = [report for report in self.reports[first:] if report]
+        return statistics.median([(after[key] - before[key]) * 1e9 / (after["time_ns"] - before["time_ns"])
+                                  for before, after in zip(reports, reports[1:])] or [0])
 
     def rate(self, key: str) -> float:
         before, after = self.reports[-2:]
@@ -129,15 +138,14 @@ class Demo:
 
     def subscriber_lines(self, subscriber: Program) -> list[str]:
         source = {PRIMARY: "primary", STANDBY: self.paint(GREEN, "standby")}.get(subscriber.last("strength"), "")
-        times = "".join(f"{duration(subscriber.last(key)):>10}" for key in ("p50_ns", "p90_ns", "p99_ns"))
         note = subscriber.note or f"the least current symbol is {duration(subscriber.last('oldest_ns'))} old"
-        return [f"{subscriber.name:<19}{subscriber.rate('count'):>9,.0f}{times}   {source}",
+        return [f"{subscriber.name:<19}{subscriber.rate('count'):>9,.0f}   {source}",
                 f"  {note}"]
 
     def table(self) -> list[str]:
         lines = [self.paint(BOLD, f"{'feed':<19}{'quotes/s':>9}{'readers':>10}   saved by filters"),
                  *map(self.feed_line, self.feeds), "",
-                 self.paint(BOLD, f"{'subscriber':<19}{'quotes/s':>9}{'p50':>10}{'p90':>10}{'p99':>10}   from")]
+                 self.paint(BOLD, f"{'subscriber':<19}{'quotes/s':>9}   from")]
         for subscriber in self.subscribers:
             lines += self.subscriber_lines(subscriber)
         return lines
@@ -216,6 +224,45 @@ class Demo:
         return True
 
 
+class Orders(Demo):
+    """Counts the orders that a failover costs."""
+
+    def run(self) -> bool:
+        print("Two gateways publish 5,000 orders/s over UDP, and the primary is killed")
+        for writers, title in (("ownership", "standard DDS ownership"), ("stream", "redundant stream")):
+            program = os.path.join(self.options.build, "examples", "market", "failover")
+            done = subprocess.run([program, "udp", "kill", writers], stdout=subprocess.PIPE)
+            if done.returncode:
+                return False
+            counts = json.loads(done.stdout)
+            print(f"  {title:<24}{counts['lost']:>5,} lost, {counts['repeated']:,} repeated", flush=True)
+        print()
+        return True
+
+
+class Latency(Demo):
+    """One feed and one subscriber, each on its own core. With more, the figure would be the scheduler's."""
+
+    def run(self) -> bool:
+        print(f"\nFrom a write to its take, at {RATE:,} quotes/s to one polling subscriber")
+        cores, seconds = sorted(os.sched_getaffinity(0)), round(self.options.seconds + PATIENCE_S)
+        self.live = False
+        for route in ROUTES:
+            self.uses_udp = route != ROUTES[0]
+            subscriber = self.start(route, "", "subscriber", cores[-1], seconds, "size > 0")
+            self.subscribers = [subscriber]
+            self.feeds = [self.start("primary", "", "feed", cores[0], seconds, PRIMARY, RATE)]
+            if not self.await_feed(PRIMARY, "Waiting for the feed."):
+                return False
+            first = len(subscriber.reports)
+            time.sleep(self.options.seconds / 3)
+            self.stop_all()
+            times = [report["p50_ns"] for report in subscriber.reports[first:] or subscriber.reports[-1:]]
+            print(f"  {route:<19}{duration(statistics.median_low(times)):>10}   (medians of each half second: "
+                  f"{duration(min(times))} to {duration(max(times))})", flush=True)
+        return True
+
+
 class FanOut(Demo):
     """One feed, and more subscribing processes than most hosts have spare cores."""
 
@@ -263,19 +310,17 @@ class TopRate(Demo):
         if not self.await_feed(PRIMARY, "Waiting for the subscribers."):
             return 0, 0
         programs = self.feeds + self.subscribers
-        firsts = [each.reports[-1] for each in programs]
+        firsts = [len(each.reports) - 1 for each in programs]
         time.sleep(self.options.seconds / 4)
-        written, *received = ((each.last("count") - first.get("count", 0)) * 1e9
-                              / max(1, each.last("time_ns") - first.get("time_ns", 0))
-                              for each, first in zip(programs, firsts))
+        written, *received = (each.typical_rate("count", first) for each, first in zip(programs, firsts))
         self.stop_all()
         return max(1, written), min(1, len(received) * min(received) / max(1, written))
 
     def run(self) -> bool:
         print("\nThe same topic at the highest rate that five processes keep up with, each with 1,000 symbols\n")
         self.live = False
-        for route in ("shared memory", "UDP on loopback"):
-            self.uses_udp, rate = route != "shared memory", UNPACED_RATE
+        for route in ROUTES:
+            self.uses_udp, rate = route != ROUTES[0], UNPACED_RATE
             for _ in range(RATE_TRIALS):
                 written, share = self.trial(rate)
                 if not written:
@@ -308,7 +353,7 @@ def main() -> int:
     options = parser.parse_args()
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    for part in (Demo,) if options.lossy else (Demo, FanOut, TopRate):
+    for part in (Demo,) if options.lossy else (Orders, Demo, Latency, FanOut, TopRate):
         with tempfile.TemporaryDirectory() as directory:
             demo = part(options, directory)
             try:
