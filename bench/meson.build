@@ -104,6 +104,15 @@ bench_iceoryx = dependency('iceoryx_posh', method: 'cmake', modules: 'iceoryx_po
 if bench_iceoryx.found()
   routes_kinds += {'iceoryx': [['peers/iceoryx.cc'], [bench_iceoryx.as_system()], []]}
 endif
+# Aeron has no pkg-config file.
+aeron_prefix = get_option('aeron_prefix')
+if not get_option('peers').disabled() and import('fs').is_file(aeron_prefix / 'include/aeronmd/aeronmd.h')
+  bench_aeron = declare_dependency(
+    compile_args: ['-isystem' + aeron_prefix / 'include/aeron', '-isystem' + aeron_prefix / 'include/aeronmd'],
+    dependencies: [cc.find_library('aeron', dirs: aeron_prefix / 'lib'),
+                   cc.find_library('aeron_driver', dirs: aeron_prefix / 'lib')])
+  routes_kinds += {'aeron': [['peers/aeron.c'], [bench_aeron], []]}
+endif
 foreach name, parts : routes_kinds
   routes_programs += executable('routes_' + name, routes_files, parts[0], link_with: e2e_lib,
     c_args: ['-DROUTES_PEER=peer_' + name] + parts[2], dependencies: [apus_dep, threads] + parts[1],

@@ -105,6 +105,8 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 	else
 		apus_qos_reader_default(q);
 	q->reliability = o->reliable ? APUS_RELIABLE : APUS_BEST_EFFORT;
+	if (o->sleeps && !o->echoes)
+		q->history = APUS_KEEP_ALL;
 	if (o->spawned)
 		return;
 	q->history = o->writer && o->keeps_last ? APUS_KEEP_LAST : APUS_KEEP_ALL;
@@ -296,6 +298,7 @@ static const char *const routes[] = {"shm", "process", "udp", "worker", NULL};
 
 static const struct peer apus = {.name = "apus",
 				 .has_variants = true,
+				 .has_defaults = true,
 				 .takes_turns = true,
 #ifdef BENCH_IDL
 				 .has_market = true,

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Cyclone DDS in the benchmarks. Configured for loopback as we are: messages and fragments as large
- * as a datagram carries, 1 MB of receive buffer. Samples are taken in its own receive thread, by a listener:
- * that saves it a thread switch.
+ * Cyclone DDS in the benchmarks. Unless default settings are asked for, it has messages and fragments as large as
+ * a datagram carries, and a large receive buffer. A listener takes samples in the receive thread, which saves a
+ * thread switch. The route "shm" uses its iceoryx plug-in, and needs iox-roudi.
  */
 #include "market.h"
 #include "peer.h"
 
 #include <dds/dds.h>
+#include <dds/ddsrt/random.h>
 #include <dds/version.h>
 #include <dds/ddsc/dds_public_impl.h>
 
@@ -18,25 +19,33 @@
 
 #include "tests/interop/peers/cyclone_enclave.h"
 
-#define TAKE_MAX 64
+#define TAKE_MAX      64
+#define IS_AFTER_0_10 (DDS_VERSION_MAJOR > 0 || DDS_VERSION_MINOR > 10)
 
 struct endpoint {
 	dds_entity_t entity;
 	struct peer_options options;
+	void *samples[TAKE_MAX];
 };
 
 static dds_entity_t participant;
 
 /* Who writes in a listener keeps acknowledgements from being read meanwhile: nothing may wait for one there. */
-#define ROOMY                                                                                  \
-	"<Watermarks><WhcHigh>64MB</WhcHigh><WhcHighInit>64MB</WhcHighInit><WhcAdaptive>false" \
-	"</WhcAdaptive></Watermarks>"
-#define XML                                                                         \
-	"<Domain Id=\"any\"><General><Interfaces><NetworkInterface address=\"%s\" " \
-	"multicast=\"true\"/></Interfaces><MaxMessageSize>65500B</MaxMessageSize>"  \
-	"<FragmentSize>64000B</FragmentSize></General>"                             \
-	"<Internal><SocketReceiveBufferSize min=\"1MB\"/>%s</Internal>"             \
-	"<Discovery><ParticipantIndex>auto</ParticipantIndex></Discovery></Domain>"
+#define ROOMY                                                                           \
+	",<Internal><Watermarks><WhcHigh>64MB</WhcHigh><WhcHighInit>64MB</WhcHighInit>" \
+	"<WhcAdaptive>false</WhcAdaptive></Watermarks></Internal>"
+#define TUNED                                                                                  \
+	",<General><MaxMessageSize>65500B</MaxMessageSize><FragmentSize>64000B</FragmentSize>" \
+	"</General><Internal><SocketReceiveBufferSize max=\"6MB\"/></Internal>"
+#define ICEORYX "<PubSubMessageExchange type=\"iox\" config=\"LOG_LEVEL=OFF;\"/>"
+#define XML                                                                                         \
+	"<General><Interfaces><NetworkInterface address=\"%s\" multicast=\"true\"/>%s</Interfaces>" \
+	"</General><Discovery><ParticipantIndex>auto</ParticipantIndex></Discovery>%s%s"
+
+static bool is_shm(const struct peer_options *o)
+{
+	return o->route && strcmp(o->route, "shm") == 0;
+}
 
 static const dds_topic_descriptor_t *descriptor(uint32_t bytes)
 {
@@ -52,19 +61,24 @@ static const dds_topic_descriptor_t *descriptor(uint32_t bytes)
 	}
 }
 
+/* Takes into the application's buffers, as ddsperf does. */
 static void on_data(dds_entity_t reader, void *arg)
 {
 	struct endpoint *e = arg;
-	void *samples[TAKE_MAX] = {NULL};
 	dds_sample_info_t info[TAKE_MAX];
 	int n;
 
-	while ((n = dds_take(reader, samples, info, TAKE_MAX, TAKE_MAX)) > 0) {
+	do {
+		n = dds_take(reader, e->samples, info, TAKE_MAX, TAKE_MAX);
 		for (int i = 0; i < n; i++)
 			if (info[i].valid_data)
-				e->options.on_sample(e->options.user, samples[i]);
-		dds_return_loan(reader, samples, n);
-	}
+				e->options.on_sample(e->options.user, e->samples[i]);
+	} while (n == TAKE_MAX);
+}
+
+static void cyclone_take(void *endpoint)
+{
+	on_data(((struct endpoint *)endpoint)->entity, endpoint);
 }
 
 static dds_qos_t *make_qos(const struct peer_options *o)
@@ -74,9 +88,10 @@ static dds_qos_t *make_qos(const struct peer_options *o)
 	dds_qset_reliability(qos,
 			     o->reliable ? DDS_RELIABILITY_RELIABLE : DDS_RELIABILITY_BEST_EFFORT,
 			     DDS_SECS(1));
-	dds_qset_history(qos, DDS_HISTORY_KEEP_ALL, 0);
+	if (!o->sleeps || !o->echoes)
+		dds_qset_history(qos, DDS_HISTORY_KEEP_ALL, 0);
 	/* The limit of a reader would drop samples of its best-effort writer. */
-	if (o->writer)
+	if (o->writer && !o->sleeps)
 		dds_qset_resource_limits(qos, (int32_t)o->history, DDS_LENGTH_UNLIMITED,
 					 DDS_LENGTH_UNLIMITED);
 	return qos;
@@ -110,8 +125,12 @@ static bool join(const struct peer_options *o)
 
 	if (participant > 0)
 		return true;
+	/* The sides are forked with one random state, from which each draws its name for iceoryx. */
+	if (o->side == 1)
+		(void)ddsrt_random();
 	snprintf(xml, sizeof(xml), XML, o->address ? o->address : "127.0.0.1",
-		 o->echoes ? ROOMY : "");
+		 is_shm(o) ? ICEORYX : "", o->sleeps ? "" : TUNED,
+		 !o->sleeps && (o->echoes || o->history > 1024) ? ROOMY : "");
 	if (create_enclave_domain(domain, xml) < 0)
 		return false;
 	participant = dds_create_participant(domain, NULL, NULL);
@@ -135,12 +154,25 @@ static void *cyclone_open(const struct peer_options *o)
 				 name, NULL, NULL);
 	if (o->market)
 		use_market(o, topic, qos);
-	dds_lset_data_available(listener, on_data);
+	for (int i = 0; i < TAKE_MAX && !o->writer; i++)
+		if (!(e->samples[i] = calloc(1, o->bytes)))
+			return NULL;
+	if (!o->no_listener)
+		dds_lset_data_available(listener, on_data);
+#if IS_AFTER_0_10
+	dds_qset_writer_batching(qos, o->batch);
+#else
 	dds_write_set_batch(o->batch); /* what writers created from now on do */
+#endif
 	e->entity = o->writer ? dds_create_writer(participant, topic, qos, NULL)
 			      : dds_create_reader(participant, topic, qos, listener);
 	dds_delete_qos(qos);
 	dds_delete_listener(listener);
+	if (is_shm(o) && !dds_is_shared_memory_available(e->entity)) {
+		fputs("routes: Cyclone DDS would send this topic over UDP; use --route udp\n",
+		      stderr);
+		return NULL;
+	}
 	return e->entity > 0 ? e : NULL;
 }
 
@@ -162,6 +194,11 @@ static bool cyclone_write(void *endpoint, const void *sample)
 	return dds_write(((struct endpoint *)endpoint)->entity, sample) == 0;
 }
 
+static void cyclone_flush(void *endpoint)
+{
+	dds_write_flush(((struct endpoint *)endpoint)->entity);
+}
+
 static void cyclone_drain(void *endpoint)
 {
 	struct endpoint *e = endpoint;
@@ -181,7 +218,7 @@ static void cyclone_leave(void)
 	dds_delete(DDS_CYCLONEDDS_HANDLE);
 }
 
-static const char *const cyclone_routes[] = {"udp", NULL};
+static const char *const cyclone_routes[] = {"udp", IS_AFTER_0_10 ? "shm" : NULL, NULL};
 static const struct peer cyclone = {.name = "cyclone",
 				    .open = cyclone_open,
 				    .matched = cyclone_matched,
@@ -190,5 +227,8 @@ static const struct peer cyclone = {.name = "cyclone",
 				    .routes = cyclone_routes,
 				    .version = cyclone_version,
 				    .leave = cyclone_leave,
-				    .has_market = true};
+				    .has_market = true,
+				    .has_defaults = true,
+				    .flush = cyclone_flush,
+				    .take = cyclone_take};
 const struct peer *const peer_cyclone = &cyclone;

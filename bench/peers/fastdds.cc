@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Fast DDS in the benchmarks: UDP on loopback unless another route is asked for, 1 MB of receive buffer, preallocated
- * samples. It writes synchronously, but for samples larger than a datagram, which it only fragments
- * asynchronously. Samples are taken by a listener. It has no batching.
+ * Fast DDS in the benchmarks: UDP on loopback unless another route is asked for. Unless default settings are asked
+ * for, it has large socket buffers, frequent heartbeats and preallocated samples. It writes asynchronously for a
+ * batch, because its sending thread packs samples, and for samples larger than a datagram.
  */
 #include "market.h"
 #include "peer.h"
@@ -83,6 +83,12 @@ class PlainType : public PeerType
 	bool getKey(void *, InstanceHandle_t *, bool) override
 	{
 		return false;
+	}
+
+	/* Without this, Fast DDS silently leaves data sharing off. */
+	bool is_bounded() const override
+	{
+		return true;
 	}
 
       private:
@@ -171,14 +177,17 @@ void set_transports(const peer_options &o, DomainParticipantQos &qos)
 	auto transport = std::make_shared<eprosima::fastdds::rtps::UDPv4TransportDescriptor>();
 
 	transport->interfaceWhiteList.push_back(o.address ? o.address : "127.0.0.1");
-	transport->receiveBufferSize = 1 << 20;
+	if (!o.sleeps)
+		transport->sendBufferSize = transport->receiveBufferSize = 4 << 20;
 	qos.transport().use_builtin_transports = false;
 	if (is_route(o, "shm") || is_route(o, "sharing")) {
 		auto shm =
 			std::make_shared<eprosima::fastdds::rtps::SharedMemTransportDescriptor>();
 
-		shm->segment_size(16u << 20);
-		shm->port_queue_capacity(1024);
+		if (!o.sleeps) {
+			shm->segment_size(16u << 20);
+			shm->port_queue_capacity(8192);
+		}
 		qos.transport().user_transports.push_back(shm);
 	}
 	qos.transport().user_transports.push_back(transport);
@@ -207,7 +216,12 @@ template <typename Qos> void set_qos(const peer_options &o, Qos &qos)
 	qos.reliability().kind =
 		o.reliable ? RELIABLE_RELIABILITY_QOS : BEST_EFFORT_RELIABILITY_QOS;
 	qos.reliability().max_blocking_time = Duration_t(1, 0);
-	qos.history().kind = KEEP_ALL_HISTORY_QOS;
+	if (!o.sleeps || !o.echoes)
+		qos.history().kind = KEEP_ALL_HISTORY_QOS;
+	if (!is_route(o, "sharing"))
+		qos.data_sharing().off();
+	if (o.sleeps)
+		return;
 	qos.resource_limits().max_samples = static_cast<int32_t>(o.history);
 	qos.resource_limits().max_instances = 1;
 	qos.resource_limits().max_samples_per_instance = static_cast<int32_t>(o.history);
@@ -227,10 +241,8 @@ template <typename Qos> void set_qos(const peer_options &o, Qos &qos)
 		qos.resource_limits().max_samples_per_instance = 1;
 	}
 	if (is_route(o, "sharing")) {
-		qos.data_sharing().automatic();
+		qos.data_sharing().on("");
 		qos.endpoint().history_memory_policy = rtps::PREALLOCATED_MEMORY_MODE;
-	} else {
-		qos.data_sharing().off();
 	}
 }
 
@@ -243,9 +255,10 @@ void make_endpoint(Endpoint *e, Topic *topic)
 
 		qos.durability().kind = VOLATILE_DURABILITY_QOS;
 		set_qos(o, qos);
-		qos.publish_mode().kind =
-			o.bytes > 60000 ? ASYNCHRONOUS_PUBLISH_MODE : SYNCHRONOUS_PUBLISH_MODE;
-		heartbeat_period(qos) = Duration_t(0, 10000000);
+		qos.publish_mode().kind = o.batch || o.bytes > 60000 ? ASYNCHRONOUS_PUBLISH_MODE
+								     : SYNCHRONOUS_PUBLISH_MODE;
+		if (!o.sleeps)
+			heartbeat_period(qos) = Duration_t(0, 10000000);
 		if (o.market) {
 			qos.ownership_strength().value = MARKET_STANDBY;
 			publisher->create_datawriter(topic, qos);
@@ -257,8 +270,8 @@ void make_endpoint(Endpoint *e, Topic *topic)
 
 		set_qos(o, qos);
 		e->sample = new uint64_t[o.bytes / 8];
-		e->reader =
-			subscriber->create_datareader(topic, qos, e, StatusMask::data_available());
+		e->reader = subscriber->create_datareader(topic, qos, o.no_listener ? nullptr : e,
+							  StatusMask::data_available());
 	}
 }
 
@@ -300,7 +313,14 @@ uint32_t fastdds_matched(void *endpoint)
 
 bool fastdds_write(void *endpoint, const void *sample)
 {
-	return static_cast<Endpoint *>(endpoint)->writer->write(const_cast<void *>(sample));
+	return write_sample(static_cast<Endpoint *>(endpoint)->writer, const_cast<void *>(sample));
+}
+
+void fastdds_take(void *endpoint)
+{
+	Endpoint *e = static_cast<Endpoint *>(endpoint);
+
+	e->on_data_available(e->reader);
 }
 
 void fastdds_drain(void *endpoint)
@@ -334,7 +354,8 @@ const char *const fastdds_routes[] = {"udp", "shm", "sharing", nullptr};
 const peer fastdds = {"fastdds",     fastdds_open,   fastdds_matched, fastdds_write,
 		      fastdds_drain, fastdds_routes, fastdds_version, nullptr,
 		      nullptr,       nullptr,        nullptr,         nullptr,
-		      fastdds_leave, false,          false,           true};
+		      fastdds_leave, false,          false,           true,
+		      true,          nullptr,        fastdds_take};
 } // namespace
 
 const struct peer *const peer_fastdds = &fastdds;

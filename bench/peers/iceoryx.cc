@@ -132,7 +132,8 @@ const char *const iceoryx_routes[] = {"shm", nullptr};
 const peer iceoryx = {"iceoryx",     iceoryx_open,   iceoryx_matched, iceoryx_write,
 		      iceoryx_drain, iceoryx_routes, iceoryx_version, nullptr,
 		      iceoryx_poll,  nullptr,        iceoryx_loan,    iceoryx_publish,
-		      nullptr,       false,          false,           false};
+		      nullptr,       false,          false,           false,
+		      false,         nullptr,        nullptr};
 } // namespace
 
 const struct peer *const peer_iceoryx = &iceoryx;

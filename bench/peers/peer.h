@@ -39,6 +39,7 @@ struct peer_options {
 	bool market;       /* type and QoS of market.h */
 	bool feed;         /* readers take all that is waiting, and plain sockets pack samples */
 	bool one_thread;   /* drives both sides, so nothing may wait for the other */
+	bool no_listener;  /* readers hand samples over in `take` only */
 	uint32_t side;     /* 0, 1: which of the two */
 	/* Over an interface instead of loopback: the address of this side, and of the other; else NULL. */
 	const char *address, *other;
@@ -84,10 +85,15 @@ struct peer {
 	bool has_variants; /* options.keyed and keeps_last have an effect */
 	bool takes_turns;  /* options.one_thread has */
 	bool has_market;   /* options.market has */
+	bool has_defaults; /* options.sleeps selects its default settings */
+	/** Sends what is batched, because the writer pauses. */
+	void (*flush)(void *endpoint);
+	/** Hands over what the implementation's threads have received for a reader without a listener. */
+	void (*take)(void *endpoint);
 };
 
 /** Each is in a program of its own (routes_NAME). */
-extern const struct peer *const peer_cyclone, *const peer_fastdds;
+extern const struct peer *const peer_aeron, *const peer_cyclone, *const peer_fastdds;
 extern const struct peer *const peer_apus,
 	*const peer_iceoryx, *const peer_raw, *const peer_socket, *const peer_frames,
 									  *const peer_eventfd;

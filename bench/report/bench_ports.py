@@ -22,6 +22,7 @@ import subprocess
 import tempfile
 
 import bench_transports as transports
+import formats
 from bench_routes import LINE
 
 STEPS = 15
@@ -30,7 +31,7 @@ QOS_WORDS = ("keyed", "keyed=16", "keep-last")  # options of routes_apus
 UDP = f"frames.udp={transports.MACS['b']}|{transports.MACS['a']}"
 PORTS = {"memif": transports.memif, "af_xdp": lambda _: transports.XDP, "af_packet": lambda _: transports.PACKET}
 # A cache line takes about 50 ns between cores of one die, and 200 to 300 between two.
-NEAR_NS = 120
+NEAR_NS = 190
 
 
 class Failure(Exception):
@@ -153,11 +154,11 @@ def cells(comparison, form):
 
 def markdown(entries):
     """Their table."""
-    rows = [["port", "beside", "cores", "bytes", "steps", "its round trip, ns", "Apus, times that",
-             "steps", "its sample of a stream, ns", "Apus adds, ns"], ["---"] * 3 + ["---:"] * 7]
-    rows += [[e["port"], e["floor"], e["cores"], str(e["bytes"]), *cells(e["trip"], ".2f"), *cells(e["stream"], ",.0f")]
-             for e in entries]
-    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+    head = ["port", "beside", "cores", "bytes", "steps", "its round trip, ns", "Apus, times that",
+            "steps", "its sample of a stream, ns", "Apus adds, ns"]
+    rows = [[e["port"], e["floor"], e["cores"], str(e["bytes"]), *cells(e["trip"], ".2f"), *cells(e["stream"], ",.0f")]
+            for e in entries]
+    return "\n".join(formats.md_table(head, rows))
 
 
 def main(chosen, build):

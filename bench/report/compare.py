@@ -4,8 +4,10 @@
 import argparse
 import contextlib
 import dataclasses
+import functools
 import glob
 import json
+import math
 import os
 import statistics
 import subprocess
@@ -14,14 +16,16 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
-import bench_page
 import bench_ports
 import bench_routes
 import bench_transports
+import formats
 
 Result = dict[str, Any]
 # A virtual machine's cores stay in their places for tens of seconds.
 PLACEMENT_WAIT_S = 120
+# Shorter trials could not tell a row's tunings apart, so the first one is used.
+SHORTEST_TRIAL_MS = 50
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,6 +47,10 @@ class Row:
     link: Optional[Link] = None  # None: loopback
     environment: dict[str, str] = dataclasses.field(default_factory=dict)
     limit: str = ""  # the label of a second reference
+    # For a mode, sets of further options. Each gets a trial, and the best one is measured.
+    tunings: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    is_lossless: bool = False  # a stream that loses a sample has no rate
+    needs_roudi: bool = False
 
 
 @dataclasses.dataclass
@@ -59,6 +67,7 @@ class Group:
     rows: Callable[[str], list[Row]]  # takes the build directory
     columns: tuple[Column, ...]
     plot: Optional[Callable[[list[Result]], str]] = None
+    stretch: float = 1  # multiplies the length of a run
 
     def head(self) -> tuple[str, ...]:
         return ("Workload", "Implementation and route",
@@ -125,28 +134,65 @@ def is_chosen(name: str, chosen: argparse.Namespace) -> bool:
     return bool(bench_transports.is_matched(name, chosen.match))
 
 
-@contextlib.contextmanager
-def connect_rows(rows: list[Row], chosen: argparse.Namespace, build: str) -> Iterator[Callable[[Row], list[str]]]:
-    """Sets the rows' links up, and yields a function that gives a row's command."""
-    milliseconds = max(1, round(chosen.time * (500 if chosen.quick else 2000)))
-    common = ["--feed", "--cores", chosen.cores, "--ms", str(milliseconds)]
-    subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
-    with contextlib.ExitStack() as stack:
-        ends = {link: stack.enter_context(connect(link, f"{os.getpid()}.{number}")) if link else []
-                for number, link in enumerate({row.link for row in rows})}
-        yield lambda row: ["env", *map("=".join, row.environment.items()),
-                           bench_routes.program(row.program, build), *common, *ends[row.link], *row.options]
+def is_built(row: Row, build: str) -> bool:
+    """Which routes a program has can depend on its peer's version."""
+    program = bench_routes.program(row.program, build)
+    route = ["--route", row.options[row.options.index("--route") + 1]] if "--route" in row.options else []
+    return os.path.exists(program) and subprocess.run([program, *route, "--help"], capture_output=True).returncode != 2
 
 
-def run_rounds(rows: list[Row], chosen: argparse.Namespace, build: str) -> dict[tuple[str, str], list[Result]]:
-    """Returns the rounds of each row. A round has a result for each mode."""
-    rounds: dict[tuple[str, str], list[Result]] = {(row.topic, row.label): [] for row in rows}
-    with connect_rows(rows, chosen, build) as command:
-        for number in range(chosen.rounds):
-            for row in rows[::-1] if number % 2 else rows:
-                rounds[row.topic, row.label].append(
-                    {mode: run_placed(command(row) + ["--mode", mode], chosen.placement) for mode in row.modes})
-    return rounds
+def best_tuning(tunings: list[str], mode: str, trial: Callable[[str], Result]) -> str:
+    """The better two get a second trial, because the host may have disturbed the first."""
+    def merit(tuning: str) -> float:
+        block = trial(tuning)
+        return block.get("samples_per_second", 0) if mode == "stream" else 1 / (block.get("p50_ns") or math.inf)
+
+    finalists = sorted(((merit(tuning), tuning) for tuning in tunings), reverse=True)[:2]
+    return max((first + merit(tuning), tuning) for first, tuning in finalists)[1]
+
+
+class Rig:
+    """Runs rows. Their links and iceoryx's daemon last until `stack` is closed."""
+
+    def __init__(self, rows: list[Row], chosen: argparse.Namespace, build: str, stack: contextlib.ExitStack,
+                 stretch: float = 1) -> None:
+        self.rows, self.chosen, self.build = [row for row in rows if is_built(row, build)], chosen, build
+        self.milliseconds = max(1, round(chosen.time * (500 if chosen.quick else 2000 * stretch)))
+        self.tunings: dict[str, str] = {}
+        if any(row.needs_roudi for row in self.rows):
+            roudi = bench_routes.Roudi(chosen.out, [])
+            stack.callback(roudi.end)
+            if roudi.reason:
+                print(f"bench: iceoryx is left out: {roudi.reason}", file=sys.stderr)
+                self.rows = [row for row in self.rows if not row.needs_roudi]
+        subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)  # of the namespace of scripts/bench
+        self.ends = {link: stack.enter_context(connect(link, f"{os.getpid()}.{number}")) if link else []
+                     for number, link in enumerate({row.link for row in self.rows})}
+
+    def block(self, row: Row, mode: str, milliseconds: int, tuning: str) -> Result:
+        milliseconds = min(60_000, math.ceil(milliseconds / 2) if mode == "latency" else milliseconds)
+        block = run_placed(["env", *map("=".join, row.environment.items()),
+                            bench_routes.program(row.program, self.build), "--feed", "--cores", self.chosen.cores,
+                            "--mode", mode, "--ms", str(milliseconds), "--warm-up", str(min(100, milliseconds // 2)),
+                            *self.ends[row.link], *row.options, *tuning.split()], self.chosen.placement)
+        if row.is_lossless and block.get("received") != block.get("sent"):
+            return {"failure": f"{block['received']} of {block['sent']} samples arrived"}
+        return block
+
+    def run(self, row: Row, mode: str) -> Result:
+        name, tunings = f"{row.topic}, {row.label}, {mode}", row.tunings.get(mode, [""])
+        trial_ms = self.milliseconds // 5
+        if len(tunings) > 1 and name not in self.tunings and trial_ms >= SHORTEST_TRIAL_MS:
+            self.tunings[name] = best_tuning(tunings, mode, functools.partial(self.block, row, mode, trial_ms))
+        return self.block(row, mode, self.milliseconds, self.tunings.get(name, tunings[0]))
+
+    def run_rounds(self) -> dict[tuple[str, str], list[Result]]:
+        """Returns the rounds of each row. A round has a result for each mode."""
+        rounds: dict[tuple[str, str], list[Result]] = {(row.topic, row.label): [] for row in self.rows}
+        for number in range(self.chosen.rounds):
+            for row in self.rows[::-1] if number % 2 else self.rows:
+                rounds[row.topic, row.label].append({mode: self.run(row, mode) for mode in row.modes})
+        return rounds
 
 
 def summarise(row: Row, columns: tuple[Column, ...], ours: list[Result], theirs: list[Result]) -> Result:
@@ -173,22 +219,23 @@ def measure(group: Group, chosen: argparse.Namespace, build: str) -> list[Result
     wanted = {(row.topic, label) for row in rows if is_chosen(f"{row.topic}, {row.label}", chosen)
               for label in (row.label, row.reference, row.limit)}
     rows = [row for row in rows if (row.topic, row.label) in wanted]
-    rounds = run_rounds(rows, chosen, build)
+    with contextlib.ExitStack() as stack:
+        rig = Rig(rows, chosen, build, stack, group.stretch)
+        rounds = rig.run_rounds()
 
     def against(row: Row, label: str) -> Result:
         return summarise(row, group.columns, rounds[row.topic, row.label], rounds.get((row.topic, label), []))
 
-    return [against(row, row.reference) | {"limit_ratio": against(row, row.limit)["ratio"]} for row in rows]
+    return [against(row, row.reference) | {"limit_ratio": against(row, row.limit)["ratio"]} for row in rig.rows]
 
 
 def cells(group: Group, row: Result) -> list[str]:
     found = [row["topic"], row["label"]]
     for column in group.columns:
-        say = bench_page.time_text if column.key.endswith("_ns") else bench_page.rate_text
+        say = formats.time_text if column.key.endswith("_ns") else formats.rate_text
         value, spread, ratio = row[column.key], row["spread"][column.key], row["ratio"][column.key]
-        found.append(say(value) if value else "")
+        found.append(formats.spread_text(say, value, *spread) if value else "")
         if column.has_ratio:
-            found[-1] += f" ({say(spread[0])} … {say(spread[1])})" if value and spread[0] < spread[1] else ""
             found.append(" / ".join(f"{one:.2f}" if one >= 0.1 else f"{one:.2g}"
                                     for one in (ratio, row["limit_ratio"][column.key]) if one))
     return found
@@ -201,7 +248,7 @@ def write(chosen: argparse.Namespace, suffix: str, content: str) -> None:
 
 def report(chosen: argparse.Namespace, head: tuple[str, ...], table: list[list[str]], data: object) -> None:
     """Prints a table, and writes it as NAME.md and its data as NAME.json."""
-    text = "\n".join(bench_page.md_table(head, table))
+    text = "\n".join(formats.md_table(head, table))
     write(chosen, ".md", text)
     write(chosen, ".json", json.dumps(data))
     print(json.dumps(data) if chosen.json else text)

@@ -8,13 +8,15 @@ bursts of 16; with send.thread = worker, one thread on the other core polls the 
 
 import os
 
-import bench_page
 import bench_transports
+import formats
 import plot
 from compare import Column, Group, Link, Result, Row, settings
 
 STREAM = ("stream",)
-TOPICS: dict[str, list[str]] = {"market data": ["--market"], "plain": []}
+NAMES = {"apus": "Apus", "aeron": "Aeron", "cyclone": "Cyclone DDS", "fastdds": "Fast DDS", "iceoryx": "iceoryx"}
+# The window is below the number of symbols, so no quote replaces one that the reader has not taken.
+TOPICS: dict[str, list[str]] = {"market data": ["--market", "--window", "4096"], "plain": []}
 UDP = ["--route", "udp"]
 # The history covers some milliseconds of the fastest feed, so that a repair does not stop the writer.
 DEEP = ["--history", "8192"]
@@ -24,9 +26,9 @@ SOCKETS = UDP + DEEP + settings("interfaces=va|vb")
 RATE = Column("Samples received", "stream", "samples_per_second")
 OFFERED = (10_000, 30_000, 100_000, 300_000, 1_000_000, 2_000_000)
 PERCENTILES = {"p50": "p50_ns", "p99": "p99_ns", "p99.9": "p999_ns"}
-# The program, its options, the highest rate that it is offered, and its colour on the page.
-CONTENDERS = {"Apus": ("apus", SOCKETS, OFFERED[-1], "apus-shm"), "Cyclone DDS": ("cyclone", DEEP, 300_000, "cyclone"),
-              "Fast DDS": ("fastdds", DEEP, 100_000, "fastdds-sharing")}
+# The options of each program, and the highest rate that it is offered.
+CONTENDERS = {"apus": (SOCKETS, OFFERED[-1]), "aeron": (UDP + DEEP, OFFERED[-1]),
+              "cyclone": (DEEP + ["--batch"], 1_000_000), "fastdds": (DEEP, 100_000)}
 
 
 def has_dpdk(build: str) -> bool:
@@ -59,7 +61,7 @@ def bypass_rows(build: str) -> list[Row]:
 
 def loss_rows(build: str) -> list[Row]:
     routes = [("sockets", SOCKETS)] + [("AF_XDP", over_port(bench_transports.XDP, build) + DEEP)] * has_dpdk(build)
-    return [Row(bench_page.size_text(size), f"{name}, {loss} % loss", "apus", options + ["--bytes", str(size)],
+    return [Row(formats.size_text(size), f"{name}, {loss} % loss", "apus", options + ["--bytes", str(size)],
                 f"{name}, 0 % loss" if loss else "", STREAM, Link(name == "AF_XDP", loss))
             for name, options in routes for size in (64, 1024, 65536, 1048576) for loss in (0, 1)]
 
@@ -79,26 +81,29 @@ def write_rows(_: str) -> list[Row]:
 
 
 def load_topic(loss: int, rate: int) -> str:
-    return f"{bench_page.rate_text(rate)} offered at {loss} % loss"
+    return f"{formats.rate_text(rate)} offered at {loss} % loss"
 
 
-def load_rows(_: str) -> list[Row]:
-    return [Row(load_topic(loss, rate), label, program, options + ["--rate", str(rate)], "", STREAM, Link(False, loss))
-            for loss in (0, 1) for rate in OFFERED
-            for label, (program, options, highest, _colour) in CONTENDERS.items() if rate <= highest]
+def load_rows(_: str, offered: tuple[int, ...] = OFFERED) -> list[Row]:
+    return [Row(load_topic(loss, rate), NAMES[program], program, options + ["--rate", str(rate)], "", STREAM,
+                Link(False, loss))
+            for loss in (0, 1) for rate in offered
+            for program, (options, highest) in CONTENDERS.items() if rate <= highest]
 
 
 def load_plot(rows: list[Result]) -> str:
     def points(loss: int, label: str, key: str) -> list[plot.Point]:
-        return [plot.Point(rate, row[key], (row[RATE.key] or 0) >= 0.9 * rate) for rate in OFFERED for row in rows
+        return [plot.Point(rate, row[key], row["spread"][key], (row[RATE.key] or 0) >= 0.9 * rate)
+                for rate in OFFERED for row in rows
                 if (row["topic"], row["label"]) == (load_topic(loss, rate), label) and row.get(key)]
 
+    colours = {name: plot.COLOURS[key] for key, name in NAMES.items() if any(row["label"] == name for row in rows)}
     return plot.draw(
         "One-way latency over UDP. At a hollow point, less than 90 % of the offered rate arrived",
         "samples offered per second",
         {rate: f"{rate // 10**6} M" if rate >= 10**6 else f"{rate // 1000} k" for rate in OFFERED},
-        {label: bench_page.COLOURS[key][0] for label, (*_, key) in CONTENDERS.items()},
-        {f"{name}, {loss} % packet loss": {label: points(loss, label, PERCENTILES[name]) for label in CONTENDERS}
+        colours,
+        {f"{name}, {loss} % packet loss": {label: points(loss, label, PERCENTILES[name]) for label in colours}
          for loss in (0, 1) for name in ("p50", "p99")})
 
 

@@ -24,7 +24,7 @@ SAMPLE_BYTES = 1024
 RECEIVER = ADDRESSES.split(",")[1]
 TCP = "kernel TCP (CUBIC)"
 PROGRAMS = {"Apus": ["apus", "--route", "udp", *compare.settings("interfaces=va|vb")],
-            "Cyclone DDS": ["cyclone"], "Fast DDS": ["fastdds"]}
+            "Aeron": ["aeron", "--route", "udp"], "Cyclone DDS": ["cyclone"], "Fast DDS": ["fastdds"]}
 COLUMNS = {"mbit_per_second": "Payload, Mbit/s", "delay_ms": "One-way delay, ms", "dropped_percent": "Dropped, %"}
 
 
@@ -141,10 +141,9 @@ def run_feed(path: Path, label: str, ident: str, chosen: argparse.Namespace, bui
             time.sleep(seconds)
             return {"samples_per_second": sum(counts) / SAMPLE_BYTES / seconds}
     program, *options = PROGRAMS[label]
-    history = path.mbit * 1_000_000 // 16 // SAMPLE_BYTES  # half a second of the path
     return compare.run_block([
         bench_routes.program(program, build), *options, "--feed", "--mode", "stream", "--cores", chosen.cores,
-        "--ms", str(max(1, round(1000 * seconds))), "--bytes", str(SAMPLE_BYTES), "--history", str(history),
+        "--ms", str(max(1, round(1000 * seconds))), "--bytes", str(SAMPLE_BYTES), "--defaults",
         "--netns", f"apus-{ident}-a,apus-{ident}-b", "--address", ADDRESSES])
 
 

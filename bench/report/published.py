@@ -12,6 +12,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 from functools import partial
@@ -19,11 +20,13 @@ from pathlib import Path
 
 import bench_routes
 import compare
+import ddsperf
 import network
 import paths
 import python_rates
 import results
 import scale
+import store
 import topics
 import wire_cost
 from compare import Result, Row
@@ -34,8 +37,9 @@ import discovery  # noqa: E402
 
 # The Ninja targets that these benchmarks need.
 TARGETS = re.compile(r"^(bench/(?:(?:routes|scale|discovery)_\w+|delay_line|failover|wire_cost|codec_ratio|"
-                     r"python_reference)|python-package|tools/apus-idlc/apus-idlc|[\w/]+/libapus-dpdk\.so):", re.M)
-PEERS = {"cyclone": "Cyclone DDS", "fastdds": "Fast DDS", "iceoryx": "iceoryx"}
+                     r"python_reference|store_desk)|python-package|tools/apus|tools/apus-idlc/apus-idlc|"
+                     r"[\w/]+/libapus-dpdk\.so):", re.M)
+PEERS = {program: name for program, name in network.NAMES.items() if program != "apus"}
 TIMES, RATE = ("p50_ns", "p99_ns"), ("samples_per_second",)
 
 
@@ -47,6 +51,7 @@ class Bench:
     build: str
     stack: contextlib.ExitStack
     peers: set[str] = dataclasses.field(default_factory=set)
+    tunings: dict[str, str] = dataclasses.field(default_factory=dict)
 
     def program(self, name: str) -> str:
         return os.path.join(self.build, "bench", name)
@@ -59,9 +64,9 @@ class Bench:
         probe = compare.run_block([self.program("routes_raw"), "--cores", self.chosen.cores, "--ms", "1"])
         return probe if "failure" in probe else {"placement": probe["placement"], **run()}
 
-    def routes(self, rows: list[Row], factor: float = 1, stream: tuple[str, ...] = RATE) -> list[Job]:
+    def routes(self, rows: list[Row], stretch: float = 1, stream: tuple[str, ...] = RATE) -> list[Job]:
         def run(row: Row, mode: str) -> Result:
-            block = compare.run_block([*command(row), "--mode", mode])
+            block = rig.run(row, mode)
             if "failure" in block:
                 return block
             if row.program in PEERS:
@@ -70,10 +75,10 @@ class Bench:
             kept = {key: block[key] for key in (*keys, "placement")}
             return kept if all(kept.values()) else {"failure": "nothing arrived"}
 
-        rows = [row for row in rows if os.path.exists(bench_routes.program(row.program, self.build))]
-        command = self.stack.enter_context(compare.connect_rows(rows, self.scaled(factor / 2), self.build))
+        rig = compare.Rig(rows, self.chosen, self.build, self.stack, stretch)
+        self.tunings = rig.tunings
         return [Job(row.topic, row.label, partial(run, row, mode), tuple(filter(None, (row.reference, row.limit))))
-                for row in rows for mode in row.modes]
+                for row in rig.rows for mode in row.modes]
 
 
 def output(*command: str) -> Result:
@@ -81,22 +86,42 @@ def output(*command: str) -> Result:
 
 
 def topic_jobs(bench: Bench) -> list[Job]:
-    return bench.routes([row for row in topics.topic_rows(bench.build) if "DPDK" not in row.label])
+    jobs = bench.routes([row for row in topics.topic_rows(bench.build) if "DPDK" not in row.label],
+                        topics.GROUPS["topics"].stretch)
+    if program := ddsperf.find(bench.build):
+        after = 1 + max(at for at, job in enumerate(jobs) if job.topic == topics.PLAIN and job.label in ddsperf.LABEL)
+        jobs[after:after] = [Job(topics.PLAIN, ddsperf.LABEL,
+                                 partial(bench.placed, partial(ddsperf.measure, program, mode)))
+                             for mode in ("latency", "stream")]
+    return jobs
 
 
 def core_jobs(bench: Bench) -> list[Job]:
     return bench.routes([row for row in topics.topic_rows(bench.build)
-                         if row.label in (topics.HAND_SHM, topics.APUS_SHM)])
+                         if row.topic != topics.DEFAULTS and row.label in (topics.HAND_SHM, topics.APUS_SHM)])
 
 
 def subscriber_jobs(bench: Bench) -> list[Job]:
-    rows = bench.stack.enter_context(scale.available_rows(bench.chosen))
-    return bench.routes([row if row.topic == "plain to 16" else dataclasses.replace(row, modes=("fanout",))
-                         for row in rows], 0.5)
+    modes = {"1": "fanout", "16": "stream", "32": "fanout"}
+    return bench.routes([dataclasses.replace(row, modes=(mode,)) for row in scale.subscriber_rows(bench.build)
+                         if (mode := modes.get(row.topic.split()[-1]))])
 
 
 def load_jobs(bench: Bench) -> list[Job]:
-    return bench.routes(network.load_rows(bench.build), 2, TIMES + RATE)
+    return bench.routes(network.load_rows(bench.build, (10_000, 100_000, 1_000_000)), 2.5, TIMES + RATE)
+
+
+def store_jobs(bench: Bench) -> list[Job]:
+    def run(command: str, shm: str) -> Result:
+        with tempfile.TemporaryDirectory(dir=bench.chosen.out) as folder:
+            desk = store.Desk(command, bench.program("store_desk"), folder, shm)
+            return dict(desk.log(max(10_000, round(10 * bench.chosen.time * store.SHORT_COUNT)), ()))
+
+    stores = [(os.path.join(bench.build, "tools", "apus"), shm) for shm in ("on", "off")]
+    if other := os.environ.get("APUS_BENCH_STORE"):
+        stores.append((os.path.abspath(other), "off"))
+    return [Job(subprocess.check_output([command, "--version"], text=True).split()[-1],
+                topics.SHM if shm == "on" else topics.UDP, partial(run, command, shm)) for command, shm in stores]
 
 
 def bypass_jobs(bench: Bench) -> list[Job]:
@@ -140,8 +165,6 @@ def scale_jobs(bench: Bench) -> list[Job]:
         return {"one_ns": one[key], "all_ns": many[key]}
 
     return [Job(title, "", partial(run, name, key)) for title, name, key in (
-        ("A plain write to 32 polling readers", "32 readers: plain", "write_ns"),
-        ("The same for market data", "32 readers: market data", "write_ns"),
         (scale.SLEEPERS, "32 readers: sleeping", "write_ns"),
         ("A write and its take among 1,000 quiet topics", "1000 quiet topics: shm take", "total_ns"),
         ("The same among 500 active topics", "500 active topics: shm take", "total_ns"))]
@@ -193,28 +216,24 @@ def ros_jobs(bench: Bench) -> list[Job]:
 
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
+    "topics": (topic_jobs, 480, 5),
+    "failover": (failover_jobs, 20, 7),
+    "python": (python_jobs, 45, 5),
+    "store": (store_jobs, 70, 3),
+    "codecs": (codec_jobs, 5, 5),
+    "scale": (scale_jobs, 15, 5),
+    "cost": (cost_jobs, 20, 5),
     "discovery": (discovery_jobs, 25, 1),
-    "robot": (robot_jobs, 55, 1),
-    "paths": (path_jobs, 150, 2),
+    "robot": (robot_jobs, 70, 1),
+    "subscribers": (subscriber_jobs, 50, 5),
+    "bypass": (bypass_jobs, 45, 5),
+    "load": (load_jobs, 100, 5),
+    "paths": (path_jobs, 200, 2),
     "ros": (ros_jobs, 70, 4),
-    "codecs": (codec_jobs, 3, 9),
-    "scale": (scale_jobs, 15, 9),
-    "failover": (failover_jobs, 22, 9),
-    "cost": (cost_jobs, 20, 9),
-    "python": (python_jobs, 45, 9),
-    "bypass": (bypass_jobs, 70, 15),
-    "load": (load_jobs, 110, 15),
-    "subscribers": (subscriber_jobs, 120, 15),
-    "topics": (topic_jobs, 150, 30),
     "cores": (core_jobs, 40, 100),
 }
-
-
-def plan(names: list[str]) -> list[tuple[str, float]]:
-    """The steps and their seconds. A part of "cores" follows each other benchmark, so that it meets both placements."""
-    others = [name for name in names if name != "cores"]
-    steps = [step for name in others for step in (name, "cores") if step in names] or names
-    return [(name, BENCHMARKS[name][1] / steps.count(name)) for name in steps]
+# "cores" repeats rows of "topics" to meet both placements. The manual has one figure for a workload.
+IN_MANUAL = [name for name in BENCHMARKS if name != "cores"]
 
 
 def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
@@ -233,7 +252,7 @@ def describe(chosen: argparse.Namespace, build: str, commit: str) -> Result:
 def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
     if "ros" in chosen.record and not chosen.ros:
         print("bench: ros is left out: it needs --ros", file=sys.stderr)
-    steps = plan([name for name in chosen.record if name != "ros" or chosen.ros])
+    steps = [(name, BENCHMARKS[name][1]) for name in chosen.record if name != "ros" or chosen.ros]
     end = time.monotonic() + (60 * chosen.minutes if chosen.minutes else sum(share for _, share in steps))
     setup = describe(chosen, build, commit)
     measured: dict[str, list[Result]] = {}
@@ -245,10 +264,11 @@ def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
         subprocess.run(["ip", "link", "set", "lo", "mtu", "65536" if name == "ros" else "1500"], check=True)
         with contextlib.ExitStack() as stack:
             bench = Bench(chosen, os.path.abspath(build), stack)
-            rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds, measured.get(name, ()))
+            rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds)
         measured[name] = rows
         if any(row["runs"] for row in rows):
-            results.save(chosen.results, name, {**setup, "peers": sorted(bench.peers), "rows": rows})
+            results.save(chosen.results, name,
+                         {**setup, "peers": sorted(bench.peers), "tunings": bench.tunings, "rows": rows})
             print(f"{name}: saved after {time.monotonic() - start:.0f} s:",
                   *(figures.caption() for figures in results.by_placement(rows) if any(figures.rounds)), flush=True)
     if failed := [name for name, rows in measured.items() if not rows or any(row["failures"] for row in rows)]:

@@ -13,7 +13,7 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
 from typing import Optional
 
@@ -41,16 +41,15 @@ def attempt(job: Job) -> Result:
         return {"failure": str(error)}
 
 
-def measure(jobs: list[Job], seconds: float, rounds: int, earlier: Sequence[Result] = ()) -> list[Result]:
+def measure(jobs: list[Job], seconds: float, rounds: int) -> list[Result]:
     """Runs each job once, and then in turns until the time is over or a placement has all its rounds.
 
     The next job is the one with the fewest runs where the cores were last seen. So each placement has its own rounds,
-    which go on when the host moves the cores back. The runs are added to the `earlier` rows.
+    which go on when the host moves the cores back.
     """
     rows: dict[tuple[str, str], Result] = {
         (job.topic, job.label): {"topic": job.topic, "label": job.label, "references": list(job.references),
                                  "failures": 0, "runs": {}} for job in jobs}
-    rows |= {(row["topic"], row["label"]): row for row in earlier}
     counts: dict[Job, collections.Counter[str]] = {job: collections.Counter() for job in jobs}
     end, placement, untried = time.monotonic() + seconds, "any", list(jobs)
     while counts and (untried or time.monotonic() < end):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures market data and a plain topic beside hand-written code, and default settings beside one wake-up.
+"""Sets Apus beside its peers and hand-written code: defaults beside defaults, and tuned beside tuned.
 
 The programs are those of bench/routes. scripts/bench leads its page with this table.
 """
@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Optional
 
@@ -22,54 +23,86 @@ from compare import Column, Group, Result, Row, is_chosen, report
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts" / "lib"))
 import enclaves  # noqa: E402
 
-TITLE = "Real topics"
-TEXT = ("Market data: 5,000 symbols with a string key, reliable, transient-local, KEEP_LAST 1, a "
-        "deadline, a lease, a filter of two terms, and exclusive ownership with a standby writer. Plain: "
-        "reliable, KEEP_ALL, no key, no filter. Samples have 64 bytes. Apus polls; its peers answer "
-        "from their listeners and evaluate the filter as a C function. With default settings the "
-        "reader sleeps in apus_reader_wait(). One way is half a round trip; the rate counts samples "
-        "received. The brackets hold the lowest and the highest round. A ratio compares with the "
+TITLE = "Apus beside its peers"
+TEXT = ("Samples have 64 bytes. Plain: reliable, KEEP_ALL, no key, no filter. Market data: 5,000 symbols with a "
+        "string key, reliable, transient-local, KEEP_LAST 1, a deadline, a filter and exclusive ownership. For both, "
+        "each implementation runs with the best of several tunings; the plain topic also runs with default settings. "
+        "One way is half a round trip, and a rate counts only if every sample arrives. A ratio compares with the "
         "hand-written row of that route in the same round; over UDP first without offloads, then with them.")
 ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
 # These workloads are market-udp with DDS Security.
 SECURED = {"market-udp-messages-encrypted": enclaves.MESSAGES, "market-udp-sros2": enclaves.SROS2}
 HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "eventfd wake-up (floor)"
 HAND_OFFLOADS, APUS_SHM = "by hand, UDP with offloads", "Apus, shared memory"
+DEFAULTS, PLAIN, MARKET = "default settings", "plain", "market data"
+SHM, UDP = "shared memory", "UDP"
+# A writer stays within a window of its reader. The narrow one fits a socket's default buffer.
+NARROW, WIDE, DEEP = "--window 128", "--window 65536", "--history 8192"
+LISTENERS = ["", "--no-listener"]
+
+
+def tunings(program: str, topic: str, transport: str) -> dict[str, list[str]]:
+    """The options of bench/routes that are worth a trial. Market data has its own window, which may only shrink."""
+    if topic == DEFAULTS:
+        return {"stream": [NARROW, WIDE]}
+    if program == "fastdds":
+        routes = ["", "--route sharing "] if (topic, transport) == (PLAIN, SHM) else [""]  # it shares no keyed topic
+        return {"latency": [route + reader for route in routes for reader in LISTENERS],
+                "stream": [route + words for route in routes for words in (
+                    NARROW, f"{DEEP} --window 1024 --no-listener", f"{DEEP} --window 1024 --batch")]}
+    if program == "cyclone":
+        return {"latency": LISTENERS,
+                "stream": ["--batch", f"--batch {DEEP} --window 4096", f"--batch {DEEP} --window 4096 --no-listener"]}
+    if program == "aeron":
+        return {"stream": ["", DEEP] + ["--batch", f"{DEEP} --batch"] * (transport == UDP)}
+    if program == "apus" and topic == PLAIN:
+        return {"stream": ["", DEEP]}
+    return {"stream": ["--window 4096"]} if program == "socket" else {}
+
+
+def contenders(topic: str, transport: str) -> Iterator[tuple[str, str, str]]:
+    """Yields the label, program and route of each row. The hand-written references come first."""
+    if topic != DEFAULTS and transport == SHM:
+        yield HAND_SHM, "raw", "ring"
+    elif topic != DEFAULTS:
+        yield from ((HAND_UDP, "socket", "udp"), (HAND_OFFLOADS, "socket", "offloads"))
+    for program, name in network.NAMES.items():
+        if transport == UDP and program != "iceoryx":
+            yield f"{name}, {UDP}", program, "udp"
+        # Cyclone DDS uses iceoryx only on request, and not with the QoS of market data.
+        elif transport == SHM and (topic == PLAIN or program not in ("cyclone", "iceoryx")):
+            yield f"{name}, {SHM}", program, "sharing" if (program, topic) == ("fastdds", DEFAULTS) else "shm"
 
 
 def topic_rows(build: str) -> list[Row]:
-    routes: list[tuple[str, str, list[str], str]] = [
-        (HAND_SHM, "raw", [], ""),
-        (APUS_SHM, "apus", [], HAND_SHM),
-        ("Fast DDS, shared memory", "fastdds", ["--route", "shm"], HAND_SHM),
-        (HAND_UDP, "socket", [], ""),
-        (HAND_OFFLOADS, "socket", ["--route", "offloads"], ""),
-        ("Apus, UDP", "apus", network.UDP, HAND_UDP),
-        ("Cyclone DDS, UDP", "cyclone", [], HAND_UDP),
-        ("Fast DDS, UDP", "fastdds", [], HAND_UDP),
-    ]
-    if network.has_dpdk(build):
-        routes.append(("Apus, DPDK memif", "apus", network.over_port(bench_transports.memif("topics"), build), ""))
-    return [*(Row(topic, label, program, options + route, reference,
-                  limit=HAND_OFFLOADS if reference == HAND_UDP else "")
-              for topic, options in network.TOPICS.items() for label, program, route, reference in routes),
-            Row("default settings", WAKE_UP, "eventfd", [], "", ("latency",)),
-            Row("default settings", "Apus", "apus", ["--defaults"], WAKE_UP, ("latency",))]
+    rows = [Row(DEFAULTS, WAKE_UP, "eventfd", [], "", ("latency",))]
+    for topic, options in ({DEFAULTS: ["--defaults"]} | network.TOPICS).items():
+        for transport, hand in ((SHM, HAND_SHM), (UDP, HAND_UDP)):
+            for label, program, route in contenders(topic, transport):
+                reference = "" if program not in network.NAMES else WAKE_UP if topic == DEFAULTS else hand
+                rows.append(Row(topic, label, program, [*options, "--route", route], reference,
+                                limit=HAND_OFFLOADS * (reference == HAND_UDP),
+                                tunings=tunings(program, topic, transport), is_lossless=program in network.NAMES,
+                                needs_roudi=route == "shm" and program in ("cyclone", "iceoryx")))
+        if topic != DEFAULTS and network.has_dpdk(build):
+            rows.append(Row(topic, "Apus, DPDK memif", "apus",
+                            options + network.over_port(bench_transports.memif("topics"), build)))
+    return rows
 
 
 GROUPS = {
     "topics": Group(topic_rows, (Column("One way, p50", "latency", "p50_ns", 0.5),
-                                 Column("p99", "latency", "p99_ns", 0.5, has_ratio=False), network.RATE)),
+                                 Column("p99", "latency", "p99_ns", 0.5, has_ratio=False), network.RATE), stretch=5),
 }
 
 
 def section(chosen: argparse.Namespace, build: str) -> Result:
-    """Measures the table that bench_page puts first."""
+    """Measures the table that leads the page."""
     def quick_rows(_: str) -> list[Row]:
         return [row for row in topic_rows(build)
                 if row.program in ("apus", "raw", "eventfd") and "udp" not in row.options]
 
-    group = Group(quick_rows if chosen.quick else topic_rows, GROUPS["topics"].columns)
+    group = Group(quick_rows, GROUPS["topics"].columns) if chosen.quick else GROUPS["topics"]
     rows = compare.measure(group, chosen, build)
     return {"title": TITLE, "text": TEXT, "head": group.head(), "cells": [compare.cells(group, row) for row in rows],
             "rows": rows}

@@ -8,8 +8,8 @@ import statistics
 import subprocess
 import sys
 
-import bench_page
 import compare
+import formats
 from compare import Result
 
 LARGE = "6 MB"
@@ -54,7 +54,7 @@ def main(chosen: argparse.Namespace, build: str) -> int:
         print(f"bench: failed: {error}", file=sys.stderr)
         return 1
     results = [summarise(row, rounds) for row in rows]
-    table = [[one["topic"], one["label"], f"{one['bytes']:,.0f}", bench_page.time_text(one["cpu_ns"]),
+    table = [[one["topic"], one["label"], f"{one['bytes']:,.0f}", formats.time_text(one["cpu_ns"]),
               *(f"{ratio:.2f}" if ratio else "" for ratio in one["ratios"])] for one in results]
     compare.report(chosen, HEAD, table, results)
     return 0 if results else 1

@@ -28,6 +28,7 @@
 #define MATCH_NS (20 * NS_PER_SEC)
 #define HISTORY  1024
 #define IDLE_US  200
+#define ASIDE_US 5000 /* waking more often would take time from a listener on the same core */
 
 static const struct {
 	const char *name;
@@ -55,10 +56,23 @@ static bool has_threads(const struct routes_options *o)
 	return is_route(o, "process") || is_route(o, "worker");
 }
 
+/* The implementation's threads receive, and need this core for it. */
+static void give_way(struct side *s)
+{
+	const struct routes_options *o = s->o;
+
+	for (uint32_t i = 0; o->no_listener && i < READERS_MAX && s->in[s->size_idx][i].end; i++)
+		s->peer->take(s->in[s->size_idx][i].end);
+	if (o->no_listener && o->mode == MODE_LATENCY)
+		sched_yield();
+	else
+		usleep(o->no_listener || o->mode == MODE_FANOUT ? IDLE_US : ASIDE_US);
+}
+
 void routes_poll(struct side *s)
 {
 	if (!s->peer->poll) {
-		usleep(IDLE_US);
+		give_way(s);
 		return;
 	}
 	if (s->driven)
@@ -175,6 +189,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .sleeps = o->defaults,
 				 .market = o->market,
 				 .one_thread = o->one_thread,
+				 .no_listener = o->no_listener,
 				 .side = s->idx,
 				 .address = o->address[s->idx & 1],
 				 .other = o->address[!(s->idx & 1)],
@@ -378,7 +393,9 @@ static int run_pair(const struct routes_options *o, const struct peer *peer)
 	static struct side leader, follower;
 	struct shared *shared = share();
 	bool threads = has_threads(o);
-	uint32_t limit_s = 60 + (1 + 3 * o->steps) * o->size_count * o->block_ms / 250 + o->steps;
+	uint32_t limit_s =
+		60 + (1 + 3 * o->steps) * o->size_count * (o->warm_up_ms + o->block_ms) / 250 +
+		o->steps;
 	pthread_t thread;
 	pid_t pid = -1;
 	int rc = 0;
@@ -514,15 +531,19 @@ static const char usage[] =
 	"  --burst N          stream with a rate: N samples are due together, and the last is timed\n"
 	"  --feed             stream: readers take all that is waiting; plain sockets pack samples\n"
 	"  --history N        stream: samples that an endpoint holds, within 32 MiB (default 1024)\n"
+	"  --window N         stream without a rate: the writer waits when it is N (64 or more) samples\n"
+	"                     ahead of a reader, so that nothing is overloaded\n"
+	"  --warm-up N        stream without a rate: runs for N ms before it is measured\n"
+	"  --no-listener      readers of Cyclone DDS and Fast DDS poll\n"
 	"  --readers N        stream, fanout: 1 to 32 readers (default 1)\n"
 	"  --repeats N        start: how often, 1 to 100 (default 5)\n"
 	"  --steps N          latency, stream, fanout: measures again for each line on stdin, up to N\n"
 	"                     (1 to 1000) times, so that several programs can take turns\n"
-	"  --batch            stream: 64 samples a call, where that exists\n"
+	"  --batch            stream: 64 samples a call, or else the implementation's batching\n"
 	"  --keyed[=N]        a type with a key, of N instances in turn (Apus; default 1)\n"
 	"  --keep-last        writers keep their last sample only, as by default (Apus)\n"
 	"  --market           the market-data topic of bench/peers/market.h (64 bytes)\n"
-	"  --defaults         latency: default settings, and readers that sleep (Apus)\n"
+	"  --defaults         default settings, and readers that sleep\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
 	"  --cores A,B        where the two sides run (default 0,1)\n"
@@ -558,10 +579,14 @@ static void check_options(const struct peer *peer, const struct routes_options *
 	if (o->market && !peer->has_market)
 		refuse("--market", "not measured with this implementation");
 	if (o->market && (o->size_count > 1 || o->bytes[0] != sizeof(struct market_quote) ||
-			  o->instances || o->lent || o->batch || o->defaults))
+			  o->instances || o->lent || (o->batch && peer->write_many) || o->defaults))
 		refuse("--market", "this topic has its own type and QoS");
-	if (o->defaults && (!peer->has_variants || o->mode != MODE_LATENCY || o->size_count > 1))
-		refuse("--defaults", "only for round trips of Apus, with one size");
+	if (o->defaults && (!peer->has_defaults || o->size_count > 1 || o->readers > 1 || o->lent ||
+			    o->one_thread))
+		refuse("--defaults",
+		       "only for DDS and Aeron, with one size, one reader and no tuning");
+	if (o->no_listener && (!peer->take || o->rate))
+		refuse("--no-listener", "only for Cyclone DDS and Fast DDS, and without --rate");
 	if (o->lent && !peer->loan)
 		refuse("--lent", "this implementation has no such thing");
 	if (o->netns[0] && (o->mode == MODE_START || has_threads(o)))
@@ -585,6 +610,9 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"burst", required_argument, NULL, 'u'},
 		{"feed", no_argument, NULL, 'F'},
 		{"history", required_argument, NULL, 'H'},
+		{"window", required_argument, NULL, 'w'},
+		{"warm-up", required_argument, NULL, 'W'},
+		{"no-listener", no_argument, NULL, 'P'},
 		{"readers", required_argument, NULL, 'n'},
 		{"repeats", required_argument, NULL, 'c'},
 		{"steps", required_argument, NULL, 's'},
@@ -618,6 +646,9 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'u': o->burst = number_of(optarg, 1, 100000); break;
 		case 'F': o->feed = true; break;
 		case 'H': o->history = number_of(optarg, 16, 1 << 20); break;
+		case 'w': o->window = number_of(optarg, 64, 1 << 20); break;
+		case 'W': o->warm_up_ms = number_of(optarg, 0, 60000); break;
+		case 'P': o->no_listener = true; break;
 		case 'n': o->readers = number_of(optarg, 1, READERS_MAX); break;
 		case 'c': o->repeats = number_of(optarg, 1, 100); break;
 		case 's': o->steps = number_of(optarg, 1, 1000); break;

@@ -23,14 +23,16 @@ struct routes_options {
 	uint32_t bytes[SIZES_MAX];
 	uint32_t size_count;
 	uint32_t block_ms;
-	uint32_t rate;      /* samples a second by the clock; 0: as fast as possible */
-	uint32_t burst;     /* stream with a rate: samples that are due together */
-	uint32_t history;   /* stream: samples that an endpoint holds at most */
-	uint32_t readers;   /* stream, fanout */
-	uint32_t repeats;   /* start */
-	uint32_t steps;     /* measurements behind the first, each when asked for */
-	uint32_t instances; /* written in turn; 0: there is no key */
-	bool reliable, batch, lent, keeps_last, one_thread, market, defaults, feed;
+	uint32_t rate;       /* samples a second by the clock; 0: as fast as possible */
+	uint32_t burst;      /* stream with a rate: samples that are due together */
+	uint32_t history;    /* stream: samples that an endpoint holds at most */
+	uint32_t window;     /* stream: the writer's greatest lead over its readers; 0: any */
+	uint32_t warm_up_ms; /* stream: runs this long before it is measured */
+	uint32_t readers;    /* stream, fanout */
+	uint32_t repeats;    /* start */
+	uint32_t steps;      /* measurements behind the first, each when asked for */
+	uint32_t instances;  /* written in turn; 0: there is no key */
+	bool reliable, batch, lent, keeps_last, one_thread, market, defaults, feed, no_listener;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */
@@ -65,6 +67,7 @@ struct inlet {
 	void *end;
 	uint32_t idx, bytes;
 	uint64_t count, last, disordered;
+	uint64_t next_report; /* the count at which the writer next hears of it */
 	int64_t last_ns;
 };
 

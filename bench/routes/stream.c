@@ -4,6 +4,9 @@
  * what a write costs the writer, by the number of readers; it writes a few samples at a time and then waits
  * until all have been read, so that no full queue is in the time.
  *
+ * Nothing in DDS holds a KEEP_LAST writer back, and an overloaded reader receives far less than it could. With a
+ * window, the readers report their counts through the shared page, and the writer waits for them.
+ *
  * A stream with a rate follows a schedule. The reader times the last sample of each burst from when the burst was
  * due, so a stall counts against every sample that it delays.
  */
@@ -12,6 +15,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define BURST               16            /* writes timed together */
 #define WARM_UP             (100 * BURST) /* writes that are not counted */
@@ -49,9 +53,15 @@ static void on_sample(void *user, const void *sample)
 	in->count++;
 	if (in->count % 64 == 1 || in->count < 4096)
 		in->last_ns = now_ns();
-	if (s->o->mode == MODE_FANOUT)
+	if (s->o->mode == MODE_FANOUT) {
 		/* Relaxed: a count to wait for. */
 		atomic_store_explicit(&s->shared->received[in->idx], number, memory_order_relaxed);
+	} else if (s->o->window && in->count >= in->next_report) {
+		in->next_report = in->count + s->o->window / 4;
+		/* Relaxed, read by window_end(): only a count. */
+		atomic_store_explicit(&s->shared->received[in->idx], in->count,
+				      memory_order_relaxed);
+	}
 }
 
 /* ---- the follower ---- */
@@ -74,6 +84,9 @@ static void report(struct side *s)
 	for (uint32_t i = 0; i < s->o->readers; i++)
 		s->shared->disordered += in[i].disordered;
 	s->shared->last_ns = in[0].last_ns;
+	/* Not when the next block begins: a listener may have its first samples by then. */
+	for (uint32_t i = 0; i < s->o->readers; i++)
+		in[i].count = in[i].last = in[i].next_report = 0;
 }
 
 void stream_follow(struct side *s, uint32_t order)
@@ -81,8 +94,6 @@ void stream_follow(struct side *s, uint32_t order)
 	uint64_t seen = 0;
 	int64_t moved = now_ns(), ended = 0;
 
-	for (uint32_t i = 0; i < s->o->readers; i++)
-		s->in[s->size_idx][i].count = s->in[s->size_idx][i].last = 0;
 	while (routes_order_stands(s, order)) {
 		uint64_t sent, count;
 
@@ -97,7 +108,7 @@ void stream_follow(struct side *s, uint32_t order)
 			moved = now_ns();
 		seen = count;
 		ended = ended ? ended : now_ns();
-		if (count < sent * s->o->readers && now_ns() - moved < IDLE_NS &&
+		if (count < sent * s->o->readers && (s->o->window || now_ns() - moved < IDLE_NS) &&
 		    now_ns() - ended < TAIL_NS)
 			continue;
 		report(s);
@@ -133,12 +144,44 @@ static uint64_t write_batch(struct side *s)
 	return n;
 }
 
-static void run_stream(struct side *s)
+/* The last sample that the window allows. */
+static uint64_t window_end(const struct side *s)
+{
+	uint64_t end = UINT64_MAX;
+
+	for (uint32_t i = 0; s->o->window && i < s->o->readers; i++) {
+		/* Relaxed, written by on_sample(): only a count. */
+		uint64_t count =
+			atomic_load_explicit(&s->shared->received[i], memory_order_relaxed);
+
+		end = MIN(end, count + s->o->window);
+	}
+	return end;
+}
+
+static void pause_writer(struct side *s)
+{
+	if (s->peer->flush)
+		s->peer->flush(s->out[s->size_idx]);
+	if (s->peer->poll)
+		routes_poll(s);
+	if (!s->peer->poll || s->o->defaults)
+		sched_yield(); /* the implementation's threads share this core */
+}
+
+static void run_stream(struct side *s, uint32_t ms)
 {
 	bool many = s->o->batch && s->peer->write_many && s->o->bytes[s->size_idx] <= 65536;
-	int64_t end = now_ns() + s->o->block_ms * NS_PER_MS;
+	int64_t end = now_ns() + ms * NS_PER_MS;
+	/* On a busy host, the window can stay full for all of a short run. */
+	const uint64_t least = s->number + (s->o->window ? 2 * BATCH : 0);
+	uint64_t allowed = 0;
 
 	do {
+		if (s->number >= allowed && s->number >= (allowed = window_end(s))) {
+			pause_writer(s);
+			continue;
+		}
 		/* On a congested path, each write of an implementation with threads can block for a second. */
 		if (!s->peer->poll) {
 			routes_put(s);
@@ -147,8 +190,7 @@ static void run_stream(struct side *s)
 		for (uint32_t i = 0; i < POLL_EVERY; i++)
 			(void)(many ? write_batch(s) : write_single(s));
 		routes_poll(s);
-	} while (now_ns() < end);
-	s->peer->drain(s->out[s->size_idx]);
+	} while (now_ns() < end + (s->number < least ? TAIL_NS : 0));
 }
 
 /* A writer that falls behind its schedule still stops on time. */
@@ -163,12 +205,8 @@ static void run_schedule(struct side *s)
 		for (uint32_t i = 0; i < BATCH && due_ns(s->o, s->number + 1) <= elapsed; i++)
 			for (uint32_t k = 0; k < s->o->burst; k++)
 				write_single(s);
-		if (s->peer->poll)
-			routes_poll(s);
-		else
-			sched_yield(); /* the implementation's threads share this core */
+		pause_writer(s);
 	}
-	s->peer->drain(s->out[s->size_idx]);
 }
 
 static void await_all(struct side *s)
@@ -229,26 +267,36 @@ void stream_lead(struct side *s)
 {
 	static struct histogram h;
 	struct shared *m = s->shared;
-	const int64_t start = now_ns();
-	double seconds;
+	uint64_t warm_count;
+	int64_t start;
+	double seconds, count;
 
 	memset(&h, 0, sizeof(h));
 	s->number = 0;
+	for (uint32_t i = 0; i < s->o->readers; i++)
+		/* Relaxed: on_sample() stores only after this block's first write. */
+		atomic_store_explicit(&m->received[i], 0, memory_order_relaxed);
+	if (s->o->mode == MODE_STREAM && !s->o->rate && s->o->warm_up_ms)
+		run_stream(s, s->o->warm_up_ms);
+	warm_count = s->number;
+	start = now_ns();
 	if (s->o->mode == MODE_FANOUT)
 		run_fanout(s, &h);
 	else if (s->o->rate)
 		run_schedule(s);
 	else
-		run_stream(s);
+		run_stream(s, s->o->block_ms);
+	if (s->o->mode == MODE_STREAM)
+		s->peer->drain(s->out[s->size_idx]);
 	if (s->driven)
 		drive_to_end(s);
 	else
 		await_report(s);
 	seconds = (double)(m->last_ns - start) / 1e9;
+	count = (double)m->count / s->o->readers - (double)warm_count;
 	printf("\"sent\":%llu,\"received\":%llu,\"disordered\":%llu,\"samples_per_second\":%.0f",
 	       (unsigned long long)s->number, (unsigned long long)m->count,
-	       (unsigned long long)m->disordered,
-	       seconds > 0 ? (double)m->count / s->o->readers / seconds : 0);
+	       (unsigned long long)m->disordered, seconds > 0 && count > 0 ? count / seconds : 0);
 	if (s->o->mode == MODE_FANOUT || s->o->rate) {
 		printf(",");
 		routes_print_histogram(s, s->o->mode == MODE_FANOUT ? &h : &m->delays);

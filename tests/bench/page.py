@@ -3,7 +3,7 @@
 """Goal: scripts/bench measures, and its page holds together and needs nothing from outside.
 
 Method: runs it with --quick on this build; parses page, table and JSON. No time is judged. And the page is made of
-figures that are made up, so that what it says of who is ahead can be compared with what is known.
+figures that are made up, so that what it shows can be compared with what is known.
 
 Usage: tests/bench/page.py SCRIPT BUILD
 Exit codes: 0 in order, 1 not, 77 skipped (no namespace, or fewer than two cores).
@@ -22,7 +22,6 @@ import xml.etree.ElementTree
 SCRIPT, BUILD = sys.argv[1:3]
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(SCRIPT), "..", "bench", "report"))
-import bench_page
 import bench_ports
 import bench_routes
 import render
@@ -84,21 +83,21 @@ def made_up():
     def stream(key, rate):
         return {"job": "stream", "key": key, "bytes": 16, "readers": 1, "rate": spread(rate), "rounds": [rate],
                 "lost": 0}
-    return {"rounds": 1, "quick": False, "missing": {"cyclone": "<not> built"}, "failures": [], "fifo": False,
+    return {"rounds": 1, "quick": False, "notes": [], "missing": {"cyclone": "<not> built"}, "failures": [], "fifo": False,
             "cores": "0,1", "roudi_pss_kib": None, "cache_line_ns": spread(50), "commit": "c0ffee", "apus": "1",
             "versions": {"iceoryx": "2"}, "machine": [("CPU", "a & b")],
+            "topics": {"title": "Peers", "text": "", "head": ["Workload"], "cells": [], "rows": []},
             "rows": [trip("apus-shm", 1000), trip("iceoryx", 500), trip("raw-ring", 100),
                      stream("apus-shm", 2e6), stream("iceoryx", 1e6), stream("raw-ring", 9e6)]}
 
 
 def check_words():
-    """What is said is what was measured, the floor left out."""
+    """What is said is what was measured."""
     data = made_up()
-    ahead, behind = bench_page.verdicts(bench_page.Results(data))
-    check(behind == ["Round trips, 64 B: 500 ns against 250 ns: iceoryx is 2.00 × ahead."], behind)
-    check(ahead == ["One way, a sample a call, 16 B: 2.00 M/s against 1.00 M/s of the next, iceoryx (2.00 ×)."],
-          ahead)
-    text = bench_page.page(data)
+    for line in ("| Apus, shared memory | 500 ns (450–550) |", "| iceoryx | 250 ns (225–275) |",
+                 "| Apus, shared memory | 2.00 M/s (1.80–2.20) |"):
+        check(line in render.markdown(data), line)
+    text = render.html(data)
     check_page(text)
     check("&lt;not&gt; built" in text and "a &amp; b" in text, "text is not escaped")
 
@@ -152,15 +151,15 @@ def check_ports():
 
 
 def check_topics():
-    """Every implementation carries the market-data topic, and each group of rows gives figures."""
+    """Every implementation carries market data without loss and runs with its defaults, and each group of rows gives figures."""
     with tempfile.TemporaryDirectory() as out:
         def run(*words):
-            done = subprocess.run([SCRIPT, *words, "--rounds", "1", "--time", "0.02", "--build", BUILD, "--out", out,
+            done = subprocess.run([SCRIPT, "--rounds", "1", "--time", "0.02", *words, "--build", BUILD, "--out", out,
                                    "--json"], capture_output=True, text=True, timeout=100, check=False)
             check(done.returncode == 0, done.stdout + done.stderr)
             return json.loads(done.stdout)
-        rows = run("--only", "topics", "--match", "market")
-        check(rows and all(row["samples_per_second"] for row in rows), rows)
+        rows = run("--only", "topics", "--match", "market,default", "--time", "0.004")
+        check(rows and all(row["samples_per_second"] for row in rows if "floor" not in row["label"]), rows)
         check(any(row["limit_ratio"]["samples_per_second"] for row in rows), "no ratio to UDP with offloads")
         costs = run("--only", "cost")
         check(all(row["bytes"] > 52 and all(row["ratios"]) == (row["topic"] == "6 MB") for row in costs), costs)
@@ -173,9 +172,9 @@ def check_topics():
         if "load" in groups:
             plot = xml.etree.ElementTree.parse(os.path.join(out, "load.svg"))
             check(plot.findall(".//{*}circle"), "the plot has no point")
-            paths = run("--only", "paths", "--match", "Apus,kernel")
+            paths = run("--only", "paths", "--match", "Apus,kernel", "--time", "0.01")
             check(all(0 < row["mbit_per_second"] < 100 for row in paths), paths)
-        check(run("--only", "instructions", "--match", "market-udp")["market-udp"] > 100, "nothing counted")
+        check(run("--only", "instructions", "--match", "plain-udp")["plain-udp"] > 100, "nothing counted")
 
 
 def check_record():
@@ -185,7 +184,7 @@ def check_record():
         subprocess.run([SCRIPT, "--record", "codecs,scale,cost,failover", "--minutes", "0.01", "--time", "0.01",
                         "--build", BUILD, "--out", out, "--results", path], timeout=100, check=True)
         data = results.load(path)
-    check(len(data) == 4 and all("s |" in render.block(name, data, path) for name in data), data)
+    check(len(data) == 4 and all(re.search(r"\d [nµm]s", render.block(name, data, path)) for name in data), data)
 
 
 def main():

@@ -15,6 +15,9 @@ from pathlib import Path
 import manual
 
 sys.path.insert(0, str(manual.ROOT / "bench" / "report"))
+import compare  # noqa: E402
+import ddsperf  # noqa: E402
+import formats  # noqa: E402
 import published  # noqa: E402
 import render  # noqa: E402
 import results  # noqa: E402
@@ -28,12 +31,21 @@ class Manual(unittest.TestCase):
     def test_is_of_this_release(self):
         release = re.search(r"\bversion: '(\d+\.\d+\.)", manual.read(manual.ROOT / "meson.build"))[1]
         for name, benchmark in results.load(render.RESULTS).items():
-            self.assertTrue(benchmark["version"].startswith(release), f"run scripts/bench --record {name}")
+            # ROS is not packaged, so its figures may be older. They then show their own version.
+            self.assertTrue(benchmark["version"].startswith(release) or name == "ros",
+                            f"run scripts/bench --record {name}")
             self.assertEqual(benchmark["time"], 0.1, f"{name}: the manual describes the default of --time")
+
+    def test_figures_from_elsewhere_say_so(self):
+        for key in ("version", "machine"):
+            data = results.load(render.RESULTS)
+            data["ros"][key] = "another one"
+            for name in ("ros", "ros.headline", "failover"):
+                self.assertEqual("another one" in render.block(name, data, manual.README), name != "failover")
 
     def test_shows_every_benchmark(self):
         shown = {found[2].partition(".")[0] for found in render.BLOCK.finditer(manual.read(render.PAGES[1]))}
-        self.assertEqual(shown, {"setup", *published.BENCHMARKS})
+        self.assertEqual(shown, {"setup", *published.IN_MANUAL})
 
     def test_readme_has_no_other_figures(self):
         self.assertNotRegex(render.BLOCK.sub("", manual.read(manual.README)), r"\d (?:[nµm]s|[kM]/s)\b")
@@ -50,19 +62,29 @@ class Method(unittest.TestCase):
         rows = results.measure([job("C", {"near": 8e6, "far": 1e6}), job("arrays", {"near": 4e6, "far": 9e5}, "C"),
                                 results.Job("Tick", "broken", lambda: {"failure": "on purpose"})], 1000, 5)
         near, far, _ = (render.row_table("python", figures) for figures in results.by_placement(rows))
-        self.assertIn("| arrays | 4.00 M/s (0.50×) |", near)
+        self.assertIn("| arrays | 4.00 M/s, 0.50× |", near)
         self.assertIn("5 rounds on near cores. Failed runs: 2 of Tick, broken.", near)
-        self.assertIn("| arrays | 900 k/s (0.90×) |", far)
+        self.assertIn("| arrays | 900 k/s, 0.90× |", far)
 
     def test_every_row_runs_although_the_time_is_over(self):
         rows = results.measure([results.Job(topic, "", lambda: {"n": 1}) for topic in "ab"], -1, 5)
         self.assertEqual([row["runs"] for row in rows], [{"any": {"n": [1]}}] * 2)
 
-    def test_cores_are_sampled_throughout(self):
-        self.assertEqual([name for name, _ in published.plan(["cores", "load", "cost"])],
-                         ["load", "cores", "cost", "cores"])
-        jobs = [results.Job("a", "", lambda: {"n": 1})]
-        self.assertEqual(results.measure(jobs, 0, 5, results.measure(jobs, 0, 5))[0]["runs"], {"any": {"n": [1, 1]}})
+    def test_spread_is_shown(self):
+        self.assertEqual(formats.spread_text(formats.time_text, 5100, 4900, 9999), "5.10 µs (4.90–10.0)")
+        self.assertEqual(formats.spread_text(formats.time_text, 1100, 900, 1200), "1.10 µs (900 ns–1.20 µs)")
+
+    def test_best_tuning_wins(self):
+        trials = {"fails": {"failure": "lost"}, "quick": {"p50_ns": 1, "samples_per_second": 1},
+                  "batched": {"p50_ns": 9, "samples_per_second": 9}}
+        self.assertEqual([compare.best_tuning(list(trials), mode, trials.get) for mode in ("latency", "stream")],
+                         ["quick", "batched"])
+
+    def test_ddsperf_counts_from_its_second_report(self):
+        first = "[7] 1.000  rate 1.00 kS/s\n"
+        self.assertIn("failure", ddsperf.parse("stream", first))
+        self.assertEqual(ddsperf.parse("stream", first + "[7] 2.000  rate 2.50 kS/s"), {"samples_per_second": 2500})
+        self.assertEqual(ddsperf.parse("latency", "[7] 2.001  50% 1.5us 99% 4.0us"), {"p50_ns": 3000, "p99_ns": 8000})
 
     def test_unconfirmed_ratio_is_marked(self):
         self.assertEqual(results.ratio([2, 4, 8], [1, 2, 4]), "2.0")
