@@ -200,12 +200,26 @@ static void flush(void *endpoint)
 	run_driver();
 }
 
+static bool append(struct endpoint *e, const void *sample)
+{
+	const size_t bytes = e->options.bytes;
+	aeron_buffer_claim_t claim;
+
+	if (!e->options.in_place)
+		return aeron_exclusive_publication_offer(e->publication, sample, bytes, NULL,
+							 NULL) >= 0;
+	if (aeron_exclusive_publication_try_claim(e->publication, bytes, &claim) < 0)
+		return false;
+	memcpy(claim.data, sample, bytes);
+	must(aeron_buffer_claim_commit(&claim));
+	return true;
+}
+
 static bool write_sample(void *endpoint, const void *sample)
 {
 	struct endpoint *e = endpoint;
 
-	if (aeron_exclusive_publication_offer(e->publication, sample, e->options.bytes, NULL,
-					      NULL) < 0) {
+	if (!append(e, sample)) {
 		flush(e);
 		if (!is_tuned)
 			aeron_idle_strategy_yielding_idle(NULL, 0);

@@ -26,6 +26,7 @@ struct endpoint {
 	dds_entity_t entity;
 	struct peer_options options;
 	void *samples[TAKE_MAX];
+	bool writes_loans;
 };
 
 static dds_entity_t participant;
@@ -37,6 +38,9 @@ static dds_entity_t participant;
 #define TUNED                                                                                  \
 	",<General><MaxMessageSize>65500B</MaxMessageSize><FragmentSize>64000B</FragmentSize>" \
 	"</General><Internal><SocketReceiveBufferSize max=\"6MB\"/></Internal>"
+/* With --set messages=frame, a message needs no IP fragments at an MTU of 1,500. */
+#define ONE_FRAME \
+	",<General><MaxMessageSize>1472B</MaxMessageSize><FragmentSize>1344B</FragmentSize></General>"
 #define ICEORYX "<PubSubMessageExchange type=\"iox\" config=\"LOG_LEVEL=OFF;\"/>"
 #define XML                                                                                         \
 	"<General><Interfaces><NetworkInterface address=\"%s\" multicast=\"true\"/>%s</Interfaces>" \
@@ -61,7 +65,7 @@ static const dds_topic_descriptor_t *descriptor(uint32_t bytes)
 	}
 }
 
-/* Takes into the application's buffers, as ddsperf does. */
+/* Takes into the application's buffers, as ddsperf does. Without buffers, Cyclone DDS lends the samples. */
 static void on_data(dds_entity_t reader, void *arg)
 {
 	struct endpoint *e = arg;
@@ -73,6 +77,8 @@ static void on_data(dds_entity_t reader, void *arg)
 		for (int i = 0; i < n; i++)
 			if (info[i].valid_data)
 				e->options.on_sample(e->options.user, e->samples[i]);
+		if (e->options.in_place && n > 0)
+			dds_return_loan(reader, e->samples, n);
 	} while (n == TAKE_MAX);
 }
 
@@ -131,6 +137,9 @@ static bool join(const struct peer_options *o)
 	snprintf(xml, sizeof(xml), XML, o->address ? o->address : "127.0.0.1",
 		 is_shm(o) ? ICEORYX : "", o->sleeps ? "" : TUNED,
 		 !o->sleeps && (o->echoes || o->history > 1024) ? ROOMY : "");
+	for (const char *const *setting = o->settings; setting && *setting; setting++)
+		if (strcmp(*setting, "messages=frame") == 0)
+			strncat(xml, ONE_FRAME, sizeof(xml) - strlen(xml) - 1);
 	if (create_enclave_domain(domain, xml) < 0)
 		return false;
 	participant = dds_create_participant(domain, NULL, NULL);
@@ -150,11 +159,12 @@ static void *cyclone_open(const struct peer_options *o)
 	if (!e || !descriptor(o->bytes) || !join(o))
 		return NULL;
 	e->options = *o;
+	e->writes_loans = o->in_place && is_shm(o);
 	topic = dds_create_topic(participant, o->market ? &BenchQuote_desc : descriptor(o->bytes),
 				 name, NULL, NULL);
 	if (o->market)
 		use_market(o, topic, qos);
-	for (int i = 0; i < TAKE_MAX && !o->writer; i++)
+	for (int i = 0; i < TAKE_MAX && !o->writer && !o->in_place; i++)
 		if (!(e->samples[i] = calloc(1, o->bytes)))
 			return NULL;
 	if (!o->no_listener)
@@ -191,7 +201,18 @@ static uint32_t cyclone_matched(void *endpoint)
 
 static bool cyclone_write(void *endpoint, const void *sample)
 {
-	return dds_write(((struct endpoint *)endpoint)->entity, sample) == 0;
+	struct endpoint *e = endpoint;
+
+#if IS_AFTER_0_10
+	if (e->writes_loans) {
+		void *loan;
+
+		if (dds_request_loan(e->entity, &loan) != 0)
+			return false;
+		sample = memcpy(loan, sample, e->options.bytes);
+	}
+#endif
+	return dds_write(e->entity, sample) == 0;
 }
 
 static void cyclone_flush(void *endpoint)

@@ -40,7 +40,8 @@ struct peer_options {
 	bool feed;         /* readers take all that is waiting, and plain sockets pack samples */
 	bool one_thread;   /* drives both sides, so nothing may wait for the other */
 	bool no_listener;  /* readers hand samples over in `take` only */
-	uint32_t side;     /* 0, 1: which of the two */
+	bool in_place; /* `write` and the readers use loans or claims, where there is a choice */
+	uint32_t side; /* 0, 1: which of the two */
 	/* Over an interface instead of loopback: the address of this side, and of the other; else NULL. */
 	const char *address, *other;
 	const char *const *settings; /* "name=value", NULL-terminated; NULL: none */

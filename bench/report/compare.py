@@ -145,6 +145,8 @@ def best_tuning(tunings: list[str], mode: str, trial: Callable[[str], Result]) -
     """The better two get a second trial, because the host may have disturbed the first."""
     def merit(tuning: str) -> float:
         block = trial(tuning)
+        if mode == "stream" and block.get("p99_ns"):  # the stream follows a schedule, so its delay counts
+            return float(1 / block["p99_ns"])
         return block.get("samples_per_second", 0) if mode == "stream" else 1 / (block.get("p50_ns") or math.inf)
 
     finalists = sorted(((merit(tuning), tuning) for tuning in tunings), reverse=True)[:2]

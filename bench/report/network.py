@@ -29,6 +29,14 @@ PERCENTILES = {"p50": "p50_ns", "p99": "p99_ns", "p99.9": "p999_ns"}
 # The options of each program, and the highest rate that it is offered.
 CONTENDERS = {"apus": (SOCKETS, OFFERED[-1]), "aeron": (UDP + DEEP, OFFERED[-1]),
               "cyclone": (DEEP + ["--batch"], 1_000_000), "fastdds": (DEEP, 100_000)}
+# On a lossy link, Cyclone DDS asks for repairs early, and keeps what arrives behind a gap.
+CYCLONE_REPAIRS = {"PEER_CYCLONE_XML": (
+    "<Internal><NackDelay>1ms</NackDelay><AutoReschedNackDelay>1ms</AutoReschedNackDelay>"
+    '<HeartbeatInterval min="1ms" minsched="1ms">1ms</HeartbeatInterval>'
+    "<PrimaryReorderMaxSamples>8192</PrimaryReorderMaxSamples>"
+    "<DeliveryQueueMaxSamples>8192</DeliveryQueueMaxSamples></Internal>")}
+# Large messages save system calls, but one lost IP fragment loses a whole message.
+CYCLONE_MESSAGES = {"stream": ["--set messages=frame", ""]}
 
 
 def has_dpdk(build: str) -> bool:
@@ -85,9 +93,14 @@ def load_topic(loss: int, rate: int) -> str:
 
 
 def load_rows(_: str, offered: tuple[int, ...] = OFFERED) -> list[Row]:
-    return [Row(load_topic(loss, rate), NAMES[program], program, options + ["--rate", str(rate)], "", STREAM,
-                Link(False, loss))
-            for loss in (0, 1) for rate in offered
+    def row(program: str, options: list[str], loss: int, rate: int) -> Row:
+        made = Row(load_topic(loss, rate), NAMES[program], program, options + ["--rate", str(rate)], "", STREAM,
+                   Link(False, loss))
+        if program == "cyclone" and loss:
+            made.environment, made.tunings = CYCLONE_REPAIRS, CYCLONE_MESSAGES
+        return made
+
+    return [row(program, options, loss, rate) for loss in (0, 1) for rate in offered
             for program, (options, highest) in CONTENDERS.items() if rate <= highest]
 
 

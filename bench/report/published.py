@@ -112,16 +112,19 @@ def load_jobs(bench: Bench) -> list[Job]:
 
 
 def store_jobs(bench: Bench) -> list[Job]:
-    def run(command: str, shm: str) -> Result:
+    def run(command: str, shm: str, count: int) -> Result:
         with tempfile.TemporaryDirectory(dir=bench.chosen.out) as folder:
             desk = store.Desk(command, bench.program("store_desk"), folder, shm)
-            return dict(desk.log(max(10_000, round(10 * bench.chosen.time * store.SHORT_COUNT)), ()))
+            return dict(desk.measure(count, ()))
 
-    stores = [(os.path.join(bench.build, "tools", "apus"), shm) for shm in ("on", "off")]
+    apus = os.path.join(bench.build, "tools", "apus")
+    short = max(10_000, round(10 * bench.chosen.time * store.SHORT_COUNT))
+    stores = [(apus, "on", short), (apus, "off", short), (apus, "off", 10 * short)]
     if other := os.environ.get("APUS_BENCH_STORE"):
-        stores.append((os.path.abspath(other), "off"))
+        stores.append((os.path.abspath(other), "off", short))
     return [Job(subprocess.check_output([command, "--version"], text=True).split()[-1],
-                topics.SHM if shm == "on" else topics.UDP, partial(run, command, shm)) for command, shm in stores]
+                f"{topics.SHM if shm == 'on' else topics.UDP}, {count:,} samples", partial(run, command, shm, count))
+            for command, shm, count in stores]
 
 
 def bypass_jobs(bench: Bench) -> list[Job]:
@@ -216,19 +219,19 @@ def ros_jobs(bench: Bench) -> list[Job]:
 
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
-    "topics": (topic_jobs, 480, 5),
+    "topics": (topic_jobs, 360, 5),
     "failover": (failover_jobs, 20, 7),
     "python": (python_jobs, 45, 5),
-    "store": (store_jobs, 70, 3),
+    "store": (store_jobs, 130, 3),
     "codecs": (codec_jobs, 5, 5),
     "scale": (scale_jobs, 15, 5),
     "cost": (cost_jobs, 20, 5),
-    "discovery": (discovery_jobs, 25, 1),
-    "robot": (robot_jobs, 70, 1),
+    "discovery": (discovery_jobs, 75, 3),
+    "robot": (robot_jobs, 240, 3),
     "subscribers": (subscriber_jobs, 50, 5),
     "bypass": (bypass_jobs, 45, 5),
     "load": (load_jobs, 100, 5),
-    "paths": (path_jobs, 200, 2),
+    "paths": (path_jobs, 100, 2),
     "ros": (ros_jobs, 70, 4),
     "cores": (core_jobs, 40, 100),
 }

@@ -18,6 +18,7 @@ import network
 import plot
 import results
 import scale
+import store
 import topics
 from compare import Result
 from results import Figures
@@ -49,10 +50,6 @@ RATE = Column("Samples received", "samples_per_second", formats.rate_text, True)
 TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
     "topics": (("Settings", "Implementation"), (Column("One way", "p50_ns", one_way), Column("p99", "p99_ns", one_way),
                                                 Column("Sustained rate", RATE.key, RATE.say))),
-    "store": (("Release", "Transport"), (Column("Confirmed", RATE.key, RATE.say),
-                                         Column("Against a synced append", "ratio", "{:.2f}".format),
-                                         Column("Replayed", "resumed_per_second", RATE.say),
-                                         Column("A lone confirmation, µs", "lone_us", WHOLE))),
     "ros": (("Graph", "Middleware"), (Column("CPU, % of a core", "cpu_percent", WHOLE, True), Column("p50", "p50_ns"),
                                       Column("p99", "p99_ns", has_ratio=True), Column("Images, p99", "image_p99_ns"),
                                       Column("Most lost", "lost", WHOLE, pick=max))),
@@ -124,8 +121,9 @@ def failover_headline(figures: Figures) -> str:
 
     if not lost("stream") or not lost("ownership"):
         return NOT_MEASURED
-    return (f"In {len(lost('stream'))} failovers, a redundant stream lost {sum(lost('stream')):,.0f} samples. "
-            f"Standard DDS ownership lost up to {max(lost('ownership')):,.0f} in each.")
+    return (f"In {len(lost('stream'))} failovers at 5,000 samples/s, a redundant stream lost "
+            f"{sum(lost('stream')):,.0f} samples. With standard DDS ownership and a lease of 100 ms, "
+            f"Apus lost up to {max(lost('ownership')):,.0f} in each.")
 
 
 def ros_headline(figures: Figures) -> str:
@@ -134,7 +132,8 @@ def ros_headline(figures: Figures) -> str:
     if len(cpu + p99) < 4:
         return NOT_MEASURED
     return (f"A graph of 20 processes took {cpu[0]:.0f} % of a core on Apus, and {cpu[1]:.0f} % on Cyclone DDS. "
-            f"Its p99 latency was {formats.time_text(p99[0])} against {formats.time_text(p99[1])}.")
+            f"Its p99 latency was {formats.time_text(p99[0])} against {formats.time_text(p99[1])}. "
+            "Both had their default transport: shared memory for Apus, and UDP for Cyclone DDS.")
 
 
 def subscriber_table(figures: Figures) -> str:
@@ -144,6 +143,15 @@ def subscriber_table(figures: Figures) -> str:
                    cell(figures, f"{topic} to 16", label, RATE, [scale.HAND] * (label != scale.HAND))]
                   for topic in network.TOPICS for label in scale.CONTENDERS
                   if (f"{topic} to 1", label) in figures.runs])
+
+
+def store_table(figures: Figures) -> str:
+    """Has a column for each workload, because the figures are many."""
+    def line(title: str, form: str) -> list[str]:
+        key = re.findall(r"\w+", form)[0]
+        return [title, *(cell(figures, *row, Column(title, key, form.replace(key, "").format)) for row in figures.runs)]
+
+    return table(figures, ["Figure", *map(", ".join, figures.runs)], [line(*item) for item in store.LINES.items()])
 
 
 def origin(benchmark: Result) -> str:
@@ -195,7 +203,7 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
     if benchmark not in data:
         return setup(data) if name == "setup" and data else NOT_MEASURED
     figures = results.by_placement(data[benchmark]["rows"])[0]
-    special = {"subscribers": subscriber_table, "topics.headline": default_headline,
+    special = {"subscribers": subscriber_table, "store": store_table, "topics.headline": default_headline,
                "failover.headline": failover_headline, "ros.headline": ros_headline}
     compared = {"topics.defaults": topics.DEFAULTS, "topics.plain": topics.PLAIN, "topics.market": topics.MARKET}
     if view == "plot":

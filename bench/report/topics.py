@@ -39,6 +39,7 @@ SHM, UDP = "shared memory", "UDP"
 # A writer stays within a window of its reader. The narrow one fits a socket's default buffer.
 NARROW, WIDE, DEEP = "--window 128", "--window 65536", "--history 8192"
 LISTENERS = ["", "--no-listener"]
+IN_PLACE = "--in-place"
 
 
 def tunings(program: str, topic: str, transport: str) -> dict[str, list[str]]:
@@ -51,10 +52,13 @@ def tunings(program: str, topic: str, transport: str) -> dict[str, list[str]]:
                 "stream": [route + words for route in routes for words in (
                     NARROW, f"{DEEP} --window 1024 --no-listener", f"{DEEP} --window 1024 --batch")]}
     if program == "cyclone":
-        return {"latency": LISTENERS,
-                "stream": ["--batch", f"--batch {DEEP} --window 4096", f"--batch {DEEP} --window 4096 --no-listener"]}
+        readers = LISTENERS + [f"{reader} {IN_PLACE}" for reader in LISTENERS] * (transport == SHM)
+        return {"latency": readers,
+                "stream": ["--batch", *(f"--batch {DEEP} --window 4096 {reader}" for reader in readers)]}
+    if program == "aeron" and transport == SHM:
+        return {"latency": ["", IN_PLACE], "stream": ["", DEEP, IN_PLACE, f"{DEEP} {IN_PLACE}"]}
     if program == "aeron":
-        return {"stream": ["", DEEP] + ["--batch", f"{DEEP} --batch"] * (transport == UDP)}
+        return {"stream": ["", DEEP, "--batch", f"{DEEP} --batch"]}
     if program == "apus" and topic == PLAIN:
         return {"stream": ["", DEEP]}
     return {"stream": ["--window 4096"]} if program == "socket" else {}

@@ -190,6 +190,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .market = o->market,
 				 .one_thread = o->one_thread,
 				 .no_listener = o->no_listener,
+				 .in_place = o->in_place,
 				 .side = s->idx,
 				 .address = o->address[s->idx & 1],
 				 .other = o->address[!(s->idx & 1)],
@@ -535,6 +536,7 @@ static const char usage[] =
 	"                     ahead of a reader, so that nothing is overloaded\n"
 	"  --warm-up N        stream without a rate: runs for N ms before it is measured\n"
 	"  --no-listener      readers of Cyclone DDS and Fast DDS poll\n"
+	"  --in-place         Aeron claims its buffer, and Cyclone DDS lends samples; all bytes are touched\n"
 	"  --readers N        stream, fanout: 1 to 32 readers (default 1)\n"
 	"  --repeats N        start: how often, 1 to 100 (default 5)\n"
 	"  --steps N          latency, stream, fanout: measures again for each line on stdin, up to N\n"
@@ -613,6 +615,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"window", required_argument, NULL, 'w'},
 		{"warm-up", required_argument, NULL, 'W'},
 		{"no-listener", no_argument, NULL, 'P'},
+		{"in-place", no_argument, NULL, 'I'},
 		{"readers", required_argument, NULL, 'n'},
 		{"repeats", required_argument, NULL, 'c'},
 		{"steps", required_argument, NULL, 's'},
@@ -649,6 +652,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'w': o->window = number_of(optarg, 64, 1 << 20); break;
 		case 'W': o->warm_up_ms = number_of(optarg, 0, 60000); break;
 		case 'P': o->no_listener = true; break;
+		case 'I': o->in_place = true; break;
 		case 'n': o->readers = number_of(optarg, 1, READERS_MAX); break;
 		case 'c': o->repeats = number_of(optarg, 1, 100); break;
 		case 's': o->steps = number_of(optarg, 1, 1000); break;

@@ -32,7 +32,8 @@ struct routes_options {
 	uint32_t repeats;    /* start */
 	uint32_t steps;      /* measurements behind the first, each when asked for */
 	uint32_t instances;  /* written in turn; 0: there is no key */
-	bool reliable, batch, lent, keeps_last, one_thread, market, defaults, feed, no_listener;
+	bool reliable, batch, lent, keeps_last, one_thread, market, defaults, feed, no_listener,
+		in_place;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */

@@ -144,6 +144,19 @@ static uint64_t write_batch(struct side *s)
 	return n;
 }
 
+/*
+ * The writes between two clock reads, for an implementation with threads. Over loopback they are as many as for
+ * the others. On a congested path each write can block for a second, so there is only one.
+ */
+static void write_blocking(struct side *s)
+{
+	const uint32_t count = s->o->netns[0] ? 1 : POLL_EVERY;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (!routes_put(s))
+			return;
+}
+
 /* The last sample that the window allows. */
 static uint64_t window_end(const struct side *s)
 {
@@ -182,9 +195,8 @@ static void run_stream(struct side *s, uint32_t ms)
 			pause_writer(s);
 			continue;
 		}
-		/* On a congested path, each write of an implementation with threads can block for a second. */
 		if (!s->peer->poll) {
-			routes_put(s);
+			write_blocking(s);
 			continue;
 		}
 		for (uint32_t i = 0; i < POLL_EVERY; i++)
