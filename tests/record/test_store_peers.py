@@ -257,5 +257,18 @@ def test_a_day_that_only_others_had_and_removed_is_a_loss(rig):
             equal(numbers(reach(sub, 4).says("1 to 2").kill()), [1, 4])
 
 
+def test_a_reader_that_resumes_gets_values_that_were_stored_late(rig):
+    """They take several steps of a feed. One of them overtakes another writer's older value of its key."""
+    start_store(rig)
+    qos = PERSISTENT + ",history=keep_last:2"
+    rig.publish("Square", [shape(f"S{x}", x) for x in (1, 1200)], *DAY, qos=qos)
+    rig.publish("Square", [shape("S2", 0)], qos=qos)
+    for run in (range(400, 1200), range(2, 400)):
+        rig.publish("Square", [shape(f"S{x}", x) for x in run], *DAY, qos=qos)
+    rig.publish("Square", [shape("END", 1201)], qos=qos)
+    subs = [resume(rig, "--count", count).wait() for count in (1, 1200)]
+    equal((numbers(*subs), subs[1].err), (list(range(1, 1202)), ""))
+
+
 if __name__ == "__main__":
     main(globals())

@@ -120,6 +120,10 @@ struct client {
 
 	/* walk.c */
 	int64_t after_id;
+	int64_t scanned_id; /**< the cursors list the late values up to this row */
+	int64_t ahead_id;   /**< the highest id of a value that was sent ahead of its turn */
+	struct cursor *owed; /**< its late values below `owed_seq` are next; may be NULL */
+	int64_t owed_seq;
 	void *cursors; /**< a tsearch() tree */
 	struct cursor *recent;
 	struct detour detour;
@@ -137,6 +141,16 @@ struct client {
  *  such as `apus sub` learns the type from the feed's announcement and comes back with the right one. */
 bool client_suits(const struct client *c, const struct shelf *shelf);
 
+/** The values of an origin that were stored after one with a higher number. */
+struct late_values {
+	struct late_value {
+		int64_t seq, id;
+	} *at;
+	size_t count, capacity;
+	bool is_sorted;      /**< the lowest number is last */
+	int64_t highest_seq; /**< of all values up to the client's `scanned_id` */
+};
+
 /** How far a feed has got in the log of an origin. */
 struct cursor {
 	struct apus_guid origin;
@@ -148,6 +162,8 @@ struct cursor {
 	bool has_passed_gap; /**< reports.c has looked for a restore's gap in front of it */
 	uint32_t survey;     /**< the last in which reports.c has checked the origin's order */
 	struct apus_range covered; /**< see APUS_FEED_COVERED */
+	int64_t value_seq; /**< of the last value that a resuming reader was offered */
+	struct late_values late;
 };
 
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */

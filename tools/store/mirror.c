@@ -568,8 +568,8 @@ static void show_doubts(struct store *store, const struct peer *p, struct link *
 {
 	l->heard_ns = session_now_ns();
 	l->rows_left = intake_step_rows(store);
-	l->has_doubts = !database_visit_values(&store->database, l->shelf, l->shown_id, show_value,
-					       &(struct showing){store, p, l});
+	l->has_doubts = !database_visit_values(&store->database, l->shelf, l->shown_id, INT64_MAX,
+					       show_value, &(struct showing){store, p, l});
 }
 
 /* ---- the feed ---- */

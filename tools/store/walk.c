@@ -5,6 +5,9 @@
  * It is the order of their ids, except for logged rows that came late: from a lagging writer of a stream, or
  * from another store. In front of a row, the walk makes a detour for the lower numbers of the same origin, and
  * for the origins that precede it. It waits where such rows are about to come.
+ *
+ * A reader that resumes drops the numbers below its highest, so it needs each origin's values in order too.
+ * No index has their numbers. The walk therefore reads ahead, and lists the values that came late.
  */
 #include "tools/store/client.h"
 
@@ -25,6 +28,7 @@ struct step {
 	const struct shelf *shelf; /* of the present row */
 	int64_t safe_id;
 	uint32_t rows_left;
+	bool only_values;
 };
 
 /* ---- cursors ---- */
@@ -51,10 +55,17 @@ struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
 	return NULL;
 }
 
+static void free_cursor(void *cursor)
+{
+	free(((struct cursor *)cursor)->late.at);
+	free(cursor);
+}
+
 void walk_reset(struct client *c, int64_t after_id)
 {
-	tdestroy(c->cursors, free);
-	c->cursors = c->recent = NULL;
+	tdestroy(c->cursors, free_cursor);
+	c->cursors = c->recent = c->owed = NULL;
+	c->scanned_id = c->ahead_id = 0;
 	c->detour = (struct detour){0};
 	c->after_id = after_id;
 }
@@ -87,9 +98,12 @@ static const struct shelf *next_shelf(const struct client *c, int64_t after_id, 
 static bool visit(struct step *s, int64_t after_id, int64_t last_id,
 		  bool (*on_row)(void *step, const struct row *row))
 {
+	struct database *d = &s->c->store->database;
+
 	for (int64_t id = last_id; (s->shelf = next_shelf(s->c, after_id, &id));
 	     after_id = id, id = last_id)
-		if (!database_visit(&s->c->store->database, s->shelf->id, after_id, id, on_row, s))
+		if (s->only_values ? !database_visit_values(d, s->shelf, after_id, id, on_row, s)
+				   : !database_visit(d, s->shelf->id, after_id, id, on_row, s))
 			return false;
 	return true;
 }
@@ -160,6 +174,132 @@ static bool finish_detour(struct step *s)
 	return true;
 }
 
+/* ---- late values ---- */
+
+/* A repair sends values only under --depth. */
+static bool orders_values(const struct client *c)
+{
+	return c->resumes && (!c->repairs || c->store->depth);
+}
+
+static bool add_late(struct late_values *late, const struct row *row)
+{
+	if (late->count == late->capacity) {
+		const size_t capacity = 2 * late->capacity + 4;
+		struct late_value *more = reallocarray(late->at, capacity, sizeof(*more));
+
+		if (!more)
+			return false;
+		late->at = more;
+		late->capacity = capacity;
+	}
+	late->at[late->count++] = (struct late_value){row->sample.seq, row->id};
+	late->is_sorted = false;
+	return true;
+}
+
+static bool on_scan(void *step, const struct row *row)
+{
+	struct step *s = step;
+	struct cursor *cursor = walk_cursor(s->c, &row->sample.writer);
+	const int64_t seq = row->sample.seq;
+
+	if (!cursor || (seq < cursor->late.highest_seq && seq > cursor->seq &&
+			seq > cursor->value_seq && !add_late(&cursor->late, row))) {
+		s->c->feed.outbox.buffer.failed = true;
+		return false;
+	}
+	raise_to(&cursor->late.highest_seq, seq);
+	s->c->scanned_id = row->id;
+	return has_room(s);
+}
+
+/* Returns true once all late values are listed. After damage, other stores may be about to add some. */
+static bool scan_values(struct step s)
+{
+	struct client *c = s.c;
+	int64_t last_id = 0;
+
+	raise_to(&c->scanned_id, c->after_id);
+	for (const struct shelf *shelf = c->store->database.shelves;
+	     (shelf = walk_shelf_from(c, shelf, c->after_id)); shelf = shelf->next)
+		raise_to(&last_id, shelf->last_value_id);
+	s.only_values = true;
+	c->is_held = last_id > c->after_id && s.safe_id == 0;
+	if (c->is_held || (last_id > c->scanned_id && !visit(&s, c->scanned_id, last_id, on_scan)))
+		return false;
+	raise_to(&c->scanned_id, last_id);
+	return true;
+}
+
+static int compare_falling(const void *a, const void *b)
+{
+	const struct late_value *x = a, *y = b;
+
+	return (x->seq < y->seq) - (x->seq > y->seq);
+}
+
+/* The id of the lowest late value, or 0 unless its number is below `end_seq`. */
+static int64_t first_late(struct late_values *late, int64_t end_seq)
+{
+	if (!late->count)
+		return 0;
+	if (!late->is_sorted)
+		qsort(late->at, late->count, sizeof(*late->at), compare_falling);
+	late->is_sorted = true;
+	return late->at[late->count - 1].seq < end_seq ? late->at[late->count - 1].id : 0;
+}
+
+/* True if a newer value of the instance has been sent ahead of this one. */
+static bool is_overtaken(const struct step *s, const struct row *row)
+{
+	const struct row *latest =
+		row->id < s->c->ahead_id
+			? database_latest(&s->c->store->database, s->shelf, row->instance)
+			: NULL;
+	const struct cursor *cursor = latest ? walk_cursor(s->c, &latest->sample.writer) : NULL;
+
+	return cursor && cursor->value_seq >= latest->sample.seq;
+}
+
+static bool offer_value(void *step, const struct row *row)
+{
+	struct step *s = step;
+	struct cursor *cursor = walk_cursor(s->c, &row->sample.writer);
+	struct row shown = *row;
+
+	if (!cursor || row->sample.seq <= cursor->value_seq || row->sample.seq <= cursor->seq)
+		return cursor != NULL;
+	shown.flags |= is_overtaken(s, row) ? ROW_STANDBY : 0;
+	if (!offer_row(s, &shown, cursor))
+		return false;
+	cursor->value_seq = row->sample.seq;
+	return true;
+}
+
+/* Returns false if late values come first. */
+static bool offer_in_order(struct step *s, const struct row *row, struct cursor *cursor)
+{
+	if (!first_late(&cursor->late, row->sample.seq))
+		return offer_value(s, row);
+	s->c->owed = cursor;
+	s->c->owed_seq = row->sample.seq;
+	return false;
+}
+
+static bool offer_late(struct step *s)
+{
+	struct client *c = s->c;
+
+	for (int64_t id; (id = first_late(&c->owed->late, c->owed_seq)); c->owed->late.count--) {
+		if (!has_room(s) || !visit(s, id - 1, id, offer_value))
+			return false;
+		raise_to(&c->ahead_id, id);
+	}
+	c->owed = NULL;
+	return true;
+}
+
 /* ---- the walk ---- */
 
 /* True if a live writer of a stream has yet to reach the hole in front of a row. */
@@ -198,13 +338,19 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 	return !c->is_held;
 }
 
+static bool offer_next(struct step *s, const struct row *row, struct cursor *cursor)
+{
+	if (row->log)
+		return is_next(s, row, cursor) && offer_row(s, row, cursor);
+	return orders_values(s->c) ? offer_in_order(s, row, cursor) : offer_row(s, row, cursor);
+}
+
 static bool on_row(void *step, const struct row *row)
 {
 	struct step *s = step;
 	struct cursor *cursor = walk_cursor(s->c, &row->sample.writer);
 
-	if (!cursor || (row->sample.seq > cursor->seq &&
-			((row->log && !is_next(s, row, cursor)) || !offer_row(s, row, cursor))))
+	if (!cursor || (row->sample.seq > cursor->seq && !offer_next(s, row, cursor)))
 		return false;
 	s->c->after_id = row->id;
 	return has_room(s);
@@ -219,13 +365,16 @@ bool walk_step(struct client *c, int64_t last_id, walk_fn *offer)
 			    ? 0
 			    : mirror_safe_id(c->store, c->stream.topic);
 	c->is_held = false;
+	if (orders_values(c) && !scan_values(s))
+		return false;
 	do {
-		if (c->detour.span.first_seq && !finish_detour(&s))
+		if ((c->detour.span.first_seq && !finish_detour(&s)) ||
+		    (c->owed && !offer_late(&s)))
 			return false;
 		if (visit(&s, c->after_id, last_id, on_row)) {
 			c->is_held = c->resumes && s.safe_id != INT64_MAX;
 			return !c->is_held;
 		}
-	} while (c->detour.span.first_seq && has_room(&s));
+	} while ((c->detour.span.first_seq || c->owed) && has_room(&s));
 	return false;
 }

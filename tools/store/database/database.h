@@ -304,7 +304,7 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 		    row_fn *visit, void *user);
 /** The same for only the values. */
 bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
-			   row_fn *visit, void *user);
+			   int64_t last_id, row_fn *visit, void *user);
 /** Visits, without payloads, the values of a shelf's place that are another shelf's, a standby's, or above `last_id`. */
 bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
 				 row_fn *visit, void *user);

@@ -283,10 +283,10 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 }
 
 bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
-			   row_fn *visit, void *user)
+			   int64_t last_id, row_fn *visit, void *user)
 {
-	return visit_values(d, &(struct visit){shelf, after_id, d->last_id, INT64_MIN, visit, user},
-			    d->last_id);
+	return visit_values(d, &(struct visit){shelf, after_id, last_id, INT64_MIN, visit, user},
+			    last_id);
 }
 
 bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
