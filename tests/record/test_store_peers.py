@@ -270,5 +270,47 @@ def test_a_reader_that_resumes_gets_values_that_were_stored_late(rig):
     equal((numbers(*subs), subs[1].err), (list(range(1, 1202)), ""))
 
 
+def test_a_store_that_ran_throughout_closes_the_gap_of_a_quiet_topic(rig):
+    store = start_store(rig)
+    write_day(rig, "monday", "RED", [1])
+    start(rig, "second.db").says("caught up")
+    on_file(rig, "--backup", "copy.db")
+    store.stop()
+    (rig.dir / "store.db").write_text("no database" * 99)
+    on_file(rig, "--restore", "copy.db").says("cannot tell")
+    assert ask(rig, "SELECT gap_id FROM shelves")
+    start_store(rig)
+    wait_for(lambda: ask(rig, "SELECT gap_id FROM shelves") == 0, "end of the gap")
+
+
+def test_a_restore_learns_from_the_previous_file_what_is_lost(rig):
+    """The other store has only a part of it. Two topics are newer than the backup."""
+    def write(x, **topics):
+        for topic, qos in topics.items():
+            rig.publish(topic, [shape(f"S{x}", x)], qos=qos)
+
+    store = start_store(rig)
+    write(1, Square=LOG, Quiet=LOG, Values=PERSISTENT)
+    on_file(rig, "--backup", "copy.db")
+    write(2, Square=LOG)
+    store.stop()
+    shutil.copy(rig.dir / "store.db", rig.dir / "second.db")
+    store = start_store(rig)
+    write(3, Square=LOG, Values=PERSISTENT, New=LOG, NewValues=PERSISTENT)
+    store.stop()
+    for _ in range(2):
+        on_file(rig, "--restore", "copy.db")
+    start_store(rig)
+    write(4, Square=LOG, Quiet=LOG, Values=PERSISTENT)
+    listen(rig, topic="Values").says("restored from a backup").kill()
+    equal(resume(rig, "--count", 2, topic="Quiet").wait().err, "")
+    start(rig, "second.db")
+    wait_for(lambda: 2 in printed(rig, "Square"), "copy")
+    for sub in [resume(rig, topic=topic) for topic in ("Square", "New", "NewValues")]:
+        sub.says("samples 1 to 1").kill()
+    start(rig, "store.db.old-1")
+    wait_for(lambda: "missing" not in on_file(rig, "--list").out, "mended file")
+
+
 if __name__ == "__main__":
     main(globals())

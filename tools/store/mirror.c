@@ -33,6 +33,9 @@ enum {
 	HAS_DEPTH = 4, /* the sender has --depth */
 };
 
+/* The numbers of MIRROR_WITNESS. */
+enum { KNEW_ORIGIN = 1, RAN_DURING_GAP };
+
 /* One shelf and one other store. Times are monotonic. */
 struct link {
 	struct link *next;
@@ -45,7 +48,7 @@ struct link {
 	/* Asking. */
 	bool is_due, is_fresh;
 	bool has_copied;   /* the other store has had rows that this one lacked */
-	bool has_witness;  /* it has sent MIRROR_WITNESS */
+	int64_t witness;   /* its MIRROR_WITNESS; 0: none */
 	int64_t answer;    /* the number of its last MIRROR_ANSWER */
 	bool has_all_rows; /* of that answer */
 	int64_t awaited;   /* the number of the latest summary; 0: it has been answered */
@@ -60,7 +63,7 @@ struct link {
 	int64_t compared_id;       /* the origins without later rows have had their digests sent */
 	int64_t stored_ns;         /* of the last MIRROR_STORED */
 	int64_t row_count;         /* since MIRROR_ANSWER; -1: the answer has none */
-	bool is_witness;           /* of the summary's gap */
+	int64_t own_witness;       /* the MIRROR_WITNESS for the summary's gap; 0: none */
 	uint32_t rows_left;
 
 	/* Showing the values that may have ended. */
@@ -79,6 +82,7 @@ struct peer {
 	int64_t quiet_ns;        /* by then it has opened a feed for each of its shelves */
 	int64_t forgotten_ns;    /* its MIRROR_FORGOTTEN; 0: none */
 	bool has_forgotten_more; /* than this store */
+	bool has_answered, has_gap;
 	int64_t met_id; /* the rows up to here are from before the stores met; -1: not set */
 };
 
@@ -130,6 +134,7 @@ static void forget_left(struct store *store)
 	tap_lock(store->tap);
 	for (struct peer **link = &store->peers; (p = *link);) {
 		if (p->has_left) {
+			store->has_outlived |= p->has_answered && !p->has_gap;
 			*link = p->next;
 			p->next = gone;
 			gone = p;
@@ -300,16 +305,19 @@ static struct link *awaiting(const struct peer *p, int64_t number)
 }
 
 /* A store shares a gap unless it has had the origin in front of it from elsewhere. It keeps its latest gap. */
-static void take_gap(struct store *store, const struct peer *p, struct link *l,
+static void take_gap(struct store *store, struct peer *p, struct link *l,
 		     const struct apus_raw_sample *note)
 {
 	struct database *d = &store->database;
 	const struct origin o = database_origin(d, l->shelf, &note->writer);
+	const bool has_run = store->has_outlived || store->started_wall_ns / 1000 < o.first_era;
 
+	p->has_gap = true;
 	if (o.first_era <= database_gap(d, l->shelf))
 		return;
-	l->is_witness = o.heard_seq && o.first_id <= p->met_id;
-	if (!l->is_witness && l->is_fresh) {
+	if (o.heard_seq && o.first_id <= p->met_id) {
+		l->own_witness = has_run ? RAN_DURING_GAP : KNEW_ORIGIN;
+	} else if (l->is_fresh) {
 		database_set_gap(d, l->shelf, o.first_era);
 		mirror_plan(store, l->shelf, INT64_MAX);
 	}
@@ -328,17 +336,20 @@ static void close_gap(struct store *store, const struct shelf *shelf)
 static void take_done(struct store *store, struct peer *p, struct link *from, int64_t number)
 {
 	struct link *l = awaiting(p, number);
-	const bool has_witness = from->has_witness || !p->forgotten_ns;
+	const bool closes_gap = from->witness == RAN_DURING_GAP ||
+				(from->has_copied && (from->witness || !p->forgotten_ns));
 
-	from->has_witness = from->has_all_rows = false;
+	from->witness = 0;
+	from->has_all_rows = false;
 	if (!l)
 		return;
+	p->has_answered = true;
 	l->awaited = l->failures = 0;
 	l->is_fresh = false;
 	l->safe_id = INT64_MAX;
 	if (!l->has_doubts && l->due_safe_id)
 		l->shown_id = 0;
-	if (has_witness && from->has_copied && database_gap(&store->database, l->shelf))
+	if (closes_gap && database_gap(&store->database, l->shelf))
 		close_gap(store, l->shelf);
 }
 
@@ -397,7 +408,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->compared_id = lower(l->compared_id, l->after_id);
 		summary_clear(&l->summary);
 		l->owed = 0;
-		l->is_witness = false;
+		l->own_witness = 0;
 		break;
 	case MIRROR_END:
 		l->owed = note->seq;
@@ -411,7 +422,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_DONE: take_done(store, p, l, note->seq); break;
 	case MIRROR_FORGOTTEN: take_forgotten(&store->database, p, note); break;
 	case MIRROR_GAP: take_gap(store, p, l, note); break;
-	case MIRROR_WITNESS: l->has_witness = true; break;
+	case MIRROR_WITNESS: l->witness = note->seq; break;
 	case MIRROR_SETTLED:
 		if (l->has_all_rows && awaiting(p, l->answer) &&
 		    summary_take_settled(&l->summary, &store->database, l->shelf, note))
@@ -537,8 +548,8 @@ static void answer(struct store *store, struct link *l)
 	}
 	if (l->has_unproven)
 		health_warn_of_disposes(store);
-	if (l->is_witness)
-		send_number(l, MIRROR_WITNESS, 1);
+	if (l->own_witness)
+		send_number(l, MIRROR_WITNESS, l->own_witness);
 	summary_send_gone(&l->summary, d, l->shelf, &l->feed);
 	send_number(l, MIRROR_DONE, l->owed);
 	l->owed = 0;

@@ -33,8 +33,8 @@ enum mirror_tag {
 	MIRROR_COUNT,   /**< 1 plus the number of those rows, behind them */
 	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
 	MIRROR_GAP = APUS_FEED_RESTORED, /**< a restore has left a gap behind this origin */
-	MIRROR_WITNESS =
-		APUS_FEED_COVERED,    /**< the sender has had that origin, and has no such gap */
+	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */
+	MIRROR_WITNESS = APUS_FEED_COVERED,
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
 	MIRROR_DOUBTED = 4, /**< added to MIRROR_ROW: the value may have ended; see ended.c */

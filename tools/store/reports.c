@@ -226,8 +226,7 @@ static void note_gap(struct client *c, const struct shelf *shelf, const struct r
 	if (c->resumes && !(c->repairs && c->takes_ranges))
 		feed_note(&c->feed, APUS_FEED_RESTORED,
 			  (struct apus_sample_identity){o.guid, row->sample.seq}, INT64_MIN);
-	else if (row->log && c->requested.history == APUS_KEEP_ALL &&
-		 !holdings_has(c, &o.guid, row->sample.seq))
+	else if (!holdings_has(c, &o.guid, row->sample.seq))
 		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
 }
 

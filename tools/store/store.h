@@ -95,6 +95,7 @@ struct store {
 	struct apus_guid guid;
 	uint64_t *recent;             /**< conflict.c's */
 	int64_t exchanges;            /**< mirror.c's */
+	bool has_outlived;            /**< mirror.c's: a store without a gap has left in this run */
 	uint64_t groups;              /**< that have been committed */
 	struct writer_state *unsaved; /**< keeper.c's */
 	struct queue group, held;     /**< intake.c's, as are the next three */

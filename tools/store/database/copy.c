@@ -126,15 +126,20 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 /* The copy is another file, and lacks what the original gets from now on. */
 static bool mark_copy(struct database *d, int64_t version)
 {
+	struct catalog catalog = {0};
+
 	sql_execute(d, "BEGIN");
 	if (version == 3)
 		sql_execute(d, "UPDATE file SET id = random(); UPDATE shelves SET gap_id = -1");
-	if (version == DATABASE_VERSION && file_load(d, NULL)) {
+	if (version == DATABASE_VERSION && file_load(d, &catalog)) {
 		d->file.id = sql_number(d, "SELECT random()");
 		d->file.is_open = false;
 		database_save_file(d);
 		gaps_open(d);
+		previous_compare(d, &catalog);
 	}
+	shelves_free(d);
+	catalog_fini(&catalog);
 	return sql_execute(d, "COMMIT");
 }
 

@@ -127,6 +127,11 @@ void gaps_open(struct database *d);
 /** Converts the gaps that older releases have noted, in the open transaction. */
 void gaps_convert(struct database *d);
 
+/* ---- previous.c ---- */
+
+/** Notes in a restore's draft what only the file at d->path has, if that is readable. After gaps_open(). */
+void previous_compare(struct database *d, struct catalog *catalog);
+
 /* ---- blocks.c ---- */
 
 /* What it costs to read a block beside its data, as a size. */
