@@ -312,5 +312,26 @@ def test_a_restore_learns_from_the_previous_file_what_is_lost(rig):
     wait_for(lambda: "missing" not in on_file(rig, "--list").out, "mended file")
 
 
+def test_a_reader_that_resumes_is_told_once_of_a_forgotten_dispose(rig):
+    """A reader that began after the dispose is not told."""
+    def catch_up(position):
+        sub = rig.start("sub", "Square", "--type", "ShapeType", "--resume", position)
+        wait_for(lambda: (rig.dir / position).exists() and disposer in (rig.dir / position).read_text(), "position")
+        return sub.stop().err
+
+    start_store(rig, "--keep-disposed", 0.01)
+    rig.publish("Square", [shape("RED", 1), shape("BLUE", 2)], qos=PERSISTENT)
+    resume(rig, "--count", 2).wait()
+    rig.publish("Square", [], "--dispose", '{"color":"RED"}', qos=PERSISTENT)
+    holds(rig, 1)
+    disposer = ask(rig, "SELECT guid FROM writers ORDER BY last_id DESC").hex()
+    assert "--keep-disposed" in catch_up("Square.position")
+    equal(catch_up("late"), "")
+    rig.publish("Square", [shape("BLUE", 3)], qos=PERSISTENT)
+    for position in ("Square.position", "late"):
+        sub = rig.subscribe("Square", 1, "--type", "ShapeType", "--resume", position).wait()
+        equal((numbers(sub), sub.err), ([3], ""))
+
+
 if __name__ == "__main__":
     main(globals())

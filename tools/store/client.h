@@ -134,6 +134,7 @@ struct client {
 	bool has_sought;
 	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
 	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
+	int64_t held_time_ns; /**< the latest source time that the reader had at the feed's start */
 	int64_t removed_rows; /**< of the file, when the reader was last told */
 };
 

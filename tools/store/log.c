@@ -25,7 +25,7 @@ static int64_t survey(struct client *c, int64_t after_id,
 	struct survey s = {c, d->last_id};
 
 	for (const struct shelf *shelf = d->shelves;
-	     (shelf = walk_shelf_from(c, shelf, c->after_id)); shelf = shelf->next)
+	     (shelf = walk_shelf_from(c, shelf, after_id)); shelf = shelf->next)
 		database_visit_origins(d, shelf, after_id, visit, &s);
 	return s.start_id;
 }
@@ -66,6 +66,34 @@ static void find_start(void *user, const struct origin *o)
 	id = database_seek(&s->client->store->database, o, seq, time_ns);
 	if (id < s->start_id)
 		s->start_id = id;
+}
+
+/* ---- disposes beyond --keep-disposed ---- */
+
+static bool lacks_dispose(const struct client *c, const struct origin *o)
+{
+	return !c->repairs && o->depth && !o->removed_seq && o->removed_time_ns > c->held_time_ns &&
+	       walk_requested(c, &o->guid) < o->last_seq;
+}
+
+/* The note names no origin. Older readers ignore it. */
+static void tell_forgotten(void *user, const struct origin *o)
+{
+	struct client *c = ((struct survey *)user)->client;
+
+	if (c->held_time_ns && lacks_dispose(c, o))
+		feed_note(&c->feed, APUS_FEED_LACKS, (struct apus_sample_identity){.seq = 1},
+			  INT64_MIN);
+}
+
+/* Moves the position behind the dispose, so that the next run of the reader is not told of it. */
+static void pass_forgotten(void *user, const struct origin *o)
+{
+	struct client *c = ((struct survey *)user)->client;
+
+	if (c->takes_ranges && lacks_dispose(c, o))
+		feed_note(&c->feed, APUS_FEED_STANDBY_LATER,
+			  (struct apus_sample_identity){o->guid, o->last_seq}, o->last_time_ns);
 }
 
 /* ---- rows ---- */
@@ -118,6 +146,8 @@ static void skip_held(struct client *c, const struct apus_feed_range *held)
 	const struct apus_sample_identity id = {held->origin, held->last};
 	struct cursor *cursor = walk_cursor(c, &id.guid);
 
+	if (!c->after_id)
+		raise_to(&c->held_time_ns, held->time_ns);
 	if (cursor)
 		raise_to(&cursor->seq, walk_requested(c, &id.guid));
 	if (!c->repairs && !c->after_id && !has_heard(c, id))
@@ -133,6 +163,8 @@ static void seek(struct client *c)
 	reports_begin(c);
 	if (c->repairs || !c->after_id)
 		survey(c, 0, tell_removed);
+	if (!c->after_id)
+		survey(c, 0, tell_forgotten);
 	raise_to(&c->after_id, survey(c, c->after_id, find_start));
 	c->has_sought = c->owes_end = true;
 }
@@ -158,6 +190,8 @@ static bool replay(struct client *c)
 	reports_flush(c);
 	if (!is_done || (c->owes_end && !reports_end(c, c->reported_id)))
 		return false;
+	if (!c->reported_id)
+		survey(c, 0, pass_forgotten);
 	c->after_id = c->reported_id = d->last_id;
 	if (c->owes_end || c->due_id != INT64_MAX)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP,

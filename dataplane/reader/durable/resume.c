@@ -102,8 +102,7 @@ static void report_gap(struct apus_dp_resume *p, struct apus_sample_identity id,
 		return;
 	p->doubted = id;
 	apus_dp_reader_count_lost(p->reader, 1);
-	apus_warn("reader \"%s\" may have lost samples: %s; start a store that has them",
-		  p->reader->topic, cause);
+	apus_warn("reader \"%s\" may have lost samples: %s", p->reader->topic, cause);
 }
 
 /* Stores that lack the reader's newest sample may lack what followed it. */
@@ -119,7 +118,7 @@ static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
 	APUS_DP_EACH_WRITER (other, s->reader)
 		lacking += other->durable.is_log && other->durable.source.lacks_position;
 	if (lacking >= apus_dp_resume_feeds(p, false))
-		report_gap(p, id, "its position lies beyond the end of the store");
+		report_gap(p, id, "its position lies beyond the end of the store; start a store that has them");
 }
 
 /* Returns false if the tag stands for changes. */
@@ -140,7 +139,11 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 	if (tag == APUS_FEED_LACKS && w && w->last == id.seq && !p->is_caught_up)
 		note_lack(p, s, w, id);
 	if (tag == APUS_FEED_RESTORED && id.seq > (w ? w->last : 0) && !p->is_caught_up)
-		report_gap(p, id, "the store was restored from a backup");
+		report_gap(p, id, "the store was restored from a backup; start a store that has them");
+	if (tag == APUS_FEED_LACKS && apus_guid_equal(&id.guid, &(struct apus_guid){{0}}) &&
+	    p->reader->durable.has_past)
+		report_gap(p, id,
+			   "a store has forgotten a dispose that followed its position; read the topic anew, and raise --keep-disposed");
 	return tag != APUS_FEED_REMOVED && tag != APUS_FEED_PROGRESS && tag != APUS_FEED_NEXT &&
 	       tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY && tag != APUS_FEED_STANDBY_LATER;
 }

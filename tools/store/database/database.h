@@ -104,6 +104,7 @@ struct origin {
 	int64_t last_seq, last_time_ns;  /**< the highest of its rows */
 	int64_t ended_ns;                /**< wall clock; 0: it was not seen to leave */
 	int64_t removed_id, removed_seq; /**< the highest that retention has removed */
+	/** Its source time. Without removed_seq, that of the newest dispose beyond --keep-disposed. */
 	int64_t removed_time_ns;
 	/** The era advances when a store first hears an origin. One origin precedes another if its
 	 *  last era is below the other's first. Stores take the lowest of their values. */

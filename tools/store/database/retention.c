@@ -122,6 +122,15 @@ static bool keep_longer(struct database *d, const struct row *dispose, int64_t n
 	return true;
 }
 
+static void note_forgotten(struct database *d, int64_t place, const struct row *dispose)
+{
+	struct origin *o = origins_edit(d, place, &dispose->sample.writer);
+
+	raise_to(&d->file.forgotten_ns, dispose->stored_ns);
+	if (!o->removed_seq && !(dispose->flags & ROW_STANDBY))
+		raise_to(&o->removed_time_ns, dispose->sample.source_time_ns);
+}
+
 static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count)
 {
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM samples WHERE expires <= ? LIMIT ?",
@@ -133,7 +142,7 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 		if (row.sample.kind & APUS_DISPOSE && keep_longer(d, &row, now_wall_ns))
 			continue;
 		if (row.sample.kind & APUS_DISPOSE)
-			raise_to(&d->file.forgotten_ns, row.stored_ns);
+			note_forgotten(d, sqlite3_column_int64(s, 2), &row);
 		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", row.id));
 		instances_invalidate(d);
 	}
