@@ -333,5 +333,15 @@ def test_a_reader_that_resumes_is_told_once_of_a_forgotten_dispose(rig):
         equal((numbers(sub), sub.err), ([3], ""))
 
 
+def test_a_value_that_the_store_with_the_dispose_never_had_causes_a_warning(rig):
+    second = start(rig, "second.db")
+    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
+    second.stop()
+    start_store(rig, "--keep-disposed", 0.01)
+    rig.publish("Square", [shape("BLUE", 2)], "--dispose", '{"color":"RED"}', qos=PERSISTENT)
+    holds(rig, 1)
+    start(rig, "second.db").says("--keep-disposed").says("keep both files")
+
+
 if __name__ == "__main__":
     main(globals())

@@ -68,7 +68,7 @@ struct link {
 
 	/* Showing the values that may have ended. */
 	bool has_doubts;
-	int64_t parted_wall_ns; /* the start of an absence that has caused them; 0: none */
+	int64_t missed_wall_ns; /* the last dispose that an absence may have hidden; 0: none */
 	bool has_unproven;      /* the other store has no record of a value from before then */
 	int64_t shown_id;       /* the last value so far; 0 once the disposes have come */
 };
@@ -414,8 +414,8 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->owed = note->seq;
 		l->has_begun = false;
 		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_more &&
-		    !l->parted_wall_ns) {
-			l->parted_wall_ns = store->health.parted_wall_ns + 1;
+		    !l->missed_wall_ns) {
+			l->missed_wall_ns = p->forgotten_ns;
 			doubt(p, l->shelf);
 		}
 		break;
@@ -511,7 +511,7 @@ static bool add_row(void *user, const struct row *row)
 		send_row(l, row, MIRROR_ROW + row->log + (row->flags & ROW_STANDBY));
 		l->row_count += l->row_count >= 0;
 		l->has_unproven |=
-			!row->log && !row->sample.kind && row->stored_ns < l->parted_wall_ns;
+			!row->log && !row->sample.kind && row->stored_ns < l->missed_wall_ns;
 	}
 	l->after_id = row->id;
 	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
