@@ -195,7 +195,7 @@ def test_an_old_backup_is_reported(rig):
     resume(rig, "--count", 4).wait()
     store.stop()
     start(rig, "copy.db")
-    resume(rig).says("beyond the end of the store").stop()
+    resume(rig).says("beyond the end of the store").stop().says("no writer or store could supply them")
     stream(rig, 7, 1).wait()
     reach(rig.subscribe("Square", 9, "--type", "ShapeType", "--resume", "early"), 7).says("restored from a backup")
 

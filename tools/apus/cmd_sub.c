@@ -416,12 +416,13 @@ static uint64_t count_unprinted(struct subscriber *s)
 /* Reports all that was not printed. It is a failure if a limit cut into a reliable stream. */
 static int report_losses(struct subscriber *s)
 {
-	const struct reader_losses losses = losses_of_reader(
-		s->reader, endpoint_overridden(&s->values->session, s->topic, false, s->words->qos)
-					   .reliability == APUS_RELIABLE);
+	const struct apus_qos qos =
+		endpoint_overridden(&s->values->session, s->topic, false, s->words->qos);
+	struct reader_losses losses = losses_of_reader(s->reader, qos.reliability == APUS_RELIABLE);
 	const uint64_t refused = s->printer.too_large + losses.too_large + losses.no_instance;
 	const uint64_t unprinted = count_unprinted(s);
 
+	losses.is_durable = qos.durability != APUS_VOLATILE;
 	apus_log_flush();
 	if (unprinted > 0)
 		complain("%" PRIu64 " samples had arrived and were not printed before the end; "

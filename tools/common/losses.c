@@ -43,6 +43,18 @@ struct reader_losses losses_of_reader(struct apus_reader *reader, bool is_reliab
 	return l;
 }
 
+static const char *remedy_on_the_way(const struct reader_losses *l)
+{
+	if (!l->is_reliable)
+		return "they did not reach this best-effort reader; use --qos reliability=reliable";
+	if (l->is_durable)
+		return "no writer or store could supply them; see the warnings above, or else give "
+		       "the writer history=keep_all and let it wait for acknowledgements";
+	return "a writer replaced them, gave them up or ended before they arrived; give it "
+	       "history=keep_all, and let it wait for acknowledgements (it does not wait for "
+	       "--never-block)";
+}
+
 static const char *remedy(const struct reader_losses *l)
 {
 	const uint64_t known = l->too_large + l->no_instance + l->replaced + l->no_room;
@@ -50,12 +62,7 @@ static const char *remedy(const struct reader_losses *l)
 		uint64_t count;
 		const char *text;
 	} causes[] = {
-		{l->total > known ? l->total - known : 0,
-		 l->is_reliable ? "a writer replaced them, gave them up or ended before they "
-				  "arrived; give it history=keep_all, and let it wait for "
-				  "acknowledgements (it does not wait for --never-block)"
-				: "they did not reach this best-effort reader; use "
-				  "--qos reliability=reliable"},
+		{l->total > known ? l->total - known : 0, remedy_on_the_way(l)},
 		{l->no_room, "they came faster than they were taken; use --qos "
 			     "reliability=reliable, or raise max_samples and "
 			     "max_samples_per_instance"},

@@ -15,6 +15,7 @@ struct reader_losses {
 	uint64_t replaced;               /**< by KEEP_LAST, before they were taken */
 	uint64_t no_room;                /**< refused by a best-effort reader with a full history */
 	bool is_reliable;
+	bool is_durable; /**< stores may serve the reader; the caller sets this */
 };
 
 struct reader_losses losses_of_reader(struct apus_reader *reader, bool is_reliable);
