@@ -142,6 +142,12 @@ enum apus_feed_tag {
 	APUS_FEED_FLAG_LIVE = 16, /**< its writer is alive, and sends the value itself */
 };
 
+/** The `seq` of an APUS_FEED_LACKS whose `writer` is all zero. It says what a resuming reader has missed. */
+enum apus_feed_lack {
+	APUS_FEED_LACKS_DISPOSE = 1, /**< a dispose that the store no longer keeps */
+	APUS_FEED_LACKS_VALUE = 2, /**< a value that came after the reader had passed its number */
+};
+
 /**
  * As apus_writer_create_for(), for a writer that keeps a sample only until it is acknowledged, whatever
  * durability it offers. Write once apus_writer_matched() is 1. Other Apus readers do not match it.

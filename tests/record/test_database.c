@@ -252,11 +252,37 @@ static void a_record_that_is_cut_off_is_refused(void **state)
 		assert_null(record_read(record, --end, &got));
 }
 
+static void the_latest_disposes_outlast_their_time(void **state)
+{
+	struct shelf *shelf;
+	int64_t payload[2];
+
+	(void)state;
+	create(12000);
+	d.retention = (struct retention){APUS_INFINITE_NS, NS_PER_SEC, .keeps_disposes = true};
+	add("A", 1, key_count, 1);
+	assert_true(database_begin(&d));
+	shelf = shelf_of("A");
+	for (int64_t seq = key_count + 1; seq <= 2 * key_count; seq++) {
+		struct row row = row_of(seq, payload);
+
+		row_set_kind(&row, APUS_DISPOSE | NO_DATA);
+		database_put(&d, shelf, &row, 1);
+	}
+	database_expire(&d, NS_PER_SEC, key_count);
+	assert_int_equal(sql_number(&d, "SELECT count(*) FROM samples"), key_count);
+	database_expire(&d, 2 * NS_PER_SEC, key_count);
+	assert_int_equal(sql_number(&d, "SELECT count(*) FROM samples"), 10000);
+	assert_int_equal(sql_number(&d, "SELECT min(seq) FROM samples"), 2 * key_count - 9999);
+	assert_true(database_commit(&d));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(digests_and_seeks_do_not_depend_on_blocks),
 		cmocka_unit_test(retention_takes_the_lowest_numbers_first),
+		cmocka_unit_test(the_latest_disposes_outlast_their_time),
 		cmocka_unit_test(more_keys_than_the_cache_survive_a_kill),
 		cmocka_unit_test(damage_anywhere_is_never_served),
 		cmocka_unit_test(a_record_that_is_cut_off_is_refused),

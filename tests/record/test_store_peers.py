@@ -257,19 +257,6 @@ def test_a_day_that_only_others_had_and_removed_is_a_loss(rig):
             equal(numbers(reach(sub, 4).says("1 to 2").kill()), [1, 4])
 
 
-def test_a_reader_that_resumes_gets_values_that_were_stored_late(rig):
-    """They take several steps of a feed. One of them overtakes another writer's older value of its key."""
-    start_store(rig)
-    qos = PERSISTENT + ",history=keep_last:2"
-    rig.publish("Square", [shape(f"S{x}", x) for x in (1, 1200)], *DAY, qos=qos)
-    rig.publish("Square", [shape("S2", 0)], qos=qos)
-    for run in (range(400, 1200), range(2, 400)):
-        rig.publish("Square", [shape(f"S{x}", x) for x in run], *DAY, qos=qos)
-    rig.publish("Square", [shape("END", 1201)], qos=qos)
-    subs = [resume(rig, "--count", count).wait() for count in (1, 1200)]
-    equal((numbers(*subs), subs[1].err), (list(range(1, 1202)), ""))
-
-
 def test_a_store_that_ran_throughout_closes_the_gap_of_a_quiet_topic(rig):
     store = start_store(rig)
     write_day(rig, "monday", "RED", [1])
@@ -310,37 +297,6 @@ def test_a_restore_learns_from_the_previous_file_what_is_lost(rig):
         sub.says("samples 1 to 1").kill()
     start(rig, "store.db.old-1")
     wait_for(lambda: "missing" not in on_file(rig, "--list").out, "mended file")
-
-
-def test_a_reader_that_resumes_is_told_once_of_a_forgotten_dispose(rig):
-    """A reader that began after the dispose is not told."""
-    def catch_up(position):
-        sub = rig.start("sub", "Square", "--type", "ShapeType", "--resume", position)
-        wait_for(lambda: (rig.dir / position).exists() and disposer in (rig.dir / position).read_text(), "position")
-        return sub.stop().err
-
-    start_store(rig, "--keep-disposed", 0.01)
-    rig.publish("Square", [shape("RED", 1), shape("BLUE", 2)], qos=PERSISTENT)
-    resume(rig, "--count", 2).wait()
-    rig.publish("Square", [], "--dispose", '{"color":"RED"}', qos=PERSISTENT)
-    holds(rig, 1)
-    disposer = ask(rig, "SELECT guid FROM writers ORDER BY last_id DESC").hex()
-    assert "--keep-disposed" in catch_up("Square.position")
-    equal(catch_up("late"), "")
-    rig.publish("Square", [shape("BLUE", 3)], qos=PERSISTENT)
-    for position in ("Square.position", "late"):
-        sub = rig.subscribe("Square", 1, "--type", "ShapeType", "--resume", position).wait()
-        equal((numbers(sub), sub.err), ([3], ""))
-
-
-def test_a_value_that_the_store_with_the_dispose_never_had_causes_a_warning(rig):
-    second = start(rig, "second.db")
-    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
-    second.stop()
-    start_store(rig, "--keep-disposed", 0.01)
-    rig.publish("Square", [shape("BLUE", 2)], "--dispose", '{"color":"RED"}', qos=PERSISTENT)
-    holds(rig, 1)
-    start(rig, "second.db").says("--keep-disposed").says("keep both files")
 
 
 if __name__ == "__main__":

@@ -120,8 +120,8 @@ struct client {
 
 	/* walk.c */
 	int64_t after_id;
-	int64_t scanned_id; /**< the cursors list the late values up to this row */
-	int64_t ahead_id;   /**< the highest id of a value that was sent ahead of its turn */
+	int64_t scanned_id;  /**< the cursors list the late values up to this row */
+	int64_t ahead_id;    /**< the highest id of a value that was sent ahead of its turn */
 	struct cursor *owed; /**< its late values below `owed_seq` are next; may be NULL */
 	int64_t owed_seq;
 	void *cursors; /**< a tsearch() tree */
@@ -132,6 +132,7 @@ struct client {
 	/* log.c */
 	struct apus_feed_request *request;
 	bool has_sought;
+	bool has_late_rows;   /**< passed_check() is due */
 	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
 	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
 	int64_t held_time_ns; /**< the latest source time that the reader had at the feed's start */
@@ -146,7 +147,7 @@ bool client_suits(const struct client *c, const struct shelf *shelf);
 struct late_values {
 	struct late_value {
 		int64_t seq, id;
-	} *at;
+	} * at;
 	size_t count, capacity;
 	bool is_sorted;      /**< the lowest number is last */
 	int64_t highest_seq; /**< of all values up to the client's `scanned_id` */
@@ -163,8 +164,9 @@ struct cursor {
 	bool has_passed_gap; /**< reports.c has looked for a restore's gap in front of it */
 	uint32_t survey;     /**< the last in which reports.c has checked the origin's order */
 	struct apus_range covered; /**< see APUS_FEED_COVERED */
-	int64_t value_seq; /**< of the last value that a resuming reader was offered */
+	int64_t value_seq;         /**< of the last value that a resuming reader was offered */
 	struct late_values late;
+	int64_t marks[2]; /**< passed.c's */
 };
 
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */
@@ -218,6 +220,11 @@ void reports_flush(struct client *c);
 /** Queues the notes that follow the last row, for the origins with rows above `after_id`. Returns false
  *  while other stores may yet supply missing rows. */
 bool reports_end(struct client *c, int64_t after_id);
+
+/** Queues marks in front of a value, if the reader passes over numbers that the store has never had. */
+void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample_identity value);
+/** Tells the reader if such numbers of an origin have got values since. */
+void passed_check(struct client *c, const struct origin *origin);
 
 /** Keeps the keys that a reader's announcement adds, if it is new. Under the tap's lock. */
 void added_note(struct client *c, const struct apus_endpoint_info *reader);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `apus store`: the durability service for TRANSIENT and PERSISTENT topics. */
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "tools/apus/commands.h"
 #include "tools/common/display.h"
@@ -14,6 +16,7 @@
 #include "tools/store/watchdog.h"
 
 #define DISPOSED_NS (86400000 * NS_PER_MS)
+#define NOT_GIVEN   INT64_MIN
 /* Each repair leaves a copy of the file, so a failing disk must not cause one after the other. */
 #define REPAIR_PAUSE_NS (3600000 * NS_PER_MS)
 /* With its indices, a file needs some room before it holds any sample. */
@@ -26,7 +29,7 @@ struct values {
 	int64_t depth;
 	struct retention retention;
 	struct inspection inspection;
-	bool no_sync, check, list, print, repair;
+	bool no_sync, check, list, print, repair, accept;
 };
 
 #define OPTION(name, argument, help, kind, field, min, max) \
@@ -42,7 +45,8 @@ static const struct option options[] = {
 	OPTION("max-size", "SIZE",
 	       "remove the oldest KEEP_ALL samples beyond this size of the file", OPTION_TEXT,
 	       max_size, 0, 0),
-	OPTION("keep-disposed", "S", "remember a dispose for S seconds (default: a day)",
+	OPTION("keep-disposed", "S",
+	       "remember a dispose for S seconds (default: a day, or the last 10,000)",
 	       OPTION_SECONDS, retention.disposed_ns, 0, 0),
 	OPTION("no-sync", NULL, "acknowledge before the disk has the samples", OPTION_FLAG, no_sync,
 	       0, 0),
@@ -53,6 +57,9 @@ static const struct option options[] = {
 	       0, 0),
 	OPTION("repair", NULL, "rebuild the file from what is sound, and keep the old one",
 	       OPTION_FLAG, repair, 0, 0),
+	OPTION("accept-losses", NULL,
+	       "no longer report lost KEEP_LAST values, or the gap of a restore", OPTION_FLAG,
+	       accept, 0, 0),
 	OPTION("list", NULL, "show what the file holds of each writer and stream", OPTION_FLAG,
 	       list, 0, 0),
 	OPTION("json", NULL, "with --list: one JSON object a line", OPTION_FLAG, inspection.as_json,
@@ -218,13 +225,13 @@ static int run_store(struct service *s, uint32_t max_sample_bytes)
 static int check_words(const struct values *v)
 {
 	const struct inspection *i = &v->inspection;
-	const int on_file = !!v->backup + !!v->restore + v->check + v->repair;
+	const int on_file = !!v->backup + !!v->restore + v->check + v->repair + v->accept;
 
 	if (!*v->path || (v->backup && !*v->backup) || (v->restore && !*v->restore))
 		return complain("the name of a file is empty; check --db, --backup and --restore");
 	if (on_file + v->list + v->print > 1)
 		return complain(
-			"give only one of --backup, --restore, --check, --repair, --list and --print");
+			"give only one of --backup, --restore, --check, --repair, --accept-losses, --list and --print");
 	if (on_file && !v->backup && i->pattern_count)
 		return complain("%s: this action takes the whole file, and no PATTERN",
 				shown(i->patterns[0]));
@@ -233,6 +240,28 @@ static int check_words(const struct values *v)
 	if ((i->first_seq || i->last_seq != INT64_MAX) && !v->print)
 		return complain("--from and --to need --print");
 	return i->first_seq > i->last_seq ? complain("--from must not exceed --to") : EXIT_DONE;
+}
+
+static int accept_losses(struct database *d, struct values *v)
+{
+	int64_t count = 0;
+	bool good;
+
+	if (access(v->path, F_OK) != 0)
+		return complain_failed("%s: %s", v->path, strerror(errno));
+	good = database_open(d, v->path, &v->catalog);
+	while (good && !database_begin(d))
+		good = !d->failed;
+	if (good) {
+		count = database_accept_losses(d);
+		good = database_commit(d);
+		database_finish(d);
+	}
+	database_close(d);
+	if (good)
+		printf("%s: %" PRId64 " report%s of loss ended\n", v->path, count,
+		       count == 1 ? "" : "s");
+	return good ? EXIT_DONE : EXIT_FAILED;
 }
 
 static int act(struct service *s, uint32_t max_sample_bytes)
@@ -245,6 +274,8 @@ static int act(struct service *s, uint32_t max_sample_bytes)
 		return database_restore(v->path, v->restore);
 	if (v->repair)
 		return database_repair(v->path);
+	if (v->accept)
+		return accept_losses(&s->store.database, v);
 	if (v->list || v->print)
 		return (v->list ? inspect_list : inspect_print)(v->path, &v->catalog,
 								&v->inspection);
@@ -264,7 +295,7 @@ static int run(const struct command *command, int argc, char **argv)
 
 	session_options_default(&s.values.session);
 	s.values.session.see_all = true;
-	s.values.retention = (struct retention){APUS_INFINITE_NS, DISPOSED_NS};
+	s.values.retention = (struct retention){APUS_INFINITE_NS, NOT_GIVEN};
 	s.values.inspection.last_seq = INT64_MAX;
 	rc = options_parse(command, argc, argv, &s.values, &word_count);
 	if (rc == EXIT_DONE && !s.values.path)
@@ -280,6 +311,9 @@ static int run(const struct command *command, int argc, char **argv)
 		rc = fix_name(&s.values.session.settings);
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
+	s.values.retention.keeps_disposes = s.values.retention.disposed_ns == NOT_GIVEN;
+	if (s.values.retention.keeps_disposes)
+		s.values.retention.disposed_ns = DISPOSED_NS;
 	s.values.inspection.patterns = (const char *const *)argv;
 	s.values.inspection.pattern_count = (size_t)word_count;
 	signal(SIGXFSZ, SIG_IGN);
@@ -300,7 +334,8 @@ const struct command cmd_store = {
 	"can resume (apus sub --resume). Stores with files of their own catch up from each other.\n"
 	"It runs until SIGINT or SIGTERM.\n"
 	"--backup, --check, --list and --print only read the file, which a store may be using.\n"
-	"--restore and --repair need that store to be stopped. Damage gives the exit code 3.\n",
+	"--restore, --repair and --accept-losses need that store to be stopped.\n"
+	"Damage gives the exit code 3.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

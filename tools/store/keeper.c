@@ -254,10 +254,10 @@ static enum row_log log_of(const struct change *c)
 		       : ROW_GAPLESS;
 }
 
-/* An owner that unregisters an instance gives it up. */
+/* An owner that unregisters an instance gives it up. A KEEP_LAST writer no longer offers its value. */
 static void release(struct database *d, const struct shelf *shelf, const struct row *row)
 {
-	const struct row *latest = shelf->stream.qos.ownership == APUS_EXCLUSIVE
+	const struct row *latest = shelf->stream.qos.ownership == APUS_EXCLUSIVE || !row->log
 					   ? database_latest(d, shelf, row->instance)
 					   : NULL;
 
@@ -321,9 +321,10 @@ static bool is_duplicate(struct store *store, const struct change *c)
 		return database_holds(&store->database, c->origin, seq);
 	if (seq > w->known_seq)
 		return false;
-	return apus_guid_is_stream(&c->origin->guid)
-		       ? database_holds(&store->database, c->origin, seq)
-		       : !database_has_lost(c->origin, seq);
+	/* A value that comes twice loses to its instance's latest row, but a forgotten dispose has no row. */
+	return database_holds(&store->database, c->origin, seq) ||
+	       (store->database.file.forgotten_ns && !apus_guid_is_stream(&c->origin->guid) &&
+		database_may_have_held(c->origin, seq));
 }
 
 static void reject(struct store *store, const struct source *s, int64_t seq)
@@ -439,7 +440,7 @@ static void add(struct store *store, struct change *c, int64_t previous)
 		database_cover(d, o, c->from_seq, seq);
 	if (w->has_skipped)
 		return;
-	if (!c->depth && seq < o->last_seq && (!w->late_seq || seq < w->late_seq))
+	if (seq < o->last_seq && (!w->late_seq || seq < w->late_seq))
 		w->late_seq = seq;
 	o->first_id = o->first_id ? o->first_id : c->row.id;
 	if (!o->first_value_id && c->row.log == ROW_VALUE)
@@ -503,6 +504,18 @@ static void review(struct store *store, struct source *s, const struct apus_raw_
 	keep_change(store, &(struct change){s, .tag = MIRROR_ROW, .row.sample = dispose});
 }
 
+/* Another store may have heard the two values in the order of their source times. It then still has the
+ * displaced one, and sends it again once its number is not settled. */
+static void ask_for_displaced(struct store *store, struct writer_state *w)
+{
+	struct database *d = &store->database;
+
+	database_unsettle(database_edit_origin(d, w->shelf, &w->displaced.guid),
+			  (struct apus_range){w->displaced.seq, w->displaced.seq});
+	mirror_recheck(store, w->shelf);
+	w->displaced.seq = 0;
+}
+
 void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample,
 		 unsigned tag)
 {
@@ -525,4 +538,6 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	else
 		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;
+	if (w->displaced.seq && store->database.file.met_ns)
+		ask_for_displaced(store, w);
 }

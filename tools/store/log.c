@@ -24,8 +24,8 @@ static int64_t survey(struct client *c, int64_t after_id,
 	struct database *d = &c->store->database;
 	struct survey s = {c, d->last_id};
 
-	for (const struct shelf *shelf = d->shelves;
-	     (shelf = walk_shelf_from(c, shelf, after_id)); shelf = shelf->next)
+	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, after_id));
+	     shelf = shelf->next)
 		database_visit_origins(d, shelf, after_id, visit, &s);
 	return s.start_id;
 }
@@ -54,6 +54,18 @@ static void tell_progress(void *user, const struct origin *o)
 			  (struct apus_sample_identity){o->guid, o->last_seq}, o->last_time_ns);
 }
 
+static void tell_passed(void *user, const struct origin *o)
+{
+	passed_check(((struct survey *)user)->client, o);
+}
+
+static void check_late_rows(struct client *c)
+{
+	if (c->has_late_rows)
+		survey(c, 0, tell_passed);
+	c->has_late_rows = false;
+}
+
 static void find_start(void *user, const struct origin *o)
 {
 	struct survey *s = user;
@@ -73,7 +85,7 @@ static void find_start(void *user, const struct origin *o)
 static bool lacks_dispose(const struct client *c, const struct origin *o)
 {
 	return !c->repairs && o->depth && !o->removed_seq && o->removed_time_ns > c->held_time_ns &&
-	       walk_requested(c, &o->guid) < o->last_seq;
+	       walk_requested(c, &o->guid) < o->heard_seq;
 }
 
 /* The note names no origin. Older readers ignore it. */
@@ -82,8 +94,8 @@ static void tell_forgotten(void *user, const struct origin *o)
 	struct client *c = ((struct survey *)user)->client;
 
 	if (c->held_time_ns && lacks_dispose(c, o))
-		feed_note(&c->feed, APUS_FEED_LACKS, (struct apus_sample_identity){.seq = 1},
-			  INT64_MIN);
+		feed_note(&c->feed, APUS_FEED_LACKS,
+			  (struct apus_sample_identity){.seq = APUS_FEED_LACKS_DISPOSE}, INT64_MIN);
 }
 
 /* Moves the position behind the dispose, so that the next run of the reader is not told of it. */
@@ -93,7 +105,7 @@ static void pass_forgotten(void *user, const struct origin *o)
 
 	if (c->takes_ranges && lacks_dispose(c, o))
 		feed_note(&c->feed, APUS_FEED_STANDBY_LATER,
-			  (struct apus_sample_identity){o->guid, o->last_seq}, o->last_time_ns);
+			  (struct apus_sample_identity){o->guid, o->heard_seq}, o->removed_time_ns);
 }
 
 /* ---- rows ---- */
@@ -119,6 +131,8 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	}
 	if (!reports_row(c, shelf, row))
 		return true;
+	if (!row->log)
+		passed_note(c, shelf, id);
 	if (row->flags & ROW_STANDBY)
 		feed_note(&c->feed,
 			  row->log == ROW_GAPLESS ? APUS_FEED_STANDBY : APUS_FEED_STANDBY_LATER, id,
@@ -164,7 +178,8 @@ static void seek(struct client *c)
 	if (c->repairs || !c->after_id)
 		survey(c, 0, tell_removed);
 	if (!c->after_id)
-		survey(c, 0, tell_forgotten);
+		survey(c, -1, tell_forgotten);
+	c->has_late_rows |= !c->after_id;
 	raise_to(&c->after_id, survey(c, c->after_id, find_start));
 	c->has_sought = c->owes_end = true;
 }
@@ -185,13 +200,14 @@ static bool replay(struct client *c)
 	c->removed_rows = d->removed_rows;
 	if (!c->has_sought)
 		seek(c);
+	check_late_rows(c);
 	c->owes_end |= walk_shelf_from(c, d->shelves, c->after_id) != NULL;
 	is_done = walk_step(c, d->last_id, add_row);
 	reports_flush(c);
 	if (!is_done || (c->owes_end && !reports_end(c, c->reported_id)))
 		return false;
 	if (!c->reported_id)
-		survey(c, 0, pass_forgotten);
+		survey(c, -1, pass_forgotten);
 	c->after_id = c->reported_id = d->last_id;
 	if (c->owes_end || c->due_id != INT64_MAX)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP,
@@ -205,6 +221,7 @@ bool log_fill(struct client *c)
 	c->is_held = false;
 	if (c->request->is_open && !replay(c))
 		return false;
+	check_late_rows(c);
 	if (!c->request->is_open && c->due_id != INT64_MAX)
 		survey(c, c->due_id > c->after_id ? c->due_id : c->after_id, tell_progress);
 	c->due_id = INT64_MAX;

@@ -21,6 +21,8 @@
 #define DOUBLINGS_MAX 10
 /* A store opens its feeds together, so the others follow this soon after the first. */
 #define FEEDS_NS (500 * NS_PER_MS)
+/* A recheck makes the other store read all values of the shelf, so they are this far apart. */
+#define RECHECK_NS (10000 * NS_PER_MS)
 /* The precision of a copied row's age. */
 #define AGE_STEP_NS (100 * NS_PER_MS)
 /* The MIRROR_FORGOTTEN of a store that has all its disposes. */
@@ -47,11 +49,13 @@ struct link {
 
 	/* Asking. */
 	bool is_due, is_fresh;
-	bool has_copied;   /* the other store has had rows that this one lacked */
-	int64_t witness;   /* its MIRROR_WITNESS; 0: none */
-	int64_t answer;    /* the number of its last MIRROR_ANSWER */
-	bool has_all_rows; /* of that answer */
-	int64_t awaited;   /* the number of the latest summary; 0: it has been answered */
+	bool wants_recheck, is_rechecking;
+	int64_t recheck_ns; /* the earliest time for that */
+	bool has_copied;    /* the other store has had rows that this one lacked */
+	int64_t witness;    /* its MIRROR_WITNESS; 0: none */
+	int64_t answer;     /* the number of its last MIRROR_ANSWER */
+	bool has_all_rows;  /* of that answer */
+	int64_t awaited;    /* the number of the latest summary; 0: it has been answered */
 	int64_t safe_id, due_safe_id; /* until that answer, and until the one after it */
 	int64_t heard_ns; /* the start of the wait, or the last change from the other store */
 
@@ -78,10 +82,12 @@ struct peer {
 	struct apus_guid guid;
 	bool has_left; /* under the tap's lock */
 	struct link *links;
-	struct shelf *linked;    /* the last shelf that has been considered */
-	int64_t quiet_ns;        /* by then it has opened a feed for each of its shelves */
-	int64_t forgotten_ns;    /* its MIRROR_FORGOTTEN; 0: none */
-	bool has_forgotten_more; /* than this store */
+	struct shelf *linked; /* the last shelf that has been considered */
+	int64_t quiet_ns;     /* by then it has opened a feed for each of its shelves */
+	int64_t forgotten_ns; /* its MIRROR_FORGOTTEN; 0: none */
+	int64_t inherited_ns,
+		own_ns; /* the file's forgotten_ns as this peer has raised it, and before that */
+	bool has_forgotten_other; /* disposes than this store */
 	bool has_answered, has_gap;
 	int64_t met_id; /* the rows up to here are from before the stores met; -1: not set */
 };
@@ -217,6 +223,22 @@ void mirror_refetch(struct store *store, const struct shelf *shelf)
 	}
 }
 
+void mirror_recheck(struct store *store, const struct shelf *shelf)
+{
+	for (struct peer *p = peers_of(store); p; p = p->next)
+		for (struct link *l = p->links; l; l = l->next)
+			l->wants_recheck |= l->shelf->place == shelf->place;
+}
+
+static void begin_recheck(struct link *l)
+{
+	if (!l->wants_recheck || l->awaited || session_now_ns() < l->recheck_ns)
+		return;
+	l->wants_recheck = false;
+	l->is_rechecking = l->is_due = true;
+	l->recheck_ns = session_deadline(RECHECK_NS);
+}
+
 /* True if another store has a feed for this one whose first note is yet to come. */
 static bool awaits_feed(struct store *store)
 {
@@ -273,13 +295,19 @@ static void send_number(struct link *l, unsigned tag, int64_t number)
 	feed_note(&l->feed, tag, (struct apus_sample_identity){.seq = number}, INT64_MIN);
 }
 
-static void ask(struct store *store, struct link *l, unsigned flags)
+/* A peer is not told what the file has inherited from it, since that would hide this store's own time. */
+static int64_t own_forgotten_ns(const struct database *d, const struct peer *p)
+{
+	return d->file.forgotten_ns == p->inherited_ns ? p->own_ns : d->file.forgotten_ns;
+}
+
+static void ask(struct store *store, const struct peer *p, struct link *l, unsigned flags)
 {
 	const struct origin gap = database_before_gap(&store->database, l->shelf);
 
-	flags |= (l->is_fresh ? IS_FRESH : 0) | (store->depth ? HAS_DEPTH : 0);
+	flags |= (l->is_fresh || l->is_rechecking ? IS_FRESH : 0) | (store->depth ? HAS_DEPTH : 0);
 	send_number(l, MIRROR_BEGIN, 1 + flags);
-	send_number(l, MIRROR_FORGOTTEN, 1 + store->database.file.forgotten_ns / 1000);
+	send_number(l, MIRROR_FORGOTTEN, 1 + own_forgotten_ns(&store->database, p) / 1000);
 	summary_send(&store->database, l->shelf, &l->feed);
 	if (gap.heard_seq)
 		feed_note(&l->feed, MIRROR_GAP, (struct apus_sample_identity){gap.guid, 1},
@@ -345,7 +373,7 @@ static void take_done(struct store *store, struct peer *p, struct link *from, in
 		return;
 	p->has_answered = true;
 	l->awaited = l->failures = 0;
-	l->is_fresh = false;
+	l->is_fresh = l->is_rechecking = false;
 	l->safe_id = INT64_MAX;
 	if (!l->has_doubts && l->due_safe_id)
 		l->shown_id = 0;
@@ -389,9 +417,10 @@ static int64_t time_of(const struct apus_raw_sample *note)
 static void take_forgotten(struct database *d, struct peer *p, const struct apus_raw_sample *note)
 {
 	p->forgotten_ns = time_of(note);
+	p->has_forgotten_other |= note->seq != 1 + own_forgotten_ns(d, p) / 1000;
 	if (p->forgotten_ns - NEVER_FORGOT_NS > d->file.forgotten_ns) {
-		d->file.forgotten_ns = p->forgotten_ns - NEVER_FORGOT_NS;
-		p->has_forgotten_more = true;
+		p->own_ns = own_forgotten_ns(d, p);
+		d->file.forgotten_ns = p->inherited_ns = p->forgotten_ns - NEVER_FORGOT_NS;
 		database_save_file(d);
 	}
 }
@@ -413,7 +442,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_END:
 		l->owed = note->seq;
 		l->has_begun = false;
-		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_more &&
+		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_other &&
 		    !l->missed_wall_ns) {
 			l->missed_wall_ns = p->forgotten_ns;
 			doubt(p, l->shelf);
@@ -424,7 +453,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_GAP: take_gap(store, p, l, note); break;
 	case MIRROR_WITNESS: l->witness = note->seq; break;
 	case MIRROR_SETTLED:
-		if (l->has_all_rows && awaiting(p, l->answer) &&
+		if (l->has_all_rows && !l->wants_recheck && awaiting(p, l->answer) &&
 		    summary_take_settled(&l->summary, &store->database, l->shelf, note))
 			doubt(p, l->shelf);
 		break;
@@ -518,14 +547,14 @@ static bool add_row(void *user, const struct row *row)
 }
 
 /* The eras and depths of the origins travel in front of their rows. */
-static void answer(struct store *store, struct link *l)
+static void answer(struct store *store, const struct peer *p, struct link *l)
 {
 	struct database *d = &store->database;
 
 	if (!l->has_begun) {
 		l->has_begun = true;
 		if (!(l->flags & IS_REPLY))
-			ask(store, l, IS_REPLY);
+			ask(store, p, l, IS_REPLY);
 		/* What --depth has replaced may be part of another store's log. */
 		l->row_count =
 			l->flags & IS_FRESH && (!store->depth || l->flags & HAS_DEPTH) ? 0 : -1;
@@ -648,11 +677,11 @@ static int64_t step(struct store *store, const struct peer *p, struct link *l)
 	if (rc != 0)
 		warn(l, rc);
 	else if (l->owed)
-		answer(store, l);
+		answer(store, p, l);
 	else if (l->has_doubts && !l->awaited && !l->is_fresh)
 		show_doubts(store, p, l);
 	else if (l->is_due && !l->awaited)
-		ask(store, l, 0);
+		ask(store, p, l, 0);
 	else
 		return await_end(l);
 	return 0;
@@ -667,6 +696,7 @@ int64_t mirror_poll(struct store *store)
 		for (struct link *l = p->links; l; l = l->next) {
 			int64_t due_ns = 0;
 
+			begin_recheck(l);
 			for (unsigned n = 0; n < STEPS_MAX && due_ns == 0; n++) {
 				due_ns = step(store, p, l);
 				if (due_ns == 0)

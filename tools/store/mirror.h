@@ -46,6 +46,8 @@ void mirror_on_store(struct store *store, const struct apus_graph_event *event);
 void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id);
 /** The same after damage, for all rows that the shelf lacks. */
 void mirror_refetch(struct store *store, const struct shelf *shelf);
+/** Asks soon for all rows that the shelf lacks. Readers do not wait for that. */
+void mirror_recheck(struct store *store, const struct shelf *shelf);
 
 struct mirror_state {
 	unsigned peer_count;

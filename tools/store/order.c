@@ -2,6 +2,8 @@
 /* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
 #include "tools/store/store.h"
 
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
 
 /* How long the histories of live writers take to reach a store that starts. */
@@ -187,13 +189,36 @@ static int compare_eras(struct database *d, const struct shelf *shelf, const str
 	return row->log ? (other.last_era < own.first_era) - (own.last_era < other.first_era) : 0;
 }
 
+/* True if the row has the earlier source time. If the stores have heard the two writers in the opposite order,
+ * one of them was out of reach or has a wrong clock. No store can tell which. */
+static bool is_older_by_clock(struct store *store, struct shelf *shelf, const struct row *row,
+			      const struct row *latest)
+{
+	struct database *d = &store->database;
+	const bool is_older = row->sample.source_time_ns < latest->sample.source_time_ns;
+	const struct origin loser = database_origin(d, shelf,
+						    &(is_older ? row : latest)->sample.writer),
+			    winner = database_origin(d, shelf,
+						     &(is_older ? latest : row)->sample.writer);
+
+	if (!shelf->has_warned_of_clocks && loser.first_era - winner.last_era > LATE_NS / 1000) {
+		complain(
+			"warning: a value of topic %s is dropped for its older source time, although its writer came later; "
+			"if the clocks of the writers differ, synchronise them and write their values again",
+			shown(shelf->stream.topic));
+		shelf->has_warned_of_clocks = true;
+		store->health.differences++;
+	}
+	return is_older;
+}
+
 /* Source times decide only between origins that no store has seen one after the other. */
-static bool is_old_copy(struct database *d, const struct shelf *shelf, const struct row *row,
+static bool is_old_copy(struct store *store, struct shelf *shelf, const struct row *row,
 			const struct row *latest)
 {
-	const int order = compare_eras(d, shelf, row, latest);
+	const int order = compare_eras(&store->database, shelf, row, latest);
 
-	return order ? order < 0 : row->sample.source_time_ns < latest->sample.source_time_ns;
+	return order ? order < 0 : is_older_by_clock(store, shelf, row, latest);
 }
 
 /* True if the instance's latest row, which is another origin's, is newer than this one. */
@@ -203,10 +228,16 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	const struct writer_state *w = s->user;
 	int order;
 
+	/* The two stores have heard both values, in opposite orders. */
+	if (!row->log && has_heard(&latest->heard, &row->sample) &&
+	    has_heard(&w->replaced, &latest->sample))
+		return is_older_by_clock(store, w->shelf, row, latest);
 	if (s->is_of_store)
 		return has_heard(&latest->heard, &row->sample) ||
 		       (!has_heard(&w->replaced, &latest->sample) &&
-			is_old_copy(&store->database, w->shelf, row, latest));
+			is_old_copy(store, w->shelf, row, latest));
+	if (!row->log && has_heard(&latest->heard, &row->sample))
+		return true;
 	if (row->log && mirror_has(store, w->shelf, row) &&
 	    (order = compare_eras(&store->database, w->shelf, row, latest)))
 		return order < 0;
@@ -221,7 +252,8 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		       keeper_is_live(keeper_find(store, &latest->sample.writer)) &&
 		       is_old_history(store, w, &row->sample, &latest->sample);
 	return s->stream.qos.destination_order == APUS_BY_SOURCE ||
-	       is_old_history(store, w, &row->sample, &latest->sample);
+	       (is_old_history(store, w, &row->sample, &latest->sample) &&
+		is_older_by_clock(store, w->shelf, row, latest));
 }
 
 static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
@@ -254,6 +286,10 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 		return true;
 	}
 	if (!is_older(store, s, row, latest)) {
+		if (!row->log && !s->is_of_store && !is_exclusive &&
+		    row->sample.source_time_ns < latest->sample.source_time_ns)
+			w->displaced = (struct apus_sample_identity){latest->sample.writer,
+								     latest->sample.seq};
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);
 		add_heard(store, &row->heard, w->shelf, &latest->sample);

@@ -37,7 +37,9 @@ struct writer_state {
 	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
 	struct apus_range
-		skipped;     /**< covers the numbers that it has settled without sending them */
+		skipped; /**< covers the numbers that it has settled without sending them */
+	struct apus_sample_identity
+		displaced;   /**< a later value that this change has replaced; seq 0: none */
 	int64_t copied_rows; /**< of another store, since its MIRROR_ANSWER */
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;     /**< when it got them; 0: it does not say */

@@ -81,7 +81,8 @@ static void send_number(const struct sending *s, unsigned tag, const struct orig
 {
 	if (number > 0)
 		feed_note(s->feed, tag, (struct apus_sample_identity){o->guid, number},
-			  tag == APUS_FEED_REMOVED ? o->removed_time_ns : INT64_MIN);
+			  tag == APUS_FEED_REMOVED || tag == MIRROR_SETTLED ? o->removed_time_ns
+									    : INT64_MIN);
 }
 
 static void send_eras(void *user, const struct origin *o)
@@ -321,6 +322,7 @@ bool summary_take_settled(const struct summary *s, struct database *d, const str
 	if (is_news) {
 		database_settle(o, range.first, range.last);
 		raise_to(&o->heard_seq, range.last);
+		raise_to(&o->removed_time_ns, note->source_time_ns);
 	}
 	return is_news;
 }

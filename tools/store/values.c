@@ -10,6 +10,13 @@
 
 #include "tools/store/mirror.h"
 
+/* True if an unregister has taken the place of a value in the history of its live writer. */
+static bool is_displaced(const struct row *row, const struct source *own)
+{
+	return row->flags & ROW_RELEASED && !row->log && keeper_is_live(own) &&
+	       own->stream.qos.history == APUS_KEEP_LAST && own->stream.qos.depth == 1;
+}
+
 /* True if the reader can count on a live writer for a row. A stream's writer may have begun behind it. */
 static bool sends_itself(const struct client *c, const struct row *row, const struct source *own)
 {
@@ -18,7 +25,8 @@ static bool sends_itself(const struct client *c, const struct row *row, const st
 	if (!row->log && apus_guid_is_stream(&row->sample.writer) &&
 	    !(w && w->first_seq && w->first_seq <= row->sample.seq))
 		return false;
-	return !c->round.is_whole && keeper_is_alive(c->store, own, wall_now_ns());
+	return !c->round.is_whole && !is_displaced(row, own) &&
+	       keeper_is_alive(c->store, own, wall_now_ns());
 }
 
 static bool is_owed_by_identity(const struct client *c, const struct row *row,
@@ -207,6 +215,7 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	if (!is_of_whole_stream(c, row))
 		item.sample.kind &= APUS_DISPOSE;
 	if (c->takes_identities) {
+		item.sample.kind |= is_displaced(row, own) ? APUS_UNREGISTER : 0;
 		send_heard(c, &row->heard);
 		item.detail = APUS_FEED_VALUE + row->heard.count +
 			      (row->log ? APUS_FEED_FLAG_EVENT : 0) +

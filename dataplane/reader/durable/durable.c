@@ -270,6 +270,22 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
 		unregister_stream(r, *a, now, out);
 }
 
+/* A reader that resumes takes every value. Returns true for one that a lagging store has brought after its
+ * successor. */
+static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const bool is_value =
+		s->durable.is_feed ? apus_dp_tag_of(a) == APUS_FEED_LATER : s->replaces;
+	struct apus_dp_latest *l = is_value && (a->has_data || a->change & APUS_DP_DISPOSE)
+					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
+					   : NULL;
+	const bool is_late = l && s->durable.is_feed && apus_dp_latest_is_ahead(l, s, a);
+
+	if (l)
+		apus_dp_latest_note(l, s, a, true);
+	return is_late;
+}
+
 enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 						struct apus_dp_arrival *a, struct apus_mono now,
 						struct apus_dp_admission *out)
@@ -282,7 +298,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_latest *latest = NULL;
 	const struct apus_dp_reader_state *original;
 	struct apus_guid successor;
-	const bool is_late = apus_dp_notes_is_late(s, a, &successor);
+	bool is_late = apus_dp_notes_is_late(s, a, &successor);
 	bool is_stale;
 
 	/* A stored change counts for its original writer while that is matched. */
@@ -318,6 +334,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	} else {
 		admit(s, a, i, now, out);
 	}
+	if (r->durable.resumes && !apus_dp_is_overruled(out->result))
+		is_late |= note_resumed_value(s, &keyed);
 	if (is_late && out->result <= APUS_DP_NOTICE && apus_dp_wants_all(r))
 		apus_dp_notes_report_late(r, &a->marks->related_writer);
 	if (latest && !is_stale && !apus_dp_is_overruled(out->result) &&

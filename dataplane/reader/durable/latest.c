@@ -22,6 +22,8 @@
 #define FIRST_CAPACITY 8
 /* Beyond this capacity the table grows only with the history's instances. */
 #define SPARE_CAPACITY 65536
+/* Source times that differ by less say nothing about the order of two writers. */
+#define SKEW_NS (100 * APUS_NS_PER_MS)
 
 struct apus_dp_latest {
 	uint64_t key_hash;                         /* 0: free */
@@ -252,8 +254,9 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	/* The watch list may have rejected or removed the present value. Admission knows if it has. */
 	if (s->durable.repeats && known == present && known->seq == v.seq)
 		return true;
-	/* In the history of a stream's writer, an unregister has taken the place of this dispose. */
-	if (known == present && known->is_notice && !known->is_end && a->change & APUS_DP_DISPOSE)
+	/* In the history of a stream's writer, an unregister has taken the place of this value or dispose. */
+	if (known == present && known->is_notice && !known->is_end &&
+	    (a->has_data || a->change & APUS_DP_DISPOSE))
 		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
@@ -314,6 +317,17 @@ bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_d
 	return successor &&
 	       (present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)) ||
 		(l->match_id != s->match_id && a->source_time.ns < l->source_time.ns));
+}
+
+bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			     const struct apus_dp_arrival *a)
+{
+	const struct apus_dp_version v =
+		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+
+	return l->versions[0].seq && l->versions[0].writer != v.writer &&
+	       l->match_id != s->match_id && a->source_time.ns < l->source_time.ns &&
+	       (uint64_t)l->source_time.ns - (uint64_t)a->source_time.ns > SKEW_NS;
 }
 
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)

@@ -118,7 +118,21 @@ static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
 	APUS_DP_EACH_WRITER (other, s->reader)
 		lacking += other->durable.is_log && other->durable.source.lacks_position;
 	if (lacking >= apus_dp_resume_feeds(p, false))
-		report_gap(p, id, "its position lies beyond the end of the store; start a store that has them");
+		report_gap(
+			p, id,
+			"its position lies beyond the end of the store; start a store that has them");
+}
+
+static void report_missed(struct apus_dp_resume *p, struct apus_sample_identity id)
+{
+	if (id.seq == APUS_FEED_LACKS_VALUE)
+		report_gap(
+			p, id,
+			"a store has got values that were out of reach when the reader passed them; read the topic anew");
+	else if (id.seq == APUS_FEED_LACKS_DISPOSE && p->reader->durable.has_past)
+		report_gap(
+			p, id,
+			"a store has forgotten a dispose that followed its position; read the topic anew, and raise --keep-disposed");
 }
 
 /* Returns false if the tag stands for changes. */
@@ -139,11 +153,10 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 	if (tag == APUS_FEED_LACKS && w && w->last == id.seq && !p->is_caught_up)
 		note_lack(p, s, w, id);
 	if (tag == APUS_FEED_RESTORED && id.seq > (w ? w->last : 0) && !p->is_caught_up)
-		report_gap(p, id, "the store was restored from a backup; start a store that has them");
-	if (tag == APUS_FEED_LACKS && apus_guid_equal(&id.guid, &(struct apus_guid){{0}}) &&
-	    p->reader->durable.has_past)
 		report_gap(p, id,
-			   "a store has forgotten a dispose that followed its position; read the topic anew, and raise --keep-disposed");
+			   "the store was restored from a backup; start a store that has them");
+	if (tag == APUS_FEED_LACKS && apus_guid_equal(&id.guid, &(struct apus_guid){{0}}))
+		report_missed(p, id);
 	return tag != APUS_FEED_REMOVED && tag != APUS_FEED_PROGRESS && tag != APUS_FEED_NEXT &&
 	       tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY && tag != APUS_FEED_STANDBY_LATER;
 }

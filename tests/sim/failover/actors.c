@@ -74,13 +74,18 @@ static void *run_store(void *actor)
 	if (!database_open(&store->database, a->path, store->catalog))
 		fail(a, "cannot open %s", a->path);
 	a->store = store;
-	store->database.retention = (struct retention){model.max_age_ns, 86400 * SECOND};
+	store->database.retention =
+		(struct retention){model.max_age_ns, 86400 * SECOND, .keeps_disposes = true};
 	database_skip_syncs(&store->database);
 	store_file_tag(store, tag);
 	store->participant = join(a, tag);
 	must(a, -store_start(store, 0, false));
 	while (!store->database.failed) {
-		await_tap(store->tap, store_poll(store));
+		const int64_t due_ns = store_poll(store);
+
+		model.doubts_clocks |=
+			model.keeps_last && model.has_wrong_clock && store->health.differences;
+		await_tap(store->tap, due_ns);
 		sim_spend(draw(2 * MS)); /* a sync */
 	}
 	fail(a, "has failed");
@@ -116,8 +121,7 @@ static int first_order(const struct actor *a, struct apus_writer *w, int base)
 static void write_order(const struct actor *a, struct apus_writer *w, int order)
 {
 	const struct apus_shape sample = {{(char)('A' + key_of(order))}, order, order % 3};
-	/* Source times order the values that stores copy from each other. */
-	const int64_t behind_ns = a->lag_ns && !model.keeps_last ? 60 * SECOND * a->starts : 0;
+	const int64_t behind_ns = a->lag_ns ? 60 * SECOND * a->starts : 0;
 	const uint8_t end = order % 2 ? APUS_DISPOSE : APUS_DISPOSE_UNREGISTER;
 	const struct apus_write_options options = {
 		.has_source_time = true,
@@ -126,6 +130,7 @@ static void write_order(const struct actor *a, struct apus_writer *w, int order)
 		.kind = is_dispose(order) ? end : APUS_ALIVE};
 	int64_t rc;
 
+	model.has_wrong_clock |= behind_ns != 0;
 	ledger_write(order);
 	while ((rc = apus_write_with(w, &sample, &options)) == APUS_ETIMEDOUT)
 		continue;
@@ -242,10 +247,10 @@ static void take_all(struct actor *a, struct apus_reader *r)
 		memcpy(a->position, position, sizeof(position));
 		if (info.valid_data)
 			ledger_deliver(a, sample.x);
-		if (a->has_swapped && !a->has_reported_late)
+		if ((a->has_swapped || model.keeps_last) && !a->has_reported_late)
 			apus_visit_reader_stats(r, note_late, a);
 	}
-	if (a->has_swapped && !a->has_reported_late)
+	if ((a->has_swapped || model.keeps_last) && !a->has_reported_late)
 		apus_visit_reader_stats(r, note_late, a);
 	a->has_aged_out = a->role == RESUMER && apus_reader_resume_state(r) == APUS_ELOST;
 }
@@ -272,9 +277,8 @@ static void *run_reader(void *actor)
 	if (a->role == LISTENER && a->starts == 1 && draw(2) && model.is_stream)
 		qos.durability = APUS_VOLATILE;
 	a->is_volatile = qos.durability == APUS_VOLATILE;
-	if (a->role == VIEWER)
-		qos.history = APUS_KEEP_LAST;
-	else
+	qos.history = a->role == VIEWER ? APUS_KEEP_LAST : APUS_KEEP_ALL;
+	if (a->role != VIEWER)
 		qos.max_samples = qos.max_samples_per_instance = is_slow ? 4 : 0;
 	must(a, apus_reader_new(join(a, NULL), &options, &r));
 	for (;;) {

@@ -8,7 +8,7 @@
  *
  * A reader reports days that it gets out of order. Unless it has reported that or a loss, it ends with the last
  * confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no store has
- * any more, but the reader must report them.
+ * any more, but the reader must report them. A wrong clock excuses a KEEP_LAST value only after a store's warning.
  */
 #include "tests/sim/failover/model.h"
 
@@ -163,6 +163,9 @@ void ledger_deliver(struct actor *reader, int order)
 	for (int later = order; model.is_stream && later <= base + model.day_orders; later++)
 		if (reader->has[later])
 			fail(reader, "gets order %d after %d", order, later);
+	reader->has[order] = true;
+	if (model.keeps_last)
+		return;
 	for (int skipped = reader->last + 1; skipped < order; skipped++) {
 		pass_over(reader, skipped, order);
 		reader->is_excused[skipped] = true;
@@ -171,7 +174,6 @@ void ledger_deliver(struct actor *reader, int order)
 	reader->has_swapped |= reader->role != RECORDER && !reader->is_volatile &&
 			       day_of(order) < day_of(reader->last) && !model.has_overlap &&
 			       model.confirmed_ns[order];
-	reader->has[order] = true;
 	reader->last = MAX(reader->last, order);
 	totals->delivered++;
 }
@@ -192,7 +194,8 @@ void ledger_forget(struct actor *reader)
 /* The first confirmed order that must still come, or 0. */
 static int first_owed(const struct actor *reader)
 {
-	for (int order = 1; order <= ORDERS && reader->role != VIEWER && !reader->has_aged_out;
+	for (int order = 1; order <= ORDERS && reader->role != VIEWER && !model.keeps_last &&
+			    !reader->has_aged_out;
 	     order++) {
 		if (!model.confirmed_ns[order] || !wants(reader, order) || reader->has[order] ||
 		    is_hidden(reader, order) || is_before_start(reader, order) ||
@@ -210,7 +213,7 @@ static bool is_replaced(int order)
 	for (int later = order + 1; later <= ORDERS; later++)
 		if (key_of(later) == key_of(order) && model.written_ns[later])
 			return true;
-	return model.is_contested[key_of(order)];
+	return model.is_contested[key_of(order)] || model.doubts_clocks;
 }
 
 static int first_unstored(const struct actor *store)
@@ -228,7 +231,8 @@ static int first_unstored(const struct actor *store)
 static int first_unapplied(const struct actor *reader)
 {
 	if (reader->role == RECORDER || reader->is_volatile || reader->has_reported_late ||
-	    (reader->has_reported && !model.keeps_last))
+	    (reader->has_reported &&
+	     (!model.keeps_last || (reader->role == RESUMER && !model.audits))))
 		return 0;
 	for (int order = 1; order <= ORDERS; order++)
 		if (model.confirmed_ns[order] && !is_replaced(order) && !has_expired(order) &&

@@ -115,7 +115,7 @@ static void draw_model(void)
 	add_actors(STORE, model.stores, loss);
 	add_actors(GATEWAY, model.is_stream && draw(4) ? 2 : 1, loss);
 	add_actors(VIEWER, model.ages, loss);
-	add_actors(RESUMER, !model.keeps_last, loss);
+	add_actors(RESUMER, 1, loss);
 	add_actors(draw(2)                         ? RECORDER
 		   : model.is_stream || model.ages ? LISTENER
 						   : RESUMER,

@@ -125,6 +125,26 @@ bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *e
 	return true;
 }
 
+/* The numbers stay unsettled, so another store may still supply them. */
+int64_t database_accept_losses(struct database *d)
+{
+	static const char sql[] = "SELECT place, guid FROM writers WHERE lost IS NOT NULL"
+				  " AND (first_value_id OR depth) ORDER BY first_id";
+	struct apus_guid guid;
+	int64_t count = 0;
+
+	for (sqlite3_stmt *s = sql_statement(d, sql, NULL, 0); sql_next(d, s); count++) {
+		sql_read_id(s, 1, &guid);
+		database_clear_lost(origins_edit(d, sqlite3_column_int64(s, 0), &guid), 1,
+				    INT64_MAX);
+	}
+	for (const struct shelf *shelf = d->shelves; shelf; shelf = shelf->next) {
+		count += database_gap(d, shelf) != 0;
+		database_set_gap(d, shelf, 0);
+	}
+	return count;
+}
+
 /* ---- the audit ---- */
 
 static bool may_go_on(const struct database *d, int64_t bytes_left)

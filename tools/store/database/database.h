@@ -32,6 +32,7 @@ struct shelf {
 	struct shelf *first_of_topic; /**< its `open` serves all shelves of the topic */
 	struct open_block *open;      /* blocks.c */
 	int64_t floor_id;             /* instances.c: the place has no logged row below it */
+	bool has_warned_of_clocks;    /* order.c */
 };
 
 /** How far the store had heard the other writers of an instance, the most recent writer first. */
@@ -117,6 +118,7 @@ struct origin {
 struct retention {
 	int64_t age_ns, disposed_ns; /**< APUS_INFINITE_NS: no limit */
 	uint64_t bytes;              /**< 0: no limit */
+	bool keeps_disposes;         /**< the latest disposes outlast `disposed_ns` */
 };
 
 /** The one row of the table `file`. Times are wall clock. */
@@ -159,7 +161,8 @@ struct database {
 	struct file_record file;
 	int64_t last_id;
 	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
-	int64_t removed_rows;    /**< from the logs, since the start */
+	int64_t removed_rows; /**< from the logs, since the start */
+	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
 	int64_t unindexed_bytes; /* of the blocks behind file.indexed_id */
 	int64_t damaged_id; /**< a block or value that awaits database_drop_damage(); 0: none */
 	uint64_t damages, wal_bytes;
@@ -207,6 +210,8 @@ int database_repair(const char *path);
 bool database_audit(struct database *d, struct audit *at, int64_t bytes);
 /** Removes d->damaged_id in the open transaction, and notes its numbers as lost. Returns its shelf or NULL. */
 struct shelf *database_drop_damage(struct database *d);
+/** Ends the reports of lost values and of gaps, in the open transaction. Returns how many there were. */
+int64_t database_accept_losses(struct database *d);
 /** Verifies a whole file of any version, and complains of each damage. `name` is for the messages. */
 bool database_check(const char *path, const char *name);
 
@@ -238,8 +243,11 @@ struct origin *database_edit_origin(struct database *d, const struct shelf *shel
 				    const struct apus_guid *guid);
 /** True if a number of such an origin is *settled*: held, replaced, expired or removed. */
 bool database_holds(struct database *d, struct origin *edited, int64_t seq);
-/** True if damage has taken that number. */
-bool database_has_lost(const struct origin *edited, int64_t seq);
+/** True if all numbers of a range are settled outside the spans. */
+bool database_is_settled(struct database *d, const struct shelf *shelf,
+			 const struct apus_guid *origin, struct apus_range range);
+/** True if a full set of ranges may have left out a number that damage has not taken. */
+bool database_may_have_held(const struct origin *edited, int64_t seq);
 /** Ends that state for some numbers. */
 void database_clear_lost(struct origin *edited, int64_t from, int64_t seq);
 /** Notes numbers whose samples are gone, unless the file has them. Returns true if that is news. */
@@ -313,6 +321,9 @@ bool database_visit_other_values(struct database *d, const struct shelf *shelf, 
 int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id);
 /** The number of logged changes and of values in the file. */
 int64_t database_count(struct database *d);
+/** True if an origin has a value above `after_id`, with a number up to `last_seq`, from that source time on. */
+bool database_has_late_value(struct database *d, const struct origin *origin, int64_t after_id,
+			     int64_t last_seq, int64_t time_ns);
 /** True if the file has a value that it got before that time. */
 bool database_has_value_before(struct database *d, int64_t wall_ns);
 

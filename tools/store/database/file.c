@@ -114,6 +114,12 @@ static void drop_transient(struct database *d)
 		       "DELETE FROM spans" TRANSIENT "DELETE FROM shelves WHERE NOT persistent");
 }
 
+/* A value that is simply gone would count as replaced, so the DELETE of another program leaves a wrong
+ * checksum instead. The store's own connections run no triggers. */
+static const char guard_values[] =
+	"CREATE TRIGGER IF NOT EXISTS deletion_is_damage BEFORE DELETE ON samples BEGIN"
+	" UPDATE samples SET payload = NULL WHERE id = old.id; SELECT raise(IGNORE); END";
+
 /* The upgrade is one transaction, so a kill or a full disk leaves the old version. */
 static bool prepare(struct database *d, int64_t version, struct catalog *catalog)
 {
@@ -128,6 +134,7 @@ static bool prepare(struct database *d, int64_t version, struct catalog *catalog
 		return false;
 	disk_watch(d);
 	schema_upgrade(d, version);
+	sql_execute(d, guard_values);
 	drop_transient(d);
 	if (!file_load(d, catalog))
 		return false;

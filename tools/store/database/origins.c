@@ -68,9 +68,11 @@ static void read_ranges(sqlite3_stmt *s, int column, struct apus_ranges *set)
 	}
 }
 
-bool database_has_lost(const struct origin *edited, int64_t seq)
+bool database_may_have_held(const struct origin *edited, int64_t seq)
 {
-	return apus_ranges_has(&((const struct open_origin *)edited)->lost, seq);
+	const struct open_origin *o = (const struct open_origin *)edited;
+
+	return o->settled.count == RANGES_MAX && !apus_ranges_has(&o->lost, seq);
 }
 
 /* A loss must not be forgotten, so a full set keeps what it cannot split. database_missing() sorts that out. */
@@ -355,6 +357,14 @@ struct origin *database_edit_origin(struct database *d, const struct shelf *shel
 				    const struct apus_guid *guid)
 {
 	return origins_edit(d, shelf->place, guid);
+}
+
+bool database_is_settled(struct database *d, const struct shelf *shelf,
+			 const struct apus_guid *origin, struct apus_range range)
+{
+	const struct open_origin *o = find(d, shelf->place, origin, &d->origins->spare);
+
+	return !apus_ranges_gap(&o->settled, range.first, range.last).first;
 }
 
 void database_ranges(struct database *d, const struct origin *origin, struct apus_ranges *set)

@@ -54,7 +54,8 @@ static void compare_origin(void *comparison, const struct origin *had)
 	}
 	if (had->removed_seq)
 		lose(c, &had->guid, 1, had->removed_seq);
-	for (struct span s = {0}; (s = database_span_above(c->previous, had, s.last_seq)).first_seq;)
+	for (struct span s = {0};
+	     (s = database_span_above(c->previous, had, s.last_seq)).first_seq;)
 		lose(c, &had->guid, s.first_seq, s.last_seq);
 	for (struct apus_range r = {0}; (r = database_missing(c->previous, had, r.last)).first;)
 		lose(c, &had->guid, r.first, r.last);

@@ -12,6 +12,8 @@
 /* The ranges of so many KEEP_LAST writers outlast their values. They keep a store that has missed a dispose
  * from serving the old value; see ended.c. */
 #define KEPT_ORIGINS 1024
+/* The latest lasting disposes outlast --keep-disposed. Each new reader of their topic is sent them. */
+#define LASTING_DISPOSES 10000
 /* How often a dispose is looked at that has to outlast --keep-disposed. */
 #define REVIEW_NS (3600 * NS_PER_SEC)
 
@@ -122,6 +124,22 @@ static bool keep_longer(struct database *d, const struct row *dispose, int64_t n
 	return true;
 }
 
+/* A damaged row must not get a right checksum. */
+static void limit_lasting(struct database *d)
+{
+	static const char sql[] =
+		"UPDATE samples SET expires = stored_time + ?3,"
+		" checksum = checksum(" ROW_COLUMNS ", stored_time + ?3, hash) WHERE expires = ?1"
+		" AND id <= (SELECT id FROM samples WHERE expires = ?1 ORDER BY id DESC LIMIT 1 OFFSET ?2)"
+		" AND stored_time < ?1 - ?3 AND checksum = checksum(" ROW_COLUMNS
+		", expires, hash)";
+
+	if (d->lasting_room > 0 || d->retention.disposed_ns == APUS_INFINITE_NS)
+		return;
+	sql_run(d, STATEMENT(d, sql, LASTING_NS, LASTING_DISPOSES, d->retention.disposed_ns));
+	d->lasting_room = LASTING_DISPOSES / 10;
+}
+
 static void note_forgotten(struct database *d, int64_t place, const struct row *dispose)
 {
 	struct origin *o = origins_edit(d, place, &dispose->sample.writer);
@@ -157,6 +175,7 @@ bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 
 	samples_flush(d);
 	blocks_close_all(d);
+	limit_lasting(d);
 	is_behind = expire_values(d, now_wall_ns, count);
 	is_behind |= expire_blocks(d, now_wall_ns, count);
 	return retain(d, now_wall_ns, count) || is_behind;

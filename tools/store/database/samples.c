@@ -138,15 +138,28 @@ static struct instance *number_row(struct database *d, struct shelf *shelf, stru
 	return instances_find(d, shelf, row->instance);
 }
 
+/* A store that never had the value cannot prove its end without the dispose; see ended.c. A copy names the
+ * value that it has ended at another store. */
+static int64_t end_of_dispose(const struct database *d, const struct instance *i,
+			      const struct row *row)
+{
+	const int64_t end_ns = end_of(row->sample.reception_time_ns, d->retention.disposed_ns);
+	const bool has_ended_value = i->latest.id || row->heard.count;
+
+	return end_ns != INT64_MAX && (d->retention.keeps_disposes || !has_ended_value) ? LASTING_NS
+											: end_ns;
+}
+
 void database_put(struct database *d, struct shelf *shelf, struct row *row, uint32_t depth)
 {
 	const struct apus_raw_sample *c = &row->sample;
 	struct instance *i = number_row(d, shelf, row);
 	struct pending_values *pending = d->pending;
 	const int64_t expires_ns =
-		c->kind & APUS_DISPOSE ? end_of(c->reception_time_ns, d->retention.disposed_ns)
+		c->kind & APUS_DISPOSE ? end_of_dispose(d, i, row)
 				       : end_of(c->source_time_ns, shelf->stream.qos.lifespan_ns);
 
+	d->lasting_room -= expires_ns == LASTING_NS;
 	blocks_close(d, shelf);
 	shelf->last_value_id = row->id;
 	if (i->pending && depth == 1)
@@ -320,6 +333,17 @@ int64_t database_count(struct database *d)
 {
 	return sql_number(d, "SELECT (SELECT count(*) FROM samples WHERE NOT kind & 1) +"
 			     " total(end_position - first_position) FROM spans");
+}
+
+bool database_has_late_value(struct database *d, const struct origin *origin, int64_t after_id,
+			     int64_t last_seq, int64_t time_ns)
+{
+	static const char sql[] = "SELECT 1 FROM samples WHERE id > ? AND id <= ? AND seq <= ?"
+				  " AND source_time >= ? AND +place = ? AND writer = ?";
+
+	return sql_run(d, sql_bind_id(STATEMENT(d, sql, after_id, origin->last_id, last_seq,
+						time_ns, origin->place),
+				      6, &origin->guid));
 }
 
 bool database_has_value_before(struct database *d, int64_t wall_ns)

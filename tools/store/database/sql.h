@@ -225,6 +225,8 @@ void instances_invalidate(struct database *d);
 
 /** In `kind`, beside enum apus_change and enum row_flag: the payload is only a key, or empty. */
 #define NO_DATA 4
+/** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */
+#define LASTING_NS (INT64_MAX - 1)
 /** The tables `samples` and `instances` start with these. */
 #define ROW_COLUMNS \
 	"id, shelf, place, seq, source_time, stored_time, kind, instance, writer, heard, alias"

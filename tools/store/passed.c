@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The holes of a KEEP_LAST stream that a resuming reader has passed; see client.h.
+ *
+ * Most numbers that a store never had were replaced, so a hole alone is no loss. But a store that was out of
+ * reach may bring a current value for it, which the reader would drop as a duplicate. The reader is told then.
+ *
+ * A store keeps nothing for a reader that has left. It therefore puts two *marks* into the reader's position,
+ * as the numbers of origins that do not exist: the stream's last number, and the file's last row at that time.
+ */
+#include "tools/store/client.h"
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+enum mark { MARK_SEQ, MARK_ID };
+
+/* Saved positions depend on this hash. The last byte keeps it apart from the GUIDs of writers and streams. */
+static struct apus_guid name_of(const struct client *c, const struct cursor *cursor, enum mark mark)
+{
+	const uint64_t seed = (uint64_t)c->store->database.file.id + mark;
+	struct apus_guid name = {0};
+	XXH128_canonical_t hash;
+
+	XXH128_canonicalFromHash(
+		&hash, XXH3_128bits_withSeed(&cursor->origin, sizeof(cursor->origin), seed));
+	memcpy(&name, &hash, sizeof(name) - 1);
+	return name;
+}
+
+static int64_t read_mark(const struct client *c, struct cursor *cursor, enum mark mark)
+{
+	const struct apus_guid name = name_of(c, cursor, mark);
+
+	raise_to(&cursor->marks[mark], walk_requested(c, &name));
+	return cursor->marks[mark];
+}
+
+/* A mark has about the earliest source time that the reader takes, so it never counts as its newest sample. */
+static void write_mark(struct client *c, struct cursor *cursor, enum mark mark, int64_t number)
+{
+	const int64_t time_ns = c->request->time_ns > 0 ? c->request->time_ns + 1 : 0;
+
+	cursor->marks[mark] = number;
+	feed_note(&c->feed, APUS_FEED_STANDBY_LATER,
+		  (struct apus_sample_identity){name_of(c, cursor, mark), number}, time_ns);
+}
+
+/* NULL unless the origin can have marks. A plain writer gives each store all its values itself. */
+static struct cursor *cursor_of(struct client *c, const struct apus_guid *origin)
+{
+	return c->takes_ranges && !c->repairs && apus_guid_is_stream(origin)
+		       ? walk_cursor(c, origin)
+		       : NULL;
+}
+
+static int64_t reached_seq(const struct cursor *cursor)
+{
+	return cursor->seq > cursor->value_seq ? cursor->seq : cursor->value_seq;
+}
+
+void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample_identity value)
+{
+	struct cursor *cursor = cursor_of(c, &value.guid);
+	struct database *d = &c->store->database;
+
+	if (!cursor || value.seq - 1 <= reached_seq(cursor) ||
+	    value.seq <= read_mark(c, cursor, MARK_SEQ) ||
+	    database_is_settled(d, shelf, &value.guid,
+				(struct apus_range){reached_seq(cursor) + 1, value.seq - 1}))
+		return;
+	write_mark(c, cursor, MARK_ID, d->last_id);
+	write_mark(c, cursor, MARK_SEQ, database_origin(d, shelf, &value.guid).last_seq);
+}
+
+void passed_check(struct client *c, const struct origin *o)
+{
+	struct cursor *cursor = o->first_value_id ? cursor_of(c, &o->guid) : NULL;
+	struct database *d = &c->store->database;
+	int64_t seq = cursor ? read_mark(c, cursor, MARK_SEQ) : 0;
+
+	if (!seq || o->last_id <= read_mark(c, cursor, MARK_ID))
+		return;
+	seq = seq < reached_seq(cursor) ? seq : reached_seq(cursor);
+	if (database_has_late_value(d, o, cursor->marks[MARK_ID], seq, c->request->time_ns))
+		feed_note(&c->feed, APUS_FEED_LACKS,
+			  (struct apus_sample_identity){.seq = APUS_FEED_LACKS_VALUE}, INT64_MIN);
+	write_mark(c, cursor, MARK_ID, d->last_id);
+}
