@@ -28,8 +28,8 @@ void health_note_contact(struct store *store)
 {
 	struct database *d = &store->database;
 
-	/* Only health_compare_disposes() ends a long absence. */
-	if (mirror_state(store).peer_count && !has_been_apart(d))
+	/* Only health_compare_disposes() ends a long absence. An empty file has missed nothing. */
+	if (mirror_state(store).peer_count && (!d->last_id || !has_been_apart(d)))
 		d->file.met_ns = wall_now_ns();
 	if (llabs(d->file.met_ns - store->health.saved_wall_ns) < SAVE_NS)
 		return;

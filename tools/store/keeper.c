@@ -513,7 +513,6 @@ static void ask_for_displaced(struct store *store, struct writer_state *w)
 	database_unsettle(database_edit_origin(d, w->shelf, &w->displaced.guid),
 			  (struct apus_range){w->displaced.seq, w->displaced.seq});
 	mirror_recheck(store, w->shelf);
-	w->displaced.seq = 0;
 }
 
 void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample,
@@ -540,4 +539,5 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	w->replaced.count = 0;
 	if (w->displaced.seq && store->database.file.met_ns)
 		ask_for_displaced(store, w);
+	w->displaced.seq = 0;
 }

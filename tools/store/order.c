@@ -154,10 +154,12 @@ static bool is_old_history(struct store *store, const struct writer_state *w,
 			   const struct apus_raw_sample *latest)
 {
 	const int64_t started_ns = store->started_wall_ns;
+	/* A stream's numbers may be known from another of its writers. */
+	const bool returns = w->known_seq && !apus_guid_is_stream(&change->writer);
 
 	if (change->source_time_ns >= started_ns ||
 	    change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS ||
-	    (!w->known_seq && w->appeared_wall_ns > started_ns + HISTORY_NS))
+	    (!returns && w->appeared_wall_ns > started_ns + HISTORY_NS))
 		return false;
 	/* The previous run would have heard an older change, unless it ended while it fetched histories. */
 	if (latest->reception_time_ns < started_ns)
@@ -236,8 +238,10 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		return has_heard(&latest->heard, &row->sample) ||
 		       (!has_heard(&w->replaced, &latest->sample) &&
 			is_old_copy(store, w->shelf, row, latest));
+	/* Another writer of a stream may bring a displaced value before the other store does. */
 	if (!row->log && has_heard(&latest->heard, &row->sample))
-		return true;
+		return !apus_guid_is_stream(&s->origin) ||
+		       is_older_by_clock(store, w->shelf, row, latest);
 	if (row->log && mirror_has(store, w->shelf, row) &&
 	    (order = compare_eras(&store->database, w->shelf, row, latest)))
 		return order < 0;

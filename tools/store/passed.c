@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The holes of a KEEP_LAST stream that a resuming reader has passed; see client.h.
+ * The holes of a KEEP_LAST origin that a resuming reader has passed; see client.h.
  *
  * Most numbers that a store never had were replaced, so a hole alone is no loss. But a store that was out of
  * reach may bring a current value for it, which the reader would drop as a duplicate. The reader is told then.
  *
  * A store keeps nothing for a reader that has left. It therefore puts two *marks* into the reader's position,
- * as the numbers of origins that do not exist: the stream's last number, and the file's last row at that time.
+ * as the numbers of origins that do not exist: the origin's last number, and the file's last row at that time.
  */
 #include "tools/store/client.h"
 
@@ -46,12 +46,16 @@ static void write_mark(struct client *c, struct cursor *cursor, enum mark mark, 
 		  (struct apus_sample_identity){name_of(c, cursor, mark), number}, time_ns);
 }
 
-/* NULL unless the origin can have marks. A plain writer gives each store all its values itself. */
+/* NULL unless the reader takes marks. */
 static struct cursor *cursor_of(struct client *c, const struct apus_guid *origin)
 {
-	return c->takes_ranges && !c->repairs && apus_guid_is_stream(origin)
-		       ? walk_cursor(c, origin)
-		       : NULL;
+	return c->takes_ranges && !c->repairs ? walk_cursor(c, origin) : NULL;
+}
+
+/* A plain writer gives a store all its values, so only the copy from another store can lack one. */
+static bool may_lack_values(const struct database *d, const struct apus_guid *origin)
+{
+	return apus_guid_is_stream(origin) || d->file.met_ns;
 }
 
 static int64_t reached_seq(const struct cursor *cursor)
@@ -64,7 +68,7 @@ void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample
 	struct cursor *cursor = cursor_of(c, &value.guid);
 	struct database *d = &c->store->database;
 
-	if (!cursor || value.seq - 1 <= reached_seq(cursor) ||
+	if (!cursor || !may_lack_values(d, &value.guid) || value.seq - 1 <= reached_seq(cursor) ||
 	    value.seq <= read_mark(c, cursor, MARK_SEQ) ||
 	    database_is_settled(d, shelf, &value.guid,
 				(struct apus_range){reached_seq(cursor) + 1, value.seq - 1}))

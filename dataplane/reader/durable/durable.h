@@ -122,7 +122,7 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a, const struct apus_guid *successor);
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
-/** True if another source has given the instance a clearly later value of another origin. */
+/** True if another source has given the instance a later value of another origin. */
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a);
 /** Records that change. is_current: it is now the instance's value.

@@ -22,8 +22,6 @@
 #define FIRST_CAPACITY 8
 /* Beyond this capacity the table grows only with the history's instances. */
 #define SPARE_CAPACITY 65536
-/* Source times that differ by less say nothing about the order of two writers. */
-#define SKEW_NS (100 * APUS_NS_PER_MS)
 
 struct apus_dp_latest {
 	uint64_t key_hash;                         /* 0: free */
@@ -272,8 +270,10 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	if (tag & APUS_FEED_FLAG_EVENT && l->match_id == s->match_id &&
 	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS)
 		return true;
-	/* The store has yet to hear the present value, or has missed its writer for good. */
-	return is_newer && !is_matched(s->reader, present->writer);
+	/* The store has yet to hear the present value, or has missed its writer for good. A full list
+	 * may have left that writer out. */
+	return is_newer &&
+	       (heard_count(tag) == APUS_FEED_HEARD_MAX || !is_matched(s->reader, present->writer));
 }
 
 bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
@@ -326,8 +326,7 @@ bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_d
 		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
 
 	return l->versions[0].seq && l->versions[0].writer != v.writer &&
-	       l->match_id != s->match_id && a->source_time.ns < l->source_time.ns &&
-	       (uint64_t)l->source_time.ns - (uint64_t)a->source_time.ns > SKEW_NS;
+	       l->match_id != s->match_id && a->source_time.ns < l->source_time.ns;
 }
 
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)

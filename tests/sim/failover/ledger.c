@@ -35,6 +35,9 @@ void ledger_confirm(int first, int last)
 		if (model.confirmed_ns[order])
 			continue;
 		model.confirmed_ns[order] = now();
+		/* Only clocks can order a value that reaches the stores after those of a later day. */
+		model.is_contested[key_of(order)] |= model.keeps_last && model.has_wrong_clock &&
+						     day_of(order) < day_of(model.written);
 		totals->confirmed++;
 		trace(NULL, "%d is confirmed", order);
 	}

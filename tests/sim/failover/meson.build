@@ -18,6 +18,11 @@ test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', time
 test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
 # A reader joins during the lease of a KEEP_LAST stream's dead writer, whose successor lacks its values.
 test('sim-failover-dead-writer', sim_failover, args: '72', suite: 'unit', timeout: 120)
+# KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
+# two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names.
+foreach seed : ['1222', '1366', '1429', '5302', '9655']
+  test('sim-failover-values-' + seed, sim_failover, args: seed, suite: 'unit', timeout: 120)
+endforeach
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite: ['unit', 'slow'], timeout: 900)
 if not sim_is_slow
   test('sim-failover-more', sim_failover, args: '31-300', suite: ['unit', 'slow', 'extended'], timeout: 900)
