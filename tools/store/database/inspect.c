@@ -10,6 +10,7 @@
 #include "tools/apus/guid.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
+#include "tools/json/emit.h"
 #include "tools/record/change_json.h"
 #include "tools/store/database/sql.h"
 
@@ -54,11 +55,14 @@ static struct holding holding_of(struct database *d, const struct origin *o)
 
 static void print_json_ranges(const char *key, const struct apus_ranges *set)
 {
-	printf(",\"%s\":[", key);
-	for (uint32_t i = 0; i < set->count; i++)
-		printf("%s[%" PRId64 ",%" PRId64 "]", i ? "," : "", set->at[i].first,
-		       set->at[i].last);
-	putchar(']');
+	emit_array(key);
+	for (uint32_t i = 0; i < set->count; i++) {
+		emit_array(NULL);
+		emit_int(NULL, set->at[i].first);
+		emit_int(NULL, set->at[i].last);
+		emit_close();
+	}
+	emit_close();
 }
 
 static void list_json(const struct inspector *in, const struct holding *h)
@@ -66,22 +70,22 @@ static void list_json(const struct inspector *in, const struct holding *h)
 	const struct stream *s = &in->shelf->stream;
 	const struct origin *o = in->origin;
 
-	fputs("{\"topic\":", stdout);
-	print_json_text(stdout, s->topic);
-	fputs(",\"type\":", stdout);
-	print_json_text(stdout, s->type_name);
-	fputs(",\"partitions\":[", stdout);
-	for (uint32_t i = 0; i < s->qos.partition_count; i++) {
-		fputs(i ? "," : "", stdout);
-		print_json_text(stdout, s->qos.partitions[i]);
-	}
-	printf("],\"writer\":\"%s\",\"stream\":%s,\"samples\":%" PRId64 ",\"last_seq\":%" PRId64
-	       ",\"last_source_time\":%" PRId64 ",\"removed_seq\":%" PRId64,
-	       in->writer, apus_guid_is_stream(&o->guid) ? "true" : "false", h->count, o->last_seq,
-	       o->last_time_ns, o->removed_seq);
+	emit_begin(stdout);
+	emit_text("topic", s->topic);
+	emit_text("type", s->type_name);
+	emit_array("partitions");
+	for (uint32_t i = 0; i < s->qos.partition_count; i++)
+		emit_text(NULL, s->qos.partitions[i]);
+	emit_close();
+	emit_text("writer", in->writer);
+	emit_bool("stream", apus_guid_is_stream(&o->guid));
+	emit_int("samples", h->count);
+	emit_int("last_seq", o->last_seq);
+	emit_int("last_source_time", o->last_time_ns);
+	emit_int("removed_seq", o->removed_seq);
 	print_json_ranges("held", &h->held);
 	print_json_ranges("missing", &h->missing);
-	puts("}");
+	emit_end();
 }
 
 static void print_ranges(const char *label, const struct apus_ranges *set)
