@@ -7,15 +7,15 @@
 #include <apus/participant.h> /* joining a domain */
 #include <apus/writer.h>      /* writing */
 #include <apus/reader.h>      /* reading */
-#include <apus/progress.h>
-#include <apus/qos.h>    /* reliability, history and the other policies */
-#include <apus/config.h> /* settings */
-#include <apus/core.h>   /* result codes */
-#include <apus/log.h>    /* the causes of errors */
+#include <apus/qos.h>         /* reliability, history and the other policies */
+#include <apus/config.h>      /* settings */
+#include <apus/core.h>        /* result codes */
+#include <apus/log.h>         /* the causes of errors */
 
 /* Waiting for events. */
-#include <apus/status.h>  /* statuses and listeners */
-#include <apus/waitset.h> /* waiting for several entities */
+#include <apus/status.h>   /* statuses and listeners */
+#include <apus/waitset.h>  /* waiting for several entities */
+#include <apus/progress.h> /* waiting in an event loop */
 
 /* Choosing what a reader gets. */
 #include <apus/filter.h>       /* SQL filters */

@@ -5,7 +5,7 @@
  * receives only its own replies. docs/guides/request-reply.md has an example.
  *
  * Thread rule: one thread at a time for each requester. One thread at a time may receive from a
- * replier, while any threads send. With declared limits only the create calls allocate.
+ * replier, while any threads send. With declared limits only the constructors allocate.
  * Destroy requesters and repliers
  * before their participant. A time-out of 0 polls, and APUS_INFINITE_NS waits for ever. Every call
  * that waits can return APUS_EDEADLK on a worker's thread, and APUS_ECLOSED after fork().
@@ -23,28 +23,16 @@ extern "C" {
 struct apus_requester;
 struct apus_replier;
 
-/** Describes a service to both sides. Zero-initialise, then set the name and the two types. */
-struct apus_service_options {
-	/** The topics are NAME_Request and NAME_Reply, unless `request` and `reply` name others. */
-	const char *name;
-	/** The two endpoints. A NULL `qos` means reliable, volatile and KEEP_ALL. Both must have
-	 *  the same worker_idx. */
-	struct apus_endpoint_options request, reply;
-	const struct apus_endpoint_data *request_data, *reply_data; /**< may be NULL */
-	uint32_t max_pending; /**< requester: open requests, up to 65,536; 0 means 1,024 */
-};
-
 /* ---- requesters ---- */
 
-/** Creates a requester. Returns as apus_writer_new(), and APUS_EQOS for coherent access. */
-APUS_API int apus_requester_create(struct apus_participant *participant,
-				   const struct apus_service_options *options,
-				   struct apus_requester **requester_out);
 /**
- * Creates a requester from the options of its two endpoints. `name`, `max_pending` and a NULL `topic` or `qos`
- * mean the same as in struct apus_service_options. A service has no use for the options about stores, streams,
- * raw readers, sole_reader and last_value, and refuses them.
- * Returns as apus_requester_create() and apus_reader_new().
+ * Creates a requester of the service `name`, with a writer for requests and a reader for replies.
+ * Both options need `size`, `type` and the same `worker_idx`. A NULL `topic` means NAME_Request or
+ * NAME_Reply, and a NULL `qos` means reliable, volatile and KEEP_ALL. `max_pending` limits the open
+ * requests; it can be up to 65,536, and 0 means 1,024. Any thread.
+ *
+ * Returns as apus_writer_new() and apus_reader_new(); APUS_EQOS for coherent access; and APUS_EINVAL for
+ * sole_reader, last_value, resume and the options about stores, streams and raw readers.
  */
 APUS_API int apus_requester_new(struct apus_participant *participant, const char *name,
 				const struct apus_writer_options *requests,
@@ -122,10 +110,6 @@ struct apus_request_id {
 	struct apus_guid reader; /**< for the reply; all zero if the request named none */
 };
 
-/** Creates a replier. Returns as apus_writer_new(). */
-APUS_API int apus_replier_create(struct apus_participant *participant,
-				 const struct apus_service_options *options,
-				 struct apus_replier **replier_out);
 /** Creates a replier from the options of its two endpoints. With a watch list, it answers only the requests for
  *  those keys. The rules and the errors are as for apus_requester_new(). */
 APUS_API int apus_replier_new(struct apus_participant *participant, const char *name,
@@ -164,6 +148,28 @@ APUS_API int apus_replier_send_encoded(struct apus_replier *replier,
 APUS_API struct apus_reader *apus_replier_reader(const struct apus_replier *replier);
 /** The replier's writer, for its GUID and statuses. The replier owns it. Any thread. */
 APUS_API struct apus_writer *apus_replier_writer(const struct apus_replier *replier);
+
+/* ---- superseded constructors ---- */
+
+/** Describes a service to both sides. Zero-initialise, then set the name and the two types. */
+struct apus_service_options {
+	/** The topics are NAME_Request and NAME_Reply, unless `request` and `reply` name others. */
+	const char *name;
+	/** The two endpoints. A NULL `qos` means reliable, volatile and KEEP_ALL. Both must have
+	 *  the same worker_idx. */
+	struct apus_endpoint_options request, reply;
+	const struct apus_endpoint_data *request_data, *reply_data; /**< may be NULL */
+	uint32_t max_pending; /**< requester: open requests, up to 65,536; 0 means 1,024 */
+};
+
+/** The older form of apus_requester_new(), with the same results. */
+APUS_API int apus_requester_create(struct apus_participant *participant,
+				   const struct apus_service_options *options,
+				   struct apus_requester **requester_out);
+/** The older form of apus_replier_new(), with the same results. */
+APUS_API int apus_replier_create(struct apus_participant *participant,
+				 const struct apus_service_options *options,
+				 struct apus_replier **replier_out);
 
 #ifdef __cplusplus
 }

@@ -175,7 +175,7 @@ APUS_API int apus_reader_matched_status(struct apus_reader *reader, struct apus_
 APUS_API int apus_reader_incompatible_status(struct apus_reader *reader,
 					     struct apus_observer *observer,
 					     struct apus_incompatible_status *status_out);
-/** As apus_writer_inconsistent_status(). */
+/** Endpoints of others with the reader's topic name and another type (INCONSISTENT_TOPIC). */
 APUS_API int apus_reader_inconsistent_status(struct apus_reader *reader,
 					     struct apus_observer *observer,
 					     struct apus_inconsistent_status *status_out);
