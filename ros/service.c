@@ -228,17 +228,32 @@ static int complete(struct endpoint *e, const char *label, const struct apus_end
 static int create(struct apus_ros_end *end, const struct apus_service_options *dds, bool is_client)
 {
 	struct apus_participant *participant = apus_ros_node_participant(end->node);
-	const int rc = is_client ? apus_requester_create(participant, dds, &end->requester)
-				 : apus_replier_create(participant, dds, &end->replier);
+	const struct apus_endpoint_options *out = is_client ? &dds->request : &dds->reply;
+	const struct apus_endpoint_options *in = is_client ? &dds->reply : &dds->request;
+	struct apus_writer_options writer = apus_writer_options_of(out);
+	struct apus_reader_options reader = apus_reader_options_of(in);
+	int rc;
 
+	/* The conversions above would drop these options silently. */
+	if (in->loans || in->publisher || out->subscriber || out->value_bytes ||
+	    out->filter_expression || out->filter_name || out->filter_class ||
+	    out->filter_parameter_count)
+		return apus_ros_fail(
+			APUS_EINVAL,
+			"only a reader can have a filter, value_bytes or a subscriber, and only a writer loans or a publisher");
+	writer.data = is_client ? dds->request_data : dds->reply_data;
+	reader.data = is_client ? dds->reply_data : dds->request_data;
+	rc = is_client ? apus_requester_new(participant, dds->name, &writer, &reader,
+					    dds->max_pending, &end->requester)
+		       : apus_replier_new(participant, dds->name, &reader, &writer, &end->replier);
 	if (rc != 0)
 		return apus_ros_forward(rc);
 	end->writer = is_client ? apus_requester_writer(end->requester)
 				: apus_replier_writer(end->replier);
 	end->reader = is_client ? apus_requester_reader(end->requester)
 				: apus_replier_reader(end->replier);
-	end->sent = is_client ? dds->request.type : dds->reply.type;
-	end->received = is_client ? dds->reply.type : dds->request.type;
+	end->sent = writer.type;
+	end->received = reader.type;
 	return apus_ros_enlist(end->node, end->writer, end->reader);
 }
 

@@ -87,7 +87,7 @@ class Participant(Announced):
         The keywords change a `profile` of the settings file, or a `ros_profile`: "default", "sensor_data", "latched",
         "services", "parameters", "parameter_events" or "rosout". `loans` is the limit of Writer.loan().
         """
-        self._refuse_in_ros(user_data=user_data, stream=stream, stores=stores or waits_for_stores_only)
+        self._refuse_in_ros(user_data=user_data)
         model, qos = model_of(type), self._qos(qos, ros_profile, True)
         handle = _native.writer(self._handle, topic, model.node, type_name, qos_words(qos), user_data, worker,
                                 (stream, stores, bool(waits_for_stores_only)), loans if loanable(model) else 0)
@@ -107,8 +107,7 @@ class Participant(Announced):
 
         `resume` reads from a store: "" from its oldest sample, or from a Reader.position or a time.
         """
-        self._refuse_in_ros(watch=watch is not None, resume=resume is not None, last_value=last_value,
-                            ignore_own=ignore_own, never_block=never_block, user_data=user_data)
+        self._refuse_in_ros(user_data=user_data)
         if type is None:
             type, type_name = self._find_type(topic, 10)
         model = model_of(type)

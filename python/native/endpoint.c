@@ -83,13 +83,11 @@ static struct handle *endpoint_of(PyObject *participant, int kind, struct node *
 
 static int create_writer(struct handle *h, const struct apus_writer_options *o)
 {
-	const struct apus_endpoint_options common = {o->topic, o->type,       o->type_name,
-						     o->qos,   o->worker_idx, .loans = o->loans};
 	struct apus_ros_node *ros = h->parent->ros;
 	struct apus_writer *writer = NULL;
 	int rc;
 
-	WITHOUT_GIL(rc = ros ? apus_ros_publisher_create(ros, &common, &writer)
+	WITHOUT_GIL(rc = ros ? apus_ros_publisher_new(ros, o, 0, &writer)
 			     : apus_writer_new(h->parent->entity, o, &writer));
 	h->entity = writer;
 	return rc;
@@ -127,20 +125,11 @@ static PyObject *writer(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 static PyObject *open_reader(struct handle *h, const struct apus_reader_options *o)
 {
-	const struct apus_endpoint_options common = {o->topic,
-						     o->type,
-						     o->type_name,
-						     o->qos,
-						     o->worker_idx,
-						     .filter_expression = o->filter_expression,
-						     .filter_parameters = o->filter_parameters,
-						     .filter_parameter_count =
-							     o->filter_parameter_count};
 	struct apus_ros_node *ros = h->parent->ros;
 	struct apus_reader *reader = NULL;
 	int rc;
 
-	WITHOUT_GIL(rc = ros ? apus_ros_subscription_create(ros, &common, &reader)
+	WITHOUT_GIL(rc = ros ? apus_ros_subscription_new(ros, o, 0, &reader)
 			     : apus_reader_new(h->parent->entity, o, &reader));
 	h->entity = reader;
 	return handle_finish(h, rc, ros ? apus_ros_error() : NULL);
@@ -181,8 +170,11 @@ static PyObject *reader(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 /* Returns the handles of the service, its writer and its reader, and takes over all three. */
 static PyObject *open_service(struct handle *h, struct handle *out, struct handle *in,
-			      const struct apus_service_options *o)
+			      const char *name, const struct node *sent,
+			      const struct node *received)
 {
+	const struct apus_writer_options w = {.size = sizeof(w), .type = &sent->type};
+	const struct apus_reader_options r = {.size = sizeof(r), .type = &received->type};
 	PyObject *all = Py_BuildValue("NNN", h, out, in);
 	struct apus_requester *requester = NULL;
 	struct apus_replier *replier = NULL;
@@ -191,8 +183,9 @@ static PyObject *open_service(struct handle *h, struct handle *out, struct handl
 	if (!all || !out || !in)
 		return NULL;
 	WITHOUT_GIL(rc = h->kind == REQUESTER
-				 ? apus_requester_create(h->parent->entity, o, &requester)
-				 : apus_replier_create(h->parent->entity, o, &replier));
+				 ? apus_requester_new(h->parent->entity, name, &w, &r, 65536,
+						      &requester)
+				 : apus_replier_new(h->parent->entity, name, &r, &w, &replier));
 	if (rc != 0) {
 		raise_error(rc, NULL);
 		Py_DECREF(all);
@@ -206,21 +199,21 @@ static PyObject *open_service(struct handle *h, struct handle *out, struct handl
 
 static PyObject *service(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
-	struct apus_service_options o = {.max_pending = 65536};
-	struct node *request, *reply;
+	struct node *request, *reply, *sent, *received;
+	const char *name;
 	struct handle *h, *out;
 	PyObject *participant;
 	int is_requester;
 
-	if (!PyArg_ParseTuple(arguments, "OsO&O&p", &participant, &o.name, as_topic_node, &request,
+	if (!PyArg_ParseTuple(arguments, "OsO&O&p", &participant, &name, as_topic_node, &request,
 			      as_topic_node, &reply, &is_requester) ||
 	    !(h = child_of(participant, is_requester ? REQUESTER : REPLIER, NULL)))
 		return NULL;
-	o.request.type = &request->type;
-	o.reply.type = &reply->type;
-	out = handle_create(WRITER, h, is_requester ? request : reply);
-	return open_service(
-		h, out, out ? handle_create(READER, h, is_requester ? reply : request) : NULL, &o);
+	sent = is_requester ? request : reply;
+	received = is_requester ? reply : request;
+	out = handle_create(WRITER, h, sent);
+	return open_service(h, out, out ? handle_create(READER, h, received) : NULL, name, sent,
+			    received);
 }
 
 /* ---- changes ---- */

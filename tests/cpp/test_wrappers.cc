@@ -441,6 +441,44 @@ static void a_ros_node_has_topics()
 	publisher = Writer<Number>(participant, "Plain"); /* each is deleted in its own way */
 }
 
+static void ros_topics_take_the_options_of_other_topics()
+{
+	using Number = example_interfaces_srv_AddTwoInts_Response;
+	const apus::RosNode node("options");
+	const Qos latched = apus::ros_qos(APUS_ROS_LATCHED);
+	const Qos stored = Qos().reliable().keep_all().durability(APUS_PERSISTENT);
+	const auto publisher = node.create_publisher<Number>("sum", latched).value();
+	const apus::Keys keys{"2"};
+	const apus_start start = {};
+	const apus_endpoint_data data = {{"x", 1, false}, {}, {}};
+	apus::ReaderOptions watching, caching, resuming;
+	apus::WriterOptions labelled;
+	const auto gets_only_two = [](const Reader<Number> &reader) {
+		CHECK(reader.wait(patience));
+
+		const auto samples = reader.take();
+
+		return samples.size() == 1 && samples[0]->sum == 2;
+	};
+
+	watching.watch = &keys;
+	watching.watch_member = "sum";
+	caching.last_value = true;
+	resuming.resume = &start;
+	labelled.data = &data;
+
+	auto watcher = node.create_subscription<Number>("sum", latched, {}, watching).value();
+	auto cache = node.create_subscription<Number>("sum", latched, Filter("sum > 5"), caching)
+			     .value();
+	auto resumer = node.create_subscription<Number>("log", stored, {}, resuming).value();
+
+	CHECK(publisher.write({1}) && publisher.write({2}) && gets_only_two(watcher));
+	CHECK(cache.set_filter(Filter("sum > 0")) && gets_only_two(cache));
+	CHECK(resumer.resume_state().value() == APUS_RESUME_WAITING);
+	CHECK(fails(node.create_publisher<Number>("sum", latched, labelled), APUS_EINVAL,
+		    "USER_DATA"));
+}
+
 static void a_ros_client_calls_a_service()
 {
 	using Request = example_interfaces_srv_AddTwoInts_Request;
@@ -572,6 +610,7 @@ int main()
 	a_waitset_waits_for_conditions();
 	a_requester_receives_its_replies();
 	a_ros_node_has_topics();
+	ros_topics_take_the_options_of_other_topics();
 	a_ros_client_calls_a_service();
 	return 0;
 }

@@ -148,6 +148,27 @@ def test_a_ros_node_publishes(start):
         assert json.loads(sub.stdout.read())["data"] == {"data": "hello"}
 
 
+def test_ros_topics_have_the_options_of_other_topics(start):
+    start("apus", "store", "--db", "store.db")
+    text = apus.load_msg("std_msgs/msg/String", ROOT / "tests/ros/share")
+    with apus.Participant(ros_node="logger") as node:
+        watcher = node.reader("log", text, watch=["b"], watch_field="data")
+        for number, word in enumerate("ab"):
+            with node.writer("log", text, stream="day", durability="persistent", **ALL) as writer:
+                assert writer.stored_number(timeout=PATIENCE) == number
+                writer.set_next_number(number + 1)
+                writer.write(text(word))
+                writer.wait_stored(PATIENCE)
+        assert take(watcher, 1) == [text("b")]
+        position = ""
+        for word in "ab":
+            with node.reader("log", text, resume=position) as reader:
+                assert take(reader, 1) == [text(word)]
+                position = reader.position
+        with pytest.raises(ValueError, match="user_data"):
+            node.reader("log", text, user_data=b"mine")
+
+
 def test_profiles_are_the_base_of_the_keywords():
     Path("apus.conf").write_text("[profile orders]\nreliability = reliable\nhistory = keep_all\n"
                                  "[qos defaults]\nOrders* = orders\n")

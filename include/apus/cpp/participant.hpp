@@ -289,33 +289,9 @@ namespace detail
 
 /** Creates endpoints in a participant. <apus/cpp/ros.hpp> has a class like it for a node. */
 struct DomainFactory {
-	static int create_writer(apus_participant *participant, const apus_endpoint_options *common,
-				 const WriterOptions &more, apus_writer **writer_out)
-	{
-		apus_writer_options options = apus_writer_options_of(common);
+	static constexpr auto create_writer = apus_writer_new;
+	static constexpr auto create_reader = apus_reader_new;
 
-		options.data = more.data;
-		options.stores = more.stores;
-		options.waits_for_stores_only = more.waits_for_stores_only;
-		options.stream = more.stream;
-		return apus_writer_new(participant, &options, writer_out);
-	}
-	static int create_reader(apus_participant *participant, const apus_endpoint_options *common,
-				 const ReaderOptions &more, apus_reader **reader_out)
-	{
-		const auto keys = more.watch ? more.watch->native() : std::vector<const char *>();
-		const apus_watch_list watch = {keys.data(), static_cast<uint32_t>(keys.size()),
-					       more.watch_member};
-		apus_reader_options options = apus_reader_options_of(common);
-
-		options.data = more.data;
-		options.last_value = more.last_value;
-		options.ignores_own = more.ignores_own;
-		options.never_blocks = more.never_blocks;
-		options.watch = more.watch ? &watch : nullptr;
-		options.resume = more.resume;
-		return apus_reader_new(participant, &options, reader_out);
-	}
 	static void destroy(apus_writer *writer, void *) { apus_writer_destroy(writer); }
 	static void destroy(apus_reader *reader, void *) { apus_reader_destroy(reader); }
 	static Error error_of(int code) { return Error(code); }
@@ -329,16 +305,19 @@ struct DomainFactory {
 	}
 };
 
-template <class T, class Options>
-apus_endpoint_options endpoint_options(const std::string &topic, const Qos::Native &qos,
-				       const Options &options) noexcept
+/** Fills the members that apus_writer_options and apus_reader_options share. */
+template <class T, class Native, class Options>
+Native endpoint_options(const std::string &topic, const Qos::Native &qos,
+			const Options &options) noexcept
 {
-	apus_endpoint_options native = {};
+	Native native = {};
 
+	native.size = sizeof(native);
 	native.topic = topic.c_str();
 	native.type = type_of<T>();
 	native.type_name = options.type_name;
 	native.qos = qos.get();
+	native.data = options.data;
 	native.worker_idx = options.worker_idx;
 	return native;
 }

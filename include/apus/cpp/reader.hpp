@@ -432,14 +432,23 @@ public:
 					const ReaderOptions &options)
 	{
 		const Qos::Native native_qos = qos.for_reader();
-		apus_endpoint_options native =
-			detail::endpoint_options<T>(topic, native_qos, options);
+		const auto keys =
+			options.watch ? options.watch->native() : std::vector<const char *>();
+		const apus_watch_list watch = {keys.data(), static_cast<uint32_t>(keys.size()),
+					       options.watch_member};
+		auto native = detail::endpoint_options<T, apus_reader_options>(topic, native_qos,
+									       options);
 		detail::FilterCall call(filter);
 		apus_reader *handle;
 
 		if (!qos.is_given() && std::is_same_v<Parent, Participant>)
 			native.qos = nullptr;
 		native.value_bytes = options.value_bytes;
+		native.last_value = options.last_value;
+		native.ignores_own = options.ignores_own;
+		native.never_blocks = options.never_blocks;
+		native.resume = options.resume;
+		native.watch = options.watch ? &watch : nullptr;
 		native.filter_name = options.filter_name;
 		native.filter_class = options.filter_class;
 		native.filter_expression = call.expression;
@@ -448,7 +457,7 @@ public:
 		native.filter_error = &call.error;
 		if (options.subscriber)
 			native.subscriber = options.subscriber->native();
-		if (int code = Factory::create_reader(parent.native(), &native, options, &handle))
+		if (int code = Factory::create_reader(parent.native(), &native, &handle))
 			return code == APUS_EFILTER ? call.error_of(code) : Factory::error_of(code);
 		return Reader(handle, Factory::parent(parent, options.subscriber),
 			      Factory::destroy);

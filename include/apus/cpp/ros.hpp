@@ -143,25 +143,19 @@ public:
 			share(), apus_ros_node_participant(native())));
 	}
 
+	/** Takes all options of a writer, except USER_DATA, which ROS uses. */
 	template <class T>
 	Result<Writer<T>> create_publisher(const std::string &topic, const Qos &qos = ros_qos(),
 					   const WriterOptions &options = {}) const
 	{
-		if (options.data)
-			return Error(APUS_ENOTSUP, "a ROS publisher cannot have data");
 		return Writer<T>::template create_in<Factory>(*this, topic, qos, options);
 	}
-	/** Fails with APUS_ENOTSUP for last_value and the options behind it. */
+	/** Takes all options of a reader, except USER_DATA. */
 	template <class T>
 	Result<Reader<T>> create_subscription(const std::string &topic, const Qos &qos = ros_qos(),
 					      const Filter &filter = {},
 					      const ReaderOptions &options = {}) const
 	{
-		if (options.last_value || options.ignores_own || options.never_blocks ||
-		    options.data || options.watch || options.resume)
-			return Error(
-				APUS_ENOTSUP,
-				"a ROS subscription cannot have last_value, ignores_own, never_blocks, data, watch or resume");
 		return Reader<T>::template create_in<Factory>(*this, topic, qos, filter, options);
 	}
 	/** `depth` is the number of requests and responses that are kept; 0 means 100. */
@@ -185,15 +179,15 @@ public:
 private:
 	/** As detail::DomainFactory. The parent of an endpoint points at the node. */
 	struct Factory {
-		static int create_writer(apus_ros_node *node, const apus_endpoint_options *options,
-					 const WriterOptions &, apus_writer **writer_out)
+		static int create_writer(apus_ros_node *node, const apus_writer_options *options,
+					 apus_writer **writer_out)
 		{
-			return apus_ros_publisher_create(node, options, writer_out);
+			return apus_ros_publisher_new(node, options, 0, writer_out);
 		}
-		static int create_reader(apus_ros_node *node, const apus_endpoint_options *options,
-					 const ReaderOptions &, apus_reader **reader_out)
+		static int create_reader(apus_ros_node *node, const apus_reader_options *options,
+					 apus_reader **reader_out)
 		{
-			return apus_ros_subscription_create(node, options, reader_out);
+			return apus_ros_subscription_new(node, options, 0, reader_out);
 		}
 		static void destroy(apus_writer *writer, void *node)
 		{

@@ -229,16 +229,19 @@ public:
 					const Qos &qos, const WriterOptions &options)
 	{
 		const Qos::Native native_qos = qos.for_writer();
-		apus_endpoint_options native =
-			detail::endpoint_options<T>(topic, native_qos, options);
+		auto native = detail::endpoint_options<T, apus_writer_options>(topic, native_qos,
+									       options);
 		apus_writer *handle;
 
 		if (!qos.is_given() && std::is_same_v<Parent, Participant>)
 			native.qos = nullptr;
 		native.loans = options.loans;
+		native.stores = options.stores;
+		native.waits_for_stores_only = options.waits_for_stores_only;
+		native.stream = options.stream;
 		if (options.publisher)
 			native.publisher = options.publisher->native();
-		if (int code = Factory::create_writer(parent.native(), &native, options, &handle))
+		if (int code = Factory::create_writer(parent.native(), &native, &handle))
 			return Factory::error_of(code);
 		return Writer(handle, Factory::parent(parent, options.publisher), Factory::destroy);
 	}
