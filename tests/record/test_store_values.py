@@ -7,7 +7,7 @@ import shutil
 from rig import equal, main, shape, wait_for
 from test_failover import DAY, holds, start
 from test_resume import numbers, reach, resume
-from test_store import PERSISTENT, ask, listen, start_store
+from test_store import BRIEF_LEASE, PERSISTENT, ask, listen, start_store
 from test_store_disk import change, on_file, printed
 from test_store_peers import replace_disk_twice, values_in
 
@@ -111,6 +111,18 @@ def test_a_late_reader_gets_the_value_that_a_live_writer_has_unregistered(rig):
         wait_for(lambda: ask(rig, "SELECT count(*) FROM writers WHERE heard_seq = 2") == 1 + bool(words), "unregister")
         equal(numbers(reach(listen(rig, topic=topic), 1)), [1])
         equal(writer.child.poll(), None)
+
+
+def test_a_reader_that_joins_in_the_lease_of_a_dead_writer_gets_its_values(rig):
+    """The stream's other writer lives on, and lacks them."""
+    start_store(rig)
+    for x in (1, 2):
+        writer = rig.start("pub", "Square", "--qos", PERSISTENT, *DAY, *BRIEF_LEASE, "--set", "shm=off")
+        writer.feed(shape(f"S{x}", x))
+        holds(rig, x)
+    writer.kill()
+    sub = listen(rig)
+    wait_for(lambda: set(numbers(sub)) == {1, 2}, "both values")
 
 
 def test_a_deleted_value_is_damage_which_an_operator_can_accept(rig):

@@ -16,8 +16,6 @@ sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'm
 test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', timeout: 120)
 # A writer stores its last orders and dies, unseen by a volatile reader.
 test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
-# A reader joins during the lease of a KEEP_LAST stream's dead writer, whose successor lacks its values.
-test('sim-failover-dead-writer', sim_failover, args: '72', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
 # two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names.
 foreach seed : ['1222', '1366', '1429', '5302', '9655']
