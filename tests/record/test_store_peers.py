@@ -207,6 +207,42 @@ def test_a_new_disk_knows_of_a_restore_until_a_witness_returns(rig):
     equal((numbers(sub), sub.err), ([1, 2, 3], ""))
 
 
+def test_a_gap_is_reported_before_any_writer_follows(rig):
+    store = start_store(rig)
+    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
+    on_file(rig, "--backup", "copy.db")
+    rig.publish("Square", [shape("RED", 2)], qos=PERSISTENT)
+    store.stop()
+    on_file(rig, "--restore", "copy.db")
+    start_store(rig)
+    for sub in (listen(rig), resume(rig)):
+        reach(sub, 1).says("restored from a backup")
+
+
+def test_a_reader_gets_all_from_stores_that_order_two_writers_differently(rig):
+    """The second store is down while the writers take turns on two keys, and is alone when it returns."""
+    first = start_store(rig)
+    writers = [rig.start("pub", "Square", "--qos", LOG) for _ in range(2)]
+    for x in range(1, 5):
+        writers[x // 2 % 2].feed(shape(f"S{x > 2}", x))
+        holds(rig, x)
+    first.stop()
+    # On a busy machine, a store may find a writer too late to know that it was running before.
+    for name in ("b.db", "c.db", "d.db"):
+        second = start(rig, name)
+        holds(rig, 4, name)
+        sub = rig.subscribe("Square", 4, "--type", "ShapeType", "--since", 0).wait()
+        if numbers(sub) == [1, 2, 3, 4] or "out of order" in sub.err:
+            break
+        second.stop()
+    equal(second.child.poll(), None)
+    for writer in writers:
+        writer.wait()
+    start_store(rig).says("caught up")
+    sub = listen(rig, LOG)
+    wait_for(lambda: sorted(numbers(sub)) == [1, 2, 3, 4], "all samples")
+
+
 def test_an_earlier_backup_keeps_its_gap(rig):
     """The file is a backup of store-4.db."""
     shutil.copy(HERE / "data" / "backup-4.db", rig.dir / "store.db")

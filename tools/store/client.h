@@ -132,7 +132,7 @@ struct client {
 	/* log.c */
 	struct apus_feed_request *request;
 	bool has_sought;
-	bool has_late_rows;   /**< passed_check() is due */
+	int64_t late_due_ns;  /**< of passed_check(); 0: it is not due */
 	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
 	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
 	int64_t held_time_ns; /**< the latest source time that the reader had at the feed's start */
@@ -221,6 +221,8 @@ void reports_flush(struct client *c);
  *  while other stores may yet supply missing rows. */
 bool reports_end(struct client *c, int64_t after_id);
 
+/** Puts a number into the position of a resuming reader, under a GUID that no origin has. */
+void passed_mark(struct client *c, struct apus_sample_identity mark);
 /** Queues marks in front of a value, if the reader passes over numbers that the store has never had. */
 void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample_identity value);
 /** Tells the reader if such numbers of an origin have got values since. */

@@ -188,7 +188,7 @@ static void note_filled(struct client *c, const struct apus_guid *origin, int64_
 	const struct cursor *cursor =
 		c->resumes && c->feed.writer && c->request->is_open ? walk_cursor(c, origin) : NULL;
 
-	c->has_late_rows = true;
+	raise_to(&c->late_due_ns, 1);
 	c->must_restart |= cursor && (cursor->seq >= seq || (c->repairs && c->has_jumped)) &&
 			   walk_requested(c, origin) < seq;
 }

@@ -107,16 +107,16 @@ void keeper_end(struct store *store, struct source *s, int64_t silent_ns)
 static void tell_courier(struct store *store, struct writer_state *w)
 {
 	const struct source *own = keeper_find(store, &w->last.guid);
+	struct origin *o = database_edit_origin(&store->database, w->shelf, &w->last.guid);
 	struct writer_state news = *w, *ended = own ? own->user : NULL;
 
 	news.ended_ns = keeper_is_live(own) ? 0 : session_now_ns();
 	news.silent_ns = ended ? ended->silent_ns : INT64_MAX;
 	if (ended)
 		ended->ended_ns = news.ended_ns;
-	database_edit_origin(&store->database, w->shelf, &w->last.guid)->ended_ns =
-		news.ended_ns ? wall_now_ns() : 0;
+	o->ended_ns = news.ended_ns ? wall_now_ns() : 0;
 	/* Another store may lack these changes, and no later change would make it ask for them. */
-	if (news.ended_ns || w->late_seq)
+	if (news.ended_ns || (w->late_seq && !o->depth))
 		mirror_plan(store, w->shelf, INT64_MAX);
 	if (news.ended_ns || w->contested_id || w->late_seq)
 		courier_on_writer(store, &news);
@@ -459,7 +459,7 @@ static void keep_change(struct store *store, struct change *c)
 
 	if (w->is_unsaved && !same_guid(&w->last.guid, &sample->writer))
 		keeper_save(store);
-	w->first_seq = w->first_seq ? w->first_seq : sample->seq;
+	w->first_seq = w->first_seq && c->tag & INTAKE_IN_STEP ? w->first_seq : sample->seq;
 	w->last = (struct apus_sample_identity){sample->writer, sample->seq};
 	w->heard_wall_ns = sample->reception_time_ns;
 	sample->key_only |= !sample->payload;

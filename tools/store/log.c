@@ -61,9 +61,10 @@ static void tell_passed(void *user, const struct origin *o)
 
 static void check_late_rows(struct client *c)
 {
-	if (c->has_late_rows)
-		survey(c, 0, tell_passed);
-	c->has_late_rows = false;
+	if (!c->late_due_ns || session_now_ns() < c->late_due_ns)
+		return;
+	c->late_due_ns = 0;
+	survey(c, 0, tell_passed);
 }
 
 static void find_start(void *user, const struct origin *o)
@@ -179,7 +180,7 @@ static void seek(struct client *c)
 		survey(c, 0, tell_removed);
 	if (!c->after_id)
 		survey(c, -1, tell_forgotten);
-	c->has_late_rows |= !c->after_id;
+	c->late_due_ns = c->after_id ? c->late_due_ns : 1;
 	raise_to(&c->after_id, survey(c, c->after_id, find_start));
 	c->has_sought = c->owes_end = true;
 }

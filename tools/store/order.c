@@ -10,6 +10,8 @@
 #define HISTORY_NS (3000 * NS_PER_MS)
 /* A sample that took longer than this has come from a history. */
 #define LATE_NS (100 * NS_PER_MS)
+/* Two writes that are closer than this are a race, which stores and readers may each see in another order. */
+#define RACE_MS 250
 
 /* ---- writers ---- */
 
@@ -172,6 +174,19 @@ static bool is_old_history(struct store *store, const struct writer_state *w,
 	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
 }
 
+/* True if a writer was running at the store's start, beside the writer of a change. That one's history may come
+ * before the store has discovered this one. */
+static bool was_running(const struct store *store, const struct writer_state *w,
+			const struct apus_raw_sample *other)
+{
+	const int64_t started_ns = store->started_wall_ns;
+
+	if (other->source_time_ns < started_ns && other->reception_time_ns >= started_ns)
+		return w->appeared_wall_ns < started_ns + DISCOVERY_NS;
+	return w->appeared_wall_ns < started_ns + LATE_NS &&
+	       w->appeared_wall_ns <= other->reception_time_ns;
+}
+
 static bool has_heard(const struct heard *h, const struct apus_raw_sample *change)
 {
 	for (uint32_t i = 0; i < h->count; i++)
@@ -251,8 +266,7 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		return false;
 	/* A log follows source times only among the writers that were running at the store's start. */
 	if (row->log)
-		return w->appeared_wall_ns < store->started_wall_ns + LATE_NS &&
-		       w->appeared_wall_ns <= latest->sample.reception_time_ns &&
+		return was_running(store, w, &latest->sample) &&
 		       keeper_is_live(keeper_find(store, &latest->sample.writer)) &&
 		       is_old_history(store, w, &row->sample, &latest->sample);
 	return s->stream.qos.destination_order == APUS_BY_SOURCE ||
@@ -291,7 +305,8 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	if (!is_older(store, s, row, latest)) {
 		if (!row->log && !s->is_of_store && !is_exclusive &&
-		    row->sample.source_time_ns < latest->sample.source_time_ns)
+		    row->sample.source_time_ns / NS_PER_MS + RACE_MS <
+			    latest->sample.source_time_ns / NS_PER_MS)
 			w->displaced = (struct apus_sample_identity){latest->sample.writer,
 								     latest->sample.seq};
 		row->heard = latest->heard;

@@ -13,6 +13,11 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "tools/common/session.h"
+
+/* A copy can overtake a live writer, whose next changes then replace the late value. */
+#define LASTS_NS (1000 * NS_PER_MS)
+
 enum mark { MARK_SEQ, MARK_ID };
 
 /* Saved positions depend on this hash. The last byte keeps it apart from the GUIDs of writers and streams. */
@@ -37,13 +42,16 @@ static int64_t read_mark(const struct client *c, struct cursor *cursor, enum mar
 }
 
 /* A mark has about the earliest source time that the reader takes, so it never counts as its newest sample. */
+void passed_mark(struct client *c, struct apus_sample_identity mark)
+{
+	feed_note(&c->feed, APUS_FEED_STANDBY_LATER, mark,
+		  c->request->time_ns > 0 ? c->request->time_ns + 1 : 0);
+}
+
 static void write_mark(struct client *c, struct cursor *cursor, enum mark mark, int64_t number)
 {
-	const int64_t time_ns = c->request->time_ns > 0 ? c->request->time_ns + 1 : 0;
-
 	cursor->marks[mark] = number;
-	feed_note(&c->feed, APUS_FEED_STANDBY_LATER,
-		  (struct apus_sample_identity){name_of(c, cursor, mark), number}, time_ns);
+	passed_mark(c, (struct apus_sample_identity){name_of(c, cursor, mark), number});
 }
 
 /* NULL unless the reader takes marks. */
@@ -73,7 +81,8 @@ void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample
 	    database_is_settled(d, shelf, &value.guid,
 				(struct apus_range){reached_seq(cursor) + 1, value.seq - 1}))
 		return;
-	write_mark(c, cursor, MARK_ID, d->last_id);
+	if (!c->late_due_ns || !read_mark(c, cursor, MARK_ID))
+		write_mark(c, cursor, MARK_ID, d->last_id);
 	write_mark(c, cursor, MARK_SEQ, database_origin(d, shelf, &value.guid).last_seq);
 }
 
@@ -81,12 +90,17 @@ void passed_check(struct client *c, const struct origin *o)
 {
 	struct cursor *cursor = o->first_value_id ? cursor_of(c, &o->guid) : NULL;
 	struct database *d = &c->store->database;
-	int64_t seq = cursor ? read_mark(c, cursor, MARK_SEQ) : 0;
+	int64_t seq = cursor ? read_mark(c, cursor, MARK_SEQ) : 0, since_ns;
 
 	if (!seq || o->last_id <= read_mark(c, cursor, MARK_ID))
 		return;
 	seq = seq < reached_seq(cursor) ? seq : reached_seq(cursor);
-	if (database_has_late_value(d, o, cursor->marks[MARK_ID], seq, c->request->time_ns))
+	since_ns = database_late_since(d, o, cursor->marks[MARK_ID], seq, c->request->time_ns);
+	if (since_ns && llabs(wall_now_ns() - since_ns) < LASTS_NS) {
+		c->late_due_ns = session_deadline(LASTS_NS);
+		return;
+	}
+	if (since_ns)
 		feed_note(&c->feed, APUS_FEED_LACKS,
 			  (struct apus_sample_identity){.seq = APUS_FEED_LACKS_VALUE}, INT64_MIN);
 	write_mark(c, cursor, MARK_ID, d->last_id);

@@ -230,6 +230,37 @@ static void note_gap(struct client *c, const struct shelf *shelf, const struct r
 		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
 }
 
+/* The gap may have no row behind it. A mark tells the next run of a reader that it has been told. */
+static void end_gap(struct client *c, const struct shelf *shelf)
+{
+	struct database *d = &c->store->database;
+	const struct apus_sample_identity mark = {{{1}}, database_gap(d, shelf)};
+	const struct origin behind = database_behind_gap(d, shelf);
+	const struct cursor *cursor = behind.heard_seq ? walk_cursor(c, &behind.guid) : NULL;
+
+	if (!mark.seq || c->repairs || !c->takes_identities ||
+	    c->requested.reliability != APUS_RELIABLE ||
+	    (cursor && (cursor->seq || cursor->has_passed_gap)))
+		return;
+	if (!c->resumes) {
+		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
+	} else if (c->takes_ranges) {
+		feed_note(&c->feed, APUS_FEED_RESTORED, mark, INT64_MIN);
+		passed_mark(c, mark);
+	}
+}
+
+/* A store that starts gets the history of one live writer after the other, also where they share keys. */
+static void note_overtaken(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	const struct row *latest = database_latest(&c->store->database, shelf, row->instance);
+	const struct origin own = {row->sample.writer, .heard_seq = row->sample.seq};
+
+	if (latest && shelf->stream.keyed && !c->detour.span.first_seq &&
+	    !holdings_has(c, &own.guid, own.heard_seq))
+		note_precedes(c, &own, latest->sample.writer);
+}
+
 bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
 {
 	const bool fits = shelf == c->shelf || versions_fit(c, shelf);
@@ -251,6 +282,8 @@ bool reports_row(struct client *c, const struct shelf *shelf, const struct row *
 	}
 	if (fits && cursor && !row->log && c->phase != SEARCHING && !c->round.repeats)
 		note_missing_values(c, shelf, s, cursor);
+	if (fits && row->flags & ROW_LATE && c->keeps_all && c->phase != SEARCHING)
+		note_overtaken(c, shelf, row);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
 		return fits;
@@ -303,8 +336,13 @@ bool reports_end(struct client *c, int64_t after_id)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, after_id)); s = s->next)
-		if (versions_fit(c, s))
-			database_visit_origins(d, s, after_id, end_origin, &(struct ending){c, s});
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, after_id));
+	     s = s->next) {
+		if (!versions_fit(c, s))
+			continue;
+		database_visit_origins(d, s, after_id, end_origin, &(struct ending){c, s});
+		if (!after_id)
+			end_gap(c, s);
+	}
 	return !c->is_held;
 }

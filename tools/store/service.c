@@ -8,8 +8,6 @@
 #include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
 
-/* After a start, the store first finds out which writers and other stores are alive. */
-#define DISCOVERY_NS (1000 * NS_PER_MS)
 /* Less than the 2 s for which a new writer waits for the store to match it. */
 #define TYPE_WAIT_NS (1500 * NS_PER_MS)
 

@@ -20,6 +20,8 @@
 #include "tools/store/queue.h"
 
 #define NS_PER_MS INT64_C(1000000)
+/** After a start, the store first finds out which writers and other stores are alive. */
+#define DISCOVERY_NS (1000 * NS_PER_MS)
 /** The entries of store->recent. */
 #define STORE_RECENT 131072
 
@@ -27,7 +29,7 @@
 struct writer_state {
 	struct shelf *shelf; /**< NULL before its first change */
 	const struct apus_type *key_type;
-	int64_t first_seq; /**< of its first change that the store has had; 0: none */
+	int64_t first_seq; /**< a stream's writer has written all numbers from here on; 0: none */
 	struct apus_sample_identity last; /**< its latest change */
 	int64_t heard_wall_ns;            /**< when that came */
 	int64_t alive_wall_ns;            /**< its liveliness lease lasts until then, */

@@ -17,13 +17,13 @@ static bool is_displaced(const struct row *row, const struct source *own)
 	       own->stream.qos.history == APUS_KEEP_LAST && own->stream.qos.depth == 1;
 }
 
-/* True if the reader can count on a live writer for a row. A stream's writer may have begun behind it. */
+/* True if the reader can count on a live writer for a row. A stream's writer may have left it out. */
 static bool sends_itself(const struct client *c, const struct row *row, const struct source *own)
 {
 	const struct writer_state *w = own ? own->user : NULL;
 
 	if (!row->log && apus_guid_is_stream(&row->sample.writer) &&
-	    !(w && w->first_seq && w->first_seq <= row->sample.seq))
+	    !(w && w->first_seq <= row->sample.seq && row->sample.seq <= w->last.seq))
 		return false;
 	return !c->round.is_whole && !is_displaced(row, own) &&
 	       keeper_is_alive(c->store, own, wall_now_ns());

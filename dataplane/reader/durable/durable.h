@@ -146,6 +146,8 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 			   enum apus_dp_admit_result result, struct apus_mono now);
 /** True for a live KEEP_ALL writer's change that a KEEP_ALL reader has had, from a store or an earlier match. */
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */
+bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. */
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 

@@ -256,6 +256,10 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	if (known == present && known->is_notice && !known->is_end &&
 	    (a->has_data || a->change & APUS_DP_DISPOSE))
 		return true;
+	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest. */
+	if (present->is_stored && !present->is_end &&
+	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS && apus_dp_runs_lacks(s, a))
+		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
 		return follows && known != present &&

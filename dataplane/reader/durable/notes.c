@@ -39,7 +39,10 @@ static void note_order(struct apus_dp_reader *r, struct apus_sample_identity ear
 		apus_dp_notes_report_late(r, &earlier.guid);
 	if (!w || (has_begun(r, &w->precedes.guid) && !has_begun(r, later)))
 		return;
-	w->precedes = (struct apus_sample_identity){*later, earlier.seq};
+	w->precedes = (struct apus_sample_identity){
+		*later, apus_guid_equal(later, &w->precedes.guid)
+				? apus_seq_max(earlier.seq, w->precedes.seq)
+				: earlier.seq};
 	r->durable.has_successors = true;
 }
 

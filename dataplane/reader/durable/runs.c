@@ -236,6 +236,19 @@ bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp
 	return apus_ranges_has(&had, a->seq);
 }
 
+bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
+	struct apus_dp_resume_writer *w =
+		s->durable.is_feed && is_of_run(s, a) &&
+				!(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE) &&
+				!live_original(s->reader, a)
+			? record_of(s, a)
+			: NULL;
+
+	return w && count_new(w, seq, seq);
+}
+
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_reader *r = s->reader;

@@ -335,11 +335,12 @@ int64_t database_count(struct database *d)
 			     " total(end_position - first_position) FROM spans");
 }
 
-bool database_has_late_value(struct database *d, const struct origin *origin, int64_t after_id,
-			     int64_t last_seq, int64_t time_ns)
+int64_t database_late_since(struct database *d, const struct origin *origin, int64_t after_id,
+			    int64_t last_seq, int64_t time_ns)
 {
-	static const char sql[] = "SELECT 1 FROM samples WHERE id > ? AND id <= ? AND seq <= ?"
-				  " AND source_time >= ? AND +place = ? AND writer = ?";
+	static const char sql[] =
+		"SELECT stored_time FROM samples WHERE id > ? AND id <= ? AND seq <= ?"
+		" AND source_time >= ? AND +place = ? AND writer = ?";
 
 	return sql_run(d, sql_bind_id(STATEMENT(d, sql, after_id, origin->last_id, last_seq,
 						time_ns, origin->place),
