@@ -56,9 +56,9 @@ sim_files = {'scenes': 'scenes.txt', 'sender': 'sender.txt', 'reader': 'reader.t
   'known': 'known.txt'} + (have_security ? {'secure-scenes': 'security/scenes.txt'} : {})
 foreach name, path : sim_files
   if sim_is_slow
-    test('sim-' + name, sim, args: ['--safety', '--file', files(path)] + (name in ['sender', 'paths'] ? ['*/[a-e]*'] : []),
+    test('sim-' + name, sim, args: ['--safety', '--cpu=480', '--file', files(path)] + (name in ['sender', 'paths'] ? ['*/[a-e]*'] : []),
       suite: 'unit', timeout: 600)
-    test('sim-' + name + '-fresh', sim, args: ['--safety', '--file', files(path), '--fresh'],
+    test('sim-' + name + '-fresh', sim, args: ['--safety', '--cpu=480', '--file', files(path), '--fresh'],
       suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)
   else
     test('sim-' + name, sim, args: ['--file', files(path), '--runs=2'], suite: 'unit', timeout: 600)
