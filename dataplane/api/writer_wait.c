@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "dataplane/api/write.h"
 #include "dataplane/writer/replies.h"
+#include "dataplane/writer/stored.h"
 #include "dataplane/writer/write.h"
 
 #include <arpa/inet.h>
@@ -154,11 +155,13 @@ static int fail_own_thread(const struct apus_writer *w)
 			 w->topic);
 }
 
-static int report_loss(struct apus_writer *w)
+static int report_loss(struct apus_writer *w, apus_seq acked)
 {
 	struct apus_dp_writer *dp = w->dp;
 	int rc = 0;
 
+	if (dp->lost_store_count && !apus_dp_writer_is_stored(dp, acked))
+		dp->lost_reader_count += dp->lost_store_count;
 	if (dp->lost_reader_count)
 		rc = apus_fail(
 			APUS_ELOST,
@@ -169,7 +172,7 @@ static int report_loss(struct apus_writer *w)
 			APUS_ELOST,
 			"writer \"%s\": samples were dropped for an unresponsive reader; see demote.after",
 			w->topic);
-	dp->lost_reader_count = 0;
+	dp->lost_reader_count = dp->lost_store_count = 0;
 	dp->has_given_up = false;
 	return rc;
 }
@@ -206,7 +209,7 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
 	while (rc == 0 && apus_dp_writer_acked_enough(dp) < target)
 		rc = await_acks(&wait, deadline);
 	if (apus_dp_writer_acked_enough(dp) >= target)
-		rc = report_loss(writer);
+		rc = report_loss(writer, target);
 	else if (rc == APUS_EDEADLK)
 		rc = fail_own_thread(writer);
 	else

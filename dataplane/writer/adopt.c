@@ -38,11 +38,12 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 
 	if (died && apus_dp_is_reliable(s) && was_owed && !s->host.local &&
 	    !w->config.waits_for_stores_only) {
-		if (apus_counter_get(&w->counters.first_missed) == 0)
+		if (!s->is_store && apus_counter_get(&w->counters.first_missed) == 0)
 			apus_counter_add(&w->counters.first_missed,
 					 (uint64_t)apus_dp_writer_acked_by(w, s) + 1);
 		apus_counter_add(&w->counters.left_behind, apus_dp_writer_lags(w, s));
-		w->lost_reader_count += apus_dp_writer_lags(w, s);
+		*(s->is_store ? &w->lost_store_count : &w->lost_reader_count) +=
+			apus_dp_writer_lags(w, s);
 	}
 	apus_dp_writer_skip_to(s, w->sent);
 	s->match_id = 0;
@@ -109,6 +110,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (is_routed)
 		begin_route(s, m);
 	s->match = m;
+	s->is_store = m->store_id && w->config.is_stored;
 	s->net.addr = m->unicast;
 	if (has_moved && w->config.proof_secret) {
 		/* A reader never goes back to a lower number, so its first challenge has to stay. */

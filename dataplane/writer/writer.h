@@ -236,6 +236,7 @@ struct apus_dp_writer_state {
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	bool is_filtered; /* the writer evaluates a filter for it; never for a local reader */
+	bool is_store;
 	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it.
 	 *  All routes share the cursor, because a reader that changes its route continues from there. */
 	apus_seq cursor;
@@ -489,6 +490,8 @@ struct apus_dp_writer {
 	int64_t demote_ns;      /* of apus_writer_set_demote_after(); 0: the worker's */
 	/* Losses that apus_writer_wait_acked() has yet to report. */
 	uint32_t lost_reader_count;
+	uint32_t
+		lost_store_count; /* these count as lost readers unless other stores confirm the samples */
 	bool has_given_up;
 	bool has_recorder;        /* among its readers */
 	apus_seq stored;          /* enough stores have acknowledged up to here */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of test_history.py that the commands cannot play. Usage: desk days|positions|ends|outage, beside a store. */
+/* The parts of the tests that the commands cannot play. Usage: desk days|positions|ends|outage|race, beside a store. */
 #include <apus/apus.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -239,6 +239,22 @@ static void write_without_store(void)
 	confirm(values);
 }
 
+/* On each topic, the second value has the older source time. The writers stay until the input ends. */
+static void race(void)
+{
+	for (int i = 0; i < 4; i++) {
+		struct apus_writer *w =
+			open_writer(i < 2 ? "Close" : "Far", stored_qos(true, false, false), NULL);
+		const int64_t lead_ns = i % 2 ? 0 : i ? APUS_SECOND_NS : 1;
+
+		CHECK(apus_write_as(w, &(struct apus_shape){"A", i}, APUS_ALIVE,
+				    APUS_SECOND_NS + lead_ns) == 0);
+		confirm(w);
+	}
+	fputs("written\n", stderr);
+	CHECK(getchar() == EOF);
+}
+
 int main(int argc, char **argv)
 {
 	CHECK(argc == 2 && apus_participant_create(NULL, &desk, NULL, 0) == 0 &&
@@ -249,6 +265,8 @@ int main(int argc, char **argv)
 		take_out_of_order();
 	else if (strcmp(argv[1], "outage") == 0)
 		write_without_store();
+	else if (strcmp(argv[1], "race") == 0)
+		race();
 	else
 		end_instances();
 	return apus_participant_destroy(gateway) || apus_participant_destroy(desk);

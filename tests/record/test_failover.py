@@ -251,5 +251,18 @@ def test_a_stream_of_schema_3_goes_on(rig):
     equal(numbers(reach(resume(rig), 7)), [0, 1, 2, *range(1, 8)])
 
 
+def test_a_writer_that_has_its_confirmations_outlives_a_store(rig):
+    start_store(rig)
+    for n, route in enumerate(ROUTES):
+        second = start(rig, "second.db", *BRIEF_LEASE, *route)
+        writer = rig.start("pub", "Square", "--qos", LOG, "--stores", 1, "--wait-matched", 2).feed(shape("RED", 1))
+        holds(rig, 2 * n + 1, "second.db")
+        second.child.send_signal(signal.SIGSTOP)
+        writer.feed(shape("RED", 2))
+        holds(rig, 2 * n + 2)
+        second.kill()
+        writer.wait()
+
+
 if __name__ == "__main__":
     main(globals())

@@ -217,6 +217,10 @@ def test_a_gap_is_reported_before_any_writer_follows(rig):
     start_store(rig)
     for sub in (listen(rig), resume(rig)):
         reach(sub, 1).says("restored from a backup")
+    wait_for(lambda: " 01" + 30 * "0" in (rig.dir / "Square.position").read_text(), "mark of the gap")
+    sub.stop()
+    rig.publish("Square", [shape("RED", 9)], qos=PERSISTENT)
+    equal(reach(resume(rig), 9).stop().err, "")
 
 
 def test_a_reader_gets_all_from_stores_that_order_two_writers_differently(rig):

@@ -3,9 +3,11 @@
 """KEEP_LAST values that reach a store late, end or get lost. See rig.py for the usage."""
 
 import shutil
+import time
 
-from rig import equal, main, shape, wait_for
+from rig import HERE, equal, main, shape, wait_for
 from test_failover import DAY, holds, start
+from test_history import built, joining
 from test_resume import numbers, reach, resume
 from test_store import BRIEF_LEASE, PERSISTENT, ask, listen, start_store
 from test_store_disk import change, on_file, printed
@@ -50,6 +52,65 @@ def test_a_reader_that_has_passed_a_value_is_told_once(rig):
         if is_told:
             sub.says("read the topic anew")
         equal((numbers(sub.stop()), "" if is_told else sub.err), ([x], ""))
+
+
+def test_any_store_tells_a_reader_that_has_passed_a_value(rig):
+    """The store with the holes never returns. The other store's values of "Whole" lie outside its hole."""
+    def write(topic, *xs):
+        rig.publish(topic, [shape(f"S{x}", x) for x in xs], *DAY, qos=PERSISTENT)
+
+    second = start(rig, "second.db")
+    write("Square", *range(1, 100))
+    write("Whole", 1, 3)
+    second.stop()
+    first = start_store(rig)
+    for topic, xs in (("Square", range(1, 100, 2)), ("Whole", (1, 3))):
+        write(topic, *xs)
+        equal(resume(rig, "--count", len(xs), topic=topic).wait().err, "")
+    first.stop()
+    start(rig, "second.db")
+    for topic, x, is_told in (("Square", 100, True), ("Square", 101, False), ("Whole", 4, False)):
+        write(topic, x)
+        sub = reach(resume(rig, topic=topic), x).stop()
+        equal((numbers(sub), "read the topic anew" in sub.err), ([x], is_told))
+
+
+def test_holes_that_all_stores_have_are_no_loss_after_a_failover(rig):
+    first = start_store(rig)
+    rig.publish("Square", [shape(f"S{x}", x) for x in (1, 3, 5)], *DAY, qos=PERSISTENT)
+    resume(rig, "--count", 2).wait()
+    start(rig, "second.db").says("caught up")
+    first.says("caught up")
+    equal(resume(rig, "--count", 1).wait().err, "")
+    first.stop()
+    rig.publish("Square", [shape("S6", 6)], *DAY, qos=PERSISTENT)
+    equal(reach(resume(rig), 6).stop().err, "")
+
+
+def test_a_saved_position_keeps_its_marks(rig):
+    """The reader has had the numbers 1 and 3 from another store. The file has 1 to 4, and guards against deletions."""
+    shutil.copy(HERE / "data" / "values-4.db", rig.dir / "store.db")
+    shutil.copy(HERE / "data" / "marks.position", rig.dir / "Square.position")
+    start_store(rig)
+    equal(numbers(reach(resume(rig), 4).says("read the topic anew")), [4])
+
+
+def test_stores_agree_on_values_that_they_heard_in_opposite_orders(rig):
+    """The first store goes by arrival. The second gets the writers' histories, and goes by source times."""
+    first = start_store(rig)
+    rig.publish("Square", [shape("RED", 9)], qos=PERSISTENT)
+    start(rig, "second.db").says("caught up").stop()
+    time.sleep(3)  # The first store no longer expects histories.
+    writers = rig.spawn(built(rig, "desk"), "race", env=joining(rig)).says("written")
+    first.stop()
+    equal(sorted(printed(rig)), [1, 3, 9])
+    start(rig, "second.db")
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM writers", "second.db") == 5, "histories")
+    writers.wait()
+    wanted = sorted(printed(rig, name="second.db"))
+    first = start_store(rig)
+    wait_for(lambda: sorted(printed(rig)) == wanted, "agreement")
+    equal(("topic Far is dropped" in first.err, sorted(printed(rig, name="second.db"))), (2 in wanted, wanted))
 
 
 def test_a_reader_that_resumes_is_told_once_of_a_forgotten_dispose(rig):

@@ -757,7 +757,12 @@ int tap_report_losses(struct tap *t)
 	const struct tap_losses all = tap_losses(t, NULL);
 
 	apus_log_flush();
-	if (all.reader.lost > all.reader.too_large)
+	if (all.reader.lost > all.reader.too_large && t->options->defers_acks)
+		complain("%" PRIu64
+			 " samples did not reach this store from their writers; that is normal "
+			 "for replaced KEEP_LAST values, and --list shows what else is missing",
+			 all.reader.lost - all.reader.too_large);
+	else if (all.reader.lost > all.reader.too_large)
 		complain("%" PRIu64 " samples were lost before they were received; make their "
 			 "writers reliable and KEEP_ALL, and let them wait for acknowledgements",
 			 all.reader.lost - all.reader.too_large);

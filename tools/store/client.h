@@ -166,7 +166,7 @@ struct cursor {
 	struct apus_range covered; /**< see APUS_FEED_COVERED */
 	int64_t value_seq;         /**< of the last value that a resuming reader was offered */
 	struct late_values late;
-	int64_t marks[2]; /**< passed.c's */
+	int64_t marks[4]; /**< passed.c's */
 };
 
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */
@@ -225,7 +225,7 @@ bool reports_end(struct client *c, int64_t after_id);
 void passed_mark(struct client *c, struct apus_sample_identity mark);
 /** Queues marks in front of a value, if the reader passes over numbers that the store has never had. */
 void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample_identity value);
-/** Tells the reader if such numbers of an origin have got values since. */
+/** Tells the reader if the store has values for numbers that it has passed, here or at another store. */
 void passed_check(struct client *c, const struct origin *origin);
 
 /** Keeps the keys that a reader's announcement adds, if it is new. Under the tap's lock. */

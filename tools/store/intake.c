@@ -133,6 +133,7 @@ static void maintain(struct store *store)
 	const bool is_behind = database_expire(d, wall_now_ns(), MAINTAIN_ROWS + 2 * added);
 
 	health_note_contact(store);
+	contest_review(store);
 	store->maintained_id = d->last_id;
 	store->maintain_ns = session_deadline(is_behind ? 0 : MAINTAIN_NS);
 	tap_lock(store->tap);

@@ -504,17 +504,6 @@ static void review(struct store *store, struct source *s, const struct apus_raw_
 	keep_change(store, &(struct change){s, .tag = MIRROR_ROW, .row.sample = dispose});
 }
 
-/* Another store may have heard the two values in the order of their source times. It then still has the
- * displaced one, and sends it again once its number is not settled. */
-static void ask_for_displaced(struct store *store, struct writer_state *w)
-{
-	struct database *d = &store->database;
-
-	database_unsettle(database_edit_origin(d, w->shelf, &w->displaced.guid),
-			  (struct apus_range){w->displaced.seq, w->displaced.seq});
-	mirror_recheck(store, w->shelf);
-}
-
 void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample,
 		 unsigned tag)
 {
@@ -537,7 +526,7 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	else
 		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;
-	if (w->displaced.seq && store->database.file.met_ns)
-		ask_for_displaced(store, w);
-	w->displaced.seq = 0;
+	if (w->contest.shelf && store->database.file.met_ns)
+		contest_add(store, &w->contest, sample->source_time_ns);
+	w->contest.shelf = NULL;
 }

@@ -15,6 +15,7 @@
 struct survey {
 	struct client *client;
 	int64_t start_id;
+	const struct shelf *shelf;
 };
 
 /* Returns the lowest start_id that `visit` has set, or the last row's id. */
@@ -24,9 +25,9 @@ static int64_t survey(struct client *c, int64_t after_id,
 	struct database *d = &c->store->database;
 	struct survey s = {c, d->last_id};
 
-	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, after_id));
-	     shelf = shelf->next)
-		database_visit_origins(d, shelf, after_id, visit, &s);
+	for (s.shelf = d->shelves; (s.shelf = walk_shelf_from(c, s.shelf, after_id));
+	     s.shelf = s.shelf->next)
+		database_visit_origins(d, s.shelf, after_id, visit, &s);
 	return s.start_id;
 }
 
@@ -102,11 +103,17 @@ static void tell_forgotten(void *user, const struct origin *o)
 /* Moves the position behind the dispose, so that the next run of the reader is not told of it. */
 static void pass_forgotten(void *user, const struct origin *o)
 {
-	struct client *c = ((struct survey *)user)->client;
+	const struct survey *s = user;
+	struct client *c = s->client;
+	const struct apus_sample_identity last = {o->guid, o->heard_seq};
+	struct cursor *cursor =
+		c->takes_ranges && lacks_dispose(c, o) ? walk_cursor(c, &o->guid) : NULL;
 
-	if (c->takes_ranges && lacks_dispose(c, o))
-		feed_note(&c->feed, APUS_FEED_STANDBY_LATER,
-			  (struct apus_sample_identity){o->guid, o->heard_seq}, o->removed_time_ns);
+	if (!cursor)
+		return;
+	passed_note(c, s->shelf, last);
+	feed_note(&c->feed, APUS_FEED_STANDBY_LATER, last, o->removed_time_ns);
+	raise_to(&cursor->value_seq, last.seq);
 }
 
 /* ---- rows ---- */

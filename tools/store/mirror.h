@@ -55,6 +55,14 @@ struct mirror_state {
 };
 
 struct mirror_state mirror_state(struct store *store);
+
+struct mirror_files {
+	unsigned count;
+	int64_t ids[APUS_STORES_MAX];
+};
+
+/** The files of the running stores from which this one has caught up on a place. */
+struct mirror_files mirror_copied(struct store *store, int64_t place);
 /** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
 int64_t mirror_safe_id(struct store *store, const char *topic);
 /** True if another store has said that it has a row. This store then hears that row late. */

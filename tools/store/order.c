@@ -10,8 +10,6 @@
 #define HISTORY_NS (3000 * NS_PER_MS)
 /* A sample that took longer than this has come from a history. */
 #define LATE_NS (100 * NS_PER_MS)
-/* Two writes that are closer than this are a race, which stores and readers may each see in another order. */
-#define RACE_MS 250
 
 /* ---- writers ---- */
 
@@ -217,10 +215,14 @@ static bool is_older_by_clock(struct store *store, struct shelf *shelf, const st
 						    &(is_older ? row : latest)->sample.writer),
 			    winner = database_origin(d, shelf,
 						     &(is_older ? latest : row)->sample.writer);
+	const bool is_reversed =
+		has_heard(&latest->heard, &row->sample) &&
+		row->sample.source_time_ns / LATE_NS > latest->sample.source_time_ns / LATE_NS + 1;
 
-	if (!shelf->has_warned_of_clocks && loser.first_era - winner.last_era > LATE_NS / 1000) {
+	if (!shelf->has_warned_of_clocks &&
+	    (is_reversed || loser.first_era - winner.last_era > LATE_NS / 1000)) {
 		complain(
-			"warning: a value of topic %s is dropped for its older source time, although its writer came later; "
+			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
 			"if the clocks of the writers differ, synchronise them and write their values again",
 			shown(shelf->stream.topic));
 		shelf->has_warned_of_clocks = true;
@@ -305,10 +307,12 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	if (!is_older(store, s, row, latest)) {
 		if (!row->log && !s->is_of_store && !is_exclusive &&
-		    row->sample.source_time_ns / NS_PER_MS + RACE_MS <
-			    latest->sample.source_time_ns / NS_PER_MS)
-			w->displaced = (struct apus_sample_identity){latest->sample.writer,
-								     latest->sample.seq};
+		    row->sample.source_time_ns < latest->sample.source_time_ns) {
+			w->contest = (struct contest){w->shelf,
+						      {latest->sample.writer, latest->sample.seq},
+						      latest->sample.source_time_ns};
+			memcpy(w->contest.instance, row->instance, sizeof(row->instance));
+		}
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);
 		add_heard(store, &row->heard, w->shelf, &latest->sample);

@@ -215,12 +215,19 @@ static void note_missing_values(struct client *c, const struct shelf *shelf,
 	}
 }
 
+/* This mark tells the next run of a reader that it has been told of the gap. */
+static struct apus_sample_identity gap_mark(const struct client *c, const struct shelf *shelf)
+{
+	return (struct apus_sample_identity){{{1}}, database_gap(&c->store->database, shelf)};
+}
+
 /* Only a reader that resumes takes APUS_FEED_RESTORED. To others the gap is one sample of no origin. */
 static void note_gap(struct client *c, const struct shelf *shelf, const struct row *row)
 {
 	const struct origin o = database_behind_gap(&c->store->database, shelf);
+	const struct apus_sample_identity mark = gap_mark(c, shelf);
 
-	if (!same_guid(&o.guid, &row->sample.writer) ||
+	if (!same_guid(&o.guid, &row->sample.writer) || holdings_has(c, &mark.guid, mark.seq) ||
 	    (row->log && o.first_id < row->id && row->sample.seq > 1))
 		return;
 	if (c->resumes && !(c->repairs && c->takes_ranges))
@@ -230,11 +237,11 @@ static void note_gap(struct client *c, const struct shelf *shelf, const struct r
 		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
 }
 
-/* The gap may have no row behind it. A mark tells the next run of a reader that it has been told. */
+/* The gap may have no row behind it. */
 static void end_gap(struct client *c, const struct shelf *shelf)
 {
 	struct database *d = &c->store->database;
-	const struct apus_sample_identity mark = {{{1}}, database_gap(d, shelf)};
+	const struct apus_sample_identity mark = gap_mark(c, shelf);
 	const struct origin behind = database_behind_gap(d, shelf);
 	const struct cursor *cursor = behind.heard_seq ? walk_cursor(c, &behind.guid) : NULL;
 

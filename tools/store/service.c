@@ -17,6 +17,21 @@ void store_file_tag(const struct store *store, char text_out[STORE_TAG_BYTES])
 		 (uint64_t)store->database.file.id);
 }
 
+bool store_find_file_tag(struct apus_bytes data, int64_t *id_out)
+{
+	const size_t key_bytes = strlen(APUS_STORE_FILE_KEY);
+	const char *text = (const char *)data.data;
+	const char *tag =
+		data.bytes ? memmem(text, data.bytes, APUS_STORE_FILE_KEY, key_bytes) : NULL;
+	char copy[STORE_TAG_BYTES];
+
+	if (!tag)
+		return false;
+	snprintf(copy, sizeof(copy), "%.*s", (int)(text + data.bytes - tag), tag);
+	*id_out = (int64_t)strtoull(copy + key_bytes, NULL, 16);
+	return true;
+}
+
 /* ---- the graph ---- */
 
 static bool on_event(void *user, const struct apus_graph_event *event)
@@ -178,6 +193,9 @@ int store_stop(struct store *store)
 	apus_store_set_answers(store->participant, NULL, NULL);
 	tap_stop(store->tap);
 	store->gathering = (struct gathering){0};
+	store->is_stopping = true;
+	if (store->contests.older.bytes || store->contests.newer.bytes)
+		store->maintain_ns = 0;
 	intake_poll(store);
 	courier_fini(store);
 	mirror_fini(store);
@@ -188,6 +206,8 @@ int store_stop(struct store *store)
 	free(store->incoming.buffer.data);
 	free(store->group.buffer.data);
 	free(store->held.buffer.data);
+	free(store->contests.older.data);
+	free(store->contests.newer.data);
 	free(store->recent);
 	return store->database.failed ? EXIT_FAILED : rc;
 }

@@ -25,6 +25,20 @@
 /** The entries of store->recent. */
 #define STORE_RECENT 131072
 
+/** A value that another writer's change with an older source time has replaced. */
+struct contest {
+	const struct shelf *shelf; /**< NULL: there is none */
+	struct apus_sample_identity displaced;
+	int64_t source_time_ns;
+	uint8_t instance[APUS_KEY_HASH_BYTES];
+};
+
+/** The contests that wait, of two periods. */
+struct contests {
+	struct mcap_buffer older, newer;
+	int64_t due_ns; /**< monotonic: the end of the newer period */
+};
+
 /** What the main thread knows about a writer, in source->user. Times are monotonic. */
 struct writer_state {
 	struct shelf *shelf; /**< NULL before its first change */
@@ -39,10 +53,9 @@ struct writer_state {
 	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
 	struct apus_range
-		skipped; /**< covers the numbers that it has settled without sending them */
-	struct apus_sample_identity
-		displaced;   /**< a later value that this change has replaced; seq 0: none */
-	int64_t copied_rows; /**< of another store, since its MIRROR_ANSWER */
+		skipped;        /**< covers the numbers that it has settled without sending them */
+	struct contest contest; /**< that the present change has caused */
+	int64_t copied_rows;    /**< of another store, since its MIRROR_ANSWER */
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;     /**< when it got them; 0: it does not say */
 	struct heard replaced; /**< the `heard` of the next row */
@@ -93,7 +106,7 @@ struct store {
 	int64_t mature_ns; /**< monotonic: by then it knows the other stores */
 	const char *const *patterns;
 	size_t pattern_count;
-	bool is_verbose;
+	bool is_verbose, is_stopping;
 	struct tap_options tap_options;
 	struct tap_handler handler;
 	struct apus_guid guid;
@@ -109,6 +122,7 @@ struct store {
 	int64_t group_rows;    /**< of the last commit with changes */
 	struct gathering gathering;
 	struct health health;
+	struct contests contests;
 	/* Under the tap's lock. */
 	struct queue incoming;
 	size_t held_bytes;
@@ -132,6 +146,8 @@ static inline int64_t wall_now_ns(void)
 #define STORE_TAG_BYTES 32
 /** The text that the participant's USER_DATA must contain. The database must be open. */
 void store_file_tag(const struct store *store, char text_out[STORE_TAG_BYTES]);
+/** Reads that text from another participant's USER_DATA. Returns false if it has none. */
+bool store_find_file_tag(struct apus_bytes data, int64_t *id_out);
 /** Starts to serve. The caller has set the participant, the database and the options. Returns an exit code. */
 int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers);
 /** Does what is due. Returns when to call again, unless tap_fd() is readable before. */
@@ -199,6 +215,13 @@ bool keeper_is_live(const struct source *source);
 bool keeper_is_alive(struct store *store, const struct source *source, int64_t wall_ns);
 /** Sets a row's `heard` and flags. Returns false for a value that a later one has replaced. */
 bool order_row(struct store *store, const struct source *source, struct row *row);
+
+/* contest.c: both need an open transaction. */
+
+/** Has the other stores asked for a value that a change with that source time has displaced. */
+void contest_add(struct store *store, const struct contest *contest, int64_t source_time_ns);
+/** Decides on the contests that have waited, or on all if the store is stopping. */
+void contest_review(struct store *store);
 
 /** conflict.c: remembers a change of a stream. Returns true if its number has another change. */
 bool conflict_find(struct store *store, struct origin *edited, const struct apus_raw_sample *change,

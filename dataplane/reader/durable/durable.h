@@ -125,6 +125,10 @@ bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
 /** True if another source has given the instance a later value of another origin. */
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a);
+/** True if it is also clearly ahead, and the store has not heard it in front of that sample. */
+bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
+				  const struct apus_dp_reader_state *s,
+				  const struct apus_dp_arrival *a);
 /** Records that change. is_current: it is now the instance's value.
  *  Returns true if the instance has another latest writer now. */
 bool apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,

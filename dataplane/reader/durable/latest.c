@@ -22,6 +22,8 @@
 #define FIRST_CAPACITY 8
 /* Beyond this capacity the table grows only with the history's instances. */
 #define SPARE_CAPACITY 65536
+/* Two writers' samples that are closer than this have no order, since healthy stores may hear either first. */
+#define RACE_NS (100 * APUS_NS_PER_MS)
 
 struct apus_dp_latest {
 	uint64_t key_hash;                         /* 0: free */
@@ -320,7 +322,7 @@ bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_d
 	/* The store names one successor. Source times stand in for the others. */
 	return successor &&
 	       (present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)) ||
-		(l->match_id != s->match_id && a->source_time.ns < l->source_time.ns));
+		apus_dp_latest_is_ahead(l, s, a));
 }
 
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
@@ -331,6 +333,15 @@ bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_d
 
 	return l->versions[0].seq && l->versions[0].writer != v.writer &&
 	       l->match_id != s->match_id && a->source_time.ns < l->source_time.ns;
+}
+
+bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
+				  const struct apus_dp_reader_state *s,
+				  const struct apus_dp_arrival *a)
+{
+	return apus_dp_latest_is_ahead(l, s, a) &&
+	       (uint64_t)l->source_time.ns - (uint64_t)a->source_time.ns > RACE_NS &&
+	       !covering(s->durable.heard, heard_count(apus_dp_feed_tag(s, a)), l->versions[0]);
 }
 
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)

@@ -9,6 +9,8 @@
 #define GAP_NS (50 * APUS_NS_PER_MS)
 /* Far longer than the pause between two offers of a refused change. */
 #define STOPPED_NS (1500 * APUS_NS_PER_MS)
+/* Each store reports passed values for each origin. Reports within this time count as one. */
+#define INCIDENT_NS (5 * APUS_NS_PER_SEC)
 /* An ordinary reader begins with room for so many streams. */
 #define FIRST_STREAMS 16
 
@@ -123,12 +125,15 @@ static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
 			"its position lies beyond the end of the store; start a store that has them");
 }
 
-static void report_missed(struct apus_dp_resume *p, struct apus_sample_identity id)
+static void report_missed(struct apus_dp_resume *p, struct apus_sample_identity id,
+			  struct apus_mono now)
 {
+	if (!p->passed_at.ns || now.ns - p->passed_at.ns > INCIDENT_NS)
+		p->passed_at = now;
 	if (id.seq == APUS_FEED_LACKS_VALUE)
 		report_gap(
-			p, id,
-			"a store has got values that were out of reach when the reader passed them; read the topic anew");
+			p, (struct apus_sample_identity){.seq = p->passed_at.ns},
+			"a store has values that were out of reach when the reader passed them; read the topic anew");
 	else if (id.seq == APUS_FEED_LACKS_DISPOSE && p->reader->durable.has_past)
 		report_gap(
 			p, id,
@@ -156,7 +161,7 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 		report_gap(p, id,
 			   "the store was restored from a backup; start a store that has them");
 	if (tag == APUS_FEED_LACKS && apus_guid_equal(&id.guid, &(struct apus_guid){{0}}))
-		report_missed(p, id);
+		report_missed(p, id, now);
 	return tag != APUS_FEED_REMOVED && tag != APUS_FEED_PROGRESS && tag != APUS_FEED_NEXT &&
 	       tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY && tag != APUS_FEED_STANDBY_LATER;
 }

@@ -84,6 +84,7 @@ struct apus_dp_resume {
 	struct apus_mono changed_at; /* when a source last came or went */
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
+	struct apus_mono passed_at;           /* when passed values were last reported */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
 	int64_t events; /* counts those that the origins note, to give their order */
 	uint32_t count, capacity;

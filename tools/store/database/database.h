@@ -321,10 +321,11 @@ bool database_visit_other_values(struct database *d, const struct shelf *shelf, 
 int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id);
 /** The number of logged changes and of values in the file. */
 int64_t database_count(struct database *d);
-/** When the file got the first value of an origin above `after_id`, with a number up to `last_seq`, and from
- *  that source time on; 0 if it has none. */
-int64_t database_late_since(struct database *d, const struct origin *origin, int64_t after_id,
-			    int64_t last_seq, int64_t time_ns);
+/** When the file got an origin's first value in a range of numbers, from that source time on; 0 if it has none.
+ *  Only values above `known_seq` or behind the row `known_id` count. */
+int64_t database_late_since(struct database *d, const struct origin *origin,
+			    struct apus_range range, int64_t known_seq, int64_t known_id,
+			    int64_t time_ns);
 /** True if the file has a value that it got before that time. */
 bool database_has_value_before(struct database *d, int64_t wall_ns);
 

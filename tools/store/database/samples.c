@@ -335,16 +335,19 @@ int64_t database_count(struct database *d)
 			     " total(end_position - first_position) FROM spans");
 }
 
-int64_t database_late_since(struct database *d, const struct origin *origin, int64_t after_id,
-			    int64_t last_seq, int64_t time_ns)
+int64_t database_late_since(struct database *d, const struct origin *origin,
+			    struct apus_range range, int64_t known_seq, int64_t known_id,
+			    int64_t time_ns)
 {
 	static const char sql[] =
-		"SELECT stored_time FROM samples WHERE id > ? AND id <= ? AND seq <= ?"
-		" AND source_time >= ? AND +place = ? AND writer = ?";
+		"SELECT stored_time FROM samples WHERE id > ? AND id <= ? AND seq BETWEEN ? AND ?"
+		" AND (seq > ? OR id > ?) AND source_time >= ? AND +place = ? AND writer = ?";
+	const int64_t after_id = range.last > known_seq ? origin->first_value_id - 1 : known_id;
 
-	return sql_run(d, sql_bind_id(STATEMENT(d, sql, after_id, origin->last_id, last_seq,
-						time_ns, origin->place),
-				      6, &origin->guid));
+	return sql_run(
+		d, sql_bind_id(STATEMENT(d, sql, after_id, origin->last_id, range.first, range.last,
+					 known_seq, known_id, time_ns, origin->place),
+			       9, &origin->guid));
 }
 
 bool database_has_value_before(struct database *d, int64_t wall_ns)
