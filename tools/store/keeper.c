@@ -442,6 +442,10 @@ static void add(struct store *store, struct change *c, int64_t previous)
 		return;
 	if (seq < o->last_seq && (!w->late_seq || seq < w->late_seq))
 		w->late_seq = seq;
+	/* The other stores may have the same hole, and a live writer does not fill it twice. */
+	if (seq < o->last_seq && c->depth && !c->source->is_of_store &&
+	    !mirror_has(store, w->shelf, &c->row))
+		mirror_recheck(store, w->shelf);
 	o->first_id = o->first_id ? o->first_id : c->row.id;
 	if (!o->first_value_id && c->row.log == ROW_VALUE)
 		o->first_value_id = c->row.id;

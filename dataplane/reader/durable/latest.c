@@ -8,6 +8,7 @@
  * The table is apart from the history's instances, because it also needs those that the application
  * has never seen: disposed ones, and those whose value the filter rejects.
  */
+#include "base/log.h"
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/internal.h"
 
@@ -278,8 +279,14 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		return true;
 	/* The store has yet to hear the present value, or has missed its writer for good. A full list
 	 * may have left that writer out. */
-	return is_newer &&
-	       (heard_count(tag) == APUS_FEED_HEARD_MAX || !is_matched(s->reader, present->writer));
+	if (heard_count(tag) < APUS_FEED_HEARD_MAX)
+		return is_newer && !is_matched(s->reader, present->writer);
+	if (!is_newer && !(tag & APUS_FEED_FLAG_EVENT) && !is_matched(s->reader, present->writer))
+		apus_warn_once(
+			&s->reader->durable.has_warned_of_clocks,
+			"reader \"%s\" drops a stored value for its older source time; if the clocks of the writers differ, synchronise them and read the topic anew",
+			s->reader->topic);
+	return is_newer;
 }
 
 bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,

@@ -8,7 +8,7 @@
  *
  * A reader reports days that it gets out of order. Unless it has reported that or a loss, it ends with the last
  * confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no store has
- * any more, but the reader must report them. A wrong clock excuses a KEEP_LAST value only after a store's warning.
+ * any more, but the reader must report them. A wrong clock excuses a KEEP_LAST value only after a warning.
  */
 #include "tests/sim/failover/model.h"
 

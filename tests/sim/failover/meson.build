@@ -17,8 +17,9 @@ test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', time
 # A writer stores its last orders and dies, unseen by a volatile reader.
 test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
-# two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names.
-foreach seed : ['1222', '1366', '1429', '5302', '9655']
+# two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names;
+# the same with a wrong clock; a live writer fills a hole at only one store.
+foreach seed : ['1222', '1366', '1429', '5302', '9655', '906', '1897']
   test('sim-failover-values-' + seed, sim_failover, args: seed, suite: 'unit', timeout: 120)
 endforeach
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite: ['unit', 'slow'], timeout: 900)
