@@ -201,6 +201,8 @@ def data_sent(path, source):
 def repairs_by_multicast(readers, delay, least):
     """What the wire loses for two readers of a group they are sent again at once, by multicast."""
     on = ("--set", "multicast=on")
+    if "cyclone" in readers:
+        on += ("--set", "multicast.groups=239.255.0.1")
     with World(two_hosts=True, loss=10) as world:
         path = world.capture()
         subs = [world.sub(reader, "Square", count=1000,
