@@ -99,7 +99,7 @@ bool apus_dp_durable_survey(struct apus_reader *r, struct apus_dp_history_source
 /** What the control plane has found out about all sources of a reader. */
 struct apus_dp_history_survey {
 	bool is_pending, awaits_store; /* any source, or a store, has yet to answer */
-	bool has_store;                /* a store keeps the topic */
+	bool knows_store, has_store;   /* a store runs, and one has served the topic */
 	bool was_complete, has_news;
 };
 /** Releases the changes that have waited for those answers. Returns true if the reader has the history. */

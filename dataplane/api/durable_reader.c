@@ -207,7 +207,7 @@ bool apus_dp_durable_conclude(struct apus_reader *r, const struct apus_dp_histor
 	if (d->awaits_owner && v->has_news)
 		apus_dp_reader_ask_again(r->dp, false, now);
 	if (d->runs.is_holding) {
-		apus_dp_runs_review(r->dp, !v->awaits_store, v->has_store, now);
+		apus_dp_runs_review(r->dp, v, now);
 		/* A feed that waits for room shows by its next offer that its store still runs. */
 		apus_dp_reader_ask_again(r->dp, false, now);
 		is_pending = true;

@@ -19,6 +19,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	    apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
 	apus_dp_reader_count_outstanding(s);
+	apus_dp_runs_unmatch(s);
 	apus_dp_ranges_remove(&s->net.window.ahead, 1, INT64_MAX);
 	r->spent_count =
 		apus_seq_max(r->spent_count, apus_seq_max(s->net.ack_count, s->net.frag_count));

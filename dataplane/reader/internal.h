@@ -177,7 +177,7 @@ static inline void apus_dp_reader_note_lost(struct apus_dp_reader_state *s)
 		if (s->net.tallies.next.end)
 			apus_dp_tally_reach(s, s->net.window.next);
 	} else if (APUS_UNLIKELY(s->net.window.lost)) {
-		apus_dp_reader_lose(s->reader, s->net.window.lost);
+		apus_dp_reader_lose(s, s->net.window.lost);
 		s->net.window.lost = 0;
 	}
 }

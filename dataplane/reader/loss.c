@@ -7,19 +7,23 @@
 
 #include <string.h>
 
-void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count)
+void apus_dp_reader_lose(struct apus_dp_reader_state *s, uint64_t count)
 {
+	struct apus_dp_reader *r = s->reader;
+
+	if (!count)
+		return;
 	/* Another writer or a store may have them. */
-	if (!r->durable.counts_holes)
-		apus_dp_reader_count_lost(r, count);
-	else if (count)
+	if (r->durable.counts_holes)
 		apus_dp_resume_miss(r->durable.resume);
+	else if (!s->durable.is_feed || !s->reliable || !apus_dp_runs_break_feed(s))
+		apus_dp_reader_count_lost(r, count);
 }
 
 void apus_dp_reader_lost_local(struct apus_dp_reader_state *s)
 {
 	s->refused = 0; /* it is this one */
-	apus_dp_reader_lose(s->reader, 1);
+	apus_dp_reader_lose(s, 1);
 }
 
 /* ---- tallies -------------------------------------------------------------------------------- */
@@ -46,7 +50,7 @@ void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 	struct apus_dp_tallies *t = &s->net.tallies;
 
 	while (t->next.end && t->next.end <= end) {
-		apus_dp_reader_lose(s->reader, count_lost(s));
+		apus_dp_reader_lose(s, count_lost(s));
 		s->net.window.lost = 0;
 		t->arrived = 0;
 		t->reached = t->next;
@@ -164,7 +168,7 @@ static void open_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 		t->reached.end = tally->first;
 		t->reached.passed = tally->first - 1;
 	} else if (w->first > tally->first) {
-		apus_dp_reader_lose(s->reader, (uint64_t)(w->first - tally->first));
+		apus_dp_reader_lose(s, (uint64_t)(w->first - tally->first));
 	}
 }
 
@@ -234,7 +238,7 @@ void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 	end = apus_seq_max(s->net.tallies.announced_end,
 			   apus_dp_reader_is_selective(s->reader) ? 0 : end);
 	if (s->local) /* what was refused will not be offered again */
-		apus_dp_reader_lose(s->reader, s->refused != 0);
+		apus_dp_reader_lose(s, s->refused != 0);
 	s->net.window.lost += apus_dp_window_outstanding(&s->net.window, end);
 	apus_dp_tally_reach(s, INT64_MAX);
 	end_tallies(s);

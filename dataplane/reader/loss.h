@@ -44,7 +44,7 @@ struct apus_dp_tallies {
 };
 
 /** Counts samples of a writer that the application will never get. */
-void apus_dp_reader_lose(struct apus_dp_reader *r, uint64_t count);
+void apus_dp_reader_lose(struct apus_dp_reader_state *s, uint64_t count);
 
 /** A snapshot says whether the reader has a filter that the writer sends tallies for. */
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history);

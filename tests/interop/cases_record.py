@@ -64,7 +64,7 @@ def resume_with_loss():
         world.apus("store", "--db", os.path.join(world.directory, "store.db")).wait_error("serving")
         world.apus("pub", "Square", "--qos", "durability=persistent,history=keep_all", "--wait-matched", 1,
                    "--count", 900, "--rate", 300, "--increment", "x", '{"color":"RED","x":0,"y":2,"shapesize":30}',
-                   host="b")
+                   "--linger", 150, host="b")
         sub = ("sub", "Square", "--type", "ShapeType", "--json", "--count", 300, "--timeout", 40, "--set", "shm=off",
                "--resume", os.path.join(world.directory, "position"))
         lines = [line for _ in range(3) for line in world.apus(*sub, host="b").wait()]

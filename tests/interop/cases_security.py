@@ -123,7 +123,7 @@ def transport(name):
     with (cases_dpdk.world_of() if name == "dpdk" else World(two_hosts=True)) as world:
         store, path = Keystore(world, "encrypt-origin" if name == "socket" else "sros2"), world.capture(host="b")
         own = {"a": cases_feeds.options("multicast=on", *transport_of(world, name)),
-               "b": cases_feeds.options("multicast=on")}
+               "b": cases_feeds.options("multicast=on", "shm=off")}
         for sender, receiver in ("ab", "ba"):
             topic = "Secret" + sender
             takers = [(first, store.use(host).sub("apus", topic, host, count=0, timeout=PATIENCE, filter=text,

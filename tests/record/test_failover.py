@@ -251,6 +251,35 @@ def test_a_stream_of_schema_3_goes_on(rig):
     equal(numbers(reach(resume(rig), 7)), [0, 1, 2, *range(1, 8)])
 
 
+def write_beyond_the_history(rig):
+    """Returns the store. The writer lives on, and has dropped all but its last samples."""
+    store = start_store(rig, "--no-sync", "--set", "lease=600s")
+    writer = rig.start("pub", "Square", "--qos", LOG + ",max_samples=1000,max_blocking=30s", "--wait-matched", 1)
+    writer.feed(*(shape("RED", x) for x in range(1, 10001)))
+    holds(rig, 10000)
+    return store
+
+
+def test_a_replay_outlasts_a_pause_of_either_side(rig):
+    store = write_beyond_the_history(rig)
+    for pauses_store in (False, True):
+        sub = listen(rig, LOG)
+        wait_for(lambda: sub.out, "first sample")
+        child = (store if pauses_store else sub).child
+        child.send_signal(signal.SIGSTOP)
+        time.sleep(3)
+        child.send_signal(signal.SIGCONT)
+        equal((numbers(reach(sub, 10000).kill()), "lost" in sub.err), (list(range(1, 10001)), False))
+
+
+def test_a_reader_is_told_of_what_a_live_writer_has_dropped(rig):
+    store = write_beyond_the_history(rig)
+    store.child.send_signal(signal.SIGSTOP)
+    sub = reach(listen(rig, LOG), 10000)
+    store.child.send_signal(signal.SIGCONT)
+    sub.says("later samples came first")
+
+
 def test_a_writer_that_has_its_confirmations_outlives_a_store(rig):
     start_store(rig)
     for n, route in enumerate(ROUTES):

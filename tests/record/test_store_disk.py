@@ -196,6 +196,9 @@ def test_a_failed_action_names_the_cause_and_leaves_no_file(rig):
     for name in (".", "pipe"):
         assert "not a regular file" in on_file(rig, "--restore", name, name="new.db", code=3).err
     assert "is empty" in on_file(rig, "--backup", "", code=2).err
+    assert "choose another name" in on_file(rig, "--backup", "store.db-journal", code=3).err
+    (rig.dir / "empty.db").touch()
+    assert "is empty" in on_file(rig, "--accept-losses", name="empty.db", code=3).err
     full = rig.run("store", "--db", "store.db", "--repair", prefix=("prlimit", "--fsize=40000"), code=3)
     assert "needs free space" in full.err
     equal([*rig.dir.glob("new.db*"), *rig.dir.glob("*draft*")], [])

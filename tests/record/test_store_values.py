@@ -75,16 +75,22 @@ def test_any_store_tells_a_reader_that_has_passed_a_value(rig):
         equal((numbers(sub), "read the topic anew" in sub.err), ([x], is_told))
 
 
-def test_holes_that_all_stores_have_are_no_loss_after_a_failover(rig):
+def test_after_a_failover_only_a_filled_hole_is_a_loss(rig):
+    """The reader never meets the two stores together. Only "Square" has a value in a hole."""
+    second = start(rig, "second.db")
+    rig.publish("Square", [shape("S1", 1), shape("S2", 2)], *DAY, qos=PERSISTENT)
+    second.stop()
     first = start_store(rig)
-    rig.publish("Square", [shape(f"S{x}", x) for x in (1, 3, 5)], *DAY, qos=PERSISTENT)
-    resume(rig, "--count", 2).wait()
+    for topic in ("Square", "Whole"):
+        rig.publish(topic, [shape(f"S{x}", x) for x in (1, 3, 5)], *DAY, qos=PERSISTENT)
+        resume(rig, "--count", 3, topic=topic).wait()
     start(rig, "second.db").says("caught up")
-    first.says("caught up")
-    equal(resume(rig, "--count", 1).wait().err, "")
+    wait_for(lambda: ask(rig, "SELECT min(removed_id) FROM writers", "second.db") == -2, "news of the late value")
     first.stop()
-    rig.publish("Square", [shape("S6", 6)], *DAY, qos=PERSISTENT)
-    equal(reach(resume(rig), 6).stop().err, "")
+    for topic in ("Square", "Whole"):
+        rig.publish(topic, [shape("S6", 6)], *DAY, qos=PERSISTENT)
+    equal(reach(resume(rig, topic="Whole"), 6).stop().err, "")
+    reach(resume(rig), 6).says("read the topic anew")
 
 
 def test_a_saved_position_keeps_its_marks(rig):

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/apus/commands.h"
@@ -244,11 +245,15 @@ static int check_words(const struct values *v)
 
 static int accept_losses(struct database *d, struct values *v)
 {
+	struct stat status;
 	int64_t count = 0;
 	bool good;
 
-	if (access(v->path, F_OK) != 0)
+	if (stat(v->path, &status) != 0)
 		return complain_failed("%s: %s", v->path, strerror(errno));
+	if (!status.st_size)
+		return complain_failed("%s is empty; restore a backup, or start a store on it",
+				       v->path);
 	good = database_open(d, v->path, &v->catalog);
 	while (good && !database_begin(d))
 		good = !d->failed;

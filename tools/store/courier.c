@@ -21,7 +21,8 @@
 #include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
 
-/* Rounds at one time. One that has stood still for STALL_NS does not count. */
+/* Rounds at one time. One that has stood still for STALL_NS does not count. A reader of a whole log is not
+ * limited, because its round is long, and it holds back the live writers while it waits. */
 #define ROUNDS_MAX 16
 #define STALL_NS   (1000 * NS_PER_MS)
 #define RETRY_NS   (1000 * NS_PER_MS)
@@ -481,7 +482,7 @@ int64_t courier_poll(struct store *store)
 	unsigned rounds = 0;
 
 	for (const struct client *c = first; c; c = c->next)
-		rounds += c->phase != IDLE && !c->resumes && !c->is_notice &&
+		rounds += c->phase != IDLE && !c->keeps_all && !c->is_notice &&
 			  session_now_ns() - c->feed.progress_ns < STALL_NS;
 	for (struct client *c = first; c; c = c->next) {
 		int64_t due_ns = 0;
@@ -491,7 +492,7 @@ int64_t courier_poll(struct store *store)
 			plan_round(c, 0, 0, true);
 		if (c->phase == IDLE &&
 		    (is_due(c) || (session_now_ns() >= c->keys_due_ns && added_take(c)))) {
-			if (rounds++ >= ROUNDS_MAX)
+			if (!c->keeps_all && rounds++ >= ROUNDS_MAX)
 				due_ns = session_deadline(NS_PER_MS);
 			else if (is_due(c))
 				begin_round(c);

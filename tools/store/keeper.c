@@ -409,6 +409,24 @@ static int64_t stored_time(const struct change *c)
 	return time_ns < sample->reception_time_ns ? time_ns : sample->reception_time_ns;
 }
 
+/* A change has filled a hole. */
+static void note_late(struct store *store, const struct change *c)
+{
+	struct writer_state *w = c->source->user;
+	const int64_t seq = c->row.sample.seq;
+
+	if (!w->late_seq || seq < w->late_seq)
+		w->late_seq = seq;
+	if (c->row.log)
+		return;
+	/* A reader that has passed the hole may go on at another store. */
+	if (origin_note_filled(c->origin, seq))
+		mirror_plan(store, w->shelf, INT64_MAX);
+	/* The other stores may have the same hole, and a live writer does not fill it twice. */
+	if (!c->source->is_of_store && !mirror_has(store, w->shelf, &c->row))
+		mirror_recheck(store, w->shelf);
+}
+
 /* `previous` is the number that the same sender had before, or 0. */
 static void add(struct store *store, struct change *c, int64_t previous)
 {
@@ -440,12 +458,8 @@ static void add(struct store *store, struct change *c, int64_t previous)
 		database_cover(d, o, c->from_seq, seq);
 	if (w->has_skipped)
 		return;
-	if (seq < o->last_seq && (!w->late_seq || seq < w->late_seq))
-		w->late_seq = seq;
-	/* The other stores may have the same hole, and a live writer does not fill it twice. */
-	if (seq < o->last_seq && c->depth && !c->source->is_of_store &&
-	    !mirror_has(store, w->shelf, &c->row))
-		mirror_recheck(store, w->shelf);
+	if (seq < o->last_seq)
+		note_late(store, c);
 	o->first_id = o->first_id ? o->first_id : c->row.id;
 	if (!o->first_value_id && c->row.log == ROW_VALUE)
 		o->first_value_id = c->row.id;

@@ -80,7 +80,6 @@ struct link {
 struct peer {
 	struct peer *next;
 	struct apus_guid guid;
-	int64_t file_id;
 	bool has_left; /* under the tap's lock */
 	struct link *links;
 	struct shelf *linked; /* the last shelf that has been considered */
@@ -99,15 +98,17 @@ void mirror_on_store(struct store *store, const struct apus_graph_event *event)
 {
 	const struct apus_bytes data = apus_participant_info_data(event->participant);
 	struct peer *p = store->peers;
-	int64_t file_id;
+	char own[STORE_TAG_BYTES];
 
 	while (p && (p->has_left || !same_guid(&p->guid, &event->participant->guid)))
 		p = p->next;
 	if (p)
 		p->has_left = event->change >= APUS_GRAPH_LEFT;
-	if (p || event->change >= APUS_GRAPH_LEFT || !store_find_file_tag(data, &file_id))
+	if (p || event->change >= APUS_GRAPH_LEFT || !data.bytes ||
+	    !memmem(data.data, data.bytes, APUS_STORE_FILE_KEY, strlen(APUS_STORE_FILE_KEY)))
 		return;
-	if (file_id == store->database.file.id)
+	store_file_tag(store, own);
+	if (memmem(data.data, data.bytes, own, strlen(own)))
 		complain(
 			"warning: another store has a plain copy of %s, so writers count both as one; make copies with --backup",
 			store->database.path);
@@ -116,7 +117,7 @@ void mirror_on_store(struct store *store, const struct apus_graph_event *event)
 		complain("another store is not followed: no memory");
 		return;
 	}
-	*p = (struct peer){store->peers, event->participant->guid, file_id,
+	*p = (struct peer){store->peers, event->participant->guid,
 			   .quiet_ns = session_deadline(MATCH_NS), .met_id = -1};
 	store->peers = p;
 }
@@ -265,22 +266,6 @@ struct mirror_state mirror_state(struct store *store)
 					   (l->has_heard || !l->failures);
 	}
 	return state;
-}
-
-struct mirror_files mirror_copied(struct store *store, int64_t place)
-{
-	struct mirror_files files = {0};
-
-	for (const struct peer *p = peers_of(store); p && files.count < APUS_STORES_MAX;
-	     p = p->next) {
-		const struct link *l = p->links;
-
-		while (l && !(l->shelf->place == place && l->is_fresh))
-			l = l->next;
-		if (!l)
-			files.ids[files.count++] = p->file_id;
-	}
-	return files;
 }
 
 int64_t mirror_safe_id(struct store *store, const char *topic)

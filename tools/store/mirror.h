@@ -32,6 +32,7 @@ enum mirror_tag {
 	MIRROR_ANSWER,  /**< all rows that the summary with this number lacks follow */
 	MIRROR_COUNT,   /**< 1 plus the number of those rows, behind them */
 	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
+	MIRROR_FILLED = APUS_FEED_LACKS, /**< origin_filled() */
 	MIRROR_GAP = APUS_FEED_RESTORED, /**< a restore has left a gap behind this origin */
 	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */
 	MIRROR_WITNESS = APUS_FEED_COVERED,
@@ -55,14 +56,6 @@ struct mirror_state {
 };
 
 struct mirror_state mirror_state(struct store *store);
-
-struct mirror_files {
-	unsigned count;
-	int64_t ids[APUS_STORES_MAX];
-};
-
-/** The files of the running stores from which this one has caught up on a place. */
-struct mirror_files mirror_copied(struct store *store, int64_t place);
 /** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
 int64_t mirror_safe_id(struct store *store, const char *topic);
 /** True if another store has said that it has a row. This store then hears that row late. */

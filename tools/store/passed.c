@@ -8,6 +8,7 @@
  * A store keeps nothing for a reader that has left, and an origin can have a hole for each key. The reader's
  * position therefore has a fixed number of *marks*, as the numbers of origins that do not exist. Two of them
  * enclose all holes. Two for each store say which of its values in between the reader is known to have.
+ * Of its other values there, a store suspects those that no other store has seen, or that one has got late.
  */
 #include "tools/store/client.h"
 
@@ -15,7 +16,6 @@
 #include <xxhash.h>
 
 #include "tools/common/session.h"
-#include "tools/store/mirror.h"
 
 /* A copy can overtake a live writer, whose next changes then replace the late value. */
 #define LASTS_NS (1000 * NS_PER_MS)
@@ -28,9 +28,9 @@ enum mark {
 };
 
 /* Saved positions depend on this hash. The last byte keeps it apart from the GUIDs of writers and streams. */
-static struct apus_guid name_of(int64_t file, const struct cursor *cursor, enum mark mark)
+static struct apus_guid name_of(const struct client *c, const struct cursor *cursor, enum mark mark)
 {
-	const uint64_t seed = (mark < MARK_FIRST ? (uint64_t)file : 0) + mark;
+	const uint64_t seed = (mark < MARK_FIRST ? (uint64_t)c->store->database.file.id : 0) + mark;
 	struct apus_guid name = {0};
 	XXH128_canonical_t hash;
 
@@ -40,17 +40,11 @@ static struct apus_guid name_of(int64_t file, const struct cursor *cursor, enum 
 	return name;
 }
 
-static int64_t requested_mark(const struct client *c, int64_t file, const struct cursor *cursor,
-			      enum mark mark)
-{
-	const struct apus_guid name = name_of(file, cursor, mark);
-
-	return walk_requested(c, &name);
-}
-
 static int64_t read_mark(const struct client *c, struct cursor *cursor, enum mark mark)
 {
-	raise_to(&cursor->marks[mark], requested_mark(c, c->store->database.file.id, cursor, mark));
+	const struct apus_guid name = name_of(c, cursor, mark);
+
+	raise_to(&cursor->marks[mark], walk_requested(c, &name));
 	return cursor->marks[mark];
 }
 
@@ -66,31 +60,7 @@ static void raise_mark(struct client *c, struct cursor *cursor, enum mark mark, 
 	if (number <= read_mark(c, cursor, mark))
 		return;
 	cursor->marks[mark] = number;
-	passed_mark(c, (struct apus_sample_identity){
-			       name_of(c->store->database.file.id, cursor, mark), number});
-}
-
-/* The number also holds for the stores whose values this one has copied. */
-static void mark_checked(struct client *c, struct cursor *cursor, int64_t place, int64_t seq)
-{
-	const struct mirror_files copied = mirror_copied(c->store, place);
-
-	raise_mark(c, cursor, MARK_SEQ, seq);
-	for (unsigned i = 0; i < copied.count; i++)
-		if (requested_mark(c, copied.ids[i], cursor, MARK_SEQ) < seq)
-			passed_mark(c, (struct apus_sample_identity){
-					       name_of(copied.ids[i], cursor, MARK_SEQ), seq});
-}
-
-/* True if a store that knows the single holes is running. That one tells the reader. */
-static bool is_left_to_peer(struct client *c, struct cursor *cursor, int64_t place, int64_t seq)
-{
-	const struct mirror_files peers = mirror_copied(c->store, place);
-
-	for (unsigned i = 0; i < peers.count; i++)
-		if (requested_mark(c, peers.ids[i], cursor, MARK_SEQ) >= seq)
-			return true;
-	return false;
+	passed_mark(c, (struct apus_sample_identity){name_of(c, cursor, mark), number});
 }
 
 /* NULL unless the reader takes marks. */
@@ -123,8 +93,7 @@ void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample
 	if (!c->late_due_ns || !read_mark(c, cursor, MARK_ID))
 		raise_mark(c, cursor, MARK_ID, d->last_id);
 	if (hole.last > read_mark(c, cursor, MARK_SEQ))
-		mark_checked(c, cursor, shelf->place,
-			     database_origin(d, shelf, &value.guid).heard_seq);
+		raise_mark(c, cursor, MARK_SEQ, database_origin(d, shelf, &value.guid).heard_seq);
 	raise_mark(c, cursor, MARK_FIRST, APUS_STREAM_NUMBER_MAX - hole.first);
 	raise_mark(c, cursor, MARK_LAST, hole.last);
 }
@@ -142,18 +111,14 @@ static struct apus_range passed_range(const struct client *c, struct cursor *cur
 void passed_check(struct client *c, const struct origin *o)
 {
 	struct cursor *cursor = o->first_value_id ? cursor_of(c, &o->guid) : NULL;
-	struct apus_range passed = cursor ? passed_range(c, cursor) : (struct apus_range){0};
-	struct database *d = &c->store->database;
-	int64_t seq, id, since_ns;
+	const struct apus_range passed = cursor ? passed_range(c, cursor) : (struct apus_range){0};
+	int64_t since_ns;
 
 	if (!cursor || !passed.last)
 		return;
-	seq = read_mark(c, cursor, MARK_SEQ);
-	id = read_mark(c, cursor, MARK_ID);
-	if (passed.last > seq && is_left_to_peer(c, cursor, o->place, passed.last))
-		passed.last = seq;
 	since_ns =
-		database_late_since(d, o, passed, seq, id ? id : d->last_id, c->request->time_ns);
+		database_late_since(&c->store->database, o, passed, read_mark(c, cursor, MARK_SEQ),
+				    read_mark(c, cursor, MARK_ID), c->request->time_ns);
 	if (since_ns && llabs(wall_now_ns() - since_ns) < LASTS_NS) {
 		c->late_due_ns = session_deadline(LASTS_NS);
 		return;
@@ -162,5 +127,5 @@ void passed_check(struct client *c, const struct origin *o)
 		feed_note(&c->feed, APUS_FEED_LACKS,
 			  (struct apus_sample_identity){.seq = APUS_FEED_LACKS_VALUE}, INT64_MIN);
 	raise_mark(c, cursor, MARK_ID, o->last_id);
-	mark_checked(c, cursor, o->place, passed.last > seq ? passed.last : seq);
+	raise_mark(c, cursor, MARK_SEQ, passed.last);
 }

@@ -17,21 +17,6 @@ void store_file_tag(const struct store *store, char text_out[STORE_TAG_BYTES])
 		 (uint64_t)store->database.file.id);
 }
 
-bool store_find_file_tag(struct apus_bytes data, int64_t *id_out)
-{
-	const size_t key_bytes = strlen(APUS_STORE_FILE_KEY);
-	const char *text = (const char *)data.data;
-	const char *tag =
-		data.bytes ? memmem(text, data.bytes, APUS_STORE_FILE_KEY, key_bytes) : NULL;
-	char copy[STORE_TAG_BYTES];
-
-	if (!tag)
-		return false;
-	snprintf(copy, sizeof(copy), "%.*s", (int)(text + data.bytes - tag), tag);
-	*id_out = (int64_t)strtoull(copy + key_bytes, NULL, 16);
-	return true;
-}
-
 /* ---- the graph ---- */
 
 static bool on_event(void *user, const struct apus_graph_event *event)

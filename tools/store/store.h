@@ -146,8 +146,6 @@ static inline int64_t wall_now_ns(void)
 #define STORE_TAG_BYTES 32
 /** The text that the participant's USER_DATA must contain. The database must be open. */
 void store_file_tag(const struct store *store, char text_out[STORE_TAG_BYTES]);
-/** Reads that text from another participant's USER_DATA. Returns false if it has none. */
-bool store_find_file_tag(struct apus_bytes data, int64_t *id_out);
 /** Starts to serve. The caller has set the participant, the database and the options. Returns an exit code. */
 int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers);
 /** Does what is due. Returns when to call again, unless tap_fd() is readable before. */

@@ -92,6 +92,8 @@ static void send_eras(void *user, const struct origin *o)
 	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
 	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
 	send_number(s, MIRROR_DEPTH, o, o->depth);
+	if (origin_filled(o) != INT64_MAX)
+		send_number(s, MIRROR_FILLED, o, origin_filled(o));
 }
 
 static void send_origin(void *user, const struct origin *o)
@@ -170,6 +172,7 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 		if (e)
 			e->removed_seq = note->seq;
 		break;
+	case MIRROR_FILLED: origin_note_filled(o, note->seq); break;
 	case MIRROR_FROM: s->range.first = note->seq; break;
 	case MIRROR_DIGEST_TO: s->range.last = note->seq; break;
 	case MIRROR_TO:

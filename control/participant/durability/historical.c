@@ -98,6 +98,7 @@ static void survey_store(struct survey *v, const struct apus_ctl_participant *st
 {
 	const struct source *s = list_source(v->h, apus_ctl_guid_of(store), 0);
 
+	v->found.knows_store = true;
 	v->found.awaits_store |= !s || !s->history.is_done;
 	if (s && s->history.is_done)
 		v->found.has_store |= s->history.end > 0;

@@ -141,10 +141,14 @@ void apus_dp_runs_match(struct apus_dp_reader_state *s);
 enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 					      const struct apus_dp_arrival *a,
 					      struct apus_mono now);
-/** Call it repeatedly while `is_holding`. is_served: every known store has served the reader.
- *  has_store: one of them keeps the topic. */
-void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_store,
+struct apus_dp_history_survey;
+/** Call it repeatedly while `is_holding`. */
+void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_survey *survey,
 			 struct apus_mono now);
+/** A match has ended, and its losses are counted. */
+void apus_dp_runs_unmatch(const struct apus_dp_reader_state *s);
+/** A reliable feed has broken off. Returns true if another store sends or has sent the same history. */
+bool apus_dp_runs_break_feed(struct apus_dp_reader_state *feed);
 /** Follows the admission of a change. */
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now);

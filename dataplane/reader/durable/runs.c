@@ -9,13 +9,18 @@
  * The reader notes which ranges it has of each origin but KEEP_ALL streams. Stores do not send those again.
  */
 #include "base/log.h"
+#include "dataplane/api/durable.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
-/* How long a new reader waits to discover a store. */
+/* How long a new reader waits to discover a first store, and further ones. */
+#define SEARCH_NS    APUS_NS_PER_SEC
 #define DISCOVERY_NS (250 * APUS_NS_PER_MS)
-/* How long it waits for stores that send nothing new. A store serves a second after its start. */
-#define SILENCE_NS    (2 * APUS_NS_PER_SEC)
+/* How long it waits for a store that sends nothing new: beyond a default lease, unless another has served it. */
+#define PATIENCE_NS (15 * APUS_NS_PER_SEC)
+#define SILENCE_NS  (2 * APUS_NS_PER_SEC)
+/* Far longer than the time between two reviews. */
+#define STOPPED_NS    (1500 * APUS_NS_PER_MS)
 #define FIRST_WRITERS 16
 
 void apus_dp_runs_match(struct apus_dp_reader_state *s)
@@ -36,9 +41,18 @@ void apus_dp_runs_match(struct apus_dp_reader_state *s)
 
 /* ---- joining -------------------------------------------------------------------------------- */
 
-static bool is_joining(const struct apus_dp_runs *runs, struct apus_mono now)
+/* True if stored samples may have to precede this live one, which is the reader's first. A reader that has
+ * long been idle takes it at once. */
+static bool is_early(const struct apus_dp_reader *r, const struct apus_dp_arrival *a,
+		     struct apus_mono now)
 {
-	return !runs->has_joined && now.ns - runs->progress_at.ns < SILENCE_NS;
+	const struct apus_dp_runs *runs = &r->durable.runs;
+
+	APUS_DP_EACH_WRITER (s, r)
+		if (s->durable.is_feed)
+			return true;
+	return now.ns - runs->progress_at.ns < (runs->seen->count ? SILENCE_NS : PATIENCE_NS) ||
+	       (a->seq > 1 && !apus_dp_reader_is_selective(r));
 }
 
 /* True if the reader expects every change of this change's writer, which has KEEP_ALL. */
@@ -82,27 +96,72 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 			       ? apus_dp_durable_drop(r)
 			       : APUS_DP_STORED;
 	}
-	if (!is_joining(runs, now) || s->local || r->inbox.sets || !r->durable.announce ||
+	if (runs->has_joined || s->local || r->inbox.sets || !r->durable.announce ||
 	    !apus_wire_peer_is_apus(&s->peer))
 		return APUS_DP_STORED;
-	if (!runs->is_holding)
+	if (!runs->is_holding) {
+		runs->has_joined = !is_early(r, a, now);
+		if (runs->has_joined)
+			return APUS_DP_STORED;
+		runs->held_at = runs->reviewed_at = now;
 		r->durable.announce(r->durable.user);
+	}
 	runs->is_holding = s->durable.was_held = true;
 	apus_dp_reader_assert_writer(s, now);
 	return APUS_DP_REFUSED;
 }
 
-void apus_dp_runs_review(struct apus_dp_reader *r, bool is_served, bool has_store,
+static bool may_join(const struct apus_dp_reader *r, const struct apus_dp_history_survey *v,
+		     struct apus_mono now)
+{
+	const struct apus_dp_runs *runs = &r->durable.runs;
+	const int64_t waited_ns = now.ns - apus_seq_max(runs->held_at.ns, runs->progress_at.ns);
+
+	if (v->awaits_store && !v->has_store)
+		return waited_ns >= PATIENCE_NS;
+	if (v->awaits_store || (r->durable.resume && apus_dp_resume_lacks(r->durable.resume, NULL)))
+		return waited_ns >= SILENCE_NS;
+	if (!v->knows_store)
+		return waited_ns >= SEARCH_NS;
+	return v->has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
+}
+
+void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_survey *survey,
 			 struct apus_mono now)
 {
 	struct apus_dp_runs *runs = &r->durable.runs;
 
-	is_served &= !r->durable.resume || !apus_dp_resume_lacks(r->durable.resume, NULL);
-	if (!is_joining(runs, now) ||
-	    (is_served && (has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS))) {
-		runs->has_joined = true;
-		runs->is_holding = false;
-	}
+	/* A reader that was stopped has not really waited. */
+	if (now.ns - runs->reviewed_at.ns > STOPPED_NS)
+		runs->held_at = now;
+	runs->reviewed_at = now;
+	runs->has_joined = may_join(r, survey, now);
+	runs->is_holding = !runs->has_joined;
+}
+
+/* ---- feeds that break off ------------------------------------------------------------------- */
+
+static bool is_other_feed(const struct apus_dp_reader_state *other,
+			  const struct apus_dp_reader_state *feed)
+{
+	return other->match_id && other->durable.is_feed && !other->durable.has_broken &&
+	       memcmp(&other->guid, &feed->guid, sizeof(struct apus_prefix)) != 0;
+}
+
+void apus_dp_runs_unmatch(const struct apus_dp_reader_state *s)
+{
+	if (!s->durable.is_feed || s->durable.has_broken)
+		return;
+	APUS_DP_EACH_WRITER (other, s->reader)
+		other->durable.is_spare |= is_other_feed(other, s);
+}
+
+bool apus_dp_runs_break_feed(struct apus_dp_reader_state *feed)
+{
+	feed->durable.has_broken = true;
+	APUS_DP_EACH_WRITER (other, feed->reader)
+		feed->durable.is_spare |= is_other_feed(other, feed);
+	return feed->durable.is_spare;
 }
 
 /* ---- what the reader has -------------------------------------------------------------------- */
@@ -147,6 +206,35 @@ static int64_t count_new(struct apus_dp_resume_writer *w, apus_seq first, apus_s
 	     first = r.last + 1)
 		count += apus_ranges_lacked(&excused, r.first, r.last);
 	return count;
+}
+
+static void report_overtaken(struct apus_dp_reader *r, struct apus_guid origin, uint64_t count)
+{
+	apus_dp_reader_count_lost(r, count);
+	apus_warn_once(&r->durable.runs.seen->has_warned,
+		       "reader \"%s\": stored samples of " APUS_GUID_FORMAT
+		       " are lost, because %s came first; resume to get every sample",
+		       r->topic, APUS_GUID_ARGS(origin),
+		       apus_dp_durable_match_of(r, &origin) ? "later samples"
+							    : "a later writer's samples");
+}
+
+static apus_seq highest_of(const struct apus_dp_few_ranges *few)
+{
+	return few->count ? few->at[few->count - 1].last : 0;
+}
+
+/* A writer's history may go on far behind what the reader has from a store, or from an earlier match. */
+static void report_cut(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
+		       apus_seq seq)
+{
+	const apus_seq top = apus_seq_max(highest_of(&w->had), highest_of(&w->excused));
+
+	if (top <= s->durable.source.offered.seq || seq <= top + 1 || s->durable.expires ||
+	    apus_dp_reader_is_selective(s->reader) || !apus_wire_peer_is_apus(&s->peer))
+		return;
+	report_overtaken(s->reader, w->guid, (uint64_t)(seq - top - 1));
+	excuse(w, top + 1, seq - 1);
 }
 
 /* A live writer has filtered the numbers that it skips, or the route has counted them as lost. */
@@ -206,8 +294,11 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 	is_new = s->durable.is_feed && count_new(w, id.seq, id.seq);
 	if (result == APUS_DP_REFUSED)
 		return is_new;
-	if (!s->durable.is_feed && !s->durable.is_stream)
+	if (!s->durable.is_feed && !s->durable.is_stream) {
+		if (id.seq > s->durable.source.offered.seq + 1 && is_of_run(s, a))
+			report_cut(s, w, id.seq);
 		note_skipped(s, w, id.seq);
+	}
 	/* A store may yet make a standby's change the instance's value, or complete a coherent set. */
 	if (apus_dp_is_overruled(result) || s->reader->inbox.sets)
 		excuse(w, id.seq, id.seq);
@@ -220,8 +311,7 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now)
 {
-	if (note_change(s, a, result) && s->durable.is_feed && is_of_run(s, a) &&
-	    is_joining(&s->reader->durable.runs, now))
+	if (note_change(s, a, result) && s->durable.is_feed && is_of_run(s, a))
 		s->reader->durable.runs.progress_at = now;
 }
 
@@ -249,25 +339,29 @@ bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_
 	return w && count_new(w, seq, seq);
 }
 
+/* True if the writer of a stored change will bring it too. */
+static bool comes_live(const struct apus_dp_reader_state *feed, const struct apus_dp_arrival *a)
+{
+	const struct apus_dp_reader_state *original = live_original(feed->reader, a);
+
+	if (!original)
+		return apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE;
+	return original->durable.source.offered.seq <
+	       apus_dp_identity_of(&feed->guid, a->seq, a->marks).seq;
+}
+
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
-	/* The writer itself will bring such a change. */
-	if (s->durable.is_feed && (!is_of_run(s, a) || (!apus_guid_is_stream(&origin) &&
-							(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE ||
-							 live_original(r, a)))))
+	if (s->durable.is_feed &&
+	    (!is_of_run(s, a) || (!apus_guid_is_stream(&origin) && comes_live(s, a))))
 		return;
 	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_run(s, a) || !apus_dp_tag_of(a) ||
 	    a->filter_word == APUS_DP_FILTER_REJECTED)
 		return;
-	apus_dp_reader_count_lost(r, 1);
-	apus_warn_once(
-		&r->durable.runs.seen->has_warned,
-		"reader \"%s\": stored samples of " APUS_GUID_FORMAT
-		" are lost, because a later writer's samples came first; resume to get every sample",
-		r->topic, APUS_GUID_ARGS(origin));
+	report_overtaken(r, origin, 1);
 }
 
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,

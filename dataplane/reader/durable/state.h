@@ -37,11 +37,13 @@ struct apus_dp_durable_match {
 	bool has_values; /* and the reader wants the values of stores */
 	bool expires;    /* the writer has a lifespan */
 	bool is_feed;
-	bool is_log;                         /* a feed that answers requests */
-	bool is_stream;                      /* a live writer of a stream */
-	bool repeats;                        /* see APUS_FEED_REPEATS */
-	bool owes_values;                    /* of the keys on the reader's watch list */
-	bool was_held;                       /* runs.c has refused a change of this live writer */
+	bool is_log;      /* a feed that answers requests */
+	bool is_stream;   /* a live writer of a stream */
+	bool repeats;     /* see APUS_FEED_REPEATS */
+	bool owes_values; /* of the keys on the reader's watch list */
+	bool was_held;    /* runs.c has refused a change of this live writer */
+	bool has_broken;  /* this feed has ended with samples on their way */
+	bool is_spare;    /* another store has served the reader beside this feed */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
@@ -62,8 +64,9 @@ struct apus_dp_runs {
 	struct apus_dp_resume
 		*seen; /* only the table of the writers that are not merged; may be NULL */
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
-	bool is_holding;              /* a live writer waits for apus_dp_runs_review() */
-	bool has_joined;              /* no writer is held again */
+	struct apus_mono held_at, reviewed_at; /* the start of the wait, and its last review */
+	bool is_holding;                       /* a live writer waits for apus_dp_runs_review() */
+	bool has_joined;                       /* no writer is held again */
 };
 
 struct apus_dp_durable {

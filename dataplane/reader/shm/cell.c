@@ -13,7 +13,7 @@ void apus_dp_cell_count_lost(struct apus_dp_reader_state *s)
 		end->lost = total;
 	}
 	if (end->log.lost)
-		apus_dp_reader_lose(s->reader, end->log.lost);
+		apus_dp_reader_lose(s, end->log.lost);
 	end->log.lost = 0;
 }
 

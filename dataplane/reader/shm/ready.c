@@ -220,7 +220,7 @@ static void read_rest(struct apus_dp_reader_state *s, struct apus_mono now)
 		n += 1 + (uint32_t)apus_dp_shm_drain(s, now);
 	apus_dp_cell_count_lost(s);
 	if (s->reliable)
-		apus_dp_reader_lose(s->reader, apus_dp_shm_in_outstanding(s->shm));
+		apus_dp_reader_lose(s, apus_dp_shm_in_outstanding(s->shm));
 	apus_dp_slots_copy_orphans(s->reader);
 }
 

@@ -156,8 +156,14 @@ static bool fill_copy(struct database *from, struct database *to)
 int database_back_up(const char *path, const char *copy_path)
 {
 	char draft[NAME_BYTES];
+	const char *suffix = strrchr(copy_path, '-');
 	struct stat status;
 
+	if (suffix &&
+	    (!strcmp(suffix, "-journal") || !strcmp(suffix, "-wal") || !strcmp(suffix, "-shm")))
+		return complain_failed(
+			"%s: SQLite may delete a file that ends in %s; choose another name",
+			copy_path, suffix);
 	if (lstat(copy_path, &status) == 0)
 		return complain_failed("%s: %s", copy_path, strerror(EEXIST));
 	return make_draft(path, copy_path, fill_copy, draft) && publish(draft, copy_path)

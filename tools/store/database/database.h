@@ -115,6 +115,22 @@ struct origin {
 	int64_t first_value_id; /**< 0: it has had no value */
 };
 
+/** The lowest number whose value some store has got after a higher one; INT64_MAX: none. Retention removes no
+ *  values, so the number is kept as a negative `removed_id`. */
+static inline int64_t origin_filled(const struct origin *o)
+{
+	return o->removed_id < 0 ? -o->removed_id : INT64_MAX;
+}
+
+/** Returns true if that number is now lower. */
+static inline bool origin_note_filled(struct origin *edited, int64_t seq)
+{
+	const bool is_lower = edited->removed_id <= 0 && seq > 0 && seq < origin_filled(edited);
+
+	edited->removed_id = is_lower ? -seq : edited->removed_id;
+	return is_lower;
+}
+
 struct retention {
 	int64_t age_ns, disposed_ns; /**< APUS_INFINITE_NS: no limit */
 	uint64_t bytes;              /**< 0: no limit */
@@ -322,7 +338,8 @@ int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t 
 /** The number of logged changes and of values in the file. */
 int64_t database_count(struct database *d);
 /** When the file got an origin's first value in a range of numbers, from that source time on; 0 if it has none.
- *  Only values above `known_seq` or behind the row `known_id` count. */
+ *  Up to `known_seq`, only the values behind the row `known_id` count. Above it, only those count that another
+ *  store may have lacked. */
 int64_t database_late_since(struct database *d, const struct origin *origin,
 			    struct apus_range range, int64_t known_seq, int64_t known_id,
 			    int64_t time_ns);

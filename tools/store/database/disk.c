@@ -113,6 +113,7 @@ bool disk_reads_alone(struct database *d)
 {
 	char name[PATH_MAX + 8], directory[PATH_MAX];
 	struct stat file, wal;
+	bool may_create;
 
 	d->lock_fd = open(d->real_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (d->lock_fd < 0 || fstat(d->lock_fd, &file) != 0 || !S_ISREG(file.st_mode)) {
@@ -123,10 +124,19 @@ bool disk_reads_alone(struct database *d)
 	}
 	snprintf(name, sizeof(name), "%s-wal", d->real_path);
 	snprintf(directory, sizeof(directory), "%s", d->real_path);
-	if (stat(name, &wal) == 0)
-		return wal.st_size && has_no_wal_mode(d);
-	if (file.st_mode & S_IWUSR && (geteuid() == 0 || geteuid() == file.st_uid) &&
-	    access(dirname(directory), W_OK) == 0)
+	may_create = access(dirname(directory), W_OK) == 0;
+	if (stat(name, &wal) == 0) {
+		if (wal.st_size && has_no_wal_mode(d))
+			return true;
+		snprintf(name, sizeof(name), "%s-shm", d->real_path);
+		d->failed = !may_create && access(name, F_OK) != 0;
+		if (d->failed)
+			complain(
+				"%s has a write-ahead log without its index; copy both files to a directory that you can write",
+				d->path);
+		return false;
+	}
+	if (file.st_mode & S_IWUSR && (geteuid() == 0 || geteuid() == file.st_uid) && may_create)
 		return false;
 	return flock(d->lock_fd, LOCK_SH | LOCK_NB) == 0 && access(name, F_OK) != 0;
 }

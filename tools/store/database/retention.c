@@ -64,7 +64,7 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 	o = origins_edit(d, b->place, &b->origin);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
 		return sql_corrupt(d, "an index lacks a block");
-	is_first = !o->removed_id;
+	is_first = o->removed_id <= 0;
 	database_settle(o, 1, origins_cut(d, o, b).last);
 	raise_to(&o->removed_seq, b->last_seq);
 	raise_to(&o->removed_id, b->id);
@@ -222,7 +222,7 @@ static void renew_origins(struct database *d, int64_t now_wall_ns)
 void database_forget_origins(struct database *d, int64_t now_wall_ns)
 {
 	static const char sql[] =
-		"DELETE FROM writers AS w WHERE ended BETWEEN 1 AND ? AND removed_id = 0 AND lost IS NULL"
+		"DELETE FROM writers AS w WHERE ended BETWEEN 1 AND ? AND removed_id <= 0 AND lost IS NULL"
 		" AND NOT EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)"
 		" AND NOT EXISTS (SELECT 1 FROM samples WHERE id BETWEEN first_id AND last_id AND writer = guid)"
 		" AND (place, guid) NOT IN (SELECT place, guid FROM writers"

@@ -341,13 +341,15 @@ int64_t database_late_since(struct database *d, const struct origin *origin,
 {
 	static const char sql[] =
 		"SELECT stored_time FROM samples WHERE id > ? AND id <= ? AND seq BETWEEN ? AND ?"
-		" AND (seq > ? OR id > ?) AND source_time >= ? AND +place = ? AND writer = ?";
+		" AND iif(seq <= ?, id > ?, seq >= ? OR stored_time > ?)"
+		" AND source_time >= ? AND +place = ? AND writer = ?";
 	const int64_t after_id = range.last > known_seq ? origin->first_value_id - 1 : known_id;
 
-	return sql_run(
-		d, sql_bind_id(STATEMENT(d, sql, after_id, origin->last_id, range.first, range.last,
-					 known_seq, known_id, time_ns, origin->place),
-			       9, &origin->guid));
+	return sql_run(d,
+		       sql_bind_id(STATEMENT(d, sql, after_id, origin->last_id, range.first,
+					     range.last, known_seq, known_id, origin_filled(origin),
+					     d->file.met_ns, time_ns, origin->place),
+				   11, &origin->guid));
 }
 
 bool database_has_value_before(struct database *d, int64_t wall_ns)
