@@ -90,8 +90,11 @@ static void hold_untyped(struct store *store)
 
 	for (size_t i = 0; i < 2; i++) {
 		for (struct queued item; queue_peek(unsorted[i], &item);
-		     queue_pop(unsorted[i], &item))
+		     queue_pop(unsorted[i], &item)) {
+			if (i && item.sample.seq && !item.source->resolved)
+				keeper_defer(store, item.source, &item.sample);
 			queue_push(&sorted[item.source->resolved], &item);
+		}
 		sorted[true].buffer.failed |= unsorted[i]->buffer.failed;
 		free(unsorted[i]->buffer.data);
 	}

@@ -353,18 +353,37 @@ static void begin_era(struct database *d, struct origin *o)
 	o->first_era = o->last_era = ++d->era;
 }
 
+void keeper_defer(struct store *store, struct source *s, const struct apus_raw_sample *sample)
+{
+	struct writer_state *w = state_of(store, s);
+	int64_t era = store->database.era + 1;
+
+	if (!w)
+		return;
+	raise_to(&era, wall_now_ns() / 1000);
+	w->deferred_eras = (struct apus_range){w->deferred_seq ? w->deferred_eras.first : era, era};
+	w->deferred_seq = sample->seq;
+}
+
 /* A writer's own change sets its eras. Another store may have the last changes of a new origin's predecessor. */
 static void note_heard(struct store *store, const struct change *c)
 {
-	struct shelf *shelf = ((struct writer_state *)c->source->user)->shelf;
+	const struct writer_state *w = c->source->user;
+	const bool was_deferred = c->row.sample.seq <= w->deferred_seq;
 	struct database *d = &store->database;
+	struct shelf *shelf = w->shelf;
+	int64_t era;
 
+	if (was_deferred && !c->origin->first_era)
+		c->origin->first_era = c->origin->last_era = w->deferred_eras.first;
 	begin_era(d, c->origin);
+	era = was_deferred ? w->deferred_eras.last : d->era;
+	raise_to(&d->era, era);
 	if (!c->origin->heard_seq && !c->depth)
 		mirror_plan(store, shelf, d->last_id);
-	if (c->row.sample.seq > c->origin->heard_seq && c->origin->last_era != d->era &&
+	if (c->row.sample.seq > c->origin->heard_seq && c->origin->last_era < era &&
 	    !mirror_has(store, shelf, &c->row))
-		c->origin->last_era = d->era;
+		c->origin->last_era = era;
 	c->origin->depth = c->depth;
 }
 

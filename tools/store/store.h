@@ -52,6 +52,8 @@ struct writer_state {
 	int64_t late_seq; /**< the lowest number of last.guid that has newly filled a hole; 0: none */
 	int64_t known_seq; /**< the file had its changes up to here when it appeared */
 	int64_t appeared_wall_ns;
+	int64_t deferred_seq;            /**< its changes up to here have waited for their type, */
+	struct apus_range deferred_eras; /**< and came in these eras */
 	struct apus_range
 		skipped;        /**< covers the numbers that it has settled without sending them */
 	struct contest contest; /**< that the present change has caused */
@@ -192,6 +194,8 @@ bool ended_is_proven(struct database *d, const struct shelf *shelf, const struct
 
 /** Notes that a writer has appeared. */
 void keeper_begin(struct store *store, struct source *source);
+/** Notes the era of a change that waits for its type, since later writers may be stored first. */
+void keeper_defer(struct store *store, struct source *source, const struct apus_raw_sample *sample);
 /** Stores a change in the open transaction. The tag of another store is an enum mirror_tag. */
 void keeper_keep(struct store *store, struct source *source, const struct apus_raw_sample *sample,
 		 unsigned tag);
