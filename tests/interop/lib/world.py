@@ -257,7 +257,8 @@ class World:
     def apus(self, *words, host="a", stdin=False):
         """Starts the apus command with these words."""
         shared = []
-        if Paths.shm and words[0] in ("pub", "sub") and not {"shm=on", "shm=off"} & set(words):
+        has_chosen = any(str(word).startswith(("shm=", "shm.directory=")) for word in words)
+        if Paths.shm and words[0] in ("pub", "sub") and not has_chosen:
             where = os.path.join(self.directory, "shm-" + (host if self.two_hosts else "a"))
             shared = ["-s", "shm=on", "-s", "shm.directory=" + where]
         return self.start([Paths.program("apus"), *map(str, words), *shared], "apus " + str(words[0]), host,
