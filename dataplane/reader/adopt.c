@@ -228,6 +228,7 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 {
+	reader->durable.runs.is_ending = true;
 	APUS_DP_EACH_WRITER (s, reader)
 		end_match(s, now);
 	reader->match_count = 0;

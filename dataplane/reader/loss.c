@@ -16,8 +16,8 @@ void apus_dp_reader_lose(struct apus_dp_reader_state *s, uint64_t count)
 	/* Another writer or a store may have them. */
 	if (r->durable.counts_holes)
 		apus_dp_resume_miss(r->durable.resume);
-	else if (!s->durable.is_feed || !s->reliable || !apus_dp_runs_break_feed(s))
-		apus_dp_reader_count_lost(r, count);
+	else
+		apus_dp_reader_count_lost(r, apus_dp_runs_lose(s, count));
 }
 
 void apus_dp_reader_lost_local(struct apus_dp_reader_state *s)

@@ -280,6 +280,38 @@ def test_a_reader_is_told_of_what_a_live_writer_has_dropped(rig):
     sub.says("later samples came first")
 
 
+def test_a_filter_that_rejects_the_live_history_gets_the_stored_one(rig):
+    write_beyond_the_history(rig)
+    equal(numbers(rig.subscribe("Square", 9, "--type", "ShapeType", "--filter", "x < 10", qos=LOG).wait()),
+          list(range(1, 10)))
+
+
+def test_an_idle_writer_comes_before_one_that_has_followed_it(rig):
+    start_store(rig)
+    stream(rig, 1, 20, "--linger", 600)
+    holds(rig, 20)
+    stream(rig, 21, 20).wait()
+    equal(numbers(reach(listen(rig, LOG), 40)), list(range(1, 41)))
+
+
+def test_a_replay_that_retention_or_a_stop_cuts_short_is_reported(rig):
+    """Both readers stall, because nothing reads their output until the file has lost its start."""
+    def stalled():
+        sub = rig.start("sub", "Square", "--type", "ShapeType", "--qos", LOG + ",max_samples=100", "--timeout", 100,
+                        prefix=("bash", "-c", 'exec 3<&0; exec "$@" > >(head -c 1; read -r <&3; cat)', "sub"))
+        wait_for(lambda: sub.out, "first sample")
+        return sub
+
+    store = start_store(rig, "--no-sync", "--max-size", "2M")
+    rig.publish("Square", [shape("RED", x) for x in range(9000)], qos=LOG)
+    first, second = stalled(), stalled()
+    while not ask(rig, "SELECT removed_seq = 9000 FROM writers ORDER BY first_id"):
+        rig.publish("Other", [shape(120 * "X", x) for x in range(5000)], qos=LOG)
+    first.feed({}).says("to 9000 of")
+    store.stop()
+    second.feed({}).says("its store has left")
+
+
 def test_a_writer_that_has_its_confirmations_outlives_a_store(rig):
     start_store(rig)
     for n, route in enumerate(ROUTES):

@@ -168,6 +168,25 @@ static void end_predecessors(struct client *c, const struct shelf *shelf, const 
 		database_visit_earlier(d, o, c->reported_id, note_missing_end, &e);
 }
 
+static void note_removal(void *client, const struct origin *o)
+{
+	struct client *c = client;
+	const struct cursor *cursor = o->removed_id > c->after_id ? walk_cursor(c, &o->guid) : NULL;
+
+	if (cursor && cursor->seq < o->removed_seq && !holdings_has(c, &o->guid, o->removed_seq))
+		note_range(c, APUS_FEED_MISSING,
+			   (struct apus_feed_range){o->guid, cursor->seq + 1, o->removed_seq,
+						    o->removed_time_ns});
+}
+
+void reports_removals(struct client *c)
+{
+	struct database *d = &c->store->database;
+
+	if (c->sent.heard_seq && d->removed_rows != c->removed_rows)
+		database_visit_origins(d, c->shelf, c->after_id, note_removal, c);
+}
+
 void reports_flush(struct client *c)
 {
 	if (c->skipped.first)

@@ -232,6 +232,34 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	return c->phase != SEARCHING;
 }
 
+/* The rows of the logs that a round is to send. */
+struct extent {
+	struct store *store;
+	int64_t first_live_id, last_departed_id;
+};
+
+static void extend(void *extent, const struct origin *o)
+{
+	struct extent *e = extent;
+
+	if (o->depth)
+		return;
+	if (!keeper_is_live(keeper_find(e->store, &o->guid)) || apus_guid_is_stream(&o->guid))
+		raise_to(&e->last_departed_id, o->last_id);
+	else if (o->first_id < e->first_live_id)
+		e->first_live_id = o->first_id;
+}
+
+/* True if a first round would put newer samples in front of those that it leaves to a live writer. */
+static bool would_overtake(const struct client *c)
+{
+	struct extent e = {c->store, INT64_MAX};
+
+	if (!c->round.from_ns && c->keeps_all && c->takes_ranges && !c->requested.coherent_access)
+		database_visit_origins(&c->store->database, c->shelf, 0, extend, &e);
+	return e.first_live_id < e.last_departed_id;
+}
+
 bool values_fill(struct client *c)
 {
 	bool is_done;
@@ -245,9 +273,16 @@ bool values_fill(struct client *c)
 		if (c->is_held)
 			return false;
 		reports_begin(c);
+		if (!c->round.is_whole && would_overtake(c)) {
+			c->round.is_whole = true;
+			c->after_id = c->round.after_id;
+		}
 		/* The cursors begin anew, behind what the reader has. */
 		walk_reset(c, c->after_id);
+	} else if (c->phase != SEARCHING && !c->round.repeats && c->keeps_all) {
+		reports_removals(c);
 	}
+	c->removed_rows = c->store->database.removed_rows;
 	is_done = walk_step(c, c->round.last_id, add_row);
 	reports_flush(c);
 	if (is_done)

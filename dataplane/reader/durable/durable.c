@@ -48,6 +48,7 @@ static void share_strength(struct apus_dp_reader *r, const struct apus_dp_reader
 
 void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
 {
+	apus_dp_runs_adopt(r, now);
 	if (!r->durable.resume)
 		return;
 	r->durable.counts_holes = true;

@@ -145,14 +145,16 @@ struct apus_dp_history_survey;
 /** Call it repeatedly while `is_holding`. */
 void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_survey *survey,
 			 struct apus_mono now);
+/** The reader has new matches or a new filter. */
+void apus_dp_runs_adopt(struct apus_dp_reader *r, struct apus_mono now);
 /** A match has ended, and its losses are counted. */
 void apus_dp_runs_unmatch(const struct apus_dp_reader_state *s);
-/** A reliable feed has broken off. Returns true if another store sends or has sent the same history. */
-bool apus_dp_runs_break_feed(struct apus_dp_reader_state *feed);
+/** A route has lost samples. Returns how many of them the reader is to count. */
+uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count);
 /** Follows the admission of a change. */
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now);
-/** True for a live KEEP_ALL writer's change that a KEEP_ALL reader has had, from a store or an earlier match. */
+/** True for a KEEP_ALL writer's change that a KEEP_ALL reader has had from any source. */
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);

@@ -52,10 +52,10 @@ static bool is_early(const struct apus_dp_reader *r, const struct apus_dp_arriva
 		if (s->durable.is_feed)
 			return true;
 	return now.ns - runs->progress_at.ns < (runs->seen->count ? SILENCE_NS : PATIENCE_NS) ||
-	       (a->seq > 1 && !apus_dp_reader_is_selective(r));
+	       a->seq > 1;
 }
 
-/* True if the reader expects every change of this change's writer, which has KEEP_ALL. */
+/* True if the reader expects every change of this change's writer, which has KEEP_ALL. Only a feed needs `a`. */
 static bool is_of_run(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const uint32_t event = APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT;
@@ -79,6 +79,33 @@ static const struct apus_dp_reader_state *live_original(const struct apus_dp_rea
 	return s && apus_dp_match_is_alive(s) ? s : NULL;
 }
 
+static bool may_hold(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_reader *r = s->reader;
+
+	return !r->durable.runs.has_joined && !s->local && !r->inbox.sets && r->durable.announce &&
+	       apus_wire_peer_is_apus(&s->peer);
+}
+
+static void begin_hold(struct apus_dp_durable *d, struct apus_mono now)
+{
+	if (d->runs.is_holding)
+		return;
+	d->runs.is_holding = true;
+	d->runs.held_at = d->runs.reviewed_at = now;
+	d->announce(d->user);
+}
+
+/* A filter may reject all that a writer still has, so such a reader does not wait for a first sample. */
+void apus_dp_runs_adopt(struct apus_dp_reader *r, struct apus_mono now)
+{
+	if (!r->durable.runs.seen || !apus_dp_reader_is_selective(r))
+		return;
+	APUS_DP_EACH_WRITER (s, r)
+		if (!s->durable.is_feed && is_of_run(s, NULL) && may_hold(s))
+			begin_hold(&r->durable, now);
+}
+
 enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 					      const struct apus_dp_arrival *a, struct apus_mono now)
 {
@@ -96,17 +123,13 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 			       ? apus_dp_durable_drop(r)
 			       : APUS_DP_STORED;
 	}
-	if (runs->has_joined || s->local || r->inbox.sets || !r->durable.announce ||
-	    !apus_wire_peer_is_apus(&s->peer))
+	if (!may_hold(s))
 		return APUS_DP_STORED;
-	if (!runs->is_holding) {
-		runs->has_joined = !is_early(r, a, now);
-		if (runs->has_joined)
-			return APUS_DP_STORED;
-		runs->held_at = runs->reviewed_at = now;
-		r->durable.announce(r->durable.user);
-	}
-	runs->is_holding = s->durable.was_held = true;
+	runs->has_joined = !runs->is_holding && !is_early(r, a, now);
+	if (runs->has_joined)
+		return APUS_DP_STORED;
+	begin_hold(&r->durable, now);
+	s->durable.was_held = true;
 	apus_dp_reader_assert_writer(s, now);
 	return APUS_DP_REFUSED;
 }
@@ -139,7 +162,7 @@ void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_
 	runs->is_holding = !runs->has_joined;
 }
 
-/* ---- feeds that break off ------------------------------------------------------------------- */
+/* ---- the losses of routes ------------------------------------------------------------------- */
 
 static bool is_other_feed(const struct apus_dp_reader_state *other,
 			  const struct apus_dp_reader_state *feed)
@@ -156,12 +179,41 @@ void apus_dp_runs_unmatch(const struct apus_dp_reader_state *s)
 		other->durable.is_spare |= is_other_feed(other, s);
 }
 
-bool apus_dp_runs_break_feed(struct apus_dp_reader_state *feed)
+/* The rest of a feed has an unknown size, so it counts as one sample. */
+static uint64_t break_feed(struct apus_dp_reader_state *feed)
 {
+	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare;
+
 	feed->durable.has_broken = true;
 	APUS_DP_EACH_WRITER (other, feed->reader)
-		feed->durable.is_spare |= is_other_feed(other, feed);
-	return feed->durable.is_spare;
+		is_loss &= !is_other_feed(other, feed);
+	if (is_loss && !feed->reader->durable.runs.is_ending)
+		apus_warn(
+			"reader \"%s\" may have lost samples: its store has left before it had sent all; start a store, which sends the rest",
+			feed->reader->topic);
+	return is_loss;
+}
+
+uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
+{
+	struct apus_dp_resume_writer *w;
+
+	if (s->durable.is_feed)
+		return s->reliable ? break_feed(s) : count;
+	if (is_of_run(s, NULL) && !s->durable.is_stream) {
+		w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
+		w->counted += count;
+	}
+	return count;
+}
+
+/* Leaves out of a loss what the origin's route has counted already. */
+static uint64_t uncounted(struct apus_dp_resume_writer *w, uint64_t count)
+{
+	const uint64_t counted = w->counted < count ? w->counted : count;
+
+	w->counted -= counted;
+	return count - counted;
 }
 
 /* ---- what the reader has -------------------------------------------------------------------- */
@@ -210,6 +262,11 @@ static int64_t count_new(struct apus_dp_resume_writer *w, apus_seq first, apus_s
 
 static void report_overtaken(struct apus_dp_reader *r, struct apus_guid origin, uint64_t count)
 {
+	struct apus_dp_resume_writer *w = apus_dp_resume_find(r->durable.runs.seen, &origin);
+
+	count = w ? uncounted(w, count) : count;
+	if (!count)
+		return;
 	apus_dp_reader_count_lost(r, count);
 	apus_warn_once(&r->durable.runs.seen->has_warned,
 		       "reader \"%s\": stored samples of " APUS_GUID_FORMAT
@@ -224,30 +281,38 @@ static apus_seq highest_of(const struct apus_dp_few_ranges *few)
 	return few->count ? few->at[few->count - 1].last : 0;
 }
 
-/* A writer's history may go on far behind what the reader has from a store, or from an earlier match. */
+/* A writer's history may begin far behind what the reader has of it, if it has any. A later
+ * hole may be a watch list's repeat, so it counts only once a store offers a sample for it. */
 static void report_cut(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
-		       apus_seq seq)
+		       apus_seq previous, apus_seq seq)
 {
 	const apus_seq top = apus_seq_max(highest_of(&w->had), highest_of(&w->excused));
+	const bool is_new = !previous && s->reader->durable.runs.has_joined &&
+			    !s->durable.was_held && !s->local;
 
-	if (top <= s->durable.source.offered.seq || seq <= top + 1 || s->durable.expires ||
-	    apus_dp_reader_is_selective(s->reader) || !apus_wire_peer_is_apus(&s->peer))
+	if ((top <= previous && !is_new) || seq <= top + 1)
 		return;
 	report_overtaken(s->reader, w->guid, (uint64_t)(seq - top - 1));
 	excuse(w, top + 1, seq - 1);
 }
 
-/* A live writer has filtered the numbers that it skips, or the route has counted them as lost. */
+/* A live writer has dropped, replaced or filtered the numbers that it skips. */
 static void note_skipped(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
 			 apus_seq seq)
 {
 	const apus_seq previous = s->durable.source.offered.seq;
 
 	s->durable.source.offered.seq = seq;
-	if (!previous || seq <= previous + 1)
+	if (seq <= previous + 1)
 		return;
-	if (s->reader->inbox.filter && !s->replaces && !s->damaged && !s->local &&
-	    apus_wire_peer_is_apus(&s->peer) && !apus_dp_window_has_hole(&s->net.window, previous))
+	if (is_of_run(s, NULL) && !s->durable.expires && !apus_dp_reader_is_selective(s->reader) &&
+	    !s->reader->inbox.sets && apus_wire_peer_is_apus(&s->peer))
+		report_cut(s, w, previous, seq);
+	else if (!previous)
+		return;
+	else if (s->reader->inbox.filter && !s->replaces && !s->damaged && !s->local &&
+		 apus_wire_peer_is_apus(&s->peer) &&
+		 !apus_dp_window_has_hole(&s->net.window, previous))
 		note_had(w, previous + 1, seq - 1);
 	else
 		excuse(w, previous + 1, seq - 1);
@@ -294,11 +359,8 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 	is_new = s->durable.is_feed && count_new(w, id.seq, id.seq);
 	if (result == APUS_DP_REFUSED)
 		return is_new;
-	if (!s->durable.is_feed && !s->durable.is_stream) {
-		if (id.seq > s->durable.source.offered.seq + 1 && is_of_run(s, a))
-			report_cut(s, w, id.seq);
+	if (!s->durable.is_feed && !s->durable.is_stream)
 		note_skipped(s, w, id.seq);
-	}
 	/* A store may yet make a standby's change the instance's value, or complete a coherent set. */
 	if (apus_dp_is_overruled(result) || s->reader->inbox.sets)
 		excuse(w, id.seq, id.seq);
@@ -317,13 +379,15 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+	/* A store may send a dispose again, to restore the order. */
 	struct apus_dp_resume_writer *w =
-		!s->durable.is_feed && is_of_run(s, a)
-			? apus_dp_resume_find(s->reader->durable.runs.seen, &s->guid)
+		(!s->durable.is_feed || a->has_data) && is_of_run(s, a)
+			? apus_dp_resume_find(s->reader->durable.runs.seen, &id.guid)
 			: NULL;
 	const struct apus_ranges had = w ? set_of(&w->had) : (struct apus_ranges){0};
 
-	return apus_ranges_has(&had, a->seq);
+	return apus_ranges_has(&had, id.seq);
 }
 
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
@@ -374,7 +438,9 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 	if (!r->durable.runs.seen || (tag != APUS_FEED_UNSUITED && live_original(r, note)))
 		return;
 	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &note->marks->related_writer);
-	count = tag == APUS_FEED_COVERED ? 0 : count_new(w, first, last);
+	count = tag == APUS_FEED_COVERED
+			? 0
+			: (int64_t)uncounted(w, (uint64_t)count_new(w, first, last));
 	if (count)
 		apus_dp_durable_report(r, w, (struct apus_range){first, last}, count, tag);
 	(tag == APUS_FEED_MISSING ? excuse : note_had)(w, first, last);

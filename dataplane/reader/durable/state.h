@@ -65,6 +65,7 @@ struct apus_dp_runs {
 		*seen; /* only the table of the writers that are not merged; may be NULL */
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
 	struct apus_mono held_at, reviewed_at; /* the start of the wait, and its last review */
+	bool is_ending;                        /* the reader is being deleted */
 	bool is_holding;                       /* a live writer waits for apus_dp_runs_review() */
 	bool has_joined;                       /* no writer is held again */
 };
