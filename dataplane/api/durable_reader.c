@@ -207,7 +207,10 @@ bool apus_dp_durable_conclude(struct apus_reader *r, const struct apus_dp_histor
 	if (d->awaits_owner && v->has_news)
 		apus_dp_reader_ask_again(r->dp, false, now);
 	if (d->runs.is_holding) {
-		apus_dp_runs_review(r->dp, v, now);
+		apus_dp_runs_review(
+			r->dp,
+			(struct apus_dp_stores_seen){v->knows_store, v->awaits_store, v->has_store},
+			now);
 		/* A feed that waits for room shows by its next offer that its store still runs. */
 		apus_dp_reader_ask_again(r->dp, false, now);
 		is_pending = true;

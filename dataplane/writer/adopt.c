@@ -28,6 +28,15 @@ static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 	return &w->states[w->states_used++];
 }
 
+/* The snapshot that had the match may be freed already. */
+static bool was_store(const struct apus_dp_writer *w, uint32_t idx)
+{
+	for (uint32_t i = 0; i < w->store_count; i++)
+		if (w->store_states[i] == idx)
+			return true;
+	return false;
+}
+
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->states[idx];
@@ -38,11 +47,11 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 
 	if (died && apus_dp_is_reliable(s) && was_owed && !s->host.local &&
 	    !w->config.waits_for_stores_only) {
-		if (!s->is_store && apus_counter_get(&w->counters.first_missed) == 0)
+		if (!was_store(w, idx) && apus_counter_get(&w->counters.first_missed) == 0)
 			apus_counter_add(&w->counters.first_missed,
 					 (uint64_t)apus_dp_writer_acked_by(w, s) + 1);
 		apus_counter_add(&w->counters.left_behind, apus_dp_writer_lags(w, s));
-		*(s->is_store ? &w->lost_store_count : &w->lost_reader_count) +=
+		*(was_store(w, idx) ? &w->lost_store_count : &w->lost_reader_count) +=
 			apus_dp_writer_lags(w, s);
 	}
 	apus_dp_writer_skip_to(s, w->sent);
@@ -110,7 +119,6 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (is_routed)
 		begin_route(s, m);
 	s->match = m;
-	s->is_store = m->store_id && w->config.is_stored;
 	s->net.addr = m->unicast;
 	if (has_moved && w->config.proof_secret) {
 		/* A reader never goes back to a lower number, so its first challenge has to stay. */
@@ -175,6 +183,14 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 	}
 	while (old < w->match_count)
 		end_state(w, w->order[old++], died);
+	w->store_count = 0;
+	for (uint32_t k = 0; k < n && w->config.is_stored && w->store_count < APUS_STORES_MAX;
+	     k++) {
+		const struct apus_dp_writer_state *s = &w->states[w->next_order[k]];
+
+		if (s->match->store_id && apus_dp_is_reliable(s))
+			w->store_states[w->store_count++] = s->idx;
+	}
 	return n;
 }
 

@@ -236,7 +236,6 @@ struct apus_dp_writer_state {
 	/** Silent for too long, see writer/demote.c: nothing waits for it. */
 	bool demoted;
 	bool is_filtered; /* the writer evaluates a filter for it; never for a local reader */
-	bool is_store;
 	/** On the network: up to here, or to its stream's `covered`, it was sent everything, or requests it.
 	 *  All routes share the cursor, because a reader that changes its route continues from there. */
 	apus_seq cursor;
@@ -488,10 +487,10 @@ struct apus_dp_writer {
 	uint32_t demoted_count; /* states that are demoted */
 	uint32_t dead_readers;  /* as in the last snapshot */
 	int64_t demote_ns;      /* of apus_writer_set_demote_after(); 0: the worker's */
+	uint32_t store_count, store_states[APUS_STORES_MAX]; /* the indices of its stores' states */
 	/* Losses that apus_writer_wait_acked() has yet to report. */
 	uint32_t lost_reader_count;
-	uint32_t
-		lost_store_count; /* these count as lost readers unless other stores confirm the samples */
+	uint32_t lost_store_count; /* no loss if other stores confirm the samples */
 	bool has_given_up;
 	bool has_recorder;        /* among its readers */
 	apus_seq stored;          /* enough stores have acknowledged up to here */

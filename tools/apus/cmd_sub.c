@@ -25,13 +25,13 @@
 #include "tools/apus/meter.h"
 #include "tools/apus/printer.h"
 #include "tools/apus/unmatched.h"
+#include "tools/common/bookmark.h"
 #include "tools/common/watch_file.h"
 #include "tools/json/json.h"
 #include "tools/common/losses.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/ros/ros.h"
-#include "tools/store/bookmark.h"
 
 /* Samples printed between two looks at the clock and the signals. */
 #define BURST 64

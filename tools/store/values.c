@@ -287,5 +287,10 @@ bool values_fill(struct client *c)
 	reports_flush(c);
 	if (is_done)
 		send_replacements(c);
-	return is_done && (c->round.repeats || reports_end(c, c->round.after_id));
+	if (!is_done || !(c->round.repeats || reports_end(c, c->round.after_id)))
+		return false;
+	/* The number 0 ends a round. Without it, the reader reports that its store has left too early. */
+	if (c->phase != SEARCHING && c->takes_ranges && c->keeps_all)
+		feed_note(&c->feed, APUS_FEED_OPERAND, (struct apus_sample_identity){0}, INT64_MIN);
+	return true;
 }

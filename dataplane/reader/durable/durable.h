@@ -141,14 +141,20 @@ void apus_dp_runs_match(struct apus_dp_reader_state *s);
 enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 					      const struct apus_dp_arrival *a,
 					      struct apus_mono now);
-struct apus_dp_history_survey;
+
+struct apus_dp_stores_seen {
+	bool knows_store;  /**< one runs */
+	bool awaits_store; /**< one has yet to answer */
+	bool has_store;    /**< one keeps the topic, and has served the reader */
+};
+
 /** Call it repeatedly while `is_holding`. */
-void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_survey *survey,
+void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
 			 struct apus_mono now);
 /** The reader has new matches or a new filter. */
 void apus_dp_runs_adopt(struct apus_dp_reader *r, struct apus_mono now);
 /** A match has ended, and its losses are counted. */
-void apus_dp_runs_unmatch(const struct apus_dp_reader_state *s);
+void apus_dp_runs_unmatch(struct apus_dp_reader_state *s);
 /** A route has lost samples. Returns how many of them the reader is to count. */
 uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count);
 /** Follows the admission of a change. */

@@ -53,7 +53,9 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	const struct apus_sample_identity operand = feed->durable.operand;
 	const uint32_t tag = apus_dp_tag_of(a);
 
-	if (tag == APUS_FEED_OPERAND)
+	if (tag == APUS_FEED_OPERAND && id.seq == 0)
+		feed->durable.is_unfinished = false;
+	else if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
 	else if (tag == APUS_FEED_PRECEDES)
 		note_order(feed->reader, id, &operand.guid);

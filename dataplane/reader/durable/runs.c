@@ -9,14 +9,13 @@
  * The reader notes which ranges it has of each origin but KEEP_ALL streams. Stores do not send those again.
  */
 #include "base/log.h"
-#include "dataplane/api/durable.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
 /* How long a new reader waits to discover a first store, and further ones. */
 #define SEARCH_NS    APUS_NS_PER_SEC
 #define DISCOVERY_NS (250 * APUS_NS_PER_MS)
-/* How long it waits for a store that sends nothing new: beyond a default lease, unless another has served it. */
+/* How long it waits for a store that sends nothing new, before and after another has served it. */
 #define PATIENCE_NS (15 * APUS_NS_PER_SEC)
 #define SILENCE_NS  (2 * APUS_NS_PER_SEC)
 /* Far longer than the time between two reviews. */
@@ -134,22 +133,23 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 	return APUS_DP_REFUSED;
 }
 
-static bool may_join(const struct apus_dp_reader *r, const struct apus_dp_history_survey *v,
+static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
 		     struct apus_mono now)
 {
 	const struct apus_dp_runs *runs = &r->durable.runs;
 	const int64_t waited_ns = now.ns - apus_seq_max(runs->held_at.ns, runs->progress_at.ns);
 
-	if (v->awaits_store && !v->has_store)
+	if (stores.awaits_store && !stores.has_store)
 		return waited_ns >= PATIENCE_NS;
-	if (v->awaits_store || (r->durable.resume && apus_dp_resume_lacks(r->durable.resume, NULL)))
+	if (stores.awaits_store ||
+	    (r->durable.resume && apus_dp_resume_lacks(r->durable.resume, NULL)))
 		return waited_ns >= SILENCE_NS;
-	if (!v->knows_store)
+	if (!stores.knows_store)
 		return waited_ns >= SEARCH_NS;
-	return v->has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
+	return stores.has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
 }
 
-void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_survey *survey,
+void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
 			 struct apus_mono now)
 {
 	struct apus_dp_runs *runs = &r->durable.runs;
@@ -158,7 +158,7 @@ void apus_dp_runs_review(struct apus_dp_reader *r, const struct apus_dp_history_
 	if (now.ns - runs->reviewed_at.ns > STOPPED_NS)
 		runs->held_at = now;
 	runs->reviewed_at = now;
-	runs->has_joined = may_join(r, survey, now);
+	runs->has_joined = may_join(r, stores, now);
 	runs->is_holding = !runs->has_joined;
 }
 
@@ -171,27 +171,30 @@ static bool is_other_feed(const struct apus_dp_reader_state *other,
 	       memcmp(&other->guid, &feed->guid, sizeof(struct apus_prefix)) != 0;
 }
 
-void apus_dp_runs_unmatch(const struct apus_dp_reader_state *s)
-{
-	if (!s->durable.is_feed || s->durable.has_broken)
-		return;
-	APUS_DP_EACH_WRITER (other, s->reader)
-		other->durable.is_spare |= is_other_feed(other, s);
-}
-
 /* The rest of a feed has an unknown size, so it counts as one sample. */
 static uint64_t break_feed(struct apus_dp_reader_state *feed)
 {
-	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare;
+	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare &&
+		       !feed->reader->durable.runs.is_ending;
 
 	feed->durable.has_broken = true;
 	APUS_DP_EACH_WRITER (other, feed->reader)
 		is_loss &= !is_other_feed(other, feed);
-	if (is_loss && !feed->reader->durable.runs.is_ending)
+	if (is_loss)
 		apus_warn(
 			"reader \"%s\" may have lost samples: its store has left before it had sent all; start a store, which sends the rest",
 			feed->reader->topic);
 	return is_loss;
+}
+
+void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
+{
+	if (s->durable.is_unfinished)
+		apus_dp_reader_count_lost(s->reader, break_feed(s));
+	if (!s->durable.is_feed || s->durable.has_broken)
+		return;
+	APUS_DP_EACH_WRITER (other, s->reader)
+		other->durable.is_spare |= is_other_feed(other, s);
 }
 
 uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
@@ -199,7 +202,7 @@ uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
 	struct apus_dp_resume_writer *w;
 
 	if (s->durable.is_feed)
-		return s->reliable ? break_feed(s) : count;
+		return s->reliable && !s->durable.expires ? break_feed(s) : count;
 	if (is_of_run(s, NULL) && !s->durable.is_stream) {
 		w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
 		w->counted += count;
@@ -373,7 +376,13 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   enum apus_dp_admit_result result, struct apus_mono now)
 {
-	if (note_change(s, a, result) && s->durable.is_feed && is_of_run(s, a))
+	const bool is_new = note_change(s, a, result);
+
+	if (!s->durable.is_feed || !is_of_run(s, a))
+		return;
+	s->durable.is_unfinished =
+		!s->durable.is_log && s->peer.features & APUS_WIRE_FEATURE_HOLDINGS;
+	if (is_new)
 		s->reader->durable.runs.progress_at = now;
 }
 

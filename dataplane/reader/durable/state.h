@@ -37,13 +37,14 @@ struct apus_dp_durable_match {
 	bool has_values; /* and the reader wants the values of stores */
 	bool expires;    /* the writer has a lifespan */
 	bool is_feed;
-	bool is_log;      /* a feed that answers requests */
-	bool is_stream;   /* a live writer of a stream */
-	bool repeats;     /* see APUS_FEED_REPEATS */
-	bool owes_values; /* of the keys on the reader's watch list */
-	bool was_held;    /* runs.c has refused a change of this live writer */
-	bool has_broken;  /* this feed has ended with samples on their way */
-	bool is_spare;    /* another store has served the reader beside this feed */
+	bool is_log;        /* a feed that answers requests */
+	bool is_stream;     /* a live writer of a stream */
+	bool repeats;       /* see APUS_FEED_REPEATS */
+	bool owes_values;   /* of the keys on the reader's watch list */
+	bool was_held;      /* runs.c has refused a change of this live writer */
+	bool is_unfinished; /* the end of this feed's round has yet to come */
+	bool has_broken;    /* this feed has ended with samples on their way */
+	bool is_spare;      /* another store has served the reader beside this feed */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where `apus sub` starts in a stored topic, and the file that keeps its position. Each call complains
  * and returns an exit code. */
-#ifndef APUS_TOOLS_STORE_BOOKMARK_H
-#define APUS_TOOLS_STORE_BOOKMARK_H
+#ifndef APUS_TOOLS_COMMON_BOOKMARK_H
+#define APUS_TOOLS_COMMON_BOOKMARK_H
 
 #include <apus/resume.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The start and the saved position of `apus sub`; see bookmark.h. */
-#include "tools/store/bookmark.h"
+#include "tools/common/bookmark.h"
 
 #include <errno.h>
 #include <fcntl.h>
