@@ -173,13 +173,13 @@ def ends():
         for color in ("RED", "GREEN", "BLUE"):
             sub.process.wait_event(lambda event, color=color: mentions(event, color), color, 40)
         # Each run of ls is a newcomer, whom the server tells of the others one after the other.
-        deadline, words = time.monotonic() + 30, []
-        while words.count("by_server") < 3 and time.monotonic() < deadline:
+        deadline, words, writers = time.monotonic() + 30, [], []
+        while (words.count("by_server") < 3 or len(writers) < 2) and time.monotonic() < deadline:
             known, rows = participants(world, servers)
             words = sorted(row["known"] for row in known)
+            writers = [row for row in rows if row["kind"] == "writer" and row["topic"] == "Square"]
         equal(words[-1:], ["server"], "the server")
         expect(words.count("by_server") >= 3, f"ls knows {words}")
-        writers = [row for row in rows if row["kind"] == "writer" and row["topic"] == "Square"]
         expect(len(writers) >= 2, f"ls knows {len(writers)} writers")
         killed.process.child.kill()
         pub.finish(code=None)

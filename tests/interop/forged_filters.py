@@ -109,7 +109,7 @@ def main():
     liar = Filterer(b"filterer..", rng, [("127.0.0.1", base + 2 * n) for n in range(3)])
     begun, turn, good, old = time.monotonic(), 0, 0, []
     hostile = hostile_properties(rng)
-    while time.monotonic() < begun + options.seconds:
+    while time.monotonic() < begun + options.seconds or turn < 700:
         if turn % 200 == 0:
             liar.send(liar.announcement())
         liar.listen(None, 0.002)
