@@ -637,6 +637,7 @@ static int add_participant(struct apus_ctl_graph *g,
 	if (result != APUS_CTL_UNCHANGED) {
 		p->record = *record;
 		p->same_host = same_host;
+		g->store_news += apus_ctl_participant_is_store(p);
 		set_role(g, p, source);
 		resolve_participant(g, p);
 		apus_ctl_graph_refill(g);
@@ -894,6 +895,11 @@ uint64_t apus_ctl_graph_freed(const struct apus_ctl_graph *graph)
 uint64_t apus_ctl_graph_record_bytes(const struct apus_ctl_graph *g)
 {
 	return g->record_bytes;
+}
+
+uint64_t apus_ctl_graph_store_news(const struct apus_ctl_graph *g)
+{
+	return g->store_news;
 }
 
 const struct apus_ctl_graph_counters *apus_ctl_graph_counters(const struct apus_ctl_graph *g)

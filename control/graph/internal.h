@@ -84,6 +84,7 @@ struct apus_ctl_graph {
 	struct apus_ctl_free participant_free;
 	uint32_t participant_first, participant_last;
 	struct apus_ctl_table participant_table;
+	uint64_t store_news;
 
 	struct apus_ctl_slots endpoints;
 	struct apus_ctl_free endpoint_free;

@@ -47,11 +47,13 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 
 	if (died && apus_dp_is_reliable(s) && was_owed && !s->host.local &&
 	    !w->config.waits_for_stores_only) {
-		if (!was_store(w, idx) && apus_counter_get(&w->counters.first_missed) == 0)
+		const bool is_store = was_store(w, idx);
+
+		if (!is_store && apus_counter_get(&w->counters.first_missed) == 0)
 			apus_counter_add(&w->counters.first_missed,
 					 (uint64_t)apus_dp_writer_acked_by(w, s) + 1);
 		apus_counter_add(&w->counters.left_behind, apus_dp_writer_lags(w, s));
-		*(was_store(w, idx) ? &w->lost_store_count : &w->lost_reader_count) +=
+		*(is_store ? &w->lost_store_count : &w->lost_reader_count) +=
 			apus_dp_writer_lags(w, s);
 	}
 	apus_dp_writer_skip_to(s, w->sent);

@@ -275,9 +275,18 @@ def test_a_replay_outlasts_a_pause_of_either_side(rig):
 def test_a_reader_is_told_of_what_a_live_writer_has_dropped(rig):
     store = write_beyond_the_history(rig)
     store.child.send_signal(signal.SIGSTOP)
-    sub = reach(listen(rig, LOG), 10000)
+    filtered = rig.subscribe("Square", 20, "--type", "ShapeType", "--filter", "x < 10 OR x = 10000", qos=LOG)
+    reach(listen(rig, LOG), 10000).says("later samples came first")
+    reach(filtered, 10000)
     store.child.send_signal(signal.SIGCONT)
-    sub.says("later samples came first")
+    filtered.says("later samples came first")
+
+
+def test_a_reader_is_told_of_what_a_live_writer_and_a_new_store_both_lack(rig):
+    write_beyond_the_history(rig).stop()
+    start(rig, "second.db")
+    wait_for(lambda: stored_count(rig, "second.db"), "rows of the live writer")
+    reach(listen(rig, LOG), 10000).says("samples 1 to 9")
 
 
 def test_a_filter_that_rejects_the_live_history_gets_the_stored_one(rig):

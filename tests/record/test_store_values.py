@@ -30,7 +30,7 @@ def test_a_reader_that_resumes_gets_values_that_were_stored_late(rig):
     equal((numbers(*subs), subs[1].err), (list(range(1, 1202)), ""))
 
 
-def test_a_reader_that_has_passed_a_value_is_told_once(rig):
+def test_a_store_tells_a_reader_once_of_a_value_that_it_has_passed(rig):
     """One reader is running when the value comes, and one has stopped. A replaced value is no loss."""
     def write(topic, *samples):
         rig.publish(topic, samples, *DAY, qos=PERSISTENT)
@@ -44,14 +44,16 @@ def test_a_reader_that_has_passed_a_value_is_told_once(rig):
         write(topic, shape("A", 1), shape("C", 3))
         equal(resume(rig, "--count", 2, topic=topic).wait().err, "")
     running = reach(rig.subscribe("Square", 9, "--type", "ShapeType", "--since", 0), 3)
-    start(rig, "second.db").says("caught up")
+    second = start(rig, "second.db").says("caught up")
     running.says("read the topic anew").kill()
+    holds(rig, 5)
+    second.stop()
     for topic, x, is_told in (("Square", 4, True), ("Square", 5, False), ("Replaced", 4, False)):
-        write(topic, shape("D", x))
-        sub = reach(resume(rig, topic=topic), x)
+        sub = resume(rig, topic=topic)
         if is_told:
             sub.says("read the topic anew")
-        equal((numbers(sub.stop()), "" if is_told else sub.err), ([x], ""))
+        write(topic, shape("D", x))
+        equal((numbers(reach(sub, x).stop()), "" if is_told else sub.err), ([x], ""))
 
 
 def test_any_store_tells_a_reader_that_has_passed_a_value(rig):

@@ -145,9 +145,18 @@ static void conclude(struct survey *v, struct apus_mono now)
 		h->completions = apus_dp_durable_complete(h->reader);
 }
 
+/* A store that a KEEP_ALL reader finds late may have what a live writer has dropped. It sends that only if asked. */
+static uint64_t transitions_of(const struct apus_reader *r)
+{
+	const bool keeps_all = !r->resumes && r->endpoint->record->qos.history == APUS_KEEP_ALL;
+
+	return r->endpoint->own->transitions +
+	       (keeps_all ? apus_ctl_graph_store_news(r->participant->graph) : 0);
+}
+
 static void update(struct apus_ctl_historical *h, struct apus_mono now)
 {
-	const uint64_t transitions = h->reader->endpoint->own->transitions;
+	const uint64_t transitions = transitions_of(h->reader);
 	struct survey v = {h};
 
 	if (h->state != APUS_HISTORICAL_PENDING || h->transitions != transitions)
@@ -169,7 +178,7 @@ struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apu
 
 	for (struct apus_ctl_historical *h = p->durability->historicals; h; h = h->next) {
 		if (h->has_news || !apus_mono_before(now, h->due) ||
-		    h->transitions != h->reader->endpoint->own->transitions)
+		    h->transitions != transitions_of(h->reader))
 			update(h, now);
 		next.ns = apus_seq_min(next.ns, h->due.ns);
 	}

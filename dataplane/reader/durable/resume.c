@@ -7,8 +7,6 @@
 
 /* The longest that live changes wait for a feed: half of a writer's default max_blocking. */
 #define GAP_NS (50 * APUS_NS_PER_MS)
-/* Far longer than the pause between two offers of a refused change. */
-#define STOPPED_NS (1500 * APUS_NS_PER_MS)
 /* Each store reports passed values for each origin. Reports within this time count as one. */
 #define INCIDENT_NS (5 * APUS_NS_PER_SEC)
 /* An ordinary reader begins with room for so many streams. */
@@ -308,7 +306,7 @@ static void note_offer(struct apus_dp_reader_state *s, struct apus_sample_identi
 	if (s->durable.is_log)
 		o->offered.guid = id.guid;
 	/* The reader may have been stopped, and then it has not really waited. */
-	if (now.ns - o->heard_at.ns > STOPPED_NS &&
+	if (now.ns - o->heard_at.ns > APUS_DP_STOPPED_NS &&
 	    (o->is_blocked || s->durable.is_log || s->durable.is_stored))
 		o->woke_at = now;
 	o->offered.seq = id.seq;

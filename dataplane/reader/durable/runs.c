@@ -16,10 +16,8 @@
 #define SEARCH_NS    APUS_NS_PER_SEC
 #define DISCOVERY_NS (250 * APUS_NS_PER_MS)
 /* How long it waits for a store that sends nothing new, before and after another has served it. */
-#define PATIENCE_NS (15 * APUS_NS_PER_SEC)
-#define SILENCE_NS  (2 * APUS_NS_PER_SEC)
-/* Far longer than the time between two reviews. */
-#define STOPPED_NS    (1500 * APUS_NS_PER_MS)
+#define PATIENCE_NS   (15 * APUS_NS_PER_SEC)
+#define SILENCE_NS    (2 * APUS_NS_PER_SEC)
 #define FIRST_WRITERS 16
 
 void apus_dp_runs_match(struct apus_dp_reader_state *s)
@@ -155,11 +153,12 @@ void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen st
 	struct apus_dp_runs *runs = &r->durable.runs;
 
 	/* A reader that was stopped has not really waited. */
-	if (now.ns - runs->reviewed_at.ns > STOPPED_NS)
+	if (now.ns - runs->reviewed_at.ns > APUS_DP_STOPPED_NS)
 		runs->held_at = now;
 	runs->reviewed_at = now;
 	runs->has_joined = may_join(r, stores, now);
 	runs->is_holding = !runs->has_joined;
+	runs->was_served = stores.has_store;
 }
 
 /* ---- the losses of routes ------------------------------------------------------------------- */
@@ -290,8 +289,9 @@ static void report_cut(struct apus_dp_reader_state *s, struct apus_dp_resume_wri
 		       apus_seq previous, apus_seq seq)
 {
 	const apus_seq top = apus_seq_max(highest_of(&w->had), highest_of(&w->excused));
-	const bool is_new = !previous && s->reader->durable.runs.has_joined &&
-			    !s->durable.was_held && !s->local;
+	const struct apus_dp_runs *runs = &s->reader->durable.runs;
+	const bool is_new = !previous && runs->has_joined && !s->local &&
+			    !(s->durable.was_held && runs->was_served);
 
 	if ((top <= previous && !is_new) || seq <= top + 1)
 		return;
@@ -441,10 +441,13 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 			     apus_seq first, apus_seq last)
 {
 	const uint32_t tag = apus_dp_tag_of(note);
+	/* A live writer cannot fill a hole while it is held, because the feed goes on behind the hole. */
+	const bool is_final = tag == APUS_FEED_UNSUITED || !live_original(r, note) ||
+			      (tag == APUS_FEED_MISSING && r->durable.runs.is_holding);
 	struct apus_dp_resume_writer *w;
 	int64_t count;
 
-	if (!r->durable.runs.seen || (tag != APUS_FEED_UNSUITED && live_original(r, note)))
+	if (!r->durable.runs.seen || !is_final)
 		return;
 	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &note->marks->related_writer);
 	count = tag == APUS_FEED_COVERED

@@ -8,6 +8,9 @@
 #include "base/clock.h"
 #include "base/guid.h"
 
+/** A waiting reader checks far more often. After a pause this long, its process has been stopped. */
+#define APUS_DP_STOPPED_NS (1500 * APUS_NS_PER_MS)
+
 /** A writer's changes up to a sequence number. */
 struct apus_dp_version {
 	uint64_t writer; /* a hash of its GUID */
@@ -69,6 +72,7 @@ struct apus_dp_runs {
 	bool is_ending;                        /* the reader is being deleted */
 	bool is_holding;                       /* a live writer waits for apus_dp_runs_review() */
 	bool has_joined;                       /* no writer is held again */
+	bool was_served;                       /* a store has sent its history during the wait */
 };
 
 struct apus_dp_durable {
