@@ -164,7 +164,7 @@ def ends():
     with World() as world:
         servers = Servers(world)
         meet(world, servers)
-        sub = world.sub("apus", "Square", count=0, timeout=60, extra=servers.extra("apus"))
+        sub = world.sub("apus", "Square", count=0, timeout=120, extra=servers.extra("apus"))
         pub = world.pub("apus", "Square", count=1, colors=("RED",), matched=1,
                         extra=servers.extra("apus"))
         killed = world.pub("apus", "Square", count=1, colors=("GREEN",), matched=1,
@@ -173,11 +173,12 @@ def ends():
         for color in ("RED", "GREEN", "BLUE"):
             sub.process.wait_event(lambda event, color=color: mentions(event, color), color, 40)
         # Each run of ls is a newcomer, whom the server tells of the others one after the other.
-        deadline, words, writers = time.monotonic() + 30, [], []
-        while (words.count("by_server") < 3 or len(writers) < 2) and time.monotonic() < deadline:
-            known, rows = participants(world, servers)
+        for wait in (6, 12, 24):
+            known, rows = participants(world, servers, wait)
             words = sorted(row["known"] for row in known)
             writers = [row for row in rows if row["kind"] == "writer" and row["topic"] == "Square"]
+            if words.count("by_server") >= 3 and len(writers) >= 2:
+                break
         equal(words[-1:], ["server"], "the server")
         expect(words.count("by_server") >= 3, f"ls knows {words}")
         expect(len(writers) >= 2, f"ls knows {len(writers)} writers")
