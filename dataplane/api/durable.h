@@ -31,6 +31,8 @@ bool apus_dp_durable_is_acked(struct apus_writer *w, const struct apus_guid *rea
 /** The same, with a HEARTBEAT if it has not. A negative `*seq` becomes the last sample sent. */
 bool apus_dp_durable_has_delivered(struct apus_writer *w, const struct apus_guid *reader,
 				   apus_seq *seq);
+/** The highest number that only the stores have, or 0. */
+apus_seq apus_dp_durable_shed(struct apus_writer *w);
 /** Raises the next number of a stream to `number`. Returns what it was. */
 int64_t apus_dp_durable_skip_to(struct apus_writer *w, int64_t number);
 
@@ -89,7 +91,8 @@ uint32_t apus_dp_durable_holdings(struct apus_reader *r, uint32_t page,
 /** How far a reader has got with the history of one writer or store. */
 struct apus_dp_history_source {
 	struct apus_guid guid;
-	int64_t end; /* from its latest answer or its first HEARTBEAT; -1: not known */
+	int64_t end;   /* from its latest answer or its first HEARTBEAT; -1: not known */
+	apus_seq shed; /* a writer's apus_dp_durable_shed(), from its latest answer */
 	bool is_done;
 };
 /** Updates that for a writer, by its HEARTBEAT unless it `answers`. Returns false until it is matched. */

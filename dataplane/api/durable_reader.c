@@ -192,6 +192,8 @@ bool apus_dp_durable_survey(struct apus_reader *r, struct apus_dp_history_source
 		writer->is_done |= !apus_dp_match_is_alive(match) ||
 				   (!answers && has_reached_heartbeat(match, &writer->end));
 		match->durable.owes_values &= !writer->is_done;
+		match->durable.shed = writer->shed;
+		match->durable.owes_answer = answers && !writer->is_done && writer->end < 0;
 	}
 	apus_dp_worker_end_turn(r->worker);
 	return match != NULL;

@@ -66,6 +66,16 @@ bool apus_dp_durable_has_delivered(struct apus_writer *w, const struct apus_guid
 	return is_done;
 }
 
+apus_seq apus_dp_durable_shed(struct apus_writer *w)
+{
+	apus_seq shed;
+
+	apus_dp_writer_turn(w);
+	shed = w->dp->shed;
+	apus_dp_worker_end_turn(w->worker);
+	return shed;
+}
+
 int64_t apus_dp_durable_skip_to(struct apus_writer *w, int64_t number)
 {
 	int64_t next;

@@ -56,6 +56,7 @@ bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = instance->oldest;
 	if (!may_go(w, slot))
 		return false;
+	w->shed = apus_seq_max(w->shed, c->entries[slot].seq);
 	apus_dp_writer_drop_unacked(w, slot);
 	return true;
 }

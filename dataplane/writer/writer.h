@@ -492,9 +492,10 @@ struct apus_dp_writer {
 	uint32_t lost_reader_count;
 	uint32_t lost_store_count; /* no loss if other stores confirm the samples */
 	bool has_given_up;
-	bool has_recorder;        /* among its readers */
-	apus_seq stored;          /* enough stores have acknowledged up to here */
-	int64_t number;           /* in config.stream: one below that of the next change */
+	bool has_recorder; /* among its readers */
+	apus_seq stored;   /* enough stores have acknowledged up to here */
+	apus_seq shed;     /* the highest number that it has dropped because the stores have it */
+	int64_t number;    /* in config.stream: one below that of the next change */
 	uint32_t unchecked_bytes; /* of the largest sample since apus_writer_wait_stored() ended */
 	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
 

@@ -251,11 +251,11 @@ def test_a_stream_of_schema_3_goes_on(rig):
     equal(numbers(reach(resume(rig), 7)), [0, 1, 2, *range(1, 8)])
 
 
-def write_beyond_the_history(rig):
-    """Returns the store. The writer lives on, and has dropped all but its last samples."""
+def write_beyond_the_history(rig, first="RED"):
+    """Returns the store. The writer lives on, and has dropped all but its last samples of each color."""
     store = start_store(rig, "--no-sync", "--set", "lease=600s")
     writer = rig.start("pub", "Square", "--qos", LOG + ",max_samples=1000,max_blocking=30s", "--wait-matched", 1)
-    writer.feed(*(shape("RED", x) for x in range(1, 10001)))
+    writer.feed(*(shape("RED" if x > 1 else first, x) for x in range(1, 10001)))
     holds(rig, 10000)
     return store
 
@@ -280,6 +280,13 @@ def test_a_reader_is_told_of_what_a_live_writer_has_dropped(rig):
     reach(filtered, 10000)
     store.child.send_signal(signal.SIGCONT)
     filtered.says("later samples came first")
+
+
+def test_a_quiet_key_does_not_hide_what_a_live_writer_has_dropped(rig):
+    write_beyond_the_history(rig, "BLUE").stop()
+    ways = (*ROUTES, ("--filter", "x > 0"))
+    for sub in [rig.subscribe("Square", 99999, "--type", "ShapeType", *words, qos=LOG) for words in ways]:
+        reach(sub, 10000).says("no store has sent the history")
 
 
 def test_a_reader_is_told_of_what_a_live_writer_and_a_new_store_both_lack(rig):

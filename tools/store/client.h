@@ -89,6 +89,7 @@ struct client {
 	struct feed feed;
 	bool is_notice, is_answered, has_warned;
 	bool is_asking, has_had_all; /**< `wants_all` has been seen, and a whole round has begun */
+	int64_t whole_shelf_id;      /**< the last shelf of that round */
 	bool must_restart;           /**< the feed has passed a hole that is filled now */
 	bool has_jumped;             /**< the feed has a row behind a hole */
 	struct heard heard;          /**< as the feed has sent it */

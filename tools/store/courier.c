@@ -194,10 +194,19 @@ static void note_filled(struct client *c, const struct apus_guid *origin, int64_
 			   walk_requested(c, origin) < seq;
 }
 
+/* The store has got older rows since the whole round began. A reader that is still waiting asks again, and so
+ * gets another one. Under the tap's lock. */
+static void revoke_served(struct client *c)
+{
+	if (!c->keeps_all || c->resumes || !c->has_had_all)
+		return;
+	c->wants_all = c->is_asking = c->has_had_all = false;
+	c->served = -1;
+}
+
 void courier_on_writer(struct store *store, const struct writer_state *w)
 {
-	const int64_t first_id =
-		database_origin(&store->database, w->shelf, &w->last.guid).first_id;
+	const struct origin o = database_origin(&store->database, w->shelf, &w->last.guid);
 
 	tap_lock(store->tap);
 	for (struct client *c = store->clients; c; c = c->next) {
@@ -205,11 +214,13 @@ void courier_on_writer(struct store *store, const struct writer_state *w)
 			continue;
 		if (w->late_seq)
 			note_filled(c, &w->last.guid, w->late_seq);
+		if (w->late_seq && !o.depth && !apus_guid_is_stream(&o.guid))
+			revoke_served(c);
 		if (w->contested_id && c->takes_identities && !c->resumes)
 			plan_round(c, w->contested_id - 1, QUIET_NS, false);
-		if (w->ended_ns && first_id &&
+		if (w->ended_ns && o.first_id &&
 		    (c->takes_identities || w->silent_ns <= c->joined_ns))
-			plan_round(c, c->takes_identities ? first_id - 1 : 0, 0, true);
+			plan_round(c, c->takes_identities ? o.first_id - 1 : 0, 0, true);
 	}
 	tap_unlock(store->tap);
 }
@@ -287,6 +298,8 @@ static void open_round(struct client *c)
 
 	for (const struct shelf *s = first; s; s = s->next)
 		c->round.last_shelf_id = s->id;
+	if (c->round.is_whole)
+		c->whole_shelf_id = c->round.last_shelf_id;
 	feed_close(&c->feed);
 	c->shelf = c->round.repeats ? NULL : versions_unknown(c);
 	if (c->shelf)
@@ -472,6 +485,8 @@ static void publish_served(struct client *c)
 
 	tap_lock(c->store->tap);
 	c->served = is_done ? shelf != NULL : -1;
+	if (shelf && shelf->id > c->whole_shelf_id)
+		revoke_served(c);
 	tap_unlock(c->store->tap);
 }
 

@@ -48,6 +48,15 @@ static void *own_endpoint(const struct apus_participant *p, const struct apus_gu
 									  : NULL;
 }
 
+static void answer_reader(struct apus_writer *w, struct apus_ctl_question q)
+{
+	const apus_seq shed = apus_dp_durable_shed(w);
+
+	q.step = apus_dp_durable_has_delivered(w, &q.asker, &q.value) ? APUS_CTL_ANSWERS
+								      : APUS_CTL_NOT_YET;
+	apus_ctl_question_send_with(w->participant, &q, &shed, sizeof(shed));
+}
+
 static void answer(struct apus_participant *p, struct apus_ctl_question q)
 {
 	const struct apus_ctl_endpoint *asker = apus_ctl_graph_endpoint(p->graph, &q.asker);
@@ -67,8 +76,7 @@ static void answer(struct apus_participant *p, struct apus_ctl_question q)
 	if (w && q.kind == APUS_CTL_HAS_DELIVERED &&
 	    apus_ctl_refilter_additions(asker) >= q.detail &&
 	    !apus_ctl_refilter_owes(p, &q.asked, &q.asker))
-		q.step = apus_dp_durable_has_delivered(w, &q.asker, &q.value) ? APUS_CTL_ANSWERS
-									      : APUS_CTL_NOT_YET;
+		answer_reader(w, q);
 	if (p->durability->answer && q.kind >= APUS_STORE_HAS_SERVED &&
 	    q.kind <= APUS_STORE_CONFLICT) {
 		q.value = p->durability->answer(p->durability->answer_user, q.kind, &q.asker,
@@ -89,7 +97,7 @@ struct apus_mono apus_ctl_answer_poll(struct apus_participant *p, struct apus_mo
 		if (q.step == APUS_CTL_ASKS)
 			answer(p, q);
 		else if (r)
-			apus_ctl_historical_answered(r, &q);
+			apus_ctl_historical_answered(r, m);
 		else if (w && q.kind == APUS_CTL_WHAT_IS_HELD)
 			apus_ctl_holdings_answered(w, m);
 		else if (w)

@@ -70,11 +70,17 @@ static void sweep_sources(struct apus_ctl_historical *h)
 	}
 }
 
+/* A store that lacks the topic may get it while the reader waits for other sources. */
+static bool is_settled(const struct source *s)
+{
+	return s->history.is_done && (s->match_id || s->history.end > 0);
+}
+
 static void ask(struct survey *v, const struct source *s, uint32_t kind)
 {
 	const struct apus_reader *r = v->h->reader;
 
-	v->found.is_pending = true;
+	v->found.is_pending |= !s || !s->history.is_done;
 	if (s && v->asks)
 		apus_ctl_question_send(r->participant,
 				       &(struct apus_ctl_question){
@@ -100,9 +106,9 @@ static void survey_store(struct survey *v, const struct apus_ctl_participant *st
 
 	v->found.knows_store = true;
 	v->found.awaits_store |= !s || !s->history.is_done;
-	if (s && s->history.is_done)
-		v->found.has_store |= s->history.end > 0;
-	else
+	if (s && is_settled(s))
+		v->found.has_store = true;
+	else if (!s || !s->history.is_done || v->h->state == APUS_HISTORICAL_PENDING)
 		ask(v, s, APUS_STORE_HAS_SERVED);
 }
 
@@ -225,17 +231,20 @@ int apus_ctl_historical_begin(struct apus_reader *r)
 	return h->state;
 }
 
-void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_question *q)
+void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_message *answer)
 {
+	const struct apus_ctl_question *q = &answer->question;
 	struct apus_ctl_historical *h = r->historical;
 
 	for (struct source *s = h && q->detail == h->additions ? h->sources : NULL; s;
 	     s = s->next) {
-		if (s->history.is_done || !apus_guid_equal(&s->history.guid, &q->asked))
+		if (is_settled(s) || !apus_guid_equal(&s->history.guid, &q->asked))
 			continue;
+		if (answer->bytes >= sizeof(s->history.shed))
+			memcpy(&s->history.shed, answer->attachment, sizeof(s->history.shed));
+		h->has_news |= q->step == APUS_CTL_ANSWERS && (!s->history.is_done || q->value > 0);
 		s->history.end = q->value;
 		s->history.is_done = q->step == APUS_CTL_ANSWERS;
-		h->has_news |= s->history.is_done;
 	}
 }
 

@@ -10,7 +10,7 @@ void apus_ctl_durability_answered(struct apus_writer *writer, const struct apus_
 
 /** As apus_ctl_historical_follow(), without its checks. */
 int apus_ctl_historical_begin(struct apus_reader *r);
-void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_question *q);
+void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_message *answer);
 /** Asks what is due, and updates the statuses. Returns when to call again. */
 struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apus_mono now);
 

@@ -15,6 +15,8 @@
 /* How long a new reader waits to discover a first store, and further ones. */
 #define SEARCH_NS    APUS_NS_PER_SEC
 #define DISCOVERY_NS (250 * APUS_NS_PER_MS)
+/* How long it searches if a live writer has left samples to a store. */
+#define LONG_SEARCH_NS (5 * APUS_NS_PER_SEC)
 /* How long it waits for a store that sends nothing new, before and after another has served it. */
 #define PATIENCE_NS   (15 * APUS_NS_PER_SEC)
 #define SILENCE_NS    (2 * APUS_NS_PER_SEC)
@@ -131,36 +133,6 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 	return APUS_DP_REFUSED;
 }
 
-static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
-		     struct apus_mono now)
-{
-	const struct apus_dp_runs *runs = &r->durable.runs;
-	const int64_t waited_ns = now.ns - apus_seq_max(runs->held_at.ns, runs->progress_at.ns);
-
-	if (stores.awaits_store && !stores.has_store)
-		return waited_ns >= PATIENCE_NS;
-	if (stores.awaits_store ||
-	    (r->durable.resume && apus_dp_resume_lacks(r->durable.resume, NULL)))
-		return waited_ns >= SILENCE_NS;
-	if (!stores.knows_store)
-		return waited_ns >= SEARCH_NS;
-	return stores.has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
-}
-
-void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
-			 struct apus_mono now)
-{
-	struct apus_dp_runs *runs = &r->durable.runs;
-
-	/* A reader that was stopped has not really waited. */
-	if (now.ns - runs->reviewed_at.ns > APUS_DP_STOPPED_NS)
-		runs->held_at = now;
-	runs->reviewed_at = now;
-	runs->has_joined = may_join(r, stores, now);
-	runs->is_holding = !runs->has_joined;
-	runs->was_served = stores.has_store;
-}
-
 /* ---- the losses of routes ------------------------------------------------------------------- */
 
 static bool is_other_feed(const struct apus_dp_reader_state *other,
@@ -171,19 +143,25 @@ static bool is_other_feed(const struct apus_dp_reader_state *other,
 }
 
 /* The rest of a feed has an unknown size, so it counts as one sample. */
+static uint64_t warn_of_cut(const struct apus_dp_reader *r)
+{
+	apus_warn(
+		"reader \"%s\" may have lost samples: its store has left before it had sent all; start a store, and read the topic anew if writers are running",
+		r->topic);
+	return 1;
+}
+
+/* While the reader holds back the live writers, another store may yet serve it. */
 static uint64_t break_feed(struct apus_dp_reader_state *feed)
 {
-	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare &&
-		       !feed->reader->durable.runs.is_ending;
+	struct apus_dp_runs *runs = &feed->reader->durable.runs;
+	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare && !runs->is_ending;
 
 	feed->durable.has_broken = true;
 	APUS_DP_EACH_WRITER (other, feed->reader)
 		is_loss &= !is_other_feed(other, feed);
-	if (is_loss)
-		apus_warn(
-			"reader \"%s\" may have lost samples: its store has left before it had sent all; start a store, which sends the rest",
-			feed->reader->topic);
-	return is_loss;
+	runs->was_cut |= is_loss && runs->is_holding;
+	return is_loss && !runs->is_holding ? warn_of_cut(feed->reader) : 0;
 }
 
 void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
@@ -456,4 +434,79 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 	if (count)
 		apus_dp_durable_report(r, w, (struct apus_range){first, last}, count, tag);
 	(tag == APUS_FEED_MISSING ? excuse : note_had)(w, first, last);
+}
+
+/* ---- the end of the wait -------------------------------------------------------------------- */
+
+/* The record of a live writer, if the reader lacks numbers that only stores have. resume.c sees to streams. */
+static struct apus_dp_resume_writer *lacked_history(const struct apus_dp_reader_state *s)
+{
+	const apus_seq shed = apus_seq_min(s->durable.shed, INT64_MAX - 1);
+	struct apus_dp_resume_writer *w;
+
+	if (s->durable.is_feed || s->durable.is_stream || shed < 1 || !is_of_run(s, NULL))
+		return NULL;
+	w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
+	return count_new(w, 1, shed) ? w : NULL;
+}
+
+static bool needs_store(const struct apus_dp_reader *r)
+{
+	APUS_DP_EACH_WRITER (s, r)
+		if (s->durable.owes_answer || s->durable.shed > 0)
+			return true;
+	return r->durable.runs.was_cut;
+}
+
+static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
+		     struct apus_mono now)
+{
+	const struct apus_dp_runs *runs = &r->durable.runs;
+	const int64_t waited_ns = now.ns - apus_seq_max(runs->held_at.ns, runs->progress_at.ns);
+
+	if (stores.awaits_store && !stores.has_store)
+		return waited_ns >= PATIENCE_NS;
+	if (!stores.has_store && needs_store(r))
+		return waited_ns >= LONG_SEARCH_NS;
+	if (stores.awaits_store ||
+	    (r->durable.resume && apus_dp_resume_lacks(r->durable.resume, NULL)))
+		return waited_ns >= SILENCE_NS;
+	if (!stores.knows_store)
+		return waited_ns >= SEARCH_NS;
+	return stores.has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
+}
+
+/* The size of such a loss is unknown, so it counts as one sample. */
+static void report_unserved(struct apus_dp_reader *r)
+{
+	if (r->durable.runs.was_cut)
+		apus_dp_reader_count_lost(r, warn_of_cut(r));
+	APUS_DP_EACH_WRITER (s, r) {
+		struct apus_dp_resume_writer *w = lacked_history(s);
+
+		if (!w)
+			continue;
+		w->counted++;
+		apus_dp_reader_count_lost(r, 1);
+		apus_warn(
+			"reader \"%s\" may have lost samples: no store has sent the history of " APUS_GUID_FORMAT
+			"; start a store and read the topic anew, or resume",
+			r->topic, APUS_GUID_ARGS(s->guid));
+	}
+}
+
+void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
+			 struct apus_mono now)
+{
+	struct apus_dp_runs *runs = &r->durable.runs;
+
+	/* A reader that was stopped has not really waited. */
+	if (now.ns - runs->reviewed_at.ns > APUS_DP_STOPPED_NS)
+		runs->held_at = now;
+	runs->reviewed_at = now;
+	runs->has_joined = may_join(r, stores, now);
+	runs->is_holding = !runs->has_joined;
+	runs->was_served = stores.has_store;
+	if (runs->has_joined && !runs->was_served)
+		report_unserved(r);
 }

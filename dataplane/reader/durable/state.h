@@ -44,10 +44,12 @@ struct apus_dp_durable_match {
 	bool is_stream;     /* a live writer of a stream */
 	bool repeats;       /* see APUS_FEED_REPEATS */
 	bool owes_values;   /* of the keys on the reader's watch list */
+	bool owes_answer;   /* this writer has yet to tell `shed` */
 	bool was_held;      /* runs.c has refused a change of this live writer */
 	bool is_unfinished; /* the end of this feed's round has yet to come */
 	bool has_broken;    /* this feed has ended with samples on their way */
 	bool is_spare;      /* another store has served the reader beside this feed */
+	apus_seq shed;      /* the highest number that this writer has left to its stores */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
@@ -72,7 +74,8 @@ struct apus_dp_runs {
 	bool is_ending;                        /* the reader is being deleted */
 	bool is_holding;                       /* a live writer waits for apus_dp_runs_review() */
 	bool has_joined;                       /* no writer is held again */
-	bool was_served;                       /* a store has sent its history during the wait */
+	bool was_cut;    /* a store has left in the middle of a round during the wait */
+	bool was_served; /* a store has sent its history during the wait */
 };
 
 struct apus_dp_durable {
