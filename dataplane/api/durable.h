@@ -31,8 +31,8 @@ bool apus_dp_durable_is_acked(struct apus_writer *w, const struct apus_guid *rea
 /** The same, with a HEARTBEAT if it has not. A negative `*seq` becomes the last sample sent. */
 bool apus_dp_durable_has_delivered(struct apus_writer *w, const struct apus_guid *reader,
 				   apus_seq *seq);
-/** The highest number that only the stores have, or 0. */
-apus_seq apus_dp_durable_shed(struct apus_writer *w);
+/** The highest number that only the stores have, or 0 if the history was whole when the reader matched. */
+apus_seq apus_dp_durable_shed(struct apus_writer *w, const struct apus_guid *reader);
 /** Raises the next number of a stream to `number`. Returns what it was. */
 int64_t apus_dp_durable_skip_to(struct apus_writer *w, int64_t number);
 
@@ -73,7 +73,7 @@ bool apus_dp_durable_awaits_owner(const struct apus_reader *r);
 /** What a reader wants the control plane to do. */
 struct apus_dp_durable_news {
 	bool has_request;
-	bool is_holding;                      /* a live writer waits for the stores' answers */
+	bool needs_answers; /* from its writers and stores, about their histories */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
 	struct apus_feed_request request;
 };

@@ -116,7 +116,7 @@ void apus_dp_durable_take_news(struct apus_reader *r, struct apus_dp_durable_new
 
 	apus_dp_worker_take_turn(r->worker);
 	p = r->dp->durable.resume;
-	out->is_holding = r->dp->durable.runs.is_holding;
+	out->needs_answers = r->dp->durable.runs.is_holding || r->dp->durable.runs.has_joined;
 	out->has_request = p && !p->is_announced;
 	out->conflict = p ? p->conflict : (struct apus_sample_identity){0};
 	if (out->has_request)
@@ -194,6 +194,8 @@ bool apus_dp_durable_survey(struct apus_reader *r, struct apus_dp_history_source
 		match->durable.owes_values &= !writer->is_done;
 		match->durable.shed = writer->shed;
 		match->durable.owes_answer = answers && !writer->is_done && writer->end < 0;
+		if (writer->is_done)
+			apus_dp_runs_check_history(match);
 	}
 	apus_dp_worker_end_turn(r->worker);
 	return match != NULL;

@@ -66,12 +66,14 @@ bool apus_dp_durable_has_delivered(struct apus_writer *w, const struct apus_guid
 	return is_done;
 }
 
-apus_seq apus_dp_durable_shed(struct apus_writer *w)
+apus_seq apus_dp_durable_shed(struct apus_writer *w, const struct apus_guid *reader)
 {
+	const struct apus_dp_writer_state *s;
 	apus_seq shed;
 
 	apus_dp_writer_turn(w);
-	shed = w->dp->shed;
+	s = apus_dp_writer_find_state(w->dp, reader);
+	shed = s && s->match_id <= w->dp->last_whole_match ? 0 : w->dp->shed;
 	apus_dp_worker_end_turn(w->worker);
 	return shed;
 }

@@ -56,6 +56,10 @@ bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = instance->oldest;
 	if (!may_go(w, slot))
 		return false;
+	if (!w->shed)
+		APUS_DP_EACH_MATCH (s, w)
+			if (s->match_id > w->last_whole_match)
+				w->last_whole_match = s->match_id;
 	w->shed = apus_seq_max(w->shed, c->entries[slot].seq);
 	apus_dp_writer_drop_unacked(w, slot);
 	return true;

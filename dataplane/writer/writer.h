@@ -495,9 +495,10 @@ struct apus_dp_writer {
 	bool has_recorder; /* among its readers */
 	apus_seq stored;   /* enough stores have acknowledged up to here */
 	apus_seq shed;     /* the highest number that it has dropped because the stores have it */
-	int64_t number;    /* in config.stream: one below that of the next change */
-	uint32_t unchecked_bytes; /* of the largest sample since apus_writer_wait_stored() ended */
-	_Atomic uint32_t matched; /* matches that are not awaited, for other threads */
+	uint64_t last_whole_match; /* matches up to this id were made before the first such drop */
+	int64_t number;            /* in config.stream: one below that of the next change */
+	uint32_t unchecked_bytes;  /* of the largest sample since apus_writer_wait_stored() ended */
+	_Atomic uint32_t matched;  /* matches that are not awaited, for other threads */
 
 	/* As a member of its publisher: writer/group.c. */
 	apus_seq set_first;    /* first number in the publisher's present set; 0 = none */

@@ -289,6 +289,25 @@ def test_a_quiet_key_does_not_hide_what_a_live_writer_has_dropped(rig):
         reach(sub, 10000).says("no store has sent the history")
 
 
+def test_a_running_reader_is_told_only_of_a_writer_that_it_finds_too_late(rig):
+    def write(first, matched):
+        rig.start("pub", "Square", "--qos", SHORT + ",max_blocking=30s", "--wait-matched", matched).feed(
+            shape("BLUE", first), *(shape("RED", first + x) for x in range(1, 200)))
+        holds(rig, first + 200)
+
+    start_store(rig, "--no-sync")
+    subs = [rig.subscribe("Square", 999, "--type", "ShapeType", *words, qos=LOG) for words in ((), ("--filter", "x > 9"))]
+    for first in (0, 200):
+        write(first, 3)
+        equal([reach(sub, first + 199).err for sub in subs], ["", ""])
+    for sub in subs:
+        sub.child.send_signal(signal.SIGSTOP)
+    write(400, 1)
+    for sub in subs:
+        sub.child.send_signal(signal.SIGCONT)
+        reach(sub, 599).says("no store has sent the history")
+
+
 def test_a_reader_is_told_of_what_a_live_writer_and_a_new_store_both_lack(rig):
     write_beyond_the_history(rig).stop()
     start(rig, "second.db")

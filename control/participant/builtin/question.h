@@ -16,7 +16,7 @@
 enum {
 	/** `detail` is the reader's count of additions. `value` is the last sequence number that the
 	 *  reader must acknowledge, or -1 to let the writer choose it. Since 0.5, an int64_t follows the answer:
-	 *  the highest number that the writer has left to its stores. */
+	 *  see apus_dp_durable_shed(). */
 	APUS_CTL_HAS_DELIVERED = 16,
 	APUS_CTL_HAS_CONFLICT = 17, /**< a reader has seen one at number `value`; no answer */
 	/** Of a feed to its reader. `detail` names the inquiry, and `value` is a page. An array of struct

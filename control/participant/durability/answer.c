@@ -50,7 +50,7 @@ static void *own_endpoint(const struct apus_participant *p, const struct apus_gu
 
 static void answer_reader(struct apus_writer *w, struct apus_ctl_question q)
 {
-	const apus_seq shed = apus_dp_durable_shed(w);
+	const apus_seq shed = apus_dp_durable_shed(w, &q.asker);
 
 	q.step = apus_dp_durable_has_delivered(w, &q.asker, &q.value) ? APUS_CTL_ANSWERS
 								      : APUS_CTL_NOT_YET;

@@ -91,7 +91,7 @@ static bool announce(struct apus_reader *r, apus_ctl_set_group_data_fn *set)
 	bool is_done;
 
 	apus_dp_durable_take_news(r, &news);
-	is_done = !news.is_holding || apus_ctl_historical_begin(r) >= 0;
+	is_done = !news.needs_answers || apus_ctl_historical_begin(r) >= 0;
 	if (news.conflict.seq)
 		apus_ctl_question_send(r->participant,
 				       &(struct apus_ctl_question){

@@ -151,6 +151,8 @@ struct apus_dp_stores_seen {
 /** Call it repeatedly while `is_holding`. */
 void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
 			 struct apus_mono now);
+/** Reports once what a live writer had left to its stores, unless the reader is yet to wait for those. */
+void apus_dp_runs_check_history(struct apus_dp_reader_state *s);
 /** The reader has new matches or a new filter. */
 void apus_dp_runs_adopt(struct apus_dp_reader *r, struct apus_mono now);
 /** A match has ended, and its losses are counted. */

@@ -22,11 +22,23 @@
 #define SILENCE_NS    (2 * APUS_NS_PER_SEC)
 #define FIRST_WRITERS 16
 
+static apus_seq highest_of(const struct apus_dp_few_ranges *few)
+{
+	return few->count ? few->at[few->count - 1].last : 0;
+}
+
+static apus_seq top_of(const struct apus_dp_resume_writer *w)
+{
+	return w ? apus_seq_max(highest_of(&w->had), highest_of(&w->excused)) : 0;
+}
+
 void apus_dp_runs_match(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_runs *runs = &r->durable.runs;
 
+	if (runs->seen)
+		s->durable.known = top_of(apus_dp_resume_find(runs->seen, &s->guid));
 	if (runs->seen || !s->durable.has_values || !s->reliable || r->durable.resumes)
 		return;
 	runs->seen = apus_dp_resume_new(
@@ -125,8 +137,10 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 	if (!may_hold(s))
 		return APUS_DP_STORED;
 	runs->has_joined = !runs->is_holding && !is_early(r, a, now);
-	if (runs->has_joined)
+	if (runs->has_joined) {
+		r->durable.announce(r->durable.user);
 		return APUS_DP_STORED;
+	}
 	begin_hold(&r->durable, now);
 	s->durable.was_held = true;
 	apus_dp_reader_assert_writer(s, now);
@@ -256,17 +270,12 @@ static void report_overtaken(struct apus_dp_reader *r, struct apus_guid origin, 
 							    : "a later writer's samples");
 }
 
-static apus_seq highest_of(const struct apus_dp_few_ranges *few)
-{
-	return few->count ? few->at[few->count - 1].last : 0;
-}
-
 /* A writer's history may begin far behind what the reader has of it, if it has any. A later
  * hole may be a watch list's repeat, so it counts only once a store offers a sample for it. */
 static void report_cut(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
 		       apus_seq previous, apus_seq seq)
 {
-	const apus_seq top = apus_seq_max(highest_of(&w->had), highest_of(&w->excused));
+	const apus_seq top = top_of(w);
 	const struct apus_dp_runs *runs = &s->reader->durable.runs;
 	const bool is_new = !previous && runs->has_joined && !s->local &&
 			    !(s->durable.was_held && runs->was_served);
@@ -438,18 +447,6 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 
 /* ---- the end of the wait -------------------------------------------------------------------- */
 
-/* The record of a live writer, if the reader lacks numbers that only stores have. resume.c sees to streams. */
-static struct apus_dp_resume_writer *lacked_history(const struct apus_dp_reader_state *s)
-{
-	const apus_seq shed = apus_seq_min(s->durable.shed, INT64_MAX - 1);
-	struct apus_dp_resume_writer *w;
-
-	if (s->durable.is_feed || s->durable.is_stream || shed < 1 || !is_of_run(s, NULL))
-		return NULL;
-	w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
-	return count_new(w, 1, shed) ? w : NULL;
-}
-
 static bool needs_store(const struct apus_dp_reader *r)
 {
 	APUS_DP_EACH_WRITER (s, r)
@@ -476,23 +473,28 @@ static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen 
 	return stores.has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
 }
 
-/* The size of such a loss is unknown, so it counts as one sample. */
-static void report_unserved(struct apus_dp_reader *r)
+/* The size of such a loss is unknown, so it counts as one sample. resume.c sees the holes of streams. */
+void apus_dp_runs_check_history(struct apus_dp_reader_state *s)
 {
-	if (r->durable.runs.was_cut)
-		apus_dp_reader_count_lost(r, warn_of_cut(r));
-	APUS_DP_EACH_WRITER (s, r) {
-		struct apus_dp_resume_writer *w = lacked_history(s);
+	struct apus_dp_durable_match *d = &s->durable;
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_resume_writer *w;
 
-		if (!w)
-			continue;
-		w->counted++;
-		apus_dp_reader_count_lost(r, 1);
-		apus_warn(
-			"reader \"%s\" may have lost samples: no store has sent the history of " APUS_GUID_FORMAT
-			"; start a store and read the topic anew, or resume",
-			r->topic, APUS_GUID_ARGS(s->guid));
-	}
+	if (!r->durable.runs.has_joined || d->is_checked || d->shed <= d->known || d->is_feed ||
+	    d->is_stream || d->expires || !is_of_run(s, NULL))
+		return;
+	d->is_checked = true;
+	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &s->guid);
+	/* A selective reader cannot tell dropped numbers from rejected ones. */
+	if (!apus_dp_reader_is_selective(r) &&
+	    !count_new(w, d->known + 1, apus_seq_min(d->shed, INT64_MAX - 1)))
+		return;
+	w->counted++;
+	apus_dp_reader_count_lost(r, 1);
+	apus_warn(
+		"reader \"%s\" may have lost samples: no store has sent the history of " APUS_GUID_FORMAT
+		" in time; read the topic anew while a store runs, or resume",
+		r->topic, APUS_GUID_ARGS(s->guid));
 }
 
 void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
@@ -507,6 +509,12 @@ void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen st
 	runs->has_joined = may_join(r, stores, now);
 	runs->is_holding = !runs->has_joined;
 	runs->was_served = stores.has_store;
-	if (runs->has_joined && !runs->was_served)
-		report_unserved(r);
+	if (runs->is_holding)
+		return;
+	if (runs->was_cut && !runs->was_served)
+		apus_dp_reader_count_lost(r, warn_of_cut(r));
+	APUS_DP_EACH_WRITER (s, r) {
+		s->durable.is_checked = runs->was_served;
+		apus_dp_runs_check_history(s);
+	}
 }

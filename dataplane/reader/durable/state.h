@@ -45,11 +45,13 @@ struct apus_dp_durable_match {
 	bool repeats;       /* see APUS_FEED_REPEATS */
 	bool owes_values;   /* of the keys on the reader's watch list */
 	bool owes_answer;   /* this writer has yet to tell `shed` */
+	bool is_checked;    /* see apus_dp_runs_check_history() */
 	bool was_held;      /* runs.c has refused a change of this live writer */
 	bool is_unfinished; /* the end of this feed's round has yet to come */
 	bool has_broken;    /* this feed has ended with samples on their way */
 	bool is_spare;      /* another store has served the reader beside this feed */
 	apus_seq shed;      /* the highest number that this writer has left to its stores */
+	apus_seq known;     /* the highest number that the reader had of it before this match */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
