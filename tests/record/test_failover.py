@@ -296,7 +296,7 @@ def test_a_running_reader_is_told_only_of_a_writer_that_it_finds_too_late(rig):
         holds(rig, first + 200)
 
     start_store(rig, "--no-sync")
-    subs = [rig.subscribe("Square", 999, "--type", "ShapeType", *words, qos=LOG) for words in ((), ("--filter", "x > 9"))]
+    subs = [listen(rig, LOG), rig.subscribe("Square", 999, "--type", "ShapeType", "--filter", "x > 9", qos=LOG)]
     for first in (0, 200):
         write(first, 3)
         equal([reach(sub, first + 199).err for sub in subs], ["", ""])

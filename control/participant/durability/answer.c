@@ -82,6 +82,9 @@ static void answer(struct apus_participant *p, struct apus_ctl_question q)
 		q.value = p->durability->answer(p->durability->answer_user, q.kind, &q.asker,
 						q.detail);
 		q.step = q.value < 0 ? APUS_CTL_ASKS : APUS_CTL_ANSWERS;
+		/* This takes back an earlier answer that the store lacks the topic. */
+		if (q.value < 0 && q.kind == APUS_STORE_HAS_SERVED)
+			q.step = APUS_CTL_NOT_YET;
 	}
 	if (q.step != APUS_CTL_ASKS)
 		apus_ctl_question_send(p, &q);

@@ -407,9 +407,7 @@ void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_d
 	struct apus_dp_resume_writer *w = apus_dp_resume_find_or_add(p, &id.guid);
 
 	if (out->result != APUS_DP_REFUSED || !s->reliable) {
-		w->began = w->began ? w->began : ++p->events;
-		if (s->durable.is_feed && out->result <= APUS_DP_NOTICE)
-			w->fed = ++p->events;
+		apus_dp_resume_note_turn(p, w, s->durable.is_feed && out->result <= APUS_DP_NOTICE);
 		w->skipped = out->result == APUS_DP_STORED ? w->skipped : id.seq;
 		advance(p, w, id.seq, a, now);
 		return;

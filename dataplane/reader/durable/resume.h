@@ -53,7 +53,7 @@ struct apus_dp_resume_writer {
 	struct apus_dp_few_ranges had, excused;
 	uint64_t counted; /* of its other numbers, so many are among the losses of a route */
 	struct apus_range takeovers; /* its first and last; see apus_dp_runs_took_over() */
-	int64_t began, fed; /* the events of its first merged change, and of its last from a feed */
+	int64_t began, fed; /* the events of its first change, and of its last from a feed */
 	bool has_warned_lost, has_warned_late;
 	/* The changes up to that number precede this other origin; seq 0: none is known. */
 	struct apus_sample_identity precedes;
@@ -168,5 +168,14 @@ enum apus_dp_admit_result apus_dp_resume_skip_range(struct apus_dp_reader_state 
 /** Follows the admission of such a change, and may turn its refusal into a drop. */
 void apus_dp_resume_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			     struct apus_mono now, struct apus_dp_admission *out);
+
+/** Records the order in which origins deliver, for notes.c. `is_fed`: a feed has brought a new change. */
+static inline void apus_dp_resume_note_turn(struct apus_dp_resume *p,
+					    struct apus_dp_resume_writer *w, bool is_fed)
+{
+	w->began = w->began ? w->began : ++p->events;
+	if (is_fed)
+		w->fed = ++p->events;
+}
 
 #endif

@@ -356,6 +356,8 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 		excuse(w, id.seq, id.seq);
 	else
 		note_had(w, id.seq, id.seq);
+	if (result <= APUS_DP_NOTICE && is_of_run(s, a))
+		apus_dp_resume_note_turn(s->reader->durable.runs.seen, w, is_new);
 	w->time_ns = apus_seq_max(w->time_ns, a->source_time.ns);
 	return is_new;
 }
@@ -506,9 +508,11 @@ void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen st
 	if (now.ns - runs->reviewed_at.ns > APUS_DP_STOPPED_NS)
 		runs->held_at = now;
 	runs->reviewed_at = now;
+	/* A store that has served the reader may have left since. */
+	runs->was_served |= stores.has_store;
+	stores.has_store = runs->was_served;
 	runs->has_joined = may_join(r, stores, now);
 	runs->is_holding = !runs->has_joined;
-	runs->was_served = stores.has_store;
 	if (runs->is_holding)
 		return;
 	if (runs->was_cut && !runs->was_served)
