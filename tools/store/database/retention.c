@@ -52,6 +52,28 @@ static void remove_lost_ends(struct database *d, struct origin later)
 	}
 }
 
+/*
+ * A store that was frozen dates its queued samples too late, so an origin that precedes a block's own goes first.
+ * The source times must agree, because the eras of stores that were apart can make a fresh sample look old.
+ */
+static struct origin *oldest_origin(struct database *d, const struct block *b)
+{
+	static const char sql[] =
+		"SELECT * FROM blocks WHERE place = ?1 AND writer = (SELECT guid FROM writers w"
+		" WHERE place = ?1 AND last_seq > removed_seq AND last_era < ?2 AND last_time <= ?3"
+		" AND EXISTS (SELECT 1 FROM blocks WHERE place = ?1 AND writer = w.guid) ORDER BY first_era)";
+	struct origin *o = origins_edit(d, b->place, &b->origin);
+	const int64_t era = o->first_era;
+	struct block earlier;
+
+	if (o->removed_id > 0)
+		return o;
+	origins_save(d);
+	if (blocks_first(d, STATEMENT(d, sql, b->place, era, b->own_time_ns), &earlier))
+		b = &earlier;
+	return origins_edit(d, b->place, &b->origin);
+}
+
 /* A lower number is older, even if it came later. For the same reason, no hole below is worth filling. */
 static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b)
 {
@@ -61,7 +83,7 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 
 	if (!blocks_first(d, STATEMENT(d, sql, before_ns), b))
 		return false;
-	o = origins_edit(d, b->place, &b->origin);
+	o = oldest_origin(d, b);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
 		return sql_corrupt(d, "an index lacks a block");
 	is_first = o->removed_id <= 0;
