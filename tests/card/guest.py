@@ -78,7 +78,9 @@ class Guest(World):
         self.machine.wait_event(lambda event: event.get("ready"), "guest", 180)
 
     def _wire(self):
+        # IPv6 sends by itself. A frame that comes before the card has buffers stops a queue under RSS.
         self.shell(f"""
+            sysctl -qw net.ipv6.conf.vb.disable_ipv6={int(not self.ipv6)}
             sysctl -qw net.ipv6.conf.remote.disable_ipv6=1
             sysctl -qw net.ipv6.conf.vb.accept_dad=0
             ip addr add 10.78.0.2/24 dev remote
