@@ -151,6 +151,12 @@ struct apus_ctl_shm_route {
 	struct apus_dp_shm_in in;
 };
 
+/* True if the workers may use the route. */
+static inline bool apus_ctl_shm_is_usable(const struct apus_ctl_shm_route *r)
+{
+	return r->state == APUS_CTL_SHM_READY || r->is_early;
+}
+
 /* What is known of the match in one slot of the graph. */
 struct apus_ctl_shm_match {
 	struct apus_ctl_shm_route

@@ -229,8 +229,7 @@ static uint32_t quota_of(const struct apus_participant *p, const struct apus_wri
 	/* An ended match may still have slots, unless it never began. */
 	for (const struct apus_ctl_shm_route *r = NULL;
 	     (r = apus_ctl_shm_next_route(p->shm, &w->dp->config.guid, r));)
-		readers += r->owner == w &&
-			   (!r->ended || r->is_early || r->state == APUS_CTL_SHM_READY);
+		readers += r->owner == w && (!r->ended || apus_ctl_shm_is_usable(r));
 	if (!is_declared)
 		return readers < lent / 2 ? quota : 0;
 	return readers < lent / quota && readers < p->config.shm_readers ? quota : 0;
@@ -703,7 +702,7 @@ enum apus_ctl_route apus_ctl_domain_shm_out(void *user, const struct apus_ctl_ma
 	     first_out(p, match, writer, reader) == APUS_CTL_ROUTE_NETWORK))
 		return publish_as(p, match, APUS_CTL_ROUTE_NETWORK);
 	r = route_of(p, match, true);
-	if (!r || (r->state != APUS_CTL_SHM_READY && !r->is_early))
+	if (!r || !apus_ctl_shm_is_usable(r))
 		return publish_as(p, match, APUS_CTL_ROUTE_PENDING);
 	*out = &r->out;
 	return publish_as(p, match, APUS_CTL_ROUTE_SHM);
@@ -793,7 +792,7 @@ static bool release(struct apus_participant *p, struct apus_ctl_shm_route *r)
 		apus_ctl_shm_free_route(p->shm, r);
 		return true;
 	}
-	if (!r->let_go && (r->state == APUS_CTL_SHM_READY || r->is_early))
+	if (!r->let_go && apus_ctl_shm_is_usable(r))
 		return false;
 	if (!r->let_go)
 		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_WITHDRAW);
@@ -901,5 +900,5 @@ bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus
 	if (p->shm)
 		r = route_of(p, match,
 			     apus_ctl_graph_endpoint_at(p->graph, match->writer)->is_local);
-	return r && (r->state == APUS_CTL_SHM_READY || r->is_early);
+	return r && apus_ctl_shm_is_usable(r);
 }

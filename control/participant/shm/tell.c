@@ -204,7 +204,7 @@ void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl
 	for (const struct apus_ctl_shm_peer *peer = p->shm->peers; peer; peer = peer->next)
 		out->participants += peer->out >= 0;
 	for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
-		if ((r->state != APUS_CTL_SHM_READY && !r->is_early) || r->ended)
+		if (!apus_ctl_shm_is_usable(r) || r->ended)
 			continue;
 		*(r->is_writer ? &out->written : &out->read) += 1;
 		out->bytes += bytes_of(r);

@@ -35,8 +35,8 @@ static void note_order(struct apus_dp_reader *r, struct apus_sample_identity ear
 
 	/* Another store may have brought the successor while this feed was held up. */
 	if (next && next->began && next->began < w->fed && w->last <= earlier.seq &&
-	    (!w->had.count || w->had.at[w->had.count - 1].last <= earlier.seq) &&
-	    !w->has_warned_late && apus_dp_wants_all(r) && !r->config.sink)
+	    apus_dp_highest_of(&w->had) <= earlier.seq && !w->has_warned_late &&
+	    apus_dp_wants_all(r) && !r->config.sink)
 		apus_dp_notes_report_late(r, &earlier.guid);
 	if (!w || (has_begun(r, &w->precedes.guid) && !has_begun(r, later)))
 		return;

@@ -38,6 +38,11 @@ struct apus_dp_few_ranges {
 	uint32_t count;
 };
 
+static inline apus_seq apus_dp_highest_of(const struct apus_dp_few_ranges *few)
+{
+	return few->count ? few->at[few->count - 1].last : 0;
+}
+
 /** An origin. A merged one is delivered in order, and its holes are reported, so one range ends at `last`. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;

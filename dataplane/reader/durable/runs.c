@@ -22,14 +22,9 @@
 #define SILENCE_NS    (2 * APUS_NS_PER_SEC)
 #define FIRST_WRITERS 16
 
-static apus_seq highest_of(const struct apus_dp_few_ranges *few)
-{
-	return few->count ? few->at[few->count - 1].last : 0;
-}
-
 static apus_seq top_of(const struct apus_dp_resume_writer *w)
 {
-	return w ? apus_seq_max(highest_of(&w->had), highest_of(&w->excused)) : 0;
+	return w ? apus_seq_max(apus_dp_highest_of(&w->had), apus_dp_highest_of(&w->excused)) : 0;
 }
 
 void apus_dp_runs_match(struct apus_dp_reader_state *s)
