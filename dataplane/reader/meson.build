@@ -7,6 +7,7 @@ dataplane_sources += files(
   'durable/deferred.c',
   'durable/durable.c',
   'durable/holes.c',
+  'durable/horizon.c',
   'durable/latest.c',
   'durable/live.c',
   'durable/notes.c',

@@ -128,7 +128,7 @@ enum apus_feed_tag {
 	APUS_FEED_RESTORED = 13, /**< the file was restored from a backup before this change came */
 	APUS_FEED_STANDBY_LATER = 14, /**< APUS_FEED_STANDBY in place of APUS_FEED_LATER */
 	APUS_FEED_PRIVATE = 16,       /**< the first of the notes that only stores exchange */
-	/** For readers that answer apus_feed_holdings(). It precedes each of the next five notes, and
+	/** For readers that answer apus_feed_holdings(). It precedes each of the next six notes, and
 	 *  gives the first change of the range that such a note ends. */
 	APUS_FEED_OPERAND = 28,
 	APUS_FEED_COVERED = 15,  /**< the feed has sent all of the range that the reader is owed */
@@ -136,6 +136,8 @@ enum apus_feed_tag {
 	APUS_FEED_MISSING = 29,  /**< the range exists, but the store cannot supply it */
 	APUS_FEED_UNSUITED = 30, /**< its type or QoS does not match the reader's */
 	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */
+	/** APUS_FEED_REMOVED at the start of a round. The operand's `seq` counts the topic's stores. */
+	APUS_FEED_HORIZON = 26,
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
 	APUS_FEED_VALUE = 32,
 	APUS_FEED_FLAG_EVENT = 8, /**< it is never delivered twice, not even to restore the order */

@@ -329,17 +329,20 @@ def test_an_idle_writer_comes_before_one_that_has_followed_it(rig):
     equal(numbers(reach(listen(rig, LOG), 40)), list(range(1, 41)))
 
 
+def stalled(rig, *words):
+    """A reader whose output stops after its first byte, until the test feeds it a line."""
+    sub = rig.start("sub", "Square", "--type", "ShapeType", "--qos", LOG + ",max_samples=100", "--timeout", 100,
+                    "--json", *words,
+                    prefix=("bash", "-c", 'exec 3<&0; exec "$@" > >(head -c 1; read -r <&3; cat)', "sub"))
+    wait_for(lambda: sub.out, "first sample")
+    return sub
+
+
 def test_a_replay_that_retention_or_a_stop_cuts_short_is_reported(rig):
     """Both readers stall, because nothing reads their output until the file has lost its start."""
-    def stalled():
-        sub = rig.start("sub", "Square", "--type", "ShapeType", "--qos", LOG + ",max_samples=100", "--timeout", 100,
-                        prefix=("bash", "-c", 'exec 3<&0; exec "$@" > >(head -c 1; read -r <&3; cat)', "sub"))
-        wait_for(lambda: sub.out, "first sample")
-        return sub
-
     store = start_store(rig, "--no-sync", "--max-size", "2M")
     rig.publish("Square", [shape("RED", x) for x in range(9000)], qos=LOG)
-    first, second = stalled(), stalled()
+    first, second = stalled(rig), stalled(rig)
     while not ask(rig, "SELECT removed_seq = 9000 FROM writers ORDER BY first_id"):
         rig.publish("Other", [shape(120 * "X", x) for x in range(5000)], qos=LOG)
     first.feed({}).says("to 9000 of")

@@ -7,9 +7,9 @@ import shutil
 import time
 
 from rig import HERE, equal, main, shape, wait_for
-from test_failover import DAY, holds, start
+from test_failover import DAY, holds, stalled, start
 from test_resume import numbers, reach, resume, stream
-from test_store import LOG, PERSISTENT, ask, listen, put_clock_ahead, start_store, stored_count
+from test_store import LOG, PERSISTENT, ROUTES, ask, listen, put_clock_ahead, start_store, stored_count
 from test_store_disk import change, on_file, printed
 
 
@@ -137,6 +137,33 @@ def test_the_retention_of_one_store_does_not_bind_another(rig):
     start(rig, "archive.db")
     holds(rig, 10, "new.db")
     equal(stored_count(rig), 0)
+
+
+def test_the_longest_history_comes_in_order(rig):
+    """Retention cuts a.db within the second of three writers, and b.db within the first."""
+    stores = [start(rig, name, "--no-sync", "--max-size", size) for name, size in (("a.db", "1M"), ("b.db", "2M"))]
+    for xs in (range(9000), range(9000, 17000), range(17000, 17010)):
+        rig.publish("Square", [shape(120 * "X", x) for x in xs], "--stores", 2, qos=LOG, readers=2)
+    for store, name, size in zip(stores, ("a.db", "b.db"), ("1M", "2M")):
+        store.stop()
+        start(rig, name, "--max-size", size).stop()
+    longest, short = printed(rig, name="b.db"), printed(rig, name="a.db")
+    assert 0 < longest[0] < 9000 < short[0] < 17000
+    start(rig, "a.db")
+    alone = reach(listen(rig, LOG), 17009)
+    equal((numbers(alone), alone.err), (short, ""))
+    second = start(rig, "b.db").says("caught up")
+    equal(numbers(alone.says("are lost")), short)
+    for route in ROUTES:
+        sub = reach(rig.subscribe("Square", 99999, "--type", "ShapeType", *route, qos=LOG), 17009)
+        # On a busy machine a store can answer too late, and the reader then says so.
+        if numbers(sub) != longest:
+            equal(numbers(sub.says("are lost")), short)
+    sub = stalled(rig)
+    second.stop()
+    got = numbers(reach(sub.feed({}), 17009))
+    equal(got, longest[:len(got) - len(short)] + short)
+    assert got == short or sub.says("are lost")
 
 
 def write_day(rig, name, color, xs):

@@ -216,6 +216,8 @@ void reports_begin(struct client *c);
 bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row);
 /** The reader of a round has got that row or is not owed it, and no later round need offer it. */
 void reports_cover(struct client *c, const struct row *row);
+/** Queues the notes that say where the history of a round begins. */
+void reports_horizon(struct client *c);
 /** Queues notes for the rows that retention has removed in front of a round, since its last step. */
 void reports_removals(struct client *c);
 /** Ends a step. */

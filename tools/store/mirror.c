@@ -268,6 +268,16 @@ struct mirror_state mirror_state(struct store *store)
 	return state;
 }
 
+int64_t mirror_store_count(struct store *store, const struct shelf *shelf)
+{
+	int64_t count = 1;
+
+	for (const struct peer *p = peers_of(store); p; p = p->next)
+		for (const struct link *l = p->links; l; l = l->next)
+			count += l->shelf == shelf && (l->has_heard || !l->failures);
+	return count;
+}
+
 int64_t mirror_safe_id(struct store *store, const char *topic)
 {
 	int64_t id = INT64_MAX;

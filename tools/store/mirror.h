@@ -56,6 +56,8 @@ struct mirror_state {
 };
 
 struct mirror_state mirror_state(struct store *store);
+/** How many running stores may keep a shelf, with this one. */
+int64_t mirror_store_count(struct store *store, const struct shelf *shelf);
 /** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
 int64_t mirror_safe_id(struct store *store, const char *topic);
 /** True if another store has said that it has a row. This store then hears that row late. */

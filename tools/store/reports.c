@@ -8,6 +8,9 @@
 
 #include "tools/store/mirror.h"
 
+/* A round names at most so many origins with removed rows. Each takes a place in the reader's table. */
+#define HORIZON_ORIGINS 1024
+
 static void note_pair(struct client *c, unsigned tag, struct apus_sample_identity operand,
 		      struct apus_sample_identity id, int64_t time_ns)
 {
@@ -166,6 +169,27 @@ static void end_predecessors(struct client *c, const struct shelf *shelf, const 
 	}
 	if (c->has_missing)
 		database_visit_earlier(d, o, c->reported_id, note_missing_end, &e);
+}
+
+static void note_horizon(void *client, const struct origin *o)
+{
+	struct client *c = client;
+	const int64_t seq = database_removed(&c->store->database, o);
+
+	if (seq && !holdings_has(c, &o->guid, seq) &&
+	    (c->round.is_whole || !keeper_is_live(keeper_find(c->store, &o->guid))) &&
+	    (!c->round.after_id || o->last_id > c->round.after_id))
+		note_pair(c, APUS_FEED_HORIZON,
+			  (struct apus_sample_identity){o->guid,
+							mirror_store_count(c->store, c->shelf)},
+			  (struct apus_sample_identity){o->guid, seq}, o->removed_time_ns);
+}
+
+void reports_horizon(struct client *c)
+{
+	if (c->keeps_all && c->takes_ranges)
+		database_visit_removed(&c->store->database, c->shelf, HORIZON_ORIGINS, note_horizon,
+				       c);
 }
 
 static void note_removal(void *client, const struct origin *o)

@@ -277,6 +277,7 @@ bool values_fill(struct client *c)
 			c->round.is_whole = true;
 			c->after_id = c->round.after_id;
 		}
+		reports_horizon(c);
 		/* The cursors begin anew, behind what the reader has. */
 		walk_reset(c, c->after_id);
 	} else if (c->phase != SEARCHING && !c->round.repeats && c->keeps_all) {

@@ -180,7 +180,7 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	const uint32_t tag = apus_dp_feed_tag(s, a);
 	enum apus_dp_admit_result result;
 
-	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_REPLACES && tag < APUS_FEED_VALUE))
+	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_HORIZON && tag < APUS_FEED_VALUE))
 		return apus_dp_notes_take(s, a, now);
 	if (tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS &&
 	    !s->durable.is_log) {
@@ -316,6 +316,10 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
+	if (is_stored && apus_dp_runs_passes_over(s, a)) {
+		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
+		return out->result;
+	}
 	if (latest && !is_merged(s, a) &&
 	    (!apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
 		apus_dp_latest_note(latest, s, a, false);
@@ -329,8 +333,9 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	}
 	is_stale = latest && is_merged(s, a) &&
 		   apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL);
-	is_late |= latest && is_stored && apus_dp_latest_has_overtaken(latest, s, a) &&
-		   apus_dp_runs_lacks(s, a);
+	is_late |= latest && is_stored &&
+		   (apus_dp_horizon_hides(s, a) ||
+		    (apus_dp_latest_has_overtaken(latest, s, a) && apus_dp_runs_lacks(s, a)));
 	if (is_stale && (!apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
 		apus_dp_runs_dropped(s, a);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};

@@ -6,6 +6,7 @@
  *     live.h      decides on a whole run of a live writer, in the usual cases
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     runs.c      puts the stored runs of a restarted writer in front of its live run
+ *     horizon.c   lets the store with the longest history send first
  *     notes.c     takes what a store says of lost ranges, and of the order of origins
  *     deferred.c  holds back the acknowledgements of a store's own readers
  *
@@ -73,6 +74,14 @@ static inline struct apus_dp_reader_state *apus_dp_durable_match_of(const struct
 		if (apus_dp_writes_origin(s, origin))
 			return s;
 	return NULL;
+}
+
+/** True for a working feed of another store. */
+static inline bool apus_dp_is_other_feed(const struct apus_dp_reader_state *other,
+					 const struct apus_dp_reader_state *feed)
+{
+	return other->match_id && other->durable.is_feed && !other->durable.has_broken &&
+	       memcmp(&other->guid, &feed->guid, sizeof(struct apus_prefix)) != 0;
 }
 
 /** False once a writer's liveliness lease has ended. */
@@ -164,6 +173,9 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 			   enum apus_dp_admit_result result, struct apus_mono now);
 /** True for a KEEP_ALL writer's change that a KEEP_ALL reader has had from any source. */
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** True for a stored change from before the reader's start, which it is to drop without a report. */
+bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
+			      const struct apus_dp_arrival *a);
 /** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. */
@@ -171,10 +183,19 @@ void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_a
 
 /** Takes a feed's note on a range of a writer without a stream. */
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
-			     apus_seq first, apus_seq last);
+			     uint32_t tag, apus_seq first, apus_seq last);
 /** A change has made its origin the latest writer of an instance. The order of these events tells a store
  *  whether an old value may have come after the one that replaces it. */
 void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+
+/* ---- horizon.c ---- */
+
+/** As apus_dp_durable_screen(), for APUS_FEED_HORIZON. */
+enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed,
+					       const struct apus_dp_arrival *a,
+					       struct apus_mono now);
+/** True for a plain writer's stored change that the leading store had removed. */
+bool apus_dp_horizon_hides(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- notes.c ---- */
 

@@ -260,7 +260,7 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	    (a->has_data || a->change & APUS_DP_DISPOSE))
 		return true;
 	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest. */
-	if (present->is_stored && !present->is_end &&
+	if (present->is_stored && !present->is_end && !(known && known->is_received) &&
 	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS && apus_dp_runs_lacks(s, a))
 		return true;
 	/* An older value has arrived after this one, or two stores disagree. */

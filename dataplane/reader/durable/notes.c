@@ -55,9 +55,11 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	const uint32_t tag = apus_dp_tag_of(a);
 
 	if (tag == APUS_FEED_OPERAND && id.seq == 0)
-		feed->durable.is_unfinished = false;
+		feed->durable.is_unfinished = feed->reader->durable.runs.has_open_round = false;
 	else if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
+	else if (tag == APUS_FEED_HORIZON)
+		return apus_dp_horizon_take(feed, a, now);
 	else if (tag == APUS_FEED_PRECEDES)
 		note_order(feed->reader, id, &operand.guid);
 	else if (!apus_guid_equal(&id.guid, &operand.guid) || operand.seq < 1 ||
@@ -66,7 +68,7 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	else if (tag == APUS_FEED_REPLACES)
 		apus_dp_latest_note_range(feed, operand.seq, id);
 	else if (!feed->reader->durable.resumes && !apus_guid_is_stream(&id.guid))
-		apus_dp_runs_take_range(feed->reader, a, operand.seq, id.seq);
+		apus_dp_runs_take_range(feed->reader, a, tag, operand.seq, id.seq);
 	else
 		return apus_dp_resume_skip_range(feed, a, operand.seq, now);
 	return APUS_DP_IGNORED;

@@ -56,6 +56,7 @@ struct apus_dp_resume_writer {
 	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
 	/* runs.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
+	apus_seq removed; /* the reader has begun behind this number; see horizon.c */
 	uint64_t counted; /* of its other numbers, so many are among the losses of a route */
 	struct apus_range takeovers; /* its first and last; see apus_dp_runs_took_over() */
 	int64_t began, fed; /* the events of its first change, and of its last from a feed */
@@ -68,6 +69,12 @@ struct apus_dp_resume_writer {
 	apus_seq first, highest;
 	uint32_t first_hash;
 };
+
+/** The highest number that runs.c has noted of an origin, which may be NULL. */
+static inline apus_seq apus_dp_top_of(const struct apus_dp_resume_writer *w)
+{
+	return w ? apus_seq_max(apus_dp_highest_of(&w->had), apus_dp_highest_of(&w->excused)) : 0;
+}
 
 /** The reader frees it. */
 struct apus_dp_resume {

@@ -22,18 +22,13 @@
 #define SILENCE_NS    (2 * APUS_NS_PER_SEC)
 #define FIRST_WRITERS 16
 
-static apus_seq top_of(const struct apus_dp_resume_writer *w)
-{
-	return w ? apus_seq_max(apus_dp_highest_of(&w->had), apus_dp_highest_of(&w->excused)) : 0;
-}
-
 void apus_dp_runs_match(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_runs *runs = &r->durable.runs;
 
 	if (runs->seen)
-		s->durable.known = top_of(apus_dp_resume_find(runs->seen, &s->guid));
+		s->durable.known = apus_dp_top_of(apus_dp_resume_find(runs->seen, &s->guid));
 	if (runs->seen || !s->durable.has_values || !s->reliable || r->durable.resumes)
 		return;
 	runs->seen = apus_dp_resume_new(
@@ -144,13 +139,6 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 
 /* ---- the losses of routes ------------------------------------------------------------------- */
 
-static bool is_other_feed(const struct apus_dp_reader_state *other,
-			  const struct apus_dp_reader_state *feed)
-{
-	return other->match_id && other->durable.is_feed && !other->durable.has_broken &&
-	       memcmp(&other->guid, &feed->guid, sizeof(struct apus_prefix)) != 0;
-}
-
 /* The rest of a feed has an unknown size, so it counts as one sample. */
 static uint64_t warn_of_cut(const struct apus_dp_reader *r)
 {
@@ -168,7 +156,7 @@ static uint64_t break_feed(struct apus_dp_reader_state *feed)
 
 	feed->durable.has_broken = true;
 	APUS_DP_EACH_WRITER (other, feed->reader)
-		is_loss &= !is_other_feed(other, feed);
+		is_loss &= !apus_dp_is_other_feed(other, feed);
 	runs->was_cut |= is_loss && runs->is_holding;
 	return is_loss && !runs->is_holding ? warn_of_cut(feed->reader) : 0;
 }
@@ -180,7 +168,7 @@ void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
 	if (!s->durable.is_feed || s->durable.has_broken)
 		return;
 	APUS_DP_EACH_WRITER (other, s->reader)
-		other->durable.is_spare |= is_other_feed(other, s);
+		other->durable.is_spare |= apus_dp_is_other_feed(other, s);
 }
 
 uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
@@ -270,7 +258,7 @@ static void report_overtaken(struct apus_dp_reader *r, struct apus_guid origin, 
 static void report_cut(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
 		       apus_seq previous, apus_seq seq)
 {
-	const apus_seq top = top_of(w);
+	const apus_seq top = apus_dp_top_of(w);
 	const struct apus_dp_runs *runs = &s->reader->durable.runs;
 	const bool is_new = !previous && runs->has_joined && !s->local &&
 			    !(s->durable.was_held && runs->was_served);
@@ -361,13 +349,17 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 			   enum apus_dp_admit_result result, struct apus_mono now)
 {
 	const bool is_new = note_change(s, a, result);
+	struct apus_dp_runs *runs = &s->reader->durable.runs;
 
 	if (!s->durable.is_feed || !is_of_run(s, a))
 		return;
 	s->durable.is_unfinished =
 		!s->durable.is_log && s->peer.features & APUS_WIRE_FEATURE_HOLDINGS;
-	if (is_new)
-		s->reader->durable.runs.progress_at = now;
+	if (!is_new)
+		return;
+	runs->progress_at = now;
+	runs->has_open_round |= s->durable.is_unfinished;
+	runs->fed_time.ns = apus_seq_max(runs->fed_time.ns, a->source_time.ns);
 }
 
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
@@ -383,6 +375,18 @@ bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp
 	return apus_ranges_has(&had, id.seq);
 }
 
+/* Of concurrent writers, a store with the shorter history may still have a few older changes. */
+bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
+	struct apus_dp_resume_writer *w =
+		is_of_run(s, a) && apus_dp_horizon_hides(s, a) ? record_of(s, a) : NULL;
+
+	if (w && s->durable.horizon.since.ns)
+		excuse(w, seq, w->removed);
+	return w && !count_new(w, seq, seq);
+}
+
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
@@ -393,7 +397,7 @@ bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_
 			? record_of(s, a)
 			: NULL;
 
-	return w && count_new(w, seq, seq);
+	return w && seq > w->removed && count_new(w, seq, seq);
 }
 
 /* True if the writer of a stored change will bring it too. */
@@ -422,9 +426,8 @@ void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_a
 }
 
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
-			     apus_seq first, apus_seq last)
+			     uint32_t tag, apus_seq first, apus_seq last)
 {
-	const uint32_t tag = apus_dp_tag_of(note);
 	/* A live writer cannot fill a hole while it is held, because the feed goes on behind the hole. */
 	const bool is_final = tag == APUS_FEED_UNSUITED || !live_original(r, note) ||
 			      (tag == APUS_FEED_MISSING && r->durable.runs.is_holding);

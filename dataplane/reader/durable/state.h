@@ -21,6 +21,13 @@ struct apus_dp_version {
 	uint64_t is_received : 1; /* the reader has had the change `seq` itself */
 };
 
+/** The APUS_FEED_HORIZON at which a feed waits; see horizon.c. */
+struct apus_dp_horizon {
+	int64_t time_ns;
+	apus_seq seq;           /* 0: the feed does not wait */
+	struct apus_mono since; /* its first such note that the reader had not reached; 0: none */
+};
+
 /** A writer or feed whose changes are merged; see resume.h. */
 struct apus_dp_merge_source {
 	/* Its latest change. A live writer has its origin here from the match on. */
@@ -53,6 +60,7 @@ struct apus_dp_durable_match {
 	apus_seq shed;      /* the highest number that this writer has left to its stores */
 	apus_seq known;     /* the highest number that the reader had of it before this match */
 	struct apus_sample_identity operand; /* of a feed's next note */
+	struct apus_dp_horizon horizon;
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
 		struct apus_dp_merge_source source;
@@ -73,11 +81,13 @@ struct apus_dp_runs {
 		*seen; /* only the table of the writers that are not merged; may be NULL */
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
 	struct apus_mono held_at, reviewed_at; /* the start of the wait, and its last review */
-	bool is_ending;                        /* the reader is being deleted */
-	bool is_holding;                       /* a live writer waits for apus_dp_runs_review() */
-	bool has_joined;                       /* no writer is held again */
-	bool was_cut;    /* a store has left in the middle of a round during the wait */
-	bool was_served; /* a store has sent its history during the wait */
+	struct apus_wall fed_time; /* the latest source time of a stored sample; 0: none has come */
+	bool is_ending;            /* the reader is being deleted */
+	bool is_holding;           /* a live writer waits for apus_dp_runs_review() */
+	bool has_joined;           /* no writer is held again */
+	bool has_open_round; /* a feed has brought new samples, and no round has ended since */
+	bool was_cut;        /* a store has left in the middle of a round during the wait */
+	bool was_served;     /* a store has sent its history during the wait */
 };
 
 struct apus_dp_durable {

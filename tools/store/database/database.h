@@ -293,6 +293,9 @@ void database_visit_origins(struct database *d, const struct shelf *shelf, int64
 /** The same for the origins that precede `later`, until `visit` returns false. */
 void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
 			    bool (*visit)(void *user, const struct origin *origin), void *user);
+/** Visits at most `count` origins of which retention has removed rows, the newest removed row first. */
+void database_visit_removed(struct database *d, const struct shelf *shelf, int64_t count,
+			    void (*visit)(void *user, const struct origin *origin), void *user);
 
 /* ---- instances.c ---- */
 

@@ -450,17 +450,30 @@ struct apus_range database_missing(struct database *d, const struct origin *orig
 	return missing;
 }
 
-void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
-			    void (*visit)(void *user, const struct origin *origin), void *user)
+static void visit_all(struct database *d, sqlite3_stmt *s,
+		      void (*visit)(void *user, const struct origin *origin), void *user)
 {
-	sqlite3_stmt *s =
-		STATEMENT(d, ORIGINS " AND last_id > ? ORDER BY first_era", shelf->place, after_id);
-
 	while (sql_next_sound(d, s, ORIGIN_CHECKSUM)) {
 		const struct origin o = origin_at(s);
 
 		visit(user, &o);
 	}
+}
+
+void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
+			    void (*visit)(void *user, const struct origin *origin), void *user)
+{
+	static const char sql[] = ORIGINS " AND last_id > ? ORDER BY first_era";
+
+	visit_all(d, STATEMENT(d, sql, shelf->place, after_id), visit, user);
+}
+
+void database_visit_removed(struct database *d, const struct shelf *shelf, int64_t count,
+			    void (*visit)(void *user, const struct origin *origin), void *user)
+{
+	static const char sql[] = ORIGINS " AND removed_seq ORDER BY removed_time DESC LIMIT ?";
+
+	visit_all(d, STATEMENT(d, sql, shelf->place, count), visit, user);
 }
 
 void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,

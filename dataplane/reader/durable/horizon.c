@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Where the stored history begins, for a KEEP_ALL reader that does not resume; see durable.h.
+ *
+ * Retention never cuts two stores at the same sample, and the reader takes each sample from the quickest feed.
+ * A feed therefore first names what its store has removed, the newest range first. The reader refuses such a
+ * note while another feed may bring that range. So the store with the longest history leads.
+ */
+#include "dataplane/reader/durable/resume.h"
+#include "dataplane/reader/internal.h"
+
+/* How long the first feed waits for the others. A store with nothing to send opens none. */
+#define MEETING_NS APUS_NS_PER_SEC
+#define RETRY_NS   (50 * APUS_NS_PER_MS)
+
+static bool is_before(const struct apus_dp_horizon *a, const struct apus_dp_horizon *b)
+{
+	return a->time_ns != b->time_ns ? a->time_ns < b->time_ns : a->seq < b->seq;
+}
+
+/* A store deletes its feed after the round, and the lease ends that of a frozen store. */
+static bool awaits_others(const struct apus_dp_reader_state *feed, struct apus_mono now)
+{
+	const struct apus_dp_horizon *own = &feed->durable.horizon;
+	int64_t feeds = 1;
+
+	APUS_DP_EACH_WRITER (other, feed->reader) {
+		if (!apus_dp_is_other_feed(other, feed) || other->durable.is_log)
+			continue;
+		if (!other->durable.horizon.seq || is_before(&other->durable.horizon, own))
+			return true;
+		feeds++;
+	}
+	return feeds < feed->durable.operand.seq && now.ns - own->since.ns < MEETING_NS;
+}
+
+static const struct apus_dp_resume_writer *stream_of(const struct apus_dp_reader *r,
+						     const struct apus_dp_resume_writer *w)
+{
+	return r->durable.resume ? apus_dp_resume_find(r->durable.resume, &w->guid) : NULL;
+}
+
+/* The reader has no use for the numbers of an origin up to this one. */
+static apus_seq reached(const struct apus_dp_reader *r, const struct apus_dp_resume_writer *w)
+{
+	const struct apus_dp_resume_writer *stream = stream_of(r, w);
+
+	return apus_seq_max(w->removed, stream ? stream->last : apus_dp_top_of(w));
+}
+
+/* True if the reader has begun in front of a removed range. resume.c sees the holes within a stream. */
+static bool is_hole(const struct apus_dp_reader *r, const struct apus_dp_resume_writer *w,
+		    int64_t time_ns)
+{
+	const struct apus_dp_runs *runs = &r->durable.runs;
+
+	if (stream_of(r, w))
+		return false;
+	/* A selective reader cannot tell which numbers a live writer has left out for it. */
+	return runs->has_open_round ||
+	       (!apus_dp_reader_is_selective(r) &&
+		(w->had.count ||
+		 (runs->fed_time.ns &&
+		  time_ns > apus_seq_max(runs->fed_time.ns, runs->seen->since_ns))));
+}
+
+enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed,
+					       const struct apus_dp_arrival *a,
+					       struct apus_mono now)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&feed->guid, a->seq, a->marks);
+	struct apus_dp_horizon *own = &feed->durable.horizon;
+	struct apus_dp_reader *r = feed->reader;
+	struct apus_dp_runs *runs = &r->durable.runs;
+	struct apus_dp_resume_writer *w =
+		runs->seen ? apus_dp_resume_find_or_add(runs->seen, &id.guid) : NULL;
+
+	own->seq = 0;
+	if (!w || id.seq <= reached(r, w))
+		return APUS_DP_IGNORED;
+	*own = (struct apus_dp_horizon){a->source_time.ns, id.seq,
+					own->since.ns ? own->since : now};
+	if (awaits_others(feed, now)) {
+		apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer,
+				     apus_mono_add(now, RETRY_NS));
+		return APUS_DP_REFUSED;
+	}
+	own->seq = 0;
+	runs->held_at = now;
+	if (!feed->durable.expires && is_hole(r, w, own->time_ns))
+		apus_dp_runs_take_range(r, a, APUS_FEED_MISSING, reached(r, w) + 1, id.seq);
+	w->removed = id.seq;
+	return APUS_DP_IGNORED;
+}
+
+bool apus_dp_horizon_hides(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
+	const struct apus_dp_resume_writer *w =
+		seen && s->durable.is_feed && !apus_guid_is_stream(&id.guid)
+			? apus_dp_resume_find(seen, &id.guid)
+			: NULL;
+
+	return w && id.seq <= w->removed;
+}
