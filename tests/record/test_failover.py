@@ -350,6 +350,22 @@ def test_a_replay_that_retention_or_a_stop_cuts_short_is_reported(rig):
     second.feed({}).says("its store has left")
 
 
+def test_a_writer_that_leaves_during_a_replay_is_no_loss(rig):
+    start_store(rig, "--no-sync")
+    rig.publish("Square", [shape("RED", x) for x in range(3000)], qos=LOG)
+    pub = rig.start("pub", "Square", "--qos", LOG, "--stores", 1, "--stores-only", "--set", "writer.linger=0s")
+    pub.feed(*(shape("RED", x) for x in range(3000, 3500)))
+    holds(rig, 3500)
+    subs = [stalled(rig, *route) for route in ROUTES]
+    time.sleep(2)  # the readers meet the writer
+    pub.wait()
+    for sub in subs:
+        equal(numbers(reach(sub.feed({}), 3499)), list(range(3500)))
+    rig.publish("Square", [shape("RED", 3500)], qos=LOG, readers=1 + len(subs))
+    for sub in subs:
+        assert "lost" not in reach(sub, 3500).stop().err
+
+
 def test_a_writer_that_has_its_confirmations_outlives_a_store(rig):
     start_store(rig)
     for n, route in enumerate(ROUTES):

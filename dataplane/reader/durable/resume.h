@@ -56,8 +56,9 @@ struct apus_dp_resume_writer {
 	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
 	/* runs.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
-	apus_seq removed; /* the reader has begun behind this number; see horizon.c */
-	uint64_t counted; /* of its other numbers, so many are among the losses of a route */
+	apus_seq removed;  /* the reader has begun behind this number; see horizon.c */
+	uint64_t counted;  /* of its other numbers, so many are among the losses of a route */
+	uint64_t doubtful; /* such losses up to `wanted`, which a store may yet make good */
 	struct apus_range takeovers; /* its first and last; see apus_dp_runs_took_over() */
 	int64_t began, fed; /* the events of its first change, and of its last from a feed */
 	bool has_warned_lost, has_warned_late;

@@ -171,17 +171,38 @@ void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
 		other->durable.is_spare |= apus_dp_is_other_feed(other, s);
 }
 
+/* Returns how many of the samples that a held writer has given up no store has sent. */
+static uint64_t settle(struct apus_dp_resume_writer *w)
+{
+	const uint64_t lacked = (uint64_t)apus_seq_max(w->wanted - apus_dp_top_of(w), 0);
+	const uint64_t count = lacked < w->doubtful ? lacked : w->doubtful;
+
+	w->doubtful = 0;
+	w->counted += count;
+	return count;
+}
+
 uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
 {
+	const struct apus_dp_durable_match *d = &s->durable;
 	struct apus_dp_resume_writer *w;
 
-	if (s->durable.is_feed)
-		return s->reliable && !s->durable.expires ? break_feed(s) : count;
-	if (is_of_run(s, NULL) && !s->durable.is_stream) {
-		w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
+	if (d->is_feed)
+		return s->reliable && !d->expires ? break_feed(s) : count;
+	if (!is_of_run(s, NULL) || d->is_stream)
+		return count;
+	w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
+	if (!d->was_held || d->owes_answer || d->expires ||
+	    apus_dp_reader_is_selective(s->reader)) {
 		w->counted += count;
+		return count;
 	}
-	return count;
+	/* A route only counts. The writer's history is whole behind `shed`, which bounds the numbers. */
+	w->wanted = apus_seq_max(w->wanted, apus_seq_max(d->shed, d->source.offered.seq));
+	if (__builtin_add_overflow(w->wanted, count, &w->wanted))
+		w->wanted = INT64_MAX;
+	w->doubtful += count;
+	return s->reader->durable.runs.is_holding ? 0 : settle(w);
 }
 
 /* Leaves out of a loss what the origin's route has counted already. */
@@ -513,6 +534,8 @@ void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen st
 	runs->is_holding = !runs->has_joined;
 	if (runs->is_holding)
 		return;
+	for (uint32_t i = 0; i < runs->seen->count; i++)
+		apus_dp_reader_count_lost(r, settle(&runs->seen->writers[i]));
 	if (runs->was_cut && !runs->was_served)
 		apus_dp_reader_count_lost(r, warn_of_cut(r));
 	APUS_DP_EACH_WRITER (s, r) {
