@@ -107,6 +107,8 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s%s",
 			w->topic, cache->limits.max_samples, cache->limits.max_samples_per_instance,
 			is_held ? "A reliable reader is slow or has stopped: "
+			: w->dp->config.is_stored && w->dp->store_count < w->dp->config.stores
+				? "Start a store that keeps the topic, or raise them in the QoS or with history.samples"
 				: "Raise them in the QoS or set history.samples",
 			is_held ? blame(w->dp, text) : "");
 	if (!has_rings || wait->polls++ >= POLLS_BEFORE_NAP) {

@@ -3,6 +3,7 @@
 """apus sub --resume and --since, and the retention of apus store. See rig.py for the usage."""
 
 import json
+import os
 import signal
 import threading
 
@@ -209,6 +210,28 @@ def test_retention_by_size(rig):
     equal(numbers(resume(rig, "--count", kept).wait()), list(range(50000 - kept, 50000)))
     store.stop()
     assert (rig.dir / "store.db").stat().st_size < 1.3 * 2**20
+
+
+def test_a_position_has_one_reader_and_may_be_a_link(rig):
+    start_store(rig)
+    (rig.dir / "Square.position").symlink_to("target")
+    stream(rig, 1, 2).wait()
+    first = reach(resume(rig), 2)
+    assert "another reader" in resume(rig).wait(2).err
+    first.stop()
+    (rig.dir / "target").rename(rig.dir / "Square.position")
+    stream(rig, 3, 1).wait()
+    equal(numbers(reach(resume(rig), 3)), [3])
+
+
+def test_odd_names_and_dates_are_refused(rig):
+    os.mkfifo(rig.dir / "fifo")
+    start_store(rig).stop()
+    for code, cause, *words in ((2, "give a local time", "sub", "Square", "--since", "2027-02-30T00:00:00Z"),
+                                (2, "is empty", "sub", "Square", "--resume", ""),
+                                (3, "not a regular file", "store", "--db", "fifo"),
+                                (3, "not a regular file", "store", "--db", "fifo", "--restore", "store.db")):
+        assert cause in rig.start(*words).wait(code).err
 
 
 def test_bad_starts_are_refused(rig):

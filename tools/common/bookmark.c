@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -19,18 +20,24 @@
 
 #define NS_PER_SEC INT64_C(1000000000)
 #define PAGE_BYTES 4096
+/* How long a reader waits for the end of its predecessor, which may just have been killed. */
+#define LOCK_NS       (2 * NS_PER_SEC)
+#define LOCK_PAUSE_US 20000
 /* 1973. A smaller number is more likely a count of seconds. */
 #define NANOSECONDS_MIN INT64_C(100000000000000000)
 
 static char saved[APUS_POSITION_BYTES_MAX], present[APUS_POSITION_BYTES_MAX];
+static char real_path[PATH_MAX];
 
 static int read_since(const char *text, int64_t *time_ns_out)
 {
 	struct tm date = {.tm_isdst = -1};
 	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &date);
+	struct tm day = {.tm_year = date.tm_year, .tm_mon = date.tm_mon, .tm_mday = date.tm_mday};
 	char *end;
 
-	if (rest && (!*rest || strcmp(rest, "Z") == 0) &&
+	timegm(&day); /* moves a day that the month lacks into the next */
+	if (rest && day.tm_mday == date.tm_mday && (!*rest || strcmp(rest, "Z") == 0) &&
 	    !__builtin_mul_overflow(*rest ? timegm(&date) : mktime(&date), NS_PER_SEC, time_ns_out))
 		return EXIT_DONE;
 	errno = 0;
@@ -42,6 +49,17 @@ static int read_since(const char *text, int64_t *time_ns_out)
 		"--since %s: give a local time such as 2026-01-31T09:30:00, the same with Z "
 		"for UTC, nanoseconds since 1970, or 0 for the oldest sample",
 		text);
+}
+
+static int complain_unsaved(const struct bookmark *b)
+{
+	return complain_failed("cannot save the position in %s: %s", b->path, strerror(errno));
+}
+
+/* A file system without locks is no reason to refuse a file. */
+static bool take_lock(int fd)
+{
+	return flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
 }
 
 /* Writes the saved position as a line. Spaces cover the rest of a longer one. */
@@ -58,33 +76,58 @@ static bool write_line(struct bookmark *b)
 /* The new text is synced before it takes the name, so a crash leaves one whole position. */
 static bool replace_file(struct bookmark *b)
 {
-	char draft[PATH_MAX + 8];
+	const int old_fd = b->fd;
+	char draft[PATH_MAX + 16];
+	bool good;
 
-	snprintf(draft, sizeof(draft), "%s.new", b->path);
-	if (b->fd >= 0)
-		close(b->fd);
+	snprintf(draft, sizeof(draft), "%s.apus-draft", real_path);
 	b->fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 	b->file_bytes = 0;
-	return b->fd >= 0 && write_line(b) && fsync(b->fd) == 0 && rename(draft, b->path) == 0;
+	good = b->fd >= 0 && take_lock(b->fd) && write_line(b) && fsync(b->fd) == 0 &&
+	       rename(draft, real_path) == 0;
+	close(old_fd);
+	return good;
 }
 
-static int read_file(const char *path)
+/* Leaves `fd` at -1 if another reader has the file. The lock of a file that one has just replaced is free. */
+static int open_file(struct bookmark *b, struct stat *status_out)
 {
-	struct stat status = {0};
-	FILE *file;
-	size_t bytes;
+	const bool is_new = stat(b->path, status_out) != 0 && errno == ENOENT;
+	struct stat named;
 
-	if (stat(path, &status) == 0 && !S_ISREG(status.st_mode))
-		return complain("--resume %s: not a regular file", path);
-	file = fopen(path, "re");
-	if (!file)
-		return errno == ENOENT ? EXIT_DONE
-				       : complain("--resume %s: %s", path, strerror(errno));
-	bytes = fread(saved, 1, sizeof(saved) - 1, file);
-	fclose(file);
-	if (strlen(saved) != bytes || (off_t)bytes != status.st_size)
-		return complain("--resume %s: the file holds no position; choose another", path);
+	if (status_out->st_mode && !S_ISREG(status_out->st_mode))
+		return complain("--resume %s: not a regular file", b->path);
+	b->fd = open(b->path, O_RDONLY | O_CLOEXEC | (is_new ? O_CREAT : 0), 0666);
+	if (b->fd < 0 || !realpath(b->path, real_path))
+		return is_new ? complain_unsaved(b)
+			      : complain("--resume %s: %s", b->path, strerror(errno));
+	if (!take_lock(b->fd) || fstat(b->fd, status_out) != 0 || stat(real_path, &named) != 0 ||
+	    named.st_ino != status_out->st_ino) {
+		close(b->fd);
+		b->fd = -1;
+	}
 	return EXIT_DONE;
+}
+
+static int read_file(struct bookmark *b)
+{
+	const int64_t end_ns = session_deadline(LOCK_NS);
+	struct stat status = {0};
+	int rc;
+
+	if (!*b->path)
+		return complain("--resume: the name of the file is empty");
+	while ((rc = open_file(b, &status)) == EXIT_DONE && b->fd < 0) {
+		if (session_now_ns() >= end_ns)
+			return complain(
+				"--resume %s: another reader is using it; give each reader its own file",
+				b->path);
+		usleep(LOCK_PAUSE_US);
+	}
+	if (rc == EXIT_DONE && (read(b->fd, saved, sizeof(saved) - 1) != status.st_size ||
+				(off_t)strlen(saved) != status.st_size))
+		return complain("--resume %s: the file holds no position; choose another", b->path);
+	return rc;
 }
 
 int bookmark_open(struct bookmark *b, const char *path, const char *since)
@@ -93,7 +136,7 @@ int bookmark_open(struct bookmark *b, const char *path, const char *since)
 
 	*b = (struct bookmark){path, {saved}, .fd = -1};
 	rc = since ? read_since(since, &b->start.time_ns) : EXIT_DONE;
-	return rc == EXIT_DONE && path ? read_file(path) : rc;
+	return rc == EXIT_DONE && path ? read_file(b) : rc;
 }
 
 /* A write within one page, that keeps the file's size, is whole after a kill. */
@@ -109,7 +152,7 @@ static int save(struct bookmark *b, struct apus_reader *reader, bool syncs)
 	b->is_synced = syncs || (size_t)length >= b->file_bytes || b->file_bytes > PAGE_BYTES;
 	if (b->is_synced ? replace_file(b) : write_line(b))
 		return EXIT_DONE;
-	return complain_failed("cannot save the position in %s: %s", b->path, strerror(errno));
+	return complain_unsaved(b);
 }
 
 int bookmark_save(struct bookmark *b, struct apus_reader *reader)

@@ -13,7 +13,7 @@ struct bookmark {
 	const char *path; /**< NULL: the position is not kept */
 	struct apus_start start;
 	int64_t due_ns; /**< monotonic: of the next bookmark_save() */
-	int fd;         /**< of the file since the last bookmark_save(); -1: none */
+	int fd;         /**< of the file, which it locks; -1: none */
 	size_t file_bytes;
 	bool is_synced;
 };

@@ -41,10 +41,11 @@ static const struct option options[] = {
 	OPTION("depth", "N", "samples kept of each instance (default: as the writer's history)",
 	       OPTION_NUMBER, depth, 1, INT32_MAX),
 	OPTION("max-sample", "SIZE", MAX_SAMPLE_HELP, OPTION_TEXT, max_sample, 0, 0),
-	OPTION("max-age", "S", "remove KEEP_ALL samples after S seconds (default: never)",
+	OPTION("max-age", "S",
+	       "remove KEEP_ALL samples after S seconds; 0: at once (default: never)",
 	       OPTION_SECONDS, retention.age_ns, 0, 0),
 	OPTION("max-size", "SIZE",
-	       "remove the oldest KEEP_ALL samples beyond this size of the file", OPTION_TEXT,
+	       "remove the oldest KEEP_ALL samples beyond this file size, 1M or more", OPTION_TEXT,
 	       max_size, 0, 0),
 	OPTION("keep-disposed", "S",
 	       "remember a dispose for S seconds (default: a day, or the last 10,000)",
@@ -179,6 +180,10 @@ static int open_and_serve(struct service *s, uint32_t max_sample_bytes)
 	d->damages += s->damages;
 	d->retention = s->values.retention;
 	database_make_room(d, wall_now_ns());
+	if (d->removed_rows)
+		fprintf(stderr,
+			"--max-age or --max-size has removed %" PRId64 " sample%s from %s\n",
+			d->removed_rows, d->removed_rows == 1 ? "" : "s", d->path);
 	if (s->values.no_sync)
 		database_skip_syncs(d);
 	rc = d->failed ? EXIT_FAILED : join(s);

@@ -165,7 +165,8 @@ int database_back_up(const char *path, const char *copy_path)
 			"%s: SQLite may delete a file that ends in %s; choose another name",
 			copy_path, suffix);
 	if (lstat(copy_path, &status) == 0)
-		return complain_failed("%s: %s", copy_path, strerror(EEXIST));
+		return complain_failed("%s: %s; a backup replaces no file, so choose another name",
+				       copy_path, strerror(EEXIST));
 	return make_draft(path, copy_path, fill_copy, draft) && publish(draft, copy_path)
 		       ? EXIT_DONE
 		       : EXIT_FAILED;

@@ -278,6 +278,7 @@ bool database_check(const char *path, const char *name)
 	const bool is_open =
 		sql_connect(&d, path, SQLITE_OPEN_READONLY) && sql_execute(&d, "BEGIN");
 	const int64_t version = is_open ? schema_version(&d) : 0;
+	const bool is_empty = version == 0 && !d.failed;
 	bool is_sound;
 
 	if (version == 0)
@@ -291,7 +292,9 @@ bool database_check(const char *path, const char *name)
 	else if (!d.failed && origins_init(&d) && file_load(&d, NULL))
 		check_rows(&d);
 	is_sound = !d.failed && !d.damages;
-	if (d.is_corrupt || d.damages)
+	if (is_empty)
+		complain("restore a backup that is sound, or let a new store copy from the others");
+	else if (d.is_corrupt || d.damages)
 		complain("stop the store of %s and use --repair, or restore a backup that is sound",
 			 name);
 	database_close(&d);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/common/private_file.h"
@@ -67,13 +68,20 @@ int file_lock(const char *path)
 	const int opened = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
 	/* If stderr is closed, a message must not go into the file. */
 	const int fd = opened >= 0 && opened < 3 ? fcntl(opened, F_DUPFD_CLOEXEC, 3) : opened;
+	struct stat status;
 
 	if (fd != opened)
 		close(opened);
-	if (fd >= 0 && take_lock(fd, path) && keep_private(fd) == 0)
+	if (fd >= 0 && fstat(fd, &status) == 0 && !S_ISREG(status.st_mode))
+		complain("%s: not a regular file", path);
+	else if (fd >= 0 && take_lock(fd, path) && keep_private(fd) == 0)
 		return fd;
-	complain("%s: %s", path,
-		 errno == EWOULDBLOCK ? "another store is using it" : strerror(errno));
+	else if (errno == EACCES)
+		complain("%s: %s; give the file and its directory to the user of the store", path,
+			 strerror(errno));
+	else
+		complain("%s: %s", path,
+			 errno == EWOULDBLOCK ? "another store is using it" : strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return -1;
