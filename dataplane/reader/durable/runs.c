@@ -133,6 +133,11 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 	}
 	begin_hold(&r->durable, now);
 	s->durable.was_held = true;
+	/* A feed must not wait for this writer at a hole in front of its history. */
+	if (s->durable.is_stream && apus_dp_tag_of(a)) {
+		s->durable.source.offered.seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
+		s->durable.source.is_blocked = true;
+	}
 	apus_dp_reader_assert_writer(s, now);
 	return APUS_DP_REFUSED;
 }
