@@ -166,6 +166,17 @@ def test_the_longest_history_comes_in_order(rig):
     assert got == short or sub.says("are lost")
 
 
+def test_a_stream_without_its_start_precedes_a_later_writer(rig):
+    store = start_store(rig, "--no-sync")
+    write_day(rig, "monday", 120 * "X", range(8000))
+    rig.publish("Square", [shape("RED", 8000)], qos=LOG)
+    store.stop()
+    start_store(rig, "--max-size", "1M").says("has removed")
+    got = numbers(reach(listen(rig, LOG), 8000))
+    assert 0 < got[0] < 8000
+    equal(got, list(range(got[0], 8001)))
+
+
 def write_day(rig, name, color, xs):
     rig.publish("Square", [shape(color, x) for x in xs], "--stream", name, qos=LOG)
 

@@ -194,7 +194,9 @@ void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp
 enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed,
 					       const struct apus_dp_arrival *a,
 					       struct apus_mono now);
-/** True for a plain writer's stored change that the leading store had removed. */
+/** The last number of an origin that the leading store had removed, or 0. */
+apus_seq apus_dp_horizon_of(const struct apus_dp_reader *r, const struct apus_guid *origin);
+/** True for a plain writer's change up to that number. */
 bool apus_dp_horizon_hides(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- notes.c ---- */

@@ -93,14 +93,17 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 	return APUS_DP_IGNORED;
 }
 
+apus_seq apus_dp_horizon_of(const struct apus_dp_reader *r, const struct apus_guid *origin)
+{
+	struct apus_dp_resume *seen = r->durable.runs.seen;
+	const struct apus_dp_resume_writer *w = seen ? apus_dp_resume_find(seen, origin) : NULL;
+
+	return w ? w->removed : 0;
+}
+
 bool apus_dp_horizon_hides(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
-	const struct apus_dp_resume_writer *w =
-		seen && s->durable.is_feed && !apus_guid_is_stream(&id.guid)
-			? apus_dp_resume_find(seen, &id.guid)
-			: NULL;
 
-	return w && id.seq <= w->removed;
+	return !apus_guid_is_stream(&id.guid) && id.seq <= apus_dp_horizon_of(s->reader, &id.guid);
 }
