@@ -136,7 +136,7 @@ enum apus_feed_tag {
 	APUS_FEED_MISSING = 29,  /**< the range exists, but the store cannot supply it */
 	APUS_FEED_UNSUITED = 30, /**< its type or QoS does not match the reader's */
 	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */
-	/** APUS_FEED_REMOVED at the start of a round. The operand's `seq` counts the topic's stores. */
+	/** APUS_FEED_REMOVED for other readers. The operand's `seq` counts the topic's stores. */
 	APUS_FEED_HORIZON = 26,
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
 	APUS_FEED_VALUE = 32,

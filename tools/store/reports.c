@@ -171,25 +171,31 @@ static void end_predecessors(struct client *c, const struct shelf *shelf, const 
 		database_visit_earlier(d, o, c->reported_id, note_missing_end, &e);
 }
 
+/* Only a whole round has the rows of a live plain writer. */
 static void note_horizon(void *client, const struct origin *o)
 {
 	struct client *c = client;
-	const int64_t seq = database_removed(&c->store->database, o);
 
-	if (seq && !holdings_has(c, &o->guid, seq) &&
-	    (c->round.is_whole || !keeper_is_live(keeper_find(c->store, &o->guid))) &&
+	if (database_removed(&c->store->database, o) &&
+	    !holdings_has(c, &o->guid, o->removed_seq) &&
+	    (c->round.is_whole || apus_guid_is_stream(&o->guid) ||
+	     !keeper_is_live(keeper_find(c->store, &o->guid))) &&
 	    (!c->round.after_id || o->last_id > c->round.after_id))
 		note_pair(c, APUS_FEED_HORIZON,
 			  (struct apus_sample_identity){o->guid,
 							mirror_store_count(c->store, c->shelf)},
-			  (struct apus_sample_identity){o->guid, seq}, o->removed_time_ns);
+			  (struct apus_sample_identity){o->guid, o->removed_seq},
+			  o->removed_time_ns);
 }
 
 void reports_horizon(struct client *c)
 {
-	if (c->keeps_all && c->takes_ranges)
-		database_visit_removed(&c->store->database, c->shelf, HORIZON_ORIGINS, note_horizon,
-				       c);
+	struct database *d = &c->store->database;
+
+	if (!c->keeps_all || !c->takes_ranges)
+		return;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, -1)); s = s->next)
+		database_visit_removed(d, s, HORIZON_ORIGINS, note_horizon, c);
 }
 
 static void note_removal(void *client, const struct origin *o)
@@ -197,7 +203,11 @@ static void note_removal(void *client, const struct origin *o)
 	struct client *c = client;
 	const struct cursor *cursor = o->removed_id > c->after_id ? walk_cursor(c, &o->guid) : NULL;
 
-	if (cursor && cursor->seq < o->removed_seq && !holdings_has(c, &o->guid, o->removed_seq))
+	if (!cursor || cursor->seq >= o->removed_seq || holdings_has(c, &o->guid, o->removed_seq))
+		return;
+	/* The first note lets another store bring the range. */
+	note_horizon(c, o);
+	if (c->sent.heard_seq)
 		note_range(c, APUS_FEED_MISSING,
 			   (struct apus_feed_range){o->guid, cursor->seq + 1, o->removed_seq,
 						    o->removed_time_ns});
@@ -207,8 +217,11 @@ void reports_removals(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	if (c->sent.heard_seq && d->removed_rows != c->removed_rows)
-		database_visit_origins(d, c->shelf, c->after_id, note_removal, c);
+	if (d->removed_rows == c->removed_rows)
+		return;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->after_id));
+	     s = s->next)
+		database_visit_origins(d, s, c->after_id, note_removal, c);
 }
 
 void reports_flush(struct client *c)

@@ -173,6 +173,10 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 			   enum apus_dp_admit_result result, struct apus_mono now);
 /** True for a KEEP_ALL writer's change that a KEEP_ALL reader has had from any source. */
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** The last number of an origin that the leading store had removed, or 0. */
+apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
+/** True for a plain writer's change up to that number. */
+bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** True for a stored change from before the reader's start, which it is to drop without a report. */
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
 			      const struct apus_dp_arrival *a);
@@ -194,10 +198,6 @@ void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp
 enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed,
 					       const struct apus_dp_arrival *a,
 					       struct apus_mono now);
-/** The last number of an origin that the leading store had removed, or 0. */
-apus_seq apus_dp_horizon_of(const struct apus_dp_reader *r, const struct apus_guid *origin);
-/** True for a plain writer's change up to that number. */
-bool apus_dp_horizon_hides(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- notes.c ---- */
 

@@ -34,8 +34,8 @@ static bool awaits_others(const struct apus_dp_reader_state *feed, struct apus_m
 	return feeds < feed->durable.operand.seq && now.ns - own->since.ns < MEETING_NS;
 }
 
-static const struct apus_dp_resume_writer *stream_of(const struct apus_dp_reader *r,
-						     const struct apus_dp_resume_writer *w)
+static struct apus_dp_resume_writer *stream_of(const struct apus_dp_reader *r,
+					       const struct apus_dp_resume_writer *w)
 {
 	return r->durable.resume ? apus_dp_resume_find(r->durable.resume, &w->guid) : NULL;
 }
@@ -48,14 +48,12 @@ static apus_seq reached(const struct apus_dp_reader *r, const struct apus_dp_res
 	return apus_seq_max(w->removed, stream ? stream->last : apus_dp_top_of(w));
 }
 
-/* True if the reader has begun in front of a removed range. resume.c sees the holes within a stream. */
+/* True if the reader has begun in front of a removed range. */
 static bool is_hole(const struct apus_dp_reader *r, const struct apus_dp_resume_writer *w,
 		    int64_t time_ns)
 {
 	const struct apus_dp_runs *runs = &r->durable.runs;
 
-	if (stream_of(r, w))
-		return false;
 	/* A selective reader cannot tell which numbers a live writer has left out for it. */
 	return runs->has_open_round ||
 	       (!apus_dp_reader_is_selective(r) &&
@@ -74,6 +72,7 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 	struct apus_dp_runs *runs = &r->durable.runs;
 	struct apus_dp_resume_writer *w =
 		runs->seen ? apus_dp_resume_find_or_add(runs->seen, &id.guid) : NULL;
+	struct apus_dp_resume_writer *stream;
 
 	own->seq = 0;
 	if (!w || id.seq <= reached(r, w))
@@ -87,23 +86,11 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 	}
 	own->seq = 0;
 	runs->held_at = now;
-	if (!feed->durable.expires && is_hole(r, w, own->time_ns))
+	stream = stream_of(r, w);
+	if (stream && stream->last)
+		apus_dp_resume_want(r->durable.resume, stream, id.seq, now);
+	else if (!stream && !feed->durable.expires && is_hole(r, w, own->time_ns))
 		apus_dp_runs_take_range(r, a, APUS_FEED_MISSING, reached(r, w) + 1, id.seq);
 	w->removed = id.seq;
 	return APUS_DP_IGNORED;
-}
-
-apus_seq apus_dp_horizon_of(const struct apus_dp_reader *r, const struct apus_guid *origin)
-{
-	struct apus_dp_resume *seen = r->durable.runs.seen;
-	const struct apus_dp_resume_writer *w = seen ? apus_dp_resume_find(seen, origin) : NULL;
-
-	return w ? w->removed : 0;
-}
-
-bool apus_dp_horizon_hides(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
-{
-	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-
-	return !apus_guid_is_stream(&id.guid) && id.seq <= apus_dp_horizon_of(s->reader, &id.guid);
 }

@@ -280,9 +280,7 @@ static enum apus_dp_admit_result screen_ordinary(struct apus_dp_reader_state *s,
 		if (apus_dp_resume_awaits_stores(s, now))
 			return APUS_DP_REFUSED;
 	}
-	/* Only a live writer can have what the leading store has removed. */
-	if (!w->last && !apus_dp_durable_match_of(r, &w->guid) &&
-	    seq - 1 == apus_dp_horizon_of(r, &w->guid))
+	if (!w->last && seq - 1 == apus_dp_runs_horizon(r, &w->guid))
 		w->last = seq - 1;
 	if (seq == w->last + 1 || s->replaces || (!w->last && !r->config.transient_local) ||
 	    (s->durable.is_feed && !r->durable.may_request))

@@ -401,12 +401,28 @@ bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp
 	return apus_ranges_has(&had, id.seq);
 }
 
+apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin)
+{
+	struct apus_dp_resume *seen = r->durable.runs.seen;
+	const struct apus_dp_resume_writer *w = seen ? apus_dp_resume_find(seen, origin) : NULL;
+
+	return w ? w->removed : 0;
+}
+
+bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+
+	return !apus_guid_is_stream(&id.guid) &&
+	       id.seq <= apus_dp_runs_horizon(s->reader, &id.guid);
+}
+
 /* Of concurrent writers, a store with the shorter history may still have a few older changes. */
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
 	struct apus_dp_resume_writer *w =
-		is_of_run(s, a) && apus_dp_horizon_hides(s, a) ? record_of(s, a) : NULL;
+		is_of_run(s, a) && apus_dp_runs_is_removed(s, a) ? record_of(s, a) : NULL;
 
 	if (w && s->durable.horizon.since.ns)
 		excuse(w, seq, w->removed);
@@ -463,6 +479,8 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 	if (!r->durable.runs.seen || !is_final)
 		return;
 	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &note->marks->related_writer);
+	if (tag == APUS_FEED_MISSING && (first = apus_seq_max(first, w->removed + 1)) > last)
+		return;
 	count = tag == APUS_FEED_COVERED
 			? 0
 			: (int64_t)uncounted(w, (uint64_t)count_new(w, first, last));
