@@ -177,6 +177,23 @@ def test_a_stream_without_its_start_precedes_a_later_writer(rig):
     equal(got, list(range(got[0], 8001)))
 
 
+def test_retention_revives_nothing_that_an_idle_writer_offers(rig):
+    store = start_store(rig, "--no-sync")
+    rig.start("pub", "Square", "--qos", LOG).feed(shape("ENDED", 1), shape(120 * "X", 2), shape("QUIET", 3))
+    holds(rig, 3)
+    rig.publish("Square", [], "--dispose", '{"color":"ENDED"}', qos=LOG)
+    rig.publish("Square", [shape(120 * "X", x) for x in range(4, 8000)], qos=LOG)
+    store.stop()
+    start_store(rig, "--max-size", "1M").says("has removed").stop()
+    on_file(rig, "--check")
+    start_store(rig)
+    start(rig, "second.db").says("caught up").stop()
+    sub = reach(listen(rig, LOG), 3)
+    tail = list(range(numbers(sub)[0], 8000))
+    equal((numbers(sub), sub.err), ([*tail, 3], ""))
+    equal(numbers(reach(resume(rig), 7999)), tail)
+
+
 def write_day(rig, name, color, xs):
     rig.publish("Square", [shape(color, x) for x in xs], "--stream", name, qos=LOG)
 

@@ -60,6 +60,7 @@ struct link {
 	int64_t heard_ns; /* the start of the wait, or the last change from the other store */
 
 	/* Answering. */
+	struct database *database;
 	struct summary summary;
 	int64_t flags, owed; /* of that summary; number 0: none is complete */
 	bool has_begun;
@@ -540,12 +541,23 @@ static void send_row(struct link *l, const struct row *row, unsigned tag)
 	queue_push(&l->feed.outbox, &(struct queued){shown.sample, NULL, tag});
 }
 
+/* A standby's values end with their writer, which gives them to each store itself. A dispose that has outlasted
+ * its block would look like the start of its log. */
+static bool is_shared(const struct link *l, const struct row *row)
+{
+	if (row->log)
+		return true;
+	return !(row->flags & ROW_STANDBY) &&
+	       (!row->sample.kind ||
+		row->sample.seq >
+			database_origin(l->database, l->shelf, &row->sample.writer).removed_seq);
+}
+
 static bool add_row(void *user, const struct row *row)
 {
 	struct link *l = user;
 
-	/* A standby's values end with their writer, which gives them to each store itself. */
-	if ((row->log || !(row->flags & ROW_STANDBY)) && summary_lacks(&l->summary, row)) {
+	if (summary_lacks(&l->summary, row) && is_shared(l, row)) {
 		introduce_row(l, row);
 		send_row(l, row, MIRROR_ROW + row->log + (row->flags & ROW_STANDBY));
 		l->row_count += l->row_count >= 0;
@@ -578,6 +590,7 @@ static void answer(struct store *store, const struct peer *p, struct link *l)
 		l->stored_ns = -AGE_STEP_NS;
 	}
 	l->rows_left = intake_step_rows(store);
+	l->database = d;
 	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;

@@ -14,6 +14,9 @@
 #define KEPT_ORIGINS 1024
 /* The latest lasting disposes outlast --keep-disposed. Each new reader of their topic is sent them. */
 #define LASTING_DISPOSES 10000
+/* The expiry that marks a dispose which has outlasted its block. Such rows take about a sixteenth of --max-size. */
+#define RESCUED_NS        (LASTING_NS - 1)
+#define BYTES_PER_RESCUED 4096
 /* How often a dispose is looked at that has to outlast --keep-disposed. */
 #define REVIEW_NS (3600 * NS_PER_SEC)
 
@@ -74,6 +77,70 @@ static struct origin *oldest_origin(struct database *d, const struct block *b)
 	return origins_edit(d, b->place, &b->origin);
 }
 
+struct rescue {
+	struct database *d;
+	const struct block *block;
+};
+
+static bool has_live_writer(struct database *d, const struct shelf *shelf,
+			    const struct heard *heard)
+{
+	for (uint32_t i = 0; i < heard->count; i++) {
+		const struct origin o = database_origin(d, shelf, &heard->writers[i].guid);
+
+		if (o.heard_seq && !o.ended_ns)
+			return true;
+	}
+	return false;
+}
+
+/* A live writer still offers the value that another writer has disposed of, so new readers need that dispose. */
+static bool rescue_dispose(void *rescue, const struct row *row)
+{
+	const struct rescue *r = rescue;
+	const struct shelf *shelf =
+		row->sample.kind & APUS_DISPOSE ? database_find_shelf(r->d, row->shelf) : NULL;
+	const struct row *latest = shelf && has_live_writer(r->d, shelf, &row->heard)
+					   ? database_latest(r->d, shelf, row->instance)
+					   : NULL;
+
+	if (latest && latest->id == row->id) {
+		struct apus_raw_key_forms key;
+		struct row kept = *row;
+
+		if (!row->sample.key_only) {
+			const bool has_key =
+				shelf->type && apus_raw_key(shelf->type, &row->sample, &key) == 0;
+
+			kept.sample.payload = has_key ? key.payload : NULL;
+			kept.sample.payload_bytes = has_key ? key.payload_bytes : 0;
+			kept.sample.key_only = true;
+		}
+		samples_rescue(r->d, &kept, RESCUED_NS);
+		r->d->rescued_rows++;
+	}
+	return row->id != r->block->id;
+}
+
+/* Damage to a block that is about to go needs no repair. */
+static void rescue_disposes(struct database *d, struct origin o, const struct block *b)
+{
+	static const char sql[] =
+		"DELETE FROM samples WHERE expires = ?1 AND id <="
+		" (SELECT id FROM samples WHERE expires = ?1 ORDER BY id DESC LIMIT 1 OFFSET ?2)";
+	const int64_t room = (int64_t)(d->retention.bytes / BYTES_PER_RESCUED);
+	const int64_t most = room && room < LASTING_DISPOSES ? room : LASTING_DISPOSES;
+	const int64_t damaged_id = d->damaged_id;
+
+	database_visit_log(d, &o, 0, rescue_dispose, &(struct rescue){d, b});
+	d->damaged_id = damaged_id;
+	if (d->rescued_rows <= most / 10)
+		return;
+	sql_run(d, STATEMENT(d, sql, RESCUED_NS, most));
+	instances_invalidate(d);
+	d->rescued_rows = 0;
+}
+
 /* A lower number is older, even if it came later. For the same reason, no hole below is worth filling. */
 static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b)
 {
@@ -86,6 +153,8 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 	o = oldest_origin(d, b);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
 		return sql_corrupt(d, "an index lacks a block");
+	rescue_disposes(d, *o, b);
+	o = origins_edit(d, b->place, &b->origin);
 	is_first = o->removed_id <= 0;
 	database_settle(o, 1, origins_cut(d, o, b).last);
 	raise_to(&o->removed_seq, b->last_seq);

@@ -131,6 +131,16 @@ void samples_flush(struct database *d)
 	d->pending->count = 0;
 }
 
+void samples_rescue(struct database *d, const struct row *row, int64_t expires_ns)
+{
+	struct shelf *shelf = database_find_shelf(d, row->shelf);
+	struct pending_value value = {instances_find(d, shelf, row->instance), *row, expires_ns};
+
+	value.row.log = ROW_VALUE;
+	raise_to(&shelf->last_value_id, row->id);
+	insert(d, &value);
+}
+
 static struct instance *number_row(struct database *d, struct shelf *shelf, struct row *row)
 {
 	row->id = shelf->last_id = ++d->last_id;

@@ -257,6 +257,8 @@ static inline int64_t end_of(int64_t from_ns, int64_t duration_ns)
 bool samples_init(struct database *d);
 /** Completes the calls of database_put(): inserts their values, and applies their depths. */
 void samples_flush(struct database *d);
+/** Saves a logged row as a value with the same id. Its block must go in this transaction. */
+void samples_rescue(struct database *d, const struct row *row, int64_t expires_ns);
 /** Binds ROW_COLUMNS to the first parameters of a statement. */
 sqlite3_stmt *samples_bind(struct database *d, const char *sql, const struct instance *instance,
 			   const struct row *row);
