@@ -181,6 +181,8 @@ def test_retention_revives_nothing_that_an_idle_writer_offers(rig):
     store = start_store(rig, "--no-sync")
     rig.start("pub", "Square", "--qos", LOG).feed(shape("ENDED", 1), shape(120 * "X", 2), shape("QUIET", 3))
     holds(rig, 3)
+    rig.start("pub", "Square", "--qos", LOG, "--stream", "idle").feed(shape(120 * "X", 2), shape("CALM", 3))
+    holds(rig, 5)
     rig.publish("Square", [], "--dispose", '{"color":"ENDED"}', qos=LOG)
     rig.publish("Square", [shape(120 * "X", x) for x in range(4, 8000)], qos=LOG)
     store.stop()
@@ -188,9 +190,11 @@ def test_retention_revives_nothing_that_an_idle_writer_offers(rig):
     on_file(rig, "--check")
     start_store(rig)
     start(rig, "second.db").says("caught up").stop()
-    sub = reach(listen(rig, LOG), 3)
+    sub = listen(rig, LOG)
+    wait_for(lambda: "QUIET" in sub.out and "CALM" in sub.out, "quiet keys")
+    reach(sub, 7999)
     tail = list(range(numbers(sub)[0], 8000))
-    equal((numbers(sub), sub.err), ([*tail, 3], ""))
+    equal((numbers(sub), sub.err), ([*tail, 3, 3], ""))
     equal(numbers(reach(resume(rig), 7999)), tail)
 
 

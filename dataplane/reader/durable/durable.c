@@ -300,7 +300,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	const struct apus_dp_reader_state *original;
 	struct apus_guid successor;
 	bool is_late = apus_dp_notes_is_late(s, a, &successor);
-	bool is_stale;
+	bool is_stale, is_outdated;
 
 	/* A stored change counts for its original writer while that is matched. */
 	if (is_stored && !r->inbox.sets &&
@@ -320,8 +320,13 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
+	/* A writer or a late store may have what retention has removed. That must not follow later samples. */
+	is_outdated = latest &&
+		      (apus_dp_latest_is_ahead(latest, s, a) ||
+		       apus_dp_latest_is_stale(latest, s, a, NULL)) &&
+		      apus_dp_runs_is_removed(s, a);
 	if (latest && !is_merged(s, a) &&
-	    (!apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
+	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
 		apus_dp_latest_note(latest, s, a, false);
 		apus_dp_runs_dropped(s, a);
 		if (s->durable.is_stream)
@@ -331,13 +336,16 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
-	is_stale = latest && is_merged(s, a) &&
-		   apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL);
+	is_stale =
+		latest && is_merged(s, a) &&
+		(is_outdated || apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL));
 	is_late |= latest && is_stored &&
-		   (apus_dp_runs_is_removed(s, a) ||
+		   ((!is_merged(s, a) && apus_dp_runs_is_removed(s, a)) ||
 		    (apus_dp_latest_has_overtaken(latest, s, a) && apus_dp_runs_lacks(s, a)));
-	if (is_stale && (!apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
-		apus_dp_runs_dropped(s, a);
+	if (is_stale &&
+	    (is_outdated || !apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
+		if (is_stored || !is_outdated)
+			apus_dp_runs_dropped(s, a);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 	} else {
 		admit(s, a, i, now, out);

@@ -175,7 +175,7 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** The last number of an origin that the leading store had removed, or 0. */
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
-/** True for a plain writer's change up to that number. */
+/** True for a change up to that number. */
 bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** True for a stored change from before the reader's start, which it is to drop without a report. */
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
@@ -193,6 +193,12 @@ void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arri
 void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- horizon.c ---- */
+
+static inline bool apus_dp_horizon_is_before(const struct apus_dp_horizon *a,
+					     const struct apus_dp_horizon *b)
+{
+	return a->time_ns != b->time_ns ? a->time_ns < b->time_ns : a->seq < b->seq;
+}
 
 /** As apus_dp_durable_screen(), for APUS_FEED_HORIZON. */
 enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed,

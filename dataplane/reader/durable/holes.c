@@ -85,18 +85,21 @@ enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p)
 
 /* ---- waiting -------------------------------------------------------------------------------- */
 
-static bool can_fill(const struct apus_dp_reader_state *other,
-		     const struct apus_dp_resume_writer *w, apus_seq end, struct apus_mono now)
+static bool can_fill(const struct apus_dp_reader_state *other, const struct apus_dp_reader_state *s,
+		     const struct apus_dp_resume_writer *w, struct apus_mono now)
 {
 	const struct apus_dp_merge_source *o = &other->durable.source;
+	const apus_seq end = s->durable.source.offered.seq;
 
 	if (other->durable.is_log && !o->is_blocked)
 		return o->answered != other->reader->durable.resume->request;
-	/* Two feeds may wait for each other, at the holes of different origins. */
+	if (other->durable.is_log && apus_guid_equal(&o->offered.guid, &w->guid))
+		return o->offered.seq < end;
+	/* Two feeds may wait for each other, at the holes of different origins. The longer history leads. */
 	if (other->durable.is_log)
-		return apus_guid_equal(&o->offered.guid, &w->guid)
-			       ? o->offered.seq < end
-			       : now.ns - w->hole_since.ns < SILENCE_NS;
+		return now.ns - w->hole_since.ns < SILENCE_NS &&
+		       (!other->durable.horizon.seq || !s->durable.horizon.seq ||
+			apus_dp_horizon_is_before(&other->durable.horizon, &s->durable.horizon));
 	return apus_dp_writes_origin(other, &w->guid) && !o->is_silent &&
 	       apus_dp_match_is_alive(other) &&
 	       (o->is_blocked ? o->offered.seq < end : o->offered.seq <= w->last) &&
@@ -107,8 +110,7 @@ bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
 			     const struct apus_dp_resume_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_WRITER (other, s->reader)
-		if (other != s && other->match_id &&
-		    can_fill(other, w, s->durable.source.offered.seq, now))
+		if (other != s && other->match_id && can_fill(other, s, w, now))
 			return true;
 	return false;
 }

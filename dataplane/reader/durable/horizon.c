@@ -13,11 +13,6 @@
 #define MEETING_NS APUS_NS_PER_SEC
 #define RETRY_NS   (50 * APUS_NS_PER_MS)
 
-static bool is_before(const struct apus_dp_horizon *a, const struct apus_dp_horizon *b)
-{
-	return a->time_ns != b->time_ns ? a->time_ns < b->time_ns : a->seq < b->seq;
-}
-
 /* A store deletes its feed after the round, and the lease ends that of a frozen store. */
 static bool awaits_others(const struct apus_dp_reader_state *feed, struct apus_mono now)
 {
@@ -27,7 +22,8 @@ static bool awaits_others(const struct apus_dp_reader_state *feed, struct apus_m
 	APUS_DP_EACH_WRITER (other, feed->reader) {
 		if (!apus_dp_is_other_feed(other, feed) || other->durable.is_log)
 			continue;
-		if (!other->durable.horizon.seq || is_before(&other->durable.horizon, own))
+		if (!other->durable.horizon.seq ||
+		    apus_dp_horizon_is_before(&other->durable.horizon, own))
 			return true;
 		feeds++;
 	}

@@ -311,10 +311,8 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 		return known->seq == v.seq && instance &&
 		       instance->state == APUS_STATE_NO_WRITERS &&
 		       (s->replaces || !o->history.keep_all);
-	/* A writer may still have what retention has removed. That must not follow the stored history. */
 	return !known->is_received && !l->versions[0].is_end &&
-	       (o->exclusive ||
-		(o->history.keep_all && !s->replaces && !apus_dp_runs_is_removed(s, a)));
+	       (o->exclusive || (o->history.keep_all && !s->replaces));
 }
 
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,

@@ -201,6 +201,8 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	p->needed_at = now;
 	o->answered = 0;
 	o->offered.seq += tag == APUS_FEED_REMOVED;
+	if (tag == APUS_FEED_REMOVED)
+		s->durable.horizon = (struct apus_dp_horizon){a->source_time.ns, seq};
 	if (tag == APUS_FEED_NEXT && seq > w->last + 1)
 		w->missing = seq - 1;
 	if (tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY_LATER &&
@@ -314,6 +316,7 @@ static void note_offer(struct apus_dp_reader_state *s, struct apus_sample_identi
 	o->offered.seq = id.seq;
 	o->heard_at = now;
 	o->is_blocked = o->is_silent = false;
+	s->durable.horizon.seq = 0;
 }
 
 static bool is_before_start(const struct apus_dp_resume *p, const struct apus_dp_resume_writer *w,

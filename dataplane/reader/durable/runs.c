@@ -413,8 +413,7 @@ bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct 
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 
-	return !apus_guid_is_stream(&id.guid) &&
-	       id.seq <= apus_dp_runs_horizon(s->reader, &id.guid);
+	return id.seq <= apus_dp_runs_horizon(s->reader, &id.guid);
 }
 
 /* Of concurrent writers, a store with the shorter history may still have a few older changes. */

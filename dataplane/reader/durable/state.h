@@ -21,7 +21,7 @@ struct apus_dp_version {
 	uint64_t is_received : 1; /* the reader has had the change `seq` itself */
 };
 
-/** The APUS_FEED_HORIZON at which a feed waits; see horizon.c. */
+/** The note of a removal at which a feed waits; see horizon.c. */
 struct apus_dp_horizon {
 	int64_t time_ns;
 	apus_seq seq;           /* 0: the feed does not wait */
