@@ -197,6 +197,6 @@ int apus_reader_resume_state(struct apus_reader *reader)
 		return rc;
 	return apus_fail(
 		rc,
-		"reader \"%s\": its position has aged out of the store; start from a later time or from the oldest sample, and raise the store's --max-age or --max-size",
+		"reader \"%s\": its position has aged out of the store; run a store that still has the samples, or start from a later time or from the oldest sample, and raise the store's --max-age or --max-size",
 		reader->topic);
 }
