@@ -350,6 +350,18 @@ def test_a_replay_that_retention_or_a_stop_cuts_short_is_reported(rig):
     second.feed({}).says("its store has left")
 
 
+def test_retention_gives_a_replay_some_room(rig):
+    store = start_store(rig, "--no-sync")
+    rig.publish("Square", [shape(120 * "X", x) for x in range(40000)], qos=LOG)
+    store.stop()
+    start_store(rig, "--no-sync", "--max-size", "6M").says("has removed")
+    sub = stalled(rig, "--since", 0)
+    rig.publish("Other", [shape(120 * "X", x) for x in range(3500)], qos=LOG)
+    time.sleep(1.5)  # retention runs
+    got = numbers(reach(sub.feed({}), 39999))
+    equal(got, list(range(got[0], 40000)))
+
+
 def test_a_writer_that_leaves_during_a_replay_is_no_loss(rig):
     start_store(rig, "--no-sync")
     rig.publish("Square", [shape("RED", x) for x in range(3000)], qos=LOG)

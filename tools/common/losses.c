@@ -99,11 +99,11 @@ int losses_check_writer(struct apus_writer *writer)
 	apus_visit_writer_stats(writer, collect, table);
 	apus_log_flush();
 	if (first_missed > 0 && first_missed <= written)
-		return complain_failed("topic %s: a reliable reader died, and has not acknowledged "
-				       "the last %" PRIu64 " of %" PRIu64
-				       " samples; restart it, and write them again unless a store has them",
-				       apus_writer_topic(writer), written - first_missed + 1,
-				       written);
+		return complain_failed(
+			"topic %s: a reliable reader died, and has not acknowledged "
+			"the last %" PRIu64 " of %" PRIu64
+			" samples; restart it, and write them again unless a store has them",
+			apus_writer_topic(writer), written - first_missed + 1, written);
 	if (given_up > 0)
 		return complain_failed("topic %s: %" PRIu64
 				       " samples were dropped for an unresponsive reader; raise "

@@ -490,6 +490,17 @@ static void publish_served(struct client *c)
 	tap_unlock(c->store->tap);
 }
 
+static int64_t first_replayed(const struct client *c)
+{
+	int64_t id = 0;
+
+	for (; c; c = c->next)
+		if (c->keeps_all && c->phase == SENDING && (!c->resumes || c->request->is_open) &&
+		    (!id || c->after_id < id))
+			id = c->after_id + 1;
+	return id;
+}
+
 int64_t courier_poll(struct store *store)
 {
 	struct client *first = update_clients(store);
@@ -523,6 +534,7 @@ int64_t courier_poll(struct store *store)
 			publish_served(c);
 		next_ns = due_ns < next_ns ? due_ns : next_ns;
 	}
+	store->database.replayed_id = first_replayed(first);
 	return next_ns;
 }
 

@@ -179,6 +179,7 @@ struct database {
 	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
 	int64_t removed_rows; /**< from the logs, since the start */
 	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
+	int64_t replayed_id;  /**< the lowest row that a replay has yet to send; 0: none runs */
 	int64_t rescued_rows; /**< disposes that have outlasted their blocks, since their number was limited */
 	int64_t unindexed_bytes; /* of the blocks behind file.indexed_id */
 	int64_t damaged_id; /**< a block or value that awaits database_drop_damage(); 0: none */

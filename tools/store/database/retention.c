@@ -7,6 +7,10 @@
 
 /* The size of the file is measured again after at most this much. */
 #define STEP_BYTES 262144
+/* A replay begins where retention is at work. The rows in front of it may exceed the limits by this much. */
+#define GRACE_NS    (3 * NS_PER_SEC)
+#define GRACE_SHARE 8
+#define GRACE_BYTES (INT64_C(16) << 20)
 /* The steps of database_make_room(), whose pages must fit into a small write-ahead log. */
 #define ROOM_ROWS 256
 /* The ranges of so many KEEP_LAST writers outlast their values. They keep a store that has missed a dispose
@@ -32,6 +36,17 @@ static int64_t excess_bytes(struct database *d)
 	return (pragma(d, "PRAGMA page_count") - pragma(d, "PRAGMA freelist_count")) *
 		       d->page_bytes -
 	       (int64_t)d->retention.bytes;
+}
+
+static bool is_spared(struct database *d, const struct block *b, int64_t before_ns)
+{
+	const int64_t bytes = (int64_t)(d->retention.bytes / GRACE_SHARE);
+
+	if (!d->replayed_id || b->id < d->replayed_id)
+		return false;
+	if (before_ns != INT64_MAX)
+		return b->stored_ns > before_ns - GRACE_NS;
+	return excess_bytes(d) < (bytes < GRACE_BYTES ? bytes : GRACE_BYTES);
 }
 
 /* A lost end of a log has no block that could age. It goes when retention reaches a later origin. */
@@ -148,7 +163,7 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 	struct origin *o;
 	bool is_first;
 
-	if (!blocks_first(d, STATEMENT(d, sql, before_ns), b))
+	if (!blocks_first(d, STATEMENT(d, sql, before_ns), b) || is_spared(d, b, before_ns))
 		return false;
 	o = oldest_origin(d, b);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
