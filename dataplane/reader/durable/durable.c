@@ -340,8 +340,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		latest && is_merged(s, a) &&
 		(is_outdated || apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL));
 	is_late |= latest && is_stored &&
-		   ((!is_merged(s, a) && apus_dp_runs_is_removed(s, a)) ||
-		    (apus_dp_latest_has_overtaken(latest, s, a) && apus_dp_runs_lacks(s, a)));
+		   (apus_dp_runs_is_removed(s, a) || apus_dp_latest_has_overtaken(latest, s, a)) &&
+		   apus_dp_runs_lacks(s, a);
 	if (is_stale &&
 	    (is_outdated || !apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
 		if (is_stored || !is_outdated)

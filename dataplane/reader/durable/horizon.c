@@ -85,7 +85,7 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 	stream = stream_of(r, w);
 	if (stream && stream->last)
 		apus_dp_resume_want(r->durable.resume, stream, id.seq, now);
-	else if (!stream && !feed->durable.expires && is_hole(r, w, own->time_ns))
+	else if (!feed->durable.expires && is_hole(r, w, own->time_ns))
 		apus_dp_runs_take_range(r, a, APUS_FEED_MISSING, reached(r, w) + 1, id.seq);
 	w->removed = id.seq;
 	return APUS_DP_IGNORED;

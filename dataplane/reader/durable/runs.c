@@ -438,7 +438,7 @@ bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_
 			? record_of(s, a)
 			: NULL;
 
-	return w && seq > w->removed && count_new(w, seq, seq);
+	return w && count_new(w, seq, seq);
 }
 
 /* True if the writer of a stored change will bring it too. */
