@@ -281,6 +281,10 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	 * may have left that writer out. */
 	if (heard_count(tag) < APUS_FEED_HEARD_MAX)
 		return is_newer && !is_matched(s->reader, present->writer);
+	/* The reader would take this sample from its live writer, whatever the clocks say. */
+	if (tag & APUS_FEED_FLAG_EVENT && is_matched(s->reader, v.writer) &&
+	    !is_matched(s->reader, present->writer))
+		return true;
 	if (!is_newer && !(tag & APUS_FEED_FLAG_EVENT) && !is_matched(s->reader, present->writer))
 		apus_warn_once(
 			&s->reader->durable.has_warned_of_clocks,

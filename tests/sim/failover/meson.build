@@ -18,6 +18,8 @@ test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', time
 test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', timeout: 120)
 # A frozen store takes an old day from its queue, and then copies later days that have expired.
 test('sim-failover-queued-day', sim_failover, args: '849', suite: 'unit', timeout: 120)
+# A store brings the samples of a held writer, after more writers of their key than a sample names.
+test('sim-failover-held-writer', sim_failover, args: '1441', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
 # two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names;
 # the same with a wrong clock; a live writer fills a hole at only one store.
