@@ -242,6 +242,9 @@ static void take_all(struct actor *a, struct apus_reader *r)
 			a->values[*sample.color - 'A'] = 0;
 			trace(a, "sees the end of key %d", *sample.color - 'A');
 		} else if (info.valid_data) {
+			/* The runs of one day can be swapped too. */
+			if (sample.x < a->values[*sample.color - 'A'])
+				apus_visit_reader_stats(r, note_late, a);
 			a->values[*sample.color - 'A'] = sample.x;
 		}
 		memcpy(a->position, position, sizeof(position));
