@@ -243,6 +243,14 @@ static bool has_unstored_writer(const struct apus_dp_reader *r, const struct apu
 	return false;
 }
 
+static void warn_of_clocks(struct apus_dp_reader *r)
+{
+	apus_warn_once(
+		&r->durable.has_warned_of_clocks,
+		"reader \"%s\" drops a stored value for its older source time; if the clocks of the writers differ, synchronise them and read the topic anew",
+		r->topic);
+}
+
 static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, struct apus_dp_version v)
 {
@@ -286,10 +294,7 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	    !is_matched(s->reader, present->writer))
 		return true;
 	if (!is_newer && !(tag & APUS_FEED_FLAG_EVENT) && !is_matched(s->reader, present->writer))
-		apus_warn_once(
-			&s->reader->durable.has_warned_of_clocks,
-			"reader \"%s\" drops a stored value for its older source time; if the clocks of the writers differ, synchronise them and read the topic anew",
-			s->reader->topic);
+		warn_of_clocks(s->reader);
 	return is_newer;
 }
 
@@ -330,10 +335,16 @@ bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_d
 		return false;
 	if (covering(l->versions, VERSIONS, v))
 		return true;
+	if (!successor)
+		return false;
+	if (present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)))
+		return true;
 	/* The store names one successor. Source times stand in for the others. */
-	return successor &&
-	       (present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)) ||
-		apus_dp_latest_is_ahead(l, s, a));
+	if (!apus_dp_latest_is_ahead(l, s, a))
+		return false;
+	if (!apus_dp_wants_all(s->reader))
+		warn_of_clocks(s->reader);
+	return true;
 }
 
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,

@@ -20,6 +20,8 @@ test('sim-failover-unseen-writer', sim_failover, args: '1220', suite: 'unit', ti
 test('sim-failover-queued-day', sim_failover, args: '849', suite: 'unit', timeout: 120)
 # A store brings the samples of a held writer, after more writers of their key than a sample names.
 test('sim-failover-held-writer', sim_failover, args: '1441', suite: 'unit', timeout: 120)
+# A last-value reader that was frozen gets an earlier day, whose writer has a wrong clock.
+test('sim-failover-wrong-clock', sim_failover, args: '2014', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
 # two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names;
 # the same with a wrong clock; a live writer fills a hole at only one store.
