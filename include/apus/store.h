@@ -129,7 +129,8 @@ enum apus_feed_tag {
 	APUS_FEED_STANDBY_LATER = 14, /**< APUS_FEED_STANDBY in place of APUS_FEED_LATER */
 	APUS_FEED_PRIVATE = 16,       /**< the first of the notes that only stores exchange */
 	/** For readers that answer apus_feed_holdings(). It precedes each of the next six notes, and
-	 *  gives the first change of the range that such a note ends. */
+	 *  gives the first change of the range that such a note ends. If it names a sample that
+	 *  disposes, the dispose was a later change. */
 	APUS_FEED_OPERAND = 28,
 	APUS_FEED_COVERED = 15,  /**< the feed has sent all of the range that the reader is owed */
 	APUS_FEED_REPLACES = 27, /**< the values of the range have replaced APUS_FEED_HEARD */

@@ -245,7 +245,8 @@ def ask(rig, sql, name="store.db"):
 
 
 def stored_count(rig, name="store.db"):
-    return ask(rig, "SELECT (SELECT count(*) FROM samples) + coalesce(sum(count), 0) FROM blocks", name)
+    """Without the remnants."""
+    return ask(rig, "SELECT (SELECT count(*) FROM samples WHERE kind < 64) + coalesce(sum(count), 0) FROM blocks", name)
 
 
 def checksum(*values):

@@ -96,7 +96,8 @@ struct client {
 
 	/* values.c */
 	struct replacement replacements[REPLACEMENTS_MAX];
-	uint32_t replacement_count;
+	uint32_t replacement_count, remnant_count;
+	int64_t remnant_id; /**< the last that it has been offered */
 
 	/* holdings.c */
 	void *holdings;          /**< a tsearch() tree */
@@ -158,6 +159,7 @@ struct late_values {
 struct cursor {
 	struct apus_guid origin;
 	int64_t seq;
+	int64_t missing_seq; /**< the highest that the feed has reported as missing */
 	int64_t sound_seq;   /**< no value up to here is missing, */
 	uint64_t damages;    /**< as of this count of the file */
 	bool has_begun;      /**< the origins that precede it have been sent */

@@ -190,7 +190,9 @@ static void note_filled(struct client *c, const struct apus_guid *origin, int64_
 		c->resumes && c->feed.writer && c->request->is_open ? walk_cursor(c, origin) : NULL;
 
 	raise_to(&c->late_due_ns, 1);
-	c->must_restart |= cursor && (cursor->seq >= seq || (c->repairs && c->has_jumped)) &&
+	c->must_restart |= cursor &&
+			   (cursor->seq >= seq || cursor->missing_seq >= seq ||
+			    (c->repairs && c->has_jumped)) &&
 			   walk_requested(c, origin) < seq;
 }
 

@@ -28,8 +28,9 @@ static bool has_row(struct database *d, const struct shelf *shelf, const uint8_t
 	const struct row *latest = instance ? database_latest(d, shelf, instance) : NULL;
 
 	return latest && !(latest->sample.kind & APUS_DISPOSE &&
-			   latest->sample.seq <=
-				   database_origin(d, shelf, &latest->sample.writer).removed_seq);
+			   (latest->flags & ROW_REMNANT ||
+			    latest->sample.seq <=
+				    database_origin(d, shelf, &latest->sample.writer).removed_seq));
 }
 
 /* Without the type, the store has kept the value under its alias or in a log. */

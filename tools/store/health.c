@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What an operator needs to know about a running store; see store.h. */
+#include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
@@ -72,6 +73,18 @@ void health_warn_of_disposes(struct store *store)
 		store->database.path);
 	h->warned_wall_ns = h->back_wall_ns;
 	h->differences++;
+}
+
+void health_warn_of_removals(struct store *store, struct shelf *shelf)
+{
+	if (shelf->has_warned_of_removals)
+		return;
+	complain(
+		"warning: %s has missed samples of topic %s that another store has removed, so it may serve "
+		"instances that have been disposed of; dispose of those again, or give all stores the same --max-age",
+		store->database.path, shown(shelf->stream.topic));
+	shelf->has_warned_of_removals = true;
+	store->health.differences++;
 }
 
 /* ---- reports ---- */

@@ -35,6 +35,15 @@ void keeper_begin(struct store *store, struct source *s)
 	state_of(store, s);
 }
 
+static void note_change(struct store *store, struct writer_state *w)
+{
+	if (w->is_unsaved || !w->shelf)
+		return;
+	w->is_unsaved = true;
+	w->next_unsaved = store->unsaved;
+	store->unsaved = w;
+}
+
 static bool find_shelf(struct store *store, const struct source *s, struct writer_state *w,
 		       const struct apus_raw_sample *first)
 {
@@ -55,16 +64,12 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	w->last.guid = s->origin;
 	w->known_seq = origin.heard_seq;
 	w->has_skipped = origin.heard_seq > origin.last_seq;
+	/* A writer that was out of reach offers its old values again, so readers need what has replaced them. */
+	if (origin.ended_ns && origin.removed_seq && !s->is_of_store) {
+		w->contested_id = 1;
+		note_change(store, w);
+	}
 	return true;
-}
-
-static void note_change(struct store *store, struct writer_state *w)
-{
-	if (w->is_unsaved || !w->shelf)
-		return;
-	w->is_unsaved = true;
-	w->next_unsaved = store->unsaved;
-	store->unsaved = w;
 }
 
 static void end_origin(struct store *store, const struct source *s, struct shelf *shelf)
@@ -414,15 +419,18 @@ static bool is_explained(const struct change *c)
 	       (c->tag & INTAKE_IN_STEP || !apus_guid_is_stream(&c->origin->guid));
 }
 
-/* A store of 0.4 does not say when it got a row. That was not before it first heard the origin. */
-static int64_t stored_time(const struct change *c)
+/* A row that fills a hole is no younger than the origins that follow its own, so that it does not outlast them.
+ * A store of 0.4 does not say when it got a row. That was not before it first heard the origin. */
+static int64_t stored_time(struct database *d, const struct change *c)
 {
 	const struct writer_state *w = c->source->user;
 	const struct apus_raw_sample *sample = &c->row.sample;
 	int64_t time_ns = w->stored_ns;
 
 	if (!c->source->is_of_store)
-		return sample->reception_time_ns;
+		return sample->seq <= c->origin->heard_seq && !c->depth
+			       ? database_ended_by(d, c->origin, sample->reception_time_ns)
+			       : sample->reception_time_ns;
 	if (!time_ns && !__builtin_mul_overflow(c->origin->first_era, 1000, &time_ns))
 		raise_to(&time_ns, sample->source_time_ns);
 	return time_ns < sample->reception_time_ns ? time_ns : sample->reception_time_ns;
@@ -456,7 +464,7 @@ static void add(struct store *store, struct change *c, int64_t previous)
 	const bool skips = previous && previous < seq - 1;
 
 	c->from_seq = skips && is_explained(c) ? previous + 1 : seq;
-	c->row.stored_ns = stored_time(c);
+	c->row.stored_ns = stored_time(d, c);
 	if (c->from_seq < seq)
 		w->skipped = (struct apus_range){w->skipped.first ? w->skipped.first : c->from_seq,
 						 seq - 1};
@@ -487,6 +495,16 @@ static void add(struct store *store, struct change *c, int64_t previous)
 	raise_to(&o->last_time_ns, c->row.sample.source_time_ns);
 }
 
+/* A writer offers a value that retention has removed. Another writer's next change must name it as replaced. */
+static void recall(struct store *store, struct change *c)
+{
+	const struct writer_state *w = c->source->user;
+	struct key_search k;
+
+	if (!c->source->is_of_store && find_instance(&store->database, c->source, &c->row, &k))
+		database_recall(&store->database, w->shelf, c->row);
+}
+
 static void keep_change(struct store *store, struct change *c)
 {
 	struct apus_raw_sample *sample = &c->row.sample;
@@ -512,7 +530,37 @@ static void keep_change(struct store *store, struct change *c)
 		note_change(store, w);
 		(c->source->is_of_store ? note_copied : note_heard)(store, c);
 		add(store, c, previous);
+	} else if (sample->seq <= c->origin->removed_seq && !sample->key_only) {
+		recall(store, c);
 	}
+}
+
+/* review() ends a KEEP_LAST value, with a dispose that also reaches the readers that resume. */
+static void keep_remnant(struct store *store, struct change *c)
+{
+	struct writer_state *w = c->source->user;
+	struct database *d = &store->database;
+	const struct apus_raw_sample *sample = &c->row.sample;
+	const struct row *latest;
+	struct key_search k;
+
+	c->origin = database_edit_origin(d, w->shelf, &sample->writer);
+	c->row.stored_ns = stored_time(d, c);
+	c->row.sample.key_only |= !sample->payload;
+	if (!find_instance(d, c->source, &c->row, &k))
+		return;
+	latest = database_latest(d, w->shelf, c->row.instance);
+	if (latest && ((same_guid(&latest->sample.writer, &sample->writer) &&
+			latest->sample.seq >= sample->seq) ||
+		       (sample->kind & APUS_DISPOSE &&
+			database_origin(d, w->shelf, &latest->sample.writer).depth)))
+		return;
+	c->row.log = ROW_LOGGED;
+	order_row(store, c->source, &c->row);
+	if (c->row.flags & ROW_LATE)
+		return;
+	database_copy_remnant(d, w->shelf, &c->row);
+	courier_on_writer(store, &(struct writer_state){w->shelf, .contested_id = c->row.id});
 }
 
 /* Another store serves a value that this one has settled. If its instance has ended, a new dispose says so. */
@@ -560,6 +608,8 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	w->has_skipped |= !s->is_of_store && (tag & ~INTAKE_IN_STEP) == APUS_FEED_LATER;
 	if (s->is_of_store && tag & MIRROR_DOUBTED)
 		review(store, s, sample);
+	else if (s->is_of_store && tag & MIRROR_REMNANT)
+		keep_remnant(store, &(struct change){s, .row.sample = *sample});
 	else
 		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;

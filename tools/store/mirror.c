@@ -65,6 +65,7 @@ struct link {
 	int64_t flags, owed; /* of that summary; number 0: none is complete */
 	bool has_begun;
 	int64_t after_id, last_id; /* the rows up to after_id have been offered */
+	int64_t remnant_id;        /* the same for remnants */
 	int64_t compared_id;       /* the origins without later rows have had their digests sent */
 	int64_t stored_ns;         /* of the last MIRROR_STORED */
 	int64_t row_count;         /* since MIRROR_ANSWER; -1: the answer has none */
@@ -446,6 +447,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 						    : note->seq - 1;
 		l->after_id = l->flags & IS_FRESH ? 0 : l->after_id;
 		l->compared_id = lower(l->compared_id, l->after_id);
+		l->remnant_id = lower(l->remnant_id, l->after_id);
 		summary_clear(&l->summary);
 		l->owed = 0;
 		l->own_witness = 0;
@@ -453,6 +455,10 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_END:
 		l->owed = note->seq;
 		l->has_begun = false;
+		if (l->summary.missed_time_ns &&
+		    database_begins_before(&store->database, l->shelf, l->summary.missed_time_ns,
+					   p->forgotten_ns))
+			health_warn_of_removals(store, l->shelf);
 		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_other &&
 		    !l->missed_wall_ns) {
 			l->missed_wall_ns = p->forgotten_ns;
@@ -508,8 +514,8 @@ bool mirror_take(struct store *store, const struct source *source,
 		count_rows(l, w, note->seq, tag);
 	else if (tag < MIRROR_ROW)
 		take_note(store, p, l, note, tag);
-	l->has_copied |= tag >= MIRROR_ROW && !(tag & MIRROR_DOUBTED);
-	w->copied_rows += tag >= MIRROR_ROW;
+	l->has_copied |= tag >= MIRROR_ROW && !(tag & (MIRROR_DOUBTED | MIRROR_REMNANT));
+	w->copied_rows += tag >= MIRROR_ROW && !(tag & MIRROR_REMNANT);
 	return tag < MIRROR_ROW;
 }
 
@@ -518,12 +524,18 @@ bool mirror_take(struct store *store, const struct source *source,
 /* A copy is as old as its original. It replaces the same values there, whatever the writers' clocks say. */
 static void introduce_row(struct link *l, const struct row *row)
 {
-	if (row->log && row->stored_ns / AGE_STEP_NS != l->stored_ns / AGE_STEP_NS) {
+	const struct row *latest = row->log && row->heard.count
+					   ? database_latest(l->database, l->shelf, row->instance)
+					   : NULL;
+	const bool replaces =
+		!row->log || row->sample.kind & APUS_DISPOSE || (latest && latest->id == row->id);
+
+	if ((row->log || row->flags & ROW_REMNANT) &&
+	    row->stored_ns / AGE_STEP_NS != l->stored_ns / AGE_STEP_NS) {
 		l->stored_ns = row->stored_ns;
 		send_number(l, MIRROR_STORED, 1 + row->stored_ns / 1000);
 	}
-	for (uint32_t i = 0; (!row->log || row->sample.kind & APUS_DISPOSE) && i < row->heard.count;
-	     i++)
+	for (uint32_t i = 0; replaces && i < row->heard.count; i++)
 		feed_note(&l->feed, APUS_FEED_HEARD, row->heard.writers[i], INT64_MIN);
 }
 
@@ -541,23 +553,12 @@ static void send_row(struct link *l, const struct row *row, unsigned tag)
 	queue_push(&l->feed.outbox, &(struct queued){shown.sample, NULL, tag});
 }
 
-/* A standby's values end with their writer, which gives them to each store itself. A dispose that has outlasted
- * its block would look like the start of its log. */
-static bool is_shared(const struct link *l, const struct row *row)
-{
-	if (row->log)
-		return true;
-	return !(row->flags & ROW_STANDBY) &&
-	       (!row->sample.kind ||
-		row->sample.seq >
-			database_origin(l->database, l->shelf, &row->sample.writer).removed_seq);
-}
-
+/* A standby's values end with their writer, which gives them to each store itself. */
 static bool add_row(void *user, const struct row *row)
 {
 	struct link *l = user;
 
-	if (summary_lacks(&l->summary, row) && is_shared(l, row)) {
+	if (summary_lacks(&l->summary, row) && (row->log || !(row->flags & ROW_STANDBY))) {
 		introduce_row(l, row);
 		send_row(l, row, MIRROR_ROW + row->log + (row->flags & ROW_STANDBY));
 		l->row_count += l->row_count >= 0;
@@ -565,6 +566,19 @@ static bool add_row(void *user, const struct row *row)
 			!row->log && !row->sample.kind && row->stored_ns < l->missed_wall_ns;
 	}
 	l->after_id = row->id;
+	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* The other store may have settled a guard's number without knowing what the guard has replaced. */
+static bool add_remnant(void *user, const struct row *row)
+{
+	struct link *l = user;
+
+	if (row->shelf == l->shelf->id && (row->heard.count || summary_lacks(&l->summary, row))) {
+		introduce_row(l, row);
+		send_row(l, row, MIRROR_ROW + MIRROR_REMNANT);
+	}
+	l->remnant_id = row->id;
 	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
 }
 
@@ -594,6 +608,12 @@ static void answer(struct store *store, const struct peer *p, struct link *l)
 	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
+	if (p->forgotten_ns &&
+	    !database_visit_remnants(d, l->shelf,
+				     (struct apus_range){l->remnant_id + 1, l->last_id}, false,
+				     add_remnant, l))
+		return;
+	l->remnant_id = l->last_id;
 	if (l->row_count >= 0) {
 		send_number(l, MIRROR_COUNT, 1 + l->row_count);
 		summary_send_settled(&l->summary, d, l->shelf, l->last_id, &l->feed);

@@ -38,7 +38,8 @@ enum mirror_tag {
 	MIRROR_WITNESS = APUS_FEED_COVERED,
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
-	MIRROR_DOUBTED = 4, /**< added to MIRROR_ROW: the value may have ended; see ended.c */
+	MIRROR_DOUBTED = 4,  /**< added to MIRROR_ROW: the value may have ended; see ended.c */
+	MIRROR_REMNANT = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
 };
 
 /** Notes that another store has appeared or left. Under the lock. */

@@ -179,7 +179,8 @@ static bool was_running(const struct store *store, const struct writer_state *w,
 {
 	const int64_t started_ns = store->started_wall_ns;
 
-	if (other->source_time_ns < started_ns && other->reception_time_ns >= started_ns)
+	if ((w->known_seq || other->source_time_ns < started_ns) &&
+	    other->reception_time_ns >= started_ns)
 		return w->appeared_wall_ns < started_ns + DISCOVERY_NS;
 	return w->appeared_wall_ns < started_ns + LATE_NS &&
 	       w->appeared_wall_ns <= other->reception_time_ns;
@@ -259,6 +260,8 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	if (!row->log && has_heard(&latest->heard, &row->sample))
 		return !apus_guid_is_stream(&s->origin) ||
 		       is_older_by_clock(store, w->shelf, row, latest);
+	if (has_heard(&latest->heard, &row->sample))
+		return true;
 	if (row->log && mirror_has(store, w->shelf, row) &&
 	    (order = compare_eras(&store->database, w->shelf, row, latest)))
 		return order < 0;
@@ -269,17 +272,47 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	/* A log follows source times only among the writers that were running at the store's start. */
 	if (row->log)
 		return was_running(store, w, &latest->sample) &&
-		       keeper_is_live(keeper_find(store, &latest->sample.writer)) &&
-		       is_old_history(store, w, &row->sample, &latest->sample);
+		       (w->known_seq ||
+			keeper_is_live(keeper_find(store, &latest->sample.writer))) &&
+		       is_old_history(store, w, &row->sample, &latest->sample) &&
+		       is_older_by_clock(store, w->shelf, row, latest);
 	return s->stream.qos.destination_order == APUS_BY_SOURCE ||
 	       (is_old_history(store, w, &row->sample, &latest->sample) &&
 		is_older_by_clock(store, w->shelf, row, latest));
+}
+
+/* A new writer that is this far behind has a wrong clock, or was out of reach while its successor began. */
+static void check_clock(struct store *store, struct shelf *shelf, const struct row *row,
+			const struct row *latest)
+{
+	struct database *d = &store->database;
+
+	if (shelf->has_warned_of_arrival ||
+	    row->sample.source_time_ns / LATE_NS + 1 >= latest->sample.source_time_ns / LATE_NS ||
+	    database_origin(d, shelf, &row->sample.writer).first_era <=
+		    database_origin(d, shelf, &latest->sample.writer).last_era)
+		return;
+	complain(
+		"warning: a sample of topic %s counts as the latest despite its older source time, because it came last; "
+		"if its writer was out of reach, write the current values again, and otherwise synchronise the clocks",
+		shown(shelf->stream.topic));
+	shelf->has_warned_of_arrival = true;
 }
 
 static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
 {
 	if (row->log == ROW_VALUE && (w->contested_id == 0 || id < w->contested_id))
 		w->contested_id = id;
+}
+
+/* Retention may have removed the rows that a logged copy has replaced at the other store. */
+static void inherit_heard(struct row *row, const struct heard *theirs)
+{
+	for (uint32_t i = 0;
+	     row->log && i < theirs->count && row->heard.count < APUS_FEED_HEARD_MAX; i++)
+		if (!has_heard(&row->heard,
+			       &(struct apus_raw_sample){.writer = theirs->writers[i].guid}))
+			row->heard.writers[row->heard.count++] = theirs->writers[i];
 }
 
 bool order_row(struct store *store, const struct source *s, struct row *row)
@@ -299,6 +332,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 			     : row->sample.seq <= latest->sample.seq)
 			row->flags |= ROW_LATE;
 		row->heard = latest->heard;
+		inherit_heard(row, &w->replaced);
 		return row->log || !(row->flags & ROW_LATE);
 	}
 	if (is_exclusive && !s->is_of_store && is_standby(store, s, row, latest)) {
@@ -313,9 +347,12 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 						      latest->sample.source_time_ns};
 			memcpy(w->contest.instance, row->instance, sizeof(row->instance));
 		}
+		if (row->log && !s->is_of_store)
+			check_clock(store, w->shelf, row, latest);
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);
 		add_heard(store, &row->heard, w->shelf, &latest->sample);
+		inherit_heard(row, &w->replaced);
 		note_contest(w, row, d->last_id + 1);
 		return true;
 	}

@@ -127,6 +127,10 @@ static void note_missing(struct client *c, const struct shelf *shelf, const stru
 {
 	for (struct apus_range r = {.last = after_seq};
 	     (r = first_missing(c, shelf, o, r.last)).first && r.last < end_seq;) {
+		struct cursor *cursor = walk_cursor(c, &o->guid);
+
+		if (cursor && !o->depth)
+			raise_to(&cursor->missing_seq, r.last);
 		note_range(c, APUS_FEED_MISSING,
 			   (struct apus_feed_range){o->guid, r.first, r.last, time_ns});
 		c->has_jumped = true;
@@ -319,12 +323,12 @@ static void note_overtaken(struct client *c, const struct shelf *shelf, const st
 	const struct row *latest = database_latest(&c->store->database, shelf, row->instance);
 	const struct origin own = {row->sample.writer, .heard_seq = row->sample.seq};
 
-	if (latest && shelf->stream.keyed && !c->detour.span.first_seq &&
-	    !holdings_has(c, &own.guid, own.heard_seq))
+	if (latest && !(latest->flags & ROW_REMNANT) && shelf->stream.keyed &&
+	    !c->detour.span.first_seq && !holdings_has(c, &own.guid, own.heard_seq))
 		note_precedes(c, &own, latest->sample.writer);
 }
 
-bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
+static bool introduce(struct client *c, const struct shelf *shelf, const struct row *row)
 {
 	const bool fits = shelf == c->shelf || versions_fit(c, shelf);
 	const struct apus_raw_sample *s = &row->sample;
@@ -359,6 +363,17 @@ bool reports_row(struct client *c, const struct shelf *shelf, const struct row *
 	/* APUS_FEED_NEXT shows the hole by itself. */
 	if (s->seq - 1 > cursor->seq && !(c->resumes && row->log == ROW_GAPLESS))
 		note_missing(c, shelf, &o, cursor->seq, s->seq, s->source_time_ns);
+	return true;
+}
+
+bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	if (!introduce(c, shelf, row))
+		return false;
+	if (row->flags & ROW_REMNANT && c->takes_ranges)
+		feed_note(&c->feed, APUS_FEED_OPERAND,
+			  (struct apus_sample_identity){row->sample.writer, row->sample.seq},
+			  INT64_MIN);
 	return true;
 }
 

@@ -168,6 +168,8 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 		break;
 	case MIRROR_DEPTH: o->depth = o->heard_seq ? o->depth : note->seq & INT32_MAX; break;
 	case APUS_FEED_REMOVED:
+		if (!database_holds(d, o, note->seq))
+			raise_to(&s->missed_time_ns, note->source_time_ns);
 		take_removal(d, o, note);
 		if (e)
 			e->removed_seq = note->seq;

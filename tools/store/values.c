@@ -197,17 +197,11 @@ static void send_replacements(struct client *c)
 	}
 }
 
-static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
-		    const struct cursor *cursor)
+static bool send_row(struct client *c, const struct shelf *shelf, const struct row *row,
+		     const struct source *own)
 {
-	const struct source *own = keeper_find(c->store, &row->sample.writer);
 	struct queued item = {row->sample};
 
-	(void)cursor;
-	if (!reports_row(c, shelf, row))
-		return c->phase != SEARCHING || !c->skipped.first;
-	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
-		reports_cover(c, row);
 	if (row->flags & ROW_STANDBY ||
 	    (c->round.repeats ? !is_repeated(c, row)
 			      : !is_owed(c, shelf, row, own) || is_noted(c, row)))
@@ -230,6 +224,58 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	}
 	/* The row is chosen again once the feed is matched, because a writer may replace it meanwhile. */
 	return c->phase != SEARCHING;
+}
+
+static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
+		    const struct cursor *cursor)
+{
+	const struct source *own = keeper_find(c->store, &row->sample.writer);
+
+	(void)cursor;
+	if (!reports_row(c, shelf, row))
+		return c->phase != SEARCHING || !c->skipped.first;
+	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
+		reports_cover(c, row);
+	return send_row(c, shelf, row, own);
+}
+
+/* A removed value comes only where the reader may get an older one, and never twice to a KEEP_ALL reader. */
+static bool needs_remnant(const struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	bool has_all = c->keeps_all && holdings_has(c, &row->sample.writer, row->sample.seq);
+
+	if (row->sample.kind & APUS_DISPOSE)
+		return true;
+	for (uint32_t i = 0; i < row->heard.count; i++)
+		has_all &=
+			holdings_has(c, &row->heard.writers[i].guid, row->heard.writers[i].seq) ||
+			!keeper_is_live(keeper_find(c->store, &row->heard.writers[i].guid));
+	return !has_all && (has_live_writer(c, &row->heard) ||
+			    database_is_logged(&c->store->database, shelf, row->instance));
+}
+
+static bool add_remnant(void *client, const struct row *row)
+{
+	struct client *c = client;
+	const struct shelf *shelf = database_find_shelf(&c->store->database, row->shelf);
+
+	if (shelf && walk_shelf_from(c, shelf, -1) == shelf && versions_fit(c, shelf) &&
+	    needs_remnant(c, shelf, row) &&
+	    !send_row(c, shelf, row, keeper_find(c->store, &row->sample.writer)))
+		return false;
+	c->remnant_id = row->id;
+	return ++c->remnant_count % intake_step_rows(c->store) &&
+	       c->feed.outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* Remnants follow the rows, because the file may have what they replace. Returns true if none is left. */
+static bool add_remnants(struct client *c)
+{
+	raise_to(&c->remnant_id, c->round.after_id);
+	return !c->takes_identities ||
+	       database_visit_remnants(&c->store->database, c->shelf,
+				       (struct apus_range){c->remnant_id + 1, c->round.last_id},
+				       true, add_remnant, c);
 }
 
 /* The rows of the logs that a round is to send. */
@@ -286,6 +332,7 @@ bool values_fill(struct client *c)
 	c->removed_rows = c->store->database.removed_rows;
 	is_done = walk_step(c, c->round.last_id, add_row);
 	reports_flush(c);
+	is_done = is_done && add_remnants(c);
 	if (is_done)
 		send_replacements(c);
 	if (!is_done || !(c->round.repeats || reports_end(c, c->round.after_id)))

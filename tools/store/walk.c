@@ -65,7 +65,7 @@ void walk_reset(struct client *c, int64_t after_id)
 {
 	tdestroy(c->cursors, free_cursor);
 	c->cursors = c->recent = c->owed = NULL;
-	c->scanned_id = c->ahead_id = 0;
+	c->scanned_id = c->ahead_id = c->remnant_id = 0;
 	c->detour = (struct detour){0};
 	c->after_id = after_id;
 }
@@ -110,6 +110,16 @@ static bool visit(struct step *s, int64_t after_id, int64_t last_id,
 
 static bool offer_row(struct step *s, const struct row *row, struct cursor *cursor)
 {
+	struct database *d = &s->c->store->database;
+	struct row ended;
+
+	/* A reader takes no number twice or out of order, so the last row carries a dispose that the log lacks. */
+	if (row->id <= d->ended_id && database_ends_instance(d, s->shelf, row)) {
+		ended = *row;
+		ended.sample.kind |= APUS_DISPOSE;
+		ended.flags |= ROW_REMNANT;
+		row = &ended;
+	}
 	if (!s->offer(s->c, s->shelf, row, cursor))
 		return false;
 	if (row->log) {

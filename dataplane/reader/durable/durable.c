@@ -2,6 +2,7 @@
 /* Admission of the changes of stores and of the writers that they keep; see durable.h. */
 #include "dataplane/reader/durable/durable.h"
 
+#include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 #include "dataplane/rhc/steps.h"
@@ -153,6 +154,28 @@ static void note_copy(struct apus_dp_reader_state *s, struct apus_dp_arrival a,
 		register_writer(s, find_instance(s->reader, &a, key));
 }
 
+/* A stream never goes back, so the reader cannot take a value from before its start. That is a loss if the
+ * instance has no later one. */
+static void note_cut_off(struct apus_dp_reader_state *s, struct apus_dp_arrival a)
+{
+	struct apus_dp_reader *r = s->reader;
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	struct apus_dp_latest *l;
+
+	if (!a.has_data || a.filter_word == APUS_DP_FILTER_REJECTED ||
+	    !apus_dp_runs_is_removed(s, &a) || find_instance(r, &a, key))
+		return;
+	l = apus_dp_latest_find(r, a.key, a.key_bytes);
+	if (!l || !apus_dp_latest_is_new(l))
+		return;
+	apus_dp_latest_note(l, s, &a, true);
+	apus_dp_reader_count_lost(r, 1);
+	apus_warn_once(
+		&r->durable.has_warned_of_cut,
+		"reader \"%s\" lacks instances that a live writer has, because retention has removed their part of the stream; read them with KEEP_LAST, or raise the limits of the stores",
+		r->topic);
+}
+
 /* An unregister of a stream ends the registrations of all its writers. */
 static void unregister_stream(struct apus_dp_reader *r, struct apus_dp_arrival a,
 			      struct apus_mono now, struct apus_dp_admission *out)
@@ -193,8 +216,10 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 		return result;
 	if (is_merged(s, a)) {
 		result = apus_dp_resume_screen(s, a, now);
-		if (result == APUS_DP_IGNORED && s->durable.is_stream && !s->reader->config.sink)
+		if (result == APUS_DP_IGNORED && s->durable.is_stream && !s->reader->config.sink) {
 			note_copy(s, *a, now);
+			note_cut_off(s, *a);
+		}
 		return result;
 	}
 	if (tag == 0 || tag & APUS_FEED_VALUE)
@@ -248,6 +273,33 @@ static bool recall_instance(struct apus_dp_reader *r, const struct apus_dp_arriv
 	return i != NULL;
 }
 
+/* True if a store has joined a later dispose to this sample; see APUS_FEED_OPERAND. */
+static bool carries_dispose(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+
+	return a->change & APUS_DP_DISPOSE && a->has_data && id.seq == s->durable.operand.seq &&
+	       apus_guid_equal(&id.guid, &s->durable.operand.guid);
+}
+
+/* The application sees the sample and then the dispose, also if its filter rejects the sample. */
+static void admit_apart(struct apus_dp_reader *r, struct apus_dp_arrival a, struct apus_mono now,
+			struct apus_dp_admission *out)
+{
+	uint8_t key[APUS_DP_KEY_BYTES_MAX];
+	struct apus_dp_arrival dispose = a;
+	struct apus_dp_admission more;
+
+	a.change = 0;
+	if (apus_dp_admit(&r->inbox, &a, now, out) == APUS_DP_REFUSED ||
+	    !find_instance(r, &dispose, key))
+		return;
+	dispose.has_data = false;
+	dispose.slot_ref = APUS_DP_NONE;
+	apus_dp_admit(&r->inbox, &dispose, now, &more);
+	out->available |= more.available;
+}
+
 /* Admits a change that is next in its origin, or the latest of its instance. `i` may be NULL. */
 static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 		  struct apus_dp_instance *i, struct apus_mono now, struct apus_dp_admission *out)
@@ -266,7 +318,10 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
 		    owner_yields(r->states[i->owner], s, a))
 			i->owner = APUS_DP_NONE;
 	}
-	apus_dp_admit(&r->inbox, a, now, out);
+	if (carries_dispose(s, a))
+		admit_apart(r, *a, now, out);
+	else
+		apus_dp_admit(&r->inbox, a, now, out);
 	if (a->change & APUS_DP_UNREGISTER && apus_dp_tag_of(a) && out->result != APUS_DP_REFUSED)
 		unregister_stream(r, *a, now, out);
 }
@@ -300,6 +355,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	const struct apus_dp_reader_state *original;
 	struct apus_guid successor;
 	bool is_late = apus_dp_notes_is_late(s, a, &successor);
+	const bool is_removed = apus_dp_runs_is_removed(s, a);
 	bool is_stale, is_outdated;
 
 	/* A stored change counts for its original writer while that is matched. */
@@ -316,15 +372,12 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
-	if (is_stored && apus_dp_runs_passes_over(s, a)) {
+	if (is_stored && is_removed && apus_dp_runs_passes_over(s, a)) {
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
 	/* A writer or a late store may have what retention has removed. That must not follow later samples. */
-	is_outdated = latest &&
-		      (apus_dp_latest_is_ahead(latest, s, a) ||
-		       apus_dp_latest_is_stale(latest, s, a, NULL)) &&
-		      apus_dp_runs_is_removed(s, a);
+	is_outdated = latest && is_removed && apus_dp_latest_supersedes(latest, s, a);
 	if (latest && !is_merged(s, a) &&
 	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
 		apus_dp_latest_note(latest, s, a, false);
@@ -340,7 +393,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		latest && is_merged(s, a) &&
 		(is_outdated || apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL));
 	is_late |= latest && is_stored &&
-		   (apus_dp_runs_is_removed(s, a) || apus_dp_latest_has_overtaken(latest, s, a)) &&
+		   (is_removed || apus_dp_latest_has_overtaken(latest, s, a)) &&
 		   apus_dp_runs_lacks(s, a);
 	if (is_stale &&
 	    (is_outdated || !apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {

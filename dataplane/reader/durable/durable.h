@@ -131,6 +131,11 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a, const struct apus_guid *successor);
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
+/** True if the instance has had no change. */
+bool apus_dp_latest_is_new(const struct apus_dp_latest *l);
+/** True if the instance has had this change or a later one. */
+bool apus_dp_latest_supersedes(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			       const struct apus_dp_arrival *a);
 /** True if another source has given the instance a later value of another origin. */
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a);
@@ -177,7 +182,7 @@ bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
 /** True for a change up to that number. */
 bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
-/** True for a stored change from before the reader's start, which it is to drop without a report. */
+/** True if the reader is to drop such a change of a store without a report. */
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
 			      const struct apus_dp_arrival *a);
 /** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */

@@ -142,6 +142,11 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 	    now.ns - since_ns < (is_loss ? DISCOVERY_NS : START_NS) ||
 	    (p->is_open && now.ns - p->opened_at.ns < (feeds ? START_NS : DISCOVERY_NS)))
 		return block(s, now);
+	/* A slow reader may only now have reached such an answer in its feed. */
+	if (apus_mono_before(p->asked_at, w->hole_since) && apus_dp_resume_feeds(p, true)) {
+		apus_dp_resume_ask(p, now);
+		return block(s, now);
+	}
 	p->lacks_store = !feeds;
 	APUS_DP_EACH_WRITER (other, s->reader)
 		if (other != s && !other->durable.is_feed && apus_dp_writes_origin(other, &w->guid))

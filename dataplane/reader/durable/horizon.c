@@ -58,6 +58,21 @@ static bool is_hole(const struct apus_dp_reader *r, const struct apus_dp_resume_
 		  time_ns > apus_seq_max(runs->fed_time.ns, runs->seen->since_ns))));
 }
 
+/* A repair may name a stream's range again, so resume.c must know that it has been counted. */
+static void lose(struct apus_dp_reader *r, const struct apus_dp_arrival *note, apus_seq after,
+		 struct apus_sample_identity last)
+{
+	struct apus_dp_resume *p = apus_guid_is_stream(&last.guid) ? apus_dp_resume_table(r) : NULL;
+	struct apus_dp_resume_writer *stream = p ? apus_dp_resume_find_or_add(p, &last.guid) : NULL;
+
+	if (stream) {
+		stream->reported = apus_seq_max(stream->reported, after);
+		apus_dp_resume_lose(p, stream, last.seq, APUS_FEED_MISSING);
+	} else {
+		apus_dp_runs_take_range(r, note, APUS_FEED_MISSING, after + 1, last.seq);
+	}
+}
+
 enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed,
 					       const struct apus_dp_arrival *a,
 					       struct apus_mono now)
@@ -86,7 +101,7 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 	if (stream && stream->last)
 		apus_dp_resume_want(r->durable.resume, stream, id.seq, now);
 	else if (!feed->durable.expires && is_hole(r, w, own->time_ns))
-		apus_dp_runs_take_range(r, a, APUS_FEED_MISSING, reached(r, w) + 1, id.seq);
+		lose(r, a, reached(r, w), id);
 	w->removed = id.seq;
 	return APUS_DP_IGNORED;
 }

@@ -370,3 +370,20 @@ bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)
 {
 	return l->versions[0].is_end;
 }
+
+bool apus_dp_latest_is_new(const struct apus_dp_latest *l)
+{
+	return l->versions[0].seq == 0;
+}
+
+bool apus_dp_latest_supersedes(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			       const struct apus_dp_arrival *a)
+{
+	const struct apus_dp_version v =
+		version_of(s->reader, apus_dp_identity_of(&s->guid, a->seq, a->marks));
+
+	if (covering(s->durable.heard, heard_count(apus_dp_feed_tag(s, a)), l->versions[0]))
+		return false;
+	return l->versions[0].seq &&
+	       (covering(l->versions, VERSIONS, v) || apus_dp_latest_is_ahead(l, s, a));
+}

@@ -420,8 +420,7 @@ bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct 
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
-	struct apus_dp_resume_writer *w =
-		is_of_run(s, a) && apus_dp_runs_is_removed(s, a) ? record_of(s, a) : NULL;
+	struct apus_dp_resume_writer *w = is_of_run(s, a) ? record_of(s, a) : NULL;
 
 	if (w && s->durable.horizon.since.ns)
 		excuse(w, seq, w->removed);

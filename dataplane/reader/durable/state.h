@@ -101,7 +101,7 @@ struct apus_dp_durable {
 	bool resumes;
 	bool has_past; /* it has started from a position, so the application knows more instances */
 	bool may_request; /* Apus may use the reader's GROUP_DATA */
-	bool is_recorder, has_warned_of_clocks;
+	bool is_recorder, has_warned_of_clocks, has_warned_of_cut;
 	bool has_successors; /* a store has sent APUS_FEED_PRECEDES */
 	bool counts_holes;   /* the merge counts the losses, and not the routes */
 	bool awaits_owner;   /* a new instance waits for the stronger writers that owe values */

@@ -83,8 +83,9 @@ static void *run_store(void *actor)
 	while (!store->database.failed) {
 		const int64_t due_ns = store_poll(store);
 
-		model.doubts_clocks |=
-			model.keeps_last && model.has_wrong_clock && store->health.differences;
+		model.doubts_clocks |= model.has_wrong_clock && store->health.differences;
+		for (const struct shelf *s = store->database.shelves; s; s = s->next)
+			model.doubts_arrival |= s->has_warned_of_arrival;
 		await_tap(store->tap, due_ns);
 		sim_spend(draw(2 * MS)); /* a sync */
 	}

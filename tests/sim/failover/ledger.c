@@ -8,7 +8,7 @@
  *
  * A reader reports days that it gets out of order. Unless it has reported that or a loss, it ends with the last
  * confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no store has
- * any more, but the reader must report them. A wrong clock excuses a KEEP_LAST value only after a warning.
+ * any more, but the reader must report them. A wrong clock or a late day excuses a value only after a warning.
  */
 #include "tests/sim/failover/model.h"
 
@@ -36,8 +36,10 @@ void ledger_confirm(int first, int last)
 			continue;
 		model.confirmed_ns[order] = now();
 		/* Only clocks can order a value that reaches the stores after those of a later day. */
-		model.is_contested[key_of(order)] |= model.keeps_last && model.has_wrong_clock &&
-						     day_of(order) < day_of(model.written);
+		model.is_contested[key_of(order)] |=
+			(model.keeps_last ? model.has_wrong_clock : model.doubts_arrival) &&
+			day_of(order) < day_of(model.written);
+		model.has_overlap |= model.doubts_arrival && day_of(order) < day_of(model.written);
 		totals->confirmed++;
 		trace(NULL, "%d is confirmed", order);
 	}
@@ -57,7 +59,10 @@ static bool is_hidden(const struct actor *reader, int order)
 
 	if (model.is_stream && (reader->role != LISTENER || !reader->has_reported || model.audits))
 		return false;
-	for (int later = model.is_stream ? next_day : order + 1; later <= model.written; later++)
+	for (int later = model.is_stream       ? next_day
+			 : model.doubts_clocks ? 1
+					       : order + 1;
+	     later <= model.written; later++)
 		if (is_dispose(later) && key_of(later) == key_of(order) && reader->role != RESUMER)
 			return true;
 	return false;

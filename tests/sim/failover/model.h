@@ -67,6 +67,7 @@ extern struct model {
 	bool ages, keeps_last, disposes, changes_type, changes_qos, has_damage;
 	bool audits, has_overlap;
 	bool has_wrong_clock, doubts_clocks; /* a gateway has one, and Apus has warned of that */
+	bool doubts_arrival; /* a store has warned of a sample that came after a newer one */
 	int keys, day_orders;
 	int64_t max_age_ns;
 	int count;

@@ -82,7 +82,8 @@ struct shelf *database_drop_damage(struct database *d)
 		origins_cut(d, o, &b);
 	else
 		drop_value(d, shelf, &value);
-	origins_lose(o, (struct apus_range){b.first_seq, b.last_seq});
+	if (!(value.flags & ROW_REMNANT))
+		origins_lose(o, (struct apus_range){b.first_seq, b.last_seq});
 	return shelf;
 }
 

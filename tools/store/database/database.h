@@ -6,6 +6,8 @@
  * Shelves that differ only in QoS share a *place*, which has the instances and the origins.
  * An *origin* is a writer or a stream. A *row* is one stored change. The file has a table row for each
  * KEEP_LAST *value*, and packs the rows of a KEEP_ALL *log* into *blocks*.
+ * A *remnant* is an instance's latest row after its removal. It is no part of the history, and only keeps an older
+ * value from returning.
  * After a complaint `failed` is set, and no call changes the file any more. One thread at a time.
  */
 #ifndef APUS_TOOLS_STORE_DATABASE_H
@@ -32,7 +34,8 @@ struct shelf {
 	struct shelf *first_of_topic; /**< its `open` serves all shelves of the topic */
 	struct open_block *open;      /* blocks.c */
 	int64_t floor_id;             /* instances.c: the place has no logged row below it */
-	bool has_warned_of_clocks;    /* order.c */
+	bool has_warned_of_clocks, has_warned_of_arrival; /* order.c */
+	bool has_warned_of_removals;                      /* health.c */
 };
 
 /** How far the store had heard the other writers of an instance, the most recent writer first. */
@@ -53,6 +56,7 @@ enum row_flag {
 	ROW_STANDBY = 8,   /**< another writer owned the instance; see row_hide() */
 	ROW_LATE = 16,     /**< the instance had a newer row when this one came */
 	ROW_RELEASED = 32, /**< its writer has unregistered the instance since */
+	ROW_REMNANT = 64,
 };
 
 /** One stored change. */
@@ -155,7 +159,15 @@ struct audit {
 	bool has_done_logs;
 };
 
-#define DATABASE_STATEMENTS 96
+/** remnants.c's. */
+struct remnants {
+	int64_t headroom_bytes
+		[2]; /**< until the other remnants, and the guards, are measured again */
+	int64_t spares, period_end_ns;
+	bool has_warned;
+};
+
+#define DATABASE_STATEMENTS 112
 
 struct database {
 	const char *path;
@@ -174,13 +186,14 @@ struct database {
 	struct open_block *open_blocks;
 	struct open_origins *origins;
 	struct retention retention;
+	struct remnants remnants;
 	struct file_record file;
 	int64_t last_id;
 	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
 	int64_t removed_rows; /**< from the logs, since the start */
 	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
 	int64_t replayed_id;  /**< the lowest row that a replay has yet to send; 0: none runs */
-	int64_t rescued_rows; /**< disposes that have outlasted their blocks, since their number was limited */
+	int64_t ended_id;     /**< database_ends_instance() is false for all later rows */
 	int64_t unindexed_bytes; /* of the blocks behind file.indexed_id */
 	int64_t damaged_id; /**< a block or value that awaits database_drop_damage(); 0: none */
 	uint64_t damages, wal_bytes;
@@ -274,6 +287,8 @@ bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *e
 /** The removed_seq of an origin, or 0 if those numbers are a hole: another store has removed them, and this
  *  file has older ones. */
 int64_t database_removed(struct database *d, const struct origin *origin);
+/** When the first origin began that this one precedes, or `wall_ns` if that is earlier. */
+int64_t database_ended_by(struct database *d, const struct origin *origin, int64_t wall_ns);
 /** True if damage may have taken a value of a shelf's place from that source time on. */
 bool database_has_lost_value(struct database *d, const struct shelf *shelf, int64_t time_ns);
 /** Makes numbers that no span has unsettled, so that other stores send them again. */
@@ -314,6 +329,12 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance);
 /** True if a later row has disposed of this row's instance. */
 bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row);
+/** True if the file may have logged rows of an instance. */
+bool database_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *instance);
+/** True for an instance's last logged row, if the log lacks the dispose that has followed it. */
+bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row);
+/** Makes a removed change the latest row, with the id -1, of an instance that the store has forgotten. */
+void database_recall(struct database *d, const struct shelf *shelf, struct row row);
 
 /* ---- samples.c ---- */
 
@@ -364,8 +385,19 @@ uint32_t database_hash(const struct apus_raw_sample *change);
 /** A positive hash of a range of a stream's log, whatever its blocks are; 0 unless each number has a row. */
 int64_t database_digest(struct database *d, const struct origin *origin, struct apus_range range);
 
+/* ---- remnants.c ---- */
+
+/** Adds another store's remnant, which is newer than the instance's rows, and sets its id. */
+void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *row);
+/** As database_visit(), for the remnants of a shelf's topic. Readers need only the guards. */
+bool database_visit_remnants(struct database *d, const struct shelf *shelf, struct apus_range ids,
+			     bool only_guards, row_fn *visit, void *user);
+
 /* ---- retention.c ---- */
 
+/** True if a shelf's log begins before that source time, and the file got its start before `stored_ns`. */
+bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t source_time_ns,
+			    int64_t stored_ns);
 /** Removes up to `count` rows for each of lifespan and retention. Returns true if more are due. */
 bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count);
 /** Applies the limits in steps that need little free space, and shrinks the file. Outside a transaction. */

@@ -37,7 +37,7 @@ struct holding {
 static struct holding holding_of(struct database *d, const struct origin *o)
 {
 	static const char sql[] =
-		"SELECT count(*) FROM samples WHERE id BETWEEN ? AND ? AND +place = ? AND writer = ?";
+		"SELECT count(*) FROM samples WHERE id BETWEEN ? AND ? AND +place = ? AND writer = ? AND NOT" IS_REMNANT;
 	struct holding h = {0};
 
 	if (o->first_value_id)

@@ -153,10 +153,19 @@ void instances_invalidate(struct database *d)
 
 void instances_apply(struct database *d, struct instance *instance, const struct row *row)
 {
+	const int64_t remnant_id = instance->latest.flags & ROW_REMNANT ? instance->latest.id : 0;
+
 	take_row(instance, row);
+	if (row->log != ROW_VALUE)
+		raise_to(&instance->logged_id, row->id);
+	if (remnant_id && remnant_id != instance->latest.id) {
+		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", remnant_id));
+		instances_save(d, instance);
+	}
+	if (instance->latest.flags & ROW_REMNANT)
+		raise_to(&d->ended_id, instance->logged_id);
 	if (row->log == ROW_VALUE)
 		return;
-	raise_to(&instance->logged_id, row->id);
 	d->instances->has_dirty_alias |= row->sample.key_hash != NULL;
 	d->instances->dirty_count += !instance->is_dirty;
 	instance->is_dirty = true;
@@ -200,9 +209,9 @@ static void find_floors(struct database *d)
 		shelf->floor_id = floor_of(d, shelf);
 }
 
-bool instances_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *key)
+bool database_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *instance)
 {
-	const int64_t id = instances_find(d, shelf, key)->logged_id;
+	const int64_t id = instances_find(d, shelf, instance)->logged_id;
 
 	return id && id >= floor_of(d, shelf);
 }
@@ -279,6 +288,7 @@ void instances_recover(struct database *d)
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM blocks WHERE id > ?", r.done_id);
 
 	count_saved(d);
+	d->ended_id = sql_number(d, "SELECT max(logged_id) FROM instances WHERE" IS_REMNANT);
 	for (struct block b; blocks_next(d, s, &b); r.done_id = b.id) {
 		r.shelf = database_find_shelf(d, b.shelf);
 		d->unindexed_bytes += b.data_bytes + BLOCK_COST_BYTES;
@@ -327,6 +337,27 @@ bool database_is_disposed(struct database *d, const struct shelf *shelf, const s
 		return true;
 	return row->flags & ROW_LATE ? i->disposed_time_ns > row->sample.source_time_ns
 				     : i->disposed_id > row->id;
+}
+
+bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	const struct instance *i = instances_find(d, shelf, row->instance);
+
+	return i->logged_id == row->id && i->latest.flags & ROW_REMNANT &&
+	       i->latest.sample.kind & APUS_DISPOSE;
+}
+
+void database_recall(struct database *d, const struct shelf *shelf, struct row row)
+{
+	struct instance *i = instances_find(d, shelf, row.instance);
+
+	if (i->latest.id)
+		return;
+	row.id = i->logged_id = -1;
+	row.shelf = shelf->id;
+	row.sample.reception_time_ns = row.sample.source_time_ns;
+	row.sample.payload = row.sample.key_hash = NULL;
+	i->latest = row;
 }
 
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,

@@ -402,6 +402,17 @@ int64_t database_removed(struct database *d, const struct origin *origin)
 	return 0;
 }
 
+int64_t database_ended_by(struct database *d, const struct origin *origin, int64_t wall_ns)
+{
+	static const char sql[] =
+		"SELECT min(first_era) FROM writers WHERE place = ? AND first_era > ?";
+	const int64_t era = origin->last_era < d->era
+				    ? sql_run(d, STATEMENT(d, sql, origin->place, origin->last_era))
+				    : 0;
+
+	return era > 0 && era < wall_ns / 1000 ? era * 1000 : wall_ns;
+}
+
 bool database_has_lost_value(struct database *d, const struct shelf *shelf, int64_t time_ns)
 {
 	static const char sql[] = ORIGINS " AND last_time >= ? AND lost IS NOT NULL";

@@ -18,9 +18,6 @@
 #define KEPT_ORIGINS 1024
 /* The latest lasting disposes outlast --keep-disposed. Each new reader of their topic is sent them. */
 #define LASTING_DISPOSES 10000
-/* The expiry that marks a dispose which has outlasted its block. Such rows take about a sixteenth of --max-size. */
-#define RESCUED_NS        (LASTING_NS - 1)
-#define BYTES_PER_RESCUED 4096
 /* How often a dispose is looked at that has to outlast --keep-disposed. */
 #define REVIEW_NS (3600 * NS_PER_SEC)
 
@@ -92,70 +89,6 @@ static struct origin *oldest_origin(struct database *d, const struct block *b)
 	return origins_edit(d, b->place, &b->origin);
 }
 
-struct rescue {
-	struct database *d;
-	const struct block *block;
-};
-
-static bool has_live_writer(struct database *d, const struct shelf *shelf,
-			    const struct heard *heard)
-{
-	for (uint32_t i = 0; i < heard->count; i++) {
-		const struct origin o = database_origin(d, shelf, &heard->writers[i].guid);
-
-		if (o.heard_seq && !o.ended_ns)
-			return true;
-	}
-	return false;
-}
-
-/* A live writer still offers the value that another writer has disposed of, so new readers need that dispose. */
-static bool rescue_dispose(void *rescue, const struct row *row)
-{
-	const struct rescue *r = rescue;
-	const struct shelf *shelf =
-		row->sample.kind & APUS_DISPOSE ? database_find_shelf(r->d, row->shelf) : NULL;
-	const struct row *latest = shelf && has_live_writer(r->d, shelf, &row->heard)
-					   ? database_latest(r->d, shelf, row->instance)
-					   : NULL;
-
-	if (latest && latest->id == row->id) {
-		struct apus_raw_key_forms key;
-		struct row kept = *row;
-
-		if (!row->sample.key_only) {
-			const bool has_key =
-				shelf->type && apus_raw_key(shelf->type, &row->sample, &key) == 0;
-
-			kept.sample.payload = has_key ? key.payload : NULL;
-			kept.sample.payload_bytes = has_key ? key.payload_bytes : 0;
-			kept.sample.key_only = true;
-		}
-		samples_rescue(r->d, &kept, RESCUED_NS);
-		r->d->rescued_rows++;
-	}
-	return row->id != r->block->id;
-}
-
-/* Damage to a block that is about to go needs no repair. */
-static void rescue_disposes(struct database *d, struct origin o, const struct block *b)
-{
-	static const char sql[] =
-		"DELETE FROM samples WHERE expires = ?1 AND id <="
-		" (SELECT id FROM samples WHERE expires = ?1 ORDER BY id DESC LIMIT 1 OFFSET ?2)";
-	const int64_t room = (int64_t)(d->retention.bytes / BYTES_PER_RESCUED);
-	const int64_t most = room && room < LASTING_DISPOSES ? room : LASTING_DISPOSES;
-	const int64_t damaged_id = d->damaged_id;
-
-	database_visit_log(d, &o, 0, rescue_dispose, &(struct rescue){d, b});
-	d->damaged_id = damaged_id;
-	if (d->rescued_rows <= most / 10)
-		return;
-	sql_run(d, STATEMENT(d, sql, RESCUED_NS, most));
-	instances_invalidate(d);
-	d->rescued_rows = 0;
-}
-
 /* A lower number is older, even if it came later. For the same reason, no hole below is worth filling. */
 static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b)
 {
@@ -168,7 +101,7 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 	o = oldest_origin(d, b);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
 		return sql_corrupt(d, "an index lacks a block");
-	rescue_disposes(d, *o, b);
+	remnants_rescue(d, *o, b);
 	o = origins_edit(d, b->place, &b->origin);
 	is_first = o->removed_id <= 0;
 	database_settle(o, 1, origins_cut(d, o, b).last);
@@ -224,7 +157,7 @@ static bool keep_longer(struct database *d, const struct row *dispose, int64_t n
 				  " checksum = checksum(" ROW_COLUMNS ", ?1, hash) WHERE id = ?2";
 	const struct shelf *shelf = database_find_shelf(d, dispose->shelf);
 
-	if (!shelf || !instances_is_logged(d, shelf, dispose->instance))
+	if (!shelf || !database_is_logged(d, shelf, dispose->instance))
 		return false;
 	sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, dispose->id));
 	return true;
@@ -259,7 +192,6 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 {
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM samples WHERE expires <= ? LIMIT ?",
 				    now_wall_ns, count);
-	const int64_t forgotten_ns = d->file.forgotten_ns;
 
 	for (struct row row; sql_next_sound(d, s, VALUE_CHECKSUM); count--) {
 		samples_read(s, &row);
@@ -267,16 +199,17 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 			continue;
 		if (row.sample.kind & APUS_DISPOSE)
 			note_forgotten(d, sqlite3_column_int64(s, 2), &row);
+		if (row.sample.kind & APUS_DISPOSE && remnants_keep(d, &row))
+			continue;
 		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", row.id));
 		instances_invalidate(d);
 	}
-	if (d->file.forgotten_ns != forgotten_ns)
-		database_save_file(d);
 	return count == 0;
 }
 
 bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 {
+	const int64_t forgotten_ns = d->file.forgotten_ns;
 	bool is_behind;
 
 	samples_flush(d);
@@ -284,7 +217,23 @@ bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 	limit_lasting(d);
 	is_behind = expire_values(d, now_wall_ns, count);
 	is_behind |= expire_blocks(d, now_wall_ns, count);
-	return retain(d, now_wall_ns, count) || is_behind;
+	remnants_limit(d);
+	is_behind |= retain(d, now_wall_ns, count);
+	if (d->file.forgotten_ns != forgotten_ns)
+		database_save_file(d);
+	return is_behind;
+}
+
+bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t source_time_ns,
+			    int64_t stored_ns)
+{
+	struct block b;
+
+	return blocks_first(
+		       d,
+		       STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? ORDER BY id", shelf->id),
+		       &b) &&
+	       b.own_time_ns < source_time_ns && b.stored_ns < stored_ns;
 }
 
 /* Only a file that was created with version 4 or later can give pages back. */
@@ -303,7 +252,11 @@ void database_make_room(struct database *d, int64_t now_wall_ns)
 	bool more = sql_execute(d, "PRAGMA synchronous = NORMAL");
 
 	while (more && database_begin(d)) {
+		const int64_t forgotten_ns = d->file.forgotten_ns;
+
 		more = retain(d, now_wall_ns, ROOM_ROWS) || (d->retention.bytes && shrink(d));
+		if (d->file.forgotten_ns != forgotten_ns)
+			database_save_file(d);
 		database_commit(d);
 		database_checkpoint(d);
 	}
@@ -336,6 +289,7 @@ void database_forget_origins(struct database *d, int64_t now_wall_ns)
 		" AND last_id < ?"; /* the next start must not use an id again */
 
 	origins_save(d);
+	remnants_review(d);
 	renew_origins(d, now_wall_ns);
 	sql_run(d, STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns, KEPT_ORIGINS,
 			     d->last_id));

@@ -155,7 +155,7 @@ static void lose_value(struct database *d, sqlite3_stmt *s)
 	struct row row;
 
 	samples_read(s, &row);
-	if (row.sample.seq > 0 &&
+	if (row.sample.seq > 0 && !(row.flags & ROW_REMNANT) &&
 	    row.sample.seq <= database_origin(d, &shelf, &row.sample.writer).last_seq)
 		origins_lose(database_edit_origin(d, &shelf, &row.sample.writer),
 			     (struct apus_range){row.sample.seq, row.sample.seq});
@@ -232,6 +232,8 @@ static void restore_values(struct database *d)
 						      .last_time_ns = row.sample.source_time_ns,
 						      .stored_ns = row.stored_ns,
 						      .origin = row.sample.writer});
+		if (row.flags & ROW_REMNANT)
+			continue;
 		o->first_value_id = o->first_value_id ? o->first_value_id : row.id;
 		database_settle(o, row.sample.seq, row.sample.seq);
 	}

@@ -131,14 +131,11 @@ void samples_flush(struct database *d)
 	d->pending->count = 0;
 }
 
-void samples_rescue(struct database *d, const struct row *row, int64_t expires_ns)
+void samples_replace(struct database *d, struct instance *instance, const struct row *row,
+		     int64_t expires_ns)
 {
-	struct shelf *shelf = database_find_shelf(d, row->shelf);
-	struct pending_value value = {instances_find(d, shelf, row->instance), *row, expires_ns};
-
-	value.row.log = ROW_VALUE;
-	raise_to(&shelf->last_value_id, row->id);
-	insert(d, &value);
+	trim(d, instance, 0);
+	insert(d, &(struct pending_value){instance, *row, expires_ns});
 }
 
 static struct instance *number_row(struct database *d, struct shelf *shelf, struct row *row)
@@ -258,27 +255,33 @@ static bool show(void *visit, const struct row *row)
 	return v->visit(v->user, &shown);
 }
 
-static bool visit_values(struct database *d, struct visit *v, int64_t last_id)
+bool samples_visit(struct database *d, sqlite3_stmt *s, row_fn *visit, void *user)
 {
-	static const char sql[] =
-		"SELECT * FROM samples WHERE shelf = ? AND id > ? AND id <= ? ORDER BY id";
+	struct visit v = {.last_id = INT64_MAX, .visit = visit, .user = user};
 	bool more = true;
-	sqlite3_stmt *s;
 	struct row row;
 
-	if (v->after_id >= last_id || v->after_id >= v->shelf->last_value_id)
-		return true;
-	s = STATEMENT(d, sql, v->shelf->id, v->after_id, last_id);
 	while (more && sql_next_sound(d, s, VALUE_CHECKSUM)) {
 		samples_read(s, &row);
 		more = sql_has_sound_data(s, VALUE_CHECKSUM);
 		d->damaged_id = more ? d->damaged_id : row.id;
 		row.sample.payload = sqlite3_column_blob(s, VALUE_CHECKSUM + 1);
 		row.sample.payload_bytes = (uint32_t)sqlite3_column_bytes(s, VALUE_CHECKSUM + 1);
-		more = more && show(v, &row);
+		more = more && show(&v, &row);
 	}
 	sqlite3_reset(s);
 	return more && !d->failed;
+}
+
+static bool visit_values(struct database *d, const struct visit *v, int64_t last_id)
+{
+	static const char sql[] =
+		"SELECT * FROM samples WHERE shelf = ? AND id > ? AND id <= ? AND NOT" IS_REMNANT
+		" ORDER BY id";
+
+	return v->after_id >= last_id || v->after_id >= v->shelf->last_value_id ||
+	       samples_visit(d, STATEMENT(d, sql, v->shelf->id, v->after_id, last_id), v->visit,
+			     v->user);
 }
 
 bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
@@ -332,7 +335,8 @@ bool database_visit_other_values(struct database *d, const struct shelf *shelf, 
 int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id)
 {
 	static const char sql[] =
-		"SELECT min(coalesce((SELECT min(id) FROM samples WHERE shelf = ?1 AND id > ?2), ?3),"
+		"SELECT min(coalesce((SELECT min(id) FROM samples WHERE shelf = ?1 AND id > ?2 AND NOT" IS_REMNANT
+		"), ?3),"
 		" coalesce((SELECT first_id FROM blocks WHERE shelf = ?1 AND id > ?2 ORDER BY id), ?3))";
 	const int64_t id = sql_run(d, STATEMENT(d, sql, shelf->id, after_id, INT64_MAX));
 
@@ -341,8 +345,10 @@ int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t 
 
 int64_t database_count(struct database *d)
 {
-	return sql_number(d, "SELECT (SELECT count(*) FROM samples WHERE NOT kind & 1) +"
-			     " total(end_position - first_position) FROM spans");
+	return sql_number(
+		d,
+		"SELECT (SELECT count(*) FROM samples WHERE NOT kind & 1 AND NOT" IS_REMNANT ") +"
+		" total(end_position - first_position) FROM spans");
 }
 
 int64_t database_late_since(struct database *d, const struct origin *origin,
@@ -352,7 +358,7 @@ int64_t database_late_since(struct database *d, const struct origin *origin,
 	static const char sql[] =
 		"SELECT stored_time FROM samples WHERE id > ? AND id <= ? AND seq BETWEEN ? AND ?"
 		" AND iif(seq <= ?, id > ?, seq >= ? OR stored_time > ?)"
-		" AND source_time >= ? AND +place = ? AND writer = ?";
+		" AND source_time >= ? AND +place = ? AND writer = ? AND NOT" IS_REMNANT;
 	const int64_t after_id = range.last > known_seq ? origin->first_value_id - 1 : known_id;
 
 	return sql_run(d,
@@ -364,7 +370,10 @@ int64_t database_late_since(struct database *d, const struct origin *origin,
 
 bool database_has_value_before(struct database *d, int64_t wall_ns)
 {
-	return sql_run(d,
-		       STATEMENT(d, "SELECT 1 FROM samples WHERE stored_time < ? AND NOT kind & 1",
-				 wall_ns));
+	return sql_run(
+		d,
+		STATEMENT(
+			d,
+			"SELECT 1 FROM samples WHERE stored_time < ? AND NOT kind & 1 AND NOT" IS_REMNANT,
+			wall_ns));
 }

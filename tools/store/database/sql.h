@@ -216,8 +216,6 @@ void instances_save(struct database *d, struct instance *instance);
 void instances_checkpoint(struct database *d);
 /** Deletes the instances whose logged rows have gone, if enough rows have gone since the last time. */
 void instances_sweep(struct database *d);
-/** True if the file may have logged rows of an instance. */
-bool instances_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *key);
 /** Notes that values have been deleted. */
 void instances_invalidate(struct database *d);
 
@@ -225,6 +223,9 @@ void instances_invalidate(struct database *d);
 
 /** In `kind`, beside enum apus_change and enum row_flag: the payload is only a key, or empty. */
 #define NO_DATA 4
+/** A condition on the tables `samples` and `instances`. */
+#define IS_REMNANT " kind & 64"
+_Static_assert(ROW_REMNANT == 64, "IS_REMNANT names it");
 /** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */
 #define LASTING_NS (INT64_MAX - 1)
 /** The tables `samples` and `instances` start with these. */
@@ -240,7 +241,7 @@ static inline void row_set_kind(struct row *row, unsigned kind)
 {
 	row->sample.kind = kind & APUS_DISPOSE_UNREGISTER;
 	row->sample.key_only = kind & NO_DATA;
-	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED);
+	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_REMNANT);
 }
 
 /** The end of a duration; INT64_MAX if it has none. */
@@ -257,8 +258,11 @@ static inline int64_t end_of(int64_t from_ns, int64_t duration_ns)
 bool samples_init(struct database *d);
 /** Completes the calls of database_put(): inserts their values, and applies their depths. */
 void samples_flush(struct database *d);
-/** Saves a logged row as a value with the same id. Its block must go in this transaction. */
-void samples_rescue(struct database *d, const struct row *row, int64_t expires_ns);
+/** Saves a row under its own id, in place of the instance's values. None may be pending. */
+void samples_replace(struct database *d, struct instance *instance, const struct row *row,
+		     int64_t expires_ns);
+/** As database_visit(), for a query of all columns of `samples`. */
+bool samples_visit(struct database *d, sqlite3_stmt *s, row_fn *visit, void *user);
 /** Binds ROW_COLUMNS to the first parameters of a statement. */
 sqlite3_stmt *samples_bind(struct database *d, const char *sql, const struct instance *instance,
 			   const struct row *row);
@@ -266,6 +270,17 @@ sqlite3_stmt *samples_bind(struct database *d, const char *sql, const struct ins
 void samples_read(sqlite3_stmt *s, struct row *row_out);
 /** Writes the `heard` and the flags of an instance's latest row, if that is a value. */
 void samples_update(struct database *d, const struct instance *instance);
+
+/* ---- remnants.c: the caller saves d->file, whose forgotten_ns may rise ---- */
+
+/** Keeps the remnants of an origin's first block, which must go in this transaction. */
+void remnants_rescue(struct database *d, struct origin origin, const struct block *first);
+/** Returns true if an expired KEEP_LAST dispose stays as a remnant. */
+bool remnants_keep(struct database *d, const struct row *dispose);
+/** Deletes the oldest remnants if there are too many. */
+void remnants_limit(struct database *d);
+/** Gives up the guards that no reader needs any more. */
+void remnants_review(struct database *d);
 
 /* ---- damage.c and salvage.c ---- */
 
