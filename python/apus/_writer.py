@@ -95,7 +95,10 @@ class Writer(Endpoint[T]):
         _native.write(self._handle, sample, self._patience_ns, _source_time(source_time), DISPOSE)
 
     def unregister(self, sample: T, source_time: Time | None = None) -> None:
-        """Declares that this writer no longer updates the instance that has the keys of `sample`."""
+        """Declares that this writer no longer updates the instance that has the keys of `sample`.
+
+        It does not dispose of the instance, whatever `autodispose` says. Call `dispose()` first for that.
+        """
         _native.write(self._handle, sample, self._patience_ns, _source_time(source_time), UNREGISTER)
 
     def _steps(self, rows: Any, source_time: Any, patience_ns: int) -> Iterator[Callable[[], None]]:

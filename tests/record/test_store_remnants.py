@@ -75,6 +75,7 @@ def test_an_idle_writer_revives_nothing_on_new_disks(rig):
     for name, limit in (("second.db", BRIEF), ("third.db", ())):
         previous, store = store, start(rig, name, *limit).says("caught up")
         previous.stop()
+        assert "warning" not in store.err, store.err
         end_with(readers(rig), {"TAKEN": 4, "QUIET": 3})
         on_file(rig, "--check", name=name)
 
@@ -170,7 +171,7 @@ def test_a_returning_archive_revives_nothing(rig):
     early = [reach(sub, 3) for sub in readers(rig)]
     store = start_store(rig, *BRIEF)
     end_with(early, {"QUIET": 3})
-    assert "warning" not in archive.says("caught up").err, archive.err
+    archive.says("has missed samples").says("caught up")
     store.stop()
     archive.kill()
     start(rig, "archive.db")
@@ -189,7 +190,7 @@ def test_stores_say_when_the_remnants_do_not_fit(rig):
     store.says("has no room")
     holds(rig, 0)
     assert 800 < remnants(rig) < 1100
-    start(rig, "archive.db").says("may serve instances that have been disposed of")
+    start(rig, "archive.db").says("has missed samples")
 
 
 def test_a_reader_is_told_of_a_quiet_key_in_front_of_a_cut_stream(rig):

@@ -34,6 +34,9 @@
 /* How long the writers of an instance must leave each other's values alone before a round. */
 #define QUIET_NS (500 * NS_PER_MS)
 
+/* A new reader may need a further round or a repair, which must find the rows that its first round had. */
+#define JOINING_NS (3000 * NS_PER_MS)
+
 /* ---- readers ---- */
 
 static void free_client(struct client *c)
@@ -496,10 +499,13 @@ static int64_t first_replayed(const struct client *c)
 {
 	int64_t id = 0;
 
-	for (; c; c = c->next)
+	for (; c; c = c->next) {
+		if (c->keeps_all && !c->resumes && session_now_ns() - c->joined_ns < JOINING_NS)
+			return 1;
 		if (c->keeps_all && c->phase == SENDING && (!c->resumes || c->request->is_open) &&
 		    (!id || c->after_id < id))
 			id = c->after_id + 1;
+	}
 	return id;
 }
 

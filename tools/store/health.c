@@ -81,7 +81,7 @@ void health_warn_of_removals(struct store *store, struct shelf *shelf)
 		return;
 	complain(
 		"warning: %s has missed samples of topic %s that another store has removed, so it may serve "
-		"instances that have been disposed of; dispose of those again, or give all stores the same --max-age",
+		"values that those have replaced or ended; check the quiet instances, and give all stores the same --max-age",
 		store->database.path, shown(shelf->stream.topic));
 	shelf->has_warned_of_removals = true;
 	store->health.differences++;

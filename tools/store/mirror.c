@@ -456,8 +456,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->owed = note->seq;
 		l->has_begun = false;
 		if (l->summary.missed_time_ns &&
-		    database_begins_before(&store->database, l->shelf, l->summary.missed_time_ns,
-					   p->forgotten_ns))
+		    database_begins_before(&store->database, l->shelf, l->summary.missed_time_ns))
 			health_warn_of_removals(store, l->shelf);
 		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_other &&
 		    !l->missed_wall_ns) {

@@ -323,9 +323,15 @@ static void note_overtaken(struct client *c, const struct shelf *shelf, const st
 	const struct row *latest = database_latest(&c->store->database, shelf, row->instance);
 	const struct origin own = {row->sample.writer, .heard_seq = row->sample.seq};
 
-	if (latest && !(latest->flags & ROW_REMNANT) && shelf->stream.keyed &&
-	    !c->detour.span.first_seq && !holdings_has(c, &own.guid, own.heard_seq))
-		note_precedes(c, &own, latest->sample.writer);
+	if (!latest || latest->flags & ROW_REMNANT || !shelf->stream.keyed ||
+	    c->detour.span.first_seq || holdings_has(c, &own.guid, own.heard_seq))
+		return;
+	/* The row's own writer may have taken the instance back since. */
+	note_precedes(c, &own,
+		      same_guid(&own.guid, &latest->sample.writer) && latest->heard.count &&
+				      row->id < latest->id
+			      ? latest->heard.writers[0].guid
+			      : latest->sample.writer);
 }
 
 static bool introduce(struct client *c, const struct shelf *shelf, const struct row *row)

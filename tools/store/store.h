@@ -181,7 +181,7 @@ void health_note_contact(struct store *store);
 bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns);
 /** Warns, once for an absence, that no store can tell which instances have ended meanwhile. */
 void health_warn_of_disposes(struct store *store);
-/** The same, once for a shelf, if its log has a hole in which a forgotten dispose may have been. */
+/** Warns, once for a shelf, that its log has a hole which another store has removed. */
 void health_warn_of_removals(struct store *store, struct shelf *shelf);
 
 /* ended.c */

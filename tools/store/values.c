@@ -94,6 +94,10 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 	const bool is_logged = row->log && c->keeps_all;
 	const struct row *latest;
 
+	/* The histories of live writers reach a KEEP_LAST reader in any order. */
+	if (row->log && c->takes_identities && c->requested.history != APUS_KEEP_ALL &&
+	    c->requested.ownership != APUS_EXCLUSIVE && restores_order(c, shelf, row))
+		return true;
 	if ((c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)) ||
 	    (holdings_has(c, &row->sample.writer, row->sample.seq) &&
 	     !restores_order(c, shelf, row)))
@@ -278,7 +282,7 @@ static bool add_remnants(struct client *c)
 				       true, add_remnant, c);
 }
 
-/* The rows of the logs that a round is to send. */
+/* The rows that a round is to send. */
 struct extent {
 	struct store *store;
 	int64_t first_live_id, last_departed_id;
@@ -288,9 +292,8 @@ static void extend(void *extent, const struct origin *o)
 {
 	struct extent *e = extent;
 
-	if (o->depth)
-		return;
-	if (!keeper_is_live(keeper_find(e->store, &o->guid)) || apus_guid_is_stream(&o->guid))
+	if (o->depth || !keeper_is_live(keeper_find(e->store, &o->guid)) ||
+	    apus_guid_is_stream(&o->guid))
 		raise_to(&e->last_departed_id, o->last_id);
 	else if (o->first_id < e->first_live_id)
 		e->first_live_id = o->first_id;

@@ -380,6 +380,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	is_outdated = latest && is_removed && apus_dp_latest_supersedes(latest, s, a);
 	if (latest && !is_merged(s, a) &&
 	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
+		if (!is_removed && apus_dp_latest_has_value(latest))
+			apus_dp_runs_overtaken(s, a);
 		apus_dp_latest_note(latest, s, a, false);
 		apus_dp_runs_dropped(s, a);
 		if (s->durable.is_stream)

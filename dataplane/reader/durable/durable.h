@@ -131,6 +131,14 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a, const struct apus_guid *successor);
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l);
+/** True for the tag of a stored KEEP_LAST value, or of a change that a store sends to restore the order. */
+static inline bool apus_dp_is_value_tag(uint32_t tag)
+{
+	return (tag & (APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT)) == APUS_FEED_VALUE;
+}
+
+/** True if the instance has the value of a KEEP_LAST writer. */
+bool apus_dp_latest_has_value(const struct apus_dp_latest *l);
 /** True if the instance has had no change. */
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l);
 /** True if the instance has had this change or a later one. */
@@ -180,7 +188,11 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** The last number of an origin that the leading store had removed, or 0. */
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
-/** True for a change up to that number. */
+/** Counts a live writer's change that is dropped behind a KEEP_LAST value, if it is new. */
+void apus_dp_runs_overtaken(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** False if the reader has had a live writer's change, or has counted it as lost. */
+bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** True for a change up to the horizon. */
 bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** True if the reader is to drop such a change of a store without a report. */
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,

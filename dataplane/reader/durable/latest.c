@@ -31,6 +31,7 @@ struct apus_dp_latest {
 	struct apus_wall source_time;              /* of the present value */
 	uint64_t match_id;                         /* that has brought it */
 	struct apus_dp_version versions[VERSIONS]; /* the present value's first; seq 0: none */
+	bool is_value; /* a KEEP_LAST writer has written the present one */
 };
 
 /* ---- the table ------------------------------------------------------------------------------ */
@@ -210,6 +211,7 @@ bool apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_s
 		put(l, 0, v);
 		l->source_time = a->source_time;
 		l->match_id = s->match_id;
+		l->is_value = tag ? apus_dp_is_value_tag(tag) : s->replaces;
 	}
 	for (uint32_t i = heard_count(tag); i > 0; i--)
 		note_replaced(l, s->durable.heard[i - 1]);
@@ -320,8 +322,11 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 		return known->seq == v.seq && instance &&
 		       instance->state == APUS_STATE_NO_WRITERS &&
 		       (s->replaces || !o->history.keep_all);
-	return !known->is_received && !l->versions[0].is_end &&
-	       (o->exclusive || (o->history.keep_all && !s->replaces));
+	if (known->is_received || l->versions[0].is_end)
+		return false;
+	/* A KEEP_ALL reader takes an overtaken sample, but no copy of one, and no history behind a KEEP_LAST value. */
+	return o->exclusive || (o->history.keep_all && !s->replaces && apus_dp_runs_is_new(s, a) &&
+				!(l->is_value && s->durable.was_held));
 }
 
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
@@ -332,7 +337,7 @@ bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_d
 	const struct apus_dp_version *present = l->versions;
 
 	if (!present->seq || present->writer == v.writer)
-		return false;
+		return l->is_value && present->seq >= v.seq;
 	if (covering(l->versions, VERSIONS, v))
 		return true;
 	if (!successor)
@@ -369,6 +374,11 @@ bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)
 {
 	return l->versions[0].is_end;
+}
+
+bool apus_dp_latest_has_value(const struct apus_dp_latest *l)
+{
+	return l->is_value && !l->versions[0].is_end;
 }
 
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l)

@@ -77,8 +77,9 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   struct apus_guid *successor_out)
 {
+	const uint32_t tag = apus_dp_feed_tag(s, a);
 	const struct apus_dp_resume_writer *w =
-		s->reader->durable.has_successors && apus_dp_feed_tag(s, a)
+		s->reader->durable.has_successors && tag && !apus_dp_is_value_tag(tag)
 			? find(s->reader, &a->marks->related_writer)
 			: NULL;
 

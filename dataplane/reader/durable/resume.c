@@ -7,6 +7,8 @@
 
 /* The longest that live changes wait for a feed: half of a writer's default max_blocking. */
 #define GAP_NS (50 * APUS_NS_PER_MS)
+/* How long a live stream waits for a first store, and for one that has fallen silent. */
+#define ORDER_NS (2 * APUS_NS_PER_SEC)
 /* Each store reports passed values for each origin. Reports within this time count as one. */
 #define INCIDENT_NS (5 * APUS_NS_PER_SEC)
 /* An ordinary reader begins with room for so many streams. */
@@ -148,7 +150,8 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 		s->durable.source.answered = p->request;
 		if (!p->is_caught_up)
 			p->gap_since.ns = 0;
-		p->is_caught_up = true;
+		p->is_caught_up = p->was_caught_up = true;
+		p->sequel_since.ns = 0;
 		p->lacks_store = false;
 		p->starts_anywhere = false;
 		apus_dp_resume_retry_at(p, now);
@@ -230,6 +233,31 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	return APUS_DP_IGNORED;
 }
 
+/* True if a feed that has yet to answer has offered a change lately. */
+static bool is_replaying(const struct apus_dp_resume *p, struct apus_mono now)
+{
+	APUS_DP_EACH_WRITER (s, p->reader)
+		if (s->durable.is_log && s->durable.source.answered != p->request &&
+		    s->durable.source.heard_at.ns &&
+		    now.ns - s->durable.source.heard_at.ns < ORDER_NS)
+			return true;
+	return false;
+}
+
+/* A stream goes on where a reader that is behind has left it. Only a store knows what other origins have written
+ * in between, so the change waits for one. Returns APUS_DP_IGNORED to leave it to a replay. */
+static enum apus_dp_admit_result screen_sequel(struct apus_dp_resume *p, struct apus_mono now)
+{
+	const bool has_replay = is_replaying(p, now);
+	const int64_t patience_ns = has_replay || p->was_caught_up ? GAP_NS : ORDER_NS;
+
+	p->sequel_since = p->sequel_since.ns ? p->sequel_since : now;
+	if (now.ns - p->sequel_since.ns >= patience_ns)
+		return has_replay ? APUS_DP_IGNORED : APUS_DP_STORED;
+	apus_dp_resume_retry_at(p, apus_mono_add(now, GAP_NS / 2));
+	return APUS_DP_REFUSED;
+}
+
 /* A live change at a reader that resumes. The writer has used the numbers between `previous`, if that is not 0,
  * and `seq` for the watch lists of other readers. Only a feed can make this reader skip any others. */
 static enum apus_dp_admit_result screen_resuming(struct apus_dp_reader_state *s,
@@ -240,9 +268,14 @@ static enum apus_dp_admit_result screen_resuming(struct apus_dp_reader_state *s,
 
 	w->is_replaced = s->replaces;
 	w->last = previous && previous <= w->last ? seq - 1 : w->last;
-	if (seq == w->last + 1 && seq > 1 &&
-	    (p->is_caught_up || s->durable.is_stream || w->hole_since.ns))
-		return APUS_DP_STORED;
+	if (seq == w->last + 1 && seq > 1) {
+		enum apus_dp_admit_result result;
+
+		if (p->is_caught_up || w->hole_since.ns)
+			return APUS_DP_STORED;
+		if (s->durable.is_stream && (result = screen_sequel(p, now)) != APUS_DP_IGNORED)
+			return result;
+	}
 	if (seq == 1 && p->is_caught_up && !apus_dp_resume_lacks(p, w))
 		return apus_dp_resume_awaits_stores(s, now) ? APUS_DP_REFUSED : APUS_DP_STORED;
 	if (p->is_caught_up && !apus_dp_resume_lacks(p, NULL))

@@ -83,7 +83,7 @@ struct apus_dp_resume {
 	uint32_t request;
 	bool is_open;      /* the request */
 	bool is_announced; /* the control plane's */
-	bool is_caught_up;
+	bool is_caught_up, was_caught_up;
 	bool starts_anywhere; /* what retention has removed so far is no loss */
 	bool has_aged_out;
 	bool lacks_store; /* no store came for the last hole, so the next does not wait for one */
@@ -91,11 +91,12 @@ struct apus_dp_resume {
 	bool has_blocked; /* some source may be blocked */
 	bool has_warned;  /* of samples that came too late */
 	bool is_fixed;    /* the table does not grow */
-	struct apus_mono gap_since;  /* live changes are refused; 0: they are not */
-	struct apus_mono opened_at;  /* since when the stores have had time to bring a feed */
-	struct apus_mono asked_at;   /* when the request got its number */
-	struct apus_mono needed_at;  /* when the reader last needed a store */
-	struct apus_mono changed_at; /* when a source last came or went */
+	struct apus_mono gap_since;    /* live changes are refused; 0: they are not */
+	struct apus_mono sequel_since; /* the same for screen_sequel() */
+	struct apus_mono opened_at;    /* since when the stores have had time to bring a feed */
+	struct apus_mono asked_at;     /* when the request got its number */
+	struct apus_mono needed_at;    /* when the reader last needed a store */
+	struct apus_mono changed_at;   /* when a source last came or went */
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
 	struct apus_mono passed_at;           /* when passed values were last reported */

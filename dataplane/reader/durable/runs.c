@@ -323,9 +323,7 @@ static struct apus_dp_resume_writer *record_of(const struct apus_dp_reader_state
 {
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 	const bool is_value =
-		s->durable.is_feed ? (apus_dp_tag_of(a) &
-				      (APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT)) == APUS_FEED_VALUE
-				   : s->replaces;
+		s->durable.is_feed ? apus_dp_is_value_tag(apus_dp_tag_of(a)) : s->replaces;
 	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
 
 	if (!seen || !s->durable.has_values ||
@@ -401,6 +399,14 @@ bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp
 	return apus_ranges_has(&had, id.seq);
 }
 
+bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	struct apus_dp_resume_writer *w =
+		is_of_run(s, a) && !s->reader->inbox.sets ? record_of(s, a) : NULL;
+
+	return !w || count_new(w, a->seq, a->seq);
+}
+
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin)
 {
 	struct apus_dp_resume *seen = r->durable.runs.seen;
@@ -449,6 +455,13 @@ static bool comes_live(const struct apus_dp_reader_state *feed, const struct apu
 		return apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE;
 	return original->durable.source.offered.seq <
 	       apus_dp_identity_of(&feed->guid, a->seq, a->marks).seq;
+}
+
+void apus_dp_runs_overtaken(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	if (s->durable.was_held && a->has_data && a->filter_word != APUS_DP_FILTER_REJECTED &&
+	    apus_dp_runs_is_new(s, a))
+		report_overtaken(s->reader, s->guid, 1);
 }
 
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)

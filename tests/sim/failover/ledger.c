@@ -52,17 +52,17 @@ static bool wants(const struct actor *reader, int order)
 }
 
 /* A dispose hides the earlier samples of a plain writer from readers that do not resume. A slow listener
- * reports a stream's sample as lost if a later day's dispose has overtaken it. */
+ * reports a stream's sample as lost if a later day's dispose has overtaken it. A store that has warned
+ * of the clocks may take an earlier dispose for the later change. */
 static bool is_hidden(const struct actor *reader, int order)
 {
 	const int next_day = (day_of(order) + 1) * model.day_orders + 1;
+	const int first = model.is_stream ? next_day : order + 1;
 
-	if (model.is_stream && (reader->role != LISTENER || !reader->has_reported || model.audits))
+	if (model.is_stream && (reader->role != LISTENER || !reader->has_reported ||
+				(model.audits && !model.doubts_clocks)))
 		return false;
-	for (int later = model.is_stream       ? next_day
-			 : model.doubts_clocks ? 1
-					       : order + 1;
-	     later <= model.written; later++)
+	for (int later = model.doubts_clocks ? 1 : first; later <= model.written; later++)
 		if (is_dispose(later) && key_of(later) == key_of(order) && reader->role != RESUMER)
 			return true;
 	return false;

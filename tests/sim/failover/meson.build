@@ -22,6 +22,12 @@ test('sim-failover-queued-day', sim_failover, args: '849', suite: 'unit', timeou
 test('sim-failover-held-writer', sim_failover, args: '1441', suite: 'unit', timeout: 120)
 # A last-value reader that was frozen gets an earlier day, whose writer has a wrong clock.
 test('sim-failover-wrong-clock', sim_failover, args: '2014', suite: 'unit', timeout: 120)
+# A lagging writer fills the damaged end of a day, which a feed has reported as missing.
+test('sim-failover-refilled-end', sim_failover, args: '855418224', suite: 'unit', timeout: 120)
+# The same for a day that retention must still remove before the next.
+test('sim-failover-refilled-day', sim_failover, args: '6976', suite: 'unit', timeout: 120)
+# A slow reader reaches an old answer in its feeds while it waits at a hole.
+test('sim-failover-old-answer', sim_failover, args: '5553', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
 # two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names;
 # the same with a wrong clock; a live writer fills a hole at only one store.

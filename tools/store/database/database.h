@@ -395,9 +395,8 @@ bool database_visit_remnants(struct database *d, const struct shelf *shelf, stru
 
 /* ---- retention.c ---- */
 
-/** True if a shelf's log begins before that source time, and the file got its start before `stored_ns`. */
-bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t source_time_ns,
-			    int64_t stored_ns);
+/** True if the first block of a shelf was written and stored before that time. */
+bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t time_ns);
 /** Removes up to `count` rows for each of lifespan and retention. Returns true if more are due. */
 bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count);
 /** Applies the limits in steps that need little free space, and shrinks the file. Outside a transaction. */

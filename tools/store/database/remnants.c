@@ -85,8 +85,6 @@ static void limit_class(struct database *d, bool is_guard)
 	for (struct row row; excess > 0 && sql_next_sound(d, s, VALUE_CHECKSUM);) {
 		samples_read(s, &row);
 		excess -= ROW_BYTES + sqlite3_column_bytes(s, VALUE_CHECKSUM + 1);
-		if (row.sample.kind & APUS_DISPOSE)
-			raise_to(&d->file.forgotten_ns, row.stored_ns);
 		if (is_guard)
 			warn_of_guards(d);
 		drop(d, row.id);
@@ -171,15 +169,13 @@ static bool rescue_row(void *rescue, const struct row *row)
 {
 	const struct rescue *r = rescue;
 	struct database *d = r->d;
-	const bool may_be_missed = row->sample.kind & APUS_DISPOSE && d->file.met_ns;
-	const bool is_spare = may_be_missed && has_time_for_spare(d);
+	const bool is_spare =
+		row->sample.kind & APUS_DISPOSE && d->file.met_ns && has_time_for_spare(d);
 	const struct shelf *shelf = is_spare || row->heard.count ? shelf_of_latest(d, row) : NULL;
 	const bool is_guard = shelf && may_return(d, shelf, row);
 
 	if (shelf && (is_guard || is_spare))
 		add(d, shelf, *row, is_guard);
-	else if (may_be_missed && !is_spare)
-		raise_to(&d->file.forgotten_ns, row->stored_ns);
 	return row->id != r->last_id;
 }
 

@@ -192,6 +192,7 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 {
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM samples WHERE expires <= ? LIMIT ?",
 				    now_wall_ns, count);
+	const int64_t forgotten_ns = d->file.forgotten_ns;
 
 	for (struct row row; sql_next_sound(d, s, VALUE_CHECKSUM); count--) {
 		samples_read(s, &row);
@@ -204,12 +205,13 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", row.id));
 		instances_invalidate(d);
 	}
+	if (d->file.forgotten_ns != forgotten_ns)
+		database_save_file(d);
 	return count == 0;
 }
 
 bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 {
-	const int64_t forgotten_ns = d->file.forgotten_ns;
 	bool is_behind;
 
 	samples_flush(d);
@@ -218,14 +220,10 @@ bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 	is_behind = expire_values(d, now_wall_ns, count);
 	is_behind |= expire_blocks(d, now_wall_ns, count);
 	remnants_limit(d);
-	is_behind |= retain(d, now_wall_ns, count);
-	if (d->file.forgotten_ns != forgotten_ns)
-		database_save_file(d);
-	return is_behind;
+	return retain(d, now_wall_ns, count) || is_behind;
 }
 
-bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t source_time_ns,
-			    int64_t stored_ns)
+bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t time_ns)
 {
 	struct block b;
 
@@ -233,7 +231,7 @@ bool database_begins_before(struct database *d, const struct shelf *shelf, int64
 		       d,
 		       STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? ORDER BY id", shelf->id),
 		       &b) &&
-	       b.own_time_ns < source_time_ns && b.stored_ns < stored_ns;
+	       b.own_time_ns < time_ns && b.stored_ns < time_ns;
 }
 
 /* Only a file that was created with version 4 or later can give pages back. */
@@ -252,11 +250,7 @@ void database_make_room(struct database *d, int64_t now_wall_ns)
 	bool more = sql_execute(d, "PRAGMA synchronous = NORMAL");
 
 	while (more && database_begin(d)) {
-		const int64_t forgotten_ns = d->file.forgotten_ns;
-
 		more = retain(d, now_wall_ns, ROOM_ROWS) || (d->retention.bytes && shrink(d));
-		if (d->file.forgotten_ns != forgotten_ns)
-			database_save_file(d);
 		database_commit(d);
 		database_checkpoint(d);
 	}

@@ -271,7 +271,7 @@ void samples_read(sqlite3_stmt *s, struct row *row_out);
 /** Writes the `heard` and the flags of an instance's latest row, if that is a value. */
 void samples_update(struct database *d, const struct instance *instance);
 
-/* ---- remnants.c: the caller saves d->file, whose forgotten_ns may rise ---- */
+/* ---- remnants.c ---- */
 
 /** Keeps the remnants of an origin's first block, which must go in this transaction. */
 void remnants_rescue(struct database *d, struct origin origin, const struct block *first);
