@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Late readers of keys that have had several writers, some of which still run. See rig.py for the usage."""
 
+import signal
+import time
+
 from rig import equal, main, shape, wait_for
-from test_failover import holds
+from test_failover import holds, start
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, listen, start_store
 from test_store_remnants import end_with
@@ -58,6 +61,65 @@ def test_a_reader_resumes_two_live_streams_in_order(rig):
     resume(rig, "--count", 2).wait()
     take_turns(3, 4, 5, 6)
     equal(numbers(resume(rig, "--count", 4).wait()), [3, 4, 5, 6])
+
+
+def read_in_order(rig, count):
+    for sub in (listen(rig, LOG), rig.subscribe("Square", 9999, "--type", "ShapeType", "--since", 0)):
+        wait_for(lambda sub=sub: len(numbers(sub)) >= count, "all samples")
+        equal((numbers(sub), sub.err), (list(range(1, count + 1)), ""))
+        sub.kill()
+
+
+def test_a_new_disk_keeps_the_order_of_live_and_departed_writers(rig):
+    """The new store hears the gateways before the other store runs."""
+    store = start_store(rig)
+    writers = [gateway(rig), gateway(rig, "--stream", "day")]
+    for x in range(1, 12):
+        if x % 3:
+            writers[x % 3 - 1].feed(shape("RED", x))
+        else:
+            rig.publish("Square", [shape("RED", x)], qos=LOG)
+        holds(rig, x)
+    store.stop()
+    new = start(rig, "new.db")
+    holds(rig, 8, "new.db")
+    store = start_store(rig)
+    new.says("caught up with 1")
+    store.stop()
+    read_in_order(rig, 11)
+    new.kill()
+    for writer in writers:
+        writer.kill()
+    start(rig, "new.db")
+    read_in_order(rig, 11)
+
+
+def test_a_store_that_thaws_keeps_the_order_of_two_writers(rig):
+    store = start_store(rig)
+    writers = [gateway(rig), gateway(rig)]
+    sub = listen(rig, LOG)
+    for x in range(1, 9):
+        if x == 3:
+            holds(rig, 2)
+            store.child.send_signal(signal.SIGSTOP)
+            time.sleep(1.1)  # a shorter pause goes unnoticed
+        writers[x % 2].feed(shape("RED", x))
+        reach(sub, x)
+    store.child.send_signal(signal.SIGCONT)
+    holds(rig, 8)
+    read_in_order(rig, 8)
+
+
+def test_a_resuming_reader_passes_the_replaced_value_of_a_live_writer(rig):
+    start_store(rig)
+    writer = gateway(rig, "--stream", "day", qos=PERSISTENT).feed(shape("BLUE", 1))
+    resume(rig, "--count", 1).wait()
+    writer.feed(shape("RED", 2))
+    holds(rig, 2)
+    rig.publish("Square", [shape("RED", 3)], qos=PERSISTENT)
+    sub = reach(resume(rig), 3)
+    writer.feed(shape("BLUE", 4))
+    equal(numbers(reach(sub, 4))[-2:], [3, 4])
 
 
 if __name__ == "__main__":

@@ -40,6 +40,16 @@ struct detour {
 	struct span span; /**< what is left of it; first_seq 0: there is no detour */
 };
 
+/** tangle.c's. */
+struct tangle {
+	struct tangled first; /**< the earliest that lies ahead, */
+	int64_t known_id;     /**< as of this tangled_id of the file */
+	struct strand *strands;
+	size_t count;
+	int64_t listed_id;  /**< the file's last row when the strands were listed */
+	int64_t widened_id; /**< the row of the last tangle_widen_detour() */
+};
+
 #define SUCCESSORS_MAX 16
 
 /** An origin of which the reader has or may have samples. Those of earlier origins are then out of order. */
@@ -123,12 +133,13 @@ struct client {
 	/* walk.c */
 	int64_t after_id;
 	int64_t scanned_id;  /**< the cursors list the late values up to this row */
-	int64_t ahead_id;    /**< the highest id of a value that was sent ahead of its turn */
+	int64_t ahead_id;    /**< the highest id of a row that was sent ahead of its turn */
 	struct cursor *owed; /**< its late values below `owed_seq` are next; may be NULL */
 	int64_t owed_seq;
 	void *cursors; /**< a tsearch() tree */
 	struct cursor *recent;
 	struct detour detour;
+	struct tangle tangle;
 	bool is_held; /**< the next row waits for earlier ones */
 
 	/* log.c */
@@ -184,6 +195,12 @@ const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *
 struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin);
 /** Forgets the cursors, and goes on behind a row. */
 void walk_reset(struct client *c, int64_t after_id);
+
+/** Sets c->detour and returns true if rows with higher ids are to precede the walk's next row. */
+bool tangle_begin_detour(struct client *c, const struct row *next);
+/** Replaces a detour for one origin, because the rows of others may lie between its own. */
+void tangle_widen_detour(struct client *c, const struct row *next);
+void tangle_reset(struct client *c);
 
 /** The number of an origin up to which the reader wants no row. */
 int64_t walk_requested(const struct client *c, const struct apus_guid *origin);

@@ -125,6 +125,23 @@ int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
 		       : 0;
 }
 
+struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
+{
+	struct cursor **node, *cursor;
+
+	if (c->recent && same_guid(&c->recent->origin, origin))
+		return c->recent;
+	node = tfind(origin, &c->cursors, compare_origins);
+	cursor = node ? *node : malloc(sizeof(*cursor));
+	if (cursor && !node)
+		*cursor = (struct cursor){*origin, walk_requested(c, origin)};
+	if (node || (cursor && tsearch(cursor, &c->cursors, compare_origins)))
+		return c->recent = cursor;
+	free(cursor);
+	c->feed.outbox.buffer.failed = true;
+	return NULL;
+}
+
 struct visitor {
 	struct client *client;
 	void (*visit)(struct client *c, const struct apus_feed_range *range);

@@ -181,6 +181,16 @@ static bool gathers(struct store *store)
 	return true;
 }
 
+/* Maintenance makes a running store commit more often than this. */
+static void note_pause(struct store *store)
+{
+	const int64_t now_ns = wall_now_ns();
+
+	if (store->polled_wall_ns && now_ns - store->polled_wall_ns > 2 * MAINTAIN_NS)
+		store->pause = (struct apus_range){store->polled_wall_ns, now_ns};
+	store->polled_wall_ns = now_ns;
+}
+
 static bool commit_group(struct store *store, bool maintains)
 {
 	const int64_t last_id = store->database.last_id, start_ns = session_now_ns();
@@ -189,6 +199,7 @@ static bool commit_group(struct store *store, bool maintains)
 
 	if (!database_begin(&store->database))
 		return false;
+	note_pause(store);
 	store->groups++;
 	for (; queue_peek(&store->group, &item); queue_pop(&store->group, &item)) {
 		if (item.sample.seq)

@@ -383,6 +383,9 @@ static void note_heard(struct store *store, const struct change *c)
 		c->origin->first_era = c->origin->last_era = w->deferred_eras.first;
 	begin_era(d, c->origin);
 	era = was_deferred ? w->deferred_eras.last : d->era;
+	/* A store that was away has missed the eras of the origins that began meanwhile. */
+	if (c->row.sample.source_time_ns <= c->row.sample.reception_time_ns)
+		raise_to(&era, c->row.sample.source_time_ns / 1000);
 	raise_to(&d->era, era);
 	if (!c->origin->heard_seq && !c->depth)
 		mirror_plan(store, shelf, d->last_id);

@@ -100,19 +100,32 @@ static void tell_forgotten(void *user, const struct origin *o)
 			  (struct apus_sample_identity){.seq = APUS_FEED_LACKS_DISPOSE}, INT64_MIN);
 }
 
-/* Moves the position behind the dispose, so that the next run of the reader is not told of it. */
+/* True if other writers have replaced the last values of a live writer, which still offers them. */
+static bool has_replaced_end(struct client *c, const struct origin *o)
+{
+	const struct cursor *cursor =
+		o->depth && !c->repairs && keeper_is_live(keeper_find(c->store, &o->guid))
+			? walk_cursor(c, &o->guid)
+			: NULL;
+
+	return cursor && cursor->seq < o->heard_seq && cursor->value_seq < o->heard_seq;
+}
+
+/* Moves the position behind such values. Behind a forgotten dispose, the next run of the reader is not told of it. */
 static void pass_forgotten(void *user, const struct origin *o)
 {
 	const struct survey *s = user;
 	struct client *c = s->client;
 	const struct apus_sample_identity last = {o->guid, o->heard_seq};
-	struct cursor *cursor =
-		c->takes_ranges && lacks_dispose(c, o) ? walk_cursor(c, &o->guid) : NULL;
+	struct cursor *cursor = c->takes_ranges && (lacks_dispose(c, o) || has_replaced_end(c, o))
+					? walk_cursor(c, &o->guid)
+					: NULL;
 
 	if (!cursor)
 		return;
 	passed_note(c, s->shelf, last);
-	feed_note(&c->feed, APUS_FEED_STANDBY_LATER, last, o->removed_time_ns);
+	feed_note(&c->feed, APUS_FEED_STANDBY_LATER, last,
+		  lacks_dispose(c, o) ? o->removed_time_ns : o->last_time_ns);
 	raise_to(&cursor->value_seq, last.seq);
 }
 

@@ -2,6 +2,8 @@
 /* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
 #include "tools/store/store.h"
 
+#include <stdlib.h>
+
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 #include "tools/store/mirror.h"
@@ -186,6 +188,14 @@ static bool was_running(const struct store *store, const struct writer_state *w,
 	       w->appeared_wall_ns <= other->reception_time_ns;
 }
 
+/* True for a change from a time in which the store stood still. It gets those one writer after the other. */
+static bool was_queued(const struct store *store, const struct apus_raw_sample *change)
+{
+	return change->source_time_ns > store->pause.first &&
+	       change->source_time_ns < store->pause.last &&
+	       change->reception_time_ns < store->pause.last + HISTORY_NS;
+}
+
 static bool has_heard(const struct heard *h, const struct apus_raw_sample *change)
 {
 	for (uint32_t i = 0; i < h->count; i++)
@@ -216,12 +226,17 @@ static bool is_older_by_clock(struct store *store, struct shelf *shelf, const st
 						    &(is_older ? row : latest)->sample.writer),
 			    winner = database_origin(d, shelf,
 						     &(is_older ? latest : row)->sample.writer);
+	/* The other stores have yet to say when they first heard a writer that this one has found at its start. */
+	const bool is_from_start =
+		llabs(loser.first_era - store->started_wall_ns / 1000) < DISCOVERY_NS / 2000 &&
+		mirror_state(store).is_behind;
 	const bool is_reversed =
 		has_heard(&latest->heard, &row->sample) &&
 		row->sample.source_time_ns / LATE_NS > latest->sample.source_time_ns / LATE_NS + 1;
 
 	if (!shelf->has_warned_of_clocks &&
-	    (is_reversed || loser.first_era - winner.last_era > LATE_NS / 1000)) {
+	    (is_reversed ||
+	     (!is_from_start && loser.first_era - winner.last_era > LATE_NS / 1000))) {
 		complain(
 			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
 			"if the clocks of the writers differ, synchronise them and write their values again",
@@ -246,7 +261,6 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		     const struct row *latest)
 {
 	const struct writer_state *w = s->user;
-	int order;
 
 	/* The two stores have heard both values, in opposite orders. */
 	if (!row->log && has_heard(&latest->heard, &row->sample) &&
@@ -262,13 +276,14 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		       is_older_by_clock(store, w->shelf, row, latest);
 	if (has_heard(&latest->heard, &row->sample))
 		return true;
-	if (row->log && mirror_has(store, w->shelf, row) &&
-	    (order = compare_eras(&store->database, w->shelf, row, latest)))
-		return order < 0;
+	if (row->log && mirror_has(store, w->shelf, row))
+		return is_old_copy(store, w->shelf, row, latest);
 	if (row->sample.source_time_ns >= latest->sample.source_time_ns ||
 	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
 		return false;
+	if (was_queued(store, &row->sample))
+		return true;
 	/* A log follows source times only among the writers that were running at the store's start. */
 	if (row->log)
 		return was_running(store, w, &latest->sample) &&
@@ -357,10 +372,13 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 		return true;
 	}
 	row->flags |= ROW_LATE;
-	if (!is_exclusive && !row->log) {
-		row->heard = latest->heard;
-		add_heard(store, &row->heard, w->shelf, &row->sample);
-		database_amend(d, w->shelf, row->instance, &row->heard);
+	row->is_tangled = row->log;
+	if (!is_exclusive &&
+	    (!row->log || keeper_is_live(keeper_find(store, &row->sample.writer)))) {
+		struct heard heard = latest->heard;
+
+		add_heard(store, &heard, w->shelf, &row->sample);
+		database_amend(d, w->shelf, row->instance, &heard);
 		note_contest(w, row, latest->id);
 	}
 	return row->log;

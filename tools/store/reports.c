@@ -322,9 +322,11 @@ static void note_overtaken(struct client *c, const struct shelf *shelf, const st
 {
 	const struct row *latest = database_latest(&c->store->database, shelf, row->instance);
 	const struct origin own = {row->sample.writer, .heard_seq = row->sample.seq};
+	const struct cursor *cursor = latest ? walk_cursor(c, &latest->sample.writer) : NULL;
 
-	if (!latest || latest->flags & ROW_REMNANT || !shelf->stream.keyed ||
-	    c->detour.span.first_seq || holdings_has(c, &own.guid, own.heard_seq))
+	if (!cursor || latest->flags & ROW_REMNANT || !shelf->stream.keyed ||
+	    (c->detour.span.first_seq && cursor->seq < latest->sample.seq) ||
+	    holdings_has(c, &own.guid, own.heard_seq))
 		return;
 	/* The row's own writer may have taken the instance back since. */
 	note_precedes(c, &own,

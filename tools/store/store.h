@@ -103,7 +103,9 @@ struct store {
 	struct catalog *catalog;
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
-	int64_t started_id; /**< the last row at the start */
+	int64_t polled_wall_ns;
+	struct apus_range pause; /**< wall clock: the last time in which the store stood still */
+	int64_t started_id;      /**< the last row at the start */
 	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive; 0: new file */
 	int64_t mature_ns; /**< monotonic: by then it knows the other stores */
 	const char *const *patterns;

@@ -234,13 +234,14 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		    const struct cursor *cursor)
 {
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
+	const struct row amended = database_amended(&c->store->database, row);
 
 	(void)cursor;
 	if (!reports_row(c, shelf, row))
 		return c->phase != SEARCHING || !c->skipped.first;
 	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
 		reports_cover(c, row);
-	return send_row(c, shelf, row, own);
+	return send_row(c, shelf, &amended, own);
 }
 
 /* A removed value comes only where the reader may get an older one, and never twice to a KEEP_ALL reader. */
@@ -285,18 +286,19 @@ static bool add_remnants(struct client *c)
 /* The rows that a round is to send. */
 struct extent {
 	struct store *store;
-	int64_t first_live_id, last_departed_id;
+	int64_t first_live_id, last_other_id;
 };
 
 static void extend(void *extent, const struct origin *o)
 {
 	struct extent *e = extent;
+	const bool is_left_out = !o->depth && !apus_guid_is_stream(&o->guid) &&
+				 keeper_is_live(keeper_find(e->store, &o->guid));
 
-	if (o->depth || !keeper_is_live(keeper_find(e->store, &o->guid)) ||
-	    apus_guid_is_stream(&o->guid))
-		raise_to(&e->last_departed_id, o->last_id);
-	else if (o->first_id < e->first_live_id)
+	if (is_left_out && e->first_live_id == INT64_MAX)
 		e->first_live_id = o->first_id;
+	else
+		raise_to(&e->last_other_id, is_left_out ? INT64_MAX : o->last_id);
 }
 
 /* True if a first round would put newer samples in front of those that it leaves to a live writer. */
@@ -306,7 +308,7 @@ static bool would_overtake(const struct client *c)
 
 	if (!c->round.from_ns && c->keeps_all && c->takes_ranges && !c->requested.coherent_access)
 		database_visit_origins(&c->store->database, c->shelf, 0, extend, &e);
-	return e.first_live_id < e.last_departed_id;
+	return e.first_live_id < e.last_other_id;
 }
 
 bool values_fill(struct client *c)

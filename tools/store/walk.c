@@ -4,7 +4,8 @@
  *
  * It is the order of their ids, except for logged rows that came late: from a lagging writer of a stream, or
  * from another store. In front of a row, the walk makes a detour for the lower numbers of the same origin, and
- * for the origins that precede it. It waits where such rows are about to come.
+ * for the origins that precede it. tangle.c adds the detours among concurrent origins.
+ * The walk waits where such rows are about to come.
  *
  * A reader that resumes drops the numbers below its highest, so it needs each origin's values in order too.
  * No index has their numbers. The walk therefore reads ahead, and lists the values that came late.
@@ -33,28 +34,6 @@ struct step {
 
 /* ---- cursors ---- */
 
-static int compare_guids(const void *a, const void *b)
-{
-	return memcmp(a, b, sizeof(struct apus_guid));
-}
-
-struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
-{
-	struct cursor **node, *cursor;
-
-	if (c->recent && same_guid(&c->recent->origin, origin))
-		return c->recent;
-	node = tfind(origin, &c->cursors, compare_guids);
-	cursor = node ? *node : malloc(sizeof(*cursor));
-	if (cursor && !node)
-		*cursor = (struct cursor){*origin, walk_requested(c, origin)};
-	if (node || (cursor && tsearch(cursor, &c->cursors, compare_guids)))
-		return c->recent = cursor;
-	free(cursor);
-	c->feed.outbox.buffer.failed = true;
-	return NULL;
-}
-
 static void free_cursor(void *cursor)
 {
 	free(((struct cursor *)cursor)->late.at);
@@ -63,6 +42,7 @@ static void free_cursor(void *cursor)
 
 void walk_reset(struct client *c, int64_t after_id)
 {
+	tangle_reset(c);
 	tdestroy(c->cursors, free_cursor);
 	c->cursors = c->recent = c->owed = NULL;
 	c->scanned_id = c->ahead_id = c->remnant_id = 0;
@@ -269,7 +249,8 @@ static bool is_overtaken(const struct step *s, const struct row *row)
 			: NULL;
 	const struct cursor *cursor = latest ? walk_cursor(s->c, &latest->sample.writer) : NULL;
 
-	return cursor && cursor->value_seq >= latest->sample.seq;
+	return cursor &&
+	       (cursor->value_seq >= latest->sample.seq || cursor->seq >= latest->sample.seq);
 }
 
 static bool offer_value(void *step, const struct row *row)
@@ -342,14 +323,18 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 	if (!cursor->has_begun)
 		database_visit_earlier(&c->store->database, &o, row->id, is_sent, c);
 	cursor->has_begun = !c->detour.span.first_seq;
-	if (!cursor->has_begun || (jumps && begin_detour(c, &o, row->sample.seq)))
+	if (!cursor->has_begun || (jumps && begin_detour(c, &o, row->sample.seq))) {
+		tangle_widen_detour(c, row);
 		return false;
+	}
 	c->is_held = jumps && apus_guid_is_stream(&o.guid) && may_be_filled(c->store, row, cursor);
 	return !c->is_held;
 }
 
 static bool offer_next(struct step *s, const struct row *row, struct cursor *cursor)
 {
+	if (row->id <= s->safe_id && tangle_begin_detour(s->c, row))
+		return false;
 	if (row->log)
 		return is_next(s, row, cursor) && offer_row(s, row, cursor);
 	return orders_values(s->c) ? offer_in_order(s, row, cursor) : offer_row(s, row, cursor);

@@ -330,12 +330,11 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
  * successor. */
 static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
-	const bool is_value =
-		s->durable.is_feed ? apus_dp_tag_of(a) == APUS_FEED_LATER : s->replaces;
-	struct apus_dp_latest *l = is_value && (a->has_data || a->change & APUS_DP_DISPOSE)
+	struct apus_dp_latest *l = a->has_data || a->change & APUS_DP_DISPOSE
 					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
 					   : NULL;
-	const bool is_late = l && s->durable.is_feed && apus_dp_latest_is_ahead(l, s, a);
+	const bool is_late =
+		l && apus_dp_feed_tag(s, a) == APUS_FEED_LATER && apus_dp_latest_is_ahead(l, s, a);
 
 	if (l)
 		apus_dp_latest_note(l, s, a, true);
@@ -380,10 +379,10 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	is_outdated = latest && is_removed && apus_dp_latest_supersedes(latest, s, a);
 	if (latest && !is_merged(s, a) &&
 	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
-		if (!is_removed && apus_dp_latest_has_value(latest))
-			apus_dp_runs_overtaken(s, a);
 		apus_dp_latest_note(latest, s, a, false);
-		apus_dp_runs_dropped(s, a);
+		/* A KEEP_LAST writer is not held, and a held writer's history must not follow its value. */
+		apus_dp_runs_dropped(
+			s, a, !r->durable.runs.has_joined && apus_dp_latest_has_value(latest));
 		if (s->durable.is_stream)
 			note_copy(s, keyed, now);
 		else if (!is_stored && !a->change)
@@ -400,7 +399,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	if (is_stale &&
 	    (is_outdated || !apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
 		if (is_stored || !is_outdated)
-			apus_dp_runs_dropped(s, a);
+			apus_dp_runs_dropped(s, a, false);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 	} else {
 		admit(s, a, i, now, out);

@@ -137,7 +137,7 @@ static inline bool apus_dp_is_value_tag(uint32_t tag)
 	return (tag & (APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT)) == APUS_FEED_VALUE;
 }
 
-/** True if the instance has the value of a KEEP_LAST writer. */
+/** True if the instance has its state from a KEEP_LAST writer. */
 bool apus_dp_latest_has_value(const struct apus_dp_latest *l);
 /** True if the instance has had no change. */
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l);
@@ -188,8 +188,6 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** The last number of an origin that the leading store had removed, or 0. */
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
-/** Counts a live writer's change that is dropped behind a KEEP_LAST value, if it is new. */
-void apus_dp_runs_overtaken(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** False if the reader has had a live writer's change, or has counted it as lost. */
 bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** True for a change up to the horizon. */
@@ -199,8 +197,9 @@ bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
 			      const struct apus_dp_arrival *a);
 /** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
-/** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. */
-void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. is_final: the copy of its live writer is to be dropped too. */
+void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			  bool is_final);
 
 /** Takes a feed's note on a range of a writer without a stream. */
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,

@@ -279,12 +279,14 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		       (known->seq == v.seq || (known->is_notice && !a->has_data)) &&
 		       (!(tag & APUS_FEED_FLAG_EVENT) || (!a->has_data && !present->is_end)) &&
 		       (!known->is_stored || is_newer);
+	/* The live writer brings the value, unless it has done so and a full list has forgotten that. */
 	if (tag & APUS_FEED_FLAG_LIVE)
-		return false;
+		return follows && apus_dp_is_value_tag(tag) && l->versions[VERSIONS - 1].seq;
 	if (follows || present->seq == 0 || present->writer == v.writer)
 		return true;
 	/* A feed has the logs in order, also those that its store got in another order. */
-	if (tag & APUS_FEED_FLAG_EVENT && l->match_id == s->match_id &&
+	if (tag & APUS_FEED_FLAG_EVENT &&
+	    (l->match_id == s->match_id || (present->is_stored && is_newer)) &&
 	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS)
 		return true;
 	/* The store has yet to hear the present value, or has missed its writer for good. A full list
@@ -322,11 +324,8 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 		return known->seq == v.seq && instance &&
 		       instance->state == APUS_STATE_NO_WRITERS &&
 		       (s->replaces || !o->history.keep_all);
-	if (known->is_received || l->versions[0].is_end)
-		return false;
-	/* A KEEP_ALL reader takes an overtaken sample, but no copy of one, and no history behind a KEEP_LAST value. */
-	return o->exclusive || (o->history.keep_all && !s->replaces && apus_dp_runs_is_new(s, a) &&
-				!(l->is_value && s->durable.was_held));
+	return !known->is_received && !l->versions[0].is_end &&
+	       (o->exclusive || (o->history.keep_all && !s->replaces && apus_dp_runs_is_new(s, a)));
 }
 
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
@@ -378,7 +377,7 @@ bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)
 
 bool apus_dp_latest_has_value(const struct apus_dp_latest *l)
 {
-	return l->is_value && !l->versions[0].is_end;
+	return l->is_value;
 }
 
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l)

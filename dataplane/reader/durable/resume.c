@@ -305,9 +305,9 @@ static enum apus_dp_admit_result screen_ordinary(struct apus_dp_reader_state *s,
 	const struct apus_dp_reader *r = s->reader;
 	struct apus_dp_resume *p = r->durable.resume;
 
-	/* A stream does not begin while the stores are completing one that may precede it. */
-	if (!w->last && s->durable.is_stored && !s->replaces && r->durable.may_request &&
-	    apus_dp_resume_lacks(p, w)) {
+	/* While the stores are completing one stream, no other begins, and none goes on from a round. */
+	if ((!w->last || s->durable.is_feed) && s->durable.is_stored && !s->replaces &&
+	    r->durable.may_request && apus_dp_resume_lacks(p, w)) {
 		if (s->durable.is_feed) {
 			apus_dp_resume_want(p, w, seq, now);
 			return APUS_DP_IGNORED;

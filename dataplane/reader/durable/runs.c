@@ -457,20 +457,14 @@ static bool comes_live(const struct apus_dp_reader_state *feed, const struct apu
 	       apus_dp_identity_of(&feed->guid, a->seq, a->marks).seq;
 }
 
-void apus_dp_runs_overtaken(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
-{
-	if (s->durable.was_held && a->has_data && a->filter_word != APUS_DP_FILTER_REJECTED &&
-	    apus_dp_runs_is_new(s, a))
-		report_overtaken(s->reader, s->guid, 1);
-}
-
-void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			  bool is_final)
 {
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
 	if (s->durable.is_feed &&
-	    (!is_of_run(s, a) || (!apus_guid_is_stream(&origin) && comes_live(s, a))))
+	    (!is_of_run(s, a) || (!is_final && !apus_guid_is_stream(&origin) && comes_live(s, a))))
 		return;
 	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_run(s, a) || !apus_dp_tag_of(a) ||
 	    a->filter_word == APUS_DP_FILTER_REJECTED)

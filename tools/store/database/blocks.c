@@ -67,7 +67,7 @@ static void insert(struct database *d, struct open_block *open)
 		return;
 	s = STATEMENT(d, sql, b->id, b->first_id, b->shelf, b->place, b->first_seq, b->last_seq,
 		      b->position, b->count, b->digest_before, b->digest, b->last_time_ns,
-		      b->stored_ns, b->expires_ns, b->is_gapless);
+		      b->stored_ns, b->expires_ns, b->is_gapless + b->tangled_ns);
 	if (b->expires_ns == INT64_MAX)
 		sqlite3_bind_null(s, 13);
 	sql_bind_id(s, 15, &b->origin);
@@ -172,6 +172,10 @@ void blocks_add(struct database *d, const struct shelf *shelf, struct origin *ed
 	raise_to(&edited->last_time_ns, c->source_time_ns);
 	b->last_time_ns = edited->last_time_ns;
 	raise_to(&b->own_time_ns, c->source_time_ns);
+	if (row->is_tangled && !b->tangled_ns)
+		b->tangled_ns = c->source_time_ns > 2 ? c->source_time_ns / 2 * 2 : 2;
+	if (row->is_tangled)
+		d->tangled_id = row->id;
 	raise_to(&b->stored_ns, row->stored_ns);
 	raise_to(&b->expires_ns, end_of(c->source_time_ns, shelf->stream.qos.lifespan_ns));
 }
@@ -191,6 +195,7 @@ bool blocks_next(struct database *d, sqlite3_stmt *s, struct block *block_out)
 					    &b->stored_ns, &b->expires_ns, &b->is_gapless, NULL});
 	if (sqlite3_column_type(s, 12) == SQLITE_NULL)
 		b->expires_ns = INT64_MAX;
+	b->is_gapless &= 1;
 	sql_read_id(s, 14, &b->origin);
 	b->own_time_ns = sqlite3_column_int64(s, 15);
 	b->data_bytes = sqlite3_column_bytes(s, BLOCK_CHECKSUM + 1);
@@ -243,6 +248,42 @@ bool database_visit_log(struct database *d, const struct origin *origin, int64_t
 		more = blocks_decode(d, s, &b, visit, user);
 	sqlite3_reset(s);
 	return more && !d->failed;
+}
+
+void database_visit_block(struct database *d, const struct origin *origin, int64_t seq, int64_t id,
+			  row_fn *visit, void *user)
+{
+	static const char sql[] =
+		"SELECT * FROM blocks INDEXED BY blocks_by_origin"
+		" WHERE place = ? AND last_seq > ? AND id > ? AND writer = ? ORDER BY last_seq";
+	sqlite3_stmt *s = sql_bind_id(STATEMENT(d, sql, origin->place, seq, id), 4, &origin->guid);
+	struct block b;
+
+	if (blocks_next(d, s, &b))
+		blocks_decode(d, s, &b, visit, user);
+	sqlite3_reset(s);
+}
+
+void blocks_find_tangled(struct database *d)
+{
+	sql_execute(
+		d,
+		"CREATE INDEX IF NOT EXISTS tangled_blocks ON blocks (shelf, is_gapless) WHERE is_gapless > 1");
+	d->tangled_id = sql_number(
+		d, "SELECT max(id) FROM blocks INDEXED BY tangled_blocks WHERE is_gapless > 1");
+}
+
+struct tangled database_first_tangled(struct database *d, const struct shelf *shelf,
+				      int64_t after_id, int64_t time_ns)
+{
+	static const char sql[] =
+		"SELECT id, is_gapless / 2 * 2 FROM blocks INDEXED BY tangled_blocks"
+		" WHERE shelf = ? AND id > ? AND is_gapless >= ? AND is_gapless > 1 ORDER BY is_gapless LIMIT 1";
+	struct tangled found = {INT64_MAX, INT64_MAX};
+
+	for (sqlite3_stmt *s = STATEMENT(d, sql, shelf->id, after_id, time_ns); sql_next(d, s);)
+		sql_read_numbers(s, 0, (int64_t *const[]){&found.id, &found.time_ns, NULL});
+	return found;
 }
 
 /* Bisects a span, in which last_time_ns rises. Returns a row id, or INT64_MAX if no block qualifies. */

@@ -69,6 +69,7 @@ struct row {
 	struct heard heard;
 	enum row_log log;
 	unsigned flags;
+	bool is_tangled;   /**< see tangle.c; only database_append() reads it */
 	int64_t stored_ns; /**< retention counts from then; a copy has the other store's time */
 };
 
@@ -193,6 +194,7 @@ struct database {
 	int64_t removed_rows; /**< from the logs, since the start */
 	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
 	int64_t replayed_id;  /**< the lowest row that a replay has yet to send; 0: none runs */
+	int64_t tangled_id;   /**< no later row is tangled */
 	int64_t ended_id;     /**< database_ends_instance() is false for all later rows */
 	int64_t unindexed_bytes; /* of the blocks behind file.indexed_id */
 	int64_t damaged_id; /**< a block or value that awaits database_drop_damage(); 0: none */
@@ -325,6 +327,8 @@ void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8
 /** Changes `heard` of the row that database_latest() has returned. */
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
 		    const struct heard *heard);
+/** A logged row with the `heard` that database_amend() has given it. */
+struct row database_amended(struct database *d, const struct row *row);
 /** Sets ROW_RELEASED of that row. */
 void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance);
 /** True if a later row has disposed of this row's instance. */
@@ -377,6 +381,18 @@ bool database_has_value_before(struct database *d, int64_t wall_ns);
 /** As database_visit() for an origin's log, by numbers, from the start of the block that has `seq`. */
 bool database_visit_log(struct database *d, const struct origin *origin, int64_t seq, row_fn *visit,
 			void *user);
+/** The same for only the first block with rows above both that number and that id. */
+void database_visit_block(struct database *d, const struct origin *origin, int64_t seq, int64_t id,
+			  row_fn *visit, void *user);
+
+/** A block with tangled rows, and about their earliest source time. Both INT64_MAX: there is none. */
+struct tangled {
+	int64_t id, time_ns;
+};
+
+/** The earliest from that time on, among a shelf's blocks that end above `after_id`. */
+struct tangled database_first_tangled(struct database *d, const struct shelf *shelf,
+				      int64_t after_id, int64_t time_ns);
 /** A row id in front of all changes of an origin above `seq` from that source time on. */
 int64_t database_seek(struct database *d, const struct origin *origin, int64_t seq,
 		      int64_t time_ns);

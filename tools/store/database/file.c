@@ -150,6 +150,7 @@ static bool prepare(struct database *d, int64_t version, struct catalog *catalog
 		complain("%s was in use and has no write-ahead log now. If it was copied or moved "
 			 "without %s-wal, it lacks its last samples; make copies with --backup",
 			 d->path, d->path);
+	blocks_find_tangled(d);
 	gaps_convert(d);
 	instances_recover(d);
 	d->file.is_open = true;

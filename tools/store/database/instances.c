@@ -370,6 +370,18 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 	instances_save(d, i);
 }
 
+struct row database_amended(struct database *d, const struct row *row)
+{
+	const struct shelf *shelf =
+		row->log && row->id < d->tangled_id ? database_find_shelf(d, row->shelf) : NULL;
+	const struct row *latest = shelf ? database_latest(d, shelf, row->instance) : NULL;
+	struct row amended = *row;
+
+	if (latest && latest->id == row->id)
+		amended.heard = latest->heard;
+	return amended;
+}
+
 void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance)
 {
 	struct instance *i = instances_find(d, shelf, instance);

@@ -165,10 +165,11 @@ struct rescue {
 	int64_t last_id;
 };
 
-static bool rescue_row(void *rescue, const struct row *row)
+static bool rescue_row(void *rescue, const struct row *stored)
 {
 	const struct rescue *r = rescue;
 	struct database *d = r->d;
+	const struct row amended = database_amended(d, stored), *row = &amended;
 	const bool is_spare =
 		row->sample.kind & APUS_DISPOSE && d->file.met_ns && has_time_for_spare(d);
 	const struct shelf *shelf = is_spare || row->heard.count ? shelf_of_latest(d, row) : NULL;

@@ -150,6 +150,7 @@ struct block {
 	struct apus_guid origin;
 	int64_t own_time_ns; /**< the highest source time of its rows */
 	int64_t data_bytes;
+	int64_t tangled_ns; /**< even; it shares the column `is_gapless`. 0: no row is tangled */
 };
 
 /** Steps a query for all columns of `blocks`, as sql_next_sound(). */
@@ -168,6 +169,8 @@ void blocks_add(struct database *d, const struct shelf *shelf, struct origin *ed
 /** Inserts the open block of a shelf's topic, or all open blocks. */
 void blocks_close(struct database *d, const struct shelf *shelf);
 void blocks_close_all(struct database *d);
+/** Adds the index of the tangled blocks if the file lacks it, and sets d->tangled_id. */
+void blocks_find_tangled(struct database *d);
 /** Frees the open blocks. */
 void blocks_free(struct database *d);
 
