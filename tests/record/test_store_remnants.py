@@ -208,5 +208,20 @@ def test_a_reader_is_told_of_a_quiet_key_in_front_of_a_cut_stream(rig):
     assert ": 1 sample" in sub.stop(code=1).err, sub.err
 
 
+def test_a_filtered_reader_gets_past_the_removed_start_of_a_live_stream(rig):
+    """The filter leaves holes in the round, so the reader asks for a repair."""
+    store = start_store(rig, *BRIEF)
+    writer = rig.start("pub", "Square", "--qos", LOG, "--stream", "idle").feed(shape("RED", 1))
+    wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers") == 1, "removal")
+    store.stop()
+    start_store(rig)
+    rig.publish("Square", [shape("RED" if x % 2 else "BLUE", x) for x in range(3, 8)], "--stream", "day", qos=LOG)
+    writer.feed(shape("RED", 9))
+    holds(rig, 6)
+    subs = [rig.subscribe("Square", 99, "--type", "ShapeType", "--filter", "color = 'RED'", qos=LOG) for _ in range(3)]
+    for sub in subs:
+        equal(numbers(reach(sub, 9))[-4:], [3, 5, 7, 9])
+
+
 if __name__ == "__main__":
     main(globals())

@@ -344,11 +344,13 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	if (same_guid(&latest->sample.writer, &row->sample.writer)) {
 		/* A log takes a number twice only in place of a damaged row. */
 		if (row->log ? row->sample.seq < latest->sample.seq
-			     : row->sample.seq <= latest->sample.seq)
+			     : row->sample.seq <= latest->sample.seq) {
 			row->flags |= ROW_LATE;
+			return row->log;
+		}
 		row->heard = latest->heard;
 		inherit_heard(row, &w->replaced);
-		return row->log || !(row->flags & ROW_LATE);
+		return true;
 	}
 	if (is_exclusive && !s->is_of_store && is_standby(store, s, row, latest)) {
 		row_hide(row);

@@ -86,6 +86,16 @@ static bool restores_order(const struct client *c, const struct shelf *shelf, co
 	return latest && latest->id == row->id;
 }
 
+/* True if the stores heard a row's origin at about the time that its clock says. */
+static bool fits_eras(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	const struct origin o = database_origin(d, shelf, &row->sample.writer);
+	const int64_t time_us = row->sample.source_time_ns / 1000;
+
+	return time_us + DISCOVERY_NS / 1000 >= o.first_era &&
+	       time_us - DISCOVERY_NS / 1000 <= o.last_era;
+}
+
 /* An instance is served from its last dispose on. Only a log spans the versions of a topic. */
 static bool is_owed(const struct client *c, const struct shelf *shelf, const struct row *row,
 		    const struct source *own)
@@ -114,7 +124,8 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
 	if (is_logged && row->flags & ROW_LATE && !row->sample.kind && latest &&
 	    !latest->sample.kind)
-		return true;
+		return !database_is_disposed(d, shelf, row) || !fits_eras(d, shelf, row) ||
+		       !fits_eras(d, shelf, latest);
 	return latest &&
 	       (latest->shelf == row->shelf ||
 		(row->log && c->requested.history == APUS_KEEP_ALL)) &&

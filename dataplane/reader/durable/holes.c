@@ -162,6 +162,12 @@ bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mo
 
 	if (feeds == 0)
 		return now.ns - p->changed_at.ns < DISCOVERY_NS && block(s, now);
+	/* A feed may in turn be waiting for this writer. */
+	APUS_DP_EACH_WRITER (feed, s->reader)
+		if (feed->durable.is_log && feed->durable.source.is_blocked &&
+		    apus_dp_writes_origin(s, &feed->durable.source.offered.guid) &&
+		    now.ns - p->asked_at.ns >= DISCOVERY_NS)
+			return false;
 	return answered < feeds && (!answered || now.ns - p->asked_at.ns < SILENCE_NS) &&
 	       block(s, now);
 }

@@ -453,7 +453,7 @@ static bool comes_live(const struct apus_dp_reader_state *feed, const struct apu
 
 	if (!original)
 		return apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE;
-	return original->durable.source.offered.seq <
+	return apus_seq_max(original->durable.source.offered.seq, original->durable.shed) <
 	       apus_dp_identity_of(&feed->guid, a->seq, a->marks).seq;
 }
 

@@ -328,15 +328,17 @@ void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8
 	sqlite3_reset(s);
 }
 
-/* The id of a late row says nothing about its order. */
+/* The id of a late row says nothing about its order. A dispose behind the latest row has a wrong clock. */
 bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row)
 {
 	const struct instance *i = instances_find(d, shelf, row->instance);
 
 	if (row->id != i->latest.id && i->latest.sample.kind & APUS_DISPOSE)
 		return true;
-	return row->flags & ROW_LATE ? i->disposed_time_ns > row->sample.source_time_ns
-				     : i->disposed_id > row->id;
+	return row->flags & ROW_LATE
+		       ? i->disposed_time_ns > row->sample.source_time_ns &&
+				 i->disposed_time_ns <= i->latest.sample.source_time_ns
+		       : i->disposed_id > row->id;
 }
 
 bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row)
