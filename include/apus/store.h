@@ -132,8 +132,10 @@ enum apus_feed_tag {
 	 *  gives the first change of the range that such a note ends. If it names a sample that
 	 *  disposes, the dispose was a later change. */
 	APUS_FEED_OPERAND = 28,
-	APUS_FEED_COVERED = 15,  /**< the feed has sent all of the range that the reader is owed */
-	APUS_FEED_REPLACES = 27, /**< the values of the range have replaced APUS_FEED_HEARD */
+	APUS_FEED_COVERED = 15, /**< the feed has sent all of the range that the reader is owed */
+	/** The values of the range have replaced APUS_FEED_HEARD. For a resuming reader, the operand has
+	 *  replaced this value. */
+	APUS_FEED_REPLACES = 27,
 	APUS_FEED_MISSING = 29,  /**< the range exists, but the store cannot supply it */
 	APUS_FEED_UNSUITED = 30, /**< its type or QoS does not match the reader's */
 	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */

@@ -5,10 +5,10 @@
 import signal
 import time
 
-from rig import equal, main, shape, wait_for
+from rig import RELIABLE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_resume import numbers, reach, resume
-from test_store import LOG, PERSISTENT, listen, start_store
+from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_remnants import end_with
 
 
@@ -92,6 +92,22 @@ def test_a_new_disk_keeps_the_order_of_live_and_departed_writers(rig):
         writer.kill()
     start(rig, "new.db")
     read_in_order(rig, 11)
+
+
+def test_a_lone_store_that_starts_late_merges_the_histories(rig):
+    sub = listen(rig, RELIABLE + ",history=keep_all")
+    writers = [gateway(rig, "--wait-matched", 1) for _ in range(2)]
+    for x in range(1, 7):
+        writers[x % 2].feed(shape("RED", x))
+        reach(sub, x)
+    # On a busy machine, a store may find a writer too late to know that it was running before.
+    for name in ("a.db", "b.db", "c.db"):
+        store = start(rig, name)
+        holds(rig, 6, name)
+        if ask(rig, "SELECT max(is_gapless) > 1 FROM blocks", name):
+            break
+        store.stop()
+    read_in_order(rig, 6)
 
 
 def test_a_store_that_thaws_keeps_the_order_of_two_writers(rig):

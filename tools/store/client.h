@@ -145,6 +145,7 @@ struct client {
 	/* log.c */
 	struct apus_feed_request *request;
 	bool has_sought;
+	bool has_logs;        /**< its topic has a KEEP_ALL origin */
 	int64_t late_due_ns;  /**< of passed_check(); 0: it is not due */
 	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
 	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */

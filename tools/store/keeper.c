@@ -498,6 +498,15 @@ static void add(struct store *store, struct change *c, int64_t previous)
 	raise_to(&o->last_time_ns, c->row.sample.source_time_ns);
 }
 
+/* An origin with a later change does not precede this one, although its whole history came first. */
+static void note_overlap(struct database *d, struct writer_state *w, int64_t first_era)
+{
+	if (w->overtaker.seq)
+		raise_to(&database_edit_origin(d, w->shelf, &w->overtaker.guid)->last_era,
+			 first_era);
+	w->overtaker.seq = 0;
+}
+
 /* A writer offers a value that retention has removed. Another writer's next change must name it as replaced. */
 static void recall(struct store *store, struct change *c)
 {
@@ -533,6 +542,7 @@ static void keep_change(struct store *store, struct change *c)
 		note_change(store, w);
 		(c->source->is_of_store ? note_copied : note_heard)(store, c);
 		add(store, c, previous);
+		note_overlap(&store->database, w, c->origin->first_era);
 	} else if (sample->seq <= c->origin->removed_seq && !sample->key_only) {
 		recall(store, c);
 	}

@@ -75,6 +75,7 @@ static void find_start(void *user, const struct origin *o)
 	const int64_t time_ns = seq || s->client->repairs ? INT64_MIN : s->client->request->time_ns;
 	int64_t id;
 
+	s->client->has_logs |= !o->depth;
 	if (o->last_seq <= seq || o->last_time_ns < time_ns || o->first_id > s->start_id)
 		return;
 	id = database_seek(&s->client->store->database, o, seq, time_ns);
@@ -131,6 +132,24 @@ static void pass_forgotten(void *user, const struct origin *o)
 
 /* ---- rows ---- */
 
+/* A logged row leaves its instance's values in the file, but only at the stores that had them first. */
+static void note_successor(struct client *c, const struct shelf *shelf, const struct row *value)
+{
+	const struct row *latest =
+		c->has_logs && c->takes_ranges && !c->repairs
+			? database_latest(&c->store->database, shelf, value->instance)
+			: NULL;
+
+	if (!latest || same_guid(&latest->sample.writer, &value->sample.writer))
+		return;
+	feed_note(&c->feed, APUS_FEED_OPERAND,
+		  (struct apus_sample_identity){latest->sample.writer, latest->sample.seq},
+		  INT64_MIN);
+	feed_note(&c->feed, APUS_FEED_REPLACES,
+		  (struct apus_sample_identity){value->sample.writer, value->sample.seq},
+		  INT64_MIN);
+}
+
 /* A reader of 0.3 ignores APUS_FEED_STANDBY, and must not take the skipped number for a loss. */
 static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
 		    const struct cursor *cursor)
@@ -152,8 +171,10 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	}
 	if (!reports_row(c, shelf, row))
 		return true;
-	if (!row->log)
+	if (!row->log) {
 		passed_note(c, shelf, id);
+		note_successor(c, shelf, row);
+	}
 	if (row->flags & ROW_STANDBY)
 		feed_note(&c->feed,
 			  row->log == ROW_GAPLESS ? APUS_FEED_STANDBY : APUS_FEED_STANDBY_LATER, id,

@@ -63,6 +63,7 @@ struct link {
 	struct database *database;
 	struct summary summary;
 	int64_t flags, owed; /* of that summary; number 0: none is complete */
+	bool is_whole;       /* the summary, and thus the eras that it has corrected */
 	bool has_begun;
 	int64_t after_id, last_id; /* the rows up to after_id have been offered */
 	int64_t remnant_id;        /* the same for remnants */
@@ -297,7 +298,8 @@ bool mirror_has(struct store *store, const struct shelf *shelf, const struct row
 {
 	for (const struct peer *p = peers_of(store); p; p = p->next)
 		for (const struct link *l = p->links; l; l = l->next)
-			if (l->shelf->place == shelf->place && !summary_lacks(&l->summary, row))
+			if (l->shelf->place == shelf->place && l->is_whole &&
+			    !summary_lacks(&l->summary, row))
 				return true;
 	return false;
 }
@@ -448,12 +450,14 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->after_id = l->flags & IS_FRESH ? 0 : l->after_id;
 		l->compared_id = lower(l->compared_id, l->after_id);
 		l->remnant_id = lower(l->remnant_id, l->after_id);
+		l->is_whole = false;
 		summary_clear(&l->summary);
 		l->owed = 0;
 		l->own_witness = 0;
 		break;
 	case MIRROR_END:
 		l->owed = note->seq;
+		l->is_whole = true;
 		l->has_begun = false;
 		if (l->summary.missed_time_ns &&
 		    database_begins_before(&store->database, l->shelf, l->summary.missed_time_ns))

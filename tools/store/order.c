@@ -375,6 +375,9 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	row->flags |= ROW_LATE;
 	row->is_tangled = row->log;
+	if (!s->is_of_store && compare_eras(d, w->shelf, row, latest) > 0)
+		w->overtaker =
+			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
 	if (!is_exclusive &&
 	    (!row->log || keeper_is_live(keeper_find(store, &row->sample.writer)))) {
 		struct heard heard = latest->heard;

@@ -57,7 +57,9 @@ struct writer_state {
 	struct apus_range
 		skipped;        /**< covers the numbers that it has settled without sending them */
 	struct contest contest; /**< that the present change has caused */
-	int64_t copied_rows;    /**< of another store, since its MIRROR_ANSWER */
+	struct apus_sample_identity
+		overtaker;   /**< of the present change, if that is tangled; seq 0: none */
+	int64_t copied_rows; /**< of another store, since its MIRROR_ANSWER */
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;     /**< when it got them; 0: it does not say */
 	struct heard replaced; /**< the `heard` of the next row */

@@ -149,10 +149,14 @@ static const struct apus_dp_version *covering(const struct apus_dp_version *vers
 	return i < count && versions[i].seq >= v.seq ? &versions[i] : NULL;
 }
 
-/* Moves a writer's version to an index. The least recent writer makes room. */
+/* Moves a writer's version to an index. The least recent writer makes room, unless a place is free. */
 static void put(struct apus_dp_latest *l, uint32_t to, struct apus_dp_version v)
 {
-	for (uint32_t i = index_of(l->versions, VERSIONS - 1, v.writer); i > to; i--)
+	uint32_t i = index_of(l->versions, VERSIONS, v.writer);
+
+	if (i == VERSIONS)
+		i = to + index_of(l->versions + to, VERSIONS - 1 - to, 0);
+	for (; i > to; i--)
 		l->versions[i] = l->versions[i - 1];
 	l->versions[to] = v;
 }

@@ -47,6 +47,18 @@ static void note_order(struct apus_dp_reader *r, struct apus_sample_identity ear
 	r->durable.has_successors = true;
 }
 
+/* A store that never had a value may have sent its successor already. */
+static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity value,
+			  struct apus_sample_identity successor)
+{
+	struct apus_dp_resume_writer *w = find(r, &successor.guid);
+
+	if (!w || w->last < successor.seq)
+		return;
+	w = apus_dp_resume_find_or_add(r->durable.resume, &value.guid);
+	w->last = apus_seq_max(w->last, value.seq);
+}
+
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 					     const struct apus_dp_arrival *a, struct apus_mono now)
 {
@@ -62,6 +74,8 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 		return apus_dp_horizon_take(feed, a, now);
 	else if (tag == APUS_FEED_PRECEDES)
 		note_order(feed->reader, id, &operand.guid);
+	else if (tag == APUS_FEED_REPLACES && feed->reader->durable.resumes)
+		pass_replaced(feed->reader, id, operand);
 	else if (!apus_guid_equal(&id.guid, &operand.guid) || operand.seq < 1 ||
 		 operand.seq > id.seq)
 		return APUS_DP_IGNORED;

@@ -206,8 +206,8 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	o->offered.seq += tag == APUS_FEED_REMOVED;
 	if (tag == APUS_FEED_REMOVED)
 		s->durable.horizon = (struct apus_dp_horizon){a->source_time.ns, seq};
-	/* The stores have agreed on this start already. */
-	if (tag == APUS_FEED_REMOVED && !w->last &&
+	/* A round has already begun the stream here, and has left the rest to this repair. */
+	if (tag == APUS_FEED_REMOVED && !w->last && w->wanted > seq &&
 	    seq == apus_dp_runs_horizon(s->reader, &w->guid))
 		w->last = seq;
 	if (tag == APUS_FEED_NEXT && seq > w->last + 1)
