@@ -4,9 +4,10 @@
 
 import contextlib
 import json
+import shutil
 import signal
 
-from rig import equal, main, shape, wait_for
+from rig import HERE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_resume import numbers, reach, resume
 from test_store import BRIEF_LEASE, LOG, PERSISTENT, ask, listen, start_store
@@ -153,7 +154,7 @@ def test_a_value_stays_replaced_by_a_removed_sample(rig):
     rig.publish("Square", [shape("TAKEN", 1), shape("QUIET", 2)], qos=PERSISTENT)
     rig.publish("Square", [shape("TAKEN", 3)], qos=LOG)
     holds(rig, 1)
-    equal(numbers(reach(listen(rig), 2)), [2])
+    equal(numbers(reach(listen(rig), 3)), [2, 3])
 
 
 def test_a_returning_archive_revives_nothing(rig):
@@ -176,6 +177,30 @@ def test_a_returning_archive_revives_nothing(rig):
     archive.kill()
     start(rig, "archive.db")
     end_with(readers(rig) + [resume(rig, topic=topic) for topic in TOPICS], {"QUIET": 3})
+
+
+def test_an_archive_learns_of_a_forgotten_dispose_by_a_keep_last_writer(rig):
+    limits = (*BRIEF, "--keep-disposed", 2)
+    store, archive = start_store(rig, *limits), start(rig, "archive.db").says("caught up")
+    rig.publish("Square", [shape("ENDED", 1), shape("QUIET", 2)], "--stores", 2, qos=LOG, readers=2)
+    archive.stop()
+    holds(rig, 0)
+    rig.publish("Square", [], *disposes("ENDED"), qos=PERSISTENT)
+    holds(rig, 0)
+    store.stop()
+    start(rig, "archive.db")
+    subs = [reach(sub, 2) for sub in (resume(rig), listen(rig, LOG))]
+    start_store(rig, *limits)
+    end_with(subs, {"QUIET": 2})
+
+
+def test_a_file_with_remnants_and_tangled_rows_keeps_opening(rig):
+    """It got two writers one after the other. It has missed the dispose of ENDED, which another store had removed."""
+    shutil.copy(HERE / "data" / "remnants-4.db", rig.dir / "store.db")
+    on_file(rig, "--check")
+    start_store(rig)
+    equal(numbers(resume(rig, "--count", 4, topic="Tangled").wait()), [1, 2, 3, 4])
+    end_with([resume(rig)], {"QUIET": 2})
 
 
 def test_stores_say_when_the_remnants_do_not_fit(rig):

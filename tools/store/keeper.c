@@ -383,9 +383,10 @@ static void note_heard(struct store *store, const struct change *c)
 		c->origin->first_era = c->origin->last_era = w->deferred_eras.first;
 	begin_era(d, c->origin);
 	era = was_deferred ? w->deferred_eras.last : d->era;
-	/* A store that was away has missed the eras of the origins that began meanwhile. */
+	/* A store that was away has missed the eras of the origins that began meanwhile. Whole milliseconds spare
+	 * most changes the lock in mirror_has(). */
 	if (c->row.sample.source_time_ns <= c->row.sample.reception_time_ns)
-		raise_to(&era, c->row.sample.source_time_ns / 1000);
+		raise_to(&era, c->row.sample.source_time_ns / NS_PER_MS * 1000);
 	raise_to(&d->era, era);
 	if (!c->origin->heard_seq && !c->depth)
 		mirror_plan(store, shelf, d->last_id);
@@ -554,6 +555,7 @@ static void keep_remnant(struct store *store, struct change *c)
 	struct writer_state *w = c->source->user;
 	struct database *d = &store->database;
 	const struct apus_raw_sample *sample = &c->row.sample;
+	struct change copy = *c;
 	const struct row *latest;
 	struct key_search k;
 
@@ -568,6 +570,12 @@ static void keep_remnant(struct store *store, struct change *c)
 		       (sample->kind & APUS_DISPOSE &&
 			database_origin(d, w->shelf, &latest->sample.writer).depth)))
 		return;
+	/* A KEEP_LAST dispose is an ordinary row while the file has the log that it ends. */
+	if (c->origin->depth && database_is_logged(d, w->shelf, c->row.instance) &&
+	    !database_holds(d, c->origin, sample->seq)) {
+		keep_change(store, &copy);
+		return;
+	}
 	c->row.log = ROW_LOGGED;
 	order_row(store, c->source, &c->row);
 	if (c->row.flags & ROW_LATE)

@@ -12,6 +12,8 @@
 #define HISTORY_NS (3000 * NS_PER_MS)
 /* A sample that took longer than this has come from a history. */
 #define LATE_NS (100 * NS_PER_MS)
+/* A writer that appears this soon after the store's start has most likely run before. */
+#define FOUND_NS (500 * NS_PER_MS)
 
 /* ---- writers ---- */
 
@@ -228,14 +230,18 @@ static bool is_older_by_clock(struct store *store, struct shelf *shelf, const st
 						     &(is_older ? latest : row)->sample.writer);
 	/* The other stores have yet to say when they first heard a writer that this one has found at its start. */
 	const bool is_from_start =
-		llabs(loser.first_era - store->started_wall_ns / 1000) < DISCOVERY_NS / 2000 &&
+		llabs(loser.first_era - store->started_wall_ns / 1000) < FOUND_NS / 1000 &&
 		mirror_state(store).is_behind;
+	/* By its clock, a writer that is new to the file has written while the previous run was listening. */
+	const bool was_unheard =
+		is_older && loser.first_era > store->started_wall_ns / 1000 &&
+		row->sample.source_time_ns / 1000 < store->started_era - HISTORY_NS / 1000;
 	const bool is_reversed =
 		has_heard(&latest->heard, &row->sample) &&
 		row->sample.source_time_ns / LATE_NS > latest->sample.source_time_ns / LATE_NS + 1;
 
 	if (!shelf->has_warned_of_clocks &&
-	    (is_reversed ||
+	    (is_reversed || was_unheard ||
 	     (!is_from_start && loser.first_era - winner.last_era > LATE_NS / 1000))) {
 		complain(
 			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
@@ -375,7 +381,8 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	row->flags |= ROW_LATE;
 	row->is_tangled = row->log;
-	if (!s->is_of_store && compare_eras(d, w->shelf, row, latest) > 0)
+	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + FOUND_NS &&
+	    compare_eras(d, w->shelf, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
 	if (!is_exclusive &&

@@ -135,6 +135,7 @@ int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers
 				     on_source, store,         intake_on_original};
 	store->guid = apus_participant_guid(store->participant);
 	store->started_id = store->maintained_id = store->database.last_id;
+	store->started_era = store->database.era;
 	store->started_wall_ns = wall_now_ns();
 	store->mature_ns = session_deadline(DISCOVERY_NS);
 	store->discovered_ns = store->database.shelves ? store->mature_ns : 0;

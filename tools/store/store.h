@@ -105,6 +105,7 @@ struct store {
 	struct catalog *catalog;
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
+	int64_t started_era; /**< the file's highest then */
 	int64_t polled_wall_ns;
 	struct apus_range pause; /**< wall clock: the last time in which the store stood still */
 	int64_t started_id;      /**< the last row at the start */

@@ -72,6 +72,18 @@ static bool has_live_writer(const struct client *c, const struct heard *heard)
 	return false;
 }
 
+/* True if a KEEP_LAST reader has a row, and may get or have got the one before it afterwards. */
+static bool may_have_swapped(const struct client *c, const struct row *row)
+{
+	const struct apus_sample_identity *old = row->heard.writers;
+
+	return c->requested.history != APUS_KEEP_ALL && !apus_guid_is_stream(&old->guid) &&
+	       !apus_guid_is_stream(&row->sample.writer) &&
+	       holdings_has(c, &row->sample.writer, row->sample.seq) &&
+	       !(holdings_has(c, &old->guid, old->seq) &&
+		 holdings_came_after(c, &row->sample.writer, &old->guid));
+}
+
 /* True if a row that the reader has comes again, because it replaces what another writer may yet send. */
 static bool restores_order(const struct client *c, const struct shelf *shelf, const struct row *row)
 {
@@ -79,7 +91,8 @@ static bool restores_order(const struct client *c, const struct shelf *shelf, co
 
 	if (!row->heard.count || !row->log)
 		return row->heard.count;
-	if ((c->round.from_ns && !c->round.is_whole) || !has_live_writer(c, &row->heard) ||
+	if ((c->round.from_ns && !c->round.is_whole) ||
+	    !(has_live_writer(c, &row->heard) || may_have_swapped(c, row)) ||
 	    (c->keeps_all && (!(row->sample.kind & APUS_DISPOSE) || is_of_whole_stream(c, row))))
 		return false;
 	latest = database_latest(&c->store->database, shelf, row->instance);
@@ -230,13 +243,14 @@ static bool send_row(struct client *c, const struct shelf *shelf, const struct r
 			      (row->log ? APUS_FEED_FLAG_EVENT : 0) +
 			      (sends_itself(c, row, own) ? APUS_FEED_FLAG_LIVE : 0);
 	}
-	queue_push(&c->feed.outbox, &item);
 	/* A KEEP_LAST reader drops an event that it has, but orders a value among the other writers'. */
 	if (row->log && c->takes_ranges && !c->round.repeats &&
 	    c->requested.history != APUS_KEEP_ALL && restores_order(c, shelf, row)) {
+		if (!holdings_has(c, &row->sample.writer, row->sample.seq))
+			queue_push(&c->feed.outbox, &item);
 		item.detail -= APUS_FEED_FLAG_EVENT;
-		queue_push(&c->feed.outbox, &item);
 	}
+	queue_push(&c->feed.outbox, &item);
 	/* The row is chosen again once the feed is matched, because a writer may replace it meanwhile. */
 	return c->phase != SEARCHING;
 }
@@ -258,16 +272,20 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 /* A removed value comes only where the reader may get an older one, and never twice to a KEEP_ALL reader. */
 static bool needs_remnant(const struct client *c, const struct shelf *shelf, const struct row *row)
 {
-	bool has_all = c->keeps_all && holdings_has(c, &row->sample.writer, row->sample.seq);
+	struct database *d = &c->store->database;
+	const bool has_it = c->keeps_all && holdings_has(c, &row->sample.writer, row->sample.seq);
 
 	if (row->sample.kind & APUS_DISPOSE)
 		return true;
-	for (uint32_t i = 0; i < row->heard.count; i++)
-		has_all &=
-			holdings_has(c, &row->heard.writers[i].guid, row->heard.writers[i].seq) ||
-			!keeper_is_live(keeper_find(c->store, &row->heard.writers[i].guid));
-	return !has_all && (has_live_writer(c, &row->heard) ||
-			    database_is_logged(&c->store->database, shelf, row->instance));
+	for (uint32_t i = 0; i < row->heard.count; i++) {
+		const struct apus_sample_identity *old = &row->heard.writers[i];
+
+		if (keeper_is_live(keeper_find(c->store, &old->guid))
+			    ? !has_it || !holdings_has(c, &old->guid, old->seq)
+			    : !has_it && database_origin(d, shelf, &old->guid).depth)
+			return true;
+	}
+	return !has_it && database_is_logged(d, shelf, row->instance);
 }
 
 static bool add_remnant(void *client, const struct row *row)

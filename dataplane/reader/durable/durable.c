@@ -333,8 +333,9 @@ static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus
 	struct apus_dp_latest *l = a->has_data || a->change & APUS_DP_DISPOSE
 					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
 					   : NULL;
-	const bool is_late =
-		l && apus_dp_feed_tag(s, a) == APUS_FEED_LATER && apus_dp_latest_is_ahead(l, s, a);
+	const bool is_late = l && apus_dp_feed_tag(s, a) == APUS_FEED_LATER &&
+			     (a->has_data || !apus_dp_latest_has_ended(l)) &&
+			     apus_dp_latest_is_ahead(l, s, a);
 
 	if (l)
 		apus_dp_latest_note(l, s, a, true);

@@ -197,7 +197,8 @@ bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
 			      const struct apus_dp_arrival *a);
 /** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
-/** Counts a change that latest.c drops as lost, unless the reader has had it or will get it. is_final: the copy of its live writer is to be dropped too. */
+/** Counts a change that latest.c drops as lost, unless the reader has had it or will get it.
+ *  is_final: the copy of its live writer is to be dropped too. */
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			  bool is_final);
 

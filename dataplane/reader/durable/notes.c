@@ -52,11 +52,13 @@ static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity 
 			  struct apus_sample_identity successor)
 {
 	struct apus_dp_resume_writer *w = find(r, &successor.guid);
+	const int64_t time_ns = w ? w->time_ns : 0;
 
 	if (!w || w->last < successor.seq)
 		return;
 	w = apus_dp_resume_find_or_add(r->durable.resume, &value.guid);
 	w->last = apus_seq_max(w->last, value.seq);
+	w->time_ns = w->time_ns == INT64_MIN ? time_ns : w->time_ns;
 }
 
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,

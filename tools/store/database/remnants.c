@@ -193,10 +193,13 @@ void remnants_rescue(struct database *d, struct origin origin, const struct bloc
 bool remnants_keep(struct database *d, const struct row *dispose)
 {
 	const struct shelf *shelf = dispose->heard.count ? shelf_of_latest(d, dispose) : NULL;
+	const bool is_guard = shelf && may_return(d, shelf, dispose);
 
-	if (!shelf || !may_return(d, shelf, dispose))
+	/* ended.c can prove the end of a value to an absent store, but not that of a log. */
+	if (!is_guard && !(shelf && d->file.met_ns &&
+			   !database_origin(d, shelf, &dispose->heard.writers[0].guid).depth))
 		return false;
-	reclassify(d, shelf, *dispose, true);
+	reclassify(d, shelf, *dispose, is_guard);
 	return true;
 }
 
