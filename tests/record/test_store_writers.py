@@ -65,7 +65,7 @@ def test_a_reader_resumes_two_live_streams_in_order(rig):
 
 def read_in_order(rig, count):
     for sub in (listen(rig, LOG), rig.subscribe("Square", 9999, "--type", "ShapeType", "--since", 0)):
-        wait_for(lambda sub=sub: len(numbers(sub)) >= count, "all samples")
+        wait_for(lambda sub=sub: len(numbers(sub)) >= count or sub.err, "all samples")
         equal((numbers(sub), sub.err), (list(range(1, count + 1)), ""))
         sub.kill()
 

@@ -397,11 +397,25 @@ static bool flush(struct client *c)
 	return rc == 0;
 }
 
+/* A repair has only the streams, so it must not overtake the plain writers of the reader's first round. */
+static bool awaits_round(const struct client *c)
+{
+	const struct client *own;
+
+	if (!c->repairs || c->after_id)
+		return false;
+	tap_lock(c->store->tap);
+	own = find_client(c->store, &c->guid, false);
+	tap_unlock(c->store->tap);
+	return own && own->keeps_all && !own->resumes && !own->is_notice && !own->round.from_ns &&
+	       (own->phase != IDLE || !own->round.to_ns);
+}
+
 static int64_t send_step(struct client *c)
 {
 	bool is_done;
 
-	if (!flush(c))
+	if (!flush(c) || awaits_round(c))
 		return feed_soon(&c->feed);
 	is_done = c->resumes ? log_fill(c) : values_fill(c);
 	if (!flush(c))

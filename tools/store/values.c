@@ -200,10 +200,10 @@ static bool add_replacement(struct client *c, const struct apus_raw_sample *valu
 }
 
 /* True if a note can stand for a value that the reader has. The reader needs it in case the other writer
- * returns with its history. */
+ * returns with its history. A reader may have passed a remnant's number without getting it. */
 static bool is_noted(struct client *c, const struct row *row)
 {
-	bool fits = !row->log && c->phase != SEARCHING &&
+	bool fits = !row->log && !(row->flags & ROW_REMNANT) && c->phase != SEARCHING &&
 		    holdings_has(c, &row->sample.writer, row->sample.seq);
 
 	for (uint32_t i = 0; fits && i < row->heard.count; i++)
@@ -269,11 +269,13 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	return send_row(c, shelf, &amended, own);
 }
 
-/* A removed value comes only where the reader may get an older one, and never twice to a KEEP_ALL reader. */
+/* A removed value comes only where the reader may get an older one. A stream's range also has the
+ * numbers that the reader has passed, so it does not say whether the reader has the value. */
 static bool needs_remnant(const struct client *c, const struct shelf *shelf, const struct row *row)
 {
 	struct database *d = &c->store->database;
-	const bool has_it = c->keeps_all && holdings_has(c, &row->sample.writer, row->sample.seq);
+	const bool has_it = c->keeps_all && !apus_guid_is_stream(&row->sample.writer) &&
+			    holdings_has(c, &row->sample.writer, row->sample.seq);
 
 	if (row->sample.kind & APUS_DISPOSE)
 		return true;
