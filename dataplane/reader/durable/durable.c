@@ -154,6 +154,34 @@ static void note_copy(struct apus_dp_reader_state *s, struct apus_dp_arrival a,
 		register_writer(s, find_instance(s->reader, &a, key));
 }
 
+/* The value still counts as the instance's latest, so no older one takes its place. */
+static void lose_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+		       struct apus_dp_latest *l)
+{
+	struct apus_dp_reader *r = s->reader;
+
+	apus_dp_latest_note(l, s, a, true);
+	apus_dp_reader_count_lost(r, 1);
+	apus_warn_once(
+		&r->durable.has_warned_of_cut,
+		"reader \"%s\" lacks instances that a live writer has, because retention has removed their part of the stream; read them with KEEP_LAST, or raise the limits of the stores",
+		r->topic);
+}
+
+/* True for a removed sample that a store has kept, if the reader has had later ones of its stream. */
+static bool would_go_back(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	struct apus_dp_resume *p = s->reader->durable.resume;
+	const struct apus_dp_resume_writer *w =
+		p && a->has_data && !s->durable.repeats &&
+				apus_dp_is_value_tag(apus_dp_feed_tag(s, a))
+			? apus_dp_resume_find(p, &a->marks->related_writer)
+			: NULL;
+
+	return w && a->filter_word != APUS_DP_FILTER_REJECTED &&
+	       w->last > apus_dp_runs_horizon(s->reader, &w->guid);
+}
+
 /* A stream never goes back, so the reader cannot take a value from before its start. That is a loss if the
  * instance has no later one. */
 static void note_cut_off(struct apus_dp_reader_state *s, struct apus_dp_arrival a)
@@ -166,14 +194,8 @@ static void note_cut_off(struct apus_dp_reader_state *s, struct apus_dp_arrival 
 	    !apus_dp_runs_is_removed(s, &a) || find_instance(r, &a, key))
 		return;
 	l = apus_dp_latest_find(r, a.key, a.key_bytes);
-	if (!l || !apus_dp_latest_is_new(l))
-		return;
-	apus_dp_latest_note(l, s, &a, true);
-	apus_dp_reader_count_lost(r, 1);
-	apus_warn_once(
-		&r->durable.has_warned_of_cut,
-		"reader \"%s\" lacks instances that a live writer has, because retention has removed their part of the stream; read them with KEEP_LAST, or raise the limits of the stores",
-		r->topic);
+	if (l && apus_dp_latest_is_new(l))
+		lose_value(s, &a, l);
 }
 
 /* An unregister of a stream ends the registrations of all its writers. */
@@ -388,6 +410,11 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 			note_copy(s, keyed, now);
 		else if (!is_stored && !a->change)
 			register_writer(s, i);
+		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
+		return out->result;
+	}
+	if (latest && is_removed && would_go_back(s, a)) {
+		lose_value(s, a, latest);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}

@@ -30,6 +30,8 @@ test('sim-failover-refilled-day', sim_failover, args: '6976', suite: 'unit', tim
 test('sim-failover-old-answer', sim_failover, args: '5553', suite: 'unit', timeout: 120)
 # A KEEP_LAST reader thaws, and takes a dead writer's last sample after its successor's.
 test('sim-failover-thawed-viewer', sim_failover, args: '1951', suite: 'unit', timeout: 120)
+# A store sends a remnant of a stream behind the rest of that stream.
+test('sim-failover-stream-remnant', sim_failover, args: '7233', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
 # two values in opposite orders; a reader passes a value that a copy lacks; a key has had more writers than a value names;
 # the same with a wrong clock; a live writer fills a hole at only one store.
