@@ -88,8 +88,8 @@ struct apus_dp_reader_config {
 struct apus_dp_reader_counters {
 	struct apus_counter received, delivered, express;
 	struct apus_counter results[APUS_DP_ADMIT_RESULTS];
-	struct apus_counter duplicates, stored_late, beyond, held, held_full, too_large, bad_key,
-		no_slot;
+	struct apus_counter duplicates, stored_late, stored_doubts, beyond, held, held_full,
+		too_large, bad_key, no_slot;
 	struct apus_counter fragments, bad_fragment, late_fragments, assembly_full, incomplete;
 	struct apus_counter nack_frags_sent, heartbeats, gaps, acknacks_sent;
 	struct apus_counter other_route, shm_broken, lent, filter_info, matches_refused;

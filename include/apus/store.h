@@ -141,10 +141,20 @@ enum apus_feed_tag {
 	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */
 	/** APUS_FEED_REMOVED for other readers. The operand's `seq` counts the topic's stores. */
 	APUS_FEED_HORIZON = 26,
+	/** For the same readers, without an operand. `seq` has a bit for each enum apus_feed_doubt. */
+	APUS_FEED_DOUBTS = 25,
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
 	APUS_FEED_VALUE = 32,
 	APUS_FEED_FLAG_EVENT = 8, /**< it is never delivered twice, not even to restore the order */
 	APUS_FEED_FLAG_LIVE = 16, /**< its writer is alive, and sends the value itself */
+};
+
+/** Why a store cannot vouch for the state that a reader ends with. */
+enum apus_feed_doubt {
+	APUS_FEED_DOUBTS_ORDER, /**< source times contradict the order in which it heard two writers */
+	APUS_FEED_DOUBTS_VALUE, /**< a change that it has missed may have replaced or ended a value */
+	APUS_FEED_DOUBTS_WRITER, /**< it has removed the change that replaced a live writer's value */
+	APUS_FEED_DOUBT_COUNT,
 };
 
 /** The `seq` of an APUS_FEED_LACKS whose `writer` is all zero. It says what a resuming reader has missed. */

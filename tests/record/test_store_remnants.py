@@ -6,9 +6,11 @@ import contextlib
 import json
 import shutil
 import signal
+import time
 
 from rig import HERE, equal, main, shape, wait_for
 from test_failover import holds, start
+from test_history import LATEST
 from test_resume import numbers, reach, resume
 from test_store import BRIEF_LEASE, LOG, PERSISTENT, ask, listen, start_store
 from test_store_disk import change, on_file
@@ -49,7 +51,7 @@ def end_with(subs, values):
 
 
 def readers(rig):
-    return [listen(rig, qos, topic) for topic in TOPICS for qos in (LOG, PERSISTENT)]
+    return [listen(rig, qos, topic) for topic in TOPICS for qos in (LOG, LATEST)]
 
 
 def idle_writers(rig, *words):
@@ -127,6 +129,17 @@ def test_a_replacement_goes_after_the_idle_writer(rig):
     wait_for(lambda: remnants(rig) == 2, "only the disposes")
 
 
+def test_a_remnant_goes_after_its_lifespan(rig):
+    store = start_store(rig, *BRIEF)
+    rig.publish("Square", [shape("TAKEN", 1)], qos=PERSISTENT)
+    rig.publish("Square", [shape("TAKEN", 2)], qos=LOG + ",lifespan=4s")
+    holds(rig, 0)
+    store.stop()
+    time.sleep(4)
+    start_store(rig, *BRIEF)
+    wait_for(lambda: remnants(rig) == 0, "end of the remnant")
+
+
 def test_a_damaged_remnant_is_fetched_again(rig):
     store = start_store(rig, *BRIEF)
     idle_writers(rig)
@@ -146,7 +159,7 @@ def test_a_dispose_of_a_value_outlasts_its_time_while_the_writer_runs(rig):
     holds(rig, 2)
     rig.publish("Square", [], *disposes("ENDED"), qos=PERSISTENT)
     holds(rig, 1)
-    end_with([listen(rig)], {"QUIET": 2})
+    end_with([listen(rig), listen(rig, LATEST)], {"QUIET": 2})
 
 
 def test_a_value_stays_replaced_by_a_removed_sample(rig):
@@ -203,10 +216,10 @@ def test_a_file_with_remnants_and_tangled_rows_keeps_opening(rig):
     end_with([resume(rig)], {"QUIET": 2})
 
 
-def test_stores_say_when_the_remnants_do_not_fit(rig):
+def test_stores_and_readers_say_when_the_remnants_do_not_fit(rig):
     store, archive = start_store(rig, *BRIEF, "--max-size", "1M"), start(rig, "archive.db").says("caught up")
     colors = [f"{x:0120}" for x in range(1200)]
-    rig.start("pub", "Square", "--qos", LOG).feed(*(shape(color, 1) for color in colors))
+    writer = rig.start("pub", "Square", "--qos", LOG).feed(*(shape(color, 1) for color in colors))
     holds(rig, 1200, "archive.db")
     wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers") == 1200, "removal")
     archive.stop()
@@ -215,6 +228,14 @@ def test_stores_say_when_the_remnants_do_not_fit(rig):
     store.says("has no room")
     holds(rig, 0)
     assert 800 < remnants(rig) < 1100
+    store.kill()
+    start_store(rig, *BRIEF, "--max-size", "1M")
+    for sub in (listen(rig, LATEST), listen(rig, LOG)):
+        sub.says("values of a running writer").kill()
+    writer.kill()
+    wait_for(lambda: ask(rig, "SELECT min(ended) FROM writers"), "departure")
+    rig.publish("Square", [shape("RED", 3)], qos=PERSISTENT)
+    assert "outdated" not in reach(listen(rig), 3).err
     start(rig, "archive.db").says("has missed samples")
 
 

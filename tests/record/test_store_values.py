@@ -170,6 +170,7 @@ def test_both_stores_have_forgotten_disposes_and_both_say_so(rig):
         store.stop()
     for store in [start(rig, name, *BRIEFLY) for name in ("a.db", "b.db")]:
         store.says("longer than --keep-disposed")
+    listen(rig).says("may get outdated values")
 
 
 def test_a_late_reader_gets_the_value_that_a_live_writer_has_unregistered(rig):

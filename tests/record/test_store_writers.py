@@ -7,6 +7,7 @@ import time
 
 from rig import RELIABLE, equal, main, shape, wait_for
 from test_failover import holds, start
+from test_history import LATEST
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_remnants import end_with
@@ -33,7 +34,7 @@ def test_a_keep_last_reader_ends_with_the_latest_of_two_live_logs(rig):
     for x, (idx, color) in enumerate(((0, "A"), (1, "A"), (1, "B"), (0, "B"), (0, "C"), (1, "D")), 1):
         writers[idx].feed(shape(color, x))
         holds(rig, x)
-    end_with([listen(rig) for _ in range(4)], {"A": 2, "B": 4, "C": 5, "D": 6})
+    end_with([listen(rig, LATEST) for _ in range(4)], {"A": 2, "B": 4, "C": 5, "D": 6})
 
 
 def test_a_correction_follows_the_history_of_a_live_log(rig):

@@ -5,7 +5,7 @@
  * watch list. courier.c sends the rows. An ordinary reader that asks for holes is a second client meanwhile.
  *
  * holdings.c knows what the reader has, and versions.c which shelves it can read. reports.c tells the reader
- * of rows that it does not get, or gets out of order.
+ * of rows that it does not get, or gets out of order, and doubts.c of those that the store cannot vouch for.
  */
 #ifndef APUS_TOOLS_STORE_CLIENT_H
 #define APUS_TOOLS_STORE_CLIENT_H
@@ -130,6 +130,10 @@ struct client {
 	struct origin sent; /**< whose rows it has been sent last; heard_seq 0: none */
 	uint32_t surveys;   /**< counts the calls of reports_begin() */
 
+	/* doubts.c: a bit for each cause */
+	unsigned owed_doubts, told_doubts;
+	int64_t doubts_due_ns; /**< from then on, it is told of those causes again */
+
 	/* walk.c */
 	int64_t after_id;
 	int64_t scanned_id;  /**< the cursors list the late values up to this row */
@@ -181,7 +185,9 @@ struct cursor {
 	struct apus_range covered; /**< see APUS_FEED_COVERED */
 	int64_t value_seq;         /**< of the last value that a resuming reader was offered */
 	struct late_values late;
-	int64_t marks[4]; /**< passed.c's */
+	unsigned told_doubts;     /**< a bit for each cause */
+	uint64_t doubts_revision; /**< the file's, when no doubt was left to tell */
+	int64_t marks[4];         /**< passed.c's */
 };
 
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */
@@ -245,6 +251,16 @@ void reports_flush(struct client *c);
 /** Queues the notes that follow the last row, for the origins with rows above `after_id`. Returns false
  *  while other stores may yet supply missing rows. */
 bool reports_end(struct client *c, int64_t after_id);
+
+/** Adds a doubt if the source times put all of an origin in front of one that the stores heard earlier. */
+void doubts_compare(struct client *c, const struct origin *earlier, const struct origin *later);
+/** Returns true if the reader is owed a note of the shelves' new doubts. */
+bool doubts_take_news(struct client *c);
+/** Queues the note that the reader is owed, if any. */
+void doubts_flush(struct client *c);
+/** The same after a look at the doubts of a row, or of the live writers. */
+void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row);
+void doubts_check_writers(struct client *c);
 
 /** Puts a number into the position of a resuming reader, under a GUID that no origin has. */
 void passed_mark(struct client *c, struct apus_sample_identity mark);

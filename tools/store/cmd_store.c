@@ -14,7 +14,7 @@
 #include "tools/common/terminal.h"
 #include "tools/record/words.h"
 #include "tools/store/database/inspect.h"
-#include "tools/store/watchdog.h"
+#include "tools/store/store.h"
 
 #define DISPOSED_NS (86400000 * NS_PER_MS)
 #define NOT_GIVEN   INT64_MIN
@@ -60,8 +60,8 @@ static const struct option options[] = {
 	OPTION("repair", NULL, "rebuild the file from what is sound, and keep the old one",
 	       OPTION_FLAG, repair, 0, 0),
 	OPTION("accept-losses", NULL,
-	       "no longer report lost KEEP_LAST values, or the gap of a restore", OPTION_FLAG,
-	       accept, 0, 0),
+	       "no longer report lost KEEP_LAST values, the gap of a restore, or doubts",
+	       OPTION_FLAG, accept, 0, 0),
 	OPTION("list", NULL, "show what the file holds of each writer and stream", OPTION_FLAG,
 	       list, 0, 0),
 	OPTION("json", NULL, "with --list: one JSON object a line", OPTION_FLAG, inspection.as_json,

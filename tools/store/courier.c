@@ -523,12 +523,25 @@ static int64_t first_replayed(const struct client *c)
 	return id;
 }
 
+/* An ordinary reader needs a round for the note, but none of the rows. */
+static void spread_doubts(struct store *store, struct client *first)
+{
+	for (struct client *c = first; c; c = c->next)
+		if (doubts_take_news(c) && !c->resumes)
+			plan_round(c, store->database.last_id, 0, true);
+	for (struct shelf *shelf = store->database.shelves; shelf; shelf = shelf->next)
+		shelf->new_doubts = 0;
+	store->has_new_doubts = false;
+}
+
 int64_t courier_poll(struct store *store)
 {
 	struct client *first = update_clients(store);
 	int64_t next_ns = INT64_MAX;
 	unsigned rounds = 0;
 
+	if (store->has_new_doubts)
+		spread_doubts(store, first);
 	for (const struct client *c = first; c; c = c->next)
 		rounds += c->phase != IDLE && !c->keeps_all && !c->is_notice &&
 			  session_now_ns() - c->feed.progress_ns < STALL_NS;

@@ -11,15 +11,12 @@
 bool ended_is_possible(struct database *d, const struct shelf *shelf, const struct row *value,
 		       int64_t forgotten_wall_ns)
 {
-	const struct row *latest;
-
 	if (value->sample.key_only || value->sample.kind & APUS_DISPOSE ||
 	    value->flags & ROW_STANDBY ||
 	    (value->stored_ns > forgotten_wall_ns &&
 	     value->sample.source_time_ns > forgotten_wall_ns))
 		return false;
-	latest = database_latest(d, shelf, value->instance);
-	return latest && latest->id == value->id;
+	return database_is_latest(d, shelf, value);
 }
 
 /* Retention may have removed a logged dispose that is still the instance's latest change. */

@@ -75,15 +75,21 @@ void health_warn_of_disposes(struct store *store)
 	h->differences++;
 }
 
-void health_warn_of_removals(struct store *store, struct shelf *shelf)
+void health_note_removals(struct store *store, struct shelf *shelf, int64_t time_ns)
 {
-	if (shelf->has_warned_of_removals)
+	const bool has_warned = shelf->missed_time_ns;
+
+	if (time_ns <= shelf->missed_time_ns ||
+	    !database_begins_before(&store->database, shelf, time_ns))
+		return;
+	shelf->missed_time_ns = time_ns;
+	doubts_raise_before(store, shelf, time_ns);
+	if (has_warned)
 		return;
 	complain(
 		"warning: %s has missed samples of topic %s that another store has removed, so it may serve "
 		"values that those have replaced or ended; check the quiet instances, and give all stores the same --max-age",
 		store->database.path, shown(shelf->stream.topic));
-	shelf->has_warned_of_removals = true;
 	store->health.differences++;
 }
 

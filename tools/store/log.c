@@ -261,6 +261,7 @@ static bool replay(struct client *c)
 bool log_fill(struct client *c)
 {
 	c->is_held = false;
+	doubts_flush(c);
 	if (c->request->is_open && !replay(c))
 		return false;
 	check_late_rows(c);

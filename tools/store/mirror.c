@@ -60,7 +60,7 @@ struct link {
 	int64_t heard_ns; /* the start of the wait, or the last change from the other store */
 
 	/* Answering. */
-	struct database *database;
+	struct store *store;
 	struct summary summary;
 	int64_t flags, owed; /* of that summary; number 0: none is complete */
 	bool is_whole;       /* the summary, and thus the eras that it has corrected */
@@ -76,7 +76,6 @@ struct link {
 	/* Showing the values that may have ended. */
 	bool has_doubts;
 	int64_t missed_wall_ns; /* the last dispose that an absence may have hidden; 0: none */
-	bool has_unproven;      /* the other store has no record of a value from before then */
 	int64_t shown_id;       /* the last value so far; 0 once the disposes have come */
 };
 
@@ -459,9 +458,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->owed = note->seq;
 		l->is_whole = true;
 		l->has_begun = false;
-		if (l->summary.missed_time_ns &&
-		    database_begins_before(&store->database, l->shelf, l->summary.missed_time_ns))
-			health_warn_of_removals(store, l->shelf);
+		health_note_removals(store, l->shelf, l->summary.missed_time_ns);
 		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_other &&
 		    !l->missed_wall_ns) {
 			l->missed_wall_ns = p->forgotten_ns;
@@ -525,13 +522,12 @@ bool mirror_take(struct store *store, const struct source *source,
 /* ---- answering ---- */
 
 /* A copy is as old as its original. It replaces the same values there, whatever the writers' clocks say. */
-static void introduce_row(struct link *l, const struct row *row)
+static void introduce_row(struct link *l, const struct row *stored)
 {
-	const struct row *latest = row->log && row->heard.count
-					   ? database_latest(l->database, l->shelf, row->instance)
-					   : NULL;
+	const struct row amended = database_amended(&l->store->database, stored), *row = &amended;
 	const bool replaces =
-		!row->log || row->sample.kind & APUS_DISPOSE || (latest && latest->id == row->id);
+		!row->log || row->sample.kind & APUS_DISPOSE ||
+		(row->heard.count && database_is_latest(&l->store->database, l->shelf, row));
 
 	if ((row->log || row->flags & ROW_REMNANT) &&
 	    row->stored_ns / AGE_STEP_NS != l->stored_ns / AGE_STEP_NS) {
@@ -556,6 +552,15 @@ static void send_row(struct link *l, const struct row *row, unsigned tag)
 	queue_push(&l->feed.outbox, &(struct queued){shown.sample, NULL, tag});
 }
 
+/* The other store has no record of a value from before the dispose that it has forgotten. The next summary
+ * brings it the doubt. */
+static void note_unproven(struct link *l, const struct apus_raw_sample *value)
+{
+	l->is_due |= doubts_raise(l->store, l->shelf, APUS_FEED_DOUBTS_VALUE, &value->writer,
+				  (struct apus_range){value->seq, value->seq});
+	health_warn_of_disposes(l->store);
+}
+
 /* A standby's values end with their writer, which gives them to each store itself. */
 static bool add_row(void *user, const struct row *row)
 {
@@ -565,8 +570,8 @@ static bool add_row(void *user, const struct row *row)
 		introduce_row(l, row);
 		send_row(l, row, MIRROR_ROW + row->log + (row->flags & ROW_STANDBY));
 		l->row_count += l->row_count >= 0;
-		l->has_unproven |=
-			!row->log && !row->sample.kind && row->stored_ns < l->missed_wall_ns;
+		if (!row->log && !row->sample.kind && row->stored_ns < l->missed_wall_ns)
+			note_unproven(l, &row->sample);
 	}
 	l->after_id = row->id;
 	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
@@ -607,7 +612,7 @@ static void answer(struct store *store, const struct peer *p, struct link *l)
 		l->stored_ns = -AGE_STEP_NS;
 	}
 	l->rows_left = intake_step_rows(store);
-	l->database = d;
+	l->store = store;
 	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
@@ -621,8 +626,6 @@ static void answer(struct store *store, const struct peer *p, struct link *l)
 		send_number(l, MIRROR_COUNT, 1 + l->row_count);
 		summary_send_settled(&l->summary, d, l->shelf, l->last_id, &l->feed);
 	}
-	if (l->has_unproven)
-		health_warn_of_disposes(store);
 	if (l->own_witness)
 		send_number(l, MIRROR_WITNESS, l->own_witness);
 	summary_send_gone(&l->summary, d, l->shelf, &l->feed);

@@ -32,6 +32,8 @@ enum mirror_tag {
 	MIRROR_ANSWER,  /**< all rows that the summary with this number lacks follow */
 	MIRROR_COUNT,   /**< 1 plus the number of those rows, behind them */
 	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
+	/** Plus an enum apus_feed_doubt: it concerns the numbers from MIRROR_FROM to this one. */
+	MIRROR_DOUBT = APUS_FEED_HEARD + 1,
 	MIRROR_FILLED = APUS_FEED_LACKS, /**< origin_filled() */
 	MIRROR_GAP = APUS_FEED_RESTORED, /**< a restore has left a gap behind this origin */
 	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */
@@ -41,6 +43,9 @@ enum mirror_tag {
 	MIRROR_DOUBTED = 4,  /**< added to MIRROR_ROW: the value may have ended; see ended.c */
 	MIRROR_REMNANT = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
 };
+
+_Static_assert(MIRROR_DOUBT + APUS_FEED_DOUBT_COUNT <= APUS_FEED_REMOVED,
+	       "a summary uses that tag");
 
 /** Notes that another store has appeared or left. Under the lock. */
 void mirror_on_store(struct store *store, const struct apus_graph_event *event);

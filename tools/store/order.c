@@ -10,10 +10,10 @@
 
 /* How long the histories of live writers take to reach a store that starts. */
 #define HISTORY_NS (3000 * NS_PER_MS)
-/* A sample that took longer than this has come from a history. */
-#define LATE_NS (100 * NS_PER_MS)
 /* A writer that appears this soon after the store's start has most likely run before. */
 #define FOUND_NS (500 * NS_PER_MS)
+/* Queues and repairs can put one of two busy writers this far behind the other. */
+#define QUEUED_NS (1000 * NS_PER_MS)
 
 /* ---- writers ---- */
 
@@ -217,6 +217,15 @@ static int compare_eras(struct database *d, const struct shelf *shelf, const str
 	return row->log ? (other.last_era < own.first_era) - (own.last_era < other.first_era) : 0;
 }
 
+static void doubt_order(struct store *store, struct shelf *shelf, const struct apus_raw_sample *a,
+			const struct apus_raw_sample *b)
+{
+	doubts_raise(store, shelf, APUS_FEED_DOUBTS_ORDER, &a->writer,
+		     (struct apus_range){a->seq, a->seq});
+	doubts_raise(store, shelf, APUS_FEED_DOUBTS_ORDER, &b->writer,
+		     (struct apus_range){b->seq, b->seq});
+}
+
 /* True if the row has the earlier source time. If the stores have heard the two writers in the opposite order,
  * one of them was out of reach or has a wrong clock. No store can tell which. */
 static bool is_older_by_clock(struct store *store, struct shelf *shelf, const struct row *row,
@@ -236,13 +245,15 @@ static bool is_older_by_clock(struct store *store, struct shelf *shelf, const st
 	const bool was_unheard =
 		is_older && loser.first_era > store->started_wall_ns / 1000 &&
 		row->sample.source_time_ns / 1000 < store->started_era - HISTORY_NS / 1000;
-	const bool is_reversed =
-		has_heard(&latest->heard, &row->sample) &&
-		row->sample.source_time_ns / LATE_NS > latest->sample.source_time_ns / LATE_NS + 1;
+	const bool is_reversed = has_heard(&latest->heard, &row->sample) &&
+				 is_clearly_before(latest->sample.source_time_ns,
+						   row->sample.source_time_ns, LATE_NS);
 
-	if (!shelf->has_warned_of_clocks &&
-	    (is_reversed || was_unheard ||
-	     (!is_from_start && loser.first_era - winner.last_era > LATE_NS / 1000))) {
+	if (!is_reversed && !was_unheard &&
+	    (is_from_start || loser.first_era - winner.last_era <= LATE_NS / 1000))
+		return is_older;
+	doubt_order(store, shelf, &row->sample, &latest->sample);
+	if (!shelf->has_warned_of_clocks) {
 		complain(
 			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
 			"if the clocks of the writers differ, synchronise them and write their values again",
@@ -302,16 +313,20 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		is_older_by_clock(store, w->shelf, row, latest));
 }
 
-/* A new writer that is this far behind has a wrong clock, or was out of reach while its successor began. */
+/* A writer that is this far behind has a wrong clock, or was out of reach while another wrote its instance. */
 static void check_clock(struct store *store, struct shelf *shelf, const struct row *row,
 			const struct row *latest)
 {
 	struct database *d = &store->database;
+	const int64_t own_ns = row->sample.source_time_ns, other_ns = latest->sample.source_time_ns;
 
-	if (shelf->has_warned_of_arrival ||
-	    row->sample.source_time_ns / LATE_NS + 1 >= latest->sample.source_time_ns / LATE_NS ||
-	    database_origin(d, shelf, &row->sample.writer).first_era <=
-		    database_origin(d, shelf, &latest->sample.writer).last_era)
+	if (!is_clearly_before(own_ns, other_ns, LATE_NS) ||
+	    (!is_clearly_before(own_ns, other_ns, QUEUED_NS) &&
+	     database_origin(d, shelf, &row->sample.writer).first_era <=
+		     database_origin(d, shelf, &latest->sample.writer).last_era))
+		return;
+	doubt_order(store, shelf, &row->sample, &latest->sample);
+	if (shelf->has_warned_of_arrival)
 		return;
 	complain(
 		"warning: a sample of topic %s counts as the latest despite its older source time, because it came last; "
@@ -370,7 +385,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 						      latest->sample.source_time_ns};
 			memcpy(w->contest.instance, row->instance, sizeof(row->instance));
 		}
-		if (row->log && !s->is_of_store)
+		if (!s->is_of_store && (row->log || !is_exclusive))
 			check_clock(store, w->shelf, row, latest);
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);

@@ -101,6 +101,10 @@ void reports_begin(struct client *c)
 /* Only source times can place an origin that this store has never heard. */
 static void check_order(struct client *c, const struct origin *o)
 {
+	const struct origin previous = find_origin(c, &c->successors[0].origin);
+
+	if (previous.heard_seq)
+		doubts_compare(c, &previous, o);
 	for (const struct successor *s = c->successors; s < c->successors + SUCCESSORS_MAX; s++)
 		if (s->since > o->last_era)
 			note_precedes(c, o, s->origin);
@@ -378,6 +382,7 @@ bool reports_row(struct client *c, const struct shelf *shelf, const struct row *
 {
 	if (!introduce(c, shelf, row))
 		return false;
+	doubts_check_row(c, shelf, row);
 	if (row->flags & ROW_REMNANT && c->takes_ranges)
 		feed_note(&c->feed, APUS_FEED_OPERAND,
 			  (struct apus_sample_identity){row->sample.writer, row->sample.seq},

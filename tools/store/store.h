@@ -11,6 +11,8 @@
 #ifndef APUS_TOOLS_STORE_STORE_H
 #define APUS_TOOLS_STORE_STORE_H
 
+#include <pthread.h>
+#include <semaphore.h>
 #include <time.h>
 
 #include <apus/stream.h>
@@ -22,6 +24,8 @@
 #define NS_PER_MS INT64_C(1000000)
 /** After a start, the store first finds out which writers and other stores are alive. */
 #define DISCOVERY_NS (1000 * NS_PER_MS)
+/** A sample that took longer than this has come from a history. */
+#define LATE_NS (100 * NS_PER_MS)
 /** The entries of store->recent. */
 #define STORE_RECENT 131072
 
@@ -130,6 +134,7 @@ struct store {
 	struct gathering gathering;
 	struct health health;
 	struct contests contests;
+	bool has_new_doubts; /**< a shelf has */
 	/* Under the tap's lock. */
 	struct queue incoming;
 	size_t held_bytes;
@@ -145,6 +150,12 @@ static inline int64_t wall_now_ns(void)
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	return now.tv_sec * 1000 * NS_PER_MS + now.tv_nsec;
+}
+
+/** True if a source time precedes another by more than a margin. Either may be any number. */
+static inline bool is_clearly_before(int64_t time_ns, int64_t other_ns, int64_t margin_ns)
+{
+	return time_ns < other_ns && (uint64_t)other_ns - (uint64_t)time_ns > (uint64_t)margin_ns;
 }
 
 /* service.c */
@@ -186,8 +197,29 @@ void health_note_contact(struct store *store);
 bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns);
 /** Warns, once for an absence, that no store can tell which instances have ended meanwhile. */
 void health_warn_of_disposes(struct store *store);
-/** Warns, once for a shelf, that its log has a hole which another store has removed. */
-void health_warn_of_removals(struct store *store, struct shelf *shelf);
+/** Another store has removed rows up to that source time which this one lacks. Warns if it has older ones. */
+void health_note_removals(struct store *store, struct shelf *shelf, int64_t time_ns);
+
+/* watchdog.c */
+
+struct watchdog {
+	struct store *store;
+	int64_t hung_call;
+	pthread_t thread;
+	sem_t stop;
+};
+
+/** Starts a thread, once the store has its participant. Returns an exit code. */
+int watchdog_start(struct watchdog *watchdog, struct store *store);
+void watchdog_stop(struct watchdog *watchdog);
+
+/* doubts.c */
+
+/** Adds a doubt to the file, and has the running readers told. Returns true if it is news. */
+bool doubts_raise(struct store *store, struct shelf *shelf, enum apus_feed_doubt cause,
+		  const struct apus_guid *origin, struct apus_range range);
+/** Raises APUS_FEED_DOUBTS_VALUE for the logged rows in front of a source time. */
+void doubts_raise_before(struct store *store, struct shelf *shelf, int64_t time_ns);
 
 /* ended.c */
 

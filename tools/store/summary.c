@@ -94,6 +94,12 @@ static void send_eras(void *user, const struct origin *o)
 	send_number(s, MIRROR_DEPTH, o, o->depth);
 	if (origin_filled(o) != INT64_MAX)
 		send_number(s, MIRROR_FILLED, o, origin_filled(o));
+	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
+		const struct apus_range doubt = database_doubt(s->d, o, cause);
+
+		send_number(s, MIRROR_FROM, o, doubt.first);
+		send_number(s, MIRROR_DOUBT + cause, o, doubt.last);
+	}
 }
 
 static void send_origin(void *user, const struct origin *o)
@@ -185,7 +191,10 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 		if (e)
 			apus_ranges_add(&e->settled, s->range.first, note->seq);
 		break;
-	default: break;
+	default:
+		if (tag - MIRROR_DOUBT < APUS_FEED_DOUBT_COUNT)
+			database_add_doubt(d, o, tag - MIRROR_DOUBT,
+					   (struct apus_range){s->range.first, note->seq});
 	}
 	raise_to(&d->era, s->last_era);
 }

@@ -87,16 +87,13 @@ static bool may_have_swapped(const struct client *c, const struct row *row)
 /* True if a row that the reader has comes again, because it replaces what another writer may yet send. */
 static bool restores_order(const struct client *c, const struct shelf *shelf, const struct row *row)
 {
-	const struct row *latest;
-
 	if (!row->heard.count || !row->log)
 		return row->heard.count;
 	if ((c->round.from_ns && !c->round.is_whole) ||
 	    !(has_live_writer(c, &row->heard) || may_have_swapped(c, row)) ||
 	    (c->keeps_all && (!(row->sample.kind & APUS_DISPOSE) || is_of_whole_stream(c, row))))
 		return false;
-	latest = database_latest(&c->store->database, shelf, row->instance);
-	return latest && latest->id == row->id;
+	return database_is_latest(&c->store->database, shelf, row);
 }
 
 /* True if the stores heard a row's origin at about the time that its clock says. */
@@ -149,13 +146,10 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 /* A live writer repeats its own values, but it may die first. The reader drops the second copy. */
 static bool is_repeated(const struct client *c, const struct row *row)
 {
-	const struct row *latest;
-
 	if (row->sample.key_only || row->sample.kind & APUS_DISPOSE ||
 	    !added_selects(c->keys, &row->sample))
 		return false;
-	latest = database_latest(&c->store->database, c->shelf, row->instance);
-	return latest && latest->id == row->id;
+	return database_is_latest(&c->store->database, c->shelf, row);
 }
 
 static void send_heard(struct client *c, const struct heard *heard)
@@ -296,9 +290,11 @@ static bool add_remnant(void *client, const struct row *row)
 	const struct shelf *shelf = database_find_shelf(&c->store->database, row->shelf);
 
 	if (shelf && walk_shelf_from(c, shelf, -1) == shelf && versions_fit(c, shelf) &&
-	    needs_remnant(c, shelf, row) &&
-	    !send_row(c, shelf, row, keeper_find(c->store, &row->sample.writer)))
-		return false;
+	    needs_remnant(c, shelf, row)) {
+		doubts_check_row(c, shelf, row);
+		if (!send_row(c, shelf, row, keeper_find(c->store, &row->sample.writer)))
+			return false;
+	}
 	c->remnant_id = row->id;
 	return ++c->remnant_count % intake_step_rows(c->store) &&
 	       c->feed.outbox.buffer.bytes < STEP_BYTES;
@@ -369,8 +365,10 @@ bool values_fill(struct client *c)
 	is_done = walk_step(c, c->round.last_id, add_row);
 	reports_flush(c);
 	is_done = is_done && add_remnants(c);
-	if (is_done)
+	if (is_done) {
 		send_replacements(c);
+		doubts_check_writers(c);
+	}
 	if (!is_done || !(c->round.repeats || reports_end(c, c->round.after_id)))
 		return false;
 	/* The number 0 ends a round. Without it, the reader reports that its store has left too early. */

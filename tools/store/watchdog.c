@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Suspends a store whose disk hangs; see watchdog.h. */
-#include "tools/store/watchdog.h"
+/*
+ * Takes a store out of the domain while its disk does not answer. The library's threads would otherwise go on
+ * renewing its lease, and readers and writers would wait for it without end.
+ */
+#include "tools/store/store.h"
 
 #include <stdatomic.h>
 

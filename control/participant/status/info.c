@@ -376,6 +376,7 @@ static const struct named reader_counters[] = {
 	COUNTER(apus_dp_reader_counters, delivered, "reader.delivered"),
 	COUNTER(apus_dp_reader_counters, duplicates, "reader.duplicates"),
 	COUNTER(apus_dp_reader_counters, stored_late, "reader.stored_late"),
+	COUNTER(apus_dp_reader_counters, stored_doubts, "reader.stored_doubts"),
 	COUNTER(apus_dp_reader_counters, beyond, "reader.beyond_window"),
 	COUNTER(apus_dp_reader_counters, held, "reader.held"),
 	COUNTER(apus_dp_reader_counters, held_full, "reader.held_full"),

@@ -7,7 +7,7 @@
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     runs.c      puts the stored runs of a restarted writer in front of its live run
  *     horizon.c   lets the store with the longest history send first
- *     notes.c     takes what a store says of lost ranges, and of the order of origins
+ *     notes.c     takes what a store says of lost ranges, of the order of origins, and of its doubts
  *     deferred.c  holds back the acknowledgements of a store's own readers
  *
  * Only the matches with such writers come here. All calls but init and fini need the worker lock.

@@ -251,6 +251,7 @@ static bool has_unstored_writer(const struct apus_dp_reader *r, const struct apu
 
 static void warn_of_clocks(struct apus_dp_reader *r)
 {
+	apus_counter_add(&r->counters.stored_doubts, 1);
 	apus_warn_once(
 		&r->durable.has_warned_of_clocks,
 		"reader \"%s\" drops a stored value for its older source time; if the clocks of the writers differ, synchronise them and read the topic anew",

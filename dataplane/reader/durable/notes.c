@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a store says of whole ranges and origins: that they are lost, or out of order; see durable.h. */
+/* What a store says of whole ranges and origins: that they are lost, out of order or in doubt; see durable.h. */
 #include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
+
+/* Each store reports a doubt for each origin, so the log names a cause only this often. */
+#define DOUBTS_NS (3600 * APUS_NS_PER_SEC)
 
 /* The table that has or will have an origin. May be NULL. */
 static struct apus_dp_resume *table_of(const struct apus_dp_reader *r,
@@ -61,6 +64,33 @@ static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity 
 	w->time_ns = w->time_ns == INT64_MIN ? time_ns : w->time_ns;
 }
 
+static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
+{
+	static const char *const texts[APUS_FEED_DOUBT_COUNT] = {
+		[APUS_FEED_DOUBTS_ORDER] =
+			"a writer reached the stores late or has a wrong clock; synchronise the clocks, and write the current values again",
+		[APUS_FEED_DOUBTS_VALUE] =
+			"a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
+		[APUS_FEED_DOUBTS_WRITER] =
+			"the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
+	};
+	struct apus_dp_durable *d = &r->durable;
+
+	apus_counter_add(&r->counters.stored_doubts, 1);
+	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
+		d->doubts = 0;
+	for (uint32_t cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
+		if (!((causes & ~d->doubts) >> cause & 1))
+			continue;
+		d->doubted_at = now;
+		apus_warn("reader \"%s\" may get %s: %s", r->topic,
+			  cause == APUS_FEED_DOUBTS_ORDER ? "samples in the wrong order"
+							  : "outdated values",
+			  texts[cause]);
+	}
+	d->doubts |= causes;
+}
+
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 					     const struct apus_dp_arrival *a, struct apus_mono now)
 {
@@ -72,6 +102,8 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 		feed->durable.is_unfinished = feed->reader->durable.runs.has_open_round = false;
 	else if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
+	else if (tag == APUS_FEED_DOUBTS)
+		report_doubts(feed->reader, (uint32_t)id.seq, now);
 	else if (tag == APUS_FEED_HORIZON)
 		return apus_dp_horizon_take(feed, a, now);
 	else if (tag == APUS_FEED_PRECEDES)

@@ -97,7 +97,9 @@ struct apus_dp_durable {
 	void (*announce)(void *user);  /* `resume` has news; runs under the worker lock */
 	void *user;
 	struct apus_dp_runs runs;
-	uint32_t completions; /* see <apus/historical.h> */
+	struct apus_mono doubted_at; /* its last warning of a store's doubts, */
+	uint32_t doubts;             /* and a bit for each cause that it has named lately */
+	uint32_t completions;        /* see <apus/historical.h> */
 	bool resumes;
 	bool has_past; /* it has started from a position, so the application knows more instances */
 	bool may_request; /* Apus may use the reader's GROUP_DATA */

@@ -83,9 +83,7 @@ static void *run_store(void *actor)
 	while (!store->database.failed) {
 		const int64_t due_ns = store_poll(store);
 
-		model.doubts_clocks |= model.has_wrong_clock && store->health.differences;
-		for (const struct shelf *s = store->database.shelves; s; s = s->next)
-			model.doubts_arrival |= s->has_warned_of_arrival;
+		model.doubts_clocks |= model.has_wrong_clock && store->database.doubts.all;
 		await_tap(store->tap, due_ns);
 		sim_spend(draw(2 * MS)); /* a sync */
 	}
@@ -223,6 +221,12 @@ static void note_late(const struct apus_stat *stat, void *actor)
 		((struct actor *)actor)->has_reported_late = true;
 }
 
+static void note_doubts(const struct apus_stat *stat, void *actor)
+{
+	if (strcmp(stat->name, "reader.stored_doubts") == 0 && stat->value)
+		((struct actor *)actor)->has_doubts = true;
+}
+
 /* The order and the position behind it are saved in one step, which no kill can split. */
 static void take_all(struct actor *a, struct apus_reader *r)
 {
@@ -237,6 +241,8 @@ static void take_all(struct actor *a, struct apus_reader *r)
 			must(a, apus_reader_position(r, position, sizeof(position)));
 		must(a, apus_reader_lost_status(r, NULL, &lost));
 		a->has_reported |= lost.total > 0;
+		if (!a->has_doubts && (model.has_wrong_clock || model.has_late_day))
+			apus_visit_reader_stats(r, note_doubts, a);
 		if (!has_more)
 			continue;
 		if (info.instance_state == APUS_STATE_DISPOSED) {

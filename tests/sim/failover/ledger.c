@@ -8,7 +8,7 @@
  *
  * A reader reports days that it gets out of order. Unless it has reported that or a loss, it ends with the last
  * confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no store has
- * any more, but the reader must report them. A wrong clock or a late day excuses a value only after a warning.
+ * any more, but the reader must report them. A wrong clock or a late day excuses only a reader that is told.
  */
 #include "tests/sim/failover/model.h"
 
@@ -35,11 +35,7 @@ void ledger_confirm(int first, int last)
 		if (model.confirmed_ns[order])
 			continue;
 		model.confirmed_ns[order] = now();
-		/* Only clocks can order a value that reaches the stores after those of a later day. */
-		model.is_contested[key_of(order)] |=
-			(model.keeps_last ? model.has_wrong_clock : model.doubts_arrival) &&
-			day_of(order) < day_of(model.written);
-		model.has_overlap |= model.doubts_arrival && day_of(order) < day_of(model.written);
+		model.has_late_day |= day_of(order) < day_of(model.written);
 		totals->confirmed++;
 		trace(NULL, "%d is confirmed", order);
 	}
@@ -52,17 +48,17 @@ static bool wants(const struct actor *reader, int order)
 }
 
 /* A dispose hides the earlier samples of a plain writer from readers that do not resume. A slow listener
- * reports a stream's sample as lost if a later day's dispose has overtaken it. A store that has warned
- * of the clocks may take an earlier dispose for the later change. */
+ * reports a stream's sample as lost if a later day's dispose has overtaken it. A store that doubts
+ * the order may take an earlier dispose for the later change. */
 static bool is_hidden(const struct actor *reader, int order)
 {
 	const int next_day = (day_of(order) + 1) * model.day_orders + 1;
 	const int first = model.is_stream ? next_day : order + 1;
 
 	if (model.is_stream && (reader->role != LISTENER || !reader->has_reported ||
-				(model.audits && !model.doubts_clocks)))
+				(model.audits && !reader->has_doubts)))
 		return false;
-	for (int later = model.doubts_clocks ? 1 : first; later <= model.written; later++)
+	for (int later = reader->has_doubts ? 1 : first; later <= model.written; later++)
 		if (is_dispose(later) && key_of(later) == key_of(order) && reader->role != RESUMER)
 			return true;
 	return false;
@@ -145,6 +141,8 @@ static void pass_over(struct actor *reader, int order, int next)
 	if (!wants(reader, order) || is_hidden(reader, order) || is_before_start(reader, order))
 		return;
 	reader->has_skipped |= is_hole;
+	if (reader->has_doubts && !is_hole)
+		return;
 	if (model.audits && reader->role == RESUMER && confirmed_ns && !reader->has_reported &&
 	    !has_expired(order) && !model.has_overlap)
 		fail(reader, "passes over order %d before it reports a loss", order);
@@ -194,7 +192,7 @@ void ledger_forget(struct actor *reader)
 	reader->last = 0;
 	*reader->position = '\0';
 	reader->has_reported = reader->has_skipped = reader->has_aged_out = false;
-	reader->has_reported_late = reader->has_swapped = false;
+	reader->has_reported_late = reader->has_swapped = reader->has_doubts = false;
 }
 
 /* ---- the end ---- */
@@ -221,7 +219,7 @@ static bool is_replaced(int order)
 	for (int later = order + 1; later <= ORDERS; later++)
 		if (key_of(later) == key_of(order) && model.written_ns[later])
 			return true;
-	return model.is_contested[key_of(order)] || model.doubts_clocks;
+	return model.is_contested[key_of(order)];
 }
 
 static int first_unstored(const struct actor *store)
@@ -230,7 +228,8 @@ static int first_unstored(const struct actor *store)
 
 	for (int order = 1; order <= ORDERS && store->process; order++)
 		if (model.confirmed_ns[order] && !(stored >> order & 1) && !has_expired(order) &&
-		    !(model.keeps_last && is_replaced(order)) && !is_destroyed(order))
+		    !(model.keeps_last && (is_replaced(order) || model.doubts_clocks)) &&
+		    !is_destroyed(order))
 			return order;
 	return 0;
 }
@@ -239,6 +238,7 @@ static int first_unstored(const struct actor *store)
 static int first_unapplied(const struct actor *reader)
 {
 	if (reader->role == RECORDER || reader->is_volatile || reader->has_reported_late ||
+	    reader->has_doubts ||
 	    (reader->has_reported &&
 	     (!model.keeps_last || (reader->role == RESUMER && !model.audits))))
 		return 0;
@@ -263,7 +263,7 @@ static const char *shortfall(const struct actor *a, int *order_out)
 	*order_out = a->last;
 	if (a->has_skipped && !a->has_reported)
 		return "has skipped orders in silence, below";
-	if (a->has_swapped && !a->has_reported_late && !a->has_reported)
+	if (a->has_swapped && !a->has_reported_late && !a->has_doubts && !a->has_reported)
 		return "has swapped days in silence, below order";
 	return NULL;
 }

@@ -52,6 +52,7 @@ struct actor {
 	bool has_reported; /* a loss */
 	bool has_skipped, is_volatile;
 	bool has_swapped, has_reported_late; /* two days or runs */
+	bool has_doubts; /* it was told of a doubt, and the order of the writers gives cause for one */
 	bool has_aged_out;
 	int values
 		[KEYS_MAX]; /* the order that each instance has; 0: it has ended, or has had none */
@@ -66,8 +67,8 @@ extern struct model {
 	int stores, quorum, history;
 	bool ages, keeps_last, disposes, changes_type, changes_qos, has_damage;
 	bool audits, has_overlap;
-	bool has_wrong_clock, doubts_clocks; /* a gateway has one, and Apus has warned of that */
-	bool doubts_arrival; /* a store has warned of a sample that came after a newer one */
+	bool has_wrong_clock, doubts_clocks; /* a gateway has one, and a store has noticed it */
+	bool has_late_day; /* an order was confirmed after a later day had begun */
 	int keys, day_orders;
 	int64_t max_age_ns;
 	int count;

@@ -143,7 +143,7 @@ int64_t database_accept_losses(struct database *d)
 		count += database_gap(d, shelf) != 0;
 		database_set_gap(d, shelf, 0);
 	}
-	return count;
+	return count + doubts_accept(d);
 }
 
 /* ---- the audit ---- */

@@ -8,6 +8,7 @@
  * KEEP_LAST *value*, and packs the rows of a KEEP_ALL *log* into *blocks*.
  * A *remnant* is an instance's latest row after its removal. It is no part of the history, and only keeps an older
  * value from returning.
+ * A *doubt* is a range of an origin's numbers that may be out of order, or outdated.
  * After a complaint `failed` is set, and no call changes the file any more. One thread at a time.
  */
 #ifndef APUS_TOOLS_STORE_DATABASE_H
@@ -35,7 +36,8 @@ struct shelf {
 	struct open_block *open;      /* blocks.c */
 	int64_t floor_id;             /* instances.c: the place has no logged row below it */
 	bool has_warned_of_clocks, has_warned_of_arrival; /* order.c */
-	bool has_warned_of_removals;                      /* health.c */
+	int64_t missed_time_ns;                           /* health.c */
+	unsigned new_doubts; /**< a bit for each cause, until the courier has seen it */
 };
 
 /** How far the store had heard the other writers of an instance, the most recent writer first. */
@@ -168,7 +170,14 @@ struct remnants {
 	bool has_warned;
 };
 
-#define DATABASE_STATEMENTS 112
+/** doubts.c's. */
+struct doubts {
+	struct doubt *all, *unsaved; /**< NULL: there is none */
+	void *tree;
+	uint64_t revision; /**< grows with each change */
+};
+
+#define DATABASE_STATEMENTS 116
 
 struct database {
 	const char *path;
@@ -188,6 +197,7 @@ struct database {
 	struct open_origins *origins;
 	struct retention retention;
 	struct remnants remnants;
+	struct doubts doubts;
 	struct file_record file;
 	int64_t last_id;
 	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
@@ -243,7 +253,7 @@ int database_repair(const char *path);
 bool database_audit(struct database *d, struct audit *at, int64_t bytes);
 /** Removes d->damaged_id in the open transaction, and notes its numbers as lost. Returns its shelf or NULL. */
 struct shelf *database_drop_damage(struct database *d);
-/** Ends the reports of lost values and of gaps, in the open transaction. Returns how many there were. */
+/** Ends the reports of lost values, gaps and doubts, in the open transaction. Returns how many there were. */
 int64_t database_accept_losses(struct database *d);
 /** Verifies a whole file of any version, and complains of each damage. `name` is for the messages. */
 bool database_check(const char *path, const char *name);
@@ -256,6 +266,15 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 /** Either type may be NULL. */
 bool database_same_type(const struct apus_type *a, const struct apus_type *b);
 struct shelf *database_find_shelf(const struct database *d, int64_t id);
+
+/* ---- doubts.c: both read only the origin's GUID and place ---- */
+
+/** All zero if there is no such doubt. */
+struct apus_range database_doubt(struct database *d, const struct origin *origin,
+				 enum apus_feed_doubt cause);
+/** Widens a doubt, also outside a transaction: the next commit saves it. Returns true if that is news. */
+bool database_add_doubt(struct database *d, const struct origin *origin, enum apus_feed_doubt cause,
+			struct apus_range range);
 
 /* ---- gaps.c ---- */
 
@@ -322,6 +341,8 @@ void database_visit_removed(struct database *d, const struct shelf *shelf, int64
  *  row. It is valid until a call names another instance. */
 const struct row *database_latest(struct database *d, const struct shelf *shelf,
 				  const uint8_t *instance);
+/** True if database_latest() returns this row. */
+bool database_is_latest(struct database *d, const struct shelf *shelf, const struct row *row);
 /** Replaces a hash that no instance has by that of the instance whose alias it is, if any. */
 void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8_t *instance);
 /** Changes `heard` of the row that database_latest() has returned. */

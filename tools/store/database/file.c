@@ -37,6 +37,7 @@ bool database_commit(struct database *d)
 	samples_flush(d);
 	blocks_close_all(d);
 	origins_save(d);
+	doubts_save(d);
 	if (!d->failed)
 		disk_reserve(d);
 	sql_run(d, sql_statement(d, "COMMIT", NULL, 0));
@@ -109,6 +110,7 @@ bool file_load(struct database *d, struct catalog *catalog)
 	d->last_id = sql_number(d, "SELECT max(last_id) FROM writers");
 	raise_to(&d->last_id, d->file.indexed_id);
 	d->era = sql_number(d, "SELECT max(last_era) FROM writers");
+	doubts_load(d);
 	return shelves_load(d, catalog);
 }
 
@@ -119,7 +121,8 @@ static void drop_transient(struct database *d)
 	sql_verify(d, "SELECT * FROM shelves", SHELF_CHECKSUM);
 	sql_execute(d, "DELETE FROM samples" TRANSIENT "DELETE FROM blocks" TRANSIENT
 		       "DELETE FROM instances" TRANSIENT "DELETE FROM writers" TRANSIENT
-		       "DELETE FROM spans" TRANSIENT "DELETE FROM shelves WHERE NOT persistent");
+		       "DELETE FROM spans" TRANSIENT "DELETE FROM doubts" TRANSIENT
+		       "DELETE FROM shelves WHERE NOT persistent");
 }
 
 /* A value that is simply gone would count as replaced, so the DELETE of another program leaves a wrong
@@ -258,6 +261,7 @@ void database_close(struct database *d)
 	sqlite3_close(d->db);
 	blocks_free(d);
 	shelves_free(d);
+	doubts_free(d);
 	free(d->real_path);
 	free(d->disk);
 	free(d->instances);

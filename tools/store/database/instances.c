@@ -372,6 +372,13 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 	instances_save(d, i);
 }
 
+bool database_is_latest(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	const struct row *latest = database_latest(d, shelf, row->instance);
+
+	return latest && latest->id == row->id;
+}
+
 struct row database_amended(struct database *d, const struct row *row)
 {
 	const struct shelf *shelf =

@@ -37,12 +37,6 @@ static bool may_return(struct database *d, const struct shelf *shelf, const stru
 	return false;
 }
 
-static void drop(struct database *d, int64_t id)
-{
-	sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", id));
-	instances_invalidate(d);
-}
-
 /* ---- limits ---- */
 
 static int64_t room_of(const struct database *d, bool is_guard)
@@ -58,8 +52,12 @@ static sqlite3_stmt *select_class(struct database *d, bool is_guard)
 			 is_guard ? GUARD_NS : SPARE_NS);
 }
 
-static void warn_of_guards(struct database *d)
+static void give_up_guard(struct database *d, int64_t place, const struct heard *replaced)
 {
+	for (uint32_t i = 0; i < replaced->count; i++)
+		database_add_doubt(d, &(struct origin){replaced->writers[i].guid, place},
+				   APUS_FEED_DOUBTS_WRITER,
+				   (struct apus_range){1, replaced->writers[i].seq});
 	if (!d->remnants.has_warned)
 		complain(
 			"warning: %s has no room for all changes that have replaced the values of running writers, so new "
@@ -86,8 +84,8 @@ static void limit_class(struct database *d, bool is_guard)
 		samples_read(s, &row);
 		excess -= ROW_BYTES + sqlite3_column_bytes(s, VALUE_CHECKSUM + 1);
 		if (is_guard)
-			warn_of_guards(d);
-		drop(d, row.id);
+			give_up_guard(d, sqlite3_column_int64(s, 2), &row.heard);
+		samples_delete(d, row.id);
 	}
 	sqlite3_reset(s);
 }
@@ -155,9 +153,9 @@ static void reclassify(struct database *d, const struct shelf *shelf, struct row
 static const struct shelf *shelf_of_latest(struct database *d, const struct row *row)
 {
 	const struct shelf *shelf = database_find_shelf(d, row->shelf);
-	const struct row *latest = shelf ? database_latest(d, shelf, row->instance) : NULL;
 
-	return latest && latest->id == row->id && !(row->flags & ROW_STANDBY) ? shelf : NULL;
+	return shelf && database_is_latest(d, shelf, row) && !(row->flags & ROW_STANDBY) ? shelf
+											 : NULL;
 }
 
 struct rescue {
@@ -219,6 +217,12 @@ void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *
 	add(d, shelf, *row, !(row->sample.kind & APUS_DISPOSE) || is_needed(d, shelf, row));
 }
 
+static bool has_expired(const struct shelf *shelf, const struct row *row)
+{
+	return !row->sample.key_only && end_of(row->sample.source_time_ns,
+					       shelf->stream.qos.lifespan_ns) <= session_wall_ns();
+}
+
 /* A file from before ROW_REMNANT has guards without that flag. */
 void remnants_review(struct database *d)
 {
@@ -230,9 +234,9 @@ void remnants_review(struct database *d)
 
 		samples_read(s, &row);
 		shelf = shelf_of_latest(d, &row);
-		is_guard = shelf && is_needed(d, shelf, &row);
+		is_guard = shelf && !has_expired(shelf, &row) && is_needed(d, shelf, &row);
 		if (!shelf || (!is_guard && !(row.sample.kind & APUS_DISPOSE)))
-			drop(d, row.id);
+			samples_delete(d, row.id);
 		else if (!is_guard || !(row.flags & ROW_REMNANT))
 			reclassify(d, shelf, row, is_guard);
 	}

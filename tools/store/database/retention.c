@@ -202,8 +202,7 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 			note_forgotten(d, sqlite3_column_int64(s, 2), &row);
 		if (row.sample.kind & APUS_DISPOSE && remnants_keep(d, &row))
 			continue;
-		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", row.id));
-		instances_invalidate(d);
+		samples_delete(d, row.id);
 	}
 	if (d->file.forgotten_ns != forgotten_ns)
 		database_save_file(d);
@@ -291,4 +290,5 @@ void database_forget_origins(struct database *d, int64_t now_wall_ns)
 		d,
 		"DELETE FROM spans WHERE first_position = end_position AND NOT EXISTS"
 		" (SELECT 1 FROM writers w WHERE w.place = spans.place AND w.guid = spans.guid)");
+	doubts_forget(d);
 }

@@ -246,6 +246,7 @@ static void restore_values(struct database *d)
 
 static const struct table shelves = {TABLE("shelves", "", SQL_11 ", ?"), SHELF_CHECKSUM};
 static const struct table writers = {TABLE("writers", "", SQL_18 ", ?"), ORIGIN_CHECKSUM};
+static const struct table doubts = {TABLE("doubts", "", SQL_6 ", ?"), DOUBT_CHECKSUM};
 static const struct table spans = {TABLE("spans", "", SQL_9 ", ?"), SPAN_CHECKSUM};
 static const struct table instances = {TABLE("instances", "", SQL_14 ", ?"), INSTANCE_CHECKSUM};
 static const struct table blocks = {TABLE("blocks", " WHERE rowid > ?", SQL_17 ", ?, ?"),
@@ -262,6 +263,7 @@ void salvage(struct database *from, struct database *to)
 	bool is_whole;
 
 	copy_table(from, to, &writers);
+	copy_table(from, to, &doubts);
 	copy_table(from, to, &spans);
 	copy_table(from, to, &instances);
 	is_whole = copy_table(from, to, &blocks);

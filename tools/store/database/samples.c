@@ -377,3 +377,9 @@ bool database_has_value_before(struct database *d, int64_t wall_ns)
 			"SELECT 1 FROM samples WHERE stored_time < ? AND NOT kind & 1 AND NOT" IS_REMNANT,
 			wall_ns));
 }
+
+void samples_delete(struct database *d, int64_t id)
+{
+	sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", id));
+	instances_invalidate(d);
+}

@@ -39,6 +39,11 @@ static const char tables[] =
 	"CREATE INDEX instances_by_alias ON instances (place, alias) WHERE alias IS NOT NULL;"
 	"PRAGMA application_id = 0x41505553; PRAGMA user_version = 4;";
 
+/* A file of version 4 may lack this table. */
+static const char doubts[] =
+	"CREATE TABLE IF NOT EXISTS doubts (place, cause, first_seq, last_seq, accepted_seq, guid, checksum,"
+	" PRIMARY KEY (place, guid, cause)) WITHOUT ROWID";
+
 /* These take a file from version 1 to 2, and from 2 to 3. A released step never changes. */
 static const char *const upgrades[] = {
 	/* samples.c describes `kind` and `heard`. Format 1 does not say which writers had KEEP_ALL. */
@@ -214,6 +219,7 @@ int64_t schema_version(struct database *d)
 
 void schema_upgrade(struct database *d, int64_t version)
 {
+	sql_execute(d, doubts);
 	if (version == DATABASE_VERSION)
 		return;
 	if (version == 0) {

@@ -47,6 +47,7 @@ void *sql_allocate(struct database *d, size_t bytes);
 /* Each table has a column `checksum` over the columns in front of it. These are its indices. */
 enum checksum_column {
 	FILE_CHECKSUM = 6,
+	DOUBT_CHECKSUM = 6,
 	SHELF_CHECKSUM = 11,
 	ORIGIN_CHECKSUM = 18,
 	SPAN_CHECKSUM = 9,
@@ -119,6 +120,17 @@ void disk_verify(struct database *d);
 
 bool shelves_load(struct database *d, struct catalog *catalog);
 void shelves_free(struct database *d);
+
+/* ---- doubts.c ---- */
+
+/** A file that is only read may lack the table. */
+void doubts_load(struct database *d);
+void doubts_save(struct database *d);
+/** Deletes the doubts whose origins the file has forgotten. */
+void doubts_forget(struct database *d);
+/** Ends all doubts, so that no other store brings them back. Returns true if there was one. */
+bool doubts_accept(struct database *d);
+void doubts_free(struct database *d);
 
 /* ---- gaps.c ---- */
 
@@ -264,6 +276,7 @@ void samples_flush(struct database *d);
 /** Saves a row under its own id, in place of the instance's values. None may be pending. */
 void samples_replace(struct database *d, struct instance *instance, const struct row *row,
 		     int64_t expires_ns);
+void samples_delete(struct database *d, int64_t id);
 /** As database_visit(), for a query of all columns of `samples`. */
 bool samples_visit(struct database *d, sqlite3_stmt *s, row_fn *visit, void *user);
 /** Binds ROW_COLUMNS to the first parameters of a statement. */

@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Readers are told where a store cannot vouch for the order or for a value. See rig.py for the usage."""
+
+import shutil
+import signal
+import time
+
+from rig import HERE, equal, main, shape, wait_for
+from test_failover import holds, start
+from test_history import LATEST, counter
+from test_resume import numbers, reach, resume
+from test_store import LOG, PERSISTENT, ask, listen, start_store
+from test_store_disk import change, on_file
+from test_store_remnants import BRIEF
+
+ORDER = "may get samples in the wrong order"
+VALUE = "may get outdated values: a store has missed"
+
+
+def late_writer(rig, qos=LOG, color="RED"):
+    """Starts a store, and gives it Tuesday. Monday's writer is frozen, and has never reached a store."""
+    witness = rig.subscribe("Square", 1, "--type", "ShapeType")
+    monday = rig.start("pub", "Square", "--qos", qos, "--wait-matched", 1).feed(shape("RED", 1))
+    witness.wait()
+    monday.child.send_signal(signal.SIGSTOP)
+    store = start_store(rig)
+    time.sleep(3.1)  # until then, the store orders histories by their source times
+    rig.publish("Square", [shape(color, 2)], qos=qos)
+    return store, monday
+
+
+def since_start(rig, *words):
+    return rig.subscribe("Square", 99, "--type", "ShapeType", "--since", 0, *words)
+
+
+def all_are_told(rig, text):
+    for sub in (listen(rig, LATEST), listen(rig, LOG), since_start(rig)):
+        sub.says(text).kill()
+
+
+def test_a_day_that_reaches_the_only_store_late(rig):
+    store, monday = late_writer(rig)
+    running = [reach(sub, 2) for sub in (resume(rig, "--stats"), listen(rig, LATEST), listen(rig, LOG))]
+    monday.child.send_signal(signal.SIGCONT)
+    for sub in running:
+        reach(sub, 1).says(ORDER)
+    assert counter(running[0].stop(), "stored_doubts")
+    all_are_told(rig, ORDER)
+    monday.kill()
+    store.kill()
+    start_store(rig)
+    all_are_told(rig, ORDER)
+    # The doubt no longer concerns the latest value, nor a position behind it.
+    rig.publish("Square", [shape("RED", 3)], qos=LOG)
+    equal([reach(sub, 3).err for sub in (listen(rig, LATEST), resume(rig))], ["", ""])
+    since_start(rig).says(ORDER)
+
+
+def test_a_late_day_with_keys_of_its_own(rig):
+    _, monday = late_writer(rig, color="BLUE")
+    resume(rig, "--count", 1).wait()
+    monday.child.send_signal(signal.SIGCONT)
+    holds(rig, 2)
+    monday.kill()
+    for sub in (resume(rig), listen(rig, LOG)):
+        reach(sub, 1).says(ORDER)
+
+
+def test_a_late_value_is_in_doubt_until_it_is_written_again(rig):
+    _, monday = late_writer(rig, PERSISTENT)
+    monday.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM doubts"), "doubt")
+    all_are_told(rig, ORDER)
+    monday.kill()
+    rig.publish("Square", [shape("RED", 3)], qos=PERSISTENT)
+    equal([reach(sub, 3).err for sub in (listen(rig, LATEST), resume(rig))], ["", ""])
+
+
+def test_a_doubt_survives_a_repair_and_a_new_disk_until_it_is_accepted(rig):
+    """The sample file has got Monday after Tuesday."""
+    shutil.copy(HERE / "data" / "doubts-4.db", rig.dir / "store.db")
+    on_file(rig, "--repair")
+    store, new = start_store(rig), start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    all_are_told(rig, ORDER)
+    new.stop()
+    assert "1 report" in on_file(rig, "--accept-losses", name="new.db").out
+    store, new = start_store(rig), start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    sub = reach(since_start(rig), 1)
+    equal((numbers(sub), sub.err), ([2, 1], ""))
+    change(rig, "UPDATE doubts SET last_seq = 0")
+    assert "damaged" in on_file(rig, "--check", code=3).err
+
+
+def test_an_archive_has_missed_a_value_that_the_other_store_has_removed(rig):
+    store, archive = start_store(rig, *BRIEF), start(rig, "archive.db").says("caught up")
+    writer = rig.start("pub", "Square", "--qos", LOG, "--wait-matched", 2).feed(shape("RED", 1))
+    holds(rig, 1, "archive.db")
+    archive.stop()
+    writer.feed(shape("RED", 2)).wait()
+    holds(rig, 0)
+    store.stop()
+    start(rig, "archive.db")
+    early = [reach(sub, 1) for sub in (listen(rig, LATEST), resume(rig))]
+    store = start_store(rig, *BRIEF)
+    for sub in early:
+        sub.says(VALUE).kill()
+    store.stop()
+    all_are_told(rig, VALUE)
+    rig.publish("Square", [shape("RED", 3)], qos=LOG)
+    assert VALUE not in reach(listen(rig, LATEST), 3).err
+
+
+if __name__ == "__main__":
+    main(globals())

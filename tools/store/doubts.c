@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tells readers where the store may serve a wrong order or an outdated value; see client.h.
+ *
+ * The running readers of a topic are told when the store finds a doubt. A later reader is told when its feed
+ * reaches a row that the doubt concerns, so the reports end with those rows.
+ */
+#include "tools/store/client.h"
+
+#include "tools/common/session.h"
+
+/* Writers whose clocks differ cause doubts all the time, and each report needs a round. */
+#define REPEAT_NS (60000 * NS_PER_MS)
+
+/* ---- finding ---- */
+
+bool doubts_raise(struct store *store, struct shelf *shelf, enum apus_feed_doubt cause,
+		  const struct apus_guid *origin, struct apus_range range)
+{
+	if (!database_add_doubt(&store->database, &(struct origin){*origin, shelf->place}, cause,
+				range))
+		return false;
+	shelf->new_doubts |= 1U << cause;
+	store->has_new_doubts = true;
+	return true;
+}
+
+struct cut {
+	struct store *store;
+	struct shelf *shelf;
+	int64_t time_ns, seq;
+};
+
+static bool pass_older_row(void *cut, const struct row *row)
+{
+	struct cut *c = cut;
+	const bool is_older = row->sample.source_time_ns < c->time_ns;
+
+	c->seq = row->sample.seq - !is_older;
+	return is_older;
+}
+
+static void doubt_older_rows(void *cut, const struct origin *o)
+{
+	struct cut *c = cut;
+	struct database *d = &c->store->database;
+
+	c->seq = o->last_seq;
+	if (o->last_time_ns >= c->time_ns)
+		database_visit_block(d, o, 0, database_seek(d, o, 0, c->time_ns), pass_older_row,
+				     c);
+	if (!o->depth)
+		doubts_raise(c->store, c->shelf, APUS_FEED_DOUBTS_VALUE, &o->guid,
+			     (struct apus_range){database_span_above(d, o, 0).first_seq, c->seq});
+}
+
+void doubts_raise_before(struct store *store, struct shelf *shelf, int64_t time_ns)
+{
+	database_visit_origins(&store->database, shelf, 0, doubt_older_rows,
+			       &(struct cut){store, shelf, time_ns});
+}
+
+static bool take_time(void *time_ns, const struct row *row)
+{
+	*(int64_t *)time_ns = row->sample.source_time_ns;
+	return false;
+}
+
+void doubts_compare(struct client *c, const struct origin *earlier, const struct origin *later)
+{
+	struct database *d = &c->store->database;
+	int64_t begin_ns = INT64_MIN;
+
+	if (!c->keeps_all || earlier->first_era >= later->first_era ||
+	    !is_clearly_before(later->last_time_ns, earlier->last_time_ns, LATE_NS))
+		return;
+	database_visit_block(d, earlier, 0, 0, take_time, &begin_ns);
+	if (is_clearly_before(later->last_time_ns, begin_ns, LATE_NS))
+		database_add_doubt(d, later, APUS_FEED_DOUBTS_ORDER,
+				   (struct apus_range){1, later->last_seq});
+}
+
+/* ---- telling ---- */
+
+bool doubts_take_news(struct client *c)
+{
+	const unsigned before = c->owed_doubts;
+
+	if (session_now_ns() >= c->doubts_due_ns)
+		c->told_doubts = 0;
+	for (const struct shelf *s = c->store->database.shelves; s; s = s->next)
+		if (s->new_doubts && c->takes_identities && !c->repairs && versions_fit(c, s))
+			c->owed_doubts |= s->new_doubts & ~c->told_doubts;
+	return c->owed_doubts != before;
+}
+
+void doubts_flush(struct client *c)
+{
+	/* A search only finds out whether a feed is needed. */
+	const bool is_search = c->phase == SEARCHING;
+
+	if (!c->owed_doubts || !c->takes_identities || !(is_search || c->has_asked))
+		return;
+	if (is_search || c->takes_ranges)
+		feed_note(&c->feed, APUS_FEED_DOUBTS,
+			  (struct apus_sample_identity){.seq = c->owed_doubts}, INT64_MIN);
+	if (is_search)
+		return;
+	c->told_doubts |= c->owed_doubts;
+	c->owed_doubts = 0;
+	c->doubts_due_ns = session_deadline(REPEAT_NS);
+}
+
+/* A reader of the whole history is told before it gets the first row that may be out of order. */
+static bool concerns(const struct client *c, const struct shelf *shelf, const struct row *row,
+		     enum apus_feed_doubt cause, struct apus_range range)
+{
+	if (cause == APUS_FEED_DOUBTS_ORDER && row->log && c->keeps_all)
+		return true;
+	if (row->sample.seq < range.first ||
+	    (cause != APUS_FEED_DOUBTS_ORDER && row->sample.kind & APUS_DISPOSE))
+		return false;
+	return database_is_latest(&c->store->database, shelf, row);
+}
+
+void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	struct database *d = &c->store->database;
+	struct cursor *cursor = d->doubts.all ? walk_cursor(c, &row->sample.writer) : NULL;
+	bool is_done = true;
+
+	if (!cursor || cursor->doubts_revision == d->doubts.revision)
+		return;
+	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
+		const struct apus_range range =
+			database_doubt(d, &(struct origin){cursor->origin, shelf->place}, cause);
+
+		if (!range.first || cursor->told_doubts >> cause & 1)
+			continue;
+		if (row->sample.seq <= range.last && concerns(c, shelf, row, cause, range)) {
+			cursor->told_doubts |= 1U << cause;
+			c->owed_doubts |= 1U << cause;
+		} else if (row->sample.seq < range.last || !row->log) {
+			is_done = false;
+		}
+	}
+	if (is_done)
+		cursor->doubts_revision = d->doubts.revision;
+	doubts_flush(c);
+}
+
+static void check_writer(void *client, const struct origin *o)
+{
+	struct client *c = client;
+
+	if (database_doubt(&c->store->database, o, APUS_FEED_DOUBTS_WRITER).first &&
+	    keeper_is_live(keeper_find(c->store, &o->guid)))
+		c->owed_doubts |= 1U << APUS_FEED_DOUBTS_WRITER;
+}
+
+void doubts_check_writers(struct client *c)
+{
+	struct database *d = &c->store->database;
+
+	if (d->doubts.all && !c->round.after_id && !c->round.repeats && !c->is_notice)
+		database_visit_origins(d, c->shelf, -1, check_writer, c);
+	doubts_flush(c);
+}
