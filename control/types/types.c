@@ -35,7 +35,8 @@ struct entry {
 
 	/* WANTED, GIVEN_UP. */
 	struct apus_prefix from;
-	struct apus_mono due; /* when to ask, or when it may be wanted again */
+	struct apus_mono due;       /* when to ask, or when it may be wanted again */
+	struct apus_mono yields_at; /* from then on, another source may take the place of `from` */
 	uint32_t asked;
 
 	/* LOCAL, LEARNT. */
@@ -428,7 +429,15 @@ static void want(struct apus_ctl_types *t, struct entry *e, const struct apus_pr
 	set_state(t, e, WANTED);
 	e->from = *from;
 	e->due = now;
+	e->yields_at = apus_mono_add(now, ASK_AGAIN_NS);
 	e->asked = 0;
+}
+
+/* A source that is dead or frozen must not keep the others from being asked. */
+static bool may_want(const struct entry *e, const struct apus_prefix *from, struct apus_mono now)
+{
+	return e->state == FREE || (e->state == GIVEN_UP && !apus_mono_before(now, e->due)) ||
+	       (!apus_prefix_equal(from, &e->from) && !apus_mono_before(now, e->yields_at));
 }
 
 /* An object that is not there: is it on its way? */
@@ -441,8 +450,7 @@ static void note_missing(struct walk *w, struct entry *e, const struct apus_wire
 		return;
 	}
 	e->walk = w->types->walk;
-	if (w->from &&
-	    (e->state == FREE || (e->state == GIVEN_UP && !apus_mono_before(w->now, e->due))))
+	if (w->from && may_want(e, w->from, w->now))
 		want(w->types, e, w->from, w->now);
 	if (e->state == WANTED)
 		w->wanted = true;
@@ -608,6 +616,7 @@ static int learn(struct apus_ctl_types *t, struct entry *e, const uint8_t *objec
 		e->due = apus_mono_add(now, FORGIVE_NS);
 		apus_counter_add(&t->counters.refused, 1);
 	}
+	e->yields_at = e->due;
 	return 0;
 }
 

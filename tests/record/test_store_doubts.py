@@ -73,6 +73,8 @@ def test_a_late_value_is_in_doubt_until_it_is_written_again(rig):
     wait_for(lambda: ask(rig, "SELECT count(*) FROM doubts"), "doubt")
     all_are_told(rig, ORDER)
     monday.kill()
+    reach(resume(rig), 1).stop()
+    resume(rig).says(ORDER).stop()
     rig.publish("Square", [shape("RED", 3)], qos=PERSISTENT)
     equal([reach(sub, 3).err for sub in (listen(rig, LATEST), resume(rig))], ["", ""])
 

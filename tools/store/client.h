@@ -261,6 +261,8 @@ void doubts_flush(struct client *c);
 /** The same after a look at the doubts of a row, or of the live writers. */
 void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row);
 void doubts_check_writers(struct client *c);
+/** The same for the values that a resuming reader has had in an earlier run. */
+void doubts_check_held(struct client *c, const struct shelf *shelf, const struct origin *origin);
 
 /** Puts a number into the position of a resuming reader, under a GUID that no origin has. */
 void passed_mark(struct client *c, struct apus_sample_identity mark);

@@ -149,6 +149,31 @@ void doubts_check_row(struct client *c, const struct shelf *shelf, const struct 
 	doubts_flush(c);
 }
 
+struct held {
+	struct client *client;
+	const struct shelf *shelf;
+};
+
+static bool check_value(void *held, const struct row *row)
+{
+	const struct held *h = held;
+
+	doubts_check_row(h->client, h->shelf, row);
+	return true;
+}
+
+void doubts_check_held(struct client *c, const struct shelf *shelf, const struct origin *o)
+{
+	struct database *d = &c->store->database;
+	bool has_doubt = false;
+
+	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++)
+		has_doubt |= database_doubt(d, o, cause).first > 0;
+	if (has_doubt && o->first_value_id && !c->repairs && walk_requested(c, &o->guid))
+		database_visit_values(d, shelf, o->first_value_id - 1, o->last_id, check_value,
+				      &(struct held){c, shelf});
+}
+
 static void check_writer(void *client, const struct origin *o)
 {
 	struct client *c = client;

@@ -615,6 +615,9 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 {
 	struct writer_state *w = state_of(store, s);
 
+	/* Without its type, the feed of another store would lead to the wrong shelf. That store tries again. */
+	if (s->is_of_store && s->has_hash && s->guessed)
+		return;
 	if (!w || (!w->shelf && !find_shelf(store, s, w, sample)))
 		return;
 	if (w->conflict) {

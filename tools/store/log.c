@@ -60,6 +60,13 @@ static void tell_passed(void *user, const struct origin *o)
 	passed_check(((struct survey *)user)->client, o);
 }
 
+static void tell_doubts(void *user, const struct origin *o)
+{
+	const struct survey *s = user;
+
+	doubts_check_held(s->client, s->shelf, o);
+}
+
 static void check_late_rows(struct client *c)
 {
 	if (!c->late_due_ns || session_now_ns() < c->late_due_ns)
@@ -221,6 +228,8 @@ static void seek(struct client *c)
 		survey(c, 0, tell_removed);
 	if (!c->after_id)
 		survey(c, -1, tell_forgotten);
+	if (!c->after_id && c->store->database.doubts.all)
+		survey(c, 0, tell_doubts);
 	c->late_due_ns = c->after_id ? c->late_due_ns : 1;
 	raise_to(&c->after_id, survey(c, c->after_id, find_start));
 	c->has_sought = c->owes_end = true;

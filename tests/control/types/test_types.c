@@ -304,6 +304,25 @@ static void test_another_peer_is_asked_once_the_first_has_left(void **state)
 	apus_ctl_types_destroy(types);
 }
 
+static void test_another_peer_is_asked_while_the_first_is_silent(void **state)
+{
+	struct apus_ctl_types *types = open_store(16, 65536);
+	struct apus_wire_type_hash hash = {APUS_WIRE_EK_COMPLETE, {1}}, asked[4];
+	struct apus_prefix from, second = {{9}};
+	struct apus_mono due;
+
+	(void)state;
+	apus_ctl_types_closure(types, &hash, &server, at(0));
+	assert_int_equal(apus_ctl_types_next_request(types, at(0), &from, asked, 4, &due), 1);
+	apus_ctl_types_closure(types, &hash, &second, at(199));
+	assert_int_equal(apus_ctl_types_next_request(types, at(199), &from, asked, 4, &due), 0);
+	apus_ctl_types_closure(types, &hash, &second, at(200));
+	apus_ctl_types_closure(types, &hash, &server, at(200));
+	assert_int_equal(apus_ctl_types_next_request(types, at(200), &from, asked, 4, &due), 1);
+	assert_true(apus_prefix_equal(&from, &second));
+	apus_ctl_types_destroy(types);
+}
+
 static void test_budgets(void **state)
 {
 	struct apus_ctl_types *types = open_store(2, 65536);
@@ -454,6 +473,7 @@ int main(void)
 		cmocka_unit_test(test_only_what_was_wanted_is_learnt),
 		cmocka_unit_test(test_asking_ends),
 		cmocka_unit_test(test_another_peer_is_asked_once_the_first_has_left),
+		cmocka_unit_test(test_another_peer_is_asked_while_the_first_is_silent),
 		cmocka_unit_test(test_budgets),
 		cmocka_unit_test(test_text),
 		cmocka_unit_test(test_text_of_arrays),

@@ -327,6 +327,8 @@ static void *run_recorder(void *actor)
 	for (;;) {
 		tap_poll(tap);
 		a->has_reported |= tap_losses(tap, NULL).reader.lost > 0;
+		/* A raw reader logs a doubt, but shows no counter. */
+		a->has_doubts = model.doubts_clocks;
 		await_tap(tap, NEVER);
 	}
 	return NULL;

@@ -54,13 +54,7 @@ void fail(const struct actor *a, const char *format, ...)
 
 static void print_log(void *unused, enum apus_log_level level, const char *message)
 {
-	struct actor *a =
-		sim_self && sim_self->process ? &model.actors[sim_self->process->host] : NULL;
-
-	trace(a, "log: %s", message);
-	/* The tap shows none of its readers' counters. */
-	if (a && a->role == RECORDER && (model.has_wrong_clock || model.has_late_day))
-		a->has_doubts |= strstr(message, "in the wrong order") != NULL;
+	trace(NULL, "log: %s", message);
 }
 
 static void ignore_packet(struct packet *packet, enum fate fate, const struct process *process)
