@@ -71,11 +71,10 @@ static bool is_of_run(const struct apus_dp_reader_state *s, const struct apus_dp
 }
 
 /* The match with the writer of a stored change, or NULL unless that writer is alive. */
-static const struct apus_dp_reader_state *live_original(const struct apus_dp_reader *r,
-							const struct apus_dp_arrival *a)
+static struct apus_dp_reader_state *live_original(const struct apus_dp_reader *r,
+						  const struct apus_dp_arrival *a)
 {
-	const struct apus_dp_reader_state *s =
-		apus_dp_durable_match_of(r, &a->marks->related_writer);
+	struct apus_dp_reader_state *s = apus_dp_durable_match_of(r, &a->marks->related_writer);
 
 	return s && apus_dp_match_is_alive(s) ? s : NULL;
 }
@@ -164,16 +163,6 @@ static uint64_t break_feed(struct apus_dp_reader_state *feed)
 		is_loss &= !apus_dp_is_other_feed(other, feed);
 	runs->was_cut |= is_loss && runs->is_holding;
 	return is_loss && !runs->is_holding ? warn_of_cut(feed->reader) : 0;
-}
-
-void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
-{
-	if (s->durable.is_unfinished)
-		apus_dp_reader_count_lost(s->reader, break_feed(s));
-	if (!s->durable.is_feed || s->durable.has_broken)
-		return;
-	APUS_DP_EACH_WRITER (other, s->reader)
-		other->durable.is_spare |= apus_dp_is_other_feed(other, s);
 }
 
 /* Returns how many of the samples that a held writer has given up no store has sent. */
@@ -446,15 +435,21 @@ bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_
 	return w && count_new(w, seq, seq);
 }
 
-/* True if the writer of a stored change will bring it too. */
-static bool comes_live(const struct apus_dp_reader_state *feed, const struct apus_dp_arrival *a)
+/* Returns false unless the writer of a stored change will bring it too. */
+static bool leave_to_writer(const struct apus_dp_reader_state *feed,
+			    const struct apus_dp_arrival *a)
 {
-	const struct apus_dp_reader_state *original = live_original(feed->reader, a);
+	struct apus_dp_reader_state *original = live_original(feed->reader, a);
+	const apus_seq seq = apus_dp_identity_of(&feed->guid, a->seq, a->marks).seq;
+	const bool is_live_at_store = apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE;
 
 	if (!original)
-		return apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE;
-	return apus_seq_max(original->durable.source.offered.seq, original->durable.shed) <
-	       apus_dp_identity_of(&feed->guid, a->seq, a->marks).seq;
+		return is_live_at_store;
+	if (seq <= apus_seq_max(original->durable.source.offered.seq, original->durable.shed))
+		return false;
+	if (!is_live_at_store && a->has_data && a->filter_word != APUS_DP_FILTER_REJECTED)
+		original->durable.awaited = apus_seq_max(original->durable.awaited, seq);
+	return true;
 }
 
 void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
@@ -464,12 +459,42 @@ void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_a
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
 	if (s->durable.is_feed &&
-	    (!is_of_run(s, a) || (!is_final && !apus_guid_is_stream(&origin) && comes_live(s, a))))
+	    (!is_of_run(s, a) ||
+	     (!is_final && !apus_guid_is_stream(&origin) && leave_to_writer(s, a))))
 		return;
 	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_run(s, a) || !apus_dp_tag_of(a) ||
 	    a->filter_word == APUS_DP_FILTER_REJECTED)
 		return;
 	report_overtaken(r, origin, 1);
+}
+
+/* A writer may be dead while its lease lasts here. A store that has seen its end sends nothing again. */
+static void report_awaited(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_resume_writer *w =
+		apus_dp_resume_find_or_add(r->durable.runs.seen, &s->guid);
+	const apus_seq last = s->durable.awaited;
+	const apus_seq first = apus_dp_reader_is_selective(r)
+				       ? last
+				       : apus_seq_max(apus_dp_top_of(w), w->removed) + 1;
+
+	if (first > last)
+		return;
+	report_overtaken(r, s->guid, (uint64_t)count_new(w, first, last));
+	excuse(w, first, last);
+}
+
+void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
+{
+	if (s->durable.awaited && !s->reader->durable.runs.is_ending)
+		report_awaited(s);
+	if (s->durable.is_unfinished)
+		apus_dp_reader_count_lost(s->reader, break_feed(s));
+	if (!s->durable.is_feed || s->durable.has_broken)
+		return;
+	APUS_DP_EACH_WRITER (other, s->reader)
+		other->durable.is_spare |= apus_dp_is_other_feed(other, s);
 }
 
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,

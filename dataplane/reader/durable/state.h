@@ -59,6 +59,7 @@ struct apus_dp_durable_match {
 	bool is_spare;      /* another store has served the reader beside this feed */
 	apus_seq shed;      /* the highest number that this writer has left to its stores */
 	apus_seq known;     /* the highest number that the reader had of it before this match */
+	apus_seq awaited;   /* the highest whose stored copy the reader has left to this writer */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	struct apus_dp_horizon horizon;
 	union {
