@@ -87,12 +87,14 @@ def test_a_doubt_survives_a_repair_and_a_new_disk_until_it_is_accepted(rig):
     store.stop()
     all_are_told(rig, ORDER)
     new.stop()
-    assert "1 report" in on_file(rig, "--accept-losses", name="new.db").out
+    assert "2 reports" in on_file(rig, "--accept-losses", name="new.db").out
     store, new = start_store(rig), start(rig, "new.db").says("caught up with 1")
+    wait_for(lambda: ask(rig, "SELECT min(accepted_seq) FROM doubts"), "copy of the acceptance")
+    start(rig, "third.db").says("caught up with 2")
     store.stop()
     sub = reach(since_start(rig), 1)
     equal((numbers(sub), sub.err), ([2, 1], ""))
-    change(rig, "UPDATE doubts SET last_seq = 0")
+    change(rig, "UPDATE doubts SET last_seq = 9")
     assert "damaged" in on_file(rig, "--check", code=3).err
 
 

@@ -72,7 +72,8 @@ void doubts_compare(struct client *c, const struct origin *earlier, const struct
 	int64_t begin_ns = INT64_MIN;
 
 	if (!c->keeps_all || earlier->first_era >= later->first_era ||
-	    !is_clearly_before(later->last_time_ns, earlier->last_time_ns, LATE_NS))
+	    !is_clearly_before(later->last_time_ns, earlier->last_time_ns, LATE_NS) ||
+	    database_doubt(d, later, APUS_FEED_DOUBTS_ORDER).accepted_seq)
 		return;
 	database_visit_block(d, earlier, 0, 0, take_time, &begin_ns);
 	if (is_clearly_before(later->last_time_ns, begin_ns, LATE_NS))
@@ -133,7 +134,8 @@ void doubts_check_row(struct client *c, const struct shelf *shelf, const struct 
 		return;
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
 		const struct apus_range range =
-			database_doubt(d, &(struct origin){cursor->origin, shelf->place}, cause);
+			database_doubt(d, &(struct origin){cursor->origin, shelf->place}, cause)
+				.open;
 
 		if (!range.first || cursor->told_doubts >> cause & 1)
 			continue;
@@ -168,7 +170,7 @@ void doubts_check_held(struct client *c, const struct shelf *shelf, const struct
 	bool has_doubt = false;
 
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++)
-		has_doubt |= database_doubt(d, o, cause).first > 0;
+		has_doubt |= database_doubt(d, o, cause).open.first > 0;
 	if (has_doubt && o->first_value_id && !c->repairs && walk_requested(c, &o->guid))
 		database_visit_values(d, shelf, o->first_value_id - 1, o->last_id, check_value,
 				      &(struct held){c, shelf});
@@ -178,7 +180,7 @@ static void check_writer(void *client, const struct origin *o)
 {
 	struct client *c = client;
 
-	if (database_doubt(&c->store->database, o, APUS_FEED_DOUBTS_WRITER).first &&
+	if (database_doubt(&c->store->database, o, APUS_FEED_DOUBTS_WRITER).open.first &&
 	    keeper_is_live(keeper_find(c->store, &o->guid)))
 		c->owed_doubts |= 1U << APUS_FEED_DOUBTS_WRITER;
 }

@@ -34,6 +34,8 @@ enum mirror_tag {
 	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
 	/** Plus an enum apus_feed_doubt: it concerns the numbers from MIRROR_FROM to this one. */
 	MIRROR_DOUBT = APUS_FEED_HEARD + 1,
+	MIRROR_ACCEPTED =
+		APUS_FEED_PROGRESS,      /**< the same for its accepted_seq, without MIRROR_FROM */
 	MIRROR_FILLED = APUS_FEED_LACKS, /**< origin_filled() */
 	MIRROR_GAP = APUS_FEED_RESTORED, /**< a restore has left a gap behind this origin */
 	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */

@@ -299,7 +299,7 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
 		return false;
-	if (was_queued(store, &row->sample))
+	if (s->stream.qos.destination_order == APUS_BY_SOURCE || was_queued(store, &row->sample))
 		return true;
 	/* A log follows source times only among the writers that were running at the store's start. */
 	if (row->log)
@@ -308,9 +308,8 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 			keeper_is_live(keeper_find(store, &latest->sample.writer))) &&
 		       is_old_history(store, w, &row->sample, &latest->sample) &&
 		       is_older_by_clock(store, w->shelf, row, latest);
-	return s->stream.qos.destination_order == APUS_BY_SOURCE ||
-	       (is_old_history(store, w, &row->sample, &latest->sample) &&
-		is_older_by_clock(store, w->shelf, row, latest));
+	return is_old_history(store, w, &row->sample, &latest->sample) &&
+	       is_older_by_clock(store, w->shelf, row, latest);
 }
 
 /* A writer that is this far behind has a wrong clock, or was out of reach while another wrote its instance. */

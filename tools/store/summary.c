@@ -95,10 +95,11 @@ static void send_eras(void *user, const struct origin *o)
 	if (origin_filled(o) != INT64_MAX)
 		send_number(s, MIRROR_FILLED, o, origin_filled(o));
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
-		const struct apus_range doubt = database_doubt(s->d, o, cause);
+		const struct doubted doubt = database_doubt(s->d, o, cause);
 
-		send_number(s, MIRROR_FROM, o, doubt.first);
-		send_number(s, MIRROR_DOUBT + cause, o, doubt.last);
+		send_number(s, MIRROR_ACCEPTED + cause, o, doubt.accepted_seq);
+		send_number(s, MIRROR_FROM, o, doubt.open.first);
+		send_number(s, MIRROR_DOUBT + cause, o, doubt.open.last);
 	}
 }
 
@@ -192,6 +193,8 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 			apus_ranges_add(&e->settled, s->range.first, note->seq);
 		break;
 	default:
+		if (tag - MIRROR_ACCEPTED < APUS_FEED_DOUBT_COUNT)
+			database_accept_doubt(d, o, tag - MIRROR_ACCEPTED, note->seq);
 		if (tag - MIRROR_DOUBT < APUS_FEED_DOUBT_COUNT)
 			database_add_doubt(d, o, tag - MIRROR_DOUBT,
 					   (struct apus_range){s->range.first, note->seq});

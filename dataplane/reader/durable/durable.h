@@ -195,7 +195,7 @@ bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct 
 /** True if the reader is to drop such a change of a store without a report. */
 bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
 			      const struct apus_dp_arrival *a);
-/** True for a departed KEEP_ALL writer's stored change that a KEEP_ALL reader has not had. */
+/** True for a logged change that a KEEP_ALL reader has not had, unless the store leaves it to its writer. */
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it.
  *  is_final: the copy of its live writer is to be dropped too. */

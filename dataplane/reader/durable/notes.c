@@ -68,7 +68,7 @@ static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus
 {
 	static const char *const texts[APUS_FEED_DOUBT_COUNT] = {
 		[APUS_FEED_DOUBTS_ORDER] =
-			"a writer reached the stores late or has a wrong clock; synchronise the clocks, and write the current values again",
+			"a writer reached the stores late or has a wrong clock; synchronise the clocks, write the current values again, and see apus store --accept-losses",
 		[APUS_FEED_DOUBTS_VALUE] =
 			"a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
 		[APUS_FEED_DOUBTS_WRITER] =

@@ -426,9 +426,7 @@ bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_
 {
 	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
 	struct apus_dp_resume_writer *w =
-		s->durable.is_feed && is_of_run(s, a) &&
-				!(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE) &&
-				!live_original(s->reader, a)
+		s->durable.is_feed && is_of_run(s, a) && !(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE)
 			? record_of(s, a)
 			: NULL;
 
@@ -458,6 +456,11 @@ void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_a
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
+	/* A store has sent later changes since the reader left this one to its writer. */
+	if (a->seq <= s->durable.awaited && a->has_data &&
+	    a->filter_word != APUS_DP_FILTER_REJECTED && !apus_dp_runs_is_removed(s, a) &&
+	    apus_dp_runs_is_new(s, a))
+		report_overtaken(r, origin, 1);
 	if (s->durable.is_feed &&
 	    (!is_of_run(s, a) ||
 	     (!is_final && !apus_guid_is_stream(&origin) && leave_to_writer(s, a))))

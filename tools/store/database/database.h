@@ -267,14 +267,20 @@ struct shelf *database_shelf(struct database *d, const struct stream *stream,
 bool database_same_type(const struct apus_type *a, const struct apus_type *b);
 struct shelf *database_find_shelf(const struct database *d, int64_t id);
 
-/* ---- doubts.c: both read only the origin's GUID and place ---- */
+/* ---- doubts.c: the calls read only the origin's GUID and place ---- */
 
-/** All zero if there is no such doubt. */
-struct apus_range database_doubt(struct database *d, const struct origin *origin,
-				 enum apus_feed_doubt cause);
+struct doubted {
+	struct apus_range open; /**< all zero: there is no such doubt */
+	int64_t accepted_seq;   /**< the operator has ended the doubt up to here */
+};
+
+struct doubted database_doubt(struct database *d, const struct origin *origin,
+			      enum apus_feed_doubt cause);
 /** Widens a doubt, also outside a transaction: the next commit saves it. Returns true if that is news. */
 bool database_add_doubt(struct database *d, const struct origin *origin, enum apus_feed_doubt cause,
 			struct apus_range range);
+void database_accept_doubt(struct database *d, const struct origin *origin,
+			   enum apus_feed_doubt cause, int64_t seq);
 
 /* ---- gaps.c ---- */
 

@@ -10,7 +10,7 @@
 struct doubt {
 	int64_t place, cause;
 	struct apus_guid origin;
-	struct apus_range open; /* first 0: the operator has accepted all */
+	struct apus_range open;
 	int64_t accepted_seq;
 	struct doubt *next, *next_unsaved;
 	bool is_unsaved;
@@ -49,13 +49,13 @@ static void note_change(struct database *d, struct doubt *t)
 	d->doubts.unsaved = t;
 }
 
-struct apus_range database_doubt(struct database *d, const struct origin *o,
-				 enum apus_feed_doubt cause)
+struct doubted database_doubt(struct database *d, const struct origin *o,
+			      enum apus_feed_doubt cause)
 {
 	struct doubt **node =
 		tfind(&(struct doubt){o->place, cause, o->guid}, &d->doubts.tree, compare_keys);
 
-	return node ? (*node)->open : (struct apus_range){0};
+	return node ? (struct doubted){(*node)->open, (*node)->accepted_seq} : (struct doubted){0};
 }
 
 bool database_add_doubt(struct database *d, const struct origin *o, enum apus_feed_doubt cause,
@@ -77,17 +77,33 @@ bool database_add_doubt(struct database *d, const struct origin *o, enum apus_fe
 	return true;
 }
 
-bool doubts_accept(struct database *d)
+static void accept_up_to(struct database *d, struct doubt *t, int64_t seq)
 {
-	bool has_any = false;
+	if (!t || seq <= t->accepted_seq)
+		return;
+	t->accepted_seq = seq;
+	if (t->open.last <= seq)
+		t->open = (struct apus_range){0};
+	else
+		raise_to(&t->open.first, seq + 1);
+	note_change(d, t);
+}
+
+void database_accept_doubt(struct database *d, const struct origin *o, enum apus_feed_doubt cause,
+			   int64_t seq)
+{
+	accept_up_to(d, enter(d, &(struct doubt){o->place, cause, o->guid}), seq);
+}
+
+int64_t doubts_accept(struct database *d)
+{
+	int64_t count = 0;
 
 	for (struct doubt *t = d->doubts.all; t; t = t->next) {
-		has_any |= t->open.first > 0;
-		raise_to(&t->accepted_seq, t->open.last);
-		t->open = (struct apus_range){0};
-		note_change(d, t);
+		count += t->open.first > 0;
+		accept_up_to(d, t, t->open.last);
 	}
-	return has_any;
+	return count;
 }
 
 /* ---- the table ---- */

@@ -128,8 +128,8 @@ void doubts_load(struct database *d);
 void doubts_save(struct database *d);
 /** Deletes the doubts whose origins the file has forgotten. */
 void doubts_forget(struct database *d);
-/** Ends all doubts, so that no other store brings them back. Returns true if there was one. */
-bool doubts_accept(struct database *d);
+/** Ends all doubts, so that no other store brings them back. Returns how many there were. */
+int64_t doubts_accept(struct database *d);
 void doubts_free(struct database *d);
 
 /* ---- gaps.c ---- */
