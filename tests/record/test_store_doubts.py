@@ -57,6 +57,16 @@ def test_a_day_that_reaches_the_only_store_late(rig):
     since_start(rig).says(ORDER)
 
 
+def test_readers_notice_swapped_live_writers_without_a_store(rig):
+    store, monday = late_writer(rig)
+    subs = [reach(listen(rig, qos), 2) for qos in (LOG, LATEST)]
+    rig.publish("Square", [shape("RED", 3)], qos=LOG, readers=3)
+    store.stop()
+    monday.child.send_signal(signal.SIGCONT)
+    for sub in subs:
+        reach(sub, 1).says("may get samples out of order")
+
+
 def test_a_late_day_with_keys_of_its_own(rig):
     _, monday = late_writer(rig, color="BLUE")
     resume(rig, "--count", 1).wait()

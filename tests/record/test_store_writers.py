@@ -50,6 +50,28 @@ def test_a_correction_follows_the_history_of_a_live_log(rig):
     end_with([sub], {"RED": 4, "BLUE": 5, "QUIET": 3})
 
 
+def test_late_readers_get_each_sample_of_racing_writers_once(rig):
+    """The two stores hear the writers in different orders, and a key has more writers than a sample names."""
+    start_store(rig, "--no-sync")
+    start(rig, "second.db", "--no-sync", "--set", "shm=off").says("caught up")
+    writers = [gateway(rig, "--wait-matched", 2).feed(shape(f"OWN{n}", 0)) for n in range(7)]
+    for name in ("store.db", "second.db"):
+        holds(rig, 7, name)
+    for x in range(1, 3001):
+        writers[x % 7].feed(shape(f"K{x % 3}", x))
+    for name in ("store.db", "second.db"):
+        holds(rig, 3007, name)
+    whole = [listen(rig, LOG) for _ in range(3)]
+    filtered = [rig.subscribe("Square", 9999, "--type", "ShapeType", "--filter", "color <> 'K0'", qos=LOG) for _ in whole]
+    for sub in whole + filtered:
+        wait_for(lambda sub=sub: len(numbers(sub)) > 1000, "history")
+    for n, writer in enumerate(writers):
+        writer.feed(shape(f"OWN{n}", -1))
+    for sub in whole + filtered:
+        wait_for(lambda sub=sub: numbers(sub).count(-1) == 7, "last sample of each writer")
+        equal(sorted(x for x in numbers(sub) if x > 0), [x for x in range(1, 3001) if x % 3 or sub in whole])
+
+
 def test_a_reader_resumes_two_live_streams_in_order(rig):
     def take_turns(*xs):
         for x in xs:

@@ -12,7 +12,7 @@
 #define HISTORY_NS (3000 * NS_PER_MS)
 /* A writer that appears this soon after the store's start has most likely run before. */
 #define FOUND_NS (500 * NS_PER_MS)
-/* Queues and repairs can put one of two busy writers this far behind the other. */
+/* Discovery, queues and repairs can put one of two running writers this far behind the other. */
 #define QUEUED_NS (1000 * NS_PER_MS)
 
 /* ---- writers ---- */
@@ -316,13 +316,11 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 static void check_clock(struct store *store, struct shelf *shelf, const struct row *row,
 			const struct row *latest)
 {
-	struct database *d = &store->database;
 	const int64_t own_ns = row->sample.source_time_ns, other_ns = latest->sample.source_time_ns;
 
 	if (!is_clearly_before(own_ns, other_ns, LATE_NS) ||
 	    (!is_clearly_before(own_ns, other_ns, QUEUED_NS) &&
-	     database_origin(d, shelf, &row->sample.writer).first_era <=
-		     database_origin(d, shelf, &latest->sample.writer).last_era))
+	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
 		return;
 	doubt_order(store, shelf, &row->sample, &latest->sample);
 	if (shelf->has_warned_of_arrival)

@@ -348,9 +348,38 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
 		unregister_stream(r, *a, now, out);
 }
 
+/* A joining reader leaves a change to its held writer only if the store does, and if no KEEP_LAST value has
+ * replaced it. That writer's copy would come behind later changes. What a dispose hides is no loss. */
+static void note_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			 const struct apus_dp_latest *l, struct apus_mono now)
+{
+	const bool is_joining = !s->reader->durable.runs.has_joined;
+	const bool is_final = apus_dp_wants_all(s->reader) && is_joining && s->durable.is_feed &&
+			      !(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE);
+
+	if (is_final && apus_dp_latest_has_ended(l))
+		apus_dp_runs_admitted(s, a, APUS_DP_IGNORED, now);
+	else
+		apus_dp_runs_dropped(s, a, is_final || (is_joining && apus_dp_latest_has_value(l)));
+}
+
+/* True if a KEEP_ALL change comes clearly after a later one of its instance, and no store vouches for that order.
+ * For a KEEP_LAST reader, the stores restore the values from before its creation. */
+static bool is_swapped(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+		       const struct apus_dp_latest *l)
+{
+	return !s->reader->inbox.options.exclusive &&
+	       (a->has_data || a->change & APUS_DP_DISPOSE) &&
+	       (s->durable.is_feed ? !apus_dp_is_value_tag(apus_dp_tag_of(a)) : !s->replaces) &&
+	       apus_dp_latest_has_overtaken(l, s, a) &&
+	       (apus_dp_wants_all(s->reader) ||
+		apus_dp_latest_is_since(l, s->reader->durable.runs.progress_at));
+}
+
 /* A reader that resumes takes every value. Returns true for one that a lagging store has brought after its
  * successor. */
-static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			       struct apus_mono now)
 {
 	struct apus_dp_latest *l = a->has_data || a->change & APUS_DP_DISPOSE
 					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
@@ -359,6 +388,8 @@ static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus
 			     (a->has_data || !apus_dp_latest_has_ended(l)) &&
 			     apus_dp_latest_is_ahead(l, s, a);
 
+	if (l && !is_late && is_swapped(s, a, l))
+		apus_dp_notes_report_swap(s->reader, now);
 	if (l)
 		apus_dp_latest_note(l, s, a, true);
 	return is_late;
@@ -403,9 +434,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	if (latest && !is_merged(s, a) &&
 	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
 		apus_dp_latest_note(latest, s, a, false);
-		/* A KEEP_LAST writer is not held, and a held writer's history must not follow its value. */
-		apus_dp_runs_dropped(
-			s, a, !r->durable.runs.has_joined && apus_dp_latest_has_value(latest));
+		note_dropped(s, a, latest, now);
 		if (s->durable.is_stream)
 			note_copy(s, keyed, now);
 		else if (!is_stored && !a->change)
@@ -433,9 +462,11 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		admit(s, a, i, now, out);
 	}
 	if (r->durable.resumes && !apus_dp_is_overruled(out->result))
-		is_late |= note_resumed_value(s, &keyed);
+		is_late |= note_resumed_value(s, &keyed, now);
 	if (is_late && out->result <= APUS_DP_NOTICE && apus_dp_wants_all(r))
 		apus_dp_notes_report_late(r, &a->marks->related_writer);
+	else if (latest && out->result <= APUS_DP_NOTICE && is_swapped(s, a, latest))
+		apus_dp_notes_report_swap(r, now);
 	if (latest && !is_stale && !apus_dp_is_overruled(out->result) &&
 	    apus_dp_latest_note(latest, s, a, true))
 		apus_dp_runs_took_over(s, a);

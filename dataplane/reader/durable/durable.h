@@ -139,6 +139,8 @@ static inline bool apus_dp_is_value_tag(uint32_t tag)
 
 /** True if the instance has its state from a KEEP_LAST writer. */
 bool apus_dp_latest_has_value(const struct apus_dp_latest *l);
+/** True if the source time of its state is not before that time. */
+bool apus_dp_latest_is_since(const struct apus_dp_latest *l, struct apus_mono time);
 /** True if the instance has had no change. */
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l);
 /** True if the instance has had this change or a later one. */
@@ -232,6 +234,8 @@ bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct ap
 			   struct apus_guid *successor_out);
 /** Counts and logs the delivery of such a change. */
 void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin);
+/** The same for a change whose source time alone says that it is late. */
+void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now);
 
 /* ---- deferred.c ---- */
 

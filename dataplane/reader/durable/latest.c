@@ -370,9 +370,18 @@ bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
 				  const struct apus_dp_reader_state *s,
 				  const struct apus_dp_arrival *a)
 {
-	return apus_dp_latest_is_ahead(l, s, a) &&
-	       (uint64_t)l->source_time.ns - (uint64_t)a->source_time.ns > RACE_NS &&
-	       !covering(s->durable.heard, heard_count(apus_dp_feed_tag(s, a)), l->versions[0]);
+	if (a->source_time.ns >= l->source_time.ns || a->source_time.ns == APUS_WALL_NONE.ns ||
+	    (uint64_t)l->source_time.ns - (uint64_t)a->source_time.ns <= RACE_NS)
+		return false;
+	if (!s->durable.is_log)
+		return apus_dp_latest_is_ahead(l, s, a) &&
+		       !covering(s->durable.heard, heard_count(apus_dp_feed_tag(s, a)),
+				 l->versions[0]);
+	/* A replay has the store's order, but a repair may bring one stream after the other. */
+	if (s->reader->durable.resumes && s->durable.source.newest_ns >= l->source_time.ns)
+		return false;
+	return l->versions[0].seq &&
+	       l->versions[0].writer != version_of(s->reader, s->durable.source.offered).writer;
 }
 
 bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)
@@ -383,6 +392,11 @@ bool apus_dp_latest_has_ended(const struct apus_dp_latest *l)
 bool apus_dp_latest_has_value(const struct apus_dp_latest *l)
 {
 	return l->is_value;
+}
+
+bool apus_dp_latest_is_since(const struct apus_dp_latest *l, struct apus_mono time)
+{
+	return l->source_time.ns >= apus_wall_now().ns - (apus_mono_now().ns - time.ns);
 }
 
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l)

@@ -64,31 +64,39 @@ static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity 
 	w->time_ns = w->time_ns == INT64_MIN ? time_ns : w->time_ns;
 }
 
+/* The reader's own cause follows those of the stores. */
+enum { SWAPPED = APUS_FEED_DOUBT_COUNT };
+
+static const char *const doubt_texts[] = {
+	[APUS_FEED_DOUBTS_ORDER] =
+		"samples in the wrong order: a writer reached the stores late or has a wrong clock; synchronise the clocks, write the current values again, and see apus store --accept-losses",
+	[APUS_FEED_DOUBTS_VALUE] =
+		"outdated values: a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
+	[APUS_FEED_DOUBTS_WRITER] =
+		"outdated values: the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
+	[SWAPPED] =
+		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
+};
+
 static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
 {
-	static const char *const texts[APUS_FEED_DOUBT_COUNT] = {
-		[APUS_FEED_DOUBTS_ORDER] =
-			"a writer reached the stores late or has a wrong clock; synchronise the clocks, write the current values again, and see apus store --accept-losses",
-		[APUS_FEED_DOUBTS_VALUE] =
-			"a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
-		[APUS_FEED_DOUBTS_WRITER] =
-			"the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
-	};
 	struct apus_dp_durable *d = &r->durable;
 
 	apus_counter_add(&r->counters.stored_doubts, 1);
 	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
 		d->doubts = 0;
-	for (uint32_t cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
+	for (uint32_t cause = 0; cause <= SWAPPED; cause++) {
 		if (!((causes & ~d->doubts) >> cause & 1))
 			continue;
 		d->doubted_at = now;
-		apus_warn("reader \"%s\" may get %s: %s", r->topic,
-			  cause == APUS_FEED_DOUBTS_ORDER ? "samples in the wrong order"
-							  : "outdated values",
-			  texts[cause]);
+		apus_warn("reader \"%s\" may get %s", r->topic, doubt_texts[cause]);
 	}
 	d->doubts |= causes;
+}
+
+void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now)
+{
+	report_doubts(r, 1U << SWAPPED, now);
 }
 
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
@@ -103,7 +111,7 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	else if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
 	else if (tag == APUS_FEED_DOUBTS)
-		report_doubts(feed->reader, (uint32_t)id.seq, now);
+		report_doubts(feed->reader, (uint32_t)id.seq % (1U << SWAPPED), now);
 	else if (tag == APUS_FEED_HORIZON)
 		return apus_dp_horizon_take(feed, a, now);
 	else if (tag == APUS_FEED_PRECEDES)

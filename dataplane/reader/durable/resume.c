@@ -379,6 +379,9 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 	if (!p)
 		return APUS_DP_REFUSED;
 	note_offer(s, id, now);
+	if (tag == APUS_FEED_NEXT || tag == APUS_FEED_LATER)
+		s->durable.source.newest_ns =
+			apus_seq_max(s->durable.source.newest_ns, a->source_time.ns);
 	if (p->is_deserted && !s->durable.is_feed) {
 		p->is_deserted = false;
 		apus_dp_resume_retry_at(p, now);

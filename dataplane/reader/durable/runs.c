@@ -332,6 +332,20 @@ void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp
 	w->takeovers.first = w->takeovers.first ? w->takeovers.first : w->takeovers.last;
 }
 
+/* A feed leaves out what a filter rejects or a dispose hides. Once those holes have used up the ranges, a change
+ * stands for the hole in front of it too, or the reader would take its next copy for new. */
+static apus_seq first_covered(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			      struct apus_dp_resume_writer *w, apus_seq seq)
+{
+	const apus_seq top = apus_dp_highest_of(&w->had);
+
+	return w->had.count == APUS_DP_ORIGIN_RANGES && s->durable.is_feed && is_of_run(s, a) &&
+			       !(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE) && top < seq &&
+			       count_new(w, top + 1, seq) == seq - top
+		       ? top + 1
+		       : seq;
+}
+
 /* Returns true if the change is new. resume.c passes on only new changes. */
 static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			enum apus_dp_admit_result result)
@@ -351,7 +365,7 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 	if (apus_dp_is_overruled(result) || s->reader->inbox.sets)
 		excuse(w, id.seq, id.seq);
 	else
-		note_had(w, id.seq, id.seq);
+		note_had(w, first_covered(s, a, w, id.seq), id.seq);
 	if (result <= APUS_DP_NOTICE && is_of_run(s, a))
 		apus_dp_resume_note_turn(s->reader->durable.runs.seen, w, is_new);
 	w->time_ns = apus_seq_max(w->time_ns, a->source_time.ns);

@@ -33,6 +33,7 @@ struct apus_dp_merge_source {
 	/* Its latest change. A live writer has its origin here from the match on. */
 	struct apus_sample_identity offered;
 	apus_seq offered_seq; /* the sender's own sequence number of that change */
+	int64_t newest_ns;    /* the latest source time of a feed's changes */
 	struct apus_mono heard_at;
 	struct apus_mono woke_at; /* the end of its last long pause */
 	uint32_t answered; /* the request for which a feed has sent all that it has; 0: none */

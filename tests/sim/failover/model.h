@@ -67,7 +67,7 @@ extern struct model {
 	int stores, quorum, history;
 	bool ages, keeps_last, disposes, changes_type, changes_qos, has_damage;
 	bool audits, has_overlap;
-	bool has_wrong_clock, doubts_clocks; /* a gateway has one, and a store has noticed it */
+	bool has_wrong_clock, doubts_clocks; /* a gateway has one, and Apus has warned of that */
 	bool has_late_day; /* an order was confirmed after a later day had begun */
 	int keys, day_orders;
 	int64_t max_age_ns;
