@@ -127,8 +127,8 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 	if ((row->sample.key_only && !(row->sample.kind & APUS_DISPOSE)) ||
 	    (row->flags & ROW_LATE && c->requested.history != APUS_KEEP_ALL))
 		return false;
-	/* These rows overtake the writer's own history, which hides nothing. */
-	if (is_logged && c->takes_ranges && keeper_is_live(own))
+	/* These rows overtake the writer's own history, which hides nothing. A search has yet to ask the reader. */
+	if (is_logged && (c->takes_ranges || c->phase == SEARCHING) && keeper_is_live(own))
 		return true;
 	latest = database_latest(d, shelf, row->instance);
 	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
