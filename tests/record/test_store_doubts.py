@@ -67,6 +67,17 @@ def test_readers_notice_swapped_live_writers_without_a_store(rig):
         reach(sub, 1).says("may get samples out of order")
 
 
+def test_destination_order_by_source_keeps_a_late_sample_from_being_the_latest(rig):
+    store, monday = late_writer(rig, LOG + ",destination_order=by_source")
+    monday.feed(shape("BLUE", 3)).child.send_signal(signal.SIGCONT)
+    holds(rig, 3)
+    monday.kill()
+    start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    sub = reach(listen(rig, LATEST), 3)
+    equal((numbers(sub), sub.err), ([2, 3], ""))
+
+
 def test_a_late_day_with_keys_of_its_own(rig):
     _, monday = late_writer(rig, color="BLUE")
     resume(rig, "--count", 1).wait()

@@ -62,7 +62,8 @@ def test_late_readers_get_each_sample_of_racing_writers_once(rig):
     for name in ("store.db", "second.db"):
         holds(rig, 3007, name)
     whole = [listen(rig, LOG) for _ in range(3)]
-    filtered = [rig.subscribe("Square", 9999, "--type", "ShapeType", "--filter", "color <> 'K0'", qos=LOG) for _ in whole]
+    filtered = [rig.subscribe("Square", 9999, "--type", "ShapeType", "--filter", "color <> 'K0'", qos=LOG)
+                for _ in whole]
     for sub in whole + filtered:
         wait_for(lambda sub=sub: len(numbers(sub)) > 1000, "history")
     for n, writer in enumerate(writers):
@@ -70,6 +71,25 @@ def test_late_readers_get_each_sample_of_racing_writers_once(rig):
     for sub in whole + filtered:
         wait_for(lambda sub=sub: numbers(sub).count(-1) == 7, "last sample of each writer")
         equal(sorted(x for x in numbers(sub) if x > 0), [x for x in range(1, 3001) if x % 3 or sub in whole])
+
+
+def test_a_reader_that_resumes_is_told_of_a_sample_that_its_earlier_run_has_overtaken(rig):
+    """The writers overlap, and the reader's first store has only one of them."""
+    store = start_store(rig)
+    writers = [gateway(rig).feed(shape("RED", 1)), gateway(rig).feed(shape("BLUE", 2))]
+    holds(rig, 2)
+    time.sleep(0.2)  # closer samples have no order
+    writers[1].feed(shape("RED", 3))
+    holds(rig, 3)
+    writers[0].feed(shape("GREEN", 4))
+    holds(rig, 4)
+    writers[0].kill()
+    store.stop()
+    store = start(rig, "other.db")
+    equal(numbers(resume(rig, "--count", 2).wait()), [2, 3])
+    store.stop()
+    start_store(rig)
+    equal(numbers(reach(resume(rig), 4).says("out of order")), [1, 4])
 
 
 def test_a_reader_resumes_two_live_streams_in_order(rig):

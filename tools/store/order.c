@@ -279,6 +279,10 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 {
 	const struct writer_state *w = s->user;
 
+	if (s->stream.qos.destination_order == APUS_BY_SOURCE &&
+	    s->stream.qos.ownership != APUS_EXCLUSIVE &&
+	    row->sample.source_time_ns != latest->sample.source_time_ns)
+		return row->sample.source_time_ns < latest->sample.source_time_ns;
 	/* The two stores have heard both values, in opposite orders. */
 	if (!row->log && has_heard(&latest->heard, &row->sample) &&
 	    has_heard(&w->replaced, &latest->sample))

@@ -340,6 +340,19 @@ static void note_overtaken(struct client *c, const struct shelf *shelf, const st
 			      : latest->sample.writer);
 }
 
+/* True if an earlier run of a reader has had a later change of a row's instance, from a live writer. */
+static bool was_overtaken(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	const int64_t time_ns = row->sample.source_time_ns;
+	const struct row *latest =
+		row->log && is_clearly_before(time_ns, c->held_time_ns, LATE_NS)
+			? database_latest(&c->store->database, shelf, row->instance)
+			: NULL;
+
+	return latest && is_clearly_before(time_ns, latest->sample.source_time_ns, LATE_NS) &&
+	       holdings_has(c, &latest->sample.writer, latest->sample.seq);
+}
+
 static bool introduce(struct client *c, const struct shelf *shelf, const struct row *row)
 {
 	const bool fits = shelf == c->shelf || versions_fit(c, shelf);
@@ -361,7 +374,8 @@ static bool introduce(struct client *c, const struct shelf *shelf, const struct 
 	}
 	if (fits && cursor && !row->log && c->phase != SEARCHING && !c->round.repeats)
 		note_missing_values(c, shelf, s, cursor);
-	if (fits && row->flags & ROW_LATE && c->keeps_all && c->phase != SEARCHING)
+	if (fits && c->keeps_all && c->phase != SEARCHING &&
+	    (row->flags & ROW_LATE || was_overtaken(c, shelf, row)))
 		note_overtaken(c, shelf, row);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))

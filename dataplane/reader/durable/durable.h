@@ -149,7 +149,7 @@ bool apus_dp_latest_supersedes(const struct apus_dp_latest *l, const struct apus
 /** True if another source has given the instance a later value of another origin. */
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a);
-/** True if it is also clearly ahead, and the store has not heard it in front of that sample. */
+/** True if another origin has given it a clearly later value, and no store has put that in front of this change. */
 bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
 				  const struct apus_dp_reader_state *s,
 				  const struct apus_dp_arrival *a);
