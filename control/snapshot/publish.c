@@ -22,6 +22,7 @@
 
 #include <stdio.h>
 #include <apus/stream.h>
+#include <apus/store.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -311,8 +312,10 @@ static bool needs_all_numbers(const struct apus_ctl_endpoint *writer,
 	const struct apus_bytes data = apus_wire_endpoint_record_data(reader->record).group_data;
 
 	if (apus_ctl_endpoint_has_trait(writer, APUS_TRAIT_FEED))
-		return data.bytes >= sizeof(APUS_WIRE_REPAIR_MARK) &&
-		       memcmp(data.data, APUS_WIRE_REPAIR_MARK, sizeof(APUS_WIRE_REPAIR_MARK)) == 0;
+		return writer->record->qos.depth == APUS_FEED_UNFILTERED ||
+		       (data.bytes >= sizeof(APUS_WIRE_REPAIR_MARK) &&
+			memcmp(data.data, APUS_WIRE_REPAIR_MARK, sizeof(APUS_WIRE_REPAIR_MARK)) ==
+				0);
 	return apus_guid_is_stream(&writer->record->stream) &&
 	       writer->record->qos.history == APUS_KEEP_ALL &&
 	       reader->participant->record.vendor == APUS_WIRE_VENDOR;

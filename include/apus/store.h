@@ -149,6 +149,9 @@ enum apus_feed_tag {
 	APUS_FEED_FLAG_LIVE = 16, /**< its writer is alive, and sends the value itself */
 };
 
+/** In the `depth` of a feed, which has KEEP_ALL: it leaves the filtering to its reader. */
+#define APUS_FEED_UNFILTERED 2
+
 /** Why a store cannot vouch for the state that a reader ends with. */
 enum apus_feed_doubt {
 	APUS_FEED_DOUBTS_ORDER, /**< source times contradict the order in which it heard two writers */

@@ -12,7 +12,7 @@ from test_history import LATEST, counter
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_disk import change, on_file
-from test_store_remnants import BRIEF
+from test_store_remnants import BRIEF, remnants
 
 ORDER = "may get samples in the wrong order"
 VALUE = "may get outdated values: a store has missed"
@@ -117,6 +117,23 @@ def test_a_doubt_survives_a_repair_and_a_new_disk_until_it_is_accepted(rig):
     equal((numbers(sub), sub.err), ([2, 1], ""))
     change(rig, "UPDATE doubts SET last_seq = 9")
     assert "damaged" in on_file(rig, "--check", code=3).err
+
+
+def test_a_reader_that_resumes_is_told_of_a_value_that_has_outlasted_its_replacement(rig):
+    """The new disk gets the idle writer's history, but the other store has removed the correction."""
+    store = start_store(rig, *BRIEF)
+    rig.start("pub", "Square", "--qos", LOG).feed(shape("RED", 1))
+    wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers") == 1, "removal")
+    time.sleep(0.15)  # closer samples have no order
+    rig.publish("Square", [shape("RED", 2)], qos=LOG)
+    holds(rig, 0)
+    store.stop()
+    start(rig, "new.db")
+    holds(rig, 1, "new.db")
+    start_store(rig, *BRIEF)
+    wait_for(lambda: remnants(rig, "new.db"), "copy of the correction")
+    sub = resume(rig)
+    wait_for(lambda: VALUE in sub.err or "are lost" in sub.err, "report")
 
 
 def test_an_archive_has_missed_a_value_that_the_other_store_has_removed(rig):

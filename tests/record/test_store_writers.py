@@ -92,6 +92,24 @@ def test_a_reader_that_resumes_is_told_of_a_sample_that_its_earlier_run_has_over
     equal(numbers(reach(resume(rig), 4).says("out of order")), [1, 4])
 
 
+def test_a_filtered_reader_gets_a_stream_before_its_correction(rig):
+    start_store(rig)
+    rig.publish("Square", [shape("BLUE", 1), shape("RED", 2)], "--stream", "day", qos=LOG)
+    rig.publish("Square", [shape("RED", 3)], qos=LOG)
+    sub = rig.subscribe("Square", 2, "--type", "ShapeType", "--filter", "color = 'RED'", qos=LOG).wait()
+    equal((numbers(sub), sub.err), ([2, 3], ""))
+
+
+def test_the_recorder_warns_of_histories_that_come_one_after_the_other(rig):
+    witness = listen(rig, RELIABLE)
+    writers = [gateway(rig, "--wait-matched", 1) for _ in range(2)]
+    for x in range(1, 5):
+        writers[x % 2].feed(shape("RED", x))
+        reach(witness, x)
+        time.sleep(0.15)  # closer samples have no order
+    rig.start("record", "-o", "late.mcap", "Square").says("histories as they come")
+
+
 def test_a_reader_resumes_two_live_streams_in_order(rig):
     def take_turns(*xs):
         for x in xs:

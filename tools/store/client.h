@@ -154,7 +154,8 @@ struct client {
 	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
 	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
 	int64_t held_time_ns; /**< the latest source time that the reader had at the feed's start */
-	int64_t removed_rows; /**< of the file, when the reader was last told */
+	int64_t removed_time_ns; /**< the latest source time of a removed row that it lacks */
+	int64_t removed_rows;    /**< of the file, when the reader was last told */
 };
 
 /** True if the reader's QoS matches the shelf's. A reader of another type never matches, but a program
@@ -258,11 +259,13 @@ void doubts_compare(struct client *c, const struct origin *earlier, const struct
 bool doubts_take_news(struct client *c);
 /** Queues the note that the reader is owed, if any. */
 void doubts_flush(struct client *c);
-/** The same after a look at the doubts of a row, or of the live writers. */
+/** Queues a note of one cause, unless the reader has had one. */
+void doubts_tell(struct client *c, enum apus_feed_doubt cause);
+/** As doubts_flush(), after a look at the doubts of a row, or of the live writers. */
 void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row);
 void doubts_check_writers(struct client *c);
-/** The same for the values that a resuming reader has had in an earlier run. */
-void doubts_check_held(struct client *c, const struct shelf *shelf, const struct origin *origin);
+/** The same for the logs ahead of a new KEEP_ALL reader, and for the values of its earlier runs. */
+void doubts_check_start(struct client *c);
 
 /** Puts a number into the position of a resuming reader, under a GUID that no origin has. */
 void passed_mark(struct client *c, struct apus_sample_identity mark);

@@ -356,6 +356,22 @@ static void give_up(struct client *c, const char *why)
 
 /* ---- feeds ---- */
 
+static void find_stream(void *is_found, const struct origin *o)
+{
+	*(bool *)is_found |= !o->depth && apus_guid_is_stream(&o->guid);
+}
+
+/* A reader would take a stream's filtered numbers for holes, and get that stream behind the other writers. */
+static bool sends_stream(const struct client *c)
+{
+	bool is_found = false;
+
+	if (c->keeps_all && !c->resumes && !c->round.repeats)
+		database_visit_origins(&c->store->database, c->shelf, c->round.after_id,
+				       find_stream, &is_found);
+	return is_found;
+}
+
 static void create_feed(struct client *c)
 {
 	int rc;
@@ -372,6 +388,7 @@ static void create_feed(struct client *c)
 	if (c->repairs)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP, (struct apus_sample_identity){0},
 			  INT64_MIN);
+	c->feed.is_unfiltered = sends_stream(c);
 	rc = feed_open(&c->feed, c->store, c->shelf, &c->guid, !c->resumes);
 	if (rc == 0)
 		enter(c, MATCHING, c->is_notice ? NOTICE_NS : MATCH_NS);

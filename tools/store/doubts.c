@@ -2,8 +2,8 @@
 /*
  * Tells readers where the store may serve a wrong order or an outdated value; see client.h.
  *
- * The running readers of a topic are told when the store finds a doubt. A later reader is told when its feed
- * reaches a row that the doubt concerns, so the reports end with those rows.
+ * The running readers of a topic are told when the store finds a doubt. A later reader is told if the doubt
+ * concerns a row that it gets, so the reports end with those rows.
  */
 #include "tools/store/client.h"
 
@@ -112,7 +112,13 @@ void doubts_flush(struct client *c)
 	c->doubts_due_ns = session_deadline(REPEAT_NS);
 }
 
-/* A reader of the whole history is told before it gets the first row that may be out of order. */
+void doubts_tell(struct client *c, enum apus_feed_doubt cause)
+{
+	c->owed_doubts |= 1U << cause & ~c->told_doubts;
+	doubts_flush(c);
+}
+
+/* A reader of the whole history cares for the order of all rows, and any other only for the latest. */
 static bool concerns(const struct client *c, const struct shelf *shelf, const struct row *row,
 		     enum apus_feed_doubt cause, struct apus_range range)
 {
@@ -164,16 +170,32 @@ static bool check_value(void *held, const struct row *row)
 	return true;
 }
 
-void doubts_check_held(struct client *c, const struct shelf *shelf, const struct origin *o)
+static void check_origin(void *held, const struct origin *o)
 {
+	const struct held *h = held;
+	struct client *c = h->client;
 	struct database *d = &c->store->database;
+	const int64_t doubted_seq = database_doubt(d, o, APUS_FEED_DOUBTS_ORDER).open.last;
 	bool has_doubt = false;
 
+	if (!o->depth && doubted_seq > o->removed_seq && !holdings_has(c, &o->guid, doubted_seq) &&
+	    (!c->resumes || o->last_time_ns >= c->request->time_ns))
+		doubts_tell(c, APUS_FEED_DOUBTS_ORDER);
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++)
 		has_doubt |= database_doubt(d, o, cause).open.first > 0;
-	if (has_doubt && o->first_value_id && !c->repairs && walk_requested(c, &o->guid))
-		database_visit_values(d, shelf, o->first_value_id - 1, o->last_id, check_value,
-				      &(struct held){c, shelf});
+	if (has_doubt && c->resumes && o->first_value_id && walk_requested(c, &o->guid))
+		database_visit_values(d, h->shelf, o->first_value_id - 1, o->last_id, check_value,
+				      held);
+}
+
+void doubts_check_start(struct client *c)
+{
+	struct database *d = &c->store->database;
+
+	if (!d->doubts.all || !c->keeps_all || c->repairs)
+		return;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next)
+		database_visit_origins(d, s, 0, check_origin, &(struct held){c, s});
 }
 
 static void check_writer(void *client, const struct origin *o)

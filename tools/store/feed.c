@@ -21,7 +21,7 @@ int feed_open(struct feed *f, struct store *store, const struct shelf *shelf,
 	int rc;
 
 	qos.history = APUS_KEEP_ALL;
-	qos.depth = 1;
+	qos.depth = f->is_unfiltered ? APUS_FEED_UNFILTERED : 1;
 	qos.max_blocking_ns = 0;
 	qos.autodispose = false;
 	if (qos.ownership == APUS_EXCLUSIVE)

@@ -16,6 +16,7 @@
 struct feed {
 	struct apus_writer *writer; /**< NULL: none */
 	struct queue outbox;        /**< the detail is an enum apus_feed_tag */
+	bool is_unfiltered;         /**< set it before feed_open() */
 	int64_t progress_ns;        /**< monotonic */
 };
 

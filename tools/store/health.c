@@ -18,9 +18,12 @@
 
 /* ---- absences ---- */
 
-static bool has_been_apart(const struct database *d)
+/* A new file has been apart only since its start. */
+static bool has_been_apart(const struct store *store)
 {
-	const int64_t apart_ns = wall_now_ns() - d->file.met_ns;
+	const struct database *d = &store->database;
+	const bool is_new = !d->file.met_ns && !store->started_id;
+	const int64_t apart_ns = wall_now_ns() - (is_new ? store->started_wall_ns : d->file.met_ns);
 
 	return apart_ns > APART_MIN_NS && apart_ns > d->retention.disposed_ns / 2;
 }
@@ -30,7 +33,7 @@ void health_note_contact(struct store *store)
 	struct database *d = &store->database;
 
 	/* Only health_compare_disposes() ends a long absence. An empty file has missed nothing. */
-	if (mirror_state(store).peer_count && (!d->last_id || !has_been_apart(d)))
+	if (mirror_state(store).peer_count && (!d->last_id || !has_been_apart(store)))
 		d->file.met_ns = wall_now_ns();
 	if (llabs(d->file.met_ns - store->health.saved_wall_ns) < SAVE_NS)
 		return;
@@ -44,7 +47,7 @@ bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
 	struct health *h = &store->health;
 	int64_t missed_ns;
 
-	if (has_been_apart(d)) {
+	if (has_been_apart(store)) {
 		h->parted_wall_ns = d->file.met_ns;
 		h->back_wall_ns = wall_now_ns();
 	}

@@ -60,6 +60,11 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	w->shelf = database_shelf(&store->database, &stream, w->is_guess ? NULL : w->key_type);
 	if (!w->shelf)
 		return false;
+	/* The writer's type has not arrived. Another version of it has the same key. */
+	for (const struct shelf *other = store->database.shelves;
+	     other && s->has_hash && w->is_guess; other = other->next)
+		if (other->place == w->shelf->place && other->type)
+			w->key_type = other->type;
 	origin = database_origin(&store->database, w->shelf, &s->origin);
 	w->last.guid = s->origin;
 	w->known_seq = origin.heard_seq;

@@ -33,6 +33,7 @@ static int64_t survey(struct client *c, int64_t after_id,
 
 static void note_removed(struct client *c, const struct origin *o)
 {
+	raise_to(&c->removed_time_ns, o->removed_time_ns);
 	feed_note(&c->feed, APUS_FEED_REMOVED,
 		  (struct apus_sample_identity){o->guid, o->removed_seq}, o->removed_time_ns);
 }
@@ -58,13 +59,6 @@ static void tell_progress(void *user, const struct origin *o)
 static void tell_passed(void *user, const struct origin *o)
 {
 	passed_check(((struct survey *)user)->client, o);
-}
-
-static void tell_doubts(void *user, const struct origin *o)
-{
-	const struct survey *s = user;
-
-	doubts_check_held(s->client, s->shelf, o);
 }
 
 static void check_late_rows(struct client *c)
@@ -157,6 +151,23 @@ static void note_successor(struct client *c, const struct shelf *shelf, const st
 		  INT64_MIN);
 }
 
+/* A store that gets a writer's history late keeps it longer than the rows that have replaced it. A reader that
+ * resumes gets no remnants, so it ends with such a row. */
+static bool has_outlasted(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	struct database *d = &c->store->database;
+	const int64_t time_ns = row->sample.source_time_ns;
+	const struct row *latest =
+		row->log && !c->repairs && is_clearly_before(time_ns, c->removed_time_ns, LATE_NS)
+			? database_latest(d, shelf, row->instance)
+			: NULL;
+
+	return latest && !(latest->sample.kind & APUS_DISPOSE) &&
+	       is_clearly_before(time_ns, latest->sample.source_time_ns, LATE_NS) &&
+	       latest->sample.source_time_ns <= c->removed_time_ns &&
+	       latest->sample.seq <= database_origin(d, shelf, &latest->sample.writer).removed_seq;
+}
+
 /* A reader of 0.3 ignores APUS_FEED_STANDBY, and must not take the skipped number for a loss. */
 static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
 		    const struct cursor *cursor)
@@ -182,6 +193,8 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		passed_note(c, shelf, id);
 		note_successor(c, shelf, row);
 	}
+	if (has_outlasted(c, shelf, row))
+		doubts_tell(c, APUS_FEED_DOUBTS_VALUE);
 	if (row->flags & ROW_STANDBY)
 		feed_note(&c->feed,
 			  row->log == ROW_GAPLESS ? APUS_FEED_STANDBY : APUS_FEED_STANDBY_LATER, id,
@@ -226,10 +239,10 @@ static void seek(struct client *c)
 	reports_begin(c);
 	if (c->repairs || !c->after_id)
 		survey(c, 0, tell_removed);
-	if (!c->after_id)
+	if (!c->after_id) {
 		survey(c, -1, tell_forgotten);
-	if (!c->after_id && c->store->database.doubts.all)
-		survey(c, 0, tell_doubts);
+		doubts_check_start(c);
+	}
 	c->late_due_ns = c->after_id ? c->late_due_ns : 1;
 	raise_to(&c->after_id, survey(c, c->after_id, find_start));
 	c->has_sought = c->owes_end = true;

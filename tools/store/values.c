@@ -355,6 +355,8 @@ bool values_fill(struct client *c)
 			c->round.is_whole = true;
 			c->after_id = c->round.after_id;
 		}
+		if (!c->round.from_ns)
+			doubts_check_start(c);
 		reports_horizon(c);
 		/* The cursors begin anew, behind what the reader has. */
 		walk_reset(c, c->after_id);

@@ -253,9 +253,24 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	return APUS_DP_IGNORED;
 }
 
+/* The recorder knows no keys, so it reports any step back from one source to another. */
+static void check_sunk_order(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			     struct apus_mono now)
+{
+	struct apus_dp_durable *d = &s->reader->durable;
+
+	if (s->match_id != d->sunk_match_id &&
+	    apus_dp_is_clearly_before(a->source_time, d->sunk_time))
+		apus_dp_notes_report_swap(s->reader, now);
+	d->sunk_time = a->source_time;
+	d->sunk_match_id = s->match_id;
+}
+
 void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			  struct apus_mono now)
 {
+	if (s->durable.has_values && (is_merged(s, a) || apus_dp_runs_is_first_copy(s, a)))
+		check_sunk_order(s, a, now);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, &(struct apus_dp_admission){APUS_DP_STORED});
 	/* The recorder leaves such a change to its writer. */

@@ -34,6 +34,15 @@ static inline uint32_t apus_dp_feed_tag(const struct apus_dp_reader_state *s,
 	return s->durable.is_feed ? apus_dp_tag_of(a) : 0;
 }
 
+/** Two writers' samples that are closer than this have no order, since healthy stores may hear either first. */
+#define APUS_DP_RACE_NS (100 * APUS_NS_PER_MS)
+
+static inline bool apus_dp_is_clearly_before(struct apus_wall time, struct apus_wall other)
+{
+	return time.ns < other.ns && time.ns != APUS_WALL_NONE.ns &&
+	       (uint64_t)other.ns - (uint64_t)time.ns > APUS_DP_RACE_NS;
+}
+
 /* ---- durable.c ---- */
 
 /** Sets up or refreshes a match. */
@@ -192,6 +201,9 @@ bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
 /** False if the reader has had a live writer's change, or has counted it as lost. */
 bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** The same for any source of the recorder. False too if a store leaves the change to its writer. */
+bool apus_dp_runs_is_first_copy(const struct apus_dp_reader_state *s,
+				const struct apus_dp_arrival *a);
 /** True for a change up to the horizon. */
 bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** True if the reader is to drop such a change of a store without a report. */

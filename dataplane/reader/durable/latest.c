@@ -23,8 +23,6 @@
 #define FIRST_CAPACITY 8
 /* Beyond this capacity the table grows only with the history's instances. */
 #define SPARE_CAPACITY 65536
-/* Two writers' samples that are closer than this have no order, since healthy stores may hear either first. */
-#define RACE_NS (100 * APUS_NS_PER_MS)
 
 struct apus_dp_latest {
 	uint64_t key_hash;                         /* 0: free */
@@ -370,8 +368,7 @@ bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
 				  const struct apus_dp_reader_state *s,
 				  const struct apus_dp_arrival *a)
 {
-	if (a->source_time.ns >= l->source_time.ns || a->source_time.ns == APUS_WALL_NONE.ns ||
-	    (uint64_t)l->source_time.ns - (uint64_t)a->source_time.ns <= RACE_NS)
+	if (!apus_dp_is_clearly_before(a->source_time, l->source_time))
 		return false;
 	if (!s->durable.is_log)
 		return apus_dp_latest_is_ahead(l, s, a) &&

@@ -64,8 +64,8 @@ static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity 
 	w->time_ns = w->time_ns == INT64_MIN ? time_ns : w->time_ns;
 }
 
-/* The reader's own cause follows those of the stores. */
-enum { SWAPPED = APUS_FEED_DOUBT_COUNT };
+/* The reader's own causes follow those of the stores. */
+enum { SWAPPED = APUS_FEED_DOUBT_COUNT, RECORDED };
 
 static const char *const doubt_texts[] = {
 	[APUS_FEED_DOUBTS_ORDER] =
@@ -76,6 +76,8 @@ static const char *const doubt_texts[] = {
 		"outdated values: the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
 	[SWAPPED] =
 		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
+	[RECORDED] =
+		"samples out of order: the recorder takes the writers' histories as they come; if they share keys, start it before them or after they have ended",
 };
 
 static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
@@ -85,7 +87,7 @@ static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus
 	apus_counter_add(&r->counters.stored_doubts, 1);
 	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
 		d->doubts = 0;
-	for (uint32_t cause = 0; cause <= SWAPPED; cause++) {
+	for (uint32_t cause = 0; cause <= RECORDED; cause++) {
 		if (!((causes & ~d->doubts) >> cause & 1))
 			continue;
 		d->doubted_at = now;
@@ -96,7 +98,7 @@ static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus
 
 void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now)
 {
-	report_doubts(r, 1U << SWAPPED, now);
+	report_doubts(r, 1U << (r->durable.is_recorder ? RECORDED : SWAPPED), now);
 }
 
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,

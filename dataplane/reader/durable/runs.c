@@ -410,6 +410,15 @@ bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus
 	return !w || count_new(w, a->seq, a->seq);
 }
 
+bool apus_dp_runs_is_first_copy(const struct apus_dp_reader_state *s,
+				const struct apus_dp_arrival *a)
+{
+	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
+	struct apus_dp_resume_writer *w = record_of(s, a);
+
+	return w && !(apus_dp_feed_tag(s, a) & APUS_FEED_FLAG_LIVE) && count_new(w, seq, seq);
+}
+
 apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin)
 {
 	struct apus_dp_resume *seen = r->durable.runs.seen;

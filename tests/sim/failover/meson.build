@@ -37,6 +37,8 @@ test('sim-failover-late-day', sim_failover, args: '5551', suite: 'unit', timeout
 test('sim-failover-clock-at-start', sim_failover, args: '7375', suite: 'unit', timeout: 120)
 # A store asks another for a type, and that one is killed.
 test('sim-failover-dead-type-source', sim_failover, args: '2652', suite: 'unit', timeout: 120)
+# A store that cannot send gets a dispose of a new type.
+test('sim-failover-unfetched-type', sim_failover, args: '10846', suite: 'unit', timeout: 120)
 # A reader thaws and matches a dead writer, whose end the stores see first.
 test('sim-failover-dead-original', sim_failover, args: '5038', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
