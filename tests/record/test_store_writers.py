@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Late readers of keys that have had several writers, some of which still run. See rig.py for the usage."""
 
+import json
 import signal
 import time
 
@@ -10,7 +11,7 @@ from test_failover import holds, start
 from test_history import LATEST
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
-from test_store_remnants import end_with
+from test_store_remnants import disposes, end_with
 
 
 def gateway(rig, *words, qos=LOG):
@@ -108,6 +109,30 @@ def test_the_recorder_warns_of_histories_that_come_one_after_the_other(rig):
         reach(witness, x)
         time.sleep(0.15)  # closer samples have no order
     rig.start("record", "-o", "late.mcap", "Square").says("histories as they come")
+
+
+def test_the_old_dispose_of_a_live_writer_comes_once_after_many_days(rig):
+    start_store(rig)
+    start(rig, "second.db").says("caught up")
+    for x in range(1, 13):
+        if x == 6:
+            gateway(rig, "--wait-matched", 2, "--linger", 60, *disposes("RED"), json.dumps(shape("RED", x)))
+            holds(rig, 7)
+        else:
+            rig.publish("Square", [shape("RED", x)], "--stores", 2, "--stream", f"day{x}", qos=LOG, readers=2)
+    subs = [listen(rig, LOG) for _ in range(6)]
+    for sub in subs:
+        wait_for(lambda sub=sub: 12 in numbers(sub), "history")
+    gateway(rig).feed(shape("BLUE", 13))
+    end_with(subs, {"RED": 12, "BLUE": 13})
+
+
+def test_a_live_value_ends_up_behind_the_stream_that_it_has_replaced(rig):
+    start_store(rig)
+    rig.publish("Square", [shape("RED", 1), shape("BLUE", 2)], "--stream", "day", qos=LOG)
+    gateway(rig, qos=PERSISTENT).feed(shape("RED", 3))
+    holds(rig, 3)
+    end_with([listen(rig, LOG) for _ in range(4)], {"RED": 3, "BLUE": 2})
 
 
 def test_a_reader_resumes_two_live_streams_in_order(rig):

@@ -133,8 +133,9 @@ static void pass_forgotten(void *user, const struct origin *o)
 
 /* ---- rows ---- */
 
-/* A logged row leaves its instance's values in the file, but only at the stores that had them first. */
-static void note_successor(struct client *c, const struct shelf *shelf, const struct row *value)
+/* A logged row leaves its instance's values in the file, but only at the stores that had them first.
+ * Returns true if a value has been replaced so. */
+static bool note_successor(struct client *c, const struct shelf *shelf, const struct row *value)
 {
 	const struct row *latest =
 		c->has_logs && c->takes_ranges && !c->repairs
@@ -142,13 +143,14 @@ static void note_successor(struct client *c, const struct shelf *shelf, const st
 			: NULL;
 
 	if (!latest || same_guid(&latest->sample.writer, &value->sample.writer))
-		return;
+		return false;
 	feed_note(&c->feed, APUS_FEED_OPERAND,
 		  (struct apus_sample_identity){latest->sample.writer, latest->sample.seq},
 		  INT64_MIN);
 	feed_note(&c->feed, APUS_FEED_REPLACES,
 		  (struct apus_sample_identity){value->sample.writer, value->sample.seq},
 		  INT64_MIN);
+	return true;
 }
 
 /* A store that gets a writer's history late keeps it longer than the rows that have replaced it. A reader that
@@ -175,6 +177,7 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	const struct apus_sample_identity id = {row->sample.writer, row->sample.seq};
 	const bool follows = id.seq - 1 == cursor->seq;
 	const bool is_gapless = row->log == ROW_GAPLESS && !(follows && cursor->was_standby);
+	bool is_hidden = row->flags & ROW_STANDBY;
 
 	if (c->repairs && !row->log && !c->store->depth)
 		return true;
@@ -191,11 +194,14 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		return true;
 	if (!row->log) {
 		passed_note(c, shelf, id);
-		note_successor(c, shelf, row);
+		/* An earlier run of the reader may have had a change between the two. */
+		is_hidden |=
+			note_successor(c, shelf, row) &&
+			is_clearly_before(row->sample.source_time_ns, c->held_time_ns, LATE_NS);
 	}
 	if (has_outlasted(c, shelf, row))
 		doubts_tell(c, APUS_FEED_DOUBTS_VALUE);
-	if (row->flags & ROW_STANDBY)
+	if (is_hidden)
 		feed_note(&c->feed,
 			  row->log == ROW_GAPLESS ? APUS_FEED_STANDBY : APUS_FEED_STANDBY_LATER, id,
 			  row->sample.source_time_ns);

@@ -170,6 +170,11 @@ static bool is_in_order(const struct client *c, const struct row *row,
 {
 	const struct source *s = keeper_find(c->store, &heard->guid);
 
+	/* A KEEP_ALL reader takes the whole of a stream, also behind the value that has replaced it. */
+	if (c->keeps_all && apus_guid_is_stream(&heard->guid) &&
+	    !holdings_has(c, &heard->guid, heard->seq) &&
+	    !database_origin(&c->store->database, c->shelf, &heard->guid).depth)
+		return false;
 	return holdings_came_after(c, &row->sample.writer, &heard->guid) &&
 	       (holdings_has(c, &heard->guid, heard->seq) || !s ||
 		(!keeper_is_live(s) &&

@@ -446,8 +446,10 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	}
 	/* A writer or a late store may have what retention has removed. That must not follow later samples. */
 	is_outdated = latest && is_removed && apus_dp_latest_supersedes(latest, s, a);
+	/* A store may send a dispose again, to restore the order. latest.c decides on that. */
 	if (latest && !is_merged(s, a) &&
-	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) || apus_dp_runs_has(s, a))) {
+	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) ||
+	     ((!s->durable.is_feed || a->has_data) && apus_dp_runs_has(s, a)))) {
 		apus_dp_latest_note(latest, s, a, false);
 		note_dropped(s, a, latest, now);
 		if (s->durable.is_stream)

@@ -287,6 +287,9 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		return follows && apus_dp_is_value_tag(tag) && l->versions[VERSIONS - 1].seq;
 	if (follows || present->seq == 0 || present->writer == v.writer)
 		return true;
+	/* The instance has had so many writers since that the list has forgotten this one. */
+	if (apus_dp_runs_has(s, a))
+		return false;
 	/* A feed has the logs in order, also those that its store got in another order. */
 	if (tag & APUS_FEED_FLAG_EVENT &&
 	    (l->match_id == s->match_id || (present->is_stored && is_newer)) &&

@@ -392,11 +392,9 @@ void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_
 bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	/* A store may send a dispose again, to restore the order. */
 	struct apus_dp_resume_writer *w =
-		(!s->durable.is_feed || a->has_data) && is_of_run(s, a)
-			? apus_dp_resume_find(s->reader->durable.runs.seen, &id.guid)
-			: NULL;
+		is_of_run(s, a) ? apus_dp_resume_find(s->reader->durable.runs.seen, &id.guid)
+				: NULL;
 	const struct apus_ranges had = w ? set_of(&w->had) : (struct apus_ranges){0};
 
 	return apus_ranges_has(&had, id.seq);
