@@ -92,20 +92,22 @@ static bool reserve_tables(struct apus_ctl_graph *g, const uint32_t room[APUS_CT
 {
 	const struct apus_ctl_graph_slots n = slots_of(&g->config, room);
 	const uint32_t users = user_slots(room);
+	/* An endpoint that changes gets its new record before it gives up the old one. */
+	const uint32_t records = users + 1;
 
 	return apus_ctl_slots_reserve(&g->participants, n.participants,
 				      sizeof(struct apus_ctl_participant)) &&
 	       apus_ctl_slots_reserve(&g->endpoints, n.endpoints,
 				      sizeof(struct apus_ctl_endpoint)) &&
 	       apus_ctl_slots_reserve(&g->owns, n.owns, sizeof(struct apus_ctl_own)) &&
-	       APUS_FRESH_RESERVE(g->shared, g->shared_capacity, users) &&
+	       APUS_FRESH_RESERVE(g->shared, g->shared_capacity, records) &&
 	       APUS_FRESH_RESERVE(g->groups, g->group_capacity, users) &&
 	       APUS_FRESH_RESERVE(g->matches, g->match_capacity, n.matches) &&
 	       APUS_FRESH_RESERVE(g->verdicts, g->verdict_capacity, n.endpoints) &&
 	       apus_ctl_table_reserve(&g->participant_table, n.participants) &&
 	       apus_ctl_table_reserve(&g->endpoint_table, n.endpoints) &&
 	       apus_ctl_table_reserve(&g->group_table, users) &&
-	       apus_ctl_table_reserve(&g->shared_table, users) &&
+	       apus_ctl_table_reserve(&g->shared_table, records) &&
 	       apus_ctl_table_reserve(&g->match_table, n.matches);
 }
 

@@ -39,6 +39,8 @@ test('sim-failover-clock-at-start', sim_failover, args: '7375', suite: 'unit', t
 test('sim-failover-dead-type-source', sim_failover, args: '2652', suite: 'unit', timeout: 120)
 # A store that cannot send gets a dispose of a new type.
 test('sim-failover-unfetched-type', sim_failover, args: '10846', suite: 'unit', timeout: 120)
+# A reader changes its request while a peer's table of endpoint records is full.
+test('sim-failover-full-records', sim_failover, args: '597623265', suite: 'unit', timeout: 120)
 # A reader thaws and matches a dead writer, whose end the stores see first.
 test('sim-failover-dead-original', sim_failover, args: '5038', suite: 'unit', timeout: 120)
 # KEEP_LAST: a copy lacks a value that the live writer has; a lagging store brings a replaced value; two stores hear
