@@ -617,6 +617,7 @@ static int learn(struct apus_ctl_types *t, struct entry *e, const uint8_t *objec
 		apus_counter_add(&t->counters.refused, 1);
 	}
 	e->yields_at = e->due;
+	e->asked = 0;
 	return 0;
 }
 
@@ -654,7 +655,8 @@ int apus_ctl_types_learn(struct apus_ctl_types *t, const struct apus_wire_type_h
 {
 	struct entry *e = find(t, hash);
 
-	if (!e || e->state != WANTED)
+	/* A peer that was frozen answers after the last attempt. */
+	if (!e || !(e->state == WANTED || (e->state == GIVEN_UP && e->asked == ASK_TIMES)))
 		return refuse(&t->counters.unwanted);
 	if (!(has_hash(object, object_bytes, hash) ? learn : learn_without_padding)(
 		    t, e, object, object_bytes, now))

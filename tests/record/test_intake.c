@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: the changes of a writer whose type is yet to come are neither confirmed nor given another version's
- * type, and hold up no other writer.
+ * type, and hold up no other writer. A writer that has not answered in time is asked again.
  * Method: a store runs in this thread, and the test decides when apus_type_fetch() succeeds.
  */
 #include <setjmp.h>
@@ -77,6 +77,30 @@ static void confirm(struct apus_writer *w)
 		step();
 }
 
+static bool has_given_up(const struct apus_writer *w)
+{
+	const struct apus_guid guid = apus_writer_guid(w);
+	const struct source *s = keeper_find(&store, &guid);
+
+	return s && s->user;
+}
+
+static void answer_late(struct apus_participant *p, const struct shelf *last)
+{
+	struct apus_writer *w =
+		open_writer(p, "@appendable struct Order { @key long id; short desk; };");
+
+	withholds = true;
+	store.tap_options.type_wait_ns = 0;
+	while (!has_given_up(w))
+		step();
+	withholds = false;
+	store.tap_options.type_wait_ns = 3600 * APUS_SECOND_NS;
+	write_order(w);
+	confirm(w);
+	assert_true(last->next && last->next->type);
+}
+
 static void a_writer_waits_alone_for_its_type(void **state)
 {
 	struct apus_participant *p = join("gateway");
@@ -109,6 +133,7 @@ static void a_writer_waits_alone_for_its_type(void **state)
 	shelf = store.database.shelves;
 	assert_true(shelf->next && shelf->next->type &&
 		    !database_same_type(shelf->type, shelf->next->type));
+	answer_late(p, shelf->next);
 
 	assert_int_equal(store_stop(&store), 0);
 	apus_participant_destroy(store.participant);

@@ -261,6 +261,15 @@ static void end_source(struct tap *t, struct source *s, const struct apus_graph_
 		t->handler->on_end(t->handler->user, s, event);
 }
 
+static void queue_fetch(struct tap *t, struct source *s)
+{
+	s->resolved = s->awaits_change = false;
+	s->fetch_end_ns = 0;
+	s->next_pending = NULL;
+	*t->fresh_end = s;
+	t->fresh_end = &s->next_pending;
+}
+
 static void begin_source(struct tap *t, const struct apus_graph_event *event, struct source *former)
 {
 	struct source *s = make_source(event), **node;
@@ -286,8 +295,8 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 	}
 	t->recent = *node = s;
 	s->next = t->sources;
-	t->sources = *t->fresh_end = s;
-	t->fresh_end = &s->next_pending;
+	t->sources = s;
+	queue_fetch(t, s);
 }
 
 static void on_graph_change(const struct apus_graph_event *event, void *user)
@@ -399,6 +408,10 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 
 	tap_lock(t);
 	s = tap_find(t, &sample->writer);
+	if (s && s->awaits_change)
+		queue_fetch(t, s);
+	if (s)
+		s->has_sent = true;
 	if (s && s->has_dialect)
 		sample = apus_raw_sample_standard(sample, s->resolved ? s->type : sub->type);
 	if (s && (sub == s->former_home || filters_alike(t, sub, s)) &&
@@ -581,6 +594,8 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
 	s->guessed = guessed;
 	s->home->type = s->type;
 	s->resolved = true;
+	/* The writer may have been frozen or out of reach. A change shows that it can answer again. */
+	s->awaits_change = guessed && s->has_hash && !s->has_sent && t->options->defers_acks;
 	pthread_cond_broadcast(&t->resolved);
 	tap_unlock(t);
 }
@@ -609,7 +624,9 @@ static void advance_fetches(struct tap *t, int64_t wait_ns)
 			subscribe(t, s); /* before the slow search in IDL files */
 		resolve(t, s, type);
 		subscribe(t, s);
-		t->handler->on_source(t->handler->user, s);
+		if (!s->has_begun)
+			t->handler->on_source(t->handler->user, s);
+		s->has_begun = true;
 	}
 }
 
@@ -812,7 +829,7 @@ void tap_stop(struct tap *t)
 	tap_unlock(t);
 	/* Samples that are still to be written need their types. */
 	for (struct source *s = t->sources; s; s = s->next)
-		if (!s->resolved && s->first_seq)
+		if (!s->resolved && (s->first_seq || s->has_sent))
 			resolve(t, s, fetch(t, s, APUS_INFINITE_NS));
 	tap_lock(t);
 	t->stopped = true;

@@ -51,7 +51,10 @@ struct source {
 	struct subscription *home, *former_home;
 	int64_t fetch_end_ns; /* monotonic; 0 before the first fetch */
 	bool is_fetching, has_hash;
-	bool has_dialect; /* its samples may need a conversion, which takes the type */
+	bool awaits_change; /* under the lock: its first change starts a second fetch */
+	bool has_sent;      /* under the lock */
+	bool has_begun;     /* on_source has seen it */
+	bool has_dialect;   /* its samples may need a conversion, which takes the type */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
 };
 

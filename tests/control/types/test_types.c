@@ -287,6 +287,25 @@ static void test_asking_ends(void **state)
 	apus_ctl_types_destroy(types);
 }
 
+static void test_an_answer_after_the_last_attempt_counts(void **state)
+{
+	struct apus_ctl_types *types = open_store(16, 65536);
+	struct apus_wire_type_hash hash, asked;
+	struct apus_mono due = at(0);
+	struct apus_prefix from;
+	const uint8_t *object;
+	size_t n;
+
+	(void)state;
+	recorded(&hash, &object, &n);
+	apus_ctl_types_closure(types, &hash, &server, due);
+	while (apus_ctl_types_next_request(types, due, &from, &asked, 1, &due) == 1)
+		continue;
+	assert_int_equal(apus_counter_get(&apus_ctl_types_counters(types)->given_up), 1);
+	assert_int_equal(apus_ctl_types_learn(types, &hash, object, n, &server, at(7000)), 1);
+	apus_ctl_types_destroy(types);
+}
+
 static void test_another_peer_is_asked_once_the_first_has_left(void **state)
 {
 	struct apus_ctl_types *types = open_store(16, 65536);
@@ -472,6 +491,7 @@ int main(void)
 		cmocka_unit_test(test_recorded_object),
 		cmocka_unit_test(test_only_what_was_wanted_is_learnt),
 		cmocka_unit_test(test_asking_ends),
+		cmocka_unit_test(test_an_answer_after_the_last_attempt_counts),
 		cmocka_unit_test(test_another_peer_is_asked_once_the_first_has_left),
 		cmocka_unit_test(test_another_peer_is_asked_while_the_first_is_silent),
 		cmocka_unit_test(test_budgets),
