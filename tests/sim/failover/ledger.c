@@ -141,7 +141,9 @@ static void pass_over(struct actor *reader, int order, int next)
 	if (!wants(reader, order) || is_hidden(reader, order) || is_before_start(reader, order))
 		return;
 	reader->has_skipped |= is_hole;
-	if (reader->has_doubts && !is_hole)
+	/* A gateway that thaws may write its day after the next one's. */
+	if (!is_hole && (reader->has_doubts || (day_of(order) < day_of(next) &&
+						model.written_ns[order] > model.written_ns[next])))
 		return;
 	if (model.audits && reader->role == RESUMER && confirmed_ns && !reader->has_reported &&
 	    !has_expired(order) && !model.has_overlap)
