@@ -157,6 +157,8 @@ enum apus_feed_doubt {
 	APUS_FEED_DOUBTS_ORDER, /**< source times contradict the order in which it heard two writers */
 	APUS_FEED_DOUBTS_VALUE, /**< a change that it has missed may have replaced or ended a value */
 	APUS_FEED_DOUBTS_WRITER, /**< it has removed the change that replaced a live writer's value */
+	APUS_FEED_DOUBTS_RACE, /**< a latest change came after another writer's, but has the older time */
+	APUS_FEED_DOUBTS_KEY, /**< it could not tell the instances apart */
 	APUS_FEED_DOUBT_COUNT,
 };
 

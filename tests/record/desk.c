@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of the tests that the commands cannot play. Usage: desk days|positions|ends|outage|race, beside a store. */
+/* The parts of the tests that the commands cannot play. Usage: desk days|positions|ends|outage|race|timed|opaque, beside a store. */
 #include <apus/apus.h>
+#include <apus/raw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -255,6 +256,60 @@ static void race(void)
 	CHECK(getchar() == EOF);
 }
 
+/* Two KEEP_ALL writers write the key A. Each line of the input is [writer, x, source time]. */
+static void write_timed(void)
+{
+	const struct apus_qos qos = stored_qos(true, true, false);
+	struct apus_writer *const writers[] = {open_writer("Square", qos, NULL),
+					       open_writer("Square", qos, NULL)};
+
+	for (char line[64], *at; (at = fgets(line, sizeof(line), stdin));) {
+		struct apus_writer *w = writers[strtol(at + 1, &at, 10) != 0];
+		const int x = (int)strtol(at + 1, &at, 10);
+
+		CHECK(apus_write_as(w, &(struct apus_shape){"A", x}, APUS_ALIVE,
+				    strtoll(at + 1, NULL, 10)) == 0);
+		confirm(w);
+		fprintf(stderr, "stored %d\n", x);
+	}
+}
+
+/* A writer without a type sends an Order: a key and a number. It disposes of 1 to 3 in three ways, and revives 4. */
+static void write_opaque(void)
+{
+	static const struct {
+		uint8_t key, kind, bytes;
+	} changes[] = {{1, APUS_ALIVE, 12},
+		       {2, APUS_ALIVE, 12},
+		       {3, APUS_ALIVE, 12},
+		       {4, APUS_ALIVE, 12},
+		       {5, APUS_ALIVE, 12},
+		       {1, APUS_DISPOSE, 8},
+		       {2, APUS_DISPOSE_UNREGISTER, 8},
+		       {3, APUS_DISPOSE, 0},
+		       {4, APUS_DISPOSE, 8},
+		       {4, APUS_ALIVE, 12}};
+	const struct apus_qos qos = stored_qos(true, false, false);
+	const struct apus_writer_options o = {sizeof(o), "Orders", apus_type_opaque(true), "Order",
+					      &qos};
+	struct apus_writer *w;
+
+	CHECK(apus_writer_new(gateway, &o, &w) == 0);
+	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+		const uint8_t bytes = changes[i].bytes,
+			      hash[APUS_KEY_HASH_BYTES] = {[3] = changes[i].key},
+			      payload[12] = {[1] = 1, [4] = changes[i].key, [8] = (uint8_t)i};
+
+		CHECK(apus_write_raw(w, &(struct apus_raw_sample){.source_time_ns = INT64_MIN,
+								  bytes ? payload : NULL,
+								  bytes,
+								  changes[i].kind,
+								  bytes < 12,
+								  bytes ? NULL : hash}) == 0);
+		confirm(w);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	CHECK(argc == 2 && apus_participant_create(NULL, &desk, NULL, 0) == 0 &&
@@ -267,6 +322,10 @@ int main(int argc, char **argv)
 		write_without_store();
 	else if (strcmp(argv[1], "race") == 0)
 		race();
+	else if (strcmp(argv[1], "timed") == 0)
+		write_timed();
+	else if (strcmp(argv[1], "opaque") == 0)
+		write_opaque();
 	else
 		end_instances();
 	return apus_participant_destroy(gateway) || apus_participant_destroy(desk);

@@ -8,14 +8,16 @@ import time
 
 from rig import HERE, equal, main, shape, wait_for
 from test_failover import holds, start
-from test_history import LATEST, counter
+from test_history import LATEST, built, counter, joining
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_disk import change, on_file
-from test_store_remnants import BRIEF, remnants
+from test_store_remnants import BRIEF, end_with, remnants
 
 ORDER = "may get samples in the wrong order"
 VALUE = "may get outdated values: a store has missed"
+RACE = "may get another last value"
+MS = 1000000
 
 
 def late_writer(rig, qos=LOG, color="RED"):
@@ -153,6 +155,75 @@ def test_an_archive_has_missed_a_value_that_the_other_store_has_removed(rig):
     all_are_told(rig, VALUE)
     rig.publish("Square", [shape("RED", 3)], qos=LOG)
     assert VALUE not in reach(listen(rig, LATEST), 3).err
+
+
+def timed_writers(rig):
+    """Returns a store that no longer expects histories, and two KEEP_ALL writers."""
+    store = start_store(rig)
+    time.sleep(3.1)
+    return store, rig.spawn(built(rig, "desk"), "timed", env=joining(rig))
+
+
+def test_the_last_value_of_a_race_is_in_doubt_until_it_is_written_again(rig):
+    store, writers = timed_writers(rig)
+    second = start(rig, "second.db").says("caught up with 1")
+    wait_for(lambda: ask(rig, "SELECT met FROM file"), "note of the other store")
+    second.stop()
+    now = time.time_ns()
+    writers.feed([0, 1, now], [1, 2, now - 3]).says("stored 2")
+    store.says("stores may differ").kill()
+    store = start_store(rig)
+    writers.feed([1, 3, now - 2]).wait()
+    all_are_told(rig, RACE)
+    start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    all_are_told(rig, RACE)
+    rig.publish("Square", [shape("A", 4)], qos=LOG)
+    for sub in (listen(rig, LATEST), listen(rig, LOG), since_start(rig)):
+        assert RACE not in reach(sub, 4).err
+
+
+def test_a_race_that_a_later_sample_has_ended_is_no_doubt(rig):
+    store, writers = timed_writers(rig)
+    now = time.time_ns()
+    writers.feed([0, 1, now], [1, 2, now - 3], [1, 3, now + 3]).wait()
+    equal([reach(sub, 3).err for sub in (listen(rig, LATEST), listen(rig, LOG), since_start(rig))], [""] * 3)
+    assert "warning" not in store.err
+
+
+def test_a_late_writer_with_several_samples_of_a_key(rig):
+    _, writers = timed_writers(rig)
+    now = time.time_ns()
+    writers.feed([0, 1, now], [1, 2, now - 2500 * MS], [1, 3, now - 2000 * MS]).wait()
+    reach(listen(rig, LATEST), 3).says(RACE)
+
+
+def test_the_sample_file_of_a_race(rig):
+    shutil.copy(HERE / "data" / "race-4.db", rig.dir / "store.db")
+    store = start_store(rig)
+    all_are_told(rig, RACE)
+    store.stop()
+    shutil.copy(rig.dir / "store.db", rig.dir / "accepted.db")
+    on_file(rig, "--accept-losses", name="accepted.db")
+    start(rig, "accepted.db")
+    equal(reach(since_start(rig), 2).err, "")
+    change(rig, "UPDATE doubts SET last_seq = 9")
+    assert "lost a doubt" in on_file(rig, "--repair").err
+
+
+def test_disposes_reach_readers_through_stores_that_lack_the_type(rig):
+    def read():
+        subs = [rig.subscribe("Orders", 99, "--idl", "order.idl", *words, qos=qos)
+                for qos, words in ((LATEST, ()), (LOG, ()), (LOG, ("--since", 0)), (LOG, ("--set", "shm=off")))]
+        end_with([sub.says("without knowing their key") for sub in subs], {4: 9, 5: 4})
+
+    (rig.dir / "order.idl").write_text("@final struct Order { @key long color; long x; };")
+    store = start_store(rig)
+    rig.spawn(built(rig, "desk"), "opaque", env={**joining(rig), "APUS_SHM": "off"}).wait()
+    read()
+    start(rig, "new.db").says("caught up with 1")
+    store.says("is not known").stop()
+    read()
 
 
 if __name__ == "__main__":

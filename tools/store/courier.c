@@ -337,6 +337,7 @@ static void begin_repeats(struct client *c)
 /* A reader that drops duplicates gets the round again. */
 static void give_up(struct client *c, const char *why)
 {
+	c->owed_doubts |= c->told_doubts; /* the note may not have arrived */
 	if (!c->is_notice && has_type_of(c, c->shelf)) {
 		warn(c, why);
 		if (c->round.repeats) {
@@ -364,11 +365,14 @@ static void find_stream(void *is_found, const struct origin *o)
 /* A reader would take a stream's filtered numbers for holes, and get that stream behind the other writers. */
 static bool sends_stream(const struct client *c)
 {
+	struct database *d = &c->store->database;
 	bool is_found = false;
 
-	if (c->keeps_all && !c->resumes && !c->round.repeats)
-		database_visit_origins(&c->store->database, c->shelf, c->round.after_id,
-				       find_stream, &is_found);
+	if (!c->keeps_all || c->resumes || c->round.repeats)
+		return false;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->round.after_id));
+	     s = s->next)
+		database_visit_origins(d, s, c->round.after_id, find_stream, &is_found);
 	return is_found;
 }
 
@@ -456,8 +460,10 @@ static int64_t step(struct client *c)
 	const bool is_over = session_now_ns() >= c->phase_end_ns;
 	int rc;
 
-	if (c->must_restart || (c->resumes && c->phase > PROBING && versions_unknown(c)))
+	if (c->must_restart || (c->resumes && c->phase > PROBING && versions_unknown(c))) {
+		c->owed_doubts |= c->told_doubts;
 		begin_round(c);
+	}
 	if (c->phase >= SENDING && feed_is_interrupted(&c->feed))
 		give_up(c, "its match was interrupted");
 	switch (c->phase) {

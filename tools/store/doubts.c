@@ -45,19 +45,32 @@ static void doubt_older_rows(void *cut, const struct origin *o)
 	struct cut *c = cut;
 	struct database *d = &c->store->database;
 
+	if (o->depth)
+		return;
 	c->seq = o->last_seq;
 	if (o->last_time_ns >= c->time_ns)
 		database_visit_block(d, o, 0, database_seek(d, o, 0, c->time_ns), pass_older_row,
 				     c);
-	if (!o->depth)
-		doubts_raise(c->store, c->shelf, APUS_FEED_DOUBTS_VALUE, &o->guid,
-			     (struct apus_range){database_span_above(d, o, 0).first_seq, c->seq});
+	doubts_raise(c->store, c->shelf, APUS_FEED_DOUBTS_VALUE, &o->guid,
+		     (struct apus_range){database_span_above(d, o, 0).first_seq, c->seq});
 }
 
 void doubts_raise_before(struct store *store, struct shelf *shelf, int64_t time_ns)
 {
 	database_visit_origins(&store->database, shelf, 0, doubt_older_rows,
 			       &(struct cut){store, shelf, time_ns});
+}
+
+static void doubt_values(void *database, const struct origin *o)
+{
+	if (o->first_value_id)
+		database_add_doubt(database, o, APUS_FEED_DOUBTS_KEY,
+				   (struct apus_range){1, o->last_seq});
+}
+
+void doubts_add_to_values(struct database *d, const struct shelf *shelf)
+{
+	database_visit_origins(d, shelf, 0, doubt_values, d);
 }
 
 static bool take_time(void *time_ns, const struct row *row)
@@ -122,12 +135,18 @@ void doubts_tell(struct client *c, enum apus_feed_doubt cause)
 static bool concerns(const struct client *c, const struct shelf *shelf, const struct row *row,
 		     enum apus_feed_doubt cause, struct apus_range range)
 {
-	if (cause == APUS_FEED_DOUBTS_ORDER && row->log && c->keeps_all)
+	struct database *d = &c->store->database;
+
+	if (row->log &&
+	    ((cause == APUS_FEED_DOUBTS_ORDER && c->keeps_all) || cause == APUS_FEED_DOUBTS_KEY))
 		return true;
-	if (row->sample.seq < range.first ||
-	    (cause != APUS_FEED_DOUBTS_ORDER && row->sample.kind & APUS_DISPOSE))
+	if (row->sample.seq < range.first || !database_is_latest(d, shelf, row))
 		return false;
-	return database_is_latest(&c->store->database, shelf, row);
+	/* A log without keys has events, and no last value. */
+	if (cause == APUS_FEED_DOUBTS_RACE)
+		return database_latest(d, shelf, row->instance)->flags & ROW_RACED &&
+		       (shelf->stream.keyed || !row->log || !c->keeps_all);
+	return cause == APUS_FEED_DOUBTS_ORDER || !(row->sample.kind & APUS_DISPOSE);
 }
 
 void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row)

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "tools/common/display.h"
 #include "tools/common/session.h"
@@ -137,7 +138,9 @@ void keeper_save(struct store *store)
 {
 	for (struct writer_state *w; (w = store->unsaved); store->unsaved = w->next_unsaved) {
 		tell_courier(store, w);
-		w->is_unsaved = false;
+		if (w->has_new_keyless)
+			doubts_add_to_values(&store->database, w->shelf);
+		w->is_unsaved = w->has_new_keyless = false;
 	}
 }
 
@@ -221,8 +224,8 @@ static bool find_instance(struct database *d, const struct source *s, struct row
 	}
 	if (!w->warned && !w->key_type)
 		complain(
-			"warning: the key of topic %s is not known, so all its samples are kept and "
-			"disposes have no effect; pass its type with --idl FILE",
+			"warning: the key of topic %s is not known, so all its samples are kept, also "
+			"those that were replaced or disposed of; pass its type with --idl FILE",
 			shown(s->stream.topic));
 	w->warned = !w->key_type;
 	memset(row->instance, 0xff, sizeof(row->instance));
@@ -273,7 +276,30 @@ static void release(struct database *d, const struct shelf *shelf, const struct 
 
 	if (latest && same_guid(&latest->sample.writer, &row->sample.writer) &&
 	    latest->sample.seq < row->sample.seq)
-		database_release(d, shelf, row->instance);
+		database_flag(d, shelf, row->instance, ROW_RELEASED);
+}
+
+/* Readers have the type, so they can apply a dispose whose instance the store cannot tell. Such a dispose gets
+ * an instance of its own, where it hides no other row. */
+static void keep_keyless(struct database *d, struct change *change, const uint8_t *hash)
+{
+	struct writer_state *w = change->source->user;
+	struct row *row = &change->row;
+	struct apus_raw_sample *c = &row->sample;
+
+	/* With its own type known, the change is malformed. */
+	if (w->shelf->type || !(c->kind & APUS_DISPOSE) || !(hash || c->payload))
+		c->kind = APUS_ALIVE;
+	if (w->shelf->type)
+		return;
+	if (c->kind) {
+		const XXH128_hash_t digest = XXH3_128bits(c->payload, c->payload_bytes);
+
+		memcpy(row->instance, hash ? (const void *)hash : &digest, sizeof(row->instance));
+	}
+	database_add_doubt(d, change->origin, APUS_FEED_DOUBTS_KEY,
+			   (struct apus_range){c->seq, c->seq});
+	w->has_new_keyless = true;
 }
 
 /* Returns false if the change is left out. */
@@ -283,6 +309,7 @@ static bool put(struct store *store, struct change *change)
 	struct writer_state *w = s->user;
 	struct row *row = &change->row;
 	struct apus_raw_sample *c = &row->sample;
+	const uint8_t *hash = c->key_hash;
 	struct key_search k;
 	const bool is_known = find_instance(&store->database, s, row, &k);
 	const bool only_unregisters = c->key_only && !(c->kind & APUS_DISPOSE);
@@ -296,7 +323,7 @@ static bool put(struct store *store, struct change *change)
 		c->key_only = true;
 	}
 	if (!is_known)
-		c->kind = APUS_ALIVE;
+		keep_keyless(&store->database, change, hash);
 	if (is_known && only_unregisters)
 		release(&store->database, w->shelf, row);
 	/* The unregister may have displaced a value that only another store got. */
@@ -305,7 +332,7 @@ static bool put(struct store *store, struct change *change)
 		database_unsettle(change->origin, w->skipped);
 		change->from_seq = c->seq;
 	}
-	if ((c->key_only && !is_known) || (only_unregisters && depth) ||
+	if ((c->key_only && !is_known && !c->kind) || (only_unregisters && depth) ||
 	    (!c->payload && s->stream.keyed && w->shelf->type))
 		return false;
 	if (s->is_of_store && change->tag & ROW_STANDBY)

@@ -32,10 +32,9 @@ enum mirror_tag {
 	MIRROR_ANSWER,  /**< all rows that the summary with this number lacks follow */
 	MIRROR_COUNT,   /**< 1 plus the number of those rows, behind them */
 	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
-	/** Plus an enum apus_feed_doubt: it concerns the numbers from MIRROR_FROM to this one. */
-	MIRROR_DOUBT = APUS_FEED_HEARD + 1,
-	MIRROR_ACCEPTED =
-		APUS_FEED_PROGRESS,      /**< the same for its accepted_seq, without MIRROR_FROM */
+	MIRROR_CAUSE = APUS_FEED_HEARD + 1, /**< 1 plus the enum apus_feed_doubt of the next two */
+	MIRROR_ACCEPTED,                    /**< the doubt's accepted_seq */
+	MIRROR_DOUBT, /**< it concerns the numbers from MIRROR_FROM to this one */
 	MIRROR_FILLED = APUS_FEED_LACKS, /**< origin_filled() */
 	MIRROR_GAP = APUS_FEED_RESTORED, /**< a restore has left a gap behind this origin */
 	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */
@@ -46,8 +45,7 @@ enum mirror_tag {
 	MIRROR_REMNANT = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
 };
 
-_Static_assert(MIRROR_DOUBT + APUS_FEED_DOUBT_COUNT <= APUS_FEED_REMOVED,
-	       "a summary uses that tag");
+_Static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag");
 
 /** Notes that another store has appeared or left. Under the lock. */
 void mirror_on_store(struct store *store, const struct apus_graph_event *event);

@@ -12,8 +12,6 @@
 #define HISTORY_NS (3000 * NS_PER_MS)
 /* A writer that appears this soon after the store's start has most likely run before. */
 #define FOUND_NS (500 * NS_PER_MS)
-/* Discovery, queues and repairs can put one of two running writers this far behind the other. */
-#define QUEUED_NS (1000 * NS_PER_MS)
 
 /* ---- writers ---- */
 
@@ -370,6 +368,8 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 			row->flags |= ROW_LATE;
 			return row->log;
 		}
+		if (latest->flags & ROW_RACED)
+			contest_mark(store, s, row, latest);
 		row->heard = latest->heard;
 		inherit_heard(row, &w->replaced);
 		return true;
@@ -388,6 +388,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 		}
 		if (!s->is_of_store && (row->log || !is_exclusive))
 			check_clock(store, w->shelf, row, latest);
+		contest_mark(store, s, row, latest);
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);
 		add_heard(store, &row->heard, w->shelf, &latest->sample);
@@ -397,6 +398,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	row->flags |= ROW_LATE;
 	row->is_tangled = row->log;
+	contest_mark_latest(store, s, row, latest);
 	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + FOUND_NS &&
 	    compare_eras(d, w->shelf, row, latest) > 0)
 		w->overtaker =

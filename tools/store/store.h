@@ -26,6 +26,8 @@
 #define DISCOVERY_NS (1000 * NS_PER_MS)
 /** A sample that took longer than this has come from a history. */
 #define LATE_NS (100 * NS_PER_MS)
+/** Discovery, queues and repairs can put one of two running writers this far behind the other. */
+#define QUEUED_NS (1000 * NS_PER_MS)
 /** The entries of store->recent. */
 #define STORE_RECENT 131072
 
@@ -69,6 +71,7 @@ struct writer_state {
 	struct heard replaced; /**< the `heard` of the next row */
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
+	bool has_new_keyless; /**< the open transaction has such a change */
 	bool is_guess;        /**< key_type has yet to fit a sample */
 	bool has_skipped;     /**< the store or the writer has left out the last number */
 	int64_t ended_ns;     /**< when it left; 0: it has not */
@@ -220,6 +223,8 @@ bool doubts_raise(struct store *store, struct shelf *shelf, enum apus_feed_doubt
 		  const struct apus_guid *origin, struct apus_range range);
 /** Raises APUS_FEED_DOUBTS_VALUE for the logged rows in front of a source time. */
 void doubts_raise_before(struct store *store, struct shelf *shelf, int64_t time_ns);
+/** Adds APUS_FEED_DOUBTS_KEY to a place's values, which outlast a logged change without a known key. */
+void doubts_add_to_values(struct database *d, const struct shelf *shelf);
 
 /* ended.c */
 
@@ -257,8 +262,13 @@ bool keeper_is_alive(struct store *store, const struct source *source, int64_t w
 /** Sets a row's `heard` and flags. Returns false for a value that a later one has replaced. */
 bool order_row(struct store *store, const struct source *source, struct row *row);
 
-/* contest.c: both need an open transaction. */
+/* contest.c: all need an open transaction. */
 
+/** Sets ROW_RACED, if it applies, of a row that replaces the latest; or of the latest, for one that is late. */
+void contest_mark(struct store *store, const struct source *source, struct row *row,
+		  const struct row *latest);
+void contest_mark_latest(struct store *store, const struct source *source, const struct row *late,
+			 const struct row *latest);
 /** Has the other stores asked for a value that a change with that source time has displaced. */
 void contest_add(struct store *store, const struct contest *contest, int64_t source_time_ns);
 /** Decides on the contests that have waited, or on all if the store is stopping. */

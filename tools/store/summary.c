@@ -97,9 +97,11 @@ static void send_eras(void *user, const struct origin *o)
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
 		const struct doubted doubt = database_doubt(s->d, o, cause);
 
-		send_number(s, MIRROR_ACCEPTED + cause, o, doubt.accepted_seq);
+		if (doubt.accepted_seq || doubt.open.first)
+			send_number(s, MIRROR_CAUSE, o, 1 + cause);
+		send_number(s, MIRROR_ACCEPTED, o, doubt.accepted_seq);
 		send_number(s, MIRROR_FROM, o, doubt.open.first);
-		send_number(s, MIRROR_DOUBT + cause, o, doubt.open.last);
+		send_number(s, MIRROR_DOUBT, o, doubt.open.last);
 	}
 }
 
@@ -192,11 +194,12 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 		if (e)
 			apus_ranges_add(&e->settled, s->range.first, note->seq);
 		break;
+	case MIRROR_CAUSE: s->cause = (uint64_t)note->seq - 1; break;
 	default:
-		if (tag - MIRROR_ACCEPTED < APUS_FEED_DOUBT_COUNT)
-			database_accept_doubt(d, o, tag - MIRROR_ACCEPTED, note->seq);
-		if (tag - MIRROR_DOUBT < APUS_FEED_DOUBT_COUNT)
-			database_add_doubt(d, o, tag - MIRROR_DOUBT,
+		if (tag == MIRROR_ACCEPTED && s->cause < APUS_FEED_DOUBT_COUNT)
+			database_accept_doubt(d, o, (unsigned)s->cause, note->seq);
+		if (tag == MIRROR_DOUBT && s->cause < APUS_FEED_DOUBT_COUNT)
+			database_add_doubt(d, o, (unsigned)s->cause,
 					   (struct apus_range){s->range.first, note->seq});
 	}
 	raise_to(&d->era, s->last_era);

@@ -12,6 +12,7 @@ struct summary {
 	size_t count;   /* of the notes that it keeps */
 	struct apus_range range; /* that is arriving */
 	int64_t last_era;        /* of its origin; 0: not known */
+	uint64_t cause;          /* of the doubt that is arriving */
 	int64_t missed_time_ns;  /* of the newest removed row that this store never had; 0: none */
 };
 

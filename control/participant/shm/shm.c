@@ -136,6 +136,8 @@ static void count_fallback(struct apus_participant *p, const struct apus_ctl_mat
 /* What the other side gives as its reason. */
 static int told(const struct apus_ctl_shm_message *m)
 {
+	if (m->reason == APUS_SHM_NOT_OFFERED)
+		return APUS_SHM_NOT_OFFERED;
 	return m->reason >= APUS_SHM_VERSION && m->reason < APUS_SHM_REASONS ? (int)m->reason
 									     : APUS_SHM_REFUSED;
 }
@@ -281,6 +283,12 @@ void apus_ctl_shm_fail_offer(struct apus_participant *p, struct apus_ctl_shm_rou
 	give_up(p, r, why);
 }
 
+/* A store without the type may know an instance only by its key hash, which no ring carries. */
+static bool needs_key_hashes(const struct apus_writer *w)
+{
+	return w->is_feed && w->type == apus_type_opaque(true);
+}
+
 static enum apus_ctl_route first_out(struct apus_participant *p, const struct apus_ctl_match *match,
 				     const struct apus_ctl_endpoint *writer,
 				     const struct apus_ctl_endpoint *reader)
@@ -300,8 +308,8 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	}
 	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer))
 		return APUS_CTL_ROUTE_PENDING;
-	quota = w->dp->config.cache.lent_slots ? quota_of(p, w) : 0;
-	why = APUS_SHM_READERS;
+	quota = w->dp->config.cache.lent_slots && !needs_key_hashes(w) ? quota_of(p, w) : 0;
+	why = needs_key_hashes(w) ? APUS_SHM_NOT_OFFERED : APUS_SHM_READERS;
 	r = quota ? apus_ctl_shm_add_route(p->shm, peer, &writer->guid, &reader->guid, &why) : NULL;
 	if (r) {
 		r->match_id = match->id;

@@ -74,6 +74,10 @@ static const char *const doubt_texts[] = {
 		"outdated values: a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
 	[APUS_FEED_DOUBTS_WRITER] =
 		"outdated values: the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
+	[APUS_FEED_DOUBTS_RACE] =
+		"another last value than other readers: a store got two writers' samples of one key against the order of their source times; write the key again, and give it one writer or destination order by source",
+	[APUS_FEED_DOUBTS_KEY] =
+		"outdated values: a store has kept samples without knowing their key; give it the type with --idl, and see apus store --accept-losses",
 	[SWAPPED] =
 		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
 	[RECORDED] =

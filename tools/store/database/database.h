@@ -36,6 +36,7 @@ struct shelf {
 	struct open_block *open;      /* blocks.c */
 	int64_t floor_id;             /* instances.c: the place has no logged row below it */
 	bool has_warned_of_clocks, has_warned_of_arrival; /* order.c */
+	bool has_warned_of_race;                          /* contest.c */
 	int64_t missed_time_ns;                           /* health.c */
 	unsigned new_doubts; /**< a bit for each cause, until the courier has seen it */
 };
@@ -59,6 +60,8 @@ enum row_flag {
 	ROW_LATE = 16,     /**< the instance had a newer row when this one came */
 	ROW_RELEASED = 32, /**< its writer has unregistered the instance since */
 	ROW_REMNANT = 64,
+	ROW_RACED =
+		128, /**< it counts as newer than a *rival*: another writer's row with a later time */
 };
 
 /** One stored change. */
@@ -73,6 +76,7 @@ struct row {
 	unsigned flags;
 	bool is_tangled;   /**< see tangle.c; only database_append() reads it */
 	int64_t stored_ns; /**< retention counts from then; a copy has the other store's time */
+	int64_t rival_ns;  /**< the rival's source time; 0 in a row from the file */
 };
 
 /** Moves a row to an instance of its writer's own, or back. There it has its own depth, and hides nothing. */
@@ -356,8 +360,9 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 		    const struct heard *heard);
 /** A logged row with the `heard` that database_amend() has given it. */
 struct row database_amended(struct database *d, const struct row *row);
-/** Sets ROW_RELEASED of that row. */
-void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance);
+/** Adds a flag to that row. */
+void database_flag(struct database *d, const struct shelf *shelf, const uint8_t *instance,
+		   enum row_flag flag);
 /** True if a later row has disposed of this row's instance. */
 bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row);
 /** True if the file may have logged rows of an instance. */

@@ -391,11 +391,12 @@ struct row database_amended(struct database *d, const struct row *row)
 	return amended;
 }
 
-void database_release(struct database *d, const struct shelf *shelf, const uint8_t *instance)
+void database_flag(struct database *d, const struct shelf *shelf, const uint8_t *instance,
+		   enum row_flag flag)
 {
 	struct instance *i = instances_find(d, shelf, instance);
 
-	i->latest.flags |= ROW_RELEASED;
+	i->latest.flags |= flag;
 	samples_update(d, i);
 	instances_save(d, i);
 }

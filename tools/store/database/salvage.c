@@ -263,7 +263,12 @@ void salvage(struct database *from, struct database *to)
 	bool is_whole;
 
 	copy_table(from, to, &writers);
-	copy_table(from, to, &doubts);
+	if (!copy_table(from, to, &doubts) &&
+	    sqlite3_table_column_metadata(from->db, NULL, "doubts", NULL, NULL, NULL, NULL, NULL,
+					  NULL) == SQLITE_OK)
+		complain(
+			"warning: %s has lost a doubt, so its readers are not told of it unless another store has it",
+			from->path);
 	copy_table(from, to, &spans);
 	copy_table(from, to, &instances);
 	is_whole = copy_table(from, to, &blocks);

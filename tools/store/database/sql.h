@@ -256,7 +256,7 @@ static inline void row_set_kind(struct row *row, unsigned kind)
 {
 	row->sample.kind = kind & APUS_DISPOSE_UNREGISTER;
 	row->sample.key_only = kind & NO_DATA;
-	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_REMNANT);
+	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_REMNANT | ROW_RACED);
 }
 
 /** The end of a duration; INT64_MAX if it has none. */
