@@ -25,8 +25,10 @@ void ledger_write(int order)
 {
 	model.written = MAX(model.written, order);
 	model.written_ns[order] = model.written_ns[order] ? model.written_ns[order] : now();
-	if (day_of(order) < day_of(model.written))
-		model.has_overlap = model.is_contested[key_of(order)] = true;
+	if (day_of(order) >= day_of(model.written))
+		return;
+	model.has_overlap = model.is_contested[key_of(order)] = true;
+	model.is_written_late[order] |= !model.confirmed_ns[order];
 }
 
 void ledger_confirm(int first, int last)
@@ -141,9 +143,7 @@ static void pass_over(struct actor *reader, int order, int next)
 	if (!wants(reader, order) || is_hidden(reader, order) || is_before_start(reader, order))
 		return;
 	reader->has_skipped |= is_hole;
-	/* A gateway that thaws may write its day after the next one's. */
-	if (!is_hole && (reader->has_doubts || (day_of(order) < day_of(next) &&
-						model.written_ns[order] > model.written_ns[next])))
+	if (!is_hole && (reader->has_doubts || model.is_written_late[order]))
 		return;
 	if (model.audits && reader->role == RESUMER && confirmed_ns && !reader->has_reported &&
 	    !has_expired(order) && !model.has_overlap)

@@ -53,3 +53,5 @@ test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite
 if not sim_is_slow
   test('sim-failover-more', sim_failover, args: '31-300', suite: ['unit', 'slow', 'extended'], timeout: 900)
 endif
+# A gateway writes its unconfirmed day again, after the later days.
+test('sim-failover-rewritten-day', sim_failover, args: '597623124', suite: 'unit', timeout: 120)

@@ -75,6 +75,7 @@ extern struct model {
 	struct actor actors[ACTORS_MAX];
 	int written;                      /* the highest order so far */
 	int64_t written_ns[ORDERS + 1];   /* the first time; 0: never */
+	bool is_written_late[ORDERS + 1]; /* after a later day, and before its confirmation */
 	bool is_contested[KEYS_MAX];      /* the writers of two days have overlapped on it */
 	int64_t confirmed_ns[ORDERS + 1]; /* 0: not confirmed */
 } model;
