@@ -286,7 +286,7 @@ void apus_ctl_shm_fail_offer(struct apus_participant *p, struct apus_ctl_shm_rou
 /* A store without the type may know an instance only by its key hash, which no ring carries. */
 static bool needs_key_hashes(const struct apus_writer *w)
 {
-	return w->is_feed && w->type == apus_type_opaque(true);
+	return w->is_feed && w->plan->max_bytes && !w->type->type_information;
 }
 
 static enum apus_ctl_route first_out(struct apus_participant *p, const struct apus_ctl_match *match,
