@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "control/types/assign.h"
 #include "control/participant/builtin/builtin.h"
+#include "wire/rtps/quirks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,6 +73,18 @@ static int build(struct apus_participant *p, const struct apus_wire_type_informa
 	return 0;
 }
 
+/* An endpoint with the descriptor needs the minimal objects to match other versions of the type. */
+static void want_minimal(struct apus_participant *p, const struct apus_ctl_endpoint *e)
+{
+	const struct apus_wire_participant_record *peer = &e->participant->record;
+	const struct apus_prefix prefix = apus_guid_prefix(&e->guid);
+
+	if (e->record->types.minimal.kind != APUS_WIRE_EK_NONE &&
+	    !(apus_wire_quirks(peer->vendor, peer->product) & APUS_QUIRK_MATCHES_BY_NAME))
+		apus_ctl_types_closure(p->builtin->types, &e->record->types.minimal, &prefix,
+				       apus_mono_now());
+}
+
 /* APUS_EAGAIN: not all is known yet. Under lock. */
 static int look(struct apus_participant *p, const struct apus_guid *guid,
 		const struct apus_type **type_out)
@@ -91,6 +104,7 @@ static int look(struct apus_participant *p, const struct apus_guid *guid,
 		return apus_fail(APUS_ENOENT,
 				 "endpoint " APUS_GUID_FORMAT " announces no type information",
 				 APUS_GUID_ARGS(*guid));
+	want_minimal(p, e);
 	*type_out = found(p, &information->complete);
 	if (*type_out)
 		return 0;
