@@ -164,7 +164,7 @@ static bool note_missing_end(void *ending, const struct origin *o)
 	return true;
 }
 
-/* A reader that resumes learns of a lost day before it gets the next one. Most files have none. */
+/* A KEEP_ALL reader learns of a lost day before it gets the next one. Most files have none. */
 static void end_predecessors(struct client *c, const struct shelf *shelf, const struct origin *o)
 {
 	struct database *d = &c->store->database;
@@ -381,7 +381,7 @@ static bool introduce(struct client *c, const struct shelf *shelf, const struct 
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
 		return fits;
 	o = database_origin(&c->store->database, shelf, &s->writer);
-	if (cursor->survey != c->surveys && c->resumes)
+	if (cursor->survey != c->surveys && c->keeps_all)
 		end_predecessors(c, shelf, &o);
 	if (cursor->survey != c->surveys)
 		check_order(c, &o);
