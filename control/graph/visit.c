@@ -76,6 +76,16 @@ bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info)
 	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_TAKES_IDENTITIES;
 }
 
+bool apus_endpoint_info_feeds_another(const struct apus_endpoint_info *info,
+				      const struct apus_guid *participant)
+{
+	const struct apus_bytes reader = apus_endpoint_info_data(info).group_data;
+
+	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_FEED &&
+	       reader.bytes == sizeof(*participant) &&
+	       memcmp(reader.data, participant, sizeof(struct apus_prefix)) != 0;
+}
+
 struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info)
 {
 	const struct shown_endpoint *shown = (const void *)info;

@@ -99,7 +99,7 @@ apus_raw_sample_standard(const struct apus_raw_sample *sample, const struct apus
  * Writes a change as it is. The payload is not checked against the type or against the offered
  * representation. A writer with a real type takes the instance from the payload. An opaque writer
  * takes it from `key_hash`, and treats all changes without one as one instance. Its disposes and
- * unregisters may have a key hash and no payload; readers get those over the network only.
+ * unregisters may have a key hash and no payload; readers get those over the network only, which stores use.
  * Blocks and returns as apus_write(); APUS_EINVAL if the change names nothing. Any thread.
  */
 APUS_API int apus_write_raw(struct apus_writer *writer, const struct apus_raw_sample *sample);

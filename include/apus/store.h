@@ -74,6 +74,12 @@ APUS_API int apus_store_set_answers(struct apus_participant *participant,
 APUS_API int apus_store_suspend(struct apus_participant *participant, void (*wait)(void *user),
 				void *user);
 
+/* ---- types ---- */
+
+/** True if two TypeInformations name the same complete type, whatever dependencies they list. They are borrowed,
+ *  and may be untrusted; one that is empty or malformed names no type. Any thread. */
+APUS_API bool apus_store_same_type(struct apus_bytes information, struct apus_bytes other);
+
 /* ---- key hashes ---- */
 
 /** Computes the `hash` of apus_raw_key() alone, which is several times faster. */
@@ -182,6 +188,9 @@ APUS_API int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sam
 /** True if a reader understands apus_feed_write(). Others get apus_write_raw(). Call it as
  *  apus_endpoint_info_data(). */
 APUS_API bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info);
+/** True for a feed that names a reader outside that participant. Call it as apus_endpoint_info_data(). */
+APUS_API bool apus_endpoint_info_feeds_another(const struct apus_endpoint_info *info,
+					       const struct apus_guid *participant);
 /** An SQL expression for the keys whose values a reader with a watch list awaits; "" if there are none.
  *  `*additions_out` grows each time it adds keys. Call it as apus_endpoint_info_data(). */
 APUS_API const char *apus_endpoint_info_added_keys(const struct apus_endpoint_info *info,

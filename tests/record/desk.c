@@ -274,39 +274,33 @@ static void write_timed(void)
 	}
 }
 
-/* A writer without a type sends an Order: a key and a number. It disposes of 1 to 3 in three ways, and revives 4. */
+/* Two writers without a type send an Order, which has a key and a number. Each line of the input is
+ * [key, number, kind, bytes]: 12 bytes are a sample, 8 its key, and 0 its key hash. */
 static void write_opaque(void)
 {
-	static const struct {
-		uint8_t key, kind, bytes;
-	} changes[] = {{1, APUS_ALIVE, 12},
-		       {2, APUS_ALIVE, 12},
-		       {3, APUS_ALIVE, 12},
-		       {4, APUS_ALIVE, 12},
-		       {5, APUS_ALIVE, 12},
-		       {1, APUS_DISPOSE, 8},
-		       {2, APUS_DISPOSE_UNREGISTER, 8},
-		       {3, APUS_DISPOSE, 0},
-		       {4, APUS_DISPOSE, 8},
-		       {4, APUS_ALIVE, 12}};
-	const struct apus_qos qos = stored_qos(true, false, false);
-	const struct apus_writer_options o = {sizeof(o), "Orders", apus_type_opaque(true), "Order",
-					      &qos};
-	struct apus_writer *w;
+	struct apus_writer *writers[2];
 
-	CHECK(apus_writer_new(gateway, &o, &w) == 0);
-	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
-		const uint8_t bytes = changes[i].bytes,
-			      hash[APUS_KEY_HASH_BYTES] = {[3] = changes[i].key},
-			      payload[12] = {[1] = 1, [4] = changes[i].key, [8] = (uint8_t)i};
+	for (int all = 0; all < 2; all++) {
+		const struct apus_qos qos = stored_qos(true, all, false);
+		const struct apus_writer_options o = {sizeof(o), all ? "Log" : "Values",
+						      apus_type_opaque(true), "Order", &qos};
 
-		CHECK(apus_write_raw(w, &(struct apus_raw_sample){.source_time_ns = INT64_MIN,
-								  bytes ? payload : NULL,
-								  bytes,
-								  changes[i].kind,
-								  bytes < 12,
-								  bytes ? NULL : hash}) == 0);
-		confirm(w);
+		CHECK(apus_writer_new(gateway, &o, &writers[all]) == 0);
+	}
+	for (char line[64], *at; (at = fgets(line, sizeof(line), stdin));) {
+		uint8_t hash[APUS_KEY_HASH_BYTES] = {0}, payload[12] = {0, 1};
+		struct apus_raw_sample s = {.source_time_ns = INT64_MIN, .payload = payload};
+
+		hash[3] = payload[4] = (uint8_t)strtol(at + 1, &at, 10);
+		payload[8] = (uint8_t)strtol(at + 1, &at, 10);
+		s.kind = (uint8_t)strtol(at + 1, &at, 10);
+		s.payload_bytes = (uint32_t)strtol(at + 1, &at, 10);
+		s.key_only = s.payload_bytes < sizeof(payload);
+		s.key_hash = s.payload_bytes ? NULL : hash;
+		for (int all = 0; all < 2; all++) {
+			CHECK(apus_write_raw(writers[all], &s) == 0);
+			confirm(writers[all]);
+		}
 	}
 }
 

@@ -8,11 +8,11 @@ import time
 
 from rig import HERE, equal, main, shape, wait_for
 from test_failover import holds, start
-from test_history import LATEST, built, counter, joining
+from test_history import LATEST, built, counter, follow, joining
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_disk import change, on_file
-from test_store_remnants import BRIEF, end_with, remnants
+from test_store_remnants import BRIEF, remnants
 
 ORDER = "may get samples in the wrong order"
 VALUE = "may get outdated values: a store has missed"
@@ -211,19 +211,27 @@ def test_the_sample_file_of_a_race(rig):
     assert "lost a doubt" in on_file(rig, "--repair").err
 
 
-def test_disposes_reach_readers_through_stores_that_lack_the_type(rig):
-    def read():
-        subs = [rig.subscribe("Orders", 99, "--idl", "order.idl", *words, qos=qos)
-                for qos, words in ((LATEST, ()), (LOG, ()), (LOG, ("--since", 0)), (LOG, ("--set", "shm=off")))]
-        end_with([sub.says("without knowing their key") for sub in subs], {4: 9, 5: 4})
-
-    (rig.dir / "order.idl").write_text("@final struct Order { @key long color; long x; };")
+def test_a_new_disk_tells_of_a_raced_value_without_having_its_rival(rig):
     store = start_store(rig)
-    rig.spawn(built(rig, "desk"), "opaque", env={**joining(rig), "APUS_SHM": "off"}).wait()
-    read()
+    time.sleep(3.1)  # until then, the store orders histories by their source times
+    rig.spawn(built(rig, "desk"), "race", env=joining(rig)).wait()
     start(rig, "new.db").says("caught up with 1")
-    store.says("is not known").stop()
-    read()
+    store.stop()
+    listen(rig, LATEST, "Close").says(RACE)
+
+
+def test_a_lost_day_is_reported_before_the_next_one_comes(rig):
+    store = start_store(rig)
+    for x, name in enumerate(("monday", "tuesday", "wednesday"), 1):
+        rig.publish("Square", [shape("RED", x)], "--stream", name, qos=LOG)
+        if x == 1:
+            on_file(rig, "--backup", "backup.db")
+        elif x == 2:
+            store.stop()
+            on_file(rig, "--restore", "backup.db")
+            start_store(rig)
+    sub = reach(follow(rig), 3).stop()
+    equal((numbers(sub), "are lost" in sub.err), ([1, 3], True))
 
 
 if __name__ == "__main__":

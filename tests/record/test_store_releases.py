@@ -12,6 +12,7 @@ from test_resume import numbers, resume, stream
 from test_store import LOG, PERSISTENT, ask, start_store
 from test_store_disk import on_file, printed
 from test_store_peers import write_day
+from test_store_types import idl, read, values, write_opaque
 
 BUILDING = threading.Lock()
 
@@ -25,10 +26,10 @@ def build_old():
     return built.stdout.strip() + "/tools/apus"
 
 
-def start_old(rig):
+def start_old(rig, *words):
     with BUILDING:
         apus = build_old()
-    return rig.spawn(apus, "store", "--db", "old.db", "--domain", rig.domain, "--set", "interfaces=lo",
+    return rig.spawn(apus, "store", "--db", "old.db", "--domain", rig.domain, "--set", "interfaces=lo", *words,
                      env={"LD_LIBRARY_PATH": ""}).says("serving")
 
 
@@ -75,6 +76,20 @@ def test_both_catch_up_and_the_old_file_is_upgraded(rig):
     equal(contents("old.db"), contents("store.db"))
     on_file(rig, "--check", name="old.db")
     equal(numbers(resume(rig, "--count", 2000).wait()), list(range(1, 2001)))
+
+
+def test_an_upgrade_joins_a_type_from_a_file_and_the_same_from_a_writer(rig):
+    old = start_old(rig, *idl(rig))
+    write_opaque(rig, *values(1))
+    for topic, qos in (("Values", PERSISTENT), ("Log", LOG)):
+        rig.publish(topic, [{"color": 2, "x": 2}], *idl(rig), qos=qos + ",representation=xcdr1")
+    old.stop()
+    equal(ask(rig, "SELECT count(*) FROM shelves", "old.db"), 4)
+    old = start(rig, "old.db")
+    start_store(rig).says("caught up with 1")
+    old.stop()
+    equal(ask(rig, "SELECT count(*) FROM shelves", "old.db"), 2)
+    read(rig, {1: 1, 2: 2})
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@
 #include <apus/observe.h>
 #include <apus/user_data.h>
 #include <apus/status.h>
+#include <apus/store.h>
 
 #include "tools/apus/commands.h"
 #include "tools/apus/endpoint.h"
@@ -220,7 +221,7 @@ static int keep_position(struct subscriber *s)
 /* A writer of the topic that does not write the type at hand. */
 struct other_writer {
 	const struct subscriber *s;
-	struct apus_guid guid;
+	struct apus_guid own, guid;
 	char type_name[256];
 	bool any;   /* writer at all */
 	bool found; /* and of another type */
@@ -237,7 +238,9 @@ static bool look_for_other(const struct apus_endpoint_info *e, void *user)
 {
 	struct other_writer *o = user;
 
-	if (!e->is_writer || e->local || strcmp(e->topic, o->s->topic) != 0)
+	/* Another program's feed may have an old version of the type. */
+	if (!e->is_writer || e->local || strcmp(e->topic, o->s->topic) != 0 ||
+	    apus_endpoint_info_feeds_another(e, &o->own))
 		return true;
 	o->any = true;
 	o->found = strcmp(e->type_name, o->s->type->name) != 0;
@@ -248,7 +251,7 @@ static bool look_for_other(const struct apus_endpoint_info *e, void *user)
 
 static bool has_left(const struct subscriber *s, const struct apus_guid *writer)
 {
-	struct other_writer first = {.s = s};
+	struct other_writer first = {s, apus_participant_guid(s->session.participant)};
 
 	apus_visit_endpoints(s->session.participant, look_for_other, &first);
 	return memcmp(&first.guid, writer, sizeof(*writer)) != 0;
@@ -324,7 +327,7 @@ static int keep_guess(struct subscriber *s, bool confirmed)
  * Returns an exit code. */
 static int follow_writer(struct subscriber *s)
 {
-	struct other_writer other = {.s = s};
+	struct other_writer other = {s, apus_participant_guid(s->session.participant)};
 	const struct apus_type *type;
 	int rc;
 

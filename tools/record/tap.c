@@ -535,6 +535,7 @@ static void subscribe(struct tap *t, const struct source *s)
 	qos.reliability = offered->reliability;
 	qos.durability = durability_for(t, offered);
 	qos.ownership = offered->ownership;
+	qos.latency_budget_ns = APUS_INFINITE_NS;
 	qos.history = APUS_KEEP_ALL;
 	qos.max_sample_bytes = t->options->max_sample_bytes;
 	qos.partitions = partitions;
@@ -582,11 +583,12 @@ static const struct apus_type *fetch(struct tap *t, struct source *s, int64_t ti
 /* Settles the type of a source. `type` is what its writer has provided, or NULL. */
 static void resolve(struct tap *t, struct source *s, const struct apus_type *type)
 {
-	bool guessed;
+	/* Stores must agree on the type of a feed, whatever files each has. */
+	bool guessed = !type && s->is_of_store && t->handler->on_original;
 
 	if (!type)
 		type = catalog_from_files(t->options->catalog, s->stream.type_name);
-	guessed = !type;
+	guessed |= !type;
 	if (!type)
 		type = apus_type_builtin(s->stream.type_name);
 	tap_lock(t);

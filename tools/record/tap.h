@@ -34,7 +34,7 @@ struct source {
 	/** The type, or NULL if unknown. Valid once `resolved` is set; see tap_await_type(). */
 	const struct apus_type *type;
 	bool resolved;
-	bool guessed;        /**< the type is a built-in one that was chosen by its name alone */
+	bool guessed; /**< the type is a built-in one, or that of a feed, and was chosen by its name alone */
 	bool ended;          /**< under the lock, like the next two */
 	int64_t first_seq;   /**< the lowest that was passed on; 0: none yet */
 	int64_t last_seq;    /**< the highest */

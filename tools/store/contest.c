@@ -52,6 +52,11 @@ static int64_t inherited_rival_ns(const struct row *row, const struct row *lates
 		       : 0;
 }
 
+static bool is_close(const struct row *winner, int64_t rival_ns)
+{
+	return !is_clearly_before(winner->sample.source_time_ns, rival_ns, QUEUED_NS);
+}
+
 /* The doubt spares the feeds a look at the instances of all other rows. */
 static void doubt_race(struct store *store, struct shelf *shelf, const struct row *winner,
 		       bool is_logged)
@@ -83,10 +88,8 @@ void contest_mark(struct store *store, const struct source *s, struct row *row,
 	else if (!row->rival_ns)
 		return;
 	row->flags |= ROW_RACED;
-	if (is_first ? !is_clearly_before(row->sample.source_time_ns, latest->sample.source_time_ns,
-					  QUEUED_NS)
-		     : !s->is_of_store || !is_clearly_before(row->sample.source_time_ns,
-							     row->rival_ns, QUEUED_NS))
+	if (is_first ? is_close(row, latest->sample.source_time_ns)
+		     : !s->is_of_store || is_close(row, row->rival_ns))
 		doubt_race(store, w->shelf, row, is_first && (row->log || latest->log));
 }
 
@@ -98,8 +101,7 @@ void contest_mark_latest(struct store *store, const struct source *s, const stru
 	if (latest->flags & ROW_RACED || !is_rival(s, late, latest))
 		return;
 	database_flag(&store->database, w->shelf, late->instance, ROW_RACED);
-	if (!is_clearly_before(latest->sample.source_time_ns, late->sample.source_time_ns,
-			       QUEUED_NS))
+	if (is_close(latest, late->sample.source_time_ns))
 		doubt_race(store, w->shelf, latest, late->log);
 }
 

@@ -376,6 +376,19 @@ static bool sends_stream(const struct client *c)
 	return is_found;
 }
 
+/* A reader of another type never matches, and may only want to learn the type. It is shown the fullest version. */
+static const struct shelf *shown_shelf(const struct client *c)
+{
+	const struct shelf *best = c->shelf;
+
+	for (const struct shelf *s = c->store->database.shelves; s && !has_type_of(c, best);
+	     s = s->next)
+		if (s->place == best->place && s->type && client_suits(c, s) &&
+		    (!best->type || s->type->type_mapping_bytes > best->type->type_mapping_bytes))
+			best = s;
+	return best;
+}
+
 static void create_feed(struct client *c)
 {
 	int rc;
@@ -393,7 +406,7 @@ static void create_feed(struct client *c)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP, (struct apus_sample_identity){0},
 			  INT64_MIN);
 	c->feed.is_unfiltered = sends_stream(c);
-	rc = feed_open(&c->feed, c->store, c->shelf, &c->guid, !c->resumes);
+	rc = feed_open(&c->feed, c->store, shown_shelf(c), &c->guid, !c->resumes);
 	if (rc == 0)
 		enter(c, MATCHING, c->is_notice ? NOTICE_NS : MATCH_NS);
 	else

@@ -169,7 +169,10 @@ static void complete_key(struct database *d, const struct shelf *shelf, struct r
 
 	database_resolve_alias(d, shelf, row->instance);
 	latest = database_latest(d, shelf, row->instance);
-	if (latest)
+	if (latest && latest->flags & ROW_REMNANT)
+		database_visit_remnants(d, shelf, (struct apus_range){latest->id, latest->id},
+					false, take_key, k);
+	else if (latest)
 		database_visit(d, latest->shelf, latest->id - 1, latest->id, take_key, k);
 }
 
@@ -332,9 +335,13 @@ static bool put(struct store *store, struct change *change)
 		database_unsettle(change->origin, w->skipped);
 		change->from_seq = c->seq;
 	}
-	if ((c->key_only && !is_known && !c->kind) || (only_unregisters && depth) ||
-	    (!c->payload && s->stream.keyed && w->shelf->type))
+	if ((c->key_only && !is_known && !c->kind) || (only_unregisters && depth))
 		return false;
+	if (!c->payload && s->stream.keyed && w->key_type) {
+		if (!only_unregisters)
+			ended_keep_hash(store, s, row);
+		return false;
+	}
 	if (s->is_of_store && change->tag & ROW_STANDBY)
 		row_hide(row);
 	else if (is_known && !only_unregisters && !order_row(store, s, row))
@@ -523,12 +530,7 @@ static void add(struct store *store, struct change *c, int64_t previous)
 		return;
 	if (seq < o->last_seq)
 		note_late(store, c);
-	o->first_id = o->first_id ? o->first_id : c->row.id;
-	if (!o->first_value_id && c->row.log == ROW_VALUE)
-		o->first_value_id = c->row.id;
-	o->last_id = c->row.id;
-	raise_to(&o->last_seq, seq);
-	raise_to(&o->last_time_ns, c->row.sample.source_time_ns);
+	origin_note_row(o, &c->row);
 }
 
 /* An origin with a later change does not precede this one, although its whole history came first. */
@@ -662,6 +664,8 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 		w->key_type = NULL;
 	w->is_guess = false;
 	w->has_skipped |= !s->is_of_store && (tag & ~INTAKE_IN_STEP) == APUS_FEED_LATER;
+	if (store->database.remnants.has_hashed)
+		ended_add_key(store, s, sample);
 	if (s->is_of_store && tag & MIRROR_DOUBTED)
 		review(store, s, sample);
 	else if (s->is_of_store && tag & MIRROR_REMNANT)
@@ -669,6 +673,7 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	else
 		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;
+	w->is_raced = false;
 	if (w->contest.shelf && store->database.file.met_ns)
 		contest_add(store, &w->contest, sample->source_time_ns);
 	w->contest.shelf = NULL;

@@ -438,6 +438,17 @@ static void take_forgotten(struct database *d, struct peer *p, const struct apus
 	}
 }
 
+/* True if a later answer, or that of a third store, may yet bring a value that this answer settles. */
+static bool awaits_recheck(struct store *store, const struct link *own)
+{
+	for (const struct peer *p = peers_of(store); p; p = p->next)
+		for (const struct link *l = p->links; l; l = l->next)
+			if (l->shelf == own->shelf && l != own && l->has_heard &&
+			    own->is_rechecking && (l->wants_recheck || l->is_rechecking))
+				return true;
+	return own->wants_recheck;
+}
+
 static void take_note(struct store *store, struct peer *p, struct link *l,
 		      const struct apus_raw_sample *note, unsigned tag)
 {
@@ -470,7 +481,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_GAP: take_gap(store, p, l, note); break;
 	case MIRROR_WITNESS: l->witness = note->seq; break;
 	case MIRROR_SETTLED:
-		if (l->has_all_rows && !l->wants_recheck && awaiting(p, l->answer) &&
+		if (l->has_all_rows && !awaits_recheck(store, l) && awaiting(p, l->answer) &&
 		    summary_take_settled(&l->summary, &store->database, l->shelf, note))
 			doubt(p, l->shelf);
 		break;
@@ -510,6 +521,8 @@ bool mirror_take(struct store *store, const struct source *source,
 	else if (tag == APUS_FEED_HEARD && w->replaced.count < APUS_FEED_HEARD_MAX)
 		w->replaced.writers[w->replaced.count++] =
 			(struct apus_sample_identity){note->writer, note->seq};
+	else if (tag == MIRROR_RACED)
+		w->is_raced = true;
 	else if (tag == MIRROR_ANSWER || tag == MIRROR_COUNT)
 		count_rows(l, w, note->seq, tag);
 	else if (tag < MIRROR_ROW)
@@ -534,6 +547,8 @@ static void introduce_row(struct link *l, const struct row *stored)
 		l->stored_ns = row->stored_ns;
 		send_number(l, MIRROR_STORED, 1 + row->stored_ns / 1000);
 	}
+	if (row->flags & ROW_RACED && database_is_latest(&l->store->database, l->shelf, row))
+		send_number(l, MIRROR_RACED, 1);
 	for (uint32_t i = 0; replaces && i < row->heard.count; i++)
 		feed_note(&l->feed, APUS_FEED_HEARD, row->heard.writers[i], INT64_MIN);
 }

@@ -357,6 +357,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	struct writer_state *w = s->user;
 	const struct row *latest = database_latest(d, w->shelf, row->instance);
 
+	row->flags |= w->is_raced ? ROW_RACED : 0;
 	if (!latest) {
 		row->heard = w->replaced;
 		return true;

@@ -69,9 +69,10 @@ struct writer_state {
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;     /**< when it got them; 0: it does not say */
 	struct heard replaced; /**< the `heard` of the next row */
+	bool is_raced;         /**< the next row has ROW_RACED */
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
-	bool has_new_keyless; /**< the open transaction has such a change */
+	bool has_new_keyless; /**< the open transaction has a change without a known key */
 	bool is_guess;        /**< key_type has yet to fit a sample */
 	bool has_skipped;     /**< the store or the writer has left out the last number */
 	int64_t ended_ns;     /**< when it left; 0: it has not */
@@ -233,6 +234,11 @@ bool ended_is_possible(struct database *d, const struct shelf *shelf, const stru
 		       int64_t forgotten_wall_ns);
 /** True if a dispose that the file no longer has must have ended such a value of another store. */
 bool ended_is_proven(struct database *d, const struct shelf *shelf, const struct row *value);
+/** Keeps a dispose of which the store knows only the key hash, in the open transaction. */
+void ended_keep_hash(struct store *store, const struct source *source, struct row *dispose);
+/** Completes such a dispose if a sample has its key, before that sample is stored. */
+void ended_add_key(struct store *store, const struct source *source,
+		   const struct apus_raw_sample *sample);
 
 /* keeper.c */
 

@@ -6,6 +6,7 @@
 #include "wire/rtps/quirks.h"
 
 #include <apus/raw.h>
+#include <apus/store.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -209,4 +210,22 @@ int apus_type_fetch(struct apus_participant *p, const struct apus_guid *endpoint
 			m.data, m.bytes, type_out);
 	free(m.data);
 	return rc == APUS_EAGAIN ? APUS_ETIMEDOUT : rc;
+}
+
+static struct apus_wire_type_hash complete_hash_of(struct apus_bytes information)
+{
+	struct apus_wire_value value =
+		apus_wire_value_make(information.data, information.bytes, true);
+	struct apus_wire_type_information hashes;
+
+	(void)apus_wire_type_information_read(&value, &hashes);
+	return hashes.complete;
+}
+
+bool apus_store_same_type(struct apus_bytes information, struct apus_bytes other)
+{
+	const struct apus_wire_type_hash a = complete_hash_of(information),
+					 b = complete_hash_of(other);
+
+	return a.kind != APUS_WIRE_EK_NONE && apus_wire_type_hash_equal(&a, &b);
 }

@@ -283,10 +283,11 @@ void apus_ctl_shm_fail_offer(struct apus_participant *p, struct apus_ctl_shm_rou
 	give_up(p, r, why);
 }
 
-/* A store without the type may know an instance only by its key hash, which no ring carries. */
-static bool needs_key_hashes(const struct apus_writer *w)
+/* A store must get and serve the disposes that have only a key hash, which no ring carries. */
+static bool needs_key_hashes(const struct apus_writer *w, const struct apus_ctl_endpoint *reader)
 {
-	return w->is_feed && w->plan->max_bytes && !w->type->type_information;
+	return w->has_opaque_keys &&
+	       (w->is_feed || apus_ctl_participant_is_store(reader->participant));
 }
 
 static enum apus_ctl_route first_out(struct apus_participant *p, const struct apus_ctl_match *match,
@@ -308,8 +309,8 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	}
 	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer))
 		return APUS_CTL_ROUTE_PENDING;
-	quota = w->dp->config.cache.lent_slots && !needs_key_hashes(w) ? quota_of(p, w) : 0;
-	why = needs_key_hashes(w) ? APUS_SHM_NOT_OFFERED : APUS_SHM_READERS;
+	quota = w->dp->config.cache.lent_slots && !needs_key_hashes(w, reader) ? quota_of(p, w) : 0;
+	why = needs_key_hashes(w, reader) ? APUS_SHM_NOT_OFFERED : APUS_SHM_READERS;
 	r = quota ? apus_ctl_shm_add_route(p->shm, peer, &writer->guid, &reader->guid, &why) : NULL;
 	if (r) {
 		r->match_id = match->id;

@@ -60,8 +60,9 @@ enum row_flag {
 	ROW_LATE = 16,     /**< the instance had a newer row when this one came */
 	ROW_RELEASED = 32, /**< its writer has unregistered the instance since */
 	ROW_REMNANT = 64,
-	ROW_RACED =
-		128, /**< it counts as newer than a *rival*: another writer's row with a later time */
+	/** It counts as newer than a *rival*: another writer's row with a later source time. */
+	ROW_RACED = 128,
+	ROW_HASHED = 256, /**< a remnant of a dispose whose key is not known yet; see ended.c */
 };
 
 /** One stored change. */
@@ -126,6 +127,17 @@ struct origin {
 	int64_t first_value_id; /**< 0: it has had no value */
 };
 
+/** Extends an origin's record to a row that the file has just got. */
+static inline void origin_note_row(struct origin *edited, const struct row *row)
+{
+	edited->first_id = edited->first_id ? edited->first_id : row->id;
+	if (!edited->first_value_id && row->log == ROW_VALUE)
+		edited->first_value_id = row->id;
+	edited->last_id = row->id;
+	raise_to(&edited->last_seq, row->sample.seq);
+	raise_to(&edited->last_time_ns, row->sample.source_time_ns);
+}
+
 /** The lowest number whose value some store has got after a higher one; INT64_MAX: none. Retention removes no
  *  values, so the number is kept as a negative `removed_id`. */
 static inline int64_t origin_filled(const struct origin *o)
@@ -171,6 +183,7 @@ struct remnants {
 	int64_t headroom_bytes
 		[2]; /**< until the other remnants, and the guards, are measured again */
 	int64_t spares, period_end_ns;
+	bool has_hashed; /**< the file may have a ROW_HASHED */
 	bool has_warned;
 };
 
@@ -181,7 +194,7 @@ struct doubts {
 	uint64_t revision; /**< grows with each change */
 };
 
-#define DATABASE_STATEMENTS 116
+#define DATABASE_STATEMENTS 117
 
 struct database {
 	const char *path;
@@ -358,7 +371,7 @@ void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8
 /** Changes `heard` of the row that database_latest() has returned. */
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
 		    const struct heard *heard);
-/** A logged row with the `heard` that database_amend() has given it. */
+/** A logged row with the `heard` and the ROW_RACED that it has got later. */
 struct row database_amended(struct database *d, const struct row *row);
 /** Adds a flag to that row. */
 void database_flag(struct database *d, const struct shelf *shelf, const uint8_t *instance,
@@ -435,9 +448,9 @@ int64_t database_digest(struct database *d, const struct origin *origin, struct 
 
 /* ---- remnants.c ---- */
 
-/** Adds another store's remnant, which is newer than the instance's rows, and sets its id. */
+/** Adds a remnant, such as another store's, which is newer than the instance's rows, and sets its id. */
 void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *row);
-/** As database_visit(), for the remnants of a shelf's topic. Readers need only the guards. */
+/** As database_visit(), for the remnants of a shelf's topic without ROW_HASHED. Readers need only the guards. */
 bool database_visit_remnants(struct database *d, const struct shelf *shelf, struct apus_range ids,
 			     bool only_guards, row_fn *visit, void *user);
 

@@ -111,6 +111,7 @@ bool file_load(struct database *d, struct catalog *catalog)
 	raise_to(&d->last_id, d->file.indexed_id);
 	d->era = sql_number(d, "SELECT max(last_era) FROM writers");
 	doubts_load(d);
+	remnants_load(d);
 	return shelves_load(d, catalog);
 }
 

@@ -386,8 +386,10 @@ struct row database_amended(struct database *d, const struct row *row)
 	const struct row *latest = shelf ? database_latest(d, shelf, row->instance) : NULL;
 	struct row amended = *row;
 
-	if (latest && latest->id == row->id)
+	if (latest && latest->id == row->id) {
 		amended.heard = latest->heard;
+		amended.flags |= latest->flags & ROW_RACED;
+	}
 	return amended;
 }
 

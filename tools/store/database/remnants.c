@@ -211,6 +211,7 @@ void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *
 {
 	samples_flush(d);
 	blocks_close_all(d);
+	d->remnants.has_hashed |= (row->flags & ROW_HASHED) != 0;
 	row->shelf = shelf->id;
 	row->id = shelf->last_id = ++d->last_id;
 	database_edit_origin(d, shelf, &row->sample.writer)->last_id = row->id;
@@ -244,8 +245,15 @@ void remnants_review(struct database *d)
 
 /* ---- reading ---- */
 
-#define OF_TOPIC                                          \
-	" AND id > ?2 AND id <= ?3 AND +shelf IN (SELECT" \
+void remnants_load(struct database *d)
+{
+	d->remnants.has_hashed = sql_run(
+		d, STATEMENT(d, "SELECT 1 FROM samples WHERE expires IN (?, ?) AND" IS_HASHED,
+			     GUARD_NS, SPARE_NS));
+}
+
+#define OF_TOPIC                                                               \
+	" AND NOT" IS_HASHED " AND id > ?2 AND id <= ?3 AND +shelf IN (SELECT" \
 	" id FROM shelves WHERE topic = (SELECT topic FROM shelves WHERE id = ?1))"
 
 bool database_visit_remnants(struct database *d, const struct shelf *shelf, struct apus_range ids,

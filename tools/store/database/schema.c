@@ -97,6 +97,28 @@ static const char set_aside[] =
 	"ALTER TABLE shelves RENAME TO old_shelves; ALTER TABLE writers RENAME TO old_writers;"
 	"ALTER TABLE spans RENAME TO old_spans; ALTER TABLE samples RENAME TO old_samples;";
 
+/* Version 3 gave a type from --idl and the same type from a writer a shelf each. Other stores cannot tell them apart. */
+#define TWINS                                                                                             \
+	" (SELECT b.id twin, min(a.id) original FROM old_shelves a JOIN old_shelves b USING (place, qos)" \
+	" WHERE a.id < b.id AND same_type(a.type_information, b.type_information) GROUP BY b.id)"
+
+static const char merge_twins[] =
+	"UPDATE old_samples SET shelf = original FROM" TWINS " WHERE shelf = twin;"
+	"DELETE FROM old_shelves WHERE id IN (SELECT twin FROM" TWINS ");";
+
+static struct apus_bytes bytes_of(sqlite3_value *value)
+{
+	const void *data = sqlite3_value_blob(value);
+
+	return (struct apus_bytes){data, (size_t)sqlite3_value_bytes(value)};
+}
+
+static void same_type(sqlite3_context *call, int count, sqlite3_value **values)
+{
+	(void)count;
+	sqlite3_result_int(call, apus_store_same_type(bytes_of(values[0]), bytes_of(values[1])));
+}
+
 #define OLD_SHELF SUMMED(SHELF_COLUMNS ", gap_id")
 #define OLD_VALUE SUMMED(ROW_COLUMNS ", expires, checksum(payload)")
 #define OLD_ORIGIN                                                                          \
@@ -186,7 +208,8 @@ static void convert_ranges(struct database *d)
 static void convert(struct database *d)
 {
 	d->file.id = sql_number(d, "SELECT id FROM file");
-	if (!sql_execute(d, set_aside) || !sql_execute(d, tables) ||
+	sqlite3_create_function(d->db, "same_type", 2, SQLITE_UTF8, NULL, same_type, NULL, NULL);
+	if (!sql_execute(d, set_aside) || !sql_execute(d, merge_twins) || !sql_execute(d, tables) ||
 	    !sql_execute(d, add_checksums) || !shelves_load(d, NULL))
 		return;
 	convert_rows(d);

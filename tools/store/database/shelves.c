@@ -125,8 +125,10 @@ static bool save_shelf(struct database *d, const struct shelf *shelf)
 bool database_same_type(const struct apus_type *a, const struct apus_type *b)
 {
 	return a == b ||
-	       (a && b && a->type_information_bytes == b->type_information_bytes &&
-		memcmp(a->type_information, b->type_information, a->type_information_bytes) == 0);
+	       (a && b &&
+		apus_store_same_type(
+			(struct apus_bytes){a->type_information, a->type_information_bytes},
+			(struct apus_bytes){b->type_information, b->type_information_bytes}));
 }
 
 struct shelf *database_shelf(struct database *d, const struct stream *stream,

@@ -240,6 +240,7 @@ void instances_invalidate(struct database *d);
 #define NO_DATA 4
 /** A condition on the tables `samples` and `instances`. */
 #define IS_REMNANT " kind & 64"
+#define IS_HASHED  " kind & 256"
 _Static_assert(ROW_REMNANT == 64, "IS_REMNANT names it");
 /** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */
 #define LASTING_NS (INT64_MAX - 1)
@@ -256,7 +257,8 @@ static inline void row_set_kind(struct row *row, unsigned kind)
 {
 	row->sample.kind = kind & APUS_DISPOSE_UNREGISTER;
 	row->sample.key_only = kind & NO_DATA;
-	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_REMNANT | ROW_RACED);
+	row->flags = kind &
+		     (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_REMNANT | ROW_RACED | ROW_HASHED);
 }
 
 /** The end of a duration; INT64_MAX if it has none. */
@@ -295,6 +297,8 @@ void remnants_rescue(struct database *d, struct origin origin, const struct bloc
 bool remnants_keep(struct database *d, const struct row *dispose);
 /** Deletes the oldest remnants if there are too many. */
 void remnants_limit(struct database *d);
+/** Sets d->remnants.has_hashed. */
+void remnants_load(struct database *d);
 /** Gives up the guards that no reader needs any more. */
 void remnants_review(struct database *d);
 
