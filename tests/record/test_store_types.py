@@ -54,6 +54,14 @@ def test_stores_copy_a_topic_whose_type_comes_from_a_file(rig):
     read(rig, {2: 1, 3: 1})
 
 
+def test_a_sample_that_also_disposes_is_shown_as_both(rig):
+    start_store(rig, *idl(rig))
+    write_opaque(rig, [1, 1, DISPOSE, SAMPLE], *values(2), [2, 0, DISPOSE, KEY], *values(3))
+    lines = rig.subscribe("Log", 5, *idl(rig), "--since", 0).wait().lines()
+    equal([(line["data"]["color"], line["state"]) for line in lines],
+          [(1, "alive"), (1, "disposed"), (2, "alive"), (2, "disposed"), (3, "alive")])
+
+
 def test_a_key_hash_ends_a_value_that_the_store_gets_later(rig):
     store = start_store(rig, *idl(rig))
     write_opaque(rig, *values(1, 2))

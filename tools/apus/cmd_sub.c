@@ -175,6 +175,20 @@ static int note_position(struct subscriber *s)
 						     : bookmark_note(&s->bookmark, s->reader);
 }
 
+/* A writer can write and dispose in one change. No later sample then shows the end of the instance. */
+static bool has_disposed(struct subscriber *s, const struct apus_sample_info *info)
+{
+	struct apus_sample next;
+	int n;
+
+	if (!info->valid_data || info->instance_state != APUS_STATE_DISPOSED)
+		return false;
+	n = apus_read(s->reader, &next, 1, &(struct apus_select){.instance = info->instance});
+	if (n > 0)
+		apus_return(s->reader, &next, 1);
+	return n == 0 || n == APUS_ENOENT;
+}
+
 /* Prints what is there, until the clock reads until_ns. One by one is in order of reception; a batch
  * comes instance by instance. */
 static int drain(struct subscriber *s, int64_t until_ns)
@@ -193,6 +207,10 @@ static int drain(struct subscriber *s, int64_t until_ns)
 			measure(s, &sample);
 		else
 			s->printed += printer_print(&s->printer, &sample);
+		if (!s->values->rate && !enough(s) && has_disposed(s, &sample.info)) {
+			printer_print_dispose(&s->printer, &sample);
+			s->printed++;
+		}
 		apus_return(s->reader, &sample, 1);
 		if (s->values->resume && ++s->unsaved == BURST && note_position(s) != EXIT_DONE)
 			return EXIT_FAILED;

@@ -38,14 +38,14 @@ static const char *state_name(const struct apus_sample_info *info)
 }
 
 /* Decodes a sample and writes it into p->json. Returns a negative APUS_E… code on failure. */
-static int to_json(struct printer *p, const struct apus_sample *sample)
+static int to_json(struct printer *p, const struct apus_sample *sample, bool key_only)
 {
-	bool key_only = !sample->info.valid_data;
 	int rc;
 
 	do
-		rc = apus_type_view(p->type, sample->payload, sample->payload_bytes, key_only,
-				    p->sample, p->arena.at, p->arena.bytes);
+		rc = apus_type_view(p->type, sample->payload, sample->payload_bytes,
+				    !sample->info.valid_data, p->sample, p->arena.at,
+				    p->arena.bytes);
 	while (rc == APUS_ELIMIT && buffer_grow(&p->arena));
 	if (rc < 0)
 		return rc;
@@ -99,7 +99,7 @@ static void print_text(const struct printer *p, const struct apus_sample_info *i
 bool printer_print(struct printer *p, const struct apus_sample *sample)
 {
 	char writer[GUID_TEXT_BYTES];
-	int rc = to_json(p, sample);
+	int rc = to_json(p, sample, !sample->info.valid_data);
 
 	if (rc < 0) {
 		p->left_out++;
@@ -114,4 +114,13 @@ bool printer_print(struct printer *p, const struct apus_sample *sample)
 	else
 		print_text(p, &sample->info);
 	return true;
+}
+
+void printer_print_dispose(struct printer *p, const struct apus_sample *sample)
+{
+	struct apus_sample_info info = sample->info;
+
+	info.valid_data = false;
+	if (to_json(p, sample, true) >= 0)
+		(p->as_json ? print_json : print_text)(p, &info);
 }

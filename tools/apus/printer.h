@@ -37,5 +37,7 @@ void printer_fini(struct printer *printer);
  * sample must not end the output of all others.
  */
 bool printer_print(struct printer *printer, const struct apus_sample *sample);
+/** Prints the second line of a sample that has also disposed of its instance. */
+void printer_print_dispose(struct printer *printer, const struct apus_sample *sample);
 
 #endif
