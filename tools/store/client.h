@@ -261,7 +261,7 @@ bool doubts_take_news(struct client *c);
 void doubts_flush(struct client *c);
 /** Queues a note of one cause, unless the reader has had one. */
 void doubts_tell(struct client *c, enum apus_feed_doubt cause);
-/** As doubts_flush(), after a look at the doubts of a row, or of the live writers. */
+/** As doubts_flush(), after a look at the doubts of a row, or of the live writers and the other versions. */
 void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row);
 void doubts_check_writers(struct client *c);
 /** The same for the logs ahead of a new KEEP_ALL reader, and for the values of its earlier runs. */

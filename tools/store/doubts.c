@@ -137,6 +137,8 @@ static bool concerns(const struct client *c, const struct shelf *shelf, const st
 {
 	struct database *d = &c->store->database;
 
+	if (cause == APUS_FEED_DOUBTS_DEPTH)
+		return c->keeps_all && !row->log && !c->store->depth;
 	if (row->log &&
 	    ((cause == APUS_FEED_DOUBTS_ORDER && c->keeps_all) || cause == APUS_FEED_DOUBTS_KEY))
 		return true;
@@ -226,10 +228,23 @@ static void check_writer(void *client, const struct origin *o)
 		c->owed_doubts |= 1U << APUS_FEED_DOUBTS_WRITER;
 }
 
+/* The walk of a KEEP_LAST reader leaves out the shelves that it cannot read. */
+static void check_versions(struct client *c)
+{
+	struct database *d = &c->store->database;
+
+	for (const struct shelf *s = d->shelves; s; s = s->next)
+		if (versions_concern(c, s) && !client_suits(c, s) &&
+		    database_next_id(d, s, 0) != INT64_MAX)
+			doubts_tell(c, APUS_FEED_DOUBTS_VERSION);
+}
+
 void doubts_check_writers(struct client *c)
 {
 	struct database *d = &c->store->database;
 
+	if (!c->keeps_all && !c->is_notice && !c->round.from_ns && versions_fit(c, c->shelf))
+		check_versions(c);
 	if (d->doubts.all && !c->round.after_id && !c->round.repeats && !c->is_notice)
 		database_visit_origins(d, c->shelf, -1, check_writer, c);
 	doubts_flush(c);

@@ -23,6 +23,8 @@
 #define FEEDS_NS (500 * NS_PER_MS)
 /* A recheck makes the other store read all values of the shelf, so they are this far apart. */
 #define RECHECK_NS (10000 * NS_PER_MS)
+/* A larger row is announced, since the other store may not take it. */
+#define LARGE_BYTES 512
 /* The precision of a copied row's age. */
 #define AGE_STEP_NS (100 * NS_PER_MS)
 /* The MIRROR_FORGOTTEN of a store that has all its disposes. */
@@ -45,7 +47,7 @@ struct link {
 	struct feed feed;
 	int64_t retry_ns;
 	unsigned failures;
-	bool has_warned, has_heard;
+	bool has_warned, has_warned_of_depth, has_heard;
 
 	/* Asking. */
 	bool is_due, is_fresh;
@@ -498,6 +500,35 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	}
 }
 
+/* Such a store has made values of a log, and has dropped the rows between them. */
+static void doubt_depth(struct store *store, struct link *l, const struct apus_raw_sample *row)
+{
+	database_add_doubt(&store->database, &(struct origin){row->writer, l->shelf->place},
+			   APUS_FEED_DOUBTS_DEPTH, (struct apus_range){1, row->seq});
+	if (!l->has_warned_of_depth)
+		complain(
+			"warning: %s copies topic %s from a store with --depth, so its history may have holes; give all stores of a topic the same --depth",
+			store->database.path, shown(l->shelf->stream.topic));
+	l->has_warned_of_depth = true;
+}
+
+/* Anything else in place of the announced row means that the row has exceeded --max-sample. */
+static void check_announced(struct database *d, struct writer_state *w,
+			    const struct apus_raw_sample *next, unsigned tag)
+{
+	const struct apus_sample_identity id = w->announced;
+
+	w->announced =
+		(struct apus_sample_identity){next->writer, tag == MIRROR_LARGE ? next->seq : 0};
+	if (id.seq &&
+	    !(tag >= MIRROR_ROW && next->seq == id.seq && same_guid(&next->writer, &id.guid))) {
+		database_add_gone(d, w->shelf, database_edit_origin(d, w->shelf, &id.guid),
+				  (struct apus_range){id.seq, id.seq});
+		w->replaced.count = 0;
+		w->is_raced = false;
+	}
+}
+
 bool mirror_take(struct store *store, const struct source *source,
 		 const struct apus_raw_sample *note, unsigned tag)
 {
@@ -516,6 +547,9 @@ bool mirror_take(struct store *store, const struct source *source,
 	if (!l->has_heard && p->quiet_ns)
 		p->quiet_ns = session_deadline(FEEDS_NS);
 	l->has_heard = true;
+	check_announced(&store->database, w, note, tag);
+	if (tag == MIRROR_ROW && l->flags & HAS_DEPTH && !store->depth)
+		doubt_depth(store, l, note);
 	if (tag == MIRROR_STORED)
 		w->stored_ns = time_of(note);
 	else if (tag == APUS_FEED_HEARD && w->replaced.count < APUS_FEED_HEARD_MAX)
@@ -525,7 +559,7 @@ bool mirror_take(struct store *store, const struct source *source,
 		w->is_raced = true;
 	else if (tag == MIRROR_ANSWER || tag == MIRROR_COUNT)
 		count_rows(l, w, note->seq, tag);
-	else if (tag < MIRROR_ROW)
+	else if (tag < MIRROR_ROW && tag != MIRROR_LARGE)
 		take_note(store, p, l, note, tag);
 	l->has_copied |= tag >= MIRROR_ROW && !(tag & (MIRROR_DOUBTED | MIRROR_REMNANT));
 	w->copied_rows += tag >= MIRROR_ROW && !(tag & MIRROR_REMNANT);
@@ -583,6 +617,11 @@ static bool add_row(void *user, const struct row *row)
 
 	if (summary_lacks(&l->summary, row) && (row->log || !(row->flags & ROW_STANDBY))) {
 		introduce_row(l, row);
+		if (row->sample.payload_bytes > LARGE_BYTES)
+			feed_note(
+				&l->feed, MIRROR_LARGE,
+				(struct apus_sample_identity){row->sample.writer, row->sample.seq},
+				INT64_MIN);
 		send_row(l, row, MIRROR_ROW + row->log + (row->flags & ROW_STANDBY));
 		l->row_count += l->row_count >= 0;
 		if (!row->log && !row->sample.kind && row->stored_ns < l->missed_wall_ns)

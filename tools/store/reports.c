@@ -368,6 +368,8 @@ static bool introduce(struct client *c, const struct shelf *shelf, const struct 
 		reports_flush(c);
 	else if (row->log && !holdings_has(c, &s->writer, s->seq))
 		skip(c, s, APUS_FEED_UNSUITED);
+	else if (!row->log && !c->repairs)
+		doubts_tell(c, APUS_FEED_DOUBTS_VERSION);
 	if (cursor && !cursor->seq && !cursor->has_passed_gap && c->phase != SEARCHING) {
 		cursor->has_passed_gap = true;
 		note_gap(c, shelf, row);

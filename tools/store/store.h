@@ -67,9 +67,10 @@ struct writer_state {
 		overtaker;   /**< of the present change, if that is tangled; seq 0: none */
 	int64_t copied_rows; /**< of another store, since its MIRROR_ANSWER */
 	/* What another store has said about the rows that follow. */
-	int64_t stored_ns;     /**< when it got them; 0: it does not say */
-	struct heard replaced; /**< the `heard` of the next row */
-	bool is_raced;         /**< the next row has ROW_RACED */
+	int64_t stored_ns;                     /**< when it got them; 0: it does not say */
+	struct heard replaced;                 /**< the `heard` of the next row */
+	bool is_raced;                         /**< the next row has ROW_RACED */
+	struct apus_sample_identity announced; /**< by MIRROR_LARGE; seq 0: none */
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
 	bool has_new_keyless; /**< the open transaction has a change without a known key */

@@ -138,6 +138,22 @@ static bool is_sent(void *client, const struct origin *earlier)
 	return !begin_detour(client, earlier, INT64_MAX);
 }
 
+/* The reader may match several places of its topic. The earliest origin of all comes first. */
+static void find_predecessor(struct client *c, const struct shelf *shelf, struct origin later,
+			     int64_t after_id)
+{
+	struct database *d = &c->store->database;
+
+	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+		if (walk_shelf_from(c, s, -1) != s)
+			continue;
+		later.place = s->place;
+		database_visit_earlier(d, &later, after_id, is_sent, c);
+		if (c->detour.span.first_seq && database_origin(d, s, &c->detour.origin).heard_seq)
+			later = database_origin(d, s, &c->detour.origin);
+	}
+}
+
 static bool on_detour(void *step, const struct row *row)
 {
 	struct step *s = step;
@@ -321,7 +337,7 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 		return !c->is_held;
 	o = database_origin(&c->store->database, s->shelf, &cursor->origin);
 	if (!cursor->has_begun)
-		database_visit_earlier(&c->store->database, &o, row->id, is_sent, c);
+		find_predecessor(c, s->shelf, o, row->id);
 	cursor->has_begun = !c->detour.span.first_seq;
 	if (!cursor->has_begun || (jumps && begin_detour(c, &o, row->sample.seq))) {
 		tangle_widen_detour(c, row);

@@ -78,6 +78,10 @@ static const char *const doubt_texts[] = {
 		"another last value than other readers: a store got two writers' samples of one key against the order of their source times; write the key again, and give it one writer or destination order by source",
 	[APUS_FEED_DOUBTS_KEY] =
 		"outdated values: a store has kept samples without knowing their key; give it the type with --idl, and see apus store --accept-losses",
+	[APUS_FEED_DOUBTS_VERSION] =
+		"too few or outdated values: a store has changes of a type or QoS that the reader does not match; read them with those of their writer, or write the keys again",
+	[APUS_FEED_DOUBTS_DEPTH] =
+		"an incomplete history: its store has copied samples from one with --depth; give all stores of a topic the same --depth, and see apus store --accept-losses",
 	[SWAPPED] =
 		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
 	[RECORDED] =
@@ -88,6 +92,10 @@ static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus
 {
 	struct apus_dp_durable *d = &r->durable;
 
+	/* The recorder has a reader for each version. */
+	causes &= d->is_recorder ? ~(1U << APUS_FEED_DOUBTS_VERSION) : ~0U;
+	if (!causes)
+		return;
 	apus_counter_add(&r->counters.stored_doubts, 1);
 	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
 		d->doubts = 0;

@@ -33,8 +33,9 @@ struct shelf {
 	const struct apus_type *key_type; /**< that `hasher` was made for */
 	struct apus_key_hasher *hasher;
 	struct shelf *first_of_topic; /**< its `open` serves all shelves of the topic */
-	struct open_block *open;      /* blocks.c */
-	int64_t floor_id;             /* instances.c: the place has no logged row below it */
+	struct shelf *next_of_topic;
+	struct open_block *open; /* blocks.c */
+	int64_t floor_id;        /* instances.c: the place has no logged row below it */
 	bool has_warned_of_clocks, has_warned_of_arrival; /* order.c */
 	bool has_warned_of_race;                          /* contest.c */
 	int64_t missed_time_ns;                           /* health.c */
@@ -194,7 +195,7 @@ struct doubts {
 	uint64_t revision; /**< grows with each change */
 };
 
-#define DATABASE_STATEMENTS 117
+#define DATABASE_STATEMENTS 118
 
 struct database {
 	const char *path;

@@ -135,19 +135,73 @@ static bool retain(struct database *d, int64_t now_wall_ns, int64_t count)
 	return true;
 }
 
+struct dispose_search {
+	struct database *d;
+	const struct shelf *shelf;
+	bool is_found;
+};
+
+static bool find_last_dispose(void *search, const struct row *row)
+{
+	struct dispose_search *s = search;
+
+	s->is_found = row->sample.kind & APUS_DISPOSE && row->heard.count &&
+		      instances_find(s->d, s->shelf, row->instance)->disposed_id == row->id;
+	return !s->is_found;
+}
+
+/* An instance's last dispose outlasts its lifespan while rows with a longer one may precede it. */
+static bool keep_block_longer(struct database *d, const struct block *b, int64_t now_wall_ns)
+{
+	static const char sql[] =
+		"UPDATE blocks SET expires = ?1, checksum = checksum("
+		"id, first_id, shelf, place, first_seq, last_seq, position, count,"
+		" digest_before, digest, last_time, stored_time, ?1, is_gapless, writer, own_time, hash) WHERE id = ?2";
+	struct dispose_search search = {d, database_find_shelf(d, b->shelf)};
+	const struct shelf *s = search.shelf ? search.shelf->first_of_topic : NULL;
+
+	while (s && (s->stream.qos.lifespan_ns <= search.shelf->stream.qos.lifespan_ns ||
+		     database_next_id(d, s, 0) == INT64_MAX))
+		s = s->next_of_topic;
+	if (s)
+		database_visit(d, b->shelf, b->first_id - 1, b->id, find_last_dispose, &search);
+	if (search.is_found)
+		sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, b->id));
+	return search.is_found;
+}
+
 static bool expire_blocks(struct database *d, int64_t now_wall_ns, int64_t count)
 {
 	static const char sql[] = "SELECT * FROM blocks WHERE expires <= ? ORDER BY expires";
 
 	for (struct block b; count > 0 && blocks_first(d, STATEMENT(d, sql, now_wall_ns), &b);
 	     count -= b.count) {
-		struct origin *o = origins_edit(d, b.place, &b.origin);
-		const struct apus_range cut = origins_cut(d, o, &b);
+		struct apus_range cut;
+		struct origin *o;
 
+		if (keep_block_longer(d, &b, now_wall_ns))
+			continue;
+		o = origins_edit(d, b.place, &b.origin);
+		cut = origins_cut(d, o, &b);
 		database_settle(o, cut.first, cut.last);
 		d->removed_rows += b.count;
 	}
 	return count <= 0;
+}
+
+/* True if another place of the topic, such as that of other partitions, has an older value of the instance. */
+static bool ends_elsewhere(struct database *d, const struct shelf *shelf, const struct row *dispose)
+{
+	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+		const struct row *latest = s->id == s->place && s->place != shelf->place
+						   ? database_latest(d, s, dispose->instance)
+						   : NULL;
+
+		if (latest && !(latest->sample.kind & APUS_DISPOSE) &&
+		    latest->sample.source_time_ns <= dispose->sample.source_time_ns)
+			return true;
+	}
+	return false;
 }
 
 /* A store that copies the logged rows of an instance needs the dispose that has ended them. */
@@ -157,7 +211,8 @@ static bool keep_longer(struct database *d, const struct row *dispose, int64_t n
 				  " checksum = checksum(" ROW_COLUMNS ", ?1, hash) WHERE id = ?2";
 	const struct shelf *shelf = database_find_shelf(d, dispose->shelf);
 
-	if (!shelf || !database_is_logged(d, shelf, dispose->instance))
+	if (!shelf ||
+	    !(database_is_logged(d, shelf, dispose->instance) || ends_elsewhere(d, shelf, dispose)))
 		return false;
 	sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, dispose->id));
 	return true;

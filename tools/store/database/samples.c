@@ -246,7 +246,8 @@ static bool show(void *visit, const struct row *row)
 	struct row shown;
 
 	if (row->id <= v->after_id || row->id > v->last_id ||
-	    (row->log && row->sample.source_time_ns < v->expired_ns))
+	    (row->log && row->sample.source_time_ns < v->expired_ns &&
+	     !(row->sample.kind & APUS_DISPOSE)))
 		return true;
 	if (row->sample.payload && !row->sample.key_hash)
 		return v->visit(v->user, row);

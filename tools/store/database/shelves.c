@@ -19,9 +19,12 @@ static struct shelf *append_shelf(struct database *d, const struct stream *s)
 		return NULL;
 	}
 	shelf->first_of_topic = shelf;
-	for (; *link; link = &(*link)->next)
-		if (strcmp((*link)->stream.topic, s->topic) == 0)
+	for (; *link; link = &(*link)->next) {
+		if (!(*link)->next_of_topic && strcmp((*link)->stream.topic, s->topic) == 0) {
 			shelf->first_of_topic = (*link)->first_of_topic;
+			(*link)->next_of_topic = shelf;
+		}
+	}
 	return *link = shelf;
 }
 
