@@ -3,6 +3,7 @@
 """A store of release 0.4 beside one of this release, and the upgrade of its file. See rig.py for the usage."""
 
 import functools
+import shutil
 import subprocess
 import threading
 
@@ -90,6 +91,16 @@ def test_an_upgrade_joins_a_type_from_a_file_and_the_same_from_a_writer(rig):
     old.stop()
     equal(ask(rig, "SELECT count(*) FROM shelves", "old.db"), 2)
     read(rig, {1: 1, 2: 2})
+
+
+def test_an_old_store_copies_large_and_raced_samples(rig):
+    shutil.copy(HERE / "data" / "race-4.db", rig.dir / "store.db")
+    (rig.dir / "big.idl").write_text("struct Big { string pad; };")
+    start_store(rig)
+    rig.publish("Big", [{"pad": "z" * 2000}] * 3, "--idl", "big.idl", qos=LOG)
+    old = start_old(rig)
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM samples", "old.db") == 5, "copies")
+    assert "warning" not in old.stop().err, old.err
 
 
 if __name__ == "__main__":

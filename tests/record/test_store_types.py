@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Stores that lack a type, get it from a file, or have several versions of it. See rig.py for the usage."""
 
-from rig import equal, main, shape, wait_for
+import shutil
+
+from rig import HERE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST, built, joining
 from test_store import LOG, PERSISTENT, alive, ask, start_store
@@ -77,6 +79,17 @@ def test_a_key_hash_ends_a_value_that_the_store_gets_later(rig):
         store = start(rig, name)
         read(rig, {2: 1, 3: 1})
         store.stop()
+
+
+def test_the_sample_file_with_a_key_hash(rig):
+    """Each topic has the value 3, and the hash of a dispose of 1."""
+    shutil.copy(HERE / "data" / "hashed-4.db", rig.dir / "store.db")
+    start_store(rig, *idl(rig))
+    equal(ask(rig, "SELECT count(*) FROM samples WHERE kind & 256"), 2)
+    read(rig, {3: 1})
+    write_opaque(rig, *values(1, x=2))
+    equal(ask(rig, "SELECT count(*) FROM samples WHERE kind & 256"), 0)
+    read(rig, {1: 2, 3: 1})
 
 
 def test_a_new_disk_gets_topics_of_every_qos(rig):

@@ -254,6 +254,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	w->max_blocking_ns = qos.max_blocking_ns;
 	w->loan_max = options->loans;
 	w->is_feed = purpose.is_feed;
+	/* A store finds the keys of a built-in type by its name. */
 	w->has_opaque_keys =
 		w->type == apus_type_opaque(true) &&
 		!(w->is_feed && options->type_name && apus_type_builtin(options->type_name));

@@ -406,7 +406,8 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 /** The same for only the values. */
 bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
 			   int64_t last_id, row_fn *visit, void *user);
-/** Visits, without payloads, the values of a shelf's place that are another shelf's, a standby's, or above `last_id`. */
+/** Visits, without payloads, the values of a shelf's place that are another shelf's, a standby's, or above `last_id`,
+ *  and its remnants with ROW_HASHED. */
 bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
 				 row_fn *visit, void *user);
 /** Where a shelf's next value or block starts, above `after_id`; INT64_MAX if it has neither. */

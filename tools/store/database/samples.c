@@ -322,7 +322,8 @@ bool database_visit_other_values(struct database *d, const struct shelf *shelf, 
 	static const char sql[] =
 		"SELECT " ROW_COLUMNS ", expires, hash, checksum FROM samples WHERE shelf IN"
 		" (SELECT id FROM shelves WHERE place = ?) AND (shelf <> ? OR id > ? OR kind & ?)";
-	sqlite3_stmt *s = STATEMENT(d, sql, shelf->place, shelf->id, last_id, ROW_STANDBY);
+	sqlite3_stmt *s =
+		STATEMENT(d, sql, shelf->place, shelf->id, last_id, ROW_STANDBY | ROW_HASHED);
 	bool more = true;
 
 	for (struct row row; more && sql_next_sound(d, s, VALUE_CHECKSUM);) {
