@@ -81,9 +81,10 @@ def test_both_catch_up_and_the_old_file_is_upgraded(rig):
 
 def test_an_upgrade_joins_a_type_from_a_file_and_the_same_from_a_writer(rig):
     old = start_old(rig, *idl(rig))
-    write_opaque(rig, *values(1))
+    # Release 0.4 is sure to fetch the type only from the first writer of a topic.
     for topic, qos in (("Values", PERSISTENT), ("Log", LOG)):
         rig.publish(topic, [{"color": 2, "x": 2}], *idl(rig), qos=qos + ",representation=xcdr1")
+    write_opaque(rig, *values(1))
     old.stop()
     equal(ask(rig, "SELECT count(*) FROM shelves", "old.db"), 4)
     old = start(rig, "old.db")
