@@ -110,6 +110,8 @@ def volatile_late_joiner(writer, reader):
         pub = world.pub(writer, "Square", count=COUNT, colors=("RED",), matched=1, rate=150,
                         keep_all=True)
         first.wait_sample()
+        if writer == "cyclone":
+            first.drain(100, 20)  # It may offer a new reader what the first has yet to acknowledge.
         late = world.sub(reader, "Square", count=100)
         xs = checks.by_color(late.finish()).get("RED", [])
         expect(len(xs) >= 100, f"only {len(xs)} samples")
