@@ -287,6 +287,7 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 		return;
 	}
 	s->sequencer.awaited = awaited_kinds(t, s);
+	s->carrier = former ? former->carrier : NULL;
 	end_source(t, former, event);
 	/* A store drops duplicates by itself, and must see the history of a writer that returns. */
 	if (former && !(t->handler->on_original && event->change == APUS_GRAPH_APPEARED)) {
@@ -393,9 +394,12 @@ static bool take_original(struct subscription *sub, struct source *s,
 	s->number_offset = id.seq - sample->seq;
 	if (sub->stream.qos.reliability != s->stream.qos.reliability)
 		return true;
+	/* A feed begins once any reader has matched. With overlapping partitions, that need not be its own. */
+	if (!s->carrier && sample->seq == 1)
+		s->carrier = sub;
 	if (!handler->on_original)
 		merge_original(sub->tap, s, sample, &original, tag);
-	else if (!s->is_of_store || sub == s->home)
+	else if (!s->is_of_store || sub == s->carrier)
 		handler->on_original(handler->user, s, &original, tag);
 	return true;
 }

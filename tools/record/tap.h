@@ -49,7 +49,8 @@ struct source {
 	int64_t release_ns; /* monotonic: when the changes that the sequencer holds stop waiting */
 	struct source *next_pending;
 	struct subscription *home, *former_home;
-	int64_t fetch_end_ns; /* monotonic; 0 before the first fetch */
+	struct subscription *carrier; /* has had the first change of a feed */
+	int64_t fetch_end_ns;         /* monotonic; 0 before the first fetch */
 	bool is_fetching, has_hash;
 	bool awaits_change; /* under the lock: its first change starts a second fetch */
 	bool has_sent;      /* under the lock */
