@@ -134,7 +134,7 @@ enum apus_feed_tag {
 	APUS_FEED_RESTORED = 13, /**< the file was restored from a backup before this change came */
 	APUS_FEED_STANDBY_LATER = 14, /**< APUS_FEED_STANDBY in place of APUS_FEED_LATER */
 	APUS_FEED_PRIVATE = 16,       /**< the first of the notes that only stores exchange */
-	/** For readers that answer apus_feed_holdings(). It precedes each of the next six notes, and
+	/** For readers that answer apus_feed_holdings(). It precedes each of the next seven notes, and
 	 *  gives the first change of the range that such a note ends. If it names a sample that
 	 *  disposes, the dispose was a later change. */
 	APUS_FEED_OPERAND = 28,
@@ -142,9 +142,10 @@ enum apus_feed_tag {
 	/** The values of the range have replaced APUS_FEED_HEARD. For a resuming reader, the operand has
 	 *  replaced this value. */
 	APUS_FEED_REPLACES = 27,
-	APUS_FEED_MISSING = 29,  /**< the range exists, but the store cannot supply it */
-	APUS_FEED_UNSUITED = 30, /**< its type or QoS does not match the reader's */
-	APUS_FEED_PRECEDES = 31, /**< this writer had ended when the operand's writer began */
+	APUS_FEED_MISSING = 29,        /**< the range exists, but the store cannot supply it */
+	APUS_FEED_MISSING_VALUES = 24, /**< the same for KEEP_LAST values, which may yet come */
+	APUS_FEED_UNSUITED = 30,       /**< its type or QoS does not match the reader's */
+	APUS_FEED_PRECEDES = 31,       /**< this writer had ended when the operand's writer began */
 	/** APUS_FEED_REMOVED for other readers. The operand's `seq` counts the topic's stores. */
 	APUS_FEED_HORIZON = 26,
 	/** For the same readers, without an operand. `seq` has a bit for each enum apus_feed_doubt. */

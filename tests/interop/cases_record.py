@@ -84,6 +84,19 @@ def store_to_peers():
             equal([(s.color, s.x) for s in sink.finish() if s.valid], [("RED", 3)], f"samples at {sink.impl}")
 
 
+@case("record/partitions-to-peers")
+def partitions_to_peers():
+    """Neither peer gets a value that a writer with more partitions has replaced or ended."""
+    with World(two_hosts=True) as world:
+        world.apus("store", "--db", os.path.join(world.directory, "store.db")).wait_error("serving")
+        wider = ("--partition", "", "--partition", "B", "--dispose", '{"color":"GONE"}')
+        for words, values in (((), {"GONE": 1, "RED": 2}), (wider, {"RED": 3, "BLUE": 4}), ((), {"BLUE": 5})):
+            world.apus("pub", "Square", "--qos", "durability=persistent", "--wait-matched", 1, *words,
+                       *(f'{{"color":"{key}","x":{x},"y":2,"shapesize":30}}' for key, x in values.items())).wait()
+        for sink in [world.sub(impl, "Square", count=2, transient_local=True, linger=0.3) for impl in PEERS]:
+            equal(sorted(s.x for s in sink.finish() if s.valid), [3, 5], f"samples at {sink.impl}")
+
+
 @case("record/stream-to-peers")
 def stream_to_peers():
     """Both peers follow a stream's owner and then its standby, beside two stores. Apus gets each number once."""

@@ -22,15 +22,17 @@ bool ended_is_possible(struct database *d, const struct shelf *shelf, const stru
 	return database_is_latest(d, shelf, value);
 }
 
-/* Retention may have removed a logged dispose that is still the instance's latest change. */
+/* A dispose that the file no longer has may still be the latest change of an instance that has had logged rows. */
 static bool has_row(struct database *d, const struct shelf *shelf, const uint8_t *instance)
 {
 	const struct row *latest = instance ? database_latest(d, shelf, instance) : NULL;
+	struct origin o;
 
-	return latest && !(latest->sample.kind & APUS_DISPOSE &&
-			   (latest->flags & ROW_REMNANT ||
-			    latest->sample.seq <=
-				    database_origin(d, shelf, &latest->sample.writer).removed_seq));
+	if (!latest || !(latest->sample.kind & APUS_DISPOSE))
+		return latest;
+	o = database_origin(d, shelf, &latest->sample.writer);
+	return !(latest->flags & ROW_REMNANT) && latest->sample.seq > o.removed_seq &&
+	       (!o.depth || latest->sample.source_time_ns > o.removed_time_ns);
 }
 
 /* Without the type, the store has kept the value under its alias or in a log. */

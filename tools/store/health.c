@@ -78,7 +78,7 @@ void health_warn_of_disposes(struct store *store)
 	h->differences++;
 }
 
-void health_note_removals(struct store *store, struct shelf *shelf, int64_t time_ns)
+static void doubt_shelf(struct store *store, struct shelf *shelf, int64_t time_ns)
 {
 	const bool has_warned = shelf->missed_time_ns;
 
@@ -94,6 +94,13 @@ void health_note_removals(struct store *store, struct shelf *shelf, int64_t time
 		"values that those have replaced or ended; check the quiet instances, and give all stores the same --max-age",
 		store->database.path, shown(shelf->stream.topic));
 	store->health.differences++;
+}
+
+void health_note_removals(struct store *store, struct shelf *shelf, int64_t time_ns)
+{
+	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic)
+		if (s == shelf || database_reaches(shelf, s, REACH_SHARED))
+			doubt_shelf(store, s, time_ns);
 }
 
 /* ---- reports ---- */

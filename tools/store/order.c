@@ -343,11 +343,8 @@ static void note_contest(struct writer_state *w, const struct row *row, int64_t 
 /* Retention may have removed the rows that a logged copy has replaced at the other store. */
 static void inherit_heard(struct row *row, const struct heard *theirs)
 {
-	for (uint32_t i = 0;
-	     row->log && i < theirs->count && row->heard.count < APUS_FEED_HEARD_MAX; i++)
-		if (!has_heard(&row->heard,
-			       &(struct apus_raw_sample){.writer = theirs->writers[i].guid}))
-			row->heard.writers[row->heard.count++] = theirs->writers[i];
+	for (uint32_t i = 0; row->log && i < theirs->count; i++)
+		heard_append(&row->heard, theirs->writers[i]);
 }
 
 bool order_row(struct store *store, const struct source *s, struct row *row)

@@ -137,6 +137,8 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 		return APUS_DP_IGNORED;
 	else if (tag == APUS_FEED_REPLACES)
 		apus_dp_latest_note_range(feed, operand.seq, id);
+	else if (tag == APUS_FEED_MISSING_VALUES)
+		apus_dp_runs_take_range(feed->reader, a, APUS_FEED_MISSING, operand.seq, id.seq);
 	else if (!feed->reader->durable.resumes && !apus_guid_is_stream(&id.guid))
 		apus_dp_runs_take_range(feed->reader, a, tag, operand.seq, id.seq);
 	else

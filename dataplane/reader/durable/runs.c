@@ -445,13 +445,7 @@ bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s, const struct
 
 bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
-	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
-	struct apus_dp_resume_writer *w =
-		s->durable.is_feed && is_of_run(s, a) && !(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE)
-			? record_of(s, a)
-			: NULL;
-
-	return w && count_new(w, seq, seq);
+	return s->durable.is_feed && is_of_run(s, a) && apus_dp_runs_is_first_copy(s, a);
 }
 
 /* Returns false unless the writer of a stored change will bring it too. */
@@ -524,9 +518,11 @@ void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
 void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
 			     uint32_t tag, apus_seq first, apus_seq last)
 {
-	/* A live writer cannot fill a hole while it is held, because the feed goes on behind the hole. */
-	const bool is_final = tag == APUS_FEED_UNSUITED || !live_original(r, note) ||
-			      (tag == APUS_FEED_MISSING && r->durable.runs.is_holding);
+	/* A live writer cannot fill a hole while it is held, because the feed goes on behind the hole. A stream's
+	 * writer may have begun behind it. */
+	const bool is_final =
+		tag == APUS_FEED_UNSUITED || apus_guid_is_stream(&note->marks->related_writer) ||
+		!live_original(r, note) || (tag == APUS_FEED_MISSING && r->durable.runs.is_holding);
 	struct apus_dp_resume_writer *w;
 	int64_t count;
 

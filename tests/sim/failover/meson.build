@@ -55,3 +55,5 @@ if not sim_is_slow
 endif
 # A gateway writes its unconfirmed day again, after the later days.
 test('sim-failover-rewritten-day', sim_failover, args: '597623124', suite: 'unit', timeout: 120)
+# A last-value reader is told of a damaged value of a stream, and gets it when another store returns.
+test('sim-failover-mended-value', sim_failover, args: '977114466', suite: 'unit', timeout: 120)

@@ -4,6 +4,7 @@
  *
  * A *shelf* holds the samples that were written with one topic, type, set of partitions and QoS.
  * Shelves that differ only in QoS share a *place*, which has the instances and the origins.
+ * The *siblings* of a row are the latest rows of its instance in the other places of its topic.
  * An *origin* is a writer or a stream. A *row* is one stored change. The file has a table row for each
  * KEEP_LAST *value*, and packs the rows of a KEEP_ALL *log* into *blocks*.
  * A *remnant* is an instance's latest row after its removal. It is no part of the history, and only keeps an older
@@ -40,6 +41,10 @@ struct shelf {
 	bool has_warned_of_race;                          /* contest.c */
 	int64_t missed_time_ns;                           /* health.c */
 	unsigned new_doubts; /**< a bit for each cause, until the courier has seen it */
+	/* places.c */
+	int64_t compared_place; /* the next two flags refer to it */
+	bool is_comparable, is_apart;
+	bool is_in_filter;
 };
 
 /** How far the store had heard the other writers of an instance, the most recent writer first. */
@@ -92,6 +97,29 @@ static inline void row_hide(struct row *row)
 static inline bool same_guid(const struct apus_guid *a, const struct apus_guid *b)
 {
 	return memcmp(a, b, sizeof(*a)) == 0;
+}
+
+/** Adds a writer at the end, unless the list has it or is full. */
+static inline void heard_append(struct heard *h, struct apus_sample_identity id)
+{
+	for (uint32_t i = 0; i < h->count; i++)
+		if (same_guid(&h->writers[i].guid, &id.guid))
+			return;
+	if (h->count < APUS_FEED_HEARD_MAX)
+		h->writers[h->count++] = id;
+}
+
+/** Notes that a row has replaced the changes of another writer. In a full list it takes the last entry. */
+static inline void row_add_heard(struct row *row, struct apus_sample_identity id)
+{
+	struct heard *h = &row->heard;
+	const bool was_full = h->count == APUS_FEED_HEARD_MAX;
+
+	if (same_guid(&id.guid, &row->sample.writer))
+		return;
+	h->count -= was_full;
+	heard_append(h, id);
+	h->count = was_full ? APUS_FEED_HEARD_MAX : h->count;
 }
 
 static inline void raise_to(int64_t *highest, int64_t value)
@@ -195,7 +223,7 @@ struct doubts {
 	uint64_t revision; /**< grows with each change */
 };
 
-#define DATABASE_STATEMENTS 118
+#define DATABASE_STATEMENTS 119
 
 struct database {
 	const char *path;
@@ -211,6 +239,7 @@ struct database {
 	struct disk *disk;
 	struct instances *instances;
 	struct pending_values *pending; /* samples.c */
+	struct key_filter *key_filter;  /* places.c */
 	struct open_block *open_blocks;
 	struct open_origins *origins;
 	struct retention retention;
@@ -223,6 +252,7 @@ struct database {
 	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
 	int64_t replayed_id;  /**< the lowest row that a replay has yet to send; 0: none runs */
 	int64_t tangled_id;   /**< no later row is tangled */
+	int64_t amended_id;   /**< database_amended() changes no later row */
 	int64_t ended_id;     /**< database_ends_instance() is false for all later rows */
 	int64_t unindexed_bytes; /* of the blocks behind file.indexed_id */
 	int64_t damaged_id; /**< a block or value that awaits database_drop_damage(); 0: none */
@@ -385,6 +415,39 @@ bool database_is_logged(struct database *d, const struct shelf *shelf, const uin
 bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row);
 /** Makes a removed change the latest row, with the id -1, of an instance that the store has forgotten. */
 void database_recall(struct database *d, const struct shelf *shelf, struct row row);
+
+/* ---- places.c ---- */
+
+/** Which places count. Those that share no partition with a row's own are *apart*. */
+enum reach {
+	REACH_SHARED, /**< none that is apart */
+	REACH_VALUES, /**< also those with KEEP_LAST values */
+	REACH_ALL,
+};
+
+/** True for a shelf of the same topic that belongs to another place within reach. */
+bool database_reaches(const struct shelf *own, struct shelf *other, enum reach reach);
+
+struct scope {
+	enum reach reach;
+	bool (*includes)(const void *user, const struct shelf *shelf); /**< NULL: every shelf */
+	const void *user;
+};
+
+/** Source times order a row and its siblings. Between places that are apart, only a dispose replaces a row. */
+struct siblings {
+	struct row later;      /**< the newest, without its payload; id 0: none follows the row */
+	bool is_apart;         /**< that one does not replace the row */
+	struct heard replaced; /**< the changes that the row replaces */
+	bool has_older_value;  /**< the file still has one of them */
+	bool is_doubtful; /**< the eras contradict a sibling's source time, so it is left out */
+};
+
+struct siblings database_siblings(struct database *d, const struct shelf *shelf,
+				  const struct row *row, struct scope scope);
+/** As database_origin(), or the record in another place of the topic if only that has heard the origin. */
+struct origin database_topic_origin(struct database *d, const struct shelf *shelf,
+				    const struct apus_guid *guid);
 
 /* ---- samples.c ---- */
 

@@ -267,6 +267,7 @@ void database_close(struct database *d)
 	free(d->disk);
 	free(d->instances);
 	free(d->pending);
+	free(d->key_filter);
 	free(d->origins);
 	if (d->lock_fd >= 0)
 		close(d->lock_fd);

@@ -151,10 +151,21 @@ void instances_invalidate(struct database *d)
 	d->instances->recent = NULL;
 }
 
+void instances_add_keys(struct database *d)
+{
+	const struct instances *all = d->instances;
+
+	for (const struct instance *i = all->at; i < all->at + all->count; i++)
+		if (i->latest.id)
+			places_add_key(d, i->shelf->place, i->latest.instance);
+}
+
 void instances_apply(struct database *d, struct instance *instance, const struct row *row)
 {
 	const int64_t remnant_id = instance->latest.flags & ROW_REMNANT ? instance->latest.id : 0;
 
+	if (!instance->latest.id)
+		places_add_key(d, instance->shelf->place, row->instance);
 	take_row(instance, row);
 	if (row->log != ROW_VALUE)
 		raise_to(&instance->logged_id, row->id);
@@ -289,6 +300,8 @@ void instances_recover(struct database *d)
 
 	count_saved(d);
 	d->ended_id = sql_number(d, "SELECT max(logged_id) FROM instances WHERE" IS_REMNANT);
+	d->amended_id =
+		sql_number(d, "SELECT max(id) FROM instances WHERE heard IS NOT NULL OR" IS_RACED);
 	for (struct block b; blocks_next(d, s, &b); r.done_id = b.id) {
 		r.shelf = database_find_shelf(d, b.shelf);
 		d->unindexed_bytes += b.data_bytes + BLOCK_COST_BYTES;
@@ -355,11 +368,19 @@ void database_recall(struct database *d, const struct shelf *shelf, struct row r
 
 	if (i->latest.id)
 		return;
+	places_add_key(d, shelf->place, row.instance);
 	row.id = i->logged_id = -1;
 	row.shelf = shelf->id;
 	row.sample.reception_time_ns = row.sample.source_time_ns;
 	row.sample.payload = row.sample.key_hash = NULL;
 	i->latest = row;
+}
+
+static void save_amended(struct database *d, struct instance *i)
+{
+	raise_to(&d->amended_id, i->logged_id);
+	samples_update(d, i);
+	instances_save(d, i);
 }
 
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
@@ -368,8 +389,7 @@ void database_amend(struct database *d, const struct shelf *shelf, const uint8_t
 	struct instance *i = instances_find(d, shelf, instance);
 
 	i->latest.heard = *heard;
-	samples_update(d, i);
-	instances_save(d, i);
+	save_amended(d, i);
 }
 
 bool database_is_latest(struct database *d, const struct shelf *shelf, const struct row *row)
@@ -382,7 +402,7 @@ bool database_is_latest(struct database *d, const struct shelf *shelf, const str
 struct row database_amended(struct database *d, const struct row *row)
 {
 	const struct shelf *shelf =
-		row->log && row->id < d->tangled_id ? database_find_shelf(d, row->shelf) : NULL;
+		row->log && row->id <= d->amended_id ? database_find_shelf(d, row->shelf) : NULL;
 	const struct row *latest = shelf ? database_latest(d, shelf, row->instance) : NULL;
 	struct row amended = *row;
 
@@ -399,6 +419,5 @@ void database_flag(struct database *d, const struct shelf *shelf, const uint8_t 
 	struct instance *i = instances_find(d, shelf, instance);
 
 	i->latest.flags |= flag;
-	samples_update(d, i);
-	instances_save(d, i);
+	save_amended(d, i);
 }

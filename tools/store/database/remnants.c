@@ -26,10 +26,11 @@
 static bool may_return(struct database *d, const struct shelf *shelf, const struct row *row)
 {
 	for (uint32_t i = 0; i < row->heard.count; i++) {
-		const struct origin o = database_origin(d, shelf, &row->heard.writers[i].guid);
+		const struct origin o =
+			database_topic_origin(d, shelf, &row->heard.writers[i].guid);
 
 		if ((o.heard_seq && !o.ended_ns) ||
-		    (o.depth && !(row->sample.kind & APUS_DISPOSE)) ||
+		    (o.depth && o.place == shelf->place && !(row->sample.kind & APUS_DISPOSE)) ||
 		    (o.ended_ns > row->stored_ns &&
 		     end_of(o.ended_ns, d->retention.disposed_ns) > session_wall_ns()))
 			return true;
@@ -52,12 +53,20 @@ static sqlite3_stmt *select_class(struct database *d, bool is_guard)
 			 is_guard ? GUARD_NS : SPARE_NS);
 }
 
-static void give_up_guard(struct database *d, int64_t place, const struct heard *replaced)
+static void give_up_guard(struct database *d, const struct row *guard)
 {
-	for (uint32_t i = 0; i < replaced->count; i++)
-		database_add_doubt(d, &(struct origin){replaced->writers[i].guid, place},
-				   APUS_FEED_DOUBTS_WRITER,
-				   (struct apus_range){1, replaced->writers[i].seq});
+	const struct shelf *shelf = database_find_shelf(d, guard->shelf);
+
+	for (uint32_t i = 0; shelf && i < guard->heard.count; i++) {
+		const struct apus_sample_identity *old = &guard->heard.writers[i];
+		const struct origin o = database_topic_origin(d, shelf, &old->guid);
+
+		database_add_doubt(d, &o, APUS_FEED_DOUBTS_WRITER,
+				   (struct apus_range){1, old->seq});
+		if (o.place != shelf->place)
+			database_add_doubt(d, &o, APUS_FEED_DOUBTS_VALUE,
+					   (struct apus_range){old->seq, old->seq});
+	}
 	if (!d->remnants.has_warned)
 		complain(
 			"warning: %s has no room for all changes that have replaced the values of running writers, so new "
@@ -84,7 +93,7 @@ static void limit_class(struct database *d, bool is_guard)
 		samples_read(s, &row);
 		excess -= ROW_BYTES + sqlite3_column_bytes(s, VALUE_CHECKSUM + 1);
 		if (is_guard)
-			give_up_guard(d, sqlite3_column_int64(s, 2), &row.heard);
+			give_up_guard(d, &row);
 		samples_delete(d, row.id);
 	}
 	sqlite3_reset(s);
@@ -161,29 +170,33 @@ static const struct shelf *shelf_of_latest(struct database *d, const struct row 
 struct rescue {
 	struct database *d;
 	int64_t last_id;
+	bool has_siblings;
 };
 
 static bool rescue_row(void *rescue, const struct row *stored)
 {
 	const struct rescue *r = rescue;
 	struct database *d = r->d;
-	const struct row amended = database_amended(d, stored), *row = &amended;
+	struct row row = database_amended(d, stored);
 	const bool is_spare =
-		row->sample.kind & APUS_DISPOSE && d->file.met_ns && has_time_for_spare(d);
-	const struct shelf *shelf = is_spare || row->heard.count ? shelf_of_latest(d, row) : NULL;
-	const bool is_guard = shelf && may_return(d, shelf, row);
+		row.sample.kind & APUS_DISPOSE && d->file.met_ns && has_time_for_spare(d);
+	const struct shelf *shelf =
+		is_spare || row.heard.count || r->has_siblings ? shelf_of_latest(d, &row) : NULL;
+	const bool is_guard = shelf && (places_need(d, shelf, &row) || may_return(d, shelf, &row));
 
 	if (shelf && (is_guard || is_spare))
-		add(d, shelf, *row, is_guard);
-	return row->id != r->last_id;
+		add(d, shelf, row, is_guard);
+	return row.id != r->last_id;
 }
 
 /* Damage to a block that is about to go needs no repair. */
 void remnants_rescue(struct database *d, struct origin origin, const struct block *first)
 {
 	const int64_t damaged_id = d->damaged_id;
+	const struct shelf *shelf = database_find_shelf(d, first->shelf);
+	struct rescue rescue = {d, first->id, shelf && places_are_in_reach(shelf, REACH_VALUES)};
 
-	database_visit_log(d, &origin, 0, rescue_row, &(struct rescue){d, first->id});
+	database_visit_log(d, &origin, 0, rescue_row, &rescue);
 	d->damaged_id = damaged_id;
 	remnants_limit(d);
 }
@@ -197,25 +210,40 @@ bool remnants_keep(struct database *d, const struct row *dispose)
 	if (!is_guard && !(shelf && d->file.met_ns &&
 			   !database_origin(d, shelf, &dispose->heard.writers[0].guid).depth))
 		return false;
+	database_amend(d, shelf, dispose->instance, &dispose->heard);
 	reclassify(d, shelf, *dispose, is_guard);
 	return true;
 }
 
-static bool is_needed(struct database *d, const struct shelf *shelf, const struct row *row)
+static bool is_needed(struct database *d, const struct shelf *shelf, struct row *row)
 {
-	return may_return(d, shelf, row) || database_is_logged(d, shelf, row->instance);
+	return places_need(d, shelf, row) || may_return(d, shelf, row) ||
+	       database_is_logged(d, shelf, row->instance);
+}
+
+/* Places are copied in any order, so the file may have yet to learn of a writer in another one. */
+static bool names_stranger(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	for (uint32_t i = 0; i < row->heard.count; i++)
+		if (!database_origin(d, shelf, &row->heard.writers[i].guid).first_era)
+			return true;
+	return false;
 }
 
 /* The next start finds the highest row id among the origins. */
 void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *row)
 {
+	bool is_guard;
+
 	samples_flush(d);
 	blocks_close_all(d);
 	d->remnants.has_hashed |= (row->flags & ROW_HASHED) != 0;
 	row->shelf = shelf->id;
 	row->id = shelf->last_id = ++d->last_id;
 	database_edit_origin(d, shelf, &row->sample.writer)->last_id = row->id;
-	add(d, shelf, *row, !(row->sample.kind & APUS_DISPOSE) || is_needed(d, shelf, row));
+	is_guard = !(row->sample.kind & APUS_DISPOSE) || is_needed(d, shelf, row) ||
+		   names_stranger(d, shelf, row);
+	add(d, shelf, *row, is_guard);
 }
 
 static bool has_expired(const struct shelf *shelf, const struct row *row)

@@ -144,8 +144,10 @@ struct dispose_search {
 static bool find_last_dispose(void *search, const struct row *row)
 {
 	struct dispose_search *s = search;
+	struct row linked = *row;
 
-	s->is_found = row->sample.kind & APUS_DISPOSE && row->heard.count &&
+	s->is_found = row->sample.kind & APUS_DISPOSE &&
+		      (places_need(s->d, s->shelf, &linked) || linked.heard.count) &&
 		      instances_find(s->d, s->shelf, row->instance)->disposed_id == row->id;
 	return !s->is_found;
 }
@@ -189,30 +191,15 @@ static bool expire_blocks(struct database *d, int64_t now_wall_ns, int64_t count
 	return count <= 0;
 }
 
-/* True if another place of the topic, such as that of other partitions, has an older value of the instance. */
-static bool ends_elsewhere(struct database *d, const struct shelf *shelf, const struct row *dispose)
-{
-	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
-		const struct row *latest = s->id == s->place && s->place != shelf->place
-						   ? database_latest(d, s, dispose->instance)
-						   : NULL;
-
-		if (latest && !(latest->sample.kind & APUS_DISPOSE) &&
-		    latest->sample.source_time_ns <= dispose->sample.source_time_ns)
-			return true;
-	}
-	return false;
-}
-
 /* A store that copies the logged rows of an instance needs the dispose that has ended them. */
-static bool keep_longer(struct database *d, const struct row *dispose, int64_t now_wall_ns)
+static bool keep_longer(struct database *d, struct row *dispose, int64_t now_wall_ns)
 {
 	static const char sql[] = "UPDATE samples SET expires = ?1,"
 				  " checksum = checksum(" ROW_COLUMNS ", ?1, hash) WHERE id = ?2";
 	const struct shelf *shelf = database_find_shelf(d, dispose->shelf);
 
 	if (!shelf ||
-	    !(database_is_logged(d, shelf, dispose->instance) || ends_elsewhere(d, shelf, dispose)))
+	    !(database_is_logged(d, shelf, dispose->instance) || places_need(d, shelf, dispose)))
 		return false;
 	sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, dispose->id));
 	return true;

@@ -233,6 +233,17 @@ void instances_checkpoint(struct database *d);
 void instances_sweep(struct database *d);
 /** Notes that values have been deleted. */
 void instances_invalidate(struct database *d);
+/** Calls places_add_key() for the instances in memory. */
+void instances_add_keys(struct database *d);
+
+/* ---- places.c ---- */
+
+/** Notes that a place has an instance. */
+void places_add_key(struct database *d, int64_t place, const uint8_t *key);
+/** True if a shelf's topic has another place within reach. */
+bool places_are_in_reach(const struct shelf *shelf, enum reach reach);
+/** Adds to a row's `heard` what it has replaced in other places. Returns true if the file still has such a value. */
+bool places_need(struct database *d, const struct shelf *shelf, struct row *row);
 
 /* ---- samples.c ---- */
 
@@ -240,6 +251,7 @@ void instances_invalidate(struct database *d);
 #define NO_DATA 4
 /** A condition on the tables `samples` and `instances`. */
 #define IS_REMNANT " kind & 64"
+#define IS_RACED   " kind & 128"
 #define IS_HASHED  " kind & 256"
 _Static_assert(ROW_REMNANT == 64, "IS_REMNANT names it");
 /** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a reader has, by its request and by its answer to apus_feed_holdings(); see client.h. */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include <search.h>
 #include <stdlib.h>
@@ -140,6 +140,13 @@ struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
 	free(cursor);
 	c->feed.outbox.buffer.failed = true;
 	return NULL;
+}
+
+bool walk_has_passed(struct client *c, const struct row *row)
+{
+	const struct cursor *cursor = walk_cursor(c, &row->sample.writer);
+
+	return cursor && (cursor->value_seq >= row->sample.seq || cursor->seq >= row->sample.seq);
 }
 
 struct visitor {

@@ -3,7 +3,7 @@
  * The keys that readers add to their watch lists; see client.h. A reader announces them as an expression,
  * and goes on announcing them until the store has acknowledged that.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,6 +6,7 @@
  *
  * holdings.c knows what the reader has, and versions.c which shelves it can read. reports.c tells the reader
  * of rows that it does not get, or gets out of order, and doubts.c of those that the store cannot vouch for.
+ * siblings.c serves an instance whose writers have different partitions or durabilities.
  */
 #ifndef APUS_TOOLS_STORE_CLIENT_H
 #define APUS_TOOLS_STORE_CLIENT_H
@@ -118,6 +119,9 @@ struct client {
 	/* versions.c */
 	struct verdict *verdicts;
 
+	/* siblings.c */
+	unsigned place_count; /**< that it matches; a place with several shelves may count again */
+
 	/* reports.c */
 	struct apus_feed_range skipped; /**< that is yet to be reported; first 0: none */
 	unsigned skipped_tag;
@@ -191,6 +195,13 @@ struct cursor {
 	int64_t marks[4];         /**< passed.c's */
 };
 
+/** A reader takes no number twice or out of order, so an instance's last row carries a dispose that cannot follow it. */
+static inline void row_join_dispose(struct row *row)
+{
+	row->sample.kind |= APUS_DISPOSE;
+	row->flags |= ROW_REMNANT;
+}
+
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */
 typedef bool walk_fn(struct client *c, const struct shelf *shelf, const struct row *row,
 		     const struct cursor *cursor);
@@ -201,6 +212,8 @@ const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *
 				    int64_t after_id);
 /** Finds or adds a cursor. Without memory it fails the outbox, and returns NULL. */
 struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin);
+/** True if the cursor of a row's origin has reached that row. */
+bool walk_has_passed(struct client *c, const struct row *row);
 /** Forgets the cursors, and goes on behind a row. */
 void walk_reset(struct client *c, int64_t after_id);
 
@@ -236,6 +249,11 @@ bool versions_has_feed(const struct client *c, const struct shelf *shelf);
 /** True for a shelf of the reader's topic and partitions. */
 bool versions_concern(const struct client *c, const struct shelf *shelf);
 void versions_free(struct client *c);
+
+/** Sets c->place_count. */
+void siblings_count_places(struct client *c);
+/** Hides or amends a row as the reader's other places demand, or tells the reader of a doubt. */
+void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row);
 
 /** Finds the successors, once holdings_update() is done. */
 void reports_begin(struct client *c);

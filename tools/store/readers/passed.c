@@ -10,7 +10,7 @@
  * enclose all holes. Two for each store say which of its values in between the reader is known to have.
  * Of its other values there, a store suspects those that no other store has seen, or that one has got late.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>

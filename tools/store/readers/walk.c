@@ -10,7 +10,7 @@
  * A reader that resumes drops the numbers below its highest, so it needs each origin's values in order too.
  * No index has their numbers. The walk therefore reads ahead, and lists the values that came late.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include <search.h>
 #include <stdlib.h>
@@ -91,16 +91,12 @@ static bool visit(struct step *s, int64_t after_id, int64_t last_id,
 static bool offer_row(struct step *s, const struct row *row, struct cursor *cursor)
 {
 	struct database *d = &s->c->store->database;
-	struct row ended;
+	struct row shown = s->c->resumes ? *row : database_amended(d, row);
 
-	/* A reader takes no number twice or out of order, so the last row carries a dispose that the log lacks. */
-	if (row->id <= d->ended_id && database_ends_instance(d, s->shelf, row)) {
-		ended = *row;
-		ended.sample.kind |= APUS_DISPOSE;
-		ended.flags |= ROW_REMNANT;
-		row = &ended;
-	}
-	if (!s->offer(s->c, s->shelf, row, cursor))
+	if (row->id <= d->ended_id && database_ends_instance(d, s->shelf, row))
+		row_join_dispose(&shown);
+	siblings_apply(s->c, s->shelf, &shown);
+	if (!s->offer(s->c, s->shelf, &shown, cursor))
 		return false;
 	if (row->log) {
 		cursor->seq = row->sample.seq;
@@ -145,7 +141,7 @@ static void find_predecessor(struct client *c, const struct shelf *shelf, struct
 	struct database *d = &c->store->database;
 
 	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
-		if (walk_shelf_from(c, s, -1) != s)
+		if (s->last_id <= after_id || walk_shelf_from(c, s, -1) != s)
 			continue;
 		later.place = s->place;
 		database_visit_earlier(d, &later, after_id, is_sent, c);
@@ -263,10 +259,8 @@ static bool is_overtaken(const struct step *s, const struct row *row)
 		row->id < s->c->ahead_id
 			? database_latest(&s->c->store->database, s->shelf, row->instance)
 			: NULL;
-	const struct cursor *cursor = latest ? walk_cursor(s->c, &latest->sample.writer) : NULL;
 
-	return cursor &&
-	       (cursor->value_seq >= latest->sample.seq || cursor->seq >= latest->sample.seq);
+	return latest && walk_has_passed(s->c, latest);
 }
 
 static bool offer_value(void *step, const struct row *row)
@@ -347,12 +341,28 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 	return !c->is_held;
 }
 
+/* Within a place, a logged row that came after a later value is tangled. Between places only the eras tell. */
+static bool follows_logs(const struct step *s, const struct row *value, struct cursor *cursor)
+{
+	struct client *c = s->c;
+
+	if (cursor->has_begun || c->place_count < 2 || !c->keeps_all)
+		return false;
+	find_predecessor(c, s->shelf,
+			 database_origin(&c->store->database, s->shelf, &cursor->origin),
+			 value->id);
+	cursor->has_begun = !c->detour.span.first_seq;
+	return !cursor->has_begun;
+}
+
 static bool offer_next(struct step *s, const struct row *row, struct cursor *cursor)
 {
 	if (row->id <= s->safe_id && tangle_begin_detour(s->c, row))
 		return false;
 	if (row->log)
 		return is_next(s, row, cursor) && offer_row(s, row, cursor);
+	if (follows_logs(s, row, cursor))
+		return false;
 	return orders_values(s->c) ? offer_in_order(s, row, cursor) : offer_row(s, row, cursor);
 }
 
@@ -375,6 +385,7 @@ bool walk_step(struct client *c, int64_t last_id, walk_fn *offer)
 	s.safe_id = session_now_ns() < c->store->mature_ns
 			    ? 0
 			    : mirror_safe_id(c->store, c->stream.topic);
+	siblings_count_places(c);
 	c->is_held = false;
 	if (orders_values(c) && !scan_values(s))
 		return false;

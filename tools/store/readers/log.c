@@ -5,7 +5,7 @@
  * While its request is open, it gets the rows of all shelves that suit it, in the order of
  * walk.c. Otherwise it only learns how far each departed writer has got, and asks if it lacks some.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include "tools/common/session.h"
 #include "tools/store/mirror.h"
@@ -153,34 +153,6 @@ static bool note_successor(struct client *c, const struct shelf *shelf, const st
 	return true;
 }
 
-/* Writers in other partitions, or with another durability, have instances of their own in the file. Returns true
- * if the reader has had such a writer's later change of a value's instance. */
-static bool is_replaced_elsewhere(struct client *c, const struct shelf *shelf,
-				  const struct row *value)
-{
-	struct database *d = &c->store->database;
-
-	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
-		const struct row *latest = s->place != shelf->place && versions_fit(c, s)
-						   ? database_latest(d, s, value->instance)
-						   : NULL;
-		const struct cursor *cursor =
-			latest ? walk_cursor(c, &latest->sample.writer) : NULL;
-		struct origin own, other;
-
-		if (!cursor ||
-		    (cursor->seq < latest->sample.seq && cursor->value_seq < latest->sample.seq))
-			continue;
-		own = database_origin(d, shelf, &value->sample.writer);
-		other = database_origin(d, s, &cursor->origin);
-		if (own.last_era < other.first_era ||
-		    (own.first_era <= other.last_era &&
-		     value->sample.source_time_ns < latest->sample.source_time_ns))
-			return true;
-	}
-	return false;
-}
-
 /* A store that gets a writer's history late keeps it longer than the rows that have replaced it. A reader that
  * resumes gets no remnants, so it ends with such a row. */
 static bool has_outlasted(struct client *c, const struct shelf *shelf, const struct row *row)
@@ -226,7 +198,6 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		is_hidden |=
 			note_successor(c, shelf, row) &&
 			is_clearly_before(row->sample.source_time_ns, c->held_time_ns, LATE_NS);
-		is_hidden |= is_replaced_elsewhere(c, shelf, row);
 	}
 	if (has_outlasted(c, shelf, row))
 		doubts_tell(c, APUS_FEED_DOUBTS_VALUE);

@@ -6,7 +6,7 @@
  * It also gets the values that have replaced another writer's, to put live writers in order. Any other
  * reader gets only the instances whose latest writer was gone, or already silent, when it joined.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include "tools/store/mirror.h"
 
@@ -258,14 +258,13 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		    const struct cursor *cursor)
 {
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
-	const struct row amended = database_amended(&c->store->database, row);
 
 	(void)cursor;
 	if (!reports_row(c, shelf, row))
 		return c->phase != SEARCHING || !c->skipped.first;
 	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
 		reports_cover(c, row);
-	return send_row(c, shelf, &amended, own);
+	return send_row(c, shelf, row, own);
 }
 
 /* A removed value comes only where the reader may get an older one. A stream's range also has the
@@ -283,7 +282,7 @@ static bool needs_remnant(const struct client *c, const struct shelf *shelf, con
 
 		if (keeper_is_live(keeper_find(c->store, &old->guid))
 			    ? !has_it || !holdings_has(c, &old->guid, old->seq)
-			    : !has_it && database_origin(d, shelf, &old->guid).depth)
+			    : !has_it && database_topic_origin(d, shelf, &old->guid).depth)
 			return true;
 	}
 	return !has_it && database_is_logged(d, shelf, row->instance);
@@ -296,8 +295,11 @@ static bool add_remnant(void *client, const struct row *row)
 
 	if (shelf && walk_shelf_from(c, shelf, -1) == shelf && versions_fit(c, shelf) &&
 	    needs_remnant(c, shelf, row)) {
+		struct row shown = *row;
+
 		doubts_check_row(c, shelf, row);
-		if (!send_row(c, shelf, row, keeper_find(c->store, &row->sample.writer)))
+		siblings_apply(c, shelf, &shown);
+		if (!send_row(c, shelf, &shown, keeper_find(c->store, &row->sample.writer)))
 			return false;
 	}
 	c->remnant_id = row->id;
@@ -318,7 +320,8 @@ static bool add_remnants(struct client *c)
 /* The rows that a round is to send. */
 struct extent {
 	struct store *store;
-	int64_t first_live_id, last_other_id;
+	struct origin live; /* the first that it leaves out; heard_seq 0: none */
+	int64_t last_other_id, last_other_era;
 };
 
 static void extend(void *extent, const struct origin *o)
@@ -327,20 +330,26 @@ static void extend(void *extent, const struct origin *o)
 	const bool is_left_out = !o->depth && !apus_guid_is_stream(&o->guid) &&
 				 keeper_is_live(keeper_find(e->store, &o->guid));
 
-	if (is_left_out && e->first_live_id == INT64_MAX)
-		e->first_live_id = o->first_id;
-	else
-		raise_to(&e->last_other_id, is_left_out ? INT64_MAX : o->last_id);
+	if (is_left_out && (!e->live.heard_seq || same_guid(&e->live.guid, &o->guid))) {
+		e->live = *o;
+		return;
+	}
+	raise_to(&e->last_other_id, is_left_out ? INT64_MAX : o->last_id);
+	raise_to(&e->last_other_era, o->first_era);
 }
 
 /* True if a first round would put newer samples in front of those that it leaves to a live writer. */
 static bool would_overtake(const struct client *c)
 {
-	struct extent e = {c->store, INT64_MAX};
+	struct database *d = &c->store->database;
+	struct extent e = {c->store};
 
-	if (!c->round.from_ns && c->keeps_all && c->takes_ranges && !c->requested.coherent_access)
-		database_visit_origins(&c->store->database, c->shelf, 0, extend, &e);
-	return e.first_live_id < e.last_other_id;
+	if (c->round.from_ns || !c->keeps_all || !c->takes_ranges || c->requested.coherent_access)
+		return false;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next)
+		database_visit_origins(d, s, 0, extend, &e);
+	return e.live.heard_seq &&
+	       (e.live.first_id < e.last_other_id || e.live.first_era < e.last_other_era);
 }
 
 bool values_fill(struct client *c)

@@ -6,7 +6,7 @@
  * the feed of the newest. That feed's match says nothing of the other types. The store compares each of
  * those through a *probe*: a feed that matches no reader.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include <stdlib.h>
 

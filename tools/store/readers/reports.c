@@ -4,7 +4,7 @@
  * reader cannot read, and the origins that come out of order. The reader knows what it has had from
  * elsewhere, and so decides what to report.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include "tools/store/mirror.h"
 
@@ -116,12 +116,19 @@ static void check_order(struct client *c, const struct origin *o)
 
 /* ---- ranges ---- */
 
+/* Under --depth, values stand in for a log. */
+static bool has_only_values(const struct client *c, const struct origin *o)
+{
+	return o->depth && !c->store->depth;
+}
+
 /* A writer's samples may have expired before any store has heard it. */
 static struct apus_range first_missing(struct client *c, const struct shelf *shelf,
 				       const struct origin *o, int64_t after_seq)
 {
 	if (!c->takes_identities || c->requested.reliability != APUS_RELIABLE ||
-	    after_seq >= o->heard_seq || shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+	    (c->repairs && has_only_values(c, o)) || after_seq >= o->heard_seq ||
+	    shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
 		return (struct apus_range){0};
 	return database_missing(&c->store->database, o, after_seq);
 }
@@ -135,7 +142,9 @@ static void note_missing(struct client *c, const struct shelf *shelf, const stru
 
 		if (cursor && !o->depth)
 			raise_to(&cursor->missing_seq, r.last);
-		note_range(c, APUS_FEED_MISSING,
+		note_range(c,
+			   has_only_values(c, o) && !c->resumes ? APUS_FEED_MISSING_VALUES
+								: APUS_FEED_MISSING,
 			   (struct apus_feed_range){o->guid, r.first, r.last, time_ns});
 		c->has_jumped = true;
 	}

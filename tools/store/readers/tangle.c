@@ -6,7 +6,7 @@
  * keys, an older row then follows a newer one of its instance. Such a row is *tangled*. From its source time on,
  * and until the walk has passed its id, the origins are merged by their source times.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include <stdlib.h>
 

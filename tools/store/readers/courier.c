@@ -10,7 +10,7 @@
  * A reader that gets nothing because its QoS is incompatible is shown a feed for a moment: a *notice*.
  * It never matches, but the reader's status and log then name the policy that differs.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include <stdlib.h>
 
@@ -381,8 +381,8 @@ static const struct shelf *shown_shelf(const struct client *c)
 {
 	const struct shelf *best = c->shelf;
 
-	for (const struct shelf *s = c->store->database.shelves; s && !has_type_of(c, best);
-	     s = s->next)
+	for (const struct shelf *s = best->first_of_topic; s && !has_type_of(c, best);
+	     s = s->next_of_topic)
 		if (s->place == best->place && s->type && client_suits(c, s) &&
 		    (!best->type || s->type->type_mapping_bytes > best->type->type_mapping_bytes))
 			best = s;

@@ -5,7 +5,7 @@
  * The running readers of a topic are told when the store finds a doubt. A later reader is told if the doubt
  * concerns a row that it gets, so the reports end with those rows.
  */
-#include "tools/store/client.h"
+#include "tools/store/readers/client.h"
 
 #include "tools/common/session.h"
 
@@ -233,7 +233,7 @@ static void check_versions(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = d->shelves; s; s = s->next)
+	for (const struct shelf *s = c->shelf->first_of_topic; s; s = s->next_of_topic)
 		if (versions_concern(c, s) && !client_suits(c, s) &&
 		    database_next_id(d, s, 0) != INT64_MAX)
 			doubts_tell(c, APUS_FEED_DOUBTS_VERSION);
