@@ -110,6 +110,15 @@ def test_separate_partitions_keep_their_own_values(rig):
     equal(state(reach(listen(rig, LATEST + ",partition=*"), 3)), {"RED": 1, "LAST": 3})
 
 
+def test_a_lagging_writer_of_a_stream_has_other_partitions(rig):
+    start_store(rig)
+    samples = [shape("RED", 1), shape("RED", 2), shape("LAST", 3)]
+    for topic, qos in (("Log", LOG), ("Values", PERSISTENT)):
+        rig.publish(topic, samples, "--stream", "day", qos=qos + ",partition=A")
+        rig.publish(topic, samples[:1], "--stream", "day", qos=qos + ",partition=A;B")
+        end_with([reach(listen(rig, own + ",partition=A", topic), 3) for own in (LATEST, LOG)], {"RED": 2, "LAST": 3})
+
+
 def test_a_store_has_missed_a_removed_day_of_a_shared_partition(rig):
     absent = start(rig, "absent.db")
     rig.publish("Square", [shape("RED", 1)], qos=LOG)

@@ -134,9 +134,11 @@ struct origin database_topic_origin(struct database *d, const struct shelf *shel
 
 /* ---- siblings ---- */
 
-/* A dispose follows a value with the same source time. */
+/* The writers of a stream may have different partitions. A dispose follows a value with the same source time. */
 static bool is_before(const struct apus_raw_sample *a, const struct apus_raw_sample *b)
 {
+	if (same_guid(&a->writer, &b->writer))
+		return a->seq < b->seq;
 	return a->source_time_ns != b->source_time_ns ? a->source_time_ns < b->source_time_ns
 						      : b->kind & ~a->kind & APUS_DISPOSE;
 }
@@ -144,7 +146,8 @@ static bool is_before(const struct apus_raw_sample *a, const struct apus_raw_sam
 /* False if the stores have heard the two origins in the opposite order. */
 static bool may_precede(const struct origin *earlier, const struct origin *later)
 {
-	return earlier->first_era - ERA_MARGIN_US <= later->last_era;
+	return earlier->first_era - ERA_MARGIN_US <= later->last_era ||
+	       same_guid(&earlier->guid, &later->guid);
 }
 
 static bool may_own(const struct shelf *shelf, const struct origin *o)
@@ -198,9 +201,7 @@ struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 		if (!database_reaches(shelf, s, scope.reach) || !may_have(d, s, hash) ||
 		    (scope.includes && !scope.includes(scope.user, s)) ||
 		    !(sibling = database_latest(d, s, row->instance)) || sibling->shelf != s->id ||
-		    (disposes && sibling->sample.kind & APUS_DISPOSE) ||
-		    (sibling->sample.seq == row->sample.seq &&
-		     same_guid(&sibling->sample.writer, &row->sample.writer)))
+		    (disposes && sibling->sample.kind & APUS_DISPOSE))
 			continue;
 		if (is_before(all.later.id ? &all.later.sample : &row->sample, &sibling->sample)) {
 			all.later = *sibling;
