@@ -297,11 +297,11 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		return true;
 	/* The store has yet to hear the present value, or has missed its writer for good. A full list
 	 * may have left that writer out. */
-	if (heard_count(tag) < APUS_FEED_HEARD_MAX)
+	if (heard_count(tag) < APUS_FEED_HEARD_MAX && (is_newer || present->is_stored))
 		return is_newer && !is_matched(s->reader, present->writer);
 	/* The reader would take this sample from its live writer, whatever the clocks say. */
-	if (tag & APUS_FEED_FLAG_EVENT && is_matched(s->reader, v.writer) &&
-	    !is_matched(s->reader, present->writer))
+	if (heard_count(tag) == APUS_FEED_HEARD_MAX && tag & APUS_FEED_FLAG_EVENT &&
+	    is_matched(s->reader, v.writer) && !is_matched(s->reader, present->writer))
 		return true;
 	if (!is_newer && !(tag & APUS_FEED_FLAG_EVENT) && !is_matched(s->reader, present->writer))
 		warn_of_clocks(s->reader);
@@ -334,6 +334,15 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 	       (o->exclusive || (o->history.keep_all && !s->replaces && apus_dp_runs_is_new(s, a)));
 }
 
+/* A store that is catching up cannot name a live writer that it has yet to hear. */
+static bool lags_behind_writer(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
+			       const struct apus_dp_arrival *a)
+{
+	return s->durable.is_log && !apus_dp_wants_all(s->reader) &&
+	       apus_dp_latest_has_overtaken(l, s, a) &&
+	       is_matched(s->reader, l->versions[0].writer);
+}
+
 bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			     const struct apus_dp_arrival *a, const struct apus_guid *successor)
 {
@@ -345,12 +354,11 @@ bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_d
 		return l->is_value && present->seq >= v.seq;
 	if (covering(l->versions, VERSIONS, v))
 		return true;
-	if (!successor)
-		return false;
-	if (present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)))
+	if (successor &&
+	    present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)))
 		return true;
 	/* The store names one successor. Source times stand in for the others. */
-	if (!apus_dp_latest_is_ahead(l, s, a))
+	if (successor ? !apus_dp_latest_is_ahead(l, s, a) : !lags_behind_writer(l, s, a))
 		return false;
 	if (!apus_dp_wants_all(s->reader))
 		warn_of_clocks(s->reader);

@@ -241,7 +241,9 @@ static void take_all(struct actor *a, struct apus_reader *r)
 			must(a, apus_reader_position(r, position, sizeof(position)));
 		must(a, apus_reader_lost_status(r, NULL, &lost));
 		a->has_reported |= lost.total > 0;
-		if (!a->has_doubts && (model.doubts_clocks || model.has_late_day))
+		if (!a->has_doubts &&
+		    (model.doubts_clocks || model.has_late_day ||
+		     (a->role == VIEWER && model.keeps_last && model.has_wrong_clock)))
 			apus_visit_reader_stats(r, note_doubts, a);
 		if (!has_more)
 			continue;
