@@ -11,16 +11,22 @@ _Static_assert(2 * APUS_DP_RESUME_WRITERS <= PAGE_ORIGINS * APUS_DP_HOLDINGS_PAG
 
 /* ---- positions ---- */
 
+/* A reader that no store has served yet saves this plus the microseconds of its first start, in place of a time. */
+#define UNSERVED (INT64_MIN + 2)
+
 struct apus_dp_resume *apus_dp_start_create(int64_t since_ns)
 {
 	struct apus_dp_resume *p = apus_dp_resume_new(APUS_DP_RESUME_WRITERS, true);
+	const bool is_unserved = since_ns >= UNSERVED && since_ns < UNSERVED + INT64_MAX / 1000;
 
 	if (!p)
 		return NULL;
 	p->request = 1;
 	p->is_open = true;
-	p->since_ns = since_ns;
-	p->starts_anywhere = since_ns == INT64_MIN;
+	p->since_ns = is_unserved ? INT64_MIN : since_ns;
+	p->starts_anywhere = p->since_ns == INT64_MIN;
+	p->first_start_ns = is_unserved ? (since_ns - UNSERVED) * 1000 : apus_wall_now().ns;
+	p->has_restarted = is_unserved;
 	return p;
 }
 
@@ -67,7 +73,9 @@ void apus_dp_durable_position(struct apus_reader *r, const struct apus_dp_positi
 	apus_dp_reader_turn(r);
 	p = r->dp->durable.resume;
 	/* Only a reader that has not begun yet may start at whatever is the oldest sample. */
-	v->begin(v->user, p->since_ns + (p->since_ns == INT64_MIN && !p->starts_anywhere));
+	v->begin(v->user, p->starts_anywhere && p->since_ns == INT64_MIN
+				  ? UNSERVED + p->first_start_ns / 1000
+				  : apus_seq_max(p->since_ns, INT64_MIN + 1));
 	apus_dp_resume_visit_taken(p, v->add, v->user);
 	apus_dp_worker_end_turn(r->worker);
 }

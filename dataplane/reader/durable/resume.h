@@ -84,7 +84,9 @@ struct apus_dp_resume {
 	bool is_open;      /* the request */
 	bool is_announced; /* the control plane's */
 	bool is_caught_up, was_caught_up;
-	bool starts_anywhere; /* what retention has removed so far is no loss */
+	bool starts_anywhere;   /* what retention has removed so far is no loss, */
+	bool has_restarted;     /* or in a later run only what was written */
+	int64_t first_start_ns; /* before this wall time */
 	bool has_aged_out;
 	bool lacks_store; /* no store came for the last hole, so the next does not wait for one */
 	bool is_deserted; /* a stream's writer has left, and no writer has offered a change since */
