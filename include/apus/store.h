@@ -168,6 +168,7 @@ enum apus_feed_doubt {
 	APUS_FEED_DOUBTS_KEY,     /**< it could not tell the instances apart */
 	APUS_FEED_DOUBTS_VERSION, /**< it has values of a type or QoS that the reader does not match */
 	APUS_FEED_DOUBTS_DEPTH, /**< it has copied samples from a store that keeps only the last ones */
+	APUS_FEED_DOUBTS_STREAM, /**< two partitions have different streams of one name */
 	APUS_FEED_DOUBT_COUNT,
 };
 

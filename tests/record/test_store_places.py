@@ -13,7 +13,7 @@ import time
 from rig import RELIABLE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST
-from test_resume import reach
+from test_resume import numbers, reach
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_doubts import all_are_told, since_start
 from test_store_remnants import BRIEF, disposes, end_with, state
@@ -48,8 +48,12 @@ def start_day(rig, topic, idx):
     return writer.feed(*(shape(key, idx + 1) for key in KEYS if value_of(key, idx, day)))
 
 
-def write_days(rig):
+def write_type(rig):
     (rig.dir / "quote.idl").write_text("struct Quote { @key string color; long x, y, shapesize; };")
+
+
+def write_days(rig):
+    write_type(rig)
     for idx in range(3):
         for topic, writer in {topic: start_day(rig, topic, idx) for topic in TOPICS}.items():
             if "stays" not in TOPICS[topic][idx]:
@@ -117,6 +121,41 @@ def test_a_lagging_writer_of_a_stream_has_other_partitions(rig):
         rig.publish(topic, samples, "--stream", "day", qos=qos + ",partition=A")
         rig.publish(topic, samples[:1], "--stream", "day", qos=qos + ",partition=A;B")
         end_with([reach(listen(rig, own + ",partition=A", topic), 3) for own in (LATEST, LOG)], {"RED": 2, "LAST": 3})
+
+
+def write_stream(rig, partitions, color, *xs, code=0):
+    writer = rig.start("pub", "Square", *TYPE, "--qos", f"{LOG},partition={partitions}", "--stream", "day",
+                       "--number", "x", "--stores", 1)
+    return writer.feed(*(shape(f"{color}{x}", x) for x in xs)).wait(code)
+
+
+def test_a_stream_changes_its_partitions(rig):
+    write_type(rig)
+    store = start_store(rig)
+    write_stream(rig, "A", "RED", 1, 2)
+    for x in (1, 2):
+        write_stream(rig, "A;B", "BLUE", x, code=3)
+    write_stream(rig, "A;B", "RED", 2, 3, 4)
+    write_stream(rig, "A", "RED", 5)
+    start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    for history, words in READERS:
+        sub = rig.subscribe("Square", 99, *TYPE, *words, qos=f"{PERSISTENT},history={history},partition=A")
+        equal((numbers(reach(sub, 5)), sub.err), ([1, 2, 3, 4, 5], ""))
+
+
+def test_separate_partitions_use_one_stream_name(rig):
+    write_type(rig)
+    start_store(rig)
+    write_stream(rig, "A", "RED", 1)
+    both, one = (reach(rig.subscribe("Square", 99, *TYPE, qos=f"{LOG},partition={name}"), 1) for name in "*A")
+    write_stream(rig, "B", "BLUE", 1, 2)
+    both.says("different streams of one name")
+    for history, words in READERS:
+        qos = f"{PERSISTENT},history={history},partition="
+        rig.subscribe("Square", 99, *TYPE, *words, qos=qos + "*").says("different streams of one name")
+        equal(reach(rig.subscribe("Square", 99, *TYPE, *words, qos=qos + "B"), 2).err, "")
+    equal(one.err, "")
 
 
 def test_a_store_has_missed_a_removed_day_of_a_shared_partition(rig):

@@ -269,5 +269,50 @@ def test_a_filtered_reader_gets_past_the_removed_start_of_a_live_stream(rig):
         equal(numbers(reach(sub, 9))[-4:], [3, 5, 7, 9])
 
 
+def test_a_new_disk_knows_the_start_of_a_removed_stream(rig):
+    store = start_store(rig, *BRIEF)
+    rig.publish("Square", [shape("RED", 1)], "--stream", "monday", qos=LOG)
+    wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers"), "removal")
+    new = start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    rig.start("pub", "Square", "--qos", LOG, "--stream", "monday", "--stores", 1).feed(shape("BLUE", 1)).wait(3)
+    new.says("give a new run a new stream name")
+
+
+def test_a_position_from_before_the_first_sample_ages_out(rig):
+    """What was written before the reader's first start is no loss."""
+    store = start_store(rig, *BRIEF)
+    rig.publish("Earlier", [shape("RED", 1)], qos=LOG)
+    wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers") == 1, "removal")
+    store.stop()
+    for topic in ("Earlier", "Square"):
+        resume(rig, "--timeout", 0.2, topic=topic).child.wait()
+    start_store(rig, *BRIEF)
+    rig.publish("Square", [shape("RED", 1)], qos=LOG)
+    wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers") == 2, "removal")
+    rig.publish("Earlier", [shape("BLUE", 2)], qos=PERSISTENT)
+    equal(reach(resume(rig, topic="Earlier"), 2).err, "")
+    resume(rig).wait(3).says("aged out")
+    shutil.copy(HERE / "data" / "unserved.position", rig.dir / "Square.position")
+    resume(rig).wait(3).says("aged out")
+
+
+def test_a_store_restarts_beside_an_idle_writer_and_its_successor(rig):
+    """The store has forgotten the idle writer's instances, and hears the successor first."""
+    store = start_store(rig, *BRIEF)
+    idle = rig.start("pub", "Square", "--qos", LOG).feed(shape("TAKEN", 1), shape("QUIET", 2))
+    wait_for(lambda: ask(rig, "SELECT total(removed_seq) FROM writers") == 2, "removal")
+    store.stop()
+    idle.child.send_signal(signal.SIGSTOP)
+    store = start_store(rig)
+    rig.publish("Square", [shape("TAKEN", 3)], qos=LOG)
+    idle.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: ask(rig, "SELECT count(heard) FROM instances"), "history")
+    store.stop()
+    start_store(rig, *BRIEF)
+    wait_for(lambda: remnants(rig), "remnant")
+    end_with([listen(rig, LATEST)], {"TAKEN": 3, "QUIET": 2})
+
+
 if __name__ == "__main__":
     main(globals())

@@ -38,8 +38,9 @@ static bool remember(void *user, const struct row *row)
 	return ahead < READ_AHEAD;
 }
 
-bool conflict_find(struct store *store, struct origin *o, const struct apus_raw_sample *change,
-		   bool is_held)
+/* Compares a change with one place's. If that has none, `o` takes this one. */
+static bool differs(struct store *store, struct origin *o, const struct apus_raw_sample *change,
+		    bool is_held)
 {
 	struct search s = {store->recent,
 			   XXH3_64bits_withSeed(&o->guid, sizeof(o->guid), (uint64_t)o->place),
@@ -58,4 +59,44 @@ bool conflict_find(struct store *store, struct origin *o, const struct apus_raw_
 	if (*entry >> 32 != value >> 32)
 		*entry = value;
 	return *entry != value;
+}
+
+/* The stream has had a writer with other partitions, or with another durability. */
+static bool differs_elsewhere(struct store *store, const struct shelf *shelf,
+			      const struct apus_raw_sample *change)
+{
+	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+		struct origin o;
+
+		if (!database_reaches(shelf, s, REACH_SHARED))
+			continue;
+		o = database_origin(&store->database, s, &change->writer);
+		if (change->seq <= o.heard_seq && differs(store, &o, change, !o.depth))
+			return true;
+	}
+	return false;
+}
+
+/* Partitions that are apart may use one name for different streams. That harms only a reader of both. */
+static void doubt_namesakes(struct store *store, struct shelf *shelf, const struct origin *own)
+{
+	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+		if (!database_has_namesake(&store->database, s, own))
+			continue;
+		doubts_raise(store, s, APUS_FEED_DOUBTS_STREAM, &own->guid,
+			     (struct apus_range){1, 1});
+		doubts_raise(store, shelf, APUS_FEED_DOUBTS_STREAM, &own->guid,
+			     (struct apus_range){1, 1});
+	}
+}
+
+bool conflict_find(struct store *store, const struct writer_state *w, struct origin *edited,
+		   const struct apus_raw_sample *change, bool is_held)
+{
+	if ((change->seq <= w->elsewhere_seq && differs_elsewhere(store, w->shelf, change)) ||
+	    differs(store, edited, change, is_held))
+		return true;
+	if (change->seq == 1)
+		doubt_namesakes(store, w->shelf, edited);
+	return false;
 }

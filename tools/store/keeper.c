@@ -69,6 +69,9 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	origin = database_origin(&store->database, w->shelf, &s->origin);
 	w->last.guid = s->origin;
 	w->known_seq = origin.heard_seq;
+	if (apus_guid_is_stream(&s->origin))
+		w->elsewhere_seq = database_heard_elsewhere(&store->database, &s->stream,
+							    w->shelf->place, &s->origin);
 	w->has_skipped = origin.heard_seq > origin.last_seq;
 	/* A writer that was out of reach offers its old values again, so readers need what has replaced them. */
 	if (origin.ended_ns && origin.removed_seq && !s->is_of_store) {
@@ -571,7 +574,7 @@ static void keep_change(struct store *store, struct change *c)
 	c->depth = depth_of(store, c);
 	is_held = is_duplicate(store, c);
 	if (apus_guid_is_stream(&sample->writer) &&
-	    conflict_find(store, c->origin, sample, is_held && !c->depth)) {
+	    conflict_find(store, w, c->origin, sample, is_held && !c->depth)) {
 		reject(store, c->source, sample->seq);
 	} else if (!is_held) {
 		note_change(store, w);
@@ -581,6 +584,22 @@ static void keep_change(struct store *store, struct change *c)
 	} else if (sample->seq <= c->origin->removed_seq && !sample->key_only) {
 		recall(store, c);
 	}
+}
+
+/* The file has had a remnant's change, or a later one, but may not know what that has replaced. Returns true if
+ * retention has therefore removed it without a remnant. */
+static bool lacks_remnant(struct database *d, const struct writer_state *w, const struct change *c,
+			  struct row latest)
+{
+	const uint32_t count = latest.heard.count;
+
+	for (uint32_t i = 0; i < w->replaced.count; i++)
+		heard_append(&latest.heard, w->replaced.writers[i]);
+	if (latest.heard.count > count && latest.id > 0)
+		database_amend(d, w->shelf, latest.instance, &latest.heard);
+	return w->replaced.count && !(latest.flags & ROW_REMNANT) &&
+	       latest.sample.seq == c->row.sample.seq &&
+	       latest.sample.seq <= c->origin->removed_seq;
 }
 
 /* review() ends a KEEP_LAST value, with a dispose that also reaches the readers that resume. */
@@ -599,11 +618,15 @@ static void keep_remnant(struct store *store, struct change *c)
 	if (!find_instance(d, c->source, &c->row, &k))
 		return;
 	latest = database_latest(d, w->shelf, c->row.instance);
-	if (latest && ((same_guid(&latest->sample.writer, &sample->writer) &&
-			latest->sample.seq >= sample->seq) ||
-		       (sample->kind & APUS_DISPOSE &&
-			database_origin(d, w->shelf, &latest->sample.writer).depth)))
+	if (latest && same_guid(&latest->sample.writer, &sample->writer) &&
+	    latest->sample.seq >= sample->seq) {
+		if (!lacks_remnant(d, w, c, *latest))
+			return;
+	} else if (latest && sample->kind & APUS_DISPOSE &&
+		   database_origin(d, w->shelf, &latest->sample.writer).depth &&
+		   !database_has_stranger(d, w->shelf, &w->replaced)) {
 		return;
+	}
 	/* A KEEP_LAST dispose is an ordinary row while the file has the log that it ends. */
 	if (c->origin->depth && database_is_logged(d, w->shelf, c->row.instance) &&
 	    !database_holds(d, c->origin, sample->seq)) {

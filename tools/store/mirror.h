@@ -35,10 +35,11 @@ enum mirror_tag {
 	MIRROR_CAUSE = APUS_FEED_HEARD + 1, /**< 1 plus the enum apus_feed_doubt of the next two */
 	MIRROR_ACCEPTED,                    /**< the doubt's accepted_seq */
 	MIRROR_DOUBT, /**< it concerns the numbers from MIRROR_FROM to this one */
-	MIRROR_RACED = APUS_FEED_PROGRESS,  /**< the next row has ROW_RACED */
-	MIRROR_LARGE = APUS_FEED_CAUGHT_UP, /**< this row follows at once */
-	MIRROR_FILLED = APUS_FEED_LACKS,    /**< origin_filled() */
-	MIRROR_GAP = APUS_FEED_RESTORED,    /**< a restore has left a gap behind this origin */
+	MIRROR_RACED = APUS_FEED_PROGRESS,     /**< the next row has ROW_RACED */
+	MIRROR_LARGE = APUS_FEED_CAUGHT_UP,    /**< this row follows at once */
+	MIRROR_FIRST_HASH = APUS_FEED_STANDBY, /**< the origin's first_hash */
+	MIRROR_FILLED = APUS_FEED_LACKS,       /**< origin_filled() */
+	MIRROR_GAP = APUS_FEED_RESTORED,       /**< a restore has left a gap behind this origin */
 	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */
 	MIRROR_WITNESS = APUS_FEED_COVERED,
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */

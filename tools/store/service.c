@@ -85,7 +85,7 @@ static int64_t answer(void *user, enum apus_store_question question,
 static void find_last_number(struct store *store, const struct source *s)
 {
 	struct writer_state *w = s->user;
-	int64_t seq = 0;
+	int64_t seq;
 	uint64_t call;
 
 	tap_lock(store->tap);
@@ -94,10 +94,7 @@ static void find_last_number(struct store *store, const struct source *s)
 	if (call == w->answered || session_now_ns() < store->mature_ns ||
 	    mirror_safe_id(store, s->stream.topic) == 0)
 		return;
-	for (const struct shelf *shelf = store->database.shelves; shelf; shelf = shelf->next)
-		if (stream_same_place(&shelf->stream, &s->stream))
-			raise_to(&seq,
-				 database_origin(&store->database, shelf, &s->origin).heard_seq);
+	seq = database_heard_elsewhere(&store->database, &s->stream, 0, &s->origin);
 	tap_lock(store->tap);
 	w->stored_seq = seq;
 	w->answered = call;

@@ -56,7 +56,8 @@ struct writer_state {
 	uint64_t alive_group;             /**< as of this group */
 	int64_t ended_wall_ns;
 	int64_t late_seq; /**< the lowest number of last.guid that has newly filled a hole; 0: none */
-	int64_t known_seq; /**< the file had its changes up to here when it appeared */
+	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
+	int64_t elsewhere_seq; /**< the same for its stream in the other places of its partitions */
 	int64_t appeared_wall_ns;
 	int64_t deferred_seq;            /**< its changes up to here have waited for their type, */
 	struct apus_range deferred_eras; /**< and came in these eras */
@@ -282,8 +283,8 @@ void contest_add(struct store *store, const struct contest *contest, int64_t sou
 void contest_review(struct store *store);
 
 /** conflict.c: remembers a change of a stream. Returns true if its number has another change. */
-bool conflict_find(struct store *store, struct origin *edited, const struct apus_raw_sample *change,
-		   bool is_held);
+bool conflict_find(struct store *store, const struct writer_state *writer, struct origin *edited,
+		   const struct apus_raw_sample *change, bool is_held);
 
 /* courier.c */
 

@@ -92,6 +92,7 @@ static void send_eras(void *user, const struct origin *o)
 	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
 	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
 	send_number(s, MIRROR_DEPTH, o, o->depth);
+	send_number(s, MIRROR_FIRST_HASH, o, o->first_hash);
 	if (origin_filled(o) != INT64_MAX)
 		send_number(s, MIRROR_FILLED, o, origin_filled(o));
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
@@ -183,6 +184,7 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 		if (e)
 			e->removed_seq = note->seq;
 		break;
+	case MIRROR_FIRST_HASH: o->first_hash = o->first_hash ? o->first_hash : note->seq; break;
 	case MIRROR_FILLED: origin_note_filled(o, note->seq); break;
 	case MIRROR_FROM: s->range.first = note->seq; break;
 	case MIRROR_DIGEST_TO: s->range.last = note->seq; break;

@@ -82,6 +82,8 @@ static const char *const doubt_texts[] = {
 		"too few or outdated values: a store has changes of a type or QoS that the reader does not match; read them with those of their writer, or write the keys again",
 	[APUS_FEED_DOUBTS_DEPTH] =
 		"an incomplete history: its store has copied samples from one with --depth; give all stores of a topic the same --depth, and see apus store --accept-losses",
+	[APUS_FEED_DOUBTS_STREAM] =
+		"too few samples: two of its partitions have different streams of one name, and it takes each number once; read those partitions apart, and give each stream a name of its own",
 	[SWAPPED] =
 		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
 	[RECORDED] =
@@ -167,6 +169,6 @@ void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid 
 	apus_warn_once(
 		&find(r, origin)->has_warned_late,
 		"reader \"%s\": stored samples of " APUS_GUID_FORMAT
-		" come out of order, after a later writer's, because they were out of reach; read the topic anew if the order matters",
+		" come out of order, after a later writer's, because they were out of reach; if the order matters, read the topic anew with a reader that resumes",
 		r->topic, APUS_GUID_ARGS(*origin));
 }

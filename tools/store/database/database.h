@@ -413,7 +413,8 @@ bool database_is_disposed(struct database *d, const struct shelf *shelf, const s
 bool database_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *instance);
 /** True for an instance's last logged row, if the log lacks the dispose that has followed it. */
 bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row);
-/** Makes a removed change the latest row, with the id -1, of an instance that the store has forgotten. */
+/** Makes a removed change the latest row, with the id -1, of an instance that the store has forgotten.
+ *  If the instance has a later row, that row has replaced the change. */
 void database_recall(struct database *d, const struct shelf *shelf, struct row row);
 
 /* ---- places.c ---- */
@@ -445,6 +446,15 @@ struct siblings {
 
 struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 				  const struct row *row, struct scope scope);
+/** True if a list names an origin that the shelf's place does not know. */
+bool database_has_stranger(struct database *d, const struct shelf *shelf,
+			   const struct heard *heard);
+/** True if a shelf's place has a stream of the same name with another number 1. */
+bool database_has_namesake(struct database *d, const struct shelf *shelf,
+			   const struct origin *stream);
+/** An origin's highest number in the places that share a partition with a stream, except `place`, which may be 0. */
+int64_t database_heard_elsewhere(struct database *d, const struct stream *stream, int64_t place,
+				 const struct apus_guid *origin);
 /** As database_origin(), or the record in another place of the topic if only that has heard the origin. */
 struct origin database_topic_origin(struct database *d, const struct shelf *shelf,
 				    const struct apus_guid *guid);

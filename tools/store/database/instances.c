@@ -362,10 +362,26 @@ bool database_ends_instance(struct database *d, const struct shelf *shelf, const
 	       i->latest.sample.kind & APUS_DISPOSE;
 }
 
+static void save_amended(struct database *d, struct instance *i)
+{
+	raise_to(&d->amended_id, i->logged_id);
+	samples_update(d, i);
+	instances_save(d, i);
+}
+
 void database_recall(struct database *d, const struct shelf *shelf, struct row row)
 {
 	struct instance *i = instances_find(d, shelf, row.instance);
+	const uint32_t count = i->latest.heard.count;
 
+	if (i->latest.id > 0 && count < APUS_FEED_HEARD_MAX &&
+	    row.sample.source_time_ns < i->latest.sample.source_time_ns) {
+		const struct origin o = database_origin(d, shelf, &row.sample.writer);
+
+		row_add_heard(&i->latest, (struct apus_sample_identity){o.guid, o.removed_seq});
+	}
+	if (i->latest.heard.count > count)
+		save_amended(d, i);
 	if (i->latest.id)
 		return;
 	places_add_key(d, shelf->place, row.instance);
@@ -374,13 +390,6 @@ void database_recall(struct database *d, const struct shelf *shelf, struct row r
 	row.sample.reception_time_ns = row.sample.source_time_ns;
 	row.sample.payload = row.sample.key_hash = NULL;
 	i->latest = row;
-}
-
-static void save_amended(struct database *d, struct instance *i)
-{
-	raise_to(&d->amended_id, i->logged_id);
-	samples_update(d, i);
-	instances_save(d, i);
 }
 
 void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,

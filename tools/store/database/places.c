@@ -132,6 +132,35 @@ struct origin database_topic_origin(struct database *d, const struct shelf *shel
 	return o.heard_seq ? o : own;
 }
 
+bool database_has_stranger(struct database *d, const struct shelf *shelf, const struct heard *heard)
+{
+	for (uint32_t i = 0; i < heard->count; i++)
+		if (!database_origin(d, shelf, &heard->writers[i].guid).first_era)
+			return true;
+	return false;
+}
+
+bool database_has_namesake(struct database *d, const struct shelf *shelf,
+			   const struct origin *stream)
+{
+	const int64_t hash = database_origin(d, shelf, &stream->guid).first_hash;
+
+	return hash && hash != stream->first_hash;
+}
+
+int64_t database_heard_elsewhere(struct database *d, const struct stream *stream, int64_t place,
+				 const struct apus_guid *origin)
+{
+	int64_t seq = 0;
+
+	for (const struct shelf *s = d->shelves; s; s = s->next)
+		if (s->place != place && strcmp(s->stream.topic, stream->topic) == 0 &&
+		    strcmp(s->stream.type_name, stream->type_name) == 0 &&
+		    share_partition(&s->stream, stream))
+			raise_to(&seq, database_origin(d, s, origin).heard_seq);
+	return seq;
+}
+
 /* ---- siblings ---- */
 
 /* The writers of a stream may have different partitions. A dispose follows a value with the same source time. */

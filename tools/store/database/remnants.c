@@ -221,15 +221,6 @@ static bool is_needed(struct database *d, const struct shelf *shelf, struct row 
 	       database_is_logged(d, shelf, row->instance);
 }
 
-/* Places are copied in any order, so the file may have yet to learn of a writer in another one. */
-static bool names_stranger(struct database *d, const struct shelf *shelf, const struct row *row)
-{
-	for (uint32_t i = 0; i < row->heard.count; i++)
-		if (!database_origin(d, shelf, &row->heard.writers[i].guid).first_era)
-			return true;
-	return false;
-}
-
 /* The next start finds the highest row id among the origins. */
 void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *row)
 {
@@ -241,8 +232,9 @@ void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *
 	row->shelf = shelf->id;
 	row->id = shelf->last_id = ++d->last_id;
 	database_edit_origin(d, shelf, &row->sample.writer)->last_id = row->id;
+	/* Places are copied in any order, so the file may have yet to learn of a writer in another one. */
 	is_guard = !(row->sample.kind & APUS_DISPOSE) || is_needed(d, shelf, row) ||
-		   names_stranger(d, shelf, row);
+		   database_has_stranger(d, shelf, &row->heard);
 	add(d, shelf, *row, is_guard);
 }
 

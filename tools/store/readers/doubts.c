@@ -11,6 +11,8 @@
 
 /* Writers whose clocks differ cause doubts all the time, and each report needs a round. */
 #define REPEAT_NS (60000 * NS_PER_MS)
+/* This doubt concerns a reader by its places, and not by its rows. */
+#define NAMESAKES (1U << APUS_FEED_DOUBTS_STREAM)
 
 /* ---- finding ---- */
 
@@ -96,15 +98,40 @@ void doubts_compare(struct client *c, const struct origin *earlier, const struct
 
 /* ---- telling ---- */
 
+/* A stream of which retention has left nothing hides no sample. */
+static void find_namesake(void *client, const struct origin *o)
+{
+	struct client *c = client;
+	struct database *d = &c->store->database;
+
+	if (o->last_seq <= o->removed_seq ||
+	    !database_doubt(d, o, APUS_FEED_DOUBTS_STREAM).open.first)
+		return;
+	for (const struct shelf *s = d->shelves;
+	     s && !((c->owed_doubts | c->told_doubts) & NAMESAKES); s = s->next)
+		if (s->place != o->place && versions_fit(c, s) && database_has_namesake(d, s, o))
+			c->owed_doubts |= NAMESAKES;
+}
+
+static void check_namesakes(struct client *c, const struct shelf *shelf)
+{
+	if (versions_fit(c, shelf))
+		database_visit_origins(&c->store->database, shelf, 0, find_namesake, c);
+}
+
 bool doubts_take_news(struct client *c)
 {
 	const unsigned before = c->owed_doubts;
 
 	if (session_now_ns() >= c->doubts_due_ns)
 		c->told_doubts = 0;
-	for (const struct shelf *s = c->store->database.shelves; s; s = s->next)
-		if (s->new_doubts && c->takes_identities && !c->repairs && versions_fit(c, s))
-			c->owed_doubts |= s->new_doubts & ~c->told_doubts;
+	for (const struct shelf *s = c->store->database.shelves; s; s = s->next) {
+		if (!s->new_doubts || !c->takes_identities || c->repairs || !versions_fit(c, s))
+			continue;
+		c->owed_doubts |= s->new_doubts & ~c->told_doubts & ~NAMESAKES;
+		if (s->new_doubts & NAMESAKES)
+			check_namesakes(c, s);
+	}
 	return c->owed_doubts != before;
 }
 
@@ -164,7 +191,7 @@ void doubts_check_row(struct client *c, const struct shelf *shelf, const struct 
 			database_doubt(d, &(struct origin){cursor->origin, shelf->place}, cause)
 				.open;
 
-		if (!range.first || cursor->told_doubts >> cause & 1)
+		if (!range.first || (cursor->told_doubts | NAMESAKES) >> cause & 1)
 			continue;
 		if (row->sample.seq <= range.last && concerns(c, shelf, row, cause, range)) {
 			cursor->told_doubts |= 1U << cause;
@@ -213,10 +240,14 @@ void doubts_check_start(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	if (!d->doubts.all || !c->keeps_all || c->repairs)
+	if (!d->doubts.all || c->repairs)
 		return;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next)
-		database_visit_origins(d, s, 0, check_origin, &(struct held){c, s});
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next) {
+		check_namesakes(c, s);
+		if (c->keeps_all)
+			database_visit_origins(d, s, 0, check_origin, &(struct held){c, s});
+	}
+	doubts_flush(c);
 }
 
 static void check_writer(void *client, const struct origin *o)

@@ -42,7 +42,7 @@ static bool is_hidden(struct client *c, const struct row *row, const struct sibl
 	if (!c->takes_identities)
 		return has_ended ||
 		       (!all->is_apart && (!row->log || c->requested.history != APUS_KEEP_ALL));
-	if (wants_latest(c) && !all->is_apart && (has_ended || c->requested.depth == 1))
+	if (wants_latest(c) && !all->is_apart)
 		return true;
 	if (row->log)
 		return false;

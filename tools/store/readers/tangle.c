@@ -120,9 +120,11 @@ static bool advance(struct client *c, struct strand *s, const struct row *next)
 	return s->seq;
 }
 
-/* Eras outrank clocks. */
+/* Numbers outrank eras, and eras outrank clocks. An origin has a strand for each of its places. */
 static bool is_before(const struct strand *a, const struct strand *b)
 {
+	if (a->cursor == b->cursor)
+		return a->seq < b->seq;
 	if (a->origin.last_era < b->origin.first_era || b->origin.last_era < a->origin.first_era)
 		return a->origin.last_era < b->origin.first_era;
 	return a->time_ns != b->time_ns ? a->time_ns < b->time_ns : a->id < b->id;

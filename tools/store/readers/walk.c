@@ -129,6 +129,28 @@ static bool begin_detour(struct client *c, const struct origin *o, int64_t end_s
 	return true;
 }
 
+/* The same in all places of the reader, since an origin may have changed its partitions. The lowest span wins. */
+static bool find_lower_numbers(struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	struct origin o = {row->sample.writer};
+	int64_t end_seq = row->sample.seq;
+	struct detour lowest = {0};
+
+	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+		if (s->place == o.place || walk_shelf_from(c, s, -1) != s)
+			continue;
+		o.place = s->place;
+		/* Another place may have this row's number too. */
+		if (begin_detour(c, &o, s->place == shelf->place ? row->sample.seq : INT64_MAX) &&
+		    c->detour.span.first_seq < end_seq) {
+			lowest = c->detour;
+			end_seq = lowest.span.first_seq;
+		}
+	}
+	c->detour = lowest;
+	return lowest.span.first_seq;
+}
+
 static bool is_sent(void *client, const struct origin *earlier)
 {
 	return !begin_detour(client, earlier, INT64_MAX);
@@ -333,7 +355,7 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 	if (!cursor->has_begun)
 		find_predecessor(c, s->shelf, o, row->id);
 	cursor->has_begun = !c->detour.span.first_seq;
-	if (!cursor->has_begun || (jumps && begin_detour(c, &o, row->sample.seq))) {
+	if (!cursor->has_begun || (jumps && find_lower_numbers(c, s->shelf, row))) {
 		tangle_widen_detour(c, row);
 		return false;
 	}
