@@ -158,6 +158,25 @@ def test_separate_partitions_use_one_stream_name(rig):
     equal(one.err, "")
 
 
+def test_a_dispose_inherits_what_an_earlier_one_has_ended(rig):
+    start_store(rig)
+    rig.start("pub", "Square", "--qos", LOG + ",partition=A").feed(shape("GONE", 1), shape("QUIET", 2))
+    holds(rig, 2)
+    rig.publish("Square", [], *disposes("GONE"), qos=LOG + ",partition=A")
+    rig.publish("Square", [shape("GONE", 3)], qos=LOG + ",partition=A;B")
+    rig.publish("Square", [], *disposes("GONE"), qos=LOG + ",partition=A;C")
+    end_with([listen(rig, LATEST + ",partition=A")], {"QUIET": 2})
+
+
+def test_a_deep_history_ends_with_the_value_that_has_replaced_a_stream(rig):
+    start_store(rig)
+    rig.publish("Square", [shape("RED", 1), shape("QUIET", 2)], "--stream", "monday", qos=LOG)
+    rig.start("pub", "Square", "--qos", PERSISTENT, "--stream", "tuesday").feed(shape("RED", 3))
+    holds(rig, 3)
+    sub = reach(reach(listen(rig, PERSISTENT + ",history=keep_last:3"), 2), 3)
+    equal(state(sub), {"RED": 3, "QUIET": 2})
+
+
 def test_a_store_has_missed_a_removed_day_of_a_shared_partition(rig):
     absent = start(rig, "absent.db")
     rig.publish("Square", [shape("RED", 1)], qos=LOG)

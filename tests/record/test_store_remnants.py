@@ -314,5 +314,22 @@ def test_a_store_restarts_beside_an_idle_writer_and_its_successor(rig):
     end_with([listen(rig, LATEST)], {"TAKEN": 3, "QUIET": 2})
 
 
+def test_a_remnant_stays_sound_when_an_older_value_comes(rig):
+    """The rows of a block come at different times, and their remnants all have the time of the block."""
+    qos = LOG + ",destination_order=by_source"
+    witness = listen(rig, LOG)
+    older = rig.start("pub", "Square", "--qos", qos).feed(*(shape(f"K{n}", 1) for n in range(3000)))
+    wait_for(lambda: len(numbers(witness)) == 3000, "samples")
+    witness.kill()
+    older.child.send_signal(signal.SIGSTOP)
+    start_store(rig, *BRIEF)
+    for x, own in ((2, PERSISTENT), (3, LOG)):
+        rig.publish("Square", [shape(f"K{n}", x) for n in range(3000)], qos=own)
+    wait_for(lambda: remnants(rig) == 3000, "remnants")
+    older.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: ask(rig, "SELECT total(heard_seq) FROM writers") == 9000, "history")
+    on_file(rig, "--check")
+
+
 if __name__ == "__main__":
     main(globals())

@@ -229,8 +229,11 @@ struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 
 		if (!database_reaches(shelf, s, scope.reach) || !may_have(d, s, hash) ||
 		    (scope.includes && !scope.includes(scope.user, s)) ||
-		    !(sibling = database_latest(d, s, row->instance)) || sibling->shelf != s->id ||
-		    (disposes && sibling->sample.kind & APUS_DISPOSE))
+		    !(sibling = database_latest(d, s, row->instance)) || sibling->shelf != s->id)
+			continue;
+		/* Another dispose matters only for the writers that it has replaced. */
+		if (disposes && sibling->sample.kind & APUS_DISPOSE &&
+		    !(sibling->heard.count && is_before(&sibling->sample, &row->sample)))
 			continue;
 		if (is_before(all.later.id ? &all.later.sample : &row->sample, &sibling->sample)) {
 			all.later = *sibling;

@@ -206,12 +206,12 @@ void database_append(struct database *d, struct shelf *shelf, struct origin *edi
 	instances_checkpoint(d);
 }
 
-/* A damaged row must not get a right checksum. */
+/* A damaged row must not get a right checksum. A remnant's other columns may differ from its instance's record. */
 void samples_update(struct database *d, const struct instance *instance)
 {
 	static const char sql[] =
-		"UPDATE samples SET kind = ?7, heard = ?10, alias = ?11,"
-		" checksum = checksum(" SQL_11 ", expires, hash)"
+		"UPDATE samples SET kind = kind | ?7, heard = ?10, alias = ?11, checksum = checksum("
+		"id, shelf, place, seq, source_time, stored_time, kind | ?7, instance, writer, ?10, ?11, expires, hash)"
 		" WHERE id = ?1 AND checksum = checksum(" ROW_COLUMNS ", expires, hash)";
 
 	samples_flush(d);

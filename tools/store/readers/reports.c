@@ -269,7 +269,9 @@ static bool is_replaced(const struct client *c, const struct shelf *shelf, const
 		return false;
 	latest = database_latest(&c->store->database, shelf, row->instance);
 	return latest && !same_guid(&latest->sample.writer, &row->sample.writer) &&
-	       (c->requested.depth == 1 || latest->sample.kind & APUS_DISPOSE);
+	       (c->requested.depth == 1 || latest->sample.kind & APUS_DISPOSE ||
+		(!latest->log &&
+		 database_origin(&c->store->database, shelf, &latest->sample.writer).depth));
 }
 
 /* A reader may ignore the numbers that it has passed, so it learns of a damaged value in time. */
