@@ -6,9 +6,10 @@
 /* A reader that is so much faster without the group is flooded. */
 #define FLOOD_GAIN 1.1f
 /* The test for a flood lets the path settle before each of its two measurements. */
-#define RECOVERY_NS (1500 * APUS_NS_PER_MS)
-#define ONSET_NS    (300 * APUS_NS_PER_MS)
-#define EXPOSURE_NS (900 * APUS_NS_PER_MS)
+#define RECOVERY_NS   (1500 * APUS_NS_PER_MS)
+#define ONSET_NS      (300 * APUS_NS_PER_MS)
+#define EXPOSURE_NS   (900 * APUS_NS_PER_MS)
+#define EXPOSURES_MAX 3
 /* During that test, a suspect gets one packet beyond its window at most this often. */
 #define FOLLOW_NS (10 * APUS_NS_PER_MS)
 
@@ -109,19 +110,34 @@ static float usual_loss(const struct apus_dp_writer *w, const struct apus_dp_wri
 		   apus_dp_writer_stream_of(w, s)->path->congestion.has_competed ? LOSS_MARGIN : 1);
 }
 
+static bool loses_more(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		       const struct survey *v, int64_t bytes)
+{
+	return apus_dp_reach_is_lossier(apus_dp_reach_quality(w, s, v).loss, usual_loss(w, s),
+					LOSS_MARGIN / 2, bytes);
+}
+
 /* A suspect is flooded if it loses more when its group runs again, or if the one that has caused
- * the test gets less. If the network limits every reader, the cause is the writer's own link. */
+ * the test gets less. If the network limits every reader, the cause is the writer's own link.
+ * A higher loss that may still be chance is measured for longer. */
 static void expose(struct apus_dp_writer *w, struct survey *v)
 {
-	if (v->now.ns - w->reach.flood_at.ns <= EXPOSURE_NS)
+	const int64_t exposed_ns = v->now.ns - w->reach.flood_at.ns;
+	bool is_open = false;
+
+	if (exposed_ns <= EXPOSURE_NS)
 		return;
-	set_flood(w, APUS_DP_FLOOD_NO, v);
-	APUS_DP_EACH_MATCH (s, w)
-		if (w->reach.is_tested && !w->reach.flood && v->has_headroom && is_suspect(w, s) &&
-		    (apus_dp_reach_is_lossier(apus_dp_reach_quality(w, s, v).loss, usual_loss(w, s),
-					      LOSS_MARGIN / 2, s->net.reach.meter.bytes) ||
-		     has_slowed(w, s, v)))
+	APUS_DP_EACH_MATCH (s, w) {
+		if (!w->reach.is_tested || !v->has_headroom || !is_suspect(w, s))
+			continue;
+		if (loses_more(w, s, v, s->net.reach.meter.bytes) || has_slowed(w, s, v)) {
 			note_flooded(w, s, v);
+			return;
+		}
+		is_open |= loses_more(w, s, v, EXPOSURES_MAX * s->net.reach.meter.bytes);
+	}
+	if (!is_open || exposed_ns > EXPOSURES_MAX * EXPOSURE_NS)
+		set_flood(w, APUS_DP_FLOOD_NO, v);
 }
 
 /* Each half of the test lets the paths settle, and ends with one measurement. */
