@@ -102,6 +102,7 @@ void apus_dp_durable_set_up(struct apus_reader *r, const struct apus_dp_durable_
 	d->announce = o->on_news;
 	d->user = o->user;
 	d->runs.progress_at = apus_mono_now();
+	d->created_at = apus_wall_now();
 	d->is_recorder = o->is_recorder;
 	d->resumes = d->counts_holes = o->start != NULL;
 	d->may_request = o->start || (c->reliable && !o->has_group_data);

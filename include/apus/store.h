@@ -150,6 +150,10 @@ enum apus_feed_tag {
 	APUS_FEED_HORIZON = 26,
 	/** For the same readers, without an operand. `seq` has a bit for each enum apus_feed_doubt. */
 	APUS_FEED_DOUBTS = 25,
+	/** The same. The store has removed a change of that writer and source time. A `seq` of 2 says that the
+	 *  reader was within the writer's reach, so a filter explains why it lacks the change. */
+	APUS_FEED_UNSENT = 23,
+	APUS_FEED_SERVED = 22, /**< the reader is owed no more of that writer up to that time */
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
 	APUS_FEED_VALUE = 32,
 	APUS_FEED_FLAG_EVENT = 8, /**< it is never delivered twice, not even to restore the order */

@@ -22,7 +22,8 @@ test('record_store_releases', find_program('test_store_releases.py'), args: [apu
 test('record_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
 foreach name : ['bags', 'failover', 'observe', 'oracles', 'recording', 'resume', 'store', 'store_disk', 'store_model', 'store_peers',
-    'store_doubts', 'store_places', 'store_remnants', 'store_types', 'store_values', 'store_versions', 'store_writers']
+    'store_doubts', 'store_places', 'store_remnants', 'store_types', 'store_unsent',
+    'store_values', 'store_versions', 'store_writers']
   test('record_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit',
     timeout: 180)
 endforeach

@@ -8,6 +8,7 @@ the last change of each key among the days that it matches.
 
 import contextlib
 import itertools
+import signal
 import time
 
 from rig import RELIABLE, equal, main, shape, wait_for
@@ -142,6 +143,34 @@ def test_a_stream_changes_its_partitions(rig):
     for history, words in READERS:
         sub = rig.subscribe("Square", 99, *TYPE, *words, qos=f"{PERSISTENT},history={history},partition=A")
         equal((numbers(reach(sub, 5)), sub.err), ([1, 2, 3, 4, 5], ""))
+
+
+def test_live_writers_of_a_stream_differ_in_partitions_and_samples(rig):
+    store = start_store(rig)
+    writers = [rig.start("pub", "Square", "--stream", "day", "--qos", f"{LOG},partition={partitions}")
+               .feed(shape("RED", 1)) for partitions in ("A", "A;B")]
+    holds(rig, 2)
+    for x, writer in enumerate(writers, 2):
+        writer.feed(shape("RED", x))
+    store.says("has another sample under number 2")
+
+
+def test_an_idle_writer_of_other_partitions_outlasts_many_days(rig):
+    """The key has had more writers in each place than a row can name."""
+    def write_values(partitions, xs):
+        for x in xs:
+            rig.publish("Square", [shape("RED", x)], qos=f"{PERSISTENT},partition={partitions}")
+
+    start_store(rig)
+    write_values("A", range(1, 4))
+    idle = rig.start("pub", "Square", "--qos", PERSISTENT + ",partition=A").feed(shape("RED", 4), shape("OWN", 0))
+    holds(rig, 2)
+    write_values("A;B", range(5, 11))
+    idle.child.send_signal(signal.SIGSTOP)
+    sub = reach(listen(rig, LATEST + ",partition=A"), 10)
+    idle.child.send_signal(signal.SIGCONT)
+    idle.feed(shape("OWN", 11))
+    end_with([sub], {"RED": 10, "OWN": 11})
 
 
 def test_separate_partitions_use_one_stream_name(rig):

@@ -45,6 +45,21 @@ static void note_change(struct store *store, struct writer_state *w)
 	store->unsaved = w;
 }
 
+/* Two live writers of a stream in different places may yet bring any number, so each of theirs is compared. */
+static void find_stream_elsewhere(struct store *store, const struct source *s,
+				  struct writer_state *w)
+{
+	w->elsewhere_seq =
+		database_heard_elsewhere(&store->database, &s->stream, w->shelf->place, &s->origin);
+	for (const struct source *other = NULL; (other = keeper_next(store, &s->origin, other));) {
+		struct writer_state *twin = other->user;
+
+		if (keeper_is_live(other) && twin && twin->shelf &&
+		    database_reaches(w->shelf, twin->shelf, REACH_SHARED))
+			w->elsewhere_seq = twin->elsewhere_seq = INT64_MAX;
+	}
+}
+
 static bool find_shelf(struct store *store, const struct source *s, struct writer_state *w,
 		       const struct apus_raw_sample *first)
 {
@@ -70,8 +85,7 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	w->last.guid = s->origin;
 	w->known_seq = origin.heard_seq;
 	if (apus_guid_is_stream(&s->origin))
-		w->elsewhere_seq = database_heard_elsewhere(&store->database, &s->stream,
-							    w->shelf->place, &s->origin);
+		find_stream_elsewhere(store, s, w);
 	w->has_skipped = origin.heard_seq > origin.last_seq;
 	/* A writer that was out of reach offers its old values again, so readers need what has replaced them. */
 	if (origin.ended_ns && origin.removed_seq && !s->is_of_store) {
@@ -593,8 +607,7 @@ static bool lacks_remnant(struct database *d, const struct writer_state *w, cons
 {
 	const uint32_t count = latest.heard.count;
 
-	for (uint32_t i = 0; i < w->replaced.count; i++)
-		heard_append(&latest.heard, w->replaced.writers[i]);
+	heard_extend(&latest.heard, &w->replaced);
 	if (latest.heard.count > count && latest.id > 0)
 		database_amend(d, w->shelf, latest.instance, &latest.heard);
 	return w->replaced.count && !(latest.flags & ROW_REMNANT) &&
@@ -664,7 +677,8 @@ static void review(struct store *store, struct source *s, const struct apus_raw_
 	dispose.source_time_ns += value->source_time_ns < INT64_MAX;
 	dispose.kind = APUS_DISPOSE;
 	database_edit_origin(&store->database, w->shelf, &s->guid)->depth = 1;
-	keep_change(store, &(struct change){s, .tag = MIRROR_ROW, .row.sample = dispose});
+	keep_change(store, &(struct change){s, .tag = MIRROR_ROW,
+					    .row = {.sample = dispose, .is_for_peer = true}});
 }
 
 void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sample *sample,

@@ -77,6 +77,7 @@ struct link {
 
 	/* Showing the values that may have ended. */
 	bool has_doubts;
+	bool has_shown;         /* all values, in front of the awaited summary */
 	int64_t missed_wall_ns; /* the last dispose that an absence may have hidden; 0: none */
 	int64_t shown_id;       /* the last value so far; 0 once the disposes have come */
 };
@@ -266,8 +267,9 @@ struct mirror_state mirror_state(struct store *store)
 			p->quiet_ns = 0;
 		state.is_behind |= p->quiet_ns != 0;
 		for (const struct link *l = p->links; l; l = l->next)
-			state.is_behind |= (l->is_fresh || l->has_doubts || l->shown_id) &&
-					   (l->has_heard || !l->failures);
+			state.is_behind |=
+				(l->is_fresh || l->has_doubts || l->shown_id || l->has_shown) &&
+				(l->has_heard || !l->failures);
 	}
 	return state;
 }
@@ -388,7 +390,7 @@ static void take_done(struct store *store, struct peer *p, struct link *from, in
 		return;
 	p->has_answered = true;
 	l->awaited = l->failures = 0;
-	l->is_fresh = l->is_rechecking = false;
+	l->is_fresh = l->is_rechecking = l->has_shown = false;
 	l->safe_id = INT64_MAX;
 	if (!l->has_doubts && l->due_safe_id)
 		l->shown_id = 0;
@@ -396,15 +398,30 @@ static void take_done(struct store *store, struct peer *p, struct link *from, in
 		close_gap(store, l->shelf);
 }
 
-/* This store has missed changes that the other no longer has, and they may include disposes. */
-static void doubt(struct peer *p, const struct shelf *shelf)
+/* This store has missed changes that the other no longer has, and they may include disposes. Returns true if
+ * it has values to show. */
+static bool doubt(struct peer *p, const struct shelf *shelf)
 {
+	bool has_values = false;
+
 	for (struct link *l = p->links; l && p->forgotten_ns > NEVER_FORGOT_NS; l = l->next) {
 		if (l->shelf->place == shelf->place && l->shelf->last_value_id) {
-			l->has_doubts = l->is_due = true;
+			l->has_doubts = l->is_due = has_values = true;
 			l->shown_id = l->due_safe_id = 0;
 		}
 	}
+	return has_values;
+}
+
+/* The file takes such numbers only behind the disposes, so a store that is interrupted shows its values again. */
+static bool may_settle(struct store *store, struct peer *p, const struct link *from,
+		       const struct apus_raw_sample *note, unsigned tag)
+{
+	for (const struct link *l = p->links; l; l = l->next)
+		if (l->shelf->place == from->shelf->place && l->has_shown)
+			return true;
+	return !summary_is_news(&from->summary, &store->database, from->shelf, note, tag) ||
+	       !doubt(p, from->shelf);
 }
 
 /* A live writer may yet bring the numbers. Its end causes another exchange. With --depth, a store needs
@@ -484,13 +501,12 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_WITNESS: l->witness = note->seq; break;
 	case MIRROR_SETTLED:
 		if (l->has_all_rows && !awaits_recheck(store, l) && awaiting(p, l->answer) &&
-		    summary_take_settled(&l->summary, &store->database, l->shelf, note))
-			doubt(p, l->shelf);
+		    may_settle(store, p, l, note, tag))
+			summary_take_settled(&l->summary, &store->database, l->shelf, note);
 		break;
 	case MIRROR_GONE:
-		if (takes_losses(store, l, &note->writer) &&
-		    summary_take_gone(&l->summary, &store->database, l->shelf, note))
-			doubt(p, l->shelf);
+		if (takes_losses(store, l, &note->writer) && may_settle(store, p, l, note, tag))
+			summary_take_gone(&l->summary, &store->database, l->shelf, note);
 		break;
 	case MIRROR_DIGEST:
 		store->health.differences +=
@@ -713,6 +729,7 @@ static void show_doubts(struct store *store, const struct peer *p, struct link *
 	l->rows_left = intake_step_rows(store);
 	l->has_doubts = !database_visit_values(&store->database, l->shelf, l->shown_id, INT64_MAX,
 					       show_value, &(struct showing){store, p, l});
+	l->has_shown = l->is_rechecking = !l->has_doubts;
 }
 
 /* ---- the feed ---- */
@@ -730,6 +747,7 @@ static int64_t start_again(struct link *l)
 	feed_close(&l->feed);
 	l->is_due = l->is_fresh = true;
 	l->has_doubts |= l->shown_id > 0;
+	l->has_shown = false;
 	l->shown_id = 0;
 	l->awaited = l->owed = l->after_id = l->compared_id = 0;
 	l->retry_ns = session_deadline(RETRY_NS << l->failures);

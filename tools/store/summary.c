@@ -276,7 +276,7 @@ void summary_send_gone(const struct summary *s, struct database *d, const struct
 	database_visit_origins(d, shelf, 0, send_gone, &(struct sending){d, feed, s});
 }
 
-bool summary_take_gone(const struct summary *s, struct database *d, struct shelf *shelf,
+void summary_take_gone(const struct summary *s, struct database *d, struct shelf *shelf,
 		       const struct apus_raw_sample *note)
 {
 	const struct apus_range range = apus_range_of(s->range.first, note->seq);
@@ -286,7 +286,8 @@ bool summary_take_gone(const struct summary *s, struct database *d, struct shelf
 		raise_to(&o->last_time_ns, note->source_time_ns);
 		raise_to(&o->last_era, s->last_era);
 	}
-	return range.first && database_add_gone(d, shelf, o, range);
+	if (range.first)
+		database_add_gone(d, shelf, o, range);
 }
 
 /* ---- numbers that no store needs ---- */
@@ -330,23 +331,33 @@ void summary_send_settled(const struct summary *s, struct database *d, const str
 	summary_fini(&sending.unsent);
 }
 
-bool summary_take_settled(const struct summary *s, struct database *d, const struct shelf *shelf,
+bool summary_is_news(const struct summary *s, struct database *d, const struct shelf *shelf,
+		     const struct apus_raw_sample *note, unsigned tag)
+{
+	const struct apus_range range = apus_range_of(s->range.first, note->seq);
+	const struct origin *o = database_edit_origin(d, shelf, &note->writer);
+	struct apus_ranges own = {0};
+	bool is_news;
+
+	if (tag == MIRROR_GONE)
+		return range.first && database_is_unknown(d, o, range);
+	database_ranges(d, o, &own);
+	is_news = o->depth && apus_ranges_gap(&own, range.first, range.last).first;
+	apus_ranges_fini(&own);
+	return is_news;
+}
+
+void summary_take_settled(const struct summary *s, struct database *d, const struct shelf *shelf,
 			  const struct apus_raw_sample *note)
 {
 	const struct apus_range range = apus_range_of(s->range.first, note->seq);
 	struct origin *o = database_edit_origin(d, shelf, &note->writer);
-	struct apus_ranges own = {0};
-	bool is_news;
 
-	database_ranges(d, o, &own);
-	is_news = o->depth && apus_ranges_gap(&own, range.first, range.last).first;
-	apus_ranges_fini(&own);
-	if (is_news) {
-		database_settle(o, range.first, range.last);
-		raise_to(&o->heard_seq, range.last);
-		raise_to(&o->removed_time_ns, note->source_time_ns);
-	}
-	return is_news;
+	if (!summary_is_news(s, d, shelf, note, MIRROR_SETTLED))
+		return;
+	database_settle(o, range.first, range.last);
+	raise_to(&o->heard_seq, range.last);
+	raise_to(&o->removed_time_ns, note->source_time_ns);
 }
 
 /* ---- digests ---- */

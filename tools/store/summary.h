@@ -35,15 +35,18 @@ bool summary_lacks(const struct summary *summary, const struct row *row);
 /** Queues the numbers that a summary lacks, and that damage or retention has taken from this store. */
 void summary_send_gone(const struct summary *summary, struct database *d, const struct shelf *shelf,
 		       struct feed *feed);
-/** Takes such a note, in the open transaction. Returns true if it is news. */
-bool summary_take_gone(const struct summary *summary, struct database *d, struct shelf *shelf,
+/** Takes such a note, in the open transaction. */
+void summary_take_gone(const struct summary *summary, struct database *d, struct shelf *shelf,
 		       const struct apus_raw_sample *note);
 /** Queues the settled numbers of KEEP_LAST origins, behind all rows of a shelf up to `last_id` that a summary lacks. */
 void summary_send_settled(const struct summary *summary, struct database *d,
 			  const struct shelf *shelf, int64_t last_id, struct feed *feed);
-/** Takes such a note if those rows have come, in the open transaction. Returns true if it is news. */
-bool summary_take_settled(const struct summary *summary, struct database *d,
+/** Takes such a note if those rows have come, in the open transaction. */
+void summary_take_settled(const struct summary *summary, struct database *d,
 			  const struct shelf *shelf, const struct apus_raw_sample *note);
+/** True if a note with the tag MIRROR_GONE or MIRROR_SETTLED would change the file. In the open transaction. */
+bool summary_is_news(const struct summary *summary, struct database *d, const struct shelf *shelf,
+		     const struct apus_raw_sample *note, unsigned tag);
 /** Queues a digest of each range that both stores hold, of the streams with rows above `after_id`. */
 void summary_send_digests(const struct summary *summary, struct database *d,
 			  const struct shelf *shelf, int64_t after_id, struct feed *feed);

@@ -225,7 +225,7 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	const uint32_t tag = apus_dp_feed_tag(s, a);
 	enum apus_dp_admit_result result;
 
-	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_MISSING_VALUES && tag < APUS_FEED_VALUE))
+	if (tag == APUS_FEED_COVERED || (tag >= APUS_FEED_SERVED && tag < APUS_FEED_VALUE))
 		return apus_dp_notes_take(s, a, now);
 	if (tag >= APUS_FEED_REMOVED && tag < APUS_FEED_PRIVATE && tag != APUS_FEED_REPEATS &&
 	    !s->durable.is_log) {

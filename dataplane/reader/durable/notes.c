@@ -2,6 +2,7 @@
 /* What a store says of whole ranges and origins: that they are lost, out of order or in doubt; see durable.h. */
 #include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
+#include "dataplane/reader/internal.h"
 
 /* Each store reports a doubt for each origin, so the log names a cause only this often. */
 #define DOUBTS_NS (3600 * APUS_NS_PER_SEC)
@@ -65,7 +66,7 @@ static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity 
 }
 
 /* The reader's own causes follow those of the stores. */
-enum { SWAPPED = APUS_FEED_DOUBT_COUNT, RECORDED };
+enum { SWAPPED = APUS_FEED_DOUBT_COUNT, UNSENT, RECORDED };
 
 static const char *const doubt_texts[] = {
 	[APUS_FEED_DOUBTS_ORDER] =
@@ -86,6 +87,8 @@ static const char *const doubt_texts[] = {
 		"too few samples: two of its partitions have different streams of one name, and it takes each number once; read those partitions apart, and give each stream a name of its own",
 	[SWAPPED] =
 		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
+	[UNSENT] =
+		"too few or outdated values: a store has removed changes while the reader was out of reach or behind; read the topic anew, and raise --max-age, --max-size or --keep-disposed",
 	[RECORDED] =
 		"samples out of order: the recorder takes the writers' histories as they come; if they share keys, start it before them or after they have ended",
 };
@@ -115,6 +118,36 @@ void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now)
 	report_doubts(r, 1U << (r->durable.is_recorder ? RECORDED : SWAPPED), now);
 }
 
+/* True if a table accounts for the changes of an origin up to a source time. It may be NULL. */
+static bool covers(struct apus_dp_resume *p, const struct apus_guid *origin, int64_t time_ns)
+{
+	const struct apus_dp_resume_writer *w = p ? apus_dp_resume_find(p, origin) : NULL;
+
+	return p && (time_ns < p->since_ns || time_ns <= p->forgotten_ns ||
+		     (w && time_ns <= w->time_ns));
+}
+
+/* Returns true if the reader was running at that source time, and has not come so far in the origin. */
+static bool pass_time(struct apus_dp_durable *d, const struct apus_guid *origin, int64_t time_ns)
+{
+	if (time_ns <= d->created_at.ns || covers(d->runs.seen, origin, time_ns) ||
+	    covers(d->resume, origin, time_ns))
+		return false;
+	if (d->runs.seen)
+		apus_dp_resume_find_or_add(d->runs.seen, origin)->time_ns = time_ns;
+	return true;
+}
+
+static void note_unsent(struct apus_dp_reader *r, struct apus_sample_identity id, int64_t time_ns,
+			struct apus_mono now)
+{
+	const bool is_filtered =
+		id.seq > 1 && (apus_dp_reader_is_selective(r) || r->durable.is_recorder);
+
+	if (pass_time(&r->durable, &id.guid, time_ns) && !is_filtered)
+		report_doubts(r, 1U << UNSENT, now);
+}
+
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 					     const struct apus_dp_arrival *a, struct apus_mono now)
 {
@@ -128,6 +161,10 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 		feed->durable.operand = id;
 	else if (tag == APUS_FEED_DOUBTS)
 		report_doubts(feed->reader, (uint32_t)id.seq % (1U << SWAPPED), now);
+	else if (tag == APUS_FEED_UNSENT)
+		note_unsent(feed->reader, id, a->source_time.ns, now);
+	else if (tag == APUS_FEED_SERVED)
+		pass_time(&feed->reader->durable, &id.guid, a->source_time.ns);
 	else if (tag == APUS_FEED_HORIZON)
 		return apus_dp_horizon_take(feed, a, now);
 	else if (tag == APUS_FEED_PRECEDES)

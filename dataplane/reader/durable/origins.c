@@ -77,6 +77,7 @@ static void forget_oldest(struct apus_dp_resume *p)
 			oldest = &p->writers[i];
 	if (oldest->last && oldest->time_ns >= p->since_ns && oldest->time_ns < INT64_MAX)
 		p->since_ns = oldest->time_ns + 1;
+	p->forgotten_ns = apus_seq_max(p->forgotten_ns, oldest->time_ns);
 	apus_ranges_fini(&oldest->ahead);
 	p->count--;
 	memmove(oldest, oldest + 1, (size_t)(p->writers + p->count - oldest) * sizeof(*oldest));

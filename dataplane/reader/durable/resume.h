@@ -100,6 +100,7 @@ struct apus_dp_resume {
 	struct apus_mono needed_at;    /* when the reader last needed a store */
 	struct apus_mono changed_at;   /* when a source last came or went */
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
+	int64_t forgotten_ns; /* the latest source time of an origin that has made room */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
 	struct apus_mono passed_at;           /* when passed values were last reported */
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */

@@ -99,6 +99,7 @@ struct apus_dp_durable {
 	void (*announce)(void *user);  /* `resume` has news; runs under the worker lock */
 	void *user;
 	struct apus_dp_runs runs;
+	struct apus_wall created_at;
 	struct apus_wall sunk_time;  /* of the recorder's last new change, */
 	uint64_t sunk_match_id;      /* and the match that has brought it */
 	struct apus_mono doubted_at; /* its last warning of a store's doubts, */

@@ -87,34 +87,43 @@ struct shelf *database_drop_damage(struct database *d)
 	return shelf;
 }
 
-/* Returns true if the origin had neither the numbers, nor knew that they are missing. */
-static bool lose_unknown(struct database *d, struct origin *o, struct apus_range range)
+/* The numbers that the origin has, and those of a range that it knows to be missing. The caller frees them. */
+static struct apus_ranges known_ranges(struct database *d, const struct origin *o,
+				       struct apus_range range)
 {
 	struct apus_ranges known = {0};
-	bool is_news = false;
 
 	database_ranges(d, o, &known);
 	apus_ranges_add(&known, 1, o->removed_seq);
 	for (struct apus_range r = {.last = range.first - 1};
 	     r.last < range.last && (r = database_missing(d, o, r.last)).first;)
 		apus_ranges_add(&known, r.first, r.last);
-	for (struct apus_range r; (r = apus_ranges_gap(&known, range.first, range.last)).first;
-	     range.first = r.last + 1) {
-		origins_lose(o, r);
-		is_news = true;
-	}
+	return known;
+}
+
+bool database_is_unknown(struct database *d, const struct origin *origin, struct apus_range range)
+{
+	struct apus_ranges known = known_ranges(d, origin, range);
+	const bool has_gap = apus_ranges_gap(&known, range.first, range.last).first;
+
 	apus_ranges_fini(&known);
-	return is_news;
+	return has_gap || range.last > origin->heard_seq;
 }
 
 /* The range takes a row id, as if this store had had the rows, because readers find news by id. */
-bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
+void database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
 		       struct apus_range range)
 {
 	struct origin *o = edited;
+	struct apus_ranges known;
 
-	if (!lose_unknown(d, o, range) && range.last <= o->heard_seq)
-		return false;
+	if (!database_is_unknown(d, o, range))
+		return;
+	known = known_ranges(d, o, range);
+	for (struct apus_range r; (r = apus_ranges_gap(&known, range.first, range.last)).first;
+	     range.first = r.last + 1)
+		origins_lose(o, r);
+	apus_ranges_fini(&known);
 	samples_flush(d);
 	blocks_close_all(d);
 	o->last_id = shelf->last_id = ++d->last_id;
@@ -123,7 +132,6 @@ bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *e
 	raise_to(&o->last_seq, range.last);
 	if (range.last <= o->removed_seq)
 		o->removed_id = o->last_id;
-	return true;
 }
 
 /* The numbers stay unsettled, so another store may still supply them. */

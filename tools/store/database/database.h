@@ -82,6 +82,7 @@ struct row {
 	enum row_log log;
 	unsigned flags;
 	bool is_tangled;   /**< see tangle.c; only database_append() reads it */
+	bool is_for_peer;  /**< a dispose that another store has yet to fetch; see ended.c */
 	int64_t stored_ns; /**< retention counts from then; a copy has the other store's time */
 	int64_t rival_ns;  /**< the rival's source time; 0 in a row from the file */
 };
@@ -99,27 +100,22 @@ static inline bool same_guid(const struct apus_guid *a, const struct apus_guid *
 	return memcmp(a, b, sizeof(*a)) == 0;
 }
 
-/** Adds a writer at the end, unless the list has it or is full. */
-static inline void heard_append(struct heard *h, struct apus_sample_identity id)
+/** Adds a writer at the end, unless the list has it. Returns false if there is no room. */
+static inline bool heard_append(struct heard *h, struct apus_sample_identity id)
 {
 	for (uint32_t i = 0; i < h->count; i++)
 		if (same_guid(&h->writers[i].guid, &id.guid))
-			return;
-	if (h->count < APUS_FEED_HEARD_MAX)
-		h->writers[h->count++] = id;
+			return true;
+	if (h->count == APUS_FEED_HEARD_MAX)
+		return false;
+	h->writers[h->count++] = id;
+	return true;
 }
 
-/** Notes that a row has replaced the changes of another writer. In a full list it takes the last entry. */
-static inline void row_add_heard(struct row *row, struct apus_sample_identity id)
+static inline void heard_extend(struct heard *h, const struct heard *more)
 {
-	struct heard *h = &row->heard;
-	const bool was_full = h->count == APUS_FEED_HEARD_MAX;
-
-	if (same_guid(&id.guid, &row->sample.writer))
-		return;
-	h->count -= was_full;
-	heard_append(h, id);
-	h->count = was_full ? APUS_FEED_HEARD_MAX : h->count;
+	for (uint32_t i = 0; i < more->count; i++)
+		heard_append(h, more->writers[i]);
 }
 
 static inline void raise_to(int64_t *highest, int64_t value)
@@ -223,7 +219,7 @@ struct doubts {
 	uint64_t revision; /**< grows with each change */
 };
 
-#define DATABASE_STATEMENTS 119
+#define DATABASE_STATEMENTS 121
 
 struct database {
 	const char *path;
@@ -248,7 +244,8 @@ struct database {
 	struct file_record file;
 	int64_t last_id;
 	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
-	int64_t removed_rows; /**< from the logs, since the start */
+	int64_t removed_rows;   /**< from the logs, since the start */
+	int64_t forgotten_rows; /**< disposes, since the start */
 	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
 	int64_t replayed_id;  /**< the lowest row that a replay has yet to send; 0: none runs */
 	int64_t tangled_id;   /**< no later row is tangled */
@@ -356,8 +353,10 @@ bool database_is_settled(struct database *d, const struct shelf *shelf,
 bool database_may_have_held(const struct origin *edited, int64_t seq);
 /** Ends that state for some numbers. */
 void database_clear_lost(struct origin *edited, int64_t from, int64_t seq);
-/** Notes numbers whose samples are gone, unless the file has them. Returns true if that is news. */
-bool database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
+/** True if the file neither has all numbers of a range, nor knows that they are gone. */
+bool database_is_unknown(struct database *d, const struct origin *origin, struct apus_range range);
+/** Notes numbers whose samples are gone, unless the file has them. */
+void database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
 		       struct apus_range range);
 /** The removed_seq of an origin, or 0 if those numbers are a hole: another store has removed them, and this
  *  file has older ones. */
@@ -388,6 +387,14 @@ void database_visit_earlier(struct database *d, const struct origin *later, int6
 /** Visits at most `count` origins of which retention has removed rows, the newest removed row first. */
 void database_visit_removed(struct database *d, const struct shelf *shelf, int64_t count,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
+/** The same for the origins that have had rows above `after_id`. A forgotten dispose counts as a removal. */
+void database_visit_thinned(struct database *d, const struct shelf *shelf, int64_t after_id,
+			    int64_t count, void (*visit)(void *user, const struct origin *origin),
+			    void *user);
+/** Visits at most `count` origins with rows above `after_id`, the one with the latest row first. */
+void database_visit_latest(struct database *d, const struct shelf *shelf, int64_t after_id,
+			   int64_t count, void (*visit)(void *user, const struct origin *origin),
+			   void *user);
 
 /* ---- instances.c ---- */
 
@@ -446,6 +453,9 @@ struct siblings {
 
 struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 				  const struct row *row, struct scope scope);
+/** Adds writers to those whose changes a row has replaced. */
+void database_add_replaced(struct database *d, const struct shelf *shelf, struct row *row,
+			   const struct heard *others);
 /** True if a list names an origin that the shelf's place does not know. */
 bool database_has_stranger(struct database *d, const struct shelf *shelf,
 			   const struct heard *heard);

@@ -372,15 +372,16 @@ static void save_amended(struct database *d, struct instance *i)
 void database_recall(struct database *d, const struct shelf *shelf, struct row row)
 {
 	struct instance *i = instances_find(d, shelf, row.instance);
-	const uint32_t count = i->latest.heard.count;
+	const struct heard before = i->latest.heard;
 
-	if (i->latest.id > 0 && count < APUS_FEED_HEARD_MAX &&
-	    row.sample.source_time_ns < i->latest.sample.source_time_ns) {
+	if (i->latest.id > 0 && row.sample.source_time_ns < i->latest.sample.source_time_ns) {
 		const struct origin o = database_origin(d, shelf, &row.sample.writer);
 
-		row_add_heard(&i->latest, (struct apus_sample_identity){o.guid, o.removed_seq});
+		database_add_replaced(d, shelf, &i->latest,
+				      &(struct heard){1, {{o.guid, o.removed_seq}}});
 	}
-	if (i->latest.heard.count > count)
+	if (i->latest.heard.count > before.count ||
+	    memcmp(i->latest.heard.writers, before.writers, sizeof(before.writers)) != 0)
 		save_amended(d, i);
 	if (i->latest.id)
 		return;

@@ -487,6 +487,25 @@ void database_visit_removed(struct database *d, const struct shelf *shelf, int64
 	visit_all(d, STATEMENT(d, sql, shelf->place, count), visit, user);
 }
 
+void database_visit_thinned(struct database *d, const struct shelf *shelf, int64_t after_id,
+			    int64_t count, void (*visit)(void *user, const struct origin *origin),
+			    void *user)
+{
+	static const char sql[] =
+		ORIGINS " AND last_id > ? AND removed_time > 0 ORDER BY removed_time DESC LIMIT ?";
+
+	visit_all(d, STATEMENT(d, sql, shelf->place, after_id, count), visit, user);
+}
+
+void database_visit_latest(struct database *d, const struct shelf *shelf, int64_t after_id,
+			   int64_t count, void (*visit)(void *user, const struct origin *origin),
+			   void *user)
+{
+	static const char sql[] = ORIGINS " AND last_id > ? ORDER BY last_id DESC LIMIT ?";
+
+	visit_all(d, STATEMENT(d, sql, shelf->place, after_id, count), visit, user);
+}
+
 void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
 			    bool (*visit)(void *user, const struct origin *origin), void *user)
 {

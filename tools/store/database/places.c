@@ -199,8 +199,7 @@ static void note_earlier(struct database *d, struct siblings *all, const struct 
 		return;
 	}
 	heard_append(&all->replaced, (struct apus_sample_identity){c->writer, c->seq});
-	for (uint32_t i = 0; i < sibling->heard.count; i++)
-		heard_append(&all->replaced, sibling->heard.writers[i]);
+	heard_extend(&all->replaced, &sibling->heard);
 }
 
 static void check_later(struct database *d, struct siblings *all, const struct shelf *shelf,
@@ -250,6 +249,33 @@ struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 	return all;
 }
 
+static bool has_left(struct database *d, const struct shelf *shelf, const struct apus_guid *writer)
+{
+	const struct origin o = database_topic_origin(d, shelf, writer);
+
+	return o.ended_ns || !o.heard_seq;
+}
+
+/* In a full list, a writer that has left makes room for the latest of the others, and for each live one. */
+void database_add_replaced(struct database *d, const struct shelf *shelf, struct row *row,
+			   const struct heard *others)
+{
+	struct heard *h = &row->heard;
+	uint32_t end;
+
+	for (const struct apus_sample_identity *id = others->writers;
+	     id < others->writers + others->count; id++) {
+		if (same_guid(&id->guid, &row->sample.writer) || heard_append(h, *id) ||
+		    (id > others->writers && has_left(d, shelf, &id->guid)))
+			continue;
+		for (end = h->count; end > 0; end--)
+			if (!same_guid(&h->writers[end - 1].guid, &others->writers[0].guid) &&
+			    has_left(d, shelf, &h->writers[end - 1].guid))
+				break;
+		h->writers[(end ? end : h->count) - 1] = *id;
+	}
+}
+
 /* Unrelated partitions often use the same keys, and a guard for each of their logged rows would fill the file. */
 bool places_need(struct database *d, const struct shelf *shelf, struct row *row)
 {
@@ -258,7 +284,6 @@ bool places_need(struct database *d, const struct shelf *shelf, struct row *row)
 		d, shelf, row,
 		(struct scope){row->sample.kind & APUS_DISPOSE ? of_dispose : REACH_SHARED});
 
-	for (uint32_t i = 0; i < all.replaced.count; i++)
-		row_add_heard(row, all.replaced.writers[i]);
+	database_add_replaced(d, shelf, row, &all.replaced);
 	return all.has_older_value || all.is_doubtful;
 }

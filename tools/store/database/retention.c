@@ -147,8 +147,8 @@ static bool find_last_dispose(void *search, const struct row *row)
 	struct row linked = *row;
 
 	s->is_found = row->sample.kind & APUS_DISPOSE &&
-		      (places_need(s->d, s->shelf, &linked) || linked.heard.count) &&
-		      instances_find(s->d, s->shelf, row->instance)->disposed_id == row->id;
+		      instances_find(s->d, s->shelf, row->instance)->disposed_id == row->id &&
+		      (places_need(s->d, s->shelf, &linked) || linked.heard.count);
 	return !s->is_found;
 }
 
@@ -225,6 +225,7 @@ static void note_forgotten(struct database *d, int64_t place, const struct row *
 {
 	struct origin *o = origins_edit(d, place, &dispose->sample.writer);
 
+	d->forgotten_rows++;
 	raise_to(&d->file.forgotten_ns, dispose->stored_ns);
 	if (!o->removed_seq && !(dispose->flags & ROW_STANDBY))
 		raise_to(&o->removed_time_ns, dispose->sample.source_time_ns);

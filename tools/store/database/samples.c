@@ -12,6 +12,8 @@
 
 #include "tools/common/session.h"
 
+/* Another store has this long to fetch a dispose that was made for it. */
+#define FETCH_NS    (3600 * NS_PER_SEC)
 #define PENDING_MAX 8192
 
 #define OF_INSTANCE " FROM samples WHERE place = ?1 AND instance = ?3"
@@ -153,6 +155,8 @@ static int64_t end_of_dispose(const struct database *d, const struct instance *i
 	const int64_t end_ns = end_of(row->sample.reception_time_ns, d->retention.disposed_ns);
 	const bool has_ended_value = i->latest.id || row->heard.count;
 
+	if (row->is_for_peer && d->retention.disposed_ns < FETCH_NS)
+		return end_of(row->sample.reception_time_ns, FETCH_NS);
 	return end_ns != INT64_MAX && (d->retention.keeps_disposes || !has_ended_value) ? LASTING_NS
 											: end_ns;
 }

@@ -6,6 +6,7 @@
  *
  * holdings.c knows what the reader has, and versions.c which shelves it can read. reports.c tells the reader
  * of rows that it does not get, or gets out of order, and doubts.c of those that the store cannot vouch for.
+ * unsent.c names the changes that were removed before it got them.
  * siblings.c serves an instance whose writers have different partitions or durabilities.
  */
 #ifndef APUS_TOOLS_STORE_CLIENT_H
@@ -75,6 +76,7 @@ struct client {
 	struct stream stream;      /**< its names and partitions */
 	struct apus_qos requested; /**< borrows the partitions of `stream` */
 	int64_t joined_ns;
+	int64_t moved_wall_ns; /**< when it came from other partitions; 0: it did not */
 	bool takes_identities, resumes;
 	bool keeps_all; /**< it is owed every logged row, of each version that it matches */
 	bool has_type;  /**< it announces a TypeObject */
@@ -114,6 +116,7 @@ struct client {
 	void *holdings;          /**< a tsearch() tree */
 	int64_t holdings_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
 	bool has_asked;          /**< through this feed */
+	bool has_answered;       /**< in time */
 	bool takes_ranges;       /**< the reader answers, and takes APUS_FEED_OPERAND */
 
 	/* versions.c */
@@ -159,7 +162,7 @@ struct client {
 	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
 	int64_t held_time_ns; /**< the latest source time that the reader had at the feed's start */
 	int64_t removed_time_ns; /**< the latest source time of a removed row that it lacks */
-	int64_t removed_rows;    /**< of the file, when the reader was last told */
+	int64_t removed_rows, forgotten_rows; /**< of the file, when the reader was last told */
 };
 
 /** True if the reader's QoS matches the shelf's. A reader of another type never matches, but a program
@@ -270,6 +273,11 @@ void reports_flush(struct client *c);
 /** Queues the notes that follow the last row, for the origins with rows above `after_id`. Returns false
  *  while other stores may yet supply missing rows. */
 bool reports_end(struct client *c, int64_t after_id);
+
+/** Queues a note for the latest removal of each origin that has had rows above `after_id`. */
+void unsent_tell(struct client *c, int64_t after_id);
+/** Queues a note for each origin that the feed of a round has served to its end. */
+void unsent_end_round(struct client *c);
 
 /** Adds a doubt if the source times put all of an origin in front of one that the stores heard earlier. */
 void doubts_compare(struct client *c, const struct origin *earlier, const struct origin *later);

@@ -113,6 +113,7 @@ static void replace_client(struct store *store, const struct apus_graph_event *e
 		known->left = true;
 	if (!c)
 		return;
+	c->moved_wall_ns = known ? wall_now_ns() : 0;
 	added_note(c, event->endpoint);
 	c->next = store->clients;
 	store->clients = c;
@@ -545,18 +546,30 @@ static void publish_served(struct client *c)
 	tap_unlock(c->store->tap);
 }
 
+/* The row behind which a reader is still to be served; INT64_MAX: none. */
+static int64_t served_id(const struct client *c)
+{
+	const int64_t planned_id = c->is_urgent ? c->due_id : INT64_MAX;
+
+	if (c->resumes)
+		return c->phase == SENDING && c->request->is_open ? c->after_id : INT64_MAX;
+	if (c->keeps_all && session_now_ns() - c->joined_ns < JOINING_NS)
+		return 0;
+	return c->phase >= SEARCHING && c->phase <= SENDING && c->after_id < planned_id
+		       ? c->after_id
+		       : planned_id;
+}
+
 static int64_t first_replayed(const struct client *c)
 {
-	int64_t id = 0;
+	int64_t id = INT64_MAX;
 
 	for (; c; c = c->next) {
-		if (c->keeps_all && !c->resumes && session_now_ns() - c->joined_ns < JOINING_NS)
-			return 1;
-		if (c->keeps_all && c->phase == SENDING && (!c->resumes || c->request->is_open) &&
-		    (!id || c->after_id < id))
-			id = c->after_id + 1;
+		const int64_t own_id = served_id(c);
+
+		id = own_id < id ? own_id : id;
 	}
-	return id;
+	return id == INT64_MAX ? 0 : id + 1;
 }
 
 /* An ordinary reader needs a round for the note, but none of the rows. */

@@ -267,7 +267,10 @@ static bool replay(struct client *c)
 		return false;
 	if (c->after_id && d->removed_rows != c->removed_rows)
 		survey(c, c->after_id, tell_removed);
+	if (!c->has_sought || d->forgotten_rows != c->forgotten_rows)
+		unsent_tell(c, c->after_id);
 	c->removed_rows = d->removed_rows;
+	c->forgotten_rows = d->forgotten_rows;
 	if (!c->has_sought)
 		seek(c);
 	check_late_rows(c);

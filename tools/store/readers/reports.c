@@ -223,7 +223,8 @@ static void note_removal(void *client, const struct origin *o)
 	if (!cursor || cursor->seq >= o->removed_seq || holdings_has(c, &o->guid, o->removed_seq))
 		return;
 	/* The first note lets another store bring the range. */
-	note_horizon(c, o);
+	if (c->keeps_all)
+		note_horizon(c, o);
 	if (c->sent.heard_seq)
 		note_range(c, APUS_FEED_MISSING,
 			   (struct apus_feed_range){o->guid, cursor->seq + 1, o->removed_seq,
@@ -234,7 +235,8 @@ void reports_removals(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	if (d->removed_rows == c->removed_rows)
+	/* unsent.c tells a KEEP_LAST reader of the changes since its start. */
+	if (d->removed_rows == c->removed_rows || (!c->keeps_all && c->round.from_ns))
 		return;
 	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->after_id));
 	     s = s->next)

@@ -79,6 +79,7 @@ void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row
 	const struct scope scope = {c->place_count > COMPARED_PLACES_MAX ? REACH_SHARED : REACH_ALL,
 				    fits, c};
 	struct database *d = &c->store->database;
+	struct heard replaced = {0};
 	struct siblings all;
 
 	if (c->place_count < 2 || row->flags & ROW_STANDBY ||
@@ -91,7 +92,8 @@ void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row
 	for (uint32_t i = 0; i < all.replaced.count; i++)
 		if (!row->log ||
 		    keeper_is_live(keeper_find(c->store, &all.replaced.writers[i].guid)))
-			row_add_heard(row, all.replaced.writers[i]);
+			heard_append(&replaced, all.replaced.writers[i]);
+	database_add_replaced(d, shelf, row, &replaced);
 	if (!all.later.id)
 		return;
 	if (is_hidden(c, row, &all))

@@ -352,32 +352,54 @@ static bool would_overtake(const struct client *c)
 	       (e.live.first_id < e.last_other_id || e.live.first_era < e.last_other_era);
 }
 
+/* Returns false while the reader's answer is awaited. */
+static bool begin_feed(struct client *c)
+{
+	c->is_held = !holdings_update(c);
+	if (c->is_held)
+		return false;
+	reports_begin(c);
+	if (!c->round.is_whole && would_overtake(c)) {
+		c->round.is_whole = true;
+		c->after_id = c->round.after_id;
+	}
+	if (!c->round.from_ns)
+		doubts_check_start(c);
+	reports_horizon(c);
+	unsent_tell(c, c->round.after_id);
+	/* The cursors begin anew, behind what the reader has. */
+	walk_reset(c, c->after_id);
+	return true;
+}
+
+static void end_feed(struct client *c)
+{
+	unsent_end_round(c);
+	/* The number 0 ends a round. Without it, the reader reports that its store has left too early. */
+	if (c->takes_ranges && c->keeps_all)
+		feed_note(&c->feed, APUS_FEED_OPERAND, (struct apus_sample_identity){0}, INT64_MIN);
+}
+
 bool values_fill(struct client *c)
 {
+	const struct database *d = &c->store->database;
+	const bool reports = c->phase != SEARCHING && !c->round.repeats;
 	bool is_done;
 
 	/* A store that this one has just met may know that a value has been disposed of. */
 	c->is_held = mirror_safe_id(c->store, c->stream.topic) == 0;
 	if (c->is_held)
 		return false;
-	if (c->phase != SEARCHING && !c->has_asked && !c->round.repeats) {
-		c->is_held = !holdings_update(c);
-		if (c->is_held)
+	if (reports && !c->has_asked) {
+		if (!begin_feed(c))
 			return false;
-		reports_begin(c);
-		if (!c->round.is_whole && would_overtake(c)) {
-			c->round.is_whole = true;
-			c->after_id = c->round.after_id;
-		}
-		if (!c->round.from_ns)
-			doubts_check_start(c);
-		reports_horizon(c);
-		/* The cursors begin anew, behind what the reader has. */
-		walk_reset(c, c->after_id);
-	} else if (c->phase != SEARCHING && !c->round.repeats && c->keeps_all) {
+	} else if (reports &&
+		   (c->removed_rows != d->removed_rows || c->forgotten_rows != d->forgotten_rows)) {
 		reports_removals(c);
+		unsent_tell(c, c->after_id);
 	}
-	c->removed_rows = c->store->database.removed_rows;
+	c->removed_rows = d->removed_rows;
+	c->forgotten_rows = d->forgotten_rows;
 	is_done = walk_step(c, c->round.last_id, add_row);
 	reports_flush(c);
 	is_done = is_done && add_remnants(c);
@@ -387,8 +409,9 @@ bool values_fill(struct client *c)
 	}
 	if (!is_done || !(c->round.repeats || reports_end(c, c->round.after_id)))
 		return false;
-	/* The number 0 ends a round. Without it, the reader reports that its store has left too early. */
-	if (c->phase != SEARCHING && c->takes_ranges && c->keeps_all)
-		feed_note(&c->feed, APUS_FEED_OPERAND, (struct apus_sample_identity){0}, INT64_MIN);
+	if (c->phase == SEARCHING)
+		unsent_tell(c, c->round.after_id);
+	else
+		end_feed(c);
 	return true;
 }
