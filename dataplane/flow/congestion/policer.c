@@ -152,8 +152,9 @@ void apus_dp_policer_test(struct apus_dp_congestion *c, double loss, bool is_sta
 	} else if (excess > 0 && is_steady && p->excess_bytes >= CHANCE_BYTES) {
 		set_cap(c, rate, loss, now);
 	} else {
-		/* A cap does not grow under heavy loss. */
-		if (excess <= 0)
+		/* A cap does not grow under heavy loss. A probe must not rest just above that loss, where
+		 * the excess would take seconds to add up. */
+		if (excess <= (p->state == APUS_DP_CAP_PROBING ? PACKET_BYTES : 0))
 			raise_cap(p, seconds, c->base_ns);
 		p->lost_bytes += p->used_seconds > 0 ? bytes * loss : 0;
 		p->kept_bytes += bytes * (1 - loss);
