@@ -150,8 +150,7 @@ enum apus_feed_tag {
 	APUS_FEED_HORIZON = 26,
 	/** For the same readers, without an operand. `seq` has a bit for each enum apus_feed_doubt. */
 	APUS_FEED_DOUBTS = 25,
-	/** The same. The store has removed a change of that writer and source time. A `seq` of 2 says that the
-	 *  reader was within the writer's reach, so a filter explains why it lacks the change. */
+	/** The same. The store has removed a change of that writer and time. `seq` is an enum apus_feed_reach. */
 	APUS_FEED_UNSENT = 23,
 	APUS_FEED_SERVED = 22, /**< the reader is owed no more of that writer up to that time */
 	/** For other readers. Add the number of APUS_FEED_HEARD indices that apply, and flags: */
@@ -174,6 +173,14 @@ enum apus_feed_doubt {
 	APUS_FEED_DOUBTS_DEPTH, /**< it has copied samples from a store that keeps only the last ones */
 	APUS_FEED_DOUBTS_STREAM, /**< two partitions have different streams of one name */
 	APUS_FEED_DOUBT_COUNT,
+};
+
+/** How long a store has seen a reader beside a writer, up to the writer's end. A filtered reader cannot tell
+ *  by itself whether it was owed the changes that it lacks. */
+enum apus_feed_reach {
+	APUS_FEED_REACH_NONE = 1,
+	APUS_FEED_REACH_BRIEF, /**< all the time, but the writer may have left before they matched */
+	APUS_FEED_REACH_LONG,
 };
 
 /** The `seq` of an APUS_FEED_LACKS whose `writer` is all zero. It says what a resuming reader has missed. */

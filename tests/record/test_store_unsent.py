@@ -74,6 +74,36 @@ def test_readers_that_have_missed_nothing_are_not_told(rig):
     equal([reach(sub, 3).err for sub in subs], [""] * len(subs))
 
 
+def test_a_filtered_reader_is_told_by_a_new_disk(rig):
+    store = start_store(rig, *BRIEF)
+    rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
+    sub = reach(follow(rig, LOG, *FILTER, *BRIEF_LEASE), 1)
+    sub.child.send_signal(signal.SIGSTOP)
+    time.sleep(3)
+    rig.publish("Square", [shape("RED", 2)], qos=LOG)
+    wait_for(lambda: ask(rig, "SELECT max(removed_seq) FROM writers"), "removal")
+    time.sleep(3)  # the new store must not take this time for the writer's life
+    start(rig, "new.db").says("caught up with 1")
+    store.stop()
+    sub.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: state(sub) == {"RED": 2} or "has removed" in sub.err, "sample or report")
+
+
+def test_a_returning_store_alarms_no_running_reader(rig):
+    """It repeats a dispose that they have, and names the last value of a writer, which has been replaced."""
+    start_store(rig, "--keep-disposed", 2)
+    second = start(rig, "second.db")
+    for samples in ([shape("RED", 1), shape("BLUE", 2)], [shape("BLUE", 3)]):
+        rig.publish("Square", samples, "--stores", 2, qos=PERSISTENT, readers=2)
+    second.stop()
+    subs = [reach(sub, 3) for sub in (follow(rig, LATEST), follow(rig, LOG, "--since", 0))]
+    rig.publish("Square", [], *disposes("RED"), qos=PERSISTENT, readers=3)
+    holds(rig, 1)
+    start(rig, "second.db").says("caught up with 1")
+    time.sleep(4)  # a reader waits for missing samples before it reports them
+    equal([(state(sub), sub.err) for sub in subs], [({"BLUE": 3}, "")] * 2)
+
+
 def test_a_store_is_killed_while_it_learns_of_forgotten_disposes(rig):
     values = {f"K{x}": 1 for x in range(5000)}
     start_store(rig, *BRIEFLY)

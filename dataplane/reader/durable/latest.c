@@ -299,6 +299,9 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	 * may have left that writer out. */
 	if (heard_count(tag) < APUS_FEED_HEARD_MAX && (is_newer || present->is_stored))
 		return is_newer && !is_matched(s->reader, present->writer);
+	/* The order of two disposes does not matter. */
+	if (!is_newer && present->is_end && !a->has_data && !(tag & APUS_FEED_FLAG_EVENT))
+		return false;
 	/* The reader would take this sample from its live writer, whatever the clocks say. */
 	if (heard_count(tag) == APUS_FEED_HEARD_MAX && tag & APUS_FEED_FLAG_EVENT &&
 	    is_matched(s->reader, v.writer) && !is_matched(s->reader, present->writer))

@@ -141,8 +141,13 @@ static bool pass_time(struct apus_dp_durable *d, const struct apus_guid *origin,
 static void note_unsent(struct apus_dp_reader *r, struct apus_sample_identity id, int64_t time_ns,
 			struct apus_mono now)
 {
+	const struct apus_dp_resume_writer *w =
+		r->durable.runs.seen ? apus_dp_resume_find(r->durable.runs.seen, &id.guid) : NULL;
+	const bool has_followed =
+		id.seq == APUS_FEED_REACH_LONG || (id.seq == APUS_FEED_REACH_BRIEF &&
+						   (has_begun(r, &id.guid) || (w && w->had.count)));
 	const bool is_filtered =
-		id.seq > 1 && (apus_dp_reader_is_selective(r) || r->durable.is_recorder);
+		has_followed && (apus_dp_reader_is_selective(r) || r->durable.is_recorder);
 
 	if (pass_time(&r->durable, &id.guid, time_ns) && !is_filtered)
 		report_doubts(r, 1U << UNSENT, now);

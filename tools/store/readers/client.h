@@ -116,8 +116,8 @@ struct client {
 	void *holdings;          /**< a tsearch() tree */
 	int64_t holdings_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
 	bool has_asked;          /**< through this feed */
-	bool has_answered;       /**< in time */
-	bool takes_ranges;       /**< the reader answers, and takes APUS_FEED_OPERAND */
+	int64_t answered_wall_ns; /**< 0: it did not answer in time */
+	bool takes_ranges;        /**< the reader answers, and takes APUS_FEED_OPERAND */
 
 	/* versions.c */
 	struct verdict *verdicts;
@@ -156,10 +156,11 @@ struct client {
 	/* log.c */
 	struct apus_feed_request *request;
 	bool has_sought;
-	bool has_logs;        /**< its topic has a KEEP_ALL origin */
-	int64_t late_due_ns;  /**< of passed_check(); 0: it is not due */
-	bool owes_end;        /**< APUS_FEED_CAUGHT_UP is due */
-	int64_t reported_id;  /**< reports_end() has covered the origins that end up to here */
+	bool has_logs;          /**< its topic has a KEEP_ALL origin */
+	int64_t late_due_ns;    /**< of passed_check(); 0: it is not due */
+	bool has_told_progress; /**< of a KEEP_LAST origin, since the last replay */
+	bool owes_end;          /**< APUS_FEED_CAUGHT_UP is due */
+	int64_t reported_id;    /**< reports_end() has covered the origins that end up to here */
 	int64_t held_time_ns; /**< the latest source time that the reader had at the feed's start */
 	int64_t removed_time_ns; /**< the latest source time of a removed row that it lacks */
 	int64_t removed_rows, forgotten_rows; /**< of the file, when the reader was last told */

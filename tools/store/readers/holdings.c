@@ -76,7 +76,7 @@ bool holdings_update(struct client *c)
 	}
 	c->holdings_due_ns = 0;
 	c->has_asked = true;
-	c->has_answered = count >= 0;
+	c->answered_wall_ns = count >= 0 ? wall_now_ns() : 0;
 	holdings_free(c);
 	for (int i = 0; i < count; i++)
 		add(c, &ranges[i]);

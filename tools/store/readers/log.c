@@ -51,9 +51,11 @@ static void tell_progress(void *user, const struct origin *o)
 {
 	struct client *c = ((struct survey *)user)->client;
 
-	if (!keeper_is_live(keeper_find(c->store, &o->guid)))
-		feed_note(&c->feed, APUS_FEED_PROGRESS,
-			  (struct apus_sample_identity){o->guid, o->last_seq}, o->last_time_ns);
+	if (keeper_is_live(keeper_find(c->store, &o->guid)))
+		return;
+	c->has_told_progress |= o->depth != 0;
+	feed_note(&c->feed, APUS_FEED_PROGRESS, (struct apus_sample_identity){o->guid, o->last_seq},
+		  o->last_time_ns);
 }
 
 static void tell_passed(void *user, const struct origin *o)
@@ -102,13 +104,15 @@ static void tell_forgotten(void *user, const struct origin *o)
 			  (struct apus_sample_identity){.seq = APUS_FEED_LACKS_DISPOSE}, INT64_MIN);
 }
 
-/* True if other writers have replaced the last values of a live writer, which still offers them. */
+/* True if other writers have replaced an origin's last values, which the reader awaits. A live writer still
+ * offers them, or tell_progress() has named the last one. */
 static bool has_replaced_end(struct client *c, const struct origin *o)
 {
+	const bool is_awaited = keeper_is_live(keeper_find(c->store, &o->guid))
+					? !c->reported_id
+					: c->has_told_progress;
 	const struct cursor *cursor =
-		o->depth && !c->repairs && keeper_is_live(keeper_find(c->store, &o->guid))
-			? walk_cursor(c, &o->guid)
-			: NULL;
+		o->depth && !c->repairs && is_awaited ? walk_cursor(c, &o->guid) : NULL;
 
 	return cursor && cursor->seq < o->heard_seq && cursor->value_seq < o->heard_seq;
 }
@@ -279,8 +283,9 @@ static bool replay(struct client *c)
 	reports_flush(c);
 	if (!is_done || (c->owes_end && !reports_end(c, c->reported_id)))
 		return false;
-	if (!c->reported_id)
-		survey(c, -1, pass_forgotten);
+	if (!c->reported_id || c->has_told_progress)
+		survey(c, c->reported_id ? c->reported_id : -1, pass_forgotten);
+	c->has_told_progress = false;
 	c->after_id = c->reported_id = d->last_id;
 	if (c->owes_end || c->due_id != INT64_MAX)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP,

@@ -8,32 +8,47 @@
  */
 #include "tools/store/readers/client.h"
 
+#include "tools/common/session.h"
+
 /* A feed names at most so many origins of a shelf, the latest first. */
 #define ORIGINS_MAX 256
 /* A running reader finds a writer within this time, and answers a round. */
 #define REACH_NS (3000 * NS_PER_MS)
 
-/* True if the reader has most likely followed a writer to its end. */
-static bool was_in_reach(const struct client *c, const struct origin *o)
+static enum apus_feed_reach reach_of(const struct client *c, const struct source *own)
 {
-	if (c->resumes || !c->has_answered)
-		return false;
-	return !o->ended_ns || (wall_now_ns() - o->ended_ns < REACH_NS &&
-				o->first_era < (o->ended_ns - REACH_NS) / 1000);
+	const struct writer_state *w = own ? own->user : NULL;
+	const int64_t joined_ns = wall_now_ns() - (session_now_ns() - c->joined_ns);
+
+	if (!w || c->resumes || !c->answered_wall_ns ||
+	    c->answered_wall_ns - w->ended_wall_ns > REACH_NS)
+		return APUS_FEED_REACH_NONE;
+	if (w->ended_wall_ns - joined_ns > REACH_NS &&
+	    w->ended_wall_ns - w->appeared_wall_ns > REACH_NS)
+		return APUS_FEED_REACH_LONG;
+	return joined_ns < w->appeared_wall_ns && c->round.from_ns ? APUS_FEED_REACH_BRIEF
+								   : APUS_FEED_REACH_NONE;
 }
 
+struct telling {
+	struct client *client;
+	int64_t after_id;
+};
+
 /* An ordinary reader counts on a live writer. One that resumes learns of a removed log from log.c. */
-static void note_unsent(void *client, const struct origin *o)
+static void note_unsent(void *telling, const struct origin *o)
 {
-	struct client *c = client;
+	const struct telling *t = telling;
+	struct client *c = t->client;
+	const struct source *own = keeper_find(c->store, &o->guid);
 
 	if (o->removed_time_ns <= c->moved_wall_ns ||
+	    (o->removed_id > 0 && o->removed_id <= t->after_id) ||
 	    (c->resumes ? o->removed_seq || walk_requested(c, &o->guid) >= o->heard_seq
-			: keeper_is_live(keeper_find(c->store, &o->guid))))
+			: keeper_is_live(own)))
 		return;
 	feed_note(&c->feed, APUS_FEED_UNSENT,
-		  (struct apus_sample_identity){o->guid, 1 + was_in_reach(c, o)},
-		  o->removed_time_ns);
+		  (struct apus_sample_identity){o->guid, reach_of(c, own)}, o->removed_time_ns);
 }
 
 static void note_served(void *client, const struct origin *o)
@@ -73,7 +88,7 @@ void unsent_tell(struct client *c, int64_t after_id)
 	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, -1)); s = s->next)
 		if (takes_notes(c, s))
 			database_visit_thinned(d, s, after_id ? after_id : -1, ORIGINS_MAX,
-					       note_unsent, c);
+					       note_unsent, &(struct telling){c, after_id});
 }
 
 void unsent_end_round(struct client *c)
