@@ -8,7 +8,7 @@ import time
 from rig import equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST
-from test_resume import reach
+from test_resume import numbers, reach, resume
 from test_store import BRIEF_LEASE, LOG, PERSISTENT, ask, listen, start_store
 from test_store_remnants import BRIEF, disposes, end_with, state
 from test_store_values import BRIEFLY
@@ -78,6 +78,7 @@ def test_a_filtered_reader_is_told_by_a_new_disk(rig):
     store = start_store(rig, *BRIEF)
     rig.publish("Square", [shape("RED", 1)], qos=PERSISTENT)
     sub = reach(follow(rig, LOG, *FILTER, *BRIEF_LEASE), 1)
+    time.sleep(1)
     sub.child.send_signal(signal.SIGSTOP)
     time.sleep(3)
     rig.publish("Square", [shape("RED", 2)], qos=LOG)
@@ -102,6 +103,30 @@ def test_a_returning_store_alarms_no_running_reader(rig):
     start(rig, "second.db").says("caught up with 1")
     time.sleep(4)  # a reader waits for missing samples before it reports them
     equal([(state(sub), sub.err) for sub in subs], [({"BLUE": 3}, "")] * 2)
+
+
+def test_a_reader_that_resumes_is_frozen_before_its_first_sample(rig):
+    start_store(rig, *BRIEF)
+    sub = resume(rig, *BRIEF_LEASE)
+    wait_for(lambda: "Square" in rig.run("ls").out, "reader")
+    sub.child.send_signal(signal.SIGSTOP)
+    time.sleep(3)
+    rig.publish("Square", [shape("RED", 1)], qos=LOG)
+    wait_for(lambda: ask(rig, "SELECT max(removed_seq) FROM writers"), "removal")
+    sub.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: state(sub) or "has removed" in sub.err, "sample or report")
+
+
+def test_a_keep_last_reader_does_not_go_back_after_its_lease(rig):
+    start_store(rig)
+    sub = follow(rig, PERSISTENT + ",history=keep_last:8", *BRIEF_LEASE)
+    writer = rig.start("pub", "Square", "--qos", LOG, "--wait-matched", 2).feed(shape("RED", 1), shape("RED", 2))
+    reach(sub, 2).child.send_signal(signal.SIGSTOP)
+    time.sleep(3)
+    writer.feed(shape("RED", 3))
+    sub.child.send_signal(signal.SIGCONT)
+    got = numbers(reach(sub, 3))
+    equal(got, sorted(got))
 
 
 def test_a_store_is_killed_while_it_learns_of_forgotten_disposes(rig):

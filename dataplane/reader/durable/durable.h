@@ -248,6 +248,8 @@ bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct ap
 void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin);
 /** The same for a change whose source time alone says that it is late. */
 void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now);
+/** Counts and logs that a store has removed a change from the reader's own time. */
+void apus_dp_notes_report_unsent(struct apus_dp_reader *r, struct apus_mono now);
 
 /* ---- deferred.c ---- */
 

@@ -325,9 +325,12 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 	if (apus_dp_feed_tag(s, a))
 		return wants_stored(l, s, a, v) && !has_unstored_writer(s->reader, instance);
 	/* A coherent set needs all its members. */
-	if ((s->reader->inbox.sets && a->marks && a->marks->coherent_seq) || !known ||
-	    !known->is_stored)
+	if ((s->reader->inbox.sets && a->marks && a->marks->coherent_seq) || !known)
 		return true;
+	/* A writer that is matched anew repeats its history, which must not take an instance back. */
+	if (!known->is_stored)
+		return known->seq == v.seq || a->seq > s->durable.known ||
+		       (o->history.keep_all && !s->replaces);
 	/* Only a sample tells the application that the instance has a writer again. No event comes twice. */
 	if (known == l->versions)
 		return known->seq == v.seq && instance &&

@@ -118,6 +118,11 @@ void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now)
 	report_doubts(r, 1U << (r->durable.is_recorder ? RECORDED : SWAPPED), now);
 }
 
+void apus_dp_notes_report_unsent(struct apus_dp_reader *r, struct apus_mono now)
+{
+	report_doubts(r, 1U << UNSENT, now);
+}
+
 /* True if a table accounts for the changes of an origin up to a source time. It may be NULL. */
 static bool covers(struct apus_dp_resume *p, const struct apus_guid *origin, int64_t time_ns)
 {
@@ -150,7 +155,7 @@ static void note_unsent(struct apus_dp_reader *r, struct apus_sample_identity id
 		has_followed && (apus_dp_reader_is_selective(r) || r->durable.is_recorder);
 
 	if (pass_time(&r->durable, &id.guid, time_ns) && !is_filtered)
-		report_doubts(r, 1U << UNSENT, now);
+		apus_dp_notes_report_unsent(r, now);
 }
 
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
