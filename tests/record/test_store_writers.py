@@ -156,15 +156,12 @@ def read_in_order(rig, count):
         sub.kill()
 
 
-def start_new_disk(rig, slow):
-    """The store finds one writer a while after the other. On a busy machine that may take over a second. The store
-    then cannot know that the writer was running before, and warns."""
-    for name in ("a.db", "b.db", "c.db", "d.db"):
-        slow.child.send_signal(signal.SIGSTOP)
+def start_new_disk(rig, count):
+    """On a busy machine, a lone store may find two writers over 0.1 s apart. It then cannot tell the second from a
+    new writer with a wrong clock, and warns."""
+    for name in (f"new{n}.db" for n in range(8)):
         new = start(rig, name)
-        time.sleep(0.2)
-        slow.child.send_signal(signal.SIGCONT)
-        holds(rig, 8, name)
+        holds(rig, count, name)
         if "warning" not in new.err:
             return new, name
         new.stop()
@@ -182,7 +179,7 @@ def test_a_new_disk_keeps_the_order_of_live_and_departed_writers(rig):
             rig.publish("Square", [shape("RED", x)], qos=LOG)
         holds(rig, x)
     store.stop()
-    new, name = start_new_disk(rig, writers[0])
+    new, name = start_new_disk(rig, 8)
     store = start_store(rig)
     new.says("caught up with 1")
     store.stop()
@@ -200,13 +197,7 @@ def test_a_lone_store_that_starts_late_merges_the_histories(rig):
     for x in range(1, 7):
         writers[x % 2].feed(shape("RED", x))
         reach(sub, x)
-    # On a busy machine, a store may find a writer too late to know that it was running before.
-    for name in ("a.db", "b.db", "c.db"):
-        store = start(rig, name)
-        holds(rig, 6, name)
-        if ask(rig, "SELECT max(is_gapless) > 1 FROM blocks", name):
-            break
-        store.stop()
+    start_new_disk(rig, 6)
     read_in_order(rig, 6)
 
 

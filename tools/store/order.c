@@ -224,20 +224,6 @@ static void doubt_order(struct store *store, struct shelf *shelf, const struct a
 		     (struct apus_range){b->seq, b->seq});
 }
 
-/* True if the loser's era says only when the starting store has discovered its writer. Either the winner has
- * come as a history too, or the other stores have yet to say when they first heard the loser. */
-static bool was_found_at_start(struct store *store, const struct origin *loser,
-			       const struct origin *winner, const struct row *winning)
-{
-	const int64_t started_us = store->started_wall_ns / 1000,
-		      found_us = llabs(loser->first_era - started_us);
-
-	if (winner->first_era >= started_us &&
-	    winning->sample.source_time_ns < store->started_wall_ns)
-		return found_us < DISCOVERY_NS / 1000;
-	return found_us < FOUND_NS / 1000 && mirror_state(store).is_behind;
-}
-
 /* True if the row has the earlier source time. If the stores have heard the two writers in the opposite order,
  * one of them was out of reach or has a wrong clock. No store can tell which. */
 static bool is_older_by_clock(struct store *store, struct shelf *shelf, const struct row *row,
@@ -249,8 +235,10 @@ static bool is_older_by_clock(struct store *store, struct shelf *shelf, const st
 						    &(is_older ? row : latest)->sample.writer),
 			    winner = database_origin(d, shelf,
 						     &(is_older ? latest : row)->sample.writer);
+	/* The other stores have yet to say when they first heard a writer that this one has found at its start. */
 	const bool is_from_start =
-		was_found_at_start(store, &loser, &winner, is_older ? latest : row);
+		llabs(loser.first_era - store->started_wall_ns / 1000) < FOUND_NS / 1000 &&
+		mirror_state(store).is_behind;
 	/* By its clock, a writer that is new to the file has written while the previous run was listening. */
 	const bool was_unheard =
 		is_older && loser.first_era > store->started_wall_ns / 1000 &&
@@ -409,7 +397,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	row->flags |= ROW_LATE;
 	row->is_tangled = row->log;
 	contest_mark_latest(store, s, row, latest);
-	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + DISCOVERY_NS &&
+	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + FOUND_NS &&
 	    compare_eras(d, w->shelf, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
