@@ -5,6 +5,7 @@ dataplane_sources += files(
   'adopt.c',
   'assembly.c',
   'durable/deferred.c',
+  'durable/doubts.c',
   'durable/durable.c',
   'durable/holes.c',
   'durable/horizon.c',

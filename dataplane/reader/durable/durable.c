@@ -261,7 +261,7 @@ static void check_sunk_order(const struct apus_dp_reader_state *s, const struct 
 
 	if (s->match_id != d->sunk_match_id &&
 	    apus_dp_is_clearly_before(a->source_time, d->sunk_time))
-		apus_dp_notes_report_swap(s->reader, now);
+		apus_dp_doubts_report_swap(s->reader, now);
 	d->sunk_time = a->source_time;
 	d->sunk_match_id = s->match_id;
 }
@@ -404,7 +404,7 @@ static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus
 			     apus_dp_latest_is_ahead(l, s, a);
 
 	if (l && !is_late && is_swapped(s, a, l))
-		apus_dp_notes_report_swap(s->reader, now);
+		apus_dp_doubts_report_swap(s->reader, now);
 	if (l)
 		apus_dp_latest_note(l, s, a, true);
 	return is_late;
@@ -483,7 +483,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	if (is_late && out->result <= APUS_DP_NOTICE && apus_dp_wants_all(r))
 		apus_dp_notes_report_late(r, &a->marks->related_writer);
 	else if (latest && out->result <= APUS_DP_NOTICE && is_swapped(s, a, latest))
-		apus_dp_notes_report_swap(r, now);
+		apus_dp_doubts_report_swap(r, now);
 	if (latest && !is_stale && !apus_dp_is_overruled(out->result) &&
 	    apus_dp_latest_note(latest, s, a, true))
 		apus_dp_runs_took_over(s, a);

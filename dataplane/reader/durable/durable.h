@@ -6,6 +6,7 @@
  *     live.h      decides on a whole run of a live writer, in the usual cases
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     runs.c      puts the stored runs of a restarted writer in front of its live run
+ *     doubts.c    reports that samples may be out of order or outdated
  *     horizon.c   lets the store with the longest history send first
  *     notes.c     takes what a store says of lost ranges, of the order of origins, and of its doubts
  *     deferred.c  holds back the acknowledgements of a store's own readers
@@ -246,10 +247,15 @@ bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct ap
 			   struct apus_guid *successor_out);
 /** Counts and logs the delivery of such a change. */
 void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin);
+
+/* ---- doubts.c ---- */
+
+/** Counts and logs the causes of an APUS_FEED_DOUBTS. */
+void apus_dp_doubts_take(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now);
 /** The same for a change whose source time alone says that it is late. */
-void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now);
+void apus_dp_doubts_report_swap(struct apus_dp_reader *r, struct apus_mono now);
 /** Counts and logs that a store has removed a change from the reader's own time. */
-void apus_dp_notes_report_unsent(struct apus_dp_reader *r, struct apus_mono now);
+void apus_dp_doubts_report_unsent(struct apus_dp_reader *r, struct apus_mono now);
 
 /* ---- deferred.c ---- */
 

@@ -4,9 +4,6 @@
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
-/* Each store reports a doubt for each origin, so the log names a cause only this often. */
-#define DOUBTS_NS (3600 * APUS_NS_PER_SEC)
-
 /* The table that has or will have an origin. May be NULL. */
 static struct apus_dp_resume *table_of(const struct apus_dp_reader *r,
 				       const struct apus_guid *origin)
@@ -65,64 +62,6 @@ static void pass_replaced(struct apus_dp_reader *r, struct apus_sample_identity 
 	w->time_ns = w->time_ns == INT64_MIN ? time_ns : w->time_ns;
 }
 
-/* The reader's own causes follow those of the stores. */
-enum { SWAPPED = APUS_FEED_DOUBT_COUNT, UNSENT, RECORDED };
-
-static const char *const doubt_texts[] = {
-	[APUS_FEED_DOUBTS_ORDER] =
-		"samples in the wrong order: a writer reached the stores late or has a wrong clock; synchronise the clocks, write the current values again, and see apus store --accept-losses",
-	[APUS_FEED_DOUBTS_VALUE] =
-		"outdated values: a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
-	[APUS_FEED_DOUBTS_WRITER] =
-		"outdated values: the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
-	[APUS_FEED_DOUBTS_RACE] =
-		"another last value than other readers: a store got two writers' samples of one key against the order of their source times; write the key again, and give it one writer or destination order by source",
-	[APUS_FEED_DOUBTS_KEY] =
-		"outdated values: a store has kept samples without knowing their key; give it the type with --idl, and see apus store --accept-losses",
-	[APUS_FEED_DOUBTS_VERSION] =
-		"too few or outdated values: a store has changes of a type or QoS that the reader does not match; read them with those of their writer, or write the keys again",
-	[APUS_FEED_DOUBTS_DEPTH] =
-		"an incomplete history: its store has copied samples from one with --depth; give all stores of a topic the same --depth, and see apus store --accept-losses",
-	[APUS_FEED_DOUBTS_STREAM] =
-		"too few samples: two of its partitions have different streams of one name, and it takes each number once; read those partitions apart, and give each stream a name of its own",
-	[SWAPPED] =
-		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
-	[UNSENT] =
-		"too few or outdated values: a store has removed changes while the reader was out of reach or behind; read the topic anew, and raise --max-age, --max-size or --keep-disposed",
-	[RECORDED] =
-		"samples out of order: the recorder takes the writers' histories as they come; if they share keys, start it before them or after they have ended",
-};
-
-static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
-{
-	struct apus_dp_durable *d = &r->durable;
-
-	/* The recorder has a reader for each version. */
-	causes &= d->is_recorder ? ~(1U << APUS_FEED_DOUBTS_VERSION) : ~0U;
-	if (!causes)
-		return;
-	apus_counter_add(&r->counters.stored_doubts, 1);
-	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
-		d->doubts = 0;
-	for (uint32_t cause = 0; cause <= RECORDED; cause++) {
-		if (!((causes & ~d->doubts) >> cause & 1))
-			continue;
-		d->doubted_at = now;
-		apus_warn("reader \"%s\" may get %s", r->topic, doubt_texts[cause]);
-	}
-	d->doubts |= causes;
-}
-
-void apus_dp_notes_report_swap(struct apus_dp_reader *r, struct apus_mono now)
-{
-	report_doubts(r, 1U << (r->durable.is_recorder ? RECORDED : SWAPPED), now);
-}
-
-void apus_dp_notes_report_unsent(struct apus_dp_reader *r, struct apus_mono now)
-{
-	report_doubts(r, 1U << UNSENT, now);
-}
-
 /* True if a table accounts for the changes of an origin up to a source time. It may be NULL. */
 static bool covers(struct apus_dp_resume *p, const struct apus_guid *origin, int64_t time_ns)
 {
@@ -155,7 +94,7 @@ static void note_unsent(struct apus_dp_reader *r, struct apus_sample_identity id
 		has_followed && (apus_dp_reader_is_selective(r) || r->durable.is_recorder);
 
 	if (pass_time(&r->durable, &id.guid, time_ns) && !is_filtered)
-		apus_dp_notes_report_unsent(r, now);
+		apus_dp_doubts_report_unsent(r, now);
 }
 
 enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
@@ -170,7 +109,7 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	else if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
 	else if (tag == APUS_FEED_DOUBTS)
-		report_doubts(feed->reader, (uint32_t)id.seq % (1U << SWAPPED), now);
+		apus_dp_doubts_take(feed->reader, (uint32_t)id.seq, now);
 	else if (tag == APUS_FEED_UNSENT)
 		note_unsent(feed->reader, id, a->source_time.ns, now);
 	else if (tag == APUS_FEED_SERVED)

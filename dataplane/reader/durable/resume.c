@@ -231,7 +231,7 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 			apus_dp_resume_lose(p, w, o->offered.seq - 1, 0);
 		else if (tag == APUS_FEED_REMOVED && s->reader->durable.resumes &&
 			 a->source_time.ns > s->reader->durable.created_at.ns)
-			apus_dp_notes_report_unsent(s->reader, now);
+			apus_dp_doubts_report_unsent(s->reader, now);
 	}
 	p->starts_anywhere &= tag == APUS_FEED_REMOVED;
 	w->last = seq - 1;
