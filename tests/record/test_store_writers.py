@@ -10,7 +10,7 @@ from rig import RELIABLE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST
 from test_resume import numbers, reach, resume
-from test_store import LOG, PERSISTENT, ask, listen, start_store
+from test_store import LOG, PERSISTENT, listen, start_store
 from test_store_remnants import disposes, end_with
 
 
