@@ -10,7 +10,7 @@ from rig import RELIABLE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST
 from test_resume import numbers, reach, resume
-from test_store import LOG, PERSISTENT, listen, start_store
+from test_store import LOG, PERSISTENT, ask, listen, start_store
 from test_store_remnants import disposes, end_with
 
 
@@ -158,11 +158,11 @@ def read_in_order(rig, count):
 
 def start_new_disk(rig, count):
     """On a busy machine, a lone store may find two writers over 0.1 s apart. It then cannot tell the second from a
-    new writer with a wrong clock, and warns."""
+    new writer with a wrong clock, and warns or does not merge the histories."""
     for name in (f"new{n}.db" for n in range(8)):
         new = start(rig, name)
         holds(rig, count, name)
-        if "warning" not in new.err:
+        if "warning" not in new.err and ask(rig, "SELECT max(is_gapless) > 1 FROM blocks", name):
             return new, name
         new.stop()
     raise AssertionError(new.err)
