@@ -5,7 +5,7 @@ if get_option('b_sanitize') != 'none' or meson.is_cross_build()
   subdir_done()
 endif
 public_headers = meson.project_source_root() / 'include'
-releases = ['0.1', '0.2', '0.3', '0.4']
+releases = ['0.1', '0.2', '0.3', '0.4', '0.5']
 foreach release : releases
   common = {'env': {'COMPAT_RELEASE': release}, 'timeout': 240}
   test('compat-abi-' + release, find_program('test_abi.py'), args: [libapus, public_headers],

@@ -3,8 +3,8 @@
 """Goal: large programs that were built with a release work with today's library.
 
 Method: build the release from the history. Its own `apus` and `shape_main` then play the scenes of
-test_commands.py with today's library. Its test of the C++ classes runs with that library too, and
-compiles with today's headers.
+test_commands.py with today's library. Its tests of the C++ classes run with that library too. They
+compile with today's headers, and with the C++ types that the release generated, without a warning.
 
 Usage: test_binaries.py LIBRARY INCLUDE_DIR
 """
@@ -25,7 +25,7 @@ build = Path(built.stdout.strip())
 os.environ["LD_LIBRARY_PATH"] = str(library.parent)
 assert f"=> {library.parent}/libapus.so" in run("ldd", build / "tools/apus"), "the program loads its own library"
 print(run(RELEASE.parent / "test_commands.py", build / "tools/apus", build / "tools/shape_main/shape_main"))
-if VERSION != "0.1":
-    run(build / "tests/cpp/test_wrappers")
-    run("g++", "-std=c++17", "-fsyntax-only", "-I", include, "-I", build.parent,
-        "-I", build / "tests/cpp/test_wrappers.p", build.parent / "tests/cpp/test_wrappers.cc")
+for name in {"0.1": [], "0.5": ["test_wrappers", "test_values"]}.get(VERSION, ["test_wrappers"]):
+    run(build / "tests/cpp" / name)
+    run("g++", "-std=c++17", "-fsyntax-only", "-Wall", "-Werror", "-I", include, "-I", build.parent,
+        "-I", build / f"tests/cpp/{name}.p", build.parent / f"tests/cpp/{name}.cc")
