@@ -72,6 +72,7 @@ if meson.is_subproject()
 endif
 jansson = dependency('jansson')
 subdir('tools/mcap')
+subdir('store')
 subdir('tools')
 subdir('python')
 subdir('scripts/packaging') # headers, pkg-config, CMake, manual pages

@@ -25,6 +25,7 @@ subdir('model')
 subdir('explore')
 subdir('tools')
 subdir('record')
+subdir('store')
 subdir('idlc')
 subdir('api/contracts')
 unchecked_dep = apus_internal_dep

@@ -11,8 +11,12 @@ idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies
 # The host checks name the scripts of scripts/host where they are installed.
 script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_option('datadir') / 'apus/scripts')]
 # The commands that have a folder of their own.
-command_sources = files('common/display.c')
-command_deps = []
+command_sources = files('common/change_json.c', 'common/display.c', 'common/words.c')
+# The subscription to all writers of a domain, which the recorder and the store share.
+tap_sources = files('common/catalog.c', 'common/origins.c', 'common/ros.c', 'common/sequencer.c', 'common/stream.c',
+  'common/tap.c')
+command_sources += tap_sources + store_sources + store_command_sources
+command_deps = store_deps
 subdir('bag')
 subdir('keys')
 subdir('nictest')
@@ -22,7 +26,6 @@ subdir('qos')
 subdir('record')
 subdir('replay')
 subdir('ros')
-subdir('store')
 apus = executable('apus', command_sources,
   'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_doctor.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/endpoint.c', 'apus/host_check.c', 'apus/host_routes.c',
   'apus/lines.c', 'apus/listing.c', 'apus/meter.c', 'apus/printer.c', 'apus/unmatched.c',

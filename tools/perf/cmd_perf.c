@@ -10,7 +10,7 @@
 #include "tools/common/losses.h"
 #include "tools/common/terminal.h"
 #include "tools/perf/perf.h"
-#include "tools/record/words.h"
+#include "tools/common/words.h"
 
 #define OPTION(name, argument, help, kind, field, min, max) \
 	OPTION_ROW(name, argument, help, kind, 0, offsetof(struct perf_values, field), min, max)

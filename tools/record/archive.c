@@ -16,7 +16,7 @@
 #include "tools/common/private_file.h"
 #include "tools/common/terminal.h"
 #include "tools/record/layout.h"
-#include "tools/record/ros.h"
+#include "tools/common/ros.h"
 
 #define CHUNK_BYTES   ((size_t)1 << 20)
 #define IDL_BYTES_MAX ((size_t)4 << 20)

@@ -19,9 +19,9 @@
 #include "tools/record/archive.h"
 #include "tools/record/backlog.h"
 #include "tools/record/layout.h"
-#include "tools/record/ros.h"
+#include "tools/common/ros.h"
 #include "tools/record/steady.h"
-#include "tools/record/words.h"
+#include "tools/common/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 /* A sample reaches the kernel within the sum of these two, well inside the promised second. */

@@ -16,8 +16,8 @@
 #include "tools/common/text.h"
 #include "tools/record/layout.h"
 #include "tools/replay/preroll.h"
-#include "tools/record/ros.h"
-#include "tools/record/words.h"
+#include "tools/common/ros.h"
+#include "tools/common/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 #define SLICE_NS   (NS_PER_SEC / 10)

@@ -11,7 +11,7 @@
 #include "tools/common/terminal.h"
 #include "tools/json/base64.h"
 #include "tools/record/layout.h"
-#include "tools/record/ros.h"
+#include "tools/common/ros.h"
 
 /* The most samples that a durable history keeps where the recording cannot say what is needed. */
 #define DURABLE_SAMPLES_MAX ((uint64_t)1 << 20)

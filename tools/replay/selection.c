@@ -5,7 +5,7 @@
 #include "tools/apus/endpoint.h"
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
-#include "tools/record/words.h"
+#include "tools/common/words.h"
 
 bool selection_has(const struct selection *s, const struct track *t)
 {

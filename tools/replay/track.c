@@ -7,7 +7,7 @@
 #include "tools/json/base64.h"
 #include "tools/mcap/codec.h"
 #include "tools/record/layout.h"
-#include "tools/record/ros.h"
+#include "tools/common/ros.h"
 
 static const char *value_or(const struct mcap_channel *c, const char *key, const char *otherwise)
 {

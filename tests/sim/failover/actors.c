@@ -2,7 +2,7 @@
 /* The processes of the model; see model.h. */
 #include "tests/sim/failover/model.h"
 
-#include "tools/store/store.h"
+#include "store/store.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #include "tests/sim/failover/model.h"
 #include "tests/sim/kernel/network.h"
 
-#include "tools/store/database/sql.h"
+#include "store/database/sql.h"
 
 #include <stdio.h>
 

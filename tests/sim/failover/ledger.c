@@ -12,7 +12,7 @@
  */
 #include "tests/sim/failover/model.h"
 
-#include "tools/store/store.h"
+#include "store/store.h"
 
 #include <string.h>
 

@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
+#include "store/store.h"
+
+#include <stdlib.h>
+
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+#include "store/replication/mirror.h"
+
+/* How long the histories of live writers take to reach a store that starts. */
+#define HISTORY_NS (3000 * NS_PER_MS)
+/* A writer that appears this soon after the store's start has most likely run before. */
+#define FOUND_NS (500 * NS_PER_MS)
+
+/* ---- writers ---- */
+
+const struct source *keeper_next(struct store *store, const struct apus_guid *origin,
+				 const struct source *after)
+{
+	const bool is_stream = apus_guid_is_stream(origin);
+	const struct source *s = after && is_stream ? after->next : NULL;
+
+	if (!after) {
+		tap_lock(store->tap);
+		s = is_stream ? tap_sources(store->tap) : tap_find(store->tap, origin);
+		tap_unlock(store->tap);
+	}
+	while (s && is_stream && !same_guid(&s->origin, origin))
+		s = s->next;
+	return s;
+}
+
+static int64_t ended_ns(const struct source *s)
+{
+	return s->user ? ((const struct writer_state *)s->user)->ended_ns : 0;
+}
+
+bool keeper_is_live(const struct source *s)
+{
+	return s && ended_ns(s) == 0;
+}
+
+const struct source *keeper_find(struct store *store, const struct apus_guid *writer)
+{
+	const struct source *found = NULL;
+
+	for (const struct source *s = NULL;
+	     !keeper_is_live(found) && (s = keeper_next(store, writer, s));)
+		if (!found || keeper_is_live(s) || ended_ns(s) > ended_ns(found))
+			found = s;
+	return found;
+}
+
+bool keeper_is_alive(struct store *store, const struct source *s, int64_t wall_ns)
+{
+	struct writer_state *w = s ? s->user : NULL;
+
+	if (!w || w->ended_ns || s->stream.qos.lease_ns == APUS_INFINITE_NS)
+		return keeper_is_live(s);
+	if (wall_ns >= w->alive_wall_ns && w->alive_group != store->groups) {
+		const int64_t left_ns = tap_lease_left(s);
+
+		if (__builtin_add_overflow(wall_now_ns(), left_ns, &w->alive_wall_ns)) {
+			w->alive_wall_ns = 0; /* it is not matched yet */
+			return true;
+		}
+		w->alive_group = left_ns <= 0 ? store->groups : 0;
+	}
+	return wall_ns < w->alive_wall_ns;
+}
+
+/* ---- ownership ---- */
+
+/* The strength of the strongest writer of an origin; INT64_MIN if none is alive. */
+static int64_t strength_of(struct store *store, const struct apus_guid *origin, int64_t wall_ns)
+{
+	int64_t strength = INT64_MIN;
+	bool is_alive = false;
+
+	for (const struct source *s = NULL; (s = keeper_next(store, origin, s));) {
+		if (keeper_is_live(s))
+			raise_to(&strength, s->stream.qos.strength);
+		is_alive |= keeper_is_alive(store, s, wall_ns);
+	}
+	return is_alive ? strength : INT64_MIN;
+}
+
+/* The rule of a live reader (dataplane/rhc/admit.c) that requests the deadline which the owner offers. */
+static bool is_standby(struct store *store, const struct source *s, const struct row *row,
+		       const struct row *latest)
+{
+	const struct apus_guid *owner = &latest->sample.writer;
+	const int64_t now_ns = row->sample.reception_time_ns,
+		      held = strength_of(store, owner, now_ns);
+	int64_t strength = s->stream.qos.strength;
+
+	if (held == INT64_MIN || latest->flags & ROW_RELEASED ||
+	    latest->sample.kind & APUS_UNREGISTER)
+		return false;
+	if (!latest->sample.kind && now_ns - latest->sample.reception_time_ns >=
+					    keeper_find(store, owner)->stream.qos.deadline_ns)
+		return false;
+	if (apus_guid_is_stream(&s->origin))
+		raise_to(&strength, strength_of(store, &s->origin, now_ns));
+	return held != strength ? held > strength : memcmp(owner, &s->origin, sizeof(*owner)) < 0;
+}
+
+/* ---- the latest change ---- */
+
+static void remove_heard(struct heard *h, uint32_t idx)
+{
+	memmove(&h->writers[idx], &h->writers[idx + 1], (--h->count - idx) * sizeof(h->writers[0]));
+}
+
+static void forget_writer(struct heard *h, const struct apus_guid *writer)
+{
+	for (uint32_t i = h->count; i > 0; i--)
+		if (same_guid(&h->writers[i - 1].guid, writer))
+			remove_heard(h, i - 1);
+}
+
+/* Puts the writer of a change first. A writer that has left makes room before a live one, which can
+ * still send its old value to a reader. */
+static void add_heard(struct store *store, struct heard *h, const struct shelf *shelf,
+		      const struct apus_raw_sample *change)
+{
+	/* The writer's last number is the same for many instances, which saves notes in a feed. */
+	const int64_t seq = database_origin(&store->database, shelf, &change->writer).heard_seq;
+
+	forget_writer(h, &change->writer);
+	for (uint32_t i = h->count; i > 0 && h->count == APUS_FEED_HEARD_MAX; i--)
+		if (!keeper_is_live(keeper_find(store, &h->writers[i - 1].guid)))
+			remove_heard(h, i - 1);
+	h->count -= h->count == APUS_FEED_HEARD_MAX;
+	memmove(&h->writers[1], &h->writers[0], h->count++ * sizeof(h->writers[0]));
+	h->writers[0] = (struct apus_sample_identity){change->writer,
+						      seq > change->seq ? seq : change->seq};
+}
+
+static bool has_left_before(struct store *store, const struct apus_guid *writer, int64_t wall_ns)
+{
+	const struct source *s = keeper_find(store, writer);
+
+	return !s || (!keeper_is_live(s) &&
+		      ((const struct writer_state *)s->user)->ended_wall_ns < wall_ns);
+}
+
+/*
+ * A store that starts gets the histories of the live writers in any order, and mixed with new samples.
+ * It was not there to see which value came last, so source times decide. This tells such a history from
+ * the new samples of a writer whose clock is behind.
+ */
+static bool is_old_history(struct store *store, const struct writer_state *w,
+			   const struct apus_raw_sample *change,
+			   const struct apus_raw_sample *latest)
+{
+	const int64_t started_ns = store->started_wall_ns;
+	/* A stream's numbers may be known from another of its writers. */
+	const bool returns = w->known_seq && !apus_guid_is_stream(&change->writer);
+
+	if (change->source_time_ns >= started_ns ||
+	    change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS ||
+	    (!returns && w->appeared_wall_ns > started_ns + HISTORY_NS))
+		return false;
+	/* The previous run would have heard an older change, unless it ended while it fetched histories. */
+	if (latest->reception_time_ns < started_ns)
+		return latest->reception_time_ns > 0 &&
+		       latest->source_time_ns < latest->reception_time_ns - LATE_NS;
+	if (w->known_seq || latest->source_time_ns < started_ns ||
+	    w->appeared_wall_ns < latest->reception_time_ns)
+		return true;
+	return store->discovered_ns &&
+	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
+}
+
+/* True if a writer was running at the store's start, beside the writer of a change. That one's history may come
+ * before the store has discovered this one. */
+static bool was_running(const struct store *store, const struct writer_state *w,
+			const struct apus_raw_sample *other)
+{
+	const int64_t started_ns = store->started_wall_ns;
+
+	if ((w->known_seq || other->source_time_ns < started_ns) &&
+	    other->reception_time_ns >= started_ns)
+		return w->appeared_wall_ns < started_ns + DISCOVERY_NS;
+	return w->appeared_wall_ns < started_ns + LATE_NS &&
+	       w->appeared_wall_ns <= other->reception_time_ns;
+}
+
+/* True for a change from a time in which the store stood still. It gets those one writer after the other. */
+static bool was_queued(const struct store *store, const struct apus_raw_sample *change)
+{
+	return change->source_time_ns > store->pause.first &&
+	       change->source_time_ns < store->pause.last &&
+	       change->reception_time_ns < store->pause.last + HISTORY_NS;
+}
+
+static bool has_heard(const struct heard *h, const struct apus_raw_sample *change)
+{
+	for (uint32_t i = 0; i < h->count; i++)
+		if (same_guid(&h->writers[i].guid, &change->writer))
+			return h->writers[i].seq >= change->seq;
+	return false;
+}
+
+/* Negative if the origin of a logged row precedes that of the latest, positive if it follows, and otherwise 0.
+ * A value may have come from a history, long after it was written. */
+static int compare_eras(struct database *d, const struct shelf *shelf, const struct row *row,
+			const struct row *latest)
+{
+	const struct origin own = database_origin(d, shelf, &row->sample.writer),
+			    other = database_origin(d, shelf, &latest->sample.writer);
+
+	return row->log ? (other.last_era < own.first_era) - (own.last_era < other.first_era) : 0;
+}
+
+static void doubt_order(struct store *store, struct shelf *shelf, const struct apus_raw_sample *a,
+			const struct apus_raw_sample *b)
+{
+	doubts_raise(store, shelf, APUS_FEED_DOUBTS_ORDER, &a->writer,
+		     (struct apus_range){a->seq, a->seq});
+	doubts_raise(store, shelf, APUS_FEED_DOUBTS_ORDER, &b->writer,
+		     (struct apus_range){b->seq, b->seq});
+}
+
+/* True if the row has the earlier source time. If the stores have heard the two writers in the opposite order,
+ * one of them was out of reach or has a wrong clock. No store can tell which. */
+static bool is_older_by_clock(struct store *store, struct shelf *shelf, const struct row *row,
+			      const struct row *latest)
+{
+	struct database *d = &store->database;
+	const bool is_older = row->sample.source_time_ns < latest->sample.source_time_ns;
+	const struct origin loser = database_origin(d, shelf,
+						    &(is_older ? row : latest)->sample.writer),
+			    winner = database_origin(d, shelf,
+						     &(is_older ? latest : row)->sample.writer);
+	/* The other stores have yet to say when they first heard a writer that this one has found at its start. */
+	const bool is_from_start =
+		llabs(loser.first_era - store->started_wall_ns / 1000) < FOUND_NS / 1000 &&
+		mirror_state(store).is_behind;
+	/* By its clock, a writer that is new to the file has written while the previous run was listening. */
+	const bool was_unheard =
+		is_older && loser.first_era > store->started_wall_ns / 1000 &&
+		row->sample.source_time_ns / 1000 < store->started_era - HISTORY_NS / 1000;
+	const bool is_reversed = has_heard(&latest->heard, &row->sample) &&
+				 is_clearly_before(latest->sample.source_time_ns,
+						   row->sample.source_time_ns, LATE_NS);
+
+	if (!is_reversed && !was_unheard &&
+	    (is_from_start || loser.first_era - winner.last_era <= LATE_NS / 1000))
+		return is_older;
+	doubt_order(store, shelf, &row->sample, &latest->sample);
+	if (!shelf->has_warned_of_clocks) {
+		complain(
+			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
+			"if the clocks of the writers differ, synchronise them and write their values again",
+			shown(shelf->stream.topic));
+		shelf->has_warned_of_clocks = true;
+		store->health.differences++;
+	}
+	return is_older;
+}
+
+/* Source times decide only between origins that no store has seen one after the other. */
+static bool is_old_copy(struct store *store, struct shelf *shelf, const struct row *row,
+			const struct row *latest)
+{
+	const int order = compare_eras(&store->database, shelf, row, latest);
+
+	return order ? order < 0 : is_older_by_clock(store, shelf, row, latest);
+}
+
+/* True if the instance's latest row, which is another origin's, is newer than this one. */
+static bool is_older(struct store *store, const struct source *s, const struct row *row,
+		     const struct row *latest)
+{
+	const struct writer_state *w = s->user;
+
+	if (s->stream.qos.destination_order == APUS_BY_SOURCE &&
+	    s->stream.qos.ownership != APUS_EXCLUSIVE &&
+	    row->sample.source_time_ns != latest->sample.source_time_ns)
+		return row->sample.source_time_ns < latest->sample.source_time_ns;
+	/* The two stores have heard both values, in opposite orders. */
+	if (!row->log && has_heard(&latest->heard, &row->sample) &&
+	    has_heard(&w->replaced, &latest->sample))
+		return is_older_by_clock(store, w->shelf, row, latest);
+	if (s->is_of_store)
+		return has_heard(&latest->heard, &row->sample) ||
+		       (!has_heard(&w->replaced, &latest->sample) &&
+			is_old_copy(store, w->shelf, row, latest));
+	/* Another writer of a stream may bring a displaced value before the other store does. */
+	if (!row->log && has_heard(&latest->heard, &row->sample))
+		return !apus_guid_is_stream(&s->origin) ||
+		       is_older_by_clock(store, w->shelf, row, latest);
+	if (has_heard(&latest->heard, &row->sample))
+		return true;
+	if (row->log && mirror_has(store, w->shelf, row))
+		return is_old_copy(store, w->shelf, row, latest);
+	if (row->sample.source_time_ns >= latest->sample.source_time_ns ||
+	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
+	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
+		return false;
+	if (s->stream.qos.destination_order == APUS_BY_SOURCE || was_queued(store, &row->sample))
+		return true;
+	/* A log follows source times only among the writers that were running at the store's start. */
+	if (row->log)
+		return was_running(store, w, &latest->sample) &&
+		       (w->known_seq ||
+			keeper_is_live(keeper_find(store, &latest->sample.writer))) &&
+		       is_old_history(store, w, &row->sample, &latest->sample) &&
+		       is_older_by_clock(store, w->shelf, row, latest);
+	return is_old_history(store, w, &row->sample, &latest->sample) &&
+	       is_older_by_clock(store, w->shelf, row, latest);
+}
+
+/* A writer that is this far behind has a wrong clock, or was out of reach while another wrote its instance. */
+static void check_clock(struct store *store, struct shelf *shelf, const struct row *row,
+			const struct row *latest)
+{
+	const int64_t own_ns = row->sample.source_time_ns, other_ns = latest->sample.source_time_ns;
+
+	if (!is_clearly_before(own_ns, other_ns, LATE_NS) ||
+	    (!is_clearly_before(own_ns, other_ns, QUEUED_NS) &&
+	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
+		return;
+	doubt_order(store, shelf, &row->sample, &latest->sample);
+	if (shelf->has_warned_of_arrival)
+		return;
+	complain(
+		"warning: a sample of topic %s counts as the latest despite its older source time, because it came last; "
+		"if its writer was out of reach, write the current values again, and otherwise synchronise the clocks",
+		shown(shelf->stream.topic));
+	shelf->has_warned_of_arrival = true;
+}
+
+static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
+{
+	if (row->log == ROW_VALUE && (w->contested_id == 0 || id < w->contested_id))
+		w->contested_id = id;
+}
+
+/* Retention may have removed the rows that a logged copy has replaced at the other store. */
+static void inherit_heard(struct row *row, const struct heard *theirs)
+{
+	if (row->log)
+		heard_extend(&row->heard, theirs);
+}
+
+bool order_row(struct store *store, const struct source *s, struct row *row)
+{
+	const bool is_exclusive = s->stream.qos.ownership == APUS_EXCLUSIVE;
+	struct database *d = &store->database;
+	struct writer_state *w = s->user;
+	const struct row *latest = database_latest(d, w->shelf, row->instance);
+
+	row->flags |= w->is_raced ? ROW_RACED : 0;
+	if (!latest) {
+		row->heard = w->replaced;
+		return true;
+	}
+	if (same_guid(&latest->sample.writer, &row->sample.writer)) {
+		/* A log takes a number twice only in place of a damaged row. */
+		if (row->log ? row->sample.seq < latest->sample.seq
+			     : row->sample.seq <= latest->sample.seq) {
+			row->flags |= ROW_LATE;
+			return row->log;
+		}
+		if (latest->flags & ROW_RACED)
+			contest_mark(store, s, row, latest);
+		row->heard = latest->heard;
+		inherit_heard(row, &w->replaced);
+		return true;
+	}
+	if (is_exclusive && !s->is_of_store && is_standby(store, s, row, latest)) {
+		row_hide(row);
+		return true;
+	}
+	if (!is_older(store, s, row, latest)) {
+		if (!row->log && !s->is_of_store && !is_exclusive &&
+		    row->sample.source_time_ns < latest->sample.source_time_ns) {
+			w->contest = (struct contest){w->shelf,
+						      {latest->sample.writer, latest->sample.seq},
+						      latest->sample.source_time_ns};
+			memcpy(w->contest.instance, row->instance, sizeof(row->instance));
+		}
+		if (!s->is_of_store && (row->log || !is_exclusive))
+			check_clock(store, w->shelf, row, latest);
+		contest_mark(store, s, row, latest);
+		row->heard = latest->heard;
+		forget_writer(&row->heard, &row->sample.writer);
+		add_heard(store, &row->heard, w->shelf, &latest->sample);
+		inherit_heard(row, &w->replaced);
+		note_contest(w, row, d->last_id + 1);
+		return true;
+	}
+	row->flags |= ROW_LATE;
+	row->is_tangled = row->log;
+	contest_mark_latest(store, s, row, latest);
+	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + FOUND_NS &&
+	    compare_eras(d, w->shelf, row, latest) > 0)
+		w->overtaker =
+			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
+	if (!is_exclusive &&
+	    (!row->log || keeper_is_live(keeper_find(store, &row->sample.writer)))) {
+		struct heard heard = latest->heard;
+
+		add_heard(store, &heard, w->shelf, &row->sample);
+		database_amend(d, w->shelf, row->instance, &heard);
+		note_contest(w, row, latest->id);
+	}
+	return row->log;
+}

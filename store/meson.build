@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+# The durability service. tools/meson.build links it into the apus command, as `apus store`.
+store_sources = files('feed.c', 'health.c', 'service.c', 'watchdog.c')
+store_command_sources = files('cmd_store.c')
+store_deps = [dependency('sqlite3'), xxhash]
+subdir('database')
+subdir('ingest')
+subdir('replay')
+subdir('replication')

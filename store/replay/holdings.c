@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a reader has, by its request and by its answer to apus_feed_holdings(); see client.h. */
+#include "store/replay/client.h"
+
+#include <search.h>
+#include <stdlib.h>
+
+#include "tools/common/session.h"
+
+/* A reader that has not answered by then gets samples again, which it drops. */
+#define ANSWER_NS (1500 * NS_PER_MS)
+
+struct holding {
+	struct apus_guid origin;
+	struct apus_ranges ranges;
+	struct apus_range takeovers; /* as the reader sends them; first 0: it does not say */
+	int64_t time_ns;
+};
+
+static int compare_origins(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct apus_guid));
+}
+
+static struct holding *find(const struct client *c, const struct apus_guid *origin)
+{
+	struct holding **node = tfind(origin, &c->holdings, compare_origins);
+
+	return node ? *node : NULL;
+}
+
+/* Without memory the range is left out. */
+static void add(struct client *c, const struct apus_feed_range *range)
+{
+	struct holding *h = find(c, &range->origin);
+
+	if (!h && (h = malloc(sizeof(*h)))) {
+		*h = (struct holding){range->origin, .time_ns = INT64_MIN};
+		if (!tsearch(h, &c->holdings, compare_origins)) {
+			free(h);
+			return;
+		}
+	}
+	if (h && range->last < 0)
+		h->takeovers = (struct apus_range){range->first, range->last};
+	else if (h && apus_ranges_add(&h->ranges, range->first, range->last))
+		raise_to(&h->time_ns, range->time_ns);
+}
+
+static void free_holding(void *holding)
+{
+	apus_ranges_fini(&((struct holding *)holding)->ranges);
+	free(holding);
+}
+
+void holdings_free(struct client *c)
+{
+	tdestroy(c->holdings, free_holding);
+	c->holdings = NULL;
+}
+
+bool holdings_update(struct client *c)
+{
+	const struct apus_feed_range *ranges = NULL;
+	int count = 0;
+
+	/* A request with room left names all that the reader has. */
+	if (c->takes_identities &&
+	    (!c->has_asked || c->request->count == APUS_FEED_REQUEST_WRITERS)) {
+		count = apus_feed_holdings(c->feed.writer, &ranges);
+		c->takes_ranges = count != APUS_ENOTSUP;
+		if (!c->holdings_due_ns)
+			c->holdings_due_ns = session_deadline(ANSWER_NS);
+		if (count == APUS_EAGAIN && session_now_ns() < c->holdings_due_ns)
+			return false;
+	}
+	c->holdings_due_ns = 0;
+	c->has_asked = true;
+	c->answered_wall_ns = count >= 0 ? wall_now_ns() : 0;
+	holdings_free(c);
+	for (int i = 0; i < count; i++)
+		add(c, &ranges[i]);
+	for (uint32_t i = 0; c->request && i < c->request->count; i++)
+		add(c, &(struct apus_feed_range){c->request->last[i].guid, 1,
+						 c->request->last[i].seq, INT64_MIN});
+	return true;
+}
+
+bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_t seq)
+{
+	const struct holding *h = find(c, origin);
+
+	return h && apus_ranges_has(&h->ranges, seq);
+}
+
+bool holdings_came_after(const struct client *c, const struct apus_guid *origin,
+			 const struct apus_guid *earlier)
+{
+	const struct holding *h = find(c, origin), *other = find(c, earlier);
+
+	return h && h->takeovers.first &&
+	       (!other || (other->takeovers.first && other->takeovers.last > h->takeovers.first));
+}
+
+bool holdings_wants_all_streams(const struct client *c)
+{
+	return c->takes_ranges && c->requested.durability != APUS_VOLATILE;
+}
+
+int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
+{
+	const struct holding *h = find(c, origin);
+	struct origin o;
+
+	if (c->repairs && !(apus_guid_is_stream(origin) && (h || holdings_wants_all_streams(c))))
+		return INT64_MAX;
+	if (!h || !apus_ranges_has(&h->ranges, 1))
+		return 0;
+	if (c->resumes)
+		return h->ranges.at[0].last;
+	/* values.c may send a row again, to put writers in order. */
+	o = database_origin(&c->store->database, c->shelf, origin);
+	return c->round.from_ns && (c->keeps_all || !c->round.is_whole) && !c->round.repeats &&
+			       o.heard_seq && !o.depth
+		       ? h->ranges.at[0].last
+		       : 0;
+}
+
+struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin)
+{
+	struct cursor **node, *cursor;
+
+	if (c->recent && same_guid(&c->recent->origin, origin))
+		return c->recent;
+	node = tfind(origin, &c->cursors, compare_origins);
+	cursor = node ? *node : malloc(sizeof(*cursor));
+	if (cursor && !node)
+		*cursor = (struct cursor){*origin, walk_requested(c, origin)};
+	if (node || (cursor && tsearch(cursor, &c->cursors, compare_origins)))
+		return c->recent = cursor;
+	free(cursor);
+	c->feed.outbox.buffer.failed = true;
+	return NULL;
+}
+
+bool walk_has_passed(struct client *c, const struct row *row)
+{
+	const struct cursor *cursor = walk_cursor(c, &row->sample.writer);
+
+	return cursor && (cursor->value_seq >= row->sample.seq || cursor->seq >= row->sample.seq);
+}
+
+struct visitor {
+	struct client *client;
+	void (*visit)(struct client *c, const struct apus_feed_range *range);
+};
+
+static void visit_node(const void *node, VISIT order, void *visitor)
+{
+	const struct holding *h = *(const struct holding *const *)node;
+	const struct visitor *v = visitor;
+
+	if ((order == postorder || order == leaf) && h->ranges.count)
+		v->visit(v->client, &(struct apus_feed_range){h->origin, h->ranges.at[0].first,
+							      h->ranges.at[0].last, h->time_ns});
+}
+
+void holdings_visit(struct client *c,
+		    void (*visit)(struct client *c, const struct apus_feed_range *range))
+{
+	twalk_r(c->holdings, visit_node, &(struct visitor){c, visit});
+}

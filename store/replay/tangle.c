@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Restores the order of origins whose histories the store has got one after the other; see client.h.
+ *
+ * A store that starts takes each live writer's history at once, so that it can confirm. Where the writers share
+ * keys, an older row then follows a newer one of its instance. Such a row is *tangled*. From its source time on,
+ * and until the walk has passed its id, the origins are merged by their source times.
+ */
+#include "store/replay/client.h"
+
+#include <stdlib.h>
+
+/** An origin with rows that the walk has yet to send. */
+struct strand {
+	struct origin origin;
+	const struct cursor *cursor;
+	int64_t seq, id, time_ns; /* of the first such row; seq 0: it has none */
+};
+
+void tangle_reset(struct client *c)
+{
+	free(c->tangle.strands);
+	c->tangle = (struct tangle){0};
+}
+
+/* ---- where the merge applies ---- */
+
+/* Finds the earliest tangled row that lies ahead. Its time only rises, unless the file gets new ones. */
+static void find_earliest(struct client *c, int64_t after_id)
+{
+	struct database *d = &c->store->database;
+	struct tangle *t = &c->tangle;
+	const int64_t from_ns = t->known_id == d->tangled_id ? t->first.time_ns : 0;
+
+	t->known_id = d->tangled_id;
+	t->first = (struct tangled){INT64_MAX, INT64_MAX};
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, after_id));
+	     s = s->next) {
+		const struct tangled found = database_first_tangled(d, s, after_id, from_ns);
+
+		t->first = found.time_ns < t->first.time_ns ? found : t->first;
+	}
+}
+
+static void add_strand(void *client, const struct origin *o)
+{
+	struct client *c = client;
+	struct tangle *t = &c->tangle;
+	const struct cursor *cursor = o->depth ? NULL : walk_cursor(c, &o->guid);
+	struct strand *more = cursor ? reallocarray(t->strands, t->count + 1, sizeof(*more)) : NULL;
+
+	c->feed.outbox.buffer.failed |= cursor && !more;
+	if (!more)
+		return;
+	t->strands = more;
+	more[t->count++] = (struct strand){*o, cursor};
+}
+
+/* An origin of several shelves is listed for each, which does no harm. */
+static void list_strands(struct client *c)
+{
+	struct database *d = &c->store->database;
+
+	c->tangle.count = 0;
+	c->tangle.listed_id = d->last_id;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->after_id));
+	     s = s->next)
+		database_visit_origins(d, s, c->after_id, add_strand, c);
+}
+
+/* ---- the merge ---- */
+
+/** A strand's next row, and those that follow it in its block up to a source time. */
+struct run {
+	int64_t after_seq, after_id, end_ns;
+	struct span span;
+	int64_t first_ns;
+};
+
+static bool extend_run(void *run, const struct row *row)
+{
+	struct run *r = run;
+
+	if (row->sample.seq <= r->after_seq || row->id <= r->after_id)
+		return true;
+	if (!r->span.first_seq) {
+		r->span = (struct span){row->sample.seq, .first_id = row->id};
+		r->first_ns = row->sample.source_time_ns;
+	} else if (row->sample.source_time_ns >= r->end_ns) {
+		return false;
+	}
+	r->span.last_seq = row->sample.seq;
+	r->span.last_id = row->id;
+	return true;
+}
+
+static struct run next_run(struct client *c, const struct strand *s, int64_t end_ns)
+{
+	struct run r = {s->cursor->seq, c->after_id, end_ns};
+
+	database_visit_block(&c->store->database, &s->origin, r.after_seq, r.after_id, extend_run,
+			     &r);
+	return r;
+}
+
+/* Returns false if the strand has no row left. */
+static bool advance(struct client *c, struct strand *s, const struct row *next)
+{
+	struct run r = {.span = {next->sample.seq, .first_id = next->id},
+			.first_ns = next->sample.source_time_ns};
+
+	if (s->seq > s->cursor->seq && s->id > c->after_id)
+		return true;
+	if (!same_guid(&s->origin.guid, &next->sample.writer) ||
+	    next->sample.seq - 1 != s->cursor->seq)
+		r = next_run(c, s, INT64_MIN);
+	s->seq = r.span.first_seq;
+	s->id = r.span.first_id;
+	s->time_ns = r.first_ns;
+	return s->seq;
+}
+
+/* Numbers outrank eras, and eras outrank clocks. An origin has a strand for each of its places. */
+static bool is_before(const struct strand *a, const struct strand *b)
+{
+	if (a->cursor == b->cursor)
+		return a->seq < b->seq;
+	if (a->origin.last_era < b->origin.first_era || b->origin.last_era < a->origin.first_era)
+		return a->origin.last_era < b->origin.first_era;
+	return a->time_ns != b->time_ns ? a->time_ns < b->time_ns : a->id < b->id;
+}
+
+static bool merge(struct client *c, const struct row *next)
+{
+	struct tangle *t = &c->tangle;
+	const struct strand *first = NULL;
+	int64_t end_ns = next->sample.source_time_ns;
+	struct strand own = {{.last_era = INT64_MAX}, .id = next->id, .time_ns = end_ns};
+	struct span span;
+
+	for (size_t i = t->count; i > 0; i--)
+		if (!advance(c, &t->strands[i - 1], next))
+			t->strands[i - 1] = t->strands[--t->count];
+	for (const struct strand *s = t->strands; s && s < t->strands + t->count; s++) {
+		if (same_guid(&s->origin.guid, &next->sample.writer))
+			own.origin = s->origin;
+		if (!first || is_before(s, first))
+			first = s;
+	}
+	if (!first || !is_before(first, &own))
+		return false;
+	for (const struct strand *s = t->strands; s < t->strands + t->count; s++)
+		if (s->cursor != first->cursor && s->time_ns < end_ns &&
+		    s->origin.first_era <= first->origin.last_era)
+			end_ns = s->time_ns;
+	span = next_run(c, first, end_ns).span;
+	if (span.first_seq)
+		c->detour = (struct detour){first->origin.guid, span};
+	raise_to(&c->ahead_id, span.last_id);
+	return span.first_seq;
+}
+
+bool tangle_begin_detour(struct client *c, const struct row *next)
+{
+	const int64_t tangled_id = c->store->database.tangled_id;
+	struct tangle *t = &c->tangle;
+
+	if (next->id == t->widened_id)
+		return merge(c, next);
+	if (next->id >= tangled_id)
+		return false;
+	if (t->known_id != tangled_id || next->id >= t->first.id)
+		find_earliest(c, next->id);
+	if (next->sample.source_time_ns <= t->first.time_ns)
+		return false;
+	if (t->listed_id < tangled_id)
+		list_strands(c);
+	return merge(c, next);
+}
+
+void tangle_widen_detour(struct client *c, const struct row *next)
+{
+	if (c->tangle.listed_id < c->detour.span.last_id)
+		list_strands(c);
+	c->tangle.widened_id = next->id;
+	merge(c, next);
+}

@@ -1,0 +1,417 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What an ordinary durable reader gets in one round; see client.h.
+ *
+ * A reader that takes identities gets the rows of every writer that has left, except for those that it has.
+ * It also gets the values that have replaced another writer's, to put live writers in order. Any other
+ * reader gets only the instances whose latest writer was gone, or already silent, when it joined.
+ */
+#include "store/replay/client.h"
+
+#include "store/replication/mirror.h"
+
+/* True if an unregister has taken the place of a value in the history of its live writer. */
+static bool is_displaced(const struct row *row, const struct source *own)
+{
+	return row->flags & ROW_RELEASED && !row->log && keeper_is_live(own) &&
+	       own->stream.qos.history == APUS_KEEP_LAST && own->stream.qos.depth == 1;
+}
+
+/* True if the reader can count on a live writer for a row. A stream's writer may have left it out. */
+static bool sends_itself(const struct client *c, const struct row *row, const struct source *own)
+{
+	const struct writer_state *w = own ? own->user : NULL;
+
+	if (!row->log && apus_guid_is_stream(&row->sample.writer) &&
+	    !(w && w->first_seq <= row->sample.seq && row->sample.seq <= w->last.seq))
+		return false;
+	return !c->round.is_whole && !is_displaced(row, own) &&
+	       keeper_is_alive(c->store, own, wall_now_ns());
+}
+
+static bool is_owed_by_identity(const struct client *c, const struct row *row,
+				const struct source *own)
+{
+	if (!own || c->round.is_whole || (keeper_is_live(own) && !sends_itself(c, row, own)) ||
+	    (row->heard.count && (!row->log || row->sample.kind & APUS_DISPOSE) &&
+	     c->requested.ownership != APUS_EXCLUSIVE))
+		return true;
+	/* The stream's only writer may be frozen or dead, and a new reader waits for no lease. */
+	if (row->log && c->round.from_ns == 0 && apus_guid_is_stream(&row->sample.writer))
+		return true;
+	return !keeper_is_live(own) &&
+	       ((const struct writer_state *)own->user)->ended_ns > c->round.from_ns;
+}
+
+static bool is_owed_by_time(const struct client *c, const struct row *row, const struct row *latest,
+			    const struct source *own)
+{
+	const struct source *last = keeper_find(c->store, &latest->sample.writer);
+	const struct writer_state *w = last ? last->user : NULL;
+
+	if (row->sample.kind & APUS_DISPOSE || keeper_is_live(own) || keeper_is_live(last))
+		return false;
+	if (!w)
+		return c->round.from_ns == 0; /* it left long ago */
+	return w->ended_ns > c->round.from_ns && w->ended_ns <= c->round.to_ns &&
+	       w->silent_ns <= c->joined_ns;
+}
+
+/* A reliable reader would take any row of a stream's log that is left out for a hole. */
+static bool is_of_whole_stream(const struct client *c, const struct row *row)
+{
+	return row->log && c->takes_identities && c->requested.reliability == APUS_RELIABLE &&
+	       apus_guid_is_stream(&row->sample.writer);
+}
+
+static bool has_live_writer(const struct client *c, const struct heard *heard)
+{
+	for (uint32_t i = 0; i < heard->count; i++)
+		if (keeper_is_live(keeper_find(c->store, &heard->writers[i].guid)))
+			return true;
+	return false;
+}
+
+/* True if a KEEP_LAST reader has a row, and may get or have got the one before it afterwards. */
+static bool may_have_swapped(const struct client *c, const struct row *row)
+{
+	const struct apus_sample_identity *old = row->heard.writers;
+
+	return c->requested.history != APUS_KEEP_ALL && !apus_guid_is_stream(&old->guid) &&
+	       !apus_guid_is_stream(&row->sample.writer) &&
+	       holdings_has(c, &row->sample.writer, row->sample.seq) &&
+	       !(holdings_has(c, &old->guid, old->seq) &&
+		 holdings_came_after(c, &row->sample.writer, &old->guid));
+}
+
+/* True if a row that the reader has comes again, because it replaces what another writer may yet send. */
+static bool restores_order(const struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	if (!row->heard.count || !row->log)
+		return row->heard.count;
+	if ((c->round.from_ns && !c->round.is_whole) ||
+	    !(has_live_writer(c, &row->heard) || may_have_swapped(c, row)) ||
+	    (c->keeps_all && (!(row->sample.kind & APUS_DISPOSE) || is_of_whole_stream(c, row))))
+		return false;
+	return database_is_latest(&c->store->database, shelf, row);
+}
+
+/* True if the stores heard a row's origin at about the time that its clock says. */
+static bool fits_eras(struct database *d, const struct shelf *shelf, const struct row *row)
+{
+	const struct origin o = database_origin(d, shelf, &row->sample.writer);
+	const int64_t time_us = row->sample.source_time_ns / 1000;
+
+	return time_us + DISCOVERY_NS / 1000 >= o.first_era &&
+	       time_us - DISCOVERY_NS / 1000 <= o.last_era;
+}
+
+/* An instance is served from its last dispose on. Only a log spans the versions of a topic. */
+static bool is_owed(const struct client *c, const struct shelf *shelf, const struct row *row,
+		    const struct source *own)
+{
+	struct database *d = &c->store->database;
+	const bool is_logged = row->log && c->keeps_all;
+	const struct row *latest;
+
+	/* The histories of live writers reach a KEEP_LAST reader in any order. */
+	if (row->log && c->takes_identities && c->requested.history != APUS_KEEP_ALL &&
+	    c->requested.ownership != APUS_EXCLUSIVE && restores_order(c, shelf, row))
+		return true;
+	if ((c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)) ||
+	    (holdings_has(c, &row->sample.writer, row->sample.seq) &&
+	     !restores_order(c, shelf, row)))
+		return false;
+	if (is_of_whole_stream(c, row))
+		return true;
+	if ((row->sample.key_only && !(row->sample.kind & APUS_DISPOSE)) ||
+	    (row->flags & ROW_LATE && c->requested.history != APUS_KEEP_ALL))
+		return false;
+	/* These rows overtake the writer's own history, which hides nothing. A search has yet to ask the reader. */
+	if (is_logged && (c->takes_ranges || c->phase == SEARCHING) && keeper_is_live(own))
+		return true;
+	latest = database_latest(d, shelf, row->instance);
+	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
+	if (is_logged && row->flags & ROW_LATE && !row->sample.kind && latest &&
+	    !latest->sample.kind)
+		return !database_is_disposed(d, shelf, row) || !fits_eras(d, shelf, row) ||
+		       !fits_eras(d, shelf, latest);
+	return latest &&
+	       (latest->shelf == row->shelf ||
+		(row->log && c->requested.history == APUS_KEEP_ALL)) &&
+	       (c->takes_identities || is_owed_by_time(c, row, latest, own)) &&
+	       (latest->id == row->id || !database_is_disposed(d, shelf, row));
+}
+
+/* A live writer repeats its own values, but it may die first. The reader drops the second copy. */
+static bool is_repeated(const struct client *c, const struct row *row)
+{
+	if (row->sample.key_only || row->sample.kind & APUS_DISPOSE ||
+	    !added_selects(c->keys, &row->sample))
+		return false;
+	return database_is_latest(&c->store->database, c->shelf, row);
+}
+
+static void send_heard(struct client *c, const struct heard *heard)
+{
+	for (uint32_t i = 0; i < heard->count; i++) {
+		const struct apus_sample_identity *id = &heard->writers[i];
+
+		if (id->seq != c->heard.writers[i].seq ||
+		    memcmp(&id->guid, &c->heard.writers[i].guid, sizeof(id->guid)) != 0)
+			feed_note(&c->feed, APUS_FEED_HEARD + i, *id, INT64_MIN);
+		c->heard.writers[i] = *id;
+	}
+}
+
+/* True if the reader has a value, and no older one has come after it or is about to. */
+static bool is_in_order(const struct client *c, const struct row *row,
+			const struct apus_sample_identity *heard)
+{
+	const struct source *s = keeper_find(c->store, &heard->guid);
+
+	/* A KEEP_ALL reader takes the whole of a stream, also behind the value that has replaced it. */
+	if (c->keeps_all && apus_guid_is_stream(&heard->guid) &&
+	    !holdings_has(c, &heard->guid, heard->seq) &&
+	    !database_origin(&c->store->database, c->shelf, &heard->guid).depth)
+		return false;
+	return holdings_came_after(c, &row->sample.writer, &heard->guid) &&
+	       (holdings_has(c, &heard->guid, heard->seq) || !s ||
+		(!keeper_is_live(s) &&
+		 ((const struct writer_state *)s->user)->ended_ns < c->joined_ns));
+}
+
+static bool add_replacement(struct client *c, const struct apus_raw_sample *value,
+			    const struct apus_sample_identity *heard)
+{
+	struct replacement *r = c->replacements, *end = r + c->replacement_count;
+
+	while (r < end && !(same_guid(&r->first.guid, &value->writer) && r->last_seq < value->seq &&
+			    same_guid(&r->heard.guid, &heard->guid) && r->heard.seq == heard->seq))
+		r++;
+	if (r == c->replacements + REPLACEMENTS_MAX)
+		return false;
+	if (r == end)
+		c->replacements[c->replacement_count++] =
+			(struct replacement){{value->writer, value->seq}, *heard};
+	r->last_seq = value->seq;
+	return true;
+}
+
+/* True if a note can stand for a value that the reader has. The reader needs it in case the other writer
+ * returns with its history. A reader may have passed a remnant's number without getting it. */
+static bool is_noted(struct client *c, const struct row *row)
+{
+	bool fits = !row->log && !(row->flags & ROW_REMNANT) && c->phase != SEARCHING &&
+		    holdings_has(c, &row->sample.writer, row->sample.seq);
+
+	for (uint32_t i = 0; fits && i < row->heard.count; i++)
+		fits = is_in_order(c, row, &row->heard.writers[i]);
+	for (uint32_t i = row->heard.count; fits && i > 0; i--)
+		fits = add_replacement(c, &row->sample, &row->heard.writers[i - 1]);
+	return fits;
+}
+
+/* The notes come last, since a range may span a value that a row of this round has yet to correct. */
+static void send_replacements(struct client *c)
+{
+	for (const struct replacement *r = c->replacements; c->replacement_count;
+	     c->replacement_count--, r++) {
+		send_heard(c, &(struct heard){1, {r->heard}});
+		feed_note(&c->feed, APUS_FEED_OPERAND, r->first, INT64_MIN);
+		feed_note(&c->feed, APUS_FEED_REPLACES,
+			  (struct apus_sample_identity){r->first.guid, r->last_seq}, INT64_MIN);
+	}
+}
+
+static bool send_row(struct client *c, const struct shelf *shelf, const struct row *row,
+		     const struct source *own)
+{
+	struct queued item = {row->sample};
+
+	if (row->flags & ROW_STANDBY ||
+	    (c->round.repeats ? !is_repeated(c, row)
+			      : !is_owed(c, shelf, row, own) || is_noted(c, row)))
+		return true;
+	if (!is_of_whole_stream(c, row))
+		item.sample.kind &= APUS_DISPOSE;
+	if (c->takes_identities) {
+		item.sample.kind |= is_displaced(row, own) ? APUS_UNREGISTER : 0;
+		send_heard(c, &row->heard);
+		item.detail = APUS_FEED_VALUE + row->heard.count +
+			      (row->log ? APUS_FEED_FLAG_EVENT : 0) +
+			      (sends_itself(c, row, own) ? APUS_FEED_FLAG_LIVE : 0);
+	}
+	/* A KEEP_LAST reader drops an event that it has, but orders a value among the other writers'. */
+	if (row->log && c->takes_ranges && !c->round.repeats &&
+	    c->requested.history != APUS_KEEP_ALL && restores_order(c, shelf, row)) {
+		if (!holdings_has(c, &row->sample.writer, row->sample.seq))
+			queue_push(&c->feed.outbox, &item);
+		item.detail -= APUS_FEED_FLAG_EVENT;
+	}
+	queue_push(&c->feed.outbox, &item);
+	/* The row is chosen again once the feed is matched, because a writer may replace it meanwhile. */
+	return c->phase != SEARCHING;
+}
+
+static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
+		    const struct cursor *cursor)
+{
+	const struct source *own = keeper_find(c->store, &row->sample.writer);
+
+	(void)cursor;
+	if (!reports_row(c, shelf, row))
+		return c->phase != SEARCHING || !c->skipped.first;
+	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
+		reports_cover(c, row);
+	return send_row(c, shelf, row, own);
+}
+
+/* A removed value comes only where the reader may get an older one. A stream's range also has the
+ * numbers that the reader has passed, so it does not say whether the reader has the value. */
+static bool needs_remnant(const struct client *c, const struct shelf *shelf, const struct row *row)
+{
+	struct database *d = &c->store->database;
+	const bool has_it = c->keeps_all && !apus_guid_is_stream(&row->sample.writer) &&
+			    holdings_has(c, &row->sample.writer, row->sample.seq);
+
+	if (row->sample.kind & APUS_DISPOSE)
+		return true;
+	for (uint32_t i = 0; i < row->heard.count; i++) {
+		const struct apus_sample_identity *old = &row->heard.writers[i];
+
+		if (keeper_is_live(keeper_find(c->store, &old->guid))
+			    ? !has_it || !holdings_has(c, &old->guid, old->seq)
+			    : !has_it && database_topic_origin(d, shelf, &old->guid).depth)
+			return true;
+	}
+	return !has_it && database_is_logged(d, shelf, row->instance);
+}
+
+static bool add_remnant(void *client, const struct row *row)
+{
+	struct client *c = client;
+	const struct shelf *shelf = database_find_shelf(&c->store->database, row->shelf);
+
+	if (shelf && walk_shelf_from(c, shelf, -1) == shelf && versions_fit(c, shelf) &&
+	    needs_remnant(c, shelf, row)) {
+		struct row shown = *row;
+
+		doubts_check_row(c, shelf, row);
+		siblings_apply(c, shelf, &shown);
+		if (!send_row(c, shelf, &shown, keeper_find(c->store, &row->sample.writer)))
+			return false;
+	}
+	c->remnant_id = row->id;
+	return ++c->remnant_count % intake_step_rows(c->store) &&
+	       c->feed.outbox.buffer.bytes < STEP_BYTES;
+}
+
+/* Remnants follow the rows, because the file may have what they replace. Returns true if none is left. */
+static bool add_remnants(struct client *c)
+{
+	raise_to(&c->remnant_id, c->round.after_id);
+	return !c->takes_identities ||
+	       database_visit_remnants(&c->store->database, c->shelf,
+				       (struct apus_range){c->remnant_id + 1, c->round.last_id},
+				       true, add_remnant, c);
+}
+
+/* The rows that a round is to send. */
+struct extent {
+	struct store *store;
+	struct origin live; /* the first that it leaves out; heard_seq 0: none */
+	int64_t last_other_id, last_other_era;
+};
+
+static void extend(void *extent, const struct origin *o)
+{
+	struct extent *e = extent;
+	const bool is_left_out = !o->depth && !apus_guid_is_stream(&o->guid) &&
+				 keeper_is_live(keeper_find(e->store, &o->guid));
+
+	if (is_left_out && (!e->live.heard_seq || same_guid(&e->live.guid, &o->guid))) {
+		e->live = *o;
+		return;
+	}
+	raise_to(&e->last_other_id, is_left_out ? INT64_MAX : o->last_id);
+	raise_to(&e->last_other_era, o->first_era);
+}
+
+/* True if a first round would put newer samples in front of those that it leaves to a live writer. */
+static bool would_overtake(const struct client *c)
+{
+	struct database *d = &c->store->database;
+	struct extent e = {c->store};
+
+	if (c->round.from_ns || !c->keeps_all || !c->takes_ranges || c->requested.coherent_access)
+		return false;
+	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next)
+		database_visit_origins(d, s, 0, extend, &e);
+	return e.live.heard_seq &&
+	       (e.live.first_id < e.last_other_id || e.live.first_era < e.last_other_era);
+}
+
+/* Returns false while the reader's answer is awaited. */
+static bool begin_feed(struct client *c)
+{
+	c->is_held = !holdings_update(c);
+	if (c->is_held)
+		return false;
+	reports_begin(c);
+	if (!c->round.is_whole && would_overtake(c)) {
+		c->round.is_whole = true;
+		c->after_id = c->round.after_id;
+	}
+	if (!c->round.from_ns)
+		doubts_check_start(c);
+	reports_horizon(c);
+	unsent_tell(c, c->round.after_id);
+	/* The cursors begin anew, behind what the reader has. */
+	walk_reset(c, c->after_id);
+	return true;
+}
+
+static void end_feed(struct client *c)
+{
+	unsent_end_round(c);
+	/* The number 0 ends a round. Without it, the reader reports that its store has left too early. */
+	if (c->takes_ranges && c->keeps_all)
+		feed_note(&c->feed, APUS_FEED_OPERAND, (struct apus_sample_identity){0}, INT64_MIN);
+}
+
+bool values_fill(struct client *c)
+{
+	const struct database *d = &c->store->database;
+	const bool reports = c->phase != SEARCHING && !c->round.repeats;
+	bool is_done;
+
+	/* A store that this one has just met may know that a value has been disposed of. */
+	c->is_held = mirror_safe_id(c->store, c->stream.topic) == 0;
+	if (c->is_held)
+		return false;
+	if (reports && !c->has_asked) {
+		if (!begin_feed(c))
+			return false;
+	} else if (reports &&
+		   (c->removed_rows != d->removed_rows || c->forgotten_rows != d->forgotten_rows)) {
+		reports_removals(c);
+		unsent_tell(c, c->after_id);
+	}
+	c->removed_rows = d->removed_rows;
+	c->forgotten_rows = d->forgotten_rows;
+	is_done = walk_step(c, c->round.last_id, add_row);
+	reports_flush(c);
+	is_done = is_done && add_remnants(c);
+	if (is_done) {
+		send_replacements(c);
+		doubts_check_writers(c);
+	}
+	if (!is_done || !(c->round.repeats || reports_end(c, c->round.after_id)))
+		return false;
+	if (c->phase == SEARCHING)
+		unsent_tell(c, c->round.after_id);
+	else
+		end_feed(c);
+	return true;
+}

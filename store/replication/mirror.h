@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Stores catch up from each other (docs/internals/stores.md).
+ *
+ * A store *asks* another by sending a summary of the numbers that it has of a place. The other sends the rows
+ * that the summary lacks, says that it is done, and asks back. Both use a feed on the topic itself, so the
+ * topic's permissions apply. The feed exists only while there is something to say.
+ *
+ * A store asks when it meets another, when an origin begins or ends, and when it finds a hole.
+ */
+#ifndef APUS_STORE_MIRROR_H
+#define APUS_STORE_MIRROR_H
+
+#include "store/store.h"
+
+/** A note has its number in `seq`. Those of a summary name an origin, as does APUS_FEED_REMOVED. */
+enum mirror_tag {
+	MIRROR_BEGIN = APUS_FEED_PRIVATE, /**< of a summary; the number is 1 plus its flags */
+	MIRROR_FIRST_ERA,
+	MIRROR_LAST_ERA,
+	MIRROR_DEPTH,
+	MIRROR_FROM,
+	MIRROR_TO,   /**< the sender has the numbers from MIRROR_FROM to this one */
+	MIRROR_END,  /**< of the summary with this number */
+	MIRROR_DONE, /**< all rows for that summary have been sent */
+	/* Release 0.4 ignores the following notes. */
+	MIRROR_STORED,    /**< when the sender got the logged rows that follow, in microseconds */
+	MIRROR_DIGEST_TO, /**< the next digest is of the numbers from MIRROR_FROM to this one */
+	MIRROR_DIGEST,    /**< database_digest() */
+	MIRROR_FORGOTTEN, /**< 1 plus the file's forgotten_ns, in microseconds */
+	MIRROR_GONE, /**< the sender has lost or removed the numbers from MIRROR_FROM to this one */
+	MIRROR_ANSWER,  /**< all rows that the summary with this number lacks follow */
+	MIRROR_COUNT,   /**< 1 plus the number of those rows, behind them */
+	MIRROR_SETTLED, /**< no other number from MIRROR_FROM to this one has a current value */
+	MIRROR_CAUSE = APUS_FEED_HEARD + 1, /**< 1 plus the enum apus_feed_doubt of the next two */
+	MIRROR_ACCEPTED,                    /**< the doubt's accepted_seq */
+	MIRROR_DOUBT, /**< it concerns the numbers from MIRROR_FROM to this one */
+	MIRROR_RACED = APUS_FEED_PROGRESS,     /**< the next row has ROW_RACED */
+	MIRROR_LARGE = APUS_FEED_CAUGHT_UP,    /**< this row follows at once */
+	MIRROR_FIRST_HASH = APUS_FEED_STANDBY, /**< the origin's first_hash */
+	MIRROR_FILLED = APUS_FEED_LACKS,       /**< origin_filled() */
+	MIRROR_GAP = APUS_FEED_RESTORED,       /**< a restore has left a gap behind this origin */
+	/** The sender has had that origin, and has no such gap. Number 2: it ran during the gap. */
+	MIRROR_WITNESS = APUS_FEED_COVERED,
+	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
+	MIRROR_LOG = 3,
+	MIRROR_DOUBTED = 4,  /**< added to MIRROR_ROW: the value may have ended; see ended.c */
+	MIRROR_REMNANT = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
+};
+
+_Static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag");
+
+/** Notes that another store has appeared or left. Under the lock. */
+void mirror_on_store(struct store *store, const struct apus_graph_event *event);
+/** Has the other stores asked about a shelf. Readers get no logged row above `safe_id` meanwhile. */
+void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id);
+/** The same after damage, for all rows that the shelf lacks. */
+void mirror_refetch(struct store *store, const struct shelf *shelf);
+/** Asks soon for all rows that the shelf lacks. Readers do not wait for that. */
+void mirror_recheck(struct store *store, const struct shelf *shelf);
+
+struct mirror_state {
+	unsigned peer_count;
+	bool is_behind; /**< another store has yet to complete its first answer, or the one after damage */
+};
+
+struct mirror_state mirror_state(struct store *store);
+/** How many running stores may keep a shelf, with this one. */
+int64_t mirror_store_count(struct store *store, const struct shelf *shelf);
+/** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
+int64_t mirror_safe_id(struct store *store, const char *topic);
+/** True if another store has said that it has a row. This store then hears that row late. */
+bool mirror_has(struct store *store, const struct shelf *shelf, const struct row *row);
+/** Takes a change of another store's feed, in the open transaction. Returns false for a row. */
+bool mirror_take(struct store *store, const struct source *source,
+		 const struct apus_raw_sample *note, unsigned tag);
+/** Advances all exchanges without blocking. Returns when it is due again. */
+int64_t mirror_poll(struct store *store);
+/** Deletes the feeds and forgets the stores, once the tap has stopped. */
+void mirror_fini(struct store *store);
+
+#endif

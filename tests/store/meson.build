@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: Apache-2.0
+test('store_history', find_program('test_history.py'), args: [apus], suite: 'unit', timeout: 180,
+  depends: [executable('desk', 'desk.c', dependencies: apus_dep),
+    shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none'])])
+with_store = {
+  'objects': apus.extract_objects(store_sources, tap_sources, 'common/display.c', 'common/session.c', 'common/terminal.c'),
+  'include_directories': root, 'dependencies': [store_deps, mcap_dep, idl_deps, jansson, apus_dep, cmocka],
+  'link_with': [json_lib, words_lib]}
+test('store_database', executable('test_database', 'test_database.c', kwargs: with_store),
+  suite: ['unit', 'slow'], timeout: 400)
+if have_idl
+  test('store_intake', executable('test_intake', 'test_intake.c', kwargs: with_store,
+    link_args: '-Wl,--wrap=apus_type_fetch'), suite: 'unit', timeout: 120)
+endif
+test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'releases', timeout: 900)
+test('store_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
+# The commands, each test with a DDS domain of its own.
+foreach name : ['disk', 'doubts', 'failover', 'model', 'peers', 'places', 'remnants', 'resume', 'store', 'types',
+    'unsent', 'values', 'versions', 'writers']
+  test('store_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit', timeout: 180)
+endforeach

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a recording or a store keeps about a writer, in order to publish in its place. */
+#ifndef APUS_TOOLS_COMMON_STREAM_H
+#define APUS_TOOLS_COMMON_STREAM_H
+
+#include <string.h>
+
+#include <apus/raw.h>
+
+#include "tools/apus/qos_words.h"
+#include "tools/common/options.h"
+
+/** Room for stream_qos_text(). */
+#define STREAM_QOS_BYTES 512
+
+/** A writer's USER_DATA, TOPIC_DATA and GROUP_DATA in Base64; NULL or "" where one is empty. */
+#define POLICY_DATA_COUNT 3
+struct policy_data {
+	char *texts[POLICY_DATA_COUNT];
+};
+
+/** The Base64 form of some bytes, which the caller frees; NULL without memory. */
+char *base64_of(const void *data, size_t bytes);
+void policy_data_fini(struct policy_data *data);
+
+/** Owns its strings, also those of qos.partitions. */
+struct stream {
+	char *topic, *type_name;
+	bool keyed;
+	struct apus_qos qos; /**< of a writer; always passes apus_qos_check() */
+};
+
+/** Copies the names and the policies that a writer announces. Returns false without memory. */
+bool stream_init(struct stream *stream, const char *topic, const char *type_name, bool keyed,
+		 const struct apus_qos *qos);
+/** Frees the copies. A zeroed stream is allowed. */
+void stream_fini(struct stream *stream);
+
+/** Whether two streams have the same names, key and partitions. */
+bool stream_same_place(const struct stream *a, const struct stream *b);
+/** Whether they also have the same QoS. */
+bool stream_equal(const struct stream *a, const struct stream *b);
+
+/** The QoS without its partitions, as the words of --qos. Returns text_out. */
+const char *stream_qos_text(const struct apus_qos *qos, char text_out[STREAM_QOS_BYTES]);
+
+/** Sets the QoS's data representation to that of a payload. */
+void stream_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes);
+
+/** The bytes that a change points to. */
+static inline size_t sample_data_bytes(const struct apus_raw_sample *s)
+{
+	return (size_t)s->payload_bytes + (s->key_hash ? APUS_KEY_HASH_BYTES : 0);
+}
+
+/** Copies those bytes to `data`, and returns a change that points there. */
+static inline struct apus_raw_sample sample_copy(const struct apus_raw_sample *s, void *data)
+{
+	struct apus_raw_sample copy = *s;
+
+	if (s->payload)
+		copy.payload = memcpy(data, s->payload, s->payload_bytes);
+	if (s->key_hash)
+		copy.key_hash = memcpy((uint8_t *)data + s->payload_bytes, s->key_hash,
+				       APUS_KEY_HASH_BYTES);
+	return copy;
+}
+
+/** Whether a topic matches one of the shell patterns; true if there are none. */
+bool topic_selected(const char *const *patterns, size_t count, const char *topic);
+
+#endif
