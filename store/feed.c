@@ -10,13 +10,13 @@
 
 #define POLL_MAX_NS (50 * NS_PER_MS)
 
-int feed_open(struct feed *f, struct store *store, const struct shelf *shelf,
+int feed_open(struct feed *f, struct store *store, const struct topic_version *version,
 	      const struct apus_guid *reader, bool expires)
 {
-	const struct stream *s = &shelf->stream;
+	const struct stream *s = &version->stream;
 	struct apus_qos qos = s->qos;
 	const struct apus_endpoint_options o = {
-		s->topic, shelf->type ? shelf->type : apus_type_opaque(s->keyed), s->type_name,
+		s->topic, version->type ? version->type : apus_type_opaque(s->keyed), s->type_name,
 		&qos};
 	int rc;
 

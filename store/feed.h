@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A feed (<apus/store.h>) for the rows of a shelf, and what waits for room in it. */
+/* A feed (<apus/store.h>) for the rows of a version, and what waits for room in it. */
 #ifndef APUS_STORE_FEED_H
 #define APUS_STORE_FEED_H
 
@@ -20,8 +20,8 @@ struct feed {
 	int64_t progress_ns;        /**< monotonic */
 };
 
-/** Creates the writer, which has the shelf's lifespan if it `expires`. Returns 0 or an error of Apus. */
-int feed_open(struct feed *feed, struct store *store, const struct shelf *shelf,
+/** Creates the writer, which has the version's lifespan if it `expires`. Returns 0 or an error of Apus. */
+int feed_open(struct feed *feed, struct store *store, const struct topic_version *version,
 	      const struct apus_guid *reader, bool expires);
 /** Deletes the writer, if any, and what waits. */
 void feed_close(struct feed *feed);

@@ -78,29 +78,29 @@ void health_warn_of_disposes(struct store *store)
 	h->differences++;
 }
 
-static void doubt_shelf(struct store *store, struct shelf *shelf, int64_t time_ns)
+static void doubt_version(struct store *store, struct topic_version *version, int64_t time_ns)
 {
-	const bool has_warned = shelf->missed_time_ns;
+	const bool has_warned = version->missed_time_ns;
 
-	if (time_ns <= shelf->missed_time_ns ||
-	    !database_begins_before(&store->database, shelf, time_ns))
+	if (time_ns <= version->missed_time_ns ||
+	    !database_begins_before(&store->database, version, time_ns))
 		return;
-	shelf->missed_time_ns = time_ns;
-	doubts_raise_before(store, shelf, time_ns);
+	version->missed_time_ns = time_ns;
+	doubts_raise_before(store, version, time_ns);
 	if (has_warned)
 		return;
 	complain(
 		"warning: %s has missed samples of topic %s that another store has removed, so it may serve "
 		"values that those have replaced or ended; check the quiet instances, and give all stores the same --max-age",
-		store->database.path, shown(shelf->stream.topic));
+		store->database.path, shown(version->stream.topic));
 	store->health.differences++;
 }
 
-void health_note_removals(struct store *store, struct shelf *shelf, int64_t time_ns)
+void health_note_removals(struct store *store, struct topic_version *version, int64_t time_ns)
 {
-	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic)
-		if (s == shelf || database_reaches(shelf, s, REACH_SHARED))
-			doubt_shelf(store, s, time_ns);
+	for (struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic)
+		if (s == version || database_reaches(version, s, REACH_SHARED))
+			doubt_version(store, s, time_ns);
 }
 
 /* ---- reports ---- */

@@ -37,7 +37,7 @@ static bool on_event(void *user, const struct apus_graph_event *event)
 		       memcmp(reader.data, &store->guid, reader.bytes) == 0;
 	}
 	if (!e->is_writer)
-		courier_on_reader(store, event);
+		scheduler_on_reader(store, event);
 	return e->qos->durability >= APUS_TRANSIENT;
 }
 
@@ -73,7 +73,7 @@ static int64_t answer(void *user, enum apus_store_question question,
 
 	tap_lock(store->tap);
 	value = question == APUS_STORE_HAS_SERVED
-			? courier_has_served(store, endpoint, detail)
+			? scheduler_has_served(store, endpoint, detail)
 			: answer_writer(store, question, tap_find(store->tap, endpoint), detail);
 	tap_unlock(store->tap);
 	if (value < 0)
@@ -132,10 +132,10 @@ int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers
 				     on_source, store,         intake_on_original};
 	store->guid = apus_participant_guid(store->participant);
 	store->started_id = store->maintained_id = store->database.last_id;
-	store->started_era = store->database.era;
+	store->started_logical_time = store->database.logical_time;
 	store->started_wall_ns = wall_now_ns();
 	store->mature_ns = session_deadline(DISCOVERY_NS);
-	store->discovered_ns = store->database.shelves ? store->mature_ns : 0;
+	store->discovered_ns = store->database.versions ? store->mature_ns : 0;
 	store->recent = calloc(STORE_RECENT, sizeof(*store->recent));
 	rc = store->recent ? tap_create(store->participant, &store->tap_options, &store->handler,
 					&store->tap)
@@ -160,7 +160,7 @@ int64_t store_poll(struct store *store)
 	find_last_numbers(store);
 	due_ns = mirror_poll(store);
 	next_ns = due_ns < next_ns ? due_ns : next_ns;
-	due_ns = courier_poll(store);
+	due_ns = scheduler_poll(store);
 	next_ns = due_ns < next_ns ? due_ns : next_ns;
 	due_ns = health_poll(store);
 	/* A commit between the steps has news for the feeds that had their turn before it. */
@@ -180,7 +180,7 @@ int store_stop(struct store *store)
 	if (store->contests.older.bytes || store->contests.newer.bytes)
 		store->maintain_ns = 0;
 	intake_poll(store);
-	courier_fini(store);
+	scheduler_fini(store);
 	mirror_fini(store);
 	rc = tap_report_losses(store->tap);
 	for (struct source *source = tap_sources(store->tap); source; source = source->next)

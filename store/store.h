@@ -2,7 +2,7 @@
 /*
  * The durability service: what its parts share.
  *
- *     library's threads -> intake.c -> keeper.c -> the file -> courier.c -> readers
+ *     library's threads -> intake.c -> keeper.c -> the file -> scheduler.c -> readers
  *                                                            -> mirror.c  -> other stores
  *
  * The library's threads only queue changes and note readers, under the tap's lock. The main thread does
@@ -33,7 +33,7 @@
 
 /** A value that another writer's change with an older source time has replaced. */
 struct contest {
-	const struct shelf *shelf; /**< NULL: there is none */
+	const struct topic_version *version; /**< NULL: there is none */
 	struct apus_sample_identity displaced;
 	int64_t source_time_ns;
 	uint8_t instance[APUS_KEY_HASH_BYTES];
@@ -47,7 +47,7 @@ struct contests {
 
 /** What the main thread knows about a writer, in source->user. Times are monotonic. */
 struct writer_state {
-	struct shelf *shelf; /**< NULL before its first change */
+	struct topic_version *version; /**< NULL before its first change */
 	const struct apus_type *key_type;
 	int64_t first_seq; /**< a stream's writer has written all numbers from here on; 0: none */
 	struct apus_sample_identity last; /**< its latest change */
@@ -59,13 +59,13 @@ struct writer_state {
 	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
 	int64_t elsewhere_seq; /**< the same for its stream in the other places of its partitions */
 	int64_t appeared_wall_ns;
-	int64_t deferred_seq;            /**< its changes up to here have waited for their type, */
-	struct apus_range deferred_eras; /**< and came in these eras */
+	int64_t deferred_seq; /**< its changes up to here have waited for their type, */
+	struct apus_range deferred_logical_times; /**< and came in these logical times */
 	struct apus_range
 		skipped;        /**< covers the numbers that it has settled without sending them */
 	struct contest contest; /**< that the present change has caused */
 	struct apus_sample_identity
-		overtaker;   /**< of the present change, if that is tangled; seq 0: none */
+		overtaker;   /**< of the present change, if that is out of order; seq 0: none */
 	int64_t copied_rows; /**< of another store, since its MIRROR_ANSWER */
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;                     /**< when it got them; 0: it does not say */
@@ -115,7 +115,7 @@ struct store {
 	struct catalog *catalog;
 	uint32_t depth; /**< 0: as each writer's history says */
 	int64_t started_wall_ns;
-	int64_t started_era; /**< the file's highest then */
+	int64_t started_logical_time; /**< the file's highest then */
 	int64_t polled_wall_ns;
 	struct apus_range pause; /**< wall clock: the last time in which the store stood still */
 	int64_t started_id;      /**< the last row at the start */
@@ -140,7 +140,7 @@ struct store {
 	struct gathering gathering;
 	struct health health;
 	struct contests contests;
-	bool has_new_doubts; /**< a shelf has */
+	bool has_new_doubts; /**< a version has */
 	/* Under the tap's lock. */
 	struct queue incoming;
 	size_t held_bytes;
@@ -204,7 +204,7 @@ bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns);
 /** Warns, once for an absence, that no store can tell which instances have ended meanwhile. */
 void health_warn_of_disposes(struct store *store);
 /** Another store has removed rows up to that source time which this one lacks. Warns if it has older ones. */
-void health_note_removals(struct store *store, struct shelf *shelf, int64_t time_ns);
+void health_note_removals(struct store *store, struct topic_version *version, int64_t time_ns);
 
 /* watchdog.c */
 
@@ -222,20 +222,21 @@ void watchdog_stop(struct watchdog *watchdog);
 /* doubts.c */
 
 /** Adds a doubt to the file, and has the running readers told. Returns true if it is news. */
-bool doubts_raise(struct store *store, struct shelf *shelf, enum apus_feed_doubt cause,
+bool doubts_raise(struct store *store, struct topic_version *version, enum apus_feed_doubt cause,
 		  const struct apus_guid *origin, struct apus_range range);
 /** Raises APUS_FEED_DOUBTS_VALUE for the logged rows in front of a source time. */
-void doubts_raise_before(struct store *store, struct shelf *shelf, int64_t time_ns);
+void doubts_raise_before(struct store *store, struct topic_version *version, int64_t time_ns);
 /** Adds APUS_FEED_DOUBTS_KEY to a place's values, which outlast a logged change without a known key. */
-void doubts_add_to_values(struct database *d, const struct shelf *shelf);
+void doubts_add_to_values(struct database *d, const struct topic_version *version);
 
 /* ended.c */
 
 /** True if a value is its instance's latest, and a dispose up to that time may have ended it. */
-bool ended_is_possible(struct database *d, const struct shelf *shelf, const struct row *value,
-		       int64_t forgotten_wall_ns);
+bool ended_is_possible(struct database *d, const struct topic_version *version,
+		       const struct row *value, int64_t forgotten_wall_ns);
 /** True if a dispose that the file no longer has must have ended such a value of another store. */
-bool ended_is_proven(struct database *d, const struct shelf *shelf, const struct row *value);
+bool ended_is_proven(struct database *d, const struct topic_version *version,
+		     const struct row *value);
 /** Keeps a dispose of which the store knows only the key hash, in the open transaction. */
 void ended_keep_hash(struct store *store, const struct source *source, struct row *dispose);
 /** Completes such a dispose if a sample has its key, before that sample is stored. */
@@ -246,14 +247,14 @@ void ended_add_key(struct store *store, const struct source *source,
 
 /** Notes that a writer has appeared. */
 void keeper_begin(struct store *store, struct source *source);
-/** Notes the era of a change that waits for its type, since later writers may be stored first. */
+/** Notes the logical time of a change that waits for its type, since later writers may be stored first. */
 void keeper_defer(struct store *store, struct source *source, const struct apus_raw_sample *sample);
 /** Stores a change in the open transaction. The tag of another store is an enum mirror_tag. */
 void keeper_keep(struct store *store, struct source *source, const struct apus_raw_sample *sample,
 		 unsigned tag);
 /** Notes that a writer has left, after `silent_ns`. */
 void keeper_end(struct store *store, struct source *source, int64_t silent_ns);
-/** Tells the courier of the writers that have changed, before the commit. */
+/** Tells the scheduler of the writers that have changed, before the commit. */
 void keeper_save(struct store *store);
 
 /* order.c */
@@ -286,17 +287,18 @@ void contest_review(struct store *store);
 bool conflict_find(struct store *store, const struct writer_state *writer, struct origin *edited,
 		   const struct apus_raw_sample *change, bool is_held);
 
-/* courier.c */
+/* scheduler.c */
 
 /** Notes that a durable reader has appeared, changed or left. Under the lock. */
-void courier_on_reader(struct store *store, const struct apus_graph_event *event);
+void scheduler_on_reader(struct store *store, const struct apus_graph_event *event);
 /** Has the readers of a topic served again: a writer has left, or has `contested_id` or `late_seq`. */
-void courier_on_writer(struct store *store, const struct writer_state *writer);
+void scheduler_on_writer(struct store *store, const struct writer_state *writer);
 /** Answers APUS_STORE_HAS_SERVED. Under the lock. */
-int64_t courier_has_served(struct store *store, const struct apus_guid *reader, uint64_t additions);
+int64_t scheduler_has_served(struct store *store, const struct apus_guid *reader,
+			     uint64_t additions);
 /** Advances all deliveries without blocking. Returns when it is due again. */
-int64_t courier_poll(struct store *store);
+int64_t scheduler_poll(struct store *store);
 /** Deletes the feeds and forgets the readers, once the tap has stopped. */
-void courier_fini(struct store *store);
+void scheduler_fini(struct store *store);
 
 #endif

@@ -81,11 +81,11 @@ void apus_dp_durable_take_news(struct apus_reader *r, struct apus_dp_durable_new
 /** The request could not be announced, so the next news has it again. */
 void apus_dp_durable_keep_request(struct apus_reader *r);
 
-#define APUS_DP_HOLDINGS_PAGE  256
-#define APUS_DP_HOLDINGS_PAGES 128
+#define APUS_DP_RECEIVED_PAGE  256
+#define APUS_DP_RECEIVED_PAGES 128
 /** Gives one page of what the reader has, and returns the number of its ranges. */
-uint32_t apus_dp_durable_holdings(struct apus_reader *r, uint32_t page,
-				  struct apus_feed_range out[APUS_DP_HOLDINGS_PAGE],
+uint32_t apus_dp_durable_received(struct apus_reader *r, uint32_t page,
+				  struct apus_feed_range out[APUS_DP_RECEIVED_PAGE],
 				  bool *is_last_out);
 
 /** How far a reader has got with the history of one writer or store. */

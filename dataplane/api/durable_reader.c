@@ -4,9 +4,9 @@
 
 #include "dataplane/reader/durable/resume.h"
 
-#define PAGE_ORIGINS (APUS_DP_HOLDINGS_PAGE / APUS_DP_ORIGIN_RANGES)
+#define PAGE_ORIGINS (APUS_DP_RECEIVED_PAGE / APUS_DP_ORIGIN_RANGES)
 
-_Static_assert(2 * APUS_DP_RESUME_WRITERS <= PAGE_ORIGINS * APUS_DP_HOLDINGS_PAGES,
+_Static_assert(2 * APUS_DP_RESUME_WRITERS <= PAGE_ORIGINS * APUS_DP_RECEIVED_PAGES,
 	       "the pages cover both tables");
 
 /* ---- positions ---- */
@@ -101,7 +101,7 @@ void apus_dp_durable_set_up(struct apus_reader *r, const struct apus_dp_durable_
 
 	d->announce = o->on_news;
 	d->user = o->user;
-	d->runs.progress_at = apus_mono_now();
+	d->catchup.progress_at = apus_mono_now();
 	d->created_at = apus_wall_now();
 	d->is_recorder = o->is_recorder;
 	d->resumes = d->counts_holes = o->start != NULL;
@@ -125,7 +125,7 @@ void apus_dp_durable_take_news(struct apus_reader *r, struct apus_dp_durable_new
 
 	apus_dp_worker_take_turn(r->worker);
 	p = r->dp->durable.resume;
-	out->needs_answers = r->dp->durable.runs.is_holding || r->dp->durable.runs.has_joined;
+	out->needs_answers = r->dp->durable.catchup.is_holding || r->dp->durable.catchup.has_joined;
 	out->has_request = p && !p->is_announced;
 	out->conflict = p ? p->conflict : (struct apus_sample_identity){0};
 	if (out->has_request)
@@ -152,11 +152,12 @@ static const struct apus_dp_resume_writer *origin_at(const struct apus_dp_durabl
 	if (idx < merged)
 		return &d->resume->writers[idx];
 	idx -= merged;
-	return d->runs.seen && idx < d->runs.seen->count ? &d->runs.seen->writers[idx] : NULL;
+	return d->catchup.seen && idx < d->catchup.seen->count ? &d->catchup.seen->writers[idx]
+							       : NULL;
 }
 
-uint32_t apus_dp_durable_holdings(struct apus_reader *r, uint32_t page,
-				  struct apus_feed_range out[APUS_DP_HOLDINGS_PAGE],
+uint32_t apus_dp_durable_received(struct apus_reader *r, uint32_t page,
+				  struct apus_feed_range out[APUS_DP_RECEIVED_PAGE],
 				  bool *is_last_out)
 {
 	const uint32_t end = (page + 1) * PAGE_ORIGINS;
@@ -204,7 +205,7 @@ bool apus_dp_durable_survey(struct apus_reader *r, struct apus_dp_history_source
 		match->durable.shed = writer->shed;
 		match->durable.owes_answer = answers && !writer->is_done && writer->end < 0;
 		if (writer->is_done)
-			apus_dp_runs_check_history(match);
+			apus_dp_catchup_check_history(match);
 	}
 	apus_dp_worker_end_turn(r->worker);
 	return match != NULL;
@@ -219,8 +220,8 @@ bool apus_dp_durable_conclude(struct apus_reader *r, const struct apus_dp_histor
 	apus_dp_reader_turn(r);
 	if (d->awaits_owner && v->has_news)
 		apus_dp_reader_ask_again(r->dp, false, now);
-	if (d->runs.is_holding) {
-		apus_dp_runs_review(
+	if (d->catchup.is_holding) {
+		apus_dp_catchup_review(
 			r->dp,
 			(struct apus_dp_stores_seen){v->knows_store, v->awaits_store, v->has_store},
 			now);

@@ -100,7 +100,7 @@ struct apus_writer {
 	struct apus_dp_listening *listening; /* NULL: nobody listens; under the listeners' lock */
 	struct apus_condition *conditions;   /* under control's lock */
 	const char *topic;                   /* of the graph, as long as `endpoint` */
-	struct apus_ctl_holdings *holdings;  /* of a feed's reader, or NULL; under control's lock */
+	struct apus_ctl_received *received;  /* of a feed's reader, or NULL; under control's lock */
 	struct apus_ctl_answers *answers;    /* NULL unless it has a stream; under control's lock */
 	struct apus_dp_lent_sequences
 		*lent;       /* loan_max, if its type has sequences; under the turn */

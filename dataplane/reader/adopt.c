@@ -19,7 +19,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	    apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
 	apus_dp_reader_count_outstanding(s);
-	apus_dp_runs_unmatch(s);
+	apus_dp_catchup_unmatch(s);
 	apus_dp_ranges_remove(&s->net.window.ahead, 1, INT64_MAX);
 	r->spent_count =
 		apus_seq_max(r->spent_count, apus_seq_max(s->net.ack_count, s->net.frag_count));
@@ -228,7 +228,7 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 {
-	reader->durable.runs.is_ending = true;
+	reader->durable.catchup.is_ending = true;
 	APUS_DP_EACH_WRITER (s, reader)
 		end_match(s, now);
 	reader->match_count = 0;

@@ -14,7 +14,7 @@ dataplane_sources += files(
   'durable/notes.c',
   'durable/origins.c',
   'durable/resume.c',
-  'durable/runs.c',
+  'durable/catchup.c',
   'frag.c',
   'group.c',
   'hold.c',

@@ -243,7 +243,7 @@ void apus_dp_reader_destroy(struct apus_dp_reader *r)
 	apus_dp_block_fini(&r->loan_block, r->worker->config.budget);
 	apus_dp_latest_fini(r);
 	apus_dp_resume_free(r->durable.resume);
-	apus_dp_resume_free(r->durable.runs.seen);
+	apus_dp_resume_free(r->durable.catchup.seen);
 	apus_dp_pool_fini(&r->pool);
 	apus_shm_unreserve(&r->memory);
 	if (r->event_fd >= 0)

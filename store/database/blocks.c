@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The blocks of the logs; see sql.h. A block has consecutive rows of one span, shelf and transaction. Each topic
+ * The blocks of the logs; see sql.h. A block has consecutive rows of one span, version and transaction. Each topic
  * has one open block, so a topic's blocks and values never overlap in their ids, while other topics may come
  * in between.
  */
@@ -23,7 +23,7 @@
 
 struct open_block {
 	struct open_block *next;
-	struct shelf *owner;
+	struct topic_version *owner;
 	struct block block; /* count 0: it is empty */
 	int64_t span_seq;   /* the first number of its span */
 	int64_t first_stored_ns;
@@ -65,9 +65,9 @@ static void insert(struct database *d, struct open_block *open)
 
 	if (b->count == 0)
 		return;
-	s = STATEMENT(d, sql, b->id, b->first_id, b->shelf, b->place, b->first_seq, b->last_seq,
+	s = STATEMENT(d, sql, b->id, b->first_id, b->version, b->place, b->first_seq, b->last_seq,
 		      b->position, b->count, b->digest_before, b->digest, b->last_time_ns,
-		      b->stored_ns, b->expires_ns, b->is_gapless + b->tangled_ns);
+		      b->stored_ns, b->expires_ns, b->is_gapless + b->out_of_order_ns);
 	if (b->expires_ns == INT64_MAX)
 		sqlite3_bind_null(s, 13);
 	sql_bind_id(s, 15, &b->origin);
@@ -80,10 +80,10 @@ static void insert(struct database *d, struct open_block *open)
 	b->count = 0;
 }
 
-void blocks_close(struct database *d, const struct shelf *shelf)
+void blocks_close(struct database *d, const struct topic_version *version)
 {
-	if (shelf->first_of_topic->open)
-		insert(d, shelf->first_of_topic->open);
+	if (version->first_of_topic->open)
+		insert(d, version->first_of_topic->open);
 }
 
 void blocks_close_all(struct database *d)
@@ -103,7 +103,7 @@ void blocks_free(struct database *d)
 	}
 }
 
-static struct open_block *open_block_of(struct database *d, struct shelf *owner)
+static struct open_block *open_block_of(struct database *d, struct topic_version *owner)
 {
 	if (!owner->open && (owner->open = sql_allocate(d, sizeof(*owner->open)))) {
 		owner->open->owner = owner;
@@ -119,7 +119,7 @@ static bool continues(const struct open_block *open, const struct span *span, co
 	const struct block *b = &open->block;
 
 	return b->count && b->count < BLOCK_ROWS && open->data.bytes < BLOCK_BYTES &&
-	       b->shelf == row->shelf && same_guid(&b->origin, &row->sample.writer) &&
+	       b->version == row->version && same_guid(&b->origin, &row->sample.writer) &&
 	       open->span_seq == span->first_seq &&
 	       (uint64_t)row->stored_ns - (uint64_t)open->first_stored_ns + NS_PER_SEC / 2 <
 		       NS_PER_SEC;
@@ -129,7 +129,7 @@ static void begin(struct open_block *open, const struct origin *o, const struct 
 		  const struct row *row)
 {
 	open->block = (struct block){.first_id = row->id,
-				     .shelf = row->shelf,
+				     .version = row->version,
 				     .place = o->place,
 				     .first_seq = row->sample.seq,
 				     .position = span->end_position,
@@ -141,12 +141,12 @@ static void begin(struct open_block *open, const struct origin *o, const struct 
 	open->state = (struct row){0};
 }
 
-void blocks_add(struct database *d, const struct shelf *shelf, struct origin *edited,
+void blocks_add(struct database *d, const struct topic_version *version, struct origin *edited,
 		const struct row *row, int64_t from)
 {
 	const struct apus_raw_sample *c = &row->sample;
 	struct span *span = database_cover(d, edited, from, c->seq);
-	struct open_block *open = open_block_of(d, shelf->first_of_topic);
+	struct open_block *open = open_block_of(d, version->first_of_topic);
 	struct block *b;
 	uint8_t *at;
 
@@ -172,12 +172,12 @@ void blocks_add(struct database *d, const struct shelf *shelf, struct origin *ed
 	raise_to(&edited->last_time_ns, c->source_time_ns);
 	b->last_time_ns = edited->last_time_ns;
 	raise_to(&b->own_time_ns, c->source_time_ns);
-	if (row->is_tangled && !b->tangled_ns)
-		b->tangled_ns = c->source_time_ns > 2 ? c->source_time_ns / 2 * 2 : 2;
-	if (row->is_tangled)
-		d->tangled_id = row->id;
+	if (row->is_out_of_order && !b->out_of_order_ns)
+		b->out_of_order_ns = c->source_time_ns > 2 ? c->source_time_ns / 2 * 2 : 2;
+	if (row->is_out_of_order)
+		d->out_of_order_id = row->id;
 	raise_to(&b->stored_ns, row->stored_ns);
-	raise_to(&b->expires_ns, end_of(c->source_time_ns, shelf->stream.qos.lifespan_ns));
+	raise_to(&b->expires_ns, end_of(c->source_time_ns, version->stream.qos.lifespan_ns));
 }
 
 /* ---- reading ---- */
@@ -189,7 +189,7 @@ bool blocks_next(struct database *d, sqlite3_stmt *s, struct block *block_out)
 	if (!sql_next_sound(d, s, BLOCK_CHECKSUM))
 		return false;
 	sql_read_numbers(s, 0,
-			 (int64_t *const[]){&b->id, &b->first_id, &b->shelf, &b->place,
+			 (int64_t *const[]){&b->id, &b->first_id, &b->version, &b->place,
 					    &b->first_seq, &b->last_seq, &b->position, &b->count,
 					    &b->digest_before, &b->digest, &b->last_time_ns,
 					    &b->stored_ns, &b->expires_ns, &b->is_gapless, NULL});
@@ -222,7 +222,7 @@ sqlite3_stmt *blocks_from(struct database *d, const struct origin *origin, int64
 bool blocks_decode(struct database *d, sqlite3_stmt *s, const struct block *block, row_fn *visit,
 		   void *user)
 {
-	struct row row = {.shelf = block->shelf,
+	struct row row = {.version = block->version,
 			  .sample.writer = block->origin,
 			  .stored_ns = block->stored_ns};
 	const uint8_t *data = sqlite3_column_blob(s, BLOCK_CHECKSUM + 1);
@@ -264,24 +264,25 @@ void database_visit_block(struct database *d, const struct origin *origin, int64
 	sqlite3_reset(s);
 }
 
-void blocks_find_tangled(struct database *d)
+void blocks_find_out_of_order(struct database *d)
 {
 	sql_execute(
 		d,
 		"CREATE INDEX IF NOT EXISTS tangled_blocks ON blocks (shelf, is_gapless) WHERE is_gapless > 1");
-	d->tangled_id = sql_number(
+	d->out_of_order_id = sql_number(
 		d, "SELECT max(id) FROM blocks INDEXED BY tangled_blocks WHERE is_gapless > 1");
 }
 
-struct tangled database_first_tangled(struct database *d, const struct shelf *shelf,
-				      int64_t after_id, int64_t time_ns)
+struct out_of_order database_first_out_of_order(struct database *d,
+						const struct topic_version *version,
+						int64_t after_id, int64_t time_ns)
 {
 	static const char sql[] =
 		"SELECT id, is_gapless / 2 * 2 FROM blocks INDEXED BY tangled_blocks"
 		" WHERE shelf = ? AND id > ? AND is_gapless >= ? AND is_gapless > 1 ORDER BY is_gapless LIMIT 1";
-	struct tangled found = {INT64_MAX, INT64_MAX};
+	struct out_of_order found = {INT64_MAX, INT64_MAX};
 
-	for (sqlite3_stmt *s = STATEMENT(d, sql, shelf->id, after_id, time_ns); sql_next(d, s);)
+	for (sqlite3_stmt *s = STATEMENT(d, sql, version->id, after_id, time_ns); sql_next(d, s);)
 		sql_read_numbers(s, 0, (int64_t *const[]){&found.id, &found.time_ns, NULL});
 	return found;
 }

@@ -138,7 +138,7 @@ static bool mark_copy(struct database *d, int64_t version)
 		gaps_open(d);
 		previous_compare(d, &catalog);
 	}
-	shelves_free(d);
+	topic_versions_free(d);
 	catalog_fini(&catalog);
 	return sql_execute(d, "COMMIT");
 }

@@ -19,33 +19,33 @@
 /* ---- damaged data ---- */
 
 /* Describes d->damaged_id, and a value as a block with the count 0. Returns NULL if it has gone. */
-static struct shelf *report(struct database *d, struct block *b, struct row *value)
+static struct topic_version *report(struct database *d, struct block *b, struct row *value)
 {
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM samples WHERE id = ?", d->damaged_id);
 	char origin[GUID_TEXT_BYTES];
-	struct shelf *shelf;
+	struct topic_version *version;
 
 	*b = (struct block){0};
 	while (sql_next_sound(d, s, VALUE_CHECKSUM)) {
 		samples_read(s, value);
 		*b = (struct block){.id = value->id,
-				    .shelf = value->shelf,
+				    .version = value->version,
 				    .first_seq = value->sample.seq,
 				    .last_seq = value->sample.seq,
 				    .origin = value->sample.writer};
 	}
 	blocks_first(d, STATEMENT(d, "SELECT * FROM blocks WHERE id = ?", d->damaged_id), b);
 	d->damaged_id = 0;
-	shelf = database_find_shelf(d, b->shelf);
-	if (!shelf)
+	version = database_find_version(d, b->version);
+	if (!version)
 		return NULL;
 	complain("warning: %s is damaged: samples %" PRId64 " to %" PRId64
 		 " of writer %s on topic %s "
 		 "have a wrong checksum; they count as lost unless another store has them",
 		 d->path, b->first_seq, b->last_seq, guid_to_text(&b->origin, origin),
-		 shown(shelf->stream.topic));
+		 shown(version->stream.topic));
 	d->damages++;
-	return shelf;
+	return version;
 }
 
 void damage_report(struct database *d)
@@ -53,9 +53,10 @@ void damage_report(struct database *d)
 	report(d, &(struct block){0}, &(struct row){0});
 }
 
-static void drop_value(struct database *d, const struct shelf *shelf, const struct row *value)
+static void drop_value(struct database *d, const struct topic_version *version,
+		       const struct row *value)
 {
-	struct instance *i = instances_find(d, shelf, value->instance);
+	struct instance *i = instances_find(d, version, value->instance);
 
 	sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", value->id));
 	if (i->latest.id == value->id) {
@@ -65,26 +66,26 @@ static void drop_value(struct database *d, const struct shelf *shelf, const stru
 	instances_invalidate(d);
 }
 
-struct shelf *database_drop_damage(struct database *d)
+struct topic_version *database_drop_damage(struct database *d)
 {
 	struct row value = {0};
-	struct shelf *shelf;
+	struct topic_version *version;
 	struct origin *o;
 	struct block b;
 
 	samples_flush(d);
 	blocks_close_all(d);
-	shelf = report(d, &b, &value);
-	if (!shelf)
+	version = report(d, &b, &value);
+	if (!version)
 		return NULL;
-	o = database_edit_origin(d, shelf, &b.origin);
+	o = database_edit_origin(d, version, &b.origin);
 	if (b.count)
 		origins_cut(d, o, &b);
 	else
-		drop_value(d, shelf, &value);
-	if (!(value.flags & ROW_REMNANT))
+		drop_value(d, version, &value);
+	if (!(value.flags & ROW_TOMBSTONE))
 		origins_lose(o, (struct apus_range){b.first_seq, b.last_seq});
-	return shelf;
+	return version;
 }
 
 /* The numbers that the origin has, and those of a range that it knows to be missing. The caller frees them. */
@@ -111,7 +112,7 @@ bool database_is_unknown(struct database *d, const struct origin *origin, struct
 }
 
 /* The range takes a row id, as if this store had had the rows, because readers find news by id. */
-void database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
+void database_add_gone(struct database *d, struct topic_version *version, struct origin *edited,
 		       struct apus_range range)
 {
 	struct origin *o = edited;
@@ -126,7 +127,7 @@ void database_add_gone(struct database *d, struct shelf *shelf, struct origin *e
 	apus_ranges_fini(&known);
 	samples_flush(d);
 	blocks_close_all(d);
-	o->last_id = shelf->last_id = ++d->last_id;
+	o->last_id = version->last_id = ++d->last_id;
 	o->first_id = o->first_id ? o->first_id : o->last_id;
 	raise_to(&o->heard_seq, range.last);
 	raise_to(&o->last_seq, range.last);
@@ -147,9 +148,9 @@ int64_t database_accept_losses(struct database *d)
 		database_clear_lost(origins_edit(d, sqlite3_column_int64(s, 0), &guid), 1,
 				    INT64_MAX);
 	}
-	for (const struct shelf *shelf = d->shelves; shelf; shelf = shelf->next) {
-		count += database_gap(d, shelf) != 0;
-		database_set_gap(d, shelf, 0);
+	for (const struct topic_version *version = d->versions; version; version = version->next) {
+		count += database_gap(d, version) != 0;
+		database_set_gap(d, version, 0);
 	}
 	return count + doubts_accept(d);
 }
@@ -167,8 +168,8 @@ static bool is_indexed(struct database *d, const struct block *b)
 	static const char sql[] =
 		"SELECT id FROM blocks INDEXED BY blocks_by_shelf WHERE shelf = ? AND id >= ?";
 
-	return sql_run(d, STATEMENT(d, sql, b->shelf, b->first_id)) == b->id &&
-	       database_find_shelf(d, b->shelf);
+	return sql_run(d, STATEMENT(d, sql, b->version, b->first_id)) == b->id &&
+	       database_find_version(d, b->version);
 }
 
 /* Verifies that the span's blocks follow each other. A later call starts with the last one again. */

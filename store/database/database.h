@@ -2,12 +2,12 @@
 /*
  * The SQLite file of `apus store`. docs/internals/stores.md describes its tables and checksums.
  *
- * A *shelf* holds the samples that were written with one topic, type, set of partitions and QoS.
- * Shelves that differ only in QoS share a *place*, which has the instances and the origins.
+ * A *topic version* holds the samples that were written with one topic, type, set of partitions and QoS.
+ * Versions that differ only in QoS share a *place*, which has the instances and the origins.
  * The *siblings* of a row are the latest rows of its instance in the other places of its topic.
  * An *origin* is a writer or a stream. A *row* is one stored change. The file has a table row for each
  * KEEP_LAST *value*, and packs the rows of a KEEP_ALL *log* into *blocks*.
- * A *remnant* is an instance's latest row after its removal. It is no part of the history, and only keeps an older
+ * A *tombstone* is an instance's latest row after its removal. It is no part of the history, and only keeps an older
  * value from returning.
  * A *doubt* is a range of an origin's numbers that may be out of order, or outdated.
  * After a complaint `failed` is set, and no call changes the file any more. One thread at a time.
@@ -24,8 +24,8 @@
 /** The schema version that this program writes. tests/store/data has a file of each version. */
 #define DATABASE_VERSION 4
 
-struct shelf {
-	struct shelf *next; /**< shelves are only ever added, at the end */
+struct topic_version {
+	struct topic_version *next; /**< versions are only ever added, at the end */
 	int64_t id, place;
 	int64_t last_id, last_value_id; /**< it has no later row, and no later value */
 	int64_t gap_id;                 /* gaps.c */
@@ -33,14 +33,14 @@ struct shelf {
 	const struct apus_type *type;     /**< what its writers announced, or NULL */
 	const struct apus_type *key_type; /**< that `hasher` was made for */
 	struct apus_key_hasher *hasher;
-	struct shelf *first_of_topic; /**< its `open` serves all shelves of the topic */
-	struct shelf *next_of_topic;
+	struct topic_version *first_of_topic; /**< its `open` serves all versions of the topic */
+	struct topic_version *next_of_topic;
 	struct open_block *open; /* blocks.c */
 	int64_t floor_id;        /* instances.c: the place has no logged row below it */
 	bool has_warned_of_clocks, has_warned_of_arrival; /* order.c */
 	bool has_warned_of_race;                          /* contest.c */
 	int64_t missed_time_ns;                           /* health.c */
-	unsigned new_doubts; /**< a bit for each cause, until the courier has seen it */
+	unsigned new_doubts; /**< a bit for each cause, until the scheduler has seen it */
 	/* places.c */
 	int64_t compared_place; /* the next two flags refer to it */
 	bool is_comparable, is_apart;
@@ -65,26 +65,26 @@ enum row_flag {
 	ROW_STANDBY = 8,   /**< another writer owned the instance; see row_hide() */
 	ROW_LATE = 16,     /**< the instance had a newer row when this one came */
 	ROW_RELEASED = 32, /**< its writer has unregistered the instance since */
-	ROW_REMNANT = 64,
+	ROW_TOMBSTONE = 64,
 	/** It counts as newer than a *rival*: another writer's row with a later source time. */
 	ROW_RACED = 128,
-	ROW_HASHED = 256, /**< a remnant of a dispose whose key is not known yet; see ended.c */
+	ROW_HASHED = 256, /**< a tombstone of a dispose whose key is not known yet; see ended.c */
 };
 
 /** One stored change. */
 struct row {
 	int64_t id; /**< grows with each row */
-	int64_t shelf;
+	int64_t version;
 	uint8_t instance[APUS_KEY_HASH_BYTES];
 	/** Its key_hash is another hash under which the instance may be disposed of, or NULL. */
 	struct apus_raw_sample sample;
 	struct heard heard;
 	enum row_log log;
 	unsigned flags;
-	bool is_tangled;   /**< see tangle.c; only database_append() reads it */
-	bool is_for_peer;  /**< a dispose that another store has yet to fetch; see ended.c */
-	int64_t stored_ns; /**< retention counts from then; a copy has the other store's time */
-	int64_t rival_ns;  /**< the rival's source time; 0 in a row from the file */
+	bool is_out_of_order; /**< see reorder.c; only database_append() reads it */
+	bool is_for_peer;     /**< a dispose that another store has yet to fetch; see ended.c */
+	int64_t stored_ns;    /**< retention counts from then; a copy has the other store's time */
+	int64_t rival_ns;     /**< the rival's source time; 0 in a row from the file */
 };
 
 /** Moves a row to an instance of its writer's own, or back. There it has its own depth, and hides nothing. */
@@ -144,9 +144,9 @@ struct origin {
 	int64_t removed_id, removed_seq; /**< the highest that retention has removed */
 	/** Its source time. Without removed_seq, that of the newest dispose beyond --keep-disposed. */
 	int64_t removed_time_ns;
-	/** The era advances when a store first hears an origin. One origin precedes another if its
-	 *  last era is below the other's first. Stores take the lowest of their values. */
-	int64_t first_era, last_era;
+	/** The logical time advances when a store first hears an origin. One origin precedes another if its
+	 *  last logical time is below the other's first. Stores take the lowest of their values. */
+	int64_t first_logical_time, last_logical_time;
 	int64_t depth;          /**< of a KEEP_LAST origin */
 	int64_t first_hash;     /**< of a stream's number 1; 0: not known */
 	int64_t first_value_id; /**< 0: it has had no value */
@@ -203,10 +203,10 @@ struct audit {
 	bool has_done_logs;
 };
 
-/** remnants.c's. */
-struct remnants {
+/** tombstones.c's. */
+struct tombstones {
 	int64_t headroom_bytes
-		[2]; /**< until the other remnants, and the guards, are measured again */
+		[2]; /**< until the other tombstones, and the guards, are measured again */
 	int64_t spares, period_end_ns;
 	bool has_hashed; /**< the file may have a ROW_HASHED */
 	bool has_warned;
@@ -231,7 +231,7 @@ struct database {
 	} statements[DATABASE_STATEMENTS];
 	int lock_fd;
 	int64_t page_bytes;
-	struct shelf *shelves;
+	struct topic_version *versions;
 	struct disk *disk;
 	struct instances *instances;
 	struct pending_values *pending; /* samples.c */
@@ -239,18 +239,18 @@ struct database {
 	struct open_block *open_blocks;
 	struct open_origins *origins;
 	struct retention retention;
-	struct remnants remnants;
+	struct tombstones tombstones;
 	struct doubts doubts;
 	struct file_record file;
 	int64_t last_id;
-	int64_t era; /**< the highest so far; at least the microseconds of the wall clock then */
+	int64_t logical_time; /**< the highest so far; at least the microseconds of the wall clock then */
 	int64_t removed_rows;   /**< from the logs, since the start */
 	int64_t forgotten_rows; /**< disposes, since the start */
 	int64_t lasting_room; /* so many lasting disposes may come before retention.c counts them */
 	int64_t replayed_id;  /**< the lowest row that a replay has yet to send; 0: none runs */
-	int64_t tangled_id;   /**< no later row is tangled */
-	int64_t amended_id;   /**< database_amended() changes no later row */
-	int64_t ended_id;     /**< database_ends_instance() is false for all later rows */
+	int64_t out_of_order_id; /**< no later row is out of order */
+	int64_t amended_id;      /**< database_amended() changes no later row */
+	int64_t ended_id;        /**< database_ends_instance() is false for all later rows */
 	int64_t unindexed_bytes; /* of the blocks behind file.indexed_id */
 	int64_t damaged_id; /**< a block or value that awaits database_drop_damage(); 0: none */
 	uint64_t damages, wal_bytes;
@@ -296,21 +296,21 @@ int database_repair(const char *path);
 
 /** Verifies about `bytes` of the file, and stops at damage. Returns true at the end of the file. */
 bool database_audit(struct database *d, struct audit *at, int64_t bytes);
-/** Removes d->damaged_id in the open transaction, and notes its numbers as lost. Returns its shelf or NULL. */
-struct shelf *database_drop_damage(struct database *d);
+/** Removes d->damaged_id in the open transaction, and notes its numbers as lost. Returns its version or NULL. */
+struct topic_version *database_drop_damage(struct database *d);
 /** Ends the reports of lost values, gaps and doubts, in the open transaction. Returns how many there were. */
 int64_t database_accept_losses(struct database *d);
 /** Verifies a whole file of any version, and complains of each damage. `name` is for the messages. */
 bool database_check(const char *path, const char *name);
 
-/* ---- shelves.c ---- */
+/* ---- topic_versions.c ---- */
 
-/** The shelf for a stream; a new one if need be. `type` may be NULL. NULL after a complaint. */
-struct shelf *database_shelf(struct database *d, const struct stream *stream,
-			     const struct apus_type *type);
+/** The version for a stream; a new one if need be. `type` may be NULL. NULL after a complaint. */
+struct topic_version *database_version(struct database *d, const struct stream *stream,
+				       const struct apus_type *type);
 /** Either type may be NULL. */
 bool database_same_type(const struct apus_type *a, const struct apus_type *b);
-struct shelf *database_find_shelf(const struct database *d, int64_t id);
+struct topic_version *database_find_version(const struct database *d, int64_t id);
 
 /* ---- doubts.c: the calls read only the origin's GUID and place ---- */
 
@@ -330,24 +330,25 @@ void database_accept_doubt(struct database *d, const struct origin *origin,
 /* ---- gaps.c ---- */
 
 /** The origins in front of and behind the gap that a restore has left. heard_seq 0: there is none. */
-struct origin database_before_gap(struct database *d, const struct shelf *shelf);
-struct origin database_behind_gap(struct database *d, const struct shelf *shelf);
-/** The era behind which a shelf's place has that gap; 0: it has none. */
-int64_t database_gap(struct database *d, const struct shelf *shelf);
-void database_set_gap(struct database *d, const struct shelf *shelf, int64_t era);
+struct origin database_before_gap(struct database *d, const struct topic_version *version);
+struct origin database_behind_gap(struct database *d, const struct topic_version *version);
+/** The logical time behind which a version's place has that gap; 0: it has none. */
+int64_t database_gap(struct database *d, const struct topic_version *version);
+void database_set_gap(struct database *d, const struct topic_version *version,
+		      int64_t logical_time);
 
 /* ---- origins.c ---- */
 
 /** An origin's record; one with only the GUID and the place if there is none. */
-struct origin database_origin(struct database *d, const struct shelf *shelf,
+struct origin database_origin(struct database *d, const struct topic_version *version,
 			      const struct apus_guid *guid);
 /** The same for a change in the open transaction. It is valid until this call names another origin. */
-struct origin *database_edit_origin(struct database *d, const struct shelf *shelf,
+struct origin *database_edit_origin(struct database *d, const struct topic_version *version,
 				    const struct apus_guid *guid);
 /** True if a number of such an origin is *settled*: held, replaced, expired or removed. */
 bool database_holds(struct database *d, struct origin *edited, int64_t seq);
 /** True if all numbers of a range are settled outside the spans. */
-bool database_is_settled(struct database *d, const struct shelf *shelf,
+bool database_is_settled(struct database *d, const struct topic_version *version,
 			 const struct apus_guid *origin, struct apus_range range);
 /** True if a full set of ranges may have left out a number that damage has not taken. */
 bool database_may_have_held(const struct origin *edited, int64_t seq);
@@ -356,15 +357,16 @@ void database_clear_lost(struct origin *edited, int64_t from, int64_t seq);
 /** True if the file neither has all numbers of a range, nor knows that they are gone. */
 bool database_is_unknown(struct database *d, const struct origin *origin, struct apus_range range);
 /** Notes numbers whose samples are gone, unless the file has them. */
-void database_add_gone(struct database *d, struct shelf *shelf, struct origin *edited,
+void database_add_gone(struct database *d, struct topic_version *version, struct origin *edited,
 		       struct apus_range range);
 /** The removed_seq of an origin, or 0 if those numbers are a hole: another store has removed them, and this
  *  file has older ones. */
 int64_t database_removed(struct database *d, const struct origin *origin);
 /** When the first origin began that this one precedes, or `wall_ns` if that is earlier. */
 int64_t database_ended_by(struct database *d, const struct origin *origin, int64_t wall_ns);
-/** True if damage may have taken a value of a shelf's place from that source time on. */
-bool database_has_lost_value(struct database *d, const struct shelf *shelf, int64_t time_ns);
+/** True if damage may have taken a value of a version's place from that source time on. */
+bool database_has_lost_value(struct database *d, const struct topic_version *version,
+			     int64_t time_ns);
 /** Makes numbers that no span has unsettled, so that other stores send them again. */
 void database_unsettle(struct origin *edited, struct apus_range range);
 /** Settles numbers that belong to no span. */
@@ -378,51 +380,57 @@ struct apus_range database_missing(struct database *d, const struct origin *orig
 				   int64_t after_seq);
 /** An origin's first span that ends above `seq`. */
 struct span database_span_above(struct database *d, const struct origin *origin, int64_t seq);
-/** Visits the origins of a shelf's place that have had a row above `after_id`, by their first eras. */
-void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
+/** Visits the origins of a version's place that have had a row above `after_id`, by their first logical times. */
+void database_visit_origins(struct database *d, const struct topic_version *version,
+			    int64_t after_id,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
 /** The same for the origins that precede `later`, until `visit` returns false. */
 void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
 			    bool (*visit)(void *user, const struct origin *origin), void *user);
 /** Visits at most `count` origins of which retention has removed rows, the newest removed row first. */
-void database_visit_removed(struct database *d, const struct shelf *shelf, int64_t count,
+void database_visit_removed(struct database *d, const struct topic_version *version, int64_t count,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
 /** The same for the origins that have had rows above `after_id`. A forgotten dispose counts as a removal. */
-void database_visit_thinned(struct database *d, const struct shelf *shelf, int64_t after_id,
-			    int64_t count, void (*visit)(void *user, const struct origin *origin),
-			    void *user);
+void database_visit_thinned(struct database *d, const struct topic_version *version,
+			    int64_t after_id, int64_t count,
+			    void (*visit)(void *user, const struct origin *origin), void *user);
 /** Visits at most `count` origins with rows above `after_id`, the one with the latest row first. */
-void database_visit_latest(struct database *d, const struct shelf *shelf, int64_t after_id,
-			   int64_t count, void (*visit)(void *user, const struct origin *origin),
-			   void *user);
+void database_visit_latest(struct database *d, const struct topic_version *version,
+			   int64_t after_id, int64_t count,
+			   void (*visit)(void *user, const struct origin *origin), void *user);
 
 /* ---- instances.c ---- */
 
 /** An instance's newest value or dispose, without its payload, or NULL. Retention may have removed that
  *  row. It is valid until a call names another instance. */
-const struct row *database_latest(struct database *d, const struct shelf *shelf,
+const struct row *database_latest(struct database *d, const struct topic_version *version,
 				  const uint8_t *instance);
 /** True if database_latest() returns this row. */
-bool database_is_latest(struct database *d, const struct shelf *shelf, const struct row *row);
+bool database_is_latest(struct database *d, const struct topic_version *version,
+			const struct row *row);
 /** Replaces a hash that no instance has by that of the instance whose alias it is, if any. */
-void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8_t *instance);
+void database_resolve_alias(struct database *d, const struct topic_version *version,
+			    uint8_t *instance);
 /** Changes `heard` of the row that database_latest() has returned. */
-void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
-		    const struct heard *heard);
+void database_amend(struct database *d, const struct topic_version *version,
+		    const uint8_t *instance, const struct heard *heard);
 /** A logged row with the `heard` and the ROW_RACED that it has got later. */
 struct row database_amended(struct database *d, const struct row *row);
 /** Adds a flag to that row. */
-void database_flag(struct database *d, const struct shelf *shelf, const uint8_t *instance,
+void database_flag(struct database *d, const struct topic_version *version, const uint8_t *instance,
 		   enum row_flag flag);
 /** True if a later row has disposed of this row's instance. */
-bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row);
+bool database_is_disposed(struct database *d, const struct topic_version *version,
+			  const struct row *row);
 /** True if the file may have logged rows of an instance. */
-bool database_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *instance);
+bool database_is_logged(struct database *d, const struct topic_version *version,
+			const uint8_t *instance);
 /** True for an instance's last logged row, if the log lacks the dispose that has followed it. */
-bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row);
+bool database_ends_instance(struct database *d, const struct topic_version *version,
+			    const struct row *row);
 /** Makes a removed change the latest row, with the id -1, of an instance that the store has forgotten.
  *  If the instance has a later row, that row has replaced the change. */
-void database_recall(struct database *d, const struct shelf *shelf, struct row row);
+void database_recall(struct database *d, const struct topic_version *version, struct row row);
 
 /* ---- places.c ---- */
 
@@ -433,12 +441,14 @@ enum reach {
 	REACH_ALL,
 };
 
-/** True for a shelf of the same topic that belongs to another place within reach. */
-bool database_reaches(const struct shelf *own, struct shelf *other, enum reach reach);
+/** True for a version of the same topic that belongs to another place within reach. */
+bool database_reaches(const struct topic_version *own, struct topic_version *other,
+		      enum reach reach);
 
 struct scope {
 	enum reach reach;
-	bool (*includes)(const void *user, const struct shelf *shelf); /**< NULL: every shelf */
+	bool (*includes)(const void *user,
+			 const struct topic_version *version); /**< NULL: every version */
 	const void *user;
 };
 
@@ -448,25 +458,25 @@ struct siblings {
 	bool is_apart;         /**< that one does not replace the row */
 	struct heard replaced; /**< the changes that the row replaces */
 	bool has_older_value;  /**< the file still has one of them */
-	bool is_doubtful; /**< the eras contradict a sibling's source time, so it is left out */
+	bool is_doubtful; /**< the logical times contradict a sibling's source time, so it is left out */
 };
 
-struct siblings database_siblings(struct database *d, const struct shelf *shelf,
+struct siblings database_siblings(struct database *d, const struct topic_version *version,
 				  const struct row *row, struct scope scope);
 /** Adds writers to those whose changes a row has replaced. */
-void database_add_replaced(struct database *d, const struct shelf *shelf, struct row *row,
+void database_add_replaced(struct database *d, const struct topic_version *version, struct row *row,
 			   const struct heard *others);
-/** True if a list names an origin that the shelf's place does not know. */
-bool database_has_stranger(struct database *d, const struct shelf *shelf,
+/** True if a list names an origin that the version's place does not know. */
+bool database_has_stranger(struct database *d, const struct topic_version *version,
 			   const struct heard *heard);
-/** True if a shelf's place has a stream of the same name with another number 1. */
-bool database_has_namesake(struct database *d, const struct shelf *shelf,
+/** True if a version's place has a stream of the same name with another number 1. */
+bool database_has_namesake(struct database *d, const struct topic_version *version,
 			   const struct origin *stream);
 /** An origin's highest number in the places that share a partition with a stream, except `place`, which may be 0. */
 int64_t database_heard_elsewhere(struct database *d, const struct stream *stream, int64_t place,
 				 const struct apus_guid *origin);
 /** As database_origin(), or the record in another place of the topic if only that has heard the origin. */
-struct origin database_topic_origin(struct database *d, const struct shelf *shelf,
+struct origin database_topic_origin(struct database *d, const struct topic_version *version,
 				    const struct apus_guid *guid);
 
 /* ---- samples.c ---- */
@@ -476,25 +486,26 @@ typedef bool row_fn(void *user, const struct row *row);
 
 /** Adds a value and sets its id. The instance keeps its last `depth` values. A whole sample's payload is
  *  borrowed until the commit. */
-void database_put(struct database *d, struct shelf *shelf, struct row *row, uint32_t depth);
+void database_put(struct database *d, struct topic_version *version, struct row *row,
+		  uint32_t depth);
 /** Adds a row to a log and sets its id. It also covers the numbers from `from` on. */
-void database_append(struct database *d, struct shelf *shelf, struct origin *edited,
+void database_append(struct database *d, struct topic_version *version, struct origin *edited,
 		     struct row *row, int64_t from);
 /** Deletes the KEEP_LAST values that an origin has written as a standby. */
 void database_drop_standby(struct database *d, const struct origin *origin);
-/** Visits a shelf's rows with after_id < id <= last_id in order. Returns false if `visit` has, and in front
+/** Visits a version's rows with after_id < id <= last_id in order. Returns false if `visit` has, and in front
  *  of damage. */
-bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
+bool database_visit(struct database *d, int64_t version_id, int64_t after_id, int64_t last_id,
 		    row_fn *visit, void *user);
 /** The same for only the values. */
-bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
-			   int64_t last_id, row_fn *visit, void *user);
-/** Visits, without payloads, the values of a shelf's place that are another shelf's, a standby's, or above `last_id`,
- *  and its remnants with ROW_HASHED. */
-bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
-				 row_fn *visit, void *user);
-/** Where a shelf's next value or block starts, above `after_id`; INT64_MAX if it has neither. */
-int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id);
+bool database_visit_values(struct database *d, const struct topic_version *version,
+			   int64_t after_id, int64_t last_id, row_fn *visit, void *user);
+/** Visits, without payloads, the values of a version's place that are another version's, a standby's, or above
+ *  `last_id`, and its tombstones with ROW_HASHED. */
+bool database_visit_other_values(struct database *d, const struct topic_version *version,
+				 int64_t last_id, row_fn *visit, void *user);
+/** Where a version's next value or block starts, above `after_id`; INT64_MAX if it has neither. */
+int64_t database_next_id(struct database *d, const struct topic_version *version, int64_t after_id);
 /** The number of logged changes and of values in the file. */
 int64_t database_count(struct database *d);
 /** When the file got an origin's first value in a range of numbers, from that source time on; 0 if it has none.
@@ -515,14 +526,15 @@ bool database_visit_log(struct database *d, const struct origin *origin, int64_t
 void database_visit_block(struct database *d, const struct origin *origin, int64_t seq, int64_t id,
 			  row_fn *visit, void *user);
 
-/** A block with tangled rows, and about their earliest source time. Both INT64_MAX: there is none. */
-struct tangled {
+/** A block with out-of-order rows, and about their earliest source time. Both INT64_MAX: there is none. */
+struct out_of_order {
 	int64_t id, time_ns;
 };
 
-/** The earliest from that time on, among a shelf's blocks that end above `after_id`. */
-struct tangled database_first_tangled(struct database *d, const struct shelf *shelf,
-				      int64_t after_id, int64_t time_ns);
+/** The earliest from that time on, among a version's blocks that end above `after_id`. */
+struct out_of_order database_first_out_of_order(struct database *d,
+						const struct topic_version *version,
+						int64_t after_id, int64_t time_ns);
 /** A row id in front of all changes of an origin above `seq` from that source time on. */
 int64_t database_seek(struct database *d, const struct origin *origin, int64_t seq,
 		      int64_t time_ns);
@@ -531,18 +543,19 @@ uint32_t database_hash(const struct apus_raw_sample *change);
 /** A positive hash of a range of a stream's log, whatever its blocks are; 0 unless each number has a row. */
 int64_t database_digest(struct database *d, const struct origin *origin, struct apus_range range);
 
-/* ---- remnants.c ---- */
+/* ---- tombstones.c ---- */
 
-/** Adds a remnant, such as another store's, which is newer than the instance's rows, and sets its id. */
-void database_copy_remnant(struct database *d, struct shelf *shelf, struct row *row);
-/** As database_visit(), for the remnants of a shelf's topic without ROW_HASHED. Readers need only the guards. */
-bool database_visit_remnants(struct database *d, const struct shelf *shelf, struct apus_range ids,
-			     bool only_guards, row_fn *visit, void *user);
+/** Adds a tombstone, such as another store's, which is newer than the instance's rows, and sets its id. */
+void database_copy_tombstone(struct database *d, struct topic_version *version, struct row *row);
+/** As database_visit(), for the tombstones of a version's topic without ROW_HASHED. Readers need only the guards. */
+bool database_visit_tombstones(struct database *d, const struct topic_version *version,
+			       struct apus_range ids, bool only_guards, row_fn *visit, void *user);
 
 /* ---- retention.c ---- */
 
-/** True if the first block of a shelf was written and stored before that time. */
-bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t time_ns);
+/** True if the first block of a version was written and stored before that time. */
+bool database_begins_before(struct database *d, const struct topic_version *version,
+			    int64_t time_ns);
 /** Removes up to `count` rows for each of lifespan and retention. Returns true if more are due. */
 bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count);
 /** Applies the limits in steps that need little free space, and shrinks the file. Outside a transaction. */

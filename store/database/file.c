@@ -109,17 +109,17 @@ bool file_load(struct database *d, struct catalog *catalog)
 	sql_verify(d, "SELECT * FROM spans", SPAN_CHECKSUM);
 	d->last_id = sql_number(d, "SELECT max(last_id) FROM writers");
 	raise_to(&d->last_id, d->file.indexed_id);
-	d->era = sql_number(d, "SELECT max(last_era) FROM writers");
+	d->logical_time = sql_number(d, "SELECT max(last_era) FROM writers");
 	doubts_load(d);
-	remnants_load(d);
-	return shelves_load(d, catalog);
+	tombstones_load(d);
+	return topic_versions_load(d, catalog);
 }
 
 #define TRANSIENT " WHERE place IN (SELECT place FROM shelves WHERE NOT persistent);"
 
 static void drop_transient(struct database *d)
 {
-	sql_verify(d, "SELECT * FROM shelves", SHELF_CHECKSUM);
+	sql_verify(d, "SELECT * FROM shelves", VERSION_CHECKSUM);
 	sql_execute(d, "DELETE FROM samples" TRANSIENT "DELETE FROM blocks" TRANSIENT
 		       "DELETE FROM instances" TRANSIENT "DELETE FROM writers" TRANSIENT
 		       "DELETE FROM spans" TRANSIENT "DELETE FROM doubts" TRANSIENT
@@ -154,7 +154,7 @@ static bool prepare(struct database *d, int64_t version, struct catalog *catalog
 		complain("%s was in use and has no write-ahead log now. If it was copied or moved "
 			 "without %s-wal, it lacks its last samples; make copies with --backup",
 			 d->path, d->path);
-	blocks_find_tangled(d);
+	blocks_find_out_of_order(d);
 	gaps_convert(d);
 	instances_recover(d);
 	d->file.is_open = true;
@@ -261,7 +261,7 @@ void database_close(struct database *d)
 		sqlite3_finalize(d->statements[i].prepared);
 	sqlite3_close(d->db);
 	blocks_free(d);
-	shelves_free(d);
+	topic_versions_free(d);
 	doubts_free(d);
 	free(d->real_path);
 	free(d->disk);

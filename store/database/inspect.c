@@ -19,8 +19,8 @@ struct inspector {
 	struct catalog *catalog;
 	const struct inspection *wanted;
 	void (*show)(struct inspector *in);
-	const struct shelf *shelf; /* the first of the present place */
-	const struct shelf *titled;
+	const struct topic_version *version; /* the first of the present place */
+	const struct topic_version *titled;
 	const struct origin *origin;
 	char writer[GUID_TEXT_BYTES];
 	struct change_printer printer;
@@ -29,16 +29,16 @@ struct inspector {
 
 /* ---- the list ---- */
 
-struct holding {
+struct received {
 	int64_t count;
 	struct apus_ranges held, missing;
 };
 
-static struct holding holding_of(struct database *d, const struct origin *o)
+static struct received holding_of(struct database *d, const struct origin *o)
 {
 	static const char sql[] =
-		"SELECT count(*) FROM samples WHERE id BETWEEN ? AND ? AND +place = ? AND writer = ? AND NOT" IS_REMNANT;
-	struct holding h = {0};
+		"SELECT count(*) FROM samples WHERE id BETWEEN ? AND ? AND +place = ? AND writer = ? AND NOT" IS_TOMBSTONE;
+	struct received h = {0};
 
 	if (o->first_value_id)
 		h.count = sql_run(
@@ -65,9 +65,9 @@ static void print_json_ranges(const char *key, const struct apus_ranges *set)
 	emit_close();
 }
 
-static void list_json(const struct inspector *in, const struct holding *h)
+static void list_json(const struct inspector *in, const struct received *h)
 {
-	const struct stream *s = &in->shelf->stream;
+	const struct stream *s = &in->version->stream;
 	const struct origin *o = in->origin;
 
 	emit_begin(stdout);
@@ -95,13 +95,13 @@ static void print_ranges(const char *label, const struct apus_ranges *set)
 		       set->at[i].last);
 }
 
-static void print_title(const struct shelf *first)
+static void print_title(const struct topic_version *first)
 {
 	const struct stream *s = &first->stream;
 	int versions = 0;
 
-	for (const struct shelf *shelf = first; shelf; shelf = shelf->next)
-		versions += shelf->place == first->place;
+	for (const struct topic_version *version = first; version; version = version->next)
+		versions += version->place == first->place;
 	printf("%s (%s)", shown(s->topic), shown(s->type_name));
 	for (uint32_t i = 0; i < s->qos.partition_count; i++)
 		printf(", partition %s", shown(s->qos.partitions[i]));
@@ -110,16 +110,16 @@ static void print_title(const struct shelf *first)
 	puts(s->qos.durability == APUS_PERSISTENT ? "" : ", transient");
 }
 
-static void list_text(struct inspector *in, const struct holding *h)
+static void list_text(struct inspector *in, const struct received *h)
 {
 	const struct origin *o = in->origin;
 	const time_t seconds = o->last_time_ns / NS_PER_SEC;
 	char date[32] = "";
 	struct tm parts;
 
-	if (in->titled != in->shelf)
-		print_title(in->shelf);
-	in->titled = in->shelf;
+	if (in->titled != in->version)
+		print_title(in->version);
+	in->titled = in->version;
 	if (gmtime_r(&seconds, &parts))
 		strftime(date, sizeof(date), "%FT%TZ", &parts);
 	printf("  %s %s  until %s  %" PRId64 " sample%s",
@@ -134,7 +134,7 @@ static void list_text(struct inspector *in, const struct holding *h)
 
 static void list_origin(struct inspector *in)
 {
-	struct holding h = holding_of(&in->d, in->origin);
+	struct received h = holding_of(&in->d, in->origin);
 
 	if (in->wanted->as_json)
 		list_json(in, &h);
@@ -149,14 +149,15 @@ static void list_origin(struct inspector *in)
 static bool print_row(void *inspector, const struct row *row)
 {
 	struct inspector *in = inspector;
-	const struct shelf *shelf = database_find_shelf(&in->d, row->shelf);
+	const struct topic_version *version = database_find_version(&in->d, row->version);
 	struct apus_raw_sample sample = row->sample;
 
 	if (sample.seq > in->wanted->last_seq)
 		return row->log == ROW_VALUE;
 	sample.key_hash = sample.payload ? NULL : row->instance;
-	if (shelf && sample.seq >= in->wanted->first_seq)
-		change_print(&in->printer, shelf->stream.topic, in->writer, shelf->type, &sample);
+	if (version && sample.seq >= in->wanted->first_seq)
+		change_print(&in->printer, version->stream.topic, in->writer, version->type,
+			     &sample);
 	return !ferror(stdout);
 }
 
@@ -190,7 +191,7 @@ static void on_origin(void *inspector, const struct origin *o)
 	struct inspector *in = inspector;
 	const struct inspection *w = in->wanted;
 	const struct apus_guid named =
-		w->stream ? apus_stream_guid(in->shelf->stream.topic, w->stream) : o->guid;
+		w->stream ? apus_stream_guid(in->version->stream.topic, w->stream) : o->guid;
 
 	guid_to_text(&o->guid, in->writer);
 	if (!same_guid(&named, &o->guid) || (w->writer && strcasecmp(w->writer, in->writer) != 0))
@@ -202,7 +203,7 @@ static void on_origin(void *inspector, const struct origin *o)
 
 static void complete_types(struct inspector *in)
 {
-	for (struct shelf *s = in->d.shelves; s; s = s->next) {
+	for (struct topic_version *s = in->d.versions; s; s = s->next) {
 		s->type = s->type ? s->type : catalog_from_files(in->catalog, s->stream.type_name);
 		s->type = s->type ? s->type : apus_type_builtin(s->stream.type_name);
 	}
@@ -214,10 +215,10 @@ static int inspect(const char *path, struct inspector *in)
 	int rc = database_inspect(&in->d, path, in->catalog) ? EXIT_DONE : EXIT_FAILED;
 
 	complete_types(in);
-	for (in->shelf = in->d.shelves; in->shelf; in->shelf = in->shelf->next)
-		if (in->shelf->id == in->shelf->place &&
-		    topic_selected(w->patterns, w->pattern_count, in->shelf->stream.topic))
-			database_visit_origins(&in->d, in->shelf, 0, on_origin, in);
+	for (in->version = in->d.versions; in->version; in->version = in->version->next)
+		if (in->version->id == in->version->place &&
+		    topic_selected(w->patterns, w->pattern_count, in->version->stream.topic))
+			database_visit_origins(&in->d, in->version, 0, on_origin, in);
 	if (in->d.failed || in->d.damages)
 		rc = EXIT_FAILED;
 	if (rc == EXIT_DONE && !in->origin_count && (w->pattern_count || w->stream || w->writer))

@@ -42,7 +42,7 @@ bool instances_init(struct database *d)
 static bool is_named(const struct instance *i, int64_t place, const uint8_t *key)
 {
 	return memcmp(i->latest.instance, key, APUS_KEY_HASH_BYTES) == 0 &&
-	       i->shelf->place == place;
+	       i->version->place == place;
 }
 
 static uint32_t *slot_of(struct instances *all, int64_t place, const uint8_t *key)
@@ -78,7 +78,7 @@ static void make_room(struct database *d)
 	}
 	memset(all->slots, 0, sizeof(all->slots[0]) << all->slot_bits);
 	for (uint32_t i = 0; i < all->count; i++)
-		*slot_of(all, all->at[i].shelf->place, all->at[i].latest.instance) = i + 1;
+		*slot_of(all, all->at[i].version->place, all->at[i].latest.instance) = i + 1;
 }
 
 static void take_row(struct instance *i, const struct row *row)
@@ -100,15 +100,15 @@ static void take_row(struct instance *i, const struct row *row)
 	i->latest.sample.payload = i->latest.sample.key_hash = NULL;
 }
 
-static void load(struct database *d, struct instance *i, const struct shelf *shelf,
+static void load(struct database *d, struct instance *i, const struct topic_version *version,
 		 const uint8_t *key)
 {
 	static const char saved[] = "SELECT * FROM instances WHERE place = ? AND instance = ?";
 	static const char newest[] = "SELECT " ROW_COLUMNS ", expires, hash, checksum FROM samples"
 				     " WHERE place = ? AND instance = ? ORDER BY id DESC LIMIT 1";
-	struct instance found = {shelf, .disposed_time_ns = INT64_MIN,
+	struct instance found = {version, .disposed_time_ns = INT64_MIN,
 				 .epoch = d->instances->epoch};
-	sqlite3_stmt *s = sql_bind_id(STATEMENT(d, saved, shelf->place), 2, key);
+	sqlite3_stmt *s = sql_bind_id(STATEMENT(d, saved, version->place), 2, key);
 	struct row row;
 
 	while (d->instances->saved_count && sql_next_sound(d, s, INSTANCE_CHECKSUM)) {
@@ -118,7 +118,7 @@ static void load(struct database *d, struct instance *i, const struct shelf *she
 				 (int64_t *const[]){&found.logged_id, &found.disposed_id,
 						    &found.disposed_time_ns, NULL});
 	}
-	s = sql_bind_id(STATEMENT(d, newest, shelf->place), 2, key);
+	s = sql_bind_id(STATEMENT(d, newest, version->place), 2, key);
 	while (!found.logged_id && sql_next_sound(d, s, VALUE_CHECKSUM)) {
 		samples_read(s, &row);
 		take_row(&found, &row);
@@ -127,20 +127,21 @@ static void load(struct database *d, struct instance *i, const struct shelf *she
 	*i = found;
 }
 
-struct instance *instances_find(struct database *d, const struct shelf *shelf, const uint8_t *key)
+struct instance *instances_find(struct database *d, const struct topic_version *version,
+				const uint8_t *key)
 {
 	struct instances *all = d->instances;
 	struct instance *i = all->recent;
 	uint32_t *slot;
 
-	if (i && is_named(i, shelf->place, key))
+	if (i && is_named(i, version->place, key))
 		return i;
 	if (all->count == 1U << (all->slot_bits - 1))
 		make_room(d);
-	slot = slot_of(all, shelf->place, key);
+	slot = slot_of(all, version->place, key);
 	i = &all->at[*slot ? *slot - 1 : all->count];
 	if (!*slot || (!i->logged_id && i->epoch != all->epoch))
-		load(d, i, shelf, key);
+		load(d, i, version, key);
 	*slot = *slot ? *slot : ++all->count;
 	return all->recent = i;
 }
@@ -157,23 +158,24 @@ void instances_add_keys(struct database *d)
 
 	for (const struct instance *i = all->at; i < all->at + all->count; i++)
 		if (i->latest.id)
-			places_add_key(d, i->shelf->place, i->latest.instance);
+			places_add_key(d, i->version->place, i->latest.instance);
 }
 
 void instances_apply(struct database *d, struct instance *instance, const struct row *row)
 {
-	const int64_t remnant_id = instance->latest.flags & ROW_REMNANT ? instance->latest.id : 0;
+	const int64_t tombstone_id =
+		instance->latest.flags & ROW_TOMBSTONE ? instance->latest.id : 0;
 
 	if (!instance->latest.id)
-		places_add_key(d, instance->shelf->place, row->instance);
+		places_add_key(d, instance->version->place, row->instance);
 	take_row(instance, row);
 	if (row->log != ROW_VALUE)
 		raise_to(&instance->logged_id, row->id);
-	if (remnant_id && remnant_id != instance->latest.id) {
-		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", remnant_id));
+	if (tombstone_id && tombstone_id != instance->latest.id) {
+		sql_run(d, STATEMENT(d, "DELETE FROM samples WHERE id = ?", tombstone_id));
 		instances_save(d, instance);
 	}
-	if (instance->latest.flags & ROW_REMNANT)
+	if (instance->latest.flags & ROW_TOMBSTONE)
 		raise_to(&d->ended_id, instance->logged_id);
 	if (row->log == ROW_VALUE)
 		return;
@@ -204,27 +206,28 @@ static void count_saved(struct database *d)
 	d->instances->saved_count = sql_number(d, "SELECT count(*) FROM instances");
 }
 
-static int64_t floor_of(struct database *d, const struct shelf *shelf)
+static int64_t floor_of(struct database *d, const struct topic_version *version)
 {
 	static const char sql[] =
 		"SELECT coalesce(min((SELECT first_id FROM blocks WHERE shelf = +s.id ORDER BY id)), ?)"
 		" FROM shelves s WHERE place = ?";
 
 	blocks_close_all(d);
-	return sql_run(d, STATEMENT(d, sql, d->last_id + 1, shelf->place));
+	return sql_run(d, STATEMENT(d, sql, d->last_id + 1, version->place));
 }
 
 static void find_floors(struct database *d)
 {
-	for (struct shelf *shelf = d->shelves; shelf; shelf = shelf->next)
-		shelf->floor_id = floor_of(d, shelf);
+	for (struct topic_version *version = d->versions; version; version = version->next)
+		version->floor_id = floor_of(d, version);
 }
 
-bool database_is_logged(struct database *d, const struct shelf *shelf, const uint8_t *instance)
+bool database_is_logged(struct database *d, const struct topic_version *version,
+			const uint8_t *instance)
 {
-	const int64_t id = instances_find(d, shelf, instance)->logged_id;
+	const int64_t id = instances_find(d, version, instance)->logged_id;
 
-	return id && id >= floor_of(d, shelf);
+	return id && id >= floor_of(d, version);
 }
 
 /* A sweep reads the whole table, so it waits until it can pay for that. */
@@ -235,9 +238,9 @@ void instances_sweep(struct database *d)
 	if (!all->saved_count || d->removed_rows - all->swept_rows <= all->saved_count / 8)
 		return;
 	find_floors(d);
-	for (const struct shelf *shelf = d->shelves; shelf; shelf = shelf->next)
+	for (const struct topic_version *version = d->versions; version; version = version->next)
 		sql_run(d, STATEMENT(d, "DELETE FROM instances WHERE place = ? AND logged_id < ?",
-				     shelf->place, shelf->floor_id));
+				     version->place, version->floor_id));
 	all->swept_rows = d->removed_rows;
 	count_saved(d);
 }
@@ -257,7 +260,7 @@ static void save_dirty(struct database *d, int64_t indexed_id)
 
 	find_floors(d);
 	for (struct instance *i = all->at; i < all->at + all->count; i++) {
-		if (i->is_dirty && i->logged_id >= i->shelf->floor_id)
+		if (i->is_dirty && i->logged_id >= i->version->floor_id)
 			all->sorted[count++] = i;
 		i->is_dirty = false;
 	}
@@ -279,7 +282,7 @@ void instances_checkpoint(struct database *d)
 
 struct recovery {
 	struct database *d;
-	const struct shelf *shelf;
+	const struct topic_version *version;
 	int64_t done_id; /* the previous block */
 };
 
@@ -287,7 +290,7 @@ static bool recover_row(void *recovery, const struct row *row)
 {
 	const struct recovery *r = recovery;
 
-	instances_apply(r->d, instances_find(r->d, r->shelf, row->instance), row);
+	instances_apply(r->d, instances_find(r->d, r->version, row->instance), row);
 	if (r->d->instances->dirty_count >= DIRTY_MAX)
 		save_dirty(r->d, r->done_id);
 	return true;
@@ -299,13 +302,13 @@ void instances_recover(struct database *d)
 	sqlite3_stmt *s = STATEMENT(d, "SELECT * FROM blocks WHERE id > ?", r.done_id);
 
 	count_saved(d);
-	d->ended_id = sql_number(d, "SELECT max(logged_id) FROM instances WHERE" IS_REMNANT);
+	d->ended_id = sql_number(d, "SELECT max(logged_id) FROM instances WHERE" IS_TOMBSTONE);
 	d->amended_id =
 		sql_number(d, "SELECT max(id) FROM instances WHERE heard IS NOT NULL OR" IS_RACED);
 	for (struct block b; blocks_next(d, s, &b); r.done_id = b.id) {
-		r.shelf = database_find_shelf(d, b.shelf);
+		r.version = database_find_version(d, b.version);
 		d->unindexed_bytes += b.data_bytes + BLOCK_COST_BYTES;
-		if (!r.shelf || b.id > d->last_id)
+		if (!r.version || b.id > d->last_id)
 			sql_corrupt(d, "a block has no topic or no writer");
 		else if (!blocks_decode(d, s, &b, recover_row, &r))
 			database_drop_damage(d);
@@ -315,36 +318,38 @@ void instances_recover(struct database *d)
 
 /* ---- queries ---- */
 
-const struct row *database_latest(struct database *d, const struct shelf *shelf,
+const struct row *database_latest(struct database *d, const struct topic_version *version,
 				  const uint8_t *instance)
 {
-	const struct row *row = &instances_find(d, shelf, instance)->latest;
+	const struct row *row = &instances_find(d, version, instance)->latest;
 
 	return row->id ? row : NULL;
 }
 
-void database_resolve_alias(struct database *d, const struct shelf *shelf, uint8_t *instance)
+void database_resolve_alias(struct database *d, const struct topic_version *version,
+			    uint8_t *instance)
 {
 	static const char sql[] =
 		"SELECT instance FROM samples WHERE place = ?1 AND alias = ?2 UNION ALL"
 		" SELECT instance FROM instances WHERE place = ?1 AND alias = ?2";
 	sqlite3_stmt *s;
 
-	if (database_latest(d, shelf, instance))
+	if (database_latest(d, version, instance))
 		return;
 	samples_flush(d);
 	if (d->instances->has_dirty_alias)
 		save_dirty(d, d->last_id);
-	s = sql_bind_id(STATEMENT(d, sql, shelf->place), 2, instance);
+	s = sql_bind_id(STATEMENT(d, sql, version->place), 2, instance);
 	if (sql_next(d, s))
 		sql_read_id(s, 0, instance);
 	sqlite3_reset(s);
 }
 
 /* The id of a late row says nothing about its order. A dispose behind the latest row has a wrong clock. */
-bool database_is_disposed(struct database *d, const struct shelf *shelf, const struct row *row)
+bool database_is_disposed(struct database *d, const struct topic_version *version,
+			  const struct row *row)
 {
-	const struct instance *i = instances_find(d, shelf, row->instance);
+	const struct instance *i = instances_find(d, version, row->instance);
 
 	if (row->id != i->latest.id && i->latest.sample.kind & APUS_DISPOSE)
 		return true;
@@ -354,11 +359,12 @@ bool database_is_disposed(struct database *d, const struct shelf *shelf, const s
 		       : i->disposed_id > row->id;
 }
 
-bool database_ends_instance(struct database *d, const struct shelf *shelf, const struct row *row)
+bool database_ends_instance(struct database *d, const struct topic_version *version,
+			    const struct row *row)
 {
-	const struct instance *i = instances_find(d, shelf, row->instance);
+	const struct instance *i = instances_find(d, version, row->instance);
 
-	return i->logged_id == row->id && i->latest.flags & ROW_REMNANT &&
+	return i->logged_id == row->id && i->latest.flags & ROW_TOMBSTONE &&
 	       i->latest.sample.kind & APUS_DISPOSE;
 }
 
@@ -369,15 +375,15 @@ static void save_amended(struct database *d, struct instance *i)
 	instances_save(d, i);
 }
 
-void database_recall(struct database *d, const struct shelf *shelf, struct row row)
+void database_recall(struct database *d, const struct topic_version *version, struct row row)
 {
-	struct instance *i = instances_find(d, shelf, row.instance);
+	struct instance *i = instances_find(d, version, row.instance);
 	const struct heard before = i->latest.heard;
 
 	if (i->latest.id > 0 && row.sample.source_time_ns < i->latest.sample.source_time_ns) {
-		const struct origin o = database_origin(d, shelf, &row.sample.writer);
+		const struct origin o = database_origin(d, version, &row.sample.writer);
 
-		database_add_replaced(d, shelf, &i->latest,
+		database_add_replaced(d, version, &i->latest,
 				      &(struct heard){1, {{o.guid, o.removed_seq}}});
 	}
 	if (i->latest.heard.count > before.count ||
@@ -385,35 +391,37 @@ void database_recall(struct database *d, const struct shelf *shelf, struct row r
 		save_amended(d, i);
 	if (i->latest.id)
 		return;
-	places_add_key(d, shelf->place, row.instance);
+	places_add_key(d, version->place, row.instance);
 	row.id = i->logged_id = -1;
-	row.shelf = shelf->id;
+	row.version = version->id;
 	row.sample.reception_time_ns = row.sample.source_time_ns;
 	row.sample.payload = row.sample.key_hash = NULL;
 	i->latest = row;
 }
 
-void database_amend(struct database *d, const struct shelf *shelf, const uint8_t *instance,
-		    const struct heard *heard)
+void database_amend(struct database *d, const struct topic_version *version,
+		    const uint8_t *instance, const struct heard *heard)
 {
-	struct instance *i = instances_find(d, shelf, instance);
+	struct instance *i = instances_find(d, version, instance);
 
 	i->latest.heard = *heard;
 	save_amended(d, i);
 }
 
-bool database_is_latest(struct database *d, const struct shelf *shelf, const struct row *row)
+bool database_is_latest(struct database *d, const struct topic_version *version,
+			const struct row *row)
 {
-	const struct row *latest = database_latest(d, shelf, row->instance);
+	const struct row *latest = database_latest(d, version, row->instance);
 
 	return latest && latest->id == row->id;
 }
 
 struct row database_amended(struct database *d, const struct row *row)
 {
-	const struct shelf *shelf =
-		row->log && row->id <= d->amended_id ? database_find_shelf(d, row->shelf) : NULL;
-	const struct row *latest = shelf ? database_latest(d, shelf, row->instance) : NULL;
+	const struct topic_version *version = row->log && row->id <= d->amended_id
+						      ? database_find_version(d, row->version)
+						      : NULL;
+	const struct row *latest = version ? database_latest(d, version, row->instance) : NULL;
 	struct row amended = *row;
 
 	if (latest && latest->id == row->id) {
@@ -423,10 +431,10 @@ struct row database_amended(struct database *d, const struct row *row)
 	return amended;
 }
 
-void database_flag(struct database *d, const struct shelf *shelf, const uint8_t *instance,
+void database_flag(struct database *d, const struct topic_version *version, const uint8_t *instance,
 		   enum row_flag flag)
 {
-	struct instance *i = instances_find(d, shelf, instance);
+	struct instance *i = instances_find(d, version, instance);
 
 	i->latest.flags |= flag;
 	save_amended(d, i);

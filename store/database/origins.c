@@ -30,8 +30,9 @@ struct open_origin {
 
 struct open_origins {
 	size_t count, recent;
-	int64_t horizon_place, horizon_era; /* the last result of horizon_of(); place 0: none */
-	struct open_origin spare;           /* for one that is only read */
+	int64_t horizon_place,
+		horizon_logical_time; /* the last result of horizon_of(); place 0: none */
+	struct open_origin spare;     /* for one that is only read */
 	struct open_origin at[OPEN_MAX];
 };
 
@@ -254,10 +255,11 @@ struct span database_span_above(struct database *d, const struct origin *origin,
 /* ---- origins ---- */
 
 /* The numbers of struct origin, in the order of the columns behind the GUID. */
-#define NUMBERS(o)                                                                      \
-	&(o).heard_seq, &(o).first_id, &(o).last_id, &(o).last_seq, &(o).last_time_ns,  \
-		&(o).ended_ns, &(o).removed_id, &(o).removed_seq, &(o).removed_time_ns, \
-		&(o).first_era, &(o).last_era, &(o).depth, &(o).first_hash, &(o).first_value_id
+#define NUMBERS(o)                                                                            \
+	&(o).heard_seq, &(o).first_id, &(o).last_id, &(o).last_seq, &(o).last_time_ns,        \
+		&(o).ended_ns, &(o).removed_id, &(o).removed_seq, &(o).removed_time_ns,       \
+		&(o).first_logical_time, &(o).last_logical_time, &(o).depth, &(o).first_hash, \
+		&(o).first_value_id
 
 static struct origin origin_at(sqlite3_stmt *s)
 {
@@ -334,10 +336,10 @@ static struct open_origin *find(struct database *d, int64_t place, const struct 
 	return room;
 }
 
-struct origin database_origin(struct database *d, const struct shelf *shelf,
+struct origin database_origin(struct database *d, const struct topic_version *version,
 			      const struct apus_guid *guid)
 {
-	return find(d, shelf->place, guid, &d->origins->spare)->origin;
+	return find(d, version->place, guid, &d->origins->spare)->origin;
 }
 
 struct origin *origins_edit(struct database *d, int64_t place, const struct apus_guid *guid)
@@ -353,16 +355,16 @@ struct origin *origins_edit(struct database *d, int64_t place, const struct apus
 	return &open->at[open->count++].origin;
 }
 
-struct origin *database_edit_origin(struct database *d, const struct shelf *shelf,
+struct origin *database_edit_origin(struct database *d, const struct topic_version *version,
 				    const struct apus_guid *guid)
 {
-	return origins_edit(d, shelf->place, guid);
+	return origins_edit(d, version->place, guid);
 }
 
-bool database_is_settled(struct database *d, const struct shelf *shelf,
+bool database_is_settled(struct database *d, const struct topic_version *version,
 			 const struct apus_guid *origin, struct apus_range range)
 {
-	const struct open_origin *o = find(d, shelf->place, origin, &d->origins->spare);
+	const struct open_origin *o = find(d, version->place, origin, &d->origins->spare);
 
 	return !apus_ranges_gap(&o->settled, range.first, range.last).first;
 }
@@ -378,7 +380,7 @@ void database_ranges(struct database *d, const struct origin *origin, struct apu
 		apus_ranges_add(set, sqlite3_column_int64(s, 1), sqlite3_column_int64(s, 2));
 }
 
-/* The place has a block that is older than all origins which begin behind this era. */
+/* The place has a block that is older than all origins which begin behind this logical time. */
 static int64_t horizon_of(struct database *d, int64_t place)
 {
 	static const char sql[] =
@@ -386,17 +388,17 @@ static int64_t horizon_of(struct database *d, int64_t place)
 		" WHERE place = ? AND EXISTS (SELECT 1 FROM blocks WHERE place = w.place AND writer = guid)";
 
 	if (d->origins->horizon_place != place)
-		d->origins->horizon_era =
+		d->origins->horizon_logical_time =
 			sql_run(d, STATEMENT(d, sql, SAME_AGE_US, INT64_MAX, place));
 	d->origins->horizon_place = place;
-	return d->origins->horizon_era;
+	return d->origins->horizon_logical_time;
 }
 
 int64_t database_removed(struct database *d, const struct origin *origin)
 {
 	const struct origin *o = origin;
 
-	if (!o->removed_seq || o->first_era <= horizon_of(d, o->place) ||
+	if (!o->removed_seq || o->first_logical_time <= horizon_of(d, o->place) ||
 	    apus_ranges_has(&find(d, o->place, &o->guid, &d->origins->spare)->settled, 1))
 		return o->removed_seq;
 	return 0;
@@ -406,18 +408,20 @@ int64_t database_ended_by(struct database *d, const struct origin *origin, int64
 {
 	static const char sql[] =
 		"SELECT min(first_era) FROM writers WHERE place = ? AND first_era > ?";
-	const int64_t era = origin->last_era < d->era
-				    ? sql_run(d, STATEMENT(d, sql, origin->place, origin->last_era))
-				    : 0;
+	const int64_t logical_time =
+		origin->last_logical_time < d->logical_time
+			? sql_run(d, STATEMENT(d, sql, origin->place, origin->last_logical_time))
+			: 0;
 
-	return era > 0 && era < wall_ns / 1000 ? era * 1000 : wall_ns;
+	return logical_time > 0 && logical_time < wall_ns / 1000 ? logical_time * 1000 : wall_ns;
 }
 
-bool database_has_lost_value(struct database *d, const struct shelf *shelf, int64_t time_ns)
+bool database_has_lost_value(struct database *d, const struct topic_version *version,
+			     int64_t time_ns)
 {
 	static const char sql[] = ORIGINS " AND last_time >= ? AND lost IS NOT NULL";
 
-	return sql_run(d, STATEMENT(d, sql, shelf->place, time_ns));
+	return sql_run(d, STATEMENT(d, sql, version->place, time_ns));
 }
 
 /* The part of a gap that is known to have had samples. */
@@ -471,39 +475,40 @@ static void visit_all(struct database *d, sqlite3_stmt *s,
 	}
 }
 
-void database_visit_origins(struct database *d, const struct shelf *shelf, int64_t after_id,
+void database_visit_origins(struct database *d, const struct topic_version *version,
+			    int64_t after_id,
 			    void (*visit)(void *user, const struct origin *origin), void *user)
 {
 	static const char sql[] = ORIGINS " AND last_id > ? ORDER BY first_era";
 
-	visit_all(d, STATEMENT(d, sql, shelf->place, after_id), visit, user);
+	visit_all(d, STATEMENT(d, sql, version->place, after_id), visit, user);
 }
 
-void database_visit_removed(struct database *d, const struct shelf *shelf, int64_t count,
+void database_visit_removed(struct database *d, const struct topic_version *version, int64_t count,
 			    void (*visit)(void *user, const struct origin *origin), void *user)
 {
 	static const char sql[] = ORIGINS " AND removed_seq ORDER BY removed_time DESC LIMIT ?";
 
-	visit_all(d, STATEMENT(d, sql, shelf->place, count), visit, user);
+	visit_all(d, STATEMENT(d, sql, version->place, count), visit, user);
 }
 
-void database_visit_thinned(struct database *d, const struct shelf *shelf, int64_t after_id,
-			    int64_t count, void (*visit)(void *user, const struct origin *origin),
-			    void *user)
+void database_visit_thinned(struct database *d, const struct topic_version *version,
+			    int64_t after_id, int64_t count,
+			    void (*visit)(void *user, const struct origin *origin), void *user)
 {
 	static const char sql[] =
 		ORIGINS " AND last_id > ? AND removed_time > 0 ORDER BY removed_time DESC LIMIT ?";
 
-	visit_all(d, STATEMENT(d, sql, shelf->place, after_id, count), visit, user);
+	visit_all(d, STATEMENT(d, sql, version->place, after_id, count), visit, user);
 }
 
-void database_visit_latest(struct database *d, const struct shelf *shelf, int64_t after_id,
-			   int64_t count, void (*visit)(void *user, const struct origin *origin),
-			   void *user)
+void database_visit_latest(struct database *d, const struct topic_version *version,
+			   int64_t after_id, int64_t count,
+			   void (*visit)(void *user, const struct origin *origin), void *user)
 {
 	static const char sql[] = ORIGINS " AND last_id > ? ORDER BY last_id DESC LIMIT ?";
 
-	visit_all(d, STATEMENT(d, sql, shelf->place, after_id, count), visit, user);
+	visit_all(d, STATEMENT(d, sql, version->place, after_id, count), visit, user);
 }
 
 void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
@@ -511,7 +516,7 @@ void database_visit_earlier(struct database *d, const struct origin *later, int6
 {
 	sqlite3_stmt *s =
 		STATEMENT(d, ORIGINS " AND last_id > ? AND last_era < ? ORDER BY first_era",
-			  later->place, after_id, later->first_era);
+			  later->place, after_id, later->first_logical_time);
 
 	for (bool more = true; more && sql_next_sound(d, s, ORIGIN_CHECKSUM);) {
 		const struct origin o = origin_at(s);

@@ -11,8 +11,8 @@
 #include <xxhash.h>
 
 #define FILTER_WORDS (1 << 18)
-/* Eras that are closer than this may show only in which order a store has fetched two histories. */
-#define ERA_MARGIN_US 100000
+/* Logical times that are closer than this may show only in which order a store has fetched two histories. */
+#define LOGICAL_TIME_MARGIN_US 100000
 
 struct key_filter {
 	int64_t room; /* after so many new keys it begins again, without those that have gone */
@@ -53,7 +53,7 @@ static bool renew_filter(struct database *d)
 	d->key_filter = sql_allocate(d, sizeof(*d->key_filter));
 	if (!d->key_filter)
 		return false;
-	for (struct shelf *s = d->shelves; s; s = s->next)
+	for (struct topic_version *s = d->versions; s; s = s->next)
 		s->is_in_filter = false;
 	instances_add_keys(d);
 	d->key_filter->room = INT64_C(2) * FILTER_WORDS;
@@ -61,28 +61,28 @@ static bool renew_filter(struct database *d)
 }
 
 /* Each key that is read puts the next renewal off by one. */
-static void load_keys(struct database *d, struct shelf *shelf)
+static void load_keys(struct database *d, struct topic_version *version)
 {
 	static const char sql[] = "SELECT instance FROM samples WHERE place = ?1 UNION ALL"
 				  " SELECT instance FROM instances WHERE place = ?1";
 	uint8_t key[APUS_KEY_HASH_BYTES];
 
-	for (sqlite3_stmt *s = STATEMENT(d, sql, shelf->place); sql_next(d, s);) {
+	for (sqlite3_stmt *s = STATEMENT(d, sql, version->place); sql_next(d, s);) {
 		sql_read_id(s, 0, key);
-		places_add_key(d, shelf->place, key);
+		places_add_key(d, version->place, key);
 		d->key_filter->room += 2;
 	}
-	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic)
-		s->is_in_filter |= s->place == shelf->place;
+	for (struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic)
+		s->is_in_filter |= s->place == version->place;
 }
 
-static bool may_have(struct database *d, struct shelf *shelf, uint64_t hash)
+static bool may_have(struct database *d, struct topic_version *version, uint64_t hash)
 {
 	if ((!d->key_filter || d->key_filter->room < 0) && !renew_filter(d))
 		return false;
-	if (!shelf->is_in_filter)
-		load_keys(d, shelf);
-	return !(bits_of(hash) & ~*word_of(d->key_filter, shelf->place, hash));
+	if (!version->is_in_filter)
+		load_keys(d, version);
+	return !(bits_of(hash) & ~*word_of(d->key_filter, version->place, hash));
 }
 
 /* ---- places ---- */
@@ -98,8 +98,9 @@ static bool share_partition(const struct stream *a, const struct stream *b)
 	       stream_same_place(a, b);
 }
 
-/* Rows come in runs of one shelf, so the other shelf remembers the last comparison. */
-bool database_reaches(const struct shelf *own, struct shelf *other, enum reach reach)
+/* Rows come in runs of one version, so the other version remembers the last comparison. */
+bool database_reaches(const struct topic_version *own, struct topic_version *other,
+		      enum reach reach)
 {
 	if (other->compared_place != own->place) {
 		other->compared_place = own->place;
@@ -111,39 +112,41 @@ bool database_reaches(const struct shelf *own, struct shelf *other, enum reach r
 					(reach == REACH_VALUES && other->last_value_id));
 }
 
-bool places_are_in_reach(const struct shelf *shelf, enum reach reach)
+bool places_are_in_reach(const struct topic_version *version, enum reach reach)
 {
-	struct shelf *s = shelf->first_of_topic;
+	struct topic_version *s = version->first_of_topic;
 
-	while (s && !database_reaches(shelf, s, reach))
+	while (s && !database_reaches(version, s, reach))
 		s = s->next_of_topic;
 	return s;
 }
 
-struct origin database_topic_origin(struct database *d, const struct shelf *shelf,
+struct origin database_topic_origin(struct database *d, const struct topic_version *version,
 				    const struct apus_guid *guid)
 {
-	const struct origin own = database_origin(d, shelf, guid);
+	const struct origin own = database_origin(d, version, guid);
 	struct origin o = own;
 
-	for (const struct shelf *s = shelf->first_of_topic; s && !o.heard_seq; s = s->next_of_topic)
-		if (s->place != shelf->place)
+	for (const struct topic_version *s = version->first_of_topic; s && !o.heard_seq;
+	     s = s->next_of_topic)
+		if (s->place != version->place)
 			o = database_origin(d, s, guid);
 	return o.heard_seq ? o : own;
 }
 
-bool database_has_stranger(struct database *d, const struct shelf *shelf, const struct heard *heard)
+bool database_has_stranger(struct database *d, const struct topic_version *version,
+			   const struct heard *heard)
 {
 	for (uint32_t i = 0; i < heard->count; i++)
-		if (!database_origin(d, shelf, &heard->writers[i].guid).first_era)
+		if (!database_origin(d, version, &heard->writers[i].guid).first_logical_time)
 			return true;
 	return false;
 }
 
-bool database_has_namesake(struct database *d, const struct shelf *shelf,
+bool database_has_namesake(struct database *d, const struct topic_version *version,
 			   const struct origin *stream)
 {
-	const int64_t hash = database_origin(d, shelf, &stream->guid).first_hash;
+	const int64_t hash = database_origin(d, version, &stream->guid).first_hash;
 
 	return hash && hash != stream->first_hash;
 }
@@ -153,7 +156,7 @@ int64_t database_heard_elsewhere(struct database *d, const struct stream *stream
 {
 	int64_t seq = 0;
 
-	for (const struct shelf *s = d->shelves; s; s = s->next)
+	for (const struct topic_version *s = d->versions; s; s = s->next)
 		if (s->place != place && strcmp(s->stream.topic, stream->topic) == 0 &&
 		    strcmp(s->stream.type_name, stream->type_name) == 0 &&
 		    share_partition(&s->stream, stream))
@@ -175,24 +178,24 @@ static bool is_before(const struct apus_raw_sample *a, const struct apus_raw_sam
 /* False if the stores have heard the two origins in the opposite order. */
 static bool may_precede(const struct origin *earlier, const struct origin *later)
 {
-	return earlier->first_era - ERA_MARGIN_US <= later->last_era ||
+	return earlier->first_logical_time - LOGICAL_TIME_MARGIN_US <= later->last_logical_time ||
 	       same_guid(&earlier->guid, &later->guid);
 }
 
-static bool may_own(const struct shelf *shelf, const struct origin *o)
+static bool may_own(const struct topic_version *version, const struct origin *o)
 {
-	return shelf->stream.qos.ownership == APUS_EXCLUSIVE && !o->ended_ns;
+	return version->stream.qos.ownership == APUS_EXCLUSIVE && !o->ended_ns;
 }
 
 static void note_earlier(struct database *d, struct siblings *all, const struct origin *own,
-			 const struct shelf *shelf, const struct row *sibling)
+			 const struct topic_version *version, const struct row *sibling)
 {
 	const struct apus_raw_sample *c = &sibling->sample;
-	const struct origin o = database_origin(d, shelf, &c->writer);
+	const struct origin o = database_origin(d, version, &c->writer);
 
 	all->has_older_value |= !(c->kind & APUS_DISPOSE) &&
-				(c->seq > o.removed_seq || sibling->flags & ROW_REMNANT);
-	if (may_own(shelf, &o))
+				(c->seq > o.removed_seq || sibling->flags & ROW_TOMBSTONE);
+	if (may_own(version, &o))
 		return;
 	if (!may_precede(&o, own)) {
 		all->is_doubtful = true;
@@ -202,20 +205,20 @@ static void note_earlier(struct database *d, struct siblings *all, const struct 
 	heard_extend(&all->replaced, &sibling->heard);
 }
 
-static void check_later(struct database *d, struct siblings *all, const struct shelf *shelf,
-			const struct row *row)
+static void check_later(struct database *d, struct siblings *all,
+			const struct topic_version *version, const struct row *row)
 {
-	const struct origin own = database_origin(d, shelf, &row->sample.writer),
-			    other = database_origin(d, database_find_shelf(d, all->later.shelf),
+	const struct origin own = database_origin(d, version, &row->sample.writer),
+			    other = database_origin(d, database_find_version(d, all->later.version),
 						    &all->later.sample.writer);
 
 	all->is_doubtful |=
 		!may_precede(&own, &other) && (!all->is_apart || row->sample.kind & APUS_DISPOSE);
-	if (may_own(shelf, &own) || !may_precede(&own, &other))
+	if (may_own(version, &own) || !may_precede(&own, &other))
 		all->later.id = 0;
 }
 
-struct siblings database_siblings(struct database *d, const struct shelf *shelf,
+struct siblings database_siblings(struct database *d, const struct topic_version *version,
 				  const struct row *row, struct scope scope)
 {
 	const uint64_t hash = XXH3_64bits(row->instance, sizeof(row->instance));
@@ -223,12 +226,12 @@ struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 	struct siblings all = {0};
 	struct origin own = {0};
 
-	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+	for (struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic) {
 		const struct row *sibling;
 
-		if (!database_reaches(shelf, s, scope.reach) || !may_have(d, s, hash) ||
+		if (!database_reaches(version, s, scope.reach) || !may_have(d, s, hash) ||
 		    (scope.includes && !scope.includes(scope.user, s)) ||
-		    !(sibling = database_latest(d, s, row->instance)) || sibling->shelf != s->id)
+		    !(sibling = database_latest(d, s, row->instance)) || sibling->version != s->id)
 			continue;
 		/* Another dispose matters only for the writers that it has replaced. */
 		if (disposes && sibling->sample.kind & APUS_DISPOSE &&
@@ -240,24 +243,25 @@ struct siblings database_siblings(struct database *d, const struct shelf *shelf,
 		} else if (is_before(&sibling->sample, &row->sample) &&
 			   (disposes || !s->is_apart) &&
 			   !(all.has_older_value && all.replaced.count == APUS_FEED_HEARD_MAX)) {
-			own = own.place ? own : database_origin(d, shelf, &row->sample.writer);
+			own = own.place ? own : database_origin(d, version, &row->sample.writer);
 			note_earlier(d, &all, &own, s, sibling);
 		}
 	}
 	if (all.later.id)
-		check_later(d, &all, shelf, row);
+		check_later(d, &all, version, row);
 	return all;
 }
 
-static bool has_left(struct database *d, const struct shelf *shelf, const struct apus_guid *writer)
+static bool has_left(struct database *d, const struct topic_version *version,
+		     const struct apus_guid *writer)
 {
-	const struct origin o = database_topic_origin(d, shelf, writer);
+	const struct origin o = database_topic_origin(d, version, writer);
 
 	return o.ended_ns || !o.heard_seq;
 }
 
 /* In a full list, a writer that has left makes room for the latest of the others, and for each live one. */
-void database_add_replaced(struct database *d, const struct shelf *shelf, struct row *row,
+void database_add_replaced(struct database *d, const struct topic_version *version, struct row *row,
 			   const struct heard *others)
 {
 	struct heard *h = &row->heard;
@@ -266,24 +270,24 @@ void database_add_replaced(struct database *d, const struct shelf *shelf, struct
 	for (const struct apus_sample_identity *id = others->writers;
 	     id < others->writers + others->count; id++) {
 		if (same_guid(&id->guid, &row->sample.writer) || heard_append(h, *id) ||
-		    (id > others->writers && has_left(d, shelf, &id->guid)))
+		    (id > others->writers && has_left(d, version, &id->guid)))
 			continue;
 		for (end = h->count; end > 0; end--)
 			if (!same_guid(&h->writers[end - 1].guid, &others->writers[0].guid) &&
-			    has_left(d, shelf, &h->writers[end - 1].guid))
+			    has_left(d, version, &h->writers[end - 1].guid))
 				break;
 		h->writers[(end ? end : h->count) - 1] = *id;
 	}
 }
 
 /* Unrelated partitions often use the same keys, and a guard for each of their logged rows would fill the file. */
-bool places_need(struct database *d, const struct shelf *shelf, struct row *row)
+bool places_need(struct database *d, const struct topic_version *version, struct row *row)
 {
 	const enum reach of_dispose = row->log ? REACH_VALUES : REACH_ALL;
 	const struct siblings all = database_siblings(
-		d, shelf, row,
+		d, version, row,
 		(struct scope){row->sample.kind & APUS_DISPOSE ? of_dispose : REACH_SHARED});
 
-	database_add_replaced(d, shelf, row, &all.replaced);
+	database_add_replaced(d, version, row, &all.replaced);
 	return all.has_older_value || all.is_doubtful;
 }

@@ -12,22 +12,22 @@
 /* One place in both files. */
 struct comparison {
 	struct database *previous, *d;
-	struct shelf *shelf; /* of `d` */
+	struct topic_version *version; /* of `d` */
 	bool has_gap, needs_gap;
 };
 
 static void lose(const struct comparison *c, const struct apus_guid *origin, int64_t first,
 		 int64_t last)
 {
-	database_add_gone(c->d, c->shelf, database_edit_origin(c->d, c->shelf, origin),
+	database_add_gone(c->d, c->version, database_edit_origin(c->d, c->version, origin),
 			  (struct apus_range){first, last});
 }
 
 /* No store copies best-effort samples, and no reader misses those with a lifespan. */
-static bool can_be_lost(const struct shelf *shelf)
+static bool can_be_lost(const struct topic_version *version)
 {
-	return shelf->stream.qos.reliability == APUS_RELIABLE &&
-	       shelf->stream.qos.lifespan_ns == APUS_INFINITE_NS;
+	return version->stream.qos.reliability == APUS_RELIABLE &&
+	       version->stream.qos.lifespan_ns == APUS_INFINITE_NS;
 }
 
 static void compare_origin(void *comparison, const struct origin *had)
@@ -36,17 +36,18 @@ static void compare_origin(void *comparison, const struct origin *had)
 	struct origin *o;
 
 	/* A gap also stands for the disposes that the previous file has forgotten. */
-	if (!can_be_lost(c->shelf) || (c->has_gap && (had->depth || had->first_value_id))) {
-		c->needs_gap |= had->last_id > database_origin(c->d, c->shelf, &had->guid).last_id;
+	if (!can_be_lost(c->version) || (c->has_gap && (had->depth || had->first_value_id))) {
+		c->needs_gap |=
+			had->last_id > database_origin(c->d, c->version, &had->guid).last_id;
 		return;
 	}
-	o = database_edit_origin(c->d, c->shelf, &had->guid);
+	o = database_edit_origin(c->d, c->version, &had->guid);
 	if (!o->heard_seq) {
-		o->first_era = had->first_era;
+		o->first_logical_time = had->first_logical_time;
 		o->ended_ns = had->ended_ns;
 		o->depth = had->depth;
 	}
-	raise_to(&o->last_era, had->last_era);
+	raise_to(&o->last_logical_time, had->last_logical_time);
 	raise_to(&o->last_time_ns, had->last_time_ns);
 	if (had->removed_seq > o->removed_seq && !database_span_above(c->d, o, 0).first_seq) {
 		o->removed_seq = had->removed_seq;
@@ -69,19 +70,19 @@ static bool lose_value(void *comparison, const struct row *row)
 }
 
 /* Only the file from which the backup was made knows all that has followed. Their row ids agree. */
-static void compare_place(struct comparison *c, const struct shelf *place)
+static void compare_place(struct comparison *c, const struct topic_version *place)
 {
-	const struct origin last = database_before_gap(c->d, c->shelf),
+	const struct origin last = database_before_gap(c->d, c->version),
 			    had = database_origin(c->previous, place, &last.guid);
 
-	c->has_gap = database_gap(c->d, c->shelf) != 0;
+	c->has_gap = database_gap(c->d, c->version) != 0;
 	c->needs_gap = had.first_id != last.first_id || had.last_id < last.last_id;
 	database_visit_origins(c->previous, place, 0, compare_origin, c);
 	if (!c->has_gap && can_be_lost(place))
 		database_visit_other_values(c->previous, place, 0, lose_value, c);
 	origins_save(c->d);
 	if (!c->needs_gap && !c->previous->failed)
-		database_set_gap(c->d, c->shelf, database_gap(c->previous, place));
+		database_set_gap(c->d, c->version, database_gap(c->previous, place));
 }
 
 void previous_compare(struct database *d, struct catalog *catalog)
@@ -95,11 +96,12 @@ void previous_compare(struct database *d, struct catalog *catalog)
 	    sql_execute(&previous, "BEGIN") && schema_version(&previous) == DATABASE_VERSION &&
 	    origins_init(&previous))
 		file_load(&previous, catalog);
-	for (const struct shelf *s = previous.shelves; s && !previous.failed; s = s->next) {
+	for (const struct topic_version *s = previous.versions; s && !previous.failed;
+	     s = s->next) {
 		struct comparison c = {&previous, d};
 
 		if (s->id == s->place && s->stream.qos.durability == APUS_PERSISTENT &&
-		    (c.shelf = database_shelf(d, &s->stream, s->type)))
+		    (c.version = database_version(d, &s->stream, s->type)))
 			compare_place(&c, s);
 	}
 	if (previous.failed)

@@ -55,7 +55,8 @@ static void remove_lost_ends(struct database *d, struct origin later)
 	struct apus_guid guid;
 
 	origins_save(d);
-	for (sqlite3_stmt *s = STATEMENT(d, sql, later.place, later.first_era); sql_next(d, s);) {
+	for (sqlite3_stmt *s = STATEMENT(d, sql, later.place, later.first_logical_time);
+	     sql_next(d, s);) {
 		struct origin *o;
 
 		sql_read_id(s, 0, &guid);
@@ -69,7 +70,7 @@ static void remove_lost_ends(struct database *d, struct origin later)
 
 /*
  * A store that was frozen dates its queued samples too late, so an origin that precedes a block's own goes first.
- * The source times must agree, because the eras of stores that were apart can make a fresh sample look old.
+ * The source times must agree, because the logical times of stores that were apart can make a fresh sample look old.
  */
 static struct origin *oldest_origin(struct database *d, const struct block *b)
 {
@@ -78,13 +79,13 @@ static struct origin *oldest_origin(struct database *d, const struct block *b)
 		" WHERE place = ?1 AND last_seq > removed_seq AND last_era < ?2 AND last_time <= ?3"
 		" AND EXISTS (SELECT 1 FROM blocks WHERE place = ?1 AND writer = w.guid) ORDER BY first_era)";
 	struct origin *o = origins_edit(d, b->place, &b->origin);
-	const int64_t era = o->first_era;
+	const int64_t logical_time = o->first_logical_time;
 	struct block earlier;
 
 	if (o->removed_id > 0)
 		return o;
 	origins_save(d);
-	if (blocks_first(d, STATEMENT(d, sql, b->place, era, b->own_time_ns), &earlier))
+	if (blocks_first(d, STATEMENT(d, sql, b->place, logical_time, b->own_time_ns), &earlier))
 		b = &earlier;
 	return origins_edit(d, b->place, &b->origin);
 }
@@ -101,7 +102,7 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 	o = oldest_origin(d, b);
 	if (!blocks_first(d, blocks_from(d, o, 0), b))
 		return sql_corrupt(d, "an index lacks a block");
-	remnants_rescue(d, *o, b);
+	tombstones_rescue(d, *o, b);
 	o = origins_edit(d, b->place, &b->origin);
 	is_first = o->removed_id <= 0;
 	database_settle(o, 1, origins_cut(d, o, b).last);
@@ -137,7 +138,7 @@ static bool retain(struct database *d, int64_t now_wall_ns, int64_t count)
 
 struct dispose_search {
 	struct database *d;
-	const struct shelf *shelf;
+	const struct topic_version *version;
 	bool is_found;
 };
 
@@ -147,8 +148,8 @@ static bool find_last_dispose(void *search, const struct row *row)
 	struct row linked = *row;
 
 	s->is_found = row->sample.kind & APUS_DISPOSE &&
-		      instances_find(s->d, s->shelf, row->instance)->disposed_id == row->id &&
-		      (places_need(s->d, s->shelf, &linked) || linked.heard.count);
+		      instances_find(s->d, s->version, row->instance)->disposed_id == row->id &&
+		      (places_need(s->d, s->version, &linked) || linked.heard.count);
 	return !s->is_found;
 }
 
@@ -159,14 +160,14 @@ static bool keep_block_longer(struct database *d, const struct block *b, int64_t
 		"UPDATE blocks SET expires = ?1, checksum = checksum("
 		"id, first_id, shelf, place, first_seq, last_seq, position, count,"
 		" digest_before, digest, last_time, stored_time, ?1, is_gapless, writer, own_time, hash) WHERE id = ?2";
-	struct dispose_search search = {d, database_find_shelf(d, b->shelf)};
-	const struct shelf *s = search.shelf ? search.shelf->first_of_topic : NULL;
+	struct dispose_search search = {d, database_find_version(d, b->version)};
+	const struct topic_version *s = search.version ? search.version->first_of_topic : NULL;
 
-	while (s && (s->stream.qos.lifespan_ns <= search.shelf->stream.qos.lifespan_ns ||
+	while (s && (s->stream.qos.lifespan_ns <= search.version->stream.qos.lifespan_ns ||
 		     database_next_id(d, s, 0) == INT64_MAX))
 		s = s->next_of_topic;
 	if (s)
-		database_visit(d, b->shelf, b->first_id - 1, b->id, find_last_dispose, &search);
+		database_visit(d, b->version, b->first_id - 1, b->id, find_last_dispose, &search);
 	if (search.is_found)
 		sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, b->id));
 	return search.is_found;
@@ -196,10 +197,10 @@ static bool keep_longer(struct database *d, struct row *dispose, int64_t now_wal
 {
 	static const char sql[] = "UPDATE samples SET expires = ?1,"
 				  " checksum = checksum(" ROW_COLUMNS ", ?1, hash) WHERE id = ?2";
-	const struct shelf *shelf = database_find_shelf(d, dispose->shelf);
+	const struct topic_version *version = database_find_version(d, dispose->version);
 
-	if (!shelf ||
-	    !(database_is_logged(d, shelf, dispose->instance) || places_need(d, shelf, dispose)))
+	if (!version || !(database_is_logged(d, version, dispose->instance) ||
+			  places_need(d, version, dispose)))
 		return false;
 	sql_run(d, STATEMENT(d, sql, now_wall_ns + REVIEW_NS, dispose->id));
 	return true;
@@ -243,7 +244,7 @@ static bool expire_values(struct database *d, int64_t now_wall_ns, int64_t count
 			continue;
 		if (row.sample.kind & APUS_DISPOSE)
 			note_forgotten(d, sqlite3_column_int64(s, 2), &row);
-		if (row.sample.kind & APUS_DISPOSE && remnants_keep(d, &row))
+		if (row.sample.kind & APUS_DISPOSE && tombstones_keep(d, &row))
 			continue;
 		samples_delete(d, row.id);
 	}
@@ -261,18 +262,19 @@ bool database_expire(struct database *d, int64_t now_wall_ns, int64_t count)
 	limit_lasting(d);
 	is_behind = expire_values(d, now_wall_ns, count);
 	is_behind |= expire_blocks(d, now_wall_ns, count);
-	remnants_limit(d);
+	tombstones_limit(d);
 	return retain(d, now_wall_ns, count) || is_behind;
 }
 
-bool database_begins_before(struct database *d, const struct shelf *shelf, int64_t time_ns)
+bool database_begins_before(struct database *d, const struct topic_version *version,
+			    int64_t time_ns)
 {
 	struct block b;
 
-	return blocks_first(
-		       d,
-		       STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? ORDER BY id", shelf->id),
-		       &b) &&
+	return blocks_first(d,
+			    STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? ORDER BY id",
+				      version->id),
+			    &b) &&
 	       b.own_time_ns < time_ns && b.stored_ns < time_ns;
 }
 
@@ -325,7 +327,7 @@ void database_forget_origins(struct database *d, int64_t now_wall_ns)
 		" AND last_id < ?"; /* the next start must not use an id again */
 
 	origins_save(d);
-	remnants_review(d);
+	tombstones_review(d);
 	renew_origins(d, now_wall_ns);
 	sql_run(d, STATEMENT(d, sql, now_wall_ns - d->retention.disposed_ns, KEPT_ORIGINS,
 			     d->last_id));

@@ -91,8 +91,8 @@ static struct origin *restore_origin(struct database *d, const struct block *b)
 
 	if (!o->first_id || b->first_id < o->first_id)
 		o->first_id = b->first_id;
-	o->first_era = o->first_era ? o->first_era : b->stored_ns / 1000;
-	raise_to(&o->last_era, o->first_era);
+	o->first_logical_time = o->first_logical_time ? o->first_logical_time : b->stored_ns / 1000;
+	raise_to(&o->last_logical_time, o->first_logical_time);
 	raise_to(&o->last_id, b->id);
 	raise_to(&o->heard_seq, b->last_seq);
 	raise_to(&o->last_seq, b->last_seq);
@@ -151,13 +151,13 @@ static void restore_spans(struct database *d)
 
 static void lose_value(struct database *d, sqlite3_stmt *s)
 {
-	const struct shelf shelf = {.place = sqlite3_column_int64(s, 2)};
+	const struct topic_version version = {.place = sqlite3_column_int64(s, 2)};
 	struct row row;
 
 	samples_read(s, &row);
-	if (row.sample.seq > 0 && !(row.flags & ROW_REMNANT) &&
-	    row.sample.seq <= database_origin(d, &shelf, &row.sample.writer).last_seq)
-		origins_lose(database_edit_origin(d, &shelf, &row.sample.writer),
+	if (row.sample.seq > 0 && !(row.flags & ROW_TOMBSTONE) &&
+	    row.sample.seq <= database_origin(d, &version, &row.sample.writer).last_seq)
+		origins_lose(database_edit_origin(d, &version, &row.sample.writer),
 			     (struct apus_range){row.sample.seq, row.sample.seq});
 }
 
@@ -232,7 +232,7 @@ static void restore_values(struct database *d)
 						      .last_time_ns = row.sample.source_time_ns,
 						      .stored_ns = row.stored_ns,
 						      .origin = row.sample.writer});
-		if (row.flags & ROW_REMNANT)
+		if (row.flags & ROW_TOMBSTONE)
 			continue;
 		o->first_value_id = o->first_value_id ? o->first_value_id : row.id;
 		database_settle(o, row.sample.seq, row.sample.seq);
@@ -244,7 +244,7 @@ static void restore_values(struct database *d)
 #define TABLE(name, where, values) \
 	"SELECT * FROM " name where, "INSERT OR IGNORE INTO " name " VALUES (" values ")"
 
-static const struct table shelves = {TABLE("shelves", "", SQL_11 ", ?"), SHELF_CHECKSUM};
+static const struct table versions = {TABLE("shelves", "", SQL_11 ", ?"), VERSION_CHECKSUM};
 static const struct table writers = {TABLE("writers", "", SQL_18 ", ?"), ORIGIN_CHECKSUM};
 static const struct table doubts = {TABLE("doubts", "", SQL_6 ", ?"), DOUBT_CHECKSUM};
 static const struct table spans = {TABLE("spans", "", SQL_9 ", ?"), SPAN_CHECKSUM};
@@ -259,7 +259,7 @@ void salvage(struct database *from, struct database *to)
 	static const char has_strays[] =
 		"SELECT 1 FROM (SELECT shelf FROM blocks UNION SELECT shelf FROM samples"
 		" EXCEPT SELECT id FROM shelves)";
-	const bool has_topics = copy_table(from, to, &shelves);
+	const bool has_topics = copy_table(from, to, &versions);
 	bool is_whole;
 
 	copy_table(from, to, &writers);

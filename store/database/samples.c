@@ -50,7 +50,7 @@ sqlite3_stmt *samples_bind(struct database *d, const char *sql, const struct ins
 {
 	const struct apus_raw_sample *c = &row->sample;
 	const struct heard heard = swapped(row->heard);
-	sqlite3_stmt *s = STATEMENT(d, sql, row->id, row->shelf, instance->shelf->place, c->seq,
+	sqlite3_stmt *s = STATEMENT(d, sql, row->id, row->version, instance->version->place, c->seq,
 				    c->source_time_ns, c->reception_time_ns, row_kind(row));
 
 	sql_bind_id(s, 8, row->instance);
@@ -68,7 +68,7 @@ void samples_read(sqlite3_stmt *s, struct row *row_out)
 
 	*row = (struct row){
 		.id = sqlite3_column_int64(s, 0),
-		.shelf = sqlite3_column_int64(s, 1),
+		.version = sqlite3_column_int64(s, 1),
 		.sample = {.seq = sqlite3_column_int64(s, 3),
 			   .source_time_ns = sqlite3_column_int64(s, 4),
 			   .reception_time_ns = sqlite3_column_int64(s, 5)},
@@ -95,7 +95,7 @@ static void trim(struct database *d, const struct instance *i, uint32_t count)
 			  some[] = "DELETE" OF_INSTANCE " AND id <= (SELECT id" OF_INSTANCE
 				   " ORDER BY id DESC LIMIT 1 OFFSET ?2)";
 
-	sql_run(d, sql_bind_id(STATEMENT(d, count ? some : all, i->shelf->place, count), 3,
+	sql_run(d, sql_bind_id(STATEMENT(d, count ? some : all, i->version->place, count), 3,
 			       i->latest.instance));
 }
 
@@ -140,11 +140,12 @@ void samples_replace(struct database *d, struct instance *instance, const struct
 	insert(d, &(struct pending_value){instance, *row, expires_ns});
 }
 
-static struct instance *number_row(struct database *d, struct shelf *shelf, struct row *row)
+static struct instance *number_row(struct database *d, struct topic_version *version,
+				   struct row *row)
 {
-	row->id = shelf->last_id = ++d->last_id;
-	row->shelf = shelf->id;
-	return instances_find(d, shelf, row->instance);
+	row->id = version->last_id = ++d->last_id;
+	row->version = version->id;
+	return instances_find(d, version, row->instance);
 }
 
 /* A store that never had the value cannot prove its end without the dispose; see ended.c. A copy names the
@@ -161,18 +162,19 @@ static int64_t end_of_dispose(const struct database *d, const struct instance *i
 											: end_ns;
 }
 
-void database_put(struct database *d, struct shelf *shelf, struct row *row, uint32_t depth)
+void database_put(struct database *d, struct topic_version *version, struct row *row,
+		  uint32_t depth)
 {
 	const struct apus_raw_sample *c = &row->sample;
-	struct instance *i = number_row(d, shelf, row);
+	struct instance *i = number_row(d, version, row);
 	struct pending_values *pending = d->pending;
 	const int64_t expires_ns =
 		c->kind & APUS_DISPOSE ? end_of_dispose(d, i, row)
-				       : end_of(c->source_time_ns, shelf->stream.qos.lifespan_ns);
+				       : end_of(c->source_time_ns, version->stream.qos.lifespan_ns);
 
 	d->lasting_room -= expires_ns == LASTING_NS;
-	blocks_close(d, shelf);
-	shelf->last_value_id = row->id;
+	blocks_close(d, version);
+	version->last_value_id = row->id;
 	if (i->pending && depth == 1)
 		pending->at[i->pending - 1].instance = NULL;
 	else if (i->pending && pending->at[i->pending - 1].depth != depth)
@@ -185,16 +187,16 @@ void database_put(struct database *d, struct shelf *shelf, struct row *row, uint
 		samples_flush(d);
 }
 
-void database_append(struct database *d, struct shelf *shelf, struct origin *edited,
+void database_append(struct database *d, struct topic_version *version, struct origin *edited,
 		     struct row *row, int64_t from)
 {
-	struct instance *i = number_row(d, shelf, row);
+	struct instance *i = number_row(d, version, row);
 	struct apus_raw_sample *c = &row->sample;
-	const bool had_other_writer = row->heard.count || i->latest.shelf != shelf->id;
+	const bool had_other_writer = row->heard.count || i->latest.version != version->id;
 
 	if (c->key_hash && i->has_alias && memcmp(c->key_hash, i->alias, sizeof(i->alias)) == 0)
 		c->key_hash = NULL;
-	blocks_add(d, shelf, edited, row, from);
+	blocks_add(d, version, edited, row, from);
 	instances_apply(d, i, row);
 	/* Retention or a lifespan may remove a dispose before the other writers' rows that it has ended. */
 	if (i->disposed_id == row->id && had_other_writer) {
@@ -204,13 +206,13 @@ void database_append(struct database *d, struct shelf *shelf, struct origin *edi
 			raise_to(&d->file.forgotten_ns, row->stored_ns);
 			database_save_file(d);
 		}
-		if (shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+		if (version->stream.qos.lifespan_ns != APUS_INFINITE_NS)
 			instances_save(d, i);
 	}
 	instances_checkpoint(d);
 }
 
-/* A damaged row must not get a right checksum. A remnant's other columns may differ from its instance's record. */
+/* A damaged row must not get a right checksum. A tombstone's other columns may differ from its instance's record. */
 void samples_update(struct database *d, const struct instance *instance)
 {
 	static const char sql[] =
@@ -236,7 +238,7 @@ void database_drop_standby(struct database *d, const struct origin *origin)
 /* ---- reading ---- */
 
 struct visit {
-	const struct shelf *shelf;
+	const struct topic_version *version;
 	int64_t after_id, last_id;
 	int64_t expired_ns; /* a block lives as long as its newest row, so it may have rows before this */
 	row_fn *visit;
@@ -281,29 +283,29 @@ bool samples_visit(struct database *d, sqlite3_stmt *s, row_fn *visit, void *use
 static bool visit_values(struct database *d, const struct visit *v, int64_t last_id)
 {
 	static const char sql[] =
-		"SELECT * FROM samples WHERE shelf = ? AND id > ? AND id <= ? AND NOT" IS_REMNANT
+		"SELECT * FROM samples WHERE shelf = ? AND id > ? AND id <= ? AND NOT" IS_TOMBSTONE
 		" ORDER BY id";
 
-	return v->after_id >= last_id || v->after_id >= v->shelf->last_value_id ||
-	       samples_visit(d, STATEMENT(d, sql, v->shelf->id, v->after_id, last_id), v->visit,
+	return v->after_id >= last_id || v->after_id >= v->version->last_value_id ||
+	       samples_visit(d, STATEMENT(d, sql, v->version->id, v->after_id, last_id), v->visit,
 			     v->user);
 }
 
-bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int64_t last_id,
+bool database_visit(struct database *d, int64_t version_id, int64_t after_id, int64_t last_id,
 		    row_fn *visit, void *user)
 {
 	struct visit v = {
-		database_find_shelf(d, shelf_id), after_id, last_id, INT64_MIN, visit, user};
+		database_find_version(d, version_id), after_id, last_id, INT64_MIN, visit, user};
 	bool more = true;
 	sqlite3_stmt *s;
 
-	if (!v.shelf)
+	if (!v.version)
 		return true;
-	if (v.shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
-		v.expired_ns = session_wall_ns() - v.shelf->stream.qos.lifespan_ns;
+	if (v.version->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+		v.expired_ns = session_wall_ns() - v.version->stream.qos.lifespan_ns;
 	samples_flush(d);
-	blocks_close(d, v.shelf);
-	s = STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? AND id > ? ORDER BY id", shelf_id,
+	blocks_close(d, v.version);
+	s = STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? AND id > ? ORDER BY id", version_id,
 		      after_id);
 	for (struct block b;
 	     more && v.after_id < last_id && blocks_next(d, s, &b) && b.first_id <= last_id;
@@ -313,21 +315,21 @@ bool database_visit(struct database *d, int64_t shelf_id, int64_t after_id, int6
 	return more && !d->failed && visit_values(d, &v, last_id);
 }
 
-bool database_visit_values(struct database *d, const struct shelf *shelf, int64_t after_id,
-			   int64_t last_id, row_fn *visit, void *user)
+bool database_visit_values(struct database *d, const struct topic_version *version,
+			   int64_t after_id, int64_t last_id, row_fn *visit, void *user)
 {
-	return visit_values(d, &(struct visit){shelf, after_id, last_id, INT64_MIN, visit, user},
+	return visit_values(d, &(struct visit){version, after_id, last_id, INT64_MIN, visit, user},
 			    last_id);
 }
 
-bool database_visit_other_values(struct database *d, const struct shelf *shelf, int64_t last_id,
-				 row_fn *visit, void *user)
+bool database_visit_other_values(struct database *d, const struct topic_version *version,
+				 int64_t last_id, row_fn *visit, void *user)
 {
 	static const char sql[] =
 		"SELECT " ROW_COLUMNS ", expires, hash, checksum FROM samples WHERE shelf IN"
 		" (SELECT id FROM shelves WHERE place = ?) AND (shelf <> ? OR id > ? OR kind & ?)";
 	sqlite3_stmt *s =
-		STATEMENT(d, sql, shelf->place, shelf->id, last_id, ROW_STANDBY | ROW_HASHED);
+		STATEMENT(d, sql, version->place, version->id, last_id, ROW_STANDBY | ROW_HASHED);
 	bool more = true;
 
 	for (struct row row; more && sql_next_sound(d, s, VALUE_CHECKSUM);) {
@@ -338,13 +340,13 @@ bool database_visit_other_values(struct database *d, const struct shelf *shelf, 
 	return more && !d->failed;
 }
 
-int64_t database_next_id(struct database *d, const struct shelf *shelf, int64_t after_id)
+int64_t database_next_id(struct database *d, const struct topic_version *version, int64_t after_id)
 {
 	static const char sql[] =
-		"SELECT min(coalesce((SELECT min(id) FROM samples WHERE shelf = ?1 AND id > ?2 AND NOT" IS_REMNANT
+		"SELECT min(coalesce((SELECT min(id) FROM samples WHERE shelf = ?1 AND id > ?2 AND NOT" IS_TOMBSTONE
 		"), ?3),"
 		" coalesce((SELECT first_id FROM blocks WHERE shelf = ?1 AND id > ?2 ORDER BY id), ?3))";
-	const int64_t id = sql_run(d, STATEMENT(d, sql, shelf->id, after_id, INT64_MAX));
+	const int64_t id = sql_run(d, STATEMENT(d, sql, version->id, after_id, INT64_MAX));
 
 	return id > after_id ? id : after_id + 1;
 }
@@ -353,7 +355,7 @@ int64_t database_count(struct database *d)
 {
 	return sql_number(
 		d,
-		"SELECT (SELECT count(*) FROM samples WHERE NOT kind & 1 AND NOT" IS_REMNANT ") +"
+		"SELECT (SELECT count(*) FROM samples WHERE NOT kind & 1 AND NOT" IS_TOMBSTONE ") +"
 		" total(end_position - first_position) FROM spans");
 }
 
@@ -364,7 +366,7 @@ int64_t database_late_since(struct database *d, const struct origin *origin,
 	static const char sql[] =
 		"SELECT stored_time FROM samples WHERE id > ? AND id <= ? AND seq BETWEEN ? AND ?"
 		" AND iif(seq <= ?, id > ?, seq >= ? OR stored_time > ?)"
-		" AND source_time >= ? AND +place = ? AND writer = ? AND NOT" IS_REMNANT;
+		" AND source_time >= ? AND +place = ? AND writer = ? AND NOT" IS_TOMBSTONE;
 	const int64_t after_id = range.last > known_seq ? origin->first_value_id - 1 : known_id;
 
 	return sql_run(d,
@@ -380,7 +382,7 @@ bool database_has_value_before(struct database *d, int64_t wall_ns)
 		d,
 		STATEMENT(
 			d,
-			"SELECT 1 FROM samples WHERE stored_time < ? AND NOT kind & 1 AND NOT" IS_REMNANT,
+			"SELECT 1 FROM samples WHERE stored_time < ? AND NOT kind & 1 AND NOT" IS_TOMBSTONE,
 			wall_ns));
 }
 

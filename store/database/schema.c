@@ -97,7 +97,8 @@ static const char set_aside[] =
 	"ALTER TABLE shelves RENAME TO old_shelves; ALTER TABLE writers RENAME TO old_writers;"
 	"ALTER TABLE spans RENAME TO old_spans; ALTER TABLE samples RENAME TO old_samples;";
 
-/* Version 3 gave a type from --idl and the same type from a writer a shelf each. Other stores cannot tell them apart. */
+/* Version 3 gave a type from --idl and the same type from a writer a version each. Other stores cannot tell them
+ * apart. */
 #define TWINS                                                                                             \
 	" (SELECT b.id twin, min(a.id) original FROM old_shelves a JOIN old_shelves b USING (place, qos)" \
 	" WHERE a.id < b.id AND same_type(a.type_information, b.type_information) GROUP BY b.id)"
@@ -119,22 +120,22 @@ static void same_type(sqlite3_context *call, int count, sqlite3_value **values)
 	sqlite3_result_int(call, apus_store_same_type(bytes_of(values[0]), bytes_of(values[1])));
 }
 
-#define OLD_SHELF SUMMED(SHELF_COLUMNS ", gap_id")
-#define OLD_VALUE SUMMED(ROW_COLUMNS ", expires, checksum(payload)")
+#define OLD_VERSION SUMMED(VERSION_COLUMNS ", gap_id")
+#define OLD_VALUE   SUMMED(ROW_COLUMNS ", expires, checksum(payload)")
 #define OLD_ORIGIN                                                                          \
 	SUMMED("place, guid, heard_seq, first_id, last_id, last_seq, 0, ended, removed_id," \
 	       " removed_seq, removed_time, first_era, last_era, depth, first_hash, 0, NULL, NULL")
 
 static const char add_checksums[] =
-	"INSERT INTO shelves SELECT " OLD_SHELF " FROM old_shelves;"
+	"INSERT INTO shelves SELECT " OLD_VERSION " FROM old_shelves;"
 	"INSERT INTO writers SELECT " OLD_ORIGIN " FROM old_writers;"
 	"INSERT INTO samples SELECT " OLD_VALUE ", payload FROM old_samples WHERE NOT log;";
 
 /* `from` is the start of the row's old span, or 0. */
-static void convert_row(struct database *d, const struct shelf *shelf, const struct row *row,
-			int64_t from)
+static void convert_row(struct database *d, const struct topic_version *version,
+			const struct row *row, int64_t from)
 {
-	struct origin *o = database_edit_origin(d, shelf, &row->sample.writer);
+	struct origin *o = database_edit_origin(d, version, &row->sample.writer);
 	const int64_t seq = row->sample.seq;
 
 	d->last_id = row->id;
@@ -142,11 +143,11 @@ static void convert_row(struct database *d, const struct shelf *shelf, const str
 	if (row->log == ROW_VALUE) {
 		o->first_value_id = o->first_value_id ? o->first_value_id : row->id;
 		database_settle(o, seq, seq);
-		blocks_close(d, shelf);
+		blocks_close(d, version);
 	} else if (!database_holds(d, o, seq)) {
 		if (from && seq > o->removed_seq)
 			raise_to(&from, o->removed_seq + 1);
-		blocks_add(d, shelf, o, row, from ? from : seq);
+		blocks_add(d, version, o, row, from ? from : seq);
 	}
 }
 
@@ -160,15 +161,15 @@ static void convert_rows(struct database *d)
 	struct row row;
 
 	for (sqlite3_stmt *s = sql_statement(d, sql, NULL, 0); sql_next(d, s);) {
-		const struct shelf *shelf;
+		const struct topic_version *version;
 
 		samples_read(s, &row);
 		row.log = sqlite3_column_int(s, 11);
 		row.sample.payload = sqlite3_column_blob(s, 12);
 		row.sample.payload_bytes = (uint32_t)sqlite3_column_bytes(s, 12);
-		shelf = database_find_shelf(d, row.shelf);
-		if (shelf && row.sample.seq > 0 && row.sample.seq < INT64_MAX)
-			convert_row(d, shelf, &row, sqlite3_column_int64(s, 13));
+		version = database_find_version(d, row.version);
+		if (version && row.sample.seq > 0 && row.sample.seq < INT64_MAX)
+			convert_row(d, version, &row, sqlite3_column_int64(s, 13));
 	}
 	blocks_close_all(d);
 }
@@ -210,11 +211,11 @@ static void convert(struct database *d)
 	d->file.id = sql_number(d, "SELECT id FROM file");
 	sqlite3_create_function(d->db, "same_type", 2, SQLITE_UTF8, NULL, same_type, NULL, NULL);
 	if (!sql_execute(d, set_aside) || !sql_execute(d, merge_twins) || !sql_execute(d, tables) ||
-	    !sql_execute(d, add_checksums) || !shelves_load(d, NULL))
+	    !sql_execute(d, add_checksums) || !topic_versions_load(d, NULL))
 		return;
 	convert_rows(d);
 	convert_ranges(d);
-	shelves_free(d);
+	topic_versions_free(d);
 	sql_execute(d, "DROP TABLE old_shelves; DROP TABLE old_writers;"
 		       "DROP TABLE old_spans; DROP TABLE old_samples");
 }

@@ -48,7 +48,7 @@ void *sql_allocate(struct database *d, size_t bytes);
 enum checksum_column {
 	FILE_CHECKSUM = 6,
 	DOUBT_CHECKSUM = 6,
-	SHELF_CHECKSUM = 11,
+	VERSION_CHECKSUM = 11,
 	ORIGIN_CHECKSUM = 18,
 	SPAN_CHECKSUM = 9,
 	VALUE_CHECKSUM = 13,
@@ -91,7 +91,7 @@ void schema_upgrade(struct database *d, int64_t version);
 /** Creates a file if need be, and takes the lock that keeps other stores away. Returns -1 after a complaint. */
 int file_lock(const char *path);
 bool file_read_record(struct database *d);
-/** Loads the file's record and its shelves. Without a catalog the shelves have no types. */
+/** Loads the file's record and its versions. Without a catalog the versions have no types. */
 bool file_load(struct database *d, struct catalog *catalog);
 
 /* ---- disk.c ---- */
@@ -112,14 +112,14 @@ void disk_reserve(struct database *d);
 /** After a commit: verifies that the next start will find it. */
 void disk_verify(struct database *d);
 
-/* ---- shelves.c ---- */
+/* ---- topic_versions.c ---- */
 
-#define SHELF_COLUMNS                                                      \
+#define VERSION_COLUMNS                                                    \
 	"id, place, persistent, topic, type_name, keyed, qos, partitions," \
 	" type_information, type_mapping"
 
-bool shelves_load(struct database *d, struct catalog *catalog);
-void shelves_free(struct database *d);
+bool topic_versions_load(struct database *d, struct catalog *catalog);
+void topic_versions_free(struct database *d);
 
 /* ---- doubts.c ---- */
 
@@ -152,7 +152,7 @@ void previous_compare(struct database *d, struct catalog *catalog);
 /** A row of the table `blocks`, without its data. */
 struct block {
 	int64_t id, first_id; /**< of its last and first row */
-	int64_t shelf, place;
+	int64_t version, place;
 	int64_t first_seq, last_seq;
 	int64_t position, count;       /**< in its span */
 	int64_t digest_before, digest; /**< that span's, without and with the block */
@@ -162,7 +162,7 @@ struct block {
 	struct apus_guid origin;
 	int64_t own_time_ns; /**< the highest source time of its rows */
 	int64_t data_bytes;
-	int64_t tangled_ns; /**< even; it shares the column `is_gapless`. 0: no row is tangled */
+	int64_t out_of_order_ns; /**< even; it shares the column `is_gapless`. 0: no row is out of order */
 };
 
 /** Steps a query for all columns of `blocks`, as sql_next_sound(). */
@@ -176,13 +176,13 @@ sqlite3_stmt *blocks_from(struct database *d, const struct origin *origin, int64
 bool blocks_decode(struct database *d, sqlite3_stmt *s, const struct block *block, row_fn *visit,
 		   void *user);
 /** Adds the row with the id d->last_id to its topic's open block, and to a span. */
-void blocks_add(struct database *d, const struct shelf *shelf, struct origin *edited,
+void blocks_add(struct database *d, const struct topic_version *version, struct origin *edited,
 		const struct row *row, int64_t from);
-/** Inserts the open block of a shelf's topic, or all open blocks. */
-void blocks_close(struct database *d, const struct shelf *shelf);
+/** Inserts the open block of a version's topic, or all open blocks. */
+void blocks_close(struct database *d, const struct topic_version *version);
 void blocks_close_all(struct database *d);
-/** Adds the index of the tangled blocks if the file lacks it, and sets d->tangled_id. */
-void blocks_find_tangled(struct database *d);
+/** Adds the index of the out-of-order blocks if the file lacks it, and sets d->out_of_order_id. */
+void blocks_find_out_of_order(struct database *d);
 /** Frees the open blocks. */
 void blocks_free(struct database *d);
 
@@ -208,9 +208,9 @@ void origins_lose(struct origin *edited, struct apus_range range);
 
 /** What the store knows of an instance. */
 struct instance {
-	const struct shelf *shelf; /**< any of its place */
-	struct row latest;         /**< id 0: it has had no row */
-	int64_t logged_id;         /**< its last logged row; 0: it has only values */
+	const struct topic_version *version; /**< any of its place */
+	struct row latest;                   /**< id 0: it has had no row */
+	int64_t logged_id;                   /**< its last logged row; 0: it has only values */
 	int64_t disposed_id, disposed_time_ns;
 	uint8_t alias[APUS_KEY_HASH_BYTES];
 	uint32_t epoch;
@@ -222,7 +222,8 @@ bool instances_init(struct database *d);
 /** Reads the blocks that the table does not reflect yet, in the open transaction. */
 void instances_recover(struct database *d);
 /** The result is valid while it has a pending value, or else until the next call. */
-struct instance *instances_find(struct database *d, const struct shelf *shelf, const uint8_t *key);
+struct instance *instances_find(struct database *d, const struct topic_version *version,
+				const uint8_t *key);
 /** Takes note of a new row. */
 void instances_apply(struct database *d, struct instance *instance, const struct row *row);
 /** Writes an instance with logged rows now, after a change that the blocks do not tell. */
@@ -240,20 +241,20 @@ void instances_add_keys(struct database *d);
 
 /** Notes that a place has an instance. */
 void places_add_key(struct database *d, int64_t place, const uint8_t *key);
-/** True if a shelf's topic has another place within reach. */
-bool places_are_in_reach(const struct shelf *shelf, enum reach reach);
+/** True if a version's topic has another place within reach. */
+bool places_are_in_reach(const struct topic_version *version, enum reach reach);
 /** Adds to a row's `heard` what it has replaced in other places. Returns true if the file still has such a value. */
-bool places_need(struct database *d, const struct shelf *shelf, struct row *row);
+bool places_need(struct database *d, const struct topic_version *version, struct row *row);
 
 /* ---- samples.c ---- */
 
 /** In `kind`, beside enum apus_change and enum row_flag: the payload is only a key, or empty. */
 #define NO_DATA 4
 /** A condition on the tables `samples` and `instances`. */
-#define IS_REMNANT " kind & 64"
-#define IS_RACED   " kind & 128"
-#define IS_HASHED  " kind & 256"
-_Static_assert(ROW_REMNANT == 64, "IS_REMNANT names it");
+#define IS_TOMBSTONE " kind & 64"
+#define IS_RACED     " kind & 128"
+#define IS_HASHED    " kind & 256"
+_Static_assert(ROW_TOMBSTONE == 64, "IS_REMNANT names it");
 /** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */
 #define LASTING_NS (INT64_MAX - 1)
 /** The tables `samples` and `instances` start with these. */
@@ -269,8 +270,8 @@ static inline void row_set_kind(struct row *row, unsigned kind)
 {
 	row->sample.kind = kind & APUS_DISPOSE_UNREGISTER;
 	row->sample.key_only = kind & NO_DATA;
-	row->flags = kind &
-		     (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_REMNANT | ROW_RACED | ROW_HASHED);
+	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_TOMBSTONE | ROW_RACED |
+			     ROW_HASHED);
 }
 
 /** The end of a duration; INT64_MAX if it has none. */
@@ -301,18 +302,18 @@ void samples_read(sqlite3_stmt *s, struct row *row_out);
 /** Writes the `heard` and the flags of an instance's latest row, if that is a value. */
 void samples_update(struct database *d, const struct instance *instance);
 
-/* ---- remnants.c ---- */
+/* ---- tombstones.c ---- */
 
-/** Keeps the remnants of an origin's first block, which must go in this transaction. */
-void remnants_rescue(struct database *d, struct origin origin, const struct block *first);
-/** Returns true if an expired KEEP_LAST dispose stays as a remnant. */
-bool remnants_keep(struct database *d, const struct row *dispose);
-/** Deletes the oldest remnants if there are too many. */
-void remnants_limit(struct database *d);
-/** Sets d->remnants.has_hashed. */
-void remnants_load(struct database *d);
+/** Keeps the tombstones of an origin's first block, which must go in this transaction. */
+void tombstones_rescue(struct database *d, struct origin origin, const struct block *first);
+/** Returns true if an expired KEEP_LAST dispose stays as a tombstone. */
+bool tombstones_keep(struct database *d, const struct row *dispose);
+/** Deletes the oldest tombstones if there are too many. */
+void tombstones_limit(struct database *d);
+/** Sets d->tombstones.has_hashed. */
+void tombstones_load(struct database *d);
 /** Gives up the guards that no reader needs any more. */
-void remnants_review(struct database *d);
+void tombstones_review(struct database *d);
 
 /* ---- damage.c and salvage.c ---- */
 

@@ -62,13 +62,13 @@ static bool differs(struct store *store, struct origin *o, const struct apus_raw
 }
 
 /* The stream has had a writer with other partitions, or with another durability. */
-static bool differs_elsewhere(struct store *store, const struct shelf *shelf,
+static bool differs_elsewhere(struct store *store, const struct topic_version *version,
 			      const struct apus_raw_sample *change)
 {
-	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+	for (struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic) {
 		struct origin o;
 
-		if (!database_reaches(shelf, s, REACH_SHARED))
+		if (!database_reaches(version, s, REACH_SHARED))
 			continue;
 		o = database_origin(&store->database, s, &change->writer);
 		if (change->seq <= o.heard_seq && differs(store, &o, change, !o.depth))
@@ -78,14 +78,15 @@ static bool differs_elsewhere(struct store *store, const struct shelf *shelf,
 }
 
 /* Partitions that are apart may use one name for different streams. That harms only a reader of both. */
-static void doubt_namesakes(struct store *store, struct shelf *shelf, const struct origin *own)
+static void doubt_namesakes(struct store *store, struct topic_version *version,
+			    const struct origin *own)
 {
-	for (struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
+	for (struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic) {
 		if (!database_has_namesake(&store->database, s, own))
 			continue;
 		doubts_raise(store, s, APUS_FEED_DOUBTS_STREAM, &own->guid,
 			     (struct apus_range){1, 1});
-		doubts_raise(store, shelf, APUS_FEED_DOUBTS_STREAM, &own->guid,
+		doubts_raise(store, version, APUS_FEED_DOUBTS_STREAM, &own->guid,
 			     (struct apus_range){1, 1});
 	}
 }
@@ -93,10 +94,10 @@ static void doubt_namesakes(struct store *store, struct shelf *shelf, const stru
 bool conflict_find(struct store *store, const struct writer_state *w, struct origin *edited,
 		   const struct apus_raw_sample *change, bool is_held)
 {
-	if ((change->seq <= w->elsewhere_seq && differs_elsewhere(store, w->shelf, change)) ||
+	if ((change->seq <= w->elsewhere_seq && differs_elsewhere(store, w->version, change)) ||
 	    differs(store, edited, change, is_held))
 		return true;
 	if (change->seq == 1)
-		doubt_namesakes(store, w->shelf, edited);
+		doubt_namesakes(store, w->version, edited);
 	return false;
 }

@@ -58,21 +58,21 @@ static bool is_close(const struct row *winner, int64_t rival_ns)
 }
 
 /* The doubt spares the feeds a look at the instances of all other rows. */
-static void doubt_race(struct store *store, struct shelf *shelf, const struct row *winner,
+static void doubt_race(struct store *store, struct topic_version *version, const struct row *winner,
 		       bool is_logged)
 {
 	struct database *d = &store->database;
 	const bool is_news = database_add_doubt(
-		d, &(struct origin){winner->sample.writer, shelf->place}, APUS_FEED_DOUBTS_RACE,
+		d, &(struct origin){winner->sample.writer, version->place}, APUS_FEED_DOUBTS_RACE,
 		(struct apus_range){winner->sample.seq, winner->sample.seq});
 
-	if (!is_news || !is_logged || !d->file.met_ns || shelf->has_warned_of_race)
+	if (!is_news || !is_logged || !d->file.met_ns || version->has_warned_of_race)
 		return;
 	complain(
 		"warning: two writers of topic %s write one key at nearly the same time, so the stores may differ in the order "
 		"of those samples; give each key one writer, or use destination order by source",
-		shown(shelf->stream.topic));
-	shelf->has_warned_of_race = true;
+		shown(version->stream.topic));
+	version->has_warned_of_race = true;
 }
 
 /* order.c doubts the first row that is far behind, and a copy of such a row comes with its doubt. */
@@ -90,7 +90,7 @@ void contest_mark(struct store *store, const struct source *s, struct row *row,
 	row->flags |= ROW_RACED;
 	if (is_first ? is_close(row, latest->sample.source_time_ns)
 		     : !s->is_of_store || is_close(row, row->rival_ns))
-		doubt_race(store, w->shelf, row, is_first && (row->log || latest->log));
+		doubt_race(store, w->version, row, is_first && (row->log || latest->log));
 }
 
 void contest_mark_latest(struct store *store, const struct source *s, const struct row *late,
@@ -100,18 +100,18 @@ void contest_mark_latest(struct store *store, const struct source *s, const stru
 
 	if (latest->flags & ROW_RACED || !is_rival(s, late, latest))
 		return;
-	database_flag(&store->database, w->shelf, late->instance, ROW_RACED);
+	database_flag(&store->database, w->version, late->instance, ROW_RACED);
 	if (is_close(latest, late->sample.source_time_ns))
-		doubt_race(store, w->shelf, latest, late->log);
+		doubt_race(store, w->version, latest, late->log);
 }
 
 /* ---- agreeing on a value ---- */
 
 static void ask_for_displaced(struct store *store, const struct contest *t)
 {
-	database_unsettle(database_edit_origin(&store->database, t->shelf, &t->displaced.guid),
+	database_unsettle(database_edit_origin(&store->database, t->version, &t->displaced.guid),
 			  (struct apus_range){t->displaced.seq, t->displaced.seq});
-	mirror_recheck(store, t->shelf);
+	mirror_recheck(store, t->version);
 }
 
 void contest_add(struct store *store, const struct contest *t, int64_t source_time_ns)
@@ -128,7 +128,7 @@ void contest_add(struct store *store, const struct contest *t, int64_t source_ti
 
 static bool stands(struct store *store, const struct contest *t)
 {
-	const struct row *latest = database_latest(&store->database, t->shelf, t->instance);
+	const struct row *latest = database_latest(&store->database, t->version, t->instance);
 
 	return latest && !same_guid(&latest->sample.writer, &t->displaced.guid) &&
 	       latest->sample.source_time_ns < t->source_time_ns;

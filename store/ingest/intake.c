@@ -194,7 +194,7 @@ static void note_pause(struct store *store)
 static bool commit_group(struct store *store, bool maintains)
 {
 	const int64_t last_id = store->database.last_id, start_ns = session_now_ns();
-	const struct shelf *damaged;
+	const struct topic_version *damaged;
 	struct queued item;
 
 	if (!database_begin(&store->database))

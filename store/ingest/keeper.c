@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides what becomes of each change: its shelf, its instance and its origin; see store.h. */
+/* Decides what becomes of each change: its version, its instance and its origin; see store.h. */
 #include "store/store.h"
 
 #include <stdlib.h>
@@ -38,7 +38,7 @@ void keeper_begin(struct store *store, struct source *s)
 
 static void note_change(struct store *store, struct writer_state *w)
 {
-	if (w->is_unsaved || !w->shelf)
+	if (w->is_unsaved || !w->version)
 		return;
 	w->is_unsaved = true;
 	w->next_unsaved = store->unsaved;
@@ -49,39 +49,39 @@ static void note_change(struct store *store, struct writer_state *w)
 static void find_stream_elsewhere(struct store *store, const struct source *s,
 				  struct writer_state *w)
 {
-	w->elsewhere_seq =
-		database_heard_elsewhere(&store->database, &s->stream, w->shelf->place, &s->origin);
+	w->elsewhere_seq = database_heard_elsewhere(&store->database, &s->stream, w->version->place,
+						    &s->origin);
 	for (const struct source *other = NULL; (other = keeper_next(store, &s->origin, other));) {
 		struct writer_state *twin = other->user;
 
-		if (keeper_is_live(other) && twin && twin->shelf &&
-		    database_reaches(w->shelf, twin->shelf, REACH_SHARED))
+		if (keeper_is_live(other) && twin && twin->version &&
+		    database_reaches(w->version, twin->version, REACH_SHARED))
 			w->elsewhere_seq = twin->elsewhere_seq = INT64_MAX;
 	}
 }
 
-static bool find_shelf(struct store *store, const struct source *s, struct writer_state *w,
-		       const struct apus_raw_sample *first)
+static bool find_version(struct store *store, const struct source *s, struct writer_state *w,
+			 const struct apus_raw_sample *first)
 {
 	struct stream stream = s->stream;
 	struct origin origin;
 
-	/* Writers that differ only in these share a shelf. */
+	/* Writers that differ only in these share a version. */
 	stream.qos.strength = 0;
 	stream.qos.history = APUS_KEEP_ALL;
 	if (!s->is_of_store)
 		stream_offer_representation(&stream.qos, first->payload, first->payload_bytes);
 	w->key_type = s->type;
 	w->is_guess = s->guessed;
-	w->shelf = database_shelf(&store->database, &stream, w->is_guess ? NULL : w->key_type);
-	if (!w->shelf)
+	w->version = database_version(&store->database, &stream, w->is_guess ? NULL : w->key_type);
+	if (!w->version)
 		return false;
 	/* The writer's type has not arrived. Another version of it has the same key. */
-	for (const struct shelf *other = store->database.shelves;
+	for (const struct topic_version *other = store->database.versions;
 	     other && s->has_hash && w->is_guess; other = other->next)
-		if (other->place == w->shelf->place && other->type)
+		if (other->place == w->version->place && other->type)
 			w->key_type = other->type;
-	origin = database_origin(&store->database, w->shelf, &s->origin);
+	origin = database_origin(&store->database, w->version, &s->origin);
 	w->last.guid = s->origin;
 	w->known_seq = origin.heard_seq;
 	if (apus_guid_is_stream(&s->origin))
@@ -95,24 +95,24 @@ static bool find_shelf(struct store *store, const struct source *s, struct write
 	return true;
 }
 
-static void end_origin(struct store *store, const struct source *s, struct shelf *shelf)
+static void end_origin(struct store *store, const struct source *s, struct topic_version *version)
 {
 	struct writer_state earlier = *(struct writer_state *)s->user;
 	struct database *d = &store->database;
-	const struct origin o = database_origin(d, shelf, &s->origin);
+	const struct origin o = database_origin(d, version, &s->origin);
 	const bool goes_on = keeper_is_live(keeper_find(store, &s->origin));
 
-	mirror_plan(store, shelf, INT64_MAX);
+	mirror_plan(store, version, INT64_MAX);
 	/* A stream's other writers may lack the values for which readers have counted on this one. */
 	if (!o.heard_seq || (goes_on && !o.depth))
 		return;
 	if (!goes_on)
-		database_edit_origin(d, shelf, &s->origin)->ended_ns = earlier.ended_wall_ns;
+		database_edit_origin(d, version, &s->origin)->ended_ns = earlier.ended_wall_ns;
 	if (!goes_on && o.depth && s->stream.qos.ownership == APUS_EXCLUSIVE)
 		database_drop_standby(d, &o);
-	earlier.shelf = shelf;
+	earlier.version = version;
 	earlier.last.guid = s->origin;
-	courier_on_writer(store, &earlier);
+	scheduler_on_writer(store, &earlier);
 }
 
 void keeper_end(struct store *store, struct source *s, int64_t silent_ns)
@@ -125,17 +125,17 @@ void keeper_end(struct store *store, struct source *s, int64_t silent_ns)
 	w->ended_wall_ns = wall_now_ns();
 	w->silent_ns = silent_ns;
 	/* The origin may have rows from before the store's start, or from other stores. */
-	for (struct shelf *shelf = store->database.shelves; shelf && !s->is_of_store;
-	     shelf = shelf->next)
-		if (stream_same_place(&shelf->stream, &s->stream))
-			end_origin(store, s, shelf);
+	for (struct topic_version *version = store->database.versions; version && !s->is_of_store;
+	     version = version->next)
+		if (stream_same_place(&version->stream, &s->stream))
+			end_origin(store, s, version);
 }
 
 /* Changes may come after their origin's departure, which then counts anew. */
-static void tell_courier(struct store *store, struct writer_state *w)
+static void tell_scheduler(struct store *store, struct writer_state *w)
 {
 	const struct source *own = keeper_find(store, &w->last.guid);
-	struct origin *o = database_edit_origin(&store->database, w->shelf, &w->last.guid);
+	struct origin *o = database_edit_origin(&store->database, w->version, &w->last.guid);
 	struct writer_state news = *w, *ended = own ? own->user : NULL;
 
 	news.ended_ns = keeper_is_live(own) ? 0 : session_now_ns();
@@ -145,18 +145,18 @@ static void tell_courier(struct store *store, struct writer_state *w)
 	o->ended_ns = news.ended_ns ? wall_now_ns() : 0;
 	/* Another store may lack these changes, and no later change would make it ask for them. */
 	if (news.ended_ns || (w->late_seq && !o->depth))
-		mirror_plan(store, w->shelf, INT64_MAX);
+		mirror_plan(store, w->version, INT64_MAX);
 	if (news.ended_ns || w->contested_id || w->late_seq)
-		courier_on_writer(store, &news);
+		scheduler_on_writer(store, &news);
 	w->contested_id = w->late_seq = 0;
 }
 
 void keeper_save(struct store *store)
 {
 	for (struct writer_state *w; (w = store->unsaved); store->unsaved = w->next_unsaved) {
-		tell_courier(store, w);
+		tell_scheduler(store, w);
 		if (w->has_new_keyless)
-			doubts_add_to_values(&store->database, w->shelf);
+			doubts_add_to_values(&store->database, w->version);
 		w->is_unsaved = w->has_new_keyless = false;
 	}
 }
@@ -179,33 +179,33 @@ static bool take_key(void *user, const struct row *row)
 }
 
 /* A change that has only a key hash takes its key from the instance's last row. */
-static void complete_key(struct database *d, const struct shelf *shelf, struct row *row,
+static void complete_key(struct database *d, const struct topic_version *version, struct row *row,
 			 struct key_search *k)
 {
 	const struct row *latest;
 
-	database_resolve_alias(d, shelf, row->instance);
-	latest = database_latest(d, shelf, row->instance);
-	if (latest && latest->flags & ROW_REMNANT)
-		database_visit_remnants(d, shelf, (struct apus_range){latest->id, latest->id},
-					false, take_key, k);
+	database_resolve_alias(d, version, row->instance);
+	latest = database_latest(d, version, row->instance);
+	if (latest && latest->flags & ROW_TOMBSTONE)
+		database_visit_tombstones(d, version, (struct apus_range){latest->id, latest->id},
+					  false, take_key, k);
 	else if (latest)
-		database_visit(d, latest->shelf, latest->id - 1, latest->id, take_key, k);
+		database_visit(d, latest->version, latest->id - 1, latest->id, take_key, k);
 }
 
 /* A whole sample of a known instance needs only the standard hash. */
 static bool find_known_instance(struct database *d, const struct writer_state *w, struct row *row)
 {
 	struct apus_raw_sample *c = &row->sample;
-	struct shelf *shelf = w->shelf;
+	struct topic_version *version = w->version;
 
-	if (!shelf->key_type) {
-		shelf->key_type = w->key_type;
-		apus_key_hasher_create(w->key_type, &shelf->hasher);
+	if (!version->key_type) {
+		version->key_type = w->key_type;
+		apus_key_hasher_create(w->key_type, &version->hasher);
 	}
-	if (c->kind || c->key_only || !shelf->hasher || shelf->key_type != w->key_type ||
-	    apus_key_hasher_hash(shelf->hasher, c, row->instance) != 0 ||
-	    !database_latest(d, shelf, row->instance))
+	if (c->kind || c->key_only || !version->hasher || version->key_type != w->key_type ||
+	    apus_key_hasher_hash(version->hasher, c, row->instance) != 0 ||
+	    !database_latest(d, version, row->instance))
 		return false;
 	if (c->key_hash && memcmp(c->key_hash, row->instance, APUS_KEY_HASH_BYTES) == 0)
 		c->key_hash = NULL;
@@ -239,7 +239,7 @@ static bool find_instance(struct database *d, const struct source *s, struct row
 	if (hash && !w->warned) {
 		memcpy(row->instance, hash, APUS_KEY_HASH_BYTES);
 		if (row->sample.key_only)
-			complete_key(d, w->shelf, row, k);
+			complete_key(d, w->version, row, k);
 		return true;
 	}
 	if (!w->warned && !w->key_type)
@@ -288,15 +288,15 @@ static enum row_log log_of(const struct change *c)
 }
 
 /* An owner that unregisters an instance gives it up. A KEEP_LAST writer no longer offers its value. */
-static void release(struct database *d, const struct shelf *shelf, const struct row *row)
+static void release(struct database *d, const struct topic_version *version, const struct row *row)
 {
-	const struct row *latest = shelf->stream.qos.ownership == APUS_EXCLUSIVE || !row->log
-					   ? database_latest(d, shelf, row->instance)
+	const struct row *latest = version->stream.qos.ownership == APUS_EXCLUSIVE || !row->log
+					   ? database_latest(d, version, row->instance)
 					   : NULL;
 
 	if (latest && same_guid(&latest->sample.writer, &row->sample.writer) &&
 	    latest->sample.seq < row->sample.seq)
-		database_flag(d, shelf, row->instance, ROW_RELEASED);
+		database_flag(d, version, row->instance, ROW_RELEASED);
 }
 
 /* Readers have the type, so they can apply a dispose whose instance the store cannot tell. Such a dispose gets
@@ -308,9 +308,9 @@ static void keep_keyless(struct database *d, struct change *change, const uint8_
 	struct apus_raw_sample *c = &row->sample;
 
 	/* With its own type known, the change is malformed. */
-	if (w->shelf->type || !(c->kind & APUS_DISPOSE) || !(hash || c->payload))
+	if (w->version->type || !(c->kind & APUS_DISPOSE) || !(hash || c->payload))
 		c->kind = APUS_ALIVE;
-	if (w->shelf->type)
+	if (w->version->type)
 		return;
 	if (c->kind) {
 		const XXH128_hash_t digest = XXH3_128bits(c->payload, c->payload_bytes);
@@ -345,10 +345,10 @@ static bool put(struct store *store, struct change *change)
 	if (!is_known)
 		keep_keyless(&store->database, change, hash);
 	if (is_known && only_unregisters)
-		release(&store->database, w->shelf, row);
+		release(&store->database, w->version, row);
 	/* The unregister may have displaced a value that only another store got. */
 	if (depth && only_unregisters &&
-	    !database_latest(&store->database, w->shelf, row->instance)) {
+	    !database_latest(&store->database, w->version, row->instance)) {
 		database_unsettle(change->origin, w->skipped);
 		change->from_seq = c->seq;
 	}
@@ -364,9 +364,10 @@ static bool put(struct store *store, struct change *change)
 	else if (is_known && !only_unregisters && !order_row(store, s, row))
 		return false;
 	if (depth)
-		database_put(&store->database, w->shelf, row, replaces_all ? 1 : depth);
+		database_put(&store->database, w->version, row, replaces_all ? 1 : depth);
 	else if (!change->depth || !database_holds(&store->database, change->origin, c->seq))
-		database_append(&store->database, w->shelf, change->origin, row, change->from_seq);
+		database_append(&store->database, w->version, change->origin, row,
+				change->from_seq);
 	else
 		return false;
 	return true;
@@ -406,49 +407,52 @@ static void reject(struct store *store, const struct source *s, int64_t seq)
 	tap_reject(store->tap, s);
 }
 
-static void begin_era(struct database *d, struct origin *o)
+static void begin_logical_time(struct database *d, struct origin *o)
 {
-	if (o->first_era)
+	if (o->first_logical_time)
 		return;
-	raise_to(&d->era, wall_now_ns() / 1000);
-	o->first_era = o->last_era = ++d->era;
+	raise_to(&d->logical_time, wall_now_ns() / 1000);
+	o->first_logical_time = o->last_logical_time = ++d->logical_time;
 }
 
 void keeper_defer(struct store *store, struct source *s, const struct apus_raw_sample *sample)
 {
 	struct writer_state *w = state_of(store, s);
-	int64_t era = store->database.era + 1;
+	int64_t logical_time = store->database.logical_time + 1;
 
 	if (!w)
 		return;
-	raise_to(&era, wall_now_ns() / 1000);
-	w->deferred_eras = (struct apus_range){w->deferred_seq ? w->deferred_eras.first : era, era};
+	raise_to(&logical_time, wall_now_ns() / 1000);
+	w->deferred_logical_times = (struct apus_range){
+		w->deferred_seq ? w->deferred_logical_times.first : logical_time, logical_time};
 	w->deferred_seq = sample->seq;
 }
 
-/* A writer's own change sets its eras. Another store may have the last changes of a new origin's predecessor. */
+/* A writer's own change sets its logical times. Another store may have the last changes of a new origin's
+ * predecessor. */
 static void note_heard(struct store *store, const struct change *c)
 {
 	const struct writer_state *w = c->source->user;
 	const bool was_deferred = c->row.sample.seq <= w->deferred_seq;
 	struct database *d = &store->database;
-	struct shelf *shelf = w->shelf;
-	int64_t era;
+	struct topic_version *version = w->version;
+	int64_t logical_time;
 
-	if (was_deferred && !c->origin->first_era)
-		c->origin->first_era = c->origin->last_era = w->deferred_eras.first;
-	begin_era(d, c->origin);
-	era = was_deferred ? w->deferred_eras.last : d->era;
-	/* A store that was away has missed the eras of the origins that began meanwhile. Whole milliseconds spare
+	if (was_deferred && !c->origin->first_logical_time)
+		c->origin->first_logical_time = c->origin->last_logical_time =
+			w->deferred_logical_times.first;
+	begin_logical_time(d, c->origin);
+	logical_time = was_deferred ? w->deferred_logical_times.last : d->logical_time;
+	/* A store that was away has missed the logical times of the origins that began meanwhile. Whole milliseconds spare
 	 * most changes the lock in mirror_has(). */
 	if (c->row.sample.source_time_ns <= c->row.sample.reception_time_ns)
-		raise_to(&era, c->row.sample.source_time_ns / NS_PER_MS * 1000);
-	raise_to(&d->era, era);
+		raise_to(&logical_time, c->row.sample.source_time_ns / NS_PER_MS * 1000);
+	raise_to(&d->logical_time, logical_time);
 	if (!c->origin->heard_seq && !c->depth)
-		mirror_plan(store, shelf, d->last_id);
-	if (c->row.sample.seq > c->origin->heard_seq && c->origin->last_era < era &&
-	    !mirror_has(store, shelf, &c->row))
-		c->origin->last_era = era;
+		mirror_plan(store, version, d->last_id);
+	if (c->row.sample.seq > c->origin->heard_seq &&
+	    c->origin->last_logical_time < logical_time && !mirror_has(store, version, &c->row))
+		c->origin->last_logical_time = logical_time;
 	c->origin->depth = c->depth;
 }
 
@@ -457,8 +461,8 @@ static void note_copied(struct store *store, const struct change *c)
 {
 	const struct source *own = c->depth ? keeper_find(store, &c->origin->guid) : NULL;
 
-	/* A store of 0.4 may send no era for an origin that has begun since its summary. */
-	begin_era(&store->database, c->origin);
+	/* A store of 0.4 may send no logical time for an origin that has begun since its summary. */
+	begin_logical_time(&store->database, c->origin);
 	if (own && own->user)
 		raise_to(&((struct writer_state *)own->user)->known_seq, c->row.sample.seq);
 }
@@ -491,7 +495,7 @@ static int64_t stored_time(struct database *d, const struct change *c)
 		return sample->seq <= c->origin->heard_seq && !c->depth
 			       ? database_ended_by(d, c->origin, sample->reception_time_ns)
 			       : sample->reception_time_ns;
-	if (!time_ns && !__builtin_mul_overflow(c->origin->first_era, 1000, &time_ns))
+	if (!time_ns && !__builtin_mul_overflow(c->origin->first_logical_time, 1000, &time_ns))
 		raise_to(&time_ns, sample->source_time_ns);
 	return time_ns < sample->reception_time_ns ? time_ns : sample->reception_time_ns;
 }
@@ -508,10 +512,10 @@ static void note_late(struct store *store, const struct change *c)
 		return;
 	/* A reader that has passed the hole may go on at another store. */
 	if (origin_note_filled(c->origin, seq))
-		mirror_plan(store, w->shelf, INT64_MAX);
+		mirror_plan(store, w->version, INT64_MAX);
 	/* The other stores may have the same hole, and a live writer does not fill it twice. */
-	if (!c->source->is_of_store && !mirror_has(store, w->shelf, &c->row))
-		mirror_recheck(store, w->shelf);
+	if (!c->source->is_of_store && !mirror_has(store, w->version, &c->row))
+		mirror_recheck(store, w->version);
 }
 
 /* `previous` is the number that the same sender had before, or 0. */
@@ -530,7 +534,7 @@ static void add(struct store *store, struct change *c, int64_t previous)
 						 seq - 1};
 	if (!c->depth && !c->source->is_of_store && c->from_seq - 1 > o->removed_seq &&
 	    !database_holds(d, o, c->from_seq - 1))
-		mirror_plan(store, w->shelf, d->last_id);
+		mirror_plan(store, w->version, d->last_id);
 	/* A damaged block may have spanned numbers that never had a sample. */
 	if (skips && !c->depth && log_of(c) == ROW_LOGGED && c->source->is_of_store)
 		database_clear_lost(o, previous + 1, seq);
@@ -551,11 +555,12 @@ static void add(struct store *store, struct change *c, int64_t previous)
 }
 
 /* An origin with a later change does not precede this one, although its whole history came first. */
-static void note_overlap(struct database *d, struct writer_state *w, int64_t first_era)
+static void note_overlap(struct database *d, struct writer_state *w, int64_t first_logical_time)
 {
 	if (w->overtaker.seq)
-		raise_to(&database_edit_origin(d, w->shelf, &w->overtaker.guid)->last_era,
-			 first_era);
+		raise_to(
+			&database_edit_origin(d, w->version, &w->overtaker.guid)->last_logical_time,
+			first_logical_time);
 	w->overtaker.seq = 0;
 }
 
@@ -566,7 +571,7 @@ static void recall(struct store *store, struct change *c)
 	struct key_search k;
 
 	if (!c->source->is_of_store && find_instance(&store->database, c->source, &c->row, &k))
-		database_recall(&store->database, w->shelf, c->row);
+		database_recall(&store->database, w->version, c->row);
 }
 
 static void keep_change(struct store *store, struct change *c)
@@ -584,7 +589,7 @@ static void keep_change(struct store *store, struct change *c)
 	sample->key_only |= !sample->payload;
 	if (sample->source_time_ns == INT64_MIN)
 		sample->source_time_ns = sample->reception_time_ns;
-	c->origin = database_edit_origin(&store->database, w->shelf, &sample->writer);
+	c->origin = database_edit_origin(&store->database, w->version, &sample->writer);
 	c->depth = depth_of(store, c);
 	is_held = is_duplicate(store, c);
 	if (apus_guid_is_stream(&sample->writer) &&
@@ -594,29 +599,29 @@ static void keep_change(struct store *store, struct change *c)
 		note_change(store, w);
 		(c->source->is_of_store ? note_copied : note_heard)(store, c);
 		add(store, c, previous);
-		note_overlap(&store->database, w, c->origin->first_era);
+		note_overlap(&store->database, w, c->origin->first_logical_time);
 	} else if (sample->seq <= c->origin->removed_seq && !sample->key_only) {
 		recall(store, c);
 	}
 }
 
-/* The file has had a remnant's change, or a later one, but may not know what that has replaced. Returns true if
- * retention has therefore removed it without a remnant. */
-static bool lacks_remnant(struct database *d, const struct writer_state *w, const struct change *c,
-			  struct row latest)
+/* The file has had a tombstone's change, or a later one, but may not know what that has replaced. Returns true if
+ * retention has therefore removed it without a tombstone. */
+static bool lacks_tombstone(struct database *d, const struct writer_state *w,
+			    const struct change *c, struct row latest)
 {
 	const uint32_t count = latest.heard.count;
 
 	heard_extend(&latest.heard, &w->replaced);
 	if (latest.heard.count > count && latest.id > 0)
-		database_amend(d, w->shelf, latest.instance, &latest.heard);
-	return w->replaced.count && !(latest.flags & ROW_REMNANT) &&
+		database_amend(d, w->version, latest.instance, &latest.heard);
+	return w->replaced.count && !(latest.flags & ROW_TOMBSTONE) &&
 	       latest.sample.seq == c->row.sample.seq &&
 	       latest.sample.seq <= c->origin->removed_seq;
 }
 
 /* review() ends a KEEP_LAST value, with a dispose that also reaches the readers that resume. */
-static void keep_remnant(struct store *store, struct change *c)
+static void keep_tombstone(struct store *store, struct change *c)
 {
 	struct writer_state *w = c->source->user;
 	struct database *d = &store->database;
@@ -625,23 +630,23 @@ static void keep_remnant(struct store *store, struct change *c)
 	const struct row *latest;
 	struct key_search k;
 
-	c->origin = database_edit_origin(d, w->shelf, &sample->writer);
+	c->origin = database_edit_origin(d, w->version, &sample->writer);
 	c->row.stored_ns = stored_time(d, c);
 	c->row.sample.key_only |= !sample->payload;
 	if (!find_instance(d, c->source, &c->row, &k))
 		return;
-	latest = database_latest(d, w->shelf, c->row.instance);
+	latest = database_latest(d, w->version, c->row.instance);
 	if (latest && same_guid(&latest->sample.writer, &sample->writer) &&
 	    latest->sample.seq >= sample->seq) {
-		if (!lacks_remnant(d, w, c, *latest))
+		if (!lacks_tombstone(d, w, c, *latest))
 			return;
 	} else if (latest && sample->kind & APUS_DISPOSE &&
-		   database_origin(d, w->shelf, &latest->sample.writer).depth &&
-		   !database_has_stranger(d, w->shelf, &w->replaced)) {
+		   database_origin(d, w->version, &latest->sample.writer).depth &&
+		   !database_has_stranger(d, w->version, &w->replaced)) {
 		return;
 	}
 	/* A KEEP_LAST dispose is an ordinary row while the file has the log that it ends. */
-	if (c->origin->depth && database_is_logged(d, w->shelf, c->row.instance) &&
+	if (c->origin->depth && database_is_logged(d, w->version, c->row.instance) &&
 	    !database_holds(d, c->origin, sample->seq)) {
 		keep_change(store, &copy);
 		return;
@@ -650,8 +655,8 @@ static void keep_remnant(struct store *store, struct change *c)
 	order_row(store, c->source, &c->row);
 	if (c->row.flags & ROW_LATE)
 		return;
-	database_copy_remnant(d, w->shelf, &c->row);
-	courier_on_writer(store, &(struct writer_state){w->shelf, .contested_id = c->row.id});
+	database_copy_tombstone(d, w->version, &c->row);
+	scheduler_on_writer(store, &(struct writer_state){w->version, .contested_id = c->row.id});
 }
 
 /* Another store serves a value that this one has settled. If its instance has ended, a new dispose says so. */
@@ -664,19 +669,19 @@ static void review(struct store *store, struct source *s, const struct apus_raw_
 	struct key_search k;
 
 	if (!find_instance(&store->database, s, &row, &k) ||
-	    !ended_is_proven(&store->database, w->shelf, &row))
+	    !ended_is_proven(&store->database, w->version, &row))
 		return;
-	removed = database_latest(&store->database, w->shelf, row.instance);
+	removed = database_latest(&store->database, w->version, row.instance);
 	w->replaced = (struct heard){1, {{value->writer, value->seq}}};
 	if (removed)
 		w->replaced.writers[w->replaced.count++] =
 			(struct apus_sample_identity){removed->sample.writer, removed->sample.seq};
 	/* No writer has the GUID of the feed, and no other store gets this feed. */
 	dispose.writer = s->guid;
-	dispose.seq = database_origin(&store->database, w->shelf, &s->guid).heard_seq + 1;
+	dispose.seq = database_origin(&store->database, w->version, &s->guid).heard_seq + 1;
 	dispose.source_time_ns += value->source_time_ns < INT64_MAX;
 	dispose.kind = APUS_DISPOSE;
-	database_edit_origin(&store->database, w->shelf, &s->guid)->depth = 1;
+	database_edit_origin(&store->database, w->version, &s->guid)->depth = 1;
 	keep_change(store, &(struct change){s, .tag = MIRROR_ROW,
 					    .row = {.sample = dispose, .is_for_peer = true}});
 }
@@ -686,10 +691,10 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 {
 	struct writer_state *w = state_of(store, s);
 
-	/* Without its type, the feed of another store would lead to the wrong shelf. That store tries again. */
+	/* Without its type, the feed of another store would lead to the wrong version. That store tries again. */
 	if (s->is_of_store && s->has_hash && s->guessed)
 		return;
-	if (!w || (!w->shelf && !find_shelf(store, s, w, sample)))
+	if (!w || (!w->version && !find_version(store, s, w, sample)))
 		return;
 	if (w->conflict) {
 		tap_reject(store->tap, s); /* its match may be a new one */
@@ -701,17 +706,17 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 		w->key_type = NULL;
 	w->is_guess = false;
 	w->has_skipped |= !s->is_of_store && (tag & ~INTAKE_IN_STEP) == APUS_FEED_LATER;
-	if (store->database.remnants.has_hashed)
+	if (store->database.tombstones.has_hashed)
 		ended_add_key(store, s, sample);
 	if (s->is_of_store && tag & MIRROR_DOUBTED)
 		review(store, s, sample);
-	else if (s->is_of_store && tag & MIRROR_REMNANT)
-		keep_remnant(store, &(struct change){s, .row.sample = *sample});
+	else if (s->is_of_store && tag & MIRROR_TOMBSTONE)
+		keep_tombstone(store, &(struct change){s, .row.sample = *sample});
 	else
 		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;
 	w->is_raced = false;
-	if (w->contest.shelf && store->database.file.met_ns)
+	if (w->contest.version && store->database.file.met_ns)
 		contest_add(store, &w->contest, sample->source_time_ns);
-	w->contest.shelf = NULL;
+	w->contest.version = NULL;
 }

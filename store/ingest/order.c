@@ -122,11 +122,11 @@ static void forget_writer(struct heard *h, const struct apus_guid *writer)
 
 /* Puts the writer of a change first. A writer that has left makes room before a live one, which can
  * still send its old value to a reader. */
-static void add_heard(struct store *store, struct heard *h, const struct shelf *shelf,
+static void add_heard(struct store *store, struct heard *h, const struct topic_version *version,
 		      const struct apus_raw_sample *change)
 {
 	/* The writer's last number is the same for many instances, which saves notes in a feed. */
-	const int64_t seq = database_origin(&store->database, shelf, &change->writer).heard_seq;
+	const int64_t seq = database_origin(&store->database, version, &change->writer).heard_seq;
 
 	forget_writer(h, &change->writer);
 	for (uint32_t i = h->count; i > 0 && h->count == APUS_FEED_HEARD_MAX; i--)
@@ -206,69 +206,72 @@ static bool has_heard(const struct heard *h, const struct apus_raw_sample *chang
 
 /* Negative if the origin of a logged row precedes that of the latest, positive if it follows, and otherwise 0.
  * A value may have come from a history, long after it was written. */
-static int compare_eras(struct database *d, const struct shelf *shelf, const struct row *row,
-			const struct row *latest)
+static int compare_logical_times(struct database *d, const struct topic_version *version,
+				 const struct row *row, const struct row *latest)
 {
-	const struct origin own = database_origin(d, shelf, &row->sample.writer),
-			    other = database_origin(d, shelf, &latest->sample.writer);
+	const struct origin own = database_origin(d, version, &row->sample.writer),
+			    other = database_origin(d, version, &latest->sample.writer);
 
-	return row->log ? (other.last_era < own.first_era) - (own.last_era < other.first_era) : 0;
+	return row->log ? (other.last_logical_time < own.first_logical_time) -
+				  (own.last_logical_time < other.first_logical_time)
+			: 0;
 }
 
-static void doubt_order(struct store *store, struct shelf *shelf, const struct apus_raw_sample *a,
-			const struct apus_raw_sample *b)
+static void doubt_order(struct store *store, struct topic_version *version,
+			const struct apus_raw_sample *a, const struct apus_raw_sample *b)
 {
-	doubts_raise(store, shelf, APUS_FEED_DOUBTS_ORDER, &a->writer,
+	doubts_raise(store, version, APUS_FEED_DOUBTS_ORDER, &a->writer,
 		     (struct apus_range){a->seq, a->seq});
-	doubts_raise(store, shelf, APUS_FEED_DOUBTS_ORDER, &b->writer,
+	doubts_raise(store, version, APUS_FEED_DOUBTS_ORDER, &b->writer,
 		     (struct apus_range){b->seq, b->seq});
 }
 
 /* True if the row has the earlier source time. If the stores have heard the two writers in the opposite order,
  * one of them was out of reach or has a wrong clock. No store can tell which. */
-static bool is_older_by_clock(struct store *store, struct shelf *shelf, const struct row *row,
-			      const struct row *latest)
+static bool is_older_by_clock(struct store *store, struct topic_version *version,
+			      const struct row *row, const struct row *latest)
 {
 	struct database *d = &store->database;
 	const bool is_older = row->sample.source_time_ns < latest->sample.source_time_ns;
-	const struct origin loser = database_origin(d, shelf,
+	const struct origin loser = database_origin(d, version,
 						    &(is_older ? row : latest)->sample.writer),
-			    winner = database_origin(d, shelf,
+			    winner = database_origin(d, version,
 						     &(is_older ? latest : row)->sample.writer);
 	/* The other stores have yet to say when they first heard a writer that this one has found at its start. */
 	const bool is_from_start =
-		llabs(loser.first_era - store->started_wall_ns / 1000) < FOUND_NS / 1000 &&
+		llabs(loser.first_logical_time - store->started_wall_ns / 1000) < FOUND_NS / 1000 &&
 		mirror_state(store).is_behind;
 	/* By its clock, a writer that is new to the file has written while the previous run was listening. */
 	const bool was_unheard =
-		is_older && loser.first_era > store->started_wall_ns / 1000 &&
-		row->sample.source_time_ns / 1000 < store->started_era - HISTORY_NS / 1000;
+		is_older && loser.first_logical_time > store->started_wall_ns / 1000 &&
+		row->sample.source_time_ns / 1000 < store->started_logical_time - HISTORY_NS / 1000;
 	const bool is_reversed = has_heard(&latest->heard, &row->sample) &&
 				 is_clearly_before(latest->sample.source_time_ns,
 						   row->sample.source_time_ns, LATE_NS);
 
 	if (!is_reversed && !was_unheard &&
-	    (is_from_start || loser.first_era - winner.last_era <= LATE_NS / 1000))
+	    (is_from_start ||
+	     loser.first_logical_time - winner.last_logical_time <= LATE_NS / 1000))
 		return is_older;
-	doubt_order(store, shelf, &row->sample, &latest->sample);
-	if (!shelf->has_warned_of_clocks) {
+	doubt_order(store, version, &row->sample, &latest->sample);
+	if (!version->has_warned_of_clocks) {
 		complain(
 			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
 			"if the clocks of the writers differ, synchronise them and write their values again",
-			shown(shelf->stream.topic));
-		shelf->has_warned_of_clocks = true;
+			shown(version->stream.topic));
+		version->has_warned_of_clocks = true;
 		store->health.differences++;
 	}
 	return is_older;
 }
 
 /* Source times decide only between origins that no store has seen one after the other. */
-static bool is_old_copy(struct store *store, struct shelf *shelf, const struct row *row,
+static bool is_old_copy(struct store *store, struct topic_version *version, const struct row *row,
 			const struct row *latest)
 {
-	const int order = compare_eras(&store->database, shelf, row, latest);
+	const int order = compare_logical_times(&store->database, version, row, latest);
 
-	return order ? order < 0 : is_older_by_clock(store, shelf, row, latest);
+	return order ? order < 0 : is_older_by_clock(store, version, row, latest);
 }
 
 /* True if the instance's latest row, which is another origin's, is newer than this one. */
@@ -284,19 +287,19 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	/* The two stores have heard both values, in opposite orders. */
 	if (!row->log && has_heard(&latest->heard, &row->sample) &&
 	    has_heard(&w->replaced, &latest->sample))
-		return is_older_by_clock(store, w->shelf, row, latest);
+		return is_older_by_clock(store, w->version, row, latest);
 	if (s->is_of_store)
 		return has_heard(&latest->heard, &row->sample) ||
 		       (!has_heard(&w->replaced, &latest->sample) &&
-			is_old_copy(store, w->shelf, row, latest));
+			is_old_copy(store, w->version, row, latest));
 	/* Another writer of a stream may bring a displaced value before the other store does. */
 	if (!row->log && has_heard(&latest->heard, &row->sample))
 		return !apus_guid_is_stream(&s->origin) ||
-		       is_older_by_clock(store, w->shelf, row, latest);
+		       is_older_by_clock(store, w->version, row, latest);
 	if (has_heard(&latest->heard, &row->sample))
 		return true;
-	if (row->log && mirror_has(store, w->shelf, row))
-		return is_old_copy(store, w->shelf, row, latest);
+	if (row->log && mirror_has(store, w->version, row))
+		return is_old_copy(store, w->version, row, latest);
 	if (row->sample.source_time_ns >= latest->sample.source_time_ns ||
 	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
@@ -309,13 +312,13 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 		       (w->known_seq ||
 			keeper_is_live(keeper_find(store, &latest->sample.writer))) &&
 		       is_old_history(store, w, &row->sample, &latest->sample) &&
-		       is_older_by_clock(store, w->shelf, row, latest);
+		       is_older_by_clock(store, w->version, row, latest);
 	return is_old_history(store, w, &row->sample, &latest->sample) &&
-	       is_older_by_clock(store, w->shelf, row, latest);
+	       is_older_by_clock(store, w->version, row, latest);
 }
 
 /* A writer that is this far behind has a wrong clock, or was out of reach while another wrote its instance. */
-static void check_clock(struct store *store, struct shelf *shelf, const struct row *row,
+static void check_clock(struct store *store, struct topic_version *version, const struct row *row,
 			const struct row *latest)
 {
 	const int64_t own_ns = row->sample.source_time_ns, other_ns = latest->sample.source_time_ns;
@@ -324,14 +327,14 @@ static void check_clock(struct store *store, struct shelf *shelf, const struct r
 	    (!is_clearly_before(own_ns, other_ns, QUEUED_NS) &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
 		return;
-	doubt_order(store, shelf, &row->sample, &latest->sample);
-	if (shelf->has_warned_of_arrival)
+	doubt_order(store, version, &row->sample, &latest->sample);
+	if (version->has_warned_of_arrival)
 		return;
 	complain(
 		"warning: a sample of topic %s counts as the latest despite its older source time, because it came last; "
 		"if its writer was out of reach, write the current values again, and otherwise synchronise the clocks",
-		shown(shelf->stream.topic));
-	shelf->has_warned_of_arrival = true;
+		shown(version->stream.topic));
+	version->has_warned_of_arrival = true;
 }
 
 static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
@@ -352,7 +355,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	const bool is_exclusive = s->stream.qos.ownership == APUS_EXCLUSIVE;
 	struct database *d = &store->database;
 	struct writer_state *w = s->user;
-	const struct row *latest = database_latest(d, w->shelf, row->instance);
+	const struct row *latest = database_latest(d, w->version, row->instance);
 
 	row->flags |= w->is_raced ? ROW_RACED : 0;
 	if (!latest) {
@@ -379,34 +382,34 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	if (!is_older(store, s, row, latest)) {
 		if (!row->log && !s->is_of_store && !is_exclusive &&
 		    row->sample.source_time_ns < latest->sample.source_time_ns) {
-			w->contest = (struct contest){w->shelf,
+			w->contest = (struct contest){w->version,
 						      {latest->sample.writer, latest->sample.seq},
 						      latest->sample.source_time_ns};
 			memcpy(w->contest.instance, row->instance, sizeof(row->instance));
 		}
 		if (!s->is_of_store && (row->log || !is_exclusive))
-			check_clock(store, w->shelf, row, latest);
+			check_clock(store, w->version, row, latest);
 		contest_mark(store, s, row, latest);
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);
-		add_heard(store, &row->heard, w->shelf, &latest->sample);
+		add_heard(store, &row->heard, w->version, &latest->sample);
 		inherit_heard(row, &w->replaced);
 		note_contest(w, row, d->last_id + 1);
 		return true;
 	}
 	row->flags |= ROW_LATE;
-	row->is_tangled = row->log;
+	row->is_out_of_order = row->log;
 	contest_mark_latest(store, s, row, latest);
 	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + FOUND_NS &&
-	    compare_eras(d, w->shelf, row, latest) > 0)
+	    compare_logical_times(d, w->version, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
 	if (!is_exclusive &&
 	    (!row->log || keeper_is_live(keeper_find(store, &row->sample.writer)))) {
 		struct heard heard = latest->heard;
 
-		add_heard(store, &heard, w->shelf, &row->sample);
-		database_amend(d, w->shelf, row->instance, &heard);
+		add_heard(store, &heard, w->version, &row->sample);
+		database_amend(d, w->version, row->instance, &heard);
 		note_contest(w, row, latest->id);
 	}
 	return row->log;

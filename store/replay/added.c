@@ -20,7 +20,7 @@
 
 struct added {
 	struct added *next;
-	struct apus_filter *filter; /* for the present shelf; NULL: none */
+	struct apus_filter *filter; /* for the present version; NULL: none */
 	char expression[];
 };
 
@@ -63,13 +63,13 @@ bool added_take(struct client *c)
 
 const char *added_compile(struct client *c, char why[ADDED_WHY_BYTES])
 {
-	const struct apus_type *type = c->shelf->type;
+	const struct apus_type *type = c->version->type;
 	const char *fault = NULL;
 
 	if (!type)
-		type = catalog_from_files(c->store->catalog, c->shelf->stream.type_name);
+		type = catalog_from_files(c->store->catalog, c->version->stream.type_name);
 	if (!type)
-		type = apus_type_builtin(c->shelf->stream.type_name);
+		type = apus_type_builtin(c->version->stream.type_name);
 	for (struct added *a = c->keys; a; a = a->next) {
 		struct apus_filter_error error;
 		int rc;

@@ -2,9 +2,9 @@
 /*
  * A durable reader, as the store sees it. values.c chooses the rows for an ordinary reader, and log.c
  * those for a request. Both get them in order from walk.c. added.c keeps what a reader has added to its
- * watch list. courier.c sends the rows. An ordinary reader that asks for holes is a second client meanwhile.
+ * watch list. scheduler.c sends the rows. An ordinary reader that asks for holes is a second client meanwhile.
  *
- * holdings.c knows what the reader has, and versions.c which shelves it can read. reports.c tells the reader
+ * received.c knows what the reader has, and versions.c which versions it can read. reports.c tells the reader
  * of rows that it does not get, or gets out of order, and doubts.c of those that the store cannot vouch for.
  * unsent.c names the changes that were removed before it got them.
  * siblings.c serves an instance whose writers have different partitions or durabilities.
@@ -27,13 +27,13 @@ enum phase {
 	DRAINING,
 };
 
-/** One pass over the shelves, for an ordinary reader. Times are monotonic. */
+/** One pass over the versions, for an ordinary reader. Times are monotonic. */
 struct round {
 	int64_t after_id, last_id;
 	int64_t from_ns, to_ns; /**< it serves the departures in between; from_ns 0: all */
 	bool repeats;           /**< instead, it serves the current values of the client's `keys` */
 	bool is_whole;          /**< it serves the rows of live writers too */
-	int64_t last_shelf_id;  /**< later shelves are not part of it */
+	int64_t last_version_id; /**< later versions are not part of it */
 };
 
 /** The rows of an origin that were stored late, and are sent ahead of their ids. */
@@ -42,14 +42,14 @@ struct detour {
 	struct span span; /**< what is left of it; first_seq 0: there is no detour */
 };
 
-/** tangle.c's. */
-struct tangle {
-	struct tangled first; /**< the earliest that lies ahead, */
-	int64_t known_id;     /**< as of this tangled_id of the file */
+/** reorder.c's. */
+struct reorder {
+	struct out_of_order first; /**< the earliest that lies ahead, */
+	int64_t known_id;          /**< as of this out_of_order_id of the file */
 	struct strand *strands;
 	size_t count;
 	int64_t listed_id;  /**< the file's last row when the strands were listed */
-	int64_t widened_id; /**< the row of the last tangle_widen_detour() */
+	int64_t widened_id; /**< the row of the last reorder_widen_detour() */
 };
 
 #define SUCCESSORS_MAX 16
@@ -57,7 +57,7 @@ struct tangle {
 /** An origin of which the reader has or may have samples. Those of earlier origins are then out of order. */
 struct successor {
 	struct apus_guid origin;
-	int64_t since; /**< its first era; 0: there is none */
+	int64_t since; /**< its first logical time; 0: there is none */
 };
 
 /** In one feed. The reader looks at all its instances for each. */
@@ -98,23 +98,23 @@ struct client {
 	int64_t keys_due_ns; /**< from then on */
 	enum phase phase;
 	int64_t phase_end_ns;
-	const struct shelf *shelf; /**< of the feed */
+	const struct topic_version *version; /**< of the feed */
 	struct feed feed;
 	bool is_notice, is_answered, has_warned;
 	bool is_asking, has_had_all; /**< `wants_all` has been seen, and a whole round has begun */
-	int64_t whole_shelf_id;      /**< the last shelf of that round */
+	int64_t whole_version_id;    /**< the last version of that round */
 	bool must_restart;           /**< the feed has passed a hole that is filled now */
 	bool has_jumped;             /**< the feed has a row behind a hole */
 	struct heard heard;          /**< as the feed has sent it */
 
 	/* values.c */
 	struct replacement replacements[REPLACEMENTS_MAX];
-	uint32_t replacement_count, remnant_count;
-	int64_t remnant_id; /**< the last that it has been offered */
+	uint32_t replacement_count, tombstone_count;
+	int64_t tombstone_id; /**< the last that it has been offered */
 
-	/* holdings.c */
-	void *holdings;          /**< a tsearch() tree */
-	int64_t holdings_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
+	/* received.c */
+	void *received;          /**< a tsearch() tree */
+	int64_t received_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
 	bool has_asked;          /**< through this feed */
 	int64_t answered_wall_ns; /**< 0: it did not answer in time */
 	bool takes_ranges;        /**< the reader answers, and takes APUS_FEED_OPERAND */
@@ -123,7 +123,7 @@ struct client {
 	struct verdict *verdicts;
 
 	/* siblings.c */
-	unsigned place_count; /**< that it matches; a place with several shelves may count again */
+	unsigned place_count; /**< that it matches; a place with several versions may count again */
 
 	/* reports.c */
 	struct apus_feed_range skipped; /**< that is yet to be reported; first 0: none */
@@ -150,7 +150,7 @@ struct client {
 	void *cursors; /**< a tsearch() tree */
 	struct cursor *recent;
 	struct detour detour;
-	struct tangle tangle;
+	struct reorder reorder;
 	bool is_held; /**< the next row waits for earlier ones */
 
 	/* log.c */
@@ -166,9 +166,9 @@ struct client {
 	int64_t removed_rows, forgotten_rows; /**< of the file, when the reader was last told */
 };
 
-/** True if the reader's QoS matches the shelf's. A reader of another type never matches, but a program
+/** True if the reader's QoS matches the version's. A reader of another type never matches, but a program
  *  such as `apus sub` learns the type from the feed's announcement and comes back with the right one. */
-bool client_suits(const struct client *c, const struct shelf *shelf);
+bool client_suits(const struct client *c, const struct topic_version *version);
 
 /** The values of an origin that were stored after one with a higher number. */
 struct late_values {
@@ -199,21 +199,22 @@ struct cursor {
 	int64_t marks[4];         /**< passed.c's */
 };
 
-/** A reader takes no number twice or out of order, so an instance's last row carries a dispose that cannot follow it. */
+/** A reader takes no number twice or out of order, so an instance's last row carries a dispose that cannot follow
+ *  it. */
 static inline void row_join_dispose(struct row *row)
 {
 	row->sample.kind |= APUS_DISPOSE;
-	row->flags |= ROW_REMNANT;
+	row->flags |= ROW_TOMBSTONE;
 }
 
 /** Queues a row if the reader is owed it. Returns false to end the step in front of that row. */
-typedef bool walk_fn(struct client *c, const struct shelf *shelf, const struct row *row,
+typedef bool walk_fn(struct client *c, const struct topic_version *version, const struct row *row,
 		     const struct cursor *cursor);
 /** Offers a step of the rows up to `last_id`. Returns true if no row follows. */
 bool walk_step(struct client *c, int64_t last_id, walk_fn *offer);
-/** The first shelf from this one on that the client reads, and that has rows above `after_id`; or NULL. */
-const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *shelf,
-				    int64_t after_id);
+/** The first version from this one on that the client reads, and that has rows above `after_id`; or NULL. */
+const struct topic_version *
+walk_version_from(const struct client *c, const struct topic_version *version, int64_t after_id);
 /** Finds or adds a cursor. Without memory it fails the outbox, and returns NULL. */
 struct cursor *walk_cursor(struct client *c, const struct apus_guid *origin);
 /** True if the cursor of a row's origin has reached that row. */
@@ -222,47 +223,47 @@ bool walk_has_passed(struct client *c, const struct row *row);
 void walk_reset(struct client *c, int64_t after_id);
 
 /** Sets c->detour and returns true if rows with higher ids are to precede the walk's next row. */
-bool tangle_begin_detour(struct client *c, const struct row *next);
+bool reorder_begin_detour(struct client *c, const struct row *next);
 /** Replaces a detour for one origin, because the rows of others may lie between its own. */
-void tangle_widen_detour(struct client *c, const struct row *next);
-void tangle_reset(struct client *c);
+void reorder_widen_detour(struct client *c, const struct row *next);
+void reorder_reset(struct client *c);
 
 /** The number of an origin up to which the reader wants no row. */
 int64_t walk_requested(const struct client *c, const struct apus_guid *origin);
 /** Asks the reader what it has, through the feed. Returns false while the answer is awaited. */
-bool holdings_update(struct client *c);
-bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_t seq);
+bool received_update(struct client *c);
+bool received_has(const struct client *c, const struct apus_guid *origin, int64_t seq);
 /** True if no change of `earlier` has displaced a value of `origin` at the reader. */
-bool holdings_came_after(const struct client *c, const struct apus_guid *origin,
+bool received_came_after(const struct client *c, const struct apus_guid *origin,
 			 const struct apus_guid *earlier);
 /** Visits the first range of each origin that the reader has. */
-void holdings_visit(struct client *c,
+void received_visit(struct client *c,
 		    void (*visit)(struct client *c, const struct apus_feed_range *range));
 /** True if a repair covers every stream, and not only those that the reader has begun. */
-bool holdings_wants_all_streams(const struct client *c);
-void holdings_free(struct client *c);
+bool received_wants_all_streams(const struct client *c);
+void received_free(struct client *c);
 
-/** A shelf whose type has yet to be compared with the reader's, or NULL. */
-const struct shelf *versions_unknown(const struct client *c);
+/** A version whose type has yet to be compared with the reader's, or NULL. */
+const struct topic_version *versions_unknown(const struct client *c);
 /** Compares that type, with c->feed. Returns 0, APUS_EAGAIN while the reader's type is awaited, or an error. */
 int versions_probe(struct client *c);
-/** True if the reader matches the shelf's QoS and, as far as is known, its type. */
-bool versions_fit(const struct client *c, const struct shelf *shelf);
-/** True if a round of an ordinary reader has a feed for this shelf. */
-bool versions_has_feed(const struct client *c, const struct shelf *shelf);
-/** True for a shelf of the reader's topic and partitions. */
-bool versions_concern(const struct client *c, const struct shelf *shelf);
+/** True if the reader matches the version's QoS and, as far as is known, its type. */
+bool versions_fit(const struct client *c, const struct topic_version *version);
+/** True if a round of an ordinary reader has a feed for this version. */
+bool versions_has_feed(const struct client *c, const struct topic_version *version);
+/** True for a version of the reader's topic and partitions. */
+bool versions_concern(const struct client *c, const struct topic_version *version);
 void versions_free(struct client *c);
 
 /** Sets c->place_count. */
 void siblings_count_places(struct client *c);
 /** Hides or amends a row as the reader's other places demand, or tells the reader of a doubt. */
-void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row);
+void siblings_apply(struct client *c, const struct topic_version *version, struct row *row);
 
-/** Finds the successors, once holdings_update() is done. */
+/** Finds the successors, once received_update() is done. */
 void reports_begin(struct client *c);
 /** Queues the notes that precede a row. Returns false if the reader is not to get the row. */
-bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row);
+bool reports_row(struct client *c, const struct topic_version *version, const struct row *row);
 /** The reader of a round has got that row or is not owed it, and no later round need offer it. */
 void reports_cover(struct client *c, const struct row *row);
 /** Queues the notes that say where the history of a round begins. */
@@ -282,14 +283,14 @@ void unsent_end_round(struct client *c);
 
 /** Adds a doubt if the source times put all of an origin in front of one that the stores heard earlier. */
 void doubts_compare(struct client *c, const struct origin *earlier, const struct origin *later);
-/** Returns true if the reader is owed a note of the shelves' new doubts. */
+/** Returns true if the reader is owed a note of the versions' new doubts. */
 bool doubts_take_news(struct client *c);
 /** Queues the note that the reader is owed, if any. */
 void doubts_flush(struct client *c);
 /** Queues a note of one cause, unless the reader has had one. */
 void doubts_tell(struct client *c, enum apus_feed_doubt cause);
 /** As doubts_flush(), after a look at the doubts of a row, or of the live writers and the other versions. */
-void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row);
+void doubts_check_row(struct client *c, const struct topic_version *version, const struct row *row);
 void doubts_check_writers(struct client *c);
 /** The same for the logs ahead of a new KEEP_ALL reader, and for the values of its earlier runs. */
 void doubts_check_start(struct client *c);
@@ -297,7 +298,8 @@ void doubts_check_start(struct client *c);
 /** Puts a number into the position of a resuming reader, under a GUID that no origin has. */
 void passed_mark(struct client *c, struct apus_sample_identity mark);
 /** Queues marks in front of a value, if the reader passes over numbers that the store has never had. */
-void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample_identity value);
+void passed_note(struct client *c, const struct topic_version *version,
+		 struct apus_sample_identity value);
 /** Tells the reader if the store has values for numbers that it has passed, here or at another store. */
 void passed_check(struct client *c, const struct origin *origin);
 
@@ -305,7 +307,7 @@ void passed_check(struct client *c, const struct origin *origin);
 void added_note(struct client *c, const struct apus_endpoint_info *reader);
 /** Moves the added keys to c->keys, unless that has some. Returns false if there are none. */
 bool added_take(struct client *c);
-/** Prepares added_selects() for c->keys and c->shelf. Returns NULL, or what is wrong, which may be in `why`. */
+/** Prepares added_selects() for c->keys and c->version. Returns NULL, or what is wrong, which may be in `why`. */
 const char *added_compile(struct client *c, char why[ADDED_WHY_BYTES]);
 bool added_selects(const struct added *keys, const struct apus_raw_sample *sample);
 /** Frees a list, and sets it to NULL. */

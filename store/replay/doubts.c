@@ -16,20 +16,20 @@
 
 /* ---- finding ---- */
 
-bool doubts_raise(struct store *store, struct shelf *shelf, enum apus_feed_doubt cause,
+bool doubts_raise(struct store *store, struct topic_version *version, enum apus_feed_doubt cause,
 		  const struct apus_guid *origin, struct apus_range range)
 {
-	if (!database_add_doubt(&store->database, &(struct origin){*origin, shelf->place}, cause,
+	if (!database_add_doubt(&store->database, &(struct origin){*origin, version->place}, cause,
 				range))
 		return false;
-	shelf->new_doubts |= 1U << cause;
+	version->new_doubts |= 1U << cause;
 	store->has_new_doubts = true;
 	return true;
 }
 
 struct cut {
 	struct store *store;
-	struct shelf *shelf;
+	struct topic_version *version;
 	int64_t time_ns, seq;
 };
 
@@ -53,14 +53,14 @@ static void doubt_older_rows(void *cut, const struct origin *o)
 	if (o->last_time_ns >= c->time_ns)
 		database_visit_block(d, o, 0, database_seek(d, o, 0, c->time_ns), pass_older_row,
 				     c);
-	doubts_raise(c->store, c->shelf, APUS_FEED_DOUBTS_VALUE, &o->guid,
+	doubts_raise(c->store, c->version, APUS_FEED_DOUBTS_VALUE, &o->guid,
 		     (struct apus_range){database_span_above(d, o, 0).first_seq, c->seq});
 }
 
-void doubts_raise_before(struct store *store, struct shelf *shelf, int64_t time_ns)
+void doubts_raise_before(struct store *store, struct topic_version *version, int64_t time_ns)
 {
-	database_visit_origins(&store->database, shelf, 0, doubt_older_rows,
-			       &(struct cut){store, shelf, time_ns});
+	database_visit_origins(&store->database, version, 0, doubt_older_rows,
+			       &(struct cut){store, version, time_ns});
 }
 
 static void doubt_values(void *database, const struct origin *o)
@@ -70,9 +70,9 @@ static void doubt_values(void *database, const struct origin *o)
 				   (struct apus_range){1, o->last_seq});
 }
 
-void doubts_add_to_values(struct database *d, const struct shelf *shelf)
+void doubts_add_to_values(struct database *d, const struct topic_version *version)
 {
-	database_visit_origins(d, shelf, 0, doubt_values, d);
+	database_visit_origins(d, version, 0, doubt_values, d);
 }
 
 static bool take_time(void *time_ns, const struct row *row)
@@ -86,7 +86,7 @@ void doubts_compare(struct client *c, const struct origin *earlier, const struct
 	struct database *d = &c->store->database;
 	int64_t begin_ns = INT64_MIN;
 
-	if (!c->keeps_all || earlier->first_era >= later->first_era ||
+	if (!c->keeps_all || earlier->first_logical_time >= later->first_logical_time ||
 	    !is_clearly_before(later->last_time_ns, earlier->last_time_ns, LATE_NS) ||
 	    database_doubt(d, later, APUS_FEED_DOUBTS_ORDER).accepted_seq)
 		return;
@@ -107,16 +107,16 @@ static void find_namesake(void *client, const struct origin *o)
 	if (o->last_seq <= o->removed_seq ||
 	    !database_doubt(d, o, APUS_FEED_DOUBTS_STREAM).open.first)
 		return;
-	for (const struct shelf *s = d->shelves;
+	for (const struct topic_version *s = d->versions;
 	     s && !((c->owed_doubts | c->told_doubts) & NAMESAKES); s = s->next)
 		if (s->place != o->place && versions_fit(c, s) && database_has_namesake(d, s, o))
 			c->owed_doubts |= NAMESAKES;
 }
 
-static void check_namesakes(struct client *c, const struct shelf *shelf)
+static void check_namesakes(struct client *c, const struct topic_version *version)
 {
-	if (versions_fit(c, shelf))
-		database_visit_origins(&c->store->database, shelf, 0, find_namesake, c);
+	if (versions_fit(c, version))
+		database_visit_origins(&c->store->database, version, 0, find_namesake, c);
 }
 
 bool doubts_take_news(struct client *c)
@@ -125,7 +125,7 @@ bool doubts_take_news(struct client *c)
 
 	if (session_now_ns() >= c->doubts_due_ns)
 		c->told_doubts = 0;
-	for (const struct shelf *s = c->store->database.shelves; s; s = s->next) {
+	for (const struct topic_version *s = c->store->database.versions; s; s = s->next) {
 		if (!s->new_doubts || !c->takes_identities || c->repairs || !versions_fit(c, s))
 			continue;
 		c->owed_doubts |= s->new_doubts & ~c->told_doubts & ~NAMESAKES;
@@ -159,8 +159,8 @@ void doubts_tell(struct client *c, enum apus_feed_doubt cause)
 }
 
 /* A reader of the whole history cares for the order of all rows, and any other only for the latest. */
-static bool concerns(const struct client *c, const struct shelf *shelf, const struct row *row,
-		     enum apus_feed_doubt cause, struct apus_range range)
+static bool concerns(const struct client *c, const struct topic_version *version,
+		     const struct row *row, enum apus_feed_doubt cause, struct apus_range range)
 {
 	struct database *d = &c->store->database;
 
@@ -169,16 +169,16 @@ static bool concerns(const struct client *c, const struct shelf *shelf, const st
 	if (row->log &&
 	    ((cause == APUS_FEED_DOUBTS_ORDER && c->keeps_all) || cause == APUS_FEED_DOUBTS_KEY))
 		return true;
-	if (row->sample.seq < range.first || !database_is_latest(d, shelf, row))
+	if (row->sample.seq < range.first || !database_is_latest(d, version, row))
 		return false;
 	/* A log without keys has events, and no last value. */
 	if (cause == APUS_FEED_DOUBTS_RACE)
-		return database_latest(d, shelf, row->instance)->flags & ROW_RACED &&
-		       (shelf->stream.keyed || !row->log || !c->keeps_all);
+		return database_latest(d, version, row->instance)->flags & ROW_RACED &&
+		       (version->stream.keyed || !row->log || !c->keeps_all);
 	return cause == APUS_FEED_DOUBTS_ORDER || !(row->sample.kind & APUS_DISPOSE);
 }
 
-void doubts_check_row(struct client *c, const struct shelf *shelf, const struct row *row)
+void doubts_check_row(struct client *c, const struct topic_version *version, const struct row *row)
 {
 	struct database *d = &c->store->database;
 	struct cursor *cursor = d->doubts.all ? walk_cursor(c, &row->sample.writer) : NULL;
@@ -188,12 +188,12 @@ void doubts_check_row(struct client *c, const struct shelf *shelf, const struct 
 		return;
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {
 		const struct apus_range range =
-			database_doubt(d, &(struct origin){cursor->origin, shelf->place}, cause)
+			database_doubt(d, &(struct origin){cursor->origin, version->place}, cause)
 				.open;
 
 		if (!range.first || (cursor->told_doubts | NAMESAKES) >> cause & 1)
 			continue;
-		if (row->sample.seq <= range.last && concerns(c, shelf, row, cause, range)) {
+		if (row->sample.seq <= range.last && concerns(c, version, row, cause, range)) {
 			cursor->told_doubts |= 1U << cause;
 			c->owed_doubts |= 1U << cause;
 		} else if (row->sample.seq < range.last || !row->log) {
@@ -207,14 +207,14 @@ void doubts_check_row(struct client *c, const struct shelf *shelf, const struct 
 
 struct held {
 	struct client *client;
-	const struct shelf *shelf;
+	const struct topic_version *version;
 };
 
 static bool check_value(void *held, const struct row *row)
 {
 	const struct held *h = held;
 
-	doubts_check_row(h->client, h->shelf, row);
+	doubts_check_row(h->client, h->version, row);
 	return true;
 }
 
@@ -226,13 +226,13 @@ static void check_origin(void *held, const struct origin *o)
 	const int64_t doubted_seq = database_doubt(d, o, APUS_FEED_DOUBTS_ORDER).open.last;
 	bool has_doubt = false;
 
-	if (!o->depth && doubted_seq > o->removed_seq && !holdings_has(c, &o->guid, doubted_seq) &&
+	if (!o->depth && doubted_seq > o->removed_seq && !received_has(c, &o->guid, doubted_seq) &&
 	    (!c->resumes || o->last_time_ns >= c->request->time_ns))
 		doubts_tell(c, APUS_FEED_DOUBTS_ORDER);
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++)
 		has_doubt |= database_doubt(d, o, cause).open.first > 0;
 	if (has_doubt && c->resumes && o->first_value_id && walk_requested(c, &o->guid))
-		database_visit_values(d, h->shelf, o->first_value_id - 1, o->last_id, check_value,
+		database_visit_values(d, h->version, o->first_value_id - 1, o->last_id, check_value,
 				      held);
 }
 
@@ -242,7 +242,8 @@ void doubts_check_start(struct client *c)
 
 	if (!d->doubts.all || c->repairs)
 		return;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next) {
+	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, 0));
+	     s = s->next) {
 		check_namesakes(c, s);
 		if (c->keeps_all)
 			database_visit_origins(d, s, 0, check_origin, &(struct held){c, s});
@@ -259,12 +260,12 @@ static void check_writer(void *client, const struct origin *o)
 		c->owed_doubts |= 1U << APUS_FEED_DOUBTS_WRITER;
 }
 
-/* The walk of a KEEP_LAST reader leaves out the shelves that it cannot read. */
+/* The walk of a KEEP_LAST reader leaves out the versions that it cannot read. */
 static void check_versions(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = c->shelf->first_of_topic; s; s = s->next_of_topic)
+	for (const struct topic_version *s = c->version->first_of_topic; s; s = s->next_of_topic)
 		if (versions_concern(c, s) && !client_suits(c, s) &&
 		    database_next_id(d, s, 0) != INT64_MAX)
 			doubts_tell(c, APUS_FEED_DOUBTS_VERSION);
@@ -274,9 +275,9 @@ void doubts_check_writers(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	if (!c->keeps_all && !c->is_notice && !c->round.from_ns && versions_fit(c, c->shelf))
+	if (!c->keeps_all && !c->is_notice && !c->round.from_ns && versions_fit(c, c->version))
 		check_versions(c);
 	if (d->doubts.all && !c->round.after_id && !c->round.repeats && !c->is_notice)
-		database_visit_origins(d, c->shelf, -1, check_writer, c);
+		database_visit_origins(d, c->version, -1, check_writer, c);
 	doubts_flush(c);
 }

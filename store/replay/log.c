@@ -2,7 +2,7 @@
 /*
  * What a reader that resumes gets; see client.h.
  *
- * While its request is open, it gets the rows of all shelves that suit it, in the order of
+ * While its request is open, it gets the rows of all versions that suit it, in the order of
  * walk.c. Otherwise it only learns how far each departed writer has got, and asks if it lacks some.
  */
 #include "store/replay/client.h"
@@ -15,7 +15,7 @@
 struct survey {
 	struct client *client;
 	int64_t start_id;
-	const struct shelf *shelf;
+	const struct topic_version *version;
 };
 
 /* Returns the lowest start_id that `visit` has set, or the last row's id. */
@@ -25,9 +25,9 @@ static int64_t survey(struct client *c, int64_t after_id,
 	struct database *d = &c->store->database;
 	struct survey s = {c, d->last_id};
 
-	for (s.shelf = d->shelves; (s.shelf = walk_shelf_from(c, s.shelf, after_id));
-	     s.shelf = s.shelf->next)
-		database_visit_origins(d, s.shelf, after_id, visit, &s);
+	for (s.version = d->versions; (s.version = walk_version_from(c, s.version, after_id));
+	     s.version = s.version->next)
+		database_visit_origins(d, s.version, after_id, visit, &s);
 	return s.start_id;
 }
 
@@ -129,7 +129,7 @@ static void pass_forgotten(void *user, const struct origin *o)
 
 	if (!cursor)
 		return;
-	passed_note(c, s->shelf, last);
+	passed_note(c, s->version, last);
 	feed_note(&c->feed, APUS_FEED_STANDBY_LATER, last,
 		  lacks_dispose(c, o) ? o->removed_time_ns : o->last_time_ns);
 	raise_to(&cursor->value_seq, last.seq);
@@ -139,11 +139,12 @@ static void pass_forgotten(void *user, const struct origin *o)
 
 /* A logged row leaves its instance's values in the file, but only at the stores that had them first.
  * Returns true if a value has been replaced so. */
-static bool note_successor(struct client *c, const struct shelf *shelf, const struct row *value)
+static bool note_successor(struct client *c, const struct topic_version *version,
+			   const struct row *value)
 {
 	const struct row *latest =
 		c->has_logs && c->takes_ranges && !c->repairs
-			? database_latest(&c->store->database, shelf, value->instance)
+			? database_latest(&c->store->database, version, value->instance)
 			: NULL;
 
 	if (!latest || same_guid(&latest->sample.writer, &value->sample.writer))
@@ -158,24 +159,26 @@ static bool note_successor(struct client *c, const struct shelf *shelf, const st
 }
 
 /* A store that gets a writer's history late keeps it longer than the rows that have replaced it. A reader that
- * resumes gets no remnants, so it ends with such a row. */
-static bool has_outlasted(struct client *c, const struct shelf *shelf, const struct row *row)
+ * resumes gets no tombstones, so it ends with such a row. */
+static bool has_outlasted(struct client *c, const struct topic_version *version,
+			  const struct row *row)
 {
 	struct database *d = &c->store->database;
 	const int64_t time_ns = row->sample.source_time_ns;
 	const struct row *latest =
 		row->log && !c->repairs && is_clearly_before(time_ns, c->removed_time_ns, LATE_NS)
-			? database_latest(d, shelf, row->instance)
+			? database_latest(d, version, row->instance)
 			: NULL;
 
 	return latest && !(latest->sample.kind & APUS_DISPOSE) &&
 	       is_clearly_before(time_ns, latest->sample.source_time_ns, LATE_NS) &&
 	       latest->sample.source_time_ns <= c->removed_time_ns &&
-	       latest->sample.seq <= database_origin(d, shelf, &latest->sample.writer).removed_seq;
+	       latest->sample.seq <=
+		       database_origin(d, version, &latest->sample.writer).removed_seq;
 }
 
 /* A reader of 0.3 ignores APUS_FEED_STANDBY, and must not take the skipped number for a loss. */
-static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
+static bool add_row(struct client *c, const struct topic_version *version, const struct row *row,
 		    const struct cursor *cursor)
 {
 	const struct apus_sample_identity id = {row->sample.writer, row->sample.seq};
@@ -186,7 +189,7 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 	if (c->repairs && !row->log && !c->store->depth)
 		return true;
 	if (row->log && !follows) {
-		const struct origin o = database_origin(&c->store->database, shelf, &id.guid);
+		const struct origin o = database_origin(&c->store->database, version, &id.guid);
 		const int64_t removed_seq = database_removed(&c->store->database, &o);
 
 		reports_flush(c);
@@ -194,16 +197,16 @@ static bool add_row(struct client *c, const struct shelf *shelf, const struct ro
 		if (removed_seq > cursor->seq)
 			note_removed(c, &o);
 	}
-	if (!reports_row(c, shelf, row))
+	if (!reports_row(c, version, row))
 		return true;
 	if (!row->log) {
-		passed_note(c, shelf, id);
+		passed_note(c, version, id);
 		/* An earlier run of the reader may have had a change between the two. */
 		is_hidden |=
-			note_successor(c, shelf, row) &&
+			note_successor(c, version, row) &&
 			is_clearly_before(row->sample.source_time_ns, c->held_time_ns, LATE_NS);
 	}
-	if (has_outlasted(c, shelf, row))
+	if (has_outlasted(c, version, row))
 		doubts_tell(c, APUS_FEED_DOUBTS_VALUE);
 	if (is_hidden)
 		feed_note(&c->feed,
@@ -220,9 +223,9 @@ static bool has_heard(const struct client *c, struct apus_sample_identity id)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, -1));
-	     shelf = shelf->next)
-		if (database_origin(d, shelf, &id.guid).heard_seq >= id.seq)
+	for (const struct topic_version *version = d->versions;
+	     (version = walk_version_from(c, version, -1)); version = version->next)
+		if (database_origin(d, version, &id.guid).heard_seq >= id.seq)
 			return true;
 	return keeper_is_live(keeper_find(c->store, &id.guid));
 }
@@ -243,9 +246,9 @@ static void skip_held(struct client *c, const struct apus_feed_range *held)
 /* Skips what the reader has at a new request. A repair may name another stream than before. */
 static void seek(struct client *c)
 {
-	if (c->repairs && !(holdings_wants_all_streams(c) && c->after_id))
+	if (c->repairs && !(received_wants_all_streams(c) && c->after_id))
 		walk_reset(c, 0);
-	holdings_visit(c, skip_held);
+	received_visit(c, skip_held);
 	reports_begin(c);
 	if (c->repairs || !c->after_id)
 		survey(c, 0, tell_removed);
@@ -266,7 +269,7 @@ static bool replay(struct client *c)
 	/* The other stores may have what the request names. */
 	c->is_held = !c->has_sought &&
 		     (session_now_ns() < c->store->mature_ns ||
-		      mirror_safe_id(c->store, c->stream.topic) == 0 || !holdings_update(c));
+		      mirror_safe_id(c->store, c->stream.topic) == 0 || !received_update(c));
 	if (c->is_held)
 		return false;
 	if (c->after_id && d->removed_rows != c->removed_rows)
@@ -278,7 +281,7 @@ static bool replay(struct client *c)
 	if (!c->has_sought)
 		seek(c);
 	check_late_rows(c);
-	c->owes_end |= walk_shelf_from(c, d->shelves, c->after_id) != NULL;
+	c->owes_end |= walk_version_from(c, d->versions, c->after_id) != NULL;
 	is_done = walk_step(c, d->last_id, add_row);
 	reports_flush(c);
 	if (!is_done || (c->owes_end && !reports_end(c, c->reported_id)))

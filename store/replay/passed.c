@@ -80,7 +80,8 @@ static bool may_lack_values(const struct database *d, const struct apus_guid *or
 	return apus_guid_is_stream(origin) || d->file.met_ns;
 }
 
-void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample_identity value)
+void passed_note(struct client *c, const struct topic_version *version,
+		 struct apus_sample_identity value)
 {
 	struct cursor *cursor = cursor_of(c, &value.guid);
 	struct database *d = &c->store->database;
@@ -88,12 +89,12 @@ void passed_note(struct client *c, const struct shelf *shelf, struct apus_sample
 					value.seq - 1};
 
 	if (!cursor || hole.first > hole.last || !may_lack_values(d, &value.guid) ||
-	    database_is_settled(d, shelf, &value.guid, hole))
+	    database_is_settled(d, version, &value.guid, hole))
 		return;
 	if (!c->late_due_ns || !read_mark(c, cursor, MARK_ID))
 		raise_mark(c, cursor, MARK_ID, d->last_id);
 	if (hole.last > read_mark(c, cursor, MARK_SEQ))
-		raise_mark(c, cursor, MARK_SEQ, database_origin(d, shelf, &value.guid).heard_seq);
+		raise_mark(c, cursor, MARK_SEQ, database_origin(d, version, &value.guid).heard_seq);
 	raise_mark(c, cursor, MARK_FIRST, APUS_STREAM_NUMBER_MAX - hole.first);
 	raise_mark(c, cursor, MARK_LAST, hole.last);
 }

@@ -38,7 +38,7 @@ static struct origin find_origin(const struct client *c, const struct apus_guid 
 	struct database *d = &c->store->database;
 	struct origin o = {0};
 
-	for (const struct shelf *s = d->shelves; s && !o.heard_seq; s = s->next)
+	for (const struct topic_version *s = d->versions; s && !o.heard_seq; s = s->next)
 		if (versions_concern(c, s))
 			o = database_origin(d, s, guid);
 	return o;
@@ -54,13 +54,13 @@ static void note_precedes(struct client *c, const struct origin *o, struct apus_
 /* The reader may have had this origin from elsewhere before the previous one of this feed reached it. */
 static void note_latest(struct client *c, const struct origin *o)
 {
-	if (!o->depth && c->sent.heard_seq && c->sent.last_era < o->first_era) {
+	if (!o->depth && c->sent.heard_seq && c->sent.last_logical_time < o->first_logical_time) {
 		c->sent = find_origin(c, &c->sent.guid);
-		if (c->sent.last_era < o->first_era)
+		if (c->sent.last_logical_time < o->first_logical_time)
 			note_precedes(c, &c->sent, o->guid);
 	}
-	if (!o->depth && o->first_era > c->successors[0].since)
-		c->successors[0] = (struct successor){o->guid, o->first_era};
+	if (!o->depth && o->first_logical_time > c->successors[0].since)
+		c->successors[0] = (struct successor){o->guid, o->first_logical_time};
 }
 
 static void note_held(struct client *c, const struct apus_feed_range *held)
@@ -84,8 +84,8 @@ void reports_begin(struct client *c)
 	c->surveys++;
 	c->unknown.first = 0;
 	memset(c->successors, 0, sizeof(c->successors));
-	holdings_visit(c, note_held);
-	if (c->sent.last_era < c->successors[0].since)
+	received_visit(c, note_held);
+	if (c->sent.last_logical_time < c->successors[0].since)
 		c->sent.heard_seq = 0;
 	tap_lock(c->store->tap);
 	s = tap_sources(c->store->tap);
@@ -94,8 +94,8 @@ void reports_begin(struct client *c)
 		if (!s->is_of_store && keeper_is_live(s) &&
 		    s->stream.qos.history == APUS_KEEP_ALL &&
 		    strcmp(s->stream.topic, c->stream.topic) == 0)
-			c->successors[count++] =
-				(struct successor){s->origin, find_origin(c, &s->origin).first_era};
+			c->successors[count++] = (struct successor){
+				s->origin, find_origin(c, &s->origin).first_logical_time};
 }
 
 /* Only source times can place an origin that this store has never heard. */
@@ -106,7 +106,7 @@ static void check_order(struct client *c, const struct origin *o)
 	if (previous.heard_seq)
 		doubts_compare(c, &previous, o);
 	for (const struct successor *s = c->successors; s < c->successors + SUCCESSORS_MAX; s++)
-		if (s->since > o->last_era)
+		if (s->since > o->last_logical_time)
 			note_precedes(c, o, s->origin);
 	if (c->unknown.first && c->unknown.time_ns > o->last_time_ns)
 		note_precedes(c, o, c->unknown.origin);
@@ -123,21 +123,22 @@ static bool has_only_values(const struct client *c, const struct origin *o)
 }
 
 /* A writer's samples may have expired before any store has heard it. */
-static struct apus_range first_missing(struct client *c, const struct shelf *shelf,
+static struct apus_range first_missing(struct client *c, const struct topic_version *version,
 				       const struct origin *o, int64_t after_seq)
 {
 	if (!c->takes_identities || c->requested.reliability != APUS_RELIABLE ||
 	    (c->repairs && has_only_values(c, o)) || after_seq >= o->heard_seq ||
-	    shelf->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+	    version->stream.qos.lifespan_ns != APUS_INFINITE_NS)
 		return (struct apus_range){0};
 	return database_missing(&c->store->database, o, after_seq);
 }
 
-static void note_missing(struct client *c, const struct shelf *shelf, const struct origin *o,
-			 int64_t after_seq, int64_t end_seq, int64_t time_ns)
+static void note_missing(struct client *c, const struct topic_version *version,
+			 const struct origin *o, int64_t after_seq, int64_t end_seq,
+			 int64_t time_ns)
 {
 	for (struct apus_range r = {.last = after_seq};
-	     (r = first_missing(c, shelf, o, r.last)).first && r.last < end_seq;) {
+	     (r = first_missing(c, version, o, r.last)).first && r.last < end_seq;) {
 		struct cursor *cursor = walk_cursor(c, &o->guid);
 
 		if (cursor && !o->depth)
@@ -152,14 +153,14 @@ static void note_missing(struct client *c, const struct shelf *shelf, const stru
 
 struct ending {
 	struct client *client;
-	const struct shelf *shelf;
+	const struct topic_version *version;
 };
 
 static void find_missing(void *ending, const struct origin *o)
 {
 	const struct ending *e = ending;
 
-	if (first_missing(e->client, e->shelf, o, walk_requested(e->client, &o->guid)).first)
+	if (first_missing(e->client, e->version, o, walk_requested(e->client, &o->guid)).first)
 		e->client->has_missing = true;
 }
 
@@ -169,20 +170,21 @@ static bool note_missing_end(void *ending, const struct origin *o)
 	const struct cursor *cursor = walk_cursor(e->client, &o->guid);
 
 	if (cursor && !o->depth)
-		note_missing(e->client, e->shelf, o, cursor->seq, INT64_MAX, o->last_time_ns);
+		note_missing(e->client, e->version, o, cursor->seq, INT64_MAX, o->last_time_ns);
 	return true;
 }
 
 /* A KEEP_ALL reader learns of a lost day before it gets the next one. Most files have none. */
-static void end_predecessors(struct client *c, const struct shelf *shelf, const struct origin *o)
+static void end_predecessors(struct client *c, const struct topic_version *version,
+			     const struct origin *o)
 {
 	struct database *d = &c->store->database;
-	struct ending e = {c, shelf};
+	struct ending e = {c, version};
 
 	if (c->checked_damages != d->damages + 1) {
 		c->checked_damages = d->damages + 1;
 		c->has_missing = false;
-		database_visit_origins(d, shelf, c->reported_id, find_missing, &e);
+		database_visit_origins(d, version, c->reported_id, find_missing, &e);
 	}
 	if (c->has_missing)
 		database_visit_earlier(d, o, c->reported_id, note_missing_end, &e);
@@ -194,13 +196,13 @@ static void note_horizon(void *client, const struct origin *o)
 	struct client *c = client;
 
 	if (database_removed(&c->store->database, o) &&
-	    !holdings_has(c, &o->guid, o->removed_seq) &&
+	    !received_has(c, &o->guid, o->removed_seq) &&
 	    (c->round.is_whole || apus_guid_is_stream(&o->guid) ||
 	     !keeper_is_live(keeper_find(c->store, &o->guid))) &&
 	    (!c->round.after_id || o->last_id > c->round.after_id))
 		note_pair(c, APUS_FEED_HORIZON,
 			  (struct apus_sample_identity){o->guid,
-							mirror_store_count(c->store, c->shelf)},
+							mirror_store_count(c->store, c->version)},
 			  (struct apus_sample_identity){o->guid, o->removed_seq},
 			  o->removed_time_ns);
 }
@@ -211,7 +213,8 @@ void reports_horizon(struct client *c)
 
 	if (!c->keeps_all || !c->takes_ranges)
 		return;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, -1)); s = s->next)
+	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, -1));
+	     s = s->next)
 		database_visit_removed(d, s, HORIZON_ORIGINS, note_horizon, c);
 }
 
@@ -220,7 +223,7 @@ static void note_removal(void *client, const struct origin *o)
 	struct client *c = client;
 	const struct cursor *cursor = o->removed_id > c->after_id ? walk_cursor(c, &o->guid) : NULL;
 
-	if (!cursor || cursor->seq >= o->removed_seq || holdings_has(c, &o->guid, o->removed_seq))
+	if (!cursor || cursor->seq >= o->removed_seq || received_has(c, &o->guid, o->removed_seq))
 		return;
 	/* The first note lets another store bring the range. */
 	if (c->keeps_all)
@@ -238,8 +241,8 @@ void reports_removals(struct client *c)
 	/* unsent.c tells a KEEP_LAST reader of the changes since its start. */
 	if (d->removed_rows == c->removed_rows || (!c->keeps_all && c->round.from_ns))
 		return;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->after_id));
-	     s = s->next)
+	for (const struct topic_version *s = d->versions;
+	     (s = walk_version_from(c, s, c->after_id)); s = s->next)
 		database_visit_origins(d, s, c->after_id, note_removal, c);
 }
 
@@ -262,64 +265,66 @@ static void skip(struct client *c, const struct apus_raw_sample *s, unsigned tag
 }
 
 /* A KEEP_LAST reader takes each stream as it comes, so it gets no row that another origin has replaced. */
-static bool is_replaced(const struct client *c, const struct shelf *shelf, const struct row *row)
+static bool is_replaced(const struct client *c, const struct topic_version *version,
+			const struct row *row)
 {
 	const struct row *latest;
 
 	if (!row->log || !c->takes_ranges || c->requested.history == APUS_KEEP_ALL ||
 	    c->requested.durability == APUS_VOLATILE || !apus_guid_is_stream(&row->sample.writer))
 		return false;
-	latest = database_latest(&c->store->database, shelf, row->instance);
+	latest = database_latest(&c->store->database, version, row->instance);
 	return latest && !same_guid(&latest->sample.writer, &row->sample.writer) &&
 	       (c->requested.depth == 1 || latest->sample.kind & APUS_DISPOSE ||
 		(!latest->log &&
-		 database_origin(&c->store->database, shelf, &latest->sample.writer).depth));
+		 database_origin(&c->store->database, version, &latest->sample.writer).depth));
 }
 
 /* A reader may ignore the numbers that it has passed, so it learns of a damaged value in time. */
-static void note_missing_values(struct client *c, const struct shelf *shelf,
+static void note_missing_values(struct client *c, const struct topic_version *version,
 				const struct apus_raw_sample *s, struct cursor *cursor)
 {
 	struct database *d = &c->store->database;
 
 	if (s->seq > cursor->sound_seq || cursor->damages != d->damages) {
-		const struct origin o = database_origin(d, shelf, &s->writer);
-		const int64_t next_seq = first_missing(c, shelf, &o, s->seq).first;
+		const struct origin o = database_origin(d, version, &s->writer);
+		const int64_t next_seq = first_missing(c, version, &o, s->seq).first;
 
-		note_missing(c, shelf, &o, cursor->seq, s->seq, s->source_time_ns);
+		note_missing(c, version, &o, cursor->seq, s->seq, s->source_time_ns);
 		cursor->sound_seq = next_seq ? next_seq - 1 : INT64_MAX;
 		cursor->damages = d->damages;
 	}
 }
 
 /* This mark tells the next run of a reader that it has been told of the gap. */
-static struct apus_sample_identity gap_mark(const struct client *c, const struct shelf *shelf)
+static struct apus_sample_identity gap_mark(const struct client *c,
+					    const struct topic_version *version)
 {
-	return (struct apus_sample_identity){{{1}}, database_gap(&c->store->database, shelf)};
+	return (struct apus_sample_identity){{{1}}, database_gap(&c->store->database, version)};
 }
 
 /* Only a reader that resumes takes APUS_FEED_RESTORED. To others the gap is one sample of no origin. */
-static void note_gap(struct client *c, const struct shelf *shelf, const struct row *row)
+static void note_gap(struct client *c, const struct topic_version *version, const struct row *row)
 {
-	const struct origin o = database_behind_gap(&c->store->database, shelf);
-	const struct apus_sample_identity mark = gap_mark(c, shelf);
+	const struct origin o = database_behind_gap(&c->store->database, version);
+	const struct apus_sample_identity mark = gap_mark(c, version);
 
-	if (!same_guid(&o.guid, &row->sample.writer) || holdings_has(c, &mark.guid, mark.seq) ||
+	if (!same_guid(&o.guid, &row->sample.writer) || received_has(c, &mark.guid, mark.seq) ||
 	    (row->log && o.first_id < row->id && row->sample.seq > 1))
 		return;
 	if (c->resumes && !(c->repairs && c->takes_ranges))
 		feed_note(&c->feed, APUS_FEED_RESTORED,
 			  (struct apus_sample_identity){o.guid, row->sample.seq}, INT64_MIN);
-	else if (!holdings_has(c, &o.guid, row->sample.seq))
+	else if (!received_has(c, &o.guid, row->sample.seq))
 		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
 }
 
 /* The gap may have no row behind it. */
-static void end_gap(struct client *c, const struct shelf *shelf)
+static void end_gap(struct client *c, const struct topic_version *version)
 {
 	struct database *d = &c->store->database;
-	const struct apus_sample_identity mark = gap_mark(c, shelf);
-	const struct origin behind = database_behind_gap(d, shelf);
+	const struct apus_sample_identity mark = gap_mark(c, version);
+	const struct origin behind = database_behind_gap(d, version);
 	const struct cursor *cursor = behind.heard_seq ? walk_cursor(c, &behind.guid) : NULL;
 
 	if (!mark.seq || c->repairs || !c->takes_identities ||
@@ -335,15 +340,16 @@ static void end_gap(struct client *c, const struct shelf *shelf)
 }
 
 /* A store that starts gets the history of one live writer after the other, also where they share keys. */
-static void note_overtaken(struct client *c, const struct shelf *shelf, const struct row *row)
+static void note_overtaken(struct client *c, const struct topic_version *version,
+			   const struct row *row)
 {
-	const struct row *latest = database_latest(&c->store->database, shelf, row->instance);
+	const struct row *latest = database_latest(&c->store->database, version, row->instance);
 	const struct origin own = {row->sample.writer, .heard_seq = row->sample.seq};
 	const struct cursor *cursor = latest ? walk_cursor(c, &latest->sample.writer) : NULL;
 
-	if (!cursor || latest->flags & ROW_REMNANT || !shelf->stream.keyed ||
+	if (!cursor || latest->flags & ROW_TOMBSTONE || !version->stream.keyed ||
 	    (c->detour.span.first_seq && cursor->seq < latest->sample.seq) ||
-	    holdings_has(c, &own.guid, own.heard_seq))
+	    received_has(c, &own.guid, own.heard_seq))
 		return;
 	/* The row's own writer may have taken the instance back since. */
 	note_precedes(c, &own,
@@ -354,65 +360,66 @@ static void note_overtaken(struct client *c, const struct shelf *shelf, const st
 }
 
 /* True if an earlier run of a reader has had a later change of a row's instance, from a live writer. */
-static bool was_overtaken(struct client *c, const struct shelf *shelf, const struct row *row)
+static bool was_overtaken(struct client *c, const struct topic_version *version,
+			  const struct row *row)
 {
 	const int64_t time_ns = row->sample.source_time_ns;
 	const struct row *latest =
 		row->log && is_clearly_before(time_ns, c->held_time_ns, LATE_NS)
-			? database_latest(&c->store->database, shelf, row->instance)
+			? database_latest(&c->store->database, version, row->instance)
 			: NULL;
 
 	return latest && is_clearly_before(time_ns, latest->sample.source_time_ns, LATE_NS) &&
-	       holdings_has(c, &latest->sample.writer, latest->sample.seq);
+	       received_has(c, &latest->sample.writer, latest->sample.seq);
 }
 
-static bool introduce(struct client *c, const struct shelf *shelf, const struct row *row)
+static bool introduce(struct client *c, const struct topic_version *version, const struct row *row)
 {
-	const bool fits = shelf == c->shelf || versions_fit(c, shelf);
+	const bool fits = version == c->version || versions_fit(c, version);
 	const struct apus_raw_sample *s = &row->sample;
 	struct cursor *cursor = walk_cursor(c, &s->writer);
 	struct origin o;
 
-	if (fits && is_replaced(c, shelf, row)) {
+	if (fits && is_replaced(c, version, row)) {
 		skip(c, s, APUS_FEED_COVERED);
 		return false;
 	}
 	if (fits)
 		reports_flush(c);
-	else if (row->log && !holdings_has(c, &s->writer, s->seq))
+	else if (row->log && !received_has(c, &s->writer, s->seq))
 		skip(c, s, APUS_FEED_UNSUITED);
 	else if (!row->log && !c->repairs)
 		doubts_tell(c, APUS_FEED_DOUBTS_VERSION);
 	if (cursor && !cursor->seq && !cursor->has_passed_gap && c->phase != SEARCHING) {
 		cursor->has_passed_gap = true;
-		note_gap(c, shelf, row);
+		note_gap(c, version, row);
 	}
 	if (fits && cursor && !row->log && c->phase != SEARCHING && !c->round.repeats)
-		note_missing_values(c, shelf, s, cursor);
+		note_missing_values(c, version, s, cursor);
 	if (fits && c->keeps_all && c->phase != SEARCHING &&
-	    (row->flags & ROW_LATE || was_overtaken(c, shelf, row)))
-		note_overtaken(c, shelf, row);
+	    (row->flags & ROW_LATE || was_overtaken(c, version, row)))
+		note_overtaken(c, version, row);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
 		return fits;
-	o = database_origin(&c->store->database, shelf, &s->writer);
+	o = database_origin(&c->store->database, version, &s->writer);
 	if (cursor->survey != c->surveys && c->keeps_all)
-		end_predecessors(c, shelf, &o);
+		end_predecessors(c, version, &o);
 	if (cursor->survey != c->surveys)
 		check_order(c, &o);
 	cursor->survey = c->surveys;
 	/* APUS_FEED_NEXT shows the hole by itself. */
 	if (s->seq - 1 > cursor->seq && !(c->resumes && row->log == ROW_GAPLESS))
-		note_missing(c, shelf, &o, cursor->seq, s->seq, s->source_time_ns);
+		note_missing(c, version, &o, cursor->seq, s->seq, s->source_time_ns);
 	return true;
 }
 
-bool reports_row(struct client *c, const struct shelf *shelf, const struct row *row)
+bool reports_row(struct client *c, const struct topic_version *version, const struct row *row)
 {
-	if (!introduce(c, shelf, row))
+	if (!introduce(c, version, row))
 		return false;
-	doubts_check_row(c, shelf, row);
-	if (row->flags & ROW_REMNANT && c->takes_ranges)
+	doubts_check_row(c, version, row);
+	if (row->flags & ROW_TOMBSTONE && c->takes_ranges)
 		feed_note(&c->feed, APUS_FEED_OPERAND,
 			  (struct apus_sample_identity){row->sample.writer, row->sample.seq},
 			  INT64_MIN);
@@ -433,7 +440,7 @@ void reports_cover(struct client *c, const struct row *row)
 
 static void end_origin(void *ending, const struct origin *o)
 {
-	const struct shelf *shelf = ((struct ending *)ending)->shelf;
+	const struct topic_version *version = ((struct ending *)ending)->version;
 	struct client *c = ((struct ending *)ending)->client;
 	struct cursor *cursor = walk_cursor(c, &o->guid);
 
@@ -445,18 +452,18 @@ static void end_origin(void *ending, const struct origin *o)
 						    cursor->covered.last, INT64_MIN});
 		cursor->covered.first = 0;
 	}
-	if (!first_missing(c, shelf, o, cursor->seq).first)
+	if (!first_missing(c, version, o, cursor->seq).first)
 		return;
 	c->is_held |= mirror_safe_id(c->store, c->stream.topic) != INT64_MAX;
 	if (!c->is_held)
-		note_missing(c, shelf, o, cursor->seq, INT64_MAX, o->last_time_ns);
+		note_missing(c, version, o, cursor->seq, INT64_MAX, o->last_time_ns);
 }
 
 bool reports_end(struct client *c, int64_t after_id)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, after_id));
+	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, after_id));
 	     s = s->next) {
 		if (!versions_fit(c, s))
 			continue;

@@ -14,7 +14,7 @@ void siblings_count_places(struct client *c)
 	int64_t place = 0;
 
 	c->place_count = 0;
-	for (const struct shelf *s = c->shelf->first_of_topic; s; s = s->next_of_topic) {
+	for (const struct topic_version *s = c->version->first_of_topic; s; s = s->next_of_topic) {
 		if (s->place != place && versions_fit(c, s)) {
 			place = s->place;
 			c->place_count++;
@@ -22,9 +22,9 @@ void siblings_count_places(struct client *c)
 	}
 }
 
-static bool fits(const void *client, const struct shelf *shelf)
+static bool fits(const void *client, const struct topic_version *version)
 {
-	return versions_fit(client, shelf);
+	return versions_fit(client, version);
 }
 
 /* Such a reader takes the logged rows of different places in any order. */
@@ -38,7 +38,7 @@ static bool is_hidden(struct client *c, const struct row *row, const struct sibl
 {
 	const bool has_ended = all->later.sample.kind & APUS_DISPOSE;
 
-	/* Such a reader gets no dispose, and one shelf after the other. */
+	/* Such a reader gets no dispose, and one version after the other. */
 	if (!c->takes_identities)
 		return has_ended ||
 		       (!all->is_apart && (!row->log || c->requested.history != APUS_KEEP_ALL));
@@ -46,35 +46,37 @@ static bool is_hidden(struct client *c, const struct row *row, const struct sibl
 		return true;
 	if (row->log)
 		return false;
-	if (row->flags & ROW_REMNANT)
+	if (row->flags & ROW_TOMBSTONE)
 		return !all->is_apart;
 	return has_ended || (c->resumes && walk_has_passed(c, &all->later)) ||
-	       (!all->is_apart && all->later.flags & ROW_REMNANT && !row->sample.kind);
+	       (!all->is_apart && all->later.flags & ROW_TOMBSTONE && !row->sample.kind);
 }
 
 /* The cursors of an ordinary reader leave out the values. */
 static bool is_behind(struct client *c, const struct row *later)
 {
-	const struct shelf *shelf = database_find_shelf(&c->store->database, later->shelf);
+	const struct topic_version *version =
+		database_find_version(&c->store->database, later->version);
 
-	return later->flags & ROW_REMNANT || walk_has_passed(c, later) ||
-	       (!c->resumes && later->id <= c->after_id && walk_shelf_from(c, shelf, -1) == shelf);
+	return later->flags & ROW_TOMBSTONE || walk_has_passed(c, later) ||
+	       (!c->resumes && later->id <= c->after_id &&
+		walk_version_from(c, version, -1) == version);
 }
 
 /* The feed has no later row that could correct an instance's last logged one. */
-static void end_log(struct client *c, const struct shelf *shelf, struct row *row,
+static void end_log(struct client *c, const struct topic_version *version, struct row *row,
 		    const struct row *later)
 {
 	if (later->sample.kind & APUS_DISPOSE)
 		row_join_dispose(row);
-	else if (later->flags & ROW_REMNANT && c->resumes)
+	else if (later->flags & ROW_TOMBSTONE && c->resumes)
 		doubts_tell(c, APUS_FEED_DOUBTS_VALUE);
-	else if (!(later->flags & ROW_REMNANT) && shelf->stream.keyed &&
-		 !holdings_has(c, &row->sample.writer, row->sample.seq))
+	else if (!(later->flags & ROW_TOMBSTONE) && version->stream.keyed &&
+		 !received_has(c, &row->sample.writer, row->sample.seq))
 		doubts_tell(c, APUS_FEED_DOUBTS_RACE);
 }
 
-void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row)
+void siblings_apply(struct client *c, const struct topic_version *version, struct row *row)
 {
 	const struct scope scope = {c->place_count > COMPARED_PLACES_MAX ? REACH_SHARED : REACH_ALL,
 				    fits, c};
@@ -83,9 +85,9 @@ void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row
 	struct siblings all;
 
 	if (c->place_count < 2 || row->flags & ROW_STANDBY ||
-	    (row->log && !wants_latest(c) && !database_is_latest(d, shelf, row)))
+	    (row->log && !wants_latest(c) && !database_is_latest(d, version, row)))
 		return;
-	all = database_siblings(d, shelf, row, scope);
+	all = database_siblings(d, version, row, scope);
 	if (all.is_doubtful)
 		doubts_tell(c, APUS_FEED_DOUBTS_ORDER);
 	/* The feed orders the logs of writers that have left. */
@@ -93,11 +95,11 @@ void siblings_apply(struct client *c, const struct shelf *shelf, struct row *row
 		if (!row->log ||
 		    keeper_is_live(keeper_find(c->store, &all.replaced.writers[i].guid)))
 			heard_append(&replaced, all.replaced.writers[i]);
-	database_add_replaced(d, shelf, row, &replaced);
+	database_add_replaced(d, version, row, &replaced);
 	if (!all.later.id)
 		return;
 	if (is_hidden(c, row, &all))
 		row->flags |= ROW_STANDBY;
 	else if (row->log && !all.is_apart && is_behind(c, &all.later))
-		end_log(c, shelf, row, &all.later);
+		end_log(c, version, row, &all.later);
 }

@@ -10,7 +10,7 @@
 
 #include "tools/common/session.h"
 
-/* A feed names at most so many origins of a shelf, the latest first. */
+/* A feed names at most so many origins of a version, the latest first. */
 #define ORIGINS_MAX 256
 /* A running reader finds a writer within this time, and answers a round. */
 #define REACH_NS (3000 * NS_PER_MS)
@@ -62,22 +62,22 @@ static void note_served(void *client, const struct origin *o)
 			  o->last_time_ns);
 }
 
-/* The shelves of a place share their origins, so one feed without rows is enough. */
-static bool is_last_of_place(const struct client *c, const struct shelf *shelf)
+/* The versions of a place share their origins, so one feed without rows is enough. */
+static bool is_last_of_place(const struct client *c, const struct topic_version *version)
 {
-	const struct shelf *s = shelf->next_of_topic;
+	const struct topic_version *s = version->next_of_topic;
 
-	while (s &&
-	       !(s->place == shelf->place && s->id <= c->round.last_shelf_id && versions_fit(c, s)))
+	while (s && !(s->place == version->place && s->id <= c->round.last_version_id &&
+		      versions_fit(c, s)))
 		s = s->next_of_topic;
 	return !s;
 }
 
-static bool takes_notes(const struct client *c, const struct shelf *shelf)
+static bool takes_notes(const struct client *c, const struct topic_version *version)
 {
 	return c->requested.reliability == APUS_RELIABLE && !c->repairs && !c->round.repeats &&
-	       versions_fit(c, shelf) &&
-	       (c->phase == SEARCHING ? c->takes_identities && is_last_of_place(c, shelf)
+	       versions_fit(c, version) &&
+	       (c->phase == SEARCHING ? c->takes_identities && is_last_of_place(c, version)
 				      : c->takes_ranges);
 }
 
@@ -85,7 +85,8 @@ void unsent_tell(struct client *c, int64_t after_id)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, -1)); s = s->next)
+	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, -1));
+	     s = s->next)
 		if (takes_notes(c, s))
 			database_visit_thinned(d, s, after_id ? after_id : -1, ORIGINS_MAX,
 					       note_unsent, &(struct telling){c, after_id});
@@ -95,8 +96,8 @@ void unsent_end_round(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->round.after_id));
-	     s = s->next)
+	for (const struct topic_version *s = d->versions;
+	     (s = walk_version_from(c, s, c->round.after_id)); s = s->next)
 		if (takes_notes(c, s))
 			database_visit_latest(d, s, c->round.after_id, ORIGINS_MAX, note_served, c);
 }

@@ -79,13 +79,14 @@ static bool may_have_swapped(const struct client *c, const struct row *row)
 
 	return c->requested.history != APUS_KEEP_ALL && !apus_guid_is_stream(&old->guid) &&
 	       !apus_guid_is_stream(&row->sample.writer) &&
-	       holdings_has(c, &row->sample.writer, row->sample.seq) &&
-	       !(holdings_has(c, &old->guid, old->seq) &&
-		 holdings_came_after(c, &row->sample.writer, &old->guid));
+	       received_has(c, &row->sample.writer, row->sample.seq) &&
+	       !(received_has(c, &old->guid, old->seq) &&
+		 received_came_after(c, &row->sample.writer, &old->guid));
 }
 
 /* True if a row that the reader has comes again, because it replaces what another writer may yet send. */
-static bool restores_order(const struct client *c, const struct shelf *shelf, const struct row *row)
+static bool restores_order(const struct client *c, const struct topic_version *version,
+			   const struct row *row)
 {
 	if (!row->heard.count || !row->log)
 		return row->heard.count;
@@ -93,22 +94,23 @@ static bool restores_order(const struct client *c, const struct shelf *shelf, co
 	    !(has_live_writer(c, &row->heard) || may_have_swapped(c, row)) ||
 	    (c->keeps_all && (!(row->sample.kind & APUS_DISPOSE) || is_of_whole_stream(c, row))))
 		return false;
-	return database_is_latest(&c->store->database, shelf, row);
+	return database_is_latest(&c->store->database, version, row);
 }
 
 /* True if the stores heard a row's origin at about the time that its clock says. */
-static bool fits_eras(struct database *d, const struct shelf *shelf, const struct row *row)
+static bool fits_logical_times(struct database *d, const struct topic_version *version,
+			       const struct row *row)
 {
-	const struct origin o = database_origin(d, shelf, &row->sample.writer);
+	const struct origin o = database_origin(d, version, &row->sample.writer);
 	const int64_t time_us = row->sample.source_time_ns / 1000;
 
-	return time_us + DISCOVERY_NS / 1000 >= o.first_era &&
-	       time_us - DISCOVERY_NS / 1000 <= o.last_era;
+	return time_us + DISCOVERY_NS / 1000 >= o.first_logical_time &&
+	       time_us - DISCOVERY_NS / 1000 <= o.last_logical_time;
 }
 
 /* An instance is served from its last dispose on. Only a log spans the versions of a topic. */
-static bool is_owed(const struct client *c, const struct shelf *shelf, const struct row *row,
-		    const struct source *own)
+static bool is_owed(const struct client *c, const struct topic_version *version,
+		    const struct row *row, const struct source *own)
 {
 	struct database *d = &c->store->database;
 	const bool is_logged = row->log && c->keeps_all;
@@ -116,11 +118,11 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 
 	/* The histories of live writers reach a KEEP_LAST reader in any order. */
 	if (row->log && c->takes_identities && c->requested.history != APUS_KEEP_ALL &&
-	    c->requested.ownership != APUS_EXCLUSIVE && restores_order(c, shelf, row))
+	    c->requested.ownership != APUS_EXCLUSIVE && restores_order(c, version, row))
 		return true;
 	if ((c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)) ||
-	    (holdings_has(c, &row->sample.writer, row->sample.seq) &&
-	     !restores_order(c, shelf, row)))
+	    (received_has(c, &row->sample.writer, row->sample.seq) &&
+	     !restores_order(c, version, row)))
 		return false;
 	if (is_of_whole_stream(c, row))
 		return true;
@@ -130,17 +132,18 @@ static bool is_owed(const struct client *c, const struct shelf *shelf, const str
 	/* These rows overtake the writer's own history, which hides nothing. A search has yet to ask the reader. */
 	if (is_logged && (c->takes_ranges || c->phase == SEARCHING) && keeper_is_live(own))
 		return true;
-	latest = database_latest(d, shelf, row->instance);
+	latest = database_latest(d, version, row->instance);
 	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
 	if (is_logged && row->flags & ROW_LATE && !row->sample.kind && latest &&
 	    !latest->sample.kind)
-		return !database_is_disposed(d, shelf, row) || !fits_eras(d, shelf, row) ||
-		       !fits_eras(d, shelf, latest);
+		return !database_is_disposed(d, version, row) ||
+		       !fits_logical_times(d, version, row) ||
+		       !fits_logical_times(d, version, latest);
 	return latest &&
-	       (latest->shelf == row->shelf ||
+	       (latest->version == row->version ||
 		(row->log && c->requested.history == APUS_KEEP_ALL)) &&
 	       (c->takes_identities || is_owed_by_time(c, row, latest, own)) &&
-	       (latest->id == row->id || !database_is_disposed(d, shelf, row));
+	       (latest->id == row->id || !database_is_disposed(d, version, row));
 }
 
 /* A live writer repeats its own values, but it may die first. The reader drops the second copy. */
@@ -149,7 +152,7 @@ static bool is_repeated(const struct client *c, const struct row *row)
 	if (row->sample.key_only || row->sample.kind & APUS_DISPOSE ||
 	    !added_selects(c->keys, &row->sample))
 		return false;
-	return database_is_latest(&c->store->database, c->shelf, row);
+	return database_is_latest(&c->store->database, c->version, row);
 }
 
 static void send_heard(struct client *c, const struct heard *heard)
@@ -172,11 +175,11 @@ static bool is_in_order(const struct client *c, const struct row *row,
 
 	/* A KEEP_ALL reader takes the whole of a stream, also behind the value that has replaced it. */
 	if (c->keeps_all && apus_guid_is_stream(&heard->guid) &&
-	    !holdings_has(c, &heard->guid, heard->seq) &&
-	    !database_origin(&c->store->database, c->shelf, &heard->guid).depth)
+	    !received_has(c, &heard->guid, heard->seq) &&
+	    !database_origin(&c->store->database, c->version, &heard->guid).depth)
 		return false;
-	return holdings_came_after(c, &row->sample.writer, &heard->guid) &&
-	       (holdings_has(c, &heard->guid, heard->seq) || !s ||
+	return received_came_after(c, &row->sample.writer, &heard->guid) &&
+	       (received_has(c, &heard->guid, heard->seq) || !s ||
 		(!keeper_is_live(s) &&
 		 ((const struct writer_state *)s->user)->ended_ns < c->joined_ns));
 }
@@ -199,11 +202,11 @@ static bool add_replacement(struct client *c, const struct apus_raw_sample *valu
 }
 
 /* True if a note can stand for a value that the reader has. The reader needs it in case the other writer
- * returns with its history. A reader may have passed a remnant's number without getting it. */
+ * returns with its history. A reader may have passed a tombstone's number without getting it. */
 static bool is_noted(struct client *c, const struct row *row)
 {
-	bool fits = !row->log && !(row->flags & ROW_REMNANT) && c->phase != SEARCHING &&
-		    holdings_has(c, &row->sample.writer, row->sample.seq);
+	bool fits = !row->log && !(row->flags & ROW_TOMBSTONE) && c->phase != SEARCHING &&
+		    received_has(c, &row->sample.writer, row->sample.seq);
 
 	for (uint32_t i = 0; fits && i < row->heard.count; i++)
 		fits = is_in_order(c, row, &row->heard.writers[i]);
@@ -224,14 +227,14 @@ static void send_replacements(struct client *c)
 	}
 }
 
-static bool send_row(struct client *c, const struct shelf *shelf, const struct row *row,
+static bool send_row(struct client *c, const struct topic_version *version, const struct row *row,
 		     const struct source *own)
 {
 	struct queued item = {row->sample};
 
 	if (row->flags & ROW_STANDBY ||
 	    (c->round.repeats ? !is_repeated(c, row)
-			      : !is_owed(c, shelf, row, own) || is_noted(c, row)))
+			      : !is_owed(c, version, row, own) || is_noted(c, row)))
 		return true;
 	if (!is_of_whole_stream(c, row))
 		item.sample.kind &= APUS_DISPOSE;
@@ -244,8 +247,8 @@ static bool send_row(struct client *c, const struct shelf *shelf, const struct r
 	}
 	/* A KEEP_LAST reader drops an event that it has, but orders a value among the other writers'. */
 	if (row->log && c->takes_ranges && !c->round.repeats &&
-	    c->requested.history != APUS_KEEP_ALL && restores_order(c, shelf, row)) {
-		if (!holdings_has(c, &row->sample.writer, row->sample.seq))
+	    c->requested.history != APUS_KEEP_ALL && restores_order(c, version, row)) {
+		if (!received_has(c, &row->sample.writer, row->sample.seq))
 			queue_push(&c->feed.outbox, &item);
 		item.detail -= APUS_FEED_FLAG_EVENT;
 	}
@@ -254,26 +257,27 @@ static bool send_row(struct client *c, const struct shelf *shelf, const struct r
 	return c->phase != SEARCHING;
 }
 
-static bool add_row(struct client *c, const struct shelf *shelf, const struct row *row,
+static bool add_row(struct client *c, const struct topic_version *version, const struct row *row,
 		    const struct cursor *cursor)
 {
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
 
 	(void)cursor;
-	if (!reports_row(c, shelf, row))
+	if (!reports_row(c, version, row))
 		return c->phase != SEARCHING || !c->skipped.first;
 	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
 		reports_cover(c, row);
-	return send_row(c, shelf, row, own);
+	return send_row(c, version, row, own);
 }
 
 /* A removed value comes only where the reader may get an older one. A stream's range also has the
  * numbers that the reader has passed, so it does not say whether the reader has the value. */
-static bool needs_remnant(const struct client *c, const struct shelf *shelf, const struct row *row)
+static bool needs_tombstone(const struct client *c, const struct topic_version *version,
+			    const struct row *row)
 {
 	struct database *d = &c->store->database;
 	const bool has_it = c->keeps_all && !apus_guid_is_stream(&row->sample.writer) &&
-			    holdings_has(c, &row->sample.writer, row->sample.seq);
+			    received_has(c, &row->sample.writer, row->sample.seq);
 
 	if (row->sample.kind & APUS_DISPOSE)
 		return true;
@@ -281,47 +285,48 @@ static bool needs_remnant(const struct client *c, const struct shelf *shelf, con
 		const struct apus_sample_identity *old = &row->heard.writers[i];
 
 		if (keeper_is_live(keeper_find(c->store, &old->guid))
-			    ? !has_it || !holdings_has(c, &old->guid, old->seq)
-			    : !has_it && database_topic_origin(d, shelf, &old->guid).depth)
+			    ? !has_it || !received_has(c, &old->guid, old->seq)
+			    : !has_it && database_topic_origin(d, version, &old->guid).depth)
 			return true;
 	}
-	return !has_it && database_is_logged(d, shelf, row->instance);
+	return !has_it && database_is_logged(d, version, row->instance);
 }
 
-static bool add_remnant(void *client, const struct row *row)
+static bool add_tombstone(void *client, const struct row *row)
 {
 	struct client *c = client;
-	const struct shelf *shelf = database_find_shelf(&c->store->database, row->shelf);
+	const struct topic_version *version =
+		database_find_version(&c->store->database, row->version);
 
-	if (shelf && walk_shelf_from(c, shelf, -1) == shelf && versions_fit(c, shelf) &&
-	    needs_remnant(c, shelf, row)) {
+	if (version && walk_version_from(c, version, -1) == version && versions_fit(c, version) &&
+	    needs_tombstone(c, version, row)) {
 		struct row shown = *row;
 
-		doubts_check_row(c, shelf, row);
-		siblings_apply(c, shelf, &shown);
-		if (!send_row(c, shelf, &shown, keeper_find(c->store, &row->sample.writer)))
+		doubts_check_row(c, version, row);
+		siblings_apply(c, version, &shown);
+		if (!send_row(c, version, &shown, keeper_find(c->store, &row->sample.writer)))
 			return false;
 	}
-	c->remnant_id = row->id;
-	return ++c->remnant_count % intake_step_rows(c->store) &&
+	c->tombstone_id = row->id;
+	return ++c->tombstone_count % intake_step_rows(c->store) &&
 	       c->feed.outbox.buffer.bytes < STEP_BYTES;
 }
 
-/* Remnants follow the rows, because the file may have what they replace. Returns true if none is left. */
-static bool add_remnants(struct client *c)
+/* Tombstones follow the rows, because the file may have what they replace. Returns true if none is left. */
+static bool add_tombstones(struct client *c)
 {
-	raise_to(&c->remnant_id, c->round.after_id);
+	raise_to(&c->tombstone_id, c->round.after_id);
 	return !c->takes_identities ||
-	       database_visit_remnants(&c->store->database, c->shelf,
-				       (struct apus_range){c->remnant_id + 1, c->round.last_id},
-				       true, add_remnant, c);
+	       database_visit_tombstones(&c->store->database, c->version,
+					 (struct apus_range){c->tombstone_id + 1, c->round.last_id},
+					 true, add_tombstone, c);
 }
 
 /* The rows that a round is to send. */
 struct extent {
 	struct store *store;
 	struct origin live; /* the first that it leaves out; heard_seq 0: none */
-	int64_t last_other_id, last_other_era;
+	int64_t last_other_id, last_other_logical_time;
 };
 
 static void extend(void *extent, const struct origin *o)
@@ -335,7 +340,7 @@ static void extend(void *extent, const struct origin *o)
 		return;
 	}
 	raise_to(&e->last_other_id, is_left_out ? INT64_MAX : o->last_id);
-	raise_to(&e->last_other_era, o->first_era);
+	raise_to(&e->last_other_logical_time, o->first_logical_time);
 }
 
 /* True if a first round would put newer samples in front of those that it leaves to a live writer. */
@@ -346,16 +351,17 @@ static bool would_overtake(const struct client *c)
 
 	if (c->round.from_ns || !c->keeps_all || !c->takes_ranges || c->requested.coherent_access)
 		return false;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, 0)); s = s->next)
+	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, 0));
+	     s = s->next)
 		database_visit_origins(d, s, 0, extend, &e);
-	return e.live.heard_seq &&
-	       (e.live.first_id < e.last_other_id || e.live.first_era < e.last_other_era);
+	return e.live.heard_seq && (e.live.first_id < e.last_other_id ||
+				    e.live.first_logical_time < e.last_other_logical_time);
 }
 
 /* Returns false while the reader's answer is awaited. */
 static bool begin_feed(struct client *c)
 {
-	c->is_held = !holdings_update(c);
+	c->is_held = !received_update(c);
 	if (c->is_held)
 		return false;
 	reports_begin(c);
@@ -402,7 +408,7 @@ bool values_fill(struct client *c)
 	c->forgotten_rows = d->forgotten_rows;
 	is_done = walk_step(c, c->round.last_id, add_row);
 	reports_flush(c);
-	is_done = is_done && add_remnants(c);
+	is_done = is_done && add_tombstones(c);
 	if (is_done) {
 		send_replacements(c);
 		doubts_check_writers(c);

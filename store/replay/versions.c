@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which shelves a reader can read, when the type or the QoS of its topic has changed; see client.h.
+ * Which versions a reader can read, when the type or the QoS of its topic has changed; see client.h.
  *
- * Only one feed can keep the order of several shelves, so a KEEP_ALL reader gets all that it matches through
+ * Only one feed can keep the order of several versions, so a KEEP_ALL reader gets all that it matches through
  * the feed of the newest. That feed's match says nothing of the other types. The store compares each of
  * those through a *probe*: a feed that matches no reader.
  */
@@ -17,57 +17,58 @@
 
 struct verdict {
 	struct verdict *next;
-	const struct shelf *shelf; /* stands for all shelves of its type */
+	const struct topic_version *version; /* stands for all versions of its type */
 	bool fits;
 };
 
-bool client_suits(const struct client *c, const struct shelf *shelf)
+bool client_suits(const struct client *c, const struct topic_version *version)
 {
-	return strcmp(shelf->stream.topic, c->stream.topic) == 0 &&
-	       apus_qos_mismatch(&shelf->stream.qos, &c->requested) == APUS_POLICY_NONE;
+	return strcmp(version->stream.topic, c->stream.topic) == 0 &&
+	       apus_qos_mismatch(&version->stream.qos, &c->requested) == APUS_POLICY_NONE;
 }
 
-bool versions_concern(const struct client *c, const struct shelf *shelf)
+bool versions_concern(const struct client *c, const struct topic_version *version)
 {
 	struct apus_qos placed;
 
-	if (strcmp(shelf->stream.topic, c->stream.topic) != 0)
+	if (strcmp(version->stream.topic, c->stream.topic) != 0)
 		return false;
-	placed = shelf->stream.qos;
+	placed = version->stream.qos;
 	placed.partitions = c->requested.partitions;
 	placed.partition_count = c->requested.partition_count;
-	return apus_qos_mismatch(&shelf->stream.qos, &placed) != APUS_POLICY_PARTITION;
+	return apus_qos_mismatch(&version->stream.qos, &placed) != APUS_POLICY_PARTITION;
 }
 
 /* ---- types ---- */
 
-static bool may_fit(const struct client *c, const struct shelf *shelf)
+static bool may_fit(const struct client *c, const struct topic_version *version)
 {
-	return client_suits(c, shelf) && strcmp(shelf->stream.type_name, c->stream.type_name) == 0;
+	return client_suits(c, version) &&
+	       strcmp(version->stream.type_name, c->stream.type_name) == 0;
 }
 
-static const struct verdict *verdict_of(const struct client *c, const struct shelf *shelf)
+static const struct verdict *verdict_of(const struct client *c, const struct topic_version *version)
 {
 	const struct verdict *v = c->verdicts;
 
-	while (v && !database_same_type(v->shelf->type, shelf->type))
+	while (v && !database_same_type(v->version->type, version->type))
 		v = v->next;
 	return v;
 }
 
-bool versions_fit(const struct client *c, const struct shelf *shelf)
+bool versions_fit(const struct client *c, const struct topic_version *version)
 {
-	return may_fit(c, shelf) && (!verdict_of(c, shelf) || verdict_of(c, shelf)->fits);
+	return may_fit(c, version) && (!verdict_of(c, version) || verdict_of(c, version)->fits);
 }
 
 /* With a single type, the match of the real feed decides. */
-const struct shelf *versions_unknown(const struct client *c)
+const struct topic_version *versions_unknown(const struct client *c)
 {
-	const struct shelf *first = NULL, *unknown = NULL;
+	const struct topic_version *first = NULL, *unknown = NULL;
 	bool differ = false;
 
-	for (const struct shelf *s = c->store->database.shelves; s && c->keeps_all && c->has_type;
-	     s = s->next) {
+	for (const struct topic_version *s = c->store->database.versions;
+	     s && c->keeps_all && c->has_type; s = s->next) {
 		if (!may_fit(c, s))
 			continue;
 		first = first ? first : s;
@@ -79,9 +80,9 @@ const struct shelf *versions_unknown(const struct client *c)
 
 int versions_probe(struct client *c)
 {
-	int rc = c->feed.writer
-			 ? 0
-			 : feed_open(&c->feed, c->store, c->shelf, &(struct apus_guid){{0}}, false);
+	int rc = c->feed.writer ? 0
+				: feed_open(&c->feed, c->store, c->version,
+					    &(struct apus_guid){{0}}, false);
 	struct apus_guid probe;
 	struct verdict *v;
 
@@ -94,7 +95,7 @@ int versions_probe(struct client *c)
 	v = malloc(sizeof(*v));
 	if (!v)
 		return APUS_ENOMEM;
-	*v = (struct verdict){c->verdicts, c->shelf, rc == APUS_POLICY_NONE};
+	*v = (struct verdict){c->verdicts, c->version, rc == APUS_POLICY_NONE};
 	c->verdicts = v;
 	return 0;
 }
@@ -107,44 +108,48 @@ void versions_free(struct client *c)
 
 /* ---- feeds ---- */
 
-static bool spans_shelves(const struct client *c)
+static bool spans_versions(const struct client *c)
 {
 	return c->keeps_all && !c->round.repeats && !c->is_notice;
 }
 
-static bool is_in_round(const struct client *c, const struct shelf *shelf)
+static bool is_in_round(const struct client *c, const struct topic_version *version)
 {
-	return c->resumes || shelf->id <= c->round.last_shelf_id;
+	return c->resumes || version->id <= c->round.last_version_id;
 }
 
 /* An ordinary reader takes a sample's lifespan from the feed, and the recorder its type. */
-static bool share_feed(const struct client *c, const struct shelf *a, const struct shelf *b)
+static bool share_feed(const struct client *c, const struct topic_version *a,
+		       const struct topic_version *b)
 {
 	return c->resumes ||
 	       (a->stream.qos.lifespan_ns == b->stream.qos.lifespan_ns &&
 		(c->has_type || (database_same_type(a->type, b->type) && a->place == b->place)));
 }
 
-bool versions_has_feed(const struct client *c, const struct shelf *shelf)
+bool versions_has_feed(const struct client *c, const struct topic_version *version)
 {
-	if (!client_suits(c, shelf) || !is_in_round(c, shelf))
+	if (!client_suits(c, version) || !is_in_round(c, version))
 		return false;
-	for (const struct shelf *s = c->store->database.shelves; s && spans_shelves(c); s = s->next)
+	for (const struct topic_version *s = c->store->database.versions; s && spans_versions(c);
+	     s = s->next)
 		if (is_in_round(c, s) && versions_fit(c, s) &&
-		    (!versions_fit(c, shelf) || (s->id > shelf->id && share_feed(c, s, shelf))))
+		    (!versions_fit(c, version) ||
+		     (s->id > version->id && share_feed(c, s, version))))
 			return false;
 	return true;
 }
 
-/* The walk includes the shelves that the reader cannot read, so that reports.c can count their rows. */
-const struct shelf *walk_shelf_from(const struct client *c, const struct shelf *shelf,
-				    int64_t after_id)
+/* The walk includes the versions that the reader cannot read, so that reports.c can count their rows. */
+const struct topic_version *walk_version_from(const struct client *c,
+					      const struct topic_version *version, int64_t after_id)
 {
-	for (; shelf; shelf = shelf->next)
-		if (shelf->last_id > after_id &&
-		    (shelf == c->shelf ||
-		     (spans_shelves(c) && is_in_round(c, shelf) && versions_concern(c, shelf) &&
-		      (!versions_fit(c, shelf) || share_feed(c, shelf, c->shelf)))))
+	for (; version; version = version->next)
+		if (version->last_id > after_id &&
+		    (version == c->version ||
+		     (spans_versions(c) && is_in_round(c, version) &&
+		      versions_concern(c, version) &&
+		      (!versions_fit(c, version) || share_feed(c, version, c->version)))))
 			break;
-	return shelf;
+	return version;
 }

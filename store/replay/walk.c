@@ -4,7 +4,7 @@
  *
  * It is the order of their ids, except for logged rows that came late: from a lagging writer of a stream, or
  * from another store. In front of a row, the walk makes a detour for the lower numbers of the same origin, and
- * for the origins that precede it. tangle.c adds the detours among concurrent origins.
+ * for the origins that precede it. reorder.c adds the detours among concurrent origins.
  * The walk waits where such rows are about to come.
  *
  * A reader that resumes drops the numbers below its highest, so it needs each origin's values in order too.
@@ -26,7 +26,7 @@
 struct step {
 	struct client *c;
 	walk_fn *offer;
-	const struct shelf *shelf; /* of the present row */
+	const struct topic_version *version; /* of the present row */
 	int64_t safe_id;
 	uint32_t rows_left;
 	bool only_values;
@@ -42,33 +42,34 @@ static void free_cursor(void *cursor)
 
 void walk_reset(struct client *c, int64_t after_id)
 {
-	tangle_reset(c);
+	reorder_reset(c);
 	tdestroy(c->cursors, free_cursor);
 	c->cursors = c->recent = c->owed = NULL;
-	c->scanned_id = c->ahead_id = c->remnant_id = 0;
+	c->scanned_id = c->ahead_id = c->tombstone_id = 0;
 	c->detour = (struct detour){0};
 	c->after_id = after_id;
 }
 
 /* ---- rows by id ---- */
 
-/* The shelf that has the next row, or NULL. No other shelf has a row up to the new *last_id. */
-static const struct shelf *next_shelf(const struct client *c, int64_t after_id, int64_t *last_id)
+/* The version that has the next row, or NULL. No other version has a row up to the new *last_id. */
+static const struct topic_version *next_version(const struct client *c, int64_t after_id,
+						int64_t *last_id)
 {
 	struct database *d = &c->store->database;
 	int64_t first = *last_id + 1, second = first;
-	const struct shelf *found = NULL;
+	const struct topic_version *found = NULL;
 
-	for (const struct shelf *shelf = d->shelves; (shelf = walk_shelf_from(c, shelf, after_id));
-	     shelf = shelf->next) {
-		const bool is_alone = !found && !walk_shelf_from(c, shelf->next, after_id);
-		const int64_t id = is_alone ? after_id + 1 : database_next_id(d, shelf, after_id);
+	for (const struct topic_version *version = d->versions;
+	     (version = walk_version_from(c, version, after_id)); version = version->next) {
+		const bool is_alone = !found && !walk_version_from(c, version->next, after_id);
+		const int64_t id = is_alone ? after_id + 1 : database_next_id(d, version, after_id);
 
 		if (id < second)
 			second = id < first ? first : id;
 		if (id < first) {
 			first = id;
-			found = shelf;
+			found = version;
 		}
 	}
 	*last_id = second > first ? second - 1 : first;
@@ -80,10 +81,10 @@ static bool visit(struct step *s, int64_t after_id, int64_t last_id,
 {
 	struct database *d = &s->c->store->database;
 
-	for (int64_t id = last_id; (s->shelf = next_shelf(s->c, after_id, &id));
+	for (int64_t id = last_id; (s->version = next_version(s->c, after_id, &id));
 	     after_id = id, id = last_id)
-		if (s->only_values ? !database_visit_values(d, s->shelf, after_id, id, on_row, s)
-				   : !database_visit(d, s->shelf->id, after_id, id, on_row, s))
+		if (s->only_values ? !database_visit_values(d, s->version, after_id, id, on_row, s)
+				   : !database_visit(d, s->version->id, after_id, id, on_row, s))
 			return false;
 	return true;
 }
@@ -93,10 +94,10 @@ static bool offer_row(struct step *s, const struct row *row, struct cursor *curs
 	struct database *d = &s->c->store->database;
 	struct row shown = s->c->resumes ? *row : database_amended(d, row);
 
-	if (row->id <= d->ended_id && database_ends_instance(d, s->shelf, row))
+	if (row->id <= d->ended_id && database_ends_instance(d, s->version, row))
 		row_join_dispose(&shown);
-	siblings_apply(s->c, s->shelf, &shown);
-	if (!s->offer(s->c, s->shelf, &shown, cursor))
+	siblings_apply(s->c, s->version, &shown);
+	if (!s->offer(s->c, s->version, &shown, cursor))
 		return false;
 	if (row->log) {
 		cursor->seq = row->sample.seq;
@@ -130,18 +131,19 @@ static bool begin_detour(struct client *c, const struct origin *o, int64_t end_s
 }
 
 /* The same in all places of the reader, since an origin may have changed its partitions. The lowest span wins. */
-static bool find_lower_numbers(struct client *c, const struct shelf *shelf, const struct row *row)
+static bool find_lower_numbers(struct client *c, const struct topic_version *version,
+			       const struct row *row)
 {
 	struct origin o = {row->sample.writer};
 	int64_t end_seq = row->sample.seq;
 	struct detour lowest = {0};
 
-	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
-		if (s->place == o.place || walk_shelf_from(c, s, -1) != s)
+	for (const struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic) {
+		if (s->place == o.place || walk_version_from(c, s, -1) != s)
 			continue;
 		o.place = s->place;
 		/* Another place may have this row's number too. */
-		if (begin_detour(c, &o, s->place == shelf->place ? row->sample.seq : INT64_MAX) &&
+		if (begin_detour(c, &o, s->place == version->place ? row->sample.seq : INT64_MAX) &&
 		    c->detour.span.first_seq < end_seq) {
 			lowest = c->detour;
 			end_seq = lowest.span.first_seq;
@@ -157,13 +159,13 @@ static bool is_sent(void *client, const struct origin *earlier)
 }
 
 /* The reader may match several places of its topic. The earliest origin of all comes first. */
-static void find_predecessor(struct client *c, const struct shelf *shelf, struct origin later,
-			     int64_t after_id)
+static void find_predecessor(struct client *c, const struct topic_version *version,
+			     struct origin later, int64_t after_id)
 {
 	struct database *d = &c->store->database;
 
-	for (const struct shelf *s = shelf->first_of_topic; s; s = s->next_of_topic) {
-		if (s->last_id <= after_id || walk_shelf_from(c, s, -1) != s)
+	for (const struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic) {
+		if (s->last_id <= after_id || walk_version_from(c, s, -1) != s)
 			continue;
 		later.place = s->place;
 		database_visit_earlier(d, &later, after_id, is_sent, c);
@@ -245,9 +247,9 @@ static bool scan_values(struct step s)
 	int64_t last_id = 0;
 
 	raise_to(&c->scanned_id, c->after_id);
-	for (const struct shelf *shelf = c->store->database.shelves;
-	     (shelf = walk_shelf_from(c, shelf, c->after_id)); shelf = shelf->next)
-		raise_to(&last_id, shelf->last_value_id);
+	for (const struct topic_version *version = c->store->database.versions;
+	     (version = walk_version_from(c, version, c->after_id)); version = version->next)
+		raise_to(&last_id, version->last_value_id);
 	s.only_values = true;
 	c->is_held = last_id > c->after_id && s.safe_id == 0;
 	if (c->is_held || (last_id > c->scanned_id && !visit(&s, c->scanned_id, last_id, on_scan)))
@@ -279,7 +281,7 @@ static bool is_overtaken(const struct step *s, const struct row *row)
 {
 	const struct row *latest =
 		row->id < s->c->ahead_id
-			? database_latest(&s->c->store->database, s->shelf, row->instance)
+			? database_latest(&s->c->store->database, s->version, row->instance)
 			: NULL;
 
 	return latest && walk_has_passed(s->c, latest);
@@ -351,27 +353,28 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 	c->is_held = row->id > s->safe_id;
 	if (c->is_held || (cursor->has_begun && !jumps))
 		return !c->is_held;
-	o = database_origin(&c->store->database, s->shelf, &cursor->origin);
+	o = database_origin(&c->store->database, s->version, &cursor->origin);
 	if (!cursor->has_begun)
-		find_predecessor(c, s->shelf, o, row->id);
+		find_predecessor(c, s->version, o, row->id);
 	cursor->has_begun = !c->detour.span.first_seq;
-	if (!cursor->has_begun || (jumps && find_lower_numbers(c, s->shelf, row))) {
-		tangle_widen_detour(c, row);
+	if (!cursor->has_begun || (jumps && find_lower_numbers(c, s->version, row))) {
+		reorder_widen_detour(c, row);
 		return false;
 	}
 	c->is_held = jumps && apus_guid_is_stream(&o.guid) && may_be_filled(c->store, row, cursor);
 	return !c->is_held;
 }
 
-/* Within a place, a logged row that came after a later value is tangled. Between places only the eras tell. */
+/* Within a place, a logged row that came after a later value is out of order. Between places only the logical times
+ * tell. */
 static bool follows_logs(const struct step *s, const struct row *value, struct cursor *cursor)
 {
 	struct client *c = s->c;
 
 	if (cursor->has_begun || c->place_count < 2 || !c->keeps_all)
 		return false;
-	find_predecessor(c, s->shelf,
-			 database_origin(&c->store->database, s->shelf, &cursor->origin),
+	find_predecessor(c, s->version,
+			 database_origin(&c->store->database, s->version, &cursor->origin),
 			 value->id);
 	cursor->has_begun = !c->detour.span.first_seq;
 	return !cursor->has_begun;
@@ -379,7 +382,7 @@ static bool follows_logs(const struct step *s, const struct row *value, struct c
 
 static bool offer_next(struct step *s, const struct row *row, struct cursor *cursor)
 {
-	if (row->id <= s->safe_id && tangle_begin_detour(s->c, row))
+	if (row->id <= s->safe_id && reorder_begin_detour(s->c, row))
 		return false;
 	if (row->log)
 		return is_next(s, row, cursor) && offer_row(s, row, cursor);

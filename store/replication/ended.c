@@ -7,47 +7,49 @@
  * keeper.c writes a new dispose, which reaches stores and readers like any other.
  *
  * A store that was away may also get a dispose before the value. If that dispose has only a key hash, as those of
- * Fast DDS, it cannot be served. It waits as a remnant until a sample brings its key.
+ * Fast DDS, it cannot be served. It waits as a tombstone until a sample brings its key.
  */
 #include "store/replication/mirror.h"
 
-bool ended_is_possible(struct database *d, const struct shelf *shelf, const struct row *value,
-		       int64_t forgotten_wall_ns)
+bool ended_is_possible(struct database *d, const struct topic_version *version,
+		       const struct row *value, int64_t forgotten_wall_ns)
 {
 	if (value->sample.key_only || value->sample.kind & APUS_DISPOSE ||
 	    value->flags & ROW_STANDBY ||
 	    (value->stored_ns > forgotten_wall_ns &&
 	     value->sample.source_time_ns > forgotten_wall_ns))
 		return false;
-	return database_is_latest(d, shelf, value);
+	return database_is_latest(d, version, value);
 }
 
 /* A dispose that the file no longer has may still be the latest change of an instance that has had logged rows. */
-static bool has_row(struct database *d, const struct shelf *shelf, const uint8_t *instance)
+static bool has_row(struct database *d, const struct topic_version *version,
+		    const uint8_t *instance)
 {
-	const struct row *latest = instance ? database_latest(d, shelf, instance) : NULL;
+	const struct row *latest = instance ? database_latest(d, version, instance) : NULL;
 	struct origin o;
 
 	if (!latest || !(latest->sample.kind & APUS_DISPOSE))
 		return latest;
-	o = database_origin(d, shelf, &latest->sample.writer);
-	return !(latest->flags & ROW_REMNANT) && latest->sample.seq > o.removed_seq &&
+	o = database_origin(d, version, &latest->sample.writer);
+	return !(latest->flags & ROW_TOMBSTONE) && latest->sample.seq > o.removed_seq &&
 	       (!o.depth || latest->sample.source_time_ns > o.removed_time_ns);
 }
 
 /* Without the type, the store has kept the value under its alias or in a log. */
-bool ended_is_proven(struct database *d, const struct shelf *shelf, const struct row *value)
+bool ended_is_proven(struct database *d, const struct topic_version *version,
+		     const struct row *value)
 {
 	const struct apus_raw_sample *c = &value->sample;
-	const int64_t lifespan_ns = shelf->stream.qos.lifespan_ns;
-	struct origin *o = database_edit_origin(d, shelf, &c->writer);
+	const int64_t lifespan_ns = version->stream.qos.lifespan_ns;
+	struct origin *o = database_edit_origin(d, version, &c->writer);
 
-	if (has_row(d, shelf, value->instance) || has_row(d, shelf, c->key_hash) ||
+	if (has_row(d, version, value->instance) || has_row(d, version, c->key_hash) ||
 	    (lifespan_ns != APUS_INFINITE_NS && c->source_time_ns <= wall_now_ns() - lifespan_ns))
 		return false;
 	return database_holds(d, o, c->seq) && !o->removed_seq &&
 	       !database_span_above(d, o, 0).first_seq &&
-	       !database_has_lost_value(d, shelf, c->source_time_ns);
+	       !database_has_lost_value(d, version, c->source_time_ns);
 }
 
 /* ---- disposes without a key ---- */
@@ -59,20 +61,20 @@ void ended_keep_hash(struct store *store, const struct source *s, struct row *di
 	order_row(store, s, dispose);
 	dispose->flags |= ROW_HASHED;
 	if (!(dispose->flags & (ROW_LATE | ROW_STANDBY)))
-		database_copy_remnant(&store->database, w->shelf, dispose);
+		database_copy_tombstone(&store->database, w->version, dispose);
 }
 
 /* Only a value reaches the stores that have a KEEP_LAST value of the instance. A log takes no row out of turn. */
-static void put_dispose(struct database *d, struct shelf *shelf, struct row *dispose,
+static void put_dispose(struct database *d, struct topic_version *version, struct row *dispose,
 			bool ends_value)
 {
-	struct origin *o = database_edit_origin(d, shelf, &dispose->sample.writer);
+	struct origin *o = database_edit_origin(d, version, &dispose->sample.writer);
 
 	if (!ends_value && !o->depth) {
-		database_copy_remnant(d, shelf, dispose);
+		database_copy_tombstone(d, version, dispose);
 		return;
 	}
-	database_put(d, shelf, dispose, 1);
+	database_put(d, version, dispose, 1);
 	origin_note_row(o, dispose);
 }
 
@@ -88,8 +90,8 @@ void ended_add_key(struct store *store, const struct source *s,
 	if (!s->stream.keyed || !w->key_type || !sample->payload ||
 	    apus_raw_key(w->key_type, sample, &key) != 0)
 		return;
-	latest = database_latest(d, w->shelf, key.hash);
-	latest = latest ? latest : database_latest(d, w->shelf, key.fast_dds_hash);
+	latest = database_latest(d, w->version, key.hash);
+	latest = latest ? latest : database_latest(d, w->version, key.fast_dds_hash);
 	if (!latest || !(latest->flags & ROW_HASHED))
 		return;
 	dispose = *latest;
@@ -97,6 +99,6 @@ void ended_add_key(struct store *store, const struct source *s,
 	dispose.sample.payload = key.payload;
 	dispose.sample.payload_bytes = key.payload_bytes;
 	memcpy(dispose.instance, key.hash, sizeof(dispose.instance));
-	put_dispose(d, w->shelf, &dispose, database_origin(d, w->shelf, &sample->writer).depth);
-	mirror_plan(store, w->shelf, INT64_MAX);
+	put_dispose(d, w->version, &dispose, database_origin(d, w->version, &sample->writer).depth);
+	mirror_plan(store, w->version, INT64_MAX);
 }

@@ -21,7 +21,7 @@
 #define DOUBLINGS_MAX 10
 /* A store opens its feeds together, so the others follow this soon after the first. */
 #define FEEDS_NS (500 * NS_PER_MS)
-/* A recheck makes the other store read all values of the shelf, so they are this far apart. */
+/* A recheck makes the other store read all values of the version, so they are this far apart. */
 #define RECHECK_NS (10000 * NS_PER_MS)
 /* A larger row is announced, since the other store may not take it. */
 #define LARGE_BYTES 512
@@ -40,10 +40,10 @@ enum {
 /* The numbers of MIRROR_WITNESS. */
 enum { KNEW_ORIGIN = 1, RAN_DURING_GAP };
 
-/* One shelf and one other store. Times are monotonic. */
+/* One version and one other store. Times are monotonic. */
 struct link {
 	struct link *next;
-	struct shelf *shelf;
+	struct topic_version *version;
 	struct feed feed;
 	int64_t retry_ns;
 	unsigned failures;
@@ -65,10 +65,10 @@ struct link {
 	struct store *store;
 	struct summary summary;
 	int64_t flags, owed; /* of that summary; number 0: none is complete */
-	bool is_whole;       /* the summary, and thus the eras that it has corrected */
+	bool is_whole;       /* the summary, and thus the logical times that it has corrected */
 	bool has_begun;
 	int64_t after_id, last_id; /* the rows up to after_id have been offered */
-	int64_t remnant_id;        /* the same for remnants */
+	int64_t tombstone_id;      /* the same for tombstones */
 	int64_t compared_id;       /* the origins without later rows have had their digests sent */
 	int64_t stored_ns;         /* of the last MIRROR_STORED */
 	int64_t row_count;         /* since MIRROR_ANSWER; -1: the answer has none */
@@ -87,9 +87,9 @@ struct peer {
 	struct apus_guid guid;
 	bool has_left; /* under the tap's lock */
 	struct link *links;
-	struct shelf *linked; /* the last shelf that has been considered */
-	int64_t quiet_ns;     /* by then it has opened a feed for each of its shelves */
-	int64_t forgotten_ns; /* its MIRROR_FORGOTTEN; 0: none */
+	struct topic_version *linked; /* the last version that has been considered */
+	int64_t quiet_ns;             /* by then it has opened a feed for each of its versions */
+	int64_t forgotten_ns;         /* its MIRROR_FORGOTTEN; 0: none */
 	int64_t inherited_ns,
 		own_ns; /* the file's forgotten_ns as this peer has raised it, and before that */
 	bool has_forgotten_other; /* disposes than this store */
@@ -166,16 +166,17 @@ static void add_links(struct store *store, struct peer *p)
 	if (p->met_id < 0)
 		p->met_id = session_now_ns() < store->mature_ns ? store->started_id
 								: store->database.last_id;
-	for (struct shelf *shelf; (shelf = p->linked ? p->linked->next : store->database.shelves);
-	     p->linked = shelf) {
+	for (struct topic_version *version;
+	     (version = p->linked ? p->linked->next : store->database.versions);
+	     p->linked = version) {
 		struct link *l;
 
-		if (shelf->stream.qos.reliability != APUS_RELIABLE)
+		if (version->stream.qos.reliability != APUS_RELIABLE)
 			continue;
 		l = malloc(sizeof(*l));
 		if (!l)
 			return;
-		*l = (struct link){p->links, shelf, .is_due = true, .is_fresh = true,
+		*l = (struct link){p->links, version, .is_due = true, .is_fresh = true,
 				   .heard_ns = session_now_ns()};
 		p->links = l;
 	}
@@ -201,11 +202,11 @@ static int64_t lower(int64_t a, int64_t b)
 	return a < b ? a : b;
 }
 
-void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id)
+void mirror_plan(struct store *store, const struct topic_version *version, int64_t safe_id)
 {
 	for (struct peer *p = peers_of(store); p; p = p->next) {
 		for (struct link *l = p->links; l; l = l->next) {
-			if (l->shelf->place != shelf->place)
+			if (l->version->place != version->place)
 				continue;
 			if (!l->is_due && !l->awaited)
 				l->heard_ns = session_now_ns();
@@ -215,12 +216,12 @@ void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id
 	}
 }
 
-void mirror_refetch(struct store *store, const struct shelf *shelf)
+void mirror_refetch(struct store *store, const struct topic_version *version)
 {
-	mirror_plan(store, shelf, 0);
+	mirror_plan(store, version, 0);
 	for (struct peer *p = peers_of(store); p; p = p->next) {
 		for (struct link *l = p->links; l; l = l->next) {
-			if (l->shelf->place == shelf->place) {
+			if (l->version->place == version->place) {
 				l->is_fresh = true;
 				l->awaited = 0;
 			}
@@ -228,11 +229,11 @@ void mirror_refetch(struct store *store, const struct shelf *shelf)
 	}
 }
 
-void mirror_recheck(struct store *store, const struct shelf *shelf)
+void mirror_recheck(struct store *store, const struct topic_version *version)
 {
 	for (struct peer *p = peers_of(store); p; p = p->next)
 		for (struct link *l = p->links; l; l = l->next)
-			l->wants_recheck |= l->shelf->place == shelf->place;
+			l->wants_recheck |= l->version->place == version->place;
 }
 
 static void begin_recheck(struct link *l)
@@ -252,7 +253,7 @@ static bool awaits_feed(struct store *store)
 	tap_lock(store->tap);
 	for (const struct source *s = tap_sources(store->tap); s && !awaits; s = s->next)
 		awaits = s->is_of_store && !s->ended &&
-			 !(s->user && ((struct writer_state *)s->user)->shelf);
+			 !(s->user && ((struct writer_state *)s->user)->version);
 	tap_unlock(store->tap);
 	return awaits;
 }
@@ -274,13 +275,13 @@ struct mirror_state mirror_state(struct store *store)
 	return state;
 }
 
-int64_t mirror_store_count(struct store *store, const struct shelf *shelf)
+int64_t mirror_store_count(struct store *store, const struct topic_version *version)
 {
 	int64_t count = 1;
 
 	for (const struct peer *p = peers_of(store); p; p = p->next)
 		for (const struct link *l = p->links; l; l = l->next)
-			count += l->shelf == shelf && (l->has_heard || !l->failures);
+			count += l->version == version && (l->has_heard || !l->failures);
 	return count;
 }
 
@@ -292,16 +293,16 @@ int64_t mirror_safe_id(struct store *store, const char *topic)
 		for (const struct link *l = p->links; l; l = l->next)
 			if ((l->is_due || l->awaited) &&
 			    session_now_ns() - l->heard_ns < SILENCE_NS &&
-			    strcmp(l->shelf->stream.topic, topic) == 0)
+			    strcmp(l->version->stream.topic, topic) == 0)
 				id = lower(id, lower(l->safe_id, l->due_safe_id));
 	return id;
 }
 
-bool mirror_has(struct store *store, const struct shelf *shelf, const struct row *row)
+bool mirror_has(struct store *store, const struct topic_version *version, const struct row *row)
 {
 	for (const struct peer *p = peers_of(store); p; p = p->next)
 		for (const struct link *l = p->links; l; l = l->next)
-			if (l->shelf->place == shelf->place && l->is_whole &&
+			if (l->version->place == version->place && l->is_whole &&
 			    !summary_lacks(&l->summary, row))
 				return true;
 	return false;
@@ -320,26 +321,26 @@ static int64_t own_forgotten_ns(const struct database *d, const struct peer *p)
 
 static void ask(struct store *store, const struct peer *p, struct link *l, unsigned flags)
 {
-	const struct origin gap = database_before_gap(&store->database, l->shelf);
+	const struct origin gap = database_before_gap(&store->database, l->version);
 
 	flags |= (l->is_fresh || l->is_rechecking ? IS_FRESH : 0) | (store->depth ? HAS_DEPTH : 0);
 	send_number(l, MIRROR_BEGIN, 1 + flags);
 	send_number(l, MIRROR_FORGOTTEN, 1 + own_forgotten_ns(&store->database, p) / 1000);
-	summary_send(&store->database, l->shelf, &l->feed);
+	summary_send(&store->database, l->version, &l->feed);
 	if (gap.heard_seq)
 		feed_note(&l->feed, MIRROR_GAP, (struct apus_sample_identity){gap.guid, 1},
 			  INT64_MIN);
 	l->awaited = ++store->exchanges;
 	send_number(l, MIRROR_END, l->awaited);
 	l->safe_id = lower(l->safe_id, l->due_safe_id);
-	/* Only the answer to a first summary is preceded by the other store's present eras. */
+	/* Only the answer to a first summary is preceded by the other store's present logical times. */
 	if (flags & IS_REPLY || l->has_doubts)
 		return;
 	l->due_safe_id = INT64_MAX;
 	l->is_due = false;
 }
 
-/* The other store may keep two of our shelves as one, so any of its feeds can bring an answer. */
+/* The other store may keep two of our versions as one, so any of its feeds can bring an answer. */
 static struct link *awaiting(const struct peer *p, int64_t number)
 {
 	struct link *l = p->links;
@@ -354,25 +355,26 @@ static void take_gap(struct store *store, struct peer *p, struct link *l,
 		     const struct apus_raw_sample *note)
 {
 	struct database *d = &store->database;
-	const struct origin o = database_origin(d, l->shelf, &note->writer);
-	const bool has_run = store->has_outlived || store->started_wall_ns / 1000 < o.first_era;
+	const struct origin o = database_origin(d, l->version, &note->writer);
+	const bool has_run =
+		store->has_outlived || store->started_wall_ns / 1000 < o.first_logical_time;
 
 	p->has_gap = true;
-	if (o.first_era <= database_gap(d, l->shelf))
+	if (o.first_logical_time <= database_gap(d, l->version))
 		return;
 	if (o.heard_seq && o.first_id <= p->met_id) {
 		l->own_witness = has_run ? RAN_DURING_GAP : KNEW_ORIGIN;
 	} else if (l->is_fresh) {
-		database_set_gap(d, l->shelf, o.first_era);
-		mirror_plan(store, l->shelf, INT64_MAX);
+		database_set_gap(d, l->version, o.first_logical_time);
+		mirror_plan(store, l->version, INT64_MAX);
 	}
 }
 
 /* From now on this store is a witness to those that have shared its gap. */
-static void close_gap(struct store *store, const struct shelf *shelf)
+static void close_gap(struct store *store, const struct topic_version *version)
 {
-	database_set_gap(&store->database, shelf, 0);
-	mirror_plan(store, shelf, INT64_MAX);
+	database_set_gap(&store->database, version, 0);
+	mirror_plan(store, version, INT64_MAX);
 	for (struct peer *p = peers_of(store); p; p = p->next)
 		p->met_id = store->database.last_id;
 }
@@ -394,18 +396,18 @@ static void take_done(struct store *store, struct peer *p, struct link *from, in
 	l->safe_id = INT64_MAX;
 	if (!l->has_doubts && l->due_safe_id)
 		l->shown_id = 0;
-	if (closes_gap && database_gap(&store->database, l->shelf))
-		close_gap(store, l->shelf);
+	if (closes_gap && database_gap(&store->database, l->version))
+		close_gap(store, l->version);
 }
 
 /* This store has missed changes that the other no longer has, and they may include disposes. Returns true if
  * it has values to show. */
-static bool doubt(struct peer *p, const struct shelf *shelf)
+static bool doubt(struct peer *p, const struct topic_version *version)
 {
 	bool has_values = false;
 
 	for (struct link *l = p->links; l && p->forgotten_ns > NEVER_FORGOT_NS; l = l->next) {
-		if (l->shelf->place == shelf->place && l->shelf->last_value_id) {
+		if (l->version->place == version->place && l->version->last_value_id) {
 			l->has_doubts = l->is_due = has_values = true;
 			l->shown_id = l->due_safe_id = 0;
 		}
@@ -418,10 +420,10 @@ static bool may_settle(struct store *store, struct peer *p, const struct link *f
 		       const struct apus_raw_sample *note, unsigned tag)
 {
 	for (const struct link *l = p->links; l; l = l->next)
-		if (l->shelf->place == from->shelf->place && l->has_shown)
+		if (l->version->place == from->version->place && l->has_shown)
 			return true;
-	return !summary_is_news(&from->summary, &store->database, from->shelf, note, tag) ||
-	       !doubt(p, from->shelf);
+	return !summary_is_news(&from->summary, &store->database, from->version, note, tag) ||
+	       !doubt(p, from->version);
 }
 
 /* A live writer may yet bring the numbers. Its end causes another exchange. With --depth, a store needs
@@ -462,7 +464,7 @@ static bool awaits_recheck(struct store *store, const struct link *own)
 {
 	for (const struct peer *p = peers_of(store); p; p = p->next)
 		for (const struct link *l = p->links; l; l = l->next)
-			if (l->shelf == own->shelf && l != own && l->has_heard &&
+			if (l->version == own->version && l != own && l->has_heard &&
 			    own->is_rechecking && (l->wants_recheck || l->is_rechecking))
 				return true;
 	return own->wants_recheck;
@@ -478,7 +480,7 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 						    : note->seq - 1;
 		l->after_id = l->flags & IS_FRESH ? 0 : l->after_id;
 		l->compared_id = lower(l->compared_id, l->after_id);
-		l->remnant_id = lower(l->remnant_id, l->after_id);
+		l->tombstone_id = lower(l->tombstone_id, l->after_id);
 		l->is_whole = false;
 		summary_clear(&l->summary);
 		l->owed = 0;
@@ -488,11 +490,11 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 		l->owed = note->seq;
 		l->is_whole = true;
 		l->has_begun = false;
-		health_note_removals(store, l->shelf, l->summary.missed_time_ns);
+		health_note_removals(store, l->version, l->summary.missed_time_ns);
 		if (health_compare_disposes(store, p->forgotten_ns) && p->has_forgotten_other &&
 		    !l->missed_wall_ns) {
 			l->missed_wall_ns = p->forgotten_ns;
-			doubt(p, l->shelf);
+			doubt(p, l->version);
 		}
 		break;
 	case MIRROR_DONE: take_done(store, p, l, note->seq); break;
@@ -502,29 +504,29 @@ static void take_note(struct store *store, struct peer *p, struct link *l,
 	case MIRROR_SETTLED:
 		if (l->has_all_rows && !awaits_recheck(store, l) && awaiting(p, l->answer) &&
 		    may_settle(store, p, l, note, tag))
-			summary_take_settled(&l->summary, &store->database, l->shelf, note);
+			summary_take_settled(&l->summary, &store->database, l->version, note);
 		break;
 	case MIRROR_GONE:
 		if (takes_losses(store, l, &note->writer) && may_settle(store, p, l, note, tag))
-			summary_take_gone(&l->summary, &store->database, l->shelf, note);
+			summary_take_gone(&l->summary, &store->database, l->version, note);
 		break;
 	case MIRROR_DIGEST:
 		store->health.differences +=
-			summary_compare(&l->summary, &store->database, l->shelf, note);
+			summary_compare(&l->summary, &store->database, l->version, note);
 		break;
-	default: summary_take(&l->summary, &store->database, l->shelf, note, tag);
+	default: summary_take(&l->summary, &store->database, l->version, note, tag);
 	}
 }
 
 /* Such a store has made values of a log, and has dropped the rows between them. */
 static void doubt_depth(struct store *store, struct link *l, const struct apus_raw_sample *row)
 {
-	database_add_doubt(&store->database, &(struct origin){row->writer, l->shelf->place},
+	database_add_doubt(&store->database, &(struct origin){row->writer, l->version->place},
 			   APUS_FEED_DOUBTS_DEPTH, (struct apus_range){1, row->seq});
 	if (!l->has_warned_of_depth)
 		complain(
 			"warning: %s copies topic %s from a store with --depth, so its history may have holes; give all stores of a topic the same --depth",
-			store->database.path, shown(l->shelf->stream.topic));
+			store->database.path, shown(l->version->stream.topic));
 	l->has_warned_of_depth = true;
 }
 
@@ -538,7 +540,7 @@ static void check_announced(struct database *d, struct writer_state *w,
 		(struct apus_sample_identity){next->writer, tag == MIRROR_LARGE ? next->seq : 0};
 	if (id.seq &&
 	    !(tag >= MIRROR_ROW && next->seq == id.seq && same_guid(&next->writer, &id.guid))) {
-		database_add_gone(d, w->shelf, database_edit_origin(d, w->shelf, &id.guid),
+		database_add_gone(d, w->version, database_edit_origin(d, w->version, &id.guid),
 				  (struct apus_range){id.seq, id.seq});
 		w->replaced.count = 0;
 		w->is_raced = false;
@@ -554,7 +556,7 @@ bool mirror_take(struct store *store, const struct source *source,
 
 	while (p && memcmp(&p->guid, &source->guid, PREFIX_BYTES) != 0)
 		p = p->next;
-	for (l = p ? p->links : NULL; l && l->shelf != w->shelf;)
+	for (l = p ? p->links : NULL; l && l->version != w->version;)
 		l = l->next;
 	if (!l)
 		return tag < MIRROR_ROW;
@@ -577,8 +579,8 @@ bool mirror_take(struct store *store, const struct source *source,
 		count_rows(l, w, note->seq, tag);
 	else if (tag < MIRROR_ROW && tag != MIRROR_LARGE)
 		take_note(store, p, l, note, tag);
-	l->has_copied |= tag >= MIRROR_ROW && !(tag & (MIRROR_DOUBTED | MIRROR_REMNANT));
-	w->copied_rows += tag >= MIRROR_ROW && !(tag & MIRROR_REMNANT);
+	l->has_copied |= tag >= MIRROR_ROW && !(tag & (MIRROR_DOUBTED | MIRROR_TOMBSTONE));
+	w->copied_rows += tag >= MIRROR_ROW && !(tag & MIRROR_TOMBSTONE);
 	return tag < MIRROR_ROW;
 }
 
@@ -590,14 +592,14 @@ static void introduce_row(struct link *l, const struct row *stored)
 	const struct row amended = database_amended(&l->store->database, stored), *row = &amended;
 	const bool replaces =
 		!row->log || row->sample.kind & APUS_DISPOSE ||
-		(row->heard.count && database_is_latest(&l->store->database, l->shelf, row));
+		(row->heard.count && database_is_latest(&l->store->database, l->version, row));
 
-	if ((row->log || row->flags & ROW_REMNANT) &&
+	if ((row->log || row->flags & ROW_TOMBSTONE) &&
 	    row->stored_ns / AGE_STEP_NS != l->stored_ns / AGE_STEP_NS) {
 		l->stored_ns = row->stored_ns;
 		send_number(l, MIRROR_STORED, 1 + row->stored_ns / 1000);
 	}
-	if (row->flags & ROW_RACED && database_is_latest(&l->store->database, l->shelf, row))
+	if (row->flags & ROW_RACED && database_is_latest(&l->store->database, l->version, row))
 		send_number(l, MIRROR_RACED, 1);
 	for (uint32_t i = 0; replaces && i < row->heard.count; i++)
 		feed_note(&l->feed, APUS_FEED_HEARD, row->heard.writers[i], INT64_MIN);
@@ -610,7 +612,7 @@ static void send_row(struct link *l, const struct row *row, unsigned tag)
 	if (row->flags & ROW_STANDBY)
 		row_hide(&shown);
 	/* Without a type, only the hash tells the instance. All ones means that none is known. */
-	if (!l->shelf->type && l->shelf->stream.keyed &&
+	if (!l->version->type && l->version->stream.keyed &&
 	    (shown.instance[0] != 0xff ||
 	     memcmp(shown.instance, shown.instance + 1, sizeof(shown.instance) - 1) != 0))
 		shown.sample.key_hash = shown.instance;
@@ -621,7 +623,7 @@ static void send_row(struct link *l, const struct row *row, unsigned tag)
  * brings it the doubt. */
 static void note_unproven(struct link *l, const struct apus_raw_sample *value)
 {
-	l->is_due |= doubts_raise(l->store, l->shelf, APUS_FEED_DOUBTS_VALUE, &value->writer,
+	l->is_due |= doubts_raise(l->store, l->version, APUS_FEED_DOUBTS_VALUE, &value->writer,
 				  (struct apus_range){value->seq, value->seq});
 	health_warn_of_disposes(l->store);
 }
@@ -648,19 +650,20 @@ static bool add_row(void *user, const struct row *row)
 }
 
 /* The other store may have settled a guard's number without knowing what the guard has replaced. */
-static bool add_remnant(void *user, const struct row *row)
+static bool add_tombstone(void *user, const struct row *row)
 {
 	struct link *l = user;
 
-	if (row->shelf == l->shelf->id && (row->heard.count || summary_lacks(&l->summary, row))) {
+	if (row->version == l->version->id &&
+	    (row->heard.count || summary_lacks(&l->summary, row))) {
 		introduce_row(l, row);
-		send_row(l, row, MIRROR_ROW + MIRROR_REMNANT);
+		send_row(l, row, MIRROR_ROW + MIRROR_TOMBSTONE);
 	}
-	l->remnant_id = row->id;
+	l->tombstone_id = row->id;
 	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
 }
 
-/* The eras and depths of the origins travel in front of their rows. */
+/* The logical times and depths of the origins travel in front of their rows. */
 static void answer(struct store *store, const struct peer *p, struct link *l)
 {
 	struct database *d = &store->database;
@@ -674,31 +677,31 @@ static void answer(struct store *store, const struct peer *p, struct link *l)
 			l->flags & IS_FRESH && (!store->depth || l->flags & HAS_DEPTH) ? 0 : -1;
 		if (l->row_count == 0)
 			send_number(l, MIRROR_ANSWER, l->owed);
-		l->after_id = summary_find_start(&l->summary, d, l->shelf, l->after_id);
+		l->after_id = summary_find_start(&l->summary, d, l->version, l->after_id);
 		if (l->flags & IS_REPLY)
-			summary_send_eras(d, l->shelf, l->after_id, &l->feed);
-		summary_send_digests(&l->summary, d, l->shelf, l->compared_id, &l->feed);
+			summary_send_logical_times(d, l->version, l->after_id, &l->feed);
+		summary_send_digests(&l->summary, d, l->version, l->compared_id, &l->feed);
 		l->last_id = l->compared_id = d->last_id;
 		l->stored_ns = -AGE_STEP_NS;
 	}
 	l->rows_left = intake_step_rows(store);
 	l->store = store;
-	if (!database_visit(d, l->shelf->id, l->after_id, l->last_id, add_row, l))
+	if (!database_visit(d, l->version->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
 	if (p->forgotten_ns &&
-	    !database_visit_remnants(d, l->shelf,
-				     (struct apus_range){l->remnant_id + 1, l->last_id}, false,
-				     add_remnant, l))
+	    !database_visit_tombstones(d, l->version,
+				       (struct apus_range){l->tombstone_id + 1, l->last_id}, false,
+				       add_tombstone, l))
 		return;
-	l->remnant_id = l->last_id;
+	l->tombstone_id = l->last_id;
 	if (l->row_count >= 0) {
 		send_number(l, MIRROR_COUNT, 1 + l->row_count);
-		summary_send_settled(&l->summary, d, l->shelf, l->last_id, &l->feed);
+		summary_send_settled(&l->summary, d, l->version, l->last_id, &l->feed);
 	}
 	if (l->own_witness)
 		send_number(l, MIRROR_WITNESS, l->own_witness);
-	summary_send_gone(&l->summary, d, l->shelf, &l->feed);
+	summary_send_gone(&l->summary, d, l->version, &l->feed);
 	send_number(l, MIRROR_DONE, l->owed);
 	l->owed = 0;
 }
@@ -716,7 +719,7 @@ static bool show_value(void *showing, const struct row *row)
 	const struct showing *s = showing;
 	struct link *l = s->link;
 
-	if (ended_is_possible(&s->store->database, l->shelf, row, s->peer->forgotten_ns))
+	if (ended_is_possible(&s->store->database, l->version, row, s->peer->forgotten_ns))
 		send_row(l, row, MIRROR_ROW + MIRROR_DOUBTED);
 	l->shown_id = row->id;
 	return --l->rows_left && l->feed.outbox.buffer.bytes < STEP_BYTES;
@@ -727,7 +730,7 @@ static void show_doubts(struct store *store, const struct peer *p, struct link *
 {
 	l->heard_ns = session_now_ns();
 	l->rows_left = intake_step_rows(store);
-	l->has_doubts = !database_visit_values(&store->database, l->shelf, l->shown_id, INT64_MAX,
+	l->has_doubts = !database_visit_values(&store->database, l->version, l->shown_id, INT64_MAX,
 					       show_value, &(struct showing){store, p, l});
 	l->has_shown = l->is_rechecking = !l->has_doubts;
 }
@@ -738,7 +741,7 @@ static void warn(struct link *l, int rc)
 {
 	if (!l->has_warned)
 		complain("warning: another store has not got all samples of %s: %s",
-			 shown(l->shelf->stream.topic), shown(apus_last_error(rc)));
+			 shown(l->version->stream.topic), shown(apus_last_error(rc)));
 	l->has_warned = true;
 }
 
@@ -782,7 +785,7 @@ static int64_t step(struct store *store, const struct peer *p, struct link *l)
 			return INT64_MAX;
 		if (session_now_ns() < l->retry_ns)
 			return l->retry_ns;
-		rc = feed_open(&l->feed, store, l->shelf, &p->guid, true);
+		rc = feed_open(&l->feed, store, l->version, &p->guid, true);
 		if (rc != 0)
 			warn(l, rc);
 		return rc ? start_again(l) : 0;

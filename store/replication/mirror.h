@@ -16,8 +16,8 @@
 /** A note has its number in `seq`. Those of a summary name an origin, as does APUS_FEED_REMOVED. */
 enum mirror_tag {
 	MIRROR_BEGIN = APUS_FEED_PRIVATE, /**< of a summary; the number is 1 plus its flags */
-	MIRROR_FIRST_ERA,
-	MIRROR_LAST_ERA,
+	MIRROR_FIRST_LOGICAL_TIME,
+	MIRROR_LAST_LOGICAL_TIME,
 	MIRROR_DEPTH,
 	MIRROR_FROM,
 	MIRROR_TO,   /**< the sender has the numbers from MIRROR_FROM to this one */
@@ -44,20 +44,20 @@ enum mirror_tag {
 	MIRROR_WITNESS = APUS_FEED_COVERED,
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
-	MIRROR_DOUBTED = 4,  /**< added to MIRROR_ROW: the value may have ended; see ended.c */
-	MIRROR_REMNANT = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
+	MIRROR_DOUBTED = 4,    /**< added to MIRROR_ROW: the value may have ended; see ended.c */
+	MIRROR_TOMBSTONE = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
 };
 
 _Static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag");
 
 /** Notes that another store has appeared or left. Under the lock. */
 void mirror_on_store(struct store *store, const struct apus_graph_event *event);
-/** Has the other stores asked about a shelf. Readers get no logged row above `safe_id` meanwhile. */
-void mirror_plan(struct store *store, const struct shelf *shelf, int64_t safe_id);
-/** The same after damage, for all rows that the shelf lacks. */
-void mirror_refetch(struct store *store, const struct shelf *shelf);
-/** Asks soon for all rows that the shelf lacks. Readers do not wait for that. */
-void mirror_recheck(struct store *store, const struct shelf *shelf);
+/** Has the other stores asked about a version. Readers get no logged row above `safe_id` meanwhile. */
+void mirror_plan(struct store *store, const struct topic_version *version, int64_t safe_id);
+/** The same after damage, for all rows that the version lacks. */
+void mirror_refetch(struct store *store, const struct topic_version *version);
+/** Asks soon for all rows that the version lacks. Readers do not wait for that. */
+void mirror_recheck(struct store *store, const struct topic_version *version);
 
 struct mirror_state {
 	unsigned peer_count;
@@ -65,12 +65,12 @@ struct mirror_state {
 };
 
 struct mirror_state mirror_state(struct store *store);
-/** How many running stores may keep a shelf, with this one. */
-int64_t mirror_store_count(struct store *store, const struct shelf *shelf);
+/** How many running stores may keep a version, with this one. */
+int64_t mirror_store_count(struct store *store, const struct topic_version *version);
 /** The lowest safe_id of a topic; INT64_MAX if no answer is awaited. */
 int64_t mirror_safe_id(struct store *store, const char *topic);
 /** True if another store has said that it has a row. This store then hears that row late. */
-bool mirror_has(struct store *store, const struct shelf *shelf, const struct row *row);
+bool mirror_has(struct store *store, const struct topic_version *version, const struct row *row);
 /** Takes a change of another store's feed, in the open transaction. Returns false for a row. */
 bool mirror_take(struct store *store, const struct source *source,
 		 const struct apus_raw_sample *note, unsigned tag);

@@ -85,12 +85,12 @@ static void send_number(const struct sending *s, unsigned tag, const struct orig
 									    : INT64_MIN);
 }
 
-static void send_eras(void *user, const struct origin *o)
+static void send_logical_times(void *user, const struct origin *o)
 {
 	const struct sending *s = user;
 
-	send_number(s, MIRROR_FIRST_ERA, o, o->first_era);
-	send_number(s, MIRROR_LAST_ERA, o, o->last_era);
+	send_number(s, MIRROR_FIRST_LOGICAL_TIME, o, o->first_logical_time);
+	send_number(s, MIRROR_LAST_LOGICAL_TIME, o, o->last_logical_time);
 	send_number(s, MIRROR_DEPTH, o, o->depth);
 	send_number(s, MIRROR_FIRST_HASH, o, o->first_hash);
 	if (origin_filled(o) != INT64_MAX)
@@ -114,7 +114,7 @@ static void send_origin(void *user, const struct origin *o)
 	/* Such a record only repeats what another store has said. */
 	if (!o->heard_seq)
 		return;
-	send_eras(user, o);
+	send_logical_times(user, o);
 	send_number(s, APUS_FEED_REMOVED, o, o->removed_seq);
 	database_ranges(s->d, o, &own);
 	for (uint32_t i = 0; i < own.count; i++) {
@@ -124,15 +124,16 @@ static void send_origin(void *user, const struct origin *o)
 	apus_ranges_fini(&own);
 }
 
-void summary_send(struct database *d, const struct shelf *shelf, struct feed *feed)
+void summary_send(struct database *d, const struct topic_version *version, struct feed *feed)
 {
-	database_visit_origins(d, shelf, -1, send_origin, &(struct sending){d, feed});
+	database_visit_origins(d, version, -1, send_origin, &(struct sending){d, feed});
 }
 
-void summary_send_eras(struct database *d, const struct shelf *shelf, int64_t after_id,
-		       struct feed *feed)
+void summary_send_logical_times(struct database *d, const struct topic_version *version,
+				int64_t after_id, struct feed *feed)
 {
-	database_visit_origins(d, shelf, after_id, send_eras, &(struct sending){d, feed});
+	database_visit_origins(d, version, after_id, send_logical_times,
+			       &(struct sending){d, feed});
 }
 
 /* ---- receiving ---- */
@@ -149,32 +150,32 @@ static void take_removal(struct database *d, struct origin *o, const struct apus
 }
 
 /* A store that was stopped or absent hears a change late, but no store hears one early. */
-static void take_earlier(int64_t *era, int64_t theirs)
+static void take_earlier(int64_t *logical_time, int64_t theirs)
 {
-	if (theirs && (!*era || theirs < *era))
-		*era = theirs;
+	if (theirs && (!*logical_time || theirs < *logical_time))
+		*logical_time = theirs;
 }
 
-void summary_take(struct summary *s, struct database *d, const struct shelf *shelf,
+void summary_take(struct summary *s, struct database *d, const struct topic_version *version,
 		  const struct apus_raw_sample *note, unsigned tag)
 {
 	const bool is_kept =
 		(tag == MIRROR_TO || tag == APUS_FEED_REMOVED) && s->count++ < RANGES_MAX;
 	struct claim *e = is_kept ? enter(&s->origins, &note->writer) : NULL;
-	struct origin *o = database_edit_origin(d, shelf, &note->writer);
+	struct origin *o = database_edit_origin(d, version, &note->writer);
 
 	/* Unless rows follow, the record is forgotten like that of a writer that has left. */
 	if (!o->heard_seq && !o->ended_ns)
 		o->ended_ns = wall_now_ns();
 	switch (tag) {
-	case MIRROR_FIRST_ERA:
-		take_earlier(&o->first_era, note->seq);
-		s->last_era = 0;
+	case MIRROR_FIRST_LOGICAL_TIME:
+		take_earlier(&o->first_logical_time, note->seq);
+		s->last_logical_time = 0;
 		break;
-	case MIRROR_LAST_ERA:
-		s->last_era = note->seq;
+	case MIRROR_LAST_LOGICAL_TIME:
+		s->last_logical_time = note->seq;
 		if (!o->heard_seq)
-			raise_to(&o->last_era, note->seq);
+			raise_to(&o->last_logical_time, note->seq);
 		break;
 	case MIRROR_DEPTH: o->depth = o->heard_seq ? o->depth : note->seq & INT32_MAX; break;
 	case APUS_FEED_REMOVED:
@@ -190,9 +191,9 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 	case MIRROR_DIGEST_TO: s->range.last = note->seq; break;
 	case MIRROR_TO:
 		if (note->seq > o->heard_seq)
-			raise_to(&o->last_era, s->last_era);
+			raise_to(&o->last_logical_time, s->last_logical_time);
 		else if (note->seq == o->heard_seq)
-			take_earlier(&o->last_era, s->last_era);
+			take_earlier(&o->last_logical_time, s->last_logical_time);
 		if (e)
 			apus_ranges_add(&e->settled, s->range.first, note->seq);
 		break;
@@ -204,7 +205,7 @@ void summary_take(struct summary *s, struct database *d, const struct shelf *she
 			database_add_doubt(d, o, (unsigned)s->cause,
 					   (struct apus_range){s->range.first, note->seq});
 	}
-	raise_to(&d->era, s->last_era);
+	raise_to(&d->logical_time, s->last_logical_time);
 }
 
 /* ---- comparing ---- */
@@ -234,12 +235,12 @@ static void compare_origin(void *user, const struct origin *o)
 	c->start_id = id < c->start_id ? id : c->start_id;
 }
 
-int64_t summary_find_start(struct summary *s, struct database *d, const struct shelf *shelf,
-			   int64_t after_id)
+int64_t summary_find_start(struct summary *s, struct database *d,
+			   const struct topic_version *version, int64_t after_id)
 {
 	struct comparison c = {s, d, d->last_id};
 
-	database_visit_origins(d, shelf, after_id, compare_origin, &c);
+	database_visit_origins(d, version, after_id, compare_origin, &c);
 	raise_to(&c.start_id, after_id);
 	return c.start_id;
 }
@@ -250,7 +251,7 @@ static void send_gone_range(struct sending *s, const struct origin *o, struct ap
 {
 	if (!apus_ranges_gap(&find(s->theirs, &o->guid)->settled, range.first, range.last).first)
 		return;
-	send_eras(s, o);
+	send_logical_times(s, o);
 	send_number(s, APUS_FEED_REMOVED, o, o->removed_seq);
 	send_number(s, MIRROR_FROM, o, range.first);
 	feed_note(s->feed, MIRROR_GONE, (struct apus_sample_identity){o->guid, range.last},
@@ -270,24 +271,24 @@ static void send_gone(void *user, const struct origin *o)
 		send_gone_range(s, o, r);
 }
 
-void summary_send_gone(const struct summary *s, struct database *d, const struct shelf *shelf,
-		       struct feed *feed)
+void summary_send_gone(const struct summary *s, struct database *d,
+		       const struct topic_version *version, struct feed *feed)
 {
-	database_visit_origins(d, shelf, 0, send_gone, &(struct sending){d, feed, s});
+	database_visit_origins(d, version, 0, send_gone, &(struct sending){d, feed, s});
 }
 
-void summary_take_gone(const struct summary *s, struct database *d, struct shelf *shelf,
+void summary_take_gone(const struct summary *s, struct database *d, struct topic_version *version,
 		       const struct apus_raw_sample *note)
 {
 	const struct apus_range range = apus_range_of(s->range.first, note->seq);
-	struct origin *o = database_edit_origin(d, shelf, &note->writer);
+	struct origin *o = database_edit_origin(d, version, &note->writer);
 
 	if (range.last > o->heard_seq) {
 		raise_to(&o->last_time_ns, note->source_time_ns);
-		raise_to(&o->last_era, s->last_era);
+		raise_to(&o->last_logical_time, s->last_logical_time);
 	}
 	if (range.first)
-		database_add_gone(d, shelf, o, range);
+		database_add_gone(d, version, o, range);
 }
 
 /* ---- numbers that no store needs ---- */
@@ -321,21 +322,22 @@ static void send_settled(void *user, const struct origin *o)
 	apus_ranges_fini(&own);
 }
 
-void summary_send_settled(const struct summary *s, struct database *d, const struct shelf *shelf,
-			  int64_t last_id, struct feed *feed)
+void summary_send_settled(const struct summary *s, struct database *d,
+			  const struct topic_version *version, int64_t last_id, struct feed *feed)
 {
 	struct sending sending = {d, feed, s};
 
-	if (database_visit_other_values(d, shelf, last_id, note_unsent, &sending.unsent))
-		database_visit_origins(d, shelf, -1, send_settled, &sending);
+	if (database_visit_other_values(d, version, last_id, note_unsent, &sending.unsent))
+		database_visit_origins(d, version, -1, send_settled, &sending);
 	summary_fini(&sending.unsent);
 }
 
-bool summary_is_news(const struct summary *s, struct database *d, const struct shelf *shelf,
-		     const struct apus_raw_sample *note, unsigned tag)
+bool summary_is_news(const struct summary *s, struct database *d,
+		     const struct topic_version *version, const struct apus_raw_sample *note,
+		     unsigned tag)
 {
 	const struct apus_range range = apus_range_of(s->range.first, note->seq);
-	const struct origin *o = database_edit_origin(d, shelf, &note->writer);
+	const struct origin *o = database_edit_origin(d, version, &note->writer);
 	struct apus_ranges own = {0};
 	bool is_news;
 
@@ -347,13 +349,13 @@ bool summary_is_news(const struct summary *s, struct database *d, const struct s
 	return is_news;
 }
 
-void summary_take_settled(const struct summary *s, struct database *d, const struct shelf *shelf,
-			  const struct apus_raw_sample *note)
+void summary_take_settled(const struct summary *s, struct database *d,
+			  const struct topic_version *version, const struct apus_raw_sample *note)
 {
 	const struct apus_range range = apus_range_of(s->range.first, note->seq);
-	struct origin *o = database_edit_origin(d, shelf, &note->writer);
+	struct origin *o = database_edit_origin(d, version, &note->writer);
 
-	if (!summary_is_news(s, d, shelf, note, MIRROR_SETTLED))
+	if (!summary_is_news(s, d, version, note, MIRROR_SETTLED))
 		return;
 	database_settle(o, range.first, range.last);
 	raise_to(&o->heard_seq, range.last);
@@ -395,16 +397,16 @@ static void send_digests(void *user, const struct origin *o)
 	}
 }
 
-void summary_send_digests(const struct summary *s, struct database *d, const struct shelf *shelf,
-			  int64_t after_id, struct feed *feed)
+void summary_send_digests(const struct summary *s, struct database *d,
+			  const struct topic_version *version, int64_t after_id, struct feed *feed)
 {
-	database_visit_origins(d, shelf, after_id, send_digests, &(struct sending){d, feed, s});
+	database_visit_origins(d, version, after_id, send_digests, &(struct sending){d, feed, s});
 }
 
-bool summary_compare(struct summary *s, struct database *d, const struct shelf *shelf,
+bool summary_compare(struct summary *s, struct database *d, const struct topic_version *version,
 		     const struct apus_raw_sample *note)
 {
-	const struct origin o = {note->writer, shelf->place};
+	const struct origin o = {note->writer, version->place};
 	const struct apus_range range = apus_range_of(s->range.first, s->range.last);
 	const int64_t own = range.first ? database_digest(d, &o, range) : 0;
 	char stream[GUID_TEXT_BYTES];
@@ -416,6 +418,6 @@ bool summary_compare(struct summary *s, struct database *d, const struct shelf *
 		"warning: %s and another store differ within numbers %" PRId64 " to %" PRId64
 		" of stream %s on topic %s; compare their --print, and start the wrong one with an empty file",
 		d->path, range.first, range.last, guid_to_text(&o.guid, stream),
-		shown(shelf->stream.topic));
+		shown(version->stream.topic));
 	return true;
 }

@@ -23,13 +23,13 @@ static const struct apus_guid day = {{1, [15] = APUS_STREAM_KIND}};
 static struct database d;
 static int64_t key_count, clock_ns;
 
-static struct shelf *shelf_of(char *topic)
+static struct topic_version *version_of(char *topic)
 {
 	struct stream stream = {topic, "Order", true};
 
 	apus_qos_writer_default(&stream.qos);
 	stream.qos.durability = APUS_PERSISTENT;
-	return database_shelf(&d, &stream, NULL);
+	return database_version(&d, &stream, NULL);
 }
 
 static void reopen(void)
@@ -73,21 +73,21 @@ static struct row row_of(int64_t seq, int64_t payload[2])
 /* One transaction, a second after the previous one. Depth 0 makes a log. */
 static void add(char *topic, int64_t first, int64_t last, uint32_t depth)
 {
-	struct shelf *shelf;
+	struct topic_version *version;
 	int64_t payload[2];
 
 	assert_true(database_begin(&d));
-	shelf = shelf_of(topic);
+	version = version_of(topic);
 	clock_ns += NS_PER_SEC;
 	for (int64_t seq = first; seq <= last; seq++) {
-		struct origin *o = database_edit_origin(&d, shelf, &day);
+		struct origin *o = database_edit_origin(&d, version, &day);
 		struct row row = row_of(seq, payload);
 
 		row.log = depth ? ROW_VALUE : ROW_GAPLESS;
 		if (depth)
-			database_put(&d, shelf, &row, depth);
+			database_put(&d, version, &row, depth);
 		else
-			database_append(&d, shelf, o, &row, seq);
+			database_append(&d, version, o, &row, seq);
 		samples_flush(&d);
 		o->last_id = row.id;
 		raise_to(&o->last_seq, seq);
@@ -109,13 +109,13 @@ static bool verify_row(void *seen, const struct row *row)
 	return apus_ranges_add(seen, row->sample.seq, row->sample.seq);
 }
 
-/* Verifies the rows of a shelf, and counts the numbers of a range that it lacks. */
-static int64_t count_lacked(int64_t shelf_id, int64_t first, int64_t last)
+/* Verifies the rows of a version, and counts the numbers of a range that it lacks. */
+static int64_t count_lacked(int64_t version_id, int64_t first, int64_t last)
 {
 	struct apus_ranges seen = {0};
 	int64_t count;
 
-	database_visit(&d, shelf_id, 0, d.last_id, verify_row, &seen);
+	database_visit(&d, version_id, 0, d.last_id, verify_row, &seen);
 	count = apus_ranges_lacked(&seen, first, last);
 	apus_ranges_fini(&seen);
 	return count;
@@ -130,8 +130,8 @@ static void digests_and_seeks_do_not_depend_on_blocks(void **state)
 	add("A", 1, 2000, 0);
 	for (int64_t part = 0; part < 20; part++)
 		add("B", part * 7 % 20 * 100 + 1, part * 7 % 20 * 100 + 100, 0);
-	a = database_origin(&d, shelf_of("A"), &day);
-	b = database_origin(&d, shelf_of("B"), &day);
+	a = database_origin(&d, version_of("A"), &day);
+	b = database_origin(&d, version_of("B"), &day);
 	for (struct apus_range r = {1, 2000}; r.first < r.last; r.first += 73, r.last -= 50) {
 		assert_true(database_digest(&d, &a, r) > 0);
 		assert_int_equal(database_digest(&d, &a, r), database_digest(&d, &b, r));
@@ -150,7 +150,7 @@ static void retention_takes_the_lowest_numbers_first(void **state)
 	d.retention.bytes = 1;
 	for (int64_t removed = 100; removed <= 300; removed += 100) {
 		assert_true(database_begin(&d) && database_expire(&d, clock_ns, 1));
-		assert_true(database_holds(&d, database_edit_origin(&d, d.shelves, &day), 1));
+		assert_true(database_holds(&d, database_edit_origin(&d, d.versions, &day), 1));
 		assert_true(database_commit(&d) && database_check(PATH, PATH));
 		assert_int_equal(count_lacked(1, removed + 1, 300), 0);
 		assert_int_equal(database_count(&d), 300 - removed);
@@ -167,7 +167,7 @@ static void more_keys_than_the_cache_survive_a_kill(void **state)
 	reopen();
 	for (int64_t seq = 5001; seq <= 140000; seq += 97)
 		assert_int_equal(
-			database_latest(&d, d.shelves, row_of(seq, payload).instance)->sample.seq,
+			database_latest(&d, d.versions, row_of(seq, payload).instance)->sample.seq,
 			seq);
 	d.retention.bytes = 1 << 20;
 	database_make_room(&d, clock_ns);
@@ -193,7 +193,7 @@ static bool survives(void)
 	if (database_repair(PATH) != 0)
 		return false;
 	assert_true(database_check(PATH, PATH) && database_inspect(&d, PATH, NULL));
-	o = database_origin(&d, d.shelves, &day);
+	o = database_origin(&d, d.versions, &day);
 	for (struct apus_range r = {0}; (r = database_missing(&d, &o, r.last)).first;)
 		missing += r.last - r.first + 1;
 	assert_int_equal(count_lacked(1, 1, 600), missing);
@@ -254,7 +254,7 @@ static void a_record_that_is_cut_off_is_refused(void **state)
 
 static void the_latest_disposes_outlast_their_time(void **state)
 {
-	struct shelf *shelf;
+	struct topic_version *version;
 	int64_t payload[2];
 
 	(void)state;
@@ -262,12 +262,12 @@ static void the_latest_disposes_outlast_their_time(void **state)
 	d.retention = (struct retention){APUS_INFINITE_NS, NS_PER_SEC, .keeps_disposes = true};
 	add("A", 1, key_count, 1);
 	assert_true(database_begin(&d));
-	shelf = shelf_of("A");
+	version = version_of("A");
 	for (int64_t seq = key_count + 1; seq <= 2 * key_count; seq++) {
 		struct row row = row_of(seq, payload);
 
 		row_set_kind(&row, APUS_DISPOSE | NO_DATA);
-		database_put(&d, shelf, &row, 1);
+		database_put(&d, version, &row, 1);
 	}
 	database_expire(&d, NS_PER_SEC, key_count);
 	assert_int_equal(sql_number(&d, "SELECT count(*) FROM samples"), key_count);

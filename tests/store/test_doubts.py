@@ -10,7 +10,7 @@ from common import HERE, equal, main, shape, wait_for
 from test_disk import change, on_file
 from test_failover import holds, start
 from test_history import LATEST, built, counter, follow, joining
-from test_remnants import BRIEF, remnants
+from test_tombstones import BRIEF, tombstones
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 
@@ -133,7 +133,7 @@ def test_a_reader_that_resumes_is_told_of_a_value_that_has_outlasted_its_replace
     start(rig, "new.db")
     holds(rig, 1, "new.db")
     start_store(rig, *BRIEF)
-    wait_for(lambda: remnants(rig, "new.db"), "copy of the correction")
+    wait_for(lambda: tombstones(rig, "new.db"), "copy of the correction")
     sub = resume(rig)
     wait_for(lambda: VALUE in sub.err or "are lost" in sub.err, "report")
 

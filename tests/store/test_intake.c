@@ -85,7 +85,7 @@ static bool has_given_up(const struct apus_writer *w)
 	return s && s->user;
 }
 
-static void answer_late(struct apus_participant *p, const struct shelf *last)
+static void answer_late(struct apus_participant *p, const struct topic_version *last)
 {
 	struct apus_writer *w =
 		open_writer(p, "@appendable struct Order { @key long id; short desk; };");
@@ -106,7 +106,7 @@ static void a_writer_waits_alone_for_its_type(void **state)
 	struct apus_participant *p = join("gateway");
 	struct apus_writer *first = open_writer(p, "@appendable struct Order { @key long id; };"),
 			   *second;
-	const struct shelf *shelf;
+	const struct topic_version *version;
 
 	(void)state;
 	assert_true(database_open(&store.database, PATH, &catalog));
@@ -130,10 +130,10 @@ static void a_writer_waits_alone_for_its_type(void **state)
 	withholds = false;
 	confirm(second);
 	assert_int_equal(database_count(&store.database), 3);
-	shelf = store.database.shelves;
-	assert_true(shelf->next && shelf->next->type &&
-		    !database_same_type(shelf->type, shelf->next->type));
-	answer_late(p, shelf->next);
+	version = store.database.versions;
+	assert_true(version->next && version->next->type &&
+		    !database_same_type(version->type, version->next->type));
+	answer_late(p, version->next);
 
 	assert_int_equal(store_stop(&store), 0);
 	apus_participant_destroy(store.participant);

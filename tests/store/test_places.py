@@ -15,7 +15,7 @@ from common import RELIABLE, equal, main, shape, wait_for
 from test_doubts import all_are_told, since_start
 from test_failover import holds, start
 from test_history import LATEST
-from test_remnants import BRIEF, disposes, end_with, state
+from test_tombstones import BRIEF, disposes, end_with, state
 from test_resume import numbers, reach
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 

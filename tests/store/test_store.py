@@ -245,7 +245,7 @@ def ask(rig, sql, name="store.db"):
 
 
 def stored_count(rig, name="store.db"):
-    """Without the remnants."""
+    """Without the tombstones."""
     return ask(rig, "SELECT (SELECT count(*) FROM samples WHERE kind < 64) + coalesce(sum(count), 0) FROM blocks", name)
 
 

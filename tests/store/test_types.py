@@ -7,7 +7,7 @@ import shutil
 from common import HERE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST, built, joining
-from test_remnants import end_with
+from test_tombstones import end_with
 from test_store import LOG, PERSISTENT, alive, ask, start_store
 
 DISPOSE, DISPOSE_UNREGISTER = 1, 3

@@ -8,7 +8,7 @@ import time
 from common import equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST
-from test_remnants import BRIEF, disposes, end_with, state
+from test_tombstones import BRIEF, disposes, end_with, state
 from test_resume import numbers, reach, resume
 from test_store import BRIEF_LEASE, LOG, PERSISTENT, ask, listen, start_store
 from test_values import BRIEFLY

@@ -9,7 +9,7 @@ from test_disk import on_file
 from test_doubts import all_are_told, since_start
 from test_failover import holds, start
 from test_history import LATEST
-from test_remnants import disposes, end_with
+from test_tombstones import disposes, end_with
 from test_resume import numbers, reach
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 

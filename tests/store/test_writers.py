@@ -9,7 +9,7 @@ import time
 from common import RELIABLE, equal, main, shape, wait_for
 from test_failover import holds, start
 from test_history import LATEST
-from test_remnants import disposes, end_with
+from test_tombstones import disposes, end_with
 from test_resume import numbers, reach, resume
 from test_store import LOG, PERSISTENT, ask, listen, start_store
 

@@ -67,7 +67,7 @@ static void answer(struct apus_participant *p, struct apus_ctl_question q)
 		return;
 	if (r && q.kind == APUS_CTL_WHAT_IS_HELD &&
 	    apus_ctl_graph_match(p->graph, asker, r->endpoint))
-		apus_ctl_holdings_answer(r, q);
+		apus_ctl_received_answer(r, q);
 	if (w && q.kind == APUS_CTL_HAS_CONFLICT)
 		apus_warn(
 			"writer \"%s\": reader " APUS_GUID_FORMAT
@@ -102,7 +102,7 @@ struct apus_mono apus_ctl_answer_poll(struct apus_participant *p, struct apus_mo
 		else if (r)
 			apus_ctl_historical_answered(r, m);
 		else if (w && q.kind == APUS_CTL_WHAT_IS_HELD)
-			apus_ctl_holdings_answered(w, m);
+			apus_ctl_received_answered(w, m);
 		else if (w)
 			apus_ctl_durability_answered(w, &q);
 	}

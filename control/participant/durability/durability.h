@@ -5,7 +5,7 @@
  *     writer.c      finds a writer's stores, and waits for their confirmations
  *     historical.c  finds out whether a reader has the current state
  *     request.c     announces what a reader wants of the stores
- *     holdings.c    tells a store all that a reader has
+ *     received.c    tells a store all that a reader has
  *     position.c    prints and parses the position of a reader that resumes
  *     answer.c      handles the questions of builtin/question.h, and has a store's own calls
  *

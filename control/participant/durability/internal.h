@@ -15,7 +15,7 @@ void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_m
 struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apus_mono now);
 
 /** Answers APUS_CTL_WHAT_IS_HELD. */
-void apus_ctl_holdings_answer(struct apus_reader *r, struct apus_ctl_question q);
-void apus_ctl_holdings_answered(struct apus_writer *feed, const struct apus_ctl_message *answer);
+void apus_ctl_received_answer(struct apus_reader *r, struct apus_ctl_question q);
+void apus_ctl_received_answered(struct apus_writer *feed, const struct apus_ctl_message *answer);
 
 #endif

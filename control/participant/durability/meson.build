@@ -2,7 +2,7 @@
 control_sources += files(
   'answer.c',
   'historical.c',
-  'holdings.c',
+  'received.c',
   'position.c',
   'request.c',
   'writer.c',

@@ -201,7 +201,7 @@ static void free_writer(struct apus_writer *w)
 	apus_dp_keyplan_release(w->plan);
 	apus_dp_board_fini(&w->board);
 	free(w->answers);
-	free(w->holdings);
+	free(w->received);
 	free(w->lent);
 	free(w);
 }

@@ -33,7 +33,7 @@ void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_
 		d->source.offered.guid = d->is_stream ? m->stream : s->guid;
 	if (d->is_stream || r->durable.resumes)
 		apus_dp_resume_match(s, now);
-	apus_dp_runs_match(s);
+	apus_dp_catchup_match(s);
 }
 
 /* The writers of a stream are one owner, with the strength of the strongest. */
@@ -49,7 +49,7 @@ static void share_strength(struct apus_dp_reader *r, const struct apus_dp_reader
 
 void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
 {
-	apus_dp_runs_adopt(r, now);
+	apus_dp_catchup_adopt(r, now);
 	if (!r->durable.resume)
 		return;
 	r->durable.counts_holes = true;
@@ -179,7 +179,7 @@ static bool would_go_back(const struct apus_dp_reader_state *s, const struct apu
 			: NULL;
 
 	return w && a->filter_word != APUS_DP_FILTER_REJECTED &&
-	       w->last > apus_dp_runs_horizon(s->reader, &w->guid);
+	       w->last > apus_dp_catchup_horizon(s->reader, &w->guid);
 }
 
 /* A stream never goes back, so the reader cannot take a value from before its start. That is a loss if the
@@ -191,7 +191,7 @@ static void note_cut_off(struct apus_dp_reader_state *s, struct apus_dp_arrival 
 	struct apus_dp_latest *l;
 
 	if (!a.has_data || a.filter_word == APUS_DP_FILTER_REJECTED ||
-	    !apus_dp_runs_is_removed(s, &a) || find_instance(r, &a, key))
+	    !apus_dp_catchup_is_removed(s, &a) || find_instance(r, &a, key))
 		return;
 	l = apus_dp_latest_find(r, a.key, a.key_bytes);
 	if (l && apus_dp_latest_is_new(l))
@@ -234,7 +234,7 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	}
 	if (s->durable.is_stream && apus_dp_tag_of(a))
 		apus_dp_resume_compare(s, a);
-	if ((result = apus_dp_runs_screen(s, a, now)))
+	if ((result = apus_dp_catchup_screen(s, a, now)))
 		return result;
 	if (is_merged(s, a)) {
 		result = apus_dp_resume_screen(s, a, now);
@@ -269,13 +269,13 @@ static void check_sunk_order(const struct apus_dp_reader_state *s, const struct 
 void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			  struct apus_mono now)
 {
-	if (s->durable.has_values && (is_merged(s, a) || apus_dp_runs_is_first_copy(s, a)))
+	if (s->durable.has_values && (is_merged(s, a) || apus_dp_catchup_is_first_copy(s, a)))
 		check_sunk_order(s, a, now);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, &(struct apus_dp_admission){APUS_DP_STORED});
 	/* The recorder leaves such a change to its writer. */
 	else if (!(apus_dp_feed_tag(s, a) & APUS_FEED_FLAG_LIVE))
-		apus_dp_runs_admitted(s, a, APUS_DP_STORED, now);
+		apus_dp_catchup_admitted(s, a, APUS_DP_STORED, now);
 }
 
 /* A last-value reader keeps a value for each match. The writers of a stream share one, and a feed's lasts
@@ -368,14 +368,15 @@ static void admit(struct apus_dp_reader_state *s, const struct apus_dp_arrival *
 static void note_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			 const struct apus_dp_latest *l, struct apus_mono now)
 {
-	const bool is_joining = !s->reader->durable.runs.has_joined;
+	const bool is_joining = !s->reader->durable.catchup.has_joined;
 	const bool is_final = apus_dp_wants_all(s->reader) && is_joining && s->durable.is_feed &&
 			      !(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE);
 
 	if (is_final && apus_dp_latest_has_ended(l))
-		apus_dp_runs_admitted(s, a, APUS_DP_IGNORED, now);
+		apus_dp_catchup_admitted(s, a, APUS_DP_IGNORED, now);
 	else
-		apus_dp_runs_dropped(s, a, is_final || (is_joining && apus_dp_latest_has_value(l)));
+		apus_dp_catchup_dropped(s, a,
+					is_final || (is_joining && apus_dp_latest_has_value(l)));
 }
 
 /* True if a KEEP_ALL change comes clearly after a later one of its instance, and no store vouches for that order.
@@ -388,7 +389,7 @@ static bool is_swapped(const struct apus_dp_reader_state *s, const struct apus_d
 	       (s->durable.is_feed ? !apus_dp_is_value_tag(apus_dp_tag_of(a)) : !s->replaces) &&
 	       apus_dp_latest_has_overtaken(l, s, a) &&
 	       (apus_dp_wants_all(s->reader) ||
-		apus_dp_latest_is_since(l, s->reader->durable.runs.progress_at));
+		apus_dp_latest_is_since(l, s->reader->durable.catchup.progress_at));
 }
 
 /* A reader that resumes takes every value. Returns true for one that a lagging store has brought after its
@@ -423,7 +424,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	const struct apus_dp_reader_state *original;
 	struct apus_guid successor;
 	bool is_late = apus_dp_notes_is_late(s, a, &successor);
-	const bool is_removed = apus_dp_runs_is_removed(s, a);
+	const bool is_removed = apus_dp_catchup_is_removed(s, a);
 	bool is_stale, is_outdated;
 
 	/* A stored change counts for its original writer while that is matched. */
@@ -440,7 +441,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
-	if (is_stored && is_removed && apus_dp_runs_passes_over(s, a)) {
+	if (is_stored && is_removed && apus_dp_catchup_passes_over(s, a)) {
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
@@ -449,7 +450,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	/* A store may send a dispose again, to restore the order. latest.c decides on that. */
 	if (latest && !is_merged(s, a) &&
 	    (is_outdated || !apus_dp_latest_wants(latest, s, a, i) ||
-	     ((!s->durable.is_feed || a->has_data) && apus_dp_runs_has(s, a)))) {
+	     ((!s->durable.is_feed || a->has_data) && apus_dp_catchup_has(s, a)))) {
 		apus_dp_latest_note(latest, s, a, false);
 		note_dropped(s, a, latest, now);
 		if (s->durable.is_stream)
@@ -469,11 +470,11 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		(is_outdated || apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL));
 	is_late |= latest && is_stored &&
 		   (is_removed || apus_dp_latest_has_overtaken(latest, s, a)) &&
-		   apus_dp_runs_lacks(s, a);
+		   apus_dp_catchup_lacks(s, a);
 	if (is_stale &&
 	    (is_outdated || !apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
 		if (is_stored || !is_outdated)
-			apus_dp_runs_dropped(s, a, false);
+			apus_dp_catchup_dropped(s, a, false);
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 	} else {
 		admit(s, a, i, now, out);
@@ -486,8 +487,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		apus_dp_doubts_report_swap(r, now);
 	if (latest && !is_stale && !apus_dp_is_overruled(out->result) &&
 	    apus_dp_latest_note(latest, s, a, true))
-		apus_dp_runs_took_over(s, a);
-	apus_dp_runs_admitted(s, a, out->result, now);
+		apus_dp_catchup_took_over(s, a);
+	apus_dp_catchup_admitted(s, a, out->result, now);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, out);
 	return out->result;

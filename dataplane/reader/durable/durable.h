@@ -5,7 +5,7 @@
  *     latest.c    chooses between the values of stores and of live writers, for each instance
  *     live.h      decides on a whole run of a live writer, in the usual cases
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
- *     runs.c      puts the stored runs of a restarted writer in front of its live run
+ *     catchup.c      puts the stored runs of a restarted writer in front of its live run
  *     doubts.c    reports that samples may be out of order or outdated
  *     horizon.c   lets the store with the longest history send first
  *     notes.c     takes what a store says of lost ranges, of the order of origins, and of its doubts
@@ -168,13 +168,13 @@ bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
 bool apus_dp_latest_note(struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, bool is_current);
 
-/* ---- runs.c ---- */
+/* ---- catchup.c ---- */
 
-void apus_dp_runs_match(struct apus_dp_reader_state *s);
+void apus_dp_catchup_match(struct apus_dp_reader_state *s);
 /** As apus_dp_durable_screen(), for any change. */
-enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
-					      const struct apus_dp_arrival *a,
-					      struct apus_mono now);
+enum apus_dp_admit_result apus_dp_catchup_screen(struct apus_dp_reader_state *s,
+						 const struct apus_dp_arrival *a,
+						 struct apus_mono now);
 
 struct apus_dp_stores_seen {
 	bool knows_store;  /**< one runs */
@@ -183,46 +183,47 @@ struct apus_dp_stores_seen {
 };
 
 /** Call it repeatedly while `is_holding`. */
-void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
-			 struct apus_mono now);
+void apus_dp_catchup_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
+			    struct apus_mono now);
 /** Reports once what a live writer had left to its stores, unless the reader is yet to wait for those. */
-void apus_dp_runs_check_history(struct apus_dp_reader_state *s);
+void apus_dp_catchup_check_history(struct apus_dp_reader_state *s);
 /** The reader has new matches or a new filter. */
-void apus_dp_runs_adopt(struct apus_dp_reader *r, struct apus_mono now);
+void apus_dp_catchup_adopt(struct apus_dp_reader *r, struct apus_mono now);
 /** A match has ended, and its losses are counted. */
-void apus_dp_runs_unmatch(struct apus_dp_reader_state *s);
+void apus_dp_catchup_unmatch(struct apus_dp_reader_state *s);
 /** A route has lost samples. Returns how many of them the reader is to count. */
-uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count);
+uint64_t apus_dp_catchup_lose(struct apus_dp_reader_state *s, uint64_t count);
 /** Follows the admission of a change. */
-void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			   enum apus_dp_admit_result result, struct apus_mono now);
+void apus_dp_catchup_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			      enum apus_dp_admit_result result, struct apus_mono now);
 /** True for a KEEP_ALL writer's change that a KEEP_ALL reader has had from any source. */
-bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+bool apus_dp_catchup_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** The last number of an origin that the leading store had removed, or 0. */
-apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
+apus_seq apus_dp_catchup_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
 /** False if the reader has had a live writer's change, or has counted it as lost. */
-bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+bool apus_dp_catchup_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** The same for any source of the recorder. False too if a store leaves the change to its writer. */
-bool apus_dp_runs_is_first_copy(const struct apus_dp_reader_state *s,
-				const struct apus_dp_arrival *a);
+bool apus_dp_catchup_is_first_copy(const struct apus_dp_reader_state *s,
+				   const struct apus_dp_arrival *a);
 /** True for a change up to the horizon. */
-bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+bool apus_dp_catchup_is_removed(const struct apus_dp_reader_state *s,
+				const struct apus_dp_arrival *a);
 /** True if the reader is to drop such a change of a store without a report. */
-bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s,
-			      const struct apus_dp_arrival *a);
+bool apus_dp_catchup_passes_over(const struct apus_dp_reader_state *s,
+				 const struct apus_dp_arrival *a);
 /** True for a logged change that a KEEP_ALL reader has not had, unless the store leaves it to its writer. */
-bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+bool apus_dp_catchup_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it.
  *  is_final: the copy of its live writer is to be dropped too. */
-void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			  bool is_final);
+void apus_dp_catchup_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			     bool is_final);
 
 /** Takes a feed's note on a range of a writer without a stream. */
-void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
-			     uint32_t tag, apus_seq first, apus_seq last);
+void apus_dp_catchup_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
+				uint32_t tag, apus_seq first, apus_seq last);
 /** A change has made its origin the latest writer of an instance. The order of these events tells a store
  *  whether an old value may have come after the one that replaces it. */
-void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+void apus_dp_catchup_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
 /* ---- horizon.c ---- */
 

@@ -48,14 +48,14 @@ static apus_seq reached(const struct apus_dp_reader *r, const struct apus_dp_res
 static bool is_hole(const struct apus_dp_reader *r, const struct apus_dp_resume_writer *w,
 		    int64_t time_ns)
 {
-	const struct apus_dp_runs *runs = &r->durable.runs;
+	const struct apus_dp_catchup *catchup = &r->durable.catchup;
 
 	/* A selective reader cannot tell which numbers a live writer has left out for it. */
-	return runs->has_open_round ||
+	return catchup->has_open_round ||
 	       (!apus_dp_reader_is_selective(r) &&
 		(w->had.count ||
-		 (runs->fed_time.ns &&
-		  time_ns > apus_seq_max(runs->fed_time.ns, runs->seen->since_ns))));
+		 (catchup->fed_time.ns &&
+		  time_ns > apus_seq_max(catchup->fed_time.ns, catchup->seen->since_ns))));
 }
 
 /* A repair may name a stream's range again, so resume.c must know that it has been counted. */
@@ -69,7 +69,7 @@ static void lose(struct apus_dp_reader *r, const struct apus_dp_arrival *note, a
 		stream->reported = apus_seq_max(stream->reported, after);
 		apus_dp_resume_lose(p, stream, last.seq, APUS_FEED_MISSING);
 	} else {
-		apus_dp_runs_take_range(r, note, APUS_FEED_MISSING, after + 1, last.seq);
+		apus_dp_catchup_take_range(r, note, APUS_FEED_MISSING, after + 1, last.seq);
 	}
 }
 
@@ -80,9 +80,9 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 	const struct apus_sample_identity id = apus_dp_identity_of(&feed->guid, a->seq, a->marks);
 	struct apus_dp_horizon *own = &feed->durable.horizon;
 	struct apus_dp_reader *r = feed->reader;
-	struct apus_dp_runs *runs = &r->durable.runs;
+	struct apus_dp_catchup *catchup = &r->durable.catchup;
 	struct apus_dp_resume_writer *w =
-		runs->seen ? apus_dp_resume_find_or_add(runs->seen, &id.guid) : NULL;
+		catchup->seen ? apus_dp_resume_find_or_add(catchup->seen, &id.guid) : NULL;
 	struct apus_dp_resume_writer *stream;
 
 	own->seq = 0;
@@ -96,7 +96,7 @@ enum apus_dp_admit_result apus_dp_horizon_take(struct apus_dp_reader_state *feed
 		return APUS_DP_REFUSED;
 	}
 	own->seq = 0;
-	runs->held_at = now;
+	catchup->held_at = now;
 	stream = stream_of(r, w);
 	if (stream && stream->last)
 		apus_dp_resume_want(r->durable.resume, stream, id.seq, now);

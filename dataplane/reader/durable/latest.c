@@ -274,7 +274,7 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		return true;
 	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest. */
 	if (present->is_stored && !present->is_end && !(known && known->is_received) &&
-	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS && apus_dp_runs_lacks(s, a))
+	    s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES && apus_dp_catchup_lacks(s, a))
 		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
@@ -288,12 +288,12 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	if (follows || present->seq == 0 || present->writer == v.writer)
 		return true;
 	/* The instance has had so many writers since that the list has forgotten this one. */
-	if (apus_dp_runs_has(s, a))
+	if (apus_dp_catchup_has(s, a))
 		return false;
 	/* A feed has the logs in order, also those that its store got in another order. */
 	if (tag & APUS_FEED_FLAG_EVENT &&
 	    (l->match_id == s->match_id || (present->is_stored && is_newer)) &&
-	    s->peer.features & APUS_WIRE_FEATURE_HOLDINGS)
+	    s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES)
 		return true;
 	/* The store has yet to hear the present value, or has missed its writer for good. A full list
 	 * may have left that writer out. */
@@ -337,7 +337,8 @@ bool apus_dp_latest_wants(const struct apus_dp_latest *l, const struct apus_dp_r
 		       instance->state == APUS_STATE_NO_WRITERS &&
 		       (s->replaces || !o->history.keep_all);
 	return !known->is_received && !l->versions[0].is_end &&
-	       (o->exclusive || (o->history.keep_all && !s->replaces && apus_dp_runs_is_new(s, a)));
+	       (o->exclusive ||
+		(o->history.keep_all && !s->replaces && apus_dp_catchup_is_new(s, a)));
 }
 
 /* A store that is catching up cannot name a live writer that it has yet to hear. */

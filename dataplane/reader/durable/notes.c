@@ -9,7 +9,7 @@ static struct apus_dp_resume *table_of(const struct apus_dp_reader *r,
 				       const struct apus_guid *origin)
 {
 	return r->durable.resumes || apus_guid_is_stream(origin) ? r->durable.resume
-								 : r->durable.runs.seen;
+								 : r->durable.catchup.seen;
 }
 
 static struct apus_dp_resume_writer *find(const struct apus_dp_reader *r,
@@ -74,11 +74,11 @@ static bool covers(struct apus_dp_resume *p, const struct apus_guid *origin, int
 /* Returns true if the reader was running at that source time, and has not come so far in the origin. */
 static bool pass_time(struct apus_dp_durable *d, const struct apus_guid *origin, int64_t time_ns)
 {
-	if (time_ns <= d->created_at.ns || covers(d->runs.seen, origin, time_ns) ||
+	if (time_ns <= d->created_at.ns || covers(d->catchup.seen, origin, time_ns) ||
 	    covers(d->resume, origin, time_ns))
 		return false;
-	if (d->runs.seen)
-		apus_dp_resume_find_or_add(d->runs.seen, origin)->time_ns = time_ns;
+	if (d->catchup.seen)
+		apus_dp_resume_find_or_add(d->catchup.seen, origin)->time_ns = time_ns;
 	return true;
 }
 
@@ -86,7 +86,8 @@ static void note_unsent(struct apus_dp_reader *r, struct apus_sample_identity id
 			struct apus_mono now)
 {
 	const struct apus_dp_resume_writer *w =
-		r->durable.runs.seen ? apus_dp_resume_find(r->durable.runs.seen, &id.guid) : NULL;
+		r->durable.catchup.seen ? apus_dp_resume_find(r->durable.catchup.seen, &id.guid)
+					: NULL;
 	const bool has_followed =
 		id.seq == APUS_FEED_REACH_LONG || (id.seq == APUS_FEED_REACH_BRIEF &&
 						   (has_begun(r, &id.guid) || (w && w->had.count)));
@@ -105,7 +106,7 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	const uint32_t tag = apus_dp_tag_of(a);
 
 	if (tag == APUS_FEED_OPERAND && id.seq == 0)
-		feed->durable.is_unfinished = feed->reader->durable.runs.has_open_round = false;
+		feed->durable.is_unfinished = feed->reader->durable.catchup.has_open_round = false;
 	else if (tag == APUS_FEED_OPERAND)
 		feed->durable.operand = id;
 	else if (tag == APUS_FEED_DOUBTS)
@@ -126,9 +127,9 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 	else if (tag == APUS_FEED_REPLACES)
 		apus_dp_latest_note_range(feed, operand.seq, id);
 	else if (tag == APUS_FEED_MISSING_VALUES)
-		apus_dp_runs_take_range(feed->reader, a, APUS_FEED_MISSING, operand.seq, id.seq);
+		apus_dp_catchup_take_range(feed->reader, a, APUS_FEED_MISSING, operand.seq, id.seq);
 	else if (!feed->reader->durable.resumes && !apus_guid_is_stream(&id.guid))
-		apus_dp_runs_take_range(feed->reader, a, tag, operand.seq, id.seq);
+		apus_dp_catchup_take_range(feed->reader, a, tag, operand.seq, id.seq);
 	else
 		return apus_dp_resume_skip_range(feed, a, operand.seq, now);
 	return APUS_DP_IGNORED;

@@ -209,7 +209,7 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 		s->durable.horizon = (struct apus_dp_horizon){a->source_time.ns, seq};
 	/* A round has already begun the stream here, and has left the rest to this repair. */
 	if (tag == APUS_FEED_REMOVED && !w->last && w->wanted > seq &&
-	    seq == apus_dp_runs_horizon(s->reader, &w->guid))
+	    seq == apus_dp_catchup_horizon(s->reader, &w->guid))
 		w->last = seq;
 	if (tag == APUS_FEED_NEXT && seq > w->last + 1)
 		w->missing = seq - 1;
@@ -323,7 +323,7 @@ static enum apus_dp_admit_result screen_ordinary(struct apus_dp_reader_state *s,
 		if (apus_dp_resume_awaits_stores(s, now))
 			return APUS_DP_REFUSED;
 	}
-	if (!w->last && seq - 1 == apus_dp_runs_horizon(r, &w->guid))
+	if (!w->last && seq - 1 == apus_dp_catchup_horizon(r, &w->guid))
 		w->last = seq - 1;
 	if (seq == w->last + 1 || s->replaces || (!w->last && !r->config.transient_local) ||
 	    (s->durable.is_feed && !r->durable.may_request))

@@ -54,12 +54,12 @@ struct apus_dp_resume_writer {
 	apus_seq skipped;  /* the highest that did not enter the history */
 	apus_seq taken;    /* scratch of apus_dp_resume_visit_taken() */
 	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
-	/* runs.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
+	/* catchup.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
 	apus_seq removed;  /* the reader has begun behind this number; see horizon.c */
 	uint64_t counted;  /* of its other numbers, so many are among the losses of a route */
 	uint64_t doubtful; /* such losses up to `wanted`, which a store may yet make good */
-	struct apus_range takeovers; /* its first and last; see apus_dp_runs_took_over() */
+	struct apus_range takeovers; /* its first and last; see apus_dp_catchup_took_over() */
 	int64_t began, fed; /* the events of its first change, and of its last from a feed */
 	bool has_warned_lost, has_warned_late;
 	/* The changes up to that number precede this other origin; seq 0: none is known. */
@@ -71,7 +71,7 @@ struct apus_dp_resume_writer {
 	uint32_t first_hash;
 };
 
-/** The highest number that runs.c has noted of an origin, which may be NULL. */
+/** The highest number that catchup.c has noted of an origin, which may be NULL. */
 static inline apus_seq apus_dp_top_of(const struct apus_dp_resume_writer *w)
 {
 	return w ? apus_seq_max(apus_dp_highest_of(&w->had), apus_dp_highest_of(&w->excused)) : 0;

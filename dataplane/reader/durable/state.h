@@ -53,8 +53,8 @@ struct apus_dp_durable_match {
 	bool repeats;       /* see APUS_FEED_REPEATS */
 	bool owes_values;   /* of the keys on the reader's watch list */
 	bool owes_answer;   /* this writer has yet to tell `shed` */
-	bool is_checked;    /* see apus_dp_runs_check_history() */
-	bool was_held;      /* runs.c has refused a change of this live writer */
+	bool is_checked;    /* see apus_dp_catchup_check_history() */
+	bool was_held;      /* catchup.c has refused a change of this live writer */
 	bool is_unfinished; /* the end of this feed's round has yet to come */
 	bool has_broken;    /* this feed has ended with samples on their way */
 	bool is_spare;      /* another store has served the reader beside this feed */
@@ -77,15 +77,15 @@ struct apus_dp_durable_match {
 	};
 };
 
-/** See runs.c. */
-struct apus_dp_runs {
+/** See catchup.c. */
+struct apus_dp_catchup {
 	struct apus_dp_resume
 		*seen; /* only the table of the writers that are not merged; may be NULL */
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
 	struct apus_mono held_at, reviewed_at; /* the start of the wait, and its last review */
 	struct apus_wall fed_time; /* the latest source time of a stored sample; 0: none has come */
 	bool is_ending;            /* the reader is being deleted */
-	bool is_holding;           /* a live writer waits for apus_dp_runs_review() */
+	bool is_holding;           /* a live writer waits for apus_dp_catchup_review() */
 	bool has_joined;           /* no writer is held again */
 	bool has_open_round; /* a feed has brought new samples, and no round has ended since */
 	bool was_cut;        /* a store has left in the middle of a round during the wait */
@@ -98,7 +98,7 @@ struct apus_dp_durable {
 	struct apus_dp_resume *resume; /* NULL: the reader does not resume, and has met no stream */
 	void (*announce)(void *user);  /* `resume` has news; runs under the worker lock */
 	void *user;
-	struct apus_dp_runs runs;
+	struct apus_dp_catchup catchup;
 	struct apus_wall created_at;
 	struct apus_wall sunk_time;  /* of the recorder's last new change, */
 	uint64_t sunk_match_id;      /* and the match that has brought it */

@@ -101,8 +101,9 @@ static int64_t stored_orders(const struct actor *store)
 	struct database *d = store->store ? &store->store->database : NULL;
 	int64_t orders = 0;
 
-	for (const struct shelf *shelf = d ? d->shelves : NULL; shelf; shelf = shelf->next)
-		database_visit(d, shelf->id, 0, d->last_id, note_order, &orders);
+	for (const struct topic_version *version = d ? d->versions : NULL; version;
+	     version = version->next)
+		database_visit(d, version->id, 0, d->last_id, note_order, &orders);
 	return orders;
 }
 

@@ -30,8 +30,8 @@ test('sim-failover-refilled-day', sim_failover, args: '6976', suite: 'unit', tim
 test('sim-failover-old-answer', sim_failover, args: '5553', suite: 'unit', timeout: 120)
 # A KEEP_LAST reader thaws, and takes a dead writer's last sample after its successor's.
 test('sim-failover-thawed-viewer', sim_failover, args: '1951', suite: 'unit', timeout: 120)
-# A store sends a remnant of a stream behind the rest of that stream.
-test('sim-failover-stream-remnant', sim_failover, args: '7233', suite: 'unit', timeout: 120)
+# A store sends a tombstone of a stream behind the rest of that stream.
+test('sim-failover-stream-tombstone', sim_failover, args: '7233', suite: 'unit', timeout: 120)
 # Readers are told of a day that reaches the only store late, and of a wrong clock at a store's start.
 test('sim-failover-late-day', sim_failover, args: '5551', suite: 'unit', timeout: 120)
 test('sim-failover-clock-at-start', sim_failover, args: '7375', suite: 'unit', timeout: 120)

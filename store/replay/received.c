@@ -10,7 +10,7 @@
 /* A reader that has not answered by then gets samples again, which it drops. */
 #define ANSWER_NS (1500 * NS_PER_MS)
 
-struct holding {
+struct received {
 	struct apus_guid origin;
 	struct apus_ranges ranges;
 	struct apus_range takeovers; /* as the reader sends them; first 0: it does not say */
@@ -22,9 +22,9 @@ static int compare_origins(const void *a, const void *b)
 	return memcmp(a, b, sizeof(struct apus_guid));
 }
 
-static struct holding *find(const struct client *c, const struct apus_guid *origin)
+static struct received *find(const struct client *c, const struct apus_guid *origin)
 {
-	struct holding **node = tfind(origin, &c->holdings, compare_origins);
+	struct received **node = tfind(origin, &c->received, compare_origins);
 
 	return node ? *node : NULL;
 }
@@ -32,11 +32,11 @@ static struct holding *find(const struct client *c, const struct apus_guid *orig
 /* Without memory the range is left out. */
 static void add(struct client *c, const struct apus_feed_range *range)
 {
-	struct holding *h = find(c, &range->origin);
+	struct received *h = find(c, &range->origin);
 
 	if (!h && (h = malloc(sizeof(*h)))) {
-		*h = (struct holding){range->origin, .time_ns = INT64_MIN};
-		if (!tsearch(h, &c->holdings, compare_origins)) {
+		*h = (struct received){range->origin, .time_ns = INT64_MIN};
+		if (!tsearch(h, &c->received, compare_origins)) {
 			free(h);
 			return;
 		}
@@ -47,19 +47,19 @@ static void add(struct client *c, const struct apus_feed_range *range)
 		raise_to(&h->time_ns, range->time_ns);
 }
 
-static void free_holding(void *holding)
+static void free_received(void *received)
 {
-	apus_ranges_fini(&((struct holding *)holding)->ranges);
-	free(holding);
+	apus_ranges_fini(&((struct received *)received)->ranges);
+	free(received);
 }
 
-void holdings_free(struct client *c)
+void received_free(struct client *c)
 {
-	tdestroy(c->holdings, free_holding);
-	c->holdings = NULL;
+	tdestroy(c->received, free_received);
+	c->received = NULL;
 }
 
-bool holdings_update(struct client *c)
+bool received_update(struct client *c)
 {
 	const struct apus_feed_range *ranges = NULL;
 	int count = 0;
@@ -69,15 +69,15 @@ bool holdings_update(struct client *c)
 	    (!c->has_asked || c->request->count == APUS_FEED_REQUEST_WRITERS)) {
 		count = apus_feed_holdings(c->feed.writer, &ranges);
 		c->takes_ranges = count != APUS_ENOTSUP;
-		if (!c->holdings_due_ns)
-			c->holdings_due_ns = session_deadline(ANSWER_NS);
-		if (count == APUS_EAGAIN && session_now_ns() < c->holdings_due_ns)
+		if (!c->received_due_ns)
+			c->received_due_ns = session_deadline(ANSWER_NS);
+		if (count == APUS_EAGAIN && session_now_ns() < c->received_due_ns)
 			return false;
 	}
-	c->holdings_due_ns = 0;
+	c->received_due_ns = 0;
 	c->has_asked = true;
 	c->answered_wall_ns = count >= 0 ? wall_now_ns() : 0;
-	holdings_free(c);
+	received_free(c);
 	for (int i = 0; i < count; i++)
 		add(c, &ranges[i]);
 	for (uint32_t i = 0; c->request && i < c->request->count; i++)
@@ -86,40 +86,40 @@ bool holdings_update(struct client *c)
 	return true;
 }
 
-bool holdings_has(const struct client *c, const struct apus_guid *origin, int64_t seq)
+bool received_has(const struct client *c, const struct apus_guid *origin, int64_t seq)
 {
-	const struct holding *h = find(c, origin);
+	const struct received *h = find(c, origin);
 
 	return h && apus_ranges_has(&h->ranges, seq);
 }
 
-bool holdings_came_after(const struct client *c, const struct apus_guid *origin,
+bool received_came_after(const struct client *c, const struct apus_guid *origin,
 			 const struct apus_guid *earlier)
 {
-	const struct holding *h = find(c, origin), *other = find(c, earlier);
+	const struct received *h = find(c, origin), *other = find(c, earlier);
 
 	return h && h->takeovers.first &&
 	       (!other || (other->takeovers.first && other->takeovers.last > h->takeovers.first));
 }
 
-bool holdings_wants_all_streams(const struct client *c)
+bool received_wants_all_streams(const struct client *c)
 {
 	return c->takes_ranges && c->requested.durability != APUS_VOLATILE;
 }
 
 int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
 {
-	const struct holding *h = find(c, origin);
+	const struct received *h = find(c, origin);
 	struct origin o;
 
-	if (c->repairs && !(apus_guid_is_stream(origin) && (h || holdings_wants_all_streams(c))))
+	if (c->repairs && !(apus_guid_is_stream(origin) && (h || received_wants_all_streams(c))))
 		return INT64_MAX;
 	if (!h || !apus_ranges_has(&h->ranges, 1))
 		return 0;
 	if (c->resumes)
 		return h->ranges.at[0].last;
 	/* values.c may send a row again, to put writers in order. */
-	o = database_origin(&c->store->database, c->shelf, origin);
+	o = database_origin(&c->store->database, c->version, origin);
 	return c->round.from_ns && (c->keeps_all || !c->round.is_whole) && !c->round.repeats &&
 			       o.heard_seq && !o.depth
 		       ? h->ranges.at[0].last
@@ -157,7 +157,7 @@ struct visitor {
 
 static void visit_node(const void *node, VISIT order, void *visitor)
 {
-	const struct holding *h = *(const struct holding *const *)node;
+	const struct received *h = *(const struct received *const *)node;
 	const struct visitor *v = visitor;
 
 	if ((order == postorder || order == leaf) && h->ranges.count)
@@ -165,8 +165,8 @@ static void visit_node(const void *node, VISIT order, void *visitor)
 							      h->ranges.at[0].last, h->time_ns});
 }
 
-void holdings_visit(struct client *c,
+void received_visit(struct client *c,
 		    void (*visit)(struct client *c, const struct apus_feed_range *range))
 {
-	twalk_r(c->holdings, visit_node, &(struct visitor){c, visit});
+	twalk_r(c->received, visit_node, &(struct visitor){c, visit});
 }

@@ -13,10 +13,10 @@
 #define RANGE_BYTES sizeof(struct apus_feed_range)
 
 _Static_assert(RANGE_BYTES == 40 &&
-		       APUS_DP_HOLDINGS_PAGE * RANGE_BYTES == APUS_CTL_ATTACHMENT_BYTES,
+		       APUS_DP_RECEIVED_PAGE * RANGE_BYTES == APUS_CTL_ATTACHMENT_BYTES,
 	       "the struct is the wire format");
 
-struct apus_ctl_holdings {
+struct apus_ctl_received {
 	struct apus_ctl_question question; /* for the next page */
 	struct apus_mono since, due;       /* of that question */
 	enum { IDLE, ASKING, ANSWERED } state;
@@ -24,24 +24,24 @@ struct apus_ctl_holdings {
 	struct apus_feed_range ranges[];
 };
 
-void apus_ctl_holdings_answer(struct apus_reader *r, struct apus_ctl_question q)
+void apus_ctl_received_answer(struct apus_reader *r, struct apus_ctl_question q)
 {
-	struct apus_feed_range page[APUS_DP_HOLDINGS_PAGE];
+	struct apus_feed_range page[APUS_DP_RECEIVED_PAGE];
 	uint32_t count;
 	bool is_last;
 
-	if (q.value < 0 || q.value >= APUS_DP_HOLDINGS_PAGES)
+	if (q.value < 0 || q.value >= APUS_DP_RECEIVED_PAGES)
 		return;
-	count = apus_dp_durable_holdings(r, (uint32_t)q.value, page, &is_last);
+	count = apus_dp_durable_received(r, (uint32_t)q.value, page, &is_last);
 	q.step = is_last ? APUS_CTL_ANSWERS : APUS_CTL_NOT_YET;
 	apus_ctl_question_send_with(r->participant, &q, page, count * RANGE_BYTES);
 }
 
-void apus_ctl_holdings_answered(struct apus_writer *feed, const struct apus_ctl_message *answer)
+void apus_ctl_received_answered(struct apus_writer *feed, const struct apus_ctl_message *answer)
 {
 	const struct apus_ctl_question *q = &answer->question;
 	const size_t count = answer->bytes / RANGE_BYTES;
-	struct apus_ctl_holdings *h = feed->holdings;
+	struct apus_ctl_received *h = feed->received;
 
 	if (!h || h->state != ASKING || !apus_guid_equal(&q->asked, &h->question.asked) ||
 	    q->detail != h->question.detail || q->value != h->question.value)
@@ -49,10 +49,10 @@ void apus_ctl_holdings_answered(struct apus_writer *feed, const struct apus_ctl_
 	h = realloc(h, sizeof(*h) + (h->count + count) * RANGE_BYTES);
 	if (!h)
 		return;
-	feed->holdings = h;
+	feed->received = h;
 	memcpy(h->ranges + h->count, answer->attachment, count * RANGE_BYTES);
 	h->count += count;
-	if (q->step == APUS_CTL_ANSWERS || ++h->question.value == APUS_DP_HOLDINGS_PAGES)
+	if (q->step == APUS_CTL_ANSWERS || ++h->question.value == APUS_DP_RECEIVED_PAGES)
 		h->state = ANSWERED;
 	else
 		apus_ctl_question_send(feed->participant, &h->question);
@@ -62,15 +62,15 @@ static int inquire(struct apus_writer *feed, const struct apus_feed_range **rang
 {
 	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(
 		feed->participant->graph, &feed->endpoint->own->local.sole_peer);
-	struct apus_ctl_holdings *h = feed->holdings;
+	struct apus_ctl_received *h = feed->received;
 	const struct apus_mono now = apus_mono_now();
 
 	if (!reader)
 		return APUS_EAGAIN;
 	if (!apus_ctl_takes_questions(reader->participant) ||
-	    !(reader->participant->record.features & APUS_WIRE_FEATURE_HOLDINGS))
+	    !(reader->participant->record.features & APUS_WIRE_FEATURE_RECEIVED_RANGES))
 		return APUS_ENOTSUP;
-	if (!h && !(h = feed->holdings = calloc(1, sizeof(*h))))
+	if (!h && !(h = feed->received = calloc(1, sizeof(*h))))
 		return APUS_ENOMEM;
 	if (h->state == ANSWERED) {
 		h->state = IDLE;
@@ -78,7 +78,7 @@ static int inquire(struct apus_writer *feed, const struct apus_feed_range **rang
 		return (int)h->count;
 	}
 	if (h->state == IDLE)
-		*h = (struct apus_ctl_holdings){{feed->endpoint->guid, reader->guid,
+		*h = (struct apus_ctl_received){{feed->endpoint->guid, reader->guid,
 						 APUS_CTL_WHAT_IS_HELD, APUS_CTL_ASKS,
 						 h->question.detail + 1},
 						now,

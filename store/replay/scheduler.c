@@ -42,7 +42,7 @@
 static void free_client(struct client *c)
 {
 	walk_reset(c, 0);
-	holdings_free(c);
+	received_free(c);
 	versions_free(c);
 	added_free(&c->added);
 	added_free(&c->keys);
@@ -119,7 +119,7 @@ static void replace_client(struct store *store, const struct apus_graph_event *e
 	store->clients = c;
 }
 
-void courier_on_reader(struct store *store, const struct apus_graph_event *event)
+void scheduler_on_reader(struct store *store, const struct apus_graph_event *event)
 {
 	const struct apus_endpoint_info *e = event->endpoint;
 	const bool is_there = event->change < APUS_GRAPH_LEFT;
@@ -137,7 +137,8 @@ void courier_on_reader(struct store *store, const struct apus_graph_event *event
 					: NULL);
 }
 
-int64_t courier_has_served(struct store *store, const struct apus_guid *reader, uint64_t additions)
+int64_t scheduler_has_served(struct store *store, const struct apus_guid *reader,
+			     uint64_t additions)
 {
 	struct client *c = find_client(store, reader, false);
 
@@ -210,13 +211,13 @@ static void revoke_served(struct client *c)
 	c->served = -1;
 }
 
-void courier_on_writer(struct store *store, const struct writer_state *w)
+void scheduler_on_writer(struct store *store, const struct writer_state *w)
 {
-	const struct origin o = database_origin(&store->database, w->shelf, &w->last.guid);
+	const struct origin o = database_origin(&store->database, w->version, &w->last.guid);
 
 	tap_lock(store->tap);
 	for (struct client *c = store->clients; c; c = c->next) {
-		if (c->keeps_all ? !versions_concern(c, w->shelf) : !client_suits(c, w->shelf))
+		if (c->keeps_all ? !versions_concern(c, w->version) : !client_suits(c, w->version))
 			continue;
 		if (w->late_seq)
 			note_filled(c, &w->last.guid, w->late_seq);
@@ -232,14 +233,14 @@ void courier_on_writer(struct store *store, const struct writer_state *w)
 }
 
 /* Partitions keep endpoints apart on purpose, so only other policies are worth a notice. */
-static bool conflicts(const struct client *c, const struct shelf *shelf)
+static bool conflicts(const struct client *c, const struct topic_version *version)
 {
-	return versions_concern(c, shelf) && !client_suits(c, shelf);
+	return versions_concern(c, version) && !client_suits(c, version);
 }
 
-static bool has_type_of(const struct client *c, const struct shelf *shelf)
+static bool has_type_of(const struct client *c, const struct topic_version *version)
 {
-	return strcmp(shelf->stream.type_name, c->stream.type_name) == 0;
+	return strcmp(version->stream.type_name, c->stream.type_name) == 0;
 }
 
 /* ---- rounds ---- */
@@ -251,11 +252,12 @@ static void enter(struct client *c, enum phase phase, int64_t duration_ns)
 	c->phase_end_ns = c->feed.progress_ns + duration_ns;
 }
 
-static const struct shelf *shelf_from(const struct client *c, const struct shelf *shelf)
+static const struct topic_version *version_from(const struct client *c,
+						const struct topic_version *version)
 {
-	while (shelf && !(c->is_notice ? conflicts(c, shelf) : versions_has_feed(c, shelf)))
-		shelf = shelf->next;
-	return shelf;
+	while (version && !(c->is_notice ? conflicts(c, version) : versions_has_feed(c, version)))
+		version = version->next;
+	return version;
 }
 
 static void warn(struct client *c, const char *why)
@@ -266,49 +268,49 @@ static void warn(struct client *c, const char *why)
 	c->has_warned = true;
 }
 
-/* Goes on with this shelf or a later one, or ends the round. */
-static void search_from(struct client *c, const struct shelf *shelf)
+/* Goes on with this version or a later one, or ends the round. */
+static void search_from(struct client *c, const struct topic_version *version)
 {
 	char why[ADDED_WHY_BYTES];
 	const char *fault;
 
 	feed_close(&c->feed);
-	c->shelf = shelf_from(c, shelf);
-	if (c->round.repeats && !c->shelf)
+	c->version = version_from(c, version);
+	if (c->round.repeats && !c->version)
 		added_free(&c->keys);
 	else if (c->round.repeats && (fault = added_compile(c, why)))
 		warn(c, fault);
-	if (!c->shelf && !c->is_answered && !c->round.repeats && !c->repairs) {
+	if (!c->version && !c->is_answered && !c->round.repeats && !c->repairs) {
 		c->is_notice = c->is_answered = true;
-		c->shelf = shelf_from(c, c->store->database.shelves);
+		c->version = version_from(c, c->store->database.versions);
 	}
 	walk_reset(c, c->round.after_id);
 	c->replacement_count = 0;
-	enter(c, c->shelf ? SEARCHING : IDLE, 0);
+	enter(c, c->version ? SEARCHING : IDLE, 0);
 }
 
-/* The first shelf that the reader matches, or NULL. */
-static const struct shelf *first_fitting(const struct client *c)
+/* The first version that the reader matches, or NULL. */
+static const struct topic_version *first_fitting(const struct client *c)
 {
-	const struct shelf *shelf = c->store->database.shelves;
+	const struct topic_version *version = c->store->database.versions;
 
-	while (shelf && !versions_fit(c, shelf))
-		shelf = shelf->next;
-	return shelf;
+	while (version && !versions_fit(c, version))
+		version = version->next;
+	return version;
 }
 
-/* Probes the next type that is not known, or else searches the shelves. */
+/* Probes the next type that is not known, or else searches the versions. */
 static void open_round(struct client *c)
 {
-	const struct shelf *first = c->store->database.shelves;
+	const struct topic_version *first = c->store->database.versions;
 
-	for (const struct shelf *s = first; s; s = s->next)
-		c->round.last_shelf_id = s->id;
+	for (const struct topic_version *s = first; s; s = s->next)
+		c->round.last_version_id = s->id;
 	if (c->round.is_whole)
-		c->whole_shelf_id = c->round.last_shelf_id;
+		c->whole_version_id = c->round.last_version_id;
 	feed_close(&c->feed);
-	c->shelf = c->round.repeats ? NULL : versions_unknown(c);
-	if (c->shelf)
+	c->version = c->round.repeats ? NULL : versions_unknown(c);
+	if (c->version)
 		enter(c, PROBING, 0);
 	else
 		search_from(c, first);
@@ -339,7 +341,7 @@ static void begin_repeats(struct client *c)
 static void give_up(struct client *c, const char *why)
 {
 	c->owed_doubts |= c->told_doubts; /* the note may not have arrived */
-	if (!c->is_notice && has_type_of(c, c->shelf)) {
+	if (!c->is_notice && has_type_of(c, c->version)) {
 		warn(c, why);
 		if (c->round.repeats) {
 			feed_close(&c->feed);
@@ -353,7 +355,7 @@ static void give_up(struct client *c, const char *why)
 			plan_round(c, c->round.after_id, RETRY_NS, true);
 		}
 	}
-	search_from(c, c->is_notice || c->resumes || c->phase == PROBING ? NULL : c->shelf->next);
+	search_from(c, c->is_notice || c->resumes || c->phase == PROBING ? NULL : c->version->next);
 }
 
 /* ---- feeds ---- */
@@ -371,18 +373,18 @@ static bool sends_stream(const struct client *c)
 
 	if (!c->keeps_all || c->resumes || c->round.repeats)
 		return false;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->round.after_id));
-	     s = s->next)
+	for (const struct topic_version *s = d->versions;
+	     (s = walk_version_from(c, s, c->round.after_id)); s = s->next)
 		database_visit_origins(d, s, c->round.after_id, find_stream, &is_found);
 	return is_found;
 }
 
 /* A reader of another type never matches, and may only want to learn the type. It is shown the fullest version. */
-static const struct shelf *shown_shelf(const struct client *c)
+static const struct topic_version *shown_version(const struct client *c)
 {
-	const struct shelf *best = c->shelf;
+	const struct topic_version *best = c->version;
 
-	for (const struct shelf *s = best->first_of_topic; s && !has_type_of(c, best);
+	for (const struct topic_version *s = best->first_of_topic; s && !has_type_of(c, best);
 	     s = s->next_of_topic)
 		if (s->place == best->place && s->type && client_suits(c, s) &&
 		    (!best->type || s->type->type_mapping_bytes > best->type->type_mapping_bytes))
@@ -397,7 +399,7 @@ static void create_feed(struct client *c)
 	queue_clear(&c->feed.outbox);
 	c->heard = (struct heard){0};
 	c->has_jumped = c->has_asked = false;
-	c->holdings_due_ns = 0;
+	c->received_due_ns = 0;
 	c->is_answered = true;
 	if (c->round.repeats)
 		feed_note(&c->feed, APUS_FEED_REPEATS, (struct apus_sample_identity){c->guid, 1},
@@ -407,7 +409,7 @@ static void create_feed(struct client *c)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP, (struct apus_sample_identity){0},
 			  INT64_MIN);
 	c->feed.is_unfiltered = sends_stream(c);
-	rc = feed_open(&c->feed, c->store, shown_shelf(c), &c->guid, !c->resumes);
+	rc = feed_open(&c->feed, c->store, shown_version(c), &c->guid, !c->resumes);
 	if (rc == 0)
 		enter(c, MATCHING, c->is_notice ? NOTICE_NS : MATCH_NS);
 	else
@@ -417,7 +419,7 @@ static void create_feed(struct client *c)
 static void search(struct client *c)
 {
 	if (!c->resumes && values_fill(c) && queue_is_empty(&c->feed.outbox))
-		search_from(c, c->shelf->next);
+		search_from(c, c->version->next);
 	else if (c->resumes || !queue_is_empty(&c->feed.outbox))
 		create_feed(c);
 }
@@ -515,7 +517,7 @@ static int64_t step(struct client *c)
 		if (rc == APUS_ETIMEDOUT)
 			return feed_soon(&c->feed);
 		if (rc == 0)
-			search_from(c, c->shelf->next);
+			search_from(c, c->version->next);
 		else
 			give_up(c, apus_last_error(rc));
 		break;
@@ -523,7 +525,7 @@ static int64_t step(struct client *c)
 	return 0;
 }
 
-/* A reader that resumes waits for the first shelf of its topic and type. */
+/* A reader that resumes waits for the first version of its topic and type. */
 static bool is_due(const struct client *c)
 {
 	if (c->due_ns != INT64_MAX || !c->resumes)
@@ -534,14 +536,14 @@ static bool is_due(const struct client *c)
 /* The reader itself sees when a request has been answered. */
 static void publish_served(struct client *c)
 {
-	const struct shelf *shelf = first_fitting(c);
+	const struct topic_version *version = first_fitting(c);
 	const bool is_done = (c->resumes || (c->has_had_all && !c->is_urgent && !c->keys &&
 					     (c->phase == IDLE || c->is_notice))) &&
 			     mirror_safe_id(c->store, c->stream.topic) == INT64_MAX;
 
 	tap_lock(c->store->tap);
-	c->served = is_done ? shelf != NULL : -1;
-	if (shelf && shelf->id > c->whole_shelf_id)
+	c->served = is_done ? version != NULL : -1;
+	if (version && version->id > c->whole_version_id)
 		revoke_served(c);
 	tap_unlock(c->store->tap);
 }
@@ -578,12 +580,13 @@ static void spread_doubts(struct store *store, struct client *first)
 	for (struct client *c = first; c; c = c->next)
 		if (doubts_take_news(c) && !c->resumes)
 			plan_round(c, store->database.last_id, 0, true);
-	for (struct shelf *shelf = store->database.shelves; shelf; shelf = shelf->next)
-		shelf->new_doubts = 0;
+	for (struct topic_version *version = store->database.versions; version;
+	     version = version->next)
+		version->new_doubts = 0;
 	store->has_new_doubts = false;
 }
 
-int64_t courier_poll(struct store *store)
+int64_t scheduler_poll(struct store *store)
 {
 	struct client *first = update_clients(store);
 	int64_t next_ns = INT64_MAX;
@@ -622,7 +625,7 @@ int64_t courier_poll(struct store *store)
 	return next_ns;
 }
 
-void courier_fini(struct store *store)
+void scheduler_fini(struct store *store)
 {
 	for (struct client *c = store->clients; c; c = c->next)
 		c->left = true;

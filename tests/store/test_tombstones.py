@@ -27,7 +27,7 @@ def disposes(*colors):
     return [word for color in colors for word in ("--dispose", json.dumps({"color": color}))]
 
 
-def remnants(rig, name="store.db"):
+def tombstones(rig, name="store.db"):
     return ask(rig, "SELECT count(*) FROM samples WHERE kind & 64", name)
 
 
@@ -66,7 +66,7 @@ def idle_writers(rig, *words):
 def take_over(rig):
     for topic in TOPICS:
         rig.publish(topic, [shape("TAKEN", 4)], *disposes("ENDED"), *day(topic, "next"), qos=LOG)
-    wait_for(lambda: remnants(rig) == 4, "remnants")
+    wait_for(lambda: tombstones(rig) == 4, "tombstones")
 
 
 def test_an_idle_writer_revives_nothing_on_new_disks(rig):
@@ -126,10 +126,10 @@ def test_a_replacement_goes_after_the_idle_writer(rig):
     wait_for(lambda: ask(rig, "SELECT min(ended) FROM writers"), "departures")
     store.stop()
     start_store(rig, "--keep-disposed", 0.001)
-    wait_for(lambda: remnants(rig) == 2, "only the disposes")
+    wait_for(lambda: tombstones(rig) == 2, "only the disposes")
 
 
-def test_a_remnant_goes_after_its_lifespan(rig):
+def test_a_tombstone_goes_after_its_lifespan(rig):
     store = start_store(rig, *BRIEF)
     rig.publish("Square", [shape("TAKEN", 1)], qos=PERSISTENT)
     rig.publish("Square", [shape("TAKEN", 2)], qos=LOG + ",lifespan=4s")
@@ -137,10 +137,10 @@ def test_a_remnant_goes_after_its_lifespan(rig):
     store.stop()
     time.sleep(4)
     start_store(rig, *BRIEF)
-    wait_for(lambda: remnants(rig) == 0, "end of the remnant")
+    wait_for(lambda: tombstones(rig) == 0, "end of the tombstone")
 
 
-def test_a_damaged_remnant_is_fetched_again(rig):
+def test_a_damaged_tombstone_is_fetched_again(rig):
     store = start_store(rig, *BRIEF)
     idle_writers(rig)
     take_over(rig)
@@ -207,7 +207,7 @@ def test_an_archive_learns_of_a_forgotten_dispose_by_a_keep_last_writer(rig):
     end_with(subs, {"QUIET": 2})
 
 
-def test_a_file_with_remnants_and_tangled_rows_keeps_opening(rig):
+def test_a_file_with_tombstones_and_rows_out_of_order_keeps_opening(rig):
     """It got two writers one after the other. It has missed the dispose of ENDED, which another store had removed."""
     shutil.copy(HERE / "data" / "remnants-4.db", rig.dir / "store.db")
     on_file(rig, "--check")
@@ -216,7 +216,7 @@ def test_a_file_with_remnants_and_tangled_rows_keeps_opening(rig):
     end_with([resume(rig)], {"QUIET": 2})
 
 
-def test_stores_and_readers_say_when_the_remnants_do_not_fit(rig):
+def test_stores_and_readers_say_when_the_tombstones_do_not_fit(rig):
     store, archive = start_store(rig, *BRIEF, "--max-size", "1M"), start(rig, "archive.db").says("caught up")
     colors = [f"{x:0120}" for x in range(1200)]
     writer = rig.start("pub", "Square", "--qos", LOG).feed(*(shape(color, 1) for color in colors))
@@ -227,7 +227,7 @@ def test_stores_and_readers_say_when_the_remnants_do_not_fit(rig):
     rig.publish("Square", [shape(color, 2) for color in colors[1:]], qos=LOG)
     store.says("has no room")
     holds(rig, 0)
-    assert 800 < remnants(rig) < 1100
+    assert 800 < tombstones(rig) < 1100
     store.kill()
     start_store(rig, *BRIEF, "--max-size", "1M")
     for sub in (listen(rig, LATEST), listen(rig, LOG)):
@@ -310,12 +310,12 @@ def test_a_store_restarts_beside_an_idle_writer_and_its_successor(rig):
     wait_for(lambda: ask(rig, "SELECT count(heard) FROM instances"), "history")
     store.stop()
     start_store(rig, *BRIEF)
-    wait_for(lambda: remnants(rig), "remnant")
+    wait_for(lambda: tombstones(rig), "tombstone")
     end_with([listen(rig, LATEST)], {"TAKEN": 3, "QUIET": 2})
 
 
-def test_a_remnant_stays_sound_when_an_older_value_comes(rig):
-    """The rows of a block come at different times, and their remnants all have the time of the block."""
+def test_a_tombstone_stays_sound_when_an_older_value_comes(rig):
+    """The rows of a block come at different times, and their tombstones all have the time of the block."""
     qos = LOG + ",destination_order=by_source"
     witness = listen(rig, LOG)
     older = rig.start("pub", "Square", "--qos", qos).feed(*(shape(f"K{n}", 1) for n in range(3000)))
@@ -325,7 +325,7 @@ def test_a_remnant_stays_sound_when_an_older_value_comes(rig):
     start_store(rig, *BRIEF)
     for x, own in ((2, PERSISTENT), (3, LOG)):
         rig.publish("Square", [shape(f"K{n}", x) for n in range(3000)], qos=own)
-    wait_for(lambda: remnants(rig) == 3000, "remnants")
+    wait_for(lambda: tombstones(rig) == 3000, "tombstones")
     older.child.send_signal(signal.SIGCONT)
     wait_for(lambda: ask(rig, "SELECT total(heard_seq) FROM writers") == 9000, "history")
     on_file(rig, "--check")

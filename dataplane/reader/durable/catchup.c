@@ -22,20 +22,20 @@
 #define SILENCE_NS    (2 * APUS_NS_PER_SEC)
 #define FIRST_WRITERS 16
 
-void apus_dp_runs_match(struct apus_dp_reader_state *s)
+void apus_dp_catchup_match(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_runs *runs = &r->durable.runs;
+	struct apus_dp_catchup *catchup = &r->durable.catchup;
 
-	if (runs->seen)
-		s->durable.known = apus_dp_top_of(apus_dp_resume_find(runs->seen, &s->guid));
-	if (runs->seen || !s->durable.has_values || !s->reliable || r->durable.resumes)
+	if (catchup->seen)
+		s->durable.known = apus_dp_top_of(apus_dp_resume_find(catchup->seen, &s->guid));
+	if (catchup->seen || !s->durable.has_values || !s->reliable || r->durable.resumes)
 		return;
-	runs->seen = apus_dp_resume_new(
+	catchup->seen = apus_dp_resume_new(
 		r->config.grows || !apus_dp_wants_all(r) ? FIRST_WRITERS : APUS_DP_RESUME_WRITERS,
 		false);
-	if (runs->seen)
-		runs->seen->is_fixed = !r->config.grows;
+	if (catchup->seen)
+		catchup->seen->is_fixed = !r->config.grows;
 	else
 		apus_warn("reader \"%s\" has no memory to order the runs of its writers", r->topic);
 }
@@ -47,21 +47,22 @@ void apus_dp_runs_match(struct apus_dp_reader_state *s)
 static bool is_early(const struct apus_dp_reader *r, const struct apus_dp_arrival *a,
 		     struct apus_mono now)
 {
-	const struct apus_dp_runs *runs = &r->durable.runs;
+	const struct apus_dp_catchup *catchup = &r->durable.catchup;
 
 	APUS_DP_EACH_WRITER (s, r)
 		if (s->durable.is_feed)
 			return true;
-	return now.ns - runs->progress_at.ns < (runs->seen->count ? SILENCE_NS : PATIENCE_NS) ||
+	return now.ns - catchup->progress_at.ns <
+		       (catchup->seen->count ? SILENCE_NS : PATIENCE_NS) ||
 	       a->seq > 1;
 }
 
 /* True if the reader expects every change of this change's writer, which has KEEP_ALL. Only a feed needs `a`. */
-static bool is_of_run(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+static bool is_of_log(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const uint32_t event = APUS_FEED_VALUE | APUS_FEED_FLAG_EVENT;
 
-	if (!s->reader->durable.runs.seen || s->reader->config.sink ||
+	if (!s->reader->durable.catchup.seen || s->reader->config.sink ||
 	    !apus_dp_wants_all(s->reader))
 		return false;
 	if (!s->durable.is_feed)
@@ -83,41 +84,43 @@ static bool may_hold(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_reader *r = s->reader;
 
-	return !r->durable.runs.has_joined && !s->local && !r->inbox.sets && r->durable.announce &&
-	       apus_wire_peer_is_apus(&s->peer);
+	return !r->durable.catchup.has_joined && !s->local && !r->inbox.sets &&
+	       r->durable.announce && apus_wire_peer_is_apus(&s->peer);
 }
 
 static void begin_hold(struct apus_dp_durable *d, struct apus_mono now)
 {
-	if (d->runs.is_holding)
+	if (d->catchup.is_holding)
 		return;
-	d->runs.is_holding = true;
-	d->runs.held_at = d->runs.reviewed_at = now;
+	d->catchup.is_holding = true;
+	d->catchup.held_at = d->catchup.reviewed_at = now;
 	d->announce(d->user);
 }
 
 /* A filter may reject all that a writer still has, so such a reader does not wait for a first sample. */
-void apus_dp_runs_adopt(struct apus_dp_reader *r, struct apus_mono now)
+void apus_dp_catchup_adopt(struct apus_dp_reader *r, struct apus_mono now)
 {
-	if (!r->durable.runs.seen || !apus_dp_reader_is_selective(r))
+	if (!r->durable.catchup.seen || !apus_dp_reader_is_selective(r))
 		return;
 	APUS_DP_EACH_WRITER (s, r)
-		if (!s->durable.is_feed && is_of_run(s, NULL) && may_hold(s))
+		if (!s->durable.is_feed && is_of_log(s, NULL) && may_hold(s))
 			begin_hold(&r->durable, now);
 }
 
-enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
-					      const struct apus_dp_arrival *a, struct apus_mono now)
+enum apus_dp_admit_result apus_dp_catchup_screen(struct apus_dp_reader_state *s,
+						 const struct apus_dp_arrival *a,
+						 struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_runs *runs = &r->durable.runs;
+	struct apus_dp_catchup *catchup = &r->durable.catchup;
 
-	if (!is_of_run(s, a))
+	if (!is_of_log(s, a))
 		return APUS_DP_STORED;
 	/* A store of 0.4 leaves out what a dispose hides, so it must not overtake a writer that was held. */
 	if (s->durable.is_feed) {
 		const struct apus_dp_reader_state *original =
-			s->peer.features & APUS_WIRE_FEATURE_HOLDINGS ? NULL : live_original(r, a);
+			s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES ? NULL
+									     : live_original(r, a);
 
 		return original && original->durable.was_held && !original->durable.is_stream
 			       ? apus_dp_durable_drop(r)
@@ -125,8 +128,8 @@ enum apus_dp_admit_result apus_dp_runs_screen(struct apus_dp_reader_state *s,
 	}
 	if (!may_hold(s))
 		return APUS_DP_STORED;
-	runs->has_joined = !runs->is_holding && !is_early(r, a, now);
-	if (runs->has_joined) {
+	catchup->has_joined = !catchup->is_holding && !is_early(r, a, now);
+	if (catchup->has_joined) {
 		r->durable.announce(r->durable.user);
 		return APUS_DP_STORED;
 	}
@@ -155,14 +158,14 @@ static uint64_t warn_of_cut(const struct apus_dp_reader *r)
 /* While the reader holds back the live writers, another store may yet serve it. */
 static uint64_t break_feed(struct apus_dp_reader_state *feed)
 {
-	struct apus_dp_runs *runs = &feed->reader->durable.runs;
-	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare && !runs->is_ending;
+	struct apus_dp_catchup *catchup = &feed->reader->durable.catchup;
+	bool is_loss = !feed->durable.has_broken && !feed->durable.is_spare && !catchup->is_ending;
 
 	feed->durable.has_broken = true;
 	APUS_DP_EACH_WRITER (other, feed->reader)
 		is_loss &= !apus_dp_is_other_feed(other, feed);
-	runs->was_cut |= is_loss && runs->is_holding;
-	return is_loss && !runs->is_holding ? warn_of_cut(feed->reader) : 0;
+	catchup->was_cut |= is_loss && catchup->is_holding;
+	return is_loss && !catchup->is_holding ? warn_of_cut(feed->reader) : 0;
 }
 
 /* Returns how many of the samples that a held writer has given up no store has sent. */
@@ -176,16 +179,16 @@ static uint64_t settle(struct apus_dp_resume_writer *w)
 	return count;
 }
 
-uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
+uint64_t apus_dp_catchup_lose(struct apus_dp_reader_state *s, uint64_t count)
 {
 	const struct apus_dp_durable_match *d = &s->durable;
 	struct apus_dp_resume_writer *w;
 
 	if (d->is_feed)
 		return s->reliable && !d->expires ? break_feed(s) : count;
-	if (!is_of_run(s, NULL) || d->is_stream)
+	if (!is_of_log(s, NULL) || d->is_stream)
 		return count;
-	w = apus_dp_resume_find_or_add(s->reader->durable.runs.seen, &s->guid);
+	w = apus_dp_resume_find_or_add(s->reader->durable.catchup.seen, &s->guid);
 	if (!d->was_held || d->owes_answer || d->expires ||
 	    apus_dp_reader_is_selective(s->reader)) {
 		w->counted += count;
@@ -196,7 +199,7 @@ uint64_t apus_dp_runs_lose(struct apus_dp_reader_state *s, uint64_t count)
 	if (__builtin_add_overflow(w->wanted, count, &w->wanted))
 		w->wanted = INT64_MAX;
 	w->doubtful += count;
-	return s->reader->durable.runs.is_holding ? 0 : settle(w);
+	return s->reader->durable.catchup.is_holding ? 0 : settle(w);
 }
 
 /* Leaves out of a loss what the origin's route has counted already. */
@@ -254,13 +257,13 @@ static int64_t count_new(struct apus_dp_resume_writer *w, apus_seq first, apus_s
 
 static void report_overtaken(struct apus_dp_reader *r, struct apus_guid origin, uint64_t count)
 {
-	struct apus_dp_resume_writer *w = apus_dp_resume_find(r->durable.runs.seen, &origin);
+	struct apus_dp_resume_writer *w = apus_dp_resume_find(r->durable.catchup.seen, &origin);
 
 	count = w ? uncounted(w, count) : count;
 	if (!count)
 		return;
 	apus_dp_reader_count_lost(r, count);
-	apus_warn_once(&r->durable.runs.seen->has_warned,
+	apus_warn_once(&r->durable.catchup.seen->has_warned,
 		       "reader \"%s\": stored samples of " APUS_GUID_FORMAT
 		       " are lost, because %s came first; resume to get every sample",
 		       r->topic, APUS_GUID_ARGS(origin),
@@ -274,9 +277,9 @@ static void report_cut(struct apus_dp_reader_state *s, struct apus_dp_resume_wri
 		       apus_seq previous, apus_seq seq)
 {
 	const apus_seq top = apus_dp_top_of(w);
-	const struct apus_dp_runs *runs = &s->reader->durable.runs;
-	const bool is_new = !previous && runs->has_joined && !s->local &&
-			    !(s->durable.was_held && runs->was_served);
+	const struct apus_dp_catchup *catchup = &s->reader->durable.catchup;
+	const bool is_new = !previous && catchup->has_joined && !s->local &&
+			    !(s->durable.was_held && catchup->was_served);
 
 	if ((top <= previous && !is_new) || seq <= top + 1)
 		return;
@@ -293,7 +296,7 @@ static void note_skipped(struct apus_dp_reader_state *s, struct apus_dp_resume_w
 	s->durable.source.offered.seq = seq;
 	if (seq <= previous + 1)
 		return;
-	if (is_of_run(s, NULL) && !s->durable.expires && !apus_dp_reader_is_selective(s->reader) &&
+	if (is_of_log(s, NULL) && !s->durable.expires && !apus_dp_reader_is_selective(s->reader) &&
 	    !s->reader->inbox.sets && apus_wire_peer_is_apus(&s->peer))
 		report_cut(s, w, previous, seq);
 	else if (!previous)
@@ -313,7 +316,7 @@ static struct apus_dp_resume_writer *record_of(const struct apus_dp_reader_state
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 	const bool is_value =
 		s->durable.is_feed ? apus_dp_is_value_tag(apus_dp_tag_of(a)) : s->replaces;
-	struct apus_dp_resume *seen = s->reader->durable.runs.seen;
+	struct apus_dp_resume *seen = s->reader->durable.catchup.seen;
 
 	if (!seen || !s->durable.has_values ||
 	    (apus_guid_is_stream(&origin) ? !is_value || s->reader->config.sink
@@ -322,13 +325,13 @@ static struct apus_dp_resume_writer *record_of(const struct apus_dp_reader_state
 	return apus_dp_resume_find_or_add(seen, &origin);
 }
 
-void apus_dp_runs_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+void apus_dp_catchup_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_resume_writer *w = record_of(s, a);
 
 	if (!w)
 		return;
-	w->takeovers.last = ++s->reader->durable.runs.seen->events;
+	w->takeovers.last = ++s->reader->durable.catchup.seen->events;
 	w->takeovers.first = w->takeovers.first ? w->takeovers.first : w->takeovers.last;
 }
 
@@ -339,7 +342,7 @@ static apus_seq first_covered(const struct apus_dp_reader_state *s, const struct
 {
 	const apus_seq top = apus_dp_highest_of(&w->had);
 
-	return w->had.count == APUS_DP_ORIGIN_RANGES && s->durable.is_feed && is_of_run(s, a) &&
+	return w->had.count == APUS_DP_ORIGIN_RANGES && s->durable.is_feed && is_of_log(s, a) &&
 			       !(apus_dp_tag_of(a) & APUS_FEED_FLAG_LIVE) && top < seq &&
 			       count_new(w, top + 1, seq) == seq - top
 		       ? top + 1
@@ -366,50 +369,50 @@ static bool note_change(struct apus_dp_reader_state *s, const struct apus_dp_arr
 		excuse(w, id.seq, id.seq);
 	else
 		note_had(w, first_covered(s, a, w, id.seq), id.seq);
-	if (result <= APUS_DP_NOTICE && is_of_run(s, a))
-		apus_dp_resume_note_turn(s->reader->durable.runs.seen, w, is_new);
+	if (result <= APUS_DP_NOTICE && is_of_log(s, a))
+		apus_dp_resume_note_turn(s->reader->durable.catchup.seen, w, is_new);
 	w->time_ns = apus_seq_max(w->time_ns, a->source_time.ns);
 	return is_new;
 }
 
-void apus_dp_runs_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			   enum apus_dp_admit_result result, struct apus_mono now)
+void apus_dp_catchup_admitted(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			      enum apus_dp_admit_result result, struct apus_mono now)
 {
 	const bool is_new = note_change(s, a, result);
-	struct apus_dp_runs *runs = &s->reader->durable.runs;
+	struct apus_dp_catchup *catchup = &s->reader->durable.catchup;
 
-	if (!s->durable.is_feed || !is_of_run(s, a))
+	if (!s->durable.is_feed || !is_of_log(s, a))
 		return;
 	s->durable.is_unfinished =
-		!s->durable.is_log && s->peer.features & APUS_WIRE_FEATURE_HOLDINGS;
+		!s->durable.is_log && s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES;
 	if (!is_new)
 		return;
-	runs->progress_at = now;
-	runs->has_open_round |= s->durable.is_unfinished;
-	runs->fed_time.ns = apus_seq_max(runs->fed_time.ns, a->source_time.ns);
+	catchup->progress_at = now;
+	catchup->has_open_round |= s->durable.is_unfinished;
+	catchup->fed_time.ns = apus_seq_max(catchup->fed_time.ns, a->source_time.ns);
 }
 
-bool apus_dp_runs_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+bool apus_dp_catchup_has(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 	struct apus_dp_resume_writer *w =
-		is_of_run(s, a) ? apus_dp_resume_find(s->reader->durable.runs.seen, &id.guid)
+		is_of_log(s, a) ? apus_dp_resume_find(s->reader->durable.catchup.seen, &id.guid)
 				: NULL;
 	const struct apus_ranges had = w ? set_of(&w->had) : (struct apus_ranges){0};
 
 	return apus_ranges_has(&had, id.seq);
 }
 
-bool apus_dp_runs_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+bool apus_dp_catchup_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_resume_writer *w =
-		is_of_run(s, a) && !s->reader->inbox.sets ? record_of(s, a) : NULL;
+		is_of_log(s, a) && !s->reader->inbox.sets ? record_of(s, a) : NULL;
 
 	return !w || count_new(w, a->seq, a->seq);
 }
 
-bool apus_dp_runs_is_first_copy(const struct apus_dp_reader_state *s,
-				const struct apus_dp_arrival *a)
+bool apus_dp_catchup_is_first_copy(const struct apus_dp_reader_state *s,
+				   const struct apus_dp_arrival *a)
 {
 	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
 	struct apus_dp_resume_writer *w = record_of(s, a);
@@ -417,35 +420,37 @@ bool apus_dp_runs_is_first_copy(const struct apus_dp_reader_state *s,
 	return w && !(apus_dp_feed_tag(s, a) & APUS_FEED_FLAG_LIVE) && count_new(w, seq, seq);
 }
 
-apus_seq apus_dp_runs_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin)
+apus_seq apus_dp_catchup_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin)
 {
-	struct apus_dp_resume *seen = r->durable.runs.seen;
+	struct apus_dp_resume *seen = r->durable.catchup.seen;
 	const struct apus_dp_resume_writer *w = seen ? apus_dp_resume_find(seen, origin) : NULL;
 
 	return w ? w->removed : 0;
 }
 
-bool apus_dp_runs_is_removed(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+bool apus_dp_catchup_is_removed(const struct apus_dp_reader_state *s,
+				const struct apus_dp_arrival *a)
 {
 	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
 
-	return id.seq <= apus_dp_runs_horizon(s->reader, &id.guid);
+	return id.seq <= apus_dp_catchup_horizon(s->reader, &id.guid);
 }
 
 /* Of concurrent writers, a store with the shorter history may still have a few older changes. */
-bool apus_dp_runs_passes_over(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+bool apus_dp_catchup_passes_over(const struct apus_dp_reader_state *s,
+				 const struct apus_dp_arrival *a)
 {
 	const apus_seq seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
-	struct apus_dp_resume_writer *w = is_of_run(s, a) ? record_of(s, a) : NULL;
+	struct apus_dp_resume_writer *w = is_of_log(s, a) ? record_of(s, a) : NULL;
 
 	if (w && s->durable.horizon.since.ns)
 		excuse(w, seq, w->removed);
 	return w && !count_new(w, seq, seq);
 }
 
-bool apus_dp_runs_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+bool apus_dp_catchup_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
-	return s->durable.is_feed && is_of_run(s, a) && apus_dp_runs_is_first_copy(s, a);
+	return s->durable.is_feed && is_of_log(s, a) && apus_dp_catchup_is_first_copy(s, a);
 }
 
 /* Returns false unless the writer of a stored change will bring it too. */
@@ -465,22 +470,22 @@ static bool leave_to_writer(const struct apus_dp_reader_state *feed,
 	return true;
 }
 
-void apus_dp_runs_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			  bool is_final)
+void apus_dp_catchup_dropped(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			     bool is_final)
 {
 	struct apus_dp_reader *r = s->reader;
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
 	/* A store has sent later changes since the reader left this one to its writer. */
 	if (a->seq <= s->durable.awaited && a->has_data &&
-	    a->filter_word != APUS_DP_FILTER_REJECTED && !apus_dp_runs_is_removed(s, a) &&
-	    apus_dp_runs_is_new(s, a))
+	    a->filter_word != APUS_DP_FILTER_REJECTED && !apus_dp_catchup_is_removed(s, a) &&
+	    apus_dp_catchup_is_new(s, a))
 		report_overtaken(r, origin, 1);
 	if (s->durable.is_feed &&
-	    (!is_of_run(s, a) ||
+	    (!is_of_log(s, a) ||
 	     (!is_final && !apus_guid_is_stream(&origin) && leave_to_writer(s, a))))
 		return;
-	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_run(s, a) || !apus_dp_tag_of(a) ||
+	if (!note_change(s, a, APUS_DP_IGNORED) || !is_of_log(s, a) || !apus_dp_tag_of(a) ||
 	    a->filter_word == APUS_DP_FILTER_REJECTED)
 		return;
 	report_overtaken(r, origin, 1);
@@ -491,7 +496,7 @@ static void report_awaited(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_resume_writer *w =
-		apus_dp_resume_find_or_add(r->durable.runs.seen, &s->guid);
+		apus_dp_resume_find_or_add(r->durable.catchup.seen, &s->guid);
 	const apus_seq last = s->durable.awaited;
 	const apus_seq first = apus_dp_reader_is_selective(r)
 				       ? last
@@ -503,9 +508,9 @@ static void report_awaited(struct apus_dp_reader_state *s)
 	excuse(w, first, last);
 }
 
-void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
+void apus_dp_catchup_unmatch(struct apus_dp_reader_state *s)
 {
-	if (s->durable.awaited && !s->reader->durable.runs.is_ending)
+	if (s->durable.awaited && !s->reader->durable.catchup.is_ending)
 		report_awaited(s);
 	if (s->durable.is_unfinished)
 		apus_dp_reader_count_lost(s->reader, break_feed(s));
@@ -515,20 +520,21 @@ void apus_dp_runs_unmatch(struct apus_dp_reader_state *s)
 		other->durable.is_spare |= apus_dp_is_other_feed(other, s);
 }
 
-void apus_dp_runs_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
-			     uint32_t tag, apus_seq first, apus_seq last)
+void apus_dp_catchup_take_range(struct apus_dp_reader *r, const struct apus_dp_arrival *note,
+				uint32_t tag, apus_seq first, apus_seq last)
 {
 	/* A live writer cannot fill a hole while it is held, because the feed goes on behind the hole. A stream's
 	 * writer may have begun behind it. */
-	const bool is_final =
-		tag == APUS_FEED_UNSUITED || apus_guid_is_stream(&note->marks->related_writer) ||
-		!live_original(r, note) || (tag == APUS_FEED_MISSING && r->durable.runs.is_holding);
+	const bool is_final = tag == APUS_FEED_UNSUITED ||
+			      apus_guid_is_stream(&note->marks->related_writer) ||
+			      !live_original(r, note) ||
+			      (tag == APUS_FEED_MISSING && r->durable.catchup.is_holding);
 	struct apus_dp_resume_writer *w;
 	int64_t count;
 
-	if (!r->durable.runs.seen || !is_final)
+	if (!r->durable.catchup.seen || !is_final)
 		return;
-	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &note->marks->related_writer);
+	w = apus_dp_resume_find_or_add(r->durable.catchup.seen, &note->marks->related_writer);
 	if (tag == APUS_FEED_MISSING && (first = apus_seq_max(first, w->removed + 1)) > last)
 		return;
 	count = tag == APUS_FEED_COVERED
@@ -546,14 +552,15 @@ static bool needs_store(const struct apus_dp_reader *r)
 	APUS_DP_EACH_WRITER (s, r)
 		if (s->durable.owes_answer || s->durable.shed > 0)
 			return true;
-	return r->durable.runs.was_cut;
+	return r->durable.catchup.was_cut;
 }
 
 static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
 		     struct apus_mono now)
 {
-	const struct apus_dp_runs *runs = &r->durable.runs;
-	const int64_t waited_ns = now.ns - apus_seq_max(runs->held_at.ns, runs->progress_at.ns);
+	const struct apus_dp_catchup *catchup = &r->durable.catchup;
+	const int64_t waited_ns =
+		now.ns - apus_seq_max(catchup->held_at.ns, catchup->progress_at.ns);
 
 	if (stores.awaits_store && !stores.has_store)
 		return waited_ns >= PATIENCE_NS;
@@ -564,21 +571,21 @@ static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen 
 		return waited_ns >= SILENCE_NS;
 	if (!stores.knows_store)
 		return waited_ns >= SEARCH_NS;
-	return stores.has_store || now.ns - runs->progress_at.ns >= DISCOVERY_NS;
+	return stores.has_store || now.ns - catchup->progress_at.ns >= DISCOVERY_NS;
 }
 
 /* The size of such a loss is unknown, so it counts as one sample. resume.c sees the holes of streams. */
-void apus_dp_runs_check_history(struct apus_dp_reader_state *s)
+void apus_dp_catchup_check_history(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_durable_match *d = &s->durable;
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_resume_writer *w;
 
-	if (!r->durable.runs.has_joined || d->is_checked || d->shed <= d->known || d->is_feed ||
-	    d->is_stream || d->expires || !is_of_run(s, NULL))
+	if (!r->durable.catchup.has_joined || d->is_checked || d->shed <= d->known || d->is_feed ||
+	    d->is_stream || d->expires || !is_of_log(s, NULL))
 		return;
 	d->is_checked = true;
-	w = apus_dp_resume_find_or_add(r->durable.runs.seen, &s->guid);
+	w = apus_dp_resume_find_or_add(r->durable.catchup.seen, &s->guid);
 	/* A selective reader cannot tell dropped numbers from rejected ones. */
 	if (!apus_dp_reader_is_selective(r) &&
 	    !count_new(w, d->known + 1, apus_seq_min(d->shed, INT64_MAX - 1)))
@@ -591,28 +598,28 @@ void apus_dp_runs_check_history(struct apus_dp_reader_state *s)
 		r->topic, APUS_GUID_ARGS(s->guid));
 }
 
-void apus_dp_runs_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
-			 struct apus_mono now)
+void apus_dp_catchup_review(struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
+			    struct apus_mono now)
 {
-	struct apus_dp_runs *runs = &r->durable.runs;
+	struct apus_dp_catchup *catchup = &r->durable.catchup;
 
 	/* A reader that was stopped has not really waited. */
-	if (now.ns - runs->reviewed_at.ns > APUS_DP_STOPPED_NS)
-		runs->held_at = now;
-	runs->reviewed_at = now;
+	if (now.ns - catchup->reviewed_at.ns > APUS_DP_STOPPED_NS)
+		catchup->held_at = now;
+	catchup->reviewed_at = now;
 	/* A store that has served the reader may have left since. */
-	runs->was_served |= stores.has_store;
-	stores.has_store = runs->was_served;
-	runs->has_joined = may_join(r, stores, now);
-	runs->is_holding = !runs->has_joined;
-	if (runs->is_holding)
+	catchup->was_served |= stores.has_store;
+	stores.has_store = catchup->was_served;
+	catchup->has_joined = may_join(r, stores, now);
+	catchup->is_holding = !catchup->has_joined;
+	if (catchup->is_holding)
 		return;
-	for (uint32_t i = 0; i < runs->seen->count; i++)
-		apus_dp_reader_count_lost(r, settle(&runs->seen->writers[i]));
-	if (runs->was_cut && !runs->was_served)
+	for (uint32_t i = 0; i < catchup->seen->count; i++)
+		apus_dp_reader_count_lost(r, settle(&catchup->seen->writers[i]));
+	if (catchup->was_cut && !catchup->was_served)
 		apus_dp_reader_count_lost(r, warn_of_cut(r));
 	APUS_DP_EACH_WRITER (s, r) {
-		s->durable.is_checked = runs->was_served;
-		apus_dp_runs_check_history(s);
+		s->durable.is_checked = catchup->was_served;
+		apus_dp_catchup_check_history(s);
 	}
 }

@@ -3,7 +3,7 @@
  * Restores the order of origins whose histories the store has got one after the other; see client.h.
  *
  * A store that starts takes each live writer's history at once, so that it can confirm. Where the writers share
- * keys, an older row then follows a newer one of its instance. Such a row is *tangled*. From its source time on,
+ * keys, an older row then follows a newer one of its instance. Such a row is *out of order*. From its source time on,
  * and until the walk has passed its id, the origins are merged by their source times.
  */
 #include "store/replay/client.h"
@@ -17,26 +17,27 @@ struct strand {
 	int64_t seq, id, time_ns; /* of the first such row; seq 0: it has none */
 };
 
-void tangle_reset(struct client *c)
+void reorder_reset(struct client *c)
 {
-	free(c->tangle.strands);
-	c->tangle = (struct tangle){0};
+	free(c->reorder.strands);
+	c->reorder = (struct reorder){0};
 }
 
 /* ---- where the merge applies ---- */
 
-/* Finds the earliest tangled row that lies ahead. Its time only rises, unless the file gets new ones. */
+/* Finds the earliest out-of-order row that lies ahead. Its time only rises, unless the file gets new ones. */
 static void find_earliest(struct client *c, int64_t after_id)
 {
 	struct database *d = &c->store->database;
-	struct tangle *t = &c->tangle;
-	const int64_t from_ns = t->known_id == d->tangled_id ? t->first.time_ns : 0;
+	struct reorder *t = &c->reorder;
+	const int64_t from_ns = t->known_id == d->out_of_order_id ? t->first.time_ns : 0;
 
-	t->known_id = d->tangled_id;
-	t->first = (struct tangled){INT64_MAX, INT64_MAX};
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, after_id));
+	t->known_id = d->out_of_order_id;
+	t->first = (struct out_of_order){INT64_MAX, INT64_MAX};
+	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, after_id));
 	     s = s->next) {
-		const struct tangled found = database_first_tangled(d, s, after_id, from_ns);
+		const struct out_of_order found =
+			database_first_out_of_order(d, s, after_id, from_ns);
 
 		t->first = found.time_ns < t->first.time_ns ? found : t->first;
 	}
@@ -45,7 +46,7 @@ static void find_earliest(struct client *c, int64_t after_id)
 static void add_strand(void *client, const struct origin *o)
 {
 	struct client *c = client;
-	struct tangle *t = &c->tangle;
+	struct reorder *t = &c->reorder;
 	const struct cursor *cursor = o->depth ? NULL : walk_cursor(c, &o->guid);
 	struct strand *more = cursor ? reallocarray(t->strands, t->count + 1, sizeof(*more)) : NULL;
 
@@ -56,15 +57,15 @@ static void add_strand(void *client, const struct origin *o)
 	more[t->count++] = (struct strand){*o, cursor};
 }
 
-/* An origin of several shelves is listed for each, which does no harm. */
+/* An origin of several versions is listed for each, which does no harm. */
 static void list_strands(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	c->tangle.count = 0;
-	c->tangle.listed_id = d->last_id;
-	for (const struct shelf *s = d->shelves; (s = walk_shelf_from(c, s, c->after_id));
-	     s = s->next)
+	c->reorder.count = 0;
+	c->reorder.listed_id = d->last_id;
+	for (const struct topic_version *s = d->versions;
+	     (s = walk_version_from(c, s, c->after_id)); s = s->next)
 		database_visit_origins(d, s, c->after_id, add_strand, c);
 }
 
@@ -120,22 +121,23 @@ static bool advance(struct client *c, struct strand *s, const struct row *next)
 	return s->seq;
 }
 
-/* Numbers outrank eras, and eras outrank clocks. An origin has a strand for each of its places. */
+/* Numbers outrank logical times, and logical times outrank clocks. An origin has a strand for each of its places. */
 static bool is_before(const struct strand *a, const struct strand *b)
 {
 	if (a->cursor == b->cursor)
 		return a->seq < b->seq;
-	if (a->origin.last_era < b->origin.first_era || b->origin.last_era < a->origin.first_era)
-		return a->origin.last_era < b->origin.first_era;
+	if (a->origin.last_logical_time < b->origin.first_logical_time ||
+	    b->origin.last_logical_time < a->origin.first_logical_time)
+		return a->origin.last_logical_time < b->origin.first_logical_time;
 	return a->time_ns != b->time_ns ? a->time_ns < b->time_ns : a->id < b->id;
 }
 
 static bool merge(struct client *c, const struct row *next)
 {
-	struct tangle *t = &c->tangle;
+	struct reorder *t = &c->reorder;
 	const struct strand *first = NULL;
 	int64_t end_ns = next->sample.source_time_ns;
-	struct strand own = {{.last_era = INT64_MAX}, .id = next->id, .time_ns = end_ns};
+	struct strand own = {{.last_logical_time = INT64_MAX}, .id = next->id, .time_ns = end_ns};
 	struct span span;
 
 	for (size_t i = t->count; i > 0; i--)
@@ -151,7 +153,7 @@ static bool merge(struct client *c, const struct row *next)
 		return false;
 	for (const struct strand *s = t->strands; s < t->strands + t->count; s++)
 		if (s->cursor != first->cursor && s->time_ns < end_ns &&
-		    s->origin.first_era <= first->origin.last_era)
+		    s->origin.first_logical_time <= first->origin.last_logical_time)
 			end_ns = s->time_ns;
 	span = next_run(c, first, end_ns).span;
 	if (span.first_seq)
@@ -160,28 +162,28 @@ static bool merge(struct client *c, const struct row *next)
 	return span.first_seq;
 }
 
-bool tangle_begin_detour(struct client *c, const struct row *next)
+bool reorder_begin_detour(struct client *c, const struct row *next)
 {
-	const int64_t tangled_id = c->store->database.tangled_id;
-	struct tangle *t = &c->tangle;
+	const int64_t out_of_order_id = c->store->database.out_of_order_id;
+	struct reorder *t = &c->reorder;
 
 	if (next->id == t->widened_id)
 		return merge(c, next);
-	if (next->id >= tangled_id)
+	if (next->id >= out_of_order_id)
 		return false;
-	if (t->known_id != tangled_id || next->id >= t->first.id)
+	if (t->known_id != out_of_order_id || next->id >= t->first.id)
 		find_earliest(c, next->id);
 	if (next->sample.source_time_ns <= t->first.time_ns)
 		return false;
-	if (t->listed_id < tangled_id)
+	if (t->listed_id < out_of_order_id)
 		list_strands(c);
 	return merge(c, next);
 }
 
-void tangle_widen_detour(struct client *c, const struct row *next)
+void reorder_widen_detour(struct client *c, const struct row *next)
 {
-	if (c->tangle.listed_id < c->detour.span.last_id)
+	if (c->reorder.listed_id < c->detour.span.last_id)
 		list_strands(c);
-	c->tangle.widened_id = next->id;
+	c->reorder.widened_id = next->id;
 	merge(c, next);
 }

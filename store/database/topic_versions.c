@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The versions of the store's file; see database.h. */
+#include "store/database/sql.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/common/display.h"
+#include "tools/common/terminal.h"
+
+static struct topic_version *append_version(struct database *d, const struct stream *s)
+{
+	struct topic_version *version = calloc(1, sizeof(*version)), **link = &d->versions;
+
+	if (!version || !stream_init(&version->stream, s->topic, s->type_name, s->keyed, &s->qos)) {
+		free(version);
+		complain("no memory");
+		d->failed = true;
+		return NULL;
+	}
+	version->first_of_topic = version;
+	for (; *link; link = &(*link)->next) {
+		if (!(*link)->next_of_topic && strcmp((*link)->stream.topic, s->topic) == 0) {
+			version->first_of_topic = (*link)->first_of_topic;
+			(*link)->next_of_topic = version;
+		}
+	}
+	return *link = version;
+}
+
+static char *text_at(sqlite3_stmt *s, int column)
+{
+	const unsigned char *text = sqlite3_column_text(s, column);
+
+	return text ? (char *)text : "";
+}
+
+static bool load_version(struct database *d, sqlite3_stmt *s, struct catalog *catalog)
+{
+	static struct qos_words words;
+	const char *names = text_at(s, 7);
+	const void *information = sqlite3_column_blob(s, 8), *mapping = sqlite3_column_blob(s, 9);
+	struct qos_error error;
+	struct topic_version *version;
+
+	qos_words_init(&words, true);
+	if (qos_words_parse(&words, text_at(s, 6), true, &error) != 0) {
+		complain("%s: the QoS of topic %s is damaged", d->path, shown(text_at(s, 3)));
+		return false;
+	}
+	for (int at = 0; at < sqlite3_column_bytes(s, 7); at += (int)strlen(names + at) + 1)
+		qos_words_add_partition(&words, names + at);
+	version = append_version(d, &(struct stream){text_at(s, 3), text_at(s, 4),
+						     sqlite3_column_int(s, 5), words.qos});
+	if (!version)
+		return false;
+	version->id = sqlite3_column_int64(s, 0);
+	version->last_id = d->last_id;
+	version->gap_id = sqlite3_column_int64(s, 10);
+	version->place = sqlite3_column_int64(s, 1);
+	version->last_value_id =
+		sql_run(d, STATEMENT(d, "SELECT 1 FROM samples WHERE shelf = ?", version->id))
+			? d->last_id
+			: 0;
+	if (catalog)
+		version->type = catalog_from_objects(catalog, information,
+						     (size_t)sqlite3_column_bytes(s, 8), mapping,
+						     (size_t)sqlite3_column_bytes(s, 9));
+	return true;
+}
+
+bool topic_versions_load(struct database *d, struct catalog *catalog)
+{
+	sqlite3_stmt *s = sql_statement(d, "SELECT * FROM shelves ORDER BY id", NULL, 0);
+
+	while (sql_next_sound(d, s, VERSION_CHECKSUM))
+		d->failed |= !load_version(d, s, catalog);
+	return !d->failed;
+}
+
+void topic_versions_free(struct database *d)
+{
+	for (struct topic_version *version; (version = d->versions);) {
+		d->versions = version->next;
+		apus_key_hasher_destroy(version->hasher);
+		stream_fini(&version->stream);
+		free(version);
+	}
+}
+
+struct topic_version *database_find_version(const struct database *d, int64_t id)
+{
+	struct topic_version *version = d->versions;
+
+	while (version && version->id != id)
+		version = version->next;
+	return version;
+}
+
+static bool save_version(struct database *d, const struct topic_version *version)
+{
+	char qos[STREAM_QOS_BYTES], names[QOS_PARTITIONS_MAX * 256], *end = names;
+	sqlite3_stmt *s = STATEMENT(d, "INSERT INTO shelves VALUES (" SUMMED(SQL_9 ", ?10, 0") ")",
+				    version->id, version->place);
+	const struct stream *stream = &version->stream;
+
+	/* Each name ends with a NUL. */
+	for (uint32_t i = 0; i < stream->qos.partition_count && i < QOS_PARTITIONS_MAX; i++)
+		end += snprintf(end, 256, "%.255s", stream->qos.partitions[i]) + 1;
+	sqlite3_bind_int(s, 3, stream->qos.durability == APUS_PERSISTENT);
+	sqlite3_bind_text(s, 4, stream->topic, -1, SQLITE_STATIC);
+	sqlite3_bind_text(s, 5, stream->type_name, -1, SQLITE_STATIC);
+	sqlite3_bind_int(s, 6, stream->keyed);
+	sqlite3_bind_text(s, 7, stream_qos_text(&stream->qos, qos), -1, SQLITE_STATIC);
+	sqlite3_bind_blob(s, 8, names, (int)(end - names), SQLITE_STATIC);
+	if (version->type) {
+		sqlite3_bind_blob(s, 9, version->type->type_information,
+				  (int)version->type->type_information_bytes, SQLITE_STATIC);
+		sqlite3_bind_blob(s, 10, version->type->type_mapping,
+				  (int)version->type->type_mapping_bytes, SQLITE_STATIC);
+	}
+	sql_run(d, s);
+	if (s)
+		sqlite3_clear_bindings(s);
+	return !d->failed;
+}
+
+bool database_same_type(const struct apus_type *a, const struct apus_type *b)
+{
+	return a == b ||
+	       (a && b &&
+		apus_store_same_type(
+			(struct apus_bytes){a->type_information, a->type_information_bytes},
+			(struct apus_bytes){b->type_information, b->type_information_bytes}));
+}
+
+struct topic_version *database_version(struct database *d, const struct stream *stream,
+				       const struct apus_type *type)
+{
+	int64_t id = 1, place = 0;
+	struct topic_version *version;
+
+	for (version = d->versions; version; version = version->next) {
+		if (database_same_type(version->type, type) &&
+		    stream_equal(&version->stream, stream))
+			return version;
+		/* TRANSIENT samples must not displace those that are to outlast the store. */
+		if (stream_same_place(&version->stream, stream) &&
+		    version->stream.qos.durability == stream->qos.durability)
+			place = version->place;
+		id = version->id + 1;
+	}
+	version = append_version(d, stream);
+	if (!version)
+		return NULL;
+	version->id = id;
+	version->place = place ? place : id;
+	version->type = type;
+	return save_version(d, version) ? version : NULL;
+}
