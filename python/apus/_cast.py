@@ -15,38 +15,43 @@ _is_by_value = False
 
 
 class DtypeWarning(UserWarning, ValueError):
-    """An int64 or float64 array is accepted for a field that cannot hold all values of that dtype."""
+    """A field has accepted an array or a member of another enum, although not every value of that type fits it."""
 
 
 def fit_arrays_by_value(enabled: bool = True) -> None:
-    """Lets a field take an array of any numeric dtype whose values fit, as release 0.4 did, in the whole process.
+    """Lets a field take an array of any numeric dtype whose values fit without a warning, in the whole process.
 
-    A float64 array is then rounded for a float32 field. A program that passes its tests may raise on other data.
+    A sequence of bytes then also takes a 16-bit image, with one byte for each pixel.
     """
     global _is_by_value
     _is_by_value = enabled
 
 
-def _warn_caller(warning: Warning) -> None:
+def warn_caller(message: str) -> None:
     level, frame = 1, inspect.currentframe()
     while frame and frame.f_globals.get("__package__") == __package__:
         level, frame = level + 1, frame.f_back
-    warnings.warn(warning, stacklevel=level)
+    warnings.warn(DtypeWarning(message), stacklevel=level)
 
 
-def misfit(given: np.dtype[Any], dtype: np.dtype[Any], is_pandas: bool = False) -> str:
-    """Why a field of numbers refuses all arrays of the `given` numbers, or "" if it takes them."""
+def warn_if_wider(given: np.dtype[Any], dtype: np.dtype[Any], path: str = "") -> None:
+    """Warns if a field of numbers cannot hold every value of the `given` dtype."""
     # NumPy calls the cast from int64 to float64 safe, although it rounds.
     rounds = given.kind in "iu" and dtype.kind == "f" and given.itemsize >= dtype.itemsize
-    if _is_by_value or not {given.kind, dtype.kind} <= set("biuf") or np.can_cast(given, dtype) and not rounds:
-        return ""
-    # Programs for release 0.4 pass these default dtypes everywhere, and have to keep working.
-    if given.name in ("int64", "float64") and (dtype.kind == "f" or is_pandas):
-        _warn_caller(DtypeWarning(f"an array of {given} is too wide for a field of {dtype}, whatever its values, so a "
-                                  f"write may round or raise; convert it with astype('{dtype}')"))
-        return ""
-    return (f"a field of {dtype} takes no array of {given}, whatever its values; convert them with astype('{dtype}')"
-            + ", or send their bytes with view(np.uint8)" * (dtype == np.uint8))
+    if not _is_by_value and {given.kind, dtype.kind} <= set("biuf") and (rounds or not np.can_cast(given, dtype)):
+        warn_caller(f"{path}{': ' * bool(path)}an array of {given} is too wide for a field of {dtype}, whatever its "
+                    f"values, so a write may round or raise; convert it with astype('{dtype}')")
+
+
+def refuse_wide_buffer(given: NDArray[Any]) -> None:
+    """Refuses an image or a sound for a sequence of bytes, whose readers expect all bytes of each element.
+
+    NumPy's default dtypes say nothing about a layout, and a plain vector of 32-bit numbers is no image.
+    """
+    is_raw = given.itemsize == 2 or given.itemsize == 4 and given.ndim > 1
+    if is_raw and given.dtype.kind in "iuf" and not _is_by_value:
+        raise ValueError(f"a sequence of bytes takes no array of {given.dtype}, whatever its values; convert them with "
+                         "astype('uint8'), or send their bytes with view(np.uint8)")
 
 
 def refuse(wrong: NDArray[Any], given: NDArray[Any], path: str, reason: str) -> None:
@@ -103,9 +108,8 @@ def _cast_numbers(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field
         for floats, integers in ((given, result), (result, given)):
             if floats.dtype.kind == "f" and integers.dtype.kind in "iu":
                 is_wrong |= floats >= float(np.iinfo(integers.dtype).max + 1)
-    if is_field and given.size and (rule := misfit(given.dtype, dtype)):
-        refuse(is_wrong, given, path, f"does not fit; {rule}")
-        raise ValueError(f"{path}{': ' * bool(path)}{rule}")
+    if is_field and given.size:
+        warn_if_wider(given.dtype, dtype, path)
     refuse(is_wrong, given, path, f"does not fit {dtype}")
     return result
 
@@ -113,7 +117,7 @@ def _cast_numbers(given: NDArray[Any], dtype: np.dtype[Any], path: str, is_field
 def cast_array(given: NDArray[Any], dtype: np.dtype[Any], path: str = "", is_field: bool = False) -> NDArray[Any]:
     """Returns a contiguous, aligned array. Only floating-point numbers may be rounded.
 
-    The array of a field fits by its dtype. A column of a table holds single values, which fit or not one by one.
+    The array of a field gets a warning if its dtype is too wide. A column of a table holds single values.
     """
     if given.dtype == dtype:
         return given if given.flags.c_contiguous and given.flags.aligned else given.copy()

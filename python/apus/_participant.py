@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import datetime
 import difflib
+import dis
 import os
+import sys
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -38,6 +40,13 @@ def _setting(keyword: str, value: Value) -> tuple[str, str]:
     return name, word(value, is_duration)
 
 
+def _is_statement() -> bool:
+    """Whether the program discards the result of the calling method. It then wants the endpoint only to be matched."""
+    frame = sys._getframe(1).f_back
+    opcodes = frame.f_code.co_code[frame.f_lasti + 2::2] if frame else b""
+    return next((code for code in opcodes if code != dis.opmap["CACHE"]), None) == dis.opmap["POP_TOP"]
+
+
 @dataclass(frozen=True)
 class ParticipantInfo:
     """A participant of the domain."""
@@ -55,7 +64,8 @@ class Participant(Announced):
     Each setting is a keyword, with underscores for its dots. Keywords override the file `config` and the APUS_
     variables. With `ros_node`, such as "/robot/camera", the participant is a ROS 2 node and topics have ROS names.
 
-    A reader or replier ends when nothing refers to it. With `keep_readers` it lives as long as the participant.
+    A reader or replier ends when nothing refers to it any more. It lives as long as the participant with
+    `keep_readers`, or if a statement of its own creates it, without a variable.
     """
 
     def __init__(self, *, config: StrPath | None = None, ros_node: str | None = None, keep_readers: bool = False,
@@ -122,7 +132,7 @@ class Participant(Announced):
         reader._watched = watched
         if resume is not None:
             reader._resumes, reader._ready.source = True, Source.READY_OR_LOSS
-        if not self._keeps_readers:
+        if not self._keeps_readers and not _is_statement():
             self._let_go(reader)
             _cycles.note(topic, reader)
         return reader
@@ -136,7 +146,7 @@ class Participant(Announced):
         """Creates a server of the service `name`."""
         self._refuse_in_ros(replier=True)
         replier: Replier[T, R] = Replier(self, name, request, reply)
-        if not self._keeps_readers:
+        if not self._keeps_readers and not _is_statement():
             self._let_go(replier)
             _cycles.note(name, replier)
         return replier

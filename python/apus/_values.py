@@ -14,10 +14,11 @@ import numpy as np
 from numpy.typing import NDArray
 
 from . import _arrow, _native, _times
-from ._cast import cast_array, misfit, plain_array, refuse
+from ._cast import cast_array, plain_array, refuse, refuse_wide_buffer, warn_caller, warn_if_wider
 from ._model import Form, Kind, Member, Type
 
 UTF16 = "utf-16-le" if sys.byteorder == "little" else "utf-16-be"
+AXES = ("name", "index", "columns")  # the attributes in which pandas keeps labels
 IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE, which only classes written in C have
 
 
@@ -73,6 +74,9 @@ def _field_of(value: Any, member: Member) -> Any:
 def _row_of(model: Type, value: Any, keys: Iterable[Any]) -> Row:
     names, row = {key for key in keys if isinstance(key, str)}, {}
     is_series = hasattr(value, "iloc")
+    # A row that lacks the column `size` must not send the number of its columns.
+    is_row = hasattr(value, "__array__") and not {name.partition(".")[0] for name in names}.isdisjoint(
+        m.attribute for m in model.members)
     if "discriminator" in names and model.kind == Kind.UNION:
         row = {"discriminator": value["discriminator"], **{m.attribute: None for m in model.members}}
     for m in model.members:
@@ -82,7 +86,7 @@ def _row_of(model: Type, value: Any, keys: Iterable[Any]) -> Row:
             row[m.attribute] = whole_value(field, m.type) if is_series else field
         elif inner := {name.removeprefix(prefix): value[name] for name in names if name.startswith(prefix)}:
             row[m.attribute] = type(value)(inner, dtype=object) if is_series and value.ndim == 1 else inner
-        elif not hasattr(value, "__array__") and hasattr(value, m.attribute):
+        elif (not is_row or m.attribute in AXES) and hasattr(value, m.attribute):
             row[m.attribute] = getattr(value, m.attribute)
     return Row(**row)
 
@@ -110,12 +114,18 @@ def _pack_struct(model: Type, value: Any) -> Any:
     if isinstance(value, _times.CLASSES):
         is_stamp = model.dtype.names == _times.ROS_FIELDS
         return Row(**dict(zip(_times.ROS_FIELDS, divmod(_times.integer_of(value), 10**9)))) if is_stamp else value
+    if all(hasattr(value, m.attribute) for m in model.members):
+        return value
     raise TypeError(f"expected the fields of {model.name}, got a {cls.__name__} without names")
 
 
 def _pack_float(model: Type, value: Any) -> Any:
     if isinstance(value, np.ndarray):
         value = plain_array(value).reshape(())[()]
+    if (isinstance(value, np.complexfloating) and not value.imag
+            or isinstance(value, np.timedelta64) and value.dtype == "m8[ns]" and not np.isnat(value)):
+        warn_caller(f"a field of {model.dtype} holds only some values of {value.dtype}; convert {value!r} to a float")
+        value = value.real if isinstance(value, np.complexfloating) else value.astype(np.int64)
     if isinstance(value, np.generic) and value.dtype.kind not in "biuf" or not hasattr(value, "__float__"):
         raise TypeError(f"expected a real number, got {value!r:.80}")
     result = float(value)
@@ -128,26 +138,33 @@ def _pack_float(model: Type, value: Any) -> Any:
     return result
 
 
-def _labels(cls: Any, number: int) -> set[str]:
-    """The names of a number in an enum, spelled so that Side.Buy and Side.SIDE_BUY are equal."""
-    names = {name.replace("_", "").lower() for name, member in cls.__members__.items() if member == number}
+def _labels(cls: Any, number: int | None = None) -> set[str]:
+    """The names of a number in an enum, or all names, spelled so that Side.Buy and Side.SIDE_BUY are equal."""
+    names = {name.replace("_", "").lower() for name, member in cls.__members__.items() if number in (None, member)}
     return names | {name.removeprefix(cls.__name__.replace("_", "").lower()) for name in names}
 
 
 @functools.lru_cache(typed=True)
-def _check_label(cls: Any, value: Any) -> None:
-    """A member of another enum must mean the same, as it does if a notebook has defined the class again."""
-    number = int(value)
+def _changes_label(cls: Any, value: Any) -> bool:
+    """Whether a member of another enum arrives under another label. Raises if the two enums contradict each other."""
+    number, changes = int(value), False
     for part in [1 << bit for bit in range(64) if number >> bit & 1] if issubclass(cls, enum.Flag) else [number]:
         given, wanted = _labels(type(value), part), _labels(cls, part)
         if given and wanted and not given & wanted:
-            raise TypeError(f"{value!r} belongs to another enum, and would arrive as {cls(number)!r}; "
-                            "use the field's enum, or send the number with int()")
+            if given & _labels(cls) or wanted & _labels(type(value)):
+                raise TypeError(_describe_label(cls, value))
+            changes = True
+    return changes
+
+
+def _describe_label(cls: Any, value: Any) -> str:
+    return (f"{value!r} belongs to another enum, and its number means {cls(int(value))!r}; "
+            "use the field's enum, or send the number with int()")
 
 
 def _pack_integer(model: Type, value: Any) -> Any:
-    if model.labels and isinstance(value, enum.Enum) and isinstance(value, int):
-        _check_label(model.cls, value)
+    if model.labels and isinstance(value, enum.Enum) and isinstance(value, int) and _changes_label(model.cls, value):
+        warn_caller(_describe_label(model.cls, value))
     if isinstance(value, np.ndarray):
         value = plain_array(value)
     if model.form == Form.TIME:
@@ -159,15 +176,13 @@ def _pack_array(model: Type, given: NDArray[Any]) -> memoryview:
     """The elements as bytes, in place if their layout is right."""
     dtype = model.element.dtype
     shape = (model.dims or given.shape[:1]) + dtype.shape
-    # A sequence of bytes is a buffer, whose layout other fields describe, as in ROS's Image.
-    is_buffer = dtype == np.uint8 and (not model.dims or model.form == Form.BYTES and given.ndim == 1)
-    if given.shape != shape and not is_buffer and (model.dims or given.shape != (0,)):
-        if model.dims or dtype.shape:
-            raise ValueError(f"expected the shape {shape}, got {given.shape}")
-        raise ValueError(f"a sequence would lose the shape {given.shape}; flatten it with ravel(), or declare the rows "
-                         "as in list[Annotated[NDArray[...], apus.Shape(3)]]")
+    is_flat = len(shape) == 1 or model.form == Form.BYTES and given.ndim == 1  # It takes any shape, row by row.
+    if given.shape != shape and not is_flat and (model.dims or given.shape != (0,)):
+        raise ValueError(f"expected the shape {shape}, got {given.shape}")
     if not given.size:
         return memoryview(b"")
+    if dtype == np.uint8 and not model.dims and (model.form != Form.LIST or given.ndim > 1):
+        refuse_wide_buffer(given)
     values = cast_array(given, dtype.base, is_field=True)
     check_rows(values, model.element, "")
     return values.reshape(-1).view(np.uint8).data
@@ -207,13 +222,13 @@ def _pack_collection(model: Type, value: Any, level: int) -> Any:
         # NumPy's view of mixed or nullable columns may round. Labels do not reorder the values.
         dtypes = set(value.dtypes) if value.ndim > 1 else {value.dtype}
         wanted = _innermost(element).dtype
-        for dtype in dtypes if value.size else ():
-            if reason := misfit(_numpy_dtype(dtype), wanted, is_pandas=True):
-                raise ValueError(reason)
-        if len(dtypes) != 1 or not all(isinstance(dtype, np.dtype) for dtype in dtypes):
+        is_plain = len(dtypes) == 1 and all(isinstance(dtype, np.dtype) for dtype in dtypes)
+        if not is_plain:
+            for dtype in dtypes if value.size else ():
+                warn_if_wider(_numpy_dtype(dtype), wanted)
             return np.asarray(value.astype(object)).tolist()
-        if {dtypes.pop().kind, wanted.kind} <= set("biuf"):
-            value = cast_array(np.asarray(value), wanted)
+        if value.ndim == 1 and {dtypes.pop().kind, wanted.kind} <= set("biuf"):
+            value = cast_array(np.asarray(value), wanted, is_field=True)
     elif hasattr(value, "as_py"):
         value = _arrow.cell_of(value)
     if isinstance(value, (bytes, bytearray)) and element.size > 1:
@@ -223,7 +238,7 @@ def _pack_collection(model: Type, value: Any, level: int) -> Any:
         return value
     if given is None or given.ndim == 0:
         raise TypeError(f"expected a list, got {value!r:.80}")
-    if element.is_flat and not given.dtype.hasobject:
+    if element.is_flat and (not given.dtype.hasobject or element.kind == Kind.STRING):
         if level == 0:
             return _pack_array(model, given)
         cast_array(given, element.dtype.base, is_field=True)

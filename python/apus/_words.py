@@ -80,9 +80,17 @@ def _single(value: Any) -> Any:
     return value
 
 
+def _holds_keys(frame: Any, field: Member | None) -> bool:
+    """Whether the keys are in a column of a DataFrame. A table of prices has them as the names of its columns."""
+    if field and field.attribute in frame:
+        return True
+    return frame.shape[1] == 1 and (type(frame.columns).__name__ == "RangeIndex"
+                                    or any(isinstance(value, (str, bytes)) for value in frame.iloc[:, 0]))
+
+
 def _listed(values: Any, field: Member | None = None) -> Iterable[Any]:
-    # A DataFrame iterates over the names of its columns, which suits only a table with a column for each key.
-    if hasattr(values, "to_records") and (not field or values.shape[1] == 1 or field.attribute in values):
+    # A DataFrame iterates over the names of its columns.
+    if hasattr(values, "to_records") and _holds_keys(values, field):
         raise TypeError("expected single values, got a DataFrame; pass one column, or its `columns` for their names")
     return [values] if isinstance(values, (str, bytes)) else map(_single, values)
 

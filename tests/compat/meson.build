@@ -25,5 +25,11 @@ foreach release : releases
       depends: python_package, suite: 'compat', timeout: 240)
   endif
 endforeach
+if have_python
+  test('compat-python-programs', find_program('../../scripts/lib/alone'), suite: 'compat', timeout: 240,
+    args: [get_option('python_program'), '-m', 'pytest', '-q', '-p', 'no:cacheprovider',
+           files('test_python_programs.py')],
+    env: {'PYTHONPATH': meson.project_build_root() / 'python', 'PYTHONDONTWRITEBYTECODE': '1'}, depends: python_package)
+endif
 test('compat-loading', find_program('test_loading.py'), suite: 'compat', timeout: 120,
   args: [libapus, get_variable('libapus_dpdk', []), have_idl ? idlc_plugin : []])

@@ -55,8 +55,7 @@ def test_a_callback_or_the_participant_keeps_a_reader(desk):
     desk.writer("T", Point).write(Point(1, 2))
     assert until(lambda: desk.spin(0) or got) == [Point(1, 2)]
     with apus.Participant(keep_readers=True) as other:
-        other.reader("T", Point)
-        assert readers(other) == 1
+        assert other.reader("T", Point) and readers(other) == 1
 
 
 def work(is_late=False):

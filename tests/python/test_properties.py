@@ -139,7 +139,7 @@ SEQUENCES = {name: [dataclasses.make_dataclass("Many", [("x", hint)])
 
 @pytest.mark.filterwarnings("error::apus.DtypeWarning")
 @seeded(120)
-def test_an_array_fits_if_the_field_holds_its_whole_dtype(data):
+def test_an_array_fits_without_a_warning_if_the_field_holds_its_whole_dtype(data):
     given, wanted = data.draw(st.tuples(*[st.sampled_from(NUMBERS)] * 2))
     cls = data.draw(st.sampled_from(SEQUENCES[wanted]))
     for values in (np.ones(2, given), np.array(data.draw(st.lists(numbers(given), min_size=1, max_size=3)), given)):
@@ -154,9 +154,10 @@ def test_an_array_fits_if_the_field_holds_its_whole_dtype(data):
                     apus.serialize(cls(array))
 
 
-@pytest.mark.parametrize("wanted, make, beyond", [("float32", np.array, 1e39), ("float64", np.array, 2**53 + 1),
-                                                  ("uint8", pandas.Series, 256)])
-def test_a_default_dtype_always_warns_and_never_wraps(wanted, make, beyond):
+@pytest.mark.parametrize("wanted, make, beyond", [
+    ("float32", np.array, 1e39), ("float64", np.array, 2**53 + 1), ("uint8", pandas.Series, 256),
+    ("int32", np.array, 2**31), ("uint8", np.array, -1), ("int64", np.array, 0.5)])
+def test_a_wider_dtype_always_warns_and_never_wraps(wanted, make, beyond):
     cls = SEQUENCES[wanted][0]
     with pytest.warns(apus.DtypeWarning) as caught:
         assert apus.deserialize(cls, apus.serialize(cls(make([type(beyond)(7)])))).x.tolist() == [7]
@@ -166,7 +167,7 @@ def test_a_default_dtype_always_warns_and_never_wraps(wanted, make, beyond):
 
 
 @pytest.mark.filterwarnings("error::apus.DtypeWarning")
-def test_a_program_can_go_back_to_fitting_by_value():
+def test_a_program_can_turn_the_warning_off():
     cls = SEQUENCES["float32"][0]
     apus.fit_arrays_by_value()
     try:
@@ -180,18 +181,25 @@ def test_a_program_can_go_back_to_fitting_by_value():
 
 @pytest.mark.parametrize("wanted", NUMBERS)
 @pytest.mark.filterwarnings("error::apus.DtypeWarning")
-def test_only_dtype_and_shape_decide_whether_an_array_fits(wanted):
+def test_only_dtype_and_shape_decide_whether_a_strict_program_raises(wanted):
     hint = NDArray[getattr(np, wanted)]
-    fields = {hint: {(3,), (6,)}, Annotated[hint, apus.Shape(6)]: {(6,)}, Annotated[hint, apus.Shape(2, 3)]: {(2, 3)},
+    every = [(3,), (6,), (2, 3), (3, 3), (3, 1)]
+    fields = {hint: every, Annotated[hint, apus.Shape(6)]: {(6,), (2, 3)}, Annotated[hint, apus.Shape(2, 3)]: {(2, 3)},
               list[Annotated[hint, apus.Shape(3)]]: {(2, 3), (3, 3)}}
     for field, shapes in fields.items():
         cls = dataclasses.make_dataclass("Holder", [("x", field)])
-        is_buffer = field is hint and wanted == "uint8"
-        for given, shape, scale in itertools.product(NUMBERS, [(3,), (6,), (2, 3), (3, 3), (3, 1)], [0, 1, -4099]):
+        for given, shape, scale in itertools.product(NUMBERS, every, [0, 1, -4099]):
             values = (np.arange(np.prod(shape)) * scale).astype(given).reshape(shape, order="F")
-            if holds(wanted, given) and (shape in shapes or is_buffer):
+            if holds(wanted, given) and shape in shapes:
                 got = apus.deserialize(cls, apus.serialize(cls(values))).x
-                assert np.array_equal(got, values.ravel() if is_buffer else values)
+                assert np.array_equal(got, values.ravel() if (6,) in shapes else values)
             else:
                 with pytest.raises(ValueError, match="Holder.x"):
                     apus.serialize(cls(values))
+
+
+@pytest.mark.parametrize("hint", [bytes, NDArray[np.uint8]])
+@pytest.mark.parametrize("image", [np.zeros((2, 2), "u2"), np.zeros(4, "i2"), np.zeros((2, 2), "f4")])
+def test_a_sequence_of_bytes_refuses_even_a_dark_wide_image(hint, image):
+    with pytest.raises(ValueError, match=r"Image.data: .* view\(np.uint8\)"):
+        apus.serialize(dataclasses.make_dataclass("Image", [("data", hint)])(image))

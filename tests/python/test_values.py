@@ -290,7 +290,8 @@ def test_a_filter_parameter_equals_the_written_value(desk, hint, value, other):
 
 def test_a_watch_list_takes_a_column_and_no_rows(desk):
     table = pandas.DataFrame({"symbol": ["A"]})
-    for wrong in (table, table.assign(bid=1), pandas.DataFrame(["A"]), table.values, table.to_records(), [("A",)]):
+    for wrong in (table, table.assign(bid=1), pandas.DataFrame(["A"]), pandas.DataFrame({"ticker": ["A"]}),
+                  table.values, table.to_records(), [("A",)]):
         with pytest.raises(TypeError, match="single values"):
             desk.reader("T", Quote, watch=wrong)
     for right in (table.symbol, pandas.DataFrame(columns=["A", "C"])):
@@ -347,14 +348,16 @@ def test_nat_fits_only_a_time_field(desk):
 
 
 @pytest.mark.parametrize("base", [enum.IntEnum, enum.IntFlag])
-def test_a_member_of_another_enum_must_have_the_same_label(desk, base):
+def test_a_member_of_another_enum_must_not_contradict_the_field(desk, base):
     own = base("Side", "BUY SELL")
     writer, reader = endpoints(desk, x=own)
-    for wrong in (base("Side", "SELL BUY").SELL, base("Colour", "RED").RED):
+    for wrong in (base("Side", "SELL BUY").SELL, base("Side", "NONE BUY").NONE, base("Half", "SELL").SELL):
         with pytest.raises(TypeError, match="T.x: .* another enum"):
             writer.write({"x": wrong})
     writer.write_array({"x": [1, own.BUY, base("Mine", "Buy").Buy, base("Side", "SIDE_BUY").SIDE_BUY]})
-    assert taken(reader) == [own.BUY] * 4
+    with pytest.warns(apus.DtypeWarning, match="LONG.* another enum") as caught:
+        writer.write({"x": base("Direction", "LONG SHORT").LONG})
+    assert taken(reader) == [own.BUY] * 5 and caught[0].filename == __file__
 
 
 def test_itertuples_keeps_gaps(desk):
