@@ -198,7 +198,7 @@ static X509 *take_governance(struct enclave *e)
 		wipe(&text);
 	} else if (ok) {
 		e->governance_text = text;
-		e->governance_tree = xml_parse(text, why);
+		e->governance_tree = document_parse(text, why);
 		ok = e->governance_tree &&
 		     governance_read(e->governance_tree, e->domain, &e->governance, why);
 	}

@@ -305,7 +305,7 @@ static bool check_permissions(const struct enclave *e, struct identity *id, char
 	X509 *signer = document_open(e, id->signed_permissions, &text, why);
 	time_t end = 0;
 
-	id->permissions = signer ? xml_parse(text, why) : NULL;
+	id->permissions = signer ? document_parse(text, why) : NULL;
 	free((void *)text.at);
 	if (id->permissions && !check_ca(e, id, signer, PERMISSIONS_CA, why))
 		return false;

@@ -11,7 +11,8 @@ security_deps = [libcrypto, nettle, expat, threads]
 ipsec_mb = cc.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: false)
 security_cipher = files('cipher.c')
 security_sources = files('enclave.c', 'exchange.c', 'handshake.c', 'identity.c', 'open.c', 'pem.c', 'plugin.c',
-  'public_key.c', 'renewal.c', 'report.c', 'rules.c', 'seal.c', 'state.c', 'stateless.c', 'subject.c', 'token.c', 'xml.c')
+  'public_key.c', 'renewal.c', 'report.c', 'rules.c', 'seal.c', 'state.c', 'stateless.c', 'subject.c', 'token.c',
+  '../../base/shared/xml.c')
 security_lib = static_library('apus_security', security_sources, include_directories: root,
   dependencies: security_deps, pic: true)
 libapus_security = shared_library('apus-security', security_cipher, link_whole: security_lib, link_with: wire_lib,

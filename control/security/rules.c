@@ -12,6 +12,16 @@
 
 /* ---- values ---- */
 
+struct element *document_parse(struct span text, char *why)
+{
+	struct xml_error error;
+	struct element *document = xml_parse(text.at, text.bytes, NULL, &error);
+
+	if (!document)
+		explain(why, "XML line %lu: %s", error.line, error.cause);
+	return document;
+}
+
 static bool is_named(const struct element *e, const char *name)
 {
 	return strcmp(e->name, name) == 0;

@@ -3,7 +3,11 @@
 #ifndef APUS_CONTROL_SECURITY_RULES_H
 #define APUS_CONTROL_SECURITY_RULES_H
 
-#include "control/security/xml.h"
+#include "base/shared/xml.h"
+#include "control/security/common.h"
+
+/** As xml_parse(), with the error in `why`. */
+struct element *document_parse(struct span text, char *why);
 
 /** A protection kind is 0, or PROTECTED with any of the other bits. */
 enum protection { PROTECTED = 1, ENCRYPTED = 2, ORIGIN = 4 };

@@ -44,7 +44,7 @@ static struct datagram changed(struct datagram d, struct span input)
 
 static void parse_document(struct span text)
 {
-	struct element *tree = xml_parse(text, last_warning);
+	struct element *tree = document_parse(text, last_warning);
 	const struct element *grant;
 	struct governance g;
 

@@ -31,7 +31,7 @@ const struct command cmd_qos = {
 	"import FILE...",
 	"Convert the XML QoS profiles of another DDS into a settings file.",
 	"Reads the formats of the OMG (DDS-XML), Connext and Fast DDS. Name all files that inherit from each other.\n"
-	"Prints the profiles on stdout, and lists on stderr what it could not carry over.\n"
+	"Prints the profiles on stdout, and lists on stderr what it has changed or could not carry over.\n"
 	"For example: apus qos import USER_QOS_PROFILES.xml > qos.conf\n",
 	options,
 	sizeof(options) / sizeof(options[0]),

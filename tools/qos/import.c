@@ -1,255 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Finds the profiles of the XML files and resolves their inheritance, so each printed profile is complete.
- *
- * The OMG and Connext put entities such as <datawriter_qos> into a <qos_profile>. Either can have
- * bases, and an entity can be for some topics only. Fast DDS has separate profiles for writers and
- * readers, without inheritance.
- */
+/* Prints the profiles of the XML files, each of them complete, and the rules for the default profile. */
 #include "tools/qos/import.h"
 
 #include <ctype.h>
-#include <fnmatch.h>
-#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tools/common/terminal.h"
-#include "tools/qos/policies.h"
+#include "tools/qos/resolve.h"
 
-#define ENTITIES     "datawriter_qos|datareader_qos|publisher_qos|subscriber_qos|topic_qos"
-#define FAST_WRITERS "data_writer|publisher"
-#define FAST_READERS "data_reader|subscriber"
-#define DEPTH_MAX    64
-/* Several bases can lead to one profile by exponentially many ways. */
-#define STEPS_MAX 100000
-
-struct profile {
-	const char *name; /* first, for compare() */
-	struct node *node;
-	struct node *fast[2]; /* Fast DDS: by is_writer */
-	struct profile *next;
-};
-
-struct filter {
-	const char *pattern;
-	struct filter *next;
-};
+static const char *const any_topic[2];
 
 struct import {
-	struct profile *first, **end;
-	void *by_name, *printed; /* tsearch() trees */
-	const char *defaults;    /* the lines of [qos defaults] */
-	struct node *standard_default, *fast_defaults[2];
+	struct catalog catalog;
+	void *printed;                    /* a tsearch() tree of names */
+	const char *rules;                /* the lines of [qos defaults] */
+	struct policies default_sides[2]; /* of the default profile */
 };
-
-/* The search for the fields of one kind of entity. */
-struct search {
-	struct import *import;
-	const char *topic;      /* a filter's pattern; NULL: any other topic */
-	struct filter *filters; /* those that the search has come across */
-	const char *tag;
-	bool is_writer;
-	struct policies sides[2];
-	int depth, steps;
-};
-
-/* ---- names ---- */
-
-static int compare(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-/* Returns the entry of that name, which is `entry` if the name is new. */
-static void *enter(void **tree, void *entry)
-{
-	void **found = tsearch(entry, tree, compare);
-
-	if (!found)
-		exit(complain_failed("no memory"));
-	return *found;
-}
-
-static const char *qualified(const struct node *scope, const char *name)
-{
-	for (; scope; scope = scope->parent)
-		if (node_is(scope, "qos_library|qos_profile") && node_attribute(scope, "name"))
-			name = tree_format("%s::%s", node_attribute(scope, "name"), name);
-	return name;
-}
-
-static struct node *find_base(const struct import *im, const struct node *heir, const char *name)
-{
-	name += strncmp(name, "::", 2) == 0 ? 2 : 0;
-	for (const struct node *scope = heir->parent; scope; scope = scope->parent) {
-		const char *whole = qualified(scope, name);
-		struct profile **found = tfind(&whole, &im->by_name, compare);
-
-		if (found && (*found)->node != heir)
-			return (*found)->node;
-	}
-	return NULL;
-}
-
-static bool is_true(const struct node *n, const char *attribute)
-{
-	const char *value = node_attribute(n, attribute);
-
-	return value && fnmatch("@(*true|yes|1)", value, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
-}
-
-static void add_profile(struct import *im, struct node *n, const char *name, bool is_fast)
-{
-	struct profile *fresh = tree_allocate(sizeof(*fresh)), *p;
-	const bool is_writer = node_is(n, FAST_WRITERS);
-
-	*fresh = (struct profile){name, n};
-	p = enter(&im->by_name, fresh);
-	if (p == fresh) {
-		*im->end = p;
-		im->end = &p->next;
-	} else if (!is_fast || p->fast[is_writer] || !p->fast[!is_writer]) {
-		if (!node_is(n->parent, "qos_profile"))
-			node_remark(n, tree_format("not carried over: a second profile %s", name));
-		return;
-	}
-	if (is_fast)
-		p->fast[is_writer] = n;
-	if (is_fast && is_true(n, "is_default_profile"))
-		im->fast_defaults[is_writer] = n;
-}
-
-static void collect(struct import *im, struct node *parent)
-{
-	node_use(parent);
-	EACH_CHILD (n, parent) {
-		const char *name = node_attribute(n, "name"),
-			   *fast_name = node_attribute(n, "profile_name");
-
-		if (name && node_is(n, "qos_profile|" ENTITIES))
-			add_profile(im, n, qualified(parent, name), false);
-		else if (fast_name && node_is(n, FAST_WRITERS "|" FAST_READERS))
-			add_profile(im, n, fast_name, true);
-		if (!parent->parent || node_is(n, "dds|profiles|qos_library|qos_profile"))
-			collect(im, n);
-	}
-}
-
-/* ---- inheritance ---- */
-
-static void note_filter(struct search *s, const char *pattern)
-{
-	struct filter **link = &s->filters;
-
-	while (*link && strcmp((*link)->pattern, pattern) != 0)
-		link = &(*link)->next;
-	if (!*link) {
-		*link = tree_allocate(sizeof(**link));
-		(*link)->pattern = pattern;
-	}
-}
-
-/* The first entity whose filter fits the topic, or else the first without a filter. A profile that has
- * only a topic's QoS gives that to both sides. */
-static struct node *choose_entity(struct search *s, struct node *profile)
-{
-	struct node *general = NULL, *special = NULL;
-	const char *tag = strncmp(s->tag, "data", 4) == 0 ? "topic_qos" : s->tag;
-
-	EACH_CHILD (n, profile)
-		tag = node_is(n, "datawriter_qos|datareader_qos") ? s->tag : tag;
-	EACH_CHILD (n, profile) {
-		const char *filter = node_attribute(n, "topic_filter");
-
-		if (!node_is(n, tag))
-			continue;
-		if (!filter || !*filter || strcmp(filter, "*") == 0)
-			general = general ? general : n;
-		else if (!s->topic)
-			note_filter(s, filter);
-		else if (!special &&
-			 (strcmp(filter, s->topic) == 0 || fnmatch(filter, s->topic, 0) == 0))
-			special = n;
-	}
-	return special ? special : general;
-}
-
-static void resolve(struct search *s, struct node *n);
-
-/* `place` is the element that names the base. */
-static void inherit(struct search *s, const struct node *heir, struct node *place, const char *name)
-{
-	struct node *base = find_base(s->import, heir, name);
-	bool is_whole;
-
-	node_use(place);
-	if (++s->depth > DEPTH_MAX || ++s->steps > STEPS_MAX)
-		exit(complain("%s:%lu: the profile inherits from itself, or from too many others",
-			      place->path, place->line));
-	if (base)
-		resolve(s, base);
-	else if (!connext_apply(strncmp(s->tag, "data", 4) == 0 ? &s->sides[s->is_writer]
-								: &(struct policies){0},
-				name, &is_whole))
-		node_remark(
-			place,
-			tree_format(
-				"not carried over: the base %s; also name the file that defines it",
-				name));
-	else if (!is_whole)
-		node_remark(
-			place,
-			tree_format(
-				"not carried over: any depth, duration or tuning of %s; for its depths and "
-				"durations, also name Connext's BuiltinProfiles.documentationONLY.xml",
-				name));
-	s->depth--;
-}
-
-static void inherit_all(struct search *s, struct node *heir)
-{
-	const char *name = node_attribute(heir, "base_name");
-
-	if (name && *name)
-		inherit(s, heir, heir, name);
-	EACH_CHILD (list, heir)
-		for (struct node *n = node_is(list, "base_name") ? list->first : NULL; n;
-		     n = n->next)
-			inherit(s, heir, n, n->text);
-}
-
-/* `n` is a profile or a named entity. An entity's base takes the place of its profile's. */
-static void resolve(struct search *s, struct node *n)
-{
-	struct node *profile = node_is(n, "qos_profile") ? n : n->parent, *entity = n;
-	const bool has_profile = node_is(profile, "qos_profile");
-
-	if (!node_is(n, s->tag) && !node_is(n, "topic_qos"))
-		entity = has_profile ? choose_entity(s, profile) : NULL;
-	if (has_profile && !node_attribute(entity, "base_name"))
-		inherit_all(s, profile);
-	if (!entity)
-		return;
-	inherit_all(s, entity);
-	policies_read(&s->sides[s->is_writer], entity, s->is_writer);
-}
-
-static struct search search(struct import *im, struct node *n, const char *topic)
-{
-	static const char *const tags[] = {"subscriber_qos", "publisher_qos", "datareader_qos",
-					   "datawriter_qos"};
-	struct search s = {im, topic};
-
-	for (int i = 0; i < 4; i++) {
-		s.tag = tags[i];
-		s.is_writer = i % 2;
-		resolve(&s, n);
-	}
-	return s;
-}
-
-/* ---- printing ---- */
 
 static char *replaced(char *text, const char *unwanted, char by)
 {
@@ -260,56 +27,140 @@ static char *replaced(char *text, const char *unwanted, char by)
 }
 
 /* Returns the name in the settings file. */
-static const char *print(struct import *im, struct node *n, const char *wanted,
-			 const struct policies sides[2])
+static const char *choose_name(struct import *im, struct element *n, const char *wanted)
 {
 	const bool has_margin = !*wanted || *wanted == ' ' || wanted[strlen(wanted) - 1] == ' ';
 	const char *stem =
 		replaced(tree_format(has_margin ? "_%.240s_" : "%.240s", wanted), ",=#[]\"'", '_');
-	const char **name = tree_allocate(sizeof(*name)), *contradiction;
+	const char **name = tree_allocate(sizeof(*name));
 
 	*name = stem;
-	for (int i = 2; enter(&im->printed, name) != name; i++)
+	for (int i = 2; names_enter(&im->printed, name) != name; i++)
 		*name = tree_format("%s_%d", stem, i);
 	if (strcmp(*name, wanted) != 0)
 		node_remark(n, tree_format("the profile %s is now called %s", wanted, *name));
-	printf("[profile %s]\n", *name);
-	contradiction = policies_print(sides);
-	putchar('\n');
-	if (contradiction)
-		node_remark(n, tree_format("correct the profile %s before you use it: %s", *name,
-					   contradiction));
 	return *name;
 }
 
-static void set_defaults(struct import *im, struct node *profile, const char *rules)
+/* A program that finds no publisher's or subscriber's QoS in a profile uses the default one. */
+static void join_default_group(const struct import *im, struct element *n, struct resolved *r,
+			       bool is_writer)
 {
-	if (im->standard_default)
+	const char *const *theirs = im->default_sides[is_writer].of;
+	const char **own = r->sides[is_writer].of;
+	const bool lacks_partition = !own[PARTITION] && theirs[PARTITION];
+	const bool lacks_presentation = !own[SCOPE] && !own[COHERENT] && !own[ORDERED] &&
+					(theirs[SCOPE] || theirs[COHERENT] || theirs[ORDERED]);
+	const char *what = !lacks_presentation ? "partition"
+			   : lacks_partition   ? "partition and presentation"
+					       : "presentation";
+
+	if (!lacks_partition && !lacks_presentation)
+		return;
+	if (r->has_group[is_writer]) {
+		node_note(
+			n,
+			tree_format(
+				"it has its own %s_qos, so it lacks the %s of the default profile",
+				is_writer ? "publisher" : "subscriber", what));
+		return;
+	}
+	node_note(
+		n,
+		tree_format(
+			"it takes the %s of the default profile, as under a default publisher or subscriber",
+			what));
+	if (lacks_partition)
+		own[PARTITION] = theirs[PARTITION];
+	for (int field = SCOPE; lacks_presentation && field <= ORDERED; field++)
+		own[field] = theirs[field];
+}
+
+static const char *print(struct import *im, struct element *n, const char *wanted,
+			 struct resolved r)
+{
+	const char *name = choose_name(im, n, wanted), *contradiction;
+
+	for (int is_writer = 0; is_writer < 2; is_writer++) {
+		const char *limit = policies_complete_limits(&r.sides[is_writer], is_writer,
+							     xml_attribute(n, "profile_name"));
+
+		join_default_group(im, n, &r, is_writer);
+		if (limit)
+			node_remark(
+				n,
+				tree_format(
+					"not carried over: the unlimited length of a KEEP_ALL history, which Apus "
+					"limits to %s samples; set max_samples in the XML if it needs more",
+					limit));
+	}
+	printf("[profile %s]\n", name);
+	contradiction = policies_print(r.sides);
+	putchar('\n');
+	if (contradiction)
+		node_remark(n, tree_format("correct the profile %s before you use it: %s", name,
+					   contradiction));
+	return name;
+}
+
+/* ---- the OMG and Connext ---- */
+
+/* Prints the profile for the topics that a reader's and a writer's filter both fit, and that `earlier` leaves over. */
+static void print_overlap(struct import *im, const struct profile *p, const char *const topics[2],
+			  struct pattern **earlier)
+{
+	struct pattern *overlap = NULL;
+	const char *name = NULL;
+
+	if (!patterns_intersect(topics[0] ? topics[0] : "*", topics[1] ? topics[1] : "*", &overlap))
 		node_remark(
-			im->standard_default,
-			"not carried over: is_default_qos, because another default replaces it");
-	im->standard_default = profile;
-	im->defaults = rules;
+			p->node,
+			tree_format(
+				"not carried over: the QoS of topics that fit both topic_filter %s and %s",
+				topics[0], topics[1]));
+	for (; overlap; overlap = overlap->next) {
+		if (!patterns_add(earlier, overlap->text))
+			continue;
+		if (!name)
+			name = print(im, p->node, tree_format("%s/%s", p->name, overlap->text),
+				     catalog_resolve(&im->catalog, p->node, topics));
+		if (p->node == im->catalog.standard_default)
+			im->rules = tree_format(
+				"%s%s = %s\n", im->rules,
+				quoted(replaced(tree_format("%s", overlap->text), "=#", '?')),
+				name);
+	}
+}
+
+/* Writers and readers each take the first of their own filters that fits, but a rule serves both. So the rules go
+ * through the pairs of filters in order. NULL ends each list, and stands for all other topics. */
+static void print_filtered(struct import *im, const struct profile *p,
+			   struct pattern *const filters[2])
+{
+	struct pattern *earlier = NULL;
+
+	for (const struct pattern *w = filters[true];; w = w->next) {
+		for (const struct pattern *r = filters[false]; w || r; r = r->next) {
+			print_overlap(im, p,
+				      (const char *[]){r ? r->text : NULL, w ? w->text : NULL},
+				      &earlier);
+			if (!r)
+				break;
+		}
+		if (!w)
+			return;
+	}
 }
 
 static void print_standard(struct import *im, const struct profile *p)
 {
-	const struct search general = search(im, p->node, NULL);
-	const char *name = print(im, p->node, p->name, general.sides), *rules = "";
-	const bool is_default = is_true(p->node, "is_default_qos");
+	const struct resolved general = catalog_resolve(&im->catalog, p->node, any_topic);
+	const char *name = print(im, p->node, p->name, general);
 
-	for (const struct filter *f = general.filters; f; f = f->next) {
-		const struct search special = search(im, p->node, f->pattern);
-		const char *variant = print(im, p->node, tree_format("%s/%s", p->name, f->pattern),
-					    special.sides);
-
-		rules = tree_format("%s%s = %s\n", rules,
-				    quoted(replaced(tree_format("%s", f->pattern), "=#", '?')),
-				    variant);
-	}
-	if (is_default)
-		set_defaults(im, p->node, tree_format("%s* = %s\n", rules, name));
-	else if (general.filters)
+	print_filtered(im, p, general.filters);
+	if (p->node == im->catalog.standard_default)
+		im->rules = tree_format("%s* = %s\n", im->rules, name);
+	else if ((general.filters[0] || general.filters[1]) && node_is(p->node, "qos_profile"))
 		node_remark(
 			p->node,
 			tree_format(
@@ -317,28 +168,40 @@ static void print_standard(struct import *im, const struct profile *p)
 				name));
 }
 
-static const char *print_fast(struct import *im, const char *name, struct node *const nodes[2])
+/* ---- Fast DDS ---- */
+
+static struct resolved resolve_fast(struct element *const nodes[2])
 {
-	struct policies sides[2] = {0};
+	struct resolved r = {0};
 
 	if (nodes[true])
-		sides[true].of[DURABILITY] = "transient_local"; /* the default of its writers */
+		r.sides[true].of[DURABILITY] = "transient_local"; /* the default of its writers */
 	for (int is_writer = 0; is_writer < 2; is_writer++)
 		if (nodes[is_writer])
-			policies_read(&sides[is_writer], nodes[is_writer], is_writer);
-	return print(im, nodes[nodes[true] != NULL], name, sides);
+			policies_read(&r.sides[is_writer], nodes[is_writer], is_writer);
+	return r;
 }
 
-static bool is_builtin(const char *name)
+static const char *print_fast(struct import *im, const char *name, struct element *const nodes[2])
 {
-	return name && strncmp(name, "BuiltinQos", strlen("BuiltinQos")) == 0;
+	struct element *n = nodes[nodes[true] != NULL];
+
+	if (*name == '/')
+		node_note(
+			n,
+			tree_format(
+				"to give the profile %s to that ROS topic, add a rule under [qos overrides]",
+				name));
+	return print(im, n, name, resolve_fast(nodes));
 }
+
+/* ---- all files ---- */
 
 /* Connext's own libraries only serve as bases, so their contents stay out of the report. */
-static void hide_builtins(struct node *parent)
+static void hide_builtins(struct element *parent)
 {
 	EACH_CHILD (n, parent) {
-		if (node_is(n, "qos_library") && is_builtin(node_attribute(n, "name")))
+		if (node_is(n, "qos_library") && is_builtin(xml_attribute(n, "name")))
 			n->first = NULL;
 		hide_builtins(n);
 	}
@@ -346,27 +209,29 @@ static void hide_builtins(struct node *parent)
 
 static void print_all(struct import *im)
 {
-	for (const struct profile *p = im->first; p; p = p->next) {
-		/* A named entity needs a profile of its own unless its parent has taken it. */
-		const bool is_taken = p->node->is_used && node_is(p->node->parent, "qos_profile");
+	const struct catalog *c = &im->catalog;
+	const struct resolved defaults =
+		c->standard_default ? catalog_resolve(c, c->standard_default, any_topic)
+				    : resolve_fast(c->fast_defaults);
 
+	memcpy(im->default_sides, defaults.sides, sizeof(defaults.sides));
+	for (const struct profile *p = c->first; p; p = p->next) {
 		if (p->fast[0] || p->fast[1])
 			print_fast(im, p->name, p->fast);
-		else if (!is_taken && !is_builtin(p->name))
+		else if (!is_builtin(p->name))
 			print_standard(im, p);
 	}
-	if (im->fast_defaults[0] || im->fast_defaults[1])
-		set_defaults(im, NULL,
-			     tree_format("* = %s\n",
-					 print_fast(im, "fast_dds_default", im->fast_defaults)));
-	if (im->defaults)
-		printf("[qos defaults]\n%s", im->defaults);
+	if (c->fast_defaults[0] || c->fast_defaults[1])
+		im->rules = tree_format("* = %s\n",
+					print_fast(im, "fast_dds_default", c->fast_defaults));
+	if (*im->rules)
+		printf("[qos defaults]\n%s", im->rules);
 }
 
 int qos_import(char *const *paths, int count, bool is_strict)
 {
-	static struct node root = {.tag = ""};
-	static struct import im = {.end = &im.first};
+	static struct element root;
+	static struct import im = {.rules = ""};
 	size_t losses;
 
 	for (int i = 0; i < count; i++) {
@@ -375,12 +240,12 @@ int qos_import(char *const *paths, int count, bool is_strict)
 		if (rc != EXIT_DONE)
 			return rc;
 	}
-	collect(&im, &root);
+	catalog_fill(&im.catalog, &root);
 	print_all(&im);
 	fflush(stdout);
 	hide_builtins(&root);
 	losses = tree_report(&root);
-	if (!im.first)
+	if (!im.catalog.first)
 		return complain(
 			"found no <qos_profile name=...>, and no <data_writer> or <data_reader> with a profile_name");
 	return is_strict && losses ? EXIT_FAILED : EXIT_DONE;

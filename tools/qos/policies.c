@@ -10,6 +10,7 @@
 #include "tools/common/text.h"
 
 #define PARTITION_BYTES_MAX 255
+#define COUNT_MAX           (1 << 24) /* samples or instances of one history */
 
 /* ---- values: each function returns NULL for one that Apus cannot have ---- */
 
@@ -19,9 +20,9 @@ static const char *without_prefix(const char *text)
 }
 
 /* DDS_KEEP_ALL_HISTORY_QOS and KEEP_ALL are keep_all. The first of `choices` that fits is taken. */
-static const char *as_choice(const struct node *n, const char *choices)
+static const char *as_choice(const struct element *n, const char *choices)
 {
-	const char *text = without_prefix(n->text);
+	const char *text = without_prefix(xml_text(n));
 
 	for (size_t bytes; *choices; choices += bytes + (choices[bytes] == '|')) {
 		bytes = strcspn(choices, "|");
@@ -31,34 +32,35 @@ static const char *as_choice(const struct node *n, const char *choices)
 	return NULL;
 }
 
-static const char *as_switch(const struct node *n)
+static const char *as_switch(const struct element *n)
 {
 	if (as_choice(n, "true|yes|1|boolean_true"))
 		return "on";
 	return as_choice(n, "false|no|0|boolean_false") ? "off" : NULL;
 }
 
-static const char *as_number(const struct node *n)
+static const char *as_number(const struct element *n)
 {
-	return text_to_number(n->text, INT32_MIN, INT32_MAX, &(int64_t){0}) ? n->text : NULL;
+	return text_to_number(xml_text(n), INT32_MIN, INT32_MAX, &(int64_t){0}) ? xml_text(n)
+										: NULL;
 }
 
-static const char *as_count(const struct node *n)
+static const char *as_count(const struct element *n)
 {
-	return text_to_number(n->text, 1, INT32_MAX, &(int64_t){0}) ? n->text : NULL;
+	return text_to_number(xml_text(n), 1, COUNT_MAX, &(int64_t){0}) ? xml_text(n) : NULL;
 }
 
-static const char *as_limit(const struct node *n)
+static const char *as_limit(const struct element *n)
 {
-	return as_choice(n, "length_unlimited|-1|0") ? "auto" : as_count(n);
+	return as_choice(n, "length_unlimited|-1|0|2147483647") ? "auto" : as_count(n);
 }
 
-static bool is_infinite(const struct node *n)
+static bool is_infinite(const struct element *n)
 {
 	return as_choice(n, "duration_infinite|duration_infinity|2147483647|0x7fffffff|4294967295");
 }
 
-static const char *as_duration(const struct node *n)
+static const char *as_duration(const struct element *n)
 {
 	char text[DURATION_TEXT_BYTES];
 	int64_t parts[2] = {0};
@@ -70,13 +72,14 @@ static const char *as_duration(const struct node *n)
 			return "inf";
 		if (!node_is(part, "sec|nanosec") ||
 		    (!as_choice(part, "duration_zero") &&
-		     !text_to_number(part->text, 0, UINT32_MAX, &parts[node_is(part, "nanosec")])))
+		     !text_to_number(xml_text(part), 0, UINT32_MAX,
+				     &parts[node_is(part, "nanosec")])))
 			return NULL;
 	}
 	return tree_format("%s", duration_to_text(parts[0] * APUS_SECOND_NS + parts[1], text));
 }
 
-static const char *as_period(const struct node *n)
+static const char *as_period(const struct element *n)
 {
 	const char *value = as_duration(n);
 
@@ -91,20 +94,21 @@ static bool is_partition(const char *name)
 	return strlen(name) <= PARTITION_BYTES_MAX && !strstr(name, "$(") && !strstr(name, "${");
 }
 
-static const char *as_partitions(const struct node *n)
+static const char *as_partitions(const struct element *n)
 {
-	const char *list = is_partition(n->text) ? n->text : NULL;
+	const char *list = is_partition(xml_text(n)) ? xml_text(n) : NULL;
 	int count = 0;
 
 	EACH_CHILD (name, n) {
-		if (name->first || !is_partition(name->text) || ++count > QOS_PARTITIONS_MAX)
+		if (name->first || !is_partition(xml_text(name)) || ++count > QOS_PARTITIONS_MAX)
 			return NULL;
-		list = name == n->first ? name->text : tree_format("%s;%s", list, name->text);
+		list = name == n->first ? xml_text(name)
+					: tree_format("%s;%s", list, xml_text(name));
 	}
 	return list;
 }
 
-static const char *as_representations(const struct node *n)
+static const char *as_representations(const struct element *n)
 {
 	const char *list = NULL;
 
@@ -128,7 +132,7 @@ static const char *as_representations(const struct node *n)
 static const struct row {
 	const char *word; /* NULL: a part of the word above */
 	const char *policy, *member;
-	const char *(*read)(const struct node *n);
+	const char *(*read)(const struct element *n);
 	enum { BOTH, WRITERS, READERS } side;
 	const char *choices; /* if there is no `read` */
 } rows[] = {
@@ -147,6 +151,12 @@ static const struct row {
 	[COERCION] = {"type_consistency", CONSISTENCY, "kind", NULL, READERS, "allow|disallow"},
 	[VALIDATION] = {NULL, CONSISTENCY, "force_type_validation", as_switch, READERS},
 	[PARTITION] = {"partition", "partition", "name|names", as_partitions},
+	[MAX_SAMPLES] = {"max_samples", LIMITS, "max_samples", as_limit},
+	[MAX_INSTANCES] = {"max_instances", LIMITS, "max_instances", as_limit},
+	[MAX_PER_INSTANCE] = {"max_samples_per_instance", LIMITS, "max_samples_per_instance",
+			      as_limit},
+	[AUTODISPOSE] = {"autodispose", "writer_data_lifecycle",
+			 "autodispose_unregistered_instances", as_switch, WRITERS},
 	{"max_blocking", "reliability", "max_blocking_time", as_duration, WRITERS},
 	{"deadline", "deadline", "period", as_period},
 	{"latency_budget", "latency_budget", "duration", as_duration},
@@ -155,12 +165,7 @@ static const struct row {
 	{"strength", "ownership_strength", "value", as_number, WRITERS},
 	{"time_filter", "time_based_filter", "minimum_separation", as_duration, READERS},
 	{"destination_order", "destination_order", "kind", .choices = "by_reception|by_source"},
-	{"max_samples", LIMITS, "max_samples", as_limit},
-	{"max_instances", LIMITS, "max_instances", as_limit},
-	{"max_samples_per_instance", LIMITS, "max_samples_per_instance", as_limit},
 	{"transport_priority", "transport_priority|qos", "value|transport_priority", as_number,
-	 WRITERS},
-	{"autodispose", "writer_data_lifecycle", "autodispose_unregistered_instances", as_switch,
 	 WRITERS},
 	{"autopurge_no_writers", "reader_data_lifecycle", "autopurge_nowriter_samples_delay",
 	 as_duration, READERS},
@@ -174,7 +179,7 @@ static const struct row {
 };
 _Static_assert(sizeof(rows) / sizeof(rows[0]) == FIELD_COUNT, "a field for each row");
 
-static void read_member(struct policies *p, struct node *member, bool is_writer)
+static void read_member(struct policies *p, struct element *member, bool is_writer)
 {
 	for (const struct row *r = rows; r < rows + FIELD_COUNT; r++) {
 		const char *value;
@@ -193,12 +198,12 @@ static void read_member(struct policies *p, struct node *member, bool is_writer)
 				member,
 				tree_format(
 					"not carried over: %s/%s, because Apus cannot use its value \"%.80s\"",
-					member->parent->tag, member->tag,
-					(member->first ? member->first : member)->text));
+					member->parent->name, member->name,
+					xml_text(member->first ? member->first : member)));
 	}
 }
 
-void policies_read(struct policies *p, struct node *entity, bool is_writer)
+void policies_read(struct policies *p, struct element *entity, bool is_writer)
 {
 	node_use(entity);
 	EACH_CHILD (policy, entity) {
@@ -207,6 +212,40 @@ void policies_read(struct policies *p, struct node *entity, bool is_writer)
 		EACH_CHILD (member, policy)
 			read_member(p, member, is_writer);
 	}
+}
+
+/* ---- limits ---- */
+
+#define KEEP_ALL_SAMPLES 1024 /* the default of the setting history.samples */
+#define FAST_DDS_SAMPLES "5000"
+
+/* 0: unlimited. */
+static long long limit_of(const struct policies *p, enum field field)
+{
+	int64_t count = 0;
+
+	return p->of[field] && text_to_number(p->of[field], 1, COUNT_MAX, &count) ? count : 0;
+}
+
+const char *policies_complete_limits(struct policies *p, bool is_writer, bool is_fast_dds)
+{
+	const long long each = limit_of(p, MAX_PER_INSTANCE),
+			all = each * limit_of(p, MAX_INSTANCES);
+	const char *durability = p->of[DURABILITY];
+
+	if (!p->of[HISTORY] || strcmp(p->of[HISTORY], "keep_all") != 0)
+		return NULL;
+	if (is_fast_dds && !p->of[MAX_SAMPLES])
+		p->of[MAX_SAMPLES] = FAST_DDS_SAMPLES;
+	if (!limit_of(p, MAX_SAMPLES) && all > 0 && all <= COUNT_MAX)
+		p->of[MAX_SAMPLES] = tree_format("%lld", all);
+	if (limit_of(p, MAX_SAMPLES) && !each)
+		p->of[MAX_PER_INSTANCE] = p->of[MAX_SAMPLES];
+	/* The history of a transient-local writer grows. */
+	if (limit_of(p, MAX_SAMPLES) ||
+	    (is_writer && durability && strcmp(durability, "transient_local") == 0))
+		return NULL;
+	return tree_format("%lld", each > KEEP_ALL_SAMPLES ? each : KEEP_ALL_SAMPLES);
 }
 
 /* ---- words ---- */

@@ -14,12 +14,16 @@
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 
-/* Newer versions of Expat deprecate XML_GetCurrentLineNumber(), and older ones lack its successor. */
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-
 #define MEMORY_BYTES_MAX ((size_t)1 << 30)
 #define FILE_BYTES_MAX   ((size_t)64 << 20)
 #define DEPTH_MAX        100
+
+/* The `user` of an element that the import has used. */
+struct usage {
+	const char *path; /* of a file's root */
+	const char *remark;
+	bool is_loss;
+};
 
 void *tree_allocate(size_t bytes)
 {
@@ -54,62 +58,6 @@ char *tree_format(const char *format, ...)
 
 /* ---- reading ---- */
 
-struct loader {
-	XML_Parser parser;
-	const char *path;
-	struct node *open;
-	int depth;
-	/* Longer than any valid value, so a text that is cut here is still refused. */
-	char text[1024];
-	size_t text_bytes;
-};
-
-static void open_element(void *user, const char *tag, const char **attributes)
-{
-	struct node *n = tree_allocate(sizeof(*n));
-	struct loader *l = user;
-	size_t count = 0;
-
-	while (attributes[count])
-		count++;
-	*n = (struct node){.parent = l->open,
-			   .tag = tree_format("%s", strchr(tag, ':') ? strchr(tag, ':') + 1 : tag),
-			   .attributes = tree_allocate((count + 1) * sizeof(*attributes)),
-			   .text = "",
-			   .path = l->path,
-			   .line = XML_GetCurrentLineNumber(l->parser)};
-	while (count--)
-		n->attributes[count] = tree_format("%s", attributes[count]);
-	*(l->open->last ? &l->open->last->next : &l->open->first) = n;
-	l->open->last = n;
-	l->open = n;
-	l->text_bytes = 0;
-	if (++l->depth > DEPTH_MAX)
-		XML_StopParser(l->parser, false);
-}
-
-static void add_text(void *user, const char *text, int bytes)
-{
-	struct loader *l = user;
-
-	for (int i = 0; i < bytes && l->text_bytes < sizeof(l->text); i++)
-		if (l->text_bytes || !isspace((unsigned char)text[i]))
-			l->text[l->text_bytes++] = text[i];
-}
-
-static void close_element(void *user, const char *tag)
-{
-	struct loader *l = user;
-
-	(void)tag;
-	while (l->text_bytes && isspace((unsigned char)l->text[l->text_bytes - 1]))
-		l->text_bytes--;
-	if (!l->open->first)
-		l->open->text = tree_format("%.*s", (int)l->text_bytes, l->text);
-	l->open = l->open->parent;
-	l->depth--;
-}
-
 /* Expat would leave such an entity out in silence. */
 static int refuse_entity(XML_Parser parser, const char *context, const char *base,
 			 const char *system, const char *id)
@@ -139,50 +87,67 @@ static int on_encoding(void *user, const char *name, XML_Encoding *out)
 	return XML_STATUS_OK;
 }
 
-static int parse(struct loader *l, FILE *file)
+static void prepare(XML_Parser parser)
 {
-	char chunk[1 << 16];
+	XML_SetStartDoctypeDeclHandler(parser, NULL);
+	XML_SetExternalEntityRefHandler(parser, refuse_entity);
+	XML_SetUnknownEncodingHandler(parser, on_encoding, NULL);
+}
 
-	XML_SetUserData(l->parser, l);
-	XML_SetUnknownEncodingHandler(l->parser, on_encoding, NULL);
-	XML_SetElementHandler(l->parser, open_element, close_element);
-	XML_SetCharacterDataHandler(l->parser, add_text);
-	XML_SetExternalEntityRefHandler(l->parser, refuse_entity);
-	for (size_t bytes, total = 0; !feof(file); total += bytes) {
-		bytes = fread(chunk, 1, sizeof(chunk), file);
-		if (ferror(file) || total > FILE_BYTES_MAX)
-			return complain("%s: %s", l->path,
-					ferror(file) ? strerror(errno) : "exceeds 64 MiB");
-		if (XML_Parse(l->parser, chunk, (int)bytes, feof(file)) != XML_STATUS_OK)
-			return complain("%s:%lu: cannot read the XML: %s", l->path,
-					XML_GetCurrentLineNumber(l->parser),
-					XML_GetErrorCode(l->parser) == XML_ERROR_ABORTED
-						? "more than 100 elements are nested"
-						: XML_ErrorString(XML_GetErrorCode(l->parser)));
+/* Removes the namespace prefixes. The limit on the depth protects all recursion over the tree. */
+static int simplify(struct element *parent, int depth)
+{
+	EACH_CHILD (n, parent) {
+		n->name = strchr(n->name, ':') ? strchr(n->name, ':') + 1 : n->name;
+		if (depth == DEPTH_MAX)
+			return complain(
+				"%s:%lu: cannot read the XML: more than 100 elements are nested",
+				node_path(n), n->line);
+		if (simplify(n, depth + 1) != EXIT_DONE)
+			return EXIT_USAGE;
 	}
 	return EXIT_DONE;
 }
 
-int tree_load(struct node *root, const char *path)
+static struct element *parse(const char *path, FILE *file)
 {
-	struct loader l = {.path = path, .open = root};
+	char *text = malloc(FILE_BYTES_MAX + 1); /* Pages that stay untouched cost no memory. */
+	const size_t bytes = text ? fread(text, 1, FILE_BYTES_MAX + 1, file) : 0;
+	struct element *document = NULL;
+	struct xml_error error;
+
+	if (!text || ferror(file) || bytes > FILE_BYTES_MAX)
+		complain("%s: %s", path,
+			 bytes > FILE_BYTES_MAX ? "exceeds 64 MiB" : strerror(errno));
+	else if (!(document = xml_parse(text, bytes, prepare, &error)))
+		complain("%s:%lu: cannot read the XML: %s", path, error.line, error.cause);
+	free(text);
+	return document;
+}
+
+int tree_load(struct element *root, const char *path)
+{
 	FILE *file = fopen(path, "re");
-	int rc;
+	struct element *document;
 
 	if (!file)
 		return complain("%s: %s", path, strerror(errno));
-	l.parser = XML_ParserCreate(NULL);
-	rc = l.parser ? parse(&l, file) : complain_failed("no memory");
-	XML_ParserFree(l.parser);
+	document = parse(path, file);
 	fclose(file);
-	return rc;
+	if (!document)
+		return EXIT_USAGE;
+	*(root->last ? &root->last->next : &root->first) = document;
+	root->last = document;
+	node_use(document);
+	((struct usage *)document->user)->path = path;
+	return simplify(document, 0);
 }
 
 /* ---- using ---- */
 
-bool node_is(const struct node *node, const char *tags)
+bool node_is(const struct element *node, const char *tags)
 {
-	for (const char *tag = node->tag;; tag++, tags++) {
+	for (const char *tag = node->name;; tag++, tags++) {
 		tag += strspn(tag, "_");
 		tags += strspn(tags, "_");
 		if (!*tag && (!*tags || *tags == '|'))
@@ -192,30 +157,38 @@ bool node_is(const struct node *node, const char *tags)
 	}
 }
 
-const char *node_attribute(const struct node *node, const char *name)
+const char *node_path(const struct element *node)
 {
-	for (const char **a = node ? node->attributes : NULL; a && *a; a += 2)
-		if (strcmp(a[0], name) == 0)
-			return a[1];
-	return NULL;
+	while (node->parent)
+		node = node->parent;
+	return ((const struct usage *)node->user)->path;
 }
 
-void node_use(struct node *node)
+void node_use(struct element *node)
 {
-	for (; node; node = node->parent)
-		node->is_used = true;
+	for (; node && !node->user; node = node->parent)
+		node->user = tree_allocate(sizeof(struct usage));
 }
 
-void node_remark(struct node *node, const char *remark)
+void node_note(struct element *node, const char *remark)
 {
+	struct usage *u;
+
 	node_use(node);
-	if (!node->remark)
-		node->remark = remark;
-	else if (!strstr(node->remark, remark))
-		node->remark = tree_format("%s; %s", node->remark, remark);
+	u = node->user;
+	if (!u->remark)
+		u->remark = remark;
+	else if (!strstr(u->remark, remark))
+		u->remark = tree_format("%s; %s", u->remark, remark);
 }
 
-static const char *advice_for(const struct node *n)
+void node_remark(struct element *node, const char *remark)
+{
+	node_note(node, remark);
+	((struct usage *)node->user)->is_loss = true;
+}
+
+static const char *advice_for(const struct element *n)
 {
 	static const char *const advice[][2] = {
 		{"participant_name", "; see the setting participant.name"},
@@ -230,6 +203,7 @@ static const char *advice_for(const struct node *n)
 		{"batch", "; Apus packs samples by itself, and has the QoS word batch"},
 		{"durability_service", "; see `apus store --depth`"},
 		{"user_data|topic_data|group_data", "; set it in the program"},
+		{"datawriter_qos|datareader_qos", "; no name or topic selects it"},
 		{"topic_qos", "; Apus has no QoS of topics, so move it to the writer and reader"},
 	};
 
@@ -239,23 +213,24 @@ static const char *advice_for(const struct node *n)
 	return "";
 }
 
-size_t tree_report(const struct node *root)
+size_t tree_report(const struct element *root)
 {
 	size_t count = 0;
 
 	EACH_CHILD (n, root) {
-		const bool is_lost = !n->is_used && (n->first || *n->text || n->attributes[0]);
+		const struct usage *u = n->user;
+		const bool is_lost = !u && (n->first || *xml_text(n) || n->attributes[0]);
 
-		if (n->remark)
-			complain("%s:%lu: %s", n->path, n->line, shown(n->remark));
-		count += n->remark != NULL;
+		if (u && u->remark)
+			complain("%s:%lu: %s", node_path(n), n->line, shown(u->remark));
+		count += u && u->is_loss;
 		if (!is_lost ||
 		    node_is(n, "participant_qos|domain_participant_qos|participant|rtps")) {
 			count += tree_report(n);
 			continue;
 		}
-		complain("%s:%lu: not carried over: %s/%s%s", n->path, n->line, root->tag, n->tag,
-			 advice_for(n));
+		complain("%s:%lu: not carried over: %s/%s%s", node_path(n), n->line, root->name,
+			 n->name, advice_for(n));
 		count++;
 	}
 	return count;

@@ -9,40 +9,31 @@
 #define APUS_TOOLS_QOS_TREE_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
-struct node {
-	struct node *parent, *first, *last, *next;
-	const char *tag;         /**< without a namespace prefix */
-	const char **attributes; /**< names and values, then NULL */
-	const char *text;        /**< trimmed; "" if the element has children */
-	const char *path;
-	unsigned long line;
-	bool is_used;
-	const char *remark; /**< what was lost here, if that needs its own words */
-};
+#include "base/shared/xml.h"
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): `child` is a declarator. */
-#define EACH_CHILD(child, of) for (struct node *child = (of)->first; child; child = child->next)
+#define EACH_CHILD(child, of) for (struct element *child = (of)->first; child; child = child->next)
 
 /** Zeroed memory, and a formatted string. */
 void *tree_allocate(size_t bytes);
 __attribute__((format(printf, 1, 2))) char *tree_format(const char *format, ...);
 
-/** Adds a file's element to `root`. Returns an exit code. */
-int tree_load(struct node *root, const char *path);
+/** Adds a file to `root`, as a nameless child. The names of its elements lose their namespace prefix. Returns an exit code. */
+int tree_load(struct element *root, const char *path);
 
 /** Compares without case and underscores: "latency_budget" is "latencyBudget". `tags` may list
  *  several, separated by '|'. */
-bool node_is(const struct node *node, const char *tags);
-/** NULL if the element is NULL or lacks the attribute. */
-const char *node_attribute(const struct node *node, const char *name);
+bool node_is(const struct element *node, const char *tags);
+const char *node_path(const struct element *node);
 /** Marks an element and its ancestors as used. */
-void node_use(struct node *node);
+void node_use(struct element *node);
 /** The same, with a remark for the report. */
-void node_remark(struct node *node, const char *remark);
+void node_remark(struct element *node, const char *remark);
+/** The same, for a remark that names no loss: the import has kept the meaning under an assumption. */
+void node_note(struct element *node, const char *remark);
 
-/** Lists the remarks and the outermost unused elements on stderr. Returns their number. */
-size_t tree_report(const struct node *root);
+/** Lists the remarks and the outermost unused elements on stderr. Returns the number of losses. */
+size_t tree_report(const struct element *root);
 
 #endif

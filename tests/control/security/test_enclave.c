@@ -148,7 +148,7 @@ static void the_first_rule_that_applies_decides(void **state)
 		{true, false, 2, "rt/a", {"A*"}},
 		{false, false, 2, "rt/a", {"B*"}},
 	};
-	struct element *tree = xml_parse(span_of(permissions), why);
+	struct element *tree = document_parse(span_of(permissions), why);
 	const struct element *grant;
 	time_t end;
 

@@ -1,36 +1,68 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* XML trees; see xml.h. */
-#include "control/security/xml.h"
+#include "base/shared/xml.h"
 
 #include <expat.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
 
 /* Newer versions of Expat deprecate XML_GetCurrentLineNumber(), and older ones lack its successor. */
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
-#define BLANKS " \t\r\n"
+#define BLANKS         " \t\r\n"
+#define TREE_BYTES_MAX ((size_t)1 << 30)
 
 struct builder {
 	XML_Parser parser;
 	struct element *root, *open; /* open is NULL after a failure */
+	size_t bytes;
+	const char *cause; /* of a failure that Expat does not know */
 };
 
-static void give_up(struct builder *b)
+static void give_up(struct builder *b, const char *cause)
 {
 	b->open = NULL;
+	b->cause = b->cause ? b->cause : cause;
 	XML_StopParser(b->parser, false);
 }
 
+/* As realloc(), for a block that grows by `more` bytes. Stops the parser if it returns NULL. */
+static void *grow(struct builder *b, void *block, size_t bytes, size_t more)
+{
+	b->bytes += more;
+	block = b->open && b->bytes <= TREE_BYTES_MAX ? realloc(block, bytes + more) : NULL;
+	if (!block)
+		give_up(b, "the document needs too much memory");
+	return block;
+}
+
+static const char *append(char **end, const char *text)
+{
+	const char *copy = *end;
+
+	*end = stpcpy(*end, text) + 1;
+	return copy;
+}
+
+/* An element's name and attributes lie behind it, in the same block. */
 static void on_start(void *user, const char *name, const char **attributes)
 {
+	size_t count = 0, bytes = sizeof(struct element) + sizeof(*attributes) + strlen(name) + 1;
 	struct builder *b = user;
-	struct element *e = b->open ? calloc(1, sizeof(*e) + strlen(name) + 1) : NULL;
+	struct element *e;
+	char *end;
 
-	(void)attributes;
-	if (!e) {
-		give_up(b);
+	for (; attributes[count]; count++)
+		bytes += sizeof(*attributes) + strlen(attributes[count]) + 1;
+	e = grow(b, NULL, 0, bytes);
+	if (!e)
 		return;
-	}
-	memcpy(e->name, name, strlen(name) + 1);
+	memset(e, 0, bytes);
+	end = (char *)&e->attributes[count + 1];
+	e->name = append(&end, name);
+	while (count--)
+		e->attributes[count] = append(&end, attributes[count]);
 	e->line = XML_GetCurrentLineNumber(b->parser);
 	e->parent = b->open;
 	e->allocated = b->root->allocated;
@@ -54,12 +86,10 @@ static void on_text(void *user, const char *text, int bytes)
 {
 	struct builder *b = user;
 	struct element *e = b->open;
-	char *longer = e ? realloc(e->text, e->text_bytes + (size_t)bytes + 1) : NULL;
+	char *longer = e ? grow(b, e->text, e->text_bytes + 1, (size_t)bytes) : NULL;
 
-	if (!longer) {
-		give_up(b);
+	if (!longer)
 		return;
-	}
 	memcpy(longer + e->text_bytes, text, (size_t)bytes);
 	e->text = longer;
 	e->text_bytes += (size_t)bytes;
@@ -69,24 +99,28 @@ static void on_text(void *user, const char *text, int bytes)
 static void on_doctype(void *user, const char *name, const char *system, const char *id, int subset)
 {
 	(void)name, (void)system, (void)id, (void)subset;
-	give_up(user);
+	give_up(user, "a DTD is not allowed");
 }
 
-struct element *xml_parse(struct span text, char *why)
+struct element *xml_parse(const void *text, size_t bytes, void (*prepare)(XML_Parser parser),
+			  struct xml_error *error_out)
 {
-	struct builder b = {XML_ParserCreate(NULL), calloc(1, sizeof(*b.root) + 1)};
-	bool ok = (b.parser && b.root) || FAIL(why, "out of memory");
+	struct builder b = {XML_ParserCreate(NULL), calloc(1, sizeof(*b.root) + sizeof(char *))};
+	bool ok = b.parser && b.root && bytes <= TREE_BYTES_MAX;
 
+	*error_out = (struct xml_error){1, "out of memory"};
 	if (ok) {
+		b.root->name = "";
 		b.open = b.root;
 		XML_SetUserData(b.parser, &b);
 		XML_SetElementHandler(b.parser, on_start, on_end);
 		XML_SetCharacterDataHandler(b.parser, on_text);
 		XML_SetStartDoctypeDeclHandler(b.parser, on_doctype);
-		ok = XML_Parse(b.parser, (const char *)text.at, (int)text.bytes, true) ==
-			     XML_STATUS_OK ||
-		     FAIL(why, "XML line %lu: %s", XML_GetCurrentLineNumber(b.parser),
-			  XML_ErrorString(XML_GetErrorCode(b.parser)));
+		if (prepare)
+			prepare(b.parser);
+		ok = XML_Parse(b.parser, text, (int)bytes, true) == XML_STATUS_OK;
+		error_out->line = XML_GetCurrentLineNumber(b.parser);
+		error_out->cause = b.cause ? b.cause : XML_ErrorString(XML_GetErrorCode(b.parser));
 	}
 	XML_ParserFree(b.parser);
 	if (ok)
@@ -124,4 +158,12 @@ const struct element *xml_next(const struct element *e)
 const char *xml_text(const struct element *e)
 {
 	return e && e->text ? e->text + strspn(e->text, BLANKS) : "";
+}
+
+const char *xml_attribute(const struct element *e, const char *name)
+{
+	for (const char *const *a = e ? e->attributes : NULL; a && *a; a += 2)
+		if (strcmp(a[0], name) == 0)
+			return a[1];
+	return NULL;
 }
