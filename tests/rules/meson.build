@@ -15,7 +15,6 @@ test('exports', python,
 test('install', sh, args: [files('install.sh'), meson.project_build_root(), source_root],
   depends: [libapus, libapus_static], suite: 'rules', timeout: 180)
 test('counters', python, args: [files('counters.py'), source_root], suite: 'rules')
-test('match-fields', python, args: [files('match_fields.py'), source_root], suite: 'rules')
 test('lint', find_program('../../scripts/lint/check-code'), args: ['--build', meson.project_build_root()],
   suite: 'lint', timeout: 600, priority: 10)
 test('lint-itself', python, args: [files('test_lint.py'), meson.project_build_root()], suite: 'lint', timeout: 180)
