@@ -182,8 +182,7 @@ struct apus_ctl_shm {
 		own; /* of routes between our workers; not among them, never spoken to */
 	struct apus_ctl_shm_connection *connections;
 	struct apus_ctl_shm_route *routes;
-	struct apus_ctl_shm_route **buckets; /* by writer */
-	uint32_t bucket_mask;
+	void *by_writer; /* routes.c */
 	uint32_t peer_count, connection_count, route_count, route_max, queued_count;
 	uint32_t bitmap_counts[APUS_CTL_CORES_MAX]; /* by worker */
 	struct apus_budget *budget; /* pays for routes; NULL: shm.matches is declared */
@@ -238,8 +237,8 @@ void apus_ctl_shm_forget_peers(struct apus_participant *p);
 
 /* ---- shm/routes.c --------------------------------------------------------------------------- */
 
-/** Prepares the table and its limit. Returns false without memory. */
-bool apus_ctl_shm_open_routes(struct apus_participant *p);
+/** Sets the limit of the table. */
+void apus_ctl_shm_open_routes(struct apus_participant *p);
 /** A new route; NULL, and an enum apus_shm_reason, at a limit. */
 struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
 						  struct apus_ctl_shm_peer *peer,

@@ -822,7 +822,8 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 	if (!s)
 		return APUS_ENOMEM;
 	s->listener = s->epoll = s->self = s->spare = -1;
-	rc = apus_ctl_shm_open_routes(p) ? open_directory(p, why, why_bytes) : APUS_ENOMEM;
+	apus_ctl_shm_open_routes(p);
+	rc = open_directory(p, why, why_bytes);
 	if (rc != 0)
 		return rc;
 	rc = apus_shm_place(s->directory, &s->place);
@@ -898,7 +899,6 @@ void apus_ctl_domain_shm_close(struct apus_participant *p)
 		free_peer(s, peer);
 	}
 	close_bells(&s->own);
-	free(s->buckets);
 	if (s->listener >= 0)
 		apus_shm_unlisten(s->directory, s->name, s->listener);
 	if (s->self >= 0)

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The table of routes, and what limits it. Every question about a route names its writer, so routes
- * are found by the writer's GUID.
+ * are found by the writer's GUID. A tsearch() tree holds the newest route of each writer, and that
+ * route leads to the others.
  */
 #include "base/fresh.h"
 #include "control/participant/shm/internal.h"
 
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-#define FIRST_BUCKETS 16u
 /* What a route is charged if shm.matches follows use: its page and its state. */
 #define ROUTE_BYTES ((size_t)8 << 10)
 /* A route has up to five mappings, and routes may take half of what Linux allows a process. */
@@ -27,7 +29,7 @@ static uint32_t max_map_count(void)
 	return count && count <= UINT32_MAX ? (uint32_t)count : DEFAULT_MAX_MAP_COUNT;
 }
 
-bool apus_ctl_shm_open_routes(struct apus_participant *p)
+void apus_ctl_shm_open_routes(struct apus_participant *p)
 {
 	const struct apus_ctl_config *c = &p->config;
 	struct apus_ctl_shm *s = p->shm;
@@ -39,36 +41,46 @@ bool apus_ctl_shm_open_routes(struct apus_participant *p)
 		s->budget = &p->budget;
 		s->route_max = most < s->route_max ? most : s->route_max;
 	}
-	s->bucket_mask = FIRST_BUCKETS - 1;
-	s->buckets = calloc(FIRST_BUCKETS, sizeof(struct apus_ctl_shm_route *));
-	return s->buckets != NULL;
 }
 
-static struct apus_ctl_shm_route **bucket_of(const struct apus_ctl_shm *s,
-					     const struct apus_guid *writer)
+/* A key of the tree points to the field `writer` of a route. */
+static int compare_writers(const void *a, const void *b)
 {
-	return &s->buckets[apus_guid_hash(writer) & s->bucket_mask];
+	return memcmp(a, b, sizeof(struct apus_guid));
 }
 
-static void enter(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+static struct apus_ctl_shm_route *route_of(void *key)
 {
-	r->chain_next = *bucket_of(s, &r->writer);
-	*bucket_of(s, &r->writer) = r;
+	return (void *)((char *)key - offsetof(struct apus_ctl_shm_route, writer));
 }
 
-/* Without memory the chains get longer instead. */
-static void double_buckets(struct apus_ctl_shm *s)
+/* Returns false without memory. */
+static bool enter(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r,
+		  const struct apus_guid *writer)
 {
-	struct apus_ctl_shm_route **buckets =
-		calloc(2 * ((size_t)s->bucket_mask + 1), sizeof(struct apus_ctl_shm_route *));
+	void **key;
 
-	if (!buckets)
-		return;
-	free(s->buckets);
-	s->buckets = buckets;
-	s->bucket_mask = 2 * s->bucket_mask + 1;
-	for (struct apus_ctl_shm_route *r = s->routes; r; r = r->next)
-		enter(s, r);
+	r->writer = *writer;
+	key = tsearch(&r->writer, &s->by_writer, compare_writers);
+	if (key && *key != &r->writer) {
+		r->chain_next = route_of(*key);
+		*key = &r->writer;
+	}
+	return key != NULL;
+}
+
+static void leave(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+{
+	void **key = tfind(&r->writer, &s->by_writer, compare_writers);
+	struct apus_ctl_shm_route *first = route_of(*key), **link = &first;
+
+	while (*link != r)
+		link = &(*link)->chain_next;
+	*link = r->chain_next;
+	if (first)
+		*key = &first->writer;
+	else
+		tdelete(&r->writer, &s->by_writer, compare_writers);
 }
 
 struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
@@ -85,14 +97,13 @@ struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
 	if (!apus_budget_charge(s->budget, ROUTE_BYTES))
 		return NULL;
 	r = apus_alloc_lines(sizeof(*r));
-	if (!r) {
+	if (!r || !enter(s, r, writer)) {
+		free(r);
 		apus_budget_refund(s->budget, ROUTE_BYTES);
 		return NULL;
 	}
-	if (s->route_count++ > s->bucket_mask)
-		double_buckets(s);
+	s->route_count++;
 	r->peer = peer;
-	r->writer = *writer;
 	r->reader = *reader;
 	r->next = s->routes;
 	r->link = &s->routes;
@@ -100,20 +111,15 @@ struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
 		r->next->link = &r->next;
 	s->routes = r;
 	peer->route_count++;
-	enter(s, r);
 	return r;
 }
 
 void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
 {
-	struct apus_ctl_shm_route **link = bucket_of(s, &r->writer);
-
 	apus_ctl_shm_dequeue(s, r);
 	if (r->match_id && s->matches[r->match_idx].route == r)
 		s->matches[r->match_idx].route = NULL;
-	while (*link != r)
-		link = &(*link)->chain_next;
-	*link = r->chain_next;
+	leave(s, r);
 	*r->link = r->next;
 	if (r->next)
 		r->next->link = r->link;
@@ -127,9 +133,10 @@ struct apus_ctl_shm_route *apus_ctl_shm_next_route(const struct apus_ctl_shm *s,
 						   const struct apus_guid *writer,
 						   const struct apus_ctl_shm_route *after)
 {
-	struct apus_ctl_shm_route *r = after ? after->chain_next : *bucket_of(s, writer);
+	void **key;
 
-	while (r && !apus_guid_equal(&r->writer, writer))
-		r = r->chain_next;
-	return r;
+	if (after)
+		return after->chain_next;
+	key = tfind(writer, &s->by_writer, compare_writers);
+	return key ? route_of(*key) : NULL;
 }
