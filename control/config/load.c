@@ -56,9 +56,33 @@ static struct draft *begin(const struct apus_config *config)
 	return d;
 }
 
+/* Another domain changes whom the program talks to, so that is a warning. */
+static void log_overrides(const struct apus_config *before, const struct apus_config *after)
+{
+	for (size_t i = 0; i < apus_ctl_setting_count; i++) {
+		const char *name = apus_ctl_settings[i].shown.name;
+		char old[256], new[256], place[256];
+
+		if (!before->parsed.is_set[i] || before->origin[i].name || !after->origin[i].name ||
+		    apus_config_get(before, name, old, sizeof(old)) != 0 ||
+		    apus_config_get(after, name, new, sizeof(new)) != 0 || strcmp(old, new) == 0)
+			continue;
+		apus_config_origin(after, name, place, sizeof(place));
+		if (strncmp(name, "domain", strlen("domain")) == 0)
+			apus_warn(
+				"%s overrides the program's %s: %s becomes %s; remove it there if the "
+				"program must choose",
+				place, name, old, new);
+		else
+			apus_log(APUS_LOG_INFO, "%s overrides the program's %s", place, name);
+	}
+}
+
 /* Commits the draft if `result` is 0, and frees it. Returns `result`. */
 static int finish(struct draft *d, struct apus_config *config, int result)
 {
+	if (result == 0)
+		log_overrides(config, &d->config);
 	apus_ctl_profiles_release(result == 0 ? config->profiles : d->config.profiles);
 	if (result == 0)
 		*config = d->config;
