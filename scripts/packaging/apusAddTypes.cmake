@@ -4,7 +4,7 @@
 # Generates the C types of IDL files and compiles them into a target of the current directory. The
 # target and its users include "X.h" for X.idl. A file is generated again when a file that it
 # includes changes. List an included file under FILES too if it declares types.
-# CPP also generates "X.hpp", with C++ types that own their data.
+# CPP also generates "X.hpp", with C++ types that own their data, and asks for C++17 or later.
 #
 # A file may also be a .msg, .srv or .action file of ROS 2. The types that it uses come with it, from
 # INCLUDE_DIRS or AMENT_PREFIX_PATH. The header of PKG/msg/X.msg is "PKG/msg/X.h", or "X.h" for short.
@@ -37,6 +37,11 @@ function(_apus_add_types target)
   endif()
   if(arg_CPP)
     list(APPEND arg_OPTIONS --cpp)
+  endif()
+  if("--cpp" IN_LIST arg_OPTIONS AND CMAKE_CXX_COMPILER_LOADED)
+    target_compile_features(${target} PUBLIC cxx_std_17)
+  elseif("--cpp" IN_LIST arg_OPTIONS)
+    set_property(TARGET ${target} APPEND PROPERTY INTERFACE_COMPILE_FEATURES cxx_std_17)
   endif()
   # The generated tree mirrors the absolute paths, so relative includes hold there too.
   set(mirror "${CMAKE_CURRENT_BINARY_DIR}/apus_types/${target}")
