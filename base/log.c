@@ -153,6 +153,16 @@ void apus_log_at(struct apus_log_site *site, enum apus_log_level level, const ch
 	sem_post(&doorbell);
 }
 
+void apus_log_failure(int result, const char *what)
+{
+	static struct apus_log_site by_result[32];
+	const int count = sizeof(by_result) / sizeof(by_result[0]);
+
+	apus_log_at(&by_result[result < 0 && result > -count ? -result : 0], APUS_LOG_WARNING,
+		    "%s%s%s", what ? what : "", result < 0 ? ": " : "",
+		    result < 0 ? apus_last_error(result) : "");
+}
+
 /* --- the consumer ------------------------------------------------------------------------------ */
 
 static void emit(enum apus_log_level level, const char *text)

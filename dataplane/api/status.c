@@ -410,6 +410,24 @@ int apus_reader_available_status(struct apus_reader *reader, struct apus_observe
 	return moved(observer, APUS_DP_AT_NEWS, news) || status_out->change;
 }
 
+int apus_reader_sample_count(struct apus_reader *reader, uint32_t *loans_out)
+{
+	const struct apus_dp_history *h;
+	uint32_t count;
+
+	CHECK(reader, loans_out);
+	h = &reader->dp->inbox.history;
+	apus_dp_reader_turn(reader);
+	apus_dp_reader_fetch(reader->dp);
+	apus_dp_reader_expire(reader->dp, apus_mono_now());
+	count = h->sample_count + h->invalid_count + h->instances.event_count;
+	if (apus_dp_inbox_is_sweeping(&reader->dp->inbox))
+		count += h->instances.keys.count; /* each may yet report its end */
+	*loans_out = h->options.max_loans - h->loan_count;
+	apus_dp_worker_end_turn(reader->worker);
+	return (int)count;
+}
+
 void apus_dp_reader_totals(struct apus_reader *reader, uint32_t mask,
 			   uint64_t totals_out[APUS_DP_PLACES])
 {

@@ -66,6 +66,13 @@ APUS_API void apus_log_flush(void);
  */
 APUS_API const char *apus_last_error(int result);
 
+/**
+ * For a language binding whose callers can overlook a result. Logs the warning "`what`: cause", with
+ * the cause from apus_last_error(), or only `what` unless `result` is negative. Each result has its
+ * own rate limit. Any thread; does not block or allocate.
+ */
+APUS_API void apus_log_failure(int result, const char *what);
+
 #ifdef __cplusplus
 }
 #endif

@@ -255,6 +255,10 @@ APUS_API int64_t apus_reader_set_filter(struct apus_reader *reader, const char *
  *  asked for lowers it, unless the limit of lent samples cut it short. Negative APUS_E… on error. */
 APUS_API int apus_reader_fd(struct apus_reader *reader);
 
+/** Returns how many samples a read of all would find now, or somewhat more, and in `*loans_out` how many
+ *  more samples the reader can lend. Or APUS_EINVAL, APUS_ECLOSED. Any thread; does not allocate. */
+APUS_API int apus_reader_sample_count(struct apus_reader *reader, uint32_t *loans_out);
+
 /** Number of writers matched now. */
 APUS_API uint32_t apus_reader_matched(const struct apus_reader *reader);
 

@@ -232,6 +232,14 @@ APUS_API int apus_type_encode(const struct apus_type *type, const void *sample, 
 			      bool key_only, void *out, size_t out_bytes);
 
 /**
+ * For a language binding that refuses a value itself. `member` points at a string or sequence inside
+ * `sample`. Records its path and `problem` ("holds a NUL") for apus_last_error().
+ * Returns APUS_EENCODING, or APUS_EINVAL for NULL. Any thread; does not allocate.
+ */
+APUS_API int apus_type_refuse_member(const struct apus_type *type, const void *sample,
+				     const void *member, const char *problem);
+
+/**
  * Deserialises `payload` (with encapsulation header; either byte order; XCDR1 or XCDR2) into
  * `*sample`, which must be `type->size_bytes` large. Unbounded strings, sequences and
  * optional and external members are placed in `arena` (NULL allowed for types that need none).

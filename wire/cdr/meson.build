@@ -6,6 +6,7 @@ wire_sources += files(
   'cdr.c',
   'decode.c',
   'encode.c',
+  'explain.c',
   'key.c',
   'key_hash.c',
   'key_path.c',
