@@ -3,11 +3,15 @@
  * The C++17 interface of Apus: inline wrappers of the C API. docs/guides/cpp.md is its guide.
  *
  * Each member has the thread rule and the error codes of the C call that it wraps. Members that
- * are noexcept do not allocate either, except to grow a value of `apus-idlc --cpp` or the room for
- * converting one. A moved-from object can only be assigned to or destroyed.
+ * are noexcept do not allocate either, except for a value of `apus-idlc --cpp`, and to grow the memory
+ * that each thread keeps for conversions and ranges. A moved-from object can only be assigned to or destroyed.
  */
 #ifndef APUS_APUS_HPP
 #define APUS_APUS_HPP
+
+#if __cplusplus < 201703L
+#error "the C++ interface of Apus needs C++17 or later: compile with -std=c++17"
+#endif
 
 #include <apus/apus.h>
 #include <apus/cpp/filter.hpp>

@@ -14,3 +14,6 @@ test('cpp-values', executable('test_values', 'test_values.cc', 'check.cc',
   apus_cpp.process('demo/srv/Rename.srv', '../ros/share/demo/msg/Everything.msg'),
   cpp_args: ['-Wshadow', '-Wconversion'], include_directories: root,
   override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)
+test('cpp-porting', executable('test_porting', 'test_porting.cc', apus_idl.process('types.idl'),
+  apus_cpp.process('values.idl', extra_args: '-xfinal'), cpp_args: ['-Wshadow', '-Wconversion'], include_directories: root,
+  override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)

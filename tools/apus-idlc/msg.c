@@ -303,7 +303,7 @@ void msg_print_cpp(FILE *out, const struct apus_ros_types *types)
 	struct cpp_file file = {.out = out, .name_of = ros_name_of};
 	const struct apus_ros_definition *d;
 
-	fputs(BANNER "#include <apus/cpp/value.hpp>\n", out);
+	fputs(BANNER "#include <apus/cpp/print.hpp>\n", out);
 	for (size_t i = 0; (d = apus_ros_types_at(types, i)); i++) {
 		const struct name name = struct_name(d->type);
 

@@ -88,7 +88,7 @@ void idl_print_cpp(FILE *out, struct idl_types *types, const struct idl_include 
 
 	fprintf(out,
 		"// Made from IDL by the Apus back-end of idlc. Do not edit.\n"
-		"#ifndef %s\n#define %s\n\n#include <apus/cpp/value.hpp>\n",
+		"#ifndef %s\n#define %s\n\n#include <apus/cpp/print.hpp>\n",
 		guard, guard);
 	for (; includes; includes = includes->next)
 		idl_print_include(out, includes->name, "hpp");
@@ -96,6 +96,8 @@ void idl_print_cpp(FILE *out, struct idl_types *types, const struct idl_include 
 	for (const struct idl_type_node *n = types->first; n; n = n->next)
 		if (!n->foreign && n->type.kind >= APUS_KIND_STRUCT)
 			cpp_print_mapping(&file, &n->type, n->symbol);
+		else if (!n->foreign && n->type.kind == APUS_KIND_ENUM)
+			cpp_print_labels(&file, &n->type);
 	cpp_leave(&file);
 	fputs("\n#endif\n", out);
 }

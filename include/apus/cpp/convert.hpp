@@ -69,24 +69,20 @@ public:
 		return static_cast<T *>(static_cast<void *>(std::exchange(next_, next_ + bytes)));
 	}
 
-private:
-	struct Block {
-		Block *older;
-		size_t bytes;
-	};
-	/* It has no destructor, so a destructor that runs late in its thread can still write. */
-	struct Spare {
-		Block *block;
-		bool has_ended;
-	};
-	struct Reaper {
-		~Reaper()
-		{
-			std::free(spare_.block);
-			spare_ = {nullptr, true};
-		}
-	};
-
+	/** The memory that take() gives next. */
+	void *next() const noexcept { return next_; }
+	size_t left_bytes() const noexcept { return left_bytes_; }
+	/** Frees all that was taken. The newest block stays, unless it exceeds `kept_bytes_max`. */
+	void reset(size_t kept_bytes_max) noexcept
+	{
+		while (blocks_ && blocks_->older)
+			std::free(std::exchange(blocks_->older, blocks_->older->older));
+		if (blocks_ && blocks_->bytes > kept_bytes_max)
+			std::free(std::exchange(blocks_, nullptr));
+		next_ = blocks_ ? reinterpret_cast<unsigned char *>(blocks_ + 1) : first_;
+		left_bytes_ = blocks_ ? blocks_->bytes : sizeof(first_);
+	}
+	/** Moves on to a block of at least `bytes`. Returns false if there is no memory. */
 	[[gnu::noinline]] bool grow(size_t bytes) noexcept
 	{
 		Block *block = std::exchange(spare_.block, nullptr);
@@ -105,6 +101,25 @@ private:
 		left_bytes_ = block->bytes;
 		return true;
 	}
+
+private:
+	struct Block {
+		Block *older;
+		size_t bytes;
+	};
+	/* It has no destructor, so a destructor that runs late in its thread can still write. */
+	struct Spare {
+		Block *block;
+		bool has_ended;
+	};
+	struct Reaper {
+		~Reaper()
+		{
+			std::free(spare_.block);
+			spare_ = {nullptr, true};
+		}
+	};
+
 	[[gnu::noinline]] void release() noexcept
 	{
 		if (!spare_.has_ended) {
@@ -130,6 +145,13 @@ class ToNative
 public:
 	/** 0, or why a value could not be converted. */
 	int code() const noexcept { return code_; }
+	/** Returns code(), and names the member for apus_last_error(). `native` is the C struct. */
+	template <class T> [[gnu::cold]] int explain(const void *native) const noexcept
+	{
+		if (code_ == APUS_EENCODING)
+			apus_type_refuse_member(Mapping<T>::type(), native, refused_, problem_);
+		return code_;
+	}
 	template <class N> N *take(size_t count) noexcept
 	{
 		N *room = scratch_.take<N>(count);
@@ -163,19 +185,20 @@ public:
 	{
 		native = value.c_str();
 		if (std::strlen(native) != value.size())
-			code_ = APUS_EENCODING;
+			refuse(&native, holds_nul);
 	}
 	/* A string that is too long loses its NUL, so the library refuses it with its own message. */
 	template <size_t bound>
 	void operator()(const std::string &value, Chars<bound> &native) noexcept
 	{
-		const char *text;
+		const char *text = value.c_str();
 		size_t bytes = (value.size() < bound ? value.size() : bound) + 1;
 
 		if (value.size() + 1 <= word_bytes<bound> &&
 		    copy_words(native.text, value.data(), word_bytes<bound>) == value.size())
 			return;
-		(*this)(value, text);
+		if (std::strlen(text) != value.size())
+			refuse(&native, holds_nul);
 		/* With a known range, GCC would use the slow `rep movs`. */
 		__asm__("" : "+r"(bytes));
 		std::memcpy(native.text, text, bytes);
@@ -189,7 +212,7 @@ public:
 			auto point = std::char_traits<wchar_t>::to_int_type(value[i]);
 
 			if (point > 0x10ffff)
-				code_ = APUS_EENCODING;
+				refuse(&native, "holds a character beyond U+10FFFF");
 			if (point > 0xffff) {
 				units[count++] = static_cast<char16_t>(0xd7c0 + (point >> 10));
 				point = 0xdc00 | (point & 0x3ff);
@@ -234,6 +257,17 @@ public:
 	}
 
 private:
+	static constexpr const char *holds_nul =
+		"holds a NUL, which no IDL string can; declare binary data as sequence<octet>";
+
+	/* Without memory the C struct is incomplete, and must not be searched. */
+	void refuse(const void *member, const char *problem) noexcept
+	{
+		if (code_ == 0)
+			code_ = APUS_EENCODING;
+		refused_ = member;
+		problem_ = problem;
+	}
 	template <class T, class N> void point(const T &value, const N *&native) noexcept
 	{
 		native = one<T, N>(value);
@@ -250,6 +284,8 @@ private:
 	}
 
 	int code_ = 0;
+	const void *refused_ = nullptr;
+	const char *problem_ = nullptr;
 	Scratch scratch_;
 };
 
@@ -348,7 +384,7 @@ inline auto with_native(const T &value, Call call) noexcept -> decltype(call(nul
 		ToNative convert;
 		const void *native = convert.one<T, Native<T>>(value);
 
-		return convert.code() ? convert.code() : call(native);
+		return convert.code() ? convert.explain<T>(native) : call(native);
 	} else {
 		return call(&value);
 	}
@@ -368,7 +404,8 @@ inline int with_natives(const T *values, uint32_t count, Call call) noexcept
 			if (convert.code())
 				break;
 		}
-		return done == 0 && convert.code() ? convert.code() : call(natives, done);
+		return done == 0 && convert.code() ? convert.explain<T>(natives)
+						   : call(natives, done);
 	} else {
 		return call(values, count);
 	}
@@ -406,17 +443,6 @@ inline auto into_value(T &value_out, Call call) noexcept -> decltype(call(nullpt
 		return call(&value_out);
 	}
 }
-
-/** Room for a value that costs nothing until emplace(). */
-template <class T> union Uninitialised {
-	Uninitialised() noexcept {} // NOLINT(modernize-use-equals-default): that would be deleted
-	T &emplace() noexcept { return value; }
-
-	T value;
-};
-template <class T>
-using Lazy = std::conditional_t<std::is_trivially_copyable_v<T> && !is_converted<T>,
-				Uninitialised<T>, std::optional<T>>;
 
 } // namespace apus::detail
 

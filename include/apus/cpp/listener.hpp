@@ -3,7 +3,9 @@
 #ifndef APUS_CPP_LISTENER_HPP
 #define APUS_CPP_LISTENER_HPP
 
+#include <apus/cpp/batch.hpp>
 #include <apus/status.h>
+#include <apus/waitset.h>
 
 #include <functional>
 #include <memory>
@@ -13,6 +15,7 @@
 namespace apus
 {
 
+template <class T> class Reader;
 template <class T> class ReaderView;
 
 namespace detail
@@ -121,18 +124,77 @@ template <class T> class ReaderListener : public detail::Listener<ReaderListener
 	detail::Callback<apus_lost_status> lost_;
 	detail::Callback<apus_rejected_status> rejected_;
 
+	std::optional<ReaderView<T>> view_;
+	std::shared_ptr<apus_condition> unread_; /* true while the reader has unread samples */
+	bool is_ahead_ = false; /* repeated calls have taken what the next call is for */
+
+	friend Reader<T>;
+
+	int attach(const ReaderView<T> &view)
+	{
+		apus_condition *unread = nullptr;
+		const int code = data_ ? apus_reader_read_condition(
+						 view.native(), Select().unread().native(), &unread)
+				       : 0;
+
+		view_ = view;
+		unread_.reset(unread, apus_condition_destroy);
+		return code;
+	}
+	ReaderView<T> view_of(apus_reader *reader) const noexcept
+	{
+		return view_ ? *view_ : ReaderView<T>(reader);
+	}
+	detail::Progress call_once(apus_reader *reader)
+	{
+		const auto outer = std::exchange(detail::progress, {reader, false, false, false});
+
+		data_(view_of(reader));
+		return std::exchange(detail::progress, outer);
+	}
+	static uint64_t arrivals(apus_reader *reader) noexcept
+	{
+		apus_available_status status = {};
+
+		apus_reader_available_status(reader, nullptr, &status);
+		return status.total;
+	}
+	/* The library calls once for many samples, where other products call for each. So this calls
+	 * again while the callback gets new samples and leaves others. After an arrival the library
+	 * calls again itself, so the other listeners can run first. */
 	static void data_available(apus_reader *reader, void *user) noexcept
 	{
-		Self::hold(user)->data_(ReaderView<T>(reader));
+		const auto self = Self::hold(user);
+		const auto has_unread = [&] {
+			return apus_condition_triggered(self->unread_.get());
+		};
+		uint64_t known = 0;
+
+		if (std::exchange(self->is_ahead_, false) && !has_unread())
+			return;
+		for (uint32_t round = 0;; round++) {
+			const detail::Progress done = self->call_once(reader);
+
+			/* The callback may have replaced the listener, or destroyed the reader. */
+			if (!done.has_new || self.use_count() == 1 || !has_unread())
+				return;
+			if (round == 0)
+				known = arrivals(reader);
+			else if ((!done.is_full || round % 32 == 0) && arrivals(reader) != known)
+				return;
+			self->is_ahead_ = done.is_take;
+		}
 	}
 	static void historical_data(apus_reader *reader, void *user) noexcept
 	{
-		Self::hold(user)->historical_(ReaderView<T>(reader));
+		const auto self = Self::hold(user);
+
+		self->historical_(self->view_of(reader));
 	}
 
 public:
 	/** The callback receives a view of the reader, so the Reader object can be moved
-	 *  meanwhile. */
+	 *  meanwhile. It is called again while it takes or reads new samples and leaves others. */
 	Self &on_data(std::function<void(ReaderView<T>)> callback)
 	{
 		native_.on_data_available = callback ? data_available : nullptr;

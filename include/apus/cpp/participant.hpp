@@ -3,11 +3,12 @@
  * Participants, publishers, subscribers, and what writers and readers have in common.
  *
  * An entity shares the ownership of its parent, so the objects can be destroyed in any order. The
- * participant leaves the domain with the last of them; that must not happen inside a listener.
+ * participant leaves the domain with the last of them, unless that ends on its worker's thread.
  */
 #ifndef APUS_CPP_PARTICIPANT_HPP
 #define APUS_CPP_PARTICIPANT_HPP
 
+#include <apus/cpp/endpoint.hpp>
 #include <apus/cpp/filter.hpp>
 #include <apus/cpp/qos.hpp>
 #include <apus/cpp/result.hpp>
@@ -52,60 +53,16 @@ public:
 	/** Takes over a handle that a C call has created. */
 	Child(Handle *handle, std::shared_ptr<void> parent)
 	    : Parent<Handle>(std::shared_ptr<Handle>(
-		      handle, [parent = std::move(parent)](Handle *child) { destroy(child); }))
+		      handle, [parent = std::move(parent)](Handle *child) mutable {
+			      destroy(child);
+			      parent.reset(); /* a view keeps this deleter */
+		      }))
 	{
 	}
 };
 
-/** Makes a view move-only and the owner of its handle. The handle ends before what it uses. */
-template <class View, class Handle> class Owner : public View
-{
-public:
-	using Destroy = void (*)(Handle *, void *parent);
-
-	/** Takes over a handle that a C call has created. `parent` is released after `destroy`. */
-	Owner(Handle *handle, std::shared_ptr<void> parent, Destroy destroy) noexcept
-	    : View(handle), destroy_(destroy), parent_(std::move(parent))
-	{
-	}
-	Owner(Owner &&other) noexcept
-	    : View(std::exchange<View>(other, View(nullptr))), destroy_(other.destroy_),
-	      parent_(std::move(other.parent_)), listener_(std::move(other.listener_))
-	{
-	}
-	Owner &operator=(Owner &&other) noexcept
-	{
-		Owner old(std::move(other));
-
-		std::swap<View>(*this, old);
-		std::swap(destroy_, old.destroy_);
-		parent_.swap(old.parent_);
-		listener_.swap(old.listener_);
-		return *this;
-	}
-	~Owner()
-	{
-		if (this->native())
-			destroy_(this->native(), parent_.get());
-	}
-
-protected:
-	/** Installs a listener through `set`, and then releases the old one. */
-	template <class Listener, class Set> Result<> replace_listener(Listener listener, Set set)
-	{
-		auto held = std::make_shared<Listener>(std::move(listener));
-		const apus_listener callbacks = held->native();
-		const int code = set(this->native(), &callbacks);
-
-		if (code == 0)
-			listener_ = std::move(held);
-		return result_of(code);
-	}
-
-private:
-	Destroy destroy_;
-	std::shared_ptr<void> parent_, listener_;
-};
+template <class T>
+using IfNumber = std::enable_if_t<std::is_integral_v<decltype(+std::declval<T>())>, int>;
 
 } // namespace detail
 
@@ -139,6 +96,11 @@ public:
 			return Error(code, why);
 		return create(*config);
 	}
+	/** Joins a domain. The environment overrides it, with a warning. */
+	template <class Id, detail::IfNumber<Id> = 0> static Result<Participant> create(Id domain)
+	{
+		return create({{"domain", std::to_string(+domain)}});
+	}
 	/** Uses `config` as it is. */
 	static Result<Participant> create(const apus_config &config)
 	{
@@ -147,13 +109,16 @@ public:
 
 		if (int code = apus_participant_create(&config, &handle, why, sizeof(why)))
 			return why[0] ? Error(code, why) : Error(code);
-		return Participant(
-			std::shared_ptr<apus_participant>(handle, apus_participant_destroy));
+		return Participant(std::shared_ptr<apus_participant>(handle, destroy));
 	}
 	Participant() : Participant(create().value()) {}
 	explicit Participant(Settings settings) : Participant(create(settings).value()) {}
 	template <class Range, class = decltype(std::declval<const Range &>().begin())>
 	explicit Participant(const Range &settings) : Participant(create(settings).value())
+	{
+	}
+	template <class Id, detail::IfNumber<Id> = 0>
+	explicit Participant(Id domain) : Participant(create(domain).value())
 	{
 	}
 	explicit Participant(const apus_config &config) : Participant(create(config).value()) {}
@@ -186,12 +151,27 @@ public:
 		return Status(apus_worker_poll(native(), worker_idx));
 	}
 	/** Calls the listeners that are due, on this thread. The code is their number. */
-	Status dispatch() const noexcept { return Status(apus_participant_dispatch(native())); }
+	Status dispatch() const noexcept
+	{
+		const auto handle = share(); /* a listener may destroy all other owners */
+
+		return Status(apus_participant_dispatch(handle.get()));
+	}
 	/** A descriptor that is readable while dispatch() may have work, or a negative code. */
 	int fd() const noexcept { return apus_participant_fd(native()); }
 	Status assert_liveliness() const noexcept
 	{
 		return Status(apus_participant_assert_liveliness(native()));
+	}
+
+private:
+	static void destroy(apus_participant *handle) noexcept
+	{
+		if (apus_participant_destroy(handle) == APUS_EDEADLK)
+			apus_log_failure(
+				0,
+				"a participant stays in its domain, because its own listener has "
+				"destroyed its last object; keep the Participant on another thread");
 	}
 };
 

@@ -136,9 +136,13 @@ public:
 	}
 	RequestStatus send(const Request &request) const noexcept
 	{
-		return RequestStatus(detail::with_native(request, [&](const void *in) {
+		const RequestStatus sent(detail::with_native(request, [&](const void *in) {
 			return apus_requester_send(native(), in);
 		}));
+
+		if (!sent)
+			detail::log_failure(sent.code(), "send() has failed", writer().topic());
+		return sent;
 	}
 	/** Waits for the reply to request `seq`, or to any open request if `seq` is 0. */
 	RequestStatus receive(int64_t seq, Reply &reply_out, Duration timeout) const noexcept
@@ -154,12 +158,12 @@ public:
 
 	WriterView<Request> writer() const noexcept
 	{
-		return WriterView<Request>(apus_requester_writer(native()));
+		return WriterView<Request>(apus_requester_writer(native()), share());
 	}
 	/** For conditions and descriptors. Do not take from it. */
 	ReaderView<Reply> reader() const noexcept
 	{
-		return ReaderView<Reply>(apus_requester_reader(native()));
+		return ReaderView<Reply>(apus_requester_reader(native()), share());
 	}
 };
 
@@ -193,9 +197,13 @@ public:
 	Status send(const apus_request_id &id, const Reply &reply,
 		    Duration timeout = std::chrono::seconds(1)) const noexcept
 	{
-		return Status(detail::with_native(reply, [&](const void *in) {
+		const Status sent(detail::with_native(reply, [&](const void *in) {
 			return apus_replier_send(native(), &id, in, timeout.ns());
 		}));
+
+		if (!sent)
+			detail::log_failure(sent.code(), "send() has failed", writer().topic());
+		return sent;
 	}
 	/** Receives one request and sends what `answer(request)` returns. Throws only what
 	 *  `answer` throws. */
@@ -210,11 +218,11 @@ public:
 
 	ReaderView<Request> reader() const noexcept
 	{
-		return ReaderView<Request>(apus_replier_reader(native()));
+		return ReaderView<Request>(apus_replier_reader(native()), share());
 	}
 	WriterView<Reply> writer() const noexcept
 	{
-		return WriterView<Reply>(apus_replier_writer(native()));
+		return WriterView<Reply>(apus_replier_writer(native()), share());
 	}
 };
 

@@ -78,7 +78,8 @@ public:
 
 	explicit operator bool() const noexcept { return state_.index() == 0; }
 	/** Only for a result that is false. */
-	const Error &error() const { return std::get<1>(state_); }
+	const Error &error() const & { return std::get<1>(state_); }
+	Error error() const && { return error(); }
 	/** Raises the error, if there is one. So do value(), * and ->. */
 	void check() const
 	{
@@ -90,10 +91,17 @@ public:
 		check();
 		return *std::get_if<0>(&state_);
 	}
+	const T &value() const &
+	{
+		check();
+		return *std::get_if<0>(&state_);
+	}
 	T value() && { return std::move(value()); }
 	T &operator*() & { return value(); }
 	T operator*() && { return std::move(value()); }
+	const T &operator*() const & { return value(); }
 	T *operator->() { return &value(); }
+	const T *operator->() const { return &value(); }
 
 private:
 	std::variant<T, Error> state_;
@@ -107,6 +115,17 @@ inline Result<> result_of(int code)
 	if (code < 0)
 		return Error(code);
 	return std::monostate();
+}
+
+/** Other DDS interfaces throw where this one returns a Status, so ported code ignores it. The log
+ *  then shows the failure. `topic` may be NULL. */
+[[gnu::cold, gnu::noinline]] inline void log_failure(int code, const char *what,
+						     const char *topic) noexcept
+{
+	char text[512];
+
+	std::snprintf(text, sizeof(text), "topic \"%s\": %s", topic ? topic : "", what);
+	apus_log_failure(code, topic ? text : what);
 }
 
 } // namespace detail

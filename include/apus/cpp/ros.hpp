@@ -22,7 +22,18 @@ public:
 	/** As apus_ros_error(): call it straight after the failure, on the same thread. */
 	const char *message() const noexcept
 	{
+		if (code() == APUS_EENCODING)
+			return status_.message();
 		return status_ ? apus_strerror(0) : apus_ros_error();
+	}
+	/** Logs a failure as a warning, and passes it on. */
+	RosStatus logged(const char *what) const noexcept
+	{
+		char text[640];
+
+		if (!status_ && std::snprintf(text, sizeof(text), "%s: %s", what, message()) > 0)
+			apus_log_failure(0, text);
+		return *this;
 	}
 	void check() const
 	{
@@ -71,9 +82,12 @@ public:
 	/** Waits up to `timeout` for a server. */
 	RosStatus send(const Request &request, Duration timeout) const
 	{
-		return RosStatus(detail::with_native(request, [&](const void *in) {
-			return apus_ros_client_send(native(), in, timeout.ns());
-		}));
+		return RosStatus(detail::with_native(request,
+						     [&](const void *in) {
+							     return apus_ros_client_send(
+								     native(), in, timeout.ns());
+						     }))
+			.logged("a ROS client's send() has failed");
 	}
 	RosStatus take(Response &response_out, Duration timeout) const
 	{
@@ -100,9 +114,12 @@ public:
 	}
 	RosStatus respond(const apus_ros_request_id &id, const Response &response) const
 	{
-		return RosStatus(detail::with_native(response, [&](const void *in) {
-			return apus_ros_service_respond(native(), &id, in);
-		}));
+		return RosStatus(detail::with_native(response,
+						     [&](const void *in) {
+							     return apus_ros_service_respond(
+								     native(), &id, in);
+						     }))
+			.logged("a ROS service's respond() has failed");
 	}
 	/** Takes one request and responds with what `answer(request)` returns. */
 	template <class Answer> RosStatus serve(Answer &&answer, Duration timeout = forever) const

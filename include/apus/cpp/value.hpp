@@ -8,6 +8,10 @@
 #ifndef APUS_CPP_VALUE_HPP
 #define APUS_CPP_VALUE_HPP
 
+#if __cplusplus < 201703L
+#error "the C++ interface of Apus needs C++17 or later: compile with -std=c++17"
+#endif
+
 #include <apus/type.h>
 
 #include <array>
@@ -15,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 

@@ -30,7 +30,9 @@ void cpp_print_union(struct cpp_file *file, const struct apus_type *type);
 void cpp_begin_struct(struct cpp_file *file, const struct apus_type *type);
 void cpp_end_struct(struct cpp_file *file, const struct apus_type *type);
 
-/** Ties a struct or union to its descriptor, whose name in C is `symbol`. */
+/** Makes an enum printable. */
+void cpp_print_labels(struct cpp_file *file, const struct apus_type *type);
+/** Ties a struct or union to its descriptor, whose name in C is `symbol`, and makes it printable. */
 void cpp_print_mapping(struct cpp_file *file, const struct apus_type *type, const char *symbol);
 
 /** Opens the namespace of a scoped name. Returns the last part of the name, as an identifier. */

@@ -217,9 +217,10 @@ void cpp_print_union(struct cpp_file *file, const struct apus_type *type)
 				    idl_printf("%s()", accessor_of(&type->members[i], name))));
 	end_equality(file, type);
 	fprintf(file->out,
-		"\nprivate:\n\tfriend struct ::apus::detail::Mapping<%s>;\n\n\t%s _tag;\n"
+		"\nprivate:\n\tfriend struct ::apus::detail::Mapping<%s>;\n"
+		"\tfriend struct ::apus::detail::Text<%s>;\n\n\t%s _tag;\n"
 		"\t::std::variant<::std::monostate",
-		name, tag);
+		name, name, tag);
 	for (uint32_t i = 0; i < type->member_count; i++)
 		fprintf(file->out, ", %s", cpp_member_type(file, &type->members[i]));
 	fputs("> _cases;\n};\n", file->out);
@@ -263,6 +264,42 @@ static void print_each(const struct cpp_file *file, const struct apus_type *type
 	fputs("\t}\n", out);
 }
 
+void cpp_print_labels(struct cpp_file *file, const struct apus_type *type)
+{
+	const char *name = cpp_type(file, type);
+
+	cpp_enter(file, "apus::detail::Text");
+	fprintf(file->out,
+		"\ntemplate <> struct Text<%s> {\n\tstatic const char *label(%s _v)\n\t{\n", name,
+		name);
+	for (uint32_t i = 0; i < type->label_count; i++)
+		fprintf(file->out, "\t\tif (int32_t(_v) == %d) return \"%s\";\n",
+			type->labels[i].value, type->labels[i].name);
+	fputs("\t\treturn nullptr;\n\t}\n};\n", file->out);
+}
+
+/* The members with their names, for <apus/cpp/print.hpp>. */
+static void print_members(const struct cpp_file *file, const struct apus_type *type)
+{
+	const bool is_union = type->kind == APUS_KIND_UNION;
+
+	fprintf(file->out,
+		"template <> struct Text<%s> {\n"
+		"\ttemplate <class V, class F> static void members(%s)\n\t{\n%s",
+		cpp_type(file, type), type->member_count ? "const V &_v, F _f" : "const V &, F",
+		is_union ? "\t\t_f(\"_d\", _v._d());\n" : "");
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (is_union)
+			fprintf(file->out,
+				"\t\tif (auto *_case = ::std::get_if<%u>(&_v._cases))\n"
+				"\t\t\t_f(\"%s\", *_case);\n",
+				i + 1, type->members[i].name);
+		else
+			fprintf(file->out, "\t\t_f(\"%s\", _v.%s);\n", type->members[i].name,
+				cpp_identifier(type->members[i].name));
+	fputs("\t}\n};\n", file->out);
+}
+
 void cpp_print_mapping(struct cpp_file *file, const struct apus_type *type, const char *symbol)
 {
 	const char *name = cpp_type(file, type);
@@ -280,4 +317,5 @@ void cpp_print_mapping(struct cpp_file *file, const struct apus_type *type, cons
 	}
 	fprintf(file->out, "\tstatic_assert(sizeof(Native) == %u || sizeof(void *) != %zu);\n};\n",
 		type->size_bytes, sizeof(void *));
+	print_members(file, type);
 }
