@@ -238,7 +238,7 @@ static void states_have_names(const Participant &participant)
 
 static void a_listener_that_takes_once_gets_all(const Participant &participant)
 {
-	using View = apus::ReaderView<Point>;
+	using View = const apus::ReaderView<Point> &;
 	const std::function<size_t(View)> forms[] = {
 		[](View view) { return view.take().size(); },
 		[](View view) { return view.take<7>().size(); },

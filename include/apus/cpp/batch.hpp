@@ -14,6 +14,7 @@
 #include <apus/cpp/type.hpp>
 
 #include <algorithm>
+#include <ctime>
 
 namespace apus::detail
 {
@@ -34,36 +35,53 @@ inline void note_access(const apus_reader *reader, bool has_new, bool is_full,
 		progress = {reader, has_new, is_full, is_take};
 }
 
+/** Decodes a sample into what is left of `scratch`. Returns as apus_type_view(). */
+inline int view_once(const apus_type *type, const apus_sample &sample, void *value_out,
+		     Scratch &scratch) noexcept
+{
+	const int used =
+		apus_type_view(type, sample.payload, sample.payload_bytes, !sample.info.valid_data,
+			       value_out, scratch.next(), scratch.left_bytes());
+
+	if (used > 0)
+		scratch.take<char>(static_cast<size_t>(used));
+	return std::min(used, 0);
+}
+
+/** Goes on after view_once() has failed with `code`. */
+[[gnu::noinline]] inline int view_again(int code, apus_reader *reader, const apus_type *type,
+					const apus_sample &sample, void *value_out,
+					Scratch &scratch) noexcept
+{
+	static std::mutex arena_lock;
+
+	for (bool is_allowed = false; code < 0;
+	     code = view_once(type, sample, value_out, scratch)) {
+		/* The reader counts and explains a bad sample, and holds a huge one to its budget. */
+		if (!is_allowed &&
+		    (code != APUS_ELIMIT ||
+		     scratch.left_bytes() / 16 > sample.payload_bytes + size_t{4096})) {
+			const std::lock_guard<std::mutex> guard(arena_lock);
+
+			if (const int refusal = apus_sample_value(reader, &sample, value_out))
+				return refusal;
+			is_allowed = true;
+		}
+		if (code != APUS_ELIMIT)
+			break;
+		if (!scratch.grow(scratch.left_bytes() + 8))
+			return APUS_ENOMEM;
+	}
+	return code;
+}
+
 /** Decodes a sample. The strings and sequences of the value lie in the payload or in `scratch`. */
 inline int view(apus_reader *reader, const apus_type *type, const apus_sample &sample,
 		void *value_out, Scratch &scratch) noexcept
 {
-	static std::mutex arena_lock;
+	const int code = view_once(type, sample, value_out, scratch);
 
-	for (bool is_allowed = false;;) {
-		const int used = apus_type_view(type, sample.payload, sample.payload_bytes,
-						!sample.info.valid_data, value_out, scratch.next(),
-						scratch.left_bytes());
-
-		if (used >= 0) {
-			scratch.take<char>(static_cast<size_t>(used));
-			return 0;
-		}
-		/* The reader counts and explains a bad sample, and holds a huge one to its budget. */
-		if (!is_allowed &&
-		    (used != APUS_ELIMIT ||
-		     scratch.left_bytes() / 16 > sample.payload_bytes + size_t{4096})) {
-			const std::lock_guard<std::mutex> guard(arena_lock);
-
-			if (const int code = apus_sample_value(reader, &sample, value_out))
-				return code;
-			is_allowed = true;
-		}
-		if (used != APUS_ELIMIT)
-			return used;
-		if (!scratch.grow(scratch.left_bytes() + 8))
-			return APUS_ENOMEM;
-	}
+	return code < 0 ? view_again(code, reader, type, sample, value_out, scratch) : 0;
 }
 
 /** Assigns a sample to a value of `apus-idlc --cpp`. */
@@ -77,6 +95,30 @@ inline int convert_sample(apus_reader *reader, const apus_sample &sample, T &val
 	return code < 0 || detail::assign(value_out, *native) ? code : int{APUS_ENOMEM};
 }
 
+/** Threads rarely share a range, and a std::mutex would cost as much as decoding a small sample. */
+class SpinLock
+{
+public:
+	/* Acquire and release: they pair with each other, for what the lock protects. */
+	void lock() noexcept
+	{
+		while (is_held_.exchange(true, std::memory_order_acquire))
+			pause();
+	}
+	void unlock() noexcept { is_held_.store(false, std::memory_order_release); }
+
+private:
+	/* A sleep, unlike a yield, lets a holder of lower priority run. */
+	[[gnu::cold, gnu::noinline]] static void pause() noexcept
+	{
+		const timespec moment = {0, 1000};
+
+		nanosleep(&moment, nullptr);
+	}
+
+	std::atomic<bool> is_held_{false};
+};
+
 class Batch
 {
 public:
@@ -85,41 +127,55 @@ public:
 
 	/** What belongs to one sample, once it is needed. */
 	struct Slot {
-		std::atomic<const void *> value;
-		void *self; /* a Sample that lasts as long as the batch */
-		int code;   /* of decoding */
-		bool is_built;
+		std::atomic<const void *> value{nullptr};
+		void *self = nullptr; /* a Sample that lasts as long as the batch */
+		int code = 0;         /* of decoding */
+		bool is_built = false;
 	};
 
-	struct Release {
-		void operator()(Batch *batch) const noexcept
+	/** One counted reference, or NULL. */
+	class Ref
+	{
+	public:
+		explicit Ref(Batch *batch = nullptr) noexcept : batch_(batch) {}
+		Ref(Ref &&other) noexcept : batch_(std::exchange(other.batch_, nullptr)) {}
+		Ref &operator=(Ref &&other) noexcept
 		{
-			/* Acquire and release, paired with themselves: all uses come before the end. */
-			if (batch->users_.load(std::memory_order_acquire) == 1 ||
-			    batch->users_.fetch_sub(1, std::memory_order_acq_rel) == 1)
-				batch->end();
+			Ref old(std::move(other));
+
+			std::swap(batch_, old.batch_);
+			return *this;
 		}
+		/* Acquire and release, paired with themselves: all uses come before the end. */
+		[[gnu::always_inline]] ~Ref()
+		{
+			if (batch_ && (batch_->users_.load(std::memory_order_acquire) == 1 ||
+				       batch_->users_.fetch_sub(1, std::memory_order_acq_rel) == 1))
+				batch_->end();
+		}
+
+		explicit operator bool() const noexcept { return batch_ != nullptr; }
+		Batch *get() const noexcept { return batch_; }
+		Batch *operator->() const noexcept { return batch_; }
+		Batch &operator*() const noexcept { return *batch_; }
+
+	private:
+		Batch *batch_;
 	};
-	using Ref = std::unique_ptr<Batch, Release>;
 
 	/** Returns NULL if there is no memory. */
-	static Ref open(apus_reader *reader) noexcept
+	[[gnu::always_inline]] static Ref open(apus_reader *reader) noexcept
 	{
-		Batch *batch = pool_.first;
+		Batch *const batch = pool_.first ? pool_.first : allocate();
 
-		if (batch) {
-			pool_.first = batch->next_;
-			pool_.count--;
-		} else if (void *room = std::malloc(sizeof(Batch))) {
-			batch = new (room) Batch;
-		} else {
-			return nullptr;
-		}
+		if (!batch)
+			return Ref();
+		pool_.first = batch->next_;
+		pool_.count--;
 		/* Relaxed: no other thread knows the batch yet. */
 		batch->users_.store(1, std::memory_order_relaxed);
 		batch->reader = reader;
-		batch->count = batch->room_ = batch->copied_ = 0;
-		batch->destroy = nullptr;
+		batch->count = batch->copied_ = 0;
 		return Ref(batch);
 	}
 	Ref share() noexcept
@@ -130,13 +186,17 @@ public:
 	}
 
 	/** Appends what `lend(samples_out, max)` returns. Returns their number, or an error. */
-	template <class Lend> int add(uint32_t max, Lend &&lend) noexcept
+	template <class Lend> [[gnu::always_inline]] int add(uint32_t max, Lend &&lend) noexcept
 	{
-		if (count + max > room_ && !make_room(std::max(count + max, 2 * room_)))
+		if (count + max > usual_count && count + max > room_ &&
+		    !make_room(std::max(count + max, 2 * room_)))
 			return APUS_ENOMEM;
 		const int added = lend(samples + count, max);
 
-		count += static_cast<uint32_t>(std::max(added, 0));
+		if (added > static_cast<int>(max))
+			__builtin_unreachable(); /* lets the compiler drop the loops of take<1>() */
+		for (int i = 0; i < added; i++)
+			new (slots + count++) Slot;
 		return added;
 	}
 	/** Appends all samples that the reader has now. `lend` also takes an apus_select. */
@@ -205,25 +265,21 @@ public:
 	}
 	/** Marks the samples as somebody else's loans. */
 	void disown() noexcept { copied_ = count; }
-	/** Ends the additions. Returns false if there is no memory. */
-	bool seal() noexcept
-	{
-		Slot *const room = memory.take<Slot>(count);
-
-		for (uint32_t i = 0; room && i < count; i++)
-			new (room + i) Slot{{nullptr}, nullptr, 0, false};
-		slots = room;
-		return room != nullptr;
-	}
 
 	apus_reader *reader;
 	std::shared_ptr<void> owner; /* of the reader */
-	apus_sample *samples;
-	Slot *slots;
+	apus_sample *samples = usual_samples_;
+	Slot *slots = usual_slots_;
 	uint32_t count;
-	std::mutex lock;                 /* for the rest, and for changes of slots, after seal() */
-	void (*destroy)(const void *at); /* of the values that are built, or NULL */
-	Scratch memory;
+	SpinLock lock; /* for the rest, and for changes of slots, once the range exists */
+	void (*destroy)(const void *at) = nullptr; /* of the values that are built */
+
+	/** Memory that lasts as long as the batch. */
+	Scratch &memory() noexcept
+	{
+		has_memory_ = true;
+		return memory_;
+	}
 
 private:
 	/* Choices: the batches that a thread keeps, the memory that each keeps, and the payloads that
@@ -234,7 +290,7 @@ private:
 	/* It has no destructor, so a destructor that runs late in its thread can still take. */
 	struct Pool {
 		Batch *first;
-		uint32_t count;
+		uint32_t count, room;
 		bool has_reaper;
 	};
 	struct Reaper {
@@ -242,19 +298,31 @@ private:
 		{
 			while (pool_.first)
 				std::exchange(pool_.first, pool_.first->next_)->discard();
-			pool_.count = pool_max;
+			pool_.count = pool_.room = 0;
 		}
 	};
 
-	bool make_room(uint32_t room) noexcept
+	[[gnu::noinline]] static Batch *allocate() noexcept
 	{
-		apus_sample *const larger = memory.take<apus_sample>(room);
+		void *const room = std::malloc(sizeof(Batch));
 
-		if (!larger)
+		if (!room)
+			return nullptr;
+		pool_.count++;
+		return new (room) Batch;
+	}
+	[[gnu::noinline]] bool make_room(uint32_t room) noexcept
+	{
+		apus_sample *const larger = memory().take<apus_sample>(room);
+		Slot *const more = memory().take<Slot>(room);
+
+		if (!larger || !more)
 			return false;
-		if (count)
-			std::copy_n(samples, count, larger);
+		std::copy_n(samples, count, larger);
+		for (uint32_t i = 0; i < count; i++)
+			new (more + i) Slot;
 		samples = larger;
+		slots = more;
 		room_ = room;
 		return true;
 	}
@@ -270,7 +338,7 @@ private:
 				apus_sample &sample = samples[copied_];
 
 				/* The body behind the 4-byte header is aligned, for use in place. */
-				if (!(room = memory.take<char>(size_t{4} + sample.payload_bytes)))
+				if (!(room = memory().take<char>(size_t{4} + sample.payload_bytes)))
 					break;
 				loans[done] = sample;
 				if (sample.payload)
@@ -318,41 +386,58 @@ private:
 		return info.disposed_generation_count + info.no_writers_generation_count;
 	}
 
-	void end() noexcept
+	[[gnu::noinline]] void end() noexcept
 	{
-		/* Relaxed: Release has ordered all uses of the batch. */
-		for (uint32_t i = 0; destroy && i < count; i++)
-			if (slots[i].is_built)
-				destroy(slots[i].value.load(std::memory_order_relaxed));
 		if (count > copied_)
 			apus_return(reader, samples + copied_, count - copied_);
-		owner.reset();
-		if (pool_.count == pool_max)
+		if (has_memory_)
+			release_memory();
+		if (owner)
+			owner.reset();
+		if (pool_.count >= pool_.room && !start_reaper())
 			return discard();
-		if (!pool_.has_reaper)
-			start_reaper();
-		memory.reset(kept_bytes_max);
 		next_ = std::exchange(pool_.first, this);
 		pool_.count++;
 	}
-	[[gnu::noinline]] static void start_reaper() noexcept
+	[[gnu::noinline]] void release_memory() noexcept
 	{
+		/* Relaxed: ~Ref() has ordered all uses of the batch. */
+		for (uint32_t i = 0; destroy && i < count; i++)
+			if (slots[i].is_built)
+				destroy(slots[i].value.load(std::memory_order_relaxed));
+		destroy = nullptr;
+		samples = usual_samples_;
+		slots = usual_slots_;
+		room_ = usual_count;
+		has_memory_ = false;
+		memory_.reset(kept_bytes_max);
+	}
+	/* Returns false if the thread has had one. */
+	[[gnu::noinline]] static bool start_reaper() noexcept
+	{
+		if (std::exchange(pool_.has_reaper, true))
+			return false;
 		static thread_local const Reaper reaper;
 
-		pool_.has_reaper = true;
+		pool_.room = pool_max;
+		return true;
 	}
 	[[gnu::noinline]] void discard() noexcept
 	{
-		memory.reset(0);
+		memory_.reset(0);
 		this->~Batch();
 		std::free(this);
 	}
 
 	static inline thread_local Pool pool_;
 	std::atomic<uint32_t> users_;
-	uint32_t room_;
+	uint32_t room_ = usual_count;
 	uint32_t copied_; /* the samples before this index are not on loan */
-	Batch *next_;
+	bool has_memory_ = false;
+	Batch *next_ = nullptr;
+	Slot usual_slots_[usual_count];
+	apus_sample usual_samples_[usual_count];
+	Scratch memory_;
 };
 
 } // namespace apus::detail

@@ -44,7 +44,9 @@ public:
 	{
 		return has_owner_ && owner_.expired() ? nullptr : handle_;
 	}
-	/** A reference that keeps the endpoint alive. It is empty for a handle of the C API. */
+	/** False for a view of a handle of the C API. */
+	bool has_owner() const noexcept { return has_owner_; }
+	/** A reference that keeps the endpoint alive, if it has an owner. */
 	std::shared_ptr<void> share() const noexcept { return owner_.lock(); }
 
 protected:

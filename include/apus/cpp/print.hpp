@@ -91,7 +91,8 @@ struct Printer {
 	{
 		out << mark;
 		for (const Char c : text) {
-			const uint32_t code = static_cast<std::make_unsigned_t<Char>>(c);
+			const auto code =
+				static_cast<uint32_t>(std::char_traits<Char>::to_int_type(c));
 			const int more = sizeof(Char) > 1
 						 ? (code > 0x7f) + (code > 0x7ff) + (code > 0xffff)
 						 : 0;

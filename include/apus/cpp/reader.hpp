@@ -28,13 +28,15 @@ public:
 
 	/** Takes all samples that the reader has now, or with `take<N>()` up to N. */
 	template <uint32_t N = 0>
-	[[nodiscard]] detail::SamplesOf<T, N> take(const Select &select = {}) const noexcept
+	[[nodiscard, gnu::always_inline]] detail::SamplesOf<T, N>
+	take(const Select &select = {}) const noexcept
 	{
 		return access<N, true>(select);
 	}
 	/** The same, but the samples stay in the reader, marked as read. */
 	template <uint32_t N = 0>
-	[[nodiscard]] detail::SamplesOf<T, N> read(const Select &select = {}) const noexcept
+	[[nodiscard, gnu::always_inline]] detail::SamplesOf<T, N>
+	read(const Select &select = {}) const noexcept
 	{
 		return access<N, false>(select);
 	}
@@ -191,7 +193,7 @@ public:
 
 private:
 	template <uint32_t N, bool is_take>
-	detail::SamplesOf<T, N> access(const Select &select) const noexcept
+	[[gnu::always_inline]] detail::SamplesOf<T, N> access(const Select &select) const noexcept
 	{
 		return detail::access<T, N, is_take>(
 			*this, select.native(), true,

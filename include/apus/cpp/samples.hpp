@@ -51,7 +51,7 @@ public:
 	{
 		const auto copy = [&](apus_sample *out, uint32_t) { return *out = sample, 1; };
 
-		if (!batch_ || batch_->add(1, copy) < 0 || !batch_->seal())
+		if (!batch_ || batch_->add(1, copy) < 0)
 			std::abort();
 		batch_->disown();
 	}
@@ -67,19 +67,25 @@ public:
 
 	/** Whether it has data. It has none after a dispose or an unregister, or if decoding
 	 *  fails. */
-	explicit operator bool() const noexcept { return info().valid_data && status(); }
-	/** The value. Without data only the key members are set; if decoding fails, none is. */
-	const T &data() const noexcept
+	[[gnu::always_inline]] explicit operator bool() const noexcept
 	{
-		/* Acquire: pairs with the release in resolve(). */
+		return info().valid_data && status();
+	}
+	/** The value. Without data only the key members are set; if decoding fails, none is. */
+	[[gnu::always_inline]] const T &data() const noexcept
+	{
+		/* Acquire: pairs with the release in build_once(). */
 		const void *value = slot().value.load(std::memory_order_acquire);
 
 		return *static_cast<const T *>(value ? value : resolve());
 	}
 	const T &operator*() const noexcept { return data(); }
-	const T *operator->() const noexcept { return std::addressof(data()); }
+	[[gnu::always_inline]] const T *operator->() const noexcept
+	{
+		return std::addressof(data());
+	}
 	/** The result of decoding. APUS_ELIMIT asks for a larger ReaderOptions::value_bytes. */
-	Status status() const noexcept
+	[[gnu::always_inline]] Status status() const noexcept
 	{
 		data();
 		return Status(slot().code);
@@ -105,11 +111,11 @@ public:
 	 *  the range, so that `best = &sample` is still valid after the loop. */
 	Sample *operator&() const noexcept
 	{
-		const std::lock_guard<std::mutex> guard(batch_->lock);
+		const std::lock_guard<detail::SpinLock> guard(batch_->lock);
 		void *&self = slot().self;
 
 		/* That Sample is never destroyed, so its reference does not count. */
-		if (!self && (self = batch_->memory.take<Sample>(1)))
+		if (!self && (self = batch_->memory().take<Sample>(1)))
 			new (self) Sample(Batch::Ref(batch_.get()), idx_);
 		return self ? static_cast<Sample *>(self) : const_cast<Sample *>(this);
 	}
@@ -120,26 +126,31 @@ private:
 	Sample(Batch::Ref batch, uint32_t idx) noexcept : batch_(std::move(batch)), idx_(idx) {}
 
 	Batch::Slot &slot() const noexcept { return batch_->slots[idx_]; }
-	const void *resolve() const noexcept
+	[[gnu::always_inline]] const void *resolve() const noexcept
 	{
-		const void *value = detail::image_of<T>(batch_->reader, native());
-		std::unique_lock<std::mutex> guard(batch_->lock, std::defer_lock);
+		const void *image = detail::image_of<T>(batch_->reader, native());
 
-		if (!value) {
-			guard.lock();
-			/* Relaxed: the lock orders it. */
-			value = slot().value.load(std::memory_order_relaxed);
-		}
-		if (!value)
-			value = build();
+		if (!image)
+			return build_once();
+		/* Relaxed: the payload was there before the range. */
+		slot().value.store(image, std::memory_order_relaxed);
+		return image;
+	}
+	const void *build_once() const noexcept
+	{
+		const std::lock_guard<detail::SpinLock> guard(batch_->lock);
+		std::atomic<const void *> &shared = slot().value;
+		const void *value = shared.load(std::memory_order_relaxed); /* the lock orders it */
+
 		/* Release: pairs with the acquire in data(), for the value and its code. */
-		slot().value.store(value, std::memory_order_release);
+		if (!value)
+			shared.store(value = build(), std::memory_order_release);
 		return value;
 	}
 	const T *build() const noexcept
 	{
 		size_t bytes = sizeof(T) + (alignof(T) > 8 ? alignof(T) : 0);
-		void *room = batch_->memory.take<char>(bytes);
+		void *room = batch_->memory().take<char>(bytes);
 
 		if (!room) {
 			static T none;
@@ -160,7 +171,7 @@ private:
 			return detail::convert_sample(batch_->reader, native(), *new (room) T);
 		} else if constexpr (is_topic_type<T>) {
 			return detail::view(batch_->reader, type_of<T>(), native(), room,
-					    batch_->memory);
+					    batch_->memory());
 		} else {
 			return apus_sample_value(batch_->reader, &native(), room);
 		}
@@ -260,24 +271,25 @@ public:
 	}
 	/** `fill(batch)` adds up to `max` samples, or all if that is 0. It returns an error or a count. */
 	template <class Fill>
-	Samples(const detail::View<apus_reader> &view, uint32_t max, bool is_take,
-		Fill fill) noexcept
+	[[gnu::always_inline]] Samples(const detail::View<apus_reader> &view, uint32_t max,
+				       bool is_take, Fill fill) noexcept
 	{
 		apus_reader *const reader = view.native();
-		Batch::Ref batch = reader ? Batch::open(reader) : nullptr;
+		Batch::Ref batch = reader ? Batch::open(reader) : Batch::Ref();
 
 		count_ = batch ? fill(*batch) : reader ? APUS_ENOMEM : APUS_ECLOSED;
 		if (count_ >= 0 && batch->count > 0)
-			count_ = batch->seal() ? static_cast<int>(batch->count) : APUS_ENOMEM;
+			count_ = static_cast<int>(batch->count);
 		detail::note_access(
 			reader,
 			count_ > 0 && (is_take || !batch->samples[count_ - 1].info.read_before),
 			size() == max, is_take);
 		if (count_ < 0)
-			fail(reader);
+			fail(reader, count_);
 		if (count_ <= 0)
 			return;
-		batch->owner = view.share();
+		if (view.has_owner())
+			batch->owner = view.share();
 		batch_ = std::move(batch);
 	}
 	Samples(Samples &&other) noexcept
@@ -322,16 +334,16 @@ private:
 			it.kept_ = at(*batch_, 0);
 		return it;
 	}
-	[[gnu::cold]] void fail(const apus_reader *reader) const noexcept
+	[[gnu::cold]] static void fail(const apus_reader *reader, int code) noexcept
 	{
-		if (count_ == APUS_ELIMIT)
+		if (code == APUS_ELIMIT)
 			detail::log_failure(
 				0,
 				"a take or read has failed, because all loans are in use; end "
 				"older ranges, and keep values in place of copies of Sample",
 				apus_reader_topic(reader));
 		else
-			detail::log_failure(count_, "a take or read has failed",
+			detail::log_failure(code, "a take or read has failed",
 					    apus_reader_topic(reader));
 	}
 
@@ -347,8 +359,9 @@ template <class T, uint32_t N> using SamplesOf = Samples<T, N ? N : Batch::usual
 
 /** Takes or reads through `lend(samples_out, max, select)`. */
 template <class T, uint32_t N, bool is_take, class Lend>
-SamplesOf<T, N> access(const View<apus_reader> &view, const apus_select *select, bool may_select,
-		       Lend lend) noexcept
+[[gnu::always_inline]] inline SamplesOf<T, N> access(const View<apus_reader> &view,
+						     const apus_select *select, bool may_select,
+						     Lend lend) noexcept
 {
 	return {view, N, is_take, [&](Batch &batch) {
 			if constexpr (N > 0)
