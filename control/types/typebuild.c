@@ -120,6 +120,7 @@ static const struct apus_type *primitive(uint8_t kind)
 	case APUS_TK_FLOAT32: return &apus_type_float32;
 	case APUS_TK_FLOAT64: return &apus_type_float64;
 	case APUS_TK_CHAR8: return &apus_type_char;
+	case APUS_TK_CHAR16: return &apus_type_wchar;
 	default: return NULL;
 	}
 }
@@ -443,10 +444,19 @@ static const struct apus_type *build_union(struct build *b, const struct apus_wi
 
 /* ---- by name ------------------------------------------------------------------------------------ */
 
+/* The commands describe a wchar as this alias (IDL_WCHAR_UNIT). */
+static const struct apus_type wchar_unit = {.name = "apus_wchar_unit",
+					    .kind = APUS_KIND_UINT16,
+					    .bit_bound = APUS_WSTRING_BITS,
+					    .size_bytes = sizeof(uint16_t),
+					    .align_bytes = _Alignof(uint16_t)};
+
 static const struct apus_type *build_object(struct build *b, const struct apus_wire_type_object *o)
 {
 	switch (o->kind) {
-	case APUS_TK_ALIAS: return build_ref(b, o->inner);
+	case APUS_TK_ALIAS:
+		return o->name && strcmp(o->name, wchar_unit.name) == 0 ? &wchar_unit
+									: build_ref(b, o->inner);
 	case APUS_TK_ENUM:
 	case APUS_TK_BITMASK: return build_labels(b, o);
 	case APUS_TK_STRUCTURE: return build_struct(b, o);
@@ -504,7 +514,7 @@ bool apus_ctl_type_has_stand_in(const struct apus_type *type)
 	for (uint32_t i = 0; i < type->member_count; i++)
 		if (apus_ctl_type_has_stand_in(type->members[i].type))
 			return true;
-	return type->name == wstring_unit ||
+	return type->name == wstring_unit || type == &wchar_unit ||
 	       (type->element && apus_ctl_type_has_stand_in(type->element));
 }
 

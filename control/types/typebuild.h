@@ -24,7 +24,7 @@ struct apus_ctl_built;
 /**
  * Builds the descriptor of a complete struct type, all of whose parts are known. information: what its
  * endpoints announce; it becomes the descriptor's type_information.
- * Returns 0; APUS_ENOENT (a part is not known), APUS_ENOTSUP (wchar, long double, map, bitset, types
+ * Returns 0; APUS_ENOENT (a part is not known), APUS_ENOTSUP (long double, map, bitset, types
  * that contain themselves, anything else a descriptor cannot say), APUS_ELIMIT, APUS_ENOMEM.
  */
 int apus_ctl_type_build(const struct apus_ctl_types *types,

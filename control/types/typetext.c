@@ -95,7 +95,7 @@ static void put_type(struct printer *p, const struct apus_type *type)
 	} else if (type->kind == APUS_KIND_ARRAY) {
 		put(p, "array_%d", index_of(p, type));
 	} else {
-		put(p, "%s", names[type->kind]);
+		put(p, "%s", apus_type_is_wchar(type) ? "wchar" : names[type->kind]);
 	}
 }
 
@@ -202,6 +202,8 @@ static void put_label(struct printer *p, const struct apus_type *discriminator, 
 		put(p, "case %s: ", value ? "TRUE" : "FALSE");
 	else if (discriminator->kind == APUS_KIND_CHAR && value >= ' ' && value < 127)
 		put(p, "case '%s%c': ", value == '\'' || value == '\\' ? "\\" : "", (int)value);
+	else if (apus_type_is_wchar(discriminator))
+		put(p, "case L'\\u%04" PRIx64 "': ", (uint64_t)value);
 	else
 		put(p, "case %" PRId64 ": ", value);
 }
@@ -220,6 +222,8 @@ static void put_union(struct printer *p, const struct apus_type *type, const cha
 		for (uint32_t j = 0; j < m->case_count; j++)
 			put_label(p, type->element, m->cases[j]);
 		put(p, "%s%s", m->is_default ? "default: " : "", m->external ? "@external " : "");
+		if (type->extensibility == APUS_MUTABLE && m->id != (i ? m[-1].id : 0) + 1)
+			put(p, "@id(%" PRIu32 ") ", m->id);
 		put_member_name(p, m);
 	}
 	indent(p);

@@ -8,6 +8,7 @@
  *
  * In-memory shapes:
  *   primitives   the C type of the same width (`bool`, `char`, `uint8_t` for OCTET)
+ *                A `wchar` is a UINT16 with `bit_bound` APUS_WSTRING_BITS: one UTF-16 code unit.
  *   ENUM         int8_t, int16_t or int32_t by bit_bound (0 is 32)
  *   BITMASK      unsigned of 8/16/32/64 bits by bit_bound
  *   STRING       bound > 0: char[bound + 1] inline, NUL-terminated;
@@ -62,7 +63,7 @@ enum apus_kind {
 enum apus_extensibility {
 	APUS_FINAL = 0,
 	APUS_APPENDABLE = 1,
-	APUS_MUTABLE = 2, /**< STRUCT only */
+	APUS_MUTABLE = 2,
 };
 
 /** In-memory image of a SEQUENCE. In a decoded sample `data` points into the caller's arena. */
@@ -158,7 +159,7 @@ struct apus_type {
 	uint32_t dim_count;   /**< entries of `dims`: 0, or 2 and more with the product `bound` */
 };
 
-/** `bit_bound` of a SEQUENCE that is a `wstring`. */
+/** `bit_bound` of a SEQUENCE that is a `wstring`, and of a UINT16 that is a `wchar`. */
 #define APUS_WSTRING_BITS 16
 
 /** True if the type is a `wstring`. Any thread. */
@@ -167,11 +168,17 @@ static inline bool apus_type_is_wstring(const struct apus_type *type)
 	return type->kind == APUS_KIND_SEQUENCE && type->bit_bound == APUS_WSTRING_BITS;
 }
 
+/** True if the type is a `wchar`. Any thread. */
+static inline bool apus_type_is_wchar(const struct apus_type *type)
+{
+	return type->kind == APUS_KIND_UINT16 && type->bit_bound == APUS_WSTRING_BITS;
+}
+
 /** Descriptors of the primitives, for use in member tables. */
 extern APUS_API const struct apus_type apus_type_bool, apus_type_octet, apus_type_char,
 	apus_type_int8, apus_type_uint8, apus_type_int16, apus_type_uint16, apus_type_int32,
 	apus_type_uint32, apus_type_int64, apus_type_uint64, apus_type_float32, apus_type_float64,
-	apus_type_string;
+	apus_type_string, apus_type_wchar;
 
 /** CDR data representations (XTypes 1.3 §7.6.3.1.1). */
 enum apus_representation {
@@ -232,7 +239,7 @@ APUS_API int apus_type_encode(const struct apus_type *type, const void *sample, 
 			      bool key_only, void *out, size_t out_bytes);
 
 /**
- * For a language binding that refuses a value itself. `member` points at a string or sequence inside
+ * For a language binding that refuses a value itself. `member` points at a wchar, string or sequence inside
  * `sample`. Records its path and `problem` ("holds a NUL") for apus_last_error().
  * Returns APUS_EENCODING, or APUS_EINVAL for NULL. Any thread; does not allocate.
  */

@@ -5,7 +5,7 @@ from ._arrays import Batch, Sample, State
 from ._cast import DtypeWarning, fit_arrays_by_value
 from ._declare import (Bound, Case, DefaultCase, External, Id, Key, MustUnderstand, Shape, char, default, deserialize,
                        dtype, enum, float32, float64, int8, int16, int32, int64, octet, ros_wstring, serialize, struct,
-                       uint8, uint16, uint32, uint64, union, wstring)
+                       uint8, uint16, uint32, uint64, union, wchar, wstring)
 from ._entity import EndpointInfo, Mismatch, Status
 from ._errors import ClosedError, DeniedError, Error, InvalidError, LimitError, LostError, NotFoundError, Timeout
 from ._load import load_idl, load_msg
@@ -23,5 +23,6 @@ __all__ = [
     "NotFoundError", "Participant", "ParticipantInfo", "Reader", "Recording", "Replier", "Request", "Requester",
     "Sample", "Shape", "State", "Status", "Timeout", "Writer", "char", "default", "deserialize", "dtype", "enum",
     "fit_arrays_by_value", "float32", "float64", "int8", "int16", "int32", "int64", "load_idl", "load_msg", "octet",
-    "read_recording", "ros_wstring", "serialize", "struct", "uint8", "uint16", "uint32", "uint64", "union", "wstring",
+    "read_recording", "ros_wstring", "serialize", "struct", "uint8", "uint16", "uint32", "uint64", "union", "wchar",
+    "wstring",
 ]

@@ -147,6 +147,8 @@ def _fill(out: NDArray[Any], model: Type, values: list[Any]) -> None:
         out[:] = elements.reshape(out.shape)
     elif out.dtype.kind == "S":
         out[:] = [text.encode("latin-1" if model.kind == Kind.CHAR else "utf-8", "surrogateescape") for text in values]
+    elif model.is_wchar:
+        out[:] = list(map(ord, values))
     elif model.form == Form.TIME:
         out.view(np.int64)[:] = list(map(_times.number_of, values))
     elif values:

@@ -42,6 +42,8 @@ def _type_of(model: Type) -> Any:
 
 def _plain(value: Any, model: Type, level: int = 1) -> Any:
     """A value as the lists and dicts that pyarrow reads."""
+    if model.is_wchar and isinstance(value, str):
+        return ord(value)
     if value is None or isinstance(value, str):
         return value
     if model.kind >= Kind.STRUCT:

@@ -13,7 +13,7 @@ ALIKE = {Kind.CHAR: "int8", Kind.INT64: "int64"}
 
 def _kind(model: Type) -> str:
     if model.kind < Kind.STRING:
-        return ALIKE.get(model.kind, model.dtype.name)
+        return "wchar" if model.is_wchar else ALIKE.get(model.kind, model.dtype.name)
     return "wstring" if model.form == Form.TEXT else f"{model.kind.name.lower()}{list(model.dims) or ''}"
 
 

@@ -36,6 +36,7 @@ class Mark(Enum):
     DEFAULT_CASE = 4
     WIDE = 5
     ROS_WIDE = 6
+    WIDE_CHAR = 7
 
 
 Key, External, MustUnderstand, DefaultCase = Mark.KEY, Mark.EXTERNAL, Mark.MUST_UNDERSTAND, Mark.DEFAULT_CASE
@@ -51,6 +52,7 @@ int64 = Annotated[int, Kind.INT64]
 uint64 = Annotated[int, Kind.UINT64]
 float32 = Annotated[float, Kind.FLOAT32]
 float64 = Annotated[float, Kind.FLOAT64]
+wchar = Annotated[str, Mark.WIDE_CHAR]
 wstring = Annotated[str, Mark.WIDE]
 ros_wstring = Annotated[str, Mark.ROS_WIDE]
 
@@ -157,6 +159,8 @@ def _type_of(hint: Any, marks: Sequence[object]) -> Type:
                     inner=collection[0], form=collection[1])
     if dims or bound and hint is not str:
         raise TypeError("Shape needs an NDArray, bytes or a list for each dimension; Bound needs those or a str")
+    if Mark.WIDE_CHAR in marks:
+        return Type(Kind.UINT16, bit_bound=WSTRING_BITS)
     if Mark.WIDE in marks:
         return Type(Kind.SEQUENCE, bit_bound=WSTRING_BITS, bound=2 * bound, inner=Type(Kind.OCTET), form=Form.TEXT)
     if Mark.ROS_WIDE in marks:
@@ -194,7 +198,7 @@ def _declare(cls: Any, kind: Kind, name: str | None, extensibility: str, identit
         discriminator = _member_of(cls, fields.pop(0), hints["discriminator"], 0, False).type
     members: list[Member] = []
     for field in fields:
-        id = members[-1].id + 1 if members else 0
+        id = members[-1].id + 1 if members else int(kind == Kind.UNION and extensibility == "mutable")
         members.append(_member_of(cls, field, hints[field.name], id, kind == Kind.UNION))
     model = Type(kind, name or cls.__name__, EXTENSIBILITIES.index(extensibility), inner=discriminator,
                  members=members, cls=cls, bit_bound=xcdr)

@@ -93,9 +93,9 @@ def import_type(kind: int, name: str | None, extensibility: int, bit_bound: int,
         model.cls = _class_of(model)
         model.cls.__apus_type__ = model
         copyreg.pickle(model.cls, _reduce)
-    elif bit_bound == WSTRING_BITS or name == "wstring":
+    elif inner and bit_bound == WSTRING_BITS or name == "wstring":
         model.form = Form.TEXT
-    elif inner and inner.kind in PRIMITIVES and inner.kind != Kind.CHAR:
+    elif inner and inner.kind in PRIMITIVES and inner.kind != Kind.CHAR and not inner.is_wchar:
         model.form = Form.ARRAY
     return _imported.setdefault(key, model)
 

@@ -119,6 +119,11 @@ class Type:
         assert self.inner
         return self.inner
 
+    @property
+    def is_wchar(self) -> bool:
+        """Such a value is a str of one character, and a uint16 in arrays."""
+        return self.kind == Kind.UINT16 and self.bit_bound == WSTRING_BITS
+
     def _lay_out(self) -> tuple[int, int]:
         if self.kind < Kind.STRING:
             return self.dtype.itemsize, self.dtype.itemsize
@@ -193,14 +198,14 @@ class Type:
             return self._initial_union()
         if self.form == Form.TIME:
             return _times.time_of(self.cls, 0)
-        return "\0" if self.kind == Kind.CHAR else self.dtype.type(0).item()
+        return "\0" if self.kind == Kind.CHAR or self.is_wchar else self.dtype.type(0).item()
 
     def _initial_list(self, dims: tuple[int, ...]) -> Any:
         return [self._initial_list(dims[1:]) for _ in range(dims[0])] if dims else self.element.initial()
 
     def _initial_union(self) -> Any:
         value = self.element.initial()
-        number = 0 if self.element.kind == Kind.CHAR else value
+        number = 0 if isinstance(value, str) else value
         selected = [m for m in self.members if number in m.cases] or [m for m in self.members if m.is_default]
         return self.cls(value, **{m.attribute: m.initial() for m in selected})
 

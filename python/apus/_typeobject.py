@@ -16,7 +16,7 @@ MINIMAL, COMPLETE, BOTH = 0xf1, 0xf2, 0xf3
 CODES = {Kind.BOOL: 0x01, Kind.OCTET: 0x02, Kind.UINT8: 0x02, Kind.INT16: 0x03, Kind.INT32: 0x04, Kind.INT64: 0x05,
          Kind.UINT16: 0x06, Kind.UINT32: 0x07, Kind.UINT64: 0x08, Kind.FLOAT32: 0x09, Kind.FLOAT64: 0x0a,
          Kind.CHAR: 0x10, Kind.INT8: 0x0c}
-STANDARD_UINT8 = 0x0d
+STANDARD_UINT8, CHAR16 = 0x0d, 0x11
 NAMED = {Kind.ENUM: 0x40, Kind.BITMASK: 0x41, Kind.STRUCT: 0x51, Kind.UNION: 0x52}
 STRING8, STRING16, SEQUENCE, ARRAY = 0x70, 0x72, 0x80, 0x90
 DISCARD, EXTERNAL, OPTIONAL, MUST_UNDERSTAND, KEY, DEFAULT = 0x01, 0x04, 0x08, 0x10, 0x20, 0x40
@@ -87,7 +87,7 @@ class _Objects:
 
     def put_id(self, out: _Cdr, type: Type) -> None:
         if type.kind in CODES or type.kind in NAMED:
-            out.extend(self.id_of(type) if type.kind in NAMED else [self.codes[type.kind]])
+            out.extend(self.id_of(type) if type.kind in NAMED else [CHAR16 if type.is_wchar else self.codes[type.kind]])
             return
         is_wide = type.bit_bound == WSTRING_BITS
         bounds = type.dims or (type.bound >> is_wide,)

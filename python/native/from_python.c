@@ -191,6 +191,18 @@ static bool convert_char(PyObject *object, uint8_t *out)
 	return true;
 }
 
+static bool convert_wchar(PyObject *text, void *out)
+{
+	const Py_UCS4 code =
+		PyUnicode_GetLength(text) == 1 ? PyUnicode_ReadChar(text, 0) : UINT32_MAX;
+	const uint16_t unit = (uint16_t)code;
+
+	if (code > UINT16_MAX)
+		return wrong_type("one character up to U+FFFF", text);
+	memcpy(out, &unit, sizeof(unit));
+	return true;
+}
+
 /* Text that was received with invalid bytes is written with the same bytes. */
 static const char *bytes_of_text(struct scratch *s, PyObject *object, Py_ssize_t *bytes_out)
 {
@@ -382,6 +394,8 @@ static bool convert(struct conversion *c, const struct apus_type *type, PyObject
 			convert_discriminator(c, n, object, out)) &&
 		       convert_members(c, n, object, out, place);
 	default:
+		if (apus_type_is_wchar(type) && PyUnicode_Check(object))
+			return convert_wchar(object, out);
 		/* An array has __index__() too, which ignores its mask. */
 		if (!PyLong_CheckExact(object) &&
 		    (!PyIndex_Check(object) || PySequence_Check(object) ||

@@ -189,7 +189,9 @@ PyObject *to_python(const struct apus_type *type, const void *value, struct loan
 	}
 	case APUS_KIND_STRUCT: return struct_of(node_of(type), value, loan);
 	case APUS_KIND_UNION: return union_of(node_of(type), value, loan);
-	default: return PyLong_FromLongLong(integer_of(type, value));
+	default:
+		return apus_type_is_wchar(type) ? PyUnicode_FromOrdinal(LOAD(uint16_t, value))
+						: PyLong_FromLongLong(integer_of(type, value));
 	}
 }
 

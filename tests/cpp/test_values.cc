@@ -170,6 +170,19 @@ static void strings_of_each_length_follow_each_other(const Participant &particip
 	}
 }
 
+static void wide_characters_and_mutable_unions_work(const Participant &participant)
+{
+	Pair<Wide> pair(participant, "Wide", apus::Filter("mark.grade = %0", L'\u03a9'));
+	Wide wide = {L'\u00e9', {L'a', EURO}, {L'\uffff'}, L'x', {}};
+
+	wide.mark.price(2.5);
+	CHECK(Wide().id == wide.id && wide.mark._d() == L'\u20ac' && pair.writer.write(wide));
+	wide.mark.grade(L'\u03a9');
+	CHECK(pair.carries(wide));
+	wide.text.push_back(L'\U0001f426');
+	CHECK(std::strstr(pair.writer.write(wide).message(), "text[1] is beyond U+FFFF"));
+}
+
 static void a_fixed_layout_is_used_in_place(const Participant &participant)
 {
 	const Writer<shop::Solid> writer(participant, "Solids", {}, {1});
@@ -236,6 +249,7 @@ int main()
 	a_reused_value_needs_no_memory_and_keeps_nothing(participant);
 	what_does_not_fit_is_refused(participant);
 	strings_of_each_length_follow_each_other(participant);
+	wide_characters_and_mutable_unions_work(participant);
 	a_fixed_layout_is_used_in_place(participant);
 	conditions_and_services_take_values(participant);
 	ros_takes_values();

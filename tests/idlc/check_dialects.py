@@ -138,6 +138,13 @@ class Dialects(unittest.TestCase):
                 self.assertEqual(done.returncode, 0 if compiles else 1, done.stderr)
                 self.assertRegex(done.stderr, "s.idl:2:.*" + part)
 
+    def test_only_a_missing_extensibility_gets_a_notice(self):
+        for idl, notice in (("@appendable struct B { long a; }; struct S : B { long b; };", "^$"),
+                            ("@final struct B { long a; };\nstruct S { B b; };", "s.idl:2:.*S .*--extensibility")):
+            (self.folder / "s.idl").write_text(idl)
+            self.assertRegex(subprocess.run([COMPILER, "s.idl"], cwd=self.folder, capture_output=True, text=True,
+                                            timeout=60, check=True).stderr, notice)
+
     def test_reading_of_release_0_4(self):
         idl = '#pragma DCPS_DATA_KEY "m::S a"\nmodule m { struct S { long a; long b; //@Optional\n}; };'
         self.assertEqual(self.source_of(idl, "--legacy-idl"), self.source_of(PLAIN))

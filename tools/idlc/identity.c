@@ -4,8 +4,8 @@
  *   #define TYPE_INFO_CDR_m_T (unsigned char []){ 0x60, 0x00, … }
  * with TYPE_MAP_CDR_ for the mapping. Version 11 adds a `const`.
  *
- * Only the Apus back-end can undo IDL_MARK, so it compiles the types that have one. It is not used
- * for all types, because the commands can be installed without it.
+ * Only the Apus back-end can undo IDL_MARK, and take a mutable union, so it compiles such types. It is not
+ * used for all types, because the commands can be installed without it.
  */
 #include "tools/idlc/identity.h"
 
@@ -17,12 +17,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+static bool has_mutable_union(const struct apus_type *type)
+{
+	bool has = type->kind == APUS_KIND_UNION && type->extensibility == APUS_MUTABLE;
+
+	for (uint32_t i = 0; i < type->member_count && !has; i++)
+		has = has_mutable_union(type->members[i].type);
+	return has || (type->element && has_mutable_union(type->element));
+}
+
 /* Returns the C file that idlc makes of `idl`; NULL with the reason in `*why_out`. */
 static const char *generate(const char *directory, const char *idl, const char *extensibility,
-			    const char **why_out)
+			    const struct apus_type *type, const char **why_out)
 {
 	const char *path = idl_printf("%s/type.idl", directory);
-	const char *back_end = idl && strstr(idl, IDL_MARK) ? idl_locate_back_end() : "c";
+	const char *back_end = (idl && strstr(idl, IDL_MARK)) || has_mutable_union(type)
+				       ? idl_locate_back_end()
+				       : "c";
 	const char *const arguments[] = {"idlc",
 					 "-l",
 					 back_end,
@@ -94,7 +105,7 @@ void idl_load_identity(struct idl_outline *outline, const char *extensibility,
 	directory = idl_scratch_create();
 	if (directory) {
 		text = generate(directory, idl_outline_text(outline, node->type.name),
-				extensibility, &why);
+				extensibility, &node->type, &why);
 		idl_scratch_remove(directory);
 	}
 	if (!text || !set_identity(text, node))

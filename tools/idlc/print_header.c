@@ -52,6 +52,7 @@ static const char *describe(const struct apus_type *type)
 	switch (type->kind) {
 	case APUS_KIND_ENUM:
 	case APUS_KIND_BITMASK: return n->c_name;
+	case APUS_KIND_UINT16: return apus_type_is_wchar(type) ? "wchar: one UTF-16 unit" : NULL;
 	case APUS_KIND_SEQUENCE: {
 		struct idl_c_type c = idl_c_type(type->element);
 		size_t length = strlen(c.before);

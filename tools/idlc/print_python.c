@@ -135,7 +135,11 @@ static void print_value(FILE *out, const struct apus_type *t, const void *value)
 		break;
 	case APUS_KIND_ARRAY: print_elements(out, t, value, t->bound); break;
 	case APUS_KIND_SEQUENCE: print_elements(out, t, sequence->data, sequence->length); break;
-	default: print_integer(out, t, value);
+	default:
+		if (apus_type_is_wchar(t))
+			fprintf(out, "\"\\u%04x\"", *(const uint16_t *)value);
+		else
+			print_integer(out, t, value);
 	}
 }
 
@@ -157,7 +161,9 @@ static void print_bare_hint(const struct module *m, const struct apus_type *t)
 {
 	const uint32_t levels = t->dim_count ? t->dim_count : 1;
 
-	if (t->kind < APUS_KIND_ENUM) {
+	if (apus_type_is_wchar(t)) {
+		fputs("_apus.wchar", m->out);
+	} else if (t->kind < APUS_KIND_ENUM) {
 		fprintf(m->out, t->kind == APUS_KIND_BOOL ? "%s" : "_apus.%s", primitives[t->kind]);
 	} else if (is_text(t)) {
 		fputs(!t->element               ? "str"
@@ -166,7 +172,8 @@ static void print_bare_hint(const struct module *m, const struct apus_type *t)
 		      m->out);
 	} else if (t->kind != APUS_KIND_ARRAY && t->kind != APUS_KIND_SEQUENCE) {
 		print_name(m, t->name);
-	} else if (t->element->kind < APUS_KIND_ENUM && !holds(t, APUS_KIND_CHAR)) {
+	} else if (t->element->kind < APUS_KIND_ENUM && !holds(t, APUS_KIND_CHAR) &&
+		   !apus_type_is_wchar(t->element)) {
 		fprintf(m->out, "_NDArray[_np.%s]",
 			holds(t, APUS_KIND_BOOL)    ? "bool_"
 			: holds(t, APUS_KIND_OCTET) ? "uint8"
@@ -268,7 +275,10 @@ static void print_class(const struct module *m, const struct apus_type *t)
 		print_hint(m, t->element);
 	fputc('\n', m->out);
 	for (uint32_t i = 0; i < t->member_count; i++)
-		print_member(m, &t->members[i], i ? t->members[i - 1].id + 1 : 0, is_union);
+		print_member(m, &t->members[i],
+			     i ? t->members[i - 1].id + 1
+			       : is_union && t->extensibility == APUS_MUTABLE,
+			     is_union);
 }
 
 static void print_enum(const struct module *m, const struct apus_type *t)

@@ -4,6 +4,8 @@
 #include "tools/idlc/print.h"
 #include "tools/idlc/print_python.h"
 
+#include <string.h>
+
 static const struct apus_type *type_of_literal(const void *literal)
 {
 	switch (idl_type(literal)) {
@@ -33,13 +35,16 @@ static const struct apus_type *type_of_literal(const void *literal)
 
 static struct python_item constant_of(const idl_const_t *node, const char *name)
 {
-	const void *value = node->const_expr;
+	const void *value = node->const_expr, *type = node->type_spec;
 
 	if (idl_is_enumerator(value))
 		return (struct python_item){name, &apus_type_int32,
 					    &((const idl_enumerator_t *)value)->value.value};
-	return (struct python_item){name, type_of_literal(value),
-				    &((const idl_literal_t *)value)->value};
+	while (idl_is_declarator(type) && strcmp(idl_identifier(type), IDL_WCHAR_UNIT) != 0)
+		type = idl_type_spec(type);
+	return (struct python_item){
+		name, idl_is_declarator(type) ? &apus_type_wchar : type_of_literal(value),
+		&((const idl_literal_t *)value)->value};
 }
 
 /* Returns the new count. With NULL items it only counts. */

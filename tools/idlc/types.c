@@ -60,7 +60,8 @@ static struct idl_type_node *predefined(struct idl_types *t, const struct apus_t
 	struct idl_type_node *n;
 
 	for (n = t->first; n; n = n->next)
-		if (n->predefined && n->type.kind == type->kind)
+		if (n->predefined && n->type.kind == type->kind &&
+		    n->type.bit_bound == type->bit_bound)
 			return n;
 	n = idl_zalloc(sizeof(*n));
 	n->type = *type;
@@ -110,6 +111,15 @@ static struct idl_type_node *build_string(struct idl_types *t, const void *spec,
 	n->type.size_bytes = n->type.bound + 1;
 	n->type.align_bytes = 1;
 	return append(t, n);
+}
+
+static struct idl_type_node *build_wchar(struct idl_types *t)
+{
+	struct idl_type_node *n = predefined(t, &apus_type_wchar, "apus_type_wchar");
+
+	/* Text from identity.c declares the unit itself, and asks for type information. */
+	n->wide = !idl_outline_find(t->outline, NULL, IDL_WCHAR_UNIT);
+	return n;
 }
 
 static bool is_wstring(const void *sequence)
@@ -608,6 +618,28 @@ static bool build_case(struct idl_types *t, const idl_case_t *node, struct idl_t
 	return count_weight(t, n, type) && build_labels(t, node, m);
 }
 
+/* The ids of a mutable union are on the wire. Its cases count from 1, because 0 is the discriminator;
+ * the front end may count from 0. The tree gets the ids too, for the type information. */
+static bool number_cases(struct idl_types *t, const idl_union_t *node, struct apus_member *members)
+{
+	uint32_t count = 0, counted = 0;
+
+	for (const idl_case_t *c = node->cases; c; c = idl_next(c), count++) {
+		const uint32_t given = c->declarator->id.value;
+		const bool is_next = count ? given == counted + 1 : given <= 1; /* not a hash */
+
+		members[count].id = c->declarator->id.annotation || !is_next ? given
+				    : count ? members[count - 1].id + 1
+					    : 1;
+		c->declarator->id.value = members[count].id;
+		counted = given;
+		for (uint32_t i = 0; i < count; i++)
+			if (members[i].id == members[count].id)
+				idl_refuse(t, c, "an earlier case has this id; cases count from 1");
+	}
+	return !t->problem;
+}
+
 /* The cases share one place: behind the discriminator, aligned for the strictest of them. */
 static bool place_cases(struct idl_types *t, struct idl_type_node *n, struct apus_member *members)
 {
@@ -643,11 +675,8 @@ static struct idl_type_node *build_union(struct idl_types *t, const idl_union_t 
 
 	if (!limits_kept(t, node, n, count))
 		return NULL;
-	if (node->extensibility.value == IDL_MUTABLE || node->switch_type_spec->key.value) {
-		idl_refuse(t, node,
-			   node->switch_type_spec->key.value
-				   ? "@key on a discriminator not supported"
-				   : "mutable unions not supported");
+	if (node->switch_type_spec->key.value) {
+		idl_refuse(t, node, "@key on a discriminator not supported");
 		return NULL;
 	}
 	remember(t, n);
@@ -659,12 +688,15 @@ static struct idl_type_node *build_union(struct idl_types *t, const idl_union_t 
 	n->type.element = &discriminator->type;
 	n->type.members = members;
 	n->depth = 1;
+	n->wide = discriminator->wide;
 	IDL_FOREACH(c, node->cases)
 	{
 		if (!build_case(t, c, n, &members[n->type.member_count]))
 			return NULL;
 		n->type.member_count++;
 	}
+	if (n->type.extensibility == APUS_MUTABLE && !number_cases(t, node, members))
+		return NULL;
 	if (!place_cases(t, n, members) || !limits_kept(t, node, n, count))
 		return NULL;
 	return append(t, n);
@@ -709,6 +741,8 @@ static struct idl_type_node *build_declared(struct idl_types *t, const void *nod
 /* A type as a member or element names it. where: the declaration to report errors at. */
 static struct idl_type_node *build_spec(struct idl_types *t, const void *spec, const void *where)
 {
+	if (idl_is_declarator(spec) && strcmp(idl_identifier(spec), IDL_WCHAR_UNIT) == 0)
+		return build_wchar(t);
 	if (idl_is_declarator(spec)) /* the name a typedef gives */
 		return build_array(t, spec, build_spec(t, idl_type_spec(spec), where));
 	if (idl_is_struct(spec) || idl_is_union(spec) || idl_is_enum(spec) || idl_is_bitmask(spec))

@@ -31,7 +31,7 @@ struct idl_type_node {
 	bool foreign;        /* declared in an included file */
 	bool predefined;     /* one of libapus's own descriptors */
 	bool topic;          /* not @nested: carries type information */
-	bool wide;           /* it holds a wstring */
+	bool wide;           /* it holds a wstring or wchar */
 	const char *problem; /* why it has no descriptor; such a type is in `declared` only */
 	bool used;           /* for the printer: something printed refers to it */
 	struct idl_type_node *next;          /* all types, each behind those it uses */
@@ -57,7 +57,7 @@ static inline const struct idl_type_node *idl_type_of(const struct apus_type *ty
 	return (const struct idl_type_node *)(const void *)type;
 }
 
-/** True if a type carries type information. Front end 0.10 cannot describe a wstring. */
+/** True if a type carries type information. Front end 0.10 cannot describe a wstring or wchar. */
 static inline bool idl_has_identity(const struct idl_type_node *n)
 {
 	return n->topic && !n->wide;

@@ -40,6 +40,69 @@ static void configure(idl_pstate_t *pstate, const struct idl_input *input,
 #endif
 }
 
+/* Two notices of the front end mislead. Apus takes the members of a base as the first members, as
+ * XTypes does, so an appendable base is safe. warn_of_extensibility() replaces the other notice. */
+#if IDL_VERSION_MAJOR >= 11
+static bool (*users_choice)(idl_warning_t);
+
+static bool is_wanted(idl_warning_t warning)
+{
+	return warning != IDL_WARN_INHERIT_APPENDABLE &&
+	       warning != IDL_WARN_IMPLICIT_EXTENSIBILITY &&
+	       (!users_choice || users_choice(warning));
+}
+
+static bool parse(idl_pstate_t *pstate, const char *text)
+{
+	bool good;
+
+	users_choice = pstate->track_warning;
+	pstate->track_warning = is_wanted;
+	good = idl_parse_string(pstate, text) == IDL_RETCODE_OK;
+	pstate->track_warning = users_choice;
+	return good;
+}
+#else
+static bool parse(idl_pstate_t *pstate, const char *text)
+{
+	const size_t count = pstate->config.n_disable_warnings;
+	idl_warning_t *muted = idl_zalloc((count + 2) * sizeof(*muted));
+	bool good;
+
+	for (size_t i = 0; i < count; i++)
+		muted[i] = pstate->config.disable_warnings[i];
+	muted[count] = IDL_WARN_INHERIT_APPENDABLE;
+	muted[count + 1] = IDL_WARN_IMPLICIT_EXTENSIBILITY;
+	pstate->config.disable_warnings = muted;
+	pstate->config.n_disable_warnings = count + 2;
+	good = idl_parse_string(pstate, text) == IDL_RETCODE_OK;
+	pstate->config.n_disable_warnings = count;
+	return good;
+}
+#endif
+
+/* Names the file's first type that is final only by default. */
+static void warn_of_extensibility(const struct idl_unit *unit)
+{
+	if (unit->pstate->config.default_extensibility != IDL_DEFAULT_EXTENSIBILITY_UNDEFINED)
+		return;
+	for (const struct idl_type_node *n = unit->types.first; n; n = n->next) {
+		const struct idl_item *item =
+			n->type.kind >= APUS_KIND_STRUCT && !n->foreign
+				? idl_outline_find(&unit->outline, NULL, n->type.name)
+				: NULL;
+
+		if (!item || item->extensibility)
+			continue;
+		idl_warning(
+			unit->pstate, IDL_WARN_IMPLICIT_EXTENSIBILITY, idl_location(n->node),
+			"%s states no extensibility, so it is final. XTypes would make it appendable. "
+			"Pass --extensibility (-x) with what the compiler of its peers chooses",
+			n->type.name);
+		return;
+	}
+}
+
 bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 		      const idl_pstate_t *settings)
 {
@@ -55,9 +118,10 @@ bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 	if (!text || idl_create_pstate(FLAGS, NULL, &unit->pstate) != IDL_RETCODE_OK)
 		return false;
 	configure(unit->pstate, input, settings);
-	if (idl_parse_string(unit->pstate, idl_printf(OPENING_MARKER "%s", text)) != IDL_RETCODE_OK)
+	if (!parse(unit->pstate, idl_printf(OPENING_MARKER "%s", text)))
 		return false;
 	idl_types_build(&unit->types, unit->pstate, &unit->outline, input->path);
+	warn_of_extensibility(unit);
 	return true;
 }
 

@@ -101,6 +101,8 @@ static const char *kind_name(const struct apus_type *type)
 		[APUS_KIND_STRUCT] = "struct",   [APUS_KIND_UNION] = "union",
 	};
 
+	if (apus_type_is_wchar(type))
+		return "wchar";
 	return type->kind < sizeof(names) / sizeof(names[0]) && names[type->kind]
 		       ? names[type->kind]
 		       : "value";
@@ -294,15 +296,24 @@ static int read_char(struct reader *r, const struct apus_type *type, const json_
 {
 	size_t length;
 	const uint8_t *s = (const uint8_t *)text_of(json, &length);
+	uint32_t code = UINT32_MAX;
 
 	if (!s)
 		return mistyped(r, type, json);
+	/* The parser has checked the UTF-8. */
 	if (length == 1)
-		*(uint8_t *)value = s[0];
-	else if (length == 2 && (s[0] == 0xc2 || s[0] == 0xc3))
-		*(uint8_t *)value = (uint8_t)(s[0] << 6 | (s[1] & 0x3f));
+		code = s[0];
+	else if (length == 2 && s[0] >> 5 == 6)
+		code = (s[0] & 0x1fU) << 6 | (s[1] & 0x3fU);
+	else if (length == 3 && s[0] >> 4 == 14)
+		code = (s[0] & 0xfU) << 12 | (s[1] & 0x3fU) << 6 | (s[2] & 0x3fU);
+	if (code >> 8 * type->size_bytes)
+		return refuse(r, "expected one character up to U+%s",
+			      type->size_bytes == 1 ? "00FF" : "FFFF");
+	if (type->size_bytes == 1)
+		*(uint8_t *)value = (uint8_t)code;
 	else
-		return refuse(r, "expected one character up to U+00FF");
+		*(uint16_t *)value = (uint16_t)code;
 	return 0;
 }
 
@@ -690,7 +701,10 @@ static int read_value(struct reader *r, const struct apus_type *type, const json
 		return read_collection(r, type, json, value, depth);
 	case APUS_KIND_STRUCT: return read_struct(r, type, json, value, key_only, depth);
 	case APUS_KIND_UNION: return read_union(r, type, json, value, depth);
-	default: return read_int(r, type, json, value);
+	default:
+		return apus_type_is_wchar(type) && !json_is_integer(json)
+			       ? read_char(r, type, json, value)
+			       : read_int(r, type, json, value);
 	}
 }
 

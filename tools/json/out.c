@@ -287,6 +287,16 @@ static void print_char(struct text_out *o, uint8_t c)
 	print_string(o, utf8, c < 0x80 ? 1 : 2);
 }
 
+/* Half of a surrogate pair is no character, so such a wchar stays a number. */
+static void print_uint16(struct text_out *o, const struct apus_type *type, uint16_t value)
+{
+	if (apus_type_is_wchar(type) && !is_surrogate(value, 0xd800) &&
+	    !is_surrogate(value, 0xdc00))
+		print_wstring(o, &(struct apus_sequence){sizeof(value), 0, &value}, false);
+	else
+		putf(o, "%u", value);
+}
+
 static void print_value(struct text_out *o, const struct apus_type *type, const void *value,
 			bool key_only, int depth)
 {
@@ -299,9 +309,9 @@ static void print_value(struct text_out *o, const struct apus_type *type, const 
 	case APUS_KIND_INT16: putf(o, "%d", *(const int16_t *)value); break;
 	case APUS_KIND_INT32: putf(o, "%" PRId32, *(const int32_t *)value); break;
 	case APUS_KIND_INT64: putf(o, "%" PRId64, *(const int64_t *)value); break;
+	case APUS_KIND_UINT16: print_uint16(o, type, *(const uint16_t *)value); break;
 	case APUS_KIND_OCTET:
 	case APUS_KIND_UINT8:
-	case APUS_KIND_UINT16:
 	case APUS_KIND_UINT32:
 	case APUS_KIND_UINT64: putf(o, "%" PRIu64, load_bits(type, value)); break;
 	case APUS_KIND_FLOAT32: print_real(o, *(const float *)value, true); break;

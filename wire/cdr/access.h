@@ -77,10 +77,10 @@ enum apus_wire_step_op {
 	APUS_WIRE_SEQUENCE, /**< take a sequence of at most `delta` (0 = any) elements of `bytes` each,
 			     *   note its length */
 	APUS_WIRE_DELIMITED, /**< take whatever a DHEADER delimits */
-	APUS_WIRE_ENTER,     /**< read a DHEADER and stay within it */
-	APUS_WIRE_LEAVE,     /**< go to the end of the innermost ENTER */
-	APUS_WIRE_MEMBER,    /**< nothing but padding left in the struct: go to `target` */
-	APUS_WIRE_LOOP,      /**< do what follows `bytes` times; none: go to `target` */
+	APUS_WIRE_ENTER,  /**< read a DHEADER and stay within it; or within a value of type `ref` */
+	APUS_WIRE_LEAVE,  /**< go to the end of the innermost ENTER */
+	APUS_WIRE_MEMBER, /**< nothing but padding left in the struct: go to `target` */
+	APUS_WIRE_LOOP,   /**< do what follows `bytes` times; none: go to `target` */
 	APUS_WIRE_LOOP_READ, /**< the same, the number read from the payload; at most `bytes` (0 = any) */
 	APUS_WIRE_NEXT,       /**< once more from `target`, if the loop is not done */
 	APUS_WIRE_SKIP_VALUE, /**< take a value of type `ref` */
@@ -88,7 +88,7 @@ enum apus_wire_step_op {
 	APUS_WIRE_PRESENT,    /**< XCDR2: read a presence flag; absent: go to `target` */
 	APUS_WIRE_HEADER, /**< XCDR1: read the header of member `ref`; absent: go to `target`, else stay
 			     *   within its value */
-	APUS_WIRE_VALUE_END, /**< go to the end of the innermost HEADER or CASE of a LIST, then to `target` */
+	APUS_WIRE_VALUE_END, /**< go to the end of the innermost HEADER or CASE with a header, then to `target` */
 	APUS_WIRE_OPEN, /**< begin the members of a mutable struct */
 	APUS_WIRE_LIST, /**< read headers of members of the mutable struct `ref` up to one that a CASE
 			 *   behind this step names by id; at the end go to `target` */

@@ -628,6 +628,8 @@ static int build_struct(struct builder *b, const struct apus_type *type, uint32_
 /* The discriminator, and each case of which something is wanted. */
 static int build_cases(struct builder *b, const struct apus_type *type, uint32_t depth)
 {
+	const bool is_listed = type->extensibility == APUS_MUTABLE;
+	const uint8_t case_end = is_listed ? APUS_WIRE_VALUE_END : APUS_WIRE_JUMP;
 	uint32_t fork = b->step_count;
 	int result = emit_ref(b, APUS_WIRE_SWITCH, type, 0);
 
@@ -638,13 +640,13 @@ static int build_cases(struct builder *b, const struct apus_type *type, uint32_t
 	for (uint32_t i = 0; i < type->member_count && result == 0; i++) {
 		if (!part_wanted(b, depth, 1 + i))
 			continue;
-		begin_case(b, fork, i, false);
+		begin_case(b, fork, i, is_listed);
 		result = build_value(b, type->members[i].type, depth + 1);
 		if (result == 0)
-			result = emit_ref(b, APUS_WIRE_JUMP, NULL, 0);
+			result = emit_ref(b, case_end, NULL, 0);
 	}
 	if (result == 0) {
-		aim(b, fork, APUS_WIRE_JUMP);
+		aim(b, fork, case_end);
 		aim(b, fork, APUS_WIRE_SWITCH);
 	}
 	return result;
@@ -652,20 +654,23 @@ static int build_cases(struct builder *b, const struct apus_type *type, uint32_t
 
 static int build_union(struct builder *b, const struct apus_type *type, uint32_t depth)
 {
-	bool delimited = b->xcdr2 && type->extensibility != APUS_FINAL, was_preset = b->preset;
+	const bool is_listed = type->extensibility == APUS_MUTABLE, was_preset = b->preset;
+	const bool delimited = is_listed || (b->xcdr2 && type->extensibility != APUS_FINAL);
+	const uint32_t words = is_listed ? 3 : 1; /* with those of a member header */
 	int result = type->element ? preset(b, type, depth, true) : APUS_EINVAL;
 
 	b->preset = false;
 	if (result == 0 && delimited) {
-		result = open_words(b, 1);
+		result = open_words(b, words);
 		if (result == 0)
-			result = emit(b, APUS_WIRE_ENTER, 4, 0);
+			result = b->xcdr2 ? emit(b, APUS_WIRE_ENTER, 4, 0)
+					  : emit_ref(b, APUS_WIRE_ENTER, type, 0);
 	}
 	if (result == 0)
 		result = build_cases(b, type, depth);
 	b->preset = was_preset;
 	if (result == 0 && delimited) {
-		b->open--;
+		b->open -= words;
 		result = emit(b, APUS_WIRE_LEAVE, 1, 0);
 	}
 	return result;

@@ -274,6 +274,46 @@ static bool step_list(struct walker *w, const struct apus_wire_step *s, uint32_t
 	return true;
 }
 
+/* The SWITCH of a mutable union. The LEAVE behind it passes what is not wanted. */
+static bool step_listed_switch(struct walker *w, const struct apus_wire_step *s, uint32_t *next)
+{
+	const struct apus_type *type = s->ref;
+	struct apus_wire_cdr c = cdr_of(w, s), inner;
+	struct apus_wire_member_header header;
+	const struct apus_wire_step *found;
+	const struct apus_member *selected;
+	int64_t value;
+
+	if (!apus_wire_cdr_next_listed(&c, &header) || header.list_end)
+		return false;
+	inner = c;
+	inner.origin = c.pos;
+	inner.end = c.pos = header.end;
+	if (!apus_wire_cdr_discriminator(&inner, type, &value) ||
+	    !apus_wire_cdr_next_listed(&c, &header))
+		return false;
+	if (s->slot != APUS_WIRE_NO_SLOT)
+		w->slots[s->slot].bytes = c.base + inner.origin;
+	selected = header.list_end ? NULL : apus_wire_select(type, value);
+	found = selected ? find_case(w, *next, (uint32_t)(selected - type->members)) : NULL;
+	*next = found ? found->target : s->target;
+	if (found)
+		value_begin(w, (uint32_t)c.pos, (uint32_t)header.end);
+	return true;
+}
+
+/* An ENTER without a DHEADER. */
+static bool step_enter_value(struct walker *w, const struct apus_wire_step *s)
+{
+	struct apus_wire_cdr c = cdr_of(w, s);
+
+	if (!apus_wire_cdr_skip(&c, s->ref, 0))
+		return false;
+	w->saved[w->depth++] = w->c.limit;
+	w->c.limit = (uint32_t)c.pos;
+	return true;
+}
+
 static bool step_switch(struct walker *w, const struct apus_wire_step *s, uint32_t *next)
 {
 	const struct apus_type *type = s->ref;
@@ -282,6 +322,8 @@ static bool step_switch(struct walker *w, const struct apus_wire_step *s, uint32
 	const struct apus_member *selected;
 	int64_t value;
 
+	if (type->extensibility == APUS_MUTABLE)
+		return step_listed_switch(w, s, next);
 	if (!apus_wire_cdr_discriminator(&c, type, &value))
 		return false;
 	if (s->slot != APUS_WIRE_NO_SLOT)
@@ -394,7 +436,7 @@ static bool step_rare(struct walker *w, const struct apus_wire_step *s, uint32_t
 
 	switch (s->op) {
 	case APUS_WIRE_DELIMITED: return read_u32(&w->c, w->swap, &n) && take(&w->c, n);
-	case APUS_WIRE_ENTER: return step_enter(w);
+	case APUS_WIRE_ENTER: return s->ref ? step_enter_value(w, s) : step_enter(w);
 	case APUS_WIRE_LEAVE:
 		w->c.at = w->c.limit;
 		w->c.limit = w->saved[--w->depth];

@@ -211,6 +211,23 @@ bool apus_wire_cdr_find_member(struct apus_wire_cdr *c, uint32_t id,
 bool apus_wire_cdr_discriminator(struct apus_wire_cdr *c, const struct apus_type *type,
 				 int64_t *value_out);
 
+/** A mutable union has the layout of a mutable struct: this member, then the selected case if there is
+ *  one (XTypes 1.3 §7.4.3.5.3, rules 27 and 28). Vendors number the cases differently, so a receiver
+ *  goes by the order and ignores both ids. */
+static inline struct apus_member apus_wire_discriminator(const struct apus_type *type)
+{
+	return (struct apus_member){.name = "_d", .type = type->element, .must_understand = true};
+}
+
+/** Reads the next header of a mutable struct or union, as apus_wire_cdr_member_header(). The end of an
+ *  XCDR2 object also sets `list_end`. */
+static inline bool apus_wire_cdr_next_listed(struct apus_wire_cdr *c,
+					     struct apus_wire_member_header *out)
+{
+	*out = (struct apus_wire_member_header){.end = c->pos, .list_end = true};
+	return (c->xcdr2 && c->pos == c->end) || apus_wire_cdr_member_header(c, out);
+}
+
 /** The case of a union that a discriminator value selects; NULL if none. */
 const struct apus_member *apus_wire_select(const struct apus_type *type, int64_t discriminator);
 

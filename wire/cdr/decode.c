@@ -594,6 +594,32 @@ static int decode_struct(struct apus_wire_decoder *d, const struct apus_type *ty
 	return rc;
 }
 
+/* In another version of the union, a label may select a case where ours selects none, or the reverse. */
+static int decode_mutable_union(struct apus_wire_decoder *d, const struct apus_type *type,
+				uint8_t *object, int depth)
+{
+	const struct apus_member head = apus_wire_discriminator(type), *pending = &head;
+	struct apus_wire_member_header header;
+	int rc = 0;
+
+	while (!rc) {
+		if (!apus_wire_cdr_next_listed(&d->c, &header))
+			return APUS_EENCODING;
+		if (header.list_end && pending == &head)
+			return APUS_EENCODING;
+		if (header.list_end)
+			return pending ? set_default(d, pending, object, depth) : 0;
+		if (pending)
+			rc = decode_delimited(d, pending, &header, object, depth);
+		d->c.pos = header.end;
+		pending =
+			pending == &head
+				? apus_wire_select(type, apus_wire_load_integer(head.type, object))
+				: NULL;
+	}
+	return rc;
+}
+
 /* A discriminator that selects nothing is a value without a member. An appendable union is as long
  * as its DHEADER says. */
 static int decode_union(struct apus_wire_decoder *d, const struct apus_type *type, void *value,
@@ -609,10 +635,14 @@ static int decode_union(struct apus_wire_decoder *d, const struct apus_type *typ
 			return APUS_EENCODING;
 		d->c.end = object_end;
 	}
-	rc = read_scalars(d, type->element, value, 1);
-	selected = apus_wire_select(type, apus_wire_load_integer(type->element, value));
-	if (!rc && selected)
-		rc = decode_member(d, selected, value, depth);
+	if (type->extensibility == APUS_MUTABLE) {
+		rc = decode_mutable_union(d, type, value, depth);
+	} else {
+		rc = read_scalars(d, type->element, value, 1);
+		selected = apus_wire_select(type, apus_wire_load_integer(type->element, value));
+		if (!rc && selected)
+			rc = decode_member(d, selected, value, depth);
+	}
 	if (!rc && dheader)
 		d->c.pos = d->c.end;
 	d->c.end = outer_end;

@@ -17,7 +17,7 @@ enum apus_wire_dialect {
 	/** Samples: in XCDR1, alignment restarts at the value of each optional member and of each
 	 *  member of a mutable struct. Fast CDR keeps that origin for all that follows, where others
 	 *  return to the outer one. It also writes an optional member's position in place of its id.
-	 *  A wstring counts characters, which are UTF-32 in XCDR1 (Fast CDR 1).
+	 *  A wstring counts characters, which like a wchar are UTF-32 in XCDR1 (Fast CDR 1).
 	 *  Key hashes: of XCDR1, in declaration order. */
 	APUS_WIRE_FAST_DDS_2,
 	/** Samples: as version 2, but a wstring counts UTF-16 code units (Fast CDR 2). Enums and

@@ -504,6 +504,19 @@ static int encode_struct(struct apus_wire_encoder *e, const struct apus_type *ty
 	return rc;
 }
 
+static int encode_mutable_union(struct apus_wire_encoder *e, const struct apus_type *type,
+				const struct apus_member *selected, const uint8_t *object,
+				int depth)
+{
+	const struct apus_member head = apus_wire_discriminator(type);
+	const void *value = selected ? apus_wire_member_value(selected, object) : NULL;
+	int rc = write_with_header(e, &head, object, depth);
+
+	if (!rc && selected)
+		rc = value ? write_with_header(e, selected, value, depth) : APUS_EENCODING;
+	return rc ? rc : apus_wire_end_members(e);
+}
+
 static int encode_union(struct apus_wire_encoder *e, const struct apus_type *type,
 			const uint8_t *value, int depth)
 {
@@ -514,11 +527,14 @@ static int encode_union(struct apus_wire_encoder *e, const struct apus_type *typ
 
 	if (dheader)
 		rc = begin_object(e, &start);
-	if (!rc)
-		rc = write_scalars(e, type->element, value, 1);
 	selected = apus_wire_select(type, apus_wire_load_integer(type->element, value));
-	if (!rc && selected)
-		rc = encode_present(e, selected, value, depth);
+	if (!rc && type->extensibility == APUS_MUTABLE) {
+		rc = encode_mutable_union(e, type, selected, value, depth);
+	} else if (!rc) {
+		rc = write_scalars(e, type->element, value, 1);
+		if (!rc && selected)
+			rc = encode_present(e, selected, value, depth);
+	}
 	if (!rc && dheader)
 		end_object(e, start);
 	return rc;

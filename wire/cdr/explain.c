@@ -9,7 +9,7 @@
 #include "wire/cdr/cdr.h"
 
 struct search {
-	const void *wanted; /* the string or sequence to find; NULL: any value that is refused */
+	const void *wanted; /* the member or element to find; NULL: any value that is refused */
 	bool key_only;
 	char path[256], problem[128];
 };
@@ -71,7 +71,9 @@ static bool find_in_elements(struct search *s, const struct apus_type *type, con
 {
 	const struct apus_type *element = type->element;
 
-	for (uint32_t i = 0; data && element->kind >= APUS_KIND_BITMASK && i < count; i++)
+	if (!data || (element->kind < APUS_KIND_BITMASK && !apus_type_is_wchar(element)))
+		return false;
+	for (uint32_t i = 0; i < count; i++)
 		if (find(s, element, data + (size_t)i * element->size_bytes, depth + 1))
 			return prepend_index(s, type, i);
 	return false;
@@ -140,7 +142,6 @@ static bool find(struct search *s, const struct apus_type *type, const void *val
 	if (!s->wanted && is_refused(s, type, value))
 		return true;
 	switch (type->kind) {
-	case APUS_KIND_STRING: return value == s->wanted;
 	case APUS_KIND_ARRAY: return find_in_elements(s, type, value, type->bound, depth);
 	case APUS_KIND_SEQUENCE:
 		return value == s->wanted ||
@@ -148,8 +149,9 @@ static bool find(struct search *s, const struct apus_type *type, const void *val
 	case APUS_KIND_STRUCT: return find_in_struct(s, type, value, depth);
 	case APUS_KIND_UNION:
 		selected = apus_wire_select(type, apus_wire_load_integer(type->element, value));
-		return selected && find_in_member(s, selected, value, depth);
-	default: return false;
+		return (value == s->wanted && prepend(s, "_d")) ||
+		       (selected && find_in_member(s, selected, value, depth));
+	default: return value == s->wanted;
 	}
 }
 

@@ -38,7 +38,7 @@ static bool plain_array(struct plain_walk *w, const struct apus_type *type, size
 {
 	size_t scalar = apus_wire_scalar_bytes(type->element), start = w->offset;
 
-	if (scalar && type->element->kind != APUS_KIND_BOOL &&
+	if (scalar && type->element->kind != APUS_KIND_BOOL && !apus_type_is_wchar(type->element) &&
 	    type->element->kind != APUS_KIND_BITMASK &&
 	    (w->align_max == 8 || !apus_wire_needs_dheader(type->element)))
 		return plain_scalars(w, scalar, type->bound, offset);
@@ -55,7 +55,8 @@ static bool plain_value(struct plain_walk *w, const struct apus_type *type, size
 {
 	size_t start = w->offset;
 
-	if (depth > APUS_WIRE_TYPE_DEPTH_MAX)
+	/* Some peers have a wider wchar. */
+	if (depth > APUS_WIRE_TYPE_DEPTH_MAX || apus_type_is_wchar(type))
 		return false;
 	switch (type->kind) {
 	case APUS_KIND_ARRAY: return plain_array(w, type, offset, depth);

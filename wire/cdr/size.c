@@ -56,6 +56,7 @@ static uint64_t value_bound(const struct apus_type *type, const void *value, int
 		return elements_bound(type->element, sequence->data, sequence->length, depth);
 	case APUS_KIND_UNION:
 		selected = apus_wire_select(type, apus_wire_load_integer(type->element, value));
+		bytes += type->extensibility == APUS_MUTABLE ? MEMBER_HEADER_BYTES : 0;
 		return bytes + value_bound(type->element, value, depth + 1) +
 		       (selected ? member_bound(type, selected, value, depth) : 0);
 	case APUS_KIND_STRUCT:

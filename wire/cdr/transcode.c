@@ -136,6 +136,32 @@ static int translate_wstring(struct transcoder *t, const struct apus_type *type)
 	return type->bound && bytes / to * 2 > type->bound ? APUS_EENCODING : 0;
 }
 
+/* The size of a scalar in the input. */
+static size_t bytes_in(const struct transcoder *t, const struct apus_type *type)
+{
+	return apus_type_is_wchar(type) ? wchar_bytes(t->from, t->in.xcdr2) : type->size_bytes;
+}
+
+static int copy_values(struct transcoder *t, const struct apus_type *type, size_t count)
+{
+	const size_t from = bytes_in(t, type);
+	const size_t to = apus_type_is_wchar(type) ? wchar_bytes(t->to, t->out.xcdr2) : from;
+	int rc = 0;
+
+	if (from == to || count == 0)
+		return copy_scalars(t, from, count);
+	if (!apus_wire_cdr_align(&t->in, from) || count > apus_wire_cdr_left(&t->in) / from)
+		return APUS_EENCODING;
+	if (apus_wire_write_align(&t->out, to))
+		return APUS_ELIMIT;
+	for (; count > 0 && rc == 0; count--) {
+		const uint32_t code = read_character(&t->in, from, 0);
+
+		rc = code > UINT16_MAX ? APUS_EENCODING : write_character(t, to, code);
+	}
+	return rc;
+}
+
 /* ---- collections and unions ---- */
 
 static int copy_collection(struct transcoder *t, const struct apus_type *type, int depth)
@@ -152,23 +178,36 @@ static int copy_collection(struct transcoder *t, const struct apus_type *type, i
 		rc = apus_wire_write_u32(&t->out, count);
 	}
 	if (scalar && rc == 0)
-		return copy_scalars(t, scalar, count);
+		return copy_values(t, type->element, count);
 	for (uint32_t i = 0; i < count && rc == 0; i++)
 		rc = copy_value(t, type->element, depth + 1);
 	return rc;
 }
 
-static int copy_union(struct transcoder *t, const struct apus_type *type, int depth)
+/* Looks ahead at the discriminator. Returns false if it is malformed. */
+static bool select_case(const struct transcoder *t, const struct apus_type *type,
+			const struct apus_member **selected_out)
 {
 	struct apus_wire_cdr ahead = t->in;
-	const struct apus_member *selected;
+	struct apus_type as_sent = *type;
 	int64_t discriminator;
+
+	if (bytes_in(t, type->element) != type->element->size_bytes)
+		as_sent.element = &apus_type_uint32;
+	if (!apus_wire_cdr_discriminator(&ahead, &as_sent, &discriminator))
+		return false;
+	*selected_out = apus_wire_select(type, discriminator);
+	return true;
+}
+
+static int copy_union(struct transcoder *t, const struct apus_type *type, int depth)
+{
+	const struct apus_member *selected;
 	int rc;
 
-	if (!apus_wire_cdr_discriminator(&ahead, type, &discriminator))
+	if (!select_case(t, type, &selected))
 		return APUS_EENCODING;
-	selected = apus_wire_select(type, discriminator);
-	rc = copy_scalars(t, type->element->size_bytes, 1);
+	rc = copy_values(t, type->element, 1);
 	return rc || !selected ? rc : copy_value(t, selected->type, depth + 1);
 }
 
@@ -313,6 +352,30 @@ static int copy_mutable(struct transcoder *t, const struct apus_type *type, int 
 	return rc ? rc : apus_wire_end_members(&t->out);
 }
 
+static int copy_mutable_union(struct transcoder *t, const struct apus_type *type, int depth)
+{
+	const struct apus_member head = apus_wire_discriminator(type), *pending = &head;
+	struct apus_wire_member_header header;
+	int rc = 0;
+
+	while (rc == 0) {
+		const struct apus_member *m = pending;
+		struct apus_wire_cdr behind;
+
+		if (!apus_wire_cdr_next_listed(&t->in, &header))
+			return APUS_EENCODING;
+		if (header.list_end)
+			return m == &head ? APUS_EENCODING : apus_wire_end_members(&t->out);
+		behind = enter_member(&t->in, &header);
+		pending = NULL;
+		if (m == &head && !select_case(t, type, &pending))
+			return APUS_EENCODING;
+		rc = m ? copy_with_header(t, m, true, depth) : 0;
+		leave_member(t, behind);
+	}
+	return rc;
+}
+
 /* ---- where dialects differ ---- */
 
 enum feature {
@@ -320,16 +383,19 @@ enum feature {
 	ENUM_COLLECTIONS = 1 << 1, /* arrays or sequences of enums or bitmasks */
 	WIDE_STRINGS = 1 << 2,
 	NARROW_ENUMS = 1 << 3, /* enums of fewer than 32 bits */
+	WIDE_CHARS = 1 << 4,
 };
 
 static unsigned features_of(const struct apus_type *type, bool is_nested)
 {
 	const bool is_listed =
-		type->kind == APUS_KIND_STRUCT && type->extensibility == APUS_MUTABLE;
+		type->kind >= APUS_KIND_STRUCT && type->extensibility == APUS_MUTABLE;
 	unsigned features = is_listed && is_nested ? INNER_HEADERS : 0;
 
 	if (apus_type_is_wstring(type))
 		return WIDE_STRINGS;
+	if (apus_type_is_wchar(type))
+		return WIDE_CHARS;
 	if (type->kind == APUS_KIND_ENUM)
 		return type->size_bytes < 4 ? NARROW_ENUMS : 0;
 	for (uint32_t i = 0; i < type->member_count; i++)
@@ -348,7 +414,7 @@ bool apus_wire_needs_translation(const struct apus_type *type, enum apus_wire_di
 {
 	/* For XCDR1, and for XCDR2. */
 	static const unsigned differences[APUS_WIRE_DIALECTS][2] = {
-		[APUS_WIRE_FAST_DDS_2] = {INNER_HEADERS | WIDE_STRINGS, WIDE_STRINGS},
+		[APUS_WIRE_FAST_DDS_2] = {INNER_HEADERS | WIDE_STRINGS | WIDE_CHARS, WIDE_STRINGS},
 		[APUS_WIRE_FAST_DDS_3] = {INNER_HEADERS | WIDE_STRINGS,
 					  ENUM_COLLECTIONS | WIDE_STRINGS},
 	};
@@ -376,9 +442,9 @@ const char *apus_wire_dialect_doubt(const struct apus_type *type, enum apus_wire
 	if (features & NARROW_ENUMS)
 		return "the type has an enum with @bit_bound, which Fast DDS-Gen ignores; remove that "
 		       "annotation on both sides, or use int8 or int16";
-	if (features & WIDE_STRINGS && peer == APUS_WIRE_FAST_DDS_2 &&
+	if (features & (WIDE_STRINGS | WIDE_CHARS) && peer == APUS_WIRE_FAST_DDS_2 &&
 	    wchar == APUS_WIRE_WCHAR_UNKNOWN)
-		return "the type has a wstring, and Apus assumes the 4-byte characters of Fast CDR 1; set "
+		return "the type has a wstring or wchar, and Apus assumes the 4-byte characters of Fast CDR 1; set "
 		       "fast_dds.wchar_bytes to 4 to confirm that, or to 2 for Fast CDR 2";
 	return NULL;
 }
@@ -406,7 +472,7 @@ size_t apus_wire_longest_payload(const struct apus_type *type)
 		return 0;
 	if (features_of(type, false) & INNER_HEADERS)
 		body += body / 12 * 4; /* a header and an 8-byte value gain at most 4 bytes */
-	if (features_of(type, false) & WIDE_STRINGS)
+	if (features_of(type, false) & (WIDE_STRINGS | WIDE_CHARS))
 		body *= 2;
 	return APUS_WIRE_ENCAP_BYTES + body;
 }
@@ -511,7 +577,8 @@ bool apus_wire_key_forms_differ(const struct apus_type *type, int representation
 static int copy_body(struct transcoder *t, const struct apus_type *type, int depth)
 {
 	if (type->kind == APUS_KIND_UNION)
-		return copy_union(t, type, depth);
+		return type->extensibility == APUS_MUTABLE ? copy_mutable_union(t, type, depth)
+							   : copy_union(t, type, depth);
 	if (type->kind != APUS_KIND_STRUCT)
 		return copy_collection(t, type, depth);
 	if (t->what == APUS_WIRE_KEYS_BY_ID)
@@ -560,7 +627,7 @@ static int copy_value(struct transcoder *t, const struct apus_type *type, int de
 	if (depth > APUS_WIRE_TYPE_DEPTH_MAX)
 		return APUS_EENCODING;
 	if (apus_wire_scalar_bytes(type))
-		return copy_scalars(t, type->size_bytes, 1);
+		return copy_values(t, type, 1);
 	return type->kind == APUS_KIND_STRING ? copy_string(t, type) : copy_object(t, type, depth);
 }
 

@@ -21,6 +21,11 @@ PRIMITIVE(apus_type_float32, APUS_KIND_FLOAT32, float);
 PRIMITIVE(apus_type_float64, APUS_KIND_FLOAT64, double);
 PRIMITIVE(apus_type_string, APUS_KIND_STRING, char *);
 
+const struct apus_type apus_type_wchar = {.kind = APUS_KIND_UINT16,
+					  .bit_bound = APUS_WSTRING_BITS,
+					  .size_bytes = sizeof(uint16_t),
+					  .align_bytes = _Alignof(uint16_t)};
+
 bool apus_type_is_keyed(const struct apus_type *type)
 {
 	return type && type->kind == APUS_KIND_STRUCT && apus_wire_has_keys(type);
@@ -120,16 +125,20 @@ static void struct_advance(const struct apus_type *type, bool xcdr2, int depth, 
 
 static void union_advance(const struct apus_type *type, bool xcdr2, int depth, struct advance *out)
 {
-	size_t scalar = apus_wire_scalar_bytes(type->element);
-	struct advance member;
-	uint64_t start, end;
+	const struct apus_member head = apus_wire_discriminator(type);
+	struct advance discriminator, member;
+	uint64_t end;
 
+	max_advance(type->element, xcdr2, depth + 1, &discriminator);
 	for (uint32_t i = 0; i < type->member_count; i++) {
 		max_advance(type->members[i].type, xcdr2, depth + 1, &member);
 		out->unbounded |= member.unbounded;
 		for (unsigned int r = 0; r < 8; r++) {
-			start = align_up(object_start(type, xcdr2, r), scalar, xcdr2) + scalar;
-			end = start + member.from[start % 8];
+			end = member_end(type, &head, &discriminator, xcdr2,
+					 object_start(type, xcdr2, r));
+			end = member_end(type, &type->members[i], &member, xcdr2, end);
+			if (!xcdr2 && type->extensibility == APUS_MUTABLE)
+				end = align_up(end, 4, false) + 4; /* the list's end */
 			if (end - r > out->from[r])
 				out->from[r] = end - r;
 		}

@@ -300,8 +300,8 @@ static bool is_discriminator(const struct apus_type *type)
 
 static const char *check_union(const struct apus_type *type, int depth, const char **member_out)
 {
-	if (type->extensibility > APUS_APPENDABLE)
-		return "a union is final or appendable";
+	if (type->extensibility > APUS_MUTABLE)
+		return "a union is final, appendable or mutable";
 	if (!type->element || check_type(type->element, depth + 1, &(const char *){0}) ||
 	    !is_discriminator(type->element) || type->align_bytes < type->element->align_bytes)
 		return "the element of a union is its discriminator: an aligned bool, char, integer or enum";

@@ -203,6 +203,12 @@ public:
 		__asm__("" : "+r"(bytes));
 		std::memcpy(native.text, text, bytes);
 	}
+	void operator()(wchar_t value, char16_t &native) noexcept
+	{
+		native = static_cast<char16_t>(value);
+		if (std::char_traits<wchar_t>::to_int_type(value) > 0xffff)
+			refuse(&native, "is beyond U+FFFF, which no wchar can be; use a wstring");
+	}
 	void operator()(const std::wstring &value, Elements<char16_t> &native) noexcept
 	{
 		char16_t *units = take<char16_t>(2 * value.size());
@@ -319,6 +325,7 @@ public:
 		value.erase(length);
 		copy_words(value.data(), native.text, word_bytes<bound>);
 	}
+	void operator()(wchar_t &value, char16_t native) const { value = native; }
 	void operator()(std::wstring &value, const Elements<char16_t> &native) const
 	{
 		value.clear();

@@ -26,7 +26,6 @@ struct Printer {
 	template <class T> void operator()(const T &value) const { print(value, 0); }
 	void operator()(bool value) const { out << (value ? "true" : "false"); }
 	void operator()(char value) const { quote(std::string(1, value), '\''); }
-	void operator()(char16_t value) const { quote(std::u16string(1, value), '\''); }
 	void operator()(wchar_t value) const { quote(std::wstring(1, value), '\''); }
 	void operator()(const std::string &value) const { quote(value, '"'); }
 	void operator()(const std::wstring &value) const { quote(value, '"'); }

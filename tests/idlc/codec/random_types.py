@@ -18,7 +18,11 @@ COMMON = """enum Wide { W0, W1, W2 };
 @nested @appendable struct Name { string text; };
 @final struct NestedKey { @key Name name; long value; };
 @final struct OneEnum { @key Wide id[1]; };
-@mutable struct Large { octet a; octet over_16_bits[65537]; @optional double b; @key short id; };"""
+@mutable struct Large { octet a; octet over_16_bits[65537]; @optional double b; @key short id; };
+@nested @mutable union Listed switch (wchar) { case L'a': wchar c; case L'\\u20ac': double d;
+                                               case L'b': @id(16200) string s; };
+@nested @mutable union Outer switch (boolean) { case TRUE: Listed inner; case FALSE: @external Few few; };
+@final struct Unions { octet a; Listed listed; sequence<Outer> outers; wchar letters[3]; double b; @key wchar id; };"""
 NUMBERS = ["octet", "char", "short", "long", "float", "long long", "double", "double", "Wide", "Narrow"]
 SCALARS = NUMBERS + ["boolean", "boolean", "Full", "Few", "Many"]
 LABELS = {"boolean": ["TRUE"], "octet": ["0", "7", "255"], "short": ["-1", "0", "300"], "long": ["-5", "1", "70000"],
@@ -55,7 +59,7 @@ def union(depth):
     kind = rng.choice(list(LABELS))
     labels = [f"case {label}" for label in LABELS[kind]] + ["default"] * rng.randrange(2)
     body = " ".join(f"{label}: {value(depth)} c{i};" for i, label in enumerate(labels))
-    return declare(f"@nested @{rng.choice(EXTENSIBILITIES[:2])} union $ switch ({kind}) {{ {body} }};")
+    return declare(f"@nested @{rng.choice(EXTENSIBILITIES)} union $ switch ({kind}) {{ {body} }};")
 
 
 def value(depth):
@@ -94,7 +98,7 @@ def members(depth, key_count):
     return result
 
 
-topics = ["NestedKey", "OneEnum", "Large"]
+topics = ["NestedKey", "OneEnum", "Large", "Unions"]
 topics += [struct(members(3, rng.randrange(3)), "") for _ in range(int(sys.argv[2]))]
 with open(sys.argv[3], "w") as idl, open(sys.argv[4], "w") as table:
     idl.write("module r {\n" + "\n".join(lines) + "\n};\n")

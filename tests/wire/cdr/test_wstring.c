@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goal: a wstring is translated to and from the layouts of Fast CDR 1 and 2.
+/* Goal: a wstring or wchar is translated to and from the layouts of Fast CDR 1 and 2.
  * Method: payloads with "A", U+1F600 and a number, in both byte orders; whole, cut short and too long. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -83,6 +83,40 @@ static void both_directions(void **state)
 		}
 }
 
+/* The union is mutable, and both its discriminator and its case are a wchar. */
+static void a_wchar_has_four_bytes_in_fast_cdr_1(void **state)
+{
+	static const int64_t label = 'g';
+	static const struct apus_member grade = {"grade", &apus_type_wchar, .id = 1,
+						 .case_count = 1, .cases = &label};
+	static const struct apus_type mark = {.kind = APUS_KIND_UNION,
+					      .extensibility = APUS_MUTABLE,
+					      .element = &apus_type_wchar,
+					      .members = &grade,
+					      .member_count = 1};
+	static const struct apus_member parts[] = {{"id", &apus_type_wchar},
+						   {"mark", &mark, .id = 1}};
+	static const struct apus_type type = {"Marked", APUS_KIND_STRUCT, .members = parts,
+					      .member_count = 2};
+	const struct payload forms[] = {
+		BYTES("\0\1\0\0\xac\x20\0\0\0\x40\2\0g\0\0\0\1\0\2\0Z\0\0\0\2\x3f\0\0"),
+		BYTES("\0\1\0\0\xac\x20\0\0\0\x40\4\0g\0\0\0\1\0\4\0Z\0\0\0\2\x3f\0\0")};
+	uint8_t out[64];
+
+	(void)state;
+	assert_true(apus_wire_needs_translation(&type, APUS_WIRE_FAST_DDS_2, APUS_XCDR1));
+	for (int from = 0; from < 2; from++)
+		for (size_t count = 0; count <= forms[from].count; count++) {
+			const int bytes =
+				apus_wire_translate(&type, (const uint8_t *)forms[from].bytes,
+						    count, from, !from, out, sizeof(out));
+
+			assert_int_equal(bytes, count < forms[from].count ? APUS_EENCODING : 28);
+			if (bytes > 0)
+				assert_memory_equal(out, forms[!from].bytes, 28);
+		}
+}
+
 static void the_setting_settles_the_width(void **state)
 {
 	const enum apus_wire_dialect two = APUS_WIRE_FAST_DDS_2, three = APUS_WIRE_FAST_DDS_3;
@@ -101,6 +135,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_directions),
+		cmocka_unit_test(a_wchar_has_four_bytes_in_fast_cdr_1),
 		cmocka_unit_test(the_setting_settles_the_width),
 	};
 

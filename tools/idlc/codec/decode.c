@@ -285,6 +285,25 @@ static void get_mutable(struct codec_function *f, const struct apus_type *type,
 	f->phase = CODEC_ALIGNED(stop ? 1 : 4);
 }
 
+static void get_case(struct codec_function *f, const struct apus_member *m,
+		     struct codec_place object)
+{
+	get_listed(f, m, object, "end");
+}
+
+/* The decoder declines other ids, and the cases of other versions of the union. */
+static void get_mutable_union(struct codec_function *f, const struct apus_type *type,
+			      struct codec_place place)
+{
+	const struct apus_member head = apus_wire_discriminator(type);
+
+	get_case(f, &head, place);
+	codec_switch(f, type, place, codec_discriminator(f, type, place), get_case);
+	if (f->version == 1)
+		codec_line(f, "APUS_CODEC_EXPECT((n%d & 0xffff3fff) == 0x%x);", codec_load(f, 4),
+			   APUS_WIRE_PID_LIST_END);
+}
+
 static void get_in_order(struct codec_function *f, const struct apus_type *type,
 			 struct codec_place place)
 {
@@ -309,7 +328,11 @@ static void get_constructed(struct codec_function *f, const struct apus_type *ty
 	case APUS_KIND_ARRAY: get_array(f, type, place); break;
 	case APUS_KIND_SEQUENCE: get_sequence(f, type, place); break;
 	case APUS_KIND_UNION:
-		codec_switch(f, type, place, get_checked(f, type->element, place), get_member);
+		if (type->extensibility == APUS_MUTABLE)
+			get_mutable_union(f, type, place);
+		else
+			codec_switch(f, type, place, get_checked(f, type->element, place),
+				     get_member);
 		break;
 	default:
 		if (type->extensibility == APUS_MUTABLE) {

@@ -240,6 +240,27 @@ static void put_struct(struct codec_function *f, const struct apus_type *type,
 		put_constant(f, APUS_WIRE_PID_LIST_END);
 }
 
+static void put_case(struct codec_function *f, const struct apus_member *m,
+		     struct codec_place object)
+{
+	put_framed(f, m, object, true, true);
+}
+
+static void put_union(struct codec_function *f, const struct apus_type *type,
+		      struct codec_place place)
+{
+	const struct apus_member head = apus_wire_discriminator(type);
+
+	if (type->extensibility != APUS_MUTABLE) {
+		codec_switch(f, type, place, put_checked(f, type->element, place), put_member);
+		return;
+	}
+	put_case(f, &head, place);
+	codec_switch(f, type, place, codec_discriminator(f, type, place), put_case);
+	if (f->version == 1)
+		put_constant(f, APUS_WIRE_PID_LIST_END);
+}
+
 static void put_constructed(struct codec_function *f, const struct apus_type *type,
 			    struct codec_place place)
 {
@@ -249,7 +270,7 @@ static void put_constructed(struct codec_function *f, const struct apus_type *ty
 	case APUS_KIND_ARRAY: put_array(f, type, place); break;
 	case APUS_KIND_SEQUENCE: put_sequence(f, type, place); break;
 	case APUS_KIND_STRUCT: put_struct(f, type, place); break;
-	default: codec_switch(f, type, place, put_checked(f, type->element, place), put_member);
+	default: put_union(f, type, place);
 	}
 	close_length(f, start);
 }

@@ -108,6 +108,9 @@ uint32_t codec_string_run(const struct codec_function *f, const struct apus_type
 /** Loops over n`count` elements. */
 void codec_loop(struct codec_function *f, const struct apus_type *element, struct codec_place first,
 		int count, codec_value_fn *print);
+/** Loads the discriminator of the union at `place` from memory. Returns its variable. */
+int codec_discriminator(struct codec_function *f, const struct apus_type *type,
+			struct codec_place place);
 /** Selects the case of a union by n`discriminator`. */
 void codec_switch(struct codec_function *f, const struct apus_type *type, struct codec_place place,
 		  int discriminator, codec_member_fn *print);

@@ -106,6 +106,14 @@ void codec_loop(struct codec_function *f, const struct apus_type *element, struc
 	codec_join(f, before);
 }
 
+int codec_discriminator(struct codec_function *f, const struct apus_type *type,
+			struct codec_place place)
+{
+	codec_line(f, "const uint64_t n%d = apus_codec_load(%s, %u);", ++f->variables,
+		   codec_address(place).text, type->element->size_bytes);
+	return f->variables;
+}
+
 void codec_switch(struct codec_function *f, const struct apus_type *type, struct codec_place place,
 		  int discriminator, codec_member_fn *print)
 {

@@ -234,7 +234,8 @@ static void print_native(const struct cpp_file *file, const struct apus_type *ty
 
 	fputs("\tstruct Native {\n", file->out);
 	if (is_union)
-		fprintf(file->out, "\t\t%s _d;\n\t\tunion {\n", cpp_type(file, type->element));
+		fprintf(file->out, "\t\t%s _d;\n\t\tunion {\n",
+			cpp_native_type(file, &(struct apus_member){.type = type->element}));
 	for (uint32_t i = 0; i < type->member_count; i++)
 		fprintf(file->out, "\t\t%s%s _m%u;\n", is_union ? "\t" : "",
 			cpp_native_type(file, &type->members[i]), i);
@@ -252,7 +253,7 @@ static void print_each(const struct cpp_file *file, const struct apus_type *type
 			fprintf(out, "\t\t_f(_v.%s, _n._m%u);\n",
 				cpp_identifier(type->members[i].name), i);
 	} else {
-		fputs("\t\tif constexpr (::std::is_const_v<V>)\n\t\t\t_n._d = _v._d();\n"
+		fputs("\t\tif constexpr (::std::is_const_v<V>)\n\t\t\t_f(_v._d(), _n._d);\n"
 		      "\t\telse\n\t\t\t_v._d(_n._d);\n",
 		      out);
 		for (uint32_t i = 0; i < type->member_count; i++)

@@ -51,7 +51,7 @@ static const char *array_of(const struct apus_type *type, const char *element)
 const char *cpp_type(const struct cpp_file *file, const struct apus_type *type)
 {
 	if (type->kind < APUS_KIND_ENUM)
-		return primitives[type->kind];
+		return apus_type_is_wchar(type) ? "wchar_t" : primitives[type->kind];
 	if (apus_type_is_wstring(type))
 		return "::std::wstring";
 	switch (type->kind) {
@@ -84,7 +84,7 @@ static const char *native_of(const struct cpp_file *file, const struct apus_type
 							     : native_of(file, type->element));
 	case APUS_KIND_STRUCT:
 	case APUS_KIND_UNION: return idl_printf("::apus::detail::Native<%s>", cpp_type(file, type));
-	default: return cpp_type(file, type);
+	default: return apus_type_is_wchar(type) ? "char16_t" : cpp_type(file, type);
 	}
 }
 
@@ -108,7 +108,7 @@ bool cpp_is_native(const struct cpp_file *file, const struct apus_type *type)
 	if (type->kind == APUS_KIND_ARRAY)
 		return cpp_is_native(file, type->element);
 	if (type->kind != APUS_KIND_STRUCT)
-		return type->kind < APUS_KIND_STRING;
+		return type->kind < APUS_KIND_STRING && !apus_type_is_wchar(type);
 	for (const struct apus_type *base = type; file->base_of && (base = file->base_of(base));)
 		if (base->member_count == 0 || !ends_flush(base))
 			return false;
@@ -163,6 +163,8 @@ static const char *integer_text(const struct cpp_file *file, const struct apus_t
 						  cpp_identifier(type->labels[i].name));
 		return idl_printf("%s(%" PRId64 ")", cpp_type(file, type), value);
 	default:
+		if (apus_type_is_wchar(type))
+			return idl_printf("L'\\x%" PRIx64 "'", bits);
 		if (*cpp_type(file, type) != 'i')
 			return idl_printf("%" PRIu64 "U", bits);
 		return value == INT64_MIN ? "INT64_MIN" : idl_printf("%" PRId64, value);

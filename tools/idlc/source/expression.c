@@ -69,6 +69,24 @@ static char read_character(const char **text)
 	return (char)(end > digits ? code : letter ? meanings[letter - letters] : *at);
 }
 
+/* `text` follows L'. It has an escape, or one character in UTF-8. */
+static struct idl_value read_wide_character(const char *text)
+{
+	unsigned long code = (unsigned char)*text;
+	char *end;
+
+	if (text[0] == '\\' && (text[1] == 'u' || text[1] == 'x')) {
+		code = strtoul(text + 2, &end, 16);
+		text = end;
+	} else if (code >= 0xc0) {
+		for (code &= code < 0xe0 ? 0x1f : code < 0xf0 ? 0xf : 7; (*++text & 0xc0) == 0x80;)
+			code = code << 6 | (*text & 0x3f);
+	} else if (code) {
+		code = (unsigned char)read_character(&text);
+	}
+	return *text == '\'' && code <= UINT16_MAX ? integer(code) : none;
+}
+
 static struct idl_value read_strings(struct parser *p)
 {
 	size_t bytes = 0;
@@ -93,6 +111,8 @@ static struct idl_value read_token(const struct idl_lexeme *t)
 		return integer(idl_token_is(t, "TRUE"));
 	if (t->kind != IDL_VALUE)
 		return none;
+	if (*t->text == 'L')
+		return t->text[1] == '\'' ? read_wide_character(t->text + 2) : none;
 	return *t->text == '\'' ? integer((unsigned char)read_character(&character))
 				: read_number(t->text);
 }

@@ -16,6 +16,8 @@
 
 /** `wstring<N>` becomes `sequence<IDL_WSTRING_UNIT, N>`: front end 0.10 has no wide strings. */
 #define IDL_WSTRING_UNIT "apus_wstring_unit"
+/** `wchar` becomes this alias of `unsigned short`, which can also be a discriminator or a constant. */
+#define IDL_WCHAR_UNIT "apus_wchar_unit"
 
 /**
  * Suffixes of names, each followed by a number, which idl_restore_names() removes after parsing.

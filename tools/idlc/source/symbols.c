@@ -392,8 +392,12 @@ static void read_references(const struct idl_outline *o, struct idl_item *item)
 			t = idl_token_in(t + 1, closed) ? idl_annotation_end(t) - 1 : t + 1;
 		else if (t->kind == IDL_WORD)
 			read_word(o, t, t->in_annotation || p.in_value || p.in_label);
-		else if (t->kind == IDL_VALUE && t->text[0] == 'L')
-			idl_leave_out(item, t, "wide literals not supported");
+		else if (t->kind == IDL_VALUE && t->text[0] == 'L' &&
+			 (o->legacy ||
+			  !idl_evaluate_tokens(t, false, &(struct idl_lexeme *){0}).kind))
+			idl_leave_out(
+				item, t,
+				"wide literals not supported, except one character up to U+FFFF");
 	}
 }
 

@@ -39,6 +39,8 @@ static void spell_names(struct idl_item *item)
 			idl_replace_tokens(t, t + 2, "sequence< ::" IDL_WSTRING_UNIT ",");
 		} else if (idl_token_is(t, "wstring")) {
 			t->text = "sequence< ::" IDL_WSTRING_UNIT " > ";
+		} else if (idl_token_is(t, "wchar")) {
+			t->text = " ::" IDL_WCHAR_UNIT " ";
 		}
 	}
 }
@@ -202,7 +204,9 @@ const char *idl_outline_text(struct idl_outline *o, const char *only)
 	choose(o, only);
 	/* identity.c has this text read a second time. */
 	if (!idl_outline_find(o, NULL, IDL_WSTRING_UNIT))
-		fputs("typedef octet " IDL_WSTRING_UNIT ";", out);
+		fputs("typedef octet " IDL_WSTRING_UNIT "; typedef unsigned short " IDL_WCHAR_UNIT
+		      ";",
+		      out);
 	print_items(out, o, !only);
 	text = fclose(out) == 0 ? idl_printf("%s", printed) : NULL;
 	free(printed);

@@ -35,9 +35,9 @@ static struct scalar scalar_of(struct idl_lexeme *type)
 	static const struct {
 		const char *name;
 		unsigned int bits;
-	} integers[] = {{"octet", 8},   {"int8", 8},    {"uint8", 8},  {"short", 16},
-			{"int16", 16},  {"uint16", 16}, {"long", 32},  {"int32", 32},
-			{"uint32", 32}, {"int64", 64},  {"uint64", 64}};
+	} integers[] = {{"octet", 8},   {"int8", 8},    {"uint8", 8},   {"short", 16},
+			{"int16", 16},  {"uint16", 16}, {"long", 32},   {"int32", 32},
+			{"uint32", 32}, {"int64", 64},  {"uint64", 64}, {"wchar", 16}};
 	const struct idl_lexeme *t = idl_follow_typedefs(type);
 	struct scalar s = {0};
 
@@ -48,7 +48,7 @@ static struct scalar scalar_of(struct idl_lexeme *type)
 				s.bits *= 2;
 		return s;
 	}
-	s.is_signed = *t->text != 'u' && !idl_token_is(t, "octet");
+	s.is_signed = *t->text != 'u' && !idl_token_is(t, "octet") && !idl_token_is(t, "wchar");
 	t += idl_token_is(t, "unsigned");
 	s.is_char = idl_token_is(t, "char");
 	s.is_real = idl_token_is(t, "float") || idl_token_is(t, "double") ||
