@@ -610,6 +610,9 @@ static void control_round(struct apus_participant *p)
 	alive = apus_ctl_durability_poll(p, now);
 	if (alive.ns < next.ns)
 		next = alive;
+	alive = apus_ctl_domain_listen_turn(p, now);
+	if (alive.ns < next.ns)
+		next = alive;
 	alive = apus_ctl_domain_stats_turn(p, now);
 	if (alive.ns < next.ns)
 		next = alive;

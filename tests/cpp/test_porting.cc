@@ -301,6 +301,18 @@ static void a_failed_write_is_logged_with_its_member(const Participant &particip
 	CHECK(logged("write() has failed: writer \"Pair\": the history stayed full"));
 }
 
+static void a_listener_without_dispatch_is_logged()
+{
+	const Participant participant;
+	Reader<Point> reader(participant, "Idle");
+
+	CHECK(reader.listen(apus::ReaderListener<Point>().on_data([](auto) {})));
+	const Writer<Point> writer(participant, "Idle");
+
+	while (!logged("never called dispatch()"))
+		std::this_thread::sleep_for(50ms);
+}
+
 static void an_overridden_domain_is_logged()
 {
 	const Participant same(181);
@@ -400,6 +412,7 @@ int main()
 	states_have_names(participant);
 	a_listener_that_takes_once_gets_all(participant);
 	a_failed_write_is_logged_with_its_member(participant);
+	a_listener_without_dispatch_is_logged();
 	an_overridden_domain_is_logged();
 	values_print();
 	a_status_condition_ends_when_its_status_is_read(participant);

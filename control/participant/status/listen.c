@@ -12,6 +12,7 @@
 
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
 
@@ -520,6 +521,8 @@ int apus_participant_dispatch(struct apus_participant *participant)
 		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
+	/* Relaxed: the flag only silences a warning. */
+	atomic_store_explicit(&p->status->knows_dispatch, true, memory_order_relaxed);
 	pthread_mutex_lock(&p->status->listen_lock);
 	if (p->status->listen_depth == 0) {
 		p->status->listen_depth = 1;
@@ -544,6 +547,27 @@ int apus_participant_fd(struct apus_participant *participant)
 	if (apus_dp_target_is_pending(&p->status->dispatch))
 		apus_dp_target_raise(&p->status->dispatch);
 	return p->status->dispatch.fd;
+}
+
+struct apus_mono apus_ctl_domain_listen_turn(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_dp_target *dispatch = &p->status->dispatch;
+	struct apus_mono *due = &p->status->dispatch_due;
+
+	/* Relaxed, all three: they decide only about a warning. */
+	if (atomic_load_explicit(&p->status->knows_dispatch, memory_order_relaxed) ||
+	    atomic_load_explicit(&dispatch->interest, memory_order_relaxed) ||
+	    !apus_dp_target_is_pending(dispatch))
+		return (struct apus_mono){INT64_MAX};
+	if (!due->ns)
+		*due = apus_mono_add(now, 3 * APUS_NS_PER_SEC);
+	if (apus_mono_before(now, *due))
+		return *due;
+	atomic_store_explicit(&p->status->knows_dispatch, true, memory_order_relaxed);
+	apus_warn(
+		"a listener cannot run, because the program has never called dispatch(); call it, or "
+		"choose a worker's thread with APUS_LISTEN_WORKER (C++: on_worker())");
+	return (struct apus_mono){INT64_MAX};
 }
 
 bool apus_ctl_domain_is_calling(struct apus_participant *p)

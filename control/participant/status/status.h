@@ -25,6 +25,8 @@ struct apus_ctl_monitor {
 	struct apus_dp_listening *listenings;     /* of the endpoints that have a listener */
 	struct apus_dp_listening *listen_current; /* being called; NULL once it is gone */
 	struct apus_dp_target dispatch;
+	_Atomic bool knows_dispatch;   /* the program has called it, or has been warned */
+	struct apus_mono dispatch_due; /* of that warning; control's */
 };
 
 /** listen.c: shows what control knows of an endpoint to everybody. Under lock. */
@@ -42,6 +44,8 @@ void apus_ctl_domain_listen_end(struct apus_participant *p, struct apus_dp_liste
 				bool *deaf);
 /** Calls the listeners that a worker is to call; between its turns. */
 void apus_ctl_domain_listen(void *user, struct apus_dp_worker *worker);
+/** Warns once if listeners wait for a dispatch that has never come. Returns when to call again. */
+struct apus_mono apus_ctl_domain_listen_turn(struct apus_participant *p, struct apus_mono now);
 /** True inside a callback of one of the participant's listeners, which cannot outlive the participant. */
 bool apus_ctl_domain_is_calling(struct apus_participant *p);
 int apus_ctl_domain_listen_open(struct apus_participant *p);
