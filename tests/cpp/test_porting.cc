@@ -229,6 +229,7 @@ static void states_have_names(const Participant &participant)
 	      disposed[0]->id == 5);
 	CHECK(text_of(apus::instance_state(rest.info(0))) == "alive" && rest.size() == 100);
 	CHECK(rest.info(0).sample_rank == 99 && rest.info(99).view_new);
+	CHECK(rest.info(0).instance_state == apus::InstanceState::alive);
 	CHECK(pair.writer.unregister({0, 0}));
 	const auto left = pair.reader.take(Select().no_writers());
 
@@ -294,6 +295,9 @@ static void a_failed_write_is_logged_with_its_member(const Participant &particip
 		CHECK(std::strstr(pair.writer.write(orders[i + 1]).message(), words[i]));
 		CHECK(logged(words[i]));
 	}
+	CHECK(!(apus::Requester<shop::Order, shop::Order>(participant, "Call")
+			.call(orders[5], orders[0], 0s)) &&
+	      logged(words[4]));
 	CHECK(!pair.writer.dispose(orders[1]) && logged(words[0]));
 	CHECK(pair.writer.write_many(orders, 3) && logged("only its first samples"));
 	while (full.writer.write({1, 1}))

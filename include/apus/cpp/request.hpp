@@ -128,11 +128,15 @@ public:
 	/** Waits for a replier, sends the request and waits for its reply. */
 	Status call(const Request &request, Reply &reply_out, Duration timeout) const noexcept
 	{
-		return Status(detail::with_native(request, [&](const void *in) {
+		const Status result(detail::with_native(request, [&](const void *in) {
 			return detail::into_value(reply_out, [&](void *out) {
 				return apus_requester_call(native(), in, out, timeout.ns());
 			});
 		}));
+
+		if (!result && result.code() != APUS_ETIMEDOUT)
+			detail::log_failure(result.code(), "call() has failed", writer().topic());
+		return result;
 	}
 	RequestStatus send(const Request &request) const noexcept
 	{

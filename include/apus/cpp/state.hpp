@@ -19,6 +19,16 @@ constexpr InstanceState instance_state(const apus_sample_info &info) noexcept
 	return static_cast<InstanceState>(info.instance_state);
 }
 
+/* For `info.instance_state == InstanceState::alive`. */
+constexpr bool operator==(uint8_t bits, InstanceState state) noexcept
+{
+	return bits == static_cast<uint8_t>(state);
+}
+constexpr bool operator!=(uint8_t bits, InstanceState state) noexcept
+{
+	return !(bits == state);
+}
+
 constexpr const char *name_of(InstanceState state) noexcept
 {
 	if (state == InstanceState::alive)
