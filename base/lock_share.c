@@ -4,9 +4,6 @@
 
 #include "base/clock.h"
 
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #define STREAK_MIN 8
 #define STREAK_MAX 32
 /* A call that took longer was probably preempted, and says nothing of the others. */
@@ -63,15 +60,13 @@ static void step_aside(struct apus_lock_share *share)
 	/* Relaxed: the count only sets the length of a sleep. */
 	const long slices =
 		1L + atomic_fetch_add_explicit(&share->sleepers, 1, memory_order_relaxed);
-	const struct timespec sleep = {0, (slices < SLICES_MAX ? slices : SLICES_MAX) *
-						  APUS_LOCK_SLICE_NS};
 
-	syscall(SYS_nanosleep, &sleep, NULL); /* the raw call is no cancellation point */
+	apus_lock_nap((slices < SLICES_MAX ? slices : SLICES_MAX) * APUS_LOCK_SLICE_NS);
 	/* Relaxed: as above. */
 	atomic_fetch_sub_explicit(&share->sleepers, 1, memory_order_relaxed);
 }
 
-void apus_lock_share_wait(struct apus_lock_share *share, struct apus_lock *lock)
+static APUS_COLD void wait_for(struct apus_lock_share *share, struct apus_lock *lock)
 {
 	struct apus_lock_habit *habit = &own_habit;
 
@@ -85,6 +80,19 @@ void apus_lock_share_wait(struct apus_lock_share *share, struct apus_lock *lock)
 	}
 	apus_lock_wait(lock);
 	habit->taken_ns = apus_mono_now().ns;
+}
+
+bool apus_lock_share_take_futex(struct apus_lock_share *share, struct apus_biased_lock *lock)
+{
+	bool has_collided;
+
+	(void)apus_biased_lock_approach(lock);
+	apus_lock_thread.shared_takes++;
+	has_collided = !apus_lock_try(&lock->futex);
+	if (APUS_UNLIKELY(has_collided))
+		wait_for(share, &lock->futex);
+	(void)apus_biased_lock_settle(lock, INT64_MAX);
+	return has_collided;
 }
 
 void apus_lock_share_done(void)

@@ -168,7 +168,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 				 (is_lazy(p, is_control) ? APUS_SHM_LAZY : 0),
 		.lazy_memory = is_lazy(p, is_control),
 		.short_bursts = is_control,
-		.looks_twice = !is_control && p->config.worker_mode == APUS_CTL_DRIVEN,
+		.is_driven = !is_control && p->config.worker_mode == APUS_CTL_DRIVEN,
 		.hear_own = !is_control && p->config.worker_count > 1,
 		.evidence = is_control ? apus_ctl_domain_evidence : NULL,
 		.may_send = is_control ? apus_ctl_domain_may_send : NULL,
@@ -653,6 +653,8 @@ static void *control_main(void *arg)
 {
 	struct apus_participant *p = arg;
 
+	/* A thread that drives a worker yields it at its next call, which spares all cores an interrupt. */
+	apus_lock_thread.patience_ns = 2 * APUS_NS_PER_MS;
 	/* Acquire: pairs with the release in stop_control(). */
 	while (!atomic_load_explicit(&whole_of(p)->stop, memory_order_acquire))
 		control_round(p);
@@ -845,7 +847,9 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p = allocate();
 	if (!p)
 		return APUS_ENOMEM;
-	reserve_descriptors(); /* before the log thread starts */
+	reserve_descriptors(); /* before the log thread starts, as is the next step */
+	if (apus_ctl_config_of(config)->worker_mode == APUS_CTL_DRIVEN)
+		apus_biased_locks_enable();
 	rc = apus_log_acquire();
 	if (rc != 0) {
 		snprintf(why, why_bytes, "cannot start the log thread: %s", strerror(rc));

@@ -51,6 +51,7 @@ struct apus_dp_worker_counters {
 	struct apus_counter adoptions;      /* snapshots adopted */
 	struct apus_counter pulses;         /* assertions of liveliness passed on by control */
 	struct apus_counter pulses_lost;    /* of these, those that found no room */
+	struct apus_counter lock_revocations; /* each has interrupted the process's threads */
 };
 
 /** Fixed parameters of a worker. */
@@ -85,9 +86,9 @@ struct apus_dp_worker_config {
 	/** It sends and receives a few datagrams at a time: the buffers of one long burst would
 	 *  stay resident for good, and discovery would save few system calls by it. */
 	bool short_bursts;
-	/** Somebody polls it in a loop, unless it has a descriptor: what comes next is found sooner by a second look at
-	 *  the queue than by all that is around a poll. Only for readers: nobody waits for an acknowledgement so. */
-	bool looks_twice;
+	/** The application polls it. The thread that does so can earn the bias of the lock. A worker's own
+	 *  thread would take that bias away all the time. */
+	bool is_driven;
 	/** Accept datagrams of our own participant: its other workers send them. */
 	bool hear_own;
 	/** Called, under the turn, once for a datagram that carried matched traffic; may be NULL. It tells
@@ -209,10 +210,10 @@ struct apus_dp_worker {
 	struct apus_dp_pulse pulses[APUS_DP_PULSES];
 
 	/* MANUAL_BY_PARTICIPANT writers of this worker: writer/status.c. */
-	struct apus_mono manual_last;  /* the last assertion of any */
-	struct apus_mono manual_base;  /* when all of them were booked last */
-	int64_t manual_lease_ns;       /* shortest lease among them; 0 = there are none */
-	_Atomic uint64_t manual_count; /* assertions so far, for control */
+	struct apus_mono manual_last;     /* the last assertion of any */
+	struct apus_mono manual_base;     /* when all of them were booked last */
+	int64_t manual_lease_ns;          /* shortest lease among them; 0 = there are none */
+	struct apus_counter manual_count; /* assertions so far, for control */
 
 	struct apus_dp_bells bells;
 	struct apus_dp_alarms alarms;

@@ -76,10 +76,15 @@ static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mo
 	p->timer.fn = on_timer;
 	if (!apus_dp_timer_armed(&p->timer))
 		apus_dp_wheel_arm(&w->wheel, &p->timer, p->due);
-	/* Relaxed: pairs with apus_dp_worker_backstop(), which the wake-up orders after this. */
-	if (!w->spawned && w->config.backstop &&
-	    !atomic_exchange_explicit(&p->watched_ns, p->due.ns, memory_order_relaxed))
-		apus_dp_worker_wake(w->config.backstop);
+	if (w->spawned || !w->config.backstop)
+		return;
+	/* Relaxed, all three: they pair with apus_dp_worker_backstop(), which needs no fence here. */
+	atomic_store_explicit(&p->watch.due_ns, p->due.ns, memory_order_relaxed);
+	atomic_signal_fence(memory_order_seq_cst);
+	if (atomic_load_explicit(&p->watch.is_on, memory_order_relaxed))
+		return;
+	atomic_store_explicit(&p->watch.is_on, true, memory_order_relaxed); /* relaxed: likewise */
+	apus_dp_worker_wake(w->config.backstop);
 }
 
 APUS_ALWAYS_INLINE bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus_mono now)

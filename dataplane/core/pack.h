@@ -31,6 +31,13 @@
 
 struct apus_dp_worker;
 
+/** How the control thread watches the samples that a driven worker holds. */
+struct apus_dp_pack_watch {
+	_Atomic int64_t due_ns;     /* of the latest samples that were held */
+	_Atomic bool is_on;         /* the control thread will look again without a wake-up */
+	struct apus_mono last_look; /* the control thread's */
+};
+
 struct apus_dp_pack {
 	struct apus_mono
 		returned; /* the end of the latest write; INT64_MAX ns while it waits for room */
@@ -44,8 +51,7 @@ struct apus_dp_pack {
 	uint32_t thread;    /* that has written the held samples */
 	bool is_holding;    /* samples wait until `due` */
 	struct apus_dp_timer timer;
-	/* Of a driven worker: `due` for the control thread. 0 while that thread does not watch. */
-	_Atomic int64_t watched_ns;
+	struct apus_dp_pack_watch watch;
 };
 
 /** A write that began at `now` has a sample for the network. Returns true if the sample is to wait.

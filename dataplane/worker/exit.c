@@ -83,7 +83,7 @@ static bool try_flush(struct apus_dp_worker *w, struct apus_mono deadline)
 {
 	bool is_done;
 
-	if (!apus_lock_take_within(&w->turn.lock, PATIENCE_NS / 4))
+	if (!apus_biased_lock_take_within(&w->turn.lock, PATIENCE_NS / 4))
 		return true;
 	apus_dp_worker_begin_turn(w);
 	flush_worker(w, deadline);

@@ -208,13 +208,13 @@ void apus_dp_worker_end_waits(struct apus_dp_worker *worker)
 {
 	const uint64_t one = 1;
 
-	apus_lock_take(&worker->turn.lock);
+	apus_biased_lock_take(&worker->turn.lock);
 	worker->allows_stand_in = false;
 	worker->is_ending = true;
 	apus_dp_worker_wake_sleepers(worker);
 	if (worker->stand_in_fd >= 0)
 		(void)!write(worker->stand_in_fd, &one, sizeof(one));
-	apus_lock_release(&worker->turn.lock);
+	apus_biased_lock_release(&worker->turn.lock);
 	/* G2: acquire, pairs with G1. */
 	while (atomic_load_explicit(&worker->guests, memory_order_acquire))
 		usleep(100);

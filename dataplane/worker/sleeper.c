@@ -81,7 +81,8 @@ bool apus_dp_worker_spin(struct apus_dp_worker *worker)
 	for (int i = 0; i < SPIN_POLLS && !worker->spawned; i++) {
 		const struct apus_mono now = apus_quick_mono(&worker->clock);
 
-		if (is_polled_by_another(worker, now) || apus_lock_waiters(&worker->turn.lock))
+		if (is_polled_by_another(worker, now) ||
+		    apus_biased_lock_is_wanted(&worker->turn.lock))
 			break;
 		if (apus_dp_worker_poll(worker, now) > 0)
 			return true;
@@ -138,6 +139,7 @@ void apus_dp_sleeper_begin(struct apus_dp_sleeper *s, struct pollfd fds_out[APUS
 
 	fds_out[0] = fds_out[1] = (struct pollfd){.fd = -1, .events = POLLIN};
 	apus_dp_pack_sleep(w);
+	apus_biased_lock_drop_bias(&w->turn.lock);
 	if (s->fd < 0)
 		wake_by(s, apus_mono_add(now, BLIND_NS));
 	if (s->wait && s->wait->writer)

@@ -76,6 +76,7 @@ int apus_dp_worker_create(const struct apus_dp_worker_config *config,
 	w->event_fd = w->timer_fd = w->inputs_fd = w->gate_fd = w->stand_in_fd = -1;
 	w->by_writer_mask = buckets - 1;
 	w->upcalls = &upcalls;
+	w->turn.lock.revocations = config->is_driven ? &w->counters.lock_revocations : NULL;
 	w->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	w->bells_fd = config->has_bells ? apus_shm_bells_open() : -1;
 	lacks_fd = w->wake_fd < 0 || (config->has_bells && w->bells_fd < 0);
@@ -255,23 +256,33 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 /* The control thread looks this often, and for so long after the last held sample. A longer watch would
  * cost more wake-ups than it saves (found/backstop in scenes.txt). */
 #define BACKSTOP_NS       APUS_NS_PER_MS
-#define BACKSTOP_WATCH_NS (2 * APUS_NS_PER_MS)
+#define BACKSTOP_WATCH_NS APUS_NS_PER_MS
 
+/* The lock is taken only for samples that are overdue, so a worker that is polled keeps its bias. */
 struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct apus_mono now)
 {
-	/* Relaxed: pairs with begin_holding() in pack.c. The lock orders the rest. */
-	const int64_t due_ns = atomic_load_explicit(&worker->pack.watched_ns, memory_order_relaxed);
+	struct apus_dp_pack_watch *watch = &worker->pack.watch;
+	/* Relaxed, all: they pair with begin_holding() in pack.c. The lock orders the rest. */
+	const int64_t late_ns = now.ns - atomic_load_explicit(&watch->due_ns, memory_order_relaxed);
+	bool is_holding = atomic_load_explicit(&worker->turn.is_pinned, memory_order_relaxed);
 
-	if (due_ns == 0)
+	if (worker->spawned)
 		return (struct apus_mono){INT64_MAX};
-	if (now.ns - due_ns > BACKSTOP_NS / 2 && apus_dp_worker_try_turn(worker)) {
+	if (is_holding && late_ns > BACKSTOP_NS / 2 &&
+	    apus_biased_lock_take_within(&worker->turn.lock, 0)) {
+		apus_dp_worker_begin_data_turn(worker);
 		apus_dp_pack_send(worker, now);
-		/* Relaxed: as above. */
-		if (now.ns - worker->pack.due.ns > BACKSTOP_WATCH_NS)
-			atomic_store_explicit(&worker->pack.watched_ns, 0, memory_order_relaxed);
 		apus_dp_worker_end_turn(worker);
+		is_holding = false;
 	}
-	return apus_mono_add(now, BACKSTOP_NS);
+	if (is_holding || late_ns <= BACKSTOP_WATCH_NS)
+		return apus_mono_add(now, BACKSTOP_NS);
+	/* A write may just have seen the flag, without a fence behind its own stores. One more look finds
+	 * those. Relaxed: as above. */
+	if (atomic_exchange_explicit(&watch->is_on, false, memory_order_relaxed))
+		watch->last_look = apus_mono_add(now, BACKSTOP_NS);
+	return apus_mono_before(now, watch->last_look) ? watch->last_look
+						       : (struct apus_mono){INT64_MAX};
 }
 
 /* W2: if the thread sleeps past the earliest timer, it must be told. seq_cst on both sides (W1 in
@@ -304,7 +315,7 @@ APUS_NOINLINE void apus_dp_worker_end_busy_turn(struct apus_dp_worker *worker)
 	apus_dp_worker_release_turn(worker);
 	if (wake)
 		apus_dp_worker_wake(worker);
-	apus_lock_give_way(&worker->turn.lock);
+	apus_lock_give_way(&worker->turn.lock.futex);
 }
 
 /* --- the thread ---------------------------------------------------------------------------------- */

@@ -73,8 +73,7 @@ void apus_dp_worker_manual(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	if (worker->manual_lease_ns == 0)
 		return;
-	/* Relaxed: a number that control compares with an earlier one of itself. */
-	atomic_fetch_add_explicit(&worker->manual_count, 1, memory_order_relaxed);
+	apus_counter_add(&worker->manual_count, 1);
 	if (now.ns <= worker->manual_last.ns)
 		return;
 	if (now.ns - worker->manual_base.ns >= worker->manual_lease_ns) {

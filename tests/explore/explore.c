@@ -297,6 +297,13 @@ static uint64_t perform(struct view *view, const struct op *op)
 			do_fence(&threads[running], op->order);
 		return 0;
 	}
+	if (op->kind == EXPLORE_MEMBARRIER) {
+		do_fence(&threads[running], op->order);
+		for (int i = 0; i < EXPLORE_THREADS; i++)
+			do_fence(&threads[i], op->order);
+		do_fence(&threads[running], op->order);
+		return 0;
+	}
 	if (running != ALONE) {
 		view->clock[running]++;
 		if (words[op->word].watched)
@@ -343,14 +350,24 @@ uint64_t explore_op(const char *function, enum explore_kind kind, const apus_shm
 	return t->op.result;
 }
 
+int explore_thread(void)
+{
+	return running;
+}
+
+void explore_end_thread(void)
+{
+	threads[running].ended = true;
+	_longjmp(scheduler, 1);
+}
+
 /* A new context costs two system calls, so later executions jump back here. */
 static void entry(void)
 {
 	threads[running].has_entry = true;
 	(void)_setjmp(threads[running].entry);
 	starting();
-	threads[running].ended = true;
-	_longjmp(scheduler, 1);
+	explore_end_thread();
 }
 
 /* Runs the thread up to its next operation, or its end. */

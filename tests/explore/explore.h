@@ -40,7 +40,8 @@ enum explore_kind {
 	EXPLORE_OR,
 	EXPLORE_REPLACE,
 	EXPLORE_FENCE,
-	EXPLORE_BYTE
+	EXPLORE_BYTE,
+	EXPLORE_MEMBARRIER /* a sequentially consistent fence in every thread, wherever it is */
 };
 
 /** One atomic operation; `function` names the place in the source. Returns the value read, or for REPLACE whether
@@ -89,6 +90,12 @@ struct explore_result explore(const struct explore_program *program);
 
 /** In begin(): accesses to this word must be ordered by others, as those to plain memory; a race is a failure. */
 void explore_watch(const apus_shm_word *word);
+
+/** The index of the calling thread. */
+int explore_thread(void);
+
+/** Ends the calling thread, as a sleep from which it does not wake in this execution. */
+_Noreturn void explore_end_thread(void);
 
 /** Notes a failure of the present execution. */
 void explore_check(bool holds, const char *what);

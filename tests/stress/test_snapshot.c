@@ -95,7 +95,7 @@ static const char *one_turn(struct worker *w, uint64_t last[2])
 	const char *failure;
 
 	/* Nobody else takes this lock, so it cannot fail. */
-	if (!apus_lock_try(&turn->lock))
+	if (!apus_biased_lock_try(&turn->lock))
 		return "the turn was taken";
 	/* T2: pairs with S3. The load pairs with S2. */
 	atomic_store_explicit(&turn->epoch, atomic_load(&a->epoch.current), memory_order_release);
@@ -113,7 +113,7 @@ static const char *one_turn(struct worker *w, uint64_t last[2])
 		last[0] = rs->generation;
 		last[1] = ws->generation;
 	}
-	apus_lock_release(&turn->lock);
+	apus_biased_lock_release(&turn->lock);
 	return failure;
 }
 

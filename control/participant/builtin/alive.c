@@ -84,9 +84,7 @@ static void pass_manual(struct apus_participant *p, struct apus_mono now)
 	uint64_t active = 0; /* workers, as bits */
 
 	for (uint32_t i = 0; i < p->worker_count; i++) {
-		/* Relaxed: a number; nothing is published with it. */
-		uint64_t count =
-			atomic_load_explicit(&p->workers[i]->manual_count, memory_order_relaxed);
+		uint64_t count = apus_counter_get(&p->workers[i]->manual_count);
 
 		if (count != p->builtin->alive.manual_seen[i])
 			active |= UINT64_C(1) << i;
@@ -98,9 +96,8 @@ static void pass_manual(struct apus_participant *p, struct apus_mono now)
 		/* A worker with activity of its own knows its writers' state better than we do. */
 		pulse.readers_only = active >> i & 1;
 		apus_dp_worker_post_pulse(p->workers[i], &pulse);
-		/* What we have just caused is no activity. Relaxed as above. */
-		p->builtin->alive.manual_seen[i] =
-			atomic_load_explicit(&p->workers[i]->manual_count, memory_order_relaxed);
+		/* What we have just caused is no activity. */
+		p->builtin->alive.manual_seen[i] = apus_counter_get(&p->workers[i]->manual_count);
 	}
 	say(p, APUS_WIRE_LIVELINESS_MANUAL);
 }

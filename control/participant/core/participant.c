@@ -96,6 +96,15 @@ bool apus_ctl_domain_settle(struct apus_participant *p)
 		for (uint32_t i = 0; i < p->worker_count; i++)
 			show(p->workers[i]);
 		apus_ctl_publisher_reclaim(p->publisher);
+		return deferred;
+	}
+	/* A thread that was inside during the last attempt may have left with the bias, and call no more. */
+	for (uint32_t i = 0; i < p->worker_count; i++) {
+		if (!apus_biased_lock_owner(&p->workers[i]->turn.lock) ||
+		    apus_dp_turn_passed(&p->workers[i]->turn, epoch))
+			continue;
+		show(p->workers[i]);
+		apus_ctl_publisher_reclaim(p->publisher);
 	}
 	return deferred;
 }

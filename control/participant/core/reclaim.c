@@ -101,12 +101,9 @@ static void trim_worker(struct apus_dp_worker *w)
 
 static void try_trim(struct apus_dp_worker *w)
 {
-	/* Relaxed: only this thread can have put its own id there. */
-	const uint32_t word = atomic_load_explicit(&w->turn.lock.word, memory_order_relaxed);
-
-	if ((word & FUTEX_TID_MASK) == apus_thread_id()) {
+	if (apus_biased_lock_is_held(&w->turn.lock)) {
 		trim_worker(w);
-	} else if (apus_lock_try(&w->turn.lock)) {
+	} else if (apus_biased_lock_take_within(&w->turn.lock, 0)) {
 		trim_worker(w);
 		apus_dp_worker_release_turn(w);
 	}

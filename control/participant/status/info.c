@@ -217,6 +217,7 @@ static const struct named worker_counters[] = {
 	COUNTER(apus_dp_worker_counters, adoptions, "worker.adoptions"),
 	COUNTER(apus_dp_worker_counters, pulses, "worker.pulses"),
 	COUNTER(apus_dp_worker_counters, pulses_lost, "worker.pulses_lost"),
+	COUNTER(apus_dp_worker_counters, lock_revocations, "worker.lock_revocations"),
 };
 
 static const struct named queue_counters[] = {

@@ -142,14 +142,14 @@ static const struct apus_dp_reader_snapshot *seen_by_reader(struct world *w, uin
 static void take_turn(struct world *w, int worker)
 {
 	/* Single-threaded: the orders of T1 and T2 do not matter here. */
-	atomic_store(&w->turn[worker].lock.word, 1);
+	atomic_store(&w->turn[worker].lock.futex.word, 1);
 	atomic_store(&w->turn[worker].epoch, atomic_load(&w->epoch.current));
 }
 
 static void end_turn(struct world *w, int worker)
 {
 	/* As above. */
-	atomic_store(&w->turn[worker].lock.word, 0);
+	atomic_store(&w->turn[worker].lock.futex.word, 0);
 }
 
 static uint64_t reclaimed(const struct world *w)

@@ -167,7 +167,7 @@ static void test_wake_is_kept(void **state)
 	apus_dp_worker_wake(p.a.worker);
 	apus_dp_worker_take_turn(p.a.worker);
 	assert_int_equal(apus_dp_worker_sleep(p.a.worker, INT64_MAX), 0); /* returns at once */
-	assert_int_equal(atomic_load(&p.a.worker->turn.lock.word), 0);
+	assert_int_equal(atomic_load(&p.a.worker->turn.lock.futex.word), 0);
 	assert_int_equal(atomic_load(&p.a.worker->sleep_until_ns), 0);
 	assert_false(readable(p.a.worker->wake_fd));
 	wire_pair_fini(&p);
