@@ -65,10 +65,11 @@ void apus_biased_locks_enable(void)
 
 	pthread_once(&once, create_key);
 	/* Release: pairs with the acquire in grant(), which uses the key. */
-	atomic_store_explicit(
-		&has_barrier,
-		has_key && syscall(SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0) == 0,
-		memory_order_release);
+	atomic_store_explicit(&has_barrier,
+			      has_key &&
+				      syscall(SYS_membarrier,
+					      MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0) == 0,
+			      memory_order_release);
 }
 
 /* Returns the record of the calling thread, or NULL if none is free. */
@@ -89,7 +90,8 @@ static struct apus_lock_owner *claim_record(void)
 		}
 		own = &owners[i];
 		/* Relaxed: the value only matters to the calling thread. */
-		atomic_store_explicit(&own->thread, __builtin_thread_pointer(), memory_order_relaxed);
+		atomic_store_explicit(&own->thread, __builtin_thread_pointer(),
+				      memory_order_relaxed);
 	}
 	return own;
 }
@@ -103,7 +105,8 @@ static uint32_t id_of(const struct apus_lock_owner *owner)
 static bool is_own(const struct apus_lock_owner *owner)
 {
 	/* Relaxed: only the calling thread can have stored its own pointer. */
-	return atomic_load_explicit(&owner->thread, memory_order_relaxed) == __builtin_thread_pointer();
+	return atomic_load_explicit(&owner->thread, memory_order_relaxed) ==
+	       __builtin_thread_pointer();
 }
 
 static bool is_inside(const struct apus_lock_owner *owner, const struct apus_biased_lock *lock)
@@ -116,7 +119,8 @@ bool apus_biased_lock_is_held(const struct apus_biased_lock *lock)
 {
 	const struct apus_lock_owner *owner = apus_biased_lock_owner(lock);
 
-	return (owner && is_own(owner) && is_inside(owner, lock)) || apus_lock_is_held(&lock->futex);
+	return (owner && is_own(owner) && is_inside(owner, lock)) ||
+	       apus_lock_is_held(&lock->futex);
 }
 
 /* --- the owner ------------------------------------------------------------------------------- */

@@ -93,7 +93,8 @@ static APUS_ALWAYS_INLINE bool apus_biased_lock_enter(struct apus_biased_lock *l
 	struct apus_lock_owner *own = atomic_load_explicit(&lock->bias, memory_order_relaxed);
 
 	if (!own || /* relaxed: see above */
-	    atomic_load_explicit(&own->thread, memory_order_relaxed) != __builtin_thread_pointer() ||
+	    atomic_load_explicit(&own->thread, memory_order_relaxed) !=
+		    __builtin_thread_pointer() ||
 	    APUS_UNLIKELY(atomic_load_explicit(&own->inside, memory_order_relaxed)))
 		return false;
 	/* B1: release, pairs with B4, which goes on to read the record's id. */

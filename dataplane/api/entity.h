@@ -15,7 +15,6 @@
 #include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
-#include "wire/cdr/key_path.h"
 #include "wire/cdr/in_place.h"
 
 struct apus_ctl_endpoint;
@@ -77,10 +76,7 @@ struct apus_writer {
 	struct apus_wire_fixed fixed;    /* the type's layout, if that is fixed */
 	uint32_t fork_count;             /* of its maker; see apus_dp_alive() */
 	const struct apus_type *type;
-	const struct apus_wire_keyplan *plan;      /* shared */
-	const struct apus_wire_key_path *key_path; /* of that plan; NULL: its type has none */
-	bool has_short_keys;                       /* see apus_wire_key_path_is_short() */
-	uint32_t last_bytes;                       /* of the last payload; under the turn */
+	const struct apus_wire_keyplan *plan; /* shared */
 	int64_t max_blocking_ns;
 	uint32_t loan_max;
 	uint32_t loan_count;      /* under the turn */
@@ -161,6 +157,13 @@ static APUS_ALWAYS_INLINE void apus_dp_before_write(struct apus_writer *w)
 
 	if (APUS_UNLIKELY(prepare != NULL))
 		prepare(w);
+}
+
+/** True if that call has work to do. */
+static APUS_ALWAYS_INLINE bool apus_dp_has_before_write(const struct apus_writer *w)
+{
+	/* Acquire: as above. */
+	return atomic_load_explicit(&w->before_write, memory_order_acquire) != NULL;
 }
 
 /** Begins a wait for the writer's acknowledgements or room, or for the control plane. */

@@ -42,7 +42,7 @@ int apus_publisher_suspend(struct apus_publisher *publisher)
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
 	apus_dp_write_rings_flush(publisher->worker);
-	rc = apus_dp_publisher_suspend(&publisher->dp);
+	rc = apus_dp_publisher_suspend(&publisher->dp, publisher->worker);
 	apus_dp_worker_end_turn(publisher->worker);
 	return rc;
 }

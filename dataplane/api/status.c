@@ -222,7 +222,7 @@ void apus_dp_writer_totals(struct apus_writer *writer, uint32_t mask,
 	memset(totals_out, 0, APUS_DP_PLACES * sizeof(totals_out[0]));
 	if (mask & BOARD_MASK)
 		board_totals(&writer->board, totals_out);
-	if (!(mask & ~BOARD_MASK) || !w->has_status)
+	if (!(mask & ~BOARD_MASK) || !apus_dp_writer_is_timed(w))
 		return;
 	apus_dp_writer_turn(writer);
 	now = apus_mono_now();

@@ -20,9 +20,8 @@ struct apus_mono apus_dp_blocking_end(int64_t blocking_ns, struct apus_mono now)
 /** writer_wait.c: waits until the history may have room, and releases the worker lock meanwhile.
  *  Returns 0, or the error of the write if it may not wait any longer. */
 int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait);
-/** writer.c: one attempt to write a payload of change->payload_bytes. is_own: this writer has
- *  encoded it. Returns 0, APUS_EAGAIN or the error of the write. Needs the worker lock. */
-int apus_dp_try_write(struct apus_writer *w, const void *payload, bool is_own,
+/** writer.c: one attempt to write a payload of change->payload_bytes. Returns 0, APUS_EAGAIN or the error of the write. Needs the worker lock. */
+int apus_dp_try_write(struct apus_writer *w, const void *payload,
 		      const struct apus_dp_write *change, struct apus_mono now);
 
 /* --- write_ring.c; the caller holds no worker lock -------------------------------------------- */

@@ -24,7 +24,7 @@ struct record {
 	struct apus_wall source;
 	uint32_t payload_bytes;
 	uint8_t kind; /* enum apus_change */
-	bool key_only, has_marks, is_own;
+	bool key_only, has_marks;
 };
 
 _Static_assert(sizeof(struct apus_dp_marks) % 8 == 0, "a payload is aligned to 8 bytes");
@@ -65,7 +65,7 @@ static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
 		const struct record *r = at(ring, head);
 		const struct apus_dp_write change = {.kind = r->kind,
 						     .key_only = r->key_only,
-						     .more = true,
+						     .mode = APUS_DP_WRITE_MORE,
 						     .is_retry = is_blocked,
 						     .source = r->source,
 						     .payload_bytes = r->payload_bytes,
@@ -76,7 +76,7 @@ static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
 		if (head + AHEAD_BYTES < tail)
 			apus_prefetch(at(ring, head + AHEAD_BYTES), 2 * APUS_LINE_BYTES);
 		rc = apus_dp_try_write(ring->owner, (const uint8_t *)r + header_bytes(r->has_marks),
-				       r->is_own, &change, now);
+				       &change, now);
 		is_blocked = rc == APUS_EAGAIN;
 		if (APUS_UNLIKELY(is_blocked)) {
 			ring->blocked_at = apus_dp_writer_progress(ring->writer, 0);
@@ -156,8 +156,7 @@ static APUS_ALWAYS_INLINE int append(const struct apus_writer *w, const void *sa
 			     .payload_bytes = (uint32_t)bytes,
 			     .kind = change->kind,
 			     .key_only = change->key_only,
-			     .has_marks = change->marks != NULL,
-			     .is_own = sample != NULL};
+			     .has_marks = change->marks != NULL};
 	if (change->marks)
 		memcpy(r + 1, change->marks, sizeof(*change->marks));
 	ring->own_tail += bytes_of(r);

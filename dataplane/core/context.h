@@ -141,11 +141,11 @@ struct apus_dp_upcalls {
 	void (*retry_local)(struct apus_dp_writer *writer, struct apus_mono now);
 	void (*refilter)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
 	/* From the packing to the writers. */
-	void (*close_runs)(struct apus_dp_worker *worker, struct apus_mono now);
+	void (*close_batches)(struct apus_dp_worker *worker, struct apus_mono now);
 };
 
-/** The writers that may have an open run, in the order of their first writes. */
-struct apus_dp_open_runs {
+/** The writers that may have an open batch, in the order of their first writes. */
+struct apus_dp_open_batches {
 	struct apus_dp_writer *first, *last;
 	uint32_t
 		stream_count; /* of these writers, plus one for each, which bounds the work of closing */
@@ -162,7 +162,7 @@ struct apus_dp_worker {
 	/* Driven, once somebody has asked for a descriptor (worker/fd.c); under the turn. -1: nobody has. */
 	int event_fd, timer_fd;
 	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
-	struct apus_dp_open_runs runs;
+	struct apus_dp_open_batches batches;
 
 	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;

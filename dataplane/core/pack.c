@@ -41,6 +41,9 @@ static inline bool is_busy(struct apus_dp_pack *p, struct apus_mono now)
 {
 	int64_t gap_ns = now.ns - p->returned.ns;
 
+	p->streak = MIN(p->streak + p->prompt_count, STREAK_MAX);
+	p->spell = MIN(p->spell + p->prompt_count, SPELL_MAX);
+	p->prompt_count = 0;
 	p->returned = now;
 	if (APUS_UNLIKELY(p->idled.ns)) {
 		p->polls_between = is_prompt(p, p->idled, now);
@@ -87,7 +90,7 @@ static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mo
 	apus_dp_worker_wake(w->config.backstop);
 }
 
-APUS_ALWAYS_INLINE bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus_mono now)
+bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
 
@@ -101,11 +104,11 @@ APUS_ALWAYS_INLINE bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus
 void apus_dp_pack_send(struct apus_dp_worker *w, struct apus_mono now)
 {
 	w->out.is_urgent = true;
-	if (w->runs.first)
-		w->upcalls->close_runs(w, now);
+	if (w->batches.first)
+		w->upcalls->close_batches(w, now);
 	apus_dp_out_send(&w->out);
 	w->pack.is_holding = false;
-	/* Release: pairs with S3 in snapshot.h. The runs are done with their snapshots. */
+	/* Release: pairs with S3 in snapshot.h. The batches are done with their snapshots. */
 	atomic_store_explicit(&w->turn.is_pinned, false, memory_order_release);
 }
 

@@ -4,8 +4,8 @@
  *
  * The measure of load is the gap between one write's return and the next write's entry. While the
  * gaps are longer than a send takes, each write sends. After APUS_DP_PACK_AFTER writes with shorter
- * gaps, the worker holds the samples: in their writers' open runs (writer/run.h), and then in the
- * datagrams (out.h) that those runs have become. They leave
+ * gaps, the worker holds the samples: in their writers' open batches (writer/batch.h), and then in the
+ * datagrams (out.h) that those batches have become. They leave
  *
  *   - after APUS_DP_PACK_NS or the time of a send, by a later write, a poll or a timer;
  *   - with anything urgent, such as a request for an acknowledgement;
@@ -43,13 +43,14 @@ struct apus_dp_pack {
 		returned; /* the end of the latest write; INT64_MAX ns while it waits for room */
 	struct apus_mono due; /* when the datagrams that are held must leave */
 	struct apus_mono
-		idled;      /* the end of an empty poll's send since the latest write; 0: none */
-	bool polls_between; /* the writes of this busy spell go on after empty polls */
-	int64_t send_ns;    /* what a write with its own send takes */
-	uint32_t streak;    /* short gaps in a row */
-	uint32_t spell;     /* likewise, less what interruptions have used up */
-	uint32_t thread;    /* that has written the held samples */
-	bool is_holding;    /* samples wait until `due` */
+		idled;         /* the end of an empty poll's send since the latest write; 0: none */
+	bool polls_between;    /* the writes of this busy spell go on after empty polls */
+	int64_t send_ns;       /* what a write with its own send takes */
+	uint32_t streak;       /* short gaps in a row */
+	uint32_t spell;        /* likewise, less what interruptions have used up */
+	uint32_t prompt_count; /* short gaps that those two have yet to count */
+	uint32_t thread;       /* that has written the held samples */
+	bool is_holding;       /* samples wait until `due` */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;
 };
@@ -57,9 +58,19 @@ struct apus_dp_pack {
 /** A write that began at `now` has a sample for the network. Returns true if the sample is to wait.
  *  Otherwise the write calls apus_dp_pack_end(). */
 bool apus_dp_pack_holds(struct apus_dp_worker *worker, struct apus_mono now);
+/** The usual case of that call. Returns false, with nothing changed, in any other. */
+static APUS_ALWAYS_INLINE bool apus_dp_pack_goes_on(struct apus_dp_pack *p, struct apus_mono now)
+{
+	if (!p->is_holding || now.ns >= p->due.ns || now.ns - p->returned.ns >= p->send_ns)
+		return false;
+	p->returned = now;
+	p->prompt_count++;
+	return true;
+}
+
 /** Sends everything for that write, and measures the time. */
 void apus_dp_pack_end(struct apus_dp_worker *worker, struct apus_mono began);
-/** Closes the open runs, and sends the output. */
+/** Closes the open batches, and sends the output. */
 void apus_dp_pack_send(struct apus_dp_worker *worker, struct apus_mono now);
 /** The calling thread has polled or taken, and found nothing. */
 void apus_dp_pack_idle(struct apus_dp_worker *worker);

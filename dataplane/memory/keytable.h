@@ -77,6 +77,21 @@ struct apus_dp_key {
 	uint32_t bytes, hash;
 };
 
+/** The same for a key that its words describe fully. */
+struct apus_dp_short_key {
+	struct apus_key_words words;
+	uint32_t bytes, hash;
+};
+
+/** For a key of up to APUS_SHORT_KEY_BYTES. */
+static APUS_ALWAYS_INLINE struct apus_dp_key
+apus_dp_key_of_words(const struct apus_dp_keytable *t, struct apus_key_words words, uint32_t bytes)
+{
+	if (bytes > APUS_SHORT_KEY_BYTES)
+		__builtin_unreachable();
+	return (struct apus_dp_key){words, NULL, bytes, apus_key_hash(NULL, bytes, words, t->seed)};
+}
+
 /** is_padded: see apus_key_of_words(). */
 static APUS_ALWAYS_INLINE struct apus_dp_key apus_dp_key_for(const struct apus_dp_keytable *t,
 							     const uint8_t *key, uint32_t bytes,

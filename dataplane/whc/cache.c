@@ -17,12 +17,12 @@
 static int resize_slots(struct apus_dp_cache *cache, uint32_t count, struct apus_shm_arena *arena,
 			struct apus_budget *budget)
 {
-	const uint32_t runs = apus_dp_order_runs(count), used = cache->slots_used;
+	const uint32_t chunks = apus_dp_order_chunks(count), used = cache->slots_used;
 	const uint32_t loans = cache->limits.loaned_slots + 1;
 	const struct apus_dp_array arrays[] = {
 		APUS_DP_ARRAY(cache->entries, count, used),
-		APUS_DP_ARRAY(cache->order.slots, runs, cache->order.used),
-		APUS_DP_ARRAY(cache->order.runs, runs + 1, used ? cache->order.used + 1 : 0),
+		APUS_DP_ARRAY(cache->order.slots, chunks, cache->order.used),
+		APUS_DP_ARRAY(cache->order.chunks, chunks + 1, used ? cache->order.used + 1 : 0),
 		APUS_DP_ARRAY(cache->expiries, count, used),
 		APUS_DP_ARRAY(cache->loans, loans, used ? loans : 0),
 	};
@@ -59,10 +59,10 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
-	/* The samples of an open run need slots beside those that they replace. A small cache has shorter runs. */
-	const uint32_t open = !l->depth                                  ? 0
-			      : l->max_samples < 16 * APUS_DP_RUN_PLACES ? l->max_samples / 16
-									 : APUS_DP_RUN_PLACES;
+	/* The samples of an open batch need slots beside those that they replace. A small cache has shorter batches. */
+	const uint32_t open = !l->depth                                    ? 0
+			      : l->max_samples < 16 * APUS_DP_BATCH_PLACES ? l->max_samples / 16
+									   : APUS_DP_BATCH_PLACES;
 
 	return l->max_samples + 1 + open + l->lent_slots + l->loaned_slots + l->attached_slots +
 	       l->detached_slots + l->repeat_slots;
@@ -453,8 +453,8 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 	if (slot == cache->tail)
 		cache->tail = NONE;
 	forget(cache, slot);
-	apus_dp_order_remove(&cache->order, cache->entries, position / APUS_DP_RUN_PLACES,
-			     UINT64_C(1) << position % APUS_DP_RUN_PLACES, 1);
+	apus_dp_order_remove(&cache->order, cache->entries, position / APUS_DP_CHUNK_PLACES,
+			     UINT64_C(1) << position % APUS_DP_CHUNK_PLACES, 1);
 }
 
 /* Removes samples that have left their instances, and starts to fetch their buffers for the next writes. */
@@ -467,8 +467,8 @@ static void remove_replaced(struct apus_dp_cache *cache, const uint32_t *slots, 
 
 		__builtin_prefetch(e->payload);
 		__builtin_prefetch(e->payload + e->payload_bytes - 1);
-		apus_dp_order_remove(&cache->order, entries, e->position / APUS_DP_RUN_PLACES,
-				     UINT64_C(1) << e->position % APUS_DP_RUN_PLACES, 1);
+		apus_dp_order_remove(&cache->order, entries, e->position / APUS_DP_CHUNK_PLACES,
+				     UINT64_C(1) << e->position % APUS_DP_CHUNK_PLACES, 1);
 	}
 	for (uint32_t i = count; i-- > 0;)
 		apus_dp_cache_abandon(cache, slots[i]);
@@ -482,7 +482,7 @@ uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
 	const uint32_t depth = cache->limits.depth ? cache->limits.depth : UINT32_MAX;
 	struct apus_dp_cache_instance *const all = cache->instances;
 	struct apus_dp_entry *const entries = cache->entries;
-	uint32_t replaced[APUS_DP_RUN_PLACES], replaced_count = 0;
+	uint32_t replaced[APUS_DP_BATCH_PLACES], replaced_count = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		const uint32_t slot = slots[i], idx = instances[i];
@@ -507,19 +507,19 @@ uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
 	return replaced_count;
 }
 
-/* Removes the samples up to `seq` from the first run of the order. Returns how many. */
-static APUS_NOINLINE uint32_t remove_from_first_run(struct apus_dp_cache *cache, apus_seq seq)
+/* Removes the samples up to `seq` from the first chunk of the order. Returns how many. */
+static APUS_NOINLINE uint32_t remove_from_first_chunk(struct apus_dp_cache *cache, apus_seq seq)
 {
 	struct apus_dp_order *o = &cache->order;
-	const uint32_t run = cache->entries[cache->head].position / APUS_DP_RUN_PLACES,
-		       *slots = o->slots[run - 1];
-	uint64_t left = o->runs[run].live;
+	const uint32_t chunk = cache->entries[cache->head].position / APUS_DP_CHUNK_PLACES,
+		       *slots = o->slots[chunk - 1];
+	uint64_t left = o->chunks[chunk].live;
 	uint32_t count = 0;
 
 	for (; left && cache->entries[slots[__builtin_ctzll(left)]].seq <= seq;
 	     left &= left - 1, count++)
 		forget(cache, slots[__builtin_ctzll(left)]);
-	apus_dp_order_remove(o, cache->entries, run, ~left, count);
+	apus_dp_order_remove(o, cache->entries, chunk, ~left, count);
 	cache->head = apus_dp_order_next(o, 0);
 	if (cache->head == NONE)
 		cache->tail = NONE;
@@ -530,9 +530,9 @@ bool apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq)
 {
 	/* Removal in order costs half of what a step of a slice may. */
 	for (uint32_t count = 0; apus_dp_cache_first(cache, INT64_MAX) <= seq;) {
-		if (count + APUS_DP_RUN_PLACES > 2 * APUS_DP_SLICE)
+		if (count + APUS_DP_CHUNK_PLACES > 2 * APUS_DP_SLICE)
 			return false;
-		count += remove_from_first_run(cache, seq);
+		count += remove_from_first_chunk(cache, seq);
 	}
 	return true;
 }

@@ -26,6 +26,9 @@
 
 #include <apus/participant.h>
 
+/** The most samples that a writer stores and sends together; see writer/batch.h. */
+#define APUS_DP_BATCH_PLACES 64
+
 /** Sizes of a cache. */
 struct apus_dp_cache_limits {
 	uint32_t max_samples;
@@ -67,6 +70,17 @@ struct apus_dp_entry {
 	bool passed_many : 1;
 } __attribute__((aligned(APUS_LINE_BYTES)));
 _Static_assert(sizeof(struct apus_dp_entry) == APUS_LINE_BYTES, "one cache line");
+
+/** Begins a new change in a slot. It has no filter results, inline QoS or lifespan. */
+static APUS_ALWAYS_INLINE void apus_dp_entry_reset(struct apus_dp_entry *e, uint8_t kind,
+						   bool key_only)
+{
+	const size_t from = offsetof(struct apus_dp_entry, passed);
+
+	memset((char *)e + from, 0, sizeof(*e) - from);
+	e->kind = kind;
+	e->key_only = key_only;
+}
 
 struct apus_dp_cache_instance {
 	APUS_DP_KEY_FIELDS;
@@ -214,17 +228,23 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_cache_find_instance(const struct apus
 	return apus_dp_keytable_find(&cache->keys, key, key_bytes);
 }
 
-/** True if neither the acquiring of a slot can fail, nor apus_dp_cache_add_instance() after `pending`
- *  other such calls. */
+static APUS_ALWAYS_INLINE bool apus_dp_cache_has_free_slot(const struct apus_dp_cache *cache,
+							   uint32_t payload_bytes)
+{
+	return cache->first_free != APUS_SHM_NO_SLOT &&
+	       cache->entries[cache->first_free].room_bytes >= payload_bytes;
+}
+
+/** True if apus_dp_cache_add_instance() succeeds after `pending` other such calls, and if KEEP_LAST then has a
+ *  spare slot to replace a sample by. */
 static inline bool apus_dp_cache_has_spares(const struct apus_dp_cache *cache, uint32_t pending,
 					    uint32_t key_bytes, uint32_t payload_bytes)
 {
 	return cache->keys.count + pending < cache->keys.capacity &&
 	       key_bytes <= cache->limits.key_bytes_max &&
 	       apus_dp_keytable_fits(&cache->keys, key_bytes) &&
-	       (cache->pool.fixed_bytes ||
-		(cache->first_free != APUS_SHM_NO_SLOT &&
-		 cache->entries[cache->first_free].room_bytes >= payload_bytes + !payload_bytes));
+	       (cache->pool.fixed_bytes || !cache->limits.depth ||
+		apus_dp_cache_has_free_slot(cache, payload_bytes + !payload_bytes));
 }
 
 /** Adds an instance, and evicts others first if the table is full. Returns its index, APUS_ELIMIT at

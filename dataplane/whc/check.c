@@ -4,26 +4,28 @@
 
 #define NONE APUS_SHM_NO_SLOT
 
-/* The runs are linked in rising order, and each sample knows its place in them. */
-static void check_runs(const struct apus_dp_cache *c)
+/* The chunks are linked in rising order, and each sample knows its place in them. */
+static void check_chunks(const struct apus_dp_cache *c)
 {
-	const struct apus_dp_run *runs = c->order.runs;
+	const struct apus_dp_chunk *chunks = c->order.chunks;
 
-	for (uint32_t prev = 0, run = runs[0].next; run; prev = run, run = runs[run].next) {
-		const struct apus_dp_run *r = &runs[run];
+	for (uint32_t prev = 0, chunk = chunks[0].next; chunk;
+	     prev = chunk, chunk = chunks[chunk].next) {
+		const struct apus_dp_chunk *r = &chunks[chunk];
 
 		apus_invariant(r->prev == prev && (r->count || !r->next));
 		apus_invariant(r->count == (uint32_t)__builtin_popcountll(r->live));
 		for (uint64_t left = r->live; left; left &= left - 1) {
 			const uint32_t place = (uint32_t)__builtin_ctzll(left);
-			const struct apus_dp_entry *e = &c->entries[c->order.slots[run - 1][place]];
+			const struct apus_dp_entry *e =
+				&c->entries[c->order.slots[chunk - 1][place]];
 
-			apus_invariant(e->position == run * APUS_DP_RUN_PLACES + place);
+			apus_invariant(e->position == chunk * APUS_DP_CHUNK_PLACES + place);
 			apus_invariant(e->seq >= r->from &&
-				       (!r->next || e->seq < runs[r->next].from));
+				       (!r->next || e->seq < chunks[r->next].from));
 		}
 	}
-	apus_invariant(c->order.used <= apus_dp_order_runs(c->slots_used));
+	apus_invariant(c->order.used <= apus_dp_order_chunks(c->slots_used));
 }
 
 /* The samples rise from head to tail, and are those that the cache counts. */
@@ -73,7 +75,7 @@ void apus_dp_cache_check(struct apus_dp_cache *cache)
 	if (++cache->unchecked < cache->slots_used + cache->keys.used)
 		return;
 	cache->unchecked = 0;
-	check_runs(cache);
+	check_chunks(cache);
 	check_samples(cache);
 	for (uint32_t idx = 0; idx < cache->keys.used; idx++) {
 		if (cache->instances[idx].key_bytes == APUS_DP_KEY_FREE)

@@ -35,7 +35,7 @@ static struct apus_dp_worker *map_worker(bool lazy)
 static const struct apus_dp_upcalls upcalls = {
 	.retry_local = apus_dp_writer_retry_local,
 	.refilter = apus_dp_writer_refilter,
-	.close_runs = apus_dp_writers_close_runs,
+	.close_batches = apus_dp_writers_close_batches,
 };
 
 static bool allocate_tables(struct apus_dp_worker *w)
@@ -212,15 +212,15 @@ void apus_dp_worker_post_pulse(struct apus_dp_worker *worker, const struct apus_
 
 /* --- the turn ------------------------------------------------------------------------------------ */
 
-void apus_dp_worker_close_runs(struct apus_dp_worker *worker)
+void apus_dp_worker_close_batches(struct apus_dp_worker *worker)
 {
-	apus_dp_writers_close_runs(worker, apus_quick_mono(&worker->clock));
+	apus_dp_writers_close_batches(worker, apus_quick_mono(&worker->clock));
 }
 
 void apus_dp_worker_catch_up(struct apus_dp_worker *worker, uint64_t epoch)
 {
-	if (worker->runs.first)
-		apus_dp_worker_close_runs(worker);
+	if (worker->batches.first)
+		apus_dp_worker_close_batches(worker);
 	/* T2: release, pairs with S3: earlier holders are done with older snapshots. */
 	atomic_store_explicit(&worker->turn.epoch, epoch, memory_order_release);
 	adopt_news(worker, apus_mono_now());

@@ -261,5 +261,6 @@ int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writ
 	writer->port.link.news = &worker->news_writers;
 	apus_dp_news_add(&writer->port.link);
 	apus_dp_writer_enlist(writer, apus_mono_now());
+	apus_dp_writer_replan(writer); /* its publisher may have been suspended meanwhile */
 	return 0;
 }

@@ -84,12 +84,6 @@ static void open_destination(struct apus_dp_writer *w, struct apus_dp_destinatio
 	s->at[s->open_count++] = d;
 }
 
-static void note_selection(struct apus_dp_writer *w)
-{
-	w->locals.count = w->locals.open_count;
-	w->has_filters = w->filtered_count || w->indexed_count || apus_dp_writes_replies(w);
-}
-
 void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				 bool filtered)
 {
@@ -100,7 +94,8 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 		open_destination(w, d);
 	}
 	d->filtered = filtered;
-	note_selection(w);
+	w->locals.count = w->locals.open_count;
+	apus_dp_writer_replan(w);
 }
 
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
@@ -120,7 +115,7 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 			open_destination(w, d);
 	}
 	w->streams.count = w->streams.open_count;
-	note_selection(w);
+	w->locals.count = w->locals.open_count;
 }
 
 static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t idx)

@@ -70,7 +70,6 @@ static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct ap
 			  .group_seq = apus_dp_publisher_counts(g) ? ++g->group_seq : 0},
 	};
 	w->set_first = 0;
-	w->holds = true;
 	apus_dp_writer_release(w, now);
 }
 
@@ -105,11 +104,27 @@ int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *wo
 
 /* --- suspension ------------------------------------------------------------------------------------ */
 
-int apus_dp_publisher_suspend(struct apus_dp_publisher *g)
+/* The writers' plans follow the suspension, and what they hold leaves at its end. */
+static void tell_writers(const struct apus_dp_publisher *g, struct apus_dp_worker *worker,
+			 struct apus_mono now)
+{
+	for (uint32_t i = 0; i < worker->writers.count; i++) {
+		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
+
+		if (w->config.publisher != g)
+			continue;
+		apus_dp_writer_replan(w);
+		if (!g->suspended)
+			apus_dp_writer_serve(w, now);
+	}
+}
+
+int apus_dp_publisher_suspend(struct apus_dp_publisher *g, struct apus_dp_worker *worker)
 {
 	if (g->suspended == UINT32_MAX)
 		return APUS_ELIMIT;
-	g->suspended++;
+	if (g->suspended++ == 0)
+		tell_writers(g, worker, worker->clock.told);
 	return 0;
 }
 
@@ -118,12 +133,7 @@ int apus_dp_publisher_resume(struct apus_dp_publisher *g, struct apus_dp_worker 
 {
 	if (g->suspended == 0)
 		return APUS_EINVAL;
-	g->suspended--;
-	for (uint32_t i = 0; !g->suspended && i < worker->writers.count; i++) {
-		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
-
-		if (w->config.publisher == g)
-			apus_dp_writer_serve(w, now);
-	}
+	if (--g->suspended == 0)
+		tell_writers(g, worker, now);
 	return 0;
 }

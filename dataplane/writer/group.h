@@ -35,7 +35,7 @@ int apus_dp_publisher_begin(struct apus_dp_publisher *publisher);
 int apus_dp_publisher_end(struct apus_dp_publisher *publisher, struct apus_dp_worker *worker,
 			  struct apus_wall source, struct apus_mono now);
 /** The publisher's writers hold everything from now on; calls nest. Returns 0, APUS_ELIMIT. */
-int apus_dp_publisher_suspend(struct apus_dp_publisher *publisher);
+int apus_dp_publisher_suspend(struct apus_dp_publisher *publisher, struct apus_dp_worker *worker);
 /** Ends one suspension; with the outermost what is held leaves. Returns 0, APUS_EINVAL (none). */
 int apus_dp_publisher_resume(struct apus_dp_publisher *publisher, struct apus_dp_worker *worker,
 			     struct apus_mono now);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Samples that the application holds back from all readers: by a batch (QoS batch_bytes), or by suspending
- * the publisher. They wait in the history behind `handed`, and then leave as runs like any others.
+ * Samples that the application holds back from all readers: by the QoS batch_bytes, or by suspending
+ * the publisher. They wait in the history behind `handed`, and then leave as batches like any others.
  */
 #include "dataplane/writer/write.h"
 
@@ -23,14 +23,15 @@ static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
 /* Filters the next held change, and hands it to the logs. Local readers catch up from the history. */
 static void hand_over(struct apus_dp_writer *w, uint32_t slot)
 {
+	const bool has_filters = w->plan.steps & APUS_DP_WRITE_FILTER;
 	const apus_seq seq = w->handed + 1;
 
 	w->locals.count = w->locals.open_count;
-	if (w->has_filters && slot == NONE)
+	if (has_filters && slot == NONE)
 		apus_dp_writer_select_all(w, slot);
-	else if (w->has_filters)
-		apus_dp_writer_select_inline(w, slot, &w->cache.entries[slot],
-					     w->cache.entries[slot].kind);
+	else if (has_filters)
+		apus_dp_writer_select(w, slot, &w->cache.entries[slot],
+				      w->cache.entries[slot].kind);
 	for (struct apus_dp_log *log = w->logs; log; log = log->next)
 		apus_dp_writer_offer_log(w, log, slot, seq, apus_dp_log_take_selection(log));
 	for (uint32_t i = 0; i < w->locals.count; i++)
@@ -39,14 +40,14 @@ static void hand_over(struct apus_dp_writer *w, uint32_t slot)
 	w->handed = seq;
 }
 
-/* Hands over and sends the next run of held changes. */
-static void serve_run(struct apus_dp_writer *w, struct apus_mono now)
+/* Hands over and sends the next batch of held changes. */
+static void serve_batch(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const apus_seq from = w->sent + 1;
-	uint32_t slots[APUS_DP_RUN_PLACES], next = apus_dp_cache_find_from(&w->cache, from);
+	uint32_t slots[APUS_DP_BATCH_PLACES], next = apus_dp_cache_find_from(&w->cache, from);
 
 	leave_out_newcomers(w, from);
-	for (uint32_t i = 0; i < APUS_DP_RUN_PLACES && w->handed < w->last; i++) {
+	for (uint32_t i = 0; i < APUS_DP_BATCH_PLACES && w->handed < w->last; i++) {
 		/* A number without a sample is the end of a set. */
 		slots[i] = next != NONE && w->cache.entries[next].seq == from + i ? next : NONE;
 		next = slots[i] != NONE ? apus_dp_cache_next(&w->cache, next) : next;
@@ -62,18 +63,17 @@ static void serve_run(struct apus_dp_writer *w, struct apus_mono now)
 		if (w->destinations[i].kind == APUS_DP_TO_LOCAL)
 			apus_dp_writer_to_behind(w, w->destinations[i].state, from, now);
 	w->locals.count = 0;
-	apus_dp_writer_finish_run(w, from, true, now);
+	apus_dp_writer_finish_batch(w, from, true, now);
 	w->locals.count = w->locals.open_count;
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 {
-	apus_dp_writer_close_run(w, now);
-	w->holds = w->config.batch_bytes != 0;
+	apus_dp_writer_close_batch(w, now);
 	w->held_bytes = 0;
 	apus_counter_add(&w->counters.batches, w->last - w->sent > 1);
 	while (w->sent < w->last)
-		serve_run(w, now);
+		serve_batch(w, now);
 }
 
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
@@ -89,7 +89,7 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, uint32_t count, str
 	if (writer->config.batch_bytes)
 		return;
 	apus_counter_add(&writer->counters.batches,
-			 count > 1 && writer->network_count && !writer->holds);
+			 count > 1 && writer->network_count && writer->handed == writer->last);
 	apus_dp_writer_release(writer, now);
 }
 
@@ -101,11 +101,10 @@ void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		apus_dp_writer_serve(w, now);
 }
 
-void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, struct apus_mono now)
+void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, struct apus_mono now)
 {
 	struct apus_dp_cache *c = &w->cache;
 	const uint32_t idx = c->entries[slot].instance_idx;
-	const bool batches = w->config.batch_bytes != 0;
 
 	/* KEEP_LAST must not replace a sample that is held. */
 	if (apus_dp_cache_would_replace(c, idx) &&
@@ -114,13 +113,12 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, bool more, str
 	apus_dp_cache_append(c, &slot, 1);
 	apus_dp_writer_store(w, slot, idx);
 	w->last++;
-	w->holds = true;
 	w->held_bytes += c->entries[slot].payload_bytes;
 	if (apus_dp_writer_is_suspended(w))
 		return;
-	if (batches ? w->held_bytes >= w->config.batch_bytes : !more) {
+	if (w->held_bytes >= w->config.batch_bytes) {
 		apus_dp_writer_serve(w, now);
-	} else if (batches && w->sent + 1 == w->last) {
+	} else if (w->sent + 1 == w->last) {
 		apus_dp_wheel_arm(&w->worker->wheel, &w->batch_timer,
 				  apus_mono_add(now, w->config.batch_delay_ns));
 	}

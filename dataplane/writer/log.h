@@ -142,9 +142,9 @@ static inline uint32_t apus_dp_log_filter_flag(const struct apus_dp_entry *e)
 }
 
 /** Publishes the free cell, which has `bytes` behind its head. */
-static APUS_ALWAYS_INLINE void apus_dp_log_append(struct apus_dp_writer *w, struct apus_dp_log *log,
-						  apus_shm_word *cell, uint64_t mask,
-						  struct apus_shm_desc desc, uint32_t bytes)
+static APUS_ALWAYS_INLINE void apus_dp_log_append(struct apus_dp_log *log, apus_shm_word *cell,
+						  uint64_t mask, struct apus_shm_desc desc,
+						  uint32_t bytes)
 {
 	const size_t words = log->records.shape.cell_words;
 	const uint32_t two_lines = 2 * APUS_LINE_BYTES;
@@ -152,9 +152,6 @@ static APUS_ALWAYS_INLINE void apus_dp_log_append(struct apus_dp_writer *w, stru
 	const uint8_t *soon = (const void *)(cell + 8 * words);
 
 	apus_shm_log_append(&log->records, cell, mask, desc);
-	/* Relaxed: likewise only an address to prefetch. */
-	atomic_store_explicit(&w->next_cell, cell + words + (bytes ? APUS_SHM_CELL_ALIGN / 2 : 0),
-			      memory_order_relaxed);
 	/* Readers had these lines last, and between two dies a line takes as long as several writes. */
 	apus_prefetch_owned(soon, 1);
 	apus_prefetch_owned(soon + APUS_LINE_BYTES, 1);
@@ -162,9 +159,14 @@ static APUS_ALWAYS_INLINE void apus_dp_log_append(struct apus_dp_writer *w, stru
 		apus_prefetch_owned(soon + two_lines, bytes + APUS_SHM_HEAD_WORDS * 8 - two_lines);
 }
 
+/** A reader polls the free cell, so a write asks for its lines as early as it can. */
+static APUS_ALWAYS_INLINE void apus_dp_log_prefetch(const struct apus_dp_log *log)
+{
+	apus_prefetch_owned(apus_shm_log_free_cell(&log->records), 2 * APUS_LINE_BYTES);
+}
+
 /** Appends a sample that fits into the free cell. */
-static APUS_ALWAYS_INLINE void apus_dp_log_put_inline(struct apus_dp_writer *w,
-						      struct apus_dp_log *log,
+static APUS_ALWAYS_INLINE void apus_dp_log_put_inline(struct apus_dp_log *log,
 						      const struct apus_dp_entry *e, uint64_t mask,
 						      uint32_t flags)
 {
@@ -172,8 +174,8 @@ static APUS_ALWAYS_INLINE void apus_dp_log_put_inline(struct apus_dp_writer *w,
 	const uint32_t bytes = e->payload_bytes;
 
 	apus_wire_join((void *)(cell + APUS_SHM_HEAD_WORDS), apus_wire_parts_of(e->payload, bytes));
-	apus_dp_log_append(w, log, cell, mask,
-			   apus_dp_shm_describe(e->seq, flags, bytes, e->source), bytes);
+	apus_dp_log_append(log, cell, mask, apus_dp_shm_describe(e->seq, flags, bytes, e->source),
+			   bytes);
 }
 
 /** Hands a new sample to the selected readers of a log. is_data: the change is a whole sample. If `more`
@@ -194,7 +196,7 @@ static APUS_ALWAYS_INLINE void apus_dp_log_hand_over(struct apus_dp_writer *w,
 			apus_dp_writer_flush_logs(w);
 		return;
 	}
-	apus_dp_log_put_inline(w, log, e, mask, apus_dp_log_filter_flag(e));
+	apus_dp_log_put_inline(log, e, mask, apus_dp_log_filter_flag(e));
 	apus_counter_add(&w->counters.express, apus_dp_count_readers(mask));
 	if (more)
 		log->unsignalled |= mask;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'adopt.c',
+  'batch.c',
   'demote.c',
   'detach.c',
   'direct.c',
@@ -10,7 +11,7 @@ dataplane_sources += files(
   'owing.c',
   'plan.c',
   'repeat.c',
-  'run.c',
+  'routes.c',
   'send/acknack.c',
   'send/attach.c',
   'send/batch.c',

@@ -1,285 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The plan: which destinations a writer has, and what is the same for all samples to each of them.
- * It is derived anew when a snapshot is applied and when a reader starts or stops answering.
- */
-#include "dataplane/writer/log.h"
-#include "dataplane/writer/send/join.h"
+/* What a writer's samples need; see plan.h. */
+#include "dataplane/writer/plan.h"
 
-#include <string.h>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
-_Static_assert(sizeof(struct apus_dp_writer_state) % APUS_CACHE_LINE == 0, "an array of lines");
-
-int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
-				   struct apus_shm_arena *arena, struct apus_budget *budget)
-{
-	struct apus_dp_writer_filtering *f = &w->filtering;
-	const uint32_t buckets = UINT32_C(4) << (31 - __builtin_clz(capacity)),
-		       old = w->match_capacity;
-	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(w->states, capacity, old),
-		APUS_DP_ARRAY(w->order, capacity, old),
-		APUS_DP_ARRAY(w->next_order, capacity, old),
-		APUS_DP_ARRAY(w->paused_at, capacity, old),
-		APUS_DP_ARRAY(w->owing, capacity, old),
-		APUS_DP_ARRAY(w->destinations, capacity, old),
-		APUS_DP_ARRAY(w->paused, capacity, w->paused_count),
-		{&w->locals.at, capacity, sizeof(void *), 0, 0},
-		{&w->streams.at, capacity, sizeof(void *), 0, 0},
-		APUS_DP_ARRAY(w->by_destination, capacity, 0),
-		APUS_DP_ARRAY(w->by_addr, buckets, 0),
-		APUS_DP_ARRAY(w->by_guid, buckets, 0),
-		APUS_DP_ARRAY(f->first, (size_t)capacity + 1, 0),
-		APUS_DP_ARRAY(f->passed, capacity, 0),
-		APUS_DP_ARRAY(f->followers, capacity, 0),
-	};
-
-	if (apus_dp_block_resize(&w->match_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
-				 budget) != 0)
-		return APUS_ENOMEM;
-	w->match_capacity = capacity;
-	w->bucket_mask = buckets - 1;
-	return 0;
-}
-
-/* --- network destinations -------------------------------------------------------------------- */
-
-static bool is_served(const struct apus_dp_writer_state *s)
-{
-	return !s->host.local && !s->host.shm && s->net.addr.family && !s->net.awaited &&
-	       !s->demoted;
-}
-
-/* The place of a destination in `by_addr`, or a free one. */
-static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr)
-{
-	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->bucket_mask;
-
-	while (w->by_addr[at] &&
-	       !apus_dp_addr_equal(&w->destinations[w->by_addr[at] - 1].addr, addr))
-		at = (at + 1) & w->bucket_mask;
-	return &w->by_addr[at];
-}
-
-static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
-{
-	return !s->host.local && !s->host.shm && group->family &&
-	       apus_dp_addr_equal(&s->match->multicast, group);
-}
-
-/* True if a group would serve two addresses, one of them on its link. It counts only its members, or all
- * readers that could become members. */
-static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_addr *group,
-			  bool of_members)
-{
-	const struct apus_dp_addr *last = NULL;
-	bool has_two = false, is_on_link = false;
-
-	APUS_DP_EACH_MATCH (s, w) {
-		if (!listens_to(s, group))
-			continue;
-		/* An awaited reader must not see samples yet. One that reports ignores them by itself. */
-		if (s->net.awaited && !s->demoted && s->rules != APUS_DP_RULES_REPORTS)
-			return false;
-		if (of_members ? s->net.reach.place != APUS_DP_MEMBER : !is_served(s))
-			continue;
-		has_two |= last && !apus_dp_addr_equal(last, &s->net.addr);
-		is_on_link |= !s->match->is_off_link;
-		last = &s->net.addr;
-	}
-	return has_two && is_on_link;
-}
-
-/* A GAP for the whole group is true only for the readers that the group serves. */
-static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
-{
-	const struct apus_dp_destination *d = &w->destinations[idx];
-
-	if (!apus_dp_addr_is_multicast(&d->addr) || !w->filtered_count)
-		return false;
-	APUS_DP_EACH_MATCH (s, w) {
-		const bool is_aware = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
-
-		/* A worker that has another group for this topic may be in this one for a second topic. */
-		if (is_aware ? listens_to(s, &s->match->multicast) && s->destination != idx
-			     : listens_to(s, &d->addr))
-			return false;
-	}
-	return true;
-}
-
-static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
-						   struct apus_dp_writer_state *s,
-						   enum apus_dp_route_kind kind)
-{
-	struct apus_dp_destination *d = &w->destinations[w->destination_count];
-
-	s->destination = w->destination_count++;
-	*d = (struct apus_dp_destination){.kind = (uint8_t)kind,
-					  .state = s,
-					  .local_generation =
-						  s->host.local ? s->match->local_generation : 0};
-	d->filtered = apus_dp_writer_may_index(w, d);
-	w->indexed_count += d->filtered;
-	d->filtered |= apus_dp_is_filtered(s) || w->config.directed;
-	return d;
-}
-
-static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
-			   bool uses_group)
-{
-	const struct apus_dp_addr *addr = uses_group && s->net.reach.place == APUS_DP_MEMBER
-						  ? &s->match->multicast
-						  : &s->net.addr;
-	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
-	uint32_t *place = find_addr(w, addr);
-	struct apus_dp_destination *d;
-
-	if (*place && !w->config.role && !w->config.shows_filter) {
-		s->destination = *place - 1;
-		d = &w->destinations[s->destination];
-		d->target.reader.value = 0;
-	} else {
-		d = add_destination(w, s, APUS_DP_TO_NETWORK);
-		*place = w->destination_count;
-		d->addr = *addr;
-		d->target = own;
-		d->target.to = &d->addr;
-		/* A peer that is not known yet may listen, and would keep a record that is not for
-		 * it (a_record_that_varies_by_peer_is_not_multicast). */
-		if (w->config.writes_records && apus_dp_addr_is_multicast(addr))
-			d->mixed_forms = APUS_FORM_RECORDS;
-	}
-	d->state_count++;
-	if (s->net.reach.place == APUS_DP_TRIAL && !uses_group)
-		d->target.trial = &s->match->multicast;
-	d->filtered &= apus_dp_is_filtered(s) || w->config.directed;
-	d->reliable |= apus_dp_is_reliable(s);
-	d->has_reports |= s->rules == APUS_DP_RULES_REPORTS;
-	d->has_blocker |= apus_dp_is_reliable(s) && !s->match->never_blocks;
-	if (!apus_dp_is_reliable(s))
-		d->best_effort = s;
-	d->is_tallied |=
-		apus_dp_writer_tallies_for(w, s) && (s->signed_from || !apus_dp_is_reliable(s));
-	d->is_tallied |=
-		s->net.reach.place != APUS_DP_NO_GROUP; /* that timer also keeps the probes going */
-	d->mixed_forms |= d->target.form ^ own.form;
-	d->target.form &= own.form;
-	d->target.inline_qos |= s->match->inline_qos;
-	d->target.takes_batches &= own.takes_batches;
-	d->target.state_count |= s->match->filter_info; /* counted by group_by_destination() */
-	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
-		d->target.dest = NULL;
-}
-
-static void group_by_destination(struct apus_dp_writer *w)
-{
-	uint32_t at = 0;
-
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
-
-		d->shares_gaps = may_share_gaps(w, i);
-		/* The filter results of a whole group would be longer than a sample
-		 * (a_group_gets_no_filter_results). */
-		d->target.state_count =
-			d->target.state_count && !d->shares_gaps ? d->state_count : 0;
-		at += d->state_count;
-		d->target.states = w->by_destination + at;
-	}
-	w->waiting.target.states = w->by_destination + at;
-	w->waiting.state_count = 0;
-	for (uint32_t i = w->match_count; i-- > 0;) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-
-		if (apus_dp_writer_is_on_network(w, s)) {
-			struct apus_dp_destination *d = &w->destinations[s->destination];
-
-			w->by_destination[--d->target.states - w->by_destination] = s->idx;
-			d->state = s;
-		} else if (apus_dp_sends_acknacks(s)) {
-			w->by_destination[at + w->waiting.state_count++] = s->idx;
-		}
-	}
-}
-
-/* Gives a destination to all readers of one group. A topic has few groups. */
-static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group)
-{
-	const bool is_open = is_worthwhile(w, group, false);
-	bool is_used;
-
-	APUS_DP_EACH_MATCH (s, w)
-		if (!is_open && listens_to(s, group))
-			s->net.reach.place = APUS_DP_NO_GROUP;
-		else if (is_served(s) && listens_to(s, group) && !s->net.reach.place)
-			apus_dp_writer_open_reach(w, s);
-	is_used = w->reach.flood < APUS_DP_FLOOD_SPARED && is_worthwhile(w, group, true);
-	APUS_DP_EACH_MATCH (s, w)
-		if (is_served(s) && listens_to(s, group) && s->destination == UINT32_MAX)
-			add_to_address(w, s, is_used);
-}
-
-static void derive_network(struct apus_dp_writer *w)
-{
-	memset(w->by_addr, 0, ((size_t)w->bucket_mask + 1) * sizeof(*w->by_addr));
-	w->destination_count = w->network_count;
-	APUS_DP_EACH_MATCH (s, w) {
-		if (!is_served(s) || s->destination != UINT32_MAX)
-			continue;
-		if (s->match->multicast.family && !w->config.role && !w->config.shows_filter)
-			add_group(w, &s->match->multicast);
-		else
-			add_to_address(w, s, false);
-	}
-	w->network_count = w->destination_count;
-	group_by_destination(w);
-}
-
-/* --- the whole plan -------------------------------------------------------------------------- */
-
-/* Takes from the old plan what a reader must keep, and counts the reader. */
-static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	/* A local reader's own test is just as near. */
-	const bool has_filter = s->match->predicate && !s->host.local && !apus_dp_writes_replies(w);
-
-	apus_dp_writer_skip_to(s, w->sent);
-	if (apus_dp_is_reliable(s))
-		s->acked = apus_dp_writer_acked_by(w, s);
-	/* A reader without a stream learns by HEARTBEATs of all there is. */
-	if (s->destination >= w->paused_count + w->network_count)
-		s->owed_last = w->sent;
-	if (s->destination >= w->network_count)
-		s->destination = UINT32_MAX;
-	if (!is_served(s) || !s->match->multicast.family)
-		s->net.reach.place = APUS_DP_NO_GROUP;
-	s->owing_at = 0;
-	/* Samples that are not sent yet meet the filters of then. */
-	if (has_filter && !apus_dp_is_filtered(s)) {
-		s->filtered_from = w->sent + 1;
-		s->filtered_to = INT64_MAX;
-		s->rejected -= w->filtering.evaluated;
-		w->filtering.has_evaluated = true;
-	} else if (!has_filter && apus_dp_is_filtered(s)) {
-		s->filtered_to = w->sent + 1;
-		s->rejected += w->filtering.evaluated;
-	}
-	s->is_filtered = has_filter;
-	w->local_count += s->host.local != NULL;
-	w->shm_count += s->host.shm != NULL;
-	w->filtered_count += has_filter;
-	w->awaited_count += s->net.awaited;
-	w->demoted_count += s->demoted;
-	w->behind_count += s->host.behind;
-	w->may_drop |= s->match->never_blocks && apus_dp_is_reliable(s);
-	w->needs_instance |= s->match->inline_qos; /* for the key hash */
-	w->needs_slot |= (apus_dp_writer_own_form(w, s->match->form) &
-			  (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
-}
+#include "dataplane/writer/internal.h"
+#include "wire/cdr/codec.h"
 
 /* A volatile writer needs no copy of what all its local readers and logs have taken. A limit for
  * each instance has to count that copy, and the ends of sets are kept by their samples. */
@@ -287,53 +11,65 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache_limits *l = &w->cache.limits;
 
-	return apus_dp_writer_may_be_refused(w) || w->config.transient_local ||
-	       w->config.publisher || w->config.role ||
-	       w->match_count > w->local_count + w->shm_count ||
+	return w->may_be_refused || w->config.transient_local || w->config.publisher ||
+	       w->config.role || w->match_count > w->local_count + w->shm_count ||
 	       (l->depth == 0 && l->key_bytes_max && l->max_samples_per_instance < l->max_samples);
 }
 
-/* A reader with a stream of its own leaves the others as they are (a_newcomer_leaves_other_streams_alone). */
-static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
+static uint32_t step_if(bool is_needed, enum apus_dp_write_step step)
 {
-	APUS_DP_EACH_MATCH (s, w)
-		if (s != newcomer && apus_dp_addr_equal(&s->net.addr, &newcomer->net.addr))
-			return false;
-	return is_served(newcomer) && !is_worthwhile(w, &newcomer->match->multicast, false);
+	return is_needed ? step : 0;
 }
 
-void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
+static uint32_t steps_of(const struct apus_dp_writer *w)
 {
-	apus_invariant(w->sent == w->handed);
-	/* An index that names more filters than there is room for matches cannot be used. */
-	if (apus_dp_writes_replies(w) ||
-	    (w->filtering.index && w->filtering.index->filter_count > w->match_capacity))
-		w->filtering.index = NULL;
-	if (!newcomer || !is_apart(w, newcomer))
-		apus_dp_writer_pause_streams(w);
-	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
-	w->awaited_count = w->demoted_count = w->behind_count = w->owing_count = 0;
-	w->needs_slot = w->may_drop = false;
-	w->needs_instance = w->config.is_stored || w->has_unregistered;
-	APUS_DP_EACH_MATCH (s, w)
-		count_reader(w, s);
-	derive_network(w);
-	APUS_DP_EACH_MATCH (s, w) {
-		if (s->host.local || s->host.shm)
-			add_destination(w, s, s->host.local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
-		if (apus_dp_is_reliable(s) && (apus_dp_is_pinned(s) || s->acked < w->sent))
-			apus_dp_writer_owing_enter(w, s->idx);
-	}
-	apus_dp_writer_resume_streams(w);
-	w->credit_seq = 0;
-	w->awaits_acks = false;
-	w->keeps_all_samples = keeps_all_samples(w);
-	apus_dp_writer_filter_derive(w);
-	apus_dp_writer_derive_logs(w);
-	w->is_log_only = !w->keeps_all_samples && !w->local_count && w->logs && !w->logs->next;
-	/* Relaxed: a number for other threads to look at; nothing is published with it. */
-	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
-	apus_dp_worker_notify(w->worker); /* a thread may wait for that number */
-	/* A best-effort reader that joins a stream skips its backlog (found/full-after-plan). */
-	apus_dp_writer_settle(w);
+	const struct apus_dp_writer_config *c = &w->config;
+	const struct apus_dp_publisher *group = c->publisher;
+	const bool is_ordered = group && (group->ordered_access || group->coherent_access);
+	const bool has_filters = w->filtered_count || w->indexed_count || apus_dp_writes_replies(w);
+	const bool tends_instances = c->is_stored || w->has_unregistered;
+
+	return step_if(w->cache.limits.key_bytes_max, APUS_DP_WRITE_KEY) |
+	       step_if(tends_instances || w->has_inline_qos, APUS_DP_WRITE_INSTANCE) |
+	       step_if(w->cache.limits.depth && !w->cache.pool.fixed_bytes, APUS_DP_WRITE_SPARE) |
+	       step_if(tends_instances || is_ordered || apus_guid_is_stream(&c->stream),
+		       APUS_DP_WRITE_DETAILS) |
+	       step_if(w->expires, APUS_DP_WRITE_LIFESPAN) |
+	       step_if(has_filters, APUS_DP_WRITE_FILTER) |
+	       step_if(keeps_all_samples(w), APUS_DP_WRITE_KEEP) |
+	       step_if(apus_dp_writer_has_lease(w) || w->alarm.wanted, APUS_DP_WRITE_STATUS) |
+	       step_if(c->batch_bytes || apus_dp_writer_is_suspended(w), APUS_DP_WRITE_HOLD) |
+	       step_if(is_ordered, APUS_DP_WRITE_ORDER) |
+	       step_if(w->local_count || w->shm_count || has_filters || w->attached.region ||
+			       w->has_conversions,
+		       APUS_DP_WRITE_WHOLE);
+}
+
+static struct apus_dp_write_plan plan_of(const struct apus_dp_writer *w)
+{
+	const struct apus_type *type = w->config.type;
+	const bool xcdr2 = w->config.representation == APUS_XCDR2;
+	struct apus_dp_write_plan plan = {.steps = steps_of(w)};
+	const struct apus_codec *codec;
+
+	if (!type)
+		return plan;
+	codec = apus_wire_codec(type, xcdr2 ? type->ops_xcdr2 : type->ops_xcdr1);
+	plan.fixed = apus_wire_fixed_of(type, w->config.representation);
+	plan.encode = codec ? codec->encode : NULL;
+	if (w->config.key_path)
+		plan.key = apus_wire_key_path_member(w->config.key_path, w->config.plan, xcdr2);
+	return plan;
+}
+
+void apus_dp_writer_replan(struct apus_dp_writer *w)
+{
+	w->plan = plan_of(w);
+	w->credit.room_seq = w->credit.seq = 0;
+}
+
+bool apus_dp_writer_has_fresh_plan(const struct apus_dp_writer *w)
+{
+	/* The rest of a plan follows from the writer's constant configuration. */
+	return steps_of(w) == w->plan.steps;
 }

@@ -70,14 +70,15 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow_set(struct apus_dp_writ
 
 /** Evaluates the filters for a sample, and selects the destinations that want it.
  *  A filter that cannot be evaluated passes. */
-static APUS_ALWAYS_INLINE void apus_dp_writer_select_inline(struct apus_dp_writer *w, uint32_t slot,
-							    struct apus_dp_entry *e, uint8_t kind)
+static APUS_ALWAYS_INLINE void apus_dp_writer_select(struct apus_dp_writer *w, uint32_t slot,
+						     struct apus_dp_entry *e, uint8_t kind)
 {
 	const struct apus_dp_writer_filtering *f = &w->filtering;
 	const struct apus_dp_filter_index *index = f->index;
 	struct apus_dp_filter_set set = {0};
 	uint32_t news = 0;
 
+	w->locals.count = w->locals.open_count;
 	if (APUS_UNLIKELY(kind != APUS_ALIVE || !index ||
 			  (w->states_used > APUS_DP_RESULTS_IN_ENTRY &&
 			   !apus_dp_writer_has_room_for_result(w, slot)))) {

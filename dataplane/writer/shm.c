@@ -281,7 +281,7 @@ static APUS_ALWAYS_INLINE void append_slot(struct apus_dp_writer *w, struct apus
 		apus_shm_store(&cell[APUS_SHM_HEAD_WORDS + 1], c->pool.area.mapped_bytes, relaxed);
 	}
 	flags |= APUS_DP_SHM_IN_SLOT | (e->marked ? APUS_DP_SHM_MARKED : 0);
-	apus_dp_log_append(w, log, cell, mask,
+	apus_dp_log_append(log, cell, mask,
 			   apus_dp_shm_describe(e->seq, flags, e->payload_bytes, e->source), 0);
 	apus_shm_tickets_tidy(&log->tickets);
 	prefetch_next_slot(c);
@@ -317,7 +317,7 @@ static APUS_NOINLINE void put_bare(struct apus_dp_writer *w, struct apus_dp_log 
 
 	flags |= end ? APUS_DP_SHM_END : APUS_DP_SHM_EMPTY | APUS_DP_SHM_AFTER_HOLE;
 	apus_dp_log_append(
-		w, log, apus_shm_log_free_cell(&log->records), mask,
+		log, apus_shm_log_free_cell(&log->records), mask,
 		apus_dp_shm_describe(seq, flags, length, (struct apus_wall){m.group_seq}), 0);
 }
 
@@ -332,7 +332,7 @@ uint64_t apus_dp_log_put(struct apus_dp_writer *w, struct apus_dp_log *log, uint
 	if (e && !apus_dp_log_fits(log, e))
 		served = put_in_slot(w, log, slot, mask, flags);
 	else if ((served = reserve_cell(log, mask)) && e)
-		apus_dp_log_put_inline(w, log, e, served, flags);
+		apus_dp_log_put_inline(log, e, served, flags);
 	else if (served)
 		put_bare(w, log, seq, served, flags);
 	/* A reader that has broken its match is owed nothing. */

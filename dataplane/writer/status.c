@@ -14,7 +14,7 @@
 
 static bool is_grouped(const struct apus_dp_writer *w)
 {
-	return w->has_lease && w->config.liveliness == APUS_MANUAL_BY_PARTICIPANT;
+	return apus_dp_writer_has_lease(w) && w->config.liveliness == APUS_MANUAL_BY_PARTICIPANT;
 }
 
 void apus_dp_writer_init_status(struct apus_dp_writer *writer)
@@ -22,9 +22,6 @@ void apus_dp_writer_init_status(struct apus_dp_writer *writer)
 	struct apus_dp_deadlines *deadlines = &writer->cache.deadlines;
 
 	apus_dp_deadlines_set_period(deadlines, writer->config.deadline_ns, (struct apus_mono){0});
-	writer->has_lease = writer->config.liveliness != APUS_AUTOMATIC &&
-			    apus_dp_is_finite(writer->config.lease_ns);
-	writer->has_status = writer->has_lease || apus_dp_deadlines_are_set(deadlines);
 	writer->expires = apus_dp_is_finite(writer->config.lifespan_ns);
 }
 
@@ -33,7 +30,7 @@ void apus_dp_writer_enlist(struct apus_dp_writer *writer, struct apus_mono now)
 	struct apus_dp_worker *worker = writer->worker;
 	int64_t lease_ns = writer->config.lease_ns;
 
-	apus_dp_lease_init(&writer->lease, writer->has_lease ? lease_ns : 0, now);
+	apus_dp_lease_init(&writer->lease, apus_dp_writer_has_lease(writer) ? lease_ns : 0, now);
 	if (!is_grouped(writer))
 		return;
 	if (worker->manual_lease_ns == 0)
@@ -100,17 +97,16 @@ void apus_dp_writer_assert(struct apus_dp_writer *writer, struct apus_mono now)
 void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_ns,
 			       int64_t lifespan_ns, struct apus_mono now)
 {
-	writer->credit_seq = 0;
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);
 		writer->mixed_until = writer->last;
+		apus_dp_writer_replan(writer);
 	}
 	if (deadline_ns == writer->config.deadline_ns)
 		return;
 	apus_dp_deadlines_set_period(&writer->cache.deadlines, deadline_ns, now);
 	writer->config.deadline_ns = deadline_ns;
-	writer->has_status = writer->has_lease || apus_dp_is_finite(deadline_ns);
 	apus_dp_writer_want_alarm(writer, now);
 }
 
@@ -120,7 +116,7 @@ void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now)
 
 	if (is_grouped(writer))
 		apus_dp_worker_manual(writer->worker, now);
-	else if (writer->has_lease)
+	else if (apus_dp_writer_has_lease(writer))
 		assert_lease(writer, now);
 	if (apus_dp_deadlines_are_set(deadlines))
 		apus_dp_alarm_hint(&writer->worker->alarms, &writer->alarm,
@@ -191,11 +187,12 @@ static struct apus_mono alarm_fn(struct apus_dp_alarm *alarm, struct apus_mono n
 void apus_dp_writer_want_alarm(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	writer->alarm.fn = alarm_fn;
-	writer->alarm.wanted = writer->has_status &&
+	writer->alarm.wanted = apus_dp_writer_is_timed(writer) &&
 			       (writer->watched.mask & (APUS_STATUS_LIVELINESS_LOST |
 							APUS_STATUS_OFFERED_DEADLINE_MISSED));
 	if (writer->alarm.wanted)
 		apus_dp_alarm_set(&writer->worker->alarms, &writer->alarm, next_due(writer, now));
 	else
 		apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
+	apus_dp_writer_replan(writer);
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The steps of a write that few samples need; see write.h. */
+/* The general path of a write, which checks the limits and grants the credit; see write.h. */
 #include "dataplane/writer/write.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
+#include "wire/cdr/program.h"
+
+#include <sys/param.h>
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -56,8 +59,8 @@ static bool has_spare_slot(struct apus_dp_cache *c, uint32_t payload_bytes)
 	return slot != NONE;
 }
 
-int apus_dp_writer_add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
-				struct apus_mono now)
+static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *change,
+			struct apus_mono now)
 {
 	struct apus_dp_cache *c = &w->cache;
 	int idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
@@ -126,7 +129,7 @@ static int64_t count_room(const struct apus_dp_writer *w)
 	const int64_t limit = apus_seq_min(l->max_samples, l->max_samples_per_instance);
 
 	/* Without a declared length, the bytes of large samples count. */
-	if ((w->has_large && !l->depth && l->grows & APUS_GROWS_SAMPLES) ||
+	if ((apus_dp_writer_has_large(w) && !l->depth && l->grows & APUS_GROWS_SAMPLES) ||
 	    apus_dp_writes_replies(w))
 		return 0;
 	if (!l->depth)
@@ -150,18 +153,20 @@ static int find_share(struct apus_dp_writer *w, const struct apus_dp_marks *mark
 	return apus_dp_replies_prepare(w, marks, now);
 }
 
-int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
-			   const struct apus_dp_write *change, struct apus_mono now)
+/* Closes the batch if it must, adds the instance, makes room in the history, and counts the room for the next
+ * writes. Returns the index of the instance, or the error of the write. */
+static int prepare(struct apus_dp_writer *w, uint32_t instance_idx,
+		   const struct apus_dp_write *change, struct apus_mono now)
 {
 	int idx = (int)instance_idx;
 
-	/* A sample that replaces another needs no room, whatever the open run has. */
-	if (w->run.count && instance_idx != APUS_DP_NO_KEY &&
-	    change->payload_bytes <= w->largest_bytes &&
+	/* A sample that replaces another needs no room, whatever the open batch has. */
+	if (w->batch.count && instance_idx != APUS_DP_NO_KEY &&
+	    change->payload_bytes <= w->credit.largest_bytes &&
 	    apus_dp_cache_would_replace(&w->cache, instance_idx) && !apus_dp_writes_replies(w))
 		return idx;
-	if (w->run.count) {
-		apus_dp_writer_close_run(w, now);
+	if (w->batch.count) {
+		apus_dp_writer_close_batch(w, now);
 		idx = (int)(instance_idx = apus_dp_cache_find_instance(&w->cache, change->key,
 								       change->key_bytes));
 	}
@@ -169,7 +174,7 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 		idx = find_share(w, change->marks, now);
 	else if (instance_idx == APUS_DP_NO_KEY)
 		idx = has_spare_slot(&w->cache, change->payload_bytes)
-			      ? apus_dp_writer_add_instance(w, change, now)
+			      ? add_instance(w, change, now)
 			      : APUS_ENOMEM;
 	if (idx < 0 && idx != APUS_EAGAIN) {
 		apus_counter_add(&w->counters.refused_instances, !change->is_retry);
@@ -185,12 +190,41 @@ int apus_dp_writer_prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 			w->worker->pack.returned.ns = INT64_MAX;
 		return APUS_EAGAIN;
 	}
-	if (change->payload_bytes > w->largest_bytes)
-		w->largest_bytes = change->payload_bytes;
-	w->has_large = w->largest_bytes > w->worker->config.fragment_bytes;
+	w->credit.largest_bytes = MAX(w->credit.largest_bytes, change->payload_bytes);
+	w->credit.room_seq = w->last + count_room(w);
 	w->ask_every = ask_every(w);
-	w->credit_seq = w->last + count_room(w);
 	return idx;
+}
+
+/* Returns the instance of a change that has room, or the error of the write. */
+static int admit(struct apus_dp_writer *w, const struct apus_dp_write *change, struct apus_mono now)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const uint32_t idx = apus_dp_cache_find_instance(c, change->key, change->key_bytes);
+
+	if (w->last >= w->credit.room_seq || change->payload_bytes > w->credit.largest_bytes)
+		return prepare(w, idx, change, now);
+	if (idx != APUS_DP_NO_KEY)
+		return (int)idx;
+	return apus_dp_cache_has_spares(c, w->batch.count, change->key_bytes, change->payload_bytes)
+		       ? add_instance(w, change, now)
+		       : prepare(w, idx, change, now);
+}
+
+/* The next sample is probably like this one. A large one would try the ordinary path in vain. */
+static void grant_credit(struct apus_dp_writer *w, const struct apus_dp_write *change)
+{
+	struct apus_dp_write_credit *credit = &w->credit;
+	const uint32_t bytes = MAX(change->payload_bytes, w->plan.fixed.payload_bytes);
+
+	credit->most_bytes = MIN(credit->largest_bytes, credit->small_bytes);
+	if (!change->key_only)
+		credit->usual_bytes = bytes;
+	credit->seq = credit->usual_bytes >= APUS_WIRE_ENCAP_BYTES &&
+				      credit->usual_bytes <= credit->most_bytes &&
+				      !(w->plan.steps & APUS_DP_WRITE_HOLD)
+			      ? credit->room_seq
+			      : 0;
 }
 
 /* --- writing --------------------------------------------------------------------------------- */
@@ -220,13 +254,70 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 		apus_dp_writer_note_stored(w, e);
 	if (e->kind & APUS_UNREGISTER) {
 		apus_dp_cache_unregister(&w->cache, e->instance_idx);
-		w->has_unregistered = w->needs_instance = w->has_details = true;
-		w->ask_every = ask_every(w);
+		if (!w->has_unregistered) {
+			w->has_unregistered = true;
+			w->ask_every = ask_every(w);
+			apus_dp_writer_replan(w);
+		}
 	}
 }
 
 int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now)
 {
-	return apus_dp_writer_write_inline(w, slot, change, now);
+	const int idx = admit(w, change, now);
+	struct apus_dp_entry *e = &w->cache.entries[slot];
+	const uint32_t steps = w->plan.steps;
+
+	apus_invariant(apus_dp_writer_has_fresh_plan(w));
+	if (idx < 0)
+		return idx;
+	e->payload_bytes = change->payload_bytes;
+	e->instance_idx = (uint32_t)idx;
+	apus_dp_writer_describe(w, slot, e, steps, change, now);
+	grant_credit(w, change);
+	if (steps & APUS_DP_WRITE_HOLD) {
+		apus_dp_writer_hold(w, slot, now);
+		apus_dp_writer_touch(w, (uint32_t)idx, change->kind, now);
+	} else if (apus_dp_writer_publish_change(w, slot, e, steps, change, now)) {
+		apus_dp_writer_pace(w, change->mode, now);
+	}
+	if (steps & APUS_DP_WRITE_STATUS)
+		apus_dp_writer_wrote(w, now);
+	return 0;
+}
+
+/* --- for the ordinary path ------------------------------------------------------------------- */
+
+int apus_dp_writer_interpret(const struct apus_dp_writer *w, const void *sample, uint8_t *payload,
+			     uint32_t room_bytes)
+{
+	return apus_wire_encode_checked(w->config.type, sample, w->config.representation, false,
+					payload, room_bytes);
+}
+
+bool apus_dp_writer_place_any(struct apus_dp_writer *w, const void *sample, struct apus_dp_entry *e)
+{
+	const struct apus_dp_writer_config *c = &w->config;
+	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
+	int bytes = -1;
+
+	if (c->key_path)
+		bytes = apus_wire_key_path_padded(c->key_path, c->plan, e->payload,
+						  e->payload_bytes, key);
+	else if (c->plan && sample)
+		bytes = apus_wire_key_from_sample(c->plan, sample, key, sizeof(key));
+	else if (c->plan)
+		bytes = apus_wire_key_extract(c->plan, e->payload, e->payload_bytes, false, key,
+					      sizeof(key));
+	return bytes > 0 && apus_dp_writer_place(w, w->plan.steps, e,
+						 apus_dp_key_for(&w->cache.keys, key,
+								 (uint32_t)bytes, c->key_path));
+}
+
+APUS_NOINLINE bool apus_dp_writer_try_append(struct apus_dp_writer *w, const void *sample,
+					     uint32_t slot, struct apus_wall source,
+					     enum apus_dp_write_mode mode, struct apus_mono now)
+{
+	return apus_dp_writer_append(w, sample, slot, source, mode, now);
 }

@@ -5,6 +5,7 @@
 #include <apus/participant.h>
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Matches that a writer has room for at first, if that limit follows use. */
 #define FIRST_MATCHES 8
@@ -71,14 +72,8 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	if (rc != 0)
 		return rc;
 	apus_dp_writer_init_status(w);
-	w->holds = config->batch_bytes != 0;
-	w->has_details =
-		config->publisher || config->is_stored || apus_guid_is_stream(&config->stream);
-	w->needs_instance = config->is_stored;
-	w->keeps_order = config->publisher &&
-			 (config->publisher->ordered_access || config->publisher->coherent_access);
-	w->keeps_all_samples = config->transient_local || config->role;
-	w->has_filters = apus_dp_writes_replies(w);
+	w->credit.small_bytes = MIN(worker->config.fragment_bytes, w->cache.keep_bytes);
+	apus_dp_writer_replan(w);
 	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;
 }
 

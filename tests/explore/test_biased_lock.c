@@ -26,12 +26,12 @@
 
 /* --- the explorer's atomics. It knows a word by its address, so the width does not matter. ---- */
 
-#define ORDER(order)                                       \
+#define ORDER(order)                                         \
 	((order) == memory_order_relaxed   ? EXPLORE_relaxed \
 	 : (order) == memory_order_acquire ? EXPLORE_acquire \
 	 : (order) == memory_order_release ? EXPLORE_release \
 					   : EXPLORE_seq_cst)
-#define OP(kind, word, value, expected, order)                                            \
+#define OP(kind, word, value, expected, order)                                         \
 	explore_op(__func__, EXPLORE_##kind, (const void *)(word), (uintptr_t)(value), \
 		   (uintptr_t)(expected), ORDER(order))
 #define VALUE_OF(word) __typeof__((void)0, *(word))
@@ -49,7 +49,8 @@
 #define atomic_store(word, value)                 atomic_store_explicit(word, value, memory_order_seq_cst)
 /* The explorer's own failure is relaxed, so a load decides first. */
 #define atomic_compare_exchange_strong(word, expected, value) \
-	(atomic_load(word) == *(expected) && OP(REPLACE, word, value, *(expected), memory_order_seq_cst))
+	(atomic_load(word) == *(expected) &&                  \
+	 OP(REPLACE, word, value, *(expected), memory_order_seq_cst))
 /* Only the count of visitors uses these, and that is a hint. */
 #define atomic_fetch_add_explicit(word, value, order) ((void)0)
 #define atomic_fetch_sub_explicit(word, value, order) ((void)0)
@@ -179,9 +180,11 @@ static void end(void)
 	const bool has_gate_sleeper =
 		slept_on[0] == &lock.gate || slept_on[1] == &lock.gate || slept_on[2] == &lock.gate;
 
-	explore_check(apus_shm_load(&sum, relaxed) == added[0] + added[1] + added[2], "an update is lost");
+	explore_check(apus_shm_load(&sum, relaxed) == added[0] + added[1] + added[2],
+		      "an update is lost");
 	explore_check(!atomic_load(&lock.gate.word), "a thread sleeps on the gate for ever");
-	explore_check(has_gate_sleeper || !atomic_load(&lock.futex.word), "the futex is left taken");
+	explore_check(has_gate_sleeper || !atomic_load(&lock.futex.word),
+		      "the futex is left taken");
 }
 
 enum { REVOKES, ENDS };

@@ -140,36 +140,44 @@ static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_k
 	return length;
 }
 
-/** True if each payload that this process encodes has a valid key of at most APUS_SHORT_KEY_BYTES. */
-static inline bool apus_wire_key_path_is_short(const struct apus_wire_key_path *path,
-					       const struct apus_wire_keyplan *plan, bool xcdr2)
+/** The step of a key that is one string or one number of 4 or 8 bytes, at a fixed place. Otherwise all zero. */
+static inline struct apus_wire_key_step
+apus_wire_key_path_member(const struct apus_wire_key_path *path,
+			  const struct apus_wire_keyplan *plan, bool xcdr2)
 {
-	const struct apus_wire_key_step *step = path->xcdr[xcdr2].step;
-	const uint64_t bytes = step->size + (step->op == APUS_WIRE_KEY_STRING ? UINT64_C(4) : 0);
+	struct apus_wire_key_step step = path->xcdr[xcdr2].step[0];
+	const bool is_text = step.op == APUS_WIRE_KEY_STRING;
 
-	return path->xcdr[xcdr2].count == 1 && bytes <= APUS_SHORT_KEY_BYTES &&
-	       bytes <= plan->max_bytes;
+	if (path->xcdr[xcdr2].count != 1 || __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__ ||
+	    !(is_text || (step.op == APUS_WIRE_KEY_NUMBER && step.size >= 4)))
+		return (struct apus_wire_key_step){0};
+	/* The size of a string becomes that of the longest one whose key is short and allowed. */
+	if (is_text && step.size > APUS_SHORT_KEY_BYTES - 4)
+		step.size = APUS_SHORT_KEY_BYTES - 4;
+	return step.size + 4 * is_text <= plan->max_bytes ? step : (struct apus_wire_key_step){0};
 }
 
-/** As apus_wire_key_path_padded(), for a payload that this process has encoded, and that therefore needs no checks. */
-static APUS_ALWAYS_INLINE int apus_wire_key_path_own(const struct apus_wire_key_path *path,
-						     const struct apus_wire_keyplan *plan,
-						     bool xcdr2, const uint8_t *payload,
-						     size_t bytes, uint8_t *key_out)
+/** As apus_wire_key_path_short(), for a payload that this process has encoded, and that therefore needs no
+ *  checks. `step` comes from apus_wire_key_path_member(). */
+static APUS_ALWAYS_INLINE int apus_wire_key_of_own(struct apus_wire_key_step step,
+						   const uint8_t *payload,
+						   struct apus_key_words *out)
 {
-	const struct apus_wire_key_steps *steps = &path->xcdr[xcdr2];
-	const uint8_t *at = payload + APUS_WIRE_ENCAP_BYTES + steps->step[0].offset;
-	uint64_t size, text;
+	const uint8_t *at = payload + APUS_WIRE_ENCAP_BYTES + step.offset;
+	uint32_t size;
 
-	if (steps->count != 1 || steps->step[0].op != APUS_WIRE_KEY_STRING ||
-	    __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__ ||
-	    (size = apus_wire_load_u32(at, true)) > 8 || size > steps->step[0].size)
-		return apus_wire_key_path_padded(path, plan, payload, bytes, key_out);
-	/* The payload is padded to whole words. */
-	text = (size > 4 ? apus_key_load(at + 4, 8) : apus_key_load(at + 4, 4)) &
-	       UINT64_MAX >> (64 - 8 * size);
-	apus_key_of_words((struct apus_key_words){size << 24 | text << 32, text >> 32}, key_out);
-	return 4 + (int)size;
+	if (step.op == APUS_WIRE_KEY_STRING) {
+		size = apus_wire_load_u32(at, true);
+		if (APUS_UNLIKELY(size - 1 >= step.size))
+			return -1;
+		(void)apus_wire_key_of_text(at + 4, size, out);
+		return 4 + (int)size;
+	}
+	if (!step.size)
+		return -1;
+	*out = (struct apus_key_words){
+		step.size == 4 ? apus_wire_load_u32(at, false) : apus_wire_load_u64(at, false), 0};
+	return step.size == 4 ? 4 : 8;
 }
 
 #endif

@@ -54,7 +54,9 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.key_bytes_max = w->plan->max_bytes;
 	/* The key of an opaque type is its key hash, which no payload holds. */
 	c->plan = w->type == apus_type_opaque(true) ? NULL : w->plan;
-	c->key_path = w->key_path;
+	c->key_path =
+		c->plan ? apus_dp_keyplan_path(c->plan, w->representation == APUS_XCDR2) : NULL;
+	c->type = w->type;
 	c->representation = w->representation;
 	c->may_transcode =
 		(!w->own_representations && apus_ctl_type_is_extensible(w->type)) ||
@@ -115,11 +117,6 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 		if (!w->answers)
 			return APUS_ENOMEM;
 	}
-	if (w->type != apus_type_opaque(true))
-		w->key_path = apus_dp_keyplan_path(w->plan, w->representation == APUS_XCDR2);
-	w->has_short_keys =
-		w->key_path &&
-		apus_wire_key_path_is_short(w->key_path, w->plan, w->representation == APUS_XCDR2);
 	configure_writer(p, w, o, qos, &c);
 	rc = apus_ctl_check_writer_fits(w->worker, o->topic, &c);
 	if (rc != 0)

@@ -111,7 +111,7 @@ static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *r
 	row->writer = w->dp->config.guid;
 	row->bytes = pool->segment.bytes + pool->bytes;
 	row->slot_bytes = APUS_DP_SLOT_PAYLOAD +
-			  (pool->fixed_bytes ? pool->fixed_bytes : w->dp->largest_bytes);
+			  (pool->fixed_bytes ? pool->fixed_bytes : w->dp->credit.largest_bytes);
 	row->slots = w->dp->cache.slot_count;
 	for (struct apus_ctl_shm_route *r = NULL; (r = next_reader(p, w, r));)
 		apus_shm_tickets_collect(&r->log->dp.tickets);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The BATCH submessages of a run: the loop that every small sample of a fast stream takes for each address. */
+/* The BATCH submessages of a batch: the loop that every small sample of a fast stream takes for each address. */
 #include "dataplane/writer/send/sender.h"
 
 #include <sys/param.h>
@@ -145,7 +145,7 @@ static struct apus_dp_datagram *begin(struct apus_dp_writer *w, struct terms t,
 /* The lowest `count` bits that are set in a mask. */
 static uint64_t lowest_bits(uint64_t mask, uint32_t count)
 {
-	uint64_t rest = count < APUS_DP_RUN_PLACES ? mask : 0;
+	uint64_t rest = count < APUS_DP_BATCH_PLACES ? mask : 0;
 
 	for (; rest && count; count--)
 		rest &= rest - 1;

@@ -87,8 +87,8 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 				(st->is_behind && st->sent_samples >= st->room_end);
 	/* The member with a hole may be much further away than the one that a group follows (group/far-hole). */
 	const int64_t pause_ns = apus_seq_max(timeout_ns, is_blocked ? 0 : d->lacking_ns);
-	const bool is_lone =
-		st->sent_at.ns == st->progress_at.ns && (d->state_count == 1 || !w->has_large);
+	const bool is_lone = st->sent_at.ns == st->progress_at.ns &&
+			     (d->state_count == 1 || !apus_dp_writer_has_large(w));
 
 	/* A request right behind a lone sample would delay its delivery (clean/lone). A group
 	 * of large samples needs it early, to find readers that fall behind (group/all-limited). */
@@ -158,7 +158,8 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	const int64_t period_ns = w->worker->config.heartbeat_ns;
 	const int64_t backoff_ns = w->worker->wheel.backoff_ns;
 	const int64_t silent_ns = now.ns - s->silence.since.ns;
-	const int64_t overdue_ns = silent_ns - (w->has_large ? AFTER_FRAGMENTS_NS : 0);
+	const int64_t overdue_ns =
+		silent_ns - (apus_dp_writer_has_large(w) ? AFTER_FRAGMENTS_NS : 0);
 	/* The reader gets one reminder in each such interval: after 1, 3, 7, 11 ... of the worker's back-offs. */
 	int64_t interval_ns = 1 + backoff_ns * (s->silence.asks > 1 ? 4 : 2);
 	struct apus_dp_reminder r = {.longest_ns = period_ns};
@@ -192,7 +193,7 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 		      (!st->path->congestion.is_congested ||
 		       now.ns % period_ns < now.ns - st->reminded_at.ns);
 	/* On a congested path, more HEARTBEATs or answers would only fill its queues (assembly/six-writers). */
-	if (d != &w->waiting && s->rules == APUS_DP_RULES_STANDARD && w->has_large &&
+	if (d != &w->waiting && s->rules == APUS_DP_RULES_STANDARD && apus_dp_writer_has_large(w) &&
 	    now.ns - apus_seq_max(s->net.repairs.repaired_at.ns, st->sent_at.ns) <
 		    AFTER_FRAGMENTS_NS) {
 		const struct apus_dp_congestion *c = &st->path->congestion;

@@ -4,7 +4,7 @@
  *
  *	write -> history -> stream (cursor, readers' room, rate limit) -> path (window) -> output
  *
- * send_turn() sends up to one quantum of a stream. A run that closes goes there directly if the stream has credit.
+ * send_turn() sends up to one quantum of a stream. A batch that closes goes there directly if the stream has credit.
  * Otherwise the stream waits in its path's queue, which an acknowledgement or a timer serves by priority
  * and in turn. Repairs (repair.c) take their credit first.
  *
@@ -308,7 +308,7 @@ static inline bool is_far_ahead(const struct apus_dp_writer *w, const struct apu
  * about `budget_bytes`. The span is empty if the cursor has only passed over something. */
 static APUS_NOINLINE struct apus_dp_span gather(struct apus_dp_writer *w,
 						struct apus_dp_destination *d,
-						uint32_t slots[APUS_DP_RUN_PLACES],
+						uint32_t slots[APUS_DP_BATCH_PLACES],
 						uint32_t budget_bytes)
 {
 	const struct apus_dp_entry *entries = w->cache.entries;
@@ -318,7 +318,8 @@ static APUS_NOINLINE struct apus_dp_span gather(struct apus_dp_writer *w,
 	uint32_t bytes =
 		is_wanted && slots[0] != NONE ? entries[slots[0]].payload_bytes : UINT32_MAX;
 
-	for (uint32_t i = 1; i < APUS_DP_RUN_PLACES && bytes < budget_bytes && span.end <= w->sent;
+	for (uint32_t i = 1;
+	     i < APUS_DP_BATCH_PLACES && bytes < budget_bytes && span.end <= w->sent;
 	     i++, span.end++) {
 		const uint32_t slot = slots[i] = apus_dp_cache_next(&w->cache, slots[i - 1]);
 
@@ -346,7 +347,7 @@ static uint32_t put_batches(struct apus_dp_writer *w, struct apus_dp_destination
 		.budget_bytes = budget_bytes,
 		.budget_samples = st->covered < st->gone && d->filtered
 					  ? 1
-					  : (uint32_t)MIN(room, APUS_DP_RUN_PLACES)};
+					  : (uint32_t)MIN(room, APUS_DP_BATCH_PLACES)};
 
 	if (apus_dp_writer_put_batch(w, &d->target, span, &p)) {
 		st->sent_samples += p.samples;
@@ -392,7 +393,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 {
 	struct apus_dp_stream *st = &d->stream;
 	const uint64_t samples_before = st->sent_samples;
-	uint32_t slots[APUS_DP_RUN_PLACES], bytes = 0, gathered = 0;
+	uint32_t slots[APUS_DP_BATCH_PLACES], bytes = 0, gathered = 0;
 	bool had_fragments = st->next.fragment;
 
 	st->is_behind = true;
@@ -401,7 +402,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		uint32_t slot;
 
 		if (!span.wanted) {
-			if (gathered + APUS_DP_RUN_PLACES > SLICE_STEPS)
+			if (gathered + APUS_DP_BATCH_PLACES > SLICE_STEPS)
 				break;
 			span = gather(w, d, slots, quantum - bytes);
 			gathered += (uint32_t)(span.end - span.first) + !span.wanted;
@@ -574,9 +575,9 @@ static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 	return now.ns - st->sent_at.ns > SPARSE_NS; /* one byte admits one sample */
 }
 
-/* A run stops where single samples would: at the end of the window, and where a standard reader is asked,
+/* A batch stops where single samples would: at the end of the window, and where a standard reader is asked,
  * whose answers are the only measure of its path. */
-static uint64_t run_bytes(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+static uint64_t batch_bytes(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t left = window_of(w, d) - used_bytes(d),
 		       unasked = d->stream.sent_bytes - d->stream.asked_bytes;
@@ -610,7 +611,7 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 			has_credit(w, d, now) &&
 			(bytes = way_bytes(w, d, span->slots[st->next.seq - span->first], now)))) {
 			if (span->wanted & (span->wanted - 1))
-				bytes = (uint32_t)MIN(bytes, run_bytes(w, d));
+				bytes = (uint32_t)MIN(bytes, batch_bytes(w, d));
 			apus_counter_add(&w->counters.express, send_turn(w, d, *span, bytes, now));
 			if (APUS_LIKELY(!st->is_behind))
 				return;

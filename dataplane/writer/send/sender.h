@@ -127,7 +127,7 @@ static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint
 		apus_dp_congestion_charge(&st->path->congestion, bytes, now);
 }
 
-/** A run as one receiver sees it: the changes with the numbers from `first` to before `end`, at most 64. */
+/** A batch as one receiver sees it: the changes with the numbers from `first` to before `end`, at most 64. */
 struct apus_dp_span {
 	const uint32_t *slots; /* by number - first; APUS_SHM_NO_SLOT: the end of a set */
 	apus_seq first, end;
@@ -254,7 +254,7 @@ apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* send.c */
 
-/** Offers a destination the run that ends at `sent`. */
+/** Offers a destination the batch that ends at `sent`. */
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			 struct apus_dp_span *span, struct apus_mono now);
 /** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */

@@ -83,8 +83,9 @@ static inline void measure(struct apus_dp_writer *w, struct apus_dp_writer_state
 		adapt_burst(st->path, f.bytes, 0);
 	for (uint32_t i = 0; i < st->checkpoint_count; i++) {
 		st->checkpoints[i].is_hidden |=
-			is_request && st->checkpoints[i].last - s->net.confirmed >
-					      (w->has_large ? NAMED_LARGE : APUS_WIRE_SET_BITS);
+			is_request &&
+			st->checkpoints[i].last - s->net.confirmed >
+				(apus_dp_writer_has_large(w) ? NAMED_LARGE : APUS_WIRE_SET_BITS);
 		if (st->checkpoints[i].sent_bytes > st->answered_bytes)
 			st->checkpoints[kept++] = st->checkpoints[i];
 	}

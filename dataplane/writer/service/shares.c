@@ -41,7 +41,7 @@ static bool is_kept_for_recorder(const struct apus_dp_writer *w, const struct ap
 
 	if (c->instances[e->instance_idx].count > c->limits.max_samples_per_instance / 2 ||
 	    c->count > c->limits.max_samples / 2 || c->count > c->limits.max_instances / 2 ||
-	    (uint64_t)c->count * w->largest_bytes > SHARE_BYTES / 2)
+	    (uint64_t)c->count * w->credit.largest_bytes > SHARE_BYTES / 2)
 		return false;
 	APUS_DP_EACH_MATCH (s, w)
 		if (s->match->is_recorder && lacks(w, s, e->seq))
@@ -116,7 +116,7 @@ static bool is_full(const struct apus_dp_writer *w, const struct apus_dp_cache_i
 	if (w->config.reply_depth)
 		return inst->count >= w->config.reply_depth;
 	if (c->limits.grows & APUS_GROWS_SAMPLES &&
-	    (uint64_t)inst->count * w->largest_bytes >= SHARE_BYTES)
+	    (uint64_t)inst->count * w->credit.largest_bytes >= SHARE_BYTES)
 		for (uint32_t n = 0, slot = inst->oldest; n < inst->count;
 		     n++, slot = c->entries[slot].link)
 			bytes += c->entries[slot].payload_bytes;

@@ -437,7 +437,7 @@ static void credit_ends_where_the_history_does(void **state)
 		write_one(1);
 		wire_run(&pair, 10 * APUS_NS_PER_MS);
 		ends.writer->cache.limits.max_samples_per_instance = room;
-		ends.writer->credit_seq = 0;
+		ends.writer->credit.room_seq = 0;
 		while (try_write(x) == 0)
 			x++;
 		assert_int_equal(ends.writer->cache.count, room);

@@ -240,8 +240,8 @@ static void test_suspension(void **state)
 	(void)state;
 	o.publisher = &publisher;
 	open_pair(&o);
-	apus_dp_publisher_suspend(&publisher);
-	apus_dp_publisher_suspend(&publisher);
+	apus_dp_publisher_suspend(&publisher, pair.a.worker);
+	apus_dp_publisher_suspend(&publisher, pair.a.worker);
 	write_some(1, 100);
 	release();
 	wire_run(&pair, APUS_NS_PER_SEC);

@@ -294,7 +294,7 @@ static void test_suspension(void **state)
 	(void)state;
 	open_writers(APUS_SCOPE_TOPIC);
 	apus_dp_worker_take_turn(pair.a.worker);
-	assert_int_equal(apus_dp_publisher_suspend(&publisher), 0);
+	assert_int_equal(apus_dp_publisher_suspend(&publisher, pair.a.worker), 0);
 	apus_dp_worker_end_turn(pair.a.worker);
 	begin();
 	write_one(0);
@@ -320,7 +320,7 @@ static void test_many_sets_while_suspended(void **state)
 	open_keeping(APUS_SCOPE_TOPIC, false);
 	sets = (int)ends[0].writer->marker_max + 4;
 	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_publisher_suspend(&publisher);
+	apus_dp_publisher_suspend(&publisher, pair.a.worker);
 	apus_dp_worker_end_turn(pair.a.worker);
 	for (int i = 0; i < sets; i++) {
 		begin();

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: no caller can tell that a writer has an open run (dataplane/writer/run.h).
- * Method: over shared memory and with driven workers, a run of writes is followed directly by the call
- * under test, so that the run is still open. Each case runs with declared limits and
+ * Goal: no caller can tell that a writer has an open batch (dataplane/writer/batch.h).
+ * Method: over shared memory and with driven workers, a batch of writes is followed directly by the call
+ * under test, so that the batch is still open. Each case runs with declared limits and
  * with limits that follow use.
  */
 #include "dataplane/api/entity.h"
@@ -24,7 +24,7 @@ static void write_key(struct apus_writer *w, uint32_t id)
 {
 	/* The write counts as close behind the last one, however slow the test is. */
 	apus_dp_worker_take_data_turn(w->worker);
-	w->dp->run.written.ns = INT64_MAX;
+	w->dp->batch.written.ns = INT64_MAX;
 	apus_dp_worker_end_turn(w->worker);
 	latest[id] = ++written;
 	assert_int_equal(apus_write(w, &(struct tick){id, written}), 0);
@@ -32,7 +32,7 @@ static void write_key(struct apus_writer *w, uint32_t id)
 
 static uint32_t open_count(const struct apus_writer *w)
 {
-	return w->dp->run.count;
+	return w->dp->batch.count;
 }
 
 static void await_received(uint64_t count)
@@ -67,7 +67,7 @@ static int set_up(void **state)
 	}
 	await_received(written);
 	route_settle(&pair);
-	/* These writes start the timers, and leave free slots for a run. */
+	/* These writes start the timers, and leave free slots for a batch. */
 	for (uint32_t id = 0; id < 20; id++)
 		write_key(writers[0], id);
 	assert_int_equal(apus_writer_flush(writers[0]), 0);
@@ -116,7 +116,7 @@ static void a_joiner_gets_the_last_writes(void **state)
 	check_history();
 }
 
-static void a_dispose_follows_the_open_run(void **state)
+static void a_dispose_follows_the_open_batch(void **state)
 {
 	struct apus_reader *joiner;
 	struct apus_sample sample;
@@ -193,12 +193,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		BOTH(a_joiner_gets_the_last_writes),
-		BOTH(a_dispose_follows_the_open_run),
+		BOTH(a_dispose_follows_the_open_batch),
 		BOTH(the_write_beyond_max_instances_is_refused),
 		BOTH(two_writers_take_turns),
 		BOTH(a_full_ring_loses_no_last_value),
 		BOTH(the_deadline_of_a_new_instance_runs),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_batch_group_tests(tests, NULL, NULL);
 }

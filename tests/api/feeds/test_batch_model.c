@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: runs change nothing that a reader or the history shows (dataplane/writer/run.h).
+ * Goal: batches change nothing that a reader or the history shows (dataplane/writer/batch.h).
  * Method: two durable KEEP_LAST writers take seeded random turns at writes, disposes, flushes and polls, with
  * packing forced on. A list of their changes is the model. A live reader with a filter must get each change that
  * passes, and the history must have the last changes of each key.
@@ -25,7 +25,7 @@ static struct side {
 	int64_t written, received;
 } sides[WRITERS];
 static struct route_pair pair;
-static uint32_t keys, depth, longest_run;
+static uint32_t keys, depth, longest_batch;
 static unsigned seed;
 
 static uint32_t draw(uint32_t below)
@@ -39,10 +39,10 @@ static void hurry(struct apus_writer *w)
 	struct apus_dp_pack *pack = &w->worker->pack;
 
 	apus_dp_worker_take_data_turn(w->worker);
-	if (w->dp->run.count > longest_run)
-		longest_run = w->dp->run.count;
+	if (w->dp->batch.count > longest_batch)
+		longest_batch = w->dp->batch.count;
 	pack->streak = APUS_DP_PACK_AFTER;
-	pack->returned.ns = w->dp->run.written.ns = INT64_MAX;
+	pack->returned.ns = w->dp->batch.written.ns = INT64_MAX;
 	pack->due = apus_mono_add(apus_mono_now(), SEC / 100);
 	apus_dp_worker_end_turn(w->worker);
 }
@@ -148,20 +148,20 @@ static void play(enum route route, bool is_declared)
 	route_close(&pair);
 }
 
-static void runs_agree_with_a_list_of_changes(void **state)
+static void batches_agree_with_a_list_of_changes(void **state)
 {
 	static const uint32_t key_counts[] = {1, 40, KEYS_MAX};
 
 	(void)state;
 	for (enum route route = ROUTE_SHM; route <= ROUTE_UDP; route++) {
-		longest_run = 0;
+		longest_batch = 0;
 		for (unsigned i = 0; i < 6; i++) {
 			seed = 1 + i + 6 * route;
 			keys = key_counts[i % 3];
 			depth = 1 + draw(3);
 			play(route, i >= 3);
 		}
-		assert_true(longest_run > 8);
+		assert_true(longest_batch > 8);
 	}
 }
 
@@ -208,9 +208,9 @@ static void writers_keep_their_turns_on_request(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(runs_agree_with_a_list_of_changes),
+		cmocka_unit_test(batches_agree_with_a_list_of_changes),
 		cmocka_unit_test(writers_keep_their_turns_on_request),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_batch_group_tests(tests, NULL, NULL);
 }
