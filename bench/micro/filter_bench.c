@@ -315,7 +315,7 @@ static void write_to(struct bench_state *s, uint32_t count, fan_expression_fn *e
 	for (uint32_t i = 0; i < count; i++) { /* the first touch of everything */
 		fan_write(&fan, color[i % colors], (int32_t)(10 * i));
 		if (reliable)
-			fan_ack(&fan, i, fan.writer->last, 0, ++acks[i]);
+			fan_ack(&fan, i, fan.writer->seq.last, 0, ++acks[i]);
 	}
 	while (bench_keep_running_batch(s, BATCH)) {
 		for (uint32_t i = 0; i < BATCH; i++) {
@@ -326,7 +326,7 @@ static void write_to(struct bench_state *s, uint32_t count, fan_expression_fn *e
 				      (int32_t)(10 * r)) != 0)
 				bench_skip(s, "a sample was refused");
 			if (reliable)
-				fan_ack(&fan, r, fan.writer->last, 0, ++acks[r]);
+				fan_ack(&fan, r, fan.writer->seq.last, 0, ++acks[r]);
 		}
 		apus_dp_worker_take_turn(fan.worker);
 		apus_dp_worker_poll(fan.worker, fan.now);
@@ -374,7 +374,7 @@ static void write_local(struct bench_state *s, fan_expression_fn *expression, bo
 		if (!unaware || i < 10)
 			fan_write(&fan, color[one_color ? 0 : i], (int32_t)(10 * i));
 	}
-	if (fan.writer->indexed_count != (unaware ? 0 : count))
+	if (fan.writer->readers.indexed_count != (unaware ? 0 : count))
 		bench_skip(s, "not the readers that should be are in the index");
 	while (bench_keep_running(s)) {
 		uint32_t r = latest++ * 7919 % count;

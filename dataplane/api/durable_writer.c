@@ -14,10 +14,10 @@ struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w)
 	struct apus_dp_unconfirmed samples;
 
 	apus_dp_writer_turn(w);
-	w->dp->confirms = true;
+	w->dp->stores.confirms = true;
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	apus_dp_writer_ask_now(w->dp, apus_mono_now());
-	samples = (struct apus_dp_unconfirmed){w->dp->last, w->dp->unchecked_bytes};
+	samples = (struct apus_dp_unconfirmed){w->dp->seq.last, w->dp->stores.unchecked_bytes};
 	apus_dp_worker_end_turn(w->worker);
 	return samples;
 }
@@ -25,8 +25,8 @@ struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w)
 void apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples)
 {
 	apus_dp_writer_turn(w);
-	if (samples.last == w->dp->last)
-		w->dp->unchecked_bytes = 0;
+	if (samples.last == w->dp->seq.last)
+		w->dp->stores.unchecked_bytes = 0;
 	apus_dp_worker_end_turn(w->worker);
 }
 
@@ -35,7 +35,7 @@ static bool is_acked(struct apus_dp_writer *w, const struct apus_guid *reader, a
 {
 	const struct apus_dp_writer_state *s;
 
-	if (w->shm_count)
+	if (w->readers.shm_count)
 		apus_dp_writer_look_at_shm(w, apus_mono_now());
 	s = apus_dp_writer_find_state(w, reader);
 	return s && apus_dp_writer_acked_by(w, s) >= seq;
@@ -58,7 +58,7 @@ bool apus_dp_durable_has_delivered(struct apus_writer *w, const struct apus_guid
 
 	apus_dp_writer_turn(w);
 	if (*seq < 0)
-		*seq = w->dp->sent;
+		*seq = w->dp->seq.sent;
 	is_done = is_acked(w->dp, reader, *seq) || *seq == 0;
 	if (!is_done && apus_dp_writer_find_state(w->dp, reader))
 		apus_dp_writer_greet(w->dp, reader);
@@ -73,7 +73,7 @@ apus_seq apus_dp_durable_shed(struct apus_writer *w, const struct apus_guid *rea
 
 	apus_dp_writer_turn(w);
 	s = apus_dp_writer_find_state(w->dp, reader);
-	shed = s && s->match_id <= w->dp->last_whole_match ? 0 : w->dp->shed;
+	shed = s && s->match_id <= w->dp->stores.last_whole_match ? 0 : w->dp->stores.shed;
 	apus_dp_worker_end_turn(w->worker);
 	return shed;
 }

@@ -75,8 +75,8 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 	const struct apus_dp_cache *cache = &w->dp->cache;
 	const struct apus_mono now = apus_mono_now();
 	const int64_t blocking_ns = w->dp->config.reliable ? w->max_blocking_ns : 0;
-	const bool has_rings = w->dp->shm_count > 0;
-	const bool is_held = w->dp->min_acked < w->dp->sent;
+	const bool has_rings = w->dp->readers.shm_count > 0;
+	const bool is_held = w->dp->seq.min_acked < w->dp->seq.sent;
 	const bool awaits_instance = w->awaits_instance;
 	char text[BLAME_BYTES];
 
@@ -107,7 +107,7 @@ int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
 			"writer \"%s\": the history stayed full for max_blocking_ns, with max_samples %u and max_samples_per_instance %u. %s%s",
 			w->topic, cache->limits.max_samples, cache->limits.max_samples_per_instance,
 			is_held ? "A reliable reader is slow or has stopped: "
-			: w->dp->config.is_stored && w->dp->store_count < w->dp->config.stores
+			: w->dp->config.is_stored && w->dp->stores.count < w->dp->config.stores
 				? "Start a store that keeps the topic, or raise them in the QoS or with history.samples"
 				: "Raise them in the QoS or set history.samples",
 			is_held ? blame(w->dp, text) : "");
@@ -139,7 +139,7 @@ static int await_acks(struct apus_dp_wait *wait, struct apus_mono deadline)
 	const int rc = check_wait(deadline);
 
 	apus_dp_writer_ask_now(wait->writer, apus_mono_now());
-	if (wait->writer->shm_count)
+	if (wait->writer->readers.shm_count)
 		apus_dp_writer_look_at_shm(wait->writer, apus_mono_now());
 	if (rc == 0)
 		apus_dp_wait_locked(wait, deadline);
@@ -162,20 +162,20 @@ static int report_loss(struct apus_writer *w, apus_seq acked)
 	struct apus_dp_writer *dp = w->dp;
 	int rc = 0;
 
-	if (dp->lost_store_count && !apus_dp_writer_is_stored(dp, acked))
-		dp->lost_reader_count += dp->lost_store_count;
-	if (dp->lost_reader_count)
+	if (dp->losses.store_count && !apus_dp_writer_is_stored(dp, acked))
+		dp->losses.reader_count += dp->losses.store_count;
+	if (dp->losses.reader_count)
 		rc = apus_fail(
 			APUS_ELOST,
 			"writer \"%s\": a reader died or its lease ran out before it had all samples; readers lost: %u",
-			w->topic, dp->lost_reader_count);
-	else if (dp->has_given_up)
+			w->topic, dp->losses.reader_count);
+	else if (dp->losses.has_given_up)
 		rc = apus_fail(
 			APUS_ELOST,
 			"writer \"%s\": samples were dropped for an unresponsive reader; see demote.after",
 			w->topic);
-	dp->lost_reader_count = dp->lost_store_count = 0;
-	dp->has_given_up = false;
+	dp->losses.reader_count = dp->losses.store_count = 0;
+	dp->losses.has_given_up = false;
 	return rc;
 }
 
@@ -205,7 +205,7 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
 		return rc;
 	apus_dp_writer_turn(writer);
 	apus_dp_writer_release(dp, apus_mono_now());
-	target = state->seq = state->has_seq ? state->seq : dp->last;
+	target = state->seq = state->has_seq ? state->seq : dp->seq.last;
 	state->has_seq = true;
 	wait = apus_dp_writer_wait(writer);
 	while (rc == 0 && apus_dp_writer_acked_enough(dp) < target)
@@ -218,7 +218,7 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
 		rc = apus_fail(
 			rc,
 			"writer \"%s\": not all samples are acknowledged; %u readers are unresponsive, and the writer waits for %s",
-			writer->topic, dp->demoted_count, blame(dp, text));
+			writer->topic, dp->readers.demoted_count, blame(dp, text));
 	apus_dp_worker_end_turn(writer->worker);
 	return rc;
 }
@@ -233,8 +233,8 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
 		rc = await_acks(&wait, deadline);
-	is_cut_short =
-		apus_dp_writer_acked_enough(w->dp) < w->dp->last && w->dp->cache.limits.depth == 0;
+	is_cut_short = apus_dp_writer_acked_enough(w->dp) < w->dp->seq.last &&
+		       w->dp->cache.limits.depth == 0;
 	apus_dp_worker_end_turn(w->worker);
 	if (is_cut_short)
 		apus_warn(
@@ -269,7 +269,7 @@ int apus_writer_set_demote_after(struct apus_writer *writer, int64_t after_ns)
 		return apus_fail(APUS_EINVAL, "writer \"%s\": after_ns must be positive",
 				 writer->topic);
 	apus_dp_writer_turn(writer);
-	writer->dp->demote_ns = after_ns;
+	writer->dp->readers.demote_ns = after_ns;
 	apus_dp_worker_end_turn(writer->worker);
 	return 0;
 }

@@ -70,8 +70,9 @@ static bool has_unaccepted_log(const struct apus_dp_worker *w)
 	for (uint32_t i = 0; i < w->writers.count; i++) {
 		const struct apus_dp_writer *writer = w->writers.at[i].endpoint;
 
-		for (const struct apus_dp_log *log = writer->logs; log; log = log->next)
-			for (uint64_t rest = log->matched; rest && writer->last; rest &= rest - 1)
+		for (const struct apus_dp_log *log = writer->routes.logs; log; log = log->next)
+			for (uint64_t rest = log->matched; rest && writer->seq.last;
+			     rest &= rest - 1)
 				if (apus_dp_log_end(log, rest)->is_unaccepted)
 					return true;
 	}

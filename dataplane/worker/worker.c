@@ -412,7 +412,7 @@ void apus_dp_worker_remove_writer(struct apus_dp_worker *worker, struct apus_dp_
 {
 	adopt_news(worker, apus_mono_now()); /* afterwards it stands in no list */
 	writer->port.link.news = NULL;
-	worker->other_matches -= writer->match_count - writer->shm_count;
+	worker->other_matches -= writer->readers.match_count - writer->readers.shm_count;
 	apus_dp_writer_leave(writer, apus_mono_now());
 	apus_dp_writer_end_stall(writer);
 	apus_dp_registry_remove(&worker->writers, writer);

@@ -14,36 +14,37 @@
 
 static struct apus_dp_writer_state *free_state(struct apus_dp_writer *w)
 {
-	const uint32_t more = 2 * w->match_capacity < w->config.match_max ? 2 * w->match_capacity
-									  : w->config.match_max;
+	const uint32_t more = 2 * w->readers.match_capacity < w->config.match_max
+				      ? 2 * w->readers.match_capacity
+				      : w->config.match_max;
 
-	for (; w->free_state < w->states_used; w->free_state++)
-		if (w->states[w->free_state].match_id == 0)
-			return &w->states[w->free_state];
-	if (w->states_used == w->match_capacity &&
-	    (more == w->match_capacity ||
+	for (; w->readers.free_state < w->readers.states_used; w->readers.free_state++)
+		if (w->readers.states[w->readers.free_state].match_id == 0)
+			return &w->readers.states[w->readers.free_state];
+	if (w->readers.states_used == w->readers.match_capacity &&
+	    (more == w->readers.match_capacity ||
 	     apus_dp_writer_reserve_matches(w, more, NULL, w->cache.budget) != 0))
 		return NULL;
 	/* A fresh page that is read before it is written faults twice. */
-	return &w->states[w->states_used++];
+	return &w->readers.states[w->readers.states_used++];
 }
 
 /* The snapshot that had the match may be freed already. */
 static bool was_store(const struct apus_dp_writer *w, uint32_t idx)
 {
-	for (uint32_t i = 0; i < w->store_count; i++)
-		if (w->store_states[i] == idx)
+	for (uint32_t i = 0; i < w->stores.count; i++)
+		if (w->stores.states[i] == idx)
 			return true;
 	return false;
 }
 
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
-	struct apus_dp_writer_state *s = &w->states[idx];
+	struct apus_dp_writer_state *s = &w->readers.states[idx];
 	/* A reader that never answers may have refused the match, unless it is of Apus. That one is also
 	 * awaited if its death has broken the set-up of its shared memory. */
 	const bool was_owed = !s->net.awaited || (s->rules == APUS_DP_RULES_REPORTS &&
-						  apus_dp_writer_acked_by(w, s) < w->sent);
+						  apus_dp_writer_acked_by(w, s) < w->seq.sent);
 
 	if (died && apus_dp_is_reliable(s) && was_owed && !s->host.local &&
 	    !w->config.waits_for_stores_only) {
@@ -53,14 +54,14 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 			apus_counter_add(&w->counters.first_missed,
 					 (uint64_t)apus_dp_writer_acked_by(w, s) + 1);
 		apus_counter_add(&w->counters.left_behind, apus_dp_writer_lags(w, s));
-		*(is_store ? &w->lost_store_count : &w->lost_reader_count) +=
+		*(is_store ? &w->losses.store_count : &w->losses.reader_count) +=
 			apus_dp_writer_lags(w, s);
 	}
-	apus_dp_writer_skip_to(s, w->sent);
+	apus_dp_writer_skip_to(s, w->seq.sent);
 	s->match_id = 0;
 	s->net.reach.place = APUS_DP_NO_GROUP;
-	if (idx < w->free_state)
-		w->free_state = idx;
+	if (idx < w->readers.free_state)
+		w->readers.free_state = idx;
 }
 
 static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
@@ -81,11 +82,11 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 			const struct apus_dp_reader_match *m)
 {
 	bool history = w->config.transient_local && m->transient_local;
-	const apus_seq last =
-		apus_dp_writes_replies(w) ? apus_dp_replies_first_for(w, &m->guid) - 1 : w->last;
+	const apus_seq last = apus_dp_writes_replies(w) ? apus_dp_replies_first_for(w, &m->guid) - 1
+							: w->seq.last;
 
 	memset(s, 0, sizeof(*s));
-	s->idx = (uint32_t)(s - w->states);
+	s->idx = (uint32_t)(s - w->readers.states);
 	s->match_id = m->match_id;
 	s->guid = m->guid;
 	s->destination = UINT32_MAX;
@@ -131,7 +132,7 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	}
 	if (memcmp(s->filter_signature, m->filter_signature, sizeof(s->filter_signature)) != 0 ||
 	    (m->filter_generation && !m->local && !s->signed_from)) {
-		s->signed_from = w->sent + 1;
+		s->signed_from = w->seq.sent + 1;
 		s->net.tallies.first_left = APUS_DP_FIRST_TALLIES;
 		s->net.tallies.repeat_count = 0;
 	}
@@ -142,11 +143,11 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		s->net.awaited = false;
 	} else if (!apus_dp_is_reliable(s) && (is_new || is_routed || was_direct)) {
 		/* Its tallies count from the first sample that the network brings. */
-		s->net.tallies.passed = s->matched_after = w->sent;
+		s->net.tallies.passed = s->matched_after = w->seq.sent;
 		s->rejected = apus_dp_is_filtered(s) ? -w->filtering.evaluated : 0;
 	}
 	if (is_new)
-		s->host.behind = (s->host.local || s->host.shm) && s->cursor < w->sent;
+		s->host.behind = (s->host.local || s->host.shm) && s->cursor < w->seq.sent;
 }
 
 /* Merges the snapshot with the present states. `next_order` receives the states in snapshot order; states
@@ -154,23 +155,24 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snapshot *snap)
 {
 	/* A reader that leaves in the same snapshot as a dead one is taken for dead, too. */
-	const bool died = snap->dead_readers != w->dead_readers;
+	const bool died = snap->dead_readers != w->readers.dead_readers;
 	uint32_t old = 0, n = 0;
 
-	w->dead_readers = snap->dead_readers;
-	w->has_recorder = false;
+	w->readers.dead_readers = snap->dead_readers;
+	w->readers.has_recorder = false;
 	for (uint32_t k = 0; k < snap->match_count; k++) {
 		const struct apus_dp_reader_match *m = &snap->match[k];
 		struct apus_dp_writer_state *s = NULL;
 
 		/* The same reader in a new match begins afresh. */
-		for (; old < w->match_count &&
-		       apus_guid_compare(&w->states[w->order[old]].guid, &m->guid) <= 0;
+		for (; old < w->readers.match_count &&
+		       apus_guid_compare(&w->readers.states[w->readers.order[old]].guid,
+					 &m->guid) <= 0;
 		     old++)
-			if (w->states[w->order[old]].match_id == m->match_id)
-				s = &w->states[w->order[old]];
+			if (w->readers.states[w->readers.order[old]].match_id == m->match_id)
+				s = &w->readers.states[w->readers.order[old]];
 			else
-				end_state(w, w->order[old], died);
+				end_state(w, w->readers.order[old], died);
 		if (!s) {
 			s = free_state(w);
 			if (!s) {
@@ -180,18 +182,18 @@ static uint32_t merge(struct apus_dp_writer *w, const struct apus_dp_writer_snap
 			begin_state(w, s, m);
 		}
 		refresh_state(w, s, m);
-		w->next_order[n++] = s->idx;
-		w->has_recorder |= m->is_recorder;
+		w->readers.next_order[n++] = s->idx;
+		w->readers.has_recorder |= m->is_recorder;
 	}
-	while (old < w->match_count)
-		end_state(w, w->order[old++], died);
-	w->store_count = 0;
-	for (uint32_t k = 0; k < n && w->config.is_stored && w->store_count < APUS_STORES_MAX;
+	while (old < w->readers.match_count)
+		end_state(w, w->readers.order[old++], died);
+	w->stores.count = 0;
+	for (uint32_t k = 0; k < n && w->config.is_stored && w->stores.count < APUS_STORES_MAX;
 	     k++) {
-		const struct apus_dp_writer_state *s = &w->states[w->next_order[k]];
+		const struct apus_dp_writer_state *s = &w->readers.states[w->readers.next_order[k]];
 
 		if (s->match->store_id && apus_dp_is_reliable(s))
-			w->store_states[w->store_count++] = s->idx;
+			w->stores.states[w->stores.count++] = s->idx;
 	}
 	return n;
 }
@@ -218,13 +220,14 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 			continue;
 		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 		if (apus_dp_writer_lags(w, s))
-			apus_dp_stream_remind_soon(apus_dp_writer_is_on_network(w, s)
-							   ? &w->destinations[s->destination].stream
-							   : &w->waiting.stream,
-						   now);
+			apus_dp_stream_remind_soon(
+				apus_dp_writer_is_on_network(w, s)
+					? &w->routes.destinations[s->destination].stream
+					: &w->waiting.stream,
+				now);
 	}
 	apus_dp_writer_retry_local(w, now);
-	if (w->shm_count)
+	if (w->readers.shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 }
 
@@ -233,20 +236,21 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	/* T3: seq_cst, pairs with S1 in apus_dp_writer_publish(). */
 	const struct apus_dp_writer_snapshot *snap = atomic_load(&writer->port.snapshot);
 
-	if (!snap || snap->generation == writer->adopted_generation)
+	if (!snap || snap->generation == writer->readers.adopted_generation)
 		return;
-	writer->worker->other_matches -= writer->match_count - writer->shm_count;
+	writer->worker->other_matches -= writer->readers.match_count - writer->readers.shm_count;
 	apus_dp_writer_pause_streams(writer);
-	writer->match_count = merge(writer, snap);
-	memcpy(writer->order, writer->next_order, writer->match_count * sizeof(*writer->order));
-	writer->adopted_generation = snap->generation;
+	writer->readers.match_count = merge(writer, snap);
+	memcpy(writer->readers.order, writer->readers.next_order,
+	       writer->readers.match_count * sizeof(*writer->readers.order));
+	writer->readers.adopted_generation = snap->generation;
 	writer->filtering.index = snap->index;
-	writer->inline_list = snap->inline_list;
-	writer->inline_bytes = snap->inline_bytes;
+	writer->readers.inline_list = snap->inline_list;
+	writer->readers.inline_bytes = snap->inline_bytes;
 	apus_counter_add(&writer->worker->counters.adoptions, 1);
 	apus_dp_writer_derive(writer, NULL);
-	writer->worker->other_matches += writer->match_count - writer->shm_count;
-	writer->worker->has_shared |= writer->shm_count > 0;
+	writer->worker->other_matches += writer->readers.match_count - writer->readers.shm_count;
+	writer->worker->has_shared |= writer->readers.shm_count > 0;
 	greet(writer, now);
 	if (apus_dp_writes_replies(writer))
 		apus_dp_replies_sweep(writer, now);

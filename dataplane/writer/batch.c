@@ -14,10 +14,10 @@
 void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 {
 	apus_dp_writer_settle(w);
-	w->awaits_acks = w->min_acked < w->sent;
-	if (!w->awaits_acks)
+	w->flow.awaits_acks = w->seq.min_acked < w->seq.sent;
+	if (!w->flow.awaits_acks)
 		return;
-	if (w->shm_count)
+	if (w->readers.shm_count)
 		apus_dp_writer_watch_cursors(w, now);
 	if (w->waiting.state_count || apus_dp_writer_needs_upkeep(w))
 		apus_dp_stream_remind_soon(&w->waiting.stream, now);
@@ -31,15 +31,15 @@ void apus_dp_writer_to_behind(struct apus_dp_writer *w, struct apus_dp_writer_st
 		return;
 	while (apus_dp_writer_catch_up(w, s, now) && s->cursor >= from)
 		continue;
-	w->awaits_acks = false;
+	w->flow.awaits_acks = false;
 }
 
 static APUS_NOINLINE void to_selected_behind(struct apus_dp_writer *w, apus_seq from,
 					     struct apus_mono now)
 {
-	for (uint32_t i = 0; i < w->locals.count; i++)
-		apus_dp_writer_to_behind(w, w->locals.at[i]->state, from, now);
-	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (uint32_t i = 0; i < w->routes.locals.count; i++)
+		apus_dp_writer_to_behind(w, w->routes.locals.at[i]->state, from, now);
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		for (; log->left_out; log->left_out &= log->left_out - 1)
 			apus_dp_writer_to_behind(w, apus_dp_log_end(log, log->left_out)->state,
 						 from, now);
@@ -50,20 +50,20 @@ APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w, const 
 						struct apus_mono now)
 {
 	struct apus_dp_out *out = &w->worker->out;
-	const apus_seq from = w->sent + 1;
-	const uint64_t all = UINT64_MAX >> (APUS_DP_BATCH_PLACES - (w->handed - w->sent));
+	const apus_seq from = w->seq.sent + 1;
+	const uint64_t all = UINT64_MAX >> (APUS_DP_BATCH_PLACES - (w->seq.handed - w->seq.sent));
 
-	w->sent = w->handed;
-	for (uint32_t i = 0; i < w->streams.count; i++) {
-		struct apus_dp_destination *d = w->streams.at[i];
-		struct apus_dp_span span = {slots, from, w->sent + 1,
-					    i < w->streams.open_count ? all : d->wanted};
+	w->seq.sent = w->seq.handed;
+	for (uint32_t i = 0; i < w->routes.streams.count; i++) {
+		struct apus_dp_destination *d = w->routes.streams.at[i];
+		struct apus_dp_span span = {slots, from, w->seq.sent + 1,
+					    i < w->routes.streams.open_count ? all : d->wanted};
 
 		d->wanted = 0;
 		out->is_packing |= w->worker->pack.is_holding;
 		apus_dp_writer_send(w, d, &span, now);
 	}
-	w->streams.count = w->streams.open_count;
+	w->routes.streams.count = w->routes.streams.open_count;
 	if (APUS_UNLIKELY(out->has_external))
 		apus_dp_out_flush(out);
 }
@@ -73,14 +73,14 @@ APUS_ALWAYS_INLINE void apus_dp_writer_finish_batch(struct apus_dp_writer *w, ap
 {
 	if (APUS_INVARIANTS)
 		apus_dp_cache_check(&w->cache);
-	if (APUS_UNLIKELY(w->behind_count))
+	if (APUS_UNLIKELY(w->readers.behind_count))
 		to_selected_behind(w, from, now);
 	if (had_streams && APUS_UNLIKELY(w->reach.flood == APUS_DP_FLOOD_EXPOSED))
 		apus_dp_writer_follow_group(w, now);
 	if (w->filtering.has_gaps)
-		apus_dp_wheel_arm_by(&w->worker->wheel, &w->gap_timer,
+		apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.gap,
 				     apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
-	if (!w->awaits_acks || !w->owing_count)
+	if (!w->flow.awaits_acks || !w->readers.owing_count)
 		apus_dp_writer_await_acks(w, now);
 }
 
@@ -178,10 +178,10 @@ static APUS_ALWAYS_INLINE void close_samples(struct apus_dp_writer *w, uint32_t 
 	const uint32_t *const slots = w->batch.slots;
 	struct apus_dp_cache *c = &w->cache;
 	uint32_t instances[APUS_DP_BATCH_PLACES];
-	const bool has_streams = w->streams.count != 0;
-	const apus_seq from = w->sent + 1;
+	const bool has_streams = w->routes.streams.count != 0;
+	const apus_seq from = w->seq.sent + 1;
 
-	apus_invariant(w->handed - w->sent == count);
+	apus_invariant(w->seq.handed - w->seq.sent == count);
 	w->batch.count = w->batch.bytes = 0;
 	w->batch.reason = APUS_DP_OPEN_FOR_NOTHING;
 	if (has_streams && c->limits.depth)
@@ -193,7 +193,7 @@ static APUS_ALWAYS_INLINE void close_samples(struct apus_dp_writer *w, uint32_t 
 	find_instances(w, count, instances);
 	for (uint32_t i = 0; apus_dp_deadlines_are_set(&c->deadlines) && i < count; i++)
 		apus_dp_writer_touch(w, instances[i], c->entries[slots[i]].kind, w->batch.times[i]);
-	if (APUS_UNLIKELY(w->behind_count || apus_dp_writer_has_large(w)))
+	if (APUS_UNLIKELY(w->readers.behind_count || apus_dp_writer_has_large(w)))
 		for (uint32_t i = 0; i < count; i++)
 			apus_dp_writer_store(w, slots[i], instances[i]);
 	else
@@ -237,7 +237,7 @@ static void list_batch(struct apus_dp_writer *w)
 
 	*(batches->first ? &batches->last->batch.next : &batches->first) = w;
 	batches->last = w;
-	batches->stream_count += 1 + w->network_count;
+	batches->stream_count += 1 + w->routes.network_count;
 	w->batch.next = NULL;
 	w->batch.is_listed = true;
 }
@@ -270,11 +270,11 @@ static bool may_linger(struct apus_dp_writer *w, struct apus_mono now)
 	w->batch.written = now;
 	if (pause_ns >= APUS_DP_BATCH_PAUSE_NS)
 		return false; /* no further sample is likely to share the work */
-	if (!(w->plan.steps & APUS_DP_WRITE_KEEP) || w->behind_count || w->config.role)
+	if (!(w->plan.steps & APUS_DP_WRITE_KEEP) || w->readers.behind_count || w->config.role)
 		return false; /* the next write, or a reader, needs the sample in the history */
-	if (!w->awaits_acks && w->owing_count)
+	if (!w->flow.awaits_acks && w->readers.owing_count)
 		return false; /* closing starts the timers that wait for acknowledgements */
-	return !w->filtering.has_gaps || apus_dp_timer_armed(&w->gap_timer); /* and that of GAPs */
+	return !w->filtering.has_gaps || apus_dp_timer_armed(&w->timers.gap); /* and that of GAPs */
 }
 
 /* True if a batch may wait for the samples that will share its datagrams. */
@@ -282,7 +282,8 @@ static bool may_wait(const struct apus_dp_writer *w)
 {
 	if (w->plan.steps & APUS_DP_WRITE_ORDER || w->outside)
 		return false;
-	return !w->behind_count || !w->local_count; /* a local reader catches up from the history */
+	return !w->readers.behind_count ||
+	       !w->readers.local_count; /* a local reader catches up from the history */
 }
 
 void apus_dp_writer_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode,
@@ -295,7 +296,7 @@ void apus_dp_writer_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode,
 		stays &= worker->batches.stream_count < APUS_DP_BATCH_STREAMS_MAX;
 		list_batch(w);
 	}
-	if (!w->streams.count) {
+	if (!w->routes.streams.count) {
 		w->batch.reason = APUS_DP_OPEN_FOR_BOOKKEEPING;
 		stays &= may_linger(w, now);
 	} else if (mode == APUS_DP_WRITE_MORE) {

@@ -72,11 +72,11 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_stays_open(struct apus_dp_writer *
 {
 	struct apus_dp_open_batch *b = &w->batch;
 
-	if (apus_dp_batch_is_full(b) || APUS_UNLIKELY(w->behind_count))
+	if (apus_dp_batch_is_full(b) || APUS_UNLIKELY(w->readers.behind_count))
 		return false;
-	if (w->streams.count && mode == APUS_DP_WRITE_MORE)
+	if (w->routes.streams.count && mode == APUS_DP_WRITE_MORE)
 		return b->reason == APUS_DP_OPEN_FOR_MORE;
-	if (w->streams.count)
+	if (w->routes.streams.count)
 		return b->reason == APUS_DP_OPEN_FOR_PACKING &&
 		       apus_dp_pack_goes_on(&w->worker->pack, now);
 	if (b->reason != APUS_DP_OPEN_FOR_BOOKKEEPING ||
@@ -131,9 +131,9 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_keep_nothing(struct apus_dp_writer
 
 	apus_invariant(!w->batch.count);
 	apus_dp_cache_abandon(&w->cache, slot);
-	w->unkept = w->sent = w->last;
+	w->seq.unkept = w->seq.sent = w->seq.last;
 	apus_dp_writer_touch(w, idx, APUS_ALIVE, now);
-	if (APUS_UNLIKELY(!w->awaits_acks || !w->owing_count))
+	if (APUS_UNLIKELY(!w->flow.awaits_acks || !w->readers.owing_count))
 		apus_dp_writer_await_acks(w, now);
 }
 

@@ -35,7 +35,7 @@ bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state
 		return false;
 	s->demoted = true;
 	if (s->host.shm)
-		apus_dp_writer_fall_behind(w, s, w->sent + 1);
+		apus_dp_writer_fall_behind(w, s, w->seq.sent + 1);
 	apus_counter_add(&w->counters.demotions, 1);
 	return true;
 }
@@ -43,7 +43,7 @@ bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state
 bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
 {
 	APUS_DP_EACH_OWING (s, w)
-		if (!s->demoted && s->acked < w->sent)
+		if (!s->demoted && s->acked < w->seq.sent)
 			return true;
 	return w->service.parked != 0;
 }
@@ -52,8 +52,8 @@ bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
  * answered does not count as matched. A silent store catches up from the other stores later. */
 static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	const bool is_chosen = w->demote_ns ? w->demote_ns != APUS_INFINITE_NS
-					    : !w->worker->config.keeps_for_demoted;
+	const bool is_chosen = w->readers.demote_ns ? w->readers.demote_ns != APUS_INFINITE_NS
+						    : !w->worker->config.keeps_for_demoted;
 
 	return !apus_dp_is_reliable(s) || s->match->never_blocks ||
 	       (s->demoted && (s->net.awaited || w->cache.limits.depth || is_chosen ||
@@ -72,15 +72,15 @@ static void count_loss(struct apus_dp_writer *w, uint32_t slot)
 {
 	bool is_lost = false;
 
-	for (uint32_t i = 0; w->demoted_count && i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+	for (uint32_t i = 0; w->readers.demoted_count && i < w->readers.owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->readers.owing[i]];
 
 		if (!s->demoted || s->match->never_blocks ||
 		    s->acked >= w->cache.entries[slot].seq ||
 		    (w->config.is_stored && s->match->store_id))
 			continue;
 		is_lost = !w->config.waits_for_stores_only;
-		w->has_given_up |= !s->net.awaited;
+		w->losses.has_given_up |= !s->net.awaited;
 	}
 	apus_counter_add(&w->counters.demoted_lost, is_lost);
 }
@@ -93,7 +93,7 @@ void apus_dp_writer_drop_unacked(struct apus_dp_writer *w, uint32_t slot)
 
 static bool may_lose(const struct apus_dp_writer *w, uint32_t slot)
 {
-	return w->cache.entries[slot].seq <= w->sent && w->owing_count &&
+	return w->cache.entries[slot].seq <= w->seq.sent && w->readers.owing_count &&
 	       apus_dp_writer_may_give_up(w, w->cache.entries[slot].seq);
 }
 
@@ -133,7 +133,7 @@ bool apus_dp_writer_give_up(struct apus_dp_writer *w, uint32_t instance_idx)
 	if (apus_dp_writer_is_sending(w, c->entries[slot].seq) &&
 	    apus_dp_cache_next(c, slot) != NONE)
 		slot = apus_dp_cache_next(c, slot);
-	if (!may_lose(w, slot) || c->entries[slot].seq <= w->min_acked)
+	if (!may_lose(w, slot) || c->entries[slot].seq <= w->seq.min_acked)
 		return false;
 	if (!c->entries[slot].detached)
 		count_loss(w, slot);
@@ -147,16 +147,17 @@ const struct apus_dp_writer_state *apus_dp_writer_slowest(const struct apus_dp_w
 
 	APUS_DP_EACH_OWING (s, w)
 		if (apus_dp_is_reliable(s) && !s->match->never_blocks &&
-		    s->acked < (slowest ? slowest->acked : w->sent))
+		    s->acked < (slowest ? slowest->acked : w->seq.sent))
 			slowest = s;
 	return slowest;
 }
 
 apus_seq apus_dp_writer_acked_enough(const struct apus_dp_writer *w)
 {
-	const struct apus_dp_writer_state *s = w->may_drop ? apus_dp_writer_slowest(w) : NULL;
+	const struct apus_dp_writer_state *s =
+		w->readers.may_drop ? apus_dp_writer_slowest(w) : NULL;
 
 	if (s)
 		return s->acked;
-	return w->may_drop ? w->sent : w->min_acked;
+	return w->readers.may_drop ? w->seq.sent : w->seq.min_acked;
 }

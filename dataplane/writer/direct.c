@@ -40,7 +40,7 @@ void apus_dp_writer_fall_behind(struct apus_dp_writer *w, struct apus_dp_writer_
 				apus_seq seq)
 {
 	apus_dp_writer_skip_to(s, seq - 1);
-	w->behind_count += !s->host.behind;
+	w->readers.behind_count += !s->host.behind;
 	s->host.behind = true;
 	if (s->host.shm)
 		s->host.shm->log->behind |= s->host.shm->member.bit;
@@ -113,19 +113,20 @@ static bool give_backlog(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	for (uint32_t slot = apus_dp_cache_find_from(&w->cache, s->cursor + 1);;) {
 		const apus_seq seq = slot != NONE ? w->cache.entries[slot].seq : INT64_MAX;
 		const struct apus_dp_marker *m =
-			w->marker_count ? apus_dp_writer_marker(w, s->cursor + 1,
-								apus_seq_min(seq, w->sent))
-					: NULL;
+			w->sets.marker_count ? apus_dp_writer_marker(w, s->cursor + 1,
+								     apus_seq_min(seq, w->seq.sent))
+					     : NULL;
 
-		if (!m && seq > w->sent)
+		if (!m && seq > w->seq.sent)
 			break;
 		if (--*left == 0 || !give(w, s, slot, m, now))
 			return false;
 		slot = m ? slot : apus_dp_cache_next(&w->cache, slot);
 	}
-	if (s->host.shm && (s->cursor < w->sent || s->host.shm->lost_shown != s->host.shm->lost))
+	if (s->host.shm &&
+	    (s->cursor < w->seq.sent || s->host.shm->lost_shown != s->host.shm->lost))
 		s->host.shm->has_hole = true;
-	s->cursor = apus_seq_max(s->cursor, w->sent);
+	s->cursor = apus_seq_max(s->cursor, w->seq.sent);
 	return !s->host.shm || !s->host.shm->has_hole || apus_dp_writer_push(w, s, NONE, s->cursor);
 }
 
@@ -136,7 +137,7 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 
 	if (give_backlog(w, s, &left, now) && s->host.behind) {
 		s->host.behind = false;
-		w->behind_count--;
+		w->readers.behind_count--;
 		if (s->host.shm)
 			s->host.shm->log->behind &= ~s->host.shm->member.bit;
 	}
@@ -147,7 +148,7 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 		return left == 0;
 	if (s->host.behind)
 		apus_dp_writer_owes(w, s, s->cursor + 1);
-	s->owed_last = w->sent;
+	s->owed_last = w->seq.sent;
 	apus_dp_writer_owing_acked(w, s, s->cursor);
 	return left == 0;
 }
@@ -169,11 +170,14 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 
 void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
 {
-	for (uint32_t i = w->network_count;
-	     w->behind_count && w->local_count && i < w->destination_count; i++)
-		if (w->destinations[i].state->host.local && w->destinations[i].state->host.behind)
-			count_lost(w, w->destinations[i].state, slot);
-	for (const struct apus_dp_log *log = w->logs; w->behind_count && log; log = log->next)
+	for (uint32_t i = w->routes.network_count;
+	     w->readers.behind_count && w->readers.local_count && i < w->routes.destination_count;
+	     i++)
+		if (w->routes.destinations[i].state->host.local &&
+		    w->routes.destinations[i].state->host.behind)
+			count_lost(w, w->routes.destinations[i].state, slot);
+	for (const struct apus_dp_log *log = w->routes.logs; w->readers.behind_count && log;
+	     log = log->next)
 		for (uint64_t rest = log->behind; rest; rest &= rest - 1)
 			count_lost(w, apus_dp_log_end(log, rest)->state, slot);
 	apus_dp_cache_remove(&w->cache, slot);
@@ -193,10 +197,10 @@ void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_wri
  * gone. */
 void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	if (writer->behind_count == 0)
+	if (writer->readers.behind_count == 0)
 		return;
-	for (uint32_t i = writer->network_count; i < writer->destination_count; i++) {
-		struct apus_dp_writer_state *s = writer->destinations[i].state;
+	for (uint32_t i = writer->routes.network_count; i < writer->routes.destination_count; i++) {
+		struct apus_dp_writer_state *s = writer->routes.destinations[i].state;
 
 		if (s->host.local && s->host.behind)
 			apus_dp_writer_catch_up(writer, s, now);
@@ -221,7 +225,7 @@ static struct apus_dp_writer_state *find_local(struct apus_dp_writer *w,
 
 	if (!s || s->host.local != reader)
 		return NULL;
-	apus_dp_writer_skip_to(s, w->handed);
+	apus_dp_writer_skip_to(s, w->seq.handed);
 	return s;
 }
 
@@ -229,7 +233,7 @@ static void reindex(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	const bool indexed = apus_dp_writer_may_index(w, d);
 
-	w->indexed_count += indexed - (d->filtered && !w->config.directed);
+	w->readers.indexed_count += indexed - (d->filtered && !w->config.directed);
 	apus_dp_writer_set_filtered(w, d, indexed || !d->state->host.local || w->config.directed);
 }
 
@@ -238,7 +242,7 @@ void apus_dp_writer_refilter(struct apus_dp_writer *writer, const struct apus_dp
 	struct apus_dp_writer_state *s = find_local(writer, reader);
 
 	if (s)
-		reindex(writer, &writer->destinations[s->destination]);
+		reindex(writer, &writer->routes.destinations[s->destination]);
 }
 
 void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apus_dp_reader *reader)
@@ -249,13 +253,13 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apu
 		return;
 	/* The state neither gets nor acknowledges anything until its match ends. */
 	apus_dp_writer_owing_acked(writer, s, apus_seq_max(s->owed_last, s->acked));
-	writer->behind_count -= s->host.behind;
-	writer->local_count--;
-	writer->destinations[s->destination].kind = APUS_DP_TO_NOBODY;
+	writer->readers.behind_count -= s->host.behind;
+	writer->readers.local_count--;
+	writer->routes.destinations[s->destination].kind = APUS_DP_TO_NOBODY;
 	s->host.local = NULL;
 	s->rules = APUS_DP_RULES_NONE;
 	s->host.behind = false;
 	s->net.addr.family = 0;
-	reindex(writer, &writer->destinations[s->destination]);
+	reindex(writer, &writer->routes.destinations[s->destination]);
 	apus_dp_writer_settle(writer);
 }

@@ -27,8 +27,8 @@ int apus_dp_writer_reserve_results(struct apus_dp_writer *w, struct apus_shm_are
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
 	const uint32_t slots = w->cache.slot_count,
-		       words = w->match_capacity > APUS_DP_RESULTS_IN_ENTRY
-				       ? (w->match_capacity + 63) / 64
+		       words = w->readers.match_capacity > APUS_DP_RESULTS_IN_ENTRY
+				       ? (w->readers.match_capacity + 63) / 64
 				       : 0;
 	const struct apus_dp_array rows = {&f->many, slots, words * sizeof(*f->many),
 					   f->words ? f->slot_count : 0,
@@ -64,10 +64,11 @@ static void group_by_filter(struct apus_dp_writer *w)
 		f->followed |= (uint64_t)(f->first[id] != 0) << id;
 	for (uint32_t id = 1; id <= filters; id++)
 		f->first[id] += f->first[id - 1];
-	for (uint32_t i = filters ? w->match_count : 0; i-- > 0;) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
-		struct apus_dp_destination *d =
-			s->destination == UINT32_MAX ? NULL : &w->destinations[s->destination];
+	for (uint32_t i = filters ? w->readers.match_count : 0; i-- > 0;) {
+		struct apus_dp_writer_state *s = &w->readers.states[w->readers.order[i]];
+		struct apus_dp_destination *d = s->destination == UINT32_MAX
+							? NULL
+							: &w->routes.destinations[s->destination];
 
 		if (is_follower(s, filters))
 			f->followers[--f->first[s->match->filter_id]] =
@@ -78,7 +79,8 @@ static void group_by_filter(struct apus_dp_writer *w)
 
 static void open_destination(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	struct apus_dp_selection *s = d->kind == APUS_DP_TO_NETWORK ? &w->streams : &w->locals;
+	struct apus_dp_selection *s =
+		d->kind == APUS_DP_TO_NETWORK ? &w->routes.streams : &w->routes.locals;
 
 	d->open_at = s->open_count;
 	s->at[s->open_count++] = d;
@@ -88,13 +90,14 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 				 bool filtered)
 {
 	if (filtered && !d->filtered) {
-		w->locals.at[d->open_at] = w->locals.at[--w->locals.open_count];
-		w->locals.at[d->open_at]->open_at = d->open_at;
+		w->routes.locals.at[d->open_at] =
+			w->routes.locals.at[--w->routes.locals.open_count];
+		w->routes.locals.at[d->open_at]->open_at = d->open_at;
 	} else if (!filtered && d->filtered) {
 		open_destination(w, d);
 	}
 	d->filtered = filtered;
-	w->locals.count = w->locals.open_count;
+	w->routes.locals.count = w->routes.locals.open_count;
 	apus_dp_writer_replan(w);
 }
 
@@ -102,9 +105,9 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	group_by_filter(w);
 	w->filtering.has_gaps = false;
-	w->locals.open_count = w->streams.open_count = w->filtering.remote_count = 0;
-	for (uint32_t i = 0; i < w->destination_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
+	w->routes.locals.open_count = w->routes.streams.open_count = w->filtering.remote_count = 0;
+	for (uint32_t i = 0; i < w->routes.destination_count; i++) {
+		struct apus_dp_destination *d = &w->routes.destinations[i];
 
 		if (apus_dp_writes_replies(w))
 			continue;
@@ -114,8 +117,8 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 		else if (d->kind != APUS_DP_TO_LOG)
 			open_destination(w, d);
 	}
-	w->streams.count = w->streams.open_count;
-	w->locals.count = w->locals.open_count;
+	w->routes.streams.count = w->routes.streams.open_count;
+	w->routes.locals.count = w->routes.locals.open_count;
 }
 
 static bool has_passed(const struct apus_dp_writer *w, uint32_t slot, uint32_t idx)
@@ -139,7 +142,7 @@ void apus_dp_writer_note_passed(struct apus_dp_writer *w, struct apus_dp_entry *
 
 bool apus_dp_writer_is_rejected(const struct apus_dp_writer *w, uint32_t slot, uint32_t state_idx)
 {
-	const struct apus_dp_writer_state *s = &w->states[state_idx];
+	const struct apus_dp_writer_state *s = &w->readers.states[state_idx];
 	const struct apus_dp_entry *e = &w->cache.entries[slot];
 
 	if (apus_dp_writes_replies(w))
@@ -160,7 +163,7 @@ bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
 
-	if (slot < f->slot_count && w->states_used <= 64 * f->words)
+	if (slot < f->slot_count && w->readers.states_used <= 64 * f->words)
 		return true;
 	f->lacks_room = apus_dp_writer_reserve_results(w, NULL, w->cache.budget) != 0;
 	return !f->lacks_room;
@@ -168,17 +171,19 @@ bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 
 void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot)
 {
-	const apus_seq seq = w->handed + 1;
+	const apus_seq seq = w->seq.handed + 1;
 
 	if (apus_dp_writes_replies(w) && slot != APUS_SHM_NO_SLOT) {
 		apus_dp_replies_select(w, slot);
 		return;
 	}
-	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		log->selected = log->matched;
-	for (uint32_t i = 0; w->destination_count > w->shm_count && i < w->destination_count; i++)
-		if (w->destinations[i].kind != APUS_DP_TO_LOG)
-			(void)apus_dp_writer_pass(w, &w->destinations[i], seq);
+	for (uint32_t i = 0;
+	     w->routes.destination_count > w->readers.shm_count && i < w->routes.destination_count;
+	     i++)
+		if (w->routes.destinations[i].kind != APUS_DP_TO_LOG)
+			(void)apus_dp_writer_pass(w, &w->routes.destinations[i], seq);
 }
 
 uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_entry *e)
@@ -216,10 +221,10 @@ uint32_t apus_dp_writer_filter_info(const struct apus_dp_writer *w, uint32_t slo
 	const apus_seq seq = e->seq;
 	uint32_t results = 0, n = 0;
 
-	if (!e->evaluated || e->unsure || w->filtered_count == 0)
+	if (!e->evaluated || e->unsure || w->readers.filtered_count == 0)
 		return 0;
 	for (uint32_t i = 0; i < count && n < APUS_DP_FILTER_INFO_MAX; i++) {
-		const struct apus_dp_writer_state *s = &w->states[states[i]];
+		const struct apus_dp_writer_state *s = &w->readers.states[states[i]];
 
 		if (!s->match->filter_info || seq < s->filtered_from || seq >= s->filtered_to ||
 		    seq < s->signed_from)

@@ -22,35 +22,36 @@
 static void forget_markers(struct apus_dp_writer *w)
 {
 	const struct apus_dp_entry *entries = w->cache.entries;
-	uint32_t slot = w->cache.head, kept = 0, awaited = 0, eighth = w->marker_max / 8;
+	uint32_t slot = w->cache.head, kept = 0, awaited = 0, eighth = w->sets.marker_max / 8;
 
-	for (uint32_t i = 0; i < w->marker_count; i++) {
-		const struct apus_dp_marker *m = &w->markers[i];
-		bool stays = m->seq > w->sent || i + eighth >= w->marker_count;
+	for (uint32_t i = 0; i < w->sets.marker_count; i++) {
+		const struct apus_dp_marker *m = &w->sets.markers[i];
+		bool stays = m->seq > w->seq.sent || i + eighth >= w->sets.marker_count;
 
 		for (; slot != APUS_SHM_NO_SLOT && entries[slot].seq < m->seq;
 		     slot = apus_dp_cache_next(&w->cache, slot))
 			stays |= m->first && entries[slot].seq >= m->first;
-		if (stays || (m->first && m->seq > w->min_acked && awaited++ < eighth))
-			w->markers[kept++] = *m;
+		if (stays || (m->first && m->seq > w->seq.min_acked && awaited++ < eighth))
+			w->sets.markers[kept++] = *m;
 	}
-	w->marker_count = kept;
+	w->sets.marker_count = kept;
 }
 
 static void make_marker_room(struct apus_dp_writer *w, struct apus_mono now)
 {
 	(void)apus_dp_writer_reserve_markers(w, w->cache.budget);
-	if (w->marker_count < w->marker_max)
+	if (w->sets.marker_count < w->sets.marker_max)
 		return;
 	forget_markers(w);
-	if (w->marker_count <= w->marker_max - w->marker_max / 4)
+	if (w->sets.marker_count <= w->sets.marker_max - w->sets.marker_max / 4)
 		return;
 	apus_dp_writer_serve(w, now); /* many were never sent: none of those is given up */
 	forget_markers(w);
-	if (w->marker_count < w->marker_max)
+	if (w->sets.marker_count < w->sets.marker_max)
 		return;
 	/* The memory budget has refused more room. Readers take the oldest set for broken. */
-	memmove(w->markers, w->markers + 1, --w->marker_count * sizeof(*w->markers));
+	memmove(w->sets.markers, w->sets.markers + 1,
+		--w->sets.marker_count * sizeof(*w->sets.markers));
 }
 
 /* Ends the writer's part of a set. The marker is held or sent like a sample. */
@@ -59,17 +60,17 @@ static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct ap
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 
-	if (w->marker_count == w->marker_max)
+	if (w->sets.marker_count == w->sets.marker_max)
 		make_marker_room(w, now);
-	w->markers[w->marker_count++] = (struct apus_dp_marker){
-		.seq = ++w->last,
-		.first = w->set_first,
+	w->sets.markers[w->sets.marker_count++] = (struct apus_dp_marker){
+		.seq = ++w->seq.last,
+		.first = w->sets.first,
 		.source = source,
 		.marks = {.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
 			  .group_coherent_seq = group_coherent,
 			  .group_seq = apus_dp_publisher_counts(g) ? ++g->group_seq : 0},
 	};
-	w->set_first = 0;
+	w->sets.first = 0;
 	apus_dp_writer_release(w, now);
 }
 
@@ -96,7 +97,7 @@ int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *wo
 	for (uint32_t i = 0; i < worker->writers.count; i++) {
 		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
 
-		if (w->config.publisher == g && (w->set_first || first))
+		if (w->config.publisher == g && (w->sets.first || first))
 			end_set(w, first, source, now);
 	}
 	return 0;

@@ -10,7 +10,7 @@
 /* A reader that was matched while samples were held must not get those. */
 static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
 {
-	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		for (uint64_t rest = log->joined_after >= from ? log->matched : 0; rest;
 		     rest &= rest - 1) {
 			if (apus_dp_log_end(log, rest)->state->cursor < from)
@@ -24,61 +24,62 @@ static void leave_out_newcomers(struct apus_dp_writer *w, apus_seq from)
 static void hand_over(struct apus_dp_writer *w, uint32_t slot)
 {
 	const bool has_filters = w->plan.steps & APUS_DP_WRITE_FILTER;
-	const apus_seq seq = w->handed + 1;
+	const apus_seq seq = w->seq.handed + 1;
 
-	w->locals.count = w->locals.open_count;
+	w->routes.locals.count = w->routes.locals.open_count;
 	if (has_filters && slot == NONE)
 		apus_dp_writer_select_all(w, slot);
 	else if (has_filters)
 		apus_dp_writer_select(w, slot, &w->cache.entries[slot],
 				      w->cache.entries[slot].kind);
-	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		apus_dp_writer_offer_log(w, log, slot, seq, apus_dp_log_take_selection(log));
-	for (uint32_t i = 0; i < w->locals.count; i++)
-		if (w->locals.at[i]->kind == APUS_DP_TO_LOCAL)
-			apus_dp_writer_fall_behind(w, w->locals.at[i]->state, seq);
-	w->handed = seq;
+	for (uint32_t i = 0; i < w->routes.locals.count; i++)
+		if (w->routes.locals.at[i]->kind == APUS_DP_TO_LOCAL)
+			apus_dp_writer_fall_behind(w, w->routes.locals.at[i]->state, seq);
+	w->seq.handed = seq;
 }
 
 /* Hands over and sends the next batch of held changes. */
 static void serve_batch(struct apus_dp_writer *w, struct apus_mono now)
 {
-	const apus_seq from = w->sent + 1;
+	const apus_seq from = w->seq.sent + 1;
 	uint32_t slots[APUS_DP_BATCH_PLACES], next = apus_dp_cache_find_from(&w->cache, from);
 
 	leave_out_newcomers(w, from);
-	for (uint32_t i = 0; i < APUS_DP_BATCH_PLACES && w->handed < w->last; i++) {
+	for (uint32_t i = 0; i < APUS_DP_BATCH_PLACES && w->seq.handed < w->seq.last; i++) {
 		/* A number without a sample is the end of a set. */
 		slots[i] = next != NONE && w->cache.entries[next].seq == from + i ? next : NONE;
 		next = slots[i] != NONE ? apus_dp_cache_next(&w->cache, next) : next;
 		hand_over(w, slots[i]);
 	}
 	apus_dp_writer_flush_logs(w);
-	if (w->network_count) {
+	if (w->routes.network_count) {
 		w->worker->out.is_packing = w->worker->config.coalesces;
-		w->worker->out.is_urgent |= w->handed == w->last;
+		w->worker->out.is_urgent |= w->seq.handed == w->seq.last;
 	}
 	apus_dp_writer_transmit(w, slots, now);
-	for (uint32_t i = w->network_count; w->local_count && i < w->destination_count; i++)
-		if (w->destinations[i].kind == APUS_DP_TO_LOCAL)
-			apus_dp_writer_to_behind(w, w->destinations[i].state, from, now);
-	w->locals.count = 0;
+	for (uint32_t i = w->routes.network_count;
+	     w->readers.local_count && i < w->routes.destination_count; i++)
+		if (w->routes.destinations[i].kind == APUS_DP_TO_LOCAL)
+			apus_dp_writer_to_behind(w, w->routes.destinations[i].state, from, now);
+	w->routes.locals.count = 0;
 	apus_dp_writer_finish_batch(w, from, true, now);
-	w->locals.count = w->locals.open_count;
+	w->routes.locals.count = w->routes.locals.open_count;
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 {
 	apus_dp_writer_close_batch(w, now);
 	w->held_bytes = 0;
-	apus_counter_add(&w->counters.batches, w->last - w->sent > 1);
-	while (w->sent < w->last)
+	apus_counter_add(&w->counters.batches, w->seq.last - w->seq.sent > 1);
+	while (w->seq.sent < w->seq.last)
 		serve_batch(w, now);
 }
 
 void apus_dp_writer_release(struct apus_dp_writer *writer, struct apus_mono now)
 {
-	writer->worker->out.is_urgent |= writer->network_count != 0;
+	writer->worker->out.is_urgent |= writer->routes.network_count != 0;
 	if (!apus_dp_writer_is_suspended(writer))
 		apus_dp_writer_serve(writer, now);
 }
@@ -88,14 +89,14 @@ void apus_dp_writer_many_done(struct apus_dp_writer *writer, uint32_t count, str
 	apus_dp_writer_flush_logs(writer);
 	if (writer->config.batch_bytes)
 		return;
-	apus_counter_add(&writer->counters.batches,
-			 count > 1 && writer->network_count && writer->handed == writer->last);
+	apus_counter_add(&writer->counters.batches, count > 1 && writer->routes.network_count &&
+							    writer->seq.handed == writer->seq.last);
 	apus_dp_writer_release(writer, now);
 }
 
 void apus_dp_writer_batch_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, batch_timer);
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.hold);
 
 	if (!apus_dp_writer_is_suspended(w))
 		apus_dp_writer_serve(w, now);
@@ -108,18 +109,18 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, struct apus_mo
 
 	/* KEEP_LAST must not replace a sample that is held. */
 	if (apus_dp_cache_would_replace(c, idx) &&
-	    c->entries[c->instances[idx].oldest].seq > w->sent)
+	    c->entries[c->instances[idx].oldest].seq > w->seq.sent)
 		apus_dp_writer_serve(w, now);
 	apus_dp_cache_append(c, &slot, 1);
 	apus_dp_writer_store(w, slot, idx);
-	w->last++;
+	w->seq.last++;
 	w->held_bytes += c->entries[slot].payload_bytes;
 	if (apus_dp_writer_is_suspended(w))
 		return;
 	if (w->held_bytes >= w->config.batch_bytes) {
 		apus_dp_writer_serve(w, now);
-	} else if (w->sent + 1 == w->last) {
-		apus_dp_wheel_arm(&w->worker->wheel, &w->batch_timer,
+	} else if (w->seq.sent + 1 == w->seq.last) {
+		apus_dp_wheel_arm(&w->worker->wheel, &w->timers.hold,
 				  apus_mono_add(now, w->config.batch_delay_ns));
 	}
 }

@@ -23,7 +23,7 @@
 static inline bool apus_dp_writer_is_on_network(const struct apus_dp_writer *w,
 						const struct apus_dp_writer_state *s)
 {
-	return s->destination < w->network_count;
+	return s->destination < w->routes.network_count;
 }
 
 static inline bool apus_dp_sends_acknacks(const struct apus_dp_writer_state *s)
@@ -47,14 +47,14 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 /** The part of a slice for one of the readers that are behind. */
 static inline uint32_t apus_dp_writer_slice(const struct apus_dp_writer *w)
 {
-	return APUS_DP_SLICE / (w->behind_count + !w->behind_count) + 2;
+	return APUS_DP_SLICE / (w->readers.behind_count + !w->readers.behind_count) + 2;
 }
 
 /** Has the next poll continue what a slice has left: backlogs, and the removal of samples. */
 static inline void apus_dp_writer_continue(struct apus_dp_writer *w)
 {
-	if (!apus_dp_timer_armed(&w->slice_timer))
-		apus_dp_wheel_arm(&w->worker->wheel, &w->slice_timer, (struct apus_mono){1});
+	if (!apus_dp_timer_armed(&w->timers.slice))
+		apus_dp_wheel_arm(&w->worker->wheel, &w->timers.slice, (struct apus_mono){1});
 }
 
 /* writer/direct.c: local readers and rings */
@@ -105,12 +105,12 @@ static inline bool apus_dp_writer_pass(struct apus_dp_writer *w, struct apus_dp_
 		return false;
 	if (d->kind == APUS_DP_TO_NETWORK) {
 		if (!d->wanted)
-			w->streams.at[w->streams.count++] = d;
-		d->wanted |= UINT64_C(1) << (seq - w->sent - 1);
+			w->routes.streams.at[w->routes.streams.count++] = d;
+		d->wanted |= UINT64_C(1) << (seq - w->seq.sent - 1);
 	} else if (d->kind == APUS_DP_TO_LOG) {
 		*d->selection |= d->bit;
 	} else {
-		w->locals.at[w->locals.count++] = d;
+		w->routes.locals.at[w->routes.locals.count++] = d;
 	}
 	d->passed = seq;
 	return true;
@@ -230,7 +230,7 @@ void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_wri
 /** The silence after which a reader is demoted; 0: never. */
 static inline int64_t apus_dp_writer_demote_ns(const struct apus_dp_writer *w)
 {
-	return w->demote_ns ? w->demote_ns : w->worker->config.demote_ns;
+	return w->readers.demote_ns ? w->readers.demote_ns : w->worker->config.demote_ns;
 }
 /** True while a reliable reader that is not demoted has samples to acknowledge. */
 bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w);

@@ -12,33 +12,34 @@
 
 static apus_seq acked_at(const struct apus_dp_writer *w, uint32_t at)
 {
-	return w->states[w->owing[at]].acked;
+	return w->readers.states[w->readers.owing[at]].acked;
 }
 
 static void put_at(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
 {
-	w->owing[at] = idx;
-	w->states[idx].owing_at = at + 1;
+	w->readers.owing[at] = idx;
+	w->readers.states[idx].owing_at = at + 1;
 }
 
 /* Puts a state into the heap, whose place `at` is free. */
 static void sift(struct apus_dp_writer *w, uint32_t at, uint32_t idx)
 {
-	for (; at && acked_at(w, (at - 1) / 2) > w->states[idx].acked; at = (at - 1) / 2)
-		put_at(w, at, w->owing[(at - 1) / 2]);
-	for (uint32_t child; (child = 2 * at + 1) < w->owing_count; at = child) {
-		if (child + 1 < w->owing_count && acked_at(w, child + 1) < acked_at(w, child))
+	for (; at && acked_at(w, (at - 1) / 2) > w->readers.states[idx].acked; at = (at - 1) / 2)
+		put_at(w, at, w->readers.owing[(at - 1) / 2]);
+	for (uint32_t child; (child = 2 * at + 1) < w->readers.owing_count; at = child) {
+		if (child + 1 < w->readers.owing_count &&
+		    acked_at(w, child + 1) < acked_at(w, child))
 			child++;
-		if (acked_at(w, child) >= w->states[idx].acked)
+		if (acked_at(w, child) >= w->readers.states[idx].acked)
 			break;
-		put_at(w, at, w->owing[child]);
+		put_at(w, at, w->readers.owing[child]);
 	}
 	put_at(w, at, idx);
 }
 
 void apus_dp_writer_owing_enter(struct apus_dp_writer *w, uint32_t state_idx)
 {
-	sift(w, w->owing_count++, state_idx);
+	sift(w, w->readers.owing_count++, state_idx);
 }
 
 void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -48,11 +49,11 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 
 	s->acked = seq;
 	if (place && seq >= s->owed_last && !apus_dp_is_pinned(s)) {
-		w->owing[place - 1] = w->owing[--w->owing_count];
+		w->readers.owing[place - 1] = w->readers.owing[--w->readers.owing_count];
 		s->owing_at = 0;
 	}
-	if (place && place <= w->owing_count)
-		sift(w, place - 1, w->owing[place - 1]);
+	if (place && place <= w->readers.owing_count)
+		sift(w, place - 1, w->readers.owing[place - 1]);
 }
 
 bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct apus_guid *reader,
@@ -67,12 +68,12 @@ bool apus_dp_writer_awaits_reader(struct apus_dp_writer *writer, const struct ap
 
 uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct apus_guid *guid)
 {
-	uint32_t low = 0, high = w->match_count;
+	uint32_t low = 0, high = w->readers.match_count;
 
 	while (low < high) {
 		const uint32_t mid = (low + high) / 2;
 
-		if (apus_guid_compare(&w->states[w->order[mid]].guid, guid) < 0)
+		if (apus_guid_compare(&w->readers.states[w->readers.order[mid]].guid, guid) < 0)
 			low = mid + 1;
 		else
 			high = mid;
@@ -83,27 +84,28 @@ uint32_t apus_dp_writer_place_of(const struct apus_dp_writer *w, const struct ap
 struct apus_dp_writer_state *apus_dp_writer_find_state(struct apus_dp_writer *w,
 						       const struct apus_guid *guid)
 {
-	uint32_t *guess = &w->by_guid[apus_guid_hash(guid) & w->bucket_mask], at;
+	uint32_t *guess = &w->readers.by_guid[apus_guid_hash(guid) & w->routes.bucket_mask], at;
 
-	if (*guess < w->states_used && w->states[*guess].match_id &&
-	    apus_guid_equal(&w->states[*guess].guid, guid))
-		return &w->states[*guess];
+	if (*guess < w->readers.states_used && w->readers.states[*guess].match_id &&
+	    apus_guid_equal(&w->readers.states[*guess].guid, guid))
+		return &w->readers.states[*guess];
 	at = apus_dp_writer_place_of(w, guid);
-	if (at == w->match_count || !apus_guid_equal(&w->states[w->order[at]].guid, guid))
+	if (at == w->readers.match_count ||
+	    !apus_guid_equal(&w->readers.states[w->readers.order[at]].guid, guid))
 		return NULL;
-	return &w->states[*guess = w->order[at]];
+	return &w->readers.states[*guess = w->readers.order[at]];
 }
 
 void apus_dp_writer_settle(struct apus_dp_writer *w)
 {
-	apus_seq low = w->sent;
+	apus_seq low = w->seq.sent;
 
-	if (w->owing_count)
-		low = apus_seq_min(low, w->states[w->owing[0]].acked);
-	w->min_acked = low;
+	if (w->readers.owing_count)
+		low = apus_seq_min(low, w->readers.states[w->readers.owing[0]].acked);
+	w->seq.min_acked = low;
 	if (APUS_UNLIKELY(apus_dp_writes_replies(w))) {
 		if (w->service.parked)
-			w->min_acked = apus_seq_min(low, w->service.parked - 1);
+			w->seq.min_acked = apus_seq_min(low, w->service.parked - 1);
 		return;
 	}
 	if (!w->config.transient_local && !apus_dp_cache_remove_to(&w->cache, low))
@@ -114,11 +116,11 @@ void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const int64_t period_ns = 250 * APUS_NS_PER_MS;
 
-	if (now.ns - w->overdue_since.ns < period_ns)
+	if (now.ns - w->seq.overdue_since.ns < period_ns)
 		return;
-	w->overdue = w->next_overdue;
-	w->next_overdue = w->sent;
-	w->overdue_since = now;
+	w->seq.overdue = w->seq.next_overdue;
+	w->seq.next_overdue = w->seq.sent;
+	w->seq.overdue_since = now;
 }
 
 /* The timer also finds unresponsive readers, which takes several checks. */
@@ -138,9 +140,9 @@ void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now
 
 	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
 	apus_dp_wheel_arm_by(
-		&w->worker->wheel, &w->shm_timer,
+		&w->worker->wheel, &w->timers.shm,
 		apus_mono_add(now,
-			      w->behind_count && !w->stall.period_ns
+			      w->readers.behind_count && !w->stall.period_ns
 				      ? APUS_DP_CURSORS_FIRST_NS
 				      : apus_dp_writer_cursor_ns(w) -
 						(now.ns + phase_ns) % apus_dp_writer_cursor_ns(w)));

@@ -11,8 +11,9 @@ static bool keeps_all_samples(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache_limits *l = &w->cache.limits;
 
-	return w->may_be_refused || w->config.transient_local || w->config.publisher ||
-	       w->config.role || w->match_count > w->local_count + w->shm_count ||
+	return w->readers.may_be_refused || w->config.transient_local || w->config.publisher ||
+	       w->config.role ||
+	       w->readers.match_count > w->readers.local_count + w->readers.shm_count ||
 	       (l->depth == 0 && l->key_bytes_max && l->max_samples_per_instance < l->max_samples);
 }
 
@@ -26,11 +27,12 @@ static uint32_t steps_of(const struct apus_dp_writer *w)
 	const struct apus_dp_writer_config *c = &w->config;
 	const struct apus_dp_publisher *group = c->publisher;
 	const bool is_ordered = group && (group->ordered_access || group->coherent_access);
-	const bool has_filters = w->filtered_count || w->indexed_count || apus_dp_writes_replies(w);
+	const bool has_filters =
+		w->readers.filtered_count || w->readers.indexed_count || apus_dp_writes_replies(w);
 	const bool tends_instances = c->is_stored || w->has_unregistered;
 
 	return step_if(w->cache.limits.key_bytes_max, APUS_DP_WRITE_KEY) |
-	       step_if(tends_instances || w->has_inline_qos, APUS_DP_WRITE_INSTANCE) |
+	       step_if(tends_instances || w->readers.has_inline_qos, APUS_DP_WRITE_INSTANCE) |
 	       step_if(w->cache.limits.depth && !w->cache.pool.fixed_bytes, APUS_DP_WRITE_SPARE) |
 	       step_if(tends_instances || is_ordered || apus_guid_is_stream(&c->stream),
 		       APUS_DP_WRITE_DETAILS) |
@@ -40,8 +42,8 @@ static uint32_t steps_of(const struct apus_dp_writer *w)
 	       step_if(apus_dp_writer_has_lease(w) || w->alarm.wanted, APUS_DP_WRITE_STATUS) |
 	       step_if(c->batch_bytes || apus_dp_writer_is_suspended(w), APUS_DP_WRITE_HOLD) |
 	       step_if(is_ordered, APUS_DP_WRITE_ORDER) |
-	       step_if(w->local_count || w->shm_count || has_filters || w->attached.region ||
-			       w->has_conversions,
+	       step_if(w->readers.local_count || w->readers.shm_count || has_filters ||
+			       w->attached.region || w->readers.has_conversions,
 		       APUS_DP_WRITE_WHOLE);
 }
 

@@ -18,7 +18,7 @@
 
 static bool is_owed(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
 {
-	const struct apus_dp_writer_state *s = &w->states[e->passed];
+	const struct apus_dp_writer_state *s = &w->readers.states[e->passed];
 
 	return s->match_id && apus_dp_repeat_is_for(e, s) && apus_dp_writer_acked_by(w, s) < e->seq;
 }
@@ -29,9 +29,9 @@ static uint32_t make_room(struct apus_dp_writer *w, const struct apus_dp_writer_
 {
 	struct apus_dp_cache *c = &w->cache;
 	uint32_t left = c->repeat_count, own = 0,
-		 slot = apus_dp_cache_find_from(c, w->first_repeat);
+		 slot = apus_dp_cache_find_from(c, w->seq.first_repeat);
 
-	w->first_repeat = w->last + 1;
+	w->seq.first_repeat = w->seq.last + 1;
 	for (uint32_t next; left && slot != NONE; slot = next) {
 		const struct apus_dp_entry *e = &c->entries[slot];
 
@@ -39,11 +39,11 @@ static uint32_t make_room(struct apus_dp_writer *w, const struct apus_dp_writer_
 		if (!e->is_repeat)
 			continue;
 		left--;
-		if (e->seq <= w->min_acked ||
+		if (e->seq <= w->seq.min_acked ||
 		    (c->repeat_count >= c->limits.repeat_slots / 4 && !is_owed(w, e))) {
 			apus_dp_cache_remove(c, slot);
 		} else {
-			w->first_repeat = apus_seq_min(w->first_repeat, e->seq);
+			w->seq.first_repeat = apus_seq_min(w->seq.first_repeat, e->seq);
 			own += e->passed == s->idx && is_owed(w, e);
 		}
 	}
@@ -77,7 +77,7 @@ static bool is_wanted(const struct apus_dp_cache *c, uint32_t slot,
 static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t state_idx)
 {
 	struct apus_dp_cache *c = &w->cache;
-	const uint32_t slot = apus_dp_cache_add_repeat(c, original, w->last + 1);
+	const uint32_t slot = apus_dp_cache_add_repeat(c, original, w->seq.last + 1);
 	const struct apus_dp_entry *e = &c->entries[original];
 	const struct apus_sample_identity id =
 		apus_dp_identity_of(&w->config.guid, e->seq, apus_dp_cache_marks(e));
@@ -87,7 +87,7 @@ static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t sta
 		return false;
 	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &marks, sizeof(marks));
 	c->entries[slot].passed = state_idx;
-	w->last++;
+	w->seq.last++;
 	return true;
 }
 
@@ -95,22 +95,23 @@ static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t sta
 static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 		     struct apus_mono now)
 {
-	const apus_seq from = w->sent + 1;
+	const apus_seq from = w->seq.sent + 1;
 
-	apus_counter_add(&w->counters.current_values, (uint64_t)(w->last - w->sent));
+	apus_counter_add(&w->counters.current_values, (uint64_t)(w->seq.last - w->seq.sent));
 	APUS_DP_EACH_MATCH (s, w) {
 		if (s != to && s->signed_from)
-			s->rejected += w->last - w->sent;
+			s->rejected += w->seq.last - w->seq.sent;
 		if (apus_dp_is_reliable(s) && apus_dp_writer_is_on_network(w, s) &&
 		    (s == to || !apus_dp_is_filtered(s))) {
 			apus_dp_writer_owes(w, s, from);
-			s->owed_last = w->last;
-			apus_dp_stream_remind_soon(&w->destinations[s->destination].stream, now);
+			s->owed_last = w->seq.last;
+			apus_dp_stream_remind_soon(&w->routes.destinations[s->destination].stream,
+						   now);
 		}
 	}
-	w->sent = w->handed = w->last;
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
+	w->seq.sent = w->seq.handed = w->seq.last;
+	for (uint32_t i = 0; i < w->routes.network_count; i++) {
+		struct apus_dp_destination *d = &w->routes.destinations[i];
 		struct apus_dp_stream *st = &d->stream;
 
 		if (st->is_behind || (d->filtered && i != to->destination))
@@ -139,12 +140,12 @@ enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 
 	if (!s || !apus_dp_is_reliable(s) || !c->limits.repeat_slots)
 		return APUS_DP_REPEAT_DONE;
-	job->end = job->end ? job->end : w->sent + 1;
+	job->end = job->end ? job->end : w->seq.sent + 1;
 	apus_dp_writer_release(w, now);
-	if (w->sent != w->last || w->set_first)
+	if (w->seq.sent != w->seq.last || w->sets.first)
 		return APUS_DP_REPEAT_BLOCKED;
 	apus_dp_writer_purge(w, now);
-	if (w->shm_count)
+	if (w->readers.shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	room = make_room(w, s);
 	for (uint32_t slot = apus_dp_cache_find_from(c, job->next);
@@ -159,7 +160,7 @@ enum apus_dp_repeat_state apus_dp_writer_repeat(struct apus_dp_writer *w,
 			state = APUS_DP_REPEAT_BLOCKED;
 		bytes += c->entries[slot].payload_bytes;
 	}
-	if (w->sent != w->last)
+	if (w->seq.sent != w->seq.last)
 		announce(w, s, now);
 	return state;
 }

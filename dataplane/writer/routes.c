@@ -18,30 +18,30 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 {
 	struct apus_dp_writer_filtering *f = &w->filtering;
 	const uint32_t buckets = UINT32_C(4) << (31 - __builtin_clz(capacity)),
-		       old = w->match_capacity;
+		       old = w->readers.match_capacity;
 	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(w->states, capacity, old),
-		APUS_DP_ARRAY(w->order, capacity, old),
-		APUS_DP_ARRAY(w->next_order, capacity, old),
-		APUS_DP_ARRAY(w->paused_at, capacity, old),
-		APUS_DP_ARRAY(w->owing, capacity, old),
-		APUS_DP_ARRAY(w->destinations, capacity, old),
-		APUS_DP_ARRAY(w->paused, capacity, w->paused_count),
-		{&w->locals.at, capacity, sizeof(void *), 0, 0},
-		{&w->streams.at, capacity, sizeof(void *), 0, 0},
-		APUS_DP_ARRAY(w->by_destination, capacity, 0),
-		APUS_DP_ARRAY(w->by_addr, buckets, 0),
-		APUS_DP_ARRAY(w->by_guid, buckets, 0),
+		APUS_DP_ARRAY(w->readers.states, capacity, old),
+		APUS_DP_ARRAY(w->readers.order, capacity, old),
+		APUS_DP_ARRAY(w->readers.next_order, capacity, old),
+		APUS_DP_ARRAY(w->routes.paused_at, capacity, old),
+		APUS_DP_ARRAY(w->readers.owing, capacity, old),
+		APUS_DP_ARRAY(w->routes.destinations, capacity, old),
+		APUS_DP_ARRAY(w->routes.paused, capacity, w->routes.paused_count),
+		{&w->routes.locals.at, capacity, sizeof(void *), 0, 0},
+		{&w->routes.streams.at, capacity, sizeof(void *), 0, 0},
+		APUS_DP_ARRAY(w->routes.by_destination, capacity, 0),
+		APUS_DP_ARRAY(w->routes.by_addr, buckets, 0),
+		APUS_DP_ARRAY(w->readers.by_guid, buckets, 0),
 		APUS_DP_ARRAY(f->first, (size_t)capacity + 1, 0),
 		APUS_DP_ARRAY(f->passed, capacity, 0),
 		APUS_DP_ARRAY(f->followers, capacity, 0),
 	};
 
-	if (apus_dp_block_resize(&w->match_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
+	if (apus_dp_block_resize(&w->readers.match_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
 				 budget) != 0)
 		return APUS_ENOMEM;
-	w->match_capacity = capacity;
-	w->bucket_mask = buckets - 1;
+	w->readers.match_capacity = capacity;
+	w->routes.bucket_mask = buckets - 1;
 	return 0;
 }
 
@@ -56,12 +56,12 @@ static bool is_served(const struct apus_dp_writer_state *s)
 /* The place of a destination in `by_addr`, or a free one. */
 static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr)
 {
-	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->bucket_mask;
+	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->routes.bucket_mask;
 
-	while (w->by_addr[at] &&
-	       !apus_dp_addr_equal(&w->destinations[w->by_addr[at] - 1].addr, addr))
-		at = (at + 1) & w->bucket_mask;
-	return &w->by_addr[at];
+	while (w->routes.by_addr[at] &&
+	       !apus_dp_addr_equal(&w->routes.destinations[w->routes.by_addr[at] - 1].addr, addr))
+		at = (at + 1) & w->routes.bucket_mask;
+	return &w->routes.by_addr[at];
 }
 
 static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
@@ -96,9 +96,9 @@ static bool is_worthwhile(const struct apus_dp_writer *w, const struct apus_dp_a
 /* A GAP for the whole group is true only for the readers that the group serves. */
 static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
 {
-	const struct apus_dp_destination *d = &w->destinations[idx];
+	const struct apus_dp_destination *d = &w->routes.destinations[idx];
 
-	if (!apus_dp_addr_is_multicast(&d->addr) || !w->filtered_count)
+	if (!apus_dp_addr_is_multicast(&d->addr) || !w->readers.filtered_count)
 		return false;
 	APUS_DP_EACH_MATCH (s, w) {
 		const bool is_aware = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
@@ -115,15 +115,15 @@ static struct apus_dp_destination *add_destination(struct apus_dp_writer *w,
 						   struct apus_dp_writer_state *s,
 						   enum apus_dp_route_kind kind)
 {
-	struct apus_dp_destination *d = &w->destinations[w->destination_count];
+	struct apus_dp_destination *d = &w->routes.destinations[w->routes.destination_count];
 
-	s->destination = w->destination_count++;
+	s->destination = w->routes.destination_count++;
 	*d = (struct apus_dp_destination){.kind = (uint8_t)kind,
 					  .state = s,
 					  .local_generation =
 						  s->host.local ? s->match->local_generation : 0};
 	d->filtered = apus_dp_writer_may_index(w, d);
-	w->indexed_count += d->filtered;
+	w->readers.indexed_count += d->filtered;
 	d->filtered |= apus_dp_is_filtered(s) || w->config.directed;
 	return d;
 }
@@ -140,11 +140,11 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 
 	if (*place && !w->config.role && !w->config.shows_filter) {
 		s->destination = *place - 1;
-		d = &w->destinations[s->destination];
+		d = &w->routes.destinations[s->destination];
 		d->target.reader.value = 0;
 	} else {
 		d = add_destination(w, s, APUS_DP_TO_NETWORK);
-		*place = w->destination_count;
+		*place = w->routes.destination_count;
 		d->addr = *addr;
 		d->target = own;
 		d->target.to = &d->addr;
@@ -179,8 +179,8 @@ static void group_by_destination(struct apus_dp_writer *w)
 {
 	uint32_t at = 0;
 
-	for (uint32_t i = 0; i < w->network_count; i++) {
-		struct apus_dp_destination *d = &w->destinations[i];
+	for (uint32_t i = 0; i < w->routes.network_count; i++) {
+		struct apus_dp_destination *d = &w->routes.destinations[i];
 
 		d->shares_gaps = may_share_gaps(w, i);
 		/* The filter results of a whole group would be longer than a sample
@@ -188,20 +188,21 @@ static void group_by_destination(struct apus_dp_writer *w)
 		d->target.state_count =
 			d->target.state_count && !d->shares_gaps ? d->state_count : 0;
 		at += d->state_count;
-		d->target.states = w->by_destination + at;
+		d->target.states = w->routes.by_destination + at;
 	}
-	w->waiting.target.states = w->by_destination + at;
+	w->waiting.target.states = w->routes.by_destination + at;
 	w->waiting.state_count = 0;
-	for (uint32_t i = w->match_count; i-- > 0;) {
-		struct apus_dp_writer_state *s = &w->states[w->order[i]];
+	for (uint32_t i = w->readers.match_count; i-- > 0;) {
+		struct apus_dp_writer_state *s = &w->readers.states[w->readers.order[i]];
 
 		if (apus_dp_writer_is_on_network(w, s)) {
-			struct apus_dp_destination *d = &w->destinations[s->destination];
+			struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 
-			w->by_destination[--d->target.states - w->by_destination] = s->idx;
+			w->routes.by_destination[--d->target.states - w->routes.by_destination] =
+				s->idx;
 			d->state = s;
 		} else if (apus_dp_sends_acknacks(s)) {
-			w->by_destination[at + w->waiting.state_count++] = s->idx;
+			w->routes.by_destination[at + w->waiting.state_count++] = s->idx;
 		}
 	}
 }
@@ -225,8 +226,9 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 
 static void derive_network(struct apus_dp_writer *w)
 {
-	memset(w->by_addr, 0, ((size_t)w->bucket_mask + 1) * sizeof(*w->by_addr));
-	w->destination_count = w->network_count;
+	memset(w->routes.by_addr, 0,
+	       ((size_t)w->routes.bucket_mask + 1) * sizeof(*w->routes.by_addr));
+	w->routes.destination_count = w->routes.network_count;
 	APUS_DP_EACH_MATCH (s, w) {
 		if (!is_served(s) || s->destination != UINT32_MAX)
 			continue;
@@ -235,7 +237,7 @@ static void derive_network(struct apus_dp_writer *w)
 		else
 			add_to_address(w, s, false);
 	}
-	w->network_count = w->destination_count;
+	w->routes.network_count = w->routes.destination_count;
 	group_by_destination(w);
 }
 
@@ -247,38 +249,38 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	/* A local reader's own test is just as near. */
 	const bool has_filter = s->match->predicate && !s->host.local && !apus_dp_writes_replies(w);
 
-	apus_dp_writer_skip_to(s, w->sent);
+	apus_dp_writer_skip_to(s, w->seq.sent);
 	if (apus_dp_is_reliable(s))
 		s->acked = apus_dp_writer_acked_by(w, s);
 	/* A reader without a stream learns by HEARTBEATs of all there is. */
-	if (s->destination >= w->paused_count + w->network_count)
-		s->owed_last = w->sent;
-	if (s->destination >= w->network_count)
+	if (s->destination >= w->routes.paused_count + w->routes.network_count)
+		s->owed_last = w->seq.sent;
+	if (s->destination >= w->routes.network_count)
 		s->destination = UINT32_MAX;
 	if (!is_served(s) || !s->match->multicast.family)
 		s->net.reach.place = APUS_DP_NO_GROUP;
 	s->owing_at = 0;
 	/* Samples that are not sent yet meet the filters of then. */
 	if (has_filter && !apus_dp_is_filtered(s)) {
-		s->filtered_from = w->sent + 1;
+		s->filtered_from = w->seq.sent + 1;
 		s->filtered_to = INT64_MAX;
 		s->rejected -= w->filtering.evaluated;
 		w->filtering.has_evaluated = true;
 	} else if (!has_filter && apus_dp_is_filtered(s)) {
-		s->filtered_to = w->sent + 1;
+		s->filtered_to = w->seq.sent + 1;
 		s->rejected += w->filtering.evaluated;
 	}
 	s->is_filtered = has_filter;
-	w->local_count += s->host.local != NULL;
-	w->shm_count += s->host.shm != NULL;
-	w->filtered_count += has_filter;
-	w->awaited_count += s->net.awaited;
-	w->demoted_count += s->demoted;
-	w->behind_count += s->host.behind;
-	w->may_drop |= s->match->never_blocks && apus_dp_is_reliable(s);
-	w->has_inline_qos |= s->match->inline_qos;
-	w->has_conversions |= (apus_dp_writer_own_form(w, s->match->form) &
-			       (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
+	w->readers.local_count += s->host.local != NULL;
+	w->readers.shm_count += s->host.shm != NULL;
+	w->readers.filtered_count += has_filter;
+	w->readers.awaited_count += s->net.awaited;
+	w->readers.demoted_count += s->demoted;
+	w->readers.behind_count += s->host.behind;
+	w->readers.may_drop |= s->match->never_blocks && apus_dp_is_reliable(s);
+	w->readers.has_inline_qos |= s->match->inline_qos;
+	w->readers.has_conversions |= (apus_dp_writer_own_form(w, s->match->form) &
+				       (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 
 /* A reader with a stream of its own leaves the others as they are (a_newcomer_leaves_other_streams_alone). */
@@ -292,33 +294,37 @@ static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer
 
 void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
 {
-	apus_invariant(w->sent == w->handed);
+	apus_invariant(w->seq.sent == w->seq.handed);
 	/* An index that names more filters than there is room for matches cannot be used. */
 	if (apus_dp_writes_replies(w) ||
-	    (w->filtering.index && w->filtering.index->filter_count > w->match_capacity))
+	    (w->filtering.index && w->filtering.index->filter_count > w->readers.match_capacity))
 		w->filtering.index = NULL;
 	if (!newcomer || !is_apart(w, newcomer))
 		apus_dp_writer_pause_streams(w);
-	w->local_count = w->shm_count = w->filtered_count = w->indexed_count = 0;
-	w->awaited_count = w->demoted_count = w->behind_count = w->owing_count = 0;
-	w->has_conversions = w->has_inline_qos = w->may_drop = false;
+	w->readers.local_count = w->readers.shm_count = w->readers.filtered_count =
+		w->readers.indexed_count = 0;
+	w->readers.awaited_count = w->readers.demoted_count = w->readers.behind_count =
+		w->readers.owing_count = 0;
+	w->readers.has_conversions = w->readers.has_inline_qos = w->readers.may_drop = false;
 	APUS_DP_EACH_MATCH (s, w)
 		count_reader(w, s);
 	derive_network(w);
 	APUS_DP_EACH_MATCH (s, w) {
 		if (s->host.local || s->host.shm)
 			add_destination(w, s, s->host.local ? APUS_DP_TO_LOCAL : APUS_DP_TO_LOG);
-		if (apus_dp_is_reliable(s) && (apus_dp_is_pinned(s) || s->acked < w->sent))
+		if (apus_dp_is_reliable(s) && (apus_dp_is_pinned(s) || s->acked < w->seq.sent))
 			apus_dp_writer_owing_enter(w, s->idx);
 	}
 	apus_dp_writer_resume_streams(w);
-	w->awaits_acks = false;
-	w->may_be_refused = apus_dp_writer_may_be_refused(w);
+	w->flow.awaits_acks = false;
+	w->readers.may_be_refused = apus_dp_writer_may_be_refused(w);
 	apus_dp_writer_filter_derive(w);
 	apus_dp_writer_derive_logs(w);
 	apus_dp_writer_replan(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
-	atomic_store_explicit(&w->matched, w->match_count - w->awaited_count, memory_order_relaxed);
+	atomic_store_explicit(&w->readers.matched,
+			      w->readers.match_count - w->readers.awaited_count,
+			      memory_order_relaxed);
 	apus_dp_worker_notify(w->worker); /* a thread may wait for that number */
 	/* A best-effort reader that joins a stream skips its backlog (found/full-after-plan). */
 	apus_dp_writer_settle(w);

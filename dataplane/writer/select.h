@@ -55,7 +55,7 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_writer_follow_set(struct apus_dp_writ
 {
 	uint32_t count = 0;
 
-	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next) {
 		uint64_t mask = 0;
 
 		for (uint64_t rest = set; rest; rest &= rest - 1)
@@ -78,9 +78,9 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_select(struct apus_dp_writer *w, u
 	struct apus_dp_filter_set set = {0};
 	uint32_t news = 0;
 
-	w->locals.count = w->locals.open_count;
+	w->routes.locals.count = w->routes.locals.open_count;
 	if (APUS_UNLIKELY(kind != APUS_ALIVE || !index ||
-			  (w->states_used > APUS_DP_RESULTS_IN_ENTRY &&
+			  (w->readers.states_used > APUS_DP_RESULTS_IN_ENTRY &&
 			   !apus_dp_writer_has_room_for_result(w, slot)))) {
 		apus_dp_writer_select_all(w, slot);
 		return;

@@ -12,9 +12,9 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 		marks->group_seq = ++g->group_seq;
 	if (g->coherent_depth == 0)
 		return;
-	if (w->set_first == 0)
-		w->set_first = seq;
-	marks->coherent_seq = w->set_first;
+	if (w->sets.first == 0)
+		w->sets.first = seq;
+	marks->coherent_seq = w->sets.first;
 	if (g->set_first == 0 && apus_dp_publisher_counts(g))
 		g->set_first = marks->group_seq;
 	marks->group_coherent_seq = g->set_first;
@@ -23,20 +23,20 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to)
 {
-	uint32_t begin = 0, end = w->marker_count;
+	uint32_t begin = 0, end = w->sets.marker_count;
 
 	/* Numbers rise along the array, and mostly the newest is asked for. */
-	if (end == begin || w->markers[end - 1].seq < from)
+	if (end == begin || w->sets.markers[end - 1].seq < from)
 		return NULL;
 	while (begin < end) {
 		uint32_t middle = begin + (end - begin) / 2;
 
-		if (w->markers[middle].seq < from)
+		if (w->sets.markers[middle].seq < from)
 			begin = middle + 1;
 		else
 			end = middle;
 	}
-	return w->markers[begin].seq <= to ? &w->markers[begin] : NULL;
+	return w->sets.markers[begin].seq <= to ? &w->sets.markers[begin] : NULL;
 }
 
 int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget)
@@ -45,16 +45,16 @@ int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget 
 	const uint32_t samples =
 		c->slot_count < c->limits.max_samples ? c->slot_count : c->limits.max_samples;
 	struct apus_dp_array markers =
-		APUS_DP_ARRAY(w->markers, APUS_DP_MARKER_MIN, w->marker_count);
+		APUS_DP_ARRAY(w->sets.markers, APUS_DP_MARKER_MIN, w->sets.marker_count);
 
 	/* Ends of sets without samples need room too, which a small history does not give. */
 	while (markers.count < 2 * (size_t)samples ||
 	       (c->limits.grows & APUS_GROWS_SAMPLES && markers.count < 2048))
 		markers.count *= 2;
-	if (markers.count <= w->marker_max)
+	if (markers.count <= w->sets.marker_max)
 		return 0;
-	if (apus_dp_block_resize(&w->marker_block, &markers, 1, NULL, budget) != 0)
+	if (apus_dp_block_resize(&w->sets.marker_block, &markers, 1, NULL, budget) != 0)
 		return APUS_ENOMEM;
-	w->marker_max = (uint32_t)markers.count;
+	w->sets.marker_max = (uint32_t)markers.count;
 	return 0;
 }

@@ -97,7 +97,7 @@ void apus_dp_writer_trim_logs(struct apus_dp_writer *w)
 {
 	bool is_done = w->cache.pool.fixed_bytes != 0;
 
-	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next) {
 		apus_shm_tickets_collect(&log->tickets);
 		for (uint64_t rest = log->matched; rest && !is_done; rest &= rest - 1)
 			is_done = trim_spill(apus_dp_log_end(log, rest));
@@ -112,7 +112,7 @@ static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_sta
 
 	apus_shm_log_join(&end->log->records, &end->member, apus_dp_is_reliable(s));
 	end->log->worker = w->worker;
-	end->log->joined_after = w->last;
+	end->log->joined_after = w->seq.last;
 	/* Relaxed, both: the stamp of the reader's first record orders them. */
 	apus_shm_store(&end->page->keeps_all, w->config.cache.depth == 0, relaxed);
 	apus_shm_store(&end->page->began, (uint64_t)s->cursor + 1, relaxed);
@@ -128,7 +128,7 @@ static void name_filter(const struct apus_dp_writer *w, const struct apus_dp_wri
 		return;
 	s->host.shm->filter = word;
 	/* Release, pairs with apus_dp_shm_is_judged(), and orders the relaxed store. */
-	apus_shm_store(&s->host.shm->page->filter_from, (uint64_t)w->sent + 1, relaxed);
+	apus_shm_store(&s->host.shm->page->filter_from, (uint64_t)w->seq.sent + 1, relaxed);
 	apus_shm_store(&s->host.shm->page->filter, word, release);
 }
 
@@ -139,7 +139,7 @@ static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	const uint64_t bit = s->host.shm->member.bit;
 
 	if (!log->matched)
-		APUS_LIST_PUSH(w->logs, log, next);
+		APUS_LIST_PUSH(w->routes.logs, log, next);
 	if (!(log->records.present & bit))
 		join(w, s);
 	apus_invariant(!(log->matched & bit) && apus_dp_log_end(log, bit) == s->host.shm);
@@ -157,14 +157,14 @@ static void add_reader(struct apus_dp_writer *w, struct apus_dp_destination *d)
 void apus_dp_writer_derive_logs(struct apus_dp_writer *w)
 {
 	apus_dp_writer_flush_logs(w);
-	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next) {
 		log->matched = log->open = log->behind = log->left_out = 0;
 		memset(log->by_filter, 0, sizeof(log->by_filter));
 	}
-	w->logs = NULL;
-	for (uint32_t i = w->network_count; i < w->destination_count; i++)
-		if (w->destinations[i].kind == APUS_DP_TO_LOG)
-			add_reader(w, &w->destinations[i]);
+	w->routes.logs = NULL;
+	for (uint32_t i = w->routes.network_count; i < w->routes.destination_count; i++)
+		if (w->routes.destinations[i].kind == APUS_DP_TO_LOG)
+			add_reader(w, &w->routes.destinations[i]);
 }
 
 /* --- signals --------------------------------------------------------------------------------- */
@@ -194,7 +194,7 @@ void apus_dp_log_wake(const struct apus_dp_log *log, uint64_t mask)
 
 void apus_dp_writer_flush_logs(struct apus_dp_writer *w)
 {
-	for (struct apus_dp_log *log = w->logs; log; log = log->next) {
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next) {
 		apus_invariant(!(log->matched & ~log->records.present));
 		apus_invariant(!((log->open | log->behind | log->unsignalled) & ~log->matched));
 		if (log->unsignalled && !apus_shm_log_is_polled(&log->records, log->unsignalled))
@@ -234,7 +234,7 @@ static bool may_lend(struct apus_dp_writer *w)
 
 	if (!c->pool.fixed_bytes || c->lent_count < c->limits.lent_slots)
 		return true;
-	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		apus_shm_tickets_collect(&log->tickets);
 	return c->lent_count < c->limits.lent_slots;
 }
@@ -363,7 +363,7 @@ static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_s
 	uint64_t owed = end->owed;
 	uint32_t slot, left = apus_dp_writer_slice(w);
 
-	if (end->owed_to >= w->sent || first > w->sent)
+	if (end->owed_to >= w->seq.sent || first > w->seq.sent)
 		return;
 	if (first > end->owed_to) {
 		owed = end->member.taken + apus_shm_log_unread(&end->log->records, &end->member) +
@@ -371,8 +371,8 @@ static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_s
 		end->owed_to = first - 1;
 	}
 	slot = apus_dp_cache_find_from(&w->cache, end->owed_to + 1);
-	end->owed_to = w->sent;
-	for (; slot != NONE && entries[slot].seq <= w->sent;
+	end->owed_to = w->seq.sent;
+	for (; slot != NONE && entries[slot].seq <= w->seq.sent;
 	     slot = apus_dp_cache_next(&w->cache, slot)) {
 		if (left-- == 0) {
 			end->owed_to = entries[slot].seq - 1;

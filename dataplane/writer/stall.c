@@ -11,10 +11,10 @@ static uint64_t mix(uint64_t hash, uint64_t value)
 
 uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 {
-	uint64_t hash = mix(mix(seed, (uint64_t)w->last), (uint64_t)w->min_acked);
+	uint64_t hash = mix(mix(seed, (uint64_t)w->seq.last), (uint64_t)w->seq.min_acked);
 
 	hash = mix(mix(hash, w->cache.count), w->cache.lent_count);
-	hash = mix(mix(hash, w->awaited_count), w->demoted_count);
+	hash = mix(mix(hash, w->readers.awaited_count), w->readers.demoted_count);
 	APUS_DP_EACH_OWING (s, w)
 		hash = mix(hash, (uint64_t)s->acked);
 	return hash;
@@ -22,7 +22,7 @@ uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 
 static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono now)
 {
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->shm_timer, apus_mono_add(now, ns));
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.shm, apus_mono_add(now, ns));
 }
 
 /* A reader acknowledges a sample by passing its record. */
@@ -30,7 +30,7 @@ static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_d
 {
 	const struct apus_shm_log *log = &s->host.shm->log->records;
 	const apus_shm_word *oldest = apus_shm_log_oldest(log, &s->host.shm->member);
-	const uint64_t given = (uint64_t)(s->host.behind ? s->cursor : w->sent);
+	const uint64_t given = (uint64_t)(s->host.behind ? s->cursor : w->seq.sent);
 	uint64_t before;
 
 	if (!oldest || log->broken & s->host.shm->member.bit)
@@ -51,7 +51,7 @@ static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 	if (further || (q->asks && apus_shm_load(&s->host.shm->page->answered, relaxed) ==
 					   (uint64_t)q->since.ns))
 		apus_dp_writer_heard(w, s);
-	if (s->acked >= w->sent || apus_dp_writer_demote_ns(w) <= 0)
+	if (s->acked >= w->seq.sent || apus_dp_writer_demote_ns(w) <= 0)
 		return;
 	if (!q->asks) {
 		*q = (struct apus_dp_writer_silence){1, now};
@@ -70,7 +70,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 	bool is_waiting = false;
 
 	apus_dp_writer_close_batch(w, now);
-	for (struct apus_dp_log *log = w->logs; log; log = log->next)
+	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		apus_shm_tickets_collect(&log->tickets);
 	APUS_DP_EACH_MATCH (s, w) {
 		const apus_seq before = s->acked;
@@ -85,7 +85,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 			continue;
 		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
 		judge_silence(w, s, s->acked > before, now);
-		is_waiting |= s->acked < w->sent;
+		is_waiting |= s->acked < w->seq.sent;
 	}
 	apus_dp_writer_flush_logs(w);
 	apus_dp_writer_settle(w);
@@ -135,7 +135,7 @@ static bool note_cursors(struct apus_dp_writer *w)
 
 void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now)
 {
-	if (w->shm_count && apus_dp_timer_armed(&w->shm_timer))
+	if (w->readers.shm_count && apus_dp_timer_armed(&w->timers.shm))
 		request_doorbells(w, note_cursors(w) || !w->stall.period_ns, now);
 }
 
@@ -148,22 +148,22 @@ void apus_dp_writer_end_stall(struct apus_dp_writer *w)
 
 void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, shm_timer);
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.shm);
 	const uint64_t before = apus_dp_writer_progress(w, 0);
-	const bool is_writing = w->stall.last != w->last;
+	const bool is_writing = w->stall.last != w->seq.last;
 	bool is_moving, is_awaited;
 
-	w->stall.last = w->last;
-	w->awaits_acks = false;
+	w->stall.last = w->seq.last;
+	w->flow.awaits_acks = false;
 	apus_dp_writer_mark_overdue(w, now);
-	apus_dp_wheel_cancel(&w->worker->wheel, &w->shm_timer);
+	apus_dp_wheel_cancel(&w->worker->wheel, &w->timers.shm);
 	apus_dp_writer_look_at_shm(w, now); /* arms the timer again if a reader lags */
 	is_moving = note_cursors(w);
 	/* Progress wakes the sleepers, which stall the writer again if they must. In a stream, the
 	 * writes themselves serve the readers that are behind. */
 	is_awaited = (w->stall.period_ns && before == apus_dp_writer_progress(w, 0)) ||
-		     (w->behind_count && !(is_writing && is_moving));
-	if (!apus_dp_timer_armed(&w->shm_timer)) {
+		     (w->readers.behind_count && !(is_writing && is_moving));
+	if (!apus_dp_timer_armed(&w->timers.shm)) {
 		apus_dp_writer_end_stall(w);
 	} else if (is_awaited) {
 		request_doorbells(w, is_moving, now);
@@ -196,7 +196,7 @@ int apus_dp_stalls_poll(struct apus_dp_worker *worker, struct apus_mono now)
 
 	for (struct apus_dp_writer *w = worker->stalled, *next; (w = first_answered(w)); w = next) {
 		next = w->stall.next;
-		apus_dp_writer_shm_fn(&w->shm_timer, now);
+		apus_dp_writer_shm_fn(&w->timers.shm, now);
 		count++;
 	}
 	return count;

@@ -100,7 +100,7 @@ void apus_dp_writer_set_timing(struct apus_dp_writer *writer, int64_t deadline_n
 	if (lifespan_ns != writer->config.lifespan_ns) {
 		writer->config.lifespan_ns = lifespan_ns;
 		writer->expires |= apus_dp_is_finite(lifespan_ns);
-		writer->mixed_until = writer->last;
+		writer->mixed_until = writer->seq.last;
 		apus_dp_writer_replan(writer);
 	}
 	if (deadline_ns == writer->config.deadline_ns)
@@ -142,7 +142,7 @@ void apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now)
 	if (!writer->expires)
 		return;
 	while (count < APUS_DP_SLICE && slot != APUS_SHM_NO_SLOT &&
-	       c->entries[slot].seq <= writer->sent) {
+	       c->entries[slot].seq <= writer->seq.sent) {
 		uint32_t next = apus_dp_cache_next(c, slot);
 
 		if (apus_dp_cache_expiry(c, slot).ns <= now.ns) {

@@ -15,7 +15,7 @@ static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 	if (!seq || !w->config.is_stored || w->cache.limits.depth ||
 	    !apus_dp_writer_is_stored(w, seq))
 		return false;
-	return seq <= w->min_acked || w->config.waits_for_stores_only ||
+	return seq <= w->seq.min_acked || w->config.waits_for_stores_only ||
 	       apus_dp_writer_may_give_up(w, seq);
 }
 
@@ -29,8 +29,8 @@ void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *
 	if (e->kind == APUS_UNREGISTER && c->limits.depth && instance->count && !w->number &&
 	    !apus_dp_writer_is_stored(w, c->entries[instance->newest].seq))
 		e->kind |= c->entries[instance->newest].kind & APUS_DISPOSE;
-	if (e->payload_bytes > w->unchecked_bytes)
-		w->unchecked_bytes = e->payload_bytes;
+	if (e->payload_bytes > w->stores.unchecked_bytes)
+		w->stores.unchecked_bytes = e->payload_bytes;
 	if (!(c->limits.grows & APUS_GROWS_SAMPLES))
 		return;
 	/* Two for one, so that the history shrinks again after a store's outage. */
@@ -56,11 +56,11 @@ bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx)
 		slot = instance->oldest;
 	if (!may_go(w, slot))
 		return false;
-	if (!w->shed)
+	if (!w->stores.shed)
 		APUS_DP_EACH_MATCH (s, w)
-			if (s->match_id > w->last_whole_match)
-				w->last_whole_match = s->match_id;
-	w->shed = apus_seq_max(w->shed, c->entries[slot].seq);
+			if (s->match_id > w->stores.last_whole_match)
+				w->stores.last_whole_match = s->match_id;
+	w->stores.shed = apus_seq_max(w->stores.shed, c->entries[slot].seq);
 	apus_dp_writer_drop_unacked(w, slot);
 	return true;
 }

@@ -33,7 +33,7 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	const uint32_t count = c->instances[instance_idx].count;
-	const apus_seq unacknowledged = w->last - w->min_acked;
+	const apus_seq unacknowledged = w->seq.last - w->seq.min_acked;
 
 	if (c->limits.depth)
 		return count >= c->limits.depth || c->count < c->limits.max_samples;
@@ -43,7 +43,8 @@ static bool has_room(const struct apus_dp_writer *w, uint32_t instance_idx)
 	/* A sample that is only in a log counts against the limits until it is acknowledged. */
 	return APUS_LIKELY(unacknowledged < c->limits.max_samples &&
 			   unacknowledged < c->limits.max_samples_per_instance) ||
-	       w->min_acked >= w->unkept || w->demoted_count || w->may_drop || w->expires;
+	       w->seq.min_acked >= w->seq.unkept || w->readers.demoted_count ||
+	       w->readers.may_drop || w->expires;
 }
 
 /* KEEP_LAST replaces a sample by way of a spare slot, which a new instance must leave. */
@@ -66,7 +67,7 @@ static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *ch
 	int idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
 					     apus_dp_writer_evictable(w));
 
-	if (idx < 0 && w->shm_count) {
+	if (idx < 0 && w->readers.shm_count) {
 		apus_dp_writer_look_at_shm(w, now);
 		idx = apus_dp_cache_add_instance(c, change->key, change->key_bytes,
 						 apus_dp_writer_evictable(w));
@@ -113,7 +114,7 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 	apus_dp_writer_purge(w, now);
 	if (!has_room(w, idx))
 		apus_dp_writer_serve(w, now);
-	if (!has_room(w, idx) && w->shm_count)
+	if (!has_room(w, idx) && w->readers.shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	while (!has_room(w, idx))
 		if (!evict_others(&w->cache, idx, apus_dp_writer_evictable(w)) &&
@@ -133,7 +134,7 @@ static int64_t count_room(const struct apus_dp_writer *w)
 	    apus_dp_writes_replies(w))
 		return 0;
 	if (!l->depth)
-		return limit - apus_seq_max(w->cache.count, w->last - w->min_acked);
+		return limit - apus_seq_max(w->cache.count, w->seq.last - w->seq.min_acked);
 	return (uint64_t)l->depth * l->max_instances <= l->max_samples
 		       ? INT32_MAX
 		       : l->max_samples - w->cache.count;
@@ -186,13 +187,13 @@ static int prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 			 make_room(w, (uint32_t)idx, now))) {
 		apus_counter_add(&w->counters.refused_full, !change->is_retry);
 		apus_dp_writer_ask_now(w, now);
-		if (w->network_count)
+		if (w->routes.network_count)
 			w->worker->pack.returned.ns = INT64_MAX;
 		return APUS_EAGAIN;
 	}
 	w->credit.largest_bytes = MAX(w->credit.largest_bytes, change->payload_bytes);
-	w->credit.room_seq = w->last + count_room(w);
-	w->ask_every = ask_every(w);
+	w->credit.room_seq = w->seq.last + count_room(w);
+	w->flow.ask_every = ask_every(w);
 	return idx;
 }
 
@@ -202,7 +203,7 @@ static int admit(struct apus_dp_writer *w, const struct apus_dp_write *change, s
 	const struct apus_dp_cache *c = &w->cache;
 	const uint32_t idx = apus_dp_cache_find_instance(c, change->key, change->key_bytes);
 
-	if (w->last >= w->credit.room_seq || change->payload_bytes > w->credit.largest_bytes)
+	if (w->seq.last >= w->credit.room_seq || change->payload_bytes > w->credit.largest_bytes)
 		return prepare(w, idx, change, now);
 	if (idx != APUS_DP_NO_KEY)
 		return (int)idx;
@@ -256,7 +257,7 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 		apus_dp_cache_unregister(&w->cache, e->instance_idx);
 		if (!w->has_unregistered) {
 			w->has_unregistered = true;
-			w->ask_every = ask_every(w);
+			w->flow.ask_every = ask_every(w);
 			apus_dp_writer_replan(w);
 		}
 	}

@@ -36,7 +36,7 @@ static int init_memory(struct apus_dp_writer *w, struct apus_shm_arena *arena)
 
 static void slice_timer_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, slice_timer);
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.slice);
 
 	apus_dp_writer_purge(w, now);
 	apus_dp_writer_retry_local(w, now);
@@ -58,16 +58,16 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->eid = apus_guid_eid(&config->guid);
 	w->waiting.stream.writer = w;
 	w->waiting.stream.timer.fn = apus_dp_writer_stream_fn;
-	w->gap_timer.fn = apus_dp_writer_gap_fn;
-	w->reach_timer.fn = apus_dp_writer_reach_fn;
-	w->batch_timer.fn = apus_dp_writer_batch_fn;
-	w->slice_timer.fn = slice_timer_fn;
-	w->shm_timer.fn = apus_dp_writer_shm_fn;
-	w->first = 1;
+	w->timers.gap.fn = apus_dp_writer_gap_fn;
+	w->timers.reach.fn = apus_dp_writer_reach_fn;
+	w->timers.hold.fn = apus_dp_writer_batch_fn;
+	w->timers.slice.fn = slice_timer_fn;
+	w->timers.shm.fn = apus_dp_writer_shm_fn;
+	w->seq.first = 1;
 	if (config->proof_secret)
-		w->first = ((apus_seq)1 << config->proof_bits) +
-			   (apus_seq)(config->proof_secret >> (64 - config->proof_bits));
-	w->last = w->handed = w->sent = w->min_acked = w->first - 1;
+		w->seq.first = ((apus_seq)1 << config->proof_bits) +
+			       (apus_seq)(config->proof_secret >> (64 - config->proof_bits));
+	w->seq.last = w->seq.handed = w->seq.sent = w->seq.min_acked = w->seq.first - 1;
 	rc = init_memory(w, arena);
 	if (rc != 0)
 		return rc;
@@ -82,13 +82,12 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_dp_timer *const timers[] = {
-		&writer->waiting.stream.timer, &writer->gap_timer,
-		&writer->batch_timer,          &writer->shm_timer,
-		&writer->slice_timer,          &writer->reach_timer};
+		&writer->waiting.stream.timer, &writer->timers.gap,   &writer->timers.hold,
+		&writer->timers.shm,           &writer->timers.slice, &writer->timers.reach};
 
 	apus_dp_writer_send_rest(writer, now);
 	APUS_DP_EACH_MATCH (s, writer) {
-		apus_dp_writer_skip_to(s, writer->sent);
+		apus_dp_writer_skip_to(s, writer->seq.sent);
 		apus_dp_writer_abandon_backlog(writer, s);
 	}
 	apus_dp_writer_tally_last(writer, now);
@@ -119,9 +118,9 @@ void apus_dp_writer_destroy(struct apus_dp_writer *writer)
 		return;
 	apus_dp_attached_fini(&writer->attached);
 	apus_dp_cache_fini(&writer->cache);
-	apus_dp_block_fini(&writer->match_block, budget);
+	apus_dp_block_fini(&writer->readers.match_block, budget);
 	apus_dp_block_fini(&writer->filtering.block, budget);
 	apus_dp_block_fini(&writer->forms.block, budget);
-	apus_dp_block_fini(&writer->marker_block, budget);
+	apus_dp_block_fini(&writer->sets.marker_block, budget);
 	free(writer);
 }

@@ -218,7 +218,7 @@ static uint32_t visited_always(void)
 {
 	put(0, 999);
 	assert_int_equal(apus_writer_flush(w) < 0, 0);
-	return w->dp->locals.open_count;
+	return w->dp->routes.locals.open_count;
 }
 
 static void refilter(struct model *m)
@@ -241,8 +241,9 @@ static void outdate(void)
 	struct apus_dp_writer *dp = w->dp;
 
 	apus_dp_worker_take_turn(w->worker);
-	for (uint32_t i = 0; i < dp->match_count; i += 2)
-		((struct apus_dp_reader_match *)(uintptr_t)dp->states[dp->order[i]].match)
+	for (uint32_t i = 0; i < dp->readers.match_count; i += 2)
+		((struct apus_dp_reader_match *)(uintptr_t)dp->readers.states[dp->readers.order[i]]
+			 .match)
 			->local_generation += 5;
 	apus_dp_writer_derive(dp, NULL);
 	apus_dp_worker_end_turn(w->worker);
@@ -255,7 +256,7 @@ static void run(const char *domain, bool reliable, uint32_t batch_bytes)
 	assert_int_equal(apus_writer_flush(w) < 0, 0);
 	/* Those without a filter, and nobody else. */
 	assert_int_equal(visited_always(), READERS / 5);
-	assert_int_equal(w->dp->indexed_count, READERS - READERS / 5);
+	assert_int_equal(w->dp->readers.indexed_count, READERS - READERS / 5);
 	for (int round = 0; round < 150; round++) {
 		if (round < 100 && round % 10 == 5)
 			outdate();
@@ -280,7 +281,7 @@ static void run(const char *domain, bool reliable, uint32_t batch_bytes)
 			check_counters();
 	}
 	check_counters();
-	assert_int_equal(visited_always(), READERS - w->dp->indexed_count);
+	assert_int_equal(visited_always(), READERS - w->dp->readers.indexed_count);
 	assert_true(apus_writer_wait_acked(w, SEC) == 0 || !reliable);
 	apus_participant_destroy(p);
 }

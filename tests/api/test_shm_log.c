@@ -130,8 +130,8 @@ static void test_more_readers_than_bits(void **state)
 				: subscribe(0, IDS, true, false);
 	match(all, MANY);
 	write_ticks(3 * IDS);
-	assert_true(writer->dp->logs->next && !writer->dp->logs->next->next);
-	for (const struct apus_dp_log *log = writer->dp->logs; log; log = log->next)
+	assert_true(writer->dp->routes.logs->next && !writer->dp->routes.logs->next->next);
+	for (const struct apus_dp_log *log = writer->dp->routes.logs; log; log = log->next)
 		assert_in_range(log->records.tail, 30, written);
 	/* The heir of a bit gets none of the records that still have it. */
 	apus_reader_destroy(all[5].reader);
@@ -156,7 +156,7 @@ static void reclaim_twice(void)
 
 static uint32_t count_spill_rings(void)
 {
-	const struct apus_dp_log *log = writer->dp->logs;
+	const struct apus_dp_log *log = writer->dp->routes.logs;
 	uint32_t count = 0;
 	unsigned char page;
 

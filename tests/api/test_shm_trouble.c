@@ -414,7 +414,7 @@ static void test_lone_record_is_not_held(void **state)
 	(void)state;
 	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
 	apus_dp_worker_take_turn(pair.r->control);
-	held = w->last - w->sent;
+	held = w->seq.last - w->seq.sent;
 	apus_dp_worker_end_turn(pair.r->control);
 	assert_int_equal(held, 0);
 }

@@ -19,7 +19,8 @@ sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
 
 sim_wraps = []
 foreach name : [
-  '__pthread_register_cancel', '__pthread_unregister_cancel', 'apus_lock_wait', 'apus_quick_clock_sync',
+  '__pthread_register_cancel', '__pthread_unregister_cancel', 'apus_biased_locks_enable', 'apus_lock_wait',
+  'apus_quick_clock_sync',
   'bind', 'clock_gettime', 'clock_nanosleep', 'close', 'connect', 'epoll_create1', 'epoll_ctl', 'epoll_wait',
   'eventfd', 'eventfd_read', 'eventfd_write', 'fcntl64', 'freeifaddrs', 'getaddrinfo', 'getifaddrs', 'getpid',
   'getrandom', 'getsockname', 'getsockopt', 'if_nametoindex', 'ioctl', 'key_create', 'nanosleep', 'poll',

@@ -459,7 +459,7 @@ static bool renew_announcement(struct apus_participant *p, const struct apus_gui
 		return true;
 	if (p->config.server_count) {
 		marks.related_writer = w->config.guid;
-		marks.related_seq = w->last + 1;
+		marks.related_seq = w->seq.last + 1;
 	}
 	if (write_marked(w, key, payload, payload_bytes, false, &marks) != 0)
 		return false;
@@ -489,7 +489,7 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 	struct apus_wire_inline_out qos = {0};
 	struct apus_wire_data_out d = {
 		.writer = w->eid,
-		.seq = w->last + (gone ? 1 : 0),
+		.seq = w->seq.last + (gone ? 1 : 0),
 		.payload = payload,
 		.payload_bytes = (uint32_t)payload_bytes,
 		.key_only = gone,
@@ -582,9 +582,9 @@ static bool has_room(struct apus_participant *p, int which)
 	apus_dp_worker_take_turn(p->control);
 	/* Every later participant is sent the whole history, so ended endpoints must not pile up. */
 	if (w->cache.keys.count >= 2 * apus_ctl_graph_local_count(p->graph) + ENDED_KEPT)
-		(void)apus_dp_cache_evict(&w->cache, w->min_acked);
+		(void)apus_dp_cache_evict(&w->cache, w->seq.min_acked);
 	room = w->cache.keys.count < w->cache.limits.max_instances ||
-	       apus_dp_cache_evict(&w->cache, w->min_acked) > 0;
+	       apus_dp_cache_evict(&w->cache, w->seq.min_acked) > 0;
 	apus_dp_worker_end_turn(p->control);
 	return room;
 }
@@ -669,7 +669,7 @@ static void repeat_opening(void *user, const struct apus_prefix *participant)
 {
 	struct apus_participant *p = user;
 
-	if (p->builtin->pairs[APUS_CTL_PUBLICATIONS].writer->match_count <=
+	if (p->builtin->pairs[APUS_CTL_PUBLICATIONS].writer->readers.match_count <=
 	    APUS_DP_GREET_FEW_READERS)
 		return;
 	for (int i = 0; i < topic_count(p); i++) {

@@ -423,7 +423,7 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 		apus_ctl_graph_types_changed(p->graph);
 	while ((count = apus_ctl_types_next_request(p->builtin->types, now, &from, hashes, ASK_MAX,
 						    &due)) > 0) {
-		int bytes = apus_wire_type_request_encode(&w->config.guid, w->last + 1, &from,
+		int bytes = apus_wire_type_request_encode(&w->config.guid, w->seq.last + 1, &from,
 							  hashes, count, payload, sizeof(payload));
 
 		if (!apus_ctl_graph_participant(p->graph, &from))

@@ -16,7 +16,7 @@ static int next_key(struct apus_writer *w, uint32_t *idx, uint8_t key_out[APUS_D
 	int bytes = -1;
 
 	if (w->plan->max_bytes == 0)
-		return (*idx)++ == 0 && w->dp->last > 0 ? 0 : -1;
+		return (*idx)++ == 0 && w->dp->seq.last > 0 ? 0 : -1;
 	apus_dp_writer_turn(w);
 	for (; bytes < 0 && *idx < cache->keys.used; ++*idx) {
 		const struct apus_dp_cache_instance *instance = &cache->instances[*idx];

@@ -185,7 +185,7 @@ static int change_writer(struct apus_writer *w, const struct apus_qos *next)
 
 	if (rc == 0) {
 		apus_dp_writer_turn(w);
-		apus_dp_writer_set_flow(w->dp, next->transport_priority, w->dp->rate_limit);
+		apus_dp_writer_set_flow(w->dp, next->transport_priority, w->dp->flow.rate_limit);
 		apus_dp_writer_set_timing(w->dp, next->deadline_ns, next->lifespan_ns,
 					  apus_mono_now());
 		apus_dp_worker_end_turn(w->worker);

@@ -119,8 +119,8 @@ int apus_requester_wait_replier(struct apus_requester *requester, int64_t timeou
 
 static bool is_served(const struct apus_dp_writer *w, const struct apus_guid *participant)
 {
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+	for (uint32_t i = 0; i < w->readers.match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->readers.order[i]];
 
 		if (!s->net.awaited && memcmp(&s->prefix, participant, sizeof(s->prefix)) == 0)
 			return true;

@@ -324,7 +324,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 	/* A store that does not linger repeats an unfinished feed, so that is worth no warning. */
 	if (!writer->is_feed || p->config.linger_ns)
 		apus_dp_linger(writer, *linger_until);
-	if (writer->publisher || writer->dp->last > 0) /* it may have sent something */
+	if (writer->publisher || writer->dp->seq.last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, *linger_until);
 	apus_ctl_domain_shm_await(writer);
 	pthread_mutex_lock(&p->lock);
@@ -335,7 +335,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 	/* First out of the worker, so that nothing uses the port any more; then out of the domain. */
 	unregister_writer(writer);
 	if (!writer->dp->config.directed)
-		p->departures.own_last = writer->dp->last;
+		p->departures.own_last = writer->dp->seq.last;
 	apus_ctl_withdraw(p, writer->endpoint);
 	p->departures.own_last = 0;
 	if (writer->publisher)

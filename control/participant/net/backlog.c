@@ -99,7 +99,7 @@ static bool resume(struct apus_dp_worker *w, bool is_first)
 	for (uint32_t i = 0; i < w->writers.count; i++) {
 		struct apus_dp_writer *writer = w->writers.at[i].endpoint;
 
-		if (is_first && !writer->rate_limit)
+		if (is_first && !writer->flow.rate_limit)
 			apus_dp_writer_send_rest(writer, apus_mono_now());
 	}
 	if (queue->is_backlogged)

@@ -79,7 +79,7 @@ reader_of(const struct apus_participant *p, const struct apus_ctl_participant *p
 /* The HEARTBEATs of a built-in writer that were no probes. */
 static uint32_t other_heartbeats(const struct apus_participant *p, uint8_t idx)
 {
-	return p->builtin->pairs[idx].writer->hb_count - p->net->probe_heartbeats[idx];
+	return p->builtin->pairs[idx].writer->flow.hb_count - p->net->probe_heartbeats[idx];
 }
 
 /* Takes the reader that has been quiet for longest. On a long path, another may still be answering
@@ -95,7 +95,7 @@ static bool put_heartbeat(struct apus_participant *p, const struct apus_ctl_part
 
 		w = p->builtin->pairs[i].writer;
 		if (!s || s->net.awaited || !apus_dp_addr_same_host(&s->net.addr, &a->addr) ||
-		    apus_dp_writer_acked_by(w, s) < w->last ||
+		    apus_dp_writer_acked_by(w, s) < w->seq.last ||
 		    s->net.heard.ns > (best ? best->net.heard.ns : now.ns - QUIET_NS))
 			continue;
 		best = s;
@@ -106,7 +106,7 @@ static bool put_heartbeat(struct apus_participant *p, const struct apus_ctl_part
 	w = p->builtin->pairs[a->writer_idx].writer;
 	a->heartbeat_count = other_heartbeats(p, a->writer_idx);
 	apus_dp_writer_greet(w, &best->guid);
-	p->net->probe_heartbeats[a->writer_idx] = w->hb_count - a->heartbeat_count;
+	p->net->probe_heartbeats[a->writer_idx] = w->flow.hb_count - a->heartbeat_count;
 	return true;
 }
 

@@ -173,7 +173,7 @@ void apus_ctl_domain_shm_await(struct apus_writer *w)
 	struct apus_participant *p = w->participant;
 	struct apus_dp_wait wait = {.worker = w->worker};
 
-	while (p->shm && w->dp->last > 0 && !apus_dp_worker_thread) {
+	while (p->shm && w->dp->seq.last > 0 && !apus_dp_worker_thread) {
 		struct apus_mono due;
 
 		pthread_mutex_lock(&p->lock);

@@ -541,7 +541,7 @@ static struct row *begin_match(struct apus_participant *p, uint32_t kind,
 /* Samples in flight are no problem, so `behind` counts only if it reaches back to an overdue one. */
 static uint32_t behind_flag(const struct apus_dp_writer *w, apus_seq behind)
 {
-	return behind > w->last - w->overdue ? BEHIND : 0;
+	return behind > w->seq.last - w->seq.overdue ? BEHIND : 0;
 }
 
 /* The reader that holds up the others, because a KEEP_ALL history is about full of its samples; or NULL. */
@@ -550,10 +550,10 @@ static const struct apus_dp_writer_state *find_brake(const struct apus_dp_writer
 	const struct apus_dp_writer_state *s =
 		w->cache.limits.depth ? NULL : apus_dp_writer_slowest(w);
 
-	if (!s || (w->last - s->acked <= apus_dp_cache_capacity(&w->cache) / 2 &&
+	if (!s || (w->seq.last - s->acked <= apus_dp_cache_capacity(&w->cache) / 2 &&
 		   !apus_dp_writer_holds_too_many_bytes(w)))
 		return NULL;
-	if (s->destination >= w->network_count)
+	if (s->destination >= w->routes.network_count)
 		return s;
 	return apus_dp_writer_limit(w, s, apus_mono_now()) == APUS_DP_LIMIT_APPLICATION ? NULL : s;
 }
@@ -564,7 +564,7 @@ static const struct apus_dp_writer_state *find_brake(const struct apus_dp_writer
 static void put_path(struct row *r, const struct apus_dp_writer *w,
 		     const struct apus_dp_writer_state *s, bool waits_for_another)
 {
-	const struct apus_dp_path *path = w->destinations[s->destination].stream.path;
+	const struct apus_dp_path *path = w->routes.destinations[s->destination].stream.path;
 	const struct apus_dp_congestion *c = &path->congestion;
 	const struct apus_dp_out *out = &w->worker->out;
 	const struct apus_mono now = apus_mono_now();
@@ -596,7 +596,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 
 	APUS_DP_EACH_MATCH (s, w->dp) {
 		apus_seq behind = apus_dp_is_reliable(s) && !s->net.awaited
-					  ? w->dp->last - apus_dp_writer_acked_by(w->dp, s)
+					  ? w->dp->seq.last - apus_dp_writer_acked_by(w->dp, s)
 					  : 0;
 		struct row *r = begin_match(p, APUS_STATS_MATCHED_READER, &s->guid, w->topic);
 
@@ -605,7 +605,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 		put(r, "match.behind", behind > 0 ? (uint64_t)behind : 0);
 		put(r, "match.silent", s->demoted);
 		put(r, "match.awaited", s->net.awaited);
-		if (s->destination < w->dp->network_count)
+		if (s->destination < w->dp->routes.network_count)
 			put_path(r, w->dp, s, brake && brake != s);
 		else if (s->demoted || s == brake)
 			put(r, "match.limit", APUS_DP_LIMIT_READER);
@@ -658,7 +658,7 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w)
 	put(r, "status.inconsistent", graph.inconsistent);
 	now = apus_dp_writer_lock_current(w);
 	apus_dp_writer_expire(w->dp, now);
-	behind = (uint64_t)(w->dp->last - w->dp->min_acked);
+	behind = (uint64_t)(w->dp->seq.last - w->dp->seq.min_acked);
 	put(r, "status.behind", behind);
 	put(r, "status.liveliness_lost", w->dp->lease.losses);
 	put(r, "status.deadline_missed",

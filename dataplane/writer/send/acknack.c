@@ -37,7 +37,7 @@ static bool is_fresh(struct apus_dp_writer *w, apus_seq seq, uint32_t count, uin
 	const bool is_stale = heard.ns && !apus_wire_count_newer(count, last_count) &&
 			      now.ns - heard.ns < COUNT_FORGET_NS;
 
-	if (!is_stale && seq <= w->last)
+	if (!is_stale && seq <= w->seq.last)
 		return true;
 	apus_counter_add(is_stale ? &w->counters.acknacks_stale : &w->counters.acknacks_forged, 1);
 	return false;
@@ -48,7 +48,7 @@ static bool is_fresh(struct apus_dp_writer *w, apus_seq seq, uint32_t count, uin
 static bool was_never_told(const struct apus_dp_writer *w, apus_seq base)
 {
 	return base >= (apus_seq)1 << w->config.proof_bits &&
-	       (base < w->first || base > w->last + 1);
+	       (base < w->seq.first || base > w->seq.last + 1);
 }
 
 /* Has an awaited reader answered? */
@@ -62,14 +62,15 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 		       ++s->net.proof.preemptive_count >= 3;
 	if (s->net.proof.wrong_answers >= APUS_DP_WRONG_ANSWERS || a->set.base <= 1)
 		return false;
-	if (a->set.base != s->net.proof.challenge + 1 && a->set.base < w->first) {
+	if (a->set.base != s->net.proof.challenge + 1 && a->set.base < w->seq.first) {
 		/* Repeating an answer is not another guess. */
 		s->net.proof.wrong_answers += s->net.confirmed != a->set.base - 1;
 		s->net.confirmed = a->set.base - 1;
 		return false;
 	}
 	/* Only a challenge made for this address shows by itself that the reader is there. */
-	if ((a->set.base >= w->first || s->net.proof.challenge != apus_dp_writer_challenge(w, s)) &&
+	if ((a->set.base >= w->seq.first ||
+	     s->net.proof.challenge != apus_dp_writer_challenge(w, s)) &&
 	    (!from || !(apus_dp_addr_same_host(from, &s->net.addr) ||
 			apus_dp_addr_same_host(from, &s->match->metatraffic))))
 		return false;
@@ -85,14 +86,14 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
 	if (s->net.repairs.halvings)
-		w->destinations[s->destination].stream.progress_at = now;
+		w->routes.destinations[s->destination].stream.progress_at = now;
 	if (apus_dp_writes_replies(w))
 		apus_dp_replies_acked(w, s, now);
 	apus_dp_writer_settle(w);
 	/* A reader that makes no progress may be full, and is asked ever more rarely
 	 * (test_heartbeats_follow_progress in test_answer.c). */
 	if (a->set.num_bits)
-		apus_dp_stream_remind_soon(&w->destinations[s->destination].stream, now);
+		apus_dp_stream_remind_soon(&w->routes.destinations[s->destination].stream, now);
 }
 
 /* An ACKNACK without the final flag is answered, because the reader may lack its first HEARTBEAT. An answer to
@@ -112,15 +113,15 @@ static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_wr
 				     const struct apus_wire_acknack *a, bool is_news, bool answers,
 				     struct apus_mono now)
 {
-	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	const bool has_request = a->has_report && s->rules != APUS_DP_RULES_STANDARD
 					 ? apus_dp_reports_acknack(w, s, a, now)
 					 : apus_dp_standard_acknack(w, s, a, now);
 
 	if (!has_request && (is_news || answers)) {
-		const bool asks =
-			is_news || (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
-						       apus_dp_writer_acked_by(w, s) < w->sent));
+		const bool asks = is_news ||
+				  (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
+						      apus_dp_writer_acked_by(w, s) < w->seq.sent));
 
 		if (!asks && (s->signed_from || a->has_report))
 			apus_dp_writer_tally(w, s, now);
@@ -167,7 +168,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	if (s->net.awaited && has_answered(w, s, a, from)) {
 		s->net.awaited = false;
 		apus_dp_writer_derive(w, s);
-		is_news = s->acked < w->sent;
+		is_news = s->acked < w->seq.sent;
 		if (w->config.proof_secret)
 			answer |= APUS_DP_ANSWER_PROVED;
 	}

@@ -16,7 +16,7 @@ static struct terms terms_for(const struct apus_dp_writer *w,
 			      const struct apus_dp_writer_target *target)
 {
 	const struct apus_dp_worker *worker = w->worker;
-	const struct apus_dp_writer_state *s = &w->states[target->states[0]];
+	const struct apus_dp_writer_state *s = &w->readers.states[target->states[0]];
 	/* A path with a small MTU may divide a sample above one piece, and a device may send one in place. */
 	const uint32_t copied =
 		w->attached.region ? APUS_DP_OUT_COPY_BYTES : APUS_WIRE_BATCH_SAMPLE_BYTES_MAX;

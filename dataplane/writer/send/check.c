@@ -19,30 +19,32 @@ static void check_matches(const struct apus_dp_writer *w)
 {
 	uint32_t behind = 0, awaited = 0, demoted = 0;
 
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+	for (uint32_t i = 0; i < w->readers.match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->readers.order[i]];
 
 		apus_invariant(i == 0 ||
-			       apus_guid_compare(&w->states[w->order[i - 1]].guid, &s->guid) < 0);
-		apus_invariant(s->net.confirmed <= w->last &&
+			       apus_guid_compare(&w->readers.states[w->readers.order[i - 1]].guid,
+						 &s->guid) < 0);
+		apus_invariant(s->net.confirmed <= w->seq.last &&
 			       (!s->net.reach.place || apus_dp_writer_is_on_network(w, s)));
 		check_flights(&s->net.repairs.flights);
 		behind += s->host.behind;
 		awaited += s->net.awaited;
 		demoted += s->demoted;
 	}
-	apus_invariant(behind == w->behind_count);
-	apus_invariant(awaited == w->awaited_count && demoted == w->demoted_count);
+	apus_invariant(behind == w->readers.behind_count);
+	apus_invariant(awaited == w->readers.awaited_count && demoted == w->readers.demoted_count);
 }
 
 static void check_owing(const struct apus_dp_writer *w)
 {
-	apus_invariant(w->min_acked <= w->sent && w->sent <= w->last);
-	for (uint32_t i = 0; i < w->owing_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->owing[i]];
+	apus_invariant(w->seq.min_acked <= w->seq.sent && w->seq.sent <= w->seq.last);
+	for (uint32_t i = 0; i < w->readers.owing_count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->readers.owing[i]];
 
-		apus_invariant(s->owing_at == i + 1 && s->acked >= w->min_acked);
-		apus_invariant(i == 0 || w->states[w->owing[(i - 1) / 2]].acked <= s->acked);
+		apus_invariant(s->owing_at == i + 1 && s->acked >= w->seq.min_acked);
+		apus_invariant(i == 0 ||
+			       w->readers.states[w->readers.owing[(i - 1) / 2]].acked <= s->acked);
 		if (apus_dp_writer_lags(w, s) && !s->host.local && !s->host.shm)
 			apus_invariant(apus_dp_timer_armed(&apus_dp_writer_stream_of(w, s)->timer));
 	}
@@ -54,13 +56,13 @@ static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_de
 	const bool is_armed = apus_dp_timer_armed(&st->timer);
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		apus_invariant(&w->destinations[s->destination] == d);
+		apus_invariant(&w->routes.destinations[s->destination] == d);
 		apus_invariant(s->net.report.answered_bytes <= st->sent_bytes);
 	}
 	apus_invariant(st->answered_bytes <= st->released_bytes &&
 		       st->released_bytes <= st->sent_bytes);
 	apus_invariant(st->asked_bytes <= st->sent_bytes && st->asked_samples <= st->sent_samples);
-	apus_invariant(st->covered <= apus_dp_stream_last(st) && st->next.seq <= w->sent + 1);
+	apus_invariant(st->covered <= apus_dp_stream_last(st) && st->next.seq <= w->seq.sent + 1);
 	apus_invariant(st->is_behind || (!st->queue_next && !st->next.fragment));
 	apus_invariant(is_armed || !st->has_tail);
 	/* Bytes in the path's window come back by a timeout at the latest. */
@@ -85,13 +87,13 @@ void apus_dp_writers_check(const struct apus_dp_worker *worker)
 	for (uint32_t i = 0; i < worker->writers.count; i++) {
 		const struct apus_dp_writer *w = worker->writers.at[i].endpoint;
 
-		work += 1 + w->match_count;
+		work += 1 + w->readers.match_count;
 		check_matches(w);
 		check_owing(w);
-		for (uint32_t k = 0; k < w->network_count; k++) {
-			const struct apus_dp_stream *st = &w->destinations[k].stream;
+		for (uint32_t k = 0; k < w->routes.network_count; k++) {
+			const struct apus_dp_stream *st = &w->routes.destinations[k].stream;
 
-			check_stream(w, &w->destinations[k]);
+			check_stream(w, &w->routes.destinations[k]);
 			sums[st->path - paths->at].flight_bytes +=
 				st->sent_bytes - st->released_bytes;
 			sums[st->path - paths->at].stream_count++;

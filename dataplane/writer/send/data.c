@@ -24,8 +24,8 @@ inline_qos_of(struct apus_dp_writer *w, uint32_t slot, const struct apus_dp_writ
 				? apus_dp_writer_fast_key_hash(w, e, target->form, inst->key_hash)
 				: inst->key_hash;
 	if (target->inline_qos) {
-		qos.qos_list = w->inline_list;
-		qos.qos_list_bytes = w->inline_bytes;
+		qos.qos_list = w->readers.inline_list;
+		qos.qos_list_bytes = w->readers.inline_bytes;
 	}
 	if (info) {
 		qos.filter_info = info;

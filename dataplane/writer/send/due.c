@@ -168,11 +168,12 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	/* The pause doubles with the silence, whatever is written (silent/standard). */
 	while (interval_ns < period_ns && (s->demoted || 2 * interval_ns < overdue_ns))
 		interval_ns = apus_seq_min(2 * interval_ns, period_ns);
-	if (s->net.awaited && s->acked >= w->sent)
+	if (s->net.awaited && s->acked >= w->seq.sent)
 		interval_ns = apus_seq_max(
-			interval_ns, apus_seq_min(GREET_PER_READER_NS * ((int64_t)w->match_count -
-									 APUS_DP_GREET_FEW_READERS),
-						  GREET_PAUSE_MAX_NS));
+			interval_ns,
+			apus_seq_min(GREET_PER_READER_NS * ((int64_t)w->readers.match_count -
+							    APUS_DP_GREET_FEW_READERS),
+				     GREET_PAUSE_MAX_NS));
 	r.is_due = !s->silence.asks ||
 		   (silent_ns + backoff_ns) % interval_ns < now.ns - st->reminded_at.ns;
 	/* Multicast may not reach a silent reader of a group (ask/silent-member, ask/unreached-pair), nor
@@ -189,7 +190,7 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 	 * (the_first_reminder_waits_for_the_back_off). */
 	r.is_under_way = ping.at.ns != INT64_MAX || (backoff_ns && !s->silence.asks);
 	/* A HEARTBEAT does not name a backlog. A congested path gets few such tallies (pool/slow). */
-	r.has_tally = !apus_dp_is_filtered(s) && apus_dp_writer_told(w, s) < w->sent &&
+	r.has_tally = !apus_dp_is_filtered(s) && apus_dp_writer_told(w, s) < w->seq.sent &&
 		      (!st->path->congestion.is_congested ||
 		       now.ns % period_ns < now.ns - st->reminded_at.ns);
 	/* On a congested path, more HEARTBEATs or answers would only fill its queues (assembly/six-writers). */

@@ -7,11 +7,11 @@
  * for broken (test_coherent_writer.c). */
 static apus_seq first_kept(const struct apus_dp_writer *w)
 {
-	apus_seq first = apus_dp_cache_first(&w->cache, w->last + 1);
+	apus_seq first = apus_dp_cache_first(&w->cache, w->seq.last + 1);
 	const struct apus_dp_marker *m = NULL;
 
-	if (w->marker_count && !w->config.transient_local)
-		m = apus_dp_writer_marker(w, w->min_acked + 1, first - 1);
+	if (w->sets.marker_count && !w->config.transient_local)
+		m = apus_dp_writer_marker(w, w->seq.min_acked + 1, first - 1);
 	return m ? m->seq : first;
 }
 
@@ -64,7 +64,7 @@ static inline void put(struct apus_dp_writer *w, const struct apus_dp_writer_tar
 		.writer = w->eid,
 		.first = first <= last ? first : last + 1,
 		.last = last,
-		.count = ++w->hb_count,
+		.count = ++w->flow.hb_count,
 		.final = !(flags & APUS_DP_HB_ASK),
 		.liveliness = (flags & APUS_DP_HB_ALIVE) != 0,
 	};
@@ -110,8 +110,8 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 		apus_dp_writer_tally(w, s, now);
 	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */
 	if (apus_dp_is_reliable(s) && st->path && st->covered < apus_dp_stream_last(st))
-		apus_dp_writer_cover(w, &w->destinations[s->destination], apus_dp_stream_last(st),
-				     false);
+		apus_dp_writer_cover(w, &w->routes.destinations[s->destination],
+				     apus_dp_stream_last(st), false);
 	if (s->net.awaited)
 		last = apus_dp_writer_unproved(w, s) ? s->net.proof.challenge
 						     : apus_dp_writer_relevant(w, s) - 1;

@@ -163,12 +163,12 @@ static bool is_active(const struct apus_dp_writer *w, struct apus_mono now)
 		if (d->stream.is_behind && (now.ns - d->stream.sent_at.ns < TEST_NS ||
 					    d->stream.answered_bytes < d->stream.sent_bytes))
 			return true;
-	return w->reach.round_seq != w->sent;
+	return w->reach.round_seq != w->seq.sent;
 }
 
 void apus_dp_writer_reach_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, reach_timer);
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.reach);
 	struct apus_dp_reach_rounds *r = &w->reach;
 	const bool goes_on = apus_mono_before(now, r->due) || is_active(w, now);
 
@@ -178,7 +178,7 @@ void apus_dp_writer_reach_fn(struct apus_dp_timer *timer, struct apus_mono now)
 		r->due = apus_mono_add(now, APUS_DP_REACH_ROUND_NS);
 		evaluate_all(w, now);
 		apus_dp_reach_probe_all(w);
-		r->round_seq = w->sent;
+		r->round_seq = w->seq.sent;
 	}
 	if (goes_on)
 		apus_dp_wheel_arm_by(&w->worker->wheel, timer, r->due);

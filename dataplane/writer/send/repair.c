@@ -84,7 +84,7 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 		apus_dp_writer_count_sent(a->d, bytes, a->now);
 	else
 		a->s->net.report.kept_bytes += bytes; /* they are no part of the stream */
-	if (a->w->rate_limit)
+	if (a->w->flow.rate_limit)
 		apus_dp_writer_charge_rate(a->w, &a->d->stream, bytes, a->now);
 	a->d->stream.repaired_bytes += to_group ? bytes : 0;
 	a->budget_bytes -= bytes;
@@ -300,7 +300,7 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 			  struct apus_dp_writer_state *s, int64_t budget_bytes,
 			  struct apus_mono now)
 {
-	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	const struct apus_dp_stream *st = &d->stream;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 
@@ -312,7 +312,7 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 			 apus_seq_max(c->paid_until.ns - now.ns, 0)) /
 				APUS_NS_PER_MS * (c->pace / 1000));
 	/* Repairs obey the rate limit (limit/history), but go before new samples (limit/standard). */
-	if (w->rate_limit)
+	if (w->flow.rate_limit)
 		budget_bytes =
 			apus_seq_min(budget_bytes, 2 * (int64_t)apus_dp_writer_quantum(w, d));
 	if (apus_mono_before(now, st->not_before) && apus_mono_before(now, st->repair_at))
@@ -350,6 +350,6 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 		apus_dp_out_flush(out);
 	if (a->has_sent) {
 		a->s->net.repairs.repaired_at = a->now;
-		a->d->stream.repair_at = a->w->paid_until;
+		a->d->stream.repair_at = a->w->flow.paid_until;
 	}
 }

@@ -41,7 +41,7 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		    const struct apus_wire_report *report, struct apus_mono now)
 {
-	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	const struct apus_wire_checkpoint *c = &report->checkpoint;
 	struct apus_dp_writer_report *r = &s->net.report;
 	/* The readers of a group have different clocks (the_clock_of_a_member_hides_no_queue). */
@@ -53,7 +53,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		.is_prompt = report->is_answer && c->stamp > r->echo};
 
 	/* No PING has had this stamp (a_report_from_the_future_ends_no_flight). */
-	if (c->stamp > w->stamp)
+	if (c->stamp > w->flow.stamp)
 		return;
 	r->echo = apus_seq_max(r->echo, c->stamp);
 	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
@@ -92,7 +92,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	const uint32_t count = r->flights.count;
 
 	apus_dp_flights_end(&r->flights, s->net.report.echo);
-	if (is_lost && !repairs_in_stream(&w->destinations[s->destination], hole.seq))
+	if (is_lost && !repairs_in_stream(&w->routes.destinations[s->destination], hole.seq))
 		r->halvings += r->halvings < APUS_DP_HALVINGS_MAX;
 	else if (r->flights.count < count)
 		r->halvings -= r->halvings > 0;
@@ -118,7 +118,7 @@ static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_
 static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		   const struct apus_wire_report *report, struct apus_mono now)
 {
-	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	/* A narrow way back has no room for an answer to each repair (return/shallow). */
 	const bool is_quick = s->net.repairs.retries <= APUS_DP_QUICK_RETRIES &&
 			      !apus_dp_spares_reports(&d->stream);
@@ -147,7 +147,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			     const struct apus_wire_acknack *a, struct apus_mono now)
 {
-	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	struct apus_dp_stream *st = &d->stream;
 	const bool lacks = apus_dp_is_reliable(s) && a->report.range_count;
 	const struct apus_dp_position hole =

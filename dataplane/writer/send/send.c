@@ -58,8 +58,9 @@ static APUS_ALWAYS_INLINE uint64_t window_of(const struct apus_dp_writer *w,
 	/* Only the newest sample is spread out, so that `pace.bytes` does not limit the rate of a topic
 	 * (clean/large-best-effort). */
 	if (d->rules < APUS_DP_RULES_STANDARD)
-		return st->next.fragment && st->next.seq == w->sent ? w->worker->config.pace_bytes
-								    : UINT64_MAX;
+		return st->next.fragment && st->next.seq == w->seq.sent
+			       ? w->worker->config.pace_bytes
+			       : UINT64_MAX;
 	/* KEEP_LAST may replace what waits, so its burst may fill the reader's buffer
 	 * (clean/keep-last-burst). */
 	if (w->cache.limits.depth && !st->next.fragment && c->buffer_bytes > c->window_bytes)
@@ -112,13 +113,13 @@ APUS_ALWAYS_INLINE bool apus_dp_writer_is_backlogged(const struct apus_dp_writer
 /* A turn does not exceed the burst of a rate limit (limit/history). */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const uint64_t burst_bytes = w->rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
+	const uint64_t burst_bytes = w->flow.rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
 	const uint32_t bytes = d->rules >= APUS_DP_RULES_STANDARD || apus_dp_is_clocked(d)
 				       ? d->stream.path->congestion.turn_bytes
 				       : (uint32_t)apus_seq_min(w->worker->config.pace_bytes / 2,
 								APUS_DP_WINDOW_FIRST_BYTES);
 
-	return w->rate_limit && burst_bytes < bytes ? (uint32_t)burst_bytes + 1 : bytes;
+	return w->flow.rate_limit && burst_bytes < bytes ? (uint32_t)burst_bytes + 1 : bytes;
 }
 
 /* A stream pays afterwards, and waits until all that its writer has sent is paid. The streams of one
@@ -129,10 +130,10 @@ void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream 
 	const uint64_t datagrams =
 		1 + bytes / (w->worker->config.fragment_bytes + APUS_WIRE_OVERHEAD_BYTES + 1);
 
-	w->paid_until.ns = apus_seq_max(w->paid_until.ns, now.ns - RATE_BURST_NS) +
-			   (int64_t)((bytes + datagrams * DATAGRAM_HEAD_BYTES) * APUS_NS_PER_SEC /
-				     w->rate_limit);
-	st->not_before = w->paid_until;
+	w->flow.paid_until.ns = apus_seq_max(w->flow.paid_until.ns, now.ns - RATE_BURST_NS) +
+				(int64_t)((bytes + datagrams * DATAGRAM_HEAD_BYTES) *
+					  APUS_NS_PER_SEC / w->flow.rate_limit);
+	st->not_before = w->flow.paid_until;
 }
 
 /* --- requests for answers -------------------------------------------------------------------- */
@@ -160,14 +161,14 @@ static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 	const uint64_t samples = st->sent_samples - st->asked_samples;
 
 	/* Many streams fill a window before any of them has sent that much (streams/many). */
-	if (samples >= w->ask_every || st->sent_bytes - st->asked_bytes >= ask_bytes(d) ||
+	if (samples >= w->flow.ask_every || st->sent_bytes - st->asked_bytes >= ask_bytes(d) ||
 	    st->path->queue)
 		return true;
 	/* A filtered stream may get no further sample before the history is full
 	 * (filter/rare). */
 	return st->released_bytes >= st->asked_bytes &&
 	       (st->sent_samples + samples >= st->room_end ||
-		(d->filtered && !w->cache.limits.depth && w->cache.count / 2 >= w->ask_every));
+		(d->filtered && !w->cache.limits.depth && w->cache.count / 2 >= w->flow.ask_every));
 }
 
 /* True if the reader could hold the newest sample back for a lost one that the writer does not have.
@@ -232,7 +233,7 @@ static APUS_ALWAYS_INLINE void watch_path(struct apus_dp_writer *w, struct apus_
 	    st->sent_bytes - st->asked_bytes >= WATCH_BYTES &&
 	    !apus_mono_before(now, apus_dp_stream_ask_at(w, d, WATCH_NS * d->state_count))) {
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
-		w->needs_poll =
+		w->flow.needs_poll =
 			true; /* for the last answer: a best-effort writer need never poll */
 	}
 }
@@ -267,13 +268,13 @@ static bool seek(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32
 		 * A best-effort stream therefore gives up the older half. */
 		if (w->expires && !d->reliable && !w->cache.limits.depth &&
 		    *slot_out == w->cache.head)
-			seq = apus_dp_writer_find_change(w, seq + (w->sent + 1 - seq) / 2,
+			seq = apus_dp_writer_find_change(w, seq + (w->seq.sent + 1 - seq) / 2,
 							 slot_out);
 		st->gone = seq - 1;
 		st->next = (struct apus_dp_position){seq, 0};
 	}
-	if (seq > w->sent || *slot_out == NONE || st->next.fragment)
-		return seq <= w->sent;
+	if (seq > w->seq.sent || *slot_out == NONE || st->next.fragment)
+		return seq <= w->seq.sent;
 	if (w->cache.entries[*slot_out].is_repeat) {
 		apus_dp_writer_pass_repeats(w, d, *slot_out);
 		return false;
@@ -319,7 +320,7 @@ static APUS_NOINLINE struct apus_dp_span gather(struct apus_dp_writer *w,
 		is_wanted && slots[0] != NONE ? entries[slots[0]].payload_bytes : UINT32_MAX;
 
 	for (uint32_t i = 1;
-	     i < APUS_DP_BATCH_PLACES && bytes < budget_bytes && span.end <= w->sent;
+	     i < APUS_DP_BATCH_PLACES && bytes < budget_bytes && span.end <= w->seq.sent;
 	     i++, span.end++) {
 		const uint32_t slot = slots[i] = apus_dp_cache_next(&w->cache, slots[i - 1]);
 
@@ -398,7 +399,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 
 	st->is_behind = true;
 	watch_path(w, d, now);
-	while (st->next.seq <= w->sent && bytes < quantum && st->sent_samples < st->room_end) {
+	while (st->next.seq <= w->seq.sent && bytes < quantum && st->sent_samples < st->room_end) {
 		uint32_t slot;
 
 		if (!span.wanted) {
@@ -421,10 +422,10 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 		    apus_dp_is_clocked(d))
 			break;
 	}
-	st->is_behind = st->next.seq <= w->sent;
+	st->is_behind = st->next.seq <= w->seq.sent;
 	st->sent_at = now;
 	apus_dp_writer_count_sent(d, bytes, now);
-	if (APUS_UNLIKELY(w->rate_limit) && bytes)
+	if (APUS_UNLIKELY(w->flow.rate_limit) && bytes)
 		apus_dp_writer_charge_rate(w, st, bytes, now);
 	if ((bytes || (gathered && !span.wanted)) && (d->reliable || apus_dp_is_clocked(d)))
 		follow_up(w, d, had_fragments, now);
@@ -438,10 +439,11 @@ void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_d
 
 	if (!d->best_effort)
 		return;
-	w->awaits_acks = false;
+	w->flow.awaits_acks = false;
 	if (st->is_behind)
 		apus_dp_writer_owes(w, d->best_effort, st->next.seq);
-	apus_dp_writer_owing_acked(w, d->best_effort, st->is_behind ? st->next.seq - 1 : w->sent);
+	apus_dp_writer_owing_acked(w, d->best_effort,
+				   st->is_behind ? st->next.seq - 1 : w->seq.sent);
 }
 
 APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
@@ -509,7 +511,8 @@ static APUS_ALWAYS_INLINE void note_offered(struct apus_dp_writer *w,
 					    const struct apus_dp_span *span)
 {
 	for (uint32_t i = 0; d->reliable && i < d->state_count; i++) {
-		struct apus_dp_writer_state *s = i ? &w->states[d->target.states[i]] : d->state;
+		struct apus_dp_writer_state *s =
+			i ? &w->readers.states[d->target.states[i]] : d->state;
 		int first = __builtin_ctzll(span->wanted),
 		    last = 63 - __builtin_clzll(span->wanted);
 
@@ -548,7 +551,7 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp
 	apus_dp_writer_keep_unsent(w, d);
 	apus_dp_stream_enqueue(st);
 	serve(st->path, w, now);
-	w->needs_poll |= st->is_behind;
+	w->flow.needs_poll |= st->is_behind;
 	if (st->is_behind && apus_dp_addr_is_multicast(&d->addr))
 		apus_dp_writer_group_waits(w, now);
 }

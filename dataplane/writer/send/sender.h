@@ -10,7 +10,7 @@
 static inline const struct apus_dp_stream *
 apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return &(apus_dp_writer_is_on_network(w, s) ? &w->destinations[s->destination]
+	return &(apus_dp_writer_is_on_network(w, s) ? &w->routes.destinations[s->destination]
 						    : &w->waiting)
 			->stream;
 }
@@ -20,13 +20,14 @@ static inline bool apus_dp_writer_lags(const struct apus_dp_writer *w,
 				       const struct apus_dp_writer_state *s)
 {
 	return apus_dp_is_reliable(s) &&
-	       (s->net.awaited || apus_dp_writer_acked_by(w, s) < w->sent);
+	       (s->net.awaited || apus_dp_writer_acked_by(w, s) < w->seq.sent);
 }
 
 /** True while samples wait for a local reader, for the end of their lifespan, or for their client. */
 static inline bool apus_dp_writer_needs_upkeep(const struct apus_dp_writer *w)
 {
-	return (w->min_acked < w->sent && (w->expires || (w->local_count && w->behind_count))) ||
+	return (w->seq.min_acked < w->seq.sent &&
+		(w->expires || (w->readers.local_count && w->readers.behind_count))) ||
 	       (apus_dp_writes_replies(w) && w->cache.count);
 }
 
@@ -34,10 +35,10 @@ static inline bool apus_dp_writer_needs_upkeep(const struct apus_dp_writer *w)
 static inline struct apus_mono apus_dp_writer_remind_at(struct apus_dp_writer *w, int64_t ns,
 							struct apus_mono now)
 {
-	if (w->match_count == 1 || w->remind_at.ns - now.ns < ns / 2 ||
-	    w->remind_at.ns - now.ns > ns)
-		w->remind_at = apus_mono_add(now, ns);
-	return w->remind_at;
+	if (w->readers.match_count == 1 || w->flow.remind_at.ns - now.ns < ns / 2 ||
+	    w->flow.remind_at.ns - now.ns > ns)
+		w->flow.remind_at = apus_mono_add(now, ns);
+	return w->flow.remind_at;
 }
 
 /** Starts a stream's reminders, or ends their back-off. */
@@ -54,7 +55,7 @@ static inline void apus_dp_stream_remind_soon(struct apus_dp_stream *st, struct 
 /** The last number that a stream has passed. */
 static inline apus_seq apus_dp_stream_last(const struct apus_dp_stream *st)
 {
-	return st->is_behind ? st->next.seq - 1 : st->writer->sent;
+	return st->is_behind ? st->next.seq - 1 : st->writer->seq.sent;
 }
 
 /** The last number that a reader may request. */
@@ -63,13 +64,13 @@ static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 
-	return st->is_behind ? apus_seq_max(st->next.seq - 1, s->cursor) : w->sent;
+	return st->is_behind ? apus_seq_max(st->next.seq - 1, s->cursor) : w->seq.sent;
 }
 
 /** The present time, and later than all stamps before it. */
 static inline int64_t apus_dp_writer_stamp(struct apus_dp_writer *w, struct apus_mono now)
 {
-	return w->stamp = apus_seq_max(w->stamp + 1, now.ns);
+	return w->flow.stamp = apus_seq_max(w->flow.stamp + 1, now.ns);
 }
 
 /** The number of the first change from `seq` on; above `sent` if there is none. Its slot is
@@ -79,10 +80,10 @@ static inline apus_seq apus_dp_writer_find_change(const struct apus_dp_writer *w
 {
 	const uint32_t slot = apus_dp_cache_find_from(&w->cache, seq);
 	const apus_seq found = slot == APUS_SHM_NO_SLOT
-				       ? w->sent + 1
-				       : apus_seq_min(w->cache.entries[slot].seq, w->sent + 1);
+				       ? w->seq.sent + 1
+				       : apus_seq_min(w->cache.entries[slot].seq, w->seq.sent + 1);
 	const struct apus_dp_marker *marker =
-		w->marker_count ? apus_dp_writer_marker(w, seq, found - 1) : NULL;
+		w->sets.marker_count ? apus_dp_writer_marker(w, seq, found - 1) : NULL;
 
 	*slot_out = marker ? APUS_SHM_NO_SLOT : slot;
 	return marker ? marker->seq : found;
@@ -299,7 +300,7 @@ void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 /** Has the writer's groups probed within one round from `now`. */
 static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct apus_mono now)
 {
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer,
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.reach,
 			     apus_mono_add(now, APUS_DP_REACH_ROUND_NS));
 }
 
@@ -311,7 +312,7 @@ static inline void apus_dp_writer_group_waits(struct apus_dp_writer *w, struct a
 	if (w->reach.waited_at.ns || w->cache.limits.depth)
 		return;
 	w->reach.waited_at = now;
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer,
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.reach,
 			     apus_mono_add(now, APUS_DP_GROUP_WAIT_NS));
 }
 

@@ -61,7 +61,7 @@ static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writ
 static inline void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s, apus_seq seen,
 			   bool is_request, struct apus_mono now)
 {
-	struct apus_dp_destination *d = &w->destinations[s->destination];
+	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	struct apus_dp_stream *st = &d->stream;
 	struct apus_dp_feedback f = {.is_standard = true,
 				     .is_too_late = is_request && w->cache.limits.depth &&
@@ -271,7 +271,8 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	    (!first.fragment && s->net.repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut &&
 	     !halvings && c->latest_ns <= 5 * PAUSE_NS && !w->worker->wheel.backoff_ns))
 		apus_dp_writer_heartbeat(
-			w, s, apus_dp_writer_acked_by(w, s) < w->sent ? APUS_DP_HB_ASK : 0, now);
+			w, s, apus_dp_writer_acked_by(w, s) < w->seq.sent ? APUS_DP_HB_ASK : 0,
+			now);
 }
 
 bool apus_dp_standard_acknack(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -297,5 +298,5 @@ void apus_dp_standard_nack_frag(struct apus_dp_writer *w, struct apus_dp_writer_
 		measure(w, s, nack->seq - 1, true, now);
 	end_flights(w, s, first, nack->set.bitmap, now);
 	repair(w, s, first, nack->set.bitmap, nack->set.num_bits, now);
-	apus_dp_writer_send_more(w, &w->destinations[s->destination], now);
+	apus_dp_writer_send_more(w, &w->routes.destinations[s->destination], now);
 }

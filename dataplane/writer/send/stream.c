@@ -55,20 +55,22 @@ void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
 		d->stream.next.seq = apus_dp_stream_last(&d->stream) + 1;
 		leave_path(w, d);
 		apus_dp_wheel_cancel(&w->worker->wheel, &d->stream.timer);
-		w->paused[w->paused_count++] = d->stream;
+		w->routes.paused[w->routes.paused_count++] = d->stream;
 		APUS_DP_EACH_MEMBER (s, w, d)
 			s->cursor = apus_seq_max(s->cursor, d->stream.covered);
 	}
 	APUS_DP_EACH_MATCH (s, w)
-		w->paused_at[s->idx] = s->destination;
-	w->network_count = 0;
+		w->routes.paused_at[s->idx] = s->destination;
+	w->routes.network_count = 0;
 }
 
 /* The stream that a reader had in the last plan, or NULL. */
 static struct apus_dp_stream *paused_of(const struct apus_dp_writer *w,
 					const struct apus_dp_writer_state *s)
 {
-	return w->paused_at[s->idx] < w->paused_count ? &w->paused[w->paused_at[s->idx]] : NULL;
+	return w->routes.paused_at[s->idx] < w->routes.paused_count
+		       ? &w->routes.paused[w->routes.paused_at[s->idx]]
+		       : NULL;
 }
 
 static uint64_t pick(bool takes_most, uint64_t a, uint64_t b)
@@ -97,13 +99,13 @@ APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_write
 {
 	struct apus_dp_stream *st = &d->stream;
 	const bool waits = d->rules >= APUS_DP_RULES_STANDARD;
-	const bool is_mixed = w->may_drop && d->has_blocker;
-	const bool fastest = !waits || w->cache.limits.depth || (w->may_drop && !is_mixed);
+	const bool is_mixed = w->readers.may_drop && d->has_blocker;
+	const bool fastest = !waits || w->cache.limits.depth || (w->readers.may_drop && !is_mixed);
 	uint64_t answered = fastest ? 0 : st->sent_bytes;
 
 	st->room_end = fastest && waits ? 0 : UINT64_MAX;
 	st->is_lacked = false;
-	d->acked = w->sent;
+	d->acked = w->seq.sent;
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		if (waits && (!apus_dp_is_reliable(s) || (is_mixed && s->match->never_blocks)))
 			continue;
@@ -168,7 +170,7 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 	struct apus_dp_stream *st = &d->stream;
 
 	if (!old)
-		s->cursor = st->announced = w->sent;
+		s->cursor = st->announced = w->seq.sent;
 	else if (old->next.seq < st->next.seq)
 		s->cursor = apus_seq_max(s->cursor, st->next.seq - 1);
 	st->covered = apus_seq_min(st->covered, s->cursor);
@@ -191,7 +193,7 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	struct apus_dp_position furthest[2] = {{0}}, next; /* by reliability */
 
 	d->stream.writer = w;
-	d->stream.began = ++w->stamp;
+	d->stream.began = ++w->flow.stamp;
 	d->stream.timer.fn = w->waiting.stream.timer.fn;
 	APUS_DP_EACH_MEMBER (s, w, d) {
 		struct apus_dp_stream *old = paused_of(w, s);
@@ -205,7 +207,7 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	}
 	/* A best-effort reader may be a whole history ahead (group/viewer-ahead in paths.txt). */
 	next = furthest[furthest[true].seq != 0];
-	d->stream.next = next.seq ? next : (struct apus_dp_position){w->sent + 1, 0};
+	d->stream.next = next.seq ? next : (struct apus_dp_position){w->seq.sent + 1, 0};
 	enter_path(d, path);
 }
 
@@ -228,7 +230,7 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 	d->rules = (uint8_t)rules_of(w, d);
 	st->priority = w->config.priority;
 	st->covered = st->next.seq - 1;
-	st->is_behind = st->next.seq <= w->sent;
+	st->is_behind = st->next.seq <= w->seq.sent;
 	APUS_DP_EACH_MEMBER (s, w, d)
 		join(w, d, s);
 	/* What one reader has passed over, another may still lack. No common GAP may name it
@@ -249,14 +251,14 @@ void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
 		else
 			resume_stream(w, d);
 	set_timer(w, &w->waiting);
-	w->paused_count = 0;
+	w->routes.paused_count = 0;
 }
 
 void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_t rate_limit)
 {
 	w->config.priority = priority;
-	w->rate_limit = rate_limit;
-	w->paid_until.ns = 0;
+	w->flow.rate_limit = rate_limit;
+	w->flow.paid_until.ns = 0;
 	APUS_DP_EACH_STREAM (d, w) {
 		apus_dp_stream_dequeue(&d->stream);
 		d->stream.not_before.ns = 0;

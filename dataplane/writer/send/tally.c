@@ -31,7 +31,7 @@
 /* How many of the numbers up to `handed` the reader's filters have not rejected. */
 static int64_t count_passed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return w->handed - s->rejected - (apus_dp_is_filtered(s) ? w->filtering.evaluated : 0);
+	return w->seq.handed - s->rejected - (apus_dp_is_filtered(s) ? w->filtering.evaluated : 0);
 }
 
 /* No change from tally.end on has passed. */
@@ -70,8 +70,8 @@ static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 static bool has_tally(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return apus_dp_writer_tallies_for(w, s) &&
-	       w->sent >= (apus_dp_is_reliable(s) ? apus_dp_writer_relevant(w, s)
-						  : s->matched_after + 1);
+	       w->seq.sent >= (apus_dp_is_reliable(s) ? apus_dp_writer_relevant(w, s)
+						      : s->matched_after + 1);
 }
 
 /* ---- with HEARTBEATs ------------------------------------------------------------------------ */
@@ -81,7 +81,7 @@ void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state 
 			  struct apus_mono now)
 {
 	if (s->net.heard.ns && !s->net.awaited ? apus_dp_writer_tallies_for(w, s) : has_tally(w, s))
-		put_present(w, s, &s->net.addr, w->handed + 1, false, now);
+		put_present(w, s, &s->net.addr, w->seq.handed + 1, false, now);
 }
 
 /* ---- on the way of the samples, so that neither overtakes the other ------------------------- */
@@ -93,7 +93,8 @@ static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_dest
 	/* A new plan forgets d->passed, and the stream may send or skip samples afterwards. */
 	const apus_seq served = apus_seq_max(d->stream.covered, d->stream.gone);
 
-	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->cursor) : w->sent) +
+	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->cursor)
+			    : w->seq.sent) +
 	       1;
 }
 
@@ -201,7 +202,7 @@ static void put_last(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			history.passed -= !apus_dp_writer_is_rejected(w, slot, s->idx);
 		put(w, s, to, history);
 	}
-	put_present(w, s, to, w->sent + 1, false, now);
+	put_present(w, s, to, w->seq.sent + 1, false, now);
 }
 
 /* The socket for user data of a stopped reader may be full, so its control thread gets a copy

@@ -9,7 +9,7 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 	struct apus_dp_stream *st = &d->stream;
 	bool has_demoted = false;
 
-	w->awaits_acks = false;
+	w->flow.awaits_acks = false;
 	apus_dp_writer_mark_overdue(w, now);
 	apus_dp_writer_purge(w, now);
 	if (d == &w->waiting) {
@@ -77,17 +77,18 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 
 void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, gap_timer);
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.gap);
 	uint32_t left = APUS_DP_GAPS_A_TIME;
 
-	for (uint32_t n = 0; n < w->network_count && left; n++) {
+	for (uint32_t n = 0; n < w->routes.network_count && left; n++) {
 		struct apus_dp_destination *d =
-			&w->destinations[w->filtering.gap_cursor++ % w->network_count];
+			&w->routes
+				 .destinations[w->filtering.gap_cursor++ % w->routes.network_count];
 
 		if (!d->reliable || d->stream.is_behind ||
-		    apus_seq_max(d->stream.covered, d->flushed) >= w->sent)
+		    apus_seq_max(d->stream.covered, d->flushed) >= w->seq.sent)
 			continue;
-		d->flushed = w->sent;
+		d->flushed = w->seq.sent;
 		d->stream.has_tail = true;
 		apus_dp_writer_stream_fn(&d->stream.timer, now);
 		left--;

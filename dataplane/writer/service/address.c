@@ -25,10 +25,11 @@ void apus_dp_replies_select(struct apus_dp_writer *w, uint32_t slot)
 
 	e->passed = a.bytes == 0 || reader_at(w, &a, at);
 	/* A recorder may stand anywhere among the readers. */
-	for (at = w->has_recorder ? 0 : at; (s = reader_at(w, w->has_recorder ? &all : &a, at));
-	     at++)
+	for (at = w->readers.has_recorder ? 0 : at;
+	     (s = reader_at(w, w->readers.has_recorder ? &all : &a, at)); at++)
 		if (s->destination != UINT32_MAX && (s->match->is_recorder || reader_at(w, &a, at)))
-			(void)apus_dp_writer_pass(w, &w->destinations[s->destination], e->seq);
+			(void)apus_dp_writer_pass(w, &w->routes.destinations[s->destination],
+						  e->seq);
 	if (!e->passed)
 		note_parked(w, e->seq);
 }

@@ -39,9 +39,10 @@ static inline struct address address_in(const struct apus_dp_marks *marks)
 static inline const struct apus_dp_writer_state *reader_at(const struct apus_dp_writer *w,
 							   const struct address *a, uint32_t at)
 {
-	if (at >= w->match_count || memcmp(&w->states[w->order[at]].guid, &a->guid, a->bytes) != 0)
+	if (at >= w->readers.match_count ||
+	    memcmp(&w->readers.states[w->readers.order[at]].guid, &a->guid, a->bytes) != 0)
 		return NULL;
-	return &w->states[w->order[at]];
+	return &w->readers.states[w->readers.order[at]];
 }
 
 static inline void note_parked(struct apus_dp_writer *w, apus_seq seq)

@@ -16,7 +16,7 @@ static uint32_t find_share(const struct apus_dp_writer *w, struct address a)
 static apus_seq oldest_in(const struct apus_dp_writer *w, uint32_t share)
 {
 	if (share == APUS_DP_NO_KEY || w->cache.instances[share].count == 0)
-		return w->last + 1;
+		return w->seq.last + 1;
 	return w->cache.entries[w->cache.instances[share].oldest].seq;
 }
 
@@ -55,7 +55,7 @@ static bool is_needed(struct apus_dp_writer *w, struct apus_dp_entry *e, int64_t
 	const struct address a = address_in(apus_dp_cache_marks(e));
 	const struct apus_dp_writer_state *s;
 
-	if (e->seq > w->sent)
+	if (e->seq > w->seq.sent)
 		return true;
 	for (uint32_t at = apus_dp_writer_place_of(w, &a.guid); (s = reader_at(w, &a, at)); at++) {
 		e->passed = true;
@@ -63,7 +63,7 @@ static bool is_needed(struct apus_dp_writer *w, struct apus_dp_entry *e, int64_t
 			return true;
 	}
 	if (e->passed || idle_ns >= w->service.parking_ns)
-		return w->has_recorder && is_kept_for_recorder(w, e);
+		return w->readers.has_recorder && is_kept_for_recorder(w, e);
 	note_parked(w, e->seq);
 	return true;
 }
@@ -146,7 +146,7 @@ int apus_dp_replies_prepare(struct apus_dp_writer *w, const struct apus_dp_marks
 	if (inst->count == 0)
 		inst->moved = now;
 	if (is_full(w, inst) && (w->config.reply_depth || !w->config.reliable) &&
-	    c->entries[inst->oldest].seq <= w->sent) {
+	    c->entries[inst->oldest].seq <= w->seq.sent) {
 		apus_dp_cache_remove(&w->cache, inst->oldest);
 		apus_counter_add(&w->counters.displaced, 1);
 	}
@@ -175,6 +175,6 @@ bool apus_dp_replies_make_way(struct apus_dp_writer *w, int64_t patience_ns,
 	}
 	apus_dp_cache_remove(&w->cache, c->head);
 	apus_counter_add(&w->counters.demoted_lost, 1);
-	w->has_given_up = true;
+	w->losses.has_given_up = true;
 	return true;
 }

@@ -164,7 +164,7 @@ static void declared_limits_serve_every_reader(void **state)
 	open_writer(1, 2048);
 	for (int i = 0; i < READERS; i++)
 		r[i] = add_reader(1000, i % 2, false);
-	assert_int_equal(writer->dp->shm_count, READERS);
+	assert_int_equal(writer->dp->readers.shm_count, READERS);
 	for (int round = 0; round < 30 * READERS; round++) {
 		for (int i = 0; i < BURST; i++)
 			put(2000);
@@ -246,7 +246,7 @@ static void only_declared_memory_is_filled_when_locked(void **state)
 	open_writer(1, 0);
 	add_reader(8000, false, false);
 	put(2000);
-	log = writer->dp->logs;
+	log = writer->dp->routes.logs;
 	bytes = apus_shm_spill_bytes(log->records.shape);
 	assert_int_equal(resident_bytes(apus_dp_log_end(log, 1)->member.at.spill, bytes), 0);
 	assert_in_range(resident_bytes(log->ticket_memory.whole, log->ticket_memory.whole_bytes), 1,

@@ -212,5 +212,5 @@ int main(void)
 		cmocka_unit_test(writers_keep_their_turns_on_request),
 	};
 
-	return cmocka_batch_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -166,7 +166,7 @@ static void a_full_ring_loses_no_last_value(void **state)
 	(void)state;
 	for (uint32_t i = 0; i < 20 * KEYS; i++)
 		write_key(writers[0], i * 7 % (KEYS - 10));
-	assert_int_not_equal(writers[0]->dp->behind_count, 0);
+	assert_int_not_equal(writers[0]->dp->readers.behind_count, 0);
 	check_history();
 }
 
@@ -200,5 +200,5 @@ int main(void)
 		BOTH(the_deadline_of_a_new_instance_runs),
 	};
 
-	return cmocka_batch_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -162,7 +162,7 @@ static uint32_t awaited_readers(const struct apus_writer *w)
 	uint32_t count;
 
 	apus_dp_writer_turn(w);
-	count = w->dp->awaited_count;
+	count = w->dp->readers.awaited_count;
 	apus_dp_worker_end_turn(w->worker);
 	return count;
 }

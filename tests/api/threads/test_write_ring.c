@@ -118,7 +118,7 @@ static void a_write_does_not_need_the_worker_lock(void **state)
 						 : pair_write(&p, x),
 				 0);
 	assert_int_equal(apus_write_related(p.writer, &sample, APUS_ALIVE, 77, &guid, 5), 0);
-	assert_int_equal(p.writer->dp->last, 0);
+	assert_int_equal(p.writer->dp->seq.last, 0);
 	apus_dp_worker_end_turn(p.writer->worker);
 	for (int32_t x = 0; x < BURST; x++)
 		assert_int_equal(pair_take(&p).x, x);

@@ -217,7 +217,7 @@ static void await_plain_records(void)
 		usleep(1000);
 		apus_dp_worker_take_turn(sender->control);
 		s = apus_dp_writer_find_state(w, &reader);
-		is_read = s && apus_dp_writer_acked_by(w, s) >= w->last;
+		is_read = s && apus_dp_writer_acked_by(w, s) >= w->seq.last;
 		apus_dp_worker_end_turn(sender->control);
 	}
 }

@@ -111,7 +111,7 @@ static void fill(void)
 static void acknowledge(void)
 {
 	struct apus_wire_acknack a = {
-		.set = {.base = ends.writer->last - 2}, .count = ++ack_count, .final = true};
+		.set = {.base = ends.writer->seq.last - 2}, .count = ++ack_count, .final = true};
 
 	apus_dp_worker_take_turn(pair.a.worker);
 	assert_true(apus_dp_writer_acknack(ends.writer, &ends.reader->config.guid, &a, NULL,
@@ -134,7 +134,7 @@ static void test_exactly(void **state)
 		assert_int_equal(clock_ns - begun, limits_ns[i]);
 		assert_int_equal(nap_count, 1);
 		/* Nothing was written, and the next waits as long again. */
-		assert_int_equal(ends.writer->last, ROOM);
+		assert_int_equal(ends.writer->seq.last, ROOM);
 		begun = clock_ns;
 		assert_int_equal(write_x(9), APUS_ETIMEDOUT);
 		assert_int_equal(clock_ns - begun, limits_ns[i]);
@@ -164,7 +164,7 @@ static void test_room_comes(void **state)
 	event = acknowledge;
 	assert_int_equal(write_x(5), 0);
 	assert_int_equal(clock_ns - begun, 30 * MS + 30 * US);
-	assert_int_equal(ends.writer->last, ROOM + 1);
+	assert_int_equal(ends.writer->seq.last, ROOM + 1);
 	close_writer();
 }
 

@@ -38,7 +38,7 @@ static apus_seq some_seq(void)
 	case 0: return 1 + rnd(50);
 	case 1: return FAR + rnd(300);
 	case 2: return APUS_WIRE_SEQ_MAX - rnd(2000);
-	default: return e.writer->last + 100 + rnd(300);
+	default: return e.writer->seq.last + 100 + rnd(300);
 	}
 }
 
@@ -57,7 +57,7 @@ static void forge_heartbeat(struct apus_wire_builder *b)
 {
 	struct apus_wire_heartbeat hb = {.writer = e.writer->eid,
 					 .first = rnd(2) ? some_seq() : 1,
-					 .count = rnd(2) ? e.writer->hb_count - rnd(1000)
+					 .count = rnd(2) ? e.writer->flow.hb_count - rnd(1000)
 							 : (uint32_t)rnd(UINT32_MAX),
 					 .final = rnd(2),
 					 .liveliness = rnd(2)};

@@ -21,7 +21,7 @@ static const struct wire_options options = {
 /* Sets when each of the writer's samples up to `seq` expires. */
 static void expire(struct wire_endpoints *e, apus_seq seq, struct apus_mono at)
 {
-	for (apus_seq s = 1; s <= e->writer->last; s++) {
+	for (apus_seq s = 1; s <= e->writer->seq.last; s++) {
 		uint32_t slot = apus_dp_cache_find(&e->writer->cache, s);
 
 		assert_int_not_equal(slot, APUS_SHM_NO_SLOT);
@@ -129,7 +129,7 @@ static void lifespans_that_cross(void **state)
 	assert_int_equal(first, 1);
 	assert_int_equal(apus_counter_get(&e.writer->counters.expired), 1);
 	/* All that crossed are settled: once again in order. */
-	assert_true(e.writer->mixed_until < e.writer->last);
+	assert_true(e.writer->mixed_until < e.writer->seq.last);
 	wire_endpoints_fini(p, &e);
 	wire_pair_fini(p);
 	free(p);

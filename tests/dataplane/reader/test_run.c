@@ -118,7 +118,7 @@ static void a_batch_is_admitted_whole(void **state)
 	assert_int_equal(ends.reader->inbox.counters.available, 1000);
 	assert_int_equal(ends.reader->news, 1000);
 	assert_int_equal(counted(&c->duplicates), 0);
-	assert_int_equal(ends.writer->min_acked, ends.writer->last);
+	assert_int_equal(ends.writer->seq.min_acked, ends.writer->seq.last);
 	close_pair();
 }
 
@@ -163,7 +163,7 @@ static void a_run_larger_than_the_history(void **state)
 	wire_run(&pair, 3 * APUS_NS_PER_MS); /* a full reader is offered a sample after 1 ms */
 	assert_int_equal(ends.reader->inbox.history.sample_count, 24);
 	assert_true(ends.reader->inbox.counters.rejected > 0);
-	assert_true(ends.writer->min_acked <= 24);
+	assert_true(ends.writer->seq.min_acked <= 24);
 	for (int i = 0; i < 200 && taken_count < 200; i++) {
 		take_all();
 		wire_run(&pair, 20 * APUS_NS_PER_MS);

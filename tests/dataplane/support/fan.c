@@ -300,9 +300,9 @@ void fan_init(struct fan *fan, uint32_t count, fan_expression_fn *expression, vo
 	for (uint32_t i = 0; options->reliable && i + 1 < count; i++) {
 		if (!is_reliable(fan, i))
 			continue;
-		fan->writer->states[i].net.awaited = false;
-		fan->writer->states[i].net.heard = fan->now;
-		fan->writer->states[i].net.ack_count = 1;
+		fan->writer->readers.states[i].net.awaited = false;
+		fan->writer->readers.states[i].net.heard = fan->now;
+		fan->writer->readers.states[i].net.ack_count = 1;
 	}
 	if (options->reliable)
 		fan_ack(fan, count - 1, 0, 0, 1);

@@ -132,7 +132,7 @@ static inline uint64_t lost_on_the_way(const struct apus_dp_reader *reader)
 /** True if every matched reliable reader has acknowledged everything up to seq. */
 static inline bool wire_is_acked(const struct apus_dp_writer *writer, apus_seq seq)
 {
-	return writer->min_acked >= seq;
+	return writer->seq.min_acked >= seq;
 }
 
 #endif

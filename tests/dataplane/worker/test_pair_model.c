@@ -274,7 +274,7 @@ static void step_write(void)
 	static const uint8_t kinds[] = {APUS_ALIVE,   APUS_ALIVE,      APUS_ALIVE,
 					APUS_ALIVE,   APUS_ALIVE,      APUS_ALIVE,
 					APUS_DISPOSE, APUS_UNREGISTER, APUS_DISPOSE_UNREGISTER};
-	apus_seq seq = e.writer->last + 1;
+	apus_seq seq = e.writer->seq.last + 1;
 	struct op op = {.source = (int64_t)(seq / 4 + 1 + rnd(6)) * SECOND,
 			.key = rnd(KEYS),
 			.kind = kinds[rnd(9)]};
@@ -284,7 +284,7 @@ static void step_write(void)
 		return;
 	ops[seq % OPS] = op;
 	if (wire_write_at(&p, &e, color, (int32_t)seq, (enum apus_change)op.kind, op.source) == 0)
-		assert_int_equal(e.writer->last, seq);
+		assert_int_equal(e.writer->seq.last, seq);
 }
 
 static bool wanted(const struct apus_select *s, const struct sample *x)
@@ -475,14 +475,14 @@ static enum apus_dp_verdict by_number(const void *context, const uint8_t *payloa
 /* Everything that was written arrives, once room is made for it. */
 static void drain(void)
 {
-	for (int i = 0; i < 20000 && m.applied < e.writer->last; i++) {
+	for (int i = 0; i < 20000 && m.applied < e.writer->seq.last; i++) {
 		while (lent_count)
 			step_return();
 		step_access(true);
 		let_time_pass(4);
 		catch_up();
 	}
-	assert_int_equal(m.applied, e.writer->last);
+	assert_int_equal(m.applied, e.writer->seq.last);
 	assert_int_equal(match()->net.window.lost + lost_on_the_way(match()->reader), 0);
 }
 

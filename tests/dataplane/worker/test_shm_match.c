@@ -128,7 +128,7 @@ static void test_in_order_once(void **state)
 	(void)state;
 	begin(&f, &keep_all);
 	match(&f);
-	assert_int_equal(f.e.writer->matched, 1); /* nothing is awaited */
+	assert_int_equal(f.e.writer->readers.matched, 1); /* nothing is awaited */
 	for (int32_t x = 1; x <= 1000; x++) {
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 		if (x % 5 == 0) {
@@ -160,8 +160,8 @@ static void test_one_timer_finds_a_lagging_reader(void **state)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 	assert_false(apus_dp_timer_armed(&f.e.writer->waiting.stream.timer));
 	wire_run(&f.p, 700 * APUS_NS_PER_MS);
-	assert_int_equal(f.e.writer->min_acked, 4);
-	assert_int_equal(f.e.writer->overdue, 6);
+	assert_int_equal(f.e.writer->seq.min_acked, 4);
+	assert_int_equal(f.e.writer->seq.overdue, 6);
 	end(&f);
 }
 
@@ -173,13 +173,13 @@ static void test_idle_time_is_no_silence(void **state)
 	(void)state;
 	o.reader_max_samples = 1;
 	begin(&f, &o);
-	f.e.writer->demote_ns = 100 * APUS_NS_PER_MS;
+	f.e.writer->readers.demote_ns = 100 * APUS_NS_PER_MS;
 	match(&f);
 	for (int32_t x = 1; x <= 2; x++) {
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
 		wire_run(&f.p, 300 * APUS_NS_PER_MS);
 	}
-	assert_int_equal(f.e.writer->min_acked, 1);
+	assert_int_equal(f.e.writer->seq.min_acked, 1);
 	assert_int_equal(apus_counter_get(&f.e.writer->counters.demotions), 0);
 	end(&f);
 }
@@ -458,7 +458,7 @@ static void test_writer_leaves(void **state)
 	match(&f);
 	for (int32_t x = 1; x <= 20; x++)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
-	assert_true(apus_dp_timer_armed(&f.e.writer->shm_timer));
+	assert_true(apus_dp_timer_armed(&f.e.writer->timers.shm));
 	wire_match(&f.p, &f.e, false, &f.o);
 	drop(&f);
 	wire_endpoints_fini(&f.p, &f.e);

@@ -64,7 +64,7 @@ static void test_same_address_writer(void **state)
 	wire_pair_init(&p, 1);
 	wire_endpoints_init(&p, &e, &options);
 	wire_match(&p, &e, true, &options);
-	assert_int_equal(e.writer->match_count, 1);
+	assert_int_equal(e.writer->readers.match_count, 1);
 	first = e.writer_snapshot;
 	second = calloc(1, sizeof(*second));
 	assert_non_null(second);
@@ -74,7 +74,7 @@ static void test_same_address_writer(void **state)
 	first->generation = second->generation + 1;
 	apus_dp_writer_publish(&p.epoch, &e.writer->port, first, &epoch);
 	turn(p.a.worker);
-	assert_int_equal(e.writer->match_count, 0);
+	assert_int_equal(e.writer->readers.match_count, 0);
 	assert_int_equal(wire_write(&p, &e, "RED", 1, APUS_ALIVE), 0);
 	assert_int_equal(apus_counter_get(&e.writer->counters.data_sent), 0);
 	free(second);

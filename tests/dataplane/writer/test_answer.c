@@ -341,7 +341,7 @@ static void test_group_of_different_age(void **state)
 {
 	(void)state;
 	open_writer(&grouped);
-	ends.writer->destinations[0].stream.announced = 4;
+	ends.writer->routes.destinations[0].stream.announced = 4;
 	REQUEST(0, 3, 3, 6);
 	REQUEST(1, 3, 3, 6);
 	pass(4 * MS);
@@ -374,7 +374,7 @@ static void test_late_askers_of_different_age(void **state)
 	(void)state;
 	o.vendor = 0x0110;
 	open_writer(&o);
-	ends.writer->destinations[0].stream.announced = 4;
+	ends.writer->routes.destinations[0].stream.announced = 4;
 	REQUEST(0, 3, 3, 6);
 	REQUEST(1, 3, 3, 6);
 	text = sent();
@@ -440,7 +440,7 @@ static void test_group_unproved(void **state)
 	o.secret = UINT64_C(0x123456789abcdef1);
 	open_writer(&o);
 	w = ends.writer;
-	first = w->first;
+	first = w->seq.first;
 	for (uint32_t i = 0; i < READERS; i++)
 		assert_true(apus_dp_writer_unproved(w, state_of(i)));
 	/* Forged, with numbers that anybody can guess who has seen one sample. */
@@ -459,7 +459,7 @@ static void test_group_unproved(void **state)
 	pass(MS);
 	(void)sent();
 	for (uint32_t i = 0; i < READERS; i++)
-		REQUEST(i, w->last, w->last);
+		REQUEST(i, w->seq.last, w->seq.last);
 	pass(4 * MS);
 	assert_null(strstr(sent(), "@7401"));
 	assert_int_equal(group_repairs(), 0);
@@ -469,8 +469,8 @@ static void test_group_unproved(void **state)
 	assert_int_equal(wire_write(&pair, &ends, "RED", 101, APUS_ALIVE), 0);
 	pass(MS);
 	(void)sent();
-	REQUEST(0, w->last, w->last);
-	REQUEST(2, w->last, w->last);
+	REQUEST(0, w->seq.last, w->seq.last);
+	REQUEST(2, w->seq.last, w->seq.last);
 	pass(4 * MS);
 	assert_non_null(strstr(sent(), "@7401"));
 	assert_int_equal(group_repairs(), 1);
@@ -479,8 +479,8 @@ static void test_group_unproved(void **state)
 	publish(READERS, &o);
 	assert_true(apus_dp_writer_unproved(w, state_of(2)));
 	(void)sent();
-	REQUEST(0, w->last, w->last);
-	REQUEST(2, w->last, w->last);
+	REQUEST(0, w->seq.last, w->seq.last);
+	REQUEST(2, w->seq.last, w->seq.last);
 	pass(4 * MS);
 	assert_null(strstr(sent(), "@7401"));
 	close_writer();

@@ -89,7 +89,7 @@ static bool is_for(const struct apus_wire_message *m, struct apus_eid reader, ui
 static void hear_gap(uint32_t r, const struct apus_wire_gap *gap, bool lost)
 {
 	assert_int_equal(gap->set.num_bits, 0);
-	assert_true(gap->set.base <= fan.writer->last + 1);
+	assert_true(gap->set.base <= fan.writer->seq.last + 1);
 	gaps++;
 	gaps_for_all += gap->reader.value == 0;
 	for (apus_seq q = gap->start; q < gap->set.base; q++) {
@@ -153,7 +153,7 @@ static void begin(const struct fan_options *o, uint64_t with_seed)
 static void write_one(void)
 {
 	int32_t x = (int32_t)dice(VALUES);
-	apus_seq seq = fan.writer->last + 1;
+	apus_seq seq = fan.writer->seq.last + 1;
 
 	for (uint32_t r = 0; r < READERS; r++)
 		accepted[r][seq] = passes(r, x);
@@ -166,7 +166,7 @@ static void acknowledge(void)
 	acks++;
 	for (uint32_t r = 0; fan.writer->config.reliable && r < READERS; r++)
 		if (!is_best_effort(r))
-			fan_ack(&fan, r, fan.writer->sent, 0, acks);
+			fan_ack(&fan, r, fan.writer->seq.sent, 0, acks);
 }
 
 static void check(uint32_t r)
@@ -184,14 +184,14 @@ static void stream(uint32_t loss, const struct fan_options *o, uint64_t with_see
 {
 	begin(o, with_seed);
 	loss_percent = loss;
-	while (fan.writer->last < SAMPLES) {
+	while (fan.writer->seq.last < SAMPLES) {
 		write_one();
 		if (dice(20) == 0)
 			fan_run(&fan, (int64_t)dice(10) * APUS_NS_PER_MS / 10);
 		if (dice(10) == 0)
 			acknowledge();
 		if (dice(200) == 0) {
-			if (fan.writer->sent < fan.writer->last)
+			if (fan.writer->seq.sent < fan.writer->seq.last)
 				fan_run(&fan, 3 * APUS_NS_PER_MS); /* the delay and two ticks */
 			acknowledge();
 			era++;
@@ -268,7 +268,7 @@ static void one_gap_one_datagram(void **state)
 		assert_int_equal(fan_write(&fan, "RED", 1000), 0);
 	fan_run(&fan, 10 * APUS_NS_PER_MS);
 	assert_int_equal(fan.datagrams, 0);
-	fan.writer->destinations[0].tally_due.ns = INT64_MAX; /* test_tally.c counts those */
+	fan.writer->routes.destinations[0].tally_due.ns = INT64_MAX; /* test_tally.c counts those */
 	assert_int_equal(fan_write(&fan, "RED", 3), 0);
 	assert_int_equal(fan_write(&fan, "RED", 4), 0);
 	assert_int_equal(fan.datagrams, 2);

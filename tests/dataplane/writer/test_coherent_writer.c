@@ -252,9 +252,10 @@ static void test_old_ends_become_gaps(void **state)
 
 	(void)state;
 	open_keeping(APUS_SCOPE_TOPIC, false);
-	write_sets(1 + ends[0].writer->marker_max);
+	write_sets(1 + ends[0].writer->sets.marker_max);
 	gaps = apus_counter_get(&ends[0].writer->counters.gaps);
-	ask_for_two(1 + ends[0].writer->marker_max); /* neither among the oldest nor the newest */
+	ask_for_two(1 +
+		    ends[0].writer->sets.marker_max); /* neither among the oldest nor the newest */
 	compare(NULL, 0);
 	assert_int_equal(apus_counter_get(&ends[0].writer->counters.gaps), gaps + 1);
 	close_writers();
@@ -318,7 +319,7 @@ static void test_many_sets_while_suspended(void **state)
 
 	(void)state;
 	open_keeping(APUS_SCOPE_TOPIC, false);
-	sets = (int)ends[0].writer->marker_max + 4;
+	sets = (int)ends[0].writer->sets.marker_max + 4;
 	apus_dp_worker_take_turn(pair.a.worker);
 	apus_dp_publisher_suspend(&publisher, pair.a.worker);
 	apus_dp_worker_end_turn(pair.a.worker);

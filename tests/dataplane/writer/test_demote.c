@@ -178,7 +178,7 @@ static void test_demoted_reader_returns(void **state)
 
 	(void)state;
 	demotes(true);
-	x = (int32_t)ends.writer->last + 1;
+	x = (int32_t)ends.writer->seq.last + 1;
 	repairs = counted(&ends.writer->counters.repairs);
 	gaps = counted(&ends.writer->counters.gaps);
 	/* It asks for what it missed first: that is gone, and all of it up to what is still there is one

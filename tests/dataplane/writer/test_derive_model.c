@@ -52,28 +52,32 @@ static void note(struct table *out)
 	struct apus_dp_writer *w = fan.writer;
 
 	memset(out, 0, sizeof(*out));
-	out->indexed_count = w->indexed_count;
-	out->open_count = w->locals.open_count;
-	out->owing_count = w->owing_count;
-	out->local_count = w->local_count;
+	out->indexed_count = w->readers.indexed_count;
+	out->open_count = w->routes.locals.open_count;
+	out->owing_count = w->readers.owing_count;
+	out->local_count = w->readers.local_count;
 	apus_dp_writer_settle(w);
-	out->min_acked = w->min_acked;
-	for (uint32_t i = 0; i < w->match_count; i++) {
-		const struct apus_dp_writer_state *s = &w->states[w->order[i]];
+	out->min_acked = w->seq.min_acked;
+	for (uint32_t i = 0; i < w->readers.match_count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->readers.order[i]];
 
-		out->indexed[i] = s->host.local &&
-				  apus_dp_writer_may_index(w, &w->destinations[s->destination]);
+		out->indexed[i] =
+			s->host.local &&
+			apus_dp_writer_may_index(w, &w->routes.destinations[s->destination]);
 		out->owes[i] = s->owing_at != 0;
 		if (apus_dp_is_reliable(s))
 			out->acked[i] = apus_dp_writer_acked_by(w, s);
 		if (s->owing_at) {
-			assert_int_equal(w->owing[s->owing_at - 1], w->order[i]);
-			assert_true(s->acked >=
-				    w->states[w->owing[(s->owing_at - 1 - (s->owing_at > 1)) / 2]]
-					    .acked);
+			assert_int_equal(w->readers.owing[s->owing_at - 1], w->readers.order[i]);
+			assert_true(
+				s->acked >=
+				w->readers
+					.states[w->readers.owing
+							[(s->owing_at - 1 - (s->owing_at > 1)) / 2]]
+					.acked);
 		}
-		for (uint32_t k = 0; k < w->locals.open_count; k++)
-			out->open[i] |= w->locals.at[k]->state == s;
+		for (uint32_t k = 0; k < w->routes.locals.open_count; k++)
+			out->open[i] |= w->routes.locals.at[k]->state == s;
 		assert_int_equal(out->open[i], s->host.local && !out->indexed[i]);
 	}
 }

@@ -91,9 +91,9 @@ static void settle(int wanted)
 	}
 	wire_run(&pair, 20 * APUS_NS_PER_MS);
 	assert_int_equal(taken, wanted);
-	assert_int_equal(ends.writer->min_acked, ends.writer->last);
-	assert_int_equal(ends.writer->destinations[0].stream.path->flight_bytes, 0);
-	assert_int_equal(ends.writer->destinations[0].stream.is_behind, 0);
+	assert_int_equal(ends.writer->seq.min_acked, ends.writer->seq.last);
+	assert_int_equal(ends.writer->routes.destinations[0].stream.path->flight_bytes, 0);
+	assert_int_equal(ends.writer->routes.destinations[0].stream.is_behind, 0);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.repairs), 0);
 }
 
@@ -104,14 +104,14 @@ static void rejected_samples_need_no_window(void **state)
 
 	(void)state;
 	open_pair("x >= 0");
-	s = &ends.writer->states[ends.writer->order[0]];
+	s = &ends.writer->readers.states[ends.writer->readers.order[0]];
 	for (int i = 0; i < MANY; i++)
 		write_one(-1);
-	assert_int_equal(ends.writer->destinations[s->destination].stream.is_behind, 0);
+	assert_int_equal(ends.writer->routes.destinations[s->destination].stream.is_behind, 0);
 	sent = pair.a_to_b.sent;
 	write_one(0);
 	assert_int_equal(pair.a_to_b.sent, sent + 1);
-	assert_int_equal(ends.writer->destinations[s->destination].stream.is_behind, 0);
+	assert_int_equal(ends.writer->routes.destinations[s->destination].stream.is_behind, 0);
 	settle(1);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.filtered), MANY);
 	close_pair();
@@ -124,19 +124,18 @@ static void passing_samples_mind_it(void **state)
 
 	(void)state;
 	open_pair("x >= 0");
-	s = &ends.writer->states[ends.writer->order[0]];
-	window = ends.writer->destinations[s->destination].stream.path->congestion.window_bytes =
-		APUS_DP_WINDOW_MIN_BYTES;
+	s = &ends.writer->readers.states[ends.writer->readers.order[0]];
+	window = ends.writer->routes.destinations[s->destination]
+			 .stream.path->congestion.window_bytes = APUS_DP_WINDOW_MIN_BYTES;
 	for (int i = 0; i < MANY / 2; i++) {
 		write_one(-1);
 		write_one(i);
 	}
-	assert_true(ends.writer->destinations[s->destination].stream.is_behind);
+	assert_true(ends.writer->routes.destinations[s->destination].stream.is_behind);
 	settle(MANY / 2);
 	/* Nothing was lost, so it has only grown. */
-	assert_true(
-		ends.writer->destinations[s->destination].stream.path->congestion.window_bytes >=
-		window);
+	assert_true(ends.writer->routes.destinations[s->destination]
+			    .stream.path->congestion.window_bytes >= window);
 	close_pair();
 }
 
@@ -163,14 +162,14 @@ static void lost_gaps_are_asked_for(void **state)
 
 	(void)state;
 	open_pair("x >= 0");
-	s = &ends.writer->states[ends.writer->order[0]];
+	s = &ends.writer->readers.states[ends.writer->readers.order[0]];
 	write_one(0);
 	settle(1);
 	lose_gaps();
 	/* The last of all: the writer waits for nobody, and repeats nothing. */
 	gaps = apus_counter_get(&ends.writer->counters.gaps);
 	wire_run(&pair, APUS_NS_PER_SEC);
-	assert_true(wire_is_acked(ends.writer, ends.writer->last));
+	assert_true(wire_is_acked(ends.writer, ends.writer->seq.last));
 	assert_int_equal(apus_counter_get(&ends.writer->counters.gaps), gaps);
 	assert_int_equal(s->owing_at, 0);
 	/* One round trip later. */
@@ -223,7 +222,7 @@ static void lost_sample_among_lost_gaps(void **state)
 	}
 	assert_int_equal(taken, 2);
 	wire_run(&pair, 20 * APUS_NS_PER_MS);
-	assert_true(wire_is_acked(ends.writer, ends.writer->last));
+	assert_true(wire_is_acked(ends.writer, ends.writer->seq.last));
 	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	close_pair();
 }

@@ -135,7 +135,7 @@ static void rejected_is_not_lost(bool is_set_later)
 	options.predicate = predicate;
 	options.signature = options.reader_signature = 1;
 	match();
-	ends.writer->destinations[0].target.state_count = 0; /* so that its DATA are plain */
+	ends.writer->routes.destinations[0].target.state_count = 0; /* so that its DATA are plain */
 	send_one("RED", 1);
 	assert_int_equal(taken(), 1);
 	lose_one("RED", -1);
@@ -206,9 +206,9 @@ static void begin_beyond_the_window(void)
 	options.max_samples = 1024;
 	match_filtered_sets();
 	begin();
-	ends.writer->destinations[0].stream.path->congestion.window_bytes =
+	ends.writer->routes.destinations[0].stream.path->congestion.window_bytes =
 		APUS_DP_WINDOW_MIN_BYTES;
-	while (!ends.writer->destinations[0].stream.is_behind)
+	while (!ends.writer->routes.destinations[0].stream.is_behind)
 		send_one("A", 0);
 }
 
@@ -224,7 +224,7 @@ static void expired_while_waiting_tears(void **state)
 		apus_dp_cache_set_expiry(
 			cache, i, (struct apus_mono){i == cache->tail ? pair.now.ns : INT64_MAX});
 	ends.writer->expires = true;
-	ends.writer->mixed_until = ends.writer->last;
+	ends.writer->mixed_until = ends.writer->seq.last;
 	send_one("C", 2);
 	end();
 	send_one("D", 4);

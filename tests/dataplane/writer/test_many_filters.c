@@ -109,7 +109,7 @@ static void hear_one(struct fan *f, uint32_t r, const struct apus_wire_message *
 	case APUS_WIRE_GAP:
 		end = s->gap.set.base;
 		assert_int_equal(s->gap.set.num_bits, 0);
-		assert_true(end <= f->writer->last + 1);
+		assert_true(end <= f->writer->seq.last + 1);
 		for (apus_seq q = s->gap.start; q < end; q++) {
 			if (accepted[r][q] && fate[r][q] != DATA)
 				fail_msg("reader %u is told that it does not want %lld", r,
@@ -185,7 +185,7 @@ static void begin(const struct fan_options *o, uint64_t with_seed)
 static bool write_one(void)
 {
 	int32_t x = (int32_t)dice(VALUES);
-	apus_seq seq = fan.writer->last + 1;
+	apus_seq seq = fan.writer->seq.last + 1;
 	int rc;
 
 	for (uint32_t r = 0; r < READERS; r++)
@@ -200,7 +200,7 @@ static void check_fates(uint32_t r, bool lossy)
 {
 	bool wanted_more = !lossy;
 
-	for (apus_seq q = fan.writer->last; q > 0; q--) {
+	for (apus_seq q = fan.writer->seq.last; q > 0; q--) {
 		wanted_more |= accepted[r][q];
 		if (accepted[r][q])
 			assert_int_equal(fate[r][q], DATA);
@@ -218,8 +218,8 @@ static void finish(void)
 		fan_run(&fan, APUS_NS_PER_MS);
 		answer_all();
 	}
-	assert_int_equal(fan.writer->min_acked, fan.writer->last);
-	assert_int_equal(fan.writer->owing_count, 0);
+	assert_int_equal(fan.writer->seq.min_acked, fan.writer->seq.last);
+	assert_int_equal(fan.writer->readers.owing_count, 0);
 	for (uint32_t r = 0; r < READERS; r++)
 		check_fates(r, lossy);
 	fan_fini(&fan);
@@ -231,7 +231,7 @@ static void stream(uint32_t loss, bool change, const struct fan_options *o, uint
 
 	begin(o, with_seed);
 	loss_percent = loss;
-	while (fan.writer->last < SAMPLES) {
+	while (fan.writer->seq.last < SAMPLES) {
 		if (!write_one()) {
 			assert_true(++refused < 100 * SAMPLES);
 			fan_run(&fan, APUS_NS_PER_MS);
@@ -245,7 +245,7 @@ static void stream(uint32_t loss, bool change, const struct fan_options *o, uint
 		if (change && dice(200) == 0) {
 			era++;
 			/* What is held is judged when it is sent. */
-			if (fan.writer->sent < fan.writer->last)
+			if (fan.writer->seq.sent < fan.writer->seq.last)
 				fan_run(&fan, APUS_NS_PER_MS + 2 * APUS_DP_WHEEL_TICK_NS);
 			fan_refilter(&fan, expression);
 		}
@@ -322,13 +322,13 @@ static void rejected_samples_cost_nothing(void **state)
 	for (int i = 0; i < 1000; i++)
 		assert_int_equal(fan_write(&fan, "RED", 1000), 0);
 	assert_int_equal(fan.datagrams, 0);
-	assert_int_equal(fan.writer->min_acked, 1000);
+	assert_int_equal(fan.writer->seq.min_acked, 1000);
 	assert_int_equal(apus_counter_get(&fan.writer->counters.filtered), 1000 * READERS);
 	/* One reader's sample is one datagram: GAP, DATA, HEARTBEAT. */
 	assert_int_equal(fan_write(&fan, "RED", 3), 0);
 	assert_int_equal(fan.datagrams, 1);
-	assert_int_equal(fan.writer->min_acked, 1000);
-	assert_int_equal(fan.writer->owing_count, 1);
+	assert_int_equal(fan.writer->seq.min_acked, 1000);
+	assert_int_equal(fan.writer->readers.owing_count, 1);
 	/* The others are told once, some a millisecond. */
 	while (fan.datagrams == 1)
 		fan_run(&fan, APUS_NS_PER_MS / 10);
@@ -336,7 +336,7 @@ static void rejected_samples_cost_nothing(void **state)
 	fan_run(&fan, 6 * APUS_NS_PER_MS);
 	assert_in_range(fan.datagrams, READERS, READERS + 3);
 	fan_ack(&fan, 3, 1001, 0, 2);
-	assert_int_equal(fan.writer->min_acked, 1001);
+	assert_int_equal(fan.writer->seq.min_acked, 1001);
 	fan.datagrams = 0;
 	fan_run(&fan, 50 * APUS_NS_PER_MS);
 	assert_int_equal(fan.datagrams, 0);

@@ -303,8 +303,8 @@ static void test_inline_qos_with_any_payload(void **state)
 	wire_pair_init_as(&pair, 3, 0x01ee, 3000);
 	wire_endpoints_init(&pair, &ends, &o);
 	match(wanted, 1);
-	ends.writer->inline_list = long_list;
-	ends.writer->inline_bytes = sizeof(long_list);
+	ends.writer->readers.inline_list = long_list;
+	ends.writer->readers.inline_bytes = sizeof(long_list);
 	for (uint32_t bytes = 1000; bytes <= 2400; bytes += 7) {
 		uint32_t payload = 0;
 

@@ -70,7 +70,7 @@ static void an_honest_reader_gets_everything(void **state)
 		wire_match(&p, &e, true, &options);
 		wire_run(&p, 3 * APUS_NS_PER_SEC);
 		assert_false(apus_dp_writer_unproved(e.writer, state_of(&e)));
-		assert_true(wire_is_acked(e.writer, e.writer->last));
+		assert_true(wire_is_acked(e.writer, e.writer->seq.last));
 		assert_int_equal(count(&e.reader->counters.results[APUS_DP_STORED]), 20);
 		wire_endpoints_fini(&p, &e);
 		wire_pair_fini(&p);
@@ -93,10 +93,10 @@ static void without_an_answer_only_challenges_leave(void **state)
 	/* Requests for real numbers and for none come to nothing but another challenge. */
 	for (apus_seq base = 0; base <= 1; base++)
 		assert_int_equal(answer(&p, &e, base, 9), APUS_DP_ANSWER_MATCHED);
-	assert_int_equal(answer(&p, &e, e.writer->first, 9), APUS_DP_ANSWER_MATCHED);
+	assert_int_equal(answer(&p, &e, e.writer->seq.first, 9), APUS_DP_ANSWER_MATCHED);
 	assert_int_equal(count(&e.writer->counters.data_sent), 0);
 	assert_int_equal(count(&e.writer->counters.gaps), 0);
-	assert_true(state_of(&e)->acked < e.writer->first);
+	assert_true(state_of(&e)->acked < e.writer->seq.first);
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
 }
@@ -116,7 +116,7 @@ static void the_challenge_is_proof_from_anywhere(void **state)
 	assert_int_equal(answer(&p, &e, state_of(&e)->net.proof.challenge + 1, 9),
 			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
 	/* Once is enough; what follows is an ordinary request. */
-	assert_int_equal(answer(&p, &e, e.writer->first, 9), APUS_DP_ANSWER_MATCHED);
+	assert_int_equal(answer(&p, &e, e.writer->seq.first, 9), APUS_DP_ANSWER_MATCHED);
 	assert_int_equal(count(&e.writer->counters.data_sent), 1);
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
@@ -134,8 +134,8 @@ static void a_written_number_is_proof_from_its_host_only(void **state)
 	wire_match(&p, &e, true, &options);
 	wire_run(&p, APUS_NS_PER_MS);
 	host = state_of(&e)->net.addr.ip[15];
-	assert_int_equal(answer(&p, &e, e.writer->first + 1, host + 1), APUS_DP_ANSWER_MATCHED);
-	assert_int_equal(answer(&p, &e, e.writer->first + 1, host),
+	assert_int_equal(answer(&p, &e, e.writer->seq.first + 1, host + 1), APUS_DP_ANSWER_MATCHED);
+	assert_int_equal(answer(&p, &e, e.writer->seq.first + 1, host),
 			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
@@ -155,8 +155,8 @@ static void written_numbers_are_guessed_once(void **state)
 		wire_match(&p, &e, true, &options);
 		wire_run(&p, APUS_NS_PER_MS);
 		host = state_of(&e)->net.addr.ip[15];
-		answer(&p, &e, above ? e.writer->last + 2 : e.writer->first - 1, host);
-		assert_int_equal(answer(&p, &e, e.writer->first, host), APUS_DP_ANSWER_MATCHED);
+		answer(&p, &e, above ? e.writer->seq.last + 2 : e.writer->seq.first - 1, host);
+		assert_int_equal(answer(&p, &e, e.writer->seq.first, host), APUS_DP_ANSWER_MATCHED);
 		wire_endpoints_fini(&p, &e);
 		wire_pair_fini(&p);
 	}

@@ -378,14 +378,14 @@ static void the_clock_of_a_member_hides_no_queue(void **state)
 	begin(2, no_filter, (struct fan_options){.reliable = true, .depth = 1});
 	enable_reports();
 	form_group();
-	st = &fan.writer->destinations[0].stream;
+	st = &fan.writer->routes.destinations[0].stream;
 	for (uint32_t i = 0; i < 2; i++) {
 		struct apus_wire_report r = {.is_answer = true};
 
 		write_x(1);
-		fan.writer->stamp = fan.now.ns + APUS_NS_PER_US; /* as a PING takes it */
-		r.checkpoint =
-			(struct apus_wire_checkpoint){fan.writer->stamp, st->sent_bytes, i + 1};
+		fan.writer->flow.stamp = fan.now.ns + APUS_NS_PER_US; /* as a PING takes it */
+		r.checkpoint = (struct apus_wire_checkpoint){fan.writer->flow.stamp, st->sent_bytes,
+							     i + 1};
 		r.kept_bytes = (uint32_t)st->sent_bytes;
 		r.arrival_us = (uint32_t)(fan.now.ns / APUS_NS_PER_US) + 500 - i * 1000000;
 		fan.now.ns += i ? 50 * MS : MS;
@@ -533,12 +533,12 @@ static void readers_that_fall_silent_together_cost_one_plan(void **state)
 	(void)state;
 	begin(32, no_filter, (struct fan_options){.reliable = true});
 	fan.hear = NULL;
-	fan.writer->demote_ns = 500 * MS;
+	fan.writer->readers.demote_ns = 500 * MS;
 	write_x(1);
-	stamp = fan.writer->stamp;
+	stamp = fan.writer->flow.stamp;
 	fan_run(&fan, 1000 * MS);
-	assert_int_equal(fan.writer->demoted_count, fan.count);
-	assert_in_range(fan.writer->stamp - stamp, 0, fan.count);
+	assert_int_equal(fan.writer->readers.demoted_count, fan.count);
+	assert_in_range(fan.writer->flow.stamp - stamp, 0, fan.count);
 }
 
 /* A new plan moves the streams through `paused`, which costs several cache misses for each. */
@@ -548,14 +548,14 @@ static void a_newcomer_leaves_other_streams_alone(void **state)
 	for (uint32_t per_address = 1; per_address <= 2; per_address++) {
 		begin(4, no_filter,
 		      (struct fan_options){.reliable = true, .per_address = per_address});
-		fan.writer->states[3].net.awaited = true;
+		fan.writer->readers.states[3].net.awaited = true;
 		apus_dp_writer_derive(fan.writer, NULL);
 		write_x(1);
-		fan.writer->paused[0].writer = NULL;
+		fan.writer->routes.paused[0].writer = NULL;
 		fan_ack(&fan, 3, 0, 0, 2);
-		assert_int_equal(fan.writer->paused[0].writer == NULL, per_address == 1);
-		assert_int_equal(fan.writer->network_count, 4 / per_address);
-		assert_int_equal(fan.writer->owing_count, 4);
+		assert_int_equal(fan.writer->routes.paused[0].writer == NULL, per_address == 1);
+		assert_int_equal(fan.writer->routes.network_count, 4 / per_address);
+		assert_int_equal(fan.writer->readers.owing_count, 4);
 		sent_count = 0;
 		write_x(2);
 		for (uint32_t address = 0; address < 4 / per_address; address++)

@@ -184,7 +184,7 @@ static void a_reader_asks_for_the_tally(void **state)
 	write_one(0, 1);
 	send_tallies(false);
 	run(50 * MS);
-	assert_int_equal(ends.writer->min_acked, ends.writer->sent);
+	assert_int_equal(ends.writer->seq.min_acked, ends.writer->seq.sent);
 	assert_int_equal(lost_on_the_way(ends.reader), 0);
 	send_tallies(true);
 	run(500 * MS);
@@ -220,7 +220,7 @@ static void a_reader_asks_until_it_reaches_the_tally(void **state)
 	wire_set(&pair, 100, 0, 0);
 	write_one(0, -1);
 	run(500 * MS);
-	give_tally(ends.writer->sent + 1, (int64_t)passed);
+	give_tally(ends.writer->seq.sent + 1, (int64_t)passed);
 	assert_int_equal(count_lost(), 0);
 	wire_set(&pair, 0, 0, 0);
 	run(2000 * MS);
@@ -234,7 +234,7 @@ static void overtaken_samples_count_once(void **state)
 	uint32_t first, end;
 
 	begin(*state, 1);
-	ends.writer->destinations[0].target.reader.value = 0; /* as for a group */
+	ends.writer->routes.destinations[0].target.reader.value = 0; /* as for a group */
 	write_without_faults();
 	first = pair.a_to_b.tail;
 	for (int i = 0; i < 100; i++)
@@ -370,7 +370,8 @@ static void only_a_pause_costs_datagrams(void **state)
 		assert_int_equal(pair.a_to_b.sent, 20);
 		run(25000 * MS);
 		assert_in_range(pair.a_to_b.sent, 30, 40);
-		assert_false(apus_dp_timer_armed(&ends.writer->destinations[0].stream.timer));
+		assert_false(
+			apus_dp_timer_armed(&ends.writer->routes.destinations[0].stream.timer));
 		assert_int_equal(count_lost(), 0);
 		finish();
 	}
@@ -434,7 +435,7 @@ static void a_filter_that_the_writer_learns_late_loses_nothing(void **state)
 	match_reader(false);
 	match_reader(true);
 	run(200 * MS);
-	ends.writer->destinations[0].target.reader.value = 0; /* as for a group */
+	ends.writer->routes.destinations[0].target.reader.value = 0; /* as for a group */
 	send_tallies(false);
 	write_some(100, 4);
 	run(10 * MS);
@@ -477,7 +478,7 @@ static void a_false_tally_counts_nothing_and_blocks_nothing(void **state)
 	begin(&(struct scene){0}, 1);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(counts); i++) {
 		write_without_faults();
-		give_tally(ends.writer->sent + 1, counts[i]);
+		give_tally(ends.writer->seq.sent + 1, counts[i]);
 		give_tally(APUS_WIRE_SEQ_MAX, counts[i]);
 		write_without_faults();
 		run(50 * MS);

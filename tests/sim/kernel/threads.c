@@ -264,6 +264,11 @@ static int unlock_futex(_Atomic uint32_t *word)
 	return 0;
 }
 
+/* Virtual threads share one thread pointer, by which a biased lock knows its owner. */
+void __wrap_apus_biased_locks_enable(void)
+{
+}
+
 /* The real function spins first, in vain while the holder cannot run. */
 void __wrap_apus_lock_wait(struct apus_lock *lock)
 {

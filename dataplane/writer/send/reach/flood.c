@@ -77,7 +77,7 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	APUS_DP_EACH_MATCH (s, w)
 		if (s->net.reach.place == APUS_DP_APART)
 			s->net.reach.alone = apus_dp_reach_quality(w, s, v);
-	w->reach.spared_rate = apus_dp_reach_rate(w, &w->states[w->reach.suspect], v);
+	w->reach.spared_rate = apus_dp_reach_rate(w, &w->readers.states[w->reach.suspect], v);
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
@@ -85,7 +85,7 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
  * one of its packets goes right behind a burst, where a flood leaves no room. A drain gets none. */
 void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 {
-	const struct apus_dp_writer_state *s = &w->states[w->reach.suspect];
+	const struct apus_dp_writer_state *s = &w->readers.states[w->reach.suspect];
 	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
 
 	if (!s->net.reach.place || !st->is_behind ||
@@ -93,7 +93,7 @@ void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 	    !(st->path->congestion.has_competed || is_capped(st)))
 		return;
 	w->reach.followed_at = now;
-	(void)apus_dp_writer_send_backlog(w, &w->destinations[s->destination], 1, now);
+	(void)apus_dp_writer_send_backlog(w, &w->routes.destinations[s->destination], 1, now);
 }
 
 static bool has_slowed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
@@ -149,7 +149,7 @@ void apus_dp_reach_test_flood(struct apus_dp_writer *w, struct survey *v)
 		spare(w, v);
 	else if (w->reach.flood == APUS_DP_FLOOD_EXPOSED)
 		expose(w, v);
-	else if (w->states[w->reach.suspect].net.reach.place <= APUS_DP_JOINING) {
+	else if (w->readers.states[w->reach.suspect].net.reach.place <= APUS_DP_JOINING) {
 		set_flood(w, APUS_DP_FLOOD_NO, v);
 		w->reach.is_tested = false;
 	}

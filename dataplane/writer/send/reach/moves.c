@@ -25,7 +25,7 @@ void apus_dp_reach_probe(struct apus_dp_writer *w, const struct apus_dp_writer_s
 void apus_dp_reach_hurry(struct apus_dp_writer *w, struct apus_mono now)
 {
 	w->reach.due.ns = apus_seq_min(w->reach.due.ns, now.ns + HURRY_NS);
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->reach_timer, w->reach.due);
+	apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.reach, w->reach.due);
 }
 
 /* The caller derives a new plan afterwards. */

@@ -46,7 +46,7 @@ static inline bool is_on_trial(const struct apus_dp_reach *r)
 static inline bool is_in_group(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return s->net.reach.place &&
-	       apus_dp_addr_is_multicast(&w->destinations[s->destination].addr);
+	       apus_dp_addr_is_multicast(&w->routes.destinations[s->destination].addr);
 }
 
 /* The stream of a reader's group, whether the reader is in it or not. NULL: the group rests. */
@@ -71,7 +71,7 @@ static inline bool is_capped(const struct apus_dp_stream *st)
 
 static inline bool is_history_full(const struct apus_dp_writer *w)
 {
-	return w->sent - w->min_acked >=
+	return w->seq.sent - w->seq.min_acked >=
 	       apus_dp_cache_capacity(&w->cache) - apus_dp_cache_capacity(&w->cache) / 4;
 }
 

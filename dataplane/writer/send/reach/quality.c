@@ -27,10 +27,10 @@ struct apus_dp_quality apus_dp_reach_quality(const struct apus_dp_writer *w,
 
 	/* A standard reader does not request what KEEP_LAST has replaced. Its lag shows its queue. */
 	if (s->rules == APUS_DP_RULES_STANDARD && w->cache.limits.depth &&
-	    !apus_dp_is_filtered(s) && w->sent > w->reach.round_seq)
+	    !apus_dp_is_filtered(s) && w->seq.sent > w->reach.round_seq)
 		q.queue = APUS_DP_REACH_ROUND_NS / 1e9f *
 			  (float)apus_seq_max(v->confirmed - s->net.confirmed - 1, 0) /
-			  (float)(w->sent - w->reach.round_seq);
+			  (float)(w->seq.sent - w->reach.round_seq);
 	return q;
 }
 
