@@ -81,6 +81,10 @@ static void open_writer(bool reliable, int64_t max_blocking_ns)
 	writer.type = &apus_shape_type;
 	writer.plan = &ends.plan;
 	writer.representation = APUS_XCDR1;
+	ends.writer->config.type = writer.type;
+	ends.writer->config.plan = writer.plan;
+	ends.writer->config.representation = writer.representation;
+	apus_dp_writer_replan(ends.writer);
 	writer.max_blocking_ns = max_blocking_ns;
 	writer.fork_count = apus_dp_fork_count;
 }

@@ -225,6 +225,7 @@ static void expired_while_waiting_tears(void **state)
 			cache, i, (struct apus_mono){i == cache->tail ? pair.now.ns : INT64_MAX});
 	ends.writer->expires = true;
 	ends.writer->mixed_until = ends.writer->seq.last;
+	apus_dp_writer_replan(ends.writer);
 	send_one("C", 2);
 	end();
 	send_one("D", 4);
