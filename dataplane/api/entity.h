@@ -116,7 +116,9 @@ struct apus_reader {
 	const struct apus_type *type;
 	/* The arena of apus_take_next() and its like. A declared one lies directly after this struct. */
 	uint8_t *values;
-	uint32_t small_values;            /* see value.c */
+	struct apus_wire_fixed fixed;     /* see struct apus_dp_values */
+	bool has_spare_arenas;            /* see value.c */
+	uint32_t small_values;            /* likewise */
 	struct apus_budget *value_budget; /* NULL unless the arena follows use */
 	uint32_t value_bytes;
 	uint32_t fork_count;
@@ -146,6 +148,37 @@ struct apus_reader {
 int apus_dp_decode_value(struct apus_reader *r, const struct apus_sample *s, void *value_out);
 /** Frees the reader's arena if that follows use. */
 void apus_dp_free_values(struct apus_reader *r);
+
+/** A larger arena is freed when it has been too large for long. */
+#define APUS_DP_LARGE_ARENA_BYTES (1 << 20)
+
+/** A call of apus_take_many(). */
+struct apus_dp_value_take {
+	struct apus_dp_values values;
+	struct apus_reader *reader;
+};
+
+/* value.c has the slow parts of such a call. */
+bool apus_dp_extend_arena(struct apus_dp_values *values, uint32_t payload_bytes);
+void apus_dp_free_spare_arenas(struct apus_reader *r);
+void apus_dp_note_arena_use(struct apus_reader *r, uint32_t bytes);
+
+static APUS_ALWAYS_INLINE void apus_dp_begin_values(struct apus_reader *r, void *values,
+						    struct apus_sample_info *infos, uint32_t max,
+						    struct apus_dp_value_take *take_out)
+{
+	if (APUS_UNLIKELY(r->has_spare_arenas))
+		apus_dp_free_spare_arenas(r);
+	*take_out = (struct apus_dp_value_take){{.next = values,
+						 .max = max,
+						 .infos = infos,
+						 .type = r->type,
+						 .fixed = r->fixed,
+						 .arena = r->values,
+						 .arena_bytes = r->value_bytes,
+						 .extend = apus_dp_extend_arena},
+						r};
+}
 
 /** Every call that writes a change begins with this, without the worker lock: the
  *  first one gives the writer's idle matches their route. */

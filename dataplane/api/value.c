@@ -2,6 +2,9 @@
 /*
  * The calls of a reader that give values instead of payloads (include/apus/reader.h). The arena is
  * the caller's for as long as the value is in use, so the turn is not held while it is filled.
+ *
+ * An arena that follows use is a list of blocks. apus_take_many() adds a larger block when the newest one is
+ * full, because its earlier values point into the others. Its next call frees those.
  */
 #include "base/error.h"
 #include "wire/cdr/transcode.h"
@@ -13,21 +16,89 @@
 
 #define FIRST_BYTES 1024
 /* A large arena is freed after so many values in a row that need less than a quarter of it. */
-#define LARGE_BYTES  (1 << 20)
 #define SMALL_VALUES 256
 
 /* apus_type_decode() or apus_type_view(). */
 typedef int decode_fn(const struct apus_type *type, const void *payload, size_t payload_bytes,
 		      bool key_only, void *sample, void *arena, size_t arena_bytes);
 
+struct block {
+	struct block *older;
+	size_t bytes;
+	uint8_t room[];
+};
+
+static struct block *newest_block(const struct apus_reader *r)
+{
+	return r->values ? APUS_CONTAINER_OF(r->values, struct block, room) : NULL;
+}
+
+static void free_blocks(struct apus_reader *r, struct block *b)
+{
+	for (struct block *older; b; b = older) {
+		older = b->older;
+		apus_budget_refund(r->value_budget, b->bytes);
+		free(b);
+	}
+}
+
+static bool add_block(struct apus_reader *r, uint64_t bytes)
+{
+	struct block *b;
+
+	if (!apus_budget_charge(r->value_budget, bytes))
+		return false;
+	b = malloc(sizeof(*b) + bytes);
+	if (!b) {
+		apus_budget_refund(r->value_budget, bytes);
+		return false;
+	}
+	*b = (struct block){newest_block(r), bytes};
+	r->values = b->room;
+	r->value_bytes = (uint32_t)bytes;
+	return true;
+}
+
 void apus_dp_free_values(struct apus_reader *r)
 {
 	if (!r->value_budget)
 		return;
-	free(r->values);
-	apus_budget_refund(r->value_budget, r->value_bytes);
+	free_blocks(r, newest_block(r));
 	r->values = NULL;
 	r->value_bytes = r->small_values = 0;
+	r->has_spare_arenas = false;
+}
+
+void apus_dp_free_spare_arenas(struct apus_reader *r)
+{
+	if (r->small_values >= SMALL_VALUES) {
+		apus_dp_free_values(r);
+		return;
+	}
+	free_blocks(r, newest_block(r)->older);
+	newest_block(r)->older = NULL;
+	r->has_spare_arenas = false;
+}
+
+void apus_dp_note_arena_use(struct apus_reader *r, uint32_t bytes)
+{
+	r->small_values = r->value_budget && bytes < r->value_bytes / 4 ? r->small_values + 1 : 0;
+	r->has_spare_arenas |= r->small_values >= SMALL_VALUES;
+}
+
+bool apus_dp_extend_arena(struct apus_dp_values *values, uint32_t payload_bytes)
+{
+	struct apus_reader *r =
+		APUS_CONTAINER_OF(values, struct apus_dp_value_take, values)->reader;
+	const uint64_t bytes = 2 * (uint64_t)r->value_bytes + FIRST_BYTES + payload_bytes;
+
+	if (!r->value_budget || bytes > INT_MAX ||
+	    bytes > apus_budget_left(r->value_budget->parent) || !add_block(r, bytes))
+		return false;
+	r->has_spare_arenas = true;
+	values->arena = r->values;
+	values->arena_bytes = r->value_bytes;
+	return true;
 }
 
 /* Doubles the arena, to at least `least_bytes` and at most what the budget has left. Its contents
@@ -44,14 +115,7 @@ static bool grow(struct apus_reader *r, uint64_t least_bytes)
 		left_bytes = apus_budget_left(r->value_budget);
 	bytes = bytes < left_bytes ? bytes : left_bytes;
 	bytes = bytes < INT_MAX ? bytes : INT_MAX;
-	if (bytes <= old_bytes || !apus_budget_charge(r->value_budget, bytes))
-		return false;
-	r->values = malloc(bytes);
-	if (r->values)
-		r->value_bytes = (uint32_t)bytes;
-	else
-		apus_budget_refund(r->value_budget, bytes);
-	return r->values != NULL;
+	return bytes > old_bytes && add_block(r, bytes);
 }
 
 static int refuse(struct apus_reader *r, const struct apus_sample *s, int rc)
@@ -107,9 +171,9 @@ static APUS_ALWAYS_INLINE int decode_with(struct apus_reader *r, const struct ap
 {
 	int rc = decode_once(r, s, value_out, decode);
 
-	if (APUS_UNLIKELY(r->value_bytes > LARGE_BYTES) && r->value_budget) {
-		r->small_values = (uint32_t)rc < r->value_bytes / 4 ? r->small_values + 1 : 0;
-		if (r->small_values == SMALL_VALUES) {
+	if (APUS_UNLIKELY(r->value_bytes > APUS_DP_LARGE_ARENA_BYTES)) {
+		apus_dp_note_arena_use(r, (uint32_t)rc);
+		if (r->small_values >= SMALL_VALUES) {
 			apus_dp_free_values(r);
 			rc = APUS_ELIMIT;
 		}
@@ -122,7 +186,6 @@ int apus_dp_decode_value(struct apus_reader *r, const struct apus_sample *s, voi
 	return decode_with(r, s, value_out, apus_type_decode);
 }
 
-/* Returns 1, or an error. */
 static int copy_out(struct apus_reader *r, struct apus_sample *s, void *value_out,
 		    struct apus_sample_info *info_out)
 {

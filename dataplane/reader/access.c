@@ -297,15 +297,13 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_history *h,
 	}
 }
 
-/* Returns true if the walk has yet to finish the entry. Until then sample_rank is its index + 1. */
-static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_walk *walk,
-				    uint32_t idx, struct apus_sample *restrict out)
+/* Describes and pins an entry of a walk. Returns true if the walk has yet to finish the entry. Until then
+ * sample_rank is its index + 1. */
+static APUS_ALWAYS_INLINE bool pick(struct apus_dp_history *h, struct apus_dp_walk *walk,
+				    uint32_t idx, struct apus_sample_info *restrict info)
 {
-	struct apus_dp_history *h = &r->inbox.history;
 	const struct apus_dp_sample *e = &h->entries[idx];
 	struct apus_dp_instance *i = apus_dp_history_instance(h, e);
-	struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
-	struct apus_sample_info *info = &out->info;
 	const bool is_unfinished = apus_dp_walk_lend(h, walk, i, idx);
 
 	describe(h, e, apus_dp_history_handle(i), i->state, info);
@@ -313,8 +311,20 @@ static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_wal
 		info->view_new = i->view_new;
 		info->sample_rank = (int32_t)idx + 1;
 	}
+	return is_unfinished;
+}
+
+/* The same with a loan. */
+static APUS_ALWAYS_INLINE bool lend(struct apus_dp_reader *r, struct apus_dp_walk *walk,
+				    uint32_t idx, struct apus_sample *restrict out)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+	const struct apus_dp_sample *e = &h->entries[idx];
+	struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
+	const bool is_unfinished = pick(h, walk, idx, &out->info);
+
 	if (APUS_UNLIKELY(!e->valid_data))
-		slot = key_payload(r, i);
+		slot = key_payload(r, apus_dp_history_instance(h, e));
 	else if (!walk->take)
 		slot->holders++;
 	apus_dp_loan_open(r, slot, e->instance_idx, out);
@@ -371,18 +381,23 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 	return count || is_exhausted || max == 0 ? (int)count : APUS_ELIMIT;
 }
 
+/* A sample of another reader of the group may be next (DDS 1.4 §2.2.2.5.3.8). */
+static bool takes_singly(const struct apus_dp_reader *r)
+{
+	const struct apus_dp_subscriber *g = r->config.subscriber;
+
+	return g && g->ordered_access && g->access_scope == APUS_SCOPE_GROUP;
+}
+
 static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, const struct apus_select *select,
 					 const struct apus_dp_predicate *query, bool take,
 					 struct apus_mono now, struct apus_sample *out,
 					 uint32_t max)
 {
-	const struct apus_dp_subscriber *g = r->config.subscriber;
 	struct selection s;
 
-	/* A sample of another reader of the group may be next (DDS 1.4 §2.2.2.5.3.8). */
-	if (g && g->ordered_access && g->access_scope == APUS_SCOPE_GROUP)
-		max = 1;
-	return access_history(r, select_of(r, select, query, &s), take, now, out, 0, max);
+	return access_history(r, select_of(r, select, query, &s), take, now, out, 0,
+			      takes_singly(r) ? 1 : max);
 }
 
 /* ---- taking everything ---------------------------------------------------------------------- */
@@ -401,6 +416,38 @@ static APUS_ALWAYS_INLINE bool is_plain_run(const struct apus_dp_history *h,
 	return true;
 }
 
+/* True if a take of everything may do without a walk. */
+static APUS_ALWAYS_INLINE bool needs_no_walk(const struct apus_dp_reader *r)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+
+	return APUS_LIKELY(!h->is_indexed && !h->options.by_source &&
+			   (h->options.by_instance || h->instances.keys.count <= 1) &&
+			   !apus_dp_inbox_is_sweeping(&r->inbox));
+}
+
+/* Takes an entry out of the list of all entries, and frees it. Returns the next entry of its instance. */
+static APUS_ALWAYS_INLINE uint32_t pop(struct apus_dp_history *h, struct apus_dp_sample *all,
+				       uint32_t idx)
+{
+	struct apus_dp_sample *e = &all[idx];
+	const uint32_t prev = e->prev, next = e->next;
+
+	*(APUS_LIKELY(prev == APUS_DP_NONE) ? &h->first : &all[prev].next) = next;
+	*(next == APUS_DP_NONE ? &h->last : &all[next].prev) = prev;
+	apus_dp_history_free_entry(h, e, idx);
+	return e->instance_next;
+}
+
+/* Follows the popping of an instance's oldest `count` entries. `idx` is the next one. */
+static APUS_ALWAYS_INLINE void end_pops(struct apus_dp_sample *all, struct apus_dp_instance *i,
+					uint32_t idx, uint32_t count)
+{
+	i->sample_count -= count;
+	i->first = idx;
+	*(idx == APUS_DP_NONE ? &i->last : &all[idx].instance_prev) = APUS_DP_NONE;
+}
+
 /* Takes the oldest instances, each as one run, until one needs the walk. Returns the number of samples.
  * `max` loans are reserved. */
 static APUS_ALWAYS_INLINE uint32_t take_runs(struct apus_dp_reader *r, struct apus_mono now,
@@ -413,29 +460,24 @@ static APUS_ALWAYS_INLINE uint32_t take_runs(struct apus_dp_reader *r, struct ap
 	while (left) {
 		uint32_t idx = h->first;
 		struct apus_dp_instance *i = apus_dp_history_instance(h, &all[idx]);
-		uint32_t count = max > 1 && i->sample_count < left ? i->sample_count : left;
+		const uint32_t count = max > 1 && i->sample_count < left ? i->sample_count : left;
 		const apus_instance handle = apus_dp_history_handle(i);
+		uint32_t rank = count;
 
 		if (!is_plain_run(h, i, count, now))
 			break;
 		left -= count;
-		i->sample_count -= count;
 		i->pins += count;
 		do {
-			struct apus_dp_sample *e = &all[idx];
-			const uint32_t prev = e->prev, next = e->next;
+			const struct apus_dp_sample *e = &all[idx];
 
 			describe(h, e, handle, APUS_STATE_ALIVE, &out->info);
-			out->info.sample_rank = (int32_t)--count;
+			out->info.sample_rank = (int32_t)--rank;
 			apus_dp_loan_open(r, apus_dp_slot_of(e->record.slot_ref), e->instance_idx,
 					  out++);
-			*(APUS_LIKELY(prev == APUS_DP_NONE) ? &h->first : &all[prev].next) = next;
-			*(next == APUS_DP_NONE ? &h->last : &all[next].prev) = prev;
-			apus_dp_history_free_entry(h, e, idx);
-			idx = e->instance_next;
-		} while (count);
-		i->first = idx;
-		*(idx == APUS_DP_NONE ? &i->last : &all[idx].instance_prev) = APUS_DP_NONE;
+			idx = pop(h, all, idx);
+		} while (rank);
+		end_pops(all, i, idx, count);
 	}
 	h->sample_count -= max - left;
 	h->loan_count += max - left;
@@ -460,10 +502,7 @@ int apus_dp_reader_take(struct apus_dp_reader *r, struct apus_mono now,
 	if (APUS_UNLIKELY(r->config.subscriber))
 		return access_selected(r, NULL, NULL, true, now, samples_out, max);
 	count = h->sample_count < max ? h->sample_count : max;
-	if (APUS_UNLIKELY(count == 0 || count > r->loans_used - h->loan_count || h->is_indexed ||
-			  h->options.by_source ||
-			  (!h->options.by_instance && h->instances.keys.count > 1) ||
-			  apus_dp_inbox_is_sweeping(&r->inbox)))
+	if (APUS_UNLIKELY(count == 0 || count > r->loans_used - h->loan_count || !needs_no_walk(r)))
 		return take_rest(r, now, samples_out, 0, max);
 	apus_dp_history_tick(h, now);
 	count = count == 1 ? take_runs(r, now, samples_out, 1)
@@ -484,4 +523,137 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 		return 0;
 	catch_up(reader, now);
 	return access_selected(reader, select, query, take, now, samples_out, max);
+}
+
+/* ---- taking values -------------------------------------------------------------------------- */
+
+/* Takes up to `count` of the oldest entries of an instance that needs no walk. Returns how many. */
+static APUS_ALWAYS_INLINE uint32_t decode_run(struct apus_dp_reader *r, struct apus_dp_instance *i,
+					      uint32_t count, struct apus_dp_values *restrict v)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+	struct apus_sample_info *infos = v->infos ? v->infos + v->count : NULL;
+	struct apus_dp_sample *const all = h->entries;
+	const size_t size = v->type->size_bytes;
+	uint32_t idx = i->first, n = 0;
+
+	for (uint8_t *value = v->next; n < count; n++, value += size) {
+		struct apus_dp_slot *slot = apus_dp_slot_of(all[idx].record.slot_ref);
+
+		if (APUS_UNLIKELY(!apus_dp_values_decode(v, slot->payload, slot->bytes, value)))
+			break;
+		if (infos)
+			describe(h, &all[idx], apus_dp_history_handle(i), APUS_STATE_ALIVE,
+				 &infos[n]);
+		apus_dp_slot_release(r, slot);
+		idx = pop(h, all, idx);
+	}
+	end_pops(all, i, idx, n);
+	h->sample_count -= n;
+	for (uint32_t k = 0; infos && k < n; k++)
+		infos[k].sample_rank = (int32_t)(n - 1 - k);
+	apus_dp_values_advance(v, n);
+	return n;
+}
+
+/* As take_runs(). Returns false if the take is over. */
+static bool decode_runs(struct apus_dp_reader *r, struct apus_mono now, struct apus_dp_values *v)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+
+	apus_dp_history_tick(h, now);
+	while (v->count < v->max && h->first != APUS_DP_NONE) {
+		struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[h->first]);
+		const uint32_t left = v->max - v->count,
+			       count = i->sample_count < left ? i->sample_count : left;
+
+		if (!count || !is_plain_run(h, i, count, now))
+			return true;
+		if (decode_run(r, i, count, v) < count)
+			return false;
+	}
+	return false;
+}
+
+/* Decodes the sample of an entry, or its key if it has no data. */
+static bool decode_entry(struct apus_dp_reader *r, const struct apus_dp_sample *e,
+			 struct apus_dp_values *v)
+{
+	struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
+	bool is_decoded;
+
+	if (APUS_LIKELY(e->valid_data))
+		return apus_dp_values_decode(v, slot->payload, slot->bytes, v->next);
+	slot = key_payload(r, apus_dp_history_instance(&r->inbox.history, e));
+	v->has_failed = !slot;
+	if (!slot)
+		return false;
+	is_decoded = apus_dp_values_decode_any(v, slot->payload, slot->bytes, true, v->next);
+	apus_dp_slot_release(r, slot);
+	return is_decoded;
+}
+
+static void finish_value(struct apus_dp_history *h, const struct apus_dp_walk *walk,
+			 struct apus_sample_info *info)
+{
+	const uint32_t idx = (uint32_t)info->sample_rank - 1;
+
+	apus_dp_walk_finish(h, walk, idx, info);
+	apus_dp_history_unpin(h, apus_dp_history_instance(h, &h->entries[idx]));
+}
+
+/* As access_history(). Without infos there are no ranks, so each entry is finished at once. */
+static APUS_NOINLINE bool decode_walk(struct apus_dp_reader *r, struct apus_mono now,
+				      struct apus_dp_values *v)
+{
+	enum { PREVIEW = 64 };
+	struct apus_dp_history *h = &r->inbox.history;
+	const struct apus_dp_select *select = NULL;
+	const uint32_t first = v->count;
+	uint32_t max = takes_singly(r) ? 1 : v->max - first, idx = 0;
+	struct apus_sample scratch[PREVIEW];
+	struct apus_dp_walk walk;
+	struct selection s;
+
+	if (r->config.subscriber)
+		select = select_of(r, NULL, NULL, &s);
+	if (apus_dp_inbox_is_sweeping(&r->inbox))
+		max = refresh(r, select, !select, now, scratch, max < PREVIEW ? max : PREVIEW);
+	walk = apus_dp_walk_begin(h, select, true, now);
+	while (v->count - first < max && (idx = apus_dp_walk_next(h, &walk)) != APUS_DP_NONE &&
+	       decode_entry(r, &h->entries[idx], v)) {
+		struct apus_sample_info *info = v->infos ? &v->infos[v->count] : &scratch->info;
+		const struct apus_dp_sample *e = &h->entries[idx];
+
+		if (!pick(h, &walk, idx, info))
+			apus_dp_history_unpin(h, apus_dp_history_instance(h, e));
+		else if (!v->infos)
+			finish_value(h, &walk, info);
+		if (e->valid_data)
+			apus_dp_slot_release(r, apus_dp_slot_of(e->record.slot_ref));
+		apus_dp_values_advance(v, 1);
+	}
+	for (uint32_t k = first; v->infos && k < v->count; k++)
+		if (v->infos[k].sample_rank)
+			finish_value(h, &walk, &v->infos[k]);
+	return idx == APUS_DP_NONE;
+}
+
+void apus_dp_reader_take_values(struct apus_dp_reader *r, struct apus_mono now,
+				struct apus_dp_values *v)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+	bool is_exhausted;
+
+	if (APUS_UNLIKELY(r->config.sink))
+		return;
+	catch_up(r, now);
+	if (APUS_UNLIKELY(r->config.subscriber || !needs_no_walk(r)) || decode_runs(r, now, v))
+		is_exhausted = v->count < v->max && decode_walk(r, now, v);
+	else
+		is_exhausted = v->count < v->max && h->first == APUS_DP_NONE;
+	/* The samples of the one instance may have come in several parts. */
+	for (uint32_t k = 0; v->infos && !r->plan->max_bytes && k < v->count; k++)
+		v->infos[k].sample_rank = (int32_t)(v->count - 1 - k);
+	conclude(r, true, v->count, is_exhausted, now);
 }

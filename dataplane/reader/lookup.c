@@ -4,16 +4,15 @@
 
 #define NONE APUS_DP_NONE
 
-/* A key that needs memory to extract. A long key is searched at once, because its words do not identify
- * it. Its instance counts only if no earlier sample of the run can evict that instance. */
-static APUS_NOINLINE void extract_any_key(const struct apus_dp_reader *r,
-					  const struct apus_wire_sample *sample,
-					  struct apus_dp_lookup *l)
+/* A long key is searched at once, because its words do not identify it. Its instance counts only if no
+ * earlier sample of the run can evict that instance. */
+APUS_NOINLINE void apus_dp_lookup_any_key(const struct apus_dp_reader *r, const uint8_t *payload,
+					  uint32_t payload_bytes, struct apus_dp_lookup *l)
 {
 	const struct apus_dp_instances *t = &r->inbox.history.instances;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
-	const int bytes = apus_wire_key_path_extract(&r->key_path, r->plan, sample->payload,
-						     sample->payload_bytes, key);
+	const int bytes =
+		apus_wire_key_path_extract(&r->key_path, r->plan, payload, payload_bytes, key);
 	const struct apus_dp_key k =
 		apus_dp_key_for(&t->keys, key, bytes < 0 ? 0 : (uint32_t)bytes, false);
 	const uint32_t idx =
@@ -28,25 +27,6 @@ static APUS_NOINLINE void extract_any_key(const struct apus_dp_reader *r,
 	apus_dp_keytable_prefetch(&t->keys, k.hash);
 }
 
-static APUS_ALWAYS_INLINE void extract_key(const struct apus_dp_reader *r,
-					   const struct apus_wire_sample *sample,
-					   struct apus_dp_lookup *l)
-{
-	const struct apus_dp_keytable *keys = &r->inbox.history.instances.keys;
-	struct apus_key_words words;
-	const int bytes = apus_wire_key_path_short(&r->key_path, sample->payload,
-						   sample->payload_bytes, &words);
-
-	if (APUS_UNLIKELY(bytes <= 0 || bytes > APUS_SHORT_KEY_BYTES)) {
-		extract_any_key(r, sample, l);
-		return;
-	}
-	l->key_words = words;
-	l->key_bytes = (uint32_t)bytes;
-	l->hash = apus_key_hash(NULL, (size_t)bytes, words, keys->seed);
-	apus_dp_keytable_prefetch(keys, l->hash);
-}
-
 APUS_NOINLINE void apus_dp_lookup_run(const struct apus_dp_reader *r,
 				      const struct apus_wire_sample *samples, size_t count,
 				      uint64_t skipped, struct apus_dp_lookup *restrict out)
@@ -57,7 +37,7 @@ APUS_NOINLINE void apus_dp_lookup_run(const struct apus_dp_reader *r,
 		if (APUS_UNLIKELY(skipped & 1))
 			*l = (struct apus_dp_lookup){.instance_idx = NONE};
 		else
-			extract_key(r, samples, l);
+			apus_dp_lookup_key(r, samples->payload, samples->payload_bytes, l);
 	}
 	for (struct apus_dp_lookup *l = out; l < out + count; l++)
 		if (APUS_LIKELY(apus_dp_lookup_has_key(l)))

@@ -33,6 +33,7 @@ dataplane_sources += files(
   'shm/shm.c',
   'slot.c',
   'status.c',
+  'values.c',
   'window/best_effort.c',
   'window/ranges.c',
   'window/window.c',

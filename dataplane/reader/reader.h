@@ -24,6 +24,7 @@
 #include "dataplane/reader/durable/state.h"
 #include "dataplane/reader/loss.h"
 #include "dataplane/reader/window/window.h"
+#include "dataplane/reader/values.h"
 #include "dataplane/rhc/admit.h"
 #include "dataplane/snapshot/snapshot.h"
 #include "wire/cdr/key_path.h"
@@ -239,6 +240,8 @@ struct apus_dp_reader {
 	struct apus_dp_worker *worker;
 	struct apus_dp_reader_state *ring; /* the match in shared memory that a take polls first */
 	uint32_t shm_count, match_count;
+	struct apus_dp_values
+		*values; /* of the take that is receiving now, or NULL; see values.h */
 	struct apus_dp_loan *loans;
 	uint32_t loan_free, loan_mask; /* the first free loan; the index bits of a token */
 	uint32_t loans_used, loan_capacity;
@@ -417,6 +420,9 @@ int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus
 /** The same for a take without conditions. */
 int apus_dp_reader_take(struct apus_dp_reader *reader, struct apus_mono now,
 			struct apus_sample *samples_out, uint32_t max);
+/** The same into the rest of `values`. A sample that cannot be decoded ends the take, and stays. */
+void apus_dp_reader_take_values(struct apus_dp_reader *reader, struct apus_mono now,
+				struct apus_dp_values *values);
 /** True if a read with these conditions would return something. */
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
 			const struct apus_dp_predicate *query, struct apus_mono now);

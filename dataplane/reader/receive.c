@@ -268,7 +268,8 @@ static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_d
 	a->key = a->key ? a->key : key;
 	a->key_is_padded = true;
 	if (steps & APUS_DP_STEP_FILTER) {
-		a->filter_word = apus_dp_inbox_filter(&r->inbox, a);
+		a->filter_word = apus_dp_inbox_filter(&r->inbox, a->filter_word, a->payload,
+						      a->payload_bytes);
 		if (a->filter_word == APUS_DP_FILTER_REJECTED && !(steps & APUS_DP_STEP_LAST_VALUE))
 			return APUS_DP_STORED; /* admission needs no more to reject it */
 	}

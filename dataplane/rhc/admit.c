@@ -199,7 +199,8 @@ static enum apus_dp_admit_result admit_data(struct apus_dp_inbox *inbox,
 	uint32_t idx = t->keys.count - 1;
 
 	if (steps & APUS_DP_STEP_FILTER) {
-		const enum apus_dp_filter_word word = apus_dp_inbox_filter(inbox, a);
+		const enum apus_dp_filter_word word =
+			apus_dp_inbox_filter(inbox, a->filter_word, a->payload, a->payload_bytes);
 
 		if (word != APUS_DP_FILTER_PASSED)
 			return word == APUS_DP_FILTER_FAILED ? APUS_DP_MALFORMED

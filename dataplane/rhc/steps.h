@@ -90,13 +90,14 @@ apus_dp_inbox_refuse(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *
 	return APUS_DP_REFUSED;
 }
 
-/** The result of the content filter, which is evaluated unless the arrival has it. */
+/** The result of the content filter, which is evaluated unless `word` has it. */
 static APUS_ALWAYS_INLINE enum apus_dp_filter_word
-apus_dp_inbox_filter(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a)
+apus_dp_inbox_filter(const struct apus_dp_inbox *inbox, uint8_t word, const uint8_t *payload,
+		     size_t payload_bytes)
 {
-	if (a->filter_word != APUS_DP_FILTER_UNKNOWN)
-		return a->filter_word;
-	return 1 + inbox->filter(inbox->filter_context, a->payload, a->payload_bytes);
+	if (word != APUS_DP_FILTER_UNKNOWN)
+		return word;
+	return 1 + inbox->filter(inbox->filter_context, payload, payload_bytes);
 }
 
 static inline bool apus_dp_arrival_is_in_set(const struct apus_dp_arrival *a)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Readers. Most programs need only apus_reader_new(), apus_reader_wait() and apus_take_next().
- * apus_take() and apus_return() handle many samples at once, without a copy.
+ * apus_take_many() is the fastest way to many small samples. apus_take() and apus_return() avoid a copy of large ones.
  *
  * Any thread may call, unless a call says otherwise, but not while another thread destroys the reader.
  * A take or read runs in the caller's thread and holds the worker's lock.
@@ -83,8 +83,8 @@ APUS_API int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns);
 /**
  * Takes the next sample and deserialises it into `*value_out`, memory of the caller's as large as the
  * reader's type; nothing is lent. What the value holds by pointer is in the reader's arena
- * (`value_bytes` of its options) and stays valid until the next apus_take_next(), apus_read_next() or
- * apus_sample_value() for the same reader. Those calls must therefore not overlap.
+ * (`value_bytes` of its options) and stays valid until the next apus_take_next(), apus_take_many(),
+ * apus_read_next() or apus_sample_value() for the same reader. Those calls must therefore not overlap.
  * Without valid data the key members are set, and the others zero.
  * info_out may be NULL. Allocates only to grow an arena whose `value_bytes` is 0.
  * Returns 1, 0 (nothing to take), APUS_EENCODING (not a sample of the type), APUS_ELIMIT (larger than
@@ -93,6 +93,20 @@ APUS_API int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns);
  */
 APUS_API int apus_take_next(struct apus_reader *reader, void *value_out,
 			    struct apus_sample_info *info_out, const struct apus_select *select);
+
+/**
+ * Takes up to `max` samples as values, as apus_write_many() writes them. The call gives what apus_take() would, and
+ * may spin as that does, but nothing is lent. `values_out` is an array of the reader's type, and `infos_out`
+ * is an array as long, or NULL. Only an info tells a sample from the key that a dispose or a writer's end
+ * leaves, so pass NULL only if the topic has no such changes.
+ * The values are as those of apus_take_next(): their strings and sequences are in the reader's arena until the
+ * next call that uses it, and such calls must not overlap. Places behind the result may be overwritten.
+ * Returns the number of values, or 0. Fewer than `max` does not say that no more have come: the call
+ * stops when the arena is full, after about 1 MiB, and in front of a sample that it cannot deserialise.
+ * Otherwise returns APUS_EINVAL if `max` is 0, or an error of apus_take_next() for the first sample.
+ */
+APUS_API int apus_take_many(struct apus_reader *reader, void *values_out,
+			    struct apus_sample_info *infos_out, uint32_t max);
 
 /**
  * Takes up to `max` samples, oldest first, those of an instance one after another unless access is
@@ -136,7 +150,7 @@ struct apus_sample_info {
 	struct apus_guid writer;
 	int64_t seq;               /**< sequence number of the writer */
 	int64_t source_time_ns;    /**< wall clock of the writer; INT64_MIN if it sent none */
-	int64_t reception_time_ns; /**< monotonic clock at admission */
+	int64_t reception_time_ns; /**< monotonic; at admission, or as rx.timestamps says */
 	apus_instance instance;    /**< APUS_INSTANCE_NONE for keyless types */
 	uint8_t instance_state;    /**< enum apus_instance_state, at the time of the call */
 	bool valid_data;           /**< false: only the key members are meaningful */

@@ -75,13 +75,9 @@ static inline struct apus_wire_parts apus_wire_fixed_parts(const struct apus_wir
 	return parts;
 }
 
-/** Writes the payload: parts.bytes bytes. */
-static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_parts parts)
+/** Copies what follows the header of a payload. */
+static APUS_ALWAYS_INLINE void apus_wire_copy_body(uint8_t *to, const uint8_t *from, size_t bytes)
 {
-	const size_t bytes = (size_t)parts.bytes - APUS_WIRE_ENCAP_BYTES;
-	const uint8_t *from = parts.body;
-	uint8_t *to = out + APUS_WIRE_ENCAP_BYTES;
-
 	/* From the end: in a ring the first line is polled, and is then written in one go. */
 	if (APUS_LIKELY(bytes - 33 < 32)) { /* 33 to 64, most often; the parts may overlap */
 		apus_wire_copy16(to + bytes - 16, from + bytes - 16);
@@ -96,6 +92,13 @@ static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_par
 	} else {
 		apus_wire_copy_short(to, from, bytes);
 	}
+}
+
+/** Writes the payload: parts.bytes bytes. */
+static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_parts parts)
+{
+	apus_wire_copy_body(out + APUS_WIRE_ENCAP_BYTES, parts.body,
+			    (size_t)parts.bytes - APUS_WIRE_ENCAP_BYTES);
 	memcpy(out, &parts.header, sizeof(parts.header));
 }
 

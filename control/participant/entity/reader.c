@@ -238,6 +238,8 @@ static struct apus_reader *allocate_reader(struct apus_participant *p,
 		return NULL;
 	r->values = value_bytes ? (uint8_t *)(r + 1) : NULL;
 	r->value_bytes = value_bytes;
+	if (o->type->size_bytes <= APUS_DP_VALUES_FIXED_MAX)
+		r->fixed = apus_wire_fixed_of(o->type, APUS_XCDR1);
 	r->value_budget = !value_bytes && p->config.memory_growth ? &p->value_budget : NULL;
 	r->filter_class =
 		class_bytes ? memcpy((char *)(r + 1) + value_bytes, o->filter_class, class_bytes)

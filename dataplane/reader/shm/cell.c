@@ -83,8 +83,8 @@ static APUS_ALWAYS_INLINE bool admit(struct apus_dp_reader_state *s, struct apus
 	if (express_out && a->has_data && !a->change &&
 	    apus_dp_express_lend(r, s, d, apus_dp_slot_of(a->slot_ref), &a->filter_word, batch->now,
 				 express_out)) {
-		if (a->marks)
-			apus_dp_marks_show(a->marks, &express_out->info);
+		if (a->marks && apus_dp_express_info(r, express_out))
+			apus_dp_marks_show(a->marks, apus_dp_express_info(r, express_out));
 		batch->news++;
 	} else {
 		is_refused = apus_dp_reader_receive(s, apus_dp_run_of(a, &lone), batch).has_refused;

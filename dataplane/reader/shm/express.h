@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A take from an empty history polls the reader's shared-memory logs. If it finds a lone routine sample
- * (run.h), storing and taking that sample would leave the history as it was. The take then loans the
- * sample directly. No other sample bypasses the history.
+ * A take from an empty history polls the reader's shared-memory logs. If it finds a lone routine sample, it
+ * loans or decodes that sample directly (reader/bypass.h).
  */
 #ifndef APUS_DATAPLANE_READER_EXPRESS_H
 #define APUS_DATAPLANE_READER_EXPRESS_H
 
+#include "dataplane/reader/bypass.h"
+#include "dataplane/reader/lookup.h"
 #include "dataplane/reader/shm/cell.h"
 
 /* A take that finds nothing polls this many logs more: that is quicker than the next call. */
 #define APUS_DP_SHM_SPINS 48
-
-#define APUS_DP_EXPRESS_STEPS                                                                      \
-	(APUS_DP_STEP_KEY | APUS_DP_STEP_FILTER | APUS_DP_STEP_OWNERSHIP | APUS_DP_STEP_DEADLINE | \
-	 APUS_DP_STEP_LIFESPAN)
 
 /* Polls the logs in turn, and returns the first that has grown, or NULL. *cell_out is the reader's next
  * cell, and *has_more_out says whether a second one is ready. */
@@ -58,61 +55,26 @@ static APUS_ALWAYS_INLINE struct apus_mono apus_dp_shm_begin_take(const struct a
 	return apus_quick_mono(&r->worker->clock);
 }
 
-/* The instance of a routine sample, or NULL. A take must have nothing to report about the instance. */
-static APUS_ALWAYS_INLINE struct apus_dp_instance *
-apus_dp_express_instance(struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
-			 struct apus_shm_desc d, struct apus_dp_slot *slot, uint32_t steps,
-			 struct apus_mono now)
+/** The place for the info of a lone sample. A take of values may have none. */
+static APUS_ALWAYS_INLINE struct apus_sample_info *
+apus_dp_express_info(const struct apus_dp_reader *r, struct apus_sample *out)
 {
-	const struct apus_dp_instances *t = &r->inbox.history.instances;
-	uint32_t idx = t->keys.count - 1;
-
-	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN) &&
-	    !apus_mono_before(
-		    now, apus_dp_reader_expiry(s, (struct apus_wall){(int64_t)d.word[2]}, now)))
-		return NULL;
-	if (steps & APUS_DP_STEP_KEY) {
-		uint8_t key[APUS_DP_KEY_BYTES_MAX];
-		const int bytes = apus_wire_key_path_padded(&r->key_path, r->plan, slot->payload,
-							    slot->bytes, key);
-
-		if (APUS_UNLIKELY(bytes < 0))
-			return NULL;
-		idx = apus_dp_keytable_search(
-			&t->keys, apus_dp_key_for(&t->keys, key, (uint32_t)bytes, true));
-	}
-	if (APUS_UNLIKELY(idx == APUS_DP_NO_KEY || t->items[idx].view_new ||
-			  !apus_dp_is_routine(t, &t->items[idx],
-					      (uint32_t)r->inbox.peers.peers[s->slot].bit, s->slot,
-					      steps)))
-		return NULL;
-	return &t->items[idx];
+	return r->values ? r->values->infos : &out->info;
 }
 
-static APUS_ALWAYS_INLINE void
-apus_dp_express_describe(const struct apus_dp_reader *r, const struct apus_dp_reader_state *s,
-			 struct apus_shm_desc d, const struct apus_dp_instance *i,
-			 struct apus_mono now, struct apus_sample_info *info)
+/* Gives a sample to a take of values, and frees its slot. Returns false if it cannot be decoded. */
+static APUS_ALWAYS_INLINE bool apus_dp_express_decode(struct apus_dp_reader *r,
+						      struct apus_dp_slot *slot)
 {
-	apus_dp_info_clear(info);
-	info->writer = s->guid;
-	info->seq = (apus_seq)d.word[0];
-	info->source_time_ns = (int64_t)d.word[2];
-	info->reception_time_ns = now.ns;
-	info->instance = apus_dp_history_handle(i);
-	info->instance_state = APUS_STATE_ALIVE;
-	info->valid_data = true;
-	info->filter_generation = r->inbox.filter_generation;
-	if (APUS_UNLIKELY(i->is_reborn)) {
-		const struct apus_dp_generations generations =
-			apus_dp_instance_generations(&r->inbox.history.instances, i);
-
-		info->disposed_generation_count = generations.disposed;
-		info->no_writers_generation_count = generations.no_writers;
-	}
+	if (!apus_dp_values_decode(r->values, slot->payload, slot->bytes, r->values->next))
+		return false;
+	r->values->count = 1;
+	apus_dp_slot_release(r, slot);
+	return true;
 }
 
-/** Loans the sample of a record if it is routine. Otherwise returns false, and sets at most *filter_word. */
+/** Hands over the sample of a record if it is routine: to the reader's take of values, or else as a loan in
+ *  `out`. Otherwise returns false, and sets at most *filter_word. */
 static APUS_ALWAYS_INLINE bool apus_dp_express_lend(struct apus_dp_reader *r,
 						    struct apus_dp_reader_state *s,
 						    struct apus_shm_desc d,
@@ -122,29 +84,35 @@ static APUS_ALWAYS_INLINE bool apus_dp_express_lend(struct apus_dp_reader *r,
 	struct apus_dp_peer *peer = &r->inbox.peers.peers[s->slot];
 	struct apus_dp_history *h = &r->inbox.history;
 	const uint32_t steps = peer->steps;
-	struct apus_dp_instance *i;
+	const struct apus_wall source_time = {(int64_t)d.word[2]};
+	struct apus_dp_instance *i = h->instances.keys.count ? h->instances.items : NULL;
 
-	if (APUS_UNLIKELY(steps & ~APUS_DP_EXPRESS_STEPS || h->first != APUS_DP_NONE))
+	if (APUS_UNLIKELY(steps & ~APUS_DP_BYPASS_STEPS || h->first != APUS_DP_NONE))
 		return false;
-	if (steps & APUS_DP_STEP_FILTER) {
-		if (*filter_word == APUS_DP_FILTER_UNKNOWN)
-			*filter_word = 1 + r->inbox.filter(r->inbox.filter_context, slot->payload,
-							   slot->bytes);
-		if (*filter_word != APUS_DP_FILTER_PASSED)
-			return false;
+	if (steps & APUS_DP_STEP_FILTER &&
+	    (*filter_word = apus_dp_inbox_filter(&r->inbox, *filter_word, slot->payload,
+						 slot->bytes)) != APUS_DP_FILTER_PASSED)
+		return false;
+	if (APUS_UNLIKELY(steps & APUS_DP_STEP_LIFESPAN) &&
+	    !apus_mono_before(now, apus_dp_reader_expiry(s, source_time, now)))
+		return false;
+	if (steps & APUS_DP_STEP_KEY)
+		i = apus_dp_lookup_one(r, slot->payload, slot->bytes);
+	if (!apus_dp_may_bypass(&h->instances, i, (uint32_t)peer->bit, s->slot, steps))
+		return false;
+	if (r->values && !apus_dp_express_decode(r, slot))
+		return false;
+	if (apus_dp_express_info(r, out))
+		apus_dp_bypass_describe(s, i, (apus_seq)d.word[0], source_time, now,
+					apus_dp_express_info(r, out));
+	if (!r->values) {
+		apus_dp_history_pin(h, i);
+		apus_dp_loan_open(r, slot, apus_dp_instance_idx(i), out);
 	}
-	if (APUS_UNLIKELY(!(i = apus_dp_express_instance(r, s, d, slot, steps, now))))
-		return false;
-	apus_dp_express_describe(r, s, d, i, now, &out->info);
-	apus_dp_history_pin(h, i);
-	apus_dp_loan_open(r, slot, apus_dp_instance_idx(i), out);
 	if (steps & APUS_DP_STEP_DEADLINE)
 		apus_dp_deadlines_activity(&h->instances.deadlines, apus_dp_instance_idx(i), now);
-	apus_dp_admit_renew(&r->inbox, peer, now);
-	r->inbox.counters.available++;
-	apus_counter_add(&r->counters.results[APUS_DP_STORED], 1);
+	apus_dp_bypass_book(r, peer, 1, now);
 	apus_counter_add(&r->counters.express, 1);
-	r->has_taken = true;
 	if (APUS_UNLIKELY(r->event_raised))
 		apus_dp_reader_lower_event(r);
 	return true;
@@ -168,7 +136,7 @@ apus_dp_express_copy(struct apus_dp_reader *r, const struct apus_dp_shm_in *end,
 	return NULL;
 }
 
-/* Takes a lone record. Returns true if its sample is on loan. */
+/* Takes a lone record. Returns true if the caller has its sample. */
 static APUS_ALWAYS_INLINE bool apus_dp_express_take(struct apus_dp_reader *r,
 						    struct apus_dp_reader_state *s,
 						    const apus_shm_word *cell, struct apus_mono now,
@@ -191,12 +159,12 @@ static APUS_ALWAYS_INLINE bool apus_dp_express_take(struct apus_dp_reader *r,
 			news = apus_dp_cell_store(s, seq, (struct apus_wall){(int64_t)d.word[2]},
 						  slot, word, now);
 	} else {
-		const uint32_t loan_count = r->inbox.history.loan_count;
+		const uint64_t before = apus_counter_get(&r->counters.express);
 		struct apus_dp_batch batch = {.now = now};
 
 		if (apus_dp_shm_has_record(s->shm))
 			apus_dp_cell_take(s, &batch, out);
-		is_lent = r->inbox.history.loan_count != loan_count;
+		is_lent = apus_counter_get(&r->counters.express) != before;
 		news = batch.news;
 	}
 	apus_dp_shm_acknowledge(r, s);
@@ -205,7 +173,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_express_take(struct apus_dp_reader *r,
 	return is_lent;
 }
 
-/** Receives for a take of anything from an empty history. Returns true if it has loaned one sample.
+/** Receives for a take of anything from an empty history. Returns true if the caller has one sample.
  *  Otherwise the caller takes from the history as of *now_out. */
 static APUS_ALWAYS_INLINE bool apus_dp_reader_poll_logs(struct apus_dp_reader *r, uint32_t max,
 							struct apus_sample *sample_out,
@@ -225,7 +193,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_reader_poll_logs(struct apus_dp_reader *r
 		s->shm->drained_at = now;
 	/* A group orders samples across readers, and a refused sample may be due before any other. */
 	if (APUS_LIKELY(!has_more && !r->config.subscriber && !r->any_refused &&
-			r->loan_free != APUS_DP_NONE)) {
+			(r->values || r->loan_free != APUS_DP_NONE))) {
 		r->ring = s->shm->ring_next;
 		if (APUS_LIKELY(apus_dp_express_take(r, s, cell, now, sample_out)))
 			return true;
