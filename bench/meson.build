@@ -78,7 +78,8 @@ if bench_cyclone.found() and bench_idlc.found()
 endif
 
 # One implementation on one of its routes, a program each: what starts, and what memory it takes, is its own.
-routes_files = files('routes/routes.c', 'routes/latency.c', 'routes/stream.c', 'routes/start.c')
+routes_files = files('routes/routes.c', 'routes/gateway.c', 'routes/latency.c', 'routes/stream.c',
+  'routes/start.c')
 routes_kinds = {
   'apus': [['peers/apus.c', have_idl ? apus_idl.process('peers/bench_peer.idl') : []], [],
            have_idl ? ['-DBENCH_IDL'] : []],

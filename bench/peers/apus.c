@@ -34,6 +34,7 @@
 #define POLL_EVERY  16 /* takes that look for samples themselves, to one poll of the worker */
 #define LOANS       4
 #define WAIT_NS     (10 * NS_PER_MS)
+#define VALUE_BYTES 256
 #define BATCH_BYTES 16384
 #define HEAD_BYTES  4 /* of a payload: the encapsulation */
 
@@ -132,7 +133,7 @@ static int use_market(struct endpoint *e, struct apus_endpoint_options *options,
 	q->ownership = APUS_EXCLUSIVE;
 	q->deadline_ns = MARKET_DEADLINE_S * NS_PER_SEC;
 	q->lease_ns = MARKET_LEASE_S * NS_PER_SEC;
-	q->max_instances = q->max_samples = MARKET_SYMBOLS;
+	q->max_instances = q->max_samples = e->options.full_table ? MARKET_SYMBOLS : MARKET_PLACES;
 	if (!e->options.writer) {
 		options->filter_expression = MARKET_FILTER;
 		return 0;
@@ -240,11 +241,43 @@ static bool apus_write_lent(void *endpoint, void *loan)
 	return apus_write_loaned(((struct endpoint *)endpoint)->writer, loan) == 0;
 }
 
+static void hand_over(const struct endpoint *e, const void *sample)
+{
+	if (!e->echo)
+		e->options.on_sample(e->options.user, sample);
+	else if (apus_write(e->echo, sample) != 0)
+		die("an answer was refused");
+}
+
+/* Small samples are taken as values. */
+static uint32_t take_values(struct endpoint *e)
+{
+	_Alignas(64) uint8_t values[BURST * VALUE_BYTES];
+	const int n = apus_take_many(e->reader, values, NULL, e->burst);
+
+	for (int i = 0; i < n; i++)
+		hand_over(e, values + (size_t)i * e->options.bytes);
+	return n > 0 ? (uint32_t)n : 0;
+}
+
+/* Large ones stay where they are. */
+static uint32_t take_loans(struct endpoint *e)
+{
+	struct apus_sample samples[BURST];
+	const int n = apus_take(e->reader, samples, e->burst, NULL);
+
+	for (int i = 0; i < n; i++)
+		if (samples[i].payload_bytes >= e->options.bytes + HEAD_BYTES)
+			hand_over(e, (const uint8_t *)samples[i].payload + HEAD_BYTES);
+	if (n > 0)
+		apus_return(e->reader, samples, (uint32_t)n);
+	return n > 0 ? (uint32_t)n : 0;
+}
+
 static uint32_t apus_poll(void *endpoint)
 {
 	struct endpoint *e = endpoint;
-	struct apus_sample samples[BURST];
-	int n;
+	uint32_t n;
 
 	if (e->is_offloaded) {
 		if (e->writer)
@@ -259,24 +292,9 @@ static uint32_t apus_poll(void *endpoint)
 	}
 	if (!e->reader)
 		return 0;
-	n = apus_take(e->reader, samples, e->burst, NULL);
+	n = e->options.bytes <= VALUE_BYTES && !e->options.keyed ? take_values(e) : take_loans(e);
 	e->has_more = n == BURST;
-	for (int i = 0; i < n; i++) {
-		const void *sample = (const uint8_t *)samples[i].payload + HEAD_BYTES;
-		struct market_quote quote;
-
-		if (samples[i].payload_bytes < e->options.bytes + HEAD_BYTES)
-			continue;
-		if (e->options.market && apus_sample_value(e->reader, &samples[i], &quote) == 0)
-			sample = &quote;
-		if (!e->echo)
-			e->options.on_sample(e->options.user, sample);
-		else if (apus_write(e->echo, sample) != 0)
-			die("an answer was refused");
-	}
-	if (n > 0)
-		apus_return(e->reader, samples, (uint32_t)n);
-	return n > 0 ? (uint32_t)n : 0;
+	return n;
 }
 
 static void apus_drain(void *endpoint)

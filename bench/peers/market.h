@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define MARKET_SYMBOLS    5000
+#define MARKET_PLACES     8192 /* that a declared table has */
 #define MARKET_DEADLINE_S 100
 #define MARKET_LEASE_S    10
 #define MARKET_FILTER     "size > 10 AND bid < 1000000"

@@ -37,6 +37,7 @@ struct peer_options {
 	bool echoes;       /* samples are written from within on_sample */
 	bool sleeps;       /* with `spawned`: `poll` sleeps until there is a sample */
 	bool market;       /* type and QoS of market.h */
+	bool full_table;   /* market data declares no spare instances */
 	bool feed;         /* readers take all that is waiting, and plain sockets pack samples */
 	bool one_thread;   /* drives both sides, so nothing may wait for the other */
 	bool no_listener;  /* readers hand samples over in `take` only */

@@ -40,6 +40,7 @@ static const struct {
 	[MODE_LATENCY] = {"latency", latency_open, latency_lead, latency_follow, latency_turn},
 	[MODE_STREAM] = {"stream", stream_open, stream_lead, stream_follow, routes_poll},
 	[MODE_FANOUT] = {"fanout", stream_open, stream_lead, stream_follow, routes_poll},
+	[MODE_GATEWAY] = {"gateway", gateway_open, gateway_lead, gateway_follow, NULL},
 	[MODE_START] = {"start", NULL, NULL, NULL, NULL},
 };
 
@@ -170,7 +171,8 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 {
 	const struct routes_options *o = s->o;
 	uint32_t history = (32u << 20) / o->bytes[size_idx];
-	uint32_t most = o->mode == MODE_STREAM ? o->history : HISTORY;
+	const bool streams = o->mode == MODE_STREAM || o->mode == MODE_GATEWAY;
+	uint32_t most = streams ? o->history : HISTORY;
 	struct peer_options p = {.domain = o->domain,
 				 .writer = writer,
 				 .reliable = o->reliable,
@@ -179,7 +181,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .keeps_last = o->keeps_last,
 				 .bytes = o->bytes[size_idx],
 				 .history = history < most ? history : most,
-				 .feed = o->feed && o->mode == MODE_STREAM,
+				 .feed = o->feed && streams,
 				 .on_sample = on_sample,
 				 .user = user,
 				 .route = o->route,
@@ -188,6 +190,7 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 				 .spawned = o->defaults,
 				 .sleeps = o->defaults,
 				 .market = o->market,
+				 .full_table = o->full_table,
 				 .one_thread = o->one_thread,
 				 .no_listener = o->no_listener,
 				 .in_place = o->in_place,
@@ -523,7 +526,8 @@ static void parse_setting(const char *text, struct routes_options *o)
 
 static const char usage[] =
 	"usage: routes_NAME [options]\n"
-	"  --mode MODE        latency (round trips), stream, fanout (cost of a write), start\n"
+	"  --mode MODE        latency (round trips), stream, fanout (cost of a write), start,\n"
+	"                     gateway (one loop publishes a feed, and times the orders that it receives)\n"
 	"  --route NAME       which way samples take; the first of: %s\n"
 	"  --bytes N[,N]...   of 16, 32, 64, 256, 1024, 4096, 65536, 1048576 (default 64)\n"
 	"  --ms N             time measured for each size, 1 to 60000 (default 100)\n"
@@ -545,6 +549,7 @@ static const char usage[] =
 	"  --keyed[=N]        a type with a key, of N instances in turn (Apus; default 1)\n"
 	"  --keep-last        writers keep their last sample only, as by default (Apus)\n"
 	"  --market           the market-data topic of bench/peers/market.h (64 bytes)\n"
+	"  --full-table       with --market: Apus declares no spare instances\n"
 	"  --defaults         default settings, and readers that sleep\n"
 	"  --lent             payloads are lent, and only their first 8 bytes touched\n"
 	"  --best-effort      instead of reliable\n"
@@ -595,6 +600,8 @@ static void check_options(const struct peer *peer, const struct routes_options *
 		refuse("--netns", "only where the sides are processes, and not for their start");
 	if (is_route(o, "worker") && o->mode != MODE_STREAM && o->mode != MODE_FANOUT)
 		refuse("worker", "this route goes one way; use --mode stream or fanout");
+	if (o->mode == MODE_GATEWAY && (!peer->poll || o->one_thread || o->readers > 1))
+		refuse("gateway", "needs a polled implementation, two threads and one reader");
 	if (o->steps && o->mode == MODE_START)
 		refuse("--steps", "a start has --repeats");
 	if (o->batch && o->mode != MODE_STREAM)
@@ -623,6 +630,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		{"keyed", optional_argument, NULL, 'K'},
 		{"keep-last", no_argument, NULL, 'L'},
 		{"market", no_argument, NULL, 'M'},
+		{"full-table", no_argument, NULL, 'T'},
 		{"defaults", no_argument, NULL, 'D'},
 		{"lent", no_argument, NULL, 'l'},
 		{"best-effort", no_argument, NULL, 'e'},
@@ -660,6 +668,7 @@ static void parse(int argc, char **argv, const struct peer *peer, struct routes_
 		case 'K': o->instances = optarg ? number_of(optarg, 1, 64) : 1; break;
 		case 'L': o->keeps_last = true; break;
 		case 'M': o->market = true; break;
+		case 'T': o->full_table = true; break;
 		case 'D': o->defaults = true; break;
 		case 'l': o->lent = true; break;
 		case 'e': o->reliable = false; break;

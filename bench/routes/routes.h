@@ -15,7 +15,7 @@
 #define SETTINGS_MAX 16
 #define BATCH        64 /* samples of one batched write, or taken at a time */
 
-enum mode { MODE_LATENCY, MODE_STREAM, MODE_FANOUT, MODE_START, MODES };
+enum mode { MODE_LATENCY, MODE_STREAM, MODE_FANOUT, MODE_GATEWAY, MODE_START, MODES };
 
 struct routes_options {
 	enum mode mode;
@@ -33,7 +33,7 @@ struct routes_options {
 	uint32_t steps;      /* measurements behind the first, each when asked for */
 	uint32_t instances;  /* written in turn; 0: there is no key */
 	bool reliable, batch, lent, keeps_last, one_thread, market, defaults, feed, no_listener,
-		in_place;
+		in_place, full_table;
 	uint32_t domain;
 	int core[2];
 	const char *hgrm; /* prefix of files, or NULL */
@@ -125,5 +125,10 @@ void *routes_open(struct side *s, uint32_t size_idx, bool writer, const char *to
 		  void (*on_sample)(void *user, const void *sample), void *user);
 /** Prints the quantiles and buckets of a histogram as members of a JSON object; also to FILE.hgrm. */
 void routes_print_histogram(const struct side *s, const struct histogram *h);
+
+/* gateway.c */
+void gateway_open(struct side *s);
+void gateway_lead(struct side *s);
+void gateway_follow(struct side *s, uint32_t order);
 
 #endif
