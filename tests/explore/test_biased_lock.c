@@ -6,7 +6,7 @@
  * Method: base/biased_lock.c is compiled with the explorer's atomics, and with small models of the futex and
  * the system calls. Each thread adds to a word that the explorer watches for races. A thread that would sleep
  * on a futex ends instead; the orders in which it comes after the release are explored anyway. Weakening
- * each barrier and each release shows that the scenes can find a fault.
+ * the barrier, the releases and the acquires shows that the scenes can find a fault.
  */
 #include "explore.h"
 
@@ -126,8 +126,8 @@ _Thread_local struct apus_lock_thread apus_lock_thread;
 
 /* --- scenes ------------------------------------------------------------------------------------ */
 
-/* Each letter is a step of a thread. t: take, y: try, v: ask patiently and take, e: the thread ends.
- * A capital letter lets the release grant the bias. Thread 0 begins with the bias. */
+/* Each letter is a step of a thread. t: take, y: try, n: enter only by a bias, v: ask patiently and take,
+ * e: the thread ends. T: take, and let the release grant the bias. Thread 0 begins with the bias. */
 struct scene {
 	const char *name, *steps[EXPLORE_THREADS];
 };
@@ -164,9 +164,9 @@ static void play(void)
 		}
 		if (*step == 'v')
 			(void)apus_biased_lock_ask(&lock, 2);
-		if (*step != 'y')
+		if (*step != 'y' && *step != 'n')
 			apus_biased_lock_take(&lock);
-		else if (!apus_biased_lock_try(&lock))
+		else if (!(*step == 'y' ? apus_biased_lock_try : apus_biased_lock_enter)(&lock))
 			continue;
 		apus_shm_store(&sum, apus_shm_load(&sum, relaxed) + 1, relaxed);
 		added[explore_thread()]++;
@@ -190,13 +190,14 @@ static void end(void)
 enum { REVOKES, ENDS };
 
 static const struct scene scenes[] = {
-	[REVOKES] = {"a thread revokes the bias", {"tt", "t"}},
-	[ENDS] = {"the owner ends", {"te", "t"}},
-	{"a thread tries twice", {"t", "yy"}},
-	{"a thread asks first", {"t", "v"}},
-	{"the owner earns the bias again", {"Tt", "t"}},
-	{"the bias passes on, while the former owner enters", {"t", "Tt"}},
-	{"the record of an owner passes on", {"e", "Tt", "t"}},
+	[REVOKES] = {"a thread revokes the bias", {"nn", "t"}},
+	[ENDS] = {"the owner ends", {"ne", "t"}},
+	{"the owner loses the bias, and takes the futex", {"t", "t"}},
+	{"a thread tries twice", {"n", "yy"}},
+	{"a thread asks first", {"n", "v"}},
+	{"the owner earns the bias again", {"Tn", "t"}},
+	{"the bias passes on, while the former owner enters", {"n", "Tn"}},
+	{"the record of an owner passes on", {"e", "Tn"}},
 };
 
 static struct explore_result explore_scene(const struct scene *s)
@@ -233,9 +234,7 @@ static void test_broken(void **state)
 		{REVOKES, "apus_biased_lock_leave", EXPLORE_STORE},
 		{REVOKES, "is_inside", EXPLORE_LOAD},
 		{REVOKES, "apus_biased_lock_yield", EXPLORE_REPLACE},
-		{REVOKES, "apus_biased_lock_yield", EXPLORE_LOAD},
 		{REVOKES, "apus_biased_lock_owner", EXPLORE_LOAD},
-		{REVOKES, "await_owner", EXPLORE_STORE},
 		{ENDS, "free_record", EXPLORE_STORE},
 		{ENDS, "id_of", EXPLORE_LOAD},
 	};
