@@ -119,7 +119,7 @@ APUS_API int apus_writer_flush(struct apus_writer *writer);
 /** Marks the instance of `sample` as disposed. Errors as apus_write(). */
 APUS_API int apus_dispose(struct apus_writer *writer, const void *sample);
 
-/** Ends this writer's registration of the instance (and disposes it if autodispose). */
+/** Ends this writer's registration of the instance (and disposes it if autodispose). Errors as apus_write(). */
 APUS_API int apus_unregister(struct apus_writer *writer, const void *sample);
 
 /** How a sample ends or begins, for apus_write_as(). */

@@ -13,3 +13,7 @@ test('api-threads-wake', executable('test_wake', 'test_wake.c',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
 test('api-threads-cancel', executable('test_cancel', 'test_cancel.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
+# A sanitizer has locked instructions of its own.
+test('api-threads-bias', executable('test_bias', 'test_bias.c',
+  c_args: get_option('b_sanitize') == 'none' ? [] : '-DAPUS_TEST_SANITIZED',
+  dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 240)
