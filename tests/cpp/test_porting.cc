@@ -215,6 +215,24 @@ static void a_full_range_leaves_loans_for_the_next(const Participant &participan
 	}
 }
 
+template <class T> static void take_many_fills_arrays(const Participant &participant, const T &sent)
+{
+	const Pair<T> pair(participant);
+	T values[4];
+	apus_sample_info infos[4];
+	int total = 0;
+
+	for (int i = 0; i < 6; i++)
+		CHECK(pair.writer.write(sent));
+	while (const int count = pair.reader.take_many(values, infos, 4).code()) {
+		CHECK(count > 0 && count <= 4);
+		for (int i = 0; i < count; i++)
+			CHECK(std::exchange(values[i], T()) == sent && infos[i].seq == ++total);
+	}
+	CHECK(total == 6 && pair.reader.take_many(nullptr, infos, 4).code() == APUS_EINVAL);
+	CHECK(logged("take_many() has failed"));
+}
+
 static void states_have_names(const Participant &participant)
 {
 	const Pair<Point> pair(participant);
@@ -413,6 +431,8 @@ int main()
 	a_listener_can_destroy_its_reader(participant);
 	threads_share_a_range(participant);
 	a_full_range_leaves_loans_for_the_next(participant);
+	take_many_fills_arrays(participant, Point{1, 2});
+	take_many_fills_arrays(participant, Note{long_text});
 	states_have_names(participant);
 	a_listener_that_takes_once_gets_all(participant);
 	a_failed_write_is_logged_with_its_member(participant);

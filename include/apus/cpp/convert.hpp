@@ -451,6 +451,24 @@ inline auto into_value(T &value_out, Call call) noexcept -> decltype(call(nullpt
 	}
 }
 
+/** The same for `call(room for `max` C structs)`, which returns how many it has filled. */
+template <class T, class Call>
+inline int into_values(T *values_out, uint32_t max, Call call) noexcept
+{
+	if constexpr (is_converted<T>) {
+		Scratch scratch;
+		Native<T> *natives = values_out ? scratch.take<Native<T>>(max) : nullptr;
+		const int count = values_out && !natives ? APUS_ENOMEM : call(natives);
+
+		for (int i = 0; natives && i < count; i++)
+			if (!detail::assign(values_out[i], natives[i]))
+				return APUS_ENOMEM;
+		return count;
+	} else {
+		return call(values_out);
+	}
+}
+
 } // namespace apus::detail
 
 #endif

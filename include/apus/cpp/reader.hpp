@@ -52,6 +52,23 @@ public:
 			detail::log_failure(count, "take_next() has failed", topic());
 		return Status(count == 0 ? APUS_EAGAIN : count);
 	}
+	/** Takes up to `max` samples into the caller's arrays, as apus_take_many(); one thread at a time.
+	 *  The code is their number, which may be 0. C++ values keep their capacity. `infos_out` may be
+	 *  NULL if no instance is ever disposed or loses its writers. */
+	[[nodiscard]] Status take_many(T *values_out, apus_sample_info *infos_out,
+				       uint32_t max) const noexcept
+	{
+		apus_reader *const reader = native();
+		const int count = detail::into_values(values_out, max, [&](void *out) {
+			return apus_take_many(reader, out, infos_out, max);
+		});
+
+		detail::note_access(reader, count > 0 || count == APUS_EENCODING,
+				    static_cast<uint32_t>(count) == max, true);
+		if (count < 0)
+			detail::log_failure(count, "take_many() has failed", topic());
+		return Status(count);
+	}
 	apus_instance lookup_instance(const T &key) const noexcept
 	{
 		apus_instance instance = 0; /* APUS_INSTANCE_NONE */
