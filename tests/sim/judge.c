@@ -12,9 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A missed goal is final after this many runs, or when its misses lead by CLEAR_LEAD. */
-#define FINAL_RUNS 21
-#define CLEAR_LEAD 7
+#define FULL_RUNS  21
 #define FIRST_SEED 101
 
 static struct verdict *runs; /* shared with the processes of the runs */
@@ -60,14 +58,16 @@ static bool is_known(int goal)
 	return runs[0].known >> MIN(goal, EXPECTATIONS) & 1;
 }
 
+/* True if the runs disagree on a goal, and the remaining seeds could yet move its median either way. */
 static bool is_undecided(void)
 {
-	for (int goal = FIRST_GOAL; goal < GOALS && run_count < FINAL_RUNS; goal++) {
-		int lead = 0;
+	for (int goal = FIRST_GOAL; goal < GOALS && run_count < FULL_RUNS; goal++) {
+		int misses = 0;
 
 		for (int i = 0; i < run_count; i++)
-			lead += runs[i].goals[goal].ratio > 1 ? 1 : -1;
-		if (lead >= 0 && lead < CLEAR_LEAD && !is_known(goal))
+			misses += runs[i].goals[goal].ratio > 1;
+		if (MIN(misses, run_count - misses) > 0 &&
+		    MAX(misses, run_count - misses) <= FULL_RUNS / 2 && !is_known(goal))
 			return true;
 	}
 	return false;

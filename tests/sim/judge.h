@@ -3,8 +3,8 @@
  * Runs a scene with several seeds, and decides whether it passes.
  *
  * A check of safety must hold in every run. A goal of speed or cost must be met by the median run, and
- * the worst run may miss it only by the scene's factor `worst`. While a median misses its goal, the
- * judge adds seeds, so that a few unlucky runs do not fail a scene.
+ * the worst run may miss it only by the scene's factor `worst`. If the first runs agree, they decide.
+ * Otherwise the median of 21 runs does, so the rule favours neither outcome.
  */
 #ifndef APUS_TESTS_SIM_JUDGE_H
 #define APUS_TESTS_SIM_JUDGE_H

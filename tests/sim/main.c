@@ -31,7 +31,7 @@ static void usage(const char *program)
 	       "       %s [OPTION...] --seed N[-M[/S]] run the scenes that seeds draw, in steps of S\n"
 	       "       %s [OPTION...] --file F [NAME]  run the scenes of a file; NAME may be a pattern\n",
 	       program, program, program);
-	puts("  --runs N        judge each scene over at least N seeds, and more while it misses a goal\n"
+	puts("  --runs N        judge each scene over N seeds, or over 21 if those disagree\n"
 	     "  --timing SEED   replace the scene's seed; with --runs, the first seed (101)\n"
 	     "  --fresh         --timing with $APUS_TEST_SEED, or else with the time\n"
 	     "  --safety        turn all goals off\n"
