@@ -543,20 +543,51 @@ static void deadlines_on_both_sides(void **state)
 	apus_reader_destroy(r);
 }
 
-/* Whether a writer that is asserted without a sample stays alive for three leases: neither side has anything to tell. */
-static bool stays_alive(struct pair *p, struct apus_writer *w, uint8_t kind, struct seen *s)
+/* A writer that is asserted without a sample outlives its lease: neither side has anything to tell. */
+static void stays_alive(struct pair *p, uint8_t kind)
 {
-	struct apus_mono end = apus_mono_add(apus_mono_now(), 900 * MS), asserted;
+	struct seen s[2] = {{.order = ""}, {.order = ""}};
+	struct apus_reader *readers[2];
+	struct apus_writer *w;
+	struct apus_mono end;
+	struct apus_qos qos;
 
-	s->order[0] = '\0';
-	do {
-		asserted = apus_mono_now();
+	apus_qos_writer_default(&qos);
+	qos.liveliness = kind;
+	qos.lease_ns = 2000 * MS;
+	w = writer(p->a, "Asserted", &qos);
+	assert_int_equal(
+		apus_writer_set_listener(
+			w, &(struct apus_listener){.user = &s[0], .on_liveliness_lost = on_lost}),
+		0);
+	for (int i = 0; i < 2; i++) {
+		apus_qos_reader_default(&qos);
+		qos.reliability = APUS_RELIABLE;
+		readers[i] = reader(i ? p->a : p->b, "Asserted", &qos);
+		assert_int_equal(
+			apus_reader_set_listener(
+				readers[i],
+				&(struct apus_listener){.user = &s[i],
+							.on_liveliness_changed = on_liveliness}),
+			0);
+	}
+	UNTIL(p, (apus_writer_assert_liveliness(w),
+		  work(p) >= 0 && s[0].liveliness.alive && s[1].liveliness.alive));
+	end = apus_mono_add(apus_mono_now(), 2500 * MS);
+	while (apus_mono_before(apus_mono_now(), end)) {
 		assert_int_equal(apus_writer_assert_liveliness(w),
 				 kind == APUS_AUTOMATIC ? APUS_EINVAL : 0);
 		turn(p);
 		work(p);
-	} while (apus_mono_before(asserted, end));
-	return !s->order[0] && s->liveliness.alive == 1;
+	}
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(s[i].lapses + s[i].liveliness.losses, 0);
+		assert_int_equal(s[i].liveliness.alive, 1);
+		apus_reader_set_listener(readers[i], NULL);
+		apus_reader_destroy(readers[i]);
+	}
+	apus_writer_set_listener(w, NULL);
+	apus_writer_destroy(w);
 }
 
 static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of_reader)
@@ -568,7 +599,7 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 	struct apus_writer *w;
 	struct apus_reader *r;
 	struct apus_mono end;
-	uint64_t lapses, losses;
+	uint64_t losses;
 
 	apus_qos_writer_default(&qos);
 	qos.liveliness = kind;
@@ -582,21 +613,17 @@ static void liveliness(struct pair *p, uint8_t kind, struct apus_participant *of
 	assert_int_equal(apus_writer_set_listener(w, &wl), 0);
 	assert_int_equal(apus_reader_set_listener(r, &rl), 0);
 	UNTIL(p, work(p) >= 0 && s.liveliness.alive == 1);
-	/* On a busy machine a thread is late now and then, but not each time. */
-	for (int i = 0; !stays_alive(p, w, kind, &s); i++)
-		assert_true(i < 30);
-	lapses = s.lapses;
 	losses = s.liveliness.losses;
 	end = apus_mono_now();
 	if (kind != APUS_AUTOMATIC) {
 		/* Silent, it lapses once on both sides, however long that is watched. */
-		UNTIL(p, work(p) >= 0 && s.lapses > lapses && s.liveliness.not_alive);
+		UNTIL(p, work(p) >= 0 && s.lapses && s.liveliness.not_alive);
 		end = apus_mono_add(apus_mono_now(), 700 * MS);
 		while (apus_mono_before(apus_mono_now(), end)) {
 			turn(p);
 			work(p);
 		}
-		assert_int_equal(s.lapses, lapses + 1);
+		assert_int_equal(s.lapses, 1);
 		assert_int_equal(s.liveliness.alive, 0);
 		assert_int_equal(s.liveliness.losses, losses + 1);
 		assert_int_equal(put(w, "RED", 1), 0);
@@ -617,6 +644,7 @@ static void liveliness_automatic(void **state)
 {
 	struct pair *p = *state;
 
+	stays_alive(p, APUS_AUTOMATIC);
 	liveliness(p, APUS_AUTOMATIC, p->b);
 	liveliness(p, APUS_AUTOMATIC, p->a);
 }
@@ -625,6 +653,7 @@ static void liveliness_manual_by_participant(void **state)
 {
 	struct pair *p = *state;
 
+	stays_alive(p, APUS_MANUAL_BY_PARTICIPANT);
 	liveliness(p, APUS_MANUAL_BY_PARTICIPANT, p->b);
 	liveliness(p, APUS_MANUAL_BY_PARTICIPANT, p->a);
 }
@@ -633,6 +662,7 @@ static void liveliness_manual_by_topic(void **state)
 {
 	struct pair *p = *state;
 
+	stays_alive(p, APUS_MANUAL_BY_TOPIC);
 	liveliness(p, APUS_MANUAL_BY_TOPIC, p->b);
 	liveliness(p, APUS_MANUAL_BY_TOPIC, p->a);
 }
