@@ -69,6 +69,16 @@ static uint32_t keep(struct apus_dp_history *h, struct apus_dp_instance *i,
 	return c->kept = idx;
 }
 
+static bool has_kept_dispose(const struct apus_dp_history *h, const struct apus_dp_instance *i,
+			     uint32_t slot)
+{
+	uint32_t idx = apus_dp_instance_cold(&h->instances, i)->kept;
+
+	while (idx != NONE && h->entries[idx].record.match_slot != slot)
+		idx = h->entries[idx].next;
+	return idx != NONE && !h->entries[idx].valid_data;
+}
+
 static void change_state(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a,
 			 struct apus_dp_instance *i, struct apus_mono now)
 {
@@ -78,9 +88,11 @@ static void change_state(struct apus_dp_inbox *inbox, const struct apus_dp_arriv
 
 	if (a->change & APUS_DP_DISPOSE)
 		remove_kept(h, i, inbox->options.exclusive ? DEPARTED : NONE);
+	if (!(a->change & APUS_DP_DISPOSE) && has_kept_dispose(h, i, a->match_slot))
+		record.change |= APUS_DP_DISPOSE;
 	remove_kept(h, i, a->match_slot);
 	record.slot_ref = NONE;
-	if (a->change == APUS_DP_DISPOSE && i->owner != NONE && i->owner != a->match_slot &&
+	if (record.change & APUS_DP_DISPOSE && i->owner != NONE && i->owner != a->match_slot &&
 	    apus_dp_history_reserve(h))
 		keep(h, i, &record, a->marks);
 	fall_back(inbox, i, now);
@@ -169,6 +181,11 @@ static uint32_t value_of(const struct apus_dp_inbox *inbox, const struct apus_dp
 	for (uint32_t idx = c->kept; idx != NONE; idx = all[idx].next) {
 		uint32_t own = all[idx].record.match_slot;
 
+		/* A writer that has unregistered owns nothing, so its dispose counts only if no other writer has a value. */
+		if (all[idx].record.change & APUS_DP_UNREGISTER) {
+			best = slot == NONE ? idx : best;
+			continue;
+		}
 		if (slot == NONE || own == slot ||
 		    (own != DEPARTED && apus_dp_peer_stronger(&peers[own], &peers[slot]))) {
 			best = idx;

@@ -135,6 +135,53 @@ static void failover_shows_what_the_standby_has_disposed(void **state)
 	}
 }
 
+/* The standby unregisters the keys 0 and 1, and disposes of them with that call or before it. A weaker writer has
+ * the keys 2 and 3, which the standby ends in the same ways. */
+static void failover_shows_what_the_standby_has_unregistered(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct apus_writer *owner, *standby, *third;
+		struct apus_sample_info info;
+		struct apus_reader *r;
+		struct tick tick;
+		uint32_t alive = 0, disposed = 0;
+
+		route_open(&pair, route, 87, NULL);
+		owner = writer_of(2);
+		standby = writer_of(1);
+		third = writer_of(0);
+		assert_int_equal(create_reader(durable_qos(), NULL, &r), 0);
+		route_match(&pair, owner, 1, r, 3);
+		route_match(&pair, standby, 1, r, 3);
+		route_match(&pair, third, 1, r, 3);
+		write_all(owner, 1);
+		write_all(standby, 2);
+		for (uint32_t id = 0; id < KEYS; id++) {
+			const struct apus_write_options end = {
+				.kind = id % 2 ? APUS_UNREGISTER : APUS_DISPOSE_UNREGISTER};
+
+			if (id >= 2)
+				assert_int_equal(apus_write(third, &(struct tick){id, 3}), 0);
+			if (id % 2)
+				assert_int_equal(apus_dispose(standby, &(struct tick){.id = id}),
+						 0);
+			route_settle(&pair);
+			assert_true(apus_write_with(standby, &(struct tick){.id = id}, &end) > 0);
+		}
+		route_settle(&pair);
+		assert_int_equal(take_all(r, 1), 0xf);
+		apus_writer_destroy(owner);
+		route_match(&pair, NULL, 0, r, 2);
+		while (apus_take_next(r, &tick, &info, NULL) == 1)
+			*(info.instance_state == APUS_STATE_DISPOSED ? &disposed : &alive) |=
+				1u << tick.id;
+		assert_int_equal(disposed, 0x3);
+		assert_int_equal(alive, 0xc);
+		route_close(&pair);
+	}
+}
+
 /* A late reader may get the standby's dispose before the owner's sample, and no sample of the standby. */
 static void failover_shows_a_dispose_that_came_first(void **state)
 {
@@ -268,6 +315,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failover_shows_the_standby),
 		cmocka_unit_test(failover_shows_what_the_standby_has_disposed),
+		cmocka_unit_test(failover_shows_what_the_standby_has_unregistered),
 		cmocka_unit_test(failover_shows_a_dispose_that_came_first),
 		cmocka_unit_test(keys_that_both_writers_dispose_make_room),
 		cmocka_unit_test(a_wider_filter_shows_what_now_passes),
