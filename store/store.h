@@ -70,7 +70,6 @@ struct writer_state {
 	/* What another store has said about the rows that follow. */
 	int64_t stored_ns;                     /**< when it got them; 0: it does not say */
 	struct heard replaced;                 /**< the `heard` of the next row */
-	bool is_raced;                         /**< the next row has ROW_RACED */
 	struct apus_sample_identity announced; /**< by MIRROR_LARGE; seq 0: none */
 	struct writer_state *next_unsaved;
 	bool is_unsaved, warned;
@@ -273,11 +272,6 @@ bool order_row(struct store *store, const struct source *source, struct row *row
 
 /* contest.c: all need an open transaction. */
 
-/** Sets ROW_RACED, if it applies, of a row that replaces the latest; or of the latest, for one that is late. */
-void contest_mark(struct store *store, const struct source *source, struct row *row,
-		  const struct row *latest);
-void contest_mark_latest(struct store *store, const struct source *source, const struct row *late,
-			 const struct row *latest);
 /** Has the other stores asked for a value that a change with that source time has displaced. */
 void contest_add(struct store *store, const struct contest *contest, int64_t source_time_ns);
 /** Decides on the contests that have waited, or on all if the store is stopping. */

@@ -13,6 +13,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 
+	s->durable.is_ending = true;
 	apus_dp_shm_set_ring(s, NULL, now);
 	apus_dp_resume_unmatch(s, now);
 	if (!s->reliable && s->net.window.started && !s->net.is_deleted &&

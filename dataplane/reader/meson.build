@@ -14,6 +14,7 @@ dataplane_sources += files(
   'durable/notes.c',
   'durable/origins.c',
   'durable/resume.c',
+  'durable/backlog.c',
   'durable/catchup.c',
   'frag.c',
   'group.c',

@@ -167,7 +167,7 @@ enum apus_feed_doubt {
 	APUS_FEED_DOUBTS_ORDER, /**< source times contradict the order in which it heard two writers */
 	APUS_FEED_DOUBTS_VALUE, /**< a change that it has missed may have replaced or ended a value */
 	APUS_FEED_DOUBTS_WRITER, /**< it has removed the change that replaced a live writer's value */
-	APUS_FEED_DOUBTS_RACE, /**< a latest change came after another writer's, but has the older time */
+	APUS_FEED_DOUBTS_RACE, /**< of concurrent writers; only a store of 0.5 sends it, and readers ignore it */
 	APUS_FEED_DOUBTS_KEY,     /**< it could not tell the instances apart */
 	APUS_FEED_DOUBTS_VERSION, /**< it has values of a type or QoS that the reader does not match */
 	APUS_FEED_DOUBTS_DEPTH, /**< it has copied samples from a store that keeps only the last ones */

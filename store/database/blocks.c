@@ -57,6 +57,18 @@ static int64_t add_to_digest(int64_t digest, const struct apus_raw_sample *chang
 
 /* ---- writing ---- */
 
+/* The format has one column for two fields. `is_gapless` is the lowest bit, and the time fills the others. */
+static int64_t pack_order(const struct block *b)
+{
+	return b->out_of_order_ns / 2 * 2 + b->is_gapless;
+}
+
+static void unpack_order(struct block *b, int64_t column)
+{
+	b->is_gapless = column & 1;
+	b->out_of_order_ns = column / 2 * 2;
+}
+
 static void insert(struct database *d, struct open_block *open)
 {
 	static const char sql[] = "INSERT OR FAIL INTO blocks VALUES (" SUMMED(SQL_17) ", ?18)";
@@ -67,7 +79,7 @@ static void insert(struct database *d, struct open_block *open)
 		return;
 	s = STATEMENT(d, sql, b->id, b->first_id, b->version, b->place, b->first_seq, b->last_seq,
 		      b->position, b->count, b->digest_before, b->digest, b->last_time_ns,
-		      b->stored_ns, b->expires_ns, b->is_gapless + b->out_of_order_ns);
+		      b->stored_ns, b->expires_ns, pack_order(b));
 	if (b->expires_ns == INT64_MAX)
 		sqlite3_bind_null(s, 13);
 	sql_bind_id(s, 15, &b->origin);
@@ -173,7 +185,7 @@ void blocks_add(struct database *d, const struct topic_version *version, struct 
 	b->last_time_ns = edited->last_time_ns;
 	raise_to(&b->own_time_ns, c->source_time_ns);
 	if (row->is_out_of_order && !b->out_of_order_ns)
-		b->out_of_order_ns = c->source_time_ns > 2 ? c->source_time_ns / 2 * 2 : 2;
+		b->out_of_order_ns = c->source_time_ns > 2 ? c->source_time_ns : 2;
 	if (row->is_out_of_order)
 		d->out_of_order_id = row->id;
 	raise_to(&b->stored_ns, row->stored_ns);
@@ -192,10 +204,10 @@ bool blocks_next(struct database *d, sqlite3_stmt *s, struct block *block_out)
 			 (int64_t *const[]){&b->id, &b->first_id, &b->version, &b->place,
 					    &b->first_seq, &b->last_seq, &b->position, &b->count,
 					    &b->digest_before, &b->digest, &b->last_time_ns,
-					    &b->stored_ns, &b->expires_ns, &b->is_gapless, NULL});
+					    &b->stored_ns, &b->expires_ns, NULL});
 	if (sqlite3_column_type(s, 12) == SQLITE_NULL)
 		b->expires_ns = INT64_MAX;
-	b->is_gapless &= 1;
+	unpack_order(b, sqlite3_column_int64(s, 13));
 	sql_read_id(s, 14, &b->origin);
 	b->own_time_ns = sqlite3_column_int64(s, 15);
 	b->data_bytes = sqlite3_column_bytes(s, BLOCK_CHECKSUM + 1);

@@ -28,7 +28,7 @@ struct topic_version {
 	struct topic_version *next; /**< versions are only ever added, at the end */
 	int64_t id, place;
 	int64_t last_id, last_value_id; /**< it has no later row, and no later value */
-	int64_t gap_id;                 /* gaps.c */
+	int64_t gap_logical_time;       /* gaps.c */
 	struct stream stream;
 	const struct apus_type *type;     /**< what its writers announced, or NULL */
 	const struct apus_type *key_type; /**< that `hasher` was made for */
@@ -38,7 +38,6 @@ struct topic_version {
 	struct open_block *open; /* blocks.c */
 	int64_t floor_id;        /* instances.c: the place has no logged row below it */
 	bool has_warned_of_clocks, has_warned_of_arrival; /* order.c */
-	bool has_warned_of_race;                          /* contest.c */
 	int64_t missed_time_ns;                           /* health.c */
 	unsigned new_doubts; /**< a bit for each cause, until the scheduler has seen it */
 	/* places.c */
@@ -66,8 +65,7 @@ enum row_flag {
 	ROW_LATE = 16,     /**< the instance had a newer row when this one came */
 	ROW_RELEASED = 32, /**< its writer has unregistered the instance since */
 	ROW_TOMBSTONE = 64,
-	/** It counts as newer than a *rival*: another writer's row with a later source time. */
-	ROW_RACED = 128,
+	/* Release 0.5 also sets 128, which has no meaning any more. */
 	ROW_HASHED = 256, /**< a tombstone of a dispose whose key is not known yet; see ended.c */
 };
 
@@ -84,7 +82,6 @@ struct row {
 	bool is_out_of_order; /**< see reorder.c; only database_append() reads it */
 	bool is_for_peer;     /**< a dispose that another store has yet to fetch; see ended.c */
 	int64_t stored_ns;    /**< retention counts from then; a copy has the other store's time */
-	int64_t rival_ns;     /**< the rival's source time; 0 in a row from the file */
 };
 
 /** Moves a row to an instance of its writer's own, or back. There it has its own depth, and hides nothing. */
@@ -110,6 +107,19 @@ static inline bool heard_append(struct heard *h, struct apus_sample_identity id)
 		return false;
 	h->writers[h->count++] = id;
 	return true;
+}
+
+/** The entry that makes room in a full list. A writer that has left goes before a live one, which can still send its
+ *  old value to a reader. */
+static inline uint32_t heard_spare(const struct heard *h,
+				   bool (*has_left)(void *user, const struct apus_guid *writer),
+				   void *user)
+{
+	uint32_t end = h->count;
+
+	while (end > 0 && !has_left(user, &h->writers[end - 1].guid))
+		end--;
+	return (end ? end : h->count) - 1;
 }
 
 static inline void heard_extend(struct heard *h, const struct heard *more)
@@ -142,8 +152,9 @@ struct origin {
 	int64_t last_seq, last_time_ns;  /**< the highest of its rows */
 	int64_t ended_ns;                /**< wall clock; 0: it was not seen to leave */
 	int64_t removed_id, removed_seq; /**< the highest that retention has removed */
-	/** Its source time. Without removed_seq, that of the newest dispose beyond --keep-disposed. */
+	/** The source time of its newest change that has gone, by retention or by --keep-disposed. */
 	int64_t removed_time_ns;
+	int64_t filled_seq; /**< the lowest value that some store has got after a higher one; 0: none */
 	/** The logical time advances when a store first hears an origin. One origin precedes another if its
 	 *  last logical time is below the other's first. Stores take the lowest of their values. */
 	int64_t first_logical_time, last_logical_time;
@@ -163,19 +174,18 @@ static inline void origin_note_row(struct origin *edited, const struct row *row)
 	raise_to(&edited->last_time_ns, row->sample.source_time_ns);
 }
 
-/** The lowest number whose value some store has got after a higher one; INT64_MAX: none. Retention removes no
- *  values, so the number is kept as a negative `removed_id`. */
+/** Its filled_seq, or INT64_MAX. An origin that has lost rows to retention has a log, and none. */
 static inline int64_t origin_filled(const struct origin *o)
 {
-	return o->removed_id < 0 ? -o->removed_id : INT64_MAX;
+	return o->filled_seq && !o->removed_id ? o->filled_seq : INT64_MAX;
 }
 
 /** Returns true if that number is now lower. */
 static inline bool origin_note_filled(struct origin *edited, int64_t seq)
 {
-	const bool is_lower = edited->removed_id <= 0 && seq > 0 && seq < origin_filled(edited);
+	const bool is_lower = !edited->removed_id && seq > 0 && seq < origin_filled(edited);
 
-	edited->removed_id = is_lower ? -seq : edited->removed_id;
+	edited->filled_seq = is_lower ? seq : edited->filled_seq;
 	return is_lower;
 }
 
@@ -384,15 +394,22 @@ struct span database_span_above(struct database *d, const struct origin *origin,
 void database_visit_origins(struct database *d, const struct topic_version *version,
 			    int64_t after_id,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
-/** The same for the origins that precede `later`, until `visit` returns false. */
-void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
-			    bool (*visit)(void *user, const struct origin *origin), void *user);
-/** Visits at most `count` origins of which retention has removed rows, the newest removed row first. */
-void database_visit_removed(struct database *d, const struct topic_version *version, int64_t count,
-			    void (*visit)(void *user, const struct origin *origin), void *user);
-/** The same for the origins that have had rows above `after_id`. A forgotten dispose counts as a removal. */
-void database_visit_thinned(struct database *d, const struct topic_version *version,
-			    int64_t after_id, int64_t count,
+
+/** Most origins are whole logs. A visit that leaves them out keeps a commit waiting for far less time. */
+enum origin_kind {
+	ORIGINS_ALL,
+	ORIGINS_THINNED, /**< with KEEP_LAST values, or with changes that have been removed */
+	ORIGINS_PARTIAL, /**< those, and the logs that have holes */
+};
+
+/** The same for one kind of origins. */
+void database_select_origins(struct database *d, const struct topic_version *version,
+			     int64_t after_id, enum origin_kind kind,
+			     void (*visit)(void *user, const struct origin *origin), void *user);
+/** Visits at most `count` such origins of which retention has removed rows, or optionally a dispose has been
+ *  forgotten. The newest removal comes first. */
+void database_visit_removed(struct database *d, const struct topic_version *version,
+			    int64_t after_id, bool counts_disposes, int64_t count,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
 /** Visits at most `count` origins with rows above `after_id`, the one with the latest row first. */
 void database_visit_latest(struct database *d, const struct topic_version *version,
@@ -414,7 +431,7 @@ void database_resolve_alias(struct database *d, const struct topic_version *vers
 /** Changes `heard` of the row that database_latest() has returned. */
 void database_amend(struct database *d, const struct topic_version *version,
 		    const uint8_t *instance, const struct heard *heard);
-/** A logged row with the `heard` and the ROW_RACED that it has got later. */
+/** A logged row with the `heard` that it has got later. */
 struct row database_amended(struct database *d, const struct row *row);
 /** Adds a flag to that row. */
 void database_flag(struct database *d, const struct topic_version *version, const uint8_t *instance,

@@ -16,15 +16,20 @@ static void save(struct database *d, struct topic_version *version, int64_t gap_
 		"UPDATE shelves SET gap_id = ?1, checksum = checksum(" VERSION_COLUMNS ", ?1)"
 		" WHERE id = ?2 AND checksum = checksum(" VERSION_COLUMNS ", gap_id)";
 
-	version->gap_id = gap_id;
+	version->gap_logical_time = -gap_id;
 	sql_run(d, STATEMENT(d, sql, gap_id, version->id));
+}
+
+int64_t gaps_read(int64_t gap_id)
+{
+	return gap_id < -1 && gap_id > INT64_MIN ? -gap_id : 0;
 }
 
 int64_t database_gap(struct database *d, const struct topic_version *version)
 {
 	const struct topic_version *first = database_find_version(d, version->place);
 
-	return first ? -first->gap_id : 0;
+	return first ? first->gap_logical_time : 0;
 }
 
 void database_set_gap(struct database *d, const struct topic_version *version, int64_t logical_time)
@@ -75,7 +80,11 @@ void gaps_open(struct database *d)
 
 void gaps_convert(struct database *d)
 {
-	for (struct topic_version *version = d->versions; version; version = version->next)
-		if (version->gap_id > 0 || version->gap_id == -1)
-			open_before(d, version, version->gap_id > 0 ? version->gap_id : INT64_MAX);
+	for (struct topic_version *version = d->versions; version; version = version->next) {
+		const int64_t gap_id = sql_run(
+			d, STATEMENT(d, "SELECT gap_id FROM shelves WHERE id = ?", version->id));
+
+		if (gap_id > 0 || gap_id == -1)
+			open_before(d, version, gap_id > 0 ? gap_id : INT64_MAX);
+	}
 }

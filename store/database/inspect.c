@@ -29,16 +29,16 @@ struct inspector {
 
 /* ---- the list ---- */
 
-struct received {
+struct contents {
 	int64_t count;
 	struct apus_ranges held, missing;
 };
 
-static struct received holding_of(struct database *d, const struct origin *o)
+static struct contents contents_of(struct database *d, const struct origin *o)
 {
 	static const char sql[] =
 		"SELECT count(*) FROM samples WHERE id BETWEEN ? AND ? AND +place = ? AND writer = ? AND NOT" IS_TOMBSTONE;
-	struct received h = {0};
+	struct contents h = {0};
 
 	if (o->first_value_id)
 		h.count = sql_run(
@@ -65,7 +65,7 @@ static void print_json_ranges(const char *key, const struct apus_ranges *set)
 	emit_close();
 }
 
-static void list_json(const struct inspector *in, const struct received *h)
+static void list_json(const struct inspector *in, const struct contents *h)
 {
 	const struct stream *s = &in->version->stream;
 	const struct origin *o = in->origin;
@@ -110,7 +110,7 @@ static void print_title(const struct topic_version *first)
 	puts(s->qos.durability == APUS_PERSISTENT ? "" : ", transient");
 }
 
-static void list_text(struct inspector *in, const struct received *h)
+static void list_text(struct inspector *in, const struct contents *h)
 {
 	const struct origin *o = in->origin;
 	const time_t seconds = o->last_time_ns / NS_PER_SEC;
@@ -134,7 +134,7 @@ static void list_text(struct inspector *in, const struct received *h)
 
 static void list_origin(struct inspector *in)
 {
-	struct received h = holding_of(&in->d, in->origin);
+	struct contents h = contents_of(&in->d, in->origin);
 
 	if (in->wanted->as_json)
 		list_json(in, &h);

@@ -303,8 +303,7 @@ void instances_recover(struct database *d)
 
 	count_saved(d);
 	d->ended_id = sql_number(d, "SELECT max(logged_id) FROM instances WHERE" IS_TOMBSTONE);
-	d->amended_id =
-		sql_number(d, "SELECT max(id) FROM instances WHERE heard IS NOT NULL OR" IS_RACED);
+	d->amended_id = sql_number(d, "SELECT max(id) FROM instances WHERE heard IS NOT NULL");
 	for (struct block b; blocks_next(d, s, &b); r.done_id = b.id) {
 		r.version = database_find_version(d, b.version);
 		d->unindexed_bytes += b.data_bytes + BLOCK_COST_BYTES;
@@ -424,10 +423,8 @@ struct row database_amended(struct database *d, const struct row *row)
 	const struct row *latest = version ? database_latest(d, version, row->instance) : NULL;
 	struct row amended = *row;
 
-	if (latest && latest->id == row->id) {
+	if (latest && latest->id == row->id)
 		amended.heard = latest->heard;
-		amended.flags |= latest->flags & ROW_RACED;
-	}
 	return amended;
 }
 

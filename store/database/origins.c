@@ -254,7 +254,8 @@ struct span database_span_above(struct database *d, const struct origin *origin,
 
 /* ---- origins ---- */
 
-/* The numbers of struct origin, in the order of the columns behind the GUID. */
+/* The numbers of struct origin, in the order of the columns behind the GUID. The format has no column for
+ * filled_seq, and keeps it as a negative removed_id. */
 #define NUMBERS(o)                                                                            \
 	&(o).heard_seq, &(o).first_id, &(o).last_id, &(o).last_seq, &(o).last_time_ns,        \
 		&(o).ended_ns, &(o).removed_id, &(o).removed_seq, &(o).removed_time_ns,       \
@@ -268,6 +269,10 @@ static struct origin origin_at(sqlite3_stmt *s)
 
 	sql_read_id(s, 1, &o.guid);
 	sql_read_numbers(s, 2, numbers);
+	if (o.removed_id < 0) {
+		o.filled_seq = o.removed_id > INT64_MIN ? -o.removed_id : 0;
+		o.removed_id = 0;
+	}
 	return o;
 }
 
@@ -287,10 +292,12 @@ void origins_save(struct database *d)
 	d->origins->horizon_place = 0;
 	for (; d->origins->count; d->origins->count--) {
 		struct open_origin *o = &d->origins->at[d->origins->count - 1];
-		const int64_t *const numbers[] = {NUMBERS(o->origin), NULL};
+		struct origin stored = o->origin;
+		const int64_t *const numbers[] = {NUMBERS(stored), NULL};
 		sqlite3_stmt *s =
 			sql_bind_id(STATEMENT(d, sql, o->origin.place), 2, &o->origin.guid);
 
+		stored.removed_id = stored.removed_id ? stored.removed_id : -stored.filled_seq;
 		for (int i = 0; numbers[i]; i++)
 			sqlite3_bind_int64(s, 3 + i, *numbers[i]);
 		bind_ranges(s, 17, &o->settled);
@@ -484,22 +491,32 @@ void database_visit_origins(struct database *d, const struct topic_version *vers
 	visit_all(d, STATEMENT(d, sql, version->place, after_id), visit, user);
 }
 
-void database_visit_removed(struct database *d, const struct topic_version *version, int64_t count,
-			    void (*visit)(void *user, const struct origin *origin), void *user)
+void database_select_origins(struct database *d, const struct topic_version *version,
+			     int64_t after_id, enum origin_kind kind,
+			     void (*visit)(void *user, const struct origin *origin), void *user)
 {
-	static const char sql[] = ORIGINS " AND removed_seq ORDER BY removed_time DESC LIMIT ?";
+	static const char sql[] =
+		"SELECT * FROM writers w WHERE place = ?1 AND last_id > ?2"
+		" AND (depth OR first_value_id OR removed_seq OR removed_time > 0 OR ?3 AND NOT EXISTS (SELECT 1 FROM spans"
+		" WHERE place = ?1 AND guid = w.guid AND first_seq = 1 AND last_seq >= w.last_seq)) ORDER BY first_era";
 
-	visit_all(d, STATEMENT(d, sql, version->place, count), visit, user);
+	if (kind == ORIGINS_ALL)
+		database_visit_origins(d, version, after_id, visit, user);
+	else
+		visit_all(d, STATEMENT(d, sql, version->place, after_id, kind == ORIGINS_PARTIAL),
+			  visit, user);
 }
 
-void database_visit_thinned(struct database *d, const struct topic_version *version,
-			    int64_t after_id, int64_t count,
+void database_visit_removed(struct database *d, const struct topic_version *version,
+			    int64_t after_id, bool counts_disposes, int64_t count,
 			    void (*visit)(void *user, const struct origin *origin), void *user)
 {
 	static const char sql[] =
-		ORIGINS " AND last_id > ? AND removed_time > 0 ORDER BY removed_time DESC LIMIT ?";
+		ORIGINS " AND last_id > ? AND iif(?, removed_time > 0, removed_seq)"
+			" ORDER BY removed_time DESC LIMIT ?";
 
-	visit_all(d, STATEMENT(d, sql, version->place, after_id, count), visit, user);
+	visit_all(d, STATEMENT(d, sql, version->place, after_id, counts_disposes, count), visit,
+		  user);
 }
 
 void database_visit_latest(struct database *d, const struct topic_version *version,
@@ -509,19 +526,4 @@ void database_visit_latest(struct database *d, const struct topic_version *versi
 	static const char sql[] = ORIGINS " AND last_id > ? ORDER BY last_id DESC LIMIT ?";
 
 	visit_all(d, STATEMENT(d, sql, version->place, after_id, count), visit, user);
-}
-
-void database_visit_earlier(struct database *d, const struct origin *later, int64_t after_id,
-			    bool (*visit)(void *user, const struct origin *origin), void *user)
-{
-	sqlite3_stmt *s =
-		STATEMENT(d, ORIGINS " AND last_id > ? AND last_era < ? ORDER BY first_era",
-			  later->place, after_id, later->first_logical_time);
-
-	for (bool more = true; more && sql_next_sound(d, s, ORIGIN_CHECKSUM);) {
-		const struct origin o = origin_at(s);
-
-		more = same_guid(&o.guid, &later->guid) || visit(user, &o);
-	}
-	sqlite3_reset(s);
 }

@@ -12,7 +12,7 @@
 
 #define FILTER_WORDS (1 << 18)
 /* Logical times that are closer than this may show only in which order a store has fetched two histories. */
-#define LOGICAL_TIME_MARGIN_US 100000
+#define LOGICAL_TIME_MARGIN_US 1000000
 
 struct key_filter {
 	int64_t room; /* after so many new keys it begins again, without those that have gone */
@@ -87,17 +87,6 @@ static bool may_have(struct database *d, struct topic_version *version, uint64_t
 
 /* ---- places ---- */
 
-/* Two patterns never match each other, even if they are equal. */
-static bool share_partition(const struct stream *a, const struct stream *b)
-{
-	struct apus_qos placed = a->qos;
-
-	placed.partitions = b->qos.partitions;
-	placed.partition_count = b->qos.partition_count;
-	return apus_qos_mismatch(&a->qos, &placed) != APUS_POLICY_PARTITION ||
-	       stream_same_place(a, b);
-}
-
 /* Rows come in runs of one version, so the other version remembers the last comparison. */
 bool database_reaches(const struct topic_version *own, struct topic_version *other,
 		      enum reach reach)
@@ -106,7 +95,8 @@ bool database_reaches(const struct topic_version *own, struct topic_version *oth
 		other->compared_place = own->place;
 		other->is_comparable = other->place != own->place &&
 				       strcmp(other->stream.type_name, own->stream.type_name) == 0;
-		other->is_apart = !share_partition(&own->stream, &other->stream);
+		other->is_apart = !stream_meets(&own->stream, &other->stream) &&
+				  !stream_same_place(&own->stream, &other->stream);
 	}
 	return other->is_comparable && (!other->is_apart || reach == REACH_ALL ||
 					(reach == REACH_VALUES && other->last_value_id));
@@ -157,9 +147,8 @@ int64_t database_heard_elsewhere(struct database *d, const struct stream *stream
 	int64_t seq = 0;
 
 	for (const struct topic_version *s = d->versions; s; s = s->next)
-		if (s->place != place && strcmp(s->stream.topic, stream->topic) == 0 &&
-		    strcmp(s->stream.type_name, stream->type_name) == 0 &&
-		    share_partition(&s->stream, stream))
+		if (s->place != place && strcmp(s->stream.type_name, stream->type_name) == 0 &&
+		    (stream_meets(&s->stream, stream) || stream_same_place(&s->stream, stream)))
 			raise_to(&seq, database_origin(d, s, origin).heard_seq);
 	return seq;
 }
@@ -252,32 +241,31 @@ struct siblings database_siblings(struct database *d, const struct topic_version
 	return all;
 }
 
-static bool has_left(struct database *d, const struct topic_version *version,
-		     const struct apus_guid *writer)
-{
-	const struct origin o = database_topic_origin(d, version, writer);
+struct departures {
+	struct database *database;
+	const struct topic_version *version;
+	const struct apus_guid *latest; /* stays in the list, as if it were alive */
+};
 
-	return o.ended_ns || !o.heard_seq;
+static bool has_left(void *departures, const struct apus_guid *writer)
+{
+	const struct departures *all = departures;
+	const struct origin o = database_topic_origin(all->database, all->version, writer);
+
+	return !same_guid(writer, all->latest) && (o.ended_ns || !o.heard_seq);
 }
 
-/* In a full list, a writer that has left makes room for the latest of the others, and for each live one. */
+/* A full list makes room for the latest of the others, and for each live one. */
 void database_add_replaced(struct database *d, const struct topic_version *version, struct row *row,
 			   const struct heard *others)
 {
-	struct heard *h = &row->heard;
-	uint32_t end;
+	struct departures all = {d, version, &others->writers[0].guid};
 
 	for (const struct apus_sample_identity *id = others->writers;
-	     id < others->writers + others->count; id++) {
-		if (same_guid(&id->guid, &row->sample.writer) || heard_append(h, *id) ||
-		    (id > others->writers && has_left(d, version, &id->guid)))
-			continue;
-		for (end = h->count; end > 0; end--)
-			if (!same_guid(&h->writers[end - 1].guid, &others->writers[0].guid) &&
-			    has_left(d, version, &h->writers[end - 1].guid))
-				break;
-		h->writers[(end ? end : h->count) - 1] = *id;
-	}
+	     id < others->writers + others->count; id++)
+		if (!same_guid(&id->guid, &row->sample.writer) && !heard_append(&row->heard, *id) &&
+		    !has_left(&all, &id->guid))
+			row->heard.writers[heard_spare(&row->heard, has_left, &all)] = *id;
 }
 
 /* Unrelated partitions often use the same keys, and a guard for each of their logged rows would fill the file. */

@@ -82,7 +82,7 @@ static struct origin *oldest_origin(struct database *d, const struct block *b)
 	const int64_t logical_time = o->first_logical_time;
 	struct block earlier;
 
-	if (o->removed_id > 0)
+	if (o->removed_id)
 		return o;
 	origins_save(d);
 	if (blocks_first(d, STATEMENT(d, sql, b->place, logical_time, b->own_time_ns), &earlier))
@@ -104,7 +104,7 @@ static bool remove_oldest(struct database *d, int64_t before_ns, struct block *b
 		return sql_corrupt(d, "an index lacks a block");
 	tombstones_rescue(d, *o, b);
 	o = origins_edit(d, b->place, &b->origin);
-	is_first = o->removed_id <= 0;
+	is_first = !o->removed_id;
 	database_settle(o, 1, origins_cut(d, o, b).last);
 	raise_to(&o->removed_seq, b->last_seq);
 	raise_to(&o->removed_id, b->id);

@@ -138,6 +138,8 @@ void doubts_free(struct database *d);
 void gaps_open(struct database *d);
 /** Converts the gaps that older releases have noted, in the open transaction. */
 void gaps_convert(struct database *d);
+/** The logical time in the column `gap_id`, or 0. */
+int64_t gaps_read(int64_t gap_id);
 
 /* ---- previous.c ---- */
 
@@ -158,11 +160,11 @@ struct block {
 	int64_t digest_before, digest; /**< that span's, without and with the block */
 	int64_t last_time_ns;          /**< the origin's highest source time so far */
 	int64_t stored_ns, expires_ns; /**< INT64_MAX: never */
-	int64_t is_gapless;            /**< its first row is ROW_GAPLESS */
+	bool is_gapless;               /**< its first row is ROW_GAPLESS */
 	struct apus_guid origin;
 	int64_t own_time_ns; /**< the highest source time of its rows */
 	int64_t data_bytes;
-	int64_t out_of_order_ns; /**< even; it shares the column `is_gapless`. 0: no row is out of order */
+	int64_t out_of_order_ns; /**< the source time of its first row that is out of order; 0: none */
 };
 
 /** Steps a query for all columns of `blocks`, as sql_next_sound(). */
@@ -252,7 +254,6 @@ bool places_need(struct database *d, const struct topic_version *version, struct
 #define NO_DATA 4
 /** A condition on the tables `samples` and `instances`. */
 #define IS_TOMBSTONE " kind & 64"
-#define IS_RACED     " kind & 128"
 #define IS_HASHED    " kind & 256"
 _Static_assert(ROW_TOMBSTONE == 64, "IS_REMNANT names it");
 /** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */
@@ -270,8 +271,7 @@ static inline void row_set_kind(struct row *row, unsigned kind)
 {
 	row->sample.kind = kind & APUS_DISPOSE_UNREGISTER;
 	row->sample.key_only = kind & NO_DATA;
-	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_TOMBSTONE | ROW_RACED |
-			     ROW_HASHED);
+	row->flags = kind & (ROW_STANDBY | ROW_LATE | ROW_RELEASED | ROW_TOMBSTONE | ROW_HASHED);
 }
 
 /** The end of a duration; INT64_MAX if it has none. */

@@ -56,7 +56,7 @@ static bool load_version(struct database *d, sqlite3_stmt *s, struct catalog *ca
 		return false;
 	version->id = sqlite3_column_int64(s, 0);
 	version->last_id = d->last_id;
-	version->gap_id = sqlite3_column_int64(s, 10);
+	version->gap_logical_time = gaps_read(sqlite3_column_int64(s, 10));
 	version->place = sqlite3_column_int64(s, 1);
 	version->last_value_id =
 		sql_run(d, STATEMENT(d, "SELECT 1 FROM samples WHERE shelf = ?", version->id))

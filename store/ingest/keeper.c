@@ -715,7 +715,6 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	else
 		keep_change(store, &(struct change){s, .tag = tag, .row.sample = *sample});
 	w->replaced.count = 0;
-	w->is_raced = false;
 	if (w->contest.version && store->database.file.met_ns)
 		contest_add(store, &w->contest, sample->source_time_ns);
 	w->contest.version = NULL;

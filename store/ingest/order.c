@@ -2,16 +2,12 @@
 /* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
 #include "store/store.h"
 
-#include <stdlib.h>
-
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 #include "store/replication/mirror.h"
 
 /* How long the histories of live writers take to reach a store that starts. */
 #define HISTORY_NS (3000 * NS_PER_MS)
-/* A writer that appears this soon after the store's start has most likely run before. */
-#define FOUND_NS (500 * NS_PER_MS)
 
 /* ---- writers ---- */
 
@@ -120,8 +116,12 @@ static void forget_writer(struct heard *h, const struct apus_guid *writer)
 			remove_heard(h, i - 1);
 }
 
-/* Puts the writer of a change first. A writer that has left makes room before a live one, which can
- * still send its old value to a reader. */
+static bool has_left(void *store, const struct apus_guid *writer)
+{
+	return !keeper_is_live(keeper_find(store, writer));
+}
+
+/* Puts the writer of a change first. */
 static void add_heard(struct store *store, struct heard *h, const struct topic_version *version,
 		      const struct apus_raw_sample *change)
 {
@@ -129,10 +129,8 @@ static void add_heard(struct store *store, struct heard *h, const struct topic_v
 	const int64_t seq = database_origin(&store->database, version, &change->writer).heard_seq;
 
 	forget_writer(h, &change->writer);
-	for (uint32_t i = h->count; i > 0 && h->count == APUS_FEED_HEARD_MAX; i--)
-		if (!keeper_is_live(keeper_find(store, &h->writers[i - 1].guid)))
-			remove_heard(h, i - 1);
-	h->count -= h->count == APUS_FEED_HEARD_MAX;
+	if (h->count == APUS_FEED_HEARD_MAX)
+		remove_heard(h, heard_spare(h, has_left, store));
 	memmove(&h->writers[1], &h->writers[0], h->count++ * sizeof(h->writers[0]));
 	h->writers[0] = (struct apus_sample_identity){change->writer,
 						      seq > change->seq ? seq : change->seq};
@@ -174,18 +172,14 @@ static bool is_old_history(struct store *store, const struct writer_state *w,
 	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
 }
 
-/* True if a writer was running at the store's start, beside the writer of a change. That one's history may come
- * before the store has discovered this one. */
+/* True if a writer was running beside the writer of a change that has come since the store's start. That one's history
+ * may come before the store has discovered this one. */
 static bool was_running(const struct store *store, const struct writer_state *w,
 			const struct apus_raw_sample *other)
 {
-	const int64_t started_ns = store->started_wall_ns;
-
-	if ((w->known_seq || other->source_time_ns < started_ns) &&
-	    other->reception_time_ns >= started_ns)
-		return w->appeared_wall_ns < started_ns + DISCOVERY_NS;
-	return w->appeared_wall_ns < started_ns + LATE_NS &&
-	       w->appeared_wall_ns <= other->reception_time_ns;
+	return other->reception_time_ns >= store->started_wall_ns &&
+	       (w->known_seq || other->source_time_ns < store->started_wall_ns ||
+		w->appeared_wall_ns <= other->reception_time_ns);
 }
 
 /* True for a change from a time in which the store stood still. It gets those one writer after the other. */
@@ -226,32 +220,22 @@ static void doubt_order(struct store *store, struct topic_version *version,
 		     (struct apus_range){b->seq, b->seq});
 }
 
-/* True if the row has the earlier source time. If the stores have heard the two writers in the opposite order,
- * one of them was out of reach or has a wrong clock. No store can tell which. */
+/* True if the row has the earlier source time. Warns if that contradicts what a running store has seen: one of the
+ * writers was then out of reach, or has a wrong clock. */
 static bool is_older_by_clock(struct store *store, struct topic_version *version,
 			      const struct row *row, const struct row *latest)
 {
-	struct database *d = &store->database;
-	const bool is_older = row->sample.source_time_ns < latest->sample.source_time_ns;
-	const struct origin loser = database_origin(d, version,
-						    &(is_older ? row : latest)->sample.writer),
-			    winner = database_origin(d, version,
-						     &(is_older ? latest : row)->sample.writer);
-	/* The other stores have yet to say when they first heard a writer that this one has found at its start. */
-	const bool is_from_start =
-		llabs(loser.first_logical_time - store->started_wall_ns / 1000) < FOUND_NS / 1000 &&
-		mirror_state(store).is_behind;
-	/* By its clock, a writer that is new to the file has written while the previous run was listening. */
+	const int64_t own_ns = row->sample.source_time_ns, other_ns = latest->sample.source_time_ns;
+	const bool is_older = own_ns < other_ns;
+	/* By its clock, a writer that is new to the file has written while the store was last listening. */
 	const bool was_unheard =
-		is_older && loser.first_logical_time > store->started_wall_ns / 1000 &&
-		row->sample.source_time_ns / 1000 < store->started_logical_time - HISTORY_NS / 1000;
+		is_older && own_ns / 1000 < store->started_logical_time - HISTORY_NS / 1000 &&
+		database_origin(&store->database, version, &row->sample.writer).first_logical_time >
+			store->started_wall_ns / 1000;
 	const bool is_reversed = has_heard(&latest->heard, &row->sample) &&
-				 is_clearly_before(latest->sample.source_time_ns,
-						   row->sample.source_time_ns, LATE_NS);
+				 is_clearly_before(other_ns, own_ns, QUEUED_NS);
 
-	if (!is_reversed && !was_unheard &&
-	    (is_from_start ||
-	     loser.first_logical_time - winner.last_logical_time <= LATE_NS / 1000))
+	if ((!is_reversed && !was_unheard) || (row->log && !version->stream.keyed))
 		return is_older;
 	doubt_order(store, version, &row->sample, &latest->sample);
 	if (!version->has_warned_of_clocks) {
@@ -317,15 +301,17 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	       is_older_by_clock(store, w->version, row, latest);
 }
 
-/* A writer that is this far behind has a wrong clock, or was out of reach while another wrote its instance. */
-static void check_clock(struct store *store, struct topic_version *version, const struct row *row,
+/* A writer that follows another with a clearly older sample has a wrong clock, or was out of reach. Writers that
+ * run side by side have no order, and a log without keys has no last value. */
+static void check_clock(struct store *store, const struct writer_state *w, const struct row *row,
 			const struct row *latest)
 {
-	const int64_t own_ns = row->sample.source_time_ns, other_ns = latest->sample.source_time_ns;
+	struct topic_version *version = w->version;
 
-	if (!is_clearly_before(own_ns, other_ns, LATE_NS) ||
-	    (!is_clearly_before(own_ns, other_ns, QUEUED_NS) &&
-	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
+	if (!is_clearly_before(row->sample.source_time_ns, latest->sample.source_time_ns,
+			       QUEUED_NS) ||
+	    !has_left_before(store, &latest->sample.writer, w->appeared_wall_ns) ||
+	    (row->log && !version->stream.keyed))
 		return;
 	doubt_order(store, version, &row->sample, &latest->sample);
 	if (version->has_warned_of_arrival)
@@ -357,7 +343,6 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	struct writer_state *w = s->user;
 	const struct row *latest = database_latest(d, w->version, row->instance);
 
-	row->flags |= w->is_raced ? ROW_RACED : 0;
 	if (!latest) {
 		row->heard = w->replaced;
 		return true;
@@ -369,8 +354,6 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 			row->flags |= ROW_LATE;
 			return row->log;
 		}
-		if (latest->flags & ROW_RACED)
-			contest_mark(store, s, row, latest);
 		row->heard = latest->heard;
 		inherit_heard(row, &w->replaced);
 		return true;
@@ -388,8 +371,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 			memcpy(w->contest.instance, row->instance, sizeof(row->instance));
 		}
 		if (!s->is_of_store && (row->log || !is_exclusive))
-			check_clock(store, w->version, row, latest);
-		contest_mark(store, s, row, latest);
+			check_clock(store, w, row, latest);
 		row->heard = latest->heard;
 		forget_writer(&row->heard, &row->sample.writer);
 		add_heard(store, &row->heard, w->version, &latest->sample);
@@ -399,8 +381,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	row->flags |= ROW_LATE;
 	row->is_out_of_order = row->log;
-	contest_mark_latest(store, s, row, latest);
-	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + FOUND_NS &&
+	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + HISTORY_NS &&
 	    compare_logical_times(d, w->version, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};

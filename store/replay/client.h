@@ -46,10 +46,11 @@ struct detour {
 struct reorder {
 	struct out_of_order first; /**< the earliest that lies ahead, */
 	int64_t known_id;          /**< as of this out_of_order_id of the file */
-	struct strand *strands;
-	size_t count;
-	int64_t listed_id;  /**< the file's last row when the strands were listed */
-	int64_t widened_id; /**< the row of the last reorder_widen_detour() */
+	struct strand *strands;    /**< by their first logical times */
+	size_t done, count;        /**< those below `done` have no rows left */
+	size_t lookups;            /**< since they were listed */
+	int64_t listed_id;         /**< the file's last row when the strands were listed */
+	int64_t widened_id;        /**< the row of the last reorder_widen_detour() */
 };
 
 #define SUCCESSORS_MAX 16
@@ -129,8 +130,9 @@ struct client {
 	struct apus_feed_range skipped; /**< that is yet to be reported; first 0: none */
 	unsigned skipped_tag;
 	uint64_t
-		checked_damages; /**< 1 plus the file's count when `has_missing` was set; 0: never */
-	bool has_missing;        /**< the store lacks rows that the reader lacks too */
+		checked_damages; /**< 1 plus the file's count when the next field was set; 0: never */
+	/** The lowest last logical time of the unreported origins with rows that both the store and the reader lack. */
+	int64_t missing_logical_time;
 	struct successor successors[SUCCESSORS_MAX]; /**< the latest that it has, and live ones */
 	struct apus_feed_range
 		unknown;    /**< its latest origin that the store lacks; first 0: none */
@@ -222,6 +224,11 @@ bool walk_has_passed(struct client *c, const struct row *row);
 /** Forgets the cursors, and goes on behind a row. */
 void walk_reset(struct client *c, int64_t after_id);
 
+/** Sets c->detour to the first span of an origin below `end_seq` that the walk has yet to reach, if there is one. */
+bool walk_begin_detour(struct client *c, const struct origin *origin, int64_t end_seq);
+
+/** Does so for the earliest origin that precedes `later`, and has rows behind the walk's next one. */
+bool reorder_find_predecessor(struct client *c, const struct origin *later, const struct row *next);
 /** Sets c->detour and returns true if rows with higher ids are to precede the walk's next row. */
 bool reorder_begin_detour(struct client *c, const struct row *next);
 /** Replaces a detour for one origin, because the rows of others may lie between its own. */
@@ -281,8 +288,6 @@ void unsent_tell(struct client *c, int64_t after_id);
 /** Queues a note for each origin that the feed of a round has served to its end. */
 void unsent_end_round(struct client *c);
 
-/** Adds a doubt if the source times put all of an origin in front of one that the stores heard earlier. */
-void doubts_compare(struct client *c, const struct origin *earlier, const struct origin *later);
 /** Returns true if the reader is owed a note of the versions' new doubts. */
 bool doubts_take_news(struct client *c);
 /** Queues the note that the reader is owed, if any. */

@@ -75,27 +75,6 @@ void doubts_add_to_values(struct database *d, const struct topic_version *versio
 	database_visit_origins(d, version, 0, doubt_values, d);
 }
 
-static bool take_time(void *time_ns, const struct row *row)
-{
-	*(int64_t *)time_ns = row->sample.source_time_ns;
-	return false;
-}
-
-void doubts_compare(struct client *c, const struct origin *earlier, const struct origin *later)
-{
-	struct database *d = &c->store->database;
-	int64_t begin_ns = INT64_MIN;
-
-	if (!c->keeps_all || earlier->first_logical_time >= later->first_logical_time ||
-	    !is_clearly_before(later->last_time_ns, earlier->last_time_ns, LATE_NS) ||
-	    database_doubt(d, later, APUS_FEED_DOUBTS_ORDER).accepted_seq)
-		return;
-	database_visit_block(d, earlier, 0, 0, take_time, &begin_ns);
-	if (is_clearly_before(later->last_time_ns, begin_ns, LATE_NS))
-		database_add_doubt(d, later, APUS_FEED_DOUBTS_ORDER,
-				   (struct apus_range){1, later->last_seq});
-}
-
 /* ---- telling ---- */
 
 /* A stream of which retention has left nothing hides no sample. */
@@ -164,6 +143,9 @@ static bool concerns(const struct client *c, const struct topic_version *version
 {
 	struct database *d = &c->store->database;
 
+	/* Only release 0.5 has noted races. */
+	if (cause == APUS_FEED_DOUBTS_RACE)
+		return false;
 	if (cause == APUS_FEED_DOUBTS_DEPTH)
 		return c->keeps_all && !row->log && !c->store->depth;
 	if (row->log &&
@@ -171,10 +153,6 @@ static bool concerns(const struct client *c, const struct topic_version *version
 		return true;
 	if (row->sample.seq < range.first || !database_is_latest(d, version, row))
 		return false;
-	/* A log without keys has events, and no last value. */
-	if (cause == APUS_FEED_DOUBTS_RACE)
-		return database_latest(d, version, row->instance)->flags & ROW_RACED &&
-		       (version->stream.keyed || !row->log || !c->keeps_all);
 	return cause == APUS_FEED_DOUBTS_ORDER || !(row->sample.kind & APUS_DISPOSE);
 }
 

@@ -19,7 +19,7 @@ struct survey {
 };
 
 /* Returns the lowest start_id that `visit` has set, or the last row's id. */
-static int64_t survey(struct client *c, int64_t after_id,
+static int64_t survey(struct client *c, int64_t after_id, enum origin_kind kind,
 		      void (*visit)(void *survey, const struct origin *origin))
 {
 	struct database *d = &c->store->database;
@@ -27,7 +27,7 @@ static int64_t survey(struct client *c, int64_t after_id,
 
 	for (s.version = d->versions; (s.version = walk_version_from(c, s.version, after_id));
 	     s.version = s.version->next)
-		database_visit_origins(d, s.version, after_id, visit, &s);
+		database_select_origins(d, s.version, after_id, kind, visit, &s);
 	return s.start_id;
 }
 
@@ -68,7 +68,7 @@ static void check_late_rows(struct client *c)
 	if (!c->late_due_ns || session_now_ns() < c->late_due_ns)
 		return;
 	c->late_due_ns = 0;
-	survey(c, 0, tell_passed);
+	survey(c, 0, ORIGINS_THINNED, tell_passed);
 }
 
 static void find_start(void *user, const struct origin *o)
@@ -251,13 +251,13 @@ static void seek(struct client *c)
 	received_visit(c, skip_held);
 	reports_begin(c);
 	if (c->repairs || !c->after_id)
-		survey(c, 0, tell_removed);
+		survey(c, 0, ORIGINS_THINNED, tell_removed);
 	if (!c->after_id) {
-		survey(c, -1, tell_forgotten);
+		survey(c, -1, ORIGINS_THINNED, tell_forgotten);
 		doubts_check_start(c);
 	}
 	c->late_due_ns = c->after_id ? c->late_due_ns : 1;
-	raise_to(&c->after_id, survey(c, c->after_id, find_start));
+	raise_to(&c->after_id, survey(c, c->after_id, ORIGINS_ALL, find_start));
 	c->has_sought = c->owes_end = true;
 }
 
@@ -273,13 +273,15 @@ static bool replay(struct client *c)
 	if (c->is_held)
 		return false;
 	if (c->after_id && d->removed_rows != c->removed_rows)
-		survey(c, c->after_id, tell_removed);
+		survey(c, c->after_id, ORIGINS_THINNED, tell_removed);
 	if (!c->has_sought || d->forgotten_rows != c->forgotten_rows)
 		unsent_tell(c, c->after_id);
 	c->removed_rows = d->removed_rows;
 	c->forgotten_rows = d->forgotten_rows;
-	if (!c->has_sought)
+	if (!c->has_sought) {
 		seek(c);
+		return false; /* a commit may be waiting */
+	}
 	check_late_rows(c);
 	c->owes_end |= walk_version_from(c, d->versions, c->after_id) != NULL;
 	is_done = walk_step(c, d->last_id, add_row);
@@ -287,7 +289,7 @@ static bool replay(struct client *c)
 	if (!is_done || (c->owes_end && !reports_end(c, c->reported_id)))
 		return false;
 	if (!c->reported_id || c->has_told_progress)
-		survey(c, c->reported_id ? c->reported_id : -1, pass_forgotten);
+		survey(c, c->reported_id ? c->reported_id : -1, ORIGINS_THINNED, pass_forgotten);
 	c->has_told_progress = false;
 	c->after_id = c->reported_id = d->last_id;
 	if (c->owes_end || c->due_id != INT64_MAX)
@@ -305,7 +307,8 @@ bool log_fill(struct client *c)
 		return false;
 	check_late_rows(c);
 	if (!c->request->is_open && c->due_id != INT64_MAX)
-		survey(c, c->due_id > c->after_id ? c->due_id : c->after_id, tell_progress);
+		survey(c, c->due_id > c->after_id ? c->due_id : c->after_id, ORIGINS_ALL,
+		       tell_progress);
 	c->due_id = INT64_MAX;
 	return true;
 }

@@ -32,18 +32,6 @@ static void note_range(struct client *c, unsigned tag, struct apus_feed_range r)
 
 /* ---- the order of origins ---- */
 
-/* The record of an origin in a place of the reader's. Its heard_seq is 0 if there is none. */
-static struct origin find_origin(const struct client *c, const struct apus_guid *guid)
-{
-	struct database *d = &c->store->database;
-	struct origin o = {0};
-
-	for (const struct topic_version *s = d->versions; s && !o.heard_seq; s = s->next)
-		if (versions_concern(c, s))
-			o = database_origin(d, s, guid);
-	return o;
-}
-
 static void note_precedes(struct client *c, const struct origin *o, struct apus_guid later)
 {
 	if (!same_guid(&o->guid, &later))
@@ -55,7 +43,7 @@ static void note_precedes(struct client *c, const struct origin *o, struct apus_
 static void note_latest(struct client *c, const struct origin *o)
 {
 	if (!o->depth && c->sent.heard_seq && c->sent.last_logical_time < o->first_logical_time) {
-		c->sent = find_origin(c, &c->sent.guid);
+		c->sent = database_topic_origin(&c->store->database, c->version, &c->sent.guid);
 		if (c->sent.last_logical_time < o->first_logical_time)
 			note_precedes(c, &c->sent, o->guid);
 	}
@@ -65,7 +53,8 @@ static void note_latest(struct client *c, const struct origin *o)
 
 static void note_held(struct client *c, const struct apus_feed_range *held)
 {
-	const struct origin o = find_origin(c, &held->origin);
+	const struct origin o =
+		database_topic_origin(&c->store->database, c->version, &held->origin);
 
 	if (o.heard_seq)
 		note_latest(c, &o);
@@ -95,16 +84,14 @@ void reports_begin(struct client *c)
 		    s->stream.qos.history == APUS_KEEP_ALL &&
 		    strcmp(s->stream.topic, c->stream.topic) == 0)
 			c->successors[count++] = (struct successor){
-				s->origin, find_origin(c, &s->origin).first_logical_time};
+				s->origin,
+				database_topic_origin(&c->store->database, c->version, &s->origin)
+					.first_logical_time};
 }
 
 /* Only source times can place an origin that this store has never heard. */
 static void check_order(struct client *c, const struct origin *o)
 {
-	const struct origin previous = find_origin(c, &c->successors[0].origin);
-
-	if (previous.heard_seq)
-		doubts_compare(c, &previous, o);
 	for (const struct successor *s = c->successors; s < c->successors + SUCCESSORS_MAX; s++)
 		if (s->since > o->last_logical_time)
 			note_precedes(c, o, s->origin);
@@ -154,24 +141,24 @@ static void note_missing(struct client *c, const struct topic_version *version,
 struct ending {
 	struct client *client;
 	const struct topic_version *version;
+	int64_t logical_time;
 };
 
-static void find_missing(void *ending, const struct origin *o)
+/* Tells the reader of the missing rows of an origin that ends before `e->logical_time`, and notes those of others. */
+static void check_missing(void *ending, const struct origin *o)
 {
 	const struct ending *e = ending;
+	struct client *c = e->client;
+	const struct cursor *cursor;
 
-	if (first_missing(e->client, e->version, o, walk_requested(e->client, &o->guid)).first)
-		e->client->has_missing = true;
-}
-
-static bool note_missing_end(void *ending, const struct origin *o)
-{
-	const struct ending *e = ending;
-	const struct cursor *cursor = walk_cursor(e->client, &o->guid);
-
-	if (cursor && !o->depth)
-		note_missing(e->client, e->version, o, cursor->seq, INT64_MAX, o->last_time_ns);
-	return true;
+	if (o->depth || !first_missing(c, e->version, o, walk_requested(c, &o->guid)).first)
+		return;
+	if (o->last_logical_time >= e->logical_time) {
+		if (o->last_logical_time < c->missing_logical_time)
+			c->missing_logical_time = o->last_logical_time;
+	} else if ((cursor = walk_cursor(c, &o->guid))) {
+		note_missing(c, e->version, o, cursor->seq, INT64_MAX, o->last_time_ns);
+	}
 }
 
 /* A KEEP_ALL reader learns of a lost day before it gets the next one. Most files have none. */
@@ -179,15 +166,14 @@ static void end_predecessors(struct client *c, const struct topic_version *versi
 			     const struct origin *o)
 {
 	struct database *d = &c->store->database;
-	struct ending e = {c, version};
 
-	if (c->checked_damages != d->damages + 1) {
-		c->checked_damages = d->damages + 1;
-		c->has_missing = false;
-		database_visit_origins(d, version, c->reported_id, find_missing, &e);
-	}
-	if (c->has_missing)
-		database_visit_earlier(d, o, c->reported_id, note_missing_end, &e);
+	if (c->checked_damages == d->damages + 1 &&
+	    o->first_logical_time <= c->missing_logical_time)
+		return;
+	c->checked_damages = d->damages + 1;
+	c->missing_logical_time = INT64_MAX;
+	database_select_origins(d, version, c->reported_id, ORIGINS_PARTIAL, check_missing,
+				&(struct ending){c, version, o->first_logical_time});
 }
 
 /* Only a whole round has the rows of a live plain writer. */
@@ -215,7 +201,7 @@ void reports_horizon(struct client *c)
 		return;
 	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, -1));
 	     s = s->next)
-		database_visit_removed(d, s, HORIZON_ORIGINS, note_horizon, c);
+		database_visit_removed(d, s, -1, false, HORIZON_ORIGINS, note_horizon, c);
 }
 
 static void note_removal(void *client, const struct origin *o)
@@ -243,7 +229,7 @@ void reports_removals(struct client *c)
 		return;
 	for (const struct topic_version *s = d->versions;
 	     (s = walk_version_from(c, s, c->after_id)); s = s->next)
-		database_visit_origins(d, s, c->after_id, note_removal, c);
+		database_select_origins(d, s, c->after_id, ORIGINS_THINNED, note_removal, c);
 }
 
 void reports_flush(struct client *c)
@@ -467,7 +453,8 @@ bool reports_end(struct client *c, int64_t after_id)
 	     s = s->next) {
 		if (!versions_fit(c, s))
 			continue;
-		database_visit_origins(d, s, after_id, end_origin, &(struct ending){c, s});
+		database_select_origins(d, s, after_id, c->resumes ? ORIGINS_PARTIAL : ORIGINS_ALL,
+					end_origin, &(struct ending){c, s});
 		if (!after_id)
 			end_gap(c, s);
 	}

@@ -394,11 +394,13 @@ static const struct topic_version *shown_version(const struct client *c)
 
 static void create_feed(struct client *c)
 {
+	const struct topic_version *version = shown_version(c);
 	int rc;
 
 	queue_clear(&c->feed.outbox);
 	c->heard = (struct heard){0};
 	c->has_jumped = c->has_asked = false;
+	c->checked_damages = 0;
 	c->received_due_ns = 0;
 	c->is_answered = true;
 	if (c->round.repeats)
@@ -408,8 +410,9 @@ static void create_feed(struct client *c)
 	if (c->repairs)
 		feed_note(&c->feed, APUS_FEED_CAUGHT_UP, (struct apus_sample_identity){0},
 			  INT64_MIN);
-	c->feed.is_unfiltered = sends_stream(c);
-	rc = feed_open(&c->feed, c->store, shown_version(c), &c->guid, !c->resumes);
+	/* Without the type, only the reader can apply its filter. */
+	c->feed.is_unfiltered = !version->type || sends_stream(c);
+	rc = feed_open(&c->feed, c->store, version, &c->guid, !c->resumes);
 	if (rc == 0)
 		enter(c, MATCHING, c->is_notice ? NOTICE_NS : MATCH_NS);
 	else

@@ -64,16 +64,12 @@ static bool is_behind(struct client *c, const struct row *later)
 }
 
 /* The feed has no later row that could correct an instance's last logged one. */
-static void end_log(struct client *c, const struct topic_version *version, struct row *row,
-		    const struct row *later)
+static void end_log(struct client *c, struct row *row, const struct row *later)
 {
 	if (later->sample.kind & APUS_DISPOSE)
 		row_join_dispose(row);
 	else if (later->flags & ROW_TOMBSTONE && c->resumes)
 		doubts_tell(c, APUS_FEED_DOUBTS_VALUE);
-	else if (!(later->flags & ROW_TOMBSTONE) && version->stream.keyed &&
-		 !received_has(c, &row->sample.writer, row->sample.seq))
-		doubts_tell(c, APUS_FEED_DOUBTS_RACE);
 }
 
 void siblings_apply(struct client *c, const struct topic_version *version, struct row *row)
@@ -88,7 +84,7 @@ void siblings_apply(struct client *c, const struct topic_version *version, struc
 	    (row->log && !wants_latest(c) && !database_is_latest(d, version, row)))
 		return;
 	all = database_siblings(d, version, row, scope);
-	if (all.is_doubtful)
+	if (all.is_doubtful && (version->stream.keyed || !row->log))
 		doubts_tell(c, APUS_FEED_DOUBTS_ORDER);
 	/* The feed orders the logs of writers that have left. */
 	for (uint32_t i = 0; i < all.replaced.count; i++)
@@ -101,5 +97,5 @@ void siblings_apply(struct client *c, const struct topic_version *version, struc
 	if (is_hidden(c, row, &all))
 		row->flags |= ROW_STANDBY;
 	else if (row->log && !all.is_apart && is_behind(c, &all.later))
-		end_log(c, version, row, &all.later);
+		end_log(c, row, &all.later);
 }

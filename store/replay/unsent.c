@@ -43,7 +43,7 @@ static void note_unsent(void *telling, const struct origin *o)
 	const struct source *own = keeper_find(c->store, &o->guid);
 
 	if (o->removed_time_ns <= c->moved_wall_ns ||
-	    (o->removed_id > 0 && o->removed_id <= t->after_id) ||
+	    (o->removed_id && o->removed_id <= t->after_id) ||
 	    (c->resumes ? o->removed_seq || walk_requested(c, &o->guid) >= o->heard_seq
 			: keeper_is_live(own)))
 		return;
@@ -88,7 +88,7 @@ void unsent_tell(struct client *c, int64_t after_id)
 	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, -1));
 	     s = s->next)
 		if (takes_notes(c, s))
-			database_visit_thinned(d, s, after_id ? after_id : -1, ORIGINS_MAX,
+			database_visit_removed(d, s, after_id ? after_id : -1, true, ORIGINS_MAX,
 					       note_unsent, &(struct telling){c, after_id});
 }
 

@@ -9,6 +9,7 @@
 #include "store/replay/client.h"
 
 #include "store/replication/mirror.h"
+#include "tools/common/session.h"
 
 /* True if an unregister has taken the place of a value in the history of its live writer. */
 static bool is_displaced(const struct row *row, const struct source *own)
@@ -358,13 +359,48 @@ static bool would_overtake(const struct client *c)
 				    e.live.first_logical_time < e.last_other_logical_time);
 }
 
-/* Returns false while the reader's answer is awaited. */
-static bool begin_feed(struct client *c)
+struct latest_origins {
+	struct origin at[2];
+	size_t count;
+};
+
+static void list_latest(void *latest, const struct origin *o)
+{
+	struct latest_origins *l = latest;
+
+	l->at[l->count++] = *o;
+}
+
+/* A stream that has begun since the reader joined comes from its writer, and the reader asks for any hole. The
+ * round therefore ends in front of that stream, unless another origin has written since. */
+static void leave_out_new_stream(struct client *c)
+{
+	struct latest_origins l = {0};
+	const struct source *own;
+	const struct writer_state *w;
+
+	if (!c->round.is_whole || !c->round.from_ns || !c->takes_ranges ||
+	    c->version->first_of_topic->next_of_topic)
+		return;
+	database_visit_latest(&c->store->database, c->version, 0, 2, list_latest, &l);
+	own = apus_guid_is_stream(&l.at[0].guid) && !l.at[0].depth
+		      ? keeper_find(c->store, &l.at[0].guid)
+		      : NULL;
+	w = keeper_is_live(own) ? own->user : NULL;
+	if (w && !w->known_seq && w->first_seq == 1 && w->last.seq == l.at[0].heard_seq &&
+	    wall_now_ns() - w->appeared_wall_ns < session_now_ns() - c->joined_ns &&
+	    l.at[1].last_id < l.at[0].first_id && l.at[0].first_id <= c->round.last_id)
+		c->round.last_id = l.at[0].first_id - 1;
+}
+
+/* Sets c->is_held while the reader's answer is awaited. */
+static void begin_feed(struct client *c)
 {
 	c->is_held = !received_update(c);
 	if (c->is_held)
-		return false;
+		return;
 	reports_begin(c);
+	leave_out_new_stream(c);
 	if (!c->round.is_whole && would_overtake(c)) {
 		c->round.is_whole = true;
 		c->after_id = c->round.after_id;
@@ -375,7 +411,8 @@ static bool begin_feed(struct client *c)
 	unsent_tell(c, c->round.after_id);
 	/* The cursors begin anew, behind what the reader has. */
 	walk_reset(c, c->after_id);
-	return true;
+	c->removed_rows = c->store->database.removed_rows;
+	c->forgotten_rows = c->store->database.forgotten_rows;
 }
 
 static void end_feed(struct client *c)
@@ -397,10 +434,11 @@ bool values_fill(struct client *c)
 	if (c->is_held)
 		return false;
 	if (reports && !c->has_asked) {
-		if (!begin_feed(c))
-			return false;
-	} else if (reports &&
-		   (c->removed_rows != d->removed_rows || c->forgotten_rows != d->forgotten_rows)) {
+		begin_feed(c);
+		return false; /* a commit may be waiting */
+	}
+	if (reports &&
+	    (c->removed_rows != d->removed_rows || c->forgotten_rows != d->forgotten_rows)) {
 		reports_removals(c);
 		unsent_tell(c, c->after_id);
 	}

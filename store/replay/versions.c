@@ -29,14 +29,7 @@ bool client_suits(const struct client *c, const struct topic_version *version)
 
 bool versions_concern(const struct client *c, const struct topic_version *version)
 {
-	struct apus_qos placed;
-
-	if (strcmp(version->stream.topic, c->stream.topic) != 0)
-		return false;
-	placed = version->stream.qos;
-	placed.partitions = c->requested.partitions;
-	placed.partition_count = c->requested.partition_count;
-	return apus_qos_mismatch(&version->stream.qos, &placed) != APUS_POLICY_PARTITION;
+	return stream_meets(&version->stream, &c->stream);
 }
 
 /* ---- types ---- */

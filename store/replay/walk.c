@@ -114,8 +114,7 @@ static bool has_room(struct step *s)
 
 /* ---- detours ---- */
 
-/* Looks for a span below `end_seq` that has rows which the walk has yet to reach. */
-static bool begin_detour(struct client *c, const struct origin *o, int64_t end_seq)
+bool walk_begin_detour(struct client *c, const struct origin *o, int64_t end_seq)
 {
 	const struct cursor *cursor = walk_cursor(c, &o->guid);
 	struct span span = {.last_seq = cursor ? cursor->seq : INT64_MAX};
@@ -143,7 +142,8 @@ static bool find_lower_numbers(struct client *c, const struct topic_version *ver
 			continue;
 		o.place = s->place;
 		/* Another place may have this row's number too. */
-		if (begin_detour(c, &o, s->place == version->place ? row->sample.seq : INT64_MAX) &&
+		if (walk_begin_detour(c, &o,
+				      s->place == version->place ? row->sample.seq : INT64_MAX) &&
 		    c->detour.span.first_seq < end_seq) {
 			lowest = c->detour;
 			end_seq = lowest.span.first_seq;
@@ -151,27 +151,6 @@ static bool find_lower_numbers(struct client *c, const struct topic_version *ver
 	}
 	c->detour = lowest;
 	return lowest.span.first_seq;
-}
-
-static bool is_sent(void *client, const struct origin *earlier)
-{
-	return !begin_detour(client, earlier, INT64_MAX);
-}
-
-/* The reader may match several places of its topic. The earliest origin of all comes first. */
-static void find_predecessor(struct client *c, const struct topic_version *version,
-			     struct origin later, int64_t after_id)
-{
-	struct database *d = &c->store->database;
-
-	for (const struct topic_version *s = version->first_of_topic; s; s = s->next_of_topic) {
-		if (s->last_id <= after_id || walk_version_from(c, s, -1) != s)
-			continue;
-		later.place = s->place;
-		database_visit_earlier(d, &later, after_id, is_sent, c);
-		if (c->detour.span.first_seq && database_origin(d, s, &c->detour.origin).heard_seq)
-			later = database_origin(d, s, &c->detour.origin);
-	}
 }
 
 static bool on_detour(void *step, const struct row *row)
@@ -351,12 +330,12 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 	struct origin o;
 
 	c->is_held = row->id > s->safe_id;
+	/* The other stores may bring predecessors. */
+	c->reorder.listed_id = c->is_held ? 0 : c->reorder.listed_id;
 	if (c->is_held || (cursor->has_begun && !jumps))
 		return !c->is_held;
 	o = database_origin(&c->store->database, s->version, &cursor->origin);
-	if (!cursor->has_begun)
-		find_predecessor(c, s->version, o, row->id);
-	cursor->has_begun = !c->detour.span.first_seq;
+	cursor->has_begun = cursor->has_begun || !reorder_find_predecessor(c, &o, row);
 	if (!cursor->has_begun || (jumps && find_lower_numbers(c, s->version, row))) {
 		reorder_widen_detour(c, row);
 		return false;
@@ -370,13 +349,12 @@ static bool is_next(struct step *s, const struct row *row, struct cursor *cursor
 static bool follows_logs(const struct step *s, const struct row *value, struct cursor *cursor)
 {
 	struct client *c = s->c;
+	struct origin o;
 
 	if (cursor->has_begun || c->place_count < 2 || !c->keeps_all)
 		return false;
-	find_predecessor(c, s->version,
-			 database_origin(&c->store->database, s->version, &cursor->origin),
-			 value->id);
-	cursor->has_begun = !c->detour.span.first_seq;
+	o = database_origin(&c->store->database, s->version, &cursor->origin);
+	cursor->has_begun = !reorder_find_predecessor(c, &o, value);
 	return !cursor->has_begun;
 }
 

@@ -95,7 +95,7 @@ void ended_add_key(struct store *store, const struct source *s,
 	if (!latest || !(latest->flags & ROW_HASHED))
 		return;
 	dispose = *latest;
-	dispose.flags &= ROW_RACED;
+	dispose.flags = 0;
 	dispose.sample.payload = key.payload;
 	dispose.sample.payload_bytes = key.payload_bytes;
 	memcpy(dispose.instance, key.hash, sizeof(dispose.instance));

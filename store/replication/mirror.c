@@ -543,7 +543,6 @@ static void check_announced(struct database *d, struct writer_state *w,
 		database_add_gone(d, w->version, database_edit_origin(d, w->version, &id.guid),
 				  (struct apus_range){id.seq, id.seq});
 		w->replaced.count = 0;
-		w->is_raced = false;
 	}
 }
 
@@ -573,8 +572,6 @@ bool mirror_take(struct store *store, const struct source *source,
 	else if (tag == APUS_FEED_HEARD && w->replaced.count < APUS_FEED_HEARD_MAX)
 		w->replaced.writers[w->replaced.count++] =
 			(struct apus_sample_identity){note->writer, note->seq};
-	else if (tag == MIRROR_RACED)
-		w->is_raced = true;
 	else if (tag == MIRROR_ANSWER || tag == MIRROR_COUNT)
 		count_rows(l, w, note->seq, tag);
 	else if (tag < MIRROR_ROW && tag != MIRROR_LARGE)
@@ -599,8 +596,6 @@ static void introduce_row(struct link *l, const struct row *stored)
 		l->stored_ns = row->stored_ns;
 		send_number(l, MIRROR_STORED, 1 + row->stored_ns / 1000);
 	}
-	if (row->flags & ROW_RACED && database_is_latest(&l->store->database, l->version, row))
-		send_number(l, MIRROR_RACED, 1);
 	for (uint32_t i = 0; replaces && i < row->heard.count; i++)
 		feed_note(&l->feed, APUS_FEED_HEARD, row->heard.writers[i], INT64_MIN);
 }

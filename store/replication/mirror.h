@@ -35,7 +35,7 @@ enum mirror_tag {
 	MIRROR_CAUSE = APUS_FEED_HEARD + 1, /**< 1 plus the enum apus_feed_doubt of the next two */
 	MIRROR_ACCEPTED,                    /**< the doubt's accepted_seq */
 	MIRROR_DOUBT, /**< it concerns the numbers from MIRROR_FROM to this one */
-	MIRROR_RACED = APUS_FEED_PROGRESS,     /**< the next row has ROW_RACED */
+	/* A store of 0.5 also sends APUS_FEED_PROGRESS, which has no meaning any more. */
 	MIRROR_LARGE = APUS_FEED_CAUGHT_UP,    /**< this row follows at once */
 	MIRROR_FIRST_HASH = APUS_FEED_STANDBY, /**< the origin's first_hash */
 	MIRROR_FILLED = APUS_FEED_LACKS,       /**< origin_filled() */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of the tests that the commands cannot play. Usage: desk days|positions|ends|outage|race|timed|opaque, beside a store. */
+/* The parts of the tests that the commands cannot play.
+ * Usage: desk days|jobs|hasty|positions|ends|outage|race|timed|by_source|opaque, beside a store. */
 #include <apus/apus.h>
 #include <apus/raw.h>
 #include <stdio.h>
@@ -82,6 +83,64 @@ static void write_days(void)
 		confirm(w);
 		apus_writer_destroy(w);
 	}
+}
+
+/* More writers than a reader remembers. They come in groups, which share their commits. */
+static void write_jobs(void)
+{
+	enum { JOBS = 4400, GROUP = 50 };
+
+	for (int first = 1; first <= JOBS; first += GROUP) {
+		struct apus_writer *writers[GROUP];
+
+		for (int i = 0; i < GROUP; i++) {
+			writers[i] = open_writer("Square", stored_qos(true, true, false), NULL);
+			put(writers[i], i, first + i, APUS_ALIVE);
+		}
+		for (int i = 0; i < GROUP; i++)
+			confirm(writers[i]);
+		for (int i = 0; i < GROUP; i++)
+			apus_writer_destroy(writers[i]);
+	}
+}
+
+/* ---- a reader that is behind ---- */
+
+static void expect_next(struct apus_reader *r, int x)
+{
+	struct apus_sample_info info = {0};
+	struct apus_shape sample;
+
+	while (!info.valid_data)
+		CHECK(apus_take_next(r, &sample, &info, NULL) == 1 ||
+		      apus_reader_wait(r, PATIENCE_NS) == 0);
+	CHECK(sample.x == x);
+}
+
+/* A writer leaves once the store has its samples, and its successor writes the same key. */
+static void leave_early(void)
+{
+	enum { COUNT = 500 };
+	struct apus_qos qos = stored_qos(false, true, false);
+	struct apus_lost_status lost;
+	struct apus_reader *r;
+	struct apus_writer *w = open_writer("Square", stored_qos(true, true, false), NULL);
+
+	qos.max_samples = qos.max_samples_per_instance = 20;
+	r = open_reader("Square", qos, NULL);
+	put(w, 0, 1, APUS_ALIVE);
+	expect_next(r, 1);
+	for (int x = 2; x <= COUNT; x++)
+		put(w, 0, x, APUS_ALIVE);
+	confirm(w);
+	apus_writer_destroy(w);
+	w = open_writer("Square", stored_qos(true, true, false), NULL);
+	put(w, 0, COUNT + 1, APUS_ALIVE);
+	CHECK(apus_writer_wait_matched(w, 2, PATIENCE_NS) == 0);
+	for (int x = 2; x <= COUNT + 1; x++)
+		expect_next(r, x);
+	CHECK(apus_reader_wait_for_historical_data(r, PATIENCE_NS) == 0);
+	CHECK(apus_reader_lost_status(r, NULL, &lost) >= 0 && lost.total == 0);
 }
 
 /* ---- positions ---- */
@@ -246,7 +305,7 @@ static void race(void)
 	for (int i = 0; i < 4; i++) {
 		struct apus_writer *w =
 			open_writer(i < 2 ? "Close" : "Far", stored_qos(true, false, false), NULL);
-		const int64_t lead_ns = i % 2 ? 0 : i ? APUS_SECOND_NS : 1;
+		const int64_t lead_ns = i % 2 ? 0 : i ? 2 * APUS_SECOND_NS : 1;
 
 		CHECK(apus_write_as(w, &(struct apus_shape){"A", i}, APUS_ALIVE,
 				    APUS_SECOND_NS + lead_ns) == 0);
@@ -256,10 +315,19 @@ static void race(void)
 	CHECK(getchar() == EOF);
 }
 
-/* Two KEEP_ALL writers write the key A. Each line of the input is [writer, x, source time]. */
-static void write_timed(void)
+static struct apus_qos timed_qos(bool is_by_source)
 {
-	const struct apus_qos qos = stored_qos(true, true, false);
+	struct apus_qos qos = stored_qos(true, true, false);
+
+	if (is_by_source)
+		qos.destination_order = APUS_BY_SOURCE;
+	return qos;
+}
+
+/* Two KEEP_ALL writers write the key A. Each line of the input is [writer, x, source time]. */
+static void write_timed(bool is_by_source)
+{
+	const struct apus_qos qos = timed_qos(is_by_source);
 	struct apus_writer *const writers[] = {open_writer("Square", qos, NULL),
 					       open_writer("Square", qos, NULL)};
 
@@ -310,14 +378,18 @@ int main(int argc, char **argv)
 	      apus_participant_create(NULL, &gateway, NULL, 0) == 0);
 	if (strcmp(argv[1], "days") == 0)
 		write_days();
+	else if (strcmp(argv[1], "jobs") == 0)
+		write_jobs();
+	else if (strcmp(argv[1], "hasty") == 0)
+		leave_early();
 	else if (strcmp(argv[1], "positions") == 0)
 		take_out_of_order();
 	else if (strcmp(argv[1], "outage") == 0)
 		write_without_store();
 	else if (strcmp(argv[1], "race") == 0)
 		race();
-	else if (strcmp(argv[1], "timed") == 0)
-		write_timed();
+	else if (strcmp(argv[1], "timed") == 0 || strcmp(argv[1], "by_source") == 0)
+		write_timed(*argv[1] == 'b');
 	else if (strcmp(argv[1], "opaque") == 0)
 		write_opaque();
 	else

@@ -15,7 +15,7 @@ endif
 test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'releases', timeout: 900)
 test('store_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
-foreach name : ['disk', 'doubts', 'failover', 'model', 'peers', 'places', 'tombstones', 'resume', 'store', 'types',
-    'unsent', 'values', 'versions', 'writers']
+foreach name : ['contract', 'disk', 'doubts', 'failover', 'model', 'peers', 'places', 'quiet', 'resume', 'store',
+    'tombstones', 'types', 'unsent', 'values', 'versions', 'writers']
   test('store_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit', timeout: 180)
 endforeach

@@ -16,8 +16,6 @@ from test_store import LOG, PERSISTENT, ask, listen, start_store
 
 ORDER = "may get samples in the wrong order"
 VALUE = "may get outdated values: a store has missed"
-RACE = "may get another last value"
-MS = 1000000
 
 
 def late_writer(rig, qos=LOG, color="RED"):
@@ -59,16 +57,6 @@ def test_a_day_that_reaches_the_only_store_late(rig):
     since_start(rig).says(ORDER)
 
 
-def test_readers_notice_swapped_live_writers_without_a_store(rig):
-    store, monday = late_writer(rig)
-    subs = [reach(listen(rig, qos), 2) for qos in (LOG, LATEST)]
-    rig.publish("Square", [shape("RED", 3)], qos=LOG, readers=3)
-    store.stop()
-    monday.child.send_signal(signal.SIGCONT)
-    for sub in subs:
-        reach(sub, 1).says("may get samples out of order")
-
-
 def test_destination_order_by_source_keeps_a_late_sample_from_being_the_latest(rig):
     store, monday = late_writer(rig, LOG + ",destination_order=by_source")
     monday.feed(shape("BLUE", 3)).child.send_signal(signal.SIGCONT)
@@ -80,14 +68,13 @@ def test_destination_order_by_source_keeps_a_late_sample_from_being_the_latest(r
     equal((numbers(sub), sub.err), ([2, 3], ""))
 
 
-def test_a_late_day_with_keys_of_its_own(rig):
+def test_a_late_day_with_keys_of_its_own_is_no_doubt(rig):
     _, monday = late_writer(rig, color="BLUE")
     resume(rig, "--count", 1).wait()
     monday.child.send_signal(signal.SIGCONT)
     holds(rig, 2)
     monday.kill()
-    for sub in (resume(rig), listen(rig, LOG)):
-        reach(sub, 1).says(ORDER)
+    equal([reach(sub, 1).err for sub in (resume(rig), listen(rig, LOG))], ["", ""])
 
 
 def test_a_late_value_is_in_doubt_until_it_is_written_again(rig):
@@ -164,60 +151,21 @@ def timed_writers(rig):
     return store, rig.spawn(built(rig, "desk"), "timed", env=joining(rig))
 
 
-def test_the_last_value_of_a_race_is_in_doubt_until_it_is_written_again(rig):
-    store, writers = timed_writers(rig)
-    second = start(rig, "second.db").says("caught up with 1")
-    wait_for(lambda: ask(rig, "SELECT met FROM file"), "note of the other store")
-    second.stop()
-    now = time.time_ns()
-    writers.feed([0, 1, now], [1, 2, now - 3]).says("stored 2")
-    store.says("stores may differ").kill()
-    store = start_store(rig)
-    writers.feed([1, 3, now - 2]).wait()
-    all_are_told(rig, RACE)
-    start(rig, "new.db").says("caught up with 1")
-    store.stop()
-    all_are_told(rig, RACE)
-    rig.publish("Square", [shape("A", 4)], qos=LOG)
-    for sub in (listen(rig, LATEST), listen(rig, LOG), since_start(rig)):
-        assert RACE not in reach(sub, 4).err
-
-
-def test_a_race_that_a_later_sample_has_ended_is_no_doubt(rig):
+def test_a_race_is_no_doubt(rig):
     store, writers = timed_writers(rig)
     now = time.time_ns()
-    writers.feed([0, 1, now], [1, 2, now - 3], [1, 3, now + 3]).wait()
+    writers.feed([0, 1, now], [1, 2, now - 3], [1, 3, now - 2]).wait()
     equal([reach(sub, 3).err for sub in (listen(rig, LATEST), listen(rig, LOG), since_start(rig))], [""] * 3)
     assert "warning" not in store.err
-
-
-def test_a_late_writer_with_several_samples_of_a_key(rig):
-    _, writers = timed_writers(rig)
-    now = time.time_ns()
-    writers.feed([0, 1, now], [1, 2, now - 2500 * MS], [1, 3, now - 2000 * MS]).wait()
-    reach(listen(rig, LATEST), 3).says(RACE)
 
 
 def test_the_sample_file_of_a_race(rig):
     shutil.copy(HERE / "data" / "race-4.db", rig.dir / "store.db")
     store = start_store(rig)
-    all_are_told(rig, RACE)
+    equal([reach(sub, 2).err for sub in (listen(rig, LATEST), listen(rig, LOG), since_start(rig))], [""] * 3)
     store.stop()
-    shutil.copy(rig.dir / "store.db", rig.dir / "accepted.db")
-    on_file(rig, "--accept-losses", name="accepted.db")
-    start(rig, "accepted.db")
-    equal(reach(since_start(rig), 2).err, "")
     change(rig, "UPDATE doubts SET last_seq = 9")
     assert "lost a doubt" in on_file(rig, "--repair").err
-
-
-def test_a_new_disk_tells_of_a_raced_value_without_having_its_rival(rig):
-    store = start_store(rig)
-    time.sleep(3.1)  # until then, the store orders histories by their source times
-    rig.spawn(built(rig, "desk"), "race", env=joining(rig)).wait()
-    start(rig, "new.db").says("caught up with 1")
-    store.stop()
-    listen(rig, LATEST, "Close").says(RACE)
 
 
 def test_a_lost_day_is_reported_before_the_next_one_comes(rig):

@@ -153,9 +153,10 @@ def test_a_day_that_comes_late_is_reported(rig):
     *subs, viewer = (reach(sub, 3) for sub in (resume(rig, "--stats"), follow(rig), follow(rig, qos=LATEST)))
     store.stop()
     start_store(rig)
-    for sub in subs:
+    # Only the reader that resumes counts the sample whose key has no other writer.
+    for sub, count in zip(subs, (2, 1)):
         reach(sub, 2).says("out of order").stop()
-        equal((numbers(sub), counter(sub, "stored_late")), ([3, 1, 2], 2))
+        equal((numbers(sub), counter(sub, "stored_late")), ([3, 1, 2], count))
     equal(numbers(reach(viewer, 2)), [3, 2])
 
 

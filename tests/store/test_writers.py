@@ -11,7 +11,7 @@ from test_failover import holds, start
 from test_history import LATEST
 from test_tombstones import disposes, end_with
 from test_resume import numbers, reach, resume
-from test_store import LOG, PERSISTENT, ask, listen, start_store
+from test_store import LOG, PERSISTENT, listen, start_store
 
 
 def gateway(rig, *words, qos=LOG):
@@ -46,9 +46,7 @@ def test_a_correction_follows_the_history_of_a_live_log(rig):
     equal(numbers(reach(listen(rig, LOG), 4)), [1, 2, 3, 4])
     gateway(rig, qos=PERSISTENT).feed(shape("BLUE", 5))
     holds(rig, 5)
-    sub = listen(rig, LOG)
-    wait_for(lambda: 2 in numbers(sub) or "are lost" in sub.err, "replaced sample or its report")
-    end_with([sub], {"RED": 4, "BLUE": 5, "QUIET": 3})
+    end_with([listen(rig, LOG)], {"RED": 4, "BLUE": 5, "QUIET": 3})
 
 
 def test_late_readers_get_each_sample_of_racing_writers_once(rig):
@@ -101,16 +99,6 @@ def test_a_filtered_reader_gets_a_stream_before_its_correction(rig):
     equal((numbers(sub), sub.err), ([2, 3], ""))
 
 
-def test_the_recorder_warns_of_histories_that_come_one_after_the_other(rig):
-    witness = listen(rig, RELIABLE)
-    writers = [gateway(rig, "--wait-matched", 1) for _ in range(2)]
-    for x in range(1, 5):
-        writers[x % 2].feed(shape("RED", x))
-        reach(witness, x)
-        time.sleep(0.15)  # closer samples have no order
-    rig.start("record", "-o", "late.mcap", "Square").says("histories as they come")
-
-
 def test_the_old_dispose_of_a_live_writer_comes_once_after_many_days(rig):
     start_store(rig)
     start(rig, "second.db").says("caught up")
@@ -156,18 +144,6 @@ def read_in_order(rig, count):
         sub.kill()
 
 
-def start_new_disk(rig, count):
-    """On a busy machine, a lone store may find two writers over 0.1 s apart. It then cannot tell the second from a
-    new writer with a wrong clock, and warns or does not merge the histories."""
-    for name in (f"new{n}.db" for n in range(8)):
-        new = start(rig, name)
-        holds(rig, count, name)
-        if "warning" not in new.err and ask(rig, "SELECT max(is_gapless) > 1 FROM blocks", name):
-            return new, name
-        new.stop()
-    raise AssertionError(new.err)
-
-
 def test_a_new_disk_keeps_the_order_of_live_and_departed_writers(rig):
     """The new store hears the gateways before the other store runs."""
     store = start_store(rig)
@@ -179,7 +155,8 @@ def test_a_new_disk_keeps_the_order_of_live_and_departed_writers(rig):
             rig.publish("Square", [shape("RED", x)], qos=LOG)
         holds(rig, x)
     store.stop()
-    new, name = start_new_disk(rig, 8)
+    new = start(rig, "new.db")
+    holds(rig, 8, "new.db")
     store = start_store(rig)
     new.says("caught up with 1")
     store.stop()
@@ -187,7 +164,7 @@ def test_a_new_disk_keeps_the_order_of_live_and_departed_writers(rig):
     new.kill()
     for writer in writers:
         writer.kill()
-    start(rig, name)
+    start(rig, "new.db")
     read_in_order(rig, 11)
 
 
@@ -197,8 +174,10 @@ def test_a_lone_store_that_starts_late_merges_the_histories(rig):
     for x in range(1, 7):
         writers[x % 2].feed(shape("RED", x))
         reach(sub, x)
-    start_new_disk(rig, 6)
+    store = start_store(rig)
+    holds(rig, 6)
     read_in_order(rig, 6)
+    assert "warning" not in store.err, store.err
 
 
 def test_a_store_that_thaws_keeps_the_order_of_two_writers(rig):

@@ -96,6 +96,18 @@ bool stream_same_place(const struct stream *a, const struct stream *b)
 	return true;
 }
 
+bool stream_meets(const struct stream *a, const struct stream *b)
+{
+	struct apus_qos placed;
+
+	if (strcmp(a->topic, b->topic) != 0)
+		return false;
+	placed = a->qos;
+	placed.partitions = b->qos.partitions;
+	placed.partition_count = b->qos.partition_count;
+	return apus_qos_mismatch(&a->qos, &placed) != APUS_POLICY_PARTITION;
+}
+
 bool stream_equal(const struct stream *a, const struct stream *b)
 {
 	char a_text[STREAM_QOS_BYTES], b_text[STREAM_QOS_BYTES];

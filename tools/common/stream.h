@@ -41,6 +41,9 @@ bool stream_same_place(const struct stream *a, const struct stream *b);
 /** Whether they also have the same QoS. */
 bool stream_equal(const struct stream *a, const struct stream *b);
 
+/** Whether two streams have the same topic, and partitions that match. Two patterns never do, even equal ones. */
+bool stream_meets(const struct stream *a, const struct stream *b);
+
 /** The QoS without its partitions, as the words of --qos. Returns text_out. */
 const char *stream_qos_text(const struct apus_qos *qos, char text_out[STREAM_QOS_BYTES]);
 

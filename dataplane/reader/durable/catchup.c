@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The runs of a restarted writer, at a durable reader that does not resume; see durable.h.
+ * Stored samples in front of live ones, at a durable reader that does not resume; see durable.h.
  *
  * latest.c drops a stored sample that arrives after a later writer's. A new reliable KEEP_ALL reader therefore
  * refuses the changes of live writers until the stores have served it, which the control thread finds out. A
  * stored sample that still arrives too late counts as lost.
+ *
+ * A writer may leave before the reader has all its samples. The reader then waits for the stores again before it
+ * counts a loss. It holds back only the writers that have yet to begin, since those may be successors.
  *
  * The reader notes which ranges it has of each origin but KEEP_ALL streams. Stores do not send those again.
  */
@@ -37,7 +40,7 @@ void apus_dp_catchup_match(struct apus_dp_reader_state *s)
 	if (catchup->seen)
 		catchup->seen->is_fixed = !r->config.grows;
 	else
-		apus_warn("reader \"%s\" has no memory to order the runs of its writers", r->topic);
+		apus_warn("reader \"%s\" has no memory to order its writers", r->topic);
 }
 
 /* ---- joining -------------------------------------------------------------------------------- */
@@ -80,12 +83,30 @@ static struct apus_dp_reader_state *live_original(const struct apus_dp_reader *r
 	return s && apus_dp_match_is_alive(s) ? s : NULL;
 }
 
+/* A new writer of a stream that has begun is a standby, which must not wait. */
+static bool is_newcomer(const struct apus_dp_reader_state *s)
+{
+	struct apus_dp_resume *p = s->reader->durable.resume;
+	const struct apus_dp_resume_writer *stream =
+		p && s->durable.is_stream ? apus_dp_resume_find(p, &s->durable.source.offered.guid)
+					  : NULL;
+
+	return s->durable.is_stream ? !stream || !stream->last : !s->durable.source.offered.seq;
+}
+
 static bool may_hold(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_reader *r = s->reader;
 
-	return !r->durable.catchup.has_joined && !s->local && !r->inbox.sets &&
-	       r->durable.announce && apus_wire_peer_is_apus(&s->peer);
+	return (!r->durable.catchup.has_joined ||
+		(r->durable.catchup.is_holding && is_newcomer(s))) &&
+	       !s->local && !r->inbox.sets && r->durable.announce &&
+	       apus_wire_peer_is_apus(&s->peer);
+}
+
+static bool is_joining(const struct apus_dp_catchup *catchup)
+{
+	return catchup->is_holding && !catchup->has_joined;
 }
 
 static void begin_hold(struct apus_dp_durable *d, struct apus_mono now)
@@ -126,15 +147,18 @@ enum apus_dp_admit_result apus_dp_catchup_screen(struct apus_dp_reader_state *s,
 			       ? apus_dp_durable_drop(r)
 			       : APUS_DP_STORED;
 	}
-	if (!may_hold(s))
-		return APUS_DP_STORED;
-	catchup->has_joined = !catchup->is_holding && !is_early(r, a, now);
-	if (catchup->has_joined) {
+	if (!may_hold(s)) {
+		if (!apus_dp_backlog_waits(s, a, now))
+			return APUS_DP_STORED;
+	} else if (!catchup->is_holding && !is_early(r, a, now)) {
+		catchup->has_joined = true;
 		r->durable.announce(r->durable.user);
 		return APUS_DP_STORED;
+	} else {
+		begin_hold(&r->durable, now);
+		apus_dp_backlog_hold(s, a);
+		s->durable.was_held |= !catchup->has_joined;
 	}
-	begin_hold(&r->durable, now);
-	s->durable.was_held = true;
 	/* A feed must not wait for this writer at a hole in front of its history. */
 	if (s->durable.is_stream && apus_dp_tag_of(a)) {
 		s->durable.source.offered.seq = apus_dp_identity_of(&s->guid, a->seq, a->marks).seq;
@@ -164,8 +188,8 @@ static uint64_t break_feed(struct apus_dp_reader_state *feed)
 	feed->durable.has_broken = true;
 	APUS_DP_EACH_WRITER (other, feed->reader)
 		is_loss &= !apus_dp_is_other_feed(other, feed);
-	catchup->was_cut |= is_loss && catchup->is_holding;
-	return is_loss && !catchup->is_holding ? warn_of_cut(feed->reader) : 0;
+	catchup->was_cut |= is_loss && is_joining(catchup);
+	return is_loss && !is_joining(catchup) ? warn_of_cut(feed->reader) : 0;
 }
 
 /* Returns how many of the samples that a held writer has given up no store has sent. */
@@ -179,6 +203,33 @@ static uint64_t settle(struct apus_dp_resume_writer *w)
 	return count;
 }
 
+/* True if a writer has left. Its stores then send what the reader lacks. */
+static bool leaves_to_stores(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_reader *r = s->reader;
+
+	return (s->durable.is_ending || (s->shm && s->shm->ended)) && s->durable.is_stored &&
+	       s->durable.has_values && s->reliable && !s->durable.is_stream &&
+	       r->durable.catchup.seen && !r->durable.catchup.is_ending && !r->config.sink &&
+	       r->durable.announce;
+}
+
+/* Puts a loss off until the stores have had time to make it good. */
+static void await_rest(struct apus_dp_reader_state *s, uint64_t count)
+{
+	struct apus_dp_durable *d = &s->reader->durable;
+	struct apus_dp_resume_writer *w = apus_dp_resume_find_or_add(d->catchup.seen, &s->guid);
+	const struct apus_mono now = apus_mono_now();
+
+	w->wanted = apus_seq_max(w->wanted,
+				 apus_seq_max(s->durable.shed, s->durable.source.offered.seq));
+	if (__builtin_add_overflow(w->wanted, count, &w->wanted))
+		w->wanted = INT64_MAX;
+	w->doubtful += count;
+	begin_hold(d, now);
+	d->catchup.held_at = now;
+}
+
 uint64_t apus_dp_catchup_lose(struct apus_dp_reader_state *s, uint64_t count)
 {
 	const struct apus_dp_durable_match *d = &s->durable;
@@ -186,6 +237,10 @@ uint64_t apus_dp_catchup_lose(struct apus_dp_reader_state *s, uint64_t count)
 
 	if (d->is_feed)
 		return s->reliable && !d->expires ? break_feed(s) : count;
+	if (leaves_to_stores(s)) {
+		await_rest(s, count);
+		return 0;
+	}
 	if (!is_of_log(s, NULL) || d->is_stream)
 		return count;
 	w = apus_dp_resume_find_or_add(s->reader->durable.catchup.seen, &s->guid);
@@ -388,6 +443,7 @@ void apus_dp_catchup_admitted(struct apus_dp_reader_state *s, const struct apus_
 	if (!is_new)
 		return;
 	catchup->progress_at = now;
+	catchup->fed_by = s->guid;
 	catchup->has_open_round |= s->durable.is_unfinished;
 	catchup->fed_time.ns = apus_seq_max(catchup->fed_time.ns, a->source_time.ns);
 }
@@ -446,6 +502,25 @@ bool apus_dp_catchup_passes_over(const struct apus_dp_reader_state *s,
 	if (w && s->durable.horizon.since.ns)
 		excuse(w, seq, w->removed);
 	return w && !count_new(w, seq, seq);
+}
+
+/* The source times of one round need not rise, within a feed or from one feed to the next. So they do not decide
+ * while a store is bringing new samples. */
+bool apus_dp_catchup_has_forgotten(const struct apus_dp_reader_state *s,
+				   const struct apus_dp_arrival *a, struct apus_mono now)
+{
+	const struct apus_dp_catchup *catchup = &s->reader->durable.catchup;
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+	const struct apus_dp_resume_writer *w;
+
+	if (!is_of_log(s, a) || !catchup->seen->forgotten_ns ||
+	    a->source_time.ns > catchup->seen->forgotten_ns || apus_guid_is_stream(&id.guid) ||
+	    apus_guid_equal(&s->guid, &catchup->fed_by) ||
+	    (memcmp(&s->guid, &catchup->fed_by, sizeof(struct apus_prefix)) == 0 &&
+	     now.ns - catchup->progress_at.ns < SILENCE_NS))
+		return false;
+	w = apus_dp_resume_find(catchup->seen, &id.guid);
+	return !w || !w->had.count || id.seq < w->had.at[0].first;
 }
 
 bool apus_dp_catchup_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
@@ -528,7 +603,7 @@ void apus_dp_catchup_take_range(struct apus_dp_reader *r, const struct apus_dp_a
 	const bool is_final = tag == APUS_FEED_UNSUITED ||
 			      apus_guid_is_stream(&note->marks->related_writer) ||
 			      !live_original(r, note) ||
-			      (tag == APUS_FEED_MISSING && r->durable.catchup.is_holding);
+			      (tag == APUS_FEED_MISSING && is_joining(&r->durable.catchup));
 	struct apus_dp_resume_writer *w;
 	int64_t count;
 
@@ -555,6 +630,22 @@ static bool needs_store(const struct apus_dp_reader *r)
 	return r->durable.catchup.was_cut;
 }
 
+/* True while a store may yet send samples that a route has lost. */
+static bool awaits_rest(const struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
+			int64_t waited_ns)
+{
+	const struct apus_dp_resume *seen = r->durable.catchup.seen;
+	bool lacks = false;
+
+	for (const struct apus_dp_resume_writer *w = seen->writers; w < seen->writers + seen->count;
+	     w++)
+		lacks |= w->doubtful && w->wanted > apus_dp_top_of(w);
+	APUS_DP_EACH_WRITER (s, r)
+		if (s->durable.is_unfinished)
+			return lacks;
+	return lacks && stores.knows_store && waited_ns < SILENCE_NS;
+}
+
 static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen stores,
 		     struct apus_mono now)
 {
@@ -562,6 +653,10 @@ static bool may_join(const struct apus_dp_reader *r, struct apus_dp_stores_seen 
 	const int64_t waited_ns =
 		now.ns - apus_seq_max(catchup->held_at.ns, catchup->progress_at.ns);
 
+	if (awaits_rest(r, stores, waited_ns))
+		return false;
+	if (catchup->has_joined)
+		return true;
 	if (stores.awaits_store && !stores.has_store)
 		return waited_ns >= PATIENCE_NS;
 	if (!stores.has_store && needs_store(r))
@@ -610,12 +705,15 @@ void apus_dp_catchup_review(struct apus_dp_reader *r, struct apus_dp_stores_seen
 	/* A store that has served the reader may have left since. */
 	catchup->was_served |= stores.has_store;
 	stores.has_store = catchup->was_served;
-	catchup->has_joined = may_join(r, stores, now);
-	catchup->is_holding = !catchup->has_joined;
+	catchup->is_holding = !may_join(r, stores, now);
 	if (catchup->is_holding)
 		return;
+	apus_dp_backlog_release(r, now);
 	for (uint32_t i = 0; i < catchup->seen->count; i++)
 		apus_dp_reader_count_lost(r, settle(&catchup->seen->writers[i]));
+	if (catchup->has_joined)
+		return;
+	catchup->has_joined = true;
 	if (catchup->was_cut && !catchup->was_served)
 		apus_dp_reader_count_lost(r, warn_of_cut(r));
 	APUS_DP_EACH_WRITER (s, r) {

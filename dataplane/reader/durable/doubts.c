@@ -6,8 +6,8 @@
 /* Each store reports a doubt for each origin, so the log names a cause only this often. */
 #define DOUBTS_NS (3600 * APUS_NS_PER_SEC)
 
-/* The reader's own causes follow those of the stores. */
-enum { SWAPPED = APUS_FEED_DOUBT_COUNT, UNSENT, RECORDED };
+/* The reader's own cause follows those of the stores. */
+enum { UNSENT = APUS_FEED_DOUBT_COUNT };
 
 static const char *const doubt_texts[] = {
 	[APUS_FEED_DOUBTS_ORDER] =
@@ -16,8 +16,6 @@ static const char *const doubt_texts[] = {
 		"outdated values: a store has missed changes that the others no longer have; write or dispose of the quiet instances again",
 	[APUS_FEED_DOUBTS_WRITER] =
 		"outdated values: the stores have removed changes that replaced the values of a running writer; restart the writers that have given up their instances",
-	[APUS_FEED_DOUBTS_RACE] =
-		"another last value than other readers: a store got two writers' samples of one key against the order of their source times; write the key again, and give it one writer or destination order by source",
 	[APUS_FEED_DOUBTS_KEY] =
 		"outdated values: a store has kept samples without knowing their key; give it the type with --idl, and see apus store --accept-losses",
 	[APUS_FEED_DOUBTS_VERSION] =
@@ -26,12 +24,8 @@ static const char *const doubt_texts[] = {
 		"an incomplete history: its store has copied samples from one with --depth; give all stores of a topic the same --depth, and see apus store --accept-losses",
 	[APUS_FEED_DOUBTS_STREAM] =
 		"too few samples: two of its partitions have different streams of one name, and it takes each number once; read those partitions apart, and give each stream a name of its own",
-	[SWAPPED] =
-		"samples out of order: one has come after another writer's sample of its instance that has a later source time; read the topic anew, or synchronise the clocks",
 	[UNSENT] =
 		"too few or outdated values: a store has removed changes while the reader was out of reach or behind; read the topic anew, and raise --max-age, --max-size or --keep-disposed",
-	[RECORDED] =
-		"samples out of order: the recorder takes the writers' histories as they come; if they share keys, start it before them or after they have ended",
 };
 
 static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
@@ -45,18 +39,13 @@ static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus
 	apus_counter_add(&r->counters.stored_doubts, 1);
 	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
 		d->doubts = 0;
-	for (uint32_t cause = 0; cause <= RECORDED; cause++) {
+	for (uint32_t cause = 0; cause <= UNSENT; cause++) {
 		if (!((causes & ~d->doubts) >> cause & 1))
 			continue;
 		d->doubted_at = now;
 		apus_warn("reader \"%s\" may get %s", r->topic, doubt_texts[cause]);
 	}
 	d->doubts |= causes;
-}
-
-void apus_dp_doubts_report_swap(struct apus_dp_reader *r, struct apus_mono now)
-{
-	report_doubts(r, 1U << (r->durable.is_recorder ? RECORDED : SWAPPED), now);
 }
 
 void apus_dp_doubts_report_unsent(struct apus_dp_reader *r, struct apus_mono now)
@@ -66,5 +55,6 @@ void apus_dp_doubts_report_unsent(struct apus_dp_reader *r, struct apus_mono now
 
 void apus_dp_doubts_take(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
 {
-	report_doubts(r, causes % (1U << SWAPPED), now);
+	/* A store of 0.5 also reports concurrent writers, which have no order. */
+	report_doubts(r, causes % (1U << UNSENT) & ~(1U << APUS_FEED_DOUBTS_RACE), now);
 }

@@ -253,24 +253,9 @@ enum apus_dp_admit_result apus_dp_durable_screen(struct apus_dp_reader_state *s,
 	return APUS_DP_IGNORED;
 }
 
-/* The recorder knows no keys, so it reports any step back from one source to another. */
-static void check_sunk_order(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			     struct apus_mono now)
-{
-	struct apus_dp_durable *d = &s->reader->durable;
-
-	if (s->match_id != d->sunk_match_id &&
-	    apus_dp_is_clearly_before(a->source_time, d->sunk_time))
-		apus_dp_doubts_report_swap(s->reader, now);
-	d->sunk_time = a->source_time;
-	d->sunk_match_id = s->match_id;
-}
-
 void apus_dp_durable_sunk(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			  struct apus_mono now)
 {
-	if (s->durable.has_values && (is_merged(s, a) || apus_dp_catchup_is_first_copy(s, a)))
-		check_sunk_order(s, a, now);
 	if (is_merged(s, a))
 		apus_dp_resume_admitted(s, a, now, &(struct apus_dp_admission){APUS_DP_STORED});
 	/* The recorder leaves such a change to its writer. */
@@ -379,36 +364,40 @@ static void note_dropped(struct apus_dp_reader_state *s, const struct apus_dp_ar
 					is_final || (is_joining && apus_dp_latest_has_value(l)));
 }
 
-/* True if a KEEP_ALL change comes clearly after a later one of its instance, and no store vouches for that order.
- * For a KEEP_LAST reader, the stores restore the values from before its creation. */
-static bool is_swapped(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-		       const struct apus_dp_latest *l)
-{
-	return !s->reader->inbox.options.exclusive &&
-	       (a->has_data || a->change & APUS_DP_DISPOSE) &&
-	       (s->durable.is_feed ? !apus_dp_is_value_tag(apus_dp_tag_of(a)) : !s->replaces) &&
-	       apus_dp_latest_has_overtaken(l, s, a) &&
-	       (apus_dp_wants_all(s->reader) ||
-		apus_dp_latest_is_since(l, s->reader->durable.catchup.progress_at));
-}
-
 /* A reader that resumes takes every value. Returns true for one that a lagging store has brought after its
  * successor. */
-static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
-			       struct apus_mono now)
+static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_latest *l = a->has_data || a->change & APUS_DP_DISPOSE
 					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
 					   : NULL;
 	const bool is_late = l && apus_dp_feed_tag(s, a) == APUS_FEED_LATER &&
 			     (a->has_data || !apus_dp_latest_has_ended(l)) &&
-			     apus_dp_latest_is_ahead(l, s, a);
+			     apus_dp_latest_is_ahead(l, s, a) &&
+			     apus_dp_latest_is_clearly_later(l, a);
 
-	if (l && !is_late && is_swapped(s, a, l))
-		apus_dp_doubts_report_swap(s->reader, now);
 	if (l)
 		apus_dp_latest_note(l, s, a, true);
 	return is_late;
+}
+
+/* Destination order by source has rejected a change. In a log, that is a loss. A reader that resumes cannot have
+ * that policy. */
+static void lose_to_source_order(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
+{
+	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
+	struct apus_dp_reader *r = s->reader;
+
+	if (!a->has_data || !s->durable.is_stored || s->replaces || !apus_dp_wants_all(r) ||
+	    apus_dp_is_value_tag(apus_dp_feed_tag(s, a)) ||
+	    !(is_merged(s, a) || apus_dp_catchup_is_first_copy(s, a)))
+		return;
+	apus_dp_reader_count_lost(r, 1);
+	apus_warn_once(
+		&r->durable.has_warned_of_order,
+		"reader \"%s\": sample %lld of " APUS_GUID_FORMAT
+		" is lost, because its instance has one with a later source time; to get every sample, give the reader destination order by reception",
+		r->topic, (long long)id.seq, APUS_GUID_ARGS(id.guid));
 }
 
 enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
@@ -423,9 +412,9 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	struct apus_dp_latest *latest = NULL;
 	const struct apus_dp_reader_state *original;
 	struct apus_guid successor;
-	bool is_late = apus_dp_notes_is_late(s, a, &successor);
+	const bool has_successor = apus_dp_notes_is_late(s, a, &successor);
 	const bool is_removed = apus_dp_catchup_is_removed(s, a);
-	bool is_stale, is_outdated;
+	bool is_stale, is_outdated, is_late;
 
 	/* A stored change counts for its original writer while that is matched. */
 	if (is_stored && !r->inbox.sets &&
@@ -441,7 +430,8 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
-	if (is_stored && is_removed && apus_dp_catchup_passes_over(s, a)) {
+	if (is_stored && (is_removed ? apus_dp_catchup_passes_over(s, a)
+				     : apus_dp_catchup_has_forgotten(s, a, now))) {
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
@@ -465,12 +455,19 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}
-	is_stale =
-		latest && is_merged(s, a) &&
-		(is_outdated || apus_dp_latest_is_stale(latest, s, a, is_late ? &successor : NULL));
-	is_late |= latest && is_stored &&
-		   (is_removed || apus_dp_latest_has_overtaken(latest, s, a)) &&
-		   apus_dp_catchup_lacks(s, a);
+	is_stale = latest && is_merged(s, a) &&
+		   (is_outdated ||
+		    apus_dp_latest_is_stale(latest, s, a, has_successor ? &successor : NULL));
+	/* Only a reader that resumes expects an order among the writers of different keys. */
+	if (latest)
+		is_late =
+			is_stored && (is_stale || apus_dp_catchup_lacks(s, a)) &&
+			(is_removed || (has_successor && r->plan->max_bytes &&
+					!apus_dp_durable_match_of(r, &a->marks->related_writer) &&
+					(is_stale || apus_dp_latest_has_overtaken(latest, s, a))));
+	else
+		is_late = has_successor && apus_dp_notes_is_handover(r, &a->marks->related_writer,
+								     a->source_time, &successor);
 	if (is_stale &&
 	    (is_outdated || !apus_dp_wants_all(r) || apus_dp_latest_has_ended(latest))) {
 		if (is_stored || !is_outdated)
@@ -480,11 +477,11 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 		admit(s, a, i, now, out);
 	}
 	if (r->durable.resumes && !apus_dp_is_overruled(out->result))
-		is_late |= note_resumed_value(s, &keyed, now);
+		is_late |= note_resumed_value(s, &keyed);
 	if (is_late && out->result <= APUS_DP_NOTICE && apus_dp_wants_all(r))
 		apus_dp_notes_report_late(r, &a->marks->related_writer);
-	else if (latest && out->result <= APUS_DP_NOTICE && is_swapped(s, a, latest))
-		apus_dp_doubts_report_swap(r, now);
+	else if (out->result == APUS_DP_REJECTED_ORDER)
+		lose_to_source_order(s, a);
 	if (latest && !is_stale && !apus_dp_is_overruled(out->result) &&
 	    apus_dp_latest_note(latest, s, a, true))
 		apus_dp_catchup_took_over(s, a);

@@ -3,9 +3,10 @@
  * A reader's part in streams, and in TRANSIENT and PERSISTENT topics (docs/guides/durability.md).
  *
  *     latest.c    chooses between the values of stores and of live writers, for each instance
- *     live.h      decides on a whole run of a live writer, in the usual cases
+ *     live.h      decides on a whole batch of a live writer, in the usual cases
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
- *     catchup.c      puts the stored runs of a restarted writer in front of its live run
+ *     catchup.c   holds live writers back until the stores have sent the earlier samples
+ *     backlog.c   then takes the backlogs of those writers in the order of their writing
  *     doubts.c    reports that samples may be out of order or outdated
  *     horizon.c   lets the store with the longest history send first
  *     notes.c     takes what a store says of lost ranges, of the order of origins, and of its doubts
@@ -149,8 +150,9 @@ static inline bool apus_dp_is_value_tag(uint32_t tag)
 
 /** True if the instance has its state from a KEEP_LAST writer. */
 bool apus_dp_latest_has_value(const struct apus_dp_latest *l);
-/** True if the source time of its state is not before that time. */
-bool apus_dp_latest_is_since(const struct apus_dp_latest *l, struct apus_mono time);
+/** True if the source time of its state is clearly later than that of a change. */
+bool apus_dp_latest_is_clearly_later(const struct apus_dp_latest *l,
+				     const struct apus_dp_arrival *a);
 /** True if the instance has had no change. */
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l);
 /** True if the instance has had this change or a later one. */
@@ -202,7 +204,7 @@ bool apus_dp_catchup_has(const struct apus_dp_reader_state *s, const struct apus
 apus_seq apus_dp_catchup_horizon(const struct apus_dp_reader *r, const struct apus_guid *origin);
 /** False if the reader has had a live writer's change, or has counted it as lost. */
 bool apus_dp_catchup_is_new(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
-/** The same for any source of the recorder. False too if a store leaves the change to its writer. */
+/** The same for any source. False too if a store leaves the change to its writer. */
 bool apus_dp_catchup_is_first_copy(const struct apus_dp_reader_state *s,
 				   const struct apus_dp_arrival *a);
 /** True for a change up to the horizon. */
@@ -211,6 +213,9 @@ bool apus_dp_catchup_is_removed(const struct apus_dp_reader_state *s,
 /** True if the reader is to drop such a change of a store without a report. */
 bool apus_dp_catchup_passes_over(const struct apus_dp_reader_state *s,
 				 const struct apus_dp_arrival *a);
+/** True for a stored change that is as old as those of the origins which have made room in the table. */
+bool apus_dp_catchup_has_forgotten(const struct apus_dp_reader_state *s,
+				   const struct apus_dp_arrival *a, struct apus_mono now);
 /** True for a logged change that a KEEP_ALL reader has not had, unless the store leaves it to its writer. */
 bool apus_dp_catchup_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it.
@@ -224,6 +229,16 @@ void apus_dp_catchup_take_range(struct apus_dp_reader *r, const struct apus_dp_a
 /** A change has made its origin the latest writer of an instance. The order of these events tells a store
  *  whether an old value may have come after the one that replaces it. */
 void apus_dp_catchup_took_over(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+
+/* ---- backlog.c ---- */
+
+/** Notes the first change of a writer that catchup.c holds back. */
+void apus_dp_backlog_hold(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
+/** The hold has ended. */
+void apus_dp_backlog_release(struct apus_dp_reader *r, struct apus_mono now);
+/** True while a change of a writer that was held is to wait for the earlier changes of another. */
+bool apus_dp_backlog_waits(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
+			   struct apus_mono now);
 
 /* ---- horizon.c ---- */
 
@@ -246,15 +261,16 @@ enum apus_dp_admit_result apus_dp_notes_take(struct apus_dp_reader_state *feed,
 /** True for a stored change whose origin precedes one of which the reader has had samples. */
 bool apus_dp_notes_is_late(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a,
 			   struct apus_guid *successor_out);
-/** Counts and logs the delivery of such a change. */
+/** True unless the two origins may have run side by side: the first still runs, or `time` of its change is recent. */
+bool apus_dp_notes_is_handover(const struct apus_dp_reader *r, const struct apus_guid *origin,
+			       struct apus_wall time, const struct apus_guid *successor);
+/** Counts and logs the delivery of a late change. */
 void apus_dp_notes_report_late(struct apus_dp_reader *r, const struct apus_guid *origin);
 
 /* ---- doubts.c ---- */
 
 /** Counts and logs the causes of an APUS_FEED_DOUBTS. */
 void apus_dp_doubts_take(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now);
-/** The same for a change whose source time alone says that it is late. */
-void apus_dp_doubts_report_swap(struct apus_dp_reader *r, struct apus_mono now);
 /** Counts and logs that a store has removed a change from the reader's own time. */
 void apus_dp_doubts_report_unsent(struct apus_dp_reader *r, struct apus_mono now);
 

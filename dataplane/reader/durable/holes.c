@@ -32,7 +32,8 @@ void apus_dp_resume_ask(struct apus_dp_resume *p, struct apus_mono now)
 		return;
 	p->request++;
 	p->opened_at = p->is_open ? p->opened_at : now;
-	p->asked_at = p->needed_at = now;
+	p->asked_at = now;
+	p->needed_at = p->reader->durable.resumes ? now : p->needed_at;
 	announce(p, true);
 }
 
@@ -220,10 +221,30 @@ static void lose_ends(struct apus_dp_resume *p)
 	}
 }
 
+/* True if a new writer of a known stream has not shown where that stream stands. */
+static bool has_idle_writer(struct apus_dp_resume *p)
+{
+	APUS_DP_EACH_WRITER (s, p->reader)
+		if (s->durable.is_stream && s->durable.is_stored && !s->replaces &&
+		    !s->durable.source.offered.seq &&
+		    apus_dp_resume_find(p, &s->durable.source.offered.guid))
+			return true;
+	return false;
+}
+
 void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 {
 	const uint32_t feeds = apus_dp_resume_feeds(p, false);
 
+	if (!p->reader->durable.resumes && apus_mono_before(p->asked_at, p->changed_at) &&
+	    has_idle_writer(p)) {
+		if (now.ns - p->changed_at.ns < START_NS) {
+			apus_dp_resume_retry_at(p, apus_mono_add(p->changed_at, START_NS));
+		} else {
+			apus_dp_resume_ask(p, now);
+			return;
+		}
+	}
 	/* An answer or a snapshot starts the timer again. */
 	if (apus_dp_resume_feeds(p, true) < feeds || (!feeds && p->reader->durable.resumes))
 		return;

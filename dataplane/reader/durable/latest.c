@@ -8,7 +8,6 @@
  * The table is apart from the history's instances, because it also needs those that the application
  * has never seen: disposed ones, and those whose value the filter rejects.
  */
-#include "base/log.h"
 #include "dataplane/reader/durable/durable.h"
 #include "dataplane/reader/internal.h"
 
@@ -247,15 +246,6 @@ static bool has_unstored_writer(const struct apus_dp_reader *r, const struct apu
 	return false;
 }
 
-static void warn_of_clocks(struct apus_dp_reader *r)
-{
-	apus_counter_add(&r->counters.stored_doubts, 1);
-	apus_warn_once(
-		&r->durable.has_warned_of_clocks,
-		"reader \"%s\" drops a stored value for its older source time; if the clocks of the writers differ, synchronise them and read the topic anew",
-		r->topic);
-}
-
 static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
 			 const struct apus_dp_arrival *a, struct apus_dp_version v)
 {
@@ -272,8 +262,10 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	if (known == present && known->is_notice && !known->is_end &&
 	    (a->has_data || a->change & APUS_DP_DISPOSE))
 		return true;
-	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest. */
-	if (present->is_stored && !present->is_end && !(known && known->is_received) &&
+	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest.
+	 * In a log without keys, no writer's sample replaces another's. */
+	if ((present->is_stored || !s->reader->plan->max_bytes) && !present->is_end &&
+	    !(known && known->is_received) &&
 	    s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES && apus_dp_catchup_lacks(s, a))
 		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
@@ -299,15 +291,10 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	 * may have left that writer out. */
 	if (heard_count(tag) < APUS_FEED_HEARD_MAX && (is_newer || present->is_stored))
 		return is_newer && !is_matched(s->reader, present->writer);
-	/* The order of two disposes does not matter. */
-	if (!is_newer && present->is_end && !a->has_data && !(tag & APUS_FEED_FLAG_EVENT))
-		return false;
 	/* The reader would take this sample from its live writer, whatever the clocks say. */
 	if (heard_count(tag) == APUS_FEED_HEARD_MAX && tag & APUS_FEED_FLAG_EVENT &&
 	    is_matched(s->reader, v.writer) && !is_matched(s->reader, present->writer))
 		return true;
-	if (!is_newer && !(tag & APUS_FEED_FLAG_EVENT) && !is_matched(s->reader, present->writer))
-		warn_of_clocks(s->reader);
 	return is_newer;
 }
 
@@ -365,11 +352,7 @@ bool apus_dp_latest_is_stale(const struct apus_dp_latest *l, const struct apus_d
 	    present->writer == hash_of(s->reader, successor->bytes, sizeof(*successor)))
 		return true;
 	/* The store names one successor. Source times stand in for the others. */
-	if (successor ? !apus_dp_latest_is_ahead(l, s, a) : !lags_behind_writer(l, s, a))
-		return false;
-	if (!apus_dp_wants_all(s->reader))
-		warn_of_clocks(s->reader);
-	return true;
+	return successor ? apus_dp_latest_is_ahead(l, s, a) : lags_behind_writer(l, s, a);
 }
 
 bool apus_dp_latest_is_ahead(const struct apus_dp_latest *l, const struct apus_dp_reader_state *s,
@@ -386,7 +369,7 @@ bool apus_dp_latest_has_overtaken(const struct apus_dp_latest *l,
 				  const struct apus_dp_reader_state *s,
 				  const struct apus_dp_arrival *a)
 {
-	if (!apus_dp_is_clearly_before(a->source_time, l->source_time))
+	if (!apus_dp_latest_is_clearly_later(l, a))
 		return false;
 	if (!s->durable.is_log)
 		return apus_dp_latest_is_ahead(l, s, a) &&
@@ -409,9 +392,10 @@ bool apus_dp_latest_has_value(const struct apus_dp_latest *l)
 	return l->is_value;
 }
 
-bool apus_dp_latest_is_since(const struct apus_dp_latest *l, struct apus_mono time)
+bool apus_dp_latest_is_clearly_later(const struct apus_dp_latest *l,
+				     const struct apus_dp_arrival *a)
 {
-	return l->source_time.ns >= apus_wall_now().ns - (apus_mono_now().ns - time.ns);
+	return apus_dp_is_clearly_before(a->source_time, l->source_time);
 }
 
 bool apus_dp_latest_is_new(const struct apus_dp_latest *l)

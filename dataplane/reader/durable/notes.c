@@ -25,6 +25,15 @@ static bool has_begun(const struct apus_dp_reader *r, const struct apus_guid *or
 	return w && (w->last || w->had.count);
 }
 
+bool apus_dp_notes_is_handover(const struct apus_dp_reader *r, const struct apus_guid *origin,
+			       struct apus_wall time, const struct apus_guid *successor)
+{
+	const struct apus_dp_resume_writer *next = find(r, successor);
+
+	return next && !apus_dp_durable_match_of(r, origin) &&
+	       apus_dp_is_clearly_before(time, (struct apus_wall){next->time_ns});
+}
+
 /* A live successor may begin while the earlier origin's changes are arriving. */
 static void note_order(struct apus_dp_reader *r, struct apus_sample_identity earlier,
 		       const struct apus_guid *later)
@@ -37,7 +46,8 @@ static void note_order(struct apus_dp_reader *r, struct apus_sample_identity ear
 	/* Another store may have brought the successor while this feed was held up. */
 	if (next && next->began && next->began < w->fed && w->last <= earlier.seq &&
 	    apus_dp_highest_of(&w->had) <= earlier.seq && !w->has_warned_late &&
-	    apus_dp_wants_all(r) && !r->config.sink)
+	    r->durable.resumes &&
+	    apus_dp_notes_is_handover(r, &earlier.guid, (struct apus_wall){w->time_ns}, later))
 		apus_dp_notes_report_late(r, &earlier.guid);
 	if (!w || (has_begun(r, &w->precedes.guid) && !has_begun(r, later)))
 		return;

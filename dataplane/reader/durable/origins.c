@@ -11,6 +11,8 @@
 
 /* The changes that a reader can compare. Each entry has a hash of the identity and one of the content. */
 #define RECENT 4096
+/* A full table forgets this part of its origins at once, because that moves all the others. */
+#define FORGOTTEN_PART 64
 
 struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 {
@@ -23,9 +25,10 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 	p->since_ns = INT64_MIN;
 	p->is_announced = true;
 	p->writers = calloc(capacity, sizeof(*p->writers));
-	if (p->writers)
+	p->index = calloc(2 * (size_t)capacity, sizeof(*p->index));
+	if (p->writers && p->index)
 		return p;
-	free(p);
+	apus_dp_resume_free(p);
 	return NULL;
 }
 
@@ -36,51 +39,89 @@ void apus_dp_resume_free(struct apus_dp_resume *p)
 	for (uint32_t i = 0; i < p->count; i++)
 		apus_ranges_fini(&p->writers[i].ahead);
 	free(p->writers);
+	free(p->index);
 	free(p);
+}
+
+/* The place in the index that has an origin, or is free for it. */
+static uint16_t *place_of(const struct apus_dp_resume *p, const struct apus_guid *guid)
+{
+	const uint32_t mask = 2 * p->capacity - 1;
+	uint32_t i = (uint32_t)XXH3_64bits(guid, sizeof(*guid)) & mask;
+
+	while (p->index[i] && !apus_guid_equal(&p->writers[p->index[i] - 1].guid, guid))
+		i = (i + 1) & mask;
+	return &p->index[i];
+}
+
+static void build_index(struct apus_dp_resume *p)
+{
+	memset(p->index, 0, 2 * (size_t)p->capacity * sizeof(*p->index));
+	for (uint32_t i = 0; i < p->count; i++)
+		*place_of(p, &p->writers[i].guid) = (uint16_t)(i + 1);
 }
 
 struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
 						  const struct apus_guid *guid)
 {
-	if (p->found < p->count && apus_guid_equal(&p->writers[p->found].guid, guid))
-		return &p->writers[p->found];
-	/* The origins that were added last are the likeliest. */
-	for (uint32_t i = p->count; i > 0; i--) {
-		if (apus_guid_equal(&p->writers[i - 1].guid, guid)) {
-			p->found = i - 1;
-			return &p->writers[p->found];
-		}
-	}
-	return NULL;
+	if (p->found >= p->count || !apus_guid_equal(&p->writers[p->found].guid, guid))
+		p->found = *place_of(p, guid) - 1U;
+	return p->found < p->count ? &p->writers[p->found] : NULL;
 }
 
 static bool grow(struct apus_dp_resume *p)
 {
+	uint16_t *index = !p->is_fixed && p->capacity < APUS_DP_RESUME_WRITERS
+				  ? calloc(4 * (size_t)p->capacity, sizeof(*index))
+				  : NULL;
 	struct apus_dp_resume_writer *more =
-		!p->is_fixed && p->capacity < APUS_DP_RESUME_WRITERS
-			? reallocarray(p->writers, 2 * (size_t)p->capacity, sizeof(*more))
-			: NULL;
+		index ? reallocarray(p->writers, 2 * (size_t)p->capacity, sizeof(*more)) : NULL;
 
+	free(more ? p->index : index);
 	if (!more)
 		return false;
 	p->writers = more;
+	p->index = index;
 	p->capacity *= 2;
+	build_index(p);
 	return true;
+}
+
+/* The latest source time among the `count` origins with the oldest samples. */
+static int64_t oldest_time(const struct apus_dp_resume *p, uint32_t count)
+{
+	int64_t times[APUS_DP_RESUME_WRITERS / FORGOTTEN_PART + 1] = {0};
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		uint32_t at = i < count ? i : count;
+
+		for (; at > 0 && times[at - 1] > p->writers[i].time_ns; at--)
+			times[at] = times[at - 1];
+		times[at] = p->writers[i].time_ns;
+	}
+	return times[count - 1];
 }
 
 static void forget_oldest(struct apus_dp_resume *p)
 {
-	struct apus_dp_resume_writer *oldest = p->writers;
+	const uint32_t count = (p->count + FORGOTTEN_PART - 1) / FORGOTTEN_PART;
+	const int64_t time_ns = oldest_time(p, count);
+	uint32_t kept = 0;
 
-	for (uint32_t i = 1; i < p->count; i++)
-		if (p->writers[i].time_ns < oldest->time_ns)
-			oldest = &p->writers[i];
-	if (oldest->last && oldest->time_ns >= p->since_ns && oldest->time_ns < INT64_MAX)
-		p->since_ns = oldest->time_ns + 1;
-	p->forgotten_ns = apus_seq_max(p->forgotten_ns, oldest->time_ns);
-	apus_ranges_fini(&oldest->ahead);
-	p->count--;
-	memmove(oldest, oldest + 1, (size_t)(p->writers + p->count - oldest) * sizeof(*oldest));
+	for (uint32_t i = 0; i < p->count; i++) {
+		struct apus_dp_resume_writer *w = &p->writers[i];
+
+		if (w->time_ns > time_ns || (w->time_ns == time_ns && i - kept >= count)) {
+			p->writers[kept++] = *w;
+			continue;
+		}
+		if (w->last && w->time_ns >= p->since_ns && w->time_ns < INT64_MAX)
+			p->since_ns = w->time_ns + 1;
+		p->forgotten_ns = apus_seq_max(p->forgotten_ns, w->time_ns);
+		apus_ranges_fini(&w->ahead);
+	}
+	p->count = kept;
+	build_index(p);
 }
 
 struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *p,
@@ -94,6 +135,7 @@ struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *
 		forget_oldest(p);
 	w = &p->writers[p->count++];
 	*w = (struct apus_dp_resume_writer){.guid = *guid, .time_ns = INT64_MIN};
+	*place_of(p, guid) = (uint16_t)p->count;
 	return w;
 }
 

@@ -37,9 +37,9 @@ void apus_dp_resume_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (!r->durable.resumes && r->config.transient_local && s->durable.is_stream &&
 	    s->durable.is_stored && !s->replaces)
 		apus_dp_resume_find_or_add(p, &s->durable.source.offered.guid);
-	/* A new writer may succeed one whose last changes only a store has. A new store may have more. */
-	if (r->durable.resumes || (s->durable.is_stored && !s->replaces &&
-				   apus_dp_resume_find(p, &s->durable.source.offered.guid)))
+	/* A new writer may succeed one whose last changes only a store has. A new store may have more. An ordinary
+	 * reader leaves this to apus_dp_resume_review(), because the writer's first change usually tells. */
+	if (r->durable.resumes)
 		apus_dp_resume_ask(p, now);
 }
 
@@ -202,7 +202,9 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 		apus_dp_resume_want(p, w, seq, now);
 		return APUS_DP_IGNORED;
 	}
-	p->needed_at = now;
+	/* A feed may be quicker than the live writer, which is no reason to get every sample twice. */
+	if (s->reader->durable.resumes || w->wanted > w->last)
+		p->needed_at = now;
 	o->answered = 0;
 	o->offered.seq += tag == APUS_FEED_REMOVED;
 	if (tag == APUS_FEED_REMOVED)

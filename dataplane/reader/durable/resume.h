@@ -24,7 +24,7 @@
 #include "base/shared/ranges.h"
 #include "dataplane/reader/durable/durable.h"
 
-/** A further origin replaces the one with the oldest sample, and `since_ns` moves behind that sample. */
+/** A further origin replaces those with the oldest samples, and `since_ns` moves behind those samples. */
 #define APUS_DP_RESUME_WRITERS 4096
 
 _Static_assert(APUS_DP_RESUME_WRITERS * 75 + 80 < APUS_POSITION_BYTES_MAX,
@@ -108,6 +108,7 @@ struct apus_dp_resume {
 	uint32_t count, capacity;
 	uint32_t found; /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;
+	uint16_t *index; /* by hash, of twice the capacity: a place in `writers` plus 1; 0: free */
 	uint64_t recent[]; /* origins.c */
 };
 
@@ -119,7 +120,7 @@ static inline bool apus_dp_room_limits(const struct apus_dp_reader_state *s)
 
 /* ---- origins.c ---- */
 
-/** An empty table with room for so many origins, or NULL. Only one that `compares` has `recent`. */
+/** An empty table for so many origins, a power of two; or NULL. Only one that `compares` has `recent`. */
 struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares);
 void apus_dp_resume_free(struct apus_dp_resume *p);
 struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,

@@ -42,6 +42,15 @@ struct apus_dp_merge_source {
 	bool lacks_position, has_warned;
 };
 
+/** The changes that a writer has had to hold back; see backlog.c. */
+struct apus_dp_backlog {
+	int64_t time_ns;   /* when the one that it offered last was written; 0: it has no backlog */
+	int64_t offset_ns; /* corrects its source times */
+	apus_seq seq;      /* of that change */
+	uint32_t count;    /* the most that are left */
+	uint32_t yields;   /* how many of them have waited for another writer */
+};
+
 struct apus_dp_durable_match {
 	bool is_on;      /* its changes go through durable.h */
 	bool is_stored;  /* the writer is TRANSIENT or PERSISTENT */
@@ -55,6 +64,7 @@ struct apus_dp_durable_match {
 	bool owes_answer;   /* this writer has yet to tell `shed` */
 	bool is_checked;    /* see apus_dp_catchup_check_history() */
 	bool was_held;      /* catchup.c has refused a change of this live writer */
+	bool is_ending;     /* the match is being removed */
 	bool is_unfinished; /* the end of this feed's round has yet to come */
 	bool has_broken;    /* this feed has ended with samples on their way */
 	bool is_spare;      /* another store has served the reader beside this feed */
@@ -63,6 +73,7 @@ struct apus_dp_durable_match {
 	apus_seq awaited;   /* the highest whose stored copy the reader has left to this writer */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	struct apus_dp_horizon horizon;
+	struct apus_dp_backlog backlog;
 	union {
 		struct apus_dp_version heard[APUS_FEED_HEARD_MAX]; /* of a feed of values */
 		struct apus_dp_merge_source source;
@@ -84,9 +95,11 @@ struct apus_dp_catchup {
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
 	struct apus_mono held_at, reviewed_at; /* the start of the wait, and its last review */
 	struct apus_wall fed_time; /* the latest source time of a stored sample; 0: none has come */
-	bool is_ending;            /* the reader is being deleted */
-	bool is_holding;           /* a live writer waits for apus_dp_catchup_review() */
-	bool has_joined;           /* no writer is held again */
+	struct apus_guid fed_by;   /* the feed that has brought the last new sample */
+	struct apus_mono drained_at; /* the latest offer from a backlog that did not have to wait */
+	bool is_ending;              /* the reader is being deleted */
+	bool is_holding;     /* apus_dp_catchup_review() is due, and live writers may wait for it */
+	bool has_joined;     /* only new writers are held again */
 	bool has_open_round; /* a feed has brought new samples, and no round has ended since */
 	bool was_cut;        /* a store has left in the middle of a round during the wait */
 	bool was_served;     /* a store has sent its history during the wait */
@@ -100,15 +113,13 @@ struct apus_dp_durable {
 	void *user;
 	struct apus_dp_catchup catchup;
 	struct apus_wall created_at;
-	struct apus_wall sunk_time;  /* of the recorder's last new change, */
-	uint64_t sunk_match_id;      /* and the match that has brought it */
 	struct apus_mono doubted_at; /* its last warning of a store's doubts, */
 	uint32_t doubts;             /* and a bit for each cause that it has named lately */
 	uint32_t completions;        /* see <apus/historical.h> */
 	bool resumes;
 	bool has_past; /* it has started from a position, so the application knows more instances */
 	bool may_request; /* Apus may use the reader's GROUP_DATA */
-	bool is_recorder, has_warned_of_clocks, has_warned_of_cut;
+	bool is_recorder, has_warned_of_order, has_warned_of_cut;
 	bool has_successors; /* a store has sent APUS_FEED_PRECEDES */
 	bool counts_holes;   /* the merge counts the losses, and not the routes */
 	bool awaits_owner;   /* a new instance waits for the stronger writers that owe values */

@@ -83,7 +83,6 @@ static void *run_store(void *actor)
 	while (!store->database.failed) {
 		const int64_t due_ns = store_poll(store);
 
-		model.doubts_clocks |= model.has_wrong_clock && store->health.differences;
 		await_tap(store->tap, due_ns);
 		sim_spend(draw(2 * MS)); /* a sync */
 	}
@@ -241,9 +240,7 @@ static void take_all(struct actor *a, struct apus_reader *r)
 			must(a, apus_reader_position(r, position, sizeof(position)));
 		must(a, apus_reader_lost_status(r, NULL, &lost));
 		a->has_reported |= lost.total > 0;
-		if (!a->has_doubts &&
-		    (model.doubts_clocks || model.has_late_day ||
-		     (a->role == VIEWER && model.keeps_last && model.has_wrong_clock)))
+		if (!a->has_doubts && (model.has_wrong_clock || model.has_late_day))
 			apus_visit_reader_stats(r, note_doubts, a);
 		if (!has_more)
 			continue;
@@ -330,7 +327,7 @@ static void *run_recorder(void *actor)
 		tap_poll(tap);
 		a->has_reported |= tap_losses(tap, NULL).reader.lost > 0;
 		/* A raw reader logs a doubt, but shows no counter. */
-		a->has_doubts = model.doubts_clocks;
+		a->has_doubts = model.has_wrong_clock;
 		await_tap(tap, NEVER);
 	}
 	return NULL;

@@ -6,9 +6,10 @@
  * only if that is not confirmed yet, or if as many stores as confirm an order are out of its reach
  * or have lost it with their disk. In the end each store has each confirmed order.
  *
- * A reader reports days that it gets out of order. Unless it has reported that or a loss, it ends with the last
- * confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no store has
- * any more, but the reader must report them. A wrong clock or a late day excuses only a reader that is told.
+ * A reader that resumes reports days that it gets out of order. Unless a reader has reported that or a loss, it ends
+ * with the last confirmed value or dispose of each key. Retention excuses old orders. Damage excuses those that no
+ * store has any more, but the reader must report them. A wrong clock excuses the last values. Days have
+ * no order if no store has seen their handover.
  */
 #include "tests/sim/failover/model.h"
 
@@ -21,8 +22,16 @@
 /* The longest that a slow reader leaves an order in its history. */
 #define TAKE_NS (600 * MS)
 
+static bool is_recent(int64_t since_ns)
+{
+	return now() - since_ns < RECOVERY_NS;
+}
+
 void ledger_write(int order)
 {
+	for (const struct actor *store = model.actors; store->role == STORE; store++)
+		model.has_unseen_handover |=
+			model.has_wrong_clock && store->process && is_recent(store->well_ns);
 	model.written = MAX(model.written, order);
 	model.written_ns[order] = model.written_ns[order] ? model.written_ns[order] : now();
 	if (day_of(order) >= day_of(model.written))
@@ -84,11 +93,6 @@ static bool is_before_start(const struct actor *reader, int order)
 	return reader->is_volatile || has_expired(order);
 }
 
-static bool is_recent(int64_t since_ns)
-{
-	return now() - since_ns < RECOVERY_NS;
-}
-
 static bool note_order(void *orders, const struct row *row)
 {
 	*(int64_t *)orders |= INT64_C(1) << order_at(row->sample.source_time_ns);
@@ -144,7 +148,8 @@ static void pass_over(struct actor *reader, int order, int next)
 	if (!wants(reader, order) || is_hidden(reader, order) || is_before_start(reader, order))
 		return;
 	reader->has_skipped |= is_hole;
-	if (!is_hole && (reader->has_doubts || model.is_written_late[order]))
+	if (!is_hole &&
+	    (reader->has_doubts || model.has_unseen_handover || model.is_written_late[order]))
 		return;
 	if (model.audits && reader->role == RESUMER && confirmed_ns && !reader->has_reported &&
 	    !has_expired(order) && !model.has_overlap)
@@ -179,10 +184,9 @@ void ledger_deliver(struct actor *reader, int order)
 		pass_over(reader, skipped, order);
 		reader->is_excused[skipped] = true;
 	}
-	/* A recorder takes the writers as they come. */
-	reader->has_swapped |= reader->role != RECORDER && !reader->is_volatile &&
-			       day_of(order) < day_of(reader->last) && !model.has_overlap &&
-			       model.confirmed_ns[order];
+	/* Only a reader that resumes is promised the order of successive writers. */
+	reader->has_swapped |= reader->role == RESUMER && day_of(order) < day_of(reader->last) &&
+			       !model.has_overlap && model.confirmed_ns[order];
 	reader->last = MAX(reader->last, order);
 	totals->delivered++;
 }
@@ -231,7 +235,7 @@ static int first_unstored(const struct actor *store)
 
 	for (int order = 1; order <= ORDERS && store->process; order++)
 		if (model.confirmed_ns[order] && !(stored >> order & 1) && !has_expired(order) &&
-		    !(model.keeps_last && (is_replaced(order) || model.doubts_clocks)) &&
+		    !(model.keeps_last && (is_replaced(order) || model.has_wrong_clock)) &&
 		    !is_destroyed(order))
 			return order;
 	return 0;
@@ -241,7 +245,7 @@ static int first_unstored(const struct actor *store)
 static int first_unapplied(const struct actor *reader)
 {
 	if (reader->role == RECORDER || reader->is_volatile || reader->has_reported_late ||
-	    reader->has_doubts ||
+	    reader->has_doubts || model.has_wrong_clock ||
 	    (reader->has_reported &&
 	     (!model.keeps_last || (reader->role == RESUMER && !model.audits))))
 		return 0;
@@ -266,7 +270,8 @@ static const char *shortfall(const struct actor *a, int *order_out)
 	*order_out = a->last;
 	if (a->has_skipped && !a->has_reported)
 		return "has skipped orders in silence, below";
-	if (a->has_swapped && !a->has_reported_late && !a->has_doubts && !a->has_reported)
+	if (a->has_swapped && !a->has_reported_late && !a->has_doubts && !a->has_reported &&
+	    !model.has_late_day && !model.has_unseen_handover)
 		return "has swapped days in silence, below order";
 	return NULL;
 }

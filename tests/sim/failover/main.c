@@ -55,7 +55,6 @@ void fail(const struct actor *a, const char *format, ...)
 static void print_log(void *unused, enum apus_log_level level, const char *message)
 {
 	trace(NULL, "log: %s", message);
-	model.doubts_clocks |= model.has_wrong_clock && strstr(message, "older source time");
 }
 
 static void ignore_packet(struct packet *packet, enum fate fate, const struct process *process)

@@ -32,7 +32,7 @@ test('sim-failover-old-answer', sim_failover, args: '5553', suite: 'unit', timeo
 test('sim-failover-thawed-viewer', sim_failover, args: '1951', suite: 'unit', timeout: 120)
 # A store sends a tombstone of a stream behind the rest of that stream.
 test('sim-failover-stream-tombstone', sim_failover, args: '7233', suite: 'unit', timeout: 120)
-# Readers are told of a day that reaches the only store late, and of a wrong clock at a store's start.
+# A day reaches the only store late, and a clock is wrong at a store's start.
 test('sim-failover-late-day', sim_failover, args: '5551', suite: 'unit', timeout: 120)
 test('sim-failover-clock-at-start', sim_failover, args: '7375', suite: 'unit', timeout: 120)
 # A store asks another for a type, and that one is killed.

@@ -67,8 +67,9 @@ extern struct model {
 	int stores, quorum, history;
 	bool ages, keeps_last, disposes, changes_type, changes_qos, has_damage;
 	bool audits, has_overlap;
-	bool has_wrong_clock, doubts_clocks; /* a gateway has one, and Apus has warned of that */
-	bool has_late_day; /* an order was confirmed after a later day had begun */
+	bool has_wrong_clock;     /* a gateway has one */
+	bool has_unseen_handover; /* one with such a clock has written while a store was starting */
+	bool has_late_day;        /* an order was confirmed after a later day had begun */
 	int keys, day_orders;
 	int64_t max_age_ns;
 	int count;
