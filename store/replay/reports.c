@@ -325,7 +325,8 @@ static void end_gap(struct client *c, const struct topic_version *version)
 	}
 }
 
-/* A store that starts gets the history of one live writer after the other, also where they share keys. */
+/* Names the writer whose later change of the instance the reader may have had. A repair brings one stream after
+ * the other, also where they share keys. */
 static void note_overtaken(struct client *c, const struct topic_version *version,
 			   const struct row *row)
 {
@@ -383,7 +384,7 @@ static bool introduce(struct client *c, const struct topic_version *version, con
 	if (fits && cursor && !row->log && c->phase != SEARCHING && !c->round.repeats)
 		note_missing_values(c, version, s, cursor);
 	if (fits && c->keeps_all && c->phase != SEARCHING &&
-	    (row->flags & ROW_LATE || was_overtaken(c, version, row)))
+	    ((row->flags & ROW_LATE && c->repairs) || was_overtaken(c, version, row)))
 		note_overtaken(c, version, row);
 	if (!fits || !row->log || !cursor || c->phase == SEARCHING || c->round.repeats ||
 	    (cursor->survey == c->surveys && s->seq - 1 == cursor->seq))
