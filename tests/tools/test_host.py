@@ -90,6 +90,13 @@ assert {os.path.basename(script) for script in named} == {"isolate", "hugepages"
 assert all(os.path.isabs(script) and "/apus/scripts/" in script for script in named), named
 # Who may run for the whole period is never throttled.
 assert check({**GOOD, "proc/sys/kernel/sched_rt_runtime_us": "1000000"})[0] == 0
+# A NIC defers interrupts only with both settings. An interface without a device is no NIC.
+for count, timeout, ok in (("0", "0", True), ("2", "200000", True), ("2", "0", False), ("0", "200000", False)):
+    nic = {"device/uevent": "", "operstate": "up", "napi_defer_hard_irqs": count, "gro_flush_timeout": timeout}
+    code, rows = check({"proc/x": "", **{f"sys/class/net/planted0/{name}": text for name, text in nic.items()},
+                        **{f"sys/class/net/planted1/{name}": text for name, text in nic.items() if text}})
+    assert [(row["name"], row["ok"]) for row in rows] == [("deferred interrupts", ok)] and code == (not ok), rows
+    assert rows[0]["value"] == f"planted0: napi_defer_hard_irqs {count}, gro_flush_timeout {timeout}", rows
 # What a kernel does not tell is no finding; what is no host is nothing to look at.
 assert check({"proc/x": ""}) == (0, []), check({"proc/x": ""})
 assert check({}) == (2, []), check({})

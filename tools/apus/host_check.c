@@ -2,9 +2,15 @@
 /* See host_check.h. One table: where a point is read, when it is well, what it costs, what mends it. */
 #include "tools/apus/host_check.h"
 
+#include <dirent.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "tools/json/emit.h"
@@ -175,8 +181,103 @@ static void print_text(FILE *to, const struct point *p, const char *value, bool 
 			ink(to, INK_NONE), p->mend);
 }
 
+/* Where the lines go, and which. */
+struct output {
+	FILE *to;
+	bool json, findings_only;
+};
+
+/* Returns the number of findings: 0 or 1. */
+static int print(struct output out, const struct point *p, const char *value, bool well)
+{
+	if (!well || !out.findings_only)
+		(out.json ? print_json : print_text)(out.to, p, value, well);
+	return !well;
+}
+
+static bool read_of_nic(const char *root, const char *nic, const char *file,
+			char value[VALUE_BYTES])
+{
+	char path[128];
+
+	snprintf(path, sizeof(path), "/sys/class/net/%.15s/%.40s", nic, file);
+	return read_value(root, path, value);
+}
+
+/* No file has this setting, so the kernel is asked, whatever the root is. */
+static int check_coalescing(struct output out, const char *nic)
+{
+	struct ethtool_coalesce c = {.cmd = ETHTOOL_GCOALESCE};
+	struct ifreq request = {.ifr_data = (void *)&c};
+	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	char value[VALUE_BYTES], mend[VALUE_BYTES];
+	const struct point p = {.name = "interrupt coalescing",
+				.cost = "the NIC holds a datagram back before it interrupts",
+				.mend = mend};
+	bool is_known;
+
+	snprintf(request.ifr_name, sizeof(request.ifr_name), "%.15s", nic);
+	is_known = fd >= 0 && ioctl(fd, SIOCETHTOOL, &request) == 0;
+	if (fd >= 0)
+		close(fd);
+	if (!is_known)
+		return 0;
+	snprintf(value, sizeof(value), "%.15s: rx-usecs %u, adaptive-rx %s", nic,
+		 c.rx_coalesce_usecs, c.use_adaptive_rx_coalesce ? "on" : "off");
+	snprintf(mend, sizeof(mend), "ethtool -C %.15s%s rx-usecs 0", nic,
+		 c.use_adaptive_rx_coalesce ? " adaptive-rx off" : "");
+	return print(out, &p, value, !c.rx_coalesce_usecs && !c.use_adaptive_rx_coalesce);
+}
+
+/* Deferring helps a worker that busy-polls, and delays every other. So only half a setting is a finding. */
+static int check_deferral(struct output out, const char *root, const char *nic)
+{
+	char count[VALUE_BYTES], timeout[VALUE_BYTES], value[VALUE_BYTES], mend[256];
+	const struct point p = {
+		.name = "deferred interrupts",
+		.cost = "one of the two settings is 0, so busy polling does not keep interrupts off",
+		.mend = mend,
+		.unit = "(set both only for socket.busy_poll)"};
+
+	if (!read_of_nic(root, nic, "napi_defer_hard_irqs", count) ||
+	    !read_of_nic(root, nic, "gro_flush_timeout", timeout))
+		return 0;
+	snprintf(value, sizeof(value), "%.15s: napi_defer_hard_irqs %.20s, gro_flush_timeout %.20s",
+		 nic, count, timeout);
+	snprintf(mend, sizeof(mend),
+		 "cd /sys/class/net/%.15s && echo 2 > napi_defer_hard_irqs && "
+		 "echo 200000 > gro_flush_timeout (or 0 to both)",
+		 nic);
+	return print(out, &p, value, (strcmp(count, "0") == 0) == (strcmp(timeout, "0") == 0));
+}
+
+/* Checks the interfaces that are up and have a device. Returns the number of findings. */
+static int check_nics(struct output out, const char *root)
+{
+	char path[512], value[VALUE_BYTES];
+	struct dirent **nics;
+	int count, findings = 0;
+
+	snprintf(path, sizeof(path), "%.490s/sys/class/net", root);
+	count = scandir(path, &nics, NULL, alphasort);
+	for (int i = 0; i < count; i++) {
+		const char *nic = nics[i]->d_name;
+
+		if (read_of_nic(root, nic, "device/uevent", value) &&
+		    read_of_nic(root, nic, "operstate", value) && strcmp(value, "down") != 0) {
+			findings += check_coalescing(out, nic);
+			findings += check_deferral(out, root, nic);
+		}
+		free(nics[i]);
+	}
+	if (count >= 0)
+		free((void *)nics);
+	return findings;
+}
+
 int host_check(FILE *to, const char *root, bool json, bool findings_only)
 {
+	const struct output out = {to, json, findings_only};
 	int findings = 0;
 	char proc[512];
 
@@ -185,18 +286,10 @@ int host_check(FILE *to, const char *root, bool json, bool findings_only)
 		return complain("--root %s: there is no %s to look at", root, proc);
 	for (size_t i = 0; i < sizeof(points) / sizeof(points[0]); i++) {
 		char value[VALUE_BYTES];
-		bool well;
 
-		if (!find_value(root, &points[i], value))
-			continue;
-		well = is_well(root, &points[i], value);
-		findings += !well;
-		if (well && findings_only)
-			continue;
-		if (json)
-			print_json(to, &points[i], value, well);
-		else
-			print_text(to, &points[i], value, well);
+		if (find_value(root, &points[i], value))
+			findings += print(out, &points[i], value, is_well(root, &points[i], value));
 	}
+	findings += check_nics(out, root);
 	return findings > 0;
 }
