@@ -3,3 +3,7 @@
 foreach name : ['sum_filter']
   test('example-' + name, executable(name, name + '.c', dependencies: apus_dep), suite: 'unit', timeout: 60)
 endforeach
+# tests/rules/examples.sh runs these. Here the compilers and the linters see them.
+foreach name : ['memif', 'pinned_loop', 'publisher', 'subscriber']
+  executable('example_' + name, name + '.c', dependencies: apus_dep)
+endforeach
