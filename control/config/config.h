@@ -115,6 +115,7 @@ struct apus_ctl_config {
 	bool segment;                  /**< UDP_SEGMENT for bursts */
 	uint32_t rx_timestamps;        /**< enum apus_dp_timestamps */
 	bool gro;                      /**< UDP_GRO for them */
+	bool busy_poll;                /**< SO_BUSY_POLL for them */
 	int32_t uring_sqpoll;          /**< core of the kernel's thread, or APUS_CTL_AUTO: none */
 
 	/* Of a port that the library drives itself (dataplane/io/plugin.h); texts are parsed there. */

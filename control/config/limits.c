@@ -157,7 +157,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	SWITCH("transport.ipv6", "off", ipv6, "Use IPv6 instead of IPv4."),
 	WORD("transport", "auto", "auto | io_uring | socket | dpdk | worker", transport_words,
 	     transport,
-	     "How datagrams move. auto means socket, but the I/O daemon prefers io_uring. "
+	     "How datagrams move. auto means socket. io_uring makes an empty poll free of system calls, "
 	     "dpdk bypasses the kernel, and worker uses the I/O daemon "
 	     "(docs/operate/transports.md)."),
 	NUMBER("rx.buffers", "", "128", "16…16384", 16, 16384, rx_buffer_count,
@@ -178,7 +178,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "see each datagram."),
 	SWITCH("socket.gro", "on", gro,
 	       "Let a socket receive a run of datagrams in one piece (UDP_GRO). This saves CPU time for "
-	       "large samples and at high rates. io_uring and DPDK do not use it."),
+	       "large samples and at high rates. DPDK does not use it."),
+	SWITCH("socket.busy_poll", "off", busy_poll,
+	       "Let a polling worker poll the NIC through its sockets or io_uring, and not wait for the "
+	       "interrupt (docs/operate/transports.md)."),
 	OPTION("uring.sqpoll", "", "no", "no | 0…1023", 0, 1023, uring_sqpoll,
 	       "Core for a kernel thread that sends and receives for all workers; needs "
 	       "transport = io_uring. No other thread may poll on that core "

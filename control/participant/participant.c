@@ -100,7 +100,7 @@ static void make_prefix(struct apus_prefix *prefix)
 static void queue_config(const struct apus_participant *p, struct apus_dp_queue_config *q)
 {
 	static const enum apus_dp_queue_kind kinds[] = {
-		/* io_uring adds about a tenth to a round trip (docs/reference/benchmarks.md). */
+		/* io_uring adds to a round trip (docs/reference/benchmarks.md). */
 		[APUS_CTL_TRANSPORT_AUTO] = APUS_DP_QUEUE_SOCKET,
 		[APUS_CTL_TRANSPORT_URING] = APUS_DP_QUEUE_URING,
 		[APUS_CTL_TRANSPORT_SOCKET] = APUS_DP_QUEUE_SOCKET,
@@ -119,6 +119,7 @@ static void queue_config(const struct apus_participant *p, struct apus_dp_queue_
 	q->multicast_ttl = (uint8_t)p->config.multicast_ttl;
 	q->segment = p->config.segment;
 	q->gro = p->config.gro;
+	q->busy_poll = p->config.busy_poll;
 	q->timestamps = (uint8_t)p->config.rx_timestamps;
 	q->sqpoll_core = p->config.uring_sqpoll;
 }
@@ -269,6 +270,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	q.kind = APUS_DP_QUEUE_SOCKET; /* control sleeps: batches and rings buy it nothing */
 	q.sqpoll_core = -1;
 	q.gro = false;
+	q.busy_poll = false;
 	q.timestamps = APUS_DP_TIMESTAMPS_OFF;
 	q.is_patient = true;
 	q.adopt_fd = !p->net->port && claim.meta_fd >= 0;

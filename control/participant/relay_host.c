@@ -54,7 +54,7 @@ static bool has_effect(const char *name)
 		"transport.ipv6",     "worker.burst",     "worker.applications", "worker.cores",
 		"worker.count",       "worker.directory", "worker.idle",         "worker.name",
 		"worker.priority",    "worker.queues",    "worker.ring_bytes",   "socket.gro",
-		"send.backlog_bytes", "rx.timestamps",
+		"send.backlog_bytes", "rx.timestamps",    "socket.busy_poll",
 	};
 
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++)
@@ -143,7 +143,7 @@ static int open_port(struct apus_relay *r, char *why, size_t why_bytes)
 static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 {
 	static const enum apus_dp_queue_kind kinds[] = {
-		[APUS_CTL_TRANSPORT_AUTO] = APUS_DP_QUEUE_AUTO,
+		[APUS_CTL_TRANSPORT_AUTO] = APUS_DP_QUEUE_SOCKET,
 		[APUS_CTL_TRANSPORT_URING] = APUS_DP_QUEUE_URING,
 		[APUS_CTL_TRANSPORT_SOCKET] = APUS_DP_QUEUE_SOCKET,
 		[APUS_CTL_TRANSPORT_DPDK] = APUS_DP_QUEUE_DPDK,
@@ -175,6 +175,7 @@ static void fill(struct apus_relay *r, struct apus_dp_relay_config *c)
 	c->queue.kind = kinds[k->transport];
 	c->queue.rx_buffer_count = r->port ? port_buffers(k) : k->rx_buffer_count;
 	c->queue.gro = k->gro;
+	c->queue.busy_poll = k->busy_poll;
 	c->queue.timestamps = (uint8_t)k->rx_timestamps;
 	c->queue.lazy_memory = true;
 	c->backlog = apus_ctl_backlog_config(&r->config);

@@ -222,6 +222,18 @@ static int open_both(struct bond_queue *b, struct apus_dp_queue_config *config, 
 	return 0;
 }
 
+/* Nobody waits for a side that has lost its link. */
+static bool bond_has_unsent(struct apus_dp_queue *q)
+{
+	const struct bond_queue *b = of(q);
+
+	for (int k = 0; k < 2; k++)
+		if (b->below[k]->ops->has_unsent(b->below[k]) &&
+		    b->bond->plugin->port_has_carrier(b->bond->sides[k].port))
+			return true;
+	return false;
+}
+
 static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			   char *why, size_t why_bytes, struct apus_dp_queue **queue_out)
 {
@@ -229,6 +241,7 @@ static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue
 						     .rx_steered = bond_rx_steered,
 						     .release = bond_release,
 						     .tx = bond_tx,
+						     .has_unsent = bond_has_unsent,
 						     .join = bond_join,
 						     .leave = bond_leave,
 						     .fd = bond_fd,
@@ -334,6 +347,14 @@ static bool bond_has_carrier(struct apus_dp_port *port)
 	       b->plugin->port_has_carrier(b->sides[1].port);
 }
 
+static bool bond_lacks_zero_copy(struct apus_dp_port *port)
+{
+	const struct bond *b = bond_of(port);
+
+	return b->plugin->port_lacks_zero_copy(b->sides[0].port) ||
+	       b->plugin->port_lacks_zero_copy(b->sides[1].port);
+}
+
 /* apus_dp_bond_open() and apus_dp_bond_interfaces() stand for port_open and port_netif. */
 static const struct apus_dp_plugin bond_plugin = {
 	.name = "DPDK",
@@ -345,6 +366,7 @@ static const struct apus_dp_plugin bond_plugin = {
 	.port_stat = bond_stat,
 	.port_warning = bond_warning,
 	.port_has_carrier = bond_has_carrier,
+	.port_lacks_zero_copy = bond_lacks_zero_copy,
 };
 
 static int open_side(const struct apus_dp_plugin *plugin, struct apus_dp_port_config config,

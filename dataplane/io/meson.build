@@ -2,6 +2,7 @@
 dataplane_sources += files(
   'backlog.c',
   'bond.c',
+  'drain.c',
   'netif.c',
   'netwatch.c',
   'plugin.c',

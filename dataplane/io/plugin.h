@@ -17,7 +17,7 @@
 #include <sched.h>
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 16
+#define APUS_DP_PLUGIN_VERSION 17
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
@@ -99,6 +99,8 @@ struct apus_dp_plugin {
 	bool (*port_has_carrier)(struct apus_dp_port *port);
 	/** The frames from receive queue `idx` of the device; false: there are no more. Any thread. */
 	bool (*port_queue_frames)(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out);
+	/** True if an AF_XDP port copies frames although force_copy did not ask for it. Any thread. */
+	bool (*port_lacks_zero_copy)(struct apus_dp_port *port);
 };
 
 /**

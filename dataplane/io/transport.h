@@ -14,9 +14,7 @@
  *
  * Concurrency: all calls on one queue are serialised by the caller, in practice by the turn word of
  * the worker that owns it, whose acquire and release order them; they may come from different
- * threads. The first thread that receives becomes the *issuer* of an io_uring queue, for good: let
- * it be the worker's own. Calls of other threads work too, through plain socket calls. Only
- * counters may be read at any time by anybody.
+ * threads. Only counters may be read at any time by anybody.
  *
  * A queue is an operations table plus what the caller may read. Another kind of queue (a DPDK pair,
  * a fake one in a test) embeds struct apus_dp_queue as its first member and fills in the table.
@@ -215,21 +213,18 @@ struct apus_dp_queue_config {
 	 * captured or dropped at an interface of this host: there a whole run is still one
 	 * packet. */
 	bool segment;
-	/* Sockets kind, with buffers for the largest datagram: such runs are received in one piece,
+	/* With buffers for the largest datagram: such runs are received in one piece,
 	 * too (UDP_GRO). No effect on other queues, or if the kernel refuses. Default false. */
 	bool gro;
 	uint8_t timestamps; /* enum apus_dp_timestamps; default off */
 	/* Sockets kind: idle group sockets are looked at every so many receive calls (1…255),
 	 * because each look is a system call; default 8. At each call once apus_dp_queue_fd()
-	 * has been used. */
+	 * has been used. io_uring kind: a busy queue asks its ring for other sockets that often. */
 	uint8_t group_poll_interval;
-	/* io_uring kind: unicast is received by plain calls until so many receive calls on balance
-	 * (0…255) have found a burst, then through the ring until as many have not; default 64. A
-	 * single datagram is cheaper by a plain call, a burst through the ring. 0 = always the
-	 * ring. */
-	uint8_t ring_after;
+	/* A receive call polls the NIC, and does not wait for its interrupt. Default false. */
+	bool busy_poll;
 	/* io_uring kind: the core on which a thread of the kernel submits and completes, so that sending and receiving
-	 * make no system call (ring_after has no effect then); -1, the default: none. It spins there, and goes to sleep
+	 * make no system call; -1, the default: none. It spins there, and goes to sleep
 	 * after a second without work. Queues of a process that name the same core share it. */
 	int sqpoll_core;
 	/* Buffers are touched when they are used, not now: saves memory where a datagram more may take
@@ -259,16 +254,15 @@ struct apus_dp_queue_counters {
 	struct apus_counter
 		tx_segmented; /* datagrams of `tx` that left as part of a UDP_SEGMENT run */
 	struct apus_counter segment_refusals; /* times the kernel refused UDP_SEGMENT */
-	struct apus_counter ring_switches; /* io_uring: times unicast moved to or from the ring */
-	struct apus_counter
-		foreign_calls;        /* io_uring: receive calls by other threads than the issuer */
-	struct apus_counter syscalls; /* made by receive and send */
-	struct apus_counter detached; /* of a worker process: times it was found gone, */
-	struct apus_counter reattached;   /* and a successor there */
-	struct apus_counter tx_delayed;   /* datagrams that waited in the backlog */
-	struct apus_counter lanes;        /* times a host got a send socket of its own */
-	struct apus_counter rx_ring_full; /* datagrams that the I/O daemon had no room for */
-	struct apus_counter rx_time[3];   /* datagrams by apus_dp_rx.clock */
+	struct apus_counter ring_switches;    /* io_uring: times a thread set up a ring */
+	struct apus_counter foreign_calls; /* io_uring: receive calls by a thread without a ring */
+	struct apus_counter syscalls;      /* made by receive and send */
+	struct apus_counter detached;      /* of a worker process: times it was found gone, */
+	struct apus_counter reattached;    /* and a successor there */
+	struct apus_counter tx_delayed;    /* datagrams that waited in the backlog */
+	struct apus_counter lanes;         /* times a host got a send socket of its own */
+	struct apus_counter rx_ring_full;  /* datagrams that the I/O daemon had no room for */
+	struct apus_counter rx_time[3];    /* datagrams by apus_dp_rx.clock */
 };
 
 struct apus_dp_backlog;
@@ -314,6 +308,8 @@ struct apus_dp_queue_ops {
 	/** Of kinds that learn only after tx that the kernel had no room: passes such datagrams to
 	 *  apus_dp_backlog_keep(). Returns true while results are outstanding. */
 	bool (*confirm)(struct apus_dp_queue *q);
+	/** Of kinds whose datagrams another thread or process sends: true while it has some left. */
+	bool (*has_unsent)(struct apus_dp_queue *q);
 	/** Optional; see apus_dp_queue_overflows(). */
 	uint64_t (*overflows)(struct apus_dp_queue *q);
 };
@@ -324,6 +320,7 @@ struct apus_dp_queue {
 	enum apus_dp_queue_kind kind;
 	uint16_t unicast_port; /* host order */
 	bool is_memory;        /* a receive is a look at memory; release needs only tokens */
+	bool has_free_poll; /* a receive that finds nothing makes no system call, though it has sockets */
 	uint32_t mtu_bytes;    /* largest datagram it sends: APUS_DP_DATAGRAM_MAX_BYTES over UDP */
 	uint32_t attached_max; /* about so many datagrams stay in the device; 0: it copies all */
 	struct apus_dp_queue_counters counters;
@@ -336,6 +333,7 @@ struct apus_dp_queue {
 	bool has_steered;
 	bool has_timestamps;             /* constant: struct apus_dp_rx has received_ns */
 	bool is_backlogged;              /* datagrams wait in `backlog`, or may come to */
+	bool is_stalled;                 /* the last apus_dp_queue_drain() has given up */
 	int refused_count;               /* see apus_dp_queue_refuse(); 0 between calls */
 	struct apus_dp_backlog *backlog; /* NULL: what a full queue refuses is dropped */
 	char fallback_reason[96];        /* constant: why AUTO is no io_uring; else "" */
@@ -411,6 +409,12 @@ static inline int apus_dp_queue_tx(struct apus_dp_queue *q, const struct apus_dp
 	return sent;
 }
 
+/**
+ * Waits until the kernel or the NIC has what apus_dp_queue_tx() was given, except for the backlog.
+ * After 0.2 s it warns and gives up, and later calls do not wait until that sender has caught up.
+ */
+void apus_dp_queue_drain(struct apus_dp_queue *q);
+
 /** Starts listening to a group. Returns 0, APUS_EEXIST, APUS_EINVAL, APUS_ELIMIT
  *  (APUS_DP_JOINED_MAX), APUS_ENODEV, APUS_EADDRINUSE, APUS_ENOMEM, APUS_EIO. Under the turn; makes
  *  system calls. */
@@ -455,7 +459,7 @@ static inline uint64_t apus_dp_queue_overflows(struct apus_dp_queue *q)
 }
 
 /** Closes a queue; held buffers become invalid. No other call may be under way. The port is free
- *  on return; where another thread than the issuer closes, that may take the kernel
+ *  on return; where another thread has received through io_uring, that may take the kernel
  *  milliseconds, and the call waits for it, 0.3 s at most. NULL is allowed. */
 static inline void apus_dp_queue_close(struct apus_dp_queue *q)
 {

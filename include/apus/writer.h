@@ -104,8 +104,10 @@ APUS_API void apus_writer_destroy(struct apus_writer *writer);
 APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, uint32_t count);
 
 /**
- * Sends what a batch (qos batch_bytes) or packing still holds. Returns 0, APUS_ECLOSED. Any thread; does not block
- * beyond the worker's lock. While the publisher is suspended nothing is sent.
+ * Sends what a batch (qos batch_bytes) or packing still holds. Returns 0, APUS_ECLOSED. Any thread.
+ * On return the kernel or the NIC has the datagrams, unless a full or slow path holds them back. The call waits
+ * for SQPOLL's thread, the I/O daemon or a DPDK device to take them, and warns if 0.2 s do not suffice.
+ * While the publisher is suspended nothing is sent.
  * With send.thread = worker it first moves the queued samples into the history, and can wait and
  * fail as apus_write() does.
  */

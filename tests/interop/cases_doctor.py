@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """`apus doctor` on hosts that are in order and on hosts that are not, and restricted kernels."""
 
+import functools
 import os
 import sys
 
 from lib.network import Network
-from lib.runner import case, equal, expect
+from lib.runner import Skip, case, equal, eventually, expect
 from lib.world import Paths
 
 LAN = {"a": "192.168.1.1/24", "b": "192.168.1.2/24"}
@@ -80,3 +81,30 @@ def old_kernel():
                          '{"color":"RED","x":1,"y":2,"shapesize":3}'], "apus pub")
         equal(len(sub.finish()), 1, "samples")
         pub.wait_error("shared memory is unavailable: the kernel")
+
+
+def busy_poll(transport):
+    """A veth with GRO has a NAPI queue. With deferred interrupts, a polling reader takes the packets from it."""
+    with Network() as net:
+        net.link("lan", LAN)
+        net.on("a", "ethtool", "-K", "lan", "gro", "on")
+        net.on("b", "ethtool", "-K", "lan", "tso", "off")
+        net.on("a", "sh", "-c", "cd /sys/class/net/lan && echo 100 > napi_defer_hard_irqs && "
+               "echo 20000000 > gro_flush_timeout")
+        probe = net.apus("ls", "--wait", 0, "-s", f"transport={transport}")
+        probe.wait(30, None)
+        if "io_uring" in probe.errors:
+            raise Skip(probe.errors.strip())
+        net.apus("sub", "Square", "-s", f"transport={transport}", "-s", "socket.busy_poll=on", "-s", "worker.idle=poll")
+        net.apus("pub", "Square", "--rate", 500, "--count", 100000, '{"color":"RED","x":1,"y":2,"shapesize":3}',
+                 host="b")
+
+        def polled_packets():
+            names, values = [line.split() for line in net.on("a", "cat", "/proc/net/netstat").splitlines()[:2]]
+            return int(values[names.index("BusyPollRxPackets")])
+
+        expect(eventually(lambda: polled_packets() > 20, 30), "BusyPollRxPackets does not rise")
+
+
+for _transport in ("socket", "io_uring"):
+    case(f"doctor/busy-poll-{_transport}")(functools.partial(busy_poll, _transport))

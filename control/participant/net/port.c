@@ -6,6 +6,7 @@
  */
 #include "control/participant/net/net.h"
 
+#include "base/log.h"
 #include "base/thread.h"
 #include "dataplane/io/bond.h"
 #include "dataplane/io/relay/relay.h"
@@ -51,7 +52,12 @@ int apus_ctl_port_open(const struct apus_ctl_config *c, const struct apus_dp_por
 	both[1].mac = c->dpdk_second.mac;
 	both[1].neighbours = c->dpdk_second.neighbours;
 	both[1].vlan = c->dpdk_second.vlan;
-	return rc == 0 ? apus_dp_bond_open(plugin_out, both, why, why_bytes, port_out) : rc;
+	if (rc == 0)
+		rc = apus_dp_bond_open(plugin_out, both, why, why_bytes, port_out);
+	if (rc == 0 && (*plugin_out)->port_lacks_zero_copy(*port_out))
+		apus_warn("dpdk.port: AF_XDP copies each frame, because the driver offers no zero "
+			  "copy. Use a NIC that does, or accept it by adding force_copy=1");
+	return rc;
 }
 
 int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_bytes)

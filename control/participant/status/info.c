@@ -149,6 +149,8 @@ int apus_participant_report(const struct apus_participant *participant, char *te
 	}
 	if (p->net->port && p->net->plugin->port_warning(p->net->port, warning, sizeof(warning)))
 		line(&t, "warning: %s\n", warning);
+	if (p->net->port && p->net->plugin->port_lacks_zero_copy(p->net->port))
+		line(&t, "af_xdp: copies each frame, because the driver offers no zero copy\n");
 	report_outages(&t, p);
 	line(&t, "metatraffic: port %u\n", p->control->config.queue->unicast_port);
 	for (uint32_t i = 0; i < p->worker_count; i++)

@@ -534,6 +534,20 @@ void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uin
 		apus_dpdk_end_send(q);
 }
 
+bool apus_dpdk_has_unsent(struct apus_dpdk_queue *q)
+{
+	bool is_full;
+
+	if (has_staged(q))
+		apus_dpdk_pair_flush(q->home);
+	if (!apus_dpdk_begin_send(q))
+		return true;
+	apus_dpdk_send_pending(q->home);
+	is_full = q->home->tx_count > 0;
+	give_of(q, q->home);
+	return is_full;
+}
+
 void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair)
 {
 	if (!try_claim(pair))

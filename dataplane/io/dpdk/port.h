@@ -299,6 +299,8 @@ void apus_dpdk_end_send(struct apus_dpdk_queue *q);
 void apus_dpdk_end_lone(struct apus_dpdk_queue *q, struct apus_dp_rest rest, uint64_t sum);
 /** Sends what is staged, unless another thread has the claim, which then does. */
 void apus_dpdk_pair_flush(struct apus_dpdk_pair *pair);
+/** Offers the device what is staged or was refused. False once it has taken all. */
+bool apus_dpdk_has_unsent(struct apus_dpdk_queue *q);
 /** Under the claim: hands a datagram to whoever listens at `to`, each with a reference of its
  *  own; the caller keeps its one. `except` does not hear its groups. Returns how many listen. */
 uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
@@ -335,6 +337,7 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 			 struct apus_dp_port_stat *stat_out);
 bool apus_dpdk_port_queue_frames(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out);
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
+bool apus_dpdk_port_lacks_zero_copy(struct apus_dp_port *port);
 /** port.c: `map` and `unmap` of struct apus_dp_queue_ops. */
 struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,
 					   size_t bytes, uint32_t slot_count);

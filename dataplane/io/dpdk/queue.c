@@ -532,7 +532,13 @@ static void queue_close(struct apus_dp_queue *queue)
 	free_queue(q);
 }
 
+static bool queue_has_unsent(struct apus_dp_queue *queue)
+{
+	return apus_dpdk_has_unsent(of(queue));
+}
+
 static const struct apus_dp_queue_ops queue_ops = {
+	.has_unsent = queue_has_unsent,
 	.rx = queue_rx,
 	.rx_steered = queue_rx_steered,
 	.release = queue_release,

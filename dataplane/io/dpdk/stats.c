@@ -209,3 +209,15 @@ bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t te
 	pthread_mutex_unlock(&port->nic.lock);
 	return has_warning;
 }
+
+bool apus_dpdk_port_lacks_zero_copy(struct apus_dp_port *port)
+{
+	const struct apus_dpdk_device *d = &port->device;
+	bool lacks = false;
+
+	pthread_mutex_lock(&port->nic.lock);
+	for (uint32_t i = 0; d->has_own_sockets && i < d->queue_count; i++)
+		lacks |= d->sockets[i] && apus_dpdk_xsk_lacks_zero_copy(d->sockets[i]);
+	pthread_mutex_unlock(&port->nic.lock);
+	return lacks;
+}

@@ -644,7 +644,17 @@ static uint64_t relay_overflows(struct apus_dp_queue *q)
 	return apus_counter_get(&of(q)->overflows);
 }
 
+/* The daemon gives a datagram's place back after it has sent it. */
+static bool relay_has_unsent(struct apus_dp_queue *q)
+{
+	const struct relay_queue *r = of(q);
+
+	/* Acquire: pairs with the release in apus_shm_packet_give_back(). */
+	return r->state == OPEN && apus_shm_load(&r->out.shared->head, acquire) < r->out.published;
+}
+
 static const struct apus_dp_queue_ops ops = {
+	.has_unsent = relay_has_unsent,
 	.overflows = relay_overflows,
 	.rx = relay_rx,
 	.release = relay_release,

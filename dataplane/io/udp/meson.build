@@ -4,6 +4,7 @@ dataplane_sources += files(
   'lanes.c',
   'open.c',
   'ports.c',
+  'ready.c',
   'send.c',
   'socket.c',
   'sqpoll.c',

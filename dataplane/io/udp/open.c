@@ -32,7 +32,6 @@ void apus_dp_queue_config_default(struct apus_dp_queue_config *config)
 	config->multicast_loop = true;
 	config->segment = true;
 	config->group_poll_interval = 8;
-	config->ring_after = 64;
 	config->sqpoll_core = -1;
 }
 
@@ -91,7 +90,7 @@ static struct apus_dp_udp *create(const struct apus_dp_queue_config *config)
 /* io_uring unless asked otherwise; AUTO keeps the reason and goes on with plain sockets. */
 static int attach_kind(struct apus_dp_udp *u, struct reason why)
 {
-	char refusal[sizeof(u->q.fallback_reason)] = "";
+	char refusal[128] = "";
 	int rc = 0;
 
 	if (u->config.kind != APUS_DP_QUEUE_SOCKET) {
@@ -102,7 +101,7 @@ static int attach_kind(struct apus_dp_udp *u, struct reason why)
 			say(why, "%s", refusal);
 			return rc;
 		}
-		memcpy(u->q.fallback_reason, refusal, sizeof(refusal));
+		memcpy(u->q.fallback_reason, refusal, sizeof(u->q.fallback_reason) - 1);
 	}
 	rc = apus_dp_socket_attach(u);
 	if (rc < 0)

@@ -6,8 +6,8 @@
  * address (the last may be shorter) form a run that the kernel cuts up itself (UDP_SEGMENT), which
  * costs about a quarter of a sendmmsg of the same datagrams; everything else is a header of its
  * own. The headers then go out in order. Where the kernel refuses a run the same datagrams are sent
- * singly, and the size it refused is not tried for a while: a link refuses pieces longer than its MTU
- * (EINVAL), and any piece at all if it cannot checksum (EIO).
+ * singly, and what it refused is not tried for a while: a link refuses pieces longer than its MTU
+ * (EINVAL), and a route any piece at all if it has IPsec or cannot checksum (EIO).
  *
  * io_uring has no part in this, but for a kernel thread that polls (sqpoll.c): 64 sends in one submission take 8 to 20 % longer than one sendmmsg
  * of the same headers (docs/operate/transports.md).
@@ -22,7 +22,7 @@
 #define UDP_SEGMENT 103
 #endif
 
-/* A refused size may be that of one route only, so it is forgotten after so many bursts. */
+/* Routes change, and a refused size may be that of one route only. Refusals last so many bursts. */
 #define REFUSAL_BURSTS 1024
 
 static uint32_t total_bytes(const struct apus_dp_tx *tx)
@@ -46,6 +46,22 @@ bool apus_dp_udp_sendable(const struct apus_dp_udp *u, const struct apus_dp_tx *
 	       total_bytes(tx) <= APUS_DP_DATAGRAM_MAX_BYTES;
 }
 
+static bool is_refuser(const struct apus_dp_udp *u, const struct apus_dp_addr *to)
+{
+	for (uint32_t i = 0; i < u->refuser_count; i++)
+		if (apus_dp_addr_same_host(&u->refusers[i], to))
+			return true;
+	return false;
+}
+
+void apus_dp_udp_age_refusals(struct apus_dp_udp *u)
+{
+	if (++u->burst_count % REFUSAL_BURSTS != 0 || !u->config.segment || u->q.lacks_segmentation)
+		return;
+	u->segment_max_bytes = APUS_DP_SEGMENT_RUN_BYTES / 2;
+	u->refuser_count = 0;
+}
+
 /* Returns how many datagrams from tx[0] on form one run; 1 if they do not. */
 int apus_dp_udp_run_length(const struct apus_dp_udp *u, const struct apus_dp_tx *tx, int n)
 {
@@ -53,7 +69,7 @@ int apus_dp_udp_run_length(const struct apus_dp_udp *u, const struct apus_dp_tx 
 	uint32_t sum_bytes = piece_bytes;
 	int count = 1;
 
-	if (piece_bytes == 0 || piece_bytes > u->segment_max_bytes)
+	if (piece_bytes == 0 || piece_bytes > u->segment_max_bytes || is_refuser(u, &tx->to))
 		return 1;
 	while (count < n && count < APUS_DP_SEGMENT_MAX && apus_dp_udp_sendable(u, &tx[count])) {
 		uint32_t bytes = total_bytes(&tx[count]);
@@ -162,8 +178,7 @@ static void plan(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int n)
 {
 	int count;
 
-	if (++u->burst_count % REFUSAL_BURSTS == 0 && u->segment_max_bytes)
-		u->segment_max_bytes = APUS_DP_SEGMENT_RUN_BYTES / 2;
+	apus_dp_udp_age_refusals(u);
 	u->burst.header_count = 0;
 	u->burst.iov_count = 0;
 	for (int i = 0; i < n; i += count) {
@@ -205,14 +220,19 @@ static int settle(struct apus_dp_udp *u, int h)
 	return count;
 }
 
-/* Remembers what the kernel would not cut up. */
-void apus_dp_udp_learn_refusal(struct apus_dp_udp *u, int error, uint32_t piece_bytes)
+/* If many hosts refuse every run, the cause is their link, and no host gets runs. */
+void apus_dp_udp_learn_refusal(struct apus_dp_udp *u, int error, const struct apus_dp_addr *to,
+			       uint32_t piece_bytes)
 {
 	apus_counter_add(&u->q.counters.segment_refusals, 1);
-	if (error == EIO || error == EOPNOTSUPP || error == ENOPROTOOPT)
+	if (error == EINVAL || error == EMSGSIZE) {
+		if (piece_bytes <= u->segment_max_bytes)
+			u->segment_max_bytes = piece_bytes - 1;
+	} else if (u->refuser_count == APUS_DP_UDP_REFUSER_MAX) {
 		u->segment_max_bytes = 0;
-	else if (piece_bytes <= u->segment_max_bytes)
-		u->segment_max_bytes = piece_bytes - 1;
+	} else if (!is_refuser(u, to)) {
+		u->refusers[u->refuser_count++] = *to;
+	}
 }
 
 bool apus_dp_udp_is_segment_refusal(int error)
@@ -301,7 +321,8 @@ static struct outcome conclude(struct apus_dp_udp *u, int fd, const struct apus_
 	if (error <= 0)
 		return (struct outcome){settle(u, h), count};
 	if (count > 1 && apus_dp_udp_is_segment_refusal(error))
-		apus_dp_udp_learn_refusal(u, error, total_bytes(&tx[u->burst.first[h]]));
+		apus_dp_udp_learn_refusal(u, error, &tx[u->burst.first[h]].to,
+					  total_bytes(&tx[u->burst.first[h]]));
 	else if (!may_be_stale_error(u, fd, error))
 		return (struct outcome){0, apus_dp_udp_is_full(error) ? 0 : count};
 	return send_singly(u, fd, tx, h);

@@ -29,18 +29,27 @@
 /* Runs fill the few buffers on top of the stack. */
 #define RUN_BUFFERS 8
 
-int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
-			  struct apus_dp_udp_pool *pool_out)
+static void free_pool(struct apus_dp_udp_pool *pool)
 {
+	if (pool->memory)
+		munmap(pool->memory, pool->count * pool->stride_bytes);
+	free(pool->free_idx);
+	free(pool->sharers);
+	memset(pool, 0, sizeof(*pool));
+}
+
+int apus_dp_udp_reserve_buffers(struct apus_dp_udp *u, uint32_t extra_bytes)
+{
+	const struct apus_dp_queue_config *config = &u->config;
 	uint32_t count = config->rx_buffer_count;
 	struct apus_dp_udp_pool pool = {.count = count, .free_count = count};
 
-	pool.stride_bytes = ((size_t)config->rx_buffer_bytes + 63) & ~(size_t)63;
+	pool.stride_bytes = ((size_t)config->rx_buffer_bytes + extra_bytes + 63) & ~(size_t)63;
 	pool.free_idx = calloc(count, sizeof(pool.free_idx[0]));
 	pool.memory = apus_dp_udp_map(count * pool.stride_bytes);
 	pool.sharers = calloc(count, sizeof(pool.sharers[0]));
 	if (!pool.free_idx || !pool.sharers || !pool.memory) {
-		apus_dp_udp_pool_fini(&pool);
+		free_pool(&pool);
 		return APUS_ENOMEM;
 	}
 	for (uint32_t i = 0; i < count; i++) {
@@ -50,23 +59,14 @@ int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
 			memset(pool.memory + i * pool.stride_bytes, 0,
 			       config->gro && i < RUN_BUFFERS ? pool.stride_bytes : 1);
 	}
-	*pool_out = pool;
+	u->pool = pool;
+	if (config->gro && config->rx_buffer_bytes >= APUS_DP_DATAGRAM_MAX_BYTES)
+		u->rest_fd = eventfd(1, EFD_CLOEXEC);
 	return 0;
 }
 
-void apus_dp_udp_pool_fini(struct apus_dp_udp_pool *pool)
+static void release_buffer(struct apus_dp_udp_pool *pool, uint32_t idx)
 {
-	if (pool->memory)
-		munmap(pool->memory, pool->count * pool->stride_bytes);
-	free(pool->free_idx);
-	free(pool->sharers);
-	memset(pool, 0, sizeof(*pool));
-}
-
-void apus_dp_udp_pool_release(struct apus_dp_udp_pool *pool, uint32_t token)
-{
-	uint32_t idx = token & ~APUS_DP_UDP_POOL_TOKEN;
-
 	if (pool->sharers[idx] > 0) {
 		pool->sharers[idx]--;
 		return;
@@ -148,7 +148,7 @@ static int split(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 	uint32_t at = rest->offset_bytes;
 	int n = 0;
 
-	out->token = idx | APUS_DP_UDP_POOL_TOKEN;
+	out->token = idx;
 	out->socket_idx = (uint8_t)rest->socket_idx;
 	out->truncated = false;
 	if (u->q.has_timestamps)
@@ -174,18 +174,13 @@ static int split(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 	return n;
 }
 
-static bool has_rest(const struct apus_dp_udp *u)
-{
-	return u->rest.next < u->rest.count;
-}
-
 /* Sets `run_count`, which falls slowly: a single datagram between runs is often followed by a run. */
-static int deliver(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
+int apus_dp_udp_deliver(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 {
 	struct apus_dp_udp_socket *s = &u->socket[u->rest.socket_idx];
 	int n = 0;
 
-	while (n < max && has_rest(u)) {
+	while (n < max && apus_dp_udp_has_rest(u)) {
 		const int count = split(u, max - n, out + n);
 
 		if (s->run_count)
@@ -193,7 +188,7 @@ static int deliver(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 				count < (int)s->run_count ? s->run_count - 1 : (uint32_t)count;
 		n += count;
 	}
-	if (APUS_UNLIKELY(has_rest(u) || u->rest.is_shown))
+	if (APUS_UNLIKELY(apus_dp_udp_has_rest(u) || u->rest.is_shown))
 		apus_dp_udp_show_rest(u);
 	return n;
 }
@@ -245,6 +240,7 @@ int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, str
 		offered = (int)u->pool.free_count;
 	offer(u, offered, s->run_count || u->q.has_timestamps);
 	got = fetch(u, s->fd, offered);
+	s->is_drained = got < 0 ? errno == EAGAIN : got < offered;
 	if (got < 0)
 		refused(u, errno);
 	s->hot = got > 0;
@@ -257,7 +253,7 @@ int apus_dp_udp_receive(struct apus_dp_udp *u, uint32_t socket_idx, int max, str
 	u->rest.next = 0;
 	u->rest.count = (uint32_t)got;
 	u->rest.socket_idx = socket_idx;
-	return deliver(u, max, out);
+	return apus_dp_udp_deliver(u, max, out);
 }
 
 /* With several groups, one call to epoll is cheaper than a look at each. Returns false if it is not. */
@@ -286,7 +282,7 @@ static int receive_groups(struct apus_dp_udp *u, bool all, int max, struct apus_
 	for (uint32_t k = 1; k < u->socket_count && n < max; k++) {
 		const uint32_t i = 1 + (k + u->first_group) % (u->socket_count - 1);
 
-		if (u->socket[i].fd >= 0 && !u->socket[i].leaving && (all || u->socket[i].hot))
+		if (u->socket[i].fd >= 0 && (all || u->socket[i].hot))
 			n += apus_dp_udp_receive(u, i, max - n, out + n);
 	}
 	return n;
@@ -310,8 +306,8 @@ static APUS_NOINLINE int receive_with_groups(struct apus_dp_udp *u, int max, str
 
 int apus_dp_udp_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out)
 {
-	if (APUS_UNLIKELY(has_rest(u)))
-		return deliver(u, max, out);
+	if (APUS_UNLIKELY(apus_dp_udp_has_rest(u)))
+		return apus_dp_udp_deliver(u, max, out);
 	return u->socket_count == 1 ? apus_dp_udp_receive(u, 0, max, out)
 				    : receive_with_groups(u, max, out);
 }
@@ -321,14 +317,14 @@ static int socket_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 	return apus_dp_udp_rx(apus_dp_udp_of(q), max, out);
 }
 
-static void socket_release(struct apus_dp_queue *q, const struct apus_dp_rx *rx, int n)
+void apus_dp_udp_release(struct apus_dp_queue *q, const struct apus_dp_rx *rx, int n)
 {
 	/* In reverse, so that the stack keeps its order and runs use the same few buffers. */
 	for (int i = n; i-- > 0;)
-		apus_dp_udp_pool_release(&apus_dp_udp_of(q)->pool, rx[i].token);
+		release_buffer(&apus_dp_udp_of(q)->pool, rx[i].token);
 }
 
-static int socket_leave(struct apus_dp_queue *q, const struct apus_dp_group *group)
+int apus_dp_udp_leave(struct apus_dp_queue *q, const struct apus_dp_group *group)
 {
 	int place = apus_dp_udp_drop_group(apus_dp_udp_of(q), group);
 
@@ -345,10 +341,10 @@ static void socket_close(struct apus_dp_queue *q)
 
 static const struct apus_dp_queue_ops socket_ops = {
 	.rx = socket_rx,
-	.release = socket_release,
+	.release = apus_dp_udp_release,
 	.tx = apus_dp_udp_tx,
 	.join = apus_dp_udp_join,
-	.leave = socket_leave,
+	.leave = apus_dp_udp_leave,
 	.fd = apus_dp_udp_fd,
 	.end_fd = apus_dp_udp_end_fd,
 	.overflows = apus_dp_udp_overflows,
@@ -358,12 +354,10 @@ static const struct apus_dp_queue_ops socket_ops = {
 
 int apus_dp_socket_attach(struct apus_dp_udp *u)
 {
-	int rc = apus_dp_udp_pool_init(&u->config, &u->pool);
+	int rc = apus_dp_udp_reserve_buffers(u, 0);
 
 	if (rc < 0)
 		return rc;
-	if (u->config.gro && u->config.rx_buffer_bytes >= APUS_DP_DATAGRAM_MAX_BYTES)
-		u->rest_fd = eventfd(1, EFD_CLOEXEC);
 	u->q.ops = &socket_ops;
 	u->q.kind = APUS_DP_QUEUE_SOCKET;
 	return 0;
@@ -379,7 +373,7 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 		close(u->epoll_fd);
 	if (u->rest_fd >= 0)
 		close(u->rest_fd);
-	apus_dp_udp_pool_fini(&u->pool);
+	free_pool(&u->pool);
 	free(u->members.at);
 	free(u);
 }

@@ -104,7 +104,7 @@ static void settle(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, uint32_t idx
 		return;
 	}
 	if (slot->count > 1 && apus_dp_udp_is_segment_refusal(-result)) {
-		apus_dp_udp_learn_refusal(u, -result, slot->piece_bytes);
+		apus_dp_udp_learn_refusal(u, -result, &slot->address, slot->piece_bytes);
 		send_singly(u, slot);
 	} else if (apus_dp_udp_is_full(-result)) {
 		/* The lane comes first, so that new datagrams do not go to the thread meanwhile. */
@@ -244,6 +244,7 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 	int accepted = 0, count;
 	bool is_plain;
 
+	apus_dp_udp_age_refusals(u);
 	for (int i = 0; i < n; i += count) {
 		count = 1;
 		if (!apus_dp_udp_sendable(u, &tx[i])) {
@@ -279,9 +280,12 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 bool apus_dp_sqpoll_confirm(struct apus_dp_queue *q)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
+	struct apus_dp_sqpoll *s = u->uring->sender;
 
-	reap(u, u->uring->sender);
-	return u->uring->sender->free_count < SLOTS;
+	reap(u, s);
+	if (apus_dp_uring_is_stuck(&s->ring))
+		submit(u, s);
+	return s->free_count < SLOTS;
 }
 
 /* --- opening and closing -------------------------------------------------------------------------- */

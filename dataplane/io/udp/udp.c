@@ -2,6 +2,7 @@
 /*
  * The sockets of a UDP queue: the unicast socket, and the places of the sockets that groups.c opens.
  */
+#include "base/log.h"
 #include "base/process_lock.h"
 #include "dataplane/io/udp/open.h"
 
@@ -13,6 +14,10 @@
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
+
+#ifndef SO_PREFER_BUSY_POLL
+#define SO_PREFER_BUSY_POLL 69
+#endif
 
 int apus_dp_udp_result(int error)
 {
@@ -164,6 +169,26 @@ static int unicast_fd(const struct apus_dp_queue_config *config)
 	return -1;
 }
 
+/* A call that does not block polls once, whatever the time is. The preference keeps the NIC's
+ * interrupt masked while polls go on, if the host defers interrupts. */
+static void want_busy_poll(struct apus_dp_udp *u, int fd)
+{
+	if (!u->config.busy_poll)
+		return;
+	if (set_int(fd, SOL_SOCKET, SO_BUSY_POLL, APUS_DP_BUSY_POLL_US) != 0)
+		apus_warn_once(
+			&u->has_warned_of_busy_poll,
+			"socket.busy_poll: the kernel refuses SO_BUSY_POLL (%s), so datagrams "
+			"wait for the interrupt. Give the process CAP_NET_ADMIN",
+			strerror(errno));
+	else if (set_int(fd, SOL_SOCKET, SO_PREFER_BUSY_POLL, 1) != 0)
+		apus_warn_once(
+			&u->has_warned_of_busy_poll,
+			"socket.busy_poll: the kernel refuses SO_PREFER_BUSY_POLL (%s), so "
+			"interrupts compete with the polls. It needs CAP_NET_ADMIN and Linux 5.11",
+			strerror(errno));
+}
+
 static int open_unicast(struct apus_dp_udp *u, struct reason why)
 {
 	const struct apus_dp_queue_config *config = &u->config;
@@ -177,7 +202,9 @@ static int open_unicast(struct apus_dp_udp *u, struct reason why)
 	}
 	u->socket[0].fd = fd;
 	u->socket[0].guess = 1;
+	u->socket[0].serial = ++u->socket_changes;
 	u->socket_count = 1;
+	want_busy_poll(u, fd);
 	set_buffer(fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
 	apus_dp_udp_want_timestamps(fd, config->timestamps);
 	u->q.has_timestamps = config->timestamps != APUS_DP_TIMESTAMPS_OFF;
@@ -202,6 +229,8 @@ static int epoll_add(const struct apus_dp_udp *u, uint32_t socket_idx)
 {
 	struct epoll_event event = {.events = EPOLLIN, .data.u32 = socket_idx};
 
+	if (u->uring) /* the kernel's thread empties the sockets, and sleepers watch its ring */
+		return 0;
 	return epoll_ctl(u->epoll_fd, EPOLL_CTL_ADD, u->socket[socket_idx].fd, &event);
 }
 
@@ -217,8 +246,10 @@ int apus_dp_udp_add_socket(struct apus_dp_udp *u, const struct apus_dp_udp_socke
 	}
 	set_buffer(s->fd, SO_RCVBUFFORCE, SO_RCVBUF, u->config.rcvbuf_bytes);
 	apus_dp_udp_want_timestamps(s->fd, u->config.timestamps);
+	want_busy_poll(u, s->fd);
 	pthread_mutex_lock(&u->sockets_lock);
 	u->socket[place] = *s;
+	u->socket[place].serial = ++u->socket_changes;
 	pthread_mutex_unlock(&u->sockets_lock);
 	if (u->epoll_live && epoll_add(u, place) != 0) {
 		apus_dp_udp_close_socket(u, place);
@@ -261,6 +292,7 @@ void apus_dp_udp_close_socket(struct apus_dp_udp *u, uint32_t socket_idx)
 	collect_drops(u, &u->socket[socket_idx]);
 	apus_dp_udp_socket_close(&u->socket[socket_idx]);
 	u->socket[socket_idx] = (struct apus_dp_udp_socket){.fd = -1};
+	u->socket_changes++;
 	pthread_mutex_unlock(&u->sockets_lock);
 	while (u->socket_count > 1 && u->socket[u->socket_count - 1].fd < 0)
 		u->socket_count--;
@@ -281,7 +313,7 @@ void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_ne
 
 void apus_dp_udp_show_rest(struct apus_dp_udp *u)
 {
-	const bool shows = u->epoll_live && u->rest.next < u->rest.count;
+	const bool shows = u->epoll_live && apus_dp_udp_has_rest(u);
 
 	if (u->rest.is_shown == shows)
 		return;

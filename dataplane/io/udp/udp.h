@@ -8,8 +8,7 @@
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
  *   lanes.c   sockets of their own for hosts that find the send buffer full
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
- *   uring.c   the io_uring kind: receives through a ring, falls back on the above for other threads
- *   sqpoll.c  sends of that kind where a thread of the kernel polls
+ *   uring.h   the files of the io_uring kind
  *
  * Everything is under the turn (see transport.h); nothing here is atomic but the counters.
  */
@@ -23,15 +22,15 @@
 #include <netinet/in.h>
 #include <pthread.h>
 
-/* Tokens with this bit name a buffer of the pool below, others one of the io_uring buffer ring. */
-#define APUS_DP_UDP_POOL_TOKEN UINT32_C(0x80000000)
-
 /* Socket 0 is unicast. A place fits the socket_idx of a datagram. */
 #define APUS_DP_UDP_SOCKET_MAX 256
 
 /* Kernel limits of one UDP_SEGMENT send: 64 pieces, and one IP datagram before they are cut. */
 #define APUS_DP_SEGMENT_MAX       64
 #define APUS_DP_SEGMENT_RUN_BYTES 65400
+
+/* How long a blocking call would poll the NIC. */
+#define APUS_DP_BUSY_POLL_US 50
 
 /* Control data of a receive: UDP_GRO and a timestamp. */
 #define APUS_DP_UDP_RX_CONTROL_BYTES (CMSG_SPACE(sizeof(int)) + APUS_DP_TIMESTAMP_BYTES)
@@ -44,6 +43,10 @@
 /* With 20 memberships a socket, so many more sockets cover APUS_DP_NETIF_MAX links. */
 #define APUS_DP_UDP_HOLDER_MAX 3
 
+/* Hosts whose route refuses to segment that are known at once. */
+#define APUS_DP_UDP_REFUSER_MAX 16
+
+struct apus_dp_ready;
 struct apus_dp_uring;
 
 /* A socket address of either family; the kernel is told the size of the one in use. */
@@ -54,7 +57,8 @@ union apus_dp_sockaddr {
 };
 
 struct apus_dp_udp_socket {
-	int fd; /* -1: the place is free */
+	int fd;          /* -1: the place is free */
+	uint32_t serial; /* tells it from earlier sockets in this place; 0: the place is free */
 	uint16_t port;
 	uint8_t group_count;
 	bool is_shared;     /* further groups at that port may join it */
@@ -63,8 +67,9 @@ struct apus_dp_udp_socket {
 	uint8_t guess;      /* sockets kind: headers to offer at the next call, by what came last */
 	uint32_t run_count; /* datagrams to expect in a message; 0: it has no UDP_GRO */
 	bool hot;           /* sockets kind: had something at the last look */
-	bool armed;         /* io_uring: a multishot receive is in the kernel */
-	bool leaving;       /* io_uring: left, and waiting for the kernel to end that receive */
+	bool is_drained;    /* the last look has left nothing in it */
+	bool armed;         /* SQPOLL: a multishot receive is in the kernel */
+	bool leaving;       /* SQPOLL: left, and waiting for the kernel to end that receive */
 	/* Sockets that hold the group's memberships for which `fd` has no room. */
 	uint8_t holder_count;
 	int holder_fd[APUS_DP_UDP_HOLDER_MAX];
@@ -123,6 +128,7 @@ struct apus_dp_udp {
 	uint16_t family; /* of all its sockets: AF_INET or AF_INET6 */
 	struct apus_dp_udp_socket socket[APUS_DP_UDP_SOCKET_MAX];
 	uint32_t socket_count;          /* highest place in use, plus one */
+	uint32_t socket_changes;        /* sockets opened and closed so far */
 	struct apus_dp_members members; /* owned by places */
 	/* Guards `overflows`, and changes of the places against apus_dp_udp_overflows(). */
 	pthread_mutex_t sockets_lock;
@@ -133,6 +139,9 @@ struct apus_dp_udp {
 	uint8_t calls_to_sweep; /* sockets kind: receive calls until idle groups are looked at */
 	uint32_t burst_count;
 	uint32_t segment_max_bytes; /* longest piece the kernel segments; 0: none */
+	uint32_t refuser_count;
+	struct apus_dp_addr refusers[APUS_DP_UDP_REFUSER_MAX]; /* get no runs for a while */
+	bool has_warned_of_busy_poll;
 	uint32_t lane_count;
 	struct apus_dp_udp_lane lanes[APUS_DP_UDP_LANE_MAX];
 
@@ -146,7 +155,8 @@ struct apus_dp_udp {
 	union apus_dp_sockaddr rx_from[APUS_DP_BURST_MAX];
 
 	struct apus_dp_udp_burst burst;
-	struct apus_dp_uring *uring; /* NULL for the sockets kind */
+	struct apus_dp_ready *ready; /* the io_uring kind without SQPOLL, else NULL */
+	struct apus_dp_uring *uring; /* with SQPOLL, else NULL */
 };
 
 static inline struct apus_dp_udp *apus_dp_udp_of(struct apus_dp_queue *q)
@@ -236,14 +246,19 @@ int apus_dp_udp_result(int error);
  *  whole. */
 void *apus_dp_udp_map(size_t bytes);
 
-/** Reserves the buffers a queue is configured to have, first page of each touched unless its memory is lazy. 0 or
- *  APUS_ENOMEM. */
-int apus_dp_udp_pool_init(const struct apus_dp_queue_config *config,
-			  struct apus_dp_udp_pool *pool_out);
-/** Gives the memory back; a zeroed pool is allowed. */
-void apus_dp_udp_pool_fini(struct apus_dp_udp_pool *pool);
-/** Gives one buffer back by its token. */
-void apus_dp_udp_pool_release(struct apus_dp_udp_pool *pool, uint32_t token);
+/** Reserves the configured buffers, each with `extra_bytes` more, and prepares for UDP_GRO. The first
+ *  page of each is touched unless memory is lazy. Returns 0 or APUS_ENOMEM. */
+int apus_dp_udp_reserve_buffers(struct apus_dp_udp *u, uint32_t extra_bytes);
+/** Gives buffers back to the pool. See apus_dp_queue_release(). */
+void apus_dp_udp_release(struct apus_dp_queue *q, const struct apus_dp_rx *rx, int n);
+
+static inline bool apus_dp_udp_has_rest(const struct apus_dp_udp *u)
+{
+	return u->rest.next < u->rest.count;
+}
+
+/** Delivers up to `max` datagrams of the messages in `u->rest`. */
+int apus_dp_udp_deliver(struct apus_dp_udp *u, int max, struct apus_dp_rx *out);
 
 /** Fills in the parts of the receive headers that never change. */
 void apus_dp_udp_headers_init(struct apus_dp_udp *u);
@@ -268,11 +283,15 @@ void apus_dp_udp_set_control(const struct apus_dp_udp *u, const struct apus_dp_t
 bool apus_dp_udp_is_full(int error);
 /** Whether an errno says that the kernel will not cut a run up. */
 bool apus_dp_udp_is_segment_refusal(int error);
-/** Remembers that, for pieces of that length. Counts. */
-void apus_dp_udp_learn_refusal(struct apus_dp_udp *u, int error, uint32_t piece_bytes);
+/** Remembers that, for that host or for pieces of that length. Counts. */
+void apus_dp_udp_learn_refusal(struct apus_dp_udp *u, int error, const struct apus_dp_addr *to,
+			       uint32_t piece_bytes);
+/** Counts a burst. Refusals are forgotten after many of them. */
+void apus_dp_udp_age_refusals(struct apus_dp_udp *u);
 
 /** Group and sleeping operations common to both kinds; contracts as in transport.h. */
 int apus_dp_udp_join(struct apus_dp_queue *q, const struct apus_dp_group *group);
+int apus_dp_udp_leave(struct apus_dp_queue *q, const struct apus_dp_group *group);
 uint64_t apus_dp_udp_overflows(struct apus_dp_queue *q);
 int apus_dp_udp_fd(struct apus_dp_queue *q);
 void apus_dp_udp_end_fd(struct apus_dp_queue *q);
@@ -284,12 +303,12 @@ void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_ne
 int apus_dp_udp_drop_group(struct apus_dp_udp *u, const struct apus_dp_group *group);
 /** Closes the socket in a place and frees the place. */
 void apus_dp_udp_close_socket(struct apus_dp_udp *u, uint32_t socket_idx);
-/** Closes and frees everything but `u->uring`, which must be gone. */
+/** Closes and frees everything but `u->ready` and `u->uring`, which must be gone. */
 void apus_dp_udp_destroy(struct apus_dp_udp *u);
 
 /** Makes `u` a sockets queue. 0 or APUS_ENOMEM. */
 int apus_dp_socket_attach(struct apus_dp_udp *u);
-/** Makes `u` an io_uring queue. 0, APUS_ENOTSUP or APUS_ENOMEM; on failure `u` is as before and
+/** Makes `u` an io_uring queue. 0, APUS_ENOTSUP or APUS_ENOMEM; on failure `u` can still get sockets, and
  *  `why` (not NULL) says what was refused. Also exists, refusing, in builds without liburing. */
 int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes);
 

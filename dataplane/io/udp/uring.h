@@ -2,9 +2,10 @@
 /*
  * The io_uring kind of queue, inside. Internal to dataplane/io; empty in builds without liburing.
  *
- *   uring.c       receives: who may submit, arming, completions
- *   uring_open.c  opens and closes
- *   sqpoll.c      sends through a kernel thread that polls, where config.sqpoll_core asks for one
+ *   ready.c       without SQPOLL: rings report which sockets are readable
+ *   uring.c       with SQPOLL (config.sqpoll_core): a kernel thread receives into the pool
+ *   sqpoll.c      with SQPOLL: that thread sends
+ *   uring_open.c  chooses between the two, and opens and closes the rings of SQPOLL
  */
 #ifndef APUS_DATAPLANE_IO_URING_H
 #define APUS_DATAPLANE_IO_URING_H
@@ -13,6 +14,7 @@
 
 #ifdef APUS_HAVE_URING
 
+#include <errno.h>
 #include <liburing.h>
 
 /** The group of receive buffers. */
@@ -22,63 +24,68 @@
 
 struct apus_dp_sqpoll;
 
+/* The receiving half of SQPOLL. Any thread under the turn may submit. */
 struct apus_dp_uring {
 	struct io_uring ring;
-	bool polled;      /* a thread of the kernel submits: no issuer, and any thread may */
-	pid_t issuer;     /* thread id; 0: none yet */
-	bool lost;        /* the issuer is gone: plain calls for ever */
-	bool arm_pending; /* a socket may need its receive (re-)armed, or cancelled */
-	bool direct;      /* unicast is received by plain calls */
-	bool ring_first;  /* who is looked at first takes turns, so that neither starves */
-	uint8_t density; /* 0…ring_after: receive calls that found a burst, less those that did not */
-	bool in_epoll;                    /* polled: the ring itself wakes sleepers */
-	uint8_t idle_looks;               /* polled: receive calls that found nothing */
-	int file[APUS_DP_UDP_SOCKET_MAX]; /* polled: the descriptor registered for a place; -1: none */
-	struct apus_dp_sqpoll *sender;    /* polled */
-	pid_t opener;                     /* polled: the process whose thread that is, */
-	int core;                         /* and where */
+	bool arm_pending; /* a socket may need its receive armed, or cancelled */
+	bool in_epoll;    /* the ring itself wakes sleepers */
+	bool has_warned;
+	uint8_t idle_looks;               /* receive calls that found nothing */
+	int file[APUS_DP_UDP_SOCKET_MAX]; /* the descriptor registered for a place; -1: none */
+	struct apus_dp_sqpoll *sender;
+	pid_t opener;                      /* the process whose kernel thread that is, */
+	int core;                          /* and where */
 	struct apus_dp_uring *next_polled; /* in uring_open.c's list */
 
 	struct io_uring_buf_ring *buffers; /* `count` entries, page-aligned */
 	size_t buffers_bytes;
-	uint8_t *memory;
-	size_t stride_bytes;
-	uint32_t buffer_bytes; /* the kernel's header, the sender's name, the payload */
 	uint32_t count;
-	uint32_t held;       /* delivered and not yet released */
-	bool starved;        /* already counted */
+	uint32_t offered;    /* buffers in that ring, or in completions that were not yet seen */
 	struct msghdr shape; /* tells the kernel how a buffer is laid out: name, control data */
 };
 
-static inline uint8_t *apus_dp_uring_buffer(const struct apus_dp_uring *r, uint32_t idx)
+/** Bytes of a buffer before the payload. */
+static inline uint32_t apus_dp_uring_head_bytes(const struct apus_dp_uring *r)
 {
-	return r->memory + idx * r->stride_bytes;
+	return (uint32_t)(sizeof(struct io_uring_recvmsg_out) + r->shape.msg_namelen +
+			  r->shape.msg_controllen);
 }
 
-/** Puts buffer `idx` into the ring, invisible to the kernel until the tail is advanced. */
-static inline void apus_dp_uring_stage_buffer(struct apus_dp_uring *r, uint32_t idx, int offset)
+/** True if a failed io_uring_enter() has changed nothing, and only needs to be repeated. */
+static inline bool apus_dp_uring_is_passing(int rc)
 {
-	io_uring_buf_ring_add(r->buffers, apus_dp_uring_buffer(r, idx), r->buffer_bytes,
-			      (unsigned short)idx, io_uring_buf_ring_mask(r->count), offset);
+	return rc == -EINTR || rc == -EAGAIN || rc == -EBUSY;
 }
+
+/* ready.c */
+
+/** Makes `u` a queue without SQPOLL. Returns 0 or a negative errno. */
+int apus_dp_ready_attach(struct apus_dp_udp *u);
 
 /* uring.c */
 
-extern const struct apus_dp_queue_ops apus_dp_uring_ops, apus_dp_uring_polled_ops;
-/** Polled: registers or forgets the descriptor of a place. False: the kernel refuses. Under the turn. */
-bool apus_dp_uring_set_file(struct apus_dp_uring *r, uint32_t socket_idx, int fd);
-/** Whether the calling thread is the one that may submit. */
-bool apus_dp_uring_is_own(const struct apus_dp_uring *r);
+extern const struct apus_dp_queue_ops apus_dp_uring_polled_ops;
+/** Hands the pool's free buffers to the kernel. */
+void apus_dp_uring_offer_buffers(struct apus_dp_udp *u);
 
 /* uring_open.c */
 
 /** See apus_dp_queue_close(). */
 void apus_dp_uring_close(struct apus_dp_queue *q);
+/** apus_dp_udp_destroy(). is_held: a closed ring may still hold the port, so wait for that. */
+void apus_dp_uring_destroy_queue(struct apus_dp_udp *u, bool is_held);
 /** True if a ring's kernel thread sleeps and has to be told of work, by a system call. */
 static inline bool apus_dp_uring_sleeps(const struct io_uring *ring)
 {
 	/* Relaxed: for counting only; liburing looks again, with a fence. */
 	return __atomic_load_n(ring->sq.kflags, __ATOMIC_RELAXED) & IORING_SQ_NEED_WAKEUP;
+}
+
+/** True if requests wait for a submission that has failed, or has not woken the kernel's thread. */
+static inline bool apus_dp_uring_is_stuck(const struct io_uring *ring)
+{
+	return ring->sq.sqe_head != ring->sq.sqe_tail ||
+	       (apus_dp_uring_sleeps(ring) && io_uring_sq_ready(ring) > 0);
 }
 
 /* sqpoll.c */

@@ -4,6 +4,7 @@
  */
 #include "dataplane/io/udp/uring.h"
 
+#include "base/log.h"
 #include "base/process_lock.h"
 #include "base/thread.h"
 
@@ -14,12 +15,13 @@
 #ifdef APUS_HAVE_URING
 
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 #define QUEUE_ENTRIES 64
 
-/* A close by another thread than the issuer waits this often, this long, for the port: 0.3 s at
+/* A close waits this often, this long, for the port: 0.3 s at
  * most. */
 #define CLOSE_PAUSES   300
 #define CLOSE_PAUSE_NS 1000000
@@ -55,29 +57,13 @@ static void destroy(struct apus_dp_uring *r)
 		forget_polled(r);
 	if (r->ring.ring_fd >= 0)
 		io_uring_queue_exit(&r->ring);
-	if (r->memory)
-		munmap(r->memory, r->count * r->stride_bytes);
 	if (r->buffers)
 		munmap(r->buffers, r->buffers_bytes);
 	free(r);
 }
 
-/* Ends all receives, so that the rings hold no socket any more. Only the issuer can. */
-static void cancel_all(struct apus_dp_udp *u)
-{
-	struct io_uring_sqe *sqe = io_uring_get_sqe(&u->uring->ring);
-
-	if (!sqe)
-		return;
-	io_uring_prep_cancel64(sqe, 0, IORING_ASYNC_CANCEL_ANY | IORING_ASYNC_CANCEL_ALL);
-	io_uring_sqe_set_data64(sqe, UINT64_MAX);
-	io_uring_submit_and_get_events(&u->uring->ring);
-	io_uring_get_events(&u->uring->ring);
-}
-
-/* Closed by another thread, the kernel takes the rings down in its own time (a few milliseconds
- * seen), and their armed receive keeps the port taken meanwhile. Wait for it, for so long,
- * because whoever closes a queue may want to open its successor. */
+/* The kernel takes a closed ring down in its own time (a few milliseconds seen), and its requests
+ * keep the port taken meanwhile. Whoever closes a queue may want to open its successor. */
 static void await_port(const union apus_dp_sockaddr *own, socklen_t own_bytes)
 {
 	const struct timespec pause = {.tv_nsec = CLOSE_PAUSE_NS};
@@ -94,7 +80,19 @@ static void await_port(const union apus_dp_sockaddr *own, socklen_t own_bytes)
 	}
 }
 
-/* The same where a thread of the kernel submits; what has been handed to it for sending leaves first. */
+void apus_dp_uring_destroy_queue(struct apus_dp_udp *u, bool is_held)
+{
+	union apus_dp_sockaddr address;
+	socklen_t bytes = sizeof(address);
+
+	memset(&address, 0, sizeof(address));
+	is_held = is_held && getsockname(u->socket[0].fd, &address.any, &bytes) == 0;
+	apus_dp_udp_destroy(u);
+	if (is_held)
+		await_port(&address, bytes);
+}
+
+/* Ends all receives. What has been handed to the kernel's thread for sending leaves first. */
 static void end_polled(struct apus_dp_udp *u)
 {
 	struct io_uring_sync_cancel_reg all = {
@@ -111,38 +109,10 @@ static void end_polled(struct apus_dp_udp *u)
 void apus_dp_uring_close(struct apus_dp_queue *q)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
-	struct apus_dp_uring *r = u->uring;
-	bool own = !r->polled && apus_dp_uring_is_own(r);
-	bool wait = r->polled || (r->issuer != 0 && !own);
-	union apus_dp_sockaddr address;
-	socklen_t bytes = sizeof(address);
 
-	memset(&address, 0, sizeof(address));
-	wait = wait && getsockname(u->socket[0].fd, &address.any, &bytes) == 0;
-	if (own)
-		cancel_all(u);
-	if (r->polled)
-		end_polled(u);
-	destroy(r);
-	apus_dp_udp_destroy(u);
-	if (wait)
-		await_port(&address, bytes);
-}
-
-/* A disabled ring with room for `cq_entries` completions. Returns 0 or a negative errno. */
-static int create_ring(unsigned cq_entries, struct io_uring *ring)
-{
-	struct io_uring_params params = {
-		.flags = IORING_SETUP_R_DISABLED | IORING_SETUP_SINGLE_ISSUER |
-			 IORING_SETUP_DEFER_TASKRUN | IORING_SETUP_TASKRUN_FLAG |
-			 IORING_SETUP_CQSIZE,
-		.cq_entries = cq_entries,
-	};
-	int rc = io_uring_queue_init_params(QUEUE_ENTRIES, ring, &params);
-
-	if (rc < 0)
-		ring->ring_fd = -1;
-	return rc;
+	end_polled(u);
+	destroy(u->uring);
+	apus_dp_uring_destroy_queue(u, true);
 }
 
 struct setup {
@@ -160,7 +130,7 @@ static void *set_up_polled(void *argument)
 	return NULL;
 }
 
-/* The same with a thread of the kernel on a core, and a table of files. */
+/* A ring with a thread of the kernel on a core. Returns 0 or a negative errno. */
 static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_entries,
 			 struct apus_dp_uring *r)
 {
@@ -193,11 +163,9 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 		polled_first = r;
 	}
 	apus_process_unlock();
-	if (rc < 0) {
+	if (rc < 0)
 		r->ring.ring_fd = -1;
-		return rc;
-	}
-	return io_uring_register_files_sparse(&r->ring, APUS_DP_UDP_SOCKET_MAX);
+	return rc;
 }
 
 static uint32_t power_of_two(uint32_t n)
@@ -209,98 +177,115 @@ static uint32_t power_of_two(uint32_t n)
 	return p;
 }
 
-/* Maps and touches the buffers and their ring. */
-static int reserve_buffers(const struct apus_dp_queue_config *config, uint16_t family,
-			   struct apus_dp_uring *r)
+/* The kernel has no probe for multishot receives. They came with SEND_ZC, in Linux 6.0. */
+static bool has_multishot_receive(struct io_uring *ring)
 {
-	r->count = power_of_two(config->rx_buffer_count);
+	struct io_uring_probe *probe = io_uring_get_probe_ring(ring);
+	const bool has = probe && io_uring_opcode_supported(probe, IORING_OP_SEND_ZC);
+
+	if (probe)
+		io_uring_free_probe(probe);
+	return has;
+}
+
+/* Lets the kernel's thread poll the NIC. liburing 2.3 knows neither the request nor its struct. */
+static void want_busy_poll(struct apus_dp_uring *r)
+{
+	enum { REGISTER_NAPI = 27 };
+	struct {
+		uint32_t busy_poll_us;
+		uint8_t prefers, unused[11];
+	} napi = {.busy_poll_us = APUS_DP_BUSY_POLL_US, .prefers = 1};
+
+	if (syscall(SYS_io_uring_register, r->ring.ring_fd, REGISTER_NAPI, &napi, 1) != 0)
+		apus_warn("socket.busy_poll: the kernel refuses IORING_REGISTER_NAPI (%s), so its "
+			  "thread may wait for the interrupt. That needs Linux 6.9",
+			  strerror(errno));
+}
+
+/* Reserves the pool and its ring. Returns 0 or a negative errno. */
+static int register_buffers(struct apus_dp_udp *u, struct apus_dp_uring *r)
+{
+	struct io_uring_buf_reg reg = {.ring_entries = r->count, .bgid = APUS_DP_URING_BUFFERS};
+
+	u->config.rx_buffer_count = r->count;
 	r->shape.msg_namelen =
-		family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-	if (config->timestamps != APUS_DP_TIMESTAMPS_OFF)
-		r->shape.msg_controllen = APUS_DP_TIMESTAMP_BYTES;
-	r->buffer_bytes = (uint32_t)(sizeof(struct io_uring_recvmsg_out) + r->shape.msg_namelen +
-				     r->shape.msg_controllen + config->rx_buffer_bytes);
-	r->stride_bytes = ((size_t)r->buffer_bytes + 63) & ~(size_t)63;
+		u->family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+	r->shape.msg_controllen = APUS_DP_UDP_RX_CONTROL_BYTES;
 	r->buffers_bytes = r->count * sizeof(struct io_uring_buf);
 	r->buffers = apus_dp_udp_map(r->buffers_bytes);
-	r->memory = apus_dp_udp_map(r->count * r->stride_bytes);
-	if (!r->buffers || !r->memory)
+	if (!r->buffers || apus_dp_udp_reserve_buffers(u, apus_dp_uring_head_bytes(r)) < 0)
 		return -ENOMEM;
-	for (uint32_t i = 0; i < r->count && !config->lazy_memory; i++)
-		*apus_dp_uring_buffer(r, i) = 0;
-	return 0;
-}
-
-/* Hands all buffers to the kernel. Returns 0 or a negative errno. */
-static int register_buffers(struct apus_dp_uring *r)
-{
-	struct io_uring_buf_reg reg = {
-		.ring_addr = (uint64_t)(uintptr_t)r->buffers,
-		.ring_entries = r->count,
-		.bgid = APUS_DP_URING_BUFFERS,
-	};
-	int rc = io_uring_register_buf_ring(&r->ring, &reg, 0);
-
-	if (rc < 0)
-		return rc;
 	io_uring_buf_ring_init(r->buffers);
-	for (uint32_t i = 0; i < r->count; i++)
-		apus_dp_uring_stage_buffer(r, i, (int)i);
-	io_uring_buf_ring_advance(r->buffers, (int)r->count);
-	return 0;
+	reg.ring_addr = (uint64_t)(uintptr_t)r->buffers;
+	return io_uring_register_buf_ring(&r->ring, &reg, 0);
 }
 
-/* The rings and what they are given. Returns 0 or a negative errno. */
-static int make(struct apus_dp_udp *u, struct apus_dp_uring *r)
+/* Returns 0 or a negative errno. It sets `*cause` where the errno would mislead. */
+static int make(struct apus_dp_udp *u, struct apus_dp_uring *r, const char **cause)
 {
-	/* Completions can never overflow: one a buffer, and a few a socket that carry none. */
-	unsigned entries;
-	int rc = reserve_buffers(&u->config, u->family, r);
+	int rc;
 
+	r->count = power_of_two(u->config.rx_buffer_count);
+	/* Completions can never overflow: one a buffer, and a few a socket that carry none. */
+	rc = create_polled(&u->config, r->count + 4 * APUS_DP_UDP_SOCKET_MAX, r);
+	if (rc == -EINVAL)
+		*cause = u->config.sqpoll_core >= sysconf(_SC_NPROCESSORS_CONF)
+				 ? "no such core"
+				 : "it is offline, or outside this process's cpuset";
 	if (rc < 0)
 		return rc;
-	entries = r->count + 4 * APUS_DP_UDP_SOCKET_MAX;
-	rc = r->polled ? create_polled(&u->config, entries, r) : create_ring(entries, &r->ring);
-	if (rc == 0) /* a child would keep the sockets open through the ring */
-		(void)io_uring_ring_dontfork(&r->ring);
+	/* A child would keep the sockets open through the ring. */
+	(void)io_uring_ring_dontfork(&r->ring);
 	(void)apus_close_on_fork(r->ring.ring_fd);
+	if (!has_multishot_receive(&r->ring)) {
+		*cause = "multishot receives need Linux 6.0";
+		return -EINVAL;
+	}
+	if (u->config.busy_poll)
+		want_busy_poll(r);
+	rc = io_uring_register_files_sparse(&r->ring, APUS_DP_UDP_SOCKET_MAX);
 	if (rc == 0)
-		rc = register_buffers(r);
-	if (rc == 0 && apus_dp_udp_pool_init(&u->config, &u->pool) < 0)
-		rc = -ENOMEM;
-	if (rc == 0 && r->polled)
-		rc = apus_dp_sqpoll_open(u, r->ring.ring_fd, &r->sender);
-	return rc;
+		rc = register_buffers(u, r);
+	return rc < 0 ? rc : apus_dp_sqpoll_open(u, r->ring.ring_fd, &r->sender);
+}
+
+static int attach_polled(struct apus_dp_udp *u, const char **cause)
+{
+	struct apus_dp_uring *r = calloc(1, sizeof(*r));
+	int rc;
+
+	if (!r)
+		return -ENOMEM;
+	rc = make(u, r, cause);
+	if (rc < 0) {
+		destroy(r);
+		return rc;
+	}
+	r->arm_pending = true;
+	u->uring = r;
+	u->q.ops = &apus_dp_uring_polled_ops;
+	u->q.has_free_poll = true;
+	apus_dp_uring_offer_buffers(u);
+	return 0;
 }
 
 int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes)
 {
-	struct apus_dp_uring *r = calloc(1, sizeof(*r));
-	int rc = -ENOMEM;
+	const int core = u->config.sqpoll_core;
+	const char *cause = NULL;
+	const int rc = core >= 0 ? attach_polled(u, &cause) : apus_dp_ready_attach(u);
 
-	if (r) {
-		r->ring.ring_fd = -1;
-		r->polled = u->config.sqpoll_core >= 0;
-		r->arm_pending = r->polled;
-		rc = make(u, r);
+	if (rc == 0) {
+		u->q.kind = APUS_DP_QUEUE_URING;
+		return 0;
 	}
-	if (rc < 0) {
-		if (r && r->polled)
-			snprintf(why, why_bytes, "io_uring with a kernel thread on core %d: %s",
-				 u->config.sqpoll_core,
-				 rc == -EINVAL ? "no such core, or the kernel is too old"
-					       : strerror(-rc));
-		else
-			snprintf(why, why_bytes, "io_uring: %s", strerror(-rc));
-		if (r)
-			destroy(r);
-		return rc == -ENOMEM ? APUS_ENOMEM : APUS_ENOTSUP;
-	}
-	r->direct = u->config.ring_after > 0 && !r->polled;
-	u->uring = r;
-	u->q.ops = r->polled ? &apus_dp_uring_polled_ops : &apus_dp_uring_ops;
-	u->q.kind = APUS_DP_QUEUE_URING;
-	return 0;
+	if (core >= 0)
+		snprintf(why, why_bytes, "io_uring with a kernel thread on core %d: %s", core,
+			 cause ? cause : strerror(-rc));
+	else
+		snprintf(why, why_bytes, "io_uring: %s", strerror(-rc));
+	return rc == -ENOMEM ? APUS_ENOMEM : APUS_ENOTSUP;
 }
 
 #else

@@ -352,6 +352,16 @@ int apus_dpdk_xsk_add(struct apus_dpdk_xsk *set, uint32_t queue)
 	return s->fd;
 }
 
+bool apus_dpdk_xsk_lacks_zero_copy(const struct apus_dpdk_xsk *set)
+{
+	struct xdp_options options = {0};
+
+	return set->count > 0 && !set->config.forces_copy &&
+	       getsockopt(set->sockets[0].fd, SOL_XDP, XDP_OPTIONS, &options,
+			  &(socklen_t){sizeof(options)}) == 0 &&
+	       !(options.flags & XDP_OPTIONS_ZEROCOPY);
+}
+
 struct apus_dpdk_xsk *apus_dpdk_xsk_create(const struct apus_dpdk_xsk_config *config,
 					   uint32_t socket_count)
 {

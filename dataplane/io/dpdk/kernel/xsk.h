@@ -33,6 +33,8 @@ struct apus_dpdk_xsk *apus_dpdk_xsk_create(const struct apus_dpdk_xsk_config *co
 					   uint32_t socket_count);
 /** Opens a socket on a queue of the interface. Returns its descriptor, or a negative errno. */
 int apus_dpdk_xsk_add(struct apus_dpdk_xsk *set, uint32_t queue);
+/** True if the kernel copies frames although the configuration does not ask for it. */
+bool apus_dpdk_xsk_lacks_zero_copy(const struct apus_dpdk_xsk *set);
 /** Closes the sockets. The caller reclaims the buffers that were in their rings. NULL is allowed. */
 void apus_dpdk_xsk_destroy(struct apus_dpdk_xsk *set);
 

@@ -318,6 +318,7 @@ static void vlan_tags_stay_in_the_frame(void **state)
 		step(&steps);
 	assert_int_equal(counter("port.rx_frames"), 1);
 	assert_false(plugin->port_warning(port, why, sizeof(why)) && strstr(why, "VLAN"));
+	assert_true(plugin->port_lacks_zero_copy(port)); /* a veth has none */
 }
 
 /* A bridge takes the tag out of a frame, and a veth then carries it beside the frame. */

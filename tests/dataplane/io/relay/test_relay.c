@@ -224,6 +224,26 @@ static void datagrams_pass_a_polling_process(void **state)
 	both_ways(h);
 }
 
+/* Loopback delivers within the daemon's send, so the peer has everything at its first calls. */
+static void a_drain_waits_for_the_daemon(void **state)
+{
+	struct apus_dp_queue *client = open_client(*state), *peer = open_home(APUS_DP_QUEUE_SOCKET);
+	const struct apus_dp_tx tx = tx_of(addr_of(peer), "x", 1);
+	struct apus_dp_rx rx;
+
+	for (int i = 0; i < 20; i++) {
+		assert_int_equal(apus_dp_queue_tx(client, &tx, 1), 1);
+		apus_dp_queue_drain(client);
+		if (client->is_stalled) /* the machine has kept the daemon from running */
+			break;
+		assert_int_equal(apus_dp_queue_rx(peer, 1, &rx), 1);
+		apus_dp_queue_release(peer, &rx, 1);
+	}
+	assert_true(count_of(&peer->counters.rx) > 0);
+	apus_dp_queue_close(client);
+	apus_dp_queue_close(peer);
+}
+
 /* A sleeper is woken by its descriptor. */
 static void a_sleeper_is_woken(void **state)
 {
@@ -653,6 +673,7 @@ int main(void)
 		WITH_HOST(datagrams_pass),
 		WITH_HOST(datagrams_pass_a_polling_process),
 		WITH_HOST(a_sleeper_is_woken),
+		WITH_HOST(a_drain_waits_for_the_daemon),
 		WITH_HOST(held_datagrams_stay),
 		WITH_HOST(groups_are_joined),
 		WITH_HOST(ports_and_limits),

@@ -60,8 +60,7 @@ static void a_run_is_cut_up(void **state)
 {
 	struct pollfd fd = {.events = POLLIN};
 
-	(void)state;
-	open_both(APUS_DP_QUEUE_SOCKET, 4, 65535);
+	open_both(*(enum apus_dp_queue_kind *)*state, 4, 65535);
 	send_run(COUNT);
 	assert_int_equal(receive(b, 4, rx), 4);
 	fd.fd = apus_dp_queue_fd(b);
@@ -103,11 +102,11 @@ static void runs_and_single_datagrams_share_a_call(void **state)
 	close_both();
 }
 
-static void io_uring_and_short_buffers_work_without_it(void **state)
+static void short_buffers_work_without_it(void **state)
 {
 	(void)state;
 	for (int i = 0; i < 2; i++) {
-		open_both(i ? APUS_DP_QUEUE_SOCKET : APUS_DP_QUEUE_AUTO, 16, i ? 2048 : 65535);
+		open_both(i ? APUS_DP_QUEUE_SOCKET : APUS_DP_QUEUE_AUTO, 16, 2048);
 		send_run(COUNT);
 		assert_int_equal(receive(b, COUNT, rx), COUNT);
 		assert_run(rx, COUNT);
@@ -117,10 +116,12 @@ static void io_uring_and_short_buffers_work_without_it(void **state)
 
 int main(void)
 {
+	static enum apus_dp_queue_kind sockets = APUS_DP_QUEUE_SOCKET, ring = APUS_DP_QUEUE_AUTO;
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_run_is_cut_up),
+		cmocka_unit_test_prestate(a_run_is_cut_up, &sockets),
+		cmocka_unit_test_prestate(a_run_is_cut_up, &ring),
 		cmocka_unit_test(runs_and_single_datagrams_share_a_call),
-		cmocka_unit_test(io_uring_and_short_buffers_work_without_it),
+		cmocka_unit_test(short_buffers_work_without_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

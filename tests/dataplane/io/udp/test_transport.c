@@ -341,29 +341,18 @@ static void receive_numbered(struct apus_dp_queue *b, uint32_t first, uint32_t n
 	assert_int_equal(got, n);
 }
 
-/* After 3 dense calls unicast is received through the ring, after 3 sparse ones by plain calls again,
- * each time with a backlog, and on the way back with more arriving: none lost, none out of order. */
-static void unicast_moves_to_the_ring_and_back(void **state)
+/* Bursts and single datagrams alternate, each time with a backlog: none is lost or out of order. */
+static void bursts_and_single_datagrams_alternate(void **state)
 {
-	struct apus_dp_queue_config config;
-	struct apus_dp_queue *a = open_home(kind_of(state)), *b;
-	uint64_t switches;
+	struct apus_dp_queue *a = open_home(kind_of(state)), *b = open_home(kind_of(state));
 
-	home_config(kind_of(state), &config);
-	config.ring_after = 3;
-	b = open_queue(&config);
 	for (uint32_t round = 0; round < 20; round++) {
-		switches = count_of(&b->counters.ring_switches);
 		send_numbered(a, b, round, 60);
 		receive_numbered(b, round, 40, 8);
-		if (b->kind == APUS_DP_QUEUE_URING)
-			assert_int_equal(count_of(&b->counters.ring_switches), switches + 1);
 		for (uint32_t i = 0; i < 20; i++) {
 			send_numbered(a, b, round + 60 + i, 1);
 			receive_numbered(b, round + 40 + i, 1, 1);
 		}
-		if (b->kind == APUS_DP_QUEUE_URING)
-			assert_int_equal(count_of(&b->counters.ring_switches), switches + 2);
 		receive_numbered(b, round + 60, 20, 1);
 		assert_silent(b);
 	}
@@ -405,8 +394,7 @@ static int run(void *(*what)(void *), struct helper *h)
 	return h->result;
 }
 
-/* The test's thread is issuer of both queues; another sends and receives, then the first again.
- * What the first had left in the completion queue is not lost to the second. */
+/* The test's thread receives first; another sends and receives, then the first again. */
 static void other_threads_may_send_and_receive(void **state)
 {
 	uint8_t bytes[40][40];
@@ -431,8 +419,7 @@ static void other_threads_may_send_and_receive(void **state)
 	assert_int_equal(receive(b, 40, rx), 40);
 	for (uint32_t i = 0; i < 40; i++)
 		assert_pattern(&rx[i], i, i + 1);
-	if (b->kind == APUS_DP_QUEUE_URING)
-		assert_true(count_of(&b->counters.foreign_calls) >= 1);
+	assert_int_equal(count_of(&b->counters.foreign_calls), 0);
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }
@@ -560,8 +547,7 @@ static const struct CMUnitTest tests[] = {
 	 NULL, &sockets},
 	{"holding_all_buffers_loses_nothing (io_uring)", holding_all_buffers_loses_nothing, NULL,
 	 NULL, &uring},
-	{"unicast_moves_to_the_ring_and_back", unicast_moves_to_the_ring_and_back, NULL, NULL,
-	 &uring},
+	EACH(bursts_and_single_datagrams_alternate),
 	EACH(other_threads_may_send_and_receive),
 	EACH(the_issuer_may_end),
 	EACH(the_descriptor_says_when_to_wake),

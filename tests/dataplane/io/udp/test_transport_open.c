@@ -402,6 +402,59 @@ static int refused_segments_go_singly(void)
 	return 0;
 }
 
+/* Makes sendmmsg fail with EIO if it has one message, as a route with IPsec does for a run. */
+static bool refuse_lone_runs(void)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_sendmmsg, 0, 3),
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[2])),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 1, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EIO),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	struct sock_fprog program = {APUS_ARRAY_LENGTH(code), code};
+
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+	       prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+static int other_routes_keep_their_runs(void)
+{
+	struct apus_dp_queue_config config;
+	struct apus_dp_queue *a = NULL;
+	struct apus_dp_tx tx[4];
+	int bursts = 0;
+
+	if (!refuse_lone_runs())
+		return SKIP;
+	home_config(APUS_DP_QUEUE_SOCKET, &config);
+	CHECK(apus_dp_queue_open(&config, NULL, 0, &a) == 0);
+	for (int i = 0; i < 4; i++)
+		tx[i] = tx_of(addr_of(a), "run", 3);
+	tx[0].to.ip[15] = tx[1].to.ip[15] = 2;
+	CHECK(apus_dp_queue_tx(a, tx, 2) == 2);
+	CHECK(count_of(&a->counters.segment_refusals) == 1);
+	CHECK(count_of(&a->counters.tx_segmented) == 0);
+	/* 127.0.0.1 gets its run in each burst. 127.0.0.2 gets none, until the refusal is forgotten. */
+	do
+		CHECK(apus_dp_queue_tx(a, tx, 4) == 4);
+	while (++bursts < 2000 && count_of(&a->counters.tx_segmented) == 2u * (unsigned)bursts);
+	CHECK(bursts > 100 && count_of(&a->counters.tx_segmented) == 2u * (unsigned)bursts + 2);
+	apus_dp_queue_close(a);
+	return 0;
+}
+
+static void a_refusal_of_one_route_spares_the_others(void **state)
+{
+	int rc = in_child(other_routes_keep_their_runs);
+
+	(void)state;
+	if (rc == SKIP)
+		skip();
+	assert_int_equal(rc, 0);
+}
+
 static void refused_segments_are_sent_singly(void **state)
 {
 	int rc = in_child(refused_segments_go_singly);
@@ -431,6 +484,7 @@ static const struct CMUnitTest tests[] = {
 	EACH(wrong_configurations_are_refused),
 	cmocka_unit_test(locators_convert),
 	cmocka_unit_test(refused_io_uring_is_reported),
+	cmocka_unit_test(a_refusal_of_one_route_spares_the_others),
 	cmocka_unit_test(refused_segments_are_sent_singly),
 };
 
