@@ -187,13 +187,14 @@ APUS_CODEC_SHARED ptrdiff_t apus_codec_put_long(uint8_t *body, size_t at, size_t
 APUS_CODEC_INLINE ptrdiff_t apus_codec_put_bounded(uint8_t *body, size_t at, size_t end,
 						   const uint8_t *text, size_t bound)
 {
-	const size_t width = bound < 7 ? 4 : 8;
+	for (size_t i = 0; i + 4 <= bound + 1 && i < 24; i += 8) {
+		const size_t width = i + 8 <= bound + 1 ? 8 : 4;
+		uint64_t word, zeros;
 
-	for (size_t i = 0; i + width <= bound + 1 && i < 24 && at + i + 4 + width <= end;
-	     i += width) {
-		const uint64_t word = apus_codec_load(text + i, width);
-		const uint64_t zeros = apus_codec_zeros(word) & UINT64_MAX >> (64 - 8 * width);
-
+		if (at + i + 4 + width > end)
+			break;
+		word = width == 8 ? apus_codec_load(text + i, 8) : apus_codec_load(text + i, 4);
+		zeros = apus_codec_zeros(word) & UINT64_MAX >> (64 - 8 * width);
 		if (zeros) {
 			const size_t rest = (unsigned)__builtin_ctzll(zeros) / 8 + 1;
 
@@ -206,7 +207,8 @@ APUS_CODEC_INLINE ptrdiff_t apus_codec_put_bounded(uint8_t *body, size_t at, siz
 						 4);
 			return (ptrdiff_t)(at + 4 + i + rest);
 		}
-		apus_codec_store(body + at + 4 + i, word, width);
+		if (width == 8)
+			apus_codec_store(body + at + 4 + i, word, 8);
 	}
 	return apus_codec_put_long(body, at, end, text, bound);
 }

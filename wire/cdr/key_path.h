@@ -164,13 +164,23 @@ static APUS_ALWAYS_INLINE int apus_wire_key_of_own(struct apus_wire_key_step ste
 						   struct apus_key_words *out)
 {
 	const uint8_t *at = payload + APUS_WIRE_ENCAP_BYTES + step.offset;
+	uint64_t text, rest;
 	uint32_t size;
 
 	if (step.op == APUS_WIRE_KEY_STRING) {
 		size = apus_wire_load_u32(at, true);
 		if (APUS_UNLIKELY(size - 1 >= step.size))
 			return -1;
-		(void)apus_wire_key_of_text(at + 4, size, out);
+		/* No load spans two stores of the encoder, or it would wait until both are in the cache. */
+		text = apus_wire_load_u32(at + 4, true);
+		rest = size > 4 ? apus_wire_load_u32(at + 8, true) : 0;
+		if (size > 8)
+			rest |= (uint64_t)apus_wire_load_u32(at + 12, true) << 32;
+		if (size > 4)
+			rest &= UINT64_MAX >> 8 * (12 - size);
+		else
+			text &= UINT32_MAX >> 8 * (4 - size);
+		*out = (struct apus_key_words){size << 24 | text << 32, rest};
 		return 4 + (int)size;
 	}
 	if (!step.size)
