@@ -21,15 +21,22 @@ static void return_done(struct handle *h)
 
 /* The first access to an instance changes its view state, for which a take that selects may wait. The
  * library has no status for that. Setting the guard raises the descriptors of those waits. */
+static void note_view(const struct handle *h, const struct apus_sample_info *info)
+{
+	if (h->viewed && info->view_new) {
+		(void)apus_guard_set(h->viewed, true);
+		(void)apus_guard_set(h->viewed, false);
+	}
+}
+
 static void note_views(const struct handle *h, const struct apus_sample *samples, int count)
 {
-	for (int i = 0; h->viewed && i < count; i++) {
-		if (samples[i].info.view_new) {
-			(void)apus_guard_set(h->viewed, true);
-			(void)apus_guard_set(h->viewed, false);
-			return;
-		}
-	}
+	int i = 0;
+
+	while (h->viewed && i < count - 1 && !samples[i].info.view_new)
+		i++;
+	if (count > 0)
+		note_view(h, &samples[i].info);
 }
 
 /* Returns how many samples the batch has, after taking up to `wanted` into an empty one. -1: an exception. */
@@ -324,6 +331,52 @@ static uint32_t decode_run(struct handle *h, char *rows, struct info_row *infos,
 	return count;
 }
 
+/* Takes up to `max` samples of a plain type straight into the rows. Those without data go to `ended` instead.
+ * Returns the number of rows, or -1 at the end of the samples or after an exception. */
+static int take_plain_rows(struct handle *h, char *rows, struct info_row *infos, size_t max,
+			   PyObject *ended)
+{
+	const struct apus_type *type = &h->node->type;
+	struct apus_sample_info all[BATCH_SAMPLES];
+	const int taken = apus_take_many(h->entity, rows, all,
+					 max < BATCH_SAMPLES ? (uint32_t)max : BATCH_SAMPLES);
+	int64_t wall_offset_ns;
+	int count = 0, first_new = -1;
+
+	if (taken < 0)
+		raise_error(taken, NULL);
+	if (taken <= 0)
+		return -1;
+	wall_offset_ns = reception_of(h, all) - all->reception_time_ns;
+	for (int k = 0; k < taken; k++) {
+		const char *value = rows + (size_t)k * type->size_bytes;
+		const struct apus_sample_info *info = &all[k];
+
+		first_new = first_new < 0 && info->view_new ? k : first_new;
+		if (!info->valid_data) {
+			if (!PyErr_Occurred())
+				(void)append_new(ended,
+						 with_info(h, to_python(type, value, NULL), info));
+			continue;
+		}
+		if (count < k)
+			memcpy(rows + (size_t)count * type->size_bytes, value, type->size_bytes);
+		infos[count++] = (struct info_row){info->source_time_ns,
+						   info->reception_time_ns + wall_offset_ns,
+						   info->seq, info->writer};
+	}
+	if (first_new >= 0)
+		note_view(h, &all[first_new]);
+	return count;
+}
+
+/* True if no loans of an earlier take wait, and a value leaves no byte of its row unwritten. */
+static bool takes_values(const struct handle *h)
+{
+	return h->kind == READER && (h->node->type.plain_xcdr1 || h->node->type.plain_xcdr2) &&
+	       (!h->batch || h->batch->at == h->batch->count);
+}
+
 static PyObject *fill_rows(struct handle *h, const Py_buffer *rows, const Py_buffer *infos,
 			   PyObject *ended)
 {
@@ -332,7 +385,20 @@ static PyObject *fill_rows(struct handle *h, const Py_buffer *rows, const Py_buf
 
 	if (!h->node->is_flat || (size_t)infos->len < max * sizeof(struct info_row))
 		return raise_error(APUS_EINVAL, "the arrays do not fit the type");
-	while (count + ended_count < max && fill(h, max - count - ended_count) > 0) {
+	while (takes_values(h) && count + ended_count < max && !PyErr_Occurred()) {
+		const Py_ssize_t ended_before = PyList_Size(ended);
+		const int run = take_plain_rows(h, (char *)rows->buf + count * row_bytes,
+						(struct info_row *)infos->buf + count,
+						max - count - ended_count, ended);
+
+		if (run < 0)
+			return postpone_error(h, count + ended_count) ? PyLong_FromSize_t(count)
+								      : NULL;
+		count += (size_t)run;
+		ended_count += (size_t)(PyList_Size(ended) - ended_before);
+	}
+	while (count + ended_count < max && !PyErr_Occurred() &&
+	       fill(h, max - count - ended_count) > 0) {
 		const uint32_t run = decode_run(h, (char *)rows->buf + count * row_bytes,
 						(struct info_row *)infos->buf + count, max - count);
 
