@@ -121,3 +121,14 @@ int apus_thread_run(const char *name, void *(*work)(void *), void *argument)
 		pthread_join(thread, NULL);
 	return error;
 }
+
+bool apus_thread_has_other_core(pthread_t thread)
+{
+	const int core = sched_getcpu();
+	cpu_set_t cores;
+
+	if (core < 0 || core >= CPU_SETSIZE ||
+	    pthread_getaffinity_np(thread, sizeof(cores), &cores))
+		return true;
+	return CPU_COUNT(&cores) > !!CPU_ISSET(core, &cores);
+}

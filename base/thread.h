@@ -15,6 +15,7 @@
 
 #include <pthread.h>
 #include <sched.h>
+#include <stdbool.h>
 
 #define APUS_ANY_CORE (-1)
 
@@ -34,5 +35,8 @@ int apus_thread_run(const char *name, void *(*work)(void *), void *argument);
 const cpu_set_t *apus_thread_default_cores(void);
 /** Gives a plug-in, which is loaded later, the default cores of libapus. No thread may start meanwhile. */
 void apus_thread_set_default_cores(const cpu_set_t *cores);
+
+/** True if a thread may run on a core other than the one that the calling thread is on, or if that is unknown. */
+bool apus_thread_has_other_core(pthread_t thread);
 
 #endif

@@ -669,6 +669,7 @@ static int start_control(struct apus_participant *p, char *why, size_t why_bytes
 				   &whole_of(p)->thread);
 
 	whole_of(p)->thread_started = rc == 0;
+	p->control->thread = whole_of(p)->thread;
 	if (rc == 0)
 		return 0;
 	snprintf(why, why_bytes, "cannot start the control thread%s: %s",
@@ -704,6 +705,7 @@ static void stop_control(struct apus_participant *p)
 	/* Release: pairs with the acquire in control_main(). */
 	atomic_store_explicit(&whole_of(p)->stop, true, memory_order_release);
 	apus_dp_worker_wake(p->control);
+	p->control->thread = 0;
 	pthread_join(whole_of(p)->thread, NULL);
 	whole_of(p)->thread_started = false;
 }

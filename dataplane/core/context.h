@@ -255,7 +255,7 @@ struct apus_dp_worker {
 	bool allows_stand_in;    /* constant once the thread runs */
 	_Atomic uint32_t guests; /* see apus_dp_worker_retain() */
 	_Atomic bool stop;
-	pthread_t thread;
+	pthread_t thread;       /* also of the control thread, while that runs */
 	enum apus_dp_idle idle; /* of that thread */
 	bool spawned;
 

@@ -2,6 +2,8 @@
 /* Packing by load; see pack.h. */
 #include "dataplane/core/context.h"
 
+#include "base/thread.h"
+
 #include <sys/param.h>
 
 /* A long gap in a busy spell, as an interrupt makes it, costs only this much of the streak. */
@@ -20,6 +22,8 @@
 #define HOLD_MAX_NS APUS_NS_PER_MS
 /* In a busy spell the writes themselves send. The timer only has to find the end of the spell. */
 #define SPELL_CHECK_NS (4 * APUS_DP_PACK_NS)
+/* How long an answer of the kernel about the writing thread stays in use. */
+#define POLICY_CHECK_NS (100 * APUS_NS_PER_MS)
 
 static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
@@ -67,19 +71,36 @@ static inline bool is_busy(struct apus_dp_pack *p, struct apus_mono now)
 	return false;
 }
 
+/* False if the calling thread could keep the control thread from sending: a real-time thread that runs on the only
+ * core which the control thread has. */
+static bool has_sure_sender(struct apus_dp_worker *w, struct apus_mono now)
+{
+	struct apus_dp_pack *p = &w->pack;
+
+	if (p->thread != apus_thread_id() || !apus_mono_before(now, p->policy_due)) {
+		p->thread = apus_thread_id();
+		p->policy_due = apus_mono_add(now, POLICY_CHECK_NS);
+		p->starves_sender = w->config.backstop && apus_thread_is_real_time() &&
+				    w->config.backstop->thread &&
+				    !apus_thread_has_other_core(w->config.backstop->thread);
+	}
+	return !p->starves_sender;
+}
+
 static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
 
+	if (!has_sure_sender(w, now))
+		return;
 	p->is_holding = true;
 	/* Relaxed: the release of the worker lock orders it for S3 in snapshot.h. */
 	atomic_store_explicit(&w->turn.is_pinned, true, memory_order_relaxed);
 	p->due = apus_mono_add(now, MIN(MAX(p->send_ns, APUS_DP_PACK_NS), HOLD_MAX_NS));
-	p->thread = apus_thread_id();
 	p->timer.fn = on_timer;
 	if (!apus_dp_timer_armed(&p->timer))
 		apus_dp_wheel_arm(&w->wheel, &p->timer, p->due);
-	if (w->spawned || !w->config.backstop)
+	if (!w->config.backstop)
 		return;
 	/* Relaxed, all three: they pair with apus_dp_worker_backstop(), which needs no fence here. */
 	atomic_store_explicit(&p->watch.due_ns, p->due.ns, memory_order_relaxed);

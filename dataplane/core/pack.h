@@ -10,7 +10,10 @@
  *   - after APUS_DP_PACK_NS or the time of a send, by a later write, a poll or a timer;
  *   - with anything urgent, such as a request for an acknowledgement;
  *   - when the writing thread waits, or polls or takes and finds nothing;
- *   - by the control thread, if the application has stopped polling a driven worker; and at exit().
+ *   - by the control thread, if the thread that should poll does not: it is in a listener, it has lost its
+ *     core, or the application has stopped polling; and at exit().
+ *
+ * A real-time thread that could keep the control thread from running sends each sample itself.
  *
  * On busy cores a writer loses its core after many a send. So a long spell outlasts a gap of some
  * milliseconds: the write after the gap sends at once, and those that follow it closely are packed.
@@ -31,7 +34,7 @@
 
 struct apus_dp_worker;
 
-/** How the control thread watches the samples that a driven worker holds. */
+/** How the control thread watches the samples that a worker holds. */
 struct apus_dp_pack_watch {
 	_Atomic int64_t due_ns;     /* of the latest samples that were held */
 	_Atomic bool is_on;         /* the control thread will look again without a wake-up */
@@ -51,6 +54,8 @@ struct apus_dp_pack {
 	uint32_t prompt_count; /* short gaps that those two have yet to count */
 	uint32_t thread;       /* that has written the held samples */
 	bool is_holding;       /* samples wait until `due` */
+	bool starves_sender;   /* the control thread could not run beside `thread` */
+	struct apus_mono policy_due; /* when to ask the kernel about that again */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;
 };

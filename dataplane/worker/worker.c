@@ -266,8 +266,6 @@ struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct a
 	const int64_t late_ns = now.ns - atomic_load_explicit(&watch->due_ns, memory_order_relaxed);
 	bool is_holding = atomic_load_explicit(&worker->turn.is_pinned, memory_order_relaxed);
 
-	if (worker->spawned)
-		return (struct apus_mono){INT64_MAX};
 	if (is_holding && late_ns > BACKSTOP_NS / 2 &&
 	    apus_biased_lock_take_within(&worker->turn.lock, 0)) {
 		apus_dp_worker_begin_data_turn(worker);

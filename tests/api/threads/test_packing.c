@@ -6,6 +6,7 @@
  */
 #include "tests/api/threads/pair.h"
 
+#include <sched.h>
 #include <sys/wait.h>
 
 #define BURST 25
@@ -44,6 +45,18 @@ static void write_in_child(const char *domain)
 	assert_int_equal(status, 0);
 }
 
+static void read_burst(const struct pair *p)
+{
+	for (int32_t x = 0; x < BURST;) {
+		struct apus_shape_extended shape;
+		struct apus_sample_info info;
+
+		assert_int_equal(apus_reader_wait(p->reader, PATIENCE_NS), 0);
+		if (apus_take_next(p->reader, &shape, &info, NULL) == 1 && info.valid_data)
+			assert_int_equal(shape.x, x++);
+	}
+}
+
 static void held_samples_leave_by_themselves(void **state)
 {
 	static const char *const modes[] = {"spawned", "driven", NULL};
@@ -62,18 +75,54 @@ static void held_samples_leave_by_themselves(void **state)
 		} else {
 			write_in_child(domain);
 		}
-		for (int32_t x = 0; x < BURST;) {
-			struct apus_shape_extended shape;
-			struct apus_sample_info info;
-
-			assert_int_equal(apus_reader_wait(reading.reader, PATIENCE_NS), 0);
-			if (apus_take_next(reading.reader, &shape, &info, NULL) == 1 &&
-			    info.valid_data)
-				assert_int_equal(shape.x, x++);
-		}
+		read_burst(&reading);
 		if (modes[i])
 			route_close(&writing.route);
 	}
+	route_close(&reading.route);
+}
+
+static _Atomic bool is_in_listener, has_read_burst;
+
+static void stay_in_listener(struct apus_reader *reader, void *user)
+{
+	const int64_t end = route_now() + PATIENCE_NS;
+
+	(void)reader;
+	(void)user;
+	/* Seq_cst, all: the test and the listener wait for each other. */
+	for (is_in_listener = true; !has_read_burst && route_now() < end;)
+		usleep(1000);
+	is_in_listener = false;
+}
+
+static void a_slow_listener_holds_no_sample_back(void **state)
+{
+	const struct apus_listener listener = {.on = APUS_LISTEN_WORKER,
+					       .on_data_available = stay_in_listener};
+	struct pair reading, writing;
+	struct apus_writer *commands;
+	char domain[16];
+
+	(void)state;
+	pair_open(&reading, ROUTE_SAME,
+		  (const char *const[]){"shm", "off", "worker.mode", "spawned", NULL});
+	assert_int_equal(apus_reader_create(reading.route.r, &reading.options, &reading.reader), 0);
+	snprintf(domain, sizeof(domain), "%u", reading.route.r->config.domain);
+	open_writer(&writing, "spawned", domain);
+	writing.options.topic = "Commands";
+	assert_int_equal(apus_reader_create(writing.route.w, &writing.options, &writing.reader), 0);
+	assert_int_equal(apus_reader_set_listener(writing.reader, &listener), 0);
+	assert_int_equal(apus_writer_create(writing.route.w, &writing.options, &commands), 0);
+	assert_int_equal(apus_writer_wait_matched(commands, 1, PATIENCE_NS), 0);
+	assert_int_equal(apus_write(commands, &(struct apus_shape_extended){.color = "GO"}), 0);
+	for (const int64_t end = route_now() + PATIENCE_NS; !is_in_listener; usleep(1000))
+		assert_true(route_now() < end);
+	write_burst(&writing);
+	read_burst(&reading);
+	assert_true(is_in_listener);
+	has_read_burst = true;
+	route_close(&writing.route);
 	route_close(&reading.route);
 }
 
@@ -124,6 +173,47 @@ static void an_event_loop_packs(void **state)
 	route_close(&p.route);
 }
 
+static bool packs_now(struct apus_dp_worker *w)
+{
+	const struct apus_mono now = apus_quick_mono(&w->clock);
+	bool holds;
+
+	w->pack.streak = APUS_DP_PACK_AFTER;
+	w->pack.send_ns = PATIENCE_NS;
+	w->pack.returned = w->pack.policy_due = now;
+	holds = apus_dp_pack_holds(w, now);
+	apus_dp_pack_send(w, now);
+	return holds;
+}
+
+static void a_real_time_thread_packs_only_beside_a_sender(void **state)
+{
+	bool normal, beside, alone;
+	struct apus_dp_worker *w;
+	cpu_set_t all, one;
+	struct pair p;
+
+	(void)state;
+	assert_int_equal(sched_getaffinity(0, sizeof(all), &all), 0);
+	if (CPU_COUNT(&all) < 2 || sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}) != 0)
+		skip();
+	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
+	w = lock_driven_worker(&p);
+	CPU_ZERO(&one);
+	CPU_SET(sched_getcpu(), &one);
+	assert_int_equal(sched_setaffinity(0, sizeof(one), &one), 0);
+	assert_int_equal(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), 0);
+	beside = packs_now(w);
+	assert_int_equal(pthread_setaffinity_np(w->config.backstop->thread, sizeof(one), &one), 0);
+	alone = packs_now(w);
+	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
+	normal = packs_now(w);
+	assert_int_equal(sched_setaffinity(0, sizeof(all), &all), 0);
+	apus_dp_worker_end_turn(w);
+	route_close(&p.route);
+	assert_true(normal && beside && !alone);
+}
+
 /* A write to 30 addresses that has begun long ago. */
 static void write_to_many(struct apus_dp_worker *w, struct apus_mono began)
 {
@@ -159,6 +249,8 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(held_samples_leave_by_themselves),
+		cmocka_unit_test(a_slow_listener_holds_no_sample_back),
+		cmocka_unit_test(a_real_time_thread_packs_only_beside_a_sender),
 		cmocka_unit_test(an_event_loop_packs),
 		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send)};
 	static struct pair p;
