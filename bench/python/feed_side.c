@@ -43,28 +43,16 @@ static int write_for_ever(struct apus_writer *writer, const struct apus_type *ty
 	return 1;
 }
 
-static double rate(struct apus_reader *reader, const struct apus_type *type, double seconds)
+static double rate(struct apus_reader *reader, double seconds)
 {
-	static struct apus_sample samples[BATCH];
+	static struct apus_sample_info infos[BATCH];
 	const double start = now();
 	double total = 0;
 
 	while (now() < start + seconds) {
-		const int count = apus_take(reader, samples, BATCH, NULL);
+		const int count = apus_take_many(reader, &rows, infos, BATCH);
 
-		for (int i = 0; i < count; i++) {
-			const void *image = apus_sample_image(reader, &samples[i]);
-			char *row = (char *)&rows + (size_t)i * type->size_bytes;
-
-			if (image)
-				memcpy(row, image, type->size_bytes);
-			else if (apus_type_decode(type, samples[i].payload,
-						  samples[i].payload_bytes, false, row, NULL,
-						  0) < 0)
-				exit(1);
-		}
-		if (count > 0 ? apus_return(reader, samples, (uint32_t)count)
-			      : apus_reader_wait(reader, APUS_INFINITE_NS))
+		if (count < 0 || (count == 0 && apus_reader_wait(reader, APUS_INFINITE_NS) != 0))
 			exit(1);
 		total += count;
 	}
@@ -93,7 +81,7 @@ int main(int argc, char **argv)
 	if (apus_reader_new(participant, &in, &reader) != 0 ||
 	    apus_reader_wait(reader, APUS_INFINITE_NS) != 0)
 		return 1;
-	(void)rate(reader, type, strtod(argv[3], NULL) / 2);
-	printf("%.0f\n", rate(reader, type, strtod(argv[3], NULL)));
+	(void)rate(reader, strtod(argv[3], NULL) / 2);
+	printf("%.0f\n", rate(reader, strtod(argv[3], NULL)));
 	return apus_participant_destroy(participant);
 }

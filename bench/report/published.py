@@ -71,7 +71,7 @@ class Bench:
                 return block
             if row.program in PEERS:
                 self.peers.add(f"{PEERS[row.program]} {block['version']}")
-            keys = stream if mode == "stream" else TIMES
+            keys = stream if mode in ("stream", "gateway") else TIMES
             kept = {key: block[key] for key in (*keys, "placement")}
             return kept if all(kept.values()) else {"failure": "nothing arrived"}
 
@@ -99,6 +99,10 @@ def topic_jobs(bench: Bench) -> list[Job]:
 def core_jobs(bench: Bench) -> list[Job]:
     return bench.routes([row for row in topics.topic_rows(bench.build)
                          if row.topic != topics.DEFAULTS and row.label in (topics.HAND_SHM, topics.APUS_SHM)])
+
+
+def gateway_jobs(bench: Bench) -> list[Job]:
+    return bench.routes(topics.gateway_rows(bench.build), 2.5, TIMES + RATE)
 
 
 def subscriber_jobs(bench: Bench) -> list[Job]:
@@ -220,6 +224,7 @@ def ros_jobs(bench: Bench) -> list[Job]:
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "topics": (topic_jobs, 360, 5),
+    "gateway": (gateway_jobs, 15, 5),
     "failover": (failover_jobs, 20, 7),
     "python": (python_jobs, 45, 5),
     "store": (store_jobs, 130, 3),

@@ -53,6 +53,7 @@ TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
     "ros": (("Graph", "Middleware"), (Column("CPU, % of a core", "cpu_percent", WHOLE, True), Column("p50", "p50_ns"),
                                       Column("p99", "p99_ns", has_ratio=True), Column("Images, p99", "image_p99_ns"),
                                       Column("Most lost", "lost", WHOLE, pick=max))),
+    "gateway": (("Loop", "Implementation"), (Column("Delay of an order", "p50_ns"), Column("p99", "p99_ns"), RATE)),
     "bypass": (("Port", "Implementation"), (Column("Round trip", "p50_ns", has_ratio=True), RATE)),
     "paths": (("Path", "Implementation"), (Column("Payload, Mbit/s", "mbit_per_second", TENTHS),
                                            Column("Delay, ms", "delay_ms", TENTHS),

@@ -88,13 +88,24 @@ def topic_rows(build: str) -> list[Row]:
                                 limit=HAND_OFFLOADS * (reference == HAND_UDP),
                                 tunings=tunings(program, topic, transport), is_lossless=program in network.NAMES,
                                 needs_roudi=route == "shm" and program in ("cyclone", "iceoryx")))
+            if (topic, transport) == (MARKET, SHM):
+                rows.append(Row(topic, f"{APUS_SHM}, full table", "apus", [*options, "--route", "shm", "--full-table"],
+                                hand, is_lossless=True))
         if topic != DEFAULTS and network.has_dpdk(build):
             rows.append(Row(topic, "Apus, DPDK memif", "apus",
                             options + network.over_port(bench_transports.memif("topics"), build)))
     return rows
 
 
+def gateway_rows(_: str) -> list[Row]:
+    return [Row("gateway", network.NAMES[program], program, network.UDP + network.DEEP, modes=("gateway",))
+            for program in ("apus", "aeron")]
+
+
 GROUPS = {
+    "gateway": Group(gateway_rows, (Column("Delay of an order, p50", "gateway", "p50_ns", has_ratio=False),
+                                    Column("p99", "gateway", "p99_ns", has_ratio=False),
+                                    Column("Samples published", "gateway", "samples_per_second", has_ratio=False))),
     "topics": Group(topic_rows, (Column("One way, p50", "latency", "p50_ns", 0.5),
                                  Column("p99", "latency", "p99_ns", 0.5, has_ratio=False), network.RATE), stretch=5),
 }

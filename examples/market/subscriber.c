@@ -16,22 +16,18 @@ static struct meter meter;
 /* Returns how many samples it has taken. One call for many is what keeps up with a fast feed. */
 static int take_quotes(struct apus_reader *reader)
 {
-	struct apus_sample samples[QUOTES_PER_TAKE];
-	const int count = apus_take(reader, samples, QUOTES_PER_TAKE, NULL);
+	struct apus_sample_info infos[QUOTES_PER_TAKE];
+	struct Quote quotes[QUOTES_PER_TAKE];
+	const int count = apus_take_many(reader, quotes, infos, QUOTES_PER_TAKE);
 	const int64_t now = now_ns();
 
 	must(count);
 	for (int i = 0; i < count; i++) {
-		struct Quote quote;
-
-		if (!samples[i].info.valid_data)
+		if (!infos[i].valid_data)
 			continue;
-		must(apus_sample_value(reader, &samples[i], &quote));
-		meter_add(&meter, quote.sent_ns, quote.strength, now);
-		meter_note_symbol(&meter, quote.symbol, quote.sent_ns);
+		meter_add(&meter, quotes[i].sent_ns, quotes[i].strength, now);
+		meter_note_symbol(&meter, quotes[i].symbol, quotes[i].sent_ns);
 	}
-	if (count)
-		must(apus_return(reader, samples, (uint32_t)count));
 	return count;
 }
 

@@ -164,6 +164,7 @@ def check_topics():
         costs = run("--only", "cost")
         check(all(row["bytes"] > 52 and all(row["ratios"]) == (row["topic"] == "6 MB") for row in costs), costs)
         groups = {"subscribers": "market data to 16", "write": "worker"}
+        check(all(row["p50_ns"] and row["samples_per_second"] for row in run("--only", "gateway")), "no gateway")
         if os.geteuid() == 0:
             groups.update(bypass="auto", bursts="of 20", loss="64 KiB", load="10.0 k/s offered at 1")
         for group, match in groups.items():
