@@ -200,6 +200,7 @@ struct apus_dp_worker {
 	struct apus_dp_writer *stalled;         /* writer/stall.h */
 	struct apus_dp_write_ring *write_rings; /* worker/write_ring.h */
 	struct apus_dp_target busy_rings;       /* those of them that a poll visits */
+	bool has_backlog; /* since the last poll, a take of a whole run has left samples behind */
 	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
 	bool has_shared;        /* some match has been */
 	bool shm_busy;          /* something came there since the network was looked at */
