@@ -365,16 +365,16 @@ static void note_dropped(struct apus_dp_reader_state *s, const struct apus_dp_ar
 }
 
 /* A reader that resumes takes every value. Returns true for one that a lagging store has brought after its
- * successor. */
+ * successor. Without keys, all concurrent writers share one instance, and have no order. */
 static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
 {
 	struct apus_dp_latest *l = a->has_data || a->change & APUS_DP_DISPOSE
 					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
 					   : NULL;
-	const bool is_late = l && apus_dp_feed_tag(s, a) == APUS_FEED_LATER &&
-			     (a->has_data || !apus_dp_latest_has_ended(l)) &&
-			     apus_dp_latest_is_ahead(l, s, a) &&
-			     apus_dp_latest_is_clearly_later(l, a);
+	const bool is_late =
+		l && s->reader->plan->max_bytes && apus_dp_feed_tag(s, a) == APUS_FEED_LATER &&
+		(a->has_data || !apus_dp_latest_has_ended(l)) && apus_dp_latest_is_ahead(l, s, a) &&
+		apus_dp_latest_is_clearly_later(l, a);
 
 	if (l)
 		apus_dp_latest_note(l, s, a, true);
