@@ -119,6 +119,7 @@ foreach name, parts : routes_kinds
     c_args: ['-DROUTES_PEER=peer_' + name] + parts[2], dependencies: [apus_dep, threads] + parts[1],
     include_directories: root)
 endforeach
+routes_programs += executable('empty_poll', 'micro/empty_poll.c', dependencies: apus_dep)
 routes_programs += executable('delay_line', 'routes/delay_line.c', link_with: e2e_lib, include_directories: root)
 
 # Discovery in bulk: a program each, so that memory is what one implementation takes.

@@ -59,12 +59,22 @@ def filter_rows(build: str) -> list[Row]:
 
 def bypass_rows(build: str) -> list[Row]:
     rows = [Row("kernel", "Apus, socket", "apus", SOCKETS + settings("transport=socket"), link=Link()),
+            Row("kernel", "Apus, io_uring", "apus", SOCKETS + settings("transport=io_uring"), "Apus, socket",
+                link=Link()),
             Row("kernel", "Apus, auto", "apus", SOCKETS + settings("transport=auto"), "Apus, socket", link=Link())]
     ports = (("AF_XDP", bench_transports.XDP, Link(is_bare=True)), ("memif", bench_transports.memif("bypass"), None))
     for name, device, link in ports * has_dpdk(build):
         rows += [Row(name, "bare frames", "frames", settings("dpdk.port=" + device, PACKED), link=link),
                  Row(name, "Apus", "apus", over_port(device, build) + DEEP, "bare frames", link=link)]
     return rows + filter_rows(build)
+
+
+def empty_poll_command(row: Row, program: str, core: str) -> list[str]:
+    """Runs the program with the settings of a row's first side, on a silent veth pair of its own."""
+    words = [word.split("|")[0] for flag, word in zip(row.options, row.options[1:]) if flag == "--set"]
+    address = "ip addr add 10.77.0.1/24 dev va && " * (row.topic == "kernel")
+    script = f'ip link add va type veth peer name vb && {address}ip link set vb up && ip link set va up && exec "$@"'
+    return ["unshare", "--net", "sh", "-c", script, "sh", "taskset", "-c", core, program, *words]
 
 
 def loss_rows(build: str) -> list[Row]:

@@ -37,7 +37,7 @@ import discovery  # noqa: E402
 
 # The Ninja targets that these benchmarks need.
 TARGETS = re.compile(r"^(bench/(?:(?:routes|scale|discovery)_\w+|delay_line|failover|wire_cost|codec_ratio|"
-                     r"python_reference|store_desk)|python-package|tools/apus|tools/apus-idlc/apus-idlc|"
+                     r"empty_poll|python_reference|store_desk)|python-package|tools/apus|tools/apus-idlc/apus-idlc|"
                      r"[\w/]+/libapus-dpdk\.so):", re.M)
 PEERS = {program: name for program, name in network.NAMES.items() if program != "apus"}
 TIMES, RATE = ("p50_ns", "p99_ns"), ("samples_per_second",)
@@ -132,8 +132,16 @@ def store_jobs(bench: Bench) -> list[Job]:
 
 
 def bypass_jobs(bench: Bench) -> list[Job]:
-    return bench.routes([row for row in network.bypass_rows(bench.build)
-                         if row.topic != "XDP program" and row.label != "Apus, auto"])
+    def empty_poll(row: Row) -> Result:
+        return output(*network.empty_poll_command(row, bench.program("empty_poll"), bench.chosen.cores.split(",")[0]))
+
+    rows = [row for row in network.bypass_rows(bench.build) if row.topic != "XDP program" and row.label != "Apus, auto"]
+    return bench.routes(rows) + [Job(row.topic, row.label, partial(bench.placed, partial(empty_poll, row)),
+                                     tuple(filter(None, [row.reference]))) for row in rows if row.program == "apus"]
+
+
+def write_jobs(bench: Bench) -> list[Job]:
+    return bench.routes([row for row in network.write_rows(bench.build) if row.topic == "plain"])
 
 
 def path_jobs(bench: Bench) -> list[Job]:
@@ -234,7 +242,8 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "discovery": (discovery_jobs, 75, 3),
     "robot": (robot_jobs, 240, 3),
     "subscribers": (subscriber_jobs, 50, 5),
-    "bypass": (bypass_jobs, 45, 5),
+    "bypass": (bypass_jobs, 55, 5),
+    "write": (write_jobs, 10, 5),
     "load": (load_jobs, 100, 5),
     "paths": (path_jobs, 100, 2),
     "ros": (ros_jobs, 70, 4),
