@@ -124,8 +124,6 @@ def store_jobs(bench: Bench) -> list[Job]:
     apus = os.path.join(bench.build, "tools", "apus")
     short = max(10_000, round(10 * bench.chosen.time * store.SHORT_COUNT))
     stores = [(apus, "on", short), (apus, "off", short), (apus, "off", 10 * short)]
-    if other := os.environ.get("APUS_BENCH_STORE"):
-        stores.append((os.path.abspath(other), "off", short))
     return [Job(subprocess.check_output([command, "--version"], text=True).split()[-1],
                 f"{topics.SHM if shm == 'on' else topics.UDP}, {count:,} samples", partial(run, command, shm, count))
             for command, shm, count in stores]

@@ -112,31 +112,17 @@ def comparison_table(figures: Figures, topic: str) -> str:
                  [line(row["label"]) for row in rows])
 
 
-def default_headline(figures: Figures) -> str:
-    trip, rate = (figures.median(topics.DEFAULTS, topics.APUS_SHM, key) for key in ("p50_ns", RATE.key))
-    return (f"By default an Apus reader sleeps. Shared memory then takes {one_way(trip)} one way, and sustains "
-            f"{RATE.say(rate)}." if trip and rate else NOT_MEASURED)
+def summary_table(figures: Figures) -> str:
+    """The medians of the tuned rows, and those of Apus with default settings."""
+    def both(topic: str, label: str) -> str:
+        trip, rate = (figures.median(topic, label, key) for key in ("p50_ns", RATE.key))
+        return f"{one_way(trip)}, {RATE.say(rate)}" if trip and rate else ""
 
-
-def failover_headline(figures: Figures) -> str:
-    def lost(writers: str) -> list[float]:
-        return [count for row in figures.runs if row[0].startswith(writers) for count in figures.values(*row, "lost")]
-
-    if not lost("stream") or not lost("ownership"):
-        return NOT_MEASURED
-    return (f"In {len(lost('stream'))} failovers at 5,000 samples/s, a redundant stream lost "
-            f"{sum(lost('stream')):,.0f} samples. With standard DDS ownership and a lease of 100 ms, "
-            f"Apus lost up to {max(lost('ownership')):,.0f} in each.")
-
-
-def ros_headline(figures: Figures) -> str:
-    cpu, p99 = ([value for name in ("rmw_apus", "rmw_cyclonedds_cpp") if (value := figures.median("robot", name, key))]
-                for key in ("cpu_percent", "p99_ns"))
-    if len(cpu + p99) < 4:
-        return NOT_MEASURED
-    return (f"A graph of 20 processes took {cpu[0]:.0f} % of a core on Apus, and {cpu[1]:.0f} % on Cyclone DDS. "
-            f"Its p99 latency was {formats.time_text(p99[0])} against {formats.time_text(p99[1])}. "
-            "Both had their default transport: shared memory for Apus, and UDP for Cyclone DDS.")
+    names = ("Apus", "Aeron", "Cyclone DDS")
+    titles = {topics.PLAIN: "Plain", topics.MARKET: "Market data", topics.DEFAULTS: "Plain, default settings"}
+    lines = [[title, transport, *(both(topic, f"{name}, {transport}") for name in names)]
+             for topic, title in titles.items() for transport in (topics.SHM, topics.UDP)]
+    return "\n".join(formats.md_table(["Topic", "Transport", *names], lines))
 
 
 def subscriber_table(figures: Figures) -> str:
@@ -206,8 +192,7 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
     if benchmark not in data:
         return setup(data) if name == "setup" and data else NOT_MEASURED
     figures = results.by_placement(data[benchmark]["rows"])[0]
-    special = {"subscribers": subscriber_table, "store": store_table, "topics.headline": default_headline,
-               "failover.headline": failover_headline, "ros.headline": ros_headline}
+    special = {"subscribers": subscriber_table, "store": store_table, "topics.summary": summary_table}
     compared = {"topics.defaults": topics.DEFAULTS, "topics.plain": topics.PLAIN, "topics.market": topics.MARKET}
     if view == "plot":
         text = f"![{PLOTS[benchmark]}]({os.path.relpath(plot_path(benchmark), page.parent)})"
@@ -216,8 +201,10 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
         text = comparison_table(figures, compared[name])
     else:
         text = special[name](figures) if name in special else row_table(name, figures)
-    if not is_usual(data[benchmark], data):
-        text += f" *Measured separately: {origin(data[benchmark])}; commit {data[benchmark]['commit']}.*"
+    if not is_usual(data[benchmark], data) and name != "topics.plot":  # that plot follows the summary
+        peers = "".join(f"; {peer}" for peer in data[benchmark]["peers"])
+        text += "\n" if view == "summary" else " "
+        text += f"*Measured separately: {origin(data[benchmark])}; commit {data[benchmark]['commit']}{peers}.*"
     return text
 
 

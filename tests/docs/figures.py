@@ -40,7 +40,7 @@ class Manual(unittest.TestCase):
         for key in ("version", "machine"):
             data = results.load(render.RESULTS)
             data["ros"][key] = "another one"
-            for name in ("ros", "ros.headline", "failover"):
+            for name in ("ros", "failover"):
                 self.assertEqual("another one" in render.block(name, data, manual.README), name != "failover")
 
     def test_shows_every_benchmark(self):

@@ -328,7 +328,7 @@ struct apus_wire_nack_frag {
 };
 
 /** TALLY: the writer's count of the changes that a reader's filter has passed. Only the difference
- *  between two tallies has a meaning; see dataplane/writer/tally.c. */
+ *  between two tallies has a meaning; see dataplane/writer/send/tally.c. */
 struct apus_wire_tally {
 	struct apus_eid reader;
 	struct apus_eid writer;
