@@ -45,7 +45,8 @@ static bool found(struct search *s, const char *pattern, uint32_t number, uint32
 /* The path grows backwards, while the search returns. A long one loses its end. Returns true. */
 static bool prepend(struct search *s, const char *part)
 {
-	const size_t bytes = strnlen(part, sizeof(s->path) / 2);
+	const size_t length = strlen(part), most = sizeof(s->path) / 2;
+	const size_t bytes = length < most ? length : most;
 	const size_t shift = bytes + (*s->path && *s->path != '[');
 
 	memmove(s->path + shift, s->path, sizeof(s->path) - 1 - shift);
