@@ -13,9 +13,11 @@
 #include "base/error.h"
 #include "base/thread.h"
 
+#include <errno.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define SLOT_COUNT 64
 /* How long the last release waits for a handler that may be waiting for the releasing thread. */
@@ -161,6 +163,25 @@ void apus_log_failure(int result, const char *what)
 	apus_log_at(&by_result[result < 0 && result > -count ? -result : 0], APUS_LOG_WARNING,
 		    "%s%s%s", what ? what : "", result < 0 ? ": " : "",
 		    result < 0 ? apus_last_error(result) : "");
+}
+
+void apus_warn_at_exit(const char *format, ...)
+{
+	char text[APUS_MESSAGE_TEXT_BYTES] = "apus: warning: ";
+	size_t length = strlen(text);
+	struct apus_message message;
+	va_list arguments;
+
+	if (!is_wanted(APUS_LOG_WARNING))
+		return;
+	va_start(arguments, format);
+	apus_message_capture(&message, format, arguments);
+	va_end(arguments);
+	apus_message_format(&message, text + length, sizeof(text) - length);
+	length = strlen(text);
+	text[length++] = '\n';
+	while (write(STDERR_FILENO, text, length) < 0 && errno == EINTR)
+		continue;
 }
 
 /* --- the consumer ------------------------------------------------------------------------------ */

@@ -57,6 +57,9 @@ apus_log_at(struct apus_log_site *site, enum apus_log_level level, const char *f
 		}                               \
 	} while (0)
 
+/** Writes a warning to stderr at once, without a lock. A handler's state may be gone during exit(). */
+__attribute__((cold, format(printf, 1, 2))) void apus_warn_at_exit(const char *format, ...);
+
 /** Keeps the log thread running until the matching release. Returns 0 or an errno value. */
 int apus_log_acquire(void);
 /** The last release delivers what is queued and ends the thread. Call it with no lock held. */

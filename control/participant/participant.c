@@ -151,6 +151,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		/* Discovery waits for nobody, and gives nobody up. */
 		.demote_ns = is_control ? 0 : p->config.demote_ns,
 		.fragment_bytes = apus_ctl_mtu_fragment_bytes(p, is_control),
+		.linger_ns = p->config.linger_ns,
 		.keeps_for_demoted = !apus_ctl_config_is_set(&p->config, &p->config.demote_ns),
 		.pace_bytes = p->config.pace_bytes,
 		.ack_delay_ns = p->config.ack_delay_ns,

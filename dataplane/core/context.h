@@ -65,6 +65,7 @@ struct apus_dp_worker_config {
 	uint32_t match_max;      /* matched writers of all its readers together */
 	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
 	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
+	int64_t linger_ns;       /* how long exit() waits for acknowledgements */
 	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
 	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
@@ -232,7 +233,11 @@ struct apus_dp_worker {
 		_Atomic uint32_t thread;                   /* that last began to watch */
 		struct apus_mono due; /* of the backstop; the control thread's */
 	} ring_watch;
-	struct apus_dp_worker *exit_next; /* worker/exit.c */
+	/* worker/exit.c, under the lock of its list. */
+	struct {
+		struct apus_dp_worker *next;
+		bool has_flushed, is_done;
+	} exit;
 
 	/* worker/sleeper.c. Control uses the first two without the lock. */
 	_Atomic uint64_t changes;

@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sends what workers still hold when the process calls exit() without destroying them. */
+/*
+ * Sends what workers still hold when the process calls exit() without destroying them, waits for the
+ * acknowledgements, and warns of what is missing then.
+ *
+ * The exiting thread visits the workers in turns, so they share one waiting time. It waits only for the samples
+ * that a writer had at its first visit, because other threads may go on writing. A signal handler may call exit()
+ * while its thread holds a lock, so no lock is awaited for ever.
+ */
 #include "dataplane/worker/sleeper.h"
+#include "base/log.h"
 #include "base/shared/cancel.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/worker/write_ring.h"
@@ -8,6 +16,8 @@
 
 /* Bounds the wait for locks and for room in the histories, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
+/* The pause between two visits of a worker. */
+#define PAUSE_NS (200 * APUS_NS_PER_US)
 
 static struct apus_lock list_lock;
 static struct apus_dp_worker *workers;
@@ -18,11 +28,11 @@ void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, bool is_wanted)
 
 	apus_lock_take(&list_lock);
 	while (*link && *link != worker)
-		link = &(*link)->exit_next;
+		link = &(*link)->exit.next;
 	if (is_wanted)
 		*link = worker;
 	else if (*link)
-		*link = worker->exit_next;
+		*link = worker->exit.next;
 	apus_lock_release(&list_lock);
 }
 
@@ -46,64 +56,143 @@ static bool has_blocked_ring(const struct apus_dp_worker *w)
 	return false;
 }
 
-/* The exiting thread keeps the lock, so that no endpoint is deleted, and runs the worker itself. */
-static void flush_worker(struct apus_dp_worker *w, struct apus_mono deadline)
+static bool has_unaccepted_log(const struct apus_dp_writer *writer)
 {
-	APUS_DEFER_CANCEL;
-
-	apus_dp_bells_set_away(&w->bells, true);
-	apus_dp_write_rings_flush(w);
-	while (has_blocked_ring(w) && apus_mono_before(apus_mono_now(), deadline)) {
-		if (apus_dp_worker_poll(w, apus_mono_now()) == 0)
-			apus_dp_poll_until(NULL, 0,
-					   apus_mono_add(apus_mono_now(), 100 * APUS_NS_PER_US));
-		apus_dp_write_rings_flush(w);
-	}
-	for (uint32_t i = 0; i < w->writers.count; i++) {
-		apus_dp_writer_release(w->writers.at[i].endpoint, apus_mono_now());
-		apus_dp_writer_send_rest(w->writers.at[i].endpoint, apus_mono_now());
-	}
-}
-
-static bool has_unaccepted_log(const struct apus_dp_worker *w)
-{
-	for (uint32_t i = 0; i < w->writers.count; i++) {
-		const struct apus_dp_writer *writer = w->writers.at[i].endpoint;
-
-		for (const struct apus_dp_log *log = writer->routes.logs; log; log = log->next)
-			for (uint64_t rest = log->matched; rest && writer->seq.last;
-			     rest &= rest - 1)
-				if (apus_dp_log_end(log, rest)->is_unaccepted)
-					return true;
-	}
+	for (const struct apus_dp_log *log = writer->routes.logs; log; log = log->next)
+		for (uint64_t rest = log->matched; rest && writer->seq.last; rest &= rest - 1)
+			if (apus_dp_log_end(log, rest)->is_unaccepted)
+				return true;
 	return false;
 }
 
-/* Returns false if the control thread has yet to hand a log with samples to its reader. */
-static bool try_flush(struct apus_dp_worker *w, struct apus_mono deadline)
+/* A reader of this process ends with it, so nothing waits for that reader. */
+static bool lacks_samples(const struct apus_dp_writer *writer, const struct apus_dp_writer_state *s)
 {
-	bool is_done;
-
-	if (!apus_biased_lock_take_within(&w->turn.lock, PATIENCE_NS / 4))
-		return true;
-	apus_dp_worker_begin_turn(w);
-	flush_worker(w, deadline);
-	is_done = !has_unaccepted_log(w);
-	apus_dp_worker_end_turn(w);
-	return is_done;
+	for (const struct apus_dp_worker *w = workers; w; w = w->exit.next)
+		if (apus_prefix_equal(&w->config.prefix, &s->prefix))
+			return false;
+	return s->acked < writer->seq.at_exit;
 }
 
-/* A signal handler may call exit() while its thread holds a lock, so neither lock is awaited for ever. */
+/* Asks for acknowledgements. Returns true if a responsive reader has yet to send one. */
+static bool linger(struct apus_dp_writer *writer, struct apus_mono now)
+{
+	if (writer->readers.shm_count)
+		apus_dp_writer_look_at_shm(writer, now);
+	APUS_DP_EACH_OWING (s, writer) {
+		if (s->demoted || s->acked >= writer->seq.sent || !lacks_samples(writer, s))
+			continue;
+		apus_dp_writer_ask_now(writer, now);
+		return true;
+	}
+	return writer->service.parked && writer->service.parked <= writer->seq.at_exit;
+}
+
+static void warn_of_rest(const struct apus_dp_writer *writer)
+{
+	/* A suspended publisher holds the samples behind `sent`. */
+	apus_seq acked = writer->readers.match_count ? writer->seq.sent : writer->seq.at_exit;
+
+	APUS_DP_EACH_OWING (s, writer)
+		if (!s->match->never_blocks && lacks_samples(writer, s))
+			acked = apus_seq_min(acked, s->acked);
+	/* Without any wait, the newest sample of a KEEP_LAST writer is seldom acknowledged. */
+	if (acked < writer->seq.at_exit && writer->topic &&
+	    (writer->cache.limits.depth == 0 || writer->worker->config.linger_ns))
+		apus_warn_at_exit(
+			"writer \"%s\": the process exits with up to %lld unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
+			writer->topic, (long long)(writer->seq.at_exit - acked));
+}
+
+/* Sends what is left, as far as the readers' buffers hold it. */
+static void give_up(struct apus_dp_worker *w, struct apus_mono now)
+{
+	for (const struct apus_dp_write_ring *ring = w->write_rings; ring; ring = ring->next)
+		if (ring->is_blocked && ring->writer->topic)
+			apus_warn_at_exit(
+				"writer \"%s\": the process exits, and queued samples are lost; call apus_writer_wait_acked() first",
+				ring->writer->topic);
+	for (uint32_t i = 0; i < w->writers.count; i++) {
+		apus_dp_writer_send_rest(w->writers.at[i].endpoint, now);
+		warn_of_rest(w->writers.at[i].endpoint);
+	}
+}
+
+/* The poll may allocate, which is unsafe in a signal handler. So the worker's thread polls if it can. */
+static bool needs_poll(const struct apus_dp_worker *w)
+{
+	return !w->spawned || apus_dp_worker_thread || w->stand_in_fd >= 0;
+}
+
+/* Returns true if the worker needs another visit. The caller holds its lock. */
+static bool visit(struct apus_dp_worker *w, struct apus_mono start)
+{
+	const struct apus_mono now = apus_mono_now();
+	const bool is_patient = now.ns - start.ns < PATIENCE_NS;
+	const bool lingers = now.ns - start.ns < w->config.linger_ns;
+	const bool is_first = !w->exit.has_flushed;
+	bool waits = false;
+
+	apus_dp_bells_set_away(&w->bells, true);
+	if (is_first) {
+		apus_dp_write_rings_flush(w);
+		waits = has_blocked_ring(w) && (is_patient || lingers);
+		w->exit.has_flushed = !waits;
+	}
+	for (uint32_t i = 0; i < w->writers.count; i++) {
+		struct apus_dp_writer *writer = w->writers.at[i].endpoint;
+
+		if (is_first) {
+			apus_dp_writer_release(writer, now);
+			writer->seq.at_exit = writer->seq.last;
+		}
+		waits |= linger(writer, now) && lingers;
+		/* The control thread has yet to hand such a log to its reader. */
+		waits |= has_unaccepted_log(writer) && is_patient;
+	}
+	if (!waits)
+		give_up(w, now);
+	else if (needs_poll(w))
+		(void)apus_dp_worker_poll(w, now);
+	return waits;
+}
+
+static bool try_visit(struct apus_dp_worker *w, struct apus_mono start)
+{
+	const bool is_interrupted = apus_biased_lock_is_held(&w->turn.lock);
+	bool waits;
+
+	if (!is_interrupted && apus_biased_lock_take_within(&w->turn.lock, PATIENCE_NS / 4)) {
+		apus_dp_worker_begin_turn(w);
+		waits = visit(w, start);
+		apus_dp_worker_end_turn(w);
+		return waits;
+	}
+	if (!is_interrupted && apus_mono_now().ns - start.ns < PATIENCE_NS)
+		return true;
+	if (!is_interrupted || w->writers.count)
+		apus_warn_at_exit(
+			"the process exits inside another call of Apus, so its last samples may be lost; call exit() outside of signal handlers");
+	return false;
+}
+
 __attribute__((destructor)) static void flush_workers(void)
 {
-	struct apus_mono deadline = {0};
+	APUS_DEFER_CANCEL;
+	struct apus_mono start = {0};
 
 	if (!apus_lock_take_within(&list_lock, PATIENCE_NS))
 		return;
 	if (workers)
-		deadline = apus_mono_add(apus_mono_now(), PATIENCE_NS);
-	for (struct apus_dp_worker *w = workers; w; w = w->exit_next)
-		while (!try_flush(w, deadline) && apus_mono_before(apus_mono_now(), deadline))
-			apus_dp_poll_until(NULL, 0, apus_mono_add(apus_mono_now(), APUS_NS_PER_MS));
+		start = apus_mono_now();
+	for (bool waits = true; waits;) {
+		waits = false;
+		for (struct apus_dp_worker *w = workers; w; w = w->exit.next) {
+			w->exit.is_done = w->exit.is_done || !try_visit(w, start);
+			waits |= !w->exit.is_done;
+		}
+		if (waits)
+			apus_dp_poll_until(NULL, 0, apus_mono_add(apus_mono_now(), PAUSE_NS));
+	}
 	apus_lock_release(&list_lock);
 }

@@ -185,6 +185,9 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 	rc = apus_ctl_announce(p, p->scratch, &local, &w->endpoint);
 	if (rc == 0) {
 		w->topic = apus_ctl_graph_topic(p->graph, w->endpoint);
+		apus_dp_worker_take_turn(w->worker);
+		w->dp->topic = w->topic;
+		apus_dp_worker_end_turn(w->worker);
 		return 0;
 	}
 	unregister_writer(w);

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A job writes reliable samples, and ends without deleting anything. */
+#include "tests/api/threads/pair.h"
+
+#include "dataplane/api/entity.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <sys/wait.h>
+
+/* Far more than the reader's history, so the job's end has to wait for the takes. */
+#define BURST 500
+
+static struct pair own;
+
+static void *write_for_ever(void *unused)
+{
+	for (int32_t x = BURST;; x += pair_write(&own, x) == 0)
+		usleep(100);
+	return unused;
+}
+
+static void exit_at_once(int number)
+{
+	(void)number;
+	exit(0); /* NOLINT: the test is about this call */
+}
+
+/* The arguments are the domain, worker.mode, writer.linger and the way to end. */
+static int run_job(char **argv)
+{
+	const char *const settings[] = {"domain",        argv[1], "worker.mode", argv[2],
+					"writer.linger", argv[3], NULL};
+	pthread_t thread;
+
+	pair_is_left_open = true;
+	pair_open(&own, ROUTE_SAME, settings);
+	own.options.topic = "Exit";
+	own.qos.max_samples = 0;
+	if (apus_writer_create(own.route.w, &own.options, &own.writer) != 0 ||
+	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
+		return 1;
+	/* This reader is full at once, and must not delay the end. */
+	own.qos.max_samples = 2;
+	if (strcmp(argv[4], "local") == 0 &&
+	    (apus_reader_create(own.route.r, &own.options, &own.reader) != 0 ||
+	     apus_writer_wait_matched(own.writer, 2, PATIENCE_NS) != 0))
+		return 1;
+	for (int32_t x = 0; x < BURST; x++)
+		if (pair_write(&own, x) != 0)
+			return 1;
+	if (strcmp(argv[4], "thread") == 0)
+		return pthread_create(&thread, NULL, write_for_ever, NULL) || pthread_detach(thread);
+	if (strcmp(argv[4], "signal") == 0) {
+		signal(SIGUSR1, exit_at_once);
+		apus_dp_writer_turn(own.writer);
+		raise(SIGUSR1);
+	}
+	return 0;
+}
+
+/* Runs a job, takes `count` of its samples, and returns its stderr. */
+static const char *run(const char *mode, const char *linger, const char *end, int32_t count)
+{
+	static char text[4096];
+	char domain[16];
+	struct pair p;
+	FILE *errors = tmpfile();
+	pid_t child;
+	int status;
+
+	pair_open(&p, ROUTE_SAME, (const char *const[]){"worker.mode", "spawned", NULL});
+	p.options.topic = "Exit";
+	assert_int_equal(apus_reader_create(p.route.r, &p.options, &p.reader), 0);
+	snprintf(domain, sizeof(domain), "%u", p.route.r->config.domain);
+	assert_non_null(errors);
+	child = fork();
+	if (child == 0) {
+		dup2(fileno(errors), STDERR_FILENO);
+		_exit(execl("/proc/self/exe", "job", domain, mode, linger, end, (char *)NULL));
+	}
+	for (int32_t x = 0; x < count; x++)
+		assert_int_equal(pair_take(&p).x, x);
+	/* The other thread may have written more before the exit began. */
+	while (waitpid(child, &status, count ? WNOHANG : 0) == 0) {
+		apus_take_next(p.reader, &(struct apus_shape_extended){0}, NULL, NULL);
+		usleep(100);
+	}
+	assert_int_equal(status, 0);
+	route_close(&p.route);
+	rewind(errors);
+	text[fread(text, 1, sizeof(text) - 1, errors)] = 0;
+	fclose(errors);
+	return text;
+}
+
+static void exit_waits_for_acknowledgements(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "inf", "return", BURST), "exits"));
+	assert_null(strstr(run("driven", "inf", "return", BURST), "exits"));
+}
+
+static void exit_does_not_wait_for_later_samples(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "inf", "thread", BURST), "exits"));
+}
+
+static void exit_does_not_wait_for_its_own_readers(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "inf", "local", BURST), "exits"));
+}
+
+static void exit_gives_up_and_warns(void **state)
+{
+	(void)state;
+	assert_non_null(strstr(run("spawned", "500ms", "return", 0),
+			       "warning: writer \"Exit\": the process exits with up to"));
+}
+
+static void exit_inside_a_call_warns(void **state)
+{
+	(void)state;
+	assert_non_null(strstr(run("spawned", "inf", "signal", 0), "exits inside another call"));
+}
+
+int main(int argc, char **argv)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(exit_waits_for_acknowledgements),
+		cmocka_unit_test(exit_does_not_wait_for_later_samples),
+		cmocka_unit_test(exit_does_not_wait_for_its_own_readers),
+		cmocka_unit_test(exit_gives_up_and_warns),
+		cmocka_unit_test(exit_inside_a_call_warns),
+	};
+
+	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);
+}
