@@ -256,6 +256,13 @@ static inline bool apus_ctl_endpoint_is_reliable(const struct apus_ctl_endpoint 
 	return endpoint->is_builtin || endpoint->record->qos.reliability == APUS_RELIABLE;
 }
 
+/** True for ordered access at group scope. */
+static inline bool apus_ctl_endpoint_is_ordered(const struct apus_ctl_endpoint *endpoint)
+{
+	return !endpoint->is_builtin && endpoint->record->qos.ordered_access &&
+	       endpoint->record->qos.access_scope == APUS_SCOPE_GROUP;
+}
+
 /** Where traffic to an endpoint goes. */
 static inline const struct apus_ctl_path *
 apus_ctl_endpoint_path(const struct apus_ctl_endpoint *endpoint)

@@ -80,7 +80,8 @@ static inline bool frame_address(struct frame *f)
 	switch (f->at[0]) {
 	case APUS_WIRE_ACKNACK:
 	case APUS_WIRE_NACK_FRAG: is_from_reader = true; break;
-	case APUS_WIRE_PROBE: is_from_reader = f->at[1] & 2; break; /* an echo */
+	case APUS_WIRE_PROGRESS:
+	case APUS_WIRE_PROBE: is_from_reader = f->at[1] & 2; break; /* a request, or an echo */
 	case APUS_WIRE_DATA:
 	case APUS_WIRE_BATCH:
 	case APUS_WIRE_DATA_FRAG:

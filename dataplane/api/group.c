@@ -14,6 +14,8 @@ int apus_subscriber_begin_access(struct apus_subscriber *subscriber)
 	if (!apus_dp_alive(subscriber->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(subscriber->worker);
+	if (g->order.has_waiting)
+		apus_dp_order_release(g, apus_mono_now());
 	if (g->access_depth == UINT32_MAX)
 		rc = APUS_ELIMIT;
 	else if (g->access_depth++ == 0 && g->access_scope == APUS_SCOPE_GROUP)

@@ -138,9 +138,11 @@ struct apus_dp_pulse {
 
 /** The calls that go from an endpoint to a folder above its own. The worker fills the table. */
 struct apus_dp_upcalls {
-	/* From a reader to a writer of the same worker; writer/writer.h describes them. */
+	/* From a reader to a writer of the same worker; writer/writer.h and order.h describe them. */
 	void (*retry_local)(struct apus_dp_writer *writer, struct apus_mono now);
 	void (*refilter)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
+	apus_seq (*passed_locally)(struct apus_dp_writer *writer,
+				   const struct apus_dp_reader *reader);
 	/* From the packing to the writers. */
 	void (*close_batches)(struct apus_dp_worker *worker, struct apus_mono now);
 };

@@ -72,7 +72,8 @@ struct apus_dp_shm_page {
 	/* So that a reliable reader can count what a killed writer still had for it: what its records and
 	 * `lost` will add up to when no sample waits in the history any more. */
 	apus_shm_word owed;
-	uint8_t pad[112];
+	apus_shm_word passed; /* the writer's progress; see writer/order.h */
+	uint8_t pad[104];
 	apus_shm_word pins[];
 };
 _Static_assert(sizeof(struct apus_dp_shm_page) == 384, "shared layout");

@@ -93,6 +93,8 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct a
 		reader->turn = i % reader->match_count + !reader->dealt;
 	}
 	reader->any_refused = waits;
+	if (reader->config.subscriber)
+		apus_dp_order_release(reader->config.subscriber, now);
 }
 
 /* Does what time alone has done. No take makes room by removing samples that have expired. */
@@ -384,9 +386,7 @@ static APUS_ALWAYS_INLINE int access_history(struct apus_dp_reader *r,
 /* A sample of another reader of the group may be next (DDS 1.4 §2.2.2.5.3.8). */
 static bool takes_singly(const struct apus_dp_reader *r)
 {
-	const struct apus_dp_subscriber *g = r->config.subscriber;
-
-	return g && g->ordered_access && g->access_scope == APUS_SCOPE_GROUP;
+	return apus_dp_subscriber_is_ordered(r->config.subscriber);
 }
 
 static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, const struct apus_select *select,

@@ -59,8 +59,9 @@ static apus_seq fit_request(struct apus_dp_reader_state *s, struct apus_wire_seq
 void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mono now)
 {
 	struct apus_dp_reader *r = state->reader;
+	const apus_seq queued = state->order.head ? state->order.head->seq : 0;
 	const apus_seq uncommitted =
-		r->defers_acks ? (apus_seq)apus_dp_deferred_first(&state->durable) : 0;
+		r->defers_acks ? (apus_seq)apus_dp_deferred_first(&state->durable) : queued;
 	struct apus_wire_acknack a = {0};
 	uint8_t ranges[APUS_WIRE_RANGES_MAX * APUS_WIRE_RANGE_BYTES];
 
@@ -105,6 +106,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		a.final = false; /* every answer has a tally */
 		repeat_later(state, now);
 	}
+	state->order.owes_ack = queued != 0;
 	apus_dp_reader_put_ack(state, &a);
 	if (state->net.assembly_count && !state->net.reports.is_on)
 		apus_dp_reader_send_nack_frags(state, now);

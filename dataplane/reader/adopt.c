@@ -14,7 +14,11 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	struct apus_dp_reader *r = s->reader;
 
 	s->durable.is_ending = true;
+	if (s->order.first)
+		apus_dp_order_flush(s, now);
 	apus_dp_shm_set_ring(s, NULL, now);
+	if (s->order.first)
+		apus_dp_order_unmatch(s);
 	apus_dp_resume_unmatch(s, now);
 	if (!s->reliable && s->net.window.started && !s->net.is_deleted &&
 	    apus_wire_peer_is_apus(&s->peer))
@@ -84,6 +88,8 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->peer = m->peer;
 	s->net.addr = m->unicast;
 	if (m->shm != s->shm) {
+		if (s->order.first)
+			apus_dp_order_flush(s, now);
 		apus_dp_shm_set_ring(s, m->shm, now);
 		s->durable = (struct apus_dp_durable_match){0};
 		s->damaged |= r->config.sink != NULL; /* the new ring may begin behind a loss */
@@ -147,6 +153,7 @@ static bool merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot
 			is_changed |= refresh_match(r->matches[i++], m, now);
 		} else if ((s = begin_match(r, m, snap->published))) {
 			(void)refresh_match(s, m, now);
+			apus_dp_order_match(s);
 			memmove(at + 1, at, (r->match_count++ - i) * sizeof(*at));
 			r->matches[i++] = s;
 			*has_new_local |= s->local;
@@ -165,11 +172,11 @@ static enum apus_dp_verdict apply(const void *context, const uint8_t *payload, s
 	return apus_dp_predicate_eval(context, payload, payload_bytes);
 }
 
-/* Returns true if the filter has changed. */
-static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap)
+static void adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap)
 {
+	apus_dp_reader_count_skipped(r); /* under the previous filter */
 	if (r->config.sink || snap->filter_generation == r->inbox.filter_generation)
-		return false;
+		return;
 	memcpy(r->filter_signature, snap->filter_signature, sizeof(r->filter_signature));
 	apus_dp_inbox_set_filter(&r->inbox, snap->filter ? apply : NULL, snap->filter,
 				 snap->filter_generation);
@@ -182,7 +189,20 @@ static bool adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 		for (struct apus_dp_assembly *a = s->net.assemblies; a; a = a->next)
 			a->sample.arrival.filter_word = APUS_DP_FILTER_UNKNOWN;
 	}
-	return true;
+	r->has_new_filter = true;
+}
+
+/* The end of a match can admit samples of the subscriber's other readers, whose previous filters may be
+ * freed already. */
+static void adopt_group_filters(const struct apus_dp_reader *reader)
+{
+	for (struct apus_dp_reader *r = reader->config.subscriber->first; r; r = r->group_next) {
+		/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
+		const struct apus_dp_reader_snapshot *snap = atomic_load(&r->port.snapshot);
+
+		if (r != reader && snap && snap->generation != r->adopted_generation)
+			adopt_filter(r, snap);
+	}
 }
 
 /* ---- snapshots ------------------------------------------------------------------------------ */
@@ -195,8 +215,11 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 
 	if (!snap || snap->generation == reader->adopted_generation)
 		return;
-	apus_dp_reader_count_skipped(reader); /* under the previous filter */
-	has_new_filter = adopt_filter(reader, snap);
+	if (apus_dp_subscriber_is_ordered(reader->config.subscriber))
+		adopt_group_filters(reader);
+	adopt_filter(reader, snap);
+	has_new_filter = reader->has_new_filter;
+	reader->has_new_filter = false;
 	if (has_new_filter && reader->inbox.watch_list)
 		apus_dp_inbox_post(&reader->inbox,
 				   (struct apus_dp_event){APUS_DP_EVENT_UNWATCH, .at = now});

@@ -182,7 +182,7 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_select *select,
 			    struct apus_mono now, void **users_out, uint32_t max)
 {
-	bool ordered = g->ordered_access && g->access_scope == APUS_SCOPE_GROUP;
+	bool ordered = apus_dp_subscriber_is_ordered(g);
 	uint32_t count = 0;
 	struct apus_dp_reader *r;
 

@@ -21,6 +21,7 @@
 #include <apus/group.h>
 
 #include "base/clock.h"
+#include "dataplane/reader/order.h"
 #include "dataplane/rhc/history.h"
 
 struct apus_dp_worker;
@@ -35,7 +36,14 @@ struct apus_dp_subscriber {
 	uint64_t stamp;        /* of the latest sample of all its readers; starts at 1 */
 	uint64_t frozen;       /* entries above this stamp are not to be seen now; 0: all are */
 	struct apus_dp_reader *first; /* its readers, linked by group_next */
+	struct apus_dp_order_group order;
 };
+
+/** True for ordered access at group scope. NULL is allowed. */
+static inline bool apus_dp_subscriber_is_ordered(const struct apus_dp_subscriber *g)
+{
+	return g && g->ordered_access && g->access_scope == APUS_SCOPE_GROUP;
+}
 
 /** For apus_dp_inbox_options.group_end; context is the reader. */
 bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now);

@@ -67,7 +67,7 @@ static void check_totals(const struct apus_dp_reader *r)
 		held_count += i >= r->config.assembly_max;
 	}
 	APUS_DP_EACH_WRITER (s, r) {
-		held_count += s->net.window.ahead.held_count;
+		held_count += s->net.window.ahead.held_count + s->order.count;
 		assembly_count += s->net.assembly_count;
 	}
 	apus_invariant(assembly_count == used_places);

@@ -25,6 +25,8 @@ dataplane_sources += files(
   'loss.c',
   'nack_frag.c',
   'network.c',
+  'order.c',
+  'order_release.c',
   'reader.c',
   'receive.c',
   'report.c',

@@ -23,6 +23,7 @@
 #include "dataplane/core/watch.h"
 #include "dataplane/reader/durable/state.h"
 #include "dataplane/reader/loss.h"
+#include "dataplane/reader/order.h"
 #include "dataplane/reader/window/window.h"
 #include "dataplane/reader/values.h"
 #include "dataplane/rhc/admit.h"
@@ -103,6 +104,7 @@ struct apus_dp_held {
 	struct apus_dp_arrival arrival; /* points into this record and into its slot */
 	struct apus_dp_marks marks;
 	uint8_t key_hash[16];
+	apus_seq lost_end; /* order.c: of the window, when the sample was next */
 };
 
 /** What a reader tells a writer that sends PINGs; report.c. */
@@ -226,6 +228,7 @@ struct apus_dp_reader_state {
 	struct apus_dp_reader_state *ack_next;   /* in ack_list */
 
 	struct apus_dp_net_in net;
+	struct apus_dp_order_match order;
 };
 
 /** One sample that the application holds. apus_sample.reserved is its token. */
@@ -300,6 +303,7 @@ struct apus_dp_reader {
 	struct apus_dp_reader *group_next; /* in its subscriber's list */
 	uint32_t group_head;               /* scratch of apus_dp_group_list() */
 	int event_fd;                      /* -1 until it is first needed */
+	bool has_new_filter;               /* while its snapshot is applied */
 	bool event_wanted;                 /* the application has the descriptor */
 
 	int last_refusal; /* enum apus_dp_refusal */

@@ -294,9 +294,9 @@ static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_d
 	return APUS_DP_STORED;
 }
 
-enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
-					       struct apus_dp_arrival *a,
-					       struct apus_dp_batch *batch)
+enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *s,
+						   struct apus_dp_arrival *a,
+						   struct apus_dp_batch *batch)
 {
 	struct apus_dp_reader *r = s->reader;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];

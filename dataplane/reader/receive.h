@@ -22,9 +22,9 @@ struct apus_dp_batch {
 void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now);
 /** Takes a change through all steps of its plan. a->slot_ref is a slot with the payload, or APUS_DP_NONE
  *  if the payload is yet to be copied. If it is a slot on return, the caller releases that slot. */
-enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
-					       struct apus_dp_arrival *a,
-					       struct apus_dp_batch *batch);
+enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *s,
+						   struct apus_dp_arrival *a,
+						   struct apus_dp_batch *batch);
 /** Refuses a sample because there is no slot for its payload. Returns APUS_DP_REFUSED. */
 enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *s, apus_seq seq,
 						   bool refused_before);
@@ -32,6 +32,15 @@ enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *
 void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, apus_seq seq,
 				 enum apus_dp_admit_result result, enum apus_dp_refusal refusal,
 				 apus_instance instance);
+
+/** The same for a change that may have to wait for other writers of its publisher. */
+static inline enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_reader_state *s,
+							     struct apus_dp_arrival *a,
+							     struct apus_dp_batch *batch)
+{
+	return APUS_UNLIKELY(s->order.first) ? apus_dp_order_admit(s, a, batch)
+					     : apus_dp_reader_admit_now(s, a, batch);
+}
 
 static APUS_ALWAYS_INLINE void apus_dp_batch_begin(struct apus_dp_reader *r, struct apus_mono now)
 {

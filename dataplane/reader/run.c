@@ -11,7 +11,7 @@
 /* With these steps the stages cannot read a payload, or have no use for it. */
 #define STEPS_OPAQUE (APUS_DP_STEP_SINK | APUS_DP_STEP_CONVERT | APUS_DP_STEP_ADDRESSEE)
 /* With these steps no sample is routine. */
-#define STEPS_SINGLE (STEPS_OPAQUE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET)
+#define STEPS_SINGLE (STEPS_OPAQUE | APUS_DP_STEP_ORDER | APUS_DP_STEP_SET | APUS_DP_STEP_MERGE)
 /* These steps use the cold part of an instance. */
 #define STEPS_COLD (APUS_DP_STEP_RATE | APUS_DP_STEP_LAST_VALUE)
 

@@ -66,6 +66,7 @@ static void plan(struct apus_dp_inbox *inbox, uint32_t slot)
 		      (has_deadline ? APUS_DP_STEP_DEADLINE : 0) |
 		      (inbox->addressees ? APUS_DP_STEP_ADDRESSEE : 0) |
 		      (peer->is_durable ? APUS_DP_STEP_DURABLE : 0) |
+		      (peer->is_merged ? APUS_DP_STEP_MERGE : 0) |
 		      (peer->converts ? APUS_DP_STEP_CONVERT : 0) |
 		      (o->last_value ? APUS_DP_STEP_LAST_VALUE : 0);
 }

@@ -13,6 +13,7 @@
 #include "dataplane/worker/worker.h"
 #include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/log.h"
+#include "dataplane/writer/order.h"
 
 /* Bounds the wait for locks and for room in the histories, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
@@ -144,6 +145,7 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 
 		if (is_first) {
 			apus_dp_writer_release(writer, now);
+			apus_dp_order_tell(writer, now);
 			writer->seq.at_exit = writer->seq.last;
 		}
 		waits |= linger(writer, now) && lingers;

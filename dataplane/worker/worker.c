@@ -10,6 +10,7 @@
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/write_ring.h"
+#include "dataplane/writer/order.h"
 #include "dataplane/writer/writer.h"
 
 #include <errno.h>
@@ -35,6 +36,7 @@ static struct apus_dp_worker *map_worker(bool lazy)
 static const struct apus_dp_upcalls upcalls = {
 	.retry_local = apus_dp_writer_retry_local,
 	.refilter = apus_dp_writer_refilter,
+	.passed_locally = apus_dp_order_passed_locally,
 	.close_batches = apus_dp_writers_close_batches,
 };
 

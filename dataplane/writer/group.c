@@ -11,8 +11,27 @@
 #include "dataplane/writer/group.h"
 #include "dataplane/core/context.h"
 #include "dataplane/writer/internal.h"
+#include "dataplane/writer/order.h"
 
 #include <apus/qos.h>
+
+void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks)
+{
+	struct apus_dp_publisher *g = w->config.publisher;
+
+	if (!g)
+		return;
+	if (apus_dp_publisher_counts(g))
+		marks->group_seq = apus_dp_order_number(w, seq);
+	if (g->coherent_depth == 0)
+		return;
+	if (w->sets.first == 0)
+		w->sets.first = seq;
+	marks->coherent_seq = w->sets.first;
+	if (g->set_first == 0 && apus_dp_publisher_counts(g))
+		g->set_first = marks->group_seq;
+	marks->group_coherent_seq = g->set_first;
+}
 
 /* --- ends of sets -------------------------------------------------------------------------------- */
 
@@ -58,17 +77,19 @@ static void make_marker_room(struct apus_dp_writer *w, struct apus_mono now)
 static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct apus_wall source,
 		    struct apus_mono now)
 {
-	struct apus_dp_publisher *g = w->config.publisher;
+	apus_seq group_seq = 0;
 
 	if (w->sets.marker_count == w->sets.marker_max)
 		make_marker_room(w, now);
+	if (apus_dp_publisher_counts(w->config.publisher))
+		group_seq = apus_dp_order_number(w, w->seq.last + 1);
 	w->sets.markers[w->sets.marker_count++] = (struct apus_dp_marker){
 		.seq = ++w->seq.last,
 		.first = w->sets.first,
 		.source = source,
 		.marks = {.coherent_seq = APUS_WIRE_SEQ_UNKNOWN,
 			  .group_coherent_seq = group_coherent,
-			  .group_seq = apus_dp_publisher_counts(g) ? ++g->group_seq : 0},
+			  .group_seq = group_seq},
 	};
 	w->sets.first = 0;
 	apus_dp_writer_release(w, now);

@@ -8,8 +8,10 @@
 
 #include "base/clock.h"
 #include "base/guid.h"
+#include "dataplane/core/wheel.h"
 
 struct apus_dp_worker;
+struct apus_dp_writer;
 
 struct apus_dp_publisher {
 	uint8_t access_scope; /* enum apus_access_scope */
@@ -20,6 +22,15 @@ struct apus_dp_publisher {
 	apus_seq
 		set_first; /* group number the present set begins with; 0 = nothing written in it */
 	uint32_t suspended; /* suspend calls not resumed yet */
+	/* See order.h. */
+	struct {
+		struct apus_dp_writer *first; /* of the writers that have had an ordered reader */
+		const struct apus_dp_writer *latest; /* has written the latest change… */
+		apus_seq before_latest;              /* …and all behind this group number */
+		struct apus_dp_timer timer;
+		struct apus_mono told_at;
+		int64_t retry_ns;
+	} order;
 };
 
 /** True if the samples of its writers carry group sequence numbers. */

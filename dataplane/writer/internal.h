@@ -215,7 +215,7 @@ void apus_dp_writer_replace(struct apus_dp_writer *w, uint32_t slot);
 /** Frees a place of `detached`. */
 void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx);
 
-/** writer/sets.c: what the publisher has to say of change `seq`; counts it. */
+/** writer/group.c: what the publisher has to say of change `seq`; counts it. */
 void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks);
 /** Makes room for twice as many ends of sets as the history has for samples. Returns 0 or APUS_ENOMEM. */
 int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget);

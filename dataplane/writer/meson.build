@@ -8,6 +8,7 @@ dataplane_sources += files(
   'filter.c',
   'group.c',
   'hold.c',
+  'order.c',
   'owing.c',
   'plan.c',
   'repeat.c',

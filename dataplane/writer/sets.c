@@ -1,24 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a writer keeps of coherent sets: the inline QoS of their samples, and their ends. See group.c. */
+/* What a writer keeps of coherent sets: their ends. See group.c. */
 #include "dataplane/writer/internal.h"
-
-void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks)
-{
-	struct apus_dp_publisher *g = w->config.publisher;
-
-	if (!g)
-		return;
-	if (apus_dp_publisher_counts(g))
-		marks->group_seq = ++g->group_seq;
-	if (g->coherent_depth == 0)
-		return;
-	if (w->sets.first == 0)
-		w->sets.first = seq;
-	marks->coherent_seq = w->sets.first;
-	if (g->set_first == 0 && apus_dp_publisher_counts(g))
-		g->set_first = marks->group_seq;
-	marks->group_coherent_seq = g->set_first;
-}
 
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to)

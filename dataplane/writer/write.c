@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The general path of a write, which checks the limits and grants the credit; see write.h. */
 #include "dataplane/writer/write.h"
+#include "dataplane/writer/order.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
 #include "wire/cdr/program.h"
@@ -112,8 +113,10 @@ static bool evict_others(struct apus_dp_cache *c, uint32_t idx, apus_seq acked)
 static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono now)
 {
 	apus_dp_writer_purge(w, now);
-	if (!has_room(w, idx))
+	if (!has_room(w, idx)) {
+		apus_dp_order_serve_others(w, now);
 		apus_dp_writer_serve(w, now);
+	}
 	if (!has_room(w, idx) && w->readers.shm_count)
 		apus_dp_writer_look_at_shm(w, now);
 	while (!has_room(w, idx))

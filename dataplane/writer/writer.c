@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer's life and the timers that tend its history; see writer.h. */
 #include "dataplane/writer/send/sender.h"
+#include "dataplane/writer/order.h"
 
 #include <apus/participant.h>
 
@@ -85,6 +86,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 		&writer->waiting.stream.timer, &writer->timers.gap,   &writer->timers.hold,
 		&writer->timers.shm,           &writer->timers.slice, &writer->timers.reach};
 
+	apus_dp_order_leave(writer, now);
 	apus_dp_writer_send_rest(writer, now);
 	APUS_DP_EACH_MATCH (s, writer) {
 		apus_dp_writer_skip_to(s, writer->seq.sent);

@@ -185,6 +185,8 @@ local submessages = {
     [0x93] = {name = "PROBE", flag("probe.echo", "Echo"), reader, writer, int64("probe.token", "Token")},
     [0x94] = {name = "COPY", flag("copy.network", "Network"), flag("copy.sparse", "Only some copies", 0x04),
         uint32("copy.flow", "Flow"), uint32("copy.number", "Datagram number")},
+    [0x95] = {name = "PROGRESS", flag("progress.request", "Request"), reader, writer,
+        int64("progress.seq", "Sequence number"), int64("progress.group_seq", "Group sequence number")},
     [0xa0] = {name = "BATCH", samples},
 }
 

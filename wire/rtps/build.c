@@ -512,6 +512,21 @@ int apus_wire_probe(struct apus_wire_builder *b, const struct apus_wire_probe *p
 	return 0;
 }
 
+int apus_wire_progress(struct apus_wire_builder *b, const struct apus_wire_progress *progress)
+{
+	struct apus_wire_sink w =
+		reserve(b, APUS_WIRE_PROGRESS, (uint8_t)(progress->is_request << 1),
+			APUS_WIRE_PROGRESS_BYTES - APUS_WIRE_SUBHEADER_BYTES, 0);
+
+	if (w.failed)
+		return APUS_ELIMIT;
+	sink_eid(&w, progress->reader);
+	sink_eid(&w, progress->writer);
+	sink_seq(&w, progress->seq);
+	sink_seq(&w, progress->group_seq);
+	return 0;
+}
+
 void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy)
 {
 	const uint8_t head[] = {APUS_WIRE_COPY,

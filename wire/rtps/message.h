@@ -45,10 +45,11 @@ enum apus_wire_id {
 	APUS_WIRE_ROOM = 0x80,  /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
 	APUS_WIRE_TALLY = 0x90, /**< Apus only; Wireshark takes 0x81 for RTI's, from any vendor */
 	APUS_WIRE_PING = 0x91,  /**< Apus only */
-	APUS_WIRE_REPORT = 0x92, /**< Apus only: stands in the place of a ROOM */
-	APUS_WIRE_PROBE = 0x93,  /**< Apus only */
-	APUS_WIRE_COPY = 0x94,   /**< Apus only: the first submessage, if any */
-	APUS_WIRE_BATCH = 0xa0,  /**< Apus only; see batch.h */
+	APUS_WIRE_REPORT = 0x92,   /**< Apus only: stands in the place of a ROOM */
+	APUS_WIRE_PROBE = 0x93,    /**< Apus only */
+	APUS_WIRE_COPY = 0x94,     /**< Apus only: the first submessage, if any */
+	APUS_WIRE_PROGRESS = 0x95, /**< Apus only */
+	APUS_WIRE_BATCH = 0xa0,    /**< Apus only; see batch.h */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
@@ -59,6 +60,7 @@ enum apus_wire_id {
 #define APUS_WIRE_TALLY_BYTES     68
 #define APUS_WIRE_PING_BYTES      44
 #define APUS_WIRE_PROBE_BYTES     20
+#define APUS_WIRE_PROGRESS_BYTES  28
 #define APUS_WIRE_COPY_BYTES      12
 #define APUS_WIRE_REPORT_BYTES    36 /* without its ranges and arrival time */
 #define APUS_WIRE_RANGE_BYTES     16
@@ -266,6 +268,13 @@ struct apus_wire_probe {
 	bool is_echo;
 };
 
+/** PROGRESS: the writer's changes behind `seq` have group sequence numbers above `group_seq`. */
+struct apus_wire_progress {
+	struct apus_eid reader, writer;
+	apus_seq seq, group_seq;
+	bool is_request; /**< the reader asks for one, and both numbers are 0 */
+};
+
 /** COPY: this datagram is sent on two networks. */
 struct apus_wire_copy {
 	uint32_t flow, number;
@@ -360,6 +369,7 @@ struct apus_wire_submessage {
 		struct apus_wire_tally tally;
 		struct apus_wire_ping ping;
 		struct apus_wire_probe probe;
+		struct apus_wire_progress progress;
 		struct apus_wire_copy copy;
 	};
 };
@@ -542,6 +552,8 @@ int apus_wire_tally(struct apus_wire_builder *b, const struct apus_wire_tally *t
 
 int apus_wire_ping(struct apus_wire_builder *b, const struct apus_wire_ping *ping);
 int apus_wire_probe(struct apus_wire_builder *b, const struct apus_wire_probe *probe);
+/** Appends a PROGRESS. */
+int apus_wire_progress(struct apus_wire_builder *b, const struct apus_wire_progress *progress);
 /** Writes a whole COPY submessage. */
 void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy);
 

@@ -362,6 +362,16 @@ static bool parse_ping(struct apus_wire_cursor *r, struct apus_wire_ping *p)
 	return !r->failed && (p->fragments == 0 || apus_wire_seq_is_valid(p->seq));
 }
 
+static bool parse_progress(uint8_t flags, struct apus_wire_cursor *r, struct apus_wire_progress *p)
+{
+	p->reader = take_eid(r);
+	p->writer = take_eid(r);
+	p->seq = take_seq(r);
+	p->group_seq = take_seq(r);
+	p->is_request = flags >> 1 & 1;
+	return !r->failed && p->seq >= 0 && p->group_seq >= 0;
+}
+
 static bool parse_probe_or_copy(struct apus_wire_cursor *r, struct apus_wire_submessage *s)
 {
 	if (s->id == APUS_WIRE_COPY) {
@@ -603,6 +613,10 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 	case APUS_WIRE_COPY:
 		return state->vendor == APUS_WIRE_VENDOR
 			       ? malformed_unless(parse_probe_or_copy(r, s))
+			       : APUS_WIRE_SKIP;
+	case APUS_WIRE_PROGRESS:
+		return state->vendor == APUS_WIRE_VENDOR
+			       ? malformed_unless(parse_progress(s->flags, r, &s->progress))
 			       : APUS_WIRE_SKIP;
 	case APUS_WIRE_PING:
 		s->ping.is_sole = s->flags & FLAG_FINAL;

@@ -35,6 +35,8 @@ enum apus_wire_feature {
 	APUS_WIRE_FEATURE_GROUP_MODES = 1 << 12,
 	/** Its readers tell a feed what they have, and take the notes of <apus/store.h> on ranges. */
 	APUS_WIRE_FEATURE_RECEIVED_RANGES = 1 << 17,
+	/** Its writers tell ordered subscribers their progress; see dataplane/writer/order.h. */
+	APUS_WIRE_FEATURE_PROGRESS = 1 << 20,
 };
 
 /** The features of this release. */
@@ -42,7 +44,8 @@ enum apus_wire_feature {
 	((uint32_t)APUS_WIRE_FEATURE_NAT | APUS_WIRE_FEATURE_REPORTS | APUS_WIRE_FEATURE_PROBES | \
 	 APUS_WIRE_FEATURE_BATCHES | APUS_WIRE_FEATURE_WATCH_LISTS |                              \
 	 APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS | APUS_WIRE_FEATURE_QUESTIONS |                    \
-	 APUS_WIRE_FEATURE_GROUP_MODES | APUS_WIRE_FEATURE_RECEIVED_RANGES)
+	 APUS_WIRE_FEATURE_GROUP_MODES | APUS_WIRE_FEATURE_PROGRESS |                             \
+	 APUS_WIRE_FEATURE_RECEIVED_RANGES)
 
 /** An ACKNACK to this vendor-specific writer is a NAT keep-alive. Its count is the sender's own port. */
 #define APUS_WIRE_EID_KEEPALIVE 0x004e4143u

@@ -53,7 +53,9 @@ static struct apus_ctl_endpoint *local_end(const struct apus_participant *p,
 static bool may_idle(const struct apus_ctl_endpoint *local, const struct apus_ctl_endpoint *remote,
 		     const struct apus_ctl_shm_peer *peer)
 {
-	if (!idle_of(local)->is_allowed)
+	/* An ordered subscriber must know of a writer before that writer has samples. */
+	if (!idle_of(local)->is_allowed ||
+	    apus_ctl_endpoint_is_ordered(local->is_writer ? remote : local))
 		return false;
 	if (local->is_writer)
 		return true;

@@ -95,6 +95,8 @@ static void read_page(struct apus_dp_shm_in *end, struct apus_mono now)
 		end->assertions = assertions;
 		apus_dp_reader_assert_writer(end->state, now);
 	}
+	if (APUS_UNLIKELY(end->state->reader->config.subscriber) && end->state->order.first)
+		apus_dp_order_wake(end->state, now);
 }
 
 static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_dp_shm_bitmap *b,

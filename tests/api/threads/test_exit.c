@@ -50,7 +50,8 @@ static int run_job(char **argv)
 		if (pair_write(&own, x) != 0)
 			return 1;
 	if (strcmp(argv[4], "thread") == 0)
-		return pthread_create(&thread, NULL, write_for_ever, NULL) || pthread_detach(thread);
+		return pthread_create(&thread, NULL, write_for_ever, NULL) ||
+		       pthread_detach(thread);
 	if (strcmp(argv[4], "signal") == 0) {
 		signal(SIGUSR1, exit_at_once);
 		apus_dp_writer_turn(own.writer);

@@ -18,14 +18,15 @@ sys.path.insert(0, str(ROOT / "tests/interop"))
 from lib import capture  # noqa: E402
 
 EXPECTED = {
-    "submessage": "COPY,ROOM,REPORT,PING,PROBE,TALLY,BATCH",
-    "reader": ",".join(["0x00000107"] * 4), "writer": ",".join(["0x00000202"] * 4),
+    "submessage": "COPY,ROOM,REPORT,PING,PROBE,PROGRESS,TALLY,BATCH",
+    "reader": ",".join(["0x00000107"] * 5), "writer": ",".join(["0x00000202"] * 5),
     "copy.flow": "21", "copy.number": "22", "copy.network": "1", "copy.sparse": "1", "room": "33,33",
     "missing.seq": "41,44", "missing.fragment": "0,3", "missing.count": "2,4",
     "checkpoint.stamp": "51,61", "checkpoint.bytes": "52,62", "checkpoint.samples": "53,63",
     "report.arrival": "56",
     "report.kept": "54", "report.buffer": "55", "report.answer": "1", "ping.seq": "64", "ping.fragments": "65",
     "probe.token": "5000000000", "probe.echo": "1",
+    "progress.seq": "81", "progress.group_seq": "82", "progress.request": "1",
     "tally.end": "75", "tally.passed": "74", "tally.applied_from": "73", "tally.first": "72", "tally.age": "71",
     "tally.signature": "07" + "00" * 15, "tally.final": "1",
     "batch.count": "4", "batch.protected": "", "gap.count": "2", "gap.reason": "2",

@@ -52,6 +52,7 @@ int main(void)
 	apus_wire_acknack(&b, &ack);
 	apus_wire_ping(&b, &(struct apus_wire_ping){reader, writer, {61, 62, 63}, 64, 65});
 	apus_wire_probe(&b, &(struct apus_wire_probe){reader, writer, 5000000000, true});
+	apus_wire_progress(&b, &(struct apus_wire_progress){reader, writer, 81, 82, true});
 	apus_wire_tally(&b,
 			&(struct apus_wire_tally){reader, writer, 75, 74, 73, {7}, true, 72, 71});
 	put_batch(&b);

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The progress of a publisher's writers; see order.h. */
+#include "dataplane/writer/order.h"
+
+#include "dataplane/writer/log.h"
+#include "dataplane/writer/send/sender.h"
+
+/* A publisher tells at most this often. The last samples of a burst can wait so long at a subscriber. */
+#define INTERVAL_NS (250 * APUS_NS_PER_US)
+/* The interval doubles up to this while a reader in shared memory is behind. */
+#define RETRY_MAX_NS (32 * APUS_NS_PER_MS)
+
+/* The changes behind seq.handed have higher group numbers than this. */
+static apus_seq progress_of(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_writer_order *o = &w->order;
+
+	if (o->newest_seq <= w->seq.handed)
+		return w->config.publisher->group_seq;
+	/* A write may hand over what is held after its own change has got a number. */
+	return o->newest_seq == w->seq.handed + 1 ? o->newest_group_seq - 1 : o->before_held;
+}
+
+/* The latest change of another writer waits until this writer has passed the number before it. */
+static apus_seq needed_of(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_publisher *g = w->config.publisher;
+
+	return (g->order.latest == w ? g->order.before_latest : g->group_seq) - 1;
+}
+
+static void send_progress(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	if (!s->net.addr.family)
+		return;
+	(void)apus_wire_progress(
+		apus_dp_out_at(&w->worker->out, &s->net.addr, &s->prefix, APUS_WIRE_PROGRESS_BYTES),
+		&(struct apus_wire_progress){apus_guid_eid(&s->guid), w->eid, w->seq.handed,
+					     progress_of(w)});
+	w->worker->out.is_urgent = true;
+}
+
+/* Returns false if the reader has yet to be told enough. */
+static bool tell(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	const apus_seq progress = progress_of(w);
+
+	if (!s->match->wants_progress || s->host.local || s->told_group_seq >= needed_of(w))
+		return true;
+	if (s->host.behind || progress <= s->told_group_seq)
+		return false;
+	s->told_group_seq = progress;
+	if (s->host.shm) {
+		/* Release: pairs with passed_by() in reader/order.c, and publishes the log's records. */
+		apus_shm_store(&s->host.shm->page->passed, (uint64_t)progress, release);
+		apus_dp_shm_out_wake(s->host.shm);
+	} else if (!s->net.awaited && !s->demoted) {
+		send_progress(w, s);
+	}
+	return progress >= needed_of(w);
+}
+
+void apus_dp_order_tell(struct apus_dp_writer *w, struct apus_mono now)
+{
+	struct apus_dp_publisher *g = w->config.publisher;
+	bool is_done = true;
+
+	if (!g || !g->order.first)
+		return;
+	for (struct apus_dp_writer *member = g->order.first; member; member = member->order.next)
+		APUS_DP_EACH_MATCH (s, member)
+			is_done &= tell(member, s);
+	g->order.told_at = now;
+	if (is_done)
+		return;
+	g->order.retry_ns = apus_seq_min(2 * g->order.retry_ns + INTERVAL_NS, RETRY_MAX_NS);
+	apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer,
+			     apus_mono_add(now, g->order.retry_ns));
+}
+
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	apus_dp_order_tell(
+		APUS_CONTAINER_OF(timer, struct apus_dp_publisher, order.timer)->order.first, now);
+}
+
+apus_seq apus_dp_order_number(struct apus_dp_writer *w, apus_seq seq)
+{
+	struct apus_dp_publisher *g = w->config.publisher;
+	const struct apus_mono now = w->worker->clock.told;
+	const struct apus_mono due = apus_mono_add(g->order.told_at, INTERVAL_NS);
+
+	if (g->order.latest != w)
+		g->order.before_latest = g->group_seq;
+	g->order.latest = w;
+	w->order.before_held = progress_of(w);
+	w->order.newest_seq = seq;
+	w->order.newest_group_seq = ++g->group_seq;
+	g->order.retry_ns = 0;
+	if (!apus_mono_before(now, due))
+		apus_dp_order_tell(w, now);
+	else if (g->order.first)
+		apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, due);
+	return g->group_seq;
+}
+
+/* A reader may be new, or may have another route. */
+void apus_dp_order_adopt(struct apus_dp_writer *w, struct apus_mono now)
+{
+	struct apus_dp_publisher *g = w->config.publisher;
+
+	if (!g || !apus_dp_publisher_counts(g))
+		return;
+	APUS_DP_EACH_MATCH (s, w) {
+		s->told_group_seq = 0;
+		if (!s->match->wants_progress || s->host.local)
+			continue;
+		if (!w->order.is_listed)
+			APUS_LIST_PUSH(g->order.first, w, order.next);
+		w->order.is_listed = true;
+		g->order.timer.fn = on_timer;
+		apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, now);
+	}
+}
+
+void apus_dp_order_serve_others(struct apus_dp_writer *w, struct apus_mono now)
+{
+	const struct apus_dp_publisher *g = w->config.publisher;
+
+	if (!g || !g->ordered_access || !apus_dp_publisher_counts(g))
+		return;
+	for (uint32_t i = 0; i < w->worker->writers.count; i++) {
+		struct apus_dp_writer *other = w->worker->writers.at[i].endpoint;
+
+		if (other->config.publisher == g && other->seq.handed < other->seq.last)
+			apus_dp_writer_serve(other, now);
+	}
+}
+
+void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)
+{
+	struct apus_dp_publisher *g = w->config.publisher;
+
+	if (!g)
+		return;
+	apus_dp_order_tell(w, now);
+	APUS_LIST_REMOVE(g->order.first, w, order.next);
+	if (g->order.latest == w)
+		g->order.latest = NULL;
+	if (!g->order.first)
+		apus_dp_wheel_cancel(&w->worker->wheel, &g->order.timer);
+}
+
+bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
+			  struct apus_mono now)
+{
+	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
+
+	if (!s || !w->order.is_listed || !s->match->wants_progress || !apus_dp_sends_acknacks(s))
+		return false;
+	/* The reader may have lost a GAP, which the writer does not repeat by itself. */
+	if (!s->net.awaited)
+		apus_dp_writer_heartbeat(w, s, 0, now);
+	send_progress(w, s);
+	return true;
+}
+
+apus_seq apus_dp_order_passed_locally(struct apus_dp_writer *w, const struct apus_dp_reader *reader)
+{
+	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &reader->config.guid);
+
+	return w->config.publisher && !(s && s->host.behind) ? progress_of(w) : 0;
+}

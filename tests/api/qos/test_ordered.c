@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ordered access at group scope, on every route. The simulator adds loss, crashes and other vendors. */
+#include "tests/api/support/route_pair.h"
+
+#include <apus/group.h>
+
+#define WRITERS 4
+#define READERS 3
+#define COUNT   600
+
+/* Two writers share a topic, and the last writer stays quiet. */
+static const int topic_of[WRITERS] = {0, 1, 1, 2};
+static const char *const topics[READERS] = {"Orders", "Cancels", "Quiet"};
+
+struct group {
+	struct route_pair route;
+	struct apus_publisher *publisher;
+	struct apus_subscriber *subscriber;
+	struct apus_writer *writers[WRITERS];
+	struct apus_reader *readers[READERS];
+	int32_t written, last_taken, wanted, taken;
+	bool is_filtered;
+};
+
+struct setup {
+	uint32_t max_samples; /* of each reader */
+	uint32_t max_written; /* max_samples of each writer */
+	uint32_t batch_bytes; /* of the first writer */
+	bool is_filtered, is_coherent;
+};
+
+static void open_group(struct group *g, enum route route, struct setup setup)
+{
+	struct apus_group_options options = {APUS_SCOPE_GROUP, setup.is_coherent, true};
+	struct apus_qos qos;
+
+	*g = (struct group){.is_filtered = setup.is_filtered};
+	route_open(&g->route, route, 10, (const char *const[]){"writer.linger", "0ns", NULL});
+	assert_int_equal(apus_publisher_create(g->route.w, &options, &g->publisher), 0);
+	options.worker_idx = g->route.worker_idx;
+	assert_int_equal(apus_subscriber_create(g->route.r, &options, &g->subscriber), 0);
+	for (int i = 0; i < WRITERS; i++) {
+		const struct apus_endpoint_options o = {.topic = topics[topic_of[i]],
+							.type = &apus_shape_type,
+							.qos = &qos,
+							.publisher = g->publisher};
+
+		apus_qos_writer_default(&qos);
+		qos.history = APUS_KEEP_ALL;
+		qos.max_samples = qos.max_samples_per_instance = setup.max_written;
+		qos.max_blocking_ns = 0;
+		qos.batch_bytes = i == 0 ? setup.batch_bytes : 0;
+		qos.batch_delay_ns = qos.batch_bytes ? 3600 * SEC : 0;
+		assert_int_equal(apus_writer_create(g->route.w, &o, &g->writers[i]), 0);
+	}
+	for (int i = 0; i < READERS; i++) {
+		const struct apus_endpoint_options o = {.topic = topics[i],
+							.type = &apus_shape_type,
+							.qos = &qos,
+							.subscriber = g->subscriber,
+							.worker_idx = g->route.worker_idx,
+							.filter_expression =
+								setup.is_filtered ? "y = 0" : NULL};
+
+		apus_qos_reader_default(&qos);
+		qos.reliability = APUS_RELIABLE;
+		qos.history = APUS_KEEP_ALL;
+		qos.max_samples = qos.max_samples_per_instance = setup.max_samples;
+		assert_int_equal(apus_reader_create(g->route.r, &o, &g->readers[i]), 0);
+	}
+	for (int i = 0; i < WRITERS; i++)
+		route_match(&g->route, g->writers[i], 1, g->readers[topic_of[i]],
+			    1 + (topic_of[i] == 1));
+}
+
+/* `x` counts the publisher's samples. The filter rejects runs of them. */
+static void write_one(struct group *g, int writer)
+{
+	const int32_t x = ++g->written;
+	const struct apus_shape shape = {"RED", .x = x, .y = x % 7 / 4};
+
+	assert_int_equal(apus_write(g->writers[writer], &shape), 0);
+	g->wanted += !g->is_filtered || shape.y == 0;
+}
+
+static void write_mixed(struct group *g, int count)
+{
+	for (int i = 0; i < count; i++)
+		write_one(g, g->written * g->written % 11 % 3);
+}
+
+static void take_listed(struct group *g)
+{
+	struct apus_reader *list[16];
+	int count;
+
+	assert_int_equal(apus_subscriber_begin_access(g->subscriber), 0);
+	count = apus_subscriber_readers(g->subscriber, NULL, list, 16);
+	for (int i = 0; i < count; i++) {
+		struct apus_sample_info info;
+		struct apus_shape shape;
+
+		assert_int_equal(apus_take_next(list[i], &shape, &info, NULL), 1);
+		if (!info.valid_data)
+			continue;
+		assert_in_range(shape.x, g->last_taken + 1, g->written);
+		g->last_taken = shape.x;
+		g->taken++;
+	}
+	assert_int_equal(apus_subscriber_end_access(g->subscriber), 0);
+}
+
+static void take_all(struct group *g)
+{
+	for (const int64_t end = route_now() + 60 * SEC; g->taken < g->wanted; take_listed(g)) {
+		assert_true(route_now() < end);
+		if (!route_poll(&g->route))
+			usleep(50);
+	}
+}
+
+static void close_group(struct group *g)
+{
+	for (int i = 0; i < READERS; i++) {
+		struct apus_lost_status lost;
+
+		assert_true(apus_reader_lost_status(g->readers[i], NULL, &lost) >= 0);
+		assert_int_equal(lost.total, 0);
+	}
+	route_close(&g->route);
+}
+
+static void run_burst(struct setup setup)
+{
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route, setup);
+		write_mixed(&g, COUNT);
+		take_all(&g);
+		close_group(&g);
+	}
+}
+
+static void a_burst_keeps_its_order(void **state)
+{
+	(void)state;
+	run_burst((struct setup){0});
+}
+
+static void filtered_and_quiet_writers_hold_nothing_up(void **state)
+{
+	(void)state;
+	run_burst((struct setup){.is_filtered = true});
+}
+
+static void full_histories_do_not_deadlock(void **state)
+{
+	(void)state;
+	run_burst((struct setup){.max_samples = 1});
+	run_burst((struct setup){.max_samples = 5, .is_filtered = true});
+}
+
+static void later_samples_wait_for_a_batch(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route, (struct setup){.batch_bytes = 60000});
+		write_one(&g, 1);
+		write_one(&g, 0);
+		for (int i = 0; i < COUNT; i++)
+			write_one(&g, 1 + i % 2);
+		route_settle(&g.route);
+		take_listed(&g);
+		assert_in_range(g.taken, 0, 1);
+		assert_int_equal(apus_writer_flush(g.writers[0]), 0);
+		take_all(&g);
+		close_group(&g);
+	}
+}
+
+static void a_full_writer_does_not_wait_for_a_suspended_one(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route, (struct setup){.max_written = 4});
+		assert_int_equal(apus_publisher_suspend(g.publisher), 0);
+		for (int i = 0; i < 5; i++)
+			write_one(&g, i > 0);
+		/* Only a reader of the same worker makes room at once. The sample stays held then. */
+		(void)apus_write(g.writers[1], &(struct apus_shape){"RED"});
+		take_all(&g);
+		route_close(&g.route);
+	}
+}
+
+static void a_departed_writer_holds_nothing_up(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route, (struct setup){0});
+		/* The deletion discards this sample, so its number never comes. */
+		assert_int_equal(apus_publisher_suspend(g.publisher), 0);
+		write_one(&g, 3);
+		g.wanted--;
+		write_mixed(&g, 50);
+		apus_writer_destroy(g.writers[3]);
+		assert_int_equal(apus_publisher_resume(g.publisher), 0);
+		take_all(&g);
+		route_close(&g.route);
+	}
+}
+
+static void coherent_sets_pass_the_merge(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route, (struct setup){.is_coherent = true});
+		for (int i = 0; i < 20; i++) {
+			assert_int_equal(apus_publisher_begin_coherent(g.publisher), 0);
+			for (int k = 0; k < 6; k++)
+				write_one(&g, k % 2);
+			assert_int_equal(apus_publisher_end_coherent(g.publisher), 0);
+			write_mixed(&g, i % 4);
+		}
+		take_all(&g);
+		close_group(&g);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_burst_keeps_its_order),
+		cmocka_unit_test(filtered_and_quiet_writers_hold_nothing_up),
+		cmocka_unit_test(full_histories_do_not_deadlock),
+		cmocka_unit_test(later_samples_wait_for_a_batch),
+		cmocka_unit_test(a_full_writer_does_not_wait_for_a_suspended_one),
+		cmocka_unit_test(a_departed_writer_holds_nothing_up),
+		cmocka_unit_test(coherent_sets_pass_the_merge),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
