@@ -15,6 +15,8 @@
 #define SECURE_EVERY 8
 /* So does one that keeps a path full for seconds. */
 #define SATURATED_EVERY 16
+/* The topics of such a scene have ordered access at group scope. */
+#define ORDERED_EVERY 11
 /* Payload bytes of one writer. This keeps a seed cheap. */
 #define VOLUME_BYTES 600000
 
@@ -195,7 +197,9 @@ static void draw_topic(void)
 	if (with(TIME_LIMITS, 25))
 		span("lifespan",
 		     t.bytes < 5000 && chance(60) && !draw.is_real ? 200 * MS : 2 * SECOND);
-	t.is_coherent = with(SETS, t.depth ? 10 : 30);
+	if (draw.is_ordered)
+		word("ordered=1");
+	t.is_coherent = !draw.is_ordered && with(SETS, t.depth ? 10 : 30);
 	if (t.is_coherent)
 		word("coherent=1");
 	if (t.bytes < 5000 && with(LIMITS, 40))
@@ -301,7 +305,7 @@ static void draw_mixed(void)
 		if (draw.is_secure)
 			number("enclave", below(2));
 	}
-	for (int64_t i = PICK(1, 1, 1, 2, 3); i > 0; i--)
+	for (int64_t i = PICK(1, 1, 1, 2, 3) + 2 * draw.is_ordered; i > 0; i--)
 		draw_topic();
 	if (chance(12))
 		draw_service();
@@ -321,6 +325,7 @@ void scene_draw(uint64_t seed, bool is_real, uint32_t networks, char *text_out, 
 	draw = (struct draw){.random = mix(seed),
 			     .out = fmemopen(text_out, text_bytes, "w"),
 			     .is_real = is_real,
+			     .is_ordered = seed % ORDERED_EVERY == 5,
 			     .is_secure = keystore_exists && seed % SECURE_EVERY == 0};
 	if (!draw.out)
 		die("no memory");

@@ -34,7 +34,7 @@ extern struct draw {
 	uint64_t random;
 	uint32_t networks; /* a bit for each enum network_kind of this scene */
 	FILE *out;
-	bool is_real, is_secure, has[FEATURES];
+	bool is_real, is_secure, is_ordered, has[FEATURES];
 	int64_t span_ns, node_count;
 	int64_t crashed, crash_ns; /* -1: no node crashes */
 	bool restarts;             /* as node number node_count */

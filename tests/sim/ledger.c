@@ -27,9 +27,13 @@ static size_t lay_out(char *base)
 		int64_t *times = carve(base, &used, w->preload + w->count + PROBES_MAX, 8);
 		bool *sets =
 			carve(base, &used, w->preload + w->count + PROBES_MAX + 1, sizeof(bool));
+		struct span *spans =
+			carve(base, &used, w->ordered * (w->preload + w->count + PROBES_MAX),
+			      sizeof(*spans));
 
 		if (base)
 			*record_of(w) = (struct record){.begun_ns = times,
+							.spans = spans,
 							.first_probe = NEVER,
 							.continues_set = sets,
 							.open_set = NEVER};

@@ -81,6 +81,10 @@ struct record {
 	int64_t acknowledged;
 	bool *continues_set; /* by index: the sample is in the coherent set of the one before */
 	_Atomic int64_t open_set; /* the first index of a set that has not ended, or NEVER */
+	/* By index, with ordered access: the node's `ticks` before and after the write. */
+	struct span {
+		_Atomic int64_t begin, end;
+	} * spans;
 	/* Readers. */
 	struct pair *pairs;     /* see pair_of() */
 	_Atomic bool *is_alive; /* by key, as the latest take has shown it */
@@ -91,6 +95,9 @@ struct record {
 	struct traffic traffic;
 	/* Nodes; only the virtual world counts them. */
 	int64_t packets, calls, foreign_bytes;
+	/* Nodes with ordered access. */
+	_Atomic int64_t ticks;
+	int64_t latest_taken[NODES_MAX]; /* by a publisher's node: the highest `begin` taken here */
 };
 
 struct ledger {

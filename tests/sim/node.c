@@ -31,7 +31,30 @@ struct actor {
 	struct sample *sample;
 	char topic[16];
 	struct apus_publisher *publisher; /* of a writer of coherent sets */
+	struct groups *groups;            /* with ordered access, or else NULL */
+	struct apus_reader *reader;       /* while it is in those */
 };
+
+/* A node's publisher and subscriber with ordered access. The thread of any reader takes the subscriber's
+ * next sample, so the lock protects the actors and the records of all those readers. */
+struct groups {
+	struct apus_publisher *publisher;
+	struct apus_subscriber *subscriber;
+	pthread_mutex_t lock;
+	struct actor *actors;
+};
+
+static void lock_groups(const struct actor *a)
+{
+	if (a->groups)
+		pthread_mutex_lock(&a->groups->lock);
+}
+
+static void unlock_groups(const struct actor *a)
+{
+	if (a->groups)
+		pthread_mutex_unlock(&a->groups->lock);
+}
 
 static void must(const struct item *item, int64_t result)
 {
@@ -84,7 +107,7 @@ static struct apus_endpoint_options endpoint_options(const struct actor *a, stru
 		.topic = a->topic,
 		.type = sample_type(item->parent),
 		.qos = qos,
-		.worker_idx = (uint32_t)item->parent->idx %
+		.worker_idx = (uint32_t)(item->ordered ? 0 : item->parent->idx) %
 			      apus_participant_worker_count(a->participant)};
 }
 
@@ -166,6 +189,8 @@ static bool write_next(struct actor *a, struct apus_writer *writer, int64_t unti
 	sample_fill(item, index, a->sample);
 	a->record->begun_ns[index] = now();
 	a->record->continues_set[index] = index > a->record->open_set;
+	if (item->ordered)
+		a->record->spans[index].begin = ++record_of(node_of(item))->ticks;
 	a->record->begun = index + 1;
 	do {
 		pay_for_call(item, sample_bytes(item, index));
@@ -174,6 +199,8 @@ static bool write_next(struct actor *a, struct apus_writer *writer, int64_t unti
 		 (!item->depth || world_is_real));
 	check(CALLS, rc == 0 || (rc == APUS_ETIMEDOUT && !item->depth), item, "%s",
 	      apus_last_error(rc));
+	if (item->ordered && rc == 0)
+		a->record->spans[index].end = ++record_of(node_of(item))->ticks;
 	a->record->begun = a->record->written = index + (rc == 0);
 	a->record->continues_set[index] &= rc == 0;
 	if (rc == 0 && item->deadline != NEVER)
@@ -274,7 +301,9 @@ static void run_writer(struct actor *a)
 	qos.transport_priority = (int32_t)item->priority;
 	qos.batch_bytes = (uint32_t)item->batch;
 	qos.batch_delay_ns = item->batch_delay;
-	if (item->coherent) {
+	if (item->ordered) {
+		endpoint.publisher = a->groups->publisher;
+	} else if (item->coherent) {
 		const struct apus_group_options group = {APUS_SCOPE_TOPIC, true,
 							 .worker_idx = endpoint.worker_idx};
 
@@ -393,35 +422,68 @@ static int64_t wall_ns(void)
 	return time.tv_sec * SECOND + time.tv_nsec;
 }
 
-static void take_or_wait(struct actor *a, struct apus_reader *reader, int64_t until_ns)
+/* Returns the result of the take. *is_valid_out says whether the sample had data. */
+static int take(struct actor *a, bool *is_valid_out)
 {
 	struct apus_sample_info info;
-	struct apus_lost_status lost;
 	const int64_t expired_ns = a->item->lifespan == NEVER || world_is_real
 					   ? INT64_MIN
 					   : wall_ns() - a->item->lifespan - CLOCK_SLACK_NS;
-	const int rc = apus_take_next(reader, a->sample, &info, NULL);
-	const int64_t left_ns = until_ns - now();
+	const int rc = apus_take_next(a->reader, a->sample, &info, NULL);
 
 	check(CALLS, rc >= 0, a->item, "%s", apus_last_error(rc));
 	pay_for_call(a->item, rc > 0 ? a->item->size : 0);
 	if (rc > 0 && check(CONTENT, a->sample->key <= a->item->keys, a->item, "a key is wrong"))
 		a->record->is_alive[a->sample->key] = info.instance_state == APUS_STATE_ALIVE;
-	if (rc > 0 && info.valid_data) {
+	*is_valid_out = rc > 0 && info.valid_data;
+	if (*is_valid_out) {
 		check(LIFESPANS, info.source_time_ns >= expired_ns, a->item,
 		      "sample %u has expired", a->sample->index);
 		deliver(a, &info);
-		if (a->item->take > MS)
-			world_await(PROBING, MIN(now() + a->item->take, a->item->leave));
-		else
-			world_spend(a->item->take);
-	} else if (rc == 0) {
-		if (ledger->phase >= PROBING && apus_reader_lost_status(reader, NULL, &lost) >= 0)
-			a->record->lost = (int64_t)lost.total + is_planted(LOSS_COUNTS);
-		if (ledger->phase == RESTING)
-			read_deadlines(a->item, NULL, reader);
-		apus_reader_wait(reader, MAX(MIN(left_ns, GLANCE_NS), 0));
 	}
+	return rc;
+}
+
+/* The actor whose reader has the subscriber's next sample, or NULL. */
+static struct actor *next_in_order(const struct actor *a)
+{
+	struct actor *owner = a->groups->actors;
+	struct apus_reader *first;
+
+	pay_for_call(a->item, 0);
+	if (apus_subscriber_readers(a->groups->subscriber, NULL, &first, 1) <= 0)
+		return NULL;
+	while (owner->reader != first)
+		owner++;
+	return owner;
+}
+
+static void take_or_wait(struct actor *a, int64_t until_ns)
+{
+	struct apus_lost_status lost;
+	const int64_t left_ns = until_ns - now();
+	/* Passing the lock to another thread costs a wake-up, which would limit the rate. */
+	int left = a->groups ? 256 : 1;
+	bool is_valid = false, is_empty;
+	struct actor *owner;
+
+	lock_groups(a);
+	do {
+		owner = a->groups && !is_planted(GROUP_ORDER) ? next_in_order(a) : a;
+		is_empty = !owner || (take(owner, &is_valid) == 0 && owner == a);
+	} while (--left && !is_empty && !owner->item->take);
+	if (is_empty && ledger->phase >= PROBING &&
+	    apus_reader_lost_status(a->reader, NULL, &lost) >= 0)
+		a->record->lost = (int64_t)lost.total + is_planted(LOSS_COUNTS);
+	if (is_empty && ledger->phase == RESTING)
+		read_deadlines(a->item, NULL, a->reader);
+	unlock_groups(a);
+	if (is_empty)
+		apus_reader_wait(a->reader, MAX(MIN(left_ns, GLANCE_NS), 0));
+	else if (is_valid && owner->item->take > MS)
+		world_await(PROBING, MIN(now() + owner->item->take, a->item->leave));
+	else if (is_valid)
+		world_spend(owner->item->take);
 }
 
 static void run_reader(struct actor *a)
@@ -441,13 +503,18 @@ static void run_reader(struct actor *a)
 	extended = apus_reader_options_of(&endpoint);
 	extended.last_value = item->last_value;
 	extended.watch = item->watch ? &list : NULL;
+	extended.subscriber = a->groups ? a->groups->subscriber : NULL;
+	lock_groups(a);
 	must(item, apus_reader_new(a->participant, &extended, &reader));
 	free((void *)list.keys);
 	a->record->guid = apus_reader_guid(reader);
+	a->reader = reader;
+	unlock_groups(a);
 	must(item, apus_reader_wait_matched(reader, first_peers(item, WRITER), APUS_INFINITE_NS));
 	a->record->state = PROBED;
 	world_await(RUNNING, NEVER);
 	while (ledger->phase < ENDING && now() < item->leave) {
+		lock_groups(a);
 		if (now() >= change_ns) {
 			change_filter(a, reader);
 			change_ns = ledger->phase == RUNNING && now() < item->duration
@@ -456,11 +523,15 @@ static void run_reader(struct actor *a)
 		}
 		if (a->record->filter_changes)
 			confirm_filter(item, reader);
-		take_or_wait(a, reader, MIN(change_ns, item->leave));
+		unlock_groups(a);
+		take_or_wait(a, MIN(change_ns, item->leave));
 	}
 	if (options.counters)
 		apus_visit_reader_stats(reader, print_counter, (void *)item);
+	lock_groups(a);
 	apus_reader_destroy(reader);
+	a->reader = NULL;
+	unlock_groups(a);
 }
 
 /* --- services, which send each request back --- */
@@ -602,20 +673,36 @@ static void check_counter(const struct apus_stat *counter, void *node)
 	      "it could not protect %ju submessages", counter->value);
 }
 
+static struct groups *open_groups(struct groups *g, const struct actor *a)
+{
+	const struct apus_group_options ordered = {APUS_SCOPE_GROUP, .ordered_access = true};
+
+	if (a->item->coherent)
+		die("a topic cannot be both ordered and coherent");
+	if (!g->publisher) {
+		must(a->item, apus_publisher_create(a->participant, &ordered, &g->publisher));
+		must(a->item, apus_subscriber_create(a->participant, &ordered, &g->subscriber));
+	}
+	return g;
+}
+
 void *node_main(void *argument)
 {
 	const struct item *node = argument;
 	struct apus_participant *participant = create_participant(node);
+	struct groups groups = {.lock = PTHREAD_MUTEX_INITIALIZER};
 	struct actor *actors, *end;
 	size_t count = 1;
 
 	EACH_ITEM (item)
 		count += item->node == node->idx;
-	end = actors = allocate(count * sizeof(*actors));
+	groups.actors = end = actors = allocate(count * sizeof(*actors));
 	EACH_ITEM (item) {
 		if (!roles[item->kind] || item->node != node->idx)
 			continue;
 		*end = (struct actor){item, record_of(item), participant};
+		if (item->ordered && item->kind <= READER)
+			end->groups = open_groups(&groups, end);
 		if (pthread_create(&end->thread, NULL, actor_main, end) != 0)
 			die("cannot start a thread");
 		end++;

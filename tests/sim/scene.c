@@ -103,6 +103,8 @@ static const struct key {
 	{"deadline", AT(deadline), OF(TOPIC), "never", 1, NEVER, "period"},
 	{"lifespan", AT(lifespan), OF(TOPIC), "never", 1, NEVER, "of a sample"},
 	{"coherent", AT(coherent), OF(TOPIC), "0", 0, 1, "each burst is a coherent set"},
+	{"ordered", AT(ordered), OF(TOPIC), "0", 0, 1,
+	 "a node's endpoints of such topics form groups with ordered access; not with coherent"},
 	{"reliable", AT(reliable), ENDPOINTS, "1", 0, 1, "0: best effort"},
 	{"durable", AT(durable), ENDPOINTS, "0", 0, 1, "1: transient local"},
 	{"depth", AT(depth), ENDPOINTS, "0", 0, INT32_MAX, "of KEEP_LAST; 0: KEEP_ALL"},

@@ -56,7 +56,7 @@ struct item {
 	int64_t count, rate, burst, duration, preload, batch, batch_delay, strength, priority,
 		limit, wait, loan;
 	int64_t take, filter, refilter, watch, last_value;
-	int64_t deadline, lifespan, coherent;
+	int64_t deadline, lifespan, coherent, ordered;
 	int64_t at, length, to, network;
 };
 

@@ -18,6 +18,7 @@ const struct check_name check_names[CHECKS] = {
 		       "an endpoint counts each period in which an instance had no sample"},
 	[LIFESPANS] = {"lifespans", "no sample is taken after its lifespan"},
 	[COHERENCE] = {"coherence", "a coherent set shows after its end, and whole or not at all"},
+	[GROUP_ORDER] = {"group-order", "an ordered subscriber takes in its publisher's order"},
 	[MATCHES] = {"matches", "endpoints match and stay matched, and participants end"},
 	[CURRENT] = {"current", "once faults end, each reliable reader becomes current"},
 	[STALLS] = {"stalls", "a healthy pair keeps moving, and a healthy client is answered"},

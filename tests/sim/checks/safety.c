@@ -64,6 +64,37 @@ static void check_order(const struct item *writer, const struct item *reader, in
 	      writer->idx, pair->order_index - 1);
 }
 
+/* The end of a match lets its waiting samples go on, whatever other writers still have. */
+static bool has_whole_group(const struct item *writer, const struct item *reader)
+{
+	EACH (WRITER, w)
+		EACH_OF (w->parent, READER, r)
+			if (w->ordered && w->node == writer->node && r->node == reader->node &&
+			    (has_ended(w, r) || (w->start && is_gone(w))))
+				return false;
+	return ledger->phase < ENDING && !node_of(writer)->vendor && !node_of(reader)->vendor;
+}
+
+/* Several threads write, so a sample is earlier only if its write has ended before the other's began. */
+static void check_group_order(const struct item *writer, const struct item *reader, int64_t index)
+{
+	const struct span *span = &record_of(writer)->spans[index];
+	int64_t *latest = &record_of(node_of(reader))->latest_taken[writer->node];
+	/* Nothing waits for a writer that is not matched yet. */
+	const bool was_matched = !writer->start && !reader->start && index >= writer->preload;
+	const int64_t end = span->end;
+
+	if (!reader->reliable || restores_values(reader))
+		return;
+	check(GROUP_ORDER,
+	      !end || end > *latest || !was_matched || !has_whole_group(writer, reader), reader,
+	      "sample %jd of writer %d came after a later one of its publisher", index,
+	      writer->idx);
+	/* The listed sample may vanish before the take, which then gets a later one. */
+	if (!reader->depth && writer->lifespan == NEVER && reader->refilter == NEVER)
+		*latest = MAX(*latest, span->begin);
+}
+
 static void check_holes(const struct item *writer, const struct item *reader, int64_t index)
 {
 	const int64_t next = pair_of(writer, reader)->next_index;
@@ -134,6 +165,8 @@ void check_sample(const struct item *reader, const struct sample *sample,
 	check_holes(writer, reader, sample->index);
 	if (writer->coherent)
 		check_set(writer, reader, sample->index);
+	if (writer->ordered)
+		check_group_order(writer, reader, sample->index);
 	if (writer->deadline != NEVER)
 		renew_deadline(reader, sample->key,
 			       (struct range){info->reception_time_ns, info->reception_time_ns});
