@@ -209,6 +209,7 @@ struct apus_dp_worker {
 	bool shm_busy;          /* something came there since the network was looked at */
 	bool shm_dozing;        /* their writers have been asked to wake this worker */
 	struct apus_mono net_looked; /* when the network was last looked at */
+	int64_t empty_look_ns;       /* what such a look has taken that found nothing */
 
 	/* Assertions of liveliness: control appends, whoever takes the turn takes out. */
 	struct apus_dp_pulse pulses[APUS_DP_PULSES];
