@@ -136,6 +136,8 @@ static int64_t count_room(const struct apus_dp_writer *w)
 	if ((apus_dp_writer_has_large(w) && !l->depth && l->grows & APUS_GROWS_SAMPLES) ||
 	    apus_dp_writes_replies(w))
 		return 0;
+	if (!l->depth && w->expires) /* see has_room() */
+		return limit - w->cache.count;
 	if (!l->depth)
 		return limit - apus_seq_max(w->cache.count, w->seq.last - w->seq.min_acked);
 	return (uint64_t)l->depth * l->max_instances <= l->max_samples
