@@ -152,7 +152,8 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 
 /* A copy waits for the path's round trip (slow/standard), and few follow a flight that has begun to arrive
  * (standard/full). A full reader discards repairs too, so the back-off starts over when it moves on
- * (reader/standard-filter). */
+ * (reader/standard-filter). Once copies are rare, they are for the first hole: a reader that names a few samples
+ * in each request could otherwise spend every turn on later ones (standard/small-buffer). */
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->net.repairs;
@@ -163,8 +164,10 @@ static void repeat_ends(struct apus_dp_repair *a)
 		a->w->worker->wheel.backoff_ns +
 		(r->halvings ? apus_seq_min(PAUSE_NS << r->halvings, stuck_ns) / 2 : 0) +
 		(c->is_congested ? c->least_ns : 0);
+	const bool is_first_hole = a->skipped.first.seq <= a->s->net.confirmed + 1;
 
-	if (!a->skipped.first.seq || (r->flights.arrived && r->retries >= APUS_DP_QUICK_RETRIES) ||
+	if (!a->skipped.first.seq ||
+	    (r->retries >= APUS_DP_QUICK_RETRIES && (r->flights.arrived || !is_first_hole)) ||
 	    a->now.ns - apus_seq_max(a->skipped.stamp, r->flights.probed) < pause_ns)
 		return;
 	apus_dp_repair_copy(a, a->skipped.first);
