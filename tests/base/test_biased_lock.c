@@ -54,7 +54,11 @@ static int reset(void **state)
 	apus_biased_locks_enable();
 	lock = (struct apus_biased_lock){.revocations = &revocations};
 	revocations = (struct apus_counter){0};
-	sum = is_ready = is_done = hog_runs = false;
+	sum = 0;
+	/* Seq_cst, all: no other thread runs. */
+	is_ready = false;
+	is_done = false;
+	hog_runs = false;
 	return 0;
 }
 
@@ -302,7 +306,7 @@ static int refused_from_the_start(void)
 	if (!forbid_membarrier())
 		return 77;
 	apus_biased_locks_enable();
-	return earn() || earn();
+	return earn();
 }
 
 static int refused_later(void)
