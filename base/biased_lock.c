@@ -238,7 +238,7 @@ static bool await_owner(struct apus_biased_lock *lock, const struct apus_lock_ow
 	return !apus_biased_lock_owner(lock);
 }
 
-bool apus_biased_lock_revoke(struct apus_biased_lock *lock, int64_t timeout_ns)
+static bool revoke_now(struct apus_biased_lock *lock, int64_t timeout_ns)
 {
 	struct apus_lock_owner *owner = apus_biased_lock_owner(lock);
 	const int error = errno;
@@ -259,6 +259,15 @@ bool apus_biased_lock_revoke(struct apus_biased_lock *lock, int64_t timeout_ns)
 	return is_out;
 }
 
+bool apus_biased_lock_revoke(struct apus_biased_lock *lock, int64_t timeout_ns)
+{
+	/* A patient thread has cleared the bias, so this one was granted while it came for the futex.
+	 * Relaxed: the futex orders the grant. */
+	if (apus_lock_thread.patience_ns && atomic_load_explicit(&lock->bias, memory_order_relaxed))
+		(void)apus_biased_lock_ask(lock, apus_lock_thread.patience_ns);
+	return revoke_now(lock, timeout_ns);
+}
+
 void apus_biased_lock_take_futex(struct apus_biased_lock *lock)
 {
 	(void)apus_biased_lock_approach(lock);
@@ -270,5 +279,5 @@ bool apus_biased_lock_take_within(struct apus_biased_lock *lock, int64_t timeout
 {
 	return apus_biased_lock_enter(lock) ||
 	       (apus_biased_lock_ask(lock, 0) && apus_lock_take_within(&lock->futex, timeout_ns) &&
-		apus_biased_lock_settle(lock, timeout_ns));
+		(!apus_biased_lock_owner(lock) || revoke_now(lock, timeout_ns)));
 }
