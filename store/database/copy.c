@@ -94,6 +94,26 @@ static void remove_companion(const char *path, const char *suffix)
 	unlink(name);
 }
 
+/*
+ * SQLite would apply the previous file's log to the new file. A lock on the whole draft therefore makes other
+ * programs wait until that log has gone. disk.c deals with a log that a kill leaves.
+ */
+static bool publish_over(char *draft, const char *target)
+{
+	const int fd = open(draft, O_RDWR | O_CLOEXEC);
+	bool good = (fd >= 0 && fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) == 0) ||
+		    fail_on(draft);
+
+	good = good && set_aside(target) && publish(draft, target);
+	if (good) {
+		remove_companion(target, "-wal");
+		remove_companion(target, "-shm");
+	}
+	if (fd >= 0)
+		close(fd);
+	return good;
+}
+
 static int replace(const char *path, const char *source, fill_fn *fill)
 {
 	char real[PATH_MAX], draft[NAME_BYTES];
@@ -110,11 +130,7 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 	if (good && old.st_size &&
 	    (chown(draft, old.st_uid, old.st_gid) != 0 || chmod(draft, old.st_mode & 0777) != 0))
 		complain("warning: %s changes its owner: %s", path, strerror(errno));
-	good = good && (!old.st_size || set_aside(real)) && publish(draft, real);
-	if (good && old.st_size) {
-		remove_companion(real, "-wal");
-		remove_companion(real, "-shm");
-	}
+	good = good && (old.st_size ? publish_over : publish)(draft, real);
 	if (!good && is_new)
 		unlink(path);
 	close(fd);

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-test('store_history', find_program('test_history.py'), args: [apus], suite: 'unit', timeout: 180,
-  depends: [executable('desk', 'desk.c', dependencies: apus_dep),
-    shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none'])])
+store_programs = [executable('desk', 'desk.c', dependencies: apus_dep),
+  shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none'])]
 with_store = {
   'objects': apus.extract_objects(store_sources, tap_sources, 'common/display.c', 'common/session.c', 'common/terminal.c'),
   'include_directories': root, 'dependencies': [store_deps, mcap_dep, idl_deps, jansson, apus_dep, cmocka],
@@ -15,7 +14,8 @@ endif
 test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'releases', timeout: 900)
 test('store_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
-foreach name : ['contract', 'disk', 'doubts', 'failover', 'model', 'peers', 'places', 'quiet', 'resume', 'store',
-    'tombstones', 'types', 'unsent', 'values', 'versions', 'writers']
-  test('store_' + name, find_program('test_' + name + '.py'), args: [apus], suite: 'unit', timeout: 180)
+foreach name : ['contract', 'disk', 'doubts', 'failover', 'history', 'model', 'peers', 'places', 'quiet', 'resume',
+    'store', 'tombstones', 'types', 'unsent', 'values', 'versions', 'writers']
+  test('store_' + name, find_program('test_' + name + '.py'), args: [apus], depends: store_programs,
+    suite: 'unit', timeout: 180)
 endforeach

@@ -13,6 +13,7 @@ import subprocess
 
 from common import HERE, PATIENCE_S, Skip, equal, main, shape, wait_for
 from test_failover import DAY, holds, start
+from test_history import with_hung_disk
 from test_resume import numbers, reach, resume, stream
 from test_store import BRIEF_LEASE, LOG, PERSISTENT, alive, ask, listen, start_store, stored_count
 
@@ -158,6 +159,24 @@ def test_a_restore_keeps_the_previous_file(rig):
     assert ask(rig, "SELECT id FROM file") != ask(rig, "SELECT id FROM file", "copy.db")
     on_file(rig, "--restore", shutil.copy(HERE / "data" / "log-2.db", rig.dir))
     start_store(rig).says("with 10 samples")
+
+
+def test_another_program_cannot_apply_the_previous_log_to_a_new_file(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    on_file(rig, "--backup", "copy.db")
+    stream(rig, 4, 3).wait()
+    store.kill()
+    path, hung = rig.dir / "store.db", rig.dir / "hung"
+    hung.symlink_to("store.db.old-1")  # The disk hangs once the previous file has been set aside.
+    previous = path.stat().st_ino
+    restore = rig.start("store", "--db", "store.db", "--restore", "copy.db", env=with_hung_disk(rig))
+    wait_for(lambda: path.stat().st_ino != previous, "new file")
+    with contextlib.closing(sqlite3.connect(path, timeout=0)) as db, contextlib.suppress(sqlite3.OperationalError):
+        db.execute("SELECT count(*) FROM blocks")
+    hung.unlink()
+    restore.wait()
+    equal(printed(rig), [1, 2, 3])
 
 
 def test_the_log_of_a_deleted_file_is_not_read_into_a_backup(rig):

@@ -23,6 +23,11 @@ def joining(rig):
     return {"APUS_DOMAIN": str(rig.domain), "APUS_INTERFACES": "lo"}
 
 
+def with_hung_disk(rig):
+    return {"LD_PRELOAD": str(built(rig, "libhung_disk.so")),
+            "ASAN_OPTIONS": rig.env.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
 def desk(rig, part):
     process = rig.spawn(built(rig, "desk"), part, env=joining(rig))
     process.child.wait(150)  # It has hundreds of steps, each with a time-out of its own.
@@ -188,9 +193,7 @@ def test_history_spans_versions(rig):
 
 def test_a_store_with_a_hung_disk_leaves_and_returns(rig):
     start_store(rig)
-    env = {"LD_PRELOAD": str(built(rig, "libhung_disk.so")),
-           "ASAN_OPTIONS": rig.env.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
-    hung = rig.start("store", "--db", "hung.db", *BRIEF_LEASE, env=env).says("serving")
+    hung = rig.start("store", "--db", "hung.db", *BRIEF_LEASE, env=with_hung_disk(rig)).says("serving")
     writer = rig.start("pub", "Square", "--qos", LOG, "--wait-matched", 2, "--stores-only").feed(shape("RED", 1))
     holds(rig, 1, "hung.db")
     (rig.dir / "hung").touch()
