@@ -25,14 +25,16 @@ static void robot_join(const char *domain)
 static void robot_create(uint32_t topic, const char *name, bool is_writer)
 {
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {
-		.topic = name, .type = &apus_shape_type, .qos = &qos};
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = name, .type = &apus_shape_type, .qos = &qos};
+	const struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = name, .type = &apus_shape_type, .qos = &qos};
 
 	(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.depth = 100;
-	must(is_writer ? apus_writer_create(participant, &o, &writer_of[topic])
-		       : apus_reader_create(participant, &o, &reader_of[topic]));
+	must(is_writer ? apus_writer_new(participant, &wo, &writer_of[topic])
+		       : apus_reader_new(participant, &ro, &reader_of[topic]));
 }
 
 static bool robot_write(uint32_t topic, uint32_t matches)

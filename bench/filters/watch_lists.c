@@ -52,15 +52,20 @@ static void open_feed(struct feed *f, struct apus_participant *const sides[2], u
 {
 	struct apus_qos qos;
 	char topic[32];
-	const struct apus_endpoint_options o = {
-		.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+	const struct apus_reader_options ro = {.size = sizeof(ro),
+					       .topic = topic,
+					       .type = &apus_shape_type,
+					       .qos = &qos,
+					       .watch = &(struct apus_watch_list){keys, size}};
 
 	snprintf(topic, sizeof(topic), "Watch%u", size);
 	apus_qos_writer_default(&qos);
-	check(apus_writer_create(sides[0], &o, &f->writer));
+	check(apus_writer_new(sides[0], &wo, &f->writer));
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
-	check(apus_reader_create_watching(sides[1], &o, NULL, keys, size, &f->reader));
+	check(apus_reader_new(sides[1], &ro, &f->reader));
 	check(apus_writer_wait_matched(f->writer, 1, PATIENCE_NS));
 	check(apus_reader_wait_matched(f->reader, 1, PATIENCE_NS));
 	check(apus_reader_wait_filter(f->reader, PATIENCE_NS));

@@ -229,8 +229,10 @@ static void open_topic(bool is_udp)
 {
 	const char *const settings[] = {is_udp ? "shm=off" : "shm=on", NULL};
 	struct apus_qos qos;
-	const struct apus_endpoint_options options = {
-		.topic = "cache", .type = &bench_Keyed_type, .qos = &qos};
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "cache", .type = &bench_Keyed_type, .qos = &qos};
+	const struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "cache", .type = &bench_Keyed_type, .qos = &qos};
 
 	sender = open_participant(DOMAIN, "socket", settings);
 	receiver = open_participant(DOMAIN, "socket", settings);
@@ -239,8 +241,8 @@ static void open_topic(bool is_udp)
 		qos.reliability = APUS_RELIABLE;
 		qos.durability = APUS_TRANSIENT_LOCAL;
 		qos.deadline_ns = 100 * NS_PER_MS; /* most instances of a large cache miss it */
-		must(is_reader ? apus_reader_create(receiver, &options, &reader)
-			       : apus_writer_create(sender, &options, &writer));
+		must(is_reader ? apus_reader_new(receiver, &ro, &reader)
+			       : apus_writer_new(sender, &wo, &writer));
 	}
 	must(apus_reader_read_condition(reader, &unread, &unread_condition));
 	must(apus_reader_query_condition(reader, &unread, "size = 1", NULL, 0, NULL,

@@ -105,18 +105,21 @@ static void set_qos(const struct workload *w, struct apus_qos *qos)
 static void open_topic(const struct workload *w, const char *topic)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {.topic = topic, .type = w->type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = w->type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = w->type, .qos = &qos};
 
 	apus_qos_writer_default(&qos);
 	set_qos(w, &qos);
 	if (w->features & STANDBY)
-		must(apus_writer_create(sender, &options, &writer));
+		must(apus_writer_new(sender, &wo, &writer));
 	qos.strength = w->features & EXCLUSIVE ? MARKET_PRIMARY : 0;
-	must(apus_writer_create(sender, &options, &writer));
+	must(apus_writer_new(sender, &wo, &writer));
 	apus_qos_reader_default(&qos);
 	set_qos(w, &qos);
-	options.filter_expression = w->features & FILTER ? MARKET_FILTER : NULL;
-	must(apus_reader_create(receiver, &options, &reader));
+	ro.filter_expression = w->features & FILTER ? MARKET_FILTER : NULL;
+	must(apus_reader_new(receiver, &ro, &reader));
 }
 
 /* Polls until the last topic has been matched for a while, so that discovery is over. */

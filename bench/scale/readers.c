@@ -64,22 +64,27 @@ static void open_topic(struct topic *t, int number)
 	const bool has_key = kind == MARKET || kind == SELECTIVE;
 	char name[32], filter[64];
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = name,
-					  .type = has_key ? &bench_Named_type : &bench_Plain_type,
-					  .qos = &qos};
+	struct apus_writer_options wo = {.size = sizeof(wo),
+					 .topic = name,
+					 .type = has_key ? &bench_Named_type : &bench_Plain_type,
+					 .qos = &qos};
+	struct apus_reader_options ro = {.size = sizeof(ro),
+					 .topic = name,
+					 .type = has_key ? &bench_Named_type : &bench_Plain_type,
+					 .qos = &qos};
 
 	snprintf(name, sizeof(name), "readers_%d", number);
 	apus_qos_writer_default(&qos);
 	qos.history = has_key ? APUS_KEEP_LAST : APUS_KEEP_ALL;
 	qos.durability = has_key ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
-	must(apus_writer_create(publisher, &o, &t->writer));
-	o.filter_expression = has_key ? filter : NULL;
+	must(apus_writer_new(publisher, &wo, &t->writer));
+	ro.filter_expression = has_key ? filter : NULL;
 	for (uint32_t i = 0; i < t->reader_count; i++) {
 		if (!subscribers[i])
 			subscribers[i] = join(kind == SLEEPING ? "worker.mode=spawned" : NULL);
 		snprintf(filter, sizeof(filter), "id BETWEEN %u AND %u", first_symbol(i),
 			 first_symbol(i) + selected_symbols() - 1);
-		must(apus_reader_create(subscribers[i], &o, &t->readers[i]));
+		must(apus_reader_new(subscribers[i], &ro, &t->readers[i]));
 	}
 	for (uint32_t i = 0; i < t->reader_count; i++)
 		while (apus_writer_matched(t->writer) < t->reader_count ||

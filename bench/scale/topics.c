@@ -67,12 +67,14 @@ static void open_topic(struct pair *p, struct topic *t, const char *name)
 	const struct apus_listener listener = {
 		.on_data_available = take, .on = APUS_LISTEN_WORKER, .user = p};
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {
-		.topic = name, .type = &bench_Plain_type, .qos = &qos};
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = name, .type = &bench_Plain_type, .qos = &qos};
+	const struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = name, .type = &bench_Plain_type, .qos = &qos};
 
 	apus_qos_writer_default(&qos);
-	must(apus_writer_create(p->publisher, &o, &t->writer));
-	must(apus_reader_create(p->subscriber, &o, &t->reader));
+	must(apus_writer_new(p->publisher, &wo, &t->writer));
+	must(apus_reader_new(p->subscriber, &ro, &t->reader));
 	if (method == LISTENER)
 		must(apus_reader_set_listener(t->reader, &listener));
 	if (method == WAITSET) {

@@ -29,8 +29,10 @@ static struct apus_participant *sender, *receiver;
 static struct apus_writer *feed, *owner, *standby;
 static struct apus_reader *reader, *joiner;
 static struct apus_qos qos;
-static const struct apus_endpoint_options options = {
-	.topic = "Quotes", .type = &bench_Keyed_type, .qos = &qos};
+static const struct apus_writer_options writer_options = {
+	.size = sizeof(writer_options), .topic = "Quotes", .type = &bench_Keyed_type, .qos = &qos};
+static const struct apus_reader_options reader_options = {
+	.size = sizeof(reader_options), .topic = "Quotes", .type = &bench_Keyed_type, .qos = &qos};
 static uint32_t instances;
 static int64_t longest[COLUMNS], began[2];
 static uint64_t deadlines_missed;
@@ -126,10 +128,10 @@ static void beside(void *(*call)(void *), void *argument)
 
 static void *create_joiner(void *filter)
 {
-	struct apus_endpoint_options o = options;
+	struct apus_reader_options o = reader_options;
 
 	o.filter_expression = filter;
-	must(apus_reader_create(receiver, &o, &joiner));
+	must(apus_reader_new(receiver, &o, &joiner));
 	return NULL;
 }
 
@@ -154,16 +156,18 @@ static void *set_filter(void *filter)
 static void open_topic(int64_t deadline_ns, int64_t lifespan_ns)
 {
 	struct apus_writer **const writers[] = {&feed, &standby, &owner};
+	struct apus_reader_options o = reader_options;
 
 	apus_qos_writer_default(&qos);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	qos.ownership = APUS_EXCLUSIVE;
 	qos.deadline_ns = deadline_ns;
 	qos.lifespan_ns = lifespan_ns;
-	must(apus_reader_create_last_value(receiver, &options, &reader));
+	o.last_value = true;
+	must(apus_reader_new(receiver, &o, &reader));
 	qos.autodispose = false;
 	for (qos.strength = 0; qos.strength < 3; qos.strength++)
-		must(apus_writer_create(sender, &options, writers[qos.strength]));
+		must(apus_writer_new(sender, &writer_options, writers[qos.strength]));
 	qos.strength = 0;
 	qos.autodispose = true;
 	while (apus_reader_matched(reader) < 3 || !apus_writer_matched(owner) ||

@@ -106,13 +106,17 @@ static void open_endpoint(bool writes)
 	struct apus_config *config = apus_config_create();
 	struct apus_participant *participant;
 	struct apus_qos qos;
-	const struct apus_endpoint_options options = {
-		.topic = "cost",
-		.type = kind == PLAIN    ? &cost_Plain_type
-			: kind == QUOTES ? &cost_Quote_type
-					 : &cost_Image_type,
-		.qos = &qos,
-		.filter_expression = kind == QUOTES && !writes ? "size > 0" : NULL};
+	const struct apus_type *type = kind == PLAIN    ? &cost_Plain_type
+				       : kind == QUOTES ? &cost_Quote_type
+							: &cost_Image_type;
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "cost", .type = type, .qos = &qos};
+	const struct apus_reader_options ro = {.size = sizeof(ro),
+					       .topic = "cost",
+					       .type = type,
+					       .qos = &qos,
+					       .filter_expression =
+						       kind == QUOTES ? "size > 0" : NULL};
 
 	require(apus_config_load_variables(config, NULL, 0) == 0 &&
 			apus_config_set(config, "shm", "off", NULL, 0) == 0 &&
@@ -124,8 +128,8 @@ static void open_endpoint(bool writes)
 	qos.reliability = APUS_RELIABLE;
 	qos.history = kind == IMAGES ? APUS_KEEP_LAST : APUS_KEEP_ALL;
 	qos.max_blocking_ns = PATIENCE_NS;
-	require((writes ? apus_writer_create(participant, &options, &writer)
-			: apus_reader_create(participant, &options, &reader)) == 0,
+	require((writes ? apus_writer_new(participant, &wo, &writer)
+			: apus_reader_new(participant, &ro, &reader)) == 0,
 		"cannot create an endpoint");
 }
 

@@ -9,12 +9,12 @@
 /* The default QoS is reliable, so it matches the best-effort subscriptions of nodes and all others. */
 int sim_clock_init(struct sim_clock *c, struct apus_ros_node *node)
 {
-	struct apus_endpoint_options options = {.topic = "/clock"};
+	struct apus_writer_options options = {.size = sizeof(options), .topic = "/clock"};
 
 	if (apus_ros_types_create(NULL, 0, &c->types) != 0 ||
 	    apus_ros_types_add_schema(c->types, "rosgraph_msgs/msg/Clock",
 				      "builtin_interfaces/Time clock", &options.type) != 0 ||
-	    apus_ros_publisher_create(node, &options, &c->writer) != 0)
+	    apus_ros_publisher_new(node, &options, 0, &c->writer) != 0)
 		return complain_failed("cannot publish /clock: %s", apus_ros_error());
 	return EXIT_DONE;
 }

@@ -494,9 +494,9 @@ static void introduce(struct subscription *sub)
 {
 	static const char *const partition = "apus.type_lookup";
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {sub->stream.topic,
-						apus_type_opaque(sub->stream.keyed),
-						sub->stream.type_name, &qos};
+	const struct apus_reader_options o = {sizeof(o), sub->stream.topic,
+					      apus_type_opaque(sub->stream.keyed),
+					      sub->stream.type_name, &qos};
 
 	if (sub->tried || sub->placeholder)
 		return;
@@ -504,7 +504,7 @@ static void introduce(struct subscription *sub)
 	qos.partitions = &partition;
 	qos.partition_count = 1;
 	/* After a failure the type may stay unknown, which the commands report. */
-	(void)apus_reader_create(sub->tap->participant, &o, &sub->placeholder);
+	(void)apus_reader_new(sub->tap->participant, &o, &sub->placeholder);
 }
 
 static void end_introduction(struct subscription *sub)

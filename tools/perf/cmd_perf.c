@@ -127,7 +127,15 @@ static int create_endpoint(struct perf *p, const struct role *role, bool is_writ
 {
 	struct apus_qos qos;
 	char topic[512];
-	struct apus_endpoint_options o = {topic, sample_type(), .qos = &qos};
+	const struct apus_writer_options wo = {sizeof(wo), topic, sample_type(), .qos = &qos};
+	const struct apus_reader_options ro = {.size = sizeof(ro),
+					       .topic = topic,
+					       .type = sample_type(),
+					       .qos = &qos,
+					       .filter_expression = p->values.filter,
+					       .filter_parameters = p->values.parameters.items,
+					       .filter_parameter_count =
+						       p->values.parameters.count};
 	int rc = read_qos(p, role, is_writer, &qos);
 
 	snprintf(topic, sizeof(topic), "%s%s", p->values.topic,
@@ -139,13 +147,8 @@ static int create_endpoint(struct perf *p, const struct role *role, bool is_writ
 	p->is_reliable =
 		endpoint_overridden(&p->values.session, topic, is_writer, qos).reliability ==
 		APUS_RELIABLE;
-	if (!is_writer) {
-		o.filter_expression = p->values.filter;
-		o.filter_parameters = p->values.parameters.items;
-		o.filter_parameter_count = p->values.parameters.count;
-	}
-	rc = is_writer ? apus_writer_create(p->session.participant, &o, &p->writer)
-		       : apus_reader_create(p->session.participant, &o, &p->reader);
+	rc = is_writer ? apus_writer_new(p->session.participant, &wo, &p->writer)
+		       : apus_reader_new(p->session.participant, &ro, &p->reader);
 	return rc == 0 ? EXIT_DONE : complain_failed("%s", apus_last_error(rc));
 }
 

@@ -77,7 +77,7 @@ static const struct apus_type *type_for(struct player *p)
 }
 
 static int create_writer(struct player *p, struct apus_participant *participant,
-			 const struct apus_endpoint_options *o)
+			 struct apus_writer_options o)
 {
 	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2];
 	struct apus_bytes policies[POLICY_DATA_COUNT] = {{0}};
@@ -98,9 +98,8 @@ static int create_writer(struct player *p, struct apus_participant *participant,
 			complain("warning: %s of topic %s is malformed or too long; it is left out",
 				 LAYOUT_POLICY_DATA(i), shown(p->track->name));
 	}
-	return apus_writer_create_with_data(
-		participant, o, &(struct apus_endpoint_data){policies[0], policies[1], policies[2]},
-		&p->writer);
+	o.data = &(struct apus_endpoint_data){policies[0], policies[1], policies[2]};
+	return apus_writer_new(participant, &o, &p->writer);
 }
 
 int player_init(struct player *p, struct apus_participant *participant, const struct track *t,
@@ -133,8 +132,9 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 			return complain_failed("no memory");
 	}
 	rc = create_writer(p, participant,
-			   &(struct apus_endpoint_options){o->topic, type_for(p),
-							   t->stream.type_name, &words.qos});
+			   (struct apus_writer_options){sizeof(struct apus_writer_options),
+							o->topic, type_for(p), t->stream.type_name,
+							&words.qos});
 	return rc == 0 ? EXIT_DONE
 		       : complain_failed("cannot publish topic %s: %s", shown(t->name),
 					 shown(apus_last_error(rc)));

@@ -169,15 +169,18 @@ static int listen_to(struct graph *graph, struct session *session, int64_t deadl
 	/* Jazzy warns of an endpoint without USER_DATA. This reader has two types, so no hash. */
 	const struct apus_endpoint_data data = {.user_data = {"tool=apus;", 10}};
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = APUS_ROS_GRAPH_TOPIC, .type = graph->types[0], .qos = &qos};
+	struct apus_reader_options options = {.size = sizeof(options),
+					      .topic = APUS_ROS_GRAPH_TOPIC,
+					      .type = graph->types[0],
+					      .qos = &qos,
+					      .data = &data};
 	struct apus_reader *reader;
 	struct apus_sample sample;
 	int rc;
 
 	apus_ros_qos(APUS_ROS_LATCHED, false, &qos);
 	qos.history = APUS_KEEP_ALL;
-	rc = apus_reader_create_with_data(session->participant, &options, &data, &reader);
+	rc = apus_reader_new(session->participant, &options, &reader);
 	if (rc != 0)
 		return complain_failed("cannot read the graph: %s", apus_last_error(rc));
 	do {
