@@ -50,8 +50,9 @@ static void begin_with_loans(struct fixture *f, enum route route, int extensibil
 			     const char *const *settings, uint32_t loans)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {
-		.topic = "Growth", .type = &f->type, .qos = &qos, .loans = loans};
+	struct apus_writer_options wo = {sizeof(wo), "Growth", &f->type, .qos = &qos,
+					 .loans = loans};
+	struct apus_reader_options ro = {sizeof(ro), "Growth", &f->type, .qos = &qos};
 
 	f->type = (struct apus_type){.name = "Image",
 				     .kind = APUS_KIND_STRUCT,
@@ -64,10 +65,9 @@ static void begin_with_loans(struct fixture *f, enum route route, int extensibil
 	qos.representation_count = 1;
 	qos.representations[0] = extensibility == APUS_FINAL ? APUS_XCDR1 : APUS_XCDR2;
 	route_open(&f->p, route, DOMAIN, settings);
-	assert_int_equal(apus_writer_create(f->p.w, &o, &f->w), 0);
-	o.loans = 0;
-	o.worker_idx = f->p.worker_idx;
-	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
+	assert_int_equal(apus_writer_new(f->p.w, &wo, &f->w), 0);
+	ro.worker_idx = f->p.worker_idx;
+	assert_int_equal(apus_reader_new(f->p.r, &ro, &f->r), 0);
 	route_match(&f->p, f->w, 1, f->r, 1);
 }
 
@@ -126,7 +126,7 @@ static void test_sizes_and_instances_follow_use(void **state)
 
 static void test_the_budget_refuses_and_changes_nothing(void **state)
 {
-	struct apus_endpoint_options o = {.topic = "Kept"};
+	struct apus_writer_options o = {sizeof(o), "Kept"};
 	struct image image = {.frame = "", .pixels = {.length = MIB, .data = pixels}};
 	struct apus_writer *w;
 	struct apus_qos qos;
@@ -139,7 +139,7 @@ static void test_the_budget_refuses_and_changes_nothing(void **state)
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	o.type = &f.type;
 	o.qos = &qos;
-	assert_int_equal(apus_writer_create(f.p.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(f.p.w, &o, &w), 0);
 	while ((rc = apus_write(w, &image)) == 0)
 		assert_in_range(++image.camera, 1, 32);
 	assert_int_equal(rc, APUS_ENOMEM);

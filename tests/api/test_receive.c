@@ -18,23 +18,21 @@ static void open_route(enum route route)
 
 static struct apus_reader *new_reader(void)
 {
-	struct apus_endpoint_options o = {.topic = "T",
-					  .type = &tick_types[1],
-					  .qos = &reader_qos,
-					  .worker_idx = pair.worker_idx};
+	struct apus_reader_options o = {sizeof(o), "T", &tick_types[1], .qos = &reader_qos,
+					.worker_idx = pair.worker_idx};
 	struct apus_reader *r;
 
-	assert_int_equal(apus_reader_create(pair.r, &o, &r), 0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &r), 0);
 	return r;
 }
 
 /* It is the reader's writer number `count`. */
 static struct apus_writer *new_writer(struct apus_reader *r, uint32_t count)
 {
-	struct apus_endpoint_options o = {.topic = "T", .type = &tick_types[1], .qos = &writer_qos};
+	struct apus_writer_options o = {sizeof(o), "T", &tick_types[1], .qos = &writer_qos};
 	struct apus_writer *w;
 
-	assert_int_equal(apus_writer_create(pair.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(pair.w, &o, &w), 0);
 	route_match(&pair, w, 1, r, count);
 	return w;
 }

@@ -13,7 +13,10 @@
 static struct route_pair pair;
 static struct apus_qos qos;
 static struct apus_type octets, type;
-static struct apus_endpoint_options options = {.topic = "T", .type = &type, .qos = &qos};
+static struct apus_writer_options writer_options = {sizeof(writer_options), "T", &type,
+						    .qos = &qos};
+static struct apus_reader_options reader_options = {sizeof(reader_options), "T", &type,
+						    .qos = &qos};
 static struct apus_writer *writer;
 static struct apus_reader *reader;
 static uint32_t sample[256];
@@ -77,8 +80,8 @@ static void declared_limits_cause_no_faults(void **state)
 		open_pair(ROUTE_SHM, kind == 1 ? sizeof(sample) : 64);
 		qos.max_instances = qos.max_samples = keys;
 		qos.reliability = kind == 2 ? APUS_BEST_EFFORT : APUS_RELIABLE;
-		assert_int_equal(apus_writer_create(pair.w, &options, &writer), 0);
-		assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+		assert_int_equal(apus_writer_new(pair.w, &writer_options, &writer), 0);
+		assert_int_equal(apus_reader_new(pair.r, &reader_options, &reader), 0);
 		route_match(&pair, writer, 1, reader, 1);
 		write_keys(0, 100);
 		before = faults();
@@ -108,11 +111,11 @@ static void an_instance_takes_320_bytes_at_most(void **state)
 	assert_int_equal(prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0),
 			 0); /* they would round each table up */
 	open_pair(ROUTE_SAME, 64);
-	assert_int_equal(apus_writer_create(pair.w, &options, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &writer_options, &writer), 0);
 	bytes[0] = resident_bytes();
 	write_keys(0, keys);
 	bytes[1] = resident_bytes();
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &reader_options, &reader), 0);
 	await_key(keys - 1);
 	bytes[2] = resident_bytes();
 	for (int side = 0; side < 2; side++) {

@@ -45,12 +45,12 @@ static int tear_down(void **state)
 static void open_writer(const struct apus_type *type, uint32_t depth, bool is_durable)
 {
 	struct apus_qos q;
-	const struct apus_endpoint_options o = {.topic = "Log", .type = type, .qos = &q};
+	const struct apus_writer_options o = {sizeof(o), "Log", type, .qos = &q};
 
 	apus_qos_writer_default(&q);
 	q.depth = depth;
 	q.durability = is_durable ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &o, &writer), 0);
 }
 
 static struct subscriber subscribe(uint32_t low, uint32_t width, bool is_reliable, bool is_durable)
@@ -58,17 +58,15 @@ static struct subscriber subscribe(uint32_t low, uint32_t width, bool is_reliabl
 	struct subscriber s = {NULL, low, width, is_durable ? 0 : written};
 	struct apus_qos q;
 	char filter[64];
-	const struct apus_endpoint_options o = {.topic = "Log",
-						.type = writer->type,
-						.qos = &q,
-						.filter_expression = width < IDS ? filter : NULL};
+	const struct apus_reader_options o = {sizeof(o), "Log", writer->type, .qos = &q,
+					      .filter_expression = width < IDS ? filter : NULL};
 
 	snprintf(filter, sizeof(filter), "id BETWEEN %u AND %u", low, low + width - 1);
 	apus_qos_reader_default(&q);
 	q.reliability = is_reliable ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	q.durability = is_durable ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	q.history = APUS_KEEP_ALL;
-	assert_int_equal(apus_reader_create(pair.r, &o, &s.reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &s.reader), 0);
 	return s;
 }
 

@@ -12,7 +12,9 @@
 
 static struct route_pair pair;
 static struct apus_qos qos;
-static struct apus_endpoint_options options;
+static const struct apus_writer_options writer_options = {sizeof(writer_options), "T",
+							  &tick_types[1], .qos = &qos};
+static struct apus_reader_options options;
 static struct apus_reader *reader;
 static struct apus_sample samples[2 * KEYS];
 
@@ -26,7 +28,7 @@ static int set_up(void **state)
 	apus_qos_writer_default(&qos);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	qos.ownership = APUS_EXCLUSIVE;
-	options = (struct apus_endpoint_options){.topic = "T", .type = &tick_types[1], .qos = &qos};
+	options = (struct apus_reader_options){sizeof(options), "T", &tick_types[1], .qos = &qos};
 	return 0;
 }
 
@@ -49,7 +51,7 @@ static struct apus_writer *feed(int32_t strength, uint32_t keys)
 
 	qos.strength = strength;
 	qos.autodispose = false;
-	assert_int_equal(apus_writer_create(pair.w, &options, &w), 0);
+	assert_int_equal(apus_writer_new(pair.w, &writer_options, &w), 0);
 	qos.strength = 0;
 	qos.autodispose = true;
 	for (uint32_t id = 0; id < keys; id++)
@@ -80,7 +82,8 @@ static void a_take_during_a_failover_gets_the_standby(void **state)
 	struct apus_writer *owner;
 
 	(void)state;
-	assert_int_equal(apus_reader_create_last_value(pair.r, &options, &reader), 0);
+	options.last_value = true;
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	owner = feed(2, KEYS);
 	feed(1, KEYS);
 	POLL_UNTIL(count("reader.received") == 2 * KEYS);
@@ -103,7 +106,7 @@ static void a_departure_spares_what_a_new_writer_has_written(void **state)
 	struct apus_writer *w;
 
 	(void)state;
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	w = feed(2, KEYS);
 	POLL_UNTIL(count("reader.received") == KEYS);
 	apus_writer_destroy(w);
@@ -121,7 +124,7 @@ static void no_read_sees_an_instance_whose_purge_is_due(void **state)
 
 	(void)state;
 	qos.autopurge_no_writers_ns = 1;
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	POLL_UNTIL(count("reader.received") == KEYS);
 	apus_writer_destroy(w);
 	POLL_UNTIL(apus_reader_matched(reader) == 0);
@@ -142,7 +145,7 @@ static void a_read_during_a_filter_change_gets_what_passes(void **state)
 	uint64_t pruned;
 
 	(void)state;
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	feed(1, KEYS);
 	POLL_UNTIL(count("reader.received") == KEYS);
 	assert_int_equal(pthread_create(&thread, NULL, narrow, &pruned), 0);
@@ -161,7 +164,7 @@ static void a_status_counts_all_missed_deadlines(void **state)
 
 	(void)state;
 	qos.deadline_ns = 20 * MSEC;
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	w = feed(1, KEYS);
 	POLL_UNTIL(count("reader.received") == KEYS);
 	nanosleep(&(struct timespec){0, 21 * MSEC}, NULL);
@@ -190,7 +193,7 @@ static void a_joiner_gets_each_last_value_in_slices(void **state)
 
 		assert_int_equal(apus_write(w, &(struct tick){id, last[id] = n}), 0);
 	}
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	POLL_UNTIL(count("reader.received") > 0);
 	assert_true(count("reader.received") < KEYS / 2);
 	POLL_UNTIL(apus_writer_wait_acked(w, 0) == 0);
@@ -214,7 +217,7 @@ static void a_replaced_sample_is_lost_only_if_it_passes(void **state)
 	qos.max_samples = qos.max_samples_per_instance = 4;
 	qos.max_sample_bytes = 32;
 	options.filter_expression = "number = 0";
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	route_match(&pair, w, 1, reader, 1);
 	for (uint32_t n = 1; n <= 1000; n++)
 		assert_int_equal(apus_write(w, &(struct tick){0, n % 10}), 0);

@@ -42,12 +42,12 @@ static struct apus_participant *open_participant(char **settings)
 	return participant;
 }
 
-static struct apus_endpoint_options topic(int idx)
+static const char *topic(int idx)
 {
 	static char name[32];
 
 	snprintf(name, sizeof(name), "Feed%d", idx);
-	return (struct apus_endpoint_options){.topic = name, .type = &apus_shape_type};
+	return name;
 }
 
 static void note_data(const struct apus_stat *stat, void *user)
@@ -62,9 +62,10 @@ static void publish(int count, char **settings)
 	struct apus_participant *participant = open_participant(settings);
 
 	for (int i = 0; i < count; i++) {
-		const struct apus_endpoint_options options = topic(i);
+		const struct apus_writer_options options = {sizeof(options), topic(i),
+							    &apus_shape_type};
 
-		check(apus_writer_create(participant, &options, &writers[i]));
+		check(apus_writer_new(participant, &options, &writers[i]));
 	}
 	for (;;) {
 		int multicast = 0;
@@ -96,9 +97,10 @@ static void subscribe(int count, char **settings)
 	struct apus_shape shape;
 
 	for (int i = 0; i < 2 * count; i++) {
-		const struct apus_endpoint_options options = topic(i / 2);
+		const struct apus_reader_options options = {sizeof(options), topic(i / 2),
+							    &apus_shape_type};
 
-		check(apus_reader_create(both[i % 2], &options, &readers[i]));
+		check(apus_reader_new(both[i % 2], &options, &readers[i]));
 	}
 	for (int round = 1;; round++) {
 		for (int i = 0; i < 2 * count; i++)
@@ -110,16 +112,17 @@ static void subscribe(int count, char **settings)
 static int widen(int count, char **settings)
 {
 	struct apus_participant *both[] = {open_participant(settings), open_participant(settings)};
-	struct apus_endpoint_options options = topic(0);
+	const struct apus_writer_options wo = {sizeof(wo), topic(0), &apus_shape_type};
+	const struct apus_reader_options ro = {sizeof(ro), wo.topic, wo.type,
+					       .filter_expression = "x = 0"};
 	struct apus_shape shape = {.color = "RED"};
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	uint64_t sent = 0;
 	char filter[32];
 
-	check(apus_writer_create(both[0], &options, &writer));
-	options.filter_expression = "x = 0";
-	check(apus_reader_create(both[1], &options, &reader));
+	check(apus_writer_new(both[0], &wo, &writer));
+	check(apus_reader_new(both[1], &ro, &reader));
 	check(apus_writer_wait_matched(writer, 1, PATIENCE_NS));
 	check(apus_reader_wait_matched(reader, 1, PATIENCE_NS));
 	for (int x = 1; x <= count; x++) {

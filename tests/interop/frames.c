@@ -53,13 +53,14 @@ static uint8_t *make_pattern(const struct stream *s)
 	return pattern;
 }
 
-static void publish(struct apus_participant *p, struct apus_endpoint_options *options,
-		    const struct stream *s, uint8_t *pattern)
+static void publish(struct apus_participant *p, const struct apus_qos *qos, const struct stream *s,
+		    uint8_t *pattern)
 {
+	const struct apus_writer_options o = {sizeof(o), "Frames", &apus_blob_type, .qos = qos};
 	const char *limit = getenv("FRAMES_RATE_LIMIT");
 	struct apus_writer *w;
 
-	check(apus_writer_create(p, options, &w));
+	check(apus_writer_new(p, &o, &w));
 	check(apus_writer_set_rate_limit(w, limit ? strtoull(limit, NULL, 10) : 0));
 	check(apus_writer_wait_matched(w, s->readers, 20 * SECOND_NS));
 	usleep(300000); /* a best-effort reader may not have matched this writer yet */
@@ -76,13 +77,14 @@ static void publish(struct apus_participant *p, struct apus_endpoint_options *op
 	input_ended(-1);
 }
 
-static void subscribe(struct apus_participant *p, struct apus_endpoint_options *options,
+static void subscribe(struct apus_participant *p, const struct apus_qos *qos,
 		      const struct stream *s, const uint8_t *pattern)
 {
+	const struct apus_reader_options o = {sizeof(o), "Frames", &apus_blob_type, .qos = qos};
 	struct apus_sample sample;
 	struct apus_reader *r;
 
-	check(apus_reader_create(p, options, &r));
+	check(apus_reader_new(p, &o, &r));
 	while (!input_ended(0)) {
 		(void)apus_reader_wait(r, SECOND_NS / 10);
 		for (; apus_take(r, &sample, 1, NULL) == 1; apus_return(r, &sample, 1)) {
@@ -100,8 +102,6 @@ int main(int argc, char **argv)
 {
 	struct apus_config *config = apus_config_create();
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = "Frames", .type = &apus_blob_type, .qos = &qos};
 	struct apus_participant *p;
 	struct stream s;
 	uint8_t *pattern;
@@ -130,9 +130,9 @@ int main(int argc, char **argv)
 	check(apus_participant_create(config, &p, NULL, 0));
 	pattern = make_pattern(&s);
 	if (writes)
-		publish(p, &options, &s, pattern);
+		publish(p, &qos, &s, pattern);
 	else
-		subscribe(p, &options, &s, pattern);
+		subscribe(p, &qos, &s, pattern);
 	free(pattern);
 	apus_config_destroy(config);
 	return apus_participant_destroy(p) != 0;

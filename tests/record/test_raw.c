@@ -102,24 +102,36 @@ static void clear(struct log *log)
 		free((void *)log->samples[--log->count].payload);
 }
 
-static struct apus_endpoint_options options_of(const struct apus_type *type, struct apus_qos *qos)
+static struct apus_writer_options options_of(const struct apus_type *type, struct apus_qos *qos)
 {
 	apus_qos_writer_default(qos);
 	qos->history = APUS_KEEP_ALL;
 	qos->max_samples = LOG_MAX;
 	qos->max_sample_bytes = 200000;
 	qos->durability = APUS_TRANSIENT_LOCAL;
-	return (struct apus_endpoint_options){"Raw", type, "Blob", qos};
+	return (struct apus_writer_options){sizeof(struct apus_writer_options), "Raw", type, "Blob",
+					    qos};
+}
+
+static struct apus_reader *reader_like(struct apus_participant *p,
+				       const struct apus_writer_options *w)
+{
+	const struct apus_reader_options o = {sizeof(o), w->topic, w->type, w->type_name, w->qos};
+	struct apus_reader *reader;
+
+	assert_int_equal(apus_reader_new(p, &o, &reader), 0);
+	return reader;
 }
 
 static struct apus_raw_reader *subscribe(struct apus_participant *p, struct log *log)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = options_of(apus_type_opaque(true), &qos);
+	const struct apus_writer_options w = options_of(apus_type_opaque(true), &qos);
+	const struct apus_reader_options o = {sizeof(o), w.topic, w.type, w.type_name, &qos};
 	struct apus_raw_reader *reader;
 
-	assert_int_equal(apus_raw_reader_create(
-				 p, &o, &(struct apus_raw_handler){keep, has_room, log}, &reader),
+	assert_int_equal(apus_raw_reader_new(p, &o, &(struct apus_raw_handler){keep, has_room, log},
+					     &reader),
 			 0);
 	return reader;
 }
@@ -180,7 +192,7 @@ static void every_change_passes_twice(void **state)
 		static struct log first, second;
 		struct pair pair = open_pair(route);
 		struct apus_qos qos;
-		struct apus_endpoint_options o = options_of(&apus_blob_type, &qos);
+		struct apus_writer_options o = options_of(&apus_blob_type, &qos);
 		struct apus_raw_reader *reader;
 		struct apus_raw_losses losses;
 		struct apus_writer *w;
@@ -188,7 +200,7 @@ static void every_change_passes_twice(void **state)
 
 		first.room = 3;
 		reader = subscribe(pair.to, &first);
-		assert_int_equal(apus_writer_create(pair.from, &o, &w), 0);
+		assert_int_equal(apus_writer_new(pair.from, &o, &w), 0);
 		assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
 		play_script(w);
 		AWAIT(first.count == 3);
@@ -205,7 +217,7 @@ static void every_change_passes_twice(void **state)
 
 		/* An opaque writer sends the same changes again. */
 		o.type = apus_type_opaque(true);
-		assert_int_equal(apus_writer_create(pair.from, &o, &w), 0);
+		assert_int_equal(apus_writer_new(pair.from, &o, &w), 0);
 		for (int i = 0; i < STEPS; i++) {
 			first.samples[i].key_hash = NULL;
 			assert_int_equal(apus_write_raw(w, &first.samples[i]), 0);
@@ -240,14 +252,14 @@ static void a_dispose_with_only_a_hash(void **state)
 	for (enum route route = LOCAL; route <= UDP; route++) {
 		struct pair pair = open_pair(route);
 		struct apus_qos qos;
-		struct apus_endpoint_options o = options_of(&apus_blob_type, &qos);
+		struct apus_writer_options o = options_of(&apus_blob_type, &qos);
 		struct apus_sample samples[4];
 		struct apus_reader *reader;
 		struct apus_writer *w;
 
-		assert_int_equal(apus_reader_create(pair.to, &o, &reader), 0);
+		reader = reader_like(pair.to, &o);
 		o.type = apus_type_opaque(true);
-		assert_int_equal(apus_writer_create(pair.from, &o, &w), 0);
+		assert_int_equal(apus_writer_new(pair.from, &o, &w), 0);
 		assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
 		for (size_t i = 0; i < 3; i++)
 			assert_int_equal(apus_write_raw(w, &changes[i]), 0);
@@ -263,7 +275,7 @@ static void a_writer_for_one_reader(void **state)
 {
 	struct pair pair = open_pair(UDP);
 	struct apus_qos qos;
-	struct apus_endpoint_options o = options_of(&apus_blob_type, &qos);
+	struct apus_writer_options o = options_of(&apus_blob_type, &qos);
 	struct apus_reader *chosen, *other;
 	struct apus_sample sample;
 	struct apus_writer *w;
@@ -271,10 +283,11 @@ static void a_writer_for_one_reader(void **state)
 
 	(void)state;
 	qos.durability = APUS_PERSISTENT;
-	assert_int_equal(apus_reader_create(pair.to, &o, &other), 0);
-	assert_int_equal(apus_reader_create(pair.to, &o, &chosen), 0);
+	other = reader_like(pair.to, &o);
+	chosen = reader_like(pair.to, &o);
 	guid = apus_reader_guid(chosen);
-	assert_int_equal(apus_writer_create_for(pair.from, &o, &guid, &w), 0);
+	o.sole_reader = &guid;
+	assert_int_equal(apus_writer_new(pair.from, &o, &w), 0);
 	assert_int_equal(apus_write(w, &(struct apus_blob){7}), 0);
 	assert_int_equal(apus_reader_wait(chosen, PATIENCE_NS), 0);
 	assert_int_equal(apus_writer_wait_acked(w, PATIENCE_NS), 0);
@@ -308,14 +321,14 @@ static void a_watch_sees_each_change(void **state)
 {
 	struct pair pair = open_pair(UDP);
 	struct apus_qos qos;
-	struct apus_endpoint_options o = options_of(&apus_blob_type, &qos);
+	struct apus_writer_options o = options_of(&apus_blob_type, &qos);
 	struct events early = {0}, late = {0};
 	struct apus_graph_watch *watch, *late_watch;
 	struct apus_writer *w;
 
 	(void)state;
 	assert_int_equal(apus_graph_watch_create(pair.to, note_event, &early, &watch), 0);
-	assert_int_equal(apus_writer_create(pair.from, &o, &w), 0);
+	assert_int_equal(apus_writer_new(pair.from, &o, &w), 0);
 	AWAIT(early.count == 2);
 	assert_int_equal(apus_graph_watch_create(pair.to, note_event, &late, &late_watch), 0);
 	apus_graph_watch_destroy(late_watch);
@@ -334,7 +347,8 @@ static void a_watch_sees_each_change(void **state)
 static bool is_stamped_before_poll(const char *transport, const char *timestamps)
 {
 	struct apus_config *config = apus_config_create();
-	struct apus_endpoint_options o = {"Stamps", &apus_blob_type};
+	struct apus_writer_options wo = {sizeof(wo), "Stamps", &apus_blob_type};
+	struct apus_reader_options ro = {sizeof(ro), "Stamps", &apus_blob_type};
 	struct apus_participant *from = join("off", "raw from"), *to;
 	struct apus_reader *reader;
 	struct apus_writer *w;
@@ -344,8 +358,8 @@ static bool is_stamped_before_poll(const char *transport, const char *timestamps
 	assert_int_equal(apus_config_set(config, "transport", transport, NULL, 0), 0);
 	assert_int_equal(apus_config_set(config, "rx.timestamps", timestamps, NULL, 0), 0);
 	to = join_with(config, "off", "raw to");
-	assert_int_equal(apus_reader_create(to, &o, &reader), 0);
-	assert_int_equal(apus_writer_create(from, &o, &w), 0);
+	assert_int_equal(apus_reader_new(to, &ro, &reader), 0);
+	assert_int_equal(apus_writer_new(from, &wo, &w), 0);
 	assert_int_equal(apus_reader_wait_matched(reader, 1, PATIENCE_NS), 0);
 	AWAIT(apus_worker_poll(to, 0) >= 0 && apus_writer_matched(w) == 1);
 	/* Enough bursts to make io_uring change from plain calls to its ring. */

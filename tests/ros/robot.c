@@ -103,7 +103,8 @@ static void call(struct apus_ros_node *node, uint32_t servers)
 static void bounce(struct apus_ros_node *node, const char *out, const char *in,
 		   const struct apus_type *type, void *message, struct apus_sequence *data)
 {
-	struct apus_endpoint_options options = {.topic = in, .type = type, .value_bytes = 1024};
+	struct apus_writer_options wo = {sizeof(wo), out, type};
+	struct apus_reader_options ro = {sizeof(ro), in, type, .value_bytes = 1024};
 	static uint8_t frame[FRAME_BYTES];
 	struct apus_writer *writer;
 	struct apus_reader *reader;
@@ -112,9 +113,8 @@ static void bounce(struct apus_ros_node *node, const char *out, const char *in,
 	for (size_t i = 0; i < FRAME_BYTES; i++)
 		frame[i] = (uint8_t)(i % 251);
 	*data = (struct apus_sequence){.length = FRAME_BYTES, .data = frame};
-	CHECK(apus_ros_subscription_create(node, &options, &reader) == 0);
-	options = (struct apus_endpoint_options){.topic = out, .type = type};
-	CHECK(apus_ros_publisher_create(node, &options, &writer) == 0);
+	CHECK(apus_ros_subscription_new(node, &ro, 0, &reader) == 0);
+	CHECK(apus_ros_publisher_new(node, &wo, 0, &writer) == 0);
 	CHECK(apus_writer_wait_matched(writer, 1, PATIENCE_NS) == 0);
 	CHECK(apus_reader_wait_matched(reader, 1, PATIENCE_NS) == 0);
 	CHECK(apus_write(writer, message) == 0);
@@ -142,13 +142,13 @@ static void bounce_frames(struct apus_ros_node *node)
 
 static void lend(struct apus_ros_node *node)
 {
-	const struct apus_endpoint_options options = {
-		.topic = "/image", .type = &sensor_msgs_msg_Image_type, .loans = 1};
+	const struct apus_writer_options options = {sizeof(options), "/image",
+						    &sensor_msgs_msg_Image_type, .loans = 1};
 	struct sensor_msgs_msg_Image image = {.encoding = "rgb8", .data.length = FRAME_BYTES};
 	struct apus_sequence *pixels = &image.data;
 	struct apus_writer *writer;
 
-	CHECK(apus_ros_publisher_create(node, &options, &writer) == 0);
+	CHECK(apus_ros_publisher_new(node, &options, 0, &writer) == 0);
 	CHECK(apus_writer_wait_matched(writer, 1, PATIENCE_NS) == 0);
 	CHECK(apus_loan_sequences(writer, &image, &pixels, 1) == 0);
 	memset(image.data.data, 7, FRAME_BYTES);
@@ -173,13 +173,13 @@ static bool is_shared_memory(const void *address)
 
 static void view(struct apus_ros_node *node)
 {
-	const struct apus_endpoint_options options = {.topic = "/image",
-						      .type = &sensor_msgs_msg_Image_type};
+	const struct apus_reader_options options = {sizeof(options), "/image",
+						    &sensor_msgs_msg_Image_type};
 	struct sensor_msgs_msg_Image image;
 	struct apus_reader *reader;
 	struct apus_sample sample;
 
-	CHECK(apus_ros_subscription_create(node, &options, &reader) == 0);
+	CHECK(apus_ros_subscription_new(node, &options, 0, &reader) == 0);
 	CHECK(apus_reader_wait(reader, PATIENCE_NS) == 0 &&
 	      apus_take(reader, &sample, 1, NULL) == 1);
 	CHECK(apus_sample_value(reader, &sample, &image) == 0 && image.data.length == FRAME_BYTES);
@@ -192,6 +192,7 @@ static void view(struct apus_ros_node *node)
 static void gather_latched(struct apus_ros_node *node)
 {
 	struct apus_qos qos;
+	/* Also tests the superseded constructors. */
 	const struct apus_endpoint_options options = {
 		.topic = "/static", .type = &demo_msg_Part_type, .qos = &qos};
 	struct demo_msg_Part part = {0};

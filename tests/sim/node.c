@@ -79,10 +79,8 @@ static void print_counter(const struct apus_stat *counter, void *user)
 		       counter->value);
 }
 
-static struct apus_endpoint_options endpoint_options(const struct actor *a, struct apus_qos *qos)
+static void set_qos(const struct item *item, struct apus_qos *qos)
 {
-	const struct item *item = a->item;
-
 	qos->reliability = (uint8_t)item->reliable;
 	qos->durability = (uint8_t)item->durable;
 	qos->ownership = item->exclusive && !is_planted(OWNERSHIP);
@@ -103,12 +101,12 @@ static struct apus_endpoint_options endpoint_options(const struct actor *a, stru
 		qos->max_sample_bytes = (uint32_t)MAX(item->large + 4, 64);
 		qos->max_instances = (uint32_t)item->keys;
 	}
-	return (struct apus_endpoint_options){
-		.topic = a->topic,
-		.type = sample_type(item->parent),
-		.qos = qos,
-		.worker_idx = (uint32_t)(item->ordered ? 0 : item->parent->idx) %
-			      apus_participant_worker_count(a->participant)};
+}
+
+static uint32_t worker_of(const struct actor *a)
+{
+	return (uint32_t)(a->item->ordered ? 0 : a->item->parent->idx) %
+	       apus_participant_worker_count(a->participant);
 }
 
 /* Counts the peers that an endpoint waits for before the scene begins. */
@@ -290,13 +288,17 @@ static void read_deadlines(const struct item *item, struct apus_writer *writer,
 static void run_writer(struct actor *a)
 {
 	const struct item *item = a->item;
-	struct apus_endpoint_options endpoint;
-	struct apus_writer *writer;
 	struct apus_qos qos;
+	struct apus_writer_options endpoint = {.size = sizeof(endpoint),
+					       .topic = a->topic,
+					       .type = sample_type(item->parent),
+					       .qos = &qos,
+					       .worker_idx = worker_of(a),
+					       .loans = (uint32_t)item->loan};
+	struct apus_writer *writer;
 
 	apus_qos_writer_default(&qos);
-	endpoint = endpoint_options(a, &qos);
-	endpoint.loans = (uint32_t)item->loan;
+	set_qos(item, &qos);
 	qos.strength = (int32_t)item->strength;
 	qos.transport_priority = (int32_t)item->priority;
 	qos.batch_bytes = (uint32_t)item->batch;
@@ -310,7 +312,7 @@ static void run_writer(struct actor *a)
 		must(item, apus_publisher_create(a->participant, &group, &a->publisher));
 		endpoint.publisher = a->publisher;
 	}
-	must(item, apus_writer_create(a->participant, &endpoint, &writer));
+	must(item, apus_writer_new(a->participant, &endpoint, &writer));
 	a->record->guid = apus_writer_guid(writer);
 	if (item->limit)
 		must(item, apus_writer_set_rate_limit(writer, (uint64_t)item->limit));
@@ -490,22 +492,22 @@ static void run_reader(struct actor *a)
 {
 	const struct item *item = a->item;
 	int64_t change_ns = item->start + item->refilter;
-	struct apus_endpoint_options endpoint;
 	const struct apus_watch_list list = watch_list(item);
-	struct apus_reader_options extended;
-	struct apus_reader *reader;
 	struct apus_qos qos;
+	struct apus_reader_options endpoint = {sizeof(endpoint), a->topic,
+					       sample_type(item->parent), .qos = &qos,
+					       .worker_idx = worker_of(a)};
+	struct apus_reader *reader;
 	char filter[64];
 
 	apus_qos_reader_default(&qos);
-	endpoint = endpoint_options(a, &qos);
+	set_qos(item, &qos);
 	endpoint.filter_expression = filter_text(a, filter);
-	extended = apus_reader_options_of(&endpoint);
-	extended.last_value = item->last_value;
-	extended.watch = item->watch ? &list : NULL;
-	extended.subscriber = a->groups ? a->groups->subscriber : NULL;
+	endpoint.last_value = item->last_value;
+	endpoint.watch = item->watch ? &list : NULL;
+	endpoint.subscriber = a->groups ? a->groups->subscriber : NULL;
 	lock_groups(a);
-	must(item, apus_reader_new(a->participant, &extended, &reader));
+	must(item, apus_reader_new(a->participant, &endpoint, &reader));
 	free((void *)list.keys);
 	a->record->guid = apus_reader_guid(reader);
 	a->reader = reader;

@@ -40,14 +40,14 @@ static void open_writer(uint32_t depth, uint32_t declared_bytes)
 {
 	static uint32_t topics;
 	struct apus_qos q;
-	const struct apus_endpoint_options o = {.topic = topic, .type = &blob, .qos = &q};
+	const struct apus_writer_options o = {sizeof(o), topic, &blob, .qos = &q};
 
 	snprintf(topic, sizeof(topic), "Burst%u", topics++);
 	apus_qos_writer_default(&q);
 	q.depth = depth;
 	q.max_samples = declared_bytes ? depth : 0;
 	q.max_sample_bytes = declared_bytes;
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &o, &writer), 0);
 	written = 0;
 }
 
@@ -56,13 +56,13 @@ static struct apus_reader *add_reader(uint32_t room, bool is_reliable, bool keep
 	const uint32_t before = apus_writer_matched(writer);
 	struct apus_reader *r;
 	struct apus_qos q;
-	const struct apus_endpoint_options o = {.topic = topic, .type = &blob, .qos = &q};
+	const struct apus_reader_options o = {sizeof(o), topic, &blob, .qos = &q};
 
 	apus_qos_reader_default(&q);
 	q.reliability = is_reliable ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	q.history = keeps_all ? APUS_KEEP_ALL : APUS_KEEP_LAST;
 	*(keeps_all ? &q.max_samples_per_instance : &q.depth) = room;
-	assert_int_equal(apus_reader_create(pair.r, &o, &r), 0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &r), 0);
 	route_match(&pair, writer, before + 1, r, 1);
 	route_settle(&pair);
 	return r;

@@ -104,8 +104,8 @@ static void filters_follow_use(void **state)
 	enum { READERS = 1100, TERMS = 500 };
 	static char text[TERMS * 32];
 	struct apus_participant *p = join(NULL, NULL);
-	struct apus_endpoint_options o = {
-		.topic = topic_name(0), .type = &order_type, .filter_expression = text};
+	struct apus_reader_options o = {sizeof(o), topic_name(0), &order_type,
+					.filter_expression = text};
 	struct apus_writer *w = writer_on(p, 0);
 	struct apus_reader *last = NULL, *longest;
 	char *at = text;
@@ -113,10 +113,10 @@ static void filters_follow_use(void **state)
 	(void)state;
 	for (int i = 0; i < TERMS; i++)
 		at += sprintf(at, "%snumber = %d", i ? "         OR " : "", 2000 + 2 * i);
-	assert_int_equal(apus_reader_create(p, &o, &longest), 0);
+	assert_int_equal(apus_reader_new(p, &o, &longest), 0);
 	for (int i = 0; i < READERS; i++) {
 		sprintf(text, "number = %d", i);
-		assert_int_equal(apus_reader_create(p, &o, &last), 0);
+		assert_int_equal(apus_reader_new(p, &o, &last), 0);
 	}
 	AWAIT(apus_writer_matched(w) == READERS + 1);
 	put(w, READERS - 1);
@@ -165,14 +165,14 @@ static void the_counter_file_follows_use(void **state)
 static void the_budget_refuses_an_endpoint_and_no_more(void **state)
 {
 	struct apus_participant *p = join("memory.budget_mib", "1"), *late;
-	struct apus_endpoint_options o = {.topic = "More", .type = &order_type};
+	struct apus_writer_options o = {sizeof(o), "More", &order_type};
 	struct apus_writer *first = writer_on(p, 0), *w;
 	struct apus_reader *r;
 	int rc, count = 0;
 
 	(void)state;
 	put(first, 1);
-	while ((rc = apus_writer_create(p, &o, &w)) == 0)
+	while ((rc = apus_writer_new(p, &o, &w)) == 0)
 		count++;
 	assert_failure(rc, APUS_ELIMIT, "writer \"More\": memory.budget_mib (1)");
 	assert_in_range(count, 500, 5000);
@@ -230,7 +230,8 @@ static void limits_beyond_the_machine_are_refused(void **state)
 {
 	struct apus_participant *p = join(NULL, NULL);
 	struct apus_qos qos = reliable_qos();
-	struct apus_endpoint_options o = {.topic = "Huge", .type = &apus_blob_type, .qos = &qos};
+	struct apus_writer_options wo = {sizeof(wo), "Huge", &apus_blob_type, .qos = &qos};
+	struct apus_reader_options ro = {sizeof(ro), "Huge", &apus_blob_type, .qos = &qos};
 	struct apus_writer *w;
 	struct apus_reader *r;
 
@@ -238,9 +239,9 @@ static void limits_beyond_the_machine_are_refused(void **state)
 	qos.history = APUS_KEEP_ALL;
 	qos.max_sample_bytes = 1 << 30;
 	qos.max_samples = qos.max_samples_per_instance = 100000;
-	assert_failure(apus_writer_create(p, &o, &w), APUS_ENOMEM,
+	assert_failure(apus_writer_new(p, &wo, &w), APUS_ENOMEM,
 		       "writer \"Huge\": its declared limits need 1024");
-	assert_failure(apus_reader_create(p, &o, &r), APUS_ENOMEM,
+	assert_failure(apus_reader_new(p, &ro, &r), APUS_ENOMEM,
 		       "reader \"Huge\": its declared limits need 204");
 	apus_participant_destroy(p);
 }

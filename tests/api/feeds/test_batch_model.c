@@ -110,7 +110,8 @@ static void check_history(const struct side *s)
 static void open_side(struct side *s, const char *topic, bool is_declared)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = topic, .type = &tick_types[1], .qos = &qos};
+	struct apus_writer_options wo = {sizeof(wo), topic, &tick_types[1], .qos = &qos};
+	struct apus_reader_options ro = {sizeof(ro), topic, &tick_types[1], .qos = &qos};
 
 	s->written = s->received = 0;
 	apus_qos_writer_default(&qos);
@@ -121,12 +122,12 @@ static void open_side(struct side *s, const char *topic, bool is_declared)
 		qos.max_instances = keys;
 		qos.max_samples = keys * depth;
 	}
-	assert_int_equal(apus_writer_create(pair.w, &o, &s->writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &s->writer), 0);
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.history = APUS_KEEP_ALL;
-	o.filter_expression = "number > 300";
-	assert_int_equal(apus_reader_create(pair.r, &o, &s->reader), 0);
+	ro.filter_expression = "number > 300";
+	assert_int_equal(apus_reader_new(pair.r, &ro, &s->reader), 0);
 	route_match(&pair, s->writer, 1, s->reader, 1);
 }
 
@@ -168,7 +169,7 @@ static void batches_agree_with_a_list_of_changes(void **state)
 /* One reader hears two writers that take turns. Returns true if their samples arrive as they were written. */
 static bool keeps_order(const char *coalesce, struct apus_group_options group)
 {
-	struct apus_endpoint_options o = {.topic = "T", .type = &tick_types[0]};
+	struct apus_writer_options o = {sizeof(o), "T", &tick_types[0]};
 	const int64_t end = route_now() + 60 * SEC;
 	struct apus_writer *writers[WRITERS];
 	struct apus_sample_info info;
@@ -180,7 +181,7 @@ static bool keeps_order(const char *coalesce, struct apus_group_options group)
 	assert_int_equal(apus_publisher_create(pair.w, &group, &o.publisher), 0);
 	reader = tick_reader(&pair, "T", false, 0);
 	for (uint32_t i = 0; i < WRITERS; i++) {
-		assert_int_equal(apus_writer_create(pair.w, &o, &writers[i]), 0);
+		assert_int_equal(apus_writer_new(pair.w, &o, &writers[i]), 0);
 		route_match(&pair, writers[i], 1, reader, i + 1);
 	}
 	for (uint32_t i = 0; i < 200; i++) {

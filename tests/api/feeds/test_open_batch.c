@@ -14,8 +14,10 @@
 
 static struct route_pair pair;
 static struct apus_qos qos;
-static const struct apus_endpoint_options options = {
-	.topic = "T", .type = &tick_types[1], .qos = &qos};
+static const struct apus_writer_options writer_options = {sizeof(writer_options), "T",
+							  &tick_types[1], .qos = &qos};
+static const struct apus_reader_options reader_options = {sizeof(reader_options), "T",
+							  &tick_types[1], .qos = &qos};
 static struct apus_writer *writers[2];
 static struct apus_reader *reader;
 static uint32_t latest[KEYS], written;
@@ -53,9 +55,9 @@ static int set_up(void **state)
 		qos.max_instances = qos.max_samples = KEYS;
 		qos.max_sample_bytes = 64;
 	}
-	assert_int_equal(apus_reader_create(pair.r, &options, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &reader_options, &reader), 0);
 	for (int i = 0; i < 2; i++) {
-		assert_int_equal(apus_writer_create(pair.w, &options, &writers[i]), 0);
+		assert_int_equal(apus_writer_new(pair.w, &writer_options, &writers[i]), 0);
 		route_match(&pair, writers[i], 1, reader, (uint32_t)i + 1);
 	}
 	memset(latest, 0, sizeof(latest));
@@ -91,7 +93,7 @@ static void check_history(void)
 
 	for (uint32_t id = 0; id < KEYS; id++)
 		left += latest[id] != 0;
-	assert_int_equal(apus_reader_create(pair.r, &options, &joiner), 0);
+	assert_int_equal(apus_reader_new(pair.r, &reader_options, &joiner), 0);
 	for (const int64_t end = route_now() + 60 * SEC; left; route_poll(&pair)) {
 		assert_true(route_now() < end);
 		for (; apus_take_next(joiner, &tick, &info, NULL) == 1; left--) {
@@ -126,7 +128,7 @@ static void a_dispose_follows_the_open_batch(void **state)
 	write_key(writers[0], KEYS - 1);
 	assert_int_equal(open_count(writers[0]), 1);
 	assert_int_equal(apus_dispose(writers[0], &(struct tick){KEYS - 1}), 0);
-	assert_int_equal(apus_reader_create(pair.r, &options, &joiner), 0);
+	assert_int_equal(apus_reader_new(pair.r, &reader_options, &joiner), 0);
 	for (const int64_t end = route_now() + 60 * SEC;
 	     route_reader_stat(joiner, "reader.received") < KEYS - 9; route_poll(&pair))
 		assert_true(route_now() < end);

@@ -42,8 +42,8 @@ static void each_topic_has_its_group(void **state)
 	struct route_pair pair;
 	struct apus_qos qos;
 	char topic[16];
-	const struct apus_endpoint_options o = {
-		.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	const struct apus_writer_options wo = {sizeof(wo), topic, &apus_shape_type, .qos = &qos};
+	const struct apus_reader_options ro = {sizeof(ro), topic, &apus_shape_type, .qos = &qos};
 
 	(void)state;
 	route_open(&pair, ROUTE_UDP, 8, settings);
@@ -51,9 +51,9 @@ static void each_topic_has_its_group(void **state)
 	apus_qos_writer_default(&qos);
 	for (int i = 0; i < TOPICS; i++) {
 		snprintf(topic, sizeof(topic), "Group%d", i);
-		assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
-		assert_int_equal(apus_reader_create(pair.r, &o, &readers[0]), 0);
-		assert_int_equal(apus_reader_create(second, &o, &readers[1]), 0);
+		assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
+		assert_int_equal(apus_reader_new(pair.r, &ro, &readers[0]), 0);
+		assert_int_equal(apus_reader_new(second, &ro, &readers[1]), 0);
 		assert_int_equal(apus_writer_wait_matched(writer, 2, 60 * SEC), 0);
 		assert_int_equal(apus_write(writer, &(struct apus_shape){.color = "A"}), 0);
 		for (int k = 0; k < 2; k++)

@@ -74,7 +74,7 @@ static void open_twins(void)
 {
 	static const char *const topics[TWINS] = {"plain", "quick"};
 	const bool is_udp = pair.route == ROUTE_UDP;
-	struct apus_endpoint_options o = {.type = type};
+	struct apus_reader_options o = {sizeof(o), .type = type};
 	struct apus_qos wq, rq;
 
 	apus_qos_writer_default(&wq);
@@ -97,12 +97,12 @@ static void open_twins(void)
 	if (draw(3) == 0)
 		o.filter_expression = type == &apus_shape_extended_type ? "x <> 1" : "id <> 1";
 	for (int t = 0; t < TWINS; t++) {
-		struct apus_endpoint_options wo = {.topic = topics[t], .type = type, .qos = &wq};
+		struct apus_writer_options wo = {sizeof(wo), topics[t], type, .qos = &wq};
 
 		o.topic = topics[t];
 		o.qos = &rq;
-		assert_int_equal(apus_writer_create(pair.w, &wo, &writers[t]), 0);
-		assert_int_equal(apus_reader_create(pair.r, &o, &readers[t]), 0);
+		assert_int_equal(apus_writer_new(pair.w, &wo, &writers[t]), 0);
+		assert_int_equal(apus_reader_new(pair.r, &o, &readers[t]), 0);
 		route_match(&pair, writers[t], 1, readers[t], 1);
 	}
 	apus_dp_writer_turn(writers[PLAIN]);

@@ -57,27 +57,28 @@ static void open_pair(enum route route, uint8_t ownership)
 
 static struct apus_writer *new_writer(int32_t strength)
 {
-	const struct apus_endpoint_options o = {
-		.topic = "WatchInstances", .type = &quote_type, .qos = &writer_qos};
+	const struct apus_writer_options o = {sizeof(o), "WatchInstances", &quote_type,
+					      .qos = &writer_qos};
 	struct apus_writer *w;
 
 	writer_qos.strength = strength;
-	assert_int_equal(apus_writer_create(pair.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(pair.w, &o, &w), 0);
 	return w;
 }
 
 /* With a member, the reader has a watch list, which begins with `key` unless that is NULL. */
 static struct apus_reader *new_reader(const char *member, const char *key)
 {
-	const struct apus_endpoint_options o = {.topic = "WatchInstances",
-						.type = &quote_type,
-						.qos = &reader_qos,
-						.worker_idx = pair.worker_idx};
+	const struct apus_watch_list watch = {&key, !!key, member};
+	const struct apus_reader_options o = {.size = sizeof(o),
+					      .topic = "WatchInstances",
+					      .type = &quote_type,
+					      .qos = &reader_qos,
+					      .worker_idx = pair.worker_idx,
+					      .watch = member ? &watch : NULL};
 	struct apus_reader *r;
 
-	assert_int_equal(member ? apus_reader_create_watching(pair.r, &o, member, &key, !!key, &r)
-				: apus_reader_create(pair.r, &o, &r),
-			 0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &r), 0);
 	return r;
 }
 
@@ -287,23 +288,25 @@ static void many_disposed_keys_stay_disposed(void **state)
 {
 	static struct apus_shape shapes[MANY];
 	static const char *keys[MANY];
-	struct apus_endpoint_options o = {
-		.topic = "WatchDisposed", .type = &apus_shape_type, .qos = &writer_qos};
+	struct apus_writer_options wo = {sizeof(wo), "WatchDisposed", &apus_shape_type,
+					 .qos = &writer_qos};
+	struct apus_reader_options ro = {sizeof(ro), "WatchDisposed", &apus_shape_type,
+					 .qos = &reader_qos};
 	struct apus_writer *primary, *standby;
 	struct apus_shape shape;
 	struct apus_reader *r;
 
 	(void)state;
 	open_pair(ROUTE_SAME, APUS_EXCLUSIVE);
-	assert_int_equal(apus_writer_create(pair.w, &o, &standby), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &standby), 0);
 	writer_qos.strength = 1;
-	assert_int_equal(apus_writer_create(pair.w, &o, &primary), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &primary), 0);
 	for (int i = 0; i < MANY; i++) {
 		snprintf(shapes[i].color, sizeof(shapes[i].color), "S%d", i);
 		keys[i] = shapes[i].color;
 	}
-	o.qos = &reader_qos;
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, keys, MANY, &r), 0);
+	ro.watch = &(struct apus_watch_list){keys, MANY};
+	assert_int_equal(apus_reader_new(pair.r, &ro, &r), 0);
 	route_match(&pair, primary, 1, r, 2);
 	for (int i = 0; i < MANY; i++) {
 		assert_int_equal(apus_write(primary, &shapes[i]), 0);

@@ -20,10 +20,18 @@ static struct apus_writer *writer;
 static struct apus_reader *watcher, *bystander;
 static struct apus_sample_info info;
 
+static int new_watcher(struct apus_reader_options o, const char *member, const char *const *keys,
+		       uint32_t key_count, struct apus_reader **reader_out)
+{
+	o.watch = &(struct apus_watch_list){keys, key_count, member};
+	return apus_reader_new(pair.r, &o, reader_out);
+}
+
 static void open_feed(enum route route, uint32_t max_samples)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {sizeof(wo), "Watch", &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {sizeof(ro), "Watch", &apus_shape_type, .qos = &qos};
 
 	print_message("%s\n", route_names[route]);
 	route_open(&pair, route, 7, (const char *const[]){"worker.mode", "spawned", NULL});
@@ -31,15 +39,15 @@ static void open_feed(enum route route, uint32_t max_samples)
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	qos.lease_ns = PATIENCE;
 	qos.max_samples = qos.max_instances = max_samples;
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
 	apus_qos_reader_default(&qos);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	qos.reliability = APUS_RELIABLE;
 	qos.history = APUS_KEEP_ALL;
 	qos.max_samples = 2 * MANY;
-	o.worker_idx = pair.worker_idx;
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, NULL, 0, &watcher), 0);
-	assert_int_equal(apus_reader_create(pair.r, &o, &bystander), 0);
+	ro.worker_idx = pair.worker_idx;
+	assert_int_equal(new_watcher(ro, NULL, NULL, 0, &watcher), 0);
+	assert_int_equal(apus_reader_new(pair.r, &ro, &bystander), 0);
 	assert_int_equal(apus_writer_wait_matched(writer, 2, PATIENCE), 0);
 	assert_int_equal(apus_reader_wait_matched(watcher, 1, PATIENCE), 0);
 }
@@ -125,18 +133,18 @@ static void a_new_reader_misses_nothing_behind_its_first_wait(void **state)
 {
 	const char *const spawned[] = {"worker.mode", "spawned", NULL};
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type};
+	struct apus_writer_options wo = {sizeof(wo), "Watch", &apus_shape_type};
+	struct apus_reader_options ro = {sizeof(ro), "Watch", &apus_shape_type};
 
 	(void)state;
 	route_open(&pair, ROUTE_SHM, 7, spawned);
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
 	quote("A", 0);
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
-	o.qos = &qos;
+	ro.qos = &qos;
 	for (int x = 1; x <= 100; x++) {
-		assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, KEYS("A"), &watcher),
-				 0);
+		assert_int_equal(new_watcher(ro, NULL, KEYS("A"), &watcher), 0);
 		assert_int_equal(apus_reader_wait_matched(watcher, 1, PATIENCE), 0);
 		assert_int_equal(apus_reader_wait_filter(watcher, PATIENCE), 0);
 		quote("A", x);
@@ -213,6 +221,7 @@ static void a_wider_filter_has_a_moment(void **state)
 	close_feed(50);
 }
 
+/* Also tests the superseded constructor. */
 static void a_bad_key_changes_nothing(void **state)
 {
 	const struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type};
@@ -276,29 +285,26 @@ static void a_key_must_be_a_value_of_the_member(void **state)
 		{"side", "5", "2"},
 		{"side", "BUY", "HOLD"},
 	};
-	const struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type};
+	const struct apus_writer_options wo = {sizeof(wo), "Orders", &order_type};
+	const struct apus_reader_options ro = {sizeof(ro), "Orders", &order_type};
 	struct apus_reader *r;
 	struct order order;
 
 	(void)state;
 	route_open(&pair, ROUTE_SAME, 7, (const char *const[]){"worker.mode", "spawned", NULL});
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		assert_int_equal(
-			apus_reader_create_watching(pair.r, &o, rows[i][0], &rows[i][1], 2, &r),
-			APUS_EFILTER);
-		assert_int_equal(
-			apus_reader_create_watching(pair.r, &o, rows[i][0], &rows[i][1], 1, &r), 0);
+		assert_int_equal(new_watcher(ro, rows[i][0], &rows[i][1], 2, &r), APUS_EFILTER);
+		assert_int_equal(new_watcher(ro, rows[i][0], &rows[i][1], 1, &r), 0);
 		assert_int_equal(apus_reader_watch(r, &rows[i][2], 1), APUS_EFILTER);
 		assert_non_null(strstr(apus_last_error(APUS_EFILTER), rows[i][2]));
 		assert_int_equal(apus_reader_unwatch(r, &rows[i][2], 1), 0);
 		apus_reader_destroy(r);
 	}
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, "small", KEYS("300"), &r),
-			 APUS_EFILTER);
+	assert_int_equal(new_watcher(ro, "small", KEYS("300"), &r), APUS_EFILTER);
 	assert_non_null(strstr(apus_last_error(APUS_EFILTER), "from -128 to 127"));
 	/* A label and its value are one key. */
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, KEYS("5", "BUY"), &r), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
+	assert_int_equal(new_watcher(ro, NULL, KEYS("5", "BUY"), &r), 0);
 	assert_int_equal(apus_reader_unwatch(r, KEYS("SELL")), 0);
 	route_match(&pair, writer, 1, r, 1);
 	assert_int_equal(apus_write(writer, &(struct order){.side = 5}), 0);
@@ -317,7 +323,8 @@ static void a_wait_passes_over_a_writer_that_is_not_alive(void **state)
 	const char *const settings[] = {"worker.mode", "spawned", "lease", "10min",
 					"domain",      domain,    NULL};
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Frozen", .type = &apus_shape_type};
+	struct apus_writer_options wo = {sizeof(wo), "Frozen", &apus_shape_type};
+	struct apus_reader_options ro = {sizeof(ro), "Frozen", &apus_shape_type};
 	struct apus_liveliness_status liveliness;
 	pid_t child;
 
@@ -330,13 +337,13 @@ static void a_wait_passes_over_a_writer_that_is_not_alive(void **state)
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		apus_qos_writer_default(&qos);
 		qos.lease_ns = SEC / 2;
-		o.qos = &qos;
-		if (apus_writer_create(route_participant(&pair, 7, settings), &o, &writer) == 0)
+		wo.qos = &qos;
+		if (apus_writer_new(route_participant(&pair, 7, settings), &wo, &writer) == 0)
 			pause();
 		_exit(1);
 	}
 	pair.r = route_participant(&pair, 7, settings);
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, NULL, NULL, 0, &watcher), 0);
+	assert_int_equal(new_watcher(ro, NULL, NULL, 0, &watcher), 0);
 	assert_int_equal(apus_reader_wait_matched(watcher, 1, PATIENCE), 0);
 	kill(child, SIGSTOP);
 	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);

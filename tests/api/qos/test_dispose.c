@@ -36,18 +36,21 @@ static void run(enum route route, struct scene s)
 					"domain.tag",  "dispose",       NULL};
 	const uint32_t instances = s.keys ? s.keys : 1;
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {"Ends", &tick_types[s.keys > 0], .qos = &qos};
+	const struct apus_writer_options wo = {sizeof(wo), "Ends", &tick_types[s.keys > 0],
+					       .qos = &qos};
+	const struct apus_reader_options ro = {sizeof(ro), "Ends", &tick_types[s.keys > 0],
+					       .qos = &qos};
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	struct route_pair pair;
 
 	route_open(&pair, route, DOMAIN, settings);
 	apus_qos_writer_default(&qos);
-	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &ro, &reader), 0);
 	qos.autodispose = s.autodispose;
 	qos.history = s.keeps_all ? APUS_KEEP_ALL : APUS_KEEP_LAST;
 	qos.max_blocking_ns = 60 * SEC;
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
 	route_match(&pair, writer, 1, reader, 1);
 	for (uint32_t id = 0; id < instances; id++)
 		assert_int_equal(apus_write(writer, &(struct tick){id}), 0);

@@ -85,17 +85,19 @@ static void identities_fit_beside_any_payload(void **state)
 		struct apus_writer *w;
 		struct apus_reader *r;
 		struct apus_qos q;
-		struct apus_endpoint_options o = {
-			.topic = "sizes", .type = &apus_shape_extended_type, .qos = &q};
+		struct apus_writer_options wo = {sizeof(wo), "sizes", &apus_shape_extended_type,
+						 .qos = &q};
+		struct apus_reader_options ro = {sizeof(ro), "sizes", &apus_shape_extended_type,
+						 .qos = &q};
 
 		route_open(&p, ROUTE_UDP, DOMAIN, i ? NULL : settings);
 		apus_qos_writer_default(&q);
 		q.max_sample_bytes = sizeof(payload);
-		assert_int_equal(apus_writer_create(p.w, &o, &w), 0);
+		assert_int_equal(apus_writer_new(p.w, &wo, &w), 0);
 		apus_qos_reader_default(&q);
 		q.reliability = APUS_RELIABLE;
 		q.max_sample_bytes = sizeof(payload);
-		assert_int_equal(apus_reader_create(p.r, &o, &r), 0);
+		assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
 		route_match(&p, w, 1, r, 1);
 		for (uint32_t bytes = starts[i]; bytes < starts[i] + 400; bytes += 4) {
 			const struct apus_shape_extended shape = {

@@ -24,24 +24,26 @@ static struct apus_qos durable_qos(void)
 static struct apus_writer *writer_of(int32_t strength)
 {
 	struct apus_qos q = durable_qos();
-	struct apus_endpoint_options o = {.topic = "T", .type = &tick_types[1], .qos = &q};
+	struct apus_writer_options o = {sizeof(o), "T", &tick_types[1], .qos = &q};
 	struct apus_writer *w;
 
 	q.strength = strength;
 	q.autodispose = false;
-	assert_int_equal(apus_writer_create(pair.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(pair.w, &o, &w), 0);
 	return w;
 }
 
 static int create_reader(struct apus_qos q, const char *filter, struct apus_reader **reader_out)
 {
-	struct apus_endpoint_options o = {.topic = "T",
-					  .type = &tick_types[1],
-					  .qos = &q,
-					  .worker_idx = pair.worker_idx,
-					  .filter_expression = filter};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "T",
+					.type = &tick_types[1],
+					.qos = &q,
+					.worker_idx = pair.worker_idx,
+					.filter_expression = filter,
+					.last_value = true};
 
-	return apus_reader_create_last_value(pair.r, &o, reader_out);
+	return apus_reader_new(pair.r, &o, reader_out);
 }
 
 static void write_all(struct apus_writer *w, uint32_t number)

@@ -245,6 +245,48 @@ static void a_raw_reader_names_the_option_that_it_refuses(void **state)
 	route_close(&pair);
 }
 
+static void count_sample(void *count, const struct apus_raw_sample *sample)
+{
+	(void)sample;
+	++*(int *)count;
+}
+
+static void the_superseded_constructors_set_their_option(void **state)
+{
+	struct apus_qos qos;
+	const struct apus_endpoint_options o = {"T", &tick_types[1], .qos = &qos};
+	struct apus_raw_reader *other;
+	struct apus_reader *chosen;
+	struct apus_writer *w;
+	struct apus_guid guid;
+	int count = 0;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, 87, NULL);
+	apus_qos_writer_default(&qos);
+	qos.history = APUS_KEEP_ALL;
+	assert_int_equal(apus_reader_create_last_value(pair.r, &o, &chosen), APUS_EINVAL);
+	qos.history = APUS_KEEP_LAST;
+	assert_int_equal(apus_reader_create_last_value(pair.r, &o, &chosen), 0);
+	assert_int_equal(
+		apus_raw_reader_create(
+			pair.r, &o, &(struct apus_raw_handler){count_sample, NULL, &count}, &other),
+		0);
+	guid = apus_reader_guid(chosen);
+	assert_int_equal(apus_writer_create_for(pair.w, &o, &guid, &w), 0);
+	route_match(&pair, w, 1, chosen, 1);
+	assert_int_equal(apus_write(w, &(struct tick){0}), 0);
+	assert_int_equal(take_all(chosen), 1 << 0);
+	assert_int_equal(count, 0);
+	w = writer_in(pair.w, NULL);
+	route_match(&pair, w, 2, chosen, 2);
+	assert_int_equal(apus_write(w, &(struct tick){1}), 0);
+	assert_int_equal(take_all(chosen), 1 << 1);
+	assert_int_equal(count, 1);
+	apus_raw_reader_destroy(other);
+	route_close(&pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -254,6 +296,7 @@ int main(void)
 		cmocka_unit_test(a_wrong_option_has_the_same_cause_with_each_feature),
 		cmocka_unit_test(options_that_exclude_each_other_are_refused),
 		cmocka_unit_test(a_raw_reader_names_the_option_that_it_refuses),
+		cmocka_unit_test(the_superseded_constructors_set_their_option),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,10 +40,9 @@ static void open_group(struct group *g, enum route route, struct setup setup)
 	options.worker_idx = g->route.worker_idx;
 	assert_int_equal(apus_subscriber_create(g->route.r, &options, &g->subscriber), 0);
 	for (int i = 0; i < WRITERS; i++) {
-		const struct apus_endpoint_options o = {.topic = topics[topic_of[i]],
-							.type = &apus_shape_type,
-							.qos = &qos,
-							.publisher = g->publisher};
+		const struct apus_writer_options o = {sizeof(o), topics[topic_of[i]],
+						      &apus_shape_type, .qos = &qos,
+						      .publisher = g->publisher};
 
 		apus_qos_writer_default(&qos);
 		qos.history = APUS_KEEP_ALL;
@@ -51,22 +50,23 @@ static void open_group(struct group *g, enum route route, struct setup setup)
 		qos.max_blocking_ns = 0;
 		qos.batch_bytes = i == 0 ? setup.batch_bytes : 0;
 		qos.batch_delay_ns = qos.batch_bytes ? 3600 * SEC : 0;
-		assert_int_equal(apus_writer_create(g->route.w, &o, &g->writers[i]), 0);
+		assert_int_equal(apus_writer_new(g->route.w, &o, &g->writers[i]), 0);
 	}
 	for (int i = 0; i < READERS; i++) {
-		const struct apus_endpoint_options o = {.topic = topics[i],
-							.type = &apus_shape_type,
-							.qos = &qos,
-							.subscriber = g->subscriber,
-							.worker_idx = g->route.worker_idx,
-							.filter_expression =
-								setup.is_filtered ? "y = 0" : NULL};
+		const struct apus_reader_options o = {.size = sizeof(o),
+						      .topic = topics[i],
+						      .type = &apus_shape_type,
+						      .qos = &qos,
+						      .subscriber = g->subscriber,
+						      .worker_idx = g->route.worker_idx,
+						      .filter_expression =
+							      setup.is_filtered ? "y = 0" : NULL};
 
 		apus_qos_reader_default(&qos);
 		qos.reliability = APUS_RELIABLE;
 		qos.history = APUS_KEEP_ALL;
 		qos.max_samples = qos.max_samples_per_instance = setup.max_samples;
-		assert_int_equal(apus_reader_create(g->route.r, &o, &g->readers[i]), 0);
+		assert_int_equal(apus_reader_new(g->route.r, &o, &g->readers[i]), 0);
 	}
 	for (int i = 0; i < WRITERS; i++)
 		route_match(&g->route, g->writers[i], 1, g->readers[topic_of[i]],

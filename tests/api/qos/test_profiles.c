@@ -68,10 +68,10 @@ static int leave(void **state)
 
 static struct apus_writer *writer_of(const char *topic, const struct apus_qos *qos)
 {
-	const struct apus_endpoint_options o = {topic, &tick_types[1], .qos = qos};
+	const struct apus_writer_options o = {sizeof(o), topic, &tick_types[1], .qos = qos};
 	struct apus_writer *writer;
 
-	assert_int_equal(apus_writer_create(participant, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(participant, &o, &writer), 0);
 	return writer;
 }
 

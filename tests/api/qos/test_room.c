@@ -35,20 +35,21 @@ struct fixture {
 static void begin(struct fixture *f, enum route route, bool is_mixed)
 {
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {.topic = "Room", .type = &mark_type, .qos = &qos};
+	const struct apus_writer_options wo = {sizeof(wo), "Room", &mark_type, .qos = &qos};
+	const struct apus_reader_options ro = {sizeof(ro), "Room", &mark_type, .qos = &qos};
 
 	*f = (struct fixture){0};
 	route_open(&f->p, route, DOMAIN, NULL);
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;
 	qos.max_samples = qos.max_samples_per_instance = BACKLOG;
-	assert_int_equal(apus_writer_create(f->p.w, &o, &f->w[0]), 0);
-	assert_int_equal(apus_writer_create(is_mixed ? f->p.r : f->p.w, &o, &f->w[1]), 0);
+	assert_int_equal(apus_writer_new(f->p.w, &wo, &f->w[0]), 0);
+	assert_int_equal(apus_writer_new(is_mixed ? f->p.r : f->p.w, &wo, &f->w[1]), 0);
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.history = APUS_KEEP_ALL;
 	qos.max_samples = qos.max_samples_per_instance = PLACES;
-	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
+	assert_int_equal(apus_reader_new(f->p.r, &ro, &f->r), 0);
 	route_match(&f->p, f->w[0], 1, f->r, 2);
 	route_match(&f->p, f->w[1], 1, f->r, 2);
 	route_settle(&f->p);
@@ -103,7 +104,7 @@ static void test_each_writer_gets_a_share(void **state)
 static void test_an_unused_promise_lapses(void **state)
 {
 	const int64_t end = route_now() + 30 * SEC;
-	const struct apus_endpoint_options o = {.topic = "Room", .type = &mark_type};
+	const struct apus_writer_options o = {sizeof(o), "Room", &mark_type};
 	struct apus_sample samples[PLACES];
 	struct route_pair far = {.route = ROUTE_UDP};
 	struct apus_writer *w;
@@ -114,7 +115,7 @@ static void test_an_unused_promise_lapses(void **state)
 	begin(&f, ROUTE_SHM, false);
 	far.w = route_participant(&far, DOMAIN, NULL);
 	far.r = f.p.r;
-	assert_int_equal(apus_writer_create(far.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(far.w, &o, &w), 0);
 	route_match(&far, w, 1, f.r, 3);
 	assert_int_equal(apus_write(w, &(struct mark){0}), 0);
 	route_settle(&far);

@@ -156,7 +156,7 @@ static void draw_history(struct apus_qos *qos)
 
 static void draw_writers(void)
 {
-	struct apus_endpoint_options options = {.topic = "Random", .type = &s.type, .qos = &s.qos};
+	struct apus_writer_options options = {sizeof(options), "Random", &s.type, .qos = &s.qos};
 
 	apus_qos_writer_default(&s.qos);
 	draw_history(&s.qos);
@@ -177,7 +177,7 @@ static void draw_writers(void)
 	if (s.writer_count == 1 && draw(2))
 		s.qos.ownership = APUS_EXCLUSIVE;
 	for (uint32_t i = 0; i < s.writer_count; i++)
-		CHECK(apus_writer_create(s.pair.w, &options, &s.writers[i]) == 0);
+		CHECK(apus_writer_new(s.pair.w, &options, &s.writers[i]) == 0);
 }
 
 static void check_sample(struct subscriber *r, const struct apus_sample *sample)
@@ -278,8 +278,8 @@ static void await_matches(struct apus_reader *reader)
 static void join(struct subscriber *r)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = "Random", .type = &s.type, .qos = &qos, .worker_idx = s.pair.worker_idx};
+	struct apus_reader_options options = {sizeof(options), "Random", &s.type, .qos = &qos,
+					      .worker_idx = s.pair.worker_idx};
 
 	apus_qos_reader_default(&qos);
 	draw_history(&qos);
@@ -291,7 +291,7 @@ static void join(struct subscriber *r)
 				 .keeps_all = qos.history == APUS_KEEP_ALL,
 				 .first = s.number + 1};
 	options.filter_expression = expressions[r->filter];
-	CHECK(apus_reader_create(s.pair.r, &options, &r->reader) == 0);
+	CHECK(apus_reader_new(s.pair.r, &options, &r->reader) == 0);
 	s.reader_count++;
 	await_matches(r->reader);
 }

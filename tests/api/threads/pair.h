@@ -13,16 +13,15 @@
 struct pair {
 	struct route_pair route;
 	struct apus_qos qos; /* of both ends */
-	struct apus_endpoint_options options;
+	const char *topic;
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 };
 
-/** The caller may change `qos` and `options` before pair_match(). */
+/** The caller may change `qos` and `topic` before pair_match(). */
 static inline void pair_open(struct pair *p, enum route route, const char *const *settings)
 {
-	*p = (struct pair){
-		.options = {.topic = "Threads", .type = &apus_shape_extended_type, .qos = &p->qos}};
+	*p = (struct pair){.topic = "Threads"};
 	route_open(&p->route, route, 92, settings);
 	apus_qos_writer_default(&p->qos);
 	p->qos.history = APUS_KEEP_ALL;
@@ -30,14 +29,27 @@ static inline void pair_open(struct pair *p, enum route route, const char *const
 	p->qos.max_blocking_ns = PATIENCE_NS;
 }
 
+static inline int pair_new_writer(const struct pair *p, struct apus_writer **writer_out)
+{
+	const struct apus_writer_options o = {sizeof(o), p->topic, &apus_shape_extended_type,
+					      .qos = &p->qos};
+
+	return apus_writer_new(p->route.w, &o, writer_out);
+}
+
+static inline int pair_new_reader(const struct pair *p, struct apus_participant *participant,
+				  struct apus_reader **reader_out)
+{
+	const struct apus_reader_options o = {sizeof(o), p->topic, &apus_shape_extended_type,
+					      .qos = &p->qos, .worker_idx = p->route.worker_idx};
+
+	return apus_reader_new(participant, &o, reader_out);
+}
+
 static inline void pair_match(struct pair *p)
 {
-	struct apus_endpoint_options o = p->options;
-
-	assert_int_equal(apus_writer_create(p->route.w, &o, &p->writer), 0);
-	o.worker_idx = p->route.worker_idx;
-	o.publisher = NULL;
-	assert_int_equal(apus_reader_create(p->route.r, &o, &p->reader), 0);
+	assert_int_equal(pair_new_writer(p, &p->writer), 0);
+	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
 	route_match(&p->route, p->writer, 1, p->reader, 1);
 }
 

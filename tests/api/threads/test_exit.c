@@ -35,15 +35,15 @@ static int run_job(char **argv)
 
 	pair_is_left_open = true;
 	pair_open(&own, ROUTE_SAME, settings);
-	own.options.topic = "Exit";
+	own.topic = "Exit";
 	own.qos.max_samples = 0;
-	if (apus_writer_create(own.route.w, &own.options, &own.writer) != 0 ||
+	if (pair_new_writer(&own, &own.writer) != 0 ||
 	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
 		return 1;
 	/* This reader is full at once, and must not delay the end. */
 	own.qos.max_samples = 2;
 	if (strcmp(argv[4], "local") == 0 &&
-	    (apus_reader_create(own.route.r, &own.options, &own.reader) != 0 ||
+	    (pair_new_reader(&own, own.route.r, &own.reader) != 0 ||
 	     apus_writer_wait_matched(own.writer, 2, PATIENCE_NS) != 0))
 		return 1;
 	for (int32_t x = 0; x < BURST; x++)
@@ -71,8 +71,8 @@ static const char *run(const char *mode, const char *linger, const char *end, in
 	int status;
 
 	pair_open(&p, ROUTE_SAME, (const char *const[]){"worker.mode", "spawned", NULL});
-	p.options.topic = "Exit";
-	assert_int_equal(apus_reader_create(p.route.r, &p.options, &p.reader), 0);
+	p.topic = "Exit";
+	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p.route.r->config.domain);
 	assert_non_null(errors);
 	child = fork();

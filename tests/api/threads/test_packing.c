@@ -17,7 +17,7 @@ static void open_writer(struct pair *p, const char *mode, const char *domain)
 
 	pair_open(p, ROUTE_SAME, settings);
 	p->qos.history = APUS_KEEP_LAST;
-	assert_int_equal(apus_writer_create(p->route.w, &p->options, &p->writer), 0);
+	assert_int_equal(pair_new_writer(p, &p->writer), 0);
 	assert_int_equal(apus_writer_wait_matched(p->writer, 1, PATIENCE_NS), 0);
 }
 
@@ -66,7 +66,7 @@ static void held_samples_leave_by_themselves(void **state)
 	(void)state;
 	pair_open(&reading, ROUTE_SAME,
 		  (const char *const[]){"shm", "off", "worker.mode", "spawned", NULL});
-	assert_int_equal(apus_reader_create(reading.route.r, &reading.options, &reading.reader), 0);
+	assert_int_equal(pair_new_reader(&reading, reading.route.r, &reading.reader), 0);
 	snprintf(domain, sizeof(domain), "%u", reading.route.r->config.domain);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(modes); i++) {
 		if (modes[i]) {
@@ -107,13 +107,13 @@ static void a_slow_listener_holds_no_sample_back(void **state)
 	(void)state;
 	pair_open(&reading, ROUTE_SAME,
 		  (const char *const[]){"shm", "off", "worker.mode", "spawned", NULL});
-	assert_int_equal(apus_reader_create(reading.route.r, &reading.options, &reading.reader), 0);
+	assert_int_equal(pair_new_reader(&reading, reading.route.r, &reading.reader), 0);
 	snprintf(domain, sizeof(domain), "%u", reading.route.r->config.domain);
 	open_writer(&writing, "spawned", domain);
-	writing.options.topic = "Commands";
-	assert_int_equal(apus_reader_create(writing.route.w, &writing.options, &writing.reader), 0);
+	writing.topic = "Commands";
+	assert_int_equal(pair_new_reader(&writing, writing.route.w, &writing.reader), 0);
 	assert_int_equal(apus_reader_set_listener(writing.reader, &listener), 0);
-	assert_int_equal(apus_writer_create(writing.route.w, &writing.options, &commands), 0);
+	assert_int_equal(pair_new_writer(&writing, &commands), 0);
 	assert_int_equal(apus_writer_wait_matched(commands, 1, PATIENCE_NS), 0);
 	assert_int_equal(apus_write(commands, &(struct apus_shape_extended){.color = "GO"}), 0);
 	for (const int64_t end = route_now() + PATIENCE_NS; !is_in_listener; usleep(1000))

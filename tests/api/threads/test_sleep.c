@@ -49,12 +49,13 @@ static void *take_samples(void *arg)
 static void open_fixture(struct fixture *f, enum route route, bool with_waitset)
 {
 	static const char *const spawned[] = {"worker.mode", "spawned", NULL};
-	struct apus_endpoint_options options = {.topic = "Sleep", .type = &apus_shape_type};
+	struct apus_writer_options wo = {sizeof(wo), "Sleep", &apus_shape_type};
+	struct apus_reader_options ro = {sizeof(ro), "Sleep", &apus_shape_type};
 
 	*f = (struct fixture){0};
 	route_open(&f->pair, route, 91, spawned);
-	assert_int_equal(apus_writer_create(f->pair.w, &options, &f->writer), 0);
-	assert_int_equal(apus_reader_create(f->pair.r, &options, &f->reader), 0);
+	assert_int_equal(apus_writer_new(f->pair.w, &wo, &f->writer), 0);
+	assert_int_equal(apus_reader_new(f->pair.r, &ro, &f->reader), 0);
 	assert_int_equal(apus_writer_wait_matched(f->writer, 1, PATIENCE_NS), 0);
 	assert_int_equal(apus_reader_wait_matched(f->reader, 1, PATIENCE_NS), 0);
 	if (with_waitset) {

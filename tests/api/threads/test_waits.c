@@ -182,7 +182,7 @@ static void a_readers_answer_ends_the_wait_for_a_match(void **state)
 	open_case(&p, 2 * ROUTE_UDP);
 	pair_match(&p);
 	late = route_participant(&p.route, 92, NULL); /* it answers only when it is polled */
-	assert_int_equal(apus_reader_create(late, &p.options, &reader), 0);
+	assert_int_equal(pair_new_reader(&p, late, &reader), 0);
 	while (awaited_readers(p.writer) == 0 || apus_reader_matched(reader) == 0) {
 		assert_true(route_now() < end);
 		usleep(100);

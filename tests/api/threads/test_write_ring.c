@@ -228,7 +228,7 @@ static int write_and_exit(const char *domain)
 	pair_is_left_open = true;
 	pair_open(&p, ROUTE_SAME, list);
 	p.qos.max_samples = 0;
-	if (apus_writer_create(p.route.w, &p.options, &p.writer) != 0 ||
+	if (pair_new_writer(&p, &p.writer) != 0 ||
 	    apus_writer_wait_matched(p.writer, 1, PATIENCE_NS) != 0)
 		return 1;
 	route_poll(&p.route);
@@ -248,7 +248,7 @@ static void exit_sends_what_is_queued(void **state)
 	(void)state;
 	pair_open(&p, ROUTE_SAME, settings("spawned"));
 	p.qos.max_samples = 0;
-	assert_int_equal(apus_reader_create(p.route.r, &p.options, &p.reader), 0);
+	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p.route.r->config.domain);
 	child = fork();
 	if (child == 0)

@@ -103,9 +103,9 @@ static inline struct apus_qos reliable_qos(void)
 static inline struct apus_writer *make_writer(struct apus_participant *p, const char *topic,
 					      const struct apus_type *type, struct apus_qos qos)
 {
-	struct apus_endpoint_options o = {.topic = topic, .type = type, .qos = &qos};
+	struct apus_writer_options o = {sizeof(o), topic, type, .qos = &qos};
 	struct apus_writer *w = NULL;
-	int rc = apus_writer_create(p, &o, &w);
+	int rc = apus_writer_new(p, &o, &w);
 
 	if (rc != 0)
 		fail_msg("%s", apus_last_error(rc));
@@ -115,10 +115,10 @@ static inline struct apus_writer *make_writer(struct apus_participant *p, const 
 static inline struct apus_reader *make_reader(const struct route_pair *pair, const char *topic,
 					      const struct apus_type *type, struct apus_qos qos)
 {
-	struct apus_endpoint_options o = {
-		.topic = topic, .type = type, .qos = &qos, .worker_idx = pair->worker_idx};
+	struct apus_reader_options o = {sizeof(o), topic, type, .qos = &qos,
+					.worker_idx = pair->worker_idx};
 	struct apus_reader *r = NULL;
-	int rc = apus_reader_create(pair->r, &o, &r);
+	int rc = apus_reader_new(pair->r, &o, &r);
 
 	if (rc != 0)
 		fail_msg("%s", apus_last_error(rc));

@@ -23,28 +23,47 @@ struct fixture {
 	atomic_bool stop;
 };
 
-static struct apus_endpoint_options options(struct apus_qos *qos, uint32_t max_samples)
+static struct apus_qos keep_all(uint32_t max_samples)
 {
-	apus_qos_writer_default(qos);
-	qos->history = APUS_KEEP_ALL;
-	qos->max_samples = qos->max_samples_per_instance = max_samples;
-	qos->max_blocking_ns = 10 * MSEC;
-	return (struct apus_endpoint_options){
-		.topic = "Delivery", .type = &apus_shape_type, .qos = qos};
+	struct apus_qos qos;
+
+	apus_qos_writer_default(&qos);
+	qos.history = APUS_KEEP_ALL;
+	qos.max_samples = qos.max_samples_per_instance = max_samples;
+	qos.max_blocking_ns = 10 * MSEC;
+	return qos;
+}
+
+static void add_writer(struct fixture *f, struct apus_qos qos)
+{
+	const struct apus_writer_options o = {sizeof(o), "Delivery", &apus_shape_type, .qos = &qos};
+
+	assert_int_equal(apus_writer_new(f->p.w, &o, &f->w), 0);
+}
+
+static int new_reader(const struct route_pair *p, struct apus_qos qos, const char *filter,
+		      struct apus_reader **reader_out)
+{
+	const struct apus_reader_options o = {.size = sizeof(o),
+					      .topic = "Delivery",
+					      .type = &apus_shape_type,
+					      .qos = &qos,
+					      .worker_idx = p->worker_idx,
+					      .filter_expression = filter};
+
+	return apus_reader_new(p->r, &o, reader_out);
 }
 
 static void begin_durable(struct fixture *f, enum route route, uint32_t max_samples,
 			  const char *const *settings, bool is_durable)
 {
-	struct apus_qos qos;
-	struct apus_endpoint_options o = options(&qos, max_samples);
+	struct apus_qos qos = keep_all(max_samples);
 
 	qos.durability = is_durable ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	memset(f, 0, sizeof(*f));
 	route_open(&f->p, route, DOMAIN, settings);
-	assert_int_equal(apus_writer_create(f->p.w, &o, &f->w), 0);
-	o.worker_idx = f->p.worker_idx;
-	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
+	add_writer(f, qos);
+	assert_int_equal(new_reader(&f->p, qos, NULL, &f->r), 0);
 	route_match(&f->p, f->w, 1, f->r, 1);
 	route_settle(&f->p);
 }
@@ -188,14 +207,13 @@ static const char *const idle_matches[] = {
 /* Matches a writer, and stops for good when a byte arrives on the pipe. */
 static void be_reader(struct route_pair *p, int domain, int pipe_fd, const char *const *settings)
 {
-	struct apus_qos qos;
-	const struct apus_endpoint_options o = options(&qos, HISTORY);
+	struct apus_qos qos = keep_all(HISTORY);
 	struct apus_reader *r;
 	char byte;
 
 	/* route_participant() adds a number that depends on the process. */
 	p->r = route_participant(p, domain - 12 * (getpid() % 11), settings);
-	if (apus_reader_create(p->r, &o, &r) != 0)
+	if (new_reader(p, qos, NULL, &r) != 0)
 		_exit(1);
 	for (int64_t end = route_now() + 60 * SEC; read(pipe_fd, &byte, 1) < 0 && route_now() < end;
 	     usleep(200))
@@ -207,9 +225,7 @@ static void be_reader(struct route_pair *p, int domain, int pipe_fd, const char 
 static void lose_reader(enum route route, const char *const *settings)
 {
 	struct fixture f = {.p.route = route};
-	struct apus_qos qos;
-	const struct apus_endpoint_options o =
-		options(&qos, settings == idle_matches ? 0 : HISTORY);
+	struct apus_qos qos = keep_all(settings == idle_matches ? 0 : HISTORY);
 	const int domain = DOMAIN + 12 * (getpid() % 11);
 	int fds[2], rc;
 	pid_t child;
@@ -220,7 +236,7 @@ static void lose_reader(enum route route, const char *const *settings)
 	if (child == 0)
 		be_reader(&f.p, domain, fds[0], settings);
 	f.p.w = f.p.r = route_participant(&f.p, DOMAIN, settings);
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+	add_writer(&f, qos);
 	assert_int_equal(apus_writer_wait_matched(f.w, 1, 30 * SEC), 0);
 	assert_int_equal(write(fds[1], "", 1), 1);
 	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);
@@ -298,8 +314,7 @@ static void test_lost_and_received_add_up(void **state)
 {
 	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
-		struct apus_qos qos;
-		const struct apus_endpoint_options o = options(&qos, HISTORY);
+		struct apus_qos qos = keep_all(HISTORY);
 		struct apus_lost_status lost;
 		struct fixture f;
 
@@ -308,7 +323,7 @@ static void test_lost_and_received_add_up(void **state)
 		route_match(&f.p, NULL, 0, f.r, 0);
 		qos.history = APUS_KEEP_LAST;
 		qos.depth = 2;
-		assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+		add_writer(&f, qos);
 		route_match(&f.p, f.w, 1, f.r, 1);
 		for (int i = 0; i < (route == ROUTE_UDP ? 2000 : 10000); i++, route_poll(&f.p))
 			assert_int_equal(write_next(&f), 0);
@@ -324,8 +339,7 @@ static void test_what_a_deleted_writer_still_held_is_lost(void **state)
 {
 	(void)state;
 	for (enum route route = ROUTE_SHM; route <= ROUTE_SAME; route++) {
-		struct apus_qos qos;
-		const struct apus_endpoint_options o = options(&qos, 1000);
+		struct apus_qos qos = keep_all(1000);
 		struct apus_lost_status lost;
 		struct fixture f;
 
@@ -334,7 +348,7 @@ static void test_what_a_deleted_writer_still_held_is_lost(void **state)
 				       NULL}); /* a short log */
 		apus_writer_destroy(f.w);
 		route_match(&f.p, NULL, 0, f.r, 0);
-		assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+		add_writer(&f, qos);
 		route_match(&f.p, f.w, 1, f.r, 1);
 		while (write_next(&f) == 0)
 			route_poll(&f.p);
@@ -350,14 +364,13 @@ static void test_what_a_deleted_writer_still_held_is_lost(void **state)
 
 static void test_a_full_reader_is_not_sent_everything_again(void **state)
 {
-	struct apus_qos qos;
-	const struct apus_endpoint_options o = options(&qos, 4096);
+	struct apus_qos qos = keep_all(4096);
 	struct fixture f;
 
 	(void)state;
 	begin(&f, ROUTE_UDP, HISTORY, NULL);
 	apus_writer_destroy(f.w);
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+	add_writer(&f, qos);
 	route_match(&f.p, f.w, 1, f.r, 1);
 	for (int i = 0; i < 4000; i++)
 		assert_int_equal(write_next(&f), 0);
@@ -369,18 +382,16 @@ static void test_a_full_reader_is_not_sent_everything_again(void **state)
 
 static void test_a_late_joiner_is_sent_only_what_it_wants(void **state)
 {
-	struct apus_qos qos;
-	struct apus_endpoint_options o = options(&qos, 100);
+	struct apus_qos qos = keep_all(100);
 	struct fixture f = {0};
 
 	(void)state;
 	route_open(&f.p, ROUTE_UDP, DOMAIN, NULL);
 	qos.durability = APUS_TRANSIENT_LOCAL;
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+	add_writer(&f, qos);
 	while (f.written < 100)
 		assert_int_equal(write_next(&f), 0);
-	o.filter_expression = "x >= 90";
-	assert_int_equal(apus_reader_create(f.p.r, &o, &f.r), 0);
+	assert_int_equal(new_reader(&f.p, qos, "x >= 90", &f.r), 0);
 	route_match(&f.p, f.w, 1, f.r, 1);
 	assert_int_equal(drain(&f), 0);
 	assert_int_equal(f.received, 10);

@@ -55,20 +55,20 @@ static const char *const settings[] = {
 	"writer.linger",        "0ns",    "lease", "1s", "announce.period", "200ms",
 	"socket.receive_bytes", "131072", NULL};
 
-static struct apus_endpoint_options options(const struct scene *s, struct apus_qos *qos)
+static struct apus_reader_options options(const struct scene *s, struct apus_qos *qos)
 {
 	*qos = reliable_qos();
 	qos->reliability = s->is_best_effort ? APUS_BEST_EFFORT : APUS_RELIABLE;
 	qos->history = APUS_KEEP_ALL;
 	qos->durability = s->is_history ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
-	return (struct apus_endpoint_options){
-		.topic = "Departure", .type = s->is_large ? &large_type : &small_type, .qos = qos};
+	return (struct apus_reader_options){sizeof(struct apus_reader_options), "Departure",
+					    s->is_large ? &large_type : &small_type, .qos = qos};
 }
 
 static struct apus_writer *add_writer(const struct route_pair *p, const struct scene *s)
 {
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = options(s, &qos);
+	const struct apus_reader_options o = options(s, &qos);
 
 	qos.max_samples = qos.max_samples_per_instance = s->depth ? s->depth : s->count;
 	qos.history = s->depth ? APUS_KEEP_LAST : APUS_KEEP_ALL;
@@ -81,13 +81,13 @@ static void add_readers(const struct route_pair *p, const struct scene *s,
 {
 	static const char *const filters[READERS_MAX] = {"kind = 0", "kind = 1", "kind = 2"};
 	struct apus_qos qos;
-	struct apus_endpoint_options o = options(s, &qos);
+	struct apus_reader_options o = options(s, &qos);
 
 	qos.max_samples = qos.max_samples_per_instance = ROOM;
 	o.worker_idx = p->worker_idx;
 	for (uint32_t i = 0; i <= s->more_readers; i++) {
 		o.filter_expression = s->is_filtered ? filters[i] : NULL;
-		assert_int_equal(apus_reader_create(p->r, &o, &readers[i]), 0);
+		assert_int_equal(apus_reader_new(p->r, &o, &readers[i]), 0);
 	}
 }
 

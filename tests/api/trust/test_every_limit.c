@@ -71,12 +71,13 @@ static void make_endpoints(struct stage *s, struct apus_writer **writers)
 	static char names[60][256];
 	const char *partitions[61] = {""};
 	struct apus_qos qos = s->qos;
-	struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type, .qos = &qos};
+	const struct apus_writer_options o = {sizeof(o), "Orders", &order_type, .qos = &qos};
 
 	qos.partitions = partitions;
 	qos.partition_count = 61;
 	for (int i = 0; i < ENDPOINTS; i++) {
-		struct apus_endpoint_options filtered = o;
+		struct apus_reader_options filtered = {sizeof(filtered), o.topic, o.type,
+						       .qos = &qos};
 		struct apus_reader *r;
 		char expression[32];
 
@@ -84,12 +85,12 @@ static void make_endpoints(struct stage *s, struct apus_writer **writers)
 			snprintf(names[k], sizeof(names[k]), "%d-%d-%0230d", i, k, 0);
 			partitions[k + 1] = names[k];
 		}
-		if (!succeeds(apus_writer_create(s->pair.w, &o, &writers[i])))
+		if (!succeeds(apus_writer_new(s->pair.w, &o, &writers[i])))
 			writers[i] = NULL;
 		snprintf(expression, sizeof(expression), "number >= %d", i);
 		filtered.filter_expression = expression;
 		filtered.worker_idx = s->pair.worker_idx;
-		succeeds(apus_reader_create(s->pair.r, &filtered, &r));
+		succeeds(apus_reader_new(s->pair.r, &filtered, &r));
 	}
 }
 
@@ -183,22 +184,22 @@ static void many_snapshots(struct stage *s)
 /* A peer has another type on the topic, which the participant has to look up. */
 static void strange_type(struct stage *s)
 {
-	const struct apus_endpoint_options o = {
-		.topic = "Parts", .type = &Wide_type, .type_name = Part0_type.name};
+	const struct apus_writer_options o = {sizeof(o), "Parts", &Wide_type,
+					      .type_name = Part0_type.name};
 	struct apus_writer *w;
 
 	make_reader(&s->pair, "Parts", &Part0_type, s->qos);
-	assert_int_equal(apus_writer_create(add_other(s, 0)->w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(add_other(s, 0)->w, &o, &w), 0);
 }
 
 static void many_types(struct stage *s)
 {
-	const struct apus_endpoint_options o = {.topic = "Wide", .type = &Wide_type};
+	const struct apus_writer_options o = {sizeof(o), "Wide", &Wide_type};
 	struct apus_writer *w;
 
 	strange_type(s);
 	await_counter(&s->pair, "types.refused");
-	succeeds(apus_writer_create(s->pair.w, &o, &w));
+	succeeds(apus_writer_new(s->pair.w, &o, &w));
 }
 #else
 #define strange_type NULL

@@ -69,8 +69,8 @@ static void await_inconsistent(struct route_pair *pair, struct apus_reader *r, u
 static void a_changed_type_raises_a_status(void **state)
 {
 	struct apus_qos qos = reliable_qos();
-	const struct apus_endpoint_options changed = {"Changed", apus_type_builtin("Blob"),
-						      "ShapeType", &qos};
+	const struct apus_writer_options changed = {sizeof(changed), "Changed",
+						    apus_type_builtin("Blob"), "ShapeType", &qos};
 	struct route_pair pair;
 	struct apus_reader *r;
 	struct apus_writer *w;
@@ -80,7 +80,7 @@ static void a_changed_type_raises_a_status(void **state)
 		   (const char *const[]){"type_matching", "strict", NULL});
 	r = make_reader(&pair, "Changed", &apus_shape_type, qos);
 	for (uint64_t total = 1; total <= 2; total++) {
-		assert_int_equal(apus_writer_create(pair.w, &changed, &w), 0);
+		assert_int_equal(apus_writer_new(pair.w, &changed, &w), 0);
 		await_inconsistent(&pair, r, total);
 		qos.lifespan_ns = (int64_t)total * SEC;
 		assert_int_equal(apus_writer_set_qos(w, &qos, NULL), 0);
@@ -121,12 +121,10 @@ static void a_lost_key_and_another_extensibility_are_logged(void **state)
 static int filtered(struct apus_participant *p, const char *name, const char *expression,
 		    struct apus_reader **reader_out)
 {
-	struct apus_endpoint_options o = {.topic = "Orders",
-					  .type = &order_type,
-					  .filter_name = name,
-					  .filter_expression = expression};
+	struct apus_reader_options o = {sizeof(o), "Orders", &order_type, .filter_name = name,
+					.filter_expression = expression};
 
-	return apus_reader_create(p, &o, reader_out);
+	return apus_reader_new(p, &o, reader_out);
 }
 
 static void a_filter_that_the_writer_cannot_apply_is_logged(void **state)
@@ -202,54 +200,56 @@ static void a_key_that_is_too_large_is_named(void **state)
 					      .align_bytes = 1,
 					      .members = &key,
 					      .member_count = 1};
-	struct apus_endpoint_options o = {.topic = "Wide", .type = &type};
+	struct apus_writer_options wo = {sizeof(wo), "Wide", &type};
+	struct apus_reader_options ro = {sizeof(ro), "Wide", &type};
 	struct route_pair pair;
 	struct apus_writer *w;
 	struct apus_reader *r;
 
 	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
-	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_ELIMIT, "the key is too large");
-	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_ELIMIT, "the key is too large");
+	assert_failure(apus_writer_new(pair.w, &wo, &w), APUS_ELIMIT, "the key is too large");
+	assert_failure(apus_reader_new(pair.r, &ro, &r), APUS_ELIMIT, "the key is too large");
 	route_close(&pair);
 }
 
 static void refused_calls_name_their_cause(void **state)
 {
 	struct apus_qos qos = reliable_qos();
-	struct apus_endpoint_options o = {.topic = "Orders", .type = &order_type, .qos = &qos};
+	struct apus_writer_options wo = {sizeof(wo), "Orders", &order_type, .qos = &qos};
+	struct apus_reader_options ro = {sizeof(ro), "Orders", &order_type, .qos = &qos};
 	struct route_pair pair;
 	struct apus_writer *w;
 	struct apus_reader *r;
 
 	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
-	o.worker_idx = 3;
-	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EINVAL, "worker.count is only 1");
-	o.worker_idx = 0;
-	o.type_name = "";
-	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "a type name has 1 to");
-	o.type_name = NULL;
-	o.filter_expression = "number > 1";
-	o.filter_name = "";
-	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "a filter name has 1 to");
-	o.filter_name = NULL;
-	o.filter_parameter_count = 1;
-	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_EINVAL, "parameter 0 of 1 is NULL");
-	o.filter_expression = NULL;
-	o.filter_parameter_count = 0;
+	wo.worker_idx = 3;
+	assert_failure(apus_writer_new(pair.w, &wo, &w), APUS_EINVAL, "worker.count is only 1");
+	wo.worker_idx = 0;
+	ro.type_name = "";
+	assert_failure(apus_reader_new(pair.r, &ro, &r), APUS_EINVAL, "a type name has 1 to");
+	ro.type_name = NULL;
+	ro.filter_expression = "number > 1";
+	ro.filter_name = "";
+	assert_failure(apus_reader_new(pair.r, &ro, &r), APUS_EINVAL, "a filter name has 1 to");
+	ro.filter_name = NULL;
+	ro.filter_parameter_count = 1;
+	assert_failure(apus_reader_new(pair.r, &ro, &r), APUS_EINVAL, "parameter 0 of 1 is NULL");
+	ro.filter_expression = NULL;
+	ro.filter_parameter_count = 0;
 	qos.depth = 0;
-	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EQOS,
+	assert_failure(apus_writer_new(pair.w, &wo, &w), APUS_EQOS,
 		       "writer \"Orders\": invalid QoS, history");
 	assert_failure(filtered(pair.r, NULL, "colour = 1", &r), APUS_EFILTER, "at byte 0");
 	qos.depth = 1;
 	qos.max_samples = UINT32_MAX;
-	assert_failure(apus_writer_create(pair.w, &o, &w), APUS_EINVAL,
+	assert_failure(apus_writer_new(pair.w, &wo, &w), APUS_EINVAL,
 		       "max_samples is 4294967295; choose 1 to 268435456");
-	assert_failure(apus_reader_create(pair.r, &o, &r), APUS_ELIMIT,
+	assert_failure(apus_reader_new(pair.r, &ro, &r), APUS_ELIMIT,
 		       "max_samples is 4294967295; choose 1 to 16777216");
 	qos.max_samples = 0;
-	assert_int_equal(apus_writer_create(pair.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &w), 0);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	assert_failure(apus_writer_set_qos(w, &qos, NULL), APUS_EIMMUTABLE, "durability");
 	assert_failure(apus_writer_set_strength(w, 1), APUS_EINVAL, "exclusive ownership");

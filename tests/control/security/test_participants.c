@@ -95,7 +95,8 @@ static struct pairing {
 } make_pair(const char *topic, int64_t lease_ns)
 {
 	static const char *const partitions[] = {"Open", "Closed"};
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type};
+	struct apus_writer_options wo = {sizeof(wo), topic, &apus_shape_type};
+	struct apus_reader_options ro = {sizeof(ro), topic, &apus_shape_type};
 	struct apus_qos qos;
 	struct pairing p;
 
@@ -109,10 +110,10 @@ static struct pairing {
 	p.qos.partitions = qos.partitions = partitions;
 	p.qos.partition_count = 1;
 	qos.partition_count = 2;
-	o.qos = &p.qos;
-	assert_int_equal(apus_writer_create(sender, &o, &p.writer), 0);
-	o.qos = &qos;
-	assert_int_equal(apus_reader_create(receiver, &o, &p.reader), 0);
+	wo.qos = &p.qos;
+	assert_int_equal(apus_writer_new(sender, &wo, &p.writer), 0);
+	ro.qos = &qos;
+	assert_int_equal(apus_reader_new(receiver, &ro, &p.reader), 0);
 	return p;
 }
 
@@ -401,8 +402,8 @@ static struct apus_shm_log_memory *keep_log(struct apus_reader *reader)
 
 static void a_log_has_only_the_samples_of_its_match(void **state)
 {
-	struct apus_endpoint_options o = {
-		.topic = "Lost", .type = &apus_shape_type, .filter_expression = "x < 3"};
+	struct apus_reader_options o = {sizeof(o), "Lost", &apus_shape_type,
+					.filter_expression = "x < 3"};
 	struct apus_shm_log_memory *log;
 	struct apus_participant *third;
 	struct apus_reader *selective;
@@ -413,9 +414,9 @@ static void a_log_has_only_the_samples_of_its_match(void **state)
 	assert_int_equal(create("enclaves/a", "shm.group", "", &third), 0);
 	p = match("Lost", APUS_INFINITE_NS);
 	o.qos = &p.qos;
-	assert_int_equal(apus_reader_create(receiver, &o, &selective), 0);
+	assert_int_equal(apus_reader_new(receiver, &o, &selective), 0);
 	o.filter_expression = NULL;
-	assert_int_equal(apus_reader_create(third, &o, &p.reader), 0);
+	assert_int_equal(apus_reader_new(third, &o, &p.reader), 0);
 	assert_int_equal(apus_writer_wait_matched(p.writer, 3, PATIENCE_NS), 0);
 	log = keep_log(selective);
 	exchange(&p, 10);
@@ -452,10 +453,10 @@ static void a_filter_goes_only_to_those_who_may_write(void **state)
 	KEYS("sign", ".", "a");
 	start(NULL, NULL);
 	for (int i = 0; i < 2; i++) {
-		const struct apus_endpoint_options o = {
-			.topic = topics[i], .type = &apus_shape_type, .filter_expression = "x > 7"};
+		const struct apus_reader_options o = {sizeof(o), topics[i], &apus_shape_type,
+						      .filter_expression = "x > 7"};
 
-		assert_int_equal(apus_reader_create(receiver, &o, &readers[i]), 0);
+		assert_int_equal(apus_reader_new(receiver, &o, &readers[i]), 0);
 		AWAIT(sees_filter(readers[i]) >= 0)
 		assert_int_equal(sees_filter(readers[i]), i == 0);
 	}

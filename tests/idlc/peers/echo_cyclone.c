@@ -121,16 +121,17 @@ static struct apus_qos apus_qos_for(const struct shape *s, bool writer)
 static void open_apus(struct shape *s, const char *echo_topic, const char *representation)
 {
 	struct apus_qos qos = apus_qos_for(s, true);
-	struct apus_endpoint_options options = {.topic = s->name, .type = s->type, .qos = &qos};
+	struct apus_writer_options wo = {sizeof(wo), s->name, s->type, .qos = &qos};
+	struct apus_reader_options ro = {sizeof(ro), s->name, s->type, .qos = &qos};
 
 	qos.autodispose = false;
 	qos.representation_count = strcmp(representation, "default") != 0;
 	qos.representations[0] = strcmp(representation, "xcdr2") == 0 ? APUS_XCDR2 : APUS_XCDR1;
-	must(apus_writer_create(apus[0], &options, &s->run->writer), "writer");
+	must(apus_writer_new(apus[0], &wo, &s->run->writer), "writer");
 	qos = apus_qos_for(s, false);
-	must(apus_reader_create(apus[1], &options, &s->run->direct.reader), "reader");
-	options.topic = echo_topic;
-	must(apus_reader_create(apus[0], &options, &s->run->echoed.reader), "reader");
+	must(apus_reader_new(apus[1], &ro, &s->run->direct.reader), "reader");
+	ro.topic = echo_topic;
+	must(apus_reader_new(apus[0], &ro, &s->run->echoed.reader), "reader");
 }
 
 static void open_cyclone(struct shape *s, const char *echo_topic, const char *representation)
