@@ -659,16 +659,6 @@ int apus_ctl_graph_add_participant(struct apus_ctl_graph *g,
 	return add_participant(g, record, same_host, &unknown, participant_out);
 }
 
-int apus_ctl_graph_add_participant_from(struct apus_ctl_graph *g,
-					const struct apus_wire_participant_record *record,
-					const struct apus_dp_addr *from,
-					struct apus_ctl_participant **participant_out)
-{
-	const struct apus_ctl_source source = {.role = APUS_CTL_PEER, .from = *from};
-
-	return apus_ctl_graph_add_participant_as(g, record, &source, participant_out);
-}
-
 static bool is_loopback(const struct apus_dp_addr *addr)
 {
 	static const uint8_t one[16] = {[15] = 1};

@@ -322,13 +322,9 @@ void apus_ctl_graph_destroy(struct apus_ctl_graph *graph);
 int apus_ctl_graph_add_participant(struct apus_ctl_graph *graph,
 				   const struct apus_wire_participant_record *record,
 				   bool same_host, struct apus_ctl_participant **participant_out);
-/** The same for an announcement from this address: whether that is this host follows from it. */
-int apus_ctl_graph_add_participant_from(struct apus_ctl_graph *graph,
-					const struct apus_wire_participant_record *record,
-					const struct apus_dp_addr *from,
-					struct apus_ctl_participant **participant_out);
-/** The same for one that may be something else than a peer. A participant may become a peer or a server after
- *  having been relayed: what is known of its endpoints stays until it speaks of them itself. */
+/** The same for an announcement from this source: whether that is this host follows from it. The participant
+ *  may be something else than a peer, and may become a peer or a server after having been relayed:
+ *  what is known of its endpoints stays until it speaks of them itself. */
 int apus_ctl_graph_add_participant_as(struct apus_ctl_graph *graph,
 				      const struct apus_wire_participant_record *record,
 				      const struct apus_ctl_source *source,

@@ -39,19 +39,6 @@ void histogram_add(struct histogram *h, uint64_t ns)
 	h->bucket[bucket_of(ns)]++;
 }
 
-void histogram_merge(struct histogram *h, const struct histogram *more)
-{
-	if (more->count == 0)
-		return;
-	if (h->count == 0 || more->min_ns < h->min_ns)
-		h->min_ns = more->min_ns;
-	if (more->max_ns > h->max_ns)
-		h->max_ns = more->max_ns;
-	h->count += more->count;
-	for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++)
-		h->bucket[i] += more->bucket[i];
-}
-
 uint64_t histogram_quantile(const struct histogram *h, double share)
 {
 	uint64_t rank = (uint64_t)(share * (double)h->count), seen = 0;

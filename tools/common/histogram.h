@@ -21,8 +21,6 @@ struct histogram {
 
 /** Adds one duration. */
 void histogram_add(struct histogram *h, uint64_t ns);
-/** Adds all of another one's. */
-void histogram_merge(struct histogram *h, const struct histogram *more);
 /** The smallest duration that at least `share` (0…1) of all do not exceed; 0 if there are none. Exact for the
  *  ends, else the middle of its bucket. */
 uint64_t histogram_quantile(const struct histogram *h, double share);

@@ -164,19 +164,6 @@ static inline int apus_wire_key_of_number(const struct apus_wire_keyplan *plan, 
 	return (int)bytes;
 }
 
-/** Such a number, widened: samples of one type have the same key if they have the same. */
-static inline uint64_t apus_wire_key_number(const struct apus_wire_keyplan *plan,
-					    const void *sample)
-{
-	const uint8_t *number = (const uint8_t *)sample + plan->lone_offset;
-
-	if (APUS_LIKELY(plan->lone_bytes == 4))
-		return apus_wire_load_u32(number, true);
-	if (plan->lone_bytes == 8)
-		return apus_wire_load_u64(number, true);
-	return plan->lone_bytes == 2 ? apus_wire_load_u16(number, true) : number[0];
-}
-
 /** True if the key is one number and a payload (of at least 4 bytes) is known to have the sample
  *  behind its header as it is in memory. */
 static inline bool apus_wire_key_is_in_image(const struct apus_wire_keyplan *plan,

@@ -306,11 +306,6 @@ static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inl
 	put_parameter(p, PID_SENTINEL, 0);
 }
 
-void apus_wire_inline_store(uint8_t *out, const struct apus_wire_inline_out *q)
-{
-	put_inline(out, q);
-}
-
 /* What of a payload goes into the buffer, and what the caller gathers. */
 struct payload_room {
 	size_t internal_bytes;

@@ -557,9 +557,6 @@ int apus_wire_progress(struct apus_wire_builder *b, const struct apus_wire_progr
 /** Writes a whole COPY submessage. */
 void apus_wire_copy_store(uint8_t out[APUS_WIRE_COPY_BYTES], const struct apus_wire_copy *copy);
 
-/** Writes the apus_wire_inline_bytes() of a list, which are not 0. */
-void apus_wire_inline_store(uint8_t *out, const struct apus_wire_inline_out *q);
-
 /** True if inline QoS speaks of a coherent set or a related sample. */
 static inline bool apus_wire_has_marks(const struct apus_wire_inline_out *q)
 {
