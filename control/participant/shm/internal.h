@@ -170,6 +170,13 @@ struct apus_ctl_shm_match {
 	uint8_t why;          /* enum apus_shm_reason, of that match */
 };
 
+/** A match whose other participant does not answer. It gets a warning if it still exists at `due`. */
+struct apus_ctl_shm_unanswered {
+	struct apus_guid writer, reader;
+	struct apus_mono due; /* 0: there is no such match */
+	bool has_warned;
+};
+
 struct apus_ctl_shm {
 	char directory[108];
 	char name[2 * sizeof(struct apus_prefix) + 1];
@@ -192,6 +199,7 @@ struct apus_ctl_shm {
 	_Atomic bool has_used_readers;
 	struct apus_mono scan_due;  /* the routes are not all visited again before this */
 	struct apus_mono peers_due; /* no peer needs serving before this; 0 after a change */
+	struct apus_ctl_shm_unanswered unanswered;
 	uint64_t offers;
 	struct apus_mono throttled; /* since when Linux refuses our descriptors; 0: it does not */
 	struct apus_shm_ready no_bitmap;    /* of early routes; no worker reads it */
@@ -355,5 +363,13 @@ void apus_ctl_shm_on_withdraw(struct apus_participant *p, struct apus_ctl_shm_pe
 			      const struct apus_ctl_shm_message *m);
 void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 			    const struct apus_ctl_shm_message *m);
+
+/* ---- shm/fallback.c ------------------------------------------------------------------------- */
+
+/** `match` may be NULL. `why` is an enum apus_shm_reason. */
+void apus_ctl_shm_count_fallback(struct apus_participant *p, const struct apus_ctl_match *match,
+				 int why);
+/** Returns when to call again. */
+struct apus_mono apus_ctl_shm_warn_if_due(struct apus_participant *p, struct apus_mono now);
 
 #endif

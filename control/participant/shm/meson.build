@@ -2,6 +2,7 @@
 control_sources += files(
   'bitmap.c',
   'doorbell.c',
+  'fallback.c',
   'host.c',
   'idle.c',
   'link.c',

@@ -27,7 +27,6 @@
 #include "control/participant/shm/internal.h"
 #include "wire/discovery/form.h"
 
-#include "base/log.h"
 #include "base/page.h"
 
 #include <stdlib.h>
@@ -99,40 +98,6 @@ static void mark_dirty(struct apus_participant *p, const struct apus_guid *guid)
 		apus_ctl_graph_mark_dirty(p->graph, e, APUS_CTL_DIRTY_MATCHES);
 }
 
-static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
-{
-	switch (why) {
-	case APUS_SHM_VERSION: return &c->by_version;
-	case APUS_SHM_USER: return &c->by_user;
-	case APUS_SHM_DIRECTORY: return &c->by_directory;
-	case APUS_SHM_UNREACHABLE: return &c->by_unreachable;
-	case APUS_SHM_READERS: return &c->by_readers;
-	case APUS_SHM_MATCHES: return &c->by_matches;
-	case APUS_SHM_SIZE: return &c->by_size;
-	case APUS_SHM_MEMORY: return &c->by_memory;
-	case APUS_SHM_SILENT: return &c->by_silent;
-	case APUS_SHM_REFUSED: return &c->by_refused;
-	default: return NULL; /* of another host, or leaving: nothing to wonder about */
-	}
-}
-
-static void count_fallback(struct apus_participant *p, const struct apus_ctl_match *match, int why)
-{
-	struct apus_counter *by_reason = counter_of(&p->shm_status->counters, why);
-
-	if (!by_reason)
-		return;
-	apus_counter_add(&p->shm_status->counters.fallbacks, 1);
-	apus_counter_add(by_reason, 1);
-	if (apus_counter_get(by_reason) == 1)
-		apus_warn(
-			"not through shared memory: %s (first on topic \"%s\"); using the network",
-			apus_shm_reason_text(why),
-			match ? apus_ctl_graph_topic(p->graph, apus_ctl_graph_endpoint_at(
-								       p->graph, match->writer))
-			      : "?");
-}
-
 /* What the other side gives as its reason. */
 static int told(const struct apus_ctl_shm_message *m)
 {
@@ -154,7 +119,7 @@ static enum apus_ctl_route keep_network(struct apus_participant *p,
 static enum apus_ctl_route to_network(struct apus_participant *p,
 				      const struct apus_ctl_match *match, int why)
 {
-	count_fallback(p, match, why);
+	apus_ctl_shm_count_fallback(p, match, why);
 	return keep_network(p, match, why);
 }
 
@@ -188,7 +153,7 @@ static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, in
 	if (!apus_ctl_shm_is_there(r->peer))
 		why = apus_ctl_shm_is_mute(p->shm, r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
 	if (r->match_id) /* else it is counted when the match is known, and NONE comes */
-		count_fallback(p, match, why);
+		apus_ctl_shm_count_fallback(p, match, why);
 	if (match && match->id == r->match_id) {
 		keep_network(p, match, why);
 		mark_dirty(p, r->is_writer ? &r->writer : &r->reader);
@@ -868,7 +833,7 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 		next = apus_mono_add(now, LOOK_NS);
 	if (!apus_mono_before(now, s->peers_due))
 		serve_peers(p, now);
-	next = earlier(next, s->peers_due);
+	next = earlier(earlier(next, s->peers_due), apus_ctl_shm_warn_if_due(p, now));
 	/* Relaxed: the thread that sets the flag then wakes this one. */
 	if (s->route_count >= PACED_ROUTES && !s->has_ended_routes &&
 	    !atomic_load_explicit(&s->has_used_readers, memory_order_relaxed) &&

@@ -7,6 +7,8 @@
  */
 #include "tests/api/defaults/support.h"
 
+#include "control/participant/shm/internal.h"
+
 #include <dirent.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -181,6 +183,38 @@ static void a_refused_idle_match_uses_the_network(void **state)
 	}
 }
 
+/* The sender gets no answer for its first match. With `stops_clock`, the warning never falls due by itself. */
+static void get_no_answer(bool stops_clock)
+{
+	const struct apus_guid writer = apus_writer_guid(writers[0]),
+			       reader = apus_reader_guid(readers[0]);
+
+	pthread_mutex_lock(&sender->lock);
+	apus_ctl_shm_count_fallback(sender, apus_ctl_shm_match_of(sender, &writer, &reader),
+				    APUS_SHM_UNREACHABLE);
+	if (stops_clock)
+		sender->shm->unanswered.due.ns = INT64_MAX;
+	pthread_mutex_unlock(&sender->lock);
+}
+
+static void a_peer_without_an_answer_is_reported_only_if_it_stays(void **state)
+{
+	(void)state;
+	match(1);
+	get_no_answer(true);
+	apus_reader_destroy(readers[0]);
+	AWAIT(apus_writer_matched(writers[0]) == 0);
+	pthread_mutex_lock(&sender->lock);
+	(void)apus_ctl_shm_warn_if_due(sender, (struct apus_mono){INT64_MAX});
+	pthread_mutex_unlock(&sender->lock);
+	assert_int_equal(times_logged(""), 0);
+
+	apus_writer_destroy(writers[0]);
+	match(1);
+	get_no_answer(false);
+	AWAIT(times_logged("does not answer in shm.directory") == 1);
+}
+
 static int read_two_topics(void)
 {
 	receiver = join(NULL, NULL);
@@ -227,6 +261,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_matched_status_waits_for_the_route, open_pair,
 						close_pair),
 		cmocka_unit_test_setup_teardown(descriptors_follow_peers, open_pair, close_pair),
+		cmocka_unit_test_setup_teardown(
+			a_peer_without_an_answer_is_reported_only_if_it_stays, open_pair,
+			close_pair),
 		cmocka_unit_test(a_refused_idle_match_uses_the_network),
 	};
 

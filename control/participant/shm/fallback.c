@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the matches on this host that use the network, and warns once for each reason. */
+#include "control/participant/shm/internal.h"
+
+#include "base/log.h"
+
+/* A participant that has just left does not answer either. Discovery reports that within this time. */
+#define FAREWELL_NS APUS_NS_PER_SEC
+
+static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
+{
+	switch (why) {
+	case APUS_SHM_VERSION: return &c->by_version;
+	case APUS_SHM_USER: return &c->by_user;
+	case APUS_SHM_DIRECTORY: return &c->by_directory;
+	case APUS_SHM_UNREACHABLE: return &c->by_unreachable;
+	case APUS_SHM_READERS: return &c->by_readers;
+	case APUS_SHM_MATCHES: return &c->by_matches;
+	case APUS_SHM_SIZE: return &c->by_size;
+	case APUS_SHM_MEMORY: return &c->by_memory;
+	case APUS_SHM_SILENT: return &c->by_silent;
+	case APUS_SHM_REFUSED: return &c->by_refused;
+	default: return NULL; /* the other participant is on another host, or is leaving */
+	}
+}
+
+static void warn(const struct apus_participant *p, const struct apus_ctl_match *match, int why)
+{
+	apus_warn("not through shared memory: %s (first on topic \"%s\"); using the network",
+		  apus_shm_reason_text(why),
+		  match ? apus_ctl_graph_topic(p->graph,
+					       apus_ctl_graph_endpoint_at(p->graph, match->writer))
+			: "?");
+}
+
+void apus_ctl_shm_count_fallback(struct apus_participant *p, const struct apus_ctl_match *match,
+				 int why)
+{
+	struct apus_counter *by_reason = counter_of(&p->shm_status->counters, why);
+	struct apus_ctl_shm_unanswered *u = &p->shm->unanswered;
+
+	if (!by_reason)
+		return;
+	apus_counter_add(&p->shm_status->counters.fallbacks, 1);
+	apus_counter_add(by_reason, 1);
+	if (why != APUS_SHM_UNREACHABLE) {
+		if (apus_counter_get(by_reason) == 1)
+			warn(p, match, why);
+	} else if (match && !u->has_warned && !u->due.ns) {
+		u->writer = apus_ctl_graph_endpoint_at(p->graph, match->writer)->guid;
+		u->reader = apus_ctl_graph_endpoint_at(p->graph, match->reader)->guid;
+		u->due = apus_mono_add(apus_mono_now(), FAREWELL_NS);
+		apus_dp_worker_wake(p->control);
+	}
+}
+
+struct apus_mono apus_ctl_shm_warn_if_due(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_shm_unanswered *u = &p->shm->unanswered;
+
+	if (u->due.ns && !apus_mono_before(now, u->due)) {
+		const struct apus_ctl_match *match =
+			apus_ctl_shm_match_of(p, &u->writer, &u->reader);
+
+		if (match)
+			warn(p, match, APUS_SHM_UNREACHABLE);
+		*u = (struct apus_ctl_shm_unanswered){.has_warned = match != NULL};
+	}
+	return u->due.ns ? u->due : (struct apus_mono){INT64_MAX};
+}
