@@ -11,5 +11,6 @@ test('docs-references', find_program('references.py'), env: docs_environment, su
 test('docs-figures', find_program('figures.py'), env: docs_environment, suite: docs_suites)
 if have_idl
   test('docs-examples', find_program('examples.py'), args: meson.project_build_root(),
-    depends: [apus, libapus, idlc_plugin, apus_idlc], env: docs_environment, suite: docs_suites, timeout: 300)
+    depends: [apus, libapus, idlc_plugin, apus_idlc], env: docs_environment,
+    suite: docs_suites + 'extended', timeout: 300)
 endif

@@ -42,7 +42,7 @@ test('idlc-dialects', find_program('check_dialects.py'), args: [apus_idlc, meson
 # Each shape has the IDL of all compiled anew: one build tries them all, the others a sample.
 every = cc.get_id() == 'gcc' and get_option('b_sanitize') == 'none' ? '1' : '8'
 test('idlc-cli', find_program('check_cli.py'), args: [apus, differential, every],
-  suite: ['unit', 'slow'], timeout: 300, priority: 2)
+  suite: ['unit', 'slow', 'extended'], timeout: 300, priority: 2)
 test('idlc-oracle', find_program('oracle.py'), args: differential, suite: 'unit', timeout: 120)
 test('idlc-keys', find_program('key_oracle.py'), args: executable('keys', 'keys.c', 'describe.c', 'sample.c',
     shapes_table, include_directories: root, link_with: [apus_shapes_lib, json_lib],

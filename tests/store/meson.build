@@ -14,8 +14,8 @@ endif
 test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'releases', timeout: 900)
 test('store_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
-foreach name : ['contract', 'disk', 'doubts', 'failover', 'history', 'model', 'peers', 'places', 'quiet', 'resume',
-    'store', 'tombstones', 'types', 'unsent', 'values', 'versions', 'writers']
+store_extended = ['doubts', 'failover', 'model', 'peers', 'places', 'tombstones', 'types', 'unsent', 'writers']
+foreach name : ['contract', 'disk', 'history', 'quiet', 'resume', 'store', 'values', 'versions'] + store_extended
   test('store_' + name, find_program('test_' + name + '.py'), args: [apus], depends: store_programs,
-    suite: 'unit', timeout: 180)
+    suite: ['unit'] + (name in store_extended ? ['extended'] : []), timeout: 180)
 endforeach

@@ -24,6 +24,8 @@ _cases = []
 # These cases drive a NIC, run the I/O daemon, test privileges, make mounts, or connect to a program as its own user.
 NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(card|deployment|doctor|nictest)/|"
                         r"^shm/(why/directory|namespaces|goodbyes|pestered)")
+# Most scenarios are repeated for each vendor. Without --all, Fast DDS takes part only in the basic ones.
+REPEATED = re.compile(r"^(?!(reliable|best-effort|late-joiner|two-hosts|ends)/).*fastdds")
 
 
 class Skip(Exception):
@@ -33,7 +35,7 @@ class Skip(Exception):
 def case(name, long=False, alone=False, extended=False):
     """Registers the decorated function as a case of that name. An extended case needs --all or --long."""
     def register(function):
-        _cases.append((name, function, long, alone, extended))
+        _cases.append((name, function, long, alone, extended or bool(REPEATED.search(name))))
         return function
     return register
 

@@ -26,7 +26,7 @@ foreach name : ['context', 'decode', 'encode', 'endpoint', 'filter', 'graph', 'l
 endforeach
 test('rmw_core', executable('test_rmw_core', 'test_codec.cc', 'test_nodes.cc', rmw_core, rosidl_messages[2],
     link_with: static_library('rosidl-messages', rosidl_messages, c_args: [rosidl_args, '-w'],
-      cpp_args: [rosidl_args, '-w'], override_options: 'optimization=0'),
+      cpp_args: [rosidl_args, '-w'], override_options: 'optimization=0', build_by_default: false),
     include_directories: '../../../ros/rmw_apus', cpp_args: rosidl_args,
     dependencies: [rosidl_deps, cmocka], override_options: 'optimization=0'),
-  suite: 'unit', timeout: 120)
+  suite: ['unit', 'extended'], timeout: 120)
