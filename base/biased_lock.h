@@ -173,6 +173,17 @@ static inline bool apus_biased_lock_is_free(const struct apus_biased_lock *lock)
 /** True if the calling thread holds the lock. */
 bool apus_biased_lock_is_held(const struct apus_biased_lock *lock);
 
+/** For the holder: its own apus_thread_id(), without a call to find thread-local storage. */
+static APUS_ALWAYS_INLINE uint32_t apus_biased_lock_holder(const struct apus_biased_lock *lock)
+{
+	/* Relaxed, all three: the owner and the ids do not change while the caller is inside. */
+	struct apus_lock_owner *own = atomic_load_explicit(&lock->owner, memory_order_relaxed);
+
+	if (own) /* relaxed: see above */
+		return atomic_load_explicit(&own->id, memory_order_relaxed);
+	return atomic_load_explicit(&lock->futex.word, memory_order_relaxed) & FUTEX_TID_MASK;
+}
+
 /** For the holder: true if another thread waits. */
 static inline bool apus_biased_lock_is_wanted(const struct apus_biased_lock *lock)
 {

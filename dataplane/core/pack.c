@@ -73,26 +73,29 @@ static inline bool is_busy(struct apus_dp_pack *p, struct apus_mono now)
 
 /* False if the calling thread could keep the control thread from sending: a real-time thread that runs on the only
  * core which the control thread has. */
-static bool has_sure_sender(struct apus_dp_worker *w, struct apus_mono now)
+static bool has_sure_sender(const struct apus_dp_worker *w, struct apus_mono now)
 {
-	struct apus_dp_pack *p = &w->pack;
+	/* Each thread keeps its own answer, so threads that take turns make no system calls. */
+	static _Thread_local struct {
+		const struct apus_dp_worker *sender;
+		struct apus_mono due;
+		bool is_starved;
+	} known;
+	const struct apus_dp_worker *sender = w->config.backstop;
 
-	if (p->thread != apus_thread_id() || !apus_mono_before(now, p->policy_due)) {
-		p->thread = apus_thread_id();
-		p->policy_due = apus_mono_add(now, POLICY_CHECK_NS);
-		p->starves_sender = w->config.backstop && apus_thread_is_real_time() &&
-				    w->config.backstop->thread &&
-				    !apus_thread_has_other_core(w->config.backstop->thread);
+	if (known.sender != sender || !apus_mono_before(now, known.due)) {
+		known.sender = sender;
+		known.due = apus_mono_add(now, POLICY_CHECK_NS);
+		known.is_starved = sender && sender->thread && apus_thread_is_real_time() &&
+				   !apus_thread_has_other_core(sender->thread);
 	}
-	return !p->starves_sender;
+	return !known.is_starved;
 }
 
-static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
+static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
 
-	if (!has_sure_sender(w, now))
-		return;
 	p->is_holding = true;
 	/* Relaxed: the release of the worker lock orders it for S3 in snapshot.h. */
 	atomic_store_explicit(&w->turn.is_pinned, true, memory_order_relaxed);
@@ -111,15 +114,25 @@ static APUS_NOINLINE void begin_holding(struct apus_dp_worker *w, struct apus_mo
 	apus_dp_worker_wake(w->config.backstop);
 }
 
+/* The calling thread's sample is the first to be held, or follows that of another thread. */
+static APUS_NOINLINE bool join(struct apus_dp_worker *w, struct apus_mono now)
+{
+	if (!w->config.coalesces || !has_sure_sender(w, now))
+		return false;
+	w->pack.thread = apus_thread_id();
+	if (!w->pack.is_holding)
+		begin_holding(w, now);
+	return true;
+}
+
 bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
 
 	if (APUS_UNLIKELY(!is_busy(p, now) || (p->is_holding && !apus_mono_before(now, p->due))))
 		return false;
-	if (APUS_UNLIKELY(!p->is_holding) && w->config.coalesces)
-		begin_holding(w, now);
-	return p->is_holding;
+	return APUS_LIKELY(p->is_holding && p->thread == apus_biased_lock_holder(&w->turn.lock)) ||
+	       join(w, now);
 }
 
 void apus_dp_pack_send(struct apus_dp_worker *w, struct apus_mono now)

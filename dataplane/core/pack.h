@@ -13,7 +13,8 @@
  *   - by the control thread, if the thread that should poll does not: it is in a listener, it has lost its
  *     core, or the application has stopped polling; and at exit().
  *
- * A real-time thread that could keep the control thread from running sends each sample itself.
+ * A real-time thread that could keep the control thread from running sends each sample itself, along with
+ * those that other threads have left.
  *
  * On busy cores a writer loses its core after many a send. So a long spell outlasts a gap of some
  * milliseconds: the write after the gap sends at once, and those that follow it closely are packed.
@@ -52,10 +53,8 @@ struct apus_dp_pack {
 	uint32_t streak;       /* short gaps in a row */
 	uint32_t spell;        /* likewise, less what interruptions have used up */
 	uint32_t prompt_count; /* short gaps that those two have yet to count */
-	uint32_t thread;       /* that has written the held samples */
+	uint32_t thread;       /* that has written the latest held sample */
 	bool is_holding;       /* samples wait until `due` */
-	bool starves_sender;   /* the control thread could not run beside `thread` */
-	struct apus_mono policy_due; /* when to ask the kernel about that again */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;
 };
@@ -63,10 +62,12 @@ struct apus_dp_pack {
 /** A write that began at `now` has a sample for the network. Returns true if the sample is to wait.
  *  Otherwise the write calls apus_dp_pack_end(). */
 bool apus_dp_pack_holds(struct apus_dp_worker *worker, struct apus_mono now);
-/** The usual case of that call. Returns false, with nothing changed, in any other. */
-static APUS_ALWAYS_INLINE bool apus_dp_pack_goes_on(struct apus_dp_pack *p, struct apus_mono now)
+/** The usual case of that call, by `thread`. Returns false, with nothing changed, in any other. */
+static APUS_ALWAYS_INLINE bool apus_dp_pack_goes_on(struct apus_dp_pack *p, uint32_t thread,
+						    struct apus_mono now)
 {
-	if (!p->is_holding || now.ns >= p->due.ns || now.ns - p->returned.ns >= p->send_ns)
+	if (!p->is_holding || now.ns >= p->due.ns || now.ns - p->returned.ns >= p->send_ns ||
+	    p->thread != thread)
 		return false;
 	p->returned = now;
 	p->prompt_count++;

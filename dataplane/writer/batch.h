@@ -78,7 +78,8 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_stays_open(struct apus_dp_writer *
 		return b->reason == APUS_DP_OPEN_FOR_MORE;
 	if (w->routes.streams.count)
 		return b->reason == APUS_DP_OPEN_FOR_PACKING &&
-		       apus_dp_pack_goes_on(&w->worker->pack, now);
+		       apus_dp_pack_goes_on(&w->worker->pack,
+					    apus_biased_lock_holder(&w->worker->turn.lock), now);
 	if (b->reason != APUS_DP_OPEN_FOR_BOOKKEEPING ||
 	    now.ns - b->written.ns >= APUS_DP_BATCH_PAUSE_NS)
 		return false;

@@ -173,22 +173,44 @@ static void an_event_loop_packs(void **state)
 	route_close(&p.route);
 }
 
-static bool packs_now(struct apus_dp_worker *w)
+/* Does what a write in a busy spell does. Returns true if its sample is held. The write's time is far ahead,
+ * so that nothing falls due during the test. */
+static bool packs(struct apus_dp_worker *w, int seconds)
 {
-	const struct apus_mono now = apus_quick_mono(&w->clock);
+	const struct apus_mono now = {INT64_MAX / 2 + seconds * APUS_NS_PER_SEC};
 	bool holds;
 
+	apus_dp_worker_take_turn(w);
 	w->pack.streak = APUS_DP_PACK_AFTER;
 	w->pack.send_ns = PATIENCE_NS;
-	w->pack.returned = w->pack.policy_due = now;
-	holds = apus_dp_pack_holds(w, now);
-	apus_dp_pack_send(w, now);
+	w->pack.returned = now;
+	holds = apus_dp_pack_goes_on(&w->pack, apus_biased_lock_holder(&w->turn.lock), now) ||
+		apus_dp_pack_holds(w, now);
+	if (!holds)
+		apus_dp_pack_send(w, apus_mono_now());
+	apus_dp_worker_end_turn(w);
 	return holds;
+}
+
+static void *pack_in_real_time(void *worker)
+{
+	sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1});
+	return packs(worker, 0) ? worker : NULL;
+}
+
+static bool real_time_thread_packs(struct apus_dp_worker *w)
+{
+	pthread_t thread;
+	void *has_packed;
+
+	assert_int_equal(pthread_create(&thread, NULL, pack_in_real_time, w), 0);
+	assert_int_equal(pthread_join(thread, &has_packed), 0);
+	return has_packed;
 }
 
 static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 {
-	bool normal, beside, alone;
+	bool beside, alone, normal, joins, changed;
 	struct apus_dp_worker *w;
 	cpu_set_t all, one;
 	struct pair p;
@@ -199,19 +221,22 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 		skip();
 	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
 	w = lock_driven_worker(&p);
+	apus_dp_worker_end_turn(w);
 	CPU_ZERO(&one);
 	CPU_SET(sched_getcpu(), &one);
 	assert_int_equal(sched_setaffinity(0, sizeof(one), &one), 0);
-	assert_int_equal(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), 0);
-	beside = packs_now(w);
+	beside = real_time_thread_packs(w);
 	assert_int_equal(pthread_setaffinity_np(w->config.backstop->thread, sizeof(one), &one), 0);
-	alone = packs_now(w);
+	normal = packs(w, 0);
+	joins = real_time_thread_packs(w);
+	alone = real_time_thread_packs(w);
+	assert_int_equal(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), 0);
+	changed = packs(w, 1);
 	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
-	normal = packs_now(w);
 	assert_int_equal(sched_setaffinity(0, sizeof(all), &all), 0);
-	apus_dp_worker_end_turn(w);
 	route_close(&p.route);
-	assert_true(normal && beside && !alone);
+	assert_true(beside && normal);
+	assert_false(alone || joins || changed);
 }
 
 /* A write to 30 addresses that has begun long ago. */
@@ -250,9 +275,10 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(held_samples_leave_by_themselves),
 		cmocka_unit_test(a_slow_listener_holds_no_sample_back),
-		cmocka_unit_test(a_real_time_thread_packs_only_beside_a_sender),
 		cmocka_unit_test(an_event_loop_packs),
-		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send)};
+		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send),
+		/* The last, because this thread goes on counting as a real-time thread. */
+		cmocka_unit_test(a_real_time_thread_packs_only_beside_a_sender)};
 	static struct pair p;
 
 	if (argc == 1)
