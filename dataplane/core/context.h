@@ -239,6 +239,8 @@ struct apus_dp_worker {
 	/* worker/exit.c, under the lock of its list. */
 	struct {
 		struct apus_dp_worker *next;
+		struct apus_mono acceptance_due;
+		uint32_t unaccepted_count; /* of logs, at the last visit */
 		bool has_flushed, is_done;
 	} exit;
 

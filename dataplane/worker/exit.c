@@ -17,6 +17,8 @@
 
 /* Bounds the wait for locks and for room in the histories, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
+/* Readers that map no log for this long count as stopped, as they do when a writer is deleted. */
+#define ACCEPTANCE_NS (500 * APUS_NS_PER_MS)
 /* The pause between two visits of a worker. */
 #define PAUSE_NS (200 * APUS_NS_PER_US)
 
@@ -57,13 +59,27 @@ static bool has_blocked_ring(const struct apus_dp_worker *w)
 	return false;
 }
 
-static bool has_unaccepted_log(const struct apus_dp_writer *writer)
+static uint32_t count_unaccepted(const struct apus_dp_writer *writer)
 {
+	uint32_t count = 0;
+
 	for (const struct apus_dp_log *log = writer->routes.logs; log; log = log->next)
 		for (uint64_t rest = log->matched; rest && writer->seq.last; rest &= rest - 1)
-			if (apus_dp_log_end(log, rest)->is_unaccepted)
-				return true;
-	return false;
+			count += apus_dp_log_end(log, rest)->is_unaccepted;
+	return count;
+}
+
+/* True while the control thread hands logs to their readers, and the readers go on mapping them. */
+static bool awaits_acceptance(struct apus_dp_worker *w, struct apus_mono now)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < w->writers.count; i++)
+		count += count_unaccepted(w->writers.at[i].endpoint);
+	if (count != w->exit.unaccepted_count)
+		w->exit.acceptance_due = apus_mono_add(now, ACCEPTANCE_NS);
+	w->exit.unaccepted_count = count;
+	return count && apus_mono_before(now, w->exit.acceptance_due);
 }
 
 /* A reader of this process ends with it, so nothing waits for that reader. */
@@ -149,9 +165,8 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 			writer->seq.at_exit = writer->seq.last;
 		}
 		waits |= linger(writer, now) && lingers;
-		/* The control thread has yet to hand such a log to its reader. */
-		waits |= has_unaccepted_log(writer) && is_patient;
 	}
+	waits |= awaits_acceptance(w, now) && is_patient;
 	if (!waits)
 		give_up(w, now);
 	else if (needs_poll(w))
