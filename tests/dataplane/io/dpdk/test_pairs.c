@@ -359,6 +359,46 @@ static void a_sender_does_not_overtake_what_it_has_staged(void **state)
 	expect(queues[1][0], "second", 6);
 }
 
+/* The sender does not poll again, so only the drain can hand the datagram to the device. */
+static void a_drain_sends_what_is_staged(void **state)
+{
+	struct apus_dp_queue *q = queues[0][0];
+	struct apus_dpdk_pair *pair = ((struct apus_dpdk_queue *)(void *)q)->home;
+	const uint64_t before = apus_counter_get(&pair->counters.tx_frames);
+
+	(void)state;
+	atomic_store(&pair->claim, 1); /* no other thread runs */
+	assert_int_equal(send_to(q, address_of(1, 0), "staged", 6), 1);
+	apus_dp_queue_drain(q);
+	assert_true(q->is_stalled);
+	assert_int_equal(apus_counter_get(&pair->counters.tx_frames), before);
+	atomic_store(&pair->claim, 0); /* likewise */
+	apus_dp_queue_drain(q);
+	assert_false(q->is_stalled);
+	expect(queues[1][0], "staged", 6);
+}
+
+/* The device's ring is full, so the pair keeps the last frames. */
+static void a_drain_waits_for_room_in_the_device(void **state)
+{
+	struct apus_dp_queue *from = queues[0][0], *to = queues[1][0];
+	const struct apus_dpdk_pair *pair = ((struct apus_dpdk_queue *)(void *)from)->home;
+	uint32_t count = 0;
+
+	(void)state;
+	for (; pair->tx_count == 0; count++)
+		assert_int_equal(send_to(from, address_of(1, 0), &count, sizeof(count)), 1);
+	apus_dp_queue_drain(from);
+	assert_true(from->is_stalled);
+	for (uint32_t i = 0; i < count; i++) {
+		if (i == count / 2) {
+			apus_dp_queue_drain(from);
+			assert_false(from->is_stalled);
+		}
+		expect(to, &i, sizeof(i));
+	}
+}
+
 /* What a library must leave alone. */
 static struct manners {
 	cpu_set_t cores;
@@ -422,6 +462,8 @@ int main(int argc, char **argv)
 		cmocka_unit_test(threads_stream_across_all_pairs),
 		cmocka_unit_test(threads_stream_from_one_pair),
 		cmocka_unit_test(a_sender_does_not_overtake_what_it_has_staged),
+		cmocka_unit_test(a_drain_sends_what_is_staged),
+		cmocka_unit_test(a_drain_waits_for_room_in_the_device),
 		cmocka_unit_test(a_full_ring_delays_and_drops_nothing),
 		cmocka_unit_test(opening_pins_nothing_and_handles_no_signal),
 	};
