@@ -46,12 +46,27 @@ void apus_ctl_shm_count_fallback(struct apus_participant *p, const struct apus_c
 	if (why != APUS_SHM_UNREACHABLE) {
 		if (apus_counter_get(by_reason) == 1)
 			warn(p, match, why);
-	} else if (match && !u->has_warned && !u->due.ns) {
-		u->writer = apus_ctl_graph_endpoint_at(p->graph, match->writer)->guid;
-		u->reader = apus_ctl_graph_endpoint_at(p->graph, match->reader)->guid;
+	} else if (!u->has_warned) {
 		u->due = apus_mono_add(apus_mono_now(), FAREWELL_NS);
 		apus_dp_worker_wake(p->control);
 	}
+}
+
+static const struct apus_ctl_match *find_unanswered(const struct apus_participant *p)
+{
+	const struct apus_ctl_endpoint *e = NULL;
+
+	while ((e = apus_ctl_graph_next_endpoint(p->graph, e)) && e->is_local) {
+		const struct apus_ctl_match *match = NULL;
+
+		while ((match = apus_ctl_graph_next_match(p->graph, e, match))) {
+			const struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
+
+			if (m->network_id == match->id && m->why == APUS_SHM_UNREACHABLE)
+				return match;
+		}
+	}
+	return NULL;
 }
 
 struct apus_mono apus_ctl_shm_warn_if_due(struct apus_participant *p, struct apus_mono now)
@@ -59,8 +74,7 @@ struct apus_mono apus_ctl_shm_warn_if_due(struct apus_participant *p, struct apu
 	struct apus_ctl_shm_unanswered *u = &p->shm->unanswered;
 
 	if (u->due.ns && !apus_mono_before(now, u->due)) {
-		const struct apus_ctl_match *match =
-			apus_ctl_shm_match_of(p, &u->writer, &u->reader);
+		const struct apus_ctl_match *match = find_unanswered(p);
 
 		if (match)
 			warn(p, match, APUS_SHM_UNREACHABLE);

@@ -170,9 +170,8 @@ struct apus_ctl_shm_match {
 	uint8_t why;          /* enum apus_shm_reason, of that match */
 };
 
-/** A match whose other participant does not answer. It gets a warning if it still exists at `due`. */
+/** Matches whose other participant does not answer. They get a warning if one still exists at `due`. */
 struct apus_ctl_shm_unanswered {
-	struct apus_guid writer, reader;
 	struct apus_mono due; /* 0: there is no such match */
 	bool has_warned;
 };

@@ -183,35 +183,43 @@ static void a_refused_idle_match_uses_the_network(void **state)
 	}
 }
 
-/* The sender gets no answer for its first match. With `stops_clock`, the warning never falls due by itself. */
-static void get_no_answer(bool stops_clock)
+/* The sender gets no answer for a match. The warning does not fall due by itself. */
+static void get_no_answer(int idx)
 {
-	const struct apus_guid writer = apus_writer_guid(writers[0]),
-			       reader = apus_reader_guid(readers[0]);
+	const struct apus_guid writer = apus_writer_guid(writers[idx]),
+			       reader = apus_reader_guid(readers[idx]);
+	const struct apus_ctl_match *match;
 
 	pthread_mutex_lock(&sender->lock);
-	apus_ctl_shm_count_fallback(sender, apus_ctl_shm_match_of(sender, &writer, &reader),
-				    APUS_SHM_UNREACHABLE);
-	if (stops_clock)
-		sender->shm->unanswered.due.ns = INT64_MAX;
+	match = apus_ctl_shm_match_of(sender, &writer, &reader);
+	apus_ctl_shm_count_fallback(sender, match, APUS_SHM_UNREACHABLE);
+	sender->shm->matches[match->idx].network_id = match->id;
+	sender->shm->matches[match->idx].why = APUS_SHM_UNREACHABLE;
+	sender->shm->unanswered.due.ns = INT64_MAX;
+	pthread_mutex_unlock(&sender->lock);
+}
+
+/* The reader leaves, and then the warning falls due. */
+static void leave_in_time(int idx)
+{
+	apus_reader_destroy(readers[idx]);
+	AWAIT(apus_writer_matched(writers[idx]) == 0);
+	pthread_mutex_lock(&sender->lock);
+	(void)apus_ctl_shm_warn_if_due(sender, (struct apus_mono){INT64_MAX});
 	pthread_mutex_unlock(&sender->lock);
 }
 
 static void a_peer_without_an_answer_is_reported_only_if_it_stays(void **state)
 {
 	(void)state;
-	match(1);
-	get_no_answer(true);
-	apus_reader_destroy(readers[0]);
-	AWAIT(apus_writer_matched(writers[0]) == 0);
-	pthread_mutex_lock(&sender->lock);
-	(void)apus_ctl_shm_warn_if_due(sender, (struct apus_mono){INT64_MAX});
-	pthread_mutex_unlock(&sender->lock);
+	match(3);
+	get_no_answer(0);
+	leave_in_time(0);
 	assert_int_equal(times_logged(""), 0);
 
-	apus_writer_destroy(writers[0]);
-	match(1);
-	get_no_answer(false);
+	get_no_answer(1);
+	get_no_answer(2);
+	leave_in_time(1);
 	AWAIT(times_logged("does not answer in shm.directory") == 1);
 }
 
