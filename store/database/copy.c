@@ -125,7 +125,7 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 	if (fd < 0)
 		return EXIT_FAILED;
 	good = ((realpath(path, real) && fstat(fd, &old) == 0) || fail_on(path)) &&
-	       make_draft(source, real, fill, draft);
+	       (old.st_size || disk_set_wal_aside(real)) && make_draft(source, real, fill, draft);
 	/* An operator may run this as root, for a store that is not. */
 	if (good && old.st_size &&
 	    (chown(draft, old.st_uid, old.st_gid) != 0 || chmod(draft, old.st_mode & 0777) != 0))

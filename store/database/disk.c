@@ -52,21 +52,24 @@ static bool has_no_wal_mode(const struct database *d)
 	       write_version == 1;
 }
 
-static bool set_wal_aside(struct database *d)
+bool disk_set_wal_aside(const char *path)
 {
-	const char *wal = d->disk->files[WAL].name;
-	char aside[PATH_MAX + 16];
+	char wal[PATH_MAX + 16], shm[PATH_MAX + 16], aside[PATH_MAX + 16];
 
-	snprintf(aside, sizeof(aside), "%s.orphan", wal);
+	snprintf(wal, sizeof(wal), "%s-wal", path);
+	snprintf(shm, sizeof(shm), "%s-shm", path);
+	snprintf(aside, sizeof(aside), "%s-wal.orphan", path);
 	if (rename(wal, aside) != 0) {
+		if (errno == ENOENT)
+			return true;
 		complain("%s belongs to another file, and cannot be moved: %s", wal,
 			 strerror(errno));
 		return false;
 	}
-	unlink(d->disk->files[SHM].name);
+	unlink(shm);
 	complain(
 		"warning: the write-ahead log of an earlier %s is now %s; it has that file's last samples",
-		d->path, aside);
+		path, aside);
 	return true;
 }
 
@@ -102,7 +105,7 @@ bool disk_open(struct database *d)
 	warn_of_place(d);
 	/* Any program that reads the file may leave an empty log. */
 	k->had_wal = stat(k->files[WAL].name, &wal) == 0 && wal.st_size;
-	return !k->had_wal || !has_no_wal_mode(d) || set_wal_aside(d);
+	return !k->had_wal || !has_no_wal_mode(d) || disk_set_wal_aside(d->real_path);
 }
 
 /*
@@ -264,7 +267,7 @@ void disk_reserve(struct database *d)
 		complain("%s has been overwritten or damaged while in use; stop a store before you "
 			 "replace its file, and use --restore",
 			 d->path);
-		set_wal_aside(d);
+		disk_set_wal_aside(d->real_path);
 		d->failed = true;
 		return;
 	}

@@ -105,6 +105,8 @@ bool disk_reads_alone(struct database *d);
 bool disk_open(struct database *d);
 /** Notes which files the connection uses. Inside its first transaction. */
 void disk_watch(struct database *d);
+/** Renames the write-ahead log of an earlier file at `path`, if there is one, and warns. */
+bool disk_set_wal_aside(const char *path);
 /** True if the file had a write-ahead log at disk_open(). */
 bool disk_had_wal(const struct database *d);
 /** Before a commit: verifies that the file is the same, and allocates what the checkpoint will need. */

@@ -186,9 +186,22 @@ def test_the_log_of_a_deleted_file_is_not_read_into_a_backup(rig):
     stream(rig, 4, 3).wait()
     store.kill()
     (rig.dir / "store.db").unlink()
-    on_file(rig, "--restore", "copy.db")
+    shutil.copy(rig.dir / "copy.db", rig.dir / "store.db")
     on_file(rig, "--backup", "next.db")
     equal((printed(rig), printed(rig, name="next.db")), ([1, 2, 3], [1, 2, 3]))
+
+
+def test_another_program_cannot_apply_the_log_of_a_deleted_file_to_a_restored_one(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    on_file(rig, "--backup", "copy.db")
+    stream(rig, 4, 3).wait()
+    store.kill()
+    (rig.dir / "store.db").unlink()
+    rig.run("store", "--db", "store.db", "--restore", "copy.db").says("store.db-wal.orphan")
+    with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db:
+        db.execute("SELECT count(*) FROM blocks")
+    equal(printed(rig), [1, 2, 3])
 
 
 def test_reading_needs_no_write_permission_and_leaves_no_log(rig):
