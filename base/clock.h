@@ -59,4 +59,9 @@ static inline bool apus_mono_before(struct apus_mono a, struct apus_mono b)
 	return a.ns < b.ns;
 }
 
+static inline struct apus_mono apus_mono_min(struct apus_mono a, struct apus_mono b)
+{
+	return apus_mono_before(a, b) ? a : b;
+}
+
 #endif

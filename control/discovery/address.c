@@ -45,7 +45,7 @@ void apus_ctl_discovery_schedule(struct apus_ctl_discovery *d, struct apus_ctl_p
 				 struct apus_mono due)
 {
 	probe->due = due;
-	d->next_probe = earlier(d->next_probe, due);
+	d->next_probe = apus_mono_min(d->next_probe, due);
 }
 
 void apus_ctl_discovery_run_probes(struct apus_ctl_discovery *d, struct apus_mono now)
@@ -59,7 +59,7 @@ void apus_ctl_discovery_run_probes(struct apus_ctl_discovery *d, struct apus_mon
 			struct apus_ctl_probe *probe = &a->probes[kind];
 
 			if (apus_mono_before(now, probe->due)) {
-				d->next_probe = earlier(d->next_probe, probe->due);
+				d->next_probe = apus_mono_min(d->next_probe, probe->due);
 			} else if (probe->due.ns) {
 				probe->due.ns = 0;
 				d->probers[kind].run(d->probers[kind].user, at.participant, a, now);

@@ -150,7 +150,7 @@ int apus_ctl_discovery_set_self(struct apus_ctl_discovery *d,
 		return result;
 	apus_ctl_graph_set_self(d->graph, self);
 	d->has_news = true;
-	d->next_announcement = earlier(d->next_announcement, now);
+	d->next_announcement = apus_mono_min(d->next_announcement, now);
 	return 0;
 }
 
@@ -186,7 +186,7 @@ void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *d, struct apus_dp_a
 	d->config.peers = d->peers = addrs;
 	d->config.peer_count = count;
 	d->next_full_sweep = d->last_turn;
-	d->next_announcement = earlier(d->next_announcement, d->last_turn);
+	d->next_announcement = apus_mono_min(d->next_announcement, d->last_turn);
 }
 
 /* ---- announcing --------------------------------------------------------------------------------- */
@@ -304,7 +304,7 @@ static void owe_answer(struct apus_ctl_discovery *d, struct peer *peer, struct a
 	if (peer->answer_due.ns)
 		return;
 	peer->answer_due = apus_mono_add(now, 1 + random_below(d, jitter(d)));
-	d->next_answer = earlier(d->next_answer, peer->answer_due);
+	d->next_answer = apus_mono_min(d->next_answer, peer->answer_due);
 }
 
 /* An unvalidated peer gets no probes, so it may have let our lease expire since it last addressed us.
@@ -366,7 +366,7 @@ static void answer(struct apus_ctl_discovery *d, struct apus_mono now)
 			d->answers_sent++;
 			continue;
 		}
-		d->next_answer = earlier(d->next_answer, peer->answer_due);
+		d->next_answer = apus_mono_min(d->next_answer, peer->answer_due);
 	}
 	resume = apus_mono_add(d->answers_since, ANSWER_PAUSE_NS);
 	if (d->answers_sent == ANSWERS_AT_ONCE && apus_mono_before(d->next_answer, resume))
@@ -417,7 +417,7 @@ static void expire(struct apus_ctl_discovery *d, struct apus_mono now)
 		if (!apus_mono_before(now, end))
 			end = look_again(d, p, peer_of(d, p), now);
 		if (apus_mono_before(now, end)) {
-			d->next_expiry = earlier(d->next_expiry, end);
+			d->next_expiry = apus_mono_min(d->next_expiry, end);
 			apus_ctl_discovery_await_silence(d, p);
 			continue;
 		}
@@ -504,9 +504,9 @@ struct apus_mono apus_ctl_discovery_turn(struct apus_ctl_discovery *d, struct ap
 	if (!apus_mono_before(now, d->next_answer))
 		answer(d, now);
 	refused = ask_refused(d, now);
-	return earlier(
-		earlier(d->next_announcement, d->next_server_retry),
-		earlier(earlier(d->next_expiry, d->next_answer), earlier(d->next_probe, refused)));
+	return apus_mono_min(apus_mono_min(d->next_announcement, d->next_server_retry),
+			     apus_mono_min(apus_mono_min(d->next_expiry, d->next_answer),
+					   apus_mono_min(d->next_probe, refused)));
 }
 
 /* ---- what comes in ------------------------------------------------------------------------------ */

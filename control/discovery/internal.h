@@ -127,11 +127,6 @@ struct apus_ctl_discovery {
 	int64_t probe_ns;              /* 0: nobody is relayed */
 };
 
-static inline struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
-{
-	return apus_mono_before(a, b) ? a : b;
-}
-
 /* xorshift64*; quality is of no concern, only that two participants differ. */
 static inline int64_t random_below(struct apus_ctl_discovery *d, int64_t bound)
 {

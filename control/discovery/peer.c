@@ -130,7 +130,7 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 	apus_ctl_discovery_follow_source(d, p, &source->from, now);
 	peer->heard = now;
 	peer->received_bytes += heard->bytes;
-	d->next_expiry = earlier(d->next_expiry, expiry(p, peer));
+	d->next_expiry = apus_mono_min(d->next_expiry, expiry(p, peer));
 	apus_ctl_discovery_await_silence(d, p);
 	return result;
 }

@@ -118,7 +118,8 @@ apus_ctl_discovery_source_of(struct apus_ctl_discovery *d,
 					      : p->server;
 	source.role = source.server.family ? APUS_CTL_SERVER : APUS_CTL_PEER;
 	if (source.server.family)
-		d->next_server_retry = earlier(d->next_server_retry, apus_mono_add(now, GUESS_NS));
+		d->next_server_retry =
+			apus_mono_min(d->next_server_retry, apus_mono_add(now, GUESS_NS));
 	return source;
 }
 

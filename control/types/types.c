@@ -527,11 +527,6 @@ void apus_ctl_types_dependencies(struct apus_ctl_types *t, const struct apus_wir
 
 /* ---- asking ------------------------------------------------------------------------------------- */
 
-static struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
-{
-	return apus_mono_before(a, b) ? a : b;
-}
-
 /* Counts an attempt, or gives up. True if it is to be asked now. */
 static bool attempt(struct apus_ctl_types *t, struct entry *e, struct apus_mono now)
 {
@@ -570,7 +565,7 @@ uint32_t apus_ctl_types_next_request(struct apus_ctl_types *t, struct apus_mono 
 		if (e->state != WANTED)
 			continue;
 		if (apus_mono_before(now, e->due)) {
-			*due_out = earlier(*due_out, e->due);
+			*due_out = apus_mono_min(*due_out, e->due);
 			continue;
 		}
 		if (count > 0 && !apus_prefix_equal(from_out, &e->from))

@@ -807,17 +807,12 @@ static struct apus_mono scan_routes(struct apus_participant *p, struct apus_mono
 	return next_look;
 }
 
-static struct apus_mono earlier(struct apus_mono a, struct apus_mono b)
-{
-	return apus_mono_before(a, b) ? a : b;
-}
-
 static void serve_peers(struct apus_participant *p, struct apus_mono now)
 {
 	struct apus_mono due = {INT64_MAX};
 
 	for (struct apus_ctl_shm_peer *peer = p->shm->peers; peer; peer = peer->next)
-		due = earlier(due, apus_ctl_shm_serve_peer(p, peer, now));
+		due = apus_mono_min(due, apus_ctl_shm_serve_peer(p, peer, now));
 	p->shm->peers_due = due;
 }
 
@@ -833,17 +828,17 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 		next = apus_mono_add(now, LOOK_NS);
 	if (!apus_mono_before(now, s->peers_due))
 		serve_peers(p, now);
-	next = earlier(earlier(next, s->peers_due), apus_ctl_shm_warn_if_due(p, now));
+	next = apus_mono_min(apus_mono_min(next, s->peers_due), apus_ctl_shm_warn_if_due(p, now));
 	/* Relaxed: the thread that sets the flag then wakes this one. */
 	if (s->route_count >= PACED_ROUTES && !s->has_ended_routes &&
 	    !atomic_load_explicit(&s->has_used_readers, memory_order_relaxed) &&
 	    now.ns < s->scan_due.ns + QUIET_PAUSE_NS)
-		return earlier(next, apus_mono_add(s->scan_due, QUIET_PAUSE_NS));
+		return apus_mono_min(next, apus_mono_add(s->scan_due, QUIET_PAUSE_NS));
 	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
-		return earlier(next, s->scan_due);
+		return apus_mono_min(next, s->scan_due);
 	s->scan_due = apus_mono_add(now, s->route_count * SCAN_PAUSE_NS);
 	apus_ctl_shm_start_used_readers(p);
-	return earlier(next, scan_routes(p, now));
+	return apus_mono_min(next, scan_routes(p, now));
 }
 
 bool apus_ctl_domain_shm_reclaim(struct apus_participant *p)
