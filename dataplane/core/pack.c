@@ -22,8 +22,9 @@
 #define HOLD_MAX_NS APUS_NS_PER_MS
 /* In a busy spell the writes themselves send. The timer only has to find the end of the spell. */
 #define SPELL_CHECK_NS (4 * APUS_DP_PACK_NS)
-/* How long an answer of the kernel about the writing thread stays in use. */
+/* An answer of the kernel about the writing thread stays in use until the thread pauses, or this long. */
 #define POLICY_CHECK_NS (100 * APUS_NS_PER_MS)
+#define POLICY_PAUSE_NS APUS_NS_PER_MS
 
 static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
@@ -78,17 +79,19 @@ static bool has_sure_sender(const struct apus_dp_worker *w, struct apus_mono now
 	/* Each thread keeps its own answer, so threads that take turns make no system calls. */
 	static _Thread_local struct {
 		const struct apus_dp_worker *sender;
-		struct apus_mono due;
+		struct apus_mono asked, used;
 		bool is_starved;
 	} known;
 	const struct apus_dp_worker *sender = w->config.backstop;
 
-	if (known.sender != sender || !apus_mono_before(now, known.due)) {
+	if (known.sender != sender || now.ns - known.used.ns > POLICY_PAUSE_NS ||
+	    now.ns - known.asked.ns > POLICY_CHECK_NS) {
 		known.sender = sender;
-		known.due = apus_mono_add(now, POLICY_CHECK_NS);
+		known.asked = now;
 		known.is_starved = sender && sender->thread && apus_thread_is_real_time() &&
 				   !apus_thread_has_other_core(sender->thread);
 	}
+	known.used = now;
 	return !known.is_starved;
 }
 

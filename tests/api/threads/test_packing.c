@@ -175,9 +175,9 @@ static void an_event_loop_packs(void **state)
 
 /* Does what a write in a busy spell does. Returns true if its sample is held. The write's time is far ahead,
  * so that nothing falls due during the test. */
-static bool packs(struct apus_dp_worker *w, int seconds)
+static bool packs(struct apus_dp_worker *w, int64_t later_ns)
 {
-	const struct apus_mono now = {INT64_MAX / 2 + seconds * APUS_NS_PER_SEC};
+	const struct apus_mono now = {INT64_MAX / 2 + later_ns};
 	bool holds;
 
 	apus_dp_worker_take_turn(w);
@@ -231,7 +231,7 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 	joins = real_time_thread_packs(w);
 	alone = real_time_thread_packs(w);
 	assert_int_equal(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), 0);
-	changed = packs(w, 1);
+	changed = packs(w, 2 * APUS_NS_PER_MS);
 	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
 	assert_int_equal(sched_setaffinity(0, sizeof(all), &all), 0);
 	route_close(&p.route);
