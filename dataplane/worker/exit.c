@@ -17,7 +17,7 @@
 
 /* Bounds the wait for locks and for room in the histories, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
-/* Readers that map no log for this long count as stopped, as they do when a writer is deleted. */
+/* Readers that map no further log for this long count as stopped, as when a writer is deleted. */
 #define ACCEPTANCE_NS (500 * APUS_NS_PER_MS)
 /* The pause between two visits of a worker. */
 #define PAUSE_NS (200 * APUS_NS_PER_US)
@@ -64,7 +64,7 @@ static uint32_t count_unaccepted(const struct apus_dp_writer *writer)
 	uint32_t count = 0;
 
 	for (const struct apus_dp_log *log = writer->routes.logs; log; log = log->next)
-		for (uint64_t rest = log->matched; rest && writer->seq.last; rest &= rest - 1)
+		for (uint64_t rest = log->matched; rest && writer->seq.at_exit; rest &= rest - 1)
 			count += apus_dp_log_end(log, rest)->is_unaccepted;
 	return count;
 }
@@ -76,7 +76,7 @@ static bool awaits_acceptance(struct apus_dp_worker *w, struct apus_mono now)
 
 	for (uint32_t i = 0; i < w->writers.count; i++)
 		count += count_unaccepted(w->writers.at[i].endpoint);
-	if (count != w->exit.unaccepted_count)
+	if (count < w->exit.unaccepted_count || !w->exit.acceptance_due.ns)
 		w->exit.acceptance_due = apus_mono_add(now, ACCEPTANCE_NS);
 	w->exit.unaccepted_count = count;
 	return count && apus_mono_before(now, w->exit.acceptance_due);
@@ -166,7 +166,7 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 		}
 		waits |= linger(writer, now) && lingers;
 	}
-	waits |= awaits_acceptance(w, now) && is_patient;
+	waits |= awaits_acceptance(w, now);
 	if (!waits)
 		give_up(w, now);
 	else if (needs_poll(w))
