@@ -8,14 +8,15 @@ public_headers = meson.project_source_root() / 'include'
 releases = ['0.1', '0.2', '0.3', '0.4', '0.5']
 foreach release : releases
   common = {'env': {'COMPAT_RELEASE': release}, 'timeout': 240}
+  suite = ['compat'] + (release == releases[-1] ? [] : ['extended'])
   test('compat-abi-' + release, find_program('test_abi.py'), args: [libapus, public_headers],
-    suite: 'compat', kwargs: common)
+    suite: suite, kwargs: common)
   test('compat-programs-' + release, find_program('test_programs.py'),
-    args: [libapus, public_headers, apus, have_idl ? idlc_plugin : []], suite: 'compat', kwargs: common)
-  test('compat-settings-' + release, find_program('test_settings.py'), args: apus, suite: 'compat', kwargs: common)
+    args: [libapus, public_headers, apus, have_idl ? idlc_plugin : []], suite: suite, kwargs: common)
+  test('compat-settings-' + release, find_program('test_settings.py'), args: apus, suite: suite, kwargs: common)
   if have_idl
     test('compat-commands-' + release, find_program('test_commands.py'),
-      args: [apus, shape_main, dpdk_dep.found() ? libapus_dpdk : []], suite: 'compat', kwargs: common)
+      args: [apus, shape_main, dpdk_dep.found() ? libapus_dpdk : []], suite: suite, kwargs: common)
     test('compat-binaries-' + release, find_program('test_binaries.py'), args: [libapus, public_headers],
       suite: ['releases'] + (release == releases[-1] ? [] : ['release']), kwargs: common)
   endif

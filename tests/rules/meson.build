@@ -7,7 +7,8 @@ sh = find_program('sh')
 test('layers', find_program('../../scripts/lint/check-layers'), args: meson.project_build_root(),
   depends: [libapus, ip_lib, get_variable('libapus_dpdk', [])], suite: 'rules', timeout: 120)
 test('format', find_program('../../scripts/lint/check-format'), suite: 'lint', timeout: 120)
-test('headers', sh, args: [files('headers.sh'), source_root / 'include'], suite: 'rules', timeout: 120)
+test('headers', sh, args: [files('headers.sh'), source_root / 'include'], suite: ['rules', 'extended'],
+  timeout: 120)
 test('readme', sh, args: [files('readme.sh'), source_root], suite: 'rules')
 test('exports', python,
   args: [files('exports.py'), libapus, source_root / 'include' / 'libapus.map', source_root / 'include'],

@@ -63,14 +63,14 @@ foreach name, path : sim_files
       suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)
   else
     test('sim-' + name, sim, args: ['--file', files(path), '--runs=5'], timeout: 600,
-      suite: ['unit'] + (name in ['known', 'secure-scenes'] ? [] : ['slow', 'extended']))
+      suite: ['unit'] + (name == 'known' ? [] : ['slow', 'extended']))
     test('sim-' + name + '-fresh', sim, args: ['--file', files(path), '--runs=15', '--fresh'],
       suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)
   endif
 endforeach
 # A seed takes about 20 ms.
-foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-200', '201-1400']
+foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-200', '201-600', '601-1400']
   test('sim-seeds-' + seeds, sim, args: ['--seed', seeds, sim_is_slow ? '--safety' : '--runs=1'], timeout: 900,
-    suite: ['unit', 'slow'] + (seeds == '1-200' ? [] : ['extended']))
+    suite: ['unit', 'slow'] + {'1-200': [], '601-1400': ['extended', 'release']}.get(seeds, ['extended']))
 endforeach
 subdir('failover')

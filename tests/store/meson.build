@@ -15,7 +15,8 @@ test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'r
 test('store_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
 store_extended = ['doubts', 'failover', 'model', 'peers', 'places', 'tombstones', 'types', 'unsent', 'writers']
+store_later = ['extended'] + (get_option('b_sanitize') == 'none' ? [] : ['release'])
 foreach name : ['contract', 'disk', 'history', 'quiet', 'resume', 'store', 'values', 'versions'] + store_extended
   test('store_' + name, find_program('test_' + name + '.py'), args: [apus], depends: store_programs,
-    suite: ['unit'] + (name in store_extended ? ['extended'] : []), timeout: 180)
+    suite: ['unit'] + (name in store_extended ? store_later : []), timeout: 180)
 endforeach

@@ -13,5 +13,5 @@ foreach name : [
 endforeach
 # Verdicts of random filters against a separate evaluator in Python (argument: number of cases).
 filter_driver = executable('filter_driver', 'filter_driver.c', dependencies: apus_internal_dep)
-test('filter-oracle', find_program('filter_oracle.py'), suite: ['unit', 'slow'], timeout: 300,
+test('filter-oracle', find_program('filter_oracle.py'), suite: ['unit', 'slow', 'extended'], timeout: 300,
   args: [filter_driver, get_option('b_sanitize') == 'none' ? '20000' : '5000'])

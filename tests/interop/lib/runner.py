@@ -24,8 +24,10 @@ _cases = []
 # These cases drive a NIC, run the I/O daemon, test privileges, make mounts, or connect to a program as its own user.
 NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(card|deployment|doctor|nictest)/|"
                         r"^shm/(why/directory|namespaces|goodbyes|pestered)")
-# Most scenarios are repeated for each vendor. Without --all, Fast DDS takes part only in the basic ones.
-REPEATED = re.compile(r"^(?!(reliable|best-effort|late-joiner|two-hosts|ends)/).*fastdds")
+# Most scenarios are repeated for each vendor, device or size. These repetitions need --all.
+REPEATED = re.compile(r"^(?!(reliable|best-effort|late-joiner|two-hosts|ends)/).*fastdds|"
+                      r"^(batches|crowd|feeds|ipv6|large|links|qos|worker|writer)/.*cyclone|"
+                      r"^deployment/.*af_packet|^large/(20-mb|steps)|^priority/.*ipv6")
 
 
 class Skip(Exception):

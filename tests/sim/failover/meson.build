@@ -51,7 +51,8 @@ foreach seed : ['1222', '1366', '1429', '5302', '9655', '906', '1897']
 endforeach
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite: ['unit', 'slow'], timeout: 900)
 if not sim_is_slow
-  test('sim-failover-more', sim_failover, args: '31-300', suite: ['unit', 'slow', 'extended'], timeout: 900)
+  test('sim-failover-more', sim_failover, args: '31-100', suite: ['unit', 'slow', 'extended'], timeout: 900)
+  test('sim-failover-most', sim_failover, args: '101-300', suite: ['unit', 'slow', 'extended', 'release'], timeout: 900)
 endif
 # A gateway writes its unconfirmed day again, after the later days.
 test('sim-failover-rewritten-day', sim_failover, args: '597623124', suite: 'unit', timeout: 120)
