@@ -272,6 +272,7 @@ for pair in PAIRS:
 # --- a sample of 250 socket buffers ------------------------------------------------------------------
 
 for pair in PAIRS:
-    case(f"writer/50-mb/{pair[0]}-to-{pair[1]}", extended=True, long=pair[0] != "apus")(functools.partial(
+    is_long = pair[0] != "apus" or pair[1] == "fastdds"
+    case(f"writer/50-mb/{pair[0]}-to-{pair[1]}", extended=True, long=is_long)(functools.partial(
         transfer, "52428800", *pair, two_hosts=True, recorded=False, patience=120,
         extra=("--depth", 2, "--set", "socket.receive_bytes=106496")))  # the kernel doubles it

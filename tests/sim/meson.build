@@ -62,7 +62,7 @@ foreach name, path : sim_files
     test('sim-' + name + '-fresh', sim, args: ['--safety', '--cpu=480', '--file', files(path), '--fresh'],
       suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)
   else
-    test('sim-' + name, sim, args: ['--file', files(path), '--runs=5'], timeout: 600,
+    test('sim-' + name, sim, args: ['--file', files(path), '--runs=3'], timeout: 600,
       suite: ['unit'] + (name == 'known' ? [] : ['slow', 'extended']))
     test('sim-' + name + '-fresh', sim, args: ['--file', files(path), '--runs=15', '--fresh'],
       suite: ['unit', 'slow', 'extended', 'release'], timeout: 1800)

@@ -20,5 +20,5 @@ dump_captures = executable('dump_captures', 'dump_captures.c', dependencies: apu
 if get_option('b_sanitize') == 'none'
   test('wire_captures', find_program('check_captures.py'),
     args: [dump_captures, meson.project_source_root() / 'tests/captures'],
-    suite: ['unit', 'slow', 'extended'], timeout: 240, priority: 1)
+    suite: ['unit', 'slow', 'extended', 'release'], timeout: 240, priority: 1)
 endif
