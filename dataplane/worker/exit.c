@@ -17,8 +17,6 @@
 
 /* Bounds the wait for locks and for room in the histories, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
-/* Readers that map no further log for this long count as stopped, as when a writer is deleted. */
-#define ACCEPTANCE_NS (500 * APUS_NS_PER_MS)
 /* The pause between two visits of a worker. */
 #define PAUSE_NS (200 * APUS_NS_PER_US)
 
@@ -77,7 +75,7 @@ static bool awaits_acceptance(struct apus_dp_worker *w, struct apus_mono now)
 	for (uint32_t i = 0; i < w->writers.count; i++)
 		count += count_unaccepted(w->writers.at[i].endpoint);
 	if (count < w->exit.unaccepted_count || !w->exit.acceptance_due.ns)
-		w->exit.acceptance_due = apus_mono_add(now, ACCEPTANCE_NS);
+		w->exit.acceptance_due = apus_mono_add(now, APUS_DP_ACCEPTANCE_NS);
 	w->exit.unaccepted_count = count;
 	return count && apus_mono_before(now, w->exit.acceptance_due);
 }

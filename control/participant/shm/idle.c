@@ -20,7 +20,7 @@
 #include "control/participant/shm/internal.h"
 #include "base/shared/cancel.h"
 
-/* The longest wait for a publication that is put off, or for a peer that reads no message. */
+/* The longest wait for a publication that is put off. */
 #define PATIENCE_NS (500 * APUS_NS_PER_MS)
 
 static struct apus_dp_idle_matches *idle_of(const struct apus_ctl_endpoint *e)
@@ -165,8 +165,8 @@ static struct apus_mono acceptance_due(const struct apus_ctl_shm *s, const struc
 
 	for (const struct apus_ctl_shm_route *r = NULL; (r = apus_ctl_shm_next_route(s, &guid, r));)
 		if (r->is_early && r->state == APUS_CTL_SHM_OFFERED && !r->ended && !r->let_go &&
-		    r->peer->queue_moved.ns + PATIENCE_NS > due.ns)
-			due = apus_mono_add(r->peer->queue_moved, PATIENCE_NS);
+		    r->peer->queue_moved.ns + APUS_DP_ACCEPTANCE_NS > due.ns)
+			due = apus_mono_add(r->peer->queue_moved, APUS_DP_ACCEPTANCE_NS);
 	return due;
 }
 

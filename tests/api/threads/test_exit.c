@@ -26,11 +26,17 @@ static void exit_at_once(int number)
 	exit(0); /* NOLINT: the test is about this call */
 }
 
+static const char *shm_for(const char *end)
+{
+	return strcmp(end, "idle") == 0 ? "auto" : "off";
+}
+
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
 static int run_job(char **argv)
 {
-	const char *const settings[] = {"domain",        argv[1], "worker.mode", argv[2],
-					"writer.linger", argv[3], NULL};
+	const char *const settings[] = {"domain", argv[1],          "worker.mode",
+					argv[2],  "writer.linger",  argv[3],
+					"shm",    shm_for(argv[4]), NULL};
 	pthread_t thread;
 
 	pair_is_left_open = true;
@@ -40,6 +46,8 @@ static int run_job(char **argv)
 	if (pair_new_writer(&own, &own.writer) != 0 ||
 	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
 		return 1;
+	if (strcmp(argv[4], "idle") == 0)
+		return raise(SIGSTOP) || pair_write(&own, 7);
 	/* This reader is full at once, and must not delay the end. */
 	own.qos.max_samples = 2;
 	if (strcmp(argv[4], "local") == 0 &&
@@ -60,26 +68,36 @@ static int run_job(char **argv)
 	return 0;
 }
 
-/* Runs a job, takes `count` of its samples, and returns its stderr. */
-static const char *run(const char *mode, const char *linger, const char *end, int32_t count)
+/* Opens the reader, and starts a job whose stderr is `errors`. */
+static pid_t start(struct pair *p, const char *mode, const char *linger, const char *end,
+		   FILE *errors)
 {
-	static char text[4096];
 	char domain[16];
-	struct pair p;
-	FILE *errors = tmpfile();
 	pid_t child;
-	int status;
 
-	pair_open(&p, ROUTE_SAME, (const char *const[]){"worker.mode", "spawned", NULL});
-	p.topic = "Exit";
-	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
-	snprintf(domain, sizeof(domain), "%u", p.route.r->config.domain);
+	pair_open(p, ROUTE_SAME,
+		  (const char *const[]){"worker.mode", "spawned", "shm", shm_for(end), NULL});
+	p->topic = "Exit";
+	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
+	snprintf(domain, sizeof(domain), "%u", p->route.r->config.domain);
 	assert_non_null(errors);
 	child = fork();
 	if (child == 0) {
 		dup2(fileno(errors), STDERR_FILENO);
 		_exit(execl("/proc/self/exe", "job", domain, mode, linger, end, (char *)NULL));
 	}
+	return child;
+}
+
+/* Runs a job, takes `count` of its samples, and returns its stderr. */
+static const char *run(const char *mode, const char *linger, const char *end, int32_t count)
+{
+	static char text[4096];
+	struct pair p;
+	FILE *errors = tmpfile();
+	const pid_t child = start(&p, mode, linger, end, errors);
+	int status;
+
 	for (int32_t x = 0; x < count; x++)
 		assert_int_equal(pair_take(&p).x, x);
 	/* The other thread may have written more before the exit began. */
@@ -114,6 +132,26 @@ static void exit_does_not_wait_for_its_own_readers(void **state)
 	assert_null(strstr(run("spawned", "inf", "local", BURST), "exits"));
 }
 
+/* The match has no shared memory before the write, and the reader's control thread is slow to map it. */
+static void exit_waits_for_the_reader_of_an_idle_match(void **state)
+{
+	struct pair p;
+	const pid_t child = start(&p, "spawned", "0ns", "idle", stderr);
+	int status;
+
+	(void)state;
+	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+	assert_true(WIFSTOPPED(status));
+	pthread_mutex_lock(&p.route.r->lock);
+	kill(child, SIGCONT);
+	usleep(30000);
+	pthread_mutex_unlock(&p.route.r->lock);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+	assert_int_equal(pair_take(&p).x, 7);
+	route_close(&p.route);
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -133,6 +171,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(exit_waits_for_acknowledgements),
 		cmocka_unit_test(exit_does_not_wait_for_later_samples),
 		cmocka_unit_test(exit_does_not_wait_for_its_own_readers),
+		cmocka_unit_test(exit_waits_for_the_reader_of_an_idle_match),
 		cmocka_unit_test(exit_gives_up_and_warns),
 		cmocka_unit_test(exit_inside_a_call_warns),
 	};
