@@ -25,6 +25,10 @@
 /* An answer of the kernel about the writing thread stays in use until the thread pauses, or this long. */
 #define POLICY_CHECK_NS (100 * APUS_NS_PER_MS)
 #define POLICY_PAUSE_NS APUS_NS_PER_MS
+/* Writes are a stream once their `backlog_ns` is above this. A burst stays below it. */
+#define STREAM_NS (50 * APUS_NS_PER_MS)
+/* After a delay beyond the bound, bursts are not packed until the control thread has been on time for this long. */
+#define DOUBT_NS (10 * APUS_NS_PER_SEC)
 
 static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
@@ -41,11 +45,24 @@ static bool is_prompt(const struct apus_dp_pack *p, struct apus_mono since, stru
 	return now.ns - since.ns < p->send_ns / 2;
 }
 
+/* A short gap may be another thread's time slice in the midst of a stream, so it counts less. A real-time thread
+ * loses no time slices, so its pause ends the stream. */
+static void update_backlog(struct apus_dp_pack *p, int64_t gap_ns)
+{
+	const int64_t sum_ns = p->backlog_ns + (p->prompt_count + INT64_C(1)) * p->send_ns;
+	const int64_t spare_ns = gap_ns < INTERRUPTION_NS ? MAX(gap_ns, 0) / 4 : gap_ns;
+
+	p->backlog_ns = MAX(MIN(sum_ns, 2 * STREAM_NS) - spare_ns, 0);
+	if (p->is_starving && gap_ns > APUS_DP_PACK_BOUND_NS)
+		p->backlog_ns = 0;
+}
+
 /* Counts a write. Returns true if it belongs to a busy spell. */
 static inline bool is_busy(struct apus_dp_pack *p, struct apus_mono now)
 {
 	int64_t gap_ns = now.ns - p->returned.ns;
 
+	update_backlog(p, gap_ns);
 	p->streak = MIN(p->streak + p->prompt_count, STREAK_MAX);
 	p->spell = MIN(p->spell + p->prompt_count, SPELL_MAX);
 	p->prompt_count = 0;
@@ -72,9 +89,14 @@ static inline bool is_busy(struct apus_dp_pack *p, struct apus_mono now)
 	return false;
 }
 
-/* False if the calling thread could keep the control thread from sending: a real-time thread that runs on the only
+static bool is_stream(const struct apus_dp_pack *p)
+{
+	return p->backlog_ns > STREAM_NS;
+}
+
+/* True if the calling thread could keep the control thread from sending: a real-time thread that runs on the only
  * core which the control thread has. */
-static bool has_sure_sender(const struct apus_dp_worker *w, struct apus_mono now)
+static bool could_starve(const struct apus_dp_worker *sender, struct apus_mono now)
 {
 	/* Each thread keeps its own answer, so threads that take turns make no system calls. */
 	static _Thread_local struct {
@@ -82,7 +104,6 @@ static bool has_sure_sender(const struct apus_dp_worker *w, struct apus_mono now
 		struct apus_mono asked, used;
 		bool is_starved;
 	} known;
-	const struct apus_dp_worker *sender = w->config.backstop;
 
 	if (known.sender != sender || now.ns - known.used.ns > POLICY_PAUSE_NS ||
 	    now.ns - known.asked.ns > POLICY_CHECK_NS) {
@@ -92,7 +113,53 @@ static bool has_sure_sender(const struct apus_dp_worker *w, struct apus_mono now
 				   !apus_thread_has_other_core(sender->thread);
 	}
 	known.used = now;
-	return !known.is_starved;
+	return known.is_starved;
+}
+
+static bool is_in_doubt(const struct apus_dp_pack_watch *watch, struct apus_mono now)
+{
+	/* Relaxed: pairs with begin_doubt(). A stale value only affects one more sample. */
+	return now.ns < atomic_load_explicit(&watch->doubt_end_ns, memory_order_relaxed);
+}
+
+static void begin_doubt(struct apus_dp_pack_watch *watch, struct apus_mono now)
+{
+	/* Relaxed: pairs with is_in_doubt(). */
+	atomic_store_explicit(&watch->doubt_end_ns, now.ns + DOUBT_NS, memory_order_relaxed);
+}
+
+void apus_dp_pack_renew_doubt(struct apus_dp_pack_watch *watch, struct apus_mono now)
+{
+	if (is_in_doubt(watch, now))
+		begin_doubt(watch, now);
+}
+
+/* Has the control thread look at the worker after `due`. */
+static void ask_for_watch(struct apus_dp_worker *w, struct apus_mono due)
+{
+	struct apus_dp_pack_watch *watch = &w->pack.watch;
+
+	if (!w->config.backstop)
+		return;
+	/* Relaxed, all three: they pair with apus_dp_worker_backstop(), which needs no fence here. */
+	atomic_store_explicit(&watch->due_ns, due.ns, memory_order_relaxed);
+	atomic_signal_fence(memory_order_seq_cst);
+	if (atomic_load_explicit(&watch->is_on, memory_order_relaxed))
+		return;
+	atomic_store_explicit(&watch->is_on, true, memory_order_relaxed); /* relaxed: likewise */
+	apus_dp_worker_wake(w->config.backstop);
+}
+
+static bool has_sure_sender(struct apus_dp_worker *w, struct apus_mono now)
+{
+	w->pack.is_starving = could_starve(w->config.backstop, now);
+	if (is_stream(&w->pack))
+		return true; /* the next write */
+	if (!is_in_doubt(&w->pack.watch, now))
+		return !w->pack.is_starving;
+	/* The watch shows whether the control thread is still late, and no sample depends on it. */
+	ask_for_watch(w, now);
+	return false;
 }
 
 static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
@@ -106,15 +173,7 @@ static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 	p->timer.fn = on_timer;
 	if (!apus_dp_timer_armed(&p->timer))
 		apus_dp_wheel_arm(&w->wheel, &p->timer, p->due);
-	if (!w->config.backstop)
-		return;
-	/* Relaxed, all three: they pair with apus_dp_worker_backstop(), which needs no fence here. */
-	atomic_store_explicit(&p->watch.due_ns, p->due.ns, memory_order_relaxed);
-	atomic_signal_fence(memory_order_seq_cst);
-	if (atomic_load_explicit(&p->watch.is_on, memory_order_relaxed))
-		return;
-	atomic_store_explicit(&p->watch.is_on, true, memory_order_relaxed); /* relaxed: likewise */
-	apus_dp_worker_wake(w->config.backstop);
+	ask_for_watch(w, p->due);
 }
 
 /* The calling thread's sample is the first to be held, or follows that of another thread. */
@@ -140,6 +199,9 @@ bool apus_dp_pack_holds(struct apus_dp_worker *w, struct apus_mono now)
 
 void apus_dp_pack_send(struct apus_dp_worker *w, struct apus_mono now)
 {
+	if (w->pack.is_holding && now.ns - w->pack.due.ns > APUS_DP_PACK_BOUND_NS &&
+	    !is_stream(&w->pack))
+		begin_doubt(&w->pack.watch, now);
 	w->out.is_urgent = true;
 	if (w->batches.first)
 		w->upcalls->close_batches(w, now);

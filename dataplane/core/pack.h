@@ -13,8 +13,10 @@
  *   - by the control thread, if the thread that should poll does not: it is in a listener, it has lost its
  *     core, or the application has stopped polling; and at exit().
  *
- * A real-time thread that could keep the control thread from running sends each sample itself, along with
- * those that other threads have left.
+ * The end of a burst thus depends on the control thread. So each write of a burst sends, along with what other
+ * threads have left, if the writing thread could keep the control thread from running, or while the worker is
+ * *in doubt*. Doubt begins when a burst has left late, whatever the cause was, and lasts while the control
+ * thread comes late. A stream is always packed, because its next write sends.
  *
  * On busy cores a writer loses its core after many a send. So a long spell outlasts a gap of some
  * milliseconds: the write after the gap sends at once, and those that follow it closely are packed.
@@ -22,7 +24,7 @@
  * An event loop polls between its writes. If a write follows at once on a poll that has sent the
  * datagrams, later polls leave them open until the writes have paused for half the time of a send.
  *
- * All calls need the worker lock.
+ * All calls but apus_dp_pack_renew_doubt() need the worker lock.
  */
 #ifndef APUS_DATAPLANE_CORE_PACK_H
 #define APUS_DATAPLANE_CORE_PACK_H
@@ -32,14 +34,17 @@
 
 #define APUS_DP_PACK_AFTER 16
 #define APUS_DP_PACK_NS    (50 * APUS_NS_PER_US)
+/* Samples that are overdue by more than this are late. */
+#define APUS_DP_PACK_BOUND_NS (2 * APUS_NS_PER_MS)
 
 struct apus_dp_worker;
 
 /** How the control thread watches the samples that a worker holds. */
 struct apus_dp_pack_watch {
-	_Atomic int64_t due_ns;     /* of the latest samples that were held */
-	_Atomic bool is_on;         /* the control thread will look again without a wake-up */
-	struct apus_mono last_look; /* the control thread's */
+	_Atomic int64_t due_ns;       /* of the latest samples that were held */
+	_Atomic bool is_on;           /* the control thread will look again without a wake-up */
+	_Atomic int64_t doubt_end_ns; /* bursts are not packed until then */
+	struct apus_mono last_look;   /* the control thread's */
 };
 
 struct apus_dp_pack {
@@ -50,11 +55,13 @@ struct apus_dp_pack {
 		idled;         /* the end of an empty poll's send since the latest write; 0: none */
 	bool polls_between;    /* the writes of this busy spell go on after empty polls */
 	int64_t send_ns;       /* what a write with its own send takes */
+	int64_t backlog_ns;    /* that time for each recent write, less the gaps between them */
 	uint32_t streak;       /* short gaps in a row */
 	uint32_t spell;        /* likewise, less what interruptions have used up */
-	uint32_t prompt_count; /* short gaps that those two have yet to count */
+	uint32_t prompt_count; /* short gaps that those three have yet to count */
 	uint32_t thread;       /* that has written the latest held sample */
 	bool is_holding;       /* samples wait until `due` */
+	bool is_starving; /* the thread that last wanted to pack could keep the control thread from running */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;
 };
@@ -82,5 +89,7 @@ void apus_dp_pack_send(struct apus_dp_worker *worker, struct apus_mono now);
 void apus_dp_pack_idle(struct apus_dp_worker *worker);
 /** The calling thread is about to sleep, so no sample will join those that it has written. */
 void apus_dp_pack_sleep(struct apus_dp_worker *worker);
+/** The control thread has come too late to keep the bound. */
+void apus_dp_pack_renew_doubt(struct apus_dp_pack_watch *watch, struct apus_mono now);
 
 #endif

@@ -264,10 +264,14 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	struct apus_dp_pack_watch *watch = &worker->pack.watch;
-	/* Relaxed, all: they pair with begin_holding() in pack.c. The lock orders the rest. */
+	/* Relaxed, all: they pair with ask_for_watch() in pack.c. The lock orders the rest. */
 	const int64_t late_ns = now.ns - atomic_load_explicit(&watch->due_ns, memory_order_relaxed);
 	bool is_holding = atomic_load_explicit(&worker->turn.is_pinned, memory_order_relaxed);
 
+	/* A punctual thread looks once more after the watch has run out. Relaxed: as above. */
+	if (late_ns > APUS_DP_PACK_BOUND_NS + BACKSTOP_WATCH_NS &&
+	    atomic_load_explicit(&watch->is_on, memory_order_relaxed))
+		apus_dp_pack_renew_doubt(watch, now);
 	if (is_holding && late_ns > BACKSTOP_NS / 2 &&
 	    apus_biased_lock_take_within(&worker->turn.lock, 0)) {
 		apus_dp_worker_begin_data_turn(worker);

@@ -173,16 +173,23 @@ static void an_event_loop_packs(void **state)
 	route_close(&p.route);
 }
 
-/* Does what a write in a busy spell does. Returns true if its sample is held. The write's time is far ahead,
- * so that nothing falls due during the test. */
+#define SEND_NS (5 * APUS_NS_PER_US)
+
+/* A time that is far ahead, so that nothing falls due by itself during a test. */
+static struct apus_mono future(int64_t later_ns)
+{
+	return (struct apus_mono){INT64_MAX / 2 + later_ns};
+}
+
+/* Does what a write in a busy spell does. Returns true if its sample is held. */
 static bool packs(struct apus_dp_worker *w, int64_t later_ns)
 {
-	const struct apus_mono now = {INT64_MAX / 2 + later_ns};
+	const struct apus_mono now = future(later_ns);
 	bool holds;
 
 	apus_dp_worker_take_turn(w);
 	w->pack.streak = APUS_DP_PACK_AFTER;
-	w->pack.send_ns = PATIENCE_NS;
+	w->pack.send_ns = SEND_NS;
 	w->pack.returned = now;
 	holds = apus_dp_pack_goes_on(&w->pack, apus_biased_lock_holder(&w->turn.lock), now) ||
 		apus_dp_pack_holds(w, now);
@@ -190,6 +197,80 @@ static bool packs(struct apus_dp_worker *w, int64_t later_ns)
 		apus_dp_pack_send(w, apus_mono_now());
 	apus_dp_worker_end_turn(w);
 	return holds;
+}
+
+/* Writes without a pause until a sample is held. Returns the number of writes before that one. */
+static int count_unpacked(struct apus_dp_worker *w, int64_t later_ns)
+{
+	int count = 0;
+
+	while (count < 100000 && !packs(w, later_ns))
+		count++;
+	return count;
+}
+
+static void send_at(struct apus_dp_worker *w, int64_t later_ns)
+{
+	apus_dp_worker_take_turn(w);
+	apus_dp_pack_send(w, future(later_ns));
+	apus_dp_worker_end_turn(w);
+}
+
+/* Writes on, and pauses. Returns true if the second write after the pause is held. */
+static bool packs_after_pause(struct apus_dp_worker *w, int64_t from_ns, int64_t until_ns)
+{
+	for (int i = 0; i < 4000; i++)
+		(void)packs(w, from_ns);
+	send_at(w, from_ns);
+	apus_dp_worker_take_turn(w);
+	assert_false(apus_dp_pack_holds(w, future(until_ns)));
+	apus_dp_worker_end_turn(w);
+	return packs(w, until_ns);
+}
+
+/* The test holds the participant's lock, and looks in place of the control thread. */
+static void a_late_burst_ends_the_packing_of_bursts(void **state)
+{
+	const int64_t ms = APUS_NS_PER_MS;
+	bool punctual, late, renewed, trusted;
+	struct apus_dp_worker *w;
+	struct pair p;
+
+	(void)state;
+	w = lock_driven_worker(&p);
+	apus_dp_worker_end_turn(w);
+	pthread_mutex_lock(&p.route.w->lock);
+	(void)packs(w, 0);
+	send_at(w, 1 * ms);
+	punctual = packs(w, 1 * ms);
+	send_at(w, 16 * ms);
+	late = packs(w, 9000 * ms);
+	(void)apus_dp_worker_backstop(w, future(9015 * ms));
+	renewed = packs(w, 18000 * ms);
+	(void)apus_dp_worker_backstop(w, future(18002 * ms));
+	(void)apus_dp_worker_backstop(w, future(18500 * ms));
+	trusted = packs(w, 20000 * ms);
+	pthread_mutex_unlock(&p.route.w->lock);
+	route_close(&p.route);
+	assert_true(punctual && trusted);
+	assert_false(late || renewed);
+}
+
+static void a_stream_is_packed_in_doubt(void **state)
+{
+	const int64_t ms = APUS_NS_PER_MS;
+	struct apus_dp_worker *w;
+	struct pair p;
+
+	(void)state;
+	w = lock_driven_worker(&p);
+	apus_dp_worker_end_turn(w);
+	assert_true(packs(w, 0));
+	send_at(w, 15 * ms);
+	assert_in_range(count_unpacked(w, 15 * ms), 9900, 10000);
+	assert_true(packs_after_pause(w, 15 * ms, 18 * ms));
+	assert_false(packs_after_pause(w, 18 * ms, 200 * ms));
+	route_close(&p.route);
 }
 
 static void *pack_in_real_time(void *worker)
@@ -210,7 +291,8 @@ static bool real_time_thread_packs(struct apus_dp_worker *w)
 
 static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 {
-	bool beside, alone, normal, joins, changed;
+	bool beside, alone, normal, joins, changed, paused;
+	int before_stream;
 	struct apus_dp_worker *w;
 	cpu_set_t all, one;
 	struct pair p;
@@ -232,11 +314,14 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 	alone = real_time_thread_packs(w);
 	assert_int_equal(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), 0);
 	changed = packs(w, 2 * APUS_NS_PER_MS);
+	before_stream = count_unpacked(w, 2 * APUS_NS_PER_MS);
+	paused = packs_after_pause(w, 2 * APUS_NS_PER_MS, 5 * APUS_NS_PER_MS);
 	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
 	assert_int_equal(sched_setaffinity(0, sizeof(all), &all), 0);
 	route_close(&p.route);
 	assert_true(beside && normal);
-	assert_false(alone || joins || changed);
+	assert_false(alone || joins || changed || paused);
+	assert_in_range(before_stream, 9900, 10000);
 }
 
 /* A write to 30 addresses that has begun long ago. */
@@ -277,6 +362,8 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_slow_listener_holds_no_sample_back),
 		cmocka_unit_test(an_event_loop_packs),
 		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send),
+		cmocka_unit_test(a_late_burst_ends_the_packing_of_bursts),
+		cmocka_unit_test(a_stream_is_packed_in_doubt),
 		/* The last, because this thread goes on counting as a real-time thread. */
 		cmocka_unit_test(a_real_time_thread_packs_only_beside_a_sender)};
 	static struct pair p;
