@@ -561,7 +561,7 @@ static void restore_sockets(struct apus_participant *p, struct apus_mono now)
 /* One round: receive and act, announce, publish; then sleep until there is more. */
 static void control_round(struct apus_participant *p)
 {
-	struct apus_mono now, next, types_due, alive;
+	struct apus_mono now, next;
 	uint64_t match;
 	int work;
 
@@ -579,73 +579,40 @@ static void control_round(struct apus_participant *p)
 	apus_ctl_peers_follow(p);
 	restore_sockets(p, now);
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
-	alive = p->security ? apus_ctl_security_poll(p, now) : (struct apus_mono){INT64_MAX};
-	next = apus_ctl_discovery_turn(p->discovery, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	types_due = apus_ctl_domain_types_turn(p, now);
-	if (apus_mono_before(types_due, next))
-		next = types_due;
-	alive = apus_ctl_domain_alive_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
+	next = p->security ? apus_ctl_security_poll(p, now) : (struct apus_mono){INT64_MAX};
+	next = apus_mono_min(next, apus_ctl_discovery_turn(p->discovery, now));
+	next = apus_mono_min(next, apus_ctl_domain_types_turn(p, now));
+	next = apus_mono_min(next, apus_ctl_domain_alive_turn(p, now));
 	apus_dp_worker_end_turn(p->control);
 	apus_ctl_domain_follow_net(p);
 	if (p->net->carrier_due.ns && p->net->carrier_due.ns < next.ns)
 		next = p->net->carrier_due;
 	apus_ctl_nat_poll(p, now);
-	alive = apus_ctl_paths_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
+	next = apus_mono_min(next, apus_ctl_paths_turn(p, now));
 	apus_ctl_mtu_publish(p);
-	alive = apus_ctl_domain_shm_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_reclaim_idle(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_reclaim_retry(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_request_poll(p, apus_ctl_reader_set_group_data, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_durability_poll(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_domain_listen_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_domain_stats_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
+	next = apus_mono_min(next, apus_ctl_domain_shm_turn(p, now));
+	next = apus_mono_min(next, apus_ctl_reclaim_idle(p, now));
+	next = apus_mono_min(next, apus_ctl_reclaim_retry(p, now));
+	next = apus_mono_min(next, apus_ctl_request_poll(p, apus_ctl_reader_set_group_data, now));
+	next = apus_mono_min(next, apus_ctl_durability_poll(p, now));
+	next = apus_mono_min(next, apus_ctl_domain_listen_turn(p, now));
+	next = apus_mono_min(next, apus_ctl_domain_stats_turn(p, now));
 	if (apus_mono_before(apus_mono_now(), p->settle_due))
-		alive = p->settle_due;
+		next = apus_mono_min(next, p->settle_due);
 	else if (apus_ctl_domain_settle(p) || apus_ctl_domain_shm_reclaim(p))
-		alive = apus_mono_add(apus_mono_now(), RETRY_NS);
-	if (alive.ns < next.ns)
-		next = alive;
+		next = apus_mono_min(next, apus_mono_add(apus_mono_now(), RETRY_NS));
 	apus_ctl_membership_poll(p);
-	alive = apus_ctl_refilter_turn(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
-	alive = apus_ctl_answer_poll(p, now);
-	if (alive.ns < next.ns)
-		next = alive;
+	next = apus_mono_min(next, apus_ctl_refilter_turn(p, now));
+	next = apus_mono_min(next, apus_ctl_answer_poll(p, now));
 	if (!p->settle_due.ns && p->filters_due.ns && p->filters_due.ns < next.ns)
 		next = p->filters_due;
-	for (uint32_t i = 0; i < p->worker_count; i++) {
-		alive = apus_dp_worker_backstop(p->workers[i], now);
-		if (alive.ns < next.ns)
-			next = alive;
-	}
+	for (uint32_t i = 0; i < p->worker_count; i++)
+		next = apus_mono_min(next, apus_dp_worker_backstop(p->workers[i], now));
 	next = p->goodbyes.count ? now : apus_ctl_recheck_turn(p, now, next);
-	apus_dp_worker_announce(p->control);
+	next = apus_mono_min(next, apus_dp_worker_announce(p->control, now));
 	for (uint32_t i = 0; i < p->worker_count; i++) {
-		apus_dp_worker_announce(p->workers[i]);
-		alive = apus_dp_write_rings_backstop(p->workers[i], now);
-		if (alive.ns < next.ns)
-			next = alive;
+		next = apus_mono_min(next, apus_dp_worker_announce(p->workers[i], now));
+		next = apus_mono_min(next, apus_dp_write_rings_backstop(p->workers[i], now));
 	}
 	apus_dp_worker_take_turn(p->control);
 	pthread_mutex_unlock(&p->lock);

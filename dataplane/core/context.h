@@ -248,6 +248,7 @@ struct apus_dp_worker {
 	_Atomic uint64_t changes;
 	_Atomic bool has_sleepers;
 	bool is_ending;
+	struct apus_mono announce_due; /* the control thread's; 0: it owes the sleepers nothing */
 	struct {
 		uint32_t thread, polls;
 		struct apus_mono trusted_until;

@@ -18,6 +18,8 @@
  * that polls in a loop thus keeps the worker to itself. */
 #define TRUST_PER_POLL_NS (10 * APUS_NS_PER_US)
 #define TRUST_MAX_NS      (25 * APUS_NS_PER_MS)
+/* The control thread leaves the sleepers to the lock's holder for at most this long. */
+#define ANNOUNCE_NS (5 * APUS_NS_PER_MS)
 
 static uint64_t summary_of(const struct apus_dp_wait *wait)
 {
@@ -47,14 +49,25 @@ void apus_dp_worker_wake_sleepers(struct apus_dp_worker *worker)
 	}
 }
 
-void apus_dp_worker_announce(struct apus_dp_worker *worker)
+/* The holder of the lock wakes the sleepers when it leaves, unless it has just looked at them. So the caller
+ * need not queue at once. If it queued and then got no core, a real-time writer would pay two system calls for
+ * each write. */
+struct apus_mono apus_dp_worker_announce(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	apus_dp_worker_notify(worker);
 	/* Z4: seq_cst, pairs with Z1. A sleeper that this load misses sees the change at Z2. */
-	if (!atomic_load(&worker->has_sleepers))
-		return;
-	apus_dp_worker_take_turn(worker);
-	apus_dp_worker_end_turn(worker);
+	if (atomic_load(&worker->has_sleepers)) {
+		if (!apus_dp_worker_try_turn(worker)) {
+			if (!worker->announce_due.ns)
+				worker->announce_due = apus_mono_add(now, ANNOUNCE_NS);
+			if (apus_mono_before(now, worker->announce_due))
+				return worker->announce_due;
+			apus_dp_worker_take_turn(worker);
+		}
+		apus_dp_worker_end_turn(worker);
+	}
+	worker->announce_due.ns = 0;
+	return (struct apus_mono){INT64_MAX};
 }
 
 /* --- driven workers -------------------------------------------------------------------------- */

@@ -32,8 +32,9 @@ struct apus_dp_wait {
 void apus_dp_wait(struct apus_dp_wait *wait, struct apus_mono until);
 /** The same for a caller that holds the worker lock, which is released for the sleep. */
 void apus_dp_wait_locked(struct apus_dp_wait *wait, struct apus_mono until);
-/** Ends those sleeps after a change in the control plane. The caller holds no worker lock. */
-void apus_dp_worker_announce(struct apus_dp_worker *worker);
+/** Ends those sleeps after a change in the control plane. The control thread calls it without a worker lock, and
+ *  again at the time that it returns. */
+struct apus_mono apus_dp_worker_announce(struct apus_dp_worker *worker, struct apus_mono now);
 
 /* --- the parts of a sleep, for callers with descriptors of their own; under the worker lock ---- */
 

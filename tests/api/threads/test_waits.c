@@ -204,9 +204,36 @@ static void a_readers_answer_ends_the_wait_for_a_match(void **state)
 	route_close(&p.route);
 }
 
+/* The test holds the participant's lock, and announces in place of the control thread. */
+static void control_does_not_queue_to_wake_sleepers(void **state)
+{
+	const struct apus_mono now = apus_mono_now();
+	struct apus_mono held, again, freed;
+	struct apus_dp_worker *w;
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_SAME, (const char *const[]){"worker.mode", "driven", NULL});
+	w = p.route.w->workers[0];
+	pthread_mutex_lock(&p.route.w->lock);
+	apus_dp_worker_take_turn(w);
+	w->has_sleepers = true; /* seq_cst, both: no other thread looks meanwhile */
+	held = apus_dp_worker_announce(w, now);
+	again = apus_dp_worker_announce(w, apus_mono_add(now, 1000));
+	apus_dp_worker_end_turn(w);
+	freed = apus_dp_worker_announce(w, held);
+	w->has_sleepers = false;
+	pthread_mutex_unlock(&p.route.w->lock);
+	route_close(&p.route);
+	assert_in_range(held.ns - now.ns, 1000, 10 * APUS_NS_PER_MS);
+	assert_int_equal(again.ns, held.ns);
+	assert_int_equal(freed.ns, INT64_MAX);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(control_does_not_queue_to_wake_sleepers),
 		cmocka_unit_test(waits_do_not_poll),
 		cmocka_unit_test(room_wakes_the_writer),
 		cmocka_unit_test(a_reader_rings_only_for_a_stalled_writer),
