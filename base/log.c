@@ -37,7 +37,8 @@ static sem_t doorbell;
 /* Sites that have ever suppressed a message. The list only grows. */
 static struct apus_log_site *_Atomic sites;
 
-/* All accesses to these three are relaxed: each is a setting that orders nothing. */
+/* All accesses to these four are relaxed: each is a setting that orders nothing. */
+static _Atomic bool has_handler;
 static _Atomic int level_max = APUS_LOG_WARNING;
 static _Atomic uint32_t rate_count = 10;
 static _Atomic int64_t rate_period_ns = 10 * APUS_NS_PER_SEC;
@@ -267,6 +268,13 @@ void apus_log_flush(void)
 		deliver(INT64_MAX);
 }
 
+void apus_log_flush_to_stderr(void)
+{
+	/* Relaxed: a setting. */
+	if (!atomic_load_explicit(&has_handler, memory_order_relaxed))
+		apus_log_flush();
+}
+
 int apus_set_log_handler(apus_log_fn *new_handler, void *user, enum apus_log_level level)
 {
 	if ((unsigned)level > APUS_LOG_DEBUG)
@@ -275,7 +283,8 @@ int apus_set_log_handler(apus_log_fn *new_handler, void *user, enum apus_log_lev
 		pthread_mutex_lock(&delivery_lock);
 	handler = new_handler;
 	handler_user = user;
-	/* Relaxed: a setting. */
+	/* Relaxed, both: settings. */
+	atomic_store_explicit(&has_handler, new_handler != NULL, memory_order_relaxed);
 	atomic_store_explicit(&level_max, (int)level, memory_order_relaxed);
 	if (!is_delivering)
 		pthread_mutex_unlock(&delivery_lock);

@@ -60,6 +60,10 @@ apus_log_at(struct apus_log_site *site, enum apus_log_level level, const char *f
 /** Writes a warning to stderr at once, without a lock. A handler's state may be gone during exit(). */
 __attribute__((cold, format(printf, 1, 2))) void apus_warn_at_exit(const char *format, ...);
 
+/** Delivers the queued messages now, in case the process ends next. It does nothing if the application has a handler,
+ *  which might need a lock that the caller holds. */
+void apus_log_flush_to_stderr(void);
+
 /** Keeps the log thread running until the matching release. Returns 0 or an errno value. */
 int apus_log_acquire(void);
 /** The last release delivers what is queued and ends the thread. Call it with no lock held. */

@@ -3,11 +3,15 @@
 #include "base/thread.h"
 
 #include "base/atomics.h"
+#include "base/shared/cancel.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -131,4 +135,38 @@ bool apus_thread_has_other_core(pthread_t thread)
 	    pthread_getaffinity_np(thread, sizeof(cores), &cores))
 		return true;
 	return CPU_COUNT(&cores) > !!CPU_ISSET(core, &cores);
+}
+
+static bool is_real_time_on(pid_t thread, int core)
+{
+	const int policy = sched_getscheduler(thread) & ~SCHED_RESET_ON_FORK;
+	cpu_set_t cores;
+
+	return (policy == SCHED_FIFO || policy == SCHED_RR || policy == SCHED_DEADLINE) &&
+	       sched_getaffinity(thread, sizeof(cores), &cores) == 0 && CPU_ISSET(core, &cores);
+}
+
+bool apus_thread_has_real_time_rival(void)
+{
+	APUS_DEFER_CANCEL;
+	const int core = sched_getcpu();
+	const int fd = open("/proc/self/task", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const pid_t own = gettid();
+	_Alignas(struct dirent64) char entries[1024];
+	bool has_rival = false;
+	ssize_t bytes;
+
+	if (fd < 0)
+		return false;
+	while (core >= 0 && !has_rival && (bytes = getdents64(fd, entries, sizeof(entries))) > 0) {
+		for (ssize_t at = 0; at < bytes;) {
+			const struct dirent64 *entry = (const void *)(entries + at);
+			const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
+
+			has_rival |= thread > 0 && thread != own && is_real_time_on(thread, core);
+			at += entry->d_reclen;
+		}
+	}
+	close(fd);
+	return has_rival;
 }

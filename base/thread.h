@@ -38,5 +38,8 @@ void apus_thread_set_default_cores(const cpu_set_t *cores);
 
 /** True if a thread may run on a core other than the one that the calling thread is on, or if that is unknown. */
 bool apus_thread_has_other_core(pthread_t thread);
+/** True if another thread of this process has a real-time policy, and may run on the core that the calling thread
+ *  is on. It makes a system call for each thread, and does not allocate. False without /proc. */
+bool apus_thread_has_real_time_rival(void);
 
 #endif

@@ -348,7 +348,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "As in ROS, KEEP_ALL readers grow within the budget, and deadlines outlive writers."),
 	DURATION("writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
 		 "Longest time that `exit()`, or deleting a writer or its participant, waits for "
-		 "acknowledgements."),
+		 "acknowledgements. It also limits a flush."),
 	SWITCH("dispose_on_delete", "off", dispose_on_delete,
 	       "Deleting a writer with autodispose disposes its instances, also in stores. Readers "
 	       "assume the same of Cyclone DDS's writers. See docs/reference/qos.md."),

@@ -83,6 +83,7 @@ struct apus_writer {
 	uint8_t representation;   /* enum apus_representation */
 	bool own_representations; /* its QoS names them; the rest of that is in its record */
 	bool awaits_instance;     /* the last write found no free instance; under the turn */
+	bool has_warned_of_flush; /* under the turn */
 	bool is_feed;             /* see <apus/store.h> */
 	bool has_opaque_keys;     /* it may know an instance only by its key hash */
 	_Atomic bool autodispose; /* set under control's lock */

@@ -22,7 +22,8 @@
 #define HOLD_MAX_NS APUS_NS_PER_MS
 /* In a busy spell the writes themselves send. The timer only has to find the end of the spell. */
 #define SPELL_CHECK_NS (4 * APUS_DP_PACK_NS)
-/* An answer of the kernel about the writing thread stays in use until the thread pauses, or this long. */
+/* The kernel's answers about threads and cores stay in use this long. The writing thread's own policy is
+ * also asked for after each pause. */
 #define POLICY_CHECK_NS (100 * APUS_NS_PER_MS)
 #define POLICY_PAUSE_NS APUS_NS_PER_MS
 /* Writes are a stream once their `backlog_ns` is above this. A burst stays below it. */
@@ -94,24 +95,29 @@ static bool is_stream(const struct apus_dp_pack *p)
 	return p->backlog_ns > STREAM_NS;
 }
 
-/* True if the calling thread could keep the control thread from sending: a real-time thread that runs on the only
- * core which the control thread has. */
+/* True if the control thread has only the caller's core, and a real-time thread of this process may take it. */
 static bool could_starve(const struct apus_dp_worker *sender, struct apus_mono now)
 {
 	/* Each thread keeps its own answer, so threads that take turns make no system calls. */
 	static _Thread_local struct {
 		const struct apus_dp_worker *sender;
 		struct apus_mono asked, used;
-		bool is_starved;
+		bool has_rival, is_starved;
 	} known;
+	const bool is_old =
+		known.sender != sender || (uint64_t)(now.ns - known.asked.ns) > POLICY_CHECK_NS;
 
-	if (known.sender != sender || now.ns - known.used.ns > POLICY_PAUSE_NS ||
-	    now.ns - known.asked.ns > POLICY_CHECK_NS) {
+	if (!sender || !sender->thread)
+		return false;
+	if (is_old) {
 		known.sender = sender;
 		known.asked = now;
-		known.is_starved = sender && sender->thread && apus_thread_is_real_time() &&
-				   !apus_thread_has_other_core(sender->thread);
+		known.has_rival = !apus_thread_has_other_core(sender->thread) &&
+				  apus_thread_has_real_time_rival();
 	}
+	if (is_old || now.ns - known.used.ns > POLICY_PAUSE_NS)
+		known.is_starved = known.has_rival || (apus_thread_is_real_time() &&
+						       !apus_thread_has_other_core(sender->thread));
 	known.used = now;
 	return known.is_starved;
 }
@@ -134,20 +140,37 @@ void apus_dp_pack_renew_doubt(struct apus_dp_pack_watch *watch, struct apus_mono
 		begin_doubt(watch, now);
 }
 
-/* Has the control thread look at the worker after `due`. */
-static void ask_for_watch(struct apus_dp_worker *w, struct apus_mono due)
+/* Has the control thread look at the worker until `end`, which goes into one of the watch's times. */
+static void ask_for_watch(struct apus_dp_worker *w, _Atomic int64_t *end_ns, struct apus_mono end)
 {
 	struct apus_dp_pack_watch *watch = &w->pack.watch;
 
 	if (!w->config.backstop)
 		return;
 	/* Relaxed, all three: they pair with apus_dp_worker_backstop(), which needs no fence here. */
-	atomic_store_explicit(&watch->due_ns, due.ns, memory_order_relaxed);
+	atomic_store_explicit(end_ns, end.ns, memory_order_relaxed);
 	atomic_signal_fence(memory_order_seq_cst);
 	if (atomic_load_explicit(&watch->is_on, memory_order_relaxed))
 		return;
 	atomic_store_explicit(&watch->is_on, true, memory_order_relaxed); /* relaxed: likewise */
 	apus_dp_worker_wake(w->config.backstop);
+}
+
+void apus_dp_pack_watch_backlog(struct apus_dp_worker *w, struct apus_mono end)
+{
+	_Atomic int64_t *end_ns = &w->pack.watch.backlog_end_ns;
+
+	/* Relaxed: only holders of the worker lock store it. */
+	if (end.ns > atomic_load_explicit(end_ns, memory_order_relaxed))
+		ask_for_watch(w, end_ns, end);
+}
+
+bool apus_dp_pack_lacks_poll(const struct apus_dp_pack_watch *watch, struct apus_mono now)
+{
+	/* Relaxed, both: they pair with ask_for_watch() and look_at_net(). A stale value moves one poll. */
+	return now.ns < atomic_load_explicit(&watch->backlog_end_ns, memory_order_relaxed) &&
+	       now.ns - atomic_load_explicit(&watch->polled_ns, memory_order_relaxed) >=
+		       APUS_DP_UNPOLLED_NS;
 }
 
 static bool has_sure_sender(struct apus_dp_worker *w, struct apus_mono now)
@@ -158,7 +181,7 @@ static bool has_sure_sender(struct apus_dp_worker *w, struct apus_mono now)
 	if (!is_in_doubt(&w->pack.watch, now))
 		return !w->pack.is_starving;
 	/* The watch shows whether the control thread is still late, and no sample depends on it. */
-	ask_for_watch(w, now);
+	ask_for_watch(w, &w->pack.watch.due_ns, now);
 	return false;
 }
 
@@ -173,7 +196,7 @@ static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 	p->timer.fn = on_timer;
 	if (!apus_dp_timer_armed(&p->timer))
 		apus_dp_wheel_arm(&w->wheel, &p->timer, p->due);
-	ask_for_watch(w, p->due);
+	ask_for_watch(w, &p->watch.due_ns, p->due);
 }
 
 /* The calling thread's sample is the first to be held, or follows that of another thread. */

@@ -14,9 +14,12 @@
  *     core, or the application has stopped polling; and at exit().
  *
  * The end of a burst thus depends on the control thread. So each write of a burst sends, along with what other
- * threads have left, if the writing thread could keep the control thread from running, or while the worker is
+ * threads have left, if a real-time thread could keep the control thread from running, or while the worker is
  * *in doubt*. Doubt begins when a burst has left late, whatever the cause was, and lasts while the control
  * thread comes late. A stream is always packed, because its next write sends.
+ *
+ * What exceeds a path's window waits for answers, which only a poll receives. If the worker has not been polled
+ * for APUS_DP_UNPOLLED_NS, the next write polls it, or else the control thread.
  *
  * On busy cores a writer loses its core after many a send. So a long spell outlasts a gap of some
  * milliseconds: the write after the gap sends at once, and those that follow it closely are packed.
@@ -24,7 +27,7 @@
  * An event loop polls between its writes. If a write follows at once on a poll that has sent the
  * datagrams, later polls leave them open until the writes have paused for half the time of a send.
  *
- * All calls but apus_dp_pack_renew_doubt() need the worker lock.
+ * All calls but the last two need the worker lock.
  */
 #ifndef APUS_DATAPLANE_CORE_PACK_H
 #define APUS_DATAPLANE_CORE_PACK_H
@@ -36,15 +39,18 @@
 #define APUS_DP_PACK_NS    (50 * APUS_NS_PER_US)
 /* Samples that are overdue by more than this are late. */
 #define APUS_DP_PACK_BOUND_NS (2 * APUS_NS_PER_MS)
+#define APUS_DP_UNPOLLED_NS   (500 * APUS_NS_PER_US)
 
 struct apus_dp_worker;
 
 /** How the control thread watches the samples that a worker holds. */
 struct apus_dp_pack_watch {
-	_Atomic int64_t due_ns;       /* of the latest samples that were held */
-	_Atomic bool is_on;           /* the control thread will look again without a wake-up */
-	_Atomic int64_t doubt_end_ns; /* bursts are not packed until then */
-	struct apus_mono last_look;   /* the control thread's */
+	_Atomic int64_t due_ns;         /* of the latest samples that were held */
+	_Atomic bool is_on;             /* the control thread will look again without a wake-up */
+	_Atomic int64_t doubt_end_ns;   /* bursts are not packed until then */
+	_Atomic int64_t backlog_end_ns; /* until then, some stream needs polls to go on */
+	_Atomic int64_t polled_ns;      /* when the network was last polled */
+	struct apus_mono last_look;     /* the control thread's */
 };
 
 struct apus_dp_pack {
@@ -61,7 +67,7 @@ struct apus_dp_pack {
 	uint32_t prompt_count; /* short gaps that those three have yet to count */
 	uint32_t thread;       /* that has written the latest held sample */
 	bool is_holding;       /* samples wait until `due` */
-	bool is_starving; /* the thread that last wanted to pack could keep the control thread from running */
+	bool is_starving; /* at the last attempt to pack, a thread could keep the control thread from running */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;
 };
@@ -89,6 +95,10 @@ void apus_dp_pack_send(struct apus_dp_worker *worker, struct apus_mono now);
 void apus_dp_pack_idle(struct apus_dp_worker *worker);
 /** The calling thread is about to sleep, so no sample will join those that it has written. */
 void apus_dp_pack_sleep(struct apus_dp_worker *worker);
+/** A stream waits for an answer or a timer. Until `end`, the control thread polls if no other thread does. */
+void apus_dp_pack_watch_backlog(struct apus_dp_worker *worker, struct apus_mono end);
+/** True if a stream needs a poll, and no thread has polled for a while. */
+bool apus_dp_pack_lacks_poll(const struct apus_dp_pack_watch *watch, struct apus_mono now);
 /** The control thread has come too late to keep the bound. */
 void apus_dp_pack_renew_doubt(struct apus_dp_pack_watch *watch, struct apus_mono now);
 

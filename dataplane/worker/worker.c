@@ -18,6 +18,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 /* Zeroed memory whose pages are touched now, or when they are needed: most of it is output buffers. */
@@ -260,27 +261,33 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 #define BACKSTOP_NS       APUS_NS_PER_MS
 #define BACKSTOP_WATCH_NS APUS_NS_PER_MS
 
-/* The lock is taken only for samples that are overdue, so a worker that is polled keeps its bias. */
+/* The lock is taken only for work that is overdue, so a worker that is polled keeps its bias. */
 struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	struct apus_dp_pack_watch *watch = &worker->pack.watch;
 	/* Relaxed, all: they pair with ask_for_watch() in pack.c. The lock orders the rest. */
 	const int64_t late_ns = now.ns - atomic_load_explicit(&watch->due_ns, memory_order_relaxed);
-	bool is_holding = atomic_load_explicit(&worker->turn.is_pinned, memory_order_relaxed);
+	const int64_t idle_ns = MIN(late_ns, now.ns - atomic_load_explicit(&watch->backlog_end_ns,
+									   memory_order_relaxed));
+	const bool is_holding = atomic_load_explicit(&worker->turn.is_pinned, memory_order_relaxed);
+	const bool must_send = is_holding && late_ns > BACKSTOP_NS / 2;
+	const bool must_poll = apus_dp_pack_lacks_poll(watch, now);
+	int work = 0;
 
 	/* A punctual thread looks once more after the watch has run out. Relaxed: as above. */
-	if (late_ns > APUS_DP_PACK_BOUND_NS + BACKSTOP_WATCH_NS &&
+	if (idle_ns > APUS_DP_PACK_BOUND_NS + BACKSTOP_WATCH_NS &&
 	    atomic_load_explicit(&watch->is_on, memory_order_relaxed))
 		apus_dp_pack_renew_doubt(watch, now);
-	if (is_holding && late_ns > BACKSTOP_NS / 2 &&
-	    apus_biased_lock_take_within(&worker->turn.lock, 0)) {
+	if ((must_send || must_poll) && apus_biased_lock_take_within(&worker->turn.lock, 0)) {
 		apus_dp_worker_begin_data_turn(worker);
 		apus_dp_pack_send(worker, now);
+		if (must_poll)
+			work = apus_dp_worker_poll_as_guest(worker, apus_mono_now());
 		apus_dp_worker_end_turn(worker);
-		is_holding = false;
 	}
-	if (is_holding || late_ns <= BACKSTOP_WATCH_NS)
-		return apus_mono_add(now, BACKSTOP_NS);
+	/* What has just been sent may have asked for a longer watch. */
+	if (is_holding || must_poll || idle_ns <= BACKSTOP_WATCH_NS)
+		return apus_mono_add(now, work ? APUS_DP_UNPOLLED_NS : BACKSTOP_NS);
 	/* A write may just have seen the flag, without a fence behind its own stores. One more look finds
 	 * those. Relaxed: as above. */
 	if (atomic_exchange_explicit(&watch->is_on, false, memory_order_relaxed))

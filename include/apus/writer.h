@@ -105,10 +105,11 @@ APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, ui
 
 /**
  * Sends what a batch (qos batch_bytes) or packing still holds. Returns 0, APUS_ECLOSED. Any thread.
- * On return the kernel or the NIC has the datagrams. Bytes beyond a path's window (96 KiB at first) or pace stay
- * in the history, so call apus_writer_wait_acked() before _exit(). A flush waits for SQPOLL's thread, the I/O
- * daemon or a DPDK device to take the datagrams, and warns if 0.2 s do not suffice.
- * It waits for no reader, not even for one that has yet to map an idle match. A suspended publisher sends nothing.
+ * On return the kernel or the NIC has the datagrams, and readers in shared memory have mapped the writer's log.
+ * For that, a flush waits up to max_blocking_ns for a path's window and, with KEEP_ALL, for a reader's room. It does
+ * not wait for a congested path, a rate limit or a frozen reader, and warns once of what it leaves in the history
+ * (docs/internals/sender.md). It also waits for SQPOLL's thread, the I/O daemon or a DPDK device to take the
+ * datagrams, and warns if 0.2 s do not suffice. A suspended publisher sends nothing.
  * With send.thread = worker it first moves the queued samples into the history, and can wait and
  * fail as apus_write() does.
  */

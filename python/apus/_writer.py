@@ -165,7 +165,7 @@ class Writer(Endpoint[T]):
             await self._wait_async("wait_discovered", Deadline(deadline.left(INTRODUCTION)))
 
     def flush(self) -> None:
-        """Sends the samples that wait for their datagram to fill."""
+        """Sends the samples that wait for their datagram to fill, or for the path's window."""
         _native.call(self._handle, "flush")
 
     def assert_liveliness(self) -> None:

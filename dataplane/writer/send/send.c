@@ -25,6 +25,8 @@
 /* A best-effort stream tests a path that is not congested at most this often. */
 #define WATCH_NS    (10 * APUS_NS_PER_MS)
 #define WATCH_BYTES (16 << 10)
+/* The control thread does not watch a stream whose reader has been silent for this long. */
+#define BACKLOG_PATIENCE_NS (20 * APUS_NS_PER_MS)
 /* A stream with less than this in flight does not wait for other streams. */
 #define SPARSE_BYTES 1024
 #define SPARSE_NS    (4 * APUS_NS_PER_MS)
@@ -464,6 +466,16 @@ APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
 	return steps;
 }
 
+/* The watch covers the next answer or period. Each of those renews it, and so does the stream's timer. */
+static void watch_backlog(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  struct apus_mono now)
+{
+	if (apus_dp_stream_will_move(w, d, BACKLOG_PATIENCE_NS, now))
+		apus_dp_pack_watch_backlog(
+			w->worker,
+			apus_mono_add(now, 2 * (PERIOD_NS + d->stream.path->congestion.rtt_ns)));
+}
+
 /* `caller` is in the middle of a write, and releases its samples itself. */
 static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller,
 		  struct apus_mono now)
@@ -494,6 +506,7 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 		steps += apus_dp_writer_send_backlog(w, d, apus_dp_writer_quantum(w, d), now);
 		if (st->is_behind)
 			apus_dp_stream_enqueue(st);
+		watch_backlog(w, d, now);
 		if (d->best_effort && w != caller)
 			apus_dp_writer_settle(w);
 	}
@@ -552,6 +565,7 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp
 	apus_dp_stream_enqueue(st);
 	serve(st->path, w, now);
 	w->flow.needs_poll |= st->is_behind;
+	watch_backlog(w, d, now);
 	if (st->is_behind && apus_dp_addr_is_multicast(&d->addr))
 		apus_dp_writer_group_waits(w, now);
 }
@@ -635,6 +649,8 @@ void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destinati
 		apus_dp_stream_enqueue(st);
 	if (st->path && st->path->queue)
 		serve(st->path, NULL, now);
+	if (st->is_behind)
+		watch_backlog(w, d, now);
 	if (!apus_dp_stream_lags(w, d))
 		st->remind_ns = 0;
 	else if (!st->remind_ns)

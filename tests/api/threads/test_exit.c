@@ -10,6 +10,8 @@
 
 /* Far more than the reader's history, so the job's end has to wait for the takes. */
 #define BURST 500
+/* Beyond a path's first window, and within a socket's least buffer. */
+#define WINDOW_BURST 1500
 
 static struct pair own;
 
@@ -28,7 +30,17 @@ static void exit_at_once(int number)
 
 static const char *shm_for(const char *end)
 {
-	return strcmp(end, "idle") == 0 ? "auto" : "off";
+	return strstr(end, "idle") ? "auto" : "off";
+}
+
+/* The test has to continue the job before it writes. */
+static int flush_and_end(int32_t count)
+{
+	raise(SIGSTOP);
+	for (int32_t x = 0; x < count; x++)
+		if (pair_write(&own, x) != 0)
+			return 1;
+	_exit(apus_writer_flush(own.writer) != 0);
 }
 
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
@@ -43,11 +55,16 @@ static int run_job(char **argv)
 	pair_open(&own, ROUTE_SAME, settings);
 	own.topic = "Exit";
 	own.qos.max_samples = 0;
+	if (strstr(argv[4], "flush"))
+		own.qos.max_samples = own.qos.max_samples_per_instance = WINDOW_BURST;
+	own.qos.max_blocking_ns = APUS_INFINITE_NS;
 	if (pair_new_writer(&own, &own.writer) != 0 ||
 	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
+	if (strstr(argv[4], "flush"))
+		return flush_and_end(strstr(argv[4], "idle") ? 1 : WINDOW_BURST);
 	/* This reader is full at once, and must not delay the end. */
 	own.qos.max_samples = 2;
 	if (strcmp(argv[4], "local") == 0 &&
@@ -78,6 +95,8 @@ static pid_t start(struct pair *p, const char *mode, const char *linger, const c
 	pair_open(p, ROUTE_SAME,
 		  (const char *const[]){"worker.mode", "spawned", "shm", shm_for(end), NULL});
 	p->topic = "Exit";
+	if (strcmp(end, "flush") == 0)
+		p->qos.max_samples = p->qos.max_samples_per_instance = WINDOW_BURST;
 	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p->route.r->config.domain);
 	assert_non_null(errors);
@@ -89,10 +108,19 @@ static pid_t start(struct pair *p, const char *mode, const char *linger, const c
 	return child;
 }
 
+static const char *text_of(FILE *errors)
+{
+	static char text[4096];
+
+	rewind(errors);
+	text[fread(text, 1, sizeof(text) - 1, errors)] = 0;
+	fclose(errors);
+	return text;
+}
+
 /* Runs a job, takes `count` of its samples, and returns its stderr. */
 static const char *run(const char *mode, const char *linger, const char *end, int32_t count)
 {
-	static char text[4096];
 	struct pair p;
 	FILE *errors = tmpfile();
 	const pid_t child = start(&p, mode, linger, end, errors);
@@ -107,10 +135,7 @@ static const char *run(const char *mode, const char *linger, const char *end, in
 	}
 	assert_int_equal(status, 0);
 	route_close(&p.route);
-	rewind(errors);
-	text[fread(text, 1, sizeof(text) - 1, errors)] = 0;
-	fclose(errors);
-	return text;
+	return text_of(errors);
 }
 
 static void exit_waits_for_acknowledgements(void **state)
@@ -152,6 +177,72 @@ static void exit_waits_for_the_reader_of_an_idle_match(void **state)
 	route_close(&p.route);
 }
 
+enum stall { STALL_NONE, STALL_BRIEF, STALL_TO_THE_END };
+
+/* Runs a job that flushes, while both threads of the reader stall. Takes `count` samples after the job's end, and
+ * returns its stderr. */
+static const char *run_flush(const char *mode, const char *linger, const char *end,
+			     enum stall stall, int32_t count)
+{
+	struct pair p;
+	FILE *errors = tmpfile();
+	const pid_t child = start(&p, mode, linger, end, errors);
+	int status;
+
+	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+	assert_true(WIFSTOPPED(status));
+	pthread_mutex_lock(&p.route.r->lock);
+	apus_dp_worker_take_turn(p.route.r->workers[0]);
+	kill(child, SIGCONT);
+	if (stall == STALL_TO_THE_END)
+		assert_int_equal(waitpid(child, &status, 0), child);
+	else if (stall == STALL_BRIEF)
+		usleep(30000);
+	apus_dp_worker_end_turn(p.route.r->workers[0]);
+	pthread_mutex_unlock(&p.route.r->lock);
+	if (stall != STALL_TO_THE_END)
+		assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+	for (int32_t x = 0; x < count; x++)
+		assert_int_equal(pair_take(&p).x, x);
+	route_close(&p.route);
+	return text_of(errors);
+}
+
+#define FLUSH_WARNING "warning: writer \"Exit\": a flush has left samples"
+
+static void a_flush_waits_for_the_window(void **state)
+{
+	(void)state;
+	assert_null(
+		strstr(run_flush("spawned", "inf", "flush", STALL_BRIEF, WINDOW_BURST), "flush"));
+	assert_null(
+		strstr(run_flush("driven", "inf", "flush", STALL_BRIEF, WINDOW_BURST), "flush"));
+}
+
+static void a_flush_waits_for_the_reader_of_an_idle_match(void **state)
+{
+	(void)state;
+	assert_null(strstr(run_flush("spawned", "inf", "idle flush", STALL_BRIEF, 1), "flush"));
+}
+
+static void a_flush_gives_up_on_a_frozen_reader_and_warns(void **state)
+{
+	(void)state;
+	assert_non_null(
+		strstr(run_flush("spawned", "500ms", "flush", STALL_TO_THE_END, 0), FLUSH_WARNING));
+	assert_non_null(strstr(run_flush("spawned", "500ms", "idle flush", STALL_TO_THE_END, 0),
+			       FLUSH_WARNING));
+}
+
+/* The reader answers, and takes nothing before the job has ended. */
+static void a_flush_gives_up_on_a_full_reader(void **state)
+{
+	(void)state;
+	assert_non_null(
+		strstr(run_flush("spawned", "500ms", "full flush", STALL_NONE, 0), FLUSH_WARNING));
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -174,6 +265,10 @@ int main(int argc, char **argv)
 		cmocka_unit_test(exit_waits_for_the_reader_of_an_idle_match),
 		cmocka_unit_test(exit_gives_up_and_warns),
 		cmocka_unit_test(exit_inside_a_call_warns),
+		cmocka_unit_test(a_flush_waits_for_the_window),
+		cmocka_unit_test(a_flush_waits_for_the_reader_of_an_idle_match),
+		cmocka_unit_test(a_flush_gives_up_on_a_frozen_reader_and_warns),
+		cmocka_unit_test(a_flush_gives_up_on_a_full_reader),
 	};
 
 	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,7 +6,10 @@
  */
 #include "tests/api/threads/pair.h"
 
+#include "dataplane/api/entity.h"
+
 #include <sched.h>
+#include <semaphore.h>
 #include <sys/wait.h>
 
 #define BURST 25
@@ -124,6 +127,67 @@ static void a_slow_listener_holds_no_sample_back(void **state)
 	has_read_burst = true;
 	route_close(&writing.route);
 	route_close(&reading.route);
+}
+
+static const struct apus_dp_stream *stream_of(const struct pair *p)
+{
+	return &p->writer->dp->routes.destinations[0].stream;
+}
+
+/* Writes beyond the window while the reader is not polled, and then lets the reader answer. The caller holds the
+ * lock of the writer's participant, so that its control thread does nothing. Returns the number of samples sent. */
+static uint64_t fill_window(const struct pair *p)
+{
+	struct apus_dp_worker *w = p->route.w->workers[0];
+	bool is_behind = false;
+
+	for (int32_t x = 0; !is_behind; x++) {
+		assert_int_equal(pair_write(p, x), 0);
+		apus_dp_worker_take_turn(w);
+		apus_dp_pack_send(w, apus_mono_now());
+		is_behind = stream_of(p)->is_behind;
+		apus_dp_worker_end_turn(w);
+	}
+	while (apus_worker_poll(p->route.r, 0) != 0)
+		continue;
+	return stream_of(p)->sent_samples;
+}
+
+/* The worker stands for one whose thread is in a listener or has no core. */
+static void others_receive_the_answers_for_a_backlog(void **state)
+{
+	(void)state;
+	for (int by_write = 0; by_write < 2; by_write++) {
+		struct apus_dp_pack_watch *watch;
+		struct apus_dp_worker *w;
+		uint64_t before, after;
+		struct pair p;
+
+		pair_open(&p, ROUTE_UDP, NULL);
+		p.qos.max_samples = p.qos.max_samples_per_instance = 8192;
+		pair_match(&p);
+		w = p.route.w->workers[0];
+		watch = &w->pack.watch;
+		pthread_mutex_lock(&p.route.w->lock);
+		before = fill_window(&p);
+		/* Seq_cst, all: no other thread uses the watch. */
+		assert_true(watch->is_on && watch->backlog_end_ns > 0);
+		watch->backlog_end_ns = INT64_MAX;
+		watch->polled_ns = 0;
+		w->spawned = true;
+		if (by_write)
+			assert_int_equal(
+				apus_write_many(p.writer,
+						&(struct apus_shape_extended){.color = "RED"}, 1),
+				1);
+		else
+			(void)apus_dp_worker_backstop(w, apus_mono_now());
+		w->spawned = false;
+		after = stream_of(&p)->sent_samples;
+		pthread_mutex_unlock(&p.route.w->lock);
+		route_close(&p.route);
+		assert_true(after > before);
+	}
 }
 
 /* Does what a write and an empty poll do, but runs no timer. Returns true if the sample is still held. */
@@ -289,9 +353,33 @@ static bool real_time_thread_packs(struct apus_dp_worker *w)
 	return has_packed;
 }
 
+static sem_t is_real_time, may_end;
+
+static void *wait_in_real_time(void *unused)
+{
+	sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1});
+	sem_post(&is_real_time);
+	sem_wait(&may_end);
+	return unused;
+}
+
+static bool packs_beside_real_time(struct apus_dp_worker *w, int64_t later_ns)
+{
+	pthread_t thread;
+	bool has_packed;
+
+	assert_int_equal(sem_init(&is_real_time, 0, 0) | sem_init(&may_end, 0, 0), 0);
+	assert_int_equal(pthread_create(&thread, NULL, wait_in_real_time, NULL), 0);
+	sem_wait(&is_real_time);
+	has_packed = packs(w, later_ns);
+	sem_post(&may_end);
+	assert_int_equal(pthread_join(thread, NULL), 0);
+	return has_packed;
+}
+
 static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 {
-	bool beside, alone, normal, joins, changed, paused;
+	bool beside, alone, normal, rivalled, joins, changed, paused;
 	int before_stream;
 	struct apus_dp_worker *w;
 	cpu_set_t all, one;
@@ -309,6 +397,7 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 	assert_int_equal(sched_setaffinity(0, sizeof(one), &one), 0);
 	beside = real_time_thread_packs(w);
 	assert_int_equal(pthread_setaffinity_np(w->config.backstop->thread, sizeof(one), &one), 0);
+	rivalled = packs_beside_real_time(w, -APUS_NS_PER_SEC);
 	normal = packs(w, 0);
 	joins = real_time_thread_packs(w);
 	alone = real_time_thread_packs(w);
@@ -320,7 +409,7 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 	assert_int_equal(sched_setaffinity(0, sizeof(all), &all), 0);
 	route_close(&p.route);
 	assert_true(beside && normal);
-	assert_false(alone || joins || changed || paused);
+	assert_false(rivalled || alone || joins || changed || paused);
 	assert_in_range(before_stream, 9900, 10000);
 }
 
@@ -360,6 +449,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(held_samples_leave_by_themselves),
 		cmocka_unit_test(a_slow_listener_holds_no_sample_back),
+		cmocka_unit_test(others_receive_the_answers_for_a_backlog),
 		cmocka_unit_test(an_event_loop_packs),
 		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send),
 		cmocka_unit_test(a_late_burst_ends_the_packing_of_bursts),

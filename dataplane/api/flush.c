@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apus_writer_flush(), after which the samples outlive the process.
+ *
+ * A flush waits while its samples are about to move: for an answer that opens a window, for the mapping of a log, and
+ * with KEEP_ALL for a reader's room. It waits neither for a slow link nor for a reader that stands still, because a
+ * program may flush after each write, and one such reader would then hold up all others.
+ */
+#include "base/log.h"
+#include "base/shared/cancel.h"
+#include "dataplane/api/write.h"
+#include "dataplane/writer/log.h"
+#include "dataplane/writer/send/sender.h"
+
+#include <sys/param.h>
+
+/* A flush gives up on a reader that has stood still for this part of writer.linger. */
+#define PATIENCE_DIVISOR 10
+/* A stream can catch up without any event that ends a sleep. */
+#define LOOK_NS APUS_NS_PER_MS
+
+/* The samples that have yet to leave the process, as bits. */
+enum { REST_MOVES = 1, REST_STAYS = 2 };
+
+/* For a reader in shared memory that has yet to map its log, or to make room in it. */
+static bool will_read_log(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			  int64_t patience_ns, struct apus_mono now)
+{
+	struct apus_dp_shm_out *end = s->host.shm;
+
+	if (!end->flush_since.ns || (!end->is_unaccepted && end->flush_acked != s->acked)) {
+		end->flush_acked = s->acked;
+		end->flush_since = now;
+	}
+	return (end->is_unaccepted || (apus_dp_is_reliable(s) && !w->cache.limits.depth)) &&
+	       now.ns - end->flush_since.ns < patience_ns;
+}
+
+/* Other threads may go on writing, so only the samples up to `last` count. */
+static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct apus_mono now)
+{
+	const int64_t patience_ns = w->worker->config.linger_ns / PATIENCE_DIVISOR;
+	unsigned rest = 0;
+
+	APUS_DP_EACH_STREAM (d, w)
+		if (d->stream.is_behind && d->stream.next.seq <= last)
+			rest |= apus_dp_stream_will_move(w, d, patience_ns, now) ? REST_MOVES
+										 : REST_STAYS;
+	if (!w->readers.shm_count || !last)
+		return rest;
+	APUS_DP_EACH_MATCH (s, w)
+		if (s->host.shm &&
+		    (s->host.shm->is_unaccepted || (s->host.behind && s->cursor < last)))
+			rest |= will_read_log(w, s, patience_ns, now) ? REST_MOVES : REST_STAYS;
+	return rest;
+}
+
+/* Returns false if samples stay behind. Needs the worker lock, and releases it while it waits. */
+static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struct apus_mono now)
+{
+	APUS_DEFER_CANCEL;
+	const struct apus_mono deadline =
+		apus_dp_blocking_end(MIN(w->max_blocking_ns, w->worker->config.linger_ns), now);
+	struct apus_dp_wait wait = apus_dp_writer_wait(w);
+	unsigned rest;
+
+	while ((rest = find_rest(w->dp, last, now)) & REST_MOVES &&
+	       apus_mono_before(now, deadline)) {
+		/* The worker's thread may be in a listener, and may be this one. */
+		apus_dp_pack_watch_backlog(w->worker, apus_mono_add(now, 2 * LOOK_NS));
+		apus_dp_wait_locked(&wait, apus_mono_min(deadline, apus_mono_add(now, LOOK_NS)));
+		now = apus_mono_now();
+		if (w->dp->readers.shm_count)
+			apus_dp_writer_look_at_shm(w->dp, now);
+	}
+	return !rest;
+}
+
+int apus_writer_flush(struct apus_writer *writer)
+{
+	struct apus_mono now;
+	bool must_warn;
+	apus_seq last;
+	int rc;
+
+	if (!writer)
+		return apus_dp_fail_no_writer();
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0});
+	apus_dp_worker_take_data_turn(writer->worker);
+	now = apus_mono_now();
+	apus_dp_writer_release(writer->dp, now);
+	last = writer->dp->seq.sent;
+	must_warn = find_rest(writer->dp, last, now) && !await_rest(writer, last, now) &&
+		    !writer->has_warned_of_flush;
+	writer->has_warned_of_flush |= must_warn;
+	if (writer->worker->config.queue->ops->has_unsent) {
+		apus_dp_worker_finish(writer->worker, apus_mono_now());
+		apus_dp_queue_drain(writer->worker->config.queue);
+	}
+	apus_dp_worker_end_turn(writer->worker);
+	if (must_warn) {
+		apus_warn(
+			"writer \"%s\": a flush has left samples in the history for a slow, silent or full reader, or for a limited path. To end with _exit(), call apus_writer_wait_acked() first",
+			writer->topic);
+		apus_log_flush_to_stderr();
+	}
+	return rc;
+}
