@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * apus_writer_flush(), after which the samples outlive the process.
+ * apus_writer_flush(), after which the samples have left the process.
  *
- * A flush waits while its samples are about to move: for an answer that opens a window, for the mapping of a log, and
- * with KEEP_ALL for a reader's room. It waits neither for a slow link nor for a reader that stands still, because a
- * program may flush after each write, and one such reader would then hold up all others.
+ * A flush waits while its samples are about to move: for an answer that opens a window, or for the mapping of a log.
+ * A program may flush after each write, and one slow reader must not hold up all others. So a flush waits neither
+ * for a slow link nor for a reader that stands still, and for a reader's room only briefly and with KEEP_ALL.
  */
 #include "base/log.h"
 #include "base/shared/cancel.h"
@@ -18,9 +18,11 @@
 #define PATIENCE_DIVISOR 10
 /* A stream can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
+/* A writer's flushes wait for room during at most this part of the time, and save that up for a second. */
+#define ROOM_DIVISOR 10
 
 /* The samples that have yet to leave the process, as bits. */
-enum { REST_MOVES = 1, REST_STAYS = 2 };
+enum { REST_MOVES = 1, REST_NEEDS_ROOM = 2, REST_STAYS = 4 };
 
 /* For a reader in shared memory that has yet to map its log, or to make room in it. */
 static bool will_read_log(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
@@ -42,17 +44,35 @@ static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct 
 	const int64_t patience_ns = w->worker->config.linger_ns / PATIENCE_DIVISOR;
 	unsigned rest = 0;
 
-	APUS_DP_EACH_STREAM (d, w)
-		if (d->stream.is_behind && d->stream.next.seq <= last)
-			rest |= apus_dp_stream_will_move(w, d, patience_ns, now) ? REST_MOVES
-										 : REST_STAYS;
+	APUS_DP_EACH_STREAM (d, w) {
+		const struct apus_dp_stream *st = &d->stream;
+
+		if (!st->is_behind || st->next.seq > last)
+			continue;
+		if (!apus_dp_stream_will_move(w, d, patience_ns, now))
+			rest |= REST_STAYS;
+		else
+			rest |= st->sent_samples < st->room_end ? REST_MOVES : REST_NEEDS_ROOM;
+	}
 	if (!w->readers.shm_count || !last)
 		return rest;
-	APUS_DP_EACH_MATCH (s, w)
-		if (s->host.shm &&
-		    (s->host.shm->is_unaccepted || (s->host.behind && s->cursor < last)))
-			rest |= will_read_log(w, s, patience_ns, now) ? REST_MOVES : REST_STAYS;
+	APUS_DP_EACH_MATCH (s, w) {
+		const struct apus_dp_shm_out *end = s->host.shm;
+
+		if (!end || !(end->is_unaccepted || (s->host.behind && s->cursor < last)))
+			continue;
+		if (!will_read_log(w, s, patience_ns, now))
+			rest |= REST_STAYS;
+		else
+			rest |= end->is_unaccepted ? REST_MOVES : REST_NEEDS_ROOM;
+	}
 	return rest;
+}
+
+static bool is_worth_waiting(const struct apus_writer *w, unsigned rest, struct apus_mono now)
+{
+	return rest & REST_MOVES ||
+	       (rest & REST_NEEDS_ROOM && apus_mono_before(w->flush_paid_until, now));
 }
 
 /* Returns false if samples stay behind. Needs the worker lock, and releases it while it waits. */
@@ -62,16 +82,22 @@ static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struc
 	const struct apus_mono deadline =
 		apus_dp_blocking_end(MIN(w->max_blocking_ns, w->worker->config.linger_ns), now);
 	struct apus_dp_wait wait = apus_dp_writer_wait(w);
-	unsigned rest;
+	unsigned rest = find_rest(w->dp, last, now);
 
-	while ((rest = find_rest(w->dp, last, now)) & REST_MOVES &&
-	       apus_mono_before(now, deadline)) {
+	while (is_worth_waiting(w, rest, now) && apus_mono_before(now, deadline)) {
+		const struct apus_mono began = now;
+
 		/* The worker's thread may be in a listener, and may be this one. */
 		apus_dp_pack_watch_backlog(w->worker, apus_mono_add(now, 2 * LOOK_NS));
 		apus_dp_wait_locked(&wait, apus_mono_min(deadline, apus_mono_add(now, LOOK_NS)));
 		now = apus_mono_now();
+		if (!(rest & REST_MOVES))
+			w->flush_paid_until.ns =
+				MAX(w->flush_paid_until.ns, now.ns - APUS_NS_PER_SEC) +
+				ROOM_DIVISOR * (now.ns - began.ns);
 		if (w->dp->readers.shm_count)
 			apus_dp_writer_look_at_shm(w->dp, now);
+		rest = find_rest(w->dp, last, now);
 	}
 	return !rest;
 }

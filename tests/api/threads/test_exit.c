@@ -243,6 +243,30 @@ static void a_flush_gives_up_on_a_full_reader(void **state)
 		strstr(run_flush("spawned", "500ms", "full flush", STALL_NONE, 0), FLUSH_WARNING));
 }
 
+/* The reader takes nothing meanwhile, and no time limit applies. Only the limit on waits for room ends the flushes. */
+static void flushes_wait_for_room_only_briefly(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_UDP,
+		  (const char *const[]){"worker.mode", "spawned", "writer.linger", "inf", NULL});
+	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
+	p.qos.max_samples = BURST;
+	p.qos.max_blocking_ns = APUS_INFINITE_NS;
+	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
+	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
+	for (int32_t x = 0; x < BURST; x++) {
+		assert_int_equal(pair_write(&p, x), 0);
+		assert_int_equal(apus_writer_flush(p.writer), 0);
+		usleep(100);
+	}
+	assert_true(p.writer->has_warned_of_flush && p.writer->flush_paid_until.ns);
+	for (int32_t x = 0; x < BURST; x++)
+		assert_int_equal(pair_take(&p).x, x);
+	route_close(&p.route);
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -269,6 +293,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_flush_waits_for_the_reader_of_an_idle_match),
 		cmocka_unit_test(a_flush_gives_up_on_a_frozen_reader_and_warns),
 		cmocka_unit_test(a_flush_gives_up_on_a_full_reader),
+		cmocka_unit_test(flushes_wait_for_room_only_briefly),
 	};
 
 	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);
