@@ -233,10 +233,6 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 /** The earliest time for a stream's next request, which is at least `pause_ns` after the last. */
 struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
 				       const struct apus_dp_destination *d, int64_t pause_ns);
-/** True if a stream has a backlog that the next answer or period will move. That is not so with congestion, a
- *  rate limit or a full reader of a KEEP_LAST writer, nor after two round trips and `patience_ns` without progress. */
-bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			      int64_t patience_ns, struct apus_mono now);
 /** True if the stream needs reminders. */
 bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
 /** What APUS_DP_DO_REMIND means for one such reader. */
@@ -271,6 +267,10 @@ uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w, struct apus_dp_de
 /** True while datagrams for a destination wait for a full socket. */
 bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
 				  const struct apus_dp_destination *d);
+/** True if a stream has a backlog that the next answer or period will move. That is not so with congestion, a
+ *  rate limit or a full reader of a KEEP_LAST writer, nor after two round trips and `patience_ns` without progress. */
+bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			      int64_t patience_ns, struct apus_mono now);
 /** The bytes of one turn. */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
 				const struct apus_dp_destination *d);
