@@ -4,7 +4,8 @@
  *
  * A flush waits while its samples are about to move: for an answer that opens a window, or for the mapping of a log.
  * A program may flush after each write, and one slow reader must not hold up all others. So a flush waits neither
- * for a slow link nor for a reader that stands still, and for a reader's room only briefly and with KEEP_ALL.
+ * for a congested path nor for a reader that stands still. It waits only briefly for room in a socket, or with
+ * KEEP_ALL in a reader.
  */
 #include "base/log.h"
 #include "base/shared/cancel.h"
@@ -47,6 +48,9 @@ static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct 
 	APUS_DP_EACH_STREAM (d, w) {
 		const struct apus_dp_stream *st = &d->stream;
 
+		/* Datagrams that a full socket has refused already count as sent. */
+		if (apus_dp_writer_is_backlogged(w, d))
+			rest |= REST_NEEDS_ROOM;
 		if (!st->is_behind || st->next.seq > last)
 			continue;
 		if (!apus_dp_stream_will_move(w, d, patience_ns, now))
@@ -67,6 +71,14 @@ static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct 
 			rest |= end->is_unaccepted ? REST_MOVES : REST_NEEDS_ROOM;
 	}
 	return rest;
+}
+
+/* Sends the open datagrams. Only then can find_rest() see those that a full socket refuses. */
+static void hand_over(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	apus_dp_worker_finish(worker, now);
+	if (worker->config.queue->ops->has_unsent)
+		apus_dp_queue_drain(worker->config.queue);
 }
 
 static bool is_worth_waiting(const struct apus_writer *w, unsigned rest, struct apus_mono now)
@@ -97,6 +109,7 @@ static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struc
 				ROOM_DIVISOR * (now.ns - began.ns);
 		if (w->dp->readers.shm_count)
 			apus_dp_writer_look_at_shm(w->dp, now);
+		hand_over(w->worker, now);
 		rest = find_rest(w->dp, last, now);
 	}
 	return !rest;
@@ -117,18 +130,15 @@ int apus_writer_flush(struct apus_writer *writer)
 	apus_dp_worker_take_data_turn(writer->worker);
 	now = apus_mono_now();
 	apus_dp_writer_release(writer->dp, now);
+	hand_over(writer->worker, now);
 	last = writer->dp->seq.sent;
 	must_warn = find_rest(writer->dp, last, now) && !await_rest(writer, last, now) &&
 		    !writer->has_warned_of_flush;
 	writer->has_warned_of_flush |= must_warn;
-	if (writer->worker->config.queue->ops->has_unsent) {
-		apus_dp_worker_finish(writer->worker, apus_mono_now());
-		apus_dp_queue_drain(writer->worker->config.queue);
-	}
 	apus_dp_worker_end_turn(writer->worker);
 	if (must_warn) {
 		apus_warn(
-			"writer \"%s\": a flush has left samples in the history for a slow, silent or full reader, or for a limited path. To end with _exit(), call apus_writer_wait_acked() first",
+			"writer \"%s\": a flush has left samples behind for a slow, silent or full reader, or for a limited path. To end with _exit(), call apus_writer_wait_acked() first",
 			writer->topic);
 		apus_log_flush_to_stderr();
 	}

@@ -267,6 +267,45 @@ static void flushes_wait_for_room_only_briefly(void **state)
 	route_close(&p.route);
 }
 
+static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int count)
+{
+	(void)tx;
+	q->refused_count = count;
+	return 0;
+}
+
+/* The sample counts as sent, although its datagram is still in the queue's backlog. */
+static void a_flush_waits_for_a_full_socket_and_warns(void **state)
+{
+	const struct apus_dp_queue_ops *real;
+	struct apus_dp_queue_ops full;
+	struct apus_dp_queue *queue;
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_UDP, (const char *const[]){"worker.mode", "spawned", NULL});
+	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
+	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
+	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
+	assert_int_equal(pair_write(&p, 0), 0);
+	assert_int_equal(pair_take(&p).x, 0);
+	queue = p.writer->worker->config.queue;
+	real = queue->ops;
+	full = *real;
+	full.tx = refuse_all;
+	apus_dp_worker_take_turn(p.writer->worker);
+	queue->ops = &full;
+	apus_dp_worker_end_turn(p.writer->worker);
+	assert_int_equal(pair_write(&p, 1), 0);
+	assert_int_equal(apus_writer_flush(p.writer), 0);
+	apus_dp_worker_take_turn(p.writer->worker);
+	queue->ops = real;
+	apus_dp_worker_end_turn(p.writer->worker);
+	assert_true(p.writer->has_warned_of_flush && p.writer->flush_paid_until.ns);
+	assert_int_equal(pair_take(&p).x, 1);
+	route_close(&p.route);
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -294,6 +333,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_flush_gives_up_on_a_frozen_reader_and_warns),
 		cmocka_unit_test(a_flush_gives_up_on_a_full_reader),
 		cmocka_unit_test(flushes_wait_for_room_only_briefly),
+		cmocka_unit_test(a_flush_waits_for_a_full_socket_and_warns),
 	};
 
 	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);
