@@ -91,10 +91,10 @@ struct apus_writer {
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
 	struct apus_dp_idle_matches idle;
-	struct apus_mono flush_paid_until; /* no flush waits for room before then; under the turn */
-	struct apus_publisher *publisher;  /* NULL: a group of its own */
-	struct apus_writer *next, **link;  /* the participant's list */
-	struct apus_dp_board board;        /* written under control's lock */
+	struct apus_mono flush_paid_until;   /* see api/flush.c; under the turn */
+	struct apus_publisher *publisher;    /* NULL: a group of its own */
+	struct apus_writer *next, **link;    /* the participant's list */
+	struct apus_dp_board board;          /* written under control's lock */
 	struct apus_dp_listening *listening; /* NULL: nobody listens; under the listeners' lock */
 	struct apus_condition *conditions;   /* under control's lock */
 	const char *topic;                   /* of the graph, as long as `endpoint` */

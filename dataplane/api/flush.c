@@ -3,9 +3,9 @@
  * apus_writer_flush(), after which the samples have left the process.
  *
  * A flush waits while its samples are about to move: for an answer that opens a window, or for the mapping of a log.
- * A program may flush after each write, and one slow reader must not hold up all others. So a flush waits neither
- * for a congested path nor for a reader that stands still. It waits only briefly for room in a socket, or with
- * KEEP_ALL in a reader.
+ * A program may flush after each write, and one slow reader must not hold up all others. So the waits for a *slow*
+ * stream have a budget: those for a throttled path, and with KEEP_ALL for room in a reader. A flush does not wait for
+ * a reader that stands still.
  */
 #include "base/log.h"
 #include "base/shared/cancel.h"
@@ -17,13 +17,14 @@
 
 /* A flush gives up on a reader that has stood still for this part of writer.linger. */
 #define PATIENCE_DIVISOR 10
+#define PATIENCE_MAX_NS  APUS_NS_PER_SEC
 /* A stream can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
-/* A writer's flushes wait for room during at most this part of the time, and save that up for a second. */
-#define ROOM_DIVISOR 10
+/* A writer's flushes wait for slow streams during at most this part of the time. They save up for one longest wait. */
+#define SLOW_DIVISOR 10
 
 /* The samples that have yet to leave the process, as bits. */
-enum { REST_MOVES = 1, REST_NEEDS_ROOM = 2, REST_STAYS = 4 };
+enum { REST_MOVES = 1, REST_IS_SLOW = 2, REST_STAYS = 4 };
 
 /* For a reader in shared memory that has yet to map its log, or to make room in it. */
 static bool will_read_log(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
@@ -42,7 +43,8 @@ static bool will_read_log(const struct apus_dp_writer *w, const struct apus_dp_w
 /* Other threads may go on writing, so only the samples up to `last` count. */
 static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct apus_mono now)
 {
-	const int64_t patience_ns = w->worker->config.linger_ns / PATIENCE_DIVISOR;
+	const int64_t patience_ns =
+		MIN(w->worker->config.linger_ns / PATIENCE_DIVISOR, PATIENCE_MAX_NS);
 	unsigned rest = 0;
 
 	APUS_DP_EACH_STREAM (d, w) {
@@ -50,13 +52,15 @@ static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct 
 
 		/* Datagrams that a full socket has refused already count as sent. */
 		if (apus_dp_writer_is_backlogged(w, d))
-			rest |= REST_NEEDS_ROOM;
+			rest |= REST_IS_SLOW;
 		if (!st->is_behind || st->next.seq > last)
 			continue;
-		if (!apus_dp_stream_will_move(w, d, patience_ns, now))
+		if (!apus_dp_stream_will_move(w, d, patience_ns))
 			rest |= REST_STAYS;
+		else if (st->sent_samples >= st->room_end || apus_dp_stream_is_throttled(w, d, now))
+			rest |= REST_IS_SLOW;
 		else
-			rest |= st->sent_samples < st->room_end ? REST_MOVES : REST_NEEDS_ROOM;
+			rest |= REST_MOVES;
 	}
 	if (!w->readers.shm_count || !last)
 		return rest;
@@ -68,7 +72,7 @@ static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct 
 		if (!will_read_log(w, s, patience_ns, now))
 			rest |= REST_STAYS;
 		else
-			rest |= end->is_unaccepted ? REST_MOVES : REST_NEEDS_ROOM;
+			rest |= end->is_unaccepted ? REST_MOVES : REST_IS_SLOW;
 	}
 	return rest;
 }
@@ -84,18 +88,21 @@ static void hand_over(struct apus_dp_worker *worker, struct apus_mono now)
 static bool is_worth_waiting(const struct apus_writer *w, unsigned rest, struct apus_mono now)
 {
 	return rest & REST_MOVES ||
-	       (rest & REST_NEEDS_ROOM && apus_mono_before(w->flush_paid_until, now));
+	       (rest & REST_IS_SLOW && apus_mono_before(w->flush_paid_until, now));
 }
 
 /* Returns false if samples stay behind. Needs the worker lock, and releases it while it waits. */
 static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struct apus_mono now)
 {
 	APUS_DEFER_CANCEL;
-	const struct apus_mono deadline =
-		apus_dp_blocking_end(MIN(w->max_blocking_ns, w->worker->config.linger_ns), now);
+	const int64_t limit_ns = MIN(w->max_blocking_ns, w->worker->config.linger_ns);
+	const struct apus_mono deadline = apus_dp_blocking_end(limit_ns, now);
 	struct apus_dp_wait wait = apus_dp_writer_wait(w);
 	unsigned rest = find_rest(w->dp, last, now);
 
+	if (limit_ns < now.ns / SLOW_DIVISOR)
+		w->flush_paid_until.ns =
+			MAX(w->flush_paid_until.ns, now.ns - SLOW_DIVISOR * limit_ns);
 	while (is_worth_waiting(w, rest, now) && apus_mono_before(now, deadline)) {
 		const struct apus_mono began = now;
 
@@ -104,9 +111,7 @@ static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struc
 		apus_dp_wait_locked(&wait, apus_mono_min(deadline, apus_mono_add(now, LOOK_NS)));
 		now = apus_mono_now();
 		if (!(rest & REST_MOVES))
-			w->flush_paid_until.ns =
-				MAX(w->flush_paid_until.ns, now.ns - APUS_NS_PER_SEC) +
-				ROOM_DIVISOR * (now.ns - began.ns);
+			w->flush_paid_until.ns += SLOW_DIVISOR * (now.ns - began.ns);
 		if (w->dp->readers.shm_count)
 			apus_dp_writer_look_at_shm(w->dp, now);
 		hand_over(w->worker, now);
@@ -138,7 +143,7 @@ int apus_writer_flush(struct apus_writer *writer)
 	apus_dp_worker_end_turn(writer->worker);
 	if (must_warn) {
 		apus_warn(
-			"writer \"%s\": a flush has left samples behind for a slow, silent or full reader, or for a limited path. To end with _exit(), call apus_writer_wait_acked() first",
+			"writer \"%s\": a flush has left samples behind for a slow path, or for a slow, silent or full reader. To end with _exit(), call apus_writer_wait_acked() first, or raise max_blocking_ns and writer.linger",
 			writer->topic);
 		apus_log_flush_to_stderr();
 	}

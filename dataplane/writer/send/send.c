@@ -466,21 +466,26 @@ APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
 	return steps;
 }
 
-bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			      int64_t patience_ns, struct apus_mono now)
+bool apus_dp_stream_is_throttled(const struct apus_dp_writer *w,
+				 const struct apus_dp_destination *d, struct apus_mono now)
 {
 	const struct apus_dp_stream *st = &d->stream;
-	const struct apus_dp_congestion *c = &st->path->congestion;
+
+	return st->path->congestion.is_congested || apus_mono_before(now, st->not_before) ||
+	       apus_dp_writer_is_backlogged(w, d);
+}
+
+bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			      int64_t patience_ns)
+{
+	const struct apus_dp_stream *st = &d->stream;
 	const bool has_room = st->sent_samples < st->room_end;
 	const struct apus_mono overdue =
-		apus_mono_add(st->progress_at, patience_ns + 2 * c->rtt_ns);
+		apus_mono_add(st->progress_at, patience_ns + 2 * st->path->congestion.rtt_ns);
 	/* Relaxed: only holders of the worker lock store it. */
 	const int64_t polled_ns =
 		atomic_load_explicit(&w->worker->pack.watch.polled_ns, memory_order_relaxed);
 
-	if (!st->is_behind || c->is_congested || apus_mono_before(now, st->not_before) ||
-	    apus_dp_writer_is_backlogged(w, d))
-		return false;
 	/* Such a stream waits for its turn or for its next period. */
 	if (has_room && (st->answered_bytes == st->sent_bytes || !apus_dp_is_clocked(d)))
 		return true;
@@ -492,7 +497,8 @@ bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_
 static void watch_backlog(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  struct apus_mono now)
 {
-	if (apus_dp_stream_will_move(w, d, BACKLOG_PATIENCE_NS, now))
+	if (d->stream.is_behind && !apus_dp_stream_is_throttled(w, d, now) &&
+	    apus_dp_stream_will_move(w, d, BACKLOG_PATIENCE_NS))
 		apus_dp_pack_watch_backlog(
 			w->worker,
 			apus_mono_add(now, 2 * (PERIOD_NS + d->stream.path->congestion.rtt_ns)));

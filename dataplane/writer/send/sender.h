@@ -267,10 +267,13 @@ uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w, struct apus_dp_de
 /** True while datagrams for a destination wait for a full socket. */
 bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
 				  const struct apus_dp_destination *d);
-/** True if a stream has a backlog that the next answer or period will move. That is not so with congestion, a
- *  rate limit or a full reader of a KEEP_LAST writer, nor after two round trips and `patience_ns` without progress. */
+/** True if congestion, a rate limit or a full socket sets the pace of a stream. */
+bool apus_dp_stream_is_throttled(const struct apus_dp_writer *w,
+				 const struct apus_dp_destination *d, struct apus_mono now);
+/** True if an answer or a timer will move a stream's backlog. That is not so for a full reader of a KEEP_LAST
+ *  writer, nor after two round trips and `patience_ns` without progress. */
 bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			      int64_t patience_ns, struct apus_mono now);
+			      int64_t patience_ns);
 /** The bytes of one turn. */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
 				const struct apus_dp_destination *d);

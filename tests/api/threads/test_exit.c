@@ -3,6 +3,7 @@
 #include "tests/api/threads/pair.h"
 
 #include "dataplane/api/entity.h"
+#include "dataplane/writer/send/sender.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -12,6 +13,8 @@
 #define BURST 500
 /* Beyond a path's first window, and within a socket's least buffer. */
 #define WINDOW_BURST 1500
+/* That burst takes some tenths of a second at this many bytes per second. */
+#define RATE_LIMIT 300000
 
 static struct pair own;
 
@@ -43,6 +46,20 @@ static int flush_and_end(int32_t count)
 	_exit(apus_writer_flush(own.writer) != 0);
 }
 
+/* Gives the job's paths the state that a standing queue leaves behind. */
+static void congest_paths(void)
+{
+	apus_dp_worker_take_turn(own.writer->worker);
+	APUS_DP_EACH_STREAM (d, own.writer->dp) {
+		struct apus_dp_congestion *c = &d->stream.path->congestion;
+
+		c->mode = APUS_DP_PATH_STEERING;
+		c->is_congested = true;
+		c->congested_until = apus_mono_add(apus_mono_now(), PATIENCE_NS);
+	}
+	apus_dp_worker_end_turn(own.writer->worker);
+}
+
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
 static int run_job(char **argv)
 {
@@ -63,6 +80,10 @@ static int run_job(char **argv)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
+	if (strstr(argv[4], "congested"))
+		congest_paths();
+	if (strstr(argv[4], "limited") && apus_writer_set_rate_limit(own.writer, RATE_LIMIT) != 0)
+		return 1;
 	if (strstr(argv[4], "flush"))
 		return flush_and_end(strstr(argv[4], "idle") ? 1 : WINDOW_BURST);
 	/* This reader is full at once, and must not delay the end. */
@@ -95,7 +116,7 @@ static pid_t start(struct pair *p, const char *mode, const char *linger, const c
 	pair_open(p, ROUTE_SAME,
 		  (const char *const[]){"worker.mode", "spawned", "shm", shm_for(end), NULL});
 	p->topic = "Exit";
-	if (strcmp(end, "flush") == 0)
+	if (strstr(end, "flush") && !strstr(end, "full"))
 		p->qos.max_samples = p->qos.max_samples_per_instance = WINDOW_BURST;
 	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p->route.r->config.domain);
@@ -220,6 +241,17 @@ static void a_flush_waits_for_the_window(void **state)
 		strstr(run_flush("driven", "inf", "flush", STALL_BRIEF, WINDOW_BURST), "flush"));
 }
 
+static void a_flush_waits_for_a_slow_path(void **state)
+{
+	const char *const ends[] = {"congested flush", "limited flush"};
+
+	(void)state;
+	for (int i = 0; i < 4; i++)
+		assert_null(strstr(run_flush(i / 2 ? "driven" : "spawned", "inf", ends[i % 2],
+					     STALL_BRIEF, WINDOW_BURST),
+				   "flush"));
+}
+
 static void a_flush_waits_for_the_reader_of_an_idle_match(void **state)
 {
 	(void)state;
@@ -233,6 +265,8 @@ static void a_flush_gives_up_on_a_frozen_reader_and_warns(void **state)
 		strstr(run_flush("spawned", "500ms", "flush", STALL_TO_THE_END, 0), FLUSH_WARNING));
 	assert_non_null(strstr(run_flush("spawned", "500ms", "idle flush", STALL_TO_THE_END, 0),
 			       FLUSH_WARNING));
+	assert_non_null(strstr(run_flush("spawned", "inf", "congested flush", STALL_TO_THE_END, 0),
+			       FLUSH_WARNING));
 }
 
 /* The reader answers, and takes nothing before the job has ended. */
@@ -243,28 +277,46 @@ static void a_flush_gives_up_on_a_full_reader(void **state)
 		strstr(run_flush("spawned", "500ms", "full flush", STALL_NONE, 0), FLUSH_WARNING));
 }
 
-/* The reader takes nothing meanwhile, and no time limit applies. Only the limit on waits for room ends the flushes. */
-static void flushes_wait_for_room_only_briefly(void **state)
+/* Flushes after each write, while the reader takes nothing. Returns how often the thread has slept meanwhile. */
+static long flush_each_write(int64_t max_blocking_ns, uint64_t rate_limit)
 {
 	struct pair p;
+	long sleeps;
 
-	(void)state;
 	pair_open(&p, ROUTE_UDP,
 		  (const char *const[]){"worker.mode", "spawned", "writer.linger", "inf", NULL});
 	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
 	p.qos.max_samples = BURST;
-	p.qos.max_blocking_ns = APUS_INFINITE_NS;
+	p.qos.max_blocking_ns = max_blocking_ns;
 	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
 	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
+	assert_int_equal(apus_writer_set_rate_limit(p.writer, rate_limit), 0);
+	sleeps = -thread_sleeps();
 	for (int32_t x = 0; x < BURST; x++) {
 		assert_int_equal(pair_write(&p, x), 0);
 		assert_int_equal(apus_writer_flush(p.writer), 0);
 		usleep(100);
 	}
+	sleeps += thread_sleeps();
 	assert_true(p.writer->has_warned_of_flush && p.writer->flush_paid_until.ns);
+	assert_int_equal(apus_writer_set_rate_limit(p.writer, 0), 0);
 	for (int32_t x = 0; x < BURST; x++)
 		assert_int_equal(pair_take(&p).x, x);
 	route_close(&p.route);
+	return sleeps;
+}
+
+static void flushes_without_a_time_limit_give_up_on_a_full_reader(void **state)
+{
+	(void)state;
+	(void)flush_each_write(APUS_INFINITE_NS, 0);
+}
+
+/* Without their budget, the flushes would sleep 50 times each. */
+static void flushes_wait_for_a_slow_path_only_briefly(void **state)
+{
+	(void)state;
+	assert_in_range(flush_each_write(SEC / 20, 200), BURST, 10 * BURST);
 }
 
 static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int count)
@@ -329,10 +381,12 @@ int main(int argc, char **argv)
 		cmocka_unit_test(exit_gives_up_and_warns),
 		cmocka_unit_test(exit_inside_a_call_warns),
 		cmocka_unit_test(a_flush_waits_for_the_window),
+		cmocka_unit_test(a_flush_waits_for_a_slow_path),
 		cmocka_unit_test(a_flush_waits_for_the_reader_of_an_idle_match),
 		cmocka_unit_test(a_flush_gives_up_on_a_frozen_reader_and_warns),
 		cmocka_unit_test(a_flush_gives_up_on_a_full_reader),
-		cmocka_unit_test(flushes_wait_for_room_only_briefly),
+		cmocka_unit_test(flushes_without_a_time_limit_give_up_on_a_full_reader),
+		cmocka_unit_test(flushes_wait_for_a_slow_path_only_briefly),
 		cmocka_unit_test(a_flush_waits_for_a_full_socket_and_warns),
 	};
 
