@@ -15,9 +15,8 @@
 
 #include <sys/param.h>
 
-/* A flush gives up on a reader that has stood still for this part of writer.linger. */
-#define PATIENCE_DIVISOR 10
-#define PATIENCE_MAX_NS  APUS_NS_PER_SEC
+/* A flush gives up on a reader that has stood still for its longest wait, or for this time. */
+#define PATIENCE_MAX_NS (3 * APUS_NS_PER_SEC)
 /* A stream can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
 /* A writer's flushes wait for slow streams during at most this part of the time. They save up for one longest wait. */
@@ -25,6 +24,12 @@
 
 /* The samples that have yet to leave the process, as bits. */
 enum { REST_MOVES = 1, REST_IS_SLOW = 2, REST_STAYS = 4 };
+
+struct flush {
+	apus_seq last; /* other threads may go on writing, and their samples do not count */
+	struct apus_mono began;
+	int64_t limit_ns, patience_ns;
+};
 
 /* For a reader in shared memory that has yet to map its log, or to make room in it. */
 static bool will_read_log(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
@@ -40,36 +45,60 @@ static bool will_read_log(const struct apus_dp_writer *w, const struct apus_dp_w
 	       now.ns - end->flush_since.ns < patience_ns;
 }
 
-/* Other threads may go on writing, so only the samples up to `last` count. */
-static unsigned find_rest(const struct apus_dp_writer *w, apus_seq last, struct apus_mono now)
+/* What was written while a reader had no stream leaves only on its request. */
+static bool awaits_request(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			   apus_seq last)
 {
-	const int64_t patience_ns =
-		MIN(w->worker->config.linger_ns / PATIENCE_DIVISOR, PATIENCE_MAX_NS);
+	const apus_seq end = MIN(d->stream.announced, last);
+
+	if (end <= w->seq.min_acked)
+		return false;
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (apus_dp_is_reliable(s) &&
+		    MAX(apus_dp_writer_acked_by(w, s), s->matched_after) < end)
+			return true;
+	return false;
+}
+
+static unsigned rest_of_stream(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			       const struct flush *f, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	/* Datagrams that a full socket has refused already count as sent. */
+	unsigned rest = apus_dp_writer_is_backlogged(w, d) ? REST_IS_SLOW : 0;
+
+	if (awaits_request(w, d, f->last))
+		rest |= now.ns - MAX(st->progress_at.ns, f->began.ns) < f->patience_ns
+				? REST_IS_SLOW
+				: REST_STAYS;
+	if (!st->is_behind || st->next.seq > f->last)
+		return rest;
+	if (!apus_dp_stream_will_move(w, d, f->patience_ns))
+		return rest | REST_STAYS;
+	if (st->sent_samples >= st->room_end || apus_dp_stream_is_throttled(w, d, now))
+		return rest | REST_IS_SLOW;
+	return rest | REST_MOVES;
+}
+
+static unsigned find_rest(const struct apus_dp_writer *w, const struct flush *f,
+			  struct apus_mono now)
+{
 	unsigned rest = 0;
 
-	APUS_DP_EACH_STREAM (d, w) {
-		const struct apus_dp_stream *st = &d->stream;
-
-		/* Datagrams that a full socket has refused already count as sent. */
-		if (apus_dp_writer_is_backlogged(w, d))
-			rest |= REST_IS_SLOW;
-		if (!st->is_behind || st->next.seq > last)
-			continue;
-		if (!apus_dp_stream_will_move(w, d, patience_ns))
+	APUS_DP_EACH_STREAM (d, w)
+		rest |= rest_of_stream(w, d, f, now);
+	/* An unresponsive reader has no stream. One that has never answered does not count as matched. */
+	APUS_DP_EACH_MEMBER (s, w, &w->waiting)
+		if (!s->net.awaited && s->acked < f->last)
 			rest |= REST_STAYS;
-		else if (st->sent_samples >= st->room_end || apus_dp_stream_is_throttled(w, d, now))
-			rest |= REST_IS_SLOW;
-		else
-			rest |= REST_MOVES;
-	}
-	if (!w->readers.shm_count || !last)
+	if (!w->readers.shm_count || !f->last)
 		return rest;
 	APUS_DP_EACH_MATCH (s, w) {
 		const struct apus_dp_shm_out *end = s->host.shm;
 
-		if (!end || !(end->is_unaccepted || (s->host.behind && s->cursor < last)))
+		if (!end || !(end->is_unaccepted || (s->host.behind && s->cursor < f->last)))
 			continue;
-		if (!will_read_log(w, s, patience_ns, now))
+		if (!will_read_log(w, s, f->patience_ns, now))
 			rest |= REST_STAYS;
 		else
 			rest |= end->is_unaccepted ? REST_MOVES : REST_IS_SLOW;
@@ -92,17 +121,17 @@ static bool is_worth_waiting(const struct apus_writer *w, unsigned rest, struct 
 }
 
 /* Returns false if samples stay behind. Needs the worker lock, and releases it while it waits. */
-static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struct apus_mono now)
+static APUS_NOINLINE bool await_rest(struct apus_writer *w, const struct flush *f)
 {
 	APUS_DEFER_CANCEL;
-	const int64_t limit_ns = MIN(w->max_blocking_ns, w->worker->config.linger_ns);
-	const struct apus_mono deadline = apus_dp_blocking_end(limit_ns, now);
+	struct apus_mono now = f->began;
+	const struct apus_mono deadline = apus_dp_blocking_end(f->limit_ns, now);
 	struct apus_dp_wait wait = apus_dp_writer_wait(w);
-	unsigned rest = find_rest(w->dp, last, now);
+	unsigned rest = find_rest(w->dp, f, now);
 
-	if (limit_ns < now.ns / SLOW_DIVISOR)
+	if (f->limit_ns < now.ns / SLOW_DIVISOR)
 		w->flush_paid_until.ns =
-			MAX(w->flush_paid_until.ns, now.ns - SLOW_DIVISOR * limit_ns);
+			MAX(w->flush_paid_until.ns, now.ns - SLOW_DIVISOR * f->limit_ns);
 	while (is_worth_waiting(w, rest, now) && apus_mono_before(now, deadline)) {
 		const struct apus_mono began = now;
 
@@ -115,16 +144,15 @@ static APUS_NOINLINE bool await_rest(struct apus_writer *w, apus_seq last, struc
 		if (w->dp->readers.shm_count)
 			apus_dp_writer_look_at_shm(w->dp, now);
 		hand_over(w->worker, now);
-		rest = find_rest(w->dp, last, now);
+		rest = find_rest(w->dp, f, now);
 	}
 	return !rest;
 }
 
 int apus_writer_flush(struct apus_writer *writer)
 {
-	struct apus_mono now;
+	struct flush f;
 	bool must_warn;
-	apus_seq last;
 	int rc;
 
 	if (!writer)
@@ -133,11 +161,13 @@ int apus_writer_flush(struct apus_writer *writer)
 		return APUS_ECLOSED;
 	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0});
 	apus_dp_worker_take_data_turn(writer->worker);
-	now = apus_mono_now();
-	apus_dp_writer_release(writer->dp, now);
-	hand_over(writer->worker, now);
-	last = writer->dp->seq.sent;
-	must_warn = find_rest(writer->dp, last, now) && !await_rest(writer, last, now) &&
+	f.began = apus_mono_now();
+	apus_dp_writer_release(writer->dp, f.began);
+	hand_over(writer->worker, f.began);
+	f.last = writer->dp->seq.sent;
+	f.limit_ns = MIN(writer->max_blocking_ns, writer->worker->config.linger_ns);
+	f.patience_ns = MIN(f.limit_ns, PATIENCE_MAX_NS);
+	must_warn = find_rest(writer->dp, &f, f.began) && !await_rest(writer, &f) &&
 		    !writer->has_warned_of_flush;
 	writer->has_warned_of_flush |= must_warn;
 	apus_dp_worker_end_turn(writer->worker);

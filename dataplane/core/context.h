@@ -240,7 +240,8 @@ struct apus_dp_worker {
 	struct {
 		struct apus_dp_worker *next;
 		struct apus_mono acceptance_due;
-		uint32_t unaccepted_count; /* of logs, at the last visit */
+		struct apus_mono socket_due; /* the end of the wait for a full socket */
+		uint32_t unaccepted_count;   /* of logs, at the last visit */
 		bool has_flushed, is_done;
 	} exit;
 

@@ -14,8 +14,9 @@
 #include "dataplane/worker/write_ring.h"
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/order.h"
+#include "dataplane/writer/send/sender.h"
 
-/* Bounds the wait for locks and for room in the histories, for all workers together. */
+/* Bounds the wait for locks and for room in the histories and sockets, for all workers together. */
 #define PATIENCE_NS APUS_NS_PER_SEC
 /* The pause between two visits of a worker. */
 #define PAUSE_NS (200 * APUS_NS_PER_US)
@@ -103,6 +104,16 @@ static bool linger(struct apus_dp_writer *writer, struct apus_mono now)
 	return writer->service.parked && writer->service.parked <= writer->seq.at_exit;
 }
 
+/* No acknowledgement shows that a full socket has refused datagrams for a best-effort reader. */
+static bool awaits_socket(const struct apus_dp_writer *writer)
+{
+	APUS_DP_EACH_STREAM (d, writer)
+		if (d->best_effort && d->stream.sent_bytes &&
+		    apus_dp_writer_is_backlogged(writer, d))
+			return true;
+	return false;
+}
+
 static void warn_of_rest(const struct apus_dp_writer *writer)
 {
 	/* A suspended publisher holds the samples behind `sent`. */
@@ -117,6 +128,10 @@ static void warn_of_rest(const struct apus_dp_writer *writer)
 		apus_warn_at_exit(
 			"writer \"%s\": the process exits with up to %lld unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
 			writer->topic, (long long)(writer->seq.at_exit - acked));
+	else if (writer->topic && awaits_socket(writer))
+		apus_warn_at_exit(
+			"writer \"%s\": the process exits while best-effort samples wait for a slow link; raise writer.linger, or write less",
+			writer->topic);
 }
 
 /* Sends what is left, as far as the readers' buffers hold it. */
@@ -127,10 +142,11 @@ static void give_up(struct apus_dp_worker *w, struct apus_mono now)
 			apus_warn_at_exit(
 				"writer \"%s\": the process exits, and queued samples are lost; call apus_writer_wait_acked() first",
 				ring->writer->topic);
-	for (uint32_t i = 0; i < w->writers.count; i++) {
+	for (uint32_t i = 0; i < w->writers.count; i++)
 		apus_dp_writer_send_rest(w->writers.at[i].endpoint, now);
+	apus_dp_queue_drain(w->config.queue);
+	for (uint32_t i = 0; i < w->writers.count; i++)
 		warn_of_rest(w->writers.at[i].endpoint);
-	}
 }
 
 /* The poll may allocate, which is unsafe in a signal handler. So the worker's thread polls if it can. */
@@ -146,7 +162,7 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 	const bool is_patient = now.ns - start.ns < PATIENCE_NS;
 	const bool lingers = now.ns - start.ns < w->config.linger_ns;
 	const bool is_first = !w->exit.has_flushed;
-	bool waits = false;
+	bool waits = false, is_refused = false;
 
 	apus_dp_bells_set_away(&w->bells, true);
 	if (is_first) {
@@ -163,7 +179,12 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 			writer->seq.at_exit = writer->seq.last;
 		}
 		waits |= linger(writer, now) && lingers;
+		is_refused |= awaits_socket(writer);
 	}
+	/* Other threads may keep the socket full, so this wait has a limit of its own. */
+	if (waits || is_first)
+		w->exit.socket_due = apus_mono_add(now, PATIENCE_NS);
+	waits |= is_refused && lingers && apus_mono_before(now, w->exit.socket_due);
 	waits |= awaits_acceptance(w, now);
 	if (!waits)
 		give_up(w, now);

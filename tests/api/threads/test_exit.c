@@ -60,6 +60,27 @@ static void congest_paths(void)
 	apus_dp_worker_end_turn(own.writer->worker);
 }
 
+static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int count)
+{
+	(void)tx;
+	q->refused_count = count;
+	return 0;
+}
+
+/* The job's socket is full from here on. */
+static int write_to_full_socket(void)
+{
+	static struct apus_dp_queue_ops full;
+	struct apus_dp_queue *queue = own.writer->worker->config.queue;
+
+	apus_dp_worker_take_turn(own.writer->worker);
+	full = *queue->ops;
+	full.tx = refuse_all;
+	queue->ops = &full;
+	apus_dp_worker_end_turn(own.writer->worker);
+	return pair_write(&own, 0) != 0;
+}
+
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
 static int run_job(char **argv)
 {
@@ -75,11 +96,15 @@ static int run_job(char **argv)
 	if (strstr(argv[4], "flush"))
 		own.qos.max_samples = own.qos.max_samples_per_instance = WINDOW_BURST;
 	own.qos.max_blocking_ns = APUS_INFINITE_NS;
+	if (strcmp(argv[4], "best effort") == 0)
+		own.qos.reliability = APUS_BEST_EFFORT;
 	if (pair_new_writer(&own, &own.writer) != 0 ||
 	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
+	if (strcmp(argv[4], "best effort") == 0)
+		return write_to_full_socket();
 	if (strstr(argv[4], "congested"))
 		congest_paths();
 	if (strstr(argv[4], "limited") && apus_writer_set_rate_limit(own.writer, RATE_LIMIT) != 0)
@@ -118,6 +143,8 @@ static pid_t start(struct pair *p, const char *mode, const char *linger, const c
 	p->topic = "Exit";
 	if (strstr(end, "flush") && !strstr(end, "full"))
 		p->qos.max_samples = p->qos.max_samples_per_instance = WINDOW_BURST;
+	if (strcmp(end, "best effort") == 0)
+		p->qos.reliability = APUS_BEST_EFFORT;
 	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p->route.r->config.domain);
 	assert_non_null(errors);
@@ -319,13 +346,6 @@ static void flushes_wait_for_a_slow_path_only_briefly(void **state)
 	assert_in_range(flush_each_write(SEC / 20, 200), BURST, 10 * BURST);
 }
 
-static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int count)
-{
-	(void)tx;
-	q->refused_count = count;
-	return 0;
-}
-
 /* The sample counts as sent, although its datagram is still in the queue's backlog. */
 static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 {
@@ -358,6 +378,62 @@ static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 	route_close(&p.route);
 }
 
+static void await_count(const struct apus_counter *counter)
+{
+	for (int ms = 0; !apus_counter_get(counter); ms++) {
+		assert_true(ms < PATIENCE_NS / APUS_NS_PER_MS);
+		usleep(1000);
+	}
+}
+
+/* The burst is written while the reader has no stream. The reader then has room for only a part of it. */
+static void flush_for_an_unresponsive_reader(bool has_returned)
+{
+	struct pair p;
+
+	pair_open(&p, ROUTE_UDP, (const char *const[]){"worker.mode", "spawned", NULL});
+	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
+	p.qos.max_samples = BURST;
+	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
+	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
+	apus_dp_worker_take_turn(p.route.r->workers[0]);
+	assert_int_equal(apus_writer_set_demote_after(p.writer, SEC / 20), 0);
+	assert_int_equal(pair_write(&p, 0), 0);
+	await_count(&p.writer->dp->counters.demotions);
+	assert_int_equal(apus_writer_set_demote_after(p.writer, APUS_INFINITE_NS), 0);
+	for (int32_t x = 1; x < BURST; x++)
+		assert_int_equal(pair_write(&p, x), 0);
+	if (!has_returned)
+		assert_int_equal(apus_writer_flush(p.writer), 0);
+	apus_dp_worker_end_turn(p.route.r->workers[0]);
+	await_count(&p.writer->dp->counters.returns);
+	if (has_returned)
+		assert_int_equal(apus_writer_flush(p.writer), 0);
+	assert_true(p.writer->has_warned_of_flush);
+	for (int32_t x = 0; x < BURST; x++)
+		assert_int_equal(pair_take(&p).x, x);
+	route_close(&p.route);
+}
+
+static void a_flush_warns_of_samples_for_an_unresponsive_reader(void **state)
+{
+	(void)state;
+	flush_for_an_unresponsive_reader(false);
+}
+
+static void a_flush_warns_of_samples_that_a_reader_has_yet_to_request(void **state)
+{
+	(void)state;
+	flush_for_an_unresponsive_reader(true);
+}
+
+static void exit_warns_of_best_effort_samples_behind_a_full_socket(void **state)
+{
+	(void)state;
+	assert_non_null(strstr(run("spawned", "500ms", "best effort", 0),
+			       "warning: writer \"Exit\": the process exits while best-effort"));
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -388,6 +464,9 @@ int main(int argc, char **argv)
 		cmocka_unit_test(flushes_without_a_time_limit_give_up_on_a_full_reader),
 		cmocka_unit_test(flushes_wait_for_a_slow_path_only_briefly),
 		cmocka_unit_test(a_flush_waits_for_a_full_socket_and_warns),
+		cmocka_unit_test(a_flush_warns_of_samples_for_an_unresponsive_reader),
+		cmocka_unit_test(a_flush_warns_of_samples_that_a_reader_has_yet_to_request),
+		cmocka_unit_test(exit_warns_of_best_effort_samples_behind_a_full_socket),
 	};
 
 	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);
