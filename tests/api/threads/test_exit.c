@@ -67,18 +67,19 @@ static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 	return 0;
 }
 
-/* The job's socket is full from here on. */
-static int write_to_full_socket(void)
+/* The writer's socket is full from here on. Returns the queue's own operations. */
+static const struct apus_dp_queue_ops *fill_socket(struct apus_writer *writer)
 {
 	static struct apus_dp_queue_ops full;
-	struct apus_dp_queue *queue = own.writer->worker->config.queue;
+	struct apus_dp_queue *queue = writer->worker->config.queue;
+	const struct apus_dp_queue_ops *real = queue->ops;
 
-	apus_dp_worker_take_turn(own.writer->worker);
-	full = *queue->ops;
+	full = *real;
 	full.tx = refuse_all;
+	apus_dp_worker_take_turn(writer->worker);
 	queue->ops = &full;
-	apus_dp_worker_end_turn(own.writer->worker);
-	return pair_write(&own, 0) != 0;
+	apus_dp_worker_end_turn(writer->worker);
+	return real;
 }
 
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
@@ -103,8 +104,10 @@ static int run_job(char **argv)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
-	if (strcmp(argv[4], "best effort") == 0)
-		return write_to_full_socket();
+	if (strcmp(argv[4], "best effort") == 0) {
+		(void)fill_socket(own.writer);
+		return pair_write(&own, 0) != 0;
+	}
 	if (strstr(argv[4], "congested"))
 		congest_paths();
 	if (strstr(argv[4], "limited") && apus_writer_set_rate_limit(own.writer, RATE_LIMIT) != 0)
@@ -350,8 +353,6 @@ static void flushes_wait_for_a_slow_path_only_briefly(void **state)
 static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 {
 	const struct apus_dp_queue_ops *real;
-	struct apus_dp_queue_ops full;
-	struct apus_dp_queue *queue;
 	struct pair p;
 
 	(void)state;
@@ -361,17 +362,11 @@ static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
 	assert_int_equal(pair_write(&p, 0), 0);
 	assert_int_equal(pair_take(&p).x, 0);
-	queue = p.writer->worker->config.queue;
-	real = queue->ops;
-	full = *real;
-	full.tx = refuse_all;
-	apus_dp_worker_take_turn(p.writer->worker);
-	queue->ops = &full;
-	apus_dp_worker_end_turn(p.writer->worker);
+	real = fill_socket(p.writer);
 	assert_int_equal(pair_write(&p, 1), 0);
 	assert_int_equal(apus_writer_flush(p.writer), 0);
 	apus_dp_worker_take_turn(p.writer->worker);
-	queue->ops = real;
+	p.writer->worker->config.queue->ops = real;
 	apus_dp_worker_end_turn(p.writer->worker);
 	assert_true(p.writer->has_warned_of_flush && p.writer->flush_paid_until.ns);
 	assert_int_equal(pair_take(&p).x, 1);
