@@ -272,7 +272,13 @@ static bool seek(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32
 		    *slot_out == w->cache.head)
 			seq = apus_dp_writer_find_change(w, seq + (w->seq.sent + 1 - seq) / 2,
 							 slot_out);
-		st->gone = seq - 1;
+		/* What has left the history because no reader needed it is no loss
+		 * (gap/released-ahead). */
+		if (seq - 1 > w->seq.min_acked)
+			st->gone = seq - 1;
+		/* Only the end of a sample measures a standard reader's path. At too low a pace,
+		 * each sample may expire before its end (standard/expiring). */
+		st->sent_samples += st->next.fragment && d->rules == APUS_DP_RULES_STANDARD;
 		st->next = (struct apus_dp_position){seq, 0};
 	}
 	if (seq > w->seq.sent || *slot_out == NONE || st->next.fragment)
