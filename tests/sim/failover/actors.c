@@ -129,7 +129,7 @@ static void write_order(const struct actor *a, struct apus_writer *w, int order)
 	int64_t rc;
 
 	model.has_wrong_clock |= behind_ns != 0;
-	ledger_write(order);
+	ledger_write(a, order);
 	while ((rc = apus_write_with(w, &sample, &options)) == APUS_ETIMEDOUT)
 		continue;
 	must(a, rc);

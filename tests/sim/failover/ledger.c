@@ -27,11 +27,14 @@ static bool is_recent(int64_t since_ns)
 	return now() - since_ns < RECOVERY_NS;
 }
 
-void ledger_write(int order)
+void ledger_write(const struct actor *gateway, int order)
 {
+	/* A store's first start is no fault, so `well_ns` leaves it out. */
+	const bool is_early_restart = gateway->starts > 1 && is_recent(0);
+
 	for (const struct actor *store = model.actors; store->role == STORE; store++)
-		model.has_unseen_handover |=
-			model.has_wrong_clock && store->process && is_recent(store->well_ns);
+		model.has_unseen_handover |= model.has_wrong_clock && store->process &&
+					     (is_recent(store->well_ns) || is_early_restart);
 	model.written = MAX(model.written, order);
 	model.written_ns[order] = model.written_ns[order] ? model.written_ns[order] : now();
 	if (day_of(order) >= day_of(model.written))

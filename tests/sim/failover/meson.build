@@ -59,5 +59,6 @@ test('sim-failover-rewritten-day', sim_failover, args: '597623124', suite: 'unit
 # A last-value reader is told of a damaged value of a stream, and gets it when another store returns.
 test('sim-failover-mended-value', sim_failover, args: '977114466', suite: 'unit', timeout: 120)
 test('sim-failover-wrong-clock-at-start', sim_failover, args: '8800098', suite: 'unit', timeout: 120)
+test('sim-failover-wrong-clock-at-first-start', sim_failover, args: '1001894734', suite: 'unit', timeout: 120)
 # A reader has a value that no store has heard, and the next writer's clock is behind.
 test('sim-failover-unheard-value', sim_failover, args: '748227412', suite: 'unit', timeout: 120)

@@ -142,7 +142,7 @@ void actor_kill(struct actor *a);
 void faults_play(void);
 
 /* ledger.c */
-void ledger_write(int order);
+void ledger_write(const struct actor *gateway, int order);
 void ledger_confirm(int first, int last);
 void ledger_deliver(struct actor *reader, int order);
 /** A reader that does not resume starts anew. */
