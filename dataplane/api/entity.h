@@ -280,7 +280,7 @@ int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes);
  *  loan, or an error; APUS_ENOTSUP if the sample must be copied. Needs the worker lock. */
 int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out);
 /** api/writer_wait.c: sends what a writer holds before its deletion, and waits for the acknowledgements
- *  of responsive readers. No lock held. */
+ *  of responsive readers and for a full socket. No lock held. */
 void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline);
 /** api/writer_wait.c: the part of apus_writer_wait_matched() that waits for the count. No lock held. */
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline);

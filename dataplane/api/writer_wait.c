@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "dataplane/api/write.h"
+#include "dataplane/io/backlog.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
 #include "dataplane/writer/write.h"
@@ -223,22 +224,45 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
 	return rc;
 }
 
+/* A reader ignores the datagrams that the writer's end has overtaken. Returns false if some may still wait for a
+ * full socket. Other writers may keep that socket full, so later datagrams do not count. Needs the worker lock. */
+static bool await_socket(struct apus_dp_wait *wait, struct apus_mono deadline)
+{
+	struct apus_mono ended;
+
+	apus_dp_worker_finish(wait->worker, apus_mono_now());
+	ended = apus_mono_now();
+	while (apus_dp_writer_awaits_socket(wait->writer) &&
+	       apus_dp_backlog_reaches_back(wait->worker->config.queue, ended)) {
+		if (check_wait(deadline) != 0)
+			return false;
+		apus_dp_wait_locked(wait, apus_mono_min(deadline, apus_mono_add(apus_mono_now(),
+										APUS_NS_PER_MS)));
+	}
+	return true;
+}
+
 void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 {
 	struct apus_dp_wait wait = apus_dp_writer_wait(w);
-	bool is_cut_short;
+	bool is_cut_short, is_sent;
 	int rc = 0;
 
 	apus_dp_writer_turn(w);
 	apus_dp_writer_release(w->dp, apus_mono_now());
 	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
 		rc = await_acks(&wait, deadline);
+	is_sent = await_socket(&wait, deadline);
 	is_cut_short = apus_dp_writer_acked_enough(w->dp) < w->dp->seq.last &&
 		       w->dp->cache.limits.depth == 0;
 	apus_dp_worker_end_turn(w->worker);
 	if (is_cut_short)
 		apus_warn(
 			"writer \"%s\" is deleted with unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
+			w->topic);
+	else if (!is_sent)
+		apus_warn(
+			"writer \"%s\" is deleted while best-effort samples wait for a slow link; raise writer.linger, or write less",
 			w->topic);
 }
 

@@ -184,6 +184,17 @@ bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *q, const struct apus
 	return false;
 }
 
+bool apus_dp_backlog_reaches_back(const struct apus_dp_queue *q, struct apus_mono time)
+{
+	for (uint32_t i = 0; q->is_backlogged && i < q->backlog->destination_count; i++) {
+		struct chunk *head = q->backlog->destinations[i].head;
+
+		if (head && record_at(head, head->read)->queued.ns <= time.ns)
+			return true;
+	}
+	return false;
+}
+
 static void drop(struct apus_dp_queue *q, struct destination *d)
 {
 	const uint8_t *ip = d->host.family == AF_INET6 ? d->host.ip : d->host.ip + 12;

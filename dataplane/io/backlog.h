@@ -66,5 +66,7 @@ static inline struct apus_dp_addr apus_dp_route_of(const struct apus_dp_tx *tx)
 bool apus_dp_backlog_holds(const struct apus_dp_queue *queue, const struct apus_dp_tx *tx);
 /** True if datagrams wait for the host or group of `to`, on any interface. */
 bool apus_dp_backlog_is_waiting(const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
+/** True if a datagram still waits that was refused at `time` or earlier. */
+bool apus_dp_backlog_reaches_back(const struct apus_dp_queue *queue, struct apus_mono time);
 
 #endif

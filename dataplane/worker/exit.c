@@ -104,16 +104,6 @@ static bool linger(struct apus_dp_writer *writer, struct apus_mono now)
 	return writer->service.parked && writer->service.parked <= writer->seq.at_exit;
 }
 
-/* No acknowledgement shows that a full socket has refused datagrams for a best-effort reader. */
-static bool awaits_socket(const struct apus_dp_writer *writer)
-{
-	APUS_DP_EACH_STREAM (d, writer)
-		if (d->best_effort && d->stream.sent_bytes &&
-		    apus_dp_writer_is_backlogged(writer, d))
-			return true;
-	return false;
-}
-
 static void warn_of_rest(const struct apus_dp_writer *writer)
 {
 	/* A suspended publisher holds the samples behind `sent`. */
@@ -128,7 +118,7 @@ static void warn_of_rest(const struct apus_dp_writer *writer)
 		apus_warn_at_exit(
 			"writer \"%s\": the process exits with up to %lld unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
 			writer->topic, (long long)(writer->seq.at_exit - acked));
-	else if (writer->topic && awaits_socket(writer))
+	else if (writer->topic && apus_dp_writer_awaits_socket(writer))
 		apus_warn_at_exit(
 			"writer \"%s\": the process exits while best-effort samples wait for a slow link; raise writer.linger, or write less",
 			writer->topic);
@@ -179,7 +169,7 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 			writer->seq.at_exit = writer->seq.last;
 		}
 		waits |= linger(writer, now) && lingers;
-		is_refused |= awaits_socket(writer);
+		is_refused |= apus_dp_writer_awaits_socket(writer);
 	}
 	/* Other threads may keep the socket full, so this wait has a limit of its own. */
 	if (waits || is_first)

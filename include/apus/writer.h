@@ -88,8 +88,8 @@ APUS_API int apus_write(struct apus_writer *writer, const void *sample);
 APUS_API int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns);
 
 /** Deletes a writer and announces its end; it unregisters nothing. It first waits up to the setting
- *  `writer.linger` for acknowledgements, except on a worker's own thread. A new TRANSIENT or PERSISTENT
- *  writer also waits for a store: until it is 2 s old, or 6 s with discovery.servers. */
+ *  `writer.linger` for acknowledgements and for a full socket, except on a worker's own thread. A new
+ *  TRANSIENT or PERSISTENT writer also waits for a store: until it is 2 s old, or 6 s with discovery.servers. */
 APUS_API void apus_writer_destroy(struct apus_writer *writer);
 
 /* ---- batches ---- */

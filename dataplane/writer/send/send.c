@@ -704,6 +704,14 @@ void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 	}
 }
 
+bool apus_dp_writer_awaits_socket(const struct apus_dp_writer *w)
+{
+	APUS_DP_EACH_STREAM (d, w)
+		if (d->best_effort && d->stream.sent_bytes && apus_dp_writer_is_backlogged(w, d))
+			return true;
+	return false;
+}
+
 void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_STREAM (d, w) {

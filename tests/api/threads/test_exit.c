@@ -2,6 +2,7 @@
 /* A job writes reliable samples, and ends without deleting anything. */
 #include "tests/api/threads/pair.h"
 
+#include "base/log.h"
 #include "dataplane/api/entity.h"
 #include "dataplane/writer/send/sender.h"
 
@@ -82,6 +83,33 @@ static const struct apus_dp_queue_ops *fill_socket(struct apus_writer *writer)
 	return real;
 }
 
+static void *empty_socket_soon(void *ops)
+{
+	struct apus_dp_worker *worker = own.route.w->workers[0];
+
+	usleep(30000);
+	apus_dp_worker_take_turn(worker);
+	worker->config.queue->ops = ops;
+	apus_dp_worker_end_turn(worker);
+	return NULL;
+}
+
+static int write_behind_full_socket(const char *end)
+{
+	const struct apus_dp_queue_ops *real = fill_socket(own.writer);
+	pthread_t thread;
+
+	if (pair_write(&own, 0) != 0 ||
+	    (strstr(end, "brief") &&
+	     pthread_create(&thread, NULL, empty_socket_soon, (void *)real)))
+		return 1;
+	if (!strstr(end, "deleted"))
+		return 0;
+	apus_writer_destroy(own.writer);
+	apus_log_flush_to_stderr();
+	_exit(0);
+}
+
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
 static int run_job(char **argv)
 {
@@ -97,17 +125,15 @@ static int run_job(char **argv)
 	if (strstr(argv[4], "flush"))
 		own.qos.max_samples = own.qos.max_samples_per_instance = WINDOW_BURST;
 	own.qos.max_blocking_ns = APUS_INFINITE_NS;
-	if (strcmp(argv[4], "best effort") == 0)
+	if (strstr(argv[4], "best effort"))
 		own.qos.reliability = APUS_BEST_EFFORT;
 	if (pair_new_writer(&own, &own.writer) != 0 ||
 	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
-	if (strcmp(argv[4], "best effort") == 0) {
-		(void)fill_socket(own.writer);
-		return pair_write(&own, 0) != 0;
-	}
+	if (strstr(argv[4], "best effort"))
+		return write_behind_full_socket(argv[4]);
 	if (strstr(argv[4], "congested"))
 		congest_paths();
 	if (strstr(argv[4], "limited") && apus_writer_set_rate_limit(own.writer, RATE_LIMIT) != 0)
@@ -146,7 +172,7 @@ static pid_t start(struct pair *p, const char *mode, const char *linger, const c
 	p->topic = "Exit";
 	if (strstr(end, "flush") && !strstr(end, "full"))
 		p->qos.max_samples = p->qos.max_samples_per_instance = WINDOW_BURST;
-	if (strcmp(end, "best effort") == 0)
+	if (strstr(end, "best effort"))
 		p->qos.reliability = APUS_BEST_EFFORT;
 	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p->route.r->config.domain);
@@ -429,6 +455,15 @@ static void exit_warns_of_best_effort_samples_behind_a_full_socket(void **state)
 			       "warning: writer \"Exit\": the process exits while best-effort"));
 }
 
+static void a_deletion_waits_for_a_full_socket_or_warns(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "inf", "best effort, brief, deleted", 1), "deleted"));
+	assert_null(strstr(run("driven", "inf", "best effort, brief, deleted", 1), "deleted"));
+	assert_non_null(strstr(run("spawned", "100ms", "best effort, deleted", 0),
+			       "warning: writer \"Exit\" is deleted while best-effort"));
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -462,6 +497,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_flush_warns_of_samples_for_an_unresponsive_reader),
 		cmocka_unit_test(a_flush_warns_of_samples_that_a_reader_has_yet_to_request),
 		cmocka_unit_test(exit_warns_of_best_effort_samples_behind_a_full_socket),
+		cmocka_unit_test(a_deletion_waits_for_a_full_socket_or_warns),
 	};
 
 	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);
