@@ -106,8 +106,10 @@ void apus_dp_durable_set_up(struct apus_reader *r, const struct apus_dp_durable_
 	d->is_recorder = o->is_recorder;
 	d->resumes = d->counts_holes = o->start != NULL;
 	d->may_request = o->start || (c->reliable && !o->has_group_data);
+	/* Under ordered access, the owner's value could in turn wait for the weaker writer's. */
 	d->awaits_owner = o->watches && !o->start && c->inbox.exclusive && c->reliable &&
-			  c->transient_local && !c->inbox.coherent;
+			  c->transient_local && !c->inbox.coherent &&
+			  !apus_dp_subscriber_is_ordered(c->subscriber);
 	d->has_past = o->start && o->start->count;
 	d->resume = o->start;
 	if (d->resume)
