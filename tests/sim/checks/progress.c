@@ -118,6 +118,30 @@ static int64_t filter_changes_ns(const struct item *item)
 	return bytes * 8 * SECOND / link_of(item)->up_bps;
 }
 
+/* A KEEP_ALL writer waits for each of its reliable readers. */
+static int64_t held_until(const struct item *writer, const struct item *reader)
+{
+	int64_t until_ns = -1;
+
+	EACH_OF (writer->parent, READER, other)
+		if (other == reader || (!writer->depth && other->reliable))
+			until_ns = MAX(until_ns, disturbed_until(writer, other));
+	return until_ns;
+}
+
+/* An ordered subscriber waits for the publisher's other writers too. */
+static int64_t group_held_until(const struct item *writer, const struct item *reader)
+{
+	int64_t until_ns = held_until(writer, reader);
+
+	EACH (WRITER, w)
+		EACH_OF (w->parent, READER, r)
+			if (writer->ordered && w->ordered && w->node == writer->node &&
+			    r->node == reader->node)
+				until_ns = MAX(until_ns, held_until(w, r));
+	return until_ns;
+}
+
 void check_stall(const struct item *writer, const struct item *reader)
 {
 	const struct pair *pair = pair_of(writer, reader);
@@ -134,10 +158,7 @@ void check_stall(const struct item *writer, const struct item *reader)
 	if (index >= record_of(writer)->begun)
 		return;
 	since_ns = MAX(since_ns, record_of(writer)->begun_ns[index]);
-	/* A KEEP_ALL writer waits for each of its reliable readers. */
-	EACH_OF (writer->parent, READER, other)
-		if (other == reader || (!writer->depth && other->reliable))
-			since_ns = MAX(since_ns, disturbed_until(writer, other));
+	since_ns = MAX(since_ns, group_held_until(writer, reader));
 	allowed_ns = patience_ns() + filter_changes_ns(writer);
 	check(STALLS, now() - since_ns <= allowed_ns, reader,
 	      "sample %jd of writer %d was due for %jd ms; %jd ms are allowed", index, writer->idx,
