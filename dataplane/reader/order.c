@@ -154,6 +154,7 @@ void apus_dp_order_progress(struct apus_dp_reader_state *s, const struct apus_wi
 	/* A change with a number that its writer has never given must not block the match. */
 	if (head && head->link.seq <= p->seq && o->number > p->group_seq)
 		o->number = head->marks.group_seq = 0;
+	(void)passed_by(s); /* the window may have reached the report that this one replaces */
 	o->newest = (struct apus_dp_progress){p->seq, p->group_seq};
 	if (o->oldest.group_seq <= o->passed)
 		o->oldest = o->newest;

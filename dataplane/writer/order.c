@@ -29,14 +29,14 @@ static apus_seq needed_of(const struct apus_dp_writer *w)
 	return (g->order.latest == w ? g->order.before_latest : g->group_seq) - 1;
 }
 
-static void send_progress(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+static void send_progress(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			  apus_seq seq, apus_seq group_seq)
 {
 	if (!s->net.addr.family)
 		return;
 	(void)apus_wire_progress(
 		apus_dp_out_at(&w->worker->out, &s->net.addr, &s->prefix, APUS_WIRE_PROGRESS_BYTES),
-		&(struct apus_wire_progress){apus_guid_eid(&s->guid), w->eid, w->seq.handed,
-					     progress_of(w)});
+		&(struct apus_wire_progress){apus_guid_eid(&s->guid), w->eid, seq, group_seq});
 	w->worker->out.is_urgent = true;
 }
 
@@ -55,7 +55,7 @@ static bool tell(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 		apus_shm_store(&s->host.shm->page->passed, (uint64_t)progress, release);
 		apus_dp_shm_out_wake(s->host.shm);
 	} else if (!s->net.awaited && !s->demoted) {
-		send_progress(w, s);
+		send_progress(w, s, w->seq.handed, progress);
 	}
 	return progress >= needed_of(w);
 }
@@ -158,10 +158,15 @@ bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *read
 
 	if (!s || !w->order.is_listed || !s->match->wants_progress || !apus_dp_sends_acknacks(s))
 		return false;
-	/* The reader may have lost a GAP, which the writer does not repeat by itself. */
+	/* The reader may have lost a GAP, or the repair of a sample that it need not acknowledge. The writer
+	 * repeats those only after a new answer (ordered/unowed-repair). */
 	if (!s->net.awaited)
-		apus_dp_writer_heartbeat(w, s, 0, now);
-	send_progress(w, s);
+		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+	/* A new reader's first samples may wait behind the backlog of another reader at its address, which
+	 * in turn waits for this progress (ordered/joiner-beside-backlog). */
+	if (s->net.confirmed <= s->matched_after)
+		send_progress(w, s, s->matched_after, s->matched_group_seq);
+	send_progress(w, s, w->seq.handed, progress_of(w));
 	return true;
 }
 

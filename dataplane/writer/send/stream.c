@@ -110,7 +110,9 @@ APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_write
 		if (waits && (!apus_dp_is_reliable(s) || (is_mixed && s->match->never_blocks)))
 			continue;
 		answered = pick(fastest, answered, s->net.report.answered_bytes);
-		st->room_end = pick(fastest, st->room_end, s->net.report.room_end);
+		/* A backlog from before a reader's match needs none of its room (ordered/full-joiner). */
+		if (fastest || s->cursor < st->next.seq)
+			st->room_end = pick(fastest, st->room_end, s->net.report.room_end);
 		if (waits && s->net.report.lacked) {
 			const int64_t ns = s->net.reach.place ? s->net.reach.meter.rtt_ns : 0;
 
