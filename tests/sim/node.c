@@ -471,8 +471,12 @@ static void take_or_wait(struct actor *a, int64_t until_ns)
 
 	lock_groups(a);
 	do {
+		if (a->groups)
+			must(a->item, apus_subscriber_begin_access(a->groups->subscriber));
 		owner = a->groups && !is_planted(GROUP_ORDER) ? next_in_order(a) : a;
 		is_empty = !owner || (take(owner, &is_valid) == 0 && owner == a);
+		if (a->groups)
+			must(a->item, apus_subscriber_end_access(a->groups->subscriber));
 	} while (--left && !is_empty && !owner->item->take);
 	if (is_empty && ledger->phase >= PROBING &&
 	    apus_reader_lost_status(a->reader, NULL, &lost) >= 0)
