@@ -37,8 +37,11 @@ static uint64_t count_lost(const struct apus_dp_reader_state *s)
 	/* The count of a new match at the writer, or of a forged tally, need not continue the last. */
 	const bool continues = t->reached.passed >= 0 && t->next.passed >= t->reached.passed &&
 			       t->next.passed - t->reached.passed <= span;
+	/* `given_up` may reach beyond this tally, and the next one counts that part (found/two-tallies-at-once). */
+	const apus_seq most =
+		s->reliable ? span : apus_seq_min(span, t->next.end - s->net.window.first);
 	const uint64_t absent = (uint64_t)apus_seq_max(
-		(continues ? t->next.passed - t->reached.passed : span) - t->arrived, 0);
+		(continues ? t->next.passed - t->reached.passed : most) - t->arrived, 0);
 	/* Of samples for several readers, only the writer's own filter tells which it has counted. */
 	const bool is_exact = continues && (!t->is_shared || t->next.agreed_from <= t->reached.end);
 
