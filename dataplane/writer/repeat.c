@@ -79,12 +79,14 @@ static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t sta
 	struct apus_dp_cache *c = &w->cache;
 	const uint32_t slot = apus_dp_cache_add_repeat(c, original, w->seq.last + 1);
 	const struct apus_dp_entry *e = &c->entries[original];
-	const struct apus_sample_identity id =
-		apus_dp_identity_of(&w->config.guid, e->seq, apus_dp_cache_marks(e));
-	const struct apus_dp_marks marks = apus_dp_marks_original(&id.guid, id.seq, 0);
+	const struct apus_dp_marks *own = apus_dp_cache_marks(e);
+	const struct apus_sample_identity id = apus_dp_identity_of(&w->config.guid, e->seq, own);
+	struct apus_dp_marks marks = apus_dp_marks_original(&id.guid, id.seq, 0);
 
 	if (slot == NONE)
 		return false;
+	/* An ordered subscriber must not show the value before the publisher's earlier samples. */
+	marks.group_seq = own ? own->group_seq : 0;
 	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &marks, sizeof(marks));
 	c->entries[slot].passed = state_idx;
 	w->seq.last++;

@@ -84,14 +84,16 @@ static void check_group_order(const struct item *writer, const struct item *read
 	const bool was_matched = !writer->start && !reader->start && index >= writer->preload;
 	const int64_t end = span->end;
 
-	if (!reader->reliable || restores_values(reader))
+	if (!reader->reliable)
 		return;
+	/* A value that a reader fetches or restores may come late, but not early. */
 	check(GROUP_ORDER,
-	      !end || end > *latest || !was_matched || !has_whole_group(writer, reader), reader,
-	      "sample %jd of writer %d came after a later one of its publisher", index,
+	      !end || end > *latest || !was_matched || restores_values(reader) ||
+		      !has_whole_group(writer, reader),
+	      reader, "sample %jd of writer %d came after a later one of its publisher", index,
 	      writer->idx);
 	/* The listed sample may vanish before the take, which then gets a later one. */
-	if (!reader->depth && writer->lifespan == NEVER && reader->refilter == NEVER)
+	if (!reader->depth && writer->lifespan == NEVER)
 		*latest = MAX(*latest, span->begin);
 }
 
