@@ -3,7 +3,6 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "dataplane/api/write.h"
-#include "dataplane/io/backlog.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
 #include "dataplane/writer/write.h"
@@ -225,15 +224,11 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
 }
 
 /* A reader ignores the datagrams that the writer's end has overtaken. Returns false if some may still wait for a
- * full socket. Other writers may keep that socket full, so later datagrams do not count. Needs the worker lock. */
+ * full socket. Needs the worker lock. */
 static bool await_socket(struct apus_dp_wait *wait, struct apus_mono deadline)
 {
-	struct apus_mono ended;
-
 	apus_dp_worker_finish(wait->worker, apus_mono_now());
-	ended = apus_mono_now();
-	while (apus_dp_writer_awaits_socket(wait->writer) &&
-	       apus_dp_backlog_reaches_back(wait->worker->config.queue, ended)) {
+	while (apus_dp_writer_awaits_socket(wait->writer)) {
 		if (check_wait(deadline) != 0)
 			return false;
 		apus_dp_wait_locked(wait, apus_mono_min(deadline, apus_mono_add(apus_mono_now(),

@@ -169,8 +169,11 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 			writer->seq.at_exit = writer->seq.last;
 		}
 		waits |= linger(writer, now) && lingers;
-		is_refused |= apus_dp_writer_awaits_socket(writer);
 	}
+	/* Only now can a full socket refuse what the writers have released. */
+	apus_dp_out_flush(&w->out);
+	for (uint32_t i = 0; i < w->writers.count; i++)
+		is_refused |= apus_dp_writer_awaits_socket(w->writers.at[i].endpoint);
 	/* Other threads may keep the socket full, so this wait has a limit of its own. */
 	if (waits || is_first)
 		w->exit.socket_due = apus_mono_add(now, PATIENCE_NS);

@@ -40,6 +40,8 @@
 #define ASK_PACE 500000
 /* A rate limit saves the credit of this time, so that a late timer costs no bandwidth. */
 #define RATE_BURST_NS (10 * APUS_NS_PER_MS)
+/* What a socket refuses this long after a stream's last turn belongs to other streams. */
+#define HAND_OVER_NS (50 * APUS_NS_PER_MS)
 /* The IP, UDP and RTPS headers of a datagram, which a rate limit counts too. */
 #define DATAGRAM_HEAD_BYTES 72
 
@@ -707,7 +709,9 @@ void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 bool apus_dp_writer_awaits_socket(const struct apus_dp_writer *w)
 {
 	APUS_DP_EACH_STREAM (d, w)
-		if (d->best_effort && d->stream.sent_bytes && apus_dp_writer_is_backlogged(w, d))
+		if (d->best_effort && apus_dp_writer_is_backlogged(w, d) &&
+		    apus_dp_backlog_reaches_back(w->worker->config.queue,
+						 apus_mono_add(d->stream.sent_at, HAND_OVER_NS)))
 			return true;
 	return false;
 }

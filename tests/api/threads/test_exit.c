@@ -127,6 +127,10 @@ static int run_job(char **argv)
 	own.qos.max_blocking_ns = APUS_INFINITE_NS;
 	if (strstr(argv[4], "best effort"))
 		own.qos.reliability = APUS_BEST_EFFORT;
+	if (strstr(argv[4], "batched")) {
+		own.qos.batch_bytes = 1400;
+		own.qos.batch_delay_ns = PATIENCE_NS;
+	}
 	if (pair_new_writer(&own, &own.writer) != 0 ||
 	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
 		return 1;
@@ -455,6 +459,12 @@ static void exit_warns_of_best_effort_samples_behind_a_full_socket(void **state)
 			       "warning: writer \"Exit\": the process exits while best-effort"));
 }
 
+static void exit_waits_for_a_socket_that_refuses_its_last_batch(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "inf", "best effort, brief, batched", 1), "exits"));
+}
+
 static void a_deletion_waits_for_a_full_socket_or_warns(void **state)
 {
 	(void)state;
@@ -497,6 +507,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_flush_warns_of_samples_for_an_unresponsive_reader),
 		cmocka_unit_test(a_flush_warns_of_samples_that_a_reader_has_yet_to_request),
 		cmocka_unit_test(exit_warns_of_best_effort_samples_behind_a_full_socket),
+		cmocka_unit_test(exit_waits_for_a_socket_that_refuses_its_last_batch),
 		cmocka_unit_test(a_deletion_waits_for_a_full_socket_or_warns),
 	};
 
