@@ -95,7 +95,6 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	s->net.report.room = UINT32_MAX;
 	s->net.tallies.first_left = APUS_DP_FIRST_TALLIES;
 	s->matched_after = last;
-	s->matched_group_seq = w->config.publisher ? w->config.publisher->group_seq : 0;
 	s->acked = history ? 0 : last;
 	s->net.confirmed = s->cursor = s->acked;
 	s->net.awaited = apus_dp_is_reliable(s) && !history;

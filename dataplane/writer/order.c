@@ -151,6 +151,23 @@ void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_wheel_cancel(&w->worker->wheel, &g->order.timer);
 }
 
+/* Tells the progress in front of the reader's next change. That change may wait behind the backlog of another
+ * reader at the address, which in turn waits for this reader (ordered/joiner-beside-backlog, ordered/filtered-beside-backlog). */
+static void send_reached(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	uint32_t slot;
+	const apus_seq seq = apus_dp_writer_find_change(w, s->net.confirmed + 1, &slot);
+	const struct apus_dp_marks *marks;
+
+	/* A repeat has the number of its original. */
+	if (seq > w->seq.sent || (slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].is_repeat))
+		return;
+	marks = slot == APUS_SHM_NO_SLOT ? &apus_dp_writer_marker(w, seq, seq)->marks
+					 : apus_dp_cache_marks(&w->cache.entries[slot]);
+	if (marks->group_seq)
+		send_progress(w, s, seq - 1, marks->group_seq - 1);
+}
+
 bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
 			  struct apus_mono now)
 {
@@ -162,10 +179,7 @@ bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *read
 	 * repeats those only after a new answer (ordered/unowed-repair). */
 	if (!s->net.awaited)
 		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
-	/* A new reader's first samples may wait behind the backlog of another reader at its address, which
-	 * in turn waits for this progress (ordered/joiner-beside-backlog). */
-	if (s->net.confirmed <= s->matched_after)
-		send_progress(w, s, s->matched_after, s->matched_group_seq);
+	send_reached(w, s);
 	send_progress(w, s, w->seq.handed, progress_of(w));
 	return true;
 }

@@ -86,7 +86,7 @@ static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t sta
 	if (slot == NONE)
 		return false;
 	/* An ordered subscriber must not show the value before the publisher's earlier samples. */
-	marks.group_seq = own ? own->group_seq : 0;
+	marks.group_seq = own->group_seq;
 	memcpy(apus_dp_buffer_of(c->entries[slot].payload)->user, &marks, sizeof(marks));
 	c->entries[slot].passed = state_idx;
 	w->seq.last++;
