@@ -162,19 +162,27 @@ static const struct apus_dp_sample *head_of(const struct apus_dp_reader *r)
 	return r->group_head == APUS_DP_NONE ? NULL : &r->inbox.history.entries[r->group_head];
 }
 
-/* The reader whose next sample comes first: by group number within a publisher, else by arrival. */
+/* The reader whose next sample comes first: by group number within a publisher, else by arrival. A reliable
+ * reader passes its turn to the sample that it waits for, because it may have another publisher's samples behind
+ * its own (ordered/two-publishers). */
 static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 {
+	const struct apus_dp_sample *oldest = NULL;
 	struct apus_dp_reader *best = NULL;
 
 	for (struct apus_dp_reader *r = g->first; r; r = r->group_next) {
 		const struct apus_dp_sample *e = head_of(r);
-		bool behind = !e || (best && head_of(best)->stamp < e->stamp);
+		struct apus_dp_reader *first = r;
 
-		for (struct apus_dp_reader *q = g->first; e && q && !behind; q = q->group_next)
-			behind = head_of(q) && precedes(q, r);
-		if (!behind)
-			best = r;
+		if (!e || (oldest && oldest->stamp < e->stamp))
+			continue;
+		for (struct apus_dp_reader *q = g->first; q; q = q->group_next)
+			if (head_of(q) && precedes(q, first))
+				first = q;
+		if (first == r || r->config.reliable) {
+			best = first;
+			oldest = e;
+		}
 	}
 	return best;
 }
