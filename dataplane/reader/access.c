@@ -241,9 +241,11 @@ int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
 void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
 {
 	g->frozen = 0;
-	for (struct apus_dp_reader *r = g->first; r; r = r->group_next)
+	for (struct apus_dp_reader *r = g->first; r; r = r->group_next) {
+		r->listed_count = 0;
 		if (apus_dp_reader_available(r, now))
 			apus_dp_reader_raise(r);
+	}
 }
 
 /* ---- lending -------------------------------------------------------------------------------- */
@@ -395,9 +397,14 @@ static APUS_NOINLINE int access_selected(struct apus_dp_reader *r, const struct 
 					 uint32_t max)
 {
 	struct selection s;
+	int count;
 
-	return access_history(r, select_of(r, select, query, &s), take, now, out, 0,
-			      takes_singly(r) ? 1 : max);
+	select_of(r, select, query, &s);
+	if (r->listed_count)
+		apus_dp_group_follow_list(r, &s.select);
+	count = access_history(r, &s.select, take, now, out, 0, takes_singly(r) ? 1 : max);
+	r->listed_next += count >= 0 && r->listed_next < r->listed_count;
+	return count;
 }
 
 /* ---- taking everything ---------------------------------------------------------------------- */
@@ -617,6 +624,8 @@ static APUS_NOINLINE bool decode_walk(struct apus_dp_reader *r, struct apus_mono
 
 	if (r->config.subscriber)
 		select = select_of(r, NULL, NULL, &s);
+	if (r->listed_count)
+		apus_dp_group_follow_list(r, &s.select);
 	if (apus_dp_inbox_is_sweeping(&r->inbox))
 		max = refresh(r, select, !select, now, scratch, max < PREVIEW ? max : PREVIEW);
 	walk = apus_dp_walk_begin(h, select, true, now);
@@ -636,6 +645,7 @@ static APUS_NOINLINE bool decode_walk(struct apus_dp_reader *r, struct apus_mono
 	for (uint32_t k = first; v->infos && k < v->count; k++)
 		if (v->infos[k].sample_rank)
 			finish_value(h, &walk, &v->infos[k]);
+	r->listed_next += !v->has_failed && r->listed_next < r->listed_count;
 	return idx == APUS_DP_NONE;
 }
 

@@ -187,6 +187,29 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 	return best;
 }
 
+/* Gives the reader's head a place: the highest stamp that its read or take may return. In the order by source, the
+ * stamps need not rise. */
+static void note_place(struct apus_dp_reader *r)
+{
+	uint64_t *place = &r->inbox.history.listed[r->listed_count];
+
+	*place = r->listed_count++ && place[-1] > head_of(r)->stamp ? place[-1] : head_of(r)->stamp;
+}
+
+void apus_dp_group_follow_list(struct apus_dp_reader *r, struct apus_dp_select *s)
+{
+	const struct apus_dp_select *listed = &r->config.subscriber->listed;
+
+	/* An application that selects in another way does not follow the list. */
+	if (s->instance != APUS_INSTANCE_NONE || s->next_instance || s->match ||
+	    (s->instance_states && s->instance_states != listed->instance_states) ||
+	    (s->sample_states && s->sample_states != listed->sample_states) ||
+	    (s->view_states && s->view_states != listed->view_states))
+		r->listed_count = 0;
+	if (r->listed_next < r->listed_count)
+		s->stamp_max = r->inbox.history.listed[r->listed_next];
+}
+
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_select *select,
 			    struct apus_mono now, void **users_out, uint32_t max)
 {
@@ -194,13 +217,17 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 	uint32_t count = 0;
 	struct apus_dp_reader *r;
 
+	g->listed = *select;
 	for (r = g->first; r; r = r->group_next) {
+		r->listed_count = r->listed_next = 0;
 		while (!apus_dp_reader_sweep(r, now))
 			continue;
 		r->group_head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);
 	}
 	while (count < max && (r = first_of(g))) {
 		users_out[count++] = r->config.user;
+		if (ordered && g->frozen)
+			note_place(r);
 		r->group_head = ordered ? apus_dp_history_peek(&r->inbox.history, select,
 							       r->group_head, now)
 					: APUS_DP_NONE;

@@ -22,7 +22,7 @@
 
 #include "base/clock.h"
 #include "dataplane/reader/order.h"
-#include "dataplane/rhc/history.h"
+#include "dataplane/rhc/walk.h"
 
 struct apus_dp_worker;
 struct apus_dp_reader;
@@ -36,6 +36,7 @@ struct apus_dp_subscriber {
 	uint64_t stamp;        /* of the latest sample of all its readers; starts at 1 */
 	uint64_t frozen;       /* entries above this stamp are not to be seen now; 0: all are */
 	struct apus_dp_reader *first; /* its readers, linked by group_next */
+	struct apus_dp_select listed; /* what the latest list has selected */
 	struct apus_dp_order_group order;
 };
 
@@ -57,6 +58,10 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *state, struct apus_mono 
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *subscriber,
 			    const struct apus_dp_select *select, struct apus_mono now,
 			    void **users_out, uint32_t max);
+/** Narrows the select of a read or take to the reader's next place in the list of an open access. A listed sample
+ *  may have been replaced or have expired. Its place then stays empty, because the reader's next sample would overtake
+ *  those of other readers. The caller advances `listed_next`, unless the read or take fails. */
+void apus_dp_group_follow_list(struct apus_dp_reader *reader, struct apus_dp_select *select);
 /** The frozen view has ended: what came meanwhile wakes whoever waits. */
 void apus_dp_group_thaw(struct apus_dp_subscriber *subscriber, struct apus_mono now);
 

@@ -89,6 +89,7 @@ static void complete_options(struct apus_dp_reader *r)
 	o->history.grows = r->config.grows & APUS_GROWS_SAMPLES;
 	if (r->config.subscriber) {
 		o->history.stamp = &r->config.subscriber->stamp;
+		o->history.is_listed = apus_dp_subscriber_is_ordered(r->config.subscriber);
 		if (o->coherent && r->config.subscriber->access_scope == APUS_SCOPE_GROUP)
 			o->group_end = apus_dp_group_end;
 	}

@@ -302,9 +302,10 @@ struct apus_dp_reader {
 	struct apus_dp_reader *ask_next;   /* in the worker's list */
 	struct apus_dp_reader *group_next; /* in its subscriber's list */
 	uint32_t group_head;               /* scratch of apus_dp_group_list() */
-	int event_fd;                      /* -1 until it is first needed */
-	bool has_new_filter;               /* while its snapshot is applied */
-	bool event_wanted;                 /* the application has the descriptor */
+	uint32_t listed_count, listed_next; /* its places in the subscriber's list; see group.h */
+	int event_fd;                       /* -1 until it is first needed */
+	bool has_new_filter;                /* while its snapshot is applied */
+	bool event_wanted;                  /* the application has the descriptor */
 
 	int last_refusal; /* enum apus_dp_refusal */
 	apus_instance last_refused;

@@ -39,9 +39,11 @@ static bool resize(struct apus_dp_history *h, uint32_t n, struct apus_shm_arena 
 	const uint32_t used = h->entries_used;
 	const struct apus_dp_array arrays[] = {
 		APUS_DP_ARRAY(h->entries, n, used), APUS_DP_ARRAY(h->extras, n, used),
-		APUS_DP_ARRAY(h->index.links, n, used), APUS_DP_ARRAY(h->index.class_of, n, used)};
+		APUS_DP_ARRAY(h->index.links, n, used), APUS_DP_ARRAY(h->index.class_of, n, used),
+		APUS_DP_ARRAY(h->listed, n, used)};
+	const size_t array_count = APUS_ARRAY_LENGTH(arrays) - !h->options.is_listed;
 
-	if (apus_dp_block_resize(&h->block, arrays, APUS_ARRAY_LENGTH(arrays), arena, budget) != 0)
+	if (apus_dp_block_resize(&h->block, arrays, array_count, arena, budget) != 0)
 		return false;
 	h->entry_count = n;
 	return true;

@@ -43,6 +43,7 @@ struct apus_dp_history_options {
 	bool by_instance; /* an access returns the samples of an instance together */
 	bool grows;       /* entries are allocated as they are needed, from instances.budget */
 	bool deadline_outlives_writers;
+	bool is_listed;       /* the history has the array `listed` */
 	uint32_t depth;       /* KEEP_LAST: 1 … max_samples_per_instance */
 	uint32_t max_samples; /* 1 … 2^24 */
 	uint32_t max_samples_per_instance;
@@ -112,6 +113,7 @@ struct apus_dp_history {
 	struct apus_dp_instances instances;
 	struct apus_dp_history_options options;
 	struct apus_dp_sample_extra *extras;
+	uint64_t *listed; /* room for a stamp per entry; see reader/group.h */
 	struct apus_dp_state_index index;
 	uint32_t unchecked;                 /* see check.c */
 	uint32_t entry_count, entries_used; /* entries from entries_used on are untouched */

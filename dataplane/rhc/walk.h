@@ -95,8 +95,13 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_next(struct apus_dp_history *h,
 	while ((idx = apus_dp_walk_step(h, w)) != APUS_DP_NONE) {
 		const struct apus_dp_sample *e = &h->entries[idx];
 
-		if (w->select && !apus_dp_select_wants(h, w->select, e))
+		if (w->select && !apus_dp_select_wants(h, w->select, e)) {
+			/* In the order of arrival, all further entries have higher stamps. */
+			if (w->select->stamp_max && e->stamp > w->select->stamp_max &&
+			    !h->options.by_instance && !h->options.by_source)
+				return APUS_DP_NONE;
 			continue;
+		}
 		if (APUS_LIKELY(w->now.ns < e->record.expires_at.ns))
 			break;
 		if (!w->take)

@@ -84,7 +84,8 @@ APUS_API int apus_subscriber_end_access(struct apus_subscriber *subscriber);
  * The readers that have samples as `select` asks for (masks only; NULL = any), up to `max` of them. Ordered
  * access at group scope: a reader stands in the list once a sample, in the order to take them, one
  * by one (a take or read gives one sample at a time then): by the count of their publisher, else as they
- * arrived. Otherwise each once.
+ * arrived. Between begin_access and end_access, the take of a sample that has been replaced or has expired
+ * since returns 0. Other subscribers list each reader once.
  * Returns the number, APUS_EINVAL, APUS_ECLOSED.
  */
 APUS_API int apus_subscriber_readers(struct apus_subscriber *subscriber,

@@ -26,6 +26,7 @@ struct setup {
 	uint32_t max_samples; /* of each reader */
 	uint32_t max_written; /* max_samples of each writer */
 	uint32_t batch_bytes; /* of the first writer */
+	uint32_t depth;       /* of the first reader; 0: it keeps all */
 	bool is_filtered, is_coherent;
 };
 
@@ -64,7 +65,8 @@ static void open_group(struct group *g, enum route route, struct setup setup)
 
 		apus_qos_reader_default(&qos);
 		qos.reliability = APUS_RELIABLE;
-		qos.history = APUS_KEEP_ALL;
+		qos.history = i == 0 && setup.depth ? APUS_KEEP_LAST : APUS_KEEP_ALL;
+		qos.depth = i == 0 && setup.depth ? setup.depth : qos.depth;
 		qos.max_samples = qos.max_samples_per_instance = setup.max_samples;
 		assert_int_equal(apus_reader_new(g->route.r, &o, &g->readers[i]), 0);
 	}
@@ -236,6 +238,88 @@ static void coherent_sets_pass_the_merge(void **state)
 	}
 }
 
+static void write_key(struct group *g, int writer, const char *key)
+{
+	struct apus_shape shape = {.x = ++g->written};
+
+	snprintf(shape.color, sizeof(shape.color), "%s", key);
+	assert_int_equal(apus_write(g->writers[writer], &shape), 0);
+}
+
+static void await_listed(struct group *g, struct apus_reader **list, int count)
+{
+	for (const int64_t end = route_now() + 60 * SEC;
+	     apus_subscriber_readers(g->subscriber, NULL, list, (uint32_t)count) < count;) {
+		assert_true(route_now() < end);
+		if (!route_poll(&g->route))
+			usleep(50);
+	}
+}
+
+/* Lists order 1, cancel 2 and order 3 in an open access. Then a new value replaces order 1. */
+static void list_and_replace(struct group *g, enum route route, struct apus_reader *list[3])
+{
+	open_group(g, route, (struct setup){.depth = 1});
+	write_key(g, 0, "RED");
+	write_key(g, 1, "RED");
+	write_key(g, 0, "BLUE");
+	await_listed(g, list, 3);
+	assert_int_equal(apus_subscriber_begin_access(g->subscriber), 0);
+	await_listed(g, list, 3);
+	write_key(g, 0, "RED");
+	for (const int64_t end = route_now() + 60 * SEC;
+	     apus_writer_wait_acked(g->writers[0], 0) != 0; route_poll(&g->route))
+		assert_true(route_now() < end);
+}
+
+enum call { TAKE_NEXT, TAKE_MANY, CALLS };
+
+/* The `x` of the reader's next sample, or 0. */
+static int32_t next_x(struct apus_reader *reader, enum call call, const struct apus_select *select)
+{
+	struct apus_shape shape = {0};
+
+	assert_in_range(call == TAKE_MANY ? apus_take_many(reader, &shape, NULL, 1)
+					  : apus_take_next(reader, &shape, NULL, select),
+			0, 1);
+	return shape.x;
+}
+
+static void a_replaced_sample_leaves_its_place_empty(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++)
+		for (enum call call = 0; call < CALLS; call++) {
+			struct apus_reader *list[3];
+			struct group g;
+
+			list_and_replace(&g, route, list);
+			assert_int_equal(next_x(list[0], call, NULL), 0);
+			assert_int_equal(next_x(list[1], call, NULL), 2);
+			assert_int_equal(next_x(list[2], call, NULL), 3);
+			assert_int_equal(apus_subscriber_end_access(g.subscriber), 0);
+			assert_int_equal(next_x(g.readers[0], call, NULL), 4);
+			route_close(&g.route);
+		}
+}
+
+static void only_takes_that_follow_the_list_keep_its_places(void **state)
+{
+	const struct apus_select alive = {.instance_states = APUS_STATE_ALIVE};
+	struct apus_reader *list[3];
+	struct group g;
+
+	(void)state;
+	list_and_replace(&g, ROUTE_SAME, list);
+	assert_int_equal(next_x(list[0], TAKE_NEXT, &alive), 3);
+	route_close(&g.route);
+
+	list_and_replace(&g, ROUTE_SAME, list);
+	assert_int_equal(apus_subscriber_end_access(g.subscriber), 0);
+	assert_int_equal(next_x(list[0], TAKE_NEXT, NULL), 3);
+	route_close(&g.route);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -246,6 +330,8 @@ int main(void)
 		cmocka_unit_test(a_full_writer_does_not_wait_for_a_suspended_one),
 		cmocka_unit_test(a_departed_writer_holds_nothing_up),
 		cmocka_unit_test(coherent_sets_pass_the_merge),
+		cmocka_unit_test(a_replaced_sample_leaves_its_place_empty),
+		cmocka_unit_test(only_takes_that_follow_the_list_keep_its_places),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -92,9 +92,7 @@ static void check_group_order(const struct item *writer, const struct item *read
 		      !has_whole_group(writer, reader),
 	      reader, "sample %jd of writer %d came after a later one of its publisher", index,
 	      writer->idx);
-	/* The listed sample may vanish before the take, which then gets a later one. */
-	if (!reader->depth && writer->lifespan == NEVER)
-		*latest = MAX(*latest, span->begin);
+	*latest = MAX(*latest, span->begin);
 }
 
 static void check_holes(const struct item *writer, const struct item *reader, int64_t index)
