@@ -156,16 +156,23 @@ void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)
 static void send_reached(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	uint32_t slot;
-	const apus_seq seq = apus_dp_writer_find_change(w, s->net.confirmed + 1, &slot);
+	const apus_seq next = apus_dp_writer_find_change(w, s->net.confirmed + 1, &slot);
+	apus_seq seq = next;
 	const struct apus_dp_marks *marks;
 
-	/* A repeat has the number of its original. */
-	if (seq > w->seq.sent || (slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].is_repeat))
+	/* A repeat has the number of its original, and may follow later samples
+	 * (ordered/added-keys-beside-backlog). */
+	while (seq <= w->seq.sent && slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].is_repeat)
+		seq = apus_dp_writer_find_change(w, seq + 1, &slot);
+	if (seq > w->seq.sent) {
+		if (seq != next && w->seq.sent == w->seq.handed)
+			send_progress(w, s, next - 1, progress_of(w));
 		return;
+	}
 	marks = slot == APUS_SHM_NO_SLOT ? &apus_dp_writer_marker(w, seq, seq)->marks
 					 : apus_dp_cache_marks(&w->cache.entries[slot]);
 	if (marks->group_seq)
-		send_progress(w, s, seq - 1, marks->group_seq - 1);
+		send_progress(w, s, next - 1, marks->group_seq - 1);
 }
 
 bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
