@@ -175,6 +175,17 @@ static void send_reached(struct apus_dp_writer *w, const struct apus_dp_writer_s
 		send_progress(w, s, next - 1, marks->group_seq - 1);
 }
 
+/* Lets the reader pass the changes that have left the history while its stream stood still, perhaps for another
+ * reader's backlog (ordered/expired-beside-backlog). The next HEARTBEAT includes them. */
+static void announce_gone(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+{
+	uint32_t slot;
+	const apus_seq last = apus_dp_writer_find_change(w, s->net.confirmed + 1, &slot) - 1;
+
+	if (last > apus_dp_writer_told(w, s))
+		s->cursor = last;
+}
+
 bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
 			  struct apus_mono now)
 {
@@ -184,8 +195,10 @@ bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *read
 		return false;
 	/* The reader may have lost a GAP, or the repair of a sample that it need not acknowledge. The writer
 	 * repeats those only after a new answer (ordered/unowed-repair). */
-	if (!s->net.awaited)
+	if (!s->net.awaited) {
+		announce_gone(w, s);
 		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+	}
 	send_reached(w, s);
 	send_progress(w, s, w->seq.handed, progress_of(w));
 	return true;
