@@ -153,37 +153,30 @@ void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)
 
 /* Tells the progress in front of the reader's next change. That change may wait behind the backlog of another
  * reader at the address, which in turn waits for this reader (ordered/joiner-beside-backlog, ordered/filtered-beside-backlog). */
-static void send_reached(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+static void send_reached(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			 struct apus_mono now)
 {
-	uint32_t slot;
-	const apus_seq next = apus_dp_writer_find_change(w, s->net.confirmed + 1, &slot);
-	apus_seq seq = next;
+	apus_seq seq = s->net.confirmed;
 	const struct apus_dp_marks *marks;
+	uint32_t slot;
 
-	/* A repeat has the number of its original, and may follow later samples
-	 * (ordered/added-keys-beside-backlog). */
-	while (seq <= w->seq.sent && slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].is_repeat)
+	/* A repeat has the number of its original, and may follow later samples. */
+	do
 		seq = apus_dp_writer_find_change(w, seq + 1, &slot);
-	if (seq > w->seq.sent) {
-		if (seq != next && w->seq.sent == w->seq.handed)
-			send_progress(w, s, next - 1, progress_of(w));
+	while (seq <= w->seq.sent && slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].is_repeat);
+	/* The reader must be able to request the repeats and the removed changes in between, although its stream
+	 * stands still (ordered/added-keys-beside-backlog, ordered/expired-beside-backlog). */
+	if (seq - 1 > apus_dp_writer_told(w, s))
+		s->cursor = seq - 1;
+	/* The reader may have lost a GAP, or the repair of a sample that it need not acknowledge. The writer
+	 * repeats those only after a new answer (ordered/unowed-repair). */
+	apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+	if (seq > w->seq.sent)
 		return;
-	}
 	marks = slot == APUS_SHM_NO_SLOT ? &apus_dp_writer_marker(w, seq, seq)->marks
 					 : apus_dp_cache_marks(&w->cache.entries[slot]);
 	if (marks->group_seq)
-		send_progress(w, s, next - 1, marks->group_seq - 1);
-}
-
-/* Lets the reader pass the changes that have left the history while its stream stood still, perhaps for another
- * reader's backlog (ordered/expired-beside-backlog). The next HEARTBEAT includes them. */
-static void announce_gone(const struct apus_dp_writer *w, struct apus_dp_writer_state *s)
-{
-	uint32_t slot;
-	const apus_seq last = apus_dp_writer_find_change(w, s->net.confirmed + 1, &slot) - 1;
-
-	if (last > apus_dp_writer_told(w, s))
-		s->cursor = last;
+		send_progress(w, s, seq - 1, marks->group_seq - 1);
 }
 
 bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
@@ -193,13 +186,8 @@ bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *read
 
 	if (!s || !w->order.is_listed || !s->match->wants_progress || !apus_dp_sends_acknacks(s))
 		return false;
-	/* The reader may have lost a GAP, or the repair of a sample that it need not acknowledge. The writer
-	 * repeats those only after a new answer (ordered/unowed-repair). */
-	if (!s->net.awaited) {
-		announce_gone(w, s);
-		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
-	}
-	send_reached(w, s);
+	if (!s->net.awaited)
+		send_reached(w, s, now);
 	send_progress(w, s, w->seq.handed, progress_of(w));
 	return true;
 }
