@@ -106,14 +106,6 @@ static unsigned find_rest(const struct apus_dp_writer *w, const struct flush *f,
 	return rest;
 }
 
-/* Sends the open datagrams. Only then can find_rest() see those that a full socket refuses. */
-static void hand_over(struct apus_dp_worker *worker, struct apus_mono now)
-{
-	apus_dp_worker_finish(worker, now);
-	if (worker->config.queue->ops->has_unsent)
-		apus_dp_queue_drain(worker->config.queue);
-}
-
 static bool is_worth_waiting(const struct apus_writer *w, unsigned rest, struct apus_mono now)
 {
 	return rest & REST_MOVES ||
@@ -143,7 +135,7 @@ static APUS_NOINLINE bool await_rest(struct apus_writer *w, const struct flush *
 			w->flush_paid_until.ns += SLOW_DIVISOR * (now.ns - began.ns);
 		if (w->dp->readers.shm_count)
 			apus_dp_writer_look_at_shm(w->dp, now);
-		hand_over(w->worker, now);
+		apus_dp_worker_hand_over(w->worker, now);
 		rest = find_rest(w->dp, f, now);
 	}
 	return !rest;
@@ -163,7 +155,7 @@ int apus_writer_flush(struct apus_writer *writer)
 	apus_dp_worker_take_data_turn(writer->worker);
 	f.began = apus_mono_now();
 	apus_dp_writer_release(writer->dp, f.began);
-	hand_over(writer->worker, f.began);
+	apus_dp_worker_hand_over(writer->worker, f.began);
 	f.last = writer->dp->seq.sent;
 	f.limit_ns = MIN(writer->max_blocking_ns, writer->worker->config.linger_ns);
 	f.patience_ns = MIN(f.limit_ns, PATIENCE_MAX_NS);

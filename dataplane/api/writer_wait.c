@@ -227,7 +227,7 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
  * full socket. Needs the worker lock. */
 static bool await_socket(struct apus_dp_wait *wait, struct apus_mono deadline)
 {
-	apus_dp_worker_finish(wait->worker, apus_mono_now());
+	apus_dp_worker_hand_over(wait->worker, apus_mono_now());
 	while (apus_dp_writer_awaits_socket(wait->writer)) {
 		if (check_wait(deadline) != 0)
 			return false;

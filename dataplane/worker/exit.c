@@ -172,6 +172,7 @@ static bool visit(struct apus_dp_worker *w, struct apus_mono start)
 	}
 	/* Only now can a full socket refuse what the writers have released. */
 	apus_dp_out_flush(&w->out);
+	apus_dp_worker_hand_over(w, now);
 	for (uint32_t i = 0; i < w->writers.count; i++)
 		is_refused |= apus_dp_writer_awaits_socket(w->writers.at[i].endpoint);
 	/* Other threads may keep the socket full, so this wait has a limit of its own. */

@@ -256,6 +256,13 @@ void apus_dp_worker_finish(struct apus_dp_worker *worker, struct apus_mono now)
 		apus_dp_pack_send(worker, now);
 }
 
+void apus_dp_worker_hand_over(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	apus_dp_worker_finish(worker, now);
+	if (worker->config.queue->ops->has_unsent)
+		apus_dp_queue_drain(worker->config.queue);
+}
+
 /* The control thread looks this often, and for so long after the last held sample. A longer watch would
  * cost more wake-ups than it saves (found/backstop in scenes.txt). */
 #define BACKSTOP_NS       APUS_NS_PER_MS

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "dataplane/api/entity.h"
+#include "dataplane/io/backlog.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <pthread.h>
@@ -68,15 +69,40 @@ static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 	return 0;
 }
 
+static struct apus_dp_tx late_tx;
+static bool has_late_tx;
+
+/* Like an SQPOLL thread, this sender accepts a datagram, and reports the full socket only when it is asked. */
+static int accept_first(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int count)
+{
+	static uint8_t bytes[2048];
+
+	if (late_tx.iov_count)
+		return refuse_all(q, tx, count);
+	late_tx = (struct apus_dp_tx){.to = tx->to, .iov_count = 1, .iov = {{bytes, 0}}};
+	for (int i = 0; i < tx->iov_count; late_tx.iov[0].iov_len += tx->iov[i++].iov_len)
+		memcpy(bytes + late_tx.iov[0].iov_len, tx->iov[i].iov_base, tx->iov[i].iov_len);
+	has_late_tx = true;
+	return count;
+}
+
+static bool refuse_late(struct apus_dp_queue *q)
+{
+	if (has_late_tx)
+		apus_dp_backlog_keep(q, &late_tx);
+	return has_late_tx = false;
+}
+
 /* The writer's socket is full from here on. Returns the queue's own operations. */
-static const struct apus_dp_queue_ops *fill_socket(struct apus_writer *writer)
+static const struct apus_dp_queue_ops *fill_socket(struct apus_writer *writer, bool is_late)
 {
 	static struct apus_dp_queue_ops full;
 	struct apus_dp_queue *queue = writer->worker->config.queue;
 	const struct apus_dp_queue_ops *real = queue->ops;
 
 	full = *real;
-	full.tx = refuse_all;
+	full.tx = is_late ? accept_first : refuse_all;
+	full.has_unsent = is_late ? refuse_late : NULL;
 	apus_dp_worker_take_turn(writer->worker);
 	queue->ops = &full;
 	apus_dp_worker_end_turn(writer->worker);
@@ -96,7 +122,7 @@ static void *empty_socket_soon(void *ops)
 
 static int write_behind_full_socket(const char *end)
 {
-	const struct apus_dp_queue_ops *real = fill_socket(own.writer);
+	const struct apus_dp_queue_ops *real = fill_socket(own.writer, strstr(end, "late"));
 	pthread_t thread;
 
 	if (pair_write(&own, 0) != 0 ||
@@ -106,6 +132,24 @@ static int write_behind_full_socket(const char *end)
 	if (!strstr(end, "deleted"))
 		return 0;
 	apus_writer_destroy(own.writer);
+	apus_log_flush_to_stderr();
+	_exit(0);
+}
+
+/* The first writer's sample has left long before another writer fills the socket. */
+static int delete_beside_full_socket(void)
+{
+	struct apus_writer *quiet = own.writer;
+
+	if (pair_write(&own, 0) != 0 || apus_writer_flush(quiet) != 0 ||
+	    pair_new_writer(&own, &own.writer) != 0 ||
+	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
+		return 1;
+	usleep(200000);
+	fill_socket(own.writer, false);
+	if (pair_write(&own, 1) != 0 || !own.writer->worker->config.queue->is_backlogged)
+		return 1;
+	apus_writer_destroy(quiet);
 	apus_log_flush_to_stderr();
 	_exit(0);
 }
@@ -136,6 +180,8 @@ static int run_job(char **argv)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
+	if (strstr(argv[4], "sibling"))
+		return delete_beside_full_socket();
 	if (strstr(argv[4], "best effort"))
 		return write_behind_full_socket(argv[4]);
 	if (strstr(argv[4], "congested"))
@@ -392,7 +438,7 @@ static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
 	assert_int_equal(pair_write(&p, 0), 0);
 	assert_int_equal(pair_take(&p).x, 0);
-	real = fill_socket(p.writer);
+	real = fill_socket(p.writer, false);
 	assert_int_equal(pair_write(&p, 1), 0);
 	assert_int_equal(apus_writer_flush(p.writer), 0);
 	apus_dp_worker_take_turn(p.writer->worker);
@@ -474,6 +520,20 @@ static void a_deletion_waits_for_a_full_socket_or_warns(void **state)
 			       "warning: writer \"Exit\" is deleted while best-effort"));
 }
 
+static void endings_wait_for_a_socket_that_refuses_late(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "inf", "best effort, late, brief", 1), "exits"));
+	assert_non_null(strstr(run("spawned", "100ms", "best effort, late, deleted", 0),
+			       "warning: writer \"Exit\" is deleted while best-effort"));
+}
+
+static void a_quiet_writer_is_deleted_beside_a_busy_one(void **state)
+{
+	(void)state;
+	assert_null(strstr(run("spawned", "500ms", "best effort, sibling, deleted", 1), "deleted"));
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -509,6 +569,8 @@ int main(int argc, char **argv)
 		cmocka_unit_test(exit_warns_of_best_effort_samples_behind_a_full_socket),
 		cmocka_unit_test(exit_waits_for_a_socket_that_refuses_its_last_batch),
 		cmocka_unit_test(a_deletion_waits_for_a_full_socket_or_warns),
+		cmocka_unit_test(endings_wait_for_a_socket_that_refuses_late),
+		cmocka_unit_test(a_quiet_writer_is_deleted_beside_a_busy_one),
 	};
 
 	return argc > 4 ? run_job(argv) : cmocka_run_group_tests(tests, NULL, NULL);
