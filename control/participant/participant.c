@@ -925,7 +925,8 @@ int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	if (idx >= participant->worker_count)
-		return APUS_EINVAL;
+		return apus_fail(APUS_EINVAL, "there is no worker %u; worker.count is %u", idx,
+				 participant->worker_count);
 	w = participant->workers[idx];
 	if (w->spawned)
 		return APUS_ENOTSUP;
@@ -955,7 +956,8 @@ int apus_worker_fd(struct apus_participant *participant, uint32_t idx)
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	if (idx >= participant->worker_count)
-		return APUS_EINVAL;
+		return apus_fail(APUS_EINVAL, "there is no worker %u; worker.count is %u", idx,
+				 participant->worker_count);
 	w = participant->workers[idx];
 	if (w->spawned)
 		return APUS_ENOTSUP;

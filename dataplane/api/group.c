@@ -36,7 +36,8 @@ int apus_subscriber_end_access(struct apus_subscriber *subscriber)
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(subscriber->worker);
 	if (g->access_depth == 0)
-		rc = APUS_EINVAL;
+		rc = apus_fail(APUS_EINVAL,
+			       "no access is open; call apus_subscriber_begin_access() first");
 	else if (--g->access_depth == 0)
 		apus_dp_group_thaw(g, apus_mono_now());
 	apus_dp_worker_end_turn(subscriber->worker);
@@ -53,7 +54,9 @@ int apus_subscriber_readers(struct apus_subscriber *subscriber, const struct apu
 		return apus_fail_argument();
 	if (select && (select->instance != APUS_INSTANCE_NONE || select->next_instance ||
 		       select->related_writer))
-		return APUS_EINVAL;
+		return apus_fail(
+			APUS_EINVAL,
+			"a subscriber selects only by states; leave the instance and the related writer out");
 	if (!apus_dp_alive(subscriber->fork_count))
 		return APUS_ECLOSED;
 	if (select) {

@@ -139,7 +139,7 @@ int apus_loan(struct apus_writer *writer, void **sample_out)
 	int rc;
 
 	if (!sample_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	if (!is_plain(writer))
@@ -233,7 +233,7 @@ int apus_discard_loan(struct apus_writer *writer, void *sample)
 	uint32_t slot;
 
 	if (!sample)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_writer_turn(writer);

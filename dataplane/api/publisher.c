@@ -29,6 +29,9 @@ int apus_publisher_end_coherent(struct apus_publisher *publisher)
 	rc = apus_dp_publisher_end(&publisher->dp, publisher->worker, apus_wall_now(),
 				   apus_mono_now());
 	apus_dp_worker_end_turn(publisher->worker);
+	if (rc == APUS_EINVAL)
+		return apus_fail(
+			rc, "no coherent set is open; call apus_publisher_begin_coherent() first");
 	return rc;
 }
 
@@ -59,5 +62,8 @@ int apus_publisher_resume(struct apus_publisher *publisher)
 	apus_dp_write_rings_flush(publisher->worker);
 	rc = apus_dp_publisher_resume(&publisher->dp, publisher->worker, apus_mono_now());
 	apus_dp_worker_end_turn(publisher->worker);
+	if (rc == APUS_EINVAL)
+		return apus_fail(
+			rc, "the publisher is not suspended; call apus_publisher_suspend() first");
 	return rc;
 }

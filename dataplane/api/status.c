@@ -241,7 +241,7 @@ int apus_writer_status_changes(struct apus_writer *writer, const struct apus_obs
 
 	CHECK(writer, observer);
 	if (mask & ~(uint32_t)APUS_STATUS_WRITER_MASK)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (mask == 0)
 		mask = APUS_STATUS_WRITER_MASK;
 	if (mask & APUS_STATUS_OFFERED_DEADLINE_MISSED) {
@@ -465,7 +465,7 @@ int apus_reader_status_changes(struct apus_reader *reader, const struct apus_obs
 
 	CHECK(reader, observer);
 	if (mask & ~(uint32_t)(APUS_STATUS_READER_MASK | APUS_STATUS_HISTORICAL_DATA))
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	if (mask == 0)
 		mask = APUS_STATUS_READER_MASK;
 	if (mask & APUS_STATUS_REQUESTED_DEADLINE_MISSED) {

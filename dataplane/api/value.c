@@ -204,7 +204,7 @@ int apus_take_next(struct apus_reader *reader, void *value_out, struct apus_samp
 	int n;
 
 	if (!value_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	n = apus_take(reader, &s, 1, select);
 	return n <= 0 ? n : copy_out(reader, &s, value_out, info_out);
 }
@@ -216,7 +216,7 @@ int apus_read_next(struct apus_reader *reader, void *value_out, struct apus_samp
 	int n;
 
 	if (!value_out)
-		return APUS_EINVAL;
+		return apus_fail_argument();
 	n = apus_read(reader, &s, 1, select);
 	return n <= 0 ? n : copy_out(reader, &s, value_out, info_out);
 }

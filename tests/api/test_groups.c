@@ -163,6 +163,11 @@ static void test_misuse(void **state)
 	assert_int_equal(apus_reader_create(p, &ro, &r), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, INT64_C(5000000000)), 0);
 	assert_int_equal(apus_subscriber_end_access(sub), APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "no access is open"));
+	assert_int_equal(
+		apus_subscriber_readers(sub, &(struct apus_select){.next_instance = true}, list, 1),
+		APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "only by states"));
 	assert_int_equal(apus_subscriber_readers(sub, NULL, list, 0), APUS_EINVAL);
 
 	assert_int_equal(apus_publisher_begin_coherent(pub), 0);
@@ -174,9 +179,11 @@ static void test_misuse(void **state)
 	assert_int_equal(apus_write(w, &v), 0);
 	assert_int_equal(apus_publisher_resume(pub), 0);
 	assert_int_equal(apus_publisher_resume(pub), APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "not suspended"));
 	assert_int_equal(take_all(p, r), 0);
 	assert_int_equal(apus_publisher_end_coherent(pub), 0);
 	assert_int_equal(apus_publisher_end_coherent(pub), APUS_EINVAL);
+	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "no coherent set"));
 	assert_int_equal(take_all(p, r), 2);
 
 	/* The writer goes in the middle of its set: none of it is shown, and the publisher goes on. */
