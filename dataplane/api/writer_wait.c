@@ -259,6 +259,9 @@ void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
 		apus_warn(
 			"writer \"%s\" is deleted while best-effort samples wait for a slow link; raise writer.linger, or write less",
 			w->topic);
+	/* The process may end with _exit() next. */
+	if (is_cut_short || !is_sent)
+		apus_log_flush_to_stderr();
 }
 
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline)

@@ -118,6 +118,10 @@ static void warn_of_rest(const struct apus_dp_writer *writer)
 		apus_warn_at_exit(
 			"writer \"%s\": the process exits with up to %lld unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
 			writer->topic, (long long)(writer->seq.at_exit - acked));
+	else if (writer->topic && count_unaccepted(writer))
+		apus_warn_at_exit(
+			"writer \"%s\": the process exits, and a reader on this host has not answered, so it may lose all samples; check that its process runs, or set shm = on",
+			writer->topic);
 	else if (writer->topic && apus_dp_writer_awaits_socket(writer))
 		apus_warn_at_exit(
 			"writer \"%s\": the process exits while best-effort samples wait for a slow link; raise writer.linger, or write less",

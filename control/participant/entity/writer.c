@@ -316,10 +316,12 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
-	if (apus_dp_dequeue_all(writer, *linger_until) != 0)
+	if (apus_dp_dequeue_all(writer, *linger_until) != 0) {
 		apus_warn(
 			"writer \"%s\" is deleted, and queued samples are lost; call apus_writer_wait_acked() first, or raise writer.linger",
 			writer->topic);
+		apus_log_flush_to_stderr();
+	}
 	apus_dp_write_ring_destroy(writer);
 	apus_ctl_durability_await(p, writer);
 	if (disposes_on_delete(writer))

@@ -18,6 +18,7 @@
  * trouble with the link, no reader stays idle for that peer.
  */
 #include "control/participant/shm/internal.h"
+#include "base/log.h"
 #include "base/shared/cancel.h"
 
 /* The longest wait for a publication that is put off. */
@@ -181,8 +182,15 @@ void apus_ctl_domain_shm_await(struct apus_writer *w)
 		pthread_mutex_lock(&p->lock);
 		due = acceptance_due(p->shm, w);
 		pthread_mutex_unlock(&p->lock);
-		if (!apus_mono_before(apus_mono_now(), due))
+		if (!due.ns)
 			return;
+		if (!apus_mono_before(apus_mono_now(), due)) {
+			apus_warn(
+				"writer \"%s\" is deleted, and a reader on this host has not answered, so it may lose all samples; check that its process runs, or set shm = on",
+				w->topic);
+			apus_log_flush_to_stderr();
+			return;
+		}
 		apus_dp_wait(&wait, due);
 	}
 }

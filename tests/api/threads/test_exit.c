@@ -132,7 +132,16 @@ static int write_behind_full_socket(const char *end)
 	if (!strstr(end, "deleted"))
 		return 0;
 	apus_writer_destroy(own.writer);
-	apus_log_flush_to_stderr();
+	_exit(0);
+}
+
+static int write_and_end(const char *end)
+{
+	if (raise(SIGSTOP) || pair_write(&own, 0))
+		return 1;
+	if (!strstr(end, "deleted"))
+		return 0;
+	apus_writer_destroy(own.writer);
 	_exit(0);
 }
 
@@ -150,7 +159,6 @@ static int delete_beside_full_socket(void)
 	if (pair_write(&own, 1) != 0 || !own.writer->worker->config.queue->is_backlogged)
 		return 1;
 	apus_writer_destroy(quiet);
-	apus_log_flush_to_stderr();
 	_exit(0);
 }
 
@@ -180,6 +188,8 @@ static int run_job(char **argv)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
+	if (strstr(argv[4], "idle, best effort"))
+		return write_and_end(argv[4]);
 	if (strstr(argv[4], "sibling"))
 		return delete_beside_full_socket();
 	if (strstr(argv[4], "best effort"))
@@ -534,6 +544,19 @@ static void a_quiet_writer_is_deleted_beside_a_busy_one(void **state)
 	assert_null(strstr(run("spawned", "500ms", "best effort, sibling, deleted", 1), "deleted"));
 }
 
+static void endings_warn_of_the_frozen_reader_of_an_idle_match(void **state)
+{
+	const char *const ends[] = {"idle, best effort", "idle, best effort, deleted"};
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		assert_non_null(strstr(run_flush("spawned", "inf", ends[i], STALL_TO_THE_END, 0),
+				       "a reader on this host has not answered"));
+		assert_null(
+			strstr(run_flush("spawned", "inf", ends[i], STALL_BRIEF, 1), "answered"));
+	}
+}
+
 static void exit_gives_up_and_warns(void **state)
 {
 	(void)state;
@@ -570,6 +593,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(exit_waits_for_a_socket_that_refuses_its_last_batch),
 		cmocka_unit_test(a_deletion_waits_for_a_full_socket_or_warns),
 		cmocka_unit_test(endings_wait_for_a_socket_that_refuses_late),
+		cmocka_unit_test(endings_warn_of_the_frozen_reader_of_an_idle_match),
 		cmocka_unit_test(a_quiet_writer_is_deleted_beside_a_busy_one),
 	};
 
