@@ -295,7 +295,10 @@ struct apus_mono apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq fir
 		apus_dp_window_believe(w, first, last);
 	else if (last + 1 < w->jump_end && (ask_at = deny(w, first, last, now)).ns)
 		return ask_at;
-	if (!w->heartbeat_seen || last + 1 < w->first)
+	/* A first HEARTBEAT so far beyond delivered samples is forged, and must not hide the true ones. */
+	if (!w->heartbeat_seen && w->delivered_end > 1 && first - w->delivered_end >= LOSS_MAX)
+		w->first = w->delivered_end;
+	else if (!w->heartbeat_seen || last + 1 < w->first)
 		w->first = first;
 	w->heartbeat_seen = true;
 	return ask_at;

@@ -598,6 +598,20 @@ static void data_denies_a_large_jump_that_has_cost_nothing(void **state)
 	assert_int_equal(w.next, 5000);
 }
 
+static void a_forged_first_heartbeat_costs_no_sample(void **state)
+{
+	const apus_seq far = INT64_C(1) << 40;
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	for (apus_seq seq = 1; seq <= 10; seq++)
+		deliver(&w, seq);
+	heartbeat(&w, far, far);
+	gap(&w, 2, 2 * far);
+	apus_dp_window_deny(&w, far);
+	assert_int_equal(w.next, 11);
+}
+
 /* Without a jump there is nothing to deny, however long the HEARTBEATs lag. */
 static void overtaken_heartbeats_deny_nothing(void **state)
 {
@@ -1200,6 +1214,7 @@ int main(void)
 		cmocka_unit_test(a_denied_jump_is_not_acknowledged),
 		cmocka_unit_test(forged_heartbeat_after_forged_data),
 		cmocka_unit_test(losses_count_again_after_a_forged_one),
+		cmocka_unit_test(a_forged_first_heartbeat_costs_no_sample),
 		cmocka_unit_test(numbers_done_with_are_wanted_once_more),
 		cmocka_unit_test(best_effort),
 		cmocka_unit_test(best_effort_gaps_before_samples),
