@@ -59,6 +59,9 @@ static void forget_local(struct apus_wire_endpoint_record *r)
 	r->locators.unicast.skipped_count = 0;
 	r->locators.multicast.skipped_count = 0;
 	memset(&r->types, 0, sizeof(r->types));
+	/* A GUID without a kind names no stream. */
+	if (!r->stream.bytes[15])
+		r->stream = (struct apus_guid){0};
 	r->qos.max_samples = 0;
 	r->qos.max_instances = 0;
 	r->qos.max_samples_per_instance = 0;
