@@ -5,7 +5,7 @@ if get_option('b_sanitize') != 'none' or meson.is_cross_build()
   subdir_done()
 endif
 public_headers = meson.project_source_root() / 'include'
-releases = ['0.1', '0.2', '0.3', '0.4', '0.5']
+releases = ['0.1', '0.2', '0.3', '0.4', '0.5', '0.6']
 foreach release : releases
   common = {'env': {'COMPAT_RELEASE': release}, 'timeout': 240}
   suite = ['compat'] + (release == releases[-1] ? [] : ['extended'])

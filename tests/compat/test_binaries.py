@@ -25,7 +25,9 @@ build = Path(built.stdout.strip())
 os.environ["LD_LIBRARY_PATH"] = str(library.parent)
 assert f"=> {library.parent}/libapus.so" in run("ldd", build / "tools/apus"), "the program loads its own library"
 print(run(RELEASE.parent / "test_commands.py", build / "tools/apus", build / "tools/shape_main/shape_main"))
-for name in {"0.1": [], "0.5": ["test_wrappers", "test_values"]}.get(VERSION, ["test_wrappers"]):
+cpp_tests = {"0.1": [], "0.5": ["test_wrappers", "test_values"],
+             "0.6": ["test_wrappers", "test_values", "test_porting"]}
+for name in cpp_tests.get(VERSION, ["test_wrappers"]):
     run(build / "tests/cpp" / name)
     run("g++", "-std=c++17", "-fsyntax-only", "-Wall", "-Werror", "-I", include, "-I", build.parent,
         "-I", build / f"tests/cpp/{name}.p", build.parent / f"tests/cpp/{name}.cc")

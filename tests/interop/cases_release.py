@@ -143,7 +143,7 @@ def stream(version, old_writes, sizes, depth, loss):
 PLACES = {"one-host": (False, False), "shm-on": (False, True), "two-hosts": (True, False)}
 STREAMS = {"load": ("64x16000", 4096, 0), "load-loss-1": ("64x16000", 4096, 1),
            "mixed-loss-10": ("64x1000,0-70000:3500,1000000x3,64x1000", 64, 10)}
-RELEASES = ("0.1", "0.2", "0.3", "0.4", "0.5")
+RELEASES = ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6")
 for release in RELEASES:
     for way, is_old in (("from", True), ("to", False)):
         for function, variants in ((live, PLACES), (stream, STREAMS)):
