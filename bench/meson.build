@@ -119,6 +119,23 @@ foreach name, parts : routes_kinds
     c_args: ['-DROUTES_PEER=peer_' + name] + parts[2], dependencies: [apus_dep, threads] + parts[1],
     include_directories: root)
 endforeach
+
+# A desk's feed: a program for each carrier.
+desk_carriers = {'hand': [['desk/hand.c', 'desk/flat.c'], []]}
+if have_idl
+  desk_carriers += {'apus': [['desk/apus.c', apus_idl.process('desk/types.idl')], []]}
+endif
+if 'aeron' in routes_kinds
+  desk_carriers += {'aeron': [['desk/aeron.c', 'desk/flat.c'], [bench_aeron]]}
+endif
+foreach name, parts : desk_carriers
+  desk = executable('routes_desk_' + name, 'desk/desk.c', parts[0], link_with: e2e_lib, include_directories: root,
+    dependencies: [apus_dep, cc.find_library('m', required: false)] + parts[1])
+  foreach route : name == 'aeron' ? [] : ['shm', 'udp']
+    test('bench_desk_@0@_@1@'.format(name, route), find_program('../scripts/lib/alone'), suite: 'bench', timeout: 90,
+      args: [desk, '--route', route, '--type', 'book', '--topics', '16', '--burst', '8', '--ms', '10'])
+  endforeach
+endforeach
 routes_programs += executable('empty_poll', 'micro/empty_poll.c', dependencies: apus_dep)
 routes_programs += executable('delay_line', 'routes/delay_line.c', link_with: e2e_lib, include_directories: root)
 

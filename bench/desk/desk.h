@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The feed of a trading desk: symbols by Zipf's law on several topics, in random bursts. One loop publishes it, and
+ * one loop in another process reads all its topics. A sample's delay runs from when it was due until that loop has it.
+ *
+ * desk.c plays the feed. Each program links it with one *carrier*, which defines the functions below.
+ */
+#ifndef APUS_BENCH_DESK_H
+#define APUS_BENCH_DESK_H
+
+#include "bench/common/common.h"
+
+#define DESK_SYMBOLS      8192
+#define DESK_SYMBOL_BYTES 16
+#define DESK_TOPICS_MAX   1024
+#define DESK_LEVELS_MAX   10 /* on each side of a book */
+#define DESK_SAMPLE_BYTES 1024
+#define DESK_TAKE_MAX     64
+
+enum desk_type { DESK_TICK, DESK_QUOTE, DESK_BOOK, DESK_PAGE };
+/** apus_take_many() without and with infos, apus_take_next(), and apus_take(). */
+enum desk_call { DESK_VALUES, DESK_INFOS, DESK_NEXT, DESK_LOANS };
+
+struct desk_options {
+	int type; /* enum desk_type */
+	int topic_count, rate, burst;
+	int is_udp;
+	/* Only Apus has the rest. */
+	int call;       /* enum desk_call */
+	int has_last;   /* the writers keep each symbol's last value for late readers */
+	int depth;      /* of the readers' KEEP_LAST; 0: KEEP_ALL */
+	int has_filter; /* which every sample passes */
+	int has_standby; /* each topic has a silent second writer, exclusive ownership and a deadline */
+	int has_waitset; /* the loop asks a waitset which readers have samples */
+	const char *settings[16];
+};
+
+/** How every sample begins. */
+struct desk_head {
+	uint64_t number;
+	int64_t due_ns;
+	double price;
+};
+
+/** One sample of the feed. */
+struct desk_event {
+	struct desk_head head;
+	const char *symbol; /* has DESK_SYMBOL_BYTES */
+	uint32_t topic, level_count;
+};
+
+extern struct desk_options desk;
+
+/* ---- desk.c, for the carriers ---- */
+
+/** The reading loop has a sample. */
+void desk_arrived(const struct desk_head *sample);
+
+/* ---- flat.c, for carriers of plain bytes. Both sides look a symbol up, as DDS finds an instance. ---- */
+
+/** Returns the message of an event, which is valid until the next call. */
+const void *flat_encode(const struct desk_event *event, uint32_t *bytes_out);
+/** Follows the sending of that message. */
+void flat_sent(void);
+/** Copies a message out of the carrier's memory, and calls desk_arrived(). */
+void flat_deliver(const void *message, size_t bytes);
+
+/* ---- the carrier ---- */
+
+const char *carrier_version(void);
+/** Runs before the reader's process is forked. */
+void carrier_prepare(void);
+/** Returns when all topics are matched. */
+void carrier_open(bool is_reader);
+void carrier_close(void);
+/** One iteration of the carrier's own work. */
+void carrier_poll(void);
+void carrier_write(const struct desk_event *event);
+/** Reads what each topic has. */
+void carrier_read(void);
+
+#endif
