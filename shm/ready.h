@@ -125,6 +125,14 @@ static inline uint64_t apus_shm_ready_take(apus_shm_word *word)
 	return apus_shm_exchange(word, 0, acquire);
 }
 
+/** Takes the request for the doorbell back. A bit that is set stays. */
+static inline void apus_shm_ready_wake(struct apus_shm_ready *ready)
+{
+	/* Relaxed, both: as in apus_shm_ready_doze(). */
+	if (apus_shm_load(&ready->summary, relaxed) == APUS_SHM_ASLEEP)
+		(void)apus_shm_replace(&ready->summary, APUS_SHM_ASLEEP, 0, relaxed);
+}
+
 /** Asks for the doorbell, until the summary is next taken. Returns false if a bit is set. */
 static inline bool apus_shm_ready_doze(struct apus_shm_ready *ready)
 {

@@ -71,8 +71,10 @@ static void set_qos(struct apus_qos *qos, int depth)
 static void add_writer(const char *topic, struct apus_writer **writer_out)
 {
 	struct apus_qos qos;
-	const struct apus_writer_options options = {
-		.size = sizeof(options), .topic = topic, .type = kinds[desk.type].type, .qos = &qos};
+	const struct apus_writer_options options = {.size = sizeof(options),
+						    .topic = topic,
+						    .type = kinds[desk.type].type,
+						    .qos = &qos};
 
 	apus_qos_writer_default(&qos);
 	set_qos(&qos, desk.has_last);
@@ -210,7 +212,8 @@ static void take(struct apus_reader *reader)
 		count = must(apus_take_many(reader, values, desk.call == DESK_INFOS ? infos : NULL,
 					    DESK_TAKE_MAX));
 	for (int i = 0; i < count; i++)
-		desk_arrived((const void *)(values + (size_t)i * kinds[desk.type].type->size_bytes));
+		desk_arrived(
+			(const void *)(values + (size_t)i * kinds[desk.type].type->size_bytes));
 }
 
 void carrier_read(void)

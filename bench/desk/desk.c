@@ -92,11 +92,11 @@ static void publish(void)
 		const size_t end = next + WRITES_MAX < plan_count ? next + WRITES_MAX : plan_count;
 
 		for (; next < end && plan[next].due_ns <= elapsed_ns; next++)
-			carrier_write(&(struct desk_event){
-				{next + 1, plan[next].due_ns, 1.5},
-				symbols[plan[next].symbol],
-				plan[next].symbol % (uint32_t)desk.topic_count,
-				plan[next].level_count});
+			carrier_write(
+				&(struct desk_event){{next + 1, plan[next].due_ns, 1.5},
+						     symbols[plan[next].symbol],
+						     plan[next].symbol % (uint32_t)desk.topic_count,
+						     plan[next].level_count});
 	}
 	while (!shared->has_read_all)
 		carrier_poll();

@@ -179,13 +179,14 @@ struct apus_ctl_config {
 	bool reader_has_ros_rules;
 	bool dispose_on_delete;
 	bool qos_overrides;
-	int64_t demote_ns;     /**< writer: a reader silent for so long is waited for no more */
-	int64_t linger_ns;     /**< writer: longest wait for acknowledgements at its deletion */
-	int64_t ack_delay_ns;  /**< reader: from a HEARTBEAT to the ACKNACK that answers it */
-	bool coalesce;         /**< writer: samples share datagrams under load */
-	bool worker_wakes;     /**< the worker thread wakes readers for a write */
-	bool batch_submessage; /**< BATCH is sent and announced */
-	int64_t nack_delay_ns; /**< accepted without effect */
+	int64_t demote_ns;    /**< writer: a reader silent for so long is waited for no more */
+	int64_t linger_ns;    /**< writer: longest wait for acknowledgements at its deletion */
+	int64_t ack_delay_ns; /**< reader: from a HEARTBEAT to the ACKNACK that answers it */
+	bool coalesce;        /**< writer: samples share datagrams under load */
+	int64_t wait_spin_ns;
+	bool worker_wakes;           /**< the worker thread wakes readers for a write */
+	bool batch_submessage;       /**< BATCH is sent and announced */
+	int64_t nack_delay_ns;       /**< accepted without effect */
 	int64_t nack_group_delay_ns; /**< the same, if longer, for readers sent to in a group */
 	uint32_t
 		nack_group_readers; /**< that ask for a sample before it goes to the group; 0: never */

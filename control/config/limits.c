@@ -369,6 +369,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 		"Least time before a writer repeats a repair that may still be in flight to a reader of "
 		"another vendor or an older release. 0 answers every request in full."),
 
+	DURATION(
+		"wait.spin", "30us", "0ns…1ms", 0, SEC / 1000, wait_spin_ns,
+		"How long a wait for samples polls shared memory before it sleeps, if its recent waits were "
+		"short. 0ns always sleeps."),
 	SWITCH("send.coalesce", "on", coalesce,
 	       "Let samples share datagrams while they are written faster than they can be sent one by one. "
 	       "off sends each write at once."),

@@ -158,6 +158,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.coalesces = !is_control && p->config.coalesce,
 		.batches = !is_control && p->config.batch_submessage,
 		.wakes_readers = p->config.worker_wakes,
+		.spin_ns = p->config.wait_spin_ns,
 		.backstop = p->control,
 		.nack_group_delay_ns = is_control ? 0 : p->config.nack_group_delay_ns,
 		.nack_group_readers = p->config.nack_group_readers,
@@ -933,8 +934,7 @@ int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
 	if (!apus_dp_worker_try_turn(w))
 		return APUS_EAGAIN;
 	now = apus_quick_mono(&w->clock);
-	work = apus_dp_worker_poll(w, now) + w->has_untold_work;
-	w->has_untold_work = false;
+	work = apus_dp_worker_poll_in_loop(w, now);
 	apus_dp_worker_note_poll(w);
 	if (w->write_rings && w->event_fd < 0 && apus_dp_write_rings_watch(w))
 		apus_dp_worker_wake(participant->control); /* it is the backstop */

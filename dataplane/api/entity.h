@@ -11,7 +11,7 @@
 #include <apus/status.h>
 
 #include "dataplane/reader/group.h"
-#include "dataplane/reader/reader.h"
+#include "dataplane/reader/take/take.h"
 #include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
@@ -118,7 +118,7 @@ struct apus_reader {
 	const struct apus_type *type;
 	/* The arena of apus_take_next() and its like. A declared one lies directly after this struct. */
 	uint8_t *values;
-	struct apus_wire_fixed fixed;     /* see struct apus_dp_values */
+	struct apus_wire_fixed fixed;     /* see struct apus_dp_take */
 	bool has_spare_arenas;            /* see value.c */
 	uint32_t small_values;            /* likewise */
 	struct apus_budget *value_budget; /* NULL unless the arena follows use */
@@ -148,39 +148,25 @@ struct apus_reader {
 
 /** Copies a lent sample into `value_out` as apus_take_next() does. Returns 0 or its error. */
 int apus_dp_decode_value(struct apus_reader *r, const struct apus_sample *s, void *value_out);
+/** apus_take_next() or apus_read_next(), by way of a loan. */
+int apus_dp_next_value(struct apus_reader *r, void *value_out, struct apus_sample_info *info_out,
+		       const struct apus_select *select, bool take);
 /** Frees the reader's arena if that follows use. */
 void apus_dp_free_values(struct apus_reader *r);
 
 /** A larger arena is freed when it has been too large for long. */
 #define APUS_DP_LARGE_ARENA_BYTES (1 << 20)
 
-/** A call of apus_take_many(). */
+/** A take of values. */
 struct apus_dp_value_take {
-	struct apus_dp_values values;
+	struct apus_dp_take take;
 	struct apus_reader *reader;
 };
 
 /* value.c has the slow parts of such a call. */
-bool apus_dp_extend_arena(struct apus_dp_values *values, uint32_t payload_bytes);
+bool apus_dp_extend_arena(struct apus_dp_take *take, uint32_t payload_bytes);
 void apus_dp_free_spare_arenas(struct apus_reader *r);
 void apus_dp_note_arena_use(struct apus_reader *r, uint32_t bytes);
-
-static APUS_ALWAYS_INLINE void apus_dp_begin_values(struct apus_reader *r, void *values,
-						    struct apus_sample_info *infos, uint32_t max,
-						    struct apus_dp_value_take *take_out)
-{
-	if (APUS_UNLIKELY(r->has_spare_arenas))
-		apus_dp_free_spare_arenas(r);
-	*take_out = (struct apus_dp_value_take){{.next = values,
-						 .max = max,
-						 .infos = infos,
-						 .type = r->type,
-						 .fixed = r->fixed,
-						 .arena = r->values,
-						 .arena_bytes = r->value_bytes,
-						 .extend = apus_dp_extend_arena},
-						r};
-}
 
 /** Every call that writes a change begins with this, without the worker lock: the
  *  first one gives the writer's idle matches their route. */
@@ -225,6 +211,7 @@ static inline bool apus_dp_reader_is_unused(const struct apus_reader *r)
 static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
 {
 	apus_dp_worker_take_data_turn(r->worker);
+	apus_dp_reader_fetch_left(r->dp);
 	if (APUS_LIKELY(!apus_dp_reader_is_unused(r)))
 		return;
 	/* Relaxed: the release in reader_used() publishes it. */
@@ -235,7 +222,7 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
 /** Reads the clock only if the time matters to an access. Under the worker lock. */
 static inline struct apus_mono apus_dp_access_time(const struct apus_dp_reader *r)
 {
-	if (apus_dp_history_is_timed(&r->inbox.history) || r->any_refused ||
+	if (apus_dp_history_is_timed(&r->inbox.history) || r->room.any_refused ||
 	    apus_dp_inbox_is_sweeping(&r->inbox) || r->inbox.peers.leased ||
 	    r->inbox.late.waiting_count)
 		return apus_quick_mono(&r->worker->clock);

@@ -279,6 +279,7 @@ struct apus_mono apus_dp_reader_lock_current(struct apus_reader *reader)
 {
 	for (struct apus_mono now;; apus_dp_worker_end_turn(reader->worker)) {
 		apus_dp_worker_take_turn(reader->worker);
+		apus_dp_reader_fetch_left(reader->dp);
 		now = apus_mono_now();
 		if (apus_dp_reader_sweep(reader->dp, now) &&
 		    apus_dp_deadlines_scan(&reader->dp->inbox.history.instances.deadlines, now))
@@ -382,8 +383,8 @@ int apus_reader_rejected_status(struct apus_reader *reader, struct apus_observer
 	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	*status_out = (struct apus_rejected_status){
 		.total = r->inbox.counters.rejected,
-		.last_reason = r->last_refusal,
-		.last = r->last_refused,
+		.last_reason = r->room.last_refusal,
+		.last = r->room.last_refused,
 	};
 	for (int i = 0; i < APUS_REJECTED_KINDS; i++)
 		status_out->by_reason[i] = apus_counter_get(&r->inbox.counters.refusals[i]);
@@ -401,7 +402,7 @@ int apus_reader_available_status(struct apus_reader *reader, struct apus_observe
 	apus_dp_reader_turn(reader);
 	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	total = reader->dp->inbox.counters.available;
-	news = reader->dp->news;
+	news = reader->dp->events.news;
 	apus_dp_worker_end_turn(reader->worker);
 	*status_out = (struct apus_available_status){
 		.total = total,
@@ -418,7 +419,7 @@ int apus_reader_sample_count(struct apus_reader *reader, uint32_t *loans_out)
 	CHECK(reader, loans_out);
 	h = &reader->dp->inbox.history;
 	apus_dp_reader_turn(reader);
-	apus_dp_reader_fetch(reader->dp);
+	apus_dp_reader_fetch(reader->dp, NULL);
 	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	count = h->sample_count + h->invalid_count + h->instances.event_count;
 	if (apus_dp_inbox_is_sweeping(&reader->dp->inbox))
@@ -453,7 +454,7 @@ void apus_dp_reader_totals(struct apus_reader *reader, uint32_t mask,
 	totals_out[APUS_DP_AT_LOST] = lost_total(r);
 	totals_out[APUS_DP_AT_REJECTED] = r->inbox.counters.rejected;
 	totals_out[APUS_DP_AT_AVAILABLE] = r->inbox.counters.available;
-	totals_out[APUS_DP_AT_NEWS] = r->news;
+	totals_out[APUS_DP_AT_NEWS] = r->events.news;
 	totals_out[APUS_DP_AT_HISTORICAL] = r->durable.completions;
 	apus_dp_worker_end_turn(reader->worker);
 }

@@ -86,18 +86,17 @@ void apus_dp_note_arena_use(struct apus_reader *r, uint32_t bytes)
 	r->has_spare_arenas |= r->small_values >= SMALL_VALUES;
 }
 
-bool apus_dp_extend_arena(struct apus_dp_values *values, uint32_t payload_bytes)
+bool apus_dp_extend_arena(struct apus_dp_take *take, uint32_t payload_bytes)
 {
-	struct apus_reader *r =
-		APUS_CONTAINER_OF(values, struct apus_dp_value_take, values)->reader;
+	struct apus_reader *r = APUS_CONTAINER_OF(take, struct apus_dp_value_take, take)->reader;
 	const uint64_t bytes = 2 * (uint64_t)r->value_bytes + FIRST_BYTES + payload_bytes;
 
 	if (!r->value_budget || bytes > INT_MAX ||
 	    bytes > apus_budget_left(r->value_budget->parent) || !add_block(r, bytes))
 		return false;
 	r->has_spare_arenas = true;
-	values->arena = r->values;
-	values->arena_bytes = r->value_bytes;
+	take->arena = r->values;
+	take->arena_bytes = r->value_bytes;
 	return true;
 }
 
@@ -186,39 +185,22 @@ int apus_dp_decode_value(struct apus_reader *r, const struct apus_sample *s, voi
 	return decode_with(r, s, value_out, apus_type_decode);
 }
 
-static int copy_out(struct apus_reader *r, struct apus_sample *s, void *value_out,
-		    struct apus_sample_info *info_out)
+int apus_dp_next_value(struct apus_reader *r, void *value_out, struct apus_sample_info *info_out,
+		       const struct apus_select *select, bool take)
 {
-	int rc = decode_with(r, s, value_out, apus_type_decode);
+	struct apus_sample s;
+	int rc;
 
+	if (!value_out)
+		return apus_fail_argument();
+	rc = (take ? apus_take : apus_read)(r, &s, 1, select);
+	if (rc <= 0)
+		return rc;
+	rc = decode_with(r, &s, value_out, apus_type_decode);
 	if (info_out)
-		*info_out = s->info;
-	apus_return(r, s, 1);
+		*info_out = s.info;
+	apus_return(r, &s, 1);
 	return rc < 0 ? rc : 1;
-}
-
-int apus_take_next(struct apus_reader *reader, void *value_out, struct apus_sample_info *info_out,
-		   const struct apus_select *select)
-{
-	struct apus_sample s;
-	int n;
-
-	if (!value_out)
-		return apus_fail_argument();
-	n = apus_take(reader, &s, 1, select);
-	return n <= 0 ? n : copy_out(reader, &s, value_out, info_out);
-}
-
-int apus_read_next(struct apus_reader *reader, void *value_out, struct apus_sample_info *info_out,
-		   const struct apus_select *select)
-{
-	struct apus_sample s;
-	int n;
-
-	if (!value_out)
-		return apus_fail_argument();
-	n = apus_read(reader, &s, 1, select);
-	return n <= 0 ? n : copy_out(reader, &s, value_out, info_out);
 }
 
 const void *apus_sample_image(const struct apus_reader *reader, const struct apus_sample *sample)

@@ -7,27 +7,15 @@
 /* A waiter that is awake needs no system call to learn what it receives itself. */
 static void on_awake(void *reader)
 {
-	((struct apus_dp_reader *)reader)->event_interest--;
+	((struct apus_dp_reader *)reader)->events.interest--;
 }
 
 /* Polls the reader's logs first, as a take does. Their samples then need no other thread. */
 static bool has_data(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	if (reader->inbox.history.first == APUS_DP_NONE)
-		apus_dp_reader_fetch(reader);
+		apus_dp_reader_fetch(reader, NULL);
 	return apus_dp_reader_available(reader, now);
-}
-
-/* No doorbell rings for a log that the worker's thread has left to the takes. */
-static void end_taking(struct apus_dp_reader *reader)
-{
-	const struct apus_dp_reader_state *s = reader->ring;
-
-	reader->has_taken = false;
-	reader->taken_at.ns = 0;
-	for (uint32_t left = reader->shm_count; left > 0; left--, s = s->shm->ring_next)
-		if (s->shm->is_left)
-			apus_dp_worker_wake(reader->worker);
 }
 
 static APUS_NOINLINE int sleep_for_data(struct apus_dp_reader *reader, struct apus_mono now,
@@ -37,8 +25,8 @@ static APUS_NOINLINE int sleep_for_data(struct apus_dp_reader *reader, struct ap
 
 	if (fd < 0)
 		return fd;
+	apus_dp_shm_end_taking(reader);
 	if (reader->worker->spawned) {
-		end_taking(reader);
 		apus_dp_worker_wait(reader->worker, fd, until, on_awake, reader);
 	} else {
 		apus_dp_sleeper_sleep(
@@ -65,34 +53,47 @@ static void sleep_cancellably(struct apus_dp_reader *reader, struct apus_mono no
 	pthread_cleanup_pop(false);
 }
 
+/* The reader has no data at `began`. Needs the worker lock. */
+static int await_data(struct apus_dp_reader *reader, struct apus_mono began, int64_t timeout_ns)
+{
+	const struct apus_mono deadline = apus_mono_add(began, timeout_ns);
+	struct apus_dp_worker *worker = reader->worker;
+	struct apus_mono now = began;
+	int rc = 0;
+
+	if (timeout_ns <= 0)
+		return APUS_ETIMEDOUT;
+	if (apus_dp_worker_thread)
+		return APUS_EDEADLK;
+	apus_dp_worker_spin_for(worker, &reader->events.spin, reader, NULL, deadline);
+	while (rc == 0 && !has_data(reader, now = apus_mono_now())) {
+		if (!apus_mono_before(now, deadline)) {
+			rc = APUS_ETIMEDOUT;
+		} else if (!apus_dp_worker_spin(worker)) {
+			sleep_cancellably(reader, now, deadline, &rc);
+		} else {
+			apus_dp_worker_end_turn(worker);
+			apus_dp_worker_take_turn(worker);
+		}
+	}
+	apus_dp_spin_end(&reader->events.spin, rc == 0, now.ns - began.ns);
+	return rc;
+}
+
 int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 {
-	struct apus_mono now = apus_mono_now(), deadline = apus_mono_add(now, timeout_ns);
-	struct apus_dp_worker *worker;
-	int rc = 0;
+	const struct apus_mono now = apus_mono_now();
+	int rc;
 
 	if (!reader)
 		return apus_fail_argument();
-	worker = reader->worker;
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	if (timeout_ns > 0)
 		pthread_testcancel(); /* a busy reader never sleeps */
 	apus_dp_reader_turn(reader);
-	while (rc == 0 && !has_data(reader->dp, now)) {
-		if (!apus_mono_before(now, deadline)) {
-			rc = APUS_ETIMEDOUT;
-		} else if (apus_dp_worker_thread) {
-			rc = APUS_EDEADLK;
-		} else if (!apus_dp_worker_spin(worker)) {
-			sleep_cancellably(reader->dp, now, deadline, &rc);
-		} else {
-			apus_dp_worker_end_turn(worker);
-			apus_dp_worker_take_turn(worker);
-		}
-		now = apus_mono_now();
-	}
-	apus_dp_worker_end_turn(worker);
+	rc = has_data(reader->dp, now) ? 0 : await_data(reader->dp, now, timeout_ns);
+	apus_dp_worker_end_turn(reader->worker);
 	return rc;
 }
 

@@ -66,6 +66,7 @@ struct apus_dp_worker_config {
 	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
 	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
 	int64_t linger_ns;       /* how long exit() waits for acknowledgements */
+	int64_t spin_ns;         /* how long a wait may poll before it sleeps; see spin.h */
 	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
 	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
@@ -154,6 +155,13 @@ struct apus_dp_open_batches {
 		stream_count; /* of these writers, plus one for each, which bounds the work of closing */
 };
 
+/** How the application polls a driven worker. */
+struct apus_dp_loop {
+	struct apus_mono polled_at;
+	uint32_t quick_polls; /* in a row, each within APUS_DP_PACK_NS of the one before */
+	bool has_written;     /* a write has left a batch open since the latest poll */
+};
+
 struct apus_dp_worker {
 	struct apus_dp_turn turn;
 	/* What each turn looks at when it begins and ends: one line, with the start of `config`. */
@@ -175,6 +183,7 @@ struct apus_dp_worker {
 	struct apus_dp_wheel wheel;
 	/* Of application threads that publish and take; under the turn. */
 	_Alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
+	struct apus_dp_loop loop;
 	struct apus_dp_pack pack;
 	struct apus_dp_paths *paths; /* flow/path.h */
 	struct apus_dp_out out;
@@ -198,7 +207,10 @@ struct apus_dp_worker {
 	/* Matches of readers through shared memory; see reader/shm/ready.c. */
 	uint32_t shm_index_count;
 	struct apus_dp_shm_in *shm_polled;
+	struct apus_dp_shm_in *shm_latest; /* that has had records last, or NULL */
 	uint64_t shm_round;
+	uint64_t shm_polls;             /* since the worker last prepared to sleep */
+	struct apus_mono shm_polled_at; /* the latest of them */
 	struct apus_dp_timer shm_timer;
 	struct apus_dp_writer *stalled;         /* writer/stall.h */
 	struct apus_dp_write_ring *write_rings; /* worker/write_ring.h */
@@ -279,6 +291,17 @@ struct apus_dp_worker {
 		struct apus_dp_shm_bitmap *bitmap;
 	} shm_index[APUS_DP_BITMAPS_MAX];
 };
+
+/** So many quick polls show an event loop. An application that polls until there is no work, and then sleeps, has fewer. */
+#define APUS_DP_LOOP_POLLS 4
+
+/** True if the application is about to poll the worker again. */
+static inline bool apus_dp_worker_is_looping(const struct apus_dp_worker *worker,
+					     struct apus_mono now)
+{
+	return worker->loop.quick_polls >= APUS_DP_LOOP_POLLS &&
+	       now.ns - worker->loop.polled_at.ns < APUS_DP_PACK_NS;
+}
 
 /** The list that has the readers' matches with a writer, among others. */
 static inline struct apus_dp_reader_state **

@@ -69,24 +69,6 @@ static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end,
 	return apus_shm_area_find(area, offset, bytes);
 }
 
-/* A core waits for about ten lines at a time. A further prefetch would stall the reader until one has come. */
-#define IN_FLIGHT_BYTES (10 * APUS_LINE_BYTES)
-
-void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *cell)
-{
-	/* Relaxed, both: they only choose the lines to prefetch. */
-	const uint32_t bytes = apus_dp_shm_warm_bytes(
-		(uint32_t)(apus_shm_load(&cell[APUS_SHM_DESC + 1], relaxed) >> 32));
-	const uint8_t *buffer =
-		find_buffer(end, apus_shm_load(&cell[APUS_SHM_HEAD_WORDS], relaxed), 0, bytes);
-
-	if (buffer)
-		apus_prefetch(buffer, bytes < IN_FLIGHT_BYTES ? bytes : IN_FLIGHT_BYTES);
-	/* The writer reads these lines when it collects its slots, and the reader is about to change them. */
-	apus_prefetch_owned(&end->page->seat.cursor, 1);
-	apus_prefetch_owned(end->page->pins, 1);
-}
-
 /* A reader keeps half of its quota in place. Of large samples it keeps 4 MiB, but at least four. */
 static uint32_t lend_max_for(uint32_t quota, uint32_t payload_bytes)
 {
@@ -97,14 +79,18 @@ static uint32_t lend_max_for(uint32_t quota, uint32_t payload_bytes)
 	return bytes / payload_bytes > least ? bytes / payload_bytes : least;
 }
 
-const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],
-				      uint32_t payload_bytes)
+const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, uint64_t offset,
+				      uint64_t grown_bytes, uint32_t payload_bytes)
 {
 	const uint8_t *buffer =
-		find_buffer(end, place[0], place[1], (size_t)APUS_DP_SLOT_PAYLOAD + payload_bytes);
+		find_buffer(end, offset, grown_bytes, (size_t)APUS_DP_SLOT_PAYLOAD + payload_bytes);
 
 	if (!buffer)
 		return NULL;
+	apus_prefetch(buffer, apus_dp_shm_warm_bytes(payload_bytes));
+	/* The writer reads these lines when it collects its slots, and the reader is about to change them. */
+	apus_prefetch_owned(&end->page->seat.cursor, 1);
+	apus_prefetch_owned(end->page->pins, 1);
 	end->lend_max = lend_max_for(end->quota, payload_bytes);
 	return buffer + APUS_DP_SLOT_PAYLOAD;
 }

@@ -137,14 +137,14 @@ struct apus_dp_shm_bitmap {
 /** The reader's end. What each record needs comes first. */
 struct apus_dp_shm_in {
 	struct apus_shm_log_reader log;
+	struct apus_dp_shm_in *next_of_reader; /* in a circular list */
+	bool is_stalled;                       /* the next record waits for room in the history */
+	uint32_t
+		listed_bytes_max; /* of a payload in a listing; 0: the next sample comes by itself */
+	uint32_t acknowledged;    /* the low bits of that ordinal */
 	struct apus_dp_shm_page *page;
-	apus_seq last; /* the last sequence number out of the log */
-	/* A sample takes the fast path if its body has fewer bytes. 0: the next sample may not. */
-	uint32_t fast_bytes;
-	uint32_t acknowledged;                  /* the low bits of that ordinal */
-	struct apus_mono drained_at;            /* when what waited was last admitted */
-	struct apus_dp_reader_state *ring_next; /* in the reader's circular list of logs */
-	bool is_stalled;                        /* the next record waits for room in the history */
+	apus_seq last;                /* the last sequence number out of the log */
+	struct apus_mono received_at; /* when the reader last passed records */
 	/* reader/shm/ready.c */
 	uint64_t polls_from; /* the ordinal from which the seat says that the reader polls */
 	struct apus_dp_reader_state *state;
@@ -153,7 +153,7 @@ struct apus_dp_shm_in {
 	uint64_t assertions;                   /* of the page's, those that have been acted on */
 	bool is_polled;                        /* it is in the worker's list */
 	bool is_unsure; /* the writer may have missed that the seat is armed */
-	bool is_left;   /* the worker's thread has left its records to the application's takes */
+	bool is_left;   /* the worker has left its records to the application's takes */
 	bool has_hole;  /* before the next sample */
 	bool ended;     /* the match has; under the worker lock */
 	struct apus_dp_slip slip;
@@ -204,12 +204,22 @@ static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)
 	return apus_shm_load(&end->page->keeps_all, relaxed) != 0;
 }
 
-/** Requests all that a record in a slot needs from the writer's core at once. The cell may be nonsense. */
-void apus_dp_shm_in_prefetch(struct apus_dp_shm_in *end, const apus_shm_word *cell);
-/** The payload that the two words of a cell name. Maps what the pool has grown
+/** The payload that the two words of a cell name, which it begins to fetch. Maps what the pool has grown
  *  by, and sets lend_max for samples of this size. Returns NULL for nonsense, or if mapping fails. */
-const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, const uint64_t place[2],
-				      uint32_t payload_bytes);
+const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, uint64_t offset,
+				      uint64_t grown_bytes, uint32_t payload_bytes);
+
+/** The same for a payload in its cell. Returns NULL if it does not fit there. */
+static inline const uint8_t *apus_dp_shm_in_long_body(const struct apus_dp_shm_in *end,
+						      const apus_shm_word *body, uint32_t bytes)
+{
+	if (bytes > apus_shm_inline_bytes(end->log.shape))
+		return NULL;
+	apus_prefetch(body + (size_t)2 * APUS_SHM_CELL_ALIGN - APUS_SHM_HEAD_WORDS,
+		      bytes + APUS_SHM_HEAD_WORDS * 8 - 2 * APUS_LINE_BYTES);
+	return (const uint8_t *)body;
+}
+
 /** A reliable match ends, and the reader has admitted what it could. Returns the samples that are in
  *  the log, or that still waited in the writer's history. */
 uint64_t apus_dp_shm_in_outstanding(const struct apus_dp_shm_in *end);
@@ -227,5 +237,7 @@ void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
 /** Before a worker sleeps: asks all writers to wake it. False: something has come; do not sleep. */
 bool apus_dp_shm_doze(struct apus_dp_worker *worker);
+/** Undoes that for a thread that polls for a while, and puts the log with the latest records into the polled list. */
+void apus_dp_shm_wake(struct apus_dp_worker *worker);
 
 #endif

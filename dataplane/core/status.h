@@ -65,7 +65,7 @@ struct apus_dp_peer {
 	bool converts : 1;   /* its samples are converted on arrival */
 	bool disposes : 1;   /* see struct apus_dp_writer_match */
 	bool is_durable : 1; /* see reader/durable/durable.h */
-	bool is_merged : 1;  /* see reader/order.h */
+	bool is_merged : 1;  /* see reader/order/order.h */
 	bool is_stored : 1;  /* its values outlive it; see rhc/last_value.c */
 	/* The rest belongs to dataplane/rhc. */
 	bool swept;                  /* its lapse has been carried to the instances */

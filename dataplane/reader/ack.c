@@ -50,7 +50,7 @@ static apus_seq fit_request(struct apus_dp_reader_state *s, struct apus_wire_seq
 	const int64_t count = (int64_t)apus_dp_reader_room_for(s, now) + 1 +
 			      (moved > 0 && apus_dp_reader_is_selective(s->reader) ? 2 * moved : 0);
 
-	s->reader->any_refused |= set->num_bits > count;
+	s->reader->room.any_refused |= set->num_bits > count;
 	for (int64_t i = count; i < set->num_bits; i++)
 		apus_wire_bit_clear(set->bitmap, (uint32_t)i);
 	return set->base + apus_seq_min(count, set->num_bits);
@@ -78,7 +78,7 @@ void apus_dp_reader_send_ack(struct apus_dp_reader_state *state, struct apus_mon
 		return;
 	}
 	/* Scene reader/full-tells-keep-last. */
-	state->net.tells_room |= r->any_refused && apus_dp_room_limits(state);
+	state->net.tells_room |= r->room.any_refused && apus_dp_room_limits(state);
 	if (state->net.reports.is_on) {
 		apus_dp_reader_report(state, &a, ranges, now);
 	} else if (state->net.assembly_count) {
@@ -118,7 +118,7 @@ void apus_dp_reader_ask(struct apus_dp_reader_state *s, struct apus_mono now, in
 {
 	struct apus_mono due = apus_mono_add(now, delay_ns);
 	/* Without a take since, a refused sample would be refused again. */
-	const bool is_full = s->reader->any_refused && s->net.window.refused;
+	const bool is_full = s->reader->room.any_refused && s->net.window.refused;
 	struct apus_mono spaced =
 		apus_mono_add(s->net.asked, is_full ? REFUSED_AGAIN_NS : ASK_AGAIN_NS);
 

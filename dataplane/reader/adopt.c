@@ -35,7 +35,7 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (s->net.ack_queued)
 		APUS_LIST_REMOVE(r->worker->ack_list, s, ack_next);
 	r->worker->other_matches--;
-	r->promised -= s->promised;
+	r->room.promised -= s->promised;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->net.timer);
 	APUS_LIST_REMOVE(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	if (!r->config.sink)
@@ -67,7 +67,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	 * (a_store_replaces_no_sample_of_another_vendor). */
 	s->replaces = m->depth && apus_wire_peer_is_apus(&m->peer);
 	s->net.timer.fn = apus_dp_reader_timer;
-	apus_dp_window_init(&s->net.window, &r->range_pool, s->reliable,
+	apus_dp_window_init(&s->net.window, &r->held.range_pool, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->net.tallies.matched = published;
 	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
@@ -196,7 +196,7 @@ static void adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
  * freed already. */
 static void adopt_group_filters(const struct apus_dp_reader *reader)
 {
-	for (struct apus_dp_reader *r = reader->config.subscriber->first; r; r = r->group_next) {
+	for (struct apus_dp_reader *r = reader->config.subscriber->first; r; r = r->group.next) {
 		/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
 		const struct apus_dp_reader_snapshot *snap = atomic_load(&r->port.snapshot);
 
@@ -245,9 +245,9 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	 * knew the match (a_new_local_writer_is_asked_for_its_history). The writers are asked when
 	 * all readers have applied their snapshots, because a writer visits other readers, too,
 	 * whose previous filters may be freed already. */
-	reader->any_refused |= has_new_local;
+	reader->room.any_refused |= has_new_local;
 	if (has_new_filter || has_new_local)
-		APUS_LIST_PUSH(reader->worker->ask_first, reader, ask_next);
+		APUS_LIST_PUSH(reader->worker->ask_first, reader, room.ask_next);
 }
 
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
@@ -257,7 +257,7 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 		end_match(s, now);
 	reader->match_count = 0;
 	if (reader->config.subscriber)
-		APUS_LIST_REMOVE(reader->config.subscriber->first, reader, group_next);
+		APUS_LIST_REMOVE(reader->config.subscriber->first, reader, group.next);
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
@@ -270,6 +270,6 @@ int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_read
 	reader->port.link.news = &worker->news_readers;
 	apus_dp_news_add(&reader->port.link);
 	if (reader->config.subscriber)
-		APUS_LIST_PUSH(reader->config.subscriber->first, reader, group_next);
+		APUS_LIST_PUSH(reader->config.subscriber->first, reader, group.next);
 	return 0;
 }

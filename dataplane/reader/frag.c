@@ -28,8 +28,8 @@ static void displace(struct apus_dp_assembly *a, const struct apus_dp_reader_sta
 	struct apus_dp_reader *r = s->reader;
 
 	if (apus_dp_assembly_is_stale(a, now))
-		r->patience_ns =
-			apus_seq_min(2 * r->patience_ns + APUS_DP_STALE_NS, PATIENCE_MAX_NS);
+		r->held.patience_ns =
+			apus_seq_min(2 * r->held.patience_ns + APUS_DP_STALE_NS, PATIENCE_MAX_NS);
 	/* No later sample may ever be complete, and show this loss. */
 	if (!a->state->reliable && (a->state != s || a->seq < seq)) {
 		apus_dp_window_give_up_below(&a->state->net.window, a->seq + 1);
@@ -151,9 +151,9 @@ static struct apus_dp_assembly *begin(struct apus_dp_reader_state *s,
 	apus_dp_reader_describe_frag(s, f, origin, &a->sample);
 	APUS_LIST_PUSH(*link_of(s, f->seq), a, next);
 	s->net.assembly_count++;
-	if (a >= r->assemblies + r->config.assembly_max) {
-		r->held_count++;
-		r->held_bytes += a->sample_bytes;
+	if (a >= r->held.assemblies + r->config.assembly_max) {
+		r->held.count++;
+		r->held.bytes += a->sample_bytes;
 	}
 	return a;
 }
@@ -232,7 +232,7 @@ static void complete(struct apus_dp_reader_state *s, struct apus_dp_assembly *a,
 	arrival->slot_ref = (uintptr_t)a->slot;
 	if (s->net.largest_bytes < a->sample_bytes)
 		s->net.largest_bytes = a->sample_bytes;
-	r->patience_ns -= r->patience_ns / 16;
+	r->held.patience_ns -= r->held.patience_ns / 16;
 	a->slot = NULL;
 	apus_dp_assembly_end(r, a);
 	apus_dp_reader_arrive(s, arrival, origin, now);

@@ -28,7 +28,7 @@ static struct apus_dp_reader_state *next_state(const struct apus_dp_reader_state
 {
 	const struct apus_dp_reader *r = s ? s->reader : of->reader->config.subscriber->first;
 
-	for (uint32_t slot = s ? s->slot + 1 : 0; r; r = r->group_next, slot = 0)
+	for (uint32_t slot = s ? s->slot + 1 : 0; r; r = r->group.next, slot = 0)
 		for (; r->inbox.sets && slot < r->states_used; slot++)
 			if (r->states[slot]->match_id && same_publisher(r->states[slot], of))
 				return r->states[slot];
@@ -147,8 +147,8 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 /* True if b's sample must be shown before a's: both of one publisher, which counted b first. */
 static bool precedes(const struct apus_dp_reader *of_b, const struct apus_dp_reader *of_a)
 {
-	const struct apus_dp_sample *a = &of_a->inbox.history.entries[of_a->group_head];
-	const struct apus_dp_sample *b = &of_b->inbox.history.entries[of_b->group_head];
+	const struct apus_dp_sample *a = &of_a->inbox.history.entries[of_a->group.head];
+	const struct apus_dp_sample *b = &of_b->inbox.history.entries[of_b->group.head];
 	const apus_seq seq = apus_dp_history_extra(&of_b->inbox.history, b)->marks.group_seq;
 
 	return b->record.publisher.value &&
@@ -159,7 +159,7 @@ static bool precedes(const struct apus_dp_reader *of_b, const struct apus_dp_rea
 
 static const struct apus_dp_sample *head_of(const struct apus_dp_reader *r)
 {
-	return r->group_head == APUS_DP_NONE ? NULL : &r->inbox.history.entries[r->group_head];
+	return r->group.head == APUS_DP_NONE ? NULL : &r->inbox.history.entries[r->group.head];
 }
 
 /* The reader whose next sample comes first: by group number within a publisher, else by arrival. A reliable
@@ -170,13 +170,13 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 	const struct apus_dp_sample *oldest = NULL;
 	struct apus_dp_reader *best = NULL;
 
-	for (struct apus_dp_reader *r = g->first; r; r = r->group_next) {
+	for (struct apus_dp_reader *r = g->first; r; r = r->group.next) {
 		const struct apus_dp_sample *e = head_of(r);
 		struct apus_dp_reader *first = r;
 
 		if (!e || (oldest && oldest->stamp < e->stamp))
 			continue;
-		for (struct apus_dp_reader *q = g->first; q; q = q->group_next)
+		for (struct apus_dp_reader *q = g->first; q; q = q->group.next)
 			if (head_of(q) && precedes(q, first))
 				first = q;
 		if (first == r || r->config.reliable) {
@@ -191,9 +191,10 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
  * stamps need not rise. */
 static void note_place(struct apus_dp_reader *r)
 {
-	uint64_t *place = &r->inbox.history.listed[r->listed_count];
+	uint64_t *place = &r->inbox.history.listed[r->group.listed_count];
 
-	*place = r->listed_count++ && place[-1] > head_of(r)->stamp ? place[-1] : head_of(r)->stamp;
+	*place = r->group.listed_count++ && place[-1] > head_of(r)->stamp ? place[-1]
+									  : head_of(r)->stamp;
 }
 
 void apus_dp_group_follow_list(struct apus_dp_reader *r, struct apus_dp_select *s)
@@ -205,9 +206,9 @@ void apus_dp_group_follow_list(struct apus_dp_reader *r, struct apus_dp_select *
 	    (s->instance_states && s->instance_states != listed->instance_states) ||
 	    (s->sample_states && s->sample_states != listed->sample_states) ||
 	    (s->view_states && s->view_states != listed->view_states))
-		r->listed_count = 0;
-	if (r->listed_next < r->listed_count)
-		s->stamp_max = r->inbox.history.listed[r->listed_next];
+		r->group.listed_count = 0;
+	if (r->group.listed_next < r->group.listed_count)
+		s->stamp_max = r->inbox.history.listed[r->group.listed_next];
 }
 
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_select *select,
@@ -218,18 +219,18 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 	struct apus_dp_reader *r;
 
 	g->listed = *select;
-	for (r = g->first; r; r = r->group_next) {
-		r->listed_count = r->listed_next = 0;
+	for (r = g->first; r; r = r->group.next) {
+		r->group.listed_count = r->group.listed_next = 0;
 		while (!apus_dp_reader_sweep(r, now))
 			continue;
-		r->group_head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);
+		r->group.head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);
 	}
 	while (count < max && (r = first_of(g))) {
 		users_out[count++] = r->config.user;
 		if (ordered && g->frozen)
 			note_place(r);
-		r->group_head = ordered ? apus_dp_history_peek(&r->inbox.history, select,
-							       r->group_head, now)
+		r->group.head = ordered ? apus_dp_history_peek(&r->inbox.history, select,
+							       r->group.head, now)
 					: APUS_DP_NONE;
 	}
 	return count;

@@ -21,7 +21,7 @@
 #include <apus/group.h>
 
 #include "base/clock.h"
-#include "dataplane/reader/order.h"
+#include "dataplane/reader/order/order.h"
 #include "dataplane/rhc/walk.h"
 
 struct apus_dp_worker;
@@ -35,7 +35,7 @@ struct apus_dp_subscriber {
 	uint32_t access_depth; /* begin_access calls not ended yet */
 	uint64_t stamp;        /* of the latest sample of all its readers; starts at 1 */
 	uint64_t frozen;       /* entries above this stamp are not to be seen now; 0: all are */
-	struct apus_dp_reader *first; /* its readers, linked by group_next */
+	struct apus_dp_reader *first; /* its readers, linked by group.next */
 	struct apus_dp_select listed; /* what the latest list has selected */
 	struct apus_dp_order_group order;
 };

@@ -14,6 +14,7 @@
 #define APUS_DP_GREET_FIRST_NS (100 * APUS_NS_PER_MS)
 #define APUS_DP_GREET_MAX_NS   (5 * APUS_NS_PER_SEC)
 #define APUS_DP_ACKNACK_BYTES  72
+#define APUS_DP_TAKING_NS      (100 * APUS_NS_PER_US)
 
 /** A hole that a DATA shows is requested after this time if no HEARTBEAT has come. Some writers
  *  heartbeat only every 3 s, and reordering closes most holes sooner. */
@@ -96,7 +97,7 @@ void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a);
 #define APUS_DP_STALE_NS (100 * APUS_NS_PER_MS)
 static inline bool apus_dp_assembly_is_stale(const struct apus_dp_assembly *a, struct apus_mono now)
 {
-	return now.ns - a->last.ns >= APUS_DP_STALE_NS + a->state->reader->patience_ns;
+	return now.ns - a->last.ns >= APUS_DP_STALE_NS + a->state->reader->held.patience_ns;
 }
 
 /** A place for a sample: a free one, one whose sample would give way, or NULL. */
@@ -136,24 +137,21 @@ void apus_dp_reader_keep_asking(struct apus_dp_reader_state *s, struct apus_mono
 /** Repeats a request. Its first call sends the first ACKNACK of a match. */
 void apus_dp_reader_timer(struct apus_dp_timer *timer, struct apus_mono now);
 
-/* ---- shm.c, ready.c ------------------------------------------------------------------------- */
+/* ---- shm/ ----------------------------------------------------------------------------------- */
 
 /** Gives a match another ring, or none. The reader first admits what is in the previous ring. */
 void apus_dp_shm_set_ring(struct apus_dp_reader_state *s, struct apus_dp_shm_in *shm,
 			  struct apus_mono now);
-/** Admits a burst from the ring of a match. Returns how many cells it has consumed. */
+/** Receives a run from the log of a match. Returns how many cells it has consumed. */
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 
-/** An application that has taken within this time will take again soon. */
-#define APUS_DP_TAKING_NS (100 * APUS_NS_PER_US)
+/** The application is about to sleep: the worker watches the reader's logs again. */
+void apus_dp_shm_end_taking(struct apus_dp_reader *r);
 
-/** A take reads no clock, so it counts from the next call. */
-static inline bool apus_dp_reader_keeps_taking(struct apus_dp_reader *r, struct apus_mono now)
+/** True if the application has taken so lately that it will take again soon. */
+static inline bool apus_dp_reader_keeps_taking(const struct apus_dp_reader *r, struct apus_mono now)
 {
-	if (r->has_taken)
-		r->taken_at = now;
-	r->has_taken = false;
-	return now.ns - r->taken_at.ns < APUS_DP_TAKING_NS;
+	return now.ns - r->logs.tried_at.ns < APUS_DP_TAKING_NS;
 }
 
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */

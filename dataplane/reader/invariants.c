@@ -59,10 +59,10 @@ static void check_totals(const struct apus_dp_reader *r)
 {
 	uint32_t held_count = 0, used_places = 0, assembly_count = 0;
 
-	for (uint32_t i = 0; i < r->assembly_capacity; i++) {
-		if (!r->assemblies[i].state)
+	for (uint32_t i = 0; i < r->held.assembly_capacity; i++) {
+		if (!r->held.assemblies[i].state)
 			continue;
-		check_assembly(&r->assemblies[i]);
+		check_assembly(&r->held.assemblies[i]);
 		used_places++;
 		held_count += i >= r->config.assembly_max;
 	}
@@ -71,8 +71,8 @@ static void check_totals(const struct apus_dp_reader *r)
 		assembly_count += s->net.assembly_count;
 	}
 	apus_invariant(assembly_count == used_places);
-	apus_invariant(held_count == r->held_count);
-	apus_invariant(held_count > 0 || r->held_bytes == 0);
+	apus_invariant(held_count == r->held.count);
+	apus_invariant(held_count > 0 || r->held.bytes == 0);
 }
 
 void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s)
@@ -81,6 +81,6 @@ void apus_dp_reader_check_invariants(const struct apus_dp_reader_state *s)
 	if (s->reader->match_count <= WALK_MAX)
 		check_totals(s->reader);
 	/* A reader that lacks a number and has room has a request queued or timed. */
-	apus_invariant(!apus_dp_window_has_missing(&s->net.window) || s->reader->any_refused ||
+	apus_invariant(!apus_dp_window_has_missing(&s->net.window) || s->reader->room.any_refused ||
 		       s->net.ack_queued || apus_dp_timer_armed(&s->net.timer));
 }

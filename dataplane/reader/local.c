@@ -26,7 +26,7 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 	apus_dp_batch_begin(reader, now);
 	is_refused = apus_dp_reader_receive(s, &run, &batch).has_refused;
 	if (is_refused)
-		reader->any_refused = true;
+		reader->room.any_refused = true;
 	else
 		s->refused = 0;
 	apus_dp_batch_end(reader, &batch);

@@ -12,7 +12,7 @@ APUS_NOINLINE void apus_dp_lookup_any_key(const struct apus_dp_reader *r, const 
 	const struct apus_dp_instances *t = &r->inbox.history.instances;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	const int bytes =
-		apus_wire_key_path_extract(&r->key_path, r->plan, payload, payload_bytes, key);
+		apus_wire_key_path_extract(&r->key_path, r->key_plan, payload, payload_bytes, key);
 	const struct apus_dp_key k =
 		apus_dp_key_for(&t->keys, key, bytes < 0 ? 0 : (uint32_t)bytes, false);
 	const uint32_t idx =
@@ -31,17 +31,14 @@ APUS_NOINLINE void apus_dp_lookup_run(const struct apus_dp_reader *r,
 				      const struct apus_wire_sample *samples, size_t count,
 				      uint64_t skipped, struct apus_dp_lookup *restrict out)
 {
-	const struct apus_dp_keytable *keys = &r->inbox.history.instances.keys;
-
 	for (struct apus_dp_lookup *l = out; l < out + count; l++, samples++, skipped >>= 1) {
 		if (APUS_UNLIKELY(skipped & 1))
 			*l = (struct apus_dp_lookup){.instance_idx = NONE};
-		else
-			apus_dp_lookup_key(r, samples->payload, samples->payload_bytes, l);
+		else if (!apus_dp_lookup_short_key(r, samples->payload, samples->payload_bytes, l))
+			apus_dp_lookup_any_key(r, samples->payload, samples->payload_bytes, l);
 	}
 	for (struct apus_dp_lookup *l = out; l < out + count; l++)
-		if (APUS_LIKELY(apus_dp_lookup_has_key(l)))
-			l->instance_idx = apus_dp_keytable_prefetch_line(keys, l->hash);
+		apus_dp_lookup_guess(&r->inbox.history.instances, l);
 }
 
 void apus_dp_lookup_prefetch_cold(const struct apus_dp_inbox *inbox,

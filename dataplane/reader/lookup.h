@@ -14,27 +14,27 @@ struct apus_dp_lookup {
 	uint32_t instance_idx; /* or APUS_DP_NONE */
 };
 
-/** The part of apus_dp_lookup_key() for a key that needs memory to extract. */
+/** Extracts the key of a sample, and begins to fetch its hash bucket. */
 void apus_dp_lookup_any_key(const struct apus_dp_reader *r, const uint8_t *payload,
 			    uint32_t payload_bytes, struct apus_dp_lookup *l);
 
-/** Extracts the key of a sample, and begins to fetch its hash bucket. */
-static APUS_ALWAYS_INLINE void apus_dp_lookup_key(const struct apus_dp_reader *r,
-						  const uint8_t *payload, uint32_t payload_bytes,
-						  struct apus_dp_lookup *l)
+/** The same for a key that needs no memory to extract; otherwise returns false. The payload may change meanwhile. */
+static APUS_ALWAYS_INLINE bool apus_dp_lookup_short_key(const struct apus_dp_reader *r,
+							const uint8_t *payload,
+							uint32_t payload_bytes,
+							struct apus_dp_lookup *l)
 {
 	const struct apus_dp_keytable *keys = &r->inbox.history.instances.keys;
 	struct apus_key_words words;
 	const int bytes = apus_wire_key_path_short(&r->key_path, payload, payload_bytes, &words);
 
-	if (APUS_UNLIKELY(bytes <= 0 || bytes > APUS_SHORT_KEY_BYTES)) {
-		apus_dp_lookup_any_key(r, payload, payload_bytes, l);
-		return;
-	}
+	if (APUS_UNLIKELY(bytes <= 0 || bytes > APUS_SHORT_KEY_BYTES))
+		return false;
 	l->key_words = words;
 	l->key_bytes = (uint32_t)bytes;
 	l->hash = apus_key_hash(NULL, (size_t)bytes, words, keys->seed);
 	apus_dp_keytable_prefetch(keys, l->hash);
+	return true;
 }
 
 /** Looks the samples up, and begins to fetch their instances. `skipped` has a bit for each that needs none. */
@@ -50,6 +50,14 @@ static inline bool apus_dp_lookup_has_key(const struct apus_dp_lookup *l)
 	return l->key_bytes - 1 < APUS_SHORT_KEY_BYTES;
 }
 
+/** Reads the hash bucket of a key that has been extracted, and begins to fetch its probable instance. */
+static APUS_ALWAYS_INLINE void apus_dp_lookup_guess(const struct apus_dp_instances *t,
+						    struct apus_dp_lookup *l)
+{
+	if (APUS_LIKELY(apus_dp_lookup_has_key(l)))
+		l->instance_idx = apus_dp_keytable_prefetch_line(&t->keys, l->hash);
+}
+
 /** The instance of a sample. NULL if the lookup has not found it, although it may exist by now. */
 static APUS_ALWAYS_INLINE struct apus_dp_instance *
 apus_dp_lookup_instance(const struct apus_dp_instances *t, const struct apus_dp_lookup *l)
@@ -59,19 +67,6 @@ apus_dp_lookup_instance(const struct apus_dp_instances *t, const struct apus_dp_
 						l->key_words, l->key_bytes)))
 		return NULL;
 	return &t->items[l->instance_idx];
-}
-
-/** All stages for a lone sample. */
-static APUS_ALWAYS_INLINE struct apus_dp_instance *
-apus_dp_lookup_one(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t payload_bytes)
-{
-	const struct apus_dp_instances *t = &r->inbox.history.instances;
-	struct apus_dp_lookup l;
-
-	apus_dp_lookup_key(r, payload, payload_bytes, &l);
-	if (APUS_LIKELY(apus_dp_lookup_has_key(&l)))
-		l.instance_idx = apus_dp_keytable_prefetch_line(&t->keys, l.hash);
-	return apus_dp_lookup_instance(t, &l);
 }
 
 #endif

@@ -94,7 +94,7 @@ static void complete_options(struct apus_dp_reader *r)
 			o->group_end = apus_dp_group_end;
 	}
 	t->budget = history_budget(r);
-	t->key_bytes_max = r->plan->max_bytes;
+	t->key_bytes_max = r->key_plan->max_bytes;
 	t->match_count_max = r->match_capacity;
 	t->grows = r->config.grows & APUS_GROWS_INSTANCES && t->key_bytes_max;
 	if (t->key_bytes_max == 0) {
@@ -104,8 +104,9 @@ static void complete_options(struct apus_dp_reader *r)
 	t->key_hash = hash_key;
 	/* A hash in clear gives its key back, and needs no table. */
 	for (int d = 0; d < APUS_WIRE_DIALECTS; d++)
-		t->hash_forms |= (uint8_t)(r->plan->hashes[d].md5 << r->plan->hashes[d].same_as);
-	t->key_hash_context = r->plan;
+		t->hash_forms |=
+			(uint8_t)(r->key_plan->hashes[d].md5 << r->key_plan->hashes[d].same_as);
+	t->key_hash_context = r->key_plan;
 }
 
 static struct apus_dp_free_list lay_out_list(const struct apus_dp_reader *r, void *base, size_t *at,
@@ -132,16 +133,18 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 	r->matches = apus_shm_reserve_part(base, &at, n, sizeof(void *));
 	r->state_pool = lay_out_list(r, base, &at, n, sizeof(struct apus_dp_reader_state));
 	r->state_pool.chunk_bytes = sizeof(void *) + r->state_pool.item_bytes;
-	r->loans = apus_shm_reserve_part(base, &at, r->loan_capacity, sizeof(*r->loans));
-	r->assembly_capacity = r->config.assembly_max;
+	r->loans.items =
+		apus_shm_reserve_part(base, &at, r->loans.capacity, sizeof(*r->loans.items));
+	r->held.assembly_capacity = r->config.assembly_max;
 	if (r->config.assembly_max > 1)
-		r->assembly_capacity += (uint32_t)apus_seq_min(r->config.held_max, MORE_PLACES);
-	r->assemblies =
-		apus_shm_reserve_part(base, &at, r->assembly_capacity, sizeof(*r->assemblies));
-	r->range_pool.ranges = lay_out_list(r, base, &at, r->config.held_max + SPARE_RANGES * n,
-					    sizeof(struct apus_dp_range));
-	r->range_pool.drop = apus_dp_reader_drop_held;
-	r->held_pool = lay_out_list(r, base, &at, r->config.held_max, sizeof(struct apus_dp_held));
+		r->held.assembly_capacity +=
+			(uint32_t)apus_seq_min(r->config.held_max, MORE_PLACES);
+	r->held.assemblies = apus_shm_reserve_part(base, &at, r->held.assembly_capacity,
+						   sizeof(*r->held.assemblies));
+	r->held.range_pool.ranges = lay_out_list(
+		r, base, &at, r->config.held_max + SPARE_RANGES * n, sizeof(struct apus_dp_range));
+	r->held.range_pool.drop = apus_dp_reader_drop_held;
+	r->held.pool = lay_out_list(r, base, &at, r->config.held_max, sizeof(struct apus_dp_held));
 	*bytes_out = at;
 	return inbox;
 }
@@ -197,6 +200,21 @@ static int init_pool(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 	return rc;
 }
 
+void apus_dp_reader_replan(struct apus_dp_reader *r)
+{
+	const struct apus_dp_inbox_options *o = &r->inbox.options;
+	const bool has_separation = o->separation_ns > 0;
+
+	r->plan = (struct apus_dp_read_plan){
+		.may_bypass = o->history.by_instance &&
+			      !apus_dp_subscriber_is_ordered(r->config.subscriber),
+		.may_gather = !o->coherent,
+		.may_leave = !has_separation && !r->config.subscriber,
+		.needs_walk = o->history.by_source || r->config.subscriber,
+		.is_queue = o->history.keep_all && r->key_plan->max_bytes == 0 && !has_separation};
+	apus_dp_inbox_plan(&r->inbox);
+}
+
 int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 			const struct apus_dp_reader_config *config,
 			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena)
@@ -207,24 +225,24 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->worker = worker;
 	r->config = *config;
 	r->eid = apus_guid_eid(&config->guid);
-	r->plan = plan;
+	r->key_plan = plan;
 	r->alarm.fn = apus_dp_reader_alarm;
 	r->sweep_timer.fn = sweep;
-	r->event_fd = -1;
-	r->loan_free = APUS_DP_NONE;
+	r->events.fd = -1;
+	r->loans.free = APUS_DP_NONE;
 	if (config->match_max == 0 || config->payload_bytes_max < 4)
 		return APUS_EINVAL;
 	r->match_capacity = first_count(r, APUS_GROWS_MATCHES, FIRST_MATCHES, config->match_max);
 	if (!config->sink) {
 		complete_options(r);
 		apus_wire_key_path_init(&r->key_path, plan);
-		r->is_queue =
-			h->keep_all && plan->max_bytes == 0 && config->inbox.separation_ns <= 0;
-		r->loan_capacity = first_count(r, APUS_GROWS_SAMPLES, FIRST_LOANS, h->max_loans);
-		while (r->loan_mask + 1 < h->max_loans && r->loan_mask < UINT32_MAX / 2)
-			r->loan_mask = 2 * r->loan_mask + 1;
+		r->loans.capacity = first_count(r, APUS_GROWS_SAMPLES, FIRST_LOANS, h->max_loans);
+		while (r->loans.mask + 1 < h->max_loans && r->loans.mask < UINT32_MAX / 2)
+			r->loans.mask = 2 * r->loans.mask + 1;
 	}
 	rc = init_tables(r, arena);
+	if (rc == 0 && !config->sink && (!arena || arena->base))
+		apus_dp_reader_replan(r);
 	/* A pass that only counts bytes must not allocate. */
 	if (rc == 0 && (!arena || arena->base))
 		rc = apus_dp_latest_init(r);
@@ -235,24 +253,24 @@ void apus_dp_reader_destroy(struct apus_dp_reader *r)
 {
 	if (!r)
 		return;
-	for (uint32_t idx = 0; idx < r->loans_used; idx++)
-		if (r->loans[idx].next_free == APUS_DP_LOAN_OUT)
+	for (uint32_t idx = 0; idx < r->loans.used; idx++)
+		if (r->loans.items[idx].next_free == APUS_DP_LOAN_OUT)
 			apus_dp_loan_close(r, idx);
 	if (r->inbox.history.entries)
 		apus_dp_inbox_fini(&r->inbox);
 	apus_dp_block_fini(&r->match_block, r->worker->config.budget);
-	apus_dp_block_fini(&r->loan_block, r->worker->config.budget);
+	apus_dp_block_fini(&r->loans.block, r->worker->config.budget);
 	apus_dp_latest_fini(r);
 	apus_dp_resume_free(r->durable.resume);
 	apus_dp_resume_free(r->durable.catchup.seen);
 	apus_dp_pool_fini(&r->pool);
 	apus_shm_unreserve(&r->memory);
-	if (r->event_fd >= 0)
-		close(r->event_fd);
+	if (r->events.fd >= 0)
+		close(r->events.fd);
 	apus_dp_free_list_fini(&r->state_pool);
-	apus_dp_free_list_fini(&r->held_pool);
-	apus_dp_free_list_fini(&r->range_pool.ranges);
-	apus_dp_keyplan_release(r->plan);
+	apus_dp_free_list_fini(&r->held.pool);
+	apus_dp_free_list_fini(&r->held.range_pool.ranges);
+	apus_dp_keyplan_release(r->key_plan);
 	free(r);
 }
 

@@ -3,9 +3,9 @@
  * A reader: the RTPS protocol for each matched writer (RTPS 2.5 §8.4.10, §8.4.12), in front of a
  * history (dataplane/rhc).
  *
- *     network.c (frag.c, hold.c)  \
- *     shm/                         >  run.h  ->  history  ->  access.c
- *     local.c                     /
+ *     net/ (ack.c, frag.c)  \
+ *     shm/                   >  run.h  ->  history  ->  take/
+ *     local.c               /
  *
  * A payload is copied once, into a slot (slot.h), or stays in its writer's shared memory. A reader
  * with a sink has no history: it hands each change to the sink, in order and at once.
@@ -20,12 +20,12 @@
 #include "dataplane/flow/flights.h"
 #include "dataplane/core/alarm.h"
 #include "dataplane/memory/pool.h"
+#include "dataplane/core/spin.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/reader/durable/state.h"
-#include "dataplane/reader/loss.h"
-#include "dataplane/reader/order.h"
+#include "dataplane/reader/net/loss.h"
+#include "dataplane/reader/order/order.h"
 #include "dataplane/reader/window/window.h"
-#include "dataplane/reader/values.h"
 #include "dataplane/rhc/admit.h"
 #include "dataplane/snapshot/snapshot.h"
 #include "wire/cdr/key_path.h"
@@ -217,7 +217,7 @@ struct apus_dp_reader_state {
 	apus_seq group_passed;         /* it has ended, or has no part in, group sets up to here */
 	apus_seq group_broken;         /* the latest group set that is broken */
 
-	/* A full history shares its room among the writers; access.c. */
+	/* A full history shares its room among the writers; room.c. */
 	int64_t promised;      /* places that are kept for this writer… */
 	apus_seq promised_end; /* …until its window has come so far */
 
@@ -239,30 +239,89 @@ struct apus_dp_loan {
 	struct apus_dp_slot *slot; /* held by the loan; NULL: no payload */
 };
 
+/** What the reader's QoS allows. Only apus_dp_reader_replan() assigns it. Each match has its steps (rhc/admit.h). */
+struct apus_dp_read_plan {
+	bool may_bypass; /* routine samples may take the direct path (take/take.h) */
+	bool may_gather; /* a log's records may form runs; otherwise its cursor follows each sample */
+	bool may_leave; /* a poll may leave a log to the takes, since admission does not depend on its time */
+	bool needs_walk; /* the history's order of arrival is not that of a take */
+	bool is_queue;   /* keyless KEEP_ALL: a backlog may as well wait in its log */
+};
+
+/** The matches in shared memory; take/logs.c and shm/ready.c. */
+struct apus_dp_reader_logs {
+	struct apus_dp_shm_in *next; /* of a circular list, the one that a take polls first */
+	uint32_t count;
+	struct apus_mono tried_at; /* the latest take was not earlier; 0: the application waits */
+};
+
+/** What the application and the history hold; slot.h. */
+struct apus_dp_reader_loans {
+	struct apus_dp_loan *items;
+	uint32_t free, mask; /* the first free loan; the index bits of a token */
+	uint32_t used, capacity;
+	bool has_orphans; /* loans hold memory of a writer that has left */
+	uint32_t borrowed_count;
+	struct apus_dp_slot *borrowed; /* list of the payloads in writers' memory */
+	struct apus_dp_block block;
+};
+
+/** Flow control; room.c. A route sets any_refused, and apus_dp_reader_ask_again() clears it. */
+struct apus_dp_reader_room {
+	bool any_refused; /* a sample waits for room, and is requested again after a take */
+	bool shm_spared;  /* logs wait until there is room for several samples */
+	int64_t promised; /* to all writers together… */
+	struct apus_mono promised_until; /* …and when that lapses */
+	uint32_t turn, dealt;            /* the match that gets room first, and what it has got */
+	struct apus_dp_reader *ask_next; /* in the worker's list */
+	int last_refusal;                /* enum apus_dp_refusal */
+	apus_instance last_refused;
+};
+
+/** What the reader has told those who wait; status.c. */
+struct apus_dp_reader_events {
+	bool is_raised;                   /* `fd` is readable */
+	bool is_wanted;                   /* the application has `fd` */
+	int fd;                           /* an eventfd; -1 until it is first needed */
+	uint32_t interest;                /* `fd` is written only while this is above 0 */
+	uint64_t news;                    /* how often something has become readable */
+	uint64_t flips_told, lapsed_told; /* of inbox.peers.flips and inbox.lapsed */
+	struct apus_dp_spin spin;         /* of apus_reader_wait() */
+};
+
+/** Samples from the network that wait for fragments or for earlier samples; net/. */
+struct apus_dp_reader_held {
+	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
+	uint32_t assembly_capacity;
+	uint32_t count;
+	uint64_t bytes;
+	int64_t patience_ns; /* with an assembly that gets no fragments */
+	struct apus_dp_range_pool range_pool;
+	struct apus_dp_free_list pool;
+};
+
+/** The reader's place in its subscriber; group.h. */
+struct apus_dp_reader_group {
+	struct apus_dp_reader *next;
+	uint32_t head;                      /* scratch of apus_dp_group_list() */
+	uint32_t listed_count, listed_next; /* its places in the subscriber's list */
+};
+
+/** What an empty take reads comes first. */
 struct apus_dp_reader {
 	struct apus_dp_worker *worker;
-	struct apus_dp_reader_state *ring; /* the match in shared memory that a take polls first */
-	uint32_t shm_count, match_count;
-	struct apus_dp_values
-		*values; /* of the take that is receiving now, or NULL; see values.h */
-	struct apus_dp_loan *loans;
-	uint32_t loan_free, loan_mask; /* the first free loan; the index bits of a token */
-	uint32_t loans_used, loan_capacity;
-	bool any_refused;  /* a sample waits for room, and is requested again after a take */
-	bool shm_spared;   /* rings wait until there is room for several samples */
-	bool event_raised; /* event_fd is readable */
-	bool is_queue;     /* keyless KEEP_ALL: a backlog may as well wait in its log */
-	bool defers_acks;  /* see durable/deferred.c */
-	bool has_taken;    /* the application has, since taken_at was set */
-	bool has_orphans;  /* loans hold memory of a writer that has left */
-	uint64_t news;     /* how often something has become readable */
-	uint64_t flips_told, lapsed_told; /* of inbox.peers.flips and inbox.lapsed */
-	uint32_t event_interest;          /* event_fd is written only while this is above 0 */
+	struct apus_dp_reader_logs logs;
+	uint32_t match_count;
+	struct apus_dp_read_plan plan;
+	bool defers_acks; /* see durable/deferred.c */
+	struct apus_dp_reader_events events;
+	struct apus_dp_reader_room room;
+	struct apus_dp_reader_loans loans;
 	struct apus_dp_alarm alarm;
 	struct apus_dp_watched watched;
 	struct apus_dp_reader_counters counters;
 	struct apus_dp_inbox inbox;
-	const struct apus_wire_keyplan *plan; /* shared; NULL with a sink */
+	const struct apus_wire_keyplan *key_plan; /* shared; NULL with a sink */
 	struct apus_wire_key_path key_path;
 	struct apus_dp_reader_config config;
 	struct apus_dp_pool pool;
@@ -270,6 +329,7 @@ struct apus_dp_reader {
 	struct apus_dp_timer sweep_timer; /* continues slices, and retries what waits */
 	struct apus_dp_reader_port port;
 	uint64_t adopted_generation; /* of the snapshot that has been applied; 0: none */
+	bool has_new_filter;         /* while that happens */
 	_Atomic uint32_t matched;
 	struct apus_eid eid;
 	const char *topic; /* for warnings; NULL for a built-in reader */
@@ -284,34 +344,12 @@ struct apus_dp_reader {
 	struct apus_dp_reader_state **matches; /* by GUID */
 	uint32_t states_used, match_capacity;
 	struct apus_dp_free_list state_pool;
+	struct apus_dp_block match_block;
 
-	struct apus_dp_assembly *assemblies; /* those beyond assembly_max count as held samples */
-	uint32_t assembly_capacity;
-	int64_t patience_ns; /* with an assembly that gets no fragments */
-	struct apus_dp_range_pool range_pool;
-	struct apus_dp_free_list held_pool;
-	uint32_t held_count;
-	uint64_t held_bytes;
-	struct apus_dp_slot *borrowed; /* list of the payloads in writers' memory */
-	uint32_t borrowed_count;
-	struct apus_mono taken_at; /* about when the application last took something */
-
-	int64_t promised;                  /* to all writers together… */
-	struct apus_mono promised_until;   /* …and when that lapses */
-	uint32_t turn, dealt;              /* the match that gets room first, and what it has got */
-	struct apus_dp_reader *ask_next;   /* in the worker's list */
-	struct apus_dp_reader *group_next; /* in its subscriber's list */
-	uint32_t group_head;               /* scratch of apus_dp_group_list() */
-	uint32_t listed_count, listed_next; /* its places in the subscriber's list; see group.h */
-	int event_fd;                       /* -1 until it is first needed */
-	bool has_new_filter;                /* while its snapshot is applied */
-	bool event_wanted;                  /* the application has the descriptor */
-
-	int last_refusal; /* enum apus_dp_refusal */
-	apus_instance last_refused;
+	struct apus_dp_reader_held held;
+	struct apus_dp_reader_group group;
 	struct apus_dp_durable durable;
 	struct apus_shm_reserve memory;
-	struct apus_dp_block match_block, loan_block;
 	struct apus_budget backlog; /* its part of config.backlog_budget */
 };
 
@@ -333,6 +371,9 @@ int apus_dp_reader_init(struct apus_dp_reader *reader, struct apus_dp_worker *wo
 			const struct apus_dp_reader_config *config,
 			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena);
 
+/** Derives the plan from the QoS, and the steps of all matches. */
+void apus_dp_reader_replan(struct apus_dp_reader *reader);
+
 /* ---- adopt.c -------------------------------------------------------------------------------- */
 
 /** Registers the reader, whose worker applies its snapshots from then on. Returns 0, or
@@ -343,7 +384,7 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now);
 /** Ends every match, and leaves the subscriber, before the reader leaves its worker. */
 void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now);
 
-/* ---- network.c, frag.c, ack.c: submessages of a matched writer ------------------------------ */
+/* ---- net/, frag.c, ack.c: submessages of a matched writer ----------------------------------- */
 
 /** The datagram that a submessage came in. */
 struct apus_dp_origin {
@@ -413,39 +454,40 @@ void apus_dp_reader_lost_local(struct apus_dp_reader_state *s);
 /** The writer asserts its liveliness without writing. */
 void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mono now);
 
-/* ---- access.c, shm.c: the application ------------------------------------------------------- */
+/* ---- take/access.c: the history, for the application ---------------------------------------- */
 
-/** Admits a burst from each ring that has something. */
-void apus_dp_reader_fetch(struct apus_dp_reader *reader);
 /** Takes or reads the samples that also satisfy `query` (NULL: all). Returns their number, or APUS_ELIMIT. */
 int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus_select *select,
 				const struct apus_dp_predicate *query, bool take,
 				struct apus_mono now, struct apus_sample *samples_out,
 				uint32_t max);
-/** The same for a take without conditions. */
-int apus_dp_reader_take(struct apus_dp_reader *reader, struct apus_mono now,
-			struct apus_sample *samples_out, uint32_t max);
-/** The same into the rest of `values`. A sample that cannot be decoded ends the take, and stays. */
-void apus_dp_reader_take_values(struct apus_dp_reader *reader, struct apus_mono now,
-				struct apus_dp_values *values);
 /** True if a read with these conditions would return something. */
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
 			const struct apus_dp_predicate *query, struct apus_mono now);
 /** True if there is something to take. Otherwise it lowers the eventfd. */
 bool apus_dp_reader_available(struct apus_dp_reader *reader, struct apus_mono now);
+/** The eventfd, which is created on first use; or APUS_EIO. Each call adds 1 to events.interest,
+ *  which the caller subtracts again. */
+int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now);
+/** The same for good. */
+int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now);
+
+/* ---- room.c --------------------------------------------------------------------------------- */
+
+/** How many more samples the history can store without displacing one; UINT32_MAX for KEEP_LAST. */
+uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader);
+/** The room in the history that is not promised to other writers. */
+uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now);
+/** How many samples of its backlog a writer on this host may hand over. With 0 it waits for its turn. */
+uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Requests refused samples again, after room was made. more: the application will take again
  *  soon, so rings may wait until there is room for several samples. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct apus_mono now);
 /** True if the reader has lately been full, and keeps its promises of room to several writers. */
 static inline bool apus_dp_reader_shares(const struct apus_dp_reader *r, struct apus_mono now)
 {
-	return APUS_UNLIKELY(apus_mono_before(now, r->promised_until));
+	return APUS_UNLIKELY(apus_mono_before(now, r->room.promised_until));
 }
-/** The eventfd, which is created on first use; or APUS_EIO. Each call adds 1 to event_interest,
- *  which the caller subtracts again. */
-int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now);
-/** The same for good. */
-int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now);
 
 /* ---- status.c ------------------------------------------------------------------------------- */
 
@@ -458,12 +500,6 @@ struct apus_dp_reader_timing {
 /** Applies to samples that come from now on. Late samples that wait keep their due time. */
 void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 			       const struct apus_dp_reader_timing *timing, struct apus_mono now);
-/** How many more samples the history can store without displacing one; UINT32_MAX for KEEP_LAST. */
-uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader);
-/** The room in the history that is not promised to other writers. */
-uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now);
-/** How many samples of its backlog a writer on this host may hand over. With 0 it waits for its turn. */
-uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now);
 /** Something has become readable: tells the watchers and raises the eventfd. */
 void apus_dp_reader_raise(struct apus_dp_reader *reader);
 /** Carries out expired leases and late samples. Two comparisons unless one is due. */

@@ -134,7 +134,7 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 	};
 
 	if (c->sink_accept && !c->sink_accept(c->sink_user, sample.payload_bytes)) {
-		s->reader->any_refused = true;
+		s->reader->room.any_refused = true;
 		apus_dp_book_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
 		return APUS_DP_REFUSED;
 	}
@@ -177,7 +177,7 @@ static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
 static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			  uint8_t key[APUS_DP_KEY_BYTES_MAX])
 {
-	const struct apus_wire_keyplan *plan = s->reader->plan;
+	const struct apus_wire_keyplan *plan = s->reader->key_plan;
 	int bytes;
 
 	if (plan->max_bytes == 0)
@@ -229,7 +229,7 @@ static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct 
 		slot = apus_dp_slot_new(r, (uint32_t)room);
 		if (!slot)
 			return apus_dp_reader_lack_slot(s, a->seq, a->refused_before);
-		bytes = apus_wire_translate(r->plan->type, a->payload, a->payload_bytes,
+		bytes = apus_wire_translate(r->key_plan->type, a->payload, a->payload_bytes,
 					    s->sample_dialect, APUS_WIRE_STANDARD,
 					    apus_dp_slot_room(slot), room);
 		if (bytes != APUS_ELIMIT || room == room_max)
@@ -274,7 +274,7 @@ static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_d
 			return APUS_DP_STORED; /* admission needs no more to reject it */
 	}
 	if (steps & APUS_DP_STEP_KEY && !a->key_bytes) {
-		int bytes = apus_wire_key_path_padded(&r->key_path, r->plan, a->payload,
+		int bytes = apus_wire_key_path_padded(&r->key_path, r->key_plan, a->payload,
 						      a->payload_bytes, key);
 
 		if (APUS_UNLIKELY(bytes < 0))

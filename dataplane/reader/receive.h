@@ -57,15 +57,15 @@ static APUS_ALWAYS_INLINE void apus_dp_batch_end(struct apus_dp_reader *r,
 		apus_dp_history_check(&r->inbox.history);
 	if (APUS_LIKELY(batch->news)) {
 		apus_counter_add(&r->counters.delivered, batch->news);
-		r->news += batch->news;
-		if (APUS_UNLIKELY(r->watched.mask || r->event_interest)) {
-			r->news--;
+		r->events.news += batch->news;
+		if (APUS_UNLIKELY(r->watched.mask || r->events.interest)) {
+			r->events.news--;
 			apus_dp_reader_raise(r);
 		}
 	}
 	if (APUS_UNLIKELY(r->alarm.wanted))
 		apus_dp_reader_hint_alarm(r, batch->now);
-	if (APUS_UNLIKELY(r->flips_told != r->inbox.peers.flips))
+	if (APUS_UNLIKELY(r->events.flips_told != r->inbox.peers.flips))
 		apus_dp_reader_note_flips(r);
 }
 

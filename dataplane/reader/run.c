@@ -2,7 +2,6 @@
 /* The stages of a run; see run.h. */
 #include "dataplane/reader/run.h"
 
-#include "dataplane/reader/bypass.h"
 #include "dataplane/reader/durable/live.h"
 #include "dataplane/reader/lookup.h"
 
@@ -295,99 +294,6 @@ static inline size_t append_some(struct apus_dp_reader *r, struct pass *p, size_
 	return (p->steps & APUS_DP_STEP_KEY ? append_keyed : append_keyless)(r, p, from, end);
 }
 
-/* ---- past the history ------------------------------------------------------------------------ */
-
-/* True if the history would neither refuse, replace nor regroup the samples of a run before the take gets them. */
-static APUS_ALWAYS_INLINE bool has_way(const struct apus_dp_reader *r, const struct pass *p,
-				       uint32_t steps)
-{
-	const struct apus_dp_history_options *o = &r->inbox.history.options;
-	const struct apus_dp_sample_run *run = p->run;
-	const uint32_t total = r->values->count + run->count;
-	const uint32_t limit = o->keep_all ? o->max_samples_per_instance : o->depth;
-
-	if (steps & ~APUS_DP_BYPASS_STEPS || p->excluded || run->marks ||
-	    !(run->is_all || r->is_queue))
-		return false;
-	if (r->inbox.history.first != NONE || r->config.subscriber || r->any_refused)
-		return false;
-	return total <= r->values->max && total <= o->max_samples &&
-	       (steps & APUS_DP_STEP_KEY || total <= limit);
-}
-
-/* Marks the instances of a keyed run, which must all differ. Returns how many samples it has got through. */
-static size_t mark_instances(const struct apus_dp_instances *t, const struct pass *p, uint32_t bit)
-{
-	const uint32_t slot = p->state->slot, steps = p->steps;
-	const size_t count = p->run->count;
-	size_t k = 0;
-
-	for (; k < count; k++) {
-		struct apus_dp_instance *i = apus_dp_lookup_instance(t, &p->lookups[k]);
-
-		if (!apus_dp_may_bypass(t, i, bit, slot, steps) || APUS_UNLIKELY(i->selected))
-			break;
-		i->selected = 1;
-	}
-	return k;
-}
-
-static bool decode_all(const struct apus_dp_reader *r, const struct apus_dp_sample_run *run)
-{
-	const struct apus_wire_sample *sample = run->samples, *const end = sample + run->count;
-	struct apus_dp_values *v = r->values;
-	const size_t size = v->type->size_bytes;
-	const struct apus_dp_values before = *v;
-
-	for (uint8_t *value = v->next; sample < end; sample++, value += size)
-		if (APUS_UNLIKELY(sample->payload_bytes > r->config.payload_bytes_max ||
-				  !apus_dp_values_decode(v, sample->payload, sample->payload_bytes,
-							 value))) {
-			*v = before;
-			return false;
-		}
-	return true;
-}
-
-/* Hands a whole run to the take of values that is receiving. Returns false if the run needs the history. */
-static APUS_NOINLINE bool bypass(struct apus_dp_reader *r, struct pass *p)
-{
-	struct apus_dp_peer *peer = &r->inbox.peers.peers[p->state->slot];
-	struct apus_dp_instances *t = &r->inbox.history.instances;
-	const struct apus_dp_sample_run *run = p->run;
-	const struct apus_mono now = p->batch->now;
-	const uint32_t steps = p->steps, count = run->count, bit = (uint32_t)peer->bit;
-	const size_t marked = steps & APUS_DP_STEP_KEY ? mark_instances(t, p, bit) : 0;
-	const bool goes =
-		(steps & APUS_DP_STEP_KEY ? marked == count
-					  : apus_dp_may_bypass(t, instance_of(t, p, 0, 0), bit,
-							       p->state->slot, steps)) &&
-		decode_all(r, run);
-	struct apus_dp_values *v = r->values;
-
-	for (size_t k = 0; k < marked; k++) {
-		t->items[p->lookups[k].instance_idx].selected = 0;
-		if (goes && steps & APUS_DP_STEP_DEADLINE)
-			apus_dp_deadlines_activity(&t->deadlines, p->lookups[k].instance_idx, now);
-	}
-	if (!goes)
-		return false;
-	if (!marked && steps & APUS_DP_STEP_DEADLINE)
-		apus_dp_deadlines_activity(&t->deadlines, 0, now);
-	for (size_t k = 0; v->infos && k < count; k++)
-		apus_dp_bypass_describe(
-			p->state, &t->items[marked ? p->lookups[k].instance_idx : 0],
-			run->samples[k].seq, run->samples[k].timestamp,
-			run->received.ns ? run->received : now, &v->infos[v->count + k]);
-	for (size_t k = 0; run->slots && k < count; k++)
-		apus_dp_slot_release(r, run->slots[k]);
-	apus_dp_values_advance(v, count);
-	apus_dp_history_tick(&r->inbox.history, now);
-	apus_dp_bypass_book(r, peer, count, now);
-	p->batch->news += count;
-	return true;
-}
-
 /* ---- other changes -------------------------------------------------------------------------- */
 
 static uintptr_t slot_ref_of(const struct pass *p, size_t k)
@@ -582,8 +488,6 @@ static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_s
 	}
 	if (steps & APUS_DP_STEP_LIFESPAN)
 		find_expiries(&p);
-	if (r->values && has_way(r, &p, steps) && bypass(r, &p))
-		return (struct apus_dp_receipt){(uint8_t)count};
 	if (!run->slots)
 		copy(r, &p, count, unwanted, is_lone);
 	if (APUS_UNLIKELY(p.excluded || steps & APUS_DP_STEP_DURABLE))

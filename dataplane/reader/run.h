@@ -8,7 +8,7 @@
  *
  * A sample is *routine* if it passes the filter, has not expired and finds room, and if its instance is
  * alive, current, and registered and owned by the writer. No step of admission (rhc/admit.h) can stop
- * such a sample, so the last stage just appends it, or hands it to a take of values. Any other change takes those steps one by one.
+ * such a sample, so the last stage just appends it. Any other change takes those steps one by one.
  */
 #ifndef APUS_DATAPLANE_READER_RUN_H
 #define APUS_DATAPLANE_READER_RUN_H
@@ -24,7 +24,6 @@ struct apus_dp_sample_run {
 	/* What the samples share, as in struct apus_dp_arrival. */
 	uint8_t change, filter_word;
 	bool has_data;
-	bool is_all; /* the take that is receiving will get nothing else */
 	struct apus_mono received;
 	const uint8_t *key_hash;
 	const struct apus_dp_marks *marks;

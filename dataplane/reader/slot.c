@@ -59,7 +59,7 @@ static uint32_t borrowed_from(const struct apus_dp_shm_in *shm)
 
 static bool may_borrow_more(const struct apus_dp_reader_state *s)
 {
-	return s->reader->borrowed_count < s->reader->config.lent_max &&
+	return s->reader->loans.borrowed_count < s->reader->config.lent_max &&
 	       borrowed_from(s->shm) < s->shm->lend_max;
 }
 
@@ -86,13 +86,13 @@ struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_
 				      .holders = 1,
 				      .ticket = ticket,
 				      .source = s->shm,
-				      .next = r->borrowed,
-				      .link = &r->borrowed};
+				      .next = r->loans.borrowed,
+				      .link = &r->loans.borrowed};
 	if (slot->next)
 		slot->next->link = &slot->next;
 	apus_shm_pin(&s->shm->log, ticket, true);
-	r->borrowed = slot;
-	r->borrowed_count++;
+	r->loans.borrowed = slot;
+	r->loans.borrowed_count++;
 	/* Relaxed: control reads it only after the match has ended; see end_borrowing(). */
 	atomic_store_explicit(&s->shm->lent, borrowed_from(s->shm) + 1, memory_order_relaxed);
 	return slot;
@@ -107,7 +107,7 @@ static void end_borrowing(struct apus_dp_reader *r, struct apus_dp_slot *slot)
 	if (slot->next)
 		slot->next->link = slot->link;
 	slot->source = NULL;
-	r->borrowed_count--;
+	r->loans.borrowed_count--;
 	/* Release: pairs with the acquire of control, which unmaps the memory when it reads 0. */
 	atomic_store_explicit(&shm->lent, borrowed_from(shm) - 1, memory_order_release);
 }
@@ -136,10 +136,10 @@ static bool copy_home(struct apus_dp_reader *r, struct apus_dp_slot *slot)
 
 void apus_dp_slots_copy_orphans(struct apus_dp_reader *r)
 {
-	r->has_orphans = false;
-	for (struct apus_dp_slot *slot = r->borrowed; slot; slot = slot->next)
+	r->loans.has_orphans = false;
+	for (struct apus_dp_slot *slot = r->loans.borrowed; slot; slot = slot->next)
 		if (slot->source->ended && (slot->loans || !copy_home(r, slot)))
-			r->has_orphans = true;
+			r->loans.has_orphans = true;
 }
 
 bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
@@ -154,21 +154,23 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 
 bool apus_dp_loans_refill(struct apus_dp_reader *r)
 {
-	uint32_t idx = r->loans_used;
+	uint32_t idx = r->loans.used;
 
 	if (idx == r->inbox.history.options.max_loans)
 		return false;
-	if (idx == r->loan_capacity) {
-		const struct apus_dp_array loans = APUS_DP_ARRAY(r->loans, 2 * (size_t)idx, idx);
+	if (idx == r->loans.capacity) {
+		const struct apus_dp_array loans =
+			APUS_DP_ARRAY(r->loans.items, 2 * (size_t)idx, idx);
 
-		if (apus_dp_block_resize(&r->loan_block, &loans, 1, NULL, r->worker->config.budget))
+		if (apus_dp_block_resize(&r->loans.block, &loans, 1, NULL,
+					 r->worker->config.budget))
 			return false;
-		r->loan_capacity *= 2;
+		r->loans.capacity *= 2;
 	}
 	/* Readers begin at different generations, so that one reader refuses another's token. */
-	r->loans[idx] = (struct apus_dp_loan){
-		.token = ((uint32_t)apus_guid_hash(&r->config.guid) & ~r->loan_mask) | idx,
-		.next_free = r->loan_free};
-	r->loan_free = r->loans_used++;
+	r->loans.items[idx] = (struct apus_dp_loan){
+		.token = ((uint32_t)apus_guid_hash(&r->config.guid) & ~r->loans.mask) | idx,
+		.next_free = r->loans.free};
+	r->loans.free = r->loans.used++;
 	return true;
 }

@@ -132,7 +132,7 @@ bool apus_dp_loans_refill(struct apus_dp_reader *r);
 /** True if apus_dp_loan_open() will succeed. */
 static inline bool apus_dp_loan_reserve(struct apus_dp_reader *r)
 {
-	return APUS_LIKELY(r->loan_free != APUS_DP_NONE) || apus_dp_loans_refill(r);
+	return APUS_LIKELY(r->loans.free != APUS_DP_NONE) || apus_dp_loans_refill(r);
 }
 
 /** Clears the members from instance_state to related_seq, which most samples leave zero. */
@@ -148,9 +148,9 @@ static APUS_ALWAYS_INLINE void apus_dp_loan_open(struct apus_dp_reader *r,
 						 struct apus_dp_slot *slot, uint32_t instance_idx,
 						 struct apus_sample *out)
 {
-	struct apus_dp_loan *loan = &r->loans[r->loan_free];
+	struct apus_dp_loan *loan = &r->loans.items[r->loans.free];
 
-	r->loan_free = loan->next_free;
+	r->loans.free = loan->next_free;
 	loan->next_free = APUS_DP_LOAN_OUT;
 	loan->instance_idx = instance_idx;
 	loan->slot = slot;
@@ -169,11 +169,11 @@ static APUS_ALWAYS_INLINE void apus_dp_loan_open(struct apus_dp_reader *r,
 static APUS_ALWAYS_INLINE void apus_dp_loan_close(struct apus_dp_reader *r, uint32_t idx)
 {
 	struct apus_dp_history *h = &r->inbox.history;
-	struct apus_dp_loan *loan = &r->loans[idx];
+	struct apus_dp_loan *loan = &r->loans.items[idx];
 
-	loan->token += r->loan_mask + 1;
-	loan->next_free = r->loan_free;
-	r->loan_free = idx;
+	loan->token += r->loans.mask + 1;
+	loan->next_free = r->loans.free;
+	r->loans.free = idx;
 	apus_dp_history_unpin(h, &h->instances.items[loan->instance_idx]);
 	if (APUS_LIKELY(loan->slot)) {
 		loan->slot->loans--;
@@ -185,16 +185,16 @@ static APUS_ALWAYS_INLINE void apus_dp_loan_close(struct apus_dp_reader *r, uint
 static APUS_ALWAYS_INLINE int apus_dp_loan_return(struct apus_dp_reader *r,
 						  struct apus_sample *sample)
 {
-	uint32_t token = sample->reserved, idx = token & r->loan_mask;
+	uint32_t token = sample->reserved, idx = token & r->loans.mask;
 
-	if (APUS_UNLIKELY(idx >= r->loans_used || r->loans[idx].token != token ||
-			  r->loans[idx].next_free != APUS_DP_LOAN_OUT ||
+	if (APUS_UNLIKELY(idx >= r->loans.used || r->loans.items[idx].token != token ||
+			  r->loans.items[idx].next_free != APUS_DP_LOAN_OUT ||
 			  (!sample->payload && !sample->info.seq)))
 		return APUS_EINVAL;
 	sample->payload = NULL;
 	sample->info.seq = 0;
 	apus_dp_loan_close(r, idx);
-	if (APUS_UNLIKELY(r->has_orphans))
+	if (APUS_UNLIKELY(r->loans.has_orphans))
 		apus_dp_slots_copy_orphans(r);
 	return 0;
 }

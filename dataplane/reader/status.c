@@ -24,15 +24,15 @@ static struct apus_dp_deadlines *deadlines_of(struct apus_dp_reader *r)
 
 void apus_dp_reader_raise_event(struct apus_dp_reader *r)
 {
-	if (!r->event_interest || r->event_raised || r->inbox.history.first == APUS_DP_NONE)
+	if (!r->events.interest || r->events.is_raised || r->inbox.history.first == APUS_DP_NONE)
 		return;
-	r->event_raised = true;
-	(void)APUS_UNCANCELLED(eventfd_write(r->event_fd, 1));
+	r->events.is_raised = true;
+	(void)APUS_UNCANCELLED(eventfd_write(r->events.fd, 1));
 }
 
 void apus_dp_reader_raise(struct apus_dp_reader *reader)
 {
-	reader->news++;
+	reader->events.news++;
 	apus_dp_watched_tell(&reader->watched, APUS_STATUS_DATA_AVAILABLE);
 	apus_dp_reader_raise_event(reader);
 }
@@ -41,63 +41,23 @@ void apus_dp_reader_lower_event(struct apus_dp_reader *r)
 {
 	eventfd_t count;
 
-	if (r->event_raised)
-		(void)APUS_UNCANCELLED(eventfd_read(r->event_fd, &count));
-	r->event_raised = false;
+	if (r->events.is_raised)
+		(void)APUS_UNCANCELLED(eventfd_read(r->events.fd, &count));
+	r->events.is_raised = false;
 }
 
 int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now)
 {
-	if (reader->event_fd < 0)
-		reader->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	if (reader->event_fd < 0)
+	if (reader->events.fd < 0)
+		reader->events.fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (reader->events.fd < 0)
 		return APUS_EIO;
-	reader->event_interest++;
+	reader->events.interest++;
 	apus_dp_reader_want_alarm(reader, now);
-	return reader->event_fd;
+	return reader->events.fd;
 }
 
 /* ---- limits --------------------------------------------------------------------------------- */
-
-uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
-{
-	const struct apus_dp_history *h = &reader->inbox.history;
-	uint32_t limit = h->options.max_samples, used = h->sample_count + h->withheld_count;
-
-	if (!h->options.keep_all)
-		return UINT32_MAX;
-	if (h->instances.options.key_bytes_max == 0 && h->options.max_samples_per_instance < limit)
-		limit = h->options.max_samples_per_instance;
-	return limit > used ? limit - used : 0;
-}
-
-/* Promises bind less as the history runs low, so that the application never waits for idle or distant
- * writers (scene reader/promises-yield). A writer on this host may then fill half of the history,
- * but not its only place (scene reader/one-place). */
-uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	const struct apus_dp_reader *r = s->reader;
-	const int64_t room = apus_dp_reader_room(r);
-	const int64_t others = apus_dp_reader_shares(r, now) ? r->promised - s->promised : 0;
-	const int64_t least = apus_seq_max(room - r->inbox.history.sample_count, 0);
-
-	return (uint32_t)apus_seq_max(room - others,
-				      s->local || s->shm ? (least + (room > 1)) / 2 : least);
-}
-
-uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	struct apus_dp_reader *r = s->reader;
-	const uint32_t room = apus_dp_reader_room_for(s, now);
-
-	if (!s->reliable || room == apus_dp_reader_room(r) || (s->shm && s->shm->ended))
-		return UINT32_MAX;
-	if (room == 0) {
-		r->any_refused = true;
-		apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer, r->promised_until);
-	}
-	return room;
-}
 
 /* True the first time for a kind of warning. A built-in reader logs nothing. */
 static bool warns(struct apus_dp_reader *r, unsigned kind)
@@ -131,7 +91,7 @@ void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *
 				 size_t payload_bytes)
 {
 	const char *theirs =
-		apus_wire_other_extensibility(s->reader->plan->type, payload, payload_bytes);
+		apus_wire_other_extensibility(s->reader->key_plan->type, payload, payload_bytes);
 
 	if (theirs && warns(s->reader, APUS_DP_REFUSAL_KINDS + 1))
 		apus_warn("reader \"%s\" cannot read the samples of writer " APUS_GUID_FORMAT
@@ -181,8 +141,8 @@ void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal wh
 	bool is_normal = !is_dropped && r->inbox.history.options.keep_all &&
 			 (why == APUS_DP_REFUSED_SAMPLES || why == APUS_DP_REFUSED_PER_INSTANCE);
 
-	r->last_refusal = (int)why;
-	r->last_refused = instance;
+	r->room.last_refusal = (int)why;
+	r->room.last_refused = instance;
 	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_REJECTED);
 	if (!is_normal && warns(r, why))
 		warn_of_limit(r, why, is_dropped);
@@ -192,12 +152,12 @@ void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal wh
 
 void apus_dp_reader_note_flips(struct apus_dp_reader *r)
 {
-	if (r->lapsed_told != r->inbox.lapsed) {
-		r->lapsed_told = r->inbox.lapsed;
+	if (r->events.lapsed_told != r->inbox.lapsed) {
+		r->events.lapsed_told = r->inbox.lapsed;
 		apus_dp_reader_raise(r);
 	}
-	if (r->flips_told != r->inbox.peers.flips) {
-		r->flips_told = r->inbox.peers.flips;
+	if (r->events.flips_told != r->inbox.peers.flips) {
+		r->events.flips_told = r->inbox.peers.flips;
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_LIVELINESS_CHANGED);
 	}
 }
@@ -288,15 +248,13 @@ void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
 		continue;
 	inbox->options.separation_ns = timing->separation_ns;
 	inbox->options.lifespan_ns = timing->lifespan_ns;
-	reader->is_queue =
-		o->keep_all && reader->plan->max_bytes == 0 && timing->separation_ns <= 0;
 	if (o->purge_no_writers_ns != timing->purge_no_writers_ns ||
 	    o->purge_disposed_ns != timing->purge_disposed_ns)
 		apus_dp_history_set_purge(&inbox->history, timing->purge_no_writers_ns,
 					  timing->purge_disposed_ns, now);
 	if (o->deadline_ns != timing->deadline_ns)
 		apus_dp_history_set_deadline(&inbox->history, timing->deadline_ns, now);
-	apus_dp_inbox_plan(inbox);
+	apus_dp_reader_replan(reader);
 	apus_dp_reader_want_alarm(reader, now);
 }
 
@@ -351,7 +309,8 @@ void apus_dp_reader_want_alarm(struct apus_dp_reader *reader, struct apus_mono n
 	bool is_timed = watches_deadlines(reader) || reader->inbox.peers.leased ||
 			reader->config.inbox.late;
 
-	reader->alarm.wanted = is_timed && (reader->event_interest || reader->watched.mask & TIMED);
+	reader->alarm.wanted =
+		is_timed && (reader->events.interest || reader->watched.mask & TIMED);
 	if (reader->alarm.wanted)
 		apus_dp_alarm_set(&reader->worker->alarms, &reader->alarm, next_due(reader, now));
 	else

@@ -61,7 +61,7 @@ enum apus_dp_step {
 	APUS_DP_STEP_ADDRESSEE = 1 << 10,
 	APUS_DP_STEP_CONVERT = 1 << 11,
 	APUS_DP_STEP_DURABLE = 1 << 12,
-	APUS_DP_STEP_MERGE = 1 << 13, /* see reader/order.h */
+	APUS_DP_STEP_MERGE = 1 << 13, /* see reader/order/order.h */
 };
 
 /** What is known of the content filter's result. */

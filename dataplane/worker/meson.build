@@ -5,6 +5,7 @@ dataplane_sources += files(
   'poll.c',
   'sleep.c',
   'sleeper.c',
+  'spin.c',
   'worker.c',
   'write_ring.c',
 )

@@ -159,7 +159,7 @@ static void adopt_news(struct apus_dp_worker *w, struct apus_mono now)
 	while (w->ask_first) {
 		struct apus_dp_reader *r = w->ask_first;
 
-		w->ask_first = r->ask_next;
+		w->ask_first = r->room.ask_next;
 		apus_dp_reader_ask_again(r, false, now);
 	}
 }

@@ -118,8 +118,8 @@ static APUS_NOINLINE uint32_t add_key(struct apus_dp_writer *w, const struct apu
 	return idx;
 }
 
-APUS_NOINLINE uint32_t apus_dp_writer_find_or_add(struct apus_dp_writer *w,
-						  const struct apus_dp_short_key *key)
+static APUS_NOINLINE uint32_t find_or_add(struct apus_dp_writer *w,
+					  const struct apus_dp_short_key *key)
 {
 	const uint32_t idx = apus_dp_keytable_search(
 		&w->cache.keys,
@@ -149,7 +149,7 @@ static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_writer *w, uint32_t
 	for (size_t i = 0; (guessed || has_many) && i < count; i++, guessed >>= 1) {
 		if (guessed & 1 &&
 		    APUS_UNLIKELY(found[i] == APUS_DP_NO_KEY || !has_key(c, found[i], &keys[i])))
-			found[i] = apus_dp_writer_find_or_add(w, &keys[i]);
+			found[i] = find_or_add(w, &keys[i]);
 		__builtin_prefetch(c->entries + c->instances[found[i]].oldest);
 		__builtin_prefetch(c->entries + c->instances[found[i]].newest);
 	}
@@ -202,10 +202,35 @@ static APUS_ALWAYS_INLINE void close_samples(struct apus_dp_writer *w, uint32_t 
 	apus_dp_writer_finish_batch(w, from, has_streams, now);
 }
 
+/* Ends the first samples of a volatile writer's batch, which all readers have. Only their instances remain. */
+static APUS_NOINLINE void forget_samples(struct apus_dp_writer *w, struct apus_mono now)
+{
+	struct apus_dp_open_batch *b = &w->batch;
+	const uint32_t count = b->unkept_count;
+	uint32_t instances[APUS_DP_BATCH_PLACES];
+
+	find_instances(w, count, instances);
+	for (uint32_t i = count; i-- > 0;)
+		apus_dp_cache_abandon(&w->cache, b->slots[i]);
+	for (uint32_t i = 0; apus_dp_deadlines_are_set(&w->cache.deadlines) && i < count; i++)
+		apus_dp_writer_touch(w, instances[i], APUS_ALIVE, b->times[i]);
+	b->count -= count;
+	b->unkept_count = b->bytes = 0;
+	b->reason = APUS_DP_OPEN_FOR_NOTHING;
+	for (uint32_t i = 0; i < b->count; i++) {
+		b->slots[i] = b->slots[count + i];
+		b->times[i] = b->times[count + i];
+		b->keys[i] = b->keys[count + i];
+	}
+	apus_dp_writer_keep_nothing(w, w->seq.sent + count, now);
+}
+
 /* The loops fold away in the compiler's copy for a lone sample. */
 static APUS_NOINLINE void close_batch(struct apus_dp_writer *w, bool may_flush,
 				      struct apus_mono now)
 {
+	if (w->batch.unkept_count)
+		forget_samples(w, now);
 	if (w->batch.count == 1)
 		close_samples(w, 1, may_flush, now);
 	else if (w->batch.count)
@@ -268,10 +293,14 @@ static bool may_linger(struct apus_dp_writer *w, struct apus_mono now)
 	const int64_t pause_ns = now.ns - w->batch.written.ns;
 
 	w->batch.written = now;
+	if (w->readers.behind_count || w->config.role)
+		return false; /* a reader needs the sample in the history */
+	if (!(w->plan.steps & APUS_DP_WRITE_KEEP) && w->batch.unkept_count < w->batch.count)
+		return false; /* the next samples would follow this one into the history */
+	if (apus_dp_worker_is_looping(w->worker, now))
+		return true; /* a poll closes it */
 	if (pause_ns >= APUS_DP_BATCH_PAUSE_NS)
 		return false; /* no further sample is likely to share the work */
-	if (!(w->plan.steps & APUS_DP_WRITE_KEEP) || w->readers.behind_count || w->config.role)
-		return false; /* the next write, or a reader, needs the sample in the history */
 	if (!w->flow.awaits_acks && w->readers.owing_count)
 		return false; /* closing starts the timers that wait for acknowledgements */
 	return !w->filtering.has_gaps || apus_dp_timer_armed(&w->timers.gap); /* and that of GAPs */
@@ -292,6 +321,7 @@ void apus_dp_writer_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode,
 	struct apus_dp_worker *worker = w->worker;
 	bool stays = mode != APUS_DP_WRITE_ALONE && !apus_dp_batch_is_full(&w->batch);
 
+	worker->loop.has_written = true;
 	if (!w->batch.is_listed) {
 		stays &= worker->batches.stream_count < APUS_DP_BATCH_STREAMS_MAX;
 		list_batch(w);

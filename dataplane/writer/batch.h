@@ -12,7 +12,7 @@
  * So KEEP_LAST replaces no sample that has only waited for packing. A lone sample is a batch of one, which
  * closes inside its write, and its datagram leaves before step 3.
  *
- * A batch stays open only while writes follow each other closely. For the network, core/pack.h decides that and
+ * A batch stays open while writes follow each other closely, or until the next poll of an event loop. For the network, core/pack.h decides that and
  * bounds the delay. The batch closes when it is full, and before anything else works on its writer: a timer,
  * an answer of a reader, a new snapshot, or a call other than a write (apus_dp_worker_begin_turn()).
  */
@@ -41,8 +41,6 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now);
 /** Ends a write that began at `now`: leaves its batch open, closes it, or sends everything. */
 void apus_dp_writer_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode,
 			 struct apus_mono now);
-/** Returns the instance of a key that the batch has noted, and adds it if it is new. */
-uint32_t apus_dp_writer_find_or_add(struct apus_dp_writer *w, const struct apus_dp_short_key *key);
 
 /** Gives a new instance the key hash of its first change. */
 void apus_dp_writer_hash_key(struct apus_dp_cache_instance *inst,
@@ -74,6 +72,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_stays_open(struct apus_dp_writer *
 
 	if (apus_dp_batch_is_full(b) || APUS_UNLIKELY(w->readers.behind_count))
 		return false;
+	w->worker->loop.has_written = true;
 	if (w->routes.streams.count && mode == APUS_DP_WRITE_MORE)
 		return b->reason == APUS_DP_OPEN_FOR_MORE;
 	if (w->routes.streams.count)
@@ -121,19 +120,11 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_touch(struct apus_dp_writer *w, ui
 		apus_dp_deadlines_stop(deadlines, idx, now);
 }
 
-/** Ends the write of a volatile writer's sample that all readers have. It needs neither slot nor batch. */
-static APUS_ALWAYS_INLINE void apus_dp_writer_keep_nothing(struct apus_dp_writer *w, uint32_t slot,
-							   const struct apus_dp_entry *e,
+/** The samples up to `seq` do not enter the history, because all readers of the volatile writer have them. */
+static APUS_ALWAYS_INLINE void apus_dp_writer_keep_nothing(struct apus_dp_writer *w, apus_seq seq,
 							   struct apus_mono now)
 {
-	const uint32_t idx = e->instance_idx != APUS_DP_NO_KEY
-				     ? e->instance_idx
-				     : apus_dp_writer_find_or_add(w, &w->batch.keys[0]);
-
-	apus_invariant(!w->batch.count);
-	apus_dp_cache_abandon(&w->cache, slot);
-	w->seq.unkept = w->seq.sent = w->seq.last;
-	apus_dp_writer_touch(w, idx, APUS_ALIVE, now);
+	w->seq.unkept = w->seq.sent = seq;
 	if (APUS_UNLIKELY(!w->flow.awaits_acks || !w->readers.owing_count))
 		apus_dp_writer_await_acks(w, now);
 }

@@ -51,7 +51,7 @@ static bool tell(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 		return false;
 	s->told_group_seq = progress;
 	if (s->host.shm) {
-		/* Release: pairs with passed_by() in reader/order.c, and publishes the log's records. */
+		/* Release: pairs with passed_by() in reader/order/order.c, and publishes the log's records. */
 		apus_shm_store(&s->host.shm->page->passed, (uint64_t)progress, release);
 		apus_dp_shm_out_wake(s->host.shm);
 	} else if (!s->net.awaited && !s->demoted) {

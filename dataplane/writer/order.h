@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The writers of a publisher tell ordered subscribers their *progress*: the group number up to which they have
- * nothing more for a reader. A subscriber that misses some numbers needs that; see reader/order.h.
+ * nothing more for a reader. A subscriber that misses some numbers needs that; see reader/order/order.h.
  *
  * A reader on the network gets a PROGRESS submessage, and requests another if that is lost. A reader in shared
  * memory gets a word of its page, and a reader of the same worker asks with a call. A lone write tells at once,

@@ -63,6 +63,7 @@ if get_option('b_sanitize') == 'none'
     dependencies: [apus_internal_dep, cmocka, threads], link_args: wrap), suite: 'unit', timeout: 240)
 endif
 
+subdir('take')
 subdir('threads')
 subdir('random')
 subdir('qos')

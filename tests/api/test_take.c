@@ -42,10 +42,10 @@ static void compare(const struct apus_sample *a, const struct apus_sample *b)
  * many. */
 static uint32_t catch_up(struct apus_reader *walker, uint32_t max, int shown)
 {
-	if (walker->dp->plan->max_bytes || !walker->dp->inbox.history.options.keep_all)
+	if (walker->dp->key_plan->max_bytes || !walker->dp->inbox.history.options.keep_all)
 		return max;
 	apus_dp_reader_turn(walker);
-	apus_dp_reader_fetch(walker->dp);
+	apus_dp_reader_fetch(walker->dp, NULL);
 	apus_dp_worker_end_turn(walker->worker);
 	return shown ? (uint32_t)shown : max;
 }
@@ -94,8 +94,9 @@ static void writers_life(const struct route_pair *p, struct apus_reader *r[2], c
 			assert_int_equal((rand() % 2 ? apus_dispose : apus_unregister)(w, &t), 0);
 		else if (what < 19)
 			access_both(r, what > 9, 1 + (uint32_t)rand() % MOST);
-		else
-			route_poll(p);
+		else /* the second poll takes over what the first has left to the takes */
+			for (int k = 0; k < 2; k++)
+				route_poll(p);
 	}
 	route_settle(p);
 	apus_writer_destroy(w);

@@ -14,8 +14,8 @@ if get_option('b_sanitize') != 'thread'
     env: as_user, suite: ['stress', 'crash'], timeout: 300)
   test('shm-deaths', executable('test_shm_deaths',
     ['test_shm_deaths.c', '../../shm/log.c', '../../shm/tickets.c', '../../shm/link.c', '../../shm/segment.c',
-     '../../dataplane/reader/shm/shm.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
-     '../../dataplane/reader/shm/cell.c', '../../dataplane/reader/shm/ready.c',
+     '../../dataplane/reader/shm/drain.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
+     '../../dataplane/reader/take/direct.c', '../../dataplane/reader/take/logs.c', '../../dataplane/reader/shm/ready.c',
      '../../dataplane/api/writer.c', '../../dataplane/writer/write.c',
      '../../dataplane/core/shm_in.c', '../../shm/area.c',
      '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],

@@ -221,7 +221,8 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 	}
 	r->dp->defers_acks = kind.defers_acks;
 	r->dp->inbox.watch_list = kind.watch_list;
-	r->dp->inbox.history.instances.keeps_idle = kind.watch_list && r->dp->plan->leaf_count == 1;
+	r->dp->inbox.history.instances.keeps_idle =
+		kind.watch_list && r->dp->key_plan->leaf_count == 1;
 	apus_ctl_resume_set_up(r, &kind);
 	return register_reader(p, r, o, qos, &kind, predicate);
 }

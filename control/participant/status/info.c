@@ -628,6 +628,7 @@ int apus_visit_reader_stats(struct apus_reader *reader,
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(reader->worker);
+	apus_dp_reader_fetch_left(reader->dp);
 	apus_dp_reader_count_skipped(reader->dp);
 	apus_dp_worker_end_turn(reader->worker);
 	return apus_ctl_domain_visit_reader(reader, visit, user);

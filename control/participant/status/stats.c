@@ -705,7 +705,7 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd)
 	put(r, "status.liveliness_losses", live.losses);
 	put(r, "status.deadline_missed", apus_dp_reader_deadlines(rd->dp, now, &last));
 	put_matched_writers(p, rd);
-	r->flags = (live.not_alive_count ? NOT_ALIVE : 0) | (rd->dp->any_refused ? FULL : 0);
+	r->flags = (live.not_alive_count ? NOT_ALIVE : 0) | (rd->dp->room.any_refused ? FULL : 0);
 	apus_dp_worker_end_turn(rd->worker);
 }
 

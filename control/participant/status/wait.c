@@ -88,6 +88,7 @@ struct apus_waitset {
 	/* An endpoint leaves this list before its end, so the workers in the list exist. */
 	struct apus_lock driven_lock;
 	struct driven_use *driven;
+	struct apus_dp_spin spin;
 	uint32_t fork_count;
 	bool fd_used;
 	bool waiting; /* a thread is in apus_waitset_wait() */
@@ -684,8 +685,8 @@ static void on_awake(void *waitset)
 	add_interest(waitset, -1);
 }
 
-/* Returns the retained worker that a sleeping wait can receive for, or NULL. */
-static struct apus_dp_worker *retain_receiver(struct apus_waitset *ws)
+/* Returns the retained worker that a wait can receive for, or NULL. One that `sleeps` needs a worker that does. */
+static struct apus_dp_worker *retain_receiver(struct apus_waitset *ws, bool sleeps)
 {
 	struct apus_dp_worker *worker;
 
@@ -693,7 +694,7 @@ static struct apus_dp_worker *retain_receiver(struct apus_waitset *ws)
 		return NULL;
 	pthread_mutex_lock(&ws->receiver->condition->lock);
 	worker = worker_of(ws->receiver->condition);
-	if (worker && worker->idle == APUS_DP_IDLE_BLOCK)
+	if (worker && (!sleeps || worker->idle == APUS_DP_IDLE_BLOCK))
 		apus_dp_worker_retain(worker);
 	else
 		worker = NULL;
@@ -737,7 +738,7 @@ static APUS_NOINLINE void pass(struct apus_waitset *ws, struct apus_mono deadlin
 	}
 	add_interest(ws, 1);
 	if (lower(ws)) {
-		struct apus_dp_worker *receiver = retain_receiver(ws);
+		struct apus_dp_worker *receiver = retain_receiver(ws, true);
 
 		pthread_mutex_unlock(&ws->lock);
 		if (!receiver || !sleep_as_receiver(ws, receiver, deadline))
@@ -764,11 +765,28 @@ static void pass_cancellably(struct apus_waitset *ws, struct apus_mono deadline)
 	pthread_cleanup_pop(false);
 }
 
+/* Polls for a short while, with the waitset unlocked, if that may spare a sleep. Returns true if a watch has fired. */
+static bool spin(struct apus_waitset *ws, struct apus_mono deadline)
+{
+	struct apus_dp_worker *worker = ws->spin.waited_ns ? retain_receiver(ws, false) : NULL;
+	bool has_fired;
+
+	if (!worker)
+		return false;
+	pthread_mutex_unlock(&ws->lock);
+	apus_dp_worker_take_data_turn(worker);
+	has_fired = apus_dp_worker_spin_for(worker, &ws->spin, NULL, &ws->target, deadline);
+	apus_dp_worker_end_turn(worker);
+	apus_dp_worker_release(worker);
+	pthread_mutex_lock(&ws->lock);
+	return has_fired;
+}
+
 /* Under the waitset's lock. */
 static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out, uint32_t max,
 			    int64_t timeout_ns)
 {
-	struct apus_mono deadline = {0};
+	struct apus_mono began = {0}, deadline = {0};
 	uint32_t count;
 
 	while ((count = look(ws, out, max)) == 0) {
@@ -776,12 +794,18 @@ static uint32_t wait_locked(struct apus_waitset *ws, struct apus_condition **out
 			continue;
 		if (timeout_ns == 0)
 			break;
-		if (deadline.ns == 0)
-			deadline = apus_mono_add(apus_mono_now(), timeout_ns);
-		else if (!apus_mono_before(apus_mono_now(), deadline))
+		if (began.ns == 0) {
+			began = apus_mono_now();
+			deadline = apus_mono_add(began, timeout_ns);
+			if (spin(ws, deadline))
+				continue;
+		} else if (!apus_mono_before(apus_mono_now(), deadline)) {
 			break;
+		}
 		pass_cancellably(ws, deadline);
 	}
+	if (began.ns)
+		apus_dp_spin_end(&ws->spin, count, apus_mono_now().ns - began.ns);
 	if (ws->fd_used && count)
 		apus_dp_target_raise(&ws->target); /* a level: true until a wait finds nothing */
 	return count;

@@ -85,12 +85,12 @@ static struct apus_dp_instance *find_instance(struct apus_dp_reader *r, struct a
 	const struct apus_dp_instances *t = &r->inbox.history.instances;
 	struct apus_dp_instance *i;
 
-	if (r->plan->max_bytes && !a->key_bytes) {
+	if (r->key_plan->max_bytes && !a->key_bytes) {
 		int bytes = -1;
 
 		if (a->has_data) {
-			bytes = apus_wire_key_extract(r->plan, a->payload, a->payload_bytes, false,
-						      key, APUS_DP_KEY_BYTES_MAX);
+			bytes = apus_wire_key_extract(r->key_plan, a->payload, a->payload_bytes,
+						      false, key, APUS_DP_KEY_BYTES_MAX);
 		} else if (a->key_hash &&
 			   (i = apus_dp_instances_find_hash(t, a->key_hash, a->hash_form))) {
 			bytes = i->key_bytes;
@@ -286,7 +286,7 @@ static bool recall_instance(struct apus_dp_reader *r, const struct apus_dp_arriv
 			    struct apus_dp_instance *i)
 {
 	if (!r->durable.has_past || a->has_data || !(a->change & APUS_DP_DISPOSE) ||
-	    (i && i->ever_stored) || (!a->key && r->plan->max_bytes) ||
+	    (i && i->ever_stored) || (!a->key && r->key_plan->max_bytes) ||
 	    apus_dp_inbox_is_unwatched(&r->inbox, a->key, a->key_bytes))
 		return true;
 	i = i ? i : apus_dp_instances_insert(&r->inbox.history.instances, a->key, a->key_bytes);
@@ -372,7 +372,7 @@ static bool note_resumed_value(struct apus_dp_reader_state *s, const struct apus
 					   ? apus_dp_latest_find(s->reader, a->key, a->key_bytes)
 					   : NULL;
 	const bool is_late =
-		l && s->reader->plan->max_bytes && apus_dp_feed_tag(s, a) == APUS_FEED_LATER &&
+		l && s->reader->key_plan->max_bytes && apus_dp_feed_tag(s, a) == APUS_FEED_LATER &&
 		(a->has_data || !apus_dp_latest_has_ended(l)) && apus_dp_latest_is_ahead(l, s, a) &&
 		apus_dp_latest_is_clearly_later(l, a);
 
@@ -428,7 +428,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	if (!r->durable.resumes &&
 	    (s->durable.has_values || (s->durable.is_stream && !is_merged(s, a))) &&
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
-	    (keyed.key_bytes || !r->plan->max_bytes))
+	    (keyed.key_bytes || !r->key_plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
 	if (is_stored && (is_removed ? apus_dp_catchup_passes_over(s, a)
 				     : apus_dp_catchup_has_forgotten(s, a, now))) {
@@ -462,7 +462,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	if (latest)
 		is_late =
 			is_stored && (is_stale || apus_dp_catchup_lacks(s, a)) &&
-			(is_removed || (has_successor && r->plan->max_bytes &&
+			(is_removed || (has_successor && r->key_plan->max_bytes &&
 					!apus_dp_durable_match_of(r, &a->marks->related_writer) &&
 					(is_stale || apus_dp_latest_has_overtaken(latest, s, a))));
 	else

@@ -264,7 +264,7 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		return true;
 	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest.
 	 * In a log without keys, no writer's sample replaces another's. */
-	if ((present->is_stored || !s->reader->plan->max_bytes) && !present->is_end &&
+	if ((present->is_stored || !s->reader->key_plan->max_bytes) && !present->is_end &&
 	    !(known && known->is_received) &&
 	    s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES && apus_dp_catchup_lacks(s, a))
 		return true;

@@ -5,17 +5,26 @@
  * polled nor armed; its writer sets the bit for a probe or an assertion.
  *
  * Time counts in rounds, one for each log in which a poll has found progress. An idle worker thus
- * keeps its list, and the list has at most about QUIET_ROUNDS logs.
+ * keeps its list, and the list has at most about QUIET_ROUNDS busy logs.
+ *
+ * While the application keeps taking from a reader, even in vain, the worker *leaves* that reader's logs to the takes.
+ * It neither drains nor arms them, so a sample goes straight to a take, and its write needs no fence. A poll takes over
+ * once the takes stop; a worker thread that sleeps sets a timer for that.
  */
-#include "dataplane/reader/shm/cell.h"
+#include "dataplane/reader/shm/record.h"
 
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
 #define BUSY_ROUNDS  48
 #define QUIET_ROUNDS 128
-/* After so many records without arming, a reader says that it polls. */
+/* A reader says that it polls after so many records without arming, or so many polls without a sleep. */
 #define POLLING_RECORDS 1024
+#define POLLING_POLLS   4096
 /* When it arms again, it polls on for far longer than a store stays in a store buffer. */
 #define UNSURE_NS (200 * APUS_NS_PER_US)
+/* A log is left to the takes for this long after the last of them. A sleeping thread polls twice in that time. */
+#define LEFT_NS (5 * UNSURE_NS / 2)
+/* That thread arms a log again that has had no record for this long, and so sleeps undisturbed. */
+#define SILENT_NS APUS_NS_PER_MS
 
 /* ---- arming --------------------------------------------------------------------------------- */
 
@@ -48,7 +57,7 @@ static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 		poll_later(worker);
 	}
 	end->polls_from = end->log.next.ordinal + POLLING_RECORDS;
-	apus_dp_shm_acknowledge(end->state->reader, end->state);
+	apus_dp_shm_acknowledge(end->state);
 	return is_empty;
 }
 
@@ -66,7 +75,9 @@ static struct apus_dp_shm_in **unlist(struct apus_dp_shm_in **link, struct apus_
 bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 {
 	worker->shm_dozing = false;
+	worker->shm_polls = 0;
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
+		end->is_left &= worker->spawned;
 		if (end->is_left)
 			poll_later(worker);
 		else if (!arm(worker, end))
@@ -78,6 +89,34 @@ bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 			return false;
 	worker->shm_dozing = worker->shm_index_count > 0;
 	return true;
+}
+
+void apus_dp_shm_wake(struct apus_dp_worker *worker)
+{
+	struct apus_dp_shm_in *end = worker->shm_latest;
+
+	worker->shm_dozing = false;
+	if (end && !end->is_polled && !end->is_stalled) {
+		apus_shm_seat_attend(end->log.at.seat, APUS_SHM_AWAKE);
+		end->active_round = worker->shm_round;
+		apus_dp_shm_in_poll(worker, end);
+	}
+	for (uint32_t i = 0; i < worker->shm_index_count; i++)
+		apus_shm_ready_wake(worker->shm_index[i].shared);
+}
+
+void apus_dp_shm_end_taking(struct apus_dp_reader *r)
+{
+	struct apus_dp_shm_in *end = r->logs.next;
+	bool was_left = false;
+
+	r->logs.tried_at.ns = 0;
+	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
+		was_left |= end->is_left;
+		end->is_left = false;
+	}
+	if (was_left && r->worker->spawned && r->worker->shm_dozing && !apus_dp_shm_doze(r->worker))
+		apus_dp_worker_wake(r->worker);
 }
 
 /* ---- polling -------------------------------------------------------------------------------- */
@@ -120,35 +159,51 @@ static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_
 	}
 }
 
-/* Samples reach an application that keeps taking sooner from the log than through the history. */
-static bool is_left_to_takes(struct apus_dp_reader_state *s, struct apus_mono now)
+/* True if a backlog is as well off in the log as in the history, while the application works it off. With keys, an
+ * application that polls the worker itself would notice what the poll has left. */
+static bool may_keep_backlog(const struct apus_dp_shm_in *end, struct apus_mono now)
 {
-	struct apus_dp_reader *r = s->reader;
-	/* With keys, an application that polls the worker itself would notice what the poll has left. */
-	const bool may_wait =
-		r->is_queue || (apus_dp_worker_thread && r->inbox.history.options.keep_all &&
-				r->inbox.options.separation_ns <= 0);
+	const struct apus_dp_reader *r = end->state->reader;
 
-	return apus_dp_reader_keeps_taking(r, now) &&
-	       now.ns - s->shm->drained_at.ns < APUS_DP_TAKING_NS && may_wait && s->reliable &&
-	       apus_dp_shm_in_pushes_back(s->shm) && !r->watched.mask && !r->event_interest;
+	return (r->plan.is_queue || (r->worker->spawned && r->inbox.history.options.keep_all)) &&
+	       apus_dp_reader_keeps_taking(r, now) &&
+	       now.ns - end->received_at.ns < APUS_DP_TAKING_NS && end->state->reliable &&
+	       apus_dp_shm_in_pushes_back(end);
+}
+
+/* `previous` is the time of the poll before this one. */
+static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct apus_dp_shm_in *end,
+			     bool has_records, struct apus_mono previous, struct apus_mono now)
+{
+	const struct apus_dp_reader *r = end->state->reader;
+
+	if (now.ns - r->logs.tried_at.ns >= LEFT_NS || !r->plan.may_leave ||
+	    r->watched.mask & APUS_STATUS_DATA_AVAILABLE || r->events.interest ||
+	    worker->event_fd >= 0 || (worker->spawned && r->alarm.wanted))
+		return false;
+	if (has_records && may_keep_backlog(end, now))
+		return true;
+	/* A call that finds samples in the history does not look at the logs, and one that does gets a run. */
+	if (r->inbox.history.first != APUS_DP_NONE ||
+	    (has_records && apus_shm_log_exceeds(&end->log, APUS_WIRE_RUN_MAX)))
+		return false;
+	if (!worker->spawned)
+		return !apus_mono_before(r->logs.tried_at, previous);
+	/* A take that has been quicker than the doorbell shows a loop that does not sleep. */
+	return (end->is_left || (apus_dp_worker_thread && !has_records)) &&
+	       now.ns - end->received_at.ns < SILENT_NS;
 }
 
 static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono now)
 {
 	struct apus_dp_reader_state *s = end->state;
 
-	if (s->shm->is_stalled)
+	if (end->is_stalled)
 		return 0;
-	if (!apus_dp_shm_has_record(end)) {
-		apus_dp_shm_acknowledge(s->reader, s);
-		return 0;
-	}
-	if (!is_left_to_takes(s, now))
+	if (apus_dp_shm_has_record(end))
 		return apus_dp_shm_drain(s, now);
-	/* A worker's thread that went on polling would only compete with the takes for the lock. */
-	end->is_left = apus_dp_worker_thread && s->reader->worker->idle == APUS_DP_IDLE_BLOCK;
-	return !end->is_left;
+	apus_dp_shm_acknowledge(s);
+	return 0;
 }
 
 /* Notes the reader's progress, which its takes may have made. Returns true if the log is worth polling. */
@@ -165,17 +220,27 @@ static bool is_busy(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 {
+	const struct apus_mono previous = worker->shm_polled_at;
+	const bool never_sleeps = ++worker->shm_polls > POLLING_POLLS;
 	int work = 0;
 
+	worker->shm_polled_at = now;
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		if (APUS_UNLIKELY(apus_shm_ready_has_bits(worker->shm_index[i].shared)))
 			list_ready(worker, worker->shm_index[i].bitmap, now);
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
+		const bool has_records = apus_shm_log_exceeds(&end->log, 0);
+		bool stays;
+
 		apus_invariant(end->is_polled && end->state->shm == end && !end->ended);
-		end->is_left = false;
-		if (apus_shm_log_exceeds(&end->log, 0))
-			work += poll_log(end, now);
-		if (is_busy(worker, end) || end->is_unsure || !arm(worker, end) || end->is_unsure)
+		end->is_left = is_left_to_takes(worker, end, has_records, previous, now);
+		/* A worker's thread that went on polling would only compete with the takes for the lock. */
+		if (has_records)
+			work += end->is_left ? !worker->spawned : poll_log(end, now);
+		stays = is_busy(worker, end) || end->is_left;
+		if (stays && (end->is_left || never_sleeps) && end->polls_from != UINT64_MAX)
+			apus_dp_shm_in_keep_polling(worker, end);
+		if (stays || end->is_unsure || !arm(worker, end) || end->is_unsure)
 			link = &end->next_polled;
 		else
 			link = unlist(link, end);
@@ -192,10 +257,10 @@ static void join(struct apus_dp_reader_state *s)
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_shm_bitmap *b = end->bitmap;
 
-	if (r->shm_count++ == 0)
-		r->ring = s->shm->ring_next = s;
-	s->shm->ring_next = r->ring->shm->ring_next;
-	r->ring->shm->ring_next = s;
+	if (r->logs.count++ == 0)
+		r->logs.next = end->next_of_reader = end;
+	end->next_of_reader = r->logs.next->next_of_reader;
+	r->logs.next->next_of_reader = end;
 	if (b->match_count++ == 0) {
 		worker->shm_index[worker->shm_index_count].shared = b->shared;
 		worker->shm_index[worker->shm_index_count++].bitmap = b;
@@ -220,7 +285,7 @@ static void read_rest(struct apus_dp_reader_state *s, struct apus_mono now)
 	for (uint32_t n = 0; n < 4 * log->shape.last_cell && !s->shm->is_stalled && !log->broken &&
 			     apus_shm_log_exceeds(log, 0);)
 		n += 1 + (uint32_t)apus_dp_shm_drain(s, now);
-	apus_dp_cell_count_lost(s);
+	apus_dp_shm_count_lost(s);
 	if (s->reliable)
 		apus_dp_reader_lose(s, apus_dp_shm_in_outstanding(s->shm));
 	apus_dp_slots_copy_orphans(s->reader);
@@ -230,9 +295,10 @@ static void leave(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_worker *worker = r->worker;
-	struct apus_dp_reader_state *before = s;
-	struct apus_dp_shm_in *end = s->shm;
+	struct apus_dp_shm_in *end = s->shm, *before = end;
 
+	if (worker->shm_latest == end)
+		worker->shm_latest = NULL;
 	if (end->is_polled)
 		(void)unlist(&worker->shm_polled, end);
 	APUS_LIST_REMOVE(end->bitmap->by_bit[end->ready_bit], end, next_of_bit);
@@ -240,10 +306,10 @@ static void leave(struct apus_dp_reader_state *s)
 	for (uint32_t i = 0; !end->bitmap->match_count && i < worker->shm_index_count; i++)
 		if (worker->shm_index[i].bitmap == end->bitmap)
 			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
-	while (before->shm->ring_next != s)
-		before = before->shm->ring_next;
-	before->shm->ring_next = s->shm->ring_next;
-	r->ring = --r->shm_count ? before : NULL;
+	while (before->next_of_reader != end)
+		before = before->next_of_reader;
+	before->next_of_reader = end->next_of_reader;
+	r->logs.next = --r->logs.count ? before : NULL;
 	worker->other_matches++;
 	s->shm->is_stalled = false;
 }

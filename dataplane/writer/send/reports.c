@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The rules for readers that answer PINGs (reader/report.c). A REPORT returns the checkpoint of the latest
+ * The rules for readers that answer PINGs (reader/net/report.c). A REPORT returns the checkpoint of the latest
  * PING. That gives the round trip, the bytes that were lost, and the repairs that are still in flight.
  */
 #include "dataplane/writer/send/repair.h"

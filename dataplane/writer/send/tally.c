@@ -4,7 +4,7 @@
  *
  * A filtered reader cannot tell a lost sample from one that its filter would have rejected, and the
  * writer forgets that result with the sample. The writer therefore counts the changes that have
- * passed, and the reader subtracts those that have arrived (reader/loss.c). The count is cumulative,
+ * passed, and the reader subtracts those that have arrived (reader/net/loss.c). The count is cumulative,
  * so any later tally makes up for a lost one. Such a reader gets a tally in front of each HEARTBEAT or
  * repair, and once in a period with the samples.
  *

@@ -376,7 +376,7 @@ static void test_forged(void **state)
 	assert_int_equal(e.reader->states[0]->net.assembly_count, 0);
 
 	/* Six begun samples in four places: the last two have to wait, and drop nothing. */
-	e.reader->assembly_capacity = 4;
+	e.reader->held.assembly_capacity = 4;
 	for (apus_seq seq = 3; seq < 9; seq++)
 		forge(seq, 1, 1344, 5012);
 	assert_int_equal(e.reader->states[0]->net.assembly_count, 4);
@@ -386,7 +386,7 @@ static void test_forged(void **state)
 	forge(3, 2, 1344, 5016);
 	assert_int_equal(apus_counter_get(&c->bad_fragment), 3);
 	forge(3, 1, 1344, 5012);
-	assert_int_equal(e.reader->assemblies[0].have, 1);
+	assert_int_equal(e.reader->held.assemblies[0].have, 1);
 
 	/* A lower number takes the place of the highest. */
 	forge(2, 1, 1344, 5012);

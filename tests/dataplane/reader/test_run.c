@@ -116,7 +116,7 @@ static void a_batch_is_admitted_whole(void **state)
 	assert_int_equal(counted(&c->results[APUS_DP_STORED]), 1000);
 	assert_int_equal(apus_counter_get(&ends.reader->counters.results[APUS_DP_STORED]), 1000);
 	assert_int_equal(ends.reader->inbox.counters.available, 1000);
-	assert_int_equal(ends.reader->news, 1000);
+	assert_int_equal(ends.reader->events.news, 1000);
 	assert_int_equal(counted(&c->duplicates), 0);
 	assert_int_equal(ends.writer->seq.min_acked, ends.writer->seq.last);
 	close_pair();

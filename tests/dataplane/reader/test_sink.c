@@ -66,7 +66,7 @@ static void test_held_small_and_large(void **state)
 	for (apus_seq first = 1; first <= 2 * ROW; first += ROW) {
 		for (apus_seq seq = first + ROW - 1; seq > first; seq--)
 			give(r, seq);
-		assert_int_equal(r->held_count, ROW - 1);
+		assert_int_equal(r->held.count, ROW - 1);
 		give(r, first);
 		assert_int_equal(last, first + ROW - 1);
 	}

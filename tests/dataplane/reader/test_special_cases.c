@@ -260,7 +260,7 @@ static void only_a_plain_sample_for_this_reader_tells_what_is_gone(void **state)
 static void a_start_that_moves_down_is_followed_by_a_request(void **state)
 {
 	(void)state;
-	apus_dp_window_init(&s->net.window, &e.reader->range_pool, true, APUS_DP_FROM_MATCH);
+	apus_dp_window_init(&s->net.window, &e.reader->held.range_pool, true, APUS_DP_FROM_MATCH);
 	heartbeat(1, 10);
 	apus_dp_wheel_cancel(&p.b.worker->wheel, &s->net.timer);
 	data(8);
@@ -279,10 +279,10 @@ static void a_reader_that_reports_holds_samples_beyond_the_window(void **state)
 	(void)state;
 	heartbeat(1, 0);
 	data(5000);
-	assert_int_equal(e.reader->held_count, 0);
+	assert_int_equal(e.reader->held.count, 0);
 	ping(false);
 	data(5000);
-	assert_int_equal(e.reader->held_count, 1);
+	assert_int_equal(e.reader->held.count, 1);
 }
 
 /* It would overrun a slot of a fixed pool. */
@@ -294,7 +294,7 @@ static void a_sample_that_is_too_large_is_not_held(void **state)
 
 	(void)state;
 	apus_dp_reader_data(s, &d, &(struct apus_dp_origin){0}, p.now);
-	assert_int_equal(e.reader->held_count, 0);
+	assert_int_equal(e.reader->held.count, 0);
 }
 
 static void a_sample_that_cannot_be_held_is_reported_as_lost(void **state)
@@ -393,7 +393,7 @@ static void a_refusal_means_no_room_until_a_take(void **state)
 	heartbeat(1, 1);
 	ping(false);
 	apus_dp_window_refuse(&s->net.window, 1);
-	e.reader->any_refused = true;
+	e.reader->room.any_refused = true;
 	assert_int_equal(report().room, 0);
 	apus_dp_reader_ask_again(e.reader, false, p.now);
 	assert_false(s->net.reports.is_full);
@@ -405,7 +405,7 @@ static void room_is_told_without_waiting_for_a_ping(void **state)
 	heartbeat(1, 5);
 	ping(true);
 	report();
-	s->net.reports.is_full = e.reader->any_refused = true;
+	s->net.reports.is_full = e.reader->room.any_refused = true;
 	apus_dp_reader_ask_again(e.reader, false, p.now);
 	assert_false(s->net.reports.is_full);
 }
@@ -451,7 +451,7 @@ static void a_part_that_found_no_room_was_not_late(void **state)
 static void make_best_effort(void)
 {
 	s->reliable = false;
-	apus_dp_window_init(&s->net.window, &e.reader->range_pool, false, APUS_DP_FROM_MATCH);
+	apus_dp_window_init(&s->net.window, &e.reader->held.range_pool, false, APUS_DP_FROM_MATCH);
 }
 
 /* Fast DDS 3 declares padding that it leaves out. */
@@ -476,7 +476,7 @@ static void the_next_request_follows_a_complete_answer(void **state)
 
 static void a_stalled_sample_gives_way(void **state)
 {
-	const apus_seq last = e.reader->assembly_capacity + 1;
+	const apus_seq last = e.reader->held.assembly_capacity + 1;
 	int64_t patience_ns;
 
 	(void)state;
@@ -486,9 +486,9 @@ static void a_stalled_sample_gives_way(void **state)
 	p.now = apus_mono_add(p.now, APUS_DP_STALE_NS);
 	first_fragment(last);
 	assert_false(s->net.lacks_place);
-	patience_ns = e.reader->patience_ns;
+	patience_ns = e.reader->held.patience_ns;
 	fragment(last, 2, 2 * sizeof(payload), payload);
-	assert_true(e.reader->patience_ns < patience_ns);
+	assert_true(e.reader->held.patience_ns < patience_ns);
 }
 
 static void a_best_effort_writer_gets_no_further_places(void **state)

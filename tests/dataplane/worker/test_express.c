@@ -578,7 +578,7 @@ static void take_bursts(bool by_instance, bool has_lane)
 		begin_turn(r->worker);
 		if (has_lane)
 			apus_dp_worker_receive_for(r, pair.now);
-		n = apus_dp_reader_take(r, pair.now, s, 16);
+		n = apus_dp_reader_access_where(r, NULL, NULL, true, pair.now, s, 16);
 		assert_int_equal(n > 0, has_lane);
 		check_take(s, n, by_instance);
 		taken += n > 0 ? n : 0;

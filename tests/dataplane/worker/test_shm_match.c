@@ -234,7 +234,7 @@ static void test_pushes_back(void **state)
 	for (int i = 0; i < 3; i++) {
 		uint64_t refused = apus_counter_get(&f.e.reader->counters.results[APUS_DP_REFUSED]);
 
-		f.e.reader->any_refused = true;
+		f.e.reader->room.any_refused = true;
 		apus_dp_worker_take_turn(f.p.b.worker);
 		apus_dp_reader_ask_again(f.e.reader, false, f.p.now);
 		apus_dp_worker_end_turn(f.p.b.worker);
@@ -329,7 +329,7 @@ static void test_waits_while_others_are_taken(void **state)
 	/* Relaxed: one thread. */
 	atomic_store_explicit(&f.in.lent, f.in.lend_max, memory_order_relaxed);
 	assert_false(apus_dp_lent_may_wait(s, 512, now)); /* nobody takes */
-	f.e.reader->has_taken = true;
+	f.e.reader->logs.tried_at = now;
 	assert_true(apus_dp_lent_may_wait(s, 512, now));
 	assert_true(apus_dp_lent_may_wait(s, 512, soon));
 	assert_false(apus_dp_lent_may_wait(s, 512, late));
@@ -338,7 +338,6 @@ static void test_waits_while_others_are_taken(void **state)
 	assert_false(apus_dp_lent_may_wait(s, 512, soon));
 	atomic_store_explicit(&f.in.lent, f.in.lend_max, memory_order_relaxed);
 	assert_int_equal(take(&f, 1, &next), 1);
-	assert_true(f.e.reader->has_taken);
 	assert_false(apus_dp_lent_may_wait(s, 512, soon)); /* there is none before it */
 	atomic_store_explicit(&f.in.lent, 0, memory_order_relaxed);
 	f.e.reader->config.lent_max = 0; /* as it was allocated for */
@@ -561,10 +560,10 @@ static void test_refuses_sizes(void **state)
 	in.pool = slots;
 	in.pool_bytes = sizeof(slots);
 	/* A cell names an offset and a size within the pool. */
-	assert_ptr_equal(apus_dp_shm_in_payload(&in, (uint64_t[2]){384}, 68), slots + 444);
-	assert_null(apus_dp_shm_in_payload(&in, (uint64_t[2]){384}, 69));
-	assert_null(apus_dp_shm_in_payload(&in, (uint64_t[2]){380}, 4));
-	assert_null(apus_dp_shm_in_payload(&in, (uint64_t[2]){-UINT64_C(64)}, 68));
+	assert_ptr_equal(apus_dp_shm_in_payload(&in, 384, 0, 68), slots + 444);
+	assert_null(apus_dp_shm_in_payload(&in, 384, 0, 69));
+	assert_null(apus_dp_shm_in_payload(&in, 380, 0, 4));
+	assert_null(apus_dp_shm_in_payload(&in, -UINT64_C(64), 0, 68));
 	free(page);
 }
 

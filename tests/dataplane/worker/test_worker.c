@@ -141,13 +141,13 @@ static void test_loans_keep_the_descriptor_raised(void **state)
 	wire_run(&p, 2 * APUS_NS_PER_MS);
 	assert_int_equal(take(&p, e.reader, s, 80), 64); /* as many as wire_pair.c lets be lent */
 	assert_true(readable(fd));
-	e.reader->event_raised = false; /* readable() has read it */
+	e.reader->events.is_raised = false; /* readable() has read it */
 	apus_dp_reader_fd(e.reader, p.now);
 	assert_int_equal(take(&p, e.reader, s + 64, 16), APUS_ELIMIT);
 	for (int i = 0; i < 64; i++)
 		assert_int_equal(apus_dp_loan_return(e.reader, &s[i]), 0);
 	assert_true(readable(fd));
-	e.reader->event_raised = false;
+	e.reader->events.is_raised = false;
 	apus_dp_reader_fd(e.reader, p.now);
 	assert_int_equal(take(&p, e.reader, s, 80), 6);
 	assert_false(readable(fd));

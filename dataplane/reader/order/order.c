@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Merges the writers of a publisher by their group numbers; see order.h. */
-#include "dataplane/reader/order_internal.h"
+#include "dataplane/reader/order/internal.h"
 
 /* ---- how far a writer has come -------------------------------------------------------------- */
 
@@ -90,11 +90,11 @@ static bool enqueue(struct apus_dp_reader_state *s, struct apus_dp_arrival *a)
 	struct apus_dp_held *h;
 
 	if (a->payload_bytes > r->config.payload_bytes_max || !apus_dp_reader_may_hold(s) ||
-	    !(h = apus_dp_free_list_get(&r->held_pool)))
+	    !(h = apus_dp_free_list_get(&r->held.pool)))
 		return false;
 	if (a->payload && !slot &&
 	    !(slot = apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes))) {
-		apus_dp_free_list_put(&r->held_pool, h);
+		apus_dp_free_list_put(&r->held.pool, h);
 		return false;
 	}
 	apus_dp_held_set(h, a);
@@ -109,8 +109,8 @@ static bool enqueue(struct apus_dp_reader_state *s, struct apus_dp_arrival *a)
 	*(o->head ? &o->tail->next : &o->head) = &h->link;
 	o->tail = &h->link;
 	o->count++;
-	r->held_count++;
-	r->held_bytes += a->payload_bytes;
+	r->held.count++;
+	r->held.bytes += a->payload_bytes;
 	return true;
 }
 

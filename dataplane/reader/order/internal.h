@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What order.c and order_release.c share; see order.h. */
+/* What order.c and release.c share; see order.h. */
 #ifndef APUS_DATAPLANE_READER_ORDER_INTERNAL_H
 #define APUS_DATAPLANE_READER_ORDER_INTERNAL_H
 
 #include "dataplane/reader/group.h"
-#include "dataplane/reader/shm/cell.h"
+#include "dataplane/reader/shm/record.h"
 
 /* A writer tells its progress unasked. The reader asks if that is overdue, with a pause that doubles. */
 #define ASK_FIRST_NS (1 * APUS_NS_PER_MS)

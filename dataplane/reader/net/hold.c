@@ -20,19 +20,19 @@ bool apus_dp_reader_may_hold(const struct apus_dp_reader_state *s)
 	const struct apus_dp_reader *r = s->reader;
 	const bool grows = s->net.reports.is_on && !r->pool.fixed_bytes;
 
-	return r->held_count < (grows ? HELD_COUNT_MAX : r->config.held_max) &&
-	       r->held_bytes < HELD_BYTES_MAX;
+	return r->held.count < (grows ? HELD_COUNT_MAX : r->config.held_max) &&
+	       r->held.bytes < HELD_BYTES_MAX;
 }
 
 void apus_dp_reader_drop_held(struct apus_dp_range_pool *pool, struct apus_dp_held_link *link)
 {
-	struct apus_dp_reader *r = APUS_CONTAINER_OF(pool, struct apus_dp_reader, range_pool);
+	struct apus_dp_reader *r = APUS_CONTAINER_OF(pool, struct apus_dp_reader, held.range_pool);
 	const struct apus_dp_arrival *a = &((struct apus_dp_held *)link)->arrival;
 
-	r->held_count--;
-	r->held_bytes -= a->payload_bytes;
+	r->held.count--;
+	r->held.bytes -= a->payload_bytes;
 	apus_dp_slot_release_ref(r, a->slot_ref);
-	apus_dp_free_list_put(&r->held_pool, link);
+	apus_dp_free_list_put(&r->held.pool, link);
 }
 
 void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)
@@ -44,12 +44,12 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 
 	if (a->payload_bytes > r->config.payload_bytes_max)
 		return; /* it counts when it comes in order (a_sample_that_is_too_large_is_not_held) */
-	h = apus_dp_reader_may_hold(s) ? apus_dp_free_list_get(&r->held_pool) : NULL;
+	h = apus_dp_reader_may_hold(s) ? apus_dp_free_list_get(&r->held.pool) : NULL;
 	if (h && a->payload && !slot)
 		slot = apus_dp_slot_copy(r, a->payload, (uint32_t)a->payload_bytes);
 	if (!h || (a->payload && !slot) || !apus_dp_window_hold(&s->net.window, a->seq, &h->link)) {
 		if (h)
-			apus_dp_free_list_put(&r->held_pool, h);
+			apus_dp_free_list_put(&r->held.pool, h);
 		if (slot)
 			apus_dp_slot_release(r, slot);
 		/* The writer takes this for a loss, and narrows its window
@@ -63,7 +63,7 @@ void apus_dp_reader_hold_back(struct apus_dp_reader_state *s, const struct apus_
 	h->arrival.payload = slot ? slot->payload : NULL;
 	h->arrival.slot_ref = slot ? (uintptr_t)slot : APUS_DP_NONE;
 	h->arrival.filter_word = APUS_DP_FILTER_UNKNOWN; /* the filter may change meanwhile */
-	r->held_count++;
-	r->held_bytes += a->payload_bytes;
+	r->held.count++;
+	r->held.bytes += a->payload_bytes;
 	apus_counter_add(&r->counters.held, 1);
 }

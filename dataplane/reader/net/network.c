@@ -97,7 +97,7 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 	receipt = apus_dp_reader_receive(s, run, &batch);
 	done = examined = receipt.count;
 	if (APUS_UNLIKELY(receipt.malformed || receipt.has_refused)) {
-		r->any_refused |= receipt.has_refused;
+		r->room.any_refused |= receipt.has_refused;
 		done -= s->reliable ? receipt.malformed : 0;
 		examined += s->reliable && receipt.has_refused;
 	}
@@ -123,10 +123,10 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 	     (h = (struct apus_dp_held *)apus_dp_window_take(&s->net.window));) {
 		struct apus_dp_lone_run lone;
 
-		s->reader->held_count--;
-		s->reader->held_bytes -= h->arrival.payload_bytes;
+		s->reader->held.count--;
+		s->reader->held.bytes -= h->arrival.payload_bytes;
 		deliver(s, apus_dp_run_of(&h->arrival, &lone), NULL, now);
-		apus_dp_free_list_put(&s->reader->held_pool, h);
+		apus_dp_free_list_put(&s->reader->held.pool, h);
 	}
 	if (s->net.assemblies)
 		apus_dp_reader_sweep_fragments(s);

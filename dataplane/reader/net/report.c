@@ -190,7 +190,7 @@ static uint32_t room_to_report(const struct apus_dp_reader_state *s, struct apus
 	const struct apus_dp_reader *r = s->reader;
 	uint32_t room;
 
-	if (r->any_refused && s->net.window.refused) /* a_refusal_means_no_room_until_a_take */
+	if (r->room.any_refused && s->net.window.refused) /* a_refusal_means_no_room_until_a_take */
 		return 0;
 	if (!apus_dp_room_limits(s) || (s->replaces && !s->net.tells_room))
 		return UINT32_MAX;
@@ -236,7 +236,7 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 	a->report.range_count = ranges.count;
 	s->net.reports.next.is_answer = false;
 	s->net.reports.is_full = a->room == 0;
-	s->reader->any_refused |= s->net.reports.is_full;
+	s->reader->room.any_refused |= s->net.reports.is_full;
 }
 
 /* A report may be lost. It is repeated each time the numbers behind the first hole have doubled

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Admits the changes that have waited for other writers of their publisher; see order.h. */
-#include "dataplane/reader/order_internal.h"
+#include "dataplane/reader/order/internal.h"
 
 /* ---- releasing what waits ------------------------------------------------------------------- */
 
@@ -10,18 +10,18 @@ static void drop_head(struct apus_dp_reader_state *s)
 
 	s->order.head = head->next;
 	s->order.count--;
-	apus_dp_reader_drop_held(&s->reader->range_pool, head);
+	apus_dp_reader_drop_held(&s->reader->held.range_pool, head);
 }
 
 /* The writer sends a refused change again when it hears of room. */
 static void request_refused(struct apus_dp_reader_state *s, struct apus_mono now)
 {
-	const bool any_refused = s->reader->any_refused;
+	const bool any_refused = s->reader->room.any_refused;
 
 	s->order.has_requested = true;
-	s->reader->any_refused = false;
+	s->reader->room.any_refused = false;
 	apus_dp_reader_send_ack(s, now);
-	s->reader->any_refused |= any_refused;
+	s->reader->room.any_refused |= any_refused;
 }
 
 static void release_queue(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -43,7 +43,7 @@ static void release_queue(struct apus_dp_reader_state *s, struct apus_mono now)
 		s->net.window.lost_end = lost_end;
 		h->arrival.slot_ref = a.slot_ref;
 		if (is_refused) {
-			h->arrival.refused_before = r->any_refused = true;
+			h->arrival.refused_before = r->room.any_refused = true;
 			break;
 		}
 		drop_head(s);

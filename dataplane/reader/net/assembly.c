@@ -8,10 +8,10 @@ static struct apus_dp_assembly *choose(const struct apus_dp_reader_state *s, apu
 				       struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_assembly *oldest = &r->assemblies[0], *latest = NULL;
+	struct apus_dp_assembly *oldest = &r->held.assemblies[0], *latest = NULL;
 
 	for (uint32_t i = 0; i < r->config.assembly_max; i++) {
-		struct apus_dp_assembly *a = &r->assemblies[i];
+		struct apus_dp_assembly *a = &r->held.assemblies[i];
 
 		if (apus_mono_before(a->last, oldest->last))
 			oldest = a;
@@ -29,12 +29,12 @@ struct apus_dp_assembly *apus_dp_assembly_place(const struct apus_dp_reader_stat
 {
 	struct apus_dp_reader *r = s->reader;
 	const bool may_add = s->reliable || s->net.assembly_count < r->config.assembly_max;
-	const uint32_t places = may_add && apus_dp_reader_may_hold(s) ? r->assembly_capacity
+	const uint32_t places = may_add && apus_dp_reader_may_hold(s) ? r->held.assembly_capacity
 								      : r->config.assembly_max;
 
 	for (uint32_t i = 0; i < places; i++)
-		if (!r->assemblies[i].state)
-			return &r->assemblies[i];
+		if (!r->held.assemblies[i].state)
+			return &r->held.assemblies[i];
 	return places ? choose(s, seq, now) : NULL;
 }
 
@@ -47,9 +47,9 @@ void apus_dp_assembly_end(struct apus_dp_reader *r, struct apus_dp_assembly *a)
 	APUS_LIST_REMOVE(a->state->net.assemblies, a, next);
 	a->state->net.assembly_count--;
 	a->state = NULL;
-	if (a >= r->assemblies + r->config.assembly_max) {
-		r->held_count--;
-		r->held_bytes -= a->sample_bytes;
+	if (a >= r->held.assemblies + r->config.assembly_max) {
+		r->held.count--;
+		r->held.bytes -= a->sample_bytes;
 	}
 }
 

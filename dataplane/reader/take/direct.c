@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The direct path of a take: from a shared-memory log to the caller, past the empty history; see take.h.
+ *
+ * The path lists the records, finds their instances, puts them into the order that the history would give them, and
+ * emits them. The reader changes only at the end, so any doubt before that leaves all the records to the history.
+ *
+ * Another process can change the log at any time. A payload is therefore parsed only in a copy, except for a short
+ * key. A fixed layout needs no parsing, so it is copied once. The log's floor then validates all copies together.
+ */
+#include "dataplane/reader/lookup.h"
+#include "dataplane/reader/shm/record.h"
+#include "dataplane/reader/take/take.h"
+
+#include <sys/param.h>
+
+#define RUN APUS_WIRE_RUN_MAX
+/* With any other step, a writer's samples go through the history. */
+#define DIRECT_STEPS                                                                               \
+	(APUS_DP_STEP_KEY | APUS_DP_STEP_FILTER | APUS_DP_STEP_OWNERSHIP | APUS_DP_STEP_DEADLINE | \
+	 APUS_DP_STEP_LIFESPAN)
+/* The largest payload that becomes a value here. Beside a larger one, the history costs little. */
+#define COPY_BYTES 2048
+
+/* The arrays have an item for each listed record. */
+struct direct {
+	struct apus_dp_listing list;
+	uint32_t accepted_count; /* of the records, those that the filter passes… */
+	uint32_t result_count;   /* …and of these, those that KEEP_LAST does not replace */
+	uint64_t rejected;       /* a bit for each of the others */
+	struct apus_dp_slot *slots[RUN]; /* for loans */
+	struct apus_dp_lookup lookups[RUN];
+	uint8_t ranks[RUN]; /* how many later samples its instance has */
+	uint8_t order[RUN]; /* the records of the results */
+	_Alignas(APUS_LINE_BYTES) uint8_t copy[COPY_BYTES + APUS_LINE_BYTES];
+};
+
+/* ---- payloads ------------------------------------------------------------------------------- */
+
+/* Returns a payload that no other process can change. A copy is valid until the next call. */
+static APUS_ALWAYS_INLINE const uint8_t *own_payload(struct direct *d, uint32_t k, bool is_loan)
+{
+	const struct apus_wire_sample *sample = &d->list.samples[k];
+	uint8_t *copy = d->copy + APUS_LINE_BYTES - APUS_WIRE_ENCAP_BYTES;
+
+	if (is_loan)
+		return d->slots[k]->payload;
+	apus_wire_join(copy, apus_wire_parts_of(sample->payload, sample->payload_bytes));
+	return copy;
+}
+
+static void release_slots(struct apus_dp_reader *r, struct direct *d, uint32_t count)
+{
+	while (count)
+		apus_dp_slot_release(r, d->slots[--count]);
+}
+
+/* Gives each payload a slot. A large one that cannot stay in its writer's memory is a case for the history. */
+static APUS_ALWAYS_INLINE bool fill_slots(struct apus_dp_reader_state *s, struct direct *d,
+					  uint32_t count)
+{
+	struct apus_dp_reader *r = s->reader;
+	uint32_t k = 0;
+
+	for (; k < count; k++) {
+		const struct apus_wire_sample *sample = &d->list.samples[k];
+
+		if (APUS_LIKELY(sample->payload_bytes < APUS_DP_BORROW_MIN_BYTES))
+			d->slots[k] =
+				apus_dp_slot_try_copy(r, sample->payload, sample->payload_bytes);
+		else
+			d->slots[k] =
+				apus_dp_slot_borrow(s, d->list.flags[k] >> APUS_DP_SHM_TICKET_SHIFT,
+						    sample->payload, sample->payload_bytes);
+		if (APUS_UNLIKELY(!d->slots[k]))
+			break;
+	}
+	if (APUS_LIKELY(k == count) && apus_dp_listing_is_valid(s, &d->list))
+		return true;
+	release_slots(r, d, k);
+	return false;
+}
+
+/* ---- instances and order -------------------------------------------------------------------- */
+
+/* Applies the lifespan and the filter, and extracts the keys. Returns false if a sample is not routine. */
+static APUS_ALWAYS_INLINE bool screen(struct apus_dp_reader_state *s, struct direct *d,
+				      uint32_t count, uint32_t steps, bool is_loan,
+				      struct apus_mono now)
+{
+	const struct apus_dp_reader *r = s->reader;
+
+	for (uint32_t k = 0; k < count; k++) {
+		const struct apus_wire_sample *sample = &d->list.samples[k];
+		const uint32_t bytes = sample->payload_bytes;
+
+		if (steps & APUS_DP_STEP_LIFESPAN &&
+		    !apus_mono_before(now, apus_dp_reader_expiry(s, sample->timestamp, now)))
+			return false;
+		if (steps & APUS_DP_STEP_FILTER) {
+			const uint8_t *payload = own_payload(d, k, is_loan);
+			/* The filter may be the application's code, which must not see a torn copy. */
+			const enum apus_dp_filter_word word =
+				apus_dp_listing_is_valid(s, &d->list)
+					? apus_dp_inbox_filter(&r->inbox, 0, payload, bytes)
+					: APUS_DP_FILTER_FAILED;
+
+			if (word == APUS_DP_FILTER_FAILED)
+				return false;
+			if (word == APUS_DP_FILTER_REJECTED) {
+				d->rejected |= UINT64_C(1) << k;
+				d->accepted_count--;
+				continue;
+			}
+		}
+		if (steps & APUS_DP_STEP_KEY &&
+		    !apus_dp_lookup_short_key(r, sample->payload, bytes, &d->lookups[k]))
+			apus_dp_lookup_any_key(r, own_payload(d, k, is_loan), bytes,
+					       &d->lookups[k]);
+	}
+	return true;
+}
+
+static APUS_ALWAYS_INLINE bool is_rejected(const struct direct *d, uint32_t k, uint32_t steps)
+{
+	return steps & APUS_DP_STEP_FILTER && d->rejected >> k & 1;
+}
+
+static APUS_ALWAYS_INLINE uint32_t instance_idx(const struct direct *d, uint32_t k, uint32_t steps)
+{
+	return steps & APUS_DP_STEP_KEY ? d->lookups[k].instance_idx : 0;
+}
+
+/* True if all instances are routine, and known to the application. */
+static APUS_ALWAYS_INLINE bool find_instances(const struct apus_dp_reader_state *s,
+					      struct direct *d, uint32_t count, uint32_t steps)
+{
+	const struct apus_dp_inbox *inbox = &s->reader->inbox;
+	const struct apus_dp_instances *t = &inbox->history.instances;
+	const uint32_t bit = (uint32_t)inbox->peers.peers[s->slot].bit;
+
+	if (!(steps & APUS_DP_STEP_KEY))
+		return t->keys.count && !t->items->view_new &&
+		       apus_dp_is_routine(t, t->items, bit, s->slot, steps);
+	for (uint32_t k = 0; k < count; k++)
+		if (!is_rejected(d, k, steps))
+			apus_dp_lookup_guess(t, &d->lookups[k]);
+	for (uint32_t k = 0; k < count; k++) {
+		const struct apus_dp_instance *i;
+
+		if (is_rejected(d, k, steps))
+			continue;
+		i = apus_dp_lookup_instance(t, &d->lookups[k]);
+		if (APUS_UNLIKELY(!i || i->view_new ||
+				  !apus_dp_is_routine(t, i, bit, s->slot, steps)))
+			return false;
+	}
+	return true;
+}
+
+/* Orders the results as the history does: each instance keeps its newest `depth` samples, and those follow each
+ * other, at the place of the oldest. Returns the number of results. */
+static APUS_ALWAYS_INLINE uint32_t group(struct apus_dp_instance *items, struct direct *d,
+					 uint32_t count, uint32_t depth, uint32_t steps)
+{
+	uint8_t later[RUN]; /* the next record of the instance, plus 1; 0: none */
+	uint32_t result_count = 0;
+
+	for (uint32_t k = count; k-- > 0;) {
+		struct apus_dp_instance *i;
+
+		if (is_rejected(d, k, steps))
+			continue;
+		i = &items[instance_idx(d, k, steps)];
+		later[k] = (uint8_t)i->selected;
+		d->ranks[k] = later[k] ? d->ranks[later[k] - 1] + 1 : 0;
+		i->selected = k + 1;
+	}
+	for (uint32_t k = 0; k < count; k++) {
+		struct apus_dp_instance *i;
+
+		if (is_rejected(d, k, steps) || d->ranks[k] >= depth)
+			continue;
+		i = &items[instance_idx(d, k, steps)];
+		for (uint32_t next = i->selected ? k + 1 : 0; next; next = later[next - 1])
+			d->order[result_count++] = (uint8_t)(next - 1);
+		i->selected = 0;
+	}
+	return result_count;
+}
+
+/* ---- results -------------------------------------------------------------------------------- */
+
+static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
+					const struct apus_wire_sample *sample,
+					const struct apus_dp_instance *i, uint32_t rank,
+					struct apus_mono now, struct apus_sample_info *info)
+{
+	const struct apus_dp_inbox *inbox = &s->reader->inbox;
+	const struct apus_dp_generations generations =
+		apus_dp_instance_generations(&inbox->history.instances, i);
+
+	apus_dp_info_clear(info);
+	info->writer = s->guid;
+	info->seq = sample->seq;
+	info->source_time_ns = sample->timestamp.ns;
+	info->reception_time_ns = now.ns;
+	info->instance = apus_dp_history_handle(i);
+	info->instance_state = APUS_STATE_ALIVE;
+	info->valid_data = true;
+	info->disposed_generation_count = generations.disposed;
+	info->no_writers_generation_count = generations.no_writers;
+	info->sample_rank = (int32_t)rank;
+	info->filter_generation = inbox->filter_generation;
+}
+
+/* Emits the results. is_grouped: group() has ordered them; otherwise they are the newest records. Returns false if
+ * one does not become a value. */
+static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader_state *s, struct direct *d,
+				    uint32_t count, struct apus_dp_take *take, uint32_t steps,
+				    bool is_grouped, bool is_loan, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_history *h = &r->inbox.history;
+	const uint32_t result_count = d->result_count, first = take->count;
+
+	for (uint32_t n = 0; n < result_count; n++) {
+		const uint32_t k = is_grouped ? d->order[n] : count - result_count + n;
+		const struct apus_wire_sample *sample = &d->list.samples[k];
+		const uint32_t idx = instance_idx(d, k, steps), bytes = sample->payload_bytes;
+		struct apus_sample_info *info = apus_dp_take_info(take, first + n, is_loan);
+
+		if (info)
+			describe(s, sample, &h->instances.items[idx],
+				 is_grouped ? d->ranks[k] : count - 1 - k, now, info);
+		if (is_loan) {
+			apus_dp_history_pin(h, &h->instances.items[idx]);
+			d->slots[k]->holders++;
+			apus_dp_loan_open(r, d->slots[k], idx, &take->loans[first + n]);
+			if (APUS_UNLIKELY(bytes >= APUS_DP_BORROW_MIN_BYTES))
+				apus_counter_add(&r->counters.lent, 1);
+		} else if (!apus_dp_take_copy(take, first + n, sample->payload, bytes) &&
+			   !apus_dp_take_decode(take, first + n, own_payload(d, k, false), bytes,
+						false)) {
+			return false;
+		}
+	}
+	return is_loan || apus_dp_listing_is_valid(s, &d->list);
+}
+
+/* Books the records as received, and their samples as stored and taken. */
+static APUS_ALWAYS_INLINE void book(struct apus_dp_reader_state *s, const struct direct *d,
+				    uint32_t count, uint32_t steps, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_inbox *inbox = &r->inbox;
+	const uint32_t replaced = d->accepted_count - d->result_count;
+
+	for (uint32_t k = 0; steps & APUS_DP_STEP_DEADLINE && k < count; k++)
+		if (!is_rejected(d, k, steps))
+			apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
+						   instance_idx(d, k, steps), now);
+	if (steps & APUS_DP_STEP_FILTER)
+		apus_counter_add(&r->counters.results[APUS_DP_REJECTED_FILTER],
+				 count - d->accepted_count);
+	if (APUS_UNLIKELY(replaced)) {
+		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_REPLACED, replaced);
+		apus_counter_add(&r->counters.results[APUS_DP_DISPLACED], replaced);
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	}
+	if (d->accepted_count)
+		apus_dp_admit_renew(inbox, &inbox->peers.peers[s->slot], now);
+	apus_dp_history_tick(&inbox->history, now);
+	inbox->counters.available += d->accepted_count;
+	apus_counter_add(&r->counters.results[APUS_DP_STORED], d->result_count);
+	apus_counter_add(&r->counters.express, count == 1 && d->result_count);
+	apus_dp_listing_pass(s, &d->list, count);
+	apus_dp_shm_conclude(s, &(struct apus_dp_batch){.now = now, .news = d->accepted_count});
+}
+
+/* ---- the path ------------------------------------------------------------------------------- */
+
+/* Returns false if the records need the history. */
+static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct direct *d,
+				       uint32_t count, struct apus_dp_take *take, uint32_t steps,
+				       bool is_loan, struct apus_mono now)
+{
+	const struct apus_dp_history *h = &s->reader->inbox.history;
+	const uint32_t depth =
+		h->options.keep_all ? h->options.max_samples_per_instance : h->options.depth;
+	const bool is_grouped = count > 1 && steps & (APUS_DP_STEP_KEY | APUS_DP_STEP_FILTER);
+
+	d->rejected = 0;
+	d->accepted_count = count;
+	if ((steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_FILTER | APUS_DP_STEP_KEY) &&
+	     !screen(s, d, count, steps, is_loan, now)) ||
+	    !find_instances(s, d, count, steps))
+		return false;
+	d->result_count = is_grouped ? group(h->instances.items, d, count, depth, steps)
+				     : MIN(d->accepted_count, depth);
+	if (h->options.keep_all && d->result_count < d->accepted_count)
+		return false; /* the history refuses some */
+	if (!emit(s, d, count, take, steps, is_grouped, is_loan, now))
+		return false;
+	take->count += d->result_count;
+	book(s, d, count, steps, now);
+	return true;
+}
+
+/* True if the history would give the take these records and no others. It receives at least a run of them. */
+static APUS_ALWAYS_INLINE bool is_complete(const struct apus_dp_reader *r,
+					   const struct apus_dp_listing *list, uint64_t until,
+					   const struct apus_dp_take *take)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+
+	/* A loan keeps a slot, which the history would lack. */
+	if (!list->count ||
+	    h->loan_count + (take->loans ? 0 : take->count) + list->count > h->options.max_samples)
+		return false;
+	if (list->behind >= until)
+		return true;
+	return list->count == MIN(take->max - take->count, RUN) &&
+	       (take->max == RUN || (take->max > RUN && r->plan.is_queue));
+}
+
+static APUS_ALWAYS_INLINE bool take_records(struct apus_dp_shm_in *end, uint64_t until,
+					    struct apus_dp_take *take, uint32_t steps, bool is_lone,
+					    bool is_loan, struct apus_mono now)
+{
+	struct apus_dp_reader_state *s = end->state;
+	struct apus_dp_reader *r = s->reader;
+	const uint32_t arena_bytes = take->arena_bytes;
+	const uint64_t payload_bytes = take->payload_bytes;
+	uint8_t *const arena = take->arena;
+	struct direct d;
+	uint32_t count;
+	bool is_delivered;
+
+	apus_dp_log_list(end, until, is_lone ? 1 : MIN(take->max - take->count, RUN), 0,
+			 is_loan ? UINT32_MAX : COPY_BYTES, &d.list);
+	if (!is_complete(r, &d.list, until, take))
+		return false;
+	count = is_lone ? 1 : d.list.count;
+	if (steps & APUS_DP_STEP_FILTER &&
+	    apus_dp_record_filter_word(s, d.list.all_flags, d.list.samples[0].seq))
+		steps &= ~APUS_DP_STEP_FILTER;
+	if (is_loan && (count > r->loans.used - r->inbox.history.loan_count ||
+			!apus_dp_listing_is_valid(s, &d.list) || !fill_slots(s, &d, count)))
+		return false;
+	is_delivered = deliver(s, &d, count, take, steps, is_loan, now);
+	if (is_loan) {
+		release_slots(r, &d, count);
+	} else if (APUS_UNLIKELY(!is_delivered)) {
+		take->has_failed = false;
+		take->arena = arena;
+		take->arena_bytes = arena_bytes;
+		take->payload_bytes = payload_bytes;
+	}
+	return is_delivered;
+}
+
+/* The compiler drops the loops from its copy for a lone record, and the stages from that for a plain topic. */
+static APUS_ALWAYS_INLINE bool specialise(struct apus_dp_shm_in *end, uint64_t until,
+					  struct apus_dp_take *take, uint32_t steps, bool is_loan,
+					  struct apus_mono now)
+{
+	if (until == end->log.next.position + 1)
+		return take_records(end, until, take, steps, true, is_loan, now);
+	return steps ? take_records(end, until, take, steps, false, is_loan, now)
+		     : take_records(end, until, take, 0, false, is_loan, now);
+}
+
+bool apus_dp_take_direct(struct apus_dp_shm_in *end, uint64_t until, struct apus_dp_take *take,
+			 struct apus_mono now)
+{
+	const struct apus_dp_reader_state *s = end->state;
+	const uint32_t steps = s->reader->inbox.peers.peers[s->slot].steps;
+
+	if (steps & ~DIRECT_STEPS)
+		return false;
+	return take->loans ? specialise(end, until, take, steps, true, now)
+			   : specialise(end, until, take, steps, false, now);
+}

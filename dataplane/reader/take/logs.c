@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a take or read receives from the reader's shared-memory logs; see take.h. */
+#include "dataplane/reader/group.h"
+#include "dataplane/reader/shm/record.h"
+#include "dataplane/reader/take/take.h"
+
+#include <sys/param.h>
+
+/* A slipping reader checks the log this seldom, because a check may take a line from the writer. */
+#define SLIP_CHECK_NS 1000
+
+/* Lets a writer at full speed get a run ahead, if that pays (core/slip.h). Returns the time. */
+static struct apus_mono slip(struct apus_dp_worker *worker, struct apus_dp_shm_in *end,
+			     struct apus_mono now)
+{
+	const int64_t until_ns =
+		now.ns + apus_dp_slip_wait_ns(&end->slip, end->log.next.position, now);
+
+	while (end->slip.period_ns && !apus_shm_log_exceeds(&end->log, APUS_DP_SLIP_RECORDS)) {
+		const int64_t check_ns = now.ns + SLIP_CHECK_NS;
+
+		if (now.ns >= until_ns || apus_biased_lock_is_wanted(&worker->turn.lock))
+			apus_dp_slip_fail(&end->slip);
+		else
+			while ((now = apus_quick_mono(&worker->clock)).ns < check_ns)
+				apus_cpu_relax();
+	}
+	return now;
+}
+
+static bool is_only_source(const struct apus_dp_shm_in *end)
+{
+	const struct apus_dp_shm_in *other = end->next_of_reader;
+
+	while (other != end && !apus_shm_log_exceeds(&other->log, 0))
+		other = other->next_of_reader;
+	return other == end;
+}
+
+/* True if no sample can come before those of this log, or have to be grouped with them. */
+static bool may_go_direct(const struct apus_dp_reader *r, const struct apus_dp_shm_in *end)
+{
+	return r->plan.may_bypass && r->inbox.history.first == APUS_DP_NONE &&
+	       !r->room.any_refused && !apus_dp_inbox_is_sweeping(&r->inbox) &&
+	       !(r->config.subscriber && r->config.subscriber->frozen) &&
+	       (r->plan.is_queue || is_only_source(end));
+}
+
+/* True if the samples that a take does not need are as well off in the log as in the history. None of
+ * them can displace another, and the writer waits for the reader or the take is of a whole run. */
+static bool may_leave_rest(const struct apus_dp_reader *r, const struct apus_dp_shm_in *end,
+			   uint32_t max)
+{
+	return r->plan.is_queue && !r->config.subscriber && !r->inbox.sets &&
+	       !r->room.any_refused &&
+	       (max >= APUS_WIRE_RUN_MAX ||
+		(end->state->reliable && apus_dp_shm_in_pushes_back(end)));
+}
+
+/* Receives the records of one log, up to the position `until`. Returns true if the take needs no other log. */
+static APUS_ALWAYS_INLINE bool receive(struct apus_dp_reader *r, struct apus_dp_shm_in *end,
+				       uint64_t until, struct apus_dp_take *take,
+				       struct apus_mono now)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+	uint32_t wanted, length, room;
+
+	apus_dp_batch_begin(r, now);
+	while (may_go_direct(r, end) && apus_dp_take_direct(end, until, take, now))
+		if (!r->plan.is_queue || take->count == take->max)
+			return true;
+		else if (end->log.next.position >= until)
+			return false;
+	wanted = take->max - take->count;
+	if (!may_leave_rest(r, end, take->max)) {
+		apus_dp_shm_drain_to(end, until, MAX(wanted, APUS_WIRE_RUN_MAX), UINT32_MAX, now);
+		return false;
+	}
+	/* A whole run costs little more than one sample. The take that uses its rest up leaves the history empty. */
+	while (h->sample_count < wanted && (room = apus_dp_reader_room(r)) > 0) {
+		length =
+			h->sample_count ? wanted - h->sample_count : MAX(wanted, APUS_WIRE_RUN_MAX);
+		if (!apus_dp_shm_drain_to(end, until, MIN(room, length), wanted, now) ||
+		    end->is_stalled)
+			return false;
+	}
+	return true;
+}
+
+struct apus_mono apus_dp_reader_fetch(struct apus_dp_reader *r, struct apus_dp_take *take)
+{
+	struct apus_dp_shm_in *end = r->logs.next;
+	struct apus_mono now = {0};
+
+	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
+		uint64_t until;
+
+		if (!apus_shm_log_exceeds(&end->log, 0) || end->is_stalled)
+			continue;
+		until = apus_dp_log_survey(end);
+		if (!now.ns)
+			now = apus_quick_mono(&r->worker->clock);
+		if (!take) {
+			apus_dp_shm_drain_to(end, until, APUS_WIRE_RUN_MAX, UINT32_MAX, now);
+			continue;
+		}
+		if (take->max >= APUS_WIRE_RUN_MAX) {
+			now = slip(r->worker, end, now);
+			if (end->slip.period_ns)
+				until = MAX(until, end->log.next.position + APUS_DP_SLIP_RECORDS);
+		}
+		r->logs.tried_at = now;
+		if (receive(r, end, until, take, now)) {
+			/* The writers of a queue take turns, because its takes may leave records behind. */
+			if (r->plan.is_queue)
+				r->logs.next = end->next_of_reader;
+			break;
+		}
+	}
+	return now;
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: in an event loop over shared memory, an empty take costs nothing, a take returns what was there, a poll leaves
+ * the logs to the takes, and a write leaves its bookkeeping to the poll. None of that hides a sample.
+ * Method: one thread drives both workers. Where the time between polls matters, the test gives each poll its time.
+ */
+#include "tests/api/support/tick_type.h"
+
+#include "dataplane/api/entity.h"
+#include "dataplane/writer/log.h"
+
+#include <poll.h>
+
+#define KEYS 5
+
+static struct route_pair p;
+static struct apus_writer *w;
+static struct apus_reader *r;
+static uint32_t written;
+
+static void write_ticks(uint32_t count)
+{
+	for (; count > 0; count--, written++)
+		assert_int_equal(apus_write(w, &(struct tick){written % KEYS, written}), 0);
+}
+
+static int take_ticks(uint32_t max)
+{
+	static struct tick ticks[256];
+
+	return apus_take_many(r, ticks, NULL, max);
+}
+
+/* The reader has seen each instance, so further samples are routine. */
+static int begin(void **state)
+{
+	(void)state;
+	route_open(&p, ROUTE_SHM, 9, NULL);
+	w = tick_writer(&p, "Loop", true);
+	r = tick_reader(&p, "Loop", true, 0);
+	route_match(&p, w, 1, r, 1);
+	write_ticks(KEYS);
+	route_settle(&p);
+	assert_int_equal(take_ticks(KEYS), KEYS);
+	return 0;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	apus_reader_destroy(r);
+	route_close(&p);
+	return 0;
+}
+
+/* Polls as if `gap_ns` had passed since the poll before. */
+static int poll_after(struct apus_dp_worker *worker, int64_t gap_ns)
+{
+	int work;
+
+	apus_dp_worker_take_data_turn(worker);
+	work = apus_dp_worker_poll_in_loop(worker, apus_mono_add(worker->loop.polled_at, gap_ns));
+	apus_dp_worker_end_turn(worker);
+	return work;
+}
+
+/* One iteration of a loop that finds nothing, and the take of the next one. */
+static void try_in_vain(void)
+{
+	assert_int_equal(take_ticks(1), 0);
+	r->dp->logs.tried_at.ns = 0;
+	poll_after(r->worker, 1);
+	assert_int_equal(take_ticks(1), 0);
+}
+
+static uint32_t stored(void)
+{
+	return r->dp->inbox.history.sample_count;
+}
+
+static uint64_t attention(void)
+{
+	/* Relaxed: this thread has stored it. */
+	return apus_shm_load(&r->dp->logs.next->log.at.seat->attention, relaxed);
+}
+
+static void an_empty_take_reads_no_clock(void **state)
+{
+	struct apus_sample loan;
+	struct apus_mono told;
+	struct tick tick;
+
+	(void)state;
+	assert_int_equal(apus_take(r, &loan, 1, NULL), 0);
+	told = r->worker->clock.told;
+	usleep(1);
+	assert_int_equal(apus_take(r, &loan, 1, NULL), 0);
+	assert_int_equal(apus_take_next(r, &tick, NULL, NULL), 0);
+	assert_int_equal(apus_read(r, &loan, 1, NULL), 0);
+	assert_int_equal(take_ticks(64), 0);
+	assert_int_equal(r->worker->clock.told.ns, told.ns);
+}
+
+static void a_take_returns_all_that_was_there(void **state)
+{
+	static const uint32_t bursts[] = {1, 2, 9, 64, 65, 200};
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(bursts); i++) {
+		write_ticks(bursts[i]);
+		assert_int_equal(take_ticks(256), bursts[i]);
+	}
+}
+
+static void repeated_keys_are_grouped_without_the_history(void **state)
+{
+	const uint64_t stamp = *r->dp->inbox.history.stamp;
+	struct apus_sample_info infos[2 * KEYS];
+	struct tick ticks[2 * KEYS];
+
+	(void)state;
+	write_ticks(2 * KEYS);
+	assert_int_equal(apus_take_many(r, ticks, infos, 2 * KEYS), 2 * KEYS);
+	for (uint32_t i = 0; i < 2 * KEYS; i++) {
+		assert_int_equal(ticks[i].number, written - 2 * KEYS + i / 2 + i % 2 * KEYS);
+		assert_int_equal(infos[i].sample_rank, 1 - i % 2);
+	}
+	assert_int_equal(*r->dp->inbox.history.stamp, stamp);
+}
+
+static void a_poll_leaves_the_log_until_the_takes_stop(void **state)
+{
+	(void)state;
+	try_in_vain();
+	write_ticks(3);
+	assert_true(poll_after(r->worker, 1) > 0);
+	assert_int_equal(stored(), 0);
+	assert_int_equal(attention(), APUS_SHM_POLLS);
+	assert_true(poll_after(r->worker, 1) > 0);
+	assert_int_equal(stored(), 3);
+}
+
+static void a_poll_after_a_pause_or_behind_a_backlog_receives(void **state)
+{
+	(void)state;
+	try_in_vain();
+	write_ticks(3);
+	poll_after(r->worker, MSEC);
+	assert_int_equal(stored(), 3);
+	assert_int_equal(take_ticks(3), 3);
+	try_in_vain();
+	write_ticks(APUS_WIRE_RUN_MAX + 1);
+	poll_after(r->worker, 1);
+	assert_int_equal(stored(), APUS_WIRE_RUN_MAX);
+}
+
+static void one_poll_suffices_for_a_status_and_a_condition(void **state)
+{
+	struct apus_available_status status;
+	struct apus_condition *condition;
+
+	(void)state;
+	assert_int_equal(apus_reader_read_condition(r, NULL, &condition), 0);
+	for (int way = 0; way < 3; way++) {
+		try_in_vain();
+		write_ticks(1);
+		poll_after(r->worker, 1);
+		assert_int_equal(stored(), 0);
+		if (way == 0)
+			assert_true(apus_reader_available_status(r, NULL, &status) >= 0);
+		if (way == 1)
+			assert_true(apus_condition_triggered(condition));
+		if (way == 2)
+			assert_true(route_reader_stat(r, "reader.received") > KEYS);
+		assert_int_equal(stored(), 1);
+		assert_int_equal(take_ticks(1), 1);
+	}
+	apus_condition_destroy(condition);
+}
+
+static void a_waitset_and_a_descriptor_see_each_sample(void **state)
+{
+	struct apus_condition *condition;
+	struct apus_waitset *waitset;
+	struct pollfd event = {.events = POLLIN};
+
+	(void)state;
+	assert_int_equal(apus_waitset_create(&waitset), 0);
+	assert_int_equal(apus_reader_read_condition(r, NULL, &condition), 0);
+	assert_int_equal(apus_waitset_attach(waitset, condition), 0);
+	assert_int_equal(apus_waitset_wait(waitset, NULL, 0, 0), APUS_ETIMEDOUT);
+	try_in_vain();
+	write_ticks(1);
+	poll_after(r->worker, 1);
+	assert_int_equal(apus_waitset_wait(waitset, NULL, 0, 0), 1);
+	assert_int_equal(take_ticks(1), 1);
+	apus_waitset_destroy(waitset);
+	apus_condition_destroy(condition);
+
+	event.fd = apus_reader_fd(r);
+	try_in_vain();
+	write_ticks(1);
+	poll_after(r->worker, 1);
+	assert_int_equal(poll(&event, 1, 0), 1);
+}
+
+static void a_log_that_was_left_wakes_a_loop_that_goes_to_sleep(void **state)
+{
+	struct pollfd event = {.events = POLLIN};
+
+	(void)state;
+	try_in_vain();
+	write_ticks(1);
+	poll_after(r->worker, 1);
+	assert_int_equal(take_ticks(1), 1);
+	event.fd = apus_worker_fd(p.r, 0);
+	assert_int_equal(attention(), APUS_SHM_ARMED);
+	route_settle(&p);
+	write_ticks(1);
+	assert_int_equal(poll(&event, 1, 0), 1);
+}
+
+/* The test cannot keep the writes within the loop's time, so it moves the latest poll into the future. */
+static void a_poll_closes_the_batches_of_a_loop(void **state)
+{
+	struct apus_dp_loop *loop = &w->worker->loop;
+
+	(void)state;
+	for (int i = 0; i < APUS_DP_LOOP_POLLS; i++)
+		poll_after(w->worker, 1);
+	assert_true(apus_dp_worker_is_looping(w->worker, loop->polled_at));
+	loop->polled_at.ns += 60 * SEC;
+	assert_int_equal(apus_write(w, &(struct tick){KEYS}), 0);
+	assert_int_equal(w->dp->batch.count, 1);
+	assert_int_equal(w->dp->cache.keys.count, KEYS);
+	assert_int_equal(take_ticks(1), 1);
+	for (int i = 0; i < 2; i++)
+		apus_worker_poll(p.w, 0);
+	assert_int_equal(w->dp->batch.count, 0);
+	assert_int_equal(w->dp->cache.keys.count, KEYS + 1);
+	assert_int_equal(w->dp->cache.count, 0);
+}
+
+static void a_loop_that_stops_polling_hides_nothing(void **state)
+{
+	(void)state;
+	w->worker->loop =
+		(struct apus_dp_loop){{apus_mono_now().ns + 60 * SEC}, APUS_DP_LOOP_POLLS};
+	assert_int_equal(apus_write(w, &(struct tick){KEYS}), 0);
+	assert_int_equal(take_ticks(1), 1);
+	assert_int_equal(apus_writer_wait_acked(w, 60 * SEC), 0);
+	assert_int_equal(apus_dispose(w, &(struct tick){KEYS}), 0);
+	assert_int_equal(take_ticks(1), 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(an_empty_take_reads_no_clock),
+		TEST(a_take_returns_all_that_was_there),
+		TEST(repeated_keys_are_grouped_without_the_history),
+		TEST(a_poll_leaves_the_log_until_the_takes_stop),
+		TEST(a_poll_after_a_pause_or_behind_a_backlog_receives),
+		TEST(one_poll_suffices_for_a_status_and_a_condition),
+		TEST(a_waitset_and_a_descriptor_see_each_sample),
+		TEST(a_log_that_was_left_wakes_a_loop_that_goes_to_sleep),
+		TEST(a_poll_closes_the_batches_of_a_loop),
+		TEST(a_loop_that_stops_polling_hides_nothing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
