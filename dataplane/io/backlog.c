@@ -201,6 +201,7 @@ static void drop(struct apus_dp_queue *q, struct destination *d)
 	char text[INET6_ADDRSTRLEN];
 
 	apus_counter_add(&q->counters.tx_dropped, 1);
+	d->is_overloaded |= q->awaits_neighbour; /* an absent host is no slow link */
 	apus_warn_once(&d->is_overloaded,
 		       "the link to %s is slower than the writers, and datagrams are dropped",
 		       inet_ntop(d->host.family, ip, text, sizeof(text)));

@@ -2,7 +2,8 @@
 /*
  * The send backlog of a queue: datagrams that a full socket or ring has refused wait here, in
  * order, in one list for each destination host. A host whose list is empty is sent to directly, so
- * a slow destination delays only its own datagrams.
+ * a slow destination delays only its own datagrams. A DPDK port also refuses datagrams while it
+ * resolves their host's MAC.
  *
  * A datagram is dropped (and counted as tx_dropped) only if its destination is overloaded:
  *

@@ -143,6 +143,7 @@ static int bond_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 		collect(q, below);
 		if (below->refused_count) {
 			apus_dp_queue_refuse(q, n - at - count + below->refused_count);
+			q->awaits_neighbour = below->awaits_neighbour;
 			below->refused_count = 0;
 			break;
 		}

@@ -334,6 +334,7 @@ struct apus_dp_queue {
 	bool has_timestamps;             /* constant: struct apus_dp_rx has received_ns */
 	bool is_backlogged;              /* datagrams wait in `backlog`, or may come to */
 	bool is_stalled;                 /* the last apus_dp_queue_drain() has given up */
+	bool awaits_neighbour;           /* the last refusal was for want of a MAC, not of room */
 	int refused_count;               /* see apus_dp_queue_refuse(); 0 between calls */
 	struct apus_dp_backlog *backlog; /* NULL: what a full queue refuses is dropped */
 	char fallback_reason[96];        /* constant: why AUTO is no io_uring; else "" */

@@ -93,6 +93,7 @@ struct apus_dpdk_staged {
 	struct apus_dpdk_large *large;
 	uint32_t length;
 	struct apus_dp_addr to;
+	bool can_wait; /* for a neighbour; its queue has a backlog */
 };
 
 /** What a queue leaves behind for the next in its place. */
@@ -156,6 +157,10 @@ struct apus_dpdk_queue {
 
 	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
+	/* The claim's: staged datagrams whose neighbour has not answered yet, oldest first. Each holds
+	 * a buffer of the place, which bounds their number. Later datagrams wait in the backlog. */
+	struct apus_dpdk_staged *waiting;
+	uint32_t waiting_count;
 	struct apus_dpdk_stamps stamps;
 };
 
@@ -219,7 +224,8 @@ struct apus_dpdk_pair {
 	struct apus_dp_rx *direct;
 	int direct_room, direct_count;
 	uint32_t tx_count;
-	bool is_full; /* the device has refused frames, which are the first of `tx` */
+	bool has_waiting; /* a queue at home here may have `waiting` datagrams */
+	bool is_full;     /* the device has refused frames, which are the first of `tx` */
 	/* Frames gathered for the next burst. There is room for a refused burst and the fragments
 	 * of the largest datagram behind it. */
 	struct rte_mbuf *tx[4 * APUS_DPDK_BURST];
@@ -308,11 +314,20 @@ uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr 
 /** Lets go of what a datagram lies in; of a frame under the claim only. */
 void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold *hold);
 
-/** send.c, all under the claim. Puts a datagram of q straight into frames. False, and nothing is
- *  done: it is too long, or a queue of this port hears it, too. */
-bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx);
-/** Sends a datagram of q, also to queues of this port, and lets go of what it lies in. */
+enum apus_dpdk_gathered {
+	APUS_DPDK_DONE,
+	APUS_DPDK_COMPOSE, /* it is too long, or a queue of this port hears it, too */
+	APUS_DPDK_WAIT,    /* its neighbour has not answered yet, and the queue has a backlog */
+};
+
+/** send.c, all under the claim. Puts a datagram of q straight into frames, or says why not. */
+enum apus_dpdk_gathered apus_dpdk_send_gathered(struct apus_dpdk_queue *q,
+						const struct apus_dp_tx *tx);
+/** Sends a datagram of q, also to queues of this port, and lets go of what it lies in, or adds
+ *  it to q->waiting. */
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s);
+/** Offers the engine the datagrams of q->waiting again. Unless they `can_wait` on, none is left. */
+void apus_dpdk_send_waiting(struct apus_dpdk_queue *q, bool can_wait);
 /** A datagram that is built in place is mostly followed by one as long to the same address. Its
  *  headers are written into the spare while nobody waits. */
 void apus_dpdk_make_ready(struct apus_dpdk_queue *q);

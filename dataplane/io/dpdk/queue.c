@@ -216,7 +216,7 @@ static bool compose(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 {
 	uint32_t length = apus_dpdk_length(tx);
 
-	*out = (struct apus_dpdk_staged){.length = length, .to = tx->to};
+	*out = (struct apus_dpdk_staged){.length = length, .to = tx->to, .can_wait = q->q.backlog};
 	if (length > APUS_DP_DATAGRAM_MAX_BYTES)
 		return false;
 	if (length <= q->frame_payload_bytes[tx->to.family == AF_INET6]) {
@@ -266,10 +266,12 @@ static void keep_rough_time(struct apus_dpdk_queue *q)
 
 /* With the claim at hand, without the outbox, and in frames of the claim's own pool. Returns how
  * many: fewer than n once no buffer is left, all of which the device may have until it is given more,
- * or if the device is full and the queue's backlog is to keep the rest (`*is_full_out`). */
+ * or if the queue's backlog is to keep the rest (`*is_full_out`), because the device is full or a
+ * neighbour has not answered yet. */
 static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx, int n,
-			 bool *is_full_out)
+			 bool *is_full_out, bool *is_unresolved_out)
 {
+	enum apus_dpdk_gathered result;
 	struct apus_dpdk_staged s;
 	int sent = 0;
 
@@ -282,9 +284,11 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 		*is_full_out = q->home->is_full && q->q.backlog;
 		if (APUS_UNLIKELY(*is_full_out))
 			break;
-		if (apus_dpdk_send_gathered(q, &tx[sent]))
+		result = apus_dpdk_send_gathered(q, &tx[sent]);
+		if (APUS_LIKELY(result == APUS_DPDK_DONE))
 			continue;
-		if (!compose(q, &tx[sent], q->home->pool, &s))
+		*is_full_out = *is_unresolved_out = result == APUS_DPDK_WAIT;
+		if (*is_full_out || !compose(q, &tx[sent], q->home->pool, &s))
 			break;
 		apus_dpdk_send_composed(q, &s);
 	}
@@ -295,8 +299,8 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 static int queue_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 {
 	struct apus_dpdk_queue *q = of(queue);
-	bool is_full = false;
-	int direct = send_directly(q, tx, n, &is_full), accepted = 0, done = direct;
+	bool is_full = false, is_unresolved = false;
+	int direct = send_directly(q, tx, n, &is_full, &is_unresolved), accepted = 0, done = direct;
 
 	for (int i = direct; i < n && !is_full; i++) {
 		bool staged = stage(q, &tx[i]);
@@ -317,6 +321,7 @@ static int queue_tx(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, in
 	if (accepted < n) {
 		apus_counter_add(&q->q.counters.tx_dropped, (uint64_t)(done - accepted));
 		apus_dp_queue_refuse(queue, n - done);
+		queue->awaits_neighbour = is_unresolved;
 	}
 	return accepted;
 }
@@ -501,6 +506,7 @@ static void free_queue(struct apus_dpdk_queue *q)
 	}
 	free(q->channel);
 	free(q->outbox_items);
+	free(q->waiting);
 	free(q);
 }
 
@@ -518,6 +524,7 @@ static void queue_close(struct apus_dp_queue *queue)
 		if (port->members.at[i].owner == q->place_idx)
 			leave_claimed(port, &port->members.at[i]);
 	apus_dpdk_send_staged(q->home); /* what it staged last leaves before it does */
+	apus_dpdk_send_waiting(q, false);
 	apus_dpdk_nic_remove_rules(q);
 	port->by_port[queue->unicast_port] = 0;
 	apus_dpdk_port_reclaim(q);
@@ -607,8 +614,9 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->held = calloc(places, sizeof(q->held[0]));
 	q->late_tokens = calloc(places, sizeof(q->late_tokens[0]));
 	q->outbox_items = calloc(APUS_DPDK_OUTBOX, sizeof(q->outbox_items[0]));
+	q->waiting = calloc(APUS_DPDK_STAGE_FRAMES + APUS_DPDK_LARGE_COUNT, sizeof(q->waiting[0]));
 	if (!q->free_tokens || !q->held || !q->late_tokens || !create_channels(q) ||
-	    !q->outbox_items) {
+	    !q->outbox_items || !q->waiting) {
 		free_queue(q);
 		return NULL;
 	}

@@ -216,8 +216,8 @@ static bool may_attach(const struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	       length - tx->iov[1].iov_len <= SHORT_MAX_BYTES && has_frames_to_spare(q->home->pool);
 }
 
-__attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
-						    const struct apus_dp_tx *tx)
+__attribute__((noinline)) static enum apus_dpdk_gathered send_anywhere(struct apus_dpdk_queue *q,
+								       const struct apus_dp_tx *tx)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
@@ -227,9 +227,11 @@ __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
 
 	if (length > APUS_DP_DATAGRAM_MAX_BYTES || apus_ip_is_own(pair->ip, &to) ||
 	    (apus_ip_is_multicast(&to) && q->loop && is_heard_here(q, &tx->to)))
-		return false;
-	rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, pair->now,
-				&send);
+		return APUS_DPDK_COMPOSE;
+	rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count,
+			      q->q.backlog, pair->now, &send);
+	if (rc == APUS_IP_WAIT)
+		return APUS_DPDK_WAIT;
 	if (rc == 0 && may_attach(q, tx, length))
 		send_attached(pair, &send, tx->ticket);
 	else if (rc == 0)
@@ -237,7 +239,7 @@ __attribute__((noinline)) static bool send_anywhere(struct apus_dpdk_queue *q,
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_counter_add(&q->q.counters.tx_bytes, length);
-	return true;
+	return APUS_DPDK_DONE;
 }
 
 static void describe_frame(struct rte_mbuf *m, const struct apus_ip_frame *f)
@@ -247,7 +249,8 @@ static void describe_frame(struct rte_mbuf *m, const struct apus_ip_frame *f)
 	set_offloads(m, f, AF_INET);
 }
 
-bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx)
+enum apus_dpdk_gathered apus_dpdk_send_gathered(struct apus_dpdk_queue *q,
+						const struct apus_dp_tx *tx)
 {
 	struct apus_dpdk_pair *pair = q->home;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
@@ -265,7 +268,7 @@ bool apus_dpdk_send_gathered(struct apus_dpdk_queue *q, const struct apus_dp_tx 
 	describe_frame(m, &f);
 	tx_frame(pair, m);
 	apus_counter_add(&q->q.counters.tx_bytes, f.payload_bytes);
-	return true;
+	return APUS_DPDK_DONE;
 }
 
 static void stamp_spare(struct apus_dpdk_pair *pair)
@@ -367,13 +370,39 @@ void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_s
 	if (own || (q->loop && apus_ip_is_multicast(&to)))
 		send_local(pair, q, s, payload);
 	if (!own && !(s->to.marks & APUS_DP_HOST_ONLY))
-		rc = apus_ip_send_begin(pair->ip, &to, q->q.unicast_port, &part, 1, pair->now,
-					&send);
+		rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, &part, 1, s->can_wait,
+				      pair->now, &send);
+	if (rc == APUS_IP_WAIT) {
+		q->waiting[q->waiting_count++] = *s;
+		pair->has_waiting = true;
+		return;
+	}
 	if (rc == 0)
 		send_copied(pair, &send);
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_dpdk_hold_drop(pair->port, &hold);
+}
+
+void apus_dpdk_send_waiting(struct apus_dpdk_queue *q, bool can_wait)
+{
+	const uint32_t count = q->waiting_count;
+
+	q->waiting_count = 0;
+	for (uint32_t i = 0; i < count; i++) {
+		struct apus_dpdk_staged s = q->waiting[i];
+
+		s.can_wait = can_wait;
+		apus_dpdk_send_composed(q, &s);
+	}
+}
+
+static APUS_COLD void send_all_waiting(struct apus_dpdk_pair *pair)
+{
+	pair->has_waiting = false;
+	for (uint32_t i = 0; i < pair->port->queue_count; i++)
+		if (pair->port->queue[i] && pair->port->queue[i]->home == pair)
+			apus_dpdk_send_waiting(pair->port->queue[i], true);
 }
 
 void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
@@ -396,6 +425,8 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 	}
 	while (apus_ip_next_parked(pair->ip, pair->now, &send))
 		send_copied(pair, &send);
+	if (APUS_UNLIKELY(pair->has_waiting) && apus_ip_take_wait_end(pair->ip))
+		send_all_waiting(pair);
 	if (pair->tx_count)
 		tx_flush(pair);
 	if (!pair->spare)

@@ -76,6 +76,7 @@ enum apus_ip_neighbour_state {
 	APUS_IP_PROBING, /* known, asked again to be sure */
 	APUS_IP_FAILED,  /* did not answer: not asked again before due_ns */
 	APUS_IP_STATIC,
+	APUS_IP_STALE, /* known but idle: the next datagram uses the MAC, and starts a probe */
 };
 
 struct apus_ip_neighbour {
@@ -88,9 +89,10 @@ struct apus_ip_neighbour {
 	uint8_t mac[6];
 	uint8_t state;
 	uint8_t tries;
-	bool learned; /* made by a question of its own, nothing sent to it yet */
-	bool open;    /* an answer is awaited: it may change the MAC */
-	bool doubted; /* another MAC has been claimed since the last answer */
+	bool learned;     /* made by a question of its own, nothing sent to it yet */
+	bool open;        /* an answer is awaited: it may change the MAC */
+	bool doubted;     /* another MAC has been claimed since the last answer */
+	bool has_waiters; /* callers keep datagrams for it, which a parked datagram would overtake */
 };
 
 /** A datagram that waits for a neighbour. */
@@ -232,6 +234,7 @@ struct apus_ip {
 	uint64_t parked_order;
 	uint32_t parked_ready_count;
 	uint32_t parked_lent; /* index, or APUS_IP_NONE */
+	bool has_ended_wait;  /* see apus_ip_take_wait_end() */
 	/* Reassembly, groups. */
 	struct apus_ip_reassembly *reassembly;
 	uint32_t reassembly_busy_count;

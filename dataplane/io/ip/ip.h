@@ -273,6 +273,21 @@ struct apus_ip_frame {
 	uint8_t flags;         /* of enum apus_ip_tx_flags */
 };
 
+/** A result of apus_ip_try_send(). */
+#define APUS_IP_WAIT 1
+
+/**
+ * As apus_ip_send_begin(), for a caller that may be able to keep the datagram. With `can_wait`, a
+ * datagram that cannot be parked while its neighbour is asked is not dropped: the result is
+ * APUS_IP_WAIT, and the caller offers the datagram again later. Such a wait ends within 3 s.
+ */
+int apus_ip_try_send(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
+		     const struct iovec *parts, uint32_t part_count, bool can_wait,
+		     struct apus_mono now, struct apus_ip_send *send_out);
+
+/** True once after a neighbour that caused APUS_IP_WAIT has answered, or was given up. */
+bool apus_ip_take_wait_end(struct apus_ip *ip);
+
 /**
  * Begins to send the datagram gathered from `parts` (at most APUS_IP_PART_MAX; together at most
  * APUS_IP_PAYLOAD_MAX_BYTES) from our port to an address.
@@ -283,9 +298,13 @@ struct apus_ip_frame {
  * it is longer than what is parked), APUS_ENODEV (no address of that family, or no route), APUS_EINVAL (a
  * port 0, our own address, no host or group, too long).
  */
-int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
-		       const struct iovec *parts, uint32_t part_count, struct apus_mono now,
-		       struct apus_ip_send *send_out);
+static inline int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to,
+				     uint16_t from_port, const struct iovec *parts,
+				     uint32_t part_count, struct apus_mono now,
+				     struct apus_ip_send *send_out)
+{
+	return apus_ip_try_send(ip, to, from_port, parts, part_count, false, now, send_out);
+}
 
 /** The next frame of a datagram: writes its headers to `header_out` (room for APUS_IP_HEADER_MAX_BYTES).
  *  False: there are no more. */

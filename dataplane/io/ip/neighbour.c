@@ -7,6 +7,9 @@
  *                            v                                                 v
  *                         FAILED --3 s--> (absent)                         INCOMPLETE
  *
+ * A neighbour that is idle after those 30 s becomes STALE, and keeps its MAC until the table needs
+ * the entry. The next datagram leaves at once, and makes the neighbour PROBING.
+ *
  * Nobody is believed unasked. An answer counts while one is awaited, and the first one ends the
  * wait; any other claim of a new MAC makes us probe by asking everybody, at most once a second. A
  * question that is put to us makes a new entry (RFC 826), as long as such entries take at most half
@@ -62,6 +65,8 @@ static void forget_learned(struct apus_ip *ip, struct apus_ip_neighbour *n)
 /* The datagrams that wait for it leave, or are lost. */
 static void settle_parked(struct apus_ip *ip, uint32_t idx, bool ready)
 {
+	ip->has_ended_wait |= ip->neighbours[idx].has_waiters;
+	ip->neighbours[idx].has_waiters = false;
 	for (uint32_t i = 0; i < ip->config.parked_count; i++) {
 		struct apus_ip_parked *p = &ip->parked[i];
 
@@ -294,6 +299,16 @@ static APUS_NOINLINE void repeat_early(struct apus_ip *ip, struct apus_ip_neighb
 		ask(ip, n, true, now);
 }
 
+/* The address may have moved during the silence, so the request is a broadcast. */
+static APUS_NOINLINE void probe_stale(struct apus_ip *ip, struct apus_ip_neighbour *n,
+				      struct apus_mono now)
+{
+	n->state = APUS_IP_PROBING;
+	n->doubted = true;
+	n->tries = 0;
+	again(ip, n, now);
+}
+
 uint32_t apus_ip_neighbour_resolve(struct apus_ip *ip, uint16_t family, struct apus_ip_key hop,
 				   struct apus_mono now, uint32_t *waiting_out)
 {
@@ -308,6 +323,8 @@ uint32_t apus_ip_neighbour_resolve(struct apus_ip *ip, uint16_t family, struct a
 	n->used_ns = now.ns;
 	if (APUS_UNLIKELY(n->learned))
 		forget_learned(ip, n);
+	if (APUS_UNLIKELY(n->state == APUS_IP_STALE))
+		probe_stale(ip, n, now);
 	if (APUS_LIKELY(n->state != APUS_IP_INCOMPLETE && n->state != APUS_IP_FAILED))
 		return idx;
 	repeat_early(ip, n, now);
@@ -328,20 +345,23 @@ static void fail(struct apus_ip *ip, uint32_t idx, struct apus_mono now)
 	set_due(ip, n, now.ns + FAILED_NS);
 }
 
-/* REACHABLE for long: asked again if it is in use, forgotten if it has not been for longer. */
+/* REACHABLE for long: asked again if it is in use, else STALE. A learned entry that stays unused is forgotten. */
 static void age(struct apus_ip *ip, uint32_t idx, struct apus_mono now)
 {
 	struct apus_ip_neighbour *n = &ip->neighbours[idx];
 	int64_t idle_ns = now.ns - n->used_ns;
 
-	if (idle_ns >= UNUSED_NS) {
+	if (n->learned && idle_ns >= UNUSED_NS) {
 		remove_entry(ip, idx);
-	} else if (idle_ns < REACHABLE_NS && !n->learned) {
+	} else if (n->learned) {
+		set_due(ip, n, now.ns + REACHABLE_NS);
+	} else if (idle_ns < REACHABLE_NS) {
 		n->state = APUS_IP_PROBING;
 		n->tries = 0;
 		again(ip, n, now);
 	} else {
-		set_due(ip, n, now.ns + REACHABLE_NS);
+		n->state = APUS_IP_STALE;
+		n->due_ns = INT64_MAX;
 	}
 }
 
@@ -370,6 +390,7 @@ static void step(struct apus_ip *ip, uint32_t idx, struct apus_mono now)
 	case APUS_IP_REACHABLE: age(ip, idx, now); break;
 	case APUS_IP_FAILED: remove_entry(ip, idx); break;
 	case APUS_IP_FREE:
+	case APUS_IP_STALE:
 	case APUS_IP_STATIC: break;
 	}
 }
@@ -379,7 +400,8 @@ void apus_ip_neighbour_recheck(struct apus_ip *ip, struct apus_mono now)
 	for (uint32_t i = 0; i < ip->config.neighbour_count; i++) {
 		struct apus_ip_neighbour *n = &ip->neighbours[i];
 
-		if (n->state == APUS_IP_FREE || n->state == APUS_IP_STATIC)
+		if (n->state == APUS_IP_FREE || n->state == APUS_IP_STATIC ||
+		    n->state == APUS_IP_STALE)
 			continue;
 		if (n->state == APUS_IP_REACHABLE)
 			n->state = APUS_IP_PROBING;
@@ -462,6 +484,14 @@ bool apus_ip_next_parked(struct apus_ip *ip, struct apus_mono now, struct apus_i
 		ip->parked_lent = APUS_IP_NONE;
 	}
 	return false;
+}
+
+bool apus_ip_take_wait_end(struct apus_ip *ip)
+{
+	const bool has_ended = ip->has_ended_wait;
+
+	ip->has_ended_wait = false;
+	return has_ended;
 }
 
 /* --- Entries by hand ------------------------------------------------------------------------------ */

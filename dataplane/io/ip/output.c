@@ -92,8 +92,24 @@ static int refuse(struct apus_ip *ip, enum apus_ip_count counter, int result)
 	return result;
 }
 
+/* Decides where a datagram waits while its neighbour is asked. */
+static int await_neighbour(struct apus_ip *ip, uint32_t idx, const struct apus_ip_send *s,
+			   bool can_wait)
+{
+	struct apus_ip_neighbour *n = &ip->neighbours[idx];
+
+	if (!(can_wait && n->has_waiters) &&
+	    apus_ip_park(ip, idx, &s->to, s->from_port, s->parts, s->part_count, s->payload_bytes))
+		return APUS_EAGAIN;
+	if (!can_wait)
+		return refuse(ip, APUS_IP_TX_UNRESOLVED, APUS_ELIMIT);
+	n->has_waiters = true;
+	return APUS_IP_WAIT;
+}
+
 /* Finds the MAC, or parks. */
-static int find_neighbour(struct apus_ip *ip, struct apus_ip_send *s, struct apus_mono now)
+static int find_neighbour(struct apus_ip *ip, struct apus_ip_send *s, bool can_wait,
+			  struct apus_mono now)
 {
 	uint32_t waiting = APUS_IP_NONE;
 	const struct apus_ip_endpoint *to = &s->to;
@@ -108,9 +124,8 @@ static int find_neighbour(struct apus_ip *ip, struct apus_ip_send *s, struct apu
 		ip->route = (struct apus_ip_route){apus_ip_key_of(to->ip), hop, idx, to->family};
 		return 0;
 	}
-	if (waiting != APUS_IP_NONE &&
-	    apus_ip_park(ip, waiting, to, s->from_port, s->parts, s->part_count, s->payload_bytes))
-		return APUS_EAGAIN;
+	if (waiting != APUS_IP_NONE)
+		return await_neighbour(ip, waiting, s, can_wait);
 	return refuse(ip, APUS_IP_TX_UNRESOLVED, APUS_ELIMIT);
 }
 
@@ -127,7 +142,7 @@ static struct apus_ip_neighbour *same_neighbour(struct apus_ip *ip,
 	return n->state == APUS_IP_REACHABLE || n->state == APUS_IP_STATIC ? n : NULL;
 }
 
-static int find_mac(struct apus_ip *ip, struct apus_ip_send *s, struct apus_mono now)
+static int find_mac(struct apus_ip *ip, struct apus_ip_send *s, bool can_wait, struct apus_mono now)
 {
 	if (apus_ip_is_multicast(&s->to)) {
 		apus_ip_group_mac(&s->to, s->mac);
@@ -137,7 +152,7 @@ static int find_mac(struct apus_ip *ip, struct apus_ip_send *s, struct apus_mono
 		memset(s->mac, 0xff, 6);
 		return 0;
 	}
-	return find_neighbour(ip, s, now);
+	return find_neighbour(ip, s, can_wait, now);
 }
 
 /* --- Checksum ------------------------------------------------------------------------------------- */
@@ -215,9 +230,9 @@ static bool is_destination(const struct apus_ip *ip, const struct apus_ip_endpoi
 	return apus_ip_host6(to->ip) || apus_ip_is_multicast(to);
 }
 
-int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
-		       const struct iovec *parts, uint32_t part_count, struct apus_mono now,
-		       struct apus_ip_send *send_out)
+int apus_ip_try_send(struct apus_ip *ip, const struct apus_ip_endpoint *to, uint16_t from_port,
+		     const struct iovec *parts, uint32_t part_count, bool can_wait,
+		     struct apus_mono now, struct apus_ip_send *send_out)
 {
 	struct apus_ip_send *s = send_out;
 	struct apus_ip_neighbour *known = same_neighbour(ip, to);
@@ -240,7 +255,7 @@ int apus_ip_send_begin(struct apus_ip *ip, const struct apus_ip_endpoint *to, ui
 		known->used_ns = now.ns;
 		memcpy(s->mac, known->mac, 6);
 	}
-	int result = known ? 0 : find_mac(ip, s, now);
+	int result = known ? 0 : find_mac(ip, s, can_wait, now);
 
 	if (result)
 		return result;

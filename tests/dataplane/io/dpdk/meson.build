@@ -9,7 +9,7 @@ test('dpdk-ports', executable('test_ports', 'test_ports.c', dependencies: [apus_
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
 # It exports its own rte_flow_create(), which the library then calls in place of DPDK's.
 test('dpdk-pairs', executable('test_pairs', 'test_pairs.c', export_dynamic: true,
-    dependencies: [apus_internal_dep, cmocka,
+    dependencies: [apus_internal_dep, ip_dep, cmocka,
                    dpdk_dep.as_system().partial_dependency(compile_args: true, includes: true)]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
 test('dpdk-offloads', executable('test_offloads', 'test_offloads.c',

@@ -451,6 +451,106 @@ static void a_full_ring_delays_and_drops_nothing(void **state)
 	apus_dp_backlog_detach(from);
 }
 
+/* Datagram `idx` of a burst. Some need IP fragments. */
+static size_t fill_burst(uint8_t bytes[5000], uint32_t idx)
+{
+	const size_t length = idx % 25 == 2 ? 5000 : 1000;
+
+	memset(bytes, (int)idx, length);
+	return length;
+}
+
+/* A third port would be the new neighbour. Instead, the sender's engine forgets the other side:
+ * that side is not polled, and the engine's clock runs ahead until it has given up. */
+static void forget_neighbour(struct apus_dpdk_pair *pair)
+{
+	const struct apus_dp_addr to = address_of(1, 0);
+	const struct apus_ip_endpoint peer = apus_dpdk_endpoint(&to);
+	uint32_t bytes;
+	uint8_t mac[6];
+
+	drain();
+	apus_ip_reconnect(pair->ip, pair->port->device.mac, pair->now);
+	for (int i = 0; i < 15; i++, pair->now.ns += APUS_NS_PER_SEC)
+		apus_ip_tick(pair->ip, pair->now);
+	while (apus_ip_next_control(pair->ip, &bytes))
+		continue;
+	assert_int_equal(apus_ip_neighbour_get(pair->ip, &peer, mac), APUS_ENOENT);
+}
+
+/* The first `staged_count` datagrams are sent while another thread seems to have the claim. */
+static void send_burst_to_new_neighbour(uint32_t staged_count)
+{
+	const struct apus_dp_backlog_config config = {.max_bytes = 64 << 20};
+	struct apus_dp_queue *from = queues[0][0], *to = queues[1][0];
+	struct apus_dpdk_pair *pair = ((struct apus_dpdk_queue *)(void *)from)->home;
+	const uint64_t unresolved = counter(0, "ip.tx.unresolved");
+	const int64_t end = apus_mono_now().ns + PATIENCE_NS;
+	uint8_t bytes[5000];
+	struct apus_dp_rx rx;
+
+	forget_neighbour(pair);
+	assert_int_equal(apus_dp_backlog_attach(from, &config), 0);
+	for (uint32_t i = 0; i < 100; i++) {
+		atomic_store(&pair->claim, i < staged_count); /* no other thread runs */
+		assert_int_equal(send_to(from, address_of(1, 0), bytes, fill_burst(bytes, i)), 1);
+	}
+	assert_true(from->is_backlogged);
+	/* Other destinations do not wait. */
+	assert_int_equal(send_to(from, address_of(0, 1), "near", 4), 1);
+	expect(queues[0][1], "near", 4);
+	for (uint32_t i = 0; i < 100; i++) {
+		while (apus_dp_queue_rx(to, 1, &rx) == 0) {
+			assert_true(apus_mono_now().ns < end);
+			assert_int_equal(apus_dp_queue_rx(from, 1, &rx), 0);
+			apus_dp_backlog_resume(from);
+		}
+		assert_int_equal(rx.length, fill_burst(bytes, i));
+		assert_memory_equal(rx.bytes, bytes, rx.length);
+		apus_dp_queue_release(to, &rx, 1);
+	}
+	assert_int_equal(counter(0, "ip.tx.unresolved"), unresolved);
+	apus_dp_backlog_detach(from);
+}
+
+static void a_burst_waits_for_a_new_neighbour(void **state)
+{
+	(void)state;
+	send_burst_to_new_neighbour(0);
+	send_burst_to_new_neighbour(40);
+}
+
+/* More often than the queue has buffers for large datagrams: each must come back. */
+static void datagrams_for_an_absent_host_are_given_up(void **state)
+{
+	const struct apus_dp_backlog_config config = {.max_bytes = 64 << 20};
+	struct apus_dp_queue *from = queues[0][0];
+	struct apus_dpdk_pair *pair = ((struct apus_dpdk_queue *)(void *)from)->home;
+	static uint8_t bytes[5000];
+
+	(void)state;
+	assert_int_equal(apus_dp_backlog_attach(from, &config), 0);
+	for (int host = 10; host < 10 + 2 * APUS_DPDK_LARGE_COUNT; host++) {
+		const uint64_t unresolved = counter(0, "ip.tx.unresolved");
+
+		atomic_store(&pair->claim, 1); /* no other thread runs */
+		send_to(from, address_of(host, 0), bytes, sizeof(bytes));
+		atomic_store(&pair->claim, 0); /* likewise */
+		drain();
+		assert_false(from->is_backlogged);
+		send_to(from, address_of(host, 0), bytes, sizeof(bytes));
+		assert_true(from->is_backlogged);
+		for (int i = 0; i < 3; i++) {
+			pair->now.ns += APUS_NS_PER_SEC;
+			drain();
+		}
+		apus_dp_backlog_resume(from);
+		assert_false(from->is_backlogged);
+		assert_int_equal(counter(0, "ip.tx.unresolved"), unresolved + 2);
+	}
+	apus_dp_backlog_detach(from);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -465,6 +565,8 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_drain_sends_what_is_staged),
 		cmocka_unit_test(a_drain_waits_for_room_in_the_device),
 		cmocka_unit_test(a_full_ring_delays_and_drops_nothing),
+		cmocka_unit_test(a_burst_waits_for_a_new_neighbour),
+		cmocka_unit_test(datagrams_for_an_absent_host_are_given_up),
 		cmocka_unit_test(opening_pins_nothing_and_handles_no_signal),
 	};
 	char why[512] = "";

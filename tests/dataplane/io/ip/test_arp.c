@@ -387,9 +387,59 @@ static void probed_while_in_use(void **state)
 	/* One question to that MAC, one answer. */
 	assert_int_equal(l->frame_count, 3 + 35 + 2);
 	assert_int_equal(mac_of(l, 2), 2);
-	/* Unused, it is forgotten. */
-	link_run(l, 120 * APUS_NS_PER_SEC);
-	assert_int_equal(mac_of(l, 2), 0);
+}
+
+static void a_burst_after_silence_leaves_at_once(void **state)
+{
+	struct link *l = *state;
+	struct apus_ip_endpoint to = link_v4(10, 0, 0, 2, 7411), first = link_v4(10, 0, 0, 1, 0);
+	uint8_t frame[64], mac[6];
+
+	link_send(l, 0, to, "hello", 5);
+	link_run(l, 600 * APUS_NS_PER_SEC);
+	assert_int_equal(l->frame_count, 3); /* an idle neighbour is not asked */
+	/* The other host has only learned our address from the request, and has never used it. */
+	assert_int_equal(apus_ip_neighbour_get(l->host[1], &first, mac), APUS_ENOENT);
+	l->cut = true;
+	for (int i = 0; i < 50; i++)
+		assert_int_equal(link_send(l, 0, to, "burst", 5), 0);
+	assert_int_equal(l->frame_count, 3 + 50 + 1);
+	assert_int_equal(l->frames[3].data[5], 2);
+	/* The one request is a broadcast, so it finds an address that has moved. */
+	assert_memory_equal(l->frames[4].data, "\xff\xff\xff\xff\xff\xff", 6);
+	link_input(l, 0, frame, make_arp(7, 2, 2, 1, frame));
+	assert_int_equal(mac_of(l, 2), 7);
+}
+
+static int try_send(struct link *l, uint8_t host, size_t bytes)
+{
+	static uint8_t payload[3000];
+	const struct apus_ip_endpoint to = link_v4(10, 0, 0, host, 7411);
+	struct apus_ip_send send;
+
+	return apus_ip_try_send(l->host[0], &to, 7411, &(struct iovec){payload, bytes}, 1, true,
+				l->now, &send);
+}
+
+static void a_caller_keeps_what_cannot_be_parked(void **state)
+{
+	struct link *l = *state;
+
+	assert_int_equal(try_send(l, 2, 1), APUS_EAGAIN);
+	assert_int_equal(try_send(l, 2, 3000), APUS_IP_WAIT);
+	assert_int_equal(try_send(l, 2, 1), APUS_IP_WAIT); /* if parked, it would overtake */
+	assert_int_equal(try_send(l, 9, 3000), APUS_IP_WAIT);
+	assert_false(apus_ip_take_wait_end(l->host[0]));
+	link_pump(l);
+	assert_true(apus_ip_take_wait_end(l->host[0]));
+	assert_false(apus_ip_take_wait_end(l->host[0]));
+	assert_int_equal(try_send(l, 2, 3000), 0);
+	assert_int_equal(count(l, 0, APUS_IP_TX_UNRESOLVED), 0);
+	/* The other host never answers. */
+	link_run(l, 4 * APUS_NS_PER_SEC);
+	assert_true(apus_ip_take_wait_end(l->host[0]));
+	assert_int_equal(try_send(l, 9, 3000), APUS_ELIMIT);
+	assert_int_equal(count(l, 0, APUS_IP_TX_UNRESOLVED), 1);
 }
 
 static void a_dead_neighbour_is_noticed(void **state)
@@ -458,6 +508,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(probes_find_who_has_our_address, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(asked_parked_sent, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_burst_after_silence_leaves_at_once, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(a_caller_keeps_what_cannot_be_parked, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(a_stream_does_not_wait_a_second_for_its_neighbour,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(parked_in_order_and_bounded, set_up, tear_down),
