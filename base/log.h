@@ -10,7 +10,8 @@
  * allocate, format or block. Each place in the source has its own rate limit. A message that finds
  * the limit reached or the queue full is counted, and the count is logged.
  *
- * The DPDK plug-in has its own copy of base/, without a log thread, and must not log.
+ * The DPDK plug-in has its own copy of base/, without a log thread. It logs through
+ * apus_dp_port_config.log instead.
  */
 #ifndef APUS_BASE_LOG_H
 #define APUS_BASE_LOG_H

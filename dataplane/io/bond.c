@@ -328,6 +328,16 @@ static bool bond_stat(struct apus_dp_port *port, uint32_t idx, struct apus_dp_po
 	return true;
 }
 
+/* Two drivers have different statistics, so these are not summed. */
+static void bond_visit_nic(struct apus_dp_port *port, const char *prefix,
+			   apus_dp_port_stat_fn *visit, void *user)
+{
+	const struct bond *b = bond_of(port);
+
+	b->plugin->port_visit_nic(b->sides[0].port, prefix, visit, user);
+	b->plugin->port_visit_nic(b->sides[1].port, "nic2.", visit, user);
+}
+
 static bool bond_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
 {
 	const struct bond *b = bond_of(port);
@@ -365,6 +375,7 @@ static const struct apus_dp_plugin bond_plugin = {
 	.queue_open = bond_queue_open,
 	.port_attend = bond_attend,
 	.port_stat = bond_stat,
+	.port_visit_nic = bond_visit_nic,
 	.port_warning = bond_warning,
 	.port_has_carrier = bond_has_carrier,
 	.port_lacks_zero_copy = bond_lacks_zero_copy,

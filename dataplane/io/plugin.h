@@ -14,6 +14,7 @@
 
 #include "dataplane/io/transport.h"
 
+#include <apus/log.h>
 #include <sched.h>
 
 /** Raised with every change of the structs below or of transport.h. */
@@ -22,10 +23,16 @@
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */
 #define APUS_DP_PORT_BURST 32
+/** What the extended statistics of a NIC begin with. */
+#define APUS_DP_NIC_PREFIX "nic."
 /** Name of the exported table. */
 #define APUS_DP_PLUGIN_SYMBOL "apus_dp_plugin_entry"
 /** File looked for beside libapus, then where the system keeps libraries. */
 #define APUS_DP_PLUGIN_DPDK "libapus-dpdk.so"
+
+/** Passes a line to the log of libapus. Any thread. Without `is_limited` it has no rate limit, and may
+ *  wait briefly for room. */
+typedef void apus_dp_log_fn(enum apus_log_level level, bool is_limited, const char *text);
 
 /** How to open a port. Texts are never NULL; "" stands for the default. They are read during the call only. */
 struct apus_dp_port_config {
@@ -51,6 +58,7 @@ struct apus_dp_port_config {
 	bool spares_host;        /* fail rather than take the kernel's traffic */
 	uint8_t timestamps;      /* enum apus_dp_timestamps; the first user of a port decides */
 	const cpu_set_t *cores;  /* for its threads; NULL: those of the thread that loaded it */
+	apus_dp_log_fn *log;     /* stays valid; NULL: nothing is logged */
 };
 
 struct apus_dp_port;
@@ -60,6 +68,8 @@ struct apus_dp_port_stat {
 	const char *name; /* static storage: "port.rx_frames" */
 	uint64_t value;
 };
+
+typedef void apus_dp_port_stat_fn(const struct apus_dp_port_stat *stat, void *user);
 
 /** The exported table. Functions that can fail return 0 or APUS_E…, and say why in `why` (never NULL). */
 struct apus_dp_plugin {
@@ -92,6 +102,10 @@ struct apus_dp_plugin {
 	/** The counter in place idx; false: there are no more. Any thread. */
 	bool (*port_stat)(struct apus_dp_port *port, uint32_t idx,
 			  struct apus_dp_port_stat *stat_out);
+	/** Visits the extended statistics of the driver that are not 0, errors first. Their names begin with
+	 *  `prefix`. Allocates, and may ask the NIC's firmware; any thread. */
+	void (*port_visit_nic)(struct apus_dp_port *port, const char *prefix,
+			       apus_dp_port_stat_fn *visit, void *user);
 	/** A sentence on what keeps traffic away at present and may end by itself: no carrier, somebody else with our
 	 *  address. False: nothing. A few system calls; any thread. */
 	bool (*port_warning)(struct apus_dp_port *port, char *text_out, size_t text_bytes);

@@ -13,6 +13,13 @@
 
 #include <stdio.h>
 
+static void log_for_port(enum apus_log_level level, bool is_limited, const char *text)
+{
+	static struct apus_log_site limited, unlimited = {.keeps_all = true};
+
+	apus_log_at(is_limited ? &limited : &unlimited, level, "%s", text);
+}
+
 struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_config *c)
 {
 	return (struct apus_dp_port_config){
@@ -33,6 +40,7 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.queue_count = c->dpdk_queues,
 		.rx_descriptors = c->dpdk_rx_descriptors,
 		.timestamps = (uint8_t)c->rx_timestamps,
+		.log = log_for_port,
 		.cores = apus_thread_default_cores(),
 		.hold_count = (c->worker_count + 1) * c->rx_buffer_count,
 	};

@@ -4,6 +4,7 @@
 
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/log.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -99,14 +100,20 @@ static void run_check(struct apus_nt *t, const char *name, void (*run)(struct ap
 	}
 }
 
+static void report_counter(const struct apus_dp_port_stat *stat, void *t)
+{
+	if (stat->value)
+		apus_nt_report(t, APUS_NIC_DETAIL, "%s %" PRIu64, stat->name, stat->value);
+}
+
 static void close_port(struct apus_nt *t)
 {
 	struct apus_dp_port_stat stat;
 
 	apus_nt_report(t, APUS_NIC_DETAIL, "%s", t->plugin->name);
 	for (uint32_t i = 0; t->plugin->port_stat(t->port, i, &stat); i++)
-		if (stat.value)
-			apus_nt_report(t, APUS_NIC_DETAIL, "%s %" PRIu64, stat.name, stat.value);
+		report_counter(&stat, t);
+	t->plugin->port_visit_nic(t->port, APUS_DP_NIC_PREFIX, report_counter, t);
 	for (uint32_t i = 0; t->plugin->port_queue_frames(t->port, i, &stat.value); i++)
 		apus_nt_report(t, APUS_NIC_DETAIL, "receive queue %u: %" PRIu64 " frames", i,
 			       stat.value);
@@ -146,6 +153,7 @@ int apus_nic_test(const struct apus_config *config, const struct apus_nic_test_o
 {
 	APUS_DEFER_CANCEL;
 	struct apus_nt *t;
+	bool has_log;
 	int rc;
 
 	if (!config || !options || options->size != sizeof(*options) || !options->peer ||
@@ -163,7 +171,10 @@ int apus_nic_test(const struct apus_config *config, const struct apus_nic_test_o
 	t->own.flags = options->flap ? APUS_NT_FLAPS : 0;
 	t->patience_ns =
 		options->timeout_ns / 3 > PATIENCE_NS ? options->timeout_ns / 3 : PATIENCE_NS;
+	has_log = apus_log_acquire() == 0; /* for DPDK's messages */
 	rc = run(t);
+	if (has_log)
+		apus_log_release();
 	free(t);
 	return rc;
 }

@@ -524,17 +524,32 @@ void apus_ctl_visit_relay(struct apus_dp_relay *relay, visit_fn *visit, void *us
 	REPORT(relay_thread_counters, threads, count);
 }
 
+struct port_visit {
+	visit_fn *visit;
+	void *user;
+	uint32_t count;
+};
+
+static void visit_port_stat(const struct apus_dp_port_stat *stat, void *user)
+{
+	struct port_visit *v = user;
+
+	v->visit(&(struct apus_stat){stat->name, stat->value}, v->user);
+	v->count++;
+}
+
 int apus_ctl_domain_visit_port(const struct apus_dp_plugin *plugin, struct apus_dp_port *port,
 			       visit_fn *visit, void *user)
 {
+	struct port_visit v = {visit, user, 0};
 	struct apus_dp_port_stat stat;
-	uint32_t n = 0;
 
-	while (port && plugin->port_stat(port, n, &stat)) {
-		visit(&(struct apus_stat){stat.name, stat.value}, user);
-		n++;
-	}
-	return (int)n;
+	if (!port)
+		return 0;
+	while (plugin->port_stat(port, v.count, &stat))
+		visit_port_stat(&stat, &v);
+	plugin->port_visit_nic(port, APUS_DP_NIC_PREFIX, visit_port_stat, &v);
+	return (int)v.count;
 }
 
 int apus_store_set_counter(struct apus_participant *participant, enum apus_store_counter counter,

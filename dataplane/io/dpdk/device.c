@@ -6,6 +6,7 @@
 #include "dataplane/io/dpdk/kernel/fanout.h"
 #include "dataplane/io/dpdk/kernel/listener.h"
 #include "dataplane/io/dpdk/kernel/privileges.h"
+#include "dataplane/io/dpdk/log.h"
 #include "dataplane/io/dpdk/memif.h"
 #include "dataplane/io/dpdk/pci.h"
 #include "dataplane/io/dpdk/region.h"

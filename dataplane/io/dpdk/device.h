@@ -24,6 +24,11 @@
 #define APUS_DPDK_MTU_MIN_BYTES 576u
 #define APUS_DPDK_MTU_MAX_BYTES 9000u
 
+/** A counter of the driver, which a reset may set back to 0. */
+struct apus_dpdk_total {
+	uint64_t sum, reading;
+};
+
 struct apus_dpdk_device {
 	uint16_t id;
 	bool is_pci, is_started, is_promiscuous;
@@ -52,7 +57,8 @@ struct apus_dpdk_device {
 	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
 	uint32_t wanted_descriptors;                     /* dpdk.rx_descriptors */
 	uint32_t rx_ring_frames;                         /* frames that can wait for one queue */
-	uint64_t missed;          /* drops that neither the driver nor the kernel still counts */
+	uint64_t missed; /* drops that neither the driver nor the kernel still counts */
+	struct apus_dpdk_total driver_missed, rx_errors, tx_errors;
 	struct apus_dpdk_fds fds; /* those of the driver that keep the device busy */
 	struct apus_dpdk_filter filter;
 	const char *unfiltered; /* why the port has no filter; "": the user has a program */
@@ -73,6 +79,12 @@ struct apus_dpdk_device {
 	unsigned timer_lcore; /* driver/quirks.h */
 	int multicast_error;  /* the answer to the request for all multicast */
 };
+
+/** True if DPDK's control functions may be called for the device. */
+static inline bool apus_dpdk_device_is_ready(const struct apus_dpdk_device *device)
+{
+	return device->is_plugged;
+}
 
 /** True if its driver sends by a system call. A frame is then back by the time the next has left. */
 static inline bool apus_dpdk_device_enters_kernel(const struct apus_dpdk_device *device)
@@ -117,8 +129,11 @@ int apus_dpdk_device_replug(const struct apus_dpdk_settings *s, struct apus_dpdk
 			    char *why, size_t why_bytes);
 /** In the child of a fork: closes the descriptors that would keep the device busy. */
 void apus_dpdk_device_disown(struct apus_dpdk_device *device);
-/** stats.c: frames that found the receive ring full. The caller serialises. */
+/** nic_stats.c: frames that found the receive ring full. It also updates rx_errors and tx_errors. The
+ *  caller serialises. */
 uint64_t apus_dpdk_device_missed(struct apus_dpdk_device *device);
+/** Saves those counts before the device is unplugged. */
+void apus_dpdk_device_keep_counts(struct apus_dpdk_device *device);
 
 /** Brings a device back that has asked for a reset; no thread may poll it meanwhile. Its multicast
  *  addresses and flow rules are gone afterwards. Returns 0, or an error with a sentence in `why`. */

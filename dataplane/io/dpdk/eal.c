@@ -3,22 +3,19 @@
 #include "dataplane/io/dpdk/eal.h"
 
 #include "base/thread.h"
-#include "base/atomics.h"
 #include "dataplane/io/dpdk/kernel/privileges.h"
 #include "dataplane/io/dpdk/kernel/trial.h"
+#include "dataplane/io/dpdk/log.h"
 #include "dataplane/io/dpdk/settings.h"
 
 #include <apus/core.h>
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <pthread.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_lcore.h>
-#include <rte_log.h>
 #include <sched.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,8 +31,7 @@
 /* Memory that makes huge pages worth trying: a port's pools and DPDK's own tables. */
 #define HUGE_MB 96
 
-static bool started, was_tried, with_pci, has_unmapped, expects_refusal;
-static char first_log[256], last_log[256];
+static bool started, was_tried, with_pci;
 /* Why a start has failed; the device that our start has probed, until a port takes it. */
 static char failure[600], probed[APUS_DPDK_DEVICE_BYTES];
 
@@ -44,112 +40,8 @@ struct start {
 	char *argv[ARGUMENTS_MAX + 1];
 	int result, error;
 	bool needs_trial, is_fatal;
+	enum apus_dpdk_log_mode log_mode;
 };
-
-/* --- what DPDK says ------------------------------------------------------------------------------- */
-
-static ssize_t keep_line(void *cookie, const char *text, size_t bytes)
-{
-	size_t length = bytes;
-
-	(void)cookie;
-	while (length > 0 && (text[length - 1] == '\n' || text[length - 1] == ' '))
-		length--;
-	if (length > 0)
-		snprintf(last_log, sizeof(last_log), "%.*s", (int)(length < 255 ? length : 255),
-			 text);
-	if (!first_log[0])
-		memcpy(first_log, last_log, sizeof(first_log));
-	if (!expects_refusal && strstr(last_log, "Cannot set up DMA remapping"))
-		has_unmapped = true;
-	return (ssize_t)bytes;
-}
-
-static void catch_log(void)
-{
-	FILE *log = fopencookie(NULL, "w", (cookie_io_functions_t){.write = keep_line});
-
-	if (!log)
-		return;
-	setvbuf(log, NULL, _IOLBF, 1024);
-	rte_openlog_stream(log);
-}
-
-const char *apus_dpdk_eal_last_log(void)
-{
-	return last_log;
-}
-
-const char *apus_dpdk_eal_first_log(void)
-{
-	return first_log;
-}
-
-void apus_dpdk_eal_clear_log(void)
-{
-	first_log[0] = last_log[0] = '\0';
-}
-
-bool apus_dpdk_eal_has_unmapped(void)
-{
-	return has_unmapped;
-}
-
-void apus_dpdk_eal_forget_unmapped(void)
-{
-	has_unmapped = false;
-}
-
-void apus_dpdk_eal_expect_refusal(bool expects)
-{
-	expects_refusal = expects;
-}
-
-/* --- what the driver's libraries say -------------------------------------------------------------- */
-
-/* libxdp.h and libbpf.h are not needed to build: `level` is an enum of either, 0 a warning. */
-typedef int (*print_fn)(int level, const char *format, va_list args);
-typedef print_fn (*set_print_fn)(print_fn);
-
-static struct {
-	const char *file, *setter;
-	print_fn before;
-	set_print_fn set; /* NULL: not loaded */
-} noisy[] = {{"libxdp.so.1", "libxdp_set_print", NULL, NULL},
-	     {"libbpf.so.1", "libbpf_set_print", NULL, NULL},
-	     {"libbpf.so.0", "libbpf_set_print", NULL, NULL}};
-
-__attribute__((format(printf, 2, 0))) static int keep_warning(int level, const char *format,
-							      va_list args)
-{
-	char text[sizeof(last_log)];
-	int bytes = vsnprintf(text, sizeof(text), format, args);
-
-	if (level == 0 && bytes > 0)
-		keep_line(NULL, text, strlen(text));
-	return bytes;
-}
-
-void apus_dpdk_quiet_begin(void)
-{
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(noisy); i++) {
-		/* Drivers are loaded by EAL, where these are not global: looked for, never loaded. */
-		void *library = dlopen(noisy[i].file, RTLD_LAZY | RTLD_NOLOAD);
-
-		noisy[i].set = library ? (set_print_fn)dlsym(library, noisy[i].setter) : NULL;
-		if (noisy[i].set)
-			noisy[i].before = noisy[i].set(keep_warning);
-		if (library)
-			dlclose(library);
-	}
-}
-
-void apus_dpdk_quiet_end(void)
-{
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(noisy); i++)
-		if (noisy[i].set)
-			noisy[i].set(noisy[i].before);
-}
 
 /* --- arguments ------------------------------------------------------------------------------------ */
 
@@ -233,7 +125,9 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 	/* A card without an IOMMU needs physical addresses, which only huge pages keep. */
 	if (!config->pci || !huge)
 		add_default(s, extra, "--iova-mode", "va");
-	add(s, "--log-level=error");
+	/* This level would also cap one that the user gives to a single driver. */
+	add_default(s, extra, "--log-level", "warning");
+	s->log_mode = has(extra, "--log-level") ? APUS_DPDK_LOG_ALL : APUS_DPDK_LOG_LIMITED;
 	if (config->pci) {
 		add(s, "-a");
 		snprintf(card, sizeof(card), "%s,%s", config->pci, config->pci_arguments);
@@ -271,6 +165,7 @@ static void *start_thread(void *arg)
 	struct start *s = arg;
 
 	s->is_fatal = s->needs_trial && apus_dpdk_ends_process(init, clean_up, s);
+	apus_dpdk_log_set_mode(s->log_mode); /* only now: the child has no log thread */
 	return s->is_fatal ? NULL : init(s);
 }
 
@@ -293,6 +188,7 @@ static char *volatile kept[2];
  * and then says only that it has been started before. */
 static void explain_failure(int error, char *why, size_t why_bytes)
 {
+	const char *first_log = apus_dpdk_eal_first_log(), *last_log = apus_dpdk_eal_last_log();
 	bool has_two = strcmp(first_log, last_log) != 0;
 
 	if (error != EALREADY || !failure[0])
@@ -311,7 +207,8 @@ static int first_start(const struct apus_dpdk_eal_config *config, char *why, siz
 	if (!extra || !cores)
 		goto free_texts;
 	was_tried = true;
-	catch_log();
+	apus_dpdk_log_catch();
+	apus_dpdk_log_set_mode(APUS_DPDK_LOG_SILENT);
 	apus_dpdk_eal_clear_log();
 	core_list(cores, CORES_BYTES);
 	make_arguments(&s, config, extra, cores);

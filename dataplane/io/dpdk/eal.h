@@ -2,7 +2,7 @@
 /*
  * DPDK's environment (EAL), started once a process, quietly: from a thread of its own, so that the caller's thread
  * keeps its cores, its signals and its lcore id, without telemetry, without files other processes could trip over,
- * and with what it would print kept for the error text. Once started it stays: DPDK cannot start twice.
+ * and with its log redirected (log.h). Once started it stays: DPDK cannot start twice.
  *
  * An application that has started EAL itself keeps its own, and its log; ports are then added to it.
  */
@@ -33,23 +33,5 @@ int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, si
 
 /** True once, if the device at this PCI address was probed because Apus started EAL. */
 bool apus_dpdk_eal_take_probed(const char *address);
-
-/** The last line DPDK logged, "" if none; static storage, overwritten by the next. Creation time only. */
-const char *apus_dpdk_eal_last_log(void);
-/** Likewise the first line, which names the cause where the last only says that a device failed. */
-const char *apus_dpdk_eal_first_log(void);
-/** Forgets both. */
-void apus_dpdk_eal_clear_log(void);
-/** Whether the kernel has refused to map some of DPDK's memory for cards. DPDK only logs that,
- *  and hands the memory out all the same. Creation time only. */
-bool apus_dpdk_eal_has_unmapped(void);
-/** No device is left, so DPDK maps all its memory anew for the next card. */
-void apus_dpdk_eal_forget_unmapped(void);
-/** While true, such a refusal is of the caller's own memory and does not count. */
-void apus_dpdk_eal_expect_refusal(bool expects);
-/** From here to apus_dpdk_quiet_end() libxdp and libbpf, which the AF_XDP driver uses, print nothing on stderr; what they
- *  warn of becomes the last line. Not nested; creation time only, serialised by the caller. */
-void apus_dpdk_quiet_begin(void);
-void apus_dpdk_quiet_end(void);
 
 #endif

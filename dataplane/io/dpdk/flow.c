@@ -6,6 +6,8 @@
  */
 #include "dataplane/io/dpdk/device.h"
 
+#include "dataplane/io/dpdk/log.h"
+
 #include <rte_ethdev.h>
 #include <rte_flow.h>
 #include <string.h>
@@ -82,6 +84,7 @@ static struct rte_flow *create(const struct apus_dpdk_device *d, const struct ap
 	const struct rte_flow_action actions[] = {action, {RTE_FLOW_ACTION_TYPE_END}};
 	const struct rte_flow_attr attributes = {.priority = priority, .ingress = 1};
 	struct rte_flow_error error;
+	struct rte_flow *flow;
 
 	memset(&n, 0, sizeof(n));
 	(is_v4 ? match_ipv4 : match_ipv6)(d, to, &n);
@@ -89,7 +92,10 @@ static struct rte_flow *create(const struct apus_dpdk_device *d, const struct ap
 	if (d->is_isolated && !d->vlan)
 		pattern[0] =
 			(struct rte_flow_item){RTE_FLOW_ITEM_TYPE_ETH, &type, NULL, &type_mask};
-	return rte_flow_create(d->id, &attributes, pattern, actions, &error);
+	apus_dpdk_eal_expect_refusal(true);
+	flow = rte_flow_create(d->id, &attributes, pattern, actions, &error);
+	apus_dpdk_eal_expect_refusal(false);
+	return flow;
 }
 
 struct rte_flow *apus_dpdk_flow_steer(const struct apus_dpdk_device *d,

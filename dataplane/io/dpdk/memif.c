@@ -2,7 +2,7 @@
 /* See memif.h. */
 #include "dataplane/io/dpdk/memif.h"
 
-#include "dataplane/io/dpdk/eal.h"
+#include "dataplane/io/dpdk/log.h"
 #include "dataplane/io/dpdk/port.h"
 
 #include <apus/core.h>

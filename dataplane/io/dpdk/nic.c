@@ -139,7 +139,7 @@ static int replug(struct apus_dp_port *port, char *why, size_t why_bytes)
 	int rc;
 
 	unsubscribe(port);
-	d->missed = apus_dpdk_device_missed(d);
+	apus_dpdk_device_keep_counts(d);
 	apus_dpdk_device_unplug(d);
 	rc = apus_dpdk_device_replug(&port->settings, d, why, why_bytes);
 	subscribe(port);
@@ -241,6 +241,7 @@ static int check_device(struct apus_dp_port *port)
 		recover(port, is_removed);
 	else
 		follow_link(port);
+	apus_dpdk_port_log_long_frames(port);
 	pthread_mutex_unlock(&port->nic.lock);
 	pthread_mutex_unlock(&apus_dpdk_list_lock);
 	return RETRY_MS;

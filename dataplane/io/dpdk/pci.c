@@ -2,7 +2,7 @@
 /* Why a PCI card does not work: see pci.h. */
 #include "dataplane/io/dpdk/pci.h"
 
-#include "dataplane/io/dpdk/eal.h"
+#include "dataplane/io/dpdk/log.h"
 
 #include <apus/core.h>
 

@@ -19,6 +19,7 @@ const struct apus_dp_plugin apus_dp_plugin_entry = {
 	.queue_open = apus_dpdk_queue_open,
 	.port_attend = apus_dpdk_port_attend,
 	.port_stat = apus_dpdk_port_stat,
+	.port_visit_nic = apus_dpdk_port_visit_nic,
 	.port_lacks_zero_copy = apus_dpdk_port_lacks_zero_copy,
 	.port_warning = apus_dpdk_port_warning,
 	.port_has_carrier = apus_dpdk_nic_has_carrier,

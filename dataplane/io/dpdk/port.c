@@ -7,6 +7,7 @@
 
 #include "base/thread.h"
 #include "dataplane/io/dpdk/eal.h"
+#include "dataplane/io/dpdk/log.h"
 #include "dataplane/io/dpdk/memif.h"
 #include "dataplane/io/dpdk/region.h"
 
@@ -337,6 +338,7 @@ int apus_dpdk_port_open(const struct apus_dp_port_config *config, char *why, siz
 		snprintf(why, why_bytes, "DPDK was started before fork(): a child cannot use it");
 		return APUS_ENOTSUP;
 	}
+	apus_dpdk_log_connect(config->log);
 	pthread_mutex_lock(&apus_dpdk_list_lock);
 	port = find(s.device);
 	if (port) {

@@ -6,7 +6,7 @@
  *   poll.c    the claim: receives, steers to queues
  *   send.c    datagrams into frames, frames to the device
  *   nic.c     flow rules, the carrier, recovery from a reset or a removal
- *   stats.c   counters and warnings
+ *   stats.c   counters and warnings; nic_stats.c has those of the driver
  *   queue.c   the operations of struct apus_dp_queue
  *
  * Who owns what
@@ -246,6 +246,7 @@ struct apus_dpdk_nic {
 	_Atomic bool stop;
 	_Atomic bool lacked_carrier; /* when somebody last asked */
 	_Atomic bool was_reset;      /* says the driver's callback */
+	bool has_logged_mtu;         /* the thread's own */
 	bool needs_reset;            /* the thread's own */
 	/* Guards the next three, and the device for those who hold no claim. Taken before the claims. */
 	pthread_mutex_t lock;
@@ -353,6 +354,11 @@ bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 bool apus_dpdk_port_queue_frames(struct apus_dp_port *port, uint32_t idx, uint64_t *count_out);
 bool apus_dpdk_port_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes);
 bool apus_dpdk_port_lacks_zero_copy(struct apus_dp_port *port);
+/** For the NIC thread, under its lock: logs once that frames may exceed the MTU. */
+void apus_dpdk_port_log_long_frames(struct apus_dp_port *port);
+/** nic_stats.c; see plugin.h. */
+void apus_dpdk_port_visit_nic(struct apus_dp_port *port, const char *prefix,
+			      apus_dp_port_stat_fn *visit, void *user);
 /** port.c: `map` and `unmap` of struct apus_dp_queue_ops. */
 struct apus_dp_region *apus_dpdk_queue_map(struct apus_dp_queue *queue, int fd, const void *base,
 					   size_t bytes, uint32_t slot_count);

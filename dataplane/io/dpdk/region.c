@@ -3,7 +3,7 @@
 #define ALLOW_EXPERIMENTAL_API /* rte_dev_dma_map(), in DPDK 22.11 */
 #include "dataplane/io/dpdk/region.h"
 
-#include "dataplane/io/dpdk/eal.h"
+#include "dataplane/io/dpdk/log.h"
 
 #include <errno.h>
 #include <rte_dev.h>

@@ -2,9 +2,10 @@
 /* The counters and warnings of a port. */
 #include "dataplane/io/dpdk/port.h"
 
+#include "dataplane/io/dpdk/log.h"
 #include "dataplane/io/dpdk/memif.h"
 
-#include <rte_ethdev.h>
+#include <rte_lcore.h>
 #include <stdio.h>
 
 /* --- counters ------------------------------------------------------------------------------------- */
@@ -36,24 +37,6 @@ __attribute__((constructor)) static void make_names(void)
 			 apus_ip_count_name((enum apus_ip_count)i));
 }
 
-/* The drivers of the kernel's devices leave out most drops. For them, rx_nombuf counts frames that
- * only wait in the ring. */
-uint64_t apus_dpdk_device_missed(struct apus_dpdk_device *d)
-{
-	struct rte_eth_stats stats = {0};
-	struct rte_eth_dev_info info;
-
-	if (d->is_af_xdp)
-		return d->missed + apus_dpdk_fds_xdp_drops(&d->fds);
-	if (!d->is_plugged)
-		return d->missed;
-	d->missed += apus_dpdk_fds_take_packet_drops(&d->fds);
-	rte_eth_stats_get(d->id, &stats);
-	if (d->is_tap && rte_eth_dev_info_get(d->id, &info) == 0)
-		stats.imissed += apus_dpdk_host_tx_drops(info.if_index);
-	return d->missed + stats.imissed + (d->is_pci ? stats.rx_nombuf : 0);
-}
-
 static uint64_t sum_of_pairs(const struct apus_dp_port *port, size_t offset)
 {
 	uint64_t sum = 0;
@@ -73,16 +56,32 @@ static uint64_t sum_of_engines(const struct apus_dp_port *port, enum apus_ip_cou
 	return sum;
 }
 
+#define DEVICE_COUNTERS 3
+
+/* Asking the driver may take a round trip to the firmware, so the first counter reads all three. */
+static void device_stat(struct apus_dp_port *port, uint32_t idx, struct apus_dp_port_stat *stat_out)
+{
+	pthread_mutex_lock(&port->nic.lock);
+	if (idx == 0) {
+		stat_out->name = "port.rx_missed";
+		stat_out->value = apus_dpdk_device_missed(&port->device);
+	} else if (idx == 1) {
+		stat_out->name = "port.rx_errors";
+		stat_out->value = port->device.rx_errors.sum;
+	} else {
+		stat_out->name = "port.tx_errors";
+		stat_out->value = port->device.tx_errors.sum;
+	}
+	pthread_mutex_unlock(&port->nic.lock);
+}
+
 bool apus_dpdk_port_stat(struct apus_dp_port *port, uint32_t idx,
 			 struct apus_dp_port_stat *stat_out)
 {
-	const uint32_t own = APUS_ARRAY_LENGTH(port_counters) + 1;
+	const uint32_t own = APUS_ARRAY_LENGTH(port_counters) + DEVICE_COUNTERS;
 
-	if (idx == own - 1) {
-		stat_out->name = "port.rx_missed";
-		pthread_mutex_lock(&port->nic.lock);
-		stat_out->value = apus_dpdk_device_missed(&port->device);
-		pthread_mutex_unlock(&port->nic.lock);
+	if (idx >= own - DEVICE_COUNTERS && idx < own) {
+		device_stat(port, idx - (own - DEVICE_COUNTERS), stat_out);
 		return true;
 	}
 	if (idx < own) {
@@ -161,6 +160,43 @@ static bool hides_tags(const struct apus_dpdk_device *d, char *text_out, size_t 
 	return d->hides_tags;
 }
 
+/* Most NICs drop a frame above their MTU themselves, and count it among their receive errors. */
+static bool drops_long_frames(struct apus_dp_port *port, char *text_out, size_t text_bytes)
+{
+	struct apus_dpdk_device *d = &port->device;
+	const char *remedy = d->mtu_bytes < APUS_DPDK_MTU_MAX_BYTES
+				     ? "set dpdk.mtu to the network's MTU"
+				     : "lower the peers' MTU";
+
+	if (sum_of_engines(port, APUS_IP_DROP_OVERSIZE) > 0 ||
+	    sum_of_pairs(port, offsetof(struct apus_dpdk_port_counters, rx_segmented)) > 0) {
+		snprintf(text_out, text_bytes, "%s drops frames that exceed its MTU of %u; %s%s",
+			 d->name, d->mtu_bytes, remedy,
+			 d->is_pci ? "" : ", or on a veth set gso_max_segs 1 at the sending end");
+		return true;
+	}
+	if (!d->is_pci)
+		return false;
+	if (d->rx_errors.sum == 0)
+		apus_dpdk_device_missed(d);
+	if (d->rx_errors.sum > 0)
+		snprintf(text_out, text_bytes,
+			 "%s has receive errors; if frames exceed its MTU of %u, %s; "
+			 "the nic.* counters of apus stats name the cause",
+			 d->name, d->mtu_bytes, remedy);
+	return d->rx_errors.sum > 0;
+}
+
+void apus_dpdk_port_log_long_frames(struct apus_dp_port *port)
+{
+	char text[256];
+
+	if (port->nic.has_logged_mtu || !drops_long_frames(port, text, sizeof(text)))
+		return;
+	port->nic.has_logged_mtu = true;
+	apus_dpdk_log_warning(text);
+}
+
 static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_bytes)
 {
 	uint64_t conflicts = sum_of_engines(port, APUS_IP_ADDRESS_CONFLICT);
@@ -192,6 +228,8 @@ static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_
 		snprintf(text_out, text_bytes, "%s", advice);
 		return true;
 	}
+	if (drops_long_frames(port, text_out, text_bytes))
+		return true;
 	if (apus_counter_get(&port->pair[0].counters.map_refused) == 0)
 		return false;
 	snprintf(text_out, text_bytes,

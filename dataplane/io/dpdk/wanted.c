@@ -2,6 +2,8 @@
 /* See wanted.h. */
 #include "dataplane/io/dpdk/wanted.h"
 
+#include "dataplane/io/dpdk/log.h"
+
 #include <rte_ethdev.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,8 +21,11 @@ struct apus_dpdk_destination {
 
 static bool set_list(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d, uint32_t count)
 {
-	const int rc = rte_eth_dev_set_mc_addr_list(d->id, w->macs, count);
+	int rc;
 
+	apus_dpdk_eal_expect_refusal(true);
+	rc = rte_eth_dev_set_mc_addr_list(d->id, w->macs, count);
+	apus_dpdk_eal_expect_refusal(false);
 	w->lacks_list = rc == -ENOTSUP;
 	if (rc == 0)
 		w->listed_count = count;

@@ -209,7 +209,10 @@ static enum apus_ip_verdict ipv4_input(struct apus_ip *ip, const uint8_t *packet
 {
 	enum apus_ip_count wrong = header_wrong(ip, packet, bytes, flags);
 
-	if (APUS_UNLIKELY(wrong != APUS_IP_COUNT_MAX))
+	/* A long packet for the kernel, which may share our MAC, says nothing about our MTU. */
+	if (APUS_UNLIKELY(wrong != APUS_IP_COUNT_MAX) &&
+	    (wrong != APUS_IP_DROP_OVERSIZE ||
+	     reach_of(ip, apus_ip_load32(packet + 16)) != REACH_OTHER))
 		return apus_ip_drop(ip, wrong);
 	enum reach reach = reach_of(ip, apus_ip_load32(packet + 16));
 

@@ -167,7 +167,9 @@ enum apus_ip_verdict apus_ip_ipv6_input(struct apus_ip *ip, const uint8_t *packe
 	enum apus_ip_count wrong = header_wrong(ip, packet, bytes);
 	bool group;
 
-	if (wrong != APUS_IP_COUNT_MAX)
+	/* As with IPv4, only a packet for us counts as oversize. */
+	if (wrong != APUS_IP_COUNT_MAX &&
+	    (wrong != APUS_IP_DROP_OVERSIZE || is_for_us(ip, packet + 24, &group)))
 		return apus_ip_drop(ip, wrong);
 	if (!is_for_us(ip, packet + 24, &group) || (to_all && !group))
 		return apus_ip_drop(ip, APUS_IP_DROP_NOT_OURS);

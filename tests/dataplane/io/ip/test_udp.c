@@ -210,6 +210,8 @@ static void super_frames(void **state)
 	l->rx_count = 0;
 	bytes = link_udp4(2, 1, 7400, 7411, payload, 1473, frame);
 	expect_drop(l, frame, bytes, APUS_IP_DROP_OVERSIZE);
+	frame[33] = 9; /* our MAC, and another host's address */
+	expect_drop(l, frame, bytes, APUS_IP_DROP_NOT_OURS);
 }
 
 static void to_everybody(void **state)
