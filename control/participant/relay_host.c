@@ -132,6 +132,7 @@ static int open_port(struct apus_relay *r, char *why, size_t why_bytes)
 {
 	struct apus_dp_port_config config = apus_ctl_domain_port_config(&r->config);
 
+	config.never_attaches = true;
 	/* An application has two queues, unless it has several workers. */
 	config.user_count = 2 * r->config.relay_applications;
 	if (config.user_count > APUS_DP_PORT_QUEUES_MAX)

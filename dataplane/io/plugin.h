@@ -56,9 +56,10 @@ struct apus_dp_port_config {
 	uint32_t queue_count;    /* queue pairs of the device, 1…16 */
 	uint32_t rx_descriptors; /* of each receive queue; 0: a default for the kind of device */
 	bool spares_host;        /* fail rather than take the kernel's traffic */
-	uint8_t timestamps;      /* enum apus_dp_timestamps; the first user of a port decides */
-	const cpu_set_t *cores;  /* for its threads; NULL: those of the thread that loaded it */
-	apus_dp_log_fn *log;     /* stays valid; NULL: nothing is logged */
+	bool never_attaches; /* no queue will send without a copy; the first user of a port decides */
+	uint8_t timestamps;     /* enum apus_dp_timestamps; the first user of a port decides */
+	const cpu_set_t *cores; /* for its threads; NULL: those of the thread that loaded it */
+	apus_dp_log_fn *log;    /* stays valid; NULL: nothing is logged */
 };
 
 struct apus_dp_port;

@@ -20,6 +20,16 @@ static void log_for_port(enum apus_log_level level, bool is_limited, const char 
 	apus_log_at(is_limited ? &limited : &unlimited, level, "%s", text);
 }
 
+/* With dpdk.attached_slots = auto, the writers of a blocking worker get no spare slots. */
+static bool never_attaches(const struct apus_ctl_config *c)
+{
+	const bool blocks =
+		c->worker_mode != APUS_CTL_DRIVEN && c->worker_idle == APUS_CTL_IDLE_BLOCK;
+
+	return c->dpdk_attached_slots == 0 || (c->dpdk_attached_slots < 0 && blocks) ||
+	       *c->dpdk_second.port;
+}
+
 struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_config *c)
 {
 	return (struct apus_dp_port_config){
@@ -39,6 +49,7 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.poll_period_ns = c->dpdk_poll_period_ns,
 		.queue_count = c->dpdk_queues,
 		.rx_descriptors = c->dpdk_rx_descriptors,
+		.never_attaches = never_attaches(c),
 		.timestamps = (uint8_t)c->rx_timestamps,
 		.log = log_for_port,
 		.cores = apus_thread_default_cores(),

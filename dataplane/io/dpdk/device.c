@@ -46,6 +46,8 @@
 /* How long a card's link is waited for (a choice: copper negotiates for seconds), in what steps. */
 #define LINK_WAIT_MS 5000
 #define LINK_STEP_MS 20
+/* The speed that is assumed where a driver reports none. */
+#define GUESSED_MBPS 1000
 
 struct reason {
 	char *text;
@@ -78,6 +80,8 @@ static void read_mac(struct apus_dpdk_device *d)
 {
 	struct rte_ether_addr mac = {0};
 
+	if (d->has_mac)
+		return;
 	(void)rte_eth_macaddr_get(d->id, &mac);
 	if (!rte_is_valid_assigned_ether_addr(&mac) || d->is_tap) {
 		(void)!getrandom(mac.addr_bytes, sizeof(mac.addr_bytes), GRND_NONBLOCK);
@@ -160,10 +164,15 @@ static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct rea
 		return fail(why, "no information", rc);
 	/* Both or none: what a driver does to half a header is not worth knowing. */
 	d->tx_offloads = (info.tx_offload_capa & sums) == sums ? sums : 0;
-	d->attaches = can_attach(d, &info);
+	/* Chains rule out the vector transmit paths of ice and iavf. */
+	d->attaches = !d->never_attaches && can_attach(d, &info);
 	d->card = d->is_pci ? info.device : NULL;
 	conf.txmode.offloads = d->tx_offloads | (d->attaches ? RTE_ETH_TX_OFFLOAD_MULTI_SEGS : 0);
 	conf.rxmode.offloads = info.rx_offload_capa & checks;
+	d->filters_vlan = d->vlan && !d->is_isolated &&
+			  (info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER);
+	if (d->filters_vlan)
+		conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
 	if (d->wants_nic_times)
 		conf.rxmode.offloads |= info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TIMESTAMP;
 	if (d->queue_count > info.max_rx_queues || d->queue_count > info.max_tx_queues) {
@@ -233,6 +242,8 @@ static uint32_t size_pool(struct apus_dpdk_device *d, uint32_t frame_count)
 /* Each pair has a pool of its own, which its claim guards. The pools outlast a reset. */
 static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struct reason why)
 {
+	const enum apus_dpdk_pool_kind kind =
+		d->quirks.shares_pool ? APUS_DPDK_POOL_SHARED : APUS_DPDK_POOL_CLAIMED;
 	uint32_t count = size_pool(d, frame_count);
 	int rc = 0;
 
@@ -240,7 +251,7 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 		unsigned node;
 
 		if (!d->pools[i])
-			d->pools[i] = apus_dpdk_pool_create(count, d->room_bytes, true, d->node);
+			d->pools[i] = apus_dpdk_pool_create(count, d->room_bytes, kind, d->node);
 		if (!d->pools[i])
 			return fail(why, "frame buffers", rte_errno ? rte_errno : ENOMEM);
 		node = (unsigned)d->pools[i]->socket_id;
@@ -270,6 +281,21 @@ static int hear_all(struct apus_dpdk_device *d)
 	return rc;
 }
 
+/* Virtual functions and virtio drop the tagged frames that their port has not asked for. If the
+ * driver refuses the request, the filter is switched off, as far as the NIC permits that. */
+static void admit_vlan(struct apus_dpdk_device *d)
+{
+	int offloads;
+
+	d->vlan_error = d->filters_vlan ? rte_eth_dev_vlan_filter(d->id, d->vlan, 1) : 0;
+	if (d->vlan_error == 0)
+		return;
+	d->filters_vlan = false;
+	offloads = rte_eth_dev_get_vlan_offload(d->id);
+	if (offloads >= 0)
+		rte_eth_dev_set_vlan_offload(d->id, offloads & ~RTE_ETH_VLAN_FILTER_OFFLOAD);
+}
+
 static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, struct reason why)
 {
 	int rc;
@@ -283,6 +309,7 @@ static int start(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
 	if (rc != 0)
 		return fail(why, "start", rc);
 	d->is_started = true;
+	admit_vlan(d);
 	rc = hear_all(d);
 	if (rc != 0 && s->has_mac)
 		return fail(why, "dpdk.mac: it hears no address but its own", rc);
@@ -580,8 +607,7 @@ static int set_up(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 
 	if (s->has_mac)
 		memcpy(d->mac, s->mac, sizeof(d->mac));
-	else
-		read_mac(d);
+	read_mac(d);
 	d->node = rte_eth_dev_socket_id(d->id);
 	apus_dpdk_quiet_begin();
 	rc = claim(d, why);
@@ -701,6 +727,7 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		.listener_fd = -1,
 		.tagged_fd = -1,
 		.vlan = s->vlan,
+		.never_attaches = s->never_attaches,
 		.timer_lcore = LCORE_ID_ANY,
 	};
 	if (strlen(s->device) >= sizeof(d->name)) {
@@ -748,8 +775,19 @@ int apus_dpdk_device_reset(struct apus_dpdk_device *d, char *why_text, size_t wh
 	if (rc != 0)
 		return fail(why, "start", rc);
 	d->is_started = true;
+	read_mac(d); /* the host may have given a virtual function another */
+	admit_vlan(d);
 	hear_all(d);
 	return 0;
+}
+
+/* DPDK promises that such a driver restores all other settings. */
+void apus_dpdk_device_rejoin(struct apus_dpdk_device *d)
+{
+	apus_dpdk_eal_expect_refusal(true);
+	rte_flow_flush(d->id, &(struct rte_flow_error){0});
+	apus_dpdk_eal_expect_refusal(false);
+	read_mac(d);
 }
 
 /* The queues of a borrowed port point to their pools until they are set up again. So those pools stay
@@ -770,6 +808,8 @@ static void remove_port(struct apus_dpdk_device *d, bool is_final)
 	apus_dpdk_quiet_begin();
 	if (d->is_promiscuous)
 		rte_eth_promiscuous_disable(d->id);
+	if (d->is_started && d->filters_vlan)
+		rte_eth_dev_vlan_filter(d->id, d->vlan, 0);
 	if (d->is_started)
 		rte_eth_dev_stop(d->id);
 	if (d->is_isolated)
@@ -836,7 +876,7 @@ void apus_dpdk_device_disown(struct apus_dpdk_device *d)
 	apus_dpdk_fds_close(&d->fds, AF_UNSPEC);
 }
 
-bool apus_dpdk_device_is_up(const struct apus_dpdk_device *d)
+uint32_t apus_dpdk_device_speed_mbps(const struct apus_dpdk_device *d)
 {
 	/* A card's driver talks to its PHY or firmware for this, and each participant may ask. */
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -844,9 +884,15 @@ bool apus_dpdk_device_is_up(const struct apus_dpdk_device *d)
 	int rc;
 
 	if (d->has_own_sockets)
-		return apus_dpdk_host_is_running(&d->host);
+		return apus_dpdk_host_is_running(&d->host) ? GUESSED_MBPS : 0;
+	if (apus_dpdk_device_recovery(d) != APUS_DPDK_RECOVERY_NONE)
+		return 0;
 	pthread_mutex_lock(&lock);
 	rc = rte_eth_link_get_nowait(d->id, &link);
 	pthread_mutex_unlock(&lock);
-	return rc != 0 || link.link_status;
+	if (rc == 0 && !link.link_status)
+		return 0;
+	return rc == 0 && link.link_speed && link.link_speed != RTE_ETH_SPEED_NUM_UNKNOWN
+		       ? link.link_speed
+		       : GUESSED_MBPS;
 }

@@ -2,7 +2,7 @@
 /*
  * One DPDK port: found or made, configured with its receive and transmit queues, started; its memory pools.
  *
- * Pools are of the kind "one puts, one gets at a time": whoever does is ordered by the caller. A thread that is
+ * Unless a driver has a thread of its own, pools are of the kind "one puts, one gets at a time": whoever does is ordered by the caller. A thread that is
  * preempted inside such a pool delays nobody, which DPDK's pools for many threads cannot say.
  */
 #ifndef APUS_DPDK_DEVICE_H
@@ -27,6 +27,14 @@
 /** A counter of the driver, which a reset may set back to 0. */
 struct apus_dpdk_total {
 	uint64_t sum, reading;
+};
+
+/** How far a driver is with a recovery of its own (RTE_ETH_EVENT_ERR_RECOVERING). */
+enum apus_dpdk_recovery {
+	APUS_DPDK_RECOVERY_NONE,
+	APUS_DPDK_RECOVERY_RUNS,
+	APUS_DPDK_RECOVERY_SUCCEEDED,
+	APUS_DPDK_RECOVERY_FAILED,
 };
 
 struct apus_dpdk_device {
@@ -76,14 +84,26 @@ struct apus_dpdk_device {
 	struct apus_dpdk_quirks quirks;
 	bool is_isolated; /* only flow rules bring frames; the kernel gets the rest */
 	uint16_t vlan;
+	bool filters_vlan;   /* the NIC's VLAN filter is on */
+	int vlan_error;      /* the answer to the request to admit `vlan` */
+	bool never_attaches; /* see struct apus_dp_port_config */
+	/* Set by the driver's events. The NIC thread clears it once it has dealt with the result. */
+	_Atomic enum apus_dpdk_recovery recovery;
 	unsigned timer_lcore; /* driver/quirks.h */
 	int multicast_error;  /* the answer to the request for all multicast */
 };
 
+static inline enum apus_dpdk_recovery
+apus_dpdk_device_recovery(const struct apus_dpdk_device *device)
+{
+	/* Seq_cst, pairs with the store in on_event() of nic.c. */
+	return atomic_load(&device->recovery);
+}
+
 /** True if DPDK's control functions may be called for the device. */
 static inline bool apus_dpdk_device_is_ready(const struct apus_dpdk_device *device)
 {
-	return device->is_plugged;
+	return device->is_plugged && apus_dpdk_device_recovery(device) == APUS_DPDK_RECOVERY_NONE;
 }
 
 /** True if its driver sends by a system call. A frame is then back by the time the next has left. */
@@ -139,10 +159,20 @@ void apus_dpdk_device_keep_counts(struct apus_dpdk_device *device);
  *  addresses and flow rules are gone afterwards. Returns 0, or an error with a sentence in `why`. */
 int apus_dpdk_device_reset(struct apus_dpdk_device *device, char *why, size_t why_bytes);
 
-/** pool.c: a pool of `count` buffers of so much data room, headroom included. claimed: it is used by one thread at a time,
- *  else by one that takes and one that gives. It lies on `node` if that has the memory. NULL: no memory. */
-struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
-					  int node);
+/** Takes over a device that its driver has restarted. Its flow rules are gone afterwards. */
+void apus_dpdk_device_rejoin(struct apus_dpdk_device *device);
+
+/** Who uses a pool at the same time. */
+enum apus_dpdk_pool_kind {
+	APUS_DPDK_POOL_CLAIMED, /* one thread */
+	APUS_DPDK_POOL_STAGED,  /* one that takes and one that gives */
+	APUS_DPDK_POOL_SHARED,  /* any threads */
+};
+
+/** pool.c: a pool of `count` buffers of so much data room, headroom included. It lies on `node` if that has the
+ *  memory. NULL: no memory. */
+struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes,
+					  enum apus_dpdk_pool_kind kind, int node);
 
 /** A claimed pool for kernel/xsk.h, with at least that room. It takes none of DPDK's memory. */
 struct rte_mempool *apus_dpdk_pool_create_umem(uint32_t count, uint32_t room_bytes);
@@ -172,7 +202,13 @@ struct rte_flow *apus_dpdk_flow_admit(const struct apus_dpdk_device *device,
 /** Removes such a rule; NULL is allowed. */
 void apus_dpdk_flow_destroy(const struct apus_dpdk_device *device, struct rte_flow *flow);
 
+/** The speed of the link, or 0 while it is down. What is not known counts as a link of 1 Gbit/s. */
+uint32_t apus_dpdk_device_speed_mbps(const struct apus_dpdk_device *device);
+
 /** Whether the link is up; true where that is not known. */
-bool apus_dpdk_device_is_up(const struct apus_dpdk_device *device);
+static inline bool apus_dpdk_device_is_up(const struct apus_dpdk_device *device)
+{
+	return apus_dpdk_device_speed_mbps(device) > 0;
+}
 
 #endif

@@ -103,9 +103,10 @@ struct rte_flow *apus_dpdk_flow_steer(const struct apus_dpdk_device *d,
 {
 	const struct rte_flow_action_queue queue = {.index = queue_idx};
 
-	return d->is_plugged ? create(d, to, 0,
-				      (struct rte_flow_action){RTE_FLOW_ACTION_TYPE_QUEUE, &queue})
-			     : NULL;
+	return apus_dpdk_device_is_ready(d)
+		       ? create(d, to, 0,
+				(struct rte_flow_action){RTE_FLOW_ACTION_TYPE_QUEUE, &queue})
+		       : NULL;
 }
 
 struct rte_flow *apus_dpdk_flow_admit(const struct apus_dpdk_device *d,
@@ -124,6 +125,7 @@ void apus_dpdk_flow_destroy(const struct apus_dpdk_device *d, struct rte_flow *f
 {
 	struct rte_flow_error error;
 
-	if (flow)
+	/* A driver that recovers may have freed the rule. */
+	if (flow && apus_dpdk_device_is_ready(d))
 		(void)rte_flow_destroy(d->id, flow, &error);
 }

@@ -6,6 +6,9 @@
  * driver tells by RTE_ETH_EVENT_INTR_RESET, in DPDK's interrupt thread, where the port must not be
  * reset. So each port has a thread. It also checks whether the device is still there, runs the
  * driver's timers, and reads the socket of kernel/listener.h.
+ *
+ * bnxt and hns3 recover by themselves, and announce the beginning and the result. In between, the
+ * port is deaf, and nothing calls the driver.
  */
 #include "dataplane/io/dpdk/port.h"
 
@@ -24,6 +27,8 @@
 #define RETRY_MS 500
 /* Before a check is tried again that found another port being opened or checked. */
 #define BUSY_MS 10
+/* How long a close waits for a driver that recovers. bnxt gives its firmware 6 s. */
+#define RECOVERY_MS 10000
 
 /* Has the device deliver to the queue's home pair. Where it refuses, the pair that receives a
  * datagram hands it over. */
@@ -76,29 +81,45 @@ int apus_dpdk_nic_program(struct apus_dp_port *port, char *why, size_t why_bytes
 	return 0;
 }
 
-static int on_reset(uint16_t id, enum rte_eth_event_type event, void *argument, void *unused)
+static const enum rte_eth_event_type driver_events[] = {
+	RTE_ETH_EVENT_INTR_RESET, RTE_ETH_EVENT_ERR_RECOVERING, RTE_ETH_EVENT_RECOVERY_SUCCESS,
+	RTE_ETH_EVENT_RECOVERY_FAILED};
+
+static int on_event(uint16_t id, enum rte_eth_event_type event, void *argument, void *unused)
 {
 	struct apus_dp_port *port = argument;
 
-	(void)id, (void)event, (void)unused;
-	/* Seq_cst, pairs with the exchange in check_device(). */
-	atomic_store(&port->nic.was_reset, true);
+	(void)id, (void)unused;
+	/* Seq_cst, both: they pair with the exchanges in follow_device() and follow_recovery(). */
+	if (event == RTE_ETH_EVENT_INTR_RESET)
+		atomic_store(&port->nic.was_reset, true);
+	else
+		atomic_store(&port->device.recovery, event == RTE_ETH_EVENT_ERR_RECOVERING
+							     ? APUS_DPDK_RECOVERY_RUNS
+						     : event == RTE_ETH_EVENT_RECOVERY_SUCCESS
+							     ? APUS_DPDK_RECOVERY_SUCCEEDED
+							     : APUS_DPDK_RECOVERY_FAILED);
 	return eventfd_write(port->nic.event_fd, 1);
+}
+
+static size_t event_count(const struct apus_dp_port *port)
+{
+	return port->device.is_pci && port->device.is_plugged ? APUS_ARRAY_LENGTH(driver_events)
+							      : 0;
 }
 
 static void subscribe(struct apus_dp_port *port)
 {
-	if (port->device.is_pci && port->device.is_plugged)
-		rte_eth_dev_callback_register(port->device.id, RTE_ETH_EVENT_INTR_RESET, on_reset,
-					      port);
+	for (size_t i = 0; i < event_count(port); i++)
+		rte_eth_dev_callback_register(port->device.id, driver_events[i], on_event, port);
 }
 
 static void unsubscribe(struct apus_dp_port *port)
 {
-	while (port->device.is_pci && port->device.is_plugged &&
-	       rte_eth_dev_callback_unregister(port->device.id, RTE_ETH_EVENT_INTR_RESET, on_reset,
-					       port) == -EAGAIN)
-		usleep(100); /* the callback is running */
+	for (size_t i = 0; i < event_count(port); i++)
+		while (rte_eth_dev_callback_unregister(port->device.id, driver_events[i], on_event,
+						       port) == -EAGAIN)
+			usleep(100); /* the callback is running */
 }
 
 /* Under all claims. Afterwards, only queues and the driver hold buffers. */
@@ -146,16 +167,22 @@ static int replug(struct apus_dp_port *port, char *why, size_t why_bytes)
 	return rc;
 }
 
-static void recover(struct apus_dp_port *port, bool is_removed)
+enum fault { FAULT_RESET, FAULT_REMOVED, FAULT_RECOVERED };
+
+static void recover(struct apus_dp_port *port, enum fault fault)
 {
 	struct apus_dpdk_nic *nic = &port->nic;
 	char why[160] = "";
-	int rc;
+	int rc = 0;
 
 	apus_dpdk_port_take(port);
 	go_deaf(port);
-	rc = is_removed ? replug(port, why, sizeof(why))
-			: apus_dpdk_device_reset(&port->device, why, sizeof(why));
+	if (fault == FAULT_REMOVED)
+		rc = replug(port, why, sizeof(why));
+	else if (fault == FAULT_RESET)
+		rc = apus_dpdk_device_reset(&port->device, why, sizeof(why));
+	else
+		apus_dpdk_device_rejoin(&port->device);
 	if (rc == 0) {
 		resume(port);
 		rc = apus_dpdk_nic_program(port, why, sizeof(why));
@@ -166,9 +193,28 @@ static void recover(struct apus_dp_port *port, bool is_removed)
 		nic->needs_reset = nic->was_up = false;
 	} else {
 		snprintf(nic->failure, sizeof(nic->failure), "the NIC %s and is not back yet: %s",
-			 is_removed ? "is gone" : "was reset", why);
+			 fault == FAULT_REMOVED ? "is gone" : "was reset", why);
 	}
 	apus_dpdk_port_give(port);
+}
+
+/* Returns false if the driver has announced no recovery of its own. */
+static bool follow_recovery(struct apus_dp_port *port)
+{
+	enum apus_dpdk_recovery state = apus_dpdk_device_recovery(&port->device);
+
+	if (state == APUS_DPDK_RECOVERY_NONE)
+		return false;
+	apus_dpdk_port_take(port);
+	go_deaf(port);
+	apus_dpdk_port_give(port);
+	snprintf(port->nic.failure, sizeof(port->nic.failure),
+		 "the driver of %s is recovering from a fault of the NIC", port->device.name);
+	/* Seq_cst, pairs with the store in on_event(). It fails if a further recovery has begun. */
+	if (state != APUS_DPDK_RECOVERY_RUNS &&
+	    atomic_compare_exchange_strong(&port->device.recovery, &state, APUS_DPDK_RECOVERY_NONE))
+		recover(port, state == APUS_DPDK_RECOVERY_FAILED ? FAULT_REMOVED : FAULT_RECOVERED);
+	return true;
 }
 
 static bool has_link(const struct apus_dpdk_device *d)
@@ -203,6 +249,8 @@ static void follow_link(struct apus_dp_port *port)
 	const bool is_back = is_up && !port->nic.was_up;
 
 	port->nic.was_up = is_up;
+	if (is_back || !is_up)
+		apus_dpdk_linger_note_speed(port, is_up);
 	if (d->is_memif) {
 		if (is_back || !apus_dpdk_fds_are_open(&d->fds))
 			apus_dpdk_memif_list_fds(&port->settings, &d->fds);
@@ -221,27 +269,33 @@ static bool must_replug(const struct apus_dpdk_device *d)
 	return apus_dpdk_host_was_removed(&d->host) || (d->is_pci && rte_eth_dev_is_removed(d->id));
 }
 
-/* Returns the milliseconds until the next check. */
-static int check_device(struct apus_dp_port *port)
+static void follow_device(struct apus_dp_port *port)
 {
 	const struct apus_dpdk_device *d = &port->device;
 	bool is_removed;
 
-	/* The thread that closes the port holds this lock while it waits for us. */
-	if (pthread_mutex_trylock(&apus_dpdk_list_lock) != 0)
-		return BUSY_MS;
-	pthread_mutex_lock(&port->nic.lock);
 	apus_dpdk_timers_run(d->timer_lcore);
-	/* Seq_cst, pairs with the store in on_reset(). */
+	/* Seq_cst, pairs with the store in on_event(). */
 	port->nic.needs_reset |= atomic_exchange(&port->nic.was_reset, false);
 	is_removed = must_replug(d) || (*port->nic.failure && !port->nic.needs_reset);
 	if (d->is_af_xdp && !is_removed)
 		apus_dpdk_xdp_check_tags(&port->device);
 	if (is_removed || port->nic.needs_reset)
-		recover(port, is_removed);
+		recover(port, is_removed ? FAULT_REMOVED : FAULT_RESET);
 	else
 		follow_link(port);
 	apus_dpdk_port_log_long_frames(port);
+}
+
+/* Returns the milliseconds until the next check. */
+static int check_device(struct apus_dp_port *port)
+{
+	/* The thread that closes the port holds this lock while it waits for us. */
+	if (pthread_mutex_trylock(&apus_dpdk_list_lock) != 0)
+		return BUSY_MS;
+	pthread_mutex_lock(&port->nic.lock);
+	if (!follow_recovery(port))
+		follow_device(port);
 	pthread_mutex_unlock(&port->nic.lock);
 	pthread_mutex_unlock(&apus_dpdk_list_lock);
 	return RETRY_MS;
@@ -300,6 +354,7 @@ int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes)
 	struct apus_dpdk_nic *nic = &port->nic;
 
 	nic->was_up = has_link(&port->device);
+	apus_dpdk_linger_note_speed(port, nic->was_up);
 	pthread_mutex_init(&nic->lock, NULL);
 	nic->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (nic->event_fd < 0 || apus_thread_start("apus-nic", APUS_ANY_CORE, 0, watch_device, port,
@@ -316,6 +371,10 @@ int apus_dpdk_nic_watch(struct apus_dp_port *port, char *why, size_t why_bytes)
 
 void apus_dpdk_nic_unwatch(struct apus_dp_port *port)
 {
+	for (int ms = 0; ms < RECOVERY_MS &&
+			 apus_dpdk_device_recovery(&port->device) == APUS_DPDK_RECOVERY_RUNS;
+	     ms += BUSY_MS)
+		usleep(BUSY_MS * 1000);
 	unsubscribe(port);
 	/* Seq_cst, pairs with the load in watch_device(). */
 	atomic_store(&port->nic.stop, true);

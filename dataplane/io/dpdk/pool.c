@@ -7,6 +7,7 @@
  *   spinlock, and its caches a thread's number, which threads not made by DPDK have not.
  * - Frames that a queue stages: taken by its owner while the claim's holder gives back: a ring of one producer and one
  *   consumer.
+ * - Frames of a driver that has a thread of its own: DPDK's ring for many threads.
  */
 #include "dataplane/io/dpdk/device.h"
 
@@ -122,9 +123,12 @@ static int populate_one_run(struct rte_mempool *pool)
 	return rc;
 }
 
-static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool claimed, int node,
-				     bool is_umem)
+static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes,
+				     enum apus_dpdk_pool_kind kind, int node, bool is_umem)
 {
+	const char *const ops[] = {[APUS_DPDK_POOL_CLAIMED] = stack_ops.name,
+				   [APUS_DPDK_POOL_STAGED] = "ring_sp_sc",
+				   [APUS_DPDK_POOL_SHARED] = "ring_mp_mc"};
 	static unsigned serial; /* creation is serialised */
 	struct rte_pktmbuf_pool_private private = {.mbuf_data_room_size = (uint16_t)room_bytes};
 	char name[RTE_MEMPOOL_NAMESIZE];
@@ -136,7 +140,7 @@ static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool c
 		RTE_MEMPOOL_F_NO_SPREAD | (is_umem ? RTE_MEMPOOL_F_NO_IOVA_CONTIG : 0));
 	if (!pool)
 		return NULL;
-	if (rte_mempool_set_ops_byname(pool, claimed ? stack_ops.name : "ring_sp_sc", NULL) != 0) {
+	if (rte_mempool_set_ops_byname(pool, ops[kind], NULL) != 0) {
 		rte_mempool_free(pool);
 		return NULL;
 	}
@@ -149,14 +153,14 @@ static struct rte_mempool *create_on(uint32_t count, uint32_t room_bytes, bool c
 	return pool;
 }
 
-struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes, bool claimed,
-					  int node)
+struct rte_mempool *apus_dpdk_pool_create(uint32_t count, uint32_t room_bytes,
+					  enum apus_dpdk_pool_kind kind, int node)
 {
-	struct rte_mempool *pool = create_on(count, room_bytes, claimed, node, false);
+	struct rte_mempool *pool = create_on(count, room_bytes, kind, node, false);
 
 	return pool || node == SOCKET_ID_ANY
 		       ? pool
-		       : create_on(count, room_bytes, claimed, SOCKET_ID_ANY, false);
+		       : create_on(count, room_bytes, kind, SOCKET_ID_ANY, false);
 }
 
 static uint32_t head_bytes(void)
@@ -173,6 +177,6 @@ uint32_t apus_dpdk_umem_object_bytes(uint32_t room_bytes)
 struct rte_mempool *apus_dpdk_pool_create_umem(uint32_t count, uint32_t room_bytes)
 {
 	return create_on(RTE_ALIGN_CEIL(count, 16u),
-			 apus_dpdk_umem_object_bytes(room_bytes) - head_bytes(), true,
-			 SOCKET_ID_ANY, true);
+			 apus_dpdk_umem_object_bytes(room_bytes) - head_bytes(),
+			 APUS_DPDK_POOL_CLAIMED, SOCKET_ID_ANY, true);
 }

@@ -287,6 +287,7 @@ static int share(struct apus_dp_port *port, const struct apus_dpdk_settings *s, 
 
 	same.hold_count = port->settings.hold_count;
 	same.spares_host = port->settings.spares_host;
+	same.never_attaches = port->settings.never_attaches;
 	same.timestamps = port->settings.timestamps;
 	if (memcmp(&same, &port->settings, sizeof(same)) != 0) {
 		snprintf(why, why_bytes, "%s is open in this process with other settings%s",
@@ -385,7 +386,25 @@ void apus_dpdk_port_close(struct apus_dp_port *port)
 		*at = port->next;
 		apus_dpdk_memif_unwatch(port);
 		apus_dpdk_nic_unwatch(port);
+		apus_dpdk_linger(port);
 		destroy(port, true);
+	}
+	pthread_mutex_unlock(&apus_dpdk_list_lock);
+}
+
+/* For a program that exits without destroying its participant. It runs after the destructor of
+ * libapus, which sends the last samples: this library is loaded later, and in a static program the
+ * priority decides. The lock may be this thread's, if exit() was called in a signal handler. */
+__attribute__((destructor(101))) static void finish_ports(void)
+{
+	struct timespec limit;
+
+	clock_gettime(CLOCK_REALTIME, &limit);
+	limit.tv_sec++;
+	if (is_inherited || pthread_mutex_timedlock(&apus_dpdk_list_lock, &limit) != 0)
+		return;
+	for (struct apus_dp_port *port = ports; port; port = port->next) {
+		apus_dpdk_linger_at_exit(port);
 	}
 	pthread_mutex_unlock(&apus_dpdk_list_lock);
 }

@@ -6,6 +6,7 @@
  *   poll.c    the claim: receives, steers to queues
  *   send.c    datagrams into frames, frames to the device
  *   nic.c     flow rules, the carrier, recovery from a reset or a removal
+ *   linger.c  waits for the transmit ring before the device stops
  *   stats.c   counters and warnings; nic_stats.c has those of the driver
  *   queue.c   the operations of struct apus_dp_queue
  *
@@ -246,6 +247,7 @@ struct apus_dpdk_nic {
 	_Atomic bool stop;
 	_Atomic bool lacked_carrier; /* when somebody last asked */
 	_Atomic bool was_reset;      /* says the driver's callback */
+	_Atomic uint32_t speed_mbps; /* linger.c: when the link last changed; 0: it is down */
 	bool has_logged_mtu;         /* the thread's own */
 	bool needs_reset;            /* the thread's own */
 	/* Guards the next three, and the device for those who hold no claim. Taken before the claims. */
@@ -428,6 +430,15 @@ static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *
 	memcpy(&a, e, sizeof(a));
 	return a;
 }
+
+/* ---- linger.c ---- */
+
+/** Records the speed of the link. For the NIC thread, or while that does not run. */
+void apus_dpdk_linger_note_speed(struct apus_dp_port *port, bool is_up);
+/** Waits up to 1 s for the frames that the port has sent to leave. The NIC thread has ended. */
+void apus_dpdk_linger(struct apus_dp_port *port);
+/** The same while other threads may run, and DPDK may have been cleaned up. */
+void apus_dpdk_linger_at_exit(const struct apus_dp_port *port);
 
 /* ---- nic.c ---- */
 

@@ -150,6 +150,7 @@ int apus_dpdk_settings_parse(const struct apus_dp_port_config *config, char *why
 	out->udp_checksum = config->udp_checksum;
 	out->timestamps = config->timestamps;
 	out->spares_host = config->spares_host;
+	out->never_attaches = config->never_attaches;
 	out->hugepages = config->hugepages;
 	out->poll_period_ns = config->poll_period_ns;
 	out->hold_count = config->hold_count;

@@ -32,7 +32,7 @@ struct apus_dpdk_settings {
 	uint32_t mtu_bytes; /* 0: the device's */
 	uint8_t multicast_ttl;
 	uint8_t timestamps; /* enum apus_dp_timestamps */
-	bool accept_partial_checksums, udp_checksum, hugepages, spares_host;
+	bool accept_partial_checksums, udp_checksum, hugepages, spares_host, never_attaches;
 	int64_t poll_period_ns;
 	uint32_t hold_count;
 	uint32_t queue_count;    /* 1…16 */

@@ -13,7 +13,8 @@
 /* The lock keeps a recovery away from the device. */
 static void read_clock(struct apus_dpdk_stamps *s, struct apus_dp_port *port)
 {
-	if (pthread_mutex_trylock(&port->nic.lock) != 0)
+	if (apus_dpdk_device_recovery(&port->device) != APUS_DPDK_RECOVERY_NONE ||
+	    pthread_mutex_trylock(&port->nic.lock) != 0)
 		return;
 	for (int i = 0; i < READ_ATTEMPTS && port->device.is_started; i++) {
 		struct apus_dpdk_reading reading = {.ns = apus_mono_now().ns};

@@ -221,6 +221,14 @@ static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_
 	}
 	if (apus_dpdk_wanted_warning(&port->nic.wanted, &port->device, text_out, text_bytes))
 		return true;
+	if (port->device.vlan_error) {
+		snprintf(
+			text_out, text_bytes,
+			"dpdk.vlan: the filter of %s refuses VLAN %u (%s), so its frames may not arrive; "
+			"allow that VLAN on the host",
+			port->device.name, port->device.vlan, strerror(-port->device.vlan_error));
+		return true;
+	}
 	if (!advice && port->device.quirks.needs_timers && port->device.timer_lcore == LCORE_ID_ANY)
 		advice =
 			"DPDK has no lcore id for the NIC's watchdog; call rte_timer_manage() on the first lcore";

@@ -23,6 +23,8 @@ static bool set_list(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *
 {
 	int rc;
 
+	if (!apus_dpdk_device_is_ready(d))
+		return false; /* the list is programmed anew after the recovery */
 	apus_dpdk_eal_expect_refusal(true);
 	rc = rte_eth_dev_set_mc_addr_list(d->id, w->macs, count);
 	apus_dpdk_eal_expect_refusal(false);

@@ -17,6 +17,20 @@
 /* gVNIC's largest buffer, less its padding and a link header. Newer drivers chain such buffers. */
 #define GVE_MTU_BYTES (RTE_VERSION < RTE_VERSION_NUM(23, 11, 0, 0) ? 4096 - 2 - 18 : UINT32_MAX)
 
+/* bnxt, hns3 and sfc refill their rings in DPDK's interrupt thread after a fault, and virtio sends
+ * from it after a live migration. Only the drivers in this list are trusted not to. */
+static bool may_share_pool(const char *driver)
+{
+	static const char *const trusted[] = {"net_af_",   "net_memif", "net_tap",
+					      "net_e1000", "net_ixgbe", "net_i40e",
+					      "net_ice",   "net_ena",   "mlx5"};
+
+	for (size_t i = 0; i < RTE_DIM(trusted); i++)
+		if (strstr(driver, trusted[i]))
+			return false;
+	return true;
+}
+
 struct apus_dpdk_quirks apus_dpdk_quirks_of(const char *driver)
 {
 	const bool has_mailbox = strstr(driver, "ixgbe_vf") || strstr(driver, "igb_vf");
@@ -27,6 +41,7 @@ struct apus_dpdk_quirks apus_dpdk_quirks_of(const char *driver)
 		.is_virtual_function = strstr(driver, "vf"),
 		.can_isolate = strstr(driver, "mlx5"),
 		.needs_timers = strcmp(driver, "net_ena") == 0,
+		.shares_pool = may_share_pool(driver),
 		.lacks_fragment_masks = strstr(driver, "net_ixgbe"),
 		.rounds_to_power_of_two = strcmp(driver, "net_e1000_em") == 0,
 	};

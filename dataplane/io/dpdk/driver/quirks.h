@@ -12,6 +12,7 @@ struct apus_dpdk_quirks {
 	bool is_virtual_function; /* all-multicast may succeed without effect */
 	bool can_isolate;         /* flow rules divide the port between Apus and the kernel */
 	bool needs_timers;        /* the watchdog is an rte_timer */
+	bool shares_pool;         /* a thread of the driver may take and free mbufs */
 	bool lacks_fragment_masks;
 	bool rounds_to_power_of_two; /* the size of a receive buffer, downwards */
 };

@@ -148,6 +148,13 @@ uint32_t apus_dpdk_xsk_tx(struct apus_dpdk_xsk *set, struct rte_mbuf **frames, u
 	return n;
 }
 
+uint32_t apus_dpdk_xsk_unsent(struct apus_dpdk_xsk *set)
+{
+	kick(set, 1);
+	free_sent(set);
+	return set->is_down ? 0 : set->tx.at - set->done.at;
+}
+
 /* --- receiving ------------------------------------------------------------------------------------ */
 
 static void refill(const struct apus_dpdk_xsk *set, struct receiver *s)

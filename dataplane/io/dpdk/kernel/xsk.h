@@ -42,6 +42,8 @@ void apus_dpdk_xsk_destroy(struct apus_dpdk_xsk *set);
 uint32_t apus_dpdk_xsk_rx(struct apus_dpdk_xsk *set, struct apus_mono now, uint32_t max,
 			  struct rte_mbuf **frames_out);
 uint32_t apus_dpdk_xsk_tx(struct apus_dpdk_xsk *set, struct rte_mbuf **frames, uint32_t count);
+/** Wakes the kernel, and returns the number of descriptors that it has not sent yet. */
+uint32_t apus_dpdk_xsk_unsent(struct apus_dpdk_xsk *set);
 
 /** Frames that a socket has received. This call may run beside the two above. */
 uint64_t apus_dpdk_xsk_received(const struct apus_dpdk_xsk *set, uint32_t socket_idx);
