@@ -130,6 +130,8 @@ struct apus_ctl_config {
 	char security_passphrase_file[APUS_CTL_TEXT_BYTES + 1];
 	char security_enclave[APUS_CTL_TEXT_BYTES + 1];
 	char dpdk_library[APUS_CTL_TEXT_BYTES + 1];
+	char dpdk_capture[APUS_CTL_TEXT_BYTES + 1];
+	uint32_t dpdk_capture_bytes;
 	uint32_t dpdk_vlan;         /**< 0 = untagged */
 	uint32_t dpdk_mtu_bytes;    /**< 0 = the interface's */
 	uint32_t dpdk_checksums;    /**< enum apus_ctl_checksums */

@@ -206,7 +206,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Frames in each receive ring, rounded up to a power of two. 0 uses 1024, or up to 4096 "
 	       "for AF_PACKET. Many AF_XDP queues get fewer."),
 	NUMBER("dpdk.mtu", "bytes", "0", "0…9000", 0, 9000, dpdk_mtu_bytes,
-	       "Largest IP packet. 0 uses the interface's MTU."),
+	       "Largest IP packet. 0 uses the device's MTU, which is 1500 for most NICs under DPDK."),
 	TEXT("dpdk.mac", "", "MAC", APUS_CTL_KIND_TEXT, dpdk_mac,
 	     "MAC address of the port. Empty uses the interface's. With AF_PACKET, a "
 	     "separate address keeps the kernel from processing and forwarding the port's "
@@ -229,6 +229,11 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("dpdk.eal", "", "arguments", APUS_CTL_KIND_TEXT, dpdk_eal,
 	     "Extra DPDK EAL arguments, separated by spaces. Only the first participant of a "
 	     "process sets them."),
+	TEXT("dpdk.capture", "", "path", APUS_CTL_KIND_TEXT, dpdk_capture,
+	     "pcapng file that gets every frame that the port receives or sends. Apus replaces an "
+	     "existing file."),
+	NUMBER("dpdk.capture_bytes", "bytes", "104857600", "4096…2147483647", 4096, 2147483647,
+	       dpdk_capture_bytes, "Size of that file at which the capture ends."),
 	DURATION("dpdk.poll_period", "1ms", "50us…100ms", 50 * APUS_NS_PER_US, 100 * MS,
 		 dpdk_poll_period_ns,
 		 "How often a sleeping thread polls the port while no other thread does."),

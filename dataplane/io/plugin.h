@@ -43,6 +43,8 @@ struct apus_dp_port_config {
 	const char *ipv6;    /* "fd00::1/64", or "" */
 	const char *mac;     /* "02:00:00:00:00:01", or "": the device's */
 	const char *neighbours;        /* "10.0.0.2=02:00:00:00:00:02,…" */
+	const char *capture;           /* a pcapng file for all frames; "" or NULL: none */
+	uint32_t capture_bytes;        /* its largest size */
 	uint32_t vlan;                 /* 1…4094; 0: untagged */
 	uint32_t mtu_bytes;            /* 0: the device's own */
 	uint32_t multicast_ttl;        /* 0…255 */

@@ -40,6 +40,8 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.ipv6 = c->dpdk_ipv6,
 		.mac = c->dpdk_mac,
 		.neighbours = c->dpdk_neighbours,
+		.capture = c->dpdk_capture,
+		.capture_bytes = c->dpdk_capture_bytes,
 		.vlan = c->dpdk_vlan,
 		.mtu_bytes = c->dpdk_mtu_bytes,
 		.multicast_ttl = c->multicast_ttl,

@@ -9,7 +9,7 @@ dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pc
   'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'stats.c',
   'wanted.c', 'xdp.c', 'driver/quirks.c', 'kernel/fanout.c', 'kernel/xsk.c',
   'kernel/descriptors.c', 'kernel/listener.c', 'kernel/privileges.c', 'kernel/trial.c']
-dpdk_sources += ['driver/nic_clock.c', 'linger.c', 'log.c', 'nic_stats.c', 'stamps.c']
+dpdk_sources += ['driver/nic_clock.c', 'capture.c', 'linger.c', 'log.c', 'nic_stats.c', 'pcapng.c', 'stamps.c']
 
 # The XDP program is compiled for BPF, and embedded as a list of bytes.
 bpf_clang = find_program('clang', 'clang-19', 'clang-14', native: true, required: false)

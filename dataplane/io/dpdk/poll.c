@@ -2,6 +2,7 @@
 /* What the holder of a pair's claim does: receives and steers. See port.h for who owns what. */
 #include "dataplane/io/dpdk/port.h"
 #include "base/shared/cancel.h"
+#include "dataplane/io/dpdk/capture.h"
 
 #include <apus/core.h>
 
@@ -262,12 +263,18 @@ static bool hear_copies(struct apus_dpdk_pair *pair)
 
 /* --- received frames ------------------------------------------------------------------------------ */
 
-static APUS_ALWAYS_INLINE uint32_t rx_burst(const struct apus_dpdk_pair *pair,
-					    struct rte_mbuf **frames)
+static APUS_ALWAYS_INLINE uint32_t rx_burst(struct apus_dpdk_pair *pair, struct rte_mbuf **frames)
 {
-	return pair->sockets
-		       ? apus_dpdk_xsk_rx(pair->sockets, pair->now, APUS_DPDK_BURST, frames)
-		       : rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+	const uint32_t n =
+		pair->sockets
+			? apus_dpdk_xsk_rx(pair->sockets, pair->now, APUS_DPDK_BURST, frames)
+			: rte_eth_rx_burst(pair->device_id, pair->idx, frames, APUS_DPDK_BURST);
+
+	if (n > 0 && APUS_UNLIKELY(pair->capture)) {
+		apus_dpdk_capture_copy(pair, frames, n, false);
+		apus_dpdk_capture_commit(pair, n);
+	}
+	return n;
 }
 
 static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbuf *m)

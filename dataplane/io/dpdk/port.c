@@ -6,9 +6,11 @@
 #include "dataplane/io/dpdk/port.h"
 
 #include "base/thread.h"
+#include "dataplane/io/dpdk/capture.h"
 #include "dataplane/io/dpdk/eal.h"
 #include "dataplane/io/dpdk/log.h"
 #include "dataplane/io/dpdk/memif.h"
+#include "dataplane/io/dpdk/pcapng.h"
 #include "dataplane/io/dpdk/region.h"
 
 #include <apus/core.h>
@@ -179,6 +181,7 @@ static struct apus_dp_port *find(const char *device)
 
 static void destroy(struct apus_dp_port *port, bool has_device)
 {
+	apus_dpdk_capture_close(port);
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		rte_pktmbuf_free_bulk(port->pair[i].tx, port->pair[i].tx_count);
 	apus_dpdk_wanted_clear(&port->nic.wanted, &port->device);
@@ -210,6 +213,7 @@ static void in_child(void)
 {
 	for (struct apus_dp_port *port = ports; port && !is_inherited; port = port->next)
 		apus_dpdk_device_disown(&port->device);
+	apus_dpdk_pcapng_disown();
 	is_inherited = true;
 	after_fork();
 }
@@ -262,6 +266,8 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 	note_own(port);
 	for (uint16_t i = 0; i < s->queue_count && rc == 0; i++)
 		rc = make_pair(port, i, why, why_bytes);
+	if (rc == 0)
+		rc = apus_dpdk_capture_open(port, why, why_bytes);
 	if (rc == 0)
 		rc = apus_dpdk_nic_program(port, why, why_bytes);
 	if (rc == 0)
@@ -404,6 +410,7 @@ __attribute__((destructor(101))) static void finish_ports(void)
 	if (is_inherited || pthread_mutex_timedlock(&apus_dpdk_list_lock, &limit) != 0)
 		return;
 	for (struct apus_dp_port *port = ports; port; port = port->next) {
+		apus_dpdk_capture_flush(port);
 		apus_dpdk_linger_at_exit(port);
 	}
 	pthread_mutex_unlock(&apus_dpdk_list_lock);

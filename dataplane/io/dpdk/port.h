@@ -60,6 +60,8 @@
 #define APUS_DPDK_STAGE_FRAMES (2 * APUS_DPDK_OUTBOX)
 /** Buffers for datagrams that do not fit a frame; of each queue. */
 #define APUS_DPDK_LARGE_COUNT 4
+/** Frames that a pair gathers for the device. */
+#define APUS_DPDK_TX_FRAMES (4 * APUS_DPDK_BURST)
 /** Datagrams being put together at once. */
 #define APUS_DPDK_ASSEMBLIES 64
 /** Notices on their way from one pair's engine to another's: two bursts of frames. */
@@ -185,6 +187,8 @@ struct apus_dpdk_port_counters {
 	struct apus_counter local;        /* datagrams handed over within this process */
 	struct apus_counter wakes;        /* times a sleeper was woken */
 	struct apus_counter polls;
+	struct apus_counter captured; /* frames in the capture file; under that file's lock */
+	struct apus_counter capture_dropped; /* frames that found the capture ring full */
 };
 
 struct apus_dpdk_notices {
@@ -205,6 +209,7 @@ struct apus_dpdk_pair {
 	bool is_deaf;                  /* the device must not be used */
 	bool has_messengers;           /* other pairs or the NIC thread leave it something */
 	struct apus_dpdk_xsk *sockets; /* NULL: a driver of DPDK moves the frames */
+	struct apus_dpdk_capture_ring *capture; /* capture.h; NULL: none */
 	struct rte_mempool *pool;
 	struct apus_ip *ip;
 	struct apus_dpdk_notices *notices; /* from each pair */
@@ -229,7 +234,7 @@ struct apus_dpdk_pair {
 	bool is_full;     /* the device has refused frames, which are the first of `tx` */
 	/* Frames gathered for the next burst. There is room for a refused burst and the fragments
 	 * of the largest datagram behind it. */
-	struct rte_mbuf *tx[4 * APUS_DPDK_BURST];
+	struct rte_mbuf *tx[APUS_DPDK_TX_FRAMES];
 	struct apus_dpdk_port_counters counters;
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };
@@ -278,6 +283,7 @@ struct apus_dp_port {
 	uint32_t hold_left; /* datagrams that queues still to be opened may hold */
 	struct apus_dpdk_settings settings;
 
+	struct apus_dpdk_capture *capture; /* capture.h; NULL: none */
 	struct apus_dpdk_nic nic;
 	int knock_fd; /* memif.c's, on DPDK's own thread; negative: none */
 };

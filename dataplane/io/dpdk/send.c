@@ -8,6 +8,7 @@
  */
 #include "dataplane/io/dpdk/port.h"
 
+#include "dataplane/io/dpdk/capture.h"
 #include "dataplane/io/dpdk/region.h"
 
 #include <apus/core.h>
@@ -21,12 +22,28 @@
 /* What fits behind headers in a buffer of any pool: none has less than 2 KiB. */
 #define SHORT_MAX_BYTES (2048 - APUS_IP_HEADER_MAX_BYTES)
 
-static inline uint32_t tx_burst(const struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
+static inline uint32_t transmit(const struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
 				uint32_t count)
 {
 	return pair->sockets
 		       ? apus_dpdk_xsk_tx(pair->sockets, frames, count)
 		       : rte_eth_tx_burst(pair->device_id, pair->idx, frames, (uint16_t)count);
+}
+
+static APUS_COLD uint32_t capture_and_transmit(struct apus_dpdk_pair *pair,
+					       struct rte_mbuf **frames, uint32_t count)
+{
+	apus_dpdk_capture_copy(pair, frames, count, true);
+	count = transmit(pair, frames, count);
+	apus_dpdk_capture_commit(pair, count);
+	return count;
+}
+
+static inline uint32_t tx_burst(struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
+				uint32_t count)
+{
+	return APUS_UNLIKELY(pair->capture) ? capture_and_transmit(pair, frames, count)
+					    : transmit(pair, frames, count);
 }
 
 /* Frames that the device refuses wait for the next send or poll. */

@@ -123,6 +123,8 @@ static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dp
 		return "dpdk.mac: not a unicast address of the form 02:00:00:00:00:01";
 	if (c->neighbours[0] && (!s->has_ipv4 || !parse_neighbours(c->neighbours, s)))
 		return "dpdk.neighbours: not of the form 10.0.0.2=02:00:00:00:00:02,…";
+	if (c->capture && strlen(c->capture) >= sizeof(s->capture))
+		return "dpdk.capture: the path has more than 1023 bytes";
 	if (c->queue_count < 1 || c->queue_count > 16)
 		return "dpdk.queues: 1…16";
 	if (c->vlan > 4094)
@@ -143,6 +145,8 @@ int apus_dpdk_settings_parse(const struct apus_dp_port_config *config, char *why
 		snprintf(why, why_bytes, "%s", fault);
 		return APUS_EINVAL;
 	}
+	snprintf(out->capture, sizeof(out->capture), "%s", config->capture ? config->capture : "");
+	out->capture_bytes = *out->capture ? config->capture_bytes : 0;
 	out->vlan = (uint16_t)config->vlan;
 	out->mtu_bytes = config->mtu_bytes;
 	out->multicast_ttl = (uint8_t)config->multicast_ttl;

@@ -21,6 +21,8 @@ struct apus_dpdk_neighbour {
 struct apus_dpdk_settings {
 	char device[APUS_DPDK_DEVICE_BYTES + 1]; /* its name: what stands before the first comma */
 	char arguments[APUS_DPDK_DEVICE_BYTES + 1]; /* what stands behind it */
+	char capture[APUS_DPDK_DEVICE_BYTES + 1];   /* a path; "": none */
+	uint32_t capture_bytes;
 	bool is_pci, is_af_xdp, is_af_packet;
 	bool has_mac, has_ipv4, has_ipv6;
 	uint8_t mac[6];

@@ -19,12 +19,12 @@ static const struct {
 	const char *name;
 	size_t offset;
 } port_counters[] = {
-	PORT(rx_frames),   PORT(rx_bytes),     PORT(rx_segmented),  PORT(rx_overflow),
-	PORT(rx_no_queue), PORT(tx_frames),    PORT(tx_bytes),      PORT(tx_full),
-	PORT(tx_refused),  PORT(tx_no_buffer), PORT(local),         PORT(wakes),
-	PORT(resets),      PORT(polls),        PORT(rx_other_pair), PORT(notices_lost),
-	PORT(flow_rules),  PORT(flow_refused), PORT(tx_attached),   PORT(tx_offloaded),
-	PORT(map_refused),
+	PORT(rx_frames),   PORT(rx_bytes),     PORT(rx_segmented),    PORT(rx_overflow),
+	PORT(rx_no_queue), PORT(tx_frames),    PORT(tx_bytes),        PORT(tx_full),
+	PORT(tx_refused),  PORT(tx_no_buffer), PORT(local),           PORT(wakes),
+	PORT(resets),      PORT(polls),        PORT(rx_other_pair),   PORT(notices_lost),
+	PORT(flow_rules),  PORT(flow_refused), PORT(tx_attached),     PORT(tx_offloaded),
+	PORT(map_refused), PORT(captured),     PORT(capture_dropped),
 };
 
 /* The engine's names with "ip." in front. */
