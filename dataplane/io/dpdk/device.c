@@ -473,7 +473,7 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 		d->is_borrowed = !apus_dpdk_eal_take_probed(s->device);
 		return 0;
 	}
-	apus_dpdk_quiet_begin();
+	apus_dpdk_quiet_begin(!d->is_pci);
 	rc = rte_eal_hotplug_add(s->is_pci ? "pci" : "vdev", s->device, arguments);
 	apus_dpdk_quiet_end();
 	if (rc != 0 && s->is_pci)
@@ -609,7 +609,7 @@ static int set_up(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 		memcpy(d->mac, s->mac, sizeof(d->mac));
 	read_mac(d);
 	d->node = rte_eth_dev_socket_id(d->id);
-	apus_dpdk_quiet_begin();
+	apus_dpdk_quiet_begin(!d->is_pci);
 	rc = claim(d, why);
 	if (rc == 0)
 		rc = meet_driver(s, d, why);
@@ -639,7 +639,7 @@ static int open_own_sockets(const struct apus_dpdk_settings *s, struct apus_dpdk
 		return spare_host(d, why);
 	if (!strstr(s->arguments, "start_queue=") && !strstr(s->arguments, "xdp_prog="))
 		apus_dpdk_host_claim_all_queues(&d->host);
-	apus_dpdk_quiet_begin();
+	apus_dpdk_quiet_begin(!d->is_pci);
 	rc = apus_dpdk_xdp_open(s, d, frame_count, why.text, why.bytes);
 	apus_dpdk_quiet_end();
 	return rc == APUS_ENOTSUP && d->has_own_sockets ? APUS_EIO : rc;
@@ -805,7 +805,7 @@ static void free_pools(struct apus_dpdk_device *d)
 
 static void remove_port(struct apus_dpdk_device *d, bool is_final)
 {
-	apus_dpdk_quiet_begin();
+	apus_dpdk_quiet_begin(!d->is_pci);
 	if (d->is_promiscuous)
 		rte_eth_promiscuous_disable(d->id);
 	if (d->is_started && d->filters_vlan)

@@ -14,7 +14,7 @@
 
 static char first_log[256], last_log[256];
 static bool has_unmapped;
-static _Thread_local bool expects_refusal;
+static _Thread_local bool expects_refusal, is_in_virtual_device;
 /* All accesses to these two are relaxed: each is a setting that orders nothing. */
 static apus_dp_log_fn *_Atomic sink;
 static _Atomic enum apus_dpdk_log_mode mode;
@@ -71,7 +71,7 @@ static void forward(uint32_t dpdk_level, const char *line)
 
 	if (now == APUS_DPDK_LOG_SILENT || dpdk_level > RTE_LOG_DEBUG)
 		return;
-	if (expects_refusal && now != APUS_DPDK_LOG_ALL)
+	if ((expects_refusal || is_in_virtual_device) && now != APUS_DPDK_LOG_ALL)
 		level = APUS_LOG_INFO;
 	emit(level, now != APUS_DPDK_LOG_ALL, "DPDK %s: %s",
 	     is_critical ? "critical" : names[dpdk_level], line);
@@ -187,8 +187,9 @@ __attribute__((format(printf, 2, 0))) static int keep_warning(int level, const c
 	return bytes;
 }
 
-void apus_dpdk_quiet_begin(void)
+void apus_dpdk_quiet_begin(bool is_virtual)
 {
+	is_in_virtual_device = is_virtual;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(noisy); i++) {
 		/* Drivers are loaded by EAL, where these are not global: looked for, never loaded. */
 		void *library = dlopen(noisy[i].file, RTLD_LAZY | RTLD_NOLOAD);
@@ -203,6 +204,7 @@ void apus_dpdk_quiet_begin(void)
 
 void apus_dpdk_quiet_end(void)
 {
+	is_in_virtual_device = false;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(noisy); i++)
 		if (noisy[i].set)
 			noisy[i].set(noisy[i].before);

@@ -39,8 +39,9 @@ void apus_dpdk_eal_forget_unmapped(void);
  *  then logged as information, and a refused mapping does not count. */
 void apus_dpdk_eal_expect_refusal(bool expects);
 /** From here to apus_dpdk_quiet_end() libxdp and libbpf, which the AF_XDP driver uses, print nothing on stderr; what they
- *  warn of becomes the last line. Not nested; creation time only, serialised by the caller. */
-void apus_dpdk_quiet_begin(void);
+ *  warn of becomes the last line. Not nested; creation time only, serialised by the caller. The drivers of
+ *  virtual devices complain of features that Apus does not use, so their lines are logged as information. */
+void apus_dpdk_quiet_begin(bool is_virtual);
 void apus_dpdk_quiet_end(void);
 
 #endif

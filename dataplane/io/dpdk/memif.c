@@ -143,8 +143,10 @@ static void look(void *arg)
 		port->knock_fd = is_down ? knock(&port->settings) : -1;
 	} else if (server_answers(port) && is_down) {
 		apus_dpdk_port_take(port);
+		apus_dpdk_eal_expect_refusal(true); /* the port has its own warning */
 		(void)rte_eth_dev_stop(port->device.id);
 		port->device.is_started = rte_eth_dev_start(port->device.id) == 0;
+		apus_dpdk_eal_expect_refusal(false);
 		apus_dpdk_port_give(port);
 	}
 	(void)rte_eal_alarm_set(LOOK_US, look, port);
