@@ -344,6 +344,65 @@ def set_ups():
         refused(world, 3, "va is down; ip link set dev va up")
 
 
+SHAPE = '{"color":"RED","x":1,"y":2,"shapesize":30}'
+
+
+@case("dpdk/misfit/mtu")
+def long_frames():
+    """A frame above the port's MTU gets a warning that names the MTU."""
+    with Network() as net:
+        net.link("va", {"a": "10.77.0.1/24", "b": "10.77.0.2/24"}, mtu={"a": 9000, "b": 9000})
+        net.ip("a", "addr flush dev va")
+        ours = net.apus("sub", "Square", "--verbose", *config(net, "af_packet", "dpdk.mtu=1500"))
+        ours.wait_error("metatraffic")
+        net.on("b", "bash", "-c", "printf %4000s > /dev/udp/10.77.0.1/7411")
+        ours.wait_error("warning: net_af_packet0 drops frames that exceed its MTU of 1500; set dpdk.mtu")
+
+
+@case("dpdk/driver-log")
+def driver_log():
+    """DPDK says nothing on a healthy day, and everything at the level that the user chooses."""
+    with World() as world:
+        quiet = world.apus("ls", "--wait", 0.1, *memif_port("server", 1))
+        quiet.wait(20)
+        expect("DPDK" not in quiet.errors, quiet.errors)
+        verbose = world.apus("ls", "--wait", 0.1, *memif_port("server", 1), "-s", "dpdk.eal=--log-level=*:debug")
+        verbose.wait(20)
+        expect("DPDK debug: EAL:" in verbose.errors and verbose.errors.count("DPDK ") > 100, verbose.errors[-2000:])
+
+
+def two_ports_observed(port):
+    """tshark reads the frames of both ports from one capture, and `apus stats` has each driver's statistics."""
+    with Network() as net:
+        for device, subnet in (("va", 77), ("vb", 78)):
+            net.link(device, {"a": f"10.{subnet}.0.1/24", "b": f"10.{subnet}.0.2/24"})
+            net.ip("a", "addr flush dev " + device)
+            net.await_carrier("b", device)
+        path, stats = (os.path.join(net.directory, name) for name in ("port.pcapng", "stats"))
+        ours = config(net, port, "dpdk.second.port=" + PORTS[port].replace("0,iface=va", "1,iface=vb"),
+                      "dpdk.second.address=10.78.0.1/24", "dpdk.capture=" + path, "stats.file=" + stats)
+        sub = net.apus("sub", "Square", "--json", "--qos", "reliability=reliable", *ours)
+        net.apus("pub", "Square", "--wait-matched", 1, SHAPE, host="b").wait(30)
+        sub.wait_event(lambda event: "data" in event, "sample", 30)
+
+        def counters():
+            return net.apus("stats", stats, "--json").wait(20)[0]["counters"]
+
+        names = ["port.captured"] + ["nic.tx_good_packets", "nic2.tx_good_packets"] * (port == "af_packet")
+        expect(eventually(lambda: all(map(counters().get, names))), f"one of {names} is missing")
+        expect("stats.dropped" not in counters(), "the stats file has no room for all counters")
+        sub.stop()
+        sub.wait(20, None)
+        seen = capture.tshark_fields(path, "rtps", ["frame.interface_name", "frame.packet_flags_direction"])
+        equal({(name, int(direction, 0)) for name, direction in seen},
+              {(f"net_{port}{idx}", direction) for idx in (0, 1) for direction in (1, 2)}, "ports and directions")
+        equal(capture.tshark_fields(path, "_ws.malformed", ["frame.number"]), [], "malformed frames")
+
+
+for _port in PORTS:
+    case("dpdk/capture/" + _port)(functools.partial(two_ports_observed, _port))
+
+
 def memif_port(role, number, socket=""):
     return [word for setting in (*settings("af_packet"), f"dpdk.port=net_memif0,role={role}{socket}",
                                  f"dpdk.address=10.77.0.{number}/24") for word in ("--set", setting)]

@@ -22,6 +22,12 @@ test('dpdk-attach', executable('test_attach', 'test_attach.c',
 test('dpdk-nic', executable('test_nic', 'test_nic.c', export_dynamic: true,
     dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-driver', executable('test_driver', 'test_driver.c', 'stub_driver.c', export_dynamic: true,
+    dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-capture', executable('test_capture', 'test_capture.c', 'stub_driver.c', export_dynamic: true,
+    dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
 test('dpdk-xdp', executable('test_xdp', 'test_xdp.c', export_dynamic: true, dependencies: [apus_internal_dep, cmocka]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: ['unit', 'extended'], timeout: 120)
 

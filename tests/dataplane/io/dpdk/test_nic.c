@@ -119,9 +119,10 @@ STUB int rte_eth_dev_is_removed(uint16_t id)
 	return nic.is_removed;
 }
 
+/* EAL asks too while it starts, and would then probe the devices of this host. */
 STUB int rte_eal_has_pci(void)
 {
-	return 1;
+	return !nic.is_starting_eal;
 }
 
 STUB int rte_eal_hotplug_add(const char *bus, const char *name, const char *arguments)
@@ -321,9 +322,10 @@ STUB int rte_flow_destroy(uint16_t id, struct rte_flow *flow, struct rte_flow_er
 STUB int rte_eth_dev_callback_register(uint16_t id, enum rte_eth_event_type event,
 				       rte_eth_dev_cb_fn callback, void *argument)
 {
-	assert_int_equal(event, RTE_ETH_EVENT_INTR_RESET);
-	nic.on_reset = callback;
-	nic.on_reset_argument = argument;
+	if (event == RTE_ETH_EVENT_INTR_RESET) {
+		nic.on_reset = callback;
+		nic.on_reset_argument = argument;
+	}
 	return REAL(rte_eth_dev_callback_register)(id, event, callback, argument);
 }
 
@@ -794,5 +796,6 @@ int main(int argc, char **argv)
 	nic.is_starting_eal = true;
 	if (rte_eal_init(RTE_DIM(eal), eal) < 0)
 		return 77;
+	nic.is_starting_eal = false;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
