@@ -62,6 +62,8 @@
 #define APUS_DPDK_LARGE_COUNT 4
 /** Frames that a pair gathers for the device. */
 #define APUS_DPDK_TX_FRAMES (4 * APUS_DPDK_BURST)
+/** All buffers of what a queue stages. */
+#define APUS_DPDK_STAGE_BUFFERS (APUS_DPDK_STAGE_FRAMES + APUS_DPDK_LARGE_COUNT)
 /** Datagrams being put together at once. */
 #define APUS_DPDK_ASSEMBLIES 64
 /** Notices on their way from one pair's engine to another's: two bursts of frames. */
@@ -96,7 +98,8 @@ struct apus_dpdk_staged {
 	struct apus_dpdk_large *large;
 	uint32_t length;
 	struct apus_dp_addr to;
-	bool can_wait; /* for a neighbour; its queue has a backlog */
+	uint32_t
+		waiting_max; /* it may wait for its neighbour while fewer datagrams of its queue do */
 };
 
 /** What a queue leaves behind for the next in its place. */
@@ -161,7 +164,7 @@ struct apus_dpdk_queue {
 	struct apus_dpdk_ring outbox;
 	struct apus_dpdk_staged *outbox_items;
 	/* The claim's: staged datagrams whose neighbour has not answered yet, oldest first. Each holds
-	 * a buffer of the place, which bounds their number. Later datagrams wait in the backlog. */
+	 * a buffer of the place, which bounds their number. Later datagrams wait in the backlog, if there is one. */
 	struct apus_dpdk_staged *waiting;
 	uint32_t waiting_count;
 	struct apus_dpdk_stamps stamps;
@@ -326,7 +329,7 @@ void apus_dpdk_hold_drop(struct apus_dp_port *port, const struct apus_dpdk_hold 
 enum apus_dpdk_gathered {
 	APUS_DPDK_DONE,
 	APUS_DPDK_COMPOSE, /* it is too long, or a queue of this port hears it, too */
-	APUS_DPDK_WAIT,    /* its neighbour has not answered yet, and the queue has a backlog */
+	APUS_DPDK_WAIT,    /* its neighbour has not answered yet */
 };
 
 /** send.c, all under the claim. Puts a datagram of q straight into frames, or says why not. */

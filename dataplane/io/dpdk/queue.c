@@ -216,7 +216,7 @@ static bool compose(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 {
 	uint32_t length = apus_dpdk_length(tx);
 
-	*out = (struct apus_dpdk_staged){.length = length, .to = tx->to, .can_wait = q->q.backlog};
+	*out = (struct apus_dpdk_staged){.length = length, .to = tx->to};
 	if (length > APUS_DP_DATAGRAM_MAX_BYTES)
 		return false;
 	if (length <= q->frame_payload_bytes[tx->to.family == AF_INET6]) {
@@ -235,6 +235,10 @@ static bool compose(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 			return false;
 		gather(tx, out->large->bytes);
 	}
+	/* Without a backlog, an absent host must leave buffers for the datagrams to other hosts. */
+	out->waiting_max = q->q.backlog ? APUS_DPDK_STAGE_BUFFERS
+			   : out->frame ? APUS_DPDK_OUTBOX
+					: 0;
 	apus_counter_add(&q->q.counters.tx_bytes, length);
 	return true;
 }
@@ -267,7 +271,7 @@ static void keep_rough_time(struct apus_dpdk_queue *q)
 /* With the claim at hand, without the outbox, and in frames of the claim's own pool. Returns how
  * many: fewer than n once no buffer is left, all of which the device may have until it is given more,
  * or if the queue's backlog is to keep the rest (`*is_full_out`), because the device is full or a
- * neighbour has not answered yet. */
+ * neighbour has not answered yet. Without a backlog, such a neighbour's datagrams are staged. */
 static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx, int n,
 			 bool *is_full_out, bool *is_unresolved_out)
 {
@@ -287,8 +291,9 @@ static int send_directly(struct apus_dpdk_queue *q, const struct apus_dp_tx *tx,
 		result = apus_dpdk_send_gathered(q, &tx[sent]);
 		if (APUS_LIKELY(result == APUS_DPDK_DONE))
 			continue;
-		*is_full_out = *is_unresolved_out = result == APUS_DPDK_WAIT;
-		if (*is_full_out || !compose(q, &tx[sent], q->home->pool, &s))
+		*is_unresolved_out = result == APUS_DPDK_WAIT;
+		*is_full_out = *is_unresolved_out && q->q.backlog;
+		if (*is_unresolved_out || !compose(q, &tx[sent], q->home->pool, &s))
 			break;
 		apus_dpdk_send_composed(q, &s);
 	}
@@ -614,7 +619,7 @@ static struct apus_dpdk_queue *create_queue(struct apus_dp_port *port,
 	q->held = calloc(places, sizeof(q->held[0]));
 	q->late_tokens = calloc(places, sizeof(q->late_tokens[0]));
 	q->outbox_items = calloc(APUS_DPDK_OUTBOX, sizeof(q->outbox_items[0]));
-	q->waiting = calloc(APUS_DPDK_STAGE_FRAMES + APUS_DPDK_LARGE_COUNT, sizeof(q->waiting[0]));
+	q->waiting = calloc(APUS_DPDK_STAGE_BUFFERS, sizeof(q->waiting[0]));
 	if (!q->free_tokens || !q->held || !q->late_tokens || !create_channels(q) ||
 	    !q->outbox_items || !q->waiting) {
 		free_queue(q);

@@ -245,8 +245,8 @@ __attribute__((noinline)) static enum apus_dpdk_gathered send_anywhere(struct ap
 	if (length > APUS_DP_DATAGRAM_MAX_BYTES || apus_ip_is_own(pair->ip, &to) ||
 	    (apus_ip_is_multicast(&to) && q->loop && is_heard_here(q, &tx->to)))
 		return APUS_DPDK_COMPOSE;
-	rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count,
-			      q->q.backlog, pair->now, &send);
+	rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, true,
+			      pair->now, &send);
 	if (rc == APUS_IP_WAIT)
 		return APUS_DPDK_WAIT;
 	if (rc == 0 && may_attach(q, tx, length))
@@ -387,8 +387,8 @@ void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_s
 	if (own || (q->loop && apus_ip_is_multicast(&to)))
 		send_local(pair, q, s, payload);
 	if (!own && !(s->to.marks & APUS_DP_HOST_ONLY))
-		rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, &part, 1, s->can_wait,
-				      pair->now, &send);
+		rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, &part, 1,
+				      q->waiting_count < s->waiting_max, pair->now, &send);
 	if (rc == APUS_IP_WAIT) {
 		q->waiting[q->waiting_count++] = *s;
 		pair->has_waiting = true;
@@ -409,7 +409,7 @@ void apus_dpdk_send_waiting(struct apus_dpdk_queue *q, bool can_wait)
 	for (uint32_t i = 0; i < count; i++) {
 		struct apus_dpdk_staged s = q->waiting[i];
 
-		s.can_wait = can_wait;
+		s.waiting_max = can_wait ? s.waiting_max : 0;
 		apus_dpdk_send_composed(q, &s);
 	}
 }

@@ -98,7 +98,7 @@ static int await_neighbour(struct apus_ip *ip, uint32_t idx, const struct apus_i
 {
 	struct apus_ip_neighbour *n = &ip->neighbours[idx];
 
-	if (!(can_wait && n->has_waiters) &&
+	if (!n->has_waiters &&
 	    apus_ip_park(ip, idx, &s->to, s->from_port, s->parts, s->part_count, s->payload_bytes))
 		return APUS_EAGAIN;
 	if (!can_wait)

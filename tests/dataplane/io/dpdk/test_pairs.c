@@ -520,6 +520,29 @@ static void a_burst_waits_for_a_new_neighbour(void **state)
 	send_burst_to_new_neighbour(40);
 }
 
+static void without_a_backlog_a_short_burst_waits(void **state)
+{
+	struct apus_dp_queue *from = queues[0][0], *to = queues[1][0];
+	const uint64_t unresolved = counter(0, "ip.tx.unresolved");
+	const uint32_t kept = 4 + APUS_DPDK_OUTBOX; /* the engine parks the first */
+	const int64_t end = apus_mono_now().ns + PATIENCE_NS;
+	struct apus_dp_rx rx;
+
+	(void)state;
+	forget_neighbour(((struct apus_dpdk_queue *)(void *)from)->home);
+	for (uint32_t i = 0; i < kept + 10; i++)
+		assert_int_equal(send_to(from, address_of(1, 0), &i, sizeof(i)), 1);
+	assert_int_equal(counter(0, "ip.tx.unresolved"), unresolved + 10);
+	for (uint32_t i = 0; i < kept; i++) {
+		while (apus_dp_queue_rx(to, 1, &rx) == 0) {
+			assert_true(apus_mono_now().ns < end);
+			assert_int_equal(apus_dp_queue_rx(from, 1, &rx), 0);
+		}
+		assert_memory_equal(rx.bytes, &i, sizeof(i));
+		apus_dp_queue_release(to, &rx, 1);
+	}
+}
+
 /* More often than the queue has buffers for large datagrams: each must come back. */
 static void datagrams_for_an_absent_host_are_given_up(void **state)
 {
@@ -566,6 +589,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_drain_waits_for_room_in_the_device),
 		cmocka_unit_test(a_full_ring_delays_and_drops_nothing),
 		cmocka_unit_test(a_burst_waits_for_a_new_neighbour),
+		cmocka_unit_test(without_a_backlog_a_short_burst_waits),
 		cmocka_unit_test(datagrams_for_an_absent_host_are_given_up),
 		cmocka_unit_test(opening_pins_nothing_and_handles_no_signal),
 	};
