@@ -211,8 +211,9 @@ STUB int rte_eth_stats_get(uint16_t id, struct rte_eth_stats *stats)
 	(void)id;
 	note_control_call();
 	*stats = (struct rte_eth_stats){.ierrors = nic.rx_errors, .oerrors = nic.tx_errors};
-	if (nic.is_paused)
-		stats->opackets = nic.left += nic.left < nic.taken;
+	if (nic.is_paused && nic.left < nic.taken)
+		nic.left++;
+	stats->opackets = nic.left;
 	return 0;
 }
 

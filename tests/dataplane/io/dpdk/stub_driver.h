@@ -29,8 +29,8 @@ struct stub_nic {
 	uint16_t vlan;          /* that the filter admits */
 	uint8_t source_mac_end; /* of the last frame sent */
 	uint32_t probes, flushes;
-	uint64_t taken,
-		left; /* frames that have entered the transmit ring, and left it while paused */
+	/* Frames that have entered the transmit ring, and those that have left it while paused. */
+	_Atomic uint64_t taken, left;
 	int64_t idle_at_ns; /* when the ring will be empty otherwise */
 	bool has_discarded; /* it was stopped with frames in the ring */
 	_Atomic bool is_recovering;

@@ -256,10 +256,11 @@ static void a_close_waits_for_a_nic_that_is_slower_than_its_link(void **state)
 	open_port();
 	send_and_drain(10);
 	taken = nic.taken;
-	nic.refusals = 120;
+	nic.refusals = UINT32_MAX;
 	for (int i = 0; i < 10; i++)
 		assert_int_equal(stub_send(1000), 1);
 	assert_int_equal(nic.taken, taken);
+	nic.refusals = 6; /* more than the close of the queue makes */
 	stub_close(state);
 	assert_true(nic.taken >= taken + 10);
 	assert_false(nic.has_discarded);
