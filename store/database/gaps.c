@@ -3,6 +3,10 @@
  * The gap that a restore leaves; see database.h. A backup lacks an unknown number of origins behind its last
  * one. A logical time says where that is, because logical times mean the same at every store.
  *
+ * A summary names the origin in front of the gap. A store that had this origin before the meeting is a *witness*,
+ * and its rows close the gap. A witness needs no rows if it has run since that origin began, or has seen a store
+ * without a gap leave. Any other store takes the gap over.
+ *
  * The first version of a place has the negated logical time in its column `gap_id`. In older files any version may have
  * the id of the first row behind the gap there, or -1 if that row is yet to come.
  */

@@ -2,6 +2,10 @@
 /*
  * Removes rows from the store's file; see database.h. Retention takes the oldest blocks of all topics, and
  * each origin's in the order of their numbers. A reader that needs such a row is told so.
+ *
+ * An origin goes first if it precedes the oldest block's origin both by logical time and by source time. All numbers
+ * below a removed one are settled, since they would have been removed first. A block expires with its last row, so
+ * a visit leaves out the rows that have expired before.
  */
 #include "store/database/sql.h"
 

@@ -2,6 +2,9 @@
 /*
  * The changes that outlast retention, because an older value could otherwise return; see database.h.
  *
+ * A tombstone belongs to no span. It names the writers whose values it has replaced, and goes when its instance gets
+ * a later row. Feeds send tombstones behind the rows, with their original numbers; but see row_join_dispose().
+ *
  * A tombstone is a *guard* if such a value is known: a live writer offers it, or the file has it. Any other
  * tombstone is a dispose that an absent store may have missed. The column `expires` tells the two classes apart,
  * so its index finds each.

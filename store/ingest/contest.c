@@ -5,6 +5,9 @@
  * Another store may have heard the two in the order of their source times. That store still has the displaced
  * value, and sends it again once its number is not settled. order.c prefers it, so the stores agree.
  *
+ * Source times order a value that is copied from another store, unless exactly one of the two stores has had both
+ * values. A log keeps its order.
+ *
  * Busy writers of one key race all the time, and their next write usually ends the difference. A close
  * contest therefore waits for one or two periods, and counts only if it still stands.
  */

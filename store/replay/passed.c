@@ -9,6 +9,7 @@
  * position therefore has a fixed number of *marks*, as the numbers of origins that do not exist. Two of them
  * enclose all holes. Two for each store say which of its values in between the reader is known to have.
  * Of its other values there, a store suspects those that no other store has seen, or that one has got late.
+ * A summary names each origin's lowest value that came late, so that every store knows of those.
  */
 #include "store/replay/client.h"
 

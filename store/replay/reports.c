@@ -3,6 +3,8 @@
  * What a reader is told beside the rows; see client.h. The store names the ranges that it lacks or that the
  * reader cannot read, and the origins that come out of order. The reader knows what it has had from
  * elsewhere, and so decides what to report.
+ *
+ * APUS_FEED_OPERAND with the number 0 ends a round, so the reader notices a store that leaves before the end.
  */
 #include "store/replay/client.h"
 

@@ -5,7 +5,7 @@
  * It is the order of their ids, except for logged rows that came late: from a lagging writer of a stream, or
  * from another store. In front of a row, the walk makes a detour for the lower numbers of the same origin, and
  * for the origins that precede it. reorder.c adds the detours among concurrent origins.
- * The walk waits where such rows are about to come.
+ * The walk waits where such rows are about to come. If a hole is filled behind the walk, the feed is replaced.
  *
  * A reader that resumes drops the numbers below its highest, so it needs each origin's values in order too.
  * No index has their numbers. The walk therefore reads ahead, and lists the values that came late.

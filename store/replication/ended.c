@@ -4,7 +4,8 @@
  *
  * The others still know that the number of the old value is settled. A later value would have left a row of
  * the instance, so without one the instance has ended. mirror.c shows them the values in question, and
- * keeper.c writes a new dispose, which reaches stores and readers like any other.
+ * keeper.c writes a new dispose, which reaches stores and readers like any other, and stays for an hour at least.
+ * Readers get no value from the returning store until that dispose has come.
  *
  * A store that was away may also get a dispose before the value. If that dispose has only a key hash, as those of
  * Fast DDS, it cannot be served. It waits as a tombstone until a sample brings its key.

@@ -6,7 +6,17 @@
  * that the summary lacks, says that it is done, and asks back. Both use a feed on the topic itself, so the
  * topic's permissions apply. The feed exists only while there is something to say.
  *
- * A store asks when it meets another, when an origin begins or ends, and when it finds a hole.
+ * A store asks when it meets another, when an origin begins or ends, and when it finds or fills a hole.
+ *
+ * A summary has the spans and the settled numbers. The latter include what the store's own retention has removed,
+ * so that it is not sent again. Beside the rows, an answer has:
+ *
+ * - The ranges that damage or retention has taken. The asking store tells its readers of those that it lacks too.
+ *   A removal is a loss while that store has older blocks.
+ * - At a first meeting, the settled ranges of KEEP_LAST origins. The asking store settles them once it has counted
+ *   all rows of the answer. If it did not know such a range, it may have missed a dispose; see ended.c.
+ * - A digest of each range of a stream that both hold: the sum of a hash of each number and sample. Each block has
+ *   its span's running sum, so a digest costs two blocks for each span, however the stores have cut their blocks.
  */
 #ifndef APUS_STORE_MIRROR_H
 #define APUS_STORE_MIRROR_H

@@ -5,6 +5,15 @@
  * Sequence numbers order the values of one writer. A store orders those of several: with each value it
  * says how far it had heard the instance's other writers. Source times decide only what both leave open.
  *
+ *     The reader has                                           The stored value is
+ *     that value, or one that has replaced it                  dropped, and counted as a duplicate
+ *     no value, or one that the store had heard before         delivered
+ *     a value that the store had not heard, of a live writer   dropped
+ *     such a value of a writer that is gone                    delivered if its source time is later
+ *
+ * The reader also drops a live writer's value that a stored one has replaced. If that older value came too early
+ * to be dropped, the latest is delivered again. Neither happens between KEEP_ALL writers and a KEEP_ALL reader.
+ *
  * The table is apart from the history's instances, because it also needs those that the application
  * has never seen: disposed ones, and those whose value the filter rejects.
  */
