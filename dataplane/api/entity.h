@@ -12,6 +12,7 @@
 
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/take/take.h"
+#include "dataplane/worker/ending.h"
 #include "dataplane/worker/sleeper.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
@@ -83,7 +84,6 @@ struct apus_writer {
 	uint8_t representation;   /* enum apus_representation */
 	bool own_representations; /* its QoS names them; the rest of that is in its record */
 	bool awaits_instance;     /* the last write found no free instance; under the turn */
-	bool has_warned_of_flush; /* under the turn */
 	bool is_feed;             /* see <apus/store.h> */
 	bool has_opaque_keys;     /* it may know an instance only by its key hash */
 	_Atomic bool autodispose; /* set under control's lock */
@@ -91,7 +91,6 @@ struct apus_writer {
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
 	struct apus_dp_idle_matches idle;
-	struct apus_mono flush_paid_until;   /* see api/flush.c; under the turn */
 	struct apus_publisher *publisher;    /* NULL: a group of its own */
 	struct apus_writer *next, **link;    /* the participant's list */
 	struct apus_dp_board board;          /* written under control's lock */
@@ -266,9 +265,8 @@ int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes);
 /** api/loan.c: completes the payload around a loaned sample. Returns its slot, which is no longer on
  *  loan, or an error; APUS_ENOTSUP if the sample must be copied. Needs the worker lock. */
 int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out);
-/** api/writer_wait.c: sends what a writer holds before its deletion, and waits for the acknowledgements
- *  of responsive readers and for a full socket. No lock held. */
-void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline);
+/** api/writer_wait.c: sends what a writer holds, and waits (worker/ending.h). A flush has its own deadline. No lock held. */
+void apus_dp_end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_mono deadline);
 /** api/writer_wait.c: the part of apus_writer_wait_matched() that waits for the count. No lock held. */
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline);
 /** api/writer_wait.c: returns APUS_EINVAL, with its sentence. */

@@ -3,7 +3,6 @@ dataplane_sources += files(
   'common.c',
   'durable_reader.c',
   'durable_writer.c',
-  'flush.c',
   'group.c',
   'loan.c',
   'publisher.c',

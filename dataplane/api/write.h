@@ -31,6 +31,9 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t bytes);
 /** Frees the writer's ring, if it has one. */
 void apus_dp_write_ring_destroy(struct apus_writer *w);
 
+/** True if the caller is the thread that polls the writer's worker, and no earlier sample or error is in the ring. */
+bool apus_dp_is_driving(const struct apus_writer *w);
+
 /** The ring cannot take this change, and has been emptied so that the caller can write it directly. */
 #define APUS_DP_NOT_QUEUED 1
 

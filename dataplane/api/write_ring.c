@@ -189,6 +189,18 @@ static bool is_watched(const struct apus_dp_worker *worker)
 	return atomic_load(&worker->ring_watch.state) != APUS_DP_UNWATCHED;
 }
 
+bool apus_dp_is_driving(const struct apus_writer *w)
+{
+	const struct apus_dp_worker *worker = w->worker;
+
+	/* Relaxed, both: only this thread stores its own id, and see note_refusal(). */
+	return !worker->spawned && worker->config.coalesces && is_watched(worker) &&
+	       atomic_load_explicit(&worker->ring_watch.thread, memory_order_relaxed) ==
+		       apus_thread_id() &&
+	       !atomic_load_explicit(&w->ring->refusal, memory_order_relaxed) &&
+	       apus_dp_write_ring_is_empty(w->ring);
+}
+
 static bool spin_for_worker(const struct apus_writer *w, uint64_t head)
 {
 	const struct apus_dp_worker *worker = w->worker;
@@ -330,7 +342,7 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t least_bytes)
 	}
 	apus_dp_writer_turn(w);
 	ring->next = w->worker->write_rings;
-	w->worker->write_rings = w->ring = ring;
+	w->worker->write_rings = w->dp->ring = w->ring = ring;
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
 }
@@ -346,7 +358,7 @@ void apus_dp_write_ring_destroy(struct apus_writer *w)
 		link = &(*link)->next;
 	*link = ring->next;
 	apus_dp_target_forget(&w->worker->busy_rings, &ring->watch);
-	w->ring = NULL;
+	w->dp->ring = w->ring = NULL;
 	apus_dp_worker_end_turn(w->worker);
 	free(ring->scratch);
 	munmap(ring, mapped_bytes(ring->bytes, ring->payload_max));

@@ -2,6 +2,7 @@
 /* The calls in which a writer waits for its readers (include/apus/writer.h). */
 #include "base/error.h"
 #include "base/log.h"
+#include "base/shared/cancel.h"
 #include "dataplane/api/write.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
@@ -9,6 +10,7 @@
 
 #include <arpa/inet.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #define BLAME_BYTES 192
 
@@ -223,45 +225,47 @@ int apus_writer_wait_acked_step(struct apus_writer *writer, struct apus_wait_sta
 	return rc;
 }
 
-/* A reader ignores the datagrams that the writer's end has overtaken. Returns false if some may still wait for a
- * full socket. Needs the worker lock. */
-static bool await_socket(struct apus_dp_wait *wait, struct apus_mono deadline)
+static bool pause_locked(void *wait, struct apus_mono until)
 {
-	apus_dp_worker_hand_over(wait->worker, apus_mono_now());
-	while (apus_dp_writer_awaits_socket(wait->writer)) {
-		if (check_wait(deadline) != 0)
-			return false;
-		apus_dp_wait_locked(wait, apus_mono_min(deadline, apus_mono_add(apus_mono_now(),
-										APUS_NS_PER_MS)));
-	}
+	APUS_DEFER_CANCEL;
+
+	apus_dp_wait_locked(wait, until);
 	return true;
 }
 
-void apus_dp_linger(struct apus_writer *w, struct apus_mono deadline)
+void apus_dp_end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_mono deadline)
 {
 	struct apus_dp_wait wait = apus_dp_writer_wait(w);
-	bool is_cut_short, is_sent;
-	int rc = 0;
+	struct apus_dp_ending e = {
+		kind, w->worker, w->dp, .deadline = deadline, .pause = pause_locked, .user = &wait};
+	bool has_warned;
 
-	apus_dp_writer_turn(w);
-	apus_dp_writer_release(w->dp, apus_mono_now());
-	while (rc == 0 && apus_dp_writer_awaits_responsive(w->dp))
-		rc = await_acks(&wait, deadline);
-	is_sent = await_socket(&wait, deadline);
-	is_cut_short = apus_dp_writer_acked_enough(w->dp) < w->dp->seq.last &&
-		       w->dp->cache.limits.depth == 0;
+	apus_dp_worker_take_data_turn(w->worker);
+	e.began = apus_mono_now();
+	if (kind == APUS_DP_FLUSH)
+		e.deadline = apus_dp_blocking_end(
+			MIN(w->max_blocking_ns, w->worker->config.linger_ns), e.began);
+	else
+		apus_dp_writer_close_batch(w->dp, e.began);
+	apus_dp_writer_release(w->dp, e.began);
+	e.last = kind == APUS_DP_FLUSH ? w->dp->seq.handed : w->dp->seq.last;
+	has_warned = apus_dp_end(&e);
 	apus_dp_worker_end_turn(w->worker);
-	if (is_cut_short)
-		apus_warn(
-			"writer \"%s\" is deleted with unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
-			w->topic);
-	else if (!is_sent)
-		apus_warn(
-			"writer \"%s\" is deleted while best-effort samples wait for a slow link; raise writer.linger, or write less",
-			w->topic);
-	/* The process may end with _exit() next. */
-	if (is_cut_short || !is_sent)
+	if (has_warned) /* the process may end with _exit() next */
 		apus_log_flush_to_stderr();
+}
+
+int apus_writer_flush(struct apus_writer *writer)
+{
+	int rc;
+
+	if (!writer)
+		return apus_dp_fail_no_writer();
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0});
+	apus_dp_end_writer(writer, APUS_DP_FLUSH, (struct apus_mono){0});
+	return rc;
 }
 
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline)

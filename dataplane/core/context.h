@@ -248,14 +248,9 @@ struct apus_dp_worker {
 		_Atomic uint32_t thread;                   /* that last began to watch */
 		struct apus_mono due; /* of the backstop; the control thread's */
 	} ring_watch;
-	/* worker/exit.c, under the lock of its list. */
-	struct {
-		struct apus_dp_worker *next;
-		struct apus_mono acceptance_due;
-		struct apus_mono socket_due; /* the end of the wait for a full socket */
-		uint32_t unaccepted_count;   /* of logs, at the last visit */
-		bool has_flushed, is_done;
-	} exit;
+	struct apus_dp_worker *exit_next; /* worker/exit.c, under the lock of its list */
+	bool is_exiting;                  /* likewise */
+	_Atomic int64_t logs_moved_ns;    /* when a log of its writers was last offered or mapped */
 
 	/* worker/sleeper.c. Control uses the first two without the lock. */
 	_Atomic uint64_t changes;
@@ -301,6 +296,13 @@ static inline bool apus_dp_worker_is_looping(const struct apus_dp_worker *worker
 {
 	return worker->loop.quick_polls >= APUS_DP_LOOP_POLLS &&
 	       now.ns - worker->loop.polled_at.ns < APUS_DP_PACK_NS;
+}
+
+/** For the control thread, which has offered a log of one of the worker's writers, or seen it mapped. */
+static inline void apus_dp_worker_note_log(struct apus_dp_worker *worker)
+{
+	/* Relaxed: pairs with worker/ending.c, and publishes nothing. */
+	atomic_store_explicit(&worker->logs_moved_ns, apus_mono_now().ns, memory_order_relaxed);
 }
 
 /** The list that has the readers' matches with a writer, among others. */

@@ -159,8 +159,8 @@ static uint8_t *trim_newest(struct apus_dp_out *out)
 	struct apus_wire_builder *b = &d->builder;
 
 	d->is_open &= out->is_packing;
-	b->capacity = out->is_packing && !d->split && b->length < out->pack_bytes ? out->pack_bytes
-										  : b->length;
+	b->capacity = out->is_packing && !d->split && b->length < d->pack_bytes ? d->pack_bytes
+										: b->length;
 	return b->bytes + apus_wire_padded(b->capacity);
 }
 

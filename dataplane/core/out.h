@@ -30,10 +30,9 @@
 #define APUS_DP_OUT_COPY_BYTES 2048
 /** … and of large packets: what a copy of so many costs is less than what a second part costs the kernel. */
 #define APUS_DP_OUT_COPY_LARGE_BYTES 8192
-/** Packing stops here, so that packed datagrams fit an Ethernet frame: 1500 less IPv4 and UDP headers. */
+/** Packing stops here unless a path has proved to carry more: 1500 less IPv4 and UDP headers. */
 #define APUS_DP_OUT_PACK_BYTES 1472
-/** The same over links that carry datagrams of at least this size: fewer, and still no large part of a
- *  receive buffer. */
+/** The longest packed datagram on any path, which is still no large part of a receive buffer. */
 #define APUS_DP_OUT_PACK_LARGE_BYTES 16384
 
 /** What the inline QoS of a BATCH stands for. A sample joins only a BATCH with its own values. */

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
+  'ending.c',
   'exit.c',
   'fd.c',
   'poll.c',

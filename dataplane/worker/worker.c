@@ -281,10 +281,6 @@ struct apus_mono apus_dp_worker_backstop(struct apus_dp_worker *worker, struct a
 	const bool must_poll = apus_dp_pack_lacks_poll(watch, now);
 	int work = 0;
 
-	/* A punctual thread looks once more after the watch has run out. Relaxed: as above. */
-	if (idle_ns > APUS_DP_PACK_BOUND_NS + BACKSTOP_WATCH_NS &&
-	    atomic_load_explicit(&watch->is_on, memory_order_relaxed))
-		apus_dp_pack_renew_doubt(watch, now);
 	if ((must_send || must_poll) && apus_biased_lock_take_within(&worker->turn.lock, 0)) {
 		apus_dp_worker_begin_data_turn(worker);
 		apus_dp_pack_send(worker, now);

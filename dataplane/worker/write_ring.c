@@ -50,7 +50,7 @@ int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now
 	return count;
 }
 
-static void flush(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring)
+void apus_dp_write_ring_flush(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring)
 {
 	const uint64_t end = apus_dp_write_ring_tail(ring);
 
@@ -62,7 +62,7 @@ static void flush(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring
 void apus_dp_write_rings_flush(struct apus_dp_worker *worker)
 {
 	for (struct apus_dp_write_ring *ring = worker->write_rings; ring; ring = ring->next)
-		flush(worker, ring);
+		apus_dp_write_ring_flush(worker, ring);
 }
 
 static bool set_watched(struct apus_dp_worker *worker)
@@ -113,7 +113,7 @@ void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_writ
 {
 	if (!worker->spawned) {
 		apus_dp_worker_take_turn(worker);
-		flush(worker, ring);
+		apus_dp_write_ring_flush(worker, ring);
 		apus_dp_worker_end_turn(worker);
 	} else if (set_watched(worker)) {
 		apus_dp_worker_wake(worker);

@@ -80,7 +80,9 @@ struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, str
 
 /** Drains a part of each busy ring, and returns the number of records. */
 int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now);
-/** Drains what the rings hold now, as far as the histories have room. */
+/** Drains what a ring holds now, as far as the history has room. */
+void apus_dp_write_ring_flush(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring);
+/** The same for all rings. */
 void apus_dp_write_rings_flush(struct apus_dp_worker *worker);
 /** The caller will poll again soon. Returns true if the rings were unwatched. */
 bool apus_dp_write_rings_watch(struct apus_dp_worker *worker);

@@ -333,7 +333,7 @@ void apus_dp_writer_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode,
 		w->batch.reason = APUS_DP_OPEN_FOR_MORE;
 		worker->out.is_packing = worker->config.coalesces;
 		stays &= may_wait(w);
-	} else if (apus_dp_pack_holds(worker, now)) {
+	} else if (apus_dp_pack_holds(worker, mode == APUS_DP_WRITE_BY_POLL, now)) {
 		w->batch.reason = APUS_DP_OPEN_FOR_PACKING;
 		stays &= may_wait(w);
 	} else {

@@ -40,14 +40,6 @@ bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state
 	return true;
 }
 
-bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w)
-{
-	APUS_DP_EACH_OWING (s, w)
-		if (!s->demoted && s->acked < w->seq.sent)
-			return true;
-	return w->service.parked != 0;
-}
-
 /* KEEP_ALL drops nothing for a matched reader unless the user has chosen so. A reader that has never
  * answered does not count as matched. A silent store catches up from the other stores later. */
 static bool may_give_up_on(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)

@@ -232,8 +232,6 @@ static inline int64_t apus_dp_writer_demote_ns(const struct apus_dp_writer *w)
 {
 	return w->readers.demote_ns ? w->readers.demote_ns : w->worker->config.demote_ns;
 }
-/** True while a reliable reader that is not demoted has samples to acknowledge. */
-bool apus_dp_writer_awaits_responsive(const struct apus_dp_writer *w);
 /** Demotes a reader if its silence is too long. Returns true then, and a derivation is due. */
 bool apus_dp_writer_demote(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			   struct apus_mono now);

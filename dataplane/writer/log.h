@@ -54,9 +54,9 @@ struct apus_dp_shm_out {
 	_Atomic bool failed; /* its cursor is impossible; for the control plane */
 	/* writer/stall.c */
 	bool awaits_doorbell; /* it has set `wake_at` */
-	/* api/flush.c: the reader's acknowledgement, and when a flush first saw it; 0: never. */
-	apus_seq flush_acked;
-	struct apus_mono flush_since;
+	/* worker/ending.c: the reader's acknowledgement, and when a wait first saw it; 0: never. */
+	apus_seq awaited_ack;
+	struct apus_mono awaited_since;
 };
 
 /** Prepares a log in zeroed shared memory. Returns 0, APUS_EINVAL (terms) or APUS_ENOMEM. */

@@ -11,6 +11,7 @@
 #include "control/config/ros_security.h"
 
 #include <apus/ros.h>
+#include <sys/param.h>
 #include <dlfcn.h>
 #include <limits.h>
 #include <stdio.h>
@@ -298,9 +299,10 @@ void apus_ctl_security_attach(struct apus_participant *p)
 		w->out.pack_bytes -= p->builtin->seal_message_bytes;
 		w->out.seal_bytes = p->builtin->seal_sample_bytes;
 		/* Each receiver's MAC takes 20 bytes, so this leaves room for about 30. */
-		w->out.macs_bytes = p->builtin->security_link->facts.has_receiver_macs
-					    ? w->out.pack_bytes / 2
-					    : 0;
+		w->out.macs_bytes =
+			p->builtin->security_link->facts.has_receiver_macs
+				? MIN(w->out.pack_bytes, w->out.mtu.sizes.usual_bytes) / 2
+				: 0;
 		w->out.queue = &lower->queue;
 		w->config.unseal = unseal;
 		w->config.unseal_user = lower;

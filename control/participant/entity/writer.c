@@ -317,9 +317,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
 	if (apus_dp_dequeue_all(writer, *linger_until) != 0) {
-		apus_warn(
-			"writer \"%s\" is deleted, and queued samples are lost; call apus_writer_wait_acked() first, or raise writer.linger",
-			writer->topic);
+		apus_dp_warn_of_rest(writer->dp, APUS_DP_DELETION, APUS_DP_REST_QUEUED, 0);
 		apus_log_flush_to_stderr();
 	}
 	apus_dp_write_ring_destroy(writer);
@@ -328,10 +326,9 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 		apus_ctl_dispose_instances(writer, linger_until);
 	/* A store that does not linger repeats an unfinished feed, so that is worth no warning. */
 	if (!writer->is_feed || p->config.linger_ns)
-		apus_dp_linger(writer, *linger_until);
+		apus_dp_end_writer(writer, APUS_DP_DELETION, *linger_until);
 	if (writer->publisher || writer->dp->seq.last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, *linger_until);
-	apus_ctl_domain_shm_await(writer);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
 	*writer->link = writer->next;

@@ -121,7 +121,10 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		struct apus_dp_worker *w = p->workers[i];
 
-		w->out.pack_bytes = APUS_DP_OUT_PACK_BYTES;
+		/* A datagram stays within its path's size, which is the usual one until a probe proves more. */
+		w->out.pack_bytes =
+			MIN(MAX(max_bytes, APUS_DP_OUT_PACK_BYTES), APUS_DP_OUT_PACK_LARGE_BYTES);
+		w->out.copy_bytes = MAX(w->out.copy_bytes, w->out.pack_bytes / 2);
 		w->out.mtu =
 			(struct apus_dp_path_mtu){.piece_bytes = w->config.fragment_bytes / count,
 						  .piece_count = count,

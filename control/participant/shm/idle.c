@@ -158,43 +158,6 @@ static void before_first_write(struct apus_writer *w)
 	pthread_mutex_unlock(&p->lock);
 }
 
-/* Until when the acceptance of an early route is worth waiting for; 0 if there is none. */
-static struct apus_mono acceptance_due(const struct apus_ctl_shm *s, const struct apus_writer *w)
-{
-	const struct apus_guid guid = apus_writer_guid(w);
-	struct apus_mono due = {0};
-
-	for (const struct apus_ctl_shm_route *r = NULL; (r = apus_ctl_shm_next_route(s, &guid, r));)
-		if (r->is_early && r->state == APUS_CTL_SHM_OFFERED && !r->ended && !r->let_go &&
-		    r->peer->queue_moved.ns + APUS_DP_ACCEPTANCE_NS > due.ns)
-			due = apus_mono_add(r->peer->queue_moved, APUS_DP_ACCEPTANCE_NS);
-	return due;
-}
-
-void apus_ctl_domain_shm_await(struct apus_writer *w)
-{
-	struct apus_participant *p = w->participant;
-	struct apus_dp_wait wait = {.worker = w->worker};
-
-	while (p->shm && w->dp->seq.last > 0 && !apus_dp_worker_thread) {
-		struct apus_mono due;
-
-		pthread_mutex_lock(&p->lock);
-		due = acceptance_due(p->shm, w);
-		pthread_mutex_unlock(&p->lock);
-		if (!due.ns)
-			return;
-		if (!apus_mono_before(apus_mono_now(), due)) {
-			apus_warn(
-				"writer \"%s\" is deleted, and a reader on this host has not answered, so it may lose all samples; check that its process runs, or set shm = on",
-				w->topic);
-			apus_log_flush_to_stderr();
-			return;
-		}
-		apus_dp_wait(&wait, due);
-	}
-}
-
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
 				    struct apus_reader *reader)
 {

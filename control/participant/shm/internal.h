@@ -88,15 +88,14 @@ struct apus_ctl_shm_peer {
 	int spare;    /* keeps a place for its connection to us until it has greeted; else -1 */
 	bool greeted; /* its HELLO has come */
 	bool told;    /* pidfd came with its HELLO; else it is of who listened */
-	bool is_same_sandbox;         /* see shm/area.h */
-	bool is_eager;                /* no reader is idle for it; see idle.c */
-	bool is_watched;              /* the control thread wakes when the peer reads a message */
-	bool has_read;                /* it has done so in this round */
-	bool is_throttled;            /* Linux has refused the descriptors of its first letter */
-	bool is_buried;               /* its death has been acted on */
-	struct apus_mono retry_due;   /* of its letters, while it is not watched */
-	struct apus_mono queue_moved; /* when its queue began, or last moved */
-	struct apus_mono hung_up;     /* when its connection ended */
+	bool is_same_sandbox;       /* see shm/area.h */
+	bool is_eager;              /* no reader is idle for it; see idle.c */
+	bool is_watched;            /* the control thread wakes when the peer reads a message */
+	bool has_read;              /* it has done so in this round */
+	bool is_throttled;          /* Linux has refused the descriptors of its first letter */
+	bool is_buried;             /* its death has been acted on */
+	struct apus_mono retry_due; /* of its letters, while it is not watched */
+	struct apus_mono hung_up;   /* when its connection ended */
 	int64_t check_after_ns; /* when to check next, from then, whether it listens; 0: never */
 	struct apus_mono greet_due; /* when its HELLO should have come */
 	uint32_t route_count;

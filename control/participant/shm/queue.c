@@ -30,7 +30,6 @@ static bool probe(struct apus_participant *p, const struct apus_ctl_shm_route *r
 {
 	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_WITHDRAW, .writer = r->writer};
 
-	r->peer->queue_moved = apus_mono_now();
 	return !apus_ctl_shm_has_read_all(r->peer) ||
 	       apus_ctl_shm_say(p, r->peer, &m, NULL, 0) == 0;
 }
@@ -142,7 +141,6 @@ void apus_ctl_shm_serve_queue(struct apus_participant *p, struct apus_ctl_shm_pe
 {
 	if (!peer->queue || !apus_ctl_shm_has_read_all(peer))
 		return;
-	peer->queue_moved = apus_mono_now();
 	for (int count = 0; peer->queue && !peer->letters && count < BURST;) {
 		struct apus_ctl_shm_route *r = peer->queue->route;
 		const int why = send_offer(p, r, &peer->queue->offer);

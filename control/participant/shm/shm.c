@@ -228,6 +228,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 		return APUS_SHM_MEMORY;
 	r->out.ready = &p->shm->no_bitmap;
 	r->out.is_unaccepted = true;
+	apus_dp_worker_note_log(r->owner->worker);
 	return apus_ctl_shm_enqueue(p, r, &m);
 }
 
@@ -305,6 +306,7 @@ static bool connect_signals(struct apus_participant *p, struct apus_ctl_shm_rout
 		apus_dp_worker_take_turn(r->owner->worker);
 	r->out.bell_fd = bell_fd;
 	r->out.is_unaccepted = false;
+	apus_dp_worker_note_log(r->owner->worker);
 	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
 	/* For early routes a new snapshot only ends the copies in the history, so one is enough. */
 	if (!r->is_early || !apus_dp_writer_may_be_refused(r->owner->dp))

@@ -49,9 +49,6 @@ bool apus_ctl_domain_shm_reclaim(struct apus_participant *p);
 
 /** Slots a writer of such payloads is to have for readers of other processes; 0 if not configured. */
 uint32_t apus_ctl_domain_shm_lent(const struct apus_participant *p, uint32_t payload_bytes);
-/** Before a writer is deleted: waits until running readers have the memory of its first samples.
- *  The caller holds no lock. */
-void apus_ctl_domain_shm_await(struct apus_writer *w);
 /** A writer is about to be destroyed; its worker knows it no more. */
 void apus_ctl_domain_shm_forget(struct apus_participant *p, const struct apus_writer *writer);
 

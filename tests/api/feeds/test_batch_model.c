@@ -33,7 +33,7 @@ static uint32_t draw(uint32_t below)
 	return (uint32_t)rand_r(&seed) % below;
 }
 
-/* Makes the next write count as part of a busy spell, however slow the test is. */
+/* Makes the next write count as one of many quick writes, however slow the test is. */
 static void hurry(struct apus_writer *w)
 {
 	struct apus_dp_pack *pack = &w->worker->pack;
@@ -41,7 +41,7 @@ static void hurry(struct apus_writer *w)
 	apus_dp_worker_take_data_turn(w->worker);
 	if (w->dp->batch.count > longest_batch)
 		longest_batch = w->dp->batch.count;
-	pack->streak = APUS_DP_PACK_AFTER;
+	pack->load = APUS_DP_PACK_AFTER;
 	pack->returned.ns = w->dp->batch.written.ns = INT64_MAX;
 	pack->due = apus_mono_add(apus_mono_now(), SEC / 100);
 	apus_dp_worker_end_turn(w->worker);

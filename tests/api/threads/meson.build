@@ -8,6 +8,8 @@ test('api-threads-waits', executable('test_waits', 'test_waits.c',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
 test('api-threads-packing', executable('test_packing', 'test_packing.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
+test('api-threads-send-rule', executable('test_send_rule', 'test_send_rule.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-threads-exit', executable('test_exit', 'test_exit.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-threads-wake', executable('test_wake', 'test_wake.c',

@@ -393,46 +393,47 @@ static void a_flush_gives_up_on_a_full_reader(void **state)
 		strstr(run_flush("spawned", "500ms", "full flush", STALL_NONE, 0), FLUSH_WARNING));
 }
 
-/* Flushes after each write, while the reader takes nothing. Returns how often the thread has slept meanwhile. */
-static long flush_each_write(int64_t max_blocking_ns, uint64_t rate_limit)
+/* Flushes after each write, while a reader with little room takes nothing. Returns the writer's warnings. */
+static unsigned flush_each_write(enum route route, bool never_blocks)
 {
 	struct pair p;
-	long sleeps;
+	unsigned warnings;
 
-	pair_open(&p, ROUTE_UDP,
-		  (const char *const[]){"worker.mode", "spawned", "writer.linger", "inf", NULL});
+	pair_open(&p, route,
+		  (const char *const[]){"worker.mode", "spawned", "writer.linger", "inf",
+					"reader.never_block", never_blocks ? "on" : "off", NULL});
 	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
 	p.qos.max_samples = BURST;
-	p.qos.max_blocking_ns = max_blocking_ns;
+	p.qos.max_blocking_ns = APUS_INFINITE_NS;
 	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
 	assert_int_equal(apus_writer_wait_matched(p.writer, 1, PATIENCE_NS), 0);
-	assert_int_equal(apus_writer_set_rate_limit(p.writer, rate_limit), 0);
-	sleeps = -thread_sleeps();
 	for (int32_t x = 0; x < BURST; x++) {
+		const long sleeps = thread_sleeps();
+
 		assert_int_equal(pair_write(&p, x), 0);
 		assert_int_equal(apus_writer_flush(p.writer), 0);
+		/* A flush that waited would sleep once each millisecond, for seconds. */
+		assert_true(!never_blocks || thread_sleeps() - sleeps < 100);
 		usleep(100);
 	}
-	sleeps += thread_sleeps();
-	assert_true(p.writer->has_warned_of_flush && p.writer->flush_paid_until.ns);
-	assert_int_equal(apus_writer_set_rate_limit(p.writer, 0), 0);
+	warnings = p.writer->dp->warned_calls;
 	for (int32_t x = 0; x < BURST; x++)
 		assert_int_equal(pair_take(&p).x, x);
 	route_close(&p.route);
-	return sleeps;
+	return warnings;
 }
 
 static void flushes_without_a_time_limit_give_up_on_a_full_reader(void **state)
 {
 	(void)state;
-	(void)flush_each_write(APUS_INFINITE_NS, 0);
+	assert_int_equal(flush_each_write(ROUTE_UDP, false), 1 << APUS_DP_FLUSH);
 }
 
-/* Without their budget, the flushes would sleep 50 times each. */
-static void flushes_wait_for_a_slow_path_only_briefly(void **state)
+static void a_flush_never_waits_for_a_reader_that_never_blocks(void **state)
 {
 	(void)state;
-	assert_in_range(flush_each_write(SEC / 20, 200), BURST, 10 * BURST);
+	assert_int_equal(flush_each_write(ROUTE_UDP, true), 0);
+	assert_int_equal(flush_each_write(ROUTE_SHM, true), 0);
 }
 
 /* The sample counts as sent, although its datagram is still in the queue's backlog. */
@@ -454,7 +455,7 @@ static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 	apus_dp_worker_take_turn(p.writer->worker);
 	p.writer->worker->config.queue->ops = real;
 	apus_dp_worker_end_turn(p.writer->worker);
-	assert_true(p.writer->has_warned_of_flush && p.writer->flush_paid_until.ns);
+	assert_true(p.writer->dp->warned_calls);
 	assert_int_equal(pair_take(&p).x, 1);
 	route_close(&p.route);
 }
@@ -490,7 +491,7 @@ static void flush_for_an_unresponsive_reader(bool has_returned)
 	await_count(&p.writer->dp->counters.returns);
 	if (has_returned)
 		assert_int_equal(apus_writer_flush(p.writer), 0);
-	assert_true(p.writer->has_warned_of_flush);
+	assert_true(p.writer->dp->warned_calls);
 	for (int32_t x = 0; x < BURST; x++)
 		assert_int_equal(pair_take(&p).x, x);
 	route_close(&p.route);
@@ -585,7 +586,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_flush_gives_up_on_a_frozen_reader_and_warns),
 		cmocka_unit_test(a_flush_gives_up_on_a_full_reader),
 		cmocka_unit_test(flushes_without_a_time_limit_give_up_on_a_full_reader),
-		cmocka_unit_test(flushes_wait_for_a_slow_path_only_briefly),
+		cmocka_unit_test(a_flush_never_waits_for_a_reader_that_never_blocks),
 		cmocka_unit_test(a_flush_waits_for_a_full_socket_and_warns),
 		cmocka_unit_test(a_flush_warns_of_samples_for_an_unresponsive_reader),
 		cmocka_unit_test(a_flush_warns_of_samples_that_a_reader_has_yet_to_request),

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: a sample that is held for packing leaves without a further call, and KEEP_LAST does not replace it.
- *       Polls between the writes do not prevent packing.
  * Method: the worker is told that a send is very slow, so it packs however fast this machine writes.
  */
 #include "tests/api/threads/pair.h"
@@ -10,6 +9,7 @@
 
 #include <sched.h>
 #include <semaphore.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 
 #define BURST 25
@@ -34,7 +34,7 @@ static void write_burst(const struct pair *p)
 		apus_dp_worker_end_turn(w);
 		assert_int_equal(pair_write(p, x), 0);
 	}
-	assert_true(w->pack.streak > APUS_DP_PACK_AFTER);
+	assert_true(w->pack.load > APUS_DP_PACK_AFTER);
 }
 
 static void write_in_child(const char *domain)
@@ -190,51 +190,12 @@ static void others_receive_the_answers_for_a_backlog(void **state)
 	}
 }
 
-/* Does what a write and an empty poll do, but runs no timer. Returns true if the sample is still held. */
-static bool is_held_after_poll(struct apus_dp_worker *w)
-{
-	const struct apus_dp_addr own = {.family = AF_INET,
-					 .port = w->config.queue->unicast_port,
-					 .ip = {[12] = 127, [15] = 1}};
-	const struct apus_mono now = apus_quick_mono(&w->clock);
-
-	w->pack.send_ns = PATIENCE_NS;
-	w->pack.due.ns = INT64_MAX;
-	w->out.is_packing = apus_dp_pack_holds(w, now);
-	apus_dp_out_among_samples(&w->out, &own, NULL, 4);
-	if (!w->out.is_packing)
-		apus_dp_pack_end(w, now);
-	apus_dp_pack_idle(w);
-	return w->out.count != 0;
-}
-
 static struct apus_dp_worker *lock_driven_worker(struct pair *p)
 {
 	pair_open(p, ROUTE_SAME,
 		  (const char *const[]){"shm", "off", "worker.mode", "driven", NULL});
 	apus_dp_worker_take_turn(p->route.w->workers[0]);
 	return p->route.w->workers[0];
-}
-
-static void an_event_loop_packs(void **state)
-{
-	struct apus_dp_worker *w;
-	struct pair p;
-
-	(void)state;
-	w = lock_driven_worker(&p);
-	/* The first poll behind a packed sample may be the application's last call. */
-	while (w->pack.streak < APUS_DP_PACK_AFTER)
-		assert_false(is_held_after_poll(w));
-	assert_true(is_held_after_poll(w));
-	apus_dp_pack_sleep(w);
-	assert_int_equal(w->out.count, 0);
-	assert_true(is_held_after_poll(w));
-	w->pack.send_ns = 0; /* any time is a pause now */
-	apus_dp_pack_idle(w);
-	assert_int_equal(w->out.count, 0);
-	apus_dp_worker_end_turn(w);
-	route_close(&p.route);
 }
 
 #define SEND_NS (5 * APUS_NS_PER_US)
@@ -245,18 +206,18 @@ static struct apus_mono future(int64_t later_ns)
 	return (struct apus_mono){INT64_MAX / 2 + later_ns};
 }
 
-/* Does what a write in a busy spell does. Returns true if its sample is held. */
+/* Does what one of many quick writes does. Returns true if its sample is held. */
 static bool packs(struct apus_dp_worker *w, int64_t later_ns)
 {
 	const struct apus_mono now = future(later_ns);
 	bool holds;
 
 	apus_dp_worker_take_turn(w);
-	w->pack.streak = APUS_DP_PACK_AFTER;
+	w->pack.load = MAX(w->pack.load, APUS_DP_PACK_AFTER);
 	w->pack.send_ns = SEND_NS;
 	w->pack.returned = now;
 	holds = apus_dp_pack_goes_on(&w->pack, apus_biased_lock_holder(&w->turn.lock), now) ||
-		apus_dp_pack_holds(w, now);
+		apus_dp_pack_holds(w, false, now);
 	if (!holds)
 		apus_dp_pack_send(w, apus_mono_now());
 	apus_dp_worker_end_turn(w);
@@ -277,6 +238,7 @@ static void send_at(struct apus_dp_worker *w, int64_t later_ns)
 {
 	apus_dp_worker_take_turn(w);
 	apus_dp_pack_send(w, future(later_ns));
+	w->pack.returned = future(later_ns);
 	apus_dp_worker_end_turn(w);
 }
 
@@ -287,54 +249,9 @@ static bool packs_after_pause(struct apus_dp_worker *w, int64_t from_ns, int64_t
 		(void)packs(w, from_ns);
 	send_at(w, from_ns);
 	apus_dp_worker_take_turn(w);
-	assert_false(apus_dp_pack_holds(w, future(until_ns)));
+	assert_false(apus_dp_pack_holds(w, false, future(until_ns)));
 	apus_dp_worker_end_turn(w);
 	return packs(w, until_ns);
-}
-
-/* The test holds the participant's lock, and looks in place of the control thread. */
-static void a_late_burst_ends_the_packing_of_bursts(void **state)
-{
-	const int64_t ms = APUS_NS_PER_MS;
-	bool punctual, late, renewed, trusted;
-	struct apus_dp_worker *w;
-	struct pair p;
-
-	(void)state;
-	w = lock_driven_worker(&p);
-	apus_dp_worker_end_turn(w);
-	pthread_mutex_lock(&p.route.w->lock);
-	(void)packs(w, 0);
-	send_at(w, 1 * ms);
-	punctual = packs(w, 1 * ms);
-	send_at(w, 16 * ms);
-	late = packs(w, 9000 * ms);
-	(void)apus_dp_worker_backstop(w, future(9015 * ms));
-	renewed = packs(w, 18000 * ms);
-	(void)apus_dp_worker_backstop(w, future(18002 * ms));
-	(void)apus_dp_worker_backstop(w, future(18500 * ms));
-	trusted = packs(w, 20000 * ms);
-	pthread_mutex_unlock(&p.route.w->lock);
-	route_close(&p.route);
-	assert_true(punctual && trusted);
-	assert_false(late || renewed);
-}
-
-static void a_stream_is_packed_in_doubt(void **state)
-{
-	const int64_t ms = APUS_NS_PER_MS;
-	struct apus_dp_worker *w;
-	struct pair p;
-
-	(void)state;
-	w = lock_driven_worker(&p);
-	apus_dp_worker_end_turn(w);
-	assert_true(packs(w, 0));
-	send_at(w, 15 * ms);
-	assert_in_range(count_unpacked(w, 15 * ms), 9900, 10000);
-	assert_true(packs_after_pause(w, 15 * ms, 18 * ms));
-	assert_false(packs_after_pause(w, 18 * ms, 200 * ms));
-	route_close(&p.route);
 }
 
 static void *pack_in_real_time(void *worker)
@@ -380,7 +297,7 @@ static bool packs_beside_real_time(struct apus_dp_worker *w, int64_t later_ns)
 static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 {
 	bool beside, alone, normal, rivalled, joins, changed, paused;
-	int before_stream;
+	int before_flow;
 	struct apus_dp_worker *w;
 	cpu_set_t all, one;
 	struct pair p;
@@ -403,14 +320,14 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 	alone = real_time_thread_packs(w);
 	assert_int_equal(sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}), 0);
 	changed = packs(w, 2 * APUS_NS_PER_MS);
-	before_stream = count_unpacked(w, 2 * APUS_NS_PER_MS);
+	before_flow = count_unpacked(w, 2 * APUS_NS_PER_MS);
 	paused = packs_after_pause(w, 2 * APUS_NS_PER_MS, 5 * APUS_NS_PER_MS);
 	assert_int_equal(sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0}), 0);
 	assert_int_equal(sched_setaffinity(0, sizeof(all), &all), 0);
 	route_close(&p.route);
 	assert_true(beside && normal);
 	assert_false(rivalled || alone || joins || changed || paused);
-	assert_in_range(before_stream, 9900, 10000);
+	assert_in_range(before_flow, 9900, 10000);
 }
 
 /* A write to 30 addresses that has begun long ago. */
@@ -437,8 +354,8 @@ static void samples_for_many_readers_wait_as_long_as_their_send(void **state)
 	began = apus_mono_add(apus_quick_mono(&w->clock), -APUS_NS_PER_SEC);
 	write_to_many(w, began);
 	assert_true(w->pack.send_ns > 2 * APUS_DP_PACK_NS && w->pack.send_ns < APUS_NS_PER_MS);
-	w->pack.streak = APUS_DP_PACK_AFTER;
-	assert_true(apus_dp_pack_holds(w, began));
+	w->pack.load = APUS_DP_PACK_AFTER;
+	assert_true(apus_dp_pack_holds(w, false, began));
 	assert_int_equal(w->pack.due.ns - began.ns, w->pack.send_ns);
 	apus_dp_worker_end_turn(w);
 	route_close(&p.route);
@@ -450,10 +367,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(held_samples_leave_by_themselves),
 		cmocka_unit_test(a_slow_listener_holds_no_sample_back),
 		cmocka_unit_test(others_receive_the_answers_for_a_backlog),
-		cmocka_unit_test(an_event_loop_packs),
 		cmocka_unit_test(samples_for_many_readers_wait_as_long_as_their_send),
-		cmocka_unit_test(a_late_burst_ends_the_packing_of_bursts),
-		cmocka_unit_test(a_stream_is_packed_in_doubt),
 		/* The last, because this thread goes on counting as a real-time thread. */
 		cmocka_unit_test(a_real_time_thread_packs_only_beside_a_sender)};
 	static struct pair p;

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a flush, a deletion and exit() wait for; docs/reference/reliability.md has the promises. */
+#ifndef APUS_DATAPLANE_WORKER_ENDING_H
+#define APUS_DATAPLANE_WORKER_ENDING_H
+
+#include "dataplane/writer/writer.h"
+
+enum apus_dp_end { APUS_DP_FLUSH, APUS_DP_DELETION, APUS_DP_EXIT };
+
+/** Where samples still are, as bits. Of several, the lowest gets the warning. */
+enum {
+	APUS_DP_REST_QUEUED = 1,    /* in the write ring */
+	APUS_DP_REST_UNACKED = 2,   /* anywhere before a reliable reader's acknowledgement */
+	APUS_DP_REST_UNMAPPED = 4,  /* in a log that its reader has not mapped */
+	APUS_DP_REST_IN_SOCKET = 8, /* best effort, in the backlog of a full socket */
+	APUS_DP_REST_UNSENT = 16,   /* in the history, for want of a window or of room */
+	APUS_DP_REST_STAYS = 32,    /* any of these, whether it is awaited or not */
+};
+
+struct apus_dp_ending {
+	enum apus_dp_end kind;
+	struct apus_dp_worker *worker;
+	struct apus_dp_writer *writer; /* NULL at exit: all of them, each up to its `seq.at_exit` */
+	apus_seq last;                 /* later samples, of other threads, do not count */
+	struct apus_mono began, deadline;
+	/** Releases the worker lock for a while, at most until `until`. Returns false if it cannot take it again. */
+	bool (*pause)(void *user, struct apus_mono until);
+	void *user;
+};
+
+/** Waits for the samples, and warns of those that stay. Needs the worker lock. Returns 1 after a warning, -1 if the
+ *  lock is lost, and otherwise 0. */
+int apus_dp_end(const struct apus_dp_ending *ending);
+/** That warning alone. `count` is the number of unacknowledged samples. */
+void apus_dp_warn_of_rest(const struct apus_dp_writer *w, enum apus_dp_end kind, unsigned rest,
+			  apus_seq count);
+/** exit.c: true if a participant belongs to this process. Only during exit(). */
+bool apus_dp_is_exiting(const struct apus_prefix *participant);
+
+#endif
