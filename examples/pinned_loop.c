@@ -2,6 +2,7 @@
 /*
  * One pinned thread drives the worker, and takes the samples of two publishers. They come through
  * shared memory or io_uring, so a turn of the loop that finds nothing makes no system call.
+ * The loop publishes a circle for each square. Its writes make no system call either: the next poll sends them.
  * Usage: pinned_loop [CORE]. Give it an isolated core; by default it stays where it has started.
  */
 #include <apus/apus.h>
@@ -23,6 +24,7 @@ static struct apus_participant *join(void)
 
 	if (!config || apus_config_load_environment(config, why, sizeof(why)) != 0 ||
 	    apus_config_set(config, "worker.mode", "driven", why, sizeof(why)) != 0 ||
+	    apus_config_set(config, "send.thread", "worker", why, sizeof(why)) != 0 ||
 	    apus_config_set(config, "transport", "io_uring", why, sizeof(why)) != 0 ||
 	    apus_participant_create(config, &participant, why, sizeof(why)) != 0)
 		(void)fprintf(stderr, "pinned_loop: %s\n", why);
@@ -30,7 +32,8 @@ static struct apus_participant *join(void)
 	return participant;
 }
 
-static int loop(struct apus_participant *participant, struct apus_reader *reader)
+static int loop(struct apus_participant *participant, struct apus_reader *reader,
+		struct apus_writer *writer)
 {
 	const time_t end = time(NULL) + TIMEOUT_S;
 	struct apus_shape shapes[BATCH];
@@ -45,6 +48,10 @@ static int loop(struct apus_participant *participant, struct apus_reader *reader
 		if (n < 0 || time(NULL) > end)
 			return n < 0 ? n : APUS_ETIMEDOUT;
 		for (int i = 0; i < n; i++) {
+			const int rc = infos[i].valid_data ? apus_write(writer, &shapes[i]) : 0;
+
+			if (rc != 0)
+				return rc;
 			count += infos[i].valid_data;
 			red += infos[i].valid_data && strcmp(shapes[i].color, "RED") == 0;
 		}
@@ -58,9 +65,12 @@ int main(int argc, char **argv)
 	const long core = argc > 1 ? strtol(argv[1], NULL, 10) : sched_getcpu();
 	struct apus_participant *participant;
 	struct apus_reader *reader;
+	struct apus_writer *writer;
 	struct apus_qos qos;
 	const struct apus_reader_options options = {
 		.size = sizeof(options), .topic = "Square", .type = &apus_shape_type, .qos = &qos};
+	const struct apus_writer_options circles = {
+		.size = sizeof(circles), .topic = "Circle", .type = &apus_shape_type};
 	cpu_set_t cores;
 	int rc;
 
@@ -79,7 +89,9 @@ int main(int argc, char **argv)
 	qos.history = APUS_KEEP_ALL;
 	rc = apus_reader_new(participant, &options, &reader);
 	if (rc == 0)
-		rc = loop(participant, reader);
+		rc = apus_writer_new(participant, &circles, &writer);
+	if (rc == 0)
+		rc = loop(participant, reader, writer);
 	if (rc != 0)
 		(void)fprintf(stderr, "pinned_loop: %s\n", apus_strerror(rc));
 	apus_participant_destroy(participant);

@@ -9,6 +9,7 @@
 #include "setup.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,13 +26,13 @@ static void list_symbols(int strength)
 	}
 }
 
-static void publish(struct apus_writer *writer, uint64_t number)
+static void publish(struct apus_writer *writer, uint64_t number, int64_t sent_ns)
 {
 	struct Quote *quote = &quotes[number % MARKET_SYMBOLS];
 
 	quote->ask = quote->bid + 0.01 * (double)(1 + number % 7);
 	quote->size = 100 * (uint32_t)(1 + number % 11);
-	quote->sent_ns = now_ns();
+	quote->sent_ns = sent_ns;
 	must(apus_write(writer, quote));
 }
 
@@ -61,13 +62,30 @@ static void report(struct apus_writer *writer, uint64_t written, int64_t writing
 	fflush(stdout);
 }
 
+/* A few symbols get most quotes. A quote has the time of its burst, so its delay includes the writes before it. */
+static void publish_bursts(struct apus_participant *participant, struct apus_writer **writers,
+			   int64_t period_ns, int64_t end)
+{
+	for (int64_t due = now_ns(); due < end;
+	     due += (int64_t)(-log(1 - drand48()) * (double)(MARKET_BURST * period_ns))) {
+		do
+			apus_worker_poll(participant, 0);
+		while (now_ns() < due);
+		do {
+			const uint64_t symbol = (uint64_t)pow(MARKET_SYMBOLS, drand48()) - 1;
+
+			publish(writers[symbol % MARKET_TOPICS], symbol, due);
+		} while (drand48() * MARKET_BURST >= 1);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	struct apus_qos qos;
 	struct apus_writer_options options = {
-		.size = sizeof(options), .topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
+		.size = sizeof(options), .type = &Quote_type, .qos = &qos};
 	struct apus_participant *participant;
-	struct apus_writer *writer;
+	struct apus_writer *writers[MARKET_TOPICS] = {0};
 	int64_t start, end, next_report, period_ns, writing_ns = 0;
 	uint64_t written = 0;
 
@@ -80,22 +98,27 @@ int main(int argc, char **argv)
 	set_market_qos(&qos);
 	qos.strength = number_of(argv[3]);
 	qos.autodispose = false; /* a symbol lives on when its feed ends */
-	must(apus_writer_new(participant, &options, &writer));
+	for (int i = 0; i < topic_count(); i++) {
+		options.topic = topic_name(i);
+		must(apus_writer_new(participant, &options, &writers[i]));
+	}
 	list_symbols(qos.strength);
 
 	period_ns = SECOND / number_of(argv[4]);
 	start = next_report = now_ns();
 	end = start + number_of(argv[2]) * SECOND;
-	for (int64_t now = start; now < end; now = now_ns()) {
+	if (topic_count() > 1)
+		publish_bursts(participant, writers, period_ns, end);
+	for (int64_t now = now_ns(); now < end; now = now_ns()) {
 		const uint64_t due = (uint64_t)((now - start) / period_ns) + 1;
 		const int64_t before = cpu_ns();
 
 		for (int i = 0; i < WRITES_PER_POLL && written < due; i++)
-			publish(writer, written++);
+			publish(writers[0], written++, now_ns());
 		writing_ns += cpu_ns() - before;
 		apus_worker_poll(participant, 0); /* acknowledgements and repairs */
 		if (now >= next_report) {
-			report(writer, written, writing_ns);
+			report(writers[0], written, writing_ns);
 			next_report += MARKET_REPORT_NS;
 		}
 		if (written == due)

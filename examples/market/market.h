@@ -10,6 +10,8 @@
 #define MARKET_DOMAIN  42
 #define MARKET_TOPIC   "Quotes"
 #define MARKET_SYMBOLS 5000
+#define MARKET_TOPICS  16 /* of a bursty market */
+#define MARKET_BURST   8  /* its mean number of quotes in a burst */
 
 #define MS     INT64_C(1000000)
 #define SECOND (1000 * MS)

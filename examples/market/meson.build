@@ -7,7 +7,8 @@ endif
 market_programs = []
 foreach name : ['feed', 'subscriber']
   market_programs += executable(name, name + '.c', apus_idl.process('quote.idl'),
-    dependencies: apus_dep, build_by_default: get_option('tests'))
+    dependencies: [apus_dep, meson.get_compiler('c').find_library('m')],
+    build_by_default: get_option('tests'))
 endforeach
 market_cyclone_idl = generator(idlc, output: ['@BASENAME@.h', '@BASENAME@.c'],
   arguments: ['-o', '@BUILD_DIR@', '@INPUT@'])

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How the feed and the subscriber set up Apus for the lowest latency. With MARKET_UDP in the
- * environment they use the network instead of shared memory. */
+ * environment they use the network instead of shared memory. With MARKET_BURSTY the quotes come in
+ * random bursts, on several topics. */
 #ifndef APUS_EXAMPLES_MARKET_SETUP_H
 #define APUS_EXAMPLES_MARKET_SETUP_H
 
@@ -18,6 +19,20 @@ static inline void must(int rc)
 		return;
 	fprintf(stderr, "%s\n", apus_last_error(rc));
 	exit(1);
+}
+
+static inline int topic_count(void)
+{
+	return getenv("MARKET_BURSTY") ? MARKET_TOPICS : 1;
+}
+
+/** The text is valid until the next call. */
+static inline const char *topic_name(int idx)
+{
+	static char name[32];
+
+	snprintf(name, sizeof(name), "%s%.0d", MARKET_TOPIC, idx);
+	return name;
 }
 
 /** Joins the domain, and pins the calling thread to a core. The library's threads stay unpinned. */

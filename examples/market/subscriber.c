@@ -3,7 +3,7 @@
  * A subscriber to the quotes that pass a filter. It polls on one core. The feeds evaluate the filter,
  * so other quotes never reach this process.
  *
- * Usage: subscriber CORE SECONDS FILTER
+ * Usage: subscriber CORE SECONDS FILTER. An empty filter passes all quotes.
  */
 #include "meter.h"
 #include "quote.h"
@@ -19,7 +19,7 @@ static int take_quotes(struct apus_reader *reader)
 	struct apus_sample_info infos[QUOTES_PER_TAKE];
 	struct Quote quotes[QUOTES_PER_TAKE];
 	const int count = apus_take_many(reader, quotes, infos, QUOTES_PER_TAKE);
-	const int64_t now = now_ns();
+	const int64_t now = count ? now_ns() : 0;
 
 	must(count);
 	for (int i = 0; i < count; i++) {
@@ -35,9 +35,10 @@ int main(int argc, char **argv)
 {
 	struct apus_qos qos;
 	struct apus_reader_options options = {
-		.size = sizeof(options), .topic = MARKET_TOPIC, .type = &Quote_type, .qos = &qos};
+		.size = sizeof(options), .type = &Quote_type, .qos = &qos};
 	struct apus_participant *participant;
-	struct apus_reader *reader;
+	struct apus_reader *readers[MARKET_TOPICS];
+	const int reader_count = topic_count();
 	int64_t end;
 
 	if (argc != 4) {
@@ -47,13 +48,18 @@ int main(int argc, char **argv)
 	participant = join_market(number_of(argv[1]));
 	apus_qos_reader_default(&qos);
 	set_market_qos(&qos);
-	options.filter_expression = argv[3];
-	must(apus_reader_new(participant, &options, &reader));
+	options.filter_expression = *argv[3] ? argv[3] : NULL;
+	for (int i = 0; i < reader_count; i++) {
+		options.topic = topic_name(i);
+		must(apus_reader_new(participant, &options, &readers[i]));
+	}
 
 	end = now_ns() + number_of(argv[2]) * SECOND;
 	for (int64_t now = now_ns(); now < end; now = now_ns()) {
-		const int taken = take_quotes(reader);
+		int taken = 0;
 
+		for (int i = 0; i < reader_count; i++)
+			taken += take_quotes(readers[i]);
 		meter_report(&meter, now);
 		if (taken < QUOTES_PER_TAKE && apus_worker_poll(participant, 0) <= 0)
 			sched_yield(); /* not needed on a core that no other subscriber shares */

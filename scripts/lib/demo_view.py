@@ -5,7 +5,8 @@
 First an order gateway is killed, with standard ownership and with a redundant stream (bench/failover).
 A primary and a standby feed publish 5,000 symbols. Two Apus subscribers filter them over shared
 memory, and a Cyclone DDS subscriber takes all of them over UDP. Half-way, the primary is killed.
-Those five processes may share cores, so latency is measured afterwards, with one feed and one subscriber.
+Those five processes may share cores, so the delay is measured afterwards: one feed sends bursts on 16 topics
+to one subscriber.
 Next a fast feed serves one subscribing process and then 16, each with its own filter.
 Then the feed runs at the highest rate that five subscribers keep up with, over shared memory and over UDP.
 The script then restarts itself in a network namespace that loses packets, and runs a fast feed over UDP.
@@ -26,7 +27,7 @@ import threading
 import time
 from collections.abc import Callable
 
-RATE, FAST_RATE = 20000, 500000
+RATE, BURSTY_RATE, FAST_RATE = 20000, 100000, 500000
 SYMBOLS, DEADLINE_NS = 5000, 2e9  # as in market.h
 QUOTES_PER_PACKET_MAX = 1500 // 40
 # Runs a command in a new network namespace, whose loopback interface drops single Ethernet-sized packets.
@@ -92,12 +93,14 @@ class Demo:
         self.subscribers: list[Program] = []
         self.drawn_lines = 0
         self.uses_udp = options.lossy
+        self.is_bursty = False
 
     def start(self, name: str, note: str, program: str, *arguments: object) -> Program:
         path = os.path.join(self.options.build, "examples", "market", program)
         process = subprocess.Popen([path, *map(str, arguments)], stdout=subprocess.PIPE, text=True,
                                    env={**os.environ, "XDG_RUNTIME_DIR": self.directory,
-                                        **({"MARKET_UDP": "1"} if self.uses_udp else {})})
+                                        **({"MARKET_UDP": "1"} if self.uses_udp else {}),
+                                        **({"MARKET_BURSTY": "1"} if self.is_bursty else {})})
         started = Program(name, note, process)
         threading.Thread(target=started.listen, daemon=True).start()
         return started
@@ -244,22 +247,23 @@ class Latency(Demo):
     """One feed and one subscriber, each on its own core. With more, the figure would be the scheduler's."""
 
     def run(self) -> bool:
-        print(f"\nFrom a write to its take, at {RATE:,} quotes/s to one polling subscriber")
+        print(f"\nA bursty feed: {BURSTY_RATE:,} quotes/s on 16 topics, in bursts of about 8, to one polling loop")
+        print(f"  {'from due to taken':<19}{'p50':>10}{'p99':>10}   (medians of each half second)")
         cores, seconds = sorted(os.sched_getaffinity(0)), round(self.options.seconds + PATIENCE_S)
-        self.live = False
+        self.live, self.is_bursty = False, True
         for route in ROUTES:
             self.uses_udp = route != ROUTES[0]
-            subscriber = self.start(route, "", "subscriber", cores[-1], seconds, "size > 0")
+            subscriber = self.start(route, "", "subscriber", cores[-1], seconds, "")
             self.subscribers = [subscriber]
-            self.feeds = [self.start("primary", "", "feed", cores[0], seconds, PRIMARY, RATE)]
+            self.feeds = [self.start("primary", "", "feed", cores[0], seconds, PRIMARY, BURSTY_RATE)]
             if not self.await_feed(PRIMARY, "Waiting for the feed."):
                 return False
             first = len(subscriber.reports)
             time.sleep(self.options.seconds / 3)
             self.stop_all()
-            times = [report["p50_ns"] for report in subscriber.reports[first:] or subscriber.reports[-1:]]
-            print(f"  {route:<19}{duration(statistics.median_low(times)):>10}   (medians of each half second: "
-                  f"{duration(min(times))} to {duration(max(times))})", flush=True)
+            reports = subscriber.reports[first:] or subscriber.reports[-1:]
+            p50, p99 = (statistics.median_low(report[key] for report in reports) for key in ("p50_ns", "p99_ns"))
+            print(f"  {route:<19}{duration(p50):>10}{duration(p99):>10}", flush=True)
         return True
 
 
