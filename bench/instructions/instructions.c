@@ -34,6 +34,7 @@ enum feature {
 	UDP = 1 << 8,
 	TYPED = 1 << 9, /* typed_exchange(), to compare C++ with C */
 	CPP = 1 << 10,
+	EMPTY = 1 << 11, /* takes that find nothing, in place of samples */
 	MARKET = FILTER | DEADLINE | STANDBY | EXCLUSIVE | DURABLE,
 };
 
@@ -55,6 +56,7 @@ static const struct workload {
 	{"lease", &bench_Plain_type, LEASE},
 	{"two-writers", &bench_Plain_type, STANDBY},
 	{"idle-topics", &bench_Plain_type, 0, 0, 100},
+	{"empty-take", &bench_Keyed_type, EMPTY, 1},
 	{"string-member", &bench_Framed_type},
 	{"integer-key", &bench_Keyed_type, 0, 1},
 	{"string-key", &bench_Named_type, 0, 1},
@@ -186,7 +188,13 @@ static void exchange(const struct workload *w, uint32_t count)
 /* callgrind finds this function by its name, so the compiler must keep it as it is. */
 static void measured(const struct workload *w)
 {
-	exchange(w, SAMPLES);
+	union any_value value;
+
+	if (!(w->features & EMPTY))
+		exchange(w, SAMPLES);
+	for (int i = 0; w->features & EMPTY && i < SAMPLES; i++)
+		if (apus_take_many(reader, &value, NULL, 1) != 0)
+			die("a take has found a sample that nobody wrote");
 }
 
 static void run(const struct workload *w)
