@@ -77,7 +77,8 @@ APUS_API int apus_reader_new(struct apus_participant *participant,
 			     struct apus_reader **reader_out);
 
 /** Waits until the reader has samples, up to timeout_ns. The call sleeps, and runs a driven worker when that has
- *  work. Returns 0, APUS_ETIMEDOUT, APUS_EDEADLK (on a worker's thread) or APUS_EIO (no descriptor). */
+ *  work. After short waits it first polls shared memory for `wait.spin`.
+ *  Returns 0, APUS_ETIMEDOUT, APUS_EDEADLK (on a worker's thread) or APUS_EIO (no descriptor). */
 APUS_API int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns);
 
 /**

@@ -106,9 +106,9 @@ APUS_API int apus_write_many(struct apus_writer *writer, const void *samples, ui
 /**
  * Sends what a batch (qos batch_bytes) or packing still holds. Returns 0, APUS_ECLOSED. Any thread.
  * On return the kernel or the NIC has the datagrams, and readers in shared memory have mapped the writer's log.
- * For that, a flush waits up to max_blocking_ns and writer.linger. Frequent flushes wait for a slow path or a slow
- * reader only a tenth of the time, and give up on a frozen reader. The writer warns once of samples that a flush
- * leaves behind (docs/internals/sender.md). A flush also waits for SQPOLL's thread, the I/O daemon or a DPDK
+ * For that, a flush waits up to max_blocking_ns and writer.linger. It waits for a slow path or a full reader only
+ * if a write would, and never for a reader that never blocks. The writer warns once of samples that a flush
+ * leaves behind (docs/reference/reliability.md). A flush also waits for SQPOLL's thread, the I/O daemon or a DPDK
  * device to take the datagrams, and warns if 0.2 s do not suffice. A suspended publisher sends nothing.
  * A flush is no acknowledgement: before _exit(), only apus_writer_wait_acked() covers loss and full readers.
  * With send.thread = worker it first moves the queued samples into the history, and can wait and
