@@ -205,17 +205,23 @@ static inline bool apus_dp_reader_is_unused(const struct apus_reader *r)
 	return atomic_load_explicit(&r->is_unused, memory_order_relaxed);
 }
 
-/** Takes the lock of the reader's worker, for a call that waits for samples or depends on the state
- *  of the matches. The first such call has the idle matches set up. */
-static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
+/** Precedes a call that shows a reader's state. Needs the worker lock. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_show(struct apus_reader *r)
 {
-	apus_dp_worker_take_data_turn(r->worker);
 	apus_dp_reader_fetch_left(r->dp);
 	if (APUS_LIKELY(!apus_dp_reader_is_unused(r)))
 		return;
 	/* Relaxed: the release in reader_used() publishes it. */
 	atomic_store_explicit(&r->is_unused, false, memory_order_relaxed);
 	r->worker->config.reader_used(r->worker->config.control_user);
+}
+
+/** Takes the lock of the reader's worker, for a call that waits for samples or depends on the state
+ *  of the matches. The first such call has the idle matches set up. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
+{
+	apus_dp_worker_take_data_turn(r->worker);
+	apus_dp_reader_show(r);
 }
 
 /** Reads the clock only if the time matters to an access. Under the worker lock. */

@@ -169,6 +169,8 @@ void apus_dp_watched_set(struct apus_dp_watched *watched, struct apus_dp_watch *
 {
 	count(watched, mask, 1);
 	count(watched, watch->mask, -1);
+	if (watch->sees_logs)
+		watched->seeing_count += (uint32_t)((mask != 0) - (watch->mask != 0));
 	if (!watch->mask && mask) {
 		watch->next = watched->first;
 		watch->link = &watched->first;

@@ -44,12 +44,14 @@ struct apus_dp_watch {
 	struct apus_dp_watch *pending_next;
 	struct apus_dp_watch *ready_next; /* collected; the target's */
 	bool ready;
+	bool sees_logs; /* constant: its target asks apus_dp_reader_has_sample_in_log() too */
 };
 
 /** The watches of one endpoint. Zero-initialise. */
 struct apus_dp_watched {
 	struct apus_dp_watch *first;
 	uint32_t mask;                       /* of all of them */
+	uint32_t seeing_count;               /* with `sees_logs` */
 	uint32_t count[APUS_DP_STATUS_BITS]; /* by kind: there may be thousands */
 };
 

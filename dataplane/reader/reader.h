@@ -252,6 +252,7 @@ struct apus_dp_read_plan {
 struct apus_dp_reader_logs {
 	struct apus_dp_shm_in *next; /* of a circular list, the one that a take polls first */
 	uint32_t count;
+	bool is_announced; /* a poll has told waitsets of a record, and nothing has been received since */
 	struct apus_mono tried_at; /* the latest take was not earlier; 0: the application waits */
 };
 

@@ -244,9 +244,10 @@ static void test_only_busy_logs_are_polled(void **state)
 	for (uint32_t k = 0; k < MANY; k++)
 		all[k] = subscribe(k, 1, true, false);
 	match(all, MANY);
-	for (uint32_t i = 0; i < 3 * MANY; i++)
-		pass(&all[i % MANY]);
-	assert_int_equal(count_polled(), 0);
+	/* Two of three samples are for the first reader. */
+	for (uint32_t i = 0; i < 9 * MANY; i++)
+		pass(&all[i % 3 ? 0 : i / 3 % MANY]);
+	assert_int_equal(count_polled(), 1);
 	for (uint32_t i = 0; i < 40; i++)
 		pass(&all[i % 4]);
 	assert_int_equal(count_polled(), 4);

@@ -74,6 +74,7 @@ struct apus_condition {
 	uint32_t mask; /* of statuses; READ: data available */
 	const struct apus_observer *observer;
 	struct apus_select select;
+	bool takes_any; /* READ: it has neither a selection nor a query */
 	struct apus_guid related_writer;
 	struct apus_dp_predicate *query;
 	struct apus_condition *next, **link; /* the endpoint's list; under control's lock */
@@ -191,6 +192,7 @@ int apus_reader_query_condition(struct apus_reader *reader, const struct apus_se
 		return rc;
 	}
 	c->query = query;
+	c->takes_any = false;
 	*condition_out = c;
 	return 0;
 }
@@ -211,6 +213,9 @@ int apus_reader_read_condition(struct apus_reader *reader, const struct apus_sel
 	c->mask = APUS_STATUS_DATA_AVAILABLE;
 	if (select)
 		c->select = *select;
+	c->takes_any = !(c->select.instance_states | c->select.sample_states |
+			 c->select.view_states | c->select.next_instance) &&
+		       c->select.instance == APUS_INSTANCE_NONE && !c->select.related_writer;
 	if (c->select.related_writer) {
 		c->related_writer = *c->select.related_writer;
 		c->select.related_writer = &c->related_writer;
@@ -255,8 +260,13 @@ static bool has_samples(struct apus_condition *c)
 	struct apus_reader *r = c->reader;
 	bool has;
 
-	apus_dp_reader_turn(r);
-	has = apus_dp_reader_has(r->dp, &c->select, c->query, apus_dp_access_time(r->dp));
+	apus_dp_worker_take_data_turn(r->worker);
+	has = c->takes_any && !r->worker->spawned && apus_dp_reader_has_sample_in_log(r->dp);
+	if (!has) {
+		apus_dp_reader_show(r);
+		has = !apus_dp_reader_is_idle(r->dp) &&
+		      apus_dp_reader_has(r->dp, &c->select, c->query, apus_dp_access_time(r->dp));
+	}
 	apus_dp_worker_end_turn(r->worker);
 	return has;
 }
@@ -295,7 +305,8 @@ static int access_where(struct apus_condition *c, struct apus_sample *samples_ou
 				 "a read or query condition and room for samples are needed");
 	if (!c->reader)
 		return APUS_ECLOSED;
-	return apus_dp_access(c->reader, samples_out, max, &c->select, c->query, take);
+	return apus_dp_access(c->reader, samples_out, max, c->takes_any ? NULL : &c->select,
+			      c->query, take);
 }
 
 int apus_take_where(struct apus_condition *condition, struct apus_sample *samples_out, uint32_t max)
@@ -401,6 +412,7 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	}
 	a->watch.target = &ws->target;
 	a->watch.owner = a;
+	a->watch.sees_logs = c->takes_any;
 	a->condition = c;
 	a->waitset = ws;
 	a->of_waitset = ws->attachments;

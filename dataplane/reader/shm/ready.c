@@ -12,10 +12,11 @@
  * once the takes stop; a worker thread that sleeps sets a timer for that.
  */
 #include "dataplane/reader/shm/record.h"
+#include "dataplane/reader/take/take.h"
 
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
-#define BUSY_ROUNDS  48
-#define QUIET_ROUNDS 128
+#define BUSY_ROUNDS  128
+#define QUIET_ROUNDS 384
 /* A reader says that it polls after so many records without arming, or so many polls without a sleep. */
 #define POLLING_RECORDS 1024
 #define POLLING_POLLS   4096
@@ -185,13 +186,28 @@ static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct a
 		return true;
 	/* A call that finds samples in the history does not look at the logs, and one that does gets a run. */
 	if (r->inbox.history.first != APUS_DP_NONE ||
-	    (has_records && apus_shm_log_exceeds(&end->log, APUS_WIRE_RUN_MAX)))
+	    (has_records && apus_shm_log_exceeds(&end->log, 1) &&
+	     apus_shm_log_exceeds(&end->log, APUS_WIRE_RUN_MAX)))
 		return false;
 	if (!worker->spawned)
 		return !apus_mono_before(r->logs.tried_at, previous);
 	/* A take that has been quicker than the doorbell shows a loop that does not sleep. */
 	return (end->is_left || (apus_dp_worker_thread && !has_records)) &&
 	       now.ns - end->received_at.ns < SILENT_NS;
+}
+
+/* An application that polls and then asks its waitset takes the sample next. If not, the next poll receives it. */
+static bool announce(struct apus_dp_reader *r)
+{
+	const uint32_t watch_count = r->watched.count[__builtin_ctz(APUS_STATUS_DATA_AVAILABLE)];
+
+	r->logs.is_announced = watch_count && watch_count == r->watched.seeing_count &&
+			       !r->logs.is_announced && !r->worker->spawned &&
+			       r->worker->event_fd < 0 && r->plan.may_leave &&
+			       !r->events.interest && apus_dp_reader_has_sample_in_log(r);
+	if (r->logs.is_announced)
+		apus_dp_watched_fire(&r->watched, APUS_STATUS_DATA_AVAILABLE);
+	return r->logs.is_announced;
 }
 
 static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono now)
@@ -201,7 +217,7 @@ static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono n
 	if (end->is_stalled)
 		return 0;
 	if (apus_dp_shm_has_record(end))
-		return apus_dp_shm_drain(s, now);
+		return announce(s->reader) ? 1 : apus_dp_shm_drain(s, now);
 	apus_dp_shm_acknowledge(s);
 	return 0;
 }
@@ -233,11 +249,21 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 		bool stays;
 
 		apus_invariant(end->is_polled && end->state->shm == end && !end->ended);
+		/* The usual case in a loop over many logs needs nothing of the reader. */
+		if (!has_records && !worker->spawned && end->polls_from == UINT64_MAX &&
+		    end->active_ordinal == end->log.next.ordinal &&
+		    worker->shm_round - end->active_round < QUIET_ROUNDS) {
+			link = &end->next_polled;
+			continue;
+		}
+		if (has_records)
+			apus_dp_log_prefetch_next(end);
 		end->is_left = is_left_to_takes(worker, end, has_records, previous, now);
 		/* A worker's thread that went on polling would only compete with the takes for the lock. */
 		if (has_records)
 			work += end->is_left ? !worker->spawned : poll_log(end, now);
-		stays = is_busy(worker, end) || end->is_left;
+		stays = is_busy(worker, end) || end->is_left ||
+			end->state->reader->logs.is_announced;
 		if (stays && (end->is_left || never_sleeps) && end->polls_from != UINT64_MAX)
 			apus_dp_shm_in_keep_polling(worker, end);
 		if (stays || end->is_unsure || !arm(worker, end) || end->is_unsure)

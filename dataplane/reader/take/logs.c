@@ -46,6 +46,27 @@ static bool may_go_direct(const struct apus_dp_reader *r, const struct apus_dp_s
 	       (r->plan.is_queue || is_only_source(end));
 }
 
+bool apus_dp_reader_has_sample_in_log(const struct apus_dp_reader *r)
+{
+	struct apus_dp_shm_in *end = r->logs.next;
+	struct apus_dp_listing list;
+
+	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
+		const uint32_t steps = r->inbox.peers.peers[end->state->slot].steps;
+
+		if (!apus_shm_log_exceeds(&end->log, 0) || end->is_stalled)
+			continue;
+		if (steps & ~(APUS_DP_STEP_KEY | APUS_DP_STEP_DEADLINE) || !may_go_direct(r, end) ||
+		    r->inbox.history.loan_count ||
+		    (steps & APUS_DP_STEP_KEY &&
+		     !apus_dp_instances_room(&r->inbox.history.instances, 0)))
+			return false;
+		apus_dp_log_list(end, end->log.next.position + 1, 1, 0, UINT32_MAX, &list);
+		return list.count > 0;
+	}
+	return false;
+}
+
 /* True if the samples that a take does not need are as well off in the log as in the history. None of
  * them can displace another, and the writer waits for the reader or the take is of a whole run. */
 static bool may_leave_rest(const struct apus_dp_reader *r, const struct apus_dp_shm_in *end,
@@ -92,6 +113,7 @@ struct apus_mono apus_dp_reader_fetch(struct apus_dp_reader *r, struct apus_dp_t
 	struct apus_dp_shm_in *end = r->logs.next;
 	struct apus_mono now = {0};
 
+	r->logs.is_announced = false;
 	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
 		uint64_t until;
 

@@ -45,15 +45,20 @@ struct apus_dp_take {
  *  `take` may be NULL. Returns the time, or 0 if the logs were empty. */
 struct apus_mono apus_dp_reader_fetch(struct apus_dp_reader *r, struct apus_dp_take *take);
 
+/** The lines of a record travel side by side, and so does the answer whether another follows. */
+static APUS_ALWAYS_INLINE void apus_dp_log_prefetch_next(const struct apus_dp_shm_in *end)
+{
+	__builtin_prefetch(apus_shm_log_cell(&end->log, 0) + APUS_SHM_CELL_ALIGN);
+	__builtin_prefetch(apus_shm_log_cell(&end->log, 1));
+}
+
 /** True if a log has a record that the reader could receive. Reads one word of each. */
 static APUS_ALWAYS_INLINE bool apus_dp_reader_has_records(const struct apus_dp_reader *r)
 {
 	const struct apus_dp_shm_in *end = r->logs.next;
 
 	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
-		/* The lines of a record travel side by side, and so does the answer whether another follows. */
-		__builtin_prefetch(apus_shm_log_cell(&end->log, 0) + APUS_SHM_CELL_ALIGN);
-		__builtin_prefetch(apus_shm_log_cell(&end->log, 1));
+		apus_dp_log_prefetch_next(end);
 		if (apus_shm_log_exceeds(&end->log, 0) && !end->is_stalled)
 			return true;
 	}
@@ -63,10 +68,15 @@ static APUS_ALWAYS_INLINE bool apus_dp_reader_has_records(const struct apus_dp_r
 /** Precedes a call that shows the reader's state: receives what a poll has left to the takes (shm/ready.c). */
 static inline void apus_dp_reader_fetch_left(struct apus_dp_reader *r)
 {
-	if (r->logs.tried_at.ns && r->inbox.history.first == APUS_DP_NONE &&
-	    !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE))
+	if (r->logs.is_announced ||
+	    (r->logs.tried_at.ns && r->inbox.history.first == APUS_DP_NONE &&
+	     !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE)))
 		apus_dp_reader_fetch(r, NULL);
 }
+
+/** True if the next record of a log is sure to become a sample. A condition is then true, although the record still
+ *  waits for the direct path. */
+bool apus_dp_reader_has_sample_in_log(const struct apus_dp_reader *r);
 
 /* ---- direct.c ------------------------------------------------------------------------------- */
 

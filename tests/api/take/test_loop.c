@@ -172,7 +172,7 @@ static void one_poll_suffices_for_a_status_and_a_condition(void **state)
 			assert_true(apus_condition_triggered(condition));
 		if (way == 2)
 			assert_true(route_reader_stat(r, "reader.received") > KEYS);
-		assert_int_equal(stored(), 1);
+		assert_int_equal(stored(), way != 1); /* a condition sees the record in the log */
 		assert_int_equal(take_ticks(1), 1);
 	}
 	apus_condition_destroy(condition);
@@ -193,6 +193,16 @@ static void a_waitset_and_a_descriptor_see_each_sample(void **state)
 	write_ticks(1);
 	poll_after(r->worker, 1);
 	assert_int_equal(apus_waitset_wait(waitset, NULL, 0, 0), 1);
+	assert_int_equal(stored(), 0);
+	assert_int_equal(take_ticks(1), 1);
+	assert_int_equal(apus_waitset_wait(waitset, NULL, 0, 0), APUS_ETIMEDOUT);
+	/* A sample that is not taken enters the history with the second poll. */
+	write_ticks(1);
+	for (uint32_t polls = 0; polls < 2; polls++) {
+		poll_after(r->worker, 1);
+		assert_int_equal(apus_waitset_wait(waitset, NULL, 0, 0), 1);
+		assert_int_equal(stored(), polls);
+	}
 	assert_int_equal(take_ticks(1), 1);
 	apus_waitset_destroy(waitset);
 	apus_condition_destroy(condition);
