@@ -419,7 +419,7 @@ int apus_reader_sample_count(struct apus_reader *reader, uint32_t *loans_out)
 	CHECK(reader, loans_out);
 	h = &reader->dp->inbox.history;
 	apus_dp_reader_turn(reader);
-	apus_dp_reader_fetch(reader->dp, NULL);
+	apus_dp_reader_fetch(reader->dp);
 	apus_dp_reader_expire(reader->dp, apus_mono_now());
 	count = h->sample_count + h->invalid_count + h->instances.event_count;
 	if (apus_dp_inbox_is_sweeping(&reader->dp->inbox))

@@ -14,7 +14,7 @@ static void on_awake(void *reader)
 static bool has_data(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	if (reader->inbox.history.first == APUS_DP_NONE)
-		apus_dp_reader_fetch(reader, NULL);
+		apus_dp_reader_fetch(reader);
 	return apus_dp_reader_available(reader, now);
 }
 

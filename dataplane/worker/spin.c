@@ -15,7 +15,7 @@ static void poll_once(struct apus_dp_worker *worker, struct apus_dp_reader *read
 		      struct apus_mono now)
 {
 	if (reader)
-		apus_dp_reader_fetch(reader, NULL);
+		apus_dp_reader_fetch(reader);
 	if (worker->spawned)
 		apus_dp_shm_receive(worker, now);
 	else

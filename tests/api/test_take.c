@@ -45,7 +45,7 @@ static uint32_t catch_up(struct apus_reader *walker, uint32_t max, int shown)
 	if (walker->dp->key_plan->max_bytes || !walker->dp->inbox.history.options.keep_all)
 		return max;
 	apus_dp_reader_turn(walker);
-	apus_dp_reader_fetch(walker->dp, NULL);
+	apus_dp_reader_fetch(walker->dp);
 	apus_dp_worker_end_turn(walker->worker);
 	return shown ? (uint32_t)shown : max;
 }

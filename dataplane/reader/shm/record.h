@@ -117,7 +117,7 @@ static APUS_ALWAYS_INLINE void apus_dp_log_list(struct apus_dp_shm_in *end, uint
 
 		/* Behind another reader's record, the reader finds its own cells without touching the others. */
 		if (APUS_UNLIKELY(!apus_shm_log_is_next(&log, cell))) {
-			if (known)
+			if (known || (max == 1 && until == end->log.next.position + 1))
 				break;
 			known = 1 + count +
 				apus_shm_log_list(&end->log, log.next.position,

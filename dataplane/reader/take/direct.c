@@ -296,8 +296,9 @@ static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct di
 	     !screen(s, d, count, steps, is_loan, now)) ||
 	    !find_instances(s, d, count, steps))
 		return false;
-	d->result_count = is_grouped ? group(h->instances.items, d, count, depth, steps)
-				     : MIN(d->accepted_count, depth);
+	d->result_count = is_grouped   ? group(h->instances.items, d, count, depth, steps)
+			  : count == 1 ? d->accepted_count
+				       : MIN(d->accepted_count, depth);
 	if (h->options.keep_all && d->result_count < d->accepted_count)
 		return false; /* the history refuses some */
 	if (!emit(s, d, count, take, steps, is_grouped, is_loan, now))
@@ -360,25 +361,34 @@ static APUS_ALWAYS_INLINE bool take_records(struct apus_dp_shm_in *end, uint64_t
 	return is_delivered;
 }
 
-/* The compiler drops the loops from its copy for a lone record, and the stages from that for a plain topic. */
+/* The compiler drops the loops from its copies for a lone record, and the stages from those for the usual topics. */
 static APUS_ALWAYS_INLINE bool specialise(struct apus_dp_shm_in *end, uint64_t until,
-					  struct apus_dp_take *take, uint32_t steps, bool is_loan,
+					  struct apus_dp_take *take, bool is_lone, bool is_loan,
 					  struct apus_mono now)
 {
-	if (until == end->log.next.position + 1)
-		return take_records(end, until, take, steps, true, is_loan, now);
-	return steps ? take_records(end, until, take, steps, false, is_loan, now)
-		     : take_records(end, until, take, 0, false, is_loan, now);
+	const struct apus_dp_reader_state *s = end->state;
+	const uint32_t steps = s->reader->inbox.peers.peers[s->slot].steps;
+
+	if (!steps)
+		return take_records(end, until, take, 0, is_lone, is_loan, now);
+	if (is_lone && steps == APUS_DP_STEP_KEY)
+		return take_records(end, until, take, APUS_DP_STEP_KEY, true, is_loan, now);
+	return !(steps & ~DIRECT_STEPS) &&
+	       take_records(end, until, take, steps, is_lone, is_loan, now);
+}
+
+static APUS_NOINLINE bool take_run(struct apus_dp_shm_in *end, uint64_t until,
+				   struct apus_dp_take *take, struct apus_mono now)
+{
+	return take->loans ? specialise(end, until, take, false, true, now)
+			   : specialise(end, until, take, false, false, now);
 }
 
 bool apus_dp_take_direct(struct apus_dp_shm_in *end, uint64_t until, struct apus_dp_take *take,
 			 struct apus_mono now)
 {
-	const struct apus_dp_reader_state *s = end->state;
-	const uint32_t steps = s->reader->inbox.peers.peers[s->slot].steps;
-
-	if (steps & ~DIRECT_STEPS)
-		return false;
-	return take->loans ? specialise(end, until, take, steps, true, now)
-			   : specialise(end, until, take, steps, false, now);
+	if (until != end->log.next.position + 1)
+		return take_run(end, until, take, now);
+	return take->loans ? specialise(end, end->log.next.position + 1, take, true, true, now)
+			   : specialise(end, end->log.next.position + 1, take, true, false, now);
 }

@@ -108,7 +108,8 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dp_reader *r, struct apus_dp_
 	return true;
 }
 
-struct apus_mono apus_dp_reader_fetch(struct apus_dp_reader *r, struct apus_dp_take *take)
+APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r,
+							      struct apus_dp_take *take)
 {
 	struct apus_dp_shm_in *end = r->logs.next;
 	struct apus_mono now = {0};
@@ -140,4 +141,9 @@ struct apus_mono apus_dp_reader_fetch(struct apus_dp_reader *r, struct apus_dp_t
 		}
 	}
 	return now;
+}
+
+void apus_dp_reader_fetch(struct apus_dp_reader *r)
+{
+	apus_dp_reader_fetch_into(r, NULL);
 }

@@ -43,7 +43,9 @@ struct apus_dp_take {
 
 /** Receives what the reader's logs have now: into `take` where that is possible, and otherwise into the history.
  *  `take` may be NULL. Returns the time, or 0 if the logs were empty. */
-struct apus_mono apus_dp_reader_fetch(struct apus_dp_reader *r, struct apus_dp_take *take);
+struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r, struct apus_dp_take *take);
+/** The same without a take. */
+void apus_dp_reader_fetch(struct apus_dp_reader *r);
 
 /** The lines of a record travel side by side, and so does the answer whether another follows. */
 static APUS_ALWAYS_INLINE void apus_dp_log_prefetch_next(const struct apus_dp_shm_in *end)
@@ -71,7 +73,7 @@ static inline void apus_dp_reader_fetch_left(struct apus_dp_reader *r)
 	if (r->logs.is_announced ||
 	    (r->logs.tried_at.ns && r->inbox.history.first == APUS_DP_NONE &&
 	     !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE)))
-		apus_dp_reader_fetch(r, NULL);
+		apus_dp_reader_fetch(r);
 }
 
 /** True if the next record of a log is sure to become a sample. A condition is then true, although the record still
