@@ -335,7 +335,7 @@ static void compare_state(void)
 	SAME(counters.no_slot.value);
 	SAME(inbox.counters.available);
 	SAME(inbox.counters.rejected);
-	SAME(held_count);
+	SAME(held.count);
 	for (int k = 0; k < 2; k++)
 		missed[k] = apus_dp_deadlines_missed(&readers[k]->inbox.history.instances.deadlines,
 						     pair.now, NULL);
