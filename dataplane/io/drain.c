@@ -22,7 +22,7 @@ void apus_dp_queue_drain(struct apus_dp_queue *q)
 		if (ns > LIMIT_NS)
 			apus_warn_once(
 				&q->is_stalled,
-				"UDP port %u: a flush has waited 0.2 s in vain, and its datagrams "
+				"UDP port %u: Apus has waited 0.2 s in vain, and its datagrams "
 				"are still queued. Check that the I/O daemon, the SQPOLL thread "
 				"or the DPDK port is running",
 				q->unicast_port);

@@ -7,9 +7,9 @@
  * that the kernel cuts up (UDP_SEGMENT). A slot is free again when its completion has been seen. The ring is another
  * than that of the receives, with the same thread, so that completions can be looked at whenever a slot is wanted.
  *
- * With no slot free the thread is waited for as long as it makes progress, and some tens of microseconds longer: that is
- * time it spends sending what we gave it. If it makes none (somebody else has its core) datagrams leave by plain calls,
- * before what it still has, until it is seen to work again. Nothing waits for ever, and nothing is lost.
+ * A plain call must not overtake what the thread still has. With no slot free, the sender therefore spins while the
+ * thread makes progress. If it makes none, the sender may have its core, and sleeps until the thread has caught up.
+ * After 0.2 s datagrams wait in the backlog instead. Only a queue without a backlog then makes plain calls.
  *
  * The result of a request comes later. What the kernel has refused is then sent from its slot by
  * plain calls, which give the host a socket of its own (lanes.c) and fill the backlog. Such a host is
@@ -34,7 +34,7 @@
 #define LANE_CHECK_DATAGRAMS 4096
 /* So many requests are told the thread at once, so that it begins while we go on copying. */
 #define SUBMIT_EVERY 8
-/* Looks without progress before a send does without the thread; some tens of ns each. */
+/* Looks without progress before a send stops spinning; some tens of ns each. */
 #define LOOKS_MAX 4000
 /* When the queue is closed the thread may be asleep or without its core: waited for so often, so long. */
 #define CLOSE_PAUSES   300
@@ -47,7 +47,7 @@ struct slot {
 	struct apus_dp_addr address;
 	uint32_t piece_bytes;
 	int16_t interface_idx;
-	uint16_t count; /* datagrams */
+	uint16_t count; /* datagrams; 0: the slot is free */
 	union {
 		struct cmsghdr align;
 		uint8_t bytes[APUS_DP_UDP_CONTROL_BYTES];
@@ -100,6 +100,7 @@ static void settle(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, uint32_t idx
 	struct slot *slot = &s->slot[idx];
 
 	if (APUS_LIKELY(result >= 0)) {
+		slot->count = 0;
 		s->free_idx[s->free_count++] = (uint8_t)idx;
 		return;
 	}
@@ -117,6 +118,7 @@ static void settle(struct apus_dp_udp *u, struct apus_dp_sqpoll *s, uint32_t idx
 	} else {
 		apus_counter_add(&u->q.counters.tx_dropped, slot->count);
 	}
+	slot->count = 0;
 	s->free_idx[s->free_count++] = (uint8_t)idx;
 }
 
@@ -136,6 +138,7 @@ static bool reap(struct apus_dp_udp *u, struct apus_dp_sqpoll *s)
 		return false;
 	io_uring_cq_advance(&s->ring, seen);
 	s->stalled = false;
+	u->q.is_stalled &= s->free_count < SLOTS;
 	return true;
 }
 
@@ -236,6 +239,31 @@ static bool keeps_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx, int c
 	return apus_dp_backlog_holds(&u->q, tx) || !apus_dp_udp_close_idle_lane(u, lane);
 }
 
+/* True if the thread has yet to send a datagram on the route of `tx`. */
+static bool holds_earlier(const struct apus_dp_sqpoll *s, const struct apus_dp_tx *tx)
+{
+	const struct apus_dp_addr route = apus_dp_route_of(tx);
+
+	for (const struct slot *slot = s->slot; slot < s->slot + SLOTS; slot++) {
+		const struct apus_dp_addr own = apus_dp_route_of(&(struct apus_dp_tx){
+			.to = slot->address, .interface_idx = slot->interface_idx});
+
+		if (slot->count && apus_dp_addr_equal(&own, &route))
+			return true;
+	}
+	return false;
+}
+
+/* Returns false if the thread keeps datagrams that `tx` must not overtake. */
+static bool await_earlier(struct apus_dp_udp *u, struct apus_dp_sqpoll *s,
+			  const struct apus_dp_tx *tx)
+{
+	if (await_slots(u, s, SLOTS) || !holds_earlier(s, tx))
+		return true;
+	apus_dp_queue_drain(&u->q);
+	return !holds_earlier(s, tx);
+}
+
 int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
@@ -253,12 +281,13 @@ int apus_dp_sqpoll_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int 
 		}
 		count = n - i > 1 ? apus_dp_udp_run_length(u, &tx[i], n - i) : 1;
 		reap(u, s);
-		(void)await_slots(u, s, 1);
-		is_plain = keeps_lane(u, &tx[i], count) || apus_dp_udp_options_of(&tx[i]);
-		if (is_plain)
-			(void)await_slots(u, s, SLOTS); /* the thread may have earlier ones */
-		/* Refused datagrams have just gone to the backlog, and these belong behind them. */
-		if (apus_counter_get(&q->counters.tx_delayed) != delayed) {
+		if (!await_slots(u, s, 1))
+			apus_dp_queue_drain(q);
+		is_plain = keeps_lane(u, &tx[i], count) || apus_dp_udp_options_of(&tx[i]) ||
+			   !s->free_count;
+		/* These datagrams belong behind those that the thread has, or that have just gone to the backlog. */
+		if ((is_plain && !await_earlier(u, s, &tx[i]) && q->backlog) ||
+		    apus_counter_get(&q->counters.tx_delayed) != delayed) {
 			apus_dp_queue_refuse(q, n - i);
 			break;
 		}

@@ -8,6 +8,8 @@
  */
 #include "tests/dataplane/io/transport_util.h"
 
+#include "dataplane/io/backlog.h"
+
 #include <glob.h>
 #include <poll.h>
 #include <pthread.h>
@@ -149,6 +151,45 @@ static void more_than_all_slots_at_once(void **state)
 		apus_dp_queue_release(b, rx, COUNT);
 	}
 	assert_int_equal(count_of(&a->counters.tx_dropped), 0);
+	apus_dp_queue_close(a);
+	apus_dp_queue_close(b);
+}
+
+/* The sender takes the core of the kernel's thread. What finds no slot must wait. */
+static void a_stalled_thread_is_not_overtaken(void **state)
+{
+	enum { COUNT = 400 };
+	static uint8_t bytes[COUNT + 10];
+	static struct apus_dp_rx rx[COUNT];
+	struct apus_dp_queue_config config;
+	struct apus_dp_queue *a, *b;
+	cpu_set_t before, core = {0};
+
+	(void)state;
+	polled_config(&config);
+	config.rx_buffer_count = 512;
+	a = open_queue(&config);
+	b = open_queue(&config);
+	assert_int_equal(apus_dp_backlog_attach(a, &(struct apus_dp_backlog_config){1 << 20}), 0);
+	CPU_SET(config.sqpoll_core, &core);
+	assert_int_equal(sched_getaffinity(0, sizeof(before), &before), 0);
+	assert_int_equal(sched_setaffinity(0, sizeof(core), &core), 0);
+	for (int round = 0; round < 5; round++) {
+		for (uint32_t i = 0; i < COUNT; i++) {
+			const struct apus_dp_tx tx = tx_of(addr_of(b), bytes, 10 + i);
+
+			fill(bytes, i, 10 + i);
+			assert_int_equal(apus_dp_queue_tx(a, &tx, 1), 1);
+		}
+		for (int i = 0; i < PATIENCE && a->is_backlogged; i++, sched_yield())
+			(void)apus_dp_backlog_resume(a);
+		await(b, COUNT, rx);
+		for (uint32_t i = 0; i < COUNT; i++)
+			assert_pattern(&rx[i], i, 10 + i);
+		apus_dp_queue_release(b, rx, COUNT);
+	}
+	assert_int_equal(sched_setaffinity(0, sizeof(before), &before), 0);
+	apus_dp_backlog_detach(a);
 	apus_dp_queue_close(a);
 	apus_dp_queue_close(b);
 }
@@ -467,6 +508,7 @@ int main(void)
 		cmocka_unit_test(sizes_and_gathers_arrive),
 		cmocka_unit_test(bursts_stay_in_order),
 		cmocka_unit_test(more_than_all_slots_at_once),
+		cmocka_unit_test(a_stalled_thread_is_not_overtaken),
 		cmocka_unit_test(holding_all_buffers_loses_nothing),
 		cmocka_unit_test(groups_are_heard),
 		cmocka_unit_test(no_system_calls_from_any_thread),
