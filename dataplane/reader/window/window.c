@@ -10,14 +10,19 @@
 /* ---- going forward -------------------------------------------------------------------------- */
 
 /* Moves `next` over numbers that will not come. Only this function counts losses, so a number counts
- * once however many messages name it. */
+ * once however many messages name it, and however often the window goes back (found/denied-again). */
 static void pass(struct apus_dp_window *w, apus_seq end, enum apus_dp_range_state state)
 {
 	const bool was_wanted = w->refused && !w->is_excused;
 	const apus_seq lost = state == APUS_DP_RANGE_LOST ? end - w->next : was_wanted;
 
 	if ((lost || state == APUS_DP_RANGE_UNKNOWN) && end - w->next < LOSS_MAX) {
-		w->lost += (uint64_t)lost;
+		const apus_seq from = apus_seq_max(w->next, w->counted_end);
+
+		if (w->next + lost > from) {
+			w->counted_end = w->next + lost;
+			w->lost += (uint64_t)(w->counted_end - from);
+		}
 		w->lost_end = end;
 	}
 	w->next = w->jump_end = end;
@@ -115,6 +120,7 @@ APUS_ALWAYS_INLINE void apus_dp_window_done(struct apus_dp_window *w, apus_seq s
 	if (seq > w->next) /* a sink has made the window go back */
 		return;
 	w->delivered_end = w->next = seq + 1;
+	w->counted_end = 0;
 	w->refused = 0;
 	w->start_movable = false;
 	if (w->ahead.first)

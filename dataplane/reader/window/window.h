@@ -98,8 +98,10 @@ struct apus_dp_window {
 	/* Writable: `refused` had passed an earlier filter. A GAP that takes it away is no loss, for its
 	 * writer may know that the present filter rejects it. */
 	bool is_excused;
-	apus_seq lost_end; /* no number from here to `next` may be lost */
-	apus_seq first;    /* readable: losses count from here; 0: not known yet */
+	apus_seq
+		counted_end; /* no lower number counts as lost again, until a sample is delivered */
+	apus_seq lost_end;   /* no number from here to `next` may be lost */
+	apus_seq first;      /* readable: losses count from here; 0: not known yet */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the

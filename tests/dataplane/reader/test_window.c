@@ -682,6 +682,18 @@ static void losses_count_again_after_a_forged_one(void **state)
 	assert_int_equal(w.lost, 1002);
 }
 
+static void a_loss_counts_once_if_the_window_goes_back(void **state)
+{
+	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
+
+	(void)state;
+	heartbeat(&w, 1, 0);
+	gone(&w, 1, 1001);
+	assert_int_equal(insist(&w, 1, 5, APUS_DP_DENIAL_NS), RESTORED | LACKS);
+	gone(&w, 1, 1003);
+	assert_int_equal(w.lost, 1002);
+}
+
 static void losses_count_after_a_forged_first_heartbeat(void **state)
 {
 	struct apus_dp_window w = started(APUS_DP_FROM_FIRST);
@@ -998,14 +1010,18 @@ enum { MISSING, SETTLED, HELD, GONE };
 struct model {
 	uint8_t state[UNIVERSE];
 	bool refused[UNIVERSE];
-	apus_seq next, highest, delivered_end, jump_end;
+	apus_seq next, highest, delivered_end, jump_end, counted_end;
 	uint64_t lost;
 };
 
 static void model_advance(struct model *m)
 {
 	for (; m->state[m->next] == SETTLED || m->state[m->next] == GONE; m->next++) {
-		m->lost += m->state[m->next] == GONE || m->refused[m->next];
+		if ((m->state[m->next] == GONE || m->refused[m->next]) &&
+		    m->next >= m->counted_end) {
+			m->lost++;
+			m->counted_end = m->next + 1;
+		}
 		m->jump_end = m->next + 1;
 	}
 }
@@ -1029,6 +1045,7 @@ static void both_done(struct apus_dp_window *w, struct model *m, apus_seq seq)
 	apus_dp_window_done(w, seq);
 	model_appeared(m, seq);
 	m->delivered_end = m->next = seq + 1;
+	m->counted_end = 0;
 	m->state[seq] = SETTLED;
 	m->refused[seq] = false;
 	model_advance(m);
@@ -1214,6 +1231,7 @@ int main(void)
 		cmocka_unit_test(a_denied_jump_is_not_acknowledged),
 		cmocka_unit_test(forged_heartbeat_after_forged_data),
 		cmocka_unit_test(losses_count_again_after_a_forged_one),
+		cmocka_unit_test(a_loss_counts_once_if_the_window_goes_back),
 		cmocka_unit_test(a_forged_first_heartbeat_costs_no_sample),
 		cmocka_unit_test(numbers_done_with_are_wanted_once_more),
 		cmocka_unit_test(best_effort),
