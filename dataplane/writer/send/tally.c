@@ -58,6 +58,9 @@ static void put_present(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		put(w, s, to,
 		    (struct apus_wire_tally){.end = s->matched_after + 1,
 					     .passed = s->matched_after});
+	/* A filter may have rejected all samples before the first tally (found/final-tally-first). */
+	if (s->net.tallies.first_sent.ns == 0)
+		s->net.tallies.first_sent = now;
 	s->net.tallies.passed = count_passed(w, s);
 	put(w, s, to,
 	    (struct apus_wire_tally){.end = end,
@@ -129,8 +132,6 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 	if (!has_tally(w, s) || (!s->signed_from && (apus_dp_is_reliable(s) || !t->first_left)) ||
 	    !take_repeat(w, s))
 		return false;
-	if (t->first_sent.ns == 0)
-		t->first_sent = now;
 	put_present(w, s, &d->addr, end_of(w, d, s), false, now);
 	return s->signed_from && t->first_left;
 }
