@@ -222,6 +222,12 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_served(s) && listens_to(s, group) && s->destination == UINT32_MAX)
 			add_to_address(w, s, is_used);
+	/* A joining reader takes the group's samples beside its own stream. Without repairs, it would lose what
+	 * the members' filters make the group skip (reader/overheard-gaps). */
+	APUS_DP_EACH_MATCH (s, w)
+		if (is_used && s->net.reach.place == APUS_DP_JOINING && listens_to(s, group) &&
+		    !apus_dp_is_reliable(s))
+			w->routes.destinations[*find_addr(w, group) - 1].filtered = false;
 }
 
 static void derive_network(struct apus_dp_writer *w)
