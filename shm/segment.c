@@ -128,12 +128,17 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 }
 
 /* Reading a hole would allocate it, and a peer may offer a sparse file of any size. */
-void apus_shm_premap(int fd, void *base, size_t bytes)
+void apus_shm_premap(int fd, void *base, size_t bytes, size_t hole_bytes)
 {
 	struct stat st;
 
-	if (fstat(fd, &st) == 0 && (uint64_t)st.st_blocks * 512 >= bytes)
-		(void)madvise(base, bytes, MADV_POPULATE_READ);
+	if (bytes > hole_bytes && (fstat(fd, &st) != 0 || (uint64_t)st.st_blocks * 512 < bytes))
+		bytes = hole_bytes;
+	/* One system call instead of a fault a page, since Linux 5.14. */
+	if (bytes == 0 || madvise(base, bytes, MADV_POPULATE_READ) == 0 || errno != EINVAL)
+		return;
+	for (size_t at = 0; at < bytes && at < hole_bytes; at += apus_page_bytes())
+		(void)((volatile const char *)base)[at];
 }
 
 void apus_shm_segment_close_fd(struct apus_shm_segment *segment)

@@ -52,8 +52,9 @@ int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segmen
 /** Does what APUS_SHM_TOUCH does, to a region that nobody has used yet. */
 void apus_shm_segment_touch(const struct apus_shm_segment *segment);
 
-/** Fills the page table for a mapping of a peer's file, if that file has at least so many pages. */
-void apus_shm_premap(int fd, void *base, size_t bytes);
+/** Fills the page table for a mapping of a peer's file. If that file has fewer pages, it fills only
+ *  the first hole_bytes, and allocates the pages that are missing there. */
+void apus_shm_premap(int fd, void *base, size_t bytes, size_t hole_bytes);
 
 /** Closes the memfd of a region, and keeps the mapping. */
 void apus_shm_segment_close_fd(struct apus_shm_segment *segment);

@@ -60,10 +60,10 @@ static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end,
 
 	if (offset % sizeof(uint64_t))
 		return NULL;
+	if (offset <= end->pool_bytes && bytes <= end->pool_bytes - offset)
+		return end->pool + offset;
 	if (!area)
-		return offset <= end->pool_bytes && bytes <= end->pool_bytes - offset
-			       ? end->pool + offset
-			       : NULL;
+		return NULL;
 	if (offset >= area->mapped_bytes && grown_bytes > offset)
 		(void)apus_shm_area_grow_sparse(area, grown_bytes - area->mapped_bytes);
 	return apus_shm_area_find(area, offset, bytes);

@@ -167,10 +167,11 @@ struct apus_dp_shm_in {
 	/* The control plane sets the rest after apus_dp_shm_in_init(). */
 	struct apus_dp_shm_bitmap *bitmap;
 	uint32_t ready_bit;
-	int bell_fd;         /* wakes the writer's worker; -1: its timer has to do */
-	const uint8_t *pool; /* the writer's fixed pool, or … */
+	int bell_fd; /* wakes the writer's worker; -1: its timer has to do */
+	const uint8_t
+		*pool; /* the writer's fixed pool, or the start of a growing one; may be NULL */
 	size_t pool_bytes;
-	struct apus_shm_area *area; /* … its growing pool */
+	struct apus_shm_area *area; /* its growing pool */
 };
 
 /** Prepares a reader's end over the mapped log and the match's memory. Returns 0, or APUS_EINVAL for

@@ -92,6 +92,45 @@ static void declared_limits_cause_no_faults(void **state)
 	}
 }
 
+/* The writer's limits follow use. Its thread's faults are its own, so only the reader's calls count. */
+static void a_declared_reader_has_no_faults_with_any_writer(void **state)
+{
+	static uint32_t taken[256];
+
+	(void)state;
+	for (int kind = 0; kind < 4; kind++) {
+		const int64_t end = route_now() + 60 * SEC;
+		uint32_t count = 0;
+		long sum = 0;
+
+		open_pair(ROUTE_SHM, kind & 1 ? sizeof(sample) : 64);
+		apus_qos_writer_default(&qos);
+		qos.history = APUS_KEEP_ALL;
+		qos.reliability = kind & 2 ? APUS_BEST_EFFORT : APUS_RELIABLE;
+		assert_int_equal(apus_writer_new(pair.w, &writer_options, &writer), 0);
+		qos.max_instances = qos.max_samples = qos.max_samples_per_instance = 4096;
+		assert_int_equal(apus_reader_new(pair.r, &reader_options, &reader), 0);
+		route_match(&pair, writer, 1, reader, 1);
+		for (uint32_t written = 500; written <= 10000; written += 500) {
+			for (int i = 0; i < 500; i++)
+				assert_int_equal(apus_write(writer, sample), 0);
+			while (count < written) {
+				long before;
+
+				assert_true(route_now() < end);
+				apus_worker_poll(pair.w, 0);
+				before = faults();
+				apus_worker_poll(pair.r, 0);
+				while (apus_take_next(reader, taken, NULL, NULL) == 1)
+					count++;
+				sum += faults() - before;
+			}
+		}
+		assert_in_range(sum, 0, 5); /* code and stack */
+		route_close(&pair);
+	}
+}
+
 static long resident_bytes(void)
 {
 	FILE *file = fopen("/proc/self/statm", "r");
@@ -129,6 +168,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(declared_limits_cause_no_faults),
+		cmocka_unit_test(a_declared_reader_has_no_faults_with_any_writer),
 		cmocka_unit_test(an_instance_takes_320_bytes_at_most),
 	};
 

@@ -85,7 +85,7 @@ void apus_ctl_shm_on_bitmap(struct apus_ctl_shm_peer *peer, const struct apus_ct
 	apus_ctl_shm_release_bitmaps(latest, 1);
 	if (raw->fd_count != 1 || apus_shm_map(raw->fds[0], memory.bytes, true, &memory.base) != 0)
 		return;
-	apus_shm_premap(raw->fds[0], memory.base, memory.bytes);
+	apus_shm_premap(raw->fds[0], memory.base, memory.bytes, 0);
 	*latest = malloc(sizeof(**latest));
 	if (*latest)
 		**latest = (struct apus_ctl_shm_bitmap){.memory = memory, .refs = 1};

@@ -266,8 +266,8 @@ bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r
 /** Closes the descriptors that only the offer needed. */
 void apus_ctl_shm_end_offer(struct apus_ctl_shm_route *r);
 /** Maps what was offered. The descriptors stay the message's. Returns APUS_SHM_POSSIBLE, or why not. */
-int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
-			const struct apus_shm_message *raw);
+int apus_ctl_shm_attach(const struct apus_participant *p, struct apus_ctl_shm_route *r,
+			const struct apus_ctl_shm_message *m, const struct apus_shm_message *raw);
 /** Takes a route out of the list, and frees what it maps. */
 void apus_ctl_shm_free_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
 

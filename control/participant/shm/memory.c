@@ -6,6 +6,7 @@
 #include "wire/discovery/form.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* The cells of an ordinary log take about so many bytes, if they have payloads. */
 #define ORDINARY_BYTES ((size_t)64 << 10)
@@ -17,6 +18,8 @@
 #define WINDOW_BYTES (UINT32_C(8) << 20)
 /* A growing pool has tickets for at least so many whole logs. */
 #define WINDOWS_MIN 8
+/* A resident reader allocates at most so much of each of a writer's files. */
+#define RESIDENT_BYTES (2 * (size_t)WINDOW_BYTES)
 
 enum { POOL, LOG, PAGE, PARTS };
 
@@ -283,8 +286,51 @@ static int map_part(struct apus_ctl_shm_route *r, const struct apus_shm_message 
 			       &r->mapped[part]);
 }
 
-int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_message *m,
-			const struct apus_shm_message *raw)
+/* The route's reader, if it has declared its limits and touched its own memory; otherwise NULL. */
+static const struct apus_dp_reader *resident_reader(const struct apus_participant *p,
+						    const struct apus_ctl_shm_route *r)
+{
+	const struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, &r->reader);
+	const struct apus_reader *reader = e && e->own ? e->own->local.owner : NULL;
+
+	if (!reader || reader->dp->config.grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))
+		return NULL;
+	return !reader->worker->config.lazy_memory ||
+			       reader->dp->pool.segment.bytes >= APUS_SHM_HUGE_MIN_BYTES
+		       ? reader->dp
+		       : NULL;
+}
+
+/* Fills the page tables, so that the reader's thread has no page faults. A writer whose memory follows use
+ * has not touched it yet, so only a resident reader does that for it. A growing pool grows from its start,
+ * and such a reader maps ahead what two logs of its largest samples take. */
+static void premap(const struct apus_dp_reader *resident, struct apus_ctl_shm_route *r,
+		   const struct apus_ctl_shm_message *m, const struct apus_shm_message *raw)
+{
+	const size_t hole_bytes = resident ? RESIDENT_BYTES : 0;
+
+	if (m->pool_grows && !resident)
+		return;
+	apus_shm_premap(raw->fds[LOG], r->mapped[LOG], r->mapped_bytes[LOG], hole_bytes);
+	if (resident)
+		apus_shm_premap(raw->fds[PAGE], r->mapped[PAGE], r->mapped_bytes[PAGE], hole_bytes);
+	/* The reader of a small type has no use for the pool. */
+	if (m->terms.inline_bytes != 0 && m->terms.inline_bytes != INLINE_TYPICAL)
+		return;
+	if (m->pool_grows) {
+		const uint64_t slot_bytes =
+			(uint64_t)resident->config.payload_bytes_max + APUS_DP_SLOT_PAYLOAD;
+		const size_t bytes = apus_page_round_up(MIN(2 * slot_bytes * m->terms.capacity,
+							    MIN(m->pool_bytes, RESIDENT_BYTES)));
+
+		if (map_part(r, raw, POOL, m->pool_offset, bytes) != 0)
+			return;
+	}
+	apus_shm_premap(raw->fds[POOL], r->mapped[POOL], r->mapped_bytes[POOL], hole_bytes);
+}
+
+int apus_ctl_shm_attach(const struct apus_participant *p, struct apus_ctl_shm_route *r,
+			const struct apus_ctl_shm_message *m, const struct apus_shm_message *raw)
 {
 	struct apus_dp_shm_layout layout;
 	int rc;
@@ -305,15 +351,10 @@ int apus_ctl_shm_attach(struct apus_ctl_shm_route *r, const struct apus_ctl_shm_
 	if (rc != 0)
 		return rc == APUS_ENOMEM ? APUS_SHM_MEMORY : APUS_SHM_REFUSED;
 	r->offer = m->offer;
+	premap(resident_reader(p, r), r, m, raw);
 	r->in.pool = r->mapped[POOL];
-	r->in.pool_bytes = m->pool_bytes;
+	r->in.pool_bytes = r->in.pool ? r->mapped_bytes[POOL] : 0;
 	r->in.area = m->pool_grows ? &r->pool : NULL;
-	if (m->pool_grows)
-		return APUS_SHM_POSSIBLE;
-	apus_shm_premap(raw->fds[LOG], r->mapped[LOG], r->mapped_bytes[LOG]);
-	/* The reader of a small type has no use for the pool. */
-	if (m->terms.inline_bytes == 0 || m->terms.inline_bytes == INLINE_TYPICAL)
-		apus_shm_premap(raw->fds[POOL], r->mapped[POOL], m->pool_bytes);
 	return APUS_SHM_POSSIBLE;
 }
 

@@ -521,7 +521,7 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 		return;
 	}
 	waiting = r->match_id != 0;
-	why = apus_ctl_shm_attach(r, m, raw);
+	why = apus_ctl_shm_attach(p, r, m, raw);
 	r->in.bell_fd = apus_ctl_shm_doorbell_of(peer, m->worker);
 	if (why == APUS_SHM_POSSIBLE && waiting)
 		why = accept_offer(p, r);
@@ -590,7 +590,7 @@ static int join(struct apus_participant *p, struct apus_ctl_shm_route *out,
 
 	if (!make_offer(p, out, quota, &m, &raw))
 		return APUS_SHM_MEMORY;
-	why = apus_ctl_shm_attach(in, &m, &raw);
+	why = apus_ctl_shm_attach(p, in, &m, &raw);
 	apus_ctl_shm_end_offer(out);
 	out->out.bell_fd = apus_ctl_shm_own_doorbell(p, reader->worker);
 	bit_why = out->out.bell_fd < 0 ? APUS_SHM_MEMORY
