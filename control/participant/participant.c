@@ -493,8 +493,7 @@ static void on_match_ended(void *user, const struct apus_ctl_match *match)
 
 	if (p->security)
 		apus_ctl_security_unmatched(p, match);
-	if (!apus_ctl_domain_shm_has(p, match))
-		apus_ctl_departure_note_match(p, match);
+	apus_ctl_departure_note_match(p, match);
 	if (p->shm)
 		apus_ctl_domain_shm_ended(p, match);
 }
@@ -576,6 +575,8 @@ static void control_round(struct apus_participant *p)
 		work = apus_dp_worker_poll(p->control, now);
 	while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS &&
 	       match == apus_ctl_graph_best_effort_match(p->graph));
+	if (match != apus_ctl_graph_best_effort_match(p->graph))
+		apus_ctl_departure_note_arrival(p);
 	apus_ctl_departure_obey(p, work == 0, now);
 	apus_ctl_peers_follow(p);
 	restore_sockets(p, now);

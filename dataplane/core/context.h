@@ -20,6 +20,7 @@
 #include "dataplane/core/pack.h"
 #include "dataplane/core/registry.h"
 #include "dataplane/snapshot/snapshot.h"
+#include "dataplane/core/spool.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/core/wheel.h"
 
@@ -199,6 +200,7 @@ struct apus_dp_worker {
 	const struct apus_dp_upcalls *upcalls;
 	_Atomic bool has_group_news;   /* a reader's group mode has changed; control clears it */
 	struct apus_dp_merger *merger; /* flow/mirror.h; NULL with one path */
+	struct apus_dp_spool spool;
 
 	/* Matched writers by GUID, chained through their states; several readers may match one writer. */
 	struct apus_dp_reader_state **by_writer;

@@ -9,6 +9,7 @@ dataplane_sources += files(
   'pack.c',
   'registry.c',
   'shm_in.c',
+  'spool.c',
   'status.c',
   'watch.c',
   'wheel.c',

@@ -9,7 +9,7 @@
  *   Holding all of them stops reception (the kernel's socket buffer takes what follows), nothing
  *   else.
  * - What apus_dp_queue_tx() was given has been copied or sent when it returns, but for a part
- *   that has a ticket. It never waits.
+ *   that has a ticket. It waits only for an SQPOLL thread that has fallen behind.
  * - Nothing is allocated after open, except by a backlog (backlog.h) that may grow; a join may allocate, and create a socket.
  *
  * Concurrency: all calls on one queue are serialised by the caller, in practice by the turn word of
@@ -182,6 +182,9 @@ struct apus_dp_group {
 	struct apus_dp_addr group;
 };
 
+/** The two ways by which a datagram arrives. */
+enum apus_dp_route { APUS_DP_ANY_ROUTE, APUS_DP_UNICAST, APUS_DP_MULTICAST };
+
 enum apus_dp_queue_kind {
 	APUS_DP_QUEUE_AUTO = 0,   /* io_uring where permitted, else sockets, with the reason kept */
 	APUS_DP_QUEUE_URING = 1,  /* io_uring or failure */
@@ -328,6 +331,10 @@ struct apus_dp_queue {
 	 * saves a queue with timers a reading of its own. Used once; 0: none. Under the turn. */
 	struct apus_mono now;
 	uint32_t looks_again; /* likewise: so often, while it finds nothing; only with is_memory */
+	/* For one receive, under the turn: the caller wants this route. The queue may deliver the other too.
+	 * It returns 0 only if all sockets of the route are empty, or else sets is_fetching. */
+	uint8_t wanted_route;
+	bool is_fetching; /* another thread is about to bring datagrams; the caller clears it */
 	/* A call has left datagrams with queues of the port, which have room for few. Cleared by
 	 * a caller that cares. */
 	bool has_steered;

@@ -23,6 +23,8 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 	if (!s->reliable && s->net.window.started && !s->net.is_deleted &&
 	    apus_wire_peer_is_apus(&s->peer))
 		r->unmatched = now;
+	if (!s->net.is_deleted && s->net.spooled_from > r->spooled_from)
+		r->spooled_from = s->net.spooled_from;
 	apus_dp_reader_count_outstanding(s);
 	apus_dp_catchup_unmatch(s);
 	apus_dp_ranges_remove(&s->net.window.ahead, 1, INT64_MAX);
@@ -70,6 +72,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	apus_dp_window_init(&s->net.window, &r->held.range_pool, s->reliable,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->net.tallies.matched = published;
+	s->net.spooled_from = r->spooled_from;
 	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	r->worker->other_matches++;
 	return s;

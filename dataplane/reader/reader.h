@@ -157,8 +157,10 @@ struct apus_dp_net_in {
 	struct apus_dp_window window;
 	struct apus_dp_tallies tallies;
 	struct apus_dp_reports reports;
-	uint32_t kept;   /* the writer keeps at most so many last numbers; 0: not known */
-	bool is_deleted; /* the writer has said so */
+	uint32_t kept;         /* the writer keeps at most so many last numbers; 0: not known */
+	bool is_deleted;       /* the writer has said so */
+	bool is_sifted;        /* the match is about to end; see worker/replay.h */
+	uint64_t spooled_from; /* spooled datagrams with a lower serial have been delivered */
 
 	/* Multicast. */
 	uint8_t group_mode;     /* enum apus_wire_group_mode */
@@ -339,6 +341,7 @@ struct apus_dp_reader {
 	 * noticed the end of an earlier match, and ignores old counts (RTPS 2.5 §8.4.15.7). */
 	uint32_t spent_count;
 	struct apus_mono unmatched; /* when it last lost a best-effort writer that may return */
+	uint64_t spooled_from;      /* the most of any ended match whose writer may return */
 	uint8_t filter_signature[16];
 
 	struct apus_dp_reader_state **states;  /* by slot, up to states_used */

@@ -4,6 +4,7 @@ dataplane_sources += files(
   'exit.c',
   'fd.c',
   'poll.c',
+  'replay.c',
   'sleep.c',
   'sleeper.c',
   'spin.c',

@@ -125,6 +125,7 @@ void apus_dp_worker_destroy(struct apus_dp_worker *worker)
 	if (worker->bells_fd >= 0)
 		close(worker->bells_fd);
 	apus_dp_alarms_fini(&worker->alarms);
+	apus_dp_spool_fini(&worker->spool);
 	free_tables(worker);
 	free(worker->scratch);
 	munmap(worker, sizeof(*worker));

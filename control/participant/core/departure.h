@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The last samples of a writer on the network.
+ * The last samples of a match.
  *
- * Discovery and user data come through different sockets, so the control thread may learn of a
- * writer's end while its samples still wait in a worker's queue. The workers therefore receive what
- * is there before the end of the match is published. Likewise a participant's goodbye, which is
- * multicast, may overtake the disposals that name the last samples of its writers. The goodbye of an
- * Apus peer therefore waits until the control queue is empty. All calls need the participant's lock.
+ * A worker applies only the latest snapshot, so it could miss a short match altogether. The control thread
+ * therefore publishes a new match at once, and takes the worker's lock before it publishes the end.
+ *
+ * Discovery and user data come through different sockets, so a writer's samples may still wait in the
+ * worker's queue then. The control thread delivers those, and leaves all other samples to the worker's
+ * polls (dataplane/worker/replay.h). Likewise a participant's goodbye, which is multicast, may overtake
+ * the disposals that name the last samples of its writers. The goodbye of an Apus peer therefore waits
+ * until the control queue is empty. All calls need the participant's lock.
  */
 #ifndef APUS_CONTROL_PARTICIPANT_DEPARTURE_H
 #define APUS_CONTROL_PARTICIPANT_DEPARTURE_H
@@ -18,10 +21,11 @@
 struct apus_ctl_match;
 struct apus_participant;
 
-/** A deleted writer, and how far it has written; see apus_dp_worker_note_last(). */
+/** A writer that the reader last.reader loses. */
 struct apus_ctl_last_word {
 	struct apus_guid writer;
 	struct apus_wire_tally last;
+	bool is_deleted; /* `last` says how far it has written; see apus_dp_worker_note_last() */
 };
 
 #define APUS_CTL_GOODBYES_MAX 16
@@ -36,11 +40,18 @@ struct apus_ctl_goodbyes {
 struct apus_ctl_departures {
 	struct apus_ctl_last_word *words; /* those that the workers have yet to learn */
 	uint32_t count, capacity;
-	bool is_due;       /* a reader has lost a writer on the network */
+	bool is_due;       /* a reader has lost a writer */
+	bool has_arrival;  /* a reader has a new match that its writer may end at any time */
+	bool has_spools;   /* a worker's spool has memory to give back */
 	apus_seq own_last; /* of the local writer that is being withdrawn; else 0 */
 };
 
-/** A match that does not use shared memory ends. */
+/** A writer may send samples in a new match, and end it without waiting for the reader. */
+void apus_ctl_departure_note_arrival(struct apus_participant *p);
+/** Follows a publication. If workers that use old snapshots have deferred a new match, waits for them and
+ *  returns true. The caller then publishes again, and holds no worker lock. */
+bool apus_ctl_departure_hurry(struct apus_participant *p, bool is_deferred);
+/** A match ends. */
 void apus_ctl_departure_note_match(struct apus_participant *p, const struct apus_ctl_match *match);
 /** A writer that is about to leave the graph has announced how far it has written. */
 void apus_ctl_departure_note_last(void *participant, const struct apus_guid *writer,

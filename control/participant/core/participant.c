@@ -88,6 +88,9 @@ bool apus_ctl_domain_settle(struct apus_participant *p)
 	p->settle_due.ns = 0;
 	apus_ctl_departure_settle(p);
 	deferred = apus_ctl_publisher_turn_at(p->publisher, apus_mono_now(), &p->filters_due) > 0;
+	if (apus_ctl_departure_hurry(p, deferred))
+		deferred = apus_ctl_publisher_turn_at(p->publisher, apus_mono_now(),
+						      &p->filters_due) > 0;
 	/* Relaxed: written only under the lock we hold. */
 	epoch = atomic_load_explicit(&p->epoch->current, memory_order_relaxed);
 	if (epoch != p->settled_epoch) {

@@ -301,7 +301,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	apus_ctl_domain_await_room(participant, false);
 	pthread_mutex_lock(&participant->lock);
 	if (!kind.is_of_service)
-		apus_ctl_membership_join(r, options->topic);
+		apus_ctl_membership_join(r, options->topic, qos.reliability == APUS_RELIABLE);
 	rc = build_reader(participant, r, options, &qos, kind);
 	if (rc != 0)
 		apus_ctl_membership_leave(r);

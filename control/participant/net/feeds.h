@@ -11,7 +11,7 @@
 /** Returns 0, or APUS_EINVAL with `why` if multicast.groups is invalid. */
 int apus_ctl_membership_check(const struct apus_participant *p, char *why, size_t why_bytes);
 /** Joins the group of a new reader's topic, and sets r->group. A refusal gives a warning, and unicast. */
-void apus_ctl_membership_join(struct apus_reader *r, const char *topic);
+void apus_ctl_membership_join(struct apus_reader *r, const char *topic, bool is_reliable);
 /** Leaves r->group, unless another reader of the worker needs it. */
 void apus_ctl_membership_leave(const struct apus_reader *r);
 /** Leaves and joins groups as the writers have asked. Call it after the matches are published. */

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "control/policy/groups.h"
 #include "dataplane/reader/reader.h"
+#include "dataplane/worker/replay.h"
 #include "wire/rtps/group_probe.h"
 
 #include <stdio.h>
@@ -76,7 +77,17 @@ static int join(struct apus_participant *p, struct apus_dp_worker *worker,
 	return rc;
 }
 
-void apus_ctl_membership_join(struct apus_reader *r, const char *topic)
+static int keep_order(struct apus_dp_worker *worker)
+{
+	int rc;
+
+	apus_dp_worker_take_turn(worker);
+	rc = apus_dp_replay_expect_groups(worker);
+	apus_dp_worker_end_turn(worker);
+	return rc;
+}
+
+void apus_ctl_membership_join(struct apus_reader *r, const char *topic, bool is_reliable)
 {
 	struct apus_participant *p = r->participant;
 	struct apus_dp_addr group;
@@ -86,7 +97,10 @@ void apus_ctl_membership_join(struct apus_reader *r, const char *topic)
 	    !group.family)
 		return;
 	group.port = p->net->ports.user_multicast;
-	rc = join(p, r->worker, &group);
+	/* A reliable reader puts the samples of unicast and multicast in order by itself. */
+	rc = is_reliable ? 0 : keep_order(r->worker);
+	if (rc == 0)
+		rc = join(p, r->worker, &group);
 	if (rc == 0)
 		r->group = group;
 	else if (rc == APUS_ELIMIT)

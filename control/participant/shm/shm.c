@@ -407,6 +407,7 @@ static int accept_offer(struct apus_participant *p, struct apus_ctl_shm_route *r
 	if (why != APUS_SHM_POSSIBLE)
 		return why;
 	r->state = APUS_CTL_SHM_READY;
+	apus_ctl_departure_note_arrival(p);
 	apus_counter_add(&p->shm_status->counters.matches, 1);
 	return APUS_SHM_POSSIBLE;
 }

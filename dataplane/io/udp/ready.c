@@ -321,7 +321,8 @@ static int ready_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 
 	if (APUS_UNLIKELY(apus_dp_udp_has_rest(u)))
 		return apus_dp_udp_deliver(u, max, out);
-	if (APUS_UNLIKELY(r->current->thread != (pid_t)apus_thread_id()) && !change_thread(u))
+	if (APUS_UNLIKELY(q->wanted_route) ||
+	    (APUS_UNLIKELY(r->current->thread != (pid_t)apus_thread_id()) && !change_thread(u)))
 		return apus_dp_udp_rx(u, max, out);
 	if (r->readable_count || has_news(u, r->current))
 		return receive(u, r->current, max, out);

@@ -292,6 +292,10 @@ static APUS_NOINLINE int receive_with_groups(struct apus_dp_udp *u, int max, str
 {
 	int n;
 
+	if (u->q.wanted_route == APUS_DP_UNICAST)
+		return apus_dp_udp_receive(u, 0, max, out);
+	if (u->q.wanted_route == APUS_DP_MULTICAST)
+		return receive_groups(u, true, max, out);
 	if (u->calls_to_sweep > 0) {
 		u->calls_to_sweep--;
 		n = apus_dp_udp_receive(u, 0, max, out);

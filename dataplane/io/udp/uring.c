@@ -19,6 +19,7 @@
 
 #include <netinet/udp.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 
 /* Idle looks at received datagrams per look at the completions of what was sent. */
 #define LOOKS_PER_SEND_LOOK 16
@@ -218,6 +219,20 @@ static bool reap(struct apus_dp_udp *u, int max)
 	return u->rest.count > 0;
 }
 
+/* True if a socket holds a datagram that the kernel's thread has yet to take. */
+static bool has_unread(struct apus_dp_udp *u)
+{
+	int bytes = 0;
+
+	for (uint32_t i = 0; i < u->socket_count && bytes == 0; i++) {
+		if (u->socket[i].fd < 0 || u->socket[i].leaving)
+			continue;
+		apus_counter_add(&u->q.counters.syscalls, 1);
+		(void)ioctl(u->socket[i].fd, FIONREAD, &bytes);
+	}
+	return bytes > 0;
+}
+
 /* With nothing to receive there is time for what was sent. */
 static int uring_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 {
@@ -225,6 +240,8 @@ static int uring_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 	struct apus_dp_uring *r = u->uring;
 	int n = 0;
 
+	if (APUS_UNLIKELY(q->wanted_route))
+		q->is_fetching = has_unread(u);
 	while (n < max && (apus_dp_udp_has_rest(u) || reap(u, max - n)))
 		n += apus_dp_udp_deliver(u, max - n, out + n);
 	if (r->arm_pending)

@@ -183,6 +183,9 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		st->final_at = old->final_at;
 	if (old && old->began == st->began)
 		return;
+	/* Packing keeps the order only for each address. */
+	if (old && !apus_dp_is_reliable(s))
+		apus_dp_out_flush(&w->worker->out);
 	s->net.report.answered_bytes = st->sent_bytes;
 	s->net.report.room_end = s->net.report.room == UINT32_MAX
 					 ? UINT64_MAX

@@ -58,6 +58,7 @@ void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	r->meter.bytes = r->meter.lost_bytes = 0;
 	if (mode != mode_for(s)) {
 		r->echo = APUS_DP_ECHO_STALE;
+		apus_dp_out_flush(&w->worker->out); /* the group's last samples go first */
 		apus_dp_reach_probe(w, s, false);
 		apus_dp_reach_hurry(w, now);
 	}
