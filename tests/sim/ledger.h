@@ -32,6 +32,8 @@ struct range {
 struct side {
 	uint64_t match_id;
 	_Atomic int64_t ends;
+	_Atomic bool has_begun;
+	_Atomic int64_t begun_index; /* the first that was written in the first match */
 	_Atomic int64_t first_index; /* written since the match began again; NEVER until it does */
 };
 
@@ -42,7 +44,8 @@ struct pair {
 	_Atomic uint32_t *next_by_key;
 	int64_t unmatched_end; /* a standard writer wrote the samples below before its match */
 	int64_t first_index, bytes, first_ns, last_ns;
-	int64_t order_index; /* one past the latest index received */
+	int64_t skipped, skipped_index; /* of the first gap among the samples of the match */
+	int64_t order_index;            /* one past the latest index received */
 	struct side at_writer, at_reader;
 	_Atomic int64_t rewinds; /* each new match at the reader may go back once */
 	_Atomic int64_t resumed_count,
@@ -89,6 +92,7 @@ struct record {
 	struct pair *pairs;     /* see pair_of() */
 	_Atomic bool *is_alive; /* by key, as the latest take has shown it */
 	_Atomic int64_t lost;
+	_Atomic bool lacked_room; /* its history has refused a sample */
 	_Atomic int64_t filter_changes;
 	struct path path;
 	/* Topics and services. */

@@ -31,6 +31,9 @@ static void follow(const struct item *w, const struct item *r, struct side *side
 		side->ends++;
 	}
 	side->match_id = id;
+	if (!side->has_begun)
+		side->begun_index = record_of(w)->begun;
+	side->has_begun = true;
 	if (!side->ends)
 		return;
 	side->first_index = id ? record_of(w)->begun : NEVER;

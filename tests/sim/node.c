@@ -166,7 +166,7 @@ static void note_unmatched(const struct actor *a, int64_t index)
 	EACH_OF (a->item->parent, READER, r) {
 		struct pair *pair = pair_of(a->item, r);
 
-		if (pair->unmatched_end != index || !r->start ||
+		if (pair->unmatched_end != index || !(r->start || a->item->start) ||
 		    !(node_of(a->item)->vendor || node_of(r)->vendor))
 			continue;
 		if (now() < r->start ||
@@ -412,7 +412,7 @@ static void deliver(struct actor *a, const struct apus_sample_info *info)
 	if (is_planted(ORDER))
 		check_sample(a->item, a->sample, info);
 	if (!is_planted(CURRENT) && !is_planted(PROBES) &&
-	    !(is_planted(HOLES) && a->sample->index % 2))
+	    !((is_planted(HOLES) || is_planted(BEST_EFFORT)) && a->sample->index % 2))
 		check_sample(a->item, a->sample, info);
 }
 
@@ -460,6 +460,14 @@ static struct actor *next_in_order(const struct actor *a)
 	return owner;
 }
 
+static void note_room(const struct actor *a)
+{
+	struct apus_rejected_status rejected;
+
+	if (apus_reader_rejected_status(a->reader, NULL, &rejected) >= 0)
+		a->record->lacked_room = rejected.total > 0;
+}
+
 static void take_or_wait(struct actor *a, int64_t until_ns)
 {
 	struct apus_lost_status lost;
@@ -481,6 +489,8 @@ static void take_or_wait(struct actor *a, int64_t until_ns)
 	if (is_empty && ledger->phase >= PROBING &&
 	    apus_reader_lost_status(a->reader, NULL, &lost) >= 0)
 		a->record->lost = (int64_t)lost.total + is_planted(LOSS_COUNTS);
+	if (!a->item->reliable)
+		note_room(a);
 	if (is_empty && ledger->phase == RESTING)
 		read_deadlines(a->item, NULL, a->reader);
 	unlock_groups(a);

@@ -158,6 +158,7 @@ static void probe_and_rest(void)
 		await_rediscovery();
 		check_silence();
 		losses_add_up(true);
+		check_best_effort();
 	}
 }
 

@@ -72,6 +72,7 @@ class Simulator(unittest.TestCase):
         scenes = dict.fromkeys(["crashes", "content", "order", "holes", "loss-counts", "current", "probes"], "")
         scenes |= {"filters": "keys=10 watch=50%", "deadlines": "deadline=100ms", "lifespans": "lifespan=9ms take=5ms",
                    "coherence": "coherent=1 burst=10 size=1k reliable=0 node node loss=10%",
+                   "best-effort": "reliable=0 rate=1k",
                    "group-order": "ordered=1 topic take=1ms topic",
                    "ownership": "exclusive=1 rate=1k writer strength=1 writer"}
         if "secure=1" in run("--print --seed 8").stdout:

@@ -13,6 +13,8 @@ const struct check_name check_names[CHECKS] = {
 	[FILTERS] = {"filters", "a sample passes the reader's current filter and watch list"},
 	[OWNERSHIP] = {"ownership", "a weaker writer does not displace a healthy owner"},
 	[HOLES] = {"holes", "a reliable KEEP_ALL pair skips no sample"},
+	[BEST_EFFORT] = {"best-effort",
+			 "without loss and with room, a best-effort reader misses no sample"},
 	[LOSS_COUNTS] = {"loss-counts", "lost + received = the samples that pass"},
 	[DEADLINES] = {"deadlines",
 		       "an endpoint counts each period in which an instance had no sample"},

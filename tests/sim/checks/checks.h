@@ -16,6 +16,7 @@ enum check {
 	FILTERS,
 	OWNERSHIP,
 	HOLES,
+	BEST_EFFORT,
 	LOSS_COUNTS,
 	DEADLINES,
 	LIFESPANS,
@@ -97,6 +98,8 @@ __attribute__((format(printf, 5, 6))) bool aim(int goal, int64_t low, int64_t hi
 
 /* --- what a scene promises: promises.c --- */
 
+/** Whether the item's node crashes at any time. */
+bool crashes(const struct item *item);
 /** False if the item's node crashes or the item leaves. */
 bool survives(const struct item *item);
 /** Whether that has happened by now. */
@@ -142,6 +145,8 @@ void check_sample(const struct item *reader, const struct sample *sample,
 		  const struct apus_sample_info *info);
 /* This and the next conditions are polled. With `insists`, a false one fails its check. */
 bool losses_add_up(bool insists);
+/** Called once the last samples have had time to arrive. */
+void check_best_effort(void);
 
 /* --- deadlines.c; `time` encloses an event, by monotonic_ns() --- */
 

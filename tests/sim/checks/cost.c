@@ -284,6 +284,9 @@ static void check_memory(void)
 		allowed += (1 + count_of(w->parent, READER)) *
 			   (256 * KIB + 4 * MIN(w->count + w->preload + w->keys + 64, 65536) *
 						(w->large + 512));
+	/* A best-effort reader in a group makes its worker reserve a spool. */
+	EACH (READER, r)
+		allowed += !r->reliable && uses_multicast(r) ? 512 * KIB : 0;
 	EACH (CLIENT, c)
 		allowed += 1024 * KIB + 4 * c->count * c->size;
 	check(MEMORY, world_heap_bytes() <= allowed, NULL, "%jd KiB are in use; %jd are allowed",

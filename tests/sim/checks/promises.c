@@ -11,7 +11,7 @@
 /* Real processes have no bound on a busy host. This one only ends a run that hangs. */
 #define REAL_PATIENCE_NS (40 * SECOND)
 
-static bool crashes(const struct item *item)
+bool crashes(const struct item *item)
 {
 	EACH (CRASH, fault)
 		if (fault->node == item->node)

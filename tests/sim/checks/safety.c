@@ -108,6 +108,18 @@ static void check_holes(const struct item *writer, const struct item *reader, in
 	      reader, "sample %jd of writer %d came after %jd", index, writer->idx, next - 1);
 }
 
+/* The next sample that both sides have matched for. A late reader may overhear some earlier ones. */
+static int64_t next_expected(const struct item *writer, const struct item *reader)
+{
+	const struct pair *pair = pair_of(writer, reader);
+
+	if (!writer->start && !reader->start)
+		return MAX(pair->next_index, writer->preload);
+	if (!pair->at_writer.has_begun || !pair->at_reader.has_begun)
+		return NEVER;
+	return MAX(pair->next_index, MAX(pair->at_writer.begun_index, pair->at_reader.begun_index));
+}
+
 static void enter(const struct item *writer, const struct item *reader, const struct sample *sample)
 {
 	struct pair *pair = pair_of(writer, reader);
@@ -121,6 +133,10 @@ static void enter(const struct item *writer, const struct item *reader, const st
 	}
 	if (sample->index >= first_of_match(writer, reader) && pair->resumed_count++ == 0)
 		pair->resumed_index = sample->index;
+	if (!pair->skipped) {
+		pair->skipped_index = next_expected(writer, reader);
+		pair->skipped = count_passing(writer, reader, pair->skipped_index, sample->index);
+	}
 	pair->order_index = sample->index + 1;
 	if (is_measuring(reader))
 		record_of(reader)->path.taken_bytes += sample_bytes(writer, sample->index);
@@ -243,4 +259,43 @@ bool losses_add_up(bool insists)
 		if (survives(reader) && !reader_losses_add_up(reader, insists))
 			return false;
 	return true;
+}
+
+/* Whether the network has delivered every datagram so far, and in order. A frozen node only reads late. */
+static bool is_network_perfect(void)
+{
+	EACH (NODE, node)
+		if (node->worst_link.reorder || node->link.nat)
+			return false;
+	return !ledger->lost_packets && !ledger->overflows && !scene.first[OUTAGE] &&
+	       !scene.first[NO_MULTICAST] && !scene.first[BACKUP] && !scene.first[CHANGE];
+}
+
+/* Whether no QoS lets the writer or the reader drop a sample. */
+static bool keeps_every_sample(const struct item *writer, const struct item *reader)
+{
+	return !writer->depth && !reader->depth && !record_of(reader)->lacked_room &&
+	       writer->lifespan == NEVER && !writer->exclusive && !writer->coherent &&
+	       reader->refilter == NEVER && !may_expire(writer, reader);
+}
+
+void check_best_effort(void)
+{
+	if (!is_network_perfect())
+		return;
+	EACH (READER, r)
+		EACH_OF (r->parent, WRITER, w) {
+			const struct pair *pair = pair_of(w, r);
+			const int64_t next = next_expected(w, r);
+
+			if (r->reliable || !keeps_every_sample(w, r))
+				continue;
+			check(BEST_EFFORT, !pair->skipped, r,
+			      "it has missed %jd samples of writer %d, from %jd on", pair->skipped,
+			      w->idx, pair->skipped_index);
+			check(BEST_EFFORT,
+			      !survives(r) || crashes(w) ||
+				      !count_passing(w, r, next, record_of(w)->written),
+			      r, "the samples of writer %d end before %jd", w->idx, next);
+		}
 }
