@@ -53,7 +53,7 @@ static void require(bool good, const char *what)
 
 static inline void encode_fixed_one(const struct subject *t)
 {
-	apus_wire_fixed_encode(&fixed, t->sample, out, SUBJECT_ROOM);
+	apus_wire_join(out, apus_wire_fixed_parts(&fixed, t->sample));
 	use_memory(out);
 }
 

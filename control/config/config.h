@@ -78,7 +78,7 @@ struct apus_ctl_config {
 	char stats_file[APUS_CTL_TEXT_BYTES + 1];
 	bool stats_socket;
 	char stats_directory[APUS_CTL_TEXT_BYTES + 1];
-	char interfaces[APUS_CTL_TEXT_BYTES + 1]; /**< as apus_dp_netif_lookup() takes it */
+	char interfaces[APUS_CTL_TEXT_BYTES + 1]; /**< as apus_dp_netif_lookup_family() takes it */
 	char addresses_allow[APUS_CTL_TEXT_BYTES + 1];
 	char addresses_deny[APUS_CTL_TEXT_BYTES + 1];
 	struct apus_ctl_address_list allow, deny; /**< the two above, parsed */

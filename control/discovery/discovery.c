@@ -771,14 +771,6 @@ int apus_ctl_discovery_on_relayed_endpoint(struct apus_ctl_discovery *d,
 	return result;
 }
 
-int apus_ctl_discovery_on_endpoint(struct apus_ctl_discovery *d,
-				   const struct apus_wire_endpoint_record *record,
-				   const struct apus_prefix *source, apus_seq seq,
-				   struct apus_mono now)
-{
-	return apus_ctl_discovery_on_relayed_endpoint(d, record, source, seq, seq, now);
-}
-
 int apus_ctl_discovery_on_endpoint_gone(struct apus_ctl_discovery *d, const struct apus_guid *gone,
 					const struct apus_prefix *source, struct apus_mono now)
 {

@@ -174,13 +174,8 @@ int apus_ctl_discovery_on_participant_gone(struct apus_ctl_discovery *discovery,
 					   const struct apus_guid *gone,
 					   const struct apus_prefix *source, struct apus_mono now);
 /** An SEDP sample arrived. seq: its sequence number. Returns as apus_ctl_graph_add_endpoint(), and
- *  APUS_EPERM (not the sender's own endpoint). */
-int apus_ctl_discovery_on_endpoint(struct apus_ctl_discovery *discovery,
-				   const struct apus_wire_endpoint_record *record,
-				   const struct apus_prefix *source, apus_seq seq,
-				   struct apus_mono now);
-/** The same for a record that may be another participant's, passed on by a Discovery Server. generation: its number
- *  among those of its own participant; 0: not known. */
+ *  APUS_EPERM (not the sender's own endpoint). A Discovery Server may pass on another participant's record.
+ *  generation: its number among those of its own participant; 0: not known. */
 int apus_ctl_discovery_on_relayed_endpoint(struct apus_ctl_discovery *discovery,
 					   const struct apus_wire_endpoint_record *record,
 					   const struct apus_prefix *source, apus_seq seq,

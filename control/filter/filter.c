@@ -5,7 +5,6 @@
  */
 #include "control/filter/filter.h"
 
-#include <md5.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,26 +67,4 @@ int apus_filter_match(const struct apus_filter *filter, const void *payload, siz
 
 	/* No branch on the verdict itself: nothing is harder to predict. */
 	return verdict == APUS_DP_ERROR ? APUS_EENCODING : (int)(verdict == APUS_DP_PASS);
-}
-
-static void add_text(MD5_CTX *md5, const char *text)
-{
-	MD5Update(md5, (const uint8_t *)text, strlen(text) + 1);
-}
-
-void apus_ctl_filter_signature(const char *filtered_topic, const char *related_topic,
-			       const char *filter_class, const char *expression,
-			       const char *const *parameters, uint32_t parameter_count,
-			       uint8_t signature_out[16])
-{
-	MD5_CTX md5;
-
-	MD5Init(&md5);
-	add_text(&md5, filtered_topic);
-	add_text(&md5, related_topic);
-	add_text(&md5, filter_class);
-	add_text(&md5, expression);
-	for (uint32_t i = 0; i < parameter_count; i++)
-		add_text(&md5, parameters[i]);
-	MD5Final(signature_out, &md5);
 }

@@ -74,14 +74,4 @@ int apus_ctl_filter_describe(const struct apus_type *type, const char *expressio
 /** Frees a predicate; NULL is allowed. No thread may still evaluate it. */
 void apus_ctl_filter_free(struct apus_dp_predicate *predicate);
 
-/**
- * Signature of a filter as it stands in content-filter-info (RTPS 2.5 §9.6.4.1): MD5 over the filtered
- * topic name, related topic name, class, expression and the parameters in order, each with its NUL.
- * Interop: this is the formula of Fast DDS 2.9.1. Any thread; does not allocate.
- */
-void apus_ctl_filter_signature(const char *filtered_topic, const char *related_topic,
-			       const char *filter_class, const char *expression,
-			       const char *const *parameters, uint32_t parameter_count,
-			       uint8_t signature_out[16]);
-
 #endif

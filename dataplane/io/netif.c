@@ -235,12 +235,6 @@ static int add_auto(const struct ifaddrs *all, char *why, size_t why_bytes, stru
 	return APUS_ENODEV;
 }
 
-int apus_dp_netif_lookup(const char *spec, char *why, size_t why_bytes, size_t max,
-			 struct apus_dp_netif *out, size_t *count_out)
-{
-	return apus_dp_netif_lookup_family(AF_INET, spec, why, why_bytes, max, out, count_out);
-}
-
 int apus_dp_netif_lookup_family(uint16_t family, const char *spec, char *why, size_t why_bytes,
 				size_t max, struct apus_dp_netif *out, size_t *count_out)
 {

@@ -39,12 +39,9 @@ struct apus_dp_netif {
  * or has no IPv4 address), APUS_ELIMIT (more than `max` named), APUS_EIO (the kernel would not list
  * them). Outputs are untouched on failure. Any thread; allocates (getifaddrs); for creation time
  * only.
+ *
+ * family: AF_INET or AF_INET6. IPv6 link-local addresses are left out, because an announcement cannot name their link.
  */
-int apus_dp_netif_lookup(const char *spec, char *why, size_t why_bytes, size_t max,
-			 struct apus_dp_netif *out, size_t *count_out);
-
-/** The same for AF_INET or AF_INET6. Of IPv6 link-local addresses are passed over: they mean nothing in an
- *  announcement, which cannot say on which link. */
 int apus_dp_netif_lookup_family(uint16_t family, const char *spec, char *why, size_t why_bytes,
 				size_t max, struct apus_dp_netif *out, size_t *count_out);
 

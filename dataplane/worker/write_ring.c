@@ -132,7 +132,7 @@ struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, str
 		return worker->ring_watch.due;
 	worker->ring_watch.due = apus_mono_add(now, BACKSTOP_NS);
 	/* Seq_cst: as above. */
-	if (atomic_compare_exchange_strong(&worker->ring_watch.state, &state, APUS_DP_IN_DOUBT))
+	if (atomic_compare_exchange_strong(&worker->ring_watch.state, &state, APUS_DP_UNCHECKED))
 		return worker->ring_watch.due;
 	apus_dp_worker_take_turn(worker);
 	if (!apus_dp_write_rings_unwatch(worker))

@@ -21,7 +21,7 @@
 enum apus_dp_ring_watch {
 	APUS_DP_UNWATCHED, /* the thread sleeps, or the application does not poll in a loop */
 	APUS_DP_WATCHED,
-	APUS_DP_IN_DOUBT, /* a driven worker has not been polled since the control thread's check */
+	APUS_DP_UNCHECKED, /* a driven worker has not been polled since the control thread's check */
 };
 
 struct apus_dp_write_ring {

@@ -52,7 +52,7 @@ static void check_key(const struct apus_wire_keyplan *plan, const uint8_t *paylo
 	int n = apus_wire_key_extract(plan, payload, bytes, key_only, key, sizeof(key));
 	int m;
 
-	REQUIRE(n <= (int)apus_wire_key_max(plan));
+	REQUIRE(n <= (int)plan->max_bytes);
 	if (decoded && plan->max_bytes) {
 		m = apus_wire_key_from_sample(plan, sample, other, sizeof(other));
 		/* A shorter appendable sample decodes without its keys, but has no identity. */

@@ -94,7 +94,7 @@ static void check_key(const struct apus_wire_keyplan *plan, const uint8_t *paylo
 	uint8_t key[APUS_WIRE_KEY_LIMIT_DEFAULT], other[APUS_WIRE_KEY_LIMIT_DEFAULT];
 	int n = apus_wire_key_extract(plan, payload, bytes, key_only, key, sizeof(key)), m;
 
-	REQUIRE(n <= (int)apus_wire_key_max(plan));
+	REQUIRE(n <= (int)plan->max_bytes);
 	check_hashes(plan, payload, bytes, key, n);
 	if (!decoded || !plan->max_bytes)
 		return;

@@ -102,17 +102,4 @@ static APUS_ALWAYS_INLINE void apus_wire_join(uint8_t *out, struct apus_wire_par
 	memcpy(out, &parts.header, sizeof(parts.header));
 }
 
-/**
- * Writes a payload, f->payload_bytes not being 0. Returns its bytes, or APUS_ELIMIT if `out_bytes` is too
- * small. Any thread; does not allocate.
- */
-static inline int apus_wire_fixed_encode(const struct apus_wire_fixed *f, const void *sample,
-					 uint8_t *out, size_t out_bytes)
-{
-	if (out_bytes < f->payload_bytes)
-		return APUS_ELIMIT;
-	apus_wire_join(out, apus_wire_fixed_parts(f, sample));
-	return (int)f->payload_bytes;
-}
-
 #endif

@@ -189,8 +189,6 @@ static void finish_plan(struct apus_wire_keyplan *plan)
 		    leaf->type->kind <= APUS_KIND_ENUM && leaf->type->kind != APUS_KIND_BOOL) {
 			plan->lone_bytes = leaf->wire_bytes;
 			plan->lone_offset = leaf->offset_bytes;
-			plan->image[0] = apus_wire_fixed_of(plan->type, APUS_XCDR1);
-			plan->image[1] = apus_wire_fixed_of(plan->type, APUS_XCDR2);
 		}
 	}
 }

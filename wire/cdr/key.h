@@ -58,7 +58,7 @@ struct apus_wire_keyplan {
 	const struct apus_type *type;
 	const struct apus_codec
 		*codecs[2];        /* with key extractors, for XCDR1 and XCDR2; both or none */
-	uint32_t max_bytes;        /* = apus_wire_key_max() */
+	uint32_t max_bytes;        /* of a canonical key; 0 for a keyless type */
 	uint16_t step_count;       /* as far as the last key */
 	uint16_t step_count_whole; /* to the end of the body: for payloads of keys alone */
 	uint16_t leaf_count;
@@ -67,8 +67,7 @@ struct apus_wire_keyplan {
 	bool has_strings;   /* the key's length varies */
 	uint8_t lone_bytes; /* the only key is one number of this size, in place; else 0 */
 	struct apus_wire_hash_plan hashes[APUS_WIRE_DIALECTS];
-	uint32_t lone_offset;            /* where that one number lies in the outermost C struct */
-	struct apus_wire_fixed image[2]; /* with such a key: as XCDR1 and XCDR2 have that struct */
+	uint32_t lone_offset; /* where that one number lies in the outermost C struct */
 	uint16_t
 		canonical[APUS_WIRE_KEY_LEAVES_MAX]; /* canonical[i]: step index of the i-th leaf */
 	struct apus_wire_keystep
@@ -92,12 +91,6 @@ static inline size_t apus_wire_keyplan_bytes(const struct apus_wire_keyplan *pla
  */
 int apus_wire_keyplan_init(struct apus_wire_keyplan *plan, const struct apus_type *type,
 			   uint32_t limit_bytes);
-
-/** Longest canonical key in bytes; 0 for a keyless type. Room of this size always suffices. */
-static inline size_t apus_wire_key_max(const struct apus_wire_keyplan *plan)
-{
-	return plan->max_bytes;
-}
 
 /**
  * Extracts the canonical key from a payload with its 4-byte encapsulation header (any of XTypes'
@@ -162,15 +155,6 @@ static inline int apus_wire_key_of_number(const struct apus_wire_keyplan *plan, 
 		break;
 	}
 	return (int)bytes;
-}
-
-/** True if the key is one number and a payload (of at least 4 bytes) is known to have the sample
- *  behind its header as it is in memory. */
-static inline bool apus_wire_key_is_in_image(const struct apus_wire_keyplan *plan,
-					     const uint8_t *payload, uint32_t payload_bytes)
-{
-	return apus_wire_fixed_is(&plan->image[0], payload, payload_bytes) ||
-	       apus_wire_fixed_is(&plan->image[1], payload, payload_bytes);
 }
 
 /**

@@ -21,7 +21,6 @@
 #define FLAG_FINAL      0x02u
 #define FLAG_LIVELINESS 0x04u
 #define FLAG_INVALIDATE 0x02u
-#define FLAG_MULTICAST  0x02u
 
 #define PID_SENTINEL           0x0001u
 #define PID_COHERENT_SET       0x0056u
@@ -88,13 +87,6 @@ static void sink_bitmap(struct apus_wire_sink *w, uint32_t num_bits, const uint3
 	}
 }
 
-static void sink_locator(struct apus_wire_sink *w, const struct apus_locator *locator)
-{
-	apus_wire_sink_u32(w, (uint32_t)locator->kind);
-	apus_wire_sink_u32(w, locator->port);
-	apus_wire_sink_bytes(w, locator->address, 16);
-}
-
 /* --- Header and interpreter submessages ----------------------------------------------------------- */
 
 APUS_ALWAYS_INLINE int apus_wire_begin(struct apus_wire_builder *b, uint8_t *buffer,
@@ -156,46 +148,6 @@ int apus_wire_info_src(struct apus_wire_builder *b, const struct apus_prefix *so
 	apus_wire_sink_zeros(&w, 4);
 	apus_wire_sink_bytes(&w, version_and_vendor, 4);
 	apus_wire_sink_bytes(&w, source->bytes, 12);
-	return 0;
-}
-
-int apus_wire_info_reply(struct apus_wire_builder *b, const struct apus_locator *unicast,
-			 const struct apus_locator *multicast)
-{
-	struct apus_wire_sink w = reserve(b, APUS_WIRE_INFO_REPLY, multicast ? FLAG_MULTICAST : 0,
-					  multicast ? 56 : 28, 0);
-
-	if (w.failed)
-		return APUS_ELIMIT;
-	apus_wire_sink_u32(&w, 1);
-	sink_locator(&w, unicast);
-	if (multicast) {
-		apus_wire_sink_u32(&w, 1);
-		sink_locator(&w, multicast);
-	}
-	return 0;
-}
-
-static void sink_locator_ip4(struct apus_wire_sink *w, const struct apus_locator *locator)
-{
-	apus_wire_sink_u32(w, apus_wire_load_u32(locator->address + 12, false));
-	apus_wire_sink_u32(w, locator->port);
-}
-
-int apus_wire_info_reply_ip4(struct apus_wire_builder *b, const struct apus_locator *unicast,
-			     const struct apus_locator *multicast)
-{
-	if (unicast->kind != APUS_LOCATOR_UDPV4 ||
-	    (multicast && multicast->kind != APUS_LOCATOR_UDPV4))
-		return APUS_EINVAL;
-	struct apus_wire_sink w = reserve(b, APUS_WIRE_INFO_REPLY_IP4,
-					  multicast ? FLAG_MULTICAST : 0, multicast ? 16 : 8, 0);
-
-	if (w.failed)
-		return APUS_ELIMIT;
-	sink_locator_ip4(&w, unicast);
-	if (multicast)
-		sink_locator_ip4(&w, multicast);
 	return 0;
 }
 

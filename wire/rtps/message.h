@@ -131,13 +131,6 @@ static inline bool apus_wire_seqset_add(struct apus_wire_seqset *set, apus_seq s
 	return true;
 }
 
-/** Whether fragment number frag is in the set. */
-static inline bool apus_wire_fragset_test(const struct apus_wire_fragset *set, uint32_t frag)
-{
-	return frag >= set->base && frag - set->base < set->num_bits &&
-	       apus_wire_bit_test(set->bitmap, frag - set->base);
-}
-
 /** Adds frag like apus_wire_seqset_add(). */
 static inline bool apus_wire_fragset_add(struct apus_wire_fragset *set, uint32_t frag)
 {
@@ -516,14 +509,6 @@ int apus_wire_info_dst(struct apus_wire_builder *b, const struct apus_prefix *de
 /** INFO_SRC: what follows comes from another participant (version 2.3, given vendor). */
 int apus_wire_info_src(struct apus_wire_builder *b, const struct apus_prefix *source,
 		       uint16_t vendor);
-
-/** INFO_REPLY with one unicast and, if not NULL, one multicast locator. */
-int apus_wire_info_reply(struct apus_wire_builder *b, const struct apus_locator *unicast,
-			 const struct apus_locator *multicast);
-
-/** INFO_REPLY_IP4, likewise; both must be of kind UDPv4. */
-int apus_wire_info_reply_ip4(struct apus_wire_builder *b, const struct apus_locator *unicast,
-			     const struct apus_locator *multicast);
 
 /** PAD of `bytes` zero bytes behind its header, a multiple of 4. */
 int apus_wire_pad(struct apus_wire_builder *b, uint32_t bytes);

@@ -43,7 +43,7 @@ struct apus_ctl_net {
 
 /* ---- net.c ---- */
 
-/** Looks interfaces up and begins to watch them. Errors of apus_dp_netif_lookup(), and
+/** Looks interfaces up and begins to watch them. Errors of apus_dp_netif_lookup_family(), and
  *  APUS_EINVAL if all their addresses are denied. */
 int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_bytes);
 /** What can be reached at present, and may be. */

@@ -60,12 +60,6 @@ struct apus_ip_endpoint {
 	uint8_t ip[16]; /* IPv4 in bytes 12…15, the others 0 */
 };
 
-static inline bool apus_ip_endpoint_equal(const struct apus_ip_endpoint *a,
-					  const struct apus_ip_endpoint *b)
-{
-	return memcmp(a, b, sizeof(*a)) == 0;
-}
-
 /** The endpoint of IPv4 `a.b.c.d:port`. */
 static inline struct apus_ip_endpoint apus_ip_endpoint_v4(const uint8_t ipv4[4], uint16_t port)
 {

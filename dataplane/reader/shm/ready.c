@@ -29,7 +29,7 @@
 
 /* ---- arming --------------------------------------------------------------------------------- */
 
-static void end_doubts(struct apus_dp_timer *timer, struct apus_mono now)
+static void trust_arming(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_worker *worker = APUS_CONTAINER_OF(timer, struct apus_dp_worker, shm_timer);
 
@@ -40,7 +40,7 @@ static void end_doubts(struct apus_dp_timer *timer, struct apus_mono now)
 
 static void poll_later(struct apus_dp_worker *worker)
 {
-	worker->shm_timer.fn = end_doubts;
+	worker->shm_timer.fn = trust_arming;
 	apus_dp_wheel_arm(&worker->wheel, &worker->shm_timer,
 			  apus_mono_add(apus_mono_now(), UNSURE_NS));
 }

@@ -529,7 +529,7 @@ static void announce_endpoint(struct world *w)
 	struct apus_wire_endpoint_record e;
 
 	fixture_record(&e, 1, 5, true, "t", "T", NULL);
-	assert_int_equal(apus_ctl_discovery_on_endpoint(w->d, &e, &one, 1, at(0)),
+	assert_int_equal(apus_ctl_discovery_on_relayed_endpoint(w->d, &e, &one, 1, 1, at(0)),
 			 APUS_CTL_ADMITTED);
 }
 
@@ -675,12 +675,14 @@ static void only_its_own_word_counts(void **state)
 	assert_int_equal(apus_counter_get(&c->own), 1);
 	assert_false(knows(&w, 1));
 
-	assert_int_equal(apus_ctl_discovery_on_endpoint(w.d, &e, &one, 1, at(0)), APUS_ENOENT);
+	assert_int_equal(apus_ctl_discovery_on_relayed_endpoint(w.d, &e, &one, 1, 1, at(0)),
+			 APUS_ENOENT);
 	assert_int_equal(apus_counter_get(&c->orphans), 1);
 	hear(&w, 1, at(0));
 	hear(&w, 2, at(0));
-	assert_int_equal(apus_ctl_discovery_on_endpoint(w.d, &e, &two, 1, at(0)), APUS_EPERM);
-	assert_int_equal(apus_ctl_discovery_on_endpoint(w.d, &e, &one, 1, at(0)),
+	assert_int_equal(apus_ctl_discovery_on_relayed_endpoint(w.d, &e, &two, 1, 1, at(0)),
+			 APUS_EPERM);
+	assert_int_equal(apus_ctl_discovery_on_relayed_endpoint(w.d, &e, &one, 1, 1, at(0)),
 			 APUS_CTL_ADMITTED);
 	assert_int_equal(apus_ctl_discovery_on_endpoint_gone(w.d, &guid, &two, at(0)), APUS_EPERM);
 	assert_non_null(apus_ctl_graph_endpoint(w.graph, &builtin));
@@ -843,14 +845,14 @@ static void a_restart_under_the_same_address_is_somebody_new(void **state)
 	assert_int_equal(apus_ctl_discovery_add_local(w.d, &e, &none, &writer), 0);
 	hear(&w, 1, at(0));
 	fixture_record(&e, 1, 7, false, "t", "T", NULL);
-	apus_ctl_discovery_on_endpoint(w.d, &e, &one, 1, at(0));
+	apus_ctl_discovery_on_relayed_endpoint(w.d, &e, &one, 1, 1, at(0));
 	first = apus_ctl_graph_next_match(w.graph, writer, NULL)->id;
 	/* Killed, and started again at once: the same ports, another prefix. */
 	r.metatraffic_unicast.at[0].port = 7412;
 	r.default_unicast.at[0].port = 7413;
 	assert_int_equal(heard(w.d, &r, &r.prefix, &from, 400, at(SEC)), APUS_CTL_ADMITTED);
 	fixture_record(&e, 2, 7, false, "t", "T", NULL);
-	apus_ctl_discovery_on_endpoint(w.d, &e, &r.prefix, 1, at(SEC));
+	apus_ctl_discovery_on_relayed_endpoint(w.d, &e, &r.prefix, 1, 1, at(SEC));
 	assert_int_equal(writer->match_count, 2);
 	apus_ctl_discovery_turn(w.d, at(10 * SEC));
 	assert_int_equal(writer->match_count, 1);
@@ -868,7 +870,7 @@ static int hear_writer(struct world *w, uint32_t key, apus_seq seq, struct apus_
 	struct apus_wire_endpoint_record e;
 
 	fixture_record(&e, 1, key, true, "t", "T", NULL);
-	return apus_ctl_discovery_on_endpoint(w->d, &e, &prefix, seq, now);
+	return apus_ctl_discovery_on_relayed_endpoint(w->d, &e, &prefix, seq, seq, now);
 }
 
 /* Room for 64 writers: two more are refused. Nothing is asked for before something goes, then once, from the lower
@@ -990,7 +992,7 @@ static void deliver(struct world *nodes, uint32_t from, uint32_t to, uint32_t wh
 		return;
 	}
 	node_record(&e, from, what);
-	apus_ctl_discovery_on_endpoint(nodes[to].d, &e, &source, what + 1, now);
+	apus_ctl_discovery_on_relayed_endpoint(nodes[to].d, &e, &source, what + 1, what + 1, now);
 }
 
 /* Offers every message again and again; each arrives with probability 1/3, in any order, often twice. */

@@ -123,8 +123,8 @@ static void deliver(struct replay *r, uint32_t i)
 						   m->writer == APUS_CTL_EID_PUBLICATIONS_WRITER,
 						   &endpoint),
 			 APUS_WIRE_ACCEPT);
-	assert_true(apus_ctl_discovery_on_endpoint(r->discovery, &endpoint, &m->source, m->seq,
-						   now) > 0);
+	assert_true(apus_ctl_discovery_on_relayed_endpoint(r->discovery, &endpoint, &m->source,
+							   m->seq, m->seq, now) > 0);
 	r->done[i] = true;
 }
 

@@ -108,7 +108,8 @@ static int hear_endpoint(struct apus_ctl_discovery *d, uint32_t n, uint32_t key,
 	assert_true(size > 0);
 	assert_int_equal(apus_wire_endpoint_decode(bytes, (size_t)size, key % 2 == 0, &decoded),
 			 APUS_WIRE_ACCEPT);
-	return apus_ctl_discovery_on_endpoint(d, &decoded, &source, (apus_seq)key + 1, now);
+	return apus_ctl_discovery_on_relayed_endpoint(d, &decoded, &source, (apus_seq)key + 1,
+						      (apus_seq)key + 1, now);
 }
 
 static struct apus_ctl_graph_config large(uint32_t participants, uint32_t each_kind)

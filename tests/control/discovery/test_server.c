@@ -213,7 +213,7 @@ static int tell_endpoint(struct world *w, uint32_t source, uint32_t n, apus_seq 
 	struct apus_wire_endpoint_record e;
 
 	fixture_record(&e, n, 5, true, "t", "T", NULL);
-	return apus_ctl_discovery_on_endpoint(w->d, &e, &prefix, seq, now);
+	return apus_ctl_discovery_on_relayed_endpoint(w->d, &e, &prefix, seq, seq, now);
 }
 
 static struct apus_guid participant_guid(uint32_t n)

@@ -426,32 +426,6 @@ static void nested_members(void **state)
 	CHECK_ROWS(&filter_deep, &d, rows);
 }
 
-/* ---- signature --------------------------------------------------------------------------------- */
-
-static void check_signature(const char *expression, const char *const *parameters, uint32_t count,
-			    const char *expected)
-{
-	uint8_t signature[16];
-	char hex[33];
-
-	apus_ctl_filter_signature("SquareF", "Square", APUS_CTL_FILTER_CLASS, expression,
-				  parameters, count, signature);
-	for (int i = 0; i < 16; i++)
-		snprintf(hex + 2 * i, 3, "%02x", signature[i]);
-	assert_string_equal(hex, expected);
-}
-
-/* Values seen on the wire from Fast DDS 2.9.1 (captures 04a and 04b). */
-static void signatures(void **state)
-{
-	static const char *const first[] = {"5", "'GREEN'"}, *const second[] = {"2", "'GREEN'"};
-
-	(void)state;
-	check_signature("x > %0 AND color = %1", first, 2, "423420ab572bd5f52d70f624466a0819");
-	check_signature("x > %0 AND color = %1", second, 2, "0ff598aebc8f5865bdd0d167ac5a6467");
-	check_signature("x BETWEEN 3 AND 4", NULL, 0, "ae53fd30da8cfc7c0de3a7431a5c5e2e");
-}
-
 /* What people are told: every field, every test with its targets, cost and index term; cut where it ends. */
 static void descriptions(void **state)
 {
@@ -503,7 +477,6 @@ int main(void)
 		cmocka_unit_test(parameters_are_text),
 		cmocka_unit_test(parameters_of_other_kinds),
 		cmocka_unit_test(nested_members),
-		cmocka_unit_test(signatures),
 		cmocka_unit_test(descriptions),
 	};
 

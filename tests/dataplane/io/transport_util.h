@@ -23,9 +23,9 @@ static inline void home_config(enum apus_dp_queue_kind kind, struct apus_dp_queu
 
 	apus_dp_queue_config_default(config);
 	config->kind = kind;
-	assert_int_equal(
-		apus_dp_netif_lookup("lo", NULL, 0, APUS_DP_NETIF_MAX, config->interfaces, &count),
-		0);
+	assert_int_equal(apus_dp_netif_lookup_family(AF_INET, "lo", NULL, 0, APUS_DP_NETIF_MAX,
+						     config->interfaces, &count),
+			 0);
 	config->interface_count = (uint32_t)count;
 }
 

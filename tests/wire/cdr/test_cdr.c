@@ -495,12 +495,7 @@ static void fixed_layouts_are_copied(void **state)
 			assert_int_equal(fixed.payload_bytes, bytes);
 			memset(out, 0xee, sizeof(out));
 			memset(expected, 0xee, sizeof(expected));
-			assert_int_equal(
-				apus_wire_fixed_encode(&fixed, sample, out, (size_t)bytes - 1),
-				APUS_ELIMIT);
-			assert_memory_equal(out, expected, sizeof(out));
-			assert_int_equal(apus_wire_fixed_encode(&fixed, sample, out, (size_t)bytes),
-					 bytes);
+			apus_wire_join(out, apus_wire_fixed_parts(&fixed, sample));
 			assert_int_equal(apus_wire_cdr_encode(&type, sample, r, false, false,
 							      expected, sizeof(expected)),
 					 bytes);

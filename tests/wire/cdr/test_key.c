@@ -58,7 +58,7 @@ static void shape_key_and_fast_dds_hash(void **state)
 
 	(void)state;
 	assert_int_equal(apus_wire_keyplan_init(&plan, &apus_shape_type, 0), 0);
-	assert_int_equal(apus_wire_key_max(&plan), 133);
+	assert_int_equal(plan.max_bytes, 133);
 	expect_key(&plan, "0001000005000000424c5545000000000a000000140000001e000000", false,
 		   "00000005424c554500");
 	expect_key(&plan, "0000000000000005424c5545000000000000000a000000140000001e", false,
@@ -75,13 +75,13 @@ static void fixed_keys_and_hashes(void **state)
 
 	(void)state;
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_key2_type, 0), 0);
-	assert_int_equal(apus_wire_key_max(&plan), 10);
+	assert_int_equal(plan.max_bytes, 10);
 	expect_key(&plan, "0001000008070605040302010201000007000000", false,
 		   "01020304050607080102");
 	expect_key(&plan, "00010002080706050403020102010000", true, "01020304050607080102");
 	expect_hash(&plan, "01020304050607080102", "01020304050607080102000000000000");
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_keybig_type, 0), 0);
-	assert_int_equal(apus_wire_key_max(&plan), 32);
+	assert_int_equal(plan.max_bytes, 32);
 	expect_key(
 		&plan,
 		"000100006400000065000000660000006700000068000000690000006a0000006b00000005000000",
@@ -111,7 +111,7 @@ static void keys_out_of_order_equal_cyclone(void **state)
 
 	(void)state;
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_keydeep_type, 0), 0);
-	assert_int_equal(apus_wire_key_max(&plan), 20);
+	assert_int_equal(plan.max_bytes, 20);
 	expect_key(&plan, full, false, DEEP_KEY);
 	expect_key(&plan, key_only, true, DEEP_KEY);
 	expect_hash(&plan, DEEP_KEY, "502f406f958b2b7bb9eaa1eaf4478863");
@@ -248,33 +248,10 @@ static void keys_come_back_from_clear_hashes_only(void **state)
 	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, sizeof(key)),
 			 APUS_ENOTSUP);
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_prims_type, 0), 0);
-	assert_int_equal(apus_wire_key_max(&plan), 0);
+	assert_int_equal(plan.max_bytes, 0);
 	assert_int_equal(apus_wire_key_from_hash(&plan, APUS_WIRE_STANDARD, hash, key, sizeof(key)),
 			 APUS_ENOTSUP);
 	assert_int_equal(apus_wire_key_extract(&plan, hash, 16, false, key, sizeof(key)), 0);
-}
-
-static void only_a_whole_native_payload_is_an_image(void **state)
-{
-	static const struct apus_member id = {.name = "id", .type = &apus_type_uint32, .key = true};
-	static const struct apus_type type = {.name = "Id",
-					      .kind = APUS_KIND_STRUCT,
-					      .size_bytes = 4,
-					      .align_bytes = 4,
-					      .members = &id,
-					      .member_count = 1,
-					      .plain_xcdr1 = true,
-					      .plain_xcdr2 = true};
-	struct apus_wire_keyplan plan;
-
-	(void)state;
-	assert_int_equal(apus_wire_keyplan_init(&plan, &type, 0), 0);
-	for (int encap = 0; encap < 16; encap++)
-		for (uint32_t bytes = 4; bytes <= 12; bytes++)
-			assert_int_equal(apus_wire_key_is_in_image(
-						 &plan, (uint8_t[12]){0, (uint8_t)encap}, bytes),
-					 bytes == 8 && (encap == APUS_WIRE_CDR_LE ||
-							encap == APUS_WIRE_CDR2_LE));
 }
 
 static void limits_are_held(void **state)
@@ -286,7 +263,7 @@ static void limits_are_held(void **state)
 
 	(void)state;
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_keyopen_type, 0), 0);
-	assert_int_equal(apus_wire_key_max(&plan), APUS_WIRE_KEY_LIMIT_DEFAULT);
+	assert_int_equal(plan.max_bytes, APUS_WIRE_KEY_LIMIT_DEFAULT);
 	assert_int_equal(apus_wire_keyplan_init(&plan, &zoo_keyopen_type, 9), 0);
 	n = apus_type_encode(&zoo_keyopen_type, &open, APUS_XCDR1, false, payload, sizeof(payload));
 	/* 4 + 5 characters + NUL = 10 */
@@ -343,7 +320,6 @@ int main(void)
 		cmocka_unit_test(key_payload_of_a_newer_type_is_accepted),
 		cmocka_unit_test(every_form_gives_one_key),
 		cmocka_unit_test(keys_come_back_from_clear_hashes_only),
-		cmocka_unit_test(only_a_whole_native_payload_is_an_image),
 		cmocka_unit_test(limits_are_held),
 		cmocka_unit_test(forgeries_are_refused),
 	};

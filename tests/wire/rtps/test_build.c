@@ -39,8 +39,6 @@ static void test_set_helpers(void **state)
 	assert_int_equal(frags.bitmap[1], 0x80000000);
 	assert_false(apus_wire_fragset_add(&frags, 0));
 	assert_false(apus_wire_fragset_add(&frags, 257));
-	assert_true(apus_wire_fragset_test(&frags, 33));
-	assert_false(apus_wire_fragset_test(&frags, 0));
 }
 
 static void test_count_newer(void **state)
@@ -156,8 +154,6 @@ static int build_all(struct apus_wire_builder *b)
 	static const uint8_t payload[300] = {0, 1, 0, 0, 1, 2, 3};
 	static const struct apus_prefix dest = {{0xd0, [11] = 0xd1}};
 	static const struct apus_guid related = {{0xe0, [15] = 0xe1}};
-	static const struct apus_locator unicast = {1, 7411, {[12] = 127, [15] = 1}};
-	static const struct apus_locator multicast = {1, 7401, {[12] = 239, [13] = 255, [15] = 1}};
 	struct apus_wire_data_out data = {
 		.reader = {0x107},
 		.writer = {0x102},
@@ -203,8 +199,6 @@ static int build_all(struct apus_wire_builder *b)
 	r = r ? r : apus_wire_info_ts(b, APUS_WALL_NONE);
 	r = r ? r : apus_wire_info_dst(b, NULL);
 	r = r ? r : apus_wire_pad(b, 8);
-	r = r ? r : apus_wire_info_reply(b, &unicast, &multicast);
-	r = r ? r : apus_wire_info_reply_ip4(b, &multicast, NULL);
 	r = r ? r : apus_wire_info_src(b, &dest, APUS_WIRE_VENDOR_CYCLONE);
 	return r;
 }
@@ -347,6 +341,40 @@ static void test_build_round_trip(void **state)
 	assert_false(m.receiver.has_dest);
 	expect(&m, APUS_WIRE_PAD, &s);
 	assert_int_equal(s.bytes, 8);
+	expect(&m, APUS_WIRE_INFO_SRC, &s);
+	assert_int_equal(m.receiver.vendor, APUS_WIRE_VENDOR_CYCLONE);
+	assert_int_equal(m.receiver.source.bytes[11], 0xd1);
+	assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_END);
+}
+
+/* Apus builds neither of these submessages, but other implementations may. */
+static void test_reply_locators(void **state)
+{
+	static const uint8_t bytes[] = {'R',      'T',
+					'P',      'S',
+					2,        3,
+					1,        16,
+					1,        [20] = APUS_WIRE_INFO_REPLY,
+					3,        56,
+					0,        [24] = 1,
+					[28] = 1, [32] = 0xf3,
+					0x1c,     [48] = 127,
+					[51] = 1, [52] = 1,
+					[56] = 1, [60] = 0xe9,
+					0x1c,     [76] = 239,
+					255,      0,
+					1,        [80] = APUS_WIRE_INFO_REPLY_IP4,
+					1,        8,
+					0,        1,
+					0,        255,
+					239,      0xe9,
+					0x1c,     0,
+					0};
+	struct apus_wire_submessage s;
+	struct apus_wire_message m;
+
+	(void)state;
+	assert_int_equal(apus_wire_open(&m, bytes, sizeof(bytes)), APUS_WIRE_ACCEPT);
 	expect(&m, APUS_WIRE_INFO_REPLY, &s);
 	assert_int_equal(m.receiver.unicast_reply.port, 7411);
 	assert_int_equal(m.receiver.multicast_reply.address[12], 239);
@@ -354,10 +382,6 @@ static void test_build_round_trip(void **state)
 	assert_int_equal(m.receiver.unicast_reply.address[12], 239);
 	assert_int_equal(m.receiver.unicast_reply.port, 7401);
 	assert_int_equal(m.receiver.multicast_reply.kind, 0);
-	expect(&m, APUS_WIRE_INFO_SRC, &s);
-	assert_int_equal(m.receiver.vendor, APUS_WIRE_VENDOR_CYCLONE);
-	assert_int_equal(m.receiver.source.bytes[11], 0xd1);
-	assert_int_equal(apus_wire_next(&m, &s), APUS_WIRE_END);
 }
 
 /* Whatever the capacity: nothing beyond it is touched, and what fits is a sound message. */
@@ -465,7 +489,6 @@ static void test_build_refusals(void **state)
 	struct apus_wire_gap g = {.start = 1, .set = {.base = 0}};
 	struct apus_wire_acknack a = {.set = {.base = 0, .num_bits = 1}};
 	struct apus_wire_nack_frag n = {.seq = 1, .set = {.base = 1, .num_bits = 257}};
-	struct apus_locator v6 = {.kind = APUS_LOCATOR_UDPV6};
 
 	assert_int_equal(apus_wire_begin(&b, buffer, sizeof(buffer), &own), 0);
 	assert_int_equal(apus_wire_data(&b, &d), APUS_EINVAL);
@@ -494,7 +517,6 @@ static void test_build_refusals(void **state)
 	a.set = (struct apus_wire_seqset){.base = -1};
 	assert_int_equal(apus_wire_acknack(&b, &a), APUS_EINVAL);
 	assert_int_equal(apus_wire_nack_frag(&b, &n), APUS_EINVAL);
-	assert_int_equal(apus_wire_info_reply_ip4(&b, &v6, NULL), APUS_EINVAL);
 	assert_int_equal(apus_wire_pad(&b, 3), APUS_EINVAL);
 	assert_int_equal(b.length, 20);
 }
@@ -551,6 +573,7 @@ int main(void)
 		cmocka_unit_test(test_build_round_trip),
 		cmocka_unit_test(test_tally),
 		cmocka_unit_test(test_build_every_capacity),
+		cmocka_unit_test(test_reply_locators),
 		cmocka_unit_test(test_build_external_payload),
 		cmocka_unit_test(test_build_submessage_limit),
 		cmocka_unit_test(test_build_refusals),

@@ -341,9 +341,8 @@ static void test_nack_frag(void **state)
 		assert_int_equal(s.nack_frag.seq, 2);
 		assert_int_equal(s.nack_frag.set.base, 40);
 		assert_int_equal(s.nack_frag.count, 3);
-		assert_false(apus_wire_fragset_test(&s.nack_frag.set, 39));
-		assert_true(apus_wire_fragset_test(&s.nack_frag.set, 41));
-		assert_false(apus_wire_fragset_test(&s.nack_frag.set, 42));
+		assert_int_equal(s.nack_frag.set.num_bits, 2);
+		assert_true(apus_wire_bit_test(s.nack_frag.set.bitmap, 1));
 		check_truncated(&w);
 		check_short_body(&w, 32);
 		raw_nack_frag(&w, little, 0, 40, 2);

@@ -124,8 +124,8 @@ static void solicited_parked_sent(void **state)
 	assert_memory_equal(l->rx[0].data, "hello", 5);
 	struct apus_ip_endpoint from = link_v6(1, 7400), to = link_v6(2, 7411);
 
-	assert_true(apus_ip_endpoint_equal(&l->rx[0].from, &from));
-	assert_true(apus_ip_endpoint_equal(&l->rx[0].to, &to));
+	assert_memory_equal(&l->rx[0].from, &from, sizeof(from));
+	assert_memory_equal(&l->rx[0].to, &to, sizeof(to));
 	assert_int_equal(link_send(l, 1, link_v6(1, 7411), "back", 4), 0);
 	assert_int_equal(l->rx_count, 2);
 }

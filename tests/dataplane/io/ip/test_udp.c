@@ -49,8 +49,8 @@ static void known_frame_in(void **state)
 	assert_memory_equal(l->rx[0].data, "hello", 5);
 	struct apus_ip_endpoint from = link_v4(10, 0, 0, 2, 7410), to = link_v4(10, 0, 0, 1, 7411);
 
-	assert_true(apus_ip_endpoint_equal(&l->rx[0].from, &from));
-	assert_true(apus_ip_endpoint_equal(&l->rx[0].to, &to));
+	assert_memory_equal(&l->rx[0].from, &from, sizeof(from));
+	assert_memory_equal(&l->rx[0].to, &to, sizeof(to));
 	assert_false(l->rx[0].multicast);
 	assert_int_equal(apus_ip_count_get(l->host[0], APUS_IP_RX_UDP), 1);
 }

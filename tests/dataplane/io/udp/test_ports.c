@@ -134,7 +134,8 @@ static void a_queue_adopts_a_claim(void **state)
 
 	(void)state;
 	apus_dp_queue_config_default(&config);
-	apus_dp_netif_lookup("lo", NULL, 0, APUS_DP_NETIF_MAX, config.interfaces, &count);
+	apus_dp_netif_lookup_family(AF_INET, "lo", NULL, 0, APUS_DP_NETIF_MAX, config.interfaces,
+				    &count);
 	config.interface_count = (uint32_t)count;
 	config.adopt_fd = true;
 	config.unicast_fd = a.user_fd;
@@ -157,7 +158,7 @@ static void a_queue_adopts_a_claim(void **state)
 static int lookup(const char *spec, size_t max, struct apus_dp_netif *out, size_t *count_out)
 {
 	char why[160] = "";
-	int rc = apus_dp_netif_lookup(spec, why, sizeof(why), max, out, count_out);
+	int rc = apus_dp_netif_lookup_family(AF_INET, spec, why, sizeof(why), max, out, count_out);
 
 	assert_int_equal(rc < 0, why[0] != '\0');
 	return rc;
