@@ -5,6 +5,7 @@
  *
  * With default settings the driver has its own threads, and the reader uses the driver's default idle
  * strategy. Tuned, each side's polling loop runs the driver, because a side has only one core.
+ * With --set idle=backoff, a tuned reader backs off too. It then disturbs the writer's cache lines less often.
  * Aeron has no keys or filters, so last_values.h adds them for market data.
  */
 #include "last_values.h"
@@ -42,7 +43,7 @@ static aeron_t *client;
 static aeron_context_t *client_context;
 static void *backoff;
 static pid_t leader;
-static bool is_udp, is_tuned;
+static bool is_udp, is_tuned, backs_off;
 
 static int must(int rc)
 {
@@ -53,16 +54,18 @@ static int must(int rc)
 	return rc;
 }
 
-static void run_driver(void)
+/* Returns the driver's count of work. */
+static int run_driver(void)
 {
 	static uint32_t calls;
+	int work;
 
 	if (!is_tuned)
-		return;
-	if (driver)
-		aeron_driver_main_do_work(driver);
+		return 0;
+	work = driver ? aeron_driver_main_do_work(driver) : 0;
 	if (client && (!is_udp || ++calls % RARELY == 0))
 		aeron_main_do_work(client);
+	return work;
 }
 
 static uint32_t mtu_bytes(const struct peer_options *o)
@@ -105,6 +108,9 @@ static void join(const struct peer_options *o)
 
 	is_udp = o->route && strcmp(o->route, "udp") == 0;
 	is_tuned = !o->spawned;
+	backs_off = !is_tuned;
+	for (const char *const *setting = o->settings; setting && *setting; setting++)
+		backs_off |= strcmp(*setting, "idle=backoff") == 0;
 	snprintf(directory, sizeof(directory), "/dev/shm/apus-bench-aeron-%d-%u", leader,
 		 is_udp ? o->side : 0);
 	if (is_udp || o->side == 0)
@@ -245,7 +251,7 @@ static void on_fragment(void *endpoint, const uint8_t *sample, size_t bytes, aer
 static uint32_t poll_endpoint(void *endpoint)
 {
 	struct endpoint *e = endpoint;
-	int count;
+	int count, work = 0;
 
 	if (e->publication) {
 		if (e->idle_polls++ > 0) /* while the writer writes, its datagrams fill up */
@@ -254,10 +260,10 @@ static uint32_t poll_endpoint(void *endpoint)
 	}
 	count = must(aeron_subscription_poll(e->subscription, on_fragment, e,
 					     e->options.echoes ? 1 : TAKE_MAX));
-	if (!is_tuned)
-		aeron_idle_strategy_backoff_idle(backoff, count);
-	else if (is_udp ? count == 0 : ++e->idle_polls % (16 * RARELY) == 0)
-		run_driver();
+	if (is_udp ? count == 0 : ++e->idle_polls % (16 * RARELY) == 0)
+		work = run_driver();
+	if (backs_off)
+		aeron_idle_strategy_backoff_idle(backoff, count + work);
 	return (uint32_t)count;
 }
 

@@ -20,6 +20,7 @@ import bench_ports
 import bench_routes
 import bench_transports
 import formats
+from trials import Trials
 
 Result = dict[str, Any]
 # A virtual machine's cores stay in their places for tens of seconds.
@@ -46,11 +47,17 @@ class Row:
     modes: tuple[str, ...] = ("latency", "stream")
     link: Optional[Link] = None  # None: loopback
     environment: dict[str, str] = dataclasses.field(default_factory=dict)
-    limit: str = ""  # the label of a second reference
+    second_reference: str = ""
     # For a mode, sets of further options. Each gets a trial, and the best one is measured.
     tunings: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     is_lossless: bool = False  # a stream that loses a sample has no rate
     needs_roudi: bool = False
+
+    @property
+    def needs_both_placements(self) -> bool:
+        """True if the row polls shared memory, so that its figures follow the distance of the cores."""
+        return (self.program.removeprefix("desk_") in ("apus", "aeron", "raw", "hand")
+                and not {"udp", "worker"} & set(self.options))
 
 
 @dataclasses.dataclass
@@ -141,18 +148,6 @@ def is_built(row: Row, build: str) -> bool:
     return os.path.exists(program) and subprocess.run([program, *route, "--help"], capture_output=True).returncode != 2
 
 
-def best_tuning(tunings: list[str], mode: str, trial: Callable[[str], Result]) -> str:
-    """The better two get a second trial, because the host may have disturbed the first."""
-    def merit(tuning: str) -> float:
-        block = trial(tuning)
-        if mode == "stream" and block.get("p99_ns"):  # the stream follows a schedule, so its delay counts
-            return float(1 / block["p99_ns"])
-        return block.get("samples_per_second", 0) if mode == "stream" else 1 / (block.get("p50_ns") or math.inf)
-
-    finalists = sorted(((merit(tuning), tuning) for tuning in tunings), reverse=True)[:2]
-    return max((first + merit(tuning), tuning) for first, tuning in finalists)[1]
-
-
 class Rig:
     """Runs rows. Their links and iceoryx's daemon last until `stack` is closed."""
 
@@ -160,7 +155,8 @@ class Rig:
                  stretch: float = 1) -> None:
         self.rows, self.chosen, self.build = [row for row in rows if is_built(row, build)], chosen, build
         self.milliseconds = max(1, round(chosen.time * (500 if chosen.quick else 2000 * stretch)))
-        self.tunings: dict[str, str] = {}
+        self.trials: dict[str, Trials] = {}
+        self.placement = "far"  # of the latest block
         if any(row.needs_roudi for row in self.rows):
             roudi = bench_routes.Roudi(chosen.out, [])
             stack.callback(roudi.end)
@@ -177,6 +173,7 @@ class Rig:
                             bench_routes.program(row.program, self.build), "--feed", "--cores", self.chosen.cores,
                             "--mode", mode, "--ms", str(milliseconds), "--warm-up", str(min(100, milliseconds // 2)),
                             *self.ends[row.link], *row.options, *tuning.split()], self.chosen.placement)
+        self.placement = block.get("placement", self.placement)
         if row.is_lossless and block.get("received") != block.get("sent"):
             return {"failure": f"{block['received']} of {block['sent']} samples arrived"}
         return block
@@ -184,9 +181,11 @@ class Rig:
     def run(self, row: Row, mode: str) -> Result:
         name, tunings = f"{row.topic}, {row.label}, {mode}", row.tunings.get(mode, [""])
         trial_ms = self.milliseconds // 5
-        if len(tunings) > 1 and name not in self.tunings and trial_ms >= SHORTEST_TRIAL_MS:
-            self.tunings[name] = best_tuning(tunings, mode, functools.partial(self.block, row, mode, trial_ms))
-        return self.block(row, mode, self.milliseconds, self.tunings.get(name, tunings[0]))
+        tuning = tunings[0]
+        if len(tunings) > 1 and trial_ms >= SHORTEST_TRIAL_MS:
+            trials = self.trials.setdefault(name, Trials(tunings, mode, row.needs_both_placements))
+            tuning = trials.choose(self.placement, functools.partial(self.block, row, mode, trial_ms))
+        return self.block(row, mode, self.milliseconds, tuning)
 
     def run_rounds(self) -> dict[tuple[str, str], list[Result]]:
         """Returns the rounds of each row. A round has a result for each mode."""
@@ -219,7 +218,7 @@ def measure(group: Group, chosen: argparse.Namespace, build: str) -> list[Result
     """Measures the chosen rows whose programs are built, and their references."""
     rows = [row for row in group.rows(build) if os.path.exists(bench_routes.program(row.program, build))]
     wanted = {(row.topic, label) for row in rows if is_chosen(f"{row.topic}, {row.label}", chosen)
-              for label in (row.label, row.reference, row.limit)}
+              for label in (row.label, row.reference, row.second_reference)}
     rows = [row for row in rows if (row.topic, row.label) in wanted]
     with contextlib.ExitStack() as stack:
         rig = Rig(rows, chosen, build, stack, group.stretch)
@@ -228,7 +227,8 @@ def measure(group: Group, chosen: argparse.Namespace, build: str) -> list[Result
     def against(row: Row, label: str) -> Result:
         return summarise(row, group.columns, rounds[row.topic, row.label], rounds.get((row.topic, label), []))
 
-    return [against(row, row.reference) | {"limit_ratio": against(row, row.limit)["ratio"]} for row in rig.rows]
+    return [against(row, row.reference) | {"limit_ratio": against(row, row.second_reference)["ratio"]}
+            for row in rig.rows]
 
 
 def cells(group: Group, row: Result) -> list[str]:

@@ -45,7 +45,7 @@ def rows(_: str) -> list[Row]:
     def contenders(topic: str, options: list[str], more: dict[str, list[str]]) -> list[Row]:
         return [Row(topic, HAND, "desk_hand", options, modes=("stream",)),
                 Row(topic, AERON, "desk_aeron", options, modes=("stream",)),
-                *(Row(topic, label, "desk_apus", options + words, AERON, ("stream",), limit=HAND)
+                *(Row(topic, label, "desk_apus", options + words, AERON, ("stream",), second_reference=HAND)
                   for label, words in ({APUS: []} | more).items())]
 
     variants = {f"{APUS}, {name}": words for name, words in VARIANTS.items()}

@@ -31,6 +31,7 @@ import topics
 import wire_cost
 from compare import Result, Row
 from results import Job
+from trials import Trials
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "discovery"))
 import discovery  # noqa: E402
@@ -51,7 +52,7 @@ class Bench:
     build: str
     stack: contextlib.ExitStack
     peers: set[str] = dataclasses.field(default_factory=set)
-    tunings: dict[str, str] = dataclasses.field(default_factory=dict)
+    trials: dict[str, Trials] = dataclasses.field(default_factory=dict)
 
     def program(self, name: str) -> str:
         return os.path.join(self.build, "bench", name)
@@ -76,8 +77,9 @@ class Bench:
             return kept if all(kept.values()) else {"failure": "nothing arrived"}
 
         rig = compare.Rig(rows, self.chosen, self.build, self.stack, stretch)
-        self.tunings = rig.tunings
-        return [Job(row.topic, row.label, partial(run, row, mode), tuple(filter(None, (row.reference, row.limit))))
+        self.trials = rig.trials
+        return [Job(row.topic, row.label, partial(run, row, mode),
+                    tuple(filter(None, (row.reference, row.second_reference))), row.needs_both_placements)
                 for row in rig.rows for mode in row.modes]
 
 
@@ -282,8 +284,9 @@ def main(chosen: argparse.Namespace, build: str, commit: str) -> int:
             rows = results.measure(make_jobs(bench), seconds, chosen.rounds or rounds)
         measured[name] = rows
         if any(row["runs"] for row in rows):
+            tunings = {row: str(trials) for row, trials in bench.trials.items() if trials.choices}
             results.save(chosen.results, name,
-                         {**setup, "peers": sorted(bench.peers), "tunings": bench.tunings, "rows": rows})
+                         {**setup, "peers": sorted(bench.peers), "tunings": tunings, "rows": rows})
             print(f"{name}: saved after {time.monotonic() - start:.0f} s:",
                   *(figures.caption() for figures in results.by_placement(rows) if any(figures.rounds)), flush=True)
     if failed := [name for name, rows in measured.items() if not rows or any(row["failures"] for row in rows)]:

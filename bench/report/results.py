@@ -22,6 +22,9 @@ from compare import Result
 ENOUGH_ROUNDS = 5
 # The quotient of two medians and the median of the rounds' quotients agree if they are within this factor.
 AGREEMENT = 1.15
+# Jobs that need both placements stay so many rounds ahead of the others, because one placement can be rare.
+LEAD_ROUNDS = 2
+PLACEMENTS = ("near", "far")
 
 
 @dataclasses.dataclass(eq=False)
@@ -32,6 +35,7 @@ class Job:
     label: str
     run: Callable[[], Result]
     references: tuple[str, ...] = ()  # labels of rows with the same topic
+    needs_both_placements: bool = False
 
 
 def attempt(job: Job) -> Result:
@@ -41,20 +45,28 @@ def attempt(job: Job) -> Result:
         return {"failure": str(error)}
 
 
-def measure(jobs: list[Job], seconds: float, rounds: int) -> list[Result]:
-    """Runs each job once, and then in turns until the time is over or a placement has all its rounds.
+def next_job(counts: dict[Job, collections.Counter[str]], placement: str, rounds: int) -> Optional[Job]:
+    """The job with the fewest runs where the cores were last seen.
 
-    The next job is the one with the fewest runs where the cores were last seen. So each placement has its own rounds,
-    which go on when the host moves the cores back.
+    So each placement has its own rounds, which go on when the host moves the cores back. Once a placement has all its
+    rounds, only the jobs that need both go on, until they have the rounds of the other.
     """
+    has_rounds = any(all(count[one] >= rounds for count in counts.values()) for one in (*PLACEMENTS, "any"))
+    waiting = [job for job, count in counts.items()
+               if not has_rounds or (job.needs_both_placements and min(count[one] for one in PLACEMENTS) < rounds)]
+    return min(waiting, key=lambda job: counts[job][placement] - LEAD_ROUNDS * job.needs_both_placements, default=None)
+
+
+def measure(jobs: list[Job], seconds: float, rounds: int) -> list[Result]:
+    """Runs each job once, and then in turns until the time is over or no job lacks a round."""
     rows: dict[tuple[str, str], Result] = {
         (job.topic, job.label): {"topic": job.topic, "label": job.label, "references": list(job.references),
                                  "failures": 0, "runs": {}} for job in jobs}
     counts: dict[Job, collections.Counter[str]] = {job: collections.Counter() for job in jobs}
     end, placement, untried = time.monotonic() + seconds, "any", list(jobs)
     while counts and (untried or time.monotonic() < end):
-        job = untried.pop(0) if untried else min(counts, key=lambda one: counts[one][placement])
-        if counts[job][placement] >= rounds:
+        job = untried.pop(0) if untried else next_job(counts, placement, rounds)
+        if job is None:
             break
         row, result = rows[job.topic, job.label], attempt(job)
         if "failure" in result:

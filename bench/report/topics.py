@@ -5,6 +5,7 @@ The programs are those of bench/routes. scripts/bench leads its page with this t
 """
 
 import argparse
+import itertools
 import os
 import re
 import shutil
@@ -32,14 +33,18 @@ TEXT = ("Samples have 64 bytes. Plain: reliable, KEEP_ALL, no key, no filter. Ma
 ALONE = os.path.join(bench_transports.ROOT, "scripts", "lib", "alone")
 # These workloads are market-udp with DDS Security.
 SECURED = {"market-udp-messages-encrypted": enclaves.MESSAGES, "market-udp-sros2": enclaves.SROS2}
-HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "eventfd wake-up (floor)"
+HAND_SHM, HAND_UDP, WAKE_UP = "by hand, shared memory", "by hand, UDP", "by hand, eventfd wake-up"
 HAND_OFFLOADS, APUS_SHM = "by hand, UDP with offloads", "Apus, shared memory"
 DEFAULTS, PLAIN, MARKET = "default settings", "plain", "market data"
 SHM, UDP = "shared memory", "UDP"
 # A writer stays within a window of its reader. The narrow one fits a socket's default buffer.
 NARROW, WIDE, DEEP = "--window 128", "--window 65536", "--history 8192"
 LISTENERS = ["", "--no-listener"]
-IN_PLACE = "--in-place"
+IN_PLACE, BACK_OFF = "--in-place", "--set idle=backoff"
+
+
+def combinations(*options: str) -> list[str]:
+    return [" ".join(some) for count in range(len(options) + 1) for some in itertools.combinations(options, count)]
 
 
 def tunings(program: str, topic: str, transport: str) -> dict[str, list[str]]:
@@ -56,9 +61,9 @@ def tunings(program: str, topic: str, transport: str) -> dict[str, list[str]]:
         return {"latency": readers,
                 "stream": ["--batch", *(f"--batch {DEEP} --window 4096 {reader}" for reader in readers)]}
     if program == "aeron" and transport == SHM:
-        return {"latency": ["", IN_PLACE], "stream": ["", DEEP, IN_PLACE, f"{DEEP} {IN_PLACE}"]}
+        return {"latency": ["", IN_PLACE], "stream": combinations(DEEP, IN_PLACE, BACK_OFF)}
     if program == "aeron":
-        return {"stream": ["", DEEP, "--batch", f"{DEEP} --batch"]}
+        return {"stream": combinations(DEEP, "--batch", BACK_OFF)}
     if program == "apus" and topic == PLAIN:
         return {"stream": ["", DEEP]}
     return {"stream": ["--window 4096"]} if program == "socket" else {}
@@ -78,6 +83,16 @@ def contenders(topic: str, transport: str) -> Iterator[tuple[str, str, str]]:
             yield f"{name}, {SHM}", program, "sharing" if (program, topic) == ("fastdds", DEFAULTS) else "shm"
 
 
+def add_default_trials(rows: list[Row]) -> None:
+    """Lets each plain row also try the options of its row with default settings. Market data has no such row."""
+    defaults = {row.label: row for row in rows if row.topic == DEFAULTS}
+    for row in rows:
+        if row.topic == PLAIN and (default := defaults.get(row.label)):
+            row.tunings = {mode: row.tunings.get(mode, [""]) + [" ".join([*default.options, words]).strip()
+                                                                for words in default.tunings.get(mode, [""])]
+                           for mode in row.modes}
+
+
 def topic_rows(build: str) -> list[Row]:
     rows = [Row(DEFAULTS, WAKE_UP, "eventfd", [], "", ("latency",))]
     for topic, options in ({DEFAULTS: ["--defaults"]} | network.TOPICS).items():
@@ -85,7 +100,7 @@ def topic_rows(build: str) -> list[Row]:
             for label, program, route in contenders(topic, transport):
                 reference = "" if program not in network.NAMES else WAKE_UP if topic == DEFAULTS else hand
                 rows.append(Row(topic, label, program, [*options, "--route", route], reference,
-                                limit=HAND_OFFLOADS * (reference == HAND_UDP),
+                                second_reference=HAND_OFFLOADS * (reference == HAND_UDP),
                                 tunings=tunings(program, topic, transport), is_lossless=program in network.NAMES,
                                 needs_roudi=route == "shm" and program in ("cyclone", "iceoryx")))
             if (topic, transport) == (MARKET, SHM):
@@ -94,6 +109,7 @@ def topic_rows(build: str) -> list[Row]:
         if topic != DEFAULTS and network.has_dpdk(build):
             rows.append(Row(topic, "Apus, DPDK memif", "apus",
                             options + network.over_port(bench_transports.memif("topics"), build)))
+    add_default_trials(rows)
     return rows
 
 
@@ -107,7 +123,7 @@ GROUPS = {
                                     Column("p99", "gateway", "p99_ns", has_ratio=False),
                                     Column("Samples published", "gateway", "samples_per_second", has_ratio=False))),
     "topics": Group(topic_rows, (Column("One way, p50", "latency", "p50_ns", 0.5),
-                                 Column("p99", "latency", "p99_ns", 0.5, has_ratio=False), network.RATE), stretch=5),
+                                 Column("p99", "latency", "p99_ns", 0.5, has_ratio=False), network.RATE), stretch=2.5),
 }
 
 

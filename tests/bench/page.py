@@ -159,7 +159,7 @@ def check_topics():
             check(done.returncode == 0, done.stdout + done.stderr)
             return json.loads(done.stdout)
         rows = run("--only", "topics", "--match", "market,default", "--time", "0.004")
-        check(rows and all(row["samples_per_second"] for row in rows if "floor" not in row["label"]), rows)
+        check(rows and all(row["samples_per_second"] for row in rows if "eventfd" not in row["label"]), rows)
         check(any(row["limit_ratio"]["samples_per_second"] for row in rows), "no ratio to UDP with offloads")
         costs = run("--only", "cost")
         check(all(row["bytes"] > 52 and all(row["ratios"]) == (row["topic"] == "6 MB") for row in costs), costs)

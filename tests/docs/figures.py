@@ -15,12 +15,13 @@ from pathlib import Path
 import manual
 
 sys.path.insert(0, str(manual.ROOT / "bench" / "report"))
-import compare  # noqa: E402
 import ddsperf  # noqa: E402
 import formats  # noqa: E402
 import published  # noqa: E402
 import render  # noqa: E402
 import results  # noqa: E402
+import topics  # noqa: E402
+import trials  # noqa: E402
 
 
 class Manual(unittest.TestCase):
@@ -74,11 +75,39 @@ class Method(unittest.TestCase):
         self.assertEqual(formats.spread_text(formats.time_text, 5100, 4900, 9999), "5.10 µs (4.90–10.0)")
         self.assertEqual(formats.spread_text(formats.time_text, 1100, 900, 1200), "1.10 µs (900 ns–1.20 µs)")
 
+    def test_a_rare_placement_gets_its_rounds(self):
+        places = itertools.chain(["far"] * 20, itertools.repeat("near"))
+        rows = results.measure([results.Job(topic, "", lambda: {"placement": next(places), "n": 1}, (), topic == "shm")
+                                for topic in ("shm", "UDP")], 1000, 3)
+        self.assertEqual([{place: len(runs["n"]) for place, runs in row["runs"].items()} for row in rows],
+                         [{"far": 17, "near": 3}, {"far": 3}])
+
     def test_best_tuning_wins(self):
-        trials = {"fails": {"failure": "lost"}, "quick": {"p50_ns": 1, "samples_per_second": 1},
+        blocks = {"fails": {"failure": "lost"}, "quick": {"p50_ns": 1, "samples_per_second": 1},
                   "batched": {"p50_ns": 9, "samples_per_second": 9}}
-        self.assertEqual([compare.best_tuning(list(trials), mode, trials.get) for mode in ("latency", "stream")],
-                         ["quick", "batched"])
+        self.assertEqual([trials.Trials(list(blocks), mode, False).choose("far", blocks.get)
+                          for mode in ("latency", "stream")], ["quick", "batched"])
+
+    def test_trials_of_two_placements_are_not_compared(self):
+        rates = {"near": {"spins": 30, "backs off": 25}, "far": {"spins": 10, "backs off": 15}}
+        places = itertools.chain(["near"], ["far"] * 4, itertools.repeat("near"))
+
+        def trial(tuning):
+            return {"placement": (place := next(places)), "samples_per_second": rates[place][tuning]}
+
+        tried = trials.Trials(["spins", "backs off"], "stream", True)
+        self.assertEqual([tried.choose(place, trial) for place in ("near", "near", "far")],
+                         ["backs off", "spins", "backs off"])
+        self.assertEqual(str(tried), "far: backs off; near: spins")
+
+    def test_trials_include_the_default_settings(self):
+        rows = {(row.topic, row.label): row for row in topics.topic_rows("no build")}
+        for (topic, label), row in rows.items():
+            if topic == topics.DEFAULTS and label != topics.WAKE_UP:
+                for mode in row.modes:
+                    self.assertTrue(any("--defaults" in one for one in rows[topics.PLAIN, label].tunings[mode]), label)
+            elif row.program == "aeron":
+                self.assertIn(topics.BACK_OFF, row.tunings["stream"])
 
     def test_ddsperf_counts_from_its_second_report(self):
         first = "[7] 1.000  rate 1.00 kS/s\n"
