@@ -56,8 +56,7 @@ class Row:
     @property
     def needs_both_placements(self) -> bool:
         """True if the row polls shared memory, so that its figures follow the distance of the cores."""
-        return (self.program.removeprefix("desk_") in ("apus", "aeron", "raw", "hand")
-                and not {"udp", "worker"} & set(self.options))
+        return self.program in ("apus", "aeron", "raw") and not {"udp", "worker"} & set(self.options)
 
 
 @dataclasses.dataclass

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rows of scripts/bench about a desk's feed (bench/desk/desk.h): several topics, random bursts, and one loop."""
 
-from compare import Column, Group, Row, settings
+import plot
+from compare import Column, Group, Result, Row, settings
 
 HAND, AERON, APUS = "by hand", "Aeron", "Apus"
 BY_POLL = f"{APUS}, send.thread = worker"
 BURSTS = ["--burst", "8"]
+ROUTES = {"shared memory": "shm", "UDP": "udp"}
+# The rates of the plot. A row without --rate has USUAL_RATE.
+RATES = {30_000: "30 k", 100_000: "100 k", 300_000: "300 k", 1_000_000: "1 M"}
+USUAL_RATE = 100_000
 
 
 def feed(kind: str, topics: int = 1, *options: str) -> list[str]:
@@ -13,10 +18,10 @@ def feed(kind: str, topics: int = 1, *options: str) -> list[str]:
 
 
 QUOTES = feed("quote", 16, "--last", *BURSTS)
-LEADING = "quotes in bursts, 16 topics"
+LEADING, TICKS = "quotes in bursts, 16 topics", "ticks in bursts"
 SHARED_MEMORY = {
     "single ticks": feed("tick"),
-    "ticks in bursts": feed("tick", 1, *BURSTS),
+    TICKS: feed("tick", 1, *BURSTS),
     "single quotes, 16 topics": feed("quote", 16, "--last"),
     LEADING: QUOTES,
     "quotes in bursts, 64 topics": feed("quote", 64, "--last", *BURSTS),
@@ -25,7 +30,7 @@ SHARED_MEMORY = {
 }
 UDP = {
     "single ticks at 20 k/s": feed("tick", 1, "--rate", "20000"),
-    "ticks in bursts": feed("tick", 1, *BURSTS),
+    TICKS: feed("tick", 1, *BURSTS),
     "single ticks at 500 k/s": feed("tick", 1, "--rate", "500000"),
     LEADING: QUOTES,
 }
@@ -41,19 +46,52 @@ VARIANTS = {
 }
 
 
-def rows(_: str) -> list[Row]:
-    def contenders(topic: str, options: list[str], more: dict[str, list[str]]) -> list[Row]:
-        return [Row(topic, HAND, "desk_hand", options, modes=("stream",)),
-                Row(topic, AERON, "desk_aeron", options, modes=("stream",)),
-                *(Row(topic, label, "desk_apus", options + words, AERON, ("stream",), second_reference=HAND)
-                  for label, words in ({APUS: []} | more).items())]
+def contenders(transport: str, name: str, options: list[str], more: dict[str, list[str]]) -> list[Row]:
+    topic, options = f"{transport}, {name}", [*options, "--route", ROUTES[transport]]
+    ways: dict[str, list[str]] = {APUS: [], **more}
+    return [Row(topic, HAND, "desk_hand", options, modes=("stream",)),
+            Row(topic, AERON, "desk_aeron", options, modes=("stream",)),
+            *(Row(topic, label, "desk_apus", options + words, AERON, ("stream",), second_reference=HAND)
+              for label, words in ways.items())]
 
+
+def rows(_: str) -> list[Row]:
     variants = {f"{APUS}, {name}": words for name, words in VARIANTS.items()}
     return [*(row for name, options in SHARED_MEMORY.items()
-              for row in contenders(f"shared memory, {name}", options, variants if name == LEADING else {})),
+              for row in contenders("shared memory", name, options, variants if name == LEADING else {})),
             *(row for name, options in UDP.items()
-              for row in contenders(f"UDP, {name}", options + ["--route", "udp"],
+              for row in contenders("UDP", name, options,
                                     {BY_POLL: settings("send.thread=worker")} if "bursts" in name else {}))]
+
+
+def is_in_table(topic: str) -> bool:
+    """The manual's table has the leading feed, and the same bursts on one topic."""
+    return topic.partition(", ")[2] in (LEADING, TICKS)
+
+
+def name_at(rate: int) -> str:
+    return LEADING if rate == USUAL_RATE else f"{LEADING}, at {RATES[rate]}/s"
+
+
+def manual_rows(build: str) -> list[Row]:
+    """The rows of the manual's table, and then the other rates of its plot."""
+    return [*(row for row in rows(build)
+              if is_in_table(row.topic) and row.label in (HAND, AERON, APUS, BY_POLL, f"{APUS}, waitset")),
+            *(row for transport in ROUTES for rate in RATES if rate != USUAL_RATE
+              for row in contenders(transport, name_at(rate), [*QUOTES, "--rate", str(rate)], {}))]
+
+
+def draw(panels: dict[str, list[Result]]) -> str:
+    """Each item of `panels` is a title, and the rows of one transport and placement."""
+    def points(found: list[Result], label: str, key: str) -> list[plot.Point]:
+        return [plot.Point(rate, row[key], row["spread"][key]) for rate in RATES for row in found
+                if (row["topic"].partition(", ")[2], row["label"]) == (name_at(rate), label) and row.get(key)]
+
+    colours = {APUS: plot.COLOURS["apus"], AERON: plot.COLOURS["aeron"], HAND: plot.COLOURS["raw"]}
+    return plot.draw("Delay of quotes in bursts on 16 topics (less is better). A vertical line spans the rounds",
+                     "samples per second", RATES, colours,
+                     {f"{name}, {title}": {label: points(found, label, f"{name}_ns") for label in colours}
+                      for title, found in panels.items() for name in ("p50", "p99")})
 
 
 GROUPS = {"desk": Group(rows, (Column("Delay, p50", "stream", "p50_ns"), Column("p99", "stream", "p99_ns")))}

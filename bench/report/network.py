@@ -3,7 +3,8 @@
 
 Two network namespaces are joined by veth devices, which carry single frames. For `loss` and `load` a bridge drops UDP
 frames at random in both directions. `bursts` times the last sample of bursts that are 4 ms apart. `write` averages
-bursts of 16; with send.thread = worker, one thread on the other core polls the writer's worker and the subscriber.
+bursts of 16, which are packed unless send.coalesce is off. With send.thread = worker, one thread on the other core
+polls the writer's worker and the subscriber.
 """
 
 import os
@@ -93,7 +94,8 @@ def burst_rows(_: str) -> list[Row]:
 
 def write_rows(_: str) -> list[Row]:
     routes: dict[str, list[str]] = {
-        "shared memory": [], "UDP, send.thread = caller": UDP, "UDP, send.thread = worker": ["--route", "worker"]}
+        "shared memory": [], "UDP, send.thread = caller": UDP, "UDP, send.thread = worker": ["--route", "worker"],
+        "UDP, send.coalesce = off": UDP + settings("interfaces=lo", "transport=auto", "send.coalesce=off")}
     return [Row(topic, label, "apus", options + route, "shared memory" if route else "", ("fanout",))
             for topic, options in TOPICS.items() for label, route in routes.items()]
 

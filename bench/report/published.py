@@ -21,6 +21,7 @@ from pathlib import Path
 import bench_routes
 import compare
 import ddsperf
+import desk
 import network
 import paths
 import python_rates
@@ -65,15 +66,15 @@ class Bench:
         probe = compare.run_block([self.program("routes_raw"), "--cores", self.chosen.cores, "--ms", "1"])
         return probe if "failure" in probe else {"placement": probe["placement"], **run()}
 
-    def routes(self, rows: list[Row], stretch: float = 1, stream: tuple[str, ...] = RATE) -> list[Job]:
+    def routes(self, rows: list[Row], stretch: float = 1, keys: tuple[str, ...] = ()) -> list[Job]:
+        """Without `keys`, a stream gives its rate, and any other mode its times."""
         def run(row: Row, mode: str) -> Result:
             block = rig.run(row, mode)
             if "failure" in block:
                 return block
-            if row.program in PEERS:
-                self.peers.add(f"{PEERS[row.program]} {block['version']}")
-            keys = stream if mode in ("stream", "gateway") else TIMES
-            kept = {key: block[key] for key in (*keys, "placement")}
+            if peer := PEERS.get(row.program.removeprefix("desk_")):
+                self.peers.add(f"{peer} {block['version']}")
+            kept = {key: block[key] for key in (*(keys or (RATE if mode == "stream" else TIMES)), "placement")}
             return kept if all(kept.values()) else {"failure": "nothing arrived"}
 
         rig = compare.Rig(rows, self.chosen, self.build, self.stack, stretch)
@@ -85,6 +86,12 @@ class Bench:
 
 def output(*command: str) -> Result:
     return dict(json.loads(subprocess.check_output(command, timeout=90)))
+
+
+def desk_jobs(bench: Bench) -> list[Job]:
+    """The table gets its rounds before the other points of the plot."""
+    return [dataclasses.replace(job, needs_both_placements=desk.is_in_table(job.topic))
+            for job in bench.routes(desk.manual_rows(bench.build), 1.5, TIMES)]
 
 
 def topic_jobs(bench: Bench) -> list[Job]:
@@ -120,8 +127,7 @@ def load_jobs(bench: Bench) -> list[Job]:
 def store_jobs(bench: Bench) -> list[Job]:
     def run(command: str, shm: str, count: int) -> Result:
         with tempfile.TemporaryDirectory(dir=bench.chosen.out) as folder:
-            desk = store.Desk(command, bench.program("store_desk"), folder, shm)
-            return dict(desk.measure(count, ()))
+            return dict(store.Desk(command, bench.program("store_desk"), folder, shm).measure(count, ()))
 
     apus = os.path.join(bench.build, "tools", "apus")
     short = max(10_000, round(10 * bench.chosen.time * store.SHORT_COUNT))
@@ -141,7 +147,22 @@ def bypass_jobs(bench: Bench) -> list[Job]:
 
 
 def write_jobs(bench: Bench) -> list[Job]:
-    return bench.routes([row for row in network.write_rows(bench.build) if row.topic == "plain"])
+    def datagrams() -> int:
+        """All that this network namespace has sent."""
+        names, counts = (line.split() for line in Path("/proc/net/snmp").read_text(encoding="ascii").splitlines()
+                         if line.startswith("Udp:"))
+        return int(counts[names.index("OutDatagrams")])
+
+    def counted(run: Callable[[], Result], is_udp: bool) -> Result:
+        """The count shows whether the writes were packed."""
+        before, result = datagrams(), run()
+        if (sent := result.pop("sent", 0)) and is_udp:
+            result["datagrams_per_write"] = (datagrams() - before) / sent
+        return result
+
+    rows = [row for row in network.write_rows(bench.build) if row.topic == "plain"]
+    return [dataclasses.replace(job, run=partial(counted, job.run, topics.UDP in job.label))
+            for job in bench.routes(rows, keys=(*TIMES, "sent"))]
 
 
 def path_jobs(bench: Bench) -> list[Job]:
@@ -163,7 +184,7 @@ def python_jobs(bench: Bench) -> list[Job]:
     def run(way: str, topic: str) -> Result:
         return {"samples_per_second": python_rates.measure(way, topic, bench.scaled(0.5), bench.build)}
 
-    return [Job(topic, way, partial(bench.placed, partial(run, way, topic)), ("C",) * (way != "C"))
+    return [Job(topic, way, partial(bench.placed, partial(run, way, topic)), ("C",) * (way != "C"), True)
             for topic, way in itertools.product(("Tick", "Quote"), python_rates.available())]
 
 
@@ -231,7 +252,8 @@ def ros_jobs(bench: Bench) -> list[Job]:
 
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
-    "topics": (topic_jobs, 360, 5),
+    "desk": (desk_jobs, 140, 5),
+    "topics": (topic_jobs, 350, 5),
     "gateway": (gateway_jobs, 15, 5),
     "failover": (failover_jobs, 20, 7),
     "python": (python_jobs, 45, 5),
@@ -241,15 +263,15 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "cost": (cost_jobs, 20, 5),
     "discovery": (discovery_jobs, 75, 3),
     "robot": (robot_jobs, 240, 3),
-    "subscribers": (subscriber_jobs, 50, 5),
+    "subscribers": (subscriber_jobs, 60, 5),
     "bypass": (bypass_jobs, 55, 5),
-    "write": (write_jobs, 10, 5),
+    "write": (write_jobs, 20, 5),
     "load": (load_jobs, 100, 5),
     "paths": (path_jobs, 100, 2),
     "ros": (ros_jobs, 70, 4),
     "cores": (core_jobs, 40, 100),
 }
-# "cores" repeats rows of "topics" to meet both placements. The manual has one figure for a workload.
+# "cores" repeats rows of "topics" for many rounds. The manual has one figure for a workload.
 IN_MANUAL = [name for name in BENCHMARKS if name != "cores"]
 
 

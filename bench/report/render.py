@@ -8,13 +8,16 @@ import os
 import re
 import statistics
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from html import escape
 from pathlib import Path
 from typing import NamedTuple, Optional
 
 import bench_routes
+import desk
 import formats
 import network
+import origins
 import plot
 import results
 import scale
@@ -27,7 +30,7 @@ ROOT = Path(__file__).resolve().parents[2]
 RESULTS = ROOT / "bench" / "results.json"
 PAGES = (ROOT / "README.md", ROOT / "docs" / "reference" / "benchmarks.md")
 BLOCK = re.compile(r"(<!--figures:([\w.]+)-->\n).*?(<!--end-->)", re.S)
-PLOTS = {"topics": "Latency and rate of Apus and its peers", "load": "Latency against load"}
+PLOTS = {"desk": "Delay of a feed against load", "load": "Latency against load"}
 NOT_MEASURED = "Not measured for this release."
 
 
@@ -46,17 +49,19 @@ def one_way(round_trip_ns: float) -> str:
 
 WHOLE, TENTHS = "{:,.0f}".format, "{:.1f}".format
 RATE = Column("Samples received", "samples_per_second", formats.rate_text, True)
-# The titles of a row's topic and label, and the columns.
+# The titles of a row's topic and label, and the columns. A topic without a title is left out.
 TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
-    "topics": (("Settings", "Implementation"), (Column("One way", "p50_ns", one_way), Column("p99", "p99_ns", one_way),
-                                                Column("Sustained rate", RATE.key, RATE.say))),
+    "desk": (("Feed", "Implementation"), (Column("Delay, p50", "p50_ns"), Column("p99", "p99_ns"))),
+    "topics": (("", "Implementation"), (Column("One way", "p50_ns", one_way), Column("p99", "p99_ns", one_way),
+                                        Column("Sustained rate", RATE.key, RATE.say))),
     "ros": (("Graph", "Middleware"), (Column("CPU, % of a core", "cpu_percent", WHOLE, True), Column("p50", "p50_ns"),
                                       Column("p99", "p99_ns", has_ratio=True), Column("Images, p99", "image_p99_ns"),
                                       Column("Most lost", "lost", WHOLE, pick=max))),
     "gateway": (("Loop", "Implementation"), (Column("Delay of an order", "p50_ns"), Column("p99", "p99_ns"), RATE)),
     "bypass": (("Port", "Implementation"), (Column("Round trip", "p50_ns", has_ratio=True), RATE,
                                             Column("Empty poll", "poll_ns", has_ratio=True))),
-    "write": (("Sample", "Route"), (Column("Time inside a write", "p50_ns", has_ratio=True),)),
+    "write": (("", "Setting"), (Column("Time inside a write", "p50_ns"),
+                                Column("Datagrams for each write", "datagrams_per_write", "{:.2f}".format))),
     "paths": (("Path", "Implementation"), (Column("Payload, Mbit/s", "mbit_per_second", TENTHS),
                                            Column("Delay, ms", "delay_ms", TENTHS),
                                            Column("Dropped, %", "dropped_percent", TENTHS))),
@@ -76,6 +81,7 @@ TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
                                             Column("Idle, % of a core", "idle_percent", TENTHS))),
     "discovery": (("Implementation",), (Column("Bytes", "bytes", WHOLE),)),
 }
+COMPARED = {"defaults": topics.DEFAULTS, "plain": topics.PLAIN, "market": topics.MARKET}
 
 
 def cell(figures: Figures, topic: str, label: str, column: Column, references: Sequence[str] = ()) -> str:
@@ -88,50 +94,104 @@ def cell(figures: Figures, topic: str, label: str, column: Column, references: S
                       *(ratio + "×" for ratio in ratios if ratio)])
 
 
-def table(figures: Figures, head: Sequence[str], lines: list[list[str]]) -> str:
-    """Leaves out a first cell that repeats the one above."""
-    lines = [[line[0] * (line[0] != above[0]), *line[1:]] for line, above in zip(lines, [[""], *lines])]
-    return "\n".join([*formats.md_table(head, lines), figures.caption()])
+def table(head: Sequence[str], lines: list[list[str]], caption: str) -> str:
+    """Leaves out the first two cells as far as they repeat those above."""
+    previous: list[list[str]] = [[], *lines]
+    lines = [[text * (at > 1 or line[:at + 1] != above[:at + 1]) for at, text in enumerate(line)]
+             for line, above in zip(lines, previous)]
+    return "\n".join([*formats.md_table(head, lines), caption])
+
+
+def row_head(name: str) -> list[str]:
+    titles, columns = TABLES[name]
+    return [*filter(None, titles), *(column.title for column in columns)]
+
+
+def row_lines(name: str, figures: Figures) -> list[list[str]]:
+    titles, columns = TABLES[name]
+    return [[*(text for text, title in zip((row["topic"], row["label"]), titles) if title),
+             *(cell(figures, row["topic"], row["label"], column, row["references"]) for column in columns)]
+            for row in figures.rows]
 
 
 def row_table(name: str, figures: Figures) -> str:
-    titles, columns = TABLES[name]
-    return table(figures, [*titles, *(column.title for column in columns)],
-                 [[*[row["topic"], row["label"]][:len(titles)],
-                   *(cell(figures, row["topic"], row["label"], column, row["references"]) for column in columns)]
-                  for row in figures.rows])
+    return table(row_head(name), row_lines(name, figures), figures.caption())
 
 
-def comparison_table(figures: Figures, topic: str) -> str:
-    def line(label: str) -> list[str]:
-        transport = topics.UDP if topics.UDP in label else topics.SHM
-        return [transport, label.replace(f", {transport}", ""), *(cell(figures, topic, label, one) for one in columns)]
-
-    rows, columns = [row for row in figures.rows if row["topic"] == topic], TABLES["topics"][1]
-    return table(Figures(rows, figures.placement), ["Transport", "Implementation", *(one.title for one in columns)],
-                 [line(row["label"]) for row in rows])
+def transport_of(row: Result) -> str:
+    return str(topics.UDP if topics.UDP in row["topic"] + row["label"] else topics.SHM)
 
 
-def summary_table(figures: Figures) -> str:
-    """The medians of the tuned rows, and those of Apus with default settings."""
-    def both(topic: str, label: str) -> str:
-        trip, rate = (figures.median(topic, label, key) for key in ("p50_ns", RATE.key))
-        return f"{one_way(trip)}, {RATE.say(rate)}" if trip and rate else ""
-
-    names = ("Apus", "Aeron", "Cyclone DDS")
-    titles = {topics.PLAIN: "Plain", topics.MARKET: "Market data", topics.DEFAULTS: "Plain, default settings"}
-    lines = [[title, transport, *(both(topic, f"{name}, {transport}") for name in names)]
-             for topic, title in titles.items() for transport in (topics.SHM, topics.UDP)]
-    return "\n".join(formats.md_table(["Topic", "Transport", *names], lines))
+def rows_over(transport: str, rows: list[Result]) -> list[Result]:
+    return [row for row in rows if transport_of(row) == transport]
 
 
-def subscriber_table(figures: Figures) -> str:
-    return table(figures, ("Topic", "Implementation", "A write to 1", "To 32", "Received by each of 16"),
-                 [[topic, label,
-                   *(cell(figures, f"{topic} to {count}", label, Column("", "p50_ns")) for count in (1, 32)),
-                   cell(figures, f"{topic} to 16", label, RATE, [scale.HAND] * (label != scale.HAND))]
-                  for topic in network.TOPICS for label in scale.CONTENDERS
-                  if (f"{topic} to 1", label) in figures.runs])
+def placed(rows: list[Result]) -> dict[str, Figures]:
+    """The rows of shared memory in each placement that occurred, and those of UDP in the one with most rounds."""
+    parts = [*(Figures(rows_over(topics.SHM, rows), placement) for placement in results.PLACEMENTS),
+             results.by_placement(rows_over(topics.UDP, rows))[0]]
+    return {f"{transport_of(part.rows[0])}, {part.placement}": part for part in parts if any(part.rounds)}
+
+
+def missing(rows: list[Result]) -> list[str]:
+    """The placements that the rows of shared memory have never met."""
+    return [one for one in results.PLACEMENTS if f"{topics.SHM}, {one}" not in placed(rows)]
+
+
+def placed_table(rows: list[Result], head: Sequence[str], lines: Callable[[Figures], list[list[str]]]) -> str:
+    """The first column names the transport, so no other does."""
+    transport, parts = f"(?:{topics.SHM}|{topics.UDP})", placed(rows)
+    return table(["Transport, cores", *head],
+                 [[title, *(re.sub(f"^{transport}(?:, |$)|, {transport}", "", text) for text in line)]
+                  for title, part in parts.items() for line in lines(part)],
+                 results.caption([count for part in parts.values() for count in part.rounds] or [0], rows)
+                 + "".join(f" The cores were never {one} during these runs." for one in missing(rows)))
+
+
+def compared_rows(rows: list[Result], topic: str) -> list[Result]:
+    """The rounds with default settings count as a trial too: where they are better, a plain row gets them."""
+    def better(tuned: Result, default: Result) -> Result:
+        best = dict(tuned)
+        for sign, keys in ((-1, ("p50_ns", "p99_ns")), (1, (RATE.key,))):
+            if keys[0] in default and sign * statistics.median(default[keys[0]]) > sign * statistics.median(
+                    tuned.get(keys[0], default[keys[0]])):
+                best |= {key: default[key] for key in keys}
+        return best
+
+    defaults = {row["label"]: row["runs"] for row in rows if (topic, row["topic"]) == (topics.PLAIN, topics.DEFAULTS)}
+    return [row | {"runs": {placement: better(runs, defaults.get(row["label"], {}).get(placement, {}))
+                            for placement, runs in row["runs"].items()}} for row in rows if row["topic"] == topic]
+
+
+def summary_table(data: dict[str, Result]) -> str:
+    """The medians of the leading feed, and then the highest rates."""
+    def line(part: Figures, columns: Sequence[Column], label: str) -> list[str]:
+        def values(name: str, column: Column) -> list[float]:
+            return part.values(part.rows[0]["topic"], label.format(name), column.key)
+
+        ratios = [results.ratio(values("Apus", column), values("Aeron", column)) for column in columns]
+        return [*(", ".join(one.say(statistics.median(values(name, one))) for one in columns if values(name, one))
+                  for name in names), ", ".join(f"{ratio}×" for ratio in ratios if ratio)]
+
+    names, lines, notes = ("Apus", "Aeron", "Cyclone DDS"), [], []
+    feed, rates = (data.get(name, {}).get("rows", []) for name in origins.HEADLINE)
+    workloads = {"Feed: delay, p50 and p99": [row for row in feed if row["topic"].endswith(desk.LEADING)],
+                 "Highest rate": compared_rows(rates, topics.PLAIN),
+                 "With market data": compared_rows(rates, topics.MARKET),
+                 "With default settings": compared_rows(rates, topics.DEFAULTS)}
+    for number, (title, rows) in enumerate(workloads.items()):
+        lines += [[title, where, *(line(part, [RATE], f"{{}}, {transport_of(part.rows[0])}") if number
+                                   else line(part, TABLES["desk"][1], "{}"))] for where, part in placed(rows).items()]
+        notes += [f"The cores were never {one} for the rows *{title}*." for one in missing(rows) if rows]
+    notes += [f"The rates were measured with {mark}." for mark in [rates and origins.mark(data, "topics")] if mark]
+    return table(["Figure", "Transport, cores", *names, "Apus ÷ Aeron"], lines, " ".join(notes))
+
+
+def subscriber_lines(figures: Figures) -> list[list[str]]:
+    return [[topic, label,
+             *(cell(figures, f"{topic} to {count}", label, Column("", "p50_ns")) for count in (1, 32)),
+             cell(figures, f"{topic} to 16", label, RATE, [scale.HAND] * (label != scale.HAND))]
+            for topic in network.TOPICS for label in scale.CONTENDERS if (f"{topic} to 1", label) in figures.runs]
 
 
 def store_table(figures: Figures) -> str:
@@ -140,30 +200,11 @@ def store_table(figures: Figures) -> str:
         key = re.findall(r"\w+", form)[0]
         return [title, *(cell(figures, *row, Column(title, key, form.replace(key, "").format)) for row in figures.runs)]
 
-    return table(figures, ["Figure", *map(", ".join, figures.runs)], [line(*item) for item in store.LINES.items()])
+    return table(["Figure", *map(", ".join, figures.runs)], [line(*item) for item in store.LINES.items()],
+                 figures.caption())
 
 
-def origin(benchmark: Result) -> str:
-    return f"Apus {benchmark['version']} on {benchmark['machine']}"
-
-
-def is_usual(benchmark: Result, data: dict[str, Result]) -> bool:
-    return origin(benchmark) == statistics.mode(map(origin, data.values()))
-
-
-def setup(data: dict[str, Result]) -> str:
-    def listed(key: str) -> str:
-        """The usual value, and the benchmarks that have another."""
-        value = statistics.mode(benchmark[key] for benchmark in usual.values())
-        return "; ".join([value, *(f"{name}: {one[key]}" for name, one in usual.items() if one[key] != value)])
-
-    usual = {name: benchmark for name, benchmark in data.items() if is_usual(benchmark, data)}
-    peers = ", ".join(sorted({peer for benchmark in usual.values() for peer in benchmark["peers"]}))
-    return (f"Apus {listed('version')} (commit {listed('commit')}), built with `{listed('build')}`.\n"
-            f"Machine: {listed('machine')}. Peers: {peers or 'none'}.")
-
-
-def comparison_plot(rows: list[Result], say_time: Callable[[float], str] = one_way) -> str:
+def comparison_plot(rows: list[Result]) -> str:
     def bars(transport: str, key: str) -> list[plot.Bar]:
         return [plot.Bar(name, plot.COLOURS["apus" if program == "apus" else "raw"], row[key], *row["spread"][key])
                 for program, name in network.NAMES.items() for row in rows
@@ -171,41 +212,52 @@ def comparison_plot(rows: list[Result], say_time: Callable[[float], str] = one_w
 
     return plot.draw_bars("Reliable samples of 64 bytes between two processes, each implementation tuned", [
         plot.Bars(title.format(transport), say, bars(transport, key)) for transport in (topics.SHM, topics.UDP)
-        for title, key, say in (("One way over {} (less is better)", "p50_ns", say_time),
+        for title, key, say in (("One way over {} (less is better)", "p50_ns", formats.time_text),
                                 ("Sustained rate over {} (more is better)", RATE.key, RATE.say))])
 
 
-def draw(name: str, figures: Figures) -> str:
-    rows = [{"topic": topic, "label": label, **{key: statistics.median(values) for key, values in runs.items()},
+def medians(figures: Figures) -> list[Result]:
+    return [{"topic": topic, "label": label, **{key: statistics.median(values) for key, values in runs.items()},
              "spread": {key: [min(values), max(values)] for key, values in runs.items()}}
             for (topic, label), runs in figures.runs.items()]
-    return comparison_plot(rows) if name == "topics" else network.load_plot(rows)
+
+
+def draw(name: str, rows: list[Result]) -> str:
+    if name == "load":
+        return str(network.load_plot(medians(results.by_placement(rows)[0])))
+    parts = {transport: results.by_placement(rows_over(transport, rows))[0] for transport in desk.ROUTES}
+    return str(desk.draw({f"{transport}, {part.placement} cores": medians(part) for transport, part in parts.items()}))
 
 
 def plot_path(name: str) -> Path:
     return ROOT / "bench" / "plots" / f"{name}.svg"
 
 
-def block(name: str, data: dict[str, Result], page: Path) -> str:
-    """A block's name is "setup", a benchmark, or BENCHMARK.VIEW."""
-    benchmark, _, view = name.partition(".")
-    if benchmark not in data:
-        return setup(data) if name == "setup" and data else NOT_MEASURED
-    figures = results.by_placement(data[benchmark]["rows"])[0]
-    special = {"subscribers": subscriber_table, "store": store_table, "topics.summary": summary_table}
-    compared = {"topics.defaults": topics.DEFAULTS, "topics.plain": topics.PLAIN, "topics.market": topics.MARKET}
+def figures_text(benchmark: str, view: str, rows: list[Result], page: Path) -> str:
+    figures = results.by_placement(rows)[0]
     if view == "plot":
-        text = f"![{PLOTS[benchmark]}]({os.path.relpath(plot_path(benchmark), page.parent)})"
-        text += f"\n\n{figures.caption()}" * (benchmark not in TABLES)
-    elif name in compared:
-        text = comparison_table(figures, compared[name])
-    else:
-        text = special[name](figures) if name in special else row_table(name, figures)
-    if not is_usual(data[benchmark], data) and name != "topics.plot":  # that plot follows the summary
-        peers = "".join(f"; {peer}" for peer in data[benchmark]["peers"])
-        text += "\n" if view == "summary" else " "
-        text += f"*Measured separately: {origin(data[benchmark])}; commit {data[benchmark]['commit']}{peers}.*"
-    return text
+        return (f"![{PLOTS[benchmark]}]({os.path.relpath(plot_path(benchmark), page.parent)})"
+                + f"\n\n{figures.caption()}" * (benchmark not in TABLES))
+    if benchmark == "subscribers":
+        return placed_table(rows, ("Topic", "Implementation", "A write to 1", "To 32", "Received by each of 16"),
+                            subscriber_lines)
+    if benchmark == "desk":
+        rows = [row for row in rows if desk.is_in_table(row["topic"])]
+    if benchmark in ("desk", "topics", "write", "python"):
+        return placed_table(compared_rows(rows, COMPARED[view]) if view else rows, row_head(benchmark),
+                            partial(row_lines, benchmark))
+    return store_table(figures) if benchmark == "store" else row_table(benchmark, figures)
+
+
+def block(name: str, data: dict[str, Result], page: Path) -> str:
+    """A block's name is "setup", "summary", a benchmark, or BENCHMARK.VIEW."""
+    benchmark, _, view = name.partition(".")
+    if data and name in ("setup", "summary"):
+        return str(origins.setup(data)) if name == "setup" else summary_table(data)
+    if benchmark not in data:
+        return NOT_MEASURED
+    mark = origins.mark(data, benchmark)
+    return figures_text(benchmark, view, data[benchmark]["rows"], page) + f" Measured with {mark}." * bool(mark)
 
 
 def files(data: dict[str, Result]) -> dict[Path, Optional[str]]:
@@ -215,8 +267,7 @@ def files(data: dict[str, Result]) -> dict[Path, Optional[str]]:
                          page.read_text(encoding="utf-8"))
 
     return {**{page: fill(page) for page in PAGES},
-            **{plot_path(name): draw(name, results.by_placement(data[name]["rows"])[0]) if name in data else None
-               for name in PLOTS}}
+            **{plot_path(name): draw(name, data[name]["rows"]) if name in data else None for name in PLOTS}}
 
 
 class Section(NamedTuple):
@@ -275,7 +326,7 @@ def html(data: Result) -> str:
     return "\n".join([
         '<!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content="width=device-width">',
         f"<title>Apus benchmarks</title><style>{STYLE}</style><h1>Apus benchmarks</h1>",
-        re.sub(' xmlns="[^"]*"', "", comparison_plot(data["topics"]["rows"], formats.time_text)),
+        re.sub(' xmlns="[^"]*"', "", comparison_plot(data["topics"]["rows"])),
         *(f"<h2>{escape(title)}</h2><p>{escape(text)}</p><div><table>{row('th', head)}"
           f"{''.join(row('td', line) for line in lines)}</table></div>" for title, text, head, lines in sections(data)),
         "</html>"])

@@ -54,7 +54,8 @@ def next_job(counts: dict[Job, collections.Counter[str]], placement: str, rounds
     has_rounds = any(all(count[one] >= rounds for count in counts.values()) for one in (*PLACEMENTS, "any"))
     waiting = [job for job, count in counts.items()
                if not has_rounds or (job.needs_both_placements and min(count[one] for one in PLACEMENTS) < rounds)]
-    return min(waiting, key=lambda job: counts[job][placement] - LEAD_ROUNDS * job.needs_both_placements, default=None)
+    waiting.sort(key=lambda job: counts[job][placement] - LEAD_ROUNDS * job.needs_both_placements)
+    return waiting[0] if waiting else None
 
 
 def measure(jobs: list[Job], seconds: float, rounds: int) -> list[Result]:
@@ -112,12 +113,15 @@ class Figures:
         return statistics.median(values) if values else None
 
     def caption(self) -> str:
-        low, high = min(self.rounds), max(self.rounds)
-        failures = "; ".join(f"{row['failures']} of {row['topic']}, {row['label']}".rstrip(", ")
-                             for row in self.rows if row["failures"])
-        return (f"{low} to " * (low < high) + f"{high} round{'s' * (high != 1)}"
-                + f" on {self.placement} cores" * (self.placement != "any")
-                + f". Failed runs: {failures}" * bool(failures) + ".")
+        return caption(self.rounds, self.rows, f" on {self.placement} cores" * (self.placement != "any"))
+
+
+def caption(rounds: list[int], rows: list[Result], where: str = "") -> str:
+    low, high = min(rounds), max(rounds)
+    failures = "; ".join(f"{row['failures']} of {row['topic']}, {row['label']}".rstrip(", ")
+                         for row in rows if row["failures"])
+    return (f"{low} to " * (low < high) + f"{high} round{'s' * (high != 1)}{where}"
+            + f". Failed runs: {failures}" * bool(failures) + ".")
 
 
 def by_placement(rows: list[Result]) -> list[Figures]:

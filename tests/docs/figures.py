@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Goal: the manual shows what bench/results.json holds, for this release, and never mixes near and far cores.
+"""Goal: the manual shows what bench/results.json holds, says what measured it, and never mixes near and far cores.
 
 Usage: figures.py
 """
@@ -16,7 +16,9 @@ import manual
 
 sys.path.insert(0, str(manual.ROOT / "bench" / "report"))
 import ddsperf  # noqa: E402
+import desk  # noqa: E402
 import formats  # noqa: E402
+import origins  # noqa: E402
 import published  # noqa: E402
 import render  # noqa: E402
 import results  # noqa: E402
@@ -29,20 +31,23 @@ class Manual(unittest.TestCase):
         for path, text in render.files(results.load(render.RESULTS)).items():
             self.assertEqual(manual.read(path) if path.exists() else None, text, f"{path}: run scripts/bench --render")
 
-    def test_is_of_this_release(self):
+    def test_headline_is_of_this_release(self):
         release = re.search(r"\bversion: '(\d+\.\d+\.)", manual.read(manual.ROOT / "meson.build"))[1]
         for name, benchmark in results.load(render.RESULTS).items():
-            # ROS is not packaged, so its figures may be older. They then show their own version.
-            self.assertTrue(benchmark["version"].startswith(release) or name == "ros",
+            # The other figures may be older. They then show their own version.
+            self.assertTrue(benchmark["version"].startswith(release) or name not in origins.HEADLINE,
                             f"run scripts/bench --record {name}")
             self.assertEqual(benchmark["time"], 0.1, f"{name}: the manual describes the default of --time")
 
     def test_figures_from_elsewhere_say_so(self):
         for key in ("version", "machine"):
             data = results.load(render.RESULTS)
-            data["ros"][key] = "another one"
-            for name in ("ros", "failover"):
-                self.assertEqual("another one" in render.block(name, data, manual.README), name != "failover")
+            for name in ("ros", "topics"):
+                data[name] |= {same: data["desk"][same] for same in ("version", "commit", "build", "machine")}
+                data[name][key] = "another one"
+            for name in ("setup", "summary", "ros", "topics.plain", "failover", "desk"):
+                self.assertEqual("another one" in render.block(name, data, manual.README),
+                                 name not in ("failover", "desk"), name)
 
     def test_shows_every_benchmark(self):
         shown = {found[2].partition(".")[0] for found in render.BLOCK.finditer(manual.read(render.PAGES[1]))}
@@ -50,6 +55,48 @@ class Manual(unittest.TestCase):
 
     def test_readme_has_no_other_figures(self):
         self.assertNotRegex(render.BLOCK.sub("", manual.read(manual.README)), r"\d (?:[nµm]s|[kM]/s)\b")
+
+
+def made_up(topic, label, **runs):
+    return {"topic": topic, "label": label, "references": [], "failures": 0, "runs": runs}
+
+
+def rendered(name, benchmark, *rows):
+    origin = {"version": "1", "commit": "c0ffee", "build": "cc", "machine": "a box", "peers": []}
+    return render.block(name, {benchmark: origin | {"rows": list(rows)}}, manual.README)
+
+
+class Tables(unittest.TestCase):
+    FEED = f"shared memory, {desk.LEADING}"
+
+    @staticmethod
+    def delays(ns):
+        return {"p50_ns": [ns] * 2, "p99_ns": [900] * 2}
+
+    def test_both_placements_are_shown(self):
+        rows = (made_up(self.FEED, "Apus", near=self.delays(150), far=self.delays(400)),
+                made_up(self.FEED, "Aeron", near=self.delays(100), far=self.delays(500)))
+        summary, table = (rendered(name, "desk", *rows) for name in ("summary", "desk"))
+        self.assertIn("| shared memory, near | 150 ns, 900 ns | 100 ns, 900 ns |  | 1.5×, 1.0× |", summary)
+        self.assertIn("| shared memory, far | 400 ns, 900 ns | 500 ns, 900 ns |  | 0.80×, 1.0× |", summary)
+        self.assertIn(f"| shared memory, far | {desk.LEADING} | Apus | 400 ns | 900 ns |", table)
+        self.assertNotIn("never", summary + table)
+
+    def test_a_placement_that_never_occurred_is_named(self):
+        for name in ("summary", "desk"):
+            text = rendered(name, "desk", made_up(self.FEED, "Apus", far=self.delays(400)))
+            self.assertIn("The cores were never near", text)
+            self.assertNotIn("never far", text)
+
+    def test_no_tuned_row_is_below_its_default_row(self):
+        label = "Aeron, shared memory"
+        text = rendered("topics.plain", "topics",
+                        made_up(topics.DEFAULTS, label, far=self.delays(800) | {"samples_per_second": [15e6]},
+                                near=self.delays(200) | {"samples_per_second": [20e6]}),
+                        made_up(topics.PLAIN, label, far=self.delays(600) | {"samples_per_second": [10e6]},
+                                near=self.delays(300) | {"samples_per_second": [30e6]}))
+        self.assertIn("near | Aeron | 100 ns | 450 ns | 30.0 M/s |", text)
+        self.assertIn("far | Aeron | 300 ns | 450 ns | 15.0 M/s |", text)
 
 
 class Method(unittest.TestCase):
