@@ -38,5 +38,5 @@ def setup(data: dict[str, Result]) -> str:
     others = {mark(data, name): differences(data, name)[2:] for name in data if mark(data, name)}
     return "\n".join([f"Apus {first['version']} (commit {first['commit']}), built with `{first['build']}`.",
                       f"Machine: {first['machine']}. Peers: {', '.join(peers) or 'none'}.",
-                      *(f"Some figures are marked as measured with {text}" + f" ({', '.join(rest)})" * bool(rest) + "."
+                      *(f"Marked figures are of {text}" + f" ({', '.join(rest)})" * bool(rest) + "."
                         for text, rest in others.items())])

@@ -89,9 +89,12 @@ def output(*command: str) -> Result:
 
 
 def desk_jobs(bench: Bench) -> list[Job]:
-    """The table gets its rounds before the other points of the plot."""
+    """The table gets its rounds before the other points of the plot.
+
+    One pause of the host decides a run's p99. So the runs are short and many, and most of them meet none.
+    """
     return [dataclasses.replace(job, needs_both_placements=desk.is_in_table(job.topic))
-            for job in bench.routes(desk.manual_rows(bench.build), 1.5, TIMES)]
+            for job in bench.routes(desk.manual_rows(bench.build), 0.5, TIMES)]
 
 
 def topic_jobs(bench: Bench) -> list[Job]:
@@ -252,7 +255,7 @@ def ros_jobs(bench: Bench) -> list[Job]:
 
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
-    "desk": (desk_jobs, 140, 5),
+    "desk": (desk_jobs, 140, 11),
     "topics": (topic_jobs, 350, 5),
     "gateway": (gateway_jobs, 15, 5),
     "failover": (failover_jobs, 20, 7),

@@ -257,7 +257,7 @@ def block(name: str, data: dict[str, Result], page: Path) -> str:
     if benchmark not in data:
         return NOT_MEASURED
     mark = origins.mark(data, benchmark)
-    return figures_text(benchmark, view, data[benchmark]["rows"], page) + f" Measured with {mark}." * bool(mark)
+    return figures_text(benchmark, view, data[benchmark]["rows"], page) + f" {mark}." * bool(mark)
 
 
 def files(data: dict[str, Result]) -> dict[Path, Optional[str]]:
