@@ -316,3 +316,45 @@ void apus_dp_reader_want_alarm(struct apus_dp_reader *reader, struct apus_mono n
 	else
 		apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
+
+/* ---- room ----------------------------------------------------------------------------------- */
+
+uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
+{
+	const struct apus_dp_history *h = &reader->inbox.history;
+	uint32_t limit = h->options.max_samples, used = h->sample_count + h->withheld_count;
+
+	if (!h->options.keep_all)
+		return UINT32_MAX;
+	if (h->instances.options.key_bytes_max == 0 && h->options.max_samples_per_instance < limit)
+		limit = h->options.max_samples_per_instance;
+	return limit > used ? limit - used : 0;
+}
+
+/* Promises bind less as the history runs low, so that the application never waits for idle or distant
+ * writers (scene reader/promises-yield). A writer on this host may then fill half of the history,
+ * but not its only place (scene reader/one-place). */
+uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	const struct apus_dp_reader *r = s->reader;
+	const int64_t room = apus_dp_reader_room(r);
+	const int64_t others = apus_dp_reader_shares(r, now) ? r->room.promised - s->promised : 0;
+	const int64_t least = apus_seq_max(room - r->inbox.history.sample_count, 0);
+
+	return (uint32_t)apus_seq_max(room - others,
+				      s->local || s->shm ? (least + (room > 1)) / 2 : least);
+}
+
+uint32_t apus_dp_reader_ration(struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	const uint32_t room = apus_dp_reader_room_for(s, now);
+
+	if (!s->reliable || room == apus_dp_reader_room(r) || (s->shm && s->shm->ended))
+		return UINT32_MAX;
+	if (room == 0) {
+		r->room.any_refused = true;
+		apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer, r->room.promised_until);
+	}
+	return room;
+}
