@@ -174,7 +174,7 @@ struct apus_ctl_config {
 	uint32_t shm_matches; /**< of the participant */
 
 	int64_t heartbeat_period_ns;
-	uint32_t pace_bytes;    /**< writer: of a large best-effort sample, at a time */
+	int32_t pace_bytes;     /**< of a large best-effort sample in each 2 ms, or APUS_CTL_AUTO */
 	int32_t fragment_bytes; /**< -1 = what the interfaces' packets hold */
 	bool shm_keeps_stopped;
 	bool reader_never_blocks;

@@ -391,9 +391,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     send_window_bytes,
 	     "Bytes in flight to one address or group. auto adapts to the network. A number turns "
 	     "congestion control off, for a network with reserved capacity."),
-	NUMBER("pace.bytes", "bytes", "65536", "1024…1073741824", 1024, 1073741824, pace_bytes,
-	       "Bytes of a large sample sent to best-effort readers every 2 ms. Lower it "
-	       "if their socket buffers overflow. The next write flushes the rest."),
+	AUTO("pace.bytes", "bytes", "auto", "auto | 1024…1073741824", 1024, 1073741824, pace_bytes,
+	     "Bytes of a large sample sent to best-effort readers every 2 ms; the next write flushes "
+	     "the rest. auto spreads a sample at 1 Gbit/s, or faster if the topic or an Apus reader "
+	     "allows."),
 	AUTO("fragment.bytes", "bytes", "auto", "auto | 256…64000", 256, 64000, fragment_bytes,
 	     "Largest fragment of a sample. A number turns path MTU probing off."),
 

@@ -153,7 +153,8 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.fragment_bytes = apus_ctl_mtu_fragment_bytes(p, is_control),
 		.linger_ns = p->config.linger_ns,
 		.keeps_for_demoted = !apus_ctl_config_is_set(&p->config, &p->config.demote_ns),
-		.pace_bytes = p->config.pace_bytes,
+		.pace_bytes =
+			p->config.pace_bytes == APUS_CTL_AUTO ? 0 : (uint32_t)p->config.pace_bytes,
 		.ack_delay_ns = p->config.ack_delay_ns,
 		.coalesces = !is_control && p->config.coalesce,
 		.batches = !is_control && p->config.batch_submessage,

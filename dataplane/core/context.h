@@ -70,7 +70,7 @@ struct apus_dp_worker_config {
 	int64_t spin_ns;         /* how long a wait may poll before it sleeps; see spin.h */
 	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
-	uint32_t pace_bytes;     /* of a large sample at a time where nobody can ask for it again */
+	uint32_t pace_bytes;     /* of a large best-effort sample in each 2 ms; 0: automatic */
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
 	bool coalesces;          /* samples share datagrams under load; see pack.h */
 	bool batches;            /* its writers may send BATCH submessages */

@@ -44,6 +44,7 @@ struct apus_dp_stream {
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;
 	bool is_behind;
+	bool is_rushed;     /* its backlog is a burst that KEEP_LAST is about to replace */
 	bool has_tail;      /* no HEARTBEAT has followed the latest data, sent or rejected */
 	bool is_lacked;     /* some reader has reported a hole */
 	bool shares_losses; /* several readers of its group have had the latest loss */
@@ -71,6 +72,17 @@ struct apus_dp_stream {
 	/* The back-off for a lone standard reader; see writer/send/standard.c. */
 	struct apus_dp_position repaired_end; /* a repair in front of it is a repeat */
 	int32_t vain_bytes;                   /* repeats, less a third of the other repairs */
+	/* Large samples for best-effort readers; see writer/send/spread.c. */
+	struct apus_dp_spread {
+		struct apus_mono paid_until; /* the pace allows the next turn then */
+		struct apus_mono written_at; /* the latest write that has left a backlog */
+		struct apus_mono began_at;   /* the first write of that backlog */
+		uint64_t began_bytes;        /* sent_bytes then */
+		struct apus_mono lossy_until;
+		double needed_rate; /* bytes a second that end the backlog before the next write */
+		uint32_t window_bytes;
+		uint32_t ping_count; /* since the latest report */
+	} spread;
 };
 
 struct apus_dp_path {
@@ -84,6 +96,10 @@ struct apus_dp_path {
 	uint32_t stream_count,
 		best_effort_count;   /* all streams, and those with a best-effort reader */
 	struct apus_mono skipped_at; /* a sample was replaced while it waited */
+	/* Fragments wait until `drained_at` for the host's own queue, which was long. A pause of 0: it was short. */
+	struct apus_mono drained_at;
+	int64_t drain_pause_ns;
+	uint32_t drain_turn_bytes; /* the longest turn, for a while after `drained_at` */
 	bool is_pooled;
 	struct apus_dp_path *chain;
 };

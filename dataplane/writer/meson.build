@@ -31,6 +31,7 @@ dataplane_sources += files(
   'send/repair.c',
   'send/reports.c',
   'send/send.c',
+  'send/spread.c',
   'send/standard.c',
   'send/stream.c',
   'send/tally.c',

@@ -58,7 +58,8 @@ static void find_rates(struct subject *s, const struct subject *before)
 /* Only a reader on the network has these figures, but any reader can be the limit. */
 static void print_route(const struct apus_stats_row *row)
 {
-	static const char *const limits[] = {"application", "reader", "network", "another reader"};
+	static const char *const limits[] = {"application", "reader", "network", "another reader",
+					     "pace.bytes"};
 	const uint64_t limit = row_value(row, "match.limit"),
 		       rtt_us = row_value(row, "match.rtt_us"),
 		       packet_bytes = row_value(row, "match.packet_bytes");

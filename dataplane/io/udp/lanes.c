@@ -17,10 +17,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define DISCARD_PORT 9
-/* A lane's buffer holds what its link carries in this time. Data that waits longer does so in the
- * writers' histories, where a newer sample can replace it and another topic can pass it. */
-#define QUEUE_NS          (10 * APUS_NS_PER_MS)
+#define DISCARD_PORT      9
 #define QUEUE_MIN_BYTES   16384
 #define QUEUE_FIRST_BYTES 65536
 
@@ -78,6 +75,16 @@ bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane 
 	return true;
 }
 
+void apus_dp_udp_size_lane(const struct apus_dp_udp *u, struct apus_dp_udp_lane *lane,
+			   uint64_t bytes)
+{
+	bytes = bytes < u->q.sndbuf_bytes ? bytes : u->q.sndbuf_bytes;
+	if (bytes == lane->buffer_bytes)
+		return;
+	lane->buffer_bytes = (uint32_t)bytes;
+	set_flag(lane->fd, SOL_SOCKET, SO_SNDBUF, (int)bytes);
+}
+
 bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 {
 	int fd;
@@ -87,11 +94,9 @@ bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, tx->to) : -1;
 	if (fd < 0)
 		return false;
+	u->lanes[u->lane_count] = (struct apus_dp_udp_lane){.host = apus_dp_route_of(tx), .fd = fd};
 	/* Until the link's rate is known. Several full buffers would hold seconds of a slow link (scene socket/lanes). */
-	if (u->q.sndbuf_bytes > QUEUE_FIRST_BYTES)
-		set_flag(fd, SOL_SOCKET, SO_SNDBUF, QUEUE_FIRST_BYTES);
-	u->lanes[u->lane_count++] =
-		(struct apus_dp_udp_lane){.host = apus_dp_route_of(tx), .fd = fd};
+	apus_dp_udp_size_lane(u, &u->lanes[u->lane_count++], QUEUE_FIRST_BYTES);
 	apus_counter_add(&u->q.counters.lanes, 1);
 	return true;
 }
@@ -107,15 +112,14 @@ void apus_dp_udp_fit_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, 
 		return;
 	now = apus_mono_now();
 	/* Only a lane that has stayed full shows the rate of its link. */
-	has_paused = now.ns - lane->refused.ns > QUEUE_NS;
+	has_paused = now.ns - lane->refused.ns > APUS_DP_UDP_LANE_NS;
 	lane->refused = now;
-	if (!has_paused && now.ns - lane->sized.ns < QUEUE_NS)
+	if (!has_paused && now.ns - lane->sized.ns < APUS_DP_UDP_LANE_NS)
 		return;
-	if (!has_paused) {
-		bytes = lane->taken_bytes > QUEUE_MIN_BYTES ? lane->taken_bytes : QUEUE_MIN_BYTES;
-		set_flag(lane->fd, SOL_SOCKET, SO_SNDBUF,
-			 (int)(bytes < u->q.sndbuf_bytes ? bytes : u->q.sndbuf_bytes));
-	}
+	if (!has_paused)
+		apus_dp_udp_size_lane(u, lane,
+				      lane->taken_bytes > QUEUE_MIN_BYTES ? lane->taken_bytes
+									  : QUEUE_MIN_BYTES);
 	lane->taken_bytes = 0;
 	lane->sized = now;
 }

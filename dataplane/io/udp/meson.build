@@ -6,6 +6,7 @@ dataplane_sources += files(
   'ports.c',
   'ready.c',
   'send.c',
+  'short_queue.c',
   'socket.c',
   'sqpoll.c',
   'timestamps.c',

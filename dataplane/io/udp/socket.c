@@ -352,6 +352,7 @@ static const struct apus_dp_queue_ops socket_ops = {
 	.fd = apus_dp_udp_fd,
 	.end_fd = apus_dp_udp_end_fd,
 	.overflows = apus_dp_udp_overflows,
+	.drain_pause_ns = apus_dp_udp_drain_pause_ns,
 	.set_interfaces = apus_dp_udp_set_interfaces,
 	.close = socket_close,
 };

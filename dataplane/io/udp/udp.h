@@ -7,6 +7,7 @@
  *   groups.c  joins and leaves multicast groups
  *   send.c    turns a burst of gathers into message headers and UDP_SEGMENT runs, and sends them
  *   lanes.c   sockets of their own for hosts that find the send buffer full
+ *   short_queue.c  keeps the kernel's queue of a lane short
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
  *   uring.h   the files of the io_uring kind
  *
@@ -113,6 +114,9 @@ struct apus_dp_udp_burst {
 
 /* Hosts with a send socket of their own at once; see lanes.c. */
 #define APUS_DP_UDP_LANE_MAX 64
+/* A lane's buffer holds what its link carries in this time. Data that waits longer does so in the
+ * writers' histories, where a newer sample can replace it and another topic can pass it. */
+#define APUS_DP_UDP_LANE_NS (10 * APUS_NS_PER_MS)
 
 struct apus_dp_udp_lane {
 	struct apus_dp_addr host; /* see apus_dp_route_of() */
@@ -120,6 +124,17 @@ struct apus_dp_udp_lane {
 	uint32_t sent_count;             /* datagrams since sqpoll.c last checked it */
 	uint64_t taken_bytes;            /* since `sized` */
 	struct apus_mono sized, refused; /* when its buffer was last sized, and last full */
+	uint32_t buffer_bytes;           /* as set */
+	/* See short_queue.c. Bytes are those that the kernel charges. */
+	struct apus_dp_udp_drain {
+		uint32_t limit_bytes;  /* 0: not measured yet */
+		uint32_t turn_bytes;   /* to send at a time; 0: any */
+		uint32_t queued_bytes; /* at the latest look; 0: the caller did not have to pause */
+		struct apus_mono looked_at;
+		int64_t pause_ns;
+		uint32_t pause_count, drained_bytes; /* of the present measurement */
+		int64_t drained_ns;
+	} drain;
 };
 
 struct apus_dp_udp {
@@ -209,6 +224,12 @@ bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx);
 /** A lane has taken so many bytes. If it is full then, its buffer is fitted to the rate of its link. */
 void apus_dp_udp_fit_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, uint64_t bytes,
 			  bool is_full);
+/** Sets the size of a lane's buffer, to at most that of the shared socket. */
+void apus_dp_udp_size_lane(const struct apus_dp_udp *u, struct apus_dp_udp_lane *lane,
+			   uint64_t bytes);
+/** The operation drain_pause_ns of transport.h. It may give the route a lane. */
+int64_t apus_dp_udp_drain_pause_ns(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
+				   struct apus_mono now, uint32_t *turn_bytes_out);
 /** Closes a lane if it has nothing left to send. Returns false if it has. */
 bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane);
 

@@ -5,7 +5,7 @@
  * While a reliable reader lags, its stream *reminds* it with HEARTBEATs of its own. Their pause doubles up
  * to heartbeat.period, and starts over with an answer and a new sample. Silence demotes a reader (../demote.c).
  */
-#include "dataplane/writer/send/sender.h"
+#include "dataplane/writer/send/spread.h"
 
 /* A stream asks for an answer this often. A group asks more rarely, because all its readers answer
  * (group/asks). */
@@ -123,7 +123,8 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 	if (waits && apus_mono_before(now, st->not_before))
 		consider(&due, APUS_DP_DO_SEND, st->not_before.ns);
 	else if (waits && d->rules != APUS_DP_RULES_REPORTS && st->sent_samples < st->room_end)
-		consider(&due, APUS_DP_DO_SEND, st->period_end.ns);
+		consider(&due, APUS_DP_DO_SEND,
+			 apus_dp_is_spread(w, d) ? st->spread.paid_until.ns : st->period_end.ns);
 	if (d->rules == APUS_DP_RULES_REPORTS) {
 		consider_reports(&due, w, d);
 		return due;
@@ -220,6 +221,11 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
 		return APUS_DP_LIMIT_NETWORK;
 	if (st->sent_samples >= st->room_end)
 		return APUS_DP_LIMIT_READER;
-	return st->is_behind && !apus_mono_before(now, st->not_before) ? APUS_DP_LIMIT_NETWORK
-								       : APUS_DP_LIMIT_APPLICATION;
+	if (!st->is_behind || apus_mono_before(now, st->not_before))
+		return APUS_DP_LIMIT_APPLICATION;
+	/* A stream in its path's queue waits for the socket or the window. */
+	return w->routes.destinations[s->destination].rules < APUS_DP_RULES_STANDARD &&
+			       !st->queue_next && !st->path->congestion.is_congested
+		       ? APUS_DP_LIMIT_PACE
+		       : APUS_DP_LIMIT_NETWORK;
 }

@@ -4,6 +4,7 @@
  * PING. That gives the round trip, the bytes that were lost, and the repairs that are still in flight.
  */
 #include "dataplane/writer/send/repair.h"
+#include "dataplane/writer/send/spread.h"
 
 /* A reader that stays full is sent one sample after this time (a_run_larger_than_the_history), and then in
  * each period. Refusing it raises the reader's sample-rejected status, and finds room that came without a
@@ -66,6 +67,8 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		r->answered_bytes = c->bytes;
 	}
 	apus_dp_writer_feed_back(w, d, &f, now);
+	if (d->rules == APUS_DP_RULES_BEST_EFFORT && apus_dp_writer_has_large(w))
+		apus_dp_spread_note_report(&d->stream, f.lost_bytes > 0, now);
 	/* The queue is empty only now (slow/shallow), unless other members of a group lag (group/drain). */
 	if (d->stream.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
 	    d->rules != APUS_DP_RULES_STANDARD && !apus_dp_addr_is_multicast(&d->addr)) {

@@ -9,13 +9,13 @@
  * and in turn. Repairs (repair.c) take their credit first.
  *
  * Answers return the credit of a clocked stream (apus_dp_is_clocked()). Any other stream gets a burst
- * in each PERIOD_NS. due.c says what a stream does when time passes.
+ * in each PERIOD_NS, or follows spread.c. due.c says what a stream does when time passes.
  *
  * In this folder, a name in brackets is the scene of tests/sim/sender.txt that fails without that rule.
  */
 #include "dataplane/flow/mirror.h"
 #include "dataplane/io/backlog.h"
-#include "dataplane/writer/send/sender.h"
+#include "dataplane/writer/send/spread.h"
 
 #include <sys/param.h>
 
@@ -30,6 +30,13 @@
 /* A stream with less than this in flight does not wait for other streams. */
 #define SPARSE_BYTES 1024
 #define SPARSE_NS    (4 * APUS_NS_PER_MS)
+/* A stream that sends a byte in this time, or less, passes fragments that wait for the host's queue. */
+#define LIGHT_NS_PER_BYTE 125
+#define LIGHT_BYTES       (16 << 10)
+/* If the host's queue needs longer pauses than this, its link is slow. */
+#define SLOW_DRAIN_NS APUS_NS_PER_MS
+/* Turns stay short for this long after a pause for that queue. */
+#define SHORT_TURNS_NS (2 * APUS_NS_PER_SEC)
 /* One call serves a path for so many changes and fragments. A timer goes on with the rest. */
 #define SLICE_STEPS 1024
 /* Interop: Cyclone DDS 0.10.2 reassembles 16 samples at a time, and discards others
@@ -59,10 +66,10 @@ static APUS_ALWAYS_INLINE uint64_t window_of(const struct apus_dp_writer *w,
 	if (c->is_congested && d->rules != APUS_DP_RULES_NONE)
 		return d->rules == APUS_DP_RULES_STANDARD && st->next.fragment ? UINT64_MAX
 									       : c->window_bytes;
-	/* Only the newest sample is spread out, so that `pace.bytes` does not limit the rate of a topic
-	 * (clean/large-best-effort). */
+	/* `pace.bytes` applies only to the newest sample, so that it does not limit the rate of a topic. */
 	if (d->rules < APUS_DP_RULES_STANDARD)
-		return st->next.fragment && st->next.seq == w->seq.sent
+		return st->next.fragment && st->next.seq == w->seq.sent &&
+				       w->worker->config.pace_bytes
 			       ? w->worker->config.pace_bytes
 			       : UINT64_MAX;
 	/* KEEP_LAST may replace what waits, so its burst may fill the reader's buffer
@@ -93,7 +100,8 @@ static APUS_ALWAYS_INLINE bool has_credit(const struct apus_dp_writer *w,
 		st->period_end = apus_mono_add(now, PERIOD_NS);
 	}
 	return used_bytes(d) < window_of(w, d) && st->sent_samples < st->room_end &&
-	       !apus_mono_before(now, st->not_before);
+	       !apus_mono_before(now, st->not_before) &&
+	       (APUS_LIKELY(!apus_dp_is_spread(w, d)) || apus_dp_spread_allows(d, now));
 }
 
 static APUS_ALWAYS_INLINE bool is_path_full(const struct apus_dp_writer *w,
@@ -118,11 +126,14 @@ APUS_ALWAYS_INLINE bool apus_dp_writer_is_backlogged(const struct apus_dp_writer
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t burst_bytes = w->flow.rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
-	const uint32_t bytes = d->rules >= APUS_DP_RULES_STANDARD || apus_dp_is_clocked(d)
-				       ? d->stream.path->congestion.turn_bytes
-				       : (uint32_t)apus_seq_min(w->worker->config.pace_bytes / 2,
-								APUS_DP_WINDOW_FIRST_BYTES);
+	const uint32_t pace_bytes = w->worker->config.pace_bytes;
+	uint32_t bytes = d->stream.path->congestion.turn_bytes;
 
+	if (d->rules < APUS_DP_RULES_STANDARD && !apus_dp_is_clocked(d))
+		bytes = pace_bytes ? (uint32_t)MIN(pace_bytes / 2, APUS_DP_WINDOW_FIRST_BYTES)
+				   : apus_dp_spread_quantum(&d->stream);
+	if (APUS_UNLIKELY(d->stream.path->drain_turn_bytes) && apus_dp_writer_has_large(w))
+		bytes = MIN(bytes, d->stream.path->drain_turn_bytes);
 	return w->flow.rate_limit && burst_bytes < bytes ? (uint32_t)burst_bytes + 1 : bytes;
 }
 
@@ -437,6 +448,8 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 	apus_dp_writer_count_sent(d, bytes, now);
 	if (APUS_UNLIKELY(w->flow.rate_limit) && bytes)
 		apus_dp_writer_charge_rate(w, st, bytes, now);
+	if (APUS_UNLIKELY(apus_dp_is_spread(w, d)))
+		apus_dp_spread_charge(w, d, bytes, now);
 	if ((bytes || (gathered && !span.wanted)) && (d->reliable || apus_dp_is_clocked(d)))
 		follow_up(w, d, had_fragments, now);
 	return MAX(gathered, (uint32_t)(st->sent_samples - samples_before)) +
@@ -480,7 +493,8 @@ bool apus_dp_stream_is_throttled(const struct apus_dp_writer *w,
 	const struct apus_dp_stream *st = &d->stream;
 
 	return st->path->congestion.is_congested || apus_mono_before(now, st->not_before) ||
-	       apus_dp_writer_is_backlogged(w, d);
+	       apus_dp_writer_is_backlogged(w, d) ||
+	       (st->path->queue && st->path->drain_pause_ns > SLOW_DRAIN_NS);
 }
 
 bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
@@ -512,6 +526,38 @@ static void watch_backlog(const struct apus_dp_writer *w, const struct apus_dp_d
 			apus_mono_add(now, 2 * (PERIOD_NS + d->stream.path->congestion.rtt_ns)));
 }
 
+/* The time from which a path may carry a stream's next turn. Fragments stay out of a long queue on this host, so that
+ * small samples find it short (camera/beside-state). A congested path leaves its queues to the window, and a
+ * burst that KEEP_LAST would replace may fill the socket (camera/burst). Pauses would disturb the tests of a
+ * group's members (group/flood-held in paths.txt). */
+static struct apus_mono next_turn_at(const struct apus_dp_writer *w,
+				     const struct apus_dp_destination *d, struct apus_mono now)
+{
+	struct apus_dp_queue *queue = w->worker->config.queue;
+	struct apus_dp_path *path = d->stream.path;
+
+	if (apus_dp_writer_is_backlogged(w, d))
+		return apus_dp_backlog_retry_at(queue, now);
+	if (!d->stream.next.fragment || d->stream.is_rushed || path->congestion.is_congested ||
+	    w->worker->merger || !queue->ops->drain_pause_ns ||
+	    apus_dp_addr_is_multicast(&d->addr)) {
+		path->drain_pause_ns = 0;
+		if (path->congestion.is_congested)
+			path->drain_turn_bytes = 0;
+		return path->congestion.paid_until;
+	}
+	if (apus_mono_before(now, path->drained_at))
+		return path->drained_at;
+	path->drain_pause_ns = queue->ops->drain_pause_ns(
+		queue, &(struct apus_dp_tx){.to = d->addr, .interface_idx = -1}, now,
+		&path->drain_turn_bytes);
+	if (path->drain_pause_ns)
+		path->drained_at = apus_mono_add(now, path->drain_pause_ns);
+	else if (now.ns - path->drained_at.ns > SHORT_TURNS_NS)
+		path->drain_turn_bytes = 0;
+	return path->drained_at;
+}
+
 /* `caller` is in the middle of a write, and releases its samples itself. */
 static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller,
 		  struct apus_mono now)
@@ -522,14 +568,15 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 		struct apus_dp_destination *d =
 			APUS_CONTAINER_OF(st, struct apus_dp_destination, stream);
 		const bool may_send = has_credit(w, d, now);
-		const struct apus_mono due =
-			apus_dp_writer_is_backlogged(w, d)
-				? apus_dp_backlog_retry_at(w->worker->config.queue, now)
-				: path->congestion.paid_until;
+		struct apus_mono due;
 
 		if (may_send && is_path_full(w, d))
 			return;
-		if (steps >= SLICE_STEPS || apus_mono_before(now, due)) {
+		due = next_turn_at(w, d, now);
+		/* A large sample yields the worker lock after each turn to a thread that waits. */
+		if (steps >= SLICE_STEPS || apus_mono_before(now, due) ||
+		    (steps && st->next.fragment &&
+		     apus_biased_lock_is_wanted(&w->worker->turn.lock))) {
 			apus_dp_wheel_arm_by(&w->worker->wheel, &path->timer, due);
 			return;
 		}
@@ -606,6 +653,18 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp
 		apus_dp_writer_group_waits(w, now);
 }
 
+/* True if a sample need not wait behind fragments that only keep the queue of a fast link short. */
+static bool passes_fragments(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			     uint32_t bytes, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+
+	return st->path->drain_pause_ns && st->path->drain_pause_ns <= SLOW_DRAIN_NS &&
+	       bytes <= LIGHT_BYTES &&
+	       now.ns - st->sent_at.ns > (int64_t)bytes * LIGHT_NS_PER_BYTE &&
+	       !is_path_full(w, d) && !apus_dp_writer_is_backlogged(w, d);
+}
+
 /* The bytes that a stream with credit may send without queueing for its path. */
 static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 					     const struct apus_dp_destination *d, uint32_t slot,
@@ -617,6 +676,8 @@ static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 			!apus_dp_writer_is_backlogged(w, d) &&
 			!apus_mono_before(now, st->path->congestion.paid_until)))
 		return apus_dp_writer_quantum(w, d);
+	if (slot != NONE && passes_fragments(w, d, w->cache.entries[slot].payload_bytes, now))
+		return 1; /* one byte admits one sample */
 	/* A sparse stream goes first, as in FQ-CoDel (RFC 8290). In the queue, KEEP_LAST might replace its sample
 	 * (sparse/socket, sparse/fast). */
 	if (slot == NONE || w->cache.entries[slot].payload_bytes >= SPARSE_BYTES)
@@ -625,7 +686,7 @@ static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 	    !apus_dp_writer_is_backlogged(w, d))
 		return MIN(SPARSE_BYTES - (uint32_t)(st->sent_bytes - st->released_bytes),
 			   apus_dp_writer_quantum(w, d));
-	return now.ns - st->sent_at.ns > SPARSE_NS; /* one byte admits one sample */
+	return now.ns - st->sent_at.ns > SPARSE_NS;
 }
 
 /* A batch stops where single samples would: at the end of the window, and where a standard reader is asked,
@@ -650,6 +711,8 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	if (APUS_UNLIKELY(w->config.directed) && !(span->wanted = addressed(w, d, span)))
 		return;
 	note_offered(w, d, span);
+	if (APUS_UNLIKELY(apus_dp_writer_has_large(w)))
+		apus_dp_spread_note_write(w, d, span, now);
 	if (d->reliable)
 		apus_dp_stream_remind_soon(st, now);
 	if (APUS_LIKELY(!st->is_behind)) {

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Spreads a large sample for best-effort readers, on a path that is not congested.
+ *
+ * One lost fragment spoils the sample, so a burst must fit into the reader's socket and into each switch on the way.
+ * A stream begins a turn when either of two rules allows it:
+ *
+ *   - The pace is that of a gigabit link. It is higher if the backlog could not otherwise leave before the next write.
+ *   - An Apus reader answers PINGs. Its stream may always have a window of unanswered bytes, which is what the path
+ *     has been seen to deliver in half a millisecond. That window fills faster links.
+ *
+ * The pace falls while an Apus reader reports loss or may have a full buffer. The window then clocks the stream.
+ * None of this applies if the user has set pace.bytes; see window_of() in send.c.
+ */
+#include "dataplane/writer/send/spread.h"
+
+#include <sys/param.h>
+
+/* Bytes a second. A gigabit link carries 92 % of its rate as fragments, beside their headers. */
+#define USUAL_RATE    114e6
+#define CAUTIOUS_RATE 32e6
+#define CAUTIOUS_NS   (30 * APUS_NS_PER_SEC)
+/* A backlog is to leave within this part of the time between two writes. */
+#define PERIOD_SHARE 0.875
+/* Writes within this time are a burst. */
+#define BURST_NS (2 * APUS_NS_PER_MS)
+/* The pace saves this much credit, so that a late timer costs no bandwidth. */
+#define SAVED_NS (300 * APUS_NS_PER_US)
+
+#define WINDOW_NS        (500 * APUS_NS_PER_US)
+#define WINDOW_MIN_BYTES (UINT32_C(64) << 10)
+#define TURN_MIN_BYTES   (UINT32_C(32) << 10)
+#define TURN_MAX_BYTES   62000 /* one UDP_SEGMENT run */
+
+/* Later answers could not make a stream faster than its pace. */
+#define USEFUL_RTT_NS (4 * APUS_NS_PER_MS)
+#define PINGS_MAX     4
+
+/* All members of a group would answer each PING. */
+static bool is_answered(const struct apus_dp_destination *d)
+{
+	return d->rules == APUS_DP_RULES_BEST_EFFORT && !apus_dp_addr_is_multicast(&d->addr);
+}
+
+static uint32_t window_of(const struct apus_dp_stream *st)
+{
+	return MAX(st->spread.window_bytes, WINDOW_MIN_BYTES);
+}
+
+/* No PING follows the end of a backlog. Those bytes count as delivered when the next backlog begins. */
+static uint64_t delivered_bytes(const struct apus_dp_stream *st)
+{
+	return MAX(st->answered_bytes, st->spread.began_bytes);
+}
+
+/* The payload that a stream has yet to send, including a span that is about to be offered. */
+static uint64_t backlog_bytes(const struct apus_dp_writer *w, const struct apus_dp_stream *st,
+			      const struct apus_dp_span *span)
+{
+	const uint32_t slot =
+		apus_dp_cache_find_from(&w->cache, st->is_behind ? st->next.seq : span->first);
+	const struct apus_dp_entry *e;
+
+	if (slot == APUS_SHM_NO_SLOT)
+		return 0;
+	e = &w->cache.entries[slot];
+	return w->cache.end_bytes - e->offset_bytes -
+	       MIN((uint64_t)st->next.fragment * w->worker->config.fragment_bytes,
+		   e->payload_bytes);
+}
+
+void apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+			       const struct apus_dp_span *span, struct apus_mono now)
+{
+	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_spread *s = &st->spread;
+	const uint64_t bytes = backlog_bytes(w, st, span);
+	const double seconds = (double)MAX(now.ns - s->written_at.ns, 1) / APUS_NS_PER_SEC;
+
+	st->is_rushed = false;
+	/* A small sample between large ones says nothing of their period. */
+	if (!st->is_behind && bytes < TURN_MIN_BYTES)
+		return;
+	s->needed_rate = (double)bytes / (PERIOD_SHARE * seconds);
+	st->is_rushed =
+		st->is_behind && w->cache.limits.depth && now.ns - s->written_at.ns < BURST_NS;
+	s->written_at = now;
+	s->paid_until.ns =
+		MIN(s->paid_until.ns,
+		    now.ns - SAVED_NS + (int64_t)(TURN_MIN_BYTES * 1e9 / MAX(s->needed_rate, 1)));
+	if (st->is_behind)
+		return;
+	s->began_at = now;
+	s->began_bytes = st->sent_bytes;
+}
+
+bool apus_dp_spread_allows(const struct apus_dp_destination *d, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+
+	return !apus_mono_before(now, st->spread.paid_until) ||
+	       (is_answered(d) && st->sent_bytes - delivered_bytes(st) < window_of(st));
+}
+
+uint32_t apus_dp_spread_quantum(const struct apus_dp_stream *st)
+{
+	const double saved_bytes = st->spread.needed_rate * SAVED_NS / APUS_NS_PER_SEC;
+
+	return MAX(saved_bytes, window_of(st) / 2.0) < TURN_MAX_BYTES ? TURN_MIN_BYTES
+								      : TURN_MAX_BYTES;
+}
+
+static double rate_of(const struct apus_dp_destination *d, struct apus_mono now)
+{
+	const struct apus_dp_stream *st = &d->stream;
+	const bool is_cautious = is_answered(d) && (apus_mono_before(now, st->spread.lossy_until) ||
+						    st->sent_bytes - delivered_bytes(st) >=
+							    st->path->congestion.buffer_bytes);
+
+	return MAX(st->spread.needed_rate, is_cautious ? CAUTIOUS_RATE : USUAL_RATE);
+}
+
+/* A slow path drops these PINGs, and they must not displace the one in front of each burst (slow/short-history). */
+static bool needs_ping(const struct apus_dp_stream *st)
+{
+	const uint64_t asked_bytes = MAX(st->asked_bytes, st->spread.began_bytes);
+
+	return st->sent_bytes - asked_bytes >= window_of(st) / 2 &&
+	       st->spread.ping_count < PINGS_MAX && st->path->congestion.latest_ns < USEFUL_RTT_NS;
+}
+
+void apus_dp_spread_charge(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t bytes,
+			   struct apus_mono now)
+{
+	struct apus_dp_spread *s = &d->stream.spread;
+
+	/* Turns that the window has allowed leave no debt but the last. */
+	s->paid_until.ns = MIN(MAX(s->paid_until.ns, now.ns - SAVED_NS), now.ns) +
+			   (int64_t)(bytes * 1e9 / rate_of(d, now));
+	if (!is_answered(d) || !needs_ping(&d->stream))
+		return;
+	s->ping_count++;
+	apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+}
+
+/* The mean rate since the backlog began cannot exceed that of the bottleneck. */
+void apus_dp_spread_note_report(struct apus_dp_stream *st, bool has_lost, struct apus_mono now)
+{
+	struct apus_dp_spread *s = &st->spread;
+	const uint64_t bytes = (delivered_bytes(st) - s->began_bytes) * WINDOW_NS /
+			       (uint64_t)MAX(now.ns - s->began_at.ns, 1);
+
+	s->ping_count = 0;
+	if (has_lost)
+		s->lossy_until = apus_mono_add(now, CAUTIOUS_NS);
+	if (apus_mono_before(now, s->lossy_until))
+		s->window_bytes = 0;
+	else if (bytes)
+		s->window_bytes = (uint32_t)MIN(MAX(bytes, s->window_bytes - s->window_bytes / 8),
+						st->path->congestion.buffer_bytes / 2);
+}
