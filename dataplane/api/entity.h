@@ -100,9 +100,10 @@ struct apus_writer {
 	struct apus_ctl_received *received;  /* of a feed's reader, or NULL; under control's lock */
 	struct apus_ctl_answers *answers;    /* NULL unless it has a stream; under control's lock */
 	struct apus_dp_lent_sequences
-		*lent;       /* loan_max, if its type has sequences; under the turn */
-	uint32_t lent_idx;   /* the record that was used last; under the turn */
-	uint64_t introduced; /* so many matches know it; under control's lock */
+		*lent;              /* loan_max, if its type has sequences; under the turn */
+	uint32_t lent_idx;          /* the record that was used last; under the turn */
+	uint64_t introduced;        /* so many matches know it; under control's lock */
+	struct apus_lock fill_lock; /* of a write that fills its slot without the worker lock */
 };
 
 /** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */

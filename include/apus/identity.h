@@ -44,7 +44,7 @@ APUS_API int64_t apus_write_cdr_with(struct apus_writer *writer, const void *pay
 /** A sample that the application serialises itself, straight into the memory that readers see. */
 struct apus_encoder {
 	size_t payload_bytes; /**< with the encapsulation header */
-	/** Fills all those bytes. It runs under the worker lock, so it must not call into the library.
+	/** Fills all those bytes. It may run under the worker lock, so it must not call into the library.
 	 *  It runs again if the write has had to wait. */
 	void (*encode)(const struct apus_encoder *encoder, void *payload_out);
 	const void *user;

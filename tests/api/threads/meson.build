@@ -21,3 +21,5 @@ test('api-threads-cancel', executable('test_cancel', 'test_cancel.c',
 test('api-threads-bias', executable('test_bias', 'test_bias.c',
   c_args: get_option('b_sanitize') == 'none' ? [] : '-DAPUS_TEST_SANITIZED',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 240)
+test('api-threads-large-write', executable('test_large_write', 'test_large_write.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
