@@ -20,6 +20,7 @@ enum apus_ctl_probe_kind {
 	APUS_CTL_PROBE_NETWORK, /**< does each of two networks work? participant/net/paths.c */
 	APUS_CTL_PROBE_SIZE,    /**< which size passes? participant/net/mtu.c */
 	APUS_CTL_PROBE_NAT,     /**< keeps a NAT open; participant/net/nat.c */
+	APUS_CTL_PROBE_RACE,    /**< is another address faster? participant/net/race.c */
 	APUS_CTL_PROBE_KINDS
 };
 
@@ -43,8 +44,11 @@ struct apus_ctl_address {
 	uint64_t token;        /**< in a PROBE to this host; 0: not computed yet */
 	int64_t round_trip_ns; /**< of the last probe of the size */
 	float base_ms,
-		queue_ms; /**< one of two networks: its least round trip, and its recent queue */
-	float latest_ms;  /**< the round trip of its latest probe */
+		queue_ms;    /**< one of two networks: its least round trip, and its recent queue */
+	int64_t least_ns;    /**< the shortest round trip of a race; 0: none */
+	uint16_t echo_count; /**< races in a row that it has answered */
+	uint8_t win_count;   /**< times that traffic has moved here for its speed */
+	float latest_ms;     /**< the round trip of its latest probe */
 	struct apus_ctl_path_size size; /**< zero until a writer sends there */
 	uint32_t large_count;           /**< long datagrams to this host, as of the last round */
 	uint32_t heartbeat_count; /**< of the built-in writer that has sent a probe of the size, */
@@ -79,6 +83,10 @@ struct apus_ctl_address *apus_ctl_discovery_addresses(const struct apus_ctl_disc
 /** The address at which a participant gets user data, or NULL. */
 struct apus_ctl_address *apus_ctl_discovery_validated(const struct apus_ctl_discovery *d,
 						      const struct apus_ctl_participant *p);
+
+/** Moves all traffic of a participant to one of its addresses, which has just echoed a secret. */
+void apus_ctl_discovery_prefer(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+			       const struct apus_ctl_address *a, struct apus_mono now);
 
 /** A place among the addresses of all participants. A zeroed cursor stands before the first. */
 struct apus_ctl_address_cursor {

@@ -19,6 +19,8 @@
  * The source address of a participant behind NAT is a candidate too. It is tried once an announced
  * address has failed, so that a participant's choice of interfaces holds where it can.
  *
+ * Traffic also leaves an address that works, if participant/net/race.c finds a faster one.
+ *
  * A participant with a single address, or on this host, costs no probes.
  */
 #include "control/discovery/internal.h"
@@ -196,12 +198,23 @@ static void await_probe(struct apus_ctl_discovery *d, const struct apus_ctl_part
 			struct apus_mono now)
 {
 	struct path *path = &peer_of(d, p)->path;
+	struct apus_ctl_probe *race = &path->candidate[path->current].probes[APUS_CTL_PROBE_RACE];
 
 	path->candidate[path->current].state = APUS_CTL_ADDRESS_ANSWERED;
 	choice_of(path)->sent.ns = 0;
 	choice_of(path)->count = 0;
 	path->rounds = 0;
 	check_after(d, path, lease_of(d, p) / 4, now);
+	/* The race shares that wake-up. */
+	if (path->count > 1 && d->probers[APUS_CTL_PROBE_RACE].run && !race->due.ns)
+		apus_ctl_discovery_schedule(d, race, choice_of(path)->due);
+}
+
+void apus_ctl_discovery_prefer(struct apus_ctl_discovery *d, struct apus_ctl_participant *p,
+			       const struct apus_ctl_address *a, struct apus_mono now)
+{
+	move_to(d, p, (uint8_t)(a - peer_of(d, p)->path.candidate), now);
+	apus_ctl_discovery_on_evidence(d, &p->record.prefix, 0, true, now);
 }
 
 static bool is_deferred(const struct path *path, int idx)

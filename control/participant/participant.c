@@ -470,6 +470,7 @@ static int create_discovery(struct apus_participant *p, char *why, size_t why_by
 				      p);
 	apus_ctl_discovery_set_prober(p->discovery, APUS_CTL_PROBE_SIZE, apus_ctl_mtu_probe, p);
 	apus_ctl_discovery_set_prober(p->discovery, APUS_CTL_PROBE_NAT, apus_ctl_nat_probe, p);
+	apus_ctl_discovery_set_prober(p->discovery, APUS_CTL_PROBE_RACE, apus_ctl_race_probe, p);
 	return 0;
 }
 

@@ -11,6 +11,7 @@ control_sources += files(
   'peers.c',
   'port.c',
   'probe.c',
+  'race.c',
   'relay.c',
   'times.c',
 )

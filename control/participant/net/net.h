@@ -154,6 +154,13 @@ void apus_ctl_backlog_close(struct apus_participant *p);
 
 /** The other bits. Only a receiver at that host can know them. */
 uint64_t apus_ctl_token_of(const struct apus_participant *p, const struct apus_dp_addr *host);
+/** Sends a PROBE or its echo at once, on the one network that leads to `to`. */
+void apus_ctl_probe_send(const struct apus_participant *p, const struct apus_dp_addr *to,
+			 const struct apus_wire_probe *probe);
+/** race.c: the prober of APUS_CTL_PROBE_RACE, and what takes its echoes. */
+apus_ctl_prober_fn apus_ctl_race_probe;
+void apus_ctl_race_on_echo(struct apus_participant *p, const struct apus_dp_addr *from,
+			   uint64_t token);
 /** True if a peer answers PROBE submessages. */
 bool apus_ctl_echoes_probes(const struct apus_ctl_participant *peer);
 /** Sends a datagram of `bytes` that may not be fragmented; 0 means a small one. Returns false if the peer

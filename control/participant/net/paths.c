@@ -132,20 +132,6 @@ const struct apus_dp_addr *apus_ctl_paths_own(const struct apus_participant *p, 
 
 /* ---- hosts ----------------------------------------------------------------------------------- */
 
-/* Probes pass by the mirror, because each tests one network. */
-static void send_probe(const struct apus_participant *p, const struct apus_dp_addr *to,
-		       const struct apus_wire_probe *probe)
-{
-	uint8_t bytes[APUS_WIRE_HEADER_BYTES + APUS_WIRE_PROBE_BYTES];
-	const struct apus_dp_tx tx = {
-		.to = *to, .interface_idx = -1, .iov_count = 1, .iov = {{bytes, sizeof(bytes)}}};
-	struct apus_wire_builder builder;
-
-	apus_wire_begin(&builder, bytes, sizeof(bytes), &p->prefix);
-	(void)apus_wire_probe(&builder, probe);
-	(void)apus_dp_queue_tx(p->builtin->control_exit, &tx, 1);
-}
-
 /* Milliseconds, in the place of a size. The token of a size is odd. */
 static uint16_t stamp_of(struct apus_mono now)
 {
@@ -161,7 +147,8 @@ void apus_ctl_paths_probe(void *user, struct apus_ctl_participant *peer, struct 
 	p->net->paths->has_news = true; /* add_pair() schedules the next probe */
 	a->probes[APUS_CTL_PROBE_NETWORK].sent = now;
 	a->probes[APUS_CTL_PROBE_NETWORK].count++;
-	send_probe(p, &a->addr, &(struct apus_wire_probe){.token = a->token | stamp_of(now)});
+	apus_ctl_probe_send(p, &a->addr,
+			    &(struct apus_wire_probe){.token = a->token | stamp_of(now)});
 }
 
 /* One late echo is no queue. The base follows a longer route slowly. The queue is remembered for a
@@ -210,12 +197,14 @@ static void on_probe(void *user, const struct apus_dp_addr *from,
 	struct apus_participant *p = user;
 
 	if (!probe->is_echo && apus_ctl_locators_allowed(apus_ctl_graph_policy(p->graph), from))
-		send_probe(p, from,
-			   &(struct apus_wire_probe){.token = probe->token, .is_echo = true});
+		apus_ctl_probe_send(
+			p, from, &(struct apus_wire_probe){.token = probe->token, .is_echo = true});
 	if (probe->is_echo && probe->token & 1)
 		apus_ctl_mtu_on_echo(p, probe->token);
-	else if (probe->is_echo && p->net->paths)
+	else if (probe->is_echo && apus_ctl_paths_own(p, 0))
 		note_echo(p, probe->token);
+	else if (probe->is_echo)
+		apus_ctl_race_on_echo(p, from, probe->token);
 }
 
 /* Returns false unless the peer has two addresses. */

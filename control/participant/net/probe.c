@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The packets that test the size of a path.
+ * The packets that test a path, and its size.
  *
  * An Apus peer gets a padded PROBE, whose echo names the size. Any other peer gets a padded HEARTBEAT
  * of a built-in writer. An ACKNACK does not say which HEARTBEAT it answers. Such a probe therefore uses
@@ -47,6 +47,20 @@ bool apus_ctl_echoes_probes(const struct apus_ctl_participant *peer)
 {
 	return peer->record.vendor == APUS_WIRE_VENDOR &&
 	       peer->record.features & APUS_WIRE_FEATURE_PROBES;
+}
+
+/* Probes pass by the mirror, because each tests one network. */
+void apus_ctl_probe_send(const struct apus_participant *p, const struct apus_dp_addr *to,
+			 const struct apus_wire_probe *probe)
+{
+	uint8_t bytes[APUS_WIRE_HEADER_BYTES + APUS_WIRE_PROBE_BYTES];
+	const struct apus_dp_tx tx = {
+		.to = *to, .interface_idx = -1, .iov_count = 1, .iov = {{bytes, sizeof(bytes)}}};
+	struct apus_wire_builder builder;
+
+	apus_wire_begin(&builder, bytes, sizeof(bytes), &p->prefix);
+	(void)apus_wire_probe(&builder, probe);
+	(void)apus_dp_queue_tx(p->builtin->control_exit, &tx, 1);
 }
 
 static int pad(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
