@@ -231,6 +231,8 @@ int apus_ctl_discovery_set_self(struct apus_ctl_discovery *discovery,
  *  addresses have to prove themselves there. */
 void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *discovery,
 				   const struct apus_ctl_locator_policy *policy);
+/** Sends our announcement to one address. */
+void apus_ctl_discovery_send_to(struct apus_ctl_discovery *d, const struct apus_dp_addr *to);
 /** Replaces the addresses to announce to. Takes over `addrs`, which comes from malloc(). */
 void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *discovery, struct apus_dp_addr *addrs,
 				  uint32_t count);

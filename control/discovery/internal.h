@@ -191,8 +191,6 @@ void apus_ctl_discovery_run_probes(struct apus_ctl_discovery *d, struct apus_mon
 /** Announces to all servers, or to those that have not answered. They come first with what is new: it gets its
  *  sequence number then. */
 void apus_ctl_discovery_tell_servers(struct apus_ctl_discovery *d, bool all);
-/** Announces to an address that the configuration names. */
-void apus_ctl_discovery_send_to(struct apus_ctl_discovery *d, const struct apus_dp_addr *to);
 /** Announces to a participant's present address, if its budget allows that. */
 void apus_ctl_discovery_send_directly(struct apus_ctl_discovery *d,
 				      const struct apus_ctl_participant *p);

@@ -66,6 +66,17 @@ struct apus_bytes apus_participant_info_data(const struct apus_participant_info 
 	return apus_wire_participant_record_data(((const struct shown_participant *)info)->record);
 }
 
+uint32_t apus_participant_info_process(const struct apus_participant_info *info,
+				       const char **program_out)
+{
+	const struct apus_wire_participant_record *record =
+		((const struct shown_participant *)info)->record;
+
+	if (program_out)
+		*program_out = record->program;
+	return record->process_id;
+}
+
 struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_info *info)
 {
 	return apus_wire_endpoint_record_data(((const struct shown_endpoint *)info)->record);

@@ -387,6 +387,14 @@ static const char *state_of(const struct diagnosis *d, const struct apus_ctl_par
 	return address->state == APUS_CTL_ADDRESS_ANSWERED ? "answered earlier" : "not needed yet";
 }
 
+static bool is_bound_to_loopback(const struct apus_ctl_participant *peer)
+{
+	const struct apus_wire_locators *list = &peer->record.metatraffic_unicast;
+
+	return peer->same_host && list->count == 1 && list->at[0].address[12] == 127 &&
+	       peer->record.vendor != APUS_WIRE_VENDOR;
+}
+
 static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *peer)
 {
 	uint32_t count;
@@ -411,6 +419,8 @@ static void check_peer(struct diagnosis *d, const struct apus_ctl_participant *p
 	if (count == 0)
 		fix(d, "apus ls   # compare its addresses with `interfaces`, `addresses.allow` and "
 		       "`addresses.deny`");
+	else if (is_bound_to_loopback(peer) && !d->p->net->loopback_only)
+		fix(d, "--set interfaces=lo   # that participant uses only loopback");
 	else if (!apus_ctl_discovery_proved(d->p->discovery, peer))
 		fix_firewall(d, "on both hosts");
 	if (used && used->size.bytes < used->size.max_bytes)
@@ -462,23 +472,19 @@ static void check_peers(struct diagnosis *d)
 			check_peer(d, peer);
 	check_tag(d);
 	if (apus_ctl_graph_participant_count(d->p->graph) == 0)
-		find(d, "none", "no other participant was found in domain %u", d->p->config.domain);
+		find(d, "none", "no other participant was found in domain %u%s",
+		     d->p->config.domain,
+		     d->p->net->loopback_only
+			     ? ""
+			     : "; a program that is bound to loopback needs interfaces=lo here");
 }
 
 /* ---- shared memory ------------------------------------------------------------------------------ */
 
 static void fix_shm(struct diagnosis *d, int reason)
 {
-	static const char *const fixes[APUS_SHM_REASONS] = {
-		[APUS_SHM_VERSION] = "apus --version   # run the same release in both processes",
-		[APUS_SHM_USER] = "runuser -u USER -- COMMAND   # run both processes as one user",
-		[APUS_SHM_DIRECTORY] = "--set shm.directory=PATH   # the same in both processes",
-		[APUS_SHM_READERS] = "--set shm.readers=N   # more, in the writer's process",
-		[APUS_SHM_MATCHES] = "--set shm.matches=N   # more, in both processes",
-	};
-
 	if (reason >= APUS_SHM_VERSION)
-		fix(d, "%s", fixes[reason] ? fixes[reason] : "apus shm ls   # shows both sides");
+		fix(d, "%s", apus_ctl_shm_remedy(reason));
 }
 
 /* Any endpoint of a participant shows what the two have announced. */

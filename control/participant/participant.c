@@ -17,6 +17,7 @@
 #include "base/shared/cancel.h"
 #include "base/error.h"
 #include "base/fresh.h"
+#include "base/locked_memory.h"
 #include "base/log.h"
 #include "base/machine.h"
 #include "base/thread.h"
@@ -659,6 +660,8 @@ static int announce_and_start(struct apus_participant *p, char *why, size_t why_
 	pthread_mutex_lock(&p->lock);
 	apus_dp_worker_take_turn(p->control);
 	(void)apus_ctl_discovery_turn(p->discovery, apus_mono_now());
+	if (p->net->bind_home)
+		apus_ctl_domain_announce_on_loopback(p);
 	apus_dp_worker_end_turn(p->control);
 	pthread_mutex_unlock(&p->lock);
 	rc = start_control(p, why, why_bytes);
@@ -883,6 +886,8 @@ int apus_participant_create(const struct apus_config *config,
 		return apus_fail(APUS_EINVAL, "participant_out is NULL");
 	rc = config ? create(config, participant_out, reason, sizeof(reason))
 		    : create_from_environment(participant_out, reason, sizeof(reason));
+	if (rc == APUS_ENOMEM || rc == APUS_EIO)
+		apus_explain_locked_memory(reason, sizeof(reason));
 	if (why)
 		snprintf(why, why_bytes, "%s", reason);
 	return rc == 0 ? 0 : apus_fail(rc, "%s", *reason ? reason : apus_strerror(rc));

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "dataplane/api/entity.h"
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/explain.h"
 #include "wire/cdr/in_place.h"
 
 static int fail_no_loan(const struct apus_writer *w)
@@ -166,6 +167,50 @@ static int fail_layout(const struct apus_writer *w, int rc)
 	return apus_fail(rc, "writer \"%s\": %s", w->topic, cause);
 }
 
+/* The element type of the sequence at `address` within a value, or NULL. */
+static const struct apus_type *element_at(const struct apus_type *type, const uint8_t *value,
+					  const uint8_t *address)
+{
+	const size_t offset = (uintptr_t)address - (uintptr_t)value;
+
+	if (offset >= type->size_bytes)
+		return NULL;
+	if (type->kind == APUS_KIND_SEQUENCE)
+		return type->element;
+	if (type->kind == APUS_KIND_ARRAY)
+		return element_at(type->element, address - offset % type->element->size_bytes,
+				  address);
+	for (uint32_t i = 0; type->kind == APUS_KIND_STRUCT && i < type->member_count; i++) {
+		const struct apus_member *m = &type->members[i];
+		const struct apus_type *element =
+			m->external || m->optional
+				? NULL
+				: element_at(m->type, value + m->offset_bytes, address);
+
+		if (element)
+			return element;
+	}
+	return NULL;
+}
+
+/* Names what keeps the elements of a sequence from being filled in place. */
+static int fail_elements(const struct apus_writer *w, const void *sample,
+			 struct apus_sequence *const *sequences, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		const struct apus_type *element =
+			element_at(w->type, sample, (const void *)sequences[i]);
+
+		if (!element ||
+		    apus_wire_plain_bytes(element, w->representation, NULL) == element->size_bytes)
+			continue;
+		return apus_wire_fail_layout(w->topic,
+					     "the elements of a sequence cannot be filled in place",
+					     element, w->representation);
+	}
+	return fail_layout(w, APUS_ENOTSUP);
+}
+
 static int lend_sequences(struct apus_writer *w, void *sample,
 			  struct apus_sequence *const *sequences, uint32_t count)
 {
@@ -184,7 +229,8 @@ static int lend_sequences(struct apus_writer *w, void *sample,
 				    c->entries[slot].payload, room_of(c, (uint32_t)slot), &holes);
 	if (rc != 0) {
 		apus_dp_cache_abandon(c, (uint32_t)slot);
-		return fail_layout(w, rc);
+		return rc == APUS_ENOTSUP ? fail_elements(w, sample, sequences, count)
+					  : fail_layout(w, rc);
 	}
 	keep_holes(w, (uint32_t)slot, &holes);
 	apus_dp_cache_begin_loan(c, (uint32_t)slot, sample);

@@ -92,6 +92,15 @@ struct apus_participant_info {
 	uint32_t locator_count;
 };
 
+/**
+ * Returns the process id that an Apus participant has announced, or 0. The id is that of the participant's
+ * own PID namespace. `*program_out` becomes the name of its program, or ""; the pointer may be NULL.
+ * Call it inside a callback of apus_visit_participants() or of a graph watch, on that thread, with
+ * the pointer that the callback got. The name is valid during the callback. It cannot fail.
+ */
+APUS_API uint32_t apus_participant_info_process(const struct apus_participant_info *info,
+						const char **program_out);
+
 /** Bytes of a type's hash. */
 #define APUS_TYPE_HASH_BYTES 14
 

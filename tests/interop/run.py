@@ -32,6 +32,7 @@ import cases_priority  # noqa: F401
 import cases_qos  # noqa: F401
 import cases_record  # noqa: F401
 import cases_release  # noqa: F401
+import cases_robot  # noqa: F401
 import cases_ros  # noqa: F401
 import cases_security  # noqa: F401
 import cases_server  # noqa: F401

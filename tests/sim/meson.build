@@ -43,7 +43,8 @@ sim_kernel = files('kernel/files.c', 'kernel/nat.c', 'kernel/network.c', 'kernel
 sim = executable('sim', 'security/cipher.c', 'packets.c', 'security/unseal.c', 'world_virtual.c', sim_socket_users,
   'vendor.c', sim_kernel,
   c_args: sim_args + '-DAPUS_DP_NO_INLINE_CALLS', dependencies: sim_scenes,
-  link_args: sim_wraps + ['-Wl,--wrap=apus_wire_participant_decode', '-Wl,-z,now', '-lm'])
+  link_args: sim_wraps + ['-Wl,--wrap=apus_wire_participant_decode', '-Wl,--wrap=apus_wire_participant_encode',
+    '-Wl,-z,now', '-lm'])
 sim_shm = executable('sim-shm', 'world_real.c', c_args: sim_args, dependencies: sim_scenes)
 
 sim_is_slow = get_option('b_sanitize') != 'none'

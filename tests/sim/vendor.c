@@ -79,3 +79,16 @@ __wrap_apus_wire_participant_decode(const uint8_t *payload, size_t payload_bytes
 	}
 	return verdict;
 }
+
+__typeof__(apus_wire_participant_encode) __real_apus_wire_participant_encode,
+	__wrap_apus_wire_participant_encode;
+
+/* A node announces no process, or the name of the simulator's file would change the timing of every run. */
+int __wrap_apus_wire_participant_encode(const struct apus_wire_participant_record *record,
+					uint8_t *out, size_t out_bytes)
+{
+	struct apus_wire_participant_record anonymous = *record;
+
+	anonymous.process_id = 0;
+	return __real_apus_wire_participant_encode(&anonymous, out, out_bytes);
+}

@@ -77,8 +77,9 @@ static void json_guid(const char *name, const struct apus_guid *guid)
 static const char *const known_words[] = {"directly", "server", "by_server"};
 static const char *const known_texts[] = {"", "  (discovery server)", "  (by a server's word)"};
 
-static void json_participant(const struct apus_participant_info *p)
+static void json_participant(const struct listed_participant *listed)
 {
+	const struct apus_participant_info *p = &listed->info;
 	char lease[DURATION_TEXT_BYTES];
 
 	emit_begin(stdout);
@@ -86,6 +87,10 @@ static void json_participant(const struct apus_participant_info *p)
 	json_guid("guid", &p->guid);
 	emit_text("name", p->name);
 	emit_text("vendor", p->vendor);
+	if (listed->process_id) {
+		emit_text("program", listed->program);
+		emit_uint("pid", listed->process_id);
+	}
 	emit_text("lease", duration_to_text(p->lease_ns, lease));
 	emit_bool("local", p->local);
 	emit_text("known", known_words[p->known]);
@@ -215,8 +220,9 @@ static void text_locators(const char *const *locators, uint32_t count)
 	}
 }
 
-static void text_participant(const struct apus_participant_info *p)
+static void text_participant(const struct listed_participant *listed)
 {
+	const struct apus_participant_info *p = &listed->info;
 	char guid[GUID_TEXT_BYTES], lease[DURATION_TEXT_BYTES];
 
 	fputs("participant ", stdout);
@@ -226,6 +232,11 @@ static void text_participant(const struct apus_participant_info *p)
 	if (*p->name) {
 		fputs("  ", stdout);
 		text_coloured(INK_STRONG, p->name);
+	}
+	if (listed->process_id) {
+		fputs("  ", stdout);
+		put_safe(listed->program);
+		printf(" (pid %u)", listed->process_id);
 	}
 	printf("  lease %s%s\n", duration_to_text(p->lease_ns, lease),
 	       p->local ? "  (this command)" : known_texts[p->known]);
@@ -331,7 +342,7 @@ static void text_type(const struct apus_endpoint_info *e, const char *idl, const
 
 /* One way of showing each thing. */
 struct form {
-	void (*participant)(const struct apus_participant_info *p);
+	void (*participant)(const struct listed_participant *p);
 	void (*topic)(const struct apus_endpoint_info *endpoints, size_t count);
 	void (*endpoint)(const struct apus_endpoint_info *e);
 	void (*mismatch)(const struct apus_endpoint_info *writer,

@@ -111,6 +111,11 @@ struct publisher {
 static int parse(struct publisher *p, const char *where, int64_t number, const char *text,
 		 bool key_only)
 {
+	const struct type_choice *type = &p->values->type;
+	const char *hint =
+		type->idl || type->name || p->values->session.ros
+			? ""
+			: " (the default type is ShapeType; choose another with --idl FILE and --type NAME)";
 	char reason[REASON_BYTES];
 	int rc = p->values->session.ros ? json_to_sample_filling(p->type, text, p->sample,
 								 &p->arena, reason, sizeof(reason))
@@ -120,8 +125,8 @@ static int parse(struct publisher *p, const char *where, int64_t number, const c
 	if (rc >= 0)
 		return EXIT_DONE;
 	if (number)
-		return complain("%s %lld: %s", where, (long long)number, reason);
-	return complain("%s %s: %s", where, text, reason);
+		return complain("%s %lld: %s%s", where, (long long)number, reason, hint);
+	return complain("%s %s: %s%s", where, text, reason, hint);
 }
 
 static size_t integer_bytes(const struct apus_type *type)

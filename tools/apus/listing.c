@@ -53,16 +53,17 @@ static void *grow(struct listing *l, void **array, size_t *count, size_t *capaci
 static bool add_participant(const struct apus_participant_info *info, void *user)
 {
 	struct listing *l = user;
-	struct apus_participant_info *copy =
-		grow(l, (void **)&l->participants, &l->participant_count, &l->participant_capacity,
-		     sizeof(*copy));
+	struct listed_participant *copy = grow(l, (void **)&l->participants, &l->participant_count,
+					       &l->participant_capacity, sizeof(*copy));
 
 	if (!copy)
 		return false;
-	*copy = *info;
-	copy->name = copy_text(l, info->name);
-	copy->vendor = copy_text(l, info->vendor);
-	copy->locators = copy_texts(l, info->locators, info->locator_count);
+	copy->info = *info;
+	copy->info.name = copy_text(l, info->name);
+	copy->info.vendor = copy_text(l, info->vendor);
+	copy->info.locators = copy_texts(l, info->locators, info->locator_count);
+	copy->process_id = apus_participant_info_process(info, &copy->program);
+	copy->program = copy_text(l, copy->program);
 	return !l->failed;
 }
 
@@ -160,8 +161,9 @@ int listing_collect(struct apus_participant *participant, struct listing *listin
 void listing_fini(struct listing *l)
 {
 	for (size_t i = 0; i < l->participant_count; i++) {
-		struct apus_participant_info *p = &l->participants[i];
+		struct apus_participant_info *p = &l->participants[i].info;
 
+		free((char *)l->participants[i].program);
 		free((char *)p->name);
 		free((char *)p->vendor);
 		free_texts(p->locators, p->locator_count);

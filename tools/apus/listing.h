@@ -5,9 +5,15 @@
 
 #include <apus/participant.h>
 
+struct listed_participant {
+	struct apus_participant_info info;
+	const char *program;
+	uint32_t process_id; /**< 0: not announced */
+};
+
 /** All participants and endpoints; endpoints sorted by topic, writers first, then as discovered. */
 struct listing {
-	struct apus_participant_info *participants;
+	struct listed_participant *participants;
 	size_t participant_count, participant_capacity;
 	struct apus_endpoint_info *endpoints;
 	size_t endpoint_count, endpoint_capacity;

@@ -335,6 +335,11 @@ size_t apus_wire_plain_bytes(const struct apus_type *type, int representation, s
  */
 bool apus_wire_is_plain(const struct apus_type *type, int representation);
 
+/** Why the memory image of a type is not its body, in words that the name of `*member_out` completes. That is NULL
+ *  for the type itself. Returns NULL if only the alignment can differ. */
+const char *apus_wire_layout_cause(const struct apus_type *type, int representation,
+				   const struct apus_member **member_out);
+
 /**
  * Writes the body of a key-only payload in big-endian XCDR2, not padded: the canonical key.
  * Returns its bytes, or what apus_type_encode() returns.

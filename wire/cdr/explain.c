@@ -179,3 +179,21 @@ int apus_type_refuse_member(const struct apus_type *type, const void *sample, co
 	return apus_fail(APUS_EENCODING, "%s: the member %s %s", type->name ? type->name : "",
 			 find(&s, type, sample, 0) ? s.path : "?", problem);
 }
+
+int apus_wire_fail_layout(const char *topic, const char *refusal, const struct apus_type *type,
+			  int representation)
+{
+	const struct apus_member *member;
+	const char *cause = apus_wire_layout_cause(type, representation, &member);
+
+	if (!cause)
+		return apus_fail(
+			APUS_ENOTSUP,
+			"writer \"%s\": %s: the alignment differs on the wire; put the widest member first",
+			topic, refusal);
+	return apus_fail(
+		APUS_ENOTSUP,
+		"writer \"%s\": %s: %s %s%s%s; use @final structs of numbers, and fill gaps with members",
+		topic, refusal, cause, member ? "member \"" : "the type",
+		member ? member->name : "", member ? "\"" : "");
+}

@@ -34,6 +34,8 @@
 
 /** Longest topic, type, partition, entity and filter name kept, in bytes without NUL. */
 #define APUS_WIRE_NAME_BYTES 255
+/** Longest name of a participant's program. */
+#define APUS_WIRE_PROGRAM_BYTES 63
 /** Partition names of one endpoint. */
 #define APUS_WIRE_PARTITIONS_MAX 64
 /** Locators kept of each kind of list. */
@@ -127,7 +129,9 @@ struct apus_wire_participant_record {
 	struct apus_wire_locators default_multicast;
 	struct apus_wire_shm shm; /**< APUS_PID_SHM of a participant of our vendor */
 	char name[APUS_WIRE_NAME_BYTES +
-		  1]; /**< PID_ENTITY_NAME, "" if absent; longer ones are cut */
+		  1];        /**< PID_ENTITY_NAME, "" if absent; longer ones are cut */
+	uint32_t process_id; /**< APUS_PID_PROCESS of a participant of our vendor; 0 if absent */
+	char program[APUS_WIRE_PROGRAM_BYTES + 1]; /**< likewise; a longer name is cut */
 	char domain_tag[APUS_WIRE_NAME_BYTES + 1]; /**< "" if absent */
 	uint32_t user_data_bytes;                  /**< as announced; it can exceed what is kept */
 	uint8_t user_data[APUS_WIRE_PARTICIPANT_DATA_BYTES + 4]; /**< zeros follow the bytes */

@@ -109,6 +109,20 @@ static enum apus_wire_verdict read_entity_name(struct apus_wire_value *value,
 	return APUS_WIRE_ACCEPT;
 }
 
+/* Another vendor may mean something else by this parameter, so a value that does not fit is no error. */
+static void read_process(struct apus_wire_value value, struct apus_wire_participant_record *record)
+{
+	const uint32_t id = apus_wire_value_u32(&value);
+	size_t bytes;
+	const char *name = apus_wire_value_string(&value, &bytes);
+
+	if (!name)
+		return;
+	record->process_id = id;
+	memset(record->program, 0, sizeof(record->program));
+	memcpy(record->program, name, strnlen(name, APUS_WIRE_PROGRAM_BYTES));
+}
+
 static enum apus_wire_verdict read_domain_tag(struct apus_wire_value *value,
 					      struct participant_walk *walk)
 {
@@ -257,6 +271,7 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 		walk->cyclone_product = read_cyclone_product(*value);
 		return APUS_WIRE_ACCEPT;
 	case APUS_PID_FEATURES: record->features = read_features(*value); return APUS_WIRE_ACCEPT;
+	case APUS_PID_PROCESS: read_process(*value, record); return APUS_WIRE_ACCEPT;
 	case APUS_PID_SHM: return read_shm(value, &record->shm);
 	default: return participant_locator(record, id, value);
 	}
@@ -279,6 +294,10 @@ enum apus_wire_verdict apus_wire_participant_decode(const uint8_t *payload, size
 	record_out->product = product_of(&context);
 	if (record_out->vendor != APUS_WIRE_VENDOR || record_out->shm.version == 0)
 		memset(&record_out->shm, 0, sizeof(record_out->shm));
+	if (record_out->vendor != APUS_WIRE_VENDOR || record_out->process_id == 0) {
+		record_out->process_id = 0;
+		memset(record_out->program, 0, sizeof(record_out->program));
+	}
 	return context.foreign ? APUS_WIRE_SKIP : APUS_WIRE_ACCEPT;
 }
 

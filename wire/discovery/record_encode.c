@@ -364,6 +364,15 @@ static void put_shm(struct apus_wire_plist_writer *w, const struct apus_wire_shm
 	apus_wire_plist_close_param(w);
 }
 
+static void put_process(struct apus_wire_plist_writer *w,
+			const struct apus_wire_participant_record *record)
+{
+	apus_wire_plist_open_param(w, APUS_PID_PROCESS);
+	apus_wire_plist_put_u32(w, record->process_id);
+	apus_wire_plist_put_string(w, record->program, strlen(record->program));
+	apus_wire_plist_close_param(w);
+}
+
 static void put_product(struct apus_wire_plist_writer *w, uint32_t product)
 {
 	const uint8_t bytes[4] = {(uint8_t)(product >> 16), (uint8_t)(product >> 8),
@@ -404,6 +413,8 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 		put_u32_param(&w, APUS_PID_FEATURES, record->features);
 	if (record->shm.version && !record->client)
 		put_shm(&w, &record->shm);
+	if (record->process_id && !record->client)
+		put_process(&w, record);
 	if (record->client)
 		put_client(&w, record->client == APUS_WIRE_SUPER_CLIENT);
 	return apus_wire_plist_finish(&w);

@@ -17,6 +17,7 @@
 #include "control/types/traits.h"
 #include "dataplane/api/write.h"
 #include "dataplane/core/keyplan.h"
+#include "wire/cdr/explain.h"
 #include "wire/cdr/in_place.h"
 #include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
@@ -229,10 +230,10 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 		rc = apus_ctl_domain_complete_qos(participant, options, true, &qos);
 	if (rc == 0 && options->loans && !apus_wire_has_sequence(options->type) &&
 	    !apus_wire_says_plain(options->type, apus_ctl_representation_of(&qos) == APUS_XCDR2))
-		rc = apus_fail(
-			APUS_ENOTSUP,
-			"writer \"%s\": loans need a type with a sequence, or one whose memory layout is its wire format",
-			options->topic);
+		rc = apus_wire_fail_layout(
+			options->topic,
+			"loans need a type with a sequence, or one whose memory layout is its wire format",
+			options->type, apus_ctl_representation_of(&qos));
 	if (rc == 0)
 		rc = apus_ctl_check_purpose(options->topic, &qos, &purpose);
 	if (rc == 0)

@@ -12,7 +12,9 @@
 #include "control/participant/shm/shm.h"
 #include "wire/rtps/quirks.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 #include <string.h>
 
 static bool is_automatic(const struct apus_participant *p)
@@ -140,6 +142,9 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->lease_ns = p->config.lease_ns;
 	memcpy(r->name, p->config.participant_name,
 	       strnlen(p->config.participant_name, sizeof(r->name) - 1));
+	r->process_id = (uint32_t)getpid();
+	memcpy(r->program, program_invocation_short_name,
+	       strnlen(program_invocation_short_name, sizeof(r->program) - 1));
 	memcpy(r->domain_tag, p->config.domain_tag,
 	       strnlen(p->config.domain_tag, sizeof(r->domain_tag) - 1));
 	r->user_data_bytes = user_data.bytes;

@@ -157,6 +157,9 @@ uint64_t apus_ctl_token_of(const struct apus_participant *p, const struct apus_d
 /** Sends a PROBE or its echo at once, on the one network that leads to `to`. */
 void apus_ctl_probe_send(const struct apus_participant *p, const struct apus_dp_addr *to,
 			 const struct apus_wire_probe *probe);
+/** Announces the participant once to the first ports of 127.0.0.1, if it uses multicast for discovery. Needs
+ *  control's lock, and the worker lock of control. */
+void apus_ctl_domain_announce_on_loopback(struct apus_participant *p);
 /** race.c: the prober of APUS_CTL_PROBE_RACE, and what takes its echoes. */
 apus_ctl_prober_fn apus_ctl_race_probe;
 void apus_ctl_race_on_echo(struct apus_participant *p, const struct apus_dp_addr *from,

@@ -288,6 +288,24 @@ static bool resolve_first(const struct apus_participant *p, struct name *name, c
 	return check(p, name, why, why_bytes);
 }
 
+/* Interop: Cyclone DDS 0.10.2 uses no multicast on loopback. When it starts, it announces itself to these ports, but
+ * it would find a later participant only with its next announcement. */
+void apus_ctl_domain_announce_on_loopback(struct apus_participant *p)
+{
+	const struct apus_dp_addr host = apus_dp_addr_v4((const uint8_t[]){127, 0, 0, 1}, 0);
+	struct apus_dp_addr addrs[APUS_CTL_FIRST_INDEXES];
+	const uint32_t count =
+		apus_ctl_peer_expand(&host, 0, p->config.domain, APUS_CTL_FIRST_INDEXES - 1, addrs,
+				     APUS_CTL_FIRST_INDEXES);
+
+	if (p->config.multicast == APUS_CTL_MULTICAST_OFF || p->config.ipv6 ||
+	    !apus_ctl_locators_allowed(apus_ctl_graph_policy(p->graph), &host))
+		return;
+	for (uint32_t i = 0; i < count; i++)
+		if (i != p->net->participant_idx)
+			apus_ctl_discovery_send_to(p->discovery, &addrs[i]);
+}
+
 /* Two participants that are both beyond the ports that `peers` tries never meet. */
 static void warn_of_index(const struct apus_participant *p)
 {

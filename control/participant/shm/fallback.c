@@ -26,11 +26,13 @@ static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
 
 static void warn(const struct apus_participant *p, const struct apus_ctl_match *match, int why)
 {
-	apus_warn("not through shared memory: %s (first on topic \"%s\"); using the network",
-		  apus_shm_reason_text(why),
-		  match ? apus_ctl_graph_topic(p->graph,
-					       apus_ctl_graph_endpoint_at(p->graph, match->writer))
-			: "?");
+	apus_warn(
+		"not through shared memory: %s (first on topic \"%s\"); using the network. Fix: %s",
+		apus_shm_reason_text(why),
+		match ? apus_ctl_graph_topic(p->graph,
+					     apus_ctl_graph_endpoint_at(p->graph, match->writer))
+		      : "?",
+		apus_ctl_shm_remedy(why));
 }
 
 void apus_ctl_shm_count_fallback(struct apus_participant *p, const struct apus_ctl_match *match,

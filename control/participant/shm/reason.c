@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Why a match does not use shared memory, in words. */
-#include <apus/participant.h>
+#include "control/participant/shm/shm.h"
 
 const char *apus_shm_reason_text(int reason)
 {
@@ -26,5 +26,19 @@ const char *apus_shm_reason_text(int reason)
 	case APUS_SHM_SILENT: return "the writer has offered nothing in time";
 	case APUS_SHM_REFUSED: return "the other side refused";
 	default: return "unknown";
+	}
+}
+
+const char *apus_ctl_shm_remedy(int reason)
+{
+	switch (reason) {
+	case APUS_SHM_VERSION: return "apus --version   # run the same release in both processes";
+	case APUS_SHM_USER:
+		return "--set shm.group=GROUP   # a group of both users, in both processes";
+	case APUS_SHM_DIRECTORY:
+	case APUS_SHM_UNREACHABLE: return "--set shm.directory=PATH   # the same in both processes";
+	case APUS_SHM_READERS: return "--set shm.readers=N   # more, in the writer's process";
+	case APUS_SHM_MATCHES: return "--set shm.matches=N   # more, in both processes";
+	default: return "apus shm ls   # shows both sides";
 	}
 }

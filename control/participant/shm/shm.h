@@ -98,4 +98,7 @@ struct apus_ctl_shm_summary {
 	uint32_t fallbacks[APUS_SHM_REASONS]; /**< matches that take the network now, by reason */
 };
 void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl_shm_summary *out);
+/** The setting or command that removes an enum apus_shm_reason, with a comment behind a "#". */
+const char *apus_ctl_shm_remedy(int reason);
+
 #endif

@@ -12,3 +12,5 @@ if have_idl
 endif
 test('api-trust-every-limit', executable('test_every_limit', every_limit_sources,
   c_args: have_idl ? ['-DHAVE_IDL'] : [], dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 240)
+test('api-trust-causes', executable('test_causes', 'test_causes.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
