@@ -142,6 +142,19 @@ routes_programs += executable('delay_line', 'routes/delay_line.c', link_with: e2
 # Discovery in bulk: a program each, so that memory is what one implementation takes.
 executable('discovery_apus', 'discovery/apus.c', dependencies: apus_dep,
   include_directories: root)
+# A camera beside a 1 kHz topic.
+if have_idl
+  executable('routes_camera_apus', 'camera/camera.c', 'camera/apus.c', apus_idl.process('camera/frame.idl'),
+    dependencies: [apus_dep, threads])
+endif
+if bench_cyclone.found() and bench_idlc.found()
+  bench_cyclone_idl = generator(bench_idlc, output: ['@BASENAME@.c', '@BASENAME@.h'],
+    arguments: ['-o', '@BUILD_DIR@', '@INPUT@'])
+  executable('routes_camera_cyclone', 'camera/camera.c', 'camera/cyclone.c',
+    bench_cyclone_idl.process('camera/frame.idl'), c_args: '-Wno-unused-parameter',
+    dependencies: [bench_cyclone, threads])
+endif
+
 executable('discovery_robot_apus', 'discovery/robot_apus.c', dependencies: apus_dep)
 if bench_cyclone.found() and bench_idlc.found()
   executable('discovery_robot_cyclone', 'discovery/robot_cyclone.c', bench_peer_idl,
