@@ -13,6 +13,9 @@
 
 /* Unsent samples are not awaited for a reader that has stood still for one longest wait, or for this time. */
 #define STANDSTILL_MAX_NS (3 * APUS_NS_PER_SEC)
+/* After a longest wait in vain, flushes wait for no slow reader during so many such times. The flushing thread may
+ * be the one that drives that reader. */
+#define IMPATIENT_WAITS 10
 /* A stream can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
 
@@ -27,10 +30,17 @@ static void note(struct rest *rest, unsigned bit, bool is_awaited)
 	rest->awaited |= is_awaited ? bit : 0;
 }
 
-/* A slow path or a full reader is awaited only if a write would have to wait for it too. */
-static bool holds_up(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+static int64_t patience_of(const struct apus_dp_ending *e)
 {
-	return apus_dp_is_reliable(s) && !w->cache.limits.depth;
+	return MIN(e->deadline.ns - e->began.ns, STANDSTILL_MAX_NS);
+}
+
+/* A slow path or a full reader is awaited only if a write would have to wait for it too. */
+static bool holds_up(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+		     const struct apus_dp_ending *e)
+{
+	return apus_dp_is_reliable(s) && !w->cache.limits.depth &&
+	       (e->kind != APUS_DP_FLUSH || !apus_mono_before(e->began, w->impatient_until));
 }
 
 static void note_stream(struct rest *rest, const struct apus_dp_writer *w,
@@ -38,21 +48,23 @@ static void note_stream(struct rest *rest, const struct apus_dp_writer *w,
 			const struct apus_dp_ending *e, struct apus_mono now)
 {
 	const struct apus_dp_stream *st = &d->stream;
-	const int64_t patience_ns = MIN(e->deadline.ns - e->began.ns, STANDSTILL_MAX_NS);
+	const int64_t patience_ns = patience_of(e);
 	const bool is_slow =
 		st->sent_samples >= st->room_end || apus_dp_stream_is_throttled(w, d, now);
 
 	if (st->is_behind && st->next.seq <= e->last)
 		note(rest, APUS_DP_REST_UNSENT,
-		     (!is_slow || holds_up(w, s)) && apus_dp_stream_will_move(w, d, patience_ns));
+		     (!is_slow || holds_up(w, s, e)) &&
+			     apus_dp_stream_will_move(w, d, patience_ns));
 	if (!apus_dp_is_reliable(s) || s->acked >= e->last)
 		return;
 	if (apus_dp_writer_is_backlogged(w, d))
-		note(rest, APUS_DP_REST_UNSENT, holds_up(w, s));
+		note(rest, APUS_DP_REST_UNSENT, holds_up(w, s, e));
 	/* What was written while the reader had no stream leaves only on its request. */
 	if (MAX(apus_dp_writer_acked_by(w, s), s->matched_after) < MIN(st->announced, e->last))
 		note(rest, APUS_DP_REST_UNSENT,
-		     holds_up(w, s) && now.ns - MAX(st->progress_at.ns, e->began.ns) < patience_ns);
+		     holds_up(w, s, e) &&
+			     now.ns - MAX(st->progress_at.ns, e->began.ns) < patience_ns);
 }
 
 static void note_log(struct rest *rest, const struct apus_dp_writer *w,
@@ -71,10 +83,9 @@ static void note_log(struct rest *rest, const struct apus_dp_writer *w,
 		end->awaited_ack = s->acked;
 		end->awaited_since = now;
 	}
-	moves = now.ns - end->awaited_since.ns <
-		MIN(e->deadline.ns - e->began.ns, STANDSTILL_MAX_NS);
+	moves = now.ns - end->awaited_since.ns < patience_of(e);
 	if (!end->is_unaccepted)
-		note(rest, APUS_DP_REST_UNSENT, moves && holds_up(w, s));
+		note(rest, APUS_DP_REST_UNSENT, moves && holds_up(w, s, e));
 	else
 		note(rest, APUS_DP_REST_UNMAPPED,
 		     e->kind == APUS_DP_FLUSH ? moves : now.ns - moved_ns < APUS_DP_ACCEPTANCE_NS);
@@ -169,6 +180,8 @@ static unsigned look(struct apus_dp_ending e, bool is_over, struct apus_mono now
 			apus_dp_writer_send_rest(w, now);
 		apus_dp_worker_hand_over(e.worker, now);
 		rest = find_rest(w, &e, now);
+		if (is_over && rest.left && now.ns - e.began.ns >= patience_of(&e))
+			w->impatient_until = apus_mono_add(now, IMPATIENT_WAITS * patience_of(&e));
 		if (!is_over) {
 			if (rest.awaited & APUS_DP_REST_UNACKED)
 				apus_dp_writer_ask_now(w, now);

@@ -436,6 +436,35 @@ static void a_flush_never_waits_for_a_reader_that_never_blocks(void **state)
 	assert_int_equal(flush_each_write(ROUTE_SHM, true), 0);
 }
 
+/* The reader answers only between the flushes. Each of them would sleep 50 times if it waited for room. */
+static void flushes_seldom_wait_for_a_reader_that_their_thread_drives(void **state)
+{
+	struct pair p;
+	long sleeps = 0;
+
+	(void)state;
+	pair_open(&p, ROUTE_UDP, NULL);
+	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
+	p.qos.max_samples = BURST;
+	p.qos.max_blocking_ns = SEC / 20;
+	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
+	route_match(&p.route, p.writer, 1, p.reader, 1);
+	for (int round = 0; round < 20; round++) {
+		for (int32_t x = 0; x < BURST / 2; x++)
+			assert_int_equal(pair_write(&p, x), 0);
+		sleeps -= thread_sleeps();
+		assert_int_equal(apus_writer_flush(p.writer), 0);
+		sleeps += thread_sleeps();
+		/* The pause does not end within the test, however slow the machine is. */
+		if (p.writer->dp->impatient_until.ns)
+			p.writer->dp->impatient_until.ns = INT64_MAX;
+		for (int32_t x = 0; x < BURST / 2; route_poll(&p.route))
+			x += apus_take_next(p.reader, &(struct apus_shape_extended){0}, NULL, NULL);
+	}
+	assert_in_range(sleeps, 0, 250);
+	route_close(&p.route);
+}
+
 /* The sample counts as sent, although its datagram is still in the queue's backlog. */
 static void a_flush_waits_for_a_full_socket_and_warns(void **state)
 {
@@ -587,6 +616,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_flush_gives_up_on_a_full_reader),
 		cmocka_unit_test(flushes_without_a_time_limit_give_up_on_a_full_reader),
 		cmocka_unit_test(a_flush_never_waits_for_a_reader_that_never_blocks),
+		cmocka_unit_test(flushes_seldom_wait_for_a_reader_that_their_thread_drives),
 		cmocka_unit_test(a_flush_waits_for_a_full_socket_and_warns),
 		cmocka_unit_test(a_flush_warns_of_samples_for_an_unresponsive_reader),
 		cmocka_unit_test(a_flush_warns_of_samples_that_a_reader_has_yet_to_request),
