@@ -264,7 +264,7 @@ static bool has_samples(struct apus_condition *c)
 	has = c->takes_any && !r->worker->spawned && apus_dp_reader_has_sample_in_log(r->dp);
 	if (!has) {
 		apus_dp_reader_show(r);
-		has = !apus_dp_reader_is_idle(r->dp) &&
+		has = !apus_dp_reader_is_idle(r->dp, &(struct apus_mono){0}) &&
 		      apus_dp_reader_has(r->dp, &c->select, c->query, apus_dp_access_time(r->dp));
 	}
 	apus_dp_worker_end_turn(r->worker);

@@ -120,6 +120,7 @@ APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_rea
 
 		if (!apus_shm_log_exceeds(&end->log, 0) || end->is_stalled)
 			continue;
+		apus_dp_log_prefetch_next(end);
 		until = apus_dp_log_survey(end);
 		if (!now.ns)
 			now = apus_quick_mono(&r->worker->clock);

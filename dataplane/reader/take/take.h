@@ -92,14 +92,21 @@ bool apus_dp_take_direct(struct apus_dp_shm_in *end, uint64_t until, struct apus
 /** Fills the rest of a take without conditions from the history. A sample at which the take fails stays there. */
 void apus_dp_take_stored(struct apus_dp_reader *r, struct apus_dp_take *take, struct apus_mono now);
 
-/** True if that call would add nothing and change nothing. */
-static APUS_ALWAYS_INLINE bool apus_dp_reader_is_idle(const struct apus_dp_reader *r)
+/** True if that call would add nothing and change nothing. With leases or late samples that depends on the time, so
+ *  the clock is read then, unless `*now` is set. */
+static APUS_ALWAYS_INLINE bool apus_dp_reader_is_idle(const struct apus_dp_reader *r,
+						      struct apus_mono *now)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
 
-	return h->first == APUS_DP_NONE &&
-	       !(r->events.is_raised | r->room.any_refused | h->purges | h->instances.event_count |
-		 r->inbox.late.waiting_count | r->inbox.peers.leased);
+	if (h->first != APUS_DP_NONE ||
+	    r->events.is_raised | r->room.any_refused | h->purges | h->instances.event_count)
+		return false;
+	if (APUS_LIKELY(!(r->inbox.late.waiting_count | r->inbox.peers.leased)))
+		return true;
+	if (!now->ns)
+		*now = apus_quick_mono(&r->worker->clock);
+	return !apus_dp_inbox_is_behind(&r->inbox, *now);
 }
 
 /* ---- the end of both paths ------------------------------------------------------------------ */
