@@ -17,7 +17,7 @@
 
 #include <apus/stream.h>
 
-#include "tools/common/tap.h"
+#include "tools/capture/tap.h"
 #include "store/database/database.h"
 #include "store/ingest/queue.h"
 

@@ -11,10 +11,10 @@ idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies
 # The host checks name the scripts of scripts/host where they are installed.
 script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_option('datadir') / 'apus/scripts')]
 # The commands that have a folder of their own.
-command_sources = files('common/change_json.c', 'common/display.c', 'common/words.c')
+command_sources = files('capture/change_json.c', 'common/display.c', 'common/words.c')
 # The subscription to all writers of a domain, which the recorder and the store share.
-tap_sources = files('common/catalog.c', 'common/origins.c', 'common/ros.c', 'common/sequencer.c', 'common/stream.c',
-  'common/tap.c')
+tap_sources = files('capture/catalog.c', 'capture/origins.c', 'common/ros.c', 'capture/sequencer.c', 'capture/stream.c',
+  'capture/tap.c')
 command_sources += tap_sources + store_sources + store_command_sources
 command_deps = store_deps
 subdir('bag')

@@ -11,7 +11,7 @@
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 #include "tools/json/emit.h"
-#include "tools/common/change_json.h"
+#include "tools/capture/change_json.h"
 #include "store/database/sql.h"
 
 struct inspector {

@@ -4,7 +4,7 @@
 #define APUS_STORE_QUEUE_H
 
 #include "tools/mcap/format.h"
-#include "tools/common/stream.h"
+#include "tools/capture/stream.h"
 
 struct queued {
 	struct apus_raw_sample sample;

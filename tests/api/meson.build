@@ -64,6 +64,7 @@ if get_option('b_sanitize') == 'none'
 endif
 
 subdir('take')
+subdir('write')
 subdir('threads')
 subdir('random')
 subdir('qos')

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "tools/common/session.h"
-#include "tools/common/sequencer.h"
+#include "tools/capture/sequencer.h"
 #include "tools/record/steady.h"
 
 #define SECOND INT64_C(1000000000)

@@ -7,7 +7,7 @@
 #define APUS_TOOLS_RECORD_ARCHIVE_H
 
 #include "tools/mcap/writer.h"
-#include "tools/common/tap.h"
+#include "tools/capture/tap.h"
 
 struct archive;
 

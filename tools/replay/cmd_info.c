@@ -7,7 +7,7 @@
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 #include "tools/json/emit.h"
-#include "tools/common/change_json.h"
+#include "tools/capture/change_json.h"
 #include "tools/mcap/codec.h"
 #include "tools/record/layout.h"
 #include "tools/replay/recording.h"

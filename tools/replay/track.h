@@ -7,8 +7,8 @@
 
 #include "tools/bag/folder.h"
 #include "tools/mcap/reader.h"
-#include "tools/common/catalog.h"
-#include "tools/common/stream.h"
+#include "tools/capture/catalog.h"
+#include "tools/capture/stream.h"
 
 /** The messages of one writer, or of one channel of another tool, in all files. */
 struct track {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The changes that the recorder has had of each origin; see origins.h. */
-#include "tools/common/origins.h"
+#include "tools/capture/origins.h"
 
 #include <search.h>
 #include <stdlib.h>

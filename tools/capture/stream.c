@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The description of a writer; see stream.h. */
-#include "tools/common/stream.h"
+#include "tools/capture/stream.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

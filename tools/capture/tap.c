@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Follows the writers of a domain; see tap.h. */
-#include "tools/common/tap.h"
+#include "tools/capture/tap.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -19,7 +19,7 @@
 #include "tools/common/display.h"
 #include "tools/common/session.h"
 #include "tools/common/terminal.h"
-#include "tools/common/origins.h"
+#include "tools/capture/origins.h"
 #include "tools/common/ros.h"
 
 #define NAME_BYTES 256

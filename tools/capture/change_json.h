@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prints a recorded or stored change on stdout, as one line of JSON. */
-#ifndef APUS_TOOLS_COMMON_CHANGE_JSON_H
-#define APUS_TOOLS_COMMON_CHANGE_JSON_H
+#ifndef APUS_TOOLS_CAPTURE_CHANGE_JSON_H
+#define APUS_TOOLS_CAPTURE_CHANGE_JSON_H
 
 #include <apus/raw.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Merges the readers of one writer; see sequencer.h. */
-#include "tools/common/sequencer.h"
+#include "tools/capture/sequencer.h"
 
 #include <stdlib.h>
 
-#include "tools/common/stream.h"
+#include "tools/capture/stream.h"
 
 /* A handover takes a few round trips. Beyond these limits, changes do not wait for its end. */
 #define HELD_MAX       65536

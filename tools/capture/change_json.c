@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A change as a line of JSON; see change_json.h. */
-#include "tools/common/change_json.h"
+#include "tools/capture/change_json.h"
 
 #include "tools/json/emit.h"
 #include "tools/json/json.h"

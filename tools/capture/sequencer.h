@@ -10,8 +10,8 @@
  *
  * The caller serialises all calls.
  */
-#ifndef APUS_TOOLS_COMMON_SEQUENCER_H
-#define APUS_TOOLS_COMMON_SEQUENCER_H
+#ifndef APUS_TOOLS_CAPTURE_SEQUENCER_H
+#define APUS_TOOLS_CAPTURE_SEQUENCER_H
 
 #include <apus/raw.h>
 

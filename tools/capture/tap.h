@@ -10,15 +10,15 @@
  * One thread of the command calls tap_poll() whenever tap_fd() is readable, and at least once a
  * second. A thread that holds the tap's lock must not call into the library.
  */
-#ifndef APUS_TOOLS_COMMON_TAP_H
-#define APUS_TOOLS_COMMON_TAP_H
+#ifndef APUS_TOOLS_CAPTURE_TAP_H
+#define APUS_TOOLS_CAPTURE_TAP_H
 
 #include <apus/observe.h>
 #include <apus/ros_types.h>
 
-#include "tools/common/catalog.h"
-#include "tools/common/sequencer.h"
-#include "tools/common/stream.h"
+#include "tools/capture/catalog.h"
+#include "tools/capture/sequencer.h"
+#include "tools/capture/stream.h"
 
 struct tap;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a recording or a store keeps about a writer, in order to publish in its place. */
-#ifndef APUS_TOOLS_COMMON_STREAM_H
-#define APUS_TOOLS_COMMON_STREAM_H
+#ifndef APUS_TOOLS_CAPTURE_STREAM_H
+#define APUS_TOOLS_CAPTURE_STREAM_H
 
 #include <string.h>
 

@@ -4,8 +4,8 @@
  * Each is found once and lives until catalog_fini(), which comes after the participant has ended.
  * One thread uses a catalog.
  */
-#ifndef APUS_TOOLS_COMMON_CATALOG_H
-#define APUS_TOOLS_COMMON_CATALOG_H
+#ifndef APUS_TOOLS_CAPTURE_CATALOG_H
+#define APUS_TOOLS_CAPTURE_CATALOG_H
 
 #include <apus/raw.h>
 

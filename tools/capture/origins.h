@@ -3,8 +3,8 @@
  * Which changes of a stored writer or a stream the recorder has had. Such a change can come from its writer,
  * from each store, and again after a store's restart. The caller serialises all calls.
  */
-#ifndef APUS_TOOLS_COMMON_ORIGINS_H
-#define APUS_TOOLS_COMMON_ORIGINS_H
+#ifndef APUS_TOOLS_CAPTURE_ORIGINS_H
+#define APUS_TOOLS_CAPTURE_ORIGINS_H
 
 #include <apus/participant.h>
 

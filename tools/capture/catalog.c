@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The types that a command has found; see catalog.h. */
-#include "tools/common/catalog.h"
+#include "tools/capture/catalog.h"
 
 #include <errno.h>
 #include <fcntl.h>
