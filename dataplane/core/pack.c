@@ -158,7 +158,8 @@ void apus_dp_pack_send(struct apus_dp_worker *w, struct apus_mono now)
 	w->pack.is_holding = false;
 	/* Release: pairs with S3 in snapshot.h. The batches are done with their snapshots. */
 	atomic_store_explicit(&w->turn.is_pinned, false, memory_order_release);
-	if (was_holding && w->pack.returned.ns != INT64_MAX)
+	/* A thread that has waited for another one to send has paused, however soon it writes after that. */
+	if (was_holding && w->pack.returned.ns != INT64_MAX && w->pack.thread == apus_thread_id())
 		w->pack.returned = apus_quick_mono(&w->clock);
 }
 

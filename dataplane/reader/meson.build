@@ -29,6 +29,7 @@ dataplane_sources += files(
   'order/release.c',
   'reader.c',
   'receive.c',
+  'retry.c',
   'room.c',
   'run.c',
   'shm/drain.c',

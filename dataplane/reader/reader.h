@@ -476,7 +476,7 @@ int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now)
 /** The same for good. */
 int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now);
 
-/* ---- status.c and room.c: flow control ------------------------------------------------------ */
+/* ---- room.c and retry.c: flow control ------------------------------------------------------- */
 
 /** How many more samples the history can store without displacing one; UINT32_MAX for KEEP_LAST. */
 uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader);

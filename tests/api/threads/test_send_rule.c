@@ -149,12 +149,37 @@ static void the_driving_thread_needs_no_ring(void **state)
 	assert_int_equal(writer->dp->seq.sent, writer->dp->seq.last);
 }
 
+static void *send_held(void *unused)
+{
+	apus_dp_worker_take_data_turn(worker);
+	apus_dp_pack_send(worker, apus_mono_now());
+	apus_dp_worker_end_turn(worker);
+	return unused;
+}
+
+/* Otherwise each request that follows its predecessor's answer would wait for the timer too. */
+static void the_wait_for_another_thread_is_a_pause(void **state)
+{
+	struct apus_mono returned;
+	pthread_t thread;
+
+	(void)state;
+	open_loop("caller");
+	assert_int_equal(write_tick(false), 0);
+	returned = worker->pack.returned;
+	assert_int_equal(pthread_create(&thread, NULL, send_held, NULL), 0);
+	assert_int_equal(pthread_join(thread, NULL), 0);
+	assert_false(worker->pack.is_holding);
+	assert_int_equal(worker->pack.returned.ns, returned.ns);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rule_has_three_lines),
 		cmocka_unit_test_teardown(a_burst_takes_two_sends, close_loop),
 		cmocka_unit_test_teardown(a_saturated_loop_fills_its_datagrams, close_loop),
+		cmocka_unit_test_teardown(the_wait_for_another_thread_is_a_pause, close_loop),
 		cmocka_unit_test_teardown(the_driving_thread_needs_no_ring, close_loop),
 	};
 

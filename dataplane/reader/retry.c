@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Flow control: how the writers that wait for a full history share the room that a take makes. */
+#include "dataplane/reader/durable/resume.h"
+#include "dataplane/reader/group.h"
+#include "dataplane/reader/internal.h"
+
+/* A stalled ring is drained again when the history has this much room, or a quarter of its size. */
+#define ROOM_ENOUGH 32
+/* Promises of room lapse after this time, because their writers may have nothing to send. */
+#define PROMISE_NS (100 * APUS_NS_PER_MS)
+
+/* Room for one sample at a time would cost a refusal for each take. An application that waits to
+ * be told of samples does not come back by itself, so its rings are never spared. */
+static bool spares_rings(const struct apus_dp_reader *r)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+	const uint32_t enough = (uint32_t)apus_seq_min(h->options.max_samples / 4, ROOM_ENOUGH);
+
+	return h->sample_count + h->withheld_count + enough > h->options.max_samples &&
+	       h->first != APUS_DP_NONE && !r->worker->shm_dozing &&
+	       !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE);
+}
+
+static void promise(struct apus_dp_reader_state *s, int64_t places, struct apus_mono now)
+{
+	places = apus_dp_reader_shares(s->reader, now) ? apus_seq_max(places, 0) : 0;
+	s->reader->room.promised += places - s->promised;
+	s->promised = places;
+	s->promised_end = s->net.window.next + places;
+}
+
+/* Gives a waiting writer its room. What it cannot fill at once is promised to it, or a nearer writer would take
+ * that (scene reader/near-and-far). gathers: it is not told of little room. Returns true if it still waits. */
+static bool serve(struct apus_dp_reader_state *s, bool spare, bool gathers, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_writer *local = s->local ? apus_dp_worker_writer(r->worker, s->eid) : NULL;
+	const bool lacks = apus_dp_window_has_missing(&s->net.window);
+
+	r->room.any_refused = false;
+	if (local) {
+		r->worker->upcalls->retry_local(local, now);
+	} else if (s->shm && s->shm->is_stalled) {
+		promise(s, spare ? apus_dp_reader_room_for(s, now) : 0, now);
+		if (spare)
+			return r->room.shm_spared = true;
+		s->shm->is_stalled = false;
+		apus_dp_shm_drain(s, now);
+		if (!s->shm->is_stalled)
+			apus_dp_shm_in_resume(r->worker, s->shm);
+	} else if (s->reliable && (lacks || s->net.reports.is_full)) {
+		if (apus_dp_room_limits(s)) {
+			const uint32_t room = apus_dp_reader_room_for(s, now);
+
+			promise(s, room, now);
+			if (gathers && apus_dp_reader_is_little(r, room) &&
+			    (!lacks || apus_dp_reader_shares(r, now)))
+				return true;
+		}
+		apus_dp_reader_send_ack(s, now);
+	}
+	return r->room.any_refused;
+}
+
+/* The writers get room in turns, whatever their route. A turn ends when the writer has got more than a little,
+ * or when the promises lapse (scene reader/room-in-turns). */
+void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct apus_mono now)
+{
+	const bool lapses = reader->match_count > 1 && reader->inbox.history.options.keep_all &&
+			    !apus_dp_reader_shares(reader, now);
+	const bool spare = more && !lapses && spares_rings(reader);
+	bool waits = false;
+
+	if (!reader->room.any_refused ||
+	    (spare && reader->room.shm_spared && reader->match_count == 1))
+		return;
+	reader->room.shm_spared = false;
+	APUS_DP_EACH_WRITER (s, reader)
+		promise(s, apus_seq_min(s->promised_end - s->net.window.next, s->promised), now);
+	if (lapses)
+		reader->room.promised_until = apus_mono_add(now, PROMISE_NS);
+	for (uint32_t i = reader->room.turn, end = i + reader->match_count; i < end; i++) {
+		int64_t got = apus_dp_reader_room(reader) - reader->room.promised;
+
+		waits |= serve(reader->matches[i % reader->match_count], spare, !lapses, now);
+		got -= apus_dp_reader_room(reader) - reader->room.promised;
+		if (got <= 0)
+			continue;
+		reader->room.dealt += (uint32_t)got;
+		if (lapses || !apus_dp_reader_is_little(reader, reader->room.dealt))
+			reader->room.dealt = 0;
+		reader->room.turn = i % reader->match_count + !reader->room.dealt;
+	}
+	reader->room.any_refused = waits;
+	if (reader->config.subscriber)
+		apus_dp_order_release(reader->config.subscriber, now);
+}
