@@ -200,21 +200,6 @@ static int init_pool(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 	return rc;
 }
 
-void apus_dp_reader_replan(struct apus_dp_reader *r)
-{
-	const struct apus_dp_inbox_options *o = &r->inbox.options;
-	const bool has_separation = o->separation_ns > 0;
-
-	r->plan = (struct apus_dp_read_plan){
-		.may_bypass = o->history.by_instance &&
-			      !apus_dp_subscriber_is_ordered(r->config.subscriber),
-		.may_gather = !o->coherent,
-		.may_leave = !has_separation && !r->config.subscriber,
-		.needs_walk = o->history.by_source || r->config.subscriber,
-		.is_queue = o->history.keep_all && r->key_plan->max_bytes == 0 && !has_separation};
-	apus_dp_inbox_plan(&r->inbox);
-}
-
 int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 			const struct apus_dp_reader_config *config,
 			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena)

@@ -6,6 +6,7 @@
 #include "base/shared/cancel.h"
 #include "base/log.h"
 #include "wire/cdr/transcode.h"
+#include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
 
 #include <sys/eventfd.h>
@@ -233,6 +234,21 @@ uint64_t apus_dp_reader_deadlines(struct apus_dp_reader *reader, struct apus_mon
 			    ? APUS_INSTANCE_NONE
 			    : apus_dp_history_handle(&reader->inbox.history.instances.items[last]);
 	return missed;
+}
+
+void apus_dp_reader_replan(struct apus_dp_reader *r)
+{
+	const struct apus_dp_inbox_options *o = &r->inbox.options;
+	const bool has_separation = o->separation_ns > 0;
+
+	r->plan = (struct apus_dp_read_plan){
+		.may_bypass = o->history.by_instance &&
+			      !apus_dp_subscriber_is_ordered(r->config.subscriber),
+		.may_gather = !o->coherent,
+		.may_leave = !has_separation && !r->config.subscriber,
+		.needs_walk = o->history.by_source || r->config.subscriber,
+		.is_queue = o->history.keep_all && r->key_plan->max_bytes == 0 && !has_separation};
+	apus_dp_inbox_plan(&r->inbox);
 }
 
 void apus_dp_reader_set_timing(struct apus_dp_reader *reader,
