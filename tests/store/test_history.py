@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import time
 
 from common import HERE, equal, main, shape, wait_for
 from test_failover import DAY, SHORT, holds, start
@@ -153,6 +154,7 @@ def test_a_day_that_comes_late_is_reported(rig):
     store = start_store(rig)
     rig.publish("Square", [shape("RED", 1), shape("BLUE", 2)], "--stream", "monday", qos=LOG)
     store.stop()
+    time.sleep(0.2)  # samples that are less than 0.1 s apart have no order
     store = start(rig, "second.db")
     stream(rig, 3, 1, "--stream", "tuesday").wait()
     *subs, viewer = (reach(sub, 3) for sub in (resume(rig, "--stats"), follow(rig), follow(rig, qos=LATEST)))
