@@ -4,7 +4,7 @@
 
 /* When a reader is in the way, the floor rises by this part of the log. The write that spills those records
  * pays for their page faults, so the part is small. */
-#define BATCHES 32
+#define SPILL_PARTS 32
 /* A reader gives up for the moment if the writer overwrites its record so many times. */
 #define READ_ATTEMPTS 8
 
@@ -280,7 +280,8 @@ static void free_cells(struct apus_shm_log *log)
 
 static void overtake(struct apus_shm_log *log)
 {
-	const uint64_t floor = log->tail - log->shape.last_cell + log->shape.last_cell / BATCHES;
+	const uint64_t floor =
+		log->tail - log->shape.last_cell + log->shape.last_cell / SPILL_PARTS;
 
 	for (uint64_t rest = log->present & ~log->broken; rest; rest &= rest - 1)
 		if (apus_shm_log_member(log, rest)->next.position < floor)
@@ -297,7 +298,7 @@ static bool is_full(const struct apus_shm_log *log, struct apus_shm_member *m)
 
 uint64_t apus_shm_log_reserve(struct apus_shm_log *log, uint64_t mask)
 {
-	uint64_t doubtful;
+	uint64_t maybe_full;
 
 	if (log->tail == log->limit)
 		free_cells(log);
@@ -305,10 +306,10 @@ uint64_t apus_shm_log_reserve(struct apus_shm_log *log, uint64_t mask)
 		for (uint64_t rest = mask & log->checked; rest; rest &= rest - 1)
 			(void)apus_shm_log_refresh(log, apus_shm_log_member(log, rest));
 	mask &= ~log->broken;
-	doubtful = mask & (log->tail == log->limit ? log->reliable : log->checked);
-	for (; doubtful; doubtful &= doubtful - 1)
-		if (is_full(log, apus_shm_log_member(log, doubtful)))
-			mask ^= doubtful & -doubtful;
+	maybe_full = mask & (log->tail == log->limit ? log->reliable : log->checked);
+	for (; maybe_full; maybe_full &= maybe_full - 1)
+		if (is_full(log, apus_shm_log_member(log, maybe_full)))
+			mask ^= maybe_full & -maybe_full;
 	if (mask && log->tail == log->limit)
 		overtake(log);
 	return mask;

@@ -13,7 +13,7 @@
 int feed_open(struct feed *f, struct store *store, const struct topic_version *version,
 	      const struct apus_guid *reader, bool expires)
 {
-	const struct stream *s = &version->stream;
+	const struct publication *s = &version->publication;
 	struct apus_qos qos = s->qos;
 	const struct apus_endpoint_options o = {
 		s->topic, version->type ? version->type : apus_type_opaque(s->keyed), s->type_name,

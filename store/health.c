@@ -92,7 +92,7 @@ static void doubt_version(struct store *store, struct topic_version *version, in
 	complain(
 		"warning: %s has missed samples of topic %s that another store has removed, so it may serve "
 		"values that those have replaced or ended; check the quiet instances, and give all stores the same --max-age",
-		store->database.path, shown(version->stream.topic));
+		store->database.path, shown(version->publication.topic));
 	store->health.differences++;
 }
 

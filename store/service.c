@@ -45,8 +45,8 @@ static void on_source(void *user, struct source *source)
 {
 	keeper_begin(user, source);
 	if (((struct store *)user)->is_verbose && !source->is_of_store)
-		fprintf(stderr, "keeping %s (%s)\n", shown(source->stream.topic),
-			shown(source->stream.type_name));
+		fprintf(stderr, "keeping %s (%s)\n", shown(source->publication.topic),
+			shown(source->publication.type_name));
 }
 
 /* ---- questions ---- */
@@ -92,9 +92,9 @@ static void find_last_number(struct store *store, const struct source *s)
 	call = w->asked;
 	tap_unlock(store->tap);
 	if (call == w->answered || session_now_ns() < store->mature_ns ||
-	    mirror_safe_id(store, s->stream.topic) == 0)
+	    mirror_safe_id(store, s->publication.topic) == 0)
 		return;
-	seq = database_heard_elsewhere(&store->database, &s->stream, 0, &s->origin);
+	seq = database_heard_elsewhere(&store->database, &s->publication, 0, &s->origin);
 	tap_lock(store->tap);
 	w->stored_seq = seq;
 	w->answered = call;

@@ -13,7 +13,7 @@ script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_optio
 # The commands that have a folder of their own.
 command_sources = files('capture/change_json.c', 'common/display.c', 'common/words.c')
 # The subscription to all writers of a domain, which the recorder and the store share.
-tap_sources = files('capture/catalog.c', 'capture/origins.c', 'common/ros.c', 'capture/sequencer.c', 'capture/stream.c',
+tap_sources = files('capture/catalog.c', 'capture/origins.c', 'common/ros.c', 'capture/sequencer.c', 'capture/publication.c',
   'capture/tap.c')
 command_sources += tap_sources + store_sources + store_command_sources
 command_deps = store_deps

@@ -114,7 +114,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "the topic is hashed into a range. Other topics use 239.255.64.0/18 or "
 	     "ff15::efff:4000/114."),
 	TEXT("send.dscp", "34=34,46=46", "off | priority=dscp,…", APUS_CTL_KIND_TEXT, send_dscp,
-	     "The DSCP of a stream's packets, from the highest rule that its writer's "
+	     "The DSCP of a writer's packets, from the highest rule that its "
 	     "TRANSPORT_PRIORITY reaches. Readers mark their acknowledgements by their own setting."),
 	TEXT("send.interfaces", "auto", "auto | one or two names", APUS_CTL_KIND_TEXT,
 	     send_interfaces,

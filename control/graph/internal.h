@@ -221,8 +221,8 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				   const struct apus_wire_endpoint_record *other);
 /** Warns once for each sign that `e`, if it is local, and its new match may misread each other. */
-void apus_ctl_graph_warn_doubts(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-				const struct apus_ctl_endpoint *other);
+void apus_ctl_graph_warn_risks(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+			       const struct apus_ctl_endpoint *other);
 
 /* ---- graph/inconsistent.c ---- */
 

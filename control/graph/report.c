@@ -284,18 +284,18 @@ static void warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e
 			  apus_wire_record_text(e->record, e->record->type));
 }
 
-static void warn_doubt(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-		       const struct apus_ctl_endpoint *other, int cause, const char *doubt)
+static void warn_risk(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+		      const struct apus_ctl_endpoint *other, int cause, const char *risk)
 {
-	if (doubt && is_first(e, cause))
+	if (risk && is_first(e, cause))
 		apus_warn("%s \"%s\" matches %s " APUS_GUID_FORMAT
 			  ", but samples may be misread or lost: %s",
 			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
-			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid), doubt);
+			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid), risk);
 }
 
-void apus_ctl_graph_warn_doubts(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-				const struct apus_ctl_endpoint *other)
+void apus_ctl_graph_warn_risks(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+			       const struct apus_ctl_endpoint *other)
 {
 	const struct apus_wire_participant_record *peer = &other->participant->record;
 	const enum apus_wire_dialect dialect =
@@ -304,8 +304,8 @@ void apus_ctl_graph_warn_doubts(struct apus_ctl_graph *g, struct apus_ctl_endpoi
 	if (!e->own)
 		return;
 	warn_type_hash(g, e, other);
-	warn_doubt(g, e, other, WARNED_KEY, apus_ctl_key_difference(&e->guid, &other->guid));
-	warn_doubt(g, e, other, WARNED_DIALECT,
-		   apus_wire_dialect_doubt(e->own->local.type, dialect,
-					   g->config.types.fast_dds_wchar));
+	warn_risk(g, e, other, WARNED_KEY, apus_ctl_key_difference(&e->guid, &other->guid));
+	warn_risk(g, e, other, WARNED_DIALECT,
+		  apus_wire_dialect_risk(e->own->local.type, dialect,
+					 g->config.types.fast_dds_wchar));
 }

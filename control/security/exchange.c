@@ -3,7 +3,7 @@
  * The exchange of keys over DCPSParticipantVolatileMessageSecure (DDS Security 1.1 §7.4.4).
  *
  * Each message is for one peer, which discovery may not know yet. So each peer has a small reliable
- * stream with its own sequence numbers, and no peer is sent GAPs for the keys of the others.
+ * channel with its own sequence numbers, and no peer is sent GAPs for the keys of the others.
  */
 #include "control/security/state.h"
 
@@ -261,7 +261,7 @@ void exchange_begin(struct apus_sec *s, struct peer *peer)
 	}
 }
 
-/* ---- the stream ---- */
+/* ---- the channel ---- */
 
 struct packet {
 	struct apus_sec *s;

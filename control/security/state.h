@@ -92,7 +92,7 @@ struct pair {
 	bool has_tokens;
 };
 
-/** The reliable stream of key messages with one peer. */
+/** The reliable channel of key messages with one peer. */
 struct channel {
 	struct key *seal_key, *open_key;
 	struct table unacked; /* struct encoder, by sequence number */

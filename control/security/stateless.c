@@ -57,9 +57,9 @@ static void earn(struct mailbox *box, size_t bytes)
 
 static enum rank rank_of(const struct peer *peer)
 {
-	const bool is_doubtful = peer->has_failed || peer->mailbox.sent_count >= SILENT_TRIES;
+	const bool is_suspect = peer->has_failed || peer->mailbox.sent_count >= SILENT_TRIES;
 
-	return is_doubtful && peer->rank != RANK_FOREIGN ? peer->rank - 1 : peer->rank;
+	return is_suspect && peer->rank != RANK_FOREIGN ? peer->rank - 1 : peer->rank;
 }
 
 /* The part of an allowance that a peer must leave to higher ranks. */

@@ -77,7 +77,7 @@ struct apus_writer {
 	struct apus_wire_fixed fixed;    /* the type's layout, if that is fixed */
 	uint32_t fork_count;             /* of its maker; see apus_dp_alive() */
 	const struct apus_type *type;
-	const struct apus_wire_keyplan *plan; /* shared */
+	const struct apus_wire_keyplan *key_plan; /* shared */
 	int64_t max_blocking_ns;
 	uint32_t loan_max;
 	uint32_t loan_count;      /* under the turn */

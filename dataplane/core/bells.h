@@ -2,7 +2,7 @@
 /*
  * Doorbells that writes leave to the worker thread.
  *
- * The kernel's work for each sleeping reader costs microseconds, however the calls are batched. A write that
+ * The kernel's work for each sleeping reader costs microseconds, however the calls are combined. A write that
  * finds many of them rings one doorbell and queues the others. The worker thread rings those without the worker
  * lock. The readers' ready bits are set already, so a reader that wakes for another reason finds its samples.
  */

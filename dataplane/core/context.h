@@ -153,7 +153,7 @@ struct apus_dp_upcalls {
 struct apus_dp_open_batches {
 	struct apus_dp_writer *first, *last;
 	uint32_t
-		stream_count; /* of these writers, plus one for each, which bounds the work of closing */
+		subflow_count; /* of these writers, plus one for each, which bounds the work of closing */
 };
 
 /** How the application polls a driven worker. */

@@ -43,7 +43,7 @@ struct apus_dp_worker;
 struct apus_dp_pack_watch {
 	_Atomic int64_t due_ns;         /* of the latest samples that were held */
 	_Atomic bool is_on;             /* the control thread will look again without a wake-up */
-	_Atomic int64_t backlog_end_ns; /* until then, some stream needs polls to go on */
+	_Atomic int64_t backlog_end_ns; /* until then, some subflow needs polls to go on */
 	_Atomic int64_t polled_ns;      /* when the network was last polled */
 	struct apus_mono last_look;     /* the control thread's */
 };
@@ -89,9 +89,9 @@ void apus_dp_pack_poll(struct apus_dp_worker *worker, bool has_written, struct a
 void apus_dp_pack_idle(struct apus_dp_worker *worker);
 /** The calling thread is about to sleep, so no sample will join those that it has written. */
 void apus_dp_pack_sleep(struct apus_dp_worker *worker);
-/** A stream waits for an answer or a timer. Until `end`, the control thread polls if no other thread does. */
+/** A subflow waits for an answer or a timer. Until `end`, the control thread polls if no other thread does. */
 void apus_dp_pack_watch_backlog(struct apus_dp_worker *worker, struct apus_mono end);
-/** True if a stream needs a poll, and no thread has polled for a while. */
+/** True if a subflow needs a poll, and no thread has polled for a while. */
 bool apus_dp_pack_lacks_poll(const struct apus_dp_pack_watch *watch, struct apus_mono now);
 
 #endif

@@ -4,9 +4,9 @@
  *
  * A reader that keeps up with a writer at full speed reads the cache lines that the writer needs next.
  * Each write then waits for the other core, which can halve the rate. A reader that stays a burst behind
- * disturbs no write, but gets its samples some microseconds later. So it tries that only in a very fast
- * stream, and goes on only while the stream is clearly faster for it. After each failed trial it waits
- * twice as long for the next. A stream that its application paces therefore keeps its latency.
+ * disturbs no write, but gets its samples some microseconds later. So it tries that only at a very high
+ * rate, and goes on only while the writer is clearly faster for it. After each failed trial it waits
+ * twice as long for the next. A writer that its application paces therefore keeps its latency.
  *
  * The code is pure: the caller reads the clock, and waits.
  */
@@ -19,7 +19,7 @@
 #define APUS_DP_SLIP_RECORDS 80
 /** The rate is measured over windows of at least so many records. */
 #define APUS_DP_SLIP_WINDOW 512
-/** A stream with more time between its records is left alone. */
+/** A log with more time between its records is left alone. */
 #define APUS_DP_SLIP_PERIOD_NS 300
 /** After so many windows of slipping, the rate without it is measured again. */
 #define APUS_DP_SLIP_WINDOWS 64

@@ -207,7 +207,7 @@ void apus_dp_congestion_update(struct apus_dp_congestion *c, struct apus_dp_feed
 		apus_dp_cwnd_compete(c, f, used_bytes, now);
 	if (now.ns - c->round.began.ns >= round_length(c, f))
 		end_round(c, f->is_standard, now);
-	/* Sparse streams ignore the window, so some bytes may always be in flight. */
+	/* Sparse subflows ignore the window, so some bytes may always be in flight. */
 	if (c->drain == APUS_DP_DRAIN_EMPTYING &&
 	    (f->flight_bytes == 0 ||
 	     (f->is_shared && f->asked_at.ns - c->drained_at.ns > c->latest_ns)))

@@ -114,11 +114,11 @@ struct apus_dp_feedback {
 	int64_t lost_bytes;        /* of those; negative if bytes came late */
 	int64_t sent_bytes;      /* is_standard: since the last answer; `lost_bytes` are of these */
 	int64_t flight_bytes;    /* that are still unanswered */
-	double samples_per_byte; /* of its stream */
+	double samples_per_byte; /* of its subflow */
 	uint32_t buffer_bytes;   /* 0: not known */
 	uint32_t arrival_us;     /* of the request, on the reader's clock; 0: not known */
 	bool is_prompt;          /* the answer gives a round trip */
-	bool is_shared;          /* the path has other streams */
+	bool is_shared;          /* the path has other subflows */
 	bool is_whole;           /* the reader is reliable, and lacks nothing */
 	bool is_too_late;        /* is_standard: it requests a sample that is gone */
 	bool is_standard;        /* an ACKNACK, which comes late and only for whole samples */
@@ -147,7 +147,7 @@ void apus_dp_congestion_timed_out(struct apus_dp_congestion *c, struct apus_mono
 void apus_dp_congestion_asked(struct apus_dp_congestion *c, struct apus_mono now);
 /** The sender has sent on a path that has a pace. */
 void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, struct apus_mono now);
-/** True if timeouts have let a stream run so far ahead that it crowds out its repairs. */
+/** True if timeouts have let a subflow run so far ahead that it crowds out its repairs. */
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes);
 /** How long an answer may take (RFC 9002 §6.2.1), and at least `least_ns`. */
 int64_t apus_dp_congestion_timeout(const struct apus_dp_congestion *c, int64_t least_ns);

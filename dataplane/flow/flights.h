@@ -2,7 +2,7 @@
 /*
  * The repairs that are in flight to one reader, so that the writer does not send them twice.
  *
- * A flight is a span of the stream in which the writer has sent all that the reader had requested. It
+ * A flight is a span of the samples in which the writer has sent all that the reader had requested. It
  * ends when the reader has seen something that left later, as in TCP's RACK (RFC 8985). What the reader
  * still requests then is lost. A zeroed struct is empty.
  */
@@ -13,7 +13,7 @@
 
 #define APUS_DP_FLIGHTS_MAX 8
 
-/** A place in a writer's stream: in front of a fragment, counted from 0. A small sample is one fragment. */
+/** A place in a writer's samples: in front of a fragment, counted from 0. A small sample is one fragment. */
 struct apus_dp_position {
 	apus_seq seq;
 	uint32_t fragment;

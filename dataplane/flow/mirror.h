@@ -73,7 +73,7 @@ int apus_dp_twin_compare(const void *a, const void *b);
 /** Puts a zeroed mirror in front of an output's queue. */
 void apus_dp_mirror_attach(struct apus_dp_mirror *mirror, struct apus_dp_out *out);
 /** True if datagrams for `to` wait in the backlog of `queue` on every path. One stalled network must
- *  not hold a stream back. */
+ *  not hold a subflow back. */
 bool apus_dp_mirror_is_blocked(const struct apus_dp_mirror *mirror,
 			       const struct apus_dp_queue *queue, const struct apus_dp_addr *to);
 /** Takes a datagram that begins with a COPY. Returns false if it is next, and the caller interprets it. */

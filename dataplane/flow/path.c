@@ -36,9 +36,9 @@ static struct apus_dp_path *open_path(struct apus_dp_paths *paths, const struct 
 		/* A path in use keeps its address, and further addresses spread over all (test_flow.c). */
 		do
 			path = &paths->at[paths->reuse_idx++ % APUS_DP_PATHS_MAX];
-		while (path->stream_count && ++paths->busy_count < APUS_DP_PATHS_MAX);
-		paths->busy_count = path->stream_count ? APUS_DP_PATHS_MAX : 0;
-		if (path->stream_count)
+		while (path->subflow_count && ++paths->busy_count < APUS_DP_PATHS_MAX);
+		paths->busy_count = path->subflow_count ? APUS_DP_PATHS_MAX : 0;
+		if (path->subflow_count)
 			return path;
 		*find(paths, &path->addr) = path->chain;
 	}
@@ -75,7 +75,7 @@ bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_d
 	const struct apus_dp_path *path = *find(paths, addr) ? apus_dp_path_to(paths, addr) : NULL;
 
 	/* Heavy loss is the first sign that the better network has failed (scene backup/other-fails).
-	 * A best-effort stream needs its copies (backup/best-effort) until it skips samples (backup/camera). */
+	 * A best-effort subflow needs its copies (backup/best-effort) until it skips samples (backup/camera). */
 	return path && path->congestion.loss < NEEDS_COPIES_LOSS &&
 	       (!path->best_effort_count || now.ns - path->skipped_at.ns < APUS_NS_PER_SEC);
 }
@@ -91,7 +91,7 @@ static bool are_siblings(const struct apus_dp_path *a, const struct apus_dp_path
 static bool shares_bottleneck(const struct apus_dp_path *a, const struct apus_dp_path *b,
 			      struct apus_mono now)
 {
-	return are_siblings(a, b) && b->stream_count &&
+	return are_siblings(a, b) && b->subflow_count &&
 	       apus_mono_before(now, b->congestion.congested_until) &&
 	       llabs(a->congestion.latest_ns - b->congestion.latest_ns) <
 		       a->congestion.latest_ns / 4;
@@ -120,14 +120,14 @@ bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path
 		return false;
 	pool = pool_of(paths, path->addr);
 	/* A pool that is not congested would dissolve at once (test_flow.c). */
-	if (!pool->stream_count)
+	if (!pool->subflow_count)
 		pool->congestion = *c;
 	return path->is_pooled = true;
 }
 
-void apus_dp_stream_enqueue(struct apus_dp_stream *s)
+void apus_dp_subflow_enqueue(struct apus_dp_subflow *s)
 {
-	struct apus_dp_stream *first = s->path->queue, *before;
+	struct apus_dp_subflow *first = s->path->queue, *before;
 
 	if (s->queue_next)
 		return;
@@ -146,7 +146,7 @@ void apus_dp_stream_enqueue(struct apus_dp_stream *s)
 	s->queue_next->queue_prev = before->queue_next = s;
 }
 
-void apus_dp_stream_dequeue(struct apus_dp_stream *s)
+void apus_dp_subflow_dequeue(struct apus_dp_subflow *s)
 {
 	if (!s->queue_next)
 		return;
@@ -157,7 +157,7 @@ void apus_dp_stream_dequeue(struct apus_dp_stream *s)
 	s->queue_next = NULL;
 }
 
-void apus_dp_stream_release(struct apus_dp_stream *s, uint64_t bytes)
+void apus_dp_subflow_release(struct apus_dp_subflow *s, uint64_t bytes)
 {
 	if (bytes <= s->released_bytes)
 		return;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Paths and streams, the state of the sender (writer/send/send.c).
+ * Paths and subflows, the state of the sender (writer/send/send.c).
  *
  * A *path* leads from a worker to one address or multicast group. It has the congestion window, and a
- * queue of the streams that wait for it. A *stream* is what one writer sends on one path. It has a
+ * queue of the subflows that wait for it. A *subflow* is what one writer sends on one path. It has a
  * cursor into the writer's history, where all unsent data waits. All calls need the worker lock.
  *
  * The processes of a host share its bottleneck, and their paths would compete like foreign flows. While
- * several are congested, their streams therefore use one *pool*, the path to port 0 (RFC 3124; pool/start).
+ * several are congested, their subflows therefore use one *pool*, the path to port 0 (RFC 3124; pool/start).
  */
 #ifndef APUS_DATAPLANE_FLOW_PATH_H
 #define APUS_DATAPLANE_FLOW_PATH_H
@@ -25,8 +25,8 @@
 
 struct apus_dp_writer;
 
-struct apus_dp_stream {
-	struct apus_dp_path *path; /* NULL: the stream carries no samples */
+struct apus_dp_subflow {
+	struct apus_dp_path *path; /* NULL: the subflow carries no samples */
 	struct apus_dp_writer *writer;
 	/* The cursor. Unless `is_behind`, no reader wants any sample from here on that has been written. */
 	struct apus_dp_position next;
@@ -51,8 +51,8 @@ struct apus_dp_stream {
 	uint8_t checkpoint_count;
 	struct apus_mono sent_at, asked_at;
 	struct apus_mono progress_at; /* the back-off of requests counts from here */
-	int64_t began;                /* a stamp; older PINGs were of another stream */
-	struct apus_mono period_end;  /* a stream that answers do not clock may send again then */
+	int64_t began;                /* a stamp; older PINGs were of another subflow */
+	struct apus_mono period_end;  /* a subflow that answers do not clock may send again then */
 	struct apus_mono not_before;  /* by the writer's rate limit */
 	struct apus_mono repair_at;   /* the same for repairs, which may go first */
 	struct apus_mono final_at;    /* of the next final tally (writer/send/tally.c); 0: none */
@@ -60,7 +60,7 @@ struct apus_dp_stream {
 	struct apus_mono reminded_at,
 		remind_at; /* the last and the next reminder (writer/send/due.c) */
 	int64_t remind_ns; /* their back-off; 0: no reader lags */
-	struct apus_dp_stream *queue_next, *queue_prev; /* a ring; NULL: not in the path's queue */
+	struct apus_dp_subflow *queue_next, *queue_prev; /* a ring; NULL: not in the path's queue */
 	struct apus_dp_timer timer;
 	/* The HEARTBEATs that standard readers have yet to answer, oldest first. */
 	struct apus_dp_checkpoint {
@@ -86,15 +86,15 @@ struct apus_dp_stream {
 };
 
 struct apus_dp_path {
-	struct apus_dp_stream *queue; /* the highest priority comes first */
+	struct apus_dp_subflow *queue; /* the highest priority comes first */
 	uint64_t flight_bytes;
 	uint32_t
 		burst_bytes; /* what a standard reader is taken to buffer; see writer/send/standard.c */
 	struct apus_dp_congestion congestion;
 	struct apus_dp_timer timer;
 	struct apus_dp_addr addr;
-	uint32_t stream_count,
-		best_effort_count;   /* all streams, and those with a best-effort reader */
+	uint32_t subflow_count,
+		best_effort_count;   /* all subflows, and those with a best-effort reader */
 	struct apus_mono skipped_at; /* a sample was replaced while it waited */
 	/* Fragments wait until `drained_at` for the host's own queue, which was long. A pause of 0: it was short. */
 	struct apus_mono drained_at;
@@ -106,8 +106,8 @@ struct apus_dp_path {
 
 /** A loss that readers of a multicast group have reported lately. */
 struct apus_dp_group_request {
-	const struct apus_dp_stream *stream; /* only compared */
-	struct apus_dp_position first, end;  /* end: of what was repaired by multicast */
+	const struct apus_dp_subflow *subflow; /* only compared */
+	struct apus_dp_position first, end;    /* end: of what was repaired by multicast */
 	int64_t stamp;
 	uint32_t reader_idx, reader_count;
 };
@@ -116,7 +116,7 @@ struct apus_dp_group_request {
 struct apus_dp_paths {
 	uint32_t count, reuse_idx;
 	uint32_t fixed_window_bytes; /* of each path; 0: windows adapt */
-	uint32_t busy_count; /* paths in a row that were not idle, since a stream has left one */
+	uint32_t busy_count; /* paths in a row that were not idle, since a subflow has left one */
 	uint32_t unchecked_polls; /* that apus_dp_writers_check() is still to skip */
 	struct apus_dp_path *buckets[APUS_DP_PATH_BUCKETS];
 	struct apus_dp_group_request requests[APUS_DP_GROUP_REQUESTS];
@@ -125,7 +125,7 @@ struct apus_dp_paths {
 
 /** Finds or begins the path to an address. Never fails, and does not allocate. */
 struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct apus_dp_addr *addr);
-/** True if one of two networks may drop copies for this address: its streams repair their losses, or
+/** True if one of two networks may drop copies for this address: its subflows repair their losses, or
  *  skip samples already. */
 bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_dp_addr *addr,
 				struct apus_mono now);
@@ -133,11 +133,11 @@ bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_d
  *  if apus_dp_path_to() now gives other paths. A drain that begins now extends to other paths. */
 bool apus_dp_path_regroup(struct apus_dp_paths *paths, struct apus_dp_path *path,
 			  struct apus_mono now);
-/** Queues a stream behind all streams of its priority, unless it is queued already. */
-void apus_dp_stream_enqueue(struct apus_dp_stream *stream);
-/** A stream that is not queued is allowed. */
-void apus_dp_stream_dequeue(struct apus_dp_stream *stream);
-/** Takes the stream's bytes up to a running total out of the path's window. */
-void apus_dp_stream_release(struct apus_dp_stream *stream, uint64_t bytes);
+/** Queues a subflow behind all subflows of its priority, unless it is queued already. */
+void apus_dp_subflow_enqueue(struct apus_dp_subflow *subflow);
+/** A subflow that is not queued is allowed. */
+void apus_dp_subflow_dequeue(struct apus_dp_subflow *subflow);
+/** Takes the subflow's bytes up to a running total out of the path's window. */
+void apus_dp_subflow_release(struct apus_dp_subflow *subflow, uint64_t bytes);
 
 #endif

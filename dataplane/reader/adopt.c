@@ -241,7 +241,7 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 				&reader->inbox,
 				(struct apus_dp_event){APUS_DP_EVENT_RESTORE, .at = now});
 		apus_dp_reader_want_alarm(reader, now);
-		apus_dp_reader_plan_sweep(reader, now);
+		apus_dp_reader_schedule_sweep(reader, now);
 		apus_dp_reader_note_flips(reader);
 	}
 	/* Pruning has made room, and a local writer may have offered its history before the reader

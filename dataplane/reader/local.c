@@ -7,7 +7,7 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 			  const struct apus_dp_marks *marks, bool has_passed, struct apus_mono now)
 {
 	struct apus_dp_reader *reader = s->reader;
-	struct apus_dp_batch batch = {.now = now};
+	struct apus_dp_reception reception = {.now = now};
 	const struct apus_wire_sample sample = {
 		e->seq, e->source, e->payload_bytes ? e->payload : NULL, e->payload_bytes};
 	const struct apus_dp_sample_run run = {
@@ -23,13 +23,13 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 	bool is_refused;
 
 	apus_counter_add(&reader->counters.received, 1);
-	apus_dp_batch_begin(reader, now);
-	is_refused = apus_dp_reader_receive(s, &run, &batch).has_refused;
+	apus_dp_reception_begin(reader, now);
+	is_refused = apus_dp_reader_receive(s, &run, &reception).has_refused;
 	if (is_refused)
 		reader->room.any_refused = true;
 	else
 		s->refused = 0;
-	apus_dp_batch_end(reader, &batch);
+	apus_dp_reception_end(reader, &reception);
 	return !is_refused;
 }
 

@@ -37,14 +37,14 @@ static bool passes(void *context, const struct apus_dp_sample *entry)
 
 _Static_assert(APUS_DP_HASH_FORMS == APUS_WIRE_DIALECTS, "a form of key hash is a dialect");
 
-static void hash_key(const void *plan, int dialect, const uint8_t *key, size_t key_bytes,
+static void hash_key(const void *key_plan, int dialect, const uint8_t *key, size_t key_bytes,
 		     uint8_t hash_out[16])
 {
 	if (dialect == APUS_WIRE_STANDARD)
-		apus_wire_key_hash(plan, key, key_bytes, hash_out);
+		apus_wire_key_hash(key_plan, key, key_bytes, hash_out);
 	else /* the key is canonical, so this does not fail */
-		(void)apus_wire_key_hash_in(plan, (enum apus_wire_dialect)dialect, key, key_bytes,
-					    hash_out);
+		(void)apus_wire_key_hash_in(key_plan, (enum apus_wire_dialect)dialect, key,
+					    key_bytes, hash_out);
 }
 
 /* ---- creation ------------------------------------------------------------------------------- */
@@ -58,7 +58,7 @@ static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
 		apus_dp_reader_ask_again(r, false, now);
 	if (r->durable.resume)
 		apus_dp_resume_review(r->durable.resume, now);
-	apus_dp_reader_plan_sweep(r, now);
+	apus_dp_reader_schedule_sweep(r, now);
 }
 
 static uint32_t first_count(const struct apus_dp_reader *r, enum apus_grows limit, uint32_t first,
@@ -202,7 +202,7 @@ static int init_pool(struct apus_dp_reader *r, struct apus_shm_arena *arena)
 
 int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 			const struct apus_dp_reader_config *config,
-			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena)
+			const struct apus_wire_keyplan *key_plan, struct apus_shm_arena *arena)
 {
 	const struct apus_dp_history_options *h = &config->inbox.history;
 	int rc;
@@ -210,7 +210,7 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->worker = worker;
 	r->config = *config;
 	r->eid = apus_guid_eid(&config->guid);
-	r->key_plan = plan;
+	r->key_plan = key_plan;
 	r->alarm.fn = apus_dp_reader_alarm;
 	r->sweep_timer.fn = sweep;
 	r->events.fd = -1;
@@ -220,7 +220,7 @@ int apus_dp_reader_init(struct apus_dp_reader *r, struct apus_dp_worker *worker,
 	r->match_capacity = first_count(r, APUS_GROWS_MATCHES, FIRST_MATCHES, config->match_max);
 	if (!config->sink) {
 		complete_options(r);
-		apus_wire_key_path_init(&r->key_path, plan);
+		apus_wire_key_path_init(&r->key_path, key_plan);
 		r->loans.capacity = first_count(r, APUS_GROWS_SAMPLES, FIRST_LOANS, h->max_loans);
 		while (r->loans.mask + 1 < h->max_loans && r->loans.mask < UINT32_MAX / 2)
 			r->loans.mask = 2 * r->loans.mask + 1;
@@ -262,18 +262,18 @@ void apus_dp_reader_destroy(struct apus_dp_reader *r)
 int apus_dp_reader_create(struct apus_dp_worker *worker, const struct apus_dp_reader_config *config,
 			  struct apus_dp_reader **reader_out)
 {
-	const struct apus_wire_keyplan *plan = NULL;
+	const struct apus_wire_keyplan *key_plan = NULL;
 	struct apus_dp_reader *r = calloc(1, sizeof(*r));
 	int rc = r ? 0 : APUS_ENOMEM;
 
 	if (rc == 0 && !config->sink)
 		rc = apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX,
-					     config->hides_keys, &plan);
+					     config->hides_keys, &key_plan);
 	if (rc != 0) {
 		free(r);
 		return rc;
 	}
-	rc = apus_dp_reader_init(r, worker, config, plan, NULL);
+	rc = apus_dp_reader_init(r, worker, config, key_plan, NULL);
 	if (rc == 0)
 		*reader_out = r;
 	else

@@ -373,7 +373,7 @@ void apus_dp_reader_destroy(struct apus_dp_reader *reader);
  *  arena only measures, destroy the reader after a failure, too. */
 int apus_dp_reader_init(struct apus_dp_reader *reader, struct apus_dp_worker *worker,
 			const struct apus_dp_reader_config *config,
-			const struct apus_wire_keyplan *plan, struct apus_shm_arena *arena);
+			const struct apus_wire_keyplan *key_plan, struct apus_shm_arena *arena);
 
 /** Derives the plan from the QoS, and the steps of all matches. */
 void apus_dp_reader_replan(struct apus_dp_reader *reader);
@@ -512,7 +512,7 @@ void apus_dp_reader_expire(struct apus_dp_reader *reader, struct apus_mono now);
  *  true if all is done. */
 bool apus_dp_reader_sweep(struct apus_dp_reader *reader, struct apus_mono now);
 /** Arms the timer for the next such slice, if one will be needed. */
-void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono now);
+void apus_dp_reader_schedule_sweep(struct apus_dp_reader *reader, struct apus_mono now);
 /** A participant has asserted its writers of one liveliness kind. */
 void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefix *prefix,
 			  uint8_t liveliness, struct apus_mono at);

@@ -9,7 +9,7 @@
 
 static const struct apus_dp_marks no_marks;
 
-void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now)
+void apus_dp_reception_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 {
 	if (r->config.sink)
 		return;
@@ -19,7 +19,7 @@ void apus_dp_batch_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 		apus_dp_history_purge(&r->inbox.history, now);
 	if (r->inbox.history.any_expires)
 		apus_dp_history_shed(&r->inbox.history, now);
-	apus_dp_reader_plan_sweep(r, now);
+	apus_dp_reader_schedule_sweep(r, now);
 }
 
 /* ---- samples that are not accepted ---------------------------------------------------------- */
@@ -110,7 +110,7 @@ static void note_admitted(struct apus_dp_reader_state *s, const struct apus_dp_a
 
 static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 					 const struct apus_dp_arrival *a,
-					 const struct apus_dp_batch *batch)
+					 const struct apus_dp_reception *reception)
 {
 	const struct apus_dp_reader_config *c = &s->reader->config;
 	const struct apus_dp_marks *marks = a->marks ? a->marks : &no_marks;
@@ -124,11 +124,11 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		.payload = a->payload,
 		.payload_bytes = (uint32_t)a->payload_bytes,
 		.key_hash = a->key_hash,
-		.from = batch->origin ? batch->origin->from : NULL,
-		.is_unicast = batch->origin && batch->origin->is_unicast,
-		.datagram_bytes = batch->origin ? batch->origin->datagram_bytes : 0,
+		.from = reception->origin ? reception->origin->from : NULL,
+		.is_unicast = reception->origin && reception->origin->is_unicast,
+		.datagram_bytes = reception->origin ? reception->origin->datagram_bytes : 0,
 		.source = a->source_time,
-		.received = a->received.ns ? a->received : batch->now,
+		.received = a->received.ns ? a->received : reception->now,
 		.related_writer = marks->related_writer,
 		.related_seq = marks->related_seq,
 	};
@@ -139,12 +139,12 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		return APUS_DP_REFUSED;
 	}
 	if (s->durable.is_on)
-		apus_dp_durable_sunk(s, a, batch->now);
-	note_admitted(s, a, batch->now);
-	c->sink(c->sink_user, &sample, batch->now);
+		apus_dp_durable_sunk(s, a, reception->now);
+	note_admitted(s, a, reception->now);
+	c->sink(c->sink_user, &sample, reception->now);
 	if (s->reader->defers_acks) { /* the sink may just have set that */
 		apus_dp_deferred_note(s, a->seq);
-		s->durable.asserted_at = batch->now;
+		s->durable.asserted_at = reception->now;
 	}
 	return APUS_DP_STORED;
 }
@@ -154,7 +154,7 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 /* The marker that ends a set. A marker behind a set that waits for its group waits, too. */
 static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
 					 const struct apus_dp_arrival *a,
-					 struct apus_dp_batch *batch)
+					 struct apus_dp_reception *reception)
 {
 	struct apus_dp_inbox *inbox = &s->reader->inbox;
 	bool available = false, waits;
@@ -162,11 +162,11 @@ static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
 	if (!inbox->sets)
 		return APUS_DP_IGNORED;
 	waits = inbox->sets[s->slot].ended;
-	if (!apus_dp_inbox_end_set(inbox, s->slot, a->lost, batch->now, &available) && waits &&
+	if (!apus_dp_inbox_end_set(inbox, s->slot, a->lost, reception->now, &available) && waits &&
 	    s->reliable)
 		return APUS_DP_REFUSED;
-	batch->news += available;
-	note_admitted(s, a, batch->now);
+	reception->news += available;
+	note_admitted(s, a, reception->now);
 	return APUS_DP_NOTICE;
 }
 
@@ -177,27 +177,28 @@ static enum apus_dp_admit_result end_set(struct apus_dp_reader_state *s,
 static bool name_instance(const struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			  uint8_t key[APUS_DP_KEY_BYTES_MAX])
 {
-	const struct apus_wire_keyplan *plan = s->reader->key_plan;
+	const struct apus_wire_keyplan *key_plan = s->reader->key_plan;
 	int bytes;
 
-	if (plan->max_bytes == 0)
+	if (key_plan->max_bytes == 0)
 		return true;
 	if (a->payload) {
 		bytes = s->xtypes_keys
-				? apus_wire_key_extract_xtypes(plan, a->payload, a->payload_bytes,
-							       key, APUS_DP_KEY_BYTES_MAX)
-				: apus_wire_key_extract(plan, a->payload, a->payload_bytes, true,
-							key, APUS_DP_KEY_BYTES_MAX);
+				? apus_wire_key_extract_xtypes(key_plan, a->payload,
+							       a->payload_bytes, key,
+							       APUS_DP_KEY_BYTES_MAX)
+				: apus_wire_key_extract(key_plan, a->payload, a->payload_bytes,
+							true, key, APUS_DP_KEY_BYTES_MAX);
 		if (bytes < 0)
 			return false;
 	} else {
 		if (!a->key_hash)
 			return false;
-		a->hash_form = plan->hashes[s->dialect].same_as;
+		a->hash_form = key_plan->hashes[s->dialect].same_as;
 		bytes = s->dialect == APUS_WIRE_STANDARD
-				? apus_wire_key_from_clear(plan, a->key_hash, key,
+				? apus_wire_key_from_clear(key_plan, a->key_hash, key,
 							   APUS_DP_KEY_BYTES_MAX)
-				: apus_wire_key_from_hash(plan, s->dialect, a->key_hash, key,
+				: apus_wire_key_from_hash(key_plan, s->dialect, a->key_hash, key,
 							  APUS_DP_KEY_BYTES_MAX);
 		if (bytes < 0)
 			return true;
@@ -296,7 +297,7 @@ static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_d
 
 enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *s,
 						   struct apus_dp_arrival *a,
-						   struct apus_dp_batch *batch)
+						   struct apus_dp_reception *reception)
 {
 	struct apus_dp_reader *r = s->reader;
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
@@ -309,8 +310,8 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 	if (r->durable.resumes || r->config.sink)
 		a->lost = !apus_wire_peer_is_apus(&s->peer) || has_lost(s, a);
 	if (r->durable.resumes)
-		note_admitted(s, a, batch->now);
-	if (s->durable.is_on && (result = apus_dp_durable_screen(s, a, batch->now)))
+		note_admitted(s, a, reception->now);
+	if (s->durable.is_on && (result = apus_dp_durable_screen(s, a, reception->now)))
 		return result;
 	if (r->inbox.addressees && !is_addressed_to(a, r->inbox.addressees))
 		return count(r, APUS_DP_REJECTED_FILTER);
@@ -321,7 +322,7 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 		return APUS_DP_MALFORMED;
 	}
 	if (r->config.sink)
-		return count(r, to_sink(s, a, batch));
+		return count(r, to_sink(s, a, reception));
 	steps = r->inbox.peers.peers[s->slot].steps;
 	if (steps & APUS_DP_STEP_SET) {
 		s->began = s->began ? s->began : first_intact(s, a->seq);
@@ -331,10 +332,10 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 	if (a->has_data) {
 		if ((steps & APUS_DP_STEP_CONVERT) && (result = convert(s, a)))
 			return result;
-		if ((result = prepare(r, s, a, steps, batch->now, key)))
+		if ((result = prepare(r, s, a, steps, reception->now, key)))
 			return result;
 	} else if (!a->change && a->marks && apus_dp_marks_end(a->marks)) {
-		return count(r, end_set(s, a, batch));
+		return count(r, end_set(s, a, reception));
 	} else if (!a->change || !name_instance(s, a, key)) {
 		return bad_key(s, a);
 	}
@@ -342,14 +343,14 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 	 * (a_sample_without_a_source_time_is_as_new_as_its_arrival). */
 	if (steps & APUS_DP_STEP_ORDER && a->source_time.ns == APUS_WALL_NONE.ns)
 		a->source_time = apus_quick_wall(&r->worker->clock);
-	result = s->durable.is_on ? apus_dp_durable_admit(s, a, batch->now, &out)
-				  : apus_dp_admit(&r->inbox, a, batch->now, &out);
+	result = s->durable.is_on ? apus_dp_durable_admit(s, a, reception->now, &out)
+				  : apus_dp_admit(&r->inbox, a, reception->now, &out);
 	if (steps & APUS_DP_STEP_SET && result != APUS_DP_REFUSED)
-		note_admitted(s, a, batch->now);
+		note_admitted(s, a, reception->now);
 	apus_dp_reader_note_flips(r);
 	apus_dp_reader_note_trouble(s, a->seq, result, out.refusal, out.instance);
 	if (out.keeps_slot)
 		a->slot_ref = APUS_DP_NONE;
-	batch->news += out.available;
+	reception->news += out.available;
 	return count(r, result);
 }

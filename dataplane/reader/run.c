@@ -18,7 +18,7 @@
 struct pass {
 	struct apus_dp_reader_state *state;
 	const struct apus_dp_sample_run *run;
-	struct apus_dp_batch *batch;
+	struct apus_dp_reception *reception;
 	struct apus_dp_slot *const *slots; /* the run's, or `copies` */
 	uint32_t steps;                    /* of the plan, those that this run needs */
 	uint64_t excluded;                 /* a stage has found that the sample is not routine */
@@ -64,8 +64,8 @@ static APUS_NOINLINE void find_expiries(struct pass *p)
 {
 	for (size_t k = 0; k < p->run->count; k++) {
 		p->expiries[k] = apus_dp_reader_expiry(p->state, p->run->samples[k].timestamp,
-						       p->batch->now);
-		if (!apus_mono_before(p->batch->now, p->expiries[k]))
+						       p->reception->now);
+		if (!apus_mono_before(p->reception->now, p->expiries[k]))
 			p->excluded |= UINT64_C(1) << k;
 	}
 }
@@ -101,8 +101,8 @@ static APUS_NOINLINE void keep_last_value(struct pass *p, size_t k, struct apus_
 	a.match_slot = p->state->slot;
 	a.slot_ref = (uintptr_t)p->slots[k];
 	if (p->steps & APUS_DP_STEP_LIFESPAN)
-		a.wall_now = apus_quick_wall_at(&r->worker->clock, p->batch->now);
-	apus_dp_last_value_update(&r->inbox, &a, i, p->batch->now, &out);
+		a.wall_now = apus_quick_wall_at(&r->worker->clock, p->reception->now);
+	apus_dp_last_value_update(&r->inbox, &a, i, p->reception->now, &out);
 	if (out.refusal)
 		apus_dp_reader_note_trouble(p->state, a.seq, result, out.refusal, out.instance);
 }
@@ -133,12 +133,12 @@ static APUS_NOINLINE void complete(struct pass *p, size_t k, uint32_t idx)
 		}
 		if (steps & APUS_DP_STEP_DURABLE)
 			apus_dp_live_note(p->state, p->run, k, i, APUS_DP_NOVELTY_NEW,
-					  e->next == NONE, p->batch->now);
+					  e->next == NONE, p->reception->now);
 		if (steps & APUS_DP_STEP_RATE)
 			apus_dp_late_restart(
 				inbox, i,
 				(struct apus_sample_identity){e->record.writer, e->record.seq},
-				p->batch->now);
+				p->reception->now);
 		if (steps & APUS_DP_STEP_LAST_VALUE)
 			keep_last_value(p, k, i, APUS_DP_STORED);
 	}
@@ -191,7 +191,7 @@ static APUS_ALWAYS_INLINE struct stretch add_entries(struct apus_dp_inbox *inbox
 	const uint32_t bit = (uint32_t)peer->bit;
 	const struct apus_dp_record shared = {
 		.writer = peer->guid,
-		.reception_time = p->run->received.ns ? p->run->received : p->batch->now,
+		.reception_time = p->run->received.ns ? p->run->received : p->reception->now,
 		.expires_at = {INT64_MAX},
 		.filter_generation = inbox->filter_generation,
 		.publisher = peer->publisher,
@@ -235,7 +235,7 @@ static APUS_ALWAYS_INLINE size_t append(struct apus_dp_reader *r, struct pass *p
 {
 	struct apus_dp_inbox *inbox = &r->inbox;
 	struct apus_dp_history *h = &inbox->history;
-	const struct apus_mono now = p->batch->now;
+	const struct apus_mono now = p->reception->now;
 	const uint32_t room = h->options.max_samples - h->sample_count;
 	uint32_t limit =
 		h->options.keep_all ? h->options.max_samples_per_instance : h->options.depth;
@@ -259,7 +259,7 @@ static APUS_ALWAYS_INLINE size_t append(struct apus_dp_reader *r, struct pass *p
 	apus_dp_history_tick(h, now);
 	apus_dp_admit_renew(inbox, &inbox->peers.peers[p->state->slot], now);
 	inbox->counters.available += count;
-	p->batch->news += count;
+	p->reception->news += count;
 	if (steps & APUS_DP_STEP_DEADLINE)
 		for (size_t k = from; k < (steps & APUS_DP_STEP_KEY ? s.end : from + 1); k++)
 			apus_dp_deadlines_activity(
@@ -324,7 +324,7 @@ static enum apus_dp_admit_result suppress(struct apus_dp_reader *r, struct pass 
 		/* A first owner is for admission to choose. */
 		if (word == APUS_DP_FILTER_PASSED &&
 		    (i->owner == p->state->slot || i->owner == NONE ||
-		     apus_dp_inbox_contest(&r->inbox, i, p->state->slot, p->batch->now)))
+		     apus_dp_inbox_contest(&r->inbox, i, p->state->slot, p->reception->now)))
 			return APUS_DP_STORED;
 		if (p->steps & APUS_DP_STEP_LAST_VALUE)
 			keep_last_value(p, k, i, result);
@@ -349,7 +349,7 @@ static enum apus_dp_admit_result admit(struct apus_dp_reader *r, struct pass *p,
 		a.key = key;
 		a.key_bytes = p->lookups[k].key_bytes;
 	}
-	result = apus_dp_reader_admit(p->state, &a, p->batch);
+	result = apus_dp_reader_admit(p->state, &a, p->reception);
 	apus_dp_slot_release_ref(r, a.slot_ref);
 	return result;
 }
@@ -385,7 +385,7 @@ static APUS_NOINLINE size_t merge(struct apus_dp_reader *r, struct pass *p, size
 			end++;
 		for (; novelty == APUS_DP_NOVELTY_COPY && from < end; from++) {
 			apus_dp_live_note(p->state, p->run, from, NULL, novelty, from + 1 == end,
-					  p->batch->now);
+					  p->reception->now);
 			apus_dp_slot_release(r, p->slots[from]);
 		}
 		p->new_end = end;
@@ -454,7 +454,7 @@ static APUS_NOINLINE struct apus_dp_receipt receive_singly(struct apus_dp_reader
 
 static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_state *s,
 							 const struct apus_dp_sample_run *run,
-							 struct apus_dp_batch *batch,
+							 struct apus_dp_reception *reception,
 							 uint32_t steps, bool is_lone)
 {
 	const size_t count = is_lone ? 1 : run->count;
@@ -465,7 +465,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_s
 
 	p.state = s;
 	p.run = run;
-	p.batch = batch;
+	p.reception = reception;
 	p.slots = run->slots ? run->slots : p.copies;
 	p.steps = steps;
 	p.excluded = p.uncopied = 0;
@@ -500,7 +500,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_receipt receive(struct apus_dp_reader_s
 /* The compiler drops the loops and the needless stages from its copies for a run of one. */
 struct apus_dp_receipt apus_dp_reader_receive(struct apus_dp_reader_state *s,
 					      const struct apus_dp_sample_run *run,
-					      struct apus_dp_batch *batch)
+					      struct apus_dp_reception *reception)
 {
 	const struct apus_dp_reader *r = s->reader;
 	uint32_t steps = r->config.sink ? APUS_DP_STEP_SINK : r->inbox.peers.peers[s->slot].steps;
@@ -509,6 +509,7 @@ struct apus_dp_receipt apus_dp_reader_receive(struct apus_dp_reader_state *s,
 	if (run->filter_word == APUS_DP_FILTER_PASSED)
 		steps &= ~APUS_DP_STEP_FILTER;
 	if (run->count > 1)
-		return receive(s, run, batch, steps, false);
-	return steps ? receive(s, run, batch, steps, true) : receive(s, run, batch, 0, true);
+		return receive(s, run, reception, steps, false);
+	return steps ? receive(s, run, reception, steps, true)
+		     : receive(s, run, reception, 0, true);
 }

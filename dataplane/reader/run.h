@@ -43,7 +43,7 @@ struct apus_dp_receipt {
 /** Admits a run, and takes all its slots over. */
 struct apus_dp_receipt apus_dp_reader_receive(struct apus_dp_reader_state *s,
 					      const struct apus_dp_sample_run *run,
-					      struct apus_dp_batch *batch);
+					      struct apus_dp_reception *reception);
 
 /** The marks of one sample of a run that has marks. */
 static inline struct apus_dp_marks apus_dp_run_marks(const struct apus_dp_sample_run *run,

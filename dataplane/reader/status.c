@@ -169,7 +169,7 @@ void apus_dp_reader_expire(struct apus_dp_reader *reader, struct apus_mono now)
 		return;
 	apus_dp_inbox_catch_up(&reader->inbox, now);
 	apus_dp_reader_note_flips(reader);
-	apus_dp_reader_plan_sweep(reader, now);
+	apus_dp_reader_schedule_sweep(reader, now);
 }
 
 bool apus_dp_reader_sweep(struct apus_dp_reader *reader, struct apus_mono now)
@@ -184,7 +184,7 @@ bool apus_dp_reader_sweep(struct apus_dp_reader *reader, struct apus_mono now)
 }
 
 /* A take removes all the expired samples that it meets, so a long history must not gather them. */
-void apus_dp_reader_plan_sweep(struct apus_dp_reader *reader, struct apus_mono now)
+void apus_dp_reader_schedule_sweep(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	const struct apus_dp_history *h = &reader->inbox.history;
 	struct apus_mono due = {INT64_MAX};

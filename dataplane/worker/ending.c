@@ -16,7 +16,7 @@
 /* After a longest wait in vain, flushes wait for no slow reader during so many such times. The flushing thread may
  * be the one that drives that reader. */
 #define IMPATIENT_WAITS 10
-/* A stream can catch up without any event that ends a sleep. */
+/* A subflow can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
 
 struct rest {
@@ -43,24 +43,24 @@ static bool holds_up(const struct apus_dp_writer *w, const struct apus_dp_writer
 	       (e->kind != APUS_DP_FLUSH || !apus_mono_before(e->began, w->impatient_until));
 }
 
-static void note_stream(struct rest *rest, const struct apus_dp_writer *w,
-			const struct apus_dp_destination *d, const struct apus_dp_writer_state *s,
-			const struct apus_dp_ending *e, struct apus_mono now)
+static void note_subflow(struct rest *rest, const struct apus_dp_writer *w,
+			 const struct apus_dp_destination *d, const struct apus_dp_writer_state *s,
+			 const struct apus_dp_ending *e, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const int64_t patience_ns = patience_of(e);
 	const bool is_slow =
-		st->sent_samples >= st->room_end || apus_dp_stream_is_throttled(w, d, now);
+		st->sent_samples >= st->room_end || apus_dp_subflow_is_throttled(w, d, now);
 
 	if (st->is_behind && st->next.seq <= e->last)
 		note(rest, APUS_DP_REST_UNSENT,
 		     (!is_slow || holds_up(w, s, e)) &&
-			     apus_dp_stream_will_move(w, d, patience_ns));
+			     apus_dp_subflow_will_move(w, d, patience_ns));
 	if (!apus_dp_is_reliable(s) || s->acked >= e->last)
 		return;
 	if (apus_dp_writer_is_backlogged(w, d))
 		note(rest, APUS_DP_REST_UNSENT, holds_up(w, s, e));
-	/* What was written while the reader had no stream leaves only on its request. */
+	/* What was written while the reader had no subflow leaves only on its request. */
 	if (MAX(apus_dp_writer_acked_by(w, s), s->matched_after) < MIN(st->announced, e->last))
 		note(rest, APUS_DP_REST_UNSENT,
 		     holds_up(w, s, e) &&
@@ -106,11 +106,11 @@ static struct rest find_rest(const struct apus_dp_writer *w, const struct apus_d
 	apus_seq acked = w->seq.sent;
 	struct rest rest = {0};
 
-	APUS_DP_EACH_STREAM (d, w)
-		APUS_DP_EACH_MEMBER (s, w, d)
-			if (counts(s, e))
-				note_stream(&rest, w, d, s, e, now);
-	/* An unresponsive reader has no stream. One that has never answered does not count as matched. */
+	APUS_DP_EACH_SUBFLOW(d, w)
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (counts(s, e))
+			note_subflow(&rest, w, d, s, e, now);
+	/* An unresponsive reader has no subflow. One that has never answered does not count as matched. */
 	APUS_DP_EACH_MEMBER (s, w, &w->waiting)
 		if (counts(s, e) && !s->net.awaited && s->acked < e->last)
 			note(&rest, APUS_DP_REST_UNSENT, false);

@@ -221,10 +221,10 @@ static void greet(struct apus_dp_writer *w, struct apus_mono now)
 			continue;
 		apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
 		if (apus_dp_writer_lags(w, s))
-			apus_dp_stream_remind_soon(
+			apus_dp_subflow_remind_soon(
 				apus_dp_writer_is_on_network(w, s)
-					? &w->routes.destinations[s->destination].stream
-					: &w->waiting.stream,
+					? &w->routes.destinations[s->destination].subflow
+					: &w->waiting.subflow,
 				now);
 	}
 	apus_dp_writer_retry_local(w, now);
@@ -240,7 +240,7 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	if (!snap || snap->generation == writer->readers.adopted_generation)
 		return;
 	writer->worker->other_matches -= writer->readers.match_count - writer->readers.shm_count;
-	apus_dp_writer_pause_streams(writer);
+	apus_dp_writer_pause_subflows(writer);
 	writer->readers.match_count = merge(writer, snap);
 	memcpy(writer->readers.order, writer->readers.next_order,
 	       writer->readers.match_count * sizeof(*writer->readers.order));

@@ -20,7 +20,7 @@ void apus_dp_writer_await_acks(struct apus_dp_writer *w, struct apus_mono now)
 	if (w->readers.shm_count)
 		apus_dp_writer_watch_cursors(w, now);
 	if (w->waiting.state_count || apus_dp_writer_needs_upkeep(w))
-		apus_dp_stream_remind_soon(&w->waiting.stream, now);
+		apus_dp_subflow_remind_soon(&w->waiting.subflow, now);
 }
 
 /* Held samples are the work of the call that releases them, however many they are. */
@@ -54,28 +54,28 @@ APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w, const 
 	const uint64_t all = UINT64_MAX >> (APUS_DP_BATCH_PLACES - (w->seq.handed - w->seq.sent));
 
 	w->seq.sent = w->seq.handed;
-	for (uint32_t i = 0; i < w->routes.streams.count; i++) {
-		struct apus_dp_destination *d = w->routes.streams.at[i];
+	for (uint32_t i = 0; i < w->routes.subflows.count; i++) {
+		struct apus_dp_destination *d = w->routes.subflows.at[i];
 		struct apus_dp_span span = {slots, from, w->seq.sent + 1,
-					    i < w->routes.streams.open_count ? all : d->wanted};
+					    i < w->routes.subflows.open_count ? all : d->wanted};
 
 		d->wanted = 0;
 		out->is_packing |= w->worker->pack.is_holding;
 		apus_dp_writer_send(w, d, &span, now);
 	}
-	w->routes.streams.count = w->routes.streams.open_count;
+	w->routes.subflows.count = w->routes.subflows.open_count;
 	if (APUS_UNLIKELY(out->has_external))
 		apus_dp_out_flush(out);
 }
 
 APUS_ALWAYS_INLINE void apus_dp_writer_finish_batch(struct apus_dp_writer *w, apus_seq from,
-						    bool had_streams, struct apus_mono now)
+						    bool had_subflows, struct apus_mono now)
 {
 	if (APUS_INVARIANTS)
 		apus_dp_cache_check(&w->cache);
 	if (APUS_UNLIKELY(w->readers.behind_count))
 		to_selected_behind(w, from, now);
-	if (had_streams && APUS_UNLIKELY(w->reach.flood == APUS_DP_FLOOD_EXPOSED))
+	if (had_subflows && APUS_UNLIKELY(w->reach.flood == APUS_DP_FLOOD_EXPOSED))
 		apus_dp_writer_follow_group(w, now);
 	if (w->filtering.has_gaps)
 		apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.gap,
@@ -95,11 +95,12 @@ static bool has_key(const struct apus_dp_cache *c, uint32_t idx,
 void apus_dp_writer_hash_key(struct apus_dp_cache_instance *inst,
 			     const struct apus_dp_write *change)
 {
-	inst->has_key_hash = change->key_bytes && (change->key_hash || change->plan);
+	inst->has_key_hash = change->key_bytes && (change->key_hash || change->key_plan);
 	if (inst->has_key_hash && change->key_hash)
 		memcpy(inst->key_hash, change->key_hash, sizeof(inst->key_hash));
 	else if (inst->has_key_hash)
-		apus_wire_key_hash(change->plan, change->key, change->key_bytes, inst->key_hash);
+		apus_wire_key_hash(change->key_plan, change->key, change->key_bytes,
+				   inst->key_hash);
 }
 
 /* The write has made sure that the table has room. */
@@ -108,7 +109,7 @@ static APUS_NOINLINE uint32_t add_key(struct apus_dp_writer *w, const struct apu
 	uint8_t bytes[APUS_SHORT_KEY_BYTES];
 	const struct apus_dp_write change = {.key = bytes,
 					     .key_bytes = MIN(key->bytes, APUS_SHORT_KEY_BYTES),
-					     .plan = w->config.plan};
+					     .key_plan = w->config.key_plan};
 	uint32_t idx;
 
 	apus_key_of_words(key->words, bytes);
@@ -178,13 +179,13 @@ static APUS_ALWAYS_INLINE void close_samples(struct apus_dp_writer *w, uint32_t 
 	const uint32_t *const slots = w->batch.slots;
 	struct apus_dp_cache *c = &w->cache;
 	uint32_t instances[APUS_DP_BATCH_PLACES];
-	const bool has_streams = w->routes.streams.count != 0;
+	const bool has_subflows = w->routes.subflows.count != 0;
 	const apus_seq from = w->seq.sent + 1;
 
 	apus_invariant(w->seq.handed - w->seq.sent == count);
 	w->batch.count = w->batch.bytes = 0;
 	w->batch.reason = APUS_DP_OPEN_FOR_NOTHING;
-	if (has_streams && c->limits.depth)
+	if (has_subflows && c->limits.depth)
 		displace_head(w);
 	apus_dp_cache_append(c, slots, count);
 	apus_dp_writer_transmit(w, slots, now);
@@ -199,7 +200,7 @@ static APUS_ALWAYS_INLINE void close_samples(struct apus_dp_writer *w, uint32_t 
 	else
 		apus_counter_add(&w->counters.displaced,
 				 apus_dp_cache_link(c, slots, instances, count));
-	apus_dp_writer_finish_batch(w, from, has_streams, now);
+	apus_dp_writer_finish_batch(w, from, has_subflows, now);
 }
 
 /* Ends the first samples of a volatile writer's batch, which all readers have. Only their instances remain. */
@@ -262,7 +263,7 @@ static void list_batch(struct apus_dp_writer *w)
 
 	*(batches->first ? &batches->last->batch.next : &batches->first) = w;
 	batches->last = w;
-	batches->stream_count += 1 + w->routes.network_count;
+	batches->subflow_count += 1 + w->routes.network_count;
 	w->batch.next = NULL;
 	w->batch.is_listed = true;
 }
@@ -274,7 +275,7 @@ static void cut(struct apus_dp_writer *w, struct apus_mono now)
 	const struct apus_dp_open_batches *batches = &worker->batches;
 	const bool is_long = w->batch.count > 1 || batches->first != batches->last;
 
-	if (batches->first == batches->last || batches->stream_count > APUS_DP_BATCH_STREAMS_MAX)
+	if (batches->first == batches->last || batches->subflow_count > APUS_DP_BATCH_SUBFLOWS_MAX)
 		apus_dp_writers_close_batches(worker, now);
 	else
 		close_batch(w, false, now);
@@ -287,7 +288,7 @@ static void cut(struct apus_dp_writer *w, struct apus_mono now)
 		worker->pack.returned = apus_quick_mono(&worker->clock);
 }
 
-/* True if a batch that no stream waits for may stay open. Its closing can then be far off. */
+/* True if a batch that no subflow waits for may stay open. Its closing can then be far off. */
 static bool may_linger(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const int64_t pause_ns = now.ns - w->batch.written.ns;
@@ -323,10 +324,10 @@ void apus_dp_writer_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode,
 
 	worker->loop.has_written = true;
 	if (!w->batch.is_listed) {
-		stays &= worker->batches.stream_count < APUS_DP_BATCH_STREAMS_MAX;
+		stays &= worker->batches.subflow_count < APUS_DP_BATCH_SUBFLOWS_MAX;
 		list_batch(w);
 	}
-	if (!w->routes.streams.count) {
+	if (!w->routes.subflows.count) {
 		w->batch.reason = APUS_DP_OPEN_FOR_BOOKKEEPING;
 		stays &= may_linger(w, now);
 	} else if (mode == APUS_DP_WRITE_MORE) {

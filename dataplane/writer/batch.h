@@ -5,7 +5,7 @@
  * A write adds its sample to the batch. *Closing* the batch does the rest for all its samples together:
  *
  *	1. append them to the order of the history
- *	2. offer them to each selected stream, which puts them into datagrams
+ *	2. offer them to each selected subflow, which puts them into datagrams
  *	3. find their instances, in stages whose cache misses overlap
  *	4. link them to their instances, where they replace older samples under KEEP_LAST
  *
@@ -23,15 +23,15 @@
 
 /** The payloads of a batch stay in the processor's first cache while they are sent to several addresses. */
 #define APUS_DP_BATCH_BYTES (16 << 10)
-/** A worker closes its batches when it has so many writers and streams in them, which bounds the time of one call. */
-#define APUS_DP_BATCH_STREAMS_MAX 512
-/** Without a stream to serve, a write closes its batch unless it comes within this time of the write before. */
+/** A worker closes its batches when it has so many writers and subflows in them, which bounds the time of one call. */
+#define APUS_DP_BATCH_SUBFLOWS_MAX 512
+/** Without a subflow to serve, a write closes its batch unless it comes within this time of the write before. */
 #define APUS_DP_BATCH_PAUSE_NS APUS_NS_PER_US
 
-/** Offers the changes from `sent` + 1 to `handed`, which are in `slots`, to the selected streams. */
+/** Offers the changes from `sent` + 1 to `handed`, which are in `slots`, to the selected subflows. */
 void apus_dp_writer_transmit(struct apus_dp_writer *w, const uint32_t *slots, struct apus_mono now);
 /** Follows that call, once the changes from number `from` on are stored. */
-void apus_dp_writer_finish_batch(struct apus_dp_writer *w, apus_seq from, bool had_streams,
+void apus_dp_writer_finish_batch(struct apus_dp_writer *w, apus_seq from, bool had_subflows,
 				 struct apus_mono now);
 /** Lets a reader catch up with those changes, if it is behind. */
 void apus_dp_writer_to_behind(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
@@ -73,9 +73,9 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_stays_open(struct apus_dp_writer *
 	if (apus_dp_batch_is_full(b) || APUS_UNLIKELY(w->readers.behind_count))
 		return false;
 	w->worker->loop.has_written = true;
-	if (w->routes.streams.count && mode == APUS_DP_WRITE_MORE)
+	if (w->routes.subflows.count && mode == APUS_DP_WRITE_MORE)
 		return b->reason == APUS_DP_OPEN_FOR_MORE;
-	if (w->routes.streams.count)
+	if (w->routes.subflows.count)
 		return b->reason == APUS_DP_OPEN_FOR_PACKING &&
 		       apus_dp_pack_goes_on(&w->worker->pack,
 					    apus_biased_lock_holder(&w->worker->turn.lock), now);

@@ -14,13 +14,12 @@ void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx)
 	w->detached[idx] = 0;
 }
 
-/* True if a stream has begun a sample, and its readers may still need fragments of it. */
+/* True if a subflow has begun a sample, and its readers may still need fragments of it. */
 static bool is_under_way(const struct apus_dp_writer *w, apus_seq seq)
 {
-	APUS_DP_EACH_STREAM (d, w)
-		if (d->rules >= APUS_DP_RULES_STANDARD && d->acked < seq &&
-		    seq < d->stream.next.seq)
-			return true;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	if (d->rules >= APUS_DP_RULES_STANDARD && d->acked < seq && seq < d->subflow.next.seq)
+		return true;
 	return apus_dp_writer_is_sending(w, seq);
 }
 

@@ -80,7 +80,7 @@ static void group_by_filter(struct apus_dp_writer *w)
 static void open_destination(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_selection *s =
-		d->kind == APUS_DP_TO_NETWORK ? &w->routes.streams : &w->routes.locals;
+		d->kind == APUS_DP_TO_NETWORK ? &w->routes.subflows : &w->routes.locals;
 
 	d->open_at = s->open_count;
 	s->at[s->open_count++] = d;
@@ -105,7 +105,7 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	group_by_filter(w);
 	w->filtering.has_gaps = false;
-	w->routes.locals.open_count = w->routes.streams.open_count = w->filtering.remote_count = 0;
+	w->routes.locals.open_count = w->routes.subflows.open_count = w->filtering.remote_count = 0;
 	for (uint32_t i = 0; i < w->routes.destination_count; i++) {
 		struct apus_dp_destination *d = &w->routes.destinations[i];
 
@@ -117,7 +117,7 @@ void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 		else if (d->kind != APUS_DP_TO_LOG)
 			open_destination(w, d);
 	}
-	w->routes.streams.count = w->routes.streams.open_count;
+	w->routes.subflows.count = w->routes.subflows.open_count;
 	w->routes.locals.count = w->routes.locals.open_count;
 }
 
@@ -202,7 +202,7 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 		if (it < &f->followers[f->first[f->passed[i] + 1]] && it->state &&
 		    it->destination) {
 			apus_prefetch(it->destination,
-				      offsetof(struct apus_dp_destination, stream.checkpoints));
+				      offsetof(struct apus_dp_destination, subflow.checkpoints));
 			apus_prefetch(it->state,
 				      offsetof(struct apus_dp_writer_state, net.repairs));
 			__builtin_prefetch(&it->state->match->peer);

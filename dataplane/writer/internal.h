@@ -105,7 +105,7 @@ static inline bool apus_dp_writer_pass(struct apus_dp_writer *w, struct apus_dp_
 		return false;
 	if (d->kind == APUS_DP_TO_NETWORK) {
 		if (!d->wanted)
-			w->routes.streams.at[w->routes.streams.count++] = d;
+			w->routes.subflows.at[w->routes.subflows.count++] = d;
 		d->wanted |= UINT64_C(1) << (seq - w->seq.sent - 1);
 	} else if (d->kind == APUS_DP_TO_LOG) {
 		*d->selection |= d->bit;
@@ -144,7 +144,7 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 				      struct apus_mono now);
 /** The writer ends: sends the readers their last tallies. */
 void apus_dp_writer_tally_last(struct apus_dp_writer *w, struct apus_mono now);
-/** Sends the final tallies of a stream that has paused. */
+/** Sends the final tallies of a subflow that has paused. */
 void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				struct apus_mono now);
 

@@ -33,7 +33,7 @@ dataplane_sources += files(
   'send/send.c',
   'send/spread.c',
   'send/standard.c',
-  'send/stream.c',
+  'send/subflow.c',
   'send/tally.c',
   'send/timer.c',
   'service/address.c',

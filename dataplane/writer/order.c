@@ -164,7 +164,7 @@ static void send_reached(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	do
 		seq = apus_dp_writer_find_change(w, seq + 1, &slot);
 	while (seq <= w->seq.sent && slot != APUS_SHM_NO_SLOT && w->cache.entries[slot].is_repeat);
-	/* The reader must be able to request the repeats and the removed changes in between, although its stream
+	/* The reader must be able to request the repeats and the removed changes in between, although its subflow
 	 * stands still (ordered/added-keys-beside-backlog, ordered/expired-beside-backlog). */
 	if (seq - 1 > apus_dp_writer_told(w, s))
 		s->cursor = seq - 1;

@@ -6,7 +6,7 @@
  *
  * A reader in the heap has a valid `acked`; one outside has done with all that was sent. Readers that are
  * served by no destination (awaited, demoted, without an address) and readers of rings are *pinned*: in
- * the heap for good. A best-effort reader is in the heap while samples wait in its stream.
+ * the heap for good. A best-effort reader is in the heap while samples wait in its subflow.
  */
 #include "dataplane/writer/internal.h"
 

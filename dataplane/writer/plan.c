@@ -60,7 +60,7 @@ static struct apus_dp_write_plan plan_of(const struct apus_dp_writer *w)
 	plan.fixed = apus_wire_fixed_of(type, w->config.representation);
 	plan.encode = codec ? codec->encode : NULL;
 	if (w->config.key_path)
-		plan.key = apus_wire_key_path_member(w->config.key_path, w->config.plan, xcdr2);
+		plan.key = apus_wire_key_path_member(w->config.key_path, w->config.key_plan, xcdr2);
 	return plan;
 }
 

@@ -4,7 +4,7 @@
  *
  * The reader has passed the numbers of those samples, so the writer makes *repeats*: copies with new
  * numbers and the original identity. A repeat is detached from its instance, and every other reader
- * rejects it. Streams pass over repeats, and the reader on the network requests them like its history.
+ * rejects it. Subflows pass over repeats, and the reader on the network requests them like its history.
  *
  * Under exclusive ownership a dispose is a current value too, because it overrules weaker writers.
  */
@@ -93,7 +93,7 @@ static bool add_repeat(struct apus_dp_writer *w, uint32_t original, uint32_t sta
 	return true;
 }
 
-/* A filtered stream covers the repeats of other readers with its next GAP. */
+/* A filtered subflow covers the repeats of other readers with its next GAP. */
 static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 		     struct apus_mono now)
 {
@@ -107,14 +107,14 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 		    (s == to || !apus_dp_is_filtered(s))) {
 			apus_dp_writer_owes(w, s, from);
 			s->owed_last = w->seq.last;
-			apus_dp_stream_remind_soon(&w->routes.destinations[s->destination].stream,
-						   now);
+			apus_dp_subflow_remind_soon(&w->routes.destinations[s->destination].subflow,
+						    now);
 		}
 	}
 	w->seq.sent = w->seq.handed = w->seq.last;
 	for (uint32_t i = 0; i < w->routes.network_count; i++) {
 		struct apus_dp_destination *d = &w->routes.destinations[i];
-		struct apus_dp_stream *st = &d->stream;
+		struct apus_dp_subflow *st = &d->subflow;
 
 		if (st->is_behind || (d->filtered && i != to->destination))
 			continue;

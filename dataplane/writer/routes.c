@@ -28,7 +28,7 @@ int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 		APUS_DP_ARRAY(w->routes.destinations, capacity, old),
 		APUS_DP_ARRAY(w->routes.paused, capacity, w->routes.paused_count),
 		{&w->routes.locals.at, capacity, sizeof(void *), 0, 0},
-		{&w->routes.streams.at, capacity, sizeof(void *), 0, 0},
+		{&w->routes.subflows.at, capacity, sizeof(void *), 0, 0},
 		APUS_DP_ARRAY(w->routes.by_destination, capacity, 0),
 		APUS_DP_ARRAY(w->routes.by_addr, buckets, 0),
 		APUS_DP_ARRAY(w->readers.by_guid, buckets, 0),
@@ -222,7 +222,7 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_served(s) && listens_to(s, group) && s->destination == UINT32_MAX)
 			add_to_address(w, s, is_used);
-	/* A joining reader takes the group's samples beside its own stream. Without repairs, it would lose what
+	/* A joining reader takes the group's samples beside its own subflow. Without repairs, it would lose what
 	 * the members' filters make the group skip (reader/overheard-gaps). */
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_used && s->net.reach.place == APUS_DP_JOINING && listens_to(s, group) &&
@@ -258,7 +258,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 	apus_dp_writer_skip_to(s, w->seq.sent);
 	if (apus_dp_is_reliable(s))
 		s->acked = apus_dp_writer_acked_by(w, s);
-	/* A reader without a stream learns by HEARTBEATs of all there is. */
+	/* A reader without a subflow learns by HEARTBEATs of all there is. */
 	if (s->destination >= w->routes.paused_count + w->routes.network_count)
 		s->owed_last = w->seq.sent;
 	if (s->destination >= w->routes.network_count)
@@ -289,7 +289,7 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 				       (APUS_FORM_LAYOUTS | APUS_FORM_KEY_HASHES)) != 0;
 }
 
-/* A reader with a stream of its own leaves the others as they are (a_newcomer_leaves_other_streams_alone). */
+/* A reader with a subflow of its own leaves the others as they are (a_newcomer_leaves_other_subflows_alone). */
 static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
 {
 	APUS_DP_EACH_MATCH (s, w)
@@ -306,7 +306,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 	    (w->filtering.index && w->filtering.index->filter_count > w->readers.match_capacity))
 		w->filtering.index = NULL;
 	if (!newcomer || !is_apart(w, newcomer))
-		apus_dp_writer_pause_streams(w);
+		apus_dp_writer_pause_subflows(w);
 	w->readers.local_count = w->readers.shm_count = w->readers.filtered_count =
 		w->readers.indexed_count = 0;
 	w->readers.awaited_count = w->readers.demoted_count = w->readers.behind_count =
@@ -321,7 +321,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 		if (apus_dp_is_reliable(s) && (apus_dp_is_pinned(s) || s->acked < w->seq.sent))
 			apus_dp_writer_owing_enter(w, s->idx);
 	}
-	apus_dp_writer_resume_streams(w);
+	apus_dp_writer_resume_subflows(w);
 	w->flow.awaits_acks = false;
 	w->readers.may_be_refused = apus_dp_writer_may_be_refused(w);
 	apus_dp_writer_filter_derive(w);
@@ -332,6 +332,6 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 			      w->readers.match_count - w->readers.awaited_count,
 			      memory_order_relaxed);
 	apus_dp_worker_notify(w->worker); /* a thread may wait for that number */
-	/* A best-effort reader that joins a stream skips its backlog (found/full-after-plan). */
+	/* A best-effort reader that joins a subflow skips its backlog (found/full-after-plan). */
 	apus_dp_writer_settle(w);
 }

@@ -104,7 +104,7 @@ void apus_dp_writer_trim_logs(struct apus_dp_writer *w)
 	}
 }
 
-/* --- the plan -------------------------------------------------------------------------------- */
+/* --- routes ---------------------------------------------------------------------------------- */
 
 static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {

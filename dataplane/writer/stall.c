@@ -159,7 +159,7 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	apus_dp_wheel_cancel(&w->worker->wheel, &w->timers.shm);
 	apus_dp_writer_look_at_shm(w, now); /* arms the timer again if a reader lags */
 	is_moving = note_cursors(w);
-	/* Progress wakes the sleepers, which stall the writer again if they must. In a stream, the
+	/* Progress wakes the sleepers, which stall the writer again if they must. At a high rate, the
 	 * writes themselves serve the readers that are behind. */
 	is_awaited = (w->stall.period_ns && before == apus_dp_writer_progress(w, 0)) ||
 		     (w->readers.behind_count && !(is_writing && is_moving));

@@ -82,7 +82,7 @@ static int add_instance(struct apus_dp_writer *w, const struct apus_dp_write *ch
 	return idx;
 }
 
-/* How many samples a stream sends before it asks for an acknowledgement. No write of a KEEP_LAST writer
+/* How many samples a subflow sends before it asks for an acknowledgement. No write of a KEEP_LAST writer
  * depends on one if all its samples fit, and no instance or end of a set is to be forgotten. */
 static uint32_t ask_every(const struct apus_dp_writer *w)
 {
@@ -309,12 +309,12 @@ bool apus_dp_writer_place_any(struct apus_dp_writer *w, const void *sample, stru
 	int bytes = -1;
 
 	if (c->key_path)
-		bytes = apus_wire_key_path_padded(c->key_path, c->plan, e->payload,
+		bytes = apus_wire_key_path_padded(c->key_path, c->key_plan, e->payload,
 						  e->payload_bytes, key);
-	else if (c->plan && sample)
-		bytes = apus_wire_key_from_sample(c->plan, sample, key, sizeof(key));
-	else if (c->plan)
-		bytes = apus_wire_key_extract(c->plan, e->payload, e->payload_bytes, false, key,
+	else if (c->key_plan && sample)
+		bytes = apus_wire_key_from_sample(c->key_plan, sample, key, sizeof(key));
+	else if (c->key_plan)
+		bytes = apus_wire_key_extract(c->key_plan, e->payload, e->payload_bytes, false, key,
 					      sizeof(key));
 	return bytes > 0 && apus_dp_writer_place(w, w->plan.steps, e,
 						 apus_dp_key_for(&w->cache.keys, key,

@@ -57,8 +57,8 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->worker = worker;
 	w->config = *config;
 	w->eid = apus_guid_eid(&config->guid);
-	w->waiting.stream.writer = w;
-	w->waiting.stream.timer.fn = apus_dp_writer_stream_fn;
+	w->waiting.subflow.writer = w;
+	w->waiting.subflow.timer.fn = apus_dp_writer_subflow_fn;
 	w->timers.gap.fn = apus_dp_writer_gap_fn;
 	w->timers.reach.fn = apus_dp_writer_reach_fn;
 	w->timers.hold.fn = apus_dp_writer_batch_fn;
@@ -83,8 +83,9 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 {
 	struct apus_dp_timer *const timers[] = {
-		&writer->waiting.stream.timer, &writer->timers.gap,   &writer->timers.hold,
-		&writer->timers.shm,           &writer->timers.slice, &writer->timers.reach};
+		&writer->waiting.subflow.timer, &writer->timers.gap,
+		&writer->timers.hold,           &writer->timers.shm,
+		&writer->timers.slice,          &writer->timers.reach};
 
 	apus_dp_order_leave(writer, now);
 	apus_dp_writer_send_rest(writer, now);
@@ -93,7 +94,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 		apus_dp_writer_abandon_backlog(writer, s);
 	}
 	apus_dp_writer_tally_last(writer, now);
-	apus_dp_writer_pause_streams(writer);
+	apus_dp_writer_pause_subflows(writer);
 	apus_dp_alarm_cancel(&writer->worker->alarms, &writer->alarm);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(timers); i++)
 		apus_dp_wheel_cancel(&writer->worker->wheel, timers[i]);

@@ -2,8 +2,8 @@
 /*
  * Readers that resume (docs/guides/durability.md).
  *
- * A resuming reader gets from `apus store` what it has missed, and then the live stream. It gets each
- * sample once and in its writer's order. While it is too slow for the live stream, it reads from the
+ * A resuming reader gets from `apus store` what it has missed, and then the live samples. It gets each
+ * sample once and in its writer's order. While it is too slow for the live samples, it reads from the
  * store again, so it does not hold up the writers.
  *
  * Create it with the option `resume` of <apus/reader.h>. Its QoS must be reliable, KEEP_ALL, TRANSIENT or

@@ -189,7 +189,7 @@ void blocks_add(struct database *d, const struct topic_version *version, struct 
 	if (row->is_out_of_order)
 		d->out_of_order_id = row->id;
 	raise_to(&b->stored_ns, row->stored_ns);
-	raise_to(&b->expires_ns, end_of(c->source_time_ns, version->stream.qos.lifespan_ns));
+	raise_to(&b->expires_ns, end_of(c->source_time_ns, version->publication.qos.lifespan_ns));
 }
 
 /* ---- reading ---- */

@@ -43,7 +43,7 @@ static struct topic_version *report(struct database *d, struct block *b, struct 
 		 " of writer %s on topic %s "
 		 "have a wrong checksum; they count as lost unless another store has them",
 		 d->path, b->first_seq, b->last_seq, guid_to_text(&b->origin, origin),
-		 shown(version->stream.topic));
+		 shown(version->publication.topic));
 	d->damages++;
 	return version;
 }

@@ -19,7 +19,7 @@
 
 #include "base/shared/ranges.h"
 #include "tools/capture/catalog.h"
-#include "tools/capture/stream.h"
+#include "tools/capture/publication.h"
 
 /** The schema version that this program writes. tests/store/data has a file of each version. */
 #define DATABASE_VERSION 4
@@ -29,7 +29,7 @@ struct topic_version {
 	int64_t id, place;
 	int64_t last_id, last_value_id; /**< it has no later row, and no later value */
 	int64_t gap_logical_time;       /* gaps.c */
-	struct stream stream;
+	struct publication publication;
 	const struct apus_type *type;     /**< what its writers announced, or NULL */
 	const struct apus_type *key_type; /**< that `hasher` was made for */
 	struct apus_key_hasher *hasher;
@@ -315,8 +315,8 @@ bool database_check(const char *path, const char *name);
 
 /* ---- topic_versions.c ---- */
 
-/** The version for a stream; a new one if need be. `type` may be NULL. NULL after a complaint. */
-struct topic_version *database_version(struct database *d, const struct stream *stream,
+/** The version for a publication; a new one if need be. `type` may be NULL. NULL after a complaint. */
+struct topic_version *database_version(struct database *d, const struct publication *publication,
 				       const struct apus_type *type);
 /** Either type may be NULL. */
 bool database_same_type(const struct apus_type *a, const struct apus_type *b);
@@ -489,9 +489,9 @@ bool database_has_stranger(struct database *d, const struct topic_version *versi
 /** True if a version's place has a stream of the same name with another number 1. */
 bool database_has_namesake(struct database *d, const struct topic_version *version,
 			   const struct origin *stream);
-/** An origin's highest number in the places that share a partition with a stream, except `place`, which may be 0. */
-int64_t database_heard_elsewhere(struct database *d, const struct stream *stream, int64_t place,
-				 const struct apus_guid *origin);
+/** An origin's highest number in the places that share a partition with a publication, except `place`, which may be 0. */
+int64_t database_heard_elsewhere(struct database *d, const struct publication *publication,
+				 int64_t place, const struct apus_guid *origin);
 /** As database_origin(), or the record in another place of the topic if only that has heard the origin. */
 struct origin database_topic_origin(struct database *d, const struct topic_version *version,
 				    const struct apus_guid *guid);

@@ -152,7 +152,7 @@ bool disk_had_wal(const struct database *d)
 /* ---- the write-ahead log ---- */
 
 /* On a disk that is nearly full, the log takes a quarter of the space that it can get. */
-static void plan_checkpoint(struct database *d)
+static void schedule_checkpoint(struct database *d)
 {
 	uint64_t room = UINT64_MAX;
 	struct statfs system;
@@ -183,7 +183,7 @@ void disk_watch(struct database *d)
 	for (int i = 0; i < FILE_COUNT; i++)
 		stat(d->disk->files[i].name, &d->disk->files[i].status);
 	d->page_bytes = sql_number(d, "PRAGMA page_size");
-	plan_checkpoint(d);
+	schedule_checkpoint(d);
 	sqlite3_wal_hook(d->db, on_commit, d);
 }
 
@@ -199,7 +199,7 @@ void database_checkpoint(struct database *d)
 			   sqlite3_column_int(s, 1) == sqlite3_column_int(s, 2);
 	if (is_whole) {
 		d->wal_bytes = 0;
-		plan_checkpoint(d);
+		schedule_checkpoint(d);
 	} else if (!d->failed && d->wal_bytes > d->disk->warn_bytes) {
 		complain(
 			"warning: the write-ahead log of %s has %s, and grows until another program "

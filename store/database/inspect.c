@@ -67,7 +67,7 @@ static void print_json_ranges(const char *key, const struct apus_ranges *set)
 
 static void list_json(const struct inspector *in, const struct contents *h)
 {
-	const struct stream *s = &in->version->stream;
+	const struct publication *s = &in->version->publication;
 	const struct origin *o = in->origin;
 
 	emit_begin(stdout);
@@ -97,7 +97,7 @@ static void print_ranges(const char *label, const struct apus_ranges *set)
 
 static void print_title(const struct topic_version *first)
 {
-	const struct stream *s = &first->stream;
+	const struct publication *s = &first->publication;
 	int versions = 0;
 
 	for (const struct topic_version *version = first; version; version = version->next)
@@ -156,7 +156,7 @@ static bool print_row(void *inspector, const struct row *row)
 		return row->log == ROW_VALUE;
 	sample.key_hash = sample.payload ? NULL : row->instance;
 	if (version && sample.seq >= in->wanted->first_seq)
-		change_print(&in->printer, version->stream.topic, in->writer, version->type,
+		change_print(&in->printer, version->publication.topic, in->writer, version->type,
 			     &sample);
 	return !ferror(stdout);
 }
@@ -191,7 +191,7 @@ static void on_origin(void *inspector, const struct origin *o)
 	struct inspector *in = inspector;
 	const struct inspection *w = in->wanted;
 	const struct apus_guid named =
-		w->stream ? apus_stream_guid(in->version->stream.topic, w->stream) : o->guid;
+		w->stream ? apus_stream_guid(in->version->publication.topic, w->stream) : o->guid;
 
 	guid_to_text(&o->guid, in->writer);
 	if (!same_guid(&named, &o->guid) || (w->writer && strcasecmp(w->writer, in->writer) != 0))
@@ -204,8 +204,9 @@ static void on_origin(void *inspector, const struct origin *o)
 static void complete_types(struct inspector *in)
 {
 	for (struct topic_version *s = in->d.versions; s; s = s->next) {
-		s->type = s->type ? s->type : catalog_from_files(in->catalog, s->stream.type_name);
-		s->type = s->type ? s->type : apus_type_builtin(s->stream.type_name);
+		s->type = s->type ? s->type
+				  : catalog_from_files(in->catalog, s->publication.type_name);
+		s->type = s->type ? s->type : apus_type_builtin(s->publication.type_name);
 	}
 }
 
@@ -217,7 +218,7 @@ static int inspect(const char *path, struct inspector *in)
 	complete_types(in);
 	for (in->version = in->d.versions; in->version; in->version = in->version->next)
 		if (in->version->id == in->version->place &&
-		    topic_selected(w->patterns, w->pattern_count, in->version->stream.topic))
+		    topic_selected(w->patterns, w->pattern_count, in->version->publication.topic))
 			database_visit_origins(&in->d, in->version, 0, on_origin, in);
 	if (in->d.failed || in->d.damages)
 		rc = EXIT_FAILED;

@@ -93,10 +93,11 @@ bool database_reaches(const struct topic_version *own, struct topic_version *oth
 {
 	if (other->compared_place != own->place) {
 		other->compared_place = own->place;
-		other->is_comparable = other->place != own->place &&
-				       strcmp(other->stream.type_name, own->stream.type_name) == 0;
-		other->is_apart = !stream_meets(&own->stream, &other->stream) &&
-				  !stream_same_place(&own->stream, &other->stream);
+		other->is_comparable =
+			other->place != own->place &&
+			strcmp(other->publication.type_name, own->publication.type_name) == 0;
+		other->is_apart = !publication_meets(&own->publication, &other->publication) &&
+				  !publication_same_place(&own->publication, &other->publication);
 	}
 	return other->is_comparable && (!other->is_apart || reach == REACH_ALL ||
 					(reach == REACH_VALUES && other->last_value_id));
@@ -141,14 +142,16 @@ bool database_has_namesake(struct database *d, const struct topic_version *versi
 	return hash && hash != stream->first_hash;
 }
 
-int64_t database_heard_elsewhere(struct database *d, const struct stream *stream, int64_t place,
-				 const struct apus_guid *origin)
+int64_t database_heard_elsewhere(struct database *d, const struct publication *publication,
+				 int64_t place, const struct apus_guid *origin)
 {
 	int64_t seq = 0;
 
 	for (const struct topic_version *s = d->versions; s; s = s->next)
-		if (s->place != place && strcmp(s->stream.type_name, stream->type_name) == 0 &&
-		    (stream_meets(&s->stream, stream) || stream_same_place(&s->stream, stream)))
+		if (s->place != place &&
+		    strcmp(s->publication.type_name, publication->type_name) == 0 &&
+		    (publication_meets(&s->publication, publication) ||
+		     publication_same_place(&s->publication, publication)))
 			raise_to(&seq, database_origin(d, s, origin).heard_seq);
 	return seq;
 }
@@ -173,7 +176,7 @@ static bool may_precede(const struct origin *earlier, const struct origin *later
 
 static bool may_own(const struct topic_version *version, const struct origin *o)
 {
-	return version->stream.qos.ownership == APUS_EXCLUSIVE && !o->ended_ns;
+	return version->publication.qos.ownership == APUS_EXCLUSIVE && !o->ended_ns;
 }
 
 static void note_earlier(struct database *d, struct siblings *all, const struct origin *own,

@@ -26,8 +26,8 @@ static void lose(const struct comparison *c, const struct apus_guid *origin, int
 /* No store copies best-effort samples, and no reader misses those with a lifespan. */
 static bool can_be_lost(const struct topic_version *version)
 {
-	return version->stream.qos.reliability == APUS_RELIABLE &&
-	       version->stream.qos.lifespan_ns == APUS_INFINITE_NS;
+	return version->publication.qos.reliability == APUS_RELIABLE &&
+	       version->publication.qos.lifespan_ns == APUS_INFINITE_NS;
 }
 
 static void compare_origin(void *comparison, const struct origin *had)
@@ -100,8 +100,8 @@ void previous_compare(struct database *d, struct catalog *catalog)
 	     s = s->next) {
 		struct comparison c = {&previous, d};
 
-		if (s->id == s->place && s->stream.qos.durability == APUS_PERSISTENT &&
-		    (c.version = database_version(d, &s->stream, s->type)))
+		if (s->id == s->place && s->publication.qos.durability == APUS_PERSISTENT &&
+		    (c.version = database_version(d, &s->publication, s->type)))
 			compare_place(&c, s);
 	}
 	if (previous.failed)

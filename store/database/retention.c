@@ -167,8 +167,9 @@ static bool keep_block_longer(struct database *d, const struct block *b, int64_t
 	struct dispose_search search = {d, database_find_version(d, b->version)};
 	const struct topic_version *s = search.version ? search.version->first_of_topic : NULL;
 
-	while (s && (s->stream.qos.lifespan_ns <= search.version->stream.qos.lifespan_ns ||
-		     database_next_id(d, s, 0) == INT64_MAX))
+	while (s &&
+	       (s->publication.qos.lifespan_ns <= search.version->publication.qos.lifespan_ns ||
+		database_next_id(d, s, 0) == INT64_MAX))
 		s = s->next_of_topic;
 	if (s)
 		database_visit(d, b->version, b->first_id - 1, b->id, find_last_dispose, &search);

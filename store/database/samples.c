@@ -169,8 +169,9 @@ void database_put(struct database *d, struct topic_version *version, struct row 
 	struct instance *i = number_row(d, version, row);
 	struct pending_values *pending = d->pending;
 	const int64_t expires_ns =
-		c->kind & APUS_DISPOSE ? end_of_dispose(d, i, row)
-				       : end_of(c->source_time_ns, version->stream.qos.lifespan_ns);
+		c->kind & APUS_DISPOSE
+			? end_of_dispose(d, i, row)
+			: end_of(c->source_time_ns, version->publication.qos.lifespan_ns);
 
 	d->lasting_room -= expires_ns == LASTING_NS;
 	blocks_close(d, version);
@@ -206,7 +207,7 @@ void database_append(struct database *d, struct topic_version *version, struct o
 			raise_to(&d->file.forgotten_ns, row->stored_ns);
 			database_save_file(d);
 		}
-		if (version->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+		if (version->publication.qos.lifespan_ns != APUS_INFINITE_NS)
 			instances_save(d, i);
 	}
 	instances_checkpoint(d);
@@ -301,8 +302,8 @@ bool database_visit(struct database *d, int64_t version_id, int64_t after_id, in
 
 	if (!v.version)
 		return true;
-	if (v.version->stream.qos.lifespan_ns != APUS_INFINITE_NS)
-		v.expired_ns = session_wall_ns() - v.version->stream.qos.lifespan_ns;
+	if (v.version->publication.qos.lifespan_ns != APUS_INFINITE_NS)
+		v.expired_ns = session_wall_ns() - v.version->publication.qos.lifespan_ns;
 	samples_flush(d);
 	blocks_close(d, v.version);
 	s = STATEMENT(d, "SELECT * FROM blocks WHERE shelf = ? AND id > ? ORDER BY id", version_id,

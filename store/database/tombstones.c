@@ -252,7 +252,7 @@ void database_copy_tombstone(struct database *d, struct topic_version *version, 
 static bool has_expired(const struct topic_version *version, const struct row *row)
 {
 	return !row->sample.key_only &&
-	       end_of(row->sample.source_time_ns, version->stream.qos.lifespan_ns) <=
+	       end_of(row->sample.source_time_ns, version->publication.qos.lifespan_ns) <=
 		       session_wall_ns();
 }
 

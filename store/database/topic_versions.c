@@ -8,11 +8,12 @@
 #include "tools/common/display.h"
 #include "tools/common/terminal.h"
 
-static struct topic_version *append_version(struct database *d, const struct stream *s)
+static struct topic_version *append_version(struct database *d, const struct publication *s)
 {
 	struct topic_version *version = calloc(1, sizeof(*version)), **link = &d->versions;
 
-	if (!version || !stream_init(&version->stream, s->topic, s->type_name, s->keyed, &s->qos)) {
+	if (!version ||
+	    !publication_init(&version->publication, s->topic, s->type_name, s->keyed, &s->qos)) {
 		free(version);
 		complain("no memory");
 		d->failed = true;
@@ -20,7 +21,7 @@ static struct topic_version *append_version(struct database *d, const struct str
 	}
 	version->first_of_topic = version;
 	for (; *link; link = &(*link)->next) {
-		if (!(*link)->next_of_topic && strcmp((*link)->stream.topic, s->topic) == 0) {
+		if (!(*link)->next_of_topic && strcmp((*link)->publication.topic, s->topic) == 0) {
 			version->first_of_topic = (*link)->first_of_topic;
 			(*link)->next_of_topic = version;
 		}
@@ -50,8 +51,8 @@ static bool load_version(struct database *d, sqlite3_stmt *s, struct catalog *ca
 	}
 	for (int at = 0; at < sqlite3_column_bytes(s, 7); at += (int)strlen(names + at) + 1)
 		qos_words_add_partition(&words, names + at);
-	version = append_version(d, &(struct stream){text_at(s, 3), text_at(s, 4),
-						     sqlite3_column_int(s, 5), words.qos});
+	version = append_version(d, &(struct publication){text_at(s, 3), text_at(s, 4),
+							  sqlite3_column_int(s, 5), words.qos});
 	if (!version)
 		return false;
 	version->id = sqlite3_column_int64(s, 0);
@@ -83,7 +84,7 @@ void topic_versions_free(struct database *d)
 	for (struct topic_version *version; (version = d->versions);) {
 		d->versions = version->next;
 		apus_key_hasher_destroy(version->hasher);
-		stream_fini(&version->stream);
+		publication_fini(&version->publication);
 		free(version);
 	}
 }
@@ -99,19 +100,19 @@ struct topic_version *database_find_version(const struct database *d, int64_t id
 
 static bool save_version(struct database *d, const struct topic_version *version)
 {
-	char qos[STREAM_QOS_BYTES], names[QOS_PARTITIONS_MAX * 256], *end = names;
+	char qos[PUBLICATION_QOS_BYTES], names[QOS_PARTITIONS_MAX * 256], *end = names;
 	sqlite3_stmt *s = STATEMENT(d, "INSERT INTO shelves VALUES (" SUMMED(SQL_9 ", ?10, 0") ")",
 				    version->id, version->place);
-	const struct stream *stream = &version->stream;
+	const struct publication *publication = &version->publication;
 
 	/* Each name ends with a NUL. */
-	for (uint32_t i = 0; i < stream->qos.partition_count && i < QOS_PARTITIONS_MAX; i++)
-		end += snprintf(end, 256, "%.255s", stream->qos.partitions[i]) + 1;
-	sqlite3_bind_int(s, 3, stream->qos.durability == APUS_PERSISTENT);
-	sqlite3_bind_text(s, 4, stream->topic, -1, SQLITE_STATIC);
-	sqlite3_bind_text(s, 5, stream->type_name, -1, SQLITE_STATIC);
-	sqlite3_bind_int(s, 6, stream->keyed);
-	sqlite3_bind_text(s, 7, stream_qos_text(&stream->qos, qos), -1, SQLITE_STATIC);
+	for (uint32_t i = 0; i < publication->qos.partition_count && i < QOS_PARTITIONS_MAX; i++)
+		end += snprintf(end, 256, "%.255s", publication->qos.partitions[i]) + 1;
+	sqlite3_bind_int(s, 3, publication->qos.durability == APUS_PERSISTENT);
+	sqlite3_bind_text(s, 4, publication->topic, -1, SQLITE_STATIC);
+	sqlite3_bind_text(s, 5, publication->type_name, -1, SQLITE_STATIC);
+	sqlite3_bind_int(s, 6, publication->keyed);
+	sqlite3_bind_text(s, 7, publication_qos_text(&publication->qos, qos), -1, SQLITE_STATIC);
 	sqlite3_bind_blob(s, 8, names, (int)(end - names), SQLITE_STATIC);
 	if (version->type) {
 		sqlite3_bind_blob(s, 9, version->type->type_information,
@@ -134,7 +135,7 @@ bool database_same_type(const struct apus_type *a, const struct apus_type *b)
 			(struct apus_bytes){b->type_information, b->type_information_bytes}));
 }
 
-struct topic_version *database_version(struct database *d, const struct stream *stream,
+struct topic_version *database_version(struct database *d, const struct publication *publication,
 				       const struct apus_type *type)
 {
 	int64_t id = 1, place = 0;
@@ -142,15 +143,15 @@ struct topic_version *database_version(struct database *d, const struct stream *
 
 	for (version = d->versions; version; version = version->next) {
 		if (database_same_type(version->type, type) &&
-		    stream_equal(&version->stream, stream))
+		    publication_equal(&version->publication, publication))
 			return version;
 		/* TRANSIENT samples must not displace those that are to outlast the store. */
-		if (stream_same_place(&version->stream, stream) &&
-		    version->stream.qos.durability == stream->qos.durability)
+		if (publication_same_place(&version->publication, publication) &&
+		    version->publication.qos.durability == publication->qos.durability)
 			place = version->place;
 		id = version->id + 1;
 	}
-	version = append_version(d, stream);
+	version = append_version(d, publication);
 	if (!version)
 		return NULL;
 	version->id = id;

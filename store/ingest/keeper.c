@@ -49,8 +49,8 @@ static void note_change(struct store *store, struct writer_state *w)
 static void find_stream_elsewhere(struct store *store, const struct source *s,
 				  struct writer_state *w)
 {
-	w->elsewhere_seq = database_heard_elsewhere(&store->database, &s->stream, w->version->place,
-						    &s->origin);
+	w->elsewhere_seq = database_heard_elsewhere(&store->database, &s->publication,
+						    w->version->place, &s->origin);
 	for (const struct source *other = NULL; (other = keeper_next(store, &s->origin, other));) {
 		struct writer_state *twin = other->user;
 
@@ -63,17 +63,19 @@ static void find_stream_elsewhere(struct store *store, const struct source *s,
 static bool find_version(struct store *store, const struct source *s, struct writer_state *w,
 			 const struct apus_raw_sample *first)
 {
-	struct stream stream = s->stream;
+	struct publication publication = s->publication;
 	struct origin origin;
 
 	/* Writers that differ only in these share a version. */
-	stream.qos.strength = 0;
-	stream.qos.history = APUS_KEEP_ALL;
+	publication.qos.strength = 0;
+	publication.qos.history = APUS_KEEP_ALL;
 	if (!s->is_of_store)
-		stream_offer_representation(&stream.qos, first->payload, first->payload_bytes);
+		publication_offer_representation(&publication.qos, first->payload,
+						 first->payload_bytes);
 	w->key_type = s->type;
 	w->is_guess = s->guessed;
-	w->version = database_version(&store->database, &stream, w->is_guess ? NULL : w->key_type);
+	w->version =
+		database_version(&store->database, &publication, w->is_guess ? NULL : w->key_type);
 	if (!w->version)
 		return false;
 	/* The writer's type has not arrived. Another version of it has the same key. */
@@ -102,13 +104,13 @@ static void end_origin(struct store *store, const struct source *s, struct topic
 	const struct origin o = database_origin(d, version, &s->origin);
 	const bool goes_on = keeper_is_live(keeper_find(store, &s->origin));
 
-	mirror_plan(store, version, INT64_MAX);
+	mirror_schedule(store, version, INT64_MAX);
 	/* A stream's other writers may lack the values for which readers have counted on this one. */
 	if (!o.heard_seq || (goes_on && !o.depth))
 		return;
 	if (!goes_on)
 		database_edit_origin(d, version, &s->origin)->ended_ns = earlier.ended_wall_ns;
-	if (!goes_on && o.depth && s->stream.qos.ownership == APUS_EXCLUSIVE)
+	if (!goes_on && o.depth && s->publication.qos.ownership == APUS_EXCLUSIVE)
 		database_drop_standby(d, &o);
 	earlier.version = version;
 	earlier.last.guid = s->origin;
@@ -127,7 +129,7 @@ void keeper_end(struct store *store, struct source *s, int64_t silent_ns)
 	/* The origin may have rows from before the store's start, or from other stores. */
 	for (struct topic_version *version = store->database.versions; version && !s->is_of_store;
 	     version = version->next)
-		if (stream_same_place(&version->stream, &s->stream))
+		if (publication_same_place(&version->publication, &s->publication))
 			end_origin(store, s, version);
 }
 
@@ -145,7 +147,7 @@ static void tell_scheduler(struct store *store, struct writer_state *w)
 	o->ended_ns = news.ended_ns ? wall_now_ns() : 0;
 	/* Another store may lack these changes, and no later change would make it ask for them. */
 	if (news.ended_ns || (w->late_seq && !o->depth))
-		mirror_plan(store, w->version, INT64_MAX);
+		mirror_schedule(store, w->version, INT64_MAX);
 	if (news.ended_ns || w->contested_id || w->late_seq)
 		scheduler_on_writer(store, &news);
 	w->contested_id = w->late_seq = 0;
@@ -219,13 +221,13 @@ static bool find_instance(struct database *d, const struct source *s, struct row
 	struct writer_state *w = s->user;
 	const uint8_t *hash = row->sample.key_hash;
 
-	k->type = s->stream.keyed ? w->key_type : NULL;
+	k->type = s->publication.keyed ? w->key_type : NULL;
 	k->is_found = false;
 	if (k->type && find_known_instance(d, w, row))
 		return true;
 	take_key(k, row);
 	row->sample.key_hash = NULL;
-	if (!s->stream.keyed)
+	if (!s->publication.keyed)
 		return true;
 	if (k->is_found) {
 		memcpy(row->instance, k->key.hash, APUS_KEY_HASH_BYTES);
@@ -246,7 +248,7 @@ static bool find_instance(struct database *d, const struct source *s, struct row
 		complain(
 			"warning: the key of topic %s is not known, so all its samples are kept, also "
 			"those that were replaced or disposed of; pass its type with --idl FILE",
-			shown(s->stream.topic));
+			shown(s->publication.topic));
 	w->warned = !w->key_type;
 	memset(row->instance, 0xff, sizeof(row->instance));
 	return false;
@@ -266,7 +268,7 @@ struct change {
 
 static uint32_t depth_of(const struct store *store, const struct change *c)
 {
-	const struct apus_qos *qos = &c->source->stream.qos;
+	const struct apus_qos *qos = &c->source->publication.qos;
 
 	if (store->depth)
 		return store->depth;
@@ -278,7 +280,7 @@ static uint32_t depth_of(const struct store *store, const struct change *c)
 static enum row_log log_of(const struct change *c)
 {
 	const struct writer_state *w = c->source->user;
-	const struct apus_qos *qos = &c->source->stream.qos;
+	const struct apus_qos *qos = &c->source->publication.qos;
 
 	if (c->source->is_of_store && (c->tag & MIRROR_LOG) != ROW_GAPLESS)
 		return ROW_LOGGED;
@@ -290,7 +292,7 @@ static enum row_log log_of(const struct change *c)
 /* An owner that unregisters an instance gives it up. A KEEP_LAST writer no longer offers its value. */
 static void release(struct database *d, const struct topic_version *version, const struct row *row)
 {
-	const struct row *latest = version->stream.qos.ownership == APUS_EXCLUSIVE || !row->log
+	const struct row *latest = version->publication.qos.ownership == APUS_EXCLUSIVE || !row->log
 					   ? database_latest(d, version, row->instance)
 					   : NULL;
 
@@ -354,7 +356,7 @@ static bool put(struct store *store, struct change *change)
 	}
 	if ((c->key_only && !is_known && !c->kind) || (only_unregisters && depth))
 		return false;
-	if (!c->payload && s->stream.keyed && w->key_type) {
+	if (!c->payload && s->publication.keyed && w->key_type) {
 		if (!only_unregisters)
 			ended_keep_hash(store, s, row);
 		return false;
@@ -396,7 +398,7 @@ static void reject(struct store *store, const struct source *s, int64_t seq)
 	complain(
 		"warning: %s of topic %s has another sample under number %lld of its stream, and is not stored; "
 		"give a new run a new stream name",
-		s->is_of_store ? "another store" : "a writer", shown(s->stream.topic),
+		s->is_of_store ? "another store" : "a writer", shown(s->publication.topic),
 		(long long)seq);
 	store->health.differences += s->is_of_store;
 	if (s->is_of_store)
@@ -449,7 +451,7 @@ static void note_heard(struct store *store, const struct change *c)
 		raise_to(&logical_time, c->row.sample.source_time_ns / NS_PER_MS * 1000);
 	raise_to(&d->logical_time, logical_time);
 	if (!c->origin->heard_seq && !c->depth)
-		mirror_plan(store, version, d->last_id);
+		mirror_schedule(store, version, d->last_id);
 	if (c->row.sample.seq > c->origin->heard_seq &&
 	    c->origin->last_logical_time < logical_time && !mirror_has(store, version, &c->row))
 		c->origin->last_logical_time = logical_time;
@@ -477,7 +479,7 @@ static bool is_explained(const struct change *c)
 	/* A writer skips numbers of a log by its QoS, or sends them to a watch list only. */
 	if (!c->depth)
 		return log_of(c) == ROW_LOGGED ||
-		       c->source->stream.qos.reliability != APUS_RELIABLE;
+		       c->source->publication.qos.reliability != APUS_RELIABLE;
 	/* It skips the values that it has replaced. Its history also lacks those that it has unregistered. */
 	return c->row.sample.source_time_ns >= w->appeared_wall_ns &&
 	       (c->tag & INTAKE_IN_STEP || !apus_guid_is_stream(&c->origin->guid));
@@ -512,7 +514,7 @@ static void note_late(struct store *store, const struct change *c)
 		return;
 	/* A reader that has passed the hole may go on at another store. */
 	if (origin_note_filled(c->origin, seq))
-		mirror_plan(store, w->version, INT64_MAX);
+		mirror_schedule(store, w->version, INT64_MAX);
 	/* The other stores may have the same hole, and a live writer does not fill it twice. */
 	if (!c->source->is_of_store && !mirror_has(store, w->version, &c->row))
 		mirror_recheck(store, w->version);
@@ -534,7 +536,7 @@ static void add(struct store *store, struct change *c, int64_t previous)
 						 seq - 1};
 	if (!c->depth && !c->source->is_of_store && c->from_seq - 1 > o->removed_seq &&
 	    !database_holds(d, o, c->from_seq - 1))
-		mirror_plan(store, w->version, d->last_id);
+		mirror_schedule(store, w->version, d->last_id);
 	/* A damaged block may have spanned numbers that never had a sample. */
 	if (skips && !c->depth && log_of(c) == ROW_LOGGED && c->source->is_of_store)
 		database_clear_lost(o, previous + 1, seq);

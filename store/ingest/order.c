@@ -52,7 +52,7 @@ bool keeper_is_alive(struct store *store, const struct source *s, int64_t wall_n
 {
 	struct writer_state *w = s ? s->user : NULL;
 
-	if (!w || w->ended_ns || s->stream.qos.lease_ns == APUS_INFINITE_NS)
+	if (!w || w->ended_ns || s->publication.qos.lease_ns == APUS_INFINITE_NS)
 		return keeper_is_live(s);
 	if (wall_ns >= w->alive_wall_ns && w->alive_group != store->groups) {
 		const int64_t left_ns = tap_lease_left(s);
@@ -76,7 +76,7 @@ static int64_t strength_of(struct store *store, const struct apus_guid *origin, 
 
 	for (const struct source *s = NULL; (s = keeper_next(store, origin, s));) {
 		if (keeper_is_live(s))
-			raise_to(&strength, s->stream.qos.strength);
+			raise_to(&strength, s->publication.qos.strength);
 		is_alive |= keeper_is_alive(store, s, wall_ns);
 	}
 	return is_alive ? strength : INT64_MIN;
@@ -89,13 +89,13 @@ static bool is_standby(struct store *store, const struct source *s, const struct
 	const struct apus_guid *owner = &latest->sample.writer;
 	const int64_t now_ns = row->sample.reception_time_ns,
 		      held = strength_of(store, owner, now_ns);
-	int64_t strength = s->stream.qos.strength;
+	int64_t strength = s->publication.qos.strength;
 
 	if (held == INT64_MIN || latest->flags & ROW_RELEASED ||
 	    latest->sample.kind & APUS_UNREGISTER)
 		return false;
 	if (!latest->sample.kind && now_ns - latest->sample.reception_time_ns >=
-					    keeper_find(store, owner)->stream.qos.deadline_ns)
+					    keeper_find(store, owner)->publication.qos.deadline_ns)
 		return false;
 	if (apus_guid_is_stream(&s->origin))
 		raise_to(&strength, strength_of(store, &s->origin, now_ns));
@@ -235,14 +235,14 @@ static bool is_older_by_clock(struct store *store, struct topic_version *version
 	const bool is_reversed = has_heard(&latest->heard, &row->sample) &&
 				 is_clearly_before(other_ns, own_ns, QUEUED_NS);
 
-	if ((!is_reversed && !was_unheard) || (row->log && !version->stream.keyed))
+	if ((!is_reversed && !was_unheard) || (row->log && !version->publication.keyed))
 		return is_older;
 	doubt_order(store, version, &row->sample, &latest->sample);
 	if (!version->has_warned_of_clocks) {
 		complain(
 			"warning: a value of topic %s is dropped for its older source time, although a store heard it later; "
 			"if the clocks of the writers differ, synchronise them and write their values again",
-			shown(version->stream.topic));
+			shown(version->publication.topic));
 		version->has_warned_of_clocks = true;
 		store->health.differences++;
 	}
@@ -264,8 +264,8 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 {
 	const struct writer_state *w = s->user;
 
-	if (s->stream.qos.destination_order == APUS_BY_SOURCE &&
-	    s->stream.qos.ownership != APUS_EXCLUSIVE &&
+	if (s->publication.qos.destination_order == APUS_BY_SOURCE &&
+	    s->publication.qos.ownership != APUS_EXCLUSIVE &&
 	    row->sample.source_time_ns != latest->sample.source_time_ns)
 		return row->sample.source_time_ns < latest->sample.source_time_ns;
 	/* The two stores have heard both values, in opposite orders. */
@@ -285,10 +285,11 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	if (row->log && mirror_has(store, w->version, row))
 		return is_old_copy(store, w->version, row, latest);
 	if (row->sample.source_time_ns >= latest->sample.source_time_ns ||
-	    (s->stream.qos.ownership == APUS_EXCLUSIVE &&
+	    (s->publication.qos.ownership == APUS_EXCLUSIVE &&
 	     keeper_is_live(keeper_find(store, &latest->sample.writer))))
 		return false;
-	if (s->stream.qos.destination_order == APUS_BY_SOURCE || was_queued(store, &row->sample))
+	if (s->publication.qos.destination_order == APUS_BY_SOURCE ||
+	    was_queued(store, &row->sample))
 		return true;
 	/* A log follows source times only among the writers that were running at the store's start. */
 	if (row->log)
@@ -311,7 +312,7 @@ static void check_clock(struct store *store, const struct writer_state *w, const
 	if (!is_clearly_before(row->sample.source_time_ns, latest->sample.source_time_ns,
 			       QUEUED_NS) ||
 	    !has_left_before(store, &latest->sample.writer, w->appeared_wall_ns) ||
-	    (row->log && !version->stream.keyed))
+	    (row->log && !version->publication.keyed))
 		return;
 	doubt_order(store, version, &row->sample, &latest->sample);
 	if (version->has_warned_of_arrival)
@@ -319,7 +320,7 @@ static void check_clock(struct store *store, const struct writer_state *w, const
 	complain(
 		"warning: a sample of topic %s counts as the latest despite its older source time, because it came last; "
 		"if its writer was out of reach, write the current values again, and otherwise synchronise the clocks",
-		shown(version->stream.topic));
+		shown(version->publication.topic));
 	version->has_warned_of_arrival = true;
 }
 
@@ -338,7 +339,7 @@ static void inherit_heard(struct row *row, const struct heard *theirs)
 
 bool order_row(struct store *store, const struct source *s, struct row *row)
 {
-	const bool is_exclusive = s->stream.qos.ownership == APUS_EXCLUSIVE;
+	const bool is_exclusive = s->publication.qos.ownership == APUS_EXCLUSIVE;
 	struct database *d = &store->database;
 	struct writer_state *w = s->user;
 	const struct row *latest = database_latest(d, w->version, row->instance);

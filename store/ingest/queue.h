@@ -4,7 +4,7 @@
 #define APUS_STORE_QUEUE_H
 
 #include "tools/mcap/format.h"
-#include "tools/capture/stream.h"
+#include "tools/capture/publication.h"
 
 struct queued {
 	struct apus_raw_sample sample;

@@ -39,7 +39,7 @@ void added_note(struct client *c, const struct apus_endpoint_info *reader)
 	if (!a) {
 		complain(
 			"warning: a reader of %s gets no stored values for added keys: it adds keys faster than it takes values",
-			shown(c->stream.topic));
+			shown(c->publication.topic));
 		return;
 	}
 	memcpy(a->expression, expression, bytes);
@@ -67,9 +67,9 @@ const char *added_compile(struct client *c, char why[ADDED_WHY_BYTES])
 	const char *fault = NULL;
 
 	if (!type)
-		type = catalog_from_files(c->store->catalog, c->version->stream.type_name);
+		type = catalog_from_files(c->store->catalog, c->version->publication.type_name);
 	if (!type)
-		type = apus_type_builtin(c->version->stream.type_name);
+		type = apus_type_builtin(c->version->publication.type_name);
 	for (struct added *a = c->keys; a; a = a->next) {
 		struct apus_filter_error error;
 		int rc;

@@ -74,8 +74,8 @@ struct client {
 	struct client *next;
 	struct store *store;
 	struct apus_guid guid;
-	struct stream stream;      /**< its names and partitions */
-	struct apus_qos requested; /**< borrows the partitions of `stream` */
+	struct publication publication; /**< its names and partitions */
+	struct apus_qos requested;      /**< borrows the partitions of `publication` */
 	int64_t joined_ns;
 	int64_t moved_wall_ns; /**< when it came from other partitions; 0: it did not */
 	bool takes_identities, resumes;

@@ -269,7 +269,7 @@ static bool replay(struct client *c)
 	/* The other stores may have what the request names. */
 	c->is_held = !c->has_sought &&
 		     (session_now_ns() < c->store->mature_ns ||
-		      mirror_safe_id(c->store, c->stream.topic) == 0 || !received_update(c));
+		      mirror_safe_id(c->store, c->publication.topic) == 0 || !received_update(c));
 	if (c->is_held)
 		return false;
 	if (c->after_id && d->removed_rows != c->removed_rows)

@@ -83,8 +83,8 @@ void reports_begin(struct client *c)
 	tap_unlock(c->store->tap);
 	for (; s && count < SUCCESSORS_MAX; s = s->next)
 		if (!s->is_of_store && keeper_is_live(s) &&
-		    s->stream.qos.history == APUS_KEEP_ALL &&
-		    strcmp(s->stream.topic, c->stream.topic) == 0)
+		    s->publication.qos.history == APUS_KEEP_ALL &&
+		    strcmp(s->publication.topic, c->publication.topic) == 0)
 			c->successors[count++] = (struct successor){
 				s->origin,
 				database_topic_origin(&c->store->database, c->version, &s->origin)
@@ -117,7 +117,7 @@ static struct apus_range first_missing(struct client *c, const struct topic_vers
 {
 	if (!c->takes_identities || c->requested.reliability != APUS_RELIABLE ||
 	    (c->repairs && has_only_values(c, o)) || after_seq >= o->heard_seq ||
-	    version->stream.qos.lifespan_ns != APUS_INFINITE_NS)
+	    version->publication.qos.lifespan_ns != APUS_INFINITE_NS)
 		return (struct apus_range){0};
 	return database_missing(&c->store->database, o, after_seq);
 }
@@ -336,7 +336,7 @@ static void note_overtaken(struct client *c, const struct topic_version *version
 	const struct origin own = {row->sample.writer, .heard_seq = row->sample.seq};
 	const struct cursor *cursor = latest ? walk_cursor(c, &latest->sample.writer) : NULL;
 
-	if (!cursor || latest->flags & ROW_TOMBSTONE || !version->stream.keyed ||
+	if (!cursor || latest->flags & ROW_TOMBSTONE || !version->publication.keyed ||
 	    (c->detour.span.first_seq && cursor->seq < latest->sample.seq) ||
 	    received_has(c, &own.guid, own.heard_seq))
 		return;
@@ -443,7 +443,7 @@ static void end_origin(void *ending, const struct origin *o)
 	}
 	if (!first_missing(c, version, o, cursor->seq).first)
 		return;
-	c->is_held |= mirror_safe_id(c->store, c->stream.topic) != INT64_MAX;
+	c->is_held |= mirror_safe_id(c->store, c->publication.topic) != INT64_MAX;
 	if (!c->is_held)
 		note_missing(c, version, o, cursor->seq, INT64_MAX, o->last_time_ns);
 }

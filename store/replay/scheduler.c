@@ -46,7 +46,7 @@ static void free_client(struct client *c)
 	versions_free(c);
 	added_free(&c->added);
 	added_free(&c->keys);
-	stream_fini(&c->stream);
+	publication_fini(&c->publication);
 	free(c);
 }
 
@@ -58,7 +58,8 @@ static struct client *make_client(struct store *store, const struct apus_graph_e
 	const bool resumes = request != NULL;
 	struct client *c = calloc(1, sizeof(*c) + (resumes ? 2 * sizeof(*request) : 0));
 
-	if (!c || !stream_init(&c->stream, e->topic, e->type_name, event->keyed, e->qos)) {
+	if (!c ||
+	    !publication_init(&c->publication, e->topic, e->type_name, event->keyed, e->qos)) {
 		complain("a reader of %s is not served: no memory", shown(e->topic));
 		free(c);
 		return NULL;
@@ -66,7 +67,7 @@ static struct client *make_client(struct store *store, const struct apus_graph_e
 	c->store = store;
 	c->guid = e->guid;
 	c->requested = *e->qos;
-	c->requested.partitions = c->stream.qos.partitions;
+	c->requested.partitions = c->publication.qos.partitions;
 	c->joined_ns = session_now_ns();
 	c->takes_identities = resumes || apus_endpoint_info_takes_identities(e);
 	c->repairs = resumes && request->time_ns == INT64_MAX;
@@ -99,7 +100,7 @@ static void replace_client(struct store *store, const struct apus_graph_event *e
 			   struct client *known, struct client *c)
 {
 	/* A reader that moves to other partitions joins anew. */
-	if (c && known && stream_same_place(&c->stream, &known->stream)) {
+	if (c && known && publication_same_place(&c->publication, &known->publication)) {
 		if (c->resumes && known->resumes) {
 			known->has_announced |= known->announced->number != c->announced->number ||
 						known->announced->is_open != c->announced->is_open;
@@ -179,7 +180,7 @@ static struct client *update_clients(struct store *store)
 	return first;
 }
 
-static void plan_round(struct client *c, int64_t after_id, int64_t delay_ns, bool is_urgent)
+static void schedule_round(struct client *c, int64_t after_id, int64_t delay_ns, bool is_urgent)
 {
 	if (after_id < c->due_id)
 		c->due_id = after_id;
@@ -224,10 +225,10 @@ void scheduler_on_writer(struct store *store, const struct writer_state *w)
 		if (w->late_seq && !o.depth && !apus_guid_is_stream(&o.guid))
 			revoke_served(c);
 		if (w->contested_id && c->takes_identities && !c->resumes)
-			plan_round(c, w->contested_id - 1, QUIET_NS, false);
+			schedule_round(c, w->contested_id - 1, QUIET_NS, false);
 		if (w->ended_ns && o.first_id &&
 		    (c->takes_identities || w->silent_ns <= c->joined_ns))
-			plan_round(c, c->takes_identities ? o.first_id - 1 : 0, 0, true);
+			schedule_round(c, c->takes_identities ? o.first_id - 1 : 0, 0, true);
 	}
 	tap_unlock(store->tap);
 }
@@ -240,7 +241,7 @@ static bool conflicts(const struct client *c, const struct topic_version *versio
 
 static bool has_type_of(const struct client *c, const struct topic_version *version)
 {
-	return strcmp(version->stream.type_name, c->stream.type_name) == 0;
+	return strcmp(version->publication.type_name, c->publication.type_name) == 0;
 }
 
 /* ---- rounds ---- */
@@ -264,7 +265,7 @@ static void warn(struct client *c, const char *why)
 {
 	if (!c->has_warned)
 		complain("warning: a reader of %s has not got all stored samples: %s",
-			 shown(c->stream.topic), shown(why));
+			 shown(c->publication.topic), shown(why));
 	c->has_warned = true;
 }
 
@@ -352,7 +353,7 @@ static void give_up(struct client *c, const char *why)
 		if (c->takes_identities) {
 			c->round.to_ns = c->round.from_ns;
 			c->has_had_all &= !c->round.is_whole;
-			plan_round(c, c->round.after_id, RETRY_NS, true);
+			schedule_round(c, c->round.after_id, RETRY_NS, true);
 		}
 	}
 	search_from(c, c->is_notice || c->resumes || c->phase == PROBING ? NULL : c->version->next);
@@ -542,7 +543,7 @@ static void publish_served(struct client *c)
 	const struct topic_version *version = first_fitting(c);
 	const bool is_done = (c->resumes || (c->has_had_all && !c->is_urgent && !c->keys &&
 					     (c->phase == IDLE || c->is_notice))) &&
-			     mirror_safe_id(c->store, c->stream.topic) == INT64_MAX;
+			     mirror_safe_id(c->store, c->publication.topic) == INT64_MAX;
 
 	tap_lock(c->store->tap);
 	c->served = is_done ? version != NULL : -1;
@@ -554,15 +555,15 @@ static void publish_served(struct client *c)
 /* The row behind which a reader is still to be served; INT64_MAX: none. */
 static int64_t served_id(const struct client *c)
 {
-	const int64_t planned_id = c->is_urgent ? c->due_id : INT64_MAX;
+	const int64_t scheduled_id = c->is_urgent ? c->due_id : INT64_MAX;
 
 	if (c->resumes)
 		return c->phase == SENDING && c->request->is_open ? c->after_id : INT64_MAX;
 	if (c->keeps_all && session_now_ns() - c->joined_ns < JOINING_NS)
 		return 0;
-	return c->phase >= SEARCHING && c->phase <= SENDING && c->after_id < planned_id
+	return c->phase >= SEARCHING && c->phase <= SENDING && c->after_id < scheduled_id
 		       ? c->after_id
-		       : planned_id;
+		       : scheduled_id;
 }
 
 static int64_t first_replayed(const struct client *c)
@@ -582,7 +583,7 @@ static void spread_doubts(struct store *store, struct client *first)
 {
 	for (struct client *c = first; c; c = c->next)
 		if (doubts_take_news(c) && !c->resumes)
-			plan_round(c, store->database.last_id, 0, true);
+			schedule_round(c, store->database.last_id, 0, true);
 	for (struct topic_version *version = store->database.versions; version;
 	     version = version->next)
 		version->new_doubts = 0;
@@ -605,7 +606,7 @@ int64_t scheduler_poll(struct store *store)
 
 		/* A writer that the store takes for alive may be dead, or out of the reader's reach. */
 		if (c->is_asking && !c->has_had_all && !c->resumes)
-			plan_round(c, 0, 0, true);
+			schedule_round(c, 0, 0, true);
 		if (c->phase == IDLE &&
 		    (is_due(c) || (session_now_ns() >= c->keys_due_ns && added_take(c)))) {
 			if (!c->keeps_all && rounds++ >= ROUNDS_MAX)

@@ -84,7 +84,7 @@ void siblings_apply(struct client *c, const struct topic_version *version, struc
 	    (row->log && !wants_latest(c) && !database_is_latest(d, version, row)))
 		return;
 	all = database_siblings(d, version, row, scope);
-	if (all.is_doubtful && (version->stream.keyed || !row->log))
+	if (all.is_doubtful && (version->publication.keyed || !row->log))
 		doubts_tell(c, APUS_FEED_DOUBTS_ORDER);
 	/* The feed orders the logs of writers that have left. */
 	for (uint32_t i = 0; i < all.replaced.count; i++)

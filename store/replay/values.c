@@ -15,7 +15,7 @@
 static bool is_displaced(const struct row *row, const struct source *own)
 {
 	return row->flags & ROW_RELEASED && !row->log && keeper_is_live(own) &&
-	       own->stream.qos.history == APUS_KEEP_LAST && own->stream.qos.depth == 1;
+	       own->publication.qos.history == APUS_KEEP_LAST && own->publication.qos.depth == 1;
 }
 
 /* True if the reader can count on a live writer for a row. A stream's writer may have left it out. */
@@ -430,7 +430,7 @@ bool values_fill(struct client *c)
 	bool is_done;
 
 	/* A store that this one has just met may know that a value has been disposed of. */
-	c->is_held = mirror_safe_id(c->store, c->stream.topic) == 0;
+	c->is_held = mirror_safe_id(c->store, c->publication.topic) == 0;
 	if (c->is_held)
 		return false;
 	if (reports && !c->has_asked) {

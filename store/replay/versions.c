@@ -23,13 +23,13 @@ struct verdict {
 
 bool client_suits(const struct client *c, const struct topic_version *version)
 {
-	return strcmp(version->stream.topic, c->stream.topic) == 0 &&
-	       apus_qos_mismatch(&version->stream.qos, &c->requested) == APUS_POLICY_NONE;
+	return strcmp(version->publication.topic, c->publication.topic) == 0 &&
+	       apus_qos_mismatch(&version->publication.qos, &c->requested) == APUS_POLICY_NONE;
 }
 
 bool versions_concern(const struct client *c, const struct topic_version *version)
 {
-	return stream_meets(&version->stream, &c->stream);
+	return publication_meets(&version->publication, &c->publication);
 }
 
 /* ---- types ---- */
@@ -37,7 +37,7 @@ bool versions_concern(const struct client *c, const struct topic_version *versio
 static bool may_fit(const struct client *c, const struct topic_version *version)
 {
 	return client_suits(c, version) &&
-	       strcmp(version->stream.type_name, c->stream.type_name) == 0;
+	       strcmp(version->publication.type_name, c->publication.type_name) == 0;
 }
 
 static const struct verdict *verdict_of(const struct client *c, const struct topic_version *version)
@@ -116,7 +116,7 @@ static bool share_feed(const struct client *c, const struct topic_version *a,
 		       const struct topic_version *b)
 {
 	return c->resumes ||
-	       (a->stream.qos.lifespan_ns == b->stream.qos.lifespan_ns &&
+	       (a->publication.qos.lifespan_ns == b->publication.qos.lifespan_ns &&
 		(c->has_type || (database_same_type(a->type, b->type) && a->place == b->place)));
 }
 

@@ -387,7 +387,7 @@ bool walk_step(struct client *c, int64_t last_id, walk_fn *offer)
 
 	s.safe_id = session_now_ns() < c->store->mature_ns
 			    ? 0
-			    : mirror_safe_id(c->store, c->stream.topic);
+			    : mirror_safe_id(c->store, c->publication.topic);
 	siblings_count_places(c);
 	c->is_held = false;
 	if (orders_values(c) && !scan_values(s))

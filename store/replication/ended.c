@@ -42,7 +42,7 @@ bool ended_is_proven(struct database *d, const struct topic_version *version,
 		     const struct row *value)
 {
 	const struct apus_raw_sample *c = &value->sample;
-	const int64_t lifespan_ns = version->stream.qos.lifespan_ns;
+	const int64_t lifespan_ns = version->publication.qos.lifespan_ns;
 	struct origin *o = database_edit_origin(d, version, &c->writer);
 
 	if (has_row(d, version, value->instance) || has_row(d, version, c->key_hash) ||
@@ -88,7 +88,7 @@ void ended_add_key(struct store *store, const struct source *s,
 	const struct row *latest;
 	struct row dispose;
 
-	if (!s->stream.keyed || !w->key_type || !sample->payload ||
+	if (!s->publication.keyed || !w->key_type || !sample->payload ||
 	    apus_raw_key(w->key_type, sample, &key) != 0)
 		return;
 	latest = database_latest(d, w->version, key.hash);
@@ -101,5 +101,5 @@ void ended_add_key(struct store *store, const struct source *s,
 	dispose.sample.payload_bytes = key.payload_bytes;
 	memcpy(dispose.instance, key.hash, sizeof(dispose.instance));
 	put_dispose(d, w->version, &dispose, database_origin(d, w->version, &sample->writer).depth);
-	mirror_plan(store, w->version, INT64_MAX);
+	mirror_schedule(store, w->version, INT64_MAX);
 }

@@ -171,7 +171,7 @@ static void add_links(struct store *store, struct peer *p)
 	     p->linked = version) {
 		struct link *l;
 
-		if (version->stream.qos.reliability != APUS_RELIABLE)
+		if (version->publication.qos.reliability != APUS_RELIABLE)
 			continue;
 		l = malloc(sizeof(*l));
 		if (!l)
@@ -202,7 +202,7 @@ static int64_t lower(int64_t a, int64_t b)
 	return a < b ? a : b;
 }
 
-void mirror_plan(struct store *store, const struct topic_version *version, int64_t safe_id)
+void mirror_schedule(struct store *store, const struct topic_version *version, int64_t safe_id)
 {
 	for (struct peer *p = peers_of(store); p; p = p->next) {
 		for (struct link *l = p->links; l; l = l->next) {
@@ -218,7 +218,7 @@ void mirror_plan(struct store *store, const struct topic_version *version, int64
 
 void mirror_refetch(struct store *store, const struct topic_version *version)
 {
-	mirror_plan(store, version, 0);
+	mirror_schedule(store, version, 0);
 	for (struct peer *p = peers_of(store); p; p = p->next) {
 		for (struct link *l = p->links; l; l = l->next) {
 			if (l->version->place == version->place) {
@@ -293,7 +293,7 @@ int64_t mirror_safe_id(struct store *store, const char *topic)
 		for (const struct link *l = p->links; l; l = l->next)
 			if ((l->is_due || l->awaited) &&
 			    session_now_ns() - l->heard_ns < SILENCE_NS &&
-			    strcmp(l->version->stream.topic, topic) == 0)
+			    strcmp(l->version->publication.topic, topic) == 0)
 				id = lower(id, lower(l->safe_id, l->due_safe_id));
 	return id;
 }
@@ -366,7 +366,7 @@ static void take_gap(struct store *store, struct peer *p, struct link *l,
 		l->own_witness = has_run ? RAN_DURING_GAP : KNEW_ORIGIN;
 	} else if (l->is_fresh) {
 		database_set_gap(d, l->version, o.first_logical_time);
-		mirror_plan(store, l->version, INT64_MAX);
+		mirror_schedule(store, l->version, INT64_MAX);
 	}
 }
 
@@ -374,7 +374,7 @@ static void take_gap(struct store *store, struct peer *p, struct link *l,
 static void close_gap(struct store *store, const struct topic_version *version)
 {
 	database_set_gap(&store->database, version, 0);
-	mirror_plan(store, version, INT64_MAX);
+	mirror_schedule(store, version, INT64_MAX);
 	for (struct peer *p = peers_of(store); p; p = p->next)
 		p->met_id = store->database.last_id;
 }
@@ -526,7 +526,7 @@ static void doubt_depth(struct store *store, struct link *l, const struct apus_r
 	if (!l->has_warned_of_depth)
 		complain(
 			"warning: %s copies topic %s from a store with --depth, so its history may have holes; give all stores of a topic the same --depth",
-			store->database.path, shown(l->version->stream.topic));
+			store->database.path, shown(l->version->publication.topic));
 	l->has_warned_of_depth = true;
 }
 
@@ -607,7 +607,7 @@ static void send_row(struct link *l, const struct row *row, unsigned tag)
 	if (row->flags & ROW_STANDBY)
 		row_hide(&shown);
 	/* Without a type, only the hash tells the instance. All ones means that none is known. */
-	if (!l->version->type && l->version->stream.keyed &&
+	if (!l->version->type && l->version->publication.keyed &&
 	    (shown.instance[0] != 0xff ||
 	     memcmp(shown.instance, shown.instance + 1, sizeof(shown.instance) - 1) != 0))
 		shown.sample.key_hash = shown.instance;
@@ -736,7 +736,7 @@ static void warn(struct link *l, int rc)
 {
 	if (!l->has_warned)
 		complain("warning: another store has not got all samples of %s: %s",
-			 shown(l->version->stream.topic), shown(apus_last_error(rc)));
+			 shown(l->version->publication.topic), shown(apus_last_error(rc)));
 	l->has_warned = true;
 }
 

@@ -63,7 +63,7 @@ _Static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag")
 /** Notes that another store has appeared or left. Under the lock. */
 void mirror_on_store(struct store *store, const struct apus_graph_event *event);
 /** Has the other stores asked about a version. Readers get no logged row above `safe_id` meanwhile. */
-void mirror_plan(struct store *store, const struct topic_version *version, int64_t safe_id);
+void mirror_schedule(struct store *store, const struct topic_version *version, int64_t safe_id);
 /** The same after damage, for all rows that the version lacks. */
 void mirror_refetch(struct store *store, const struct topic_version *version);
 /** Asks soon for all rows that the version lacks. Readers do not wait for that. */

@@ -25,11 +25,11 @@ static int64_t key_count, clock_ns;
 
 static struct topic_version *version_of(char *topic)
 {
-	struct stream stream = {topic, "Order", true};
+	struct publication publication = {topic, "Order", true};
 
-	apus_qos_writer_default(&stream.qos);
-	stream.qos.durability = APUS_PERSISTENT;
-	return database_version(&d, &stream, NULL);
+	apus_qos_writer_default(&publication.qos);
+	publication.qos.durability = APUS_PERSISTENT;
+	return database_version(&d, &publication, NULL);
 }
 
 static void reopen(void)

@@ -434,7 +434,7 @@ static uint64_t count_unprinted(struct subscriber *s)
 	return count;
 }
 
-/* Reports all that was not printed. It is a failure if a limit cut into a reliable stream. */
+/* Reports all that was not printed. It is a failure if a limit cut into reliable samples. */
 static int report_losses(struct subscriber *s)
 {
 	const struct apus_qos qos =

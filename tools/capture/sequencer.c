@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "tools/capture/stream.h"
+#include "tools/capture/publication.h"
 
 /* A handover takes a few round trips. Beyond these limits, changes do not wait for its end. */
 #define HELD_MAX       65536

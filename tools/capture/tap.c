@@ -34,8 +34,8 @@
 struct subscription {
 	struct subscription *next;
 	struct tap *tap;
-	struct stream stream; /* of the first writer */
-	bool has_hash;        /* with a filter, each version of a type has its own reader */
+	struct publication publication; /* of the first writer */
+	bool has_hash; /* with a filter, each version of a type has its own reader */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
 	bool has_unmarked;            /* under the lock */
 	const struct apus_type *type; /* likewise; stands in while a new writer's type is sought */
@@ -126,11 +126,11 @@ static bool filters_alike(const struct tap *t, const struct subscription *sub,
 
 static bool serves(const struct tap *t, const struct subscription *sub, const struct source *s)
 {
-	const struct apus_qos *a = &sub->stream.qos, *b = &s->stream.qos;
+	const struct apus_qos *a = &sub->publication.qos, *b = &s->publication.qos;
 
 	return filters_alike(t, sub, s) && a->reliability == b->reliability &&
 	       a->ownership == b->ownership && durability_for(t, a) == durability_for(t, b) &&
-	       stream_same_place(&sub->stream, &s->stream);
+	       publication_same_place(&sub->publication, &s->publication);
 }
 
 static struct subscription *subscription_for(struct tap *t, const struct source *s)
@@ -142,8 +142,9 @@ static struct subscription *subscription_for(struct tap *t, const struct source 
 	if (sub)
 		return sub;
 	sub = calloc(1, sizeof(*sub));
-	if (!sub || !stream_init(&sub->stream, s->stream.topic, s->stream.type_name,
-				 s->stream.keyed, &s->stream.qos)) {
+	if (!sub ||
+	    !publication_init(&sub->publication, s->publication.topic, s->publication.type_name,
+			      s->publication.keyed, &s->publication.qos)) {
 		free(sub);
 		return NULL;
 	}
@@ -157,8 +158,8 @@ static struct subscription *subscription_for(struct tap *t, const struct source 
 
 static unsigned kind_of(const struct subscription *sub)
 {
-	return (sub->stream.qos.reliability == APUS_RELIABLE ? READER_RELIABLE : 0) |
-	       (sub->stream.qos.durability != APUS_VOLATILE ? READER_DURABLE : 0);
+	return (sub->publication.qos.reliability == APUS_RELIABLE ? READER_RELIABLE : 0) |
+	       (sub->publication.qos.durability != APUS_VOLATILE ? READER_DURABLE : 0);
 }
 
 /* The kind of a new source's own reader, and those of the weaker readers that it matches. */
@@ -170,8 +171,9 @@ static unsigned awaited_kinds(const struct tap *t, const struct source *s)
 	for (const struct subscription *sub = t->subscriptions; sub && t->options->may_delay;
 	     sub = sub->next)
 		if ((kind_of(sub) & ~own) == 0 &&
-		    sub->stream.qos.ownership == s->stream.qos.ownership &&
-		    stream_same_place(&sub->stream, &s->stream) && filters_alike(t, sub, s))
+		    sub->publication.qos.ownership == s->publication.qos.ownership &&
+		    publication_same_place(&sub->publication, &s->publication) &&
+		    filters_alike(t, sub, s))
 			kinds |= 1U << kind_of(sub);
 	return kinds;
 }
@@ -180,7 +182,7 @@ static void free_source(struct source *s)
 {
 	if (!s)
 		return;
-	stream_fini(&s->stream);
+	publication_fini(&s->publication);
 	policy_data_fini(&s->data);
 	sequencer_fini(&s->sequencer);
 	free(s);
@@ -207,7 +209,7 @@ static bool is_new(struct tap *t, struct source *s, int64_t seq)
 		return !o || origin_fill(o, seq);
 	origin_advance(o, seq,
 		       o->sender && o->sender != s && !t->options->filter &&
-			       s->stream.qos.history == APUS_KEEP_ALL);
+			       s->publication.qos.history == APUS_KEEP_ALL);
 	o->sender = o->channel = s;
 	return true;
 }
@@ -229,7 +231,8 @@ static struct source *make_source(const struct apus_graph_event *event)
 							       data.group_data};
 	struct source *s = calloc(1, sizeof(*s));
 
-	if (!s || !stream_init(&s->stream, e->topic, e->type_name, event->keyed, e->qos)) {
+	if (!s ||
+	    !publication_init(&s->publication, e->topic, e->type_name, event->keyed, e->qos)) {
 		free(s);
 		return NULL;
 	}
@@ -274,7 +277,8 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 {
 	struct source *s = make_source(event), **node;
 
-	if (s && former && !former->ended && stream_equal(&s->stream, &former->stream)) {
+	if (s && former && !former->ended &&
+	    publication_equal(&s->publication, &former->publication)) {
 		free_source(s); /* no policy that matters here has changed */
 		return;
 	}
@@ -392,7 +396,7 @@ static bool take_original(struct subscription *sub, struct source *s,
 	if (!s->is_of_store && s->number_offset == id.seq - sample->seq)
 		s->in_step_seq = id.seq;
 	s->number_offset = id.seq - sample->seq;
-	if (sub->stream.qos.reliability != s->stream.qos.reliability)
+	if (sub->publication.qos.reliability != s->publication.qos.reliability)
 		return true;
 	/* A feed begins once any reader has matched. With overlapping partitions, that need not be its own. */
 	if (!s->carrier && sample->seq == 1)
@@ -483,7 +487,8 @@ static bool filter_applies(const struct tap *t, const struct source *s)
 	if (s->type && apus_filter_check(s->type, o->filter, o->parameters->items,
 					 o->parameters->count, &error) == 0)
 		return true;
-	complain("warning: topic %s is not filtered: %s", shown(s->stream.topic), error.reason);
+	complain("warning: topic %s is not filtered: %s", shown(s->publication.topic),
+		 error.reason);
 	return false;
 }
 
@@ -494,9 +499,9 @@ static void introduce(struct subscription *sub)
 {
 	static const char *const partition = "apus.type_lookup";
 	struct apus_qos qos;
-	const struct apus_reader_options o = {sizeof(o), sub->stream.topic,
-					      apus_type_opaque(sub->stream.keyed),
-					      sub->stream.type_name, &qos};
+	const struct apus_reader_options o = {sizeof(o), sub->publication.topic,
+					      apus_type_opaque(sub->publication.keyed),
+					      sub->publication.type_name, &qos};
 
 	if (sub->tried || sub->placeholder)
 		return;
@@ -517,15 +522,15 @@ static void subscribe(struct tap *t, const struct source *s)
 {
 	char names[QOS_PARTITIONS_MAX][NAME_BYTES];
 	struct subscription *sub = s->home;
-	const struct apus_qos *offered = &sub->stream.qos;
+	const struct apus_qos *offered = &sub->publication.qos;
 	const char *partitions[QOS_PARTITIONS_MAX];
 	struct apus_endpoint_data data = {0};
 	char ros_data[ROS_USER_DATA_BYTES];
 	struct apus_qos qos;
 	struct apus_reader_options o = {sizeof(o),
-					sub->stream.topic,
-					apus_type_opaque(sub->stream.keyed),
-					sub->stream.type_name,
+					sub->publication.topic,
+					apus_type_opaque(sub->publication.keyed),
+					sub->publication.type_name,
 					&qos,
 					&data,
 					.defers_acks = t->options->defers_acks,
@@ -591,12 +596,12 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
 	bool guessed = !type && s->is_of_store && t->handler->on_original;
 
 	if (!type)
-		type = catalog_from_files(t->options->catalog, s->stream.type_name);
+		type = catalog_from_files(t->options->catalog, s->publication.type_name);
 	guessed |= !type;
 	if (!type)
-		type = apus_type_builtin(s->stream.type_name);
+		type = apus_type_builtin(s->publication.type_name);
 	tap_lock(t);
-	s->type = type && apus_type_is_keyed(type) == s->stream.keyed ? type : NULL;
+	s->type = type && apus_type_is_keyed(type) == s->publication.keyed ? type : NULL;
 	s->guessed = guessed;
 	s->home->type = s->type;
 	s->resolved = true;
@@ -713,7 +718,7 @@ bool tap_hold_untyped(struct tap *t)
 	     sub = sub->next) {
 		for (const struct source *s = t->untyped; s && sub->has_marked;
 		     s = s->next_pending) {
-			if (strcmp(s->stream.topic, sub->stream.topic) != 0)
+			if (strcmp(s->publication.topic, sub->publication.topic) != 0)
 				continue;
 			apus_raw_reader_unmark(sub->reader, &s->guid);
 			sub->has_held = true;
@@ -753,7 +758,7 @@ static uint64_t count_unmatched(struct tap *t, const char *topic)
 	tap_lock(t);
 	for (const struct source *s = t->sources; s; s = s->next)
 		if (s->recorded && s->recorded->channel == s &&
-		    (!topic || strcmp(topic, s->stream.topic) == 0))
+		    (!topic || strcmp(topic, s->publication.topic) == 0))
 			missed += s->recorded->missed;
 	tap_unlock(t);
 	return missed;
@@ -764,7 +769,7 @@ struct tap_losses tap_losses(struct tap *t, const char *topic)
 	struct tap_losses sum = {.reader.lost = count_unmatched(t, topic)};
 
 	for (struct subscription *sub = subscriptions_of(t); sub; sub = sub->next) {
-		if (topic && strcmp(topic, sub->stream.topic) != 0)
+		if (topic && strcmp(topic, sub->publication.topic) != 0)
 			continue;
 		if (sub->reader)
 			apus_raw_reader_losses(sub->reader, &sub->losses.reader);
@@ -855,7 +860,7 @@ void tap_destroy(struct tap *t)
 	}
 	for (struct subscription *sub = t->subscriptions, *next; sub; sub = next) {
 		next = sub->next;
-		stream_fini(&sub->stream);
+		publication_fini(&sub->publication);
 		free(sub);
 	}
 	origins_free(t->origins);

@@ -18,7 +18,7 @@
 
 #include "tools/capture/catalog.h"
 #include "tools/capture/sequencer.h"
-#include "tools/capture/stream.h"
+#include "tools/capture/publication.h"
 
 struct tap;
 
@@ -28,7 +28,7 @@ struct source {
 	struct apus_guid origin; /**< of its stream, or else its own GUID */
 	bool is_of_store;
 	bool has_stream; /**< a stream is recorded under it, also after it has ended */
-	struct stream stream;
+	struct publication publication;
 	struct policy_data data;            /**< as first announced */
 	char ros_hash[APUS_ROS_HASH_BYTES]; /**< in its USER_DATA; "" if there is none */
 	/** The type, or NULL if unknown. Valid once `resolved` is set; see tap_await_type(). */

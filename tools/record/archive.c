@@ -287,24 +287,24 @@ static int schema_of(struct archive *a, const char *name, const struct apus_type
 
 static const char *topic_in_file(const struct archive *a, const struct source *s)
 {
-	return a->options->ros ? ros_topic_of(s->stream.topic) : s->stream.topic;
+	return a->options->ros ? ros_topic_of(s->publication.topic) : s->publication.topic;
 }
 
 /* Returns the id of the source's new data channel, or -errno. */
 static int add_data_channel(struct archive *a, const struct source *s, const struct lane *l)
 {
-	char writer[GUID_TEXT_BYTES], qos[STREAM_QOS_BYTES], ros_qos[PROFILE_BYTES], high[16];
+	char writer[GUID_TEXT_BYTES], qos[PUBLICATION_QOS_BYTES], ros_qos[PROFILE_BYTES], high[16];
 	char keys[QOS_PARTITIONS_MAX][32], *information = NULL, *mapping = NULL;
 	struct mcap_pair pairs[PAIRS_MAX] = {
-		{LAYOUT_TOPIC, s->stream.topic},
-		{LAYOUT_TYPE, s->stream.type_name},
-		{LAYOUT_KEYED, s->stream.keyed ? "true" : "false"},
+		{LAYOUT_TOPIC, s->publication.topic},
+		{LAYOUT_TYPE, s->publication.type_name},
+		{LAYOUT_KEYED, s->publication.keyed ? "true" : "false"},
 		{LAYOUT_WRITER, guid_to_text(&s->guid, writer)},
-		{LAYOUT_QOS, stream_qos_text(&l->qos, qos)},
+		{LAYOUT_QOS, publication_qos_text(&l->qos, qos)},
 		{LAYOUT_SEQUENCE_HIGH, high},
 	};
 	size_t count = 6;
-	int id = schema_of(a, s->stream.type_name, l->type, s->ros_hash);
+	int id = schema_of(a, s->publication.type_name, l->type, s->ros_hash);
 
 	snprintf(high, sizeof(high), "%u", l->sequence_high);
 	for (uint32_t i = 0; i < l->qos.partition_count && i < QOS_PARTITIONS_MAX; i++) {
@@ -369,8 +369,8 @@ static struct lane *lane_of(struct archive *a, struct source *s,
 	if (!l)
 		return NULL;
 	l->type = s->type && (!s->guessed || type_fits(s->type, first)) ? s->type : NULL;
-	l->qos = s->stream.qos;
-	stream_offer_representation(&l->qos, first->payload, first->payload_bytes);
+	l->qos = s->publication.qos;
+	publication_offer_representation(&l->qos, first->payload, first->payload_bytes);
 	l->next = a->lanes;
 	a->lanes = l;
 	s->user = l;

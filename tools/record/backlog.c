@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "tools/common/session.h"
-#include "tools/capture/stream.h"
+#include "tools/capture/publication.h"
 
 #define BLOCK_BYTES ((size_t)256 << 10)
 

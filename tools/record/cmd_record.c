@@ -144,7 +144,7 @@ static void on_end(void *user, struct source *source, const struct apus_graph_ev
 	struct recorder *r = user;
 
 	(void)event;
-	if (source->stream.qos.ownership != APUS_EXCLUSIVE || !source->first_seq ||
+	if (source->publication.qos.ownership != APUS_EXCLUSIVE || !source->first_seq ||
 	    source->has_stream || has_enough(r))
 		return;
 	push(r, source,
@@ -216,12 +216,13 @@ static void on_source(void *user, struct source *source)
 
 	/* Sources are added at the head, so those behind this one are older and stay as they are. */
 	for (const struct source *older = source->next; older; older = older->next)
-		if (strcmp(older->stream.topic, source->stream.topic) == 0)
+		if (strcmp(older->publication.topic, source->publication.topic) == 0)
 			return;
 	clear_progress();
-	fprintf(stderr, "recording %s (%s%s)\n", shown(name_of(r, source->stream.topic)),
-		shown(r->values.archive.ros ? apus_ros_type_name(source->stream.type_name, type)
-					    : source->stream.type_name),
+	fprintf(stderr, "recording %s (%s%s)\n", shown(name_of(r, source->publication.topic)),
+		shown(r->values.archive.ros
+			      ? apus_ros_type_name(source->publication.type_name, type)
+			      : source->publication.type_name),
 		source->type || r->values.archive.ros ? ""
 						      : "; no schema, which --idl FILE can give");
 }
@@ -254,7 +255,7 @@ static struct topic_summary summarise(struct recorder *r, const char *topic)
 	for (const struct source *s = tap_sources(r->tap); s; s = s->next) {
 		const struct archive_tally *tally = s->user;
 
-		if (!tally || strcmp(s->stream.topic, topic) != 0)
+		if (!tally || strcmp(s->publication.topic, topic) != 0)
 			continue;
 		t.recorded += tally->stored;
 		t.bytes += tally->bytes;
@@ -272,9 +273,9 @@ static const char *next_topic(const struct recorder *r, const char *previous)
 	const char *next = NULL;
 
 	for (const struct source *s = tap_sources(r->tap); s; s = s->next)
-		if (strcmp(s->stream.topic, previous) > 0 &&
-		    (!next || strcmp(s->stream.topic, next) < 0))
-			next = s->stream.topic;
+		if (strcmp(s->publication.topic, previous) > 0 &&
+		    (!next || strcmp(s->publication.topic, next) < 0))
+			next = s->publication.topic;
 	return next;
 }
 

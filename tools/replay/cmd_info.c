@@ -75,7 +75,7 @@ static const char *compression_of(const struct mcap_contents *c)
 static bool same_topic(const struct track *a, const struct track *b)
 {
 	return b->user && strcmp(a->name, b->name) == 0 &&
-	       strcmp(a->stream.type_name, b->stream.type_name) == 0;
+	       strcmp(a->publication.type_name, b->publication.type_name) == 0;
 }
 
 /* Adds up the tracks of a topic. Returns false unless `t` is the first of them. */
@@ -108,12 +108,13 @@ static void print_topic(const struct values *v, const struct track *t, const str
 	if (!v->quick)
 		printf(", %s", shown_bytes(sum->bytes));
 	printf("\n  type %s, %s, %s%s\n",
-	       shown(*t->schema_name ? t->schema_name : t->stream.type_name), shown(t->encoding),
-	       *t->schema_encoding ? "schema in " : "no schema", shown(t->schema_encoding));
+	       shown(*t->schema_name ? t->schema_name : t->publication.type_name),
+	       shown(t->encoding), *t->schema_encoding ? "schema in " : "no schema",
+	       shown(t->schema_encoding));
 	for (const struct track *w = t; w; w = w->next) {
 		if (!same_topic(t, w))
 			continue;
-		qos_to_words(&w->stream.qos, true, qos, sizeof(qos));
+		qos_to_words(&w->publication.qos, true, qos, sizeof(qos));
 		printf("  writer %s%s%s\n", shown(w->writer), *w->writer ? " " : "", shown(qos));
 	}
 }
@@ -153,7 +154,7 @@ static void print_topic_json(const struct values *v, const struct track *t, cons
 
 	emit_object(NULL);
 	emit_text("topic", t->name);
-	emit_text("type", t->stream.type_name);
+	emit_text("type", t->publication.type_name);
 	emit_text("encoding", t->encoding);
 	emit_text("schema", t->schema_encoding);
 	emit_uint("samples", sum->samples);
@@ -164,7 +165,7 @@ static void print_topic_json(const struct values *v, const struct track *t, cons
 	for (const struct track *w = t; w; w = w->next) {
 		if (!same_topic(t, w))
 			continue;
-		qos_to_words(&w->stream.qos, true, qos, sizeof(qos));
+		qos_to_words(&w->publication.qos, true, qos, sizeof(qos));
 		emit_object(NULL);
 		emit_text("guid", w->writer);
 		emit_text("qos", qos);

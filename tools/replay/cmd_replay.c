@@ -112,7 +112,7 @@ static const char *topic_for(const struct values *v, const struct track *t, char
 		if (name)
 			return t->is_ros ? ros_dds_topic(name, ros_name) : name;
 	}
-	return t->stream.topic;
+	return t->publication.topic;
 }
 
 static int check_renames(const struct replay *r)
@@ -138,7 +138,7 @@ static bool is_playable(const struct track *t)
 		complain(
 			"warning: topic %s is left out: its encoding is \"%s\", and DDS carries CDR",
 			shown(t->name), shown(t->encoding));
-	else if (!*t->stream.type_name)
+	else if (!*t->publication.type_name)
 		complain("warning: topic %s is left out: the file names no type for it",
 			 shown(t->name));
 	else
@@ -200,13 +200,13 @@ static void find_representations(struct replay *r)
 	struct track *t;
 
 	for (t = r->recording.tracks; t; t = t->next)
-		open += t->user && !t->is_ros && t->stream.qos.representation_count == 0;
+		open += t->user && !t->is_ros && t->publication.qos.representation_count == 0;
 	recording_rewind(&r->recording, 0, APUS_INFINITE_NS);
 	while (open > 0 && (t = recording_next(&r->recording, &s))) {
-		if (t->is_ros || t->stream.qos.representation_count > 0)
+		if (t->is_ros || t->publication.qos.representation_count > 0)
 			continue;
-		stream_offer_representation(&t->stream.qos, s.payload, s.payload_bytes);
-		open -= t->stream.qos.representation_count;
+		publication_offer_representation(&t->publication.qos, s.payload, s.payload_bytes);
+		open -= t->publication.qos.representation_count;
 	}
 }
 
@@ -443,7 +443,7 @@ static int play_once(struct replay *r)
 	}
 	if (count > 0 && last_ns > r->ticked_ns && !r->session.stopped)
 		tick(r, last_ns);
-	/* The next loop follows after the average gap, so a steady stream stays steady. */
+	/* The next loop follows after the average gap, so a steady flow stays steady. */
 	if (v->loop && !v->fast && count > 0 && !r->session.stopped)
 		pace(r, session_now_ns(),
 		     count > 1 ? (last_ns - r->first_ns) / (int64_t)(count - 1) : NS_PER_SEC);

@@ -35,7 +35,7 @@ static void choose_history(struct apus_qos *qos, const struct track *t,
 			   const struct player_options *o)
 {
 	uint64_t changes = t->sample_count + t->event_count;
-	bool one_instance = t->stream.keyed && !t->type; /* all instances look alike */
+	bool one_instance = t->publication.keyed && !t->type; /* all instances look alike */
 
 	if (qos->durability == APUS_VOLATILE) {
 		if (qos->reliability == APUS_RELIABLE && (o->unpaced || one_instance))
@@ -66,7 +66,7 @@ static const struct apus_type *type_for(struct player *p)
 
 	/* A wrong schema must not change what is published. */
 	if (!t->type || t->ros_type)
-		return apus_type_opaque(t->stream.keyed);
+		return apus_type_opaque(t->publication.keyed);
 	if (!t->builtin_type)
 		return t->type;
 	/* The recorded writer was matched by its type name, and its readers may have another IDL. */
@@ -111,14 +111,14 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 
 	*p = (struct player){.track = t};
 	qos_words_init(&words, true);
-	words.qos = t->stream.qos;
+	words.qos = t->publication.qos;
 	words.qos.partition_count = 0;
 	if (qos_words_parse_for(&words, apus_participant_profiles(participant), NULL, o->qos_words,
 				true, &error) != 0)
 		return complain("--qos does not fit topic %s: %s", shown(t->name), error.reason);
 	if (words.qos.partition_count == 0) {
-		words.qos.partitions = t->stream.qos.partitions;
-		words.qos.partition_count = t->stream.qos.partition_count;
+		words.qos.partitions = t->publication.qos.partitions;
+		words.qos.partition_count = t->publication.qos.partition_count;
 	}
 	if (!words.history_given && !words.qos.max_samples)
 		choose_history(&words.qos, t, o);
@@ -127,14 +127,14 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 	p->qos.partition_count = 0;
 	if (o->unpaced && !words.history_given && p->qos.reliability == APUS_RELIABLE &&
 	    p->qos.history == APUS_KEEP_LAST) {
-		p->unacked = calloc(t->stream.keyed ? KEY_BUCKETS : 1, sizeof(*p->unacked));
+		p->unacked = calloc(t->publication.keyed ? KEY_BUCKETS : 1, sizeof(*p->unacked));
 		if (!p->unacked)
 			return complain_failed("no memory");
 	}
 	rc = create_writer(p, participant,
 			   (struct apus_writer_options){sizeof(struct apus_writer_options),
-							o->topic, type_for(p), t->stream.type_name,
-							&words.qos});
+							o->topic, type_for(p),
+							t->publication.type_name, &words.qos});
 	return rc == 0 ? EXIT_DONE
 		       : complain_failed("cannot publish topic %s: %s", shown(t->name),
 					 shown(apus_last_error(rc)));
@@ -203,7 +203,7 @@ static bool await_room(struct player *p, const struct apus_raw_sample *s)
 	struct unacked *bucket = p->unacked;
 	struct apus_raw_key_forms key;
 
-	if (t->stream.keyed && t->type && apus_raw_key(t->type, s, &key) == 0)
+	if (t->publication.keyed && t->type && apus_raw_key(t->type, s, &key) == 0)
 		bucket += mcap_crc(0, key.hash, sizeof(key.hash)) % KEY_BUCKETS;
 	if (!s->payload ||
 	    (bucket->wait_count == p->wait_count && bucket->changes >= p->qos.depth)) {
@@ -227,7 +227,7 @@ int player_write(struct player *p, const struct apus_raw_sample *s)
 		return rc;
 	if (p->unacked && !await_room(p, s))
 		return APUS_ETIMEDOUT;
-	if (t->type && t->stream.keyed && !s->payload)
+	if (t->type && t->publication.keyed && !s->payload)
 		return write_by_hash(p, *s);
 	if (t->type && t->event_count > 0 && apus_raw_key(t->type, s, &key) == 0) {
 		remember_as(p, key.hash, &key);

@@ -29,7 +29,7 @@ static struct instance *instance_of(struct preroll *p, const struct track *t,
 	struct instance wanted = {(uintptr_t)t, s->kind}, **found, *added;
 	struct apus_raw_key_forms key;
 
-	if (t->stream.keyed && t->type && apus_raw_key(t->type, s, &key) == 0)
+	if (t->publication.keyed && t->type && apus_raw_key(t->type, s, &key) == 0)
 		memcpy(wanted.hash, key.hash, sizeof(wanted.hash));
 	else if (s->key_hash)
 		memcpy(wanted.hash, s->key_hash, sizeof(wanted.hash));

@@ -22,7 +22,7 @@ static int check_filter(const struct selection *s, const struct track *t)
 		return complain("cannot filter topic %s: its type %s is not known; pass %s, "
 				"or choose other topics with --topic",
 				shown(t->name),
-				shown(t->is_ros ? t->schema_name : t->stream.type_name),
+				shown(t->is_ros ? t->schema_name : t->publication.type_name),
 				t->is_ros ? "--msg-path DIR" : "--idl FILE");
 	if (apus_filter_check(t->type, s->filter, s->parameters.items, s->parameters.count,
 			      &error) == 0)

@@ -65,9 +65,9 @@ static const struct apus_type *ros_type(const struct track_origin *o, const stru
 		c->schema && (strcmp(t->schema_encoding, "ros2msg") == 0 ||
 			      (strcmp(t->schema_encoding, "unknown") == 0 && c->schema->bytes > 0));
 
-	if (!strstr(t->stream.type_name, "::dds_::"))
+	if (!strstr(t->publication.type_name, "::dds_::"))
 		return NULL;
-	apus_ros_type_name(t->stream.type_name, name);
+	apus_ros_type_name(t->publication.type_name, name);
 	if (has_schema && c->schema->bytes > 0)
 		type = catalog_from_ros(o->catalog, name, c->schema->data, "");
 	if (!type)
@@ -84,9 +84,9 @@ static void find_type(const struct track_origin *o, const struct mcap_channel *c
 	const struct apus_type *type = stored_type(o, c);
 
 	if (!type)
-		type = catalog_from_files(o->catalog, t->stream.type_name);
+		type = catalog_from_files(o->catalog, t->publication.type_name);
 	if (!type && keyed && c->schema) {
-		type = apus_type_builtin(t->stream.type_name);
+		type = apus_type_builtin(t->publication.type_name);
 		t->builtin_type = type != NULL;
 	}
 	if (!type && strcmp(t->schema_encoding, "omgidl") == 0)
@@ -95,13 +95,14 @@ static void find_type(const struct track_origin *o, const struct mcap_channel *c
 		type = ros_type(o, c, t);
 		t->ros_type = type != NULL;
 	}
-	t->stream.keyed = keyed ? strcmp(keyed, "true") == 0 : type && apus_type_is_keyed(type);
-	t->type = type && apus_type_is_keyed(type) == t->stream.keyed ? type : NULL;
+	t->publication.keyed =
+		keyed ? strcmp(keyed, "true") == 0 : type && apus_type_is_keyed(type);
+	t->type = type && apus_type_is_keyed(type) == t->publication.keyed ? type : NULL;
 }
 
 void track_free(struct track *t)
 {
-	stream_fini(&t->stream);
+	publication_fini(&t->publication);
 	policy_data_fini(&t->data);
 	free(t->name);
 	free(t->writer);
@@ -114,11 +115,12 @@ void track_free(struct track *t)
 static uint32_t digest_of(const struct track *t)
 {
 	char qos[QOS_PARTITION_BYTES_MAX];
-	const char *const texts[] = {t->name,         t->writer,           t->encoding,
-				     t->stream.topic, t->stream.type_name, qos};
+	const char *const texts[] = {
+		t->name, t->writer, t->encoding, t->publication.topic, t->publication.type_name,
+		qos};
 	uint32_t digest = 0;
 
-	qos_to_words(&t->stream.qos, true, qos, sizeof(qos));
+	qos_to_words(&t->publication.qos, true, qos, sizeof(qos));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
 		digest = mcap_crc(digest, texts[i], strlen(texts[i]) + 1);
 	return digest;
@@ -160,8 +162,8 @@ static struct track *make_track(const struct track_origin *o, const struct mcap_
 	}
 	read_qos(o, c, t, &words);
 	if (t->name && t->writer && t->encoding && t->schema_name && t->schema_encoding &&
-	    stream_init(&t->stream, value_or(c, LAYOUT_TOPIC, topic),
-			value_or(c, LAYOUT_TYPE, type_name), false, &words.qos)) {
+	    publication_init(&t->publication, value_or(c, LAYOUT_TOPIC, topic),
+			     value_or(c, LAYOUT_TYPE, type_name), false, &words.qos)) {
 		find_type(o, c, t);
 		t->digest = digest_of(t);
 		return t;
@@ -181,7 +183,7 @@ struct track *track_of(struct track **list, const struct track_origin *o,
 		if (known->digest == t->digest && strcmp(known->writer, t->writer) == 0 &&
 		    strcmp(known->name, t->name) == 0 && known->type == t->type &&
 		    strcmp(known->encoding, t->encoding) == 0 &&
-		    stream_equal(&known->stream, &t->stream)) {
+		    publication_equal(&known->publication, &t->publication)) {
 			track_free(t);
 			return known;
 		}

@@ -8,12 +8,12 @@
 #include "tools/bag/folder.h"
 #include "tools/mcap/reader.h"
 #include "tools/capture/catalog.h"
-#include "tools/capture/stream.h"
+#include "tools/capture/publication.h"
 
 /** The messages of one writer, or of one channel of another tool, in all files. */
 struct track {
 	struct track *next;
-	struct stream stream;
+	struct publication publication;
 	struct policy_data data;
 	char *name;                          /**< the topic as the file names it */
 	char *writer;                        /**< the GUID as text; "" if the file does not say */

@@ -18,14 +18,14 @@ static const struct layout {
 	[APUS_WIRE_FAST_DDS_3] = {.align_max = 4},
 };
 
-static const struct apus_wire_keystep *leaf_at(const struct apus_wire_keyplan *plan,
+static const struct apus_wire_keystep *leaf_at(const struct apus_wire_keyplan *key_plan,
 					       const struct layout *l, uint16_t position)
 {
 	uint16_t rank = l->declared ? 0 : position;
 
-	while (l->declared && plan->steps[plan->canonical[rank]].first != position)
+	while (l->declared && key_plan->steps[key_plan->canonical[rank]].first != position)
 		rank++;
-	return &plan->steps[plan->canonical[rank]];
+	return &key_plan->steps[key_plan->canonical[rank]];
 }
 
 /* The size of an element, or of a string's length. */
@@ -51,13 +51,14 @@ static uint64_t start_of(const struct layout *l, const struct apus_wire_keystep 
 
 /* ---- planning ---- */
 
-uint64_t apus_wire_key_longest(const struct apus_wire_keyplan *plan, enum apus_wire_dialect dialect)
+uint64_t apus_wire_key_longest(const struct apus_wire_keyplan *key_plan,
+			       enum apus_wire_dialect dialect)
 {
 	const struct layout *l = &layouts[dialect];
 	uint64_t pos = 0;
 
-	for (uint16_t i = 0; i < plan->leaf_count; i++) {
-		const struct apus_wire_keystep *leaf = leaf_at(plan, l, i);
+	for (uint16_t i = 0; i < key_plan->leaf_count; i++) {
+		const struct apus_wire_keystep *leaf = leaf_at(key_plan, l, i);
 
 		if (leaf->wire_bytes == 0 && leaf->type->bound == 0)
 			return UINT64_MAX;
@@ -115,16 +116,17 @@ static uint64_t estimate_value(const struct apus_type *type, bool keys_only, uin
 }
 
 /* True if two layouts give the same bytes for every key. */
-static bool are_alike(const struct apus_wire_keyplan *plan, const struct layout *a,
+static bool are_alike(const struct apus_wire_keyplan *key_plan, const struct layout *a,
 		      const struct layout *b)
 {
 	bool behind_string = false;
 	uint64_t pos = 0;
 
-	for (uint16_t i = 0; i < plan->leaf_count; i++) {
-		const struct apus_wire_keystep *leaf = leaf_at(plan, a, i);
+	for (uint16_t i = 0; i < key_plan->leaf_count; i++) {
+		const struct apus_wire_keystep *leaf = leaf_at(key_plan, a, i);
 
-		if (leaf != leaf_at(plan, b, i) || (leaf->dheader && a->dheaders != b->dheaders) ||
+		if (leaf != leaf_at(key_plan, b, i) ||
+		    (leaf->dheader && a->dheaders != b->dheaders) ||
 		    start_of(a, leaf, pos) != start_of(b, leaf, pos) ||
 		    (behind_string && leaf->wire_bytes == 8 && a->align_max != b->align_max))
 			return false;
@@ -134,30 +136,30 @@ static bool are_alike(const struct apus_wire_keyplan *plan, const struct layout 
 	return true;
 }
 
-void apus_wire_key_plan_hashes(struct apus_wire_keyplan *plan)
+void apus_wire_key_plan_hashes(struct apus_wire_keyplan *key_plan)
 {
-	for (uint16_t i = 0; i < plan->leaf_count; i++)
-		plan->has_strings |= plan->steps[plan->canonical[i]].wire_bytes == 0;
+	for (uint16_t i = 0; i < key_plan->leaf_count; i++)
+		key_plan->has_strings |= key_plan->steps[key_plan->canonical[i]].wire_bytes == 0;
 	for (enum apus_wire_dialect d = 0; d < APUS_WIRE_DIALECTS; d++) {
-		struct apus_wire_hash_plan *h = &plan->hashes[d];
+		struct apus_wire_hash_plan *h = &key_plan->hashes[d];
 
-		h->md5 = apus_wire_key_longest(plan, d) > HASH_BYTES ||
+		h->md5 = apus_wire_key_longest(key_plan, d) > HASH_BYTES ||
 			 (d == APUS_WIRE_FAST_DDS_3 &&
-			  estimate_value(plan->type, true, 0) > HASH_BYTES);
-		while (plan->hashes[h->same_as].md5 != h->md5 ||
-		       !are_alike(plan, &layouts[h->same_as], &layouts[d]))
+			  estimate_value(key_plan->type, true, 0) > HASH_BYTES);
+		while (key_plan->hashes[h->same_as].md5 != h->md5 ||
+		       !are_alike(key_plan, &layouts[h->same_as], &layouts[d]))
 			h->same_as++;
 	}
 }
 
 /* ---- from a key to its hash ---- */
 
-void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key, size_t key_bytes,
-			uint8_t hash_out[16])
+void apus_wire_key_hash(const struct apus_wire_keyplan *key_plan, const uint8_t *key,
+			size_t key_bytes, uint8_t hash_out[16])
 {
 	MD5_CTX md5;
 
-	if (!plan->hashes[APUS_WIRE_STANDARD].md5) {
+	if (!key_plan->hashes[APUS_WIRE_STANDARD].md5) {
 		memset(hash_out, 0, HASH_BYTES);
 		memcpy(hash_out, key, key_bytes < HASH_BYTES ? key_bytes : HASH_BYTES);
 		return;
@@ -168,13 +170,13 @@ void apus_wire_key_hash(const struct apus_wire_keyplan *plan, const uint8_t *key
 }
 
 /* Bytes on their way into a hash. */
-struct stream {
+struct hash_input {
 	MD5_CTX *md5;   /* NULL: they go to `clear`, which the longest key fits */
 	uint8_t *clear; /* zeros at first */
 	size_t pos;
 };
 
-static void put(struct stream *s, const uint8_t *bytes, size_t count)
+static void put(struct hash_input *s, const uint8_t *bytes, size_t count)
 {
 	if (s->md5)
 		MD5Update(s->md5, bytes, count);
@@ -184,8 +186,8 @@ static void put(struct stream *s, const uint8_t *bytes, size_t count)
 }
 
 /* For the layouts without DHEADERs. */
-static void put_leaf(struct stream *s, const struct layout *l, const struct apus_wire_keystep *leaf,
-		     const struct apus_wire_key_leaf *value)
+static void put_leaf(struct hash_input *s, const struct layout *l,
+		     const struct apus_wire_keystep *leaf, const struct apus_wire_key_leaf *value)
 {
 	static const uint8_t zeros[8];
 	uint8_t word[4];
@@ -201,26 +203,27 @@ static void put_leaf(struct stream *s, const struct layout *l, const struct apus
 	}
 }
 
-bool apus_wire_key_hash_in(const struct apus_wire_keyplan *plan, enum apus_wire_dialect dialect,
+bool apus_wire_key_hash_in(const struct apus_wire_keyplan *key_plan, enum apus_wire_dialect dialect,
 			   const uint8_t *key, size_t key_bytes, uint8_t hash_out[16])
 {
 	struct apus_wire_key_leaf values[APUS_WIRE_KEY_LEAVES_MAX];
 	const struct layout *l = &layouts[dialect];
 	MD5_CTX md5;
-	struct stream s = {.md5 = plan->hashes[dialect].md5 ? &md5 : NULL, .clear = hash_out};
+	struct hash_input s = {.md5 = key_plan->hashes[dialect].md5 ? &md5 : NULL,
+			       .clear = hash_out};
 	size_t length;
 
-	if (plan->leaf_count == 0 || !apus_wire_key_split(plan, key, key_bytes, values, &length) ||
-	    length != key_bytes)
+	if (key_plan->leaf_count == 0 ||
+	    !apus_wire_key_split(key_plan, key, key_bytes, values, &length) || length != key_bytes)
 		return false;
-	if (plan->hashes[dialect].same_as == APUS_WIRE_STANDARD) {
-		apus_wire_key_hash(plan, key, key_bytes, hash_out);
+	if (key_plan->hashes[dialect].same_as == APUS_WIRE_STANDARD) {
+		apus_wire_key_hash(key_plan, key, key_bytes, hash_out);
 		return true;
 	}
 	memset(hash_out, 0, HASH_BYTES);
 	MD5Init(&md5);
-	for (uint16_t i = 0; i < plan->leaf_count; i++) {
-		const struct apus_wire_keystep *leaf = leaf_at(plan, l, i);
+	for (uint16_t i = 0; i < key_plan->leaf_count; i++) {
+		const struct apus_wire_keystep *leaf = leaf_at(key_plan, l, i);
 
 		put_leaf(&s, l, leaf, &values[leaf->first]);
 	}
@@ -231,15 +234,15 @@ bool apus_wire_key_hash_in(const struct apus_wire_keyplan *plan, enum apus_wire_
 
 /* ---- from a hash in clear to its key ---- */
 
-int apus_wire_key_from_clear(const struct apus_wire_keyplan *plan, const uint8_t hash[16],
+int apus_wire_key_from_clear(const struct apus_wire_keyplan *key_plan, const uint8_t hash[16],
 			     uint8_t *key_out, size_t key_bytes_max)
 {
 	struct apus_wire_key_leaf values[APUS_WIRE_KEY_LEAVES_MAX];
 	size_t length;
 
-	if (plan->leaf_count == 0)
+	if (key_plan->leaf_count == 0)
 		return APUS_ENOTSUP;
-	if (!apus_wire_key_split(plan, hash, HASH_BYTES, values, &length))
+	if (!apus_wire_key_split(key_plan, hash, HASH_BYTES, values, &length))
 		return APUS_EENCODING;
 	for (size_t i = length; i < HASH_BYTES; i++)
 		if (hash[i] != 0)
@@ -269,8 +272,9 @@ static bool take_leaf(struct apus_wire_cdr *c, const struct layout *l,
 	return true;
 }
 
-int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, enum apus_wire_dialect dialect,
-			    const uint8_t hash[16], uint8_t *key_out, size_t key_bytes_max)
+int apus_wire_key_from_hash(const struct apus_wire_keyplan *key_plan,
+			    enum apus_wire_dialect dialect, const uint8_t hash[16],
+			    uint8_t *key_out, size_t key_bytes_max)
 {
 	struct apus_wire_key_leaf values[APUS_WIRE_KEY_LEAVES_MAX];
 	const struct layout *l = &layouts[dialect];
@@ -279,15 +283,15 @@ int apus_wire_key_from_hash(const struct apus_wire_keyplan *plan, enum apus_wire
 				  .align_max = l->align_max,
 				  .swap = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__};
 
-	if (plan->leaf_count == 0 || plan->hashes[dialect].md5)
+	if (key_plan->leaf_count == 0 || key_plan->hashes[dialect].md5)
 		return APUS_ENOTSUP;
 	if (dialect == APUS_WIRE_STANDARD)
-		return apus_wire_key_from_clear(plan, hash, key_out, key_bytes_max);
-	for (uint16_t i = 0; i < plan->leaf_count; i++) {
-		const struct apus_wire_keystep *leaf = leaf_at(plan, l, i);
+		return apus_wire_key_from_clear(key_plan, hash, key_out, key_bytes_max);
+	for (uint16_t i = 0; i < key_plan->leaf_count; i++) {
+		const struct apus_wire_keystep *leaf = leaf_at(key_plan, l, i);
 
 		if (!take_leaf(&c, l, leaf, &values[leaf->first]))
 			return APUS_EENCODING;
 	}
-	return apus_wire_key_join(plan, values, key_out, key_bytes_max);
+	return apus_wire_key_join(key_plan, values, key_out, key_bytes_max);
 }

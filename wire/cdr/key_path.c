@@ -105,28 +105,29 @@ static void add_struct(struct compiler *c, const struct apus_type *type, bool in
 	}
 }
 
-static void compile(struct apus_wire_key_steps *out, const struct apus_wire_keyplan *plan,
+static void compile(struct apus_wire_key_steps *out, const struct apus_wire_keyplan *key_plan,
 		    bool xcdr2)
 {
 	struct compiler c = {.out = out,
 			     .align_max = xcdr2 ? 4 : 8,
-			     .keys_left = plan->leaf_count,
+			     .keys_left = key_plan->leaf_count,
 			     .base_align = 8};
 
 	*out = (struct apus_wire_key_steps){.encapsulation = UINT32_MAX};
-	if (plan->leaf_count == 0 || plan->type->extensibility == APUS_MUTABLE)
+	if (key_plan->leaf_count == 0 || key_plan->type->extensibility == APUS_MUTABLE)
 		return;
-	out->has_dheader = xcdr2 && plan->type->extensibility == APUS_APPENDABLE;
+	out->has_dheader = xcdr2 && key_plan->type->extensibility == APUS_APPENDABLE;
 	c.known = out->has_dheader ? 4 : 0;
-	add_struct(&c, plan->type, true);
-	if (!c.failed && c.keys_left == 0 && c.key_bytes <= plan->max_bytes)
-		out->encapsulation = apus_wire_encap_of(plan->type, xcdr2);
+	add_struct(&c, key_plan->type, true);
+	if (!c.failed && c.keys_left == 0 && c.key_bytes <= key_plan->max_bytes)
+		out->encapsulation = apus_wire_encap_of(key_plan->type, xcdr2);
 }
 
-void apus_wire_key_path_init(struct apus_wire_key_path *path, const struct apus_wire_keyplan *plan)
+void apus_wire_key_path_init(struct apus_wire_key_path *path,
+			     const struct apus_wire_keyplan *key_plan)
 {
-	compile(&path->xcdr[0], plan, false);
-	compile(&path->xcdr[1], plan, true);
+	compile(&path->xcdr[0], key_plan, false);
+	compile(&path->xcdr[1], key_plan, true);
 }
 
 /** True if the first NUL of `bytes` bytes (at least 1) is the last byte. The 8 bytes that end
@@ -206,11 +207,11 @@ int apus_wire_key_follow(const struct apus_wire_key_steps *steps, const uint8_t 
 }
 
 int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
-			       const struct apus_wire_keyplan *plan, const uint8_t *payload,
+			       const struct apus_wire_keyplan *key_plan, const uint8_t *payload,
 			       size_t bytes, uint8_t *key_out)
 {
 	const int generated =
-		apus_wire_key_by_codec(plan, payload, bytes, key_out, plan->max_bytes);
+		apus_wire_key_by_codec(key_plan, payload, bytes, key_out, key_plan->max_bytes);
 
 	if (generated >= 0)
 		return generated;
@@ -227,5 +228,5 @@ int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
 		if (APUS_LIKELY(length >= 0))
 			return length;
 	}
-	return apus_wire_key_extract(plan, payload, bytes, false, key_out, plan->max_bytes);
+	return apus_wire_key_extract(key_plan, payload, bytes, false, key_out, key_plan->max_bytes);
 }

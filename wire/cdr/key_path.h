@@ -45,15 +45,16 @@ struct apus_wire_key_path {
 	struct apus_wire_key_steps xcdr[2]; /* XCDR1, XCDR2 */
 };
 
-/** Prepares the path for the type of `plan`. Never fails. */
-void apus_wire_key_path_init(struct apus_wire_key_path *path, const struct apus_wire_keyplan *plan);
+/** Prepares the path for the type of `key_plan`. Never fails. */
+void apus_wire_key_path_init(struct apus_wire_key_path *path,
+			     const struct apus_wire_keyplan *key_plan);
 
 /** Returns the length of the key, or -1 if the payload is not as the steps expect. */
 int apus_wire_key_follow(const struct apus_wire_key_steps *steps, const uint8_t *body, size_t end,
 			 uint8_t *key);
 /** As apus_wire_key_extract() for a whole sample. `key_out` has room for plan->max_bytes. */
 int apus_wire_key_path_extract(const struct apus_wire_key_path *path,
-			       const struct apus_wire_keyplan *plan, const uint8_t *payload,
+			       const struct apus_wire_keyplan *key_plan, const uint8_t *payload,
 			       size_t bytes, uint8_t *key_out);
 
 /** The lowest bit of the result marks the first zero byte of a word. */
@@ -123,7 +124,7 @@ static APUS_ALWAYS_INLINE int apus_wire_key_path_short(const struct apus_wire_ke
 
 /** As apus_wire_key_path_extract(), but the key is padded (base/short_hash.h). */
 static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_key_path *path,
-							const struct apus_wire_keyplan *plan,
+							const struct apus_wire_keyplan *key_plan,
 							const uint8_t *payload, size_t bytes,
 							uint8_t *key_out)
 {
@@ -131,7 +132,7 @@ static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_k
 	int length = apus_wire_key_path_short(path, payload, bytes, &words);
 
 	if (length < 0) {
-		length = apus_wire_key_path_extract(path, plan, payload, bytes, key_out);
+		length = apus_wire_key_path_extract(path, key_plan, payload, bytes, key_out);
 		if (APUS_UNLIKELY(length < 0))
 			return length;
 		words = apus_key_words_of(key_out, (size_t)length);
@@ -143,7 +144,7 @@ static APUS_ALWAYS_INLINE int apus_wire_key_path_padded(const struct apus_wire_k
 /** The step of a key that is one string or one number of 4 or 8 bytes, at a fixed place. Otherwise all zero. */
 static inline struct apus_wire_key_step
 apus_wire_key_path_member(const struct apus_wire_key_path *path,
-			  const struct apus_wire_keyplan *plan, bool xcdr2)
+			  const struct apus_wire_keyplan *key_plan, bool xcdr2)
 {
 	struct apus_wire_key_step step = path->xcdr[xcdr2].step[0];
 	const bool is_text = step.op == APUS_WIRE_KEY_STRING;
@@ -154,7 +155,8 @@ apus_wire_key_path_member(const struct apus_wire_key_path *path,
 	/* The size of a string becomes that of the longest one whose key is short and allowed. */
 	if (is_text && step.size > APUS_SHORT_KEY_BYTES - 4)
 		step.size = APUS_SHORT_KEY_BYTES - 4;
-	return step.size + 4 * is_text <= plan->max_bytes ? step : (struct apus_wire_key_step){0};
+	return step.size + 4 * is_text <= key_plan->max_bytes ? step
+							      : (struct apus_wire_key_step){0};
 }
 
 /** As apus_wire_key_path_short(), for a payload that this process has encoded, and that therefore needs no

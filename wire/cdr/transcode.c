@@ -434,8 +434,8 @@ enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
 									  : peer;
 }
 
-const char *apus_wire_dialect_doubt(const struct apus_type *type, enum apus_wire_dialect peer,
-				    enum apus_wire_wchar wchar)
+const char *apus_wire_dialect_risk(const struct apus_type *type, enum apus_wire_dialect peer,
+				   enum apus_wire_wchar wchar)
 {
 	const unsigned features = type && peer != APUS_WIRE_STANDARD ? features_of(type, false) : 0;
 

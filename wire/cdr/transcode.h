@@ -42,8 +42,8 @@ enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
 						enum apus_wire_wchar wchar);
 
 /** Why a peer's layout of the type is not certain, with the remedy; else NULL. */
-const char *apus_wire_dialect_doubt(const struct apus_type *type, enum apus_wire_dialect peer,
-				    enum apus_wire_wchar wchar);
+const char *apus_wire_dialect_risk(const struct apus_type *type, enum apus_wire_dialect peer,
+				   enum apus_wire_wchar wchar);
 
 /** The extensibility that a payload's header shows, if it is not that of the type; else NULL. */
 const char *apus_wire_other_extensibility(const struct apus_type *type, const uint8_t *payload,

@@ -54,14 +54,14 @@ uint16_t apus_wire_record_form(uint32_t quirks)
 	return (uint16_t)(traits_that_matter(quirks) << RECORD_SHIFT);
 }
 
-uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *plan,
+uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *key_plan,
 				 int representation)
 {
-	if (plan->leaf_count == 0 ||
-	    !apus_wire_key_forms_differ(plan->type,
+	if (key_plan->leaf_count == 0 ||
+	    !apus_wire_key_forms_differ(key_plan->type,
 					form & APUS_FORM_XCDR2 ? APUS_XCDR2 : representation))
 		form &= (uint16_t)~APUS_FORM_XTYPES_KEYS;
-	if (plan->hashes[apus_wire_hash_dialect(form)].same_as == APUS_WIRE_STANDARD)
+	if (key_plan->hashes[apus_wire_hash_dialect(form)].same_as == APUS_WIRE_STANDARD)
 		form &= (uint16_t)~APUS_FORM_KEY_HASHES;
 	return form;
 }
@@ -143,17 +143,18 @@ static int adapt_record(uint16_t form, const uint8_t *payload, size_t payload_by
 	return (int)(payload_bytes - hidden_bytes);
 }
 
-int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, bool key_only,
+int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *key_plan, bool key_only,
 			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
 			   size_t out_bytes)
 {
 	enum apus_wire_transcode what = APUS_WIRE_SAMPLE;
 	struct apus_wire_cdr stored;
 
-	if (!plan)
+	if (!key_plan)
 		return adapt_record(form, payload, payload_bytes, out, out_bytes);
 	if (!key_only && (form & APUS_FORM_FAST_SAMPLES))
-		return apus_wire_translate(plan->type, payload, payload_bytes, APUS_WIRE_STANDARD,
+		return apus_wire_translate(key_plan->type, payload, payload_bytes,
+					   APUS_WIRE_STANDARD,
 					   form & APUS_FORM_FAST_2_SAMPLES ? APUS_WIRE_FAST_DDS_2
 									   : APUS_WIRE_FAST_DDS_3,
 					   out, out_bytes);
@@ -162,6 +163,6 @@ int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, 
 	if (key_only)
 		what = form & APUS_FORM_XTYPES_KEYS ? APUS_WIRE_KEYS_XTYPES : APUS_WIRE_KEYS_BY_ID;
 	return apus_wire_transcode(
-		plan->type, payload, payload_bytes, what,
+		key_plan->type, payload, payload_bytes, what,
 		stored.xcdr2 || (form & APUS_FORM_XCDR2) ? APUS_XCDR2 : APUS_XCDR1, out, out_bytes);
 }

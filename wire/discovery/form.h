@@ -86,7 +86,7 @@ uint16_t apus_wire_sample_form(uint32_t quirks, uint16_t traits);
 uint16_t apus_wire_record_form(uint32_t quirks);
 
 /** Clears the bits of a form that change nothing for a type that is stored in `representation`. */
-uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *plan,
+uint16_t apus_wire_form_for_type(uint16_t form, const struct apus_wire_keyplan *key_plan,
 				 int representation);
 
 /** True if an SEDP payload that Apus has encoded has a filter. */
@@ -96,10 +96,10 @@ bool apus_wire_record_has_filter(const uint8_t *payload, size_t payload_bytes);
 bool apus_wire_record_varies(const uint8_t *payload, size_t payload_bytes);
 
 /**
- * Writes a stored payload in a form. `plan` is of the writer's type; NULL for SEDP.
+ * Writes a stored payload in a form. `key_plan` is of the writer's type; NULL for SEDP.
  * Returns the bytes written, APUS_ELIMIT if `out` is too small, or APUS_EENCODING.
  */
-int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *plan, bool key_only,
+int apus_wire_form_payload(uint16_t form, const struct apus_wire_keyplan *key_plan, bool key_only,
 			   const uint8_t *payload, size_t payload_bytes, uint8_t *out,
 			   size_t out_bytes);
 

@@ -15,7 +15,7 @@ static int next_key(struct apus_writer *w, uint32_t *idx, uint8_t key_out[APUS_D
 	const struct apus_dp_cache *cache = &w->dp->cache;
 	int bytes = -1;
 
-	if (w->plan->max_bytes == 0)
+	if (w->key_plan->max_bytes == 0)
 		return (*idx)++ == 0 && w->dp->seq.last > 0 ? 0 : -1;
 	apus_dp_writer_turn(w);
 	for (; bytes < 0 && *idx < cache->keys.used; ++*idx) {
@@ -44,7 +44,7 @@ static int dispose(struct apus_writer *w, const uint8_t *key, int key_bytes)
 		change.key_hash = key;
 		return key_bytes == APUS_KEY_HASH_BYTES ? apus_write_raw(w, &change) : 0;
 	}
-	bytes = apus_wire_key_payload(w->plan, key, (size_t)key_bytes, w->representation,
+	bytes = apus_wire_key_payload(w->key_plan, key, (size_t)key_bytes, w->representation,
 				      forms.payload, sizeof(forms.payload));
 	change.payload_bytes = (uint32_t)bytes;
 	return bytes < 0 ? bytes : apus_write_raw(w, &change);

@@ -41,15 +41,15 @@ int apus_ctl_check_writer_fits(struct apus_dp_worker *worker, const char *topic,
 int apus_ctl_check_reader_fits(struct apus_dp_worker *worker, const char *topic,
 			       const struct apus_dp_reader_config *config)
 {
-	const struct apus_wire_keyplan *plan = NULL;
+	const struct apus_wire_keyplan *key_plan = NULL;
 	struct apus_dp_reader trial = {.worker = NULL};
 	struct apus_shm_arena arena = {0};
 	int rc;
 
 	if (!config->sink &&
-	    apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX, false, &plan) != 0)
+	    apus_dp_keyplan_acquire(config->type, APUS_DP_KEY_BYTES_MAX, false, &key_plan) != 0)
 		return 0;
-	rc = apus_dp_reader_init(&trial, worker, config, plan, &arena);
-	apus_dp_keyplan_release(plan);
+	rc = apus_dp_reader_init(&trial, worker, config, key_plan, &arena);
+	apus_dp_keyplan_release(key_plan);
 	return rc == 0 ? check("reader", topic, arena.used_bytes) : 0;
 }

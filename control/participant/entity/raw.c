@@ -125,7 +125,7 @@ const struct apus_raw_sample *apus_raw_sample_standard(const struct apus_raw_sam
 		return sample;
 	warn_of_layout(
 		r, &r->warned_of_type, sample,
-		type ? apus_wire_dialect_doubt(type, dialect, r->wchar)
+		type ? apus_wire_dialect_risk(type, dialect, r->wchar)
 		     : "without their type they keep its layout, which differs for a wstring, optional "
 		       "and mutable members and collections of enums; pass --idl FILE");
 	dialect = apus_wire_sample_dialect(type, dialect, cdr.xcdr2 ? APUS_XCDR2 : APUS_XCDR1,
@@ -340,7 +340,7 @@ static int write_raw(struct apus_writer *writer, const struct apus_raw_sample *s
 {
 	/* Shorter than a key hash, so no real instance has this key. */
 	static const uint8_t no_instance[4];
-	bool keyed = writer->plan->max_bytes != 0, has_payload = s->payload && s->payload_bytes;
+	bool keyed = writer->key_plan->max_bytes != 0, has_payload = s->payload && s->payload_bytes;
 	struct apus_dp_payload_write change = {.payload = has_payload ? s->payload : no_instance,
 					       .payload_bytes = has_payload ? s->payload_bytes : 0,
 					       .kind = s->kind,
@@ -396,7 +396,7 @@ int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *samp
 }
 
 struct apus_key_hasher {
-	struct apus_wire_keyplan plan;
+	struct apus_wire_keyplan key_plan;
 };
 
 int apus_key_hasher_create(const struct apus_type *type, struct apus_key_hasher **hasher_out)
@@ -406,10 +406,10 @@ int apus_key_hasher_create(const struct apus_type *type, struct apus_key_hasher 
 
 	if (!type || !hasher_out)
 		return apus_fail_argument();
-	rc = apus_wire_keyplan_init(&hasher.plan, type, APUS_WIRE_KEY_BYTES_MAX);
+	rc = apus_wire_keyplan_init(&hasher.key_plan, type, APUS_WIRE_KEY_BYTES_MAX);
 	if (rc != 0)
 		return rc;
-	if (hasher.plan.max_bytes == 0)
+	if (hasher.key_plan.max_bytes == 0)
 		return apus_fail_argument();
 	*hasher_out = malloc(sizeof(hasher));
 	if (!*hasher_out)
@@ -431,42 +431,43 @@ int apus_key_hasher_hash(const struct apus_key_hasher *hasher, const struct apus
 
 	if (!hasher || !s || !s->payload || !hash_out)
 		return apus_fail_argument();
-	bytes = apus_wire_key_extract(&hasher->plan, s->payload, s->payload_bytes, s->key_only, key,
-				      sizeof(key));
+	bytes = apus_wire_key_extract(&hasher->key_plan, s->payload, s->payload_bytes, s->key_only,
+				      key, sizeof(key));
 	if (bytes < 0)
 		return bytes;
-	apus_wire_key_hash(&hasher->plan, key, (size_t)bytes, hash_out);
+	apus_wire_key_hash(&hasher->key_plan, key, (size_t)bytes, hash_out);
 	return 0;
 }
 
 int apus_raw_key(const struct apus_type *type, const struct apus_raw_sample *s,
 		 struct apus_raw_key_forms *key_out)
 {
-	struct apus_wire_keyplan plan;
+	struct apus_wire_keyplan key_plan;
 	struct apus_wire_cdr cdr;
 	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
-	int bytes, rc = apus_wire_keyplan_init(&plan, type, sizeof(key));
+	int bytes, rc = apus_wire_keyplan_init(&key_plan, type, sizeof(key));
 
 	if (rc != 0)
 		return rc;
-	if (!s->payload || plan.max_bytes == 0)
+	if (!s->payload || key_plan.max_bytes == 0)
 		return apus_fail_argument();
 	if (apus_wire_cdr_open(&cdr, s->payload, s->payload_bytes) != 0)
 		return APUS_EENCODING;
-	bytes = apus_wire_key_extract(&plan, s->payload, s->payload_bytes, s->key_only, key,
+	bytes = apus_wire_key_extract(&key_plan, s->payload, s->payload_bytes, s->key_only, key,
 				      sizeof(key));
 	if (bytes < 0)
 		return bytes;
-	rc = apus_wire_key_payload(&plan, key, (size_t)bytes, cdr.xcdr2 ? APUS_XCDR2 : APUS_XCDR1,
-				   key_out->payload, sizeof(key_out->payload));
+	rc = apus_wire_key_payload(&key_plan, key, (size_t)bytes,
+				   cdr.xcdr2 ? APUS_XCDR2 : APUS_XCDR1, key_out->payload,
+				   sizeof(key_out->payload));
 	if (rc < 0)
 		return rc;
 	key_out->payload_bytes = (uint32_t)rc;
-	apus_wire_key_hash(&plan, key, (size_t)bytes, key_out->hash);
+	apus_wire_key_hash(&key_plan, key, (size_t)bytes, key_out->hash);
 	/* The key is canonical, so neither call fails. */
-	(void)apus_wire_key_hash_in(&plan, APUS_WIRE_FAST_DDS_2, key, (size_t)bytes,
+	(void)apus_wire_key_hash_in(&key_plan, APUS_WIRE_FAST_DDS_2, key, (size_t)bytes,
 				    key_out->fast_dds_hash);
-	(void)apus_wire_key_hash_in(&plan, APUS_WIRE_FAST_DDS_3, key, (size_t)bytes,
+	(void)apus_wire_key_hash_in(&key_plan, APUS_WIRE_FAST_DDS_3, key, (size_t)bytes,
 				    key_out->fast_dds_3_hash);
 	return 0;
 }

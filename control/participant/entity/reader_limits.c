@@ -41,7 +41,7 @@ static uint32_t held_max(uint32_t payload_bytes, uint32_t max_samples)
 {
 	uint32_t count = smaller(HELD_BYTES / payload_bytes, larger(max_samples, HELD_SMALL));
 
-	/* A reader of few samples is not meant for a fast stream, and there may be thousands. */
+	/* A reader of few samples is not meant for a high rate, and there may be thousands. */
 	return max_samples <= HELD_MIN ? HELD_MIN : larger(smaller(count, HELD_MAX), HELD_MIN);
 }
 

@@ -30,7 +30,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 			     const struct apus_endpoint_options *o, const struct apus_qos *qos,
 			     struct apus_dp_writer_config *c)
 {
-	bool keyed = w->plan->max_bytes != 0;
+	bool keyed = w->key_plan->max_bytes != 0;
 
 	c->directed = c->role == APUS_DP_WRITES_REPLIES;
 	c->guid = apus_ctl_next_guid(p, &p->entities->writer_key,
@@ -52,11 +52,12 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	c->cache.max_samples_per_instance = qos->max_samples_per_instance;
 	c->cache.depth = qos->history == APUS_KEEP_LAST ? qos->depth : 0;
 	c->cache.payload_bytes_max = apus_ctl_payload_bytes(p, w->type, qos, true);
-	c->cache.key_bytes_max = w->plan->max_bytes;
+	c->cache.key_bytes_max = w->key_plan->max_bytes;
 	/* The key of an opaque type is its key hash, which no payload holds. */
-	c->plan = w->type == apus_type_opaque(true) ? NULL : w->plan;
-	c->key_path =
-		c->plan ? apus_dp_keyplan_path(c->plan, w->representation == APUS_XCDR2) : NULL;
+	c->key_plan = w->type == apus_type_opaque(true) ? NULL : w->key_plan;
+	c->key_path = c->key_plan
+			      ? apus_dp_keyplan_path(c->key_plan, w->representation == APUS_XCDR2)
+			      : NULL;
 	c->type = w->type;
 	c->representation = w->representation;
 	c->may_transcode =
@@ -199,7 +200,7 @@ static void free_writer(struct apus_writer *w)
 {
 	apus_dp_write_ring_destroy(w);
 	apus_dp_writer_destroy(w->dp);
-	apus_dp_keyplan_release(w->plan);
+	apus_dp_keyplan_release(w->key_plan);
 	apus_dp_board_fini(&w->board);
 	free(w->answers);
 	free(w->received);
@@ -263,7 +264,8 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	apus_ctl_domain_await_room(participant, true);
 	pthread_mutex_lock(&participant->lock);
 	rc = apus_dp_keyplan_acquire(w->type, APUS_DP_KEY_BYTES_MAX,
-				     apus_ctl_security_hides_keys(participant, options), &w->plan);
+				     apus_ctl_security_hides_keys(participant, options),
+				     &w->key_plan);
 	if (rc == 0 && w->loan_max && apus_wire_has_sequence(w->type) &&
 	    !(w->lent = calloc(w->loan_max, sizeof(*w->lent))))
 		rc = APUS_ENOMEM;

@@ -564,7 +564,7 @@ static const struct apus_dp_writer_state *find_brake(const struct apus_dp_writer
 static void put_path(struct row *r, const struct apus_dp_writer *w,
 		     const struct apus_dp_writer_state *s, bool waits_for_another)
 {
-	const struct apus_dp_path *path = w->routes.destinations[s->destination].stream.path;
+	const struct apus_dp_path *path = w->routes.destinations[s->destination].subflow.path;
 	const struct apus_dp_congestion *c = &path->congestion;
 	const struct apus_dp_out *out = &w->worker->out;
 	const struct apus_mono now = apus_mono_now();
@@ -572,7 +572,7 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 	const bool is_idle = now.ns - c->round.began.ns > 2 * APUS_NS_PER_SEC + 2 * c->rtt_ns;
 	/* A slow feed's rounds take up to a second, so their mean would lag. */
 	const int64_t rate = c->rate < SLOW_FEED_BYTES ? c->rate : c->mean_rate;
-	/* A group's path has the figures of the one member that its stream follows. */
+	/* A group's path has the figures of the one member that its subflow follows. */
 	const struct apus_dp_meter *own = &s->net.reach.meter;
 	const bool has_own = apus_dp_addr_is_multicast(&path->addr) && own->base_ns;
 	const int64_t rtt_ns = has_own ? own->rtt_ns : c->rtt_ns;

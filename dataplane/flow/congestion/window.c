@@ -54,7 +54,7 @@ void apus_dp_cwnd_grow(struct apus_dp_congestion *c, int64_t queue_ns, int64_t b
 		note_congestion(c, now);
 }
 
-static bool is_base_in_doubt(const struct apus_dp_congestion *c, struct apus_mono now)
+static bool is_base_suspect(const struct apus_dp_congestion *c, struct apus_mono now)
 {
 	/* A short queue that the last drain has removed is that of the least window. */
 	const int64_t usual_ns =
@@ -80,7 +80,7 @@ void apus_dp_cwnd_steer(struct apus_dp_congestion *c, struct apus_mono now)
 	/* Backing off from the path's own queue empties that queue, and costs no rate. */
 	c->has_yielded =
 		queue_ns > NOISE_NS && MAX(c->rate, c->mean_rate) < c->peak_rate * 85 / 100;
-	if (c->is_congested && is_base_in_doubt(c, now))
+	if (c->is_congested && is_base_suspect(c, now))
 		apus_dp_cwnd_drain(c, now);
 }
 

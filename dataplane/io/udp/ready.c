@@ -7,7 +7,7 @@
  * flag in the ring's memory and defers the rest (DEFER_TASKRUN), so it interrupts no thread. A
  * receive call that finds the flag clear makes no system call, however many sockets there are.
  *
- * Datagrams stay in their sockets until recvmmsg takes them. A stream thus has GRO and reuses a few
+ * Datagrams stay in their sockets until recvmmsg takes them. A fast flow thus has GRO and reuses a few
  * cached buffers, a sleeper can watch the sockets, and a ring that fails holds no data.
  *
  * The kernel lets only one thread enter such a ring, so each thread that receives gets its own. For

@@ -3,7 +3,7 @@
  * A reader's part in streams, and in TRANSIENT and PERSISTENT topics (docs/guides/durability.md).
  *
  *     latest.c    chooses between the values of stores and of live writers, for each instance
- *     live.h      decides on a whole batch of a live writer, in the usual cases
+ *     live.h      decides on a whole run of a live writer, in the usual cases
  *     resume.h    merges both by origin and number, for streams and for a reader that resumes
  *     catchup.c   holds live writers back until the stores have sent the earlier samples
  *     backlog.c   then takes the backlogs of those writers in the order of their writing

@@ -136,7 +136,7 @@ static void note_count(struct apus_dp_reader_state *s, const struct apus_wire_ta
 /* True if the reader counts from where the match began at the writer. A reliable reader has been
  * told that number by its first HEARTBEAT, unless the writer's match is older than its own.
  *
- * A best-effort reader that joins a running stream has not lost what came before its own match. It has
+ * A best-effort reader that joins a running writer has not lost what came before its own match. It has
  * lost a writer's very first samples, though, unless it may have had them in an earlier match. */
 static bool counts_from_first(const struct apus_dp_reader_state *s,
 			      const struct apus_wire_tally *tally, struct apus_mono now)

@@ -9,7 +9,7 @@
  * settled, the tally is *reached*, and the reader has lost what has passed since the tally before it,
  * less what has arrived. The window's count stands in where one of the two tallies is missing.
  *
- * Without a filter the window counts, and tallies tell it where the stream begins and ends.
+ * Without a filter the window counts, and tallies tell it where the samples begin and end.
  *
  * All calls need the worker lock.
  */

@@ -88,13 +88,13 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 {
 	const struct apus_wire_sample *samples = run->samples;
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	struct apus_dp_reception reception = {.now = now, .origin = origin};
 	struct apus_dp_receipt receipt;
 	uint32_t done, examined;
 
-	apus_dp_batch_begin(r, now);
+	apus_dp_reception_begin(r, now);
 	run->refused = s->net.window.refused;
-	receipt = apus_dp_reader_receive(s, run, &batch);
+	receipt = apus_dp_reader_receive(s, run, &reception);
 	done = examined = receipt.count;
 	if (APUS_UNLIKELY(receipt.malformed || receipt.has_refused)) {
 		r->room.any_refused |= receipt.has_refused;
@@ -113,7 +113,7 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 		apus_dp_reader_note_arrived(s, samples[0].seq, receipt.count, receipt.filtered);
 	if (run->filter_word != APUS_DP_FILTER_UNKNOWN)
 		apus_counter_add(&r->counters.filter_info, examined);
-	apus_dp_batch_end(r, &batch);
+	apus_dp_reception_end(r, &reception);
 	return examined;
 }
 
@@ -300,14 +300,14 @@ void apus_dp_reader_stateless(struct apus_dp_reader *reader, const struct apus_g
 {
 	const struct apus_wire_sample sample = sample_of(data, origin);
 	struct apus_dp_reader_state anybody = {.guid = *writer, .reader = reader};
-	struct apus_dp_batch batch = {.now = now, .origin = origin};
+	struct apus_dp_reception reception = {.now = now, .origin = origin};
 	struct apus_dp_sample_run run;
 	struct apus_dp_marks marks;
 
 	describe(&anybody, data, origin, &marks, &run);
 	run.samples = &sample;
 	apus_counter_add(&reader->counters.received, 1);
-	apus_dp_reader_receive(&anybody, &run, &batch);
+	apus_dp_reader_receive(&anybody, &run, &reception);
 }
 
 /* ---- HEARTBEAT and GAP ---------------------------------------------------------------------- */

@@ -57,6 +57,6 @@ bool apus_dp_order_is_due(const struct apus_dp_reader_state *s, apus_seq number)
 /** Admits a change whose turn has come. */
 enum apus_dp_admit_result apus_dp_order_admit_due(struct apus_dp_reader_state *s,
 						  struct apus_dp_arrival *a,
-						  struct apus_dp_batch *batch);
+						  struct apus_dp_reception *reception);
 
 #endif

@@ -65,10 +65,10 @@ void apus_dp_order_wake(struct apus_dp_reader_state *s, struct apus_mono now)
 /* No other writer has its number, so all have passed it. */
 enum apus_dp_admit_result apus_dp_order_admit_due(struct apus_dp_reader_state *s,
 						  struct apus_dp_arrival *a,
-						  struct apus_dp_batch *batch)
+						  struct apus_dp_reception *reception)
 {
 	const apus_seq number = number_of(a);
-	const enum apus_dp_admit_result result = apus_dp_reader_admit_now(s, a, batch);
+	const enum apus_dp_admit_result result = apus_dp_reader_admit_now(s, a, reception);
 
 	if (result == APUS_DP_REFUSED)
 		return result;
@@ -122,14 +122,14 @@ static bool is_rejected(const struct apus_dp_inbox *inbox, const struct apus_dp_
 
 enum apus_dp_admit_result apus_dp_order_admit(struct apus_dp_reader_state *s,
 					      struct apus_dp_arrival *a,
-					      struct apus_dp_batch *batch)
+					      struct apus_dp_reception *reception)
 {
 	const apus_seq number = number_of(a);
 	const bool is_next = !s->order.head;
 	enum apus_dp_admit_result result = APUS_DP_REFUSED;
 
 	if (is_next && apus_dp_order_is_due(s, number))
-		result = apus_dp_order_admit_due(s, a, batch);
+		result = apus_dp_order_admit_due(s, a, reception);
 	else if (is_remote(s) && enqueue(s, a))
 		/* A tally counts what the filter rejects when it arrives. */
 		result = is_rejected(&s->reader->inbox, a) ? APUS_DP_REJECTED_FILTER
@@ -139,7 +139,7 @@ enum apus_dp_admit_result apus_dp_order_admit(struct apus_dp_reader_state *s,
 		group_of(s)->order.has_waiting = true;
 	}
 	if (is_next)
-		apus_dp_order_wake(s, batch->now);
+		apus_dp_order_wake(s, reception->now);
 	return result;
 }
 

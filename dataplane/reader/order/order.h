@@ -21,7 +21,7 @@
 #include "dataplane/core/wheel.h"
 #include "dataplane/rhc/admit.h"
 
-struct apus_dp_batch;
+struct apus_dp_reception;
 struct apus_dp_held_link;
 struct apus_dp_reader_state;
 struct apus_dp_subscriber;
@@ -70,7 +70,7 @@ void apus_dp_order_progress(struct apus_dp_reader_state *s, const struct apus_wi
 /** Takes the place of apus_dp_reader_admit(). */
 enum apus_dp_admit_result apus_dp_order_admit(struct apus_dp_reader_state *s,
 					      struct apus_dp_arrival *a,
-					      struct apus_dp_batch *batch);
+					      struct apus_dp_reception *reception);
 /** The writer may have come further. The worker's next poll releases what has waited for that. */
 void apus_dp_order_wake(struct apus_dp_reader_state *s, struct apus_mono now);
 /** The match or its route ends. Admits its waiting changes in order with those that have arrived from other

@@ -27,11 +27,11 @@ static void request_refused(struct apus_dp_reader_state *s, struct apus_mono now
 static void release_queue(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_batch batch = {.now = now};
+	struct apus_dp_reception reception = {.now = now};
 	const apus_seq lost_end = s->net.window.lost_end;
 	struct apus_dp_held *h;
 
-	apus_dp_batch_begin(r, now);
+	apus_dp_reception_begin(r, now);
 	for (uint32_t left = APUS_WIRE_RUN_MAX;
 	     left && (h = head_of(s)) && apus_dp_order_is_due(s, number_of(&h->arrival)); left--) {
 		struct apus_dp_arrival a = h->arrival;
@@ -39,7 +39,7 @@ static void release_queue(struct apus_dp_reader_state *s, struct apus_mono now)
 
 		/* A coherent set is not broken by a loss behind it. */
 		s->net.window.lost_end = h->lost_end;
-		is_refused = apus_dp_order_admit_due(s, &a, &batch) == APUS_DP_REFUSED;
+		is_refused = apus_dp_order_admit_due(s, &a, &reception) == APUS_DP_REFUSED;
 		s->net.window.lost_end = lost_end;
 		h->arrival.slot_ref = a.slot_ref;
 		if (is_refused) {
@@ -53,7 +53,7 @@ static void release_queue(struct apus_dp_reader_state *s, struct apus_mono now)
 			apus_dp_reader_queue_ack(s);
 		s->order.owes_ack = false;
 	}
-	apus_dp_batch_end(r, &batch);
+	apus_dp_reception_end(r, &reception);
 	if (!s->order.head && s->net.window.refused)
 		request_refused(s, now);
 }

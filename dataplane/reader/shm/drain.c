@@ -44,7 +44,7 @@ static APUS_NOINLINE uint32_t share_marks(struct apus_dp_sample_run *run, uint32
 
 /* Receives up to `max` records as one run. Returns how many it has passed. */
 static uint32_t receive_run(struct apus_dp_reader_state *s, uint64_t until, uint32_t max,
-			    struct apus_dp_batch *batch)
+			    struct apus_dp_reception *reception)
 {
 	const uint32_t marked = s->durable.is_stream ? APUS_DP_SHM_MARKED : 0;
 	struct apus_dp_reader *r = s->reader;
@@ -66,7 +66,7 @@ static uint32_t receive_run(struct apus_dp_reader_state *s, uint64_t until, uint
 	for (uint32_t k = 0; k < run.count; k++)
 		list.samples[k].payload = apus_dp_slot_room(slots[k]);
 	run.filter_word = apus_dp_record_filter_word(s, list.all_flags, list.samples[0].seq);
-	count = apus_dp_reader_receive(s, &run, batch).count;
+	count = apus_dp_reader_receive(s, &run, reception).count;
 	if (count)
 		apus_dp_listing_pass(s, &list, count);
 	if (count < run.count)
@@ -162,7 +162,7 @@ static void describe(const struct apus_dp_reader_state *s, uint32_t flags,
 /* Borrows the payload of a record or moves it out of its writer's reach, and admits the change. Returns false if the
  * reader has refused it. Sets *is_borrowed_out if the payload has stayed. */
 static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp_lone_run *lone,
-		  struct apus_dp_batch *batch, bool *is_borrowed_out)
+		  struct apus_dp_reception *reception, bool *is_borrowed_out)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_wire_sample *sample = &lone->sample;
@@ -173,7 +173,7 @@ static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp
 	if (sample->payload_bytes == 0 || sample->payload_bytes > r->config.payload_bytes_max) {
 		sample->payload = NULL;
 		lone->run.has_data = false;
-		return !apus_dp_reader_receive(s, &lone->run, batch).has_refused;
+		return !apus_dp_reader_receive(s, &lone->run, reception).has_refused;
 	}
 	lone->slot = flags & APUS_DP_SHM_IN_SLOT && lone->run.has_data
 			     ? apus_dp_slot_borrow(s, flags >> APUS_DP_SHM_TICKET_SHIFT,
@@ -187,7 +187,7 @@ static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp
 	}
 	sample->payload = lone->slot->payload;
 	lone->run.slots = &lone->slot;
-	is_refused = apus_dp_reader_receive(s, &lone->run, batch).has_refused;
+	is_refused = apus_dp_reader_receive(s, &lone->run, reception).has_refused;
 	/* A borrowed slot that the reader has kept is still the first of its list. */
 	apus_counter_add(&r->counters.lent, *is_borrowed_out && r->loans.borrowed == lone->slot);
 	return !is_refused;
@@ -195,7 +195,7 @@ static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp
 
 /* Receives the reader's next record. Returns false if there is none, or if the reader cannot go on. */
 static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s,
-					 struct apus_dp_batch *batch)
+					 struct apus_dp_reception *reception)
 {
 	struct apus_dp_shm_in *end = s->shm;
 	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
@@ -222,10 +222,11 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s,
 	}
 	describe(s, flags, &lone, &marks);
 	end->log.broken = lone.sample.seq <= end->last || !(lone.sample.payload || lone.run.marks);
-	if (end->log.broken || (is_in_slot && s->reliable &&
-				apus_dp_lent_may_wait(s, lone.sample.payload_bytes, batch->now)))
+	if (end->log.broken ||
+	    (is_in_slot && s->reliable &&
+	     apus_dp_lent_may_wait(s, lone.sample.payload_bytes, reception->now)))
 		return false;
-	if (!admit(s, flags, &lone, batch, &is_borrowed) && s->reliable) {
+	if (!admit(s, flags, &lone, reception, &is_borrowed) && s->reliable) {
 		stall(s);
 		return false;
 	}
@@ -244,14 +245,14 @@ int apus_dp_shm_drain_to(struct apus_dp_shm_in *end, uint64_t until, uint32_t ma
 {
 	struct apus_dp_reader_state *s = end->state;
 	struct apus_dp_reader *r = s->reader;
-	struct apus_dp_batch batch = {.now = now};
+	struct apus_dp_reception reception = {.now = now};
 	const bool shares = apus_dp_reader_shares(r, now);
 	const bool was_full = s->refused > end->last;
 	uint32_t passed = 0;
 
 	if (shares)
 		max = MIN(apus_dp_reader_ration(s, now), max);
-	apus_dp_batch_begin(r, now);
+	apus_dp_reception_begin(r, now);
 	while (passed < max && end->log.next.position < until &&
 	       r->inbox.history.sample_count < enough && apus_dp_shm_has_record(end)) {
 		/* A history that was full may have little room, so its runs begin short and double.
@@ -260,16 +261,16 @@ int apus_dp_shm_drain_to(struct apus_dp_shm_in *end, uint64_t until, uint32_t ma
 		uint32_t count = 0;
 
 		if (length > 1 && r->plan.may_gather)
-			count = receive_run(s, until, MIN(max - passed, length), &batch);
+			count = receive_run(s, until, MIN(max - passed, length), &reception);
 		if (count == 0 && !end->is_stalled)
-			count = receive_record(s, &batch);
+			count = receive_record(s, &reception);
 		passed += count;
 		if (count == 0 || end->is_stalled)
 			break;
 	}
 	if (shares && apus_dp_shm_has_record(end) && apus_dp_reader_ration(s, now) == 0)
 		end->is_stalled = true;
-	apus_dp_shm_conclude(s, &batch);
+	apus_dp_shm_conclude(s, &reception);
 	return (int)passed;
 }
 

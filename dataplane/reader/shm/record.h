@@ -201,15 +201,15 @@ static APUS_ALWAYS_INLINE void apus_dp_shm_acknowledge(struct apus_dp_reader_sta
 
 /** Ends the reception of some records. */
 static APUS_ALWAYS_INLINE void apus_dp_shm_conclude(struct apus_dp_reader_state *s,
-						    const struct apus_dp_batch *batch)
+						    const struct apus_dp_reception *reception)
 {
 	struct apus_dp_worker *worker = s->reader->worker;
 
-	s->shm->received_at = batch->now;
+	s->shm->received_at = reception->now;
 	worker->shm_latest = s->shm;
 	worker->shm_busy = true;
 	apus_dp_shm_acknowledge(s);
-	apus_dp_batch_end(s->reader, batch);
+	apus_dp_reception_end(s->reader, reception);
 }
 
 #endif

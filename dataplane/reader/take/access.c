@@ -13,7 +13,7 @@ static inline void catch_up(struct apus_dp_reader *r, struct apus_mono now)
 		apus_dp_reader_expire(r, now);
 	if (APUS_UNLIKELY(r->inbox.history.purges)) {
 		apus_dp_history_purge(&r->inbox.history, now);
-		apus_dp_reader_plan_sweep(r, now);
+		apus_dp_reader_schedule_sweep(r, now);
 	}
 	if (APUS_UNLIKELY(r->room.any_refused) && apus_dp_history_shed(&r->inbox.history, now))
 		apus_dp_reader_ask_again(r, false, now);

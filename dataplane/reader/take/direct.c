@@ -3,7 +3,7 @@
  * The direct path of a take: from a shared-memory log to the caller, past the empty history; see take.h.
  *
  * The path lists the records, finds their instances, puts them into the order that the history would give them, and
- * emits them. The reader changes only at the end, so any doubt before that leaves all the records to the history.
+ * emits them. The reader changes only at the end, so any obstacle before that leaves all the records to the history.
  *
  * Another process can change the log at any time. A payload is therefore parsed only in a copy, except for a short
  * key. A fixed layout needs no parsing, so it is copied once. The log's floor then validates all copies together.
@@ -275,7 +275,7 @@ static APUS_ALWAYS_INLINE void book(struct apus_dp_reader_state *s, const struct
 	apus_counter_add(&r->counters.results[APUS_DP_STORED], d->result_count);
 	apus_counter_add(&r->counters.express, count == 1 && d->result_count);
 	apus_dp_listing_pass(s, &d->list, count);
-	apus_dp_shm_conclude(s, &(struct apus_dp_batch){.now = now, .news = d->accepted_count});
+	apus_dp_shm_conclude(s, &(struct apus_dp_reception){.now = now, .news = d->accepted_count});
 }
 
 /* ---- the path ------------------------------------------------------------------------------- */

@@ -86,7 +86,7 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dp_reader *r, struct apus_dp_
 	const struct apus_dp_history *h = &r->inbox.history;
 	uint32_t wanted, length, room;
 
-	apus_dp_batch_begin(r, now);
+	apus_dp_reception_begin(r, now);
 	while (may_go_direct(r, end) && apus_dp_take_direct(end, until, take, now))
 		if (!r->plan.is_queue || take->count == take->max)
 			return true;

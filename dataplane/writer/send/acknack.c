@@ -86,14 +86,14 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
 	if (s->net.repairs.halvings)
-		w->routes.destinations[s->destination].stream.progress_at = now;
+		w->routes.destinations[s->destination].subflow.progress_at = now;
 	if (apus_dp_writes_replies(w))
 		apus_dp_replies_acked(w, s, now);
 	apus_dp_writer_settle(w);
 	/* A reader that makes no progress may be full, and is asked ever more rarely
 	 * (test_heartbeats_follow_progress in test_answer.c). */
 	if (a->set.num_bits)
-		apus_dp_stream_remind_soon(&w->routes.destinations[s->destination].stream, now);
+		apus_dp_subflow_remind_soon(&w->routes.destinations[s->destination].subflow, now);
 }
 
 /* An ACKNACK without the final flag is answered, because the reader may lack its first HEARTBEAT. An answer to
@@ -101,7 +101,7 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 const struct apus_wire_acknack *a, struct apus_mono now)
 {
-	const struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+	const struct apus_dp_path *path = apus_dp_writer_subflow_of(w, s)->path;
 
 	return !a->final && (!path || a->set.base <= 1 || a->set.base - 1 != s->net.confirmed ||
 			     now.ns - s->net.heard.ns >

@@ -28,7 +28,7 @@ struct apus_dp_attached {
 	uint32_t quota, first, count;
 };
 
-/** The quota with which a stream of samples of so many bytes is never copied; 0 if it always is. */
+/** The quota with which a flow of samples of so many bytes is never copied; 0 if it always is. */
 uint32_t apus_dp_attach_quota(const struct apus_dp_queue *queue, uint32_t payload_bytes,
 			      uint32_t fragment_bytes);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The BATCH submessages of a batch: the loop that every small sample of a fast stream takes for each address. */
+/* The BATCH submessages of a batch: the loop that every small sample of a fast writer takes for each address. */
 #include "dataplane/writer/send/sender.h"
 
 #include <sys/param.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The invariants of writers, streams and paths. A release build does not call this file. */
+/* The invariants of writers, subflows and paths. A release build does not call this file. */
 #include "dataplane/writer/send/sender.h"
 
 /* A worker with more matches is checked less often. */
@@ -46,13 +46,14 @@ static void check_owing(const struct apus_dp_writer *w)
 		apus_invariant(i == 0 ||
 			       w->readers.states[w->readers.owing[(i - 1) / 2]].acked <= s->acked);
 		if (apus_dp_writer_lags(w, s) && !s->host.local && !s->host.shm)
-			apus_invariant(apus_dp_timer_armed(&apus_dp_writer_stream_of(w, s)->timer));
+			apus_invariant(
+				apus_dp_timer_armed(&apus_dp_writer_subflow_of(w, s)->timer));
 	}
 }
 
-static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+static void check_subflow(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const bool is_armed = apus_dp_timer_armed(&st->timer);
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
@@ -62,7 +63,7 @@ static void check_stream(const struct apus_dp_writer *w, const struct apus_dp_de
 	apus_invariant(st->answered_bytes <= st->released_bytes &&
 		       st->released_bytes <= st->sent_bytes);
 	apus_invariant(st->asked_bytes <= st->sent_bytes && st->asked_samples <= st->sent_samples);
-	apus_invariant(st->covered <= apus_dp_stream_last(st) && st->next.seq <= w->seq.sent + 1);
+	apus_invariant(st->covered <= apus_dp_subflow_last(st) && st->next.seq <= w->seq.sent + 1);
 	apus_invariant(st->is_behind || (!st->queue_next && !st->next.fragment));
 	apus_invariant(is_armed || !st->has_tail);
 	/* Bytes in the path's window come back by a timeout at the latest. */
@@ -75,7 +76,7 @@ void apus_dp_writers_check(const struct apus_dp_worker *worker)
 	struct apus_dp_paths *paths = worker->paths;
 	struct {
 		uint64_t flight_bytes;
-		uint32_t stream_count;
+		uint32_t subflow_count;
 	} sums[APUS_DP_PATHS_MAX];
 	uint32_t work = 0;
 
@@ -91,12 +92,12 @@ void apus_dp_writers_check(const struct apus_dp_worker *worker)
 		check_matches(w);
 		check_owing(w);
 		for (uint32_t k = 0; k < w->routes.network_count; k++) {
-			const struct apus_dp_stream *st = &w->routes.destinations[k].stream;
+			const struct apus_dp_subflow *st = &w->routes.destinations[k].subflow;
 
-			check_stream(w, &w->routes.destinations[k]);
+			check_subflow(w, &w->routes.destinations[k]);
 			sums[st->path - paths->at].flight_bytes +=
 				st->sent_bytes - st->released_bytes;
-			sums[st->path - paths->at].stream_count++;
+			sums[st->path - paths->at].subflow_count++;
 		}
 	}
 	paths->unchecked_polls = work / MATCHES_PER_POLL;
@@ -104,8 +105,8 @@ void apus_dp_writers_check(const struct apus_dp_worker *worker)
 		const struct apus_dp_path *path = &paths->at[i];
 
 		apus_invariant(path->flight_bytes == sums[i].flight_bytes);
-		apus_invariant(path->stream_count == sums[i].stream_count);
-		apus_invariant(path->best_effort_count <= path->stream_count);
+		apus_invariant(path->subflow_count == sums[i].subflow_count);
+		apus_invariant(path->best_effort_count <= path->subflow_count);
 		apus_invariant(!path->queue || path->flight_bytes ||
 			       apus_dp_timer_armed(&path->timer));
 	}

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What a stream waits for: its next action, and what limits it. Nothing here changes any state.
+ * What a subflow waits for: its next action, and what limits it. Nothing here changes any state.
  *
- * While a reliable reader lags, its stream *reminds* it with HEARTBEATs of its own. Their pause doubles up
+ * While a reliable reader lags, its subflow *reminds* it with HEARTBEATs of its own. Their pause doubles up
  * to heartbeat.period, and starts over with an answer and a new sample. Silence demotes a reader (../demote.c).
  */
 #include "dataplane/writer/send/spread.h"
 
-/* A stream asks for an answer this often. A group asks more rarely, because all its readers answer
+/* A subflow asks for an answer this often. A group asks more rarely, because all its readers answer
  * (group/asks). */
 #define ASK_NS            (4 * APUS_NS_PER_MS)
 #define ASK_PER_READER_NS (200 * APUS_NS_PER_US)
@@ -24,11 +24,11 @@
 #define GREET_PER_READER_NS (20 * APUS_NS_PER_MS)
 #define GREET_PAUSE_MAX_NS  (2 * APUS_NS_PER_SEC)
 
-/* A timeout gives a new window to a stream without reliable reports, so it must not come early. Without
- * answers, such a stream goes on at about its last rate (ask/best-effort). */
+/* A timeout gives a new window to a subflow without reliable reports, so it must not come early. Without
+ * answers, such a subflow goes on at about its last rate (ask/best-effort). */
 static int64_t timeout_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_congestion *c = &d->stream.path->congestion;
+	const struct apus_dp_congestion *c = &d->subflow.path->congestion;
 	const struct apus_dp_worker *worker = w->worker;
 	const bool sleeps =
 		worker->spawned ? worker->idle == APUS_DP_IDLE_BLOCK : worker->event_fd >= 0;
@@ -40,10 +40,10 @@ static int64_t timeout_of(const struct apus_dp_writer *w, const struct apus_dp_d
 
 /* The back-off is a part of the time without progress, so no write resets it (silent/reader). It is longer
  * for a full reader, which announces new room by itself (room/full). */
-struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
-				       const struct apus_dp_destination *d, int64_t pause_ns)
+struct apus_mono apus_dp_subflow_ask_at(const struct apus_dp_writer *w,
+					const struct apus_dp_destination *d, int64_t pause_ns)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const int64_t backoff_ns =
 		(st->asked_at.ns - st->progress_at.ns - st->path->congestion.rtt_ns) /
 		(st->sent_samples < st->room_end ? 5 : 2);
@@ -62,19 +62,19 @@ static void consider(struct apus_dp_due *due, enum apus_dp_action action, int64_
 /* Six requests in a round trip suffice (group/deep-queue in paths.txt). */
 static int64_t routine_at(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_congestion *c = &d->stream.path->congestion;
+	const struct apus_dp_congestion *c = &d->subflow.path->congestion;
 
-	return apus_dp_stream_ask_at(w, d,
-				     apus_seq_max(ASK_NS, (c->base_ns + c->queue_ns) / 6) +
-					     c->ask_pause_ns +
-					     ASK_PER_READER_NS * (d->state_count - 1))
+	return apus_dp_subflow_ask_at(w, d,
+				      apus_seq_max(ASK_NS, (c->base_ns + c->queue_ns) / 6) +
+					      c->ask_pause_ns +
+					      ASK_PER_READER_NS * (d->state_count - 1))
 		.ns;
 }
 
 static void consider_reports(struct apus_dp_due *due, const struct apus_dp_writer *w,
 			     const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 	const int64_t timeout_ns = timeout_of(w, d);
 	/* A further answer is of no use before the rate limit or a policer's cap allows a repair
@@ -99,20 +99,20 @@ static void consider_reports(struct apus_dp_due *due, const struct apus_dp_write
 					      : 0));
 	else if (is_blocked || st->is_lacked)
 		consider(due, APUS_DP_DO_TIME_OUT,
-			 apus_seq_max(apus_dp_stream_ask_at(w, d, pause_ns).ns, credit_ns));
-	/* A stream that waits for its pace or for an answer has not paused (ask/policer). */
+			 apus_seq_max(apus_dp_subflow_ask_at(w, d, pause_ns).ns, credit_ns));
+	/* A subflow that waits for its pace or for an answer has not paused (ask/policer). */
 	if (st->has_tail)
 		consider(due, st->is_lacked || st->is_behind ? APUS_DP_DO_ASK : APUS_DP_DO_ANNOUNCE,
 			 apus_seq_max(apus_seq_max(st->sent_at.ns, c->paid_until.ns) +
 					      (st->is_behind ? timeout_ns
 							     : apus_seq_min(timeout_ns, ASK_NS)),
-				      apus_dp_stream_ask_at(w, d, 0).ns));
+				      apus_dp_subflow_ask_at(w, d, 0).ns));
 }
 
-struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
-				      const struct apus_dp_destination *d, struct apus_mono now)
+struct apus_dp_due apus_dp_subflow_due(const struct apus_dp_writer *w,
+				       const struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const bool waits = st->is_behind && !st->queue_next;
 	struct apus_dp_due due = {.at = {INT64_MAX}};
 
@@ -142,7 +142,7 @@ struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
 	return due;
 }
 
-bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+bool apus_dp_subflow_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (apus_dp_writer_lags(w, s))
@@ -150,12 +150,12 @@ bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_de
 	return d == &w->waiting && apus_dp_writer_needs_upkeep(w);
 }
 
-struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
-						const struct apus_dp_destination *d,
-						const struct apus_dp_writer_state *s,
-						struct apus_mono now)
+struct apus_dp_reminder apus_dp_subflow_reminder(const struct apus_dp_writer *w,
+						 const struct apus_dp_destination *d,
+						 const struct apus_dp_writer_state *s,
+						 struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const int64_t period_ns = w->worker->config.heartbeat_ns;
 	const int64_t backoff_ns = w->worker->wheel.backoff_ns;
 	const int64_t silent_ns = now.ns - s->silence.since.ns;
@@ -210,7 +210,7 @@ struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
 enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
 					const struct apus_dp_writer_state *s, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	const struct apus_dp_subflow *st = apus_dp_writer_subflow_of(w, s);
 
 	if (s->silence.asks &&
 	    now.ns - s->silence.since.ns >
@@ -223,7 +223,7 @@ enum apus_dp_limit apus_dp_writer_limit(const struct apus_dp_writer *w,
 		return APUS_DP_LIMIT_READER;
 	if (!st->is_behind || apus_mono_before(now, st->not_before))
 		return APUS_DP_LIMIT_APPLICATION;
-	/* A stream in its path's queue waits for the socket or the window. */
+	/* A subflow in its path's queue waits for the socket or the window. */
 	return w->routes.destinations[s->destination].rules < APUS_DP_RULES_STANDARD &&
 			       !st->queue_next && !st->path->congestion.is_congested
 		       ? APUS_DP_LIMIT_PACE

@@ -30,15 +30,16 @@ static size_t first_room(const struct apus_dp_writer_config *c)
 
 	if (c->writes_records)
 		return APUS_WIRE_RECORD_PAYLOAD_MAX;
-	if (!c->plan)
+	if (!c->key_plan)
 		return 0;
 	if (!c->may_transcode)
-		return apus_wire_form_for_type(APUS_FORM_XTYPES_KEYS, c->plan, c->representation)
+		return apus_wire_form_for_type(APUS_FORM_XTYPES_KEYS, c->key_plan,
+					       c->representation)
 			       ? KEY_PAYLOAD_BYTES
 			       : 0;
 	if (c->cache.grows & APUS_GROWS_SAMPLE_BYTES)
 		return KEY_PAYLOAD_BYTES;
-	bound = apus_wire_longest_payload(c->plan->type);
+	bound = apus_wire_longest_payload(c->key_plan->type);
 	if (bound == 0 || bound / 8 > c->cache.payload_bytes_max)
 		bound = 2 * (size_t)c->cache.payload_bytes_max;
 	return bound < KEY_PAYLOAD_BYTES ? KEY_PAYLOAD_BYTES : bound + APUS_WIRE_ENCAP_BYTES;
@@ -56,9 +57,9 @@ uint16_t apus_dp_writer_own_form(const struct apus_dp_writer *w, uint16_t form)
 	if (w->config.writes_records)
 		return (form & APUS_FORM_RECORDS) |
 		       (w->config.shows_filter ? APUS_FORM_NO_FILTER : 0);
-	if (!w->config.plan)
+	if (!w->config.key_plan)
 		return form & APUS_FORM_HASH_ONLY;
-	return apus_wire_form_for_type(form, w->config.plan, w->config.representation);
+	return apus_wire_form_for_type(form, w->config.key_plan, w->config.representation);
 }
 
 static bool changes_payload(const struct apus_dp_writer *w, uint32_t slot, uint16_t form)
@@ -84,7 +85,7 @@ static int fill_buffer(struct apus_dp_writer *w, uint32_t slot, uint16_t form)
 	if (f->bytes > APUS_DP_OUT_COPY_BYTES)
 		apus_dp_out_flush(&w->worker->out);
 	for (;;) {
-		bytes = apus_wire_form_payload(form, w->config.plan, e->key_only, e->payload,
+		bytes = apus_wire_form_payload(form, w->config.key_plan, e->key_only, e->payload,
 					       e->payload_bytes, f->buffer, f->room);
 		room = room < e->payload_bytes ? e->payload_bytes + e->payload_bytes / 4 : 2 * room;
 		if (bytes != APUS_ELIMIT || resize(w, room, NULL, w->cache.budget) != 0)
@@ -127,15 +128,15 @@ struct apus_dp_formed apus_dp_writer_convert(struct apus_dp_writer *w, uint32_t 
 const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
 					    uint16_t form, const uint8_t *otherwise)
 {
-	const struct apus_wire_keyplan *plan = w->config.plan;
+	const struct apus_wire_keyplan *key_plan = w->config.key_plan;
 	uint8_t key[APUS_WIRE_KEY_BYTES_MAX];
 	int bytes;
 
 	if (!(form & APUS_FORM_KEY_HASHES))
 		return otherwise;
-	bytes = apus_wire_key_extract(plan, e->payload, e->payload_bytes, e->key_only, key,
+	bytes = apus_wire_key_extract(key_plan, e->payload, e->payload_bytes, e->key_only, key,
 				      sizeof(key));
-	if (bytes <= 0 || !apus_wire_key_hash_in(plan, apus_wire_hash_dialect(form), key,
+	if (bytes <= 0 || !apus_wire_key_hash_in(key_plan, apus_wire_hash_dialect(form), key,
 						 (size_t)bytes, w->forms.key_hash))
 		return otherwise;
 	return w->forms.key_hash;

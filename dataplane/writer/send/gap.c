@@ -74,14 +74,14 @@ enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
 	if (seq >= s->filtered_to)
 		return APUS_DP_GAP_GONE;
 	/* What had passed its filter it would still have to acknowledge. */
-	if (seq > apus_dp_writer_stream_of(w, s)->gone && seq <= apus_dp_writer_acked_by(w, s))
+	if (seq > apus_dp_writer_subflow_of(w, s)->gone && seq <= apus_dp_writer_acked_by(w, s))
 		return APUS_DP_GAP_FILTERED;
 	return APUS_DP_GAP_UNSAID;
 }
 
 /* A best-effort reader counts as lost what no GAP names, so it is told only of rejected samples. */
 static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
-				      const struct apus_dp_stream *st,
+				      const struct apus_dp_subflow *st,
 				      const struct apus_dp_writer_state *s, apus_seq covered,
 				      apus_seq last)
 {
@@ -100,7 +100,7 @@ static struct apus_dp_gap_run run_for(const struct apus_dp_writer *w,
  * for every reader (gap/group). */
 static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	/* A member may still want a number up to `announced`
 	 * (a_common_gap_names_no_history_of_a_joiner). */
@@ -117,7 +117,7 @@ static bool is_for_all(const struct apus_dp_writer *w, const struct apus_dp_dest
 static struct apus_dp_gap_run run_for_all(const struct apus_dp_writer *w,
 					  const struct apus_dp_destination *d, apus_seq last)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	struct apus_dp_gap_run run = run_for(w, st, d->state, st->covered, last);
 
 	if (d->shares_gaps && w->config.reliable)
@@ -125,9 +125,9 @@ static struct apus_dp_gap_run run_for_all(const struct apus_dp_writer *w,
 	return run;
 }
 
-int apus_dp_stream_skip(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+int apus_dp_subflow_skip(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	struct apus_dp_gap_run run;
 
 	if (is_for_all(w, d)) {
@@ -145,7 +145,7 @@ int apus_dp_stream_skip(const struct apus_dp_writer *w, const struct apus_dp_des
 void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
 			  bool has_sample)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	if (st->covered >= last)
 		return;
@@ -169,7 +169,7 @@ void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *
 void apus_dp_writer_pass_repeats(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				 uint32_t slot)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const struct apus_dp_entry *first = &w->cache.entries[slot], *all = w->cache.entries;
 
 	apus_dp_writer_cover(w, d, first->seq - 1, true);

@@ -76,7 +76,7 @@ static inline void put(struct apus_dp_writer *w, const struct apus_dp_writer_tar
 }
 
 static void put_ping(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
-		     const struct apus_dp_stream *st, struct apus_mono now)
+		     const struct apus_dp_subflow *st, struct apus_mono now)
 {
 	struct apus_wire_ping ping = {.reader = target->reader,
 				      .writer = w->eid,
@@ -99,7 +99,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 {
 	const struct apus_dp_writer_target target = {
 		.to = &s->net.addr, .dest = &s->prefix, .reader = apus_guid_eid(&s->guid)};
-	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	const struct apus_dp_subflow *st = apus_dp_writer_subflow_of(w, s);
 	/* A reader that has matched while samples were held begins behind those. A lower number would take
 	 * it back among them (found/joiner-during-batch). */
 	apus_seq last = apus_seq_max(apus_dp_writer_told(w, s), apus_dp_writer_relevant(w, s) - 1);
@@ -109,9 +109,9 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 	if (flags & APUS_DP_HB_ASK && s->signed_from)
 		apus_dp_writer_tally(w, s, now);
 	/* In front of the GAP, the HEARTBEAT would make the reader request what it does not want. */
-	if (apus_dp_is_reliable(s) && st->path && st->covered < apus_dp_stream_last(st))
+	if (apus_dp_is_reliable(s) && st->path && st->covered < apus_dp_subflow_last(st))
 		apus_dp_writer_cover(w, &w->routes.destinations[s->destination],
-				     apus_dp_stream_last(st), false);
+				     apus_dp_subflow_last(st), false);
 	if (s->net.awaited)
 		last = apus_dp_writer_unproved(w, s) ? s->net.proof.challenge
 						     : apus_dp_writer_relevant(w, s) - 1;
@@ -122,7 +122,7 @@ void apus_dp_writer_heartbeat(struct apus_dp_writer *w, struct apus_dp_writer_st
 
 /* A standard reader does not say which HEARTBEAT it answers, so only the first for a number counts. The
  * newest checkpoint moves on until it is far enough from the one before (standard/long). */
-static void add_checkpoint(struct apus_dp_stream *st, struct apus_mono now)
+static void add_checkpoint(struct apus_dp_subflow *st, struct apus_mono now)
 {
 	const struct apus_dp_checkpoint *end = st->checkpoints + st->checkpoint_count;
 
@@ -133,15 +133,15 @@ static void add_checkpoint(struct apus_dp_stream *st, struct apus_mono now)
 	     end[-1].sent_bytes - end[-2].sent_bytes < st->path->congestion.ask_bytes))
 		st->checkpoint_count--;
 	st->checkpoints[st->checkpoint_count++] =
-		(struct apus_dp_checkpoint){apus_dp_stream_last(st), st->sent_bytes, now};
+		(struct apus_dp_checkpoint){apus_dp_subflow_last(st), st->sent_bytes, now};
 	apus_dp_congestion_asked(&st->path->congestion, now);
 }
 
 void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				  unsigned flags, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
-	const apus_seq last = apus_dp_stream_last(st);
+	struct apus_dp_subflow *st = &d->subflow;
+	const apus_seq last = apus_dp_subflow_last(st);
 
 	if (d->reliable && d->state_count == 1) {
 		apus_dp_writer_heartbeat(w, d->state, flags, now);

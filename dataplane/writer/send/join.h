@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a reader enters a multicast group. The plan asks for that, and reach.c moves the reader afterwards. */
+/* How a reader enters a multicast group. The routes ask for that, and reach.c moves the reader afterwards. */
 #ifndef APUS_DATAPLANE_WRITER_SEND_JOIN_H
 #define APUS_DATAPLANE_WRITER_SEND_JOIN_H
 
@@ -32,7 +32,7 @@ static inline void apus_dp_writer_open_reach(struct apus_dp_writer *w,
 	 * (group/best-effort-unreached). */
 	r->place = (apus_dp_is_reliable(s) || !echoes) && !r->failures ? APUS_DP_MEMBER
 								       : APUS_DP_JOINING;
-	/* Only a stream of its own gives a reader's repairs congestion control (group/slow-joiner). */
+	/* Only a subflow of its own gives a reader's repairs congestion control (group/slow-joiner). */
 	if (apus_dp_has_modes(s) && (r->failures || apus_dp_lacks_history(w, s)))
 		r->place = r->failures ? APUS_DP_APART : APUS_DP_BEHIND;
 	if (r->place == APUS_DP_BEHIND)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Decides which readers a multicast group serves. The plan gives the others streams of their own.
+ * Decides which readers a multicast group serves. The routes give the others subflows of their own.
  *
  * A reader leaves when it has fallen behind its group: it echoes none of the group's probes, its loss or
  * delay is well above that of the best member, or the others wait for it. If the whole group is
@@ -9,14 +9,14 @@
  *
  * A reader that only held the others up, or needs a long history, joins once it has caught up. A scout returns
  * if unicast is congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in
- * which its own stream goes on. Without members, the group gets a copy of that stream. Trials back off.
+ * which its own subflow goes on. Without members, the group gets a copy of that subflow. Trials back off.
  *
  * This file chooses the place of each reader, an enum apus_dp_group_place, once in each round. The files in
  * reach/ supply the evidence. docs/internals/sender.md has the diagram.
  */
 #include "dataplane/writer/send/reach/parts.h"
 
-/* A reader that knows no probes is unreached if repairs bring this share of its stream. */
+/* A reader that knows no probes is unreached if repairs bring this share of its subflow. */
 #define UNREACHED_LOSS 0.8f
 #define SCOUT_PAUSE_NS (10 * APUS_NS_PER_SEC)
 
@@ -40,7 +40,7 @@ static bool may_try(const struct apus_dp_writer *w, const struct apus_dp_writer_
 static enum apus_dp_group_place
 end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, const struct survey *v)
 {
-	if (!is_congested(apus_dp_writer_stream_of(w, s))) {
+	if (!is_congested(apus_dp_writer_subflow_of(w, s))) {
 		w->reach.good_scouts++;
 		return APUS_DP_APART;
 	}
@@ -54,11 +54,12 @@ end_scouting(struct apus_dp_writer *w, const struct apus_dp_writer_state *s, con
 
 static bool has_caught_up(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s), *group = group_of(w, s);
+	const struct apus_dp_subflow *own = apus_dp_writer_subflow_of(w, s),
+				     *group = group_of(w, s);
 
 	return has_room(own, s) && !apus_dp_lacks_history(w, s) &&
-	       apus_dp_stream_last(own) >=
-		       (group ? apus_dp_stream_last(group) : w->reach.round_seq);
+	       apus_dp_subflow_last(own) >=
+		       (group ? apus_dp_subflow_last(group) : w->reach.round_seq);
 }
 
 static enum apus_dp_group_place
@@ -106,7 +107,7 @@ static void evaluate(struct apus_dp_writer *w, struct apus_dp_writer_state *s, s
 		apus_dp_reach_add_strikes(w, s, v);
 	r->misses += is_on_trial(r) && r->echo != APUS_DP_ECHO_GROUP;
 	if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES) &&
-	    sent_in_round(apus_dp_writer_stream_of(w, s))) {
+	    sent_in_round(apus_dp_writer_subflow_of(w, s))) {
 		if (apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS)
 			v->has_moved |= apus_dp_reach_miss(w, s, 2, v->now);
 		else
@@ -123,10 +124,10 @@ static void evaluate(struct apus_dp_writer *w, struct apus_dp_writer_state *s, s
 	v->has_moved = true;
 }
 
-/* A best-effort reader that is only late would lose the samples that its new stream overtakes. */
+/* A best-effort reader that is only late would lose the samples that its new subflow overtakes. */
 static bool needs_scout(const struct apus_dp_writer *w, const struct apus_dp_writer_state *worst)
 {
-	const struct apus_dp_stream *group = worst ? group_of(w, worst) : NULL;
+	const struct apus_dp_subflow *group = worst ? group_of(w, worst) : NULL;
 
 	return !w->worker->config.has_fixed_groups && is_congested(group) &&
 	       (is_capped(group) || (group->is_behind && apus_dp_is_reliable(worst)));
@@ -159,10 +160,10 @@ static void evaluate_all(struct apus_dp_writer *w, struct apus_mono now)
  * the wait for a member that the group does not reach. */
 static bool is_active(const struct apus_dp_writer *w, struct apus_mono now)
 {
-	APUS_DP_EACH_STREAM (d, w)
-		if (d->stream.is_behind && (now.ns - d->stream.sent_at.ns < TEST_NS ||
-					    d->stream.answered_bytes < d->stream.sent_bytes))
-			return true;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	if (d->subflow.is_behind && (now.ns - d->subflow.sent_at.ns < TEST_NS ||
+				     d->subflow.answered_bytes < d->subflow.sent_bytes))
+		return true;
 	return w->reach.round_seq != w->seq.sent;
 }
 

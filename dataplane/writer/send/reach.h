@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/guid.h"
 
-/** Only a member is served through its group. Every other reader has a stream of its own. */
+/** Only a member is served through its group. Every other reader has a subflow of its own. */
 enum apus_dp_group_place {
 	APUS_DP_NO_GROUP, /* none is worthwhile, or the reader is not served */
 	APUS_DP_MEMBER,
@@ -34,7 +34,7 @@ enum apus_dp_flood {
 	APUS_DP_FLOOD_YES,
 };
 
-/** How a reader's stream fares. */
+/** How a reader's subflow fares. */
 struct apus_dp_quality {
 	float loss;  /* from 0 to 1 */
 	float queue; /* seconds */
@@ -54,7 +54,7 @@ struct apus_dp_reach {
 	uint32_t
 		heard_bytes; /* in a trial: the total of its next echo if the group loses nothing */
 	struct apus_mono since;       /* in this place */
-	struct apus_dp_quality alone; /* of its own stream, without the group */
+	struct apus_dp_quality alone; /* of its own subflow, without the group */
 	struct apus_dp_meter meter;
 };
 

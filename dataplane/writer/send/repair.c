@@ -83,10 +83,10 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 	if (to_group || a->d->state_count == 1)
 		apus_dp_writer_count_sent(a->d, bytes, a->now);
 	else
-		a->s->net.report.kept_bytes += bytes; /* they are no part of the stream */
+		a->s->net.report.kept_bytes += bytes; /* they are no part of the subflow */
 	if (a->w->flow.rate_limit)
-		apus_dp_writer_charge_rate(a->w, &a->d->stream, bytes, a->now);
-	a->d->stream.repaired_bytes += to_group ? bytes : 0;
+		apus_dp_writer_charge_rate(a->w, &a->d->subflow, bytes, a->now);
+	a->d->subflow.repaired_bytes += to_group ? bytes : 0;
 	a->budget_bytes -= bytes;
 	a->has_sent = true;
 	return bytes;
@@ -99,7 +99,7 @@ void apus_dp_repair_copy(struct apus_dp_repair *a, struct apus_dp_position at)
 
 	if (apus_dp_writer_find_change(a->w, at.seq, &slot) == at.seq &&
 	    (slot == NONE || !apus_dp_writer_is_rejected(a->w, slot, a->s->idx)))
-		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->stream.announced);
+		(void)put(a, slot, &at, a->has_multicast && at.seq > a->d->subflow.announced);
 }
 
 /* Readers at one address all get a repair (repair/two-ask). A flight that has ended for one of them has
@@ -117,7 +117,7 @@ static void share_flight(const struct apus_dp_repair *a, const struct apus_dp_fl
 
 static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 {
-	const struct apus_dp_stream *st = &a->d->stream;
+	const struct apus_dp_subflow *st = &a->d->subflow;
 	const bool is_multicast = apus_dp_addr_is_multicast(&a->d->addr);
 	struct apus_dp_flight flight = {
 		.first = a->at, .last = a->at, .samples = a->at.fragment == 0};
@@ -192,7 +192,7 @@ static void skip_rejected(struct apus_dp_repair *a, uint32_t slot, struct apus_d
 }
 
 /* Answers the request at a->at. A standard request cannot name a long range, so its GAP runs on to the
- * next change (gap/long). Only the stream gives up the sample that it has begun, because HEARTBEATs end
+ * next change (gap/long). Only the subflow gives up the sample that it has begun, because HEARTBEATs end
  * in front of that sample and would deny the GAP (gap/begun). */
 static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_group)
 {
@@ -233,16 +233,16 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
 static struct apus_dp_group_request *share_request(struct apus_dp_repair *a)
 {
 	const struct apus_dp_worker_config *config = &a->w->worker->config;
-	struct apus_dp_stream *st = &a->d->stream;
+	struct apus_dp_subflow *st = &a->d->subflow;
 	struct apus_dp_group_request *r =
 		&a->w->worker->paths->requests[((uint64_t)a->at.seq + a->at.fragment) %
 					       APUS_DP_GROUP_REQUESTS];
 	bool is_expected;
 
-	if (r->stream != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
+	if (r->subflow != st || r->first.seq != a->at.seq || r->first.fragment != a->at.fragment ||
 	    (r->end.seq && r->stamp <= a->seen))
 		*r = (struct apus_dp_group_request){
-			.stream = st, .first = a->at, .reader_idx = UINT32_MAX};
+			.subflow = st, .first = a->at, .reader_idx = UINT32_MAX};
 	if (r->end.seq) {
 		st->shares_losses = true;
 		apus_counter_add(&a->w->counters.suppressed, 1);
@@ -277,12 +277,12 @@ void apus_dp_repair_range(struct apus_dp_repair *a, struct apus_wire_range range
 	/* Readers at one unicast address share all losses, and only their common repairs measure the path
 	 * (repair/one-address). A joiner's history is not for the others (test_group_of_different_age). */
 	to_all = a->d->state_count > 1 && !a->d->mixed_forms && !a->is_unreached &&
-		 a->at.seq > a->d->stream.announced;
+		 a->at.seq > a->d->subflow.announced;
 	/* Multicast may not reach a reader that misses the group's probes (repair/unrouted), or that answers a
 	 * PING of its own, which is newer than the group's (repair/woken). */
 	if (to_all && apus_dp_addr_is_multicast(&a->d->addr))
 		to_all = a->w->worker->config.nack_group_readers && !a->s->net.reach.misses &&
-			 a->s->net.report.echo <= a->d->stream.asked_at.ns + APUS_NS_PER_US &&
+			 a->s->net.report.echo <= a->d->subflow.asked_at.ns + APUS_NS_PER_US &&
 			 (shared = share_request(a));
 	/* A policer may never pass all pieces of a fragment (uplink/pieces, uplink/lost-piece in paths.txt). */
 	mtu->first_piece = shared ? 0 : range.fragment;
@@ -301,7 +301,7 @@ void apus_dp_repair_begin(struct apus_dp_repair *a, struct apus_dp_writer *w,
 			  struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 
 	if (c->policer.rate)
@@ -350,6 +350,6 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 		apus_dp_out_flush(out);
 	if (a->has_sent) {
 		a->s->net.repairs.repaired_at = a->now;
-		a->d->stream.repair_at = a->w->flow.paid_until;
+		a->d->subflow.repair_at = a->w->flow.paid_until;
 	}
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Repairs. Every request is a list of ranges of the stream, and is answered at once, within a budget.
+ * Repairs. Every request is a list of ranges of samples and fragments, and is answered at once, within a budget.
  * The answer walks the changes that exist, so its cost does not follow the numbers that have passed.
  * The reader requests again what the budget leaves over. What is in flight (flow/flights.h) is not sent
  * again; reports.c and standard.c decide when a flight is over.

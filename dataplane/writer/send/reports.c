@@ -13,12 +13,12 @@
 #define FULL_PERIOD_NS (20 * APUS_NS_PER_MS)
 #define FULL_SOON_NS   APUS_NS_PER_SEC
 
-static bool is_of_stream(const struct apus_dp_stream *st, const struct apus_wire_checkpoint *c)
+static bool is_of_subflow(const struct apus_dp_subflow *st, const struct apus_wire_checkpoint *c)
 {
 	return c->stamp > st->began && c->bytes <= st->sent_bytes;
 }
 
-static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_stream *st,
+static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_subflow *st,
 		      const struct apus_wire_acknack *a, struct apus_mono now)
 {
 	struct apus_dp_writer_report *r = &s->net.report;
@@ -29,7 +29,7 @@ static void note_room(struct apus_dp_writer_state *s, const struct apus_dp_strea
 		apus_seq_max(apus_seq_min(s->owed_last + 1, st->next.seq) - a->set.base, 0);
 
 	/* With a filter, far fewer samples than numbers are under way (filter/room). */
-	if (is_of_stream(st, &a->report.checkpoint) && !lacks && a->set.num_bits == 0)
+	if (is_of_subflow(st, &a->report.checkpoint) && !lacks && a->set.num_bits == 0)
 		under_way = apus_seq_min(under_way,
 					 (uint32_t)st->sent_samples - a->report.checkpoint.samples);
 	r->room = a->room ? a->room
@@ -57,7 +57,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	if (c->stamp > w->flow.stamp)
 		return;
 	r->echo = apus_seq_max(r->echo, c->stamp);
-	if (is_of_stream(&d->stream, c) && c->bytes > r->answered_bytes) {
+	if (is_of_subflow(&d->subflow, c) && c->bytes > r->answered_bytes) {
 		f.lost_bytes = (int32_t)((uint32_t)(c->bytes - r->answered_bytes) -
 					 (report->kept_bytes - r->kept_bytes));
 		if (s->net.reach.place)
@@ -68,23 +68,23 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	apus_dp_writer_feed_back(w, d, &f, now);
 	if (d->rules == APUS_DP_RULES_BEST_EFFORT && apus_dp_writer_has_large(w))
-		apus_dp_spread_note_report(&d->stream, f.lost_bytes > 0, now);
+		apus_dp_spread_note_report(&d->subflow, f.lost_bytes > 0, now);
 	/* The queue is empty only now (slow/shallow), unless other members of a group lag (group/drain). */
-	if (d->stream.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
+	if (d->subflow.path->congestion.drain == APUS_DP_DRAIN_EMPTY &&
 	    d->rules != APUS_DP_RULES_STANDARD && !apus_dp_addr_is_multicast(&d->addr)) {
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 		apus_dp_out_flush(&w->worker->out);
 	}
 }
 
-/* True if the repair of `seq` is a part of the stream, whichever reader requests it (repair/two-large). */
-static bool repairs_in_stream(const struct apus_dp_destination *d, apus_seq seq)
+/* True if the repair of `seq` is a part of the subflow, whichever reader requests it (repair/two-large). */
+static bool repairs_in_subflow(const struct apus_dp_destination *d, apus_seq seq)
 {
 	return d->state_count == 1 || (!apus_dp_addr_is_multicast(&d->addr) && !d->mixed_forms &&
-				       seq > d->stream.announced);
+				       seq > d->subflow.announced);
 }
 
-/* Repairs outside the stream give the path no feedback, so their budget follows their own losses
+/* Repairs outside the subflow give the path no feedback, so their budget follows their own losses
  * (group/common-loss). The window does that for the others (repair/in-vain). */
 static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			struct apus_dp_position hole)
@@ -95,7 +95,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 	const uint32_t count = r->flights.count;
 
 	apus_dp_flights_end(&r->flights, s->net.report.echo);
-	if (is_lost && !repairs_in_stream(&w->routes.destinations[s->destination], hole.seq))
+	if (is_lost && !repairs_in_subflow(&w->routes.destinations[s->destination], hole.seq))
 		r->halvings += r->halvings < APUS_DP_HALVINGS_MAX;
 	else if (r->flights.count < count)
 		r->halvings -= r->halvings > 0;
@@ -104,14 +104,14 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 /* One answer takes at most half of the window (policer/large). */
 static int64_t budget_of(const struct apus_dp_destination *d, const struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_path *path = d->stream.path;
+	const struct apus_dp_path *path = d->subflow.path;
 	/* A group that sends nothing gives no feedback that could open its window (group/idle-drain). */
 	int64_t window = apus_seq_max(
 		path->congestion.window_bytes,
-		d->state_count > 1 && !d->stream.queue_next ? 2 * APUS_DP_WINDOW_MIN_BYTES : 0);
+		d->state_count > 1 && !d->subflow.queue_next ? 2 * APUS_DP_WINDOW_MIN_BYTES : 0);
 
-	/* Other streams keep half of the window (repair/beside-feed). */
-	if (path->queue && path->queue != &d->stream)
+	/* Other subflows keep half of the window (repair/beside-feed). */
+	if (path->queue && path->queue != &d->subflow)
 		window /= 2;
 	return apus_seq_min(window - apus_dp_flights_sum(&s->net.repairs.flights).bytes,
 			    apus_seq_min(window / 2, APUS_DP_WINDOW_FIRST_BYTES) >>
@@ -124,7 +124,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
 	/* A narrow way back has no room for an answer to each repair (return/shallow). */
 	const bool is_quick = s->net.repairs.retries <= APUS_DP_QUICK_RETRIES &&
-			      !apus_dp_spares_reports(&d->stream);
+			      !apus_dp_spares_reports(&d->subflow);
 	struct apus_dp_repair a;
 
 	apus_dp_repair_begin(&a, w, s, budget_of(d, s), now);
@@ -133,7 +133,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	a.seen = s->net.report.echo;
 	a.is_exact = true;
 	/* Readers that need no repair would answer too (ask/after-repair). */
-	a.may_ask = is_quick && repairs_in_stream(d, s->net.report.lacked);
+	a.may_ask = is_quick && repairs_in_subflow(d, s->net.report.lacked);
 	for (uint32_t i = 0; i < report->range_count; i++) {
 		apus_dp_repair_range(&a, apus_wire_range_load(report->ranges, i));
 		/* An answer is not in vain while an earlier one is in flight (tcp/starved). */
@@ -151,7 +151,7 @@ bool apus_dp_reports_acknack(struct apus_dp_writer *w, struct apus_dp_writer_sta
 			     const struct apus_wire_acknack *a, struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const bool lacks = apus_dp_is_reliable(s) && a->report.range_count;
 	const struct apus_dp_position hole =
 		lacks ? apus_dp_repair_start(w, apus_wire_range_load(a->report.ranges, 0))

@@ -2,14 +2,14 @@
 /*
  * The sender: one mechanism for every size, history, filter, vendor and network transport.
  *
- *	write -> history -> stream (cursor, readers' room, rate limit) -> path (window) -> output
+ *	write -> history -> subflow (cursor, readers' room, rate limit) -> path (window) -> output
  *
- * send_turn() sends up to one quantum of a stream. A batch that closes goes there directly if the stream has credit.
- * Otherwise the stream waits in its path's queue, which an acknowledgement or a timer serves by priority
+ * send_turn() sends up to one quantum of a subflow. A batch that closes goes there directly if the subflow has credit.
+ * Otherwise the subflow waits in its path's queue, which an acknowledgement or a timer serves by priority
  * and in turn. Repairs (repair.c) take their credit first.
  *
- * Answers return the credit of a clocked stream (apus_dp_is_clocked()). Any other stream gets a burst
- * in each PERIOD_NS, or follows spread.c. due.c says what a stream does when time passes.
+ * Answers return the credit of a clocked subflow (apus_dp_is_clocked()). Any other subflow gets a burst
+ * in each PERIOD_NS, or follows spread.c. due.c says what a subflow does when time passes.
  *
  * In this folder, a name in brackets is the scene of tests/sim/sender.txt that fails without that rule.
  */
@@ -22,15 +22,15 @@
 #define NONE APUS_SHM_NO_SLOT
 
 #define PERIOD_NS (2 * APUS_NS_PER_MS)
-/* A best-effort stream tests a path that is not congested at most this often. */
+/* A best-effort subflow tests a path that is not congested at most this often. */
 #define WATCH_NS    (10 * APUS_NS_PER_MS)
 #define WATCH_BYTES (16 << 10)
-/* The control thread does not watch a stream whose reader has been silent for this long. */
+/* The control thread does not watch a subflow whose reader has been silent for this long. */
 #define BACKLOG_PATIENCE_NS (20 * APUS_NS_PER_MS)
-/* A stream with less than this in flight does not wait for other streams. */
+/* A subflow with less than this in flight does not wait for other subflows. */
 #define SPARSE_BYTES 1024
 #define SPARSE_NS    (4 * APUS_NS_PER_MS)
-/* A stream that sends a byte in this time, or less, passes fragments that wait for the host's queue. */
+/* A subflow that sends a byte in this time, or less, passes fragments that wait for the host's queue. */
 #define LIGHT_NS_PER_BYTE 125
 #define LIGHT_BYTES       (16 << 10)
 /* If the host's queue needs longer pauses than this, its link is slow. */
@@ -47,18 +47,18 @@
 #define ASK_PACE 500000
 /* A rate limit saves the credit of this time, so that a late timer costs no bandwidth. */
 #define RATE_BURST_NS (10 * APUS_NS_PER_MS)
-/* What a socket refuses this long after a stream's last turn belongs to other streams. */
+/* What a socket refuses this long after a subflow's last turn belongs to other subflows. */
 #define HAND_OVER_NS (50 * APUS_NS_PER_MS)
 /* The IP, UDP and RTPS headers of a datagram, which a rate limit counts too. */
 #define DATAGRAM_HEAD_BYTES 72
 
 /* --- credit ---------------------------------------------------------------------------------- */
 
-/* The bytes that a clocked stream may have in flight, or that another may send in a period. */
+/* The bytes that a clocked subflow may have in flight, or that another may send in a period. */
 static APUS_ALWAYS_INLINE uint64_t window_of(const struct apus_dp_writer *w,
 					     const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const struct apus_dp_congestion *c = &st->path->congestion;
 
 	/* A standard reader acknowledges only whole samples, so the pace alone spreads a large one
@@ -79,18 +79,19 @@ static APUS_ALWAYS_INLINE uint64_t window_of(const struct apus_dp_writer *w,
 	return d->rules == APUS_DP_RULES_STANDARD ? st->path->burst_bytes : c->window_bytes;
 }
 
-/* The part of that window that a stream has used. */
+/* The part of that window that a subflow has used. */
 static uint64_t used_bytes(const struct apus_dp_destination *d)
 {
-	return d->stream.sent_bytes - (d->rules == APUS_DP_RULES_REPORTS ? d->stream.answered_bytes
-									 : d->stream.period_bytes);
+	return d->subflow.sent_bytes - (d->rules == APUS_DP_RULES_REPORTS
+						? d->subflow.answered_bytes
+						: d->subflow.period_bytes);
 }
 
-/* The stream's own credit. A reliable reader that reports gets one window, however long it is silent. */
+/* The subflow's own credit. A reliable reader that reports gets one window, however long it is silent. */
 static APUS_ALWAYS_INLINE bool has_credit(const struct apus_dp_writer *w,
 					  struct apus_dp_destination *d, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	if (APUS_UNLIKELY(st->path->congestion.is_congested))
 		apus_dp_congestion_expire(&st->path->congestion, now);
@@ -107,7 +108,7 @@ static APUS_ALWAYS_INLINE bool has_credit(const struct apus_dp_writer *w,
 static APUS_ALWAYS_INLINE bool is_path_full(const struct apus_dp_writer *w,
 					    const struct apus_dp_destination *d)
 {
-	return apus_dp_is_clocked(d) && d->stream.path->flight_bytes >= window_of(w, d);
+	return apus_dp_is_clocked(d) && d->subflow.path->flight_bytes >= window_of(w, d);
 }
 
 APUS_ALWAYS_INLINE bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
@@ -127,20 +128,20 @@ uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apu
 {
 	const uint64_t burst_bytes = w->flow.rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
 	const uint32_t pace_bytes = w->worker->config.pace_bytes;
-	uint32_t bytes = d->stream.path->congestion.turn_bytes;
+	uint32_t bytes = d->subflow.path->congestion.turn_bytes;
 
 	if (d->rules < APUS_DP_RULES_STANDARD && !apus_dp_is_clocked(d))
 		bytes = pace_bytes ? (uint32_t)MIN(pace_bytes / 2, APUS_DP_WINDOW_FIRST_BYTES)
-				   : apus_dp_spread_quantum(&d->stream);
-	if (APUS_UNLIKELY(d->stream.path->drain_turn_bytes) && apus_dp_writer_has_large(w))
-		bytes = MIN(bytes, d->stream.path->drain_turn_bytes);
+				   : apus_dp_spread_quantum(&d->subflow);
+	if (APUS_UNLIKELY(d->subflow.path->drain_turn_bytes) && apus_dp_writer_has_large(w))
+		bytes = MIN(bytes, d->subflow.path->drain_turn_bytes);
 	return w->flow.rate_limit && burst_bytes < bytes ? (uint32_t)burst_bytes + 1 : bytes;
 }
 
-/* A stream pays afterwards, and waits until all that its writer has sent is paid. The streams of one
+/* A subflow pays afterwards, and waits until all that its writer has sent is paid. The subflows of one
  * writer thus take turns. */
-void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream *st, uint32_t bytes,
-				struct apus_mono now)
+void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_subflow *st,
+				uint32_t bytes, struct apus_mono now)
 {
 	const uint64_t datagrams =
 		1 + bytes / (w->worker->config.fragment_bytes + APUS_WIRE_OVERHEAD_BYTES + 1);
@@ -156,30 +157,30 @@ void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream 
 static inline void arm(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		       struct apus_mono now)
 {
-	const struct apus_mono due = apus_dp_stream_due(w, d, now).at;
+	const struct apus_mono due = apus_dp_subflow_due(w, d, now).at;
 
 	if (due.ns != INT64_MAX)
-		apus_dp_wheel_arm_by(&w->worker->wheel, &d->stream.timer, due);
+		apus_dp_wheel_arm_by(&w->worker->wheel, &d->subflow.timer, due);
 }
 
 static uint32_t ask_bytes(const struct apus_dp_destination *d)
 {
-	return apus_dp_is_clocked(d) ? d->stream.path->congestion.ask_bytes
-				     : d->stream.path->burst_bytes / 4;
+	return apus_dp_is_clocked(d) ? d->subflow.path->congestion.ask_bytes
+				     : d->subflow.path->burst_bytes / 4;
 }
 
 /* True if the window, the readers' room or the history is about to need an answer (ask/room). */
 static APUS_ALWAYS_INLINE bool needs_answer(const struct apus_dp_writer *w,
 					    const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const uint64_t samples = st->sent_samples - st->asked_samples;
 
-	/* Many streams fill a window before any of them has sent that much (streams/many). */
+	/* Many subflows fill a window before any of them has sent that much (subflows/many). */
 	if (samples >= w->flow.ask_every || st->sent_bytes - st->asked_bytes >= ask_bytes(d) ||
 	    st->path->queue)
 		return true;
-	/* A filtered stream may get no further sample before the history is full
+	/* A filtered subflow may get no further sample before the history is full
 	 * (filter/rare). */
 	return st->released_bytes >= st->asked_bytes &&
 	       (st->sent_samples + samples >= st->room_end ||
@@ -201,10 +202,10 @@ static bool may_wait_in_vain(const struct apus_dp_writer *w, const struct apus_d
  * (repair/overdue). */
 static inline bool is_repair_overdue(const struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	return st->is_lacked && d->state_count == 1 &&
-	       apus_mono_before(apus_dp_stream_ask_at(
+	       apus_mono_before(apus_dp_subflow_ask_at(
 					st->writer, d,
 					2 * apus_dp_congestion_timeout(&st->path->congestion, 0)),
 				now);
@@ -215,7 +216,7 @@ static inline bool is_repair_overdue(const struct apus_dp_destination *d, struct
 static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					 bool had_fragments, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const bool had_tail = st->has_tail;
 	/* The answer frees the slot for the next write, and saves two wake-ups (ask/large). */
 	const bool ends_large = had_fragments && !st->is_behind &&
@@ -242,11 +243,11 @@ static APUS_ALWAYS_INLINE void follow_up(struct apus_dp_writer *w, struct apus_d
 static APUS_ALWAYS_INLINE void watch_path(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					  struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	if (d->rules == APUS_DP_RULES_BEST_EFFORT && now.ns - st->asked_at.ns >= WATCH_NS &&
 	    st->sent_bytes - st->asked_bytes >= WATCH_BYTES &&
-	    !apus_mono_before(now, apus_dp_stream_ask_at(w, d, WATCH_NS * d->state_count))) {
+	    !apus_mono_before(now, apus_dp_subflow_ask_at(w, d, WATCH_NS * d->state_count))) {
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 		w->flow.needs_poll =
 			true; /* for the last answer: a best-effort writer need never poll */
@@ -259,7 +260,7 @@ static APUS_ALWAYS_INLINE void watch_path(struct apus_dp_writer *w, struct apus_
 static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					  uint32_t slot)
 {
-	struct apus_dp_position *next = &d->stream.next;
+	struct apus_dp_position *next = &d->subflow.next;
 	const apus_seq seq = next->seq;
 
 	APUS_DP_EACH_MEMBER (s, w, d) {
@@ -275,12 +276,12 @@ static APUS_NOINLINE uint32_t put_to_each(struct apus_dp_writer *w, struct apus_
  * otherwise the cursor has passed it. */
 static bool seek(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t *slot_out)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	apus_seq seq = apus_dp_writer_find_change(w, st->next.seq, slot_out);
 
 	if (seq != st->next.seq) {
 		/* Once the lifespan has overtaken a backlog, each next sample would expire on its way.
-		 * A best-effort stream therefore gives up the older half. */
+		 * A best-effort subflow therefore gives up the older half. */
 		if (w->expires && !d->reliable && !w->cache.limits.depth &&
 		    *slot_out == w->cache.head)
 			seq = apus_dp_writer_find_change(w, seq + (w->seq.sent + 1 - seq) / 2,
@@ -312,7 +313,7 @@ static inline bool is_far_ahead(const struct apus_dp_writer *w, const struct apu
 				uint32_t slot)
 {
 	const uint32_t bytes = slot != NONE ? w->cache.entries[slot].payload_bytes : 0;
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const apus_seq ahead = w->cache.limits.depth ? 0 : st->covered - d->acked;
 	/* Others reassemble fewer, which matters behind a hole (standard/ahead-of-hole). */
 	const bool is_repairing = d->state->net.repairs.flights.count &&
@@ -335,7 +336,7 @@ static APUS_NOINLINE struct apus_dp_span gather(struct apus_dp_writer *w,
 {
 	const struct apus_dp_entry *entries = w->cache.entries;
 	const bool is_wanted = seek(w, d, &slots[0]);
-	struct apus_dp_span span = {slots, d->stream.next.seq, d->stream.next.seq + is_wanted,
+	struct apus_dp_span span = {slots, d->subflow.next.seq, d->subflow.next.seq + is_wanted,
 				    is_wanted};
 	uint32_t bytes =
 		is_wanted && slots[0] != NONE ? entries[slots[0]].payload_bytes : UINT32_MAX;
@@ -359,13 +360,13 @@ static APUS_NOINLINE struct apus_dp_span gather(struct apus_dp_writer *w,
 static uint32_t put_batches(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			    struct apus_dp_span *span, uint32_t budget_bytes)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const bool has_gap = st->covered + 1 < st->next.seq;
 	const uint64_t room = st->room_end - st->sent_samples;
 	/* A GAP for samples that are gone is of another kind than those within the span. */
 	struct apus_dp_portion p = {
 		.covered = st->covered,
-		.skip = has_gap || d->filtered ? apus_dp_stream_skip(w, d) : APUS_DP_NO_SKIP,
+		.skip = has_gap || d->filtered ? apus_dp_subflow_skip(w, d) : APUS_DP_NO_SKIP,
 		.budget_bytes = budget_bytes,
 		.budget_samples = st->covered < st->gone && d->filtered
 					  ? 1
@@ -383,7 +384,7 @@ static APUS_ALWAYS_INLINE uint32_t put_next(struct apus_dp_writer *w, struct apu
 					    struct apus_dp_span *span, uint32_t slot,
 					    uint32_t budget_bytes)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	uint32_t bytes;
 
 	if ((w->worker->out.count || span->wanted & (span->wanted - 1)) && !d->mixed_forms &&
@@ -413,7 +414,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 					     struct apus_dp_span span, uint32_t quantum,
 					     struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const uint64_t samples_before = st->sent_samples;
 	uint32_t slots[APUS_DP_BATCH_PLACES], bytes = 0, gathered = 0;
 	bool had_fragments = st->next.fragment;
@@ -458,7 +459,7 @@ static APUS_ALWAYS_INLINE uint32_t send_turn(struct apus_dp_writer *w,
 
 void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	if (!d->best_effort)
 		return;
@@ -473,34 +474,34 @@ APUS_NOINLINE uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w,
 						   struct apus_dp_destination *d, uint32_t quantum,
 						   struct apus_mono now)
 {
-	const apus_seq gone = d->stream.gone;
+	const apus_seq gone = d->subflow.gone;
 	const uint32_t steps = send_turn(w, d, (struct apus_dp_span){0}, quantum, now);
 
-	if (d->stream.gone != gone)
-		d->stream.path->skipped_at = now;
-	if (!d->stream.is_behind)
-		apus_dp_stream_dequeue(&d->stream);
+	if (d->subflow.gone != gone)
+		d->subflow.path->skipped_at = now;
+	if (!d->subflow.is_behind)
+		apus_dp_subflow_dequeue(&d->subflow);
 	/* Each turn leaves by itself, so that a full socket stops the next one (socket/full). */
-	if (d->stream.is_behind || w->worker->out.has_external)
+	if (d->subflow.is_behind || w->worker->out.has_external)
 		apus_dp_out_flush(&w->worker->out);
 	apus_dp_writer_keep_unsent(w, d);
 	return steps;
 }
 
-bool apus_dp_stream_is_throttled(const struct apus_dp_writer *w,
-				 const struct apus_dp_destination *d, struct apus_mono now)
+bool apus_dp_subflow_is_throttled(const struct apus_dp_writer *w,
+				  const struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	return st->path->congestion.is_congested || apus_mono_before(now, st->not_before) ||
 	       apus_dp_writer_is_backlogged(w, d) ||
 	       (st->path->queue && st->path->drain_pause_ns > SLOW_DRAIN_NS);
 }
 
-bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			      int64_t patience_ns)
+bool apus_dp_subflow_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			       int64_t patience_ns)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const bool has_room = st->sent_samples < st->room_end;
 	const struct apus_mono overdue =
 		apus_mono_add(st->progress_at, patience_ns + 2 * st->path->congestion.rtt_ns);
@@ -508,25 +509,25 @@ bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_
 	const int64_t polled_ns =
 		atomic_load_explicit(&w->worker->pack.watch.polled_ns, memory_order_relaxed);
 
-	/* Such a stream waits for its turn or for its next period. */
+	/* Such a subflow waits for its turn or for its next period. */
 	if (has_room && (st->answered_bytes == st->sent_bytes || !apus_dp_is_clocked(d)))
 		return true;
 	/* An answer is overdue only once a poll has looked for it. */
 	return (has_room || !w->cache.limits.depth) && polled_ns < overdue.ns;
 }
 
-/* The watch covers the next answer or period. Each of those renews it, and so does the stream's timer. */
+/* The watch covers the next answer or period. Each of those renews it, and so does the subflow's timer. */
 static void watch_backlog(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  struct apus_mono now)
 {
-	if (d->stream.is_behind && !apus_dp_stream_is_throttled(w, d, now) &&
-	    apus_dp_stream_will_move(w, d, BACKLOG_PATIENCE_NS))
+	if (d->subflow.is_behind && !apus_dp_subflow_is_throttled(w, d, now) &&
+	    apus_dp_subflow_will_move(w, d, BACKLOG_PATIENCE_NS))
 		apus_dp_pack_watch_backlog(
 			w->worker,
-			apus_mono_add(now, 2 * (PERIOD_NS + d->stream.path->congestion.rtt_ns)));
+			apus_mono_add(now, 2 * (PERIOD_NS + d->subflow.path->congestion.rtt_ns)));
 }
 
-/* The time from which a path may carry a stream's next turn. Fragments stay out of a long queue on this host, so that
+/* The time from which a path may carry a subflow's next turn. Fragments stay out of a long queue on this host, so that
  * small samples find it short (camera/beside-state). A congested path leaves its queues to the window, and a
  * burst that KEEP_LAST would replace may fill the socket (camera/burst). Pauses would disturb the tests of a
  * group's members (group/flood-held in paths.txt). */
@@ -534,11 +535,11 @@ static struct apus_mono next_turn_at(const struct apus_dp_writer *w,
 				     const struct apus_dp_destination *d, struct apus_mono now)
 {
 	struct apus_dp_queue *queue = w->worker->config.queue;
-	struct apus_dp_path *path = d->stream.path;
+	struct apus_dp_path *path = d->subflow.path;
 
 	if (apus_dp_writer_is_backlogged(w, d))
 		return apus_dp_backlog_retry_at(queue, now);
-	if (!d->stream.next.fragment || d->stream.is_rushed || path->congestion.is_congested ||
+	if (!d->subflow.next.fragment || d->subflow.is_rushed || path->congestion.is_congested ||
 	    w->worker->merger || !queue->ops->drain_pause_ns ||
 	    apus_dp_addr_is_multicast(&d->addr)) {
 		path->drain_pause_ns = 0;
@@ -563,10 +564,10 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 		  struct apus_mono now)
 {
 	for (uint32_t steps = 0; path->queue; steps++) {
-		struct apus_dp_stream *st = path->queue;
+		struct apus_dp_subflow *st = path->queue;
 		struct apus_dp_writer *w = st->writer;
 		struct apus_dp_destination *d =
-			APUS_CONTAINER_OF(st, struct apus_dp_destination, stream);
+			APUS_CONTAINER_OF(st, struct apus_dp_destination, subflow);
 		const bool may_send = has_credit(w, d, now);
 		struct apus_mono due;
 
@@ -580,7 +581,7 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 			apus_dp_wheel_arm_by(&w->worker->wheel, &path->timer, due);
 			return;
 		}
-		apus_dp_stream_dequeue(st);
+		apus_dp_subflow_dequeue(st);
 		if (!may_send) {
 			arm(w, d, now);
 			continue;
@@ -588,7 +589,7 @@ static void serve(struct apus_dp_path *path, const struct apus_dp_writer *caller
 		w->worker->out.is_urgent |= w != caller;
 		steps += apus_dp_writer_send_backlog(w, d, apus_dp_writer_quantum(w, d), now);
 		if (st->is_behind)
-			apus_dp_stream_enqueue(st);
+			apus_dp_subflow_enqueue(st);
 		watch_backlog(w, d, now);
 		if (d->best_effort && w != caller)
 			apus_dp_writer_settle(w);
@@ -641,11 +642,11 @@ static APUS_NOINLINE uint64_t addressed(const struct apus_dp_writer *w,
 static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp_destination *d,
 					struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	st->is_behind = true;
 	apus_dp_writer_keep_unsent(w, d);
-	apus_dp_stream_enqueue(st);
+	apus_dp_subflow_enqueue(st);
 	serve(st->path, w, now);
 	w->flow.needs_poll |= st->is_behind;
 	watch_backlog(w, d, now);
@@ -657,7 +658,7 @@ static APUS_NOINLINE void wait_for_turn(struct apus_dp_writer *w, struct apus_dp
 static bool passes_fragments(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			     uint32_t bytes, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	return st->path->drain_pause_ns && st->path->drain_pause_ns <= SLOW_DRAIN_NS &&
 	       bytes <= LIGHT_BYTES &&
@@ -665,12 +666,12 @@ static bool passes_fragments(const struct apus_dp_writer *w, const struct apus_d
 	       !is_path_full(w, d) && !apus_dp_writer_is_backlogged(w, d);
 }
 
-/* The bytes that a stream with credit may send without queueing for its path. */
+/* The bytes that a subflow with credit may send without queueing for its path. */
 static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 					     const struct apus_dp_destination *d, uint32_t slot,
 					     struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	if (APUS_LIKELY(!st->path->queue && !is_path_full(w, d) &&
 			!apus_dp_writer_is_backlogged(w, d) &&
@@ -678,7 +679,7 @@ static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 		return apus_dp_writer_quantum(w, d);
 	if (slot != NONE && passes_fragments(w, d, w->cache.entries[slot].payload_bytes, now))
 		return 1; /* one byte admits one sample */
-	/* A sparse stream goes first, as in FQ-CoDel (RFC 8290). In the queue, KEEP_LAST might replace its sample
+	/* A sparse subflow goes first, as in FQ-CoDel (RFC 8290). In the queue, KEEP_LAST might replace its sample
 	 * (sparse/socket, sparse/fast). */
 	if (slot == NONE || w->cache.entries[slot].payload_bytes >= SPARSE_BYTES)
 		return 0;
@@ -694,7 +695,7 @@ static APUS_ALWAYS_INLINE uint32_t way_bytes(const struct apus_dp_writer *w,
 static uint64_t batch_bytes(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t left = window_of(w, d) - used_bytes(d),
-		       unasked = d->stream.sent_bytes - d->stream.asked_bytes;
+		       unasked = d->subflow.sent_bytes - d->subflow.asked_bytes;
 
 	return d->rules == APUS_DP_RULES_STANDARD && unasked < ask_bytes(d)
 		       ? MIN(left, ask_bytes(d) - unasked)
@@ -704,7 +705,7 @@ static uint64_t batch_bytes(const struct apus_dp_writer *w, const struct apus_dp
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			 struct apus_dp_span *span, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	if (APUS_UNLIKELY(d->is_tallied) && !apus_mono_before(now, d->tally_due))
 		apus_dp_writer_tally_destination(w, d, now);
@@ -714,12 +715,12 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 	if (APUS_UNLIKELY(apus_dp_writer_has_large(w)))
 		apus_dp_spread_note_write(w, d, span, now);
 	if (d->reliable)
-		apus_dp_stream_remind_soon(st, now);
+		apus_dp_subflow_remind_soon(st, now);
 	if (APUS_LIKELY(!st->is_behind)) {
 		const apus_seq from = apus_dp_span_next(span);
 		uint32_t bytes;
 
-		/* Another stream of this writer may have served their path. */
+		/* Another subflow of this writer may have served their path. */
 		if (APUS_UNLIKELY(st->next.seq > from) && st->sent_at.ns == now.ns)
 			return;
 		st->next.seq = from;
@@ -742,27 +743,28 @@ void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	if (st->is_behind)
-		apus_dp_stream_enqueue(st);
+		apus_dp_subflow_enqueue(st);
 	if (st->path && st->path->queue)
 		serve(st->path, NULL, now);
 	if (st->is_behind)
 		watch_backlog(w, d, now);
-	if (!apus_dp_stream_lags(w, d))
+	if (!apus_dp_subflow_lags(w, d))
 		st->remind_ns = 0;
 	else if (!st->remind_ns)
-		apus_dp_stream_remind_soon(st, now);
+		apus_dp_subflow_remind_soon(st, now);
 	arm(w, d, now);
 }
 
 /* A congested backlog asks by itself. Here each answer would cause a request (return/modem). */
 void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 {
-	APUS_DP_EACH_STREAM (d, w) {
-		if (!d->reliable || d->stream.asked_samples == d->stream.sent_samples ||
-		    (d->stream.is_behind && d->stream.path->congestion.is_congested))
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
+		if (!d->reliable || d->subflow.asked_samples == d->subflow.sent_samples ||
+		    (d->subflow.is_behind && d->subflow.path->congestion.is_congested))
 			continue;
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 		arm(w, d, now);
@@ -771,18 +773,19 @@ void apus_dp_writer_ask_now(struct apus_dp_writer *w, struct apus_mono now)
 
 bool apus_dp_writer_awaits_socket(const struct apus_dp_writer *w)
 {
-	APUS_DP_EACH_STREAM (d, w)
-		if (d->best_effort && apus_dp_writer_is_backlogged(w, d) &&
-		    apus_dp_backlog_reaches_back(w->worker->config.queue,
-						 apus_mono_add(d->stream.sent_at, HAND_OVER_NS)))
-			return true;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	if (d->best_effort && apus_dp_writer_is_backlogged(w, d) &&
+	    apus_dp_backlog_reaches_back(w->worker->config.queue,
+					 apus_mono_add(d->subflow.sent_at, HAND_OVER_NS)))
+		return true;
 	return false;
 }
 
 void apus_dp_writer_send_rest(struct apus_dp_writer *w, struct apus_mono now)
 {
-	APUS_DP_EACH_STREAM (d, w) {
-		struct apus_dp_stream *st = &d->stream;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
+		struct apus_dp_subflow *st = &d->subflow;
 		const uint64_t end =
 			d->rules >= APUS_DP_RULES_STANDARD
 				? st->released_bytes + st->path->congestion.buffer_bytes

@@ -6,13 +6,13 @@
 #include "base/invariant.h"
 #include "dataplane/writer/internal.h"
 
-/** The stream that serves a reader. If none does, its `path` is NULL. */
-static inline const struct apus_dp_stream *
-apus_dp_writer_stream_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+/** The subflow that serves a reader. If none does, its `path` is NULL. */
+static inline const struct apus_dp_subflow *
+apus_dp_writer_subflow_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return &(apus_dp_writer_is_on_network(w, s) ? &w->routes.destinations[s->destination]
 						    : &w->waiting)
-			->stream;
+			->subflow;
 }
 
 /** True if a reader has yet to answer, or to acknowledge something. */
@@ -31,7 +31,7 @@ static inline bool apus_dp_writer_needs_upkeep(const struct apus_dp_writer *w)
 	       (apus_dp_writes_replies(w) && w->cache.count);
 }
 
-/** The time for a reminder within `ns`. The streams of a writer share one wake-up where they can. */
+/** The time for a reminder within `ns`. The subflows of a writer share one wake-up where they can. */
 static inline struct apus_mono apus_dp_writer_remind_at(struct apus_dp_writer *w, int64_t ns,
 							struct apus_mono now)
 {
@@ -41,8 +41,8 @@ static inline struct apus_mono apus_dp_writer_remind_at(struct apus_dp_writer *w
 	return w->flow.remind_at;
 }
 
-/** Starts a stream's reminders, or ends their back-off. */
-static inline void apus_dp_stream_remind_soon(struct apus_dp_stream *st, struct apus_mono now)
+/** Starts a subflow's reminders, or ends their back-off. */
+static inline void apus_dp_subflow_remind_soon(struct apus_dp_subflow *st, struct apus_mono now)
 {
 	if (APUS_LIKELY(st->remind_ns == APUS_DP_HB_FIRST_NS))
 		return;
@@ -52,8 +52,8 @@ static inline void apus_dp_stream_remind_soon(struct apus_dp_stream *st, struct 
 	apus_dp_wheel_arm_by(&st->writer->worker->wheel, &st->timer, st->remind_at);
 }
 
-/** The last number that a stream has passed. */
-static inline apus_seq apus_dp_stream_last(const struct apus_dp_stream *st)
+/** The last number that a subflow has passed. */
+static inline apus_seq apus_dp_subflow_last(const struct apus_dp_subflow *st)
 {
 	return st->is_behind ? st->next.seq - 1 : st->writer->seq.sent;
 }
@@ -62,7 +62,7 @@ static inline apus_seq apus_dp_stream_last(const struct apus_dp_stream *st)
 static inline apus_seq apus_dp_writer_told(const struct apus_dp_writer *w,
 					   const struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	const struct apus_dp_subflow *st = apus_dp_writer_subflow_of(w, s);
 
 	return st->is_behind ? apus_seq_max(st->next.seq - 1, s->cursor) : w->seq.sent;
 }
@@ -89,11 +89,12 @@ static inline apus_seq apus_dp_writer_find_change(const struct apus_dp_writer *w
 	return marker ? marker->seq : found;
 }
 
-/** True if some stream has sent a part of this sample, and not the rest. */
+/** True if some subflow has sent a part of this sample, and not the rest. */
 static inline bool apus_dp_writer_is_sending(const struct apus_dp_writer *w, apus_seq seq)
 {
-	APUS_DP_EACH_STREAM (d, w) {
-		const struct apus_dp_position next = d->stream.next;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
+		const struct apus_dp_position next = d->subflow.next;
 
 		if (next.fragment && next.seq == seq)
 			return true;
@@ -101,16 +102,16 @@ static inline bool apus_dp_writer_is_sending(const struct apus_dp_writer *w, apu
 	return false;
 }
 
-/** True if answers clock a stream, which then obeys the window and the pace of its path. Readers that
+/** True if answers clock a subflow, which then obeys the window and the pace of its path. Readers that
  *  may answer late or never do that only on a congested path. */
 static inline bool apus_dp_is_clocked(const struct apus_dp_destination *d)
 {
 	return d->rules == APUS_DP_RULES_REPORTS ||
-	       (d->stream.path->congestion.is_congested && d->rules != APUS_DP_RULES_NONE);
+	       (d->subflow.path->congestion.is_congested && d->rules != APUS_DP_RULES_NONE);
 }
 
 /** True if the way back is too narrow for a report of each hole and each repair. */
-static inline bool apus_dp_spares_reports(const struct apus_dp_stream *st)
+static inline bool apus_dp_spares_reports(const struct apus_dp_subflow *st)
 {
 	return st->path->congestion.ask_pause_ns > 3 * APUS_NS_PER_MS;
 }
@@ -118,7 +119,7 @@ static inline bool apus_dp_spares_reports(const struct apus_dp_stream *st)
 static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint32_t bytes,
 					     struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	if (st->answered_bytes == st->sent_bytes && !st->is_lacked)
 		st->progress_at = now;
@@ -192,9 +193,9 @@ void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_st
 enum apus_wire_skip apus_dp_writer_skip_for(const struct apus_dp_writer *w,
 					    const struct apus_dp_writer_state *s,
 					    struct apus_dp_gap_run run);
-/** The same in place of apus_dp_writer_cover() in front of the stream's next sample; or APUS_DP_NO_SKIP. */
-int apus_dp_stream_skip(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
-/** Puts GAPs for what a stream has passed over, up to `last`. Best-effort readers get theirs only in
+/** The same in place of apus_dp_writer_cover() in front of the subflow's next sample; or APUS_DP_NO_SKIP. */
+int apus_dp_subflow_skip(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
+/** Puts GAPs for what a subflow has passed over, up to `last`. Best-effort readers get theirs only in
  *  front of a sample. */
 void apus_dp_writer_cover(struct apus_dp_writer *w, struct apus_dp_destination *d, apus_seq last,
 			  bool has_sample);
@@ -221,20 +222,20 @@ enum apus_dp_action {
 	APUS_DP_DO_ASK,
 	APUS_DP_DO_TIME_OUT, /* the answer is overdue */
 	APUS_DP_DO_REMIND,   /* the readers that lag */
-	APUS_DP_DO_TALLY,    /* best-effort readers learn where the stream has paused */
+	APUS_DP_DO_TALLY,    /* best-effort readers learn where the subflow has paused */
 };
 struct apus_dp_due {
 	struct apus_mono at; /* INT64_MAX ns: nothing is due */
 	int64_t action;      /* enum apus_dp_action; a narrower store would stall the return */
 };
-/** The next action of a stream. It changes nothing. */
-struct apus_dp_due apus_dp_stream_due(const struct apus_dp_writer *w,
-				      const struct apus_dp_destination *d, struct apus_mono now);
-/** The earliest time for a stream's next request, which is at least `pause_ns` after the last. */
-struct apus_mono apus_dp_stream_ask_at(const struct apus_dp_writer *w,
-				       const struct apus_dp_destination *d, int64_t pause_ns);
-/** True if the stream needs reminders. */
-bool apus_dp_stream_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
+/** The next action of a subflow. It changes nothing. */
+struct apus_dp_due apus_dp_subflow_due(const struct apus_dp_writer *w,
+				       const struct apus_dp_destination *d, struct apus_mono now);
+/** The earliest time for a subflow's next request, which is at least `pause_ns` after the last. */
+struct apus_mono apus_dp_subflow_ask_at(const struct apus_dp_writer *w,
+					const struct apus_dp_destination *d, int64_t pause_ns);
+/** True if the subflow needs reminders. */
+bool apus_dp_subflow_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d);
 /** What APUS_DP_DO_REMIND means for one such reader. */
 struct apus_dp_reminder {
 	bool is_due;
@@ -242,15 +243,15 @@ struct apus_dp_reminder {
 	bool has_tally;     /* of the samples that wait, in case the writer is killed */
 	int64_t longest_ns; /* until the next reminder */
 };
-struct apus_dp_reminder apus_dp_stream_reminder(const struct apus_dp_writer *w,
-						const struct apus_dp_destination *d,
-						const struct apus_dp_writer_state *s,
-						struct apus_mono now);
+struct apus_dp_reminder apus_dp_subflow_reminder(const struct apus_dp_writer *w,
+						 const struct apus_dp_destination *d,
+						 const struct apus_dp_writer_state *s,
+						 struct apus_mono now);
 
 /* timer.c */
 
-apus_dp_timer_fn apus_dp_writer_stream_fn;
-/** A write does not touch the streams that reject its sample. This marks their tails later, in slices. */
+apus_dp_timer_fn apus_dp_writer_subflow_fn;
+/** A write does not touch the subflows that reject its sample. This marks their tails later, in slices. */
 apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* send.c */
@@ -258,40 +259,40 @@ apus_dp_timer_fn apus_dp_writer_gap_fn;
 /** Offers a destination the batch that ends at `sent`. */
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			 struct apus_dp_span *span, struct apus_mono now);
-/** Serves the path of a destination whose credit may have grown, and sets the stream's timer. */
+/** Serves the path of a destination whose credit may have grown, and sets the subflow's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);
-/** Sends up to `quantum` bytes of a backlog, whatever the stream's credit. Returns the number of steps. */
+/** Sends up to `quantum` bytes of a backlog, whatever the subflow's credit. Returns the number of steps. */
 uint32_t apus_dp_writer_send_backlog(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				     uint32_t quantum, struct apus_mono now);
 /** True while datagrams for a destination wait for a full socket. */
 bool apus_dp_writer_is_backlogged(const struct apus_dp_writer *w,
 				  const struct apus_dp_destination *d);
-/** True if congestion, a rate limit or a full socket sets the pace of a stream. */
-bool apus_dp_stream_is_throttled(const struct apus_dp_writer *w,
-				 const struct apus_dp_destination *d, struct apus_mono now);
-/** True if an answer or a timer will move a stream's backlog. That is not so for a full reader of a KEEP_LAST
+/** True if congestion, a rate limit or a full socket sets the pace of a subflow. */
+bool apus_dp_subflow_is_throttled(const struct apus_dp_writer *w,
+				  const struct apus_dp_destination *d, struct apus_mono now);
+/** True if an answer or a timer will move a subflow's backlog. That is not so for a full reader of a KEEP_LAST
  *  writer, nor after two round trips and `patience_ns` without progress. */
-bool apus_dp_stream_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
-			      int64_t patience_ns);
+bool apus_dp_subflow_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			       int64_t patience_ns);
 /** The bytes of one turn. */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
 				const struct apus_dp_destination *d);
 /** Counts sent bytes against the writer's rate limit, which is set. */
-void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_stream *st, uint32_t bytes,
-				struct apus_mono now);
+void apus_dp_writer_charge_rate(struct apus_dp_writer *w, struct apus_dp_subflow *st,
+				uint32_t bytes, struct apus_mono now);
 /** Keeps what waits for best-effort readers in the history, as if it were unacknowledged. */
 void apus_dp_writer_keep_unsent(struct apus_dp_writer *w, const struct apus_dp_destination *d);
 apus_dp_timer_fn apus_dp_writer_path_fn;
 
-/* stream.c */
+/* subflow.c */
 
-/** Takes the streams out of their paths and timers, so that states and destinations can move. The writer
+/** Takes the subflows out of their paths and timers, so that states and destinations can move. The writer
  *  has no destination on the network afterwards. */
-void apus_dp_writer_pause_streams(struct apus_dp_writer *w);
-/** Gives each new destination its stream. */
-void apus_dp_writer_resume_streams(struct apus_dp_writer *w);
-/** Brings a stream in line with what its readers have said. */
+void apus_dp_writer_pause_subflows(struct apus_dp_writer *w);
+/** Gives each new destination its subflow. */
+void apus_dp_writer_resume_subflows(struct apus_dp_writer *w);
+/** Brings a subflow in line with what its readers have said. */
 void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d);
 /** The same after an answer, which also goes to the path. This call completes the feedback. */
 void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_destination *d,
@@ -313,7 +314,7 @@ static inline void apus_dp_writer_check_reach(struct apus_dp_writer *w, struct a
 
 #define APUS_DP_GROUP_WAIT_NS (10 * APUS_NS_PER_MS)
 
-/** A group's stream has a backlog. If that lasts, the writer looks for a member that causes it. */
+/** A group's subflow has a backlog. If that lasts, the writer looks for a member that causes it. */
 static inline void apus_dp_writer_group_waits(struct apus_dp_writer *w, struct apus_mono now)
 {
 	if (w->reach.waited_at.ns || w->cache.limits.depth)

@@ -3,13 +3,13 @@
  * Spreads a large sample for best-effort readers, on a path that is not congested.
  *
  * One lost fragment spoils the sample, so a burst must fit into the reader's socket and into each switch on the way.
- * A stream begins a turn when either of two rules allows it:
+ * A subflow begins a turn when either of two rules allows it:
  *
  *   - The pace is that of a gigabit link. It is higher if the backlog could not otherwise leave before the next write.
- *   - An Apus reader answers PINGs. Its stream may always have a window of unanswered bytes, which is what the path
+ *   - An Apus reader answers PINGs. Its subflow may always have a window of unanswered bytes, which is what the path
  *     has been seen to deliver in half a millisecond. That window fills faster links.
  *
- * The pace falls while an Apus reader reports loss or may have a full buffer. The window then clocks the stream.
+ * The pace falls while an Apus reader reports loss or may have a full buffer. The window then clocks the subflow.
  * None of this applies if the user has set pace.bytes; see window_of() in send.c.
  */
 #include "dataplane/writer/send/spread.h"
@@ -32,7 +32,7 @@
 #define TURN_MIN_BYTES   (UINT32_C(32) << 10)
 #define TURN_MAX_BYTES   62000 /* one UDP_SEGMENT run */
 
-/* Later answers could not make a stream faster than its pace. */
+/* Later answers could not make a subflow faster than its pace. */
 #define USEFUL_RTT_NS (4 * APUS_NS_PER_MS)
 #define PINGS_MAX     4
 
@@ -42,19 +42,19 @@ static bool is_answered(const struct apus_dp_destination *d)
 	return d->rules == APUS_DP_RULES_BEST_EFFORT && !apus_dp_addr_is_multicast(&d->addr);
 }
 
-static uint32_t window_of(const struct apus_dp_stream *st)
+static uint32_t window_of(const struct apus_dp_subflow *st)
 {
 	return MAX(st->spread.window_bytes, WINDOW_MIN_BYTES);
 }
 
 /* No PING follows the end of a backlog. Those bytes count as delivered when the next backlog begins. */
-static uint64_t delivered_bytes(const struct apus_dp_stream *st)
+static uint64_t delivered_bytes(const struct apus_dp_subflow *st)
 {
 	return MAX(st->answered_bytes, st->spread.began_bytes);
 }
 
-/* The payload that a stream has yet to send, including a span that is about to be offered. */
-static uint64_t backlog_bytes(const struct apus_dp_writer *w, const struct apus_dp_stream *st,
+/* The payload that a subflow has yet to send, including a span that is about to be offered. */
+static uint64_t backlog_bytes(const struct apus_dp_writer *w, const struct apus_dp_subflow *st,
 			      const struct apus_dp_span *span)
 {
 	const uint32_t slot =
@@ -72,7 +72,7 @@ static uint64_t backlog_bytes(const struct apus_dp_writer *w, const struct apus_
 void apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 			       const struct apus_dp_span *span, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	struct apus_dp_spread *s = &st->spread;
 	const uint64_t bytes = backlog_bytes(w, st, span);
 	const double seconds = (double)MAX(now.ns - s->written_at.ns, 1) / APUS_NS_PER_SEC;
@@ -96,13 +96,13 @@ void apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_de
 
 bool apus_dp_spread_allows(const struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 
 	return !apus_mono_before(now, st->spread.paid_until) ||
 	       (is_answered(d) && st->sent_bytes - delivered_bytes(st) < window_of(st));
 }
 
-uint32_t apus_dp_spread_quantum(const struct apus_dp_stream *st)
+uint32_t apus_dp_spread_quantum(const struct apus_dp_subflow *st)
 {
 	const double saved_bytes = st->spread.needed_rate * SAVED_NS / APUS_NS_PER_SEC;
 
@@ -112,7 +112,7 @@ uint32_t apus_dp_spread_quantum(const struct apus_dp_stream *st)
 
 static double rate_of(const struct apus_dp_destination *d, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	const bool is_cautious = is_answered(d) && (apus_mono_before(now, st->spread.lossy_until) ||
 						    st->sent_bytes - delivered_bytes(st) >=
 							    st->path->congestion.buffer_bytes);
@@ -121,7 +121,7 @@ static double rate_of(const struct apus_dp_destination *d, struct apus_mono now)
 }
 
 /* A slow path drops these PINGs, and they must not displace the one in front of each burst (slow/short-history). */
-static bool needs_ping(const struct apus_dp_stream *st)
+static bool needs_ping(const struct apus_dp_subflow *st)
 {
 	const uint64_t asked_bytes = MAX(st->asked_bytes, st->spread.began_bytes);
 
@@ -132,19 +132,19 @@ static bool needs_ping(const struct apus_dp_stream *st)
 void apus_dp_spread_charge(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t bytes,
 			   struct apus_mono now)
 {
-	struct apus_dp_spread *s = &d->stream.spread;
+	struct apus_dp_spread *s = &d->subflow.spread;
 
 	/* Turns that the window has allowed leave no debt but the last. */
 	s->paid_until.ns = MIN(MAX(s->paid_until.ns, now.ns - SAVED_NS), now.ns) +
 			   (int64_t)(bytes * 1e9 / rate_of(d, now));
-	if (!is_answered(d) || !needs_ping(&d->stream))
+	if (!is_answered(d) || !needs_ping(&d->subflow))
 		return;
 	s->ping_count++;
 	apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 }
 
 /* The mean rate since the backlog began cannot exceed that of the bottleneck. */
-void apus_dp_spread_note_report(struct apus_dp_stream *st, bool has_lost, struct apus_mono now)
+void apus_dp_spread_note_report(struct apus_dp_subflow *st, bool has_lost, struct apus_mono now)
 {
 	struct apus_dp_spread *s = &st->spread;
 	const uint64_t bytes = (delivered_bytes(st) - s->began_bytes) * WINDOW_NS /

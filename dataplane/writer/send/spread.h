@@ -5,25 +5,25 @@
 
 #include "dataplane/writer/send/sender.h"
 
-/** True if these rules decide when a stream sends its next fragments. */
+/** True if these rules decide when a subflow sends its next fragments. */
 static inline bool apus_dp_is_spread(const struct apus_dp_writer *w,
 				     const struct apus_dp_destination *d)
 {
-	return d->stream.next.fragment && !apus_dp_is_clocked(d) &&
+	return d->subflow.next.fragment && !apus_dp_is_clocked(d) &&
 	       d->rules < APUS_DP_RULES_STANDARD && !w->worker->config.pace_bytes;
 }
 
-/** Notes a write, before a stream with any rules gets its span. The writer has had large samples. */
+/** Notes a write, before a subflow with any rules gets its span. The writer has had large samples. */
 void apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 			       const struct apus_dp_span *span, struct apus_mono now);
-/** True if the stream may begin a turn. Otherwise it may at `spread.paid_until`, or after a report. */
+/** True if the subflow may begin a turn. Otherwise it may at `spread.paid_until`, or after a report. */
 bool apus_dp_spread_allows(const struct apus_dp_destination *d, struct apus_mono now);
 /** The bytes of one turn. */
-uint32_t apus_dp_spread_quantum(const struct apus_dp_stream *st);
+uint32_t apus_dp_spread_quantum(const struct apus_dp_subflow *st);
 /** Follows a turn that has ended within a sample. It may put a PING. */
 void apus_dp_spread_charge(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t bytes,
 			   struct apus_mono now);
 /** Follows a report of a best-effort reader. */
-void apus_dp_spread_note_report(struct apus_dp_stream *st, bool has_lost, struct apus_mono now);
+void apus_dp_spread_note_report(struct apus_dp_subflow *st, bool has_lost, struct apus_mono now);
 
 #endif

@@ -43,7 +43,7 @@ static void adapt_burst(struct apus_dp_path *path, int64_t bytes, int64_t lost_b
 /* True if an answer gives a round trip. It does not if it may have waited for a repair (Karn's rule). A request
  * does that only if an earlier one was too short to name the sample (standard/full), but the reader may delay it.
  * A slow path needs even those (standard/lossy). A long history hides the first one (standard/slow-history). */
-static bool is_prompt(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s,
+static bool is_prompt(const struct apus_dp_subflow *st, const struct apus_dp_writer_state *s,
 		      bool is_request, const struct apus_dp_checkpoint *checkpoint)
 {
 	const struct apus_dp_congestion *c = &st->path->congestion;
@@ -62,7 +62,7 @@ static inline void measure(struct apus_dp_writer *w, struct apus_dp_writer_state
 			   bool is_request, struct apus_mono now)
 {
 	struct apus_dp_destination *d = &w->routes.destinations[s->destination];
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	struct apus_dp_feedback f = {.is_standard = true,
 				     .is_too_late = is_request && w->cache.limits.depth &&
 						    seen + 1 < apus_dp_cache_first(&w->cache, 0)};
@@ -105,7 +105,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 			struct apus_wire_range first, const uint32_t *bitmap, struct apus_mono now)
 {
 	struct apus_dp_flights *f = &s->net.repairs.flights;
-	const struct apus_dp_congestion *c = &apus_dp_writer_stream_of(w, s)->path->congestion;
+	const struct apus_dp_congestion *c = &apus_dp_writer_subflow_of(w, s)->path->congestion;
 	const uint32_t count = f->count;
 	const int64_t old_ns = c->is_congested      ? OLD_NS
 			       : s->net.reach.place ? OLD_NS / 5
@@ -157,8 +157,8 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->net.repairs;
-	const struct apus_dp_congestion *c = &a->d->stream.path->congestion;
-	const int64_t stuck_ns = a->now.ns - a->d->stream.progress_at.ns;
+	const struct apus_dp_congestion *c = &a->d->subflow.path->congestion;
+	const int64_t stuck_ns = a->now.ns - a->d->subflow.progress_at.ns;
 	const int64_t pause_ns =
 		(a->w->worker->config.nack_suppression_ns << r->retries) +
 		a->w->worker->wheel.backoff_ns +
@@ -189,10 +189,10 @@ static void add_copies(struct apus_dp_repair *a)
 
 /* Only new samples measure a path. Without them, the repairs halve and their pauses double while more than a
  * quarter of them are repeats (uplink/ in paths.txt). A congested path has its window (standard/full), and a live
- * stream gets measured (standard/policer). Each reader of a shared stream may need its own copy. */
+ * subflow gets measured (standard/policer). Each reader of a shared subflow may need its own copy. */
 static void back_off(const struct apus_dp_repair *a, int64_t bytes)
 {
-	struct apus_dp_stream *st = &a->d->stream;
+	struct apus_dp_subflow *st = &a->d->subflow;
 	const bool is_exempt = a->d->state_count > 1 || st->path->congestion.is_congested ||
 			       a->now.ns - st->sent_at.ns < 10 * PAUSE_NS;
 	int64_t vain = st->vain_bytes;
@@ -215,7 +215,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		   struct apus_wire_range first, const uint32_t *bitmap, uint32_t count,
 		   struct apus_mono now)
 {
-	struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+	struct apus_dp_path *path = apus_dp_writer_subflow_of(w, s)->path;
 	struct apus_dp_congestion *c = &path->congestion;
 	const uint8_t halvings = s->net.repairs.halvings;
 	const bool is_limited = c->is_congested || halvings;
@@ -249,15 +249,15 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	back_off(&a, budget_bytes - a.budget_bytes);
 	repeat_ends(&a);
-	sent_bytes = a.d->stream.sent_bytes;
+	sent_bytes = a.d->subflow.sent_bytes;
 	if (asks_late)
 		add_copies(&a);
 	/* Copies would count as delivered, and hide the loss (standard/far-frames). */
-	a.d->stream.fed_bytes += a.d->stream.sent_bytes - sent_bytes;
+	a.d->subflow.fed_bytes += a.d->subflow.sent_bytes - sent_bytes;
 	apus_dp_repair_finish(&a);
 	/* Requests for the sample that is being sent cross its fragments (standard/crossing). */
 	if (a.d->rules == APUS_DP_RULES_STANDARD && a.lost_bytes &&
-	    first.seq < a.d->stream.next.seq) {
+	    first.seq < a.d->subflow.next.seq) {
 		adapt_burst(path, 0, a.lost_bytes / a.d->state_count);
 		apus_dp_writer_feed_back(
 			w, a.d,
@@ -268,7 +268,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	}
 	/* The reader requests again only after a HEARTBEAT (test_edges_bad_wire in test_frag.c). */
 	if (a.has_sent && first.fragment && !is_limited)
-		apus_dp_stream_remind_soon(&a.d->stream, now);
+		apus_dp_subflow_remind_soon(&a.d->subflow, now);
 	/* On a slow path, requests and their answers alone could fill the link (slow/standard). */
 	if (a.has_sent ||
 	    (!first.fragment && s->net.repairs.retries < APUS_DP_QUICK_RETRIES && !a.is_cut &&

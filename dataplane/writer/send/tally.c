@@ -8,9 +8,9 @@
  * so any later tally makes up for a lost one. Such a reader gets a tally in front of each HEARTBEAT or
  * repair, and once in a period with the samples.
  *
- * A best-effort reader gets no HEARTBEATs, so it misses losses at both ends of a stream. Its tallies
- * name the match's first number, and go with the first samples. When the stream pauses for longer than
- * before, it sends a *final* tally and repeats it. A steady stream needs no extra datagram.
+ * A best-effort reader gets no HEARTBEATs, so it misses losses at both ends of a subflow. Its tallies
+ * name the match's first number, and go with the first samples. When the subflow pauses for longer than
+ * before, it sends a *final* tally and repeats it. A steady subflow needs no extra datagram.
  *
  * Every reader that may lack samples gets a last tally when the writer ends.
  */
@@ -19,7 +19,7 @@
 #include <string.h>
 
 #define PERIOD_NS (100 * APUS_NS_PER_MS)
-/* A pause that is a period longer than the one before it, or longer than this, ends a stream. */
+/* A pause that is a period longer than the one before it, or longer than this, ends a subflow. */
 #define PAUSE_MAX_NS APUS_NS_PER_SEC
 /* A best-effort reader cannot ask, and its socket may be full. The repeats last for a default lease. */
 #define REPEATS       17
@@ -93,8 +93,8 @@ void apus_dp_writer_tally(struct apus_dp_writer *w, struct apus_dp_writer_state 
 static apus_seq end_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 		       const struct apus_dp_writer_state *s)
 {
-	/* A new plan forgets d->passed, and the stream may send or skip samples afterwards. */
-	const apus_seq served = apus_seq_max(d->stream.covered, d->stream.gone);
+	/* New routes forget d->passed, and the subflow may send or skip samples afterwards. */
+	const apus_seq served = apus_seq_max(d->subflow.covered, d->subflow.gone);
 
 	return (d->filtered ? apus_seq_max(d->passed ? d->passed : served, s->cursor)
 			    : w->seq.sent) +
@@ -136,7 +136,7 @@ static bool put_with_samples(struct apus_dp_writer *w, const struct apus_dp_dest
 	return s->signed_from && t->first_left;
 }
 
-/* The time is rounded, so that many streams share a wake-up (tally/many-writers). */
+/* The time is rounded, so that many subflows share a wake-up (tally/many-writers). */
 static struct apus_mono final_after(struct apus_mono now, int64_t ns)
 {
 	return apus_mono_add(now, ns - (now.ns + ns) % (PERIOD_NS / 4));
@@ -156,16 +156,17 @@ void apus_dp_writer_tally_destination(struct apus_dp_writer *w, struct apus_dp_d
 	if (!d->best_effort)
 		return;
 	/* Samples of the next period do not come here, so a final tally waits for two at least. */
-	d->stream.final_at = final_after(now, 2 * PERIOD_NS + apus_seq_min(pause_ns, PAUSE_MAX_NS));
-	d->stream.final_ns = 0;
-	apus_dp_wheel_arm_by(&w->worker->wheel, &d->stream.timer, d->stream.final_at);
+	d->subflow.final_at =
+		final_after(now, 2 * PERIOD_NS + apus_seq_min(pause_ns, PAUSE_MAX_NS));
+	d->subflow.final_ns = 0;
+	apus_dp_wheel_arm_by(&w->worker->wheel, &d->subflow.timer, d->subflow.final_at);
 }
 
-/* A final tally must not overtake samples that wait in the stream. */
+/* A final tally must not overtake samples that wait in the subflow. */
 void apus_dp_writer_tally_final(struct apus_dp_writer *w, struct apus_dp_destination *d,
 				struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	bool repeats = st->is_behind;
 
 	APUS_DP_EACH_MEMBER (s, w, d) {

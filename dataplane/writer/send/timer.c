@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A stream's timer, which does what due.c says. */
+/* A subflow's timer, which does what due.c says. */
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
 /* Returns true if a reader has become unresponsive. */
 static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	bool has_demoted = false;
 
 	w->flow.awaits_acks = false;
@@ -25,7 +25,7 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 			continue;
 		if (s->silence.asks == 0)
 			s->silence.since = now;
-		reminder = apus_dp_stream_reminder(w, d, s, now);
+		reminder = apus_dp_subflow_reminder(w, d, s, now);
 		/* A silence begins with a request that can leave the host (socket/not-silent). */
 		s->silence.asks +=
 			reminder.is_due && (s->silence.asks || !apus_dp_writer_is_backlogged(w, d));
@@ -42,13 +42,13 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 }
 
 /* Sending does not move the timer, so it may find that nothing is due yet. */
-void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
+void apus_dp_writer_subflow_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
 	struct apus_dp_destination *d =
-		APUS_CONTAINER_OF(timer, struct apus_dp_destination, stream.timer);
-	struct apus_dp_stream *st = &d->stream;
+		APUS_CONTAINER_OF(timer, struct apus_dp_destination, subflow.timer);
+	struct apus_dp_subflow *st = &d->subflow;
 	struct apus_dp_writer *w = st->writer;
-	const struct apus_dp_due due = apus_dp_stream_due(w, d, now);
+	const struct apus_dp_due due = apus_dp_subflow_due(w, d, now);
 	bool has_demoted = false;
 
 	switch (apus_mono_before(now, due.at) ? APUS_DP_DO_SEND : due.action) {
@@ -57,9 +57,9 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	case APUS_DP_DO_REMIND: has_demoted = remind(w, d, now); break;
 	case APUS_DP_DO_ANNOUNCE: apus_dp_writer_heartbeat_all(w, d, 0, now); break;
 	default:
-		/* An unanswered stream leaves the path's window to the others (streams/unanswered). */
+		/* An unanswered subflow leaves the path's window to the others (subflows/unanswered). */
 		if (due.action == APUS_DP_DO_TIME_OUT && st->released_bytes < st->sent_bytes) {
-			apus_dp_stream_release(st, st->sent_bytes);
+			apus_dp_subflow_release(st, st->sent_bytes);
 			apus_dp_congestion_timed_out(&st->path->congestion, now);
 		}
 		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
@@ -67,8 +67,8 @@ void apus_dp_writer_stream_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	apus_dp_writer_send_more(w, d, now);
 	if (!has_demoted)
 		return;
-	/* One new plan serves all readers that have fallen silent together
-	 * (readers_that_fall_silent_together_cost_one_plan). */
+	/* One change of routes serves all readers that have fallen silent together
+	 * (readers_that_fall_silent_together_cost_one_rerouting). */
 	APUS_DP_EACH_OWING (s, w)
 		if (!s->host.shm)
 			(void)apus_dp_writer_demote(w, s, now);
@@ -85,12 +85,12 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 			&w->routes
 				 .destinations[w->filtering.gap_cursor++ % w->routes.network_count];
 
-		if (!d->reliable || d->stream.is_behind ||
-		    apus_seq_max(d->stream.covered, d->flushed) >= w->seq.sent)
+		if (!d->reliable || d->subflow.is_behind ||
+		    apus_seq_max(d->subflow.covered, d->flushed) >= w->seq.sent)
 			continue;
 		d->flushed = w->seq.sent;
-		d->stream.has_tail = true;
-		apus_dp_writer_stream_fn(&d->stream.timer, now);
+		d->subflow.has_tail = true;
+		apus_dp_writer_subflow_fn(&d->subflow.timer, now);
 		left--;
 	}
 	if (!left)

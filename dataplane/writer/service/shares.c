@@ -131,7 +131,7 @@ int apus_dp_replies_prepare(struct apus_dp_writer *w, const struct apus_dp_marks
 	uint32_t share = find_share(w, a);
 	struct apus_dp_cache_instance *inst;
 
-	apus_dp_stream_remind_soon(&w->waiting.stream, now); /* a reminder sweeps */
+	apus_dp_subflow_remind_soon(&w->waiting.subflow, now); /* a reminder sweeps */
 	release(w, share, now);
 	w->service.full_share = 0;
 	if (share == APUS_DP_NO_KEY) {

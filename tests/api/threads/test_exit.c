@@ -52,8 +52,9 @@ static int flush_and_end(int32_t count)
 static void congest_paths(void)
 {
 	apus_dp_worker_take_turn(own.writer->worker);
-	APUS_DP_EACH_STREAM (d, own.writer->dp) {
-		struct apus_dp_congestion *c = &d->stream.path->congestion;
+	APUS_DP_EACH_SUBFLOW(d, own.writer->dp)
+	{
+		struct apus_dp_congestion *c = &d->subflow.path->congestion;
 
 		c->mode = APUS_DP_PATH_STEERING;
 		c->is_congested = true;

@@ -129,9 +129,9 @@ static void a_slow_listener_holds_no_sample_back(void **state)
 	route_close(&reading.route);
 }
 
-static const struct apus_dp_stream *stream_of(const struct pair *p)
+static const struct apus_dp_subflow *subflow_of(const struct pair *p)
 {
-	return &p->writer->dp->routes.destinations[0].stream;
+	return &p->writer->dp->routes.destinations[0].subflow;
 }
 
 /* Writes beyond the window while the reader is not polled, and then lets the reader answer. The caller holds the
@@ -145,12 +145,12 @@ static uint64_t fill_window(const struct pair *p)
 		assert_int_equal(pair_write(p, x), 0);
 		apus_dp_worker_take_turn(w);
 		apus_dp_pack_send(w, apus_mono_now());
-		is_behind = stream_of(p)->is_behind;
+		is_behind = subflow_of(p)->is_behind;
 		apus_dp_worker_end_turn(w);
 	}
 	while (apus_worker_poll(p->route.r, 0) != 0)
 		continue;
-	return stream_of(p)->sent_samples;
+	return subflow_of(p)->sent_samples;
 }
 
 /* The worker stands for one whose thread is in a listener or has no core. */
@@ -183,7 +183,7 @@ static void others_receive_the_answers_for_a_backlog(void **state)
 		else
 			(void)apus_dp_worker_backstop(w, apus_mono_now());
 		w->spawned = false;
-		after = stream_of(&p)->sent_samples;
+		after = subflow_of(&p)->sent_samples;
 		pthread_mutex_unlock(&p.route.w->lock);
 		route_close(&p.route);
 		assert_true(after > before);

@@ -79,10 +79,10 @@ static void open_writer(bool reliable, int64_t max_blocking_ns)
 	writer.worker = pair.a.worker;
 	writer.worker->spawned = true; /* so the worker's timers are not the waiter's job */
 	writer.type = &apus_shape_type;
-	writer.plan = &ends.plan;
+	writer.key_plan = &ends.plan;
 	writer.representation = APUS_XCDR1;
 	ends.writer->config.type = writer.type;
-	ends.writer->config.plan = writer.plan;
+	ends.writer->config.key_plan = writer.key_plan;
 	ends.writer->config.representation = writer.representation;
 	apus_dp_writer_replan(ends.writer);
 	writer.max_blocking_ns = max_blocking_ns;

@@ -129,7 +129,7 @@ static struct apus_dp_path *congested_path(struct apus_dp_paths *paths, uint16_t
 
 	addr.marks = marks;
 	path = apus_dp_path_to(paths, &addr);
-	path->stream_count = 1;
+	path->subflow_count = 1;
 	path->congestion.is_congested = true;
 	path->congestion.congested_until.ns = 2 * APUS_NS_PER_SEC;
 	path->congestion.latest_ns = rtt_ms * MS;
@@ -177,20 +177,20 @@ static void merged_flights_end_with_the_later_one(void **state)
 			 0);
 }
 
-static void streams_queue_by_priority_and_in_turn(void **state)
+static void subflows_queue_by_priority_and_in_turn(void **state)
 {
 	static const int32_t priorities[] = {0, 5, 0, -1, 5, 9}, order[] = {5, 1, 4, 0, 2, 3};
-	struct apus_dp_stream streams[6];
+	struct apus_dp_subflow subflows[6];
 	struct apus_dp_path path = {0};
 
 	(void)state;
 	for (int i = 0; i < 6; i++) {
-		streams[i] = (struct apus_dp_stream){.path = &path, .priority = priorities[i]};
-		apus_dp_stream_enqueue(&streams[i]);
+		subflows[i] = (struct apus_dp_subflow){.path = &path, .priority = priorities[i]};
+		apus_dp_subflow_enqueue(&subflows[i]);
 	}
 	for (int i = 0; i < 6; i++) {
-		assert_ptr_equal(path.queue, &streams[order[i]]);
-		apus_dp_stream_dequeue(path.queue);
+		assert_ptr_equal(path.queue, &subflows[order[i]]);
+		apus_dp_subflow_dequeue(path.queue);
 	}
 	assert_null(path.queue);
 }
@@ -202,7 +202,7 @@ static void a_path_in_use_keeps_its_address(void **state)
 	struct apus_dp_path *kept = apus_dp_path_to(&paths, &first);
 
 	(void)state;
-	kept->stream_count = 1;
+	kept->subflow_count = 1;
 	for (struct apus_dp_addr addr = first; ++addr.port < 3 * APUS_DP_PATHS_MAX;)
 		assert_true(apus_dp_addr_equal(&apus_dp_path_to(&paths, &addr)->addr, &addr));
 	assert_ptr_equal(apus_dp_path_to(&paths, &first), kept);
@@ -215,9 +215,9 @@ static void addresses_beyond_the_table_spread_over_its_paths(void **state)
 
 	(void)state;
 	while (++addr.port <= 3 * APUS_DP_PATHS_MAX)
-		apus_dp_path_to(&paths, &addr)->stream_count++;
+		apus_dp_path_to(&paths, &addr)->subflow_count++;
 	for (uint32_t i = 0; i < APUS_DP_PATHS_MAX; i++)
-		assert_int_equal(paths.at[i].stream_count, 3);
+		assert_int_equal(paths.at[i].subflow_count, 3);
 }
 
 int main(void)
@@ -231,7 +231,7 @@ int main(void)
 		cmocka_unit_test(a_slow_process_and_another_traffic_class_stay_out_of_a_pool),
 		cmocka_unit_test(a_new_pool_does_not_dissolve_at_its_first_answer),
 		cmocka_unit_test(merged_flights_end_with_the_later_one),
-		cmocka_unit_test(streams_queue_by_priority_and_in_turn),
+		cmocka_unit_test(subflows_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),
 		cmocka_unit_test(addresses_beyond_the_table_spread_over_its_paths),
 	};

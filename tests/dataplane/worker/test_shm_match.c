@@ -158,7 +158,7 @@ static void test_one_timer_finds_a_lagging_reader(void **state)
 	match(&f);
 	for (int32_t x = 1; x <= 6; x++)
 		assert_int_equal(wire_write(&f.p, &f.e, "RED", x, APUS_ALIVE), 0);
-	assert_false(apus_dp_timer_armed(&f.e.writer->waiting.stream.timer));
+	assert_false(apus_dp_timer_armed(&f.e.writer->waiting.subflow.timer));
 	wire_run(&f.p, 700 * APUS_NS_PER_MS);
 	assert_int_equal(f.e.writer->seq.min_acked, 4);
 	assert_int_equal(f.e.writer->seq.overdue, 6);

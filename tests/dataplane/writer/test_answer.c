@@ -341,7 +341,7 @@ static void test_group_of_different_age(void **state)
 {
 	(void)state;
 	open_writer(&grouped);
-	ends.writer->routes.destinations[0].stream.announced = 4;
+	ends.writer->routes.destinations[0].subflow.announced = 4;
 	REQUEST(0, 3, 3, 6);
 	REQUEST(1, 3, 3, 6);
 	pass(4 * MS);
@@ -374,7 +374,7 @@ static void test_late_askers_of_different_age(void **state)
 	(void)state;
 	o.vendor = 0x0110;
 	open_writer(&o);
-	ends.writer->routes.destinations[0].stream.announced = 4;
+	ends.writer->routes.destinations[0].subflow.announced = 4;
 	REQUEST(0, 3, 3, 6);
 	REQUEST(1, 3, 3, 6);
 	text = sent();

@@ -96,19 +96,19 @@ static void test_waiting_samples_are_not_asked_for(void **state)
 	(void)state;
 	open_pair(&o);
 	s = &ends.writer->readers.states[ends.writer->readers.order[0]];
-	ends.writer->routes.destinations[s->destination].stream.path->congestion.window_bytes =
+	ends.writer->routes.destinations[s->destination].subflow.path->congestion.window_bytes =
 		1024;
 	write_some(1, 200);
 	release();
-	assert_true(ends.writer->routes.destinations[s->destination].stream.next.seq > 1 &&
-		    ends.writer->routes.destinations[s->destination].stream.next.seq < 200);
+	assert_true(ends.writer->routes.destinations[s->destination].subflow.next.seq > 1 &&
+		    ends.writer->routes.destinations[s->destination].subflow.next.seq < 200);
 	wire_run(&pair, 100 * APUS_NS_PER_MS);
 	check_taken(200);
 	assert_int_equal(s->acked, 200);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.repairs), 0);
 	assert_int_equal(apus_counter_get(&ends.reader->counters.duplicates), 0);
 	assert_true(ends.writer->routes.destinations[s->destination]
-			    .stream.path->congestion.window_bytes >= 1024);
+			    .subflow.path->congestion.window_bytes >= 1024);
 	close_pair();
 }
 

@@ -92,8 +92,8 @@ static void settle(int wanted)
 	wire_run(&pair, 20 * APUS_NS_PER_MS);
 	assert_int_equal(taken, wanted);
 	assert_int_equal(ends.writer->seq.min_acked, ends.writer->seq.last);
-	assert_int_equal(ends.writer->routes.destinations[0].stream.path->flight_bytes, 0);
-	assert_int_equal(ends.writer->routes.destinations[0].stream.is_behind, 0);
+	assert_int_equal(ends.writer->routes.destinations[0].subflow.path->flight_bytes, 0);
+	assert_int_equal(ends.writer->routes.destinations[0].subflow.is_behind, 0);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.repairs), 0);
 }
 
@@ -107,11 +107,11 @@ static void rejected_samples_need_no_window(void **state)
 	s = &ends.writer->readers.states[ends.writer->readers.order[0]];
 	for (int i = 0; i < MANY; i++)
 		write_one(-1);
-	assert_int_equal(ends.writer->routes.destinations[s->destination].stream.is_behind, 0);
+	assert_int_equal(ends.writer->routes.destinations[s->destination].subflow.is_behind, 0);
 	sent = pair.a_to_b.sent;
 	write_one(0);
 	assert_int_equal(pair.a_to_b.sent, sent + 1);
-	assert_int_equal(ends.writer->routes.destinations[s->destination].stream.is_behind, 0);
+	assert_int_equal(ends.writer->routes.destinations[s->destination].subflow.is_behind, 0);
 	settle(1);
 	assert_int_equal(apus_counter_get(&ends.writer->counters.filtered), MANY);
 	close_pair();
@@ -126,16 +126,16 @@ static void passing_samples_mind_it(void **state)
 	open_pair("x >= 0");
 	s = &ends.writer->readers.states[ends.writer->readers.order[0]];
 	window = ends.writer->routes.destinations[s->destination]
-			 .stream.path->congestion.window_bytes = APUS_DP_WINDOW_MIN_BYTES;
+			 .subflow.path->congestion.window_bytes = APUS_DP_WINDOW_MIN_BYTES;
 	for (int i = 0; i < MANY / 2; i++) {
 		write_one(-1);
 		write_one(i);
 	}
-	assert_true(ends.writer->routes.destinations[s->destination].stream.is_behind);
+	assert_true(ends.writer->routes.destinations[s->destination].subflow.is_behind);
 	settle(MANY / 2);
 	/* Nothing was lost, so it has only grown. */
 	assert_true(ends.writer->routes.destinations[s->destination]
-			    .stream.path->congestion.window_bytes >= window);
+			    .subflow.path->congestion.window_bytes >= window);
 	close_pair();
 }
 

@@ -206,9 +206,9 @@ static void begin_beyond_the_window(void)
 	options.max_samples = 1024;
 	match_filtered_sets();
 	begin();
-	ends.writer->routes.destinations[0].stream.path->congestion.window_bytes =
+	ends.writer->routes.destinations[0].subflow.path->congestion.window_bytes =
 		APUS_DP_WINDOW_MIN_BYTES;
-	while (!ends.writer->routes.destinations[0].stream.is_behind)
+	while (!ends.writer->routes.destinations[0].subflow.is_behind)
 		send_one("A", 0);
 }
 

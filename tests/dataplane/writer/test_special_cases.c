@@ -372,13 +372,13 @@ static void a_report_from_the_future_ends_no_flight(void **state)
 /* The clock of reader 1 is a second behind, and its answer takes 49 ms longer. */
 static void the_clock_of_a_member_hides_no_queue(void **state)
 {
-	const struct apus_dp_stream *st;
+	const struct apus_dp_subflow *st;
 
 	(void)state;
 	begin(2, no_filter, (struct fan_options){.reliable = true, .depth = 1});
 	enable_reports();
 	form_group();
-	st = &fan.writer->routes.destinations[0].stream;
+	st = &fan.writer->routes.destinations[0].subflow;
 	for (uint32_t i = 0; i < 2; i++) {
 		struct apus_wire_report r = {.is_answer = true};
 
@@ -524,9 +524,9 @@ static void a_heartbeat_begins_at_the_replies_to_others(void **state)
 
 /* ---- silent readers ------------------------------------------------------------------------- */
 
-/* Each plan takes a stamp for each stream that it keeps, so a plan for each reader would take
+/* Each rerouting takes a stamp for each subflow that it keeps, so one for each reader would take
  * hundreds. */
-static void readers_that_fall_silent_together_cost_one_plan(void **state)
+static void readers_that_fall_silent_together_cost_one_rerouting(void **state)
 {
 	int64_t stamp;
 
@@ -541,8 +541,8 @@ static void readers_that_fall_silent_together_cost_one_plan(void **state)
 	assert_in_range(fan.writer->flow.stamp - stamp, 0, fan.count);
 }
 
-/* A new plan moves the streams through `paused`, which costs several cache misses for each. */
-static void a_newcomer_leaves_other_streams_alone(void **state)
+/* A rerouting moves the subflows through `paused`, which costs several cache misses for each. */
+static void a_newcomer_leaves_other_subflows_alone(void **state)
 {
 	(void)state;
 	for (uint32_t per_address = 1; per_address <= 2; per_address++) {
@@ -600,8 +600,8 @@ int main(void)
 		TEST(the_last_tally_also_goes_to_the_control_thread_of_a_reader_that_lags),
 		TEST(replies_to_others_count_as_filtered),
 		TEST(a_heartbeat_begins_at_the_replies_to_others),
-		TEST(a_newcomer_leaves_other_streams_alone),
-		TEST(readers_that_fall_silent_together_cost_one_plan),
+		TEST(a_newcomer_leaves_other_subflows_alone),
+		TEST(readers_that_fall_silent_together_cost_one_rerouting),
 		TEST(the_first_reminder_waits_for_the_back_off),
 	};
 

@@ -371,7 +371,7 @@ static void only_a_pause_costs_datagrams(void **state)
 		run(25000 * MS);
 		assert_in_range(pair.a_to_b.sent, 30, 40);
 		assert_false(
-			apus_dp_timer_armed(&ends.writer->routes.destinations[0].stream.timer));
+			apus_dp_timer_armed(&ends.writer->routes.destinations[0].subflow.timer));
 		assert_int_equal(count_lost(), 0);
 		finish();
 	}

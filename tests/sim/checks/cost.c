@@ -101,7 +101,7 @@ static int64_t joiner_bytes(const struct item *writer)
 	return bytes;
 }
 
-/* A KEEP_LAST stream follows its fastest reader. A KEEP_ALL reader beside that one refuses the part of a
+/* A KEEP_LAST subflow follows its fastest reader. A KEEP_ALL reader beside that one refuses the part of a
  * burst that it has no room for, and gets it again. */
 static int64_t refused_bytes(const struct item *writer)
 {

@@ -217,7 +217,7 @@ static bool waits_for_member(const struct item *w)
 	return false;
 }
 
-/* A KEEP_ALL stream waits for the room of each reliable reader at its address. */
+/* A KEEP_ALL subflow waits for the room of each reliable reader at its address. */
 static bool waits_for_room(const struct item *w, const struct item *reader)
 {
 	EACH_OF (w->parent, READER, r)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Moves the members that a KEEP_ALL group waits for to streams of their own. */
+/* Moves the members that a KEEP_ALL group waits for to subflows of their own. */
 #include "dataplane/writer/send/reach/parts.h"
 
 /* The members that hold a group up leave once `suspect`, the first of the last check, does so
@@ -7,7 +7,7 @@
 static bool drop_blockers(struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			  uint32_t suspect, struct apus_mono now)
 {
-	const struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *st = &d->subflow;
 	int64_t lead = -1; /* the most that a member with room has answered */
 	bool has_moved = false;
 
@@ -39,12 +39,13 @@ void apus_dp_reach_drop_blockers(struct apus_dp_writer *w, struct apus_mono now)
 	bool has_moved = false, waits = false;
 
 	w->reach.blocker = 0;
-	APUS_DP_EACH_STREAM (d, w) {
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
 		if (!apus_dp_addr_is_multicast(&d->addr))
 			continue;
 		has_moved |= drop_blockers(w, d, suspect, now);
-		waits |= d->stream.is_behind &&
-			 now.ns - d->stream.sent_at.ns < APUS_DP_REACH_ROUND_NS;
+		waits |= d->subflow.is_behind &&
+			 now.ns - d->subflow.sent_at.ns < APUS_DP_REACH_ROUND_NS;
 	}
 	w->reach.waited_at.ns = 0;
 	if (waits)

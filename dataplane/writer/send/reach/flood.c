@@ -25,7 +25,7 @@ static void set_flood(struct apus_dp_writer *w, enum apus_dp_flood flood, struct
 	v->has_moved = true;
 	/* A path must not go on competing with a flood that has ended, nor keep its cap. */
 	APUS_DP_EACH_MATCH (s, w) {
-		struct apus_dp_path *path = apus_dp_writer_stream_of(w, s)->path;
+		struct apus_dp_path *path = apus_dp_writer_subflow_of(w, s)->path;
 
 		if (flood == APUS_DP_FLOOD_YES && is_suspect(w, s))
 			apus_dp_congestion_restart(&path->congestion, path->congestion.base_ns);
@@ -81,12 +81,12 @@ static void spare(struct apus_dp_writer *w, struct survey *v)
 	set_flood(w, APUS_DP_FLOOD_EXPOSED, v);
 }
 
-/* A stream that a download starves, or that a cap paces, slips between the bursts of a flood. So
+/* A subflow that a download starves, or that a cap paces, slips between the bursts of a flood. So
  * one of its packets goes right behind a burst, where a flood leaves no room. A drain gets none. */
 void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const struct apus_dp_writer_state *s = &w->readers.states[w->reach.suspect];
-	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	const struct apus_dp_subflow *st = apus_dp_writer_subflow_of(w, s);
 
 	if (!s->net.reach.place || !st->is_behind ||
 	    now.ns - w->reach.followed_at.ns <= FOLLOW_NS || st->path->congestion.drain ||
@@ -107,7 +107,8 @@ static bool has_slowed(const struct apus_dp_writer *w, const struct apus_dp_writ
 static float usual_loss(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	return MIN(s->net.reach.alone.loss,
-		   apus_dp_writer_stream_of(w, s)->path->congestion.has_competed ? LOSS_MARGIN : 1);
+		   apus_dp_writer_subflow_of(w, s)->path->congestion.has_competed ? LOSS_MARGIN
+										  : 1);
 }
 
 static bool loses_more(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,

@@ -28,7 +28,7 @@ void apus_dp_reach_hurry(struct apus_dp_writer *w, struct apus_mono now)
 	apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.reach, w->reach.due);
 }
 
-/* The caller derives a new plan afterwards. */
+/* The caller derives new routes afterwards. */
 void apus_dp_reach_move(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			enum apus_dp_group_place to, struct apus_mono now)
 {

@@ -49,22 +49,22 @@ static inline bool is_in_group(const struct apus_dp_writer *w, const struct apus
 	       apus_dp_addr_is_multicast(&w->routes.destinations[s->destination].addr);
 }
 
-/* The stream of a reader's group, whether the reader is in it or not. NULL: the group rests. */
-static inline struct apus_dp_stream *group_of(const struct apus_dp_writer *w,
-					      const struct apus_dp_writer_state *s)
+/* The subflow of a reader's group, whether the reader is in it or not. NULL: the group rests. */
+static inline struct apus_dp_subflow *group_of(const struct apus_dp_writer *w,
+					       const struct apus_dp_writer_state *s)
 {
-	APUS_DP_EACH_STREAM (d, w)
-		if (apus_dp_addr_equal(&d->addr, &s->match->multicast))
-			return &d->stream;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	if (apus_dp_addr_equal(&d->addr, &s->match->multicast))
+		return &d->subflow;
 	return NULL;
 }
 
-static inline bool is_congested(const struct apus_dp_stream *st)
+static inline bool is_congested(const struct apus_dp_subflow *st)
 {
 	return st && st->path->congestion.is_congested;
 }
 
-static inline bool is_capped(const struct apus_dp_stream *st)
+static inline bool is_capped(const struct apus_dp_subflow *st)
 {
 	return st->path->congestion.policer.rate;
 }
@@ -82,12 +82,12 @@ static inline uint8_t mode_for(const struct apus_dp_writer_state *s)
 	return is_on_trial(&s->net.reach) ? APUS_WIRE_GROUP_COUNT : APUS_WIRE_GROUP_LEAVE;
 }
 
-static inline bool has_room(const struct apus_dp_stream *st, const struct apus_dp_writer_state *s)
+static inline bool has_room(const struct apus_dp_subflow *st, const struct apus_dp_writer_state *s)
 {
 	return s->net.report.room_end > st->sent_samples;
 }
 
-static inline uint32_t sent_in_round(const struct apus_dp_stream *st)
+static inline uint32_t sent_in_round(const struct apus_dp_subflow *st)
 {
 	return (uint32_t)(st->sent_bytes - st->probed_bytes);
 }

@@ -18,12 +18,12 @@ bool apus_dp_reach_miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	return true;
 }
 
-static const struct apus_dp_stream *trial_stream(const struct apus_dp_writer *w,
-						 const struct apus_dp_writer_state *s)
+static const struct apus_dp_subflow *trial_subflow(const struct apus_dp_writer *w,
+						   const struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_stream *group = group_of(w, s);
+	const struct apus_dp_subflow *group = group_of(w, s);
 
-	return group ? group : apus_dp_writer_stream_of(w, s);
+	return group ? group : apus_dp_writer_subflow_of(w, s);
 }
 
 /* A member that has not echoed the last round is probed by unicast too. */
@@ -50,13 +50,14 @@ void apus_dp_reach_probe_all(struct apus_dp_writer *w)
 		if (r->echo != APUS_DP_ECHO_NONE)
 			apus_dp_reach_probe(w, s, false);
 		if (r->place == APUS_DP_TRIAL) {
-			r->heard_bytes += sent_in_round(trial_stream(w, s));
-			r->meter.bytes += sent_in_round(trial_stream(w, s));
+			r->heard_bytes += sent_in_round(trial_subflow(w, s));
+			r->meter.bytes += sent_in_round(trial_subflow(w, s));
 		}
 	}
-	APUS_DP_EACH_STREAM (d, w) {
-		d->stream.probed_bytes = d->stream.sent_bytes;
-		d->stream.repaired_bytes = 0;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
+		d->subflow.probed_bytes = d->subflow.sent_bytes;
+		d->subflow.repaired_bytes = 0;
 	}
 }
 
@@ -71,8 +72,8 @@ static bool score_trial(const struct apus_dp_writer *w, struct apus_dp_writer_st
 		r->heard_bytes = heard_bytes;
 		return false;
 	}
-	/* Copies of the reader's own stream begin only now. */
-	r->heard_bytes = heard_bytes - (group_of(w, s) ? 0 : sent_in_round(trial_stream(w, s)));
+	/* Copies of the reader's own subflow begin only now. */
+	r->heard_bytes = heard_bytes - (group_of(w, s) ? 0 : sent_in_round(trial_subflow(w, s)));
 	r->place = APUS_DP_TRIAL;
 	r->since = now;
 	return true;

@@ -71,12 +71,12 @@ static int strikes_for(const struct apus_dp_writer_state *s, struct apus_dp_qual
 static void survey_reader(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			  struct survey *v)
 {
-	const struct apus_dp_stream *st = apus_dp_writer_stream_of(w, s);
+	const struct apus_dp_subflow *st = apus_dp_writer_subflow_of(w, s);
 	const int64_t metered_ns = v->now.ns - w->reach.metered_at.ns;
 	struct apus_dp_reach *r = &s->net.reach;
 	struct apus_dp_quality q;
 
-	/* A standard reader reports no bytes, so those of its stream stand in. */
+	/* A standard reader reports no bytes, so those of its subflow stand in. */
 	if (s->rules == APUS_DP_RULES_STANDARD)
 		r->meter.bytes += sent_in_round(st) - st->repaired_bytes;
 	q = apus_dp_reach_quality(w, s, v);
@@ -107,7 +107,7 @@ struct survey apus_dp_reach_survey(const struct apus_dp_writer *w, struct apus_m
 	return v;
 }
 
-/* A slow stream has few bytes in one measurement, so each counts by its bytes. */
+/* A slow subflow has few bytes in one measurement, so each counts by its bytes. */
 static void note_alone(struct apus_dp_reach *r, struct apus_dp_quality q)
 {
 	const float weight = (float)apus_seq_min(r->meter.bytes, METER_BYTES) / METER_BYTES;
@@ -131,10 +131,10 @@ void apus_dp_reach_add_strikes(const struct apus_dp_writer *w, struct apus_dp_wr
 		note_alone(r, q);
 }
 
-/* True if the network limits a reader's own stream. Under a flood, all its PINGs may be lost. */
+/* True if the network limits a reader's own subflow. Under a flood, all its PINGs may be lost. */
 bool apus_dp_reach_is_limited(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_stream *own = apus_dp_writer_stream_of(w, s);
+	const struct apus_dp_subflow *own = apus_dp_writer_subflow_of(w, s);
 
 	return is_congested(own) || (own->sent_bytes > 4 * METER_BYTES &&
 				     own->sent_at.ns - own->progress_at.ns > HOLD_NS);

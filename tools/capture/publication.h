@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a recording or a store keeps about a writer, in order to publish in its place. */
-#ifndef APUS_TOOLS_CAPTURE_STREAM_H
-#define APUS_TOOLS_CAPTURE_STREAM_H
+#ifndef APUS_TOOLS_CAPTURE_PUBLICATION_H
+#define APUS_TOOLS_CAPTURE_PUBLICATION_H
 
 #include <string.h>
 
@@ -10,8 +10,8 @@
 #include "tools/apus/qos_words.h"
 #include "tools/common/options.h"
 
-/** Room for stream_qos_text(). */
-#define STREAM_QOS_BYTES 512
+/** Room for publication_qos_text(). */
+#define PUBLICATION_QOS_BYTES 512
 
 /** A writer's USER_DATA, TOPIC_DATA and GROUP_DATA in Base64; NULL or "" where one is empty. */
 #define POLICY_DATA_COUNT 3
@@ -24,31 +24,31 @@ char *base64_of(const void *data, size_t bytes);
 void policy_data_fini(struct policy_data *data);
 
 /** Owns its strings, also those of qos.partitions. */
-struct stream {
+struct publication {
 	char *topic, *type_name;
 	bool keyed;
 	struct apus_qos qos; /**< of a writer; always passes apus_qos_check() */
 };
 
 /** Copies the names and the policies that a writer announces. Returns false without memory. */
-bool stream_init(struct stream *stream, const char *topic, const char *type_name, bool keyed,
-		 const struct apus_qos *qos);
-/** Frees the copies. A zeroed stream is allowed. */
-void stream_fini(struct stream *stream);
+bool publication_init(struct publication *publication, const char *topic, const char *type_name,
+		      bool keyed, const struct apus_qos *qos);
+/** Frees the copies. A zeroed publication is allowed. */
+void publication_fini(struct publication *publication);
 
-/** Whether two streams have the same names, key and partitions. */
-bool stream_same_place(const struct stream *a, const struct stream *b);
+/** Whether two publications have the same names, key and partitions. */
+bool publication_same_place(const struct publication *a, const struct publication *b);
 /** Whether they also have the same QoS. */
-bool stream_equal(const struct stream *a, const struct stream *b);
+bool publication_equal(const struct publication *a, const struct publication *b);
 
-/** Whether two streams have the same topic, and partitions that match. Two patterns never do, even equal ones. */
-bool stream_meets(const struct stream *a, const struct stream *b);
+/** Whether two publications have the same topic, and partitions that match. Two patterns never do, even equal ones. */
+bool publication_meets(const struct publication *a, const struct publication *b);
 
 /** The QoS without its partitions, as the words of --qos. Returns text_out. */
-const char *stream_qos_text(const struct apus_qos *qos, char text_out[STREAM_QOS_BYTES]);
+const char *publication_qos_text(const struct apus_qos *qos, char text_out[PUBLICATION_QOS_BYTES]);
 
 /** Sets the QoS's data representation to that of a payload. */
-void stream_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes);
+void publication_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes);
 
 /** The bytes that a change points to. */
 static inline size_t sample_data_bytes(const struct apus_raw_sample *s)

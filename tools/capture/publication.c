@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The description of a writer; see stream.h. */
-#include "tools/capture/stream.h"
+/* The description of a writer; see publication.h. */
+#include "tools/capture/publication.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -56,12 +56,12 @@ static void copy_policies(struct apus_qos *to, const struct apus_qos *from)
 		apus_qos_writer_default(to);
 }
 
-bool stream_init(struct stream *s, const char *topic, const char *type_name, bool keyed,
-		 const struct apus_qos *qos)
+bool publication_init(struct publication *s, const char *topic, const char *type_name, bool keyed,
+		      const struct apus_qos *qos)
 {
 	char **partitions = calloc(qos->partition_count + 1, sizeof(char *));
 
-	*s = (struct stream){strdup(topic), strdup(type_name), keyed};
+	*s = (struct publication){strdup(topic), strdup(type_name), keyed};
 	copy_policies(&s->qos, qos);
 	s->qos.partitions = (const char *const *)partitions;
 	for (uint32_t i = 0; partitions && i < qos->partition_count; i++) {
@@ -71,21 +71,21 @@ bool stream_init(struct stream *s, const char *topic, const char *type_name, boo
 	if (s->topic && s->type_name && partitions &&
 	    s->qos.partition_count == qos->partition_count)
 		return true;
-	stream_fini(s);
+	publication_fini(s);
 	return false;
 }
 
-void stream_fini(struct stream *s)
+void publication_fini(struct publication *s)
 {
 	for (uint32_t i = 0; s->qos.partitions && i < s->qos.partition_count; i++)
 		free((char *)s->qos.partitions[i]);
 	free((void *)s->qos.partitions);
 	free(s->topic);
 	free(s->type_name);
-	*s = (struct stream){0};
+	*s = (struct publication){0};
 }
 
-bool stream_same_place(const struct stream *a, const struct stream *b)
+bool publication_same_place(const struct publication *a, const struct publication *b)
 {
 	if (strcmp(a->topic, b->topic) != 0 || strcmp(a->type_name, b->type_name) != 0 ||
 	    a->keyed != b->keyed || a->qos.partition_count != b->qos.partition_count)
@@ -96,7 +96,7 @@ bool stream_same_place(const struct stream *a, const struct stream *b)
 	return true;
 }
 
-bool stream_meets(const struct stream *a, const struct stream *b)
+bool publication_meets(const struct publication *a, const struct publication *b)
 {
 	struct apus_qos placed;
 
@@ -108,24 +108,24 @@ bool stream_meets(const struct stream *a, const struct stream *b)
 	return apus_qos_mismatch(&a->qos, &placed) != APUS_POLICY_PARTITION;
 }
 
-bool stream_equal(const struct stream *a, const struct stream *b)
+bool publication_equal(const struct publication *a, const struct publication *b)
 {
-	char a_text[STREAM_QOS_BYTES], b_text[STREAM_QOS_BYTES];
+	char a_text[PUBLICATION_QOS_BYTES], b_text[PUBLICATION_QOS_BYTES];
 
-	return stream_same_place(a, b) &&
-	       strcmp(stream_qos_text(&a->qos, a_text), stream_qos_text(&b->qos, b_text)) == 0;
+	return publication_same_place(a, b) && strcmp(publication_qos_text(&a->qos, a_text),
+						      publication_qos_text(&b->qos, b_text)) == 0;
 }
 
-const char *stream_qos_text(const struct apus_qos *qos, char text_out[STREAM_QOS_BYTES])
+const char *publication_qos_text(const struct apus_qos *qos, char text_out[PUBLICATION_QOS_BYTES])
 {
 	struct apus_qos policies = *qos;
 
 	policies.partition_count = 0;
-	qos_to_words(&policies, true, text_out, STREAM_QOS_BYTES);
+	qos_to_words(&policies, true, text_out, PUBLICATION_QOS_BYTES);
 	return text_out;
 }
 
-void stream_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes)
+void publication_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes)
 {
 	if (bytes < 2)
 		return;

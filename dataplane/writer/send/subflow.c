@@ -1,72 +1,74 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The life of streams, and what they learn from their readers.
+ * The life of subflows, and what they learn from their readers.
  *
- * Each destination on the network owns a stream. While the plan is derived, the streams wait in the
- * writer's `paused`. A new destination takes over the stream that one of its readers had on the same
+ * Each destination on the network owns a subflow. While the routes are derived, the subflows wait in the
+ * writer's `paused`. A new destination takes over the subflow that one of its readers had on the same
  * path. Readers that come to share it go on from the furthest reliable cursor, and request the rest.
- * So a reader moves between a group and a stream of its own by a new plan alone, and keeps its cursor.
+ * So a reader moves between a group and a subflow of its own by new routes alone, and keeps its cursor.
  */
 #include "dataplane/writer/send/sender.h"
 
 static void enter_path(struct apus_dp_destination *d, struct apus_dp_path *path)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	st->path = path;
 	path->timer.fn = apus_dp_writer_path_fn;
 	path->flight_bytes += st->sent_bytes - st->released_bytes;
-	path->stream_count++;
+	path->subflow_count++;
 	path->best_effort_count += d->best_effort != NULL;
 }
 
 static void leave_path(const struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
-	apus_dp_stream_dequeue(st);
+	apus_dp_subflow_dequeue(st);
 	st->path->flight_bytes -= st->sent_bytes - st->released_bytes;
-	st->path->stream_count--;
+	st->path->subflow_count--;
 	w->worker->paths->busy_count = 0;
 	st->path->best_effort_count -= d->best_effort != NULL;
 	if (st->path->queue)
 		apus_dp_wheel_arm(&w->worker->wheel, &st->path->timer, (struct apus_mono){0});
 }
 
-/* Moves the streams of all writers into or out of a pool. */
+/* Moves the subflows of all writers into or out of a pool. */
 static void vacate(struct apus_dp_worker *worker, const struct apus_dp_path *path)
 {
 	for (uint32_t i = 0; i < worker->writers.count; i++) {
 		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
 
-		APUS_DP_EACH_STREAM (d, w) {
-			if (d->stream.path != path)
+		APUS_DP_EACH_SUBFLOW(d, w)
+		{
+			if (d->subflow.path != path)
 				continue;
 			leave_path(w, d);
 			enter_path(d, apus_dp_path_to(worker->paths, &d->addr));
-			apus_dp_wheel_arm(&worker->wheel, &d->stream.timer, (struct apus_mono){0});
+			apus_dp_wheel_arm(&worker->wheel, &d->subflow.timer, (struct apus_mono){0});
 		}
 	}
 }
 
-void apus_dp_writer_pause_streams(struct apus_dp_writer *w)
+void apus_dp_writer_pause_subflows(struct apus_dp_writer *w)
 {
-	APUS_DP_EACH_STREAM (d, w) {
-		d->stream.next.seq = apus_dp_stream_last(&d->stream) + 1;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
+		d->subflow.next.seq = apus_dp_subflow_last(&d->subflow) + 1;
 		leave_path(w, d);
-		apus_dp_wheel_cancel(&w->worker->wheel, &d->stream.timer);
-		w->routes.paused[w->routes.paused_count++] = d->stream;
+		apus_dp_wheel_cancel(&w->worker->wheel, &d->subflow.timer);
+		w->routes.paused[w->routes.paused_count++] = d->subflow;
 		APUS_DP_EACH_MEMBER (s, w, d)
-			s->cursor = apus_seq_max(s->cursor, d->stream.covered);
+			s->cursor = apus_seq_max(s->cursor, d->subflow.covered);
 	}
 	APUS_DP_EACH_MATCH (s, w)
 		w->routes.paused_at[s->idx] = s->destination;
 	w->routes.network_count = 0;
 }
 
-/* The stream that a reader had in the last plan, or NULL. */
-static struct apus_dp_stream *paused_of(const struct apus_dp_writer *w,
-					const struct apus_dp_writer_state *s)
+/* The subflow that a reader had in the last routes, or NULL. */
+static struct apus_dp_subflow *paused_of(const struct apus_dp_writer *w,
+					 const struct apus_dp_writer_state *s)
 {
 	return w->routes.paused_at[s->idx] < w->routes.paused_count
 		       ? &w->routes.paused[w->routes.paused_at[s->idx]]
@@ -92,12 +94,12 @@ static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 	return waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
 }
 
-/* A reliable KEEP_ALL stream follows its slowest reader, and any other stream its fastest. A reader
+/* A reliable KEEP_ALL subflow follows its slowest reader, and any other subflow its fastest. A reader
  * that never blocks does not count beside one that does (group/never-block, group/none-blocks). */
 APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_writer *w,
 						      struct apus_dp_destination *d)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const bool waits = d->rules >= APUS_DP_RULES_STANDARD;
 	const bool is_mixed = w->readers.may_drop && d->has_blocker;
 	const bool fastest = !waits || w->cache.limits.depth || (w->readers.may_drop && !is_mixed);
@@ -125,13 +127,13 @@ APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_write
 	if (waits && d->acked >= st->covered && !st->next.fragment)
 		st->period_bytes = st->sent_bytes;
 	st->answered_bytes = pick(true, st->answered_bytes, answered);
-	apus_dp_stream_release(st, st->answered_bytes);
+	apus_dp_subflow_release(st, st->answered_bytes);
 }
 
 void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_dp_feedback *f, struct apus_mono now)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 	const uint64_t answered = st->answered_bytes;
 	const bool was_congested = st->path->congestion.is_congested;
 	const int64_t cap = st->path->congestion.policer.rate;
@@ -142,14 +144,14 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 		(int64_t)(st->path->flight_bytes + st->released_bytes - st->answered_bytes);
 	if (f->bytes > f->lost_bytes && f->bytes && (!st->is_lacked || d->state_count > 1))
 		st->progress_at = now;
-	/* Of a group, only the reader that the stream follows speaks for the path. */
+	/* Of a group, only the reader that the subflow follows speaks for the path. */
 	if (!f->bytes && !(f->is_standard ? f->lost_bytes
 					  : f->is_prompt && !apus_dp_addr_is_multicast(&d->addr)))
 		return;
 	if (!f->is_standard)
 		f->lost_bytes = apus_seq_min(f->bytes ? f->lost_bytes : 0, f->bytes);
 	f->is_standard = d->rules == APUS_DP_RULES_STANDARD;
-	f->is_shared = st->path->stream_count > 1;
+	f->is_shared = st->path->subflow_count > 1;
 	f->sent_bytes = (int64_t)(st->sent_bytes - st->fed_bytes);
 	f->samples_per_byte =
 		(double)(int64_t)st->sent_samples / (double)(int64_t)(st->sent_bytes | 1);
@@ -163,13 +165,13 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 		vacate(w->worker, st->path);
 }
 
-/* A reader that had no stream knows of all that was written, and has no cursor. Its requests for that
+/* A reader that had no subflow knows of all that was written, and has no cursor. Its requests for that
  * history are no loss (uplink/far-and-lossy in paths.txt). */
 static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 		 struct apus_dp_writer_state *s)
 {
-	const struct apus_dp_stream *old = paused_of(w, s);
-	struct apus_dp_stream *st = &d->stream;
+	const struct apus_dp_subflow *old = paused_of(w, s);
+	struct apus_dp_subflow *st = &d->subflow;
 
 	if (!old)
 		s->cursor = st->announced = w->seq.sent;
@@ -197,14 +199,14 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
 	struct apus_dp_position furthest[2] = {{0}}, next; /* by reliability */
 
-	d->stream.writer = w;
-	d->stream.began = ++w->flow.stamp;
-	d->stream.timer.fn = w->waiting.stream.timer.fn;
+	d->subflow.writer = w;
+	d->subflow.began = ++w->flow.stamp;
+	d->subflow.timer.fn = w->waiting.subflow.timer.fn;
 	APUS_DP_EACH_MEMBER (s, w, d) {
-		struct apus_dp_stream *old = paused_of(w, s);
+		struct apus_dp_subflow *old = paused_of(w, s);
 
 		if (old && old->path == path) {
-			d->stream = *old;
+			d->subflow = *old;
 			old->path = NULL;
 		}
 		if (old && apus_dp_position_before(furthest[apus_dp_is_reliable(s)], old->next))
@@ -212,24 +214,24 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	}
 	/* A best-effort reader may be a whole history ahead (group/viewer-ahead in paths.txt). */
 	next = furthest[furthest[true].seq != 0];
-	d->stream.next = next.seq ? next : (struct apus_dp_position){w->seq.sent + 1, 0};
+	d->subflow.next = next.seq ? next : (struct apus_dp_position){w->seq.sent + 1, 0};
 	enter_path(d, path);
 }
 
-/* A plan does not know the time, so the timer fires at once for a backlog and to start reminders. */
+/* The routes are derived without the time, so the timer fires at once for a backlog and to start reminders. */
 static void set_timer(const struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_mono due = {0};
 
-	if (!d->stream.is_behind && (d->stream.remind_ns || !apus_dp_stream_lags(w, d)))
-		due = apus_dp_stream_due(w, d, due).at;
+	if (!d->subflow.is_behind && (d->subflow.remind_ns || !apus_dp_subflow_lags(w, d)))
+		due = apus_dp_subflow_due(w, d, due).at;
 	if (due.ns != INT64_MAX)
-		apus_dp_wheel_arm(&w->worker->wheel, &d->stream.timer, due);
+		apus_dp_wheel_arm(&w->worker->wheel, &d->subflow.timer, due);
 }
 
-static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *d)
+static void resume_subflow(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
-	struct apus_dp_stream *st = &d->stream;
+	struct apus_dp_subflow *st = &d->subflow;
 
 	take_over(w, d);
 	d->rules = (uint8_t)rules_of(w, d);
@@ -248,13 +250,13 @@ static void resume_stream(struct apus_dp_writer *w, struct apus_dp_destination *
 	set_timer(w, d);
 }
 
-void apus_dp_writer_resume_streams(struct apus_dp_writer *w)
+void apus_dp_writer_resume_subflows(struct apus_dp_writer *w)
 {
-	APUS_DP_EACH_STREAM (d, w)
-		if (d->stream.path)
-			apus_dp_writer_keep_unsent(w, d);
-		else
-			resume_stream(w, d);
+	APUS_DP_EACH_SUBFLOW(d, w)
+	if (d->subflow.path)
+		apus_dp_writer_keep_unsent(w, d);
+	else
+		resume_subflow(w, d);
 	set_timer(w, &w->waiting);
 	w->routes.paused_count = 0;
 }
@@ -264,10 +266,11 @@ void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_
 	w->config.priority = priority;
 	w->flow.rate_limit = rate_limit;
 	w->flow.paid_until.ns = 0;
-	APUS_DP_EACH_STREAM (d, w) {
-		apus_dp_stream_dequeue(&d->stream);
-		d->stream.not_before.ns = 0;
-		d->stream.priority = priority;
+	APUS_DP_EACH_SUBFLOW(d, w)
+	{
+		apus_dp_subflow_dequeue(&d->subflow);
+		d->subflow.not_before.ns = 0;
+		d->subflow.priority = priority;
 		set_timer(w, d);
 	}
 }
