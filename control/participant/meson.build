@@ -7,6 +7,7 @@ subdir('durability')
 subdir('nictest')
 subdir('status')
 subdir('entity')
+subdir('service')
 control_sources += files(
   'diagnose.c',
   'participant.c',

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public calls that create endpoints: the current ones, and those of <apus/compat.h> as wrappers. */
+#include "control/participant/entity/create.h"
+
 #include "base/error.h"
-#include "control/participant/entity/reader_kind.h"
-#include "control/participant/entity/service.h"
 #include "control/participant/entity/rules.h"
 #include "control/participant/entity/writer_limits.h"
 
@@ -95,23 +95,28 @@ static int check_sole_reader(struct apus_participant *p, const struct apus_write
 	return rc;
 }
 
-static struct apus_endpoint_options common_of(const struct apus_writer_options *o)
+int apus_ctl_read_writer_options(const struct apus_writer_options *given,
+				 struct apus_endpoint_options *common_out,
+				 struct apus_writer_options *o)
 {
-	return (struct apus_endpoint_options){.topic = o->topic,
-					      .type = o->type,
-					      .type_name = o->type_name,
-					      .qos = o->qos,
-					      .worker_idx = o->worker_idx,
-					      .publisher = o->publisher,
-					      .loans = o->loans};
+	const int rc = read_options(given, WRITER_BYTES_MIN, o, sizeof(*o));
+
+	*common_out = (struct apus_endpoint_options){.topic = o->topic,
+						     .type = o->type,
+						     .type_name = o->type_name,
+						     .qos = o->qos,
+						     .worker_idx = o->worker_idx,
+						     .publisher = o->publisher,
+						     .loans = o->loans};
+	return rc;
 }
 
 int apus_writer_new(struct apus_participant *participant, const struct apus_writer_options *options,
 		    struct apus_writer **writer_out)
 {
 	struct apus_writer_options o = {0};
-	int rc = read_options(options, WRITER_BYTES_MIN, &o, sizeof(o));
-	const struct apus_endpoint_options common = common_of(&o);
+	struct apus_endpoint_options common;
+	int rc = apus_ctl_read_writer_options(options, &common, &o);
 	const struct apus_ctl_writer_purpose purpose = {.sole_reader = o.sole_reader,
 							.waits_for_stores_only =
 								o.waits_for_stores_only,
@@ -135,9 +140,9 @@ static const char *find_conflict(const struct apus_reader_options *o)
 	return NULL;
 }
 
-static int read_reader_options(const struct apus_reader_options *given,
-			       struct apus_endpoint_options *common_out,
-			       struct apus_ctl_reader_kind *kind_out)
+int apus_ctl_read_reader_options(const struct apus_reader_options *given,
+				 struct apus_endpoint_options *common_out,
+				 struct apus_ctl_reader_kind *kind_out)
 {
 	struct apus_reader_options o = {0};
 	const int rc = read_options(given, READER_BYTES_MIN, &o, sizeof(o));
@@ -173,7 +178,7 @@ int apus_reader_new(struct apus_participant *participant, const struct apus_read
 {
 	struct apus_endpoint_options common;
 	struct apus_ctl_reader_kind kind;
-	const int rc = read_reader_options(options, &common, &kind);
+	const int rc = apus_ctl_read_reader_options(options, &common, &kind);
 
 	if (kind.defers_acks || kind.is_recorder)
 		return apus_fail(APUS_EINVAL, "%s needs a raw reader; call apus_raw_reader_new()",
@@ -187,102 +192,13 @@ int apus_raw_reader_new(struct apus_participant *participant,
 {
 	struct apus_endpoint_options common;
 	struct apus_ctl_reader_kind kind;
-	const int rc = read_reader_options(options, &common, &kind);
+	const int rc = apus_ctl_read_reader_options(options, &common, &kind);
 
 	if (kind.keeps_last_values || kind.watch || kind.start)
 		return apus_fail(
 			APUS_EINVAL,
 			"last_value, watch and resume need a history; call apus_reader_new()");
 	return rc ? rc : create_raw_reader(participant, &common, kind, handler, reader_out);
-}
-
-/* ---- services ---- */
-
-static int read_service_writer(const struct apus_writer_options *given,
-			       struct apus_endpoint_options *common_out,
-			       const struct apus_endpoint_data **data_out)
-{
-	struct apus_writer_options o = {0};
-	const int rc = read_options(given, WRITER_BYTES_MIN, &o, sizeof(o));
-
-	if (o.sole_reader || o.stores || o.waits_for_stores_only || o.stream)
-		return apus_fail(
-			APUS_EINVAL,
-			"a service takes no sole_reader, stores, waits_for_stores_only or stream; leave them zero");
-	*common_out = common_of(&o);
-	*data_out = o.data;
-	return rc;
-}
-
-static int read_service_reader(const struct apus_reader_options *given,
-			       struct apus_endpoint_options *common_out,
-			       const struct apus_endpoint_data **data_out,
-			       struct apus_ctl_reader_kind *kind_out)
-{
-	const int rc = read_reader_options(given, common_out, kind_out);
-
-	if (kind_out->start || kind_out->keeps_last_values || kind_out->defers_acks ||
-	    kind_out->is_recorder)
-		return apus_fail(
-			APUS_EINVAL,
-			"a service takes no resume, last_value, defers_acks or is_recorder; leave them zero");
-	*data_out = kind_out->data;
-	return rc;
-}
-
-int apus_requester_new(struct apus_participant *participant, const char *name,
-		       const struct apus_writer_options *requests,
-		       const struct apus_reader_options *replies, uint32_t max_pending,
-		       struct apus_requester **requester_out)
-{
-	struct apus_service_options o = {.name = name, .max_pending = max_pending};
-	struct apus_ctl_reader_kind kind = {0};
-	int rc;
-
-	if (!participant || !requester_out)
-		return apus_fail_argument();
-	rc = read_service_writer(requests, &o.request, &o.request_data);
-	if (rc == 0)
-		rc = read_service_reader(replies, &o.reply, &o.reply_data, &kind);
-	return rc ? rc : apus_ctl_requester_create(participant, &o, kind, requester_out);
-}
-
-int apus_requester_create(struct apus_participant *participant,
-			  const struct apus_service_options *options,
-			  struct apus_requester **requester_out)
-{
-	const struct apus_ctl_reader_kind kind = {0};
-
-	if (!participant || !options || !requester_out)
-		return apus_fail_argument();
-	return apus_ctl_requester_create(participant, options, kind, requester_out);
-}
-
-int apus_replier_new(struct apus_participant *participant, const char *name,
-		     const struct apus_reader_options *requests,
-		     const struct apus_writer_options *replies, struct apus_replier **replier_out)
-{
-	struct apus_service_options o = {.name = name};
-	struct apus_ctl_reader_kind kind = {0};
-	int rc;
-
-	if (!participant || !replier_out)
-		return apus_fail_argument();
-	rc = read_service_writer(replies, &o.reply, &o.reply_data);
-	if (rc == 0)
-		rc = read_service_reader(requests, &o.request, &o.request_data, &kind);
-	return rc ? rc : apus_ctl_replier_create(participant, &o, kind, replier_out);
-}
-
-int apus_replier_create(struct apus_participant *participant,
-			const struct apus_service_options *options,
-			struct apus_replier **replier_out)
-{
-	const struct apus_ctl_reader_kind kind = {0};
-
-	if (!participant || !options || !replier_out)
-		return apus_fail_argument();
-	return apus_ctl_replier_create(participant, options, kind, replier_out);
 }
 
 /* ---- the constructors of releases 0.1 to 0.3 ---- */

@@ -12,7 +12,7 @@
  */
 #include "base/shared/cancel.h"
 #include "base/error.h"
-#include "control/participant/entity/service.h"
+#include "control/participant/service/service.h"
 
 #include <stdlib.h>
 #include <string.h>

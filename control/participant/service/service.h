@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What requesters and repliers share (include/apus/request.h): a writer, a reader and deadlines. */
-#ifndef APUS_CONTROL_ENTITY_SERVICE_H
-#define APUS_CONTROL_ENTITY_SERVICE_H
+#ifndef APUS_CONTROL_SERVICE_SERVICE_H
+#define APUS_CONTROL_SERVICE_SERVICE_H
 
 #include "control/participant/entity/reader_kind.h"
 

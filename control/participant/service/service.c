@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The two endpoints of a requester or replier, with the defaults of a service. */
-#include "control/participant/entity/service.h"
+#include "control/participant/service/service.h"
 
 #include "base/error.h"
 #include "control/participant/entity/reader_kind.h"

@@ -2,7 +2,7 @@
 /* Repliers (include/apus/request.h). dataplane/writer/replies.h does the addressing. */
 #include "base/shared/cancel.h"
 #include "base/error.h"
-#include "control/participant/entity/service.h"
+#include "control/participant/service/service.h"
 #include "dataplane/writer/replies.h"
 
 #include <stdlib.h>

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the endpoint options of a program of any release. Both calls return 0, APUS_EINVAL or APUS_ENOTSUP. */
+#ifndef APUS_CONTROL_ENTITY_CREATE_H
+#define APUS_CONTROL_ENTITY_CREATE_H
+
+#include "control/participant/entity/reader_kind.h"
+
+/** `o` must be zeroed, and gets all options in the layout of this release. */
+int apus_ctl_read_writer_options(const struct apus_writer_options *given,
+				 struct apus_endpoint_options *common_out,
+				 struct apus_writer_options *o);
+int apus_ctl_read_reader_options(const struct apus_reader_options *given,
+				 struct apus_endpoint_options *common_out,
+				 struct apus_ctl_reader_kind *kind_out);
+
+#endif
