@@ -19,6 +19,7 @@ from functools import partial
 from pathlib import Path
 
 import bench_routes
+import camera
 import compare
 import ddsperf
 import desk
@@ -173,6 +174,11 @@ def path_jobs(bench: Bench) -> list[Job]:
             for topic, path in paths.PATHS.items() for label in paths.labels(bench.build)]
 
 
+def camera_jobs(bench: Bench) -> list[Job]:
+    return [Job(label, "", partial(camera.run_round, program, 30 * bench.chosen.time))
+            for label, name in camera.PROGRAMS.items() if os.path.exists(program := bench.program("routes_" + name))]
+
+
 def failover_jobs(bench: Bench) -> list[Job]:
     def job(writers: str, route: str, fault: str) -> Job:
         return Job(f"{writers}, {'UDP' if route == 'udp' else 'shared memory'}",
@@ -271,6 +277,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "write": (write_jobs, 20, 5),
     "load": (load_jobs, 100, 5),
     "paths": (path_jobs, 100, 2),
+    "camera": (camera_jobs, 35, 3),
     "ros": (ros_jobs, 70, 4),
     "cores": (core_jobs, 40, 100),
 }

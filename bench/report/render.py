@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import NamedTuple, Optional
 
 import bench_routes
+import camera
 import desk
 import formats
 import network
@@ -65,6 +66,7 @@ TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
     "paths": (("Path", "Implementation"), (Column("Payload, Mbit/s", "mbit_per_second", TENTHS),
                                            Column("Delay, ms", "delay_ms", TENTHS),
                                            Column("Dropped, %", "dropped_percent", TENTHS))),
+    "camera": (("Implementation",), tuple(Column(title, key, TENTHS) for key, title in camera.COLUMNS.items())),
     "failover": (("Writers", "Primary"), (Column("Pause", "delay_ns"),
                                           Column("Most lost", "lost", WHOLE, pick=max),
                                           Column("Most repeated", "repeated", WHOLE, pick=max))),
@@ -127,8 +129,9 @@ def rows_over(transport: str, rows: list[Result]) -> list[Result]:
 
 
 def placed(rows: list[Result]) -> dict[str, Figures]:
-    """The rows of shared memory in each placement that occurred, and those of UDP in the one with most rounds."""
-    parts = [*(Figures(rows_over(topics.SHM, rows), placement) for placement in results.PLACEMENTS),
+    """The rows of shared memory in each placement that they met, and those of UDP in the one with most rounds."""
+    parts = [*(Figures([row for row in rows_over(topics.SHM, rows) if placement in row["runs"]], placement)
+               for placement in results.PLACEMENTS),
              results.by_placement(rows_over(topics.UDP, rows))[0]]
     return {f"{transport_of(part.rows[0])}, {part.placement}": part for part in parts if any(part.rounds)}
 

@@ -88,6 +88,12 @@ class Tables(unittest.TestCase):
             self.assertIn("The cores were never near", text)
             self.assertNotIn("never far", text)
 
+    def test_a_row_shows_only_where_it_ran(self):
+        text = rendered("desk", "desk", made_up(self.FEED, "Apus", near=self.delays(150), far=self.delays(400)),
+                        made_up(self.FEED, "Aeron", far=self.delays(500)))
+        self.assertEqual((text.count("Apus"), text.count("Aeron")), (2, 1))
+        self.assertIn("\n2 rounds.", text)
+
     def test_no_tuned_row_is_below_its_default_row(self):
         label = "Aeron, shared memory"
         text = rendered("topics.plain", "topics",
