@@ -5,7 +5,7 @@
  * different, so what is measured is tables, not matching.
  */
 #include "bench/micro/context.h"
-#include "control/graph/graph.h"
+#include "control/graph/internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +76,8 @@ static struct apus_ctl_graph *fill(uint32_t known)
 
 	must(apus_ctl_graph_create(&c, &r, &g) == 0);
 	r.prefix = prefix_of(1);
-	must(apus_ctl_graph_add_participant(g, &r, true, NULL) > 0);
+	must(apus_ctl_graph_add_participant_as(
+		     g, &r, &(struct apus_ctl_source){.role = APUS_CTL_PEER}, NULL) > 0);
 	for (uint32_t i = 0; i < PASS; i++) {
 		make(&scratch, 0, i + 1, true);
 		must(apus_ctl_graph_add_endpoint(g, &scratch, &local, 1, NULL) > 0);
@@ -134,7 +135,7 @@ static void pass(struct bench_state *s, bool insert)
 			must(apus_ctl_graph_add_endpoint(g, &whole, NULL, 1, NULL) > 0);
 		}
 		added = cpu_seconds() - begun;
-		must(apus_ctl_graph_match_count(g) == PASS);
+		must(g->match_count == PASS);
 		take_dirty(g);
 		begun = cpu_seconds();
 		for (uint32_t i = 0; i < PASS; i++)

@@ -650,15 +650,6 @@ static int add_participant(struct apus_ctl_graph *g,
 	return result;
 }
 
-int apus_ctl_graph_add_participant(struct apus_ctl_graph *g,
-				   const struct apus_wire_participant_record *record,
-				   bool same_host, struct apus_ctl_participant **participant_out)
-{
-	const struct apus_ctl_source unknown = {.role = APUS_CTL_PEER};
-
-	return add_participant(g, record, same_host, &unknown, participant_out);
-}
-
 static bool is_loopback(const struct apus_dp_addr *addr)
 {
 	static const uint8_t one[16] = {[15] = 1};
@@ -872,19 +863,9 @@ uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *g)
 	return g->participant_count;
 }
 
-uint32_t apus_ctl_graph_match_count(const struct apus_ctl_graph *g)
-{
-	return g->match_count;
-}
-
 uint64_t apus_ctl_graph_freed(const struct apus_ctl_graph *graph)
 {
 	return graph->freed;
-}
-
-uint64_t apus_ctl_graph_record_bytes(const struct apus_ctl_graph *g)
-{
-	return g->record_bytes;
 }
 
 uint64_t apus_ctl_graph_store_news(const struct apus_ctl_graph *g)

@@ -316,15 +316,11 @@ void apus_ctl_graph_destroy(struct apus_ctl_graph *graph);
 
 /**
  * Admits or refreshes a remote participant and matches the built-in endpoints it has with ours.
- * same_host: the announcement came from this host. Returns enum apus_ctl_admission, APUS_ELIMIT (full),
- * APUS_EINVAL (our own prefix). *participant_out (may be NULL) is set unless it fails.
+ * Returns enum apus_ctl_admission, APUS_ELIMIT (full), APUS_EINVAL (our own prefix). *participant_out (may be
+ * NULL) is set unless it fails. The source says whether the announcement came from this host. The participant
+ * may be something else than a peer, and may become a peer or a server after having been relayed:
+ * what is known of its endpoints stays until it speaks of them itself.
  */
-int apus_ctl_graph_add_participant(struct apus_ctl_graph *graph,
-				   const struct apus_wire_participant_record *record,
-				   bool same_host, struct apus_ctl_participant **participant_out);
-/** The same for an announcement from this source: whether that is this host follows from it. The participant
- *  may be something else than a peer, and may become a peer or a server after having been relayed:
- *  what is known of its endpoints stays until it speaks of them itself. */
 int apus_ctl_graph_add_participant_as(struct apus_ctl_graph *graph,
 				      const struct apus_wire_participant_record *record,
 				      const struct apus_ctl_source *source,
@@ -433,11 +429,6 @@ void apus_ctl_graph_on_match_end(struct apus_ctl_graph *graph,
 /** More is known of types: matches pairs of ours that could not be judged before. */
 void apus_ctl_graph_types_changed(struct apus_ctl_graph *graph);
 
-/** What a pair of endpoints of one topic would fail at: APUS_POLICY_NONE if nothing. Pure but for the rule. */
-int apus_ctl_graph_mismatch(const struct apus_wire_endpoint_record *writer,
-			    const struct apus_wire_endpoint_record *reader,
-			    const struct apus_ctl_type_rule *types);
-
 /** The same for two endpoints of the graph, which are not built-in. */
 int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *graph,
 				 const struct apus_ctl_endpoint *writer,
@@ -466,9 +457,6 @@ uint64_t apus_ctl_graph_best_effort_match(const struct apus_ctl_graph *graph);
 /** The endpoints of this participant, without built-in ones. */
 uint32_t apus_ctl_graph_local_count(const struct apus_ctl_graph *graph);
 uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *graph); /**< remote ones */
-uint32_t
-apus_ctl_graph_match_count(const struct apus_ctl_graph *graph); /**< without built-in ones */
-uint64_t apus_ctl_graph_record_bytes(const struct apus_ctl_graph *graph); /**< in use */
 /** Differs from what it was once something has gone, so that what had been refused may find room. */
 uint64_t apus_ctl_graph_freed(const struct apus_ctl_graph *graph);
 /** Grows whenever a store arrives or changes its announcement. */

@@ -282,7 +282,8 @@ void apus_ctl_graph_link_group(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 /** Resolves the addresses of an endpoint with locators of its own anew; true if they changed. */
 bool apus_ctl_graph_resolve(const struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint);
 
-/** As apus_ctl_graph_mismatch(), with the representation that a local writer offers to this reader. */
+/** The policy at which a pair of endpoints of one topic fails, or APUS_POLICY_NONE. A local writer counts with
+ *  the representation that it offers to this reader. */
 int apus_ctl_graph_peer_mismatch(const struct apus_ctl_graph *g,
 				 const struct apus_wire_endpoint_record *writer,
 				 const struct apus_wire_endpoint_record *reader,

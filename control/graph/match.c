@@ -71,13 +71,6 @@ static int mismatch_in_form(const struct apus_wire_endpoint_record *writer,
 	return apus_qos_mismatch(&offered, &requested);
 }
 
-int apus_ctl_graph_mismatch(const struct apus_wire_endpoint_record *writer,
-			    const struct apus_wire_endpoint_record *reader,
-			    const struct apus_ctl_type_rule *types)
-{
-	return mismatch_in_form(writer, reader, types, 0);
-}
-
 int apus_ctl_graph_peer_mismatch(const struct apus_ctl_graph *g,
 				 const struct apus_wire_endpoint_record *writer,
 				 const struct apus_wire_endpoint_record *reader,

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/wire/rtps/parameters.h"
 #include "tests/wire/rtps/unbatch.h"
 
 static const struct apus_prefix own = {{1}};
@@ -247,13 +248,13 @@ static void again(const struct apus_wire_message *m, const struct apus_wire_subm
 static void check_inline(const struct apus_wire_message *m, const struct apus_wire_inline_qos *q,
 			 bool little)
 {
-	struct apus_wire_parameter p;
+	struct parameter p;
 	uint32_t at = 0;
 
 	require_inside(m, q->list, q->list_bytes);
 	require_inside(m, q->filter_info, q->filter_info_bytes);
 	require_inside(m, q->directed, q->directed_bytes);
-	while (q->list && apus_wire_parameter_next(q->list, q->list_bytes, little, &at, &p))
+	while (q->list && parameter_next(q->list, q->list_bytes, little, &at, &p))
 		require_inside(m, p.value, p.bytes);
 	require(!q->list || at + 4 == q->list_bytes); /* the sentinel is last */
 }

@@ -411,20 +411,6 @@ static inline bool apus_wire_count_newer(uint32_t a, uint32_t b)
 	return (int32_t)(a - b) > 0;
 }
 
-/** Iterator over the raw parameters of a list that apus_wire_next() has accepted (tools and tests). */
-struct apus_wire_parameter {
-	uint16_t pid;
-	uint16_t bytes;
-	const uint8_t *value;
-};
-
-/**
- * Takes the parameter at *offset_bytes (0 at first) of an inline QoS list and advances it. False at the
- * sentinel, or where the list does not hold up. little_endian: bit 0 of the submessage's flags.
- */
-bool apus_wire_parameter_next(const uint8_t *list, uint32_t list_bytes, bool little_endian,
-			      uint32_t *offset_bytes, struct apus_wire_parameter *out);
-
 /* --- Sending -------------------------------------------------------------------------------------- */
 
 /** Builder of one datagram in the caller's buffer. Read-only for the caller. */

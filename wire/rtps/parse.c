@@ -76,25 +76,6 @@ static void take_locator(struct apus_wire_cursor *r, struct apus_locator *locato
 
 /* --- Inline QoS ----------------------------------------------------------------------------------- */
 
-bool apus_wire_parameter_next(const uint8_t *list, uint32_t list_bytes, bool little_endian,
-			      uint32_t *offset_bytes, struct apus_wire_parameter *out)
-{
-	if (*offset_bytes > list_bytes)
-		return false;
-	struct apus_wire_cursor r = apus_wire_cursor_make(
-		list + *offset_bytes, list_bytes - *offset_bytes, little_endian);
-	struct apus_wire_parameter p;
-
-	p.pid = apus_wire_take_u16(&r);
-	p.bytes = apus_wire_take_u16(&r);
-	p.value = apus_wire_take(&r, p.bytes);
-	if (r.failed || p.pid == PID_SENTINEL)
-		return false;
-	*offset_bytes = (uint32_t)(r.at - list);
-	*out = p;
-	return true;
-}
-
 /*
  * The parameters of the specification that may stand in inline QoS (RTPS 2.5 table 9.18), by which
  * "must understand" is judged: those decoded below, and the policies of the writer, which a reader

@@ -480,20 +480,20 @@ static void endpoints_match_only_after_proof(void **state)
 	assert_int_equal(apus_ctl_graph_create(&gc, &self, &g), 0);
 	fixture_record(&e, 0, 1, true, "t", "T", NULL);
 	assert_int_equal(apus_ctl_graph_add_endpoint(g, &e, &local, 1, NULL), APUS_CTL_ADMITTED);
-	assert_int_equal(apus_ctl_graph_add_participant(g, &r, true, &p), APUS_CTL_ADMITTED);
+	assert_int_equal(fixture_announce(g, &r, true, &p), APUS_CTL_ADMITTED);
 	fixture_record(&e, 1, 5, false, "t", "T", NULL);
 	assert_int_equal(apus_ctl_graph_add_endpoint(g, &e, NULL, 1, NULL), APUS_CTL_ADMITTED);
 	reader = apus_ctl_graph_endpoint(g, &guid);
-	assert_int_equal(apus_ctl_graph_match_count(g), 0);
+	assert_int_equal(g->match_count, 0);
 	assert_int_equal(apus_ctl_endpoint_path(reader)->unicast.family, 0);
 	apus_ctl_graph_prove(g, p);
-	assert_int_equal(apus_ctl_graph_match_count(g), 1);
+	assert_int_equal(g->match_count, 1);
 	assert_int_equal(apus_ctl_endpoint_path(reader)->unicast.family, AF_INET);
 	/* Said to be elsewhere: the match stays, but traffic stops until that is proved. */
 	r.metatraffic_unicast.at[0] = r.default_unicast.at[0] = fixture_locator(192, 0, 2, 99, 7);
 	r.default_unicast.count = r.metatraffic_unicast.count = 1;
-	assert_int_equal(apus_ctl_graph_add_participant(g, &r, false, &p), APUS_CTL_CHANGED);
-	assert_int_equal(apus_ctl_graph_match_count(g), 1);
+	assert_int_equal(fixture_announce(g, &r, false, &p), APUS_CTL_CHANGED);
+	assert_int_equal(g->match_count, 1);
 	assert_int_equal(apus_ctl_endpoint_path(reader)->unicast.family, 0);
 	apus_ctl_graph_prove(g, p);
 	assert_int_equal(apus_ctl_endpoint_path(reader)->unicast.ip[15], 99);
@@ -1024,8 +1024,7 @@ static void lossy_shuffled_messages_converge_on_one_graph(void **state)
 		for (uint32_t n = 0; n < NODES; n++) {
 			/* Every node has one writer and one reader a topic: with itself 2 matches, and
 			 * 4 with each other node. */
-			assert_int_equal(apus_ctl_graph_match_count(nodes[n].graph),
-					 2 + 4 * (NODES - 1));
+			assert_int_equal(nodes[n].graph->match_count, 2 + 4 * (NODES - 1));
 			close_world(&nodes[n]);
 		}
 	}

@@ -166,24 +166,23 @@ static void a_hundred_thousand_endpoints_come_and_go(void **state)
 	assert_int_equal(held, 100000);
 	assert_int_equal(refused, 0);
 	assert_int_equal(apus_ctl_graph_participant_count(g), PARTICIPANTS);
-	assert_in_range(apus_ctl_graph_record_bytes(g), 1, c.record_bytes);
+	assert_in_range(g->record_bytes, 1, c.record_bytes);
 	/* Beside the tables, made at creation, only the records grow: their bytes, and the allocator's. */
 #ifndef __SANITIZE_ADDRESS__
-	assert_in_range(heap_bytes() - before, 1,
-			apus_ctl_graph_record_bytes(g) + 100000 * UINT64_C(32));
+	assert_in_range(heap_bytes() - before, 1, g->record_bytes + 100000 * UINT64_C(32));
 #endif
 	/* Said again it costs nothing. */
 	before = heap_bytes();
 	assert_int_equal(hear_endpoint(d, 1000, 7, at(2)), APUS_CTL_UNCHANGED);
 	assert_int_equal(heap_bytes(), before);
-	assert_true(apus_ctl_graph_match_count(g) > 0);
+	assert_true(g->match_count > 0);
 
 	/* Nobody is heard any more: one turn at the end of the lease takes them all. */
 	apus_ctl_discovery_turn(d, at(9 * SEC));
 	assert_int_equal(apus_ctl_graph_participant_count(g), PARTICIPANTS);
 	apus_ctl_discovery_turn(d, at(11 * SEC));
 	assert_int_equal(apus_ctl_graph_participant_count(g), 0);
-	assert_int_equal(apus_ctl_graph_match_count(g), 0);
+	assert_int_equal(g->match_count, 0);
 	assert_int_equal(apus_counter_get(&apus_ctl_discovery_counters(d)->lapsed), PARTICIPANTS);
 	assert_int_equal(apus_counter_get(&counters->refused_matches), 0);
 	/* All room is there again. */
@@ -230,7 +229,7 @@ static void a_byte_budget_holds_too(void **state)
 	announce_everything(d, &held, &refused);
 	assert_int_equal(held + refused, 100000);
 	assert_in_range(held, 5000, 60000);
-	assert_in_range(apus_ctl_graph_record_bytes(g), (512u << 10) - 4096, 512u << 10);
+	assert_in_range(g->record_bytes, (512u << 10) - 4096, 512u << 10);
 	assert_int_equal(apus_counter_get(&apus_ctl_graph_counters(g)->refused_bytes), refused);
 	apus_ctl_discovery_destroy(d);
 	apus_ctl_graph_destroy(g);

@@ -3,7 +3,7 @@
 #ifndef APUS_TESTS_CONTROL_GRAPH_FIXTURE_H
 #define APUS_TESTS_CONTROL_GRAPH_FIXTURE_H
 
-#include "control/graph/graph.h"
+#include "control/graph/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,6 +25,19 @@ static inline uint64_t fixture_random(uint64_t *state)
 static inline uint32_t fixture_below(uint64_t *state, uint32_t n)
 {
 	return (uint32_t)(fixture_random(state) >> 33) % n;
+}
+
+/** A peer announces itself, from this host or from an unknown address. */
+static inline int fixture_announce(struct apus_ctl_graph *g,
+				   const struct apus_wire_participant_record *record,
+				   bool same_host, struct apus_ctl_participant **participant_out)
+{
+	struct apus_ctl_source source = {.role = APUS_CTL_PEER};
+
+	if (same_host)
+		source.from =
+			(struct apus_dp_addr){.family = AF_INET, .ip = {[12] = 127, [15] = 1}};
+	return apus_ctl_graph_add_participant_as(g, record, &source, participant_out);
 }
 
 /** Prefix number n; 0 is our own. */
@@ -130,7 +143,7 @@ static inline struct apus_ctl_participant *fixture_add_participant(struct apus_c
 	struct apus_wire_participant_record r = fixture_participant(n);
 	struct apus_ctl_participant *p;
 
-	assert_true(apus_ctl_graph_add_participant(g, &r, true, &p) > 0);
+	assert_true(fixture_announce(g, &r, true, &p) > 0);
 	return p;
 }
 

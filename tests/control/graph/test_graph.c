@@ -219,7 +219,7 @@ static void compare(const struct apus_ctl_graph *g, const struct item *items, ui
 		for (uint32_t j = 0; j < count; j++)
 			if (items[i].is_writer && !items[j].is_writer)
 				compare_pair(g, &items[i], &items[j], &expected);
-	assert_int_equal(apus_ctl_graph_match_count(g), expected);
+	assert_int_equal(g->match_count, expected);
 	assert_int_equal(count_lists(g), 2 * expected);
 }
 
@@ -358,8 +358,8 @@ struct image {
 
 static struct image snapshot(const struct apus_ctl_graph *g)
 {
-	return (struct image){apus_ctl_graph_match_count(g), apus_ctl_graph_participant_count(g),
-			      apus_ctl_graph_record_bytes(g), count_lists(g)};
+	return (struct image){g->match_count, apus_ctl_graph_participant_count(g), g->record_bytes,
+			      count_lists(g)};
 }
 
 static void assert_refused(struct apus_ctl_graph *g, int result, int expected, struct image before,
@@ -401,11 +401,11 @@ static void full_tables_refuse_and_change_nothing(void **state)
 	fixture_add(g, 0, 2, false, "t", NULL, 1, NULL);
 	fixture_add(g, 1, 3, true, "t", NULL, 1, NULL);
 	fixture_add(g, 1, 4, false, "t", NULL, 1, NULL);
-	assert_int_equal(apus_ctl_graph_match_count(g), 3);
+	assert_int_equal(g->match_count, 3);
 	drain(g);
 
 	struct image before = snapshot(g);
-	assert_refused(g, apus_ctl_graph_add_participant(g, &r, true, NULL), APUS_ELIMIT, before,
+	assert_refused(g, fixture_announce(g, &r, true, NULL), APUS_ELIMIT, before,
 		       &c->refused_participants, 1);
 	assert_refused(g, fixture_add(g, 0, 9, true, "t", NULL, 1, NULL), APUS_ELIMIT, before,
 		       &c->refused_local, 1);
@@ -418,7 +418,7 @@ static void full_tables_refuse_and_change_nothing(void **state)
 	/* Known keys are refreshed in a full table all the same. */
 	assert_int_equal(fixture_add(g, 1, 3, true, "t", NULL, 2, NULL), APUS_CTL_UNCHANGED);
 	r = fixture_participant(2);
-	assert_int_equal(apus_ctl_graph_add_participant(g, &r, true, NULL), APUS_CTL_UNCHANGED);
+	assert_int_equal(fixture_announce(g, &r, true, NULL), APUS_CTL_UNCHANGED);
 	apus_ctl_graph_destroy(g);
 }
 
@@ -458,7 +458,7 @@ static uint32_t bytes_of_one(void)
 
 	fixture_add_participant(g, 1);
 	assert_int_equal(fixture_add(g, 1, 1, true, "t", NULL, 1, NULL), APUS_CTL_ADMITTED);
-	bytes = apus_ctl_graph_record_bytes(g);
+	bytes = g->record_bytes;
 	apus_ctl_graph_destroy(g);
 	return (uint32_t)bytes;
 }
@@ -476,7 +476,7 @@ static void records_stay_within_their_bytes(void **state)
 	g = fixture_graph(&config);
 	fixture_add_participant(g, 1);
 	assert_int_equal(fixture_add(g, 1, 1, true, "t", NULL, 1, NULL), APUS_CTL_ADMITTED);
-	assert_int_equal(apus_ctl_graph_record_bytes(g), config.record_bytes);
+	assert_int_equal(g->record_bytes, config.record_bytes);
 	struct image before = snapshot(g);
 	/* Another topic, another kind. */
 	assert_refused(g, fixture_add(g, 1, 2, true, "u", NULL, 1, NULL), APUS_ELIMIT, before,
@@ -490,7 +490,7 @@ static void records_stay_within_their_bytes(void **state)
 		       &apus_ctl_graph_counters(g)->refused_bytes, 3);
 	struct apus_guid guid = fixture_guid(1, 1, true);
 	apus_ctl_graph_remove_endpoint(g, &guid);
-	assert_int_equal(apus_ctl_graph_record_bytes(g), 0);
+	assert_int_equal(g->record_bytes, 0);
 	apus_ctl_graph_destroy(g);
 }
 
@@ -512,7 +512,7 @@ static void what_is_said_alike_is_kept_once(void **state)
 	for (uint32_t i = 0; i < 4; i++)
 		assert_int_equal(fixture_add(g, 1, i + 1, true, "t", NULL, 1, &e[i]),
 				 APUS_CTL_ADMITTED);
-	assert_int_equal(apus_ctl_graph_record_bytes(g), one);
+	assert_int_equal(g->record_bytes, one);
 	assert_ptr_equal(e[0]->record, e[3]->record);
 	assert_int_equal(fixture_add(g, 2, 1, true, "t", NULL, 1, &other), APUS_CTL_ADMITTED);
 	assert_ptr_not_equal(other->record, e[0]->record); /* somebody else says it */
@@ -534,9 +534,9 @@ static void what_is_said_alike_is_kept_once(void **state)
 	assert_ptr_equal(e[1]->record, e[0]->record);
 	assert_int_equal(fixture_add(g, 1, 2, true, "t", NULL, 4, NULL), APUS_CTL_UNCHANGED);
 	apus_ctl_graph_remove_participant(g, &two);
-	assert_int_equal(apus_ctl_graph_record_bytes(g), one);
+	assert_int_equal(g->record_bytes, one);
 	apus_ctl_graph_remove_participant(g, &first);
-	assert_int_equal(apus_ctl_graph_record_bytes(g), 0);
+	assert_int_equal(g->record_bytes, 0);
 	free(record);
 	apus_ctl_graph_destroy(g);
 }
@@ -764,15 +764,15 @@ static void type_hashes_decide_where_both_have_them(void **state)
 	(void)state;
 	fixture_record(&w, 0, 1, true, "t", "T", NULL);
 	fixture_record(&r, 1, 1, false, "t", "T", NULL);
-	assert_int_equal(apus_ctl_graph_mismatch(&w, &r, &by_names), APUS_POLICY_NONE);
-	assert_int_equal(apus_ctl_graph_mismatch(&w, &r, &strictly), APUS_POLICY_TYPE);
+	assert_int_equal(apus_ctl_graph_peer_mismatch(NULL, &w, &r, &by_names), APUS_POLICY_NONE);
+	assert_int_equal(apus_ctl_graph_peer_mismatch(NULL, &w, &r, &strictly), APUS_POLICY_TYPE);
 	w.types.minimal.kind = APUS_WIRE_EK_MINIMAL;
 	w.types.minimal.bytes[0] = 7;
-	assert_int_equal(apus_ctl_graph_mismatch(&w, &r, &by_names), APUS_POLICY_NONE);
+	assert_int_equal(apus_ctl_graph_peer_mismatch(NULL, &w, &r, &by_names), APUS_POLICY_NONE);
 	r.types.minimal.kind = APUS_WIRE_EK_MINIMAL;
-	assert_int_equal(apus_ctl_graph_mismatch(&w, &r, &by_names), APUS_POLICY_TYPE);
+	assert_int_equal(apus_ctl_graph_peer_mismatch(NULL, &w, &r, &by_names), APUS_POLICY_TYPE);
 	r.types.minimal.bytes[0] = 7;
-	assert_int_equal(apus_ctl_graph_mismatch(&w, &r, &strictly), APUS_POLICY_NONE);
+	assert_int_equal(apus_ctl_graph_peer_mismatch(NULL, &w, &r, &strictly), APUS_POLICY_NONE);
 }
 
 static void builtin_endpoints_match_by_their_bits(void **state)
@@ -791,23 +791,23 @@ static void builtin_endpoints_match_by_their_bits(void **state)
 	assert_int_equal(apus_ctl_graph_add_builtin(g, (struct apus_eid){0x3c3}, &none, NULL),
 			 APUS_EINVAL);
 	r.builtin_endpoints = APUS_WIRE_BUILTIN_PUBLICATIONS_READER;
-	assert_int_equal(apus_ctl_graph_add_participant(g, &r, true, NULL), APUS_CTL_ADMITTED);
+	assert_int_equal(fixture_announce(g, &r, true, NULL), APUS_CTL_ADMITTED);
 	assert_int_equal(pub->match_count, 1);
 	/* One of ours that comes later, and bits that come and go. */
 	assert_int_equal(
 		apus_ctl_graph_add_builtin(g, (struct apus_eid){0x4c7}, &none, &sub_reader), 0);
 	assert_int_equal(sub_reader->match_count, 0);
 	r.builtin_endpoints = APUS_WIRE_BUILTIN_ALL;
-	assert_int_equal(apus_ctl_graph_add_participant(g, &r, true, NULL), APUS_CTL_CHANGED);
+	assert_int_equal(fixture_announce(g, &r, true, NULL), APUS_CTL_CHANGED);
 	assert_int_equal(sub_reader->match_count, 1);
 	r.builtin_endpoints = 0;
-	apus_ctl_graph_add_participant(g, &r, true, NULL);
+	fixture_announce(g, &r, true, NULL);
 	assert_int_equal(pub->match_count + sub_reader->match_count, 0);
 	r.builtin_endpoints = APUS_WIRE_BUILTIN_ALL;
-	apus_ctl_graph_add_participant(g, &r, true, NULL);
+	fixture_announce(g, &r, true, NULL);
 	assert_int_equal(pub->match_count + sub_reader->match_count, 2);
 	/* They do not count as matches or endpoints, and go with their participant. */
-	assert_int_equal(apus_ctl_graph_match_count(g), 0);
+	assert_int_equal(g->match_count, 0);
 	assert_int_equal(apus_ctl_graph_participant(g, &prefix)->endpoint_count, 0);
 	apus_ctl_graph_remove_participant(g, &prefix);
 	assert_int_equal(pub->match_count + sub_reader->match_count, 0);
@@ -825,13 +825,13 @@ static void addresses_follow_the_announcements(void **state)
 	uint32_t dirty;
 
 	(void)state;
-	apus_ctl_graph_add_participant(g, &p, true, NULL);
+	fixture_announce(g, &p, true, NULL);
 	fixture_add(g, 0, 1, true, "t", NULL, 1, &writer);
 	fixture_add(g, 1, 2, false, "t", NULL, 1, &reader);
 	drain(g);
 	assert_int_equal(apus_ctl_endpoint_path(reader)->unicast.port, 7413);
 	p.default_unicast.at[0].port = 9999;
-	assert_int_equal(apus_ctl_graph_add_participant(g, &p, true, NULL), APUS_CTL_CHANGED);
+	assert_int_equal(fixture_announce(g, &p, true, NULL), APUS_CTL_CHANGED);
 	assert_int_equal(apus_ctl_endpoint_path(reader)->unicast.port, 9999);
 	assert_ptr_equal(apus_ctl_graph_take_dirty(g, &dirty), writer);
 	/* Its own address comes before its participant's. */
@@ -843,7 +843,7 @@ static void addresses_follow_the_announcements(void **state)
 	assert_ptr_equal(apus_ctl_graph_take_dirty(g, &dirty), writer);
 	assert_int_equal(dirty, APUS_CTL_DIRTY_MATCHES);
 	p.default_unicast.at[0].port = 9998;
-	apus_ctl_graph_add_participant(g, &p, true, NULL);
+	fixture_announce(g, &p, true, NULL);
 	assert_null(apus_ctl_graph_take_dirty(g, &dirty));
 	apus_ctl_graph_destroy(g);
 }

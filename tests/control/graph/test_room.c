@@ -129,7 +129,7 @@ static void unvalidated_participants_are_bounded(void **state)
 	g = fixture_graph(&c);
 	do
 		record = fixture_participant(++n);
-	while (apus_ctl_graph_add_participant(g, &record, true, NULL) > 0);
+	while (fixture_announce(g, &record, true, NULL) > 0);
 	assert_int_equal(apus_ctl_graph_participant_count(g), 1024);
 	apus_ctl_graph_prove(g, fixture_add_participant(g, 1));
 	fixture_add_participant(g, n);

@@ -38,10 +38,10 @@ static void participants_are_shown_ourselves_first(void **state)
 	r.vendor = 0x0110;
 	r.default_multicast.count = 1;
 	r.default_multicast.at[0] = fixture_locator(239, 255, 0, 1, 7401);
-	apus_ctl_graph_add_participant(g, &r, true, NULL);
+	fixture_announce(g, &r, true, NULL);
 	r = fixture_participant(2);
 	r.vendor = 0x7fa0;
-	apus_ctl_graph_add_participant(g, &r, true, NULL);
+	fixture_announce(g, &r, true, NULL);
 	assert_int_equal(apus_ctl_visit_participants(g, see_participant, &s), 3);
 	assert_true(s.local[0] && !s.local[1]);
 	assert_string_equal(s.vendors[0], "Apus");

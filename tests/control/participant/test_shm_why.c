@@ -18,7 +18,7 @@ static struct apus_ctl_endpoint *add(uint32_t n, bool is_writer)
 	static struct apus_wire_endpoint_record endpoint;
 	struct apus_ctl_endpoint *e;
 
-	assert_int_equal(apus_ctl_graph_add_participant(participant.graph, &record, true, NULL),
+	assert_int_equal(fixture_announce(participant.graph, &record, true, NULL),
 			 APUS_CTL_ADMITTED);
 	fixture_record(&endpoint, n, 1, is_writer, "Square", "ShapeType", NULL);
 	assert_int_equal(apus_ctl_graph_add_endpoint(participant.graph, &endpoint, NULL, 1, &e),
@@ -33,8 +33,7 @@ static int why(const struct apus_ctl_endpoint *w, const struct apus_ctl_endpoint
 	struct apus_wire_participant_record record = fixture_participant(2);
 
 	record.shm = said;
-	assert_int_equal(apus_ctl_graph_add_participant(participant.graph, &record, true, NULL) > 0,
-			 true);
+	assert_int_equal(fixture_announce(participant.graph, &record, true, NULL) > 0, true);
 	return apus_ctl_domain_shm_why(&participant, NULL, w, r);
 }
 
@@ -51,8 +50,7 @@ static void test_announced(void **state)
 	r = add(2, false);
 	assert_int_equal(apus_ctl_domain_shm_why(&participant, NULL, w, r), APUS_SHM_NOT_OFFERED);
 	first.shm = place;
-	assert_int_equal(apus_ctl_graph_add_participant(participant.graph, &first, true, NULL),
-			 APUS_CTL_CHANGED);
+	assert_int_equal(fixture_announce(participant.graph, &first, true, NULL), APUS_CTL_CHANGED);
 	assert_int_equal(why(w, r, (struct apus_wire_shm){0}), APUS_SHM_NOT_OFFERED);
 	assert_int_equal(why(w, r, place), APUS_SHM_POSSIBLE);
 	said.directory = 9;

@@ -176,7 +176,7 @@ static void a_writers_snapshot_says_what_the_graph_says(void **state)
 	open_world(&w);
 	fast.vendor = 0x010f;
 	fixture_add_participant(w.graph, 1);
-	apus_ctl_graph_add_participant(w.graph, &fast, true, NULL);
+	fixture_announce(w.graph, &fast, true, NULL);
 	apus_qos_writer_default(&qos);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	local_writer(&w, 1, &qos);
@@ -242,7 +242,7 @@ static void key_forms_follow_vendor_and_version(void **state)
 		open_world(&w);
 		peer.vendor = peers[i].vendor;
 		peer.product = peers[i].product;
-		apus_ctl_graph_add_participant(w.graph, &peer, true, NULL);
+		fixture_announce(w.graph, &peer, true, NULL);
 		local_writer(&w, 1, NULL);
 		local_reader(&w, 1, NULL);
 		remote_reader(&w, 8, 1, NULL, NULL, NULL);

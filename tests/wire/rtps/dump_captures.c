@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/wire/rtps/parameters.h"
 #include "tests/wire/pcap.h"
 #include "wire/rtps/message.h"
 
@@ -37,14 +38,14 @@ static void print_bits(uint32_t num_bits, const uint32_t *bitmap)
 
 static void print_inline(const struct apus_wire_inline_qos *q, bool little)
 {
-	struct apus_wire_parameter p;
+	struct parameter p;
 	uint32_t at = 0;
 	const char *comma = "";
 
 	if (!q->list)
 		return;
 	printf(",\"inline\":[");
-	while (apus_wire_parameter_next(q->list, q->list_bytes, little, &at, &p)) {
+	while (parameter_next(q->list, q->list_bytes, little, &at, &p)) {
 		printf("%s[%d,%d]", comma, p.pid, p.bytes);
 		comma = ",";
 	}

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "tests/wire/rtps/parameters.h"
 #include "tests/wire/rtps/raw.h"
 
 /* --- DATA ----------------------------------------------------------------------------------------- */
@@ -286,22 +287,22 @@ static void test_parameter_iterator(void **state)
 {
 	(void)state;
 	static const uint8_t list[] = {0x70, 0, 4, 0, 1, 2, 3, 4, 0x71, 0, 0, 0, 1, 0, 0, 0};
-	struct apus_wire_parameter p;
+	struct parameter p;
 	uint32_t at = 0;
 
-	assert_true(apus_wire_parameter_next(list, sizeof(list), true, &at, &p));
+	assert_true(parameter_next(list, sizeof(list), true, &at, &p));
 	assert_int_equal(p.pid, 0x70);
 	assert_int_equal(p.bytes, 4);
 	assert_ptr_equal(p.value, list + 4);
-	assert_true(apus_wire_parameter_next(list, sizeof(list), true, &at, &p));
+	assert_true(parameter_next(list, sizeof(list), true, &at, &p));
 	assert_int_equal(p.pid, 0x71);
 	assert_int_equal(p.bytes, 0);
-	assert_false(apus_wire_parameter_next(list, sizeof(list), true, &at, &p));
+	assert_false(parameter_next(list, sizeof(list), true, &at, &p));
 	at = 0;
-	assert_false(apus_wire_parameter_next(list, 7, true, &at, &p)); /* value cut */
+	assert_false(parameter_next(list, 7, true, &at, &p)); /* value cut */
 	assert_int_equal(at, 0);
 	at = 100;
-	assert_false(apus_wire_parameter_next(list, sizeof(list), true, &at, &p));
+	assert_false(parameter_next(list, sizeof(list), true, &at, &p));
 }
 
 /* --- DATA_FRAG ------------------------------------------------------------------------------------ */
