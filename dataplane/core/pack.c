@@ -20,13 +20,11 @@
 #define FLOW_NS  (50 * APUS_NS_PER_MS)
 #define LOAD_MAX (INT64_C(1) << 24)
 
-enum apus_dp_when apus_dp_pack_rule(struct apus_dp_pack_facts f)
+bool apus_dp_pack_rule(struct apus_dp_pack_facts f)
 {
-	if (f.gap_ns >= f.send_ns && !f.is_by_poll)
-		return APUS_DP_AT_ONCE;
-	if (f.is_looping || f.is_by_poll)
-		return APUS_DP_WITH_POLL;
-	return f.load >= APUS_DP_PACK_AFTER ? APUS_DP_WITH_TIMER : APUS_DP_AT_ONCE;
+	if (f.is_by_poll)
+		return true;
+	return f.gap_ns < f.send_ns && (f.is_in_iteration || f.load >= APUS_DP_PACK_AFTER);
 }
 
 int64_t apus_dp_pack_load(struct apus_dp_pack_facts f)
@@ -125,13 +123,15 @@ bool apus_dp_pack_holds(struct apus_dp_worker *w, bool is_by_poll, struct apus_m
 {
 	struct apus_dp_pack *p = &w->pack;
 	struct apus_dp_pack_facts f = {now.ns - p->returned.ns, p->send_ns, p->load,
-				       apus_dp_worker_is_looping(w, now), is_by_poll};
+				       !p->follows_poll && apus_dp_worker_is_looping(w, now),
+				       is_by_poll};
 
 	/* A real-time thread loses no time slices, so its pause ends the flow. */
 	p->load = f.load = p->is_starving && f.gap_ns > POLICY_PAUSE_NS ? 0 : apus_dp_pack_load(f);
 	p->returned = now;
 	p->has_several = p->is_holding;
-	if (apus_dp_pack_rule(f) == APUS_DP_AT_ONCE || !w->config.coalesces)
+	p->follows_poll = false;
+	if (!apus_dp_pack_rule(f) || !w->config.coalesces)
 		return false;
 	if (!is_by_poll) {
 		if (p->is_holding && !apus_mono_before(now, p->due))
@@ -192,6 +192,7 @@ void apus_dp_pack_poll(struct apus_dp_worker *w, bool has_written, struct apus_m
 
 	p->was_saturated = p->load >= APUS_DP_PACK_AFTER &&
 			   (p->thread == apus_thread_id() ? has_written : expects_write(p, now));
+	p->follows_poll = !p->is_holding;
 	if (p->is_holding && !(was_saturated && p->was_saturated))
 		apus_dp_pack_end(w, now);
 }

@@ -22,18 +22,18 @@
 #define APUS_DP_PACK_NS     (50 * APUS_NS_PER_US)
 #define APUS_DP_UNPOLLED_NS (500 * APUS_NS_PER_US)
 
-enum apus_dp_when { APUS_DP_AT_ONCE, APUS_DP_WITH_POLL, APUS_DP_WITH_TIMER };
-
 struct apus_dp_pack_facts {
 	int64_t gap_ns;  /* since the worker's latest write or send has ended */
 	int64_t send_ns; /* what one send takes */
 	int64_t load;    /* see apus_dp_pack_load() */
-	bool is_looping; /* the application polls the worker in a loop */
+	/* The application polls the worker in a loop, and has written or sent since that loop's latest poll began.
+	 * A round trip never has, however quick it is. Holding its samples would only wake the control thread. */
+	bool is_in_iteration;
 	bool is_by_poll; /* that loop's thread writes, with `send.thread = worker` */
 };
 
-/** When a sample leaves. A pure function. */
-enum apus_dp_when apus_dp_pack_rule(struct apus_dp_pack_facts facts);
+/** True if a sample is held, and false if it leaves at once. A pure function. */
+bool apus_dp_pack_rule(struct apus_dp_pack_facts facts);
 /** The load after one more write: the quick writes, less the sends that their pauses had time for. A pure function. */
 int64_t apus_dp_pack_load(struct apus_dp_pack_facts facts);
 
@@ -58,6 +58,7 @@ struct apus_dp_pack {
 	bool is_holding;  /* samples wait until `due` */
 	bool has_several; /* more than one sample will leave */
 	bool is_starving; /* at the last attempt to hold, a thread could keep the control thread from running */
+	bool follows_poll;  /* the latest poll had nothing to send, and no write has come since */
 	bool was_saturated; /* the previous poll came in the midst of quick writes */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;

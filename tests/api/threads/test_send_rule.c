@@ -21,29 +21,27 @@ static uint32_t written;
 static void the_rule_has_three_lines(void **state)
 {
 	static const struct {
-		struct apus_dp_pack_facts facts; /* gap, send, load, looping, by poll */
-		enum apus_dp_when when;
+		struct apus_dp_pack_facts facts; /* gap, send, load, in an iteration, by poll */
+		bool is_held;
 		int64_t next_load;
 	} rows[] = {
-		{{SEC, SEND_NS, 0, false, false}, APUS_DP_AT_ONCE, 0},
-		{{SEND_NS, SEND_NS, 3, true, false}, APUS_DP_AT_ONCE, 2},
-		{{10 * SEND_NS, SEND_NS, 5000, false, false}, APUS_DP_AT_ONCE, 4990},
-		{{SEC, SEND_NS, 1000000, false, false}, APUS_DP_AT_ONCE, 0},
-		{{100, 0, 0, true, false}, APUS_DP_AT_ONCE, 0}, /* before the first send */
-		{{SEND_NS - 1, SEND_NS, 0, true, false}, APUS_DP_WITH_POLL, 1},
-		{{0, SEND_NS, 5000, true, false}, APUS_DP_WITH_POLL, 5001},
-		{{SEC, SEND_NS, 0, false, true}, APUS_DP_WITH_POLL, 0},
-		{{100, 0, 0, true, true}, APUS_DP_WITH_POLL, 0},
-		{{100, SEND_NS, 15, false, false}, APUS_DP_AT_ONCE, 16},
-		{{100, SEND_NS, 16, false, false}, APUS_DP_WITH_TIMER, 17},
-		{{1 - INT64_MAX, SEND_NS, 16, false, false},
-		 APUS_DP_WITH_TIMER,
-		 17}, /* it had no room */
+		{{SEC, SEND_NS, 0, false, false}, false, 0},
+		{{SEND_NS, SEND_NS, 3, true, false}, false, 2},
+		{{10 * SEND_NS, SEND_NS, 5000, false, false}, false, 4990},
+		{{SEC, SEND_NS, 1000000, false, false}, false, 0},
+		{{100, 0, 0, true, false}, false, 0}, /* before the first send */
+		{{SEND_NS - 1, SEND_NS, 0, true, false}, true, 1},
+		{{0, SEND_NS, 5000, true, false}, true, 5001},
+		{{SEC, SEND_NS, 0, false, true}, true, 0},
+		{{100, 0, 0, true, true}, true, 0},
+		{{100, SEND_NS, 15, false, false}, false, 16},
+		{{100, SEND_NS, 16, false, false}, true, 17},
+		{{1 - INT64_MAX, SEND_NS, 16, false, false}, true, 17}, /* it had no room */
 	};
 
 	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++) {
-		assert_int_equal(apus_dp_pack_rule(rows[i].facts), rows[i].when);
+		assert_int_equal(apus_dp_pack_rule(rows[i].facts), rows[i].is_held);
 		assert_int_equal(apus_dp_pack_load(rows[i].facts), rows[i].next_load);
 	}
 }
@@ -117,10 +115,23 @@ static void a_burst_takes_two_sends(void **state)
 	assert_false(worker->pack.is_holding);
 }
 
+/* A pause of the host can make a round trip look quicker than a send. */
+static void quick_round_trips_are_not_held(void **state)
+{
+	(void)state;
+	open_loop("caller");
+	assert_int_equal(write_tick(true), 1);
+	for (int i = 1; i < APUS_DP_PACK_AFTER; i++) {
+		(void)poll_once();
+		assert_int_equal(write_tick(false), 1);
+	}
+}
+
 static void a_saturated_loop_fills_its_datagrams(void **state)
 {
 	(void)state;
 	open_loop("caller");
+	assert_int_equal(write_tick(true), 1);
 	for (int i = 0; i < APUS_DP_PACK_AFTER; i++) {
 		assert_int_equal(write_tick(false), 0);
 		assert_true(poll_once() > 0 && !worker->pack.is_holding);
@@ -165,6 +176,7 @@ static void the_wait_for_another_thread_is_a_pause(void **state)
 
 	(void)state;
 	open_loop("caller");
+	assert_int_equal(write_tick(true), 1);
 	assert_int_equal(write_tick(false), 0);
 	returned = worker->pack.returned;
 	assert_int_equal(pthread_create(&thread, NULL, send_held, NULL), 0);
@@ -178,6 +190,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rule_has_three_lines),
 		cmocka_unit_test_teardown(a_burst_takes_two_sends, close_loop),
+		cmocka_unit_test_teardown(quick_round_trips_are_not_held, close_loop),
 		cmocka_unit_test_teardown(a_saturated_loop_fills_its_datagrams, close_loop),
 		cmocka_unit_test_teardown(the_wait_for_another_thread_is_a_pause, close_loop),
 		cmocka_unit_test_teardown(the_driving_thread_needs_no_ring, close_loop),
