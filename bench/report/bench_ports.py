@@ -30,8 +30,8 @@ APUS = "Apus"
 QOS_WORDS = ("keyed", "keyed=16", "keep-last")  # options of routes_apus
 UDP = f"frames.udp={transports.MACS['b']}|{transports.MACS['a']}"
 PORTS = {"memif": transports.memif, "af_xdp": lambda _: transports.XDP, "af_packet": lambda _: transports.PACKET}
-# A cache line takes about 50 ns between cores of one die, and 200 to 300 between two.
-NEAR_NS = 190
+# A cache line takes 20 to 80 ns between cores of one die, and 160 to 300 between two.
+NEAR_NS = 125
 
 
 class Failure(Exception):
