@@ -233,7 +233,7 @@ static void audit_values(struct database *d, struct audit *at, int64_t *bytes_le
 	static const char sql[] =
 		"SELECT *, EXISTS (SELECT 1 FROM samples INDEXED BY by_shelf WHERE shelf = v.shelf AND id = v.id)"
 		" AND EXISTS (SELECT 1 FROM samples INDEXED BY by_instance"
-		" WHERE place = v.place AND instance = v.instance AND id = v.id) FROM samples v WHERE id > ?";
+		" WHERE place = v.place AND instance = v.instance AND id = v.id) FROM samples v WHERE v.rowid > ?";
 	sqlite3_stmt *s = STATEMENT(d, sql, at->value_id);
 
 	while (may_go_on(d, *bytes_left) && at->value_id < at->last_id &&

@@ -110,8 +110,13 @@ static void drop_broken_spans(struct database *d)
 	for (sqlite3_stmt *s = sql_statement(d, sql, NULL, 0); sql_next(d, s);) {
 		struct origin o;
 		const struct span span = origins_read_span(s, &o);
+		const struct block all = {.id = span.last_id,
+					  .first_id = span.first_id,
+					  .place = o.place,
+					  .last_seq = span.last_seq,
+					  .origin = o.guid};
 
-		origins_lose(origins_edit(d, o.place, &o.guid),
+		origins_lose(restore_origin(d, &all),
 			     (struct apus_range){span.first_seq, span.last_seq});
 	}
 }
@@ -146,6 +151,29 @@ static void restore_spans(struct database *d)
 		origins_put_span(d, o, &span);
 		database_clear_lost(o, span.first_seq, span.last_seq);
 		previous = b;
+	}
+}
+
+/* For a file that has lost blocks together with their spans. Any number without a span may have had a row. */
+static void lose_logs(struct database *d)
+{
+	sqlite3_stmt *s = sql_statement(
+		d, "SELECT place, guid FROM writers WHERE NOT first_value_id ORDER BY first_id",
+		NULL, 0);
+
+	for (struct apus_guid guid; sql_next(d, s);) {
+		struct origin *o;
+
+		sql_read_id(s, 1, &guid);
+		o = origins_edit(d, sqlite3_column_int64(s, 0), &guid);
+		for (int64_t seq = o->removed_seq; seq < o->last_seq && !d->failed;) {
+			const struct span next = database_span_above(d, o, seq);
+			const int64_t last = next.first_seq ? next.first_seq - 1 : o->last_seq;
+
+			if (seq < last)
+				origins_lose(o, (struct apus_range){seq + 1, last});
+			seq = next.first_seq ? next.last_seq : last;
+		}
 	}
 }
 
@@ -260,7 +288,7 @@ void salvage(struct database *from, struct database *to)
 		"SELECT 1 FROM (SELECT shelf FROM blocks UNION SELECT shelf FROM samples"
 		" EXCEPT SELECT id FROM shelves)";
 	const bool has_topics = copy_table(from, to, &versions);
-	bool is_whole;
+	bool has_spans, has_blocks, is_whole;
 
 	copy_table(from, to, &writers);
 	if (!copy_table(from, to, &doubts) &&
@@ -269,9 +297,9 @@ void salvage(struct database *from, struct database *to)
 		complain(
 			"warning: %s has lost a doubt, so its readers are not told of it unless another store has it",
 			from->path);
-	copy_table(from, to, &spans);
+	has_spans = copy_table(from, to, &spans);
 	copy_table(from, to, &instances);
-	is_whole = copy_table(from, to, &blocks);
+	is_whole = has_blocks = copy_table(from, to, &blocks);
 	if (!copy_table(from, to, &values)) {
 		is_whole = false;
 		unsettle_values(to);
@@ -283,7 +311,16 @@ void salvage(struct database *from, struct database *to)
 	drop_broken_spans(to);
 	restore_spans(to);
 	restore_values(to);
+	if (!has_spans && !has_blocks) {
+		origins_save(to);
+		lose_logs(to);
+	}
 	origins_save(to);
+	/* Such a file would pass for the same store, and could tell no reader what it has lost. */
+	if (!is_whole && !sql_number(to, "SELECT 1 FROM writers")) {
+		sql_corrupt(to, "all samples and the records of their writers are gone");
+		return;
+	}
 	if (!is_whole)
 		complain(
 			"warning: the damaged samples of %s count as lost unless another store has them",

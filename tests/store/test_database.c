@@ -200,21 +200,37 @@ static bool survives(void)
 	return true;
 }
 
-static void damage_anywhere_is_never_served(void **state)
-{
-	static uint8_t good[1 << 18], bad[sizeof(good)];
-	const char *fresh = getenv("APUS_TEST_SEED");
-	unsigned seed = fresh ? (unsigned)strtoul(fresh, NULL, 10) : 1, refused = 0;
-	size_t bytes;
-	int fd;
+static uint8_t good[1 << 18], bad[sizeof(good)];
 
-	(void)state;
+/* Makes `good` a file with a log and with values. Returns its size. */
+static size_t make_good(void)
+{
 	create(20);
 	for (int64_t seq = 1; seq <= 600; seq += 10)
 		add("A", seq, seq + 9, 0);
 	add("B", 1, 20, 1);
 	assert_true(sql_execute(&d, "PRAGMA wal_checkpoint"));
-	bytes = (size_t)pread(d.lock_fd, good, sizeof(good), 0);
+	return (size_t)pread(d.lock_fd, good, sizeof(good), 0);
+}
+
+static bool bad_survives(size_t bytes)
+{
+	int fd;
+
+	remove_files(NULL);
+	fd = creat(PATH, 0600);
+	assert_int_equal(write(fd, bad, bytes), bytes);
+	close(fd);
+	return survives();
+}
+
+static void damage_anywhere_is_never_served(void **state)
+{
+	const char *fresh = getenv("APUS_TEST_SEED");
+	unsigned seed = fresh ? (unsigned)strtoul(fresh, NULL, 10) : 1, refused = 0;
+	const size_t bytes = make_good();
+
+	(void)state;
 	/* First each page is wiped, and then single bits flip in bytes that are in use. */
 	for (size_t trial = 0, at; trial < 200; trial++) {
 		memcpy(bad, good, bytes);
@@ -225,13 +241,50 @@ static void damage_anywhere_is_never_served(void **state)
 			memset(bad + trial * 4096, 0, 4096);
 		else
 			bad[at] ^= (uint8_t)(1 << rand_r(&seed) % 8);
-		remove_files(NULL);
-		fd = creat(PATH, 0600);
-		assert_int_equal(write(fd, bad, bytes), bytes);
-		close(fd);
-		refused += !survives();
+		refused += !bad_survives(bytes);
 	}
 	assert_in_range(refused, 1, 40);
+}
+
+/* SQLite reads its list of tables only up to a broken entry, so one bit can hide several tables. */
+static void a_damaged_list_of_tables_hides_no_loss(void **state)
+{
+	static const struct {
+		const char *text;
+		int offset;
+		bool survives;
+	} flips[] = {{"tablewriters", -3, false},
+		     {"tablespans", -3, true},
+		     {"Y KEY, shelf, place, seq", 0, true}};
+	const size_t bytes = make_good();
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(flips) / sizeof(flips[0]); i++) {
+		uint8_t *at;
+
+		memcpy(bad, good, bytes);
+		at = memmem(bad, bytes, flips[i].text, strlen(flips[i].text));
+		assert_non_null(at);
+		at[flips[i].offset] ^= flips[i].offset ? 0x08 : 0x80;
+		assert_int_equal(bad_survives(bytes), flips[i].survives);
+	}
+}
+
+static void no_two_tables_hide_a_loss_together(void **state)
+{
+	const size_t bytes = make_good();
+	const int64_t pages[] = {
+		sql_number(&d, "SELECT rootpage FROM sqlite_master WHERE name = 'writers'"),
+		sql_number(&d, "SELECT rootpage FROM sqlite_master WHERE name = 'spans'"),
+		sql_number(&d, "SELECT rootpage FROM sqlite_master WHERE name = 'blocks'")};
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		memcpy(bad, good, bytes);
+		memset(bad + (pages[i] - 1) * 4096, 0, 4096);
+		memset(bad + (pages[(i + 1) % 3] - 1) * 4096, 0, 4096);
+		assert_true(bad_survives(bytes));
+	}
 }
 
 static void a_record_that_is_cut_off_is_refused(void **state)
@@ -285,6 +338,8 @@ int main(void)
 		cmocka_unit_test(the_latest_disposes_outlast_their_time),
 		cmocka_unit_test(more_keys_than_the_cache_survive_a_kill),
 		cmocka_unit_test(damage_anywhere_is_never_served),
+		cmocka_unit_test(a_damaged_list_of_tables_hides_no_loss),
+		cmocka_unit_test(no_two_tables_hide_a_loss_together),
 		cmocka_unit_test(a_record_that_is_cut_off_is_refused),
 	};
 	char directory[] = "/tmp/apus-database-XXXXXX";
