@@ -27,6 +27,8 @@ def late_writer(rig, qos=LOG, color="RED"):
     store = start_store(rig)
     time.sleep(3.1)  # until then, the store orders histories by their source times
     rig.publish("Square", [shape(color, 2)], qos=qos)
+    # Writers that the store sees side by side have no order.
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM writers WHERE ended"), "end of Tuesday's writer")
     return store, monday
 
 
