@@ -396,6 +396,8 @@ def parse_pattern(path, kind, rest, binder):
         escape = binder.constant(kind, ('string', 0), rest[3]).decode('latin-1')
         if len(escape) != 1:
             raise Invalid
+    if len(pattern) > 64:  # a damaged quote has swallowed some terms; the compiler has a limit there
+        raise OverflowError
     text = like(pattern, escape) if rest[0][1] == 'LIKE' else match(pattern)
     return ('RE', path[1], re.compile(text.encode('latin-1'), re.S))
 
@@ -817,7 +819,10 @@ def main():
         index, expression, parameters = make_case(rng)
         if re.search(r'[eE][+-]?[0-9]{4}', expression + ' '.join(parameters)) or '\0' in expression:
             continue  # exact arithmetic on 10^1000 and more is slow here
-        tree, used = tree_of(index, expression, parameters)
+        try:
+            tree, used = tree_of(index, expression, parameters)
+        except OverflowError:
+            continue
         payloads = [random_payload(rng, TYPES[index], tree, used) for _ in range(6)] if tree else []
         made += max(1, len(payloads))
         cases.append((index, expression, parameters, payloads if tree else None))
