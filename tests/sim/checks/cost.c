@@ -284,6 +284,10 @@ static void check_memory(void)
 		allowed += (1 + count_of(w->parent, READER)) *
 			   (256 * KIB + 4 * MIN(w->count + w->preload + w->keys + 64, 65536) *
 						(w->large + 512));
+	/* Each writer that leaves the sending to its worker has a ring of send.ring_bytes. */
+	EACH (WRITER, w)
+		if (strcmp(scene_setting(node_of(w), "send.thread", ""), "worker") == 0)
+			allowed += 256 * KIB;
 	/* A best-effort reader in a group makes its worker reserve a spool. */
 	EACH (READER, r)
 		allowed += !r->reliable && uses_multicast(r) ? 512 * KIB : 0;
