@@ -53,6 +53,7 @@ struct peer {
 	bool has_withheld_any; /* likewise, but only its proof ends this */
 	apus_seq refused
 		[2]; /* [is_writer] lowest number of a record there was no room for; 0: none */
+	uint16_t source_port;       /* servers: of the latest datagram */
 	struct apus_mono regressed; /* servers: first said to have written less; 0: never */
 	uint32_t told_by;           /* relayed: the servers whose word it is, as bits */
 

@@ -204,16 +204,24 @@ bool apus_ctl_discovery_may_hear(struct apus_ctl_discovery *d, const struct apus
 				 const struct apus_dp_addr *from)
 {
 	struct apus_ctl_participant *p = apus_ctl_graph_participant(d->graph, source);
+	struct peer *peer;
 
 	if (!p || !is_server(p))
 		return true;
+	peer = peer_of(d, p);
 	/* The host of a translated server is the one that answers the challenge. */
-	if (!peer_of(d, p)->proved && !direct_server(d, &p->record, &p->from))
+	if (!peer->proved && !direct_server(d, &p->record, &p->from))
 		p->from = *from;
-	if (is_from(d, &p->server, from) || same_ip(&p->from, from))
-		return true;
-	apus_counter_add(&d->counters.impostors, 1);
-	return false;
+	if (!is_from(d, &p->server, from) && !same_ip(&p->from, from)) {
+		apus_counter_add(&d->counters.impostors, 1);
+		return false;
+	}
+	/* A restarted server sends from a new port, and may catch up with its old numbers within one
+	 * HEARTBEAT. So the first lower number counts then. */
+	if (peer->source_port && peer->source_port != from->port)
+		peer->regressed.ns = 1;
+	peer->source_port = from->port;
+	return true;
 }
 
 void apus_ctl_discovery_on_regress(struct apus_ctl_discovery *d, const struct apus_prefix *source,

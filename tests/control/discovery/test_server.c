@@ -646,6 +646,24 @@ static void a_server_that_counts_anew_is_met_afresh(void **state)
 	close_world(&w);
 }
 
+static void one_lower_number_from_a_new_port_shows_a_restart(void **state)
+{
+	const struct apus_prefix server = fixture_prefix(SERVER);
+	const struct apus_dp_addr before = loopback(41548), after = loopback(57594);
+	struct world w;
+
+	(void)state;
+	open_world(&w, 1, false);
+	meet(&w, SERVER, at(0));
+	assert_true(apus_ctl_discovery_may_hear(w.d, &server, &before));
+	assert_true(apus_ctl_discovery_may_hear(w.d, &server, &after));
+	assert_true(apus_ctl_discovery_trusts(w.d, &server));
+	apus_ctl_discovery_on_regress(w.d, &server, at(SEC));
+	assert_false(apus_ctl_discovery_trusts(w.d, &server));
+	assert_int_equal(apus_counter_get(&counters(&w)->restarted), 1);
+	close_world(&w);
+}
+
 /* Servers number what they tell each for itself, and begin again after a restart. */
 static void the_latest_word_counts_whatever_its_number(void **state)
 {
@@ -736,6 +754,7 @@ int main(void)
 		cmocka_unit_test(a_restarted_server_is_somebody_new),
 		cmocka_unit_test(who_announces_itself_speaks_for_itself),
 		cmocka_unit_test(a_server_that_counts_anew_is_met_afresh),
+		cmocka_unit_test(one_lower_number_from_a_new_port_shows_a_restart),
 		cmocka_unit_test(the_latest_word_counts_whatever_its_number),
 		cmocka_unit_test(limits_hold_for_what_is_told),
 	};
