@@ -178,11 +178,13 @@ static void *cyclone_open(const struct peer_options *o)
 			      : dds_create_reader(participant, topic, qos, listener);
 	dds_delete_qos(qos);
 	dds_delete_listener(listener);
+#if IS_AFTER_0_10
 	if (is_shm(o) && !dds_is_shared_memory_available(e->entity)) {
 		fputs("routes: Cyclone DDS would send this topic over UDP; use --route udp\n",
 		      stderr);
 		return NULL;
 	}
+#endif
 	return e->entity > 0 ? e : NULL;
 }
 
