@@ -87,6 +87,10 @@ def await_blobs(taker, giver, sizes):
     giver.kill()
 
 
+def has_fastdds_3_1():
+    return b"libfastdds.so.3.1" in Path(cases_large.program("fastdds")).read_bytes()
+
+
 def exchange(peer, kind, *options, loss=0):
     # Fast DDS 2.9.1 signs a payload before it pads it.
     sizes = "64,5000,100000" if (peer, kind) == ("fastdds", "sign") else SIZES
@@ -95,7 +99,9 @@ def exchange(peer, kind, *options, loss=0):
         path = world.capture() if kind == "sros2" and not options and not loss else None
         for writer, reader in dict.fromkeys([("apus", peer), (peer, "apus")]):
             shapes(store, writer, reader)
-            blobs(store, writer, reader, "ba", sizes)
+            # Fast DDS 3.1 cannot send fragments in encrypted messages, not even to itself.
+            is_small = (writer, kind) == ("fastdds", "messages") and has_fastdds_3_1()
+            blobs(store, writer, reader, "ba", "64,65,5000" if is_small else sizes)
         if path:
             world.stop_captures()
             expect(capture.check_ours(path) > 0, "the capture holds no message from Apus")
