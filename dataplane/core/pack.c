@@ -210,6 +210,19 @@ void apus_dp_pack_idle(struct apus_dp_worker *w)
 		apus_dp_pack_send(w, now);
 }
 
+void apus_dp_pack_await_answer(struct apus_dp_worker *w, struct apus_mono now)
+{
+	struct apus_dp_pack *p = &w->pack;
+
+	/* A loop that has waited for half a send has time to spare, however soon the answer comes. */
+	if (now.ns - p->returned.ns < p->send_ns / 2)
+		return;
+	p->load = 0;
+	if (p->is_holding && p->thread == apus_thread_id())
+		apus_dp_pack_end(w, now);
+	p->follows_poll = !p->is_holding;
+}
+
 void apus_dp_pack_sleep(struct apus_dp_worker *w)
 {
 	if (w->pack.is_holding && w->pack.thread == apus_thread_id())

@@ -88,6 +88,8 @@ void apus_dp_pack_send(struct apus_dp_worker *worker, struct apus_mono now);
 void apus_dp_pack_poll(struct apus_dp_worker *worker, bool has_written, struct apus_mono now);
 /** The calling thread has polled or taken, and found nothing. */
 void apus_dp_pack_idle(struct apus_dp_worker *worker);
+/** A take has polled a queue in memory itself, and found nothing. Its loop may poll the worker only now and then. */
+void apus_dp_pack_await_answer(struct apus_dp_worker *worker, struct apus_mono now);
 /** The calling thread is about to sleep, so no sample will join those that it has written. */
 void apus_dp_pack_sleep(struct apus_dp_worker *worker);
 /** A subflow waits for an answer or a timer. Until `end`, the control thread polls if no other thread does. */

@@ -127,6 +127,24 @@ static void quick_round_trips_are_not_held(void **state)
 	}
 }
 
+/* On a DPDK port, the takes receive, and a loop may poll its worker only now and then. */
+static void the_wait_for_an_answer_ends_a_burst(void **state)
+{
+	(void)state;
+	open_loop("caller");
+	assert_int_equal(write_tick(true), 1);
+	for (int i = 0; i < APUS_DP_PACK_AFTER; i++)
+		assert_int_equal(write_tick(false), 0);
+	apus_dp_worker_take_data_turn(worker);
+	apus_dp_pack_await_answer(worker, apus_mono_now());
+	assert_true(worker->pack.is_holding);
+	worker->pack.returned = apus_mono_add(apus_mono_now(), -31 * SEC);
+	apus_dp_pack_await_answer(worker, apus_mono_now());
+	assert_false(worker->pack.is_holding);
+	apus_dp_worker_end_turn(worker);
+	assert_int_equal(write_tick(false), 1);
+}
+
 static void a_saturated_loop_fills_its_datagrams(void **state)
 {
 	(void)state;
@@ -191,6 +209,7 @@ int main(void)
 		cmocka_unit_test(the_rule_has_three_lines),
 		cmocka_unit_test_teardown(a_burst_takes_two_sends, close_loop),
 		cmocka_unit_test_teardown(quick_round_trips_are_not_held, close_loop),
+		cmocka_unit_test_teardown(the_wait_for_an_answer_ends_a_burst, close_loop),
 		cmocka_unit_test_teardown(a_saturated_loop_fills_its_datagrams, close_loop),
 		cmocka_unit_test_teardown(the_wait_for_another_thread_is_a_pause, close_loop),
 		cmocka_unit_test_teardown(the_driving_thread_needs_no_ring, close_loop),
