@@ -288,9 +288,9 @@ void salvage(struct database *from, struct database *to)
 		"SELECT 1 FROM (SELECT shelf FROM blocks UNION SELECT shelf FROM samples"
 		" EXCEPT SELECT id FROM shelves)";
 	const bool has_topics = copy_table(from, to, &versions);
-	bool has_spans, has_blocks, is_whole;
+	bool has_writers, has_spans, has_blocks, is_whole;
 
-	copy_table(from, to, &writers);
+	has_writers = copy_table(from, to, &writers);
 	if (!copy_table(from, to, &doubts) &&
 	    sqlite3_table_column_metadata(from->db, NULL, "doubts", NULL, NULL, NULL, NULL, NULL,
 					  NULL) == SQLITE_OK)
@@ -317,7 +317,7 @@ void salvage(struct database *from, struct database *to)
 	}
 	origins_save(to);
 	/* Such a file would pass for the same store, and could tell no reader what it has lost. */
-	if (!is_whole && !sql_number(to, "SELECT 1 FROM writers")) {
+	if (!is_whole && !has_writers && !sql_number(to, "SELECT 1 FROM writers")) {
 		sql_corrupt(to, "all samples and the records of their writers are gone");
 		return;
 	}
