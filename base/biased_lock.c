@@ -196,7 +196,7 @@ bool apus_biased_lock_ask(struct apus_biased_lock *lock, int64_t patience_ns)
 	if (!owner || !patience_ns || !id_of(owner))
 		return true;
 	end = apus_mono_add(apus_mono_now(), patience_ns);
-	/* Relaxed, both: a hint for grant(). */
+	/* Relaxed, both: a hint for grant() and is_overdue(). */
 	atomic_fetch_add_explicit(&lock->visitors, 1, memory_order_relaxed);
 	for (clear_bias(lock); !spin_for_yield(lock) && apus_mono_before(apus_mono_now(), end);
 	     clear_bias(lock))
@@ -259,11 +259,18 @@ static bool revoke_now(struct apus_biased_lock *lock, int64_t timeout_ns)
 	return is_out;
 }
 
+/* True if the owner has lost its bias, and no patient thread waits for it any more. */
+static bool is_overdue(const struct apus_biased_lock *lock)
+{
+	/* Acquire, pairs with B3: a visitor counts itself before it clears the bias. */
+	return !atomic_load_explicit(&lock->bias, memory_order_acquire) &&
+	       !atomic_load_explicit(&lock->visitors, memory_order_relaxed);
+}
+
 bool apus_biased_lock_revoke(struct apus_biased_lock *lock, int64_t timeout_ns)
 {
-	/* A patient thread has cleared the bias, so this one was granted while it came for the futex.
-	 * Relaxed: the futex orders the grant. */
-	if (apus_lock_thread.patience_ns && atomic_load_explicit(&lock->bias, memory_order_relaxed))
+	/* The bias may have been granted while this thread came for the futex. */
+	if (apus_lock_thread.patience_ns && !is_overdue(lock))
 		(void)apus_biased_lock_ask(lock, apus_lock_thread.patience_ns);
 	return revoke_now(lock, timeout_ns);
 }

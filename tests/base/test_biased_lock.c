@@ -23,7 +23,8 @@
 
 #include <cmocka.h>
 
-#define VISITS 200
+#define VISITS           200
+#define LONG_PATIENCE_NS (100 * APUS_NS_PER_SEC)
 /* Below the 950 ms after which the kernel throttles real-time threads, and so frees the owner. */
 #define HOG_CPU_NS (500 * APUS_NS_PER_MS)
 
@@ -146,7 +147,43 @@ static void a_patient_thread_interrupts_no_busy_owner(void **state)
 {
 	(void)state;
 	need_bias();
-	drive(100 * APUS_NS_PER_SEC, false);
+	drive(LONG_PATIENCE_NS, false);
+	assert_int_equal(apus_counter_get(&revocations), 0);
+}
+
+static void *add_patiently(void *unused)
+{
+	apus_lock_thread.patience_ns = LONG_PATIENCE_NS;
+	add();
+	return unused;
+}
+
+/* Acts as a thread that has approached the lock just before the grant. */
+static void *add_without_approach(void *unused)
+{
+	apus_lock_thread.patience_ns = LONG_PATIENCE_NS;
+	apus_lock_take(&lock.futex);
+	(void)apus_biased_lock_settle(&lock, INT64_MAX);
+	apus_biased_lock_release(&lock);
+	is_done = true;
+	return unused;
+}
+
+static void a_thread_that_missed_the_grant_waits_beside_another(void **state)
+{
+	pthread_t first, second;
+
+	(void)state;
+	need_bias();
+	assert_int_equal(pthread_create(&first, NULL, add_patiently, NULL), 0);
+	while (atomic_load(&lock.bias)) /* seq_cst: pairs with B3 */
+		usleep(100);
+	assert_int_equal(pthread_create(&second, NULL, add_without_approach, NULL), 0);
+	while (!is_done && atomic_load(&lock.visitors) < 2) /* seq_cst: only the count matters */
+		usleep(100);
+	add();
+	pthread_join(first, NULL);
+	pthread_join(second, NULL);
 	assert_int_equal(apus_counter_get(&revocations), 0);
 }
 
@@ -333,6 +370,7 @@ int main(void)
 		cmocka_unit_test_setup(an_idle_owner_is_interrupted_once, reset),
 		cmocka_unit_test_setup(no_update_is_lost, reset),
 		cmocka_unit_test_setup(a_patient_thread_interrupts_no_busy_owner, reset),
+		cmocka_unit_test_setup(a_thread_that_missed_the_grant_waits_beside_another, reset),
 		cmocka_unit_test_setup(an_owner_that_has_ended_needs_no_interrupt, reset),
 		cmocka_unit_test_setup(one_thread_holds_two_locks, reset),
 		cmocka_unit_test_setup(a_waiter_lends_the_owner_its_priority, reset),
