@@ -1042,11 +1042,6 @@ uint64_t apus_ctl_publisher_forget(struct apus_ctl_publisher *p, struct apus_ctl
 	return epoch;
 }
 
-uint32_t apus_ctl_publisher_filter_count(const struct apus_ctl_publisher *p)
-{
-	return p->pool.count;
-}
-
 const struct apus_ctl_publisher_counters *
 apus_ctl_publisher_counters(const struct apus_ctl_publisher *p)
 {

@@ -144,8 +144,6 @@ void apus_ctl_publisher_commit_filter(struct apus_ctl_publisher *publisher,
 				      struct apus_ctl_endpoint *reader,
 				      struct apus_ctl_shared_filter *reserved, uint64_t generation);
 
-/** Compiled filters held now. */
-uint32_t apus_ctl_publisher_filter_count(const struct apus_ctl_publisher *publisher);
 const struct apus_ctl_publisher_counters *
 apus_ctl_publisher_counters(const struct apus_ctl_publisher *publisher);
 

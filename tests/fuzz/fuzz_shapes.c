@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/coder.h"
 #include "wire/cdr/key_hash.h"
 #include "wire/cdr/transcode.h"
 
@@ -119,8 +120,8 @@ static void check_equal(const struct apus_type *type, const void *other)
 static void check_other_ways(const struct apus_type *type, const uint8_t *data, size_t bytes,
 			     int rc)
 {
-	int n = apus_wire_cdr_decode(type, data, bytes, false, again, arena_again,
-				     sizeof(arena_again));
+	struct apus_wire_decoder d = {.arena = arena_again, .arena_bytes = sizeof(arena_again)};
+	int n = apus_wire_cdr_decode(&d, type, data, bytes, again);
 
 	REQUIRE((n < 0 && n == rc) || (n >= 0 && rc >= 0) || rc == APUS_ELIMIT);
 	if (n >= 0 && rc >= 0)

@@ -22,6 +22,7 @@
 #include "sample.h"
 #include "tools/json/json.h"
 #include "wire/cdr/cdr.h"
+#include "wire/cdr/coder.h"
 #include "wire/cdr/key.h"
 
 #define SHAPE(name)                                \
@@ -104,12 +105,13 @@ static int decode_both_ways(const struct apus_type *type, const uint8_t *bytes, 
 	static _Alignas(16) uint8_t other[ROOM], other_arena[ROOM];
 	static uint8_t zero[ROOM];
 	uint8_t *payload = malloc(count + 1); /* exact, so that a sanitizer sees reads behind it */
+	struct apus_wire_decoder d = {.arena = other_arena, .arena_bytes = ROOM};
 	int rc, walked, viewed;
 
 	memcpy(payload, bytes, count);
 	memset(copy, 0xee, type->size_bytes);
 	rc = apus_type_decode(type, payload, count, false, copy, read_arena, ROOM);
-	walked = apus_wire_cdr_decode(type, payload, count, false, other, other_arena, ROOM);
+	walked = apus_wire_cdr_decode(&d, type, payload, count, other);
 	if (expect(rc < 0 ? rc == walked : walked >= 0, "program and walk differ in the verdict"))
 		expect(rc < 0 ? memcmp(copy, zero, type->size_bytes) == 0
 			      : sample_equal(type, copy, other),

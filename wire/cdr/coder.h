@@ -36,6 +36,10 @@ struct apus_wire_decoder {
 	bool borrow;     /* strings and numbers may stay in the payload */
 };
 
+/** apus_type_decode() by descriptor alone, into the decoder's arena. Same results and errors. */
+int apus_wire_cdr_decode(struct apus_wire_decoder *d, const struct apus_type *type,
+			 const void *payload, size_t payload_bytes, void *sample);
+
 /** One member of a struct that is not mutable, by descriptor. Returns 0 or what encoding returns. */
 int apus_wire_encode_member(struct apus_wire_encoder *e, const struct apus_member *m,
 			    const uint8_t *object, int depth);

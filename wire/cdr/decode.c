@@ -720,8 +720,8 @@ static int decode_key_only(struct apus_wire_decoder *d, const struct apus_type *
 	return rc;
 }
 
-static int decode(struct apus_wire_decoder *d, const struct apus_type *type, const void *payload,
-		  size_t payload_bytes, void *sample)
+int apus_wire_cdr_decode(struct apus_wire_decoder *d, const struct apus_type *type,
+			 const void *payload, size_t payload_bytes, void *sample)
 {
 	const bool key_only = d->key_only;
 	int rc;
@@ -738,15 +738,6 @@ static int decode(struct apus_wire_decoder *d, const struct apus_type *type, con
 	if (!key_only && decode_plain(d, type, sample))
 		return 0;
 	return key_only ? decode_key_only(d, type, sample) : decode_once(d, type, sample);
-}
-
-int apus_wire_cdr_decode(const struct apus_type *type, const void *payload, size_t payload_bytes,
-			 bool key_only, void *sample, void *arena, size_t arena_bytes)
-{
-	struct apus_wire_decoder d = {
-		.arena = arena, .arena_bytes = arena ? arena_bytes : 0, .key_only = key_only};
-
-	return decode(&d, type, payload, payload_bytes, sample);
 }
 
 /* Returns false if the program leaves the payload to the walk. */
@@ -812,7 +803,7 @@ static APUS_ALWAYS_INLINE int decode_or_view(const struct apus_type *type, const
 		.arena = arena, .arena_bytes = room, .key_only = key_only, .borrow = borrow};
 	if (is_whole && run(&d, type, payload, payload_bytes, sample))
 		return (int)d.arena_used;
-	return decode(&d, type, payload, payload_bytes, sample);
+	return apus_wire_cdr_decode(&d, type, payload, payload_bytes, sample);
 }
 
 int apus_type_decode(const struct apus_type *type, const void *payload, size_t payload_bytes,

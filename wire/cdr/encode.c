@@ -567,7 +567,7 @@ static inline void write_encapsulation(uint8_t *out, const struct apus_type *typ
 }
 
 /* A payload by the descriptor alone. */
-static inline int encode(const struct apus_type *type, const void *sample, int representation,
+int apus_wire_cdr_encode(const struct apus_type *type, const void *sample, int representation,
 			 bool key_only, bool big_endian, void *out, size_t out_bytes)
 {
 	struct apus_wire_encoder e = {
@@ -596,12 +596,6 @@ static inline int encode(const struct apus_type *type, const void *sample, int r
 		return rc;
 	write_encapsulation(out, type, e.xcdr2, big_endian, (unsigned int)(e.pos - body));
 	return (int)(APUS_WIRE_ENCAP_BYTES + e.pos);
-}
-
-int apus_wire_cdr_encode(const struct apus_type *type, const void *sample, int representation,
-			 bool key_only, bool big_endian, void *out, size_t out_bytes)
-{
-	return encode(type, sample, representation, key_only, big_endian, out, out_bytes);
 }
 
 static int encode_in_place(const struct apus_type *type, const void *sample, bool xcdr2,
@@ -663,7 +657,7 @@ int apus_wire_cdr_encode_key(const struct apus_type *type, const void *sample, u
 static APUS_NOINLINE int walk(const struct apus_type *type, const void *sample, int representation,
 			      bool key_only, void *out, size_t out_bytes)
 {
-	return encode(type, sample, representation, key_only, false, out, out_bytes);
+	return apus_wire_cdr_encode(type, sample, representation, key_only, false, out, out_bytes);
 }
 
 /* A fixed layout without padding behind it. Such types are final. */

@@ -7,7 +7,7 @@
  */
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
-#include "control/snapshot/publish.h"
+#include "control/snapshot/publish.c" /* NOLINT(bugprone-suspicious-include): for its pool */
 #include "tests/control/graph/graph_fixture.h"
 
 #include <stdio.h>
@@ -593,12 +593,12 @@ static void filters_are_compiled_once_and_shared(void **state)
 	apus_ctl_publisher_turn(w.p);
 	assert_ptr_equal(seen(&w, 1)->match[0].predicate, predicate);
 	assert_ptr_equal(seen(&w, 1)->match[1].predicate, predicate);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 1);
+	assert_int_equal(w.p->pool.count, 1);
 	assert_ptr_equal(seen(&w, 1)->index, index); /* the filters are the same */
 	/* Other words, other filter; the old one goes with the last that holds it. */
 	remote_reader(&w, 1, 7, "DDSSQL", "x = %0", "4");
 	apus_ctl_publisher_turn(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	assert_int_equal(seen(&w, 1)->match[0].filter_generation, 7);
 	assert_int_equal(seen(&w, 1)->index->filter_count, 2);
 	for (int i = 0; i < 2; i++)
@@ -609,11 +609,11 @@ static void filters_are_compiled_once_and_shared(void **state)
 	apus_ctl_publisher_reclaim(w.p);
 	assert_null(seen(&w, 1)->match[1].predicate);
 	assert_int_equal(seen(&w, 1)->match[1].filter_generation, 0);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 1);
+	assert_int_equal(w.p->pool.count, 1);
 	apus_ctl_graph_remove_endpoint(w.graph, &guid);
 	apus_ctl_publisher_turn(w.p);
 	apus_ctl_publisher_reclaim(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 0);
+	assert_int_equal(w.p->pool.count, 0);
 	close_world(&w);
 }
 
@@ -634,10 +634,10 @@ static void a_held_snapshot_keeps_its_filter(void **state)
 	apus_ctl_publisher_turn(w.p);
 	apus_ctl_publisher_reclaim(w.p);
 	assert_int_equal(eval(held->match[0].predicate, 3), APUS_DP_PASS);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	end_turn(&w, 0);
 	apus_ctl_publisher_reclaim(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 1);
+	assert_int_equal(w.p->pool.count, 1);
 	close_world(&w);
 }
 
@@ -684,7 +684,7 @@ static void writer_filtering_can_be_off(void **state)
 	remote_reader(&w, 1, 1, "DDSSQL", "x = 3", NULL);
 	apus_ctl_publisher_turn(w.p);
 	assert_null(seen(&w, 1)->match[0].predicate);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 0);
+	assert_int_equal(w.p->pool.count, 0);
 	close_world(&w);
 }
 
@@ -755,7 +755,7 @@ static void a_readers_own_filter_is_published_with_its_generation(void **state)
 	apus_ctl_publisher_reclaim(w.p);
 	assert_null(seen_by_reader(&w, 1)->filter);
 	assert_int_equal(seen_by_reader(&w, 1)->filter_generation, 3);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 0);
+	assert_int_equal(w.p->pool.count, 0);
 	close_world(&w);
 }
 
@@ -806,13 +806,13 @@ static void shared_filters_of_local_readers_give_no_places(void **state)
 		assert_int_equal(change_filter(&w, reader[i], 1, "x = 1"), 0);
 	}
 	apus_ctl_publisher_turn(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 1);
+	assert_int_equal(w.p->pool.count, 1);
 	/* Also the one that counted for all leaves them their place. */
 	assert_int_equal(change_filter(&w, reader[0], 2, "x = 2"), 0);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	for (uint32_t i = 1; i < 4; i++)
 		assert_int_equal(change_filter(&w, reader[i], 2, "x = 3"), APUS_ELIMIT);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	assert_int_equal(change_filter(&w, reader[0], 3, "x = 4"), 0);
 	apus_ctl_publisher_turn(w.p);
 	/* Nothing has been reclaimed; what is retired neither counts nor comes back to life uncounted. */
@@ -820,13 +820,13 @@ static void shared_filters_of_local_readers_give_no_places(void **state)
 	assert_int_equal(change_filter(&w, reader[2], 2, "x = 4"), 0);
 	assert_int_equal(change_filter(&w, reader[3], 2, "x = 5"), 0);
 	apus_ctl_publisher_turn(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	assert_int_equal(change_filter(&w, reader[0], 4, "x = 1"), APUS_ELIMIT);
 	assert_int_equal(change_filter(&w, reader[3], 3, "x = 1"), 0);
 	/* None is given up and taken again at the limit. */
 	assert_int_equal(change_filter(&w, reader[3], 4, NULL), 0);
 	assert_int_equal(change_filter(&w, reader[3], 5, "x = 6"), 0);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	end_turn(&w, 0);
 	apus_ctl_publisher_turn(w.p);
 	apus_ctl_publisher_reclaim(w.p);
@@ -860,7 +860,7 @@ static void a_remote_change_at_the_limit_succeeds(void **state)
 			assert_int_equal(eval(seen(&w, i)->match[0].predicate, (int32_t)(100 + k)),
 					 APUS_DP_PASS);
 		}
-		assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+		assert_int_equal(w.p->pool.count, 2);
 	}
 	/* Two have the other one. */
 	remote_reader(&w, 2, 2, "DDSSQL", "x = 3", NULL);
@@ -875,7 +875,7 @@ static void a_remote_change_at_the_limit_succeeds(void **state)
 	apus_ctl_publisher_reclaim(w.p);
 	assert_int_equal(eval(seen(&w, 1)->match[2].predicate, 4), APUS_DP_PASS);
 	assert_int_equal(eval(seen(&w, 2)->match[2].predicate, 4), APUS_DP_PASS);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	/* While nothing can be reclaimed changes stop at three times the limit. */
 	take_turn(&w, 0);
 	for (uint32_t k = 20; k < 40; k++) {
@@ -883,7 +883,7 @@ static void a_remote_change_at_the_limit_succeeds(void **state)
 		remote_reader(&w, 1, k, "DDSSQL", expression, NULL);
 		apus_ctl_publisher_turn(w.p);
 		apus_ctl_publisher_reclaim(w.p);
-		assert_true(apus_ctl_publisher_filter_count(w.p) <= 6);
+		assert_true(w.p->pool.count <= 6);
 	}
 	end_turn(&w, 0);
 	apus_ctl_publisher_turn(w.p);
@@ -907,13 +907,13 @@ static void strangers_take_no_room_from_own_filters(void **state)
 	remote_reader(&w, 2, 1, "DDSSQL", "x = 2", NULL);
 	remote_reader(&w, 3, 1, "DDSSQL", "x = 3", NULL);
 	apus_ctl_publisher_turn(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	assert_null(seen(&w, 1)->match[2].predicate);
 	reader = local_reader(&w, 2, NULL);
 	other = local_reader(&w, 3, NULL);
 	assert_int_equal(apus_ctl_publisher_set_filter(w.p, reader, compiled("x = 4"), 1), 0);
 	assert_int_equal(apus_ctl_publisher_set_filter(w.p, other, compiled("x = 5"), 1), 0);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 4);
+	assert_int_equal(w.p->pool.count, 4);
 	assert_int_equal(
 		apus_ctl_publisher_set_filter(w.p, local_reader(&w, 1, NULL), compiled("x = 6"), 1),
 		APUS_ELIMIT);
@@ -925,7 +925,7 @@ static void strangers_take_no_room_from_own_filters(void **state)
 	assert_int_equal(apus_ctl_publisher_set_filter(w.p, other, NULL, 2), 0);
 	apus_ctl_publisher_turn(w.p);
 	apus_ctl_publisher_reclaim(w.p);
-	assert_int_equal(apus_ctl_publisher_filter_count(w.p), 2);
+	assert_int_equal(w.p->pool.count, 2);
 	close_world(&w);
 }
 

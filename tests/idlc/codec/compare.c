@@ -2,6 +2,7 @@
 /* See compare.h. Buffers have their exact size, so that AddressSanitizer sees every overrun. */
 #include "tests/idlc/codec/compare.h"
 #include "tests/idlc/sample.h"
+#include "wire/cdr/coder.h"
 #include "wire/cdr/key.h"
 
 #include <stdio.h>
@@ -66,8 +67,8 @@ bool compare_payload(const struct apus_type *type, const uint8_t *data, size_t b
 	uint8_t *payload = memcpy(dirty(bytes), data, bytes);
 	uint8_t *expected = dirty(type->size_bytes), *sample = dirty(type->size_bytes);
 	const struct apus_codec *codec = apus_wire_codec_for(type, payload, bytes);
-	const int used = apus_wire_cdr_decode(type, payload, bytes, false, expected, walk_arena,
-					      COMPARE_ROOM);
+	struct apus_wire_decoder d = {.arena = walk_arena, .arena_bytes = COMPARE_ROOM};
+	const int used = apus_wire_cdr_decode(&d, type, payload, bytes, expected);
 	const size_t room = used < 0 ? COMPARE_ROOM : (size_t)used;
 	uint8_t *arena = used < 0 ? scratch : dirty(room);
 	bool is_accepted;
