@@ -16,8 +16,8 @@
  *                      NEW_OUT_OF_ORDER -> hold(seq)
  *                      DUPLICATE, BEYOND -> drop
  *
- * Where a reader starts. FROM_FIRST (both sides transient-local): at 1; what the first HEARTBEAT
- * excludes was never owed and is not lost. FROM_MATCH (volatile): at the first number that shows up
+ * Where a reader starts. FROM_FIRST (the usual case): at 1; what the first HEARTBEAT
+ * excludes was never owed and is not lost. FROM_MATCH (`past_unwanted`): at the first number that shows up
  * after the match. A DATA starts at its own number, a GAP at its start, a HEARTBEAT at last + 1; and as
  * long as nothing has been delivered a DATA below a start set by HEARTBEAT moves it down, since a
  * volatile writer sends a reader only what was written after the match. Interop: Fast DDS 2.9.1 sends
