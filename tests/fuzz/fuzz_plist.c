@@ -53,12 +53,22 @@ static void require_invariants(const struct apus_wire_endpoint_record *r)
 	require(r->qos.deadline_ns >= 0 && r->qos.lease_ns >= 0 && r->qos.lifespan_ns >= 0);
 }
 
+/* The encoder announces only the part that was kept, so the second record is whole. */
+static void forget_truncation(struct apus_wire_octets *octets)
+{
+	require(!octets->truncated || octets->kept.bytes == APUS_ENDPOINT_DATA_BYTES_MAX);
+	octets->truncated = false;
+}
+
 /* What the encoder does not announce, or not of this kind of endpoint. */
 static void forget_local(struct apus_wire_endpoint_record *r)
 {
 	r->locators.unicast.skipped_count = 0;
 	r->locators.multicast.skipped_count = 0;
 	memset(&r->types, 0, sizeof(r->types));
+	forget_truncation(&r->user_data);
+	forget_truncation(&r->topic_data);
+	forget_truncation(&r->group_data);
 	/* A GUID without a kind names no stream. */
 	if (!r->stream.bytes[15])
 		r->stream = (struct apus_guid){0};
@@ -120,6 +130,7 @@ static void fuzz_participant(const uint8_t *data, size_t size)
 	/* The encoder writes the product version in the parameter of Apus only, and not for a client. */
 	if (first.vendor != APUS_WIRE_VENDOR || first.client)
 		first.product = 0;
+	first.user_data_bytes = apus_wire_participant_record_data(&first).bytes;
 	first.metatraffic_unicast.skipped_count = 0;
 	first.metatraffic_multicast.skipped_count = 0;
 	first.default_unicast.skipped_count = 0;
