@@ -123,7 +123,8 @@ APUS_ALWAYS_INLINE bool apus_dp_writer_is_backlogged(const struct apus_dp_writer
 		       : apus_dp_backlog_is_waiting(queue, &d->addr);
 }
 
-/* A turn does not exceed the burst of a rate limit (limit/history). */
+/* A turn does not exceed the burst of a rate limit (limit/history). Where fragments take short turns, so do
+ * the subflows that compete with them (camera/beside-feed). */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
 	const uint64_t burst_bytes = w->flow.rate_limit / (APUS_NS_PER_SEC / RATE_BURST_NS);
@@ -133,7 +134,8 @@ uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w, const struct apu
 	if (d->rules < APUS_DP_RULES_STANDARD && !apus_dp_is_clocked(d))
 		bytes = pace_bytes ? (uint32_t)MIN(pace_bytes / 2, APUS_DP_WINDOW_FIRST_BYTES)
 				   : apus_dp_spread_quantum(&d->subflow);
-	if (APUS_UNLIKELY(d->subflow.path->drain_turn_bytes) && apus_dp_writer_has_large(w))
+	if (APUS_UNLIKELY(d->subflow.path->drain_turn_bytes) &&
+	    (apus_dp_writer_has_large(w) || d->subflow.path->queue))
 		bytes = MIN(bytes, d->subflow.path->drain_turn_bytes);
 	return w->flow.rate_limit && burst_bytes < bytes ? (uint32_t)burst_bytes + 1 : bytes;
 }
@@ -543,7 +545,7 @@ static struct apus_mono next_turn_at(const struct apus_dp_writer *w,
 	    w->worker->merger || !queue->ops->drain_pause_ns ||
 	    apus_dp_addr_is_multicast(&d->addr)) {
 		path->drain_pause_ns = 0;
-		if (path->congestion.is_congested)
+		if (path->congestion.is_congested || now.ns - path->drained_at.ns > SHORT_TURNS_NS)
 			path->drain_turn_bytes = 0;
 		return path->congestion.paid_until;
 	}
