@@ -193,7 +193,7 @@ static void skip_rejected(struct apus_dp_repair *a, uint32_t slot, struct apus_d
 
 /* Answers the request at a->at. A standard request cannot name a long range, so its GAP runs on to the
  * next change (gap/long). Only the subflow gives up the sample that it has begun, because HEARTBEATs end
- * in front of that sample and would deny the GAP (gap/begun). */
+ * in front of that sample and would deny the GAP (gap/begun, gap/begun-for-neighbour). */
 static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_group)
 {
 	const struct apus_dp_flight *flight =
@@ -209,7 +209,7 @@ static void step(struct apus_dp_repair *a, struct apus_dp_position end, bool to_
 	/* The flight of a rejected sample is a neighbour's (a_lost_repair_for_a_neighbour_delays_no_gap). */
 	if (flight && !is_rejected)
 		skip_flight(a, flight, end);
-	else if (is_gone && a->at.seq == a->end.seq)
+	else if ((is_gone || is_rejected) && a->at.seq == a->end.seq)
 		a->at = end;
 	else if (is_gone)
 		add_gap(a, apus_seq_min(apus_seq_min(seq, a->end.seq),
