@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An application of release 0.1 with generated types (v0.1/fleet.idl). It sends one sample of each
+ * An application with generated types (fleet.idl). It sends one sample of each
  * type between two participants, in both representations, and checks what arrives. It may use only
- * what that release has. test_programs.py builds and runs it.
+ * what the baseline has. test_programs.py builds and runs it.
  */
 #include "fleet.h"
 
@@ -31,7 +31,14 @@ static void transfer(const struct apus_type *type, int16_t representation, const
 {
 	struct apus_qos qos;
 	char topic[64];
-	struct apus_endpoint_options options = {.topic = topic, .type = type, .qos = &qos};
+	const struct apus_writer_options out = {
+		.size = sizeof(out), .topic = topic, .type = type, .qos = &qos};
+	const struct apus_reader_options in = {.size = sizeof(in),
+					       .topic = topic,
+					       .type = type,
+					       .qos = &qos,
+					       .filter_expression = filter,
+					       .value_bytes = 1024};
 	struct apus_sample_info info;
 	struct apus_writer *writer;
 	struct apus_reader *reader;
@@ -42,10 +49,8 @@ static void transfer(const struct apus_type *type, int16_t representation, const
 	qos.representations[0] = representation;
 	qos.representation_count = 1;
 	CHECK(apus_type_check(type) == 0);
-	CHECK(apus_writer_create(sender, &options, &writer) == 0);
-	options.filter_expression = filter;
-	options.value_bytes = 1024;
-	CHECK(apus_reader_create(receiver, &options, &reader) == 0);
+	CHECK(apus_writer_new(sender, &out, &writer) == 0);
+	CHECK(apus_reader_new(receiver, &in, &reader) == 0);
 	CHECK(apus_write(writer, sent) == 0);
 	CHECK(apus_reader_wait(reader, PATIENCE_NS) == 0);
 	CHECK(apus_take_next(reader, received, &info, NULL) == 1);

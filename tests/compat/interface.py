@@ -5,16 +5,15 @@ Its debug information holds the public types and nothing else. So the ABI check 
 structs nor depends on the options of the build under test.
 """
 import collections
-import os
 import re
 import subprocess
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
-# The release that a test compares with.
-VERSION = os.environ.get("COMPAT_RELEASE", "0.1")
+# The baseline: the release that the tests compare with.
+VERSION = "0.7"
 RELEASE = Path(__file__).resolve().with_name("v" + VERSION)
-FIRST_RELEASE = RELEASE.with_name("v0.1")
+FLEET_IDL = RELEASE.with_name("fleet.idl")
 Symbol = collections.namedtuple("Symbol", "name version is_default is_function")
 
 

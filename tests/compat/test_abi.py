@@ -104,8 +104,7 @@ def main():
             return
         check_library(library, include, scratch)
         check_includes(include)
-        if RELEASE == interface.FIRST_RELEASE:
-            check_the_check(scratch)
+        check_the_check(scratch)
 
 
 if __name__ == "__main__":

@@ -5,8 +5,9 @@
 Method: build the release from the history. Its own `apus` and `shape_main` then play the scenes of
 test_commands.py with today's library. Its tests of the C++ classes run with that library too. They
 compile with today's headers, and with the C++ types that the release generated, without a warning.
+The programs of its manual are built with its headers and its IDL compiler, and run with today's library.
 
-Usage: test_binaries.py LIBRARY INCLUDE_DIR
+Usage: test_binaries.py LIBRARY INCLUDE_DIR BUILD_DIR
 """
 import os
 import subprocess
@@ -17,7 +18,7 @@ import isolation
 from interface import RELEASE, VERSION, run
 
 isolation.enter_or_skip()
-library, include = (Path(word).resolve() for word in sys.argv[1:])
+library, include, today = (Path(word).resolve() for word in sys.argv[1:])
 built = subprocess.run([RELEASE.parents[2] / "scripts/lib/release", VERSION], stdout=subprocess.PIPE, text=True)
 if built.returncode:
     sys.exit(built.returncode)
@@ -25,9 +26,9 @@ build = Path(built.stdout.strip())
 os.environ["LD_LIBRARY_PATH"] = str(library.parent)
 assert f"=> {library.parent}/libapus.so" in run("ldd", build / "tools/apus"), "the program loads its own library"
 print(run(RELEASE.parent / "test_commands.py", build / "tools/apus", build / "tools/shape_main/shape_main"))
-cpp_tests = {"0.1": [], "0.5": ["test_wrappers", "test_values"],
-             "0.6": ["test_wrappers", "test_values", "test_porting"]}
-for name in cpp_tests.get(VERSION, ["test_wrappers"]):
+for name in ("test_wrappers", "test_values", "test_porting"):
     run(build / "tests/cpp" / name)
     run("g++", "-std=c++17", "-fsyntax-only", "-Wall", "-Werror", "-I", include, "-I", build.parent,
         "-I", build / f"tests/cpp/{name}.p", build.parent / f"tests/cpp/{name}.cc")
+subprocess.run([RELEASE.parents[1] / "docs/examples.py", "--built-with", build, today,
+                *sorted(RELEASE.glob("manual/*.md"))], check=True)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: scripts written for the commands of a release keep working.
 
-Method: the scenes below use every option of 0.1, and the commands of 0.2, in command lines that
+Method: the scenes below use the commands and their usual options in command lines that
 must succeed. From the output they collect names: each option of a help text,
 each JSON key with the type of its value, each counter, each Prometheus
 metric with its labels. The names that the release gave are stored in its names.txt, and each must
@@ -22,7 +22,7 @@ import time
 from pathlib import Path
 
 import isolation
-from interface import FIRST_RELEASE, RELEASE, VERSION
+from interface import FLEET_IDL, RELEASE, VERSION
 
 PATIENCE_S = 30
 RED = '{"color":"RED","x":1,"y":2,"shapesize":3}'
@@ -234,9 +234,9 @@ def main():
     with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
         os.environ["XDG_RUNTIME_DIR"] = scratch
         Path("empty.conf").touch()
-        Path("fleet.idl").symlink_to(FIRST_RELEASE / "fleet.idl")
-        scenes = [samples, instance_states, filters, monitoring, io_daemon, dpdk_port, shape_main, help_texts]
-        for scene in scenes + [recordings, measurements] * (RELEASE != FIRST_RELEASE):
+        Path("fleet.idl").symlink_to(FLEET_IDL)
+        for scene in (samples, instance_states, filters, monitoring, io_daemon, dpdk_port, shape_main, help_texts,
+                      recordings, measurements):
             with stage.running:
                 scene(stage)
     if is_recording:

@@ -7,17 +7,16 @@ compiled against the stored headers and linked against the released symbol versi
 the same source compiled against today's headers. Both run with today's library. The application
 with generated types is also built from what today's IDL back-end makes of the stored IDL file.
 
-Usage: test_programs.py LIBRARY INCLUDE_DIR APUS [IDLC_PLUGIN]
+Usage: test_programs.py LIBRARY INCLUDE_DIR [IDLC_PLUGIN]
 """
 import os
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 import interface
 import isolation
-from interface import FIRST_RELEASE, RELEASE, run
+from interface import FLEET_IDL, RELEASE, run
 
 FLEET_PROGRAM = RELEASE.parent / "fleet_program.c"
 
@@ -28,36 +27,19 @@ def compiled(output, include, library, *sources):
     return output
 
 
-def check_readme_example(program, apus):
-    """The example prints red squares, and ends after 10 s without one."""
-    shapes = [f'{{"color":"{color}","x":1,"y":2,"shapesize":3}}' for color in ("BLUE", "RED")]
-    # The reader is best effort and may miss the first samples.
-    publish = [apus, "pub", "Square", "--rate", "50", "--count", "100000", *shapes]
-    with subprocess.Popen(publish) as publisher, \
-            subprocess.Popen(["stdbuf", "-oL", program], stdout=subprocess.PIPE, text=True) as example:
-        try:
-            lines = [example.stdout.readline() for _ in range(3)]
-        finally:
-            publisher.kill()
-            example.kill()
-    assert lines == ["RED 1 2\n"] * 3, f"{program.name} printed {lines}"
-
-
 def main():
     isolation.enter_or_skip()
-    library, include, apus, *plugin = (Path(word).resolve() for word in sys.argv[1:])
+    library, include, *plugin = (Path(word).resolve() for word in sys.argv[1:])
     os.environ["LD_LIBRARY_PATH"] = str(library.parent)
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
         released = interface.build(RELEASE / "include", interface.released_symbols(), scratch / "release")
         for kind, against in (("old-binary", (RELEASE / "include", released)), ("recompiled", (include, library))):
-            readme = compiled(scratch / f"{kind}-readme", *against, FIRST_RELEASE / "readme_example.c")
-            check_readme_example(readme, apus)
-            run(compiled(scratch / f"{kind}-sum", *against, FIRST_RELEASE / "sum_filter.c"))
+            run(compiled(scratch / f"{kind}-sum", *against, RELEASE / "sum_filter.c"))
             run(compiled(scratch / f"{kind}-fleet", *against, "-I", RELEASE, FLEET_PROGRAM, RELEASE / "fleet.c"))
             print("ok", kind)
         if plugin:
-            run("idlc", "-l", plugin[0], "-o", scratch, FIRST_RELEASE / "fleet.idl")
+            run("idlc", "-l", plugin[0], "-o", scratch, FLEET_IDL)
             run(compiled(scratch / "regenerated", include, library, "-I", scratch, FLEET_PROGRAM, scratch / "fleet.c"))
             print("ok regenerated")
 

@@ -6,7 +6,7 @@ endif
 foreach name, flags : {'wrappers': [], 'wrappers_no_exceptions': ['-fno-exceptions', '-fno-rtti']}
   test('cpp-' + name, executable('test_' + name, 'test_wrappers.cc', apus_idl.process('types.idl'),
     apus_msg.process('../ros/share/std_msgs/msg/Float64.msg', '../ros/share/example_interfaces/srv/AddTwoInts.srv'),
-    'check.cc', '../compat/v0.1/fleet.c', cpp_args: flags + ['-Wshadow', '-Wconversion'], include_directories: root,
+    'check.cc', cpp_args: flags + ['-Wshadow', '-Wconversion'], include_directories: root,
     override_options: ['optimization=0'], dependencies: apus_dep), timeout: 120,
     suite: ['unit'] + (name == 'wrappers' ? [] : ['extended']))
 endforeach

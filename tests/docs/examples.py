@@ -6,9 +6,11 @@ Method: follow each page as a reader would, in an empty directory, with a pkg-co
 at the build tree. docs/internals/contributing.md lists the kinds of block. Commands run in a private network
 namespace; without the right to create one, they are skipped and the test exits with 77.
 
-Usage: examples.py BUILD_DIR [PAGE...]
+Usage: examples.py [--built-with RELEASE_BUILD] BUILD_DIR [PAGE...]
+--built-with takes the headers, the IDL compiler and the symbol versions from a build of scripts/lib/release.
 """
 
+import argparse
 import concurrent.futures
 import contextlib
 import os
@@ -44,17 +46,18 @@ class Failure(Exception):
     pass
 
 
-def make_environment(build, scratch):
-    """The environment of a user who has installed this build."""
+def make_environment(build, release, scratch):
+    """The environment of a user who has installed this build, and may have compiled with a release."""
+    source, compiler = (release.parent, release) if release else (manual.ROOT, build)
     sanitize = "-fsanitize=" + os.environ["APUS_SANITIZE"] if os.environ.get("APUS_SANITIZE") else ""
     (scratch / "apus.pc").write_text(
-        f"idlc_plugin={build}/tools/idlc/libcycloneddsidlapus.so\n"
+        f"idlc_plugin={compiler}/tools/idlc/libcycloneddsidlapus.so\n"
         "Name: apus\nDescription: the build tree\nVersion: 0\n"
-        f"Cflags: -I{manual.ROOT}/include -Wall -Wextra -Werror {sanitize}\n"
-        f"Libs: -L{build}/include -Wl,-rpath,{build}/include -lapus\n")
+        f"Cflags: -I{source}/include -Wall -Wextra -Werror {sanitize}\n"
+        f"Libs: -L{compiler}/include -Wl,-rpath,{build}/include -lapus\n")
     environment = {name: value for name, value in os.environ.items() if not name.startswith("APUS_")}
     (scratch / "python3").symlink_to(os.environ.get("BUILD_PYTHON", "/usr/bin/python3"))
-    environment.update(PATH=f"{scratch}:{build}/tools:{build}/tools/apus-idlc:{os.environ['PATH']}",
+    environment.update(PATH=f"{scratch}:{build}/tools:{compiler}/tools/apus-idlc:{os.environ['PATH']}",
                        PKG_CONFIG_PATH=str(scratch), PYTHONPATH=f"{build}/python")
     return environment
 
@@ -138,11 +141,15 @@ def check_page(path, page):
 
 
 def main():
-    build = Path(sys.argv[1]).resolve()
-    paths = [Path(word) for word in sys.argv[2:]] or manual.pages()
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--built-with", type=Path)
+    parser.add_argument("build", type=Path)
+    parser.add_argument("pages", type=Path, nargs="*")
+    given = parser.parse_args()
+    paths = given.pages or manual.pages()
     namespace = find_namespace_command()
     with tempfile.TemporaryDirectory() as scratch, concurrent.futures.ThreadPoolExecutor(4) as pool:
-        environment = make_environment(build, Path(scratch))
+        environment = make_environment(given.build.resolve(), given.built_with, Path(scratch))
         pages = [Page(Path(tempfile.mkdtemp(dir=scratch)), environment, namespace) for _ in paths]
         results = list(pool.map(check_page, paths, pages))
     failures = [failure for _, failure in results if failure]

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Apus with its earlier releases as peers, with default settings.
-
-The live cases build those releases from the history. The others play what 0.1 sent in tests/captures/apus-0.1.
-"""
+"""Apus with its last release as a peer, with default settings. The cases build that release from the history."""
 
 import base64
 import functools
@@ -17,6 +14,7 @@ import cases_large
 from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, World
 
+RELEASE = "0.7"
 RELIABLE = "reliability=reliable"
 LATCHED = RELIABLE + ",durability=transient_local"
 SHAPES = [{"color": color, "x": x, "y": 0, "shapesize": 30} for x in range(1, 4) for color in ("RED", "BLUE")]
@@ -40,24 +38,22 @@ def typed(name):
     return "--idl", recorded.path_of("types.idl"), "--type", name
 
 
-def build_release(version):
+def build_release():
     """Returns its build directory. The first case that asks builds it, in half a minute."""
-    done = subprocess.run([os.path.join(Paths.source, "scripts", "lib", "release"), version], capture_output=True,
+    done = subprocess.run([os.path.join(Paths.source, "scripts", "lib", "release"), RELEASE], capture_output=True,
                           text=True)
     if done.returncode == 77:
         raise Skip(done.stderr.strip())
-    expect(done.returncode == 0, f"release {version} does not build: {done.stderr[-1000:]}")
+    expect(done.returncode == 0, f"release {RELEASE} does not build: {done.stderr[-1000:]}")
     return done.stdout.strip()
 
 
 class Side:
     """The apus command of one version on one host."""
 
-    def __init__(self, world, program, host, *settings, version=None):
+    def __init__(self, world, program, host, *settings):
         self.world, self.program, self.host = world, program, host
         self.settings = [word for setting in settings for word in ("--set", setting)]
-        # Release 0.1 takes no sample above 16 KiB by default.
-        self.for_large = ("--set", "sample.bytes=300000") if version == "0.1" else ()
 
     def start(self, *words, stdin=False):
         environment = {name: value for name, value in os.environ.items() if name != "APUS_SHM"}
@@ -87,8 +83,8 @@ def keyed(writer, reader):
 
 def fragments(writer, reader):
     blobs = [blob(size) for size in (1, 1321, 1333, 20001, 63999, 200002)]
-    sub = reader.sub("Blobs", len(blobs), "--type", "Blob", *reader.for_large)
-    pub = writer.pub("Blobs", blobs, "--type", "Blob", "--count", len(blobs), "--wait-matched", 1, *writer.for_large)
+    sub = reader.sub("Blobs", len(blobs), "--type", "Blob")
+    pub = writer.pub("Blobs", blobs, "--type", "Blob", "--count", len(blobs), "--wait-matched", 1)
     equal(changes(sub.wait(40)), alive(blobs), "blobs")
     pub.wait(40)
 
@@ -112,21 +108,21 @@ def own_types(writer, reader):
         pub.wait(40)
 
 
-def live(version, old_writes, two_hosts, shares_memory):
-    program = os.path.join(build_release(version), "tools", "apus")
+def live(old_writes, two_hosts, shares_memory):
+    program = os.path.join(build_release(), "tools", "apus")
     with World(two_hosts=two_hosts) as world:
         traffic = world.capture()
         directory = "shm.directory=" + os.path.join(world.directory, "shm")
-        old = Side(world, program, "a", directory, *["shm=on"] * shares_memory, version=version)
+        old = Side(world, program, "a", directory, *["shm=on"] * shares_memory)
         new = Side(world, Paths.program("apus"), "b", directory)
         for scenario in (keyed, fragments, late_joiner, own_types):
             scenario(*((old, new) if old_writes else (new, old)))
         checks.traffic_is_clean(world, traffic)
 
 
-def stream(version, old_writes, sizes, depth, loss):
+def stream(old_writes, sizes, depth, loss):
     """A writer at full speed, on a wire that also doubles and reorders packets if it loses any. Every byte arrives."""
-    builds = (build_release(version), Paths.build)
+    builds = (build_release(), Paths.build)
     with World(two_hosts=True, loss=loss, faults=loss > 0) as world:
         def start(build, role, host):
             return world.start([os.path.join(build, "tests", "interop", "peers", "blob-apus"), role, "--topic", "Blobs",
@@ -143,43 +139,8 @@ def stream(version, old_writes, sizes, depth, loss):
 PLACES = {"one-host": (False, False), "shm-on": (False, True), "two-hosts": (True, False)}
 STREAMS = {"load": ("64x16000", 4096, 0), "load-loss-1": ("64x16000", 4096, 1),
            "mixed-loss-10": ("64x1000,0-70000:3500,1000000x3,64x1000", 64, 10)}
-RELEASES = ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6")
-for release in RELEASES:
-    for way, is_old in (("from", True), ("to", False)):
-        for function, variants in ((live, PLACES), (stream, STREAMS)):
-            for variant, options in variants.items():
-                case(f"release/live/{way}-{release}/{variant}", extended=True, long=release != RELEASES[-1])(
-                    functools.partial(function, release, is_old, *options))
-
-
-def play(world, name):
-    return recorded.play(world, os.path.join("..", "apus-0.1", name + ".pcapng"))
-
-
-def recorded_writer(name):
-    """Its history, with fragments, a dispose and an unregister, reaches a late reader that has no IDL."""
-    with World() as world:
-        play(world, name + "-writer")
-        sub = Side(world, Paths.program("apus"), "a").sub(name, 5, qos=LATCHED)
-        recorded.check_read(sub.wait(40), name)
-
-
-for type_name in ("Book", "Renumbered"):
-    case(f"release/recorded/{type_name}-writer")(functools.partial(recorded_writer, type_name))
-
-
-@case("release/recorded/Renumbered-reader")
-def recorded_reader():
-    """A default writer applies its filter, and sends it the very payloads that release 0.1 writes."""
-    def payloads(peer, way):
-        for seq in range(2, 6):  # a repair can arrive behind a later change
-            peer.wait_event(lambda event: event.get("way") == way and event["seq"] == seq, f"change {seq}")
-        return {event["seq"]: event["payload"] for event in peer.events if event.get("way") == way}
-
-    with World() as world:
-        wanted = payloads(play(world, "Renumbered-writer"), "sent")
-    del wanted[1]  # v = 0 does not pass
-    with World() as world:
-        peer = play(world, "Renumbered-reader")
-        recorded.write(world, "Renumbered").wait(40)
-        equal(payloads(peer, "received"), wanted, "payloads")
+for way, is_old in (("from", True), ("to", False)):
+    for function, variants in ((live, PLACES), (stream, STREAMS)):
+        for variant, options in variants.items():
+            case(f"release/live/{way}-{RELEASE}/{variant}", extended=True)(
+                functools.partial(function, is_old, *options))

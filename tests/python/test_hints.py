@@ -14,7 +14,7 @@ def test_the_examples_are_typed(monkeypatch):
         for block in manual["blocks"](page):
             if block.words[:1] == ["python"]:
                 Path(block.words[1].removeprefix("file=")).write_text(block.text)
-    for file in ("tests/compat/v0.1/fleet.idl", "tests/ros/share/demo/msg/Everything.msg"):
+    for file in ("tests/compat/fleet.idl", "tests/ros/share/demo/msg/Everything.msg"):
         subprocess.run(["apus-idlc", "--python", ROOT / file], check=True)
     Path("wrong.py").write_text("import apus, fleet\napus.Participant().reader('T', fleet.Robot).take()[0].nmae\n")
     monkeypatch.delenv("PYTHONPATH")

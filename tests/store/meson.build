@@ -12,7 +12,6 @@ if have_idl
     link_args: '-Wl,--wrap=apus_type_fetch'), suite: 'unit', timeout: 120)
 endif
 test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'releases', timeout: 900)
-test('store_old_store', find_program('test_old_store.py'), args: [apus], suite: ['releases', 'release'], timeout: 900)
 # The commands, each test with a DDS domain of its own.
 store_extended = ['doubts', 'failover', 'model', 'peers', 'places', 'tombstones', 'types', 'unsent', 'writers']
 store_later = ['extended'] + (get_option('b_sanitize') == 'none' ? [] : ['release'])

@@ -433,6 +433,20 @@ def test_each_schema_version_keeps_opening(rig):
         equal(path.name, f"store-{db.execute('PRAGMA user_version').fetchone()[0]}.db")
 
 
+def test_an_upgrade_joins_a_type_from_a_file_and_the_same_from_a_writer(rig):
+    """Schema 3 gave each a version, because their type information differs in the count of dependent types."""
+    shutil.copy(HERE / "data" / "store-3.db", rig.dir / "store.db")
+    information = ask(rig, "SELECT type_information FROM shelves WHERE id = 1")
+    with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db, db:
+        db.execute("INSERT INTO shelves SELECT 3, place, persistent, topic, type_name, keyed, qos, partitions, ?,"
+                   " type_mapping, gap_id FROM shelves WHERE id = 1", [information.replace(b"\xff" * 4, bytes(4))])
+        db.execute("UPDATE samples SET shelf = 3 WHERE id = 5")
+    start_store(rig)
+    equal(ask(rig, "SELECT count(*) FROM shelves WHERE topic = 'Quotes'"), 1)
+    sub = rig.subscribe("Quotes", 3, *QUOTE, "--partition", "Desk", qos=PERSISTENT)
+    equal(alive(sub.wait()), [quote(n) for n in range(3)])
+
+
 def test_an_upgrade_that_is_killed(rig):
     shutil.copy(HERE / "data" / "store-1.db", rig.dir / "store.db")
     with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db, db:
