@@ -65,13 +65,14 @@ subdir('dataplane')
 subdir('control')
 subdir('ros')
 subdir('include')   # libapus itself
+subdir('toolkit/idl')
 subdir('tools/idlc') # the IDL back-end, which benchmarks and tests use too
 subdir('tools/apus-idlc')
 if meson.is_subproject()
   subdir_done() # the parent project needs the library and the IDL compiler only
 endif
 jansson = dependency('jansson')
-subdir('tools/mcap')
+subdir('toolkit')
 subdir('store')
 subdir('tools')
 subdir('python')

@@ -65,7 +65,7 @@ if have_idl
 endif
 
 # The public API only; what plain sockets do stands beside it in the same run.
-e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', '../tools/common/histogram.c',
+e2e_lib = static_library('bench_e2e', 'common/common.c', 'common/apus.c', '../toolkit/common/histogram.c',
   include_directories: root,
   dependencies: [apus_dep, cc.find_library('m', required: false)])
 

@@ -15,7 +15,7 @@ endif
 python_lib = static_library('apus_python', 'native/endpoint.c', 'native/from_python.c', 'native/handle.c',
   'native/event.c', 'native/loan.c', 'native/process.c',
   'native/module.c', 'native/node.c', 'native/participant.c', 'native/recording.c', 'native/status.c',
-  'native/take.c', 'native/to_python.c', 'native/write.c', '../tools/apus/qos_words.c', '../tools/common/text.c',
+  'native/take.c', 'native/to_python.c', 'native/write.c', '../toolkit/common/qos_words.c', '../toolkit/common/text.c',
   c_args: '-fno-plt', include_directories: root, implicit_include_directories: false, dependencies: python_headers)
 python_link_args = ['-Wl,--version-script=' + meson.current_source_dir() / 'native/exports.map'] + lto_link_args
 subdir('apus')
@@ -37,7 +37,7 @@ wheel_parts += [get_variable('libapus_security', []), get_variable('idlc_plugin'
 # The wheel puts the command's libraries beside it. Unlike DT_RUNPATH, DT_RPATH also finds their dependencies.
 # libapus has a search path of its own, so the command itself names what libapus needs.
 wheel_parts += executable('wheel_apus', objects: apus.extract_all_objects(recursive: false),
-  dependencies: [command_deps, idl_deps, apus_dep, jansson, libapus_deps], link_with: [json_lib, words_lib],
+  dependencies: [command_deps, idl_deps, apus_dep, jansson, libapus_deps], link_with: toolkit_lib,
   override_options: ['b_asneeded=false'], link_language: 'c',
   link_args: '-Wl,--no-as-needed,--disable-new-dtags', build_rpath: '$ORIGIN', build_by_default: false)
 alias_target('wheel-parts', wheel_parts)

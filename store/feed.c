@@ -6,7 +6,7 @@
 
 #include <apus/status.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 #define POLL_MAX_NS (50 * NS_PER_MS)
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What an operator needs to know about a running store; see store.h. */
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 #include "store/replication/mirror.h"
 
 #define REPORT_NS (100 * NS_PER_MS)

@@ -17,7 +17,7 @@
 
 #include <apus/stream.h>
 
-#include "tools/capture/tap.h"
+#include "toolkit/capture/tap.h"
 #include "store/database/database.h"
 #include "store/ingest/queue.h"
 

@@ -7,8 +7,8 @@
 
 #include <stdatomic.h>
 
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 /* A call into SQLite that outlasts so many checks hangs. Counting checks, unlike time, ignores a stop of the
  * whole process. A suspension that is shorter than the lease costs no match. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Plays the feed of desk.h once, and prints its delays as bench/routes prints a block. */
 #include "bench/desk/desk.h"
-#include "tools/common/histogram.h"
+#include "toolkit/common/histogram.h"
 
 #include <errno.h>
 #include <getopt.h>

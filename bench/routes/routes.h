@@ -8,7 +8,7 @@
 #define BENCH_E2E_ROUTES_H
 
 #include "bench/common/common.h"
-#include "tools/common/histogram.h"
+#include "toolkit/common/histogram.h"
 #include "bench/peers/peer.h"
 
 #define READERS_MAX  32

@@ -5,7 +5,7 @@
 #define APUS_BENCH_SCALE_H
 
 #include "bench/common/common.h"
-#include "tools/common/histogram.h"
+#include "toolkit/common/histogram.h"
 #include "types.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 /* Creates and changes writers, readers and services. */
 #include "python/native/native.h"
 
-#include "tools/apus/qos_words.h"
+#include "toolkit/common/qos_words.h"
 
 /* A QoS comes as the tuple of qos_words() in _words.py. */
 static bool parse_qos(const struct handle *h, const char *topic, PyObject *tuple,

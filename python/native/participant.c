@@ -2,7 +2,7 @@
 /* Participants, their settings, and what they have discovered. */
 #include "python/native/native.h"
 
-#include "tools/apus/qos_words.h"
+#include "toolkit/common/qos_words.h"
 
 #define WHY_BYTES 1024
 

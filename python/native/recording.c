@@ -2,7 +2,7 @@
 /* One MCAP file as a source of samples. Only one iterator uses a handle. */
 #include "python/native/native.h"
 
-#include "tools/mcap/reader.h"
+#include "toolkit/mcap/reader.h"
 
 #include <errno.h>
 #include <unistd.h>

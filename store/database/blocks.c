@@ -12,8 +12,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "tools/common/terminal.h"
-#include "tools/mcap/format.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/mcap/format.h"
 #include "store/database/record.h"
 
 /* A block is the unit of retention and of damage. A larger one would save little. */

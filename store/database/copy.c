@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #define NAME_BYTES (PATH_MAX + 32)
 

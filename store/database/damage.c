@@ -9,9 +9,9 @@
 
 #include <inttypes.h>
 
-#include "tools/apus/guid.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 /* What it costs to verify a table row beside its data, as a size. */
 #define ROW_COST_BYTES 2048

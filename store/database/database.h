@@ -18,8 +18,8 @@
 #include <apus/store.h>
 
 #include "base/shared/ranges.h"
-#include "tools/capture/catalog.h"
-#include "tools/capture/publication.h"
+#include "toolkit/capture/catalog.h"
+#include "toolkit/capture/publication.h"
 
 /** The schema version that this program writes. tests/store/data has a file of each version. */
 #define DATABASE_VERSION 4

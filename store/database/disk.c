@@ -19,8 +19,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 #define CHECKPOINT_BYTES (UINT64_C(16) << 20)
 #define WARN_BYTES       (UINT64_C(40) << 20)

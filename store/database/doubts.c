@@ -5,7 +5,7 @@
 #include <search.h>
 #include <stdlib.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 struct doubt {
 	int64_t place, cause;

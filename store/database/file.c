@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tools/common/private_file.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/private_file.h"
+#include "toolkit/common/terminal.h"
 
 #define LOCK_PAUSE_US 50000
 

@@ -7,11 +7,11 @@
 #include <time.h>
 
 #include "base/shared/stream_guid.h"
-#include "tools/apus/guid.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
-#include "tools/capture/change_json.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/capture/change_json.h"
 #include "store/database/sql.h"
 
 struct inspector {

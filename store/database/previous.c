@@ -7,7 +7,7 @@
 
 #include <sys/stat.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 /* One place in both files. */
 struct comparison {

@@ -6,7 +6,7 @@
  */
 #include "store/database/sql.h"
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 /* The search for rows behind an unreadable page ends at this id. */
 #define ID_MAX (INT64_C(1) << 56)

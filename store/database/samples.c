@@ -10,7 +10,7 @@
 
 #include <endian.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* Another store has this long to fetch a dispose that was made for it. */
 #define FETCH_NS    (3600 * NS_PER_SEC)

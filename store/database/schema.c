@@ -4,7 +4,7 @@
 
 #include <apus/stream.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #define APPLICATION_ID 0x41505553 /* "APUS" */
 

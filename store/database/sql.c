@@ -10,9 +10,9 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 #define ID_BYTES 16
 /* How long one attempt to write waits for another program's lock. Readers are served in between. */

@@ -11,8 +11,8 @@
  */
 #include "store/database/sql.h"
 
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 #define GUARD_NS (LASTING_NS - 1)
 #define SPARE_NS (LASTING_NS - 2)

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 static struct topic_version *append_version(struct database *d, const struct publication *s)
 {

@@ -13,7 +13,7 @@
  */
 #include <stdlib.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 #include "store/replication/mirror.h"
 
 #define CLOSE_MS  250

@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 #include "store/feed.h"
 #include "store/replication/mirror.h"
 

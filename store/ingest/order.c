@@ -2,8 +2,8 @@
 /* Which change of an instance is the latest, and which writer owns the instance; see store.h. */
 #include "store/store.h"
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 #include "store/replication/mirror.h"
 
 /* How long the histories of live writers take to reach a store that starts. */

@@ -3,8 +3,8 @@
 #ifndef APUS_STORE_QUEUE_H
 #define APUS_STORE_QUEUE_H
 
-#include "tools/mcap/format.h"
-#include "tools/capture/publication.h"
+#include "toolkit/mcap/format.h"
+#include "toolkit/capture/publication.h"
 
 struct queued {
 	struct apus_raw_sample sample;

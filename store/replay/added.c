@@ -11,8 +11,8 @@
 #include <apus/filter.h>
 #include <apus/log.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 /* What one reader can make the store keep: the text of its changes, and a share for each. */
 #define KEPT_BYTES  ((size_t)8 << 20)

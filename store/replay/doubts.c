@@ -7,7 +7,7 @@
  */
 #include "store/replay/client.h"
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* Writers whose clocks differ cause doubts all the time, and each report needs a round. */
 #define REPEAT_NS (60000 * NS_PER_MS)

@@ -7,7 +7,7 @@
  */
 #include "store/replay/client.h"
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 #include "store/replication/mirror.h"
 
 /* ---- writers ---- */

@@ -16,7 +16,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* A copy can overtake a live writer, whose next changes then replace the late value. */
 #define LASTS_NS (1000 * NS_PER_MS)

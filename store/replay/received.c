@@ -5,7 +5,7 @@
 #include <search.h>
 #include <stdlib.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* A reader that has not answered by then gets samples again, which it drops. */
 #define ANSWER_NS (1500 * NS_PER_MS)

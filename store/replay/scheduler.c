@@ -16,9 +16,9 @@
 
 #include <apus/log.h>
 
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 #include "store/replication/mirror.h"
 
 /* Rounds at one time. One that has stood still for STALL_NS does not count. A reader of a whole log is not

@@ -8,7 +8,7 @@
  */
 #include "store/replay/client.h"
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* A feed names at most so many origins of a version, the latest first. */
 #define ORIGINS_MAX 256

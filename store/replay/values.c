@@ -9,7 +9,7 @@
 #include "store/replay/client.h"
 
 #include "store/replication/mirror.h"
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* True if an unregister has taken the place of a value in the history of its live writer. */
 static bool is_displaced(const struct row *row, const struct source *own)

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* A reader that has not provided its type by then counts as not matching. It exceeds the default lease. */
 #define PROBE_NS (30000 * NS_PER_MS)

@@ -15,7 +15,7 @@
 #include <search.h>
 #include <stdlib.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 #include "store/replication/mirror.h"
 
 /* A best-effort reader cannot slow the feed, so it gets bursts with pauses. */

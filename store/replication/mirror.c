@@ -6,9 +6,9 @@
 
 #include <apus/log.h>
 
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 #include "store/replication/summary.h"
 
 #define PREFIX_BYTES 12

@@ -6,9 +6,9 @@
 #include <search.h>
 #include <stdlib.h>
 
-#include "tools/apus/guid.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 #include "store/replication/mirror.h"
 
 /* Further ranges are ignored, which only makes the other store get duplicates. */

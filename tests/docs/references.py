@@ -14,7 +14,7 @@ import sys
 import manual
 from manual import ROOT, prose, read
 
-SOURCE_FOLDERS = "base|bench|control|dataplane|examples|include|scripts|shm|store|tests|tools|wire"
+SOURCE_FOLDERS = "base|bench|control|dataplane|examples|include|scripts|shm|store|tests|toolkit|tools|wire"
 
 
 def anchors(page):

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "sample.h"
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 
 #define REQUIRE(condition)                                                              \
 	do {                                                                            \

@@ -3,8 +3,8 @@
  * Feeds arbitrary bytes to the MCAP reader as a file, and reads every message of it. A message must
  * have a known channel, lie in the requested time range, and be readable to its last byte.
  */
-#include "tools/mcap/codec.h"
-#include "tools/mcap/reader.h"
+#include "toolkit/mcap/codec.h"
+#include "toolkit/mcap/reader.h"
 
 #include <assert.h>
 #include <sys/mman.h>

@@ -55,7 +55,7 @@ endif
 if is_variable('idl_outputs')
   shapes_sources = {
     'fields': ['tests/idlc/fields.c', 'tests/idlc/sample.c'],
-    'json': ['tools/json/base64.c', 'tools/json/json.c', 'tools/json/out.c', 'tests/idlc/sample.c'],
+    'json': ['toolkit/json/base64.c', 'toolkit/json/json.c', 'toolkit/json/out.c', 'tests/idlc/sample.c'],
     'shapes': [],
   }
   foreach name, sources : shapes_sources

@@ -20,7 +20,7 @@
 #include "describe.h"
 #include "cyclone.h"
 #include "sample.h"
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/coder.h"
 #include "wire/cdr/key.h"

@@ -18,7 +18,7 @@
 #include <string.h>
 #include "cyclone.h"
 #include "describe.h"
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 #include "versions.h"
 #include "wire/cdr/cdr.h"
 

@@ -12,7 +12,7 @@
 
 #include "describe.h"
 #include "sample.h"
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key_hash.h"
 

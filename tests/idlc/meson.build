@@ -23,14 +23,14 @@ quick_codecs = ['-DAPUS_CODECS=1', '-O0', '-g1', '-fno-lto']
 apus_shapes_lib = static_library('apus_shapes', idl_outputs['apus'], include_directories: root,
   c_args: quick_codecs, dependencies: apus_dep)
 differential = executable('differential', 'differential.c', 'cyclone.c', 'describe.c', 'sample.c', shapes_table,
-  include_directories: root, link_with: [cyc_lib, apus_shapes_lib, json_lib],
+  include_directories: root, link_with: [cyc_lib, apus_shapes_lib, toolkit_lib],
   dependencies: [apus_internal_dep, ddsc, jansson])
 test('idlc-differential', differential, suite: 'unit', timeout: 240)
 test('idlc-fields', executable('test_fields', 'test_fields.c', 'fields.c', 'sample.c', shapes_table,
     include_directories: root, link_with: apus_shapes_lib, dependencies: apus_internal_dep),
   suite: 'unit', timeout: 120)
 test('idlc-json', executable('test_json_shapes', 'test_json_shapes.c', 'sample.c', shapes_table,
-    include_directories: root, link_with: [apus_shapes_lib, json_lib],
+    include_directories: root, link_with: [apus_shapes_lib, toolkit_lib],
     dependencies: [apus_dep, jansson, cmocka]), suite: 'unit')
 test('idlc-output', find_program('check_idlc.py'),
   args: [idlc.full_path(), idlc_plugin, meson.project_source_root() / 'include'], suite: 'unit', timeout: 120)
@@ -45,7 +45,7 @@ test('idlc-cli', find_program('check_cli.py'), args: [apus, differential, every]
   suite: ['unit', 'slow', 'extended'], timeout: 300, priority: 2)
 test('idlc-oracle', find_program('oracle.py'), args: differential, suite: 'unit', timeout: 120)
 test('idlc-keys', find_program('key_oracle.py'), args: executable('keys', 'keys.c', 'describe.c', 'sample.c',
-    shapes_table, include_directories: root, link_with: [apus_shapes_lib, json_lib],
+    shapes_table, include_directories: root, link_with: [apus_shapes_lib, toolkit_lib],
     dependencies: [apus_internal_dep, jansson]), suite: 'unit', timeout: 120)
 # Type identity between two participants; tests/interop runs it in a namespace.
 executable('typeids', 'typeids.c', shapes_table, include_directories: root,
@@ -81,7 +81,7 @@ versions_lib = static_library('versions', 'versions.c', 'cyclone.c', 'sample.c',
   link_with: static_library('cyc_evolutions', evolution_outputs['cyc'], c_args: ['-w'], dependencies: ddsc),
   dependencies: [apus_internal_dep, ddsc])
 evolution = executable('evolution', 'evolution.c', 'describe.c', include_directories: root,
-  link_with: [versions_lib, json_lib], dependencies: [apus_internal_dep, ddsc, jansson])
+  link_with: [versions_lib, toolkit_lib], dependencies: [apus_internal_dep, ddsc, jansson])
 # Between two processes; tests/interop runs them in a namespace.
 executable('evolution-live', 'evolution_live.c', link_with: versions_lib,
   dependencies: [apus_internal_dep, ddsc])

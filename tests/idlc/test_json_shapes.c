@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "sample.h"
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 
 #define SHAPE(name) extern const struct apus_type name##_type;
 #include "shapes_table.h"

@@ -16,8 +16,8 @@
 
 #include <cmocka.h>
 
-#include "tools/mcap/reader.h"
-#include "tools/mcap/writer.h"
+#include "toolkit/mcap/reader.h"
+#include "toolkit/mcap/writer.h"
 
 #define MESSAGES      40
 #define PER_CHUNK     8

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "tools/common/session.h"
-#include "tools/capture/sequencer.h"
+#include "toolkit/common/session.h"
+#include "toolkit/capture/sequencer.h"
 #include "tools/record/steady.h"
 
 #define SECOND INT64_C(1000000000)

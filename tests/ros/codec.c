@@ -9,7 +9,7 @@
 
 #include <apus/ros_types.h>
 
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 
 static uint64_t message[1 << 15], arena[1 << 15];
 static uint8_t payload[1 << 18];

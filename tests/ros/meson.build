@@ -4,7 +4,7 @@ if not have_idl
   subdir_done()
 endif
 ros_programs = [
-  executable('codec', 'codec.c', include_directories: root, link_with: json_lib, dependencies: [apus_dep, jansson]),
+  executable('codec', 'codec.c', include_directories: root, link_with: toolkit_lib, dependencies: [apus_dep, jansson]),
   executable('robot', 'robot.c', dependencies: apus_dep,
     sources: apus_msg.process('share/demo/msg/Everything.msg', 'share/example_interfaces/srv/AddTwoInts.srv',
       'share/sensor_msgs/msg/Image.msg', 'share/sensor_msgs/msg/PointCloud2.msg')),

@@ -2,9 +2,9 @@
 store_programs = [executable('desk', 'desk.c', dependencies: apus_dep),
   shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none'])]
 with_store = {
-  'objects': apus.extract_objects(store_sources, tap_sources, 'common/display.c', 'common/session.c', 'common/terminal.c'),
+  'objects': apus.extract_objects(store_sources),
   'include_directories': root, 'dependencies': [store_deps, mcap_dep, idl_deps, jansson, apus_dep, cmocka],
-  'link_with': [json_lib, words_lib]}
+  'link_with': toolkit_lib}
 test('store_database', executable('test_database', 'test_database.c', kwargs: with_store),
   suite: ['unit', 'slow'], timeout: 400)
 if have_idl

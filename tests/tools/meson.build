@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-test('tools_json', executable('test_json', 'test_json.c', '../../tools/common/display.c', link_with: json_lib,
+test('tools_json', executable('test_json', 'test_json.c', link_with: toolkit_lib,
     dependencies: [zoo_dep, jansson, cmocka]), suite: 'unit')
 foreach name : ['qos_words', 'text']
   test('tools_' + name, executable('test_' + name, 'test_' + name + '.c',
-      include_directories: root, link_with: words_lib, dependencies: [apus_dep, cmocka]),
+      include_directories: root, link_with: toolkit_lib, dependencies: [apus_dep, cmocka]),
     suite: 'unit')
 endforeach
 # The command as scripts see it, in a network namespace of its own; here to run under the sanitizers too.

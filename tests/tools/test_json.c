@@ -13,9 +13,9 @@
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
-#include "tools/json/base64.h"
-#include "tools/json/emit.h"
-#include "tools/json/json.h"
+#include "toolkit/json/base64.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/json/json.h"
 #include "tests/wire/cdr/zoo.h"
 
 static _Alignas(16) uint8_t sample[4096];

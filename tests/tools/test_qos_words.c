@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <apus/type.h>
-#include "tools/apus/qos_words.h"
+#include "toolkit/common/qos_words.h"
 
 #define MS INT64_C(1000000)
 

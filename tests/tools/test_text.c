@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <apus/core.h>
-#include "tools/common/text.h"
+#include "toolkit/common/text.h"
 
 #define UNTOUCHED INT64_C(-4711)
 #define SEC       INT64_C(1000000000)

@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "tools/apus-idlc/msg.h"
-#include "tools/idlc/locate.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/locate.h"
+#include "toolkit/idl/names.h"
 #include "tools/idlc/print_python.h"
 
 #define FILES_MAX 4096

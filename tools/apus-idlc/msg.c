@@ -6,7 +6,7 @@
 #include "tools/apus-idlc/msg.h"
 #include "tools/idlc/codec/codec.h"
 #include "tools/idlc/cpp/cpp.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -10,8 +10,8 @@
 #include <apus/core.h>
 
 #include "tools/apus/commands.h"
-#include "tools/common/terminal.h"
-#include "tools/common/text.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/common/text.h"
 #include "tools/ros/ros.h"
 
 static const struct command *const commands[] = {

@@ -10,9 +10,9 @@
 #include <apus/profile.h>
 
 #include "tools/apus/commands.h"
-#include "tools/json/emit.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 #define VALUE_BYTES_MAX 8192
 

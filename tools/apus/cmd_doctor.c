@@ -8,9 +8,9 @@
 
 #include "tools/apus/commands.h"
 #include "tools/apus/host_check.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
 #include "tools/observe/findings.h"
 
 /* JSON may need six bytes for each byte of a finding's text. */

@@ -13,11 +13,11 @@
 #include <apus/log.h>
 
 #include "tools/apus/commands.h"
-#include "tools/json/json.h"
-#include "tools/apus/endpoint.h"
+#include "toolkit/json/json.h"
+#include "toolkit/common/endpoint.h"
 #include "tools/apus/lines.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 #define REASON_BYTES 512
 

@@ -13,14 +13,14 @@
 #include <time.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/guid.h"
+#include "toolkit/common/guid.h"
 #include "tools/apus/host_routes.h"
-#include "tools/json/emit.h"
+#include "toolkit/json/emit.h"
 #include "tools/apus/listing.h"
-#include "tools/apus/qos_words.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
-#include "tools/common/text.h"
+#include "toolkit/common/qos_words.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/common/text.h"
 #include "tools/ros/ros.h"
 
 /* How long others may take to tell a type, and the longest text of one. */

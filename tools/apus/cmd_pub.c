@@ -18,13 +18,13 @@
 #include <apus/stream.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/endpoint.h"
-#include "tools/json/json.h"
+#include "toolkit/common/endpoint.h"
+#include "toolkit/json/json.h"
 #include "tools/apus/lines.h"
 #include "tools/apus/unmatched.h"
-#include "tools/common/losses.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/losses.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 #include "tools/ros/ros.h"
 
 #define REASON_BYTES 512

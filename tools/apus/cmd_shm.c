@@ -18,10 +18,10 @@
 #include <apus/participant.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/guid.h"
-#include "tools/json/emit.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 struct values {
 	struct session_options session;

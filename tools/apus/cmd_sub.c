@@ -22,16 +22,16 @@
 #include <apus/store.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/endpoint.h"
+#include "toolkit/common/endpoint.h"
 #include "tools/apus/meter.h"
 #include "tools/apus/printer.h"
 #include "tools/apus/unmatched.h"
-#include "tools/common/bookmark.h"
-#include "tools/common/watch_file.h"
-#include "tools/json/json.h"
-#include "tools/common/losses.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/bookmark.h"
+#include "toolkit/common/watch_file.h"
+#include "toolkit/json/json.h"
+#include "toolkit/common/losses.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 #include "tools/ros/ros.h"
 
 /* Samples printed between two looks at the clock and the signals. */

@@ -14,9 +14,9 @@
 
 #include "tools/apus/commands.h"
 #include "tools/apus/host_check.h"
-#include "tools/json/emit.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 /* How soon a signal is noticed. */
 #define TURN_NS INT64_C(200000000)

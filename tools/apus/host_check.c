@@ -13,8 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tools/json/emit.h"
-#include "tools/common/terminal.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/common/terminal.h"
 
 #define VALUE_BYTES 128
 /* Processors looked at for settings each has of its own. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #define FIRST_CAPACITY 65536u
 #define BOM            "\xef\xbb\xbf"

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /** Largest buffer for a line. */
 #define LINE_BYTES_MAX (1u << 31)

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "tools/json/emit.h"
+#include "toolkit/json/emit.h"
 
 void meter_add(struct meter *meter, uint32_t bytes)
 {

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "tools/apus/guid.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/terminal.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 

@@ -11,7 +11,7 @@
 
 #include <apus/participant.h>
 
-#include "tools/json/json.h"
+#include "toolkit/json/json.h"
 
 #define TOPIC_JSON_BYTES 2048
 

@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/apus/guid.h"
-#include "tools/common/terminal.h"
-#include "tools/common/text.h"
-#include "tools/json/json.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/common/text.h"
+#include "toolkit/json/json.h"
 
 #define SHOWN_MAX 8
 /* A name of 255 bytes as a JSON string, which is safe to print whatever a peer has announced. */

@@ -2,7 +2,7 @@
 /* Publishes /clock; see clock.h. */
 #include "tools/bag/clock.h"
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #define NS_PER_SEC 1000000000
 

@@ -6,7 +6,7 @@
 #ifndef APUS_TOOLS_BAG_DB3_H
 #define APUS_TOOLS_BAG_DB3_H
 
-#include "tools/mcap/reader.h"
+#include "toolkit/mcap/reader.h"
 
 #define DB3_MAGIC "SQLite format 3"
 /** The key under which rosbag2 puts the RIHS01 hash into a channel's metadata. */

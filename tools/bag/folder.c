@@ -13,8 +13,8 @@
 #include <apus/ros_types.h>
 
 #include "tools/bag/profiles.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 #define WITHOUT_METADATA "; to read the bag without it, name the .mcap or .db3 files"
 

@@ -10,8 +10,8 @@
 
 #include "tools/bag/db3.h"
 #include "tools/bag/unpack.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 struct storage {
 	int fd;

@@ -6,7 +6,7 @@
 #ifndef APUS_TOOLS_BAG_STORAGE_H
 #define APUS_TOOLS_BAG_STORAGE_H
 
-#include "tools/mcap/reader.h"
+#include "toolkit/mcap/reader.h"
 
 struct storage;
 

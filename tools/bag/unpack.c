@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include <zstd.h>
 
-#include "tools/mcap/reader.h"
+#include "toolkit/mcap/reader.h"
 
 #define BLOCK_BYTES (128 << 10)
 

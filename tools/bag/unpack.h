@@ -3,7 +3,7 @@
 #ifndef APUS_TOOLS_BAG_UNPACK_H
 #define APUS_TOOLS_BAG_UNPACK_H
 
-#include "tools/mcap/codec.h"
+#include "toolkit/mcap/codec.h"
 
 /** Whether data begins with a zstd frame. No CDR payload, MCAP file or database does. */
 static inline bool is_packed(const void *data, size_t bytes)

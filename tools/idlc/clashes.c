@@ -4,8 +4,8 @@
  * whether C can tell them apart. Members are listed per struct, so that two structs may have one each.
  */
 #include "tools/idlc/clashes.h"
-#include "tools/idlc/names.h"
-#include "tools/idlc/refuse.h"
+#include "toolkit/idl/names.h"
+#include "toolkit/idl/refuse.h"
 #include <stdlib.h>
 #include <string.h>
 

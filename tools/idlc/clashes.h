@@ -3,7 +3,7 @@
 #ifndef APUS_IDLC_CLASHES_H
 #define APUS_IDLC_CLASHES_H
 
-#include "tools/idlc/types.h"
+#include "toolkit/idl/types.h"
 
 /**
  * Looks at what the header will declare: `a::b_c` and `a_b::c` are both `a_b_c` in C, and a constant, which

@@ -2,7 +2,7 @@
 /* The version and the command line of the running idlc; see command.h. */
 #include "tools/idlc/command.h"
 
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 
 #include <dlfcn.h>
 #include <idl/version.h>

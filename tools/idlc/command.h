@@ -9,7 +9,7 @@
 #ifndef APUS_IDLC_COMMAND_H
 #define APUS_IDLC_COMMAND_H
 
-#include "tools/idlc/source/preprocess.h"
+#include "toolkit/idl/source/preprocess.h"
 
 /** Ends the process with a message unless idlc has the version that the back-end was built for. */
 void idl_require_own_version(void);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Passes the declarations of an IDL file to the C++ printer. */
 #include "tools/idlc/cpp/cpp.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 #include "tools/idlc/print.h"
 
 static const char *name_of(const struct apus_type *type)

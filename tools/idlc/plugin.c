@@ -9,9 +9,9 @@
  */
 #include "tools/idlc/clashes.h"
 #include "tools/idlc/command.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 #include "tools/idlc/print.h"
-#include "tools/idlc/unit.h"
+#include "toolkit/idl/unit.h"
 
 #include <ctype.h>
 #include <idl/file.h>

@@ -3,8 +3,8 @@
 #ifndef APUS_IDLC_PRINT_H
 #define APUS_IDLC_PRINT_H
 
-#include "tools/idlc/source/preprocess.h"
-#include "tools/idlc/types.h"
+#include "toolkit/idl/source/preprocess.h"
+#include "toolkit/idl/types.h"
 #include <idlc/generator.h>
 #include <stdio.h>
 

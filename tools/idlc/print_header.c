@@ -3,7 +3,7 @@
  * The header: constants, enumerations and structs in the order of the IDL file, then the
  * descriptors' declarations. In-memory shapes are those of <apus/type.h>.
  */
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 #include "tools/idlc/print.h"
 #include <inttypes.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * compiler; what was computed while building is asserted against them.
  */
 #include "tools/idlc/codec/codec.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 #include "tools/idlc/print.h"
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists the types and constants of an IDL file, with those that it includes, for the Python printer. */
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 #include "tools/idlc/print.h"
 #include "tools/idlc/print_python.h"
 

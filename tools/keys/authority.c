@@ -2,7 +2,7 @@
 /* Keys, certificates and signatures, from OpenSSL; see authority.h. */
 #include "tools/keys/authority.h"
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #include <errno.h>
 #include <expat.h>

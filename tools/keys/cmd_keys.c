@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `apus keys`: the command line. */
 #include "tools/apus/commands.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/keys/keystore.h"
 
 static const struct option options[] = {

@@ -2,7 +2,7 @@
 /* Reading and replacing files; see files.h. */
 #include "tools/keys/files.h"
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #include <errno.h>
 #include <ftw.h>

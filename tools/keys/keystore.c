@@ -2,7 +2,7 @@
 /* The layout and the documents of a keystore; see keystore.h. */
 #include "tools/keys/keystore.h"
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/keys/authority.h"
 
 #include <ctype.h>

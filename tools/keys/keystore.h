@@ -3,7 +3,7 @@
 #ifndef APUS_TOOLS_KEYS_KEYSTORE_H
 #define APUS_TOOLS_KEYS_KEYSTORE_H
 
-#include "tools/common/options.h"
+#include "toolkit/common/options.h"
 
 #include <stdbool.h>
 

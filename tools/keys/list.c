@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `apus keys list`: when each certificate, grant and revocation list expires. */
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/keys/authority.h"
 
 #include <ftw.h>

@@ -3,7 +3,7 @@
  * Keeps the revocation lists of a keystore equal. An enclave may have its own copy of crl.pem. The
  * entries of our CAs in all copies are merged, and the lists of other CAs stay where they are.
  */
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/keys/authority.h"
 
 #include <errno.h>

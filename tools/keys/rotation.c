@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replaces a keystore's CA in two steps, between which the hosts trust both; see authority.h. */
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/keys/authority.h"
 
 #include <string.h>

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 
 #include "tools/apus/commands.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/perf/perf.h"
 
 #define EXIT_PROBLEMS 1

@@ -16,7 +16,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 /* The kernel reports a change of carrier up to a second late. */
 #define DOWN_SECONDS 2

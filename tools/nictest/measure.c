@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/perf/perf.h"
 
 /* The hosts take turns, and each reports what it has measured itself. */

@@ -12,7 +12,7 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 struct nictest_values {
 	struct session_options session;

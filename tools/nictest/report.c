@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "tools/apus/host_check.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
 
 static const struct {
 	const char *word;

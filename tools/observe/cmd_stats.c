@@ -3,10 +3,10 @@
 #include <inttypes.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/guid.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
 #include "tools/observe/survey.h"
 
 struct values {

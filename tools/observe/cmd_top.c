@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/guid.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 #include "tools/observe/findings.h"
 
 struct values {

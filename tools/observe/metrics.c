@@ -14,11 +14,11 @@
 #include <microhttpd.h>
 #endif
 
-#include "tools/apus/guid.h"
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
-#include "tools/common/text.h"
+#include "toolkit/common/guid.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/common/text.h"
 
 #define NAME_BYTES 64
 

@@ -12,9 +12,9 @@
 
 #include <apus/log.h>
 
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
 
 /* The first 12 bytes of a GUID name its participant. */
 #define PREFIX_BYTES 12

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/endpoint.h"
-#include "tools/common/losses.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/endpoint.h"
+#include "toolkit/common/losses.h"
+#include "toolkit/common/terminal.h"
 #include "tools/perf/perf.h"
-#include "tools/common/words.h"
+#include "toolkit/common/words.h"
 
 #define OPTION(name, argument, help, kind, field, min, max) \
 	OPTION_ROW(name, argument, help, kind, 0, offsetof(struct perf_values, field), min, max)

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 # apus perf.
-command_sources += files('cmd_perf.c', 'report.c', 'roles.c', 'split.c', '../common/histogram.c')
+command_sources += files('cmd_perf.c', 'report.c', 'roles.c', 'split.c')
 command_deps += cc.find_library('m')

@@ -11,8 +11,8 @@
 
 #include <apus/apus.h>
 
-#include "tools/common/histogram.h"
-#include "tools/common/session.h"
+#include "toolkit/common/histogram.h"
+#include "toolkit/common/session.h"
 #include "tools/perf/split.h"
 
 #define NS_PER_SEC INT64_C(1000000000)

@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
 
 static const struct {
 	const char *name;

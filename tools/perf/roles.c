@@ -8,8 +8,8 @@
 #include <time.h>
 
 #include "tools/apus/unmatched.h"
-#include "tools/common/losses.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/losses.h"
+#include "toolkit/common/terminal.h"
 
 #define TAKE_MAX 64
 /* Between two looks for a signal. */

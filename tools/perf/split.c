@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
 #include "tools/perf/perf.h"
 
 #define MAGIC   0x74696c70u

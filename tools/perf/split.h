@@ -14,7 +14,7 @@
 
 #include <stdatomic.h>
 
-#include "tools/common/histogram.h"
+#include "toolkit/common/histogram.h"
 
 /** The bytes of a sample's data that this needs. */
 #define SPLIT_BYTES 24

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "tools/apus/commands.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/qos/import.h"
 
 static const struct option options[] = {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 #include "tools/qos/tree.h"
 
 #define PATTERN_BYTES_MAX 255

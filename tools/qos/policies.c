@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/apus/qos_words.h"
-#include "tools/common/text.h"
+#include "toolkit/common/qos_words.h"
+#include "toolkit/common/text.h"
 
 #define PARTITION_BYTES_MAX 255
 #define COUNT_MAX           (1 << 24) /* samples or instances of one history */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #define WRITERS          "datawriter_qos|writer_qos"
 #define READERS          "datareader_qos|reader_qos"

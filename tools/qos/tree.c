@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 #define MEMORY_BYTES_MAX ((size_t)1 << 30)
 #define FILE_BYTES_MAX   ((size_t)64 << 20)

@@ -10,13 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tools/apus/guid.h"
+#include "toolkit/common/guid.h"
 #include "tools/bag/db3.h"
 #include "tools/bag/profiles.h"
-#include "tools/common/private_file.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/private_file.h"
+#include "toolkit/common/terminal.h"
 #include "tools/record/layout.h"
-#include "tools/common/ros.h"
+#include "toolkit/common/ros.h"
 
 #define CHUNK_BYTES   ((size_t)1 << 20)
 #define IDL_BYTES_MAX ((size_t)4 << 20)

@@ -6,8 +6,8 @@
 #ifndef APUS_TOOLS_RECORD_ARCHIVE_H
 #define APUS_TOOLS_RECORD_ARCHIVE_H
 
-#include "tools/mcap/writer.h"
-#include "tools/capture/tap.h"
+#include "toolkit/mcap/writer.h"
+#include "toolkit/capture/tap.h"
 
 struct archive;
 

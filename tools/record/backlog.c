@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/session.h"
-#include "tools/capture/publication.h"
+#include "toolkit/common/session.h"
+#include "toolkit/capture/publication.h"
 
 #define BLOCK_BYTES ((size_t)256 << 10)
 

@@ -11,17 +11,17 @@
 #include <unistd.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/endpoint.h"
-#include "tools/common/display.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
+#include "toolkit/common/endpoint.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
 #include "tools/record/archive.h"
 #include "tools/record/backlog.h"
 #include "tools/record/layout.h"
-#include "tools/common/ros.h"
+#include "toolkit/common/ros.h"
 #include "tools/record/steady.h"
-#include "tools/common/words.h"
+#include "toolkit/common/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 /* A sample reaches the kernel within the sum of these two, well inside the promised second. */

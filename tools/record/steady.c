@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /* A smaller step goes unnoticed. */
 #define TOLERANCE_NS INT64_C(1000000)

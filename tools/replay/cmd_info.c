@@ -4,11 +4,11 @@
 #include <time.h>
 
 #include "tools/apus/commands.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
-#include "tools/json/emit.h"
-#include "tools/capture/change_json.h"
-#include "tools/mcap/codec.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/emit.h"
+#include "toolkit/capture/change_json.h"
+#include "toolkit/mcap/codec.h"
 #include "tools/record/layout.h"
 #include "tools/replay/recording.h"
 

@@ -7,17 +7,17 @@
 #include <apus/observe.h>
 
 #include "tools/apus/commands.h"
-#include "tools/apus/endpoint.h"
+#include "toolkit/common/endpoint.h"
 #include "tools/bag/clock.h"
-#include "tools/common/display.h"
-#include "tools/common/losses.h"
-#include "tools/common/session.h"
-#include "tools/common/terminal.h"
-#include "tools/common/text.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/losses.h"
+#include "toolkit/common/session.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/common/text.h"
 #include "tools/record/layout.h"
 #include "tools/replay/preroll.h"
-#include "tools/common/ros.h"
-#include "tools/common/words.h"
+#include "toolkit/common/ros.h"
+#include "toolkit/common/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 #define SLICE_NS   (NS_PER_SEC / 10)

@@ -7,11 +7,11 @@
 #include <apus/log.h>
 #include <apus/user_data.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
-#include "tools/json/base64.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/base64.h"
 #include "tools/record/layout.h"
-#include "tools/common/ros.h"
+#include "toolkit/common/ros.h"
 
 /* The most samples that a durable history keeps where the recording cannot say what is needed. */
 #define DURABLE_SAMPLES_MAX ((uint64_t)1 << 20)

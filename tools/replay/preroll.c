@@ -4,8 +4,8 @@
 
 #include <search.h>
 
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 
 #define BYTES_MAX ((size_t)1 << 30)
 

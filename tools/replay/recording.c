@@ -7,8 +7,8 @@
 
 #include "tools/bag/storage.h"
 #include "tools/bag/unpack.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
 #include "tools/record/layout.h"
 
 /* A file that is damaged throughout would otherwise fill the terminal. */

@@ -7,7 +7,7 @@
 #ifndef APUS_TOOLS_REPLAY_RECORDING_H
 #define APUS_TOOLS_REPLAY_RECORDING_H
 
-#include "tools/mcap/codec.h"
+#include "toolkit/mcap/codec.h"
 #include "tools/replay/track.h"
 
 /** One file. */

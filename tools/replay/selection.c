@@ -2,10 +2,10 @@
 /* Which changes of a recording a command takes; see recording.h. */
 #include "tools/replay/recording.h"
 
-#include "tools/apus/endpoint.h"
-#include "tools/common/display.h"
-#include "tools/common/terminal.h"
-#include "tools/common/words.h"
+#include "toolkit/common/endpoint.h"
+#include "toolkit/common/display.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/common/words.h"
 
 bool selection_has(const struct selection *s, const struct track *t)
 {

@@ -4,10 +4,10 @@
 
 #include "tools/bag/db3.h"
 #include "tools/bag/profiles.h"
-#include "tools/json/base64.h"
-#include "tools/mcap/codec.h"
+#include "toolkit/json/base64.h"
+#include "toolkit/mcap/codec.h"
 #include "tools/record/layout.h"
-#include "tools/common/ros.h"
+#include "toolkit/common/ros.h"
 
 static const char *value_or(const struct mcap_channel *c, const char *key, const char *otherwise)
 {

@@ -6,9 +6,9 @@
 #include <apus/ros_types.h>
 
 #include "tools/bag/folder.h"
-#include "tools/mcap/reader.h"
-#include "tools/capture/catalog.h"
-#include "tools/capture/publication.h"
+#include "toolkit/mcap/reader.h"
+#include "toolkit/capture/catalog.h"
+#include "toolkit/capture/publication.h"
 
 /** The messages of one writer, or of one channel of another tool, in all files. */
 struct track {

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "tools/apus/commands.h"
-#include "tools/common/terminal.h"
-#include "tools/json/json.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/json.h"
 #include "tools/ros/ros.h"
 
 /* Longest sleep in a call that does not see signals. */

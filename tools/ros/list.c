@@ -7,8 +7,8 @@
 #include <apus/log.h>
 #include <apus/user_data.h>
 
-#include "tools/common/terminal.h"
-#include "tools/json/buffer.h"
+#include "toolkit/common/terminal.h"
+#include "toolkit/json/buffer.h"
 #include "tools/ros/ros.h"
 
 struct graph {

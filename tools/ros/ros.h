@@ -5,7 +5,7 @@
 
 #include <apus/ros.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 
 /** Rows of an option table for a struct with the members `session` and `msg_paths`. */
 #define ROS_OPTIONS(type)                                                              \

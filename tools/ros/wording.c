@@ -10,7 +10,7 @@
 
 #include <apus/log.h>
 
-#include "tools/common/terminal.h"
+#include "toolkit/common/terminal.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 

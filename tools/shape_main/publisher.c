@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/losses.h"
+#include "toolkit/common/losses.h"
 #include "tools/shape_main/shape.h"
 
 #define WIDTH      240

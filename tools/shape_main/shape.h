@@ -5,7 +5,7 @@
 
 #include <apus/apus.h>
 
-#include "tools/common/session.h"
+#include "toolkit/common/session.h"
 #include "tools/shape_main/options.h"
 
 #define SHAPE_COLOR_BYTES sizeof(((struct apus_shape_extended *)0)->color)

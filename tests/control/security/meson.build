@@ -6,7 +6,7 @@ endif
 security_rig = static_library('security_rig', 'rig.c', security_cipher,
   '../../../tools/keys/files.c', '../../../tools/keys/list.c', '../../../tools/keys/revocation.c',
   '../../../tools/keys/rotation.c',
-  '../../../tools/keys/authority.c', '../../../tools/keys/keystore.c', '../../../tools/common/terminal.c',
+  '../../../tools/keys/authority.c', '../../../tools/keys/keystore.c', '../../../toolkit/common/terminal.c',
   include_directories: root, dependencies: security_deps)
 foreach name : ['enclave', 'expiry', 'lengths', 'session']
   test('control-security-' + name, executable('test_' + name, 'test_' + name + '.c', include_directories: root,

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The model of failover, with the objects of `apus store` and of the recorder's tap.
-failover_tools = apus.extract_objects(store_sources, 'common/display.c', 'common/session.c', 'common/terminal.c',
-  tap_sources)
+# The model of failover, with the objects of `apus store`.
+failover_tools = apus.extract_objects(store_sources)
 failover_types = []
 if have_idl
   failover_types = custom_target('failover_types', input: 'order.idl', output: ['order.c', 'order.h'],
@@ -10,7 +9,7 @@ endif
 sim_failover = executable('sim-failover', 'actors.c', 'faults.c', 'ledger.c', 'main.c', '../common.c', failover_types,
   objects: [failover_tools, sim.extract_objects(sim_kernel, sim_socket_users)],
   c_args: ['-Wno-unused-parameter', idl_args],
-  dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_internal_dep], link_with: [json_lib, words_lib, ros_lib],
+  dependencies: [store_deps, mcap_dep, idl_deps, jansson, apus_internal_dep], link_with: [toolkit_lib, ros_lib],
   link_args: sim_wraps + ['-Wl,-z,now', '-lm'])
 # A returning writer fills a hole at only one of two stores.
 test('sim-failover-filled-hole', sim_failover, args: '2858', suite: 'unit', timeout: 120)

@@ -4,7 +4,7 @@
  * escape in IDL and not allowed in a .msg file.
  */
 #include "tools/idlc/cpp/cpp.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Types and values as C++ text. Names are absolute, because a member or module may hide any other. */
 #include "tools/idlc/cpp/cpp.h"
-#include "tools/idlc/names.h"
+#include "toolkit/idl/names.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Untrusted names and large numbers, made fit for output; see display.h. */
+#include "toolkit/common/display.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* A name of 255 bytes that are all escaped fits. */
+#define BUFFER_BYTES 1032
+#define BUFFERS      8
+
+static char *next_buffer(void)
+{
+	static _Thread_local char buffers[BUFFERS][BUFFER_BYTES];
+	static _Thread_local unsigned next;
+
+	return buffers[next++ % BUFFERS];
+}
+
+size_t utf8_length(const char *text)
+{
+	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
+	const uint8_t *at = (const uint8_t *)text;
+	size_t length = at[0] >= 0xf0 ? 4 : at[0] >= 0xe0 ? 3 : 2;
+	uint32_t code = at[0] & (0x7fu >> length);
+
+	if (at[0] < 0x80)
+		return 1;
+	if (at[0] < 0xc0 || at[0] > 0xf4)
+		return 0;
+	for (size_t i = 1; i < length; i++) {
+		if ((at[i] & 0xc0) != 0x80)
+			return 0;
+		code = code << 6 | (at[i] & 0x3fu);
+	}
+	return code < least[length] || code > 0x10ffff || (code >> 11) == 0x1b ? 0 : length;
+}
+
+static bool is_control(const char *text)
+{
+	const uint8_t *at = (const uint8_t *)text;
+
+	return at[0] < 0x20 || at[0] == 0x7f || (at[0] == 0xc2 && at[1] < 0xa0);
+}
+
+const char *shown(const char *text)
+{
+	char *out = next_buffer();
+	size_t at = 0;
+
+	while (*text && at < BUFFER_BYTES - 8) {
+		size_t length = utf8_length(text);
+
+		if (length == 0 || is_control(text)) {
+			at += (size_t)snprintf(out + at, 5, "\\x%02x", (uint8_t)*text++);
+			continue;
+		}
+		memcpy(out + at, text, length);
+		at += length;
+		text += length;
+	}
+	snprintf(out + at, 4, "%s", *text ? "..." : "");
+	return out;
+}
+
+const char *shown_bytes(uint64_t bytes)
+{
+	static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+	char *out = next_buffer();
+	double value = (double)bytes;
+	size_t unit = 0;
+
+	for (; value >= 1024 && unit < 4; unit++)
+		value /= 1024;
+	snprintf(out, BUFFER_BYTES, "%.*f %s", unit > 0, value, units[unit]);
+	return out;
+}
+
+void print_json_text(FILE *to, const char *text)
+{
+	flockfile(to);
+	putc_unlocked('"', to);
+	while (*text) {
+		size_t length = utf8_length(text);
+
+		if (length == 0)
+			fputs("\\ufffd", to);
+		else if (is_control(text))
+			fprintf(to, "\\u%04x", (uint8_t)text[length - 1]);
+		else if (*text == '"' || *text == '\\')
+			fprintf(to, "\\%c", *text);
+		else if (length == 1)
+			putc_unlocked(*text, to);
+		else
+			fwrite(text, 1, length, to);
+		text += length ? length : 1;
+	}
+	putc_unlocked('"', to);
+	funlockfile(to);
+}
+
+bool text_to_size(const char *text, uint64_t *bytes_out)
+{
+	static const char prefixes[] = "KMGT";
+	const char *prefix;
+	unsigned shift = 0;
+	uint64_t number;
+	char *end;
+
+	errno = 0;
+	number = strtoull(text, &end, 10);
+	if (!isdigit((uint8_t)*text) || errno != 0)
+		return false;
+	prefix = *end ? strchr(prefixes, toupper((uint8_t)*end)) : NULL;
+	if (prefix) {
+		shift = 10 * (unsigned)(prefix - prefixes + 1);
+		end += strcasecmp(end + 1, "iB") == 0 ? 2 : 1;
+	}
+	if ((*end && strcasecmp(end, "B") != 0) || number > (uint64_t)INT64_MAX >> shift)
+		return false;
+	*bytes_out = number << shift;
+	return true;
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The last line of a command that has lost samples; see losses.h. */
+#include "toolkit/common/losses.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include <apus/log.h>
+#include <apus/status.h>
+
+#include "toolkit/common/terminal.h"
+
+/* Where the counters of some names are summed. A row without a name ends a table. */
+struct wanted {
+	const char *name;
+	uint64_t *sum;
+};
+
+static void collect(const struct apus_stat *stat, void *table)
+{
+	for (const struct wanted *w = table; w->name; w++)
+		if (strcmp(stat->name, w->name) == 0)
+			*w->sum += stat->value;
+}
+
+struct reader_losses losses_of_reader(struct apus_reader *reader, bool is_reliable)
+{
+	struct reader_losses l = {.is_reliable = is_reliable};
+	struct wanted table[] = {{"reader.too_large", &l.too_large},
+				 {"reader.refused.instances", &l.no_instance},
+				 {"reader.replaced", &l.replaced},
+				 {"reader.refused.samples", &l.no_room},
+				 {"reader.refused.per_instance", &l.no_room},
+				 {"reader.refused.slots", &l.no_room},
+				 {NULL, NULL}};
+	struct apus_lost_status lost = {0};
+
+	apus_visit_reader_stats(reader, collect, table);
+	apus_reader_lost_status(reader, NULL, &lost);
+	l.total = lost.total;
+	if (is_reliable)
+		l.no_room = 0; /* the writer has sent those again */
+	return l;
+}
+
+static const char *remedy_on_the_way(const struct reader_losses *l)
+{
+	if (!l->is_reliable)
+		return "they did not reach this best-effort reader; use --qos reliability=reliable";
+	if (l->is_durable)
+		return "no writer or store could supply them; see the warnings above, or else give "
+		       "the writer history=keep_all and let it wait for acknowledgements";
+	return "a writer replaced them, gave them up or ended before they arrived; give it "
+	       "history=keep_all, and let it wait for acknowledgements (it does not wait for "
+	       "--never-block)";
+}
+
+static const char *remedy(const struct reader_losses *l)
+{
+	const uint64_t known = l->too_large + l->no_instance + l->replaced + l->no_room;
+	const struct {
+		uint64_t count;
+		const char *text;
+	} causes[] = {
+		{l->total > known ? l->total - known : 0, remedy_on_the_way(l)},
+		{l->no_room, "they came faster than they were taken; use --qos "
+			     "reliability=reliable, or raise max_samples and "
+			     "max_samples_per_instance"},
+		{l->replaced, "newer samples replaced them; use --qos history=keep_all"},
+		{l->too_large, "they were too large; raise max_sample_bytes with --qos"},
+		{l->no_instance, "there were too many instances; raise max_instances with --qos"},
+	};
+	size_t worst = 0;
+
+	for (size_t i = 1; i < sizeof(causes) / sizeof(causes[0]); i++)
+		if (causes[i].count > causes[worst].count)
+			worst = i;
+	return causes[worst].text;
+}
+
+void losses_report(const struct reader_losses *l)
+{
+	if (l->total == 0)
+		return;
+	apus_log_flush();
+	/* The command has stopped taking, so further drops are no news. */
+	apus_set_log_handler(NULL, NULL, APUS_LOG_ERROR);
+	complain("%" PRIu64 " samples were lost: %s", l->total, remedy(l));
+}
+
+int losses_check_writer(struct apus_writer *writer)
+{
+	uint64_t written = 0, first_missed = 0, given_up = 0;
+	struct wanted table[] = {{"writer.written", &written},
+				 {"writer.first_missed", &first_missed},
+				 {"writer.demoted_lost", &given_up},
+				 {NULL, NULL}};
+
+	apus_visit_writer_stats(writer, collect, table);
+	apus_log_flush();
+	if (first_missed > 0 && first_missed <= written)
+		return complain_failed(
+			"topic %s: a reliable reader died, and has not acknowledged "
+			"the last %" PRIu64 " of %" PRIu64
+			" samples; restart it, and write them again unless a store has them",
+			apus_writer_topic(writer), written - first_missed + 1, written);
+	if (given_up > 0)
+		return complain_failed("topic %s: %" PRIu64
+				       " samples were dropped for an unresponsive reader; raise "
+				       "demote.after, or leave it unset",
+				       apus_writer_topic(writer), given_up);
+	return EXIT_DONE;
+}
